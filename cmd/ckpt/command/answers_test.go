@@ -54,6 +54,29 @@ var situations = []situation{
 	{"The same, and nothing is known of one that has ended", func(n *madeNode) { n.runs(); n.forget(); n.files[cpuFile] = nil }, ""},
 	{"A truncated memory file, and the containers run", func(n *madeNode) { n.runs(); n.files[memoryFile] = n.files[memoryFile][:2000] }, ""},
 	{"Both files deleted, and the containers run", func(n *madeNode) { n.runs(); delete(n.files, cpuFile); delete(n.files, memoryFile) }, ""},
+	{"The same, and one that has ended is forgotten", func(n *madeNode) { n.runs(); n.forget(); delete(n.files, cpuFile); delete(n.files, memoryFile) }, ""},
+	{"An empty file, and no record of one of a pod's running containers", func(n *madeNode) {
+		n.runs()
+		maps.DeleteFunc(n.others, func(name, text string) bool { return strings.Contains(name+text, "sidecar") })
+		n.files[cpuFile] = nil
+	}, ""},
+	{"An empty memory file, and all containers share the CPUs", func(n *madeNode) {
+		n.runs()
+		for name := range n.others {
+			if strings.HasSuffix(name, "/cpuset.cpus") {
+				n.others[name] = "\n"
+			}
+		}
+		n.config["cpuManagerPolicy"] = "none"
+		n.files[cpuFile], n.files[memoryFile] = n.recorded("cpu/1.37/created-at-start-none"), nil
+	}, ""},
+	{"An old copy of the memory file put back, and the containers run", func(n *madeNode) {
+		old := newMadeNode(n.t)
+		old.files[memoryFile] = nil
+		old.fix("--allow-loss")
+		n.runs()
+		n.files[memoryFile] = old.files[memoryFile]
+	}, ""},
 	{"No state files yet", func(n *madeNode) { n.files, n.pods = nil, nil }, ""},
 	{"One CPU number edited", edited, ""},
 	{"Something is left after the end of the file", func(n *madeNode) {

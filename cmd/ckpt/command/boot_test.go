@@ -24,7 +24,7 @@ func (n *madeNode) booted() {
 }
 
 // After a boot the kubelet starts, whatever happened to its files and to the machine. What
-// is left is wrong with the configuration, for a person to say, or in use.
+// is left is wrong with the configuration, or for a person to say.
 func TestBoot(t *testing.T) {
 	if testing.Short() {
 		t.Skip("makes a hundred nodes")
@@ -48,17 +48,17 @@ func TestBoot(t *testing.T) {
 		switch {
 		case code != exitGood, now != exitGood:
 			t.Errorf("%s: exit code %d, then %d\n%s%s", s.title, code, now, said, errs)
+		case n.others["sys/fs/cgroup/kubepods.slice/cgroup.events"] != "":
+			if changed {
+				t.Errorf("%s: files were changed while pods run\n%s", s.title, said)
+			}
 		case changed:
 			healed++
 		case !strings.Contains(said, " will start"):
 			left += s.title + "\n"
 		}
 	}
-	if want := `A truncated file, and the containers run
-An empty file, and the containers run
-The same, and nothing is known of one that has ended
-A truncated memory file, and the containers run
-A directory in the place of a file
+	if want := `A directory in the place of a file
 The CPUs cannot be read
 No CPU reserved for the static policy
 An entry of reservedMemory deleted

@@ -151,7 +151,7 @@ func (o *fixOptions) planNode(cmd *cobra.Command, env Env, told *fix) error {
 	told.Node = &report.Start{Node: n, Answer: plan.Before, Plan: &plan, Flags: n.Flags,
 		Find:    func(q preflight.Question) *remedy.Plan { return fixes(cmd.Context(), env, q, plan.Release) },
 		Planned: n.Kubelet.Release != "" && n.Kubelet.Release != q.Releases[0]}
-	told.Refused = len(plan.Changes) > 0 && !o.allowLoss && (plan.Lossy() || !told.Node.Advised())
+	told.Refused = len(plan.Changes) > 0 && !o.allowLoss && (plan.Lossy() || !told.Node.Advised() || told.RestartHarms())
 	for _, f := range kubelet.Files() {
 		c := plan.Change(filepath.Base(f.Name))
 		if c == nil {
@@ -328,9 +328,7 @@ func (o *fixOptions) renew(cmd *cobra.Command, env Env, told *fix) bool {
 // rebuilds reports whether a file is made of what containers have, which changes with them
 // for as long as the kubelet runs.
 func (f *fix) rebuilds() bool {
-	return slices.ContainsFunc(f.Files, func(f report.Fixed) bool {
-		return slices.ContainsFunc(f.Steps, func(s remedy.Step) bool { return s.Does == remedy.Rebuild })
-	})
+	return slices.ContainsFunc(f.Files, func(f report.Fixed) bool { return f.Rebuilds() })
 }
 
 // again is the command as it was given.

@@ -65,6 +65,25 @@ func TestFixBesideKubelet(t *testing.T) {
 	}
 }
 
+// A kubelet that runs still knows what a damaged file said, so it is not restarted for the sake
+// of another file.
+func TestFixLeavesKubeletRunning(t *testing.T) {
+	n := newMadeNode(t)
+	edited(n)
+	n.files[deviceFile], n.files["pod-resources/x"] = n.files[deviceFile][:900], nil
+	t.Chdir(t.TempDir())
+	n.plant("host")
+	l, err := net.Listen("unix", dir+"pod-resources/kubelet.sock")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	code, out, errs := run(0, nil, "fix", "--yes", "--root", "host")
+	if code != exitBad || !strings.Contains(out, "  fix    kubectl drain") || strings.Contains(out, "  change") {
+		t.Errorf("code %d: %s%s", code, out, errs)
+	}
+}
+
 // Where systemd runs the kubelet, it is stopped before anything is written, and started
 // after that, even if it cannot be written.
 func TestFixStopsUnit(t *testing.T) {

@@ -44,7 +44,7 @@ func TestFixesHelp(t *testing.T) {
 			code, after, _ := run(0, nil, "verify", "--root", dir)
 			_, loses, _ := strings.Cut(strings.Split(after, "\n")[0], " will start")
 			loses = strings.TrimSuffix(strings.TrimPrefix(loses, ", but "), ".")
-			if code != exitGood && !strings.Contains(after, "accepted") && (loses == "" || !strings.Contains(out, loses)) {
+			if code != exitGood && !strings.Contains(after, "accepted") && (loses == "" || !strings.Contains(out, loses) && !strings.Contains(out, "\n  cost ")) {
 				t.Errorf("said:\n%sand then:\n%s", out, after)
 			}
 		})
@@ -136,6 +136,8 @@ func (n *madeNode) follow(instruction string) {
 		n.files[m[2]] = n.files[m[1]]
 	} else if args, ok := strings.CutPrefix(instruction, "sudo ckpt fix"); ok {
 		n.fix(strings.Fields(args)...)
+	} else if strings.Contains(instruction, "move the directory away") {
+		maps.DeleteFunc(n.files, func(name string, _ []byte) bool { return strings.Contains(name, "_state/") })
 	} else if !byHand.MatchString(instruction) {
 		n.t.Fatalf("nobody knows how to do %q", instruction)
 	}

@@ -46,6 +46,12 @@ func (s *Start) Advised() bool {
 	return slices.ContainsFunc(s.Tell().Rows, func(r page.Row) bool { return strings.Contains(r.Text, "sudo ckpt fix") })
 }
 
+// RestartHarms reports whether a kubelet runs that would not come back with the new files, or
+// would take something from pods. As long as it runs, nothing is lost.
+func (f *Fix) RestartHarms() bool {
+	return f.Node.Node.Kubelet.Running && !f.Node.Planned && f.after().Outcome == Bad
+}
+
 // after answers for the node with the new files.
 func (f *Fix) after() Told {
 	s, n := *f.Node, *f.Node.Node

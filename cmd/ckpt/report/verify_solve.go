@@ -38,7 +38,7 @@ func (s *Start) solve() (all []problem, steps []instruction) {
 			again := then.word(found[i])
 			w.fix, w.cost, w.note = again.fix, again.cost, again.note
 		}
-		if stops && !w.stops && !w.has(setting) { // it can wait until the kubelet runs
+		if stops && !w.stops && !w.has(setting) && !w.has(fixing) && !s.Node.Kubelet.Running { // it can wait until the kubelet runs
 			w.note = "once it starts, it " + w.what + ": " + w.cause
 			w.cause, w.fix = "", nil
 		}

@@ -40,5 +40,6 @@ func inLines(steps []instruction) (texts []string) {
 			texts = append(texts, text)
 		}
 	}
-	return texts
+	// One run of ckpt fix does all or nothing.
+	return slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return slices.Contains(texts, text+allowLoss) })
 }

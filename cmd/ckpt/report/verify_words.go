@@ -70,7 +70,7 @@ func (s *Start) unlisted(p preflight.Problem) problem {
 		t.note = "nothing is lost yet: the kubelet that runs writes the file again when a pod with " + have + " starts"
 	}
 	have = s.has(p.Pods, have)
-	if c := s.change(p); c != nil && !c.Lossy() { // the containers tell
+	if c := s.change(p); c != nil && (!c.Lossy() || c.Rebuilds()) { // the containers tell
 		if t.cause = have + " that " + p.File + " does not list"; p.Code == "state-file-missing" {
 			t.cause = p.File + " is missing"
 		}
@@ -103,19 +103,21 @@ func (s *Start) withoutCopy() string {
 	return "start the kubelet, and then restart these pods"
 }
 
+const allowLoss = " --allow-loss"
+
 // remedy is the way out of a problem that the configuration is not to blame for.
 func (s *Start) remedy(t *problem, p preflight.Problem) {
 	c := s.change(p)
 	switch {
 	case c != nil && !c.Lossy():
 		t.fix = []instruction{s.run("")}
-	case len(p.Pods) > 0 && s.drains():
+	case len(p.Pods) > 0 && s.drains() && (c == nil || !c.Rebuilds()):
 		t.fix = []instruction{s.drain()}
 		if p.Cause != preflight.CPUsIgnored && p.Code != "reserved-cpus-changed" { // these are settled without pods
 			t.fix = append(t.fix, s.run(""))
 		}
 	case c != nil:
-		t.fix = []instruction{s.run(" --allow-loss")}
+		t.fix = []instruction{s.run(allowLoss)}
 		t.cost = s.cost(c)
 	case s.correcting():
 		t.fix = []instruction{s.run("")} // what it will cost is known once the configuration is right
@@ -150,7 +152,7 @@ func (s *Start) correcting() bool {
 // losses is what becomes of pods that lose their place in a file.
 var losses = map[kubelet.Kind][2]string{
 	kubelet.CPU:       {"pods with exclusive CPUs", "may get other CPUs, or be stopped if none fit"},
-	kubelet.Memory:    {"pods with guaranteed memory", "may have to share their memory with others"},
+	kubelet.Memory:    {"pods with guaranteed memory", "may have to share memory with other pods"},
 	kubelet.Device:    {"pods with devices", "may lose them to others"},
 	kubelet.DRA:       {"pods with resource claims", "may lose their devices to others"},
 	kubelet.Allocated: {"resized pods", "may be resized again"},

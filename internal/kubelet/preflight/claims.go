@@ -54,10 +54,12 @@ type Claim struct {
 }
 
 // Doubt is a container of a pod that runs; "": the pod as a whole.
-type Doubt struct{ Pod, Container, Why string }
+type Doubt struct {
+	Pod, Container, Why string
+	Ended               bool // so it uses no memory
+}
 
-// Claims asks the containers of a node with the static CPU policy. It returns nil if
-// they do not tell.
+// Claims asks the containers of a node. It returns nil if they do not tell.
 func (q *Question) Claims() *Claims {
 	if !q.Running.Known() || q.NoMachine != "" || len(q.Releases) != 1 {
 		return nil
@@ -68,7 +70,8 @@ func (q *Question) Claims() *Claims {
 	if err != nil || answers[0].CPU == nil {
 		return nil
 	}
-	g := given{cpus: answers[0].CPU.DefaultCPUSet, reserved: answers[0].ReservedCPUs, podLevel: newStart(&shared{q: q}, q.Releases[0]).on(gatePodManagers)}
+	s := newStart(&shared{q: q}, q.Releases[0])
+	g := given{cpus: answers[0].CPU.DefaultCPUSet, reserved: answers[0].ReservedCPUs, wholePods: s.on(gatePodManagers) && s.config.TopologyManagerScope == "pod"}
 	for _, n := range q.Machine.Nodes {
 		g.hugePages = g.hugePages || slices.ContainsFunc(n.Hugepages, func(h Hugepages) bool { return h.NumPages > 0 })
 	}
@@ -85,7 +88,7 @@ func (q *Question) Claims() *Claims {
 // given is what claims depend on, besides the pods.
 type given struct {
 	cpus, reserved string
-	podLevel       bool
+	wholePods      bool // get CPUs and memory, not only containers
 	hugePages      bool // the machine has some
 	allocated      *kubelet.AllocatedState
 }
@@ -103,15 +106,15 @@ func (g given) claims(pods []running.Pod) *Claims {
 		if pod.Unknown != "" {
 			c.doubt(pod.UID, "", pod.Unknown)
 		}
-		if admitted[pod.UID].PodLevelResources != nil && g.podLevel {
-			c.doubt(pod.UID, "", "what it has as a whole is in no cgroup of a container")
+		if asked, listed := admitted[pod.UID]; g.wholePods && (asked.PodLevelResources != nil || !listed) {
+			c.doubt(pod.UID, "", "no cgroup shows what a pod has as a whole")
 		}
 	}
 	c.take(pods)
+	c.ended(pods, admitted)
 	if g.hugePages {
 		c.hugePages(pods, admitted)
 	}
-	c.ended(pods, admitted)
 	return c
 }
 
@@ -123,7 +126,7 @@ func (q *Question) Lists(st *kubelet.CPUState, c Claim) bool {
 }
 
 func (c *Claims) doubt(pod, container, why string) {
-	if d := (Doubt{pod, container, why}); !slices.Contains(c.Doubts, d) {
+	if d := (Doubt{Pod: pod, Container: container, Why: why}); !slices.Contains(c.Doubts, d) {
 		c.Doubts = append(c.Doubts, d)
 	}
 }
@@ -165,8 +168,10 @@ func (c *Claims) take(pods []running.Pod) {
 	for _, r := range rest {
 		reserved := !r.CPUs.Intersection(c.Reserved).IsEmpty()
 		switch alone := r.CPUs.Size() == r.asked; {
-		case r.CPUs.Equals(c.pool), reserved && !alone:
+		case r.CPUs.Equals(c.pool), reserved && !alone, c.CPUs.IsEmpty() && !alone: // the last: policy none
 			r.CPUs = cpuset.New()
+		case r.CPUs.IsEmpty():
+			c.doubt(r.Pod, r.Container, "the cgroup of container "+r.Container+" has no cpuset")
 		case !alone:
 			c.doubt(r.Pod, r.Container, fmt.Sprintf("container %s runs on CPUs %s, but asked for %d", r.Container, r.CPUs, r.asked))
 			r.CPUs = cpuset.New()
@@ -178,8 +183,9 @@ func (c *Claims) take(pods []running.Pod) {
 	})
 }
 
-// ended gives containers that have ended the CPUs that they had. Without an entry a
-// kubelet would take other CPUs for them, and stop the pod if there are none.
+// ended gives containers that have ended the CPUs that they had, and their memory if they
+// will run again. Without an entry a kubelet would take others for them, and stop the pod if
+// there are none.
 func (c *Claims) ended(pods []running.Pod, admitted map[string]kubelet.PodResources) {
 	for _, pod := range pods {
 		own := cpuset.New()
@@ -190,25 +196,31 @@ func (c *Claims) ended(pods []running.Pod, admitted map[string]kubelet.PodResour
 		}
 		for _, ctr := range pod.Containers {
 			claim := Claim{Pod: pod.UID, Container: ctr.Name, CPUs: ctr.CPUs, By: "runtime record"}
+			doubt := func(why string) {
+				c.Doubts = append(c.Doubts, Doubt{pod.UID, ctr.Name, "container " + ctr.Name + " has ended, and " + why, true})
+			}
 			asked, listed := admitted[pod.UID].ContainerResources[ctr.Name]
 			switch {
 			case ctr.Runs:
 				continue
 			case ctr.Memory != nil: // its runtime knows it
-				if ctr.Asked == 0 || ctr.CPUs.Size() != ctr.Asked || !ctr.CPUs.Intersection(c.Reserved).IsEmpty() {
-					continue
+				if ctr.CPUs.Size() != ctr.Asked || !ctr.CPUs.Intersection(c.Reserved).IsEmpty() {
+					claim.CPUs = cpuset.New()
+				}
+				if ctr.Crashes {
+					claim.Memory = blocks(ctr)
 				}
 			case listed && wholeCPUs(asked, true) == 0:
 				continue
 			case admitted[pod.UID].ContainerResources != nil && !listed: // an init container
 				claim.CPUs, claim.By = own, "container of the same pod" // any CPUs will do
 			default:
-				c.doubt(pod.UID, ctr.Name, "container "+ctr.Name+" has ended, and its runtime does not say which CPUs it had")
+				doubt("its runtime does not say which CPUs it had")
 				continue
 			}
 			if !claim.CPUs.IsSubsetOf(c.pool.Union(own)) {
-				c.doubt(pod.UID, ctr.Name, "container "+ctr.Name+" has ended, and another pod has its CPUs now")
-			} else if !claim.CPUs.IsEmpty() {
+				doubt("another pod has its CPUs now")
+			} else if !claim.CPUs.IsEmpty() || claim.Memory != nil {
 				c.pool, own = c.pool.Difference(claim.CPUs), own.Union(claim.CPUs)
 				c.All = append(c.All, claim)
 			}

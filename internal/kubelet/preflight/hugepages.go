@@ -9,7 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/running"
 )
 
-// hugePages adds the hugepages of containers that run. By default, containerd keeps no
+// hugePages adds the hugepages of containers. By default, containerd keeps no
 // record of them. From 1.33 on, the kubelet lists them for each container; before, only the
 // cgroup of the pod tells.
 func (c *Claims) hugePages(pods []running.Pod, admitted map[string]kubelet.PodResources) {
@@ -29,7 +29,7 @@ func (c *Claims) hugePages(pods []running.Pod, admitted map[string]kubelet.PodRe
 			pod := pods[slices.IndexFunc(pods, func(p running.Pod) bool { return p.UID == claim.Pod })]
 			if pages = pod.HugePages; pages == nil || len(pod.Containers) > 1 && !c.recorded(pod) {
 				claim.Memory = nil
-				c.doubt(claim.Pod, claim.Container, "its hugepages are not recorded")
+				c.doubt(claim.Pod, claim.Container, "nothing records how many hugepages each container has")
 				continue
 			}
 		}

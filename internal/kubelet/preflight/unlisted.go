@@ -33,9 +33,15 @@ func (a *adviser) unlisted() (all []Problem) {
 			add(finding.EntryMissing, CPUManagerState, a.withCPUs(st))
 		}
 	}
-	if c.MemoryManagerPolicy == memoryStatic && a.gone(MemoryManagerState) {
-		add(finding.FileMissing, MemoryManagerState, a.bereft(func(c Claim) bool { return c.Memory != nil },
-			func() []Holder { return a.admitted(distinct(a.holders(CPUManagerState)), guaranteed) }))
+	if c.MemoryManagerPolicy == memoryStatic {
+		if a.gone(MemoryManagerState) {
+			add(finding.FileMissing, MemoryManagerState, a.bereft(func(c Claim) bool { return c.Memory != nil },
+				func() []Holder { return a.admitted(distinct(a.holders(CPUManagerState)), guaranteed) }))
+		} else if a.q.Running.Decide() && a.taken(MemoryManagerState) && a.c.Accepted[MemoryManagerState] == nil {
+			if st, ok := a.judged(MemoryManagerState).(*kubelet.MemoryState); ok {
+				add(finding.EntryMissing, MemoryManagerState, a.proven(func(c Claim) bool { return c.Memory != nil && st.Entries[c.Pod][c.Container] == nil }))
+			}
+		}
 	}
 	if a.gone(DRAManagerState) {
 		add(finding.FileMissing, DRAManagerState, a.admitted(nil, claims))

@@ -93,7 +93,7 @@ func (p *planner) rebuildCPUs() *Step {
 			}
 		}
 	}
-	st.DefaultCPUSet = claims.CPUs.Difference(taken).String()
+	st.DefaultCPUSet = claims.CPUs.Difference(taken.Union(of(st.PodEntries))).String()
 	return p.rebuilt(s, &st)
 }
 
@@ -104,10 +104,10 @@ func add[V any](entries map[string]map[string]V, pod, container string, has V) {
 	entries[pod][container] = has
 }
 
-// of are the CPUs of containers.
-func of(containers map[string]string) cpuset.CPUSet {
+// of are the CPUs of all entries.
+func of(entries map[string]string) cpuset.CPUSet {
 	all := cpuset.New()
-	for _, own := range containers {
+	for _, own := range entries {
 		all = all.Union(set(own))
 	}
 	return all
@@ -115,7 +115,7 @@ func of(containers map[string]string) cpuset.CPUSet {
 
 func (p *planner) rebuildMemory() *Step {
 	old, good := p.good(preflight.MemoryManagerState).(*kubelet.MemoryState)
-	if good && len(p.faults(preflight.MemoryManagerState, p.q.Files[preflight.MemoryManagerState])) == 0 {
+	if good && !p.q.Running.Decide() && len(p.faults(preflight.MemoryManagerState, p.q.Files[preflight.MemoryManagerState])) == 0 {
 		return nil
 	}
 	claims := p.q.Claims()
@@ -128,16 +128,20 @@ func (p *planner) rebuildMemory() *Step {
 	}
 	s := &Step{Does: Rebuild, Evidence: []Evidence{}}
 	entries := kubelet.ContainerMemory{}
-	for pod, containers := range st.Entries {
-		entries[pod] = maps.Clone(containers)
+	for _, pod := range p.q.Running.Pods() { // an old copy also lists pods that are gone
+		if containers, listed := st.Entries[pod.UID]; listed {
+			entries[pod.UID] = maps.Clone(containers)
+		}
 	}
+	missing := false
 	for _, c := range claims.All {
 		if c.Memory != nil && entries[c.Pod][c.Container] == nil {
 			add(entries, c.Pod, c.Container, c.Memory)
 			s.Evidence = append(s.Evidence, Evidence{c.Pod, c.Container, c.By})
+			missing = missing || c.Runs
 		}
 	}
-	if len(s.Evidence) == 0 {
+	if !missing {
 		return nil
 	}
 	st.Entries = entries
@@ -177,7 +181,7 @@ func (p *planner) rebuilt(s *Step, content any) (_ *Step) {
 
 // prove says what a change costs by the containers that run, where they tell.
 func (p *planner) prove(c *Change) {
-	if p.alone || c.Idle || c.File != preflight.CPUManagerState && c.File != preflight.MemoryManagerState || !c.Lossy() && c.Steps[0].Does != Rebuild {
+	if p.alone || c.Idle || c.File != preflight.CPUManagerState && c.File != preflight.MemoryManagerState || !c.Lossy() && !c.Rebuilds() {
 		return
 	}
 	claims := p.q.Claims()
@@ -195,21 +199,33 @@ func (p *planner) prove(c *Change) {
 			lose[claim.Pod] = ""
 		}
 	}
-	for _, u := range claims.Doubts {
-		known := cpus != nil && entered(cpus.Entries[u.Pod], u.Container) || memory != nil && entered(memory.Entries[u.Pod], u.Container)
-		if !known {
-			lose[u.Pod] = cmp.Or(lose[u.Pod], u.Why)
+	before := p.judge(c.File, c.Old)
+	for _, d := range claims.Doubts {
+		if d.Ended && memory != nil {
+			continue
+		}
+		// Only the kubelet's own file proves that the entries of a pod are complete.
+		if !lists(content, d) || d.Container == "" && (before.State != kubelet.StateOK || !lists(before.Content, d)) {
+			lose[d.Pod] = cmp.Or(lose[d.Pod], d.Why)
 		}
 	}
 	for _, pod := range slices.Sorted(maps.Keys(lose)) {
 		c.Loses = append(c.Loses, preflight.Holder{Pod: pod, Why: lose[pod]})
 	}
-	if c.Old == nil { // without the file they lose more
-		c.Loses = []preflight.Holder{}
-	}
 	if last := &c.Steps[len(c.Steps)-1]; !c.Lossy() && last.Does != Rebuild {
 		last.Basis = "no container that runs loses anything"
 	}
+}
+
+// lists reports whether a file has an entry for what is in doubt.
+func lists(content any, d preflight.Doubt) bool {
+	switch st := content.(type) {
+	case *kubelet.CPUState:
+		return entered(st.Entries[d.Pod], d.Container)
+	case *kubelet.MemoryState:
+		return entered(st.Entries[d.Pod], d.Container)
+	}
+	return false
 }
 
 // entered reports whether a container has an entry; "": any of the pod.

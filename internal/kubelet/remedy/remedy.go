@@ -56,6 +56,11 @@ type Change struct {
 // Lossy reports whether a running pod may lose something.
 func (c *Change) Lossy() bool { return !c.Idle && (c.Unread || len(c.Loses) > 0) }
 
+// Rebuilds reports whether the file is made of what containers have.
+func (c *Change) Rebuilds() bool {
+	return slices.ContainsFunc(c.Steps, func(s Step) bool { return s.Does == Rebuild })
+}
+
 // What says in words what changes, with the UIDs of pods.
 func (c *Change) What() string { return c.words(func(s Step) string { return s.What }) }
 
@@ -127,11 +132,11 @@ func Find(ctx context.Context, q preflight.Question) (Plan, error) {
 }
 
 // Spare leaves out changes without which the kubelet starts: those that cost pods
-// something, or all.
+// something, or all. A rebuilt file stays: without it, more pods lose something.
 func (p *Plan) Spare(all bool) error {
 	p.Changes = slices.DeleteFunc(p.Changes, func(c Change) bool {
 		stops := slices.ContainsFunc(about(c.File, p.Before.Steps), func(st preflight.Step) bool { return st.Error != "" })
-		if (all || c.Lossy()) && !stops {
+		if (all || c.Lossy() && !c.Rebuilds()) && !stops {
 			if p.Question.Files[c.File] = c.Old; c.Old == nil {
 				delete(p.Question.Files, c.File)
 			}

@@ -3,7 +3,6 @@ package running
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"path"
 	"regexp"
@@ -31,8 +30,10 @@ type Container struct {
 	Name string
 	// Runs: a process lives in it. Others have ended, or wait to be started again.
 	Runs bool
-	// CPUs are those that it may use, and Asked how many it asked for; 0: not a whole
-	// number.
+	// Crashes: it has ended more than once, unlike an init container that is done.
+	Crashes bool
+	// CPUs are those that it may use; none: all. Asked is how many it asked for; 0: not a
+	// whole number.
 	CPUs  cpuset.CPUSet
 	Asked int
 	// NUMANodes are those that its memory is bound to; none: it is not. Memory is how
@@ -62,10 +63,11 @@ func Pods(files Files, dir string, ask func() []Record) (pods []Pod) {
 			p := Pod{UID: strings.ReplaceAll(m[1], "_", "-")}
 			r.pod(&p, path.Join(root, name))
 			p.HugePages = hugePages(files, path.Join(root, name))
-			for _, name := range files.Names(path.Join(dir, "pods", p.UID, "containers")) {
+			started := path.Join(dir, "pods", p.UID, "containers") // a directory for each, and a file for each start
+			for _, name := range files.Names(started) {
 				if !slices.ContainsFunc(p.Containers, func(c Container) bool { return c.Name == name }) {
 					c := r.ended()[[2]string{p.UID, name}]
-					c.Name = name
+					c.Name, c.Crashes = name, len(files.Names(path.Join(started, name))) > 1
 					p.Containers = append(p.Containers, c)
 				}
 			}
@@ -138,18 +140,15 @@ func (r *reader) pod(p *Pod, dir string) {
 }
 
 // cpus reads on which CPUs a cgroup may run. Crun may keep the limits one level deeper.
-func (r *reader) cpus(dir string) (set cpuset.CPUSet, err error) {
-	for _, dir := range []string{dir, dir + "/container"} {
-		text, missing := r.files.Read(dir + "/cpuset.cpus")
-		if missing != nil {
-			return set, cmp.Or(err, missing)
-		}
-		if set, err = parseSet(strings.TrimSpace(string(text))); err != nil || !set.IsEmpty() {
-			return set, err
-		}
-		err = errors.New("its cgroup has no set of CPUs")
+func (r *reader) cpus(dir string) (cpuset.CPUSet, error) {
+	text, err := r.files.Read(dir + "/cpuset.cpus")
+	if err != nil {
+		return cpuset.CPUSet{}, err
 	}
-	return set, err
+	if strings.TrimSpace(string(text)) == "" {
+		text, _ = r.files.Read(dir + "/container/cpuset.cpus")
+	}
+	return parseSet(strings.TrimSpace(string(text)))
 }
 
 // maxShares is the most that a container's cgroup may have, and stands for more.
@@ -181,7 +180,6 @@ var records = []string{
 }
 
 func (r *reader) record(id string) (record, error) {
-	var first error
 	for _, format := range slices.Concat([]string{r.at}, records) {
 		if format == "" {
 			continue
@@ -191,9 +189,8 @@ func (r *reader) record(id string) (record, error) {
 			r.at = format
 			return parse(blob)
 		}
-		first = cmp.Or(first, err)
 	}
-	return record{}, fmt.Errorf("its runtime has no record of it: %w", first)
+	return record{}, fmt.Errorf("no record of it can be read in /run")
 }
 
 // spec is what is read of the configuration of a container, as the OCI defines it.

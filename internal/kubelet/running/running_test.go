@@ -131,7 +131,7 @@ func TestUnknown(t *testing.T) {
 		containerd("app"): "no set of CPUs",
 	} {
 		files := node{systemd + "/cgroup.events": "populated 1", systemd + "/cri-containerd-" + app + ".scope/cgroup.events": "populated 1",
-			systemd + "/cri-containerd-" + app + ".scope/cpuset.cpus": "", systemd + "/cri-containerd-" + app + ".scope/container/cpuset.cpus": ""}
+			systemd + "/cri-containerd-" + app + ".scope/cpuset.cpus": "", systemd + "/cri-containerd-" + app + ".scope/container/cpuset.cpus": "0-999999"}
 		if record != "" {
 			files[at+app+"/config.json"] = record
 		}
