@@ -86,7 +86,7 @@ func (o *dumpOptions) run(cmd *cobra.Command, env Env, path string) error {
 		return undecided(fmt.Errorf("%q: %w", path, err))
 	}
 	for i := range texts {
-		if !o.secrets {
+		if !o.secrets && strings.HasPrefix(texts[i].Format, string(kubelet.Allocated)) && strings.HasPrefix(texts[i].Text, "(string)") {
 			texts[i].Text = report.HidePods(texts[i].Text)
 		}
 	}

@@ -210,7 +210,7 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, told *fix, paths []string) er
 		case fault >= 0 && len(releases) == 0:
 			f.Left = "left as it is: " + v.Findings[fault].Message
 		case len(releases) > 0 && slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted }):
-			f.Left = "of another release, and kubelet " + releases[0] + " does not know all that it says"
+			f.Left = "from another release, and kubelet " + releases[0] + " does not know all that it says"
 		}
 		told.Files = append(told.Files, f)
 	}

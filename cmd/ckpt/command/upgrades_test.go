@@ -66,6 +66,7 @@ var upgrades = []situation{
 		reservesTwo(n)
 		n.config["featureGates"] = map[string]any{"CPUManagerPolicyAlphaOptions": true, "NodeSwap": true, "KubeletTracing": true, "EnvFiles": false}
 	}, "--kubelet 1.38"},
+	{"A file of 1.37 that says that it is from 1.38", func(n *madeNode) { n.edit(allocatedFile, `{"data"`, `{"version":"v2","data"`) }, "--kubelet 1.38"},
 	{"The way back to 1.37", func(n *madeNode) { n.written38() }, "--kubelet 1.37"},
 	{"The way back with a feature gate and a field that came with 1.38", func(n *madeNode) {
 		n.written38()
@@ -110,6 +111,7 @@ func TestPasswords(t *testing.T) {
 	const name, password = "DB_PASSWORD", "s3cr3t-in-plain"
 	for _, test := range []struct{ args, wants, not string }{
 		{"verify --root " + root, name + " of default/web-7d9c5b6f4-x2k8p in plain text; only root can read it", password},
+		{"verify -o json --root " + root, `"env-in-plain-text"`, password},
 		{"debug state --as 1.38 " + dir + "/allocated_pods_state", name, password},
 		{"debug state --as 1.38 --show-secrets " + dir + "/allocated_pods_state", password, "****"},
 	} {
@@ -124,17 +126,20 @@ func TestPasswords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	texts := [][]byte{bytes.Replace(blob, []byte("podList"), []byte("podLisu"), 1)}
 	for _, field := range []byte{1, 5} { // of a container: its name, its working directory
 		damaged := bytes.Clone(list)
 		damaged[bytes.Index(list, []byte(name))-4] = field<<3 | 2
+		texts = append(texts, bytes.Replace(blob, pods, []byte(base64.StdEncoding.EncodeToString(damaged)), 1))
+	}
+	for _, text := range texts {
 		file := dir + "/allocated_pods_state"
-		text := bytes.Replace(blob, pods, []byte(base64.StdEncoding.EncodeToString(damaged)), 1)
 		if err := os.WriteFile(file, text, 0o600); err != nil {
 			t.Fatal(err)
 		}
 		for _, args := range []string{"fix --dry-run", "fix --dry-run -o json", "explain", "explain -o json", "diff ../../../testdata/kubelets/allocated/1.38/pod-web.json", "debug dump"} {
 			_, out, errs := run(0, nil, append(strings.Fields(args), file)...)
-			if out += errs; strings.Contains(out, password) || strings.Contains(out, string(pods[:40])) {
+			if out += errs; strings.Contains(out, password) || strings.Contains(out, string(pods[:40])) || strings.Contains(out, "No differences") {
 				t.Errorf("ckpt %s: %s", args, out)
 			}
 		}

@@ -172,12 +172,17 @@ func (o *verifyOptions) answer(cmd *cobra.Command, env Env, w node.Where, severa
 	if o.strict || !text { // which does not show it
 		a.Report = preflight.Explain(*q, a.Answers, n.Circumstances)
 	}
+	copied := w.Archive != nil || w.Root != o.root && !live(w.Root)
+	if !several || !text { // a table has no notes
+		a.Notes = report.PlainEnv(n, copied)
+		a.Report.Findings = append(a.Report.Findings, a.Notes...)
+	}
 	a.Files = slices.Sorted(maps.Keys(q.Files))
 	ctx, cancel := context.WithTimeout(cmd.Context(), cmp.Or(env.Patience, defaultPatience)) // for all releases together
 	defer cancel()
 	for i, answer := range a.Answers {
 		s := report.Start{Node: n, Answer: answer, Planned: planned, Settings: o.set, File: o.file, Flags: flags, Several: several,
-			Copied: w.Archive != nil || w.Root != o.root && !live(w.Root),
+			Copied: copied,
 			Find:   func(q preflight.Question) *remedy.Plan { return fixes(ctx, env, q, answer.Release) }}
 		if several && a.OwnUnknown && text && i < len(a.Answers)-1 {
 			s.Find = nil // people are shown the newest release at most

@@ -28,6 +28,11 @@ type Diff struct {
 // DiffOf compares what two files say.
 func DiffOf(a, b string, old, now kubelet.Verdict, halvesDiffer bool) Diff {
 	d := Diff{schemaVersion, a, b, old.Kind, false, notNil(kubelet.Changes(old.Content, now.Content)), halvesDiffer, old.Content, now.Content}
+	// The whole pods in a corrupt file are not compared, since they are not shown.
+	if len(d.Differences) == 0 && d.Kind == kubelet.Allocated && old.State != now.State && old.Format == now.Format &&
+		!slices.EqualFunc(old.Checksums, now.Checksums, func(x, y kubelet.Checksum) bool { return x.Computed == y.Computed }) {
+		d.Differences = []kubelet.Change{{Path: "pods", Old: string(old.State), New: string(now.State)}}
+	}
 	d.Same = len(d.Differences) == 0 && !halvesDiffer
 	return d
 }
@@ -68,7 +73,7 @@ func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 		}
 	}
 	if same {
-		p.Answer(page.Good, "Both mean the same.")
+		p.Answer(page.Good, "No differences.")
 	}
 	for _, line := range lines {
 		p.Prose(line)

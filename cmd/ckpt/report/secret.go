@@ -80,8 +80,15 @@ func (o Options) redact(key, value string) string {
 const hidden = "********"
 
 // HidePods hides the whole pods in the text of an allocated_pods_state, which hold
-// passwords in plain text.
-func HidePods(text string) string { return pods.ReplaceAllString(text, `${1}"`+hidden+`"`) }
+// passwords in plain text. In a damaged file they may stand under any name, and in pieces.
+func HidePods(text string) string {
+	return encoded.ReplaceAllStringFunc(pods.ReplaceAllString(text, `${1}"`+hidden+`"`), func(run string) string {
+		if isEncoded(run) {
+			return hidden
+		}
+		return run
+	})
+}
 
 var (
 	pods    = regexp.MustCompile(`(?i)("podList"\s*:\s*)("[^"]*"?|\[[^\]]*\]?)`)

@@ -25,7 +25,7 @@ var choices = map[string][]string{
 // configuration words a field that the kubelet refuses, or that does not fit.
 func (s *Start) configuration(p preflight.Problem) problem {
 	file := cmp.Or(s.Node.Source.Place(p.Field).File, node.ConfigFile)
-	correct := instruction{turn: setting, text: "in " + file + " correct " + cmp.Or(p.Field, "what the kubelet refuses")}
+	correct := instruction{turn: setting, text: "in " + file + " correct " + cmp.Or(p.Field, "what the kubelet refuses"), corrects: p.Field}
 	switch {
 	case p.Cause == preflight.GateUnknown || p.Cause == preflight.GateLocked || p.Cause == preflight.GateLacks:
 		return s.gate(p)
@@ -129,7 +129,7 @@ func (s *Start) gate(p preflight.Problem) problem {
 	case p.Gate.Nearest != "":
 		t.cause = "misspelt, and probably meant as " + p.Gate.Nearest
 	case p.Gate.Always:
-		t.cause = "its feature is always on by now"
+		t.cause = "its feature is now always on"
 	case p.Gate.From != "":
 		t.cause = "it came with kubelet " + p.Gate.From
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/kubelet/node"
 	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
@@ -23,6 +24,8 @@ type NodeAnswer struct {
 	// FileVerdicts are the files on their own.
 	Told         []Told
 	FileVerdicts []File
+	// Notes are true of the node whichever kubelet starts.
+	Notes []kubelet.Finding
 	// OwnUnknown: which kubelet the node has could not be found out, so that all
 	// releases are answered for.
 	OwnUnknown bool
@@ -41,7 +44,7 @@ func WriteNode(w io.Writer, form Format, a NodeAnswer, o Options) error {
 		_, err := io.WriteString(w, strings.TrimSpace(ascii(a.Line()))+"\n")
 		return err
 	case Prom:
-		good := family("ckpt_kubelet_good", "Whether a kubelet will start and running pods keep what they hold. The node's own is current.")
+		good := family("ckpt_kubelet_good", "Whether a kubelet will start and running pods keep what they hold. The installed release has current=true.")
 		for _, t := range a.Told {
 			if t.Outcome != Unknown {
 				good.sample(t.Outcome == Good, "release", t.Release, "current", strconv.FormatBool(t.Release == a.Node.Kubelet.Release))
@@ -63,13 +66,19 @@ func (a *NodeAnswer) write(p *page.Page) {
 		p.Answer(page.Caution, "The kubelet's files cannot be read: permission denied.", page.Row{Label: "next", Text: a.Denied})
 		return
 	}
+	var once []page.Row
+	for _, f := range a.Notes {
+		once = append(once, page.Row{Label: "note", Text: f.Message})
+	}
+	if a.OwnUnknown {
+		once = append(once, page.Row{Label: "note", Text: "no kubelet was found on this node: --kubelet names its release"})
+	}
 	for i, t := range a.joined() {
 		if i > 0 {
 			p.Line()
-		} else if a.OwnUnknown {
-			t.Rows = append(t.Rows, page.Row{Label: "note", Text: "no kubelet was found on this node: --kubelet names its release"})
+			once = nil
 		}
-		p.Answer(t.style(), t.subject+t.Sentence, t.Rows...)
+		p.Answer(t.style(), t.subject+t.Sentence, append(t.Rows, once...)...)
 	}
 	if a.Steps {
 		a.steps(p)

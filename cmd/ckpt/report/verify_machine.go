@@ -110,6 +110,8 @@ func (s *Start) reservedCPUs(p preflight.Problem) problem {
 	t.fix = []instruction{s.set("reservedSystemCPUs", strconv.Quote(left.String()))}
 	if p.Field != "" {
 		t.note = "to reserve " + these + ", drain the node first"
+	} else if p.Better != "" && len(p.Pods) > 0 {
+		t.cause, t.general = "without reservedSystemCPUs the kubelet picks the CPUs itself, and it picked "+p.Better+" before", true
 	}
 	return t
 }

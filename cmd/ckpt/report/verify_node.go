@@ -85,6 +85,8 @@ type instruction struct {
 	// known. cpus are those that it turns on.
 	change string
 	cpus   []int
+	// corrects is a field that needs another value, which a person has to choose.
+	corrects string
 	// removes ends text, if there is one line for all that is removed there.
 	removes string
 }
@@ -183,46 +185,16 @@ func (s *Start) Tell() Told {
 		for _, f := range s.Node.Question.Announced(t.Release) {
 			notes = append(notes, f.Message)
 		}
+		if own := s.Node.Kubelet.Release; own != "" && !preflight.WritesEnv.Has(own) && preflight.WritesEnv.Has(t.Release) {
+			notes = append(notes, "kubelet "+t.Release+" writes the environment variables of pods to "+preflight.AllocatedPods+" in plain text, except those from Secrets")
+		}
 	}
 	t.Unseen = unseen != "" && (t.Outcome == Bad || undecided == "")
 	if t.Unseen && t.Outcome == Bad {
 		notes = append(notes, "not checked against the machine: "+unseen)
 	}
-	if file := s.Node.Exposed; file != "" && !s.Copied {
-		notes = append(notes, "every user can read the environment variables of pods in "+file+": sudo chmod 600 "+file)
-	} else if secret := s.plainSecret(); secret != "" {
-		readers := "only root can read it"
-		if s.Copied {
-			readers = "take care who can read this copy"
-		}
-		notes = append(notes, preflight.AllocatedPods+" holds "+secret+" in plain text; "+readers)
-	}
 	t.Rows = rows(all, t.Fix, next, notes)
 	return t
-}
-
-// plainSecret names environment variables that should come from a Secret. The kubelet keeps
-// their values in a file.
-func (s *Start) plainSecret() string {
-	state, _ := s.Node.Question.Content(preflight.AllocatedPods).(*kubelet.AllocatedState)
-	if state == nil {
-		return ""
-	}
-	var all []string
-	for uid, pod := range state.Pods {
-		for name, value := range pod.Env {
-			if looksSecret(name, value) {
-				all = append(all, name+" of "+s.Node.Pods[uid].String())
-			}
-		}
-	}
-	switch len(all) {
-	case 0:
-		return ""
-	case 1:
-		return all[0]
-	}
-	return fmt.Sprintf("%s and %d more", slices.Min(all), len(all)-1)
 }
 
 // rows puts what there is to say of problems in order.
@@ -383,7 +355,7 @@ func (s *Start) remove(field string) instruction {
 func (s *Start) planned(steps []instruction) (lines []instruction) {
 	for _, planned := range s.Settings {
 		field, value, _ := strings.Cut(planned, "=")
-		if slices.ContainsFunc(steps, func(in instruction) bool { return strings.HasPrefix(in.change, field+"=") }) {
+		if slices.ContainsFunc(steps, func(in instruction) bool { return strings.HasPrefix(in.change, field+"=") || in.corrects == field }) {
 			continue
 		}
 		switch {

@@ -234,7 +234,7 @@ func (s *Start) foreign(file string) string {
 	if slices.ContainsFunc(findings, func(f kubelet.Finding) bool { return f.Code == "legacy-checksum-mismatch" }) {
 		return "the part of " + file + " for older kubelets is damaged"
 	}
-	return file + " is of another release"
+	return file + " is from another release"
 }
 
 // backup is the newest one of a missing file that lists all its pods; "": there is none.

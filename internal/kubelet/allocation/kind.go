@@ -107,7 +107,11 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 	case k.Release < 33:
 		held.Containers = made(s.Containers)
 	}
-	held.Pods = changed(s.Pods, func(p Pod) (Pod, bool) {
+	if s.whole && held.whole { // it reads nothing but the list of whole pods
+		held.Pods = maps.Clone(s.Pods)
+		maps.DeleteFunc(held.Pods, func(_ string, p Pod) bool { return p.object == nil })
+	}
+	held.Pods = changed(held.Pods, func(p Pod) (Pod, bool) {
 		known := Pod{ContainerResources: format.Made(p.ContainerResources)}
 		if k.Release >= 35 {
 			known.PodLevelResources = p.PodLevelResources

@@ -48,6 +48,7 @@ func (d *v4) Content() *State {
 		return &State{Pods: d.info.Entries, broken: fmt.Errorf("%sfailed to unmarshal protobuf PodList: %w", wordsV3, err)}
 	}
 	s := &State{Pods: make(map[string]Pod, len(pods)), whole: true, older: d.info.Entries}
+	maps.Copy(s.Pods, d.info.Entries) // the file says it, even if the list lacks a pod
 	for _, object := range pods {
 		uid, pod := object.Object("ObjectMeta").Text("UID"), podOf(object)
 		// In actuated_pods_state, a pod has the resources of its cgroup, even if it did not ask for

@@ -88,9 +88,9 @@ func unknownName(name string, known map[string]string) error {
 		name = field
 	}
 	if near := nearest(name, slices.Sorted(maps.Keys(known))); near != "" {
-		return fmt.Errorf("no kubelet that is asked for has a field or flag %.64q; the nearest is %s", name, near)
+		return fmt.Errorf("the kubelet has no field or flag %.64q; the nearest is %s", name, near)
 	}
-	return fmt.Errorf("no kubelet that is asked for has a field or flag %.64q", name)
+	return fmt.Errorf("the kubelet has no field or flag %.64q", name)
 }
 
 // nearest returns which of the known names is probably meant; "": none is near.

@@ -82,11 +82,11 @@ func TestChange(t *testing.T) {
 		"=1":                             "the field has no name",
 		"reservedMemory=[":               `"[" is not JSON`,
 		"featureGates.A=x":               `"x" is neither true nor false`,
-		"reservedSystemCPU=77":           `no kubelet that is asked for has a field or flag "reservedSystemCPU"; the nearest is reservedSystemCPUs`,
-		"cpu-manager-polcy=none":         `no kubelet that is asked for has a field or flag "cpu-manager-polcy"; the nearest is cpu-manager-policy`,
-		"evictionHrd.memory.available=1": `no kubelet that is asked for has a field or flag "evictionHrd"; the nearest is evictionHard`,
-		"memorySwap.swapBehaviour=x":     `no kubelet that is asked for has a field or flag "memorySwap.swapBehaviour"; the nearest is memorySwap.swapBehavior`,
-		"boot-id-file=x":                 `no kubelet that is asked for has a field or flag "boot-id-file"`,
+		"reservedSystemCPU=77":           `the kubelet has no field or flag "reservedSystemCPU"; the nearest is reservedSystemCPUs`,
+		"cpu-manager-polcy=none":         `the kubelet has no field or flag "cpu-manager-polcy"; the nearest is cpu-manager-policy`,
+		"evictionHrd.memory.available=1": `the kubelet has no field or flag "evictionHrd"; the nearest is evictionHard`,
+		"memorySwap.swapBehaviour=x":     `the kubelet has no field or flag "memorySwap.swapBehaviour"; the nearest is memorySwap.swapBehavior`,
+		"boot-id-file=x":                 `the kubelet has no field or flag "boot-id-file"`,
 		"=":                              "the field has no name",
 	} {
 		if err := s.Change(setting, []string{"1.37"}); err == nil || err.Error() != want {

@@ -34,6 +34,8 @@ var (
 		"drain the node before the kubelet is started"}
 	PodLevelIgnored = Row{"pod-level-resources-ignored", Warning, "the kubelet ignores pod-level resources that %s does not list: %s", "turn off feature gate InPlacePodLevelResourcesVerticalScaling"}
 	Announced       = Row{"change-announced", Info, "kubelet %s is planned to %s", ""}
+	PlainEnv        = Row{"env-in-plain-text", Info, "%s holds %s in plain text; %s", ""}
+	ExposedEnv      = Row{"env-exposed", Warning, "%s holds %s in plain text, and every user can read it: sudo chmod 600 %s*", ""}
 	NoDirectory     = Row{"no-state-directory", Warning, "%s does not exist: nothing was found of what a kubelet leaves behind",
 		"see that this is the node's root, and that --root-dir of --kubelet-flags is the kubelet's; before its first start there is nothing"}
 )

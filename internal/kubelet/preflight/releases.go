@@ -73,6 +73,10 @@ var refusesOldAllocated = kubelet.Span{From: "1.39"}
 
 const allocatedNow = "allocated/v4"
 
+// WritesEnv are the releases that write whole pods to allocated_pods_state, with their
+// environment variables.
+var WritesEnv = kubelet.Span{From: "1.38"}
+
 // believesNone are the releases for which a pod has no pod-level resources if
 // allocated_pods_state has none, though kubelets before them wrote none down.
 var believesNone = kubelet.Span{From: "1.36", To: "1.37"}

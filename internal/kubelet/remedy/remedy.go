@@ -20,7 +20,7 @@ const (
 	Rebuild = "rebuild" // list what the containers that run have
 	Adapt   = "adapt"   // to the machine, the policy, or what a killed kubelet left half-made
 	Salvage = "salvage" // keep what can still be read
-	Renew   = "renew"   // start it anew
+	Renew   = "renew"   // replace it with an empty one
 )
 
 // Plan is what has to change.

@@ -36,7 +36,7 @@ func (s *Step) words(releases []string) string {
 	case Salvage:
 		return "keep what can still be read"
 	case Renew:
-		return "start it anew"
+		return "replace it with an empty one"
 	}
 	for _, c := range s.Changes {
 		if c.Path != "defaultCpuSet" {

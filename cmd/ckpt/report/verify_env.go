@@ -1,0 +1,43 @@
+package report
+
+import (
+	"path"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/node"
+	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/termtext"
+)
+
+// PlainEnv says that a node's file holds the environment variables of pods, and who can read
+// it; nothing if it holds none. The mode of a copy says nothing about the node.
+func PlainEnv(n *node.Node, copied bool) []kubelet.Finding {
+	const file = preflight.AllocatedPods
+	state, _ := n.Question.Content(file).(*kubelet.AllocatedState)
+	if state == nil {
+		return nil
+	}
+	what, secrets := "", []string(nil)
+	for _, pod := range state.Pods {
+		for variable, value := range pod.Env {
+			if what = "environment variables"; looksSecret(variable, value) {
+				namespace, name := pod.Name()
+				secrets = append(secrets, variable+" of "+path.Join(namespace, name))
+			}
+		}
+	}
+	if secrets != nil {
+		what += " such as " + slices.Min(secrets)
+	}
+	switch {
+	case what == "":
+		return nil
+	case copied:
+		return []kubelet.Finding{finding.PlainEnv.At(file, file, what, "keep this copy private")}
+	case n.Exposed != "":
+		return []kubelet.Finding{finding.ExposedEnv.At(file, file, what, termtext.ShellWord(n.Exposed))}
+	}
+	return []kubelet.Finding{finding.PlainEnv.At(file, file, what, "only root can read it")}
+}
