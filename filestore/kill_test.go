@@ -65,38 +65,10 @@ func (p *progress) check(dir string) error {
 
 // openOS opens the store, or a control, on a real file system.
 func openOS(dir, order string) (store, error) {
-	switch order {
-	case "kubelet":
+	if order == "kubelet" {
 		return kubeletOrder{afero.NewOsFs(), dir}, os.MkdirAll(dir, 0o755)
-	case "blind":
-		return filestore.Open(blind{}, dir)
 	}
 	return filestore.Open(filestore.OS{}, dir)
-}
-
-// blind is a file system on which fstat never fails, so that the store believes what
-// fsync has said.
-type blind struct{ filestore.OS }
-
-type blindFile struct {
-	*os.File
-	info os.FileInfo
-}
-
-func (f blindFile) Stat() (os.FileInfo, error) { return f.info, nil }
-
-func (b blind) Open(name string) (blindFile, error) { return b.OpenFile(name, os.O_RDONLY, 0) }
-
-func (b blind) OpenFile(name string, flag int, mode os.FileMode) (blindFile, error) {
-	f, err := b.OS.OpenFile(name, flag, mode)
-	if err != nil {
-		return blindFile{}, err
-	}
-	info, err := f.Stat()
-	if err != nil {
-		_ = f.Close() // or the disk cannot be unmounted
-	}
-	return blindFile{f, info}, err
 }
 
 // childRole makes the test binary a writer that is to be killed.

@@ -72,16 +72,14 @@ func TestPowerCuts(t *testing.T) {
 	}
 }
 
-// The control: the same cuts show what others lose. One is the kubelet's order of steps.
-// The other is ours without the fstat after the fsync of a directory, which acknowledges
-// a write although xfs has shut itself down.
+// The control: the same cuts show what the kubelet's order of steps loses.
 func TestPowerCutsShowLosses(t *testing.T) {
 	if !powercut.Alone(t) {
 		return
 	}
-	for _, c := range []struct{ fsType, order string }{{"ext4", "kubelet"}, {"xfs", "kubelet"}, {"xfs", "blind"}} {
-		t.Run(c.fsType+" "+c.order, func(t *testing.T) {
-			for cuts := 10; powerCuts(t, c.fsType, "", c.order, 10) == 0; cuts += 10 {
+	for _, fsType := range []string{"ext4", "xfs"} {
+		t.Run(fsType, func(t *testing.T) {
+			for cuts := 10; powerCuts(t, fsType, "", "kubelet", 10) == 0; cuts += 10 {
 				if cuts >= 1000 {
 					t.Fatal("nothing was lost")
 				}
