@@ -44,7 +44,8 @@ func TestFixesHelp(t *testing.T) {
 			code, after, _ := run(0, nil, "verify", "--root", dir)
 			_, loses, _ := strings.Cut(strings.Split(after, "\n")[0], " will start")
 			loses = strings.TrimSuffix(strings.TrimPrefix(loses, ", but "), ".")
-			if code != exitGood && !strings.Contains(after, "accepted") && (loses == "" || !strings.Contains(out, loses) && !strings.Contains(out, "\n  cost ")) {
+			announced := strings.Contains(out, loses) || loses == "may move pods to other CPUs" && strings.Contains(out, "pods with exclusive CPUs may get other CPUs")
+			if code != exitGood && !strings.Contains(after, "accepted") && (loses == "" || !announced) {
 				t.Errorf("said:\n%sand then:\n%s", out, after)
 			}
 		})
