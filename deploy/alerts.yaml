@@ -24,9 +24,13 @@ spec:
         summary: Kubelet {{ $labels.release }} will not start on {{ $labels.instance }}, or its pods lose CPUs, memory or devices.
         description: Before you upgrade the node, run "sudo ckpt verify --kubelet {{ $labels.release }}" on it.
     - alert: KubeletStateUnknown
-      expr: time() - node_textfile_mtime_seconds{file=~".*/ckpt.prom"} > 3600 or ckpt_preflight_undecided == 1
-      for: 10m
+      # The file is stale, it has no answer, or no node_exporter finds one.
+      expr: >-
+        time() - node_textfile_mtime_seconds{file=~"(.*/)?ckpt.prom"} > 900
+        or (node_textfile_mtime_seconds{file=~"(.*/)?ckpt.prom"} unless on (instance) ckpt_kubelet_good{current="true"})
+        or absent(node_textfile_mtime_seconds{file=~"(.*/)?ckpt.prom"})
+      for: 45m
       labels: {severity: warning}
       annotations:
-        summary: For an hour, ckpt has not said whether the kubelet on {{ $labels.instance }} will start.
-        description: See the logs of its pod in the DaemonSet ckpt.
+        summary: ckpt gives no answer for the kubelet on {{ or $labels.instance "any node" }}.
+        description: Check that the DaemonSet ckpt runs and that node_exporter reads its directory. "sudo ckpt verify" on the node says what cannot be read.

@@ -11,6 +11,7 @@ spec:
       labels: {app.kubernetes.io/name: ckpt}
     spec:
       automountServiceAccountToken: false
+      nodeSelector: {kubernetes.io/os: linux}
       tolerations: [{operator: Exists}]
       terminationGracePeriodSeconds: 1
       containers:
@@ -28,7 +29,8 @@ spec:
           readOnlyRootFilesystem: true
           capabilities: {drop: [ALL]}
         volumeMounts:
-        - {name: host, mountPath: /host, readOnly: true}
+        # Without propagation, it would keep the volumes of deleted pods mounted.
+        - {name: host, mountPath: /host, readOnly: true, mountPropagation: HostToContainer}
         - {name: metrics, mountPath: /metrics}
       volumes:
       - name: host

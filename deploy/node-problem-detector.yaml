@@ -12,7 +12,7 @@ spec:
         volumeMounts:
         - {name: ckpt, mountPath: /ckpt, readOnly: true}
         - {name: ckpt-config, mountPath: /ckpt-config, readOnly: true}
-        - {name: host, mountPath: /host, readOnly: true}
+        - {name: host, mountPath: /host, readOnly: true, mountPropagation: HostToContainer}
       volumes:
       - {name: ckpt, image: {reference: ghcr.io/kubeckpt/ckpt}}
       - {name: ckpt-config, configMap: {name: ckpt-problem-detector}}
