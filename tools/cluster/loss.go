@@ -152,7 +152,7 @@ func halfway(text []byte, online cpuset.CPUSet) bool {
 		}
 	}
 	if s.MachineState == nil {
-		return !known.Equals(online)
+		return s.DefaultCPUSet != "" && !known.Union(cpuset.New(0)).Equals(online) // a file need not list the reserved CPU
 	}
 	for _, node := range s.MachineState {
 		assigned -= node.NumberOfAssignments

@@ -1,7 +1,7 @@
 # What a node finds as its own. DIR, NAME and so on are filled in.
 etc/systemd/system/kubelet.service: |
   [Service]
-  ExecStart=KUBELET --config=/var/lib/kubelet/config.yaml --kubeconfig=DIR/pki/NAME.conf --node-ip=10.99.NUMBER.2 -v=2
+  ExecStart=KUBELET --config=/var/lib/kubelet/config.yaml --config-dir=/var/lib/kubelet/config.d --kubeconfig=DIR/pki/NAME.conf --node-ip=10.99.NUMBER.2 -v=2
   Restart=always
 
 var/lib/kubelet/config.yaml: |
@@ -30,6 +30,7 @@ var/lib/kubelet/config.yaml: |
   evictionHard: {memory.available: 100Mi}
 
 var/lib/kubelet/manifests/.keep: ''
+var/lib/kubelet/config.d/.keep: ''
 
 var/lib/cni/net.d/10-pods.conflist: |
   {"cniVersion": "1.0.0", "name": "pods", "plugins": [{"type": "ptp", "ipam": {"type": "host-local", "dataDir": "/run/cni",

@@ -12,7 +12,7 @@ import (
 
 // randomTrial is a node with as many pods as fit, and then some: the kubelet turns those
 // away. The same seed and number make the same one.
-func randomTrial(seed, number uint64) trial {
+func randomTrial(seed, number uint64, release string) trial {
 	r := rand.New(rand.NewPCG(seed, number))
 	one := func(from ...int) int { return from[r.IntN(len(from))] }
 	t := trial{
@@ -21,7 +21,15 @@ func randomTrial(seed, number uint64) trial {
 		Static:  map[string]map[string]any{},
 		once:    true,
 	}
+	switch r.IntN(10) {
+	case 0:
+		t.Config = map[string]any{"cpuManagerPolicy": "none"}
+	case 1, 2:
+		t.Config = map[string]any{"topologyManagerPolicy": "best-effort"}
+	}
+	pages := one(0, 0, 256)
 	for range t.Machine.NUMA {
+		t.Machine.Huge2M = append(t.Machine.Huge2M, pages)
 		t.Machine.MemoryKiB = append(t.Machine.MemoryKiB, one(4<<20, 8<<20))
 	}
 	free := t.Machine.NUMA * t.Machine.Cores * t.Machine.Threads
@@ -37,7 +45,11 @@ func randomTrial(seed, number uint64) trial {
 		if r.IntN(5) == 0 {
 			cpus = fmt.Sprint(one(100, 500, 1500)) + "m"
 		}
-		c := map[string]any{"resources": map[string]any{"limits": map[string]any{"cpu": cpus, "memory": memory}}}
+		limits := map[string]any{"cpu": cpus, "memory": memory}
+		if pages > 0 && !ends && r.IntN(2) == 0 {
+			limits["hugepages-2Mi"] = fmt.Sprint(one(2, 100, 300)) + "Mi"
+		}
+		c := map[string]any{"resources": map[string]any{"limits": limits}}
 		switch {
 		case ends:
 			c["command"] = []any{"true"}
@@ -64,6 +76,10 @@ func randomTrial(seed, number uint64) trial {
 		pod["containers"] = containers
 		if before != nil {
 			pod["initContainers"] = before
+		}
+		if r.IntN(10) == 0 && release >= "1.34" {
+			limits := map[string]any{"limits": map[string]any{"cpu": 1, "memory": "64Mi"}}
+			pod = map[string]any{"resources": limits, "containers": []any{map[string]any{"resources": limits}, map[string]any{}}}
 		}
 		if name := fmt.Sprintf("p%d", i); r.IntN(8) == 0 {
 			t.Static[name] = pod

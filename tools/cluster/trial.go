@@ -24,6 +24,10 @@ import (
 // trial is a node with pods, whose kubelet loses its state files.
 type trial struct {
 	Machine *machine.Machine `json:"machine"`
+	// Config are fields of the kubelet's configuration, and Since the first release that
+	// knows them.
+	Config map[string]any `json:"config"`
+	Since  string         `json:"since"`
 	// Static pods are in files on the node, and Pods in the API server: specifications
 	// by name.
 	Static map[string]map[string]any `json:"static"`
@@ -46,13 +50,17 @@ func readTrials() (trials map[string]trial, err error) {
 // random, with one of the kubelets each.
 func (c *cluster) trials(names []string, random int, seed uint64) (all []trial, err error) {
 	add := func(name, kubelet string, t trial) {
-		t.name, t.kubelet = name+", kubelet "+strings.TrimPrefix(filepath.Base(kubelet), "kubelet-"), kubelet
+		t.name, t.kubelet = name+", kubelet "+releaseOf(kubelet), kubelet
+		if releaseOf(kubelet) < t.Since {
+			return
+		}
 		if len(names) == 0 || slices.ContainsFunc(names, func(part string) bool { return strings.Contains(t.name, part) }) {
 			all = append(all, t)
 		}
 	}
 	for i := range random {
-		add(fmt.Sprintf("random-%d-%04d", seed, i), c.binaries[i%len(c.binaries)], randomTrial(seed, uint64(i)))
+		kubelet := c.binaries[i%len(c.binaries)]
+		add(fmt.Sprintf("random-%d-%04d", seed, i), kubelet, randomTrial(seed, uint64(i), releaseOf(kubelet)))
 	}
 	if random == 0 {
 		known, err := readTrials()
@@ -72,6 +80,8 @@ func (c *cluster) trials(names []string, random int, seed uint64) (all []trial, 
 	}
 	return all, err
 }
+
+func releaseOf(kubelet string) string { return strings.TrimPrefix(filepath.Base(kubelet), "kubelet-") }
 
 // try tries trials, several at the same time.
 func (c *cluster) try(names []string, random int, seed uint64) error {
@@ -136,7 +146,13 @@ func (c *cluster) play(number int, t trial) (results []result, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := c.makeNamespace(node); err != nil {
+	config := map[string]any{"kind": "KubeletConfiguration", "apiVersion": "kubelet.config.k8s.io/v1beta1"}
+	maps.Copy(config, t.Config)
+	dropIn, err := yaml.Marshal(config)
+	if err != nil {
+		return nil, err
+	}
+	if err := errors.Join(c.makeNamespace(node), machine.Put(c.path(node, "var/lib/kubelet/config.d/trial.conf"), string(dropIn))); err != nil {
 		return nil, err
 	}
 	if err := c.addNode(number, t.kubelet, string(hardware)); err != nil {

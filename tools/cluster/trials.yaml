@@ -54,14 +54,34 @@ hugepages:
 
 # Some CPUs are the pod's, others are shared.
 classes:
-  pods:
+  pods: &classes
     burstable: {containers: [{resources: {requests: {cpu: 1, memory: 32Mi}}}]}
     exclusive: {containers: [{resources: {limits: {cpu: 2, memory: 32Mi}}}]}
     half: {containers: [{resources: {limits: {cpu: 500m, memory: 32Mi}}}]}
 
 pod-level:
-  pods:
+  pods: &pod-level
     a:
       resources: {limits: {cpu: 2, memory: 64Mi}}
       containers: [{resources: {limits: {cpu: 1, memory: 32Mi}}}, {}]
     b: {containers: [{resources: {limits: {cpu: 1, memory: 32Mi}}}]}
+
+# With this feature gate, such a pod has CPUs and memory of its own.
+pod-level-managers:
+  since: '1.36'
+  config: {featureGates: {PodLevelResourceManagers: true}}
+  pods: *pod-level
+
+pod-level-scope:
+  since: '1.36'
+  config: {featureGates: {PodLevelResourceManagers: true}, topologyManagerPolicy: best-effort, topologyManagerScope: pod}
+  pods: *pod-level
+
+memory-alone:
+  config: {cpuManagerPolicy: none}
+  pods: *classes
+
+strict:
+  since: '1.33'
+  config: {cpuManagerPolicyOptions: {strict-cpu-reservation: 'true'}}
+  pods: *classes
