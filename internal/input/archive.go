@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bytes"
 	"errors"
+	"hash/crc32"
 	"io"
 	"io/fs"
 	"maps"
@@ -29,14 +30,35 @@ func newDirectory() *archived { return &archived{kind: fs.ModeDir, files: map[st
 type archived struct {
 	kind  fs.FileMode
 	data  []byte
-	size  int64 // that the file has in the archive
 	link  string
 	files map[string]*archived // of a directory
-	taken bool                 // see Take
+	// skipped has hashes of the other names in a directory, as there may be millions.
+	skipped map[uint32]struct{}
+	gap     Gap  // why nothing but the name is known
+	taken   bool // see Take
 }
 
-// An entry takes so many bytes beside its content.
-const entryCost = 256
+// An entry takes so many bytes beside its content, and a skipped file so many in all.
+const entryCost, skipCost = 256, 16
+
+// Gap says why a file that is in an archive cannot be read. It completes a sentence that
+// starts with the path.
+type Gap string
+
+func (g Gap) Error() string { return string(g) }
+
+// IsGap reports whether err is about one.
+func IsGap(err error) bool {
+	_, is := errors.AsType[Gap](err)
+	return is
+}
+
+const (
+	errSkipped  Gap = "is not read from an archive: unpack it first"
+	errHardLink Gap = "is a hard link to a file that was not kept in memory: pack with tar --hard-dereference"
+	errSparse   Gap = "is a sparse file: pack without tar --sparse"
+	errShed     Gap = "is in a directory that is too large to read from an archive"
+)
 
 // ErrTaken: the file belongs to a directory that was taken out.
 var ErrTaken = errors.New("comes too late")
@@ -46,63 +68,140 @@ var errBlocked = errors.New("cannot be unpacked: something else has its place")
 // Held is how many bytes of memory it takes.
 func (a *Archive) Held() int { return a.held }
 
-// Add adds what h describes, with what is to be known of its content. Of two files with
-// one name, the last one counts, as if they were unpacked.
-func (a *Archive) Add(h *tar.Header, content []byte) error {
-	entry := &archived{kind: h.FileInfo().Mode().Type(), data: content, size: h.Size}
+// Add adds what h describes, with the content of a file, or the gap in its place. Of two
+// files with one name, the last one counts, as if they were unpacked.
+func (a *Archive) Add(h *tar.Header, content []byte, gap Gap) error {
+	entry := &archived{kind: h.FileInfo().Mode().Type(), data: content, gap: gap}
 	switch h.Typeflag {
 	case tar.TypeDir:
-		return a.add(h.Name, nil)
+		_, err := a.directory(h.Name)
+		return err
 	case tar.TypeSymlink:
-		entry.link = h.Linkname
-	case tar.TypeLink: // another name for a file
-		entry.kind = fs.ModeIrregular
-		if w, err := a.find("/", h.Linkname); err == nil {
-			same := *w.here().(*archived)
-			same.files = nil
-			entry = &same
+		entry.link = strings.Clone(h.Linkname)
+	case tar.TypeLink: // another name for a file, or for a symbolic link
+		if entry = a.member(h.Linkname); entry == nil || entry.files != nil || entry.taken {
+			entry = &archived{gap: errHardLink}
 		}
 	}
-	return a.add(h.Name, entry)
+	in, name := path.Split(clean(h.Name))
+	dir, err := a.directory(in)
+	if dir == nil || name == "" {
+		return err
+	}
+	switch old := dir.files[name]; {
+	case old == nil:
+	case old.taken:
+		return ErrTaken
+	case old.files != nil:
+		return errBlocked
+	default:
+		a.held -= old.cost(name)
+	}
+	dir.files[strings.Clone(name)] = entry
+	a.held += entry.cost(name)
+	return nil
 }
 
-// add puts an entry in its directory. Nil is a directory.
-func (a *Archive) add(name string, entry *archived) error {
+// Unfit says why the content of a file should not be read; "": it may be. A few bytes of
+// an archive can stand for terabytes of sparse files.
+func Unfit(h *tar.Header, limit int64) Gap {
+	switch {
+	case h.Size > limit:
+		return Gap(tooLarge(limit))
+	case h.Typeflag == tar.TypeGNUSparse, h.PAXRecords["GNU.sparse.major"] != "", h.PAXRecords["GNU.sparse.map"] != "":
+		return errSparse
+	}
+	return ""
+}
+
+// Skip notes only that there is a file of this name. Its directory does not list it.
+func (a *Archive) Skip(name string) {
+	in, name := path.Split(name)
+	if dir, _ := a.directory(in); dir != nil {
+		if dir.skipped == nil {
+			dir.skipped = map[uint32]struct{}{}
+		}
+		before := len(dir.skipped)
+		dir.skipped[hash(name)] = struct{}{}
+		a.held += (len(dir.skipped) - before) * skipCost
+	}
+}
+
+func hash(name string) uint32 { return crc32.ChecksumIEEE([]byte(name)) }
+
+// clean makes a path relative to the top, which it cannot leave.
+func clean(name string) string {
+	if !path.IsAbs(name) {
+		name = "/" + name
+	}
+	return path.Clean(name)[1:]
+}
+
+// directory finds or makes one. It is nil without an error if it was shed.
+func (a *Archive) directory(name string) (*archived, error) {
 	dir := a.top
-	for rest := path.Clean("/" + name)[1:]; rest != ""; {
-		part, after, more := strings.Cut(rest, "/")
+	for part, rest := "", clean(name); rest != ""; {
+		part, rest, _ = strings.Cut(rest, "/")
 		next := dir.files[part]
 		switch {
-		case next != nil && next.taken:
-			return ErrTaken
-		case more || entry == nil:
-			if next == nil {
-				next = newDirectory()
-				dir.files[part] = next
-				a.held += entryCost + len(part)
-			}
-			if next.files == nil {
-				return errBlocked
-			}
-		case next != nil && next.files != nil:
-			return errBlocked
-		default:
-			if next != nil {
-				a.held -= next.cost(part)
-			}
-			dir.files[part] = entry
-			a.held += entry.cost(part)
+		case next == nil:
+			next = newDirectory()
+			dir.files[strings.Clone(part)] = next
+			a.held += next.cost(part)
+		case next.taken:
+			return nil, ErrTaken
+		case next.gap == errShed:
+			return nil, nil
+		case next.files == nil:
+			return nil, errBlocked
 		}
-		dir, rest = next, after
+		dir = next
 	}
-	return nil
+	return dir, nil
+}
+
+// member looks a name up without following links; nil: there is none.
+func (a *Archive) member(name string) *archived {
+	at := a.top
+	for part, rest := "", clean(name); rest != ""; {
+		part, rest, _ = strings.Cut(rest, "/")
+		if at = at.files[part]; at == nil {
+			break
+		}
+	}
+	return at
+}
+
+// Shed makes room: the innermost directory with more than half of what is held becomes a
+// gap. It returns its path.
+func (a *Archive) Shed() (name string) {
+	var weigh func(dir *archived, at string) int
+	weigh = func(dir *archived, at string) int {
+		bytes := len(dir.skipped) * skipCost
+		for part, entry := range dir.files {
+			if entry.files == nil {
+				bytes += entry.cost(part)
+			} else {
+				bytes += entryCost + len(part) + weigh(entry, path.Join(at, part))
+			}
+		}
+		if name == "" && (bytes > a.held/2 || dir == a.top) {
+			name, *dir = at, archived{kind: fs.ModeDir, gap: errShed}
+			a.held -= bytes
+		}
+		return bytes
+	}
+	if weigh(a.top, "/"); name == "/" {
+		*a = *NewArchive()
+	}
+	return name
 }
 
 func (a *archived) cost(name string) (bytes int) {
 	for name, entry := range a.files {
 		bytes += entry.cost(name)
 	}
-	return bytes + entryCost + len(name) + len(a.data) + len(a.link)
+	return bytes + entryCost + len(name) + len(a.data) + len(a.link) + len(a.skipped)*skipCost
 }
 
 // Take takes a directory out, into an archive of its own where it has the same path.
@@ -126,13 +225,9 @@ func (a *Archive) Take(name string) *Archive {
 
 // find walks to path as if the directory root of the archive were "/".
 func (a *Archive) find(root, name string) (*walk, error) {
-	top := a.top
-	for part := range strings.SplitSeq(path.Clean("/" + root)[1:], "/") {
-		if part != "" {
-			if top = top.files[part]; top == nil || top.files == nil {
-				return nil, &rootError{root, syscall.ENOENT}
-			}
-		}
+	top := a.member(root)
+	if top == nil || top.files == nil {
+		return nil, &rootError{root, syscall.ENOENT}
 	}
 	w := &walk{way: []step{top}}
 	return w, w.follow(name)
@@ -142,7 +237,15 @@ func (a *archived) mode() fs.FileMode { return a.kind }
 
 func (a *archived) child(name string) (step, error) {
 	if c := a.files[name]; c != nil {
+		if c.gap != "" {
+			return nil, c.gap
+		}
 		return c, nil
+	}
+	if len(a.skipped) > 0 {
+		if _, ok := a.skipped[hash(name)]; ok {
+			return nil, errSkipped
+		}
 	}
 	return nil, syscall.ENOENT
 }
@@ -162,7 +265,7 @@ type archivedFile struct {
 func (f *archivedFile) Close() error { return nil }
 
 func (f *archivedFile) stat() (status, error) {
-	return status{mode: f.of.kind, size: f.of.size}, nil
+	return status{mode: f.of.kind, size: f.Size()}, nil
 }
 
 func (f *archivedFile) list(limit int) (entries []entry, more bool, err error) {
@@ -177,28 +280,54 @@ func (f *archivedFile) list(limit int) (entries []entry, more bool, err error) {
 func (f *archivedFile) child(string) (file, error) { return nil, errors.ErrUnsupported }
 
 // FS is what a Reader finds below a directory of its archive, as a file system.
-func (r *Reader) FS(dir string) (fs.FS, error) {
+func (r *Reader) FS(dir string) (*FS, error) {
 	p, err := r.find(dir)
 	if err != nil {
 		return nil, err
 	}
 	p.close()
-	return archiveFS{r, dir}, nil
+	return &FS{r: r, dir: dir}, nil
 }
 
-type archiveFS struct {
+// FS is a directory in an archive, for one goroutine.
+type FS struct {
+	// Gap is the first that Open has met, for callers whose readers pass over errors.
+	Gap error
 	r   *Reader
 	dir string
 }
 
 // Open implements fs.FS.
-func (a archiveFS) Open(name string) (fs.File, error) {
-	w, err := a.r.Archive.find(a.r.Root, path.Join(a.dir, name))
+func (a *FS) Open(name string) (fs.File, error) {
+	at := path.Join(a.dir, name)
+	w, err := a.r.Archive.find(a.r.Root, at)
 	if err != nil {
+		if a.Gap == nil && IsGap(err) {
+			a.Gap = systemError(at, err)
+		}
 		return nil, &fs.PathError{Op: "open", Path: name, Err: err}
 	}
-	of := w.here().(*archived)
-	return &archivedFSFile{archivedFile{bytes.NewReader(of.data), of}, path.Base(name), slices.Sorted(maps.Keys(of.files))}, nil
+	f := w.here().(*archived).named(path.Base(name))
+	f.left = slices.Sorted(maps.Keys(f.of.files))
+	return f, nil
+}
+
+// Lstat describes a file, or a link itself.
+func (a *FS) Lstat(name string) (fs.FileInfo, error) {
+	in, name := path.Split(path.Join(a.dir, name))
+	w, err := a.r.Archive.find(a.r.Root, in)
+	if err != nil {
+		return nil, err
+	}
+	found, err := w.here().child(name)
+	if err != nil {
+		return nil, err
+	}
+	return found.(*archived).named(name), nil
+}
+
+func (a *archived) named(name string) *archivedFSFile {
+	return &archivedFSFile{archivedFile: archivedFile{bytes.NewReader(a.data), a}, name: name}
 }
 
 // archivedFSFile is an archived file as package fs has it.
@@ -217,7 +346,9 @@ func (f *archivedFSFile) Sys() any                   { return nil }
 
 // Readdirnames lists a directory as *os.File does.
 func (f *archivedFSFile) Readdirnames(n int) (names []string, err error) {
-	if len(f.left) == 0 {
+	if n <= 0 {
+		n = len(f.left)
+	} else if len(f.left) == 0 {
 		return nil, io.EOF
 	}
 	n = min(n, len(f.left))
@@ -225,5 +356,11 @@ func (f *archivedFSFile) Readdirnames(n int) (names []string, err error) {
 	return names, nil
 }
 
-// ReadDir makes it an fs.ReadDirFile; only names are ever asked for.
-func (f *archivedFSFile) ReadDir(int) ([]fs.DirEntry, error) { return nil, errors.ErrUnsupported }
+// ReadDir implements fs.ReadDirFile.
+func (f *archivedFSFile) ReadDir(n int) (entries []fs.DirEntry, err error) {
+	names, err := f.Readdirnames(n)
+	for _, name := range names {
+		entries = append(entries, fs.FileInfoToDirEntry(f.of.files[name].named(name)))
+	}
+	return entries, err
+}

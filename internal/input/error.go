@@ -80,7 +80,10 @@ func systemError(path string, err error) *Error {
 	}
 	e := &Error{Path: path, Err: err}
 	var dangling *danglingError
+	var gap Gap
 	switch {
+	case errors.As(err, &gap):
+		e.Reason, e.Message = IO, string(gap)
 	case errors.As(err, &dangling):
 		e.Reason = DanglingLink
 		e.Message = fmt.Sprintf("leads through a symbolic link to %q, which does not exist", dangling.target)

@@ -104,7 +104,7 @@ func (r *Reader) readOpen(path string, f file, buf []byte) (Contents, error) {
 		return c, err
 	}
 	c.Size, c.Written, c.Public = st.size, st.written, st.public
-	if held, ok := f.(*archivedFile); ok && buf == nil && int64(len(held.of.data)) == st.size && st.size <= r.limit() {
+	if held, ok := f.(*archivedFile); ok && buf == nil && st.size <= r.limit() {
 		c.Bytes = slices.Clip(held.of.data) // which nobody changes
 		return c, nil
 	}
@@ -232,11 +232,15 @@ func (r *Reader) fill(path string, buf []byte, src io.Reader, size int64) ([]byt
 		return buf, nil
 	}
 	e := &Error{Path: path, Reason: TooLarge, Err: syscall.EFBIG}
-	e.Message = fmt.Sprintf("has more than %d bytes, which is the most that is read", limit)
-	if size > limit {
-		e.Message = fmt.Sprintf("has %d bytes, and no file of more than %d is read", size, limit)
-	}
+	e.Message = tooLarge(limit)
 	return buf[:min(len(buf), HeadSize)], e
+}
+
+func tooLarge(limit int64) string {
+	if limit%(1<<20) == 0 {
+		return fmt.Sprintf("is too large: the limit is %d MiB", limit>>20)
+	}
+	return fmt.Sprintf("is too large: the limit is %d bytes", limit)
 }
 
 func (r *Reader) limit() int64 {

@@ -140,7 +140,7 @@ func TestSparseFileIsNotRead(t *testing.T) {
 	}
 	f.Close()
 	c, err := (&Reader{}).ReadFile(path, nil)
-	wantError(t, err, path, TooLarge, "has 1073741824 bytes, and no file of more than 33554432 is read")
+	wantError(t, err, path, TooLarge, "is too large: the limit is 32 MiB")
 	if !errors.Is(err, syscall.EFBIG) {
 		t.Errorf("error %v does not wrap EFBIG", err)
 	}
@@ -160,7 +160,7 @@ func TestLimit(t *testing.T) {
 		case ok && (err != nil || string(c.Bytes) != "12345678"):
 			t.Errorf("limit %d: got %q, %v", limit, c.Bytes, err)
 		case !ok:
-			wantError(t, err, path, TooLarge, "has 8 bytes")
+			wantError(t, err, path, TooLarge, "is too large")
 			if int64(len(c.Bytes)) > limit {
 				t.Errorf("limit %d: got %d bytes", limit, len(c.Bytes))
 			}
@@ -183,7 +183,7 @@ func TestGrowingFile(t *testing.T) {
 	for _, size := range []int64{0, 10, limit} {
 		src := &endless{}
 		b, err := (&Reader{Limit: limit}).fill("f", nil, src, size)
-		wantError(t, err, "f", TooLarge, "has more than 1048576 bytes")
+		wantError(t, err, "f", TooLarge, "the limit is 1 MiB")
 		if src.given != limit+1 || len(b) != HeadSize {
 			t.Errorf("size %d: %d bytes were read and %d kept, want %d and %d", size, src.given, len(b), limit+1, HeadSize)
 		}

@@ -97,7 +97,7 @@ func TestEndlessStdin(t *testing.T) {
 	r := &Reader{Stdin: zero, Limit: 1 << 20}
 	for item := range r.Expand([]string{"-"}) {
 		c, err := item.Load(nil)
-		wantError(t, err, "-", TooLarge, "has more than 1048576 bytes")
+		wantError(t, err, "-", TooLarge, "the limit is 1 MiB")
 		if len(c.Bytes) != HeadSize {
 			t.Errorf("got %d bytes, want the first %d", len(c.Bytes), HeadSize)
 		}

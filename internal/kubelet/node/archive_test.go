@@ -54,15 +54,17 @@ func TestInArchive(t *testing.T) {
 		{"copies of the kubelet's directory", []string{"a/config.yaml", "a/cpu_manager_state", "b/cpu_manager_state", "b/config.yaml"}, "/a /b"},
 		{"without files", []string{"a/var/lib/kubelet/"}, "/a"},
 		{"a node in a node", []string{"a/run/c/var/lib/kubelet/config.yaml", "a/run/c" + state, "a" + state}, "/a"},
-		{"configuration of something else", []string{"a/etc/x/config.yaml", "a" + state, "b/etc/x/config.yaml"}, "/a"},
+		{"the same, packed apart", []string{"a" + state, "b" + state, "a/run/c" + state}, "/b /a"},
+		{"configuration of something else", []string{"a/etc/x/config.yaml", "a" + state, "b/etc/x/config.yaml"}, "/a error"},
 		{"names that lead out", []string{"../../a" + state, "b/../../../c" + state}, "/a /c"},
-		{"no node", []string{"a/cpu_manager_state", "readme"}, ""},
+		{"no node", []string{"a/cpu_manager_state", "readme"}, "error"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var found []string
 			for w, err := range InArchive(Where{}, bytes.NewReader(pack(t, tt.files...))) {
 				if err != nil {
-					t.Fatal(err)
+					found = append(found, "error")
+					continue
 				}
 				found = append(found, w.Root)
 				files := &input.Reader{Archive: w.Archive, Root: w.Root}
@@ -85,7 +87,7 @@ func TestInArchive(t *testing.T) {
 func TestArchivesInARow(t *testing.T) {
 	one := pack(t, "a"+state)
 	n := 0
-	for _, err := range InArchive(Where{}, bytes.NewReader(slices.Concat(one, make([]byte, 10<<9), one, []byte("something else")))) {
+	for _, err := range InArchive(Where{}, bytes.NewReader(slices.Concat(one, make([]byte, 10<<9), one))) {
 		if n++; err != nil {
 			t.Error(err)
 		}
@@ -118,6 +120,9 @@ func TestBadArchive(t *testing.T) {
 		blob       []byte
 	}{
 		{"truncated", "/a /b unexpected EOF", whole[:len(whole)-1024-512+5]},
+		{"cut between files", "/a /b unexpected EOF", whole[:len(whole)-1024]},
+		{"followed by something else", "/a /b /c an archive is followed", slices.Concat(whole, []byte("x"))},
+		{"followed by no node", "/a /b /c no node", slices.Concat(whole, pack(t, "d/etc/hostname"))},
 		{"damaged", "/a archive/tar: invalid tar header", slices.Concat(whole[:2048], bytes.Repeat([]byte("x"), 512))},
 		{"late", `/a /b "/a/etc/hostname" comes long after`, late.Bytes()},
 		{"blocked", `/a "/a/var/lib/kubelet/cpu_manager_state/x/config.yaml" cannot be unpacked`, pack(t, "a"+state, "a"+state+"/x/config.yaml")},
@@ -152,7 +157,7 @@ func TestHugeFile(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := fmt.Sprintf("has %d bytes", size)
+		want := "is too large"
 		if why := n.Circumstances.Unknown.Files["cpu_manager_state"]; !strings.Contains(why, want) {
 			t.Errorf("%q does not say that it %s", why, want)
 		}
@@ -181,5 +186,25 @@ func TestSos(t *testing.T) {
 		if want := (Kubelet{Release: "1.36", Version: "v1.36.3"}); n.Kubelet != want {
 			t.Errorf("%s: the kubelet is %+v, want %+v", list, n.Kubelet, want)
 		}
+	}
+}
+
+// TestHugeNode: a node that is too large does not hide the next one.
+func TestHugeNode(t *testing.T) {
+	var parts []io.Reader
+	for i := range maxHeld>>20 + 10 {
+		var head bytes.Buffer
+		if err := tar.NewWriter(&head).WriteHeader(&tar.Header{Name: fmt.Sprint("all/a/etc/x/", i), Size: 1 << 20}); err != nil {
+			t.Fatal(err)
+		}
+		parts = append(parts, &head, io.LimitReader(zeros{}, 1<<20))
+	}
+	parts = append(parts, bytes.NewReader(pack(t, "all/a"+state, "all/b"+state)))
+	got := ""
+	for w, err := range InArchive(Where{}, io.MultiReader(parts...)) {
+		got += fmt.Sprintln(w.Root, err)
+	}
+	if got != " \"/all/a/etc/x\" was skipped: the limit for a node is 64 MiB\n/all/a <nil>\n/all/b <nil>\n" {
+		t.Error(got)
 	}
 }

@@ -69,7 +69,7 @@ func (r *reader) readMain() {
 	}
 	name := cmp.Or(r.Config, r.Source.Line.Config, ConfigFile)
 	read := r.read
-	if name != ConfigFile {
+	if name != ConfigFile && (r.Config != "" || r.Where.Flags != nil) { // what a copy names is never a file of this machine
 		read = r.readNamed
 	}
 	blob, err := read(name)
@@ -157,18 +157,15 @@ var errNoDirectory = errors.New("not a directory")
 // dropIns walks as a kubelet does: what ends in .conf and is no directory counts,
 // whatever it is; a link to a directory is not followed.
 func (r *reader) dropIns(dir string) (names []string, err error) {
-	if r.Archive != nil {
-		all, err := r.files.Names(dir)
-		for _, name := range all {
-			if path.Ext(name) == ".conf" {
-				names = append(names, path.Join(dir, name))
-			}
-		}
-		return names, err
-	}
 	tree, top := os.DirFS(dir), "."
 	lstat := func(string) (fs.FileInfo, error) { return os.Lstat(dir) }
-	if r.Root != "" {
+	if r.Archive != nil {
+		root, err := r.files.FS("/")
+		if err != nil {
+			return nil, err
+		}
+		tree, top, lstat = root, inside(dir), root.Lstat
+	} else if r.Root != "" {
 		root, err := os.OpenRoot(r.Root)
 		if err != nil {
 			return nil, walkError(r.Root, err)

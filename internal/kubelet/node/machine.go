@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -28,7 +29,7 @@ func (r *reader) readMachine() error {
 		return nil
 	}
 	m, err := ReadMachine(r.Where)
-	if err != nil && r.Where.Machine != "" {
+	if err != nil && r.Where.Machine != "" || input.IsGap(err) {
 		return err
 	}
 	r.Node.Machine, r.MachineErr = m, err
@@ -67,6 +68,7 @@ func ReadMachine(w Where) (m Machine, err error) {
 		proc, err2 := files.FS("/proc")
 		if err = errors.Join(err, err2); err == nil {
 			m.Reading, err = sysfs.Read(sys, proc)
+			err = cmp.Or(proc.Gap, sys.Gap, err)
 		}
 		return m, err
 	}

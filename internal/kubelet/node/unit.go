@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/input"
 	"github.com/kubeckpt/ckpt/internal/kubelet/config"
 	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
 	"github.com/kubeckpt/ckpt/internal/rewrite"
@@ -40,16 +41,24 @@ var unitDirs = []string{"/etc/systemd/system", "/run/systemd/system", "/usr/loca
 // unit reads kubelet.service and its drop-in files.
 func (r *reader) unit() (u unit) {
 	const name = "kubelet.service"
+	// Any of these files may be missing, but one that is there may have any flag.
+	check := func(err error) {
+		if input.IsGap(err) && r.Where.Flags == nil {
+			r.ConfigErr = cmp.Or(r.ConfigErr, err)
+		}
+	}
 	var files []string
 	for _, dir := range unitDirs {
-		if _, err := r.read(dir + "/" + name); err == nil {
+		if _, err := r.read(dir + "/" + name); err == nil || input.IsGap(err) {
 			files = append(files, dir+"/"+name)
 			break
 		}
 	}
 	dropIns := map[string]string{}
 	for _, dir := range unitDirs {
-		for _, f := range r.names(dir + "/" + name + ".d") {
+		names, err := r.files.Names(r.place(dir + "/" + name + ".d"))
+		check(err)
+		for _, f := range names {
 			if dropIns[f] == "" && strings.HasSuffix(f, ".conf") {
 				dropIns[f] = dir + "/" + name + ".d/" + f
 			}
@@ -60,7 +69,8 @@ func (r *reader) unit() (u unit) {
 	}
 	start, env, fromFiles := "", map[string]string{}, map[string]string{}
 	for _, f := range files {
-		blob, _ := r.read(f)
+		blob, err := r.read(f)
+		check(err)
 		u.files = append(u.files, config.File{Name: f, Bytes: blob})
 		text := strings.ReplaceAll(string(blob), "\\\n", " ")
 		for key, value := range assignments(text) {
@@ -74,7 +84,8 @@ func (r *reader) unit() (u unit) {
 					env[name] = value
 				}
 			case "EnvironmentFile":
-				blob, _ := r.read(strings.TrimPrefix(value, "-"))
+				blob, err := r.read(strings.TrimPrefix(value, "-"))
+				check(err)
 				u.files = append(u.files, config.File{Name: strings.TrimPrefix(value, "-"), Bytes: blob})
 				for name, value := range assignments(string(blob)) {
 					l, _ := config.Words(value)
@@ -179,8 +190,11 @@ func (r *reader) version(name string) string {
 		return ""
 	}
 	defer f.Close()
-	return version(f)
+	return version(io.LimitReader(f, maxBinary))
 }
+
+// maxBinary is several times the size of any kubelet.
+const maxBinary = 1 << 30
 
 func version(f io.Reader) string {
 	// The linker ends it, and what is before it, with a zero byte.
