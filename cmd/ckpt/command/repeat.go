@@ -2,12 +2,18 @@ package command
 
 import (
 	"bytes"
+	"crypto/rand"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/termtext"
 )
 
 // repeat says where an answer is written, and how often it is given.
@@ -18,12 +24,22 @@ type repeat struct {
 
 func (r *repeat) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&r.file, "write", "", "write the answer to `FILE`, all at once, instead of printing it")
-	cmd.Flags().DurationVar(&r.every, "every", 0, "answer again after each `TIME`, such as 5m, until interrupted")
+	cmd.Flags().DurationVar(&r.every, "every", 0, "repeat the check at this `INTERVAL`, such as 5m, until interrupted")
 }
 
 // run calls answer once, or again and again. Then only what keeps it from answering at
 // all is an error: a bad answer is one.
-func (r *repeat) run(cmd *cobra.Command, answer func() error) error {
+func (r *repeat) run(cmd *cobra.Command, paths []string, forPeople bool, answer func() error) error {
+	stdin := slices.Contains(paths, input.Stdin)
+	for _, name := range []string{"config", "containers", "machine", "pods"} {
+		stdin = stdin || cmd.Flag(name).Value.String() == input.Stdin
+	}
+	switch {
+	case r.every < 0:
+		return errors.New("--every cannot be negative")
+	case r.every > 0 && stdin:
+		return errors.New("--every cannot be used with standard input, which can be read only once")
+	}
 	out := cmd.OutOrStdout()
 	for {
 		var text bytes.Buffer
@@ -36,12 +52,15 @@ func (r *repeat) run(cmd *cobra.Command, answer func() error) error {
 		if err != nil && !errors.As(err, &code) {
 			return err // the command line is wrong
 		}
-		if r.file != "" {
+		if text.Len() == 0 && err != nil && forPeople { // an old answer must not pass for a new one
+			fmt.Fprintf(&text, "No answer: %s\n", termtext.Sanitize(err.Error()))
+		}
+		if r.file != "" && text.Len() > 0 {
 			if err := replace(r.file, text.Bytes()); err != nil {
 				return undecided(err)
 			}
 		}
-		if r.every <= 0 {
+		if r.every == 0 {
 			return err
 		}
 		if code != nil && code.err != nil {
@@ -58,8 +77,18 @@ func (r *repeat) run(cmd *cobra.Command, answer func() error) error {
 // replace writes a file that others read at any time, and that may be lost with the
 // power.
 func replace(name string, text []byte) error {
-	draft := filepath.Join(filepath.Dir(name), "."+filepath.Base(name)+".draft")
-	if err := os.WriteFile(draft, text, 0o644); err != nil {
+	if info, err := os.Lstat(name); err == nil && !info.Mode().IsRegular() {
+		return fmt.Errorf("--write: %q is not a regular file", name)
+	}
+	// Not os.CreateTemp, whose files other users cannot read.
+	draft := filepath.Join(filepath.Dir(name), ".ckpt-"+rand.Text())
+	f, err := os.OpenFile(draft, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	if err != nil {
+		return err
+	}
+	defer os.Remove(draft)
+	_, err = f.Write(text)
+	if err := errors.Join(err, f.Close()); err != nil {
 		return err
 	}
 	return os.Rename(draft, name)

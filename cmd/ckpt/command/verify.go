@@ -46,7 +46,7 @@ Exit codes: 0 yes; 1 no; 2 wrong usage; 3 unknown.`,
   ckpt verify nodes.tar.gz
   ckpt verify cpu_manager_state`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.repeat.run(cmd, func() error { return o.run(cmd, env, args) })
+			return o.repeat.run(cmd, args, o.output == string(report.Text), func() error { return o.run(cmd, env, args) })
 		},
 	}
 	o.addFlags(cmd)
