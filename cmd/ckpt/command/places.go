@@ -10,10 +10,13 @@ import (
 	"iter"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/input"
 	"github.com/kubeckpt/ckpt/internal/kubelet/node"
 	"github.com/kubeckpt/ckpt/internal/sniff"
@@ -28,7 +31,7 @@ type places struct {
 	read atomic.Int64
 }
 
-// place is a node, or why no more can be found.
+// place is a node, or why some may be missing.
 type place struct {
 	node.Where
 	name string // of the node, if it does not tell
@@ -47,51 +50,23 @@ func here(nodes ...node.Where) iter.Seq[place] {
 	}
 }
 
-// findNodes returns the nodes in directories and archives; nil if paths have something
-// else.
-func findNodes(cmd *cobra.Command, where node.Where, paths []string) (*places, error) {
-	p := &places{}
-	var all []iter.Seq[place]
-	known := true
+// findNodes returns the nodes in directories and archives; nil if there are none, or if
+// paths have single state files.
+func findNodes(cmd *cobra.Command, where node.Where, paths []string) *places {
+	f := &finder{places: &places{}, cmd: cmd, where: where, files: node.Reader(where.Root, nil)}
 	for _, at := range paths {
-		if at != input.Stdin {
-			if nodes := node.Find(where, at); nodes != nil {
-				all = append(all, here(nodes...))
-				continue
-			}
+		if !f.add(at) {
+			return nil
 		}
-		src, err := openPath(cmd, where.Root, at)
-		if err != nil {
-			return nil, nil // its answer is that of a file
-		}
-		in, looks := lookInto(src)
-		if at == input.Stdin {
-			cmd.SetIn(in)
-		} else {
-			src.Close()
-		}
-		switch looks {
-		case sniff.Tar:
-		case sniff.XZ, sniff.Zstd, sniff.Bzip2:
-			if len(paths) == 1 {
-				return nil, compressed(at, looks)
-			}
-			return nil, nil
-		default:
-			return nil, nil
-		}
-		if info, err := os.Stat(at); err == nil && at != input.Stdin && where.Root == "" {
-			p.size += info.Size()
-		} else {
-			known = false
-		}
-		all = append(all, p.archive(cmd, where, at))
 	}
-	if !known {
-		p.size = 0
+	if !f.some {
+		return nil
 	}
-	p.all = func(yield func(place) bool) {
-		for _, some := range all {
+	if f.unsized {
+		f.size = 0
+	}
+	f.all = func(yield func(place) bool) {
+		for _, some := range f.parts {
 			for one := range some {
 				if !yield(one) {
 					return
@@ -99,7 +74,102 @@ func findNodes(cmd *cobra.Command, where node.Where, paths []string) (*places, e
 			}
 		}
 	}
-	return p, nil
+	return f.places
+}
+
+// finder collects places.
+type finder struct {
+	*places
+	cmd     *cobra.Command
+	where   node.Where
+	files   *input.Reader
+	parts   []iter.Seq[place]
+	some    bool // a node or an archive was found
+	unsized bool // the size of an archive is unknown
+}
+
+func (f *finder) fail(err error) {
+	if err != nil {
+		f.parts = append(f.parts, slices.Values([]place{{err: err}}))
+	}
+}
+
+// add adds an argument. It reports false for one that stands for single state files.
+func (f *finder) add(at string) bool {
+	if at == input.Stdin {
+		return f.file(at)
+	}
+	nodes, rest := node.FindAll(f.where, at)
+	switch {
+	case nodes != nil:
+		f.parts, f.some = append(f.parts, here(nodes...)), true
+	case rest == nil:
+		return f.file(at)
+	case slices.ContainsFunc(rest, f.single):
+		return false
+	case !slices.ContainsFunc(rest, node.IsArchive):
+		f.fail(fmt.Errorf("%q was not checked: it has no var/lib/kubelet", at))
+		return true
+	}
+	for _, other := range rest {
+		if node.IsArchive(other) {
+			f.file(other)
+		} else {
+			f.fail(node.Incomplete(f.files, other))
+		}
+	}
+	return true
+}
+
+// single reports whether a file may be a state file.
+func (f *finder) single(at string) bool {
+	looks, _ := f.look(at)
+	return !node.IsArchive(at) && (looks == sniff.JSON || kubelet.KindOfName(at) != "")
+}
+
+// file is add for a file.
+func (f *finder) file(at string) bool {
+	switch looks, err := f.look(at); {
+	case err != nil:
+		f.fail(err)
+	case looks == sniff.Tar:
+		if info, err := os.Stat(at); err == nil && at != input.Stdin && f.where.Root == "" {
+			f.size += info.Size()
+		} else {
+			f.unsized = true
+		}
+		f.parts, f.some = append(f.parts, f.archive(f.cmd, f.where, at)), true
+	case looks == sniff.XZ, looks == sniff.Zstd, looks == sniff.Bzip2:
+		f.some = true
+		f.fail(compressed(at, looks))
+	case f.single(at):
+		return false
+	default:
+		f.fail(fmt.Errorf("%s is not a tar archive", called(at)))
+	}
+	return true
+}
+
+// look says what a file looks like. Standard input can still be read from its start.
+func (f *finder) look(at string) (looks sniff.Kind, err error) {
+	src, err := openPath(f.cmd, f.where.Root, at)
+	if err != nil {
+		return looks, err
+	}
+	defer src.Close()
+	in, looks := lookInto(src)
+	if at == input.Stdin {
+		f.cmd.SetIn(in)
+	}
+	return looks, nil
+}
+
+// called is a path in a message.
+func called(at string) string {
+	if at == input.Stdin {
+		return "standard input"
+	}
+	return strconv.Quote(at)
 }
 
 // compressed says how to read what is compressed.
@@ -147,12 +217,8 @@ func (p *places) archive(cmd *cobra.Command, where node.Where, at string) iter.S
 		in := bufio.NewReaderSize(&counted{src, &p.read}, 1<<16)
 		var unzipped io.Reader = in
 		if magic, _ := in.Peek(2); sniff.Guess(magic) == sniff.Gzip {
-			if unzipped, err = gzip.NewReader(in); err != nil {
-				yield(place{err: fmt.Errorf("%q: %w", at, err)})
-				return
-			}
+			unzipped = &unzipper{in: in, err: io.EOF}
 		}
-		some := false
 		where.Root = ""
 		for w, err := range node.InArchive(where, unzipped) {
 			one := place{Where: w, name: filepath.Base(w.Root)}
@@ -161,19 +227,46 @@ func (p *places) archive(cmd *cobra.Command, where node.Where, at string) iter.S
 			}
 			switch {
 			case errors.Is(err, io.ErrUnexpectedEOF):
-				one.err = fmt.Errorf("%q is truncated: there may have been more nodes", at)
+				one.err = fmt.Errorf("%s is truncated: there may have been more nodes", called(at))
+			case errors.Is(err, gzip.ErrChecksum):
+				one.err = fmt.Errorf("%s is damaged, so its answers may be wrong: %w", called(at), err)
 			case err != nil:
-				one.err = fmt.Errorf("%q: %w", at, err)
+				one.err = fmt.Errorf("%s: %w", called(at), err)
 			}
-			some = true
 			if !yield(one) {
 				return
 			}
 		}
-		if !some {
-			yield(place{err: fmt.Errorf("%q has no node in it, which is a directory with var/lib/kubelet", at)})
+	}
+}
+
+// unzipper reads gzip files in a row. Unlike package gzip, it allows the zeros with which
+// bsdtar pads what it writes to a pipe.
+type unzipper struct {
+	in  *bufio.Reader
+	z   gzip.Reader
+	err error // io.EOF: between two files
+}
+
+func (u *unzipper) Read(p []byte) (n int, err error) {
+	for u.err == io.EOF {
+		next, err := u.in.Peek(1)
+		if err != nil {
+			return 0, err
+		}
+		if next[0] == 0 {
+			u.in.Discard(1)
+		} else if u.err = u.z.Reset(u.in); u.err == gzip.ErrHeader {
+			u.err = node.ErrTrailing
+		}
+		u.z.Multistream(false)
+	}
+	if u.err == nil {
+		if n, u.err = u.z.Read(p); u.err == io.EOF {
+			return n, nil
 		}
 	}
+	return n, u.err
 }
 
 // counted counts what is read.

@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
+
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 )
 
 // progress tells a person at a terminal how far a long run is. The nil progress
@@ -51,7 +54,8 @@ func (p *progress) step() {
 	if part := p.part(p.done); part > 0 {
 		left = fmt.Sprintf(", %v left", time.Duration(float64(spent)*(1/part-1)).Round(time.Second))
 	}
-	fmt.Fprintf(p.w, "\r%d %s, %.0f/s%s\x1b[K", p.done, p.what, float64(p.done)/spent.Seconds(), left)
+	count := page.Count(p.done, strings.TrimSuffix(p.what, "s"), p.what)
+	fmt.Fprintf(p.w, "\r%s, %.0f/s%s\x1b[K", count, float64(p.done)/spent.Seconds(), left)
 }
 
 // clear makes room for other output.

@@ -98,11 +98,8 @@ func (o *verifyOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 	if len(paths) == 0 {
 		return o.nodes(cmd, env, &places{all: here(where)}, format)
 	}
-	found, err := findNodes(cmd, where, paths)
-	switch {
-	case err != nil:
-		return undecided(err)
-	case found == nil || o.kind+o.policy != "":
+	found := findNodes(cmd, where, paths)
+	if found == nil || o.kind+o.policy != "" {
 		return o.loose(cmd, env, paths, format)
 	}
 	return o.nodes(cmd, env, found, format)

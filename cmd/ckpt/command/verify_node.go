@@ -44,7 +44,8 @@ func (o *verifyOptions) nodes(cmd *cobra.Command, env Env, found *places, format
 	show := o.display.options(env)
 	several := report.NewNodes(cmd.OutOrStdout(), format, show)
 	code, many, some := exitGood, false, false
-	var unread error // the last archive that was not read to its end
+	var unread error // about the last part of the input that could not be read
+	var only report.NodeAnswer
 	shown := newProgress(cmd.ErrOrStderr(), env.Getenv, "nodes", found.part)
 	defer shown.clear()
 	for r, err := range inOrder(cmd.Context(), counting(found.all), workers(), judge) {
@@ -68,10 +69,9 @@ func (o *verifyOptions) nodes(cmd *cobra.Command, env Env, found *places, format
 		}
 		code, some = worse(code, o.code(r.answer)), true
 		if many = r.several; many {
-			err = several.Add(r.answer)
+			err = several.Add(r.answer, r.name)
 		} else {
-			r.answer.Steps = o.steps
-			err = report.WriteNode(cmd.OutOrStdout(), format, r.answer, show)
+			only = r.answer
 		}
 		if err != nil {
 			return undecided(err)
@@ -81,11 +81,16 @@ func (o *verifyOptions) nodes(cmd *cobra.Command, env Env, found *places, format
 	if !some {
 		return o.tellUndecided(cmd, format, undecided(unread))
 	}
+	shown.clear()
 	if many {
-		shown.clear()
-		if err := several.Close(); err != nil {
-			return undecided(err)
-		}
+		err = several.Close(unread)
+	} else {
+		only.Steps = o.steps
+		only.Partial(unread)
+		err = report.WriteNode(cmd.OutOrStdout(), format, only, show)
+	}
+	if err != nil {
+		return undecided(err)
 	}
 	if unread != nil {
 		return &exitError{code, unread}
@@ -160,7 +165,7 @@ func (o *verifyOptions) answer(cmd *cobra.Command, env Env, w node.Where, severa
 	if own == "" && n.Absent() && w.Releases == nil {
 		return a, undecided(fmt.Errorf("there is no kubelet: %s does not exist", n.HostDir))
 	}
-	planned := len(o.set) > 0 || len(w.Releases) > 0 && (own != "" && !slices.Equal(q.Releases, []string{own}) || own == "" && n.Kubelet.Running)
+	named := len(w.Releases) > 0 && (own != "" || n.Kubelet.Running)
 	if w.Releases == nil && own != "" {
 		q.Releases = []string{own}
 	}
@@ -181,9 +186,10 @@ func (o *verifyOptions) answer(cmd *cobra.Command, env Env, w node.Where, severa
 	ctx, cancel := context.WithTimeout(cmd.Context(), cmp.Or(env.Patience, defaultPatience)) // for all releases together
 	defer cancel()
 	for i, answer := range a.Answers {
-		s := report.Start{Node: n, Answer: answer, Planned: planned, Settings: o.set, File: o.file, Flags: flags, Several: several,
-			Copied: copied,
-			Find:   func(q preflight.Question) *remedy.Plan { return fixes(ctx, env, q, answer.Release) }}
+		s := report.Start{Node: n, Answer: answer, Settings: o.set, File: o.file, Flags: flags, Several: several,
+			Planned: len(o.set) > 0 || named && answer.Release != own,
+			Copied:  copied,
+			Find:    func(q preflight.Question) *remedy.Plan { return fixes(ctx, env, q, answer.Release) }}
 		if several && a.OwnUnknown && text && i < len(a.Answers)-1 {
 			s.Find = nil // people are shown the newest release at most
 		}

@@ -2,11 +2,13 @@ package report
 
 import (
 	"cmp"
+	"fmt"
 	"io"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 )
 
@@ -19,6 +21,7 @@ type Nodes struct {
 	json jsonArray
 
 	all, unseen         int        // nodes, and those of which only /sys is missing
+	stateless           int        // good nodes without state files
 	stop, lose, unknown [][]string // rows
 }
 
@@ -27,8 +30,8 @@ func NewNodes(w io.Writer, form Format, o Options) *Nodes {
 	return &Nodes{w: w, form: form, o: o, json: jsonArray{w: w}}
 }
 
-// Add is called for each node.
-func (n *Nodes) Add(a NodeAnswer) error {
+// Add is called for each node, with the name of its directory or archive.
+func (n *Nodes) Add(a NodeAnswer, place string) error {
 	switch n.form {
 	case Text:
 	case JSON:
@@ -40,12 +43,18 @@ func (n *Nodes) Add(a NodeAnswer) error {
 	t := a.worst()
 	if a.OwnUnknown {
 		if slices.ContainsFunc(a.Told, func(other Told) bool { return other.Outcome != t.Outcome }) {
-			t = Told{Outcome: Unknown, Problems: []string{"its kubelet was not found, and not all releases will start: --kubelet names one"}}
+			t = Told{Outcome: Unknown, Problems: []string{"the answer depends on the kubelet's release: name it with --kubelet"}}
 		}
 		t.Release = "?"
 	}
-	row := []string{a.Name, t.Release, cmp.Or(strings.Join(t.Problems, ", and "), a.Undecided), strings.Join(t.Fix, "; then ")}
+	name := a.Name
+	if !strings.Contains(strings.ToLower(place), strings.ToLower(name)) { // host names need not be unique
+		name += " (" + place + ")"
+	}
+	row := []string{name, t.Release, cmp.Or(strings.Join(t.Problems, ", and "), a.Undecided), strings.Join(t.Fix, "; then ")}
 	switch {
+	case t.Outcome == Good && len(a.Files) == 0:
+		n.stateless++
 	case t.Outcome == Good:
 	case t.Outcome == Unknown && t.Unseen:
 		n.unseen++
@@ -59,8 +68,29 @@ func (n *Nodes) Add(a NodeAnswer) error {
 	return nil
 }
 
-// Close writes what is left to say.
-func (n *Nodes) Close() error {
+const partial = "not all of the input could be read"
+
+// Partial adds to an answer that some of the input could not be read, unless why is nil.
+func (a *NodeAnswer) Partial(why error) {
+	if why == nil {
+		return
+	}
+	for i, t := range a.Told {
+		a.Told[i].Sentence = strings.TrimSuffix(t.Sentence, ".") + "; " + partial + "."
+	}
+	a.Undecided = why.Error()
+	a.Report.Findings = append(a.Report.Findings, kubelet.Finding{Code: "start-undecided", Severity: kubelet.SeverityWarning, Message: a.Undecided})
+}
+
+// Close writes what is left to say. Unread is why some nodes may be missing, or nil.
+func (n *Nodes) Close(unread error) error {
+	if unread != nil && n.form != Text {
+		var rest NodeAnswer
+		rest.Partial(unread)
+		if err := n.Add(rest, ""); err != nil {
+			return err
+		}
+	}
 	switch n.form {
 	case Text:
 	case JSON:
@@ -68,23 +98,7 @@ func (n *Nodes) Close() error {
 	default:
 		return nil
 	}
-	of := strconv.Itoa(n.all) + " kubelets"
-	var parts []string
-	add := func(n int, text string) {
-		if n > 0 {
-			parts = append(parts, strconv.Itoa(n)+text)
-		}
-	}
-	add(len(n.stop), " of "+of+" will not start")
-	if good := n.all - len(n.stop) - len(n.lose) - len(n.unknown) - n.unseen; good == n.all {
-		parts = append(parts, "all "+of+" will start; all pods keep what they hold")
-	} else if len(n.stop) == 0 {
-		add(good, " of "+of+" will start, and all their pods keep what they hold")
-	}
-	add(len(n.lose), " will start, but pods may lose something")
-	add(n.unseen, " unknown, for lack of /sys")
-	add(len(n.unknown), " could not be judged")
-	sentence := strings.Join(parts, "; ") + "."
+	sentence := n.summary(unread == nil)
 	p := page.New(n.o.Width, n.o.Color)
 	p.Prose(strings.ToUpper(sentence[:1]) + sentence[1:])
 	table := page.Table{Columns: "llll"}
@@ -100,4 +114,45 @@ func (n *Nodes) Close() error {
 	}
 	_, err := p.WriteTo(n.w)
 	return err
+}
+
+// summary counts the nodes by their answers. Only of the whole input does it say "all".
+func (n *Nodes) summary(whole bool) string {
+	var parts []string
+	add := func(n int, text string) {
+		if n > 0 {
+			parts = append(parts, strconv.Itoa(n)+text)
+		}
+	}
+	kubelets := func(some int) string {
+		switch {
+		case some < n.all || !whole:
+			return fmt.Sprintf("%d of %d kubelets", some, n.all)
+		case some == 2:
+			return "both kubelets"
+		}
+		return fmt.Sprintf("all %d kubelets", some)
+	}
+	switch good := n.all - len(n.stop) - len(n.lose) - len(n.unknown) - n.unseen; {
+	case len(n.stop) > 0:
+		add(len(n.stop), fmt.Sprintf(" of %d kubelets will not start", n.all))
+	case n.stateless > 0:
+		parts = append(parts, kubelets(good)+" will start")
+	case good == n.all && whole:
+		parts = append(parts, kubelets(good)+" will start; all pods keep what they hold")
+	case good > 0:
+		parts = append(parts, kubelets(good)+" will start, and all their pods keep what they hold")
+	case n.unseen > 0 && len(n.lose) == 0:
+		parts = append(parts, kubelets(n.unseen)+" will accept their files if these fit the machine")
+	}
+	if n.stateless > 0 {
+		parts = append(parts, page.Count(n.stateless, "has", "have")+" no state files")
+	}
+	add(len(n.lose), " will start, but pods may lose something")
+	add(n.unseen, " unknown, for lack of /sys")
+	add(len(n.unknown), " could not be judged")
+	if !whole {
+		parts = append(parts, partial)
+	}
+	return strings.Join(parts, "; ") + "."
 }

@@ -221,9 +221,15 @@ func writeJSON(w io.Writer, value any, indent bool) error {
 	return enc.Encode(value)
 }
 
-// worst is the answer that counts most, of the newest release that has it.
+// worst is the answer that counts most: of the node's own release if that has it, or else
+// of the newest.
 func (a *NodeAnswer) worst() Told {
 	for _, worst := range []Outcome{Bad, Unknown, Good} {
+		for _, t := range a.Told {
+			if t.Outcome == worst && a.Node != nil && t.Release == a.Node.Kubelet.Release {
+				return t
+			}
+		}
 		for _, t := range slices.Backward(a.Told) {
 			if t.Outcome == worst {
 				return t

@@ -1,0 +1,76 @@
+package command
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+// shell runs a script in a new working directory with the nodes all/a and all/b, which are
+// good, and bad. In it, "unit LINE..." gives all/a a kubelet.service.
+func shell(t *testing.T, script string) {
+	t.Helper()
+	dir := t.TempDir()
+	n := newMadeNode(t)
+	n.written("1.36", "1.29/static-3pods")
+	n.plant(dir + "/all/a")
+	n.plant(dir + "/all/b")
+	edited(n)
+	n.plant(dir + "/bad")
+	t.Chdir(dir)
+	const unit = `unit() { mkdir -p all/a/{opt/d/e,usr/lib/systemd/system}; printf '%s\n' "$@" >all/a/usr/lib/systemd/system/kubelet.service; }; `
+	if out, err := exec.Command("bash", "-ec", unit+script).CombinedOutput(); err != nil || len(out) > 0 {
+		t.Fatalf("%v: %s", err, out)
+	}
+}
+
+// TestPlaces: however nodes are packed, the answer is right or says what is missing.
+func TestPlaces(t *testing.T) {
+	const (
+		partial = "; not all of the input could be read."
+		link    = "mv bad/var/lib/kubelet bad/data; ln -s /data bad/var/lib/kubelet; "
+		sparse  = "rm bad/usr/bin/kubelet; truncate -s 1T bad/usr/bin/kubelet; "
+	)
+	for _, tt := range []struct {
+		name, script, args string
+		code               int
+		want               string
+	}{
+		{"drop-in files anywhere", `unit 'ExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml --config-dir=/opt/d'
+			printf 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\ncpuManagerPolicy: none' >all/a/opt/d/e/x.conf
+			tar cf x all`, "x", 1, "from static to none"},
+		{"skipped variables", "unit EnvironmentFile=-/opt/args; echo A=b >all/a/opt/args; tar cf x all", "x", 3, `"/opt/args" is not read`},
+		{"missing variables", "unit EnvironmentFile=-/opt/args; echo A=b >all/a/opt/other; tar cf x all", "x", 0, "Both kubelets"},
+		{"configuration of this machine", `unit "ExecStart=/usr/bin/kubelet --config=$PWD/bad/var/lib/kubelet/config.yaml"; tar cf x all`, "x", 3, "does not exist"},
+		{"huge configuration", "truncate -s 2M all/a/var/lib/kubelet/config.yaml; tar cf x all", "x", 3, "is too large"},
+		{"truncated second archive", "tar czf x all; tar czf y bad; head -c 60 y >>x", "x", 3, partial},
+		{"the same in JSON", "tar czf x all; tar czf y bad; head -c 60 y >>x", "x -o jsonl", 3, `"undecided":"\"x\" is truncated`},
+		{"plain after gzip", "tar czf x all/a; tar cf - bad >>x", "x", 3, partial},
+		{"padded gzip", "tar czf x all; truncate -s +999 x; tar czf - bad >>x", "x", 1, "1 of 3 kubelets will not start."},
+		{"wrong CRC", "tar czf x all; truncate -s -8 x; echo 1234567 >>x", "x", 3, "is damaged"},
+		{"no state", "rm -rf all/*/var/{log,lib/kubelet/{*_state,device-plugins}}", "all", 0, "Both kubelets will start; 2 have no state files."},
+		{"no /sys", "rm -r all/*/sys", "all", 3, "Both kubelets will accept"},
+		{"incomplete node", "rm -r all/b/var", "all", 3, partial},
+		{"incomplete node in an archive", "rm -r all/b/var; tar cf x all", "x", 3, partial},
+		{"archive beside nodes", "tar czf all/c.tgz bad", "all", 1, "node-07 (bad)"},
+		{"archive in an archive", "tar czf all/c.tgz bad; tar cf x all", "x", 3, "unpack the outer one"},
+		{"directory of archives", "mkdir x; tar cf x/1.tar all; tar czf x/2.tar.gz bad", "x", 1, "1 of 3"},
+		{"missing argument", "tar cf x all", "x nope", 3, partial},
+		{"xz", `printf '\xfd7zXZ\0' >x`, "all x", 3, "xz -dc x | ckpt verify -"},
+		{"sparse", sparse + "tar cSf x bad", "x --kubelet 1.36", 1, "is corrupt"},
+		{"small and sparse", "truncate -s 500K all/a/proc/cpuinfo; tar cSf x --posix all", "x", 3, "is a sparse file"},
+		{"hard links", "cp -al all/a all/c; tar cf x all", "x", 0, "All 3 kubelets"},
+		{"hard link to a skipped file", "ln all/a/sys/devices/system/cpu/online y; tar cf x y all", "x", 3, "--hard-dereference"},
+		{"absolute link", link, "bad", 1, "is corrupt"},
+		{"absolute link in an archive", link + "tar cf x bad", "x", 1, "kubelet 1.36 will not start"},
+		{"own release first", "", "all bad --kubelet current,next", 1, "1.36     cpu_manager_state is corrupt  sudo ckpt fix\n"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			shell(t, tt.script)
+			code, out, errs := run(0, nil, strings.Fields("verify "+tt.args)...)
+			if code != tt.code || !strings.Contains(out+errs, tt.want) {
+				t.Errorf("exit code %d, want %d and %q:\n%s%s", code, tt.code, tt.want, out, errs)
+			}
+		})
+	}
+}
