@@ -27,8 +27,6 @@ type view struct {
 	// held is of the containers that run and do not end by themselves, by the names of
 	// their pod and their own.
 	held map[string]held
-	// static: the kubelet gives containers CPUs of their own.
-	static bool
 }
 
 func (c *cluster) look(node string) (v view, err error) {
@@ -37,10 +35,7 @@ func (c *cluster) look(node string) (v view, err error) {
 		return v, err
 	}
 	root := c.root(node)
-	var cpus struct {
-		PolicyName string
-		Entries    map[string]map[string]string
-	}
+	var cpus struct{ Entries map[string]map[string]string }
 	var memory struct {
 		Entries map[string]map[string][]struct {
 			NUMAAffinity []int
@@ -53,7 +48,6 @@ func (c *cluster) look(node string) (v view, err error) {
 			json.Unmarshal(text, into)
 		}
 	}
-	v.static = cpus.PolicyName == "static"
 	for name, p := range v.pods {
 		for _, c := range p.containers() {
 			if c.State.Running == nil || !p.lasts(c.Name) {
@@ -144,7 +138,6 @@ func refused(before, after view) string {
 	switch {
 	case p.Phase != "Running":
 		return fmt.Sprintf("a new pod is %s: %s %s", p.Phase, p.Reason, p.Message)
-	case !before.static:
 	case !has.exclusive || cpus.Size() != 1 || !cpus.Intersection(before.owned()).IsEmpty():
 		return fmt.Sprintf("a new pod runs on CPUs %s, which are not its own", has.cpus)
 	}

@@ -44,7 +44,7 @@ func truncate(path string) error {
 	if err != nil {
 		return err
 	}
-	return os.Truncate(path, info.Size()/2)
+	return os.Truncate(path, info.Size()/3) // from 1.37 on, half a file says everything
 }
 
 // change does something to files while the kubelet does not run.

@@ -21,10 +21,7 @@ func randomTrial(seed, number uint64, release string) trial {
 		Static:  map[string]map[string]any{},
 		once:    true,
 	}
-	switch r.IntN(10) {
-	case 0:
-		t.Config = map[string]any{"cpuManagerPolicy": "none"}
-	case 1, 2:
+	if r.IntN(4) == 0 {
 		t.Config = map[string]any{"topologyManagerPolicy": "best-effort"}
 	}
 	pages := one(0, 0, 256)
@@ -78,7 +75,8 @@ func randomTrial(seed, number uint64, release string) trial {
 			pod["initContainers"] = before
 		}
 		if r.IntN(10) == 0 && release >= "1.34" {
-			limits := map[string]any{"limits": map[string]any{"cpu": 1, "memory": "64Mi"}}
+			amounts := map[string]any{"cpu": 1, "memory": "64Mi"}
+			limits := map[string]any{"requests": amounts, "limits": amounts}
 			pod = map[string]any{"resources": limits, "containers": []any{map[string]any{"resources": limits}, map[string]any{}}}
 		}
 		if name := fmt.Sprintf("p%d", i); r.IntN(8) == 0 {

@@ -257,7 +257,7 @@ func (c *cluster) lose(node string, l loss) (r result, err error) {
 	if still, _ := os.ReadFile(c.root(node) + state); string(still) != string(runs) {
 		lost["kubelet"] = "the kubelet has ended"
 	}
-	r = result{kept, changes(said)}
+	r = result{kept, fmt.Sprintf("%d running; %s", len(before.held), changes(said))}
 	if refusal != "" {
 		r = result{named, "refused, and " + r.text}
 	}

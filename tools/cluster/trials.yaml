@@ -60,9 +60,10 @@ classes:
     half: {containers: [{resources: {limits: {cpu: 500m, memory: 32Mi}}}]}
 
 pod-level:
+  since: '1.34'
   pods: &pod-level
     a:
-      resources: {limits: {cpu: 2, memory: 64Mi}}
+      resources: {requests: {cpu: 2, memory: 64Mi}, limits: {cpu: 2, memory: 64Mi}}
       containers: [{resources: {limits: {cpu: 1, memory: 32Mi}}}, {}]
     b: {containers: [{resources: {limits: {cpu: 1, memory: 32Mi}}}]}
 
@@ -73,13 +74,16 @@ pod-level-managers:
   pods: *pod-level
 
 pod-level-scope:
-  since: '1.36'
+  since: '1.38' # older kubelets move the pod at each start, whatever their files say
   config: {featureGates: {PodLevelResourceManagers: true}, topologyManagerPolicy: best-effort, topologyManagerScope: pod}
   pods: *pod-level
 
+# With this policy, the kubelet writes all CPUs to a real cgroup, so they must exist.
 memory-alone:
+  machine: {numa: 2, cores: 1, threads: 1, memoryKiB: [8388608, 8388608]}
   config: {cpuManagerPolicy: none}
-  pods: *classes
+  pods:
+    a: {containers: [{resources: {limits: {cpu: 1, memory: 7500Mi}}}]}
 
 strict:
   since: '1.33'
