@@ -66,6 +66,10 @@ var upgrades = []situation{
 		reservesTwo(n)
 		n.config["featureGates"] = map[string]any{"CPUManagerPolicyAlphaOptions": true, "NodeSwap": true, "KubeletTracing": true, "EnvFiles": false}
 	}, "--kubelet 1.38"},
+	{"Pod-level CPUs, which only 1.38 keeps at a start", func(n *madeNode) {
+		n.written("1.37", "1.37/static-pod-level+PLRM")
+		n.config["featureGates"], n.config["topologyManagerPolicy"], n.config["topologyManagerScope"] = gatesOn("PodLevelResourceManagers"), "best-effort", "pod"
+	}, "--kubelet current,next"},
 	{"A file of 1.37 that says that it is from 1.38", func(n *madeNode) { n.edit(allocatedFile, `{"data"`, `{"version":"v2","data"`) }, "--kubelet 1.38"},
 	{"The way back to 1.37", func(n *madeNode) { n.written38() }, "--kubelet 1.37"},
 	{"The way back with a feature gate and a field that came with 1.38", func(n *madeNode) {

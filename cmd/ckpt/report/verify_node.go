@@ -166,7 +166,7 @@ func (s *Start) Tell() Told {
 		t.Sentence = " will accept " + s.File + with + "."
 	case s.Node.Question.Running.Idle():
 		t.Sentence = " will start" + with + "."
-	case len(s.Node.Question.Files) == 0 && s.Node.HadPods && s.exclusive():
+	case len(s.Node.Question.Files) == 0 && s.Node.HadPods && s.exclusive() && !s.Node.Question.Running.Known():
 		t.Outcome = Unknown
 		undecided = "all state files are missing, but pods have run here"
 		t.Sentence = " will start" + with + "; whether pods keep what they hold is unknown: " + undecided + "."

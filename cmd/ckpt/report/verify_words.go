@@ -37,6 +37,8 @@ func (s *Start) word(p preflight.Problem) problem {
 	case "pod-level-resources-ignored":
 		t = problem{what: "ignores the pod-level resources of " + s.pods(p.Pods), cause: "an older kubelet did not note them; the containers would get CPUs of their own",
 			fix: []instruction{s.set(p.Field, "false")}}
+	case "pod-level-cpus-moved":
+		t = problem{what: "will move " + s.pods(p.Pods) + " to other CPUs", cause: "it assigns pod-level CPUs again at each start, a bug that 1.38 fixes", fix: s.leave(p.Pods)}
 	case "cpu-held-twice", "device-held-twice":
 		what := "CPUs"
 		if p.File != preflight.CPUManagerState {

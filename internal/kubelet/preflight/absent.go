@@ -89,7 +89,7 @@ func (q *Question) Absent(st *kubelet.CPUState) Absent {
 					a.containers = append(a.containers, n)
 				}
 			}
-			if r.PodLevelResources != nil {
+			if r.PodLevelResources != nil && newStart(&shared{q: q}, q.newest()).wholePods() {
 				if n := wholeCPUs(*r.PodLevelResources, limits); n > len(ofPod(st, pod)) {
 					may = n
 					a.containers = append(a.containers, n)

@@ -70,8 +70,7 @@ func (q *Question) Claims() *Claims {
 	if err != nil || answers[0].CPU == nil {
 		return nil
 	}
-	s := newStart(&shared{q: q}, q.Releases[0])
-	g := given{cpus: answers[0].CPU.DefaultCPUSet, reserved: answers[0].ReservedCPUs, wholePods: s.on(gatePodManagers) && s.config.TopologyManagerScope == "pod"}
+	g := given{cpus: answers[0].CPU.DefaultCPUSet, reserved: answers[0].ReservedCPUs, wholePods: newStart(&shared{q: q}, q.Releases[0]).wholePods()}
 	for _, n := range q.Machine.Nodes {
 		g.hugePages = g.hugePages || slices.ContainsFunc(n.Hugepages, func(h Hugepages) bool { return h.NumPages > 0 })
 	}
@@ -139,6 +138,7 @@ func (c *Claims) take(pods []running.Pod) {
 		asked int
 	}
 	var rest []container
+	var shared []cpuset.CPUSet // as containers see it that have no CPUs of their own
 	of := map[int]Claim{}
 	for _, pod := range pods {
 		for _, ctr := range pod.Containers {
@@ -148,7 +148,7 @@ func (c *Claims) take(pods []running.Pod) {
 			claim := Claim{Pod: pod.UID, Container: ctr.Name, Runs: true, CPUs: ctr.CPUs, Memory: blocks(ctr), By: "cgroup"}
 			switch {
 			case ctr.Asked == 0:
-				claim.CPUs = cpuset.New()
+				claim.CPUs, shared = cpuset.New(), append(shared, ctr.CPUs)
 			case ctr.CPUs.Size() != ctr.Asked, !ctr.CPUs.IsSubsetOf(c.CPUs.Difference(c.Reserved)):
 				rest = append(rest, container{claim, ctr.Asked})
 				continue
@@ -168,7 +168,7 @@ func (c *Claims) take(pods []running.Pod) {
 	for _, r := range rest {
 		reserved := !r.CPUs.Intersection(c.Reserved).IsEmpty()
 		switch alone := r.CPUs.Size() == r.asked; {
-		case r.CPUs.Equals(c.pool), reserved && !alone, c.CPUs.IsEmpty() && !alone: // the last: policy none
+		case r.CPUs.Equals(c.pool), slices.ContainsFunc(shared, r.CPUs.Equals), reserved && !alone, c.CPUs.IsEmpty() && !alone: // the last: policy none
 			r.CPUs = cpuset.New()
 		case r.CPUs.IsEmpty():
 			c.doubt(r.Pod, r.Container, "the cgroup of container "+r.Container+" has no cpuset")

@@ -8,13 +8,38 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/running"
 )
 
-// podLevel tells of pods that this kubelet takes for pods without pod-level resources,
-// since an older one did not write those down. Their containers share CPUs until then, and
-// get CPUs of their own.
+// wholePods reports whether this kubelet gives CPUs and memory to pods, not only to containers.
+func (s *start) wholePods() bool {
+	return s.on(gatePodManagers) && s.config.TopologyManagerScope == "pod" && s.config.TopologyManagerPolicy != "none"
+}
+
+// podLevel is what a release does wrong with pod-level resources, though the files are good.
 func (a *adviser) podLevel(release string) []Problem {
 	s := newStart(&shared{q: a.q}, release)
 	st, _ := a.judged(CPUManagerState).(*kubelet.CPUState)
-	if !a.q.Running.Known() || !believesNone.Has(release) || !s.on(gatePodLevelResize) || st == nil || s.config.CPUManagerPolicy != policyStatic {
+	if st == nil || a.q.Only != "" || s.config.CPUManagerPolicy != policyStatic {
+		return nil
+	}
+	return append(a.podLevelIgnored(s, st), podLevelMoved(s, st)...)
+}
+
+// podLevelMoved are the pods to which this kubelet gives CPUs a second time.
+func podLevelMoved(s *start, st *kubelet.CPUState) []Problem {
+	if len(st.PodEntries) == 0 || !assignsAgain.Has(s.release) || !s.wholePods() {
+		return nil
+	}
+	p := Problem{Code: finding.PodLevelMoved.Code, Path: CPUManagerState, File: CPUManagerState}
+	for _, pod := range sortedKeys(st.PodEntries) {
+		p.Pods = append(p.Pods, Holder{Pod: pod})
+	}
+	return []Problem{p}
+}
+
+// podLevelIgnored are the pods that this kubelet takes for pods without pod-level resources,
+// since an older one did not write those down. Their containers share CPUs until then, and
+// get CPUs of their own.
+func (a *adviser) podLevelIgnored(s *start, st *kubelet.CPUState) []Problem {
+	if !a.q.Running.Known() || !believesNone.Has(s.release) || !s.on(gatePodLevelResize) {
 		return nil
 	}
 	var pods []Holder

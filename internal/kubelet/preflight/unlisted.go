@@ -220,6 +220,8 @@ func (p *Problem) finding() kubelet.Finding {
 	switch p.Code {
 	case finding.PodLevelIgnored.Code:
 		return finding.PodLevelIgnored.At(p.Path, p.File, undrainedPods(len(p.Pods), "would get CPUs of their own"))
+	case finding.PodLevelMoved.Code:
+		return finding.PodLevelMoved.At(p.Path, undrainedPods(len(p.Pods), undrained[kubelet.CPU]))
 	case finding.EntryMissing.Code:
 		return finding.EntryMissing.At(p.Path, p.File, undrainedPods(len(p.Pods), undrained[kubelet.KindOfName(p.File)]))
 	}
