@@ -29,6 +29,7 @@ func TestPlaces(t *testing.T) {
 	const (
 		partial = "; not all of the input could be read."
 		link    = "mv bad/var/lib/kubelet bad/data; ln -s /data bad/var/lib/kubelet; "
+		sos     = "cd all/a; mkdir -p sos_commands/dpkg; rm -r usr var/lib/kubelet/device-plugins; echo 'hi  kubelet 1.36.3-1.1' >sos_commands/dpkg/l; ln -s sos_commands/dpkg/l installed-debs; cd ../..; "
 		sparse  = "rm bad/usr/bin/kubelet; truncate -s 1T bad/usr/bin/kubelet; "
 	)
 	for _, tt := range []struct {
@@ -63,6 +64,10 @@ func TestPlaces(t *testing.T) {
 		{"hard link to a skipped file", "ln all/a/sys/devices/system/cpu/online y; tar cf x y all", "x", 3, "--hard-dereference"},
 		{"absolute link", link, "bad", 1, "is corrupt"},
 		{"absolute link in an archive", link + "tar cf x bad", "x", 1, "kubelet 1.36 will not start"},
+		{"sos, and a held package", sos + "tar cf x all/a", "x", 0, "kubelet 1.36 will start"},
+		{"sos lacks files", sos + "tar cf x all", "x", 0, "sos does not collect them"},
+		{"sos without numactl", sos + "rm -r all/a/sys/devices/system/node", "all/a", 3, "numactl"},
+		{"nothing but archives", "tar czf c.tgz bad; tar cf x c.tgz", "x", 3, "unpack the outer one"},
 		{"own release first", "", "all bad --kubelet current,next", 1, "1.36     cpu_manager_state is corrupt  sudo ckpt fix\n"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

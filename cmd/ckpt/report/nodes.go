@@ -10,6 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
 )
 
 // Nodes writes the answers for several nodes as they come. For people that is a table of
@@ -22,6 +23,7 @@ type Nodes struct {
 
 	all, unseen         int        // nodes, and those of which only /sys is missing
 	stateless           int        // good nodes without state files
+	sos                 bool       // some lack the files that sos does not collect
 	stop, lose, unknown [][]string // rows
 }
 
@@ -40,6 +42,7 @@ func (n *Nodes) Add(a NodeAnswer, place string) error {
 		return WriteNode(n.w, n.form, a, n.o)
 	}
 	n.all++
+	n.sos = n.sos || a.lacksFiles()
 	t := a.worst()
 	if a.OwnUnknown {
 		if slices.ContainsFunc(a.Told, func(other Told) bool { return other.Outcome != t.Outcome }) {
@@ -66,6 +69,12 @@ func (n *Nodes) Add(a NodeAnswer, place string) error {
 		n.lose = append(n.lose, row)
 	}
 	return nil
+}
+
+const sosLacks = "the files for devices and pod resources were not checked: sos does not collect them"
+
+func (a *NodeAnswer) lacksFiles() bool {
+	return a.Node != nil && a.Node.SOS && !slices.Contains(a.Files, preflight.DeviceCheckpoint)
 }
 
 const partial = "not all of the input could be read"
@@ -151,6 +160,9 @@ func (n *Nodes) summary(whole bool) string {
 	add(len(n.lose), " will start, but pods may lose something")
 	add(n.unseen, " unknown, for lack of /sys")
 	add(len(n.unknown), " could not be judged")
+	if n.sos {
+		parts = append(parts, sosLacks)
+	}
 	if !whole {
 		parts = append(parts, partial)
 	}

@@ -70,6 +70,9 @@ func (a *NodeAnswer) write(p *page.Page) {
 	for _, f := range a.Notes {
 		once = append(once, page.Row{Label: "note", Text: f.Message})
 	}
+	if a.lacksFiles() {
+		once = append(once, page.Row{Label: "note", Text: sosLacks})
+	}
 	if a.OwnUnknown {
 		once = append(once, page.Row{Label: "note", Text: "no kubelet was found on this node: --kubelet names its release"})
 	}

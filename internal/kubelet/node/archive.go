@@ -89,13 +89,14 @@ func nextArchive(in *bufio.Reader) error {
 // archive is one while it is read.
 type archive struct {
 	*input.Archive
-	w     Where
-	yield func(Where, error) bool
-	files *input.Reader
-	at    string          // the directory of the last file
-	nodes []Where         // that seem complete, the oldest first
-	above map[string]bool // the directories that nodes were in
-	lost  error           // of the first file that could not be taken into account
+	w      Where
+	yield  func(Where, error) bool
+	files  *input.Reader
+	at     string          // the directory of the last file
+	nodes  []Where         // that seem complete, the oldest first
+	above  map[string]bool // the directories that nodes were in
+	nested bool            // it has other archives in it
+	lost   error           // of the first file that could not be taken into account
 }
 
 // read reports whether to go on behind the archive.
@@ -137,6 +138,7 @@ func (a *archive) add(h *tar.Header, src io.Reader) error {
 		return nil
 	}
 	a.leave(h.Name)
+	a.nested = a.nested || IsArchive(h.Name)
 	content, gap, err := hold(h, src)
 	if err != nil {
 		return err
@@ -154,7 +156,14 @@ func (a *archive) add(h *tar.Header, src io.Reader) error {
 // leftOver yields an error for what is beside the nodes, and may have been meant as one.
 func (a *archive) leftOver() bool {
 	if len(a.above) == 0 { // it may be one of several archives in a row
-		return a.yield(Where{}, errors.New("no node was found: no directory has var/lib/kubelet"))
+		err := errors.New("no node was found: no directory has var/lib/kubelet")
+		if names, _ := a.files.Names("/"); len(names) == 1 {
+			err = fmt.Errorf("no node was found in %q: no directory has var/lib/kubelet", names[0])
+		}
+		if a.nested {
+			err = fmt.Errorf("%w; if the nodes are in the archives inside, unpack the outer one", err)
+		}
+		return a.yield(Where{}, err)
 	}
 	for _, dir := range slices.Sorted(maps.Keys(a.above)) {
 		names, _ := a.files.Names(dir)

@@ -32,6 +32,9 @@ func (r *reader) readMachine() error {
 	if err != nil && r.Where.Machine != "" || input.IsGap(err) {
 		return err
 	}
+	if r.SOS && m.NoNUMA {
+		err = errors.New("sos collects NUMA nodes only where numactl is installed")
+	}
 	r.Node.Machine, r.MachineErr = m, err
 	if err != nil {
 		r.Question.NoMachine = err.Error()

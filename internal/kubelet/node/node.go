@@ -85,6 +85,9 @@ type Node struct {
 	Busy   error
 	Booted time.Time
 
+	// SOS: the files are an sos report, which lacks some.
+	SOS bool
+
 	// Denied is the first file of the kubelet that may not be read; "": all may.
 	Denied string
 	// ConfigErr and MachineErr say why these are not known.
@@ -131,6 +134,7 @@ func Read(w Where) (*Node, error) {
 	if w.Root != "" {
 		n.HostDir = filepath.Join(w.Root, r.place(n.Dir))
 	}
+	n.SOS = isDir(r.files, "/sos_commands")
 	r.readKubelet(unit)
 	var err error
 	if q.Releases, err = relative(w.Releases, n.Kubelet.Release); err != nil {

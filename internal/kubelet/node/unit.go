@@ -179,8 +179,9 @@ func (r *reader) packaged() string {
 	return ""
 }
 
-// packagedKubelet is its line, as dpkg -l and rpm -qa print it.
-var packagedKubelet = regexp.MustCompile(`(?m)^(?:ii  kubelet(?::\w+)? +|kubelet-)(1\.\d+\.\d+)`)
+// packagedKubelet is its line, as dpkg -l and rpm -qa print it. Kubeadm has people hold
+// the package, hence the h.
+var packagedKubelet = regexp.MustCompile(`(?m)^(?:[ih]i  kubelet(?::\w+)? +|kubelet-)(1\.\d+\.\d+)`)
 
 // version looks for the version in a kubelet's binary, which is not run: it may be
 // anybody's.
