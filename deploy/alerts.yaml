@@ -24,10 +24,11 @@ spec:
         summary: Kubelet {{ $labels.release }} will not start on {{ $labels.instance }}, or its pods lose CPUs, memory or devices.
         description: Before you upgrade the node, run "sudo ckpt verify --kubelet {{ $labels.release }}" on it.
     - alert: KubeletStateUnknown
-      # The file is stale, it has no answer, or no node_exporter finds one.
+      # The file is stale; a node has no answer, though others of its job have a file; or none has.
       expr: >-
         time() - node_textfile_mtime_seconds{file=~"(.*/)?ckpt.prom"} > 900
-        or (node_textfile_mtime_seconds{file=~"(.*/)?ckpt.prom"} unless on (instance) ckpt_kubelet_good{current="true"})
+        or (node_textfile_scrape_error and on (job) node_textfile_mtime_seconds{file=~"(.*/)?ckpt.prom"}
+        unless on (instance) ckpt_kubelet_good{current="true"})
         or absent(node_textfile_mtime_seconds{file=~"(.*/)?ckpt.prom"})
       for: 45m
       labels: {severity: warning}
