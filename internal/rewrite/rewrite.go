@@ -230,7 +230,7 @@ func (d *Dir) Last(only string) ([]File, error) {
 				continue
 			}
 			if f.Old, err = d.read(f.Path); errors.Is(err, filestore.ErrKeyNotFound) && c.Was != "" {
-				return nil, fmt.Errorf("%q was deleted after ckpt fix wrote it: nothing is undone", f.Path)
+				return nil, fmt.Errorf("%q was deleted after ckpt fix wrote it: nothing was undone", f.Path)
 			} else if err != nil && c.Was != "" {
 				return nil, err
 			}
@@ -239,7 +239,7 @@ func (d *Dir) Last(only string) ([]File, error) {
 				continue
 			case c.Is:
 			default:
-				return nil, fmt.Errorf("%q has changed since ckpt fix wrote it: nothing is undone", f.Path)
+				return nil, fmt.Errorf("%q has changed since ckpt fix wrote it: nothing was undone", f.Path)
 			}
 			if c.Was != "" {
 				f.New, err = d.backup(f.Path, c.Was)

@@ -132,7 +132,7 @@ func TestChangedSince(t *testing.T) {
 	if err := errors.Join(d.Replace(files), os.WriteFile(files[0].Path, []byte("newer"), 0o640)); err != nil {
 		t.Fatal(err)
 	}
-	if last, err := d.Last(""); err == nil || !strings.Contains(err.Error(), "nothing is undone") {
+	if last, err := d.Last(""); err == nil || !strings.Contains(err.Error(), "nothing was undone") {
 		t.Error(last, err)
 	}
 }

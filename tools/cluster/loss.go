@@ -21,7 +21,7 @@ const (
 	memoryFile = "/var/lib/kubelet/memory_manager_state"
 )
 
-// loss is something that happens to state files, and ends the kubelet.
+// loss is something that happens to state files.
 type loss struct {
 	name    string
 	crashes bool // the kubelet, whenever it starts; without a file, it would take CPUs away
@@ -32,6 +32,9 @@ var losses = []loss{
 	{"both files lost", false, change(remove, cpuFile, memoryFile)},
 	{"CPU file lost", false, change(remove, cpuFile)},
 	{"memory file lost", false, change(remove, memoryFile)},
+	{"both files lost while the kubelet runs", false, func(c *cluster, node string) error {
+		return errors.Join(remove(c.root(node)+cpuFile), remove(c.root(node)+memoryFile))
+	}},
 	{"both files truncated", true, change(truncate, cpuFile, memoryFile)},
 	{"CPU file half-made", true, func(c *cluster, node string) error { return c.killHalfway(node, cpuFile) }},
 	{"memory file half-made", true, func(c *cluster, node string) error { return c.killHalfway(node, memoryFile) }},
@@ -124,7 +127,16 @@ func (c *cluster) killHalfway(node, file string) error {
 	if err := c.send(node, oneCPU(node)); err != nil {
 		return err
 	}
-	return <-found
+	if err := <-found; err != nil {
+		return err
+	}
+	if err := c.stopKubelet(node); err != nil {
+		return err
+	}
+	if text, _ := os.ReadFile(root + file); !halfway(text, all) { // a rename was under way
+		return errMissed
+	}
+	return nil
 }
 
 // halfway reports whether a state file contradicts itself.

@@ -36,9 +36,6 @@ func randomTrial(seed, number uint64, release string) trial {
 			free -= whole
 		}
 		cpus, memory := fmt.Sprint(whole), fmt.Sprint(one(16, 64, 1024, 3000))+"Mi"
-		if ends {
-			memory = "16Mi" // whenever a kubelet starts, it books that again
-		}
 		if r.IntN(5) == 0 {
 			cpus = fmt.Sprint(one(100, 500, 1500)) + "m"
 		}

@@ -16,6 +16,14 @@ full-init:
       containers: [{resources: {limits: {cpu: 3, memory: 64Mi}}}]
     b: {containers: [{resources: {limits: {cpu: 4, memory: 64Mi}}}]}
 
+# A kubelet that starts reserves the memory of init containers again, and there is none left.
+full-init-memory:
+  pods:
+    a:
+      initContainers: [{command: ['true'], resources: {limits: {cpu: 1, memory: 5Gi}}}]
+      containers: [{resources: {limits: {cpu: 1, memory: 5Gi}}}]
+    b: {containers: [{resources: {limits: {cpu: 1, memory: 5Gi}}}]}
+
 sidecar:
   pods:
     a:

@@ -100,7 +100,7 @@ func (p *player) boot(n *node, r *release) (does string, different []difference,
 		return "", nil, err
 	}
 	if writes {
-		different = append(different, difference{"kubelet started again", "pods run", "writes"})
+		different = append(different, difference{"kubelet started again", "pods are running", "writes"})
 	}
 	n.end()
 	if writes, err = p.beforeStart(n, r.name); err != nil {

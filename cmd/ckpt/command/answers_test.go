@@ -77,6 +77,21 @@ var situations = []situation{
 		n.runs()
 		n.files[memoryFile] = old.files[memoryFile]
 	}, ""},
+	{"No memory left for an init container that is done", func(n *madeNode) {
+		n.runs()
+		n.admit(func(pods map[string]kubelet.PodResources) {
+			asked := pods[upf].ContainerResources["init"]
+			asked.Requests["memory"], _ = kubelet.ParseQuantity("120Gi")
+			asked.Limits["memory"] = asked.Requests["memory"]
+		})
+	}, ""},
+	{"An empty file, and a container that has not started yet", func(n *madeNode) {
+		n.runs()
+		n.admit(func(pods map[string]kubelet.PodResources) {
+			pods[dpdk].ContainerResources["late"] = pods[dpdk].ContainerResources["worker"]
+		})
+		n.files[cpuFile] = nil
+	}, ""},
 	{"No state files yet", func(n *madeNode) { n.files, n.pods = nil, nil }, ""},
 	{"One CPU number edited", edited, ""},
 	{"Something is left after the end of the file", func(n *madeNode) {

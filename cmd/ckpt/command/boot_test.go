@@ -78,7 +78,7 @@ A kubelet that is not found
 // A kubelet that is only started again finds its files as they were.
 func TestBootOnlyAfterBoot(t *testing.T) {
 	for want, change := range map[string]func(n *madeNode, dir string){
-		"pods run": func(n *madeNode, _ string) {
+		"pods are running": func(n *madeNode, _ string) {
 			n.others["sys/fs/cgroup/kubepods.slice/cgroup.events"] = "populated 1\nfrozen 0\n"
 		},
 		"whether pods run is unknown: a container sees only its own cgroups": func(n *madeNode, _ string) { n.others["sys/fs/cgroup/cgroup.type"] = "domain\n" },

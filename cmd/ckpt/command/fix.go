@@ -2,17 +2,12 @@ package command
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -241,7 +236,7 @@ func (o *fixOptions) planUndo(told *fix, args []string) error {
 		return undecided(err)
 	}
 	for _, f := range told.files {
-		told.Files = append(told.Files, report.Fixed{Change: remedy.Change{File: filepath.Base(f.Path)}, Path: f.Path})
+		told.Files = append(told.Files, report.Fixed{Change: remedy.Change{File: filepath.Base(f.Path), New: f.New}, Path: f.Path})
 	}
 	return nil
 }
@@ -272,11 +267,10 @@ func (o *fixOptions) carryOut(cmd *cobra.Command, env Env, told *fix) error {
 			return &exitError{exitInterrupted, errors.New("interrupted; nothing was changed")}
 		}
 		told.Refused = true
-	case !o.yes && told.Node != nil && !o.renew(cmd, env, told):
-		return undecided(errors.New("the node has changed since the plan was made; nothing was written: run ckpt fix again"))
+	case !o.yes && told.Node != nil && !told.same(o.replan(cmd, env)):
+		return undecided(errChanged)
 	default:
-		if failed = o.write(cmd, env, told, unit); failed == nil {
-			told.Written = true
+		if failed = o.write(cmd, env, told, unit); told.Written {
 			told.note(env)
 		}
 	}
@@ -311,26 +305,6 @@ func (f *fix) note(env Env) {
 	}
 }
 
-// renew plans again: by now containers may have ended, or the configuration may be another
-// one. It reports whether the plan still does and costs what was agreed to.
-func (o *fixOptions) renew(cmd *cobra.Command, env Env, told *fix) bool {
-	var now fix
-	same := func(a, b rewrite.File) bool {
-		return a.Path == b.Path && a.Why == b.Why && reflect.DeepEqual(a.Cost, b.Cost)
-	}
-	if o.planNode(cmd, env, &now) != nil || now.Refused != told.Refused || !slices.EqualFunc(now.files, told.files, same) {
-		return false
-	}
-	told.Files, told.files = now.Files, now.files
-	return true
-}
-
-// rebuilds reports whether a file is made of what containers have, which changes with them
-// for as long as the kubelet runs.
-func (f *fix) rebuilds() bool {
-	return slices.ContainsFunc(f.Files, func(f report.Fixed) bool { return f.Rebuilds() })
-}
-
 // again is the command as it was given.
 func again(cmd *cobra.Command) string {
 	words := []string{"sudo ckpt fix"}
@@ -353,45 +327,4 @@ func confirmed(cmd *cobra.Command) bool {
 	fmt.Fprint(cmd.OutOrStdout(), "Continue? [y/N] ")
 	answer, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
 	return slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(answer)))
-}
-
-// write replaces the files while the kubelet is stopped. What has begun is ended, also
-// after an interrupt: a node is not left without its kubelet.
-func (o *fixOptions) write(cmd *cobra.Command, env Env, told *fix, unit *rewrite.Unit) (err error) {
-	if err := cmd.Context().Err(); err != nil {
-		return err
-	}
-	ctx := context.WithoutCancel(cmd.Context())
-	if told.Stop {
-		if err := unit.Stop(ctx); err != nil {
-			return err
-		}
-	}
-	if told.Start {
-		defer func() { err = errors.Join(err, unit.Start(ctx)) }()
-	}
-	waits := sync.OnceFunc(func() { note(cmd, "waiting to see that no kubelet is started again") })
-	for _, f := range told.files {
-		if err := rewrite.Stopped(cmd.Context(), f.Path, waits); err != nil {
-			return fmt.Errorf("%w; nothing was written", err)
-		}
-	}
-	if told.rebuilds() && !o.renew(cmd, env, told) {
-		return errors.New("pods have started or ended since the plan was made; nothing was written: run ckpt fix again")
-	}
-	if err := rewrite.Open(told.dir).Replace(told.files); err != nil {
-		return err
-	}
-	for _, f := range told.files {
-		blob, err := os.ReadFile(f.Path)
-		if gone := errors.Is(err, fs.ErrNotExist); gone != (f.New == nil) || err != nil && !gone || !bytes.Equal(blob, f.New) {
-			return fmt.Errorf("%q does not hold what was written: something else writes it too", f.Path)
-		}
-		for i := range told.Files {
-			if told.Files[i].Path == f.Path {
-				told.Files[i].Backup = f.Backup
-			}
-		}
-	}
-	return nil
 }

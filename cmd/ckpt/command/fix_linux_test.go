@@ -95,26 +95,7 @@ func TestFixStopsUnit(t *testing.T) {
 	} {
 		t.Run(state, func(t *testing.T) {
 			good := brokenNode(t)
-			active, sub, _ := strings.Cut(state, " ")
-			script := `#!/bin/sh
-case $1 in
-show) cat state;;
-*) if grep -q 8,10,12 ` + dir + `cpu_manager_state; then echo "$@" good; else echo "$@" broken; fi >>log
-   printf 'LoadState=loaded\nActiveState=inactive\nSubState=dead\n' >state;;
-esac
-`
-			if err := os.WriteFile("systemctl", []byte(script), 0o700); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.WriteFile("state", []byte("LoadState=loaded\nActiveState="+active+"\nSubState="+sub+"\n"), 0o600); err != nil {
-				t.Fatal(err)
-			}
-			own := rewrite.OwnDir
-			defer func() { rewrite.OwnDir = own }()
-			rewrite.OwnDir = dir
-			here, _ := os.Getwd()
-			t.Setenv("PATH", here+":"+os.Getenv("PATH"))
-
+			fakeUnit(t, state)
 			code, said, now := fixNode(t)
 			log, _ := os.ReadFile("log")
 			if code != exitGood || now != good || string(log) != want {
@@ -197,5 +178,46 @@ func TestFixWhileAsking(t *testing.T) {
 				t.Errorf("code %d, %v: %s%s", code, err, &out, &errs)
 			}
 		})
+	}
+}
+
+// fakeUnit has systemd run the kubelet. What systemctl is told goes to the file log.
+func fakeUnit(t *testing.T, state string) {
+	active, sub, _ := strings.Cut(state, " ")
+	script := `#!/bin/sh
+case $1 in
+show) cat state;;
+*) if grep -q 8,10,12 ` + dir + `cpu_manager_state; then echo "$@" good; else echo "$@" broken; fi >>log
+   printf 'LoadState=loaded\nActiveState=inactive\nSubState=dead\n' >state;;
+esac
+`
+	if err := os.WriteFile("systemctl", []byte(script), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile("state", []byte("LoadState=loaded\nActiveState="+active+"\nSubState="+sub+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	own := rewrite.OwnDir
+	t.Cleanup(func() { rewrite.OwnDir = own })
+	rewrite.OwnDir = dir
+	here, _ := os.Getwd()
+	t.Setenv("PATH", here+":"+os.Getenv("PATH"))
+}
+
+// Without the rebuilt file, a kubelet that starts would move pods.
+func TestUndoLeavesKubeletStopped(t *testing.T) {
+	n := newMadeNode(t)
+	n.runs()
+	delete(n.files, cpuFile)
+	t.Chdir(t.TempDir())
+	n.plant("host")
+	if code, out, errs := run(0, nil, "fix", "--yes", "--root", "host"); code != exitGood {
+		t.Fatal(out, errs)
+	}
+	fakeUnit(t, "active running")
+	code, out, errs := run(0, nil, "fix", "--undo", "--yes", "--root", "host")
+	log, _ := os.ReadFile("log")
+	if code == exitGood || string(log) != "stop kubelet.service good\n" || !strings.Contains(errs, "left stopped") {
+		t.Errorf("code %d, systemctl was told %q: %s%s", code, log, out, errs)
 	}
 }

@@ -175,11 +175,14 @@ func (n *madeNode) assign(change func(*kubelet.CPUState)) {
 	n.t.Helper()
 	st := n.cpuState()
 	change(st)
-	blob, err := kubelet.Encode(st, n.release, nil)
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	n.files[cpuFile] = blob
+	n.encode(cpuFile, st)
+}
+
+// admit changes what pods have asked for.
+func (n *madeNode) admit(change func(map[string]kubelet.PodResources)) {
+	st := kubelet.Judge(n.files[allocatedFile], kubelet.Options{FileName: allocatedFile}).Content.(*kubelet.AllocatedState)
+	change(st.Pods)
+	n.encode(allocatedFile, st)
 }
 
 func (n *madeNode) edit(file, old, new string) {
@@ -199,6 +202,11 @@ func (n *madeNode) without(file, pod string) {
 	case *kubelet.MemoryState:
 		delete(st.Entries, pod)
 	}
+	n.encode(file, content)
+}
+
+func (n *madeNode) encode(file string, content any) {
+	n.t.Helper()
 	blob, err := kubelet.Encode(content, n.release, nil)
 	if err != nil {
 		n.t.Fatal(err)

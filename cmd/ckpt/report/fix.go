@@ -91,6 +91,8 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 		switch {
 		case c.Left != "":
 			p.Answer(page.Bad, c.File+" is "+c.Left+".", page.Row{Label: "next", Text: "on its node: sudo ckpt fix"})
+		case f.Undo && c.New == nil:
+			add("change", c.File+": delete it, since it was missing before the last fix")
 		case f.Undo:
 			add("change", c.File+": put back the version from before the last fix")
 		case c.Steps == nil:

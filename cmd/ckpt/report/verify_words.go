@@ -35,10 +35,12 @@ func (s *Start) word(p preflight.Problem) problem {
 	case "state-file-missing", "state-entry-missing":
 		t = s.unlisted(p)
 	case "pod-level-resources-ignored":
-		t = problem{what: "ignores the pod-level resources of " + s.pods(p.Pods), cause: "an older kubelet did not note them; the containers would get CPUs of their own",
+		t = problem{what: "ignores the pod-level resources of " + s.pods(p.Pods), cause: "an older kubelet did not record these resources; such a pod may get other CPUs, or be stopped",
 			fix: []instruction{s.set(p.Field, "false")}}
 	case "pod-level-cpus-moved":
 		t = problem{what: "will move " + s.pods(p.Pods) + " to other CPUs", cause: "it assigns pod-level CPUs again at each start, a bug that 1.38 fixes", fix: s.leave(p.Pods)}
+	case "init-memory-taken":
+		t = problem{what: "may stop " + s.pods(p.Pods), cause: "it reserves memory for completed init containers again, and too little is free"}
 	case "cpu-held-twice", "device-held-twice":
 		what := "CPUs"
 		if p.File != preflight.CPUManagerState {
@@ -64,12 +66,12 @@ func (s *Start) unlisted(p preflight.Problem) problem {
 	have := "exclusive CPUs"
 	switch p.File {
 	case preflight.MemoryManagerState:
-		t.what, have = "may promise memory that pods hold to others", "guaranteed memory"
+		t.what, have = "may hand out memory that is in use", "guaranteed memory"
 	case preflight.DRAManagerState:
 		t.what, have = "may give devices of pods to others", "resource claims"
 	}
 	if s.Node.Kubelet.Running && p.Code == "state-file-missing" && p.File != preflight.DRAManagerState {
-		t.note = "nothing is lost yet: the kubelet that runs writes the file again when a pod with " + have + " starts"
+		t.note = "nothing is lost yet: the running kubelet writes the file again when a pod with " + have + " starts"
 	}
 	have = s.has(p.Pods, have)
 	if c := s.change(p); c != nil && (!c.Lossy() || c.Rebuilds()) { // the containers tell

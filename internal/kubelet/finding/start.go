@@ -34,6 +34,7 @@ var (
 		"drain the node before the kubelet is started"}
 	PodLevelIgnored = Row{"pod-level-resources-ignored", Warning, "the kubelet ignores pod-level resources that %s does not list: %s", "turn off feature gate InPlacePodLevelResourcesVerticalScaling"}
 	PodLevelMoved   = Row{"pod-level-cpus-moved", Warning, "the kubelet assigns pod-level CPUs again at each start: %s", "drain the node before the kubelet is restarted, or upgrade to 1.38"}
+	InitMemory      = Row{"init-memory-taken", Warning, "the kubelet reserves memory for completed init containers again, and too little is free: %s", "run ckpt fix"}
 	Announced       = Row{"change-announced", Info, "kubelet %s is planned to %s", ""}
 	PlainEnv        = Row{"env-in-plain-text", Info, "%s holds %s in plain text; %s", ""}
 	ExposedEnv      = Row{"env-exposed", Warning, "%s holds %s in plain text, and every user can read it: sudo chmod 600 %s*", ""}

@@ -14,7 +14,7 @@ type live struct{ *reader }
 func (l live) Names(dir string) []string        { return l.names(dir) }
 func (l live) Read(path string) ([]byte, error) { return l.read(path) }
 
-var errPodsRun = errors.New("pods run")
+var errPodsRun = errors.New("pods are running")
 
 // readBoot finds out when the machine was started, and whether pods run.
 func (r *reader) readBoot() {

@@ -61,14 +61,14 @@ func (r *reader) askContainerd() []running.Record {
 // readName finds out what kubectl calls the node.
 func (r *reader) readName(line config.Line) {
 	name := line.Hostname
+	if name == "" && r.Root == "" {
+		name, _ = os.Hostname()
+	}
 	for _, file := range []string{"/etc/hostname", "/proc/sys/kernel/hostname"} {
 		if name == "" {
 			blob, _ := r.read(file)
 			name = strings.TrimSpace(string(blob))
 		}
-	}
-	if name == "" && r.Root == "" {
-		name, _ = os.Hostname()
 	}
 	r.Node.Name = strings.ToLower(name)
 }

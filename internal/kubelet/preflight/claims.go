@@ -42,6 +42,7 @@ type Claims struct {
 	CPUs, Reserved cpuset.CPUSet
 
 	pool cpuset.CPUSet // which is left for all others
+	done []Claim       // see findDone
 }
 
 // Claim is what one container has to itself.
@@ -56,8 +57,11 @@ type Claim struct {
 // Doubt is a container of a pod that runs; "": the pod as a whole.
 type Doubt struct {
 	Pod, Container, Why string
-	Ended               bool // so it uses no memory
+	only                string // the file that it is about; "": both
 }
+
+// Concerns reports whether what a file says is in doubt.
+func (d Doubt) Concerns(file string) bool { return d.only == "" || d.only == file }
 
 // Claims asks the containers of a node. It returns nil if they do not tell.
 func (q *Question) Claims() *Claims {
@@ -109,11 +113,14 @@ func (g given) claims(pods []running.Pod) *Claims {
 			c.doubt(pod.UID, "", "no cgroup shows what a pod has as a whole")
 		}
 	}
+	// With entries for only the containers of such a pod, a kubelet would never free what they list.
+	pods = slices.DeleteFunc(slices.Clone(pods), func(p running.Pod) bool { return g.wholePods && admitted[p.UID].PodLevelResources != nil })
 	c.take(pods)
 	c.ended(pods, admitted)
 	if g.hugePages {
 		c.hugePages(pods, admitted)
 	}
+	c.findDone(pods, admitted)
 	return c
 }
 
@@ -197,7 +204,7 @@ func (c *Claims) ended(pods []running.Pod, admitted map[string]kubelet.PodResour
 		for _, ctr := range pod.Containers {
 			claim := Claim{Pod: pod.UID, Container: ctr.Name, CPUs: ctr.CPUs, By: "runtime record"}
 			doubt := func(why string) {
-				c.Doubts = append(c.Doubts, Doubt{pod.UID, ctr.Name, "container " + ctr.Name + " has ended, and " + why, true})
+				c.Doubts = append(c.Doubts, Doubt{pod.UID, ctr.Name, "container " + ctr.Name + " has ended, and " + why, CPUManagerState})
 			}
 			asked, listed := admitted[pod.UID].ContainerResources[ctr.Name]
 			switch {
@@ -212,7 +219,8 @@ func (c *Claims) ended(pods []running.Pod, admitted map[string]kubelet.PodResour
 				}
 			case listed && wholeCPUs(asked, true) == 0:
 				continue
-			case admitted[pod.UID].ContainerResources != nil && !listed: // an init container
+			case admitted[pod.UID].ContainerResources != nil && !listed, !own.IsEmpty() && wholeCPUs(asked, true) > c.pool.Difference(c.Reserved).Size():
+				// An init container: up to 1.35 they are not listed, and any other would have left its CPUs free.
 				claim.CPUs, claim.By = own, "container of the same pod" // any CPUs will do
 			default:
 				doubt("its runtime does not say which CPUs it had")

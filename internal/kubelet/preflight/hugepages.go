@@ -18,18 +18,16 @@ func (c *Claims) hugePages(pods []running.Pod, admitted map[string]kubelet.PodRe
 		if claim.Memory == nil {
 			continue
 		}
-		pages := map[string]uint64{}
+		var pages map[string]uint64
 		if asked, listed := admitted[claim.Pod].ContainerResources[claim.Container]; listed {
-			for name, amount := range asked.Requests {
-				if n, ok := amount.Int64(); ok && strings.HasPrefix(string(name), hugepages) {
-					pages[string(name)] = uint64(n)
-				}
-			}
+			pages = memoryOf(asked)
 		} else {
 			pod := pods[slices.IndexFunc(pods, func(p running.Pod) bool { return p.UID == claim.Pod })]
 			if pages = pod.HugePages; pages == nil || len(pod.Containers) > 1 && !c.recorded(pod) {
-				claim.Memory = nil
-				c.doubt(claim.Pod, claim.Container, "nothing records how many hugepages each container has")
+				if pages != nil { // it has some, so let the kubelet count them
+					claim.Memory = nil
+				}
+				c.Doubts = append(c.Doubts, Doubt{Pod: claim.Pod, Why: "nothing records how many hugepages each container has", only: MemoryManagerState})
 				continue
 			}
 		}
@@ -40,6 +38,17 @@ func (c *Claims) hugePages(pods []running.Pod, admitted map[string]kubelet.PodRe
 		}
 		slices.SortFunc(claim.Memory, func(a, b kubelet.Block) int { return cmp.Compare(a.Type, b.Type) })
 	}
+}
+
+// memoryOf is how many bytes of each type of memory are asked for.
+func memoryOf(r kubelet.Requirements) map[string]uint64 {
+	all := map[string]uint64{}
+	for name, amount := range r.Requests {
+		if n, ok := amount.Int64(); ok && (name == resourceMemory || strings.HasPrefix(string(name), hugepages)) {
+			all[string(name)] = uint64(n)
+		}
+	}
+	return all
 }
 
 // recorded reports whether the containers of a pod have all hugepages that it has.

@@ -5,7 +5,6 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/kubelet/running"
 )
 
 // wholePods reports whether this kubelet gives CPUs and memory to pods, not only to containers.
@@ -17,7 +16,7 @@ func (s *start) wholePods() bool {
 func (a *adviser) podLevel(release string) []Problem {
 	s := newStart(&shared{q: a.q}, release)
 	st, _ := a.judged(CPUManagerState).(*kubelet.CPUState)
-	if st == nil || a.q.Only != "" || s.config.CPUManagerPolicy != policyStatic {
+	if st == nil || a.q.Only != "" {
 		return nil
 	}
 	return append(a.podLevelIgnored(s, st), podLevelMoved(s, st)...)
@@ -37,36 +36,26 @@ func podLevelMoved(s *start, st *kubelet.CPUState) []Problem {
 
 // podLevelIgnored are the pods that this kubelet takes for pods without pod-level resources,
 // since an older one did not write those down. Their containers share CPUs until then, and
-// get CPUs of their own.
+// get CPUs of their own. The memory manager rejects one that asks for no memory itself.
 func (a *adviser) podLevelIgnored(s *start, st *kubelet.CPUState) []Problem {
 	if !a.q.Running.Known() || !believesNone.Has(s.release) || !s.on(gatePodLevelResize) {
 		return nil
 	}
-	var pods []Holder
-	for _, h := range a.admitted(nil, func(r kubelet.PodResources) bool { return r.PodLevelResources == nil && asksForWhole(r) }) {
-		if len(ofPod(st, h.Pod)) == 0 {
-			pods = append(pods, h)
-		}
-	}
-	if pods == nil || a.q.Claims() == nil {
+	allocated, _ := a.judged(AllocatedPods).(*kubelet.AllocatedState)
+	cpus, memory := s.config.CPUManagerPolicy == policyStatic, s.config.MemoryManagerPolicy == memoryStatic
+	if allocated == nil || !cpus && !memory || a.q.Claims() == nil {
 		return nil
 	}
-	own := a.proven(func(c Claim) bool { return !c.CPUs.IsEmpty() })
-	pods = slices.DeleteFunc(pods, func(h Holder) bool {
-		is := func(other Holder) bool { return other.Pod == h.Pod }
-		return slices.ContainsFunc(own, is) || !slices.ContainsFunc(a.q.Running.Pods(), func(p running.Pod) bool { return p.UID == h.Pod })
+	own := a.proven(func(c Claim) bool { return !c.CPUs.IsEmpty() || c.Memory != nil })
+	// All claims are of Guaranteed pods, so only pod-level resources explain that one has nothing.
+	pods := a.proven(func(c Claim) bool {
+		r, listed := allocated.Pods[c.Pod]
+		return listed && r.PodLevelResources == nil && len(ofPod(st, c.Pod)) == 0 &&
+			!slices.ContainsFunc(own, func(h Holder) bool { return h.Pod == c.Pod }) &&
+			(cpus && wholeCPUs(r.ContainerResources[c.Container], false) > 0 || memory && !guaranteed(r))
 	})
 	if len(pods) == 0 {
 		return nil
 	}
 	return []Problem{{Code: finding.PodLevelIgnored.Code, Path: AllocatedPods, File: AllocatedPods, Field: "featureGates." + gatePodLevelResize, Pods: pods}}
-}
-
-func asksForWhole(r kubelet.PodResources) bool {
-	for _, c := range r.ContainerResources {
-		if wholeCPUs(c, false) > 0 {
-			return true
-		}
-	}
-	return false
 }

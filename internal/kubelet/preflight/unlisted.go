@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 
@@ -27,7 +28,7 @@ func (a *adviser) unlisted() (all []Problem) {
 	c := a.q.config()
 	if c.CPUManagerPolicy == policyStatic {
 		if a.gone(CPUManagerState) {
-			add(finding.FileMissing, CPUManagerState, a.bereft(func(c Claim) bool { return !c.CPUs.IsEmpty() },
+			add(finding.FileMissing, CPUManagerState, a.bereft(CPUManagerState, func(c Claim) bool { return !c.CPUs.IsEmpty() },
 				func() []Holder { return a.withCPUs(&kubelet.CPUState{}) }))
 		} else if st, ok := a.judged(CPUManagerState).(*kubelet.CPUState); ok && a.taken(CPUManagerState) && a.c.Accepted[CPUManagerState] == nil {
 			add(finding.EntryMissing, CPUManagerState, a.withCPUs(st))
@@ -35,11 +36,16 @@ func (a *adviser) unlisted() (all []Problem) {
 	}
 	if c.MemoryManagerPolicy == memoryStatic {
 		if a.gone(MemoryManagerState) {
-			add(finding.FileMissing, MemoryManagerState, a.bereft(func(c Claim) bool { return c.Memory != nil },
+			add(finding.FileMissing, MemoryManagerState, a.bereft(MemoryManagerState, func(c Claim) bool { return c.Memory != nil },
 				func() []Holder { return a.admitted(distinct(a.holders(CPUManagerState)), guaranteed) }))
-		} else if a.q.Running.Decide() && a.taken(MemoryManagerState) && a.c.Accepted[MemoryManagerState] == nil {
+		} else if a.q.Running.Known() && a.taken(MemoryManagerState) && a.c.Accepted[MemoryManagerState] == nil {
 			if st, ok := a.judged(MemoryManagerState).(*kubelet.MemoryState); ok {
 				add(finding.EntryMissing, MemoryManagerState, a.proven(func(c Claim) bool { return c.Memory != nil && st.Entries[c.Pod][c.Container] == nil }))
+				var crowded []Holder
+				for _, c := range a.q.Crowded(st) {
+					crowded = include(crowded, c.Pod)
+				}
+				add(finding.InitMemory, MemoryManagerState, crowded)
 			}
 		}
 	}
@@ -137,8 +143,12 @@ func (a *adviser) gone(file string) bool {
 // the other files go on naming it. Only its containers tell.
 func (a *adviser) withCPUs(st *kubelet.CPUState) (pods []Holder) {
 	absent := a.q.Absent(st)
-	if len(absent.Pods) > 0 || a.q.Running.Decide() || st.PolicyName == "" { // a file that is missing tells nothing
+	if (len(absent.Pods) > 0 || a.q.Running.Decide()) && a.q.Claims() != nil {
 		pods = a.proven(func(c Claim) bool { return !c.CPUs.IsEmpty() && !a.q.Lists(st, c) })
+		// Containers that have not started yet have nothing to lose.
+		maps.DeleteFunc(absent.Pods, func(pod string, _ int) bool {
+			return !slices.ContainsFunc(a.q.Claims().Doubts, func(d Doubt) bool { return d.Pod == pod })
+		})
 	}
 	for _, pod := range sortedKeys(absent.Pods) {
 		if may := absent.Pods[pod]; may >= 0 && st.PolicyName == "" || may > 0 && len(ofPod(st, pod)) > 0 {
@@ -150,14 +160,16 @@ func (a *adviser) withCPUs(st *kubelet.CPUState) (pods []Holder) {
 
 // bereft are the pods that had something by a file that is gone: by their containers, or
 // else by other files, which also name pods that do not run yet and have nothing to lose.
-func (a *adviser) bereft(has func(Claim) bool, otherwise func() []Holder) []Holder {
+func (a *adviser) bereft(file string, has func(Claim) bool, otherwise func() []Holder) []Holder {
 	claims := a.q.Claims()
 	if claims == nil {
 		return otherwise()
 	}
 	pods := a.proven(has)
 	for _, d := range claims.Doubts {
-		pods = include(pods, d.Pod)
+		if d.Concerns(file) {
+			pods = include(pods, d.Pod)
+		}
 	}
 	return pods
 }
@@ -219,9 +231,11 @@ func claims(r kubelet.PodResources) bool {
 func (p *Problem) finding() kubelet.Finding {
 	switch p.Code {
 	case finding.PodLevelIgnored.Code:
-		return finding.PodLevelIgnored.At(p.Path, p.File, undrainedPods(len(p.Pods), "would get CPUs of their own"))
+		return finding.PodLevelIgnored.At(p.Path, p.File, undrainedPods(len(p.Pods), "may get other CPUs, or be stopped"))
 	case finding.PodLevelMoved.Code:
 		return finding.PodLevelMoved.At(p.Path, undrainedPods(len(p.Pods), undrained[kubelet.CPU]))
+	case finding.InitMemory.Code:
+		return finding.InitMemory.At(p.Path, undrainedPods(len(p.Pods), "may be stopped"))
 	case finding.EntryMissing.Code:
 		return finding.EntryMissing.At(p.Path, p.File, undrainedPods(len(p.Pods), undrained[kubelet.KindOfName(p.File)]))
 	}

@@ -69,7 +69,7 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictly string) *Step {
 	given := shared.Difference(known)
 	switch s.Basis = "no pod has the CPUs that change"; {
 	case s.loses != nil:
-		s.Basis = "there is no way without a loss"
+		s.Basis = "the file cannot be repaired without a loss"
 		if off := cpuset.New(p.q.Machine.Offline...); slices.ContainsFunc(s.loses, func(h preflight.Holder) bool { return !set(h.CPUs).Intersection(off).IsEmpty() }) {
 			s.Basis = "the file cannot have CPUs that are offline; to turn them on again costs nothing"
 		}

@@ -99,7 +99,7 @@ func (p *planner) renew(file string) *Step {
 		s.Basis = "by the node's other files no pod has CPUs of its own"
 	}
 	if len(s.loses) > 0 || s.unread {
-		s.Basis = "there is no way without a loss"
+		s.Basis = "the file cannot be repaired without a loss"
 	}
 	return s
 }

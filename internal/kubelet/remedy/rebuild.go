@@ -115,9 +115,6 @@ func of(entries map[string]string) cpuset.CPUSet {
 
 func (p *planner) rebuildMemory() *Step {
 	old, good := p.good(preflight.MemoryManagerState).(*kubelet.MemoryState)
-	if good && !p.q.Running.Decide() && len(p.faults(preflight.MemoryManagerState, p.q.Files[preflight.MemoryManagerState])) == 0 {
-		return nil
-	}
 	claims := p.q.Claims()
 	if claims == nil {
 		return nil
@@ -141,12 +138,18 @@ func (p *planner) rebuildMemory() *Step {
 			missing = missing || c.Runs
 		}
 	}
-	if !missing {
-		return nil
-	}
 	st.Entries = entries
 	booked, err := preflight.Book(p.q, &st)
 	if err != nil {
+		return nil
+	}
+	// A kubelet reserves nothing more for a container that has an entry. It writes blocks of
+	// zero bytes itself, for init containers whose memory the pod reuses.
+	for _, c := range p.q.Crowded(booked) {
+		add(entries, c.Pod, c.Container, []kubelet.Block{{NUMAAffinity: c.Memory[0].NUMAAffinity, Type: "memory"}})
+		s.Evidence, missing = append(s.Evidence, Evidence{c.Pod, c.Container, c.By}), true
+	}
+	if booked, err = preflight.Book(p.q, &st); err != nil || !missing {
 		return nil
 	}
 	return p.rebuilt(s, booked)
@@ -201,7 +204,7 @@ func (p *planner) prove(c *Change) {
 	}
 	before := p.judge(c.File, c.Old)
 	for _, d := range claims.Doubts {
-		if d.Ended && memory != nil {
+		if !d.Concerns(c.File) {
 			continue
 		}
 		// Only the kubelet's own file proves that the entries of a pod are complete.

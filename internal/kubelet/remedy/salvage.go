@@ -32,7 +32,7 @@ func (p *planner) salvage(file string) *Step {
 	}
 	s.unread = s.unread || !torn || file != preflight.CPUManagerState
 	if s.Does = Salvage; s.Basis == "" || s.unread {
-		s.Basis = "there is no way without a loss"
+		s.Basis = "the file cannot be repaired without a loss"
 	}
 	return s
 }

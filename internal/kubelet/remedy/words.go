@@ -32,7 +32,7 @@ func (s *Step) words(releases []string) string {
 	case Convert:
 		return "write it as kubelet " + releases[0] + " does"
 	case Rebuild:
-		return "list what the running containers have"
+		return "rebuild it from the running containers"
 	case Salvage:
 		return "keep what can still be read"
 	case Renew:
