@@ -247,6 +247,7 @@ func (o *fixOptions) carryOut(cmd *cobra.Command, env Env, told *fix) error {
 	if _, isNode := rewrite.KubeletDir(filepath.Join(told.dir, preflight.CPUManagerState)); isNode && len(told.files) > 0 && !told.Refused {
 		if unit = rewrite.FindUnit(cmd.Context(), told.dir); unit != nil && !o.boot { // which waits for us
 			told.Stop, told.Start = unit.Runs(), (unit.Runs() || unit.Failed()) && !(told.Node != nil && told.Node.Planned)
+			told.Down = !told.Stop && !told.Start
 		}
 	}
 	show := o.display.options(env)

@@ -101,6 +101,9 @@ func TestFixStopsUnit(t *testing.T) {
 			if code != exitGood || now != good || string(log) != want {
 				t.Errorf("code %d, systemctl was told %q, want %q: %s", code, log, want, said)
 			}
+			if strings.Contains(said, "sudo systemctl start kubelet") != (want == "") {
+				t.Errorf("who starts the kubelet? %s", said)
+			}
 			for _, verb := range []string{"stop", "start"} {
 				if strings.Contains(said, "\n  "+verb) != strings.Contains(want, verb) {
 					t.Errorf("%s: %s", verb, said)

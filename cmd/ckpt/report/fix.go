@@ -16,6 +16,7 @@ type Fix struct {
 	Files []Fixed
 	// Stop and Start: the kubelet's unit is stopped before and started after.
 	Stop, Start bool
+	Down        bool // somebody else has stopped the unit, so it stays stopped
 	Undo        bool // the files become what they were before the last fix
 	DryRun      bool
 	Refused     bool // it would cost pods something, verify says something else, or a person said no
@@ -161,6 +162,9 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 	}
 	p := page.New(o.Width, o.Color)
 	var rows []page.Row
+	if f.Down && f.Node != nil && !f.Node.Planned && f.after().Outcome == Good {
+		rows = append(rows, page.Row{Label: "next", Text: "sudo systemctl start kubelet"})
+	}
 	for _, c := range f.Files {
 		if c.Backup != "" {
 			rows = append(rows, page.Row{Label: "kept", Text: c.Backup})

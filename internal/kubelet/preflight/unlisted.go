@@ -147,7 +147,7 @@ func (a *adviser) withCPUs(st *kubelet.CPUState) (pods []Holder) {
 		pods = a.proven(func(c Claim) bool { return !c.CPUs.IsEmpty() && !a.q.Lists(st, c) })
 		// Containers that have not started yet have nothing to lose.
 		maps.DeleteFunc(absent.Pods, func(pod string, _ int) bool {
-			return !slices.ContainsFunc(a.q.Claims().Doubts, func(d Doubt) bool { return d.Pod == pod })
+			return !slices.ContainsFunc(a.q.Claims().Doubts, func(d Doubt) bool { return d.Pod == pod && d.Concerns(CPUManagerState) })
 		})
 	}
 	for _, pod := range sortedKeys(absent.Pods) {
