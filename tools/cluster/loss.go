@@ -169,7 +169,7 @@ func halfway(text []byte, online cpuset.CPUSet) bool {
 	for _, node := range s.MachineState {
 		assigned -= node.NumberOfAssignments
 	}
-	return assigned != 0
+	return assigned != 0 && !strings.Contains(string(text), "podEntries") // which a kubelet counts instead of their containers
 }
 
 // kubeletOf finds the process, which has another number on the node.
