@@ -17,7 +17,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/running"
+	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
 // List returns the records of all containers that the kubelet has had made and that are

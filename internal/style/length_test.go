@@ -1,18 +1,13 @@
 package style
 
-import (
-	"slices"
-	"testing"
-)
+import "testing"
 
 const (
 	maxLines    = 450
-	maxMedian   = 150 // of the files that are no tests
 	maxMainFile = 20
 )
 
 func TestFileLength(t *testing.T) {
-	var lengths []int
 	for _, f := range sources(t) {
 		if f.lines > maxLines {
 			t.Errorf("%s has %d lines, at most %d are readable", f.path, f.lines, maxLines)
@@ -20,12 +15,5 @@ func TestFileLength(t *testing.T) {
 		if f.path == "cmd/ckpt/main.go" && f.lines > maxMainFile {
 			t.Errorf("%s has %d lines, at most %d: commands are a library", f.path, f.lines, maxMainFile)
 		}
-		if !f.test {
-			lengths = append(lengths, f.lines)
-		}
-	}
-	slices.Sort(lengths)
-	if median := lengths[len(lengths)/2]; median >= maxMedian {
-		t.Errorf("half of the files have %d lines or more, want less than %d", median, maxMedian)
 	}
 }

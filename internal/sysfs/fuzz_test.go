@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
 // FuzzRead: whatever the files say, there is a machine or a sentence, and the

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
 var memTotalLine = regexp.MustCompile(`MemTotal:\s*([0-9]+) kB`)

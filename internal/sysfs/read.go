@@ -9,7 +9,7 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
 // Linux is built for at most so many.

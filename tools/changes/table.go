@@ -54,7 +54,7 @@ func (t *table) rows() (head string, rows []string, err error) {
 	return head, strings.Split(strings.TrimSpace(body), "\n"), err
 }
 
-const tableDir = "../internal/kubelet/config/"
+const tableDir = "../internal/node/config/"
 
 // write adds the changes to the table, which stays sorted. What was announced of the new
 // release goes.

@@ -12,7 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/input"
-	"github.com/kubeckpt/ckpt/internal/kubelet/node"
+	"github.com/kubeckpt/ckpt/internal/node/host"
 )
 
 type diffOptions struct {
@@ -82,7 +82,7 @@ func (o *diffOptions) run(cmd *cobra.Command, env Env, a, b string) error {
 	show := o.display.options(env)
 	show.Pod = podNames(nodes...)
 	if nodes == nil {
-		if show.Pod, err = namesFor(node.Where{Root: o.root}, b); err != nil {
+		if show.Pod, err = namesFor(host.Where{Root: o.root}, b); err != nil {
 			return undecided(err)
 		}
 	}
@@ -104,7 +104,7 @@ type named struct {
 }
 
 // pairs returns what to compare: two files, or those of two nodes.
-func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, nodes []*node.Node, err error) {
+func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, nodes []*host.Node, err error) {
 	atA, isA := nodeAt(o.root, a)
 	atB, isB := nodeAt(o.root, b)
 	if isA != isB {
@@ -128,8 +128,8 @@ func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, 
 		}
 		return [][2]named{pair}, nil, nil
 	}
-	for _, where := range []node.Where{atA, atB} {
-		n, err := node.Read(where)
+	for _, where := range []host.Where{atA, atB} {
+		n, err := host.Read(where)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -149,13 +149,13 @@ func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, 
 }
 
 // nodeAt returns the node whose files are in a directory, be it without configuration.
-func nodeAt(root, dir string) (node.Where, bool) {
-	here := node.Where{Root: root}
-	if found := node.Find(here, dir); len(found) == 1 {
+func nodeAt(root, dir string) (host.Where, bool) {
+	here := host.Where{Root: root}
+	if found := host.Find(here, dir); len(found) == 1 {
 		return found[0], true
 	}
-	r := node.Reader(root, nil)
-	return node.Where{Root: path.Join(root, dir), Bare: true}, slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool {
+	r := host.Reader(root, nil)
+	return host.Where{Root: path.Join(root, dir), Bare: true}, slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool {
 		_, err := r.ReadFile(path.Join(dir, f.Name), nil)
 		return err == nil
 	})

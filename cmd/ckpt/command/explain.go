@@ -13,9 +13,9 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
-	"github.com/kubeckpt/ckpt/internal/kubelet/dradriver"
-	"github.com/kubeckpt/ckpt/internal/kubelet/node"
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/dradriver"
+	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
 type explainOptions struct {
@@ -67,10 +67,10 @@ func (o *explainOptions) run(cmd *cobra.Command, env Env, paths []string) error 
 	if o.who.Asked() && o.output == "json" {
 		return errors.New("--cpu, --numa and --pod answer in text only; -o json has all of it")
 	}
-	here := node.Where{Root: o.root}
-	nodes := []node.Where{here}
+	here := host.Where{Root: o.root}
+	nodes := []host.Where{here}
 	if len(paths) > 0 {
-		nodes = node.Find(here, paths[0])
+		nodes = host.Find(here, paths[0])
 	}
 	if len(nodes) > 1 {
 		return fmt.Errorf("explain shows one node, and there are %d in %s", len(nodes), paths[0])
@@ -82,7 +82,7 @@ func (o *explainOptions) run(cmd *cobra.Command, env Env, paths []string) error 
 }
 
 // node explains all files of a node together.
-func (o *explainOptions) node(cmd *cobra.Command, env Env, place node.Where) error {
+func (o *explainOptions) node(cmd *cobra.Command, env Env, place host.Where) error {
 	w, err := o.nodeWhere(cmd)
 	if err != nil {
 		return err
@@ -122,7 +122,7 @@ func (o *explainOptions) node(cmd *cobra.Command, env Env, place node.Where) err
 
 // holdings returns who holds what on a node. The last of the answers says which CPUs are
 // reserved.
-func holdings(n *node.Node, answers []preflight.Answer) report.Holdings {
+func holdings(n *host.Node, answers []preflight.Answer) report.Holdings {
 	var machine *preflight.Machine
 	reserved := ""
 	if n.MachineErr == nil && len(answers) > 0 {
@@ -151,7 +151,7 @@ func (o *explainOptions) loose(cmd *cobra.Command, env Env, paths []string) erro
 	show := o.display.options(env)
 	show.Content = true
 	show.Root = o.root
-	names, err := namesFor(node.Where{Root: o.root, Stdin: cmd.InOrStdin(), Containers: o.containers, Pods: o.pods}, paths[0])
+	names, err := namesFor(host.Where{Root: o.root, Stdin: cmd.InOrStdin(), Containers: o.containers, Pods: o.pods}, paths[0])
 	if err != nil {
 		return undecided(err)
 	}
@@ -176,13 +176,13 @@ func (o *explainOptions) loose(cmd *cobra.Command, env Env, paths []string) erro
 
 // namesFor returns what pods are called, if a file is in a kubelet's directory or w names
 // lists of pods.
-func namesFor(w node.Where, file string) (func(uid string) string, error) {
-	above, _, found := strings.Cut(file, node.StateDir+"/")
+func namesFor(w host.Where, file string) (func(uid string) string, error) {
+	above, _, found := strings.Cut(file, host.StateDir+"/")
 	if !found && w.Pods+w.Containers == "" {
 		return podNames(), nil
 	}
 	w.Root = path.Join(w.Root, above)
-	n, err := node.Read(w)
+	n, err := host.Read(w)
 	if err != nil {
 		return nil, err
 	}
@@ -190,7 +190,7 @@ func namesFor(w node.Where, file string) (func(uid string) string, error) {
 }
 
 // podNames returns what pods are called on nodes.
-func podNames(nodes ...*node.Node) func(uid string) string {
+func podNames(nodes ...*host.Node) func(uid string) string {
 	return func(uid string) string {
 		for _, n := range nodes {
 			if p, ok := n.Pods[uid]; ok {
@@ -202,12 +202,12 @@ func podNames(nodes ...*node.Node) func(uid string) string {
 }
 
 // drivers reads what the DRA drivers of a node keep for themselves.
-func drivers(where node.Where, n *node.Node) (all []report.Driver) {
+func drivers(where host.Where, n *host.Node) (all []report.Driver) {
 	var claims []kubelet.Claim
 	if s, _, _ := kubelet.ReadDRA(n.Question.Files["dra_manager_state"]); s != nil {
 		claims = s.List()
 	}
-	r, dir := node.Reader(where.Root, where.Stdin), n.Dir
+	r, dir := host.Reader(where.Root, where.Stdin), n.Dir
 	if where.Bare {
 		dir = "/"
 	}

@@ -11,9 +11,9 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/dradriver"
 	"github.com/kubeckpt/ckpt/internal/input"
-	"github.com/kubeckpt/ckpt/internal/kubelet/dradriver"
-	"github.com/kubeckpt/ckpt/internal/kubelet/node"
+	"github.com/kubeckpt/ckpt/internal/node/host"
 )
 
 // files is which files a command reads: its arguments and --root.
@@ -26,7 +26,7 @@ func (o *files) addFlags(cmd *cobra.Command) {
 }
 
 func (o *files) reader(cmd *cobra.Command) *input.Reader {
-	return node.Reader(o.root, cmd.InOrStdin())
+	return host.Reader(o.root, cmd.InOrStdin())
 }
 
 // read returns the bytes of one file.

@@ -15,9 +15,9 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/input"
-	"github.com/kubeckpt/ckpt/internal/kubelet/node"
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
-	"github.com/kubeckpt/ckpt/internal/kubelet/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/rewrite"
 	"github.com/kubeckpt/ckpt/internal/termtext"
 )
@@ -220,7 +220,7 @@ func (o *fixOptions) planUndo(told *fix, args []string) error {
 	if len(args) > 1 {
 		return fmt.Errorf("--undo takes one FILE, got %d", len(args))
 	}
-	dir, only := node.StateDir, ""
+	dir, only := host.StateDir, ""
 	if len(args) == 1 {
 		dir = filepath.Dir(args[0])
 	}
@@ -289,7 +289,7 @@ func (o *fixOptions) carryOut(cmd *cobra.Command, env Env, told *fix) error {
 		return undecided(failed)
 	case told.Undo && told.Written && cmd.Flags().NArg() == 0 && o.output == "text":
 		verify := verifyOptions{nodeFlags: o.nodeFlags, display: o.display}
-		_ = verify.nodes(cmd, env, &places{all: here(node.Where{Root: o.root})}, report.Text) // it may well be broken again
+		_ = verify.nodes(cmd, env, &places{all: here(host.Where{Root: o.root})}, report.Text) // it may well be broken again
 	}
 	return exit(int(told.Outcome()))
 }

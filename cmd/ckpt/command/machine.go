@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
-	"github.com/kubeckpt/ckpt/internal/kubelet/node"
+	"github.com/kubeckpt/ckpt/internal/node/host"
 	"github.com/kubeckpt/ckpt/internal/termtext"
 )
 
@@ -51,7 +51,7 @@ func (o *machineOptions) run(cmd *cobra.Command, env Env) error {
 	if err := o.machine.check(); err != nil {
 		return err
 	}
-	read, err := node.ReadMachine(node.Where{Root: o.root, Stdin: cmd.InOrStdin(), Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir})
+	read, err := host.ReadMachine(host.Where{Root: o.root, Stdin: cmd.InOrStdin(), Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir})
 	if err != nil {
 		return undecided(err)
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/kubelet/config"
-	"github.com/kubeckpt/ckpt/internal/kubelet/node"
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/termtext"
 )
 
@@ -35,7 +35,7 @@ type nodeFlags struct {
 func (o *nodeFlags) addFlags(cmd *cobra.Command) {
 	o.files.addFlags(cmd)
 	f := cmd.Flags()
-	f.StringVar(&o.config, "config", "", "the kubelet's configuration `FILE`; \"\" for none (default: as in the kubelet's flags, or "+node.ConfigFile+")")
+	f.StringVar(&o.config, "config", "", "the kubelet's configuration `FILE`; \"\" for none (default: as in the kubelet's flags, or "+host.ConfigFile+")")
 	f.StringVar(&o.configDir, "config-dir", "", "`DIR` with drop-in files for the configuration (default: as in the kubelet's flags)")
 	f.StringVar(&o.kubeletFlags, "kubelet-flags", "", "the kubelet's `FLAGS`, as one argument (default: those of kubelet.service)")
 	f.StringSliceVar(&o.releases, "kubelet", nil, "kubelet releases to answer for, such as 1.36,1.37 (default: all known)")
@@ -48,10 +48,10 @@ func (o *nodeFlags) addFlags(cmd *cobra.Command) {
 }
 
 // where checks the flags.
-func (o *nodeFlags) where(cmd *cobra.Command, settings []string) (w node.Where, err error) {
-	w = node.Where{Root: o.root, Stdin: cmd.InOrStdin(), Config: o.config, ConfigDir: o.configDir, Settings: settings,
+func (o *nodeFlags) where(cmd *cobra.Command, settings []string) (w host.Where, err error) {
+	w = host.Where{Root: o.root, Stdin: cmd.InOrStdin(), Config: o.config, ConfigDir: o.configDir, Settings: settings,
 		Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir, Containers: o.containers, Only: kubelet.Kind(o.only), Whole: o.whole}
-	if w.Releases, err = startReleases(o.releases, node.Current, node.Next); err != nil {
+	if w.Releases, err = startReleases(o.releases, host.Current, host.Next); err != nil {
 		return w, err
 	}
 	if w.Gates, err = startGates(o.gates); err != nil {
@@ -74,13 +74,13 @@ func (o *nodeFlags) where(cmd *cobra.Command, settings []string) (w node.Where, 
 
 // read reads the node, and gives up where nothing can be said without what is
 // missing.
-func (o *nodeFlags) read(cmd *cobra.Command, settings []string) (*node.Node, error) {
+func (o *nodeFlags) read(cmd *cobra.Command, settings []string) (*host.Node, error) {
 	w, err := o.where(cmd, settings)
 	if err != nil {
 		return nil, err
 	}
-	n, err := node.Read(w)
-	var setting *node.SettingError
+	n, err := host.Read(w)
+	var setting *host.SettingError
 	if errors.As(err, &setting) {
 		return nil, err
 	}
@@ -125,7 +125,7 @@ func (o *nodeFlags) again() string {
 }
 
 // start answers as far as the node could be read.
-func start(n *node.Node, q preflight.Question) ([]preflight.Answer, error) {
+func start(n *host.Node, q preflight.Question) ([]preflight.Answer, error) {
 	answers, err := preflight.Start(q)
 	return n.Circumstances.Unknown.Limit(answers), err
 }

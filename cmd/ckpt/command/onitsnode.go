@@ -7,8 +7,8 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/input"
-	"github.com/kubeckpt/ckpt/internal/kubelet/node"
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
 // onItsNode returns what says of a file what the node has against it although it is good
@@ -17,7 +17,7 @@ import (
 func onItsNode(r *input.Reader, releases []string) func(name string) []kubelet.Finding {
 	byFile := sync.OnceValue(func() map[string][]kubelet.Finding { return againstFiles(r.Root, releases) })
 	return func(name string) []kubelet.Finding {
-		if path.Dir(path.Clean(name)) != node.StateDir || kubelet.KindOfName(name) == "" {
+		if path.Dir(path.Clean(name)) != host.StateDir || kubelet.KindOfName(name) == "" {
 			return nil
 		}
 		return byFile()[path.Base(name)]
@@ -27,7 +27,7 @@ func onItsNode(r *input.Reader, releases []string) func(name string) []kubelet.F
 // againstFiles returns what the node in root has against its files; nothing if it cannot
 // be read.
 func againstFiles(root string, releases []string) map[string][]kubelet.Finding {
-	n, err := node.Read(node.Where{Root: root, Releases: releases})
+	n, err := host.Read(host.Where{Root: root, Releases: releases})
 	if err != nil || n.ConfigErr != nil || n.MachineErr != nil {
 		return nil
 	}

@@ -18,7 +18,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/input"
-	"github.com/kubeckpt/ckpt/internal/kubelet/node"
+	"github.com/kubeckpt/ckpt/internal/node/host"
 	"github.com/kubeckpt/ckpt/internal/sniff"
 	"github.com/kubeckpt/ckpt/internal/termtext"
 )
@@ -33,14 +33,14 @@ type places struct {
 
 // place is a node, or why some may be missing.
 type place struct {
-	node.Where
+	host.Where
 	name string // of the node, if it does not tell
 	err  error
 	// several: it is one of several.
 	several bool
 }
 
-func here(nodes ...node.Where) iter.Seq[place] {
+func here(nodes ...host.Where) iter.Seq[place] {
 	return func(yield func(place) bool) {
 		for _, w := range nodes {
 			if !yield(place{Where: w, name: filepath.Base(w.Root)}) {
@@ -52,8 +52,8 @@ func here(nodes ...node.Where) iter.Seq[place] {
 
 // findNodes returns the nodes in directories and archives; nil if there are none, or if
 // paths have single state files.
-func findNodes(cmd *cobra.Command, where node.Where, paths []string) *places {
-	f := &finder{places: &places{}, cmd: cmd, where: where, files: node.Reader(where.Root, nil)}
+func findNodes(cmd *cobra.Command, where host.Where, paths []string) *places {
+	f := &finder{places: &places{}, cmd: cmd, where: where, files: host.Reader(where.Root, nil)}
 	for _, at := range paths {
 		if !f.add(at) {
 			return nil
@@ -81,7 +81,7 @@ func findNodes(cmd *cobra.Command, where node.Where, paths []string) *places {
 type finder struct {
 	*places
 	cmd     *cobra.Command
-	where   node.Where
+	where   host.Where
 	files   *input.Reader
 	parts   []iter.Seq[place]
 	some    bool // a node or an archive was found
@@ -99,7 +99,7 @@ func (f *finder) add(at string) bool {
 	if at == input.Stdin {
 		return f.file(at)
 	}
-	nodes, rest := node.FindAll(f.where, at)
+	nodes, rest := host.FindAll(f.where, at)
 	switch {
 	case nodes != nil:
 		f.parts, f.some = append(f.parts, here(nodes...)), true
@@ -107,15 +107,15 @@ func (f *finder) add(at string) bool {
 		return f.file(at)
 	case slices.ContainsFunc(rest, f.single):
 		return false
-	case !slices.ContainsFunc(rest, node.IsArchive):
+	case !slices.ContainsFunc(rest, host.IsArchive):
 		f.fail(fmt.Errorf("%q was not checked: it has no var/lib/kubelet", at))
 		return true
 	}
 	for _, other := range rest {
-		if node.IsArchive(other) {
+		if host.IsArchive(other) {
 			f.file(other)
 		} else {
-			f.fail(node.Incomplete(f.files, other))
+			f.fail(host.Incomplete(f.files, other))
 		}
 	}
 	return true
@@ -124,7 +124,7 @@ func (f *finder) add(at string) bool {
 // single reports whether a file may be a state file.
 func (f *finder) single(at string) bool {
 	looks, _ := f.look(at)
-	return !node.IsArchive(at) && (looks == sniff.JSON || kubelet.KindOfName(at) != "")
+	return !host.IsArchive(at) && (looks == sniff.JSON || kubelet.KindOfName(at) != "")
 }
 
 // file is add for a file.
@@ -186,7 +186,7 @@ func openPath(cmd *cobra.Command, root, at string) (io.ReadCloser, error) {
 	if at == input.Stdin {
 		return io.NopCloser(cmd.InOrStdin()), nil
 	}
-	return node.Reader(root, nil).Open(at)
+	return host.Reader(root, nil).Open(at)
 }
 
 // lookInto says what src looks like; a tar archive may be zipped.
@@ -206,7 +206,7 @@ func lookInto(src io.Reader) (in *bufio.Reader, looks sniff.Kind) {
 }
 
 // archive gives the nodes in an archive.
-func (p *places) archive(cmd *cobra.Command, where node.Where, at string) iter.Seq[place] {
+func (p *places) archive(cmd *cobra.Command, where host.Where, at string) iter.Seq[place] {
 	return func(yield func(place) bool) {
 		src, err := openPath(cmd, where.Root, at)
 		if err != nil {
@@ -220,7 +220,7 @@ func (p *places) archive(cmd *cobra.Command, where node.Where, at string) iter.S
 			unzipped = &unzipper{in: in, err: io.EOF}
 		}
 		where.Root = ""
-		for w, err := range node.InArchive(where, unzipped) {
+		for w, err := range host.InArchive(where, unzipped) {
 			one := place{Where: w, name: filepath.Base(w.Root)}
 			if w.Root == "/" {
 				one.name = filepath.Base(at)
@@ -257,7 +257,7 @@ func (u *unzipper) Read(p []byte) (n int, err error) {
 		if next[0] == 0 {
 			u.in.Discard(1)
 		} else if u.err = u.z.Reset(u.in); u.err == gzip.ErrHeader {
-			u.err = node.ErrTrailing
+			u.err = host.ErrTrailing
 		}
 		u.z.Multistream(false)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/input"
-	"github.com/kubeckpt/ckpt/internal/kubelet/node"
+	"github.com/kubeckpt/ckpt/internal/node/host"
 )
 
 // question is what is asked about each file.
@@ -91,7 +91,7 @@ func (q *question) options(r *input.Reader) (kubelet.Options, error) {
 	if err != nil {
 		return opts, undecided(err)
 	}
-	opts.Containers, err = node.ParseContainers(c.Bytes, nil)
+	opts.Containers, err = host.ParseContainers(c.Bytes, nil)
 	if err != nil {
 		return opts, undecided(fmt.Errorf("%q: %w", q.containers, err))
 	}

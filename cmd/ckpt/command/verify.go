@@ -8,7 +8,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/input"
-	"github.com/kubeckpt/ckpt/internal/kubelet/node"
+	"github.com/kubeckpt/ckpt/internal/node/host"
 )
 
 type verifyOptions struct {
@@ -87,9 +87,9 @@ func (o *verifyOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 	if err != nil {
 		return err
 	}
-	where := node.Where{Root: o.root}
+	where := host.Where{Root: o.root}
 	if len(paths) == 1 && format == report.Text && o.kind+o.policy == "" {
-		if of, file, ok := node.OfFile(where, paths[0]); ok {
+		if of, file, ok := host.OfFile(where, paths[0]); ok {
 			if known, err := o.onNode(cmd, env, of.Root, path.Base(file)); known {
 				return err
 			}

@@ -15,9 +15,9 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
-	"github.com/kubeckpt/ckpt/internal/kubelet/node"
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
-	"github.com/kubeckpt/ckpt/internal/kubelet/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
 )
 
 // nodes answers for one node, or for several.
@@ -118,7 +118,7 @@ func (o *verifyOptions) onNode(cmd *cobra.Command, env Env, root, file string) (
 }
 
 // nodeWhere checks the flags that are about a node.
-func (o *verifyOptions) nodeWhere(cmd *cobra.Command) (w node.Where, err error) {
+func (o *verifyOptions) nodeWhere(cmd *cobra.Command) (w host.Where, err error) {
 	for _, s := range o.set {
 		if !strings.Contains(s, "=") {
 			return w, fmt.Errorf("--set: %q is not FIELD=VALUE", s)
@@ -133,9 +133,9 @@ func (o *verifyOptions) nodeWhere(cmd *cobra.Command) (w node.Where, err error) 
 }
 
 // answer answers for one node. Of several, instructions are for the node itself.
-func (o *verifyOptions) answer(cmd *cobra.Command, env Env, w node.Where, several bool) (a report.NodeAnswer, err error) {
-	n, err := node.Read(w)
-	var setting *node.SettingError
+func (o *verifyOptions) answer(cmd *cobra.Command, env Env, w host.Where, several bool) (a report.NodeAnswer, err error) {
+	n, err := host.Read(w)
+	var setting *host.SettingError
 	if errors.As(err, &setting) {
 		return a, err
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/kubelet/dradriver"
+	"github.com/kubeckpt/ckpt/internal/dradriver"
 )
 
 // File is one file that was judged, or that could not be.

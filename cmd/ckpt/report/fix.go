@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
-	"github.com/kubeckpt/ckpt/internal/kubelet/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
 )
 
 // Fix is what is to be done to the files of a node, or to files alone, and what was.

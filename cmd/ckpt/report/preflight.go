@@ -5,7 +5,7 @@ import (
 	"sort"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
 // Preflight is how kubelets would start, and what there is to say about it.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/kubelet/node"
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
 // nasty is a node of which every name is meant to harm a terminal.
@@ -38,7 +38,7 @@ func nasty(t testing.TB) Preflight {
 }
 
 func TestNodeSafety(t *testing.T) {
-	a := NodeAnswer{Preflight: nasty(t), Node: &node.Node{}, Name: "\x1b[2J", Steps: true}
+	a := NodeAnswer{Preflight: nasty(t), Node: &host.Node{}, Name: "\x1b[2J", Steps: true}
 	const evil = "\x1b[2J\u202epod\n"
 	for _, answer := range a.Answers {
 		a.Told = append(a.Told, Told{Release: answer.Release, Outcome: Bad, Stops: true, Problems: []string{evil}, Fix: []string{evil},

@@ -10,8 +10,8 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/kubelet/node"
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
 // choices are the fields with few values.
@@ -24,7 +24,7 @@ var choices = map[string][]string{
 
 // configuration words a field that the kubelet refuses, or that does not fit.
 func (s *Start) configuration(p preflight.Problem) problem {
-	file := cmp.Or(s.Node.Source.Place(p.Field).File, node.ConfigFile)
+	file := cmp.Or(s.Node.Source.Place(p.Field).File, host.ConfigFile)
 	correct := instruction{turn: setting, text: "in " + file + " correct " + cmp.Or(p.Field, "what the kubelet refuses"), corrects: p.Field}
 	switch {
 	case p.Cause == preflight.GateUnknown || p.Cause == preflight.GateLocked || p.Cause == preflight.GateLacks:

@@ -10,15 +10,15 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/kubelet/node"
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/termtext"
 )
 
 // NodeAnswer is the answer for a node, for one kubelet or several.
 type NodeAnswer struct {
 	Preflight
-	Node *node.Node
+	Node *host.Node
 	Name string
 	// Told are the answers in words, for the kubelets in Preflight.Answers, and
 	// FileVerdicts are the files on their own.

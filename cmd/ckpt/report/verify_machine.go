@@ -11,7 +11,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
 // cpus words a machine that has other CPUs than the file.

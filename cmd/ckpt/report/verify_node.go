@@ -9,15 +9,15 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/kubelet/node"
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
-	"github.com/kubeckpt/ckpt/internal/kubelet/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/termtext"
 )
 
 // Start is a kubelet that is asked about, on its node.
 type Start struct {
-	Node   *node.Node
+	Node   *host.Node
 	Answer preflight.Answer
 	// Plan is what ckpt fix would do; nil: nothing has to be done.
 	Plan *remedy.Plan
@@ -325,7 +325,7 @@ func (s *Start) set(field, value string) instruction {
 	if place.Flag != "" {
 		return instruction{turn: setting, text: fmt.Sprintf("in %s set %s=%s", s.Node.FlagFile(place.Flag), place.Flag, plain), change: change}
 	}
-	in := "in " + cmp.Or(place.File, node.ConfigFile)
+	in := "in " + cmp.Or(place.File, host.ConfigFile)
 	if group, key, ok := strings.Cut(field, "."); ok {
 		in, field = in+" under "+group, key
 	}
@@ -343,9 +343,9 @@ func (s *Start) remove(field string) instruction {
 	case place.Flag != "":
 		in.text = fmt.Sprintf("in %s remove %s", s.Node.FlagFile(place.Flag), place.Flag)
 	case ok:
-		in.text, in.removes = fmt.Sprintf("in %s under %s remove %s", cmp.Or(place.File, node.ConfigFile), group, key), key
+		in.text, in.removes = fmt.Sprintf("in %s under %s remove %s", cmp.Or(place.File, host.ConfigFile), group, key), key
 	default:
-		in.text = fmt.Sprintf("in %s remove %s", cmp.Or(place.File, node.ConfigFile), field)
+		in.text = fmt.Sprintf("in %s remove %s", cmp.Or(place.File, host.ConfigFile), field)
 	}
 	return in
 }

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/effort"
-	"github.com/kubeckpt/ckpt/internal/kubelet/config"
-	"github.com/kubeckpt/ckpt/internal/kubelet/node"
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
 // TestEveryFailureHasAFix words starts that real kubelets have answered: whoever is told
@@ -53,7 +53,7 @@ func TestEveryFailureHasAFix(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		told := (&Start{Node: &node.Node{Question: q}, Answer: answers[0]}).Tell()
+		told := (&Start{Node: &host.Node{Question: q}, Answer: answers[0]}).Tell()
 		if answers[0].Starts || answers[0].Random || answers[0].Undecided != "" {
 			continue
 		}

@@ -3,8 +3,8 @@ package report
 import (
 	"slices"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
-	"github.com/kubeckpt/ckpt/internal/kubelet/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
 )
 
 // solve words all problems and says what to do, in any order. First the configuration

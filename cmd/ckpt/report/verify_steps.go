@@ -3,7 +3,7 @@ package report
 import (
 	"fmt"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 )

@@ -1,0 +1,111 @@
+package host
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/sysfs"
+)
+
+// Machine is a machine and how it was read.
+type Machine struct {
+	sysfs.Reading
+	// Described: it was not read from /sys, but from a description.
+	Described bool
+}
+
+const noSys = "this copy has no /sys"
+
+// readMachine reads the machine. A copy of the kubelet's directory alone has none.
+func (r *reader) readMachine() error {
+	if r.Bare && r.Where.Machine+r.Sysfs+r.Procfs == "" {
+		r.MachineErr = fs.ErrNotExist
+		r.Question.NoMachine = noSys
+		return nil
+	}
+	m, err := ReadMachine(r.Where)
+	if err != nil && r.Where.Machine != "" || input.IsGap(err) {
+		return err
+	}
+	if r.SOS && m.NoNUMA {
+		err = errors.New("sos collects NUMA nodes only where numactl is installed")
+	}
+	r.Node.Machine, r.MachineErr = m, err
+	if err != nil {
+		r.Question.NoMachine = err.Error()
+		if errors.Is(err, fs.ErrNotExist) {
+			r.Question.NoMachine = noSys
+		}
+		return nil
+	}
+	r.Question.Machine, r.Question.Untold = m.Machine, m.Untold
+	if m.Lost != nil {
+		r.Circumstances.Lost = m.Lost.Error()
+		r.note("the topology is lost: %v", m.Lost)
+	}
+	r.Notes = append(r.Notes, m.Notes...)
+	return nil
+}
+
+// ReadMachine reads the machine of w alone.
+func ReadMachine(w Where) (m Machine, err error) {
+	if w.Machine != "" {
+		blob, err := readOutside(w.Machine, w.Stdin)
+		if err != nil {
+			return m, err
+		}
+		if m.Machine, err = preflight.ParseMachine(blob); err != nil {
+			return m, fmt.Errorf("%q: %w", w.Machine, err)
+		}
+		m.Described = true
+		return m, nil
+	}
+	if w.Archive != nil {
+		files := &input.Reader{Archive: w.Archive, Root: w.Root}
+		sys, err := files.FS("/sys")
+		proc, err2 := files.FS("/proc")
+		if err = errors.Join(err, err2); err == nil {
+			m.Reading, err = sysfs.Read(sys, proc)
+			err = cmp.Or(proc.Gap, sys.Gap, err)
+		}
+		return m, err
+	}
+	sys, err := openDir(w.Root, "sys", w.Sysfs)
+	if err != nil {
+		return m, err
+	}
+	defer sys.Close()
+	proc, err := openDir(w.Root, "proc", w.Procfs)
+	if err != nil {
+		return m, err
+	}
+	defer proc.Close()
+	if m.Reading, err = sysfs.Read(sys, proc); err != nil {
+		err = fmt.Errorf("the machine cannot be read, and no kubelet starts on it: %w", err)
+	}
+	return m, err
+}
+
+// openDir opens dir, or name inside root if dir is empty.
+func openDir(root, name, dir string) (*sysfs.Dir, error) {
+	path, open := dir, func() (*sysfs.Dir, error) { return sysfs.OpenDir(dir) }
+	switch {
+	case dir != "":
+	case root == "":
+		path = "/" + name
+		open = func() (*sysfs.Dir, error) { return sysfs.OpenDir(path) }
+	default:
+		path = strings.TrimSuffix(root, "/") + "/" + name
+		open = func() (*sysfs.Dir, error) { return sysfs.OpenDirIn(root, name) }
+	}
+	d, err := open()
+	if err == nil {
+		return d, nil
+	}
+	return nil, fmt.Errorf("%q cannot be read as /%s: %w; give --machine, or --%sfs", path, name, err, name)
+}

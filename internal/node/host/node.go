@@ -1,0 +1,273 @@
+package host
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/rewrite"
+)
+
+// StateDir is where a kubelet keeps its files, unless it is told otherwise.
+const StateDir = "/var/lib/kubelet"
+
+// ConfigFile is where kubeadm puts a kubelet's configuration.
+const ConfigFile = StateDir + "/config.yaml"
+
+// Where says where a node is, and what stands in for what it has. The zero Where
+// is this machine.
+type Where struct {
+	// Root is the directory in which the node's files are; "": this machine.
+	Root string
+	// Archive is where Root is, if that is not in the file system.
+	Archive *input.Archive
+	// Bare: Root is a copy of the kubelet's directory alone.
+	Bare bool
+	// Stdin is what the file "-" reads.
+	Stdin io.Reader
+
+	// Flags are the kubelet's command line; nil: that of its unit.
+	Flags *config.Line
+	// Gates are feature gates over those that the kubelet is configured with.
+	Gates map[string]bool
+	// Config and ConfigDir name the configuration and the directory of drop-in files;
+	// "": those of the flags. NoConfig: there is no configuration file.
+	Config, ConfigDir string
+	NoConfig          bool
+	// Settings, FIELD=VALUE each, change the configuration in thought.
+	Settings []string
+
+	// Machine is the file with a description of the machine. Sysfs and Procfs are read
+	// as its /sys and /proc.
+	Machine, Sysfs, Procfs string
+	// Containers and Pods are files with the output of "crictl ps -a -o json" and
+	// "kubectl get pods -o json".
+	Containers, Pods string
+
+	// Releases are those to answer for, Current and Next among them; none: that of the
+	// node, or all known.
+	Releases []string
+	// Only one manager is started, and its file alone is read, unless Whole is set.
+	Only  kubelet.Kind
+	Whole bool
+}
+
+// Node is what was read of a node.
+type Node struct {
+	Name    string // as kubectl knows it; "": unknown
+	Kubelet Kubelet
+	// Question is the start of a kubelet on this node, and Circumstances are what else
+	// is known of it.
+	Question      preflight.Question
+	Circumstances preflight.Circumstances
+	// Configured is the configuration without Where.Settings, and Source is where it
+	// comes from.
+	Configured preflight.Config
+	Source     config.Source
+	Machine    Machine
+	Dir        string // of the state files, inside the root
+	HostDir    string // the same for this process
+	Flags      string // what another command needs to find this node, with a space before each
+	// Pods are the names of pods, by UID. HadPods: the node has logs of some.
+	Pods    map[string]Pod
+	HadPods bool
+	// Busy says why pods may lose something; nil: none runs. Booted is when the machine was
+	// started; zero: unknown.
+	Busy   error
+	Booted time.Time
+
+	// SOS: the files are an sos report, which lacks some.
+	SOS bool
+
+	// Denied is the first file of the kubelet that may not be read; "": all may.
+	Denied string
+	// ConfigErr and MachineErr say why these are not known.
+	ConfigErr, MachineErr error
+	flagFiles             []config.File
+	// Exposed is a file with passwords of pods that every user may read; "": none.
+	Exposed string
+	// Notes are what else there is to say about how the node was read.
+	Notes []string
+}
+
+// Kubelet is the kubelet that would start next.
+type Kubelet struct {
+	Release string // "1.37"; "": unknown
+	Version string // "v1.37.2"
+	Binary  string // inside the root
+	// Running: a kubelet answers at its socket now. It may be of another release.
+	Running bool
+}
+
+// Read reads a node. Its error is about what w names.
+func Read(w Where) (*Node, error) {
+	r := &reader{Where: w, files: Reader(w.Root, w.Stdin)}
+	if r.files.Archive = w.Archive; w.Archive != nil {
+		r.files.Limit = maxState
+	}
+	var e *input.Error
+	if _, err := r.files.ReadFile("/", nil); errors.As(err, &e) && e.Reason == input.BadRoot {
+		return nil, fmt.Errorf("the root %q cannot be read: %w", w.Root, e.Err)
+	}
+	n := &r.Node
+	q := &n.Question
+	q.Gates, q.Only, q.Lenient = w.Gates, w.Only, w.Only == ""
+	unit := r.unit()
+	line := unit.line
+	n.flagFiles = unit.files
+	if w.Flags != nil {
+		line = *w.Flags
+	}
+	if n.Dir = StateDir; line.RootDir != "" && !w.Bare {
+		n.Dir, q.RootDir = line.RootDir, line.RootDir
+	}
+	n.HostDir = n.Dir
+	if w.Root != "" {
+		n.HostDir = filepath.Join(w.Root, r.place(n.Dir))
+	}
+	n.SOS = isDir(r.files, "/sos_commands")
+	r.readKubelet(unit)
+	var err error
+	if q.Releases, err = relative(w.Releases, n.Kubelet.Release); err != nil {
+		return nil, err
+	}
+	if err := r.readConfig(line); err != nil {
+		return nil, err
+	}
+	if err := r.readMachine(); err != nil {
+		return nil, err
+	}
+	r.readState()
+	if err := r.readContainers(); err != nil {
+		return nil, err
+	}
+	r.readBoot()
+	r.readRunning()
+	r.readCosts()
+	r.readPodNames()
+	r.readName(line)
+	return n, nil
+}
+
+// Releases that depend on the node: its own, and the one after that.
+const Current, Next = "current", "next"
+
+// relative replaces these by those of a node with a kubelet of the release own. After
+// the newest that is known comes none, which is an error only if nothing else is asked.
+func relative(releases []string, own string) (found []string, err error) {
+	all := preflight.Releases()
+	for _, name := range releases {
+		if name == Current || name == Next {
+			i := slices.Index(all, own)
+			if i < 0 {
+				return nil, fmt.Errorf("the release of this node's kubelet is not known, so neither is the %s one", name)
+			}
+			if name == Next {
+				i++
+			}
+			if i == len(all) {
+				err = fmt.Errorf("no kubelet after %s is known", own)
+				continue
+			}
+			name = all[i]
+		}
+		if !slices.Contains(found, name) {
+			found = append(found, name)
+		}
+	}
+	if found != nil {
+		err = nil
+	}
+	return found, err
+}
+
+// reader is a node while it is read.
+type reader struct {
+	Where
+	Node
+	files *input.Reader
+}
+
+// Reader reads files inside root as they are read of a node: a state file that is
+// between two writes is read again.
+func Reader(root string, stdin io.Reader) *input.Reader {
+	r := &input.Reader{Root: root, Stdin: stdin, BackupMark: rewrite.BackupMark}
+	for _, f := range kubelet.Files() {
+		r.Known = append(r.Known, f.Name)
+	}
+	r.Halfway = func(path string, content []byte) bool {
+		return preflight.Halfway(path, content, func() string {
+			c, _ := r.ReadFile("/sys/devices/system/cpu/online", nil)
+			return strings.TrimSpace(string(c.Bytes))
+		})
+	}
+	return r
+}
+
+func (r *reader) note(format string, args ...any) {
+	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
+}
+
+// place is where path, one on the node, is inside the root.
+func (r *reader) place(path string) string {
+	if !r.Bare {
+		return path
+	}
+	if rest, ok := strings.CutPrefix(path, StateDir); ok {
+		return cmp.Or(rest, "/")
+	}
+	return "/nowhere" + path
+}
+
+// read returns the bytes of a file of the node.
+func (r *reader) read(path string) ([]byte, error) {
+	c, err := r.files.ReadFile(r.place(path), nil)
+	return c.Bytes, err
+}
+
+// readNamed reads a file that the caller names: inside the root or, if it is not
+// there, outside.
+func (r *reader) readNamed(path string) ([]byte, error) {
+	if path == input.Stdin {
+		return readOutside(path, r.Stdin)
+	}
+	c, err := r.files.ReadFile(path, nil)
+	if r.Root == "" || !Missing(err) {
+		return c.Bytes, err
+	}
+	blob, err2 := readOutside(path, r.Stdin)
+	if err2 != nil {
+		return nil, err
+	}
+	r.note("%s is not inside %s: read outside of it", path, r.Root)
+	return blob, nil
+}
+
+// readOutside reads a file of the caller, or standard input.
+func readOutside(path string, stdin io.Reader) ([]byte, error) {
+	files := &input.Reader{Stdin: stdin}
+	if path != input.Stdin {
+		c, err := files.ReadFile(path, nil)
+		return c.Bytes, err
+	}
+	for item := range files.Expand([]string{path}) {
+		c, err := item.Load(nil)
+		return c.Bytes, err
+	}
+	return nil, nil
+}
+
+// Missing reports whether err says that there is no such file.
+func Missing(err error) bool {
+	var e *input.Error
+	return errors.As(err, &e) && (e.Reason == input.Missing || e.Reason == input.NotDirectory)
+}

@@ -1,0 +1,186 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/containerd"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// Pod is what a person calls a pod.
+type Pod struct{ Namespace, Name string }
+
+func (p Pod) String() string { return p.Namespace + "/" + p.Name }
+
+// names returns the names in a directory of the node; none if there is no such
+// directory.
+func (r *reader) names(dir string) []string {
+	all, _ := r.files.Names(r.place(dir))
+	return all
+}
+
+// readRunning has the pods that run read once somebody asks.
+func (r *reader) readRunning() {
+	switch {
+	case r.Busy == nil:
+		r.Question.Running = new(preflight.Running)
+	case r.Busy == errPodsRun && running.Listed(live{r}):
+		r.Question.Running = &preflight.Running{Kubelet: r.Node.Kubelet.Running,
+			Pods: sync.OnceValue(func() []running.Pod { return running.Pods(live{r}, r.Dir, r.askContainerd) })}
+	}
+}
+
+// askContainerd returns the records of the containerd that answers first.
+func (r *reader) askContainerd() []running.Record {
+	if r.Archive != nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	for _, dir := range []string{"/run", "/run/k3s", "/run/k0s", "/var/snap/microk8s/common/run"} {
+		if all, err := containerd.List(ctx, filepath.Join("/", r.Root, dir, "containerd/containerd.sock")); err == nil {
+			return all
+		}
+	}
+	return nil
+}
+
+// readName finds out what kubectl calls the node.
+func (r *reader) readName(line config.Line) {
+	name := line.Hostname
+	if name == "" && r.Root == "" {
+		name, _ = os.Hostname()
+	}
+	for _, file := range []string{"/etc/hostname", "/proc/sys/kernel/hostname"} {
+		if name == "" {
+			blob, _ := r.read(file)
+			name = strings.TrimSpace(string(blob))
+		}
+	}
+	r.Node.Name = strings.ToLower(name)
+}
+
+// readContainers reads which containers run, and what the pods are called.
+func (r *reader) readContainers() error {
+	r.Node.Pods = map[string]Pod{}
+	// The kubelet keeps the logs of a pod in a directory NAMESPACE_NAME_UID.
+	for _, dir := range r.names("/var/log/pods") {
+		if parts := strings.Split(dir, "_"); len(parts) == 3 {
+			r.Node.Pods[parts[2]] = Pod{Namespace: parts[0], Name: parts[1]}
+		}
+	}
+	r.Node.HadPods = len(r.Node.Pods) > 0
+	if r.Containers != "" {
+		blob, err := r.readNamed(r.Containers)
+		if err != nil {
+			return err
+		}
+		if r.Question.Containers, err = ParseContainers(blob, r.Node.Pods); err != nil {
+			return fmt.Errorf("%q: %w", r.Containers, err)
+		}
+	}
+	if r.Where.Pods != "" {
+		blob, err := r.readNamed(r.Where.Pods)
+		if err != nil {
+			return err
+		}
+		if err := parsePods(blob, r.Node.Pods); err != nil {
+			return fmt.Errorf("%q: %w", r.Where.Pods, err)
+		}
+	}
+	return nil
+}
+
+// readPodNames reads what the kubelet itself calls the pods in its files, from 1.38 on. The
+// files may have pods that are gone.
+func (r *reader) readPodNames() {
+	for _, name := range []string{preflight.ActuatedPods, preflight.AllocatedPods} {
+		s, _ := r.Question.Content(name).(*kubelet.AllocatedState)
+		file := path.Join(r.Dir, name)
+		if s == nil && r.Only != "" { // it was not read
+			blob, _ := r.read(file)
+			s, _, _ = kubelet.ReadAllocated(blob)
+		}
+		if s == nil {
+			continue
+		}
+		c, _ := r.files.ReadFile(r.place(file), nil)
+		for uid, pod := range s.Pods {
+			if namespace, name := pod.Name(); name != "" {
+				r.Node.Pods[uid] = Pod{Namespace: namespace, Name: name}
+			}
+			for range pod.Env {
+				if c.Public {
+					r.Node.Exposed = file
+				}
+			}
+		}
+	}
+}
+
+// ParseContainers reads what crictl ps -o json prints, of which it takes the
+// ids and the labels that the kubelet sets. It adds the names of pods to pods,
+// unless that is nil.
+func ParseContainers(blob []byte, pods map[string]Pod) (map[string]kubelet.ContainerRef, error) {
+	var list struct {
+		Containers []struct {
+			ID     string            `json:"id"`
+			Labels map[string]string `json:"labels"`
+		} `json:"containers"`
+	}
+	if err := json.Unmarshal(blob, &list); err != nil {
+		return nil, fmt.Errorf("not the output of crictl ps -o json: %w", err)
+	}
+	if list.Containers == nil {
+		return nil, errors.New(`not the output of crictl ps -o json: no list "containers"`)
+	}
+	found := make(map[string]kubelet.ContainerRef, len(list.Containers))
+	for _, c := range list.Containers {
+		const label = "io.kubernetes."
+		uid, name := c.Labels[label+"pod.uid"], c.Labels[label+"pod.name"]
+		found[c.ID] = kubelet.ContainerRef{PodUID: uid, Name: c.Labels[label+"container.name"]}
+		if _, known := pods[uid]; !known && pods != nil && name != "" {
+			pods[uid] = Pod{Namespace: c.Labels[label+"pod.namespace"], Name: name}
+		}
+	}
+	return found, nil
+}
+
+// parsePods reads what kubectl get pods -o json prints.
+func parsePods(blob []byte, pods map[string]Pod) error {
+	type pod struct {
+		Metadata struct {
+			Namespace, Name, UID string
+			Annotations          map[string]string
+		}
+	}
+	var list struct {
+		pod
+		Items []pod
+	}
+	if err := json.Unmarshal(blob, &list); err != nil {
+		return fmt.Errorf("not the output of kubectl get pods -o json: %w", err)
+	}
+	for _, p := range append(list.Items, list.pod) {
+		m := p.Metadata
+		// The kubelet knows a pod from a file by the hash of that.
+		uid := cmp.Or(m.Annotations["kubernetes.io/config.hash"], m.UID)
+		if uid != "" {
+			pods[uid] = Pod{m.Namespace, m.Name}
+		}
+	}
+	return nil
+}

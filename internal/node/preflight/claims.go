@@ -1,0 +1,247 @@
+package preflight
+
+import (
+	"fmt"
+	"slices"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// Running are the pods that run on a node, and what was found out of them, for all questions
+// about the node.
+type Running struct {
+	// Pods reads them; nil: none runs, as after a boot, so none can lose its CPUs or memory.
+	// Only a node whose files do not tell is asked.
+	Pods func() []running.Pod
+	// Kubelet: one runs as well, and knows better than the files what they have.
+	Kubelet bool
+
+	claims map[given]*Claims
+}
+
+// Idle reports whether it is known that no pod runs.
+func (r *Running) Idle() bool { return r != nil && r.Pods == nil }
+
+// Known reports whether it is known which pods run.
+func (r *Running) Known() bool { return r != nil && r.Pods != nil }
+
+// Decide reports whether the files are held against the pods that run.
+func (r *Running) Decide() bool { return r.Known() && !r.Kubelet }
+
+// Claims are what the containers on a node prove that pods have, whatever the state
+// files say.
+type Claims struct {
+	All []Claim
+	// Doubts are the containers of which it is not known what they have, and why.
+	Doubts []Doubt
+	// CPUs are those that a file with no pods has in the shared pool, and Reserved those
+	// that no pod may have to itself.
+	CPUs, Reserved cpuset.CPUSet
+
+	pool cpuset.CPUSet // which is left for all others
+	done []Claim       // see findDone
+}
+
+// Claim is what one container has to itself.
+type Claim struct {
+	Pod, Container string
+	Runs           bool // others have ended, but a kubelet keeps their entries
+	CPUs           cpuset.CPUSet
+	Memory         []kubelet.Block
+	By             string // what says so
+}
+
+// Doubt is a container of a pod that runs; "": the pod as a whole.
+type Doubt struct {
+	Pod, Container, Why string
+	only                string // the file that it is about; "": both
+}
+
+// Concerns reports whether what a file says is in doubt.
+func (d Doubt) Concerns(file string) bool { return d.only == "" || d.only == file }
+
+// Claims asks the containers of a node. It returns nil if they do not tell.
+func (q *Question) Claims() *Claims {
+	if !q.Running.Known() || q.NoMachine != "" || len(q.Releases) != 1 {
+		return nil
+	}
+	fresh := *q
+	fresh.Files, fresh.Backups, fresh.Only = nil, nil, kubelet.CPU
+	answers, err := Start(fresh)
+	if err != nil || answers[0].CPU == nil {
+		return nil
+	}
+	g := given{cpus: answers[0].CPU.DefaultCPUSet, reserved: answers[0].ReservedCPUs, wholePods: newStart(&shared{q: q}, q.Releases[0]).wholePods()}
+	for _, n := range q.Machine.Nodes {
+		g.hugePages = g.hugePages || slices.ContainsFunc(n.Hugepages, func(h Hugepages) bool { return h.NumPages > 0 })
+	}
+	g.allocated, _ = new(Absent).read(q, AllocatedPods).(*kubelet.AllocatedState)
+	if q.Running.claims[g] == nil {
+		if q.Running.claims == nil {
+			q.Running.claims = map[given]*Claims{}
+		}
+		q.Running.claims[g] = g.claims(q.Running.Pods())
+	}
+	return q.Running.claims[g]
+}
+
+// given is what claims depend on, besides the pods.
+type given struct {
+	cpus, reserved string
+	wholePods      bool // get CPUs and memory, not only containers
+	hugePages      bool // the machine has some
+	allocated      *kubelet.AllocatedState
+}
+
+func (g given) claims(pods []running.Pod) *Claims {
+	c := &Claims{}
+	c.CPUs, _ = cpuset.Parse(g.cpus)
+	c.Reserved, _ = cpuset.Parse(g.reserved)
+	c.pool = c.CPUs
+	admitted := map[string]kubelet.PodResources{}
+	if g.allocated != nil {
+		admitted = g.allocated.ByPod()
+	}
+	for _, pod := range pods {
+		if pod.Unknown != "" {
+			c.doubt(pod.UID, "", pod.Unknown)
+		}
+		if asked, listed := admitted[pod.UID]; g.wholePods && (asked.PodLevelResources != nil || !listed) {
+			c.doubt(pod.UID, "", "no cgroup shows what a pod has as a whole")
+		}
+	}
+	// With entries for only the containers of such a pod, a kubelet would never free what they list.
+	pods = slices.DeleteFunc(slices.Clone(pods), func(p running.Pod) bool { return g.wholePods && admitted[p.UID].PodLevelResources != nil })
+	c.take(pods)
+	c.ended(pods, admitted)
+	if g.hugePages {
+		c.hugePages(pods, admitted)
+	}
+	c.findDone(pods, admitted)
+	return c
+}
+
+// Lists reports whether a file gives a container the CPUs that it has. A kubelet that runs
+// may be changing them.
+func (q *Question) Lists(st *kubelet.CPUState, c Claim) bool {
+	own, listed := st.Entries[c.Pod][c.Container]
+	return listed && (!q.Running.Decide() || !c.Runs || slices.Equal(mustList(own), c.CPUs.List()))
+}
+
+func (c *Claims) doubt(pod, container, why string) {
+	if d := (Doubt{Pod: pod, Container: container, Why: why}); !slices.Contains(c.Doubts, d) {
+		c.Doubts = append(c.Doubts, d)
+	}
+}
+
+// take gives containers that run what they have. One that asks for whole CPUs may run in
+// the shared pool all the same.
+func (c *Claims) take(pods []running.Pod) {
+	type container struct {
+		Claim
+		asked int
+	}
+	var rest []container
+	var shared []cpuset.CPUSet // as containers see it that have no CPUs of their own
+	of := map[int]Claim{}
+	for _, pod := range pods {
+		for _, ctr := range pod.Containers {
+			if !ctr.Runs {
+				continue
+			}
+			claim := Claim{Pod: pod.UID, Container: ctr.Name, Runs: true, CPUs: ctr.CPUs, Memory: blocks(ctr), By: "cgroup"}
+			switch {
+			case ctr.Asked == 0:
+				claim.CPUs, shared = cpuset.New(), append(shared, ctr.CPUs)
+			case ctr.CPUs.Size() != ctr.Asked, !ctr.CPUs.IsSubsetOf(c.CPUs.Difference(c.Reserved)):
+				rest = append(rest, container{claim, ctr.Asked})
+				continue
+			}
+			for _, cpu := range claim.CPUs.List() {
+				if other, taken := of[cpu]; taken {
+					why := fmt.Sprintf("CPU %d belongs to two containers", cpu)
+					c.doubt(pod.UID, ctr.Name, why)
+					c.doubt(other.Pod, other.Container, why)
+				}
+				of[cpu] = claim
+			}
+			c.pool = c.pool.Difference(claim.CPUs)
+			c.All = append(c.All, claim)
+		}
+	}
+	for _, r := range rest {
+		reserved := !r.CPUs.Intersection(c.Reserved).IsEmpty()
+		switch alone := r.CPUs.Size() == r.asked; {
+		case r.CPUs.Equals(c.pool), slices.ContainsFunc(shared, r.CPUs.Equals), reserved && !alone, c.CPUs.IsEmpty() && !alone: // the last: policy none
+			r.CPUs = cpuset.New()
+		case r.CPUs.IsEmpty():
+			c.doubt(r.Pod, r.Container, "the cgroup of container "+r.Container+" has no cpuset")
+		case !alone:
+			c.doubt(r.Pod, r.Container, fmt.Sprintf("container %s runs on CPUs %s, but asked for %d", r.Container, r.CPUs, r.asked))
+			r.CPUs = cpuset.New()
+		}
+		c.All = append(c.All, r.Claim) // others have CPUs that were reserved, or went offline, since
+	}
+	c.All = slices.DeleteFunc(c.All, func(claim Claim) bool {
+		return slices.ContainsFunc(c.Doubts, func(d Doubt) bool { return d.Pod == claim.Pod && d.Container == claim.Container })
+	})
+}
+
+// ended gives containers that have ended the CPUs that they had, and their memory if they
+// will run again. Without an entry a kubelet would take others for them, and stop the pod if
+// there are none.
+func (c *Claims) ended(pods []running.Pod, admitted map[string]kubelet.PodResources) {
+	for _, pod := range pods {
+		own := cpuset.New()
+		for _, claim := range c.All {
+			if claim.Pod == pod.UID {
+				own = own.Union(claim.CPUs)
+			}
+		}
+		for _, ctr := range pod.Containers {
+			claim := Claim{Pod: pod.UID, Container: ctr.Name, CPUs: ctr.CPUs, By: "runtime record"}
+			doubt := func(why string) {
+				c.Doubts = append(c.Doubts, Doubt{pod.UID, ctr.Name, "container " + ctr.Name + " has ended, and " + why, CPUManagerState})
+			}
+			asked, listed := admitted[pod.UID].ContainerResources[ctr.Name]
+			switch {
+			case ctr.Runs:
+				continue
+			case ctr.Memory != nil: // its runtime knows it
+				if ctr.CPUs.Size() != ctr.Asked || !ctr.CPUs.Intersection(c.Reserved).IsEmpty() {
+					claim.CPUs = cpuset.New()
+				}
+				if ctr.Crashes {
+					claim.Memory = blocks(ctr)
+				}
+			case listed && wholeCPUs(asked, true) == 0:
+				continue
+			case admitted[pod.UID].ContainerResources != nil && !listed, !own.IsEmpty() && wholeCPUs(asked, true) > c.pool.Difference(c.Reserved).Size():
+				// An init container: up to 1.35 they are not listed, and any other would have left its CPUs free.
+				claim.CPUs, claim.By = own, "container of the same pod" // any CPUs will do
+			default:
+				doubt("its runtime does not say which CPUs it had")
+				continue
+			}
+			if !claim.CPUs.IsSubsetOf(c.pool.Union(own)) {
+				doubt("another pod has its CPUs now")
+			} else if !claim.CPUs.IsEmpty() || claim.Memory != nil {
+				c.pool, own = c.pool.Difference(claim.CPUs), own.Union(claim.CPUs)
+				c.All = append(c.All, claim)
+			}
+		}
+	}
+}
+
+// blocks are the memory that a container is bound to.
+func blocks(c running.Container) (all []kubelet.Block) {
+	for _, kind := range sortedKeys(c.Memory) {
+		if len(c.NUMANodes) > 0 && c.Memory[kind] > 0 {
+			all = append(all, kubelet.Block{NUMAAffinity: c.NUMANodes, Type: kubelet.ResourceName(kind), Size: c.Memory[kind]})
+		}
+	}
+	return all
+}

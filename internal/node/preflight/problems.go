@@ -1,0 +1,289 @@
+package preflight
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+)
+
+// Problem is one cause for which a kubelet does not start, or for which a running
+// pod loses something if it does. Which of the values are set depends on Code and
+// Cause.
+type Problem struct {
+	Code, Path string // those of the finding
+	Cause      Cause
+	// Stops: the kubelet does not start. Otherwise running pods lose something.
+	Stops bool
+	// File is the state file that it is about, or a file of the configuration that
+	// cannot be read; and Field is the field of the configuration, or the flag.
+	File, Field string
+	// Was is the value by the file, or the one that is configured and wrong; Is is the
+	// one that is configured now, or that the machine or another field demands.
+	Was, Is string
+	// CPUs are those that are new, gone, offline, reserved or ignored. Better is a value
+	// of the field that is right.
+	CPUs   []int
+	Better string
+	// Pods hold what the problem is about; of CPUs, those of CPUs alone.
+	Pods []Holder
+	// Memory is what differs by NUMA node and type.
+	Memory []MemoryChange
+	Gate   config.GateLife
+	// Ignored is what this kubelet ignores of the file.
+	Ignored string
+	// Text is why, in the kubelet's words.
+	Text string
+}
+
+// Cause tells apart what has one code.
+type Cause string
+
+// What can be wrong with the CPUs, a state file or a feature gate.
+const (
+	CPUsNew      Cause = "cpus-new"
+	CPUsGone     Cause = "cpus-gone"
+	CPUsOffline  Cause = "cpus-offline"
+	CPUsLost     Cause = "cpus-lost"     // they are in no set of the file
+	CPUsReserved Cause = "cpus-reserved" // strictly, so that the file may not have them
+	CPUsIgnored  Cause = "cpus-ignored"  // pods have them as a whole, and this kubelet ignores that
+	HalfWritten  Cause = "half-written"  // the kubelet was killed between two writes
+
+	FileCorrupt   Cause = "corrupt"
+	FileTruncated Cause = "truncated"
+	FileEmpty     Cause = "empty"
+	FileForeign   Cause = "foreign" // good, but of another release
+	FileDirectory Cause = "directory"
+
+	GateUnknown Cause = "gate-unknown"
+	GateLocked  Cause = "gate-locked"
+	GateLacks   Cause = "gate-lacks" // another gate that it needs
+
+	Accepted Cause = "accepted" // a loss, when ckpt fix was run
+
+	Overcommitted Cause = "overcommitted" // more is reserved than there is
+)
+
+// MemoryChange is memory of a NUMA node that differs, in bytes.
+type MemoryChange struct {
+	Node    int
+	Type    string
+	Was, Is uint64
+}
+
+// Problems returns the causes behind one answer, those first that the kubelet meets
+// first. What only follows from another is left out.
+func Problems(q Question, a Answer, c Circumstances) []Problem {
+	q.Releases = []string{a.Release}
+	ad := &adviser{q: &q, answers: []Answer{a}, groups: groups([]Answer{a}), c: c}
+	var all []Problem
+	for _, g := range ad.groups {
+		if g.cause.Code != finding.FieldsIgnored.Code && g.cause.Code != finding.FieldTwice.Code {
+			all = append(all, ad.problem(g, a.Release))
+		}
+	}
+	all = slices.Concat(all, ad.unlisted(), ad.shared(), ad.podLevel(a.Release))
+	return slices.DeleteFunc(all, func(p Problem) bool {
+		return q.Running.Idle() && !p.Stops || slices.ContainsFunc(all, func(of Problem) bool { return p.follows(of) })
+	})
+}
+
+// follows reports whether p is there only because of another problem.
+func (p *Problem) follows(of Problem) bool {
+	if of.Code == finding.NoCPUs.Code && p.Field == "reservedSystemCPUs" {
+		return true
+	}
+	switch p.Code {
+	case finding.StateIgnored.Code:
+		return of.Cause == CPUsIgnored && p.File == CPUManagerState
+	case finding.CPUsChanged.Code:
+		return p.Cause == CPUsReserved && of.Code == finding.ReservedCPUs.Code
+	case finding.ReservedMemory.Code:
+		return of.Code == finding.ReservedSum.Code
+	case finding.ReservedCPUs.Code: // they were chosen among other CPUs, or are missing in the file
+		return (p.Field == "" || len(p.Pods) == 0) && (of.Cause == CPUsGone || of.Cause == CPUsOffline || of.Cause == CPUsNew || of.Cause == CPUsLost)
+	}
+	return p.Cause == Overcommitted && of.Cause != Overcommitted && (of.Code == finding.ConfigUnfit.Code || of.Code == finding.NoCPUs.Code)
+}
+
+func (a *adviser) problem(g *group, release string) Problem {
+	st := g.steps[0]
+	p := Problem{Code: g.cause.Code, Path: st.Path, Stops: g.stops, Was: st.File, Is: st.Machine, Ignored: st.ignored, Text: cmp.Or(st.reason, st.Error+st.Warning)}
+	switch g.cause.Code {
+	case finding.ConfigRefused.Code, finding.ConfigUnfit.Code, finding.ReservedSum.Code, finding.NoConfigKind.Code, finding.NoCPUs.Code:
+		if p.Field = st.Path; st.Stage == StageNodeAllocatable {
+			p.Cause = Overcommitted
+		}
+		a.configured(&p, release)
+	case finding.PolicyChanged.Code:
+		p.File, p.Field = st.Path, "cpuManagerPolicy"
+		c := a.q.config()
+		if p.Is = c.CPUManagerPolicy; p.File == MemoryManagerState {
+			p.Field, p.Is = "memoryManagerPolicy", c.MemoryManagerPolicy
+		}
+		p.Was, p.Pods = a.q.judge(p.File).Policy, a.holders(p.File)
+	case finding.FileRefused.Code, finding.StateIgnored.Code, finding.DevicesIgnored.Code:
+		p.File, p.Pods = st.Path, a.holders(st.Path)
+		p.Cause = a.damage(p.File)
+	case finding.CPUsChanged.Code:
+		p.File = CPUManagerState
+		a.cpuProblem(&p, mustList(st.File), mustList(st.Machine), a.interrupted(g))
+	case finding.ReservedCPUs.Code:
+		p.File = CPUManagerState
+		if a.q.config().ReservedSystemCPUs != "" {
+			p.Field = "reservedSystemCPUs"
+		}
+		if p.Field == "" {
+			p.Better = a.reservedBefore(release)
+		}
+		p.CPUs = mustList(st.Machine).minus(mustList(st.File))
+		p.Pods = ofCPUs(a.holders(CPUManagerState), p.CPUs)
+	case finding.MemoryChanged.Code, finding.ReservedMemory.Code, finding.SumsDiffer.Code:
+		p.File, p.Memory = MemoryManagerState, memoryChanges(g.steps)
+		if p.Pods = a.holders(p.File); a.interrupted(g) {
+			p.Code, p.Cause, p.Pods = finding.Interrupted.Code, HalfWritten, a.unsettled(p.File)
+		}
+	case finding.Overlap.Code:
+		p.File = CPUManagerState
+		if st, ok := a.q.judge(p.File).Content.(*kubelet.CPUState); ok {
+			p.Pods = ofCPUs(a.holders(p.File), mustList(st.DefaultCPUSet))
+		}
+	default:
+		p.File = fileOf(st)
+		p.Pods = a.holders(p.File)
+	}
+	return p
+}
+
+// configured tells more of a field that a kubelet refuses.
+func (a *adviser) configured(p *Problem, release string) {
+	gate, isGate := strings.CutPrefix(p.Field, "featureGates.")
+	c := a.q.Config.In(release)
+	switch {
+	case c.Unreadable && c.Refusals[len(c.Refusals)-1].Faults[0].File != "":
+		f := c.Refusals[len(c.Refusals)-1].Faults[0]
+		p.Cause, p.File, p.Text = FileCorrupt, f.File, f.Reason
+	case isGate && !config.KnowsGate(release, gate):
+		p.Cause, p.Gate = GateUnknown, config.LifeOfGate(release, gate)
+	case isGate && p.Was != "":
+		p.Cause = GateLocked
+	case isGate:
+		p.Cause, p.Gate.Needs = GateLacks, config.LacksGates(release, gate, c.FeatureGates)
+	case p.Field == "reservedSystemCPUs" && p.Is != "":
+		asked, _ := parseList(p.Was, maxCPUs) // nothing, if it has more
+		there := mustList(p.Is)
+		p.CPUs, p.Better = asked.minus(there), asked.and(there).String()
+		if p.Cause = CPUsGone; len(p.CPUs) > 0 && len(cpuList(p.CPUs).minus(newList(a.q.Machine.Offline))) == 0 {
+			p.Cause = CPUsOffline
+		}
+	case strings.HasPrefix(p.Field, "cpuManagerPolicyOptions."):
+		for _, l := range optionLevels {
+			if gate := levelGates[l.level]; "cpuManagerPolicyOptions."+l.option == p.Field && l.span.Has(release) && gate != "" && !config.GateOn(release, gate, c.FeatureGates) {
+				p.Gate.Needs = []string{gate}
+			}
+		}
+	}
+}
+
+// cpuProblem tells why a file has other CPUs than the machine.
+func (a *adviser) cpuProblem(p *Problem, file, machine cpuList, interrupted bool) {
+	gone, added := file.minus(machine), machine.minus(file)
+	held := a.holders(CPUManagerState)
+	switch {
+	case interrupted:
+		p.Code, p.Cause, p.CPUs, p.Pods = finding.Interrupted.Code, HalfWritten, added, a.unsettled(CPUManagerState)
+	case len(gone) == 0 && len(holding(held, added)) > 0:
+		p.Cause, p.CPUs, p.Pods = CPUsIgnored, added, ofCPUs(held, added)
+	case len(gone) > 0 && len(gone.minus(a.q.Machine.Online())) == 0:
+		p.Cause, p.CPUs = CPUsReserved, gone
+	case len(gone) > 0:
+		p.CPUs, p.Pods = gone, ofCPUs(held, gone)
+		if p.Cause = CPUsGone; len(gone.minus(newList(a.q.Machine.Offline))) == 0 {
+			p.Cause = CPUsOffline
+		}
+	case len(file) > 0 && added[0] < file[len(file)-1]:
+		p.Cause, p.CPUs = CPUsLost, added
+	default:
+		p.Cause, p.CPUs = CPUsNew, added
+	}
+}
+
+// reservedBefore are the CPUs that another release chooses to reserve, if the file fits
+// them: those of the kubelet that wrote it.
+func (a *adviser) reservedBefore(release string) string {
+	q := *a.q
+	q.Releases = nil
+	answers, err := Start(q)
+	for _, other := range slices.Backward(answers) {
+		if err == nil && other.Release != release && other.CPU != nil && other.ReservedCPUs != "" {
+			return other.ReservedCPUs
+		}
+	}
+	return ""
+}
+
+// ofCPUs are those that hold any of the CPUs, with these alone.
+func ofCPUs(held []Holder, cpus cpuList) (some []Holder) {
+	for _, h := range holding(held, cpus) {
+		some = append(some, Holder{Pod: h.Pod, CPUs: mustList(h.CPUs).and(cpus).String()})
+	}
+	return some
+}
+
+// unsettled are the pods that another file names and this one does not, or the other
+// way round: a kubelet that was killed had begun to start or to remove them.
+func (a *adviser) unsettled(name string) (some []Holder) {
+	names := func(held []Holder, pod string) bool {
+		return slices.ContainsFunc(held, func(h Holder) bool { return h.Pod == pod })
+	}
+	mine := a.holders(name)
+	for _, other := range []string{CPUManagerState, MemoryManagerState} {
+		for _, h := range a.holders(other) {
+			if !names(mine, h.Pod) && !names(some, h.Pod) {
+				some = append(some, h)
+			}
+		}
+	}
+	return some
+}
+
+// damage says what is wrong with a file; "": nothing.
+func (a *adviser) damage(name string) Cause {
+	if a.q.Directories[name] {
+		return FileDirectory
+	}
+	v := a.q.judge(name)
+	switch {
+	case v.Damage != nil && v.Damage.Reason == kubelet.DamageEmpty:
+		return FileEmpty
+	case v.Damage != nil && v.Damage.Reason == kubelet.DamageTruncated:
+		return FileTruncated
+	case v.State == kubelet.StateCorrupt || v.State == kubelet.StateDamaged:
+		return FileCorrupt
+	}
+	return FileForeign
+}
+
+// memoryChanges are the totals that differ, or else the reservations.
+func memoryChanges(steps []Step) (changes []MemoryChange) {
+	for _, field := range []string{".total", ".systemReserved"} {
+		for _, st := range steps {
+			path, is := strings.CutSuffix(st.Path, field)
+			node, kind, isNode := strings.Cut(strings.TrimPrefix(path, "machineState."), ".memoryMap.")
+			id, err := strconv.Atoi(node)
+			was, err2 := strconv.ParseUint(st.File, 10, 64)
+			now, err3 := strconv.ParseUint(st.Machine, 10, 64)
+			if is && isNode && err == nil && err2 == nil && err3 == nil {
+				changes = append(changes, MemoryChange{id, kind, was, now})
+			}
+		}
+		if changes != nil {
+			break
+		}
+	}
+	return changes
+}

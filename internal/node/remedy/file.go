@@ -1,0 +1,111 @@
+package remedy
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+)
+
+// maxChance is how likely an explanation may be an accident that only this machine
+// speaks for as well.
+const maxChance = 1e-3
+
+// restore undoes what happened to a file, if that is known for certain, or if of all
+// that may have happened only one leaves a file that fits the machine.
+func (p *planner) restore(file string) *Step {
+	blob := p.q.Files[file]
+	var others []any
+	for _, f := range preflight.StateFiles {
+		if other, found := p.q.Files[f.Name]; found && f.Name != file {
+			others = append(others, content(f.Name, other))
+		}
+	}
+	found := kubelet.Diagnose(p.ctx, blob, kubelet.DiagnoseOptions{
+		Options: kubelet.Options{FileName: file, Containers: p.q.Containers}, Hints: kubelet.HintsOf(others...)})
+	found = slices.DeleteFunc(found, func(x kubelet.Explanation) bool { return x.Was == nil })
+	if len(found) == 1 && found[0].Confidence == kubelet.Certain && !halved(file, blob, &found[0]) {
+		return &Step{Does: Restore, Basis: "the checksum proves it", Undone: &found[0], blob: found[0].Was}
+	}
+	all := len(found)
+	found = slices.DeleteFunc(found, func(x kubelet.Explanation) bool { return x.Chance > maxChance || len(p.faults(file, x.Was)) > 0 })
+	if len(found) != 1 || p.alone && !complete(file, found[0].Was) {
+		return nil
+	}
+	s := &Step{Does: Restore, Basis: "the checksum matches again, and nothing is missing", Undone: &found[0], blob: found[0].Was}
+	if all > 1 {
+		s.Basis = fmt.Sprintf("the checksum matches %d possible files, and only this one fits the machine", all)
+	}
+	return s
+}
+
+// halved reports whether a file that says everything twice may have lost the half
+// that says more.
+func halved(file string, blob []byte, x *kubelet.Explanation) bool {
+	o := kubelet.Options{FileName: file}
+	was := kubelet.Judge(blob, o).Format
+	return x.Kind == kubelet.KindTruncated || was != "" && was != kubelet.Judge(x.Was, o).Format
+}
+
+// complete reports whether a file says of all CPUs and memory who has them.
+func complete(file string, blob []byte) bool {
+	return !slices.ContainsFunc(kubelet.Judge(blob, kubelet.Options{FileName: file}).Findings, func(f kubelet.Finding) bool { return f.Severity != kubelet.SeverityInfo })
+}
+
+// convert writes a file as this kubelet does.
+func (p *planner) convert(file string) *Step {
+	if len(p.q.Releases) == 0 {
+		return nil
+	}
+	blob, err := kubelet.Convert(p.q.Files[file], p.q.Releases[0], p.gates(), kubelet.Options{FileName: file, Containers: p.q.Containers})
+	if err != nil {
+		return nil
+	}
+	return &Step{Does: Convert, Basis: "the new file says the same", blob: blob}
+}
+
+// renew starts a file anew, as a kubelet does that finds none. That costs pods what
+// they hold by it.
+func (p *planner) renew(file string) *Step {
+	q := p.q
+	q.Files, q.Backups, q.Only = nil, nil, kubelet.KindOfName(file)
+	var fresh any
+	switch q.Only {
+	case kubelet.CPU, kubelet.Memory:
+		a, err := start(q)
+		if err != nil || !a.Starts {
+			return nil
+		}
+		if fresh = a.CPU; q.Only == kubelet.Memory {
+			fresh = a.Memory
+		}
+	case kubelet.DRA:
+		fresh = new(kubelet.DRAState)
+	case kubelet.Allocated:
+		fresh = new(kubelet.AllocatedState)
+	default:
+		return nil // the kubelet makes a new one by itself, which is what costs
+	}
+	blob, err := kubelet.Encode(fresh, q.Releases[0], p.gates())
+	if err != nil {
+		return nil
+	}
+	s := &Step{Does: Renew, Basis: "no pod holds anything by this file", blob: blob}
+	held, readable := p.q.Holders(file)
+	s.loses, s.unread = held, !readable
+	if absent := p.q.Absent(new(kubelet.CPUState)); q.Only == kubelet.CPU && !readable && held == nil && absent.All && !absent.Unread {
+		s.loses, s.unread = listed(absent), false // the other files name every pod
+		s.Basis = "by the node's other files no pod has CPUs of its own"
+	}
+	if len(s.loses) > 0 || s.unread {
+		s.Basis = "the file cannot be repaired without a loss"
+	}
+	return s
+}
+
+// holders are the pods that a file names.
+func (p *planner) holders(file string) []preflight.Holder {
+	held, _ := p.q.Holders(file)
+	return held
+}

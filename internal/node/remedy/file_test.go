@@ -1,0 +1,119 @@
+package remedy_test
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/effort"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+)
+
+func written(t *testing.T, name string) []byte {
+	t.Helper()
+	blob, err := os.ReadFile(filepath.Join("../../../testdata/kubelets", name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return blob
+}
+
+func replacing(old, new string) func([]byte) []byte {
+	return func(b []byte) []byte { return bytes.Replace(b, []byte(old), []byte(new), 1) }
+}
+
+// Each sort of damage is undone byte for byte, of a file of which nothing else is known.
+func TestFindAlone(t *testing.T) {
+	const uid = "922acc1f-d886-5cc8-b44f-9ca08bae216a"
+	for _, tt := range []struct {
+		name, golden string
+		damage       func([]byte) []byte
+	}{
+		{"cpuset", "cpu/1.29/static-1pod-1ctr.json", replacing(`"app":"2-3"`, `"app":"2-4"`)},
+		{"policy", "cpu/1.29/static-3pods.json", replacing("static", "none")},
+		{"sum", "dra/1.35/2claims.json", replacing("4136828286", "4136828287")},
+		{"name", "cpu/1.29/static-1pod-1ctr.json", replacing("922acc1f", "922ACC1F")},
+		{"field", "cpu/1.29/static-1pod-1ctr.json", replacing("defaultCpuSet", "defaultCpuSex")},
+		{"entry added", "cpu/1.29/static-1pod-1ctr.json", replacing(`"entries":{`, `"entries":{"11111111-d886-5cc8-b44f-9ca08bae216a":{"x":"4"},`)},
+		{"container added", "cpu/1.29/static-1pod-1ctr.json", replacing(`"app":"2-3"`, `"app":"2-3","b":"4"`)},
+		{"added, data half", "cpu/1.37/static-3pods.json", replacing(`\"entries\":{`, `\"entries\":{\"11111111-d886-5cc8-b44f-9ca08bae216a\":{\"x\":\"4\"},`)},
+		{"both halves", "cpu/1.37/static-3pods.json", func(b []byte) []byte { return bytes.ReplaceAll(b, []byte("8,10,12"), []byte("8,10,14")) }},
+		{"data half", "memory/1.37/static-2numa-hugepages.json", replacing(`\"Static\"`, `\"None\"`)},
+		{"null", "memory/1.29/static-1numa-1pod.json", replacing(`"numaAffinity":[0]`, `"numaAffinity":null`)},
+		{"quantity", "allocated/1.29/1pod.json", replacing(`"500m"`, `"600m"`)},
+		{"tail", "cpu/1.29/static-1pod-1ctr.json", func(b []byte) []byte { return append(b, b[len(b)-30:]...) }},
+		{"NUL bytes behind", "memory/1.29/static-1numa-1pod.json", func(b []byte) []byte { return append(b, make([]byte, 4096)...) }},
+		{"byte order mark", "device/1.29/2resources-numa.json", func(b []byte) []byte { return append([]byte("\xef\xbb\xbf"), b...) }},
+		{"comma", "cpu/1.29/static-1pod-1ctr.json", replacing("}}", "},}")},
+		{"comment", "cpu/1.29/static-1pod-1ctr.json", replacing(`"entries"`, "/* mine */\"entries\"")},
+		{"line break", "cpu/1.29/static-1pod-1ctr.json", replacing(uid, uid[:10]+"\n"+uid[10:])},
+		{"quotation mark", "memory/1.29/static-1numa-1pod.json", replacing(`policyName"`, "policyName")},
+		{"last bracket", "cpu/1.29/static-3pods.json", func(b []byte) []byte { return b[:len(b)-1] }},
+	} {
+		old := written(t, tt.golden)
+		if c := remedy.FindAlone(t.Context(), "file", tt.damage(bytes.Clone(old)), nil); c == nil || !bytes.Equal(c.New, old) {
+			t.Errorf("%s: %+v", tt.name, c)
+		}
+	}
+}
+
+// What is not known for certain is left alone.
+func TestFindAloneRefuses(t *testing.T) {
+	const one, pods = "cpu/1.29/static-1pod-1ctr.json", "cpu/1.37/static-pod-level+PLRM.json"
+	for _, tt := range []struct {
+		name, golden string
+		damage       func([]byte) []byte
+		releases     []string
+	}{
+		{"good", one, bytes.Clone, nil},
+		{"truncated", one, func(b []byte) []byte { return b[:80] }, nil},
+		{"empty", one, func([]byte) []byte { return []byte{} }, nil},
+		{"two edits", one, func(b []byte) []byte {
+			return replacing("app", "xyzzyplugh")(replacing("922acc1f-d886", "11111111-2222")(b))
+		}, nil},
+		{"the half with pod-level CPUs truncated", pods, func(b []byte) []byte { return b[:490] }, nil},
+		{"pod-level CPUs that 1.35 does not know", pods, bytes.Clone, []string{"1.35"}},
+	} {
+		if c := remedy.FindAlone(t.Context(), "cpu_manager_state", tt.damage(written(t, tt.golden)), tt.releases); c != nil {
+			t.Errorf("%s: %s", tt.name, c.What())
+		}
+	}
+}
+
+// Single bytes are changed anywhere in files. What is undone means what it meant.
+func TestNeverWrong(t *testing.T) {
+	names := []string{"cpu/1.29/static-3pods.json", "cpu/1.37/static-pod-level+PLRM.json", "memory/1.37/static-2numa-hugepages.json",
+		"device/1.29/2resources-numa.json", "dra/1.37/skip-node-ops.json", "allocated/1.37/2pods.json"}
+	all, undone := 0, 0
+	for _, name := range names {
+		old := written(t, name)
+		kind := kubelet.Kind(strings.Split(name, "/")[0])
+		file := kubelet.Files()[slices.IndexFunc(kubelet.Files(), func(f kubelet.File) bool { return f.Kind == kind })].Name
+		r := rand.New(rand.NewPCG(5, uint64(len(old))))
+		for range effort.Times(10) {
+			blob := bytes.Clone(old)
+			i := r.IntN(len(old))
+			blob[i] = byte(r.IntN(256))
+			if s := kubelet.Judge(blob, kubelet.Options{Kind: kind}).State; s == kubelet.StateOK || s == kubelet.StateUnsigned {
+				continue
+			}
+			all++
+			c := remedy.FindAlone(t.Context(), filepath.Base(file), blob, nil)
+			if c == nil {
+				continue
+			}
+			undone++
+			if d := kubelet.Changes(kubelet.Judge(old, kubelet.Options{Kind: kind}).Content, kubelet.Judge(c.New, kubelet.Options{Kind: kind}).Content); len(d) > 0 {
+				t.Errorf("%s, byte %d from %q to %q: %+v", name, i, old[i], blob[i], d)
+			}
+		}
+	}
+	if t.Logf("%d of %d bytes undone", undone, all); undone < all/2 {
+		t.Errorf("only %d of %d bytes undone", undone, all)
+	}
+}
