@@ -5,11 +5,8 @@ import (
 	"bytes"
 	"errors"
 	"hash/crc32"
-	"io"
 	"io/fs"
-	"maps"
 	"path"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -28,10 +25,11 @@ func newDirectory() *archived { return &archived{kind: fs.ModeDir, files: map[st
 
 // archived is a file, a directory or a link in an archive.
 type archived struct {
-	kind  fs.FileMode
-	data  []byte
-	link  string
-	files map[string]*archived // of a directory
+	kind    fs.FileMode
+	written int64
+	data    []byte
+	link    string
+	files   map[string]*archived // of a directory
 	// skipped has hashes of the other names in a directory, as there may be millions.
 	skipped map[uint32]struct{}
 	gap     Gap  // why nothing but the name is known
@@ -71,7 +69,7 @@ func (a *Archive) Held() int { return a.held }
 // Add adds what h describes, with the content of a file, or the gap in its place. Of two
 // files with one name, the last one counts, as if they were unpacked.
 func (a *Archive) Add(h *tar.Header, content []byte, gap Gap) error {
-	entry := &archived{kind: h.FileInfo().Mode().Type(), data: content, gap: gap}
+	entry := &archived{kind: h.FileInfo().Mode().Type(), written: h.ModTime.UnixNano(), data: content, gap: gap}
 	switch h.Typeflag {
 	case tar.TypeDir:
 		_, err := a.directory(h.Name)
@@ -235,6 +233,10 @@ func (a *Archive) find(root, name string) (*walk, error) {
 
 func (a *archived) mode() fs.FileMode { return a.kind }
 
+func (a *archived) stat() (status, error) {
+	return status{mode: a.kind, size: int64(len(a.data)), written: time.Unix(0, a.written)}, nil
+}
+
 func (a *archived) child(name string) (step, error) {
 	if c := a.files[name]; c != nil {
 		if c.gap != "" {
@@ -264,103 +266,13 @@ type archivedFile struct {
 
 func (f *archivedFile) Close() error { return nil }
 
-func (f *archivedFile) stat() (status, error) {
-	return status{mode: f.of.kind, size: f.Size()}, nil
-}
+func (f *archivedFile) stat() (status, error) { return f.of.stat() }
 
 func (f *archivedFile) list(limit int) (entries []entry, more bool, err error) {
 	for name, e := range f.of.files {
-		if !hidden(name) {
-			entries = append(entries, entry{name: name, regular: e.kind.IsRegular(), dir: e.kind.IsDir()})
-		}
+		entries = append(entries, entry{name: name, regular: e.kind.IsRegular(), dir: e.kind.IsDir(), special: e.kind&^(fs.ModeDir|fs.ModeSymlink) != 0})
 	}
 	return entries, len(f.of.files) > limit, nil
 }
 
 func (f *archivedFile) child(string) (file, error) { return nil, errors.ErrUnsupported }
-
-// FS is what a Reader finds below a directory of its archive, as a file system.
-func (r *Reader) FS(dir string) (*FS, error) {
-	p, err := r.find(dir)
-	if err != nil {
-		return nil, err
-	}
-	p.close()
-	return &FS{r: r, dir: dir}, nil
-}
-
-// FS is a directory in an archive, for one goroutine.
-type FS struct {
-	// Gap is the first that Open has met, for callers whose readers pass over errors.
-	Gap error
-	r   *Reader
-	dir string
-}
-
-// Open implements fs.FS.
-func (a *FS) Open(name string) (fs.File, error) {
-	at := path.Join(a.dir, name)
-	w, err := a.r.Archive.find(a.r.Root, at)
-	if err != nil {
-		if a.Gap == nil && IsGap(err) {
-			a.Gap = systemError(at, err)
-		}
-		return nil, &fs.PathError{Op: "open", Path: name, Err: err}
-	}
-	f := w.here().(*archived).named(path.Base(name))
-	f.left = slices.Sorted(maps.Keys(f.of.files))
-	return f, nil
-}
-
-// Lstat describes a file, or a link itself.
-func (a *FS) Lstat(name string) (fs.FileInfo, error) {
-	in, name := path.Split(path.Join(a.dir, name))
-	w, err := a.r.Archive.find(a.r.Root, in)
-	if err != nil {
-		return nil, err
-	}
-	found, err := w.here().child(name)
-	if err != nil {
-		return nil, err
-	}
-	return found.(*archived).named(name), nil
-}
-
-func (a *archived) named(name string) *archivedFSFile {
-	return &archivedFSFile{archivedFile: archivedFile{bytes.NewReader(a.data), a}, name: name}
-}
-
-// archivedFSFile is an archived file as package fs has it.
-type archivedFSFile struct {
-	archivedFile
-	name string
-	left []string // names that were not listed yet
-}
-
-func (f *archivedFSFile) Stat() (fs.FileInfo, error) { return f, nil }
-func (f *archivedFSFile) Name() string               { return f.name }
-func (f *archivedFSFile) Mode() fs.FileMode          { return f.of.kind }
-func (f *archivedFSFile) ModTime() time.Time         { return time.Time{} }
-func (f *archivedFSFile) IsDir() bool                { return f.of.kind.IsDir() }
-func (f *archivedFSFile) Sys() any                   { return nil }
-
-// Readdirnames lists a directory as *os.File does.
-func (f *archivedFSFile) Readdirnames(n int) (names []string, err error) {
-	if n <= 0 {
-		n = len(f.left)
-	} else if len(f.left) == 0 {
-		return nil, io.EOF
-	}
-	n = min(n, len(f.left))
-	names, f.left = f.left[:n], f.left[n:]
-	return names, nil
-}
-
-// ReadDir implements fs.ReadDirFile.
-func (f *archivedFSFile) ReadDir(n int) (entries []fs.DirEntry, err error) {
-	names, err := f.Readdirnames(n)
-	for _, name := range names {
-		entries = append(entries, fs.FileInfoToDirEntry(f.of.files[name].named(name)))
-	}
-	return entries, err
-}

@@ -114,6 +114,9 @@ func (r *Reader) Names(dir string) ([]string, error) {
 		return nil, err
 	}
 	defer p.close()
+	if !p.mode().IsDir() {
+		return nil, systemError(dir, syscall.ENOTDIR)
+	}
 	f, err := p.open()
 	if err != nil {
 		return nil, systemError(dir, err)
@@ -166,8 +169,14 @@ func (r *Reader) known(dir string) ([]Item, error) {
 	return found, nil
 }
 
-// list reads what is in a directory, sorted by name, without hidden names.
+// list is listAll without hidden names, pipes, sockets and devices.
 func list(path string, f file, limit int) ([]entry, error) {
+	entries, err := listAll(path, f, limit)
+	return slices.DeleteFunc(entries, func(e entry) bool { return e.special || hidden(e.name) }), err
+}
+
+// listAll reads what is in a directory, sorted by name.
+func listAll(path string, f file, limit int) ([]entry, error) {
 	entries, more, err := f.list(limit)
 	if err != nil {
 		return nil, systemError(path, err)

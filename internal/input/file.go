@@ -11,9 +11,9 @@ import (
 // file is an open file or directory. Reading it never waits for data.
 type file interface {
 	io.ReadCloser
+	io.ReaderAt
 	stat() (status, error)
-	// list returns what is in a directory, without hidden names, unless it has
-	// more than limit entries. Pipes, sockets and devices may be left out.
+	// list returns what is in a directory, unless it has more than limit entries.
 	list(limit int) (entries []entry, more bool, err error)
 	// child opens the regular file of that name in a directory.
 	child(name string) (file, error)
@@ -27,11 +27,16 @@ type status struct {
 	public  bool
 }
 
+func statusOf(info fs.FileInfo) status {
+	return status{info.Mode().Type(), info.Size(), info.ModTime(), info.Mode()&0o004 != 0}
+}
+
 // entry is one name in a directory.
 type entry struct {
 	name    string
 	regular bool // surely a regular file
-	dir     bool // surely a directory; if neither, it must be looked up
+	special bool // surely a pipe, socket or device
+	dir     bool // surely a directory; if none of these, it must be looked up
 }
 
 func hidden(name string) bool { return strings.HasPrefix(name, ".") }

@@ -2,6 +2,7 @@ package input
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"io"
 	"slices"
@@ -51,6 +52,17 @@ func (d descriptor) Read(p []byte) (int, error) {
 	return n, nil
 }
 
+func (d descriptor) ReadAt(p []byte, offset int64) (read int, err error) {
+	for read < len(p) {
+		n, err := retry(func() (int, error) { return syscall.Pread(int(d), p[read:], offset+int64(read)) })
+		if n <= 0 {
+			return read, cmp.Or(err, io.EOF)
+		}
+		read += n
+	}
+	return read, nil
+}
+
 func (d descriptor) stat() (status, error) {
 	var st syscall.Stat_t
 	_, err := retry(func() (int, error) { return 0, syscall.Fstat(int(d), &st) })
@@ -87,9 +99,6 @@ func (d descriptor) list(limit int) (entries []entry, more bool, err error) {
 			if seen++; seen > limit {
 				return nil, true, nil
 			}
-			if hidden(name) {
-				continue
-			}
 			if len(entries) == cap(entries) { // append alone would leave five times as much behind
 				entries = slices.Grow(entries, len(entries)+64)
 			}
@@ -100,6 +109,8 @@ func (d descriptor) list(limit int) (entries []entry, more bool, err error) {
 				entries = append(entries, entry{name: name, dir: true})
 			case syscall.DT_LNK, syscall.DT_UNKNOWN:
 				entries = append(entries, entry{name: name})
+			default:
+				entries = append(entries, entry{name: name, special: true})
 			}
 		}
 	}

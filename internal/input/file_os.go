@@ -32,7 +32,7 @@ func (f osFile) stat() (status, error) {
 	if err != nil {
 		return status{}, err
 	}
-	return status{info.Mode().Type(), info.Size(), info.ModTime(), info.Mode()&0o004 != 0}, nil
+	return statusOf(info), nil
 }
 
 func (f osFile) list(limit int) (entries []entry, more bool, err error) {
@@ -42,9 +42,7 @@ func (f osFile) list(limit int) (entries []entry, more bool, err error) {
 		return nil, false, err
 	}
 	for _, name := range names {
-		if !hidden(name) {
-			entries = append(entries, entry{name: name})
-		}
+		entries = append(entries, entry{name: name})
 	}
 	return entries, len(names) > limit, nil
 }

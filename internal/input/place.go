@@ -9,6 +9,7 @@ import (
 // It need not be open in the usual sense, and finding it has no side effects.
 type place interface {
 	mode() fs.FileMode // type bits only
+	stat() (status, error)
 	open() (file, error)
 	close()
 }
@@ -39,6 +40,8 @@ func findPlain(path string) (place, error) {
 }
 
 func (p plain) mode() fs.FileMode { return p.info.Mode().Type() }
+
+func (p plain) stat() (status, error) { return statusOf(p.info), nil }
 
 func (p plain) open() (file, error) { return openFile(p.path) }
 

@@ -66,7 +66,7 @@ type Contents struct {
 // but for TooLarge, where it is the first HeadSize bytes.
 func (r *Reader) ReadFile(path string, buf []byte) (Contents, error) {
 	c, err := r.readFile(path, buf)
-	for n := 1; n < maxReads && err == nil && r.Halfway != nil && r.fresh(c) && r.Halfway(path, c.Bytes); n++ {
+	for n := 1; n < maxReads && err == nil && r.Halfway != nil && r.Archive == nil && r.fresh(c) && r.Halfway(path, c.Bytes); n++ {
 		time.Sleep(pause)
 		c, err = r.readFile(path, c.Bytes)
 	}
@@ -128,9 +128,15 @@ func (r *Reader) readIn(d *folder, name, path string, buf []byte) (c Contents, o
 	return c, true, err
 }
 
+// File is an open regular file.
+type File interface {
+	io.ReadCloser
+	io.ReaderAt
+}
+
 // Open opens the regular file at path, whatever its size. Reading it never waits for
 // data.
-func (r *Reader) Open(path string) (io.ReadCloser, error) {
+func (r *Reader) Open(path string) (File, error) {
 	f, err := r.open(path)
 	if err != nil {
 		return nil, err
@@ -177,25 +183,26 @@ func (r *Reader) readStdin(buf []byte) (Contents, error) {
 
 // find looks path up without opening it.
 func (r *Reader) find(path string) (place, error) {
-	if r.Archive != nil {
-		w, err := r.Archive.find(r.Root, path)
-		if err != nil {
-			return nil, inRootError(path, err)
-		}
-		return w, nil
-	}
-	if r.Root == "" {
+	if r.Archive == nil && r.Root == "" {
 		p, err := findPlain(path)
 		if err != nil {
 			return nil, systemError(path, err)
 		}
 		return p, nil
 	}
-	w, err := findInRoot(r.Root, path)
+	w, err := r.walk(path)
 	if err != nil {
 		return nil, inRootError(path, err)
 	}
 	return w, nil
+}
+
+// walk is find within a root or an archive.
+func (r *Reader) walk(path string) (*walk, error) {
+	if r.Archive != nil {
+		return r.Archive.find(r.Root, path)
+	}
+	return findInRoot(r.Root, path)
 }
 
 // fill reads all of src into buf, which is empty, if size and limit agree. It

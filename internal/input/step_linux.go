@@ -34,6 +34,8 @@ func openPathStep(dir string) (step, error) {
 
 func (s *pathStep) mode() fs.FileMode { return s.kind }
 
+func (s *pathStep) stat() (status, error) { return descriptor(s.fd).stat() }
+
 func (s *pathStep) child(name string) (step, error) {
 	fd, err := retry(func() (int, error) {
 		return syscall.Openat(s.fd, name, oPath|syscall.O_NOFOLLOW|syscall.O_CLOEXEC, 0)

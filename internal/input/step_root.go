@@ -25,6 +25,14 @@ func openRootStep(dir string) (step, error) {
 
 func (s *rootStep) mode() fs.FileMode { return s.kind }
 
+func (s *rootStep) stat() (status, error) {
+	info, err := s.root.Lstat(s.name)
+	if err != nil {
+		return status{}, err
+	}
+	return statusOf(info), nil
+}
+
 func (s *rootStep) child(name string) (step, error) {
 	full := path.Join(s.name, name)
 	info, err := s.root.Lstat(full)

@@ -115,6 +115,8 @@ func (w *walk) backTo(n int) {
 
 func (w *walk) mode() fs.FileMode { return w.here().mode() }
 
+func (w *walk) stat() (status, error) { return w.here().stat() }
+
 func (w *walk) open() (file, error) { return w.here().open() }
 
 func (w *walk) close() { w.backTo(0) }

@@ -1,0 +1,103 @@
+package input
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+)
+
+// FS returns what r finds below dir as a file system. Links may leave dir, but not the
+// root. Unlike Names, it lists hidden and special files.
+func (r *Reader) FS(dir string) (*FS, error) {
+	if _, err := r.Stat(dir); err != nil {
+		return nil, err
+	}
+	return &FS{r: r, dir: dir}, nil
+}
+
+// FS is a directory of a Reader, for one goroutine.
+type FS struct {
+	// Gap is the first that Open has met, for callers whose readers pass over errors.
+	Gap error
+	r   *Reader
+	dir string
+}
+
+// Open implements fs.FS for regular files and directories.
+func (d *FS) Open(name string) (fs.File, error) {
+	path := join(d.dir, name)
+	f, err := d.open(path)
+	if err != nil {
+		if d.Gap == nil && IsGap(err) {
+			d.Gap = err
+		}
+		if cause := errors.Unwrap(err); cause != nil {
+			err = cause
+		}
+		return nil, &fs.PathError{Op: "open", Path: name, Err: err}
+	}
+	return &fsFile{file: f, r: d.r, path: path}, nil
+}
+
+func (d *FS) open(path string) (file, error) {
+	p, err := d.r.find(path)
+	if err != nil {
+		return nil, err
+	}
+	defer p.close()
+	if !p.mode().IsDir() && !p.mode().IsRegular() {
+		return nil, kindError(path, p.mode())
+	}
+	f, err := p.open()
+	if err != nil {
+		return nil, systemError(path, err)
+	}
+	return f, nil
+}
+
+// Lstat describes a file, or a link itself.
+func (d *FS) Lstat(name string) (fs.FileInfo, error) { return d.r.Lstat(join(d.dir, name)) }
+
+// fsFile implements fs.ReadDirFile.
+type fsFile struct {
+	file
+	r      *Reader
+	path   string
+	listed bool
+	left   []entry // not returned yet
+}
+
+func (f *fsFile) Stat() (fs.FileInfo, error) {
+	st, err := f.stat()
+	return fileInfo{f.path, st}, err
+}
+
+// Readdirnames lists a directory as *os.File does.
+func (f *fsFile) Readdirnames(n int) (names []string, err error) {
+	if !f.listed {
+		if f.left, err = listAll(f.path, f.file, maxEntries); err != nil {
+			return nil, err
+		}
+		f.listed = true
+	}
+	if n > 0 && len(f.left) == 0 {
+		return nil, io.EOF
+	}
+	for ; len(f.left) > 0 && (n <= 0 || len(names) < n); f.left = f.left[1:] {
+		names = append(names, f.left[0].name)
+	}
+	return names, nil
+}
+
+func (f *fsFile) ReadDir(n int) (entries []fs.DirEntry, err error) {
+	names, err := f.Readdirnames(n)
+	for _, name := range names {
+		switch info, err := f.r.Lstat(join(f.path, name)); {
+		case err == nil:
+			entries = append(entries, fs.FileInfoToDirEntry(info))
+		case !errors.Is(err, fs.ErrNotExist): // else removed since it was listed
+			return entries, err
+		}
+	}
+	return entries, err
+}
