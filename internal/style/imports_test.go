@@ -30,6 +30,7 @@ var rules = []rule{
 	{dir: "internal/kubelet/format", ours: append([]string{"/checksum", "/internal/kubelet/release", "/internal/kubelet/finding"}, leaves...), never: impure},
 	{dir: "internal/kubelet/diagnosis", ours: append([]string{"/checksum", "/internal/kubelet/jsontree", "/internal/kubelet/sumsearch"}, leaves...), never: impure},
 	{dir: "internal/node/config", ours: []string{"/checkpoint/kubelet", "/internal/quantity"}, never: []string{"os", "os/*", "io/fs", "syscall", "net", "log", "log/*", "path/filepath", "github.com/spf13/cobra"}},
+	{dir: "internal/node/systemd", never: impure},
 	{dir: "internal/node/running", never: impure},
 	{dir: "internal/node/preflight", ours: append([]string{"/checksum", "/internal/node/running", "/internal/kubelet/finding", "/checkpoint/kubelet", "/internal/node/config"}, leaves...), never: impure},
 	{dir: "internal/node/remedy", ours: []string{"/internal/node/running", "/checkpoint/kubelet", "/internal/node/config", "/internal/node/preflight"}, never: impure},

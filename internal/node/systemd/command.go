@@ -1,0 +1,140 @@
+package systemd
+
+import (
+	"errors"
+	"path"
+	"strings"
+)
+
+// Word is an argument or the value of a variable, and the file in which it is written.
+type Word struct{ Text, File string }
+
+// Command is one command of a service, with specifiers and variables expanded.
+type Command struct {
+	Setting string // such as "ExecStartPre"
+	File    string
+	Program string // an absolute path, or a name to look up
+	Args    []Word // without argv[0]
+	// Unset are the variables that it refers to and no file sets.
+	Unset []string
+}
+
+// maxCommand is what Linux allows for all arguments by default.
+const maxCommand = 2 << 20
+
+var errTooLong = errors.New("the command line is longer than 2 MiB")
+
+// commands parses an Exec setting. A lone semicolon separates commands.
+func (l *loader) commands(s setting) (all []Command, _ *Error) {
+	for rest := s.value; rest != ""; {
+		var words []string
+		var err error
+		if words, rest, err = l.cutCommand(rest); err != nil {
+			return all, s.fail(err)
+		}
+		if len(words) == 0 {
+			continue
+		}
+		program := strings.TrimLeft(words[0], "-@:+!")
+		prefixes := strings.TrimSuffix(words[0], program)
+		if program == "" || strings.ContainsAny(program, `|$"'\`) || strings.Contains(program, "/") && !path.IsAbs(program) {
+			return all, s.fail(errors.New("the program is neither a name nor an absolute path"))
+		}
+		c := Command{Setting: s.key, File: s.file, Program: path.Clean(program)}
+		for _, word := range words[1:] {
+			if strings.Contains(prefixes, ":") {
+				c.Args = append(c.Args, Word{word, s.file})
+			} else if err := l.substitute(&c, word); err != nil {
+				return all, err
+			}
+		}
+		if strings.Contains(prefixes, "@") {
+			if len(c.Args) == 0 {
+				return all, s.fail(errors.New("the prefix @ needs a name for the process"))
+			}
+			c.Args = c.Args[1:]
+		}
+		all = append(all, c)
+	}
+	return all, nil
+}
+
+func (l *loader) cutCommand(text string) (words []string, rest string, err error) {
+	for ; text != ""; text = rest {
+		var word string
+		if word, rest, err = cutWord(text, inCommand); err != nil {
+			return nil, "", err
+		}
+		switch strings.TrimRight(text[:len(text)-len(rest)], space) {
+		case ";":
+			return words, rest, nil
+		case `\;`:
+			word = ";"
+		}
+		if word, err = l.specifiers.expand(word); err != nil {
+			return nil, "", err
+		}
+		if l.expanded += len(word); l.expanded > maxCommand {
+			return nil, "", errTooLong
+		}
+		words = append(words, word)
+	}
+	return words, "", nil
+}
+
+// substitute adds a word to c. A word that is $X becomes the words of X, even if it was
+// quoted. Within a word only ${X} and $$ are replaced, and the result is not split.
+func (l *loader) substitute(c *Command, word string) *Error {
+	if name, ok := strings.CutPrefix(word, "$"); ok && !strings.HasPrefix(name, "{") && !strings.HasPrefix(name, "$") {
+		value, err := l.lookup(c, name)
+		for rest := strings.TrimLeft(value.Text, space); rest != ""; {
+			word, rest, _ = cutWord(rest, inVariable)
+			c.Args = append(c.Args, Word{word, value.File})
+		}
+		return err
+	}
+	var out strings.Builder
+	file := c.File
+	for {
+		before, rest, found := strings.Cut(word, "$")
+		if out.WriteString(before); !found {
+			break
+		}
+		if !strings.HasPrefix(rest, "{") {
+			out.WriteByte('$')
+			word = strings.TrimPrefix(rest, "$")
+			continue
+		}
+		end := strings.IndexAny(rest, ":}")
+		if end < 0 {
+			end = len(rest) - 1
+		}
+		if word = rest[end+1:]; rest[end] != '}' { // ${X:-default} is for shells
+			out.WriteString("$" + rest[:end+1])
+			continue
+		}
+		value, err := l.lookup(c, rest[1:end])
+		if err != nil {
+			return err
+		}
+		if out.WriteString(value.Text); value.Text != "" {
+			file = value.File
+		}
+	}
+	c.Args = append(c.Args, Word{out.String(), file})
+	return nil
+}
+
+func (l *loader) lookup(c *Command, name string) (Word, *Error) {
+	if err := l.Uncertain[name]; err != nil {
+		return Word{}, err
+	}
+	value, set := l.Env[name]
+	if !set {
+		c.Unset = append(c.Unset, name)
+	}
+	if l.expanded += len(value.Text); l.expanded > maxCommand {
+		return Word{}, &Error{File: c.File, Err: errTooLong}
+	}
+	return value, nil
+}

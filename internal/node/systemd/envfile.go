@@ -1,0 +1,116 @@
+package systemd
+
+import "strings"
+
+// ParseEnvFile returns the variables of an EnvironmentFile, as systemd 254 and later
+// read them. os-release(5) has the same grammar.
+func ParseEnvFile(text string) (map[string]string, error) { return parseEnvFile(text, false) }
+
+// parseEnvFile with continueComments reads as systemd did before 254, where a
+// backslash at the end of a comment made the next line a part of it.
+func parseEnvFile(text string, continueComments bool) (map[string]string, error) {
+	if strings.Contains(text, "\x00") {
+		return nil, errNotText
+	}
+	vars := map[string]string{}
+	for {
+		if text = strings.TrimLeft(text, space); text == "" {
+			return vars, nil
+		}
+		if isComment(text) {
+			text = skipComment(text, continueComments)
+			continue
+		}
+		end := 1 + strings.IndexAny(text[1:], "=\r\n")
+		if end == 0 {
+			return vars, nil
+		}
+		if text[end] != '=' {
+			text = text[end:]
+			continue
+		}
+		name := strings.TrimRight(text[:end], space)
+		var value string
+		if value, text = cutValue(text[end+1:]); !isText(name) || !isText(value) {
+			return nil, errNotText
+		}
+		if isName(name) { // "export X" is not
+			vars[name] = value
+		}
+	}
+}
+
+func isComment(line string) bool { return line != "" && (line[0] == '#' || line[0] == ';') }
+
+func isNewline(c byte) bool { return c == '\n' || c == '\r' }
+
+func skipComment(text string, continued bool) string {
+	for i := 0; i < len(text); i++ {
+		if isNewline(text[i]) {
+			return text[i:]
+		}
+		if continued && text[i] == '\\' {
+			i++
+		}
+	}
+	return ""
+}
+
+// cutValue reads any number of quoted parts, and then a bare part to the end of the
+// line. Unlike in a shell, quotes within the bare part are ordinary characters.
+func cutValue(text string) (value, rest string) {
+	var out strings.Builder
+	for {
+		var part string
+		switch text = strings.TrimLeft(text, " \t"); {
+		case strings.HasPrefix(text, "'"):
+			part, text, _ = strings.Cut(text[1:], "'")
+		case strings.HasPrefix(text, `"`):
+			part, text = cutDoubleQuoted(text[1:])
+		default:
+			part, text = cutBare(text)
+			return out.String() + part, text
+		}
+		out.WriteString(part)
+	}
+}
+
+func cutDoubleQuoted(text string) (value, rest string) {
+	var out []byte
+	for i := 0; i < len(text); i++ {
+		switch text[i] {
+		case '"':
+			return string(out), text[i+1:]
+		case '\\':
+			if i++; i == len(text) || text[i] == '\n' {
+				continue
+			}
+			if strings.IndexByte("\"\\`$", text[i]) < 0 {
+				out = append(out, '\\')
+			}
+		}
+		out = append(out, text[i])
+	}
+	return string(out), ""
+}
+
+func cutBare(text string) (value, rest string) {
+	var out []byte
+	keep := 0 // trailing space is dropped, unless a backslash follows or quotes it
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case isNewline(c):
+			return string(out[:keep]), text[i:]
+		case c == '\\':
+			if i++; i < len(text) && !isNewline(text[i]) {
+				out = append(out, text[i])
+			}
+			keep = len(out)
+		default:
+			if out = append(out, c); !isSpace(c) {
+				keep = len(out)
+			}
+		}
+	}
+	return string(out[:keep]), ""
+}

@@ -1,0 +1,256 @@
+package systemd
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Files are the files of a machine, by absolute path.
+type Files interface {
+	// Read returns a file's content, and ErrMissing if there is no such file.
+	Read(path string) ([]byte, error)
+	// Names lists a directory in order, without hidden files; or returns ErrMissing.
+	Names(dir string) ([]string, error)
+	// Link returns the target of a symbolic link; "": path is none.
+	Link(path string) string
+}
+
+// ErrMissing is the error of Files for what does not exist.
+var ErrMissing = errors.New("it does not exist")
+
+// unitDirs are where systemd looks for system units, in order of precedence.
+var unitDirs = []string{
+	"/etc/systemd/system.control", "/run/systemd/system.control", "/run/systemd/transient", "/run/systemd/generator.early",
+	"/etc/systemd/system", "/etc/systemd/system.attached", "/run/systemd/system", "/run/systemd/system.attached",
+	"/run/systemd/generator", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system",
+	"/run/systemd/generator.late",
+}
+
+// Units is an index of a machine's unit directories.
+type Units struct {
+	// Errors are the directories that could not be listed.
+	Errors   []*Error
+	files    Files
+	hostname string
+	paths    map[string][]string // by base name, in order of precedence
+}
+
+// Index lists the unit directories. Hostname is the value of %H; "": unknown.
+func Index(files Files, hostname string) *Units {
+	u := &Units{files: files, hostname: hostname, paths: map[string][]string{}}
+	for _, dir := range unitDirs {
+		names, err := files.Names(dir)
+		if err != nil && !errors.Is(err, ErrMissing) {
+			u.Errors = append(u.Errors, &Error{File: dir, Err: err})
+		}
+		for _, name := range names {
+			u.paths[name] = append(u.paths[name], dir+"/"+name)
+		}
+	}
+	return u
+}
+
+// Services returns the names of the services that have a unit file or drop-ins, sorted.
+func (u *Units) Services() (names []string) {
+	for name := range u.paths {
+		if name = strings.TrimSuffix(name, ".d"); strings.HasSuffix(name, ".service") && !strings.HasSuffix(name, "@.service") {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// Enabled reports whether a target wants or requires the service.
+func (u *Units) Enabled(service string) bool {
+	for name, dirs := range u.paths {
+		if (strings.HasSuffix(name, ".target.wants") || strings.HasSuffix(name, ".target.requires")) &&
+			slices.ContainsFunc(dirs, func(dir string) bool { return u.files.Link(dir+"/"+service) != "" }) {
+			return true
+		}
+	}
+	return false
+}
+
+// Service is what the files of a service say.
+type Service struct {
+	Name    string
+	File    string   // the unit file; "": there is none
+	DropIns []string // in the order in which they apply
+	// Mask is the file that masks the service; "": none. The other fields describe the
+	// service as it is without that file.
+	Mask string
+
+	Start []Command
+	// Hooks are the other commands of a restart: ExecStop, ExecStopPost, ExecCondition
+	// and ExecStartPre. Those that are not understood are left out.
+	Hooks            []Command
+	WorkingDirectory string
+
+	Env map[string]Word
+	// Uncertain are the variables whose value is not known, with the reason.
+	Uncertain map[string]*Error
+	// Absent are the environment files that do not exist.
+	Absent []EnvFile
+	// Errors are the reasons why Start may be wrong.
+	Errors []*Error
+}
+
+// Limits for the files of one service.
+const (
+	maxFiles = 1000
+	maxBytes = 1 << 20
+)
+
+type loader struct {
+	Service
+	files      Files
+	specifiers specifiers
+	settings   map[string][]setting
+	// What counts against maxFiles, maxBytes and maxCommand.
+	opened, size, expanded int
+}
+
+// Load reads a service, such as "kubelet.service".
+func (u *Units) Load(name string) *Service {
+	l := &loader{Service: Service{Name: name}, files: u.files, specifiers: newSpecifiers(name, u.hostname), settings: map[string][]setting{}}
+	for _, file := range slices.Concat(u.paths[name], u.paths[template(name)]) {
+		text, exists := l.read(file)
+		if exists && text == "" && len(l.Errors) == 0 {
+			l.Mask = file
+			continue
+		}
+		if !exists {
+			l.fail(&Error{File: file, Err: errors.New("it links to a file that does not exist")})
+		}
+		l.File = file
+		l.apply(file, text)
+		break
+	}
+	l.readDropIns(u)
+	l.environment()
+	for _, s := range l.settings["ExecStart"] {
+		commands, err := l.commands(s)
+		l.Start = append(l.Start, commands...)
+		l.fail(err)
+	}
+	for _, key := range []string{"ExecStop", "ExecStopPost", "ExecCondition", "ExecStartPre"} {
+		for _, s := range l.settings[key] {
+			commands, _ := l.commands(s)
+			l.Hooks = append(l.Hooks, commands...)
+		}
+	}
+	for _, s := range l.settings["WorkingDirectory"] {
+		l.WorkingDirectory, _ = l.specifiers.expand(strings.TrimPrefix(s.value, "-"))
+	}
+	for _, s := range slices.Concat(l.settings["RootDirectory"], l.settings["RootImage"]) {
+		l.fail(s.fail(fmt.Errorf("%s gives the service other files than the host has", s.key)))
+	}
+	return &l.Service
+}
+
+// template returns a@.service for a@b.service, and "" for a service that is no instance.
+func template(name string) string {
+	if prefix, _, ok := strings.Cut(name, "@"); ok {
+		return prefix + "@.service"
+	}
+	return ""
+}
+
+// readDropIns applies drop-ins in the order of their names. Of several with one name,
+// that in the first unit directory counts, and there the most specific; service.d is last.
+func (l *loader) readDropIns(u *Units) {
+	owners := []string{l.Name, template(l.Name)}
+	for i := len(l.Name) - 1; i > 0; i-- {
+		if l.Name[i] == '-' {
+			owners = append(owners, l.Name[:i+1]+".service")
+		}
+	}
+	var dirs []string
+	for _, top := range unitDirs {
+		for _, owner := range owners {
+			if dir := top + "/" + owner + ".d"; slices.Contains(u.paths[owner+".d"], dir) {
+				dirs = append(dirs, dir)
+			}
+		}
+	}
+	byName := map[string]string{}
+	for _, dir := range append(dirs, u.paths["service.d"]...) {
+		for _, name := range l.names(dir) {
+			if byName[name] == "" && strings.HasSuffix(name, ".conf") {
+				byName[name] = dir + "/" + name
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		file := byName[name]
+		text, exists := l.read(file)
+		if !exists {
+			l.fail(&Error{File: file, Err: errors.New("it links to a file that does not exist")})
+		}
+		l.DropIns = append(l.DropIns, file)
+		l.apply(file, text)
+	}
+}
+
+// apply adds the settings of a file. An empty value resets all earlier ones of its key.
+func (l *loader) apply(file, text string) {
+	settings, err := parseUnit(file, text)
+	l.fail(err)
+	for _, s := range settings {
+		if l.settings[s.key] = append(l.settings[s.key], s); s.value == "" {
+			delete(l.settings, s.key)
+		}
+	}
+}
+
+func (l *loader) fail(err *Error) {
+	if err != nil {
+		l.Errors = append(l.Errors, err)
+	}
+}
+
+// spend counts a file against the limits, and reports whether they still hold.
+func (l *loader) spend(file string, size int) bool {
+	if l.exhausted() {
+		return false
+	}
+	if l.opened, l.size = l.opened+1, l.size+size; l.exhausted() {
+		l.fail(&Error{File: file, Err: fmt.Errorf("the service has more than %d files or %d MiB", maxFiles, maxBytes>>20)})
+	}
+	return !l.exhausted()
+}
+
+func (l *loader) exhausted() bool { return l.opened > maxFiles || l.size > maxBytes }
+
+func (l *loader) read(file string) (text string, exists bool) {
+	if l.exhausted() {
+		return "", true
+	}
+	blob, err := l.files.Read(file)
+	switch {
+	case !l.spend(file, len(blob)):
+	case err == nil:
+		return string(blob), true
+	case strings.HasSuffix(l.files.Link(file), "/dev/null"):
+	case errors.Is(err, ErrMissing):
+		return "", false
+	default:
+		l.fail(&Error{File: file, Err: err})
+	}
+	return "", true
+}
+
+func (l *loader) names(dir string) []string {
+	if !l.spend(dir, 0) {
+		return nil
+	}
+	names, err := l.files.Names(dir)
+	if err != nil && !errors.Is(err, ErrMissing) {
+		l.fail(&Error{File: dir, Err: err})
+	}
+	return names
+}

@@ -1,0 +1,101 @@
+package systemd
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+)
+
+// Error is a file, or a line of it, that could not be read or understood.
+type Error struct {
+	File string
+	Line int // 0: the whole file
+	Err  error
+}
+
+func (e *Error) Error() string {
+	if e.Line > 0 {
+		return fmt.Sprintf("%s, line %d: %v", e.File, e.Line, e.Err)
+	}
+	return fmt.Sprintf("%s: %v", e.File, e.Err)
+}
+
+func (e *Error) Unwrap() error { return e.Err }
+
+// setting is one KEY=VALUE of a [Service] section.
+type setting struct {
+	key, value, file string
+	line             int
+}
+
+func (s setting) fail(err error) *Error { return &Error{s.file, s.line, err} }
+
+var newlines = strings.NewReplacer("\r\n", "\n", "\n\r", "\n", "\r", "\n")
+
+// parseUnit returns the settings of a unit file or drop-in, up to the first error.
+func parseUnit(file, text string) (settings []setting, _ *Error) {
+	var joined []byte
+	section, number, first := "", 0, 0
+	text = newlines.Replace(strings.TrimPrefix(text, "\ufeff"))
+	for line := range strings.SplitSeq(text+"\n", "\n") {
+		number++
+		if isComment(strings.TrimLeft(line, space)) { // also between continued lines
+			continue
+		}
+		if len(joined) == 0 {
+			first = number
+		}
+		joined = append(joined, line...)
+		if backslashes := len(line) - len(strings.TrimRight(line, `\`)); backslashes%2 == 1 {
+			joined[len(joined)-1] = ' '
+			continue
+		}
+		line, joined = strings.Trim(string(joined), space), joined[:0]
+		switch key, value, assigns := strings.Cut(line, "="); {
+		case !isText(line):
+			return settings, &Error{file, first, errNotText}
+		case strings.HasPrefix(line, ".include "):
+			return settings, &Error{file, first, errors.New("only old versions of systemd follow .include")}
+		case strings.HasPrefix(line, "["):
+			if section = line; !strings.HasSuffix(line, "]") {
+				return settings, &Error{file, first, errors.New("the section header is not valid")}
+			}
+		case assigns && section == "[Service]":
+			settings = append(settings, setting{strings.Trim(key, space), strings.Trim(value, space), file, first})
+		}
+	}
+	return settings, nil
+}
+
+// specifiers are the values of %n and its like. Those that are absent or empty are unknown.
+type specifiers map[byte]string
+
+func newSpecifiers(unit, hostname string) specifiers {
+	name := strings.TrimSuffix(unit, ".service")
+	prefix, instance, _ := strings.Cut(name, "@")
+	short, _, _ := strings.Cut(hostname, ".")
+	return specifiers{
+		'%': "%", 'n': unit, 'N': name, 'p': prefix, 'i': instance, 'j': prefix[strings.LastIndex(prefix, "-")+1:],
+		'H': hostname, 'l': short,
+		'C': "/var/cache", 'E': "/etc", 'L': "/var/log", 'S': "/var/lib", 't': "/run", 'T': "/tmp", 'V': "/var/tmp",
+		'd': "/run/credentials/" + unit, 'h': "/root", 'u': "root", 'U': "0", 'g': "root", 'G': "0",
+	}
+}
+
+func (s specifiers) expand(text string) (string, error) {
+	var out []byte
+	for i := 0; i < len(text); i++ {
+		// "<5%,nodefs" and a final "%" are no specifiers.
+		if text[i] != '%' || i+1 == len(text) || text[i+1] != '%' && !isAlphanumeric(text[i+1]) {
+			out = append(out, text[i])
+			continue
+		}
+		if i++; s[text[i]] == "" && text[i] != 'i' {
+			return "", fmt.Errorf("the value of specifier %%%c is not known", text[i])
+		}
+		if out = append(out, s[text[i]]...); len(out) > maxCommand {
+			return "", errTooLong
+		}
+	}
+	return string(out), nil
+}

@@ -1,0 +1,97 @@
+package systemd
+
+import (
+	"errors"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+const space = " \t\r\n"
+
+// dialect is one of the three ways in which systemd splits text into words.
+type dialect int
+
+const (
+	inEnvironment dialect = iota // C escapes; an unknown one is an error
+	inCommand                    // C escapes; an unknown one stays as it is
+	inVariable                   // a backslash quotes the next byte; nothing is an error
+)
+
+var (
+	errQuote  = errors.New("a quote is not closed")
+	errEscape = errors.New("an escape sequence is not valid")
+)
+
+// cutWord unquotes the word that text starts with. The rest has no leading space.
+func cutWord(text string, d dialect) (word, rest string, err error) {
+	var out []byte
+	var quote byte
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '\\':
+			next := text[i+1 : min(i+2, len(text))]
+			value, size := unescape(text[i+1:])
+			switch {
+			case d == inVariable:
+				value, size = next, len(next)
+			case size == 0 && d == inEnvironment:
+				return "", "", errEscape
+			case size == 0:
+				value, size = `\`+next, len(next)
+			}
+			out = append(out, value...)
+			i += size
+		case quote != 0 && c == quote:
+			quote = 0
+		case quote == 0 && (c == '"' || c == '\''):
+			quote = c
+		case quote == 0 && isSpace(c):
+			return string(out), strings.TrimLeft(text[i:], space), nil
+		default:
+			out = append(out, c)
+		}
+	}
+	if quote != 0 && d != inVariable {
+		return "", "", errQuote
+	}
+	return string(out), "", nil
+}
+
+func isSpace(c byte) bool { return strings.IndexByte(space, c) >= 0 }
+
+// unescape decodes what follows a backslash. Size is 0 if that is no escape sequence.
+func unescape(text string) (value string, size int) {
+	if text == "" {
+		return "", 0
+	}
+	if i := strings.IndexByte(`s"'`, text[0]); i >= 0 {
+		return ` "'`[i : i+1], 1
+	}
+	// The other sequences are those of Go, except that NUL cannot be written.
+	text = text[:min(len(text), len("U0010FFFF"))]
+	r, multibyte, tail, err := strconv.UnquoteChar(`\`+text, 0)
+	switch size = len(text) - len(tail); {
+	case err != nil || r == 0:
+		return "", 0
+	case multibyte:
+		return string(r), size
+	}
+	return string([]byte{byte(r)}), size
+}
+
+// isName reports whether a variable may have this name.
+func isName(name string) bool {
+	for i := range len(name) {
+		if c := name[i]; c != '_' && !isAlphanumeric(c) || i == 0 && c <= '9' {
+			return false
+		}
+	}
+	return name != ""
+}
+
+func isAlphanumeric(c byte) bool { return '0' <= c && c <= '9' || 'a' <= c|0x20 && c|0x20 <= 'z' }
+
+var errNotText = errors.New("it is not UTF-8 text")
+
+func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }
