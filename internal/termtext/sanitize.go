@@ -34,9 +34,6 @@ func Sanitize(s string) string { return sanitize(s, "") }
 // SanitizeLines is Sanitize for text of several lines: "\n" and "\t" stay.
 func SanitizeLines(s string) string { return sanitize(s, "\n\t") }
 
-// Append appends Sanitize(s) to dst.
-func Append(dst []byte, s string) []byte { return appendVisible(dst, s, "") }
-
 func sanitize(s, keep string) string {
 	for _, r := range s {
 		if !visible(r) || r == utf8.RuneError {

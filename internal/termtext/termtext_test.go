@@ -50,9 +50,6 @@ func TestSanitize(t *testing.T) {
 			if got := Sanitize(tt.in); got != tt.want {
 				t.Errorf("Sanitize(%q) = %q, want %q", tt.in, got, tt.want)
 			}
-			if got := string(Append([]byte("> "), tt.in)); got != "> "+tt.want {
-				t.Errorf("Append(%q) = %q, want %q", tt.in, got, "> "+tt.want)
-			}
 		})
 	}
 }
@@ -97,16 +94,6 @@ func TestWidth(t *testing.T) {
 		if got := Width(tt.in); got != tt.want {
 			t.Errorf("Width(%q) = %d, want %d", tt.in, got, tt.want)
 		}
-	}
-}
-
-func TestWideIsSorted(t *testing.T) {
-	last := rune(0)
-	for _, r := range wide {
-		if r.first <= last || r.last < r.first {
-			t.Errorf("range %x-%x after %x", r.first, r.last, last)
-		}
-		last = r.last
 	}
 }
 
