@@ -3,19 +3,12 @@
 package main
 
 import (
-	"archive/tar"
-	"bytes"
-	"crypto/sha256"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
-	"strings"
 
-	"github.com/kubeckpt/ckpt/tools/machine"
+	"github.com/kubeckpt/ckpt/tools/busybox"
 )
 
 // addImage loads an image archive into all nodes, now and whenever they start.
@@ -63,65 +56,5 @@ func (c *cluster) makeBusybox() error {
 	if err != nil {
 		return errors.New("install containerd, runc, containernetworking-plugins and busybox-static first")
 	}
-	applets, err := output(exec.Command(program, "--list"))
-	if err != nil {
-		return err
-	}
-	text, err := os.ReadFile(program)
-	if err != nil {
-		return err
-	}
-	layer := archive{}
-	layer.add(tar.Header{Name: "tmp/", Mode: 0o1777, Typeflag: tar.TypeDir}, nil)
-	layer.add(tar.Header{Name: "bin/busybox", Mode: 0o755}, text)
-	for applet := range strings.FieldsSeq(applets) {
-		if applet != "busybox" {
-			layer.add(tar.Header{Name: "bin/" + applet, Typeflag: tar.TypeSymlink, Linkname: "busybox"}, nil)
-		}
-	}
-	fs, err := layer.end()
-	if err != nil {
-		return err
-	}
-	config, err := json.Marshal(map[string]any{
-		"architecture": runtime.GOARCH, "os": "linux", "config": map[string]any{"Cmd": []string{"sleep", "inf"}, "Env": []string{"PATH=/bin"}},
-		"rootfs": map[string]any{"type": "layers", "diff_ids": []string{fmt.Sprintf("sha256:%x", sha256.Sum256(fs))}},
-	})
-	if err != nil {
-		return err
-	}
-	manifest, err := json.Marshal([]any{map[string]any{"Config": "config.json", "RepoTags": []string{"busybox:1"}, "Layers": []string{"layer.tar"}}})
-	if err != nil {
-		return err
-	}
-	image := archive{}
-	image.add(tar.Header{Name: "manifest.json", Mode: 0o644}, manifest)
-	image.add(tar.Header{Name: "config.json", Mode: 0o644}, config)
-	image.add(tar.Header{Name: "layer.tar", Mode: 0o644}, fs)
-	all, err := image.end()
-	if err != nil {
-		return err
-	}
-	return machine.Put(at, string(all))
+	return busybox.WriteImage(at, program)
 }
-
-// archive is a tar file that is written in memory.
-type archive struct {
-	bytes.Buffer
-	w   *tar.Writer
-	err error
-}
-
-func (a *archive) add(h tar.Header, text []byte) {
-	if a.w == nil {
-		a.w = tar.NewWriter(&a.Buffer)
-	}
-	h.Size = int64(len(text))
-	err := a.w.WriteHeader(&h)
-	if err == nil {
-		_, err = a.w.Write(text)
-	}
-	a.err = errors.Join(a.err, err)
-}
-
-func (a *archive) end() ([]byte, error) { return a.Bytes(), errors.Join(a.err, a.w.Close()) }
