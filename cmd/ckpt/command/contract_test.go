@@ -1,0 +1,110 @@
+package command
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// planted makes the node in a new directory.
+func (s situation) planted(t *testing.T) string {
+	n, dir := newMadeNode(t), t.TempDir()
+	s.make(n)
+	n.plant(dir)
+	return dir
+}
+
+// command returns the arguments that ask the situation's question of the node in dir.
+func (s situation) command(dir string, words ...string) []string {
+	if s.args == "DIR" {
+		return append(words, dir)
+	}
+	return slices.Concat(words, strings.Fields(s.args), []string{"--root", dir})
+}
+
+// wholeNode reports whether the question is one that explain and fix take as well.
+func (s situation) wholeNode() bool { return s.args == "" || strings.HasPrefix(s.args, "--kubelet") }
+
+// nodeJSON is what scripts decide by.
+type nodeJSON struct {
+	Findings []struct{ Code, Severity, Message string }
+	Advice   []struct{ Code, File, Do, Tool string }
+	Answers  []struct {
+		Release, Answer string
+		Good            bool
+		Fix             []string
+	}
+}
+
+func parseNodeJSON(t *testing.T, text string) (n nodeJSON) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(text), &n); err != nil {
+		t.Fatalf("%v: %s", err, text)
+	}
+	return n
+}
+
+// jsonFields adds the path and type of each value in a document to fields.
+func jsonFields(fields map[string]bool, path string, value json.RawMessage) {
+	var object map[string]json.RawMessage
+	var array []json.RawMessage
+	kind := "number"
+	switch value[0] {
+	case 'n':
+		return
+	case '{':
+		kind, _ = "object", json.Unmarshal(value, &object)
+	case '[':
+		kind, _ = "array", json.Unmarshal(value, &array)
+	case '"':
+		kind = "string"
+	case 't', 'f':
+		kind = "boolean"
+	}
+	fields[path+" "+kind] = true
+	dataKeys := []string{"entries", "*", "podEntries", "gates", "reservation", "memory", "devices", "allocated"}
+	for key, member := range object {
+		if slices.Contains(dataKeys, path[strings.LastIndex(path, ".")+1:]) {
+			key = "*"
+		}
+		jsonFields(fields, path+"."+key, member)
+	}
+	for _, element := range array {
+		jsonFields(fields, path+"[]", element)
+	}
+}
+
+// TestNodeContract freezes what programs read of a node: exit codes, finding codes, advice,
+// metrics, and every JSON field with its type. A line of fields.txt must never go away.
+func TestNodeContract(t *testing.T) {
+	var answers strings.Builder
+	fields := map[string]bool{}
+	for _, s := range situations {
+		dir := s.planted(t)
+		code, out, _ := run(0, nil, s.command(dir, "verify", "-o", "json")...)
+		jsonFields(fields, "verify", []byte(out))
+		fmt.Fprintf(&answers, "# %s\nverify: exit code %d\n", s.title, code)
+		if out[0] == '{' {
+			for _, a := range parseNodeJSON(t, out).Advice {
+				fmt.Fprintf(&answers, "advice: %s file=%q tool=%q\n", a.Code, a.File, strings.ReplaceAll(a.Tool, " --root "+dir, ""))
+			}
+		}
+		if s.wholeNode() {
+			code, out, _ = run(0, nil, s.command(dir, "fix", "--dry-run", "-o", "json")...)
+			if fmt.Fprintf(&answers, "fix --dry-run: exit code %d\n", code); out != "" {
+				jsonFields(fields, "fix", []byte(out))
+			}
+		}
+		_, out, _ = run(0, nil, s.command(dir, "verify", "-o", "prom")...)
+		for line := range strings.Lines(out) {
+			if line[0] != '#' {
+				answers.WriteString(line)
+			}
+		}
+	}
+	golden(t, "testdata/contract.txt", answers.String())
+	golden(t, "testdata/fields.txt", strings.Join(slices.Sorted(maps.Keys(fields)), "\n")+"\n")
+}
