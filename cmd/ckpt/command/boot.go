@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
 // bootLimit is how long a kubelet waits for ckpt fix --boot. Only a test changes it.
@@ -63,8 +64,11 @@ func (o *fixOptions) heal(cmd *cobra.Command, env Env) error {
 // late says why pods may have run since the machine was started; nil: none has.
 func (f *fix) late() error {
 	n := f.Node.Node
-	if n.Busy != nil {
-		return n.Busy
+	if g := n.Gaps.Find(gap.Pods, gap.Cgroups); g != nil {
+		return fmt.Errorf("whether pods run is unknown: %w", g.Err)
+	}
+	if !n.Running.Idle() {
+		return errors.New("pods are running")
 	}
 	for _, file := range f.files {
 		// A clock that was wrong then makes an old file look new, which is the safe side.

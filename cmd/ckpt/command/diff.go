@@ -12,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/host"
 )
 
@@ -82,7 +83,7 @@ func (o *diffOptions) run(cmd *cobra.Command, env Env, a, b string) error {
 	show := o.display.options(env)
 	show.Pod = podNames(nodes...)
 	if nodes == nil {
-		if show.Pod, err = namesFor(host.Where{Root: o.root}, b); err != nil {
+		if show.Pod, err = namesFor(cmd.Context(), host.Where{Root: o.root}, b); err != nil {
 			return undecided(err)
 		}
 	}
@@ -104,7 +105,7 @@ type named struct {
 }
 
 // pairs returns what to compare: two files, or those of two nodes.
-func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, nodes []*host.Node, err error) {
+func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, nodes []*node.Snapshot, err error) {
 	atA, isA := nodeAt(o.root, a)
 	atB, isB := nodeAt(o.root, b)
 	if isA != isB {
@@ -129,12 +130,12 @@ func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, 
 		return [][2]named{pair}, nil, nil
 	}
 	for _, where := range []host.Where{atA, atB} {
-		n, err := host.Read(where)
+		n, err := host.Read(cmd.Context(), where)
 		if err != nil {
 			return nil, nil, err
 		}
-		if n.Denied != "" {
-			return nil, nil, errors.New(n.Denied + " cannot be read: permission denied; try sudo")
+		if g := n.Gaps.Denied(); g != nil {
+			return nil, nil, errors.New(g.Path + " cannot be read: permission denied; try sudo")
 		}
 		nodes = append(nodes, n)
 	}

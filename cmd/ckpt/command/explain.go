@@ -1,9 +1,11 @@
 package command
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -13,7 +15,8 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
-	"github.com/kubeckpt/ckpt/internal/dradriver"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/host"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
@@ -113,7 +116,7 @@ func (o *explainOptions) node(cmd *cobra.Command, env Env, place host.Where) err
 	if o.output == "json" {
 		write = report.ExplainNodeJSON
 	}
-	e := report.Explained{NodeAnswer: a, Holdings: holdings(a.Node, a.Answers), Drivers: drivers(w, a.Node)}
+	e := report.Explained{NodeAnswer: a, Holdings: holdings(a.Node, a.Answers), Drivers: drivers(a.Node)}
 	if err := write(cmd.OutOrStdout(), e, show); err != nil {
 		return undecided(err)
 	}
@@ -122,10 +125,10 @@ func (o *explainOptions) node(cmd *cobra.Command, env Env, place host.Where) err
 
 // holdings returns who holds what on a node. The last of the answers says which CPUs are
 // reserved.
-func holdings(n *host.Node, answers []preflight.Answer) report.Holdings {
+func holdings(n *node.Snapshot, answers []preflight.Answer) report.Holdings {
 	var machine *preflight.Machine
 	reserved := ""
-	if n.MachineErr == nil && len(answers) > 0 {
+	if !n.Gaps.Has(gap.Machine) && len(answers) > 0 {
 		machine, reserved = &n.Question.Machine, answers[len(answers)-1].ReservedCPUs
 	}
 	var contents []any
@@ -151,7 +154,7 @@ func (o *explainOptions) loose(cmd *cobra.Command, env Env, paths []string) erro
 	show := o.display.options(env)
 	show.Content = true
 	show.Root = o.root
-	names, err := namesFor(host.Where{Root: o.root, Stdin: cmd.InOrStdin(), Containers: o.containers, Pods: o.pods}, paths[0])
+	names, err := namesFor(cmd.Context(), host.Where{Root: o.root, Stdin: cmd.InOrStdin(), Containers: o.containers, Pods: o.pods}, paths[0])
 	if err != nil {
 		return undecided(err)
 	}
@@ -176,13 +179,13 @@ func (o *explainOptions) loose(cmd *cobra.Command, env Env, paths []string) erro
 
 // namesFor returns what pods are called, if a file is in a kubelet's directory or w names
 // lists of pods.
-func namesFor(w host.Where, file string) (func(uid string) string, error) {
-	above, _, found := strings.Cut(file, host.StateDir+"/")
+func namesFor(ctx context.Context, w host.Where, file string) (func(uid string) string, error) {
+	above, _, found := strings.Cut(file, node.StateDir+"/")
 	if !found && w.Pods+w.Containers == "" {
 		return podNames(), nil
 	}
 	w.Root = path.Join(w.Root, above)
-	n, err := host.Read(w)
+	n, err := host.Read(ctx, w)
 	if err != nil {
 		return nil, err
 	}
@@ -190,7 +193,7 @@ func namesFor(w host.Where, file string) (func(uid string) string, error) {
 }
 
 // podNames returns what pods are called on nodes.
-func podNames(nodes ...*host.Node) func(uid string) string {
+func podNames(nodes ...*node.Snapshot) func(uid string) string {
 	return func(uid string) string {
 		for _, n := range nodes {
 			if p, ok := n.Pods[uid]; ok {
@@ -201,27 +204,14 @@ func podNames(nodes ...*host.Node) func(uid string) string {
 	}
 }
 
-// drivers reads what the DRA drivers of a node keep for themselves.
-func drivers(where host.Where, n *host.Node) (all []report.Driver) {
+// drivers returns what the DRA drivers of a node keep for themselves.
+func drivers(n *node.Snapshot) (all []report.Driver) {
 	var claims []kubelet.Claim
 	if s, _, _ := kubelet.ReadDRA(n.Question.Files["dra_manager_state"]); s != nil {
 		claims = s.List()
 	}
-	r, dir := host.Reader(where.Root, where.Stdin), n.Dir
-	if where.Bare {
-		dir = "/"
-	}
-	names, _ := r.Names(path.Join(dir, "plugins"))
-	for _, name := range names {
-		file := path.Join("plugins", name, "checkpoint.json")
-		c, err := r.ReadFile(path.Join(dir, file), nil)
-		if err != nil { // most plugins have none
-			continue
-		}
-		if d := dradriver.Read(c.Bytes); d != nil {
-			d.Driver = name // the directory is named after the driver
-			all = append(all, report.DriverOf(path.Join(n.HostDir, file), *d, claims))
-		}
+	for _, file := range slices.Sorted(maps.Keys(n.Drivers)) {
+		all = append(all, report.DriverOf(file, n.Drivers[file], claims))
 	}
 	return all
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/host"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
@@ -140,10 +141,10 @@ func (o *fixOptions) planNode(cmd *cobra.Command, env Env, told *fix) error {
 	if err != nil {
 		return undecided(err)
 	}
-	if why := n.Circumstances.Unknown.Limit([]preflight.Answer{plan.Before})[0].Undecided; why != "" {
+	if why := plan.Before.Undecided; why != "" {
 		return undecided(errors.New(why))
 	}
-	told.Node = &report.Start{Node: n, Answer: plan.Before, Plan: &plan, Flags: n.Flags,
+	told.Node = &report.Start{Node: n, Answer: plan.Before, Plan: &plan, Flags: o.again(),
 		Find:    func(q preflight.Question) *remedy.Plan { return fixes(cmd.Context(), env, q, plan.Release) },
 		Planned: n.Kubelet.Release != "" && n.Kubelet.Release != q.Releases[0]}
 	told.Refused = len(plan.Changes) > 0 && !o.allowLoss && (plan.Lossy() || !told.Node.Advised() || told.RestartHarms())
@@ -220,7 +221,7 @@ func (o *fixOptions) planUndo(told *fix, args []string) error {
 	if len(args) > 1 {
 		return fmt.Errorf("--undo takes one FILE, got %d", len(args))
 	}
-	dir, only := host.StateDir, ""
+	dir, only := node.StateDir, ""
 	if len(args) == 1 {
 		dir = filepath.Dir(args[0])
 	}

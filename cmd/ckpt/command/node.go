@@ -3,7 +3,6 @@ package command
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,7 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/host"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/termtext"
@@ -35,7 +36,7 @@ type nodeFlags struct {
 func (o *nodeFlags) addFlags(cmd *cobra.Command) {
 	o.files.addFlags(cmd)
 	f := cmd.Flags()
-	f.StringVar(&o.config, "config", "", "the kubelet's configuration `FILE`; \"\" for none (default: as in the kubelet's flags, or "+host.ConfigFile+")")
+	f.StringVar(&o.config, "config", "", "the kubelet's configuration `FILE`; \"\" for none (default: as in the kubelet's flags, or "+node.ConfigFile+")")
 	f.StringVar(&o.configDir, "config-dir", "", "`DIR` with drop-in files for the configuration (default: as in the kubelet's flags)")
 	f.StringVar(&o.kubeletFlags, "kubelet-flags", "", "the kubelet's `FLAGS`, as one argument (default: those of kubelet.service)")
 	f.StringSliceVar(&o.releases, "kubelet", nil, "kubelet releases to answer for, such as 1.36,1.37 (default: all known)")
@@ -74,12 +75,12 @@ func (o *nodeFlags) where(cmd *cobra.Command, settings []string) (w host.Where, 
 
 // read reads the node, and gives up where nothing can be said without what is
 // missing.
-func (o *nodeFlags) read(cmd *cobra.Command, settings []string) (*host.Node, error) {
+func (o *nodeFlags) read(cmd *cobra.Command, settings []string) (*node.Snapshot, error) {
 	w, err := o.where(cmd, settings)
 	if err != nil {
 		return nil, err
 	}
-	n, err := host.Read(w)
+	n, err := host.Read(cmd.Context(), w)
 	var setting *host.SettingError
 	if errors.As(err, &setting) {
 		return nil, err
@@ -90,22 +91,12 @@ func (o *nodeFlags) read(cmd *cobra.Command, settings []string) (*host.Node, err
 	for _, text := range n.Notes {
 		note(cmd, text)
 	}
-	if n.Denied != "" {
-		return nil, undecided(fmt.Errorf("%s cannot be read: permission denied; try again with sudo", n.Denied))
+	if g := n.Gaps.Denied(); g != nil {
+		return nil, undecided(fmt.Errorf("%s cannot be read: permission denied; try again with sudo", g.Path))
 	}
-	for _, err := range []error{n.ConfigErr, n.MachineErr} {
-		if err != nil {
-			return nil, undecided(err)
-		}
+	if g := n.Gaps.Find(gap.Config, gap.Machine, gap.StateFile); g != nil {
+		return nil, undecided(g.Err)
 	}
-	for _, name := range slices.Sorted(maps.Keys(n.Circumstances.Unknown.Files)) {
-		why := n.Circumstances.Unknown.Files[name]
-		if o.whole {
-			return nil, undecided(errors.New(why))
-		}
-		note(cmd, why)
-	}
-	n.Flags = o.again()
 	return n, nil
 }
 
@@ -122,12 +113,6 @@ func (o *nodeFlags) again() string {
 		}
 	}
 	return b.String()
-}
-
-// start answers as far as the node could be read.
-func start(n *host.Node, q preflight.Question) ([]preflight.Answer, error) {
-	answers, err := preflight.Start(q)
-	return n.Circumstances.Unknown.Limit(answers), err
 }
 
 // startReleases checks the releases that a start is asked for. Words may stand for some.
@@ -156,7 +141,7 @@ func startGates(list []string) (map[string]bool, error) {
 		if !ok || name == "" || err != nil {
 			return nil, fmt.Errorf("--gates: %q is not Name=true or Name=false", text)
 		}
-		if all := preflight.Releases(); !slices.ContainsFunc(all, func(r string) bool { return preflight.KnowsGate(r, name) }) {
+		if all := preflight.Releases(); !slices.ContainsFunc(all, func(r string) bool { return config.KnowsGate(r, name) }) {
 			return nil, fmt.Errorf("--gates: no kubelet of %s has a gate %q", strings.Join(preflight.Ranges(all), ", "), name)
 		}
 		gates[name] = on

@@ -1,12 +1,15 @@
 package command
 
 import (
+	"context"
 	"path"
 	"slices"
 	"sync"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/host"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
@@ -17,7 +20,7 @@ import (
 func onItsNode(r *input.Reader, releases []string) func(name string) []kubelet.Finding {
 	byFile := sync.OnceValue(func() map[string][]kubelet.Finding { return againstFiles(r.Root, releases) })
 	return func(name string) []kubelet.Finding {
-		if path.Dir(path.Clean(name)) != host.StateDir || kubelet.KindOfName(name) == "" {
+		if path.Dir(path.Clean(name)) != node.StateDir || kubelet.KindOfName(name) == "" {
 			return nil
 		}
 		return byFile()[path.Base(name)]
@@ -27,27 +30,27 @@ func onItsNode(r *input.Reader, releases []string) func(name string) []kubelet.F
 // againstFiles returns what the node in root has against its files; nothing if it cannot
 // be read.
 func againstFiles(root string, releases []string) map[string][]kubelet.Finding {
-	n, err := host.Read(host.Where{Root: root, Releases: releases})
-	if err != nil || n.ConfigErr != nil || n.MachineErr != nil {
+	n, err := host.Read(context.Background(), host.Where{Root: root, Releases: releases})
+	if err != nil || n.Gaps.Has(gap.Config, gap.Machine) {
 		return nil
 	}
 	if own := n.Kubelet.Release; releases == nil && own != "" {
 		n.Question.Releases = []string{own}
 	}
-	answers, err := start(n, n.Question)
+	answers, err := preflight.Start(n.Question)
 	if err != nil {
 		return nil
 	}
 	codes := map[string][]string{} // by file
 	for _, a := range answers {
-		for _, p := range preflight.Problems(n.Question, a, n.Circumstances) {
+		for _, p := range preflight.Problems(n.Question, a) {
 			if p.Stops && p.Code != "state-file-refused" { // which the file itself shows
 				codes[p.File] = append(codes[p.File], p.Code)
 			}
 		}
 	}
 	found := map[string][]kubelet.Finding{}
-	for _, f := range preflight.Explain(n.Question, answers, n.Circumstances).Findings {
+	for _, f := range preflight.Explain(n.Question, answers).Findings {
 		for file := range codes {
 			if f.Severity == kubelet.SeverityError && slices.Contains(codes[file], f.Code) {
 				found[file] = append(found[file], f)

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -15,6 +13,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/host"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
@@ -134,7 +133,7 @@ func (o *verifyOptions) nodeWhere(cmd *cobra.Command) (w host.Where, err error) 
 
 // answer answers for one node. Of several, instructions are for the node itself.
 func (o *verifyOptions) answer(cmd *cobra.Command, env Env, w host.Where, several bool) (a report.NodeAnswer, err error) {
-	n, err := host.Read(w)
+	n, err := host.Read(cmd.Context(), w)
 	var setting *host.SettingError
 	if errors.As(err, &setting) {
 		return a, err
@@ -155,14 +154,13 @@ func (o *verifyOptions) answer(cmd *cobra.Command, env Env, w host.Where, severa
 		found.root = w.Root
 		flags = found.again()
 	}
-	n.Flags = flags
-	if n.Denied != "" {
+	if g := n.Gaps.Denied(); g != nil {
 		a.Denied = "sudo ckpt verify" + flags
-		a.Undecided = n.Denied + " cannot be read: permission denied"
+		a.Undecided = g.Path + " cannot be read: permission denied"
 		return a, nil
 	}
 	own := n.Kubelet.Release
-	if own == "" && n.Absent() && w.Releases == nil {
+	if own == "" && n.NoKubelet() && w.Releases == nil {
 		return a, undecided(fmt.Errorf("there is no kubelet: %s does not exist", n.HostDir))
 	}
 	named := len(w.Releases) > 0 && (own != "" || n.Kubelet.Running)
@@ -170,14 +168,17 @@ func (o *verifyOptions) answer(cmd *cobra.Command, env Env, w host.Where, severa
 		q.Releases = []string{own}
 	}
 	a.OwnUnknown = len(q.Releases) == 0
-	if a.Answers, err = start(n, *q); err != nil {
+	if a.Answers, err = preflight.Start(*q); err != nil {
 		return a, undecided(err)
 	}
 	text := o.output == string(report.Text)
 	if o.strict || !text { // which does not show it
-		a.Report = preflight.Explain(*q, a.Answers, n.Circumstances)
+		a.Report = preflight.Explain(*q, a.Answers)
+		if n.NoDir {
+			a.Report.Findings = append(a.Report.Findings, finding.NoDirectory.At(n.Dir, n.Dir))
+		}
 	}
-	copied := w.Archive != nil || w.Root != o.root && !live(w.Root)
+	copied := w.Archive != nil || w.Root != o.root && !n.Live
 	if !several || !text { // a table has no notes
 		a.Notes = report.PlainEnv(n, copied)
 		a.Report.Findings = append(a.Report.Findings, a.Notes...)
@@ -195,7 +196,7 @@ func (o *verifyOptions) answer(cmd *cobra.Command, env Env, w host.Where, severa
 		}
 		bad := answer.Error != "" || slices.ContainsFunc(answer.Steps, func(st preflight.Step) bool { return st.Warning != "" })
 		if s.Find != nil && (bad || q.Running.Known()) && // the containers may tell what a lost file said
-			len(preflight.Problems(*q, answer, n.Circumstances)) > 0 {
+			len(preflight.Problems(*q, answer)) > 0 {
 			s.Plan = s.Find(*q)
 		}
 		a.Told = append(a.Told, s.Tell())
@@ -204,7 +205,7 @@ func (o *verifyOptions) answer(cmd *cobra.Command, env Env, w host.Where, severa
 		now := *q
 		now.Config = n.Configured
 		a.Plan = o.set
-		if a.Now, err = start(n, now); err != nil {
+		if a.Now, err = preflight.Start(now); err != nil {
 			return a, undecided(err)
 		}
 	}
@@ -251,12 +252,6 @@ func (o *verifyOptions) code(a report.NodeAnswer) int {
 		}
 	}
 	return code
-}
-
-// live reports whether root is that of a system that runs, mounted here.
-func live(root string) bool {
-	_, err := os.Lstat(filepath.Join(root, "proc/self"))
-	return err == nil
 }
 
 // tellUndecided gives a program that reads the output a form that says why there

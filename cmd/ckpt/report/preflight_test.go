@@ -8,7 +8,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
@@ -38,7 +38,7 @@ func nasty(t testing.TB) Preflight {
 }
 
 func TestNodeSafety(t *testing.T) {
-	a := NodeAnswer{Preflight: nasty(t), Node: &host.Node{}, Name: "\x1b[2J", Steps: true}
+	a := NodeAnswer{Preflight: nasty(t), Node: &node.Snapshot{}, Name: "\x1b[2J", Steps: true}
 	const evil = "\x1b[2J\u202epod\n"
 	for _, answer := range a.Answers {
 		a.Told = append(a.Told, Told{Release: answer.Release, Outcome: Bad, Stops: true, Problems: []string{evil}, Fix: []string{evil},

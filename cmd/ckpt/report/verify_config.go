@@ -10,7 +10,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
@@ -24,7 +24,7 @@ var choices = map[string][]string{
 
 // configuration words a field that the kubelet refuses, or that does not fit.
 func (s *Start) configuration(p preflight.Problem) problem {
-	file := cmp.Or(s.Node.Source.Place(p.Field).File, host.ConfigFile)
+	file := cmp.Or(s.Node.Source.Place(p.Field).File, node.ConfigFile)
 	correct := instruction{turn: setting, text: "in " + file + " correct " + cmp.Or(p.Field, "what the kubelet refuses"), corrects: p.Field}
 	switch {
 	case p.Cause == preflight.GateUnknown || p.Cause == preflight.GateLocked || p.Cause == preflight.GateLacks:
@@ -35,7 +35,7 @@ func (s *Start) configuration(p preflight.Problem) problem {
 		return problem{what: file + " does not say that it is a KubeletConfiguration",
 			fix: []instruction{{turn: setting, text: "in " + file + " add the lines apiVersion: kubelet.config.k8s.io/v1beta1 and kind: KubeletConfiguration"}}}
 	case p.Code == "no-cpus":
-		return problem{what: "no CPUs are found in /sys", cause: s.Node.Circumstances.Lost, fix: []instruction{{turn: setting, text: "ckpt debug machine"}}}
+		return problem{what: "no CPUs are found in /sys", cause: s.Node.Machine.TopologyError, fix: []instruction{{turn: setting, text: "ckpt debug machine"}}}
 	case p.Code == "reserved-memory-sum":
 		return s.reservedSum(p)
 	case p.Field == "systemReserved.cpu" && p.Was == "":

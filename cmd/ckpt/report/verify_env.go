@@ -6,14 +6,14 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/termtext"
 )
 
 // PlainEnv says that a node's file holds the environment variables of pods, and who can read
 // it; nothing if it holds none. The mode of a copy says nothing about the node.
-func PlainEnv(n *host.Node, copied bool) []kubelet.Finding {
+func PlainEnv(n *node.Snapshot, copied bool) []kubelet.Finding {
 	const file = preflight.AllocatedPods
 	state, _ := n.Question.Content(file).(*kubelet.AllocatedState)
 	if state == nil {

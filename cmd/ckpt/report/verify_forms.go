@@ -10,7 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/termtext"
 )
@@ -18,7 +18,7 @@ import (
 // NodeAnswer is the answer for a node, for one kubelet or several.
 type NodeAnswer struct {
 	Preflight
-	Node *host.Node
+	Node *node.Snapshot
 	Name string
 	// Told are the answers in words, for the kubelets in Preflight.Answers, and
 	// FileVerdicts are the files on their own.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
@@ -75,7 +76,7 @@ func (s *Start) ignored(p preflight.Problem) problem {
 // configuration, and this kubelet has it.
 func (s *Start) turnedOff(gate string) bool {
 	release := s.Answer.Release
-	return len(s.Settings) == 0 && preflight.KnowsGate(release, gate) && !preflight.GateOn(release, gate, s.Node.Question.Config.In(release).FeatureGates)
+	return len(s.Settings) == 0 && config.KnowsGate(release, gate) && !config.GateOn(release, gate, s.Node.Question.Config.In(release).FeatureGates)
 }
 
 // reservedCPUs words CPUs that are to be reserved and are not free.

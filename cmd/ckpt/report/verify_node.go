@@ -3,13 +3,13 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/termtext"
@@ -17,7 +17,7 @@ import (
 
 // Start is a kubelet that is asked about, on its node.
 type Start struct {
-	Node   *host.Node
+	Node   *node.Snapshot
 	Answer preflight.Answer
 	// Plan is what ckpt fix would do; nil: nothing has to be done.
 	Plan *remedy.Plan
@@ -129,24 +129,19 @@ func (s *Start) Tell() Told {
 	t.Fix = inLines(steps)
 	next, notes := "", []string(nil)
 	t.Problems = append(stop, lose...)
-	unseen := s.Node.Question.NoMachine
-	undecided := s.Answer.Undecided
+	unseen, undecided := "", s.Answer.Undecided
+	if g := s.Node.Gaps.Find(gap.Machine); g != nil {
+		unseen = g.Err.Error()
+	}
 	if undecided == unseen {
 		undecided = ""
-		if unread := s.Node.Circumstances.Unknown.Files; len(unread) > 0 {
-			undecided = unread[slices.Min(slices.Collect(maps.Keys(unread)))]
-		}
-	}
-	if s.Node.Circumstances.Unknown.Config != "" {
-		notes = append(notes, "no configuration was found, so the defaults count: --config names one")
 	}
 	switch {
 	case stop != nil:
 		t.Outcome, t.Stops = Bad, true
 		t.Sentence = " will not start" + with + ": " + strings.Join(stop, ", and ") + "."
-	case undecided != "" && s.Node.Circumstances.Unknown.Config != "" && s.Answer.Stage == preflight.StageConfig:
+	case undecided != "" && s.Node.Gaps.Has(gap.Config):
 		t.Outcome = Unknown
-		undecided = "there is no " + s.Node.Circumstances.Unknown.Config + ", and a kubelet with another configuration wrote its files"
 		t.Sentence = " cannot be judged: " + undecided + "."
 		next, notes = "sudo ckpt verify"+s.Flags+" --config FILE", nil
 	case undecided != "":
@@ -309,7 +304,7 @@ func (s *Start) run(flags string) instruction {
 	if own := s.Node.Kubelet.Release; s.Answer.Release != own && (own != "" || s.Planned || !s.Copied) {
 		flags = " --kubelet " + s.Answer.Release + flags
 	}
-	if (s.Copied || s.Node.Question.NoMachine != "") && !s.Several {
+	if (s.Copied || s.Node.Gaps.Has(gap.Machine)) && !s.Several {
 		return instruction{turn: fixing, text: "on the node: sudo ckpt fix" + flags}
 	}
 	return instruction{turn: fixing, text: "sudo ckpt fix" + s.Flags + flags}
@@ -325,7 +320,7 @@ func (s *Start) set(field, value string) instruction {
 	if place.Flag != "" {
 		return instruction{turn: setting, text: fmt.Sprintf("in %s set %s=%s", s.Node.FlagFile(place.Flag), place.Flag, plain), change: change}
 	}
-	in := "in " + cmp.Or(place.File, host.ConfigFile)
+	in := "in " + cmp.Or(place.File, node.ConfigFile)
 	if group, key, ok := strings.Cut(field, "."); ok {
 		in, field = in+" under "+group, key
 	}
@@ -343,9 +338,9 @@ func (s *Start) remove(field string) instruction {
 	case place.Flag != "":
 		in.text = fmt.Sprintf("in %s remove %s", s.Node.FlagFile(place.Flag), place.Flag)
 	case ok:
-		in.text, in.removes = fmt.Sprintf("in %s under %s remove %s", cmp.Or(place.File, host.ConfigFile), group, key), key
+		in.text, in.removes = fmt.Sprintf("in %s under %s remove %s", cmp.Or(place.File, node.ConfigFile), group, key), key
 	default:
-		in.text = fmt.Sprintf("in %s remove %s", cmp.Or(place.File, host.ConfigFile), field)
+		in.text = fmt.Sprintf("in %s remove %s", cmp.Or(place.File, node.ConfigFile), field)
 	}
 	return in
 }

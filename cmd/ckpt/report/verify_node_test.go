@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/effort"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/node/host"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
@@ -53,7 +53,7 @@ func TestEveryFailureHasAFix(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		told := (&Start{Node: &host.Node{Question: q}, Answer: answers[0]}).Tell()
+		told := (&Start{Node: &node.Snapshot{Question: q}, Answer: answers[0]}).Tell()
 		if answers[0].Starts || answers[0].Random || answers[0].Undecided != "" {
 			continue
 		}

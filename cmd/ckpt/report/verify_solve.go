@@ -69,7 +69,7 @@ func (s *Start) restored() *Start {
 
 // problems are those that are asked about.
 func (s *Start) problems() []preflight.Problem {
-	return slices.DeleteFunc(preflight.Problems(s.Node.Question, s.Answer, s.Node.Circumstances), func(p preflight.Problem) bool {
+	return slices.DeleteFunc(preflight.Problems(s.Node.Question, s.Answer), func(p preflight.Problem) bool {
 		return s.File != "" && p.File != s.File
 	})
 }
@@ -115,7 +115,7 @@ func (s *Start) ask() error {
 	s.Node.Question.Releases = []string{s.Answer.Release}
 	answers, err := preflight.Start(s.Node.Question)
 	if err == nil {
-		s.Answer = s.Node.Circumstances.Unknown.Limit(answers)[0]
+		s.Answer = answers[0]
 	}
 	return err
 }

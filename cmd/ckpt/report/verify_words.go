@@ -139,7 +139,7 @@ func (s *Start) change(p preflight.Problem) *remedy.Change {
 	if s.Plan == nil {
 		return nil
 	}
-	left := preflight.Problems(s.Plan.Question, s.Plan.After, s.Node.Circumstances)
+	left := preflight.Problems(s.Plan.Question, s.Plan.After)
 	if slices.ContainsFunc(left, func(l preflight.Problem) bool { return l.Code == p.Code && l.File == p.File }) {
 		return nil
 	}

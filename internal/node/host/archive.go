@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/rewrite"
 	"github.com/kubeckpt/ckpt/internal/sniff"
@@ -184,7 +185,7 @@ func (a *archive) leftOver() bool {
 // leave goes on to a file, and looks whether the directories that it is not in are nodes.
 func (a *archive) leave(name string) {
 	for !within(name, a.at) {
-		if left := a.at; strings.Count(left, "/") <= maxNested && !strings.HasSuffix(left, StateDir) {
+		if left := a.at; strings.Count(left, "/") <= maxNested && !strings.HasSuffix(left, node.StateDir) {
 			if one, ok := a.w.below(a.files, left); ok && (!one.Bare || hasState(a.files, left)) {
 				a.nodes = slices.DeleteFunc(a.nodes, func(w Where) bool { return within(w.Root, left) })
 				a.nodes = append(a.nodes, one)

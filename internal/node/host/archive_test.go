@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/node"
 )
 
 // pack makes a tar archive of files, with their names as text.
@@ -153,12 +154,12 @@ func TestHugeFile(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		n, err := Read(one)
+		n, err := Read(t.Context(), one)
 		if err != nil {
 			t.Fatal(err)
 		}
 		want := "is too large"
-		if why := n.Circumstances.Unknown.Files["cpu_manager_state"]; !strings.Contains(why, want) {
+		if why := fmt.Sprint(n.Gaps.File("cpu_manager_state")); !strings.Contains(why, want) {
 			t.Errorf("%q does not say that it %s", why, want)
 		}
 		return
@@ -179,11 +180,11 @@ func TestSos(t *testing.T) {
 		"installed-debs": "ii  kubectl 1.35.1-1.1 amd64 x\nii  kubelet        1.36.3-1.1   amd64  Node agent for Kubernetes clusters\n",
 		"installed-rpms": "kubectl-1.35.1-150500.1.1.x86_64    Mon\nkubelet-1.36.3-150500.1.1.x86_64       Mon Dec 21 04:00:00 2026\n",
 	} {
-		n, err := Read(Where{Root: plant(t, map[string]string{"var/lib/kubelet/cpu_manager_state": "", list: line})})
+		n, err := Read(t.Context(), Where{Root: plant(t, map[string]string{"var/lib/kubelet/cpu_manager_state": "", list: line})})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if want := (Kubelet{Release: "1.36", Version: "v1.36.3"}); n.Kubelet != want {
+		if want := (node.Kubelet{Release: "1.36", Version: "v1.36.3"}); n.Kubelet != want {
 			t.Errorf("%s: the kubelet is %+v, want %+v", list, n.Kubelet, want)
 		}
 	}

@@ -13,7 +13,9 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
 const (
@@ -34,12 +36,7 @@ func (r *reader) readConfig(line config.Line) error {
 	}
 	r.Source = config.Source{Line: line, Part: r.Only != ""}
 	r.readMain()
-	if err := r.readDropIns(); err != nil && r.ConfigErr == nil {
-		r.ConfigErr = err
-	}
-	if r.ConfigErr != nil {
-		r.Circumstances.Unknown.Unread = r.ConfigErr.Error()
-	}
+	r.Gaps.Add(gap.Config, cmp.Or(r.ConfigDir, line.DropInDir), r.readDropIns())
 	r.Configured = r.Source.Config()
 	r.Question.Config = r.Configured
 	for _, setting := range r.Settings {
@@ -67,9 +64,9 @@ func (r *reader) readMain() {
 	if r.NoConfig || r.Config == "" && r.Source.Line.NoConfig {
 		return
 	}
-	name := cmp.Or(r.Config, r.Source.Line.Config, ConfigFile)
+	name := cmp.Or(r.Config, r.Source.Line.Config, node.ConfigFile)
 	read := r.read
-	if name != ConfigFile && (r.Config != "" || r.Where.Flags != nil) { // what a copy names is never a file of this machine
+	if name != node.ConfigFile && (r.Config != "" || r.Where.Flags != nil) { // what a copy names is never a file of this machine
 		read = r.readNamed
 	}
 	blob, err := read(name)
@@ -77,16 +74,18 @@ func (r *reader) readMain() {
 	switch {
 	case err == nil:
 	case r.Config == "" && r.Source.Line.Config == "" && Missing(err):
+		if installed := r.Kubelet.Version != "" || isDir(r.files, r.place(r.Dir)); installed && r.Flags == nil && len(r.FlagFiles) == 0 {
+			r.Gaps.Add(gap.Config, name, fmt.Errorf("there is no %s, and no unit says how the kubelet is configured", name))
+			return
+		}
 		r.note("%s does not exist: taken for a kubelet with the default configuration; --config names another file", name)
-		r.Circumstances.Unknown.Config = name
 		return
 	default:
 		if r.Config == "" && r.Source.Line.Config != "" {
 			fault = r.fault("open", name, err)
 		}
 		if fault == "" {
-			r.ConfigErr = err
-			r.denied(name, err)
+			r.Gaps.Add(gap.Config, name, err)
 			return
 		}
 	}
@@ -96,15 +95,12 @@ func (r *reader) readMain() {
 // fault is how a kubelet words that it cannot open what its configuration names;
 // "": it may be able to. A copy of a node may lack what the node has.
 func (r *reader) fault(op, name string, err error) string {
-	if r.Archive != nil {
+	if !r.Live {
 		return ""
 	}
 	for _, errno := range []syscall.Errno{syscall.ENOENT, syscall.ENOTDIR, syscall.EISDIR} {
 		if !errors.Is(err, errno) {
 			continue
-		}
-		if _, err := os.Lstat(filepath.Join(cmp.Or(r.Root, "/"), "proc/self")); err != nil {
-			return ""
 		}
 		if errno == syscall.EISDIR {
 			op = "read"

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/rewrite"
 )
 
@@ -28,7 +29,7 @@ func Find(w Where, at string) []Where {
 // a node.
 func FindAll(w Where, at string) (found []Where, rest []string) {
 	files := Reader(w.Root, nil)
-	if w.absolute(at) == StateDir {
+	if w.absolute(at) == node.StateDir {
 		return []Where{w}, nil
 	}
 	if one, ok := w.below(files, at); ok {
@@ -55,7 +56,7 @@ func FindAll(w Where, at string) (found []Where, rest []string) {
 // OfFile returns the node that has the state file at path in its kubelet's directory,
 // and the file's name in there; ok is false if there is none.
 func OfFile(w Where, at string) (of Where, name string, ok bool) {
-	dir, name, ok := strings.Cut(w.absolute(at), StateDir+"/")
+	dir, name, ok := strings.Cut(w.absolute(at), node.StateDir+"/")
 	if !ok || kubelet.KindOfName(name) == "" {
 		return w, "", false
 	}
@@ -84,14 +85,14 @@ func (w Where) below(files *input.Reader, at string) (Where, bool) {
 		}
 	}
 	// A link on the way means what it means on the node.
-	if isDir(&input.Reader{Archive: files.Archive, Root: inside}, StateDir) {
+	if isDir(&input.Reader{Archive: files.Archive, Root: inside}, node.StateDir) {
 		w.Root = inside
 		return w, true
 	}
 	if _, err := files.ReadFile(at+"/config.yaml", nil); err != nil && !input.IsGap(err) {
 		return w, false
 	}
-	if root, ok := strings.CutSuffix(w.absolute(inside), StateDir); ok {
+	if root, ok := strings.CutSuffix(w.absolute(inside), node.StateDir); ok {
 		w.Root = root
 		return w, true
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/sysfs"
 )
@@ -19,13 +20,12 @@ type Machine struct {
 	Described bool
 }
 
-const noSys = "this copy has no /sys"
+var errNoSys = errors.New("this copy has no /sys")
 
 // readMachine reads the machine. A copy of the kubelet's directory alone has none.
 func (r *reader) readMachine() error {
 	if r.Bare && r.Where.Machine+r.Sysfs+r.Procfs == "" {
-		r.MachineErr = fs.ErrNotExist
-		r.Question.NoMachine = noSys
+		r.Gaps.Add(gap.Machine, "/sys", errNoSys)
 		return nil
 	}
 	m, err := ReadMachine(r.Where)
@@ -35,17 +35,19 @@ func (r *reader) readMachine() error {
 	if r.SOS && m.NoNUMA {
 		err = errors.New("sos collects NUMA nodes only where numactl is installed")
 	}
-	r.Node.Machine, r.MachineErr = m, err
 	if err != nil {
-		r.Question.NoMachine = err.Error()
 		if errors.Is(err, fs.ErrNotExist) {
-			r.Question.NoMachine = noSys
+			err = errNoSys
 		}
+		r.Gaps.Add(gap.Machine, "/sys", err)
 		return nil
 	}
-	r.Question.Machine, r.Question.Untold = m.Machine, m.Untold
+	r.Question.Machine = m.Machine
+	if m.Untold != "" {
+		r.Gaps.Add(gap.Cores, "/sys", errors.New(m.Untold))
+	}
 	if m.Lost != nil {
-		r.Circumstances.Lost = m.Lost.Error()
+		r.Question.Machine.TopologyError = m.Lost.Error()
 		r.note("the topology is lost: %v", m.Lost)
 	}
 	r.Notes = append(r.Notes, m.Notes...)

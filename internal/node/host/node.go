@@ -2,26 +2,22 @@ package host
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/rewrite"
 )
-
-// StateDir is where a kubelet keeps its files, unless it is told otherwise.
-const StateDir = "/var/lib/kubelet"
-
-// ConfigFile is where kubeadm puts a kubelet's configuration.
-const ConfigFile = StateDir + "/config.yaml"
 
 // Where says where a node is, and what stands in for what it has. The zero Where
 // is this machine.
@@ -61,55 +57,8 @@ type Where struct {
 	Whole bool
 }
 
-// Node is what was read of a node.
-type Node struct {
-	Name    string // as kubectl knows it; "": unknown
-	Kubelet Kubelet
-	// Question is the start of a kubelet on this node, and Circumstances are what else
-	// is known of it.
-	Question      preflight.Question
-	Circumstances preflight.Circumstances
-	// Configured is the configuration without Where.Settings, and Source is where it
-	// comes from.
-	Configured preflight.Config
-	Source     config.Source
-	Machine    Machine
-	Dir        string // of the state files, inside the root
-	HostDir    string // the same for this process
-	Flags      string // what another command needs to find this node, with a space before each
-	// Pods are the names of pods, by UID. HadPods: the node has logs of some.
-	Pods    map[string]Pod
-	HadPods bool
-	// Busy says why pods may lose something; nil: none runs. Booted is when the machine was
-	// started; zero: unknown.
-	Busy   error
-	Booted time.Time
-
-	// SOS: the files are an sos report, which lacks some.
-	SOS bool
-
-	// Denied is the first file of the kubelet that may not be read; "": all may.
-	Denied string
-	// ConfigErr and MachineErr say why these are not known.
-	ConfigErr, MachineErr error
-	flagFiles             []config.File
-	// Exposed is a file with passwords of pods that every user may read; "": none.
-	Exposed string
-	// Notes are what else there is to say about how the node was read.
-	Notes []string
-}
-
-// Kubelet is the kubelet that would start next.
-type Kubelet struct {
-	Release string // "1.37"; "": unknown
-	Version string // "v1.37.2"
-	Binary  string // inside the root
-	// Running: a kubelet answers at its socket now. It may be of another release.
-	Running bool
-}
-
 // Read reads a node. Its error is about what w names.
-func Read(w Where) (*Node, error) {
+func Read(ctx context.Context, w Where) (*node.Snapshot, error) {
 	r := &reader{Where: w, files: Reader(w.Root, w.Stdin)}
 	if r.files.Archive = w.Archive; w.Archive != nil {
 		r.files.Limit = maxState
@@ -118,21 +67,25 @@ func Read(w Where) (*Node, error) {
 	if _, err := r.files.ReadFile("/", nil); errors.As(err, &e) && e.Reason == input.BadRoot {
 		return nil, fmt.Errorf("the root %q cannot be read: %w", w.Root, e.Err)
 	}
-	n := &r.Node
+	n := &r.Snapshot
 	q := &n.Question
 	q.Gates, q.Only, q.Lenient = w.Gates, w.Only, w.Only == ""
 	unit := r.unit()
 	line := unit.line
-	n.flagFiles = unit.files
+	n.FlagFiles = unit.files
 	if w.Flags != nil {
 		line = *w.Flags
 	}
-	if n.Dir = StateDir; line.RootDir != "" && !w.Bare {
+	if n.Dir = node.StateDir; line.RootDir != "" && !w.Bare {
 		n.Dir, q.RootDir = line.RootDir, line.RootDir
 	}
 	n.HostDir = n.Dir
 	if w.Root != "" {
 		n.HostDir = filepath.Join(w.Root, r.place(n.Dir))
+	}
+	if w.Archive == nil {
+		_, err := os.Lstat(filepath.Join(cmp.Or(w.Root, "/"), "proc/self"))
+		n.Live = err == nil
 	}
 	n.SOS = isDir(r.files, "/sos_commands")
 	r.readKubelet(unit)
@@ -151,7 +104,10 @@ func Read(w Where) (*Node, error) {
 		return nil, err
 	}
 	r.readBoot()
-	r.readRunning()
+	r.readRunning(ctx)
+	if w.Whole {
+		r.readDrivers()
+	}
 	r.readCosts()
 	r.readPodNames()
 	r.readName(line)
@@ -193,7 +149,7 @@ func relative(releases []string, own string) (found []string, err error) {
 // reader is a node while it is read.
 type reader struct {
 	Where
-	Node
+	node.Snapshot
 	files *input.Reader
 }
 
@@ -222,7 +178,7 @@ func (r *reader) place(path string) string {
 	if !r.Bare {
 		return path
 	}
-	if rest, ok := strings.CutPrefix(path, StateDir); ok {
+	if rest, ok := strings.CutPrefix(path, node.StateDir); ok {
 		return cmp.Or(rest, "/")
 	}
 	return "/nowhere" + path

@@ -10,6 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
@@ -50,11 +52,11 @@ ExecStart=/usr/bin/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELE
 
 // TestUnit: the kubelet is the one that systemd would start next, with its flags.
 func TestUnit(t *testing.T) {
-	n, err := Read(Where{Root: plant(t, kubeadm)})
+	n, err := Read(t.Context(), Where{Root: plant(t, kubeadm)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := (Kubelet{Release: "1.36", Version: "v1.36.3", Binary: "/usr/bin/kubelet"}); n.Kubelet != want {
+	if want := (node.Kubelet{Release: "1.36", Version: "v1.36.3", Binary: "/usr/bin/kubelet"}); n.Kubelet != want {
 		t.Errorf("the kubelet is %+v, want %+v", n.Kubelet, want)
 	}
 	if c := n.Question.Config.In("1.36"); c.CPUManagerPolicy != "static" || c.ReservedSystemCPUs != "0-1" {
@@ -63,10 +65,10 @@ func TestUnit(t *testing.T) {
 	if n.Name != "node-07" {
 		t.Errorf("the node is called %q", n.Name)
 	}
-	if want := map[string]Pod{"922acc1f-d886-5cc8-b44f-9ca08bae216a": {Namespace: "prod", Name: "cache-0"}}; !maps.Equal(n.Pods, want) {
+	if want := map[string]node.Pod{"922acc1f-d886-5cc8-b44f-9ca08bae216a": {Namespace: "prod", Name: "cache-0"}}; !maps.Equal(n.Pods, want) {
 		t.Errorf("pods are %v", n.Pods)
 	}
-	if n.MachineErr == nil {
+	if !n.Gaps.Has(gap.Machine) {
 		t.Error("a node without /sys has got a machine")
 	}
 }
@@ -86,7 +88,7 @@ func TestPodNames(t *testing.T) {
 			if err := os.Chmod(file, mode); err != nil {
 				t.Fatal(err)
 			}
-			n, err := Read(Where{Root: root, Only: only})
+			n, err := Read(t.Context(), Where{Root: root, Only: only})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -106,11 +108,11 @@ func TestUnitOverrides(t *testing.T) {
 	files["etc/systemd/system/kubelet.service"] = "[Service]\nExecStart=/opt/kubelet \\\n  --hostname-override \"${NAME}\" $MORE\nEnvironment=NAME=x MORE=\nEnvironment='MORE=--v=2 --root-dir=/data'"
 	files["etc/systemd/system/kubelet.service.d/10-kubeadm.conf"] = ""
 	files["opt/kubelet"] = "\x00v1.9.0\x00"
-	n, err := Read(Where{Root: plant(t, files)})
+	n, err := Read(t.Context(), Where{Root: plant(t, files)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := (Kubelet{Version: "v1.9.0", Binary: "/opt/kubelet"}); n.Kubelet != want || n.Name != "x" || n.Dir != "/data" {
+	if want := (node.Kubelet{Version: "v1.9.0", Binary: "/opt/kubelet"}); n.Kubelet != want || n.Name != "x" || n.Dir != "/data" {
 		t.Errorf("the kubelet is %+v, the node %q, the directory %q", n.Kubelet, n.Name, n.Dir)
 	}
 }
@@ -141,11 +143,11 @@ var newest = preflight.Releases()[len(preflight.Releases())-1]
 
 func TestBare(t *testing.T) {
 	root := plant(t, map[string]string{"config.yaml": "{", "cpu_manager_state": "{}", "kubelet_internal_checkpoint": "{}"})
-	n, err := Read(Where{Root: root, Bare: true})
+	n, err := Read(t.Context(), Where{Root: root, Bare: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(n.Question.Files) != 2 || n.Source.Main == nil || n.MachineErr == nil || n.Name != "" || n.Kubelet != (Kubelet{}) {
+	if len(n.Question.Files) != 2 || n.Source.Main == nil || !n.Gaps.Has(gap.Machine) || n.Name != "" || n.Kubelet != (node.Kubelet{}) {
 		t.Errorf("read %+v", n)
 	}
 }
@@ -157,12 +159,12 @@ func TestUnreadable(t *testing.T) {
 	}
 	root := plant(t, map[string]string{"var/lib/kubelet/config.yaml": "", "var/lib/kubelet/cpu_manager_state": "", "var/lib/kubelet/memory_manager_state": "{}"})
 	for _, name := range []string{"config.yaml", "cpu_manager_state"} {
-		if err := os.Chmod(filepath.Join(root, StateDir, name), 0); err != nil {
+		if err := os.Chmod(filepath.Join(root, node.StateDir, name), 0); err != nil {
 			t.Fatal(err)
 		}
 	}
-	n, err := Read(Where{Root: root})
-	if err != nil || n.ConfigErr == nil || n.Denied != ConfigFile || len(n.Question.Files) != 1 || len(n.Circumstances.Unknown.Files) != 1 {
+	n, err := Read(t.Context(), Where{Root: root})
+	if err != nil || n.Gaps.Denied() == nil || n.Gaps.Denied().Path != node.ConfigFile || len(n.Question.Files) != 1 || !n.Gaps.Has(gap.StateFile) {
 		t.Errorf("read %+v, %v", n, err)
 	}
 }
@@ -170,7 +172,7 @@ func TestUnreadable(t *testing.T) {
 func TestParseContainers(t *testing.T) {
 	const list = `{"containers":[{"id":"abc","podSandboxId":"x","metadata":{"name":"app"},
 		"labels":{"io.kubernetes.pod.uid":"u1","io.kubernetes.container.name":"app","io.kubernetes.pod.name":"p","io.kubernetes.pod.namespace":"n"}},{"id":"def"}]}`
-	pods := map[string]Pod{}
+	pods := map[string]node.Pod{}
 	got, err := ParseContainers([]byte(list), pods)
 	if err != nil {
 		t.Fatal(err)
@@ -178,7 +180,7 @@ func TestParseContainers(t *testing.T) {
 	if want := (map[string]kubelet.ContainerRef{"abc": {PodUID: "u1", Name: "app"}, "def": {}}); !maps.Equal(got, want) {
 		t.Errorf("parsed %v, want %v", got, want)
 	}
-	if want := (map[string]Pod{"u1": {Namespace: "n", Name: "p"}}); !maps.Equal(pods, want) {
+	if want := (map[string]node.Pod{"u1": {Namespace: "n", Name: "p"}}); !maps.Equal(pods, want) {
 		t.Errorf("pods are %v, want %v", pods, want)
 	}
 	for _, bad := range []string{"", "[]", "{}", `{"containers":{}}`, `{"containers":null}`, "null"} {
@@ -193,11 +195,11 @@ func TestParsePods(t *testing.T) {
 	const list = `{"kind":"List","items":[
 		{"metadata":{"namespace":"kube-system","name":"proxy-x","uid":"u1"}},
 		{"metadata":{"namespace":"kube-system","name":"etcd-n","uid":"u2","annotations":{"kubernetes.io/config.hash":"h2"}}}]}`
-	got := map[string]Pod{}
+	got := map[string]node.Pod{}
 	if err := parsePods([]byte(list), got); err != nil {
 		t.Fatal(err)
 	}
-	want := map[string]Pod{"u1": {"kube-system", "proxy-x"}, "h2": {"kube-system", "etcd-n"}}
+	want := map[string]node.Pod{"u1": {Namespace: "kube-system", Name: "proxy-x"}, "h2": {Namespace: "kube-system", Name: "etcd-n"}}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}

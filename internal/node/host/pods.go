@@ -10,20 +10,16 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/containerd"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
-
-// Pod is what a person calls a pod.
-type Pod struct{ Namespace, Name string }
-
-func (p Pod) String() string { return p.Namespace + "/" + p.Name }
 
 // names returns the names in a directory of the node; none if there is no such
 // directory.
@@ -32,23 +28,27 @@ func (r *reader) names(dir string) []string {
 	return all
 }
 
-// readRunning has the pods that run read once somebody asks.
-func (r *reader) readRunning() {
-	switch {
-	case r.Busy == nil:
-		r.Question.Running = new(preflight.Running)
-	case r.Busy == errPodsRun && running.Listed(live{r}):
-		r.Question.Running = &preflight.Running{Kubelet: r.Node.Kubelet.Running,
-			Pods: sync.OnceValue(func() []running.Pod { return running.Pods(live{r}, r.Dir, r.askContainerd) })}
+// readRunning reads the pods that run.
+func (r *reader) readRunning(ctx context.Context) {
+	switch alive, err := running.Alive(live{r}); {
+	case err != nil:
+		r.Gaps.Add(gap.Cgroups, "", err)
+	case !alive:
+		r.Running = new(preflight.Running)
+	case running.Listed(live{r}):
+		pods := running.Pods(live{r}, r.Dir, func() []running.Record { return r.askContainerd(ctx) })
+		r.Running = &preflight.Running{Alive: true, Pods: pods, Kubelet: r.Kubelet.Running}
+	default:
+		r.Gaps.Add(gap.Pods, "", errors.New("containers run outside the cgroups of pods"))
 	}
 }
 
 // askContainerd returns the records of the containerd that answers first.
-func (r *reader) askContainerd() []running.Record {
+func (r *reader) askContainerd(ctx context.Context) []running.Record {
 	if r.Archive != nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	for _, dir := range []string{"/run", "/run/k3s", "/run/k0s", "/var/snap/microk8s/common/run"} {
 		if all, err := containerd.List(ctx, filepath.Join("/", r.Root, dir, "containerd/containerd.sock")); err == nil {
@@ -70,25 +70,25 @@ func (r *reader) readName(line config.Line) {
 			name = strings.TrimSpace(string(blob))
 		}
 	}
-	r.Node.Name = strings.ToLower(name)
+	r.Snapshot.Name = strings.ToLower(name)
 }
 
 // readContainers reads which containers run, and what the pods are called.
 func (r *reader) readContainers() error {
-	r.Node.Pods = map[string]Pod{}
+	r.Snapshot.Pods = map[string]node.Pod{}
 	// The kubelet keeps the logs of a pod in a directory NAMESPACE_NAME_UID.
 	for _, dir := range r.names("/var/log/pods") {
 		if parts := strings.Split(dir, "_"); len(parts) == 3 {
-			r.Node.Pods[parts[2]] = Pod{Namespace: parts[0], Name: parts[1]}
+			r.Snapshot.Pods[parts[2]] = node.Pod{Namespace: parts[0], Name: parts[1]}
 		}
 	}
-	r.Node.HadPods = len(r.Node.Pods) > 0
+	r.Snapshot.HadPods = len(r.Snapshot.Pods) > 0
 	if r.Containers != "" {
 		blob, err := r.readNamed(r.Containers)
 		if err != nil {
 			return err
 		}
-		if r.Question.Containers, err = ParseContainers(blob, r.Node.Pods); err != nil {
+		if r.Question.Containers, err = ParseContainers(blob, r.Snapshot.Pods); err != nil {
 			return fmt.Errorf("%q: %w", r.Containers, err)
 		}
 	}
@@ -97,7 +97,7 @@ func (r *reader) readContainers() error {
 		if err != nil {
 			return err
 		}
-		if err := parsePods(blob, r.Node.Pods); err != nil {
+		if err := parsePods(blob, r.Snapshot.Pods); err != nil {
 			return fmt.Errorf("%q: %w", r.Where.Pods, err)
 		}
 	}
@@ -120,11 +120,11 @@ func (r *reader) readPodNames() {
 		c, _ := r.files.ReadFile(r.place(file), nil)
 		for uid, pod := range s.Pods {
 			if namespace, name := pod.Name(); name != "" {
-				r.Node.Pods[uid] = Pod{Namespace: namespace, Name: name}
+				r.Snapshot.Pods[uid] = node.Pod{Namespace: namespace, Name: name}
 			}
 			for range pod.Env {
 				if c.Public {
-					r.Node.Exposed = file
+					r.Snapshot.Exposed = file
 				}
 			}
 		}
@@ -134,7 +134,7 @@ func (r *reader) readPodNames() {
 // ParseContainers reads what crictl ps -o json prints, of which it takes the
 // ids and the labels that the kubelet sets. It adds the names of pods to pods,
 // unless that is nil.
-func ParseContainers(blob []byte, pods map[string]Pod) (map[string]kubelet.ContainerRef, error) {
+func ParseContainers(blob []byte, pods map[string]node.Pod) (map[string]kubelet.ContainerRef, error) {
 	var list struct {
 		Containers []struct {
 			ID     string            `json:"id"`
@@ -153,14 +153,14 @@ func ParseContainers(blob []byte, pods map[string]Pod) (map[string]kubelet.Conta
 		uid, name := c.Labels[label+"pod.uid"], c.Labels[label+"pod.name"]
 		found[c.ID] = kubelet.ContainerRef{PodUID: uid, Name: c.Labels[label+"container.name"]}
 		if _, known := pods[uid]; !known && pods != nil && name != "" {
-			pods[uid] = Pod{Namespace: c.Labels[label+"pod.namespace"], Name: name}
+			pods[uid] = node.Pod{Namespace: c.Labels[label+"pod.namespace"], Name: name}
 		}
 	}
 	return found, nil
 }
 
 // parsePods reads what kubectl get pods -o json prints.
-func parsePods(blob []byte, pods map[string]Pod) error {
+func parsePods(blob []byte, pods map[string]node.Pod) error {
 	type pod struct {
 		Metadata struct {
 			Namespace, Name, UID string
@@ -179,7 +179,7 @@ func parsePods(blob []byte, pods map[string]Pod) error {
 		// The kubelet knows a pod from a file by the hash of that.
 		uid := cmp.Or(m.Annotations["kubernetes.io/config.hash"], m.UID)
 		if uid != "" {
-			pods[uid] = Pod{m.Namespace, m.Name}
+			pods[uid] = node.Pod{Namespace: m.Namespace, Name: m.Name}
 		}
 	}
 	return nil

@@ -3,12 +3,13 @@ package host
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"path"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/rewrite"
 )
@@ -16,17 +17,16 @@ import (
 // readState reads the state files that are there, and the backups of that of the
 // CPU manager.
 func (r *reader) readState() {
-	q, unknown := &r.Question, &r.Circumstances.Unknown
+	q := &r.Question
 	q.Files, q.Directories, q.Backups = preflight.Files{}, map[string]bool{}, preflight.Files{}
-	q.Opened = preflight.Opened{}
-	unknown.Files = map[string]string{}
+	q.Cache = new(preflight.Cache)
 	for _, f := range kubelet.Files() {
 		if r.Only != "" && f.Kind != r.Only && !r.Whole {
 			continue
 		}
 		blob, err := r.read(f.Path(q.RootDir))
 		if r.Bare && Missing(err) { // copied without its directory
-			blob, err = r.read(StateDir + "/" + path.Base(f.Name))
+			blob, err = r.read(node.StateDir + "/" + path.Base(f.Name))
 		}
 		var e *input.Error
 		switch name := path.Base(f.Name); {
@@ -36,8 +36,7 @@ func (r *reader) readState() {
 			q.Directories[name] = true
 		case Missing(err) || e != nil && e.Reason == input.DanglingLink:
 		default:
-			r.denied(f.Path(q.RootDir), err)
-			unknown.Files[name] = err.Error()
+			r.Gaps.Add(gap.StateFile, f.Path(q.RootDir), err)
 		}
 	}
 	all := *r.files
@@ -56,10 +55,10 @@ func (r *reader) readState() {
 // made. One that runs has started with them.
 func (r *reader) readCosts() {
 	log, _ := r.read(path.Join(r.Dir, rewrite.Log))
-	if len(log) == 0 || r.Node.Kubelet.Running {
+	if len(log) == 0 || r.Snapshot.Kubelet.Running {
 		return
 	}
-	r.Circumstances.Accepted = map[string][]preflight.Holder{}
+	r.Accepted = map[string][]preflight.Holder{}
 	for _, f := range kubelet.Files() {
 		name := path.Base(f.Name)
 		cost := rewrite.CostOf(log, f.Name, r.Question.Files[name])
@@ -68,19 +67,19 @@ func (r *reader) readCosts() {
 		}
 		held := []preflight.Holder{}
 		for _, pod := range cost.Pods {
-			if _, known := r.Node.Pods[pod]; known || len(r.Node.Pods) == 0 { // others are gone
+			if _, known := r.Snapshot.Pods[pod]; known || len(r.Snapshot.Pods) == 0 { // others are gone
 				held = append(held, preflight.Holder{Pod: pod})
 			}
 		}
 		if len(held) > 0 || len(cost.Pods) == 0 {
-			r.Circumstances.Accepted[name] = held
+			r.Accepted[name] = held
 		}
 	}
 }
 
 // checkDir looks for what keeps a kubelet from having a directory at all.
 func (r *reader) checkDir() {
-	q, unknown := &r.Question, &r.Circumstances.Unknown
+	q := &r.Question
 	_, err := r.read(r.Dir)
 	var e *input.Error
 	unfit := "" // where such a kubelet ends depends on what it finds before, but its managers never start
@@ -89,22 +88,10 @@ func (r *reader) checkDir() {
 		unfit = "--root-dir is not an absolute path"
 	case err == nil, errors.As(err, &e) && e.Reason == input.NotDirectory:
 		unfit = fmt.Sprintf("%q is not a directory", r.Dir)
-	case Missing(err) && len(q.Files)+len(q.Directories)+len(unknown.Files) == 0:
-		r.Circumstances.NoDir = r.Dir
+	case Missing(err) && len(q.Files)+len(q.Directories) == 0 && !r.Gaps.Has(gap.StateFile):
+		r.NoDir = true
 	}
 	if unfit != "" {
-		unknown.Files[preflight.CPUManagerState] = unfit + ", and no kubelet is known to start with that"
+		r.Gaps.Add(gap.StateFile, path.Join(r.Dir, preflight.CPUManagerState), errors.New(unfit+", and no kubelet is known to start with that"))
 	}
-}
-
-// denied notes the first file that may not be read.
-func (r *reader) denied(name string, err error) {
-	if r.Denied == "" && errors.Is(err, fs.ErrPermission) {
-		r.Denied = name
-	}
-}
-
-// Absent reports whether nothing was found of a kubelet.
-func (n *Node) Absent() bool {
-	return n.Circumstances.NoDir != "" && n.ConfigErr == nil && n.Source.Main == nil && n.Kubelet.Binary == ""
 }

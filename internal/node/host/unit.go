@@ -3,6 +3,7 @@ package host
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"io"
 	"maps"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/input"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/rewrite"
 	"github.com/kubeckpt/ckpt/internal/termtext"
@@ -25,16 +27,6 @@ type unit struct {
 	files  []config.File // that it is made of
 }
 
-// FlagFile is the file in which a flag of the kubelet is set.
-func (n *Node) FlagFile(flag string) string {
-	for _, f := range slices.Backward(n.flagFiles) {
-		if bytes.Contains(f.Bytes, []byte(flag)) {
-			return f.Name
-		}
-	}
-	return "the kubelet's command line"
-}
-
 // unitDirs are where systemd looks for units, the first first.
 var unitDirs = []string{"/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"}
 
@@ -44,7 +36,7 @@ func (r *reader) unit() (u unit) {
 	// Any of these files may be missing, but one that is there may have any flag.
 	check := func(err error) {
 		if input.IsGap(err) && r.Where.Flags == nil {
-			r.ConfigErr = cmp.Or(r.ConfigErr, err)
+			r.Gaps.Add(gap.Config, "", err)
 		}
 	}
 	var files []string
@@ -140,6 +132,11 @@ var binaries = []string{"/usr/bin/kubelet", "/usr/local/bin/kubelet", "/opt/bin/
 
 // readKubelet finds out which kubelet would start next, and whether one runs.
 func (r *reader) readKubelet(u unit) {
+	defer func() {
+		if r.Kubelet.Version == "" {
+			r.Gaps.Add(gap.Release, "", errors.New("no kubelet was found on this node"))
+		}
+	}()
 	if r.Bare {
 		return
 	}

@@ -119,6 +119,7 @@ func (q *Question) Absent(st *kubelet.CPUState) Absent {
 // read returns what a file says; nil if the file is missing or damaged.
 func (a *Absent) read(q *Question, file string) any {
 	if _, found := q.Files[file]; !found {
+		a.Unread = a.Unread || q.Gaps.File(file) != nil
 		return nil
 	}
 	v := q.judge(file)

@@ -36,7 +36,6 @@ type adviser struct {
 	q       *Question
 	answers []Answer
 	groups  []*group
-	c       Circumstances
 	held    map[string][]Holder
 	bad     map[string]bool // files that do not tell who holds what
 }

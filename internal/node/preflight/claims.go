@@ -7,15 +7,16 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
 // Running are the pods that run on a node, and what was found out of them, for all questions
 // about the node.
 type Running struct {
-	// Pods reads them; nil: none runs, as after a boot, so none can lose its CPUs or memory.
-	// Only a node whose files do not tell is asked.
-	Pods func() []running.Pod
+	// Alive is set if any pod runs. After a boot none does, so none can lose its CPUs or memory.
+	Alive bool
+	Pods  []running.Pod
 	// Kubelet: one runs as well, and knows better than the files what they have.
 	Kubelet bool
 
@@ -23,10 +24,10 @@ type Running struct {
 }
 
 // Idle reports whether it is known that no pod runs.
-func (r *Running) Idle() bool { return r != nil && r.Pods == nil }
+func (r *Running) Idle() bool { return r != nil && !r.Alive }
 
 // Known reports whether it is known which pods run.
-func (r *Running) Known() bool { return r != nil && r.Pods != nil }
+func (r *Running) Known() bool { return r != nil && r.Alive }
 
 // Decide reports whether the files are held against the pods that run.
 func (r *Running) Decide() bool { return r.Known() && !r.Kubelet }
@@ -65,16 +66,14 @@ func (d Doubt) Concerns(file string) bool { return d.only == "" || d.only == fil
 
 // Claims asks the containers of a node. It returns nil if they do not tell.
 func (q *Question) Claims() *Claims {
-	if !q.Running.Known() || q.NoMachine != "" || len(q.Releases) != 1 {
+	if !q.Running.Known() || q.Gaps.Has(gap.Machine) || len(q.Releases) != 1 {
 		return nil
 	}
-	fresh := *q
-	fresh.Files, fresh.Backups, fresh.Only = nil, nil, kubelet.CPU
-	answers, err := Start(fresh)
-	if err != nil || answers[0].CPU == nil {
+	fresh := q.freshCPUs()
+	if fresh.CPU == nil {
 		return nil
 	}
-	g := given{cpus: answers[0].CPU.DefaultCPUSet, reserved: answers[0].ReservedCPUs, wholePods: newStart(&shared{q: q}, q.Releases[0]).wholePods()}
+	g := given{cpus: fresh.CPU.DefaultCPUSet, reserved: fresh.ReservedCPUs, wholePods: newStart(&shared{q: q}, q.Releases[0]).wholePods()}
 	for _, n := range q.Machine.Nodes {
 		g.hugePages = g.hugePages || slices.ContainsFunc(n.Hugepages, func(h Hugepages) bool { return h.NumPages > 0 })
 	}
@@ -83,7 +82,7 @@ func (q *Question) Claims() *Claims {
 		if q.Running.claims == nil {
 			q.Running.claims = map[given]*Claims{}
 		}
-		q.Running.claims[g] = g.claims(q.Running.Pods())
+		q.Running.claims[g] = g.claims(q.Running.Pods)
 	}
 	return q.Running.claims[g]
 }

@@ -50,12 +50,6 @@ const (
 	gatePodLevelResize  = "InPlacePodLevelResourcesVerticalScaling"
 )
 
-// KnowsGate reports whether the kubelet of a release has a feature gate.
-func KnowsGate(release, name string) bool { return config.KnowsGate(release, name) }
-
-// GateOn reports whether a feature gate is on in a kubelet for which these are set.
-func GateOn(release, name string, set map[string]bool) bool { return config.GateOn(release, name, set) }
-
 // on reports whether a feature gate is on.
 func (s *start) on(gate string) bool { return config.GateOn(s.release, gate, s.gates) }
 

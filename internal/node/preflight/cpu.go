@@ -9,6 +9,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
 // newCPUManager is NewManager in pkg/kubelet/cm/cpumanager: all that fails
@@ -55,12 +56,12 @@ func (s *start) newStaticPolicy() {
 				Error: prefix + "Align by socket is not compatible with hardware where number of sockets are more than number of NUMA"})
 		}
 	}
-	if s.q.NoMachine != "" && len(s.reserved) == 0 {
+	if s.q.Gaps.Has(gap.Machine) && len(s.reserved) == 0 {
 		s.notReached(StageCPUNew)
 		return
 	}
-	if s.q.Untold != "" {
-		s.undecided(StageCPUNew, s.q.Untold)
+	if g := s.q.Gaps.Find(gap.Cores); g != nil {
+		s.undecided(StageCPUNew, g.Err.Error())
 		return
 	}
 	if options == nil || s.topology.err != "" || !s.cpuKnown || s.resources.cpu == nil {
@@ -150,11 +151,7 @@ func (s *start) startCPUManager() {
 		return
 	}
 	if !s.reservedKnown || s.topology.err != "" {
-		// What does not depend on which CPUs are reserved.
-		if len(mustList(st.DefaultCPUSet)) == 0 && len(st.Entries) > 0 {
-			s.fail(StageCPUStart, emptyDefaults(st, s.topology.all))
-		}
-		s.failOneOf(StageCPUStart, overlaps(st), false)
+		s.checkCPUConsistency(st)
 		s.notReached(StageCPUStart)
 		return
 	}
@@ -167,6 +164,15 @@ func (s *start) startCPUManager() {
 	}
 	s.answer.AllocatableCPUs = s.topology.all.minus(s.reserved).String()
 	s.answer.CPU = after
+}
+
+// checkCPUConsistency makes the checks that depend neither on the machine nor on which CPUs
+// are reserved.
+func (s *start) checkCPUConsistency(st *kubelet.CPUState) {
+	if len(mustList(st.DefaultCPUSet)) == 0 && len(st.Entries) > 0 {
+		s.fail(StageCPUStart, emptyDefaults(st, s.topology.all))
+	}
+	s.failOneOf(StageCPUStart, overlaps(st), false)
 }
 
 // checkCPUState is validateState of the static policy: it returns the state

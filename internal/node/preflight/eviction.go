@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
@@ -36,7 +37,7 @@ func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
 			continue // a manager alone is given the memory, and no more
 		}
 		kept, err := s.evictionThreshold(signal, c.EvictionHard[signal])
-		if signal == signalMemory && err == nil && s.q.NoMachine != "" && strings.HasSuffix(c.EvictionHard[signal], "%") {
+		if signal == signalMemory && err == nil && s.q.Gaps.Has(gap.Machine) && strings.HasSuffix(c.EvictionHard[signal], "%") {
 			ok = false // nobody knows of how much
 			continue
 		}

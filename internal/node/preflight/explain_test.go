@@ -22,7 +22,7 @@ func explain(t *testing.T, r recorded, release string) ([]preflight.Answer, pref
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answers, preflight.Explain(q, answers, preflight.Circumstances{})
+	return answers, preflight.Explain(q, answers)
 }
 
 // Each start that fails has an error that says so, and advice for each; one
@@ -159,7 +159,7 @@ func TestSeverity(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f := preflight.Explain(q, answers, preflight.Circumstances{}).Findings[0]
+		f := preflight.Explain(q, answers).Findings[0]
 		if f.Severity != test.want || !strings.HasPrefix(f.Message, test.message) {
 			t.Errorf("%v: %+v", test.releases, f)
 		}
@@ -177,7 +177,7 @@ func TestForgotten(t *testing.T) {
 	if err != nil || !answers[0].Starts {
 		t.Fatalf("%v %+v", err, answers)
 	}
-	report := preflight.Explain(q, answers, preflight.Circumstances{})
+	report := preflight.Explain(q, answers)
 	var codes []string
 	for _, f := range report.Findings {
 		codes = append(codes, f.Code+" "+string(f.Severity))
@@ -195,7 +195,7 @@ func TestEachFaultIsNamed(t *testing.T) {
 	n.files[preflight.AllocatedPods] = []byte("{")
 	n.files[preflight.DRAManagerState] = []byte("{")
 	q := n.question()
-	report := preflight.Explain(q, []preflight.Answer{startOne(t, q)}, preflight.Circumstances{})
+	report := preflight.Explain(q, []preflight.Answer{startOne(t, q)})
 	var got []string
 	for i, f := range report.Findings {
 		if f.Severity == kubelet.SeverityError {
@@ -245,7 +245,7 @@ func TestPriceOfAllocated(t *testing.T) {
 		n.release = test.release
 		n.files[preflight.AllocatedPods] = blob
 		q := n.question()
-		report := preflight.Explain(q, []preflight.Answer{startOne(t, q)}, preflight.Circumstances{})
+		report := preflight.Explain(q, []preflight.Answer{startOne(t, q)})
 		if test.code == "" {
 			if len(report.Advice) > 0 {
 				t.Errorf("%+v", report)

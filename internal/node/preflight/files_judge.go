@@ -3,6 +3,7 @@ package preflight
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"strconv"
 	"strings"
 
@@ -25,7 +26,7 @@ func (s *start) restore(name, policy string) restored {
 	key := name
 	for _, gate := range []string{gatePodManagers, gateCPUResize} {
 		like := s.release
-		if !KnowsGate(like, gate) {
+		if !config.KnowsGate(like, gate) {
 			like = newestRelease()
 		}
 		gates[gate] = config.GateOn(like, gate, s.gates)
@@ -64,6 +65,9 @@ func newestRelease() string {
 // and a step, if it refuses. fresh is what it holds without a file.
 func (s *start) restoreFile(stage, name, policy string, fresh any) any {
 	r := s.restore(name, policy)
+	if s.unreadable(stage, name) && r.missing {
+		return nil
+	}
 	if r.missing {
 		return fresh
 	}
@@ -119,6 +123,9 @@ func (s *start) checkAllocated() {
 
 // checkDevices reads the device manager's file, which stops no kubelet.
 func (s *start) checkDevices() {
+	if s.unreadable(StageDevices, DeviceCheckpoint) {
+		return
+	}
 	r := s.restore(DeviceCheckpoint, "")
 	a, known := r.answers[s.release]
 	switch {
@@ -139,7 +146,7 @@ func (s *start) checkDevices() {
 // usesFile reports whether a release reads a file.
 func usesFile(release, name string) bool {
 	for _, f := range kubelet.Files() {
-		if f.Name == name {
+		if path.Base(f.Name) == name {
 			return f.Span.Has(release)
 		}
 	}

@@ -10,20 +10,8 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
-
-// Circumstances are what is known beside the Question.
-type Circumstances struct {
-	// Lost is why the machine's topology could not be read; empty: it could.
-	Lost string
-	// NoDir is the kubelet's directory if it is not there; empty: it is.
-	NoDir string
-	// Accepted are the pods that lose what they hold by a file, since ckpt fix was told
-	// to accept that and no kubelet has started since; none: it is not known which.
-	Accepted map[string][]Holder
-	// Unknown is what could not be read, and what the answers were limited by.
-	Unknown Unknown
-}
 
 // Report is what there is to say about the answers.
 type Report struct {
@@ -36,13 +24,13 @@ type Report struct {
 //
 // A cause is an error if it stops a kubelet that q names, or each that is known;
 // one that stops only some of those is a warning.
-func Explain(q Question, answers []Answer, c Circumstances) Report {
+func Explain(q Question, answers []Answer) Report {
 	r := Report{Findings: []kubelet.Finding{}, Advice: []Advice{}}
 	stops := kubelet.SeverityWarning
 	if len(q.Releases) > 0 || !slices.ContainsFunc(answers, func(a Answer) bool { return a.Starts }) {
 		stops = kubelet.SeverityError
 	}
-	adviser := &adviser{q: &q, answers: answers, groups: groups(answers), c: c}
+	adviser := &adviser{q: &q, answers: answers, groups: groups(answers)}
 	for _, g := range adviser.groups {
 		if adviser.interrupted(g) {
 			g.cause.Code = finding.Interrupted.Code
@@ -54,8 +42,8 @@ func Explain(q Question, answers []Answer, c Circumstances) Report {
 			f.Severity = stops
 		}
 		switch {
-		case g.cause.Code == finding.NoCPUs.Code && c.Lost != "":
-			f.Message += ": " + c.Lost
+		case g.cause.Code == finding.NoCPUs.Code && q.Machine.TopologyError != "":
+			f.Message += ": " + q.Machine.TopologyError
 		case g.cause.Code == finding.Interrupted.Code:
 			f.Message = "the kubelet was killed between two writes of " + fileOf(g.steps[0]) + ": " + f.Message
 		}
@@ -63,9 +51,6 @@ func Explain(q Question, answers []Answer, c Circumstances) Report {
 		advice.Path, advice.Releases = g.path, g.releases
 		r.Advice = append(r.Advice, advice)
 		r.Findings = append(r.Findings, f)
-	}
-	if c.NoDir != "" {
-		r.Findings = append(r.Findings, finding.NoDirectory.At(c.NoDir, c.NoDir))
 	}
 	for _, p := range adviser.unlisted() {
 		r.Findings = append(r.Findings, p.finding())
@@ -89,7 +74,7 @@ func Explain(q Question, answers []Answer, c Circumstances) Report {
 	}
 	for _, why := range sortedKeys(undecided) {
 		f := finding.Undecided.At("", strings.Join(Ranges(undecided[why]), ", "), why)
-		if c.Unknown.Config != "" && strings.HasPrefix(why, c.Unknown.Config) {
+		if q.Gaps.Has(gap.Config) {
 			f.Hint = "name the kubelet's configuration with --config, or its command line with --kubelet-flags; --config= says that it has none"
 		}
 		r.Findings = append(r.Findings, f)
@@ -147,10 +132,7 @@ func groups(answers []Answer) (all []*group) {
 	return all
 }
 
-func stageOrder(stage string) int {
-	return slices.Index([]string{StageConfig, StageValidation, StageReservation, StageTopology, StageDRA, StageCPUNew, StageMemoryNew,
-		StageAllocated, StageCPUStart, StageMemoryStart, StageNodeAllocatable, StageDevices}, stage)
-}
+func stageOrder(stage string) int { return slices.Index(stages, stage) }
 
 // message is the sentence of the first step, and how many more there are.
 func (g *group) message(answers []Answer) string {

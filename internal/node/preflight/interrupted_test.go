@@ -101,12 +101,12 @@ func TestKilledBetweenWrites(t *testing.T) {
 			q.Files[name] = []byte(content)
 		}
 		answer := startOne(t, q)
-		report := preflight.Explain(q, []preflight.Answer{answer}, preflight.Circumstances{})
+		report := preflight.Explain(q, []preflight.Answer{answer})
 		file, _, _ := strings.Cut(node.Name, ",")
 		if len(report.Findings) != 1 || report.Findings[0].Code != "interrupted-change" || !strings.HasPrefix(report.Findings[0].Message, "the kubelet was killed between two writes of "+file) {
 			t.Errorf("%s: %+v", node.Name, report.Findings)
 		}
-		if p := preflight.Problems(q, answer, preflight.Circumstances{}); len(p) != 1 || p[0].File != file || p[0].Cause != preflight.HalfWritten {
+		if p := preflight.Problems(q, answer); len(p) != 1 || p[0].File != file || p[0].Cause != preflight.HalfWritten {
 			t.Errorf("%s: %+v", node.Name, p)
 		}
 	}

@@ -23,6 +23,8 @@ type Machine struct {
 	Offline []int `json:"offline,omitempty"`
 	// NoSMT: the kernel keeps all but one thread of each core off.
 	NoSMT bool `json:"-"`
+	// TopologyError is why a kubelet finds no topology on this machine; "": it finds one.
+	TopologyError string `json:"-"`
 }
 
 // Node is a NUMA node. It may lack CPUs, or memory.

@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -9,11 +10,14 @@ import (
 // assumedMachine has what the state files and the configuration count on, for a node
 // whose machine is not known: what a kubelet refuses there, it refuses everywhere.
 func (q *Question) assumedMachine() Machine {
-	const plenty = 1 << 40
+	const plenty = 1 << 50
 	nodes := map[int]*Node{}
 	if st, ok := q.judge(MemoryManagerState).Content.(*kubelet.MemoryState); ok {
 		for id, node := range st.MachineState {
 			n := &Node{ID: id}
+			if node == nil {
+				node = new(kubelet.NUMANode)
+			}
 			for name, table := range node.MemoryMap {
 				if name == resourceMemory && table != nil {
 					n.Memory = min(table.TotalMemSize, plenty)
@@ -47,6 +51,20 @@ func (q *Question) assumedMachine() Machine {
 	}
 	for _, cpu := range cpus {
 		m.Nodes[0].Cores = append(m.Nodes[0].Cores, Core{ID: cpu, Threads: []int{cpu}})
+	}
+	return m
+}
+
+// assumedMemory is the machine with its own CPUs, and the memory that the files count on.
+func (q *Question) assumedMemory() Machine {
+	m := q.Machine
+	m.Nodes = slices.Clone(m.Nodes)
+	for _, assumed := range q.assumedMachine().Nodes {
+		i, found := slices.BinarySearchFunc(m.Nodes, assumed.ID, func(n Node, id int) int { return cmp.Compare(n.ID, id) })
+		if !found { // a NUMA node without CPUs
+			m.Nodes = slices.Insert(m.Nodes, i, Node{ID: assumed.ID})
+		}
+		m.Nodes[i].Memory, m.Nodes[i].Hugepages = assumed.Memory, assumed.Hugepages
 	}
 	return m
 }

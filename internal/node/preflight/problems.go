@@ -77,9 +77,9 @@ type MemoryChange struct {
 
 // Problems returns the causes behind one answer, those first that the kubelet meets
 // first. What only follows from another is left out.
-func Problems(q Question, a Answer, c Circumstances) []Problem {
+func Problems(q Question, a Answer) []Problem {
 	q.Releases = []string{a.Release}
-	ad := &adviser{q: &q, answers: []Answer{a}, groups: groups([]Answer{a}), c: c}
+	ad := &adviser{q: &q, answers: []Answer{a}, groups: groups([]Answer{a})}
 	var all []Problem
 	for _, g := range ad.groups {
 		if g.cause.Code != finding.FieldsIgnored.Code && g.cause.Code != finding.FieldTwice.Code {

@@ -27,7 +27,7 @@ func TestReservedElsewhere(t *testing.T) {
 				continue
 			}
 			refused++
-			p := preflight.Problems(q, a, preflight.Circumstances{})
+			p := preflight.Problems(q, a)
 			if len(p) != 1 || p[0].Better != old.ReservedCPUs {
 				t.Errorf("%s on %s: %+v, want those of %s: %s", r.ID, want.Version, p, old.Version, old.ReservedCPUs)
 				continue

@@ -8,13 +8,20 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
 // Start says how kubelets would start. It fails for a machine beyond what
 // Linux can be built for, and for a release that is not known.
 func Start(q Question) ([]Answer, error) {
-	if q.NoMachine != "" {
+	switch {
+	case q.Gaps.Has(gap.Machine):
 		q.Machine = q.assumedMachine()
+	case q.Gaps.Has(gap.Memory):
+		q.Machine = q.assumedMemory()
+	}
+	if q.Cache != nil {
+		q.Cache.Starts++
 	}
 	if err := q.check(); err != nil {
 		return nil, err
@@ -99,14 +106,17 @@ type start struct {
 }
 
 func (s *start) run() Answer {
+	if why := s.q.FilesOnly(); why != nil {
+		return s.runFilesOnly(why)
+	}
 	cpu := s.q.Only != kubelet.Memory
 	memory := s.q.Only != kubelet.CPU
 	all := s.q.Only == ""
 	s.checkConfig()
 	// Of a configuration that cannot be read, nothing follows: the defaults would
-	// blame the files.
+	// blame the files. Nor does an assumed machine have a capacity.
 	check := func(stage string, make func()) {
-		if s.config.Unreadable {
+		if s.config.Unreadable || stage == StageNodeAllocatable && s.q.Gaps.Has(gap.Machine) {
 			s.notReached(stage)
 		} else {
 			make()
@@ -225,8 +235,8 @@ func (s *start) finish(last string) Answer {
 	}
 	a.Starts = len(s.ends) == 0
 	a.Stage = last
-	if a.Starts && s.q.NoMachine != "" {
-		a.Starts, a.Undecided = false, s.q.NoMachine
+	if g := s.machineGap(); a.Starts && g != nil {
+		a.Starts, a.Undecided = false, g.Err.Error()
 		return *a
 	}
 	if !a.Starts {

@@ -3,6 +3,7 @@ package preflight
 import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
 // Question is a start to be judged. The zero Question is a kubelet with the
@@ -16,17 +17,13 @@ type Question struct {
 	// looked at there.
 	Gates   map[string]bool
 	Machine Machine
-	// Untold says why it is not known of some CPUs which core they belong to, so
-	// that the static CPU policy cannot be judged; empty: it is known.
-	Untold string
-	// NoMachine says why the machine is not known. Machine does not count then, and a
-	// start that nothing else prevents is undecided.
-	NoMachine string
-	Config    Config
-	Files     Files
-	// Opened keeps what was found out of Files, for this question and all that are
-	// copied from it; nil: nothing is kept.
-	Opened Opened
+	Config  Config
+	Files   Files
+	// Gaps are the parts of this question that are not known. A start that depends on one is
+	// undecided.
+	Gaps gap.List
+	// Cache may be nil.
+	Cache *Cache
 	// Directories lie in the place of state files, by base name.
 	Directories map[string]bool
 	// RootDir is the kubelet's --root-dir, which its errors name; empty: its default.
@@ -39,6 +36,9 @@ type Question struct {
 	Containers map[string]kubelet.ContainerRef
 	// Running are the pods that run; nil: nothing is known of them.
 	Running *Running
+	// Accepted are, by file, the pods whose loss was accepted with ckpt fix since the kubelet
+	// last started; an empty list: it is not known which.
+	Accepted map[string][]Holder
 	// Lenient reads a configuration as a kubelet does in the end: fields that its
 	// release does not have are logged and dropped. The zero value stops at them,
 	// as the strict decoding that comes first does.
@@ -66,6 +66,10 @@ const (
 	StageStarted         = "started"
 	StageDisabled        = "disabled"
 )
+
+// stages are those that check something, in order.
+var stages = []string{StageConfig, StageValidation, StageReservation, StageTopology, StageDRA, StageCPUNew, StageMemoryNew,
+	StageAllocated, StageCPUStart, StageMemoryStart, StageNodeAllocatable, StageDevices}
 
 // Answer is how the kubelet of one release starts.
 type Answer struct {

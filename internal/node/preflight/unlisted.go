@@ -12,7 +12,7 @@ import (
 // unlisted tells of pods that hold something by the node's other files, but not by the
 // one that the kubelet goes by: it starts, and takes that for free.
 func (a *adviser) unlisted() (all []Problem) {
-	if a.q.Only != "" {
+	if a.q.Only != "" || a.q.FilesOnly() != nil {
 		return nil
 	}
 	add := func(row finding.Row, file string, pods []Holder) {
@@ -20,9 +20,9 @@ func (a *adviser) unlisted() (all []Problem) {
 			all = append(all, Problem{Code: row.Code, Path: file, File: file, Pods: pods})
 		}
 	}
-	for _, file := range sortedKeys(a.c.Accepted) {
+	for _, file := range sortedKeys(a.q.Accepted) {
 		if a.taken(file) {
-			all = append(all, Problem{Code: finding.EntryMissing.Code, Cause: Accepted, Path: file, File: file, Pods: a.c.Accepted[file]})
+			all = append(all, Problem{Code: finding.EntryMissing.Code, Cause: Accepted, Path: file, File: file, Pods: a.q.Accepted[file]})
 		}
 	}
 	c := a.q.config()
@@ -30,7 +30,7 @@ func (a *adviser) unlisted() (all []Problem) {
 		if a.gone(CPUManagerState) {
 			add(finding.FileMissing, CPUManagerState, a.bereft(CPUManagerState, func(c Claim) bool { return !c.CPUs.IsEmpty() },
 				func() []Holder { return a.withCPUs(&kubelet.CPUState{}) }))
-		} else if st, ok := a.judged(CPUManagerState).(*kubelet.CPUState); ok && a.taken(CPUManagerState) && a.c.Accepted[CPUManagerState] == nil {
+		} else if st, ok := a.judged(CPUManagerState).(*kubelet.CPUState); ok && a.taken(CPUManagerState) && a.q.Accepted[CPUManagerState] == nil {
 			add(finding.EntryMissing, CPUManagerState, a.withCPUs(st))
 		}
 	}
@@ -38,7 +38,7 @@ func (a *adviser) unlisted() (all []Problem) {
 		if a.gone(MemoryManagerState) {
 			add(finding.FileMissing, MemoryManagerState, a.bereft(MemoryManagerState, func(c Claim) bool { return c.Memory != nil },
 				func() []Holder { return a.admitted(distinct(a.holders(CPUManagerState)), guaranteed) }))
-		} else if a.q.Running.Known() && a.taken(MemoryManagerState) && a.c.Accepted[MemoryManagerState] == nil {
+		} else if a.q.Running.Known() && a.taken(MemoryManagerState) && a.q.Accepted[MemoryManagerState] == nil {
 			if st, ok := a.judged(MemoryManagerState).(*kubelet.MemoryState); ok {
 				add(finding.EntryMissing, MemoryManagerState, a.proven(func(c Claim) bool { return c.Memory != nil && st.Entries[c.Pod][c.Container] == nil }))
 				var crowded []Holder
@@ -135,7 +135,7 @@ func (a *adviser) taken(file string) bool {
 
 func (a *adviser) gone(file string) bool {
 	_, there := a.q.Files[file]
-	return !there && !a.q.Directories[file] && a.c.Unknown.Files[file] == ""
+	return !there && !a.q.Directories[file] && a.q.Gaps.File(file) == nil
 }
 
 // withCPUs are the pods that st does not list with as many CPUs as they have. If it

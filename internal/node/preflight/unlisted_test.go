@@ -13,11 +13,11 @@ func TestSharedCPUs(t *testing.T) {
 	n.cpu.Entries["p2"] = map[string]string{"a": "9"}
 	q := n.question()
 	a := startOne(t, q)
-	report := preflight.Explain(q, []preflight.Answer{a}, preflight.Circumstances{})
+	report := preflight.Explain(q, []preflight.Answer{a})
 	if f := report.Findings; !a.Starts || len(f) != 1 || f[0].Code != "cpu-held-twice" || f[0].Severity != kubelet.SeverityWarning {
 		t.Errorf("%t %+v", a.Starts, f)
 	}
-	p := preflight.Problems(q, a, preflight.Circumstances{})
+	p := preflight.Problems(q, a)
 	if len(p) != 1 || p[0].Stops || len(p[0].Pods) != 2 {
 		t.Errorf("%+v", p)
 	}

@@ -44,7 +44,7 @@ func TestRebuildHugePages(t *testing.T) {
 			if tt.admitted {
 				encode(t, &q, allocated, &kubelet.AllocatedState{Pods: map[string]kubelet.PodResources{app: {ContainerResources: resources}}})
 			}
-			q.Running = &preflight.Running{Pods: func() []running.Pod { return []running.Pod{pod} }}
+			q.Running = &preflight.Running{Alive: true, Pods: []running.Pod{pod}}
 			q.Files[memory] = []byte("{")
 			plan, err := remedy.Find(t.Context(), q)
 			if err != nil {

@@ -125,7 +125,7 @@ func (p *planner) rebuildMemory() *Step {
 	}
 	s := &Step{Does: Rebuild, Evidence: []Evidence{}}
 	entries := kubelet.ContainerMemory{}
-	for _, pod := range p.q.Running.Pods() { // an old copy also lists pods that are gone
+	for _, pod := range p.q.Running.Pods { // an old copy also lists pods that are gone
 		if containers, listed := st.Entries[pod.UID]; listed {
 			entries[pod.UID] = maps.Clone(containers)
 		}

@@ -65,7 +65,7 @@ func crowd(t *testing.T, r *rand.Rand) (q preflight.Question, pods []running.Pod
 	delete(q.Files, allocated)
 	encode(t, &q, cpu, cpus)
 	encode(t, &q, memory, booked)
-	q.Running = &preflight.Running{Pods: func() []running.Pod { return pods }}
+	q.Running = &preflight.Running{Alive: true, Pods: pods}
 	return q, pods
 }
 

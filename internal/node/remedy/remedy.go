@@ -116,10 +116,10 @@ func Find(ctx context.Context, q preflight.Question) (Plan, error) {
 	p.q.Files, p.restored = maps.Clone(q.Files), maps.Clone(q.Files)
 	plan := Plan{Release: q.Releases[0], Changes: []Change{}}
 	var err error
-	if plan.Before, err = start(p.q); err != nil {
+	if plan.Before, err = p.simulate(p.q.Files); err != nil {
 		return Plan{}, err
 	}
-	p.configured = fits(plan.Before)
+	p.configured = fits(plan.Before) && q.FilesOnly() == nil
 	for _, f := range preflight.StateFiles {
 		if c := p.change(f.Name); c != nil {
 			plan.Changes = append(plan.Changes, *c)
@@ -127,13 +127,15 @@ func Find(ctx context.Context, q preflight.Question) (Plan, error) {
 	}
 	plan.Question, plan.Restored = p.q, p.q
 	plan.Restored.Files = p.restored
-	err = plan.conclude()
+	after, err := p.simulate(p.q.Files)
+	plan.conclude(after)
 	return plan, err
 }
 
 // Spare leaves out changes without which the kubelet starts: those that cost pods
 // something, or all. A rebuilt file stays: without it, more pods lose something.
 func (p *Plan) Spare(all bool) error {
+	before := len(p.Changes)
 	p.Changes = slices.DeleteFunc(p.Changes, func(c Change) bool {
 		stops := slices.ContainsFunc(about(c.File, p.Before.Steps), func(st preflight.Step) bool { return st.Error != "" })
 		if (all || c.Lossy() && !c.Rebuilds()) && !stops {
@@ -144,14 +146,17 @@ func (p *Plan) Spare(all bool) error {
 		}
 		return false
 	})
-	return p.conclude()
+	if len(p.Changes) == before {
+		return nil
+	}
+	after, err := start(p.Question)
+	p.conclude(after)
+	return err
 }
 
-// conclude asks how the kubelet starts with the changes.
-func (p *Plan) conclude() (err error) {
-	p.After, err = start(p.Question)
-	p.Left = append([]preflight.Step{}, wrong(p.After)...)
-	return err
+// conclude records how the kubelet starts with the changes.
+func (p *Plan) conclude(after preflight.Answer) {
+	p.After, p.Left = after, append([]preflight.Step{}, wrong(after)...)
 }
 
 // wrong are the steps that stop a kubelet or cost pods something.
@@ -181,6 +186,9 @@ type planner struct {
 	ctx   context.Context
 	q     preflight.Question
 	alone bool // nothing is known but one file
+	// last is the latest simulated start, and lastFiles are its files.
+	last      preflight.Answer
+	lastFiles preflight.Files
 	// restored are the files without their damage.
 	restored preflight.Files
 	// configured: the configuration is what it is meant to be, so that a file may
@@ -204,6 +212,20 @@ func start(q preflight.Question) (preflight.Answer, error) {
 		return preflight.Answer{}, err
 	}
 	return answers[0], nil
+}
+
+// simulate starts the kubelet with these files, unless they are those of the last start.
+func (p *planner) simulate(files preflight.Files) (preflight.Answer, error) {
+	if p.lastFiles != nil && maps.EqualFunc(p.lastFiles, files, bytes.Equal) {
+		return p.last, nil
+	}
+	q := p.q
+	q.Files = files
+	a, err := start(q)
+	if err == nil {
+		p.last, p.lastFiles = a, maps.Clone(files)
+	}
+	return a, err
 }
 
 // change tries the remedies on a file.
@@ -265,10 +287,9 @@ func (p *planner) faults(file string, blob []byte) (some []preflight.Step) {
 		}
 		return nil
 	}
-	q := p.q
-	q.Files = maps.Clone(q.Files)
-	q.Files[file] = blob
-	a, err := start(q)
+	files := maps.Clone(p.q.Files)
+	files[file] = blob
+	a, err := p.simulate(files)
 	if err != nil {
 		return nil
 	}

@@ -1,11 +1,13 @@
 package preflight_test
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
@@ -27,10 +29,8 @@ func TestUnreadFile(t *testing.T) {
 		test.prepare(n)
 		q := n.question()
 		delete(q.Files, test.file)
-		c := preflight.Circumstances{Unknown: preflight.Unknown{Files: map[string]string{test.file: "it is a named pipe"}}}
-		before := startOne(t, q)
-		steps := slices.Clone(before.Steps)
-		a := c.Unknown.Limit([]preflight.Answer{before})[0]
+		q.Gaps.Add(gap.StateFile, test.file, errors.New("it is a named pipe"))
+		a := startOne(t, q)
 		got := a.Stage
 		if a.Undecided != "" {
 			got = "?" + got
@@ -38,14 +38,11 @@ func TestUnreadFile(t *testing.T) {
 		if got != test.want || a.Starts != (got == "started") || (a.Error != "") == (a.Starts || a.Undecided != "") {
 			t.Errorf("%s: %s, want %s: %+v", test.name, got, test.want, a)
 		}
-		if !slices.Equal(before.Steps, steps) {
-			t.Errorf("%s: the answer itself was changed", test.name)
-		}
 		unread := slices.ContainsFunc(a.Steps, func(st preflight.Step) bool { return st.Warning == "it is a named pipe" && !st.OK })
 		if unread != (got != "started") {
 			t.Errorf("%s: %+v", test.name, a.Steps)
 		}
-		report := preflight.Explain(q, []preflight.Answer{a}, c)
+		report := preflight.Explain(q, []preflight.Answer{a})
 		for _, f := range report.Findings {
 			if f.Code == "state-file-missing" {
 				t.Errorf("%s: it is not missing: %+v", test.name, f)
@@ -54,15 +51,14 @@ func TestUnreadFile(t *testing.T) {
 	}
 }
 
-// Without the configuration, a file of another policy than the default one says
-// that there is one, and nothing of the rest.
+// Without the configuration, only a broken file is certain.
 func TestUnknownConfig(t *testing.T) {
 	n := newNode(t)
 	n.config = preflight.Config{}
-	u := preflight.Unknown{Config: "/c.yaml"}
 	q := n.question()
-	a := u.Limit([]preflight.Answer{startOne(t, q)})[0]
-	if a.Starts || a.Error != "" || !strings.HasPrefix(a.Undecided, "/c.yaml does not exist, and the default configuration is not that of cpu_manager_state") {
+	q.Gaps.Add(gap.Config, "/c.yaml", errors.New("there is no /c.yaml"))
+	a := startOne(t, q)
+	if a.Starts || a.Error != "" || a.Undecided != "there is no /c.yaml" {
 		t.Errorf("%+v", a)
 	}
 	for _, st := range a.Steps[1:] {
@@ -70,12 +66,12 @@ func TestUnknownConfig(t *testing.T) {
 			t.Errorf("%+v", st)
 		}
 	}
-	report := preflight.Explain(q, []preflight.Answer{a}, preflight.Circumstances{Unknown: u})
+	report := preflight.Explain(q, []preflight.Answer{a})
 	if f := report.Findings; len(f) != 1 || f[0].Code != "start-undecided" || !strings.Contains(f[0].Hint, "--config=") || len(report.Advice) != 0 {
 		t.Errorf("%+v", report)
 	}
-	n.cpu, n.memory = &kubelet.CPUState{PolicyName: "none"}, &kubelet.MemoryState{PolicyName: "None"}
-	if a := u.Limit([]preflight.Answer{startOne(t, n.question())})[0]; !a.Starts {
+	q.Files[preflight.MemoryManagerState] = nil
+	if a := startOne(t, q); a.Stage != preflight.StageMemoryStart || a.Error == "" || a.Undecided != "" {
 		t.Errorf("%+v", a)
 	}
 }
@@ -87,7 +83,7 @@ func TestMissingFile(t *testing.T) {
 		q := n.question()
 		delete(q.Files, file)
 		codes := func() (all []string) {
-			for _, f := range preflight.Explain(q, []preflight.Answer{startOne(t, q)}, preflight.Circumstances{}).Findings {
+			for _, f := range preflight.Explain(q, []preflight.Answer{startOne(t, q)}).Findings {
 				all = append(all, f.Code+" "+f.Path)
 			}
 			return all

@@ -1,0 +1,100 @@
+package preflight
+
+import (
+	"bytes"
+	"cmp"
+	"reflect"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+)
+
+// Cache keeps decoded state files for a question and all its copies, so that a proposed
+// change to one file does not decode the others again.
+type Cache struct {
+	files map[string][]*openedFile // every content that a name has had
+	fresh []freshStart
+	// Starts counts the simulated starts.
+	Starts int
+}
+
+type openedFile struct {
+	blob []byte
+	*kubelet.Opened
+	// verdict says what it is, which of a good file is the same whoever reads it; nil: not
+	// known yet.
+	verdict *kubelet.Verdict
+}
+
+// judge answers, and keeps what counts for every question.
+func (f *openedFile) judge(o kubelet.Options) kubelet.Verdict {
+	v := f.Judge(o)
+	if v.State == kubelet.StateOK {
+		f.verdict = &v
+	}
+	return v
+}
+
+// open returns a state file to judge.
+func (q *Question) open(name string) *openedFile {
+	c, blob := cmp.Or(q.Cache, new(Cache)), q.Files[name]
+	for _, f := range c.files[name] {
+		if bytes.Equal(f.blob, blob) {
+			return f
+		}
+	}
+	if c.files == nil {
+		c.files = map[string][]*openedFile{}
+	}
+	f := &openedFile{blob: blob, Opened: kubelet.Open(blob)}
+	c.files[name] = append(c.files[name], f)
+	return f
+}
+
+// Content returns what a state file says, even if it is damaged; nil: it cannot be read.
+func (q *Question) Content(name string) any { return q.judge(name).Content }
+
+// judge says what a state file is; nothing of one that is missing. What kubelets do with
+// it is not asked here.
+func (q *Question) judge(name string) kubelet.Verdict {
+	if _, found := q.Files[name]; !found {
+		return kubelet.Verdict{}
+	}
+	f := q.open(name)
+	o := kubelet.Options{Kind: kubelet.KindOfName(name), FileName: name, Containers: q.Containers}
+	if f.verdict == nil { // one kubelet is enough for most
+		o.Releases = []string{q.newest()}
+		f.judge(o)
+	}
+	if f.verdict == nil {
+		o.Releases = nil
+		v := f.Judge(o)
+		f.verdict = &v
+	}
+	return *f.verdict
+}
+
+// freshStart is the start of a CPU manager without a file, and what it depends on.
+type freshStart struct {
+	config  Config
+	machine Machine
+	answer  Answer
+}
+
+// freshCPUs simulates the CPU manager of the one release in q without its file, once for each
+// configuration and machine. Its CPU state is nil if the manager does not start.
+func (q *Question) freshCPUs() Answer {
+	c, config := cmp.Or(q.Cache, new(Cache)), q.config()
+	for _, f := range c.fresh {
+		if f.answer.Release == q.Releases[0] && reflect.DeepEqual(&f.config, config) && reflect.DeepEqual(&f.machine, &q.Machine) {
+			return f.answer
+		}
+	}
+	fresh := *q
+	fresh.Files, fresh.Backups, fresh.Only = nil, nil, kubelet.CPU
+	answers, err := Start(fresh)
+	if err != nil {
+		return Answer{}
+	}
+	c.fresh = append(c.fresh, freshStart{*config, q.Machine, answers[0]})
+	return answers[0]
+}

@@ -1,0 +1,122 @@
+package preflight
+
+import (
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+)
+
+// FilesOnly returns the gap because of which only the state files themselves can be checked,
+// or nil.
+func (q *Question) FilesOnly() *gap.Gap { return q.Gaps.Find(gap.Model, gap.Config) }
+
+// Broken reports whether a state file is one that every kubelet refuses, whatever its release,
+// configuration and machine.
+func (q *Question) Broken(name string) bool {
+	if q.Directories[name] {
+		return true
+	}
+	v := q.judge(name)
+	has := func(row finding.Row) bool {
+		return slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Code == row.Code })
+	}
+	switch {
+	case has(finding.WrongKind):
+		return true
+	case v.State == "" || v.State == kubelet.StateOK:
+		return false
+	case q.Gaps.Has(gap.Model) && (v.State == kubelet.StateOther || has(finding.UnknownField) || has(finding.WrongType)):
+		return false // it may be in a format that only the unknown kubelet has
+	}
+	return len(v.Kubelets) > 0 && !slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Refused })
+}
+
+// runFilesOnly is the start of a kubelet whose configuration or behaviour is unknown. It fails
+// only for what no configuration can excuse, and is undecided otherwise.
+func (s *start) runFilesOnly(why *gap.Gap) Answer {
+	s.step(StageConfig, Step{Warning: why.Err.Error()})
+	for _, stage := range stages[1:] {
+		before := len(s.answer.Steps)
+		for _, f := range StateFiles {
+			if f.Stage == stage && usesFile(s.release, f.Name) && (s.q.Only == "" || s.q.Only == kubelet.KindOfName(f.Name)) {
+				s.checkAlone(f)
+			}
+		}
+		if len(s.answer.Steps) == before {
+			s.notReached(stage)
+		}
+	}
+	if len(s.ends) == 0 {
+		s.answer.Undecided, s.answer.Stage = why.Err.Error(), StageConfig
+	}
+	return s.finish(StageStarted)
+}
+
+// checkAlone checks a file without a configuration.
+func (s *start) checkAlone(f StateFile) {
+	v := s.q.judge(f.Name)
+	switch broken := s.q.Broken(f.Name) || !s.q.Gaps.Has(gap.Model) && s.refusedWithAnyGates(f.Name); {
+	case broken && f.Stage == StageDevices:
+		s.checkDevices()
+	case broken:
+		s.restoreFile(f.Stage, f.Name, "", nil)
+	case v.State != kubelet.StateOK:
+	// A kubelet with another policy than the file's refuses it for that.
+	case f.Name == CPUManagerState && v.Policy == policyStatic:
+		s.checkCPUConsistency(v.Content.(*kubelet.CPUState))
+	case f.Name == MemoryManagerState && v.Policy == memoryStatic:
+		s.checkMemoryConsistency(v.Content.(*kubelet.MemoryState))
+	}
+}
+
+// refusedWithAnyGates reports whether this release refuses a damaged file that others accept,
+// as when only one of its halves is damaged.
+func (s *start) refusedWithAnyGates(name string) bool {
+	if _, found := s.q.Files[name]; !found || s.q.judge(name).State != kubelet.StateCorrupt {
+		return false
+	}
+	v := s.q.open(name).Judge(kubelet.Options{Kind: kubelet.KindOfName(name), FileName: name, Releases: []string{s.release}, Containers: s.q.Containers})
+	return len(v.Kubelets) > 0 && !slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Refused })
+}
+
+// checkMemoryConsistency checks a memory file against the machine, with the reservation that
+// the file records. Pod-level entries count only with a feature gate, which is not known.
+func (s *start) checkMemoryConsistency(st *kubelet.MemoryState) {
+	if len(st.PodEntries) > 0 || len(st.MachineState) == 0 || s.q.Gaps.Has(gap.Model) {
+		return
+	}
+	s.systemReserved = map[int]map[string]uint64{}
+	for id, n := range st.MachineState {
+		s.systemReserved[id] = map[string]uint64{}
+		if n == nil {
+			continue
+		}
+		for name, table := range n.MemoryMap {
+			if table != nil {
+				s.systemReserved[id][string(name)] = table.SystemReserved
+			}
+		}
+	}
+	s.checkMemoryState(st)
+}
+
+// unreadable ends the start undecided if a state file could not be read. A kubelet that fails
+// before it comes to that file still fails.
+func (s *start) unreadable(stage, name string) bool {
+	g := s.q.Gaps.File(name)
+	if g != nil {
+		s.undecided(stage, g.Err.Error())
+		s.answer.Steps[len(s.answer.Steps)-1].Path = name
+	}
+	return g != nil
+}
+
+// machineGap returns the gap in the machine that matters to this kubelet, or nil.
+func (s *start) machineGap() *gap.Gap {
+	if s.config.MemoryManagerPolicy == memoryStatic && s.q.Only != kubelet.CPU {
+		return s.q.Gaps.Find(gap.Machine, gap.Memory)
+	}
+	return s.q.Gaps.Find(gap.Machine)
+}

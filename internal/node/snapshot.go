@@ -1,0 +1,75 @@
+// Package node defines the snapshot of a node: everything that decides how its kubelet
+// starts, as plain data.
+//
+// Package host reads a snapshot, and package assess turns it into a result. A snapshot holds
+// no open file and no callback, so nothing that works on one touches the machine. What could
+// not be read is in its Gaps.
+package node
+
+import (
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/dradriver"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+)
+
+// Snapshot is a node at one moment.
+type Snapshot struct {
+	Name    string // as kubectl knows it; "": unknown
+	Kubelet Kubelet
+	Layout
+	// Question is the input of a simulated start: machine, configuration, state files,
+	// running pods, and the gaps in them.
+	preflight.Question
+
+	// Source is where Config comes from. Configured is Config without the changes that are
+	// only being asked about.
+	Source     config.Source
+	Configured config.Config
+
+	// HostDir is Dir as this process reaches it. NoDir is set if it does not exist.
+	HostDir string
+	NoDir   bool
+	// Live is set for a running system, as opposed to a copy. SOS is set for an sos report.
+	Live, SOS bool
+	Booted    time.Time // zero: unknown
+
+	// Pods are the names of pods by UID. HadPods is set if the node has logs of any.
+	Pods    map[string]Pod
+	HadPods bool
+	// Drivers are the checkpoints of DRA drivers, by their path for this process.
+	Drivers map[string]dradriver.Checkpoint
+	// Exposed is a world-readable file with environment variables of pods; "": none.
+	Exposed string
+	// Notes describe how the node was read.
+	Notes []string
+}
+
+// Kubelet is the kubelet that would start next.
+type Kubelet struct {
+	Release string // "1.37"; "": not found, or not one that can be simulated
+	Version string // "v1.37.2"; "": not found
+	Binary  string // on the node
+	// Running is set if a kubelet answers at its socket. It may be of another release.
+	Running bool
+}
+
+// Pod is the name of a pod.
+type Pod struct{ Namespace, Name string }
+
+func (p Pod) String() string { return p.Namespace + "/" + p.Name }
+
+// PodName returns "namespace/name" for a UID, or "" if the name is not known.
+func (s *Snapshot) PodName(uid string) string {
+	if p, ok := s.Pods[uid]; ok {
+		return p.String()
+	}
+	return ""
+}
+
+// NoKubelet reports whether there is no trace of a kubelet.
+func (s *Snapshot) NoKubelet() bool {
+	return s.NoDir && s.Source.Main == nil && s.Kubelet.Version == "" && !s.Gaps.Has(gap.Config)
+}
