@@ -15,7 +15,8 @@
 // [Dump] and [Sum] print types under other names if need be (see [Names]). They take what
 // JSON can be decoded to: numbers, strings, structs, slices, maps with keys of strings or
 // integers, and pointers to such. Of everything else they return an error, never a wrong
-// sum. Pointers must not be shared, which ForHash sometimes shows in the text.
+// sum. Like ForHash, they print some repeated addresses as "<shown>", so a value with
+// shared pointers may have another sum once it has been encoded and decoded.
 //
 // All functions are safe for concurrent use.
 package checksum

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // maxDepth is the depth to which encoding/json decodes.
@@ -68,12 +69,21 @@ type dumper struct {
 	sum     uint32 // of the text no longer in out
 
 	depth int
+	// level counts the structs, lists and maps around the value. seen has the last pointer
+	// of each level, which ForHash takes for a cycle if it meets the address further in.
+	level int
+	seen  []seenPointer
 	// untyped says that the next value is printed without its type. A nil pointer does
 	// not clear it, so that after one, as the last element of a list, the next struct
 	// field has no type.
 	untyped bool
 
 	part *Part // the value being printed, if somebody asks where each stands
+}
+
+type seenPointer struct {
+	address uintptr
+	level   int
 }
 
 func (d *dumper) dump(v any) error {
@@ -105,10 +115,11 @@ func (d *dumper) value(v reflect.Value) error {
 	if d.depth++; d.depth > maxDepth {
 		return fmt.Errorf("a %s is nested too deeply to be summed", v.Type())
 	}
-	defer func() { d.depth-- }()
+	defer func(level int) { d.depth, d.level = d.depth-1, level }(d.level)
 	if v.Kind() == reflect.Pointer {
 		return d.pointer(v)
 	}
+	d.level++
 	if !d.untyped {
 		d.text("(")
 		d.text(d.typeName(v.Type()))
@@ -159,10 +170,24 @@ func (d *dumper) pointer(v reflect.Value) error {
 	case v.IsNil() && d.untyped:
 		d.text("<nil>")
 		return nil
+	}
+	for len(d.seen) > 0 && d.seen[len(d.seen)-1].level >= d.level {
+		d.seen = d.seen[:len(d.seen)-1]
+	}
+	shown := slices.ContainsFunc(d.seen, func(p seenPointer) bool { return p.address == v.Pointer() })
+	switch {
 	case v.IsNil():
 		d.text("(" + d.typeName(v.Type()) + ")")
 		d.begins()
 		d.text("<nil>")
+		return nil
+	case shown && d.untyped:
+		d.text("<" + strings.Repeat("*", strings.Count(v.Type().String(), "*")) + "><shown>")
+		return nil
+	case shown:
+		d.text("(" + d.typeName(v.Type()) + ")")
+		d.begins()
+		d.text("<shown>")
 		return nil
 	case d.untyped:
 		d.text("<*>")
@@ -172,6 +197,7 @@ func (d *dumper) pointer(v reflect.Value) error {
 		d.text(")")
 	}
 	d.untyped = true
+	d.seen = append(d.seen, seenPointer{v.Pointer(), d.level})
 	return d.value(v.Elem())
 }
 

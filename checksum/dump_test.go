@@ -102,6 +102,34 @@ func TestRandomValues(t *testing.T) {
 	}
 }
 
+// ForHash takes some shared pointers for cycles, and so it does pointers to a first field
+// and to empty structs, which only share an address.
+func TestSharedPointers(t *testing.T) {
+	type vertex struct {
+		ID    int
+		First *int
+		Left  *vertex
+		All   []*vertex
+		Empty *struct{}
+		Any   any
+		Lists map[int]*[]*vertex
+		Right *vertex
+	}
+	r := rand.New(rand.NewSource(1))
+	for range 500 {
+		all := []*vertex{{}, {}, {}, nil, nil, nil}
+		pick := func() *vertex { return all[r.Intn(len(all))] }
+		for i, v := range all[:3] {
+			*v = vertex{ID: i, Left: pick(), All: []*vertex{pick(), pick()}, Right: pick()}
+			if other := pick(); other != nil {
+				v.First, v.Empty = &other.ID, new(struct{})
+				v.Any, v.Lists = []any{pick(), new(struct{})}, map[int]*[]*vertex{0: &other.All}
+			}
+		}
+		compare(t, all[0])
+	}
+}
+
 // What JSON has nothing like is refused, at whatever depth.
 func TestRefused(t *testing.T) {
 	loop := map[string]any{}
