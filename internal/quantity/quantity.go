@@ -1,18 +1,18 @@
-// Package quantity reads and writes amounts ("500m", "1536Mi", "1e3") with the code
-// that kubelets use, the Quantity of k8s.io/apimachinery. To mean the same number
-// would not do: kubelets 1.29 to 1.31 hash the Go struct behind an amount.
+// Package quantity reads and writes amounts ("500m", "1536Mi", "1e3") as kubelets up to
+// 1.37 do, whichever version of k8s.io/apimachinery a program has.
 //
-// There are two differences. An amount that would take long to compute with is
-// [ErrTooLarge]. And only decoding changes a Quantity: the methods of the original
-// change what they are called on, and with it the hash.
+// There are two differences from that module. An amount that would take long to compute
+// with is [ErrTooLarge]. And only decoding changes a Quantity: the methods of the original
+// change what they are called on.
 package quantity
 
 import (
 	"errors"
-	"math"
-	"reflect"
+	"fmt"
+	"strconv"
 	"strings"
 
+	"gopkg.in/inf.v0"
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
@@ -49,11 +49,8 @@ func tooLarge(text string) bool {
 
 // Parse reads an amount.
 func Parse(text string) (Quantity, error) {
-	if tooLarge(text) {
-		return Quantity{}, ErrTooLarge
-	}
-	q, err := resource.ParseQuantity(text)
-	return Quantity(q), err
+	h, err := ParseHashed(text)
+	return h.Quantity(), err
 }
 
 // New returns n, or n thousandths if milli, in the given format.
@@ -64,17 +61,24 @@ func New(n int64, milli bool, format resource.Format) Quantity {
 	return Quantity(*resource.NewQuantity(n, format))
 }
 
-// PrintedNames has the name under which a kubelet's dump prints a Quantity.
-func PrintedNames() map[reflect.Type]string {
-	return map[reflect.Type]string{reflect.TypeFor[Quantity](): "resource.Quantity"}
+// Fields returns q as %v prints the struct in a kubelet up to 1.37.
+func Fields(q Quantity) string {
+	type plain Quantity
+	parts := strings.Split(fmt.Sprint(plain(q)), " ")
+	if len(parts) == 6 { // from v0.38 on, the cached text is a struct: "{1Gi 2}"
+		parts = append(parts[:3], strings.TrimPrefix(parts[3], "{"), parts[5])
+	}
+	return strings.Join(parts, " ")
 }
 
 // UnmarshalJSON decodes a string, a number or null.
 func (q *Quantity) UnmarshalJSON(b []byte) error {
-	if tooLarge(strings.Trim(string(b), "\" ")) {
-		return ErrTooLarge
+	var h Hashed
+	err := h.UnmarshalJSON(b)
+	if err == nil {
+		*q = h.Quantity()
 	}
-	return (*resource.Quantity)(q).UnmarshalJSON(b)
+	return err
 }
 
 // MarshalJSON encodes q as it was written, or in its canonical form.
@@ -100,17 +104,33 @@ func (q Quantity) Add(r Quantity) Quantity {
 
 // Int64 returns the amount if it is an integer which fits an int64.
 func (q Quantity) Int64() (n int64, ok bool) {
-	n = (*resource.Quantity)(&q).Value()
-	return n, (*resource.Quantity)(&q).CmpInt64(n) == 0
+	n, ok = q.Scaled(0)
+	return n, ok && (*resource.Quantity)(&q).CmpInt64(n) == 0
 }
 
 // Plain returns the amount if it is kept as an integer: it is false not only for a
 // fraction, but also for 1000m and for 1.5Gi, which a kubelet cannot convert.
 func (q Quantity) Plain() (n int64, ok bool) { return (*resource.Quantity)(&q).AsInt64() }
 
-// Scaled returns how many times 10^scale goes into the amount, rounded up. It reports
-// false if that does not fit an int64.
+// Scaled returns how many times 10^scale goes into the amount, rounded away from zero.
+// It reports false if that does not fit an int64.
 func (q Quantity) Scaled(scale resource.Scale) (n int64, ok bool) {
-	most := resource.NewScaledQuantity(math.MaxInt64, scale)
-	return (*resource.Quantity)(&q).ScaledValue(scale), most.Cmp(resource.Quantity(q)) >= 0
+	// Versions of ScaledValue differ on negative amounts and on overflow.
+	times := new(inf.Dec).Round((*resource.Quantity)(&q).AsDec(), inf.Scale(-scale), inf.RoundUp).UnscaledBig()
+	if !times.IsInt64() {
+		return 0, false
+	}
+	return times.Int64(), true
+}
+
+// MilliValue is [Quantity.Scaled] to thousandths, such as millicores.
+func (q Quantity) MilliValue() (n int64, ok bool) { return q.Scaled(resource.Milli) }
+
+// MicroValue is [Quantity.Scaled] to millionths.
+func (q Quantity) MicroValue() (n int64, ok bool) { return q.Scaled(resource.Micro) }
+
+// Float64 returns the nearest float64, which may be infinite.
+func (q Quantity) Float64() float64 {
+	f, _ := strconv.ParseFloat((*resource.Quantity)(&q).AsDec().String(), 64) // out of range is ±Inf
+	return f
 }

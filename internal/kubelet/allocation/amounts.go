@@ -29,7 +29,7 @@ func dumpQuantity(dst, text []byte) ([]byte, bool) {
 	if !isPlain(text) {
 		return dst, false
 	}
-	q, err := quantity.Parse(string(text))
+	q, err := quantity.ParseHashed(string(text))
 	if err != nil {
 		return dst, false
 	}

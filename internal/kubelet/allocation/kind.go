@@ -72,6 +72,7 @@ var types = &format.Types{
 	Names: checksum.Merge(quantity.PrintedNames(), v3Names,
 		checksum.Name[quantity.Resource]("v1.ResourceName"),
 		checksum.Name[List]("v1.ResourceList"),
+		checksum.Name[hashedList]("v1.ResourceList"),
 		checksum.Name[Requirements]("v1.ResourceRequirements"),
 		checksum.Name[Claim]("v1.ResourceClaim"),
 		checksum.Name[resizeStatus]("v1.PodResizeStatus"),
@@ -79,7 +80,8 @@ var types = &format.Types{
 		checksum.Name[v4Data]("state.CheckpointData"),
 	),
 	Leaves: map[reflect.Type]fastsum.Leaf{
-		reflect.TypeFor[quantity.Quantity](): {Valid: isPlain, Dump: dumpQuantity, Few: true},
+		reflect.TypeFor[quantity.Quantity](): {Valid: isPlain, Few: true},
+		reflect.TypeFor[quantity.Hashed]():   {Valid: isPlain, Dump: dumpQuantity, Few: true},
 		reflect.TypeFor[[]byte]():            {Valid: isBase64},
 	},
 }

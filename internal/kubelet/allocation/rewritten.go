@@ -19,7 +19,7 @@ const longestAmount = 64
 // Others yields the documents with quantities as a pod may have spelled them. A Quantity remembers how it was spelled until it is written:
 // "0.5" and "500m" are the same amount in other fields, and so another hash.
 func (d *v1) Others(yield func(any, string) bool) {
-	spellings := map[string][]quantity.Quantity{} // as written → as it may have been
+	spellings := map[string][]quantity.Hashed{} // as written → as it may have been
 	quantities, nulls := 1, 0
 	for _, containers := range d.AllocationEntries {
 		for _, list := range containers {
@@ -80,18 +80,18 @@ func whyInMemory(texts []string, choice []int) string {
 
 // respell returns the entries with each quantity in the chosen spelling; if
 // empties is set, with empty lists where there was none.
-func respell(entries map[string]map[string]List, spellings map[string][]quantity.Quantity, texts []string, choice []int, empties bool) map[string]map[string]List {
-	chosen := map[string]quantity.Quantity{}
+func respell(entries map[string]map[string]hashedList, spellings map[string][]quantity.Hashed, texts []string, choice []int, empties bool) map[string]map[string]hashedList {
+	chosen := map[string]quantity.Hashed{}
 	for i, text := range texts {
 		chosen[text] = spellings[text][choice[i]]
 	}
-	out := make(map[string]map[string]List, len(entries))
+	out := make(map[string]map[string]hashedList, len(entries))
 	for pod, containers := range entries {
-		out[pod] = make(map[string]List, len(containers))
+		out[pod] = make(map[string]hashedList, len(containers))
 		for name, list := range containers {
-			var c List
+			var c hashedList
 			if list != nil || empties {
-				c = List{}
+				c = hashedList{}
 			}
 			for resource, q := range list {
 				c[resource] = chosen[q.String()]
@@ -103,15 +103,15 @@ func respell(entries map[string]map[string]List, spellings map[string][]quantity
 }
 
 // otherSpellings returns q and the same amount as people write it.
-func otherSpellings(q quantity.Quantity, text string) []quantity.Quantity {
-	out := []quantity.Quantity{q}
+func otherSpellings(q quantity.Hashed, text string) []quantity.Hashed {
+	out := []quantity.Hashed{q}
 	for i := 1; ; i++ {
 		s := spelledAs(text, i)
 		if s == "" {
 			return out
 		}
-		var other quantity.Quantity
-		if json.Unmarshal([]byte(`"`+s+`"`), &other) == nil && other.Equal(q) {
+		var other quantity.Hashed
+		if json.Unmarshal([]byte(`"`+s+`"`), &other) == nil && other.Quantity().Equal(q.Quantity()) {
 			out = append(out, other)
 		} else {
 			out = append(out, q)

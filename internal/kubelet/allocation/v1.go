@@ -1,20 +1,25 @@
 package allocation
 
 import (
+	"cmp"
+
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
 // v1 is a plain struct, so that the checksum covers how a Quantity is held in
 // memory. A quantity that was not in canonical form when it was hashed comes back
 // as another struct: kubelets refuse such a file that they wrote themselves.
 type v1 struct {
-	AllocationEntries   map[string]map[string]List `json:"allocationEntries,omitempty"`
-	ResizeStatusEntries map[string]resizeStatus    `json:"resizeStatusEntries,omitempty"`
-	Checksum            checksum.Checksum          `json:"checksum"`
+	AllocationEntries   map[string]map[string]hashedList `json:"allocationEntries,omitempty"`
+	ResizeStatusEntries map[string]resizeStatus          `json:"resizeStatusEntries,omitempty"`
+	Checksum            checksum.Checksum                `json:"checksum"`
 }
 
 type resizeStatus string
+
+type hashedList map[quantity.Resource]quantity.Hashed
 
 var versionV1 = format.Plain(format.About{
 	Name:  "v1",
@@ -23,11 +28,11 @@ var versionV1 = format.Plain(format.About{
 		`"resizeStatusEntries":{POD:"InProgress"},"checksum":N}`,
 	Source: "pkg/kubelet/status/state of Kubernetes 1.29 (PodResourceAllocationCheckpoint)",
 }, types, format.Sum{Field: "checksum", Names: []string{plain}}, func() format.Document[State] {
-	return &v1{AllocationEntries: map[string]map[string]List{}, ResizeStatusEntries: map[string]resizeStatus{}}
+	return &v1{AllocationEntries: map[string]map[string]hashedList{}, ResizeStatusEntries: map[string]resizeStatus{}}
 })
 
 func (d *v1) Content() *State {
-	s := &State{Lists: d.AllocationEntries}
+	s := &State{Lists: convertLists[List](d.AllocationEntries, quantity.Hashed.Quantity)}
 	if len(d.ResizeStatusEntries) > 0 {
 		s.ResizeStatus = format.Each(d.ResizeStatusEntries, func(status resizeStatus) string { return string(status) })
 	}
@@ -35,7 +40,21 @@ func (d *v1) Content() *State {
 }
 
 func (d *v1) Write(s *State) error {
-	d.AllocationEntries = format.Made(s.Lists)
+	var failed error
+	d.AllocationEntries = format.Made(convertLists[hashedList](s.Lists, func(q quantity.Quantity) quantity.Hashed {
+		h, err := quantity.ParseHashed(q.String())
+		failed = cmp.Or(failed, err)
+		return h
+	}))
 	d.ResizeStatusEntries = format.Made(format.Each(s.ResizeStatus, func(status string) resizeStatus { return resizeStatus(status) }))
-	return nil
+	return failed
+}
+
+// convertLists converts each amount. What is nil stays nil, which a checksum tells from empty.
+func convertLists[To ~map[quantity.Resource]B, From ~map[quantity.Resource]A, A, B any](
+	pods map[string]map[string]From, convert func(A) B,
+) map[string]map[string]To {
+	return format.Each(pods, func(containers map[string]From) map[string]To {
+		return format.Each(containers, func(list From) To { return format.Each(list, convert) })
+	})
 }

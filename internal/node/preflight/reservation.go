@@ -182,8 +182,7 @@ const notAllocatable = "invalid Node Allocatable configuration. "
 // bare spells an amount as a kubelet does here, as a Go struct; but one that this
 // struct only points to as an amount.
 func (s *start) bare(q quantity.Quantity) string {
-	type plain quantity.Quantity
-	text := fmt.Sprint(plain(q))
+	text := quantity.Fields(q)
 	switch {
 	case strings.Contains(text, "0x"):
 		return q.String()
