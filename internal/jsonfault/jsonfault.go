@@ -6,8 +6,9 @@ package jsonfault
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/oldjson"
 )
 
 // Reason is the kind of a fault.
@@ -28,7 +29,7 @@ type Fault struct {
 	// Offset is the number of bytes before the fault: all of them for Truncated, the
 	// length of the first object for Trailing.
 	Offset int64
-	Err    error // what encoding/json says
+	Err    error // what encoding/json of Go 1.26 says
 }
 
 // Find returns why blob is no JSON value, or nil if it is one.
@@ -36,21 +37,18 @@ func Find(blob []byte) *Fault {
 	if json.Valid(blob) {
 		return nil
 	}
-	err := json.Unmarshal(blob, new(json.RawMessage))
+	err := oldjson.Unmarshal(blob, new(json.RawMessage))
 	if err == nil {
 		return nil
 	}
-	f := &Fault{Reason: Syntax, Err: err}
-	var syntax *json.SyntaxError
-	if errors.As(err, &syntax) {
-		f.Offset = max(syntax.Offset-1, 0)
-	}
+	read, _ := oldjson.SyntaxOffset(err)
+	f := &Fault{Reason: Syntax, Offset: max(read-1, 0), Err: err}
 	switch {
 	case len(bytes.TrimSpace(blob)) == 0:
 		f.Reason, f.Offset = Empty, 0
 	case len(bytes.Trim(blob, "\x00")) == 0:
 		f.Reason, f.Offset = NUL, 0
-	case strings.HasPrefix(err.Error(), "unexpected end"), cutWithinToken(blob, syntax):
+	case strings.HasPrefix(err.Error(), "unexpected end"), cutWithinToken(blob, read, err):
 		f.Reason, f.Offset = Truncated, int64(len(blob))
 	case f.Offset < int64(len(blob)) && blob[f.Offset] == 0:
 		f.Reason = NUL
@@ -65,8 +63,8 @@ func Find(blob []byte) *Fault {
 // cutWithinToken reports whether the text ends in the middle of an escape, a literal
 // or a number. The scanner of encoding/json puts a space where a text ends and then
 // complains of that.
-func cutWithinToken(blob []byte, err *json.SyntaxError) bool {
-	return err != nil && err.Offset == int64(len(blob)) && blob[len(blob)-1] != ' ' &&
+func cutWithinToken(blob []byte, read int64, err error) bool {
+	return read == int64(len(blob)) && blob[len(blob)-1] != ' ' &&
 		strings.HasPrefix(err.Error(), "invalid character ' '")
 }
 

@@ -18,7 +18,7 @@ type rule struct {
 var impure = []string{"os", "os/*", "io/fs", "syscall", "net", "net/*", "log", "log/*", "path/filepath", "github.com/spf13/*"}
 
 // Leaves of internal that are pure and may be used everywhere.
-var leaves = []string{"/internal/quantity", "/internal/sniff", "/internal/termtext", "/internal/allocresp", "/internal/fastsum", "/internal/jsonfault", "/internal/kubepod"}
+var leaves = []string{"/internal/quantity", "/internal/sniff", "/internal/termtext", "/internal/allocresp", "/internal/fastsum", "/internal/jsonfault", "/internal/oldjson", "/internal/kubepod"}
 
 var rules = []rule{
 	{dir: "checksum", never: impure},
@@ -29,7 +29,7 @@ var rules = []rule{
 	{dir: "internal/kubelet/finding", never: impure},
 	{dir: "internal/kubelet/format", ours: append([]string{"/checksum", "/internal/kubelet/release", "/internal/kubelet/finding"}, leaves...), never: impure},
 	{dir: "internal/kubelet/diagnosis", ours: append([]string{"/checksum", "/internal/kubelet/jsontree", "/internal/kubelet/sumsearch"}, leaves...), never: impure},
-	{dir: "internal/node/config", ours: []string{"/checkpoint/kubelet", "/internal/quantity"}, never: []string{"os", "os/*", "io/fs", "syscall", "net", "log", "log/*", "path/filepath", "github.com/spf13/cobra"}},
+	{dir: "internal/node/config", ours: []string{"/checkpoint/kubelet", "/internal/oldjson", "/internal/quantity"}, never: []string{"os", "os/*", "io/fs", "syscall", "net", "log", "log/*", "path/filepath", "github.com/spf13/cobra"}},
 	{dir: "internal/node/systemd", never: impure},
 	{dir: "internal/node/gap", never: []string{"os", "os/*", "net", "syscall"}},
 	{dir: "internal/node/running", ours: []string{"/internal/node/gap"}, never: impure},

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/oldjson"
 )
 
 // v3 adds CPUs that a pod holds for its containers to share.
@@ -54,7 +55,7 @@ type podSetJSON struct {
 
 func (p podSet) MarshalJSON() ([]byte, error) { return json.Marshal(podSetJSON{p.CPUSet.String()}) }
 
-func (p *podSet) UnmarshalJSON(b []byte) error { return p.decode(b, json.Unmarshal) }
+func (p *podSet) UnmarshalJSON(b []byte) error { return p.decode(b, oldjson.Unmarshal) }
 
 // UnmarshalJSONFrom is called by the decoder of kubelet 1.38, whose errors have other words.
 func (p *podSet) UnmarshalJSONFrom(d *jsontext.Decoder) error {

@@ -1,10 +1,9 @@
 package cpumanager
 
 import (
-	"encoding/json"
-
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/oldjson"
 )
 
 // v4Draft is the first shape of v4, with the data half alone. It was merged for
@@ -34,10 +33,10 @@ var versionV4Draft = format.Within(format.About{
 // UnmarshalJSON decodes the string, too, before its checksum is compared.
 func (d *v4Draft) UnmarshalJSON(b []byte) error {
 	type members v4Draft
-	if err := json.Unmarshal(b, (*members)(d)); err != nil {
+	if err := oldjson.Unmarshal(b, (*members)(d)); err != nil {
 		return err
 	}
-	return json.Unmarshal([]byte(d.Data), &d.whole)
+	return oldjson.Unmarshal([]byte(d.Data), &d.whole)
 }
 
 func (d *v4Draft) Inner() (*string, any) { return &d.Data, &d.whole }

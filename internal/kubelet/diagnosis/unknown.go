@@ -15,6 +15,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/jsonfault"
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
+	"github.com/kubeckpt/ckpt/internal/oldjson"
 )
 
 // unknown says what can be said of a file that nothing explains.
@@ -35,7 +36,7 @@ func (e *explainer) unknown(versions []Version) {
 	case len(versions) > 0:
 		x.Text = "could not reconstruct a valid file"
 		var wrong *json.UnmarshalTypeError
-		if errors.As(json.Unmarshal(e.blob, reflect.New(versions[0].Type).Interface()), &wrong) {
+		if errors.As(oldjson.Unmarshal(e.blob, reflect.New(versions[0].Type).Interface()), &wrong) {
 			x.Offset = wrong.Offset
 		}
 	}

@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"encoding/json"
-	"errors"
 	"reflect"
 	"slices"
 	"strconv"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/jsonfault"
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
+	"github.com/kubeckpt/ckpt/internal/oldjson"
 )
 
 // What cannot be read has no checksum to search with. Here it is made readable first.
@@ -132,11 +132,11 @@ func (e *explainer) syntax([]Version) {
 		large   = 4 << 20
 		places  = 2000
 	)
-	var fault *json.SyntaxError
-	if !errors.As(json.Unmarshal(e.blob, new(any)), &fault) || len(e.blob) > large {
+	read, broken := oldjson.SyntaxOffset(oldjson.Unmarshal(e.blob, new(json.RawMessage)))
+	if !broken || len(e.blob) > large {
 		return
 	}
-	at := int(fault.Offset) - 1
+	at := int(read) - 1
 	try := func(from, to int, old string) bool {
 		if from < 0 || to > len(e.blob) || e.stopped() {
 			return false

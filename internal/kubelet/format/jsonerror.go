@@ -1,6 +1,8 @@
 package format
 
 import (
+	"errors"
+
 	"github.com/go-json-experiment/json/v1"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
@@ -10,11 +12,23 @@ import (
 // what older ones accept, and words its errors in another way.
 const newWords release.Minor = 38
 
+// newTypeError marks an error of the new decoder. In a program built with Go 1.27, the
+// errors of both decoders have one type.
+type newTypeError struct{ *json.UnmarshalTypeError }
+
+// unmarshalNew decodes with the code of Go 1.27.
+func unmarshalNew(blob []byte, into any) error {
+	err := json.Unmarshal(blob, into)
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return newTypeError{wrong}
+	}
+	return err
+}
+
 // errorOf returns why k cannot decode the file as r's version.
 func (r *reading[S]) errorOf(k release.Kubelet) error {
 	if k.Release >= newWords {
-		// This module is the code of Go 1.27.
-		if err := r.version.failure(r.file.blob, json.Unmarshal); err != nil {
+		if err := r.version.failure(r.file.blob, unmarshalNew); err != nil {
 			return err
 		}
 	}

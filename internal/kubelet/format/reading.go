@@ -7,6 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/fastsum"
+	"github.com/kubeckpt/ckpt/internal/oldjson"
 )
 
 // reading is the file as one version reads it.
@@ -48,11 +49,11 @@ func (r *reading[S]) decode() {
 	case r.spelled:
 		r.err = fastsum.Decode(string(f.older), r.document)
 	default:
-		r.err = json.Unmarshal(f.blob, r.document)
+		r.err = oldjson.Unmarshal(f.blob, r.document)
 	}
 	if r.err == nil && v.Prefilled && f.exact == nil {
 		bare := reflect.New(v.typ).Interface().(Document[S])
-		r.blank = json.Unmarshal(f.blob, bare) == nil && v.stored(bare) == 0
+		r.blank = oldjson.Unmarshal(f.blob, bare) == nil && v.stored(bare) == 0
 	}
 	halves, ok := r.document.(Halves[S])
 	switch {
@@ -71,7 +72,7 @@ func (r *reading[S]) decode() {
 func (r *reading[S]) decodeInner(doc Halves[S]) error {
 	text, into := doc.Inner()
 	if r.file.exact != r {
-		return json.Unmarshal([]byte(*text), into)
+		return oldjson.Unmarshal([]byte(*text), into)
 	}
 	rest, ok := strings.CutPrefix(*text, r.file.repeated)
 	if !ok {
@@ -91,7 +92,7 @@ func (r *reading[S]) reread(exact *reading[S]) bool {
 		// All entries have one type, and an error names no entry.
 		text, err := json.Marshal(map[string]any{name: sample(said).Interface()})
 		if err == nil && r.err == nil {
-			r.err = json.Unmarshal(text, r.version.New())
+			r.err = oldjson.Unmarshal(text, r.version.New())
 		}
 		known = r.err != nil
 	})
@@ -131,7 +132,7 @@ func (r *reading[S]) decodeWithin(doc InString[S]) error {
 			return nil
 		}
 	}
-	return json.Unmarshal([]byte(*text), into)
+	return oldjson.Unmarshal([]byte(*text), into)
 }
 
 // exactWithin returns what the string in r's document says, if an exact reading has

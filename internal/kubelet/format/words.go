@@ -5,8 +5,6 @@ import (
 	"errors"
 	"strings"
 
-	jsonv1 "github.com/go-json-experiment/json/v1"
-
 	"github.com/kubeckpt/ckpt/checksum"
 )
 
@@ -63,8 +61,8 @@ func wordsOf(err error, names checksum.Names) string {
 		}
 		return part
 	}
-	if te, ok := errors.AsType[*jsonv1.UnmarshalTypeError](err); ok && te.Type != nil {
-		printed := *te
+	if te, ok := errors.AsType[newTypeError](err); ok && te.Type != nil {
+		printed := *te.UnmarshalTypeError
 		printed.Struct = short(te.Struct)
 		reason := ""
 		if te.Err != nil {

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	kjson "sigs.k8s.io/json"
+
+	"github.com/kubeckpt/ckpt/internal/oldjson"
 )
 
 // decode reads a KubeletConfiguration as a kubelet reads its file: names are
@@ -40,7 +42,7 @@ func (l *loader) hold(layers ...any) error {
 		if err != nil {
 			return err
 		}
-		if err := json.Unmarshal(blob, into); err != nil {
+		if err := oldjson.Unmarshal(blob, into); err != nil {
 			return named(err)
 		}
 	}
@@ -54,7 +56,7 @@ func (l *loader) keep(decoded any) error {
 		return err
 	}
 	next := Config{Refusals: l.c.Refusals, Strict: l.c.Strict, Kind: l.c.Kind, APIVersion: l.c.APIVersion}
-	err = json.Unmarshal(blob, &next)
+	err = oldjson.Unmarshal(blob, &next)
 	l.c = next
 	return err
 }
@@ -98,7 +100,7 @@ type typeMeta = struct {
 }
 
 func readKind(doc []byte) (is typeMeta, err error) {
-	if err := json.Unmarshal(doc, &is); err != nil {
+	if err := oldjson.Unmarshal(doc, &is); err != nil {
 		return is, fmt.Errorf("couldn't get version/kind; json parse error: %w", err)
 	}
 	if strings.Count(is.APIVersion, "/") > 1 {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/oldjson"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
@@ -73,7 +74,7 @@ type amount string
 
 func (a *amount) UnmarshalJSON(b []byte) error {
 	var q quantity.Quantity
-	if err := json.Unmarshal(b, &q); err != nil {
+	if err := oldjson.Unmarshal(b, &q); err != nil {
 		return err
 	}
 	if *a = "0"; string(b) != "null" {
@@ -86,7 +87,7 @@ func (a *amount) UnmarshalJSON(b []byte) error {
 type duration string
 
 func (d *duration) UnmarshalJSON(b []byte) error {
-	if err := json.Unmarshal(b, (*string)(d)); err != nil {
+	if err := oldjson.Unmarshal(b, (*string)(d)); err != nil {
 		return err
 	}
 	_, err := time.ParseDuration(string(*d))

@@ -1,0 +1,142 @@
+// Package oldjson decodes JSON as Go 1.26 does, whichever Go builds the program.
+//
+// Go 1.27 accepts the same documents, but words its errors differently, reports other
+// offsets, and fills in other parts of a value before it fails. Kubelets up to 1.37 are
+// built with the old decoder, so use this package wherever more of an error counts than
+// that there is one.
+package oldjson
+
+import (
+	"bytes"
+	"encoding/json"
+	"reflect"
+	"strings"
+	"sync"
+
+	"github.com/go-json-experiment/json/jsontext"
+	kjson "sigs.k8s.io/json"
+)
+
+// Unmarshal is [json.Unmarshal] for a value without interfaces. Use [SyntaxOffset] to
+// recognise its syntax errors.
+func Unmarshal(blob []byte, into any) error {
+	if standardIsOld {
+		return json.Unmarshal(blob, into)
+	}
+	return unmarshalByFork(blob, into)
+}
+
+// SyntaxOffset reports whether err is a syntax error, and how many bytes had been read.
+func SyntaxOffset(err error) (offset int64, ok bool) {
+	ok, offset = kjson.SyntaxErrorOffset(err)
+	return offset, ok
+}
+
+// unmarshalByFork uses Kubernetes' fork of the old decoder. That fork matches names
+// exactly, so names in another case are respelled first.
+func unmarshalByFork(blob []byte, into any) error {
+	r := respeller{
+		in:  jsontext.NewDecoder(bytes.NewBuffer(blob), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)),
+		out: bytes.Clone(blob),
+	}
+	_ = r.value(reflect.TypeOf(into)) // the fork reports the same syntax error in its own words
+	return kjson.UnmarshalCaseSensitivePreserveInts(r.out, into)
+}
+
+type respeller struct {
+	in  *jsontext.Decoder
+	out []byte
+}
+
+// value respells the names in the next value, which is decoded as t, or dropped if t is nil.
+func (r *respeller) value(t reflect.Type) error {
+	for t != nil && t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	if t == nil || !opens(r.in.PeekKind(), t) {
+		return r.in.SkipValue()
+	}
+	_, err := r.in.ReadToken()
+	for err == nil && r.in.PeekKind() != '}' && r.in.PeekKind() != ']' {
+		var member reflect.Type
+		switch t.Kind() {
+		case reflect.Struct:
+			member, err = r.name(t)
+		case reflect.Map:
+			member, err = t.Elem(), r.in.SkipValue()
+		default:
+			member = t.Elem()
+		}
+		if err == nil {
+			err = r.value(member)
+		}
+	}
+	if err == nil {
+		_, err = r.in.ReadToken()
+	}
+	return err
+}
+
+// opens reports whether the decoder itself reads the members of such a value.
+func opens(kind jsontext.Kind, t reflect.Type) bool {
+	fits := kind == '{' && (t.Kind() == reflect.Struct || t.Kind() == reflect.Map) ||
+		kind == '[' && (t.Kind() == reflect.Slice || t.Kind() == reflect.Array)
+	return fits && !reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]())
+}
+
+// name reads the name of a member of the struct t, and returns the type of its field.
+func (r *respeller) name(t reflect.Type) (reflect.Type, error) {
+	quoted, err := r.in.ReadValue()
+	if err != nil {
+		return nil, err
+	}
+	name, _ := jsontext.AppendUnquote(nil, quoted) // invalid UTF-8 matches no field
+	fields := fieldsOf(t)
+	for _, f := range fields {
+		if f.name == string(name) {
+			return f.typ, nil
+		}
+	}
+	for _, f := range fields {
+		if strings.EqualFold(f.name, string(name)) {
+			// Fields have ASCII names, so no spelling is shorter. Spaces keep all offsets.
+			end := int(r.in.InputOffset())
+			copy(r.out[end-len(quoted):end], `"`+f.name+`"`+strings.Repeat(" ", len(quoted)))
+			return f.typ, nil
+		}
+	}
+	return nil, nil
+}
+
+type field struct {
+	name string
+	typ  reflect.Type
+}
+
+var knownFields sync.Map // reflect.Type → []field
+
+// fieldsOf returns a struct's own fields, then those of the structs that it embeds.
+func fieldsOf(t reflect.Type) []field {
+	if fields, ok := knownFields.Load(t); ok {
+		return fields.([]field)
+	}
+	var fields, embedded []field
+	for f := range t.Fields() {
+		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		if f.Type.Kind() == reflect.Pointer {
+			f.Type = f.Type.Elem()
+		}
+		switch {
+		case f.Anonymous && name == "" && f.Type.Kind() == reflect.Struct:
+			embedded = append(embedded, fieldsOf(f.Type)...)
+		case !f.IsExported() || name == "-":
+		case name == "":
+			fields = append(fields, field{f.Name, f.Type})
+		default:
+			fields = append(fields, field{name, f.Type})
+		}
+	}
+	fields = append(fields, embedded...)
+	knownFields.Store(t, fields)
+	return fields
+}
