@@ -19,17 +19,41 @@ type DiagnoseOptions struct {
 	Hints Hints
 }
 
-type (
-	// Explanation is one thing that may have happened to a file. Each was checked:
-	// with it undone, the stored checksum matches.
-	Explanation = diagnosis.Explanation
-	// Change is one value that differs: its path, and what it was and is.
-	Change = diagnosis.Change
-	// Confidence is how far an explanation can be trusted.
-	Confidence = diagnosis.Confidence
-	// Hints are what an entry that is gone may have been called.
-	Hints = diagnosis.Hints
-)
+// Explanation is one thing that may have happened to a file. Each was checked:
+// with it undone, the stored checksum matches.
+//
+//	Kind       string     // KindValue, KindByte, …
+//	Path       string     // entries["uid"]["container"]
+//	Old        string     // the value when the checksum was made
+//	New        string     // the value in the file
+//	Confidence Confidence
+//	Tried      uint64     // candidates that would have counted as well
+//	Chance     float64    // that one of them matches by accident
+//	Offset     int64      // of the place in the file; -1 if it has none
+//	Length     int64      // of the place; 0 if unknown
+//	Text       string     // one sentence, without a full stop
+//	Also       []Change   // other changes that belong to this one
+//	Evidence   []string   // what supports it besides the checksum
+//	Whole      []string   // paths of the complete entries of a truncated file
+//	Was        []byte     // the file without the damage; nil if unknown
+//	BothHalves bool       // the legacy half had the same damage
+type Explanation = diagnosis.Explanation
+
+// Change is one value that differs.
+//
+//	Path string
+//	Old  string
+//	New  string
+type Change = diagnosis.Change
+
+// Confidence is how far an explanation can be trusted.
+type Confidence = diagnosis.Confidence
+
+// Hints are names that a missing entry may have had.
+//
+//	PodUIDs    []string
+//	Containers []string
+type Hints = diagnosis.Hints
 
 // Confidence: Certain is what chance would explain in one of 100,000 files, Likely
 // in one of 1,000.

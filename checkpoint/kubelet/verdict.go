@@ -5,22 +5,46 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
-type (
-	// State says whether the bytes are as they were written. A file in StateOK may
-	// still have findings of SeverityError: good bytes that say something impossible.
-	State = format.State
-	// Severity orders findings. Only SeverityError makes a file bad.
-	Severity = finding.Severity
-	// Outcome is what one kubelet does with a file.
-	Outcome = format.Outcome
-	// Finding is one thing worth saying of a file. Its Code is stable; Message and Hint
-	// are for people.
-	Finding = finding.Finding
-	// Checksum is one sum that a file stores, beside what it should be.
-	Checksum = format.Checksum
-	// Damage says where and how JSON decoding stopped.
-	Damage = format.Damage
-)
+// State says whether the bytes are as they were written. A file in StateOK may
+// still have findings of SeverityError: good bytes that say something impossible.
+type State = format.State
+
+// Severity orders findings. Only SeverityError makes a file bad.
+//
+//	func (Severity) Rank() int // for sorting
+type Severity = finding.Severity
+
+// Outcome is what one kubelet does with a file.
+type Outcome = format.Outcome
+
+// Finding is one thing worth saying of a file.
+//
+//	Code     string   // stable
+//	Severity Severity
+//	Path     string   // where in the file: "entries.POD.CONTAINER"
+//	Message  string   // for people
+//	Hint     string   // for people
+type Finding = finding.Finding
+
+// Checksum is one sum that a file stores, beside what it should be.
+//
+//	Field         string // JSON name of the stored sum
+//	Algorithm     string // "fnv32a-dump" or "crc32-ieee"
+//	TypeName      string // the Go type that the dump begins with; empty for CRC-32
+//	Stored        uint64
+//	Computed      uint64
+//	OK            bool
+//	Authoritative bool   // decides for the newest kubelet that reads the version
+type Checksum = format.Checksum
+
+// Damage says where and how JSON decoding stopped.
+//
+//	Reason string // DamageEmpty, DamageNUL, …
+//	Offset int64  // bytes before the fault
+//	Error  string // in the words of encoding/json of Go 1.26
+//
+//	func (*Damage) Finding(blob []byte) Finding
+type Damage = format.Damage
 
 // States of a file.
 const (
