@@ -2,14 +2,19 @@
 // wants of it: a line for each package as go test would print it, everything
 // that a failed test said, every skipped test with its reason, and the
 // numbers. It exits with 1 if anything failed or if no test ran at all.
+//
+// With -skips FILE, a skipped test fails too, unless a line of the file begins with
+// its package and name, as in "input.TestBlockDevice". That covers its subtests.
 package main
 
 import (
 	"bufio"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"io"
 	"os"
+	"path"
 	"strings"
 )
 
@@ -27,11 +32,18 @@ type tally struct {
 	said                    map[string][]string // package and test → its output
 	passed, failed, skipped int
 	skips                   []string
-	broken                  bool // a package failed, with or without a test
+	maySkip                 map[string]bool // nil: any test may
+	broken                  bool            // a package failed, with or without a test
 }
 
 func main() {
 	t := &tally{out: os.Stdout, said: make(map[string][]string)}
+	flag.Func("skips", "`file` that lists the tests that may be skipped", func(name string) error {
+		list, err := os.ReadFile(name)
+		t.allow(string(list))
+		return err
+	})
+	flag.Parse()
 	if err := t.read(os.Stdin); err != nil {
 		fmt.Fprintln(os.Stderr, "tally:", err)
 		os.Exit(1)
@@ -39,6 +51,24 @@ func main() {
 	if !t.close() {
 		os.Exit(1)
 	}
+}
+
+func (t *tally) allow(list string) {
+	t.maySkip = map[string]bool{}
+	for line := range strings.Lines(list) {
+		if words := strings.Fields(line); len(words) > 0 {
+			t.maySkip[words[0]] = true
+		}
+	}
+}
+
+func (t *tally) allowsSkip(e event) bool {
+	for name := path.Base(e.Package) + "." + e.Test; name != "."; name = path.Dir(name) {
+		if t.maySkip[name] {
+			return true
+		}
+	}
+	return t.maySkip == nil
 }
 
 func (t *tally) read(r io.Reader) error {
@@ -84,6 +114,10 @@ func (t *tally) add(e event) {
 		}
 	case "skip":
 		if e.Test != "" {
+			if !t.allowsSkip(e) {
+				t.broken = true
+				fmt.Fprintf(t.out, "FAIL: %s.%s was skipped, and is not on the list of skips\n", path.Base(e.Package), e.Test)
+			}
 			t.skipped++
 			t.skips = append(t.skips, fmt.Sprintf("%s (%s): %s", e.Test, e.Package, reason(t.said[key])))
 		}

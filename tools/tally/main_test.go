@@ -68,3 +68,20 @@ skipped TestB (p): needs root
 		})
 	}
 }
+
+func TestSkipList(t *testing.T) {
+	const in = `{"Action":"pass","Package":"m/p","Test":"TestA"}
+{"Action":"skip","Package":"m/p","Test":"TestB/xfs"}
+{"Action":"skip","Package":"m/untested"}
+`
+	for list, want := range map[string]bool{
+		"p.TestB needs root": true, "\np.TestB/xfs\n": true,
+		"": false, "# p.TestB": false, "q.TestB": false, "p.Test": false, "p.TestB/ext4": false,
+	} {
+		tl := &tally{out: new(strings.Builder), said: map[string][]string{}}
+		tl.allow(list)
+		if err := tl.read(strings.NewReader(in)); err != nil || tl.close() != want {
+			t.Errorf("list %q: error %v, want passing to be %t", list, err, want)
+		}
+	}
+}
