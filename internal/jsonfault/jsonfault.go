@@ -8,7 +8,7 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/oldjson"
+	kjson "sigs.k8s.io/json"
 )
 
 // Reason is the kind of a fault.
@@ -37,11 +37,12 @@ func Find(blob []byte) *Fault {
 	if json.Valid(blob) {
 		return nil
 	}
-	err := oldjson.Unmarshal(blob, new(json.RawMessage))
+	// This fork has the texts and offsets of Go 1.26 with every toolchain.
+	err := kjson.UnmarshalCaseSensitivePreserveInts(blob, new(json.RawMessage))
 	if err == nil {
 		return nil
 	}
-	read, _ := oldjson.SyntaxOffset(err)
+	_, read := kjson.SyntaxErrorOffset(err)
 	f := &Fault{Reason: Syntax, Offset: max(read-1, 0), Err: err}
 	switch {
 	case len(bytes.TrimSpace(blob)) == 0:

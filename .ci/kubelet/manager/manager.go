@@ -10,6 +10,8 @@ type (
 
 type impl struct{ store checkpoint.Store }
 
+var _ CheckpointManager = (*impl)(nil)
+
 func (i *impl) manager() CheckpointManager { return checkpoint.NewManager(i.store) }
 
 func (i *impl) CreateCheckpoint(key string, c Checkpoint) error {
