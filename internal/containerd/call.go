@@ -1,103 +1,101 @@
 package containerd
 
 import (
+	"bytes"
+	"cmp"
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strconv"
 )
 
-// Frames of HTTP/2 (RFC 9113) that one call meets, and their flags.
-const (
-	data         = 0x0
-	headers      = 0x1
-	resetStream  = 0x3
-	settings     = 0x4
-	ping         = 0x6
-	goAway       = 0x7
-	windowUpdate = 0x8
+// maxMessage bounds one record. It is also containerd's own default limit.
+const maxMessage = 16 << 20
 
-	endStream  = 0x1 // of data and headers
-	ack        = 0x1 // of settings and ping
-	endHeaders = 0x4
-	padded     = 0x8
-)
+// codes are the names of gRPC status codes, by number.
+var codes = []string{"OK", "Canceled", "Unknown", "InvalidArgument", "DeadlineExceeded", "NotFound", "AlreadyExists",
+	"PermissionDenied", "ResourceExhausted", "FailedPrecondition", "Aborted", "OutOfRange", "Unimplemented", "Internal",
+	"Unavailable", "DataLoss", "Unauthenticated"}
 
-// maxAnswer bounds what is read of an answer: 110 pods have some 5 MB. One frame may have
-// maxFrame, unless more is offered.
-const (
-	maxAnswer = 256 << 20
-	maxFrame  = 16 << 10
-)
-
-// call sends an empty message to a method of gRPC, and returns the message that comes
-// back. Extra is one more header.
-func call(conn io.ReadWriter, method string, extra ...string) ([]byte, error) {
-	const window = 1<<31 - 1 // all may come at once
-	size := binary.BigEndian.AppendUint32([]byte{0, 4}, window)
-	request := []byte("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
-	request = frame(request, settings, 0, 0, size)
-	request = frame(request, windowUpdate, 0, 0, binary.BigEndian.AppendUint32(nil, window-65535))
-	request = frame(request, headers, endHeaders, 1, fields(append([]string{":method", "POST", ":scheme", "http", ":path", method,
-		":authority", "containerd", "content-type", "application/grpc", "te", "trailers"}, extra...)))
-	request = frame(request, data, endStream, 1, make([]byte, 5)) // not compressed, and of no bytes
-	if _, err := conn.Write(request); err != nil {
-		return nil, err
+// stream calls a server-streaming gRPC method in the kubelet's namespace.
+func stream(ctx context.Context, socket, method string, request []byte, receive func(message []byte) error) error {
+	// The connection is closed here, as a transport keeps one that a failed call has left busy.
+	conn, err := new(net.Dialer).DialContext(ctx, "unix", socket)
+	if op := (*net.OpError)(nil); errors.As(err, &op) {
+		return op.Err // the caller knows the path as the node has it
+	} else if err != nil {
+		return err
 	}
-	var answer []byte
-	for head := make([]byte, 9); ; {
-		if _, err := io.ReadFull(conn, head); err != nil {
-			return nil, err
-		}
-		kind, flags := head[3], head[4]
-		payload := make([]byte, int(head[0])<<16|int(head[1])<<8|int(head[2]))
-		if len(payload) > maxFrame || len(answer) > maxAnswer {
-			return nil, errors.New("the answer is too large")
-		}
-		if _, err := io.ReadFull(conn, payload); err != nil {
-			return nil, err
-		}
-		var err error
+	defer conn.Close()
+	transport := &http.Transport{Protocols: new(http.Protocols), DisableCompression: true,
+		DialContext: func(context.Context, string, string) (net.Conn, error) { return conn, nil }}
+	transport.Protocols.SetUnencryptedHTTP2(true)
+
+	body := append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(request))), request...)
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://containerd"+method, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	req.Header = http.Header{"Content-Type": {"application/grpc"}, "Te": {"trailers"}, "Containerd-Namespace": {"k8s.io"}}
+	resp, err := transport.RoundTrip(req)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return fmt.Errorf("HTTP status %d", resp.StatusCode)
+	}
+	if err := messages(resp.Body, receive); err != nil {
+		return err
+	}
+	return status(resp)
+}
+
+// messages splits a gRPC body. A message is valid only during the call of receive.
+func messages(body io.Reader, receive func(message []byte) error) error {
+	var head [5]byte
+	var message bytes.Buffer
+	for {
+		_, err := io.ReadFull(body, head[:])
+		size := int64(binary.BigEndian.Uint32(head[1:]))
 		switch {
-		case kind == data && flags&padded != 0:
-			err = errors.New("the answer is padded")
-		case kind == data:
-			answer = append(answer, payload...)
-		case kind == resetStream, kind == goAway:
-			err = errors.New("the call was refused")
-		case (kind == settings || kind == ping) && flags&ack == 0:
-			if kind == settings {
-				payload = nil
-			}
-			_, err = conn.Write(frame(nil, kind, ack, 0, payload))
+		case err == io.EOF:
+			return nil
+		case err != nil:
+			return fmt.Errorf("truncated response: %w", err)
+		case head[0] != 0:
+			return errors.New("the response is compressed")
+		case size > maxMessage:
+			return fmt.Errorf("a record is larger than %d MiB", maxMessage>>20)
 		}
-		if err != nil {
-			return nil, err
+		message.Reset()
+		if _, err := io.CopyN(&message, body, size); err != nil {
+			return fmt.Errorf("truncated response: %w", err)
 		}
-		if (kind == data || kind == headers) && flags&endStream != 0 {
-			break
+		if err := receive(message.Bytes()); err != nil {
+			return err
 		}
 	}
-	if len(answer) < 5 || answer[0] != 0 || uint64(binary.BigEndian.Uint32(answer[1:])) != uint64(len(answer)-5) {
-		return nil, fmt.Errorf("no whole message came back from %s", method)
-	}
-	return answer[5:], nil
 }
 
-// frame appends a frame to buf.
-func frame(buf []byte, kind, flags byte, stream uint32, payload []byte) []byte {
-	buf = append(buf, byte(len(payload)>>16), byte(len(payload)>>8), byte(len(payload)), kind, flags)
-	return append(binary.BigEndian.AppendUint32(buf, stream), payload...)
-}
-
-// fields are headers in the simplest form of RFC 7541: each name and value in full. None
-// has more than 126 bytes.
-func fields(pairs []string) (block []byte) {
-	for i, text := range pairs {
-		if i%2 == 0 {
-			block = append(block, 0)
-		}
-		block = append(append(block, byte(len(text))), text...)
+// status is the result of a call. A response without messages has it in its headers.
+func status(resp *http.Response) error {
+	field := func(name string) string { return cmp.Or(resp.Trailer.Get(name), resp.Header.Get(name)) }
+	code, err := strconv.Atoi(field("Grpc-Status"))
+	if err != nil || code < 0 || code >= len(codes) {
+		return errors.New("the response has no valid gRPC status")
 	}
-	return block
+	if code == 0 {
+		return nil
+	}
+	text := field("Grpc-Message")
+	if decoded, err := url.PathUnescape(text); err == nil {
+		text = decoded
+	}
+	return fmt.Errorf("status %s: %.200q", codes[code], text)
 }

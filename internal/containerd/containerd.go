@@ -3,16 +3,16 @@
 // # What is promised
 //
 //   - It only reads, and waits no longer than its context.
+//   - A response that is incomplete or has an error status is an error, never a shorter list.
 //
 // # What is not
 //
-// It is no client for anything else. One call of gRPC needs 100 lines, and a client that
-// can do more would double the time in which ckpt starts.
+// It is no client for anything else: one call does not justify the gRPC modules.
 package containerd
 
 import (
 	"context"
-	"net"
+	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -20,30 +20,43 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// List returns the records of all containers that the kubelet has had made and that are
-// not removed yet. Socket is a path.
-func List(ctx context.Context, socket string) ([]running.Record, error) {
-	conn, err := new(net.Dialer).DialContext(ctx, "unix", socket)
+// podLabel is set by the kubelet on every container.
+const podLabel = "io.kubernetes.pod.uid"
+
+// maxKept bounds the redacted records of one call, which take some 500 bytes each.
+const maxKept = 16 << 20
+
+// List returns the redacted records of the containers of some pods, ended ones included.
+// Socket is a path, and pods are UIDs.
+func List(ctx context.Context, socket string, pods []string) (all []running.Record, err error) {
+	var filters []byte
+	for _, uid := range pods {
+		filters = protowire.AppendTag(filters, 1, protowire.BytesType)
+		filters = protowire.AppendString(filters, fmt.Sprintf("labels.%q==%q", podLabel, uid))
+	}
+	kept := 0
+	err = stream(ctx, socket, "/containerd.services.containers.v1.Containers/ListStream", filters, func(message []byte) error {
+		c, err := parse(message)
+		c.Spec = running.Redact(c.Spec)
+		if kept += 100 + len(c.Pod) + len(c.Spec); kept > maxKept {
+			return fmt.Errorf("more than %d MiB of records", maxKept>>20)
+		}
+		all = append(all, c)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	answer, err := call(conn, "/containerd.services.containers.v1.Containers/List", "containerd-namespace", "k8s.io")
-	if err != nil {
-		return nil, err
-	}
-	return parse(answer)
+	return all, nil
 }
 
-// parse reads a ListContainersResponse.
-func parse(message []byte) (all []running.Record, err error) {
+// parse reads a ListContainerMessage.
+func parse(message []byte) (c running.Record, err error) {
 	err = each(message, func(number protowire.Number, value []byte, _ uint64) error {
 		if number != 1 {
 			return nil
 		}
-		c := running.Record{Labels: map[string]string{}}
-		err := each(value, func(number protowire.Number, value []byte, _ uint64) error {
+		return each(value, func(number protowire.Number, value []byte, _ uint64) error {
 			switch number {
 			case 2:
 				var pair [3]string
@@ -53,7 +66,9 @@ func parse(message []byte) (all []running.Record, err error) {
 					}
 					return nil
 				})
-				c.Labels[pair[1]] = pair[2]
+				if pair[1] == podLabel {
+					c.Pod = pair[2]
+				}
 				return err
 			case 5:
 				return each(value, func(number protowire.Number, value []byte, _ uint64) error {
@@ -75,10 +90,8 @@ func parse(message []byte) (all []running.Record, err error) {
 			}
 			return nil
 		})
-		all = append(all, c)
-		return err
 	})
-	return all, err
+	return c, err
 }
 
 // each calls do with the fields of a message: those with a length as bytes, and

@@ -1,6 +1,9 @@
-package containerd_test
+package containerd
 
 import (
+	"bytes"
+	"context"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -9,50 +12,100 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/kubeckpt/ckpt/internal/containerd"
 )
 
-// serve answers at a socket as containerd does.
-func serve(t *testing.T, body []byte) (socket string) {
+// list asks a server that responds with handler.
+func list(ctx context.Context, t *testing.T, handler http.HandlerFunc) (specs []string, _ error) {
 	t.Helper()
-	socket = filepath.Join(t.TempDir(), "s")
+	socket := filepath.Join(t.TempDir(), "s")
 	l, err := net.Listen("unix", socket)
 	if err != nil {
 		t.Fatal(err)
 	}
 	s := &http.Server{Protocols: new(http.Protocols), Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		request, _ := io.ReadAll(r.Body)
-		if len(request) != 5 || r.URL.Path != "/containerd.services.containers.v1.Containers/List" || r.Header.Get("Containerd-Namespace") != "k8s.io" {
+		if !bytes.HasSuffix(request, []byte(`labels."io.kubernetes.pod.uid"=="pod-1"`)) || !strings.HasSuffix(r.URL.Path, "/ListStream") || r.Header.Get("Containerd-Namespace") != "k8s.io" {
 			t.Errorf("asked %s for %q", r.URL, request)
 		}
-		w.Header().Set("Trailer", "Grpc-Status")
-		_, _ = w.Write(body)
-		w.Header().Set("Grpc-Status", "0")
+		handler(w, r)
 	})}
 	s.Protocols.SetUnencryptedHTTP2(true)
 	go func() { _ = s.Serve(l) }()
-	t.Cleanup(func() { s.Close() })
-	return socket
+	defer s.Close()
+	all, err := List(ctx, socket, []string{"pod-1"})
+	for _, c := range all {
+		if c.Pod != "pod-1" || c.Created.UTC().Format(time.DateOnly) != "2026-12-25" {
+			t.Errorf("pod %q, created %v", c.Pod, c.Created)
+		}
+		specs = append(specs, string(c.Spec))
+	}
+	return specs, err
 }
 
-// What containerd 1.6.20 answered for two containers that ctr had made.
-func TestList(t *testing.T) {
-	answer, err := os.ReadFile("testdata/list")
+func respond(body []byte, status string) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) {
+		if body != nil {
+			w.Header().Set("Trailer", "Grpc-Status, Grpc-Message")
+			_, _ = w.Write(body)
+		}
+		w.Header().Set("Grpc-Status", status)
+		w.Header().Set("Grpc-Message", "too%20much")
+	}
+}
+
+// recorded is what containerd 1.6.20 sent for two containers that ctr had made.
+func recorded(t testing.TB) []byte {
+	body, err := os.ReadFile("testdata/stream")
 	if err != nil {
 		t.Fatal(err)
 	}
-	all, err := containerd.List(t.Context(), serve(t, answer))
-	if err != nil || len(all) != 2 {
-		t.Fatal(all, err)
+	return body
+}
+
+func TestList(t *testing.T) {
+	specs, err := list(t.Context(), t, respond(recorded(t), "0"))
+	if err != nil || len(specs) != 2 || !strings.Contains(specs[1], `"init"`) || !strings.Contains(specs[1], `"cpus":"2-3"`) || strings.Contains(specs[1], "secret") {
+		t.Error(specs, err)
 	}
-	c := all[1]
-	if c.Labels["io.kubernetes.container.name"] != "init" || !strings.Contains(string(c.Spec), `"cpus":"2-3"`) || c.Created.UTC().Format(time.DateTime) != "2026-12-21 04:26:44" {
-		t.Errorf("%v %s %v", c.Labels, c.Spec, c.Created)
+	if specs, err := list(t.Context(), t, respond(nil, "0")); err != nil || specs != nil {
+		t.Error("no containers:", specs, err)
 	}
-	for _, size := range []int{0, 4, 5, 100, len(answer) - 1} {
-		if all, err := containerd.List(t.Context(), serve(t, answer[:size])); err == nil {
-			t.Errorf("%d bytes: %v", size, all)
+}
+
+func TestErrors(t *testing.T) {
+	body := recorded(t)
+	for want, handler := range map[string]http.HandlerFunc{
+		`ResourceExhausted: "too much"`: respond(body, "8"),
+		"Unimplemented":                 respond(nil, "12"),
+		"no valid gRPC status":          respond(body, ""),
+		"truncated":                     respond(body[:4], "0"),
+		"truncated response":            respond(body[:len(body)-1], "0"),
+		"larger than 16 MiB":            respond([]byte{0, 255, 255, 255, 255}, "0"),
+		"HTTP status 404":               http.NotFound,
+	} {
+		if specs, err := list(t.Context(), t, handler); specs != nil || err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, %v; want %s", specs, err, want)
 		}
 	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	hang := func(_ http.ResponseWriter, r *http.Request) { cancel(); <-r.Context().Done() }
+	if _, err := list(ctx, t, hang); !errors.Is(err, context.Canceled) {
+		t.Error("a server that hangs:", err)
+	}
+}
+
+func FuzzResponse(f *testing.F) {
+	f.Add(recorded(f))
+	f.Fuzz(func(t *testing.T, body []byte) {
+		read := 0
+		err := messages(bytes.NewReader(body), func(message []byte) error {
+			read += 5 + len(message)
+			_, err := parse(message)
+			return err
+		})
+		if err == nil && read != len(body) {
+			t.Errorf("read %d of %d bytes without an error", read, len(body))
+		}
+	})
 }

@@ -5,12 +5,6 @@ import (
 	"time"
 )
 
-// live is a node as package running reads it.
-type live struct{ *reader }
-
-func (l live) Names(dir string) []string        { return l.names(dir) }
-func (l live) Read(path string) ([]byte, error) { return l.read(path) }
-
 // readBoot finds out when the machine was started.
 func (r *reader) readBoot() {
 	up, _ := r.read("/proc/uptime")

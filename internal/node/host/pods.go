@@ -2,23 +2,17 @@ package host
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"path"
-	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/containerd"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
-	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
 // names returns the names in a directory of the node; none if there is no such
@@ -26,36 +20,6 @@ import (
 func (r *reader) names(dir string) []string {
 	all, _ := r.files.Names(r.place(dir))
 	return all
-}
-
-// readRunning reads the pods that run.
-func (r *reader) readRunning(ctx context.Context) {
-	switch alive, err := running.Alive(live{r}); {
-	case err != nil:
-		r.Gaps.Add(gap.Cgroups, "", err)
-	case !alive:
-		r.Running = new(preflight.Running)
-	case running.Listed(live{r}):
-		pods := running.Pods(live{r}, r.Dir, func() []running.Record { return r.askContainerd(ctx) })
-		r.Running = &preflight.Running{Alive: true, Pods: pods, Kubelet: r.Kubelet.Running}
-	default:
-		r.Gaps.Add(gap.Pods, "", errors.New("containers run outside the cgroups of pods"))
-	}
-}
-
-// askContainerd returns the records of the containerd that answers first.
-func (r *reader) askContainerd(ctx context.Context) []running.Record {
-	if r.Archive != nil {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	for _, dir := range []string{"/run", "/run/k3s", "/run/k0s", "/var/snap/microk8s/common/run"} {
-		if all, err := containerd.List(ctx, filepath.Join("/", r.Root, dir, "containerd/containerd.sock")); err == nil {
-			return all
-		}
-	}
-	return nil
 }
 
 // readName finds out what kubectl calls the node.

@@ -1,7 +1,6 @@
 package preflight
 
 import (
-	"fmt"
 	"slices"
 
 	"k8s.io/utils/cpuset"
@@ -16,7 +15,10 @@ import (
 type Running struct {
 	// Alive is set if any pod runs. After a boot none does, so none can lose its CPUs or memory.
 	Alive bool
-	Pods  []running.Pod
+	// Pods are the Guaranteed pods, and Shared all others. Finished are the UIDs of pods that
+	// have a directory but no cgroup.
+	Pods, Shared []running.Pod
+	Finished     []string
 	// Kubelet: one runs as well, and knows better than the files what they have.
 	Kubelet bool
 
@@ -42,14 +44,16 @@ type Claims struct {
 	// that no pod may have to itself.
 	CPUs, Reserved cpuset.CPUSet
 
-	pool cpuset.CPUSet // which is left for all others
-	done []Claim       // see findDone
+	shared []cpuset.CPUSet // see findShared
+	pool   cpuset.CPUSet   // which is left for all others
+	done   []Claim         // see findDone
 }
 
 // Claim is what one container has to itself.
 type Claim struct {
 	Pod, Container string
 	Runs           bool // others have ended, but a kubelet keeps their entries
+	Restarts       bool // it has ended, and seems due to run again
 	CPUs           cpuset.CPUSet
 	Memory         []kubelet.Block
 	By             string // what says so
@@ -82,7 +86,7 @@ func (q *Question) Claims() *Claims {
 		if q.Running.claims == nil {
 			q.Running.claims = map[given]*Claims{}
 		}
-		q.Running.claims[g] = g.claims(q.Running.Pods)
+		q.Running.claims[g] = g.claims(q.Running.Pods, q.Running.Shared)
 	}
 	return q.Running.claims[g]
 }
@@ -95,7 +99,7 @@ type given struct {
 	allocated      *kubelet.AllocatedState
 }
 
-func (g given) claims(pods []running.Pod) *Claims {
+func (g given) claims(pods, shared []running.Pod) *Claims {
 	c := &Claims{}
 	c.CPUs, _ = cpuset.Parse(g.cpus)
 	c.Reserved, _ = cpuset.Parse(g.reserved)
@@ -114,6 +118,7 @@ func (g given) claims(pods []running.Pod) *Claims {
 	}
 	// With entries for only the containers of such a pod, a kubelet would never free what they list.
 	pods = slices.DeleteFunc(slices.Clone(pods), func(p running.Pod) bool { return g.wholePods && admitted[p.UID].PodLevelResources != nil })
+	c.findShared(pods, shared)
 	c.take(pods)
 	c.ended(pods, admitted)
 	if g.hugePages {
@@ -133,105 +138,6 @@ func (q *Question) Lists(st *kubelet.CPUState, c Claim) bool {
 func (c *Claims) doubt(pod, container, why string) {
 	if d := (Doubt{Pod: pod, Container: container, Why: why}); !slices.Contains(c.Doubts, d) {
 		c.Doubts = append(c.Doubts, d)
-	}
-}
-
-// take gives containers that run what they have. One that asks for whole CPUs may run in
-// the shared pool all the same.
-func (c *Claims) take(pods []running.Pod) {
-	type container struct {
-		Claim
-		asked int
-	}
-	var rest []container
-	var shared []cpuset.CPUSet // as containers see it that have no CPUs of their own
-	of := map[int]Claim{}
-	for _, pod := range pods {
-		for _, ctr := range pod.Containers {
-			if !ctr.Runs {
-				continue
-			}
-			claim := Claim{Pod: pod.UID, Container: ctr.Name, Runs: true, CPUs: ctr.CPUs, Memory: blocks(ctr), By: "cgroup"}
-			switch {
-			case ctr.Asked == 0:
-				claim.CPUs, shared = cpuset.New(), append(shared, ctr.CPUs)
-			case ctr.CPUs.Size() != ctr.Asked, !ctr.CPUs.IsSubsetOf(c.CPUs.Difference(c.Reserved)):
-				rest = append(rest, container{claim, ctr.Asked})
-				continue
-			}
-			for _, cpu := range claim.CPUs.List() {
-				if other, taken := of[cpu]; taken {
-					why := fmt.Sprintf("CPU %d belongs to two containers", cpu)
-					c.doubt(pod.UID, ctr.Name, why)
-					c.doubt(other.Pod, other.Container, why)
-				}
-				of[cpu] = claim
-			}
-			c.pool = c.pool.Difference(claim.CPUs)
-			c.All = append(c.All, claim)
-		}
-	}
-	for _, r := range rest {
-		reserved := !r.CPUs.Intersection(c.Reserved).IsEmpty()
-		switch alone := r.CPUs.Size() == r.asked; {
-		case r.CPUs.Equals(c.pool), slices.ContainsFunc(shared, r.CPUs.Equals), reserved && !alone, c.CPUs.IsEmpty() && !alone: // the last: policy none
-			r.CPUs = cpuset.New()
-		case r.CPUs.IsEmpty():
-			c.doubt(r.Pod, r.Container, "the cgroup of container "+r.Container+" has no cpuset")
-		case !alone:
-			c.doubt(r.Pod, r.Container, fmt.Sprintf("container %s runs on CPUs %s, but asked for %d", r.Container, r.CPUs, r.asked))
-			r.CPUs = cpuset.New()
-		}
-		c.All = append(c.All, r.Claim) // others have CPUs that were reserved, or went offline, since
-	}
-	c.All = slices.DeleteFunc(c.All, func(claim Claim) bool {
-		return slices.ContainsFunc(c.Doubts, func(d Doubt) bool { return d.Pod == claim.Pod && d.Container == claim.Container })
-	})
-}
-
-// ended gives containers that have ended the CPUs that they had, and their memory if they
-// will run again. Without an entry a kubelet would take others for them, and stop the pod if
-// there are none.
-func (c *Claims) ended(pods []running.Pod, admitted map[string]kubelet.PodResources) {
-	for _, pod := range pods {
-		own := cpuset.New()
-		for _, claim := range c.All {
-			if claim.Pod == pod.UID {
-				own = own.Union(claim.CPUs)
-			}
-		}
-		for _, ctr := range pod.Containers {
-			claim := Claim{Pod: pod.UID, Container: ctr.Name, CPUs: ctr.CPUs, By: "runtime record"}
-			doubt := func(why string) {
-				c.Doubts = append(c.Doubts, Doubt{pod.UID, ctr.Name, "container " + ctr.Name + " has ended, and " + why, CPUManagerState})
-			}
-			asked, listed := admitted[pod.UID].ContainerResources[ctr.Name]
-			switch {
-			case ctr.Runs:
-				continue
-			case ctr.Memory != nil: // its runtime knows it
-				if ctr.CPUs.Size() != ctr.Asked || !ctr.CPUs.Intersection(c.Reserved).IsEmpty() {
-					claim.CPUs = cpuset.New()
-				}
-				if ctr.Crashes {
-					claim.Memory = blocks(ctr)
-				}
-			case listed && wholeCPUs(asked, true) == 0:
-				continue
-			case admitted[pod.UID].ContainerResources != nil && !listed, !own.IsEmpty() && wholeCPUs(asked, true) > c.pool.Difference(c.Reserved).Size():
-				// An init container: up to 1.35 they are not listed, and any other would have left its CPUs free.
-				claim.CPUs, claim.By = own, "container of the same pod" // any CPUs will do
-			default:
-				doubt("its runtime does not say which CPUs it had")
-				continue
-			}
-			if !claim.CPUs.IsSubsetOf(c.pool.Union(own)) {
-				doubt("another pod has its CPUs now")
-			} else if !claim.CPUs.IsEmpty() || claim.Memory != nil {
-				c.pool, own = c.pool.Difference(claim.CPUs), own.Union(claim.CPUs)
-				c.All = append(c.All, claim)
-			}
-		}
 	}
 }
 

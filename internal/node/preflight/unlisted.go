@@ -165,7 +165,12 @@ func (a *adviser) bereft(file string, has func(Claim) bool, otherwise func() []H
 	if claims == nil {
 		return otherwise()
 	}
-	pods := a.proven(has)
+	var pods []Holder
+	for _, c := range claims.All {
+		if (c.Runs || c.Restarts) && has(c) {
+			pods = include(pods, c.Pod)
+		}
+	}
 	for _, d := range claims.Doubts {
 		if d.Concerns(file) {
 			pods = include(pods, d.Pod)

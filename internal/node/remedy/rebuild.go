@@ -1,7 +1,6 @@
 package remedy
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -76,7 +75,7 @@ func (p *planner) rebuildCPUs() *Step {
 	}
 	for _, c := range claims.All {
 		if !good || !p.q.Lists(old, c) {
-			missing = enter(c.Pod, c.Container, c.CPUs, c.By) && c.Runs || missing
+			missing = enter(c.Pod, c.Container, c.CPUs, c.By) && needed(c, good) || missing
 		}
 	}
 	if !missing {
@@ -96,6 +95,10 @@ func (p *planner) rebuildCPUs() *Step {
 	st.DefaultCPUSet = claims.CPUs.Difference(taken.Union(of(st.PodEntries))).String()
 	return p.rebuilt(s, &st)
 }
+
+// needed reports whether a file has to be rebuilt if it lacks a claim. An intact file may lack
+// an ended container because its pod is being deleted.
+func needed(c preflight.Claim, intact bool) bool { return c.Runs || c.Restarts && !intact }
 
 func add[V any](entries map[string]map[string]V, pod, container string, has V) {
 	if entries[pod] == nil {
@@ -124,21 +127,43 @@ func (p *planner) rebuildMemory() *Step {
 		st = *old
 	}
 	s := &Step{Does: Rebuild, Evidence: []Evidence{}}
-	entries := kubelet.ContainerMemory{}
+	was, entries, waiting := st.Entries, kubelet.ContainerMemory{}, []string{}
 	for _, pod := range p.q.Running.Pods { // an old copy also lists pods that are gone
-		if containers, listed := st.Entries[pod.UID]; listed {
+		if containers, listed := was[pod.UID]; listed && pod.Stopped {
+			waiting = append(waiting, pod.UID)
+		} else if listed {
 			entries[pod.UID] = maps.Clone(containers)
 		}
 	}
+	waiting = append(waiting, p.q.Running.Finished...) // or not started again since a reboot
+	st.Entries = entries
+	// enter reports whether the memory fits. That of running containers has to.
+	enter := func(pod, container string, memory []kubelet.Block, runs bool) bool {
+		if add(entries, pod, container, memory); runs {
+			return true
+		}
+		_, err := preflight.Book(p.q, &st)
+		if err != nil {
+			if delete(entries[pod], container); len(entries[pod]) == 0 {
+				delete(entries, pod)
+			}
+		}
+		return err == nil
+	}
 	missing := false
-	for _, c := range claims.All {
-		if c.Memory != nil && entries[c.Pod][c.Container] == nil {
-			add(entries, c.Pod, c.Container, c.Memory)
+	for _, c := range claims.All { // running containers come first
+		if c.Memory != nil && entries[c.Pod][c.Container] == nil && enter(c.Pod, c.Container, c.Memory, c.Runs) {
 			s.Evidence = append(s.Evidence, Evidence{c.Pod, c.Container, c.By})
-			missing = missing || c.Runs
+			missing = missing || needed(c, good)
 		}
 	}
-	st.Entries = entries
+	for _, pod := range waiting {
+		for _, name := range slices.Sorted(maps.Keys(was[pod])) {
+			if entries[pod][name] == nil {
+				enter(pod, name, was[pod][name], false)
+			}
+		}
+	}
 	booked, err := preflight.Book(p.q, &st)
 	if err != nil {
 		return nil
@@ -180,59 +205,4 @@ func (p *planner) rebuilt(s *Step, content any) (_ *Step) {
 	}
 	s.Basis = strings.Join(all, ", ")
 	return s
-}
-
-// prove says what a change costs by the containers that run, where they tell.
-func (p *planner) prove(c *Change) {
-	if p.alone || c.Idle || c.File != preflight.CPUManagerState && c.File != preflight.MemoryManagerState || !c.Lossy() && !c.Rebuilds() {
-		return
-	}
-	claims := p.q.Claims()
-	if claims == nil {
-		return
-	}
-	c.Loses, c.Unread = []preflight.Holder{}, false
-	lose := map[string]string{} // and why
-	content := content(c.File, c.New)
-	cpus, _ := content.(*kubelet.CPUState)
-	memory, _ := content.(*kubelet.MemoryState)
-	for _, claim := range claims.All {
-		if claim.Runs && (cpus != nil && !claim.CPUs.IsEmpty() && !set(cpus.Entries[claim.Pod][claim.Container]).Equals(claim.CPUs) ||
-			memory != nil && claim.Memory != nil && memory.Entries[claim.Pod][claim.Container] == nil) {
-			lose[claim.Pod] = ""
-		}
-	}
-	before := p.judge(c.File, c.Old)
-	for _, d := range claims.Doubts {
-		if !d.Concerns(c.File) {
-			continue
-		}
-		// Only the kubelet's own file proves that the entries of a pod are complete.
-		if !lists(content, d) || d.Container == "" && (before.State != kubelet.StateOK || !lists(before.Content, d)) {
-			lose[d.Pod] = cmp.Or(lose[d.Pod], d.Why)
-		}
-	}
-	for _, pod := range slices.Sorted(maps.Keys(lose)) {
-		c.Loses = append(c.Loses, preflight.Holder{Pod: pod, Why: lose[pod]})
-	}
-	if last := &c.Steps[len(c.Steps)-1]; !c.Lossy() && last.Does != Rebuild {
-		last.Basis = "no container that runs loses anything"
-	}
-}
-
-// lists reports whether a file has an entry for what is in doubt.
-func lists(content any, d preflight.Doubt) bool {
-	switch st := content.(type) {
-	case *kubelet.CPUState:
-		return entered(st.Entries[d.Pod], d.Container)
-	case *kubelet.MemoryState:
-		return entered(st.Entries[d.Pod], d.Container)
-	}
-	return false
-}
-
-// entered reports whether a container has an entry; "": any of the pod.
-func entered[V any](containers map[string]V, name string) bool {
-	_, has := containers[name]
-	return has || name == "" && len(containers) > 0
 }

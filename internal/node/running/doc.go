@@ -1,15 +1,19 @@
-// Package running finds out which containers run on a node, and what each has to
-// itself: the facts that a lost cpu_manager_state or memory_manager_state held.
+// Package running finds out which containers run on a node, and on which CPUs and NUMA
+// nodes: the facts that cpu_manager_state and memory_manager_state record.
 //
 // # What is promised
 //
-//   - What runs is told by the kubelet's cgroups, of version 1 and 2, whichever driver
-//     made them. The records of containerd and CRI-O only add names and requests.
-//   - A container of which something is not known is not left out: its pod says why.
+//   - Cgroups tell what runs, in version 1 and 2 and with either driver, also if the kubelet
+//     and the runtime use different ones. The records of containerd and CRI-O add names and
+//     requests.
+//   - A node is idle only if all its cgroups are visible, none belongs to a pod, and no
+//     runtime has a task.
+//   - Evidence that is unreadable, or missing although other evidence refers to it, is
+//     reported: by the pod that it concerns, or else for the node.
 //
 // # What is not
 //
-//   - Only pods of the class Guaranteed are read. The static policies give nothing to
-//     others.
+//   - Ended containers are read only for Guaranteed pods. The static policies assign
+//     nothing to others.
 //   - CPUs and memory that a pod has as a whole are in no cgroup of a container.
 package running

@@ -1,8 +1,12 @@
 package running_test
 
 import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -15,153 +19,271 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// node is the files of a node, by path.
-type node map[string]string
+const (
+	db      = "922acc1f-d886-5cc8-b44f-9ca08bae216a"
+	static  = "ad5f3b3cf6b8e0b1a7a3c0a3ed1e2b11" // a pod from a file has a hash for a UID
+	web     = "bbbbbbbb-d886-5cc8-b44f-9ca08bae216a"
+	tasks   = "/run/containerd/io.containerd.runtime.v2.task/k8s.io/"
+	overlay = "/containers/storage/overlay-containers/"
+)
 
-func (n node) Read(path string) ([]byte, error) {
-	text, ok := n[path]
-	if !ok {
-		return nil, fs.ErrNotExist
-	}
-	return []byte(text), nil
+var sets = cmp.Transformer("text", cpuset.CPUSet.String)
+
+// layout is how a kubelet and a runtime arrange cgroups.
+type layout struct {
+	v1, systemd, crio bool
+	beside            string // where containers are if only the kubelet uses the systemd driver
 }
 
-func (n node) Names(dir string) (names []string) {
-	for file := range n {
+var layouts = []layout{{v1: true}, {}, {systemd: true}, {systemd: true, crio: true}, {v1: true, systemd: true, beside: "/"},
+	{systemd: true, beside: "/system.slice"}, {systemd: true, beside: "/system.slice/containerd.service"}}
+
+type node struct {
+	layout
+	files   map[string]string
+	denied  string           // a path that cannot be read, with all below it
+	records []running.Record // of containerd
+	down    error            // its answer instead
+	asked   []string
+}
+
+func below(file, dir string) bool { return dir != "" && strings.HasPrefix(file+"/", dir+"/") }
+
+func (n *node) Read(file string) ([]byte, time.Time, error) {
+	text, ok := n.files[file]
+	switch {
+	case below(file, n.denied):
+		return nil, time.Time{}, fs.ErrPermission
+	case !ok:
+		return nil, time.Time{}, running.ErrMissing
+	}
+	return []byte(text), time.Time{}, nil
+}
+
+func (n *node) Names(dir string) (names []string, _ error) {
+	for file := range n.files {
 		if rest, ok := strings.CutPrefix(file, dir+"/"); ok {
 			name, _, _ := strings.Cut(rest, "/")
 			names = append(names, name)
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
-const (
-	uid    = "922acc1f-d886-5cc8-b44f-9ca08bae216a"
-	static = "5d5f3b3cf6b8e0b1a7a3c0a3ed1e2b11" // a pod from a file has a hash for a UID
-)
-
-var pause, app, helper = id("a"), id("b"), id("c")
-
-func id(digit string) string { return strings.Repeat(digit, 64) }
-
-// containerd and crio are records of a container that asked for two CPUs, or of a
-// sandbox if name is empty.
-func containerd(name string) string {
-	if name == "" {
-		return `{"annotations":{"io.kubernetes.cri.container-type":"sandbox"}}`
+	switch {
+	case below(dir, n.denied):
+		return nil, fs.ErrPermission
+	case names == nil:
+		return nil, running.ErrMissing
 	}
-	return fmt.Sprintf(`{"annotations":{"io.kubernetes.cri.container-type":"container","io.kubernetes.cri.container-name":%q},%s}`, name, resources)
+	slices.Sort(names)
+	return slices.Compact(names), nil
 }
 
-func crio(name string) string {
-	return fmt.Sprintf(`{"annotations":{"io.kubernetes.cri-o.ContainerType":"container","io.kubernetes.cri-o.Labels":%q},%s}`,
-		fmt.Sprintf(`{"io.kubernetes.container.name":%q,"io.kubernetes.pod.uid":%q}`, name, uid), resources)
+func (n *node) observe() running.Observation {
+	return running.Read(running.Source{Files: n, StateDir: "/k", Containerd: []string{"/run/containerd"},
+		Ask: func(pods []string) ([]running.Record, error) {
+			n.asked = pods
+			return n.records, n.down
+		}})
 }
 
-func nothing() []running.Record { return nil }
+func (n *node) top() string {
+	if n.v1 {
+		return "/sys/fs/cgroup/cpuset"
+	}
+	return "/sys/fs/cgroup"
+}
 
-const resources = `"linux":{"resources":{"cpu":{"shares":2048,"quota":0,"cpus":"2-3","mems":"0"},"memory":{"limit":1073741824},
-	"hugepageLimits":[{"pageSize":"2MB","limit":4194304},{"pageSize":"1GB","limit":0}]}}`
+// cgroup makes one, and all above it.
+func (n *node) cgroup(dir, procs string) {
+	n.files[dir+"/cgroup.procs"] = procs
+	for ; dir != n.top(); dir = path.Dir(dir) {
+		n.files[dir+"/cgroup.procs"] += ""
+		if events := dir + "/cgroup.events"; !n.v1 && n.files[events] != "populated 1\n" {
+			n.files[events] = fmt.Sprintf("populated %d\n", min(len(procs), 1))
+		}
+	}
+}
 
-func TestPods(t *testing.T) {
-	want := running.Pod{UID: uid, Containers: []running.Container{
-		{Name: "app", Runs: true, CPUs: cpuset.New(4, 5), Asked: 2, NUMANodes: []int{0}, Memory: map[string]uint64{"memory": 1 << 30, "hugepages-2Mi": 4 << 20}},
-		{Name: "init"},
-	}, HugePages: map[string]uint64{"hugepages-2Mi": 4 << 20}}
-	const ended = "/var/lib/kubelet/pods/" + uid + "/containers/init/0a1b2c3d"
-	for name, files := range map[string]node{
-		"cgroup v1, containerd": {
-			ended: "",
-			"/sys/fs/cgroup/cpuset/kubepods/cgroup.procs":                                         "",
-			"/sys/fs/cgroup/cpuset/kubepods/pod" + uid + "/" + pause + "/cgroup.procs":            "11\n",
-			"/sys/fs/cgroup/cpuset/kubepods/pod" + uid + "/" + app + "/cgroup.procs":              "12\n",
-			"/sys/fs/cgroup/cpuset/kubepods/pod" + uid + "/" + app + "/cpuset.cpus":               "4-5\n",
-			"/sys/fs/cgroup/cpuset/kubepods/pod" + uid + "/cgroup.procs":                          "",
-			"/sys/fs/cgroup/hugetlb/kubepods/pod" + uid + "/hugetlb.2MB.limit_in_bytes":           "4194304\n",
-			"/sys/fs/cgroup/cpuset/kubepods/pod" + static + "/cgroup.procs":                       "", // has ended
-			"/sys/fs/cgroup/cpuset/kubepods/burstable/pod" + static + "/" + app + "/cgroup.procs": "13",
-			"/run/containerd/io.containerd.runtime.v2.task/k8s.io/" + pause + "/config.json":      containerd(""),
-			"/run/containerd/io.containerd.runtime.v2.task/k8s.io/" + app + "/config.json":        containerd("app"),
-		},
-		"cgroup v2, systemd, CRI-O and crun": {
-			ended:                                                                            "",
-			"/sys/fs/cgroup/cgroup.controllers":                                              "cpuset cpu",
-			path.Dir(systemd) + "/cgroup.events":                                             "populated 1\n",
-			systemd + "/cgroup.events":                                                       "populated 1\nfrozen 0\n",
-			systemd + "/hugetlb.2MB.max":                                                     "4194304\n",
-			systemd + "/crio-" + app + ".scope/cgroup.events":                                "populated 1\n",
-			systemd + "/crio-" + app + ".scope/cpuset.cpus":                                  "\n",
-			systemd + "/crio-" + app + ".scope/container/cpuset.cpus":                        "4-5\n",
-			systemd + "/crio-" + helper + ".scope/cgroup.events":                             "populated 0\n",
-			systemd + "/crio-conmon-" + app + ".scope/cgroup.events":                         "populated 1\n",
-			"/run/containers/storage/overlay-containers/" + app + "/userdata/config.json":    crio("app"),
-			"/run/containers/storage/overlay-containers/" + helper + "/userdata/config.json": crio("helper"),
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff([]running.Pod{want}, running.Pods(files, "/var/lib/kubelet", nothing), cmp.Comparer(cpuset.CPUSet.Equals)); diff != "" {
-				t.Error(diff)
+func id(pod, name string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(pod+name))) }
+
+// add adds a container that was created on CPUs 2-3. It runs on cpus; "": it has ended. A
+// sandbox has no name.
+func (n *node) add(pod, name, cpus string) {
+	id, parts := id(pod, name), []string{"kubelet", "kubepods", "pod" + pod}
+	if pod == web {
+		parts = slices.Insert(parts, 2, "burstable")
+	}
+	dir := path.Join(n.top(), path.Join(parts...))
+	own, cgroupsPath := dir+"/"+id, "/"+path.Join(parts...)+"/"+id
+	if n.systemd {
+		dir, parts[len(parts)-1] = n.top(), "pod"+strings.ReplaceAll(pod, "-", "_")
+		for i := range parts {
+			dir += "/" + strings.Join(parts[:i+1], "-") + ".slice"
+		}
+		own, cgroupsPath = dir+"/cri-containerd-"+id+".scope", path.Base(dir)+":cri-containerd:"+id
+	}
+	n.cgroup(dir, "")
+	if n.v1 {
+		n.files[strings.Replace(dir, "cpuset", "hugetlb", 1)+"/hugetlb.2MB.limit_in_bytes"] = "4194304\n"
+	} else {
+		n.files[dir+"/hugetlb.2MB.max"] = "4194304\n"
+	}
+	kind := "sandbox"
+	if name != "" {
+		kind = "container"
+		n.files["/k/pods/"+pod+"/containers/"+name+"/0"], n.files["/var/log/pods/a_b_"+pod+"/"+name+"/0.log"] = "", ""
+	}
+	notes := fmt.Sprintf(`"io.kubernetes.cri.container-type":%q,"io.kubernetes.cri.container-name":%q`, kind, name)
+	if n.crio {
+		notes = fmt.Sprintf(`"io.kubernetes.cri-o.ContainerType":%q,"io.kubernetes.cri-o.Labels":%q`, kind,
+			fmt.Sprintf(`{"io.kubernetes.container.name":%q,"io.kubernetes.pod.uid":%q}`, name, pod))
+	}
+	spec := fmt.Sprintf(`{"annotations":{%s},"linux":{"cgroupsPath":%q,"resources":{"cpu":{"shares":2048,"cpus":"2-3","mems":"0"},
+		"memory":{"limit":1024},"hugepageLimits":[{"pageSize":"2MB","limit":4194304},{"pageSize":"1GB","limit":0}]}}}`, notes, cgroupsPath)
+	state := "/var/lib" + overlay + id + "/userdata/state.json"
+	if n.crio {
+		n.files["/run"+overlay+id+"/userdata/config.json"], n.files["/var/lib"+overlay+id+"/userdata/config.json"] = spec, spec
+		n.files[state] = `{"status":"stopped"}`
+	} else {
+		n.records = append(n.records, running.Record{Pod: pod, Spec: []byte(spec)})
+	}
+	switch {
+	case cpus == "", n.crio && name == "":
+		return
+	case n.crio: // with crun
+		n.cgroup(dir+"/crio-conmon-"+id+".scope", "8\n")
+		n.files[state], n.files[dir+"/crio-"+id+".scope/cpuset.cpus"] = `{"status":"running"}`, "\n"
+		own = dir + "/crio-" + id + ".scope/container"
+	case n.beside != "":
+		own = path.Join(n.top(), n.beside, cgroupsPath)
+		fallthrough
+	default:
+		n.files[tasks+id+"/config.json"] = spec
+	}
+	n.cgroup(own, "9\n")
+	n.files[own+"/cpuset.cpus"], n.files[own+"/cpuset.mems"] = cpus+"\n", "1\n"
+}
+
+func newNode(l layout) *node {
+	n := &node{layout: l, files: map[string]string{"/k/pods/job/etc-hosts": ""}}
+	n.files[n.top()+"/cgroup.procs"], n.files[n.top()+"/cgroup.controllers"] = "2\n", ""
+	for pod, cpus := range map[string]string{db: "4-5", static: "6-7", web: "0-1"} {
+		n.add(pod, "", "0-7")
+		n.add(pod, "app", cpus)
+	}
+	n.add(db, "init", "")
+	return n
+}
+
+func TestRead(t *testing.T) {
+	memory := map[string]uint64{"memory": 1024, "hugepages-2Mi": 4 << 20}
+	want := running.Pod{UID: db, HugePages: map[string]uint64{"hugepages-2Mi": 4 << 20}, Containers: []running.Container{
+		{Name: "app", Runs: true, CPUs: cpuset.New(4, 5), InitialCPUs: cpuset.New(2, 3), EffectiveMems: cpuset.New(1), Asked: 2, NUMANodes: []int{0}, Memory: memory},
+		{Name: "init", CPUs: cpuset.New(2, 3), Asked: 2, NUMANodes: []int{0}, Memory: memory},
+	}}
+	for _, l := range layouts {
+		n := newNode(l)
+		o := n.observe()
+		if len(o.Pods) != 2 || len(o.Shared) != 1 || len(o.Shared[0].Containers) != 1 || o.NoRecords != "" || !slices.Equal(o.Finished, []string{"job"}) {
+			t.Fatalf("%+v: %+v", l, o)
+		}
+		if diff := cmp.Diff(want, o.Pods[0], sets); diff != "" {
+			t.Errorf("%+v: %s", l, diff)
+		}
+		if slices.Equal(n.asked, []string{db}) == l.crio {
+			t.Errorf("%+v: containerd was asked for %v", l, n.asked)
+		}
+		var stored running.Observation
+		blob, err := json.Marshal(o)
+		if err = errors.Join(err, json.Unmarshal(blob, &stored)); err != nil || !cmp.Equal(o, stored, sets) {
+			t.Errorf("%+v: as JSON: %v %s", l, err, cmp.Diff(o, stored, sets))
+		}
+	}
+}
+
+// Whichever file or directory is missing or unreadable, each pod is as before, or something says
+// that it may not be.
+func TestLessEvidence(t *testing.T) {
+	for _, l := range layouts {
+		whole := newNode(l)
+		want, paths := whole.observe(), map[string]bool{}
+		for file := range whole.files {
+			for ; file != "/"; file = path.Dir(file) {
+				paths[file] = true
 			}
-			if alive, err := running.Alive(files); !alive || err != nil {
-				t.Error("nothing is alive", err)
-			}
-			for file := range files {
-				if base := path.Base(file); base == "cgroup.procs" || base == "cgroup.events" {
-					files[file] = ""
+		}
+		for lost := range paths {
+			missing, unreadable := newNode(l), newNode(l)
+			maps.DeleteFunc(missing.files, func(file, _ string) bool { return below(file, lost) })
+			unreadable.denied = lost
+			for _, n := range []*node{missing, unreadable} {
+				o := n.observe()
+				if o.Incomplete == "" && !slices.EqualFunc(slices.Concat(want.Pods, want.Shared), slices.Concat(o.Pods, o.Shared), accounted) {
+					t.Errorf("%+v without %s (unreadable: %t): %+v", l, lost, n == unreadable, o)
 				}
 			}
-			if alive, _ := running.Alive(files); alive || running.Pods(files, "/var/lib/kubelet", nothing) != nil {
-				t.Error("alive without a process")
-			}
-		})
+		}
 	}
 }
 
-var systemd = "/sys/fs/cgroup/kubelet.slice/kubelet-kubepods.slice/kubelet-kubepods-pod" + strings.ReplaceAll(uid, "-", "_") + ".slice"
+func accounted(want, got running.Pod) bool {
+	return want.UID == got.UID && !got.Stopped && (got.Unknown != "" || slices.EqualFunc(want.Containers, got.Containers, func(a, b running.Container) bool {
+		return a.Name == b.Name && a.Runs == b.Runs && (b.Memory == nil || a.CPUs.Equals(b.CPUs))
+	}))
+}
 
-// A container about which something is not known makes its pod unknown.
-func TestUnknown(t *testing.T) {
-	const at = "/run/containerd/io.containerd.runtime.v2.task/k8s.io/"
+func TestBadRecord(t *testing.T) {
 	for record, want := range map[string]string{
-		"":                "no record",
-		"{":               "cannot be read",
-		`{}`:              "no name",
-		containerd("app"): "no set of CPUs",
+		"{":  "cannot be read",
+		`{}`: "no name",
+		`{"annotations":{"io.kubernetes.cri.container-name":"app"},"linux":{"resources":{"cpu":{"cpus":"0-999999"}}}}`: "no set of CPUs",
 	} {
-		files := node{systemd + "/cgroup.events": "populated 1", systemd + "/cri-containerd-" + app + ".scope/cgroup.events": "populated 1",
-			systemd + "/cri-containerd-" + app + ".scope/cpuset.cpus": "", systemd + "/cri-containerd-" + app + ".scope/container/cpuset.cpus": "0-999999"}
-		if record != "" {
-			files[at+app+"/config.json"] = record
-		}
-		pods := running.Pods(files, "/var/lib/kubelet", nothing)
-		if len(pods) != 1 || !strings.Contains(pods[0].Unknown, want) {
-			t.Errorf("%s: %+v, want %q", record, pods, want)
+		n := newNode(layout{})
+		n.files[tasks+id(db, "app")+"/config.json"] = record
+		if got := n.observe().Pods[0].Unknown; !strings.Contains(got, want) {
+			t.Errorf("%s: %q, want %q", record, got, want)
 		}
 	}
 }
 
-// Of containers that have ended, their runtime keeps the last record.
 func TestEnded(t *testing.T) {
-	record := func(cpus string, minute int) running.Record {
-		return running.Record{Labels: map[string]string{"io.kubernetes.pod.uid": uid}, Created: time.Date(2026, 12, 1, 8, minute, 0, 0, time.UTC),
-			Spec: []byte(strings.Replace(containerd("init"), "2-3", cpus, 1))}
+	n := newNode(layout{})
+	ended := func() running.Container { return n.observe().Pods[0].Containers[1] }
+	newer := n.records[len(n.records)-1]
+	newer.Spec, newer.Created = []byte(strings.Replace(string(newer.Spec), `"2-3"`, `"8-9"`, 1)), time.Unix(1, 0)
+	if n.records = slices.Insert(n.records, 0, newer); ended().CPUs.String() != "8-9" {
+		t.Errorf("not the newest record: %+v", ended())
 	}
-	const userdata = "/var/lib/containers/storage/overlay-containers/"
-	files := node{
-		systemd + "/cgroup.events":                                   "populated 1",
-		"/var/lib/kubelet/pods/" + uid + "/containers/init/0a1b2c3d": "",
-		"/var/lib/kubelet/pods/" + uid + "/containers/log/0a1b2c3d":  "",
-		userdata + app + "/userdata/config.json":                     crio("log"),
+	if n.files["/k/pods/"+db+"/containers/init/1"] = ""; !ended().Crashes {
+		t.Error("a container that alone was started twice is not in a crash loop")
 	}
-	pods := running.Pods(files, "/var/lib/kubelet", func() []running.Record { return []running.Record{record("6-7", 2), record("4-5", 1)} })
-	if len(pods) != 1 || len(pods[0].Containers) != 2 {
-		t.Fatalf("%+v", pods)
+	if n.files["/k/pods/"+db+"/containers/app/1"] = ""; ended().Crashes {
+		t.Error("a reboot is taken for a crash loop")
 	}
-	for i, want := range []string{"6-7", "2-3"} {
-		if c := pods[0].Containers[i]; c.Runs || c.CPUs.String() != want || c.Asked != 2 {
-			t.Errorf("%+v, want CPUs %s", c, want)
+	if n.records, n.down = nil, errors.New("refused"); n.observe().NoRecords != "refused" || ended().Memory != nil {
+		t.Errorf("containerd is down: %+v", n.observe())
+	}
+}
+
+func TestPodWithoutProcess(t *testing.T) {
+	n := newNode(layout{systemd: true, crio: true})
+	n.add("0", "app", "")
+	if p := n.observe().Pods[0]; !p.Stopped || p.Unknown != "" || len(p.Containers) != 1 || !p.Containers[0].Crashes || p.Containers[0].Asked != 2 {
+		t.Errorf("%+v", p)
+	}
+}
+
+// Redacting a record changes nothing that is read of it.
+func FuzzRecord(f *testing.F) {
+	file := tasks + id(db, "app") + "/config.json"
+	f.Add(newNode(layout{}).files[file])
+	f.Add(newNode(layouts[3]).files["/run"+overlay+id(db, "app")+"/userdata/config.json"])
+	f.Fuzz(func(t *testing.T, record string) {
+		n := newNode(layout{})
+		n.files[file] = record
+		want := n.observe().Pods[0].Containers
+		n.files[file] = string(running.Redact([]byte(record)))
+		if diff := cmp.Diff(want, n.observe().Pods[0].Containers, sets); diff != "" {
+			t.Error(diff)
 		}
-	}
+	})
 }

@@ -1,0 +1,119 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"time"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/containerd"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// nodeFiles is a node as package running reads it.
+type nodeFiles struct{ *reader }
+
+func (n nodeFiles) Names(dir string) ([]string, error) {
+	names, err := n.files.Names(n.place(dir))
+	if Missing(err) {
+		err = running.ErrMissing
+	}
+	return names, err
+}
+
+func (n nodeFiles) Read(file string) ([]byte, time.Time, error) {
+	c, err := n.files.ReadFile(n.place(file), nil)
+	if Missing(err) {
+		err = fmt.Errorf("%s %w", path.Base(file), running.ErrMissing)
+	}
+	return c.Bytes, c.Written, err
+}
+
+// readRunning reads the pods that run.
+func (r *reader) readRunning(ctx context.Context) {
+	o := r.observe(ctx)
+	// A container that starts or ends has a record without a cgroup for a moment.
+	for retry := 0; retry < 3 && r.Kubelet.Running && o.Incomplete == "" && o.NoRecords == "" && r.gapsOf(o).Has(gap.Pods) && ctx.Err() == nil; retry++ {
+		time.Sleep(100 * time.Millisecond << retry)
+		o = r.observe(ctx)
+	}
+	r.Gaps = append(r.Gaps, r.gapsOf(o)...)
+	if o.Incomplete == "" {
+		r.Running = &preflight.Running{Alive: o.Busy, Pods: o.Pods, Shared: o.Shared, Finished: o.Finished, Kubelet: r.Kubelet.Running}
+	}
+}
+
+var containerdDirs = []string{"/run/containerd", "/run/k3s/containerd", "/run/k0s/containerd", "/var/snap/microk8s/common/run/containerd"}
+
+// observe reads cgroups and the records of the runtime.
+func (r *reader) observe(ctx context.Context) running.Observation {
+	return running.Read(running.Source{Files: nodeFiles{r}, StateDir: r.Dir, Containerd: containerdDirs,
+		Ask: func(pods []string) ([]running.Record, error) { return r.askContainerd(ctx, pods) }})
+}
+
+func (r *reader) gapsOf(o running.Observation) (gaps gap.List) {
+	switch {
+	case o.Incomplete == "":
+	case o.NoTrace || r.Bare:
+		gaps.Add(gap.Cgroups, "", errors.New(o.Incomplete))
+	case o.Busy:
+		gaps.Add(gap.Pods, "", errors.New("pods are running, but "+o.Incomplete))
+	default:
+		gaps.Add(gap.Pods, "", errors.New(o.Incomplete))
+	}
+	if o.NoRecords != "" {
+		gaps.Add(gap.Runtime, "", errors.New(o.NoRecords))
+	}
+	for _, pod := range o.Pods {
+		if pod.Unknown == "" {
+			continue
+		}
+		part := gap.Pods
+		if r.Kubelet.Running && r.assigned(pod.UID) { // a running kubelet vouches for its entries
+			part = gap.Runtime
+		}
+		if !gaps.Has(part) {
+			gaps.Add(part, "", fmt.Errorf("pod %s: %s", cmp.Or(r.PodName(pod.UID), pod.UID), pod.Unknown))
+		}
+	}
+	return gaps
+}
+
+// assigned reports whether the state files have entries for a Guaranteed pod.
+func (r *reader) assigned(uid string) bool {
+	if st, ok := r.Content(preflight.MemoryManagerState).(*kubelet.MemoryState); ok && st.PolicyName == "Static" {
+		return st.Entries[uid] != nil
+	}
+	st, ok := r.Content(preflight.CPUManagerState).(*kubelet.CPUState)
+	return ok && st.Entries[uid] != nil
+}
+
+// runtimeTimeout is how long containerd may take.
+const runtimeTimeout = 5 * time.Second
+
+// askContainerd returns containerd's records of some pods.
+func (r *reader) askContainerd(ctx context.Context, pods []string) ([]running.Record, error) {
+	ctx, cancel := context.WithTimeout(ctx, runtimeTimeout)
+	defer cancel()
+	for _, dir := range containerdDirs {
+		socket := dir + "/containerd.sock"
+		if _, err := r.files.Stat(r.place(socket)); Missing(err) || r.Archive != nil {
+			continue
+		}
+		var records []running.Record
+		resolved, err := r.files.Resolve(r.place(socket))
+		if err == nil {
+			records, err = containerd.List(ctx, resolved, pods)
+		}
+		if err != nil {
+			err = fmt.Errorf("containerd could not be asked at %s: %w", socket, err)
+		}
+		return records, err
+	}
+	return nil, errors.New("containerd could not be asked: its socket was not found")
+}

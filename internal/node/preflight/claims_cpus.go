@@ -1,0 +1,185 @@
+package preflight
+
+import (
+	"fmt"
+	"slices"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// findShared notes the cpusets of the running containers that cannot have exclusive CPUs. They
+// show where the shared pool is.
+func (c *Claims) findShared(guaranteed, others []running.Pod) {
+	for i, pod := range slices.Concat(guaranteed, others) {
+		for _, ctr := range pod.Containers {
+			if ctr.Runs && (ctr.Asked == 0 || i >= len(guaranteed)) && !c.isShared(ctr.CPUs) {
+				c.shared = append(c.shared, ctr.CPUs)
+			}
+		}
+	}
+}
+
+func (c *Claims) isShared(cpus cpuset.CPUSet) bool { return slices.ContainsFunc(c.shared, cpus.Equals) }
+
+// assignable reports whether a kubelet could have assigned cpus for a request.
+func (c *Claims) assignable(cpus cpuset.CPUSet, asked int) bool {
+	return cpus.Size() == asked && cpus.IsSubsetOf(c.CPUs) && cpus.Intersection(c.Reserved).IsEmpty()
+}
+
+// take gives running containers what they have. One that asks for whole CPUs may run in
+// the shared pool all the same.
+func (c *Claims) take(pods []running.Pod) {
+	unclear := map[int]running.Container{} // by index in c.All
+	owner := map[int]Claim{}
+	strict := !c.Reserved.IsSubsetOf(c.CPUs) // then no reserved CPU gives the shared pool away
+	for _, pod := range pods {
+		for _, ctr := range pod.Containers {
+			if !ctr.Runs {
+				continue
+			}
+			claim := Claim{Pod: pod.UID, Container: ctr.Name, Runs: true, Memory: blocks(ctr), By: "cgroup"}
+			switch {
+			case ctr.Asked == 0:
+			case !c.assignable(ctr.CPUs, ctr.Asked):
+				unclear[len(c.All)] = ctr
+			case strict && !ctr.NoQuota && c.isShared(ctr.CPUs):
+				c.doubtCPUs(claim, mayBePool, ctr.CPUs)
+			default:
+				claim.CPUs = ctr.CPUs
+			}
+			for _, cpu := range claim.CPUs.List() {
+				if other, taken := owner[cpu]; taken {
+					why := fmt.Sprintf("CPU %d belongs to two containers", cpu)
+					c.doubt(pod.UID, ctr.Name, why)
+					c.doubt(other.Pod, other.Container, why)
+				}
+				owner[cpu] = claim
+			}
+			c.All = append(c.All, claim)
+		}
+	}
+	c.pool = c.pool.Difference(cpuset.New(sortedKeys(owner)...))
+	for _, i := range sortedKeys(unclear) {
+		c.resolve(&c.All[i], unclear[i])
+	}
+	c.All = slices.DeleteFunc(c.All, func(claim Claim) bool {
+		return slices.ContainsFunc(c.Doubts, func(d Doubt) bool { return d.only == "" && d.Pod == claim.Pod && d.Container == claim.Container })
+	})
+}
+
+const mayBePool = "runs on CPUs %s, which may be its own or the shared pool"
+
+// resolve decides about a container that asks for whole CPUs, but whose cpuset no kubelet
+// would assign to it now.
+func (c *Claims) resolve(claim *Claim, ctr running.Container) {
+	const otherSize = "runs on CPUs %s, but asked for %d"
+	sized := ctr.CPUs.Size() == ctr.Asked
+	switch {
+	case c.CPUs.IsEmpty() && !sized: // policy none
+	case ctr.CPUs.IsEmpty() && (!c.isShared(ctr.CPUs) || !ctr.InitialCPUs.IsEmpty()):
+		c.doubtCPUs(*claim, "has no cpuset in its cgroup")
+	case !sized && c.assignable(ctr.InitialCPUs, ctr.Asked): // it was pinned
+		c.doubtCPUs(*claim, otherSize, ctr.CPUs, ctr.Asked)
+	case ctr.CPUs.Equals(c.pool), c.isShared(ctr.CPUs):
+	case sized && !c.Reserved.IsEmpty() && c.Reserved.IsSubsetOf(ctr.CPUs) && len(c.shared) == 0 && !ctr.NoQuota:
+		c.doubtCPUs(*claim, mayBePool, ctr.CPUs)
+	case sized: // some of its CPUs have been reserved, or have gone offline, since
+		claim.CPUs = ctr.CPUs
+	case ctr.CPUs.Intersection(c.Reserved).IsEmpty(), ctr.InitialCPUs.IsEmpty() && !ctr.CPUs.IsSubsetOf(c.pool):
+		c.doubtCPUs(*claim, otherSize, ctr.CPUs, ctr.Asked)
+	}
+}
+
+func (c *Claims) doubtCPUs(of Claim, format string, args ...any) {
+	c.Doubts = append(c.Doubts, Doubt{of.Pod, of.Container, "container " + of.Container + " " + fmt.Sprintf(format, args...), CPUManagerState})
+}
+
+// inUse are the CPUs that are certainly in the shared pool. A cpuset that overlaps exclusive
+// CPUs is out of date, and proves nothing.
+func (c *Claims) inUse() (cpus cpuset.CPUSet) {
+	for _, set := range c.shared {
+		switch {
+		case set.IsEmpty(), !set.IsSubsetOf(c.pool):
+		case cpus.IsEmpty():
+			cpus = set
+		default:
+			cpus = cpus.Intersection(set)
+		}
+	}
+	return cpus
+}
+
+// ended gives containers that have ended the CPUs that they had, and their memory if they
+// will run again. Without an entry a kubelet would take others for them, and stop the pod if
+// there are none.
+func (c *Claims) ended(pods []running.Pod, admitted map[string]kubelet.PodResources) {
+	inUse, ofPod := c.inUse(), map[string]cpuset.CPUSet{}
+	for _, claim := range c.All {
+		ofPod[claim.Pod] = ofPod[claim.Pod].Union(claim.CPUs)
+	}
+	for _, pod := range pods {
+		own := ofPod[pod.UID]
+		for _, ctr := range pod.Containers {
+			asked, listed := admitted[pod.UID].ContainerResources[ctr.Name]
+			isInit := admitted[pod.UID].ContainerResources != nil && !listed // up to 1.35, they are not listed
+			claim := Claim{Pod: pod.UID, Container: ctr.Name, By: "runtime record"}
+			claim.Restarts = ctr.Crashes && !(isInit && slices.ContainsFunc(pod.Containers, func(c running.Container) bool { return c.Runs }))
+			switch {
+			case ctr.Runs:
+				continue
+			case ctr.Memory != nil: // its runtime knows it
+				if ctr.CPUs.Size() == ctr.Asked && ctr.CPUs.Intersection(c.Reserved).IsEmpty() {
+					claim.CPUs = ctr.CPUs
+				}
+				if claim.Restarts {
+					claim.Memory = blocks(ctr)
+				}
+			case claim.Restarts:
+				c.doubt(pod.UID, ctr.Name, "container "+ctr.Name+" is between two starts, and no runtime record says what it had")
+				continue
+			case listed && wholeCPUs(asked, true) == 0:
+				continue
+			case isInit, !own.IsEmpty() && wholeCPUs(asked, true) > c.pool.Difference(c.Reserved).Size():
+				// Any but an init container would have left its CPUs free.
+				claim.CPUs, claim.By = own, "container of the same pod" // any CPUs will do
+			default:
+				c.doubtCPUs(claim, "has ended, and its runtime does not say which CPUs it had")
+				continue
+			}
+			if why := c.place(&claim, own, inUse); why != "" {
+				c.doubtCPUs(claim, "has ended, and %s", why)
+				claim.CPUs = cpuset.New()
+			}
+			if !claim.CPUs.IsSubsetOf(own) {
+				c.pool, own = c.pool.Difference(claim.CPUs), own.Union(claim.CPUs)
+			}
+			if !claim.CPUs.IsEmpty() || claim.Memory != nil {
+				c.All = append(c.All, claim)
+			}
+		}
+	}
+}
+
+// place checks the CPUs in the record of an ended container, which is out of date if the
+// kubelet has assigned its pod new ones since. It says why they cannot be used.
+func (c *Claims) place(claim *Claim, own, inUse cpuset.CPUSet) (why string) {
+	beyond := claim.CPUs.Difference(own)
+	switch {
+	case !beyond.IsSubsetOf(c.CPUs) && c.CPUs.IsEmpty():
+		return "the policy assigns no CPUs now"
+	case !beyond.IsSubsetOf(c.CPUs):
+		return fmt.Sprintf("its CPUs %s are not online", beyond.Difference(c.CPUs))
+	case !beyond.IsSubsetOf(c.pool):
+		return "another pod has its CPUs now"
+	case beyond.Intersection(inUse).IsEmpty():
+		return ""
+	case claim.Restarts || own.Size() < claim.CPUs.Size():
+		return "its CPUs are in the shared pool now"
+	}
+	// The topology manager wants an entry of the requested size.
+	claim.CPUs, claim.By = cpuset.New(own.List()[:claim.CPUs.Size()]...), "container of the same pod"
+	return ""
+}

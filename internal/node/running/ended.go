@@ -1,0 +1,140 @@
+package running
+
+import (
+	"errors"
+	"math"
+	"path"
+	"slices"
+	"strings"
+)
+
+// logs has a directory NAMESPACE_NAME_UID for each pod, with one for each container.
+const logs = "/var/log/pods"
+
+// addEnded adds the containers of Guaranteed pods that have ended. The kubelet keeps
+// their assignments.
+func (r *reader) addEnded() {
+	if len(r.Pods) == 0 {
+		return
+	}
+	logDirs := map[string]string{}
+	names, _ := r.names(logs) // only a second witness, and may be configured to be elsewhere
+	for _, name := range names {
+		logDirs[name[strings.LastIndexByte(name, '_')+1:]] = path.Join(logs, name)
+	}
+	for i := range r.Pods {
+		r.listEnded(&r.Pods[i], logDirs[r.Pods[i].UID])
+	}
+	if len(r.undescribed()) > 0 {
+		r.describe(r.crioRecords())
+	}
+	onlyCRIO := slices.Equal(r.stores, []store{crioStore})
+	if pods := r.undescribed(); len(pods) > 0 && !onlyCRIO {
+		records, err := r.Ask(pods)
+		r.noRecords(err)
+		r.describe(records)
+	}
+	for _, p := range r.Pods {
+		markLast(p.Containers)
+	}
+}
+
+// listEnded adds the names. The kubelet makes a directory for each container, and in it a file
+// for each start.
+func (r *reader) listEnded(p *Pod, logDir string) {
+	dir := path.Join(r.StateDir, "pods", p.UID, "containers")
+	names, err := r.names(dir)
+	if err != nil || len(names) == 0 && len(p.Containers) > 0 {
+		p.doubt("its ended containers are unknown: %s is missing or unreadable", dir)
+	}
+	if logDir != "" {
+		logged, _ := r.names(logDir)
+		names = append(names, slices.DeleteFunc(logged, func(name string) bool { return strings.Contains(name, ".") })...)
+	}
+	starts := func(name string) int {
+		files, err := r.names(path.Join(dir, name))
+		if err != nil {
+			p.doubt("%v", err)
+		}
+		return max(len(files), 1)
+	}
+	running := p.Containers
+	for _, name := range names {
+		if slices.ContainsFunc(p.Containers, func(c Container) bool { return c.Name == name }) {
+			continue
+		}
+		// A new sandbox, as after a reboot, starts init containers again along with all others.
+		sandboxes := 1
+		if len(running) > 0 {
+			sandboxes = math.MaxInt
+		}
+		for _, c := range running {
+			sandboxes = min(sandboxes, starts(c.Name))
+		}
+		p.Containers = append(p.Containers, Container{Name: name, Crashes: starts(name) > sandboxes})
+	}
+}
+
+// markLast marks the newest container of a pod in which none runs: the kubelet releases an
+// init container's memory only when the next container starts.
+func markLast(containers []Container) {
+	var last *Container
+	for i, c := range containers {
+		if c.Runs {
+			return
+		}
+		if last == nil || c.Created.After(last.Created) {
+			last = &containers[i]
+		}
+	}
+	if last != nil {
+		last.Crashes = true
+	}
+}
+
+// undescribed are the pods with a container of which only the name is known.
+func (r *reader) undescribed() (uids []string) {
+	for _, p := range r.Pods {
+		if slices.ContainsFunc(p.Containers, func(c Container) bool { return c.Memory == nil }) {
+			uids = append(uids, p.UID)
+		}
+	}
+	return uids
+}
+
+// describe fills in each ended container from its newest record.
+func (r *reader) describe(records []Record) {
+	newest := map[[2]string]Container{}
+	for _, raw := range records {
+		rec, err := parse(raw.Spec)
+		rec.Created = raw.Created
+		if key := [2]string{raw.Pod, rec.Name}; err == nil && !rec.sandbox && !rec.Created.Before(newest[key].Created) {
+			newest[key] = rec.Container
+		}
+	}
+	for _, p := range r.Pods {
+		for i, c := range p.Containers {
+			if found, ok := newest[[2]string{p.UID, c.Name}]; ok && !c.Runs {
+				found.Crashes = c.Crashes
+				p.Containers[i] = found
+			}
+		}
+	}
+}
+
+// crioRecords reads the records that CRI-O keeps on disk.
+func (r *reader) crioRecords() (all []Record) {
+	ids, err := r.names(crioStorage.dir)
+	r.noRecords(err)
+	for _, id := range ids {
+		blob, _, err := r.Files.Read(crioStorage.file(id))
+		if !errors.Is(err, ErrMissing) {
+			r.noRecords(err)
+		}
+		blob = Redact(blob)
+		if rec, err := parse(blob); err == nil {
+			all = append(all, Record{Pod: rec.pod, Spec: blob, Created: rec.Created})
+		}
+	}
+	return all
+}

@@ -1,0 +1,51 @@
+package running_test
+
+import (
+	"strings"
+	"testing"
+)
+
+// A node is idle only with proof.
+func TestIdle(t *testing.T) {
+	const (
+		v2   = "cgroup.procs=2 cgroup.controllers= system.slice/cgroup.events=populated_1 system.slice/containerd.service/cgroup.procs=7 "
+		v1   = "cpuset/cgroup.procs=2 cpuset/release_agent= systemd/cgroup.procs=2 "
+		none = "kubepods.slice/cgroup.events=populated_0 "
+	)
+	for _, tt := range []struct {
+		name, files string // PATH=CONTENT, relative to /sys/fs/cgroup
+		busy        bool
+		incomplete  string
+	}{
+		{"after a boot", v2, false, ""},
+		{"after a boot, version 1", v1, false, ""},
+		{"the pods are gone", v2 + none, false, ""},
+		{"a pod without a process", v2 + none + "kubepods.slice/kubepods-podX.slice/cgroup.events=populated_0", true, ""},
+		{"a pod, version 1", v1 + "cpuset/kubepods/cgroup.procs= cpuset/kubepods/podX/cgroup.procs= cpuset/kubepods/podX/Y/cgroup.procs=9", true, ""},
+		{"a copy without the pods", v2 + "kubepods.slice/cgroup.events=populated_1", true, "no cgroup of a pod"},
+		{"no cgroups for pods", v2 + "k8s.io/cgroup.events=populated_1", true, "no cgroup of a pod"},
+		{"no cgroups for pods, containerd and systemd", v2 + "system.slice/cri-containerd-Y.scope/cgroup.events=populated_1", true, "no cgroup of a pod"},
+		{"no cgroups for pods, CRI-O", v2 + "system.slice/crio-wipe.service/cgroup.events=populated_1 system.slice/crio-Y.scope/cgroup.events=populated_1", true, "no cgroup of a pod"},
+		{"a task in an unknown cgroup", v2 + none + tasks + "Y/init.pid=9", false, "the runtime has container Y"},
+		{"a container of podman", v2 + "/run" + overlay + "Y/userdata/config.json={}", false, ""},
+		{"files emptied by tar", v2 + "kubepods.slice/cgroup.events= kubepods.slice/cgroup.procs=", false, "cannot tell"},
+		{"files emptied by tar, version 1", "cpuset/cgroup.procs= cpuset/release_agent= cpuset/kubepods/cgroup.procs=", false, "no process at all"},
+		{"in a container", v2 + "cgroup.type=domain", false, "a container sees"},
+		{"in a container, version 1", "cpuset/cgroup.procs=1", false, "a container sees"},
+		{"in a container that is a node", v2 + "cgroup.type=domain init.scope/cgroup.events=populated_1", false, ""},
+		{"in a container that is a node, version 1", "cpuset/cgroup.procs=1 systemd/init.scope/cgroup.procs=1", false, ""},
+		{"a copy", "", false, "no cgroups"},
+	} {
+		n := &node{files: map[string]string{}}
+		for _, f := range strings.Fields(tt.files) {
+			name, content, _ := strings.Cut(f, "=")
+			if name[0] != '/' {
+				name = "/sys/fs/cgroup/" + name
+			}
+			n.files[name] = strings.ReplaceAll(content, "_", " ")
+		}
+		if o := n.observe(); o.Busy != tt.busy || (o.Incomplete == "") != (tt.incomplete == "") || !strings.Contains(o.Incomplete, tt.incomplete) {
+			t.Errorf("%s: %+v", tt.name, o)
+		}
+	}
+}

@@ -1,0 +1,134 @@
+package running
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"k8s.io/utils/cpuset"
+)
+
+// Read observes a node.
+func Read(src Source) Observation {
+	r := &reader{Source: src, pods: map[string]*pod{}, inCgroup: map[string]bool{}, sets: map[string]cpuset.CPUSet{}}
+	// Tasks come first, so that a container that starts meanwhile is not a task without a cgroup.
+	tasks := r.listTasks()
+	r.readCgroups()
+	dirs, _ := r.names(path.Join(r.StateDir, "pods")) // addEnded reports the error where it matters
+	if !r.Busy {
+		r.Incomplete = cmp.Or(r.Incomplete, r.NoRecords)
+		if err := r.allVisible(); err != nil && r.Incomplete == "" {
+			return Observation{Incomplete: err.Error(), NoTrace: len(tasks) == 0 && !slices.ContainsFunc(dirs, r.hadContainers)}
+		}
+	}
+	for _, t := range tasks {
+		if !r.inCgroup[t.id] {
+			r.checkTask(t, dirs)
+		}
+	}
+	if r.Incomplete != "" {
+		return Observation{Busy: r.Busy, Incomplete: r.Incomplete}
+	}
+	for _, uid := range slices.Sorted(maps.Keys(r.pods)) {
+		if p := r.pods[uid]; p.guaranteed {
+			r.Pods = append(r.Pods, p.Pod)
+		} else {
+			r.Shared = append(r.Shared, p.Pod)
+		}
+	}
+	r.addEnded()
+	for _, p := range slices.Concat(r.Pods, r.Shared) {
+		slices.SortStableFunc(p.Containers, func(a, b Container) int { return cmp.Compare(a.Name, b.Name) })
+	}
+	r.Finished = slices.DeleteFunc(dirs, func(uid string) bool { return r.pods[uid] != nil })
+	return r.Observation
+}
+
+type reader struct {
+	Source
+	Observation
+	top      string // the cgroup hierarchy that has cpusets
+	stores   []store
+	sets     map[string]cpuset.CPUSet
+	pods     map[string]*pod
+	inCgroup map[string]bool // IDs of the containers whose cgroup was found
+}
+
+type pod struct {
+	Pod
+	guaranteed, hasCgroup bool
+}
+
+func (r *reader) pod(uid string, guaranteed bool) *pod {
+	if r.pods[uid] == nil {
+		r.pods[uid] = &pod{Pod: Pod{UID: uid, Stopped: true}, guaranteed: guaranteed}
+	}
+	return r.pods[uid]
+}
+
+func (p *Pod) doubt(format string, args ...any) {
+	p.Unknown = cmp.Or(p.Unknown, fmt.Sprintf(format, args...))
+}
+
+func (r *reader) incomplete(err error) { keepFirst(&r.Incomplete, err) }
+func (r *reader) noRecords(err error)  { keepFirst(&r.NoRecords, err) }
+
+func keepFirst(reason *string, err error) {
+	if *reason == "" && err != nil {
+		*reason = err.Error()
+	}
+}
+
+// names lists a directory that need not exist.
+func (r *reader) names(dir string) ([]string, error) {
+	names, err := r.Files.Names(dir)
+	if errors.Is(err, ErrMissing) {
+		return nil, nil
+	}
+	return names, err
+}
+
+func (r *reader) text(file string) (string, error) {
+	blob, _, err := r.Files.Read(file)
+	return strings.TrimSpace(string(blob)), err
+}
+
+// checkTask accounts for a container that the runtime lists although no cgroup of it was
+// found. Dirs are the UIDs of the pods that have a directory.
+func (r *reader) checkTask(t task, dirs []string) {
+	status := ""
+	if t.store == crioStore { // which also lists ended containers
+		if status = r.crioStatus(t.id); status == "stopped" {
+			return
+		}
+	}
+	rec, err := r.record(t.store.file(t.id))
+	p := r.pods[rec.pod]
+	irrelevant := rec.sandbox || errors.Is(err, errForeign) || errors.Is(err, ErrMissing)
+	switch {
+	case irrelevant && (r.Busy || t.store == crioStore):
+	case !r.Busy || rec.pod == "":
+		r.incomplete(fmt.Errorf("the runtime has container %.12s, but its cgroup was not found", t.id))
+	case p == nil && len(dirs) > 0 && !slices.Contains(dirs, rec.pod): // leaked by a deleted pod
+	case p != nil && p.hasCgroup && t.store == crioStore && status == "" && r.exists(crioStorage.file(t.id)):
+		// Nothing says that it runs, and addEnded will find its record.
+	default:
+		p = r.pod(rec.pod, rec.guaranteed)
+		p.Stopped = false
+		p.doubt("the runtime has container %s, but its cgroup was not found", rec.Name)
+	}
+}
+
+func (r *reader) hadContainers(uid string) bool {
+	names, _ := r.names(path.Join(r.StateDir, "pods", uid, "containers"))
+	return len(names) > 0
+}
+
+func (r *reader) exists(file string) bool {
+	_, _, err := r.Files.Read(file)
+	return err == nil
+}

@@ -1,0 +1,190 @@
+package running
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+	"time"
+)
+
+// store is a directory in which a runtime has a subdirectory for each container.
+type store struct{ dir, config string }
+
+func (s store) file(id string) string { return path.Join(s.dir, id, s.config) }
+
+// CRI-O writes each record twice. Only the second survives a reboot.
+var (
+	crioStore   = store{"/run/containers/storage/overlay-containers", "userdata/config.json"}
+	crioStorage = store{"/var/lib/containers/storage/overlay-containers", "userdata/config.json"}
+)
+
+// task is a container that a runtime has started since the boot.
+type task struct {
+	store store
+	id    string
+}
+
+// listTasks also finds out which stores the node has.
+func (r *reader) listTasks() (tasks []task) {
+	var stores []store
+	for _, dir := range r.Containerd {
+		stores = append(stores, store{path.Join(dir, "io.containerd.runtime.v2.task/k8s.io"), "config.json"})
+	}
+	for _, s := range append(stores, crioStore) {
+		ids, err := r.Files.Names(s.dir)
+		if errors.Is(err, ErrMissing) {
+			continue
+		}
+		r.noRecords(err)
+		r.stores = append(r.stores, s)
+		for _, id := range ids {
+			tasks = append(tasks, task{s, id})
+		}
+	}
+	return tasks
+}
+
+// crioStatus is "created", "running" or "stopped"; "": unknown.
+func (r *reader) crioStatus(id string) string {
+	var state spec
+	blob, _, err := r.Files.Read(path.Join(crioStorage.dir, id, "userdata/state.json"))
+	if err != nil || json.Unmarshal(blob, &state) != nil {
+		return ""
+	}
+	return state.Status
+}
+
+// record is what a runtime wrote down when it created a container.
+type record struct {
+	Container
+	pod                 string // "": unknown
+	sandbox, guaranteed bool
+}
+
+// findRecord reads the record of a running container.
+func (r *reader) findRecord(id string) (record, error) {
+	for _, s := range r.stores {
+		if rec, err := r.record(s.file(id)); !errors.Is(err, ErrMissing) {
+			return rec, err
+		}
+	}
+	return record{}, errors.New("no record of it can be read in /run")
+}
+
+func (r *reader) record(file string) (record, error) {
+	blob, modified, err := r.Files.Read(file)
+	if err != nil {
+		return record{}, err
+	}
+	rec, err := parse(blob)
+	if rec.Created.IsZero() {
+		rec.Created = modified
+	}
+	return rec, err
+}
+
+// spec is all that is read of a container's OCI configuration or OCI state.
+type spec struct {
+	Status      string `json:"status,omitzero"`
+	Annotations struct {
+		Name        string `json:"io.kubernetes.cri.container-name,omitzero"`
+		Type        string `json:"io.kubernetes.cri.container-type,omitzero"`
+		Pod         string `json:"io.kubernetes.cri.sandbox-uid,omitzero"`
+		CRIOLabels  string `json:"io.kubernetes.cri-o.Labels,omitzero"`
+		CRIOType    string `json:"io.kubernetes.cri-o.ContainerType,omitzero"`
+		CRIOCreated string `json:"io.kubernetes.cri-o.Created,omitzero"`
+	} `json:"annotations,omitzero"`
+	Linux struct {
+		CgroupsPath string `json:"cgroupsPath,omitzero"`
+		Resources   struct {
+			CPU struct {
+				Shares uint64 `json:"shares,omitzero"`
+				Quota  int64  `json:"quota,omitzero"`
+				CPUs   string `json:"cpus,omitzero"`
+				Mems   string `json:"mems,omitzero"`
+			} `json:"cpu,omitzero"`
+			Memory struct {
+				Limit int64 `json:"limit"`
+			} `json:"memory,omitzero"`
+			HugepageLimits []struct {
+				PageSize string `json:"pageSize"`
+				Limit    uint64 `json:"limit"`
+			} `json:"hugepageLimits,omitzero"`
+		} `json:"resources,omitzero"`
+	} `json:"linux,omitzero"`
+}
+
+// labels are those of the kubelet, which CRI-O keeps as JSON inside an annotation.
+type labels struct {
+	Pod  string `json:"io.kubernetes.pod.uid"`
+	Name string `json:"io.kubernetes.container.name"`
+}
+
+func decode(blob []byte) (s spec, l labels, err error) {
+	if err = json.Unmarshal(blob, &s); err == nil && s.Annotations.CRIOLabels != "" {
+		err = json.Unmarshal([]byte(s.Annotations.CRIOLabels), &l)
+	}
+	return s, l, err
+}
+
+// Redact reduces a runtime's config.json or state.json to what this package reads. That
+// drops commands, environments and mounts, which can hold secrets. It returns nil if blob
+// does not decode.
+func Redact(blob []byte) []byte {
+	s, l, err := decode(blob)
+	if err != nil {
+		return nil
+	}
+	if s.Annotations.CRIOLabels != "" {
+		text, _ := json.Marshal(l) // strings and integers always encode
+		s.Annotations.CRIOLabels = string(text)
+	}
+	blob, _ = json.Marshal(s)
+	return blob
+}
+
+// errForeign marks a container that no kubelet asked for, such as one of podman or ctr.
+var errForeign = errors.New("its record has no name")
+
+// maxShares is the most that a container's cgroup may have, and stands for more.
+const maxShares = 262144
+
+func parse(blob []byte) (rec record, err error) {
+	s, l, err := decode(blob)
+	if err != nil {
+		return rec, fmt.Errorf("its record cannot be read: %w", err)
+	}
+	notes, res := s.Annotations, s.Linux.Resources
+	rec.Name, rec.sandbox = cmp.Or(l.Name, notes.Name), cmp.Or(notes.CRIOType, notes.Type) == "sandbox"
+	if rec.Name == "" && !rec.sandbox {
+		return rec, errForeign
+	}
+	parent, _, systemd := strings.Cut(s.Linux.CgroupsPath, ":")
+	if !systemd {
+		parent = path.Dir(parent)
+	}
+	rec.pod, rec.guaranteed = cmp.Or(l.Pod, notes.Pod, podUID(path.Base(parent))), isGuaranteed(parent)
+	rec.Created, _ = time.Parse(time.RFC3339Nano, notes.CRIOCreated)
+	if shares := res.CPU.Shares; shares%1024 == 0 {
+		rec.Asked = int(min(shares/1024, maxID))
+	}
+	rec.NoQuota = res.CPU.Quota < 0
+	if rec.CPUs, err = ParseSet(res.CPU.CPUs); err != nil {
+		return rec, err
+	}
+	mems, err := ParseSet(res.CPU.Mems)
+	if err != nil {
+		return rec, err
+	}
+	rec.NUMANodes = mems.List()
+	rec.Memory = map[string]uint64{"memory": uint64(max(res.Memory.Limit, 0))}
+	for _, h := range res.HugepageLimits {
+		if h.Limit > 0 {
+			rec.Memory[pageType(h.PageSize)] = h.Limit
+		}
+	}
+	return rec, nil
+}
