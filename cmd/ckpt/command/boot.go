@@ -64,7 +64,10 @@ func (o *fixOptions) heal(cmd *cobra.Command, env Env) error {
 // late says why pods may have run since the machine was started; nil: none has.
 func (f *fix) late() error {
 	n := f.Node.Node
-	if g := n.Gaps.Find(gap.Pods, gap.Cgroups); g != nil {
+	if g := n.Gaps.Find(gap.Pods); g != nil {
+		return g.Err
+	}
+	if g := n.Gaps.Find(gap.Cgroups); g != nil {
 		return fmt.Errorf("whether pods run is unknown: %w", g.Err)
 	}
 	if !n.Running.Idle() {
