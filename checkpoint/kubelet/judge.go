@@ -26,13 +26,23 @@ func Judge(blob []byte, o Options) Verdict { return Open(blob).Judge(o) }
 type Opened struct {
 	blob []byte
 	as   map[kind]file
+	// pasted is nil until the file turns out not to be JSON.
+	pasted *pasted
 }
 
 // Open returns a file to judge. Its bytes must not change any more.
-func Open(blob []byte) *Opened { return &Opened{blob, map[kind]file{}} }
+func Open(blob []byte) *Opened { return &Opened{blob: blob, as: map[kind]file{}} }
 
 // Judge answers as [Judge] does.
 func (f *Opened) Judge(o Options) Verdict {
+	v := f.judge(o)
+	if v.Damage != nil {
+		return f.judgePasted(v, o)
+	}
+	return v
+}
+
+func (f *Opened) judge(o Options) Verdict {
 	k := kindNamed(o.kind())
 	if k == nil {
 		if k = kindOfContent(f.blob); k == nil {

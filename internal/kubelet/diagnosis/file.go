@@ -15,10 +15,10 @@ import (
 // fileRules propose what a file was as a whole. Each proposal is read anew.
 //
 // NOTE: new damage to a whole file is a rule here or, if it is about characters that
-// no kubelet writes, a row in pasted.go.
+// no kubelet writes, an edit in package paste.
 var fileRules = []func(*explainer, []Version){
+	(*explainer).pasted, // before tail, which would take the first of two files
 	(*explainer).tail,
-	(*explainer).pasted,
 	(*explainer).fieldNames,
 	(*explainer).halves,
 	(*explainer).checksums,

@@ -1,44 +1,31 @@
 package diagnosis
 
 import (
-	"bytes"
-	"encoding/json"
-	"regexp"
-	"strings"
+	"github.com/kubeckpt/ckpt/internal/jsonfault"
+	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
 )
 
-// pasting is what people, editors and copying from a page do to a text. No file of a
-// kubelet has any of it.
-var pasting = []struct {
-	name string
-	from *regexp.Regexp
-	to   string
-}{
-	{"a byte order mark was put in front", regexp.MustCompile(`^\x{feff}`), ""},
-	{"comments were added", regexp.MustCompile(`(?m)(^|\s)(#|//).*$|/\*(?s:.*?)\*/`), ""}, // base64 has slashes, but no spaces
-	{"a comma was put before a closing bracket", regexp.MustCompile(`,(\s*[]}])`), "$1"},
-	{"lines were broken", regexp.MustCompile(`[\r\n]`), ""},
-	{"spaces were replaced by others", regexp.MustCompile(`\x{a0}`), " "},
-	{"quotation marks were replaced by others", regexp.MustCompile(`[\x{201c}\x{201d}']`), `"`},
-}
-
-// maxPasted is what people copy at most. A larger file takes regular expressions long.
-const maxPasted = 4 << 20
-
-// pasted undoes it.
+// pasted explains a file that went through a terminal, a web page or an editor. It says what
+// the file was only if there is one state in it, and its checksum matches.
 func (e *explainer) pasted([]Version) {
-	if len(e.blob) > maxPasted {
+	t := paste.Find(e.blob)
+	if t == nil {
 		return
 	}
-	was := e.blob
-	var names []string
-	for _, p := range pasting {
-		if json.Valid(was) || e.stopped() {
-			break
-		}
-		if now := p.from.ReplaceAll(was, []byte(p.to)); !bytes.Equal(now, was) {
-			was, names = now, append(names, p.name)
-		}
+	x := Explanation{Kind: KindEncoding, Confidence: Certain, Offset: -1, Text: t.Cause()}
+	switch {
+	case t.Ambiguous():
+		x.Evidence = []string{"nothing shows which one is the node's current state"}
+		e.found = append(e.found, x)
+	case e.propose(t.Files[0], x.Text, "with that undone, the checksum is right"):
+	case t.Evident() && !e.stopped():
+		x.Evidence = []string{"undoing that is not enough: the checksum still does not match"}
+		e.found = append(e.found, x)
+	default:
+		return
 	}
-	e.propose(was, strings.Join(names, ", and "), "with that undone, the checksum is right")
+	if t.Appended() {
+		x, n := &e.found[0], jsonfault.FirstObject(e.blob)
+		x.Kind, x.Offset, x.Length = KindTrailing, n, int64(len(e.blob))-n
+	}
 }

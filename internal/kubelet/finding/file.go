@@ -26,6 +26,10 @@ var (
 	Comment = NotJSON.Hinting("JSON has no comments; run ckpt fix")
 	Comma   = NotJSON.Hinting("there is a comma before the closing bracket; run ckpt fix")
 	Quotes  = NotJSON.Hinting("strings stand in plain double quotes: correct a copy and verify that")
+	// Pasted stands beside the finding that says where decoding stopped.
+	Pasted = Row{"pasted", Error, "the file was pasted or re-saved: %s",
+		"copy it again with cp or scp, or run ckpt fix; ckpt explain shows what is in it"}
+	PastedBeyondFix = Pasted.Hinting("copy the one file that you mean with cp or scp; ckpt explain shows what is in this one")
 	// Trailing is for a file of which only the first bytes are one JSON object.
 	Trailing = Row{"trailing-data", Error, "a whole JSON object is followed by %d more bytes (byte %d of %d)",
 		"the rest of an older, longer file, or something appended; run ckpt fix"}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
@@ -41,6 +42,11 @@ func (p *planner) salvage(file string) *Step {
 // Torn: the end is missing.
 func (p *planner) readable(file string) (blob []byte, torn bool) {
 	old := p.q.Files[file]
+	if t := paste.Find(old); t != nil && t.Ambiguous() {
+		return nil, false // keeping the first state would be a guess
+	} else if t != nil && t.Evident() {
+		old = t.Files[0]
+	}
 	said := content(file, old)
 	if torn = said == nil; torn {
 		said = content(file, whole(old))

@@ -1,0 +1,224 @@
+// Package paste finds state files in text that was copied from a terminal or a web page, or
+// saved by an editor, and says what was done to them.
+//
+// It knows no kind of file: any JSON object with a checksum counts, and the caller verifies
+// it. It is pure, and takes time and memory in proportion to its input.
+package paste
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf16"
+
+	"github.com/kubeckpt/ckpt/internal/jsonfault"
+)
+
+// Text is input that is not JSON, but has state files in it.
+type Text struct {
+	// Files are valid JSON, in the order in which they were found. There is at least one.
+	Files [][]byte
+	// Incomplete means that there is more JSON, which is broken or past the limits of the search.
+	Incomplete bool
+
+	edits   edits
+	fenced  bool
+	ahead   bool // other text comes before the first file
+	between bool
+	behind  bool
+}
+
+// Limits of the search: how many objects are looked at, and how many bytes may be scanned in
+// vain beyond the length of the input.
+const maxObjects, maxRescan = 5000, 16 << 20
+
+// opening is a brace that may start an object with members: not an empty one, not one within a
+// JSON string, and not that of ${VAR} or {cpu,memory} in a command.
+var opening = regexp.MustCompile(`\{[^}\\\w.]`)
+
+// Find returns the state files in blob. It returns nil if blob is valid JSON, has no such file,
+// or shows other damage: broken JSON in front, binary data, or the end of an older file behind
+// a newer one.
+func Find(blob []byte) *Text {
+	if json.Valid(blob) {
+		return nil
+	}
+	t := &Text{}
+	text := t.decode(blob)
+	var around [][]byte // what comes before each file, and after the last
+	end, budget := 0, len(text)+maxRescan
+	for at, n := 0, 0; ; n++ {
+		match := opening.FindIndex(text[at:])
+		if match == nil {
+			break
+		}
+		if n == maxObjects || budget < 0 {
+			t.Incomplete = true
+			break
+		}
+		start := at + match[0]
+		object, length, made := objectAt(text[start:], text[at+bytes.LastIndexByte(text[at:start], '\n')+1:start])
+		if object == nil {
+			t.Incomplete = t.Incomplete || member.Match(text[start:])
+			if t.Incomplete && t.Files == nil {
+				return nil // with one wrong bracket, the end of a file looks like a file
+			}
+			at, budget = start+1, budget-len(text[start:])
+			continue
+		}
+		if at = start + length; hasChecksum(object) {
+			t.Files, around, end = append(t.Files, object), append(around, text[end:start]), at
+			t.edits.add(made)
+		}
+	}
+	if t.Files == nil || isBinary(around[0]) {
+		return nil
+	}
+	tail := bytes.TrimSpace(text[end:])
+	t.surround(append(around, text[end:]))
+	if t.Appended() && len(t.Files) == 1 && !t.Incomplete && (isBinary(tail) || olderEnd.Match(tail)) {
+		return nil
+	}
+	return t
+}
+
+var (
+	// member tells broken JSON from a brace in a shell command.
+	member = regexp.MustCompile(`^\{\s*"\w+"\s*:`)
+	// olderEnd is what remains of a longer file that was overwritten in place.
+	olderEnd = regexp.MustCompile(`(^|[\d"}\]]\s*)\}$`)
+	fence    = regexp.MustCompile("(```|~~~)[`~]*\\w*")
+	// escape is a terminal's control sequence or window title.
+	escape = regexp.MustCompile(`\x1b(\[[0-?]*[ -/]*[@-~]|\][^\a\x1b\n]*\a)`)
+)
+
+func isBinary(b []byte) bool { return bytes.IndexByte(b, 0) >= 0 }
+
+// objectAt returns the object that text starts with and how many bytes it takes, or nil.
+// Margin is what precedes it on its line.
+func objectAt(text, margin []byte) (object []byte, length int, made edits) {
+	if n := int(jsonfault.FirstObject(text)); n > 0 {
+		return text[:n:n], n, made
+	}
+	s := scanner{rest: text, margin: margin}
+	var compact bytes.Buffer
+	if !s.object() || json.Compact(&compact, s.out) != nil {
+		return nil, 0, made
+	}
+	return compact.Bytes(), len(text) - len(s.rest), s.edits
+}
+
+func hasChecksum(object []byte) bool {
+	var sums struct{ Checksum, DataChecksum json.RawMessage }
+	return json.Unmarshal(object, &sums) == nil && (sums.Checksum != nil || sums.DataChecksum != nil)
+}
+
+// decode returns blob as plain UTF-8.
+func (t *Text) decode(blob []byte) []byte {
+	if order := utf16Order(blob); order != nil {
+		units := make([]uint16, len(blob)/2)
+		for i := range units {
+			units[i] = order.Uint16(blob[2*i:])
+		}
+		blob = bytes.TrimPrefix([]byte(string(utf16.Decode(units))), []byte("\ufeff"))
+		t.edits[reencoded]++
+	}
+	if rest, found := bytes.CutPrefix(blob, []byte("\ufeff")); found {
+		blob = rest
+		t.edits[marked]++
+	}
+	if escape.Match(blob) {
+		blob = escape.ReplaceAllFunc(blob, func([]byte) []byte { t.edits[coloured]++; return nil })
+	}
+	return blob
+}
+
+// utf16Order recognises UTF-16 by its byte order mark or by two leading ASCII characters.
+func utf16Order(b []byte) binary.ByteOrder {
+	if len(b) < 4 {
+		return nil
+	}
+	ascii := func(unit uint16) bool { return 0 < unit && unit < 0x80 }
+	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
+		if first := order.Uint16(b); first == 0xfeff || ascii(first) && ascii(order.Uint16(b[2:])) {
+			return order
+		}
+	}
+	return nil
+}
+
+// surround classifies the text before each file, and after the last.
+func (t *Text) surround(around [][]byte) {
+	for i, text := range around {
+		t.fenced = t.fenced || fence.Match(text)
+		switch {
+		case len(bytes.Trim(fence.ReplaceAll(text, nil), " \t\r\n")) == 0:
+		case i == 0:
+			t.ahead = true
+		case i == len(around)-1:
+			t.behind = true
+		default:
+			t.between = true
+		}
+	}
+}
+
+// Appended reports whether the input starts with an untouched file.
+func (t *Text) Appended() bool { return !t.ahead && !t.fenced && t.edits == edits{} }
+
+// Ambiguous reports whether the input may stand for more than one state.
+func (t *Text) Ambiguous() bool {
+	return t.Incomplete || slices.ContainsFunc(t.Files, func(f []byte) bool { return !bytes.Equal(f, t.Files[0]) })
+}
+
+// Evident reports whether one damaged byte cannot look like this. Otherwise only a matching
+// checksum shows that the file was pasted.
+func (t *Text) Evident() bool {
+	total := 0
+	for _, n := range t.edits {
+		total += n
+	}
+	return len(t.Files) > 1 || t.fenced || t.ahead || t.behind || total > 1 || t.edits[reencoded]+t.edits[marked] > 0
+}
+
+// Cause says what was done, in one sentence without a full stop. It quotes nothing of the
+// input, since a pasted terminal may show secrets.
+func (t *Text) Cause() string {
+	var parts []string
+	it := "the JSON"
+	switch n := len(t.Files); {
+	case n > 1 && t.Ambiguous():
+		parts, it = append(parts, fmt.Sprintf("%d state files were pasted in a row", n)), "them"
+	case n > 1:
+		parts, it = append(parts, fmt.Sprintf("the same state file was pasted %d times", n)), "the copies"
+	}
+	if t.fenced {
+		parts = append(parts, "a Markdown code fence surrounds "+it)
+	}
+	where := ""
+	switch {
+	case t.ahead && t.behind:
+		where = "before and after"
+	case t.ahead:
+		where = "before"
+	case t.behind:
+		where = "after"
+	case t.between:
+		where = "between"
+	}
+	if t.Incomplete {
+		parts = append(parts, "text that may be part of another state file comes "+where+" "+it)
+	} else if where != "" {
+		parts = append(parts, "other text, such as a shell prompt, comes "+where+" "+it)
+	}
+	for e, n := range t.edits {
+		if n > 0 {
+			parts = append(parts, editNames[e])
+		}
+	}
+	return strings.Join(parts, ", and ")
+}

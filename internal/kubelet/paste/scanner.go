@@ -1,0 +1,152 @@
+package paste
+
+import (
+	"bytes"
+	"strings"
+	"unicode/utf8"
+)
+
+// What editors, terminals and web pages do to JSON.
+const (
+	reencoded = iota
+	marked
+	coloured
+	prefixed
+	commented
+	comma
+	wrapped
+	spaced
+	requoted
+)
+
+var editNames = [...]string{
+	reencoded: "the file was saved as UTF-16",
+	marked:    "a byte order mark was put in front",
+	coloured:  "terminal colour codes were added",
+	prefixed:  "each line has a prefix",
+	commented: "comments were added",
+	comma:     "a comma was put before a closing bracket",
+	wrapped:   "long lines were wrapped",
+	spaced:    "non-breaking or invisible spaces were added",
+	requoted:  "quotation marks were replaced by others",
+}
+
+// edits counts how often each was done.
+type edits [len(editNames)]int
+
+func (e *edits) add(more edits) {
+	for i, n := range more {
+		e[i] += n
+	}
+}
+
+const (
+	curlyQuotes = "\u201c\u201d"
+	oddSpaces   = "\u00a0\u200b\ufeff"
+	literals    = "0123456789+-.Eaeflnrstu" // of numbers, true, false and null
+)
+
+// scanner copies one JSON object and undoes edits on the way. It does not check the grammar.
+type scanner struct {
+	rest   []byte
+	margin []byte // the prefix of the first line, which later lines may repeat
+	out    []byte
+	edits  edits
+}
+
+func (s *scanner) next() rune {
+	r, n := utf8.DecodeRune(s.rest)
+	s.rest = s.rest[n:]
+	return r
+}
+
+func (s *scanner) skip(prefix string) (found bool) {
+	s.rest, found = bytes.CutPrefix(s.rest, []byte(prefix))
+	return found
+}
+
+// object reports whether the closing brace was reached.
+func (s *scanner) object() bool {
+	for depth := 0; len(s.rest) > 0; {
+		switch r := s.next(); {
+		case r == '{' || r == '[':
+			depth++
+			s.out = append(s.out, byte(r))
+		case r == '}' || r == ']':
+			if out, found := bytes.CutSuffix(bytes.TrimRight(s.out, " \t"), []byte(",")); found {
+				s.out = out
+				s.edits[comma]++
+			}
+			s.out = append(s.out, byte(r))
+			if depth--; depth == 0 {
+				return true
+			}
+		case strings.ContainsRune(`"'`+curlyQuotes, r):
+			s.quoted(r)
+		case r == '\r' || r == '\n':
+			s.joinLines()
+			if len(s.rest) > 0 && strings.IndexByte(literals, s.rest[0]) >= 0 && strings.IndexByte(literals, s.out[len(s.out)-1]) >= 0 {
+				s.edits[wrapped]++
+			}
+		case r == '#' || r == '/' && s.skip("/"):
+			line, _, _ := bytes.Cut(s.rest, []byte("\n"))
+			s.rest = s.rest[len(line):]
+			s.edits[commented]++
+		case r == '/' && s.skip("*"):
+			_, s.rest, _ = bytes.Cut(s.rest, []byte("*/"))
+			s.edits[commented]++
+		case strings.ContainsRune(oddSpaces, r):
+			s.edits[spaced]++
+		case strings.ContainsRune(literals+":, \t", r):
+			s.out = append(s.out, byte(r))
+		default:
+			return false
+		}
+	}
+	return false
+}
+
+// quoted copies the string that open has started.
+func (s *scanner) quoted(open rune) {
+	s.quote(open)
+	for escaped := false; len(s.rest) > 0; {
+		r := s.next()
+		switch {
+		case r == '\r' || r == '\n':
+			// One space beside the break belongs to the string; more are indentation or padding.
+			if s.joinLines() == " " {
+				s.out = append(s.out, ' ')
+			}
+			s.edits[wrapped]++
+			continue
+		case r == open || strings.ContainsRune(`"`+curlyQuotes, r):
+			if s.quote(r); !escaped {
+				return
+			}
+		default:
+			s.out = utf8.AppendRune(s.out, r)
+		}
+		escaped = r == '\\' && !escaped
+	}
+}
+
+func (s *scanner) quote(r rune) {
+	if r != '"' {
+		s.edits[requoted]++
+	}
+	s.out = append(s.out, '"')
+}
+
+// joinLines drops a line break, the margin and the blanks on both sides, and returns those blanks.
+func (s *scanner) joinLines() (blanks string) {
+	s.rest = bytes.TrimLeft(s.rest, "\r\n")
+	if rest, found := bytes.CutPrefix(s.rest, s.margin); found {
+		if s.rest = rest; len(bytes.Trim(s.margin, " \t")) > 0 {
+			s.edits[prefixed]++
+		}
+	}
+	out, rest := bytes.TrimRight(s.out, " \t"), bytes.TrimLeft(s.rest, " \t")
+	blanks = string(s.out[len(out):]) + string(s.rest[:len(s.rest)-len(rest)])
+	s.out, s.rest = out, rest
+	return blanks
+}
