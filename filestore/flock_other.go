@@ -11,7 +11,11 @@ const dirsCanSync = true
 
 // flock reports whether it got the lock, without waiting.
 func flock(fd uintptr) (bool, error) {
-	err := syscall.Flock(int(fd), syscall.LOCK_EX|syscall.LOCK_NB)
+	return acquired(syscall.Flock(int(fd), syscall.LOCK_EX|syscall.LOCK_NB))
+}
+
+// acquired tells a lock that another holds from a failure.
+func acquired(err error) (bool, error) {
 	if errors.Is(err, syscall.EWOULDBLOCK) || errors.Is(err, syscall.EINTR) {
 		return false, nil
 	}

@@ -3,6 +3,7 @@ package filestore
 import (
 	"fmt"
 	"io/fs"
+	"regexp"
 	"slices"
 )
 
@@ -27,10 +28,13 @@ func alphanumeric(c byte) bool {
 	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
 }
 
-func keysOf(infos []fs.FileInfo) []string {
+// backupSuffix ends the names of the copies that a checkpoint.State and ckpt fix keep.
+var backupSuffix = regexp.MustCompile(`\.(old-[0-9a-f]{8}|ckpt-backup-[0-9]{8}T[0-9]{6}Z(-[0-9]+)?)$`)
+
+func keysOf(infos []fs.FileInfo, backups bool) []string {
 	keys := []string{}
 	for _, info := range infos {
-		if !info.IsDir() && ValidateKey(info.Name()) == nil {
+		if !info.IsDir() && ValidateKey(info.Name()) == nil && backupSuffix.MatchString(info.Name()) == backups {
 			keys = append(keys, info.Name())
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"sync"
 	"time"
@@ -17,6 +18,16 @@ var ErrLocked = errors.New("locked by a call that has not ended, or by another p
 // patience is how long a call waits whose context has no deadline.
 const patience = time.Minute
 
+// courtesy is how long a call defers to the process that is next in line, which may be stopped.
+const courtesy = time.Second
+
+func withPatience(ctx context.Context) (context.Context, context.CancelFunc) {
+	if _, ok := ctx.Deadline(); ok {
+		return ctx, func() {}
+	}
+	return context.WithTimeout(ctx, patience)
+}
+
 // Lock waits until nobody else, in this process or another, has the lock of that name.
 // It ends with unlock, or with the process. Changes of a key hold the lock of its name,
 // so take another name for work that must not run twice at once and changes values, such
@@ -28,11 +39,8 @@ func (s *Store) Lock(ctx context.Context, name string) (unlock func(), err error
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	if _, ok := ctx.Deadline(); !ok {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, patience)
-		defer cancel()
-	}
+	ctx, cancel := withPatience(ctx)
+	defer cancel()
 	path := s.beside(name, "lck")
 	leave, err := enter(ctx, place{s.id, path})
 	if err != nil {
@@ -41,20 +49,52 @@ func (s *Store) Lock(ctx context.Context, name string) (unlock func(), err error
 	if !s.shared {
 		return leave, nil
 	}
-	for pause := time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
-		f, err := s.tryLock(path)
-		if err != nil {
-			leave()
-			return nil, err
+	f, err := s.lockInTurn(ctx, path, s.beside(name, "nxt"))
+	if err != nil {
+		leave()
+		return nil, err
+	}
+	return func() { s.unlock(f, path); leave() }, nil
+}
+
+// lockInTurn locks the file at path. A process that has to wait locks nextPath first, and
+// the others defer to it. Otherwise a busy process would take the lock again before any
+// waiter saw it free.
+func (s *Store) lockInTurn(ctx context.Context, path, nextPath string) (f File, err error) {
+	if _, err := s.fs.Stat(nextPath); err != nil {
+		if f, err := s.tryLock(path); f != nil || err != nil {
+			return f, err
 		}
-		if f != nil {
-			return func() { s.unlock(f, path); leave() }, nil
+	}
+	var next File
+	start := time.Now()
+	err = poll(ctx, path, func() (locked bool, err error) {
+		if next == nil {
+			// An error here costs only fairness.
+			if next, err = s.tryLock(nextPath); next == nil && err == nil && time.Since(start) < courtesy {
+				return false, nil
+			}
+		}
+		f, err = s.tryLock(path)
+		return f != nil, err
+	})
+	if next != nil {
+		s.unlock(next, nextPath)
+	}
+	return f, err
+}
+
+// poll calls try until it gets the lock at path: a wait in the kernel could not be canceled.
+// The pause does not grow, as that would favor newcomers over those who have waited longest.
+func poll(ctx context.Context, path string, try func() (bool, error)) error {
+	for {
+		if locked, err := try(); locked || err != nil {
+			return err
 		}
 		select {
 		case <-ctx.Done():
-			leave()
-			return nil, fmt.Errorf("%w: %q: %w", ErrLocked, path, ctx.Err())
-		case <-time.After(pause):
+			return fmt.Errorf("%w: %q: %w", ErrLocked, path, ctx.Err())
+		case <-time.After(rand.N(4 * time.Millisecond)):
 		}
 	}
 }

@@ -20,7 +20,8 @@
 //
 // The value of a key is the file of that name, as in the kubelet's own store: either
 // reads what the other wrote. While a key is changed, .KEY.lck and .KEY.tmp are beside
-// it. If a crash leaves them behind, the next change removes them.
+// it, and .KEY.nxt while another process waits. If a crash leaves them behind, the next
+// change removes them. A replaced file keeps its mode and, where permitted, its owner.
 package filestore
 
 import (
@@ -100,40 +101,42 @@ func (s *Store) Read(key string) ([]byte, error) {
 	return data, err
 }
 
-// read returns the content and the permissions of a file. It refuses what is not a regular
+// read returns the content and the attributes of a file. It refuses what is not a regular
 // file: opening a pipe can hang, and renaming a file over a link destroys the link.
-func (s *Store) read(path string) ([]byte, fs.FileMode, error) {
+func (s *Store) read(path string) ([]byte, fs.FileInfo, error) {
 	stat := s.fs.Stat
 	if l, ok := s.id.(lstater); ok {
 		stat = func(path string) (fs.FileInfo, error) { info, _, err := l.LstatIfPossible(path); return info, err }
 	}
 	info, err := stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, 0, ErrKeyNotFound
+		return nil, nil, ErrKeyNotFound
 	}
 	if err != nil {
-		return nil, 0, err
+		return nil, nil, err
 	}
 	if !info.Mode().IsRegular() {
-		return nil, 0, fmt.Errorf("%q is not a regular file", path)
+		return nil, nil, fmt.Errorf("%q is not a regular file", path)
 	}
 	f, err := s.fs.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, 0, ErrKeyNotFound
+		return nil, nil, ErrKeyNotFound
 	}
 	if err != nil {
-		return nil, 0, err
+		return nil, nil, err
 	}
 	defer closeQuietly(f)
 	var b bytes.Buffer
-	b.Grow(int(min(info.Size(), maxSize)) + bytes.MinRead)
-	if _, err := b.ReadFrom(io.LimitReader(f, maxSize+1)); err != nil {
-		return nil, 0, err
+	if info.Size() <= maxSize {
+		b.Grow(int(info.Size()) + bytes.MinRead)
+		if _, err := b.ReadFrom(io.LimitReader(f, maxSize+1)); err != nil {
+			return nil, nil, err
+		}
 	}
-	if b.Len() > maxSize {
-		return nil, 0, fmt.Errorf("%q has more than %d bytes", path, maxSize)
+	if info.Size() > maxSize || b.Len() > maxSize {
+		return nil, nil, fmt.Errorf("%q has more than %d bytes", path, maxSize)
 	}
-	return b.Bytes(), info.Mode().Perm(), nil
+	return b.Bytes(), info, nil
 }
 
 // Write sets the value of key. Like Delete, it waits a minute at most for other
@@ -156,15 +159,22 @@ func (s *Store) Delete(key string) error {
 // The function may use other keys. A change of the same key would wait for itself,
 // until ctx ends, or a minute if ctx has no deadline.
 func (s *Store) Update(ctx context.Context, key string, change func(old []byte) ([]byte, error)) error {
+	ctx, cancel := withPatience(ctx)
+	defer cancel()
 	unlock, err := s.Lock(ctx, key)
 	if err != nil {
 		return err
 	}
 	defer unlock()
+	unlockDir, err := s.lockDirectory(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlockDir()
 	path, tmp := s.Path(key), s.beside(key, "tmp")
-	old, mode, err := s.read(path)
+	old, like, err := s.read(path)
 	if err == ErrKeyNotFound {
-		mode, err = newMode, nil
+		like, err = s.original(key), nil
 	}
 	if err != nil {
 		return err
@@ -185,7 +195,7 @@ func (s *Store) Update(ctx context.Context, key string, change func(old []byte) 
 	if data == nil {
 		err = s.remove(path, tmp)
 	} else {
-		err = s.put(path, tmp, data, mode)
+		err = s.put(path, tmp, data, like)
 	}
 	if err != nil {
 		return err
@@ -193,8 +203,25 @@ func (s *Store) Update(ctx context.Context, key string, change func(old []byte) 
 	return syncDir(dir)
 }
 
-// List returns the keys in order.
-func (s *Store) List() ([]string, error) {
+// original returns the attributes of the file that key is a backup of, or nil. A backup
+// that root makes has to be of use to the owner of the original.
+func (s *Store) original(key string) fs.FileInfo {
+	if at := backupSuffix.FindStringIndex(key); at != nil {
+		if info, err := s.fs.Stat(s.Path(key[:at[0]])); err == nil {
+			return info
+		}
+	}
+	return nil
+}
+
+// List returns the keys in order, without those of [Store.Backups].
+func (s *Store) List() ([]string, error) { return s.list(false) }
+
+// Backups returns, in order, the keys that hold earlier values of other keys: KEY.old-NUMBER
+// of a checkpoint.State, and KEY.ckpt-backup-TIME of ckpt fix.
+func (s *Store) Backups() ([]string, error) { return s.list(true) }
+
+func (s *Store) list(backups bool) ([]string, error) {
 	dir, err := s.fs.Open(s.dir)
 	if err != nil {
 		return nil, err
@@ -204,7 +231,7 @@ func (s *Store) List() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return keysOf(infos), nil
+	return keysOf(infos, backups), nil
 }
 
 // beside returns the name of a file that a change of key needs.
@@ -213,8 +240,8 @@ func (s *Store) beside(key, what string) string {
 }
 
 // put replaces a file. The order of its steps is what the promise rests on.
-func (s *Store) put(path, tmp string, data []byte, mode fs.FileMode) error {
-	if err := s.fill(tmp, data, mode); err != nil {
+func (s *Store) put(path, tmp string, data []byte, like fs.FileInfo) error {
+	if err := s.fill(tmp, data, like); err != nil {
 		return errors.Join(err, s.discard(tmp))
 	}
 	if err := s.fs.Rename(tmp, path); err != nil {
@@ -228,7 +255,7 @@ func (s *Store) put(path, tmp string, data []byte, mode fs.FileMode) error {
 
 // fill makes a new file and makes its bytes durable. After a failed fsync the file is
 // given up: the kernel may have dropped its pages, and a second fsync proves nothing.
-func (s *Store) fill(path string, data []byte, mode fs.FileMode) error {
+func (s *Store) fill(path string, data []byte, like fs.FileInfo) error {
 	const create = os.O_WRONLY | os.O_CREATE | os.O_EXCL
 	f, err := s.fs.OpenFile(path, create, newMode)
 	if errors.Is(err, fs.ErrExist) { // left by a process that was killed
@@ -243,8 +270,11 @@ func (s *Store) fill(path string, data []byte, mode fs.FileMode) error {
 	if err == nil && n < len(data) {
 		err = fmt.Errorf("write %q: %w", path, io.ErrShortWrite)
 	}
-	if err == nil && mode != newMode {
-		err = s.fs.Chmod(path, mode)
+	if err == nil && like != nil {
+		err = keepOwner(f, like)
+	}
+	if err == nil && like != nil && like.Mode().Perm() != newMode {
+		err = s.fs.Chmod(path, like.Mode().Perm())
 	}
 	if err == nil {
 		err = f.Sync()
@@ -266,7 +296,7 @@ func (s *Store) remove(path, tmp string) error {
 	}
 	// The process that removed it may have died before its fsync, or the fsync failed. After
 	// a failure, another fsync proves nothing unless the directory has changed again.
-	if err := errors.Join(s.fill(tmp, nil, newMode), s.discard(tmp)); err != nil {
+	if err := errors.Join(s.fill(tmp, nil, nil), s.discard(tmp)); err != nil {
 		return fmt.Errorf("%w: %w", ErrUncertain, err)
 	}
 	return nil

@@ -175,7 +175,7 @@ func (d *Dir) backUp(path string, data []byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	names, err := s.List()
+	names, err := s.Backups()
 	if err != nil {
 		return "", err
 	}
@@ -262,7 +262,7 @@ func (d *Dir) backup(path, want string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	names, err := s.List()
+	names, err := s.Backups()
 	if err != nil {
 		return nil, err
 	}

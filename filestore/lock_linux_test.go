@@ -1,0 +1,73 @@
+package filestore_test
+
+import (
+	"context"
+	"errors"
+	"os"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/kubeckpt/ckpt/filestore"
+)
+
+// The first release takes an open file description lock on all of .ckpt.lock.
+func TestLockOfFirstRelease(t *testing.T) {
+	s := open(t, t.TempDir())
+	f, err := os.Create(s.Path(".ckpt.lock"))
+	must(t, err)
+	defer f.Close()
+	lock := func(kind int16) error { return syscall.FcntlFlock(f.Fd(), 37, &syscall.Flock_t{Type: kind}) }
+	for _, kind := range []int16{syscall.F_RDLCK, syscall.F_WRLCK} {
+		must(t, s.Update(t.Context(), "k", func([]byte) ([]byte, error) {
+			if lock(kind) == nil {
+				t.Errorf("lock %d was granted during an update", kind)
+			}
+			return []byte("kept"), s.Write("other", nil)
+		}))
+		must(t, lock(kind))
+		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+		err := s.Update(ctx, "k", func([]byte) ([]byte, error) { return nil, nil })
+		cancel()
+		if !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("Update under lock %d: %v", kind, err)
+		}
+		wantValue(t, s, "k", "kept")
+		must(t, lock(syscall.F_UNLCK))
+	}
+}
+
+func TestWaiterGoesFirst(t *testing.T) {
+	dir := t.TempDir()
+	busy := open(t, dir)
+	waiter, err := filestore.Open(&another{}, dir)
+	must(t, err)
+	unlock, err := busy.Lock(t.Context(), "k")
+	must(t, err)
+	done := make(chan error, 1)
+	go func() { done <- waiter.Write("k", []byte("waiter")) }()
+	for queued := false; !queued && len(done) == 0; time.Sleep(time.Millisecond) {
+		if f, err := os.Open(busy.Path(".k.nxt")); err == nil {
+			queued = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != nil
+			must(t, f.Close())
+		}
+	}
+	unlock()
+	must(t, busy.Write("k", []byte("busy")))
+	must(t, <-done)
+	wantValue(t, busy, "k", "busy")
+}
+
+func TestStoppedWaiterIsPassed(t *testing.T) {
+	t.Parallel()
+	s := open(t, t.TempDir())
+	f, err := os.Create(s.Path(".k.nxt"))
+	must(t, err)
+	must(t, syscall.Flock(int(f.Fd()), syscall.LOCK_EX))
+	must(t, s.Write("k", nil))
+	must(t, f.Close())
+	must(t, s.Write("k", nil))
+	if _, err := os.Stat(f.Name()); err == nil {
+		t.Error("the file of a waiter that has died is still there")
+	}
+}
