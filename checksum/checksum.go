@@ -3,6 +3,7 @@ package checksum
 import (
 	"hash/crc32"
 	"strconv"
+	"sync"
 
 	"k8s.io/utils/dump"
 )
@@ -47,12 +48,13 @@ func CRC32(b []byte) uint32 { return crc32.ChecksumIEEE(b) }
 // keep checkpoints sum their JSON so.
 func ofBytes(b []byte) Checksum {
 	h := fnv(fnvBasis, "([]uint8)[")
-	for i, c := range b {
-		text := decimals[c]
-		if i == 0 {
-			text = text[1:]
+	if len(b) > 0 {
+		h = fnv(h, strconv.Itoa(int(b[0])))
+		steps, low := byteSteps(), uint8(h%64)
+		for _, c := range b[1:] {
+			step := &steps[c]
+			h, low = h*step.factor+step.addend[low], step.low[low]
 		}
-		h = fnv(h, text)
 	}
 	return Checksum(fnv(h, "]"))
 }
@@ -64,6 +66,27 @@ var decimals = func() (all [256]string) {
 	}
 	return all
 }()
+
+// A byteStep hashes a space and the digits of a byte at once. These characters are below 64,
+// so FNV's XOR changes only the low six bits of the hash, and the rest is just multiplied.
+type byteStep struct {
+	factor uint32
+	addend [64]uint32
+	low    [64]uint8 // of the result, so that the next lookup need not wait for the product
+}
+
+var byteSteps = sync.OnceValue(func() *[256]byteStep {
+	var steps [256]byteStep
+	for c := range steps {
+		step, text := &steps[c], decimals[c]
+		step.factor = fnv(1, make([]byte, len(text)))
+		for low := range uint32(64) {
+			h := fnv(low, text)
+			step.addend[low], step.low[low] = h-low*step.factor, uint8(h%64)
+		}
+	}
+	return &steps
+})
 
 const fnvBasis uint32 = 2166136261
 
