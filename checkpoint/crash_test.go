@@ -59,7 +59,7 @@ var scenarios = []struct {
 	name          string
 	prepare, work func(afero.Fs) error
 	before, after map[string]claimV2
-	kept          []byte // a damaged file, in place or beside it
+	kept          []byte // a damaged or old file, in place or beside it
 }{
 	{"first update", nothing, addNew, empty, one, nil},
 	{"update", putOld, addNew, was, is, nil},
@@ -74,6 +74,9 @@ var scenarios = []struct {
 	{"recovery", func(disk afero.Fs) error {
 		return errors.Join(putOld(disk), afero.WriteFile(disk, dir+"/claims", bad, 0o600))
 	}, addNew, empty, one, bad},
+	{"over State 1", func(disk afero.Fs) error {
+		return errors.Join(putOld(disk), afero.WriteFile(disk, dir+"/claims", state1, 0o600))
+	}, addNew, inState1, afterState1, state1},
 }
 
 var (
@@ -148,6 +151,10 @@ const childRole = "CKPT_TEST_COUNTER"
 func TestMain(m *testing.M) {
 	if v, ok := testchild.Values(childRole); ok {
 		count(v[0], v[1])
+		return
+	}
+	if v, ok := testchild.Values(upgradeRole); ok {
+		upgradeAll(v[0], func() { fmt.Println() })
 		return
 	}
 	os.Exit(m.Run())

@@ -22,7 +22,9 @@
 // between, of whichever process. Package filestore says what this needs.
 //
 // Maps in the value are never nil when a program gets it, nor is the value itself if T is
-// a pointer. What a value has that JSON cannot say is lost, as in any JSON file.
+// a pointer. Update fails, and names the field, if the value would not come back from its
+// JSON. Fields tagged json:"-", and unexported ones beside exported ones, are not part of the
+// value. docs/state.md has the rules, and the sizes that a State is meant for.
 //
 // # Versions
 //
@@ -44,7 +46,8 @@
 // Each version in the file has a checksum of its bytes, not of what a Go type makes of
 // them. If the newest is damaged, the one before it is used, unless NoFallBack is set. If
 // none is left, calls fail with [ErrDamaged], or start empty with StartEmpty. A file that is intact, but of a newer
-// release, is never touched. Whatever an Update drops is kept in a copy of the file.
+// release, is never touched. Whatever an Update drops is kept in a copy of the file; the
+// first copy and the newest four stay.
 //
 // # The file
 //
@@ -53,4 +56,6 @@
 // Drivers that use the kubelet's package and a checksum of the JSON write such a file with
 // v1 and without "checksums". It is read, and their programs read this one if they have the
 // same type: the first checksum is that of the oldest version, without the others.
+//
+// That is the format State 2. State 1, which has the value in a member "ckpt", is read too.
 package checkpoint

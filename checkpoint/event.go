@@ -2,6 +2,7 @@ package checkpoint
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"strings"
 )
@@ -24,7 +25,8 @@ const (
 	// Dropped: the file has something that T has no place for, and that the next Update
 	// drops. Another release has written it, or a field has got another name.
 	Dropped Kind = "dropped"
-	// Imported: Options.Import has read the file, and the next Update replaces it.
+	// Imported: Options.Import has read the file, or it has the format State 1. The next
+	// Update replaces it.
 	Imported Kind = "imported"
 )
 
@@ -53,8 +55,12 @@ func (e Event) String() string {
 	if e.Copy != "" {
 		text += "; the old file is kept as " + e.Copy
 	}
+	const most = 20
 	if len(e.Lost) > 0 {
-		text += ": " + strings.Join(e.Lost, ", ")
+		text += ": " + strings.Join(e.Lost[:min(most, len(e.Lost))], ", ")
+	}
+	if len(e.Lost) > most {
+		text += fmt.Sprintf(" and %d more", len(e.Lost)-most)
 	}
 	return text
 }

@@ -6,12 +6,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"path/filepath"
 	"reflect"
 	"sync"
+	"sync/atomic"
 
 	"github.com/kubeckpt/ckpt/filestore"
+	"github.com/kubeckpt/ckpt/internal/chain"
 	"github.com/kubeckpt/ckpt/migrate"
 )
 
@@ -52,11 +53,20 @@ type State[T any] struct {
 	options Options[T]
 	store   *filestore.Store
 	key     string
+	version chain.Version[T]
+	spare   atomic.Pointer[decoded[T]]
 
 	mu      sync.Mutex
 	last    content
 	begun   int // changes
 	pending int // those that have not ended
+}
+
+// decoded is the value of a file, to which nobody else has a reference. It saves the next
+// Update from decoding the file, if that is still the same.
+type decoded[T any] struct {
+	file  []byte
+	value T
 }
 
 // content is a file as it was last read or written, so that its events are reported once,
@@ -87,10 +97,14 @@ func OpenIn[T any](store *filestore.Store, key string, options *Options[T]) (*St
 	if options != nil {
 		s.options = *options
 	}
+	s.version = chain.Version[T](s.options.Version)
+	if s.version.Links()[0].Verify != nil {
+		return nil, s.failed("open", errors.New("the newest version must not be Verified: a State has its own checksums"))
+	}
 	if s.options.Observe == nil {
 		s.options.Observe = log
 	}
-	if err := cmp.Or(s.options.Version.Check(), filestore.ValidateKey(key), filestore.ValidateKey(s.copyKey(nil)), storable(reflect.TypeFor[T]())); err != nil {
+	if err := cmp.Or(s.options.Version.Check(), filestore.ValidateKey(key), filestore.ValidateKey(s.copyKey(0)), storable(reflect.TypeFor[T]())); err != nil {
 		return nil, s.failed("open", err)
 	}
 	return s, nil
@@ -128,31 +142,34 @@ func (s *State[T]) Load() (T, error) {
 // it returns an error, nothing is written. It may use other States; an Update of this
 // one would wait for itself until ctx ends, or a minute.
 //
+// Update fails, and names the field, if the new value would not come back from the file.
+//
 // After an error the old value is in the file, unless the error matches
 // filestore.ErrUncertain: then call again, with a change that does no harm when made
 // twice.
 func (s *State[T]) Update(ctx context.Context, change func(*T) error) error {
 	var was content
 	err := s.write(ctx, func(old []byte) (now content, err error) {
-		value, found, err := s.read(old)
-		if err != nil {
+		var value T
+		if spare := s.spare.Swap(nil); spare != nil && bytes.Equal(spare.file, old) {
+			value = spare.value
+		} else if value, was, err = s.read(old); err != nil {
 			return now, err
 		}
-		if old != nil && len(found.events) > 0 { // something in it will be lost
-			// The copy first: an update that is cut short can be done again.
-			if err := s.store.Write(s.copyKey(old), old); err != nil {
-				return now, err
-			}
-			for i := range found.events {
-				found.events[i].Copy = s.store.Path(s.copyKey(old))
-			}
-			found.told = false
-		}
-		was = found
 		if err := change(&value); err != nil {
 			return now, err
 		}
-		return s.encode(value)
+		if now, err = s.encode(&value); err != nil || old == nil || len(was.events) == 0 {
+			return now, err
+		}
+		// Something in the file will be lost. The copy comes first: an update that is cut
+		// short can be done again.
+		path, err := s.keepCopy(ctx, old)
+		for i := range was.events {
+			was.events[i].Copy = path
+		}
+		was.told = false
+		return now, err
 	})
 	if err == nil {
 		s.report(was)
@@ -172,24 +189,29 @@ func (s *State[T]) Delete(ctx context.Context) error {
 
 // write changes the file, and keeps what is remembered of it in step.
 func (s *State[T]) write(ctx context.Context, change func(old []byte) (content, error)) error {
-	begun := false
+	var turn int
+	var before []byte
 	err := s.store.Update(ctx, s.key, func(old []byte) ([]byte, error) {
 		now, err := change(old)
 		if err == nil {
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			begun, s.last = true, now
 			s.begun++
 			s.pending++
+			turn, before, s.last = s.begun, old, now
 		}
 		return now.file, err
 	})
-	if begun {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if s.pending--; err != nil {
-			s.last = content{}
+	if turn == 0 {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.pending--; err != nil && s.begun == turn {
+		if s.last.file == nil && errors.Is(err, filestore.ErrUncertain) {
+			before = nil // this program may have deleted it
 		}
+		s.last = content{file: before} // so that its removal is still noticed
 	}
 	return err
 }
@@ -227,12 +249,6 @@ func (s *State[T]) read(file []byte) (value T, now content, err error) {
 }
 
 func (c content) removed() bool { return len(c.events) > 0 && c.events[0].Kind == Removed }
-
-// copyKey is the same for the same file: an update that was cut short and is done again
-// leaves one copy.
-func (s *State[T]) copyKey(file []byte) string {
-	return fmt.Sprintf("%s.old-%08x", s.key, crc32.ChecksumIEEE(file))
-}
 
 func (s *State[T]) failed(op string, err error) error {
 	if err == nil {

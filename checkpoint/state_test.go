@@ -131,7 +131,7 @@ type embedded map[string]inner
 type everything struct {
 	inner
 	embedded
-	M      map[string]map[string]int
+	Deep   map[string]map[string]int
 	Inner  map[string]inner
 	List   []inner
 	Option *inner
@@ -142,7 +142,7 @@ func TestMapsAreMade(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "all")
 	s := open(t, path, &checkpoint.Options[*everything]{})
 	use := func(v **everything) error {
-		(*v).M["a"] = map[string]int{"b": 1}
+		(*v).Deep["a"] = map[string]int{"b": 1}
 		(*v).inner.M["a"] = 1
 		(*v).Inner["a"] = inner{}
 		(*v).List = append((*v).List, inner{})
@@ -436,7 +436,7 @@ func TestMisuse(t *testing.T) {
 		t.Errorf("indented: %v, %v", v, err)
 	}
 	same := func(v claimsV1) (claimsV1, error) { return v, nil }
-	for _, v := range []migrate.Version[claimsV1]{migrate.First[claimsV1]("one"), migrate.Next(migrate.Version[claimsV1]{}, "v1", same, nil)} {
+	for _, v := range []migrate.Version[claimsV1]{migrate.First[claimsV1]("one"), migrate.First[claimsV1]("v1").Verified(func(*claimsV1) error { return nil }), migrate.Next(migrate.Version[claimsV1]{}, "v1", same, nil)} {
 		if _, err := checkpoint.Open(path, &checkpoint.Options[claimsV1]{Version: v}); err == nil {
 			t.Errorf("versions %q are taken", v.Names())
 		}

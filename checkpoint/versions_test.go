@@ -36,7 +36,7 @@ func TestReleases(t *testing.T) {
 		t.Errorf("an upgrade: %v", told)
 	}
 	must(t, r1.Update(t.Context(), func(s *claimsV1) error { delete(s.Claims, "a"); return nil }))
-	if len(told) != 1 || told[0].Kind != checkpoint.Dropped || !reflect.DeepEqual(told[0].Lost, []string{"v2"}) {
+	if len(told) != 1 || told[0].Kind != checkpoint.Dropped || !reflect.DeepEqual(told[0].Lost, []string{"v2", "v2.Claims.a.Device", "v2.Claims.a.Shared", "v2.Claims.b.Device", "v2.Claims.b.Shared"}) {
 		t.Errorf("a roll-back: %v", told)
 	}
 	got, err := r2.Load()

@@ -7,14 +7,16 @@
 //
 // A chain of versions is typed, so the compiler checks every step. Versions have the
 // names of Kubernetes' API versions, such as v1beta1, in any order.
+//
+// For files in the kubelet's style, which have a checksum of a Go value and do not name their
+// version, see the example of [Version.Detect].
 package migrate
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/chain"
 )
 
 // A Document is a value in one of its versions.
@@ -24,62 +26,34 @@ type Document struct {
 }
 
 // A Version is a type and all that came before it. The zero value is First("v1").
-type Version[T any] struct {
-	name  string
-	older *older[T]
-}
+type Version[T any] chain.Version[T]
 
-// older is the version before one of T, as T sees it.
-type older[T any] struct {
-	names  []string
-	decode func(Document) (T, error)
-	encode func(T) (Document, error)
-}
+func (v Version[T]) chain() chain.Version[T] { return chain.Version[T](v) }
 
 // First returns a version that has none before it.
-func First[T any](name string) Version[T] { return Version[T]{name: name} }
+func First[T any](name string) Version[T] { return Version[T](chain.First[T](name)) }
 
 // Next returns the version after another. Up makes the new shape from the old one, or
 // says why it cannot. Down leaves out what the old shape has no place for; without it,
-// the older version is read and not written.
+// the older version is read and not written. Both may edit their argument.
 func Next[Old, New any](before Version[Old], name string, up func(Old) (New, error), down func(New) Old) Version[New] {
-	o := &older[New]{names: before.Names()}
-	o.decode = func(d Document) (value New, err error) {
-		old, err := before.Decode(d)
-		if err != nil {
-			return value, err
-		}
-		if value, err = up(old); err != nil {
-			err = fmt.Errorf("from version %s to %s: %w", before.Name(), name, err)
-		}
-		return value, err
-	}
-	if down != nil {
-		o.encode = func(value New) (Document, error) { return before.encode(down(value)) }
-	}
-	return Version[New]{name, o}
+	return Version[New](chain.Next(before.chain(), name, up, down))
 }
 
 // Name returns the name of the newest version.
-func (v Version[T]) Name() string {
-	if v.name == "" {
-		return "v1"
-	}
-	return v.name
-}
+func (v Version[T]) Name() string { return v.chain().Name() }
 
 // Names returns all versions that can be decoded, the newest first.
 func (v Version[T]) Names() []string {
-	if v.older == nil {
-		return []string{v.Name()}
+	var names []string
+	for _, link := range v.chain().Links() {
+		names = append(names, link.Name)
 	}
-	return append([]string{v.Name()}, v.older.names...)
+	return names
 }
 
-var name = regexp.MustCompile(`^v[1-9][0-9]{0,8}((alpha|beta)[1-9][0-9]{0,8})?$`)
-
 // IsName reports whether a string has the form of a version's name.
-func IsName(s string) bool { return name.MatchString(s) }
+func IsName(s string) bool { return chain.IsName(s) }
 
 // Check returns an error if a name is none, or if two versions have the same.
 func (v Version[T]) Check() error {
@@ -98,40 +72,20 @@ func (v Version[T]) Check() error {
 // Decode reads a document of any version in the chain. Members that its type does not
 // have are ignored, as encoding/json does.
 func (v Version[T]) Decode(d Document) (value T, err error) {
-	if d.Version == v.Name() {
-		if err = json.Unmarshal(d.JSON, &value); err != nil {
-			err = fmt.Errorf("version %s: %w", d.Version, err)
-		}
-		fill(&value)
-		return value, err
-	}
-	if v.older == nil || !slices.Contains(v.older.names, d.Version) {
+	if !slices.Contains(v.Names(), d.Version) {
 		return value, fmt.Errorf("version %q is not known here, only %q", d.Version, v.Names())
 	}
-	value, err = v.older.decode(d)
-	fill(&value)
-	return value, err
+	return v.chain().Decode(chain.Document(d))
 }
 
 // Encode returns the newest version of a value and, if there is a way down, the one
-// before it, for the program that is rolled back to.
+// before it, for the program that is rolled back to. It fails, and names the field, if a
+// document would not decode to its value.
 func (v Version[T]) Encode(value T) ([]Document, error) {
-	newest, err := v.encode(value)
-	if err != nil || v.older == nil || v.older.encode == nil {
-		return []Document{newest}, err
+	encoded, _, err := v.chain().Encode(&value)
+	docs := make([]Document, len(encoded))
+	for i, d := range encoded {
+		docs[i] = Document(d)
 	}
-	before, err := v.older.encode(value)
-	return []Document{newest, before}, err
-}
-
-func (v Version[T]) encode(value T) (Document, error) {
-	data, err := json.Marshal(value)
-	if err == nil && bytes.Contains(data, []byte("null")) {
-		fill(&value) // what reads it elsewhere may not expect a nil map
-		data, err = json.Marshal(value)
-	}
-	if err != nil {
-		err = fmt.Errorf("version %s: %w", v.Name(), err)
-	}
-	return Document{v.Name(), data}, err
+	return docs, err
 }

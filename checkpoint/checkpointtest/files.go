@@ -17,7 +17,8 @@ import (
 
 // Files keeps a file of each version in a directory, such as testdata/claims, and
 // returns an error if one of them cannot be read any more, or not without a loss. For
-// the newest version it writes a state with the sample, which must be the same each time.
+// the newest version it writes a state with the sample, which must be the same each time
+// and come back from the file.
 // If there is a file already that differs, the type of a version in use has been changed.
 func Files[T any](dir string, options checkpoint.Options[T], sample func(*T)) error {
 	var events []checkpoint.Event

@@ -67,3 +67,12 @@ func TestFilesToImport(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestFilesRefusesALostSample(t *testing.T) {
+	type cpus struct{ ids []int }
+	type pinned struct{ CPUs cpus }
+	err := checkpointtest.Files(t.TempDir(), checkpoint.Options[pinned]{}, func(p *pinned) { p.CPUs.ids = []int{2} })
+	if err == nil || !strings.Contains(err.Error(), "CPUs") {
+		t.Error(err)
+	}
+}

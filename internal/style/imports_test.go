@@ -22,9 +22,12 @@ var leaves = []string{"/internal/quantity", "/internal/sniff", "/internal/termte
 
 var rules = []rule{
 	{dir: "checksum", never: impure},
-	{dir: "migrate", never: impure},
+	{dir: "internal/roundtrip", never: impure},
+	{dir: "internal/chain", ours: []string{"/checksum", "/internal/roundtrip"}, never: impure},
+	{dir: "internal/statefile", ours: []string{"/checksum", "/internal/chain", "/internal/jsonfault"}, never: impure},
+	{dir: "migrate", ours: []string{"/internal/chain"}, never: impure},
 	{dir: "filestore", never: []string{"net", "net/*", "log", "github.com/spf13/*", "encoding/json"}},
-	{dir: "checkpoint", ours: []string{"/checksum", "/filestore", "/migrate", "/internal/jsonfault"}, never: []string{"net", "net/*", "log", "github.com/spf13/*"}},
+	{dir: "checkpoint", ours: []string{"/checksum", "/filestore", "/migrate", "/internal/chain", "/internal/roundtrip", "/internal/statefile"}, never: []string{"net", "net/*", "log", "github.com/spf13/*"}},
 	{dir: "internal/kubelet/release", never: impure},
 	{dir: "internal/kubelet/finding", never: impure},
 	{dir: "internal/kubelet/format", ours: append([]string{"/checksum", "/internal/kubelet/release", "/internal/kubelet/finding"}, leaves...), never: impure},

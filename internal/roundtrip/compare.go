@@ -1,0 +1,176 @@
+package roundtrip
+
+import (
+	"fmt"
+	"math/big"
+	"reflect"
+	"strconv"
+)
+
+// A comparer finds where a decoded value differs from the one that was encoded. Nil and empty
+// are the same to it. Its reasons quote no values, which may be secrets.
+type comparer struct {
+	seen    visits
+	private bool // within a struct that has nothing but unexported fields
+}
+
+func differs() *loss {
+	return &loss{reason: `JSON omits or changes it; look for two fields of one name and for a MarshalJSON, also of an embedded type, or tag it json:"-"`}
+}
+
+func (c comparer) compare(p *plan, was, is reflect.Value) *loss {
+	if p.marshals && !isScalar(was.Kind()) && was.CanInterface() {
+		return c.compareMarshalers(p, addressable(was), addressable(is))
+	}
+	switch was.Kind() {
+	case reflect.Struct:
+		return c.compareFields(p, was, is)
+	case reflect.Pointer:
+		switch {
+		case was.IsNil() && is.IsNil(), c.seen.again(was, is):
+			return nil
+		case !was.IsNil() && !is.IsNil():
+			return c.compare(p.elem, was.Elem(), is.Elem())
+		case is.IsNil() && p.elem.marshals && was.Elem().IsZero() && was.CanInterface() && encoded(was) == "null": // an unset metav1.Time
+			return nil
+		}
+	case reflect.Interface:
+		return c.compareDynamic(was, is)
+	case reflect.Slice, reflect.Array, reflect.Map:
+		if was.Len() != is.Len() {
+			return differs()
+		}
+		if (!p.exact || c.private) && c.seen.again(was, is) {
+			return nil
+		}
+		if was.Kind() == reflect.Map {
+			return c.compareEntries(p, was, is)
+		}
+		for i := range was.Len() {
+			if l := c.compare(p.elem, was.Index(i), is.Index(i)); l != nil {
+				return l.atIndex(i)
+			}
+		}
+		return nil
+	case reflect.Func, reflect.Chan: // no data
+		return nil
+	default:
+		if was.Equal(is) || p.typ == number && was.String() == "" {
+			return nil
+		}
+	}
+	return differs()
+}
+
+// compareFields takes unexported fields beside stored ones for caches. Without stored ones they
+// are the data, as in a cpuset.CPUSet.
+func (c comparer) compareFields(p *plan, was, is reflect.Value) *loss {
+	opaque := !p.hasData && !p.marshals
+	c.private = c.private || opaque
+	for i, f := range p.fields {
+		if f.role != stored && (f.role != private || !c.private) {
+			continue
+		}
+		a, b := was.Field(i), is.Field(i)
+		if f.inline && a.Kind() == reflect.Pointer && !a.IsNil() && b.IsNil() {
+			b = reflect.New(f.elem.typ) // all of its members were omitted
+		}
+		if l := c.compare(f.plan, a, b); l != nil && opaque {
+			return &loss{reason: fmt.Sprintf("%v has no exported field and no MarshalJSON", p.typ)}
+		} else if l != nil {
+			return l.in("." + f.goName)
+		}
+	}
+	return nil
+}
+
+func (c comparer) compareEntries(p *plan, was, is reflect.Value) *loss {
+	// Keys such as times can be the same without being ==.
+	byText := map[string]reflect.Value{}
+	if !isScalar(p.key.typ.Kind()) && is.CanInterface() {
+		for _, key := range is.MapKeys() {
+			byText[encoded(key)] = key
+		}
+	}
+	for it := was.MapRange(); it.Next(); {
+		element := is.MapIndex(it.Key())
+		if !element.IsValid() && len(byText) > 0 {
+			if key, ok := byText[encoded(it.Key())]; ok && c.compare(p.key, it.Key(), key) == nil {
+				element = is.MapIndex(key)
+			}
+		}
+		if !element.IsValid() {
+			return differs().atKey(it.Key())
+		}
+		if l := c.compare(p.elem, it.Value(), element); l != nil {
+			return l.atKey(it.Key())
+		}
+	}
+	return nil
+}
+
+// compareDynamic is for the content of an interface, which comes back in JSON's own types. That is
+// good enough for what they can hold: an int as a float64, a []string as a []any.
+func (c comparer) compareDynamic(was, is reflect.Value) *loss {
+	if was.Kind() == reflect.Interface {
+		was = was.Elem()
+	}
+	if is.Kind() == reflect.Interface {
+		is = is.Elem()
+	}
+	kind := was.Kind()
+	switch {
+	case !is.IsValid() && (!was.IsValid() || (kind == reflect.Pointer || kind == reflect.Slice || kind == reflect.Map) && was.IsNil()):
+		return nil
+	case !was.IsValid() || !is.IsValid():
+		return differs()
+	case was.Type() == is.Type():
+		return c.compare(planOf(was.Type()), was, is)
+	case kind == reflect.Pointer:
+		return c.compareDynamic(was.Elem(), is)
+	case isScalar(kind) && kind == is.Kind() && was.Convert(is.Type()).Equal(is), sameNumber(was, is):
+		return nil
+	case (kind == reflect.Slice || kind == reflect.Array) && is.Kind() == reflect.Slice && was.Len() == is.Len():
+		for i := range was.Len() {
+			if l := c.compareDynamic(was.Index(i), is.Index(i)); l != nil {
+				return l.atIndex(i)
+			}
+		}
+		return nil
+	case kind == reflect.Map && was.Type().Key().Kind() == reflect.String && is.Type() == reflect.TypeFor[map[string]any]() && was.Len() == is.Len():
+		for it := was.MapRange(); it.Next(); {
+			if l := c.compareDynamic(it.Value(), is.MapIndex(reflect.ValueOf(it.Key().String()))); l != nil {
+				return l.atKey(it.Key())
+			}
+		}
+		return nil
+	}
+	return &loss{reason: fmt.Sprintf("in an interface, this %v becomes a different %v; use a concrete type or json.RawMessage", was.Type(), is.Type())}
+}
+
+func sameNumber(was, is reflect.Value) bool {
+	if was.Kind() == reflect.Float32 && is.CanFloat() {
+		return float32(was.Float()) == float32(is.Float())
+	}
+	a, b := decimal(was), decimal(is)
+	if a == nil || b == nil || a.Cmp(b) != 0 {
+		return false
+	}
+	// A large float64 can be written as the integer without being it.
+	return !isInteger(was.Kind()) || !is.CanFloat() || new(big.Rat).SetFloat64(is.Float()).Cmp(a) == 0
+}
+
+// decimal returns the number that JSON writes for v, or nil.
+func decimal(v reflect.Value) (n *big.Rat) {
+	switch {
+	case v.CanInt():
+		n = new(big.Rat).SetInt64(v.Int())
+	case v.CanUint():
+		n = new(big.Rat).SetUint64(v.Uint())
+	case v.CanFloat():
+		n, _ = new(big.Rat).SetString(strconv.FormatFloat(v.Float(), 'g', -1, 64))
+	case v.Type() == number:
+		n, _ = new(big.Rat).SetString(v.String())
+	}
+	return n
+}

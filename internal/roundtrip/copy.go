@@ -1,0 +1,138 @@
+package roundtrip
+
+import (
+	"fmt"
+	"math"
+	"reflect"
+	"time"
+	"unicode/utf8"
+)
+
+// maxDepth leaves room for the file's own object within the 10,000 levels that encoding/json reads.
+const maxDepth = 9_990
+
+func copyStored(dst, src reflect.Value) error {
+	if src.Kind() == reflect.Pointer && src.IsNil() {
+		src = reflect.New(src.Type().Elem())
+	}
+	if l := copyValue(planOf(dst.Type()), dst, src, 0, true); l != nil {
+		return l
+	}
+	return nil
+}
+
+// copyValue copies what JSON stores of src to dst, with empty maps for nil ones. Unless all types
+// on the way are exact, dst shares the rest with src, as methods such as IsZero may need it.
+func copyValue(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
+	if depth++; depth > maxDepth {
+		return &loss{reason: tooDeep}
+	}
+	kind := src.Kind()
+	if exact = exact && p.exact; !exact {
+		if dst.CanSet() {
+			dst.Set(src)
+		}
+		if p.marshals && (kind != reflect.Map || !src.IsNil()) || kind == reflect.Pointer && (p.elem.marshals || !dst.CanSet()) {
+			return nil
+		}
+	}
+	switch kind {
+	case reflect.String:
+		if !utf8.ValidString(src.String()) {
+			return &loss{reason: notUTF8}
+		}
+		dst.SetString(src.String())
+	case reflect.Float32, reflect.Float64:
+		if f := src.Float(); math.IsNaN(f) || math.IsInf(f, 0) {
+			return &loss{reason: fmt.Sprint("JSON has no ", f)}
+		}
+		dst.Set(src)
+	case reflect.Interface:
+		if !src.IsNil() { // only for the checks
+			t := src.Elem().Type()
+			return copyValue(planOf(t), reflect.New(t).Elem(), src.Elem(), depth, false)
+		}
+	case reflect.Pointer:
+		if !src.IsNil() {
+			dst.Set(reflect.New(p.elem.typ))
+			return copyValue(p.elem, dst.Elem(), src.Elem(), depth, exact)
+		}
+	case reflect.Struct:
+		if p.typ == timeType {
+			return copyTime(dst, src)
+		}
+		return copyFields(p, dst, src, depth, exact)
+	case reflect.Slice, reflect.Array:
+		return copyElements(p, dst, src, depth, exact)
+	case reflect.Map:
+		return copyEntries(p, dst, src, depth, exact)
+	default:
+		if !isScalar(kind) {
+			return &loss{reason: fmt.Sprint("JSON has no ", kind)}
+		}
+		dst.Set(src)
+	}
+	return nil
+}
+
+// copyTime goes through the text, which drops the monotonic clock and the name of the zone.
+func copyTime(dst, src reflect.Value) *loss {
+	to, from := dst.Addr().Interface().(*time.Time), src.Addr().Interface().(*time.Time)
+	text, err := from.AppendText(make([]byte, 0, len(time.RFC3339Nano)))
+	if err != nil || to.UnmarshalText(text) != nil || !to.Equal(*from) {
+		return &loss{reason: "RFC 3339 cannot express its year or zone"}
+	}
+	return nil
+}
+
+func copyFields(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
+	for i := range p.fields {
+		f, from := &p.fields[i], src.Field(i)
+		switch {
+		case f.role == excluded && exact:
+			fillOwn(f.plan, dst.Field(i))
+		case f.role != stored, f.omitZero && from.IsZero(), f.omitEmpty && from.Kind() == reflect.Slice && from.Len() == 0:
+		default:
+			if l := copyValue(f.plan, dst.Field(i), from, depth, exact); l != nil {
+				return l.in("." + f.goName)
+			}
+		}
+	}
+	return nil
+}
+
+func copyElements(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
+	if src.Kind() == reflect.Slice && !src.IsNil() {
+		dst.SetZero()
+		dst.Grow(max(src.Len(), 1)) // one allocation, where MakeSlice takes two
+		dst.SetLen(src.Len())
+		if isInteger(p.elem.typ.Kind()) {
+			reflect.Copy(dst, src)
+			return nil
+		}
+	}
+	for i := range src.Len() {
+		if l := copyValue(p.elem, dst.Index(i), src.Index(i), depth, exact); l != nil {
+			return l.atIndex(i)
+		}
+	}
+	return nil
+}
+
+func copyEntries(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
+	dst.Set(reflect.MakeMapWithSize(p.typ, src.Len()))
+	key, from, to := reflect.New(p.key.typ).Elem(), reflect.New(p.elem.typ).Elem(), reflect.New(p.elem.typ).Elem()
+	for it := src.MapRange(); it.Next(); {
+		key.SetIterKey(it)
+		if key.Kind() == reflect.String && !utf8.ValidString(key.String()) {
+			return (&loss{reason: notUTF8}).atKey(key)
+		}
+		from.SetIterValue(it)
+		to.SetZero()
+		if l := copyValue(p.elem, to, from, depth, exact); l != nil {
+			return l.atKey(key)
+		}
+		dst.SetMapIndex(key, to)
+	}
+	return nil
+}

@@ -1,0 +1,73 @@
+package roundtrip
+
+import "reflect"
+
+// Fill makes the nil maps in a decoded value, and the value itself if it is a nil pointer, so
+// that a program can write to them. Other pointers may be nil on purpose.
+func Fill[T any](value *T) {
+	v := reflect.ValueOf(value).Elem()
+	allocate(v)
+	fill(planOf(v.Type()), v, visits{})
+}
+
+func allocate(v reflect.Value) {
+	if v.Kind() == reflect.Pointer && v.IsNil() {
+		v.Set(reflect.New(v.Type().Elem()))
+	}
+}
+
+// fill reports whether it has changed v itself, as opposed to what v points to.
+func fill(p *plan, v reflect.Value, seen visits) (changed bool) {
+	if v.Kind() == reflect.Map && v.IsNil() {
+		return fillOwn(p, v)
+	}
+	if !p.hasMaps || !p.exact && seen.again(v, v) {
+		return false
+	}
+	switch v.Kind() {
+	case reflect.Pointer:
+		if !v.IsNil() {
+			fill(p.elem, v.Elem(), seen)
+		}
+	case reflect.Struct:
+		for i, f := range p.fields {
+			if f.role == stored && fill(f.plan, v.Field(i), seen) || f.role != stored && fillOwn(f.plan, v.Field(i)) {
+				changed = true
+			}
+		}
+	case reflect.Slice, reflect.Array:
+		for i := range v.Len() {
+			if fill(p.elem, v.Index(i), seen) && v.Kind() == reflect.Array {
+				changed = true
+			}
+		}
+	case reflect.Map:
+		for it := v.MapRange(); p.elem.hasMaps && it.Next(); {
+			if element := addressable(it.Value()); fill(p.elem, element, seen) {
+				v.SetMapIndex(it.Key(), element)
+			}
+		}
+	}
+	return changed
+}
+
+// fillOwn follows no reference: a field that is not stored may point to somebody else's objects.
+func fillOwn(p *plan, v reflect.Value) (changed bool) {
+	if v.Kind() == reflect.Map && v.IsNil() && v.CanSet() {
+		v.Set(reflect.MakeMap(p.typ))
+		return true
+	}
+	for i, f := range p.fields {
+		changed = fillOwn(f.plan, v.Field(i)) || changed
+	}
+	return changed
+}
+
+func addressable(v reflect.Value) reflect.Value {
+	if v.CanAddr() {
+		return v
+	}
+	out := reflect.New(v.Type()).Elem()
+	out.Set(v)
+	return out
+}

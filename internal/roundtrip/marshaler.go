@@ -1,0 +1,100 @@
+package roundtrip
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+// compareMarshalers is for types that encode themselves. Only they know which of their unexported
+// fields matter, so the decoded value must encode as the original does, and be Equal to it or,
+// without that method, have the same exported fields.
+func (c comparer) compareMarshalers(p *plan, was, is reflect.Value) *loss {
+	if t, ok := was.Addr().Interface().(*time.Time); ok && t.Equal(is.Interface().(time.Time)) {
+		return nil // common, and much faster so
+	}
+	if reflect.DeepEqual(was.Addr().Interface(), is.Addr().Interface()) {
+		return nil
+	}
+	before, after := encoded(was), encoded(is)
+	replaced := strings.Contains(before, `\ufffd`) || strings.Contains(before, "\ufffd")
+	if replaced && hasInvalidText(was, visits{}) && !hasInvalidText(is, visits{}) {
+		return &loss{reason: notUTF8}
+	}
+	if before == "" || before != after && (len(before) != len(after) || !varies(was, before)) {
+		return notRestored(p)
+	}
+	if len(p.fields) == 1 && p.fields[0].inline && p.fields[0].typ == timeType {
+		return nil // such a type, like metav1.Time, exists to choose a precision
+	}
+	if method := was.Addr().MethodByName("Equal"); method.IsValid() {
+		for _, other := range []reflect.Value{is, is.Addr()} {
+			if t := method.Type(); t.NumIn() != 1 || t.In(0) != other.Type() || t.NumOut() != 1 || t.Out(0).Kind() != reflect.Bool {
+				continue
+			}
+			if method.Call([]reflect.Value{other})[0].Bool() {
+				return nil
+			}
+			return notRestored(p)
+		}
+	}
+	if kind := was.Kind(); (kind == reflect.Map || kind == reflect.Slice && p.elem.typ.Kind() != reflect.Uint8) && was.Len() != is.Len() {
+		return notRestored(p)
+	}
+	return c.compareFields(p, was, is)
+}
+
+func notRestored(p *plan) *loss {
+	return &loss{reason: fmt.Sprintf("the JSON methods of %v do not restore it; in a map, a type with methods on its pointer must be held by pointer", p.typ)}
+}
+
+// encoded returns the JSON of v, or "" if it has none.
+func encoded(v reflect.Value) string {
+	data, err := json.Marshal(addressable(v).Addr().Interface())
+	if err != nil {
+		return ""
+	}
+	return string(data)
+}
+
+// varies reports whether v has several encodings, as a set has that is written in map order.
+// Two entries change places in only one iteration of eight.
+func varies(v reflect.Value, first string) bool {
+	for range 200 {
+		if encoded(v) != first {
+			return true
+		}
+	}
+	return false
+}
+
+func hasInvalidText(v reflect.Value, seen visits) (found bool) {
+	if !v.IsValid() || seen.again(v, v) {
+		return false
+	}
+	switch v.Kind() {
+	case reflect.String:
+		return !utf8.ValidString(v.String())
+	case reflect.Pointer, reflect.Interface:
+		return hasInvalidText(v.Elem(), seen)
+	case reflect.Struct:
+		for i := 0; !found && i < v.NumField(); i++ {
+			found = hasInvalidText(v.Field(i), seen)
+		}
+	case reflect.Slice, reflect.Array:
+		if v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8 {
+			return !utf8.Valid(v.Bytes())
+		}
+		for i := 0; !found && i < v.Len(); i++ {
+			found = hasInvalidText(v.Index(i), seen)
+		}
+	case reflect.Map:
+		for it := v.MapRange(); !found && it.Next(); {
+			found = hasInvalidText(it.Key(), seen) || hasInvalidText(it.Value(), seen)
+		}
+	}
+	return found
+}

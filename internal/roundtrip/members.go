@@ -1,0 +1,124 @@
+package roundtrip
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// Dropped returns the members of a JSON text that do not survive being decoded as a T and encoded
+// again. Their paths begin with root. A null is not missed.
+func Dropped[T any](root string, data []byte) ([]string, error) {
+	var value T
+	if err := json.Unmarshal(data, &value); err != nil {
+		return nil, err
+	}
+	again, err := json.Marshal(&value)
+	if err != nil {
+		return nil, err
+	}
+	return differ{}.texts(planOf(reflect.TypeFor[T]()), root, data, again), nil
+}
+
+// Lost returns the members of one JSON text that another lacks or has with a different value.
+func Lost(root string, before, after []byte) []string {
+	return differ{changes: true}.texts(nil, root, before, after)
+}
+
+// HasMember reports whether the struct T has a field for a member of its object.
+func HasMember[T any](name string) bool { return planOf(reflect.TypeFor[T]()).member(name) != nil }
+
+// member returns the plan of a member or an element, or nil if it is not known.
+func (p *plan) member(name string) *plan {
+	switch {
+	case p == nil:
+		return nil
+	case p.typ.Kind() == reflect.Pointer:
+		return p.elem.member(name)
+	}
+	for _, f := range p.members() {
+		if strings.EqualFold(f.name, name) {
+			return f.plan
+		}
+	}
+	return p.elem
+}
+
+type differ struct{ changes bool }
+
+func (d differ) texts(p *plan, path string, before, after []byte) []string {
+	if bytes.Equal(before, after) {
+		return nil
+	}
+	var trees [2]any
+	for i, text := range [][]byte{before, after} {
+		decoder := json.NewDecoder(bytes.NewReader(text))
+		decoder.UseNumber()
+		if decoder.Decode(&trees[i]) != nil {
+			return []string{path}
+		}
+	}
+	return d.trees(p, path, trees[0], trees[1])
+}
+
+func (d differ) trees(p *plan, path string, was, is any) (lost []string) {
+	switch was := was.(type) {
+	case map[string]any:
+		is, _ := is.(map[string]any)
+		folded := make(map[string]any, len(is)) // encoding/json ignores the case of field names
+		for name, value := range is {
+			folded[strings.ToLower(name)] = value
+		}
+		for _, name := range slices.Sorted(maps.Keys(was)) {
+			now, ok := is[name]
+			if !ok {
+				now, ok = folded[strings.ToLower(name)]
+			}
+			// A known field may omit its zero. In an unknown one it can be data, such as NUMA node 0.
+			if member := p.member(name); ok {
+				lost = append(lost, d.trees(member, path+"."+name, was[name], now)...)
+			} else if was[name] != nil && (member == nil || !isZero(was[name])) {
+				lost = append(lost, path+"."+name)
+			}
+		}
+	case []any:
+		list, ok := is.([]any)
+		if !ok && is != nil {
+			list = []any{is} // a single value in one version is often a list in the next
+		}
+		for i := range was {
+			at := fmt.Sprintf("%s[%d]", path, i)
+			if i >= len(list) {
+				return append(lost, at)
+			}
+			lost = append(lost, d.trees(p.member(""), at, was[i], list[i])...)
+		}
+	case nil:
+	default:
+		if was != is && (d.changes || rounded(was, is)) {
+			return []string{path}
+		}
+	}
+	return lost
+}
+
+// rounded reports whether an integer has become another number, as a large one does in a float64.
+func rounded(was, is any) bool {
+	before, ok := was.(json.Number)
+	after, still := is.(json.Number)
+	return ok && still && !strings.ContainsAny(string(before), ".eE") && !sameNumber(reflect.ValueOf(before), reflect.ValueOf(after))
+}
+
+func isZero(value any) bool {
+	switch value := value.(type) {
+	case map[string]any:
+		return len(value) == 0
+	case []any:
+		return len(value) == 0
+	}
+	return value == "" || value == json.Number("0") || value == false
+}

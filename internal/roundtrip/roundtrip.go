@@ -1,0 +1,103 @@
+// Package roundtrip encodes Go values as JSON and checks that they come back.
+//
+// Decoding costs twice as much as encoding. So a value of an exact type, one whose decoding
+// follows from the type alone, is copied instead. Any other is decoded and compared.
+package roundtrip
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+)
+
+// Marshal returns the JSON of a value, and what decoding it and [Fill] would give. It fails,
+// naming the field, if that is not the value. Nil maps are written as empty ones. Nothing that
+// value points to is changed.
+func Marshal[T any](value *T) (data []byte, back T, err error) {
+	data, err = marshal(reflect.ValueOf(value).Elem(), reflect.ValueOf(&back).Elem())
+	return data, back, err
+}
+
+func marshal(value, back reflect.Value) ([]byte, error) {
+	p, written := planOf(value.Type()), back
+	if !p.exact {
+		written = reflect.New(p.typ).Elem()
+	}
+	if err := copyStored(written, value); err != nil {
+		return nil, err
+	}
+	data, err := json.Marshal(written.Addr().Interface())
+	if err != nil || p.exact {
+		return data, err
+	}
+	if err := json.Unmarshal(data, back.Addr().Interface()); err != nil {
+		return nil, fmt.Errorf("the new value could not be read again: %w", err)
+	}
+	allocate(back)
+	if l := (comparer{seen: visits{}}).compare(p, written, back); l != nil {
+		return nil, l
+	}
+	fill(p, back, visits{})
+	return data, nil
+}
+
+// Clone takes the results of Marshal, and returns a second value that shares nothing with back.
+func Clone[T any](data []byte, back *T) (*T, error) {
+	clone := new(T)
+	if planOf(reflect.TypeFor[T]()).exact {
+		return clone, copyStored(reflect.ValueOf(clone).Elem(), reflect.ValueOf(back).Elem())
+	}
+	err := json.Unmarshal(data, clone)
+	Fill(clone)
+	return clone, err
+}
+
+// A loss is a part of a value that would not come back.
+type loss struct{ path, reason string }
+
+const (
+	notUTF8 = "it has text that is not UTF-8; use []byte"
+	tooDeep = "it contains itself, or is nested too deeply"
+)
+
+func (l *loss) Error() string { return "value" + l.path + " would not come back: " + l.reason }
+
+// in prepends a step to the path, which is thus built only after a failure.
+func (l *loss) in(step string) *loss {
+	const longest = 300
+	if l.path = step + l.path; len(l.path) > longest {
+		l.path = fmt.Sprintf("%.*s…", longest, l.path)
+	}
+	return l
+}
+
+func (l *loss) atIndex(i int) *loss { return l.in(fmt.Sprintf("[%d]", i)) }
+
+func (l *loss) atKey(key reflect.Value) *loss {
+	return l.in(fmt.Sprintf("[%q]", fmt.Sprint(key)))
+}
+
+// visits keeps a walk from following a cycle.
+type visits map[visit]bool
+
+type visit struct {
+	typ    reflect.Type
+	a, b   uintptr
+	length int
+}
+
+// again records a pair of values of one type, and reports whether it was recorded before.
+func (seen visits) again(a, b reflect.Value) bool {
+	at := visit{typ: a.Type()}
+	switch a.Kind() {
+	case reflect.Slice:
+		at.length = a.Len()
+	case reflect.Pointer, reflect.Map:
+	default:
+		return false
+	}
+	at.a, at.b = a.Pointer(), b.Pointer()
+	before := seen[at]
+	seen[at] = true
+	return before
+}

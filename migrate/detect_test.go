@@ -1,0 +1,62 @@
+package migrate_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/migrate"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// The intact V1 within a damaged V3 is not the state.
+func TestDetectDamage(t *testing.T) {
+	c := V3{V1: V1{Devices: map[string]string{"a": "gpu-0"}}, Shared: map[string]bool{"a": true}}
+	must(t, errors.Join(names.Seal(&c.V1, &c.Checksum), names.Seal(&c, &c.FullChecksum)))
+	file, err := json.Marshal(c)
+	must(t, err)
+	for i := range file {
+		flipped := bytes.Clone(file)
+		flipped[i] ^= 1
+		if _, version, err := upgrade(flipped); err == nil {
+			t.Errorf("%s is taken for %s", flipped, version)
+		}
+	}
+	if _, _, err := upgrade(bytes.Replace(file, []byte("true"), []byte("false"), 1)); !errors.Is(err, checksum.ErrCorruptCheckpoint) {
+		t.Errorf("a changed value: %v", err)
+	}
+	if _, err := v2.Detect(file); err == nil || !strings.Contains(err.Error(), "Verified") {
+		t.Errorf("without checksums: %v", err)
+	}
+}
+
+func TestChecksumOfOmittedMap(t *testing.T) {
+	type doc struct {
+		Entries  map[string]string `json:",omitempty"`
+		Checksum checksum.Checksum
+	}
+	verify := func(d *doc) error { return checksum.Names{}.Verify(d, &d.Checksum) }
+	verified := migrate.First[doc]("v1").Verified(verify)
+	inUp := migrate.Next(migrate.First[doc]("v1"), "v2", func(d doc) (doc, error) { return d, verify(&d) }, nil)
+	for _, entries := range []map[string]string{nil, {}} {
+		file, err := json.Marshal(doc{entries, checksum.New(&doc{Entries: entries})})
+		must(t, err)
+		for _, v := range []migrate.Version[doc]{verified, inUp} {
+			if got, err := v.Decode(migrate.Document{Version: "v1", JSON: file}); err != nil || (got.Entries == nil) != (v == verified && entries == nil) {
+				t.Errorf("%#v, read by %s: %#v, %v", entries, v.Name(), got, err)
+			}
+		}
+	}
+	if _, err := verified.Encode(doc{}); !errors.Is(err, checksum.ErrCorruptCheckpoint) {
+		t.Errorf("Encode without a checksum: %v", err)
+	}
+}

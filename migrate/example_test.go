@@ -1,0 +1,88 @@
+package migrate_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"log"
+
+	"k8s.io/utils/dump"
+
+	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/migrate"
+)
+
+type V1 struct {
+	Devices  map[string]string
+	Checksum checksum.Checksum
+}
+
+// V2 adds a field to the checksum, so release 1 rejects its files.
+type V2 struct {
+	Devices  map[string]string
+	Shared   map[string]bool
+	Checksum checksum.Checksum
+}
+
+// V3 contains a whole V1 for release 1, and has a second checksum of everything.
+type V3 struct {
+	V1
+	Shared       map[string]bool
+	FullChecksum checksum.Checksum
+}
+
+// Releases 1 and 2 both called their type Checkpoint, and that name is part of the checksum.
+var names = checksum.Merge(checksum.Name[V1]("migrate_test.Checkpoint"), checksum.Name[V2]("migrate_test.Checkpoint"))
+
+func upgrade(file []byte) (upgraded []byte, from string, err error) {
+	v1 := migrate.First[V1]("v1").
+		Verified(func(c *V1) error { return names.Verify(c, &c.Checksum) })
+	v2 := migrate.Next(v1, "v2", func(c V1) (V2, error) { return V2{Devices: c.Devices}, nil }, nil).
+		Verified(func(c *V2) error { return names.Verify(c, &c.Checksum) })
+	v3 := migrate.Next(v2, "v3", func(c V2) (V3, error) { return V3{V1: V1{Devices: c.Devices}, Shared: c.Shared}, nil }, nil).
+		Verified(func(c *V3) error { return names.Verify(c, &c.FullChecksum) })
+
+	doc, err := v3.Detect(file)
+	if err != nil {
+		return nil, "", err
+	}
+	c, err := v3.Decode(doc)
+	if err := errors.Join(err, names.Seal(&c.V1, &c.Checksum), names.Seal(&c, &c.FullChecksum)); err != nil {
+		return nil, "", err
+	}
+	upgraded, err = json.Marshal(c)
+	return upgraded, doc.Version, err
+}
+
+// Three versions of a checkpoint in the kubelet's style. Release 3 reads all of them, and
+// writes a file that release 1 still accepts.
+func ExampleVersion_Detect() {
+	for _, file := range []string{
+		`{"Devices":{"a":"gpu-0"},"Checksum":821907850}`,
+		`{"Devices":{"a":"gpu-0"},"Shared":{"a":true},"Checksum":774047272}`,
+	} {
+		upgraded, from, err := upgrade([]byte(file))
+		if err != nil {
+			log.Fatal(err)
+		}
+		_, to, err := upgrade(upgraded)
+		if err != nil {
+			log.Fatal(err)
+		}
+		fmt.Printf("release 1 accepts %s: %v, and as %s: %v\n", from, release1Accepts([]byte(file)), to, release1Accepts(upgraded))
+	}
+	// Output:
+	// release 1 accepts v1: true, and as v3: true
+	// release 1 accepts v2: false, and as v3: true
+}
+
+// release1Accepts is the old program, which computes its checksum as the kubelet does.
+func release1Accepts(file []byte) bool {
+	type Checkpoint V1
+	var c Checkpoint
+	err := json.Unmarshal(file, &c)
+	hash := fnv.New32a()
+	fmt.Fprint(hash, dump.ForHash(&Checkpoint{Devices: c.Devices}))
+	return err == nil && c.Checksum == checksum.Checksum(hash.Sum32())
+}
