@@ -4,7 +4,6 @@ import (
 	"archive/tar"
 	"bytes"
 	"errors"
-	"hash/crc32"
 	"io/fs"
 	"path"
 	"strings"
@@ -12,7 +11,7 @@ import (
 	"time"
 )
 
-// Archive is what is held in memory of a tar archive. Nothing of it is ever written.
+// Archive is what is held in memory of an archive. Nothing of it is ever written.
 type Archive struct {
 	top  *archived
 	held int
@@ -25,19 +24,28 @@ func newDirectory() *archived { return &archived{kind: fs.ModeDir, files: map[st
 
 // archived is a file, a directory or a link in an archive.
 type archived struct {
-	kind    fs.FileMode
-	written int64
-	data    []byte
+	Held
 	link    string
 	files   map[string]*archived // of a directory
-	// skipped has hashes of the other names in a directory, as there may be millions.
-	skipped map[uint32]struct{}
-	gap     Gap  // why nothing but the name is known
+	size    int64
+	written int64 // in Unix nanoseconds
+	kind    fs.FileMode
+	public  bool
+	partial bool // a directory that may lack entries; see Shed
 	taken   bool // see Take
 }
 
-// An entry takes so many bytes beside its content, and a skipped file so many in all.
-const entryCost, skipCost = 256, 16
+// Held is what is kept of the content of a file.
+type Held struct {
+	Bytes []byte
+	// Gap says why Bytes are not the content. If there are any, they are an excerpt, which
+	// only Reader.Open hands out.
+	Gap      Gap
+	Priority Priority
+}
+
+// An entry takes so many bytes beside its name and content, and a directory so many more.
+const entryCost, directoryCost = 160, 256
 
 // Gap says why a file that is in an archive cannot be read. It completes a sentence that
 // starts with the path.
@@ -52,7 +60,7 @@ func IsGap(err error) bool {
 }
 
 const (
-	errSkipped  Gap = "is not read from an archive: unpack it first"
+	errTrimmed  Gap = "did not fit into memory with the rest of its archive: unpack that first"
 	errHardLink Gap = "is a hard link to a file that was not kept in memory: pack with tar --hard-dereference"
 	errSparse   Gap = "is a sparse file: pack without tar --sparse"
 	errShed     Gap = "is in a directory that is too large to read from an archive"
@@ -66,19 +74,24 @@ var errBlocked = errors.New("cannot be unpacked: something else has its place")
 // Held is how many bytes of memory it takes.
 func (a *Archive) Held() int { return a.held }
 
-// Add adds what h describes, with the content of a file, or the gap in its place. Of two
+// Add adds what h describes, with what is kept of its content. Of two
 // files with one name, the last one counts, as if they were unpacked.
-func (a *Archive) Add(h *tar.Header, content []byte, gap Gap) error {
-	entry := &archived{kind: h.FileInfo().Mode().Type(), written: h.ModTime.UnixNano(), data: content, gap: gap}
+func (a *Archive) Add(h *tar.Header, content Held) error {
+	entry := &archived{kind: h.FileInfo().Mode().Type(), written: h.ModTime.UnixNano(), size: h.Size, public: h.Mode&0o004 != 0, Held: content}
 	switch h.Typeflag {
 	case tar.TypeDir:
-		_, err := a.directory(h.Name)
+		dir, err := a.directory(h.Name)
+		if err == nil {
+			dir.written = entry.written
+		}
 		return err
 	case tar.TypeSymlink:
 		entry.link = strings.Clone(h.Linkname)
 	case tar.TypeLink: // another name for a file, or for a symbolic link
-		if entry = a.member(h.Linkname); entry == nil || entry.files != nil || entry.taken {
-			entry = &archived{gap: errHardLink}
+		entry.Gap = errHardLink
+		if first := a.member(h.Linkname); first != nil && first.files == nil && !first.taken {
+			*entry = *first
+			entry.Priority = content.Priority
 		}
 	}
 	in, name := path.Split(clean(h.Name))
@@ -112,21 +125,6 @@ func Unfit(h *tar.Header, limit int64) Gap {
 	return ""
 }
 
-// Skip notes only that there is a file of this name. Its directory does not list it.
-func (a *Archive) Skip(name string) {
-	in, name := path.Split(name)
-	if dir, _ := a.directory(in); dir != nil {
-		if dir.skipped == nil {
-			dir.skipped = map[uint32]struct{}{}
-		}
-		before := len(dir.skipped)
-		dir.skipped[hash(name)] = struct{}{}
-		a.held += (len(dir.skipped) - before) * skipCost
-	}
-}
-
-func hash(name string) uint32 { return crc32.ChecksumIEEE([]byte(name)) }
-
 // clean makes a path relative to the top, which it cannot leave.
 func clean(name string) string {
 	if !path.IsAbs(name) {
@@ -135,7 +133,7 @@ func clean(name string) string {
 	return path.Clean(name)[1:]
 }
 
-// directory finds or makes one. It is nil without an error if it was shed.
+// directory finds or makes one.
 func (a *Archive) directory(name string) (*archived, error) {
 	dir := a.top
 	for part, rest := "", clean(name); rest != ""; {
@@ -144,12 +142,11 @@ func (a *Archive) directory(name string) (*archived, error) {
 		switch {
 		case next == nil:
 			next = newDirectory()
+			next.partial = dir.partial // it may have been shed
 			dir.files[strings.Clone(part)] = next
 			a.held += next.cost(part)
 		case next.taken:
 			return nil, ErrTaken
-		case next.gap == errShed:
-			return nil, nil
 		case next.files == nil:
 			return nil, errBlocked
 		}
@@ -170,36 +167,18 @@ func (a *Archive) member(name string) *archived {
 	return at
 }
 
-// Shed makes room: the innermost directory with more than half of what is held becomes a
-// gap. It returns its path.
-func (a *Archive) Shed() (name string) {
-	var weigh func(dir *archived, at string) int
-	weigh = func(dir *archived, at string) int {
-		bytes := len(dir.skipped) * skipCost
-		for part, entry := range dir.files {
-			if entry.files == nil {
-				bytes += entry.cost(part)
-			} else {
-				bytes += entryCost + len(part) + weigh(entry, path.Join(at, part))
-			}
-		}
-		if name == "" && (bytes > a.held/2 || dir == a.top) {
-			name, *dir = at, archived{kind: fs.ModeDir, gap: errShed}
-			a.held -= bytes
-		}
-		return bytes
-	}
-	if weigh(a.top, "/"); name == "/" {
-		*a = *NewArchive()
-	}
-	return name
-}
-
 func (a *archived) cost(name string) (bytes int) {
 	for name, entry := range a.files {
 		bytes += entry.cost(name)
 	}
-	return bytes + entryCost + len(name) + len(a.data) + len(a.link) + len(a.skipped)*skipCost
+	return bytes + a.ownCost(name)
+}
+
+func (a *archived) ownCost(name string) int {
+	if a.files != nil {
+		return entryCost + directoryCost + len(name)
+	}
+	return entryCost + len(name) + len(a.Bytes) + len(a.link)
 }
 
 // Take takes a directory out, into an archive of its own where it has the same path.
@@ -217,7 +196,7 @@ func (a *Archive) Take(name string) *Archive {
 	}
 	taken.held = dir.cost("")
 	a.held -= taken.held - entryCost
-	*to, *dir = *dir, archived{taken: true}
+	*to, *dir = *dir, archived{taken: true, Held: Held{Priority: Essential}}
 	return taken
 }
 
@@ -234,27 +213,27 @@ func (a *Archive) find(root, name string) (*walk, error) {
 func (a *archived) mode() fs.FileMode { return a.kind }
 
 func (a *archived) stat() (status, error) {
-	return status{mode: a.kind, size: int64(len(a.data)), written: time.Unix(0, a.written)}, nil
+	return status{mode: a.kind, size: a.size, public: a.public, written: time.Unix(0, a.written)}, nil
 }
 
 func (a *archived) child(name string) (step, error) {
 	if c := a.files[name]; c != nil {
-		if c.gap != "" {
-			return nil, c.gap
-		}
 		return c, nil
 	}
-	if len(a.skipped) > 0 {
-		if _, ok := a.skipped[hash(name)]; ok {
-			return nil, errSkipped
-		}
+	if a.partial {
+		return nil, errShed
 	}
 	return nil, syscall.ENOENT
 }
 
 func (a *archived) target() (string, error) { return a.link, nil }
 
-func (a *archived) open() (file, error) { return &archivedFile{bytes.NewReader(a.data), a}, nil }
+func (a *archived) open() (file, error) {
+	if a.Gap != "" && a.Bytes == nil {
+		return nil, a.Gap
+	}
+	return &archivedFile{bytes.NewReader(a.Bytes), a}, nil
+}
 
 func (a *archived) close() {}
 
@@ -269,6 +248,9 @@ func (f *archivedFile) Close() error { return nil }
 func (f *archivedFile) stat() (status, error) { return f.of.stat() }
 
 func (f *archivedFile) list(limit int) (entries []entry, more bool, err error) {
+	if f.of.partial {
+		return nil, false, errShed
+	}
 	for name, e := range f.of.files {
 		entries = append(entries, entry{name: name, regular: e.kind.IsRegular(), dir: e.kind.IsDir(), special: e.kind&^(fs.ModeDir|fs.ModeSymlink) != 0})
 	}

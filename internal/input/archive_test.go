@@ -50,7 +50,7 @@ func read(blob []byte) (*Archive, error) {
 		if err != nil {
 			return nil, err
 		}
-		a.Add(h, content, "")
+		a.Add(h, Held{Bytes: content})
 	}
 }
 
@@ -108,7 +108,7 @@ func TestTake(t *testing.T) {
 			t.Errorf("%s: %v", tt.path, err)
 		}
 	}
-	if err := a.Add(&tar.Header{Name: "all/one/b", Typeflag: tar.TypeReg}, nil, ""); !errors.Is(err, ErrTaken) {
+	if err := a.Add(&tar.Header{Name: "all/one/b", Typeflag: tar.TypeReg}, Held{}); !errors.Is(err, ErrTaken) {
 		t.Error(err)
 	}
 	if all := a.Take("/"); all.Held() == 0 || a.Held() != 0 {
@@ -123,7 +123,7 @@ func TestHardLink(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, to := range map[string]string{"b": "a", "c": "elsewhere"} {
-		if err := a.Add(&tar.Header{Name: name, Linkname: to, Typeflag: tar.TypeLink}, nil, ""); err != nil {
+		if err := a.Add(&tar.Header{Name: name, Linkname: to, Typeflag: tar.TypeLink}, Held{}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -148,6 +148,9 @@ func FuzzArchive(f *testing.F) {
 		r := &Reader{Archive: a}
 		names, _ := r.Names("/")
 		for _, name := range names {
+			if _, err := r.Lstat(name); err != nil {
+				t.Errorf("listed, but %v", err)
+			}
 			_, _ = r.ReadFile(name, nil)
 			_, _ = r.Names(name)
 		}

@@ -19,8 +19,8 @@
 //   - With Reader.Root set, nothing outside that directory is opened, whatever
 //     links say and whoever swaps them meanwhile. Absolute links start again at
 //     the root, ".." stops there: a path means what it would mean after chroot.
-//   - With Reader.Archive set, the same holds within a tar archive, which is held in
-//     memory as far as it is wanted, and never unpacked to disk. What is not held
+//   - With Reader.Archive set, the same holds within an archive, which is held in
+//     memory as far as it fits, and never unpacked to disk. What is not held
 //     is a Gap, and never looks missing or empty.
 //   - Every path gets an answer: its bytes, or one *Error. One bad path never
 //     hides another.

@@ -15,10 +15,8 @@ func (r *Reader) FS(dir string) (*FS, error) {
 	return &FS{r: r, dir: dir}, nil
 }
 
-// FS is a directory of a Reader, for one goroutine.
+// FS is a directory of a Reader.
 type FS struct {
-	// Gap is the first that Open has met, for callers whose readers pass over errors.
-	Gap error
 	r   *Reader
 	dir string
 }
@@ -28,9 +26,6 @@ func (d *FS) Open(name string) (fs.File, error) {
 	path := join(d.dir, name)
 	f, err := d.open(path)
 	if err != nil {
-		if d.Gap == nil && IsGap(err) {
-			d.Gap = err
-		}
 		if cause := errors.Unwrap(err); cause != nil {
 			err = cause
 		}
@@ -49,6 +44,9 @@ func (d *FS) open(path string) (file, error) {
 		return nil, kindError(path, p.mode())
 	}
 	f, err := p.open()
+	if held, ok := f.(*archivedFile); ok && held.of.Gap != "" {
+		err = held.of.Gap
+	}
 	if err != nil {
 		return nil, systemError(path, err)
 	}

@@ -104,8 +104,10 @@ func (r *Reader) readOpen(path string, f file, buf []byte) (Contents, error) {
 		return c, err
 	}
 	c.Size, c.Written, c.Public = st.size, st.written, st.public
-	if held, ok := f.(*archivedFile); ok && buf == nil && st.size <= r.limit() {
-		c.Bytes = slices.Clip(held.of.data) // which nobody changes
+	if held, ok := f.(*archivedFile); ok && held.of.Gap != "" {
+		return c, systemError(path, held.of.Gap)
+	} else if ok && buf == nil && st.size <= r.limit() {
+		c.Bytes = slices.Clip(held.of.Bytes) // which nobody changes
 		return c, nil
 	}
 	c.Bytes, err = r.fill(path, c.Bytes, f, st.size)

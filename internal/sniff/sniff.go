@@ -92,7 +92,7 @@ var magics = []struct {
 	{"\x1f\x8b", Gzip},
 	{"\xfd7zXZ\x00", XZ},
 	{"\x28\xb5\x2f\xfd", Zstd},
-	{"BZh9", Bzip2},
+	{"\x50\x2a\x4d\x18", Zstd}, // the skippable frame that pzstd starts with
 	{"PK\x03\x04", Zip},
 	{"PK\x05\x06", Zip}, // without entries
 	{"\x7fELF", ELF},
@@ -113,6 +113,9 @@ func Guess(b []byte) Kind {
 		if bytes.HasPrefix(b, []byte(m.prefix)) {
 			return m.kind
 		}
+	}
+	if len(b) > 3 && string(b[:3]) == "BZh" && '1' <= b[3] && b[3] <= '9' {
+		return Bzip2
 	}
 	if isTar(b) {
 		if holdsContainer(b) {

@@ -9,10 +9,25 @@ const tarBlock = 512
 
 // A tar archive is a chain of blocks:
 //
-//	header  name [0:100)  size in octal [124:136)  "ustar" [257:262)
+//	header  name [0:100)  size in octal [124:136)  checksum [148:156)  "ustar" [257:262)
 //	data    size rounded up to whole blocks
 func isTar(b []byte) bool {
-	return len(b) > 262 && b[0] != 0 && string(b[257:262]) == "ustar"
+	return len(b) > 262 && b[0] != 0 && (string(b[257:262]) == "ustar" || hasTarChecksum(b))
+}
+
+// hasTarChecksum recognises headers without the magic: those of v7, and GNU's volume label.
+func hasTarChecksum(b []byte) bool {
+	if len(b) < tarBlock || b[tarBlock-1] != 0 {
+		return false
+	}
+	sum := int64(0)
+	for i, c := range b[:tarBlock] {
+		if 148 <= i && i < 156 {
+			c = ' '
+		}
+		sum += int64(c)
+	}
+	return sum == octal(b[148:156])
 }
 
 // containerFiles are what container engines put into the archive that the

@@ -20,8 +20,7 @@ type physical struct {
 
 // cores groups the CPUs at paths that are on by the core they are threads of.
 func (r *reader) cores(paths []string) ([]preflight.Core, error) {
-	var cores []preflight.Core
-	index := make(map[physical]int)
+	var cores coreList
 	for _, p := range paths {
 		cpu, err := leadingNumber(path.Base(p), "cpu")
 		if err != nil {
@@ -34,11 +33,6 @@ func (r *reader) cores(paths []string) ([]preflight.Core, error) {
 			continue
 		}
 		id, err := r.physical(p)
-		if r.copied && errors.Is(err, fs.ErrNotExist) {
-			r.untold++
-			cores = append(cores, preflight.Core{ID: cpu, Threads: []int{cpu}})
-			continue
-		}
 		if errors.Is(err, fs.ErrNotExist) {
 			r.note("%v: the CPU is left out", err)
 			continue
@@ -46,15 +40,24 @@ func (r *reader) cores(paths []string) ([]preflight.Core, error) {
 		if err != nil {
 			return nil, err
 		}
-		i, ok := index[id]
-		if !ok {
-			i = len(cores)
-			index[id] = i
-			cores = append(cores, preflight.Core{ID: id.core, Socket: id.pkg, Uncore: id.pkg})
-		}
-		cores[i].Threads = append(cores[i].Threads, cpu)
+		cores.add(id, cpu)
 	}
-	return cores, nil
+	return cores.all, nil
+}
+
+// coreList groups CPUs by core, in the order in which they are added.
+type coreList struct {
+	all []preflight.Core
+	ids []physical
+}
+
+func (l *coreList) add(id physical, cpu int) {
+	i := slices.Index(l.ids, id)
+	if i < 0 {
+		i = len(l.all)
+		l.ids, l.all = append(l.ids, id), append(l.all, preflight.Core{ID: id.core, Socket: id.pkg, Uncore: id.pkg})
+	}
+	l.all[i].Threads = append(l.all[i].Threads, cpu)
 }
 
 func (r *reader) physical(cpu string) (id physical, err error) {

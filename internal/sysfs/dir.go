@@ -17,7 +17,21 @@ const (
 
 // Dir is a directory as a file system that links cannot leave. A kernel's own
 // links in /sys are relative and stay inside.
-type Dir struct{ root *os.Root }
+type Dir struct {
+	root   *os.Root
+	denied *bool // shared with the directories below
+}
+
+// Denied reports whether access to anything below d was refused. A kubelet runs as root,
+// and may then see more than Read did.
+func (d *Dir) Denied() bool { return *d.denied }
+
+func (d *Dir) failed(err error) error {
+	if errors.Is(err, fs.ErrPermission) {
+		*d.denied = true
+	}
+	return err
+}
 
 // OpenDir opens the directory that path names.
 func OpenDir(path string) (*Dir, error) {
@@ -40,7 +54,7 @@ func dir(r *os.Root, err error) (*Dir, error) {
 	if err != nil {
 		return nil, reason(err)
 	}
-	return &Dir{r}, nil
+	return &Dir{r, new(bool)}, nil
 }
 
 // Close lets go of the directory.
@@ -53,7 +67,7 @@ func (d *Dir) Open(name string) (fs.File, error) {
 	}
 	f, err := d.root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
-		return nil, err
+		return nil, d.failed(err)
 	}
 	return f, nil
 }

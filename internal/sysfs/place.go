@@ -27,7 +27,7 @@ func (r *reader) enter(path string) place {
 	if base, rest, ok := r.shortcut(d, path); ok {
 		inner, err := base.OpenRoot(rest)
 		if err == nil {
-			return place{path: path, fsys: &Dir{inner}}
+			return place{path: path, fsys: &Dir{inner, d.denied}}
 		}
 		if errors.Is(err, fs.ErrNotExist) {
 			return place{path: path, err: err}
@@ -36,9 +36,9 @@ func (r *reader) enter(path string) place {
 	}
 	inner, err := d.root.OpenRoot(path)
 	if err != nil {
-		return place{path: path, err: err}
+		return place{path: path, err: d.failed(err)}
 	}
-	return place{path: path, fsys: &Dir{inner}}
+	return place{path: path, fsys: &Dir{inner, d.denied}}
 }
 
 // shortcut finds the directory of a CPU from one that is open already: the way

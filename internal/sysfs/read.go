@@ -26,9 +26,8 @@ type Reading struct {
 	NoNUMA bool
 	// Lost is what made cadvisor give up on the topology; nil: nothing did.
 	Lost error
-	// Untold says that the cores of some CPUs are not known, as in a copy of /sys
-	// that is not whole. Each of these CPUs stands as a core of its own.
-	Untold string
+	// Unknown is what Survey could not find out.
+	Unknown Unknown
 	// Notes are what was passed over, a sentence each.
 	Notes []string
 }
@@ -39,33 +38,39 @@ type reader struct {
 	online online
 	s390   bool
 	notes  []string
-	copied bool // links to CPUs are missing
-	untold int  // CPUs of a copy without a topology
+
+	cpuinfo, meminfo []byte
+	capacity         uint64
 
 	bases  map[string]*os.Root // directories that stay open
 	plains map[string]bool     // whether a path has no link in it
 }
 
+func newReader(sys, proc fs.FS) (r *reader, err error) {
+	r = &reader{sys: sys, bases: map[string]*os.Root{}, plains: map[string]bool{}}
+	if r.cpuinfo, err = readFile(proc, "cpuinfo", listLimit); err != nil {
+		return nil, fmt.Errorf("/proc/cpuinfo: %w", reason(err))
+	}
+	if r.meminfo, err = readFile(proc, "meminfo", attributeLimit); err == nil {
+		r.capacity, err = memTotal(r.meminfo)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("/proc/meminfo: %w", reason(err))
+	}
+	r.s390 = bytes.Contains(r.cpuinfo, []byte("IBM/S390"))
+	return r, nil
+}
+
 // Read reads the machine from sys and proc, which are what is mounted at /sys
 // and /proc. Links must work in them.
 func Read(sys, proc fs.FS) (Reading, error) {
-	cpuinfo, err := readFile(proc, "cpuinfo", listLimit)
+	r, err := newReader(sys, proc)
 	if err != nil {
-		return Reading{}, fmt.Errorf("/proc/cpuinfo: %w", reason(err))
+		return Reading{}, err
 	}
-	meminfo, err := readFile(proc, "meminfo", attributeLimit)
-	if err != nil {
-		return Reading{}, fmt.Errorf("/proc/meminfo: %w", reason(err))
-	}
-	capacity, err := memTotal(meminfo)
-	if err != nil {
-		return Reading{}, fmt.Errorf("/proc/meminfo: %w", err)
-	}
-	r := &reader{sys: sys, s390: bytes.Contains(cpuinfo, []byte("IBM/S390")), bases: map[string]*os.Root{}, plains: map[string]bool{}}
 	defer r.close()
 	r.online = r.readOnline()
 	got := Reading{}
-	got.Machine.MemoryCapacity = capacity
 	got.Machine.Nodes, got.Machine.CPUs, got.NoNUMA, got.Lost = r.topology()
 	var many *TooManyError
 	if errors.As(got.Lost, &many) {
@@ -74,31 +79,36 @@ func Read(sys, proc fs.FS) (Reading, error) {
 	if got.Lost != nil {
 		got.Machine.Nodes, got.Machine.CPUs = nil, 0
 	}
-	if got.Machine.Sockets, err = r.sockets(cpuinfo); err != nil {
-		return Reading{}, err
-	}
 	nodes := got.Machine.Nodes
 	sort.SliceStable(nodes, func(i, j int) bool { return nodes[i].ID < nodes[j].ID })
+	if err := r.finish(&got); err != nil {
+		return Reading{}, err
+	}
+	return got, nil
+}
+
+// finish adds all but the topology.
+func (r *reader) finish(got *Reading) (err error) {
+	got.Machine.MemoryCapacity = r.capacity
+	if got.Machine.Sockets, err = r.sockets(r.cpuinfo); err != nil {
+		return err
+	}
 	if got.Lost == nil { // else there are no CPUs that could be off
 		if got.Machine.Offline, err = r.off(); err != nil {
-			return Reading{}, err
+			return err
 		}
 	}
-	if r.copied {
-		r.note("/sys is a copy without the kernel's links from NUMA nodes to CPUs: these are taken from the nodes' cpulist")
-	}
-	if r.untold > 0 {
-		got.Untold = fmt.Sprintf("this copy of /sys has the topology of %d of %d CPUs only (sos keeps 64, unless told otherwise by -k processor.max_cpu_dirs=N)",
-			got.Machine.CPUs-r.untold, got.Machine.CPUs)
-	}
 	// A file that each directory of cgroup v1 has, and none of v2.
-	_, err = fs.Stat(sys, "fs/cgroup/memory/cgroup.clone_children")
-	got.Machine.CgroupV1 = err == nil
-	if smt, err := readFile(sys, cpuDir+"/smt/control", attributeLimit); err == nil {
+	for _, controller := range []string{"memory", "cpuset", "pids"} {
+		if _, err := fs.Stat(r.sys, "fs/cgroup/"+controller+"/cgroup.clone_children"); err == nil {
+			got.Machine.CgroupV1 = true
+		}
+	}
+	if smt, err := readFile(r.sys, cpuDir+"/smt/control", attributeLimit); err == nil {
 		got.Machine.NoSMT = strings.Contains(string(smt), "off") // off or forceoff
 	}
 	got.Notes = r.notes
-	return got, nil
+	return nil
 }
 
 // note tells of something that was passed over.

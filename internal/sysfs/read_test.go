@@ -147,44 +147,6 @@ func describe(r Reading, err error) string {
 	return b.String()
 }
 
-// TestCopy reads what sos keeps of /sys: no links from nodes to CPUs, and of many
-// CPUs the directories of some.
-func TestCopy(t *testing.T) {
-	dir := t.TempDir()
-	const cpu, node = "sys/devices/system/cpu/", "sys/devices/system/node/"
-	tree := cpu + `cpu[0-11]/topology/core_id = 0 | 1 | 2 | 0 | 1 | 2
-` + cpu + `cpu[0-11]/topology/physical_package_id = 0 | 0 | 0 | 1 | 1 | 1
-` + cpu + `online = 0-10
-` + node + `node[0-1]/cpulist = 0-2,6-8 | 3-5,9-10
-` + node + `node[0-1]/meminfo = Node 0 MemTotal: 1024 kB
-proc/meminfo = MemTotal: 2000 kB
-proc/cpuinfo = physical id	: 0\nphysical id	: 1
-`
-	links := node + `node0/cpu[0-2] -> ../../cpu/cpu[0-2]
-` + node + `node0/cpu[6-8] -> ../../cpu/cpu[6-8]
-` + node + `node1/cpu[3-5] -> ../../cpu/cpu[3-5]
-` + node + `node1/cpu[9-11] -> ../../cpu/cpu[9-11]
-`
-	plant(t, dir, tree+links)
-	whole, err := read(t, dir)
-	must(t, err)
-	all, err := filepath.Glob(filepath.Join(dir, node, "node*/cpu*[0-9]"))
-	must(t, err)
-	for _, link := range all {
-		must(t, os.Remove(link))
-	}
-	got, err := read(t, dir)
-	must(t, err)
-	if d := cmp.Diff(whole.Machine, got.Machine); d != "" || got.Machine.CPUs != 11 || got.Untold != "" || !strings.Contains(fmt.Sprint(got.Notes), "cpulist") {
-		t.Errorf("%+v: -whole +copy\n%s", got, d)
-	}
-	must(t, os.RemoveAll(filepath.Join(dir, cpu, "cpu5")))
-	got, err = read(t, dir)
-	if err != nil || got.Machine.CPUs != 11 || !strings.Contains(got.Untold, "10 of 11 CPUs") {
-		t.Errorf("without CPU 5: %+v, %v", got, err)
-	}
-}
-
 // Cores of different books of a mainframe may have the same ids.
 func TestBooks(t *testing.T) {
 	dir := t.TempDir()

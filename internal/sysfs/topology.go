@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
@@ -67,9 +66,6 @@ func (r *reader) node(name string) (n preflight.Node, err error) {
 	for i, cpu := range paths {
 		paths[i] = dir + "/" + cpu
 	}
-	if len(paths) == 0 {
-		paths = r.listed(dir)
-	}
 	if len(paths) > 0 {
 		if n.Cores, err = r.cores(paths); err != nil {
 			return n, err
@@ -84,24 +80,6 @@ func (r *reader) node(name string) (n preflight.Node, err error) {
 	}
 	n.Distances, err = r.distances(dir)
 	return n, err
-}
-
-// listed returns the CPUs that a node lists where the kernel's links to them are
-// missing: a copy of /sys, such as sos makes for support, is without them.
-func (r *reader) listed(dir string) (paths []string) {
-	blob, _ := readFile(r.sys, dir+"/cpulist", attributeLimit)
-	for part := range strings.SplitSeq(strings.TrimSpace(string(blob)), ",") {
-		first, last, ok := span(part)
-		if !ok || last >= maxCPUs {
-			return nil
-		}
-		for cpu := first; cpu <= last; cpu++ {
-			paths = append(paths, fmt.Sprintf("%s/cpu%d", cpuDir, cpu))
-		}
-	}
-	r.copied = true
-	slices.Sort(paths) // as the links would be
-	return paths
 }
 
 // packages makes a node of each processor package. All CPUs are counted here,

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -55,12 +56,12 @@ func (o *machineOptions) run(cmd *cobra.Command, env Env) error {
 	if err != nil {
 		return undecided(err)
 	}
-	m := report.Machine{Machine: read.Machine, NoNUMA: read.NoNUMA, Untold: read.Untold, Notes: read.Notes}
+	m := report.Machine{Machine: read.Machine, NoNUMA: read.NoNUMA, Notes: read.Notes}
 	if read.Lost != nil {
 		m.Lost = read.Lost.Error()
 	}
-	if m.Untold != "" {
-		return undecided(errors.New(m.Untold))
+	if err := cmp.Or(read.Unknown.Cores, read.Unknown.Memory); err != nil && !read.NoNUMA {
+		return undecided(err)
 	}
 	if o.output == "table" {
 		err = report.MachineTable(cmd.OutOrStdout(), m, o.display.options(env))

@@ -27,10 +27,11 @@ func shell(t *testing.T, script string) {
 // TestPlaces: however nodes are packed, the answer is right or says what is missing.
 func TestPlaces(t *testing.T) {
 	const (
-		partial = "; not all of the input could be read."
-		link    = "mv bad/var/lib/kubelet bad/data; ln -s /data bad/var/lib/kubelet; "
-		sos     = "cd all/a; mkdir -p sos_commands/dpkg; rm -r usr var/lib/kubelet/device-plugins; echo 'hi  kubelet 1.36.3-1.1' >sos_commands/dpkg/l; ln -s sos_commands/dpkg/l installed-debs; cd ../..; "
-		sparse  = "rm bad/usr/bin/kubelet; truncate -s 1T bad/usr/bin/kubelet; "
+		partial   = "; not all of the input could be read."
+		link      = "mv bad/var/lib/kubelet bad/data; ln -s /data bad/var/lib/kubelet; "
+		sos       = "cd all/a; mkdir -p sos_commands/dpkg; rm -r usr var/lib/kubelet/device-plugins; echo 'hi  kubelet 1.36.3-1.1' >sos_commands/dpkg/l; ln -s sos_commands/dpkg/l installed-debs; cd ../..; "
+		stateOnly = "mkdir -p x/{one,two}; cp all/a/var/lib/kubelet/*_state x/one; cp bad/var/lib/kubelet/*_state x/two; "
+		sparse    = "rm bad/usr/bin/kubelet; truncate -s 1T bad/usr/bin/kubelet; "
 	)
 	for _, tt := range []struct {
 		name, script, args string
@@ -40,9 +41,17 @@ func TestPlaces(t *testing.T) {
 		{"drop-in files anywhere", `unit 'ExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml --config-dir=/opt/d'
 			printf 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\ncpuManagerPolicy: none' >all/a/opt/d/e/x.conf
 			tar cf x all`, "x", 1, "from static to none"},
-		{"skipped variables", "unit EnvironmentFile=-/opt/args; echo A=b >all/a/opt/args; tar cf x all", "x", 3, `"/opt/args" is not read`},
+		{"variables anywhere", `unit [Service] EnvironmentFile=-/opt/args 'ExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml $A'
+			echo A=--cpu-manager-policy=none >all/a/opt/args; tar cf x all`, "x", 1, "from static to none"},
+		{"skipped variables", "unit [Service] EnvironmentFile=-/opt/args 'ExecStart=/usr/bin/kubelet $A'; seq 1000000 >all/a/opt/args; tar cf x all", "x", 3, `"/opt/args" is too large`},
+		{"link to a large binary", "cd bad/usr/bin; head -c 2M /dev/zero | cat - kubelet >k-1; ln -sf k-1 kubelet; cd ../../..; tar cf x bad", "x", 1, "kubelet 1.36 will not"},
+		{"incremental", "tar -g snar -cf x all bad", "x", 1, "1 of 3 kubelets will not start."},
+		{"deep", "mkdir -p x/1/2/3/4; mv all bad x/1/2/3/4", "x", 1, "1 of 3 kubelets will not start."},
+		{"state files only", stateOnly + `echo '{"items":[]}' >x/pods.json`, "x -o jsonl", 1, `"node":"two"`},
+		{"state files only, in an archive", stateOnly + "tar cf y x", "y -o jsonl", 1, `"node":"two"`},
+		{"loose files above others", stateOnly + "cp x/one/cpu_manager_state x/a.json", "x", 0, "a.json"},
 		{"missing variables", "unit EnvironmentFile=-/opt/args; echo A=b >all/a/opt/other; tar cf x all", "x", 0, "Both kubelets"},
-		{"configuration of this machine", `unit "ExecStart=/usr/bin/kubelet --config=$PWD/bad/var/lib/kubelet/config.yaml"; tar cf x all`, "x", 3, "does not exist"},
+		{"configuration of this machine", `unit "ExecStart=/usr/bin/kubelet --config=$PWD/bad/var/lib/kubelet/config.yaml"; rm -r all/a/proc/self; tar cf x all`, "x", 3, "does not exist"},
 		{"huge configuration", "truncate -s 2M all/a/var/lib/kubelet/config.yaml; tar cf x all", "x", 3, "is too large"},
 		{"truncated second archive", "tar czf x all; tar czf y bad; head -c 60 y >>x", "x", 3, partial},
 		{"the same in JSON", "tar czf x all; tar czf y bad; head -c 60 y >>x", "x -o jsonl", 3, `"undecided":"\"x\" is truncated`},
@@ -57,11 +66,11 @@ func TestPlaces(t *testing.T) {
 		{"archive in an archive", "tar czf all/c.tgz bad; tar cf x all", "x", 3, "unpack the outer one"},
 		{"directory of archives", "mkdir x; tar cf x/1.tar all; tar czf x/2.tar.gz bad", "x", 1, "1 of 3"},
 		{"missing argument", "tar cf x all", "x nope", 3, partial},
-		{"xz", `printf '\xfd7zXZ\0' >x`, "all x", 3, "xz -dc x | ckpt verify -"},
+		{"truncated xz", `printf '\xfd7zXZ\0' >x`, "all x", 3, "is truncated"},
 		{"sparse", sparse + "tar cSf x bad", "x --kubelet 1.36", 1, "is corrupt"},
-		{"small and sparse", "truncate -s 500K all/a/proc/cpuinfo; tar cSf x --posix all", "x", 3, "is a sparse file"},
+		{"small and sparse", "truncate -s 500K all/a/proc/cpuinfo; tar cSf x --posix all/a", "x", 3, "is a sparse file"},
 		{"hard links", "cp -al all/a all/c; tar cf x all", "x", 0, "All 3 kubelets"},
-		{"hard link to a skipped file", "ln all/a/sys/devices/system/cpu/online y; tar cf x y all", "x", 3, "--hard-dereference"},
+		{"hard link to a deleted file", "ln all/a/var/lib/kubelet/config.yaml y; tar cf x y all; tar --delete -f x y", "x", 3, "--hard-dereference"},
 		{"absolute link", link, "bad", 1, "is corrupt"},
 		{"absolute link in an archive", link + "tar cf x bad", "x", 1, "kubelet 1.36 will not start"},
 		{"sos, and a held package", sos + "tar cf x all/a", "x", 0, "kubelet 1.36 will start"},

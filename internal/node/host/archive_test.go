@@ -55,10 +55,15 @@ func TestInArchive(t *testing.T) {
 		{"copies of the kubelet's directory", []string{"a/config.yaml", "a/cpu_manager_state", "b/cpu_manager_state", "b/config.yaml"}, "/a /b"},
 		{"without files", []string{"a/var/lib/kubelet/"}, "/a"},
 		{"a node in a node", []string{"a/run/c/var/lib/kubelet/config.yaml", "a/run/c" + state, "a" + state}, "/a"},
-		{"the same, packed apart", []string{"a" + state, "b" + state, "a/run/c" + state}, "/b /a"},
+		{"the same, packed apart", []string{"a" + state, "b" + state, "a/run/c" + state}, "/a /b"},
 		{"configuration of something else", []string{"a/etc/x/config.yaml", "a" + state, "b/etc/x/config.yaml"}, "/a error"},
 		{"names that lead out", []string{"../../a" + state, "b/../../../c" + state}, "/a /c"},
-		{"no node", []string{"a/cpu_manager_state", "readme"}, "error"},
+		{"very deep", []string{"1/2/3/4/5/6/a" + state}, "/1/2/3/4/5/6/a"},
+		{"state files only", []string{"a/cpu_manager_state", "a/old/cpu_manager_state", "b/device-plugins/kubelet_internal_checkpoint", "c" + state}, "/a /b /c"},
+		{"a state file beside nodes", []string{"cpu_manager_state", "a" + state, "b" + state}, "/a /b"},
+		{"another root directory", []string{"a/data/kubelet/cpu_manager_state", "a/var/lib/kubelet/"}, "/a"},
+		{"packed on macOS", []string{"a" + state, "__MACOSX/a/var/lib/kubelet/._x"}, "/a"},
+		{"no node", []string{"a/notes", "readme"}, "error"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var found []string
@@ -195,7 +200,7 @@ func TestHugeNode(t *testing.T) {
 	var parts []io.Reader
 	for i := range maxHeld>>20 + 10 {
 		var head bytes.Buffer
-		if err := tar.NewWriter(&head).WriteHeader(&tar.Header{Name: fmt.Sprint("all/a/etc/x/", i), Size: 1 << 20}); err != nil {
+		if err := tar.NewWriter(&head).WriteHeader(&tar.Header{Name: fmt.Sprint("all/a/etc/x/cpu_manager_state.", i), Size: 1 << 20}); err != nil {
 			t.Fatal(err)
 		}
 		parts = append(parts, &head, io.LimitReader(zeros{}, 1<<20))
@@ -207,5 +212,33 @@ func TestHugeNode(t *testing.T) {
 	}
 	if got != " \"/all/a/etc/x\" was skipped: the limit for a node is 64 MiB\n/all/a <nil>\n/all/b <nil>\n" {
 		t.Error(got)
+	}
+}
+
+// In a node that does not fit into memory, bulk becomes a gap and small files stay.
+func TestBulkyNode(t *testing.T) {
+	first := pack(t, "a/data/kubelet/cpu_manager_state", "a/opt/args", "a/etc/hostname")
+	parts := []io.Reader{bytes.NewReader(first[:len(first)-1024])}
+	for i := range 100 {
+		var head bytes.Buffer
+		if err := tar.NewWriter(&head).WriteHeader(&tar.Header{Name: fmt.Sprint("a/usr/share/", i), Size: 1 << 20}); err != nil {
+			t.Fatal(err)
+		}
+		parts = append(parts, &head, io.LimitReader(zeros{}, 1<<20))
+	}
+	var found []string
+	for w, err := range InArchive(Where{}, io.MultiReader(append(parts, bytes.NewReader(pack(t, "a"+state)))...)) {
+		if found = append(found, w.Root); err != nil {
+			t.Fatal(err)
+		}
+		files := &input.Reader{Archive: w.Archive, Root: w.Root}
+		_, small := files.ReadFile("/opt/args", nil)
+		_, bulk := files.ReadFile("/usr/share/0", nil)
+		if small != nil || !input.IsGap(bulk) || w.Archive.Held() > maxWaiting+maxOrdinary {
+			t.Errorf("%v; %v; %d bytes are held", small, bulk, w.Archive.Held())
+		}
+	}
+	if !slices.Equal(found, []string{"/a"}) {
+		t.Error(found)
 	}
 }

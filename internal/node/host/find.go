@@ -1,57 +1,46 @@
 package host
 
 import (
-	"errors"
-	"fmt"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
+	"sync"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/input"
 	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/rewrite"
 )
 
-// maxNodes bounds the directories that are looked at to find nodes.
-const maxNodes = 10000
-
-// Find returns the nodes that path holds: the one whose files are below it, or whose
-// kubelet's directory it is, or those in the directories right below it. There are
+// Find returns the nodes that the directory at holds: the one whose files are below it, or
+// whose kubelet's directory it is, or those in the directories below it. There are
 // none in a directory of loose files. Stdin and Root are those of w.
-func Find(w Where, at string) []Where {
-	found, _ := FindAll(w, at)
+func Find(w Where, at string) (found []Where) {
+	p := &Places{search: newSearch(w)}
+	p.addDir(at)
+	for _, m := range p.matches {
+		if m.err == nil && m.archive == "" {
+			found = append(found, m.node)
+		}
+	}
 	return found
 }
 
-// FindAll is Find that also returns the paths of all else in a directory that is not itself
-// a node.
-func FindAll(w Where, at string) (found []Where, rest []string) {
-	files := Reader(w.Root, nil)
-	if w.absolute(at) == node.StateDir {
-		return []Where{w}, nil
+// named returns the node that a directory stands for if the caller names it. State files
+// without a configuration are loose files then.
+func (s *search) named(dir string) (Where, bool) {
+	if s.where.isOwnDir(dir) {
+		return s.where, true
 	}
-	if one, ok := w.below(files, at); ok {
-		return []Where{one}, nil
+	if one, ok := s.root(dir); ok {
+		return one, true
 	}
-	if !isDir(files, at) {
-		return nil, nil
+	if _, err := s.files.ReadFile(dir+"/config.yaml", nil); err != nil {
+		return Where{}, false
 	}
-	names, err := files.Names(at)
-	if err != nil || len(names) > maxNodes {
-		return nil, nil
-	}
-	for _, name := range names {
-		name = path.Join(at, name)
-		if one, ok := w.below(files, name); ok && !one.Bare {
-			found = append(found, one)
-		} else {
-			rest = append(rest, name)
-		}
-	}
-	return found, rest
+	return s.kubeletDir(dir)
 }
+
+func (w Where) isOwnDir(dir string) bool { return w.absolute(dir) == node.StateDir }
 
 // OfFile returns the node that has the state file at path in its kubelet's directory,
 // and the file's name in there; ok is false if there is none.
@@ -61,7 +50,7 @@ func OfFile(w Where, at string) (of Where, name string, ok bool) {
 		return w, "", false
 	}
 	if dir != "" {
-		if w.Root, _ = rewrite.Real(w.Root, dir); w.Root == "" {
+		if w.Root, _ = Reader(w.Root, nil).Resolve(dir); w.Root == "" {
 			return w, "", false
 		}
 	}
@@ -76,60 +65,37 @@ func (w Where) absolute(at string) string {
 	return path.Clean(filepath.ToSlash(at))
 }
 
-// below returns the node in the directory at.
-func (w Where) below(files *input.Reader, at string) (Where, bool) {
-	inside := at
-	if w.Root != "" && w.Archive == nil {
-		if inside, _ = rewrite.Real(w.Root, at); inside == "" {
-			return w, false
-		}
-	}
-	// A link on the way means what it means on the node.
-	if isDir(&input.Reader{Archive: files.Archive, Root: inside}, node.StateDir) {
-		w.Root = inside
-		return w, true
-	}
-	if _, err := files.ReadFile(at+"/config.yaml", nil); err != nil && !input.IsGap(err) {
-		return w, false
-	}
-	if root, ok := strings.CutSuffix(w.absolute(inside), node.StateDir); ok {
-		w.Root = root
-		return w, true
-	}
-	w.Root, w.Bare = inside, true
-	return w, true
-}
-
 func isDir(files *input.Reader, name string) bool {
-	f, err := files.Open(name)
-	if err == nil {
-		f.Close()
-	}
-	var e *input.Error
-	return errors.As(err, &e) && e.Reason == input.Directory
+	info, err := files.Stat(name)
+	return err == nil && info.IsDir()
 }
 
+func exists(files *input.Reader, name string) bool {
+	_, err := files.Lstat(name)
+	return err == nil
+}
+
+// isState reports whether a file is named like a state file, or like a copy of one.
 func isState(name string) bool { return kubelet.KindOfName(name) != "" }
 
-// hasState reports whether a state file is in a directory.
-func hasState(files *input.Reader, dir string) bool {
-	names, _ := files.Names(dir)
-	return slices.ContainsFunc(names, isState)
+var stateFiles = sync.OnceValue(kubelet.Files)
+
+// isStateName reports whether a kubelet has a state file with just this base name.
+func isStateName(base string) bool {
+	for _, f := range stateFiles() {
+		if path.Base(f.Name) == base {
+			return true
+		}
+	}
+	return false
 }
 
-// Incomplete is for a directory beside nodes that is not one. It returns an error if that
-// looks like a failed copy of a node: it is unreadable, empty, or has part of one.
-func Incomplete(files *input.Reader, dir string) error {
-	if !isDir(files, dir) {
-		return nil
+// hasState reports whether dir has a state file as the kubelet's directory does, or a flat copy.
+func hasState(files *input.Reader, dir string) bool {
+	for _, f := range stateFiles() {
+		if exists(files, path.Join(dir, f.Name)) || exists(files, path.Join(dir, path.Base(f.Name))) {
+			return true
+		}
 	}
-	names, err := files.Names(dir)
-	ofNode := func(name string) bool {
-		return isState(name) || slices.Contains([]string{"etc", "proc", "sys", "usr", "var"}, name)
-	}
-	empty := len(names) == 0 && files.Archive == nil // an archive does not list what it skips
-	if err == nil && (empty || slices.ContainsFunc(names, ofNode)) {
-		return fmt.Errorf("%q was not checked: it has no var/lib/kubelet", dir)
-	}
-	return err
+	return false
 }

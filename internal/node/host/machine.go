@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/input"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
@@ -29,29 +30,50 @@ func (r *reader) readMachine() error {
 		return nil
 	}
 	m, err := ReadMachine(r.Where)
-	if err != nil && r.Where.Machine != "" || input.IsGap(err) {
+	if err != nil && r.Where.Machine != "" {
 		return err
 	}
-	if r.SOS && m.NoNUMA {
-		err = errors.New("sos collects NUMA nodes only where numactl is installed")
-	}
 	if err != nil {
-		if errors.Is(err, fs.ErrNotExist) {
+		if r.Sysfs == "" && errors.Is(err, fs.ErrNotExist) && !exists(r.files, "/sys/devices") {
 			err = errNoSys
 		}
 		r.Gaps.Add(gap.Machine, "/sys", err)
 		return nil
 	}
-	r.Question.Machine = m.Machine
-	if m.Untold != "" {
-		r.Gaps.Add(gap.Cores, "/sys", errors.New(m.Untold))
+	r.Question.Machine, r.pageSizesUnsure = m.Machine, m.Unknown.PageSizes
+	if err := m.Unknown.Memory; err != nil {
+		g := gap.Gap{Part: gap.Memory, Path: "/sys", Err: err}
+		if r.SOS {
+			g.Err = errors.New("sos collects NUMA nodes only where numactl is installed")
+			g.Next = "on the node: sudo sos report -e numa"
+			if m.NoNUMA {
+				m.Unknown.Cores = g.Err
+			}
+		}
+		r.Gaps = append(r.Gaps, g)
 	}
+	r.Gaps.Add(gap.Cores, "/sys", m.Unknown.Cores)
 	if m.Lost != nil {
 		r.Question.Machine.TopologyError = m.Lost.Error()
 		r.note("the topology is lost: %v", m.Lost)
 	}
 	r.Notes = append(r.Notes, m.Notes...)
 	return nil
+}
+
+// checkPageSizes takes the memory manager's file as evidence of hugepages that a copy
+// lacks: a kernel lists every size that it supports, also without any pages.
+func (r *reader) checkPageSizes() {
+	if !r.pageSizesUnsure || r.Gaps.Has(gap.Memory) {
+		return
+	}
+	state, _ := r.Question.Content(preflight.MemoryManagerState).(*kubelet.MemoryState)
+	for _, n := range r.Question.Machine.Nodes {
+		if state != nil && state.MachineState[n.ID] != nil && len(state.MachineState[n.ID].MemoryMap) > 1+len(n.Hugepages) {
+			r.Gaps.Add(gap.Memory, "/sys", fmt.Errorf("/sys does not show all hugepages of NUMA node %d", n.ID))
+			return
+		}
+	}
 }
 
 // ReadMachine reads the machine of w alone.
@@ -71,9 +93,8 @@ func ReadMachine(w Where) (m Machine, err error) {
 		files := &input.Reader{Archive: w.Archive, Root: w.Root}
 		sys, err := files.FS("/sys")
 		proc, err2 := files.FS("/proc")
-		if err = errors.Join(err, err2); err == nil {
-			m.Reading, err = sysfs.Read(sys, proc)
-			err = cmp.Or(proc.Gap, sys.Gap, err)
+		if err = cmp.Or(err, err2); err == nil {
+			m.Reading, err = sysfs.Survey(sys, proc)
 		}
 		return m, err
 	}
@@ -87,7 +108,14 @@ func ReadMachine(w Where) (m Machine, err error) {
 		return m, err
 	}
 	defer proc.Close()
-	if m.Reading, err = sysfs.Read(sys, proc); err != nil {
+	// Only in the kernel's own /sys does a missing file mean that the kubelet misses it too.
+	kernel := sys.Kernel() || w.Root+w.Sysfs == ""
+	if kernel {
+		m.Reading, err = sysfs.Read(sys, proc)
+	}
+	if !kernel || sys.Denied() || proc.Denied() {
+		m.Reading, err = sysfs.Survey(sys, proc)
+	} else if err != nil {
 		err = fmt.Errorf("the machine cannot be read, and no kubelet starts on it: %w", err)
 	}
 	return m, err

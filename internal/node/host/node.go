@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -83,10 +82,7 @@ func Read(ctx context.Context, w Where) (*node.Snapshot, error) {
 	if w.Root != "" {
 		n.HostDir = filepath.Join(w.Root, r.place(n.Dir))
 	}
-	if w.Archive == nil {
-		_, err := os.Lstat(filepath.Join(cmp.Or(w.Root, "/"), "proc/self"))
-		n.Live = err == nil
-	}
+	n.Live = exists(r.files, "/proc/self")
 	n.SOS = isDir(r.files, "/sos_commands")
 	r.readKubelet(unit)
 	var err error
@@ -100,6 +96,7 @@ func Read(ctx context.Context, w Where) (*node.Snapshot, error) {
 		return nil, err
 	}
 	r.readState()
+	r.checkPageSizes()
 	if err := r.readContainers(); err != nil {
 		return nil, err
 	}
@@ -151,6 +148,8 @@ type reader struct {
 	Where
 	node.Snapshot
 	files *input.Reader
+	// pageSizesUnsure is set if the machine may have more sizes of hugepages than it shows.
+	pageSizesUnsure bool
 }
 
 // Reader reads files inside root as they are read of a node: a state file that is

@@ -196,14 +196,14 @@ func TestParsePods(t *testing.T) {
 		{"metadata":{"namespace":"kube-system","name":"proxy-x","uid":"u1"}},
 		{"metadata":{"namespace":"kube-system","name":"etcd-n","uid":"u2","annotations":{"kubernetes.io/config.hash":"h2"}}}]}`
 	got := map[string]node.Pod{}
-	if err := parsePods([]byte(list), got); err != nil {
+	if err := parsePods(strings.NewReader(list), got); err != nil {
 		t.Fatal(err)
 	}
 	want := map[string]node.Pod{"u1": {Namespace: "kube-system", Name: "proxy-x"}, "h2": {Namespace: "kube-system", Name: "etcd-n"}}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}
-	if parsePods([]byte("x"), got) == nil {
+	if parsePods(strings.NewReader("x"), got) == nil {
 		t.Error("took x for pods")
 	}
 }

@@ -1,7 +1,6 @@
 package host
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -57,13 +56,7 @@ func (r *reader) readContainers() error {
 		}
 	}
 	if r.Where.Pods != "" {
-		blob, err := r.readNamed(r.Where.Pods)
-		if err != nil {
-			return err
-		}
-		if err := parsePods(blob, r.Snapshot.Pods); err != nil {
-			return fmt.Errorf("%q: %w", r.Where.Pods, err)
-		}
+		return r.readPodList()
 	}
 	return nil
 }
@@ -121,30 +114,4 @@ func ParseContainers(blob []byte, pods map[string]node.Pod) (map[string]kubelet.
 		}
 	}
 	return found, nil
-}
-
-// parsePods reads what kubectl get pods -o json prints.
-func parsePods(blob []byte, pods map[string]node.Pod) error {
-	type pod struct {
-		Metadata struct {
-			Namespace, Name, UID string
-			Annotations          map[string]string
-		}
-	}
-	var list struct {
-		pod
-		Items []pod
-	}
-	if err := json.Unmarshal(blob, &list); err != nil {
-		return fmt.Errorf("not the output of kubectl get pods -o json: %w", err)
-	}
-	for _, p := range append(list.Items, list.pod) {
-		m := p.Metadata
-		// The kubelet knows a pod from a file by the hash of that.
-		uid := cmp.Or(m.Annotations["kubernetes.io/config.hash"], m.UID)
-		if uid != "" {
-			pods[uid] = node.Pod{Namespace: m.Namespace, Name: m.Name}
-		}
-	}
-	return nil
 }

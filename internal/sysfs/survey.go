@@ -1,0 +1,262 @@
+package sysfs
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+)
+
+// Unknown says why parts of a surveyed machine are not known; nil: the part is.
+type Unknown struct {
+	Cores  error // which core, cache and NUMA node each online CPU is in
+	Memory error // which NUMA nodes there are, their memory and their hugepages
+	// PageSizes is set if nothing confirms that the nodes list every size of hugepages.
+	PageSizes bool
+}
+
+// Survey is Read for a view that may be incomplete, such as a copy. What cannot be read is
+// taken from another file that has the same fact, or else is in Reading.Unknown. It fails if
+// it cannot tell which CPUs are online.
+func Survey(sys, proc fs.FS) (Reading, error) {
+	r, err := newReader(sys, proc)
+	if err != nil {
+		return Reading{}, err
+	}
+	defer r.close()
+	s := &survey{reader: r}
+	cpus, err := s.onlineCPUs()
+	if s.garbled {
+		return Read(sys, proc)
+	}
+	if err != nil {
+		return Reading{}, err
+	}
+	s.Machine.CPUs = len(cpus)
+	members := s.members(cpus)
+	if len(members) > maxNodes {
+		return Reading{}, &TooManyError{Dir: nodeDir, Limit: maxNodes}
+	}
+	for _, id := range slices.Sorted(maps.Keys(members)) {
+		s.Machine.Nodes = append(s.Machine.Nodes, s.node(id, members[id]))
+	}
+	if s.garbled {
+		return Read(sys, proc)
+	}
+	if s.untold > 0 {
+		s.Unknown.Cores = fmt.Errorf("this copy of /sys has the topology of %d of %d CPUs only (sos keeps 64, unless told otherwise by -k processor.max_cpu_dirs=N)",
+			len(cpus)-s.untold, len(cpus))
+	}
+	s.checkNodes()
+	s.checkHugepages()
+	s.checkCaches()
+	if err := r.finish(&s.Reading); err != nil {
+		return Reading{}, err
+	}
+	offline := append(s.Machine.Offline, slices.DeleteFunc(s.set(cpuDir+"/present"), r.online.has)...)
+	slices.Sort(offline)
+	s.Machine.Offline = slices.Compact(offline)
+	return s.Reading, nil
+}
+
+type survey struct {
+	*reader
+	Reading
+	untold int // CPUs without a topology
+	// garbled: the online CPUs or a node's memory were copied, but make no sense. That is
+	// evidence, not a lack of it, and counts as it does for the kubelet.
+	garbled bool
+}
+
+// copied tells content from what tar makes of a kernel's file: nothing, or padding with NULs.
+func copied(blob []byte) bool { return len(blob) > 0 && !slices.Contains(blob, 0) }
+
+// first keeps the first reason why something is unknown.
+func first(reason *error, err error) { *reason = cmp.Or(*reason, err) }
+
+// set reads a list such as 0-3,8; nil if it cannot.
+func (s *survey) set(path string) []int {
+	blob, _ := readFile(s.sys, path, attributeLimit)
+	return parseSet(strings.TrimSpace(string(blob)))
+}
+
+func parseSet(list string) (ids []int) {
+	for part := range strings.SplitSeq(list, ",") {
+		from, to, ok := span(part)
+		if !ok || to >= maxCPUs || len(ids) >= maxCPUs {
+			return nil
+		}
+		for id := from; id <= to; id++ {
+			ids = append(ids, int(id))
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// ids returns N for each entry of dir that is named prefixN.
+func (s *survey) ids(dir, prefix string) (ids []int) {
+	names, _ := readNames(s.sys, dir, maxCPUs, numbered(prefix))
+	for _, name := range names {
+		if id, err := strconv.ParseUint(name[len(prefix):], 10, 16); err == nil {
+			ids = append(ids, int(id))
+		}
+	}
+	return ids
+}
+
+var processorLine = regexp.MustCompile(`(?m)^processor\s*:? (\d+)`)
+
+func (s *survey) onlineCPUs() ([]int, error) {
+	blob, err := readFile(s.sys, cpuDir+"/online", attributeLimit)
+	list := strings.TrimSpace(string(blob))
+	if parseSet(list) == nil {
+		var ids []string
+		for _, m := range processorLine.FindAllSubmatch(s.cpuinfo, maxCPUs+1) {
+			ids = append(ids, string(m[1]))
+		}
+		list = strings.Join(ids, ",")
+		s.garbled = copied(blob) || err == nil && len(blob)+len(ids) == 0 // both files name no CPU
+	}
+	cpus := parseSet(list)
+	if cpus == nil {
+		return nil, fmt.Errorf("/sys/%s/online is missing or unreadable", cpuDir)
+	}
+	s.online = online{listed: true, list: list}
+	return cpus, nil
+}
+
+func nodePath(id int) string { return fmt.Sprintf("%s/node%d", nodeDir, id) }
+func cpuPath(id int) string  { return fmt.Sprintf("%s/cpu%d", cpuDir, id) }
+
+// members returns the online CPUs of each NUMA node. The kernel says that three times: by
+// links from nodes to CPUs, in cpulist, and by links from CPUs to nodes.
+func (s *survey) members(cpus []int) map[int][]int {
+	members, nodeOf := map[int][]int{}, map[int]int{}
+	for _, id := range append(s.ids(nodeDir, "node"), s.set(nodeDir+"/online")...) {
+		members[id] = nil
+	}
+	for _, id := range slices.Sorted(maps.Keys(members)) {
+		linked, listed := s.ids(nodePath(id), "cpu"), s.set(nodePath(id)+"/cpulist")
+		if linked == nil && listed != nil && s.notes == nil {
+			s.note("/sys is a copy without the kernel's links from NUMA nodes to CPUs: these are taken from the nodes' cpulist")
+		}
+		for _, cpu := range append(linked, listed...) {
+			nodeOf[cpu] = id
+		}
+	}
+	var unplaced []int
+	for _, cpu := range cpus {
+		if id, ok := nodeOf[cpu]; ok {
+			members[id] = append(members[id], cpu)
+		} else if ids := s.ids(cpuPath(cpu), "node"); len(ids) == 1 {
+			members[ids[0]] = append(members[ids[0]], cpu)
+		} else {
+			unplaced = append(unplaced, cpu)
+		}
+	}
+	if len(unplaced) == 0 {
+		return members
+	}
+	err := fmt.Errorf("/sys does not show the NUMA node of CPU %d", unplaced[0])
+	if s.NoNUMA = len(members) == 0; s.NoNUMA {
+		err = errors.New("/sys shows no NUMA nodes")
+	}
+	s.Unknown.Cores, s.Unknown.Memory = err, err
+	for _, cpu := range unplaced { // its package stands in, as on a kernel without NUMA
+		id, _ := s.physical(cpuPath(cpu))
+		members[id.pkg] = append(members[id.pkg], cpu)
+	}
+	return members
+}
+
+func (s *survey) node(id int, cpus []int) preflight.Node {
+	n, dir := preflight.Node{ID: id}, nodePath(id)
+	slices.SortFunc(cpus, func(a, b int) int { return strings.Compare(strconv.Itoa(a), strconv.Itoa(b)) }) // as their links are listed
+	var cores coreList
+	for _, cpu := range cpus {
+		core, err := s.physical(cpuPath(cpu))
+		if errors.Is(err, fs.ErrNotExist) {
+			s.untold++
+		}
+		if err != nil {
+			first(&s.Unknown.Cores, err)
+			core = physical{core: cpu, book: "unknown"} // a core of its own
+		}
+		cores.add(core, cpu)
+	}
+	n.Cores = cores.all
+	s.uncore(n.Cores)
+	meminfo, err := readFile(s.sys, dir+"/meminfo", attributeLimit)
+	if err == nil {
+		n.Memory, err = memTotal(meminfo)
+		s.garbled = s.garbled || err != nil && copied(meminfo)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		first(&s.Unknown.Memory, fmt.Errorf("this copy of /sys lacks the memory of NUMA node %d", id))
+	} else if err != nil {
+		first(&s.Unknown.Memory, fmt.Errorf("/sys/%s/meminfo: %w", dir, reason(err)))
+	}
+	n.Hugepages, err = s.hugepages(dir + "/hugepages")
+	first(&s.Unknown.Memory, err)
+	n.Distances, _ = s.distances(dir) // nil stands for unknown
+	return n
+}
+
+// checkNodes looks for a missing NUMA node that has no CPU to give it away.
+func (s *survey) checkNodes() {
+	count, memory := len(s.set(nodeDir+"/online")), uint64(0)
+	for _, n := range s.Machine.Nodes {
+		count, memory = max(count, len(n.Distances)), memory+n.Memory
+	}
+	if count > len(s.Machine.Nodes) || count == 0 && memory < s.capacity-s.capacity/100 {
+		first(&s.Unknown.Memory, errors.New("/sys does not show all NUMA nodes"))
+	}
+}
+
+var defaultPageLine = regexp.MustCompile(`Hugepagesize:\s*(\d+) kB`)
+
+// checkHugepages relies on the kernel listing every size for every node that has memory.
+func (s *survey) checkHugepages() {
+	all, _ := s.hugepages("kernel/mm/hugepages")
+	s.Unknown.PageSizes = all == nil
+	if m := defaultPageLine.FindSubmatch(s.meminfo); m != nil {
+		size, _ := strconv.ParseUint(string(m[1]), 10, 64)
+		all = append(all, preflight.Hugepages{PageSizeKiB: size})
+	}
+	sizes := map[uint64]bool{}
+	for _, n := range s.Machine.Nodes {
+		all = append(all, n.Hugepages...)
+	}
+	for _, pages := range all {
+		sizes[pages.PageSizeKiB] = true
+	}
+	for _, n := range s.Machine.Nodes {
+		if len(n.Hugepages) < len(sizes) && (n.Memory > 0 || len(n.Hugepages) > 0) {
+			first(&s.Unknown.Memory, fmt.Errorf("/sys does not show all hugepages of NUMA node %d", n.ID))
+		}
+	}
+}
+
+// checkCaches accepts a machine that describes no cache at all, as many virtual ones do.
+func (s *survey) checkCaches() {
+	described, cores := 0, 0
+	for _, n := range s.Machine.Nodes {
+		for _, core := range n.Cores {
+			caches, _ := s.caches(core.Threads[0])
+			if cores++; slices.ContainsFunc(caches, func(c cache) bool { return c.level > 2 }) {
+				described++
+			}
+		}
+	}
+	if 0 < described && described < cores {
+		first(&s.Unknown.Cores, fmt.Errorf("/sys shows the shared cache of %d of %d cores only", described, cores))
+	}
+}

@@ -1,0 +1,131 @@
+package unpack
+
+import (
+	"archive/tar"
+	"archive/zip"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"strings"
+)
+
+const (
+	// MaxZipIndex bounds the memory for the index of a zip archive: some 130,000 members.
+	MaxZipIndex = 48 << 20
+	indexCost   = 240 // of a member, beside its bytes in the index
+	maxPipedZip = 16 << 20
+	maxLink     = 4096
+
+	flagEncrypted = 1
+	creatorUnix   = 3
+)
+
+var errZipIndex = fmt.Errorf("its index needs more than the limit of %d MiB: unpack it first, or use tar", MaxZipIndex>>20)
+
+type zipReader struct {
+	left    []*zip.File
+	current *zip.File
+	content io.ReadCloser // of current; opened by the first Read
+}
+
+func bufferZip(src io.Reader) (Reader, error) {
+	blob, err := io.ReadAll(io.LimitReader(src, maxPipedZip+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(blob) > maxPipedZip {
+		return nil, fmt.Errorf("the limit for a zip archive in a pipe is %d MiB: name its file", maxPipedZip>>20)
+	}
+	return newZipReader(bytes.NewReader(blob), int64(len(blob)))
+}
+
+func newZipReader(src io.ReaderAt, size int64) (Reader, error) {
+	index := &indexReader{ReaderAt: src}
+	z, err := zip.NewReader(index, size)
+	if errors.Is(err, zip.ErrFormat) {
+		err = io.ErrUnexpectedEOF // it starts like a zip archive, but has no index
+	}
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
+		return nil, err
+	}
+	index.done = true
+	room := uint64(size)
+	for _, f := range z.File {
+		if f.Flags&flagEncrypted != 0 {
+			return nil, errors.New("it is encrypted: unpack it first")
+		}
+		if f.CompressedSize64 > room { // which would multiply the work without limit
+			return nil, errors.New("its members overlap")
+		}
+		room -= f.CompressedSize64
+		if f.CreatorVersion>>8 != creatorUnix {
+			f.Name = strings.ReplaceAll(f.Name, `\`, "/") // as Windows PowerShell writes them
+		}
+	}
+	// This keeps the members of a directory together.
+	slices.SortStableFunc(z.File, func(a, b *zip.File) int { return strings.Compare(a.Name, b.Name) })
+	return &zipReader{left: z.File}, nil
+}
+
+// indexReader stops package zip, which has no limit of its own, from loading a huge index.
+type indexReader struct {
+	io.ReaderAt
+	cost int
+	done bool
+}
+
+func (r *indexReader) ReadAt(p []byte, offset int64) (int, error) {
+	n, err := r.ReaderAt.ReadAt(p, offset)
+	if !r.done {
+		if r.cost += n + indexCost*bytes.Count(p[:n], []byte("PK\x01\x02")); r.cost > MaxZipIndex {
+			return 0, errZipIndex
+		}
+	}
+	return n, err
+}
+
+func (z *zipReader) Next() (*tar.Header, error) {
+	if z.content != nil {
+		// The checksum is verified by the read that meets the end.
+		_, err := z.Read(make([]byte, 1))
+		z.content.Close()
+		if z.content = nil; err != nil && err != io.EOF {
+			return nil, err
+		}
+	}
+	if len(z.left) == 0 {
+		return nil, io.EOF
+	}
+	f := z.left[0]
+	z.current, z.left[0] = f, nil
+	z.left = z.left[1:]
+	h := &tar.Header{Name: f.Name, Mode: int64(f.Mode().Perm()), ModTime: f.Modified}
+	switch mode := f.Mode(); {
+	case mode.IsDir():
+		h.Typeflag = tar.TypeDir
+	case mode.IsRegular():
+		h.Typeflag, h.Size = tar.TypeReg, int64(min(f.UncompressedSize64, 1<<62))
+	case mode&fs.ModeSymlink != 0:
+		target, err := io.ReadAll(io.LimitReader(z, maxLink))
+		h.Typeflag, h.Linkname = tar.TypeSymlink, string(target)
+		return h, err
+	default:
+		h.Typeflag = tar.TypeFifo
+	}
+	return h, nil
+}
+
+func (z *zipReader) Read(p []byte) (n int, err error) {
+	if z.content == nil {
+		if z.content, err = z.current.Open(); err != nil {
+			return 0, fmt.Errorf("%q: %w", z.current.Name, err)
+		}
+	}
+	n, err = z.content.Read(p)
+	return n, commonError(err)
+}
+
+func (z *zipReader) NextArchive() error { return io.EOF }
