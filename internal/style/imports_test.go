@@ -36,8 +36,9 @@ var rules = []rule{
 	{dir: "internal/node/systemd", never: impure},
 	{dir: "internal/node/gap", never: []string{"os", "os/*", "net", "syscall"}},
 	{dir: "internal/node/running", ours: []string{"/internal/node/gap"}, never: impure},
-	{dir: "internal/node/preflight", ours: append([]string{"/checksum", "/internal/node/gap", "/internal/node/running", "/internal/kubelet/finding", "/checkpoint/kubelet", "/internal/node/config"}, leaves...), never: impure},
-	{dir: "internal/node/remedy", ours: []string{"/internal/kubelet/paste", "/internal/node/gap", "/internal/node/running", "/checkpoint/kubelet", "/internal/node/config", "/internal/node/preflight"}, never: impure},
+	{dir: "internal/node/holdings", ours: []string{"/checkpoint/kubelet", "/internal/allocresp", "/internal/node/running"}, never: impure},
+	{dir: "internal/node/preflight", ours: append([]string{"/internal/node/holdings", "/checksum", "/internal/node/gap", "/internal/node/running", "/internal/kubelet/finding", "/checkpoint/kubelet", "/internal/node/config"}, leaves...), never: impure},
+	{dir: "internal/node/remedy", ours: []string{"/internal/node/holdings", "/internal/kubelet/paste", "/internal/node/gap", "/internal/node/running", "/checkpoint/kubelet", "/internal/node/config", "/internal/node/preflight"}, never: impure},
 	{dir: "internal/node", ours: []string{"/internal/dradriver", "/internal/node/config", "/internal/node/gap", "/internal/node/preflight"}, never: impure},
 	{dir: "internal/node/host", ours: []string{"/filestore", "/checkpoint/kubelet", "/internal/*"}, never: []string{"net", "net/*", "log", "os/exec", "github.com/spf13/*"}},
 	// A kind of file knows no other.

@@ -7,6 +7,7 @@ import "maps"
 type Config struct {
 	CPUManagerPolicy             string              `json:"cpuManagerPolicy"`
 	CPUManagerPolicyOptions      map[string]string   `json:"cpuManagerPolicyOptions"`
+	CPUManagerReconcilePeriod    string              `json:"cpuManagerReconcilePeriod,omitempty"`
 	MemoryManagerPolicy          string              `json:"memoryManagerPolicy"`
 	TopologyManagerPolicy        string              `json:"topologyManagerPolicy"`
 	TopologyManagerScope         string              `json:"topologyManagerScope"`

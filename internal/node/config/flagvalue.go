@@ -37,7 +37,8 @@ func (v *flagValue) Set(text string) (err error) {
 	case "quantity":
 		value, err = quantity.Parse(text)
 	case "duration":
-		value, err = time.ParseDuration(text)
+		value = text // as a configuration file has it
+		_, err = time.ParseDuration(text)
 	case "ip":
 		if _, err := netip.ParseAddr(text); err != nil && text != "" {
 			return fmt.Errorf("%q is not a valid IP address", text)

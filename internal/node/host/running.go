@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/containerd"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
@@ -44,7 +46,9 @@ func (r *reader) readRunning(ctx context.Context) {
 	}
 	r.Gaps = append(r.Gaps, r.gapsOf(o)...)
 	if o.Incomplete == "" {
-		r.Running = &preflight.Running{Alive: o.Busy, Pods: o.Pods, Shared: o.Shared, Finished: o.Finished, Kubelet: r.Kubelet.Running}
+		r.Running = &preflight.Running{Alive: o.Busy, Pods: o.Pods, Shared: o.Shared, Finished: o.Finished, Kubelet: r.Kubelet.Running,
+			MissingDevices: o.MissingDevices, At: o.At, Changed: o.Changed}
+		r.Running.ReconcilePeriod, _ = time.ParseDuration(r.Configured.CPUManagerReconcilePeriod) // else the default
 	}
 }
 
@@ -52,8 +56,39 @@ var containerdDirs = []string{"/run/containerd", "/run/k3s/containerd", "/run/k0
 
 // observe reads cgroups and the records of the runtime.
 func (r *reader) observe(ctx context.Context) running.Observation {
-	return running.Read(running.Source{Files: nodeFiles{r}, StateDir: r.Dir, Containerd: containerdDirs,
+	at := time.Now()
+	o := running.Read(running.Source{Files: nodeFiles{r}, StateDir: r.Dir, Containerd: containerdDirs,
 		Ask: func(pods []string) ([]running.Record, error) { return r.askContainerd(ctx, pods) }})
+	if o.At = at; !o.Busy {
+		return o
+	}
+	// Looking last catches a write since the state files were read.
+	for _, name := range []string{preflight.CPUManagerState, preflight.MemoryManagerState} {
+		if info, err := r.files.Stat(r.place(path.Join(r.Dir, name))); err == nil && info.ModTime().After(o.Changed) {
+			o.Changed = info.ModTime()
+		}
+	}
+	o.MissingDevices = r.missingDevices()
+	return o
+}
+
+// missingDevices are the assigned device files that the node certainly lacks. In a copy, that
+// takes other files in the same directory.
+func (r *reader) missingDevices() (missing []string) {
+	st, _ := r.Content(preflight.DeviceCheckpoint).(*kubelet.DeviceState)
+	if st == nil {
+		return nil
+	}
+	_, noDev := r.files.Stat(r.place("/dev/null"))
+	for _, e := range st.PodDeviceEntries {
+		for _, file := range holdings.DeviceFiles(e.AllocResp) {
+			if _, err := r.files.Lstat(r.place(file)); Missing(err) && noDev == nil && (r.Live || len(r.names(path.Dir(file))) > 0) {
+				missing = append(missing, file)
+			}
+		}
+	}
+	slices.Sort(missing)
+	return slices.Compact(missing)
 }
 
 func (r *reader) gapsOf(o running.Observation) (gaps gap.List) {

@@ -1,10 +1,10 @@
 package preflight
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
 // Absent are pods that may have CPUs of their own by the other files of a node, while
@@ -54,7 +54,7 @@ func (q *Question) AbsentMemory(st *kubelet.MemoryState) (pods []Holder) {
 	}
 	all := allocated.ByPod()
 	for _, pod := range sortedKeys(all) {
-		if !guaranteed(all[pod]) || of[pod] != nil {
+		if !holdings.Guaranteed(all[pod]) || of[pod] != nil {
 			continue
 		}
 		for _, c := range all[pod].ContainerResources {
@@ -80,17 +80,17 @@ func (q *Question) Absent(st *kubelet.CPUState) Absent {
 		for pod, r := range allocated.ByPod() {
 			told[pod] = true
 			may, limits := 0, allocated.Lists == nil // up to 1.31, only requests are listed
-			if limits && !guaranteed(r) {
+			if limits && !holdings.Guaranteed(r) {
 				continue
 			}
 			for name, c := range r.ContainerResources {
-				if n := wholeCPUs(c, limits); n > len(mustList(st.Entries[pod][name])) && st.PodEntries[pod] == "" {
+				if n := holdings.WholeCPUs(c, limits); n > len(mustList(st.Entries[pod][name])) && st.PodEntries[pod] == "" {
 					may += n
 					a.containers = append(a.containers, n)
 				}
 			}
 			if r.PodLevelResources != nil && newStart(&shared{q: q}, q.newest()).wholePods() {
-				if n := wholeCPUs(*r.PodLevelResources, limits); n > len(ofPod(st, pod)) {
+				if n := holdings.WholeCPUs(*r.PodLevelResources, limits); n > len(ofPod(st, pod)) {
 					may = n
 					a.containers = append(a.containers, n)
 				}
@@ -142,37 +142,4 @@ func ofPod(st *kubelet.CPUState, pod string) cpuList {
 		all = append(all, mustList(own)...)
 	}
 	return newList(all)
-}
-
-// guaranteed reports whether a pod is in the class to which alone the static policies
-// give CPUs and memory. Init containers are not listed.
-func guaranteed(r kubelet.PodResources) bool {
-	all := slices.Collect(maps.Values(r.ContainerResources))
-	if r.PodLevelResources != nil {
-		all = []kubelet.Requirements{*r.PodLevelResources}
-	}
-	return !slices.ContainsFunc(all, func(c kubelet.Requirements) bool {
-		for _, name := range []kubelet.ResourceName{resourceCPU, resourceMemory} {
-			request, limit := c.Requests[name], c.Limits[name]
-			if request.Sign() == 0 || !request.Equal(limit) {
-				return true
-			}
-		}
-		return false
-	})
-}
-
-// wholeCPUs is how many CPUs are asked for as the static policy wants it: a whole
-// number, with the same limit.
-func wholeCPUs(r kubelet.Requirements, limits bool) int {
-	request, asked := r.Requests[resourceCPU]
-	limit, bounded := r.Limits[resourceCPU]
-	if !asked || bounded && !request.Equal(limit) || !bounded && limits {
-		return 0
-	}
-	n, ok := request.Int64() // of 2000m too: a kubelet may count it either way
-	if !ok || n < 1 || n > maxCPUs {
-		return 0
-	}
-	return int(n)
 }

@@ -6,14 +6,15 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
 // A kubelet frees the memory of an init container that is done, but reserves it again at its
 // next start. If other pods have taken the memory since, it stops the pod.
 
-// findDone notes what the containers asked for that are done, in pods with guaranteed memory.
-func (c *Claims) findDone(pods []running.Pod, admitted map[string]kubelet.PodResources) {
+// findDone returns what the containers asked for that are done, in pods with guaranteed memory.
+func findDone(c *holdings.Inferred, pods []running.Pod, admitted map[string]kubelet.PodResources) (done []Claim) {
 	for _, pod := range pods {
 		i := slices.IndexFunc(c.All, func(claim Claim) bool { return claim.Pod == pod.UID && claim.Memory != nil })
 		for _, ctr := range pod.Containers {
@@ -21,14 +22,15 @@ func (c *Claims) findDone(pods []running.Pod, admitted map[string]kubelet.PodRes
 				continue
 			}
 			if asked, listed := admitted[pod.UID].ContainerResources[ctr.Name]; listed {
-				ctr.Memory = memoryOf(asked)
+				ctr.Memory = holdings.MemoryOf(asked)
 			}
 			ctr.NUMANodes = c.All[i].Memory[0].NUMAAffinity
-			if memory := blocks(ctr); memory != nil {
-				c.done = append(c.done, Claim{Pod: pod.UID, Container: ctr.Name, Memory: memory, By: "container of the same pod"})
+			if memory := holdings.Blocks(ctr); memory != nil {
+				done = append(done, Claim{Pod: pod.UID, Container: ctr.Name, Memory: memory, By: "container of the same pod"})
 			}
 		}
 	}
+	return done
 }
 
 // Crowded returns the containers that are done and have no entry in st, if there may be no
@@ -38,10 +40,10 @@ func (q *Question) Crowded(st *kubelet.MemoryState) []Claim {
 	if claims == nil {
 		return nil
 	}
-	again := slices.DeleteFunc(slices.Clone(claims.done), func(c Claim) bool { return st.Entries[c.Pod][c.Container] != nil })
+	again := slices.DeleteFunc(findDone(claims, q.Running.Pods, q.Recorded().Allocated), func(c Claim) bool { return st.Entries[c.Pod][c.Container] != nil })
 	aligned := q.config().TopologyManagerPolicy != "none"
 	// The order in which the kubelet comes to them is not known.
-	slices.SortStableFunc(again, func(a, b Claim) int { return cmp.Compare(a.amount("memory"), b.amount("memory")) })
+	slices.SortStableFunc(again, func(a, b Claim) int { return cmp.Compare(a.Amount("memory"), b.Amount("memory")) })
 	for range 2 {
 		if !roomFor(again, st, aligned) {
 			return again

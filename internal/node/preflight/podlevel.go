@@ -5,6 +5,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
 // wholePods reports whether this kubelet gives CPUs and memory to pods, not only to containers.
@@ -52,7 +53,7 @@ func (a *adviser) podLevelIgnored(s *start, st *kubelet.CPUState) []Problem {
 		r, listed := allocated.Pods[c.Pod]
 		return listed && r.PodLevelResources == nil && len(ofPod(st, c.Pod)) == 0 &&
 			!slices.ContainsFunc(own, func(h Holder) bool { return h.Pod == c.Pod }) &&
-			(cpus && wholeCPUs(r.ContainerResources[c.Container], false) > 0 || memory && !guaranteed(r))
+			(cpus && holdings.WholeCPUs(r.ContainerResources[c.Container], false) > 0 || memory && !holdings.Guaranteed(r))
 	})
 	if len(pods) == 0 {
 		return nil

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
 // unlisted tells of pods that hold something by the node's other files, but not by the
@@ -37,7 +38,7 @@ func (a *adviser) unlisted() (all []Problem) {
 	if c.MemoryManagerPolicy == memoryStatic {
 		if a.gone(MemoryManagerState) {
 			add(finding.FileMissing, MemoryManagerState, a.bereft(MemoryManagerState, func(c Claim) bool { return c.Memory != nil },
-				func() []Holder { return a.admitted(distinct(a.holders(CPUManagerState)), guaranteed) }))
+				func() []Holder { return a.admitted(distinct(a.holders(CPUManagerState)), holdings.Guaranteed) }))
 		} else if a.q.Running.Known() && a.taken(MemoryManagerState) && a.q.Accepted[MemoryManagerState] == nil {
 			if st, ok := a.judged(MemoryManagerState).(*kubelet.MemoryState); ok {
 				add(finding.EntryMissing, MemoryManagerState, a.proven(func(c Claim) bool { return c.Memory != nil && st.Entries[c.Pod][c.Container] == nil }))
@@ -144,10 +145,10 @@ func (a *adviser) gone(file string) bool {
 func (a *adviser) withCPUs(st *kubelet.CPUState) (pods []Holder) {
 	absent := a.q.Absent(st)
 	if (len(absent.Pods) > 0 || a.q.Running.Decide()) && a.q.Claims() != nil {
-		pods = a.proven(func(c Claim) bool { return !c.CPUs.IsEmpty() && !a.q.Lists(st, c) })
+		pods = a.proven(func(c Claim) bool { return !c.CPUs.IsEmpty() && !a.q.Running.InCPUState(st, c) })
 		// Containers that have not started yet have nothing to lose.
 		maps.DeleteFunc(absent.Pods, func(pod string, _ int) bool {
-			return !slices.ContainsFunc(a.q.Claims().Doubts, func(d Doubt) bool { return d.Pod == pod && d.Concerns(CPUManagerState) })
+			return !slices.ContainsFunc(a.q.Claims().Doubts, func(d holdings.Doubt) bool { return d.Pod == pod && d.Concerns(CPUManagerState) })
 		})
 	}
 	for _, pod := range sortedKeys(absent.Pods) {
@@ -183,7 +184,7 @@ func (a *adviser) bereft(file string, has func(Claim) bool, otherwise func() []H
 func (a *adviser) proven(has func(Claim) bool) (pods []Holder) {
 	if claims := a.q.Claims(); claims != nil {
 		for _, c := range claims.All {
-			if c.Runs && has(c) {
+			if c.Runs && !c.InFlux && has(c) {
 				pods = include(pods, c.Pod)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
@@ -55,7 +56,7 @@ func (p *planner) prove(c *Change) {
 	// These have nothing to lose, but are not dropped without a word.
 	var omitted []string
 	omit := func(uid string, wanted bool) {
-		pod := preflight.Doubt{Pod: uid}
+		pod := holdings.Doubt{Pod: uid}
 		if _, named := lose[uid]; !named && !lists(content, pod) && (wanted || lists(before.Content, pod)) {
 			omitted = append(omitted, uid)
 		}
@@ -84,7 +85,7 @@ func holdsMemory(containers map[string][]kubelet.Block) bool {
 }
 
 // lists reports whether a file has an entry for what is in doubt.
-func lists(content any, d preflight.Doubt) bool {
+func lists(content any, d holdings.Doubt) bool {
 	switch st := content.(type) {
 	case *kubelet.CPUState:
 		return entered(st.Entries[d.Pod], d.Container)

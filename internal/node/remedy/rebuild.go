@@ -9,6 +9,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
@@ -74,7 +75,7 @@ func (p *planner) rebuildCPUs() *Step {
 		return true
 	}
 	for _, c := range claims.All {
-		if !good || !p.q.Lists(old, c) {
+		if !good || !p.q.Running.InCPUState(old, c) {
 			missing = enter(c.Pod, c.Container, c.CPUs, c.By) && needed(c, good) || missing
 		}
 	}
@@ -98,7 +99,7 @@ func (p *planner) rebuildCPUs() *Step {
 
 // needed reports whether a file has to be rebuilt if it lacks a claim. An intact file may lack
 // an ended container because its pod is being deleted.
-func needed(c preflight.Claim, intact bool) bool { return c.Runs || c.Restarts && !intact }
+func needed(c holdings.Assignment, intact bool) bool { return c.Runs || c.Restarts && !intact }
 
 func add[V any](entries map[string]map[string]V, pod, container string, has V) {
 	if entries[pod] == nil {

@@ -44,6 +44,11 @@ type Observation struct {
 	NoTrace bool
 	// NoRecords says why records of the runtime are not available.
 	NoRecords string
+	// At is when the node was read, Changed when its CPU or memory state had last been written
+	// by then, and MissingDevices the assigned device files that it lacks. Read leaves these to
+	// its caller.
+	At, Changed    time.Time
+	MissingDevices []string
 }
 
 // Pod is a pod that has a cgroup, or a task of the runtime.

@@ -1,4 +1,4 @@
-package preflight
+package holdings
 
 import (
 	"fmt"
@@ -12,7 +12,7 @@ import (
 
 // findShared notes the cpusets of the running containers that cannot have exclusive CPUs. They
 // show where the shared pool is.
-func (c *Claims) findShared(guaranteed, others []running.Pod) {
+func (c *Inferred) findShared(guaranteed, others []running.Pod) {
 	for i, pod := range slices.Concat(guaranteed, others) {
 		for _, ctr := range pod.Containers {
 			if ctr.Runs && (ctr.Asked == 0 || i >= len(guaranteed)) && !c.isShared(ctr.CPUs) {
@@ -22,51 +22,53 @@ func (c *Claims) findShared(guaranteed, others []running.Pod) {
 	}
 }
 
-func (c *Claims) isShared(cpus cpuset.CPUSet) bool { return slices.ContainsFunc(c.shared, cpus.Equals) }
+func (c *Inferred) isShared(cpus cpuset.CPUSet) bool {
+	return slices.ContainsFunc(c.shared, cpus.Equals)
+}
 
 // assignable reports whether a kubelet could have assigned cpus for a request.
-func (c *Claims) assignable(cpus cpuset.CPUSet, asked int) bool {
+func (c *Inferred) assignable(cpus cpuset.CPUSet, asked int) bool {
 	return cpus.Size() == asked && cpus.IsSubsetOf(c.CPUs) && cpus.Intersection(c.Reserved).IsEmpty()
 }
 
 // take gives running containers what they have. One that asks for whole CPUs may run in
 // the shared pool all the same.
-func (c *Claims) take(pods []running.Pod) {
+func (c *Inferred) take(pods []running.Pod, inFlux func(pod string, ctr running.Container) bool) {
 	unclear := map[int]running.Container{} // by index in c.All
-	owner := map[int]Claim{}
+	owner := map[int]Assignment{}
 	strict := !c.Reserved.IsSubsetOf(c.CPUs) // then no reserved CPU gives the shared pool away
 	for _, pod := range pods {
 		for _, ctr := range pod.Containers {
 			if !ctr.Runs {
 				continue
 			}
-			claim := Claim{Pod: pod.UID, Container: ctr.Name, Runs: true, Memory: blocks(ctr), By: "cgroup"}
+			a := Assignment{Pod: pod.UID, Container: ctr.Name, Runs: true, Memory: Blocks(ctr), InFlux: inFlux(pod.UID, ctr), By: "cgroup"}
 			switch {
 			case ctr.Asked == 0:
 			case !c.assignable(ctr.CPUs, ctr.Asked):
 				unclear[len(c.All)] = ctr
 			case strict && !ctr.NoQuota && c.isShared(ctr.CPUs):
-				c.doubtCPUs(claim, mayBePool, ctr.CPUs)
+				c.doubtCPUs(a, mayBePool, ctr.CPUs)
 			default:
-				claim.CPUs = ctr.CPUs
+				a.CPUs = ctr.CPUs
 			}
-			for _, cpu := range claim.CPUs.List() {
+			for _, cpu := range a.CPUs.List() {
 				if other, taken := owner[cpu]; taken {
 					why := fmt.Sprintf("CPU %d belongs to two containers", cpu)
 					c.doubt(pod.UID, ctr.Name, why)
 					c.doubt(other.Pod, other.Container, why)
 				}
-				owner[cpu] = claim
+				owner[cpu] = a
 			}
-			c.All = append(c.All, claim)
+			c.All = append(c.All, a)
 		}
 	}
 	c.pool = c.pool.Difference(cpuset.New(sortedKeys(owner)...))
 	for _, i := range sortedKeys(unclear) {
 		c.resolve(&c.All[i], unclear[i])
 	}
-	c.All = slices.DeleteFunc(c.All, func(claim Claim) bool {
-		return slices.ContainsFunc(c.Doubts, func(d Doubt) bool { return d.only == "" && d.Pod == claim.Pod && d.Container == claim.Container })
+	c.All = slices.DeleteFunc(c.All, func(a Assignment) bool {
+		return slices.ContainsFunc(c.Doubts, func(d Doubt) bool { return d.only == "" && d.Pod == a.Pod && d.Container == a.Container })
 	})
 }
 
@@ -74,32 +76,32 @@ const mayBePool = "runs on CPUs %s, which may be its own or the shared pool"
 
 // resolve decides about a container that asks for whole CPUs, but whose cpuset no kubelet
 // would assign to it now.
-func (c *Claims) resolve(claim *Claim, ctr running.Container) {
+func (c *Inferred) resolve(a *Assignment, ctr running.Container) {
 	const otherSize = "runs on CPUs %s, but asked for %d"
 	sized := ctr.CPUs.Size() == ctr.Asked
 	switch {
 	case c.CPUs.IsEmpty() && !sized: // policy none
 	case ctr.CPUs.IsEmpty() && (!c.isShared(ctr.CPUs) || !ctr.InitialCPUs.IsEmpty()):
-		c.doubtCPUs(*claim, "has no cpuset in its cgroup")
+		c.doubtCPUs(*a, "has no cpuset in its cgroup")
 	case !sized && c.assignable(ctr.InitialCPUs, ctr.Asked): // it was pinned
-		c.doubtCPUs(*claim, otherSize, ctr.CPUs, ctr.Asked)
+		c.doubtCPUs(*a, otherSize, ctr.CPUs, ctr.Asked)
 	case ctr.CPUs.Equals(c.pool), c.isShared(ctr.CPUs):
 	case sized && !c.Reserved.IsEmpty() && c.Reserved.IsSubsetOf(ctr.CPUs) && len(c.shared) == 0 && !ctr.NoQuota:
-		c.doubtCPUs(*claim, mayBePool, ctr.CPUs)
+		c.doubtCPUs(*a, mayBePool, ctr.CPUs)
 	case sized: // some of its CPUs have been reserved, or have gone offline, since
-		claim.CPUs = ctr.CPUs
+		a.CPUs = ctr.CPUs
 	case ctr.CPUs.Intersection(c.Reserved).IsEmpty(), ctr.InitialCPUs.IsEmpty() && !ctr.CPUs.IsSubsetOf(c.pool):
-		c.doubtCPUs(*claim, otherSize, ctr.CPUs, ctr.Asked)
+		c.doubtCPUs(*a, otherSize, ctr.CPUs, ctr.Asked)
 	}
 }
 
-func (c *Claims) doubtCPUs(of Claim, format string, args ...any) {
-	c.Doubts = append(c.Doubts, Doubt{of.Pod, of.Container, "container " + of.Container + " " + fmt.Sprintf(format, args...), CPUManagerState})
+func (c *Inferred) doubtCPUs(of Assignment, format string, args ...any) {
+	c.Doubts = append(c.Doubts, Doubt{of.Pod, of.Container, "container " + of.Container + " " + fmt.Sprintf(format, args...), kubelet.CPU})
 }
 
 // inUse are the CPUs that are certainly in the shared pool. A cpuset that overlaps exclusive
 // CPUs is out of date, and proves nothing.
-func (c *Claims) inUse() (cpus cpuset.CPUSet) {
+func (c *Inferred) inUse() (cpus cpuset.CPUSet) {
 	for _, set := range c.shared {
 		switch {
 		case set.IsEmpty(), !set.IsSubsetOf(c.pool):
@@ -115,49 +117,49 @@ func (c *Claims) inUse() (cpus cpuset.CPUSet) {
 // ended gives containers that have ended the CPUs that they had, and their memory if they
 // will run again. Without an entry a kubelet would take others for them, and stop the pod if
 // there are none.
-func (c *Claims) ended(pods []running.Pod, admitted map[string]kubelet.PodResources) {
+func (c *Inferred) ended(pods []running.Pod, admitted map[string]kubelet.PodResources) {
 	inUse, ofPod := c.inUse(), map[string]cpuset.CPUSet{}
-	for _, claim := range c.All {
-		ofPod[claim.Pod] = ofPod[claim.Pod].Union(claim.CPUs)
+	for _, a := range c.All {
+		ofPod[a.Pod] = ofPod[a.Pod].Union(a.CPUs)
 	}
 	for _, pod := range pods {
 		own := ofPod[pod.UID]
 		for _, ctr := range pod.Containers {
 			asked, listed := admitted[pod.UID].ContainerResources[ctr.Name]
 			isInit := admitted[pod.UID].ContainerResources != nil && !listed // up to 1.35, they are not listed
-			claim := Claim{Pod: pod.UID, Container: ctr.Name, By: "runtime record"}
-			claim.Restarts = ctr.Crashes && !(isInit && slices.ContainsFunc(pod.Containers, func(c running.Container) bool { return c.Runs }))
+			a := Assignment{Pod: pod.UID, Container: ctr.Name, By: "runtime record"}
+			a.Restarts = ctr.Crashes && !(isInit && slices.ContainsFunc(pod.Containers, func(c running.Container) bool { return c.Runs }))
 			switch {
 			case ctr.Runs:
 				continue
 			case ctr.Memory != nil: // its runtime knows it
 				if ctr.CPUs.Size() == ctr.Asked && ctr.CPUs.Intersection(c.Reserved).IsEmpty() {
-					claim.CPUs = ctr.CPUs
+					a.CPUs = ctr.CPUs
 				}
-				if claim.Restarts {
-					claim.Memory = blocks(ctr)
+				if a.Restarts {
+					a.Memory = Blocks(ctr)
 				}
-			case claim.Restarts:
+			case a.Restarts:
 				c.doubt(pod.UID, ctr.Name, "container "+ctr.Name+" is between two starts, and no runtime record says what it had")
 				continue
-			case listed && wholeCPUs(asked, true) == 0:
+			case listed && WholeCPUs(asked, true) == 0:
 				continue
-			case isInit, !own.IsEmpty() && wholeCPUs(asked, true) > c.pool.Difference(c.Reserved).Size():
+			case isInit, !own.IsEmpty() && WholeCPUs(asked, true) > c.pool.Difference(c.Reserved).Size():
 				// Any but an init container would have left its CPUs free.
-				claim.CPUs, claim.By = own, "container of the same pod" // any CPUs will do
+				a.CPUs, a.By = own, "container of the same pod" // any CPUs will do
 			default:
-				c.doubtCPUs(claim, "has ended, and its runtime does not say which CPUs it had")
+				c.doubtCPUs(a, "has ended, and its runtime does not say which CPUs it had")
 				continue
 			}
-			if why := c.place(&claim, own, inUse); why != "" {
-				c.doubtCPUs(claim, "has ended, and %s", why)
-				claim.CPUs = cpuset.New()
+			if why := c.place(&a, own, inUse); why != "" {
+				c.doubtCPUs(a, "has ended, and %s", why)
+				a.CPUs = cpuset.New()
 			}
-			if !claim.CPUs.IsSubsetOf(own) {
-				c.pool, own = c.pool.Difference(claim.CPUs), own.Union(claim.CPUs)
+			if !a.CPUs.IsSubsetOf(own) {
+				c.pool, own = c.pool.Difference(a.CPUs), own.Union(a.CPUs)
 			}
-			if !claim.CPUs.IsEmpty() || claim.Memory != nil {
-				c.All = append(c.All, claim)
+			if !a.CPUs.IsEmpty() || a.Memory != nil {
+				c.All = append(c.All, a)
 			}
 		}
 	}
@@ -165,8 +167,8 @@ func (c *Claims) ended(pods []running.Pod, admitted map[string]kubelet.PodResour
 
 // place checks the CPUs in the record of an ended container, which is out of date if the
 // kubelet has assigned its pod new ones since. It says why they cannot be used.
-func (c *Claims) place(claim *Claim, own, inUse cpuset.CPUSet) (why string) {
-	beyond := claim.CPUs.Difference(own)
+func (c *Inferred) place(a *Assignment, own, inUse cpuset.CPUSet) (why string) {
+	beyond := a.CPUs.Difference(own)
 	switch {
 	case !beyond.IsSubsetOf(c.CPUs) && c.CPUs.IsEmpty():
 		return "the policy assigns no CPUs now"
@@ -176,10 +178,10 @@ func (c *Claims) place(claim *Claim, own, inUse cpuset.CPUSet) (why string) {
 		return "another pod has its CPUs now"
 	case beyond.Intersection(inUse).IsEmpty():
 		return ""
-	case claim.Restarts || own.Size() < claim.CPUs.Size():
+	case a.Restarts || own.Size() < a.CPUs.Size():
 		return "its CPUs are in the shared pool now"
 	}
 	// The topology manager wants an entry of the requested size.
-	claim.CPUs, claim.By = cpuset.New(own.List()[:claim.CPUs.Size()]...), "container of the same pod"
+	a.CPUs, a.By = cpuset.New(own.List()[:a.CPUs.Size()]...), "container of the same pod"
 	return ""
 }

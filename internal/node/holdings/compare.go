@@ -1,0 +1,205 @@
+package holdings
+
+import (
+	"slices"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// Kind is how a container differs from its record.
+type Kind int
+
+// The kinds, with the fields of Mismatch that each sets.
+const (
+	OtherCPUs       Kind = iota // Recorded, Observed, Victims
+	Intruder                    // Observed, Victims; Recorded are their CPUs on which it runs
+	OtherNUMANodes              // Recorded, Observed
+	NoCPUEntry                  // Requested
+	NoMemoryEntry               // Requested
+	OtherCPUCount               // Requested (0: not a whole number), Assigned
+	OtherMemorySize             // Requested, Assigned
+	NoDeviceFile                // DeviceFile
+)
+
+// Mismatch is one difference between a container and the state files.
+type Mismatch struct {
+	Kind                Kind
+	Pod, Container      string
+	Recorded, Observed  cpuset.CPUSet
+	Victims             []string // pods on whose exclusive CPUs it runs
+	Requested, Assigned uint64   // CPUs or bytes
+	DeviceFile          string
+}
+
+// Compare returns the mismatches, those of Guaranteed pods first. Online are the machine's
+// CPUs; none: unknown.
+func Compare(rec Recorded, o *Observed, online cpuset.CPUSet) []Mismatch {
+	if !o.Known() {
+		return nil
+	}
+	c := comparison{Recorded: rec, Observed: o, online: online}
+	cpus, memory := rec.CPU != nil && rec.CPU.PolicyName == "static", rec.Memory != nil && rec.Memory.PolicyName == "Static"
+	if cpus {
+		c.findOwners()
+	}
+	for i, pod := range slices.Concat(o.Pods, o.Shared) {
+		eligible := i < len(o.Pods) && !rec.podLevel(pod.UID)
+		for _, ctr := range pod.Containers {
+			if !ctr.Runs || o.starting(ctr.Created) {
+				continue
+			}
+			if cpus {
+				c.compareCPUs(pod.UID, ctr, eligible)
+			}
+			if memory {
+				c.compareMemory(pod, ctr, eligible)
+			}
+		}
+	}
+	return append(c.found, missingDevices(rec.Devices, o)...)
+}
+
+type comparison struct {
+	Recorded
+	*Observed
+	online cpuset.CPUSet
+	owners []owner
+	found  []Mismatch
+}
+
+// owner is the running container that has a CPU to itself.
+type owner struct {
+	cpu            int
+	pod, container string
+}
+
+// podLevel reports whether a Guaranteed pod has pod-level resources, so that its containers are
+// not owed assignments of their size. Up to 1.35, only containers without limits show that.
+func (rec Recorded) podLevel(uid string) bool {
+	r := rec.Allocated[uid]
+	return r.PodLevelResources != nil || rec.CPU != nil && rec.CPU.PodEntries[uid] != "" || !Guaranteed(r)
+}
+
+// cpus are the exclusive CPUs of a container; none: it has no entry.
+func (rec Recorded) cpus(pod, container string) cpuset.CPUSet {
+	set, _ := running.ParseSet(rec.CPU.Entries[pod][container]) // the file's own check reports a bad list
+	return set
+}
+
+// findOwners notes the CPUs that all other containers should have left by now. On a node whose
+// state never settles, the age of the owner tells.
+func (c *comparison) findOwners() {
+	for _, pod := range c.Pods {
+		for _, ctr := range pod.Containers {
+			own := c.cpus(pod.UID, ctr.Name)
+			if ctr.Runs && (c.settled() || own.Equals(ctr.InitialCPUs) && c.reconciled(ctr.Created)) {
+				for _, cpu := range own.List() {
+					c.owners = append(c.owners, owner{cpu, pod.UID, ctr.Name})
+				}
+			}
+		}
+	}
+}
+
+// actualCPUs is where a container can run; none: unknown.
+func (c *comparison) actualCPUs(ctr running.Container) cpuset.CPUSet {
+	switch {
+	case !ctr.EffectiveCPUs.IsEmpty():
+		return ctr.EffectiveCPUs
+	case !ctr.CPUs.IsEmpty():
+		return ctr.CPUs
+	}
+	return c.online
+}
+
+func (c *comparison) add(kind Kind, m Mismatch) {
+	m.Kind = kind
+	c.found = append(c.found, m)
+}
+
+// compareCPUs checks a running container. Eligible: the static policies apply to its pod.
+func (c *comparison) compareCPUs(pod string, ctr running.Container, eligible bool) {
+	own, asked := c.cpus(pod, ctr.Name), ctr.Asked
+	if r, listed := c.Allocated[pod].ContainerResources[ctr.Name]; listed { // a record does not follow resizes
+		asked = WholeCPUs(r, false)
+	}
+	m := Mismatch{Pod: pod, Container: ctr.Name, Recorded: own, Observed: c.actualCPUs(ctr), Requested: uint64(asked), Assigned: uint64(own.Size())}
+	// The kubelet assigns CPUs before it creates a container. If that still agrees with the entry,
+	// recent changes of the state were about other pods.
+	asCreated := own.Equals(ctr.InitialCPUs) || own.IsEmpty() && (!eligible || asked == 0 || ctr.InitialCPUs.Size() != asked) && c.reconciled(ctr.Created)
+	if !asCreated && !c.settled() {
+		return
+	}
+	if own.IsEmpty() {
+		if m.Recorded, m.Victims = c.intrusion(m); m.Victims != nil {
+			c.add(Intruder, m)
+		}
+		if eligible && asked > 0 {
+			c.add(NoCPUEntry, m)
+		}
+		return
+	}
+	if !ctr.CPUs.IsEmpty() && !ctr.CPUs.Equals(own) {
+		m.Observed = ctr.CPUs
+	}
+	// An offline CPU keeps the kubelet from starting, and is reported as that.
+	if !m.Observed.IsEmpty() && !m.Observed.Equals(own) && (c.online.IsEmpty() || own.IsSubsetOf(c.online)) {
+		_, m.Victims = c.intrusion(m)
+		c.add(OtherCPUs, m)
+	}
+	if eligible && asked != own.Size() {
+		c.add(OtherCPUCount, m)
+	}
+}
+
+// intrusion returns the exclusive CPUs of others on which a container runs, and their pods.
+func (c *comparison) intrusion(m Mismatch) (_ cpuset.CPUSet, pods []string) {
+	var cpus []int
+	for _, o := range c.owners {
+		if m.Observed.Contains(o.cpu) && (o.pod != m.Pod || o.container != m.Container && c.CPU.PodEntries[m.Pod] == "") {
+			cpus, pods = append(cpus, o.cpu), append(pods, o.pod)
+		}
+	}
+	return cpuset.New(cpus...), slices.Compact(pods)
+}
+
+func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, eligible bool) {
+	entries := c.Memory.Entries[pod.UID]
+	m := Mismatch{Pod: pod.UID, Container: ctr.Name, Observed: ctr.EffectiveMems, Requested: ctr.Memory["memory"]}
+	if r, listed := c.Allocated[pod.UID].ContainerResources[ctr.Name]; listed {
+		m.Requested = MemoryOf(r)["memory"]
+	}
+	if entries[ctr.Name] == nil {
+		// An ephemeral container requests nothing.
+		if eligible && m.Requested > 0 && (c.settled() || len(ctr.NUMANodes) == 0 && c.reconciled(ctr.Created)) {
+			c.add(NoMemoryEntry, m)
+		}
+		return
+	}
+	for _, b := range entries[ctr.Name] {
+		if m.Recorded = m.Recorded.Union(cpuset.New(b.NUMAAffinity...)); b.Type == "memory" {
+			m.Assigned += b.Size
+		}
+	}
+	// The kubelet sets cpuset.mems only when it creates a container, so there is nothing to wait for.
+	if !m.Observed.IsEmpty() && !m.Observed.Equals(m.Recorded) {
+		c.add(OtherNUMANodes, m)
+	}
+	if eligible && m.Requested > 0 && (m.Assigned > m.Requested || m.Assigned < m.Requested && !initializing(pod, entries)) {
+		c.add(OtherMemorySize, m)
+	}
+}
+
+// initializing reports whether a pod may be running an init container. Its entry lacks the memory that
+// later containers reuse, and those are not running yet.
+func initializing(pod running.Pod, entries map[string][]kubelet.Block) bool {
+	for name := range entries {
+		if !slices.ContainsFunc(pod.Containers, func(c running.Container) bool { return c.Name == name && c.Runs }) {
+			return true
+		}
+	}
+	return false
+}

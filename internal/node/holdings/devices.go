@@ -1,0 +1,45 @@
+package holdings
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/allocresp"
+)
+
+// DeviceFiles are the files in /dev that a device plugin's stored response names. The kubelet
+// passes them to the runtime at each start of the container.
+func DeviceFiles(response []byte) (files []string) {
+	r, err := allocresp.Decode(response, allocresp.Google)
+	if err != nil { // the file's own check reports it
+		return nil
+	}
+	for _, d := range r.Devices {
+		if file := path.Clean(d.HostPath); strings.HasPrefix(file, "/dev/") {
+			files = append(files, file)
+		}
+	}
+	slices.Sort(files)
+	return slices.Compact(files)
+}
+
+// missingDevices skips pods without a cgroup, whose entries stay until the next allocation.
+func missingDevices(st *kubelet.DeviceState, o *Observed) (found []Mismatch) {
+	if st == nil || len(o.MissingDevices) == 0 {
+		return nil
+	}
+	exists := map[string]bool{}
+	for _, p := range slices.Concat(o.Pods, o.Shared) {
+		exists[p.UID] = true
+	}
+	for _, e := range st.PodDeviceEntries {
+		for _, file := range DeviceFiles(e.AllocResp) {
+			if _, missing := slices.BinarySearch(o.MissingDevices, file); missing && exists[e.PodUID] {
+				found = append(found, Mismatch{Kind: NoDeviceFile, Pod: e.PodUID, Container: e.ContainerName, DeviceFile: file})
+			}
+		}
+	}
+	return found
+}

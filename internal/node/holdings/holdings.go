@@ -1,0 +1,78 @@
+// Package holdings compares what the kubelet has recorded with what containers really have.
+//
+// [Compare] lists the differences, [Statuses] tells which holders still run, and [Infer]
+// derives assignments from containers alone, for a state file that is lost.
+//
+// # What is promised
+//
+//   - Missing evidence is never a mismatch.
+//   - Neither is a difference that the kubelet has not had time to reconcile.
+package holdings
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// Recorded is the content of the state files. One that is missing or damaged is nil.
+type Recorded struct {
+	CPU       *kubelet.CPUState
+	Memory    *kubelet.MemoryState
+	Devices   *kubelet.DeviceState
+	Allocated map[string]kubelet.PodResources
+}
+
+// Observed is what runs on a node. A nil value stands for unknown.
+type Observed struct {
+	// Alive is set if any pod runs. After a boot none does, so none can lose its CPUs or memory.
+	Alive bool
+	// Pods are the Guaranteed pods, and Shared all others. Finished are the UIDs of pods that
+	// have a directory but no cgroup.
+	Pods, Shared []running.Pod
+	Finished     []string
+	// MissingDevices are device files that an assignment names and the node lacks, sorted.
+	MissingDevices []string
+	// Kubelet is set if one runs as well. It knows better than the files what pods have.
+	Kubelet bool
+	// At is when the node was observed, and Changed when its CPU or memory state was last
+	// written. Zero times count as long ago.
+	At, Changed time.Time
+	// ReconcilePeriod is how often the kubelet updates cpusets; 0: its default.
+	ReconcilePeriod time.Duration
+
+	inferred map[Setup]*Inferred
+}
+
+// Idle reports whether it is known that no pod runs.
+func (o *Observed) Idle() bool { return o != nil && !o.Alive }
+
+// Known reports whether pods run, and it is known which.
+func (o *Observed) Known() bool { return o != nil && o.Alive }
+
+// Decide reports whether the containers count for more than the files.
+func (o *Observed) Decide() bool { return o.Known() && !o.Kubelet }
+
+const (
+	defaultPeriod = 10 * time.Second
+	// startup is how long a runtime may take from writing a record to setting up the cgroup.
+	startup = 10 * time.Second
+)
+
+// reconciled reports whether the kubelet has had time to update cpusets after an event. That
+// can just miss a pass, and a pass over many containers takes its time too.
+func (o *Observed) reconciled(event time.Time) bool {
+	return event.IsZero() || o.At.Sub(event)/3 > max(o.ReconcilePeriod, defaultPeriod)
+}
+
+// settled reports whether all containers should agree with the state files by now.
+func (o *Observed) settled() bool { return o.reconciled(o.Changed) }
+
+func (o *Observed) starting(created time.Time) bool {
+	return o.Kubelet && !created.IsZero() && o.At.Sub(created) < startup
+}
+
+func sortedKeys[K int | string, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }

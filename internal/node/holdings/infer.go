@@ -1,0 +1,111 @@
+package holdings
+
+import (
+	"slices"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// Inferred are the assignments that containers prove, whatever the state files say.
+type Inferred struct {
+	// All has running containers before ended ones.
+	All []Assignment
+	// Doubts are the containers of which it is not known what they have, and why.
+	Doubts []Doubt
+	// CPUs are those that a file with no pods has in the shared pool, and Reserved those
+	// that no pod may have to itself.
+	CPUs, Reserved cpuset.CPUSet
+
+	shared []cpuset.CPUSet // see findShared
+	pool   cpuset.CPUSet   // which is left for all others
+}
+
+// Assignment is what one container has to itself.
+type Assignment struct {
+	Pod, Container string
+	Runs           bool // others have ended, but a kubelet keeps their entries
+	Restarts       bool // it has ended, and seems due to run again
+	CPUs           cpuset.CPUSet
+	Memory         []kubelet.Block
+	// InFlux: a running kubelet has just started it, or is removing its pod, so that the files
+	// need not list it.
+	InFlux bool
+	By     string // what says so
+}
+
+// Doubt is about a container; "": its pod as a whole.
+type Doubt struct {
+	Pod, Container, Why string
+	only                kubelet.Kind // of the file that it is about; "": both
+}
+
+// Concerns reports whether what a file says is in doubt.
+func (d Doubt) Concerns(file string) bool { return d.only == "" || d.only == kubelet.KindOfName(file) }
+
+// Setup is what inference needs to know of the kubelet and its machine.
+type Setup struct {
+	// CPUs and Reserved are those of Inferred, as lists so that setups can be compared.
+	CPUs, Reserved string
+	WholePods      bool // pods get CPUs and memory, not only containers
+	HugePages      bool // the machine has some
+	Allocated      *kubelet.AllocatedState
+}
+
+// Infer derives the assignments. It keeps the result for each setup in o.
+func Infer(o *Observed, s Setup) *Inferred {
+	if o.inferred == nil {
+		o.inferred = map[Setup]*Inferred{}
+	}
+	if o.inferred[s] == nil {
+		o.inferred[s] = s.infer(o)
+	}
+	return o.inferred[s]
+}
+
+func (s Setup) infer(o *Observed) *Inferred {
+	c, pods := &Inferred{}, o.Pods
+	c.CPUs, _ = cpuset.Parse(s.CPUs)
+	c.Reserved, _ = cpuset.Parse(s.Reserved)
+	c.pool = c.CPUs
+	admitted := map[string]kubelet.PodResources{}
+	if s.Allocated != nil {
+		admitted = s.Allocated.ByPod()
+	}
+	for _, pod := range pods {
+		if pod.Unknown != "" {
+			c.doubt(pod.UID, "", pod.Unknown)
+		}
+		if asked, listed := admitted[pod.UID]; s.WholePods && (asked.PodLevelResources != nil || !listed) {
+			c.doubt(pod.UID, "", "no cgroup shows what a pod has as a whole")
+		}
+	}
+	// With entries for only the containers of such a pod, a kubelet would never free what they list.
+	pods = slices.DeleteFunc(slices.Clone(pods), func(p running.Pod) bool { return s.WholePods && admitted[p.UID].PodLevelResources != nil })
+	c.findShared(pods, o.Shared)
+	c.take(pods, func(pod string, ctr running.Container) bool {
+		// A pod that is deleted by force loses its entries before its containers end.
+		_, kept := admitted[pod]
+		return o.Kubelet && !o.settled() && (o.starting(ctr.Created) || s.Allocated != nil && !kept)
+	})
+	c.ended(pods, admitted)
+	if s.HugePages {
+		c.hugePages(pods, admitted)
+	}
+	return c
+}
+
+func (c *Inferred) doubt(pod, container, why string) {
+	if d := (Doubt{Pod: pod, Container: container, Why: why}); !slices.Contains(c.Doubts, d) {
+		c.Doubts = append(c.Doubts, d)
+	}
+}
+
+// InCPUState reports whether a file gives a container the CPUs that it has. A kubelet that runs
+// may be changing them.
+func (o *Observed) InCPUState(st *kubelet.CPUState, a Assignment) bool {
+	_, listed := st.Entries[a.Pod][a.Container]
+	return listed && (!o.Decide() || !a.Runs || Recorded{CPU: st}.cpus(a.Pod, a.Container).Equals(a.CPUs))
+}

@@ -1,0 +1,56 @@
+package holdings
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+)
+
+// maxCPUs is the most that Linux supports.
+const maxCPUs = 8192
+
+// Guaranteed reports whether a pod is in the class to which alone the static policies
+// give CPUs and memory. Init containers are not listed.
+func Guaranteed(r kubelet.PodResources) bool {
+	all := slices.Collect(maps.Values(r.ContainerResources))
+	if r.PodLevelResources != nil {
+		all = []kubelet.Requirements{*r.PodLevelResources}
+	}
+	return !slices.ContainsFunc(all, func(c kubelet.Requirements) bool {
+		for _, name := range []kubelet.ResourceName{"cpu", "memory"} {
+			request, limit := c.Requests[name], c.Limits[name]
+			if request.Sign() == 0 || !request.Equal(limit) {
+				return true
+			}
+		}
+		return false
+	})
+}
+
+// WholeCPUs is how many CPUs are asked for as the static policy wants it: a whole
+// number, with the same limit.
+func WholeCPUs(r kubelet.Requirements, limits bool) int {
+	request, asked := r.Requests["cpu"]
+	limit, bounded := r.Limits["cpu"]
+	if !asked || bounded && !request.Equal(limit) || !bounded && limits {
+		return 0
+	}
+	n, ok := request.Int64() // of 2000m too: a kubelet may count it either way
+	if !ok || n < 1 || n > maxCPUs {
+		return 0
+	}
+	return int(n)
+}
+
+// MemoryOf is how many bytes of each type of memory are asked for.
+func MemoryOf(r kubelet.Requirements) map[string]uint64 {
+	all := map[string]uint64{}
+	for name, amount := range r.Requests {
+		if n, ok := amount.Int64(); ok && (name == "memory" || strings.HasPrefix(string(name), "hugepages-")) {
+			all[string(name)] = uint64(n)
+		}
+	}
+	return all
+}
