@@ -1,8 +1,10 @@
 package node
 
 import (
-	"bytes"
+	"path"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
@@ -16,17 +18,107 @@ const (
 // Layout is how a node launches its kubelet, and where that keeps its files. All paths are
 // those on the node.
 type Layout struct {
-	Dir string // of the state files
-	// FlagFiles make up the kubelet's command line; later ones override earlier ones.
-	FlagFiles []config.File
+	Distribution string // "": the general rules describe the node
+	Dir          string // of the state files
+
+	// Service is the systemd unit that runs the kubelet; "": none was found.
+	Service string
+	// Mask is the file that masks Service, so that systemd does not start it; "": none.
+	Mask string
+	// ManualStop is set where ckpt cannot stop the kubelet safely. It says what to do.
+	ManualStop string
+
+	// Args are the kubelet's own arguments at its next start, without any wrapper.
+	Args   Args
+	Origin Origin
+	// Omitted are optional files that could add to Args, and that a copy may have left out.
+	Omitted []string
+	Vendor  config.Vendor
+	// Process is the kubelet that runs now; nil: none was seen.
+	Process *Process
+
+	// RuntimeSocket is the container runtime's socket, and RuntimeDir is containerd's state
+	// directory; "": not configured, or not found.
+	RuntimeSocket, RuntimeDir string
+
+	// Deleted are the state files that the node deletes when it starts the kubelet.
+	Deleted []Deletion
+	// Copied are the files or directories that the node copies among the kubelet's drop-ins at
+	// each start, by their destination.
+	Copied map[string]string
+	// Generated are patterns for the files that the node writes anew, and GeneratedFrom is
+	// where an operator changes what they hold, such as "the machine configuration".
+	Generated     []string
+	GeneratedFrom string
 }
 
-// FlagFile is the file in which a flag of the kubelet is set.
+// Origin says how a command line is known.
+type Origin string
+
+// The origins of a command line.
+const (
+	// Presumed: nothing that starts a kubelet was found, so kubeadm's conventions stand in.
+	Presumed    Origin = ""
+	FromService Origin = "service"
+	// FromProcess: it is that of the running kubelet, so of the last start.
+	FromProcess Origin = "process"
+)
+
+// Arg is an argument and the file in which it is written; "": in none.
+type Arg struct{ Text, File string }
+
+// Args is a command line without its program.
+type Args []Arg
+
+// Strings returns the text of each argument.
+func (a Args) Strings() (words []string) {
+	for _, arg := range a {
+		words = append(words, arg.Text)
+	}
+	return words
+}
+
+// Process is a running kubelet.
+type Process struct {
+	// Ready is when it had started its managers; zero: it is not seen listening.
+	Started, Ready time.Time
+	// Current is set if it has the binary and the arguments that the next start will have.
+	Current bool
+}
+
+// Deletion is a state file that is deleted before the kubelet reads it.
+type Deletion struct {
+	Name string // the base name
+	By   string // such as "ExecStartPre"
+	File string // that has the command; "": it is built in
+	When When
+}
+
+// When is the condition of a deletion.
+type When string
+
+// The conditions of a deletion.
+const (
+	Always         When = "always"
+	OnPolicyChange When = "policy-change"
+	// Maybe: a script decides.
+	Maybe When = "maybe"
+)
+
+// FlagFile is the file in which a flag of the kubelet, such as "--reserved-cpus", is set.
 func (l *Layout) FlagFile(flag string) string {
-	for _, f := range slices.Backward(l.FlagFiles) {
-		if bytes.Contains(f.Bytes, []byte(flag)) {
-			return f.Name
+	for _, f := range slices.Backward(config.SplitFlags(l.Args.Strings())) {
+		if file := l.Args[f.End-1].File; "--"+f.Name == strings.ReplaceAll(flag, "_", "-") && file != "" {
+			return file
 		}
 	}
 	return "the kubelet's command line"
+}
+
+// IsGenerated reports whether the node overwrites a file, so that an edit does not last.
+func (l *Layout) IsGenerated(file string) bool {
+	return slices.ContainsFunc(l.Generated, func(pattern string) bool {
+		ok, _ := path.Match(pattern, file)
+		return ok
+	})
 }

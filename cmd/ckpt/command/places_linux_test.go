@@ -18,7 +18,7 @@ func shell(t *testing.T, script string) {
 	edited(n)
 	n.plant(dir + "/bad")
 	t.Chdir(dir)
-	const unit = `unit() { mkdir -p all/a/{opt/d/e,usr/lib/systemd/system}; printf '%s\n' "$@" >all/a/usr/lib/systemd/system/kubelet.service; }; `
+	const unit = `unit() { mkdir -p all/a/{opt/d/e,usr/lib/systemd/system}; printf '%s\n' "[Service]" "$@" >all/a/usr/lib/systemd/system/kubelet.service; }; `
 	if out, err := exec.Command("bash", "-ec", unit+script).CombinedOutput(); err != nil || len(out) > 0 {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -41,16 +41,16 @@ func TestPlaces(t *testing.T) {
 		{"drop-in files anywhere", `unit 'ExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml --config-dir=/opt/d'
 			printf 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\ncpuManagerPolicy: none' >all/a/opt/d/e/x.conf
 			tar cf x all`, "x", 1, "from static to none"},
-		{"variables anywhere", `unit [Service] EnvironmentFile=-/opt/args 'ExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml $A'
+		{"variables anywhere", `unit EnvironmentFile=-/opt/args 'ExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml $A'
 			echo A=--cpu-manager-policy=none >all/a/opt/args; tar cf x all`, "x", 1, "from static to none"},
-		{"skipped variables", "unit [Service] EnvironmentFile=-/opt/args 'ExecStart=/usr/bin/kubelet $A'; seq 1000000 >all/a/opt/args; tar cf x all", "x", 3, `"/opt/args" is too large`},
+		{"skipped variables", "unit EnvironmentFile=-/opt/args 'ExecStart=/usr/bin/kubelet $A'; seq 1000000 >all/a/opt/args; tar cf x all", "x", 3, "/opt/args: it is too large"},
 		{"link to a large binary", "cd bad/usr/bin; head -c 2M /dev/zero | cat - kubelet >k-1; ln -sf k-1 kubelet; cd ../../..; tar cf x bad", "x", 1, "kubelet 1.36 will not"},
 		{"incremental", "tar -g snar -cf x all bad", "x", 1, "1 of 3 kubelets will not start."},
 		{"deep", "mkdir -p x/1/2/3/4; mv all bad x/1/2/3/4", "x", 1, "1 of 3 kubelets will not start."},
 		{"state files only", stateOnly + `echo '{"items":[]}' >x/pods.json`, "x -o jsonl", 1, `"node":"two"`},
 		{"state files only, in an archive", stateOnly + "tar cf y x", "y -o jsonl", 1, `"node":"two"`},
 		{"loose files above others", stateOnly + "cp x/one/cpu_manager_state x/a.json", "x", 0, "a.json"},
-		{"missing variables", "unit EnvironmentFile=-/opt/args; echo A=b >all/a/opt/other; tar cf x all", "x", 0, "Both kubelets"},
+		{"missing variables", "unit EnvironmentFile=-/opt/args 'ExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml $A'; echo A=b >all/a/opt/other; tar cf x all", "x", 0, "Both kubelets"},
 		{"configuration of this machine", `unit "ExecStart=/usr/bin/kubelet --config=$PWD/bad/var/lib/kubelet/config.yaml"; rm -r all/a/proc/self; tar cf x all`, "x", 3, "does not exist"},
 		{"huge configuration", "truncate -s 2M all/a/var/lib/kubelet/config.yaml; tar cf x all", "x", 3, "is too large"},
 		{"truncated second archive", "tar czf x all; tar czf y bad; head -c 60 y >>x", "x", 3, partial},

@@ -37,6 +37,9 @@ type Config struct {
 	// --experimental-allocatable-ignore-eviction.
 	IgnoreEvictionThreshold bool `json:"x-ignoreEvictionThreshold"`
 
+	// Reserved is not configured, but built into the kubelet.
+	Reserved ReservedCPUs `json:"-"`
+
 	// Refusals are what ends a kubelet before it has a configuration, the first
 	// first. If it is Unreadable, nothing is known of the fields.
 	Refusals   []Refusal `json:"-"`

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	_ "embed"
 	"fmt"
 	"io"
@@ -76,22 +77,18 @@ func ParseLine(line string) (l Line, err error) {
 	return l.withPaths(), nil
 }
 
-// withPaths reads the paths as the newest release does that takes the line.
+// withPaths reads the paths, even of a line that no known release takes.
 func (l Line) withPaths() Line {
-	for _, r := range slices.Backward(kubelet.Releases()) {
-		values, err := l.read(r.Name)
-		path := func(flag string) string {
-			text, _ := values[flag].(string)
-			return text
-		}
-		l.Config, l.DropInDir, l.RootDir = path("config"), path("config-dir"), path("root-dir")
-		l.Hostname = path("hostname-override")
-		l.NoConfig = values["config"] == ""
-		if values["root-dir"] == "" {
-			l.RootDir = "." // not the default one
-		}
-		if err == nil {
-			break
+	for _, f := range l.Flags() {
+		switch f.Name {
+		case "config":
+			l.Config, l.NoConfig = f.Value, f.Value == ""
+		case "config-dir":
+			l.DropInDir = f.Value
+		case "root-dir":
+			l.RootDir = cmp.Or(f.Value, ".") // empty is not the default
+		case "hostname-override":
+			l.Hostname = f.Value
 		}
 	}
 	return l

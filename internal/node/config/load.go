@@ -23,6 +23,7 @@ type Source struct {
 	// those, in the order in which they are merged.
 	Dir     *File
 	DropIns []File
+	Vendor  Vendor
 
 	changes []change
 }
@@ -139,12 +140,15 @@ func (e ownError) Unwrap() error { return e.error }
 type loader struct {
 	release string
 	gates   map[string]bool // of the command line
+	vendor  Vendor
 	c       Config
 }
 
 // load goes the way of cmd/kubelet/app/server.go.
 func (l *loader) load(s Source) error {
-	flags, err := s.Line.read(l.release)
+	l.vendor = s.Vendor
+	defer func() { l.c.Reserved = s.Vendor.Reserved }()
+	flags, err := s.Vendor.upstreamLine(s.Line).read(l.release)
 	if err != nil {
 		return err
 	}
@@ -198,7 +202,7 @@ func (l *loader) checkGates(prefix string, set map[string]bool) {
 	if len(l.c.Refusals) > 0 {
 		return
 	}
-	if r, ok := refuseGates(l.release, prefix, set); !ok {
+	if r, ok := refuseGates(l.release, prefix, l.vendor.upstreamGates(l.release, set)); !ok {
 		r.Panics = prefix == badGatesInFile
 		l.c.Refusals = append(l.c.Refusals, r)
 	}

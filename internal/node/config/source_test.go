@@ -40,7 +40,7 @@ func TestPaths(t *testing.T) {
 		"":                             {},
 		"/usr/bin/kubelet --config=/c": {Config: "/c"},
 		`--root_dir /data --config-dir "/d d" -v=2 --pod-infra-container-image x --config /c`: {Config: "/c", DropInDir: "/d d", RootDir: "/data"},
-		"--config /a --nope --config /b": {Config: "/a"},
+		"--config /a --nope --config /b": {Config: "/b"},
 		"--root-dir=":                    {RootDir: "."},
 	} {
 		got, err := ParseLine(line)

@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -34,9 +32,14 @@ func (r *reader) readConfig(line config.Line) error {
 		line = line.With("--feature-gates=" + strings.Join(all, ","))
 		r.Question.Gates = nil
 	}
-	r.Source = config.Source{Line: line, Part: r.Only != ""}
+	r.Source = config.Source{Line: line, Part: r.Only != "", Vendor: r.Vendor}
 	r.readMain()
 	r.Gaps.Add(gap.Config, cmp.Or(r.ConfigDir, line.DropInDir), r.readDropIns())
+	r.findRuntime()
+	if r.witnessed() {
+		r.Vendor.Gates = r.foreignGates()
+		r.Source.Vendor = r.Vendor
+	}
 	r.Configured = r.Source.Config()
 	r.Question.Config = r.Configured
 	for _, setting := range r.Settings {
@@ -64,6 +67,9 @@ func (r *reader) readMain() {
 	if r.NoConfig || r.Config == "" && r.Source.Line.NoConfig {
 		return
 	}
+	if r.Config+r.Source.Line.Config == "" && r.Origin != node.Presumed && (r.Flags == nil || r.Distribution != "") {
+		return // a kubelet reads no file that it is not given
+	}
 	name := cmp.Or(r.Config, r.Source.Line.Config, node.ConfigFile)
 	read := r.read
 	if name != node.ConfigFile && (r.Config != "" || r.Where.Flags != nil) { // what a copy names is never a file of this machine
@@ -74,7 +80,7 @@ func (r *reader) readMain() {
 	switch {
 	case err == nil:
 	case r.Config == "" && r.Source.Line.Config == "" && Missing(err):
-		if installed := r.Kubelet.Version != "" || isDir(r.files, r.place(r.Dir)); installed && r.Flags == nil && len(r.FlagFiles) == 0 {
+		if installed := r.Kubelet.Version != "" || isDir(r.files, r.place(r.Dir)); installed && r.Flags == nil {
 			r.Gaps.Add(gap.Config, name, fmt.Errorf("there is no %s, and no unit says how the kubelet is configured", name))
 			return
 		}
@@ -95,7 +101,7 @@ func (r *reader) readMain() {
 // fault is how a kubelet words that it cannot open what its configuration names;
 // "": it may be able to. A copy of a node may lack what the node has.
 func (r *reader) fault(op, name string, err error) string {
-	if !r.Live {
+	if !r.Live || r.IsGenerated(name) {
 		return ""
 	}
 	for _, errno := range []syscall.Errno{syscall.ENOENT, syscall.ENOTDIR, syscall.EISDIR} {
@@ -133,6 +139,9 @@ func (r *reader) readDropIns() error {
 		}
 		return err
 	}
+	if names, err = r.withCopies(dir, names); err != nil {
+		return err
+	}
 	files := *r.files
 	files.Limit = config.MaxSize
 	for _, name := range names {
@@ -148,39 +157,56 @@ func (r *reader) readDropIns() error {
 	return nil
 }
 
+// withCopies puts the files that the node copies into dir at each start in the place of their
+// copies, which may be out of date.
+func (r *reader) withCopies(dir string, names []string) ([]string, error) {
+	sources := map[string]string{}
+	for _, name := range names {
+		sources[name] = name
+	}
+	for _, to := range slices.Sorted(maps.Keys(r.Copied)) {
+		switch from := r.Copied[to]; {
+		case path.Dir(to) != dir:
+		case path.Ext(to) == ".conf":
+			sources[to] = from
+		default:
+			copied, err := r.dropIns(from + "/")
+			if err != nil {
+				return nil, err
+			}
+			for _, name := range copied {
+				sources[to+strings.TrimPrefix(name, from)] = name
+			}
+		}
+	}
+	names = slices.SortedFunc(maps.Keys(sources), func(a, b string) int { return slices.Compare(strings.Split(a, "/"), strings.Split(b, "/")) })
+	for i, name := range names {
+		names[i] = sources[name]
+	}
+	return names, nil
+}
+
 var errNoDirectory = errors.New("not a directory")
 
 // dropIns walks as a kubelet does: what ends in .conf and is no directory counts,
 // whatever it is; a link to a directory is not followed.
 func (r *reader) dropIns(dir string) (names []string, err error) {
-	tree, top := os.DirFS(dir), "."
-	lstat := func(string) (fs.FileInfo, error) { return os.Lstat(dir) }
-	if r.Archive != nil {
-		root, err := r.files.FS("/")
-		if err != nil {
-			return nil, err
-		}
-		tree, top, lstat = root, inside(dir), root.Lstat
-	} else if r.Root != "" {
-		root, err := os.OpenRoot(r.Root)
-		if err != nil {
-			return nil, walkError(r.Root, err)
-		}
-		defer root.Close()
-		tree, top, lstat = root.FS(), inside(dir), root.Lstat
-	}
 	// With a slash behind it, a link is followed.
-	if info, err := lstat(top); err == nil && !info.IsDir() && !strings.HasSuffix(dir, "/") {
+	if info, err := r.files.Lstat(dir); err == nil && !info.IsDir() && !strings.HasSuffix(dir, "/") {
 		if path.Ext(dir) == ".conf" {
 			return []string{dir}, nil
 		}
 		return nil, errNoDirectory
 	}
+	tree, err := r.files.FS(dir)
+	if err != nil {
+		return nil, walkError(dir, cmp.Or(errors.Unwrap(err), err))
+	}
 	walked := 0
-	err = fs.WalkDir(tree, top, func(at string, e fs.DirEntry, err error) error {
+	err = fs.WalkDir(tree, ".", func(at string, e fs.DirEntry, err error) error {
 		name := dir
-		if at != top {
-			name = strings.TrimSuffix(dir, "/") + "/" + strings.TrimPrefix(at, top+"/")
+		if at != "." {
+			name = strings.TrimSuffix(dir, "/") + "/" + at
 		}
 		switch walked++; {
 		case err != nil:
@@ -196,11 +222,6 @@ func (r *reader) dropIns(dir string) (names []string, err error) {
 		return nil
 	})
 	return names, err
-}
-
-// inside is path as a name below a root.
-func inside(name string) string {
-	return cmp.Or(strings.TrimPrefix(path.Clean("/"+filepath.ToSlash(name)), "/"), ".")
 }
 
 func walkError(name string, err error) error {

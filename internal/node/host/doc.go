@@ -13,8 +13,6 @@
 //
 // # What is not
 //
-//   - Of a systemd unit only the kubelet's command line is understood, and of that
-//     no specifier such as %H.
 //   - A node that changes while it is read may come out torn. The state files are
 //     read again if they are between two writes.
 package host

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/input"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/launch"
 	"github.com/kubeckpt/ckpt/internal/rewrite"
 )
 
@@ -38,7 +39,7 @@ func hold(h *tar.Header, content io.Reader) (held input.Held, err error) {
 	case held.Priority == input.Essential:
 		held.Gap = input.Unfit(h, maxState)
 	default:
-		held.Gap = input.Unfit(h, maxBinary)
+		held.Gap = input.Unfit(h, launch.MaxBinary)
 	}
 	if held.Gap != "" {
 		return held, nil
@@ -50,7 +51,7 @@ func hold(h *tar.Header, content io.Reader) (held input.Held, err error) {
 		}
 		content = io.MultiReader(bytes.NewReader(head), content)
 		if bytes.IndexByte(head, 0) >= 0 {
-			held.Bytes, held.Gap = slices.Concat(head, []byte("\x00"+version(content)+"\x00")), errBinary
+			held.Bytes, held.Gap = slices.Concat(head, []byte("\x00"+launch.ScanVersion(content)+"\x00")), errBinary
 			return held, nil
 		}
 		limit := int64(maxOrdinary)

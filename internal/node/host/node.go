@@ -69,24 +69,20 @@ func Read(ctx context.Context, w Where) (*node.Snapshot, error) {
 	n := &r.Snapshot
 	q := &n.Question
 	q.Gates, q.Only, q.Lenient = w.Gates, w.Only, w.Only == ""
-	unit := r.unit()
-	line := unit.line
-	n.FlagFiles = unit.files
-	if w.Flags != nil {
-		line = *w.Flags
-	}
-	if n.Dir = node.StateDir; line.RootDir != "" && !w.Bare {
-		n.Dir, q.RootDir = line.RootDir, line.RootDir
-	}
+	line := r.readLaunch()
 	n.HostDir = n.Dir
 	if w.Root != "" {
 		n.HostDir = filepath.Join(w.Root, r.place(n.Dir))
+		// An absolute link on the way would lead this process out of the root.
+		if dir, err := r.files.Resolve(r.place(n.Dir)); err == nil {
+			root, _ := r.files.Resolve("/")
+			n.HostDir = filepath.Join(w.Root, strings.TrimPrefix(dir, root))
+		}
 	}
 	n.Live = exists(r.files, "/proc/self")
 	n.SOS = isDir(r.files, "/sos_commands")
-	r.readKubelet(unit)
 	var err error
-	if q.Releases, err = relative(w.Releases, n.Kubelet.Release); err != nil {
+	if q.Releases, err = relative(w.Releases, n.Kubelet.Release); err != nil && (n.Kubelet.Version == "" || n.Kubelet.Release != "" || r.releaseNamed()) {
 		return nil, err
 	}
 	if err := r.readConfig(line); err != nil {
@@ -107,7 +103,7 @@ func Read(ctx context.Context, w Where) (*node.Snapshot, error) {
 	}
 	r.readCosts()
 	r.readPodNames()
-	r.readName(line)
+	r.crossCheck()
 	return n, nil
 }
 

@@ -4,13 +4,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
@@ -19,21 +17,6 @@ import (
 func (r *reader) names(dir string) []string {
 	all, _ := r.files.Names(r.place(dir))
 	return all
-}
-
-// readName finds out what kubectl calls the node.
-func (r *reader) readName(line config.Line) {
-	name := line.Hostname
-	if name == "" && r.Root == "" {
-		name, _ = os.Hostname()
-	}
-	for _, file := range []string{"/etc/hostname", "/proc/sys/kernel/hostname"} {
-		if name == "" {
-			blob, _ := r.read(file)
-			name = strings.TrimSpace(string(blob))
-		}
-	}
-	r.Snapshot.Name = strings.ToLower(name)
 }
 
 // readContainers reads which containers run, and what the pods are called.

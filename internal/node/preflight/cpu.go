@@ -9,6 +9,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
@@ -179,7 +180,7 @@ func (s *start) checkCPUConsistency(st *kubelet.CPUState) {
 // that it leaves.
 func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 	all := s.topology.all
-	if s.options[optStrict] {
+	if !s.config.SharesReserved() {
 		all = all.minus(s.reserved)
 	}
 	defaults := mustList(st.DefaultCPUSet)
@@ -198,7 +199,7 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 	case s.options[optStrict] && len(both) > 0:
 		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: s.reserved.String(),
 			Error: fmt.Sprintf("some of strictly reserved cpus: %q are present in defaultCpuSet: %q", both, defaults)})
-	case !s.options[optStrict] && len(both) < len(s.reserved):
+	case s.config.SharesReserved() && len(both) < len(s.reserved):
 		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: s.reserved.String(),
 			Error: fmt.Sprintf("not all reserved cpus: %q are present in defaultCpuSet: %q", s.reserved, defaults)})
 	}
@@ -214,8 +215,15 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 			known = append(known, mustList(set)...)
 		}
 	}
+	if s.config.Reserved == config.ReservedUnchecked {
+		all, known = s.topology.all, append(known, s.reserved...)
+	}
 	if total := newList(known); total.String() != all.String() {
-		s.fail(StageCPUStart, Step{cause: finding.CPUsChanged, Path: "defaultCpuSet", File: total.String(), Machine: all.String(),
+		cause := finding.CPUsChanged
+		if s.config.Reserved == config.ReservedExcluded && len(total.and(s.reserved)) > 0 {
+			cause = finding.ReservedCPUs
+		}
+		s.fail(StageCPUStart, Step{cause: cause, Path: "defaultCpuSet", File: total.String(), Machine: all.String(),
 			Error: fmt.Sprintf("current set of available CPUs %q doesn't match with CPUs in state %q", all, total)})
 	}
 	return st

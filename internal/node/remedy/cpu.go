@@ -3,7 +3,6 @@ package remedy
 import (
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"k8s.io/utils/cpuset"
@@ -22,7 +21,7 @@ func (p *planner) adapt(file string) *Step {
 	switch st := v.Kubelets[0].State().(type) {
 	case *kubelet.CPUState:
 		if st != nil && st.PolicyName == "static" && c.CPUManagerPolicy == "static" {
-			return p.adaptCPUs(v.Content.(*kubelet.CPUState), st, c.CPUManagerPolicyOptions["strict-cpu-reservation"])
+			return p.adaptCPUs(v.Content.(*kubelet.CPUState), st, !c.SharesReserved())
 		}
 	case *kubelet.MemoryState:
 		if st != nil && st.PolicyName == "Static" && c.MemoryManagerPolicy == "Static" {
@@ -35,7 +34,7 @@ func (p *planner) adapt(file string) *Step {
 // adaptCPUs leaves pods their CPUs and gives all others to the shared pool. A pod
 // whose CPUs are gone or reserved now, or of whose CPUs this kubelet ignores some,
 // loses all of its own. Full is what the file says, and st what the kubelet makes of it.
-func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictly string) *Step {
+func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strict bool) *Step {
 	q := p.q
 	q.Only = kubelet.CPU
 	a, err := start(q)
@@ -43,7 +42,6 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictly string) *Step {
 		return nil
 	}
 	reserved := set(a.ReservedCPUs)
-	strict, _ := strconv.ParseBool(strictly)
 	machine := cpuset.New(q.Machine.Online()...)
 	shared := machine
 	if strict {

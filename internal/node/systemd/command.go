@@ -9,6 +9,15 @@ import (
 // Word is an argument or the value of a variable, and the file in which it is written.
 type Word struct{ Text, File string }
 
+// Fields splits the value of a variable into arguments, as $NAME in a command does.
+func (w Word) Fields() (fields []Word) {
+	for rest := strings.TrimLeft(w.Text, space); rest != ""; {
+		w.Text, rest, _ = cutWord(rest, inVariable)
+		fields = append(fields, w)
+	}
+	return fields
+}
+
 // Command is one command of a service, with specifiers and variables expanded.
 type Command struct {
 	Setting string // such as "ExecStartPre"
@@ -87,10 +96,7 @@ func (l *loader) cutCommand(text string) (words []string, rest string, err error
 func (l *loader) substitute(c *Command, word string) *Error {
 	if name, ok := strings.CutPrefix(word, "$"); ok && !strings.HasPrefix(name, "{") && !strings.HasPrefix(name, "$") {
 		value, err := l.lookup(c, name)
-		for rest := strings.TrimLeft(value.Text, space); rest != ""; {
-			word, rest, _ = cutWord(rest, inVariable)
-			c.Args = append(c.Args, Word{word, value.File})
-		}
+		c.Args = append(c.Args, value.Fields()...)
 		return err
 	}
 	var out strings.Builder

@@ -1,0 +1,94 @@
+package config
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
+// NewLine returns the command line with these arguments.
+func NewLine(args []string) Line { return Line{words: args}.withPaths() }
+
+// Flag is one flag of a command line.
+type Flag struct {
+	Name, Value string // the name has no leading dashes
+	// Start and End delimit its one or two arguments.
+	Start, End int
+}
+
+// SplitFlags finds the long flags in a kubelet's arguments, whatever its release. A flag
+// that no known release has takes the next argument, unless that starts with a dash.
+func SplitFlags(args []string) (flags []Flag) {
+	for i := 0; i < len(args); i++ {
+		word, isFlag := strings.CutPrefix(args[i], "--")
+		if !isFlag {
+			continue
+		}
+		name, value, joined := strings.Cut(word, "=")
+		f := Flag{Name: strings.ReplaceAll(name, "_", "-"), Value: value, Start: i}
+		if row := f.row(); !joined && i+1 < len(args) && row.kind != "bool" && (row.name != "" || !strings.HasPrefix(args[i+1], "-")) {
+			i++
+			f.Value = args[i]
+		}
+		f.End = i + 1
+		flags = append(flags, f)
+	}
+	return flags
+}
+
+func (f Flag) row() flagRow {
+	if i := slices.IndexFunc(flagTable(), func(row flagRow) bool { return row.name == f.Name }); i >= 0 {
+		return flagTable()[i]
+	}
+	return flagRow{}
+}
+
+// Upstream reports whether any known release has the flag.
+func (f Flag) Upstream() bool { return f.row().name != "" }
+
+// Simulated reports whether the flag sets a field of [Config].
+func (f Flag) Simulated() bool { return f.row().field != "" }
+
+// Flags returns the long flags of the line.
+func (l Line) Flags() []Flag { return SplitFlags(l.words) }
+
+// RuntimeEndpoint is the container runtime's endpoint; "": it is not configured.
+func (s *Source) RuntimeEndpoint() string {
+	for _, f := range slices.Backward(s.Line.Flags()) {
+		if f.Name == "container-runtime-endpoint" {
+			return f.Value
+		}
+	}
+	for _, f := range slices.Backward(s.Files()) {
+		if !strings.Contains(string(f.Bytes), "containerRuntimeEndpoint") {
+			continue
+		}
+		var endpoint string
+		if fields, _ := Fields(f.Bytes); json.Unmarshal(fields["containerRuntimeEndpoint"], &endpoint) == nil && endpoint != "" {
+			return endpoint
+		}
+	}
+	return ""
+}
+
+// Files returns the configuration file and the drop-ins, in the order in which they apply.
+func (s *Source) Files() []File {
+	if s.Main == nil {
+		return s.DropIns
+	}
+	return append([]File{*s.Main}, s.DropIns...)
+}
+
+// Sets reports whether a flag or a file sets a top-level field.
+func (s *Source) Sets(field string) bool {
+	return s.Place(field).Flag != "" || slices.ContainsFunc(s.Files(), func(f File) bool { return f.sets(field, "") })
+}
+
+// Fields returns the top-level fields of a YAML document, within this package's limits.
+func Fields(blob []byte) (fields map[string]json.RawMessage, err error) {
+	doc, err := toJSON(blob)
+	if err == nil {
+		err = json.Unmarshal(doc, &fields)
+	}
+	return fields, err
+}

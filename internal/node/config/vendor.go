@@ -1,0 +1,60 @@
+package config
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+)
+
+// Vendor is how a vendor's kubelet differs from upstream. The zero Vendor is upstream.
+type Vendor struct {
+	// Flags and Gates are accepted in addition to those of the release.
+	Flags, Gates []string
+	// AnyGate is set if an unknown feature gate is only logged.
+	AnyGate  bool
+	Reserved ReservedCPUs
+}
+
+// ReservedCPUs is what the static policy does with reserved CPUs, without the option
+// strict-cpu-reservation.
+type ReservedCPUs string
+
+const (
+	// ReservedShared is upstream: they must be in the shared pool.
+	ReservedShared ReservedCPUs = ""
+	// ReservedExcluded keeps them out of the shared pool, and refuses a file that has them.
+	ReservedExcluded ReservedCPUs = "excluded"
+	// ReservedUnchecked keeps them out of the shared pool, but accepts a file either way.
+	ReservedUnchecked ReservedCPUs = "unchecked"
+)
+
+// SharesReserved reports whether the static policy puts reserved CPUs in the shared pool.
+func (c Config) SharesReserved() bool {
+	strict, _ := strconv.ParseBool(c.CPUManagerPolicyOptions["strict-cpu-reservation"])
+	return !strict && c.Reserved == ReservedShared
+}
+
+// UpstreamGate reports whether any release in the table has or had a feature gate.
+func UpstreamGate(name string) bool { return gateTable()[name] != nil }
+
+// upstreamLine returns the line without the vendor's flags.
+func (v Vendor) upstreamLine(l Line) Line {
+	var words []string
+	next := 0
+	for _, f := range l.Flags() {
+		if slices.Contains(v.Flags, f.Name) {
+			words, next = append(words, l.words[next:f.Start]...), f.End
+		}
+	}
+	l.words = append(words, l.words[next:]...)
+	return l
+}
+
+// upstreamGates returns the gates without the vendor's.
+func (v Vendor) upstreamGates(release string, gates map[string]bool) map[string]bool {
+	gates = maps.Clone(gates)
+	maps.DeleteFunc(gates, func(name string, _ bool) bool {
+		return (v.AnyGate || slices.Contains(v.Gates, name)) && !KnowsGate(release, name)
+	})
+	return gates
+}

@@ -1,0 +1,232 @@
+package host
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+)
+
+// layer is a part of a node, by path. The content "-> TARGET" makes a link.
+type layer map[string]string
+
+const (
+	leftOut    = "\x00left out"
+	units      = "etc/systemd/system/"
+	configHead = "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
+	pinning    = configHead + "cpuManagerPolicy: static\nreservedSystemCPUs: '1'\n"
+	pinFlags   = "--cpu-manager-policy=static --reserved-cpus=1"
+)
+
+var booted = layer{"proc/1/comm": "init\n", "proc/self": "-> 1", "proc/uptime": "9000.0 1.0\n"}
+
+func service(name string, lines ...string) layer {
+	return layer{units + name + ".service": "[Service]\n" + strings.Join(lines, "\n")}
+}
+
+func enable(name string) layer {
+	return layer{units + "multi-user.target.wants/" + name + ".service": "-> /" + units + name + ".service"}
+}
+
+func runs(cgroup, line string) layer {
+	argv := strings.Fields(line)
+	return layer{"proc/77/comm": filepath.Base(argv[0]) + "\n", "proc/77/cmdline": strings.Join(argv, "\x00") + "\x00", "proc/77/exe": "-> " + argv[0],
+		"proc/77/cgroup": "0::/system.slice/" + cgroup + "\n", "proc/77/stat": "77 (x) S" + strings.Repeat(" 0", 40)}
+}
+
+func stamped(versions ...string) string { return "\x00" + strings.Join(versions, "\x00") + "\x00" }
+
+// plantLayers makes a node with a kubelet 1.34 that pins CPUs by /etc/k.yaml, and with a
+// config.yaml that does not count.
+func plantLayers(t *testing.T, layers ...layer) string {
+	t.Helper()
+	state, err := kubelet.Encode(&kubelet.CPUState{PolicyName: "static", DefaultCPUSet: "0-3"}, "1.34", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	files := layer{"usr/bin/kubelet": stamped("v1.34.1"), "etc/k.yaml": pinning, "etc/hostname": "# set at install\nNode-1\n",
+		"var/lib/kubelet/config.yaml": configHead + "topologyManagerPolicy: restricted\n", "var/lib/kubelet/cpu_manager_state": string(state)}
+	for _, l := range layers {
+		maps.Copy(files, l)
+	}
+	maps.DeleteFunc(files, func(_, text string) bool { return text == leftOut })
+	root := plant(t, files)
+	for name, text := range files {
+		if target, ok := strings.CutPrefix(text, "-> "); ok {
+			os.Remove(filepath.Join(root, name))
+			if err := os.Symlink(target, filepath.Join(root, name)); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	return root
+}
+
+func readLayers(t *testing.T, layers ...layer) *node.Snapshot {
+	t.Helper()
+	n, err := Read(t.Context(), Where{Root: plantLayers(t, layers...)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n
+}
+
+const k3sDropIns = "var/lib/rancher/k3s/agent/etc/kubelet.conf.d/"
+
+var (
+	plainUnit = service("kubelet", "ExecStart=/usr/bin/kubelet --config=/etc/k.yaml")
+	k3sUnit   = service("k3s", "ExecStart=/opt/k3s server")
+	k3sFiles  = layer{"opt/k3s": stamped("v1.7.1-k3s1", "v1.33.4+k3s1"), k3sDropIns + "00-k3s-defaults.conf": configHead}
+	k3sPins   = layer{"etc/rancher/k3s/config.yaml": "kubelet-arg: [cpu-manager-policy=static, --reserved-cpus=1]"}
+)
+
+// Each node pins CPUs. The table has the release, service, state directory, and the file with the policy.
+func TestLaunch(t *testing.T) {
+	const plain = "1.34 kubelet.service /var/lib/kubelet /etc/k.yaml"
+	starts := func(line string) layer { return service("kubelet", "ExecStart="+line) }
+	for name, tt := range map[string]struct {
+		layers []layer
+		want   string
+	}{
+		"comment in a continued line": {[]layer{starts("kubelet \\\n# --v=4 \\\n --config /etc/k.yaml --hostname-override=%H")}, plain},
+		"relative path":               {[]layer{service("kubelet", "WorkingDirectory=/etc", "ExecStart=/usr/bin/kubelet --config k.yaml")}, plain},
+		"value of several lines": {[]layer{service("kubelet", "EnvironmentFile=/e", "EnvironmentFile=-/absent", "ExecStart=/usr/bin/kubelet $A $B"),
+			{"e": "A=\"--root-dir=/data \\\n" + pinFlags + "\n\""}}, "1.34 kubelet.service /data /e"},
+		"drop-ins behind an absolute link": {[]layer{starts("/usr/bin/kubelet --config-dir=/etc/k/d"), {"etc/k": "-> /data", "data/d/1.conf": pinning}},
+			"1.34 kubelet.service /var/lib/kubelet /etc/k/d/1.conf"},
+		"transparent wrappers": {[]layer{starts("/usr/bin/systemd-cat -t kubelet /usr/bin/taskset -c 0 kubelet --config=/etc/k.yaml")}, plain},
+		"sh -c":                {[]layer{starts("/bin/sh -ec 'exec /usr/bin/kubelet --config=/etc/k.yaml >/log 2>&1'")}, plain},
+		"script that adds flags": {[]layer{starts("/w /usr/bin/kubelet"), {"w": "#!/bin/bash\n. /e\nexec \"$@\" $A", "e": "A='" + pinFlags + "'"}},
+			"1.34 kubelet.service /var/lib/kubelet /e"},
+		"OpenShift": {[]layer{starts("/w /usr/bin/kubelet --config=/etc/k.yaml"), {"etc/os-release": `ID="rhcos"`, "etc/k.yaml": pinning + "featureGates: {GatewayAPI: true}",
+			"w": "#!/bin/sh\nif test -x /bin/kubensenter; then exec /bin/kubensenter \"$@\"; fi\nexec \"$@\""}}, plain},
+		"GKE":                                   {[]layer{starts("/usr/bin/kubelet --pod-sysctls a=1 --config=/etc/k.yaml"), {"home/kubernetes/kubelet-config.yaml": ""}}, plain},
+		"flag that the running kubelet accepts": {[]layer{starts("/usr/bin/kubelet --own --config=/etc/k.yaml"), runs("kubelet.service", "/usr/bin/kubelet --own")}, plain},
+		"unit of another name": {[]layer{service("agent", "ExecStart=/usr/bin/kubelet --config=/etc/k.yaml"), runs("agent.service", "/usr/bin/kubelet")},
+			"1.34 agent.service /var/lib/kubelet /etc/k.yaml"},
+		"process alone":            {[]layer{runs("x.scope", "/usr/bin/kubelet --config=/etc/k.yaml")}, "1.34  /var/lib/kubelet /etc/k.yaml"},
+		"kubelet of a nested node": {[]layer{plainUnit, runs("x.scope", "/usr/bin/kubelet"), {"proc/1/ns/pid": "-> pid:[1]", "proc/77/ns/pid": "-> pid:[2]"}}, plain},
+		"OpenRC": {[]layer{{"etc/init.d/kubelet": "#!/sbin/openrc-run\ncommand=/usr/bin/kubelet\ndepend() {\n need net\n}", "etc/conf.d/kubelet": `command_args="` + pinFlags + `"`}},
+			"1.34  /var/lib/kubelet /etc/conf.d/kubelet"},
+		"k3s beside a disabled kubelet": {[]layer{plainUnit, k3sUnit, enable("k3s"), k3sFiles, k3sPins}, "1.33 k3s.service /var/lib/kubelet /etc/rancher/k3s/config.yaml"},
+		"k3s on OpenRC": {[]layer{k3sFiles, k3sPins, {"etc/init.d/k3s": "#!/sbin/openrc-run\ncommand=/opt/k3s\ncommand_args=\"agent \\\n '--kubelet-arg' 'root-dir=/d'\n >>/log 2>&1\"\n" +
+			"if [ -f /absent ]; then . /absent; fi"}}, "1.33  /d /etc/rancher/k3s/config.yaml"},
+		"k3s with drop-ins": {[]layer{k3sUnit, k3sFiles, {"etc/rancher/k3s/config.yaml": "kubelet-arg: root-dir=/replaced", "etc/rancher/k3s/config.yaml.d/1.yaml": "kubelet-arg: [reserved-cpus=1]",
+			"etc/rancher/k3s/config.yaml.d/2.yml": "kubelet-arg+: cpu-manager-policy=static"}}, "1.33 k3s.service /var/lib/kubelet /etc/rancher/k3s/config.yaml.d/2.yml"},
+		"k3s with an outdated copy": {[]layer{service("k3s", "ExecStart=/opt/k3s agent --kubelet-arg config=/etc/k.yaml"), k3sFiles,
+			{k3sDropIns + "10-cli-config.conf": configHead + "topologyManagerPolicy: restricted"}}, "1.33 k3s.service /var/lib/kubelet /etc/k.yaml"},
+		"k3s before drop-ins": {[]layer{k3sUnit, k3sPins, {"opt/k3s": stamped("v1.30.4+k3s1")}}, "1.30 k3s.service /var/lib/kubelet /etc/rancher/k3s/config.yaml"},
+		"RKE2 after an upgrade": {[]layer{service("rke2-server", "ExecStart=/opt/rke2 server"), service("rke2-agent", "ExecStart=/opt/rke2 agent"), enable("rke2-server"),
+			{"opt/rke2": stamped("v1.33.1+rke2r1"), "d/bin/kubelet": stamped("v1.32.1+rke2r1"), "etc/rancher/rke2/config.yaml": "data-dir: /d\nkubelet-arg: config-dir=/own",
+				"d/agent/etc/kubelet.conf.d/00-rke2-defaults.conf": configHead, "own/1.conf": pinning}}, "1.33 rke2-server.service /var/lib/kubelet /own/1.conf"},
+		"k0s": {[]layer{service("k0scontroller", `ExecStart=/opt/k0s controller --single=true --kubelet-extra-args=`+strings.ReplaceAll(pinFlags, " ", `\x20`)),
+			{"opt/k0s": stamped("v1.33.4+k0s.0"), "run/k0s/kubelet/config.yaml": configHead}}, "1.33 k0scontroller.service /var/lib/k0s/kubelet /" + units + "k0scontroller.service"},
+		"MicroK8s": {[]layer{service("snap.microk8s.daemon-kubelite", "ExecStart=/usr/bin/snap run microk8s.daemon-kubelite"), {"snap/microk8s/current/kubelite": stamped("v1.32.0"),
+			"var/snap/microk8s/current/args/kubelet": "# c\n--root-dir=${SNAP_COMMON}/k\n--eviction-hard=\"memory.available<1Mi\"\n" + pinFlags}},
+			"1.32 snap.microk8s.daemon-kubelite.service /var/snap/microk8s/common/k /var/snap/microk8s/current/args/kubelet"},
+		"Canonical Kubernetes": {[]layer{service("snap.k8s.kubelet", "ExecStart=/usr/bin/snap run k8s.kubelet"),
+			{"snap/k8s/current/bin/kubelet": stamped("v1.32.0"), "var/snap/k8s/common/args/kubelet": `--config="/etc/k.yaml"`}}, "1.32 snap.k8s.kubelet.service /var/lib/kubelet /etc/k.yaml"},
+		"Talos": {[]layer{{"etc/os-release": "ID=talos", "run/containerd/io.containerd.runtime.v2.task/system/kubelet/rootfs/kubelet": stamped("v1.35.0"),
+			"run/containerd/io.containerd.runtime.v2.task/system/kubelet/config.json": `{"process":{"args":["/kubelet","--config=/etc/k.yaml"]}}`}}, "1.35  /var/lib/kubelet /etc/k.yaml"},
+	} {
+		n := readLayers(t, append(tt.layers, booted)...)
+		if g := n.Gaps.Find(gap.Config, gap.Model, gap.Release); g != nil {
+			t.Errorf("%s: %v", name, g.Err)
+			continue
+		}
+		place := n.Source.Place("cpuManagerPolicy")
+		if place.Flag != "" {
+			place.File = n.FlagFile(place.Flag)
+		}
+		if got := strings.Join([]string{n.Kubelet.Release, n.Service, n.Dir, place.File}, " "); got != tt.want || n.Name != "node-1" {
+			t.Errorf("%s: node %q has %q, want %q", name, n.Name, got, tt.want)
+		}
+		if c := n.Config.In(n.Kubelet.Release); c.CPUManagerPolicy != "static" || c.ReservedSystemCPUs != "1" || c.TopologyManagerPolicy != "none" || c.Refusals != nil {
+			t.Errorf("%s: the configuration is %+v", name, c)
+		}
+	}
+}
+
+func TestLaunchGaps(t *testing.T) {
+	const unit, dropIn = "usr/lib/systemd/system/kubelet.service", "usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf"
+	wrapped := service("kubelet", "ExecStart=/w /usr/bin/kubelet --config=/etc/k.yaml")
+	for name, tt := range map[string]struct {
+		layers []layer
+		part   gap.Part
+		says   string
+	}{
+		"no unit":               {[]layer{kubeadm, {unit: leftOut}}, gap.Config, "unit file of kubelet.service is missing"},
+		"no drop-in":            {[]layer{kubeadm, {dropIn: leftOut}}, gap.Config, "no flags"},
+		"neither":               {[]layer{kubeadm, {unit: leftOut, dropIn: leftOut}}, gap.Config, "no service"},
+		"only the link":         {[]layer{enable("kubelet")}, gap.Config, "missing"},
+		"no kubeadm-flags.env":  {[]layer{kubeadm, {"var/lib/kubelet/kubeadm-flags.env": leftOut}}, gap.Config, "kubeadm-flags.env is missing"},
+		"policy set nowhere":    {[]layer{kubeadm, {"etc/kubelet.yaml": configHead}}, gap.Config, "may be set in /etc/default/kubelet"},
+		"no configuration":      {[]layer{kubeadm, {"etc/kubelet.yaml": leftOut}}, gap.Config, "/etc/kubelet.yaml"},
+		"no binary":             {[]layer{kubeadm, {"usr/bin/kubelet": leftOut, "opt/bin/kubelet": stamped("v1.30.0")}}, gap.Release, "/usr/bin/kubelet is missing"},
+		"unreadable variables":  {[]layer{kubeadm, booted, {"etc/default/kubelet": "-> kubelet"}}, gap.Config, "/etc/default/kubelet"},
+		"required variables":    {[]layer{service("kubelet", "EnvironmentFile=/e", "ExecStart=/usr/bin/kubelet"), booted}, gap.Config, "/e is missing"},
+		"two commands":          {[]layer{kubeadm, {dropIn: "[Service]\nExecStart=/usr/bin/kubelet --v=2"}}, gap.Config, "2 ExecStart"},
+		"unknown wrapper":       {[]layer{wrapped, booted}, gap.Config, "runs /w"},
+		"computed flags":        {[]layer{wrapped, {"w": "#!/bin/sh\nexec \"$@\" $(cat /flags)"}}, gap.Config, "runs /w"},
+		"branches that differ":  {[]layer{wrapped, {"w": "#!/bin/sh\nt && exec \"$@\" --v=2\nexec \"$@\""}}, gap.Config, "runs /w"},
+		"recursive wrapper":     {[]layer{wrapped, {"w": "#!/bin/sh\n/w; /w; \"$@\""}}, gap.Config, "runs /w"},
+		"container":             {[]layer{service("kubelet", "ExecStart=/bin/docker run image kubelet")}, gap.Release, "no kubelet"},
+		"two services":          {[]layer{plainUnit, k3sUnit, k3sFiles}, gap.Config, "both"},
+		"another kubelet runs":  {[]layer{plainUnit, runs("x.scope", "/usr/bin/kubelet --config=/other")}, gap.Config, "another --config"},
+		"flags of a past start": {[]layer{runs("x.scope", "/usr/bin/kubelet "+pinFlags)}, gap.Config, "last start"},
+		"unknown init system":   {[]layer{booted}, gap.Config, "no service"},
+		"k3s without its file":  {[]layer{k3sUnit, k3sFiles}, gap.Config, "/etc/rancher/k3s/config.yaml"},
+		"k0s after a reboot":    {[]layer{service("k0sworker", "ExecStart=/opt/k0s worker"), booted}, gap.Config, "/run/k0s"},
+		"older":                 {[]layer{plainUnit, {"usr/bin/kubelet": stamped("v1.9.0")}}, gap.Model, "older"},
+		"newer":                 {[]layer{plainUnit, {"usr/bin/kubelet": stamped("v1.99.0")}}, gap.Model, "newer"},
+		"Windows":               {[]layer{{"var/lib/kubelet/config.yaml": configHead + "containerRuntimeEndpoint: npipe:////./pipe/c"}}, gap.Model, "Windows"},
+		"gate of a vendor":      {[]layer{plainUnit, {"usr/bin/kubelet": stamped("v1.34.1-acme.1"), "etc/k.yaml": pinning + "featureGates: {Acme: true}"}}, gap.Model, "gate Acme"},
+	} {
+		n := readLayers(t, tt.layers...)
+		if g := n.Gaps.Find(tt.part); g == nil || !strings.Contains(g.Err.Error(), tt.says) {
+			t.Errorf("%s: gaps %v, want one of the %s with %q", name, n.Gaps, tt.part, tt.says)
+		}
+	}
+	if g := readLayers(t, kubeadm).FilesOnly(); g != nil {
+		t.Errorf("a copy that rightly lacks /etc/default/kubelet: %v", g.Err)
+	}
+}
+
+func TestDeletedAtStart(t *testing.T) {
+	for hook, want := range map[string]string{
+		"ExecStartPre=-/bin/rm -f /var/lib/kubelet/cpu_manager_state":                  "cpu always",
+		"ExecStopPost=/bin/bash -c 'rm /var/lib/kubelet/{cpu,memory}_*_state || true'": "cpu always memory always",
+		"ExecStartPre=/bin/mv /var/lib/kubelet/cpu_manager_state /tmp":                 "cpu always",
+		"ExecStartPre=/clean": "cpu maybe",
+		"ExecStartPre=/bin/sh -c 'cd /var/lib/kubelet; rm cpu_manager_state'":           "cpu maybe",
+		"ExecStartPre=/bin/find /var/lib/kubelet -name cpu_* -delete":                   "cpu maybe",
+		"ExecStartPre=/bin/rm -f /var/lib/kubelet/*_state /elsewhere/cpu_manager_state": "",
+		"ExecStartPre=/bin/cp /var/lib/kubelet/cpu_manager_state /tmp":                  "",
+		"ExecStartPre=-/bin/systemctl start ckpt-boot.service":                          "",
+	} {
+		n := readLayers(t, plainUnit, layer{units + "kubelet.service.d/1.conf": "[Service]\n" + hook,
+			"clean": "#!/bin/sh\nF=/var/lib/kubelet/cpu_manager_state\nif grep -q none $F; then\n rm $F\nfi"})
+		var got []string
+		for _, d := range n.Deleted {
+			got = append(got, fmt.Sprint(strings.TrimSuffix(d.Name, "_manager_state"), " ", d.When))
+		}
+		if strings.Join(got, " ") != want || n.FilesOnly() != nil {
+			t.Errorf("%s deletes %q, want %q; gaps %v", hook, got, want, n.Gaps)
+		}
+	}
+}
+
+func TestRuntimePaths(t *testing.T) {
+	for _, socket := range []string{"/run/x/containerd.sock", "/run/x/containerd/containerd.sock"} {
+		n := readLayers(t, plainUnit, layer{"etc/k.yaml": pinning + "containerRuntimeEndpoint: unix://" + socket, "run/x/containerd/io.containerd.runtime.v2.task/k8s.io/a": ""})
+		if n.RuntimeSocket != socket || n.RuntimeDir != "/run/x/containerd" {
+			t.Errorf("%s: socket %q, directory %q", socket, n.RuntimeSocket, n.RuntimeDir)
+		}
+	}
+}

@@ -1,0 +1,68 @@
+package launch
+
+import (
+	"cmp"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node"
+)
+
+// findDeletions records the state files that commands delete.
+func (l *launch) findDeletions(commands []command) {
+	dir := cmp.Or(l.flag("root-dir"), node.StateDir)
+	for _, c := range commands {
+		for _, f := range kubelet.Files() {
+			if when := l.deletes(c, path.Clean(f.Path(dir))); when != "" {
+				l.Deleted = append(l.Deleted, node.Deletion{Name: path.Base(f.Name), By: c.by, File: c.argv[0].File, When: when})
+			}
+		}
+	}
+}
+
+// deletes returns when c deletes file; "": never.
+func (l *launch) deletes(c command, file string) node.When {
+	operands := c.argv[1:]
+	switch c.name() {
+	case "rm", "unlink":
+	case "mv":
+		operands = operands[:max(len(operands)-1, 0)]
+	case "find":
+		below := len(operands) > 0 && strings.HasPrefix(file, l.absolute(operands[0].Text)+"/")
+		if below && (c.has("-delete") || c.has("rm")) && matches(last(c.values("name")).Text, path.Base(file)) {
+			return node.Maybe
+		}
+		return ""
+	default:
+		return ""
+	}
+	recursive := slices.ContainsFunc(operands, func(w word) bool { return recursiveFlag.MatchString(w.Text) })
+	for _, w := range operands {
+		// systemd passes wildcards on as they are; only a shell expands them.
+		names := func(file string) bool {
+			return l.absolute(w.Text) == file || c.scripted && matches(l.absolute(w.Text), file)
+		}
+		switch hit := names(file) || recursive && names(path.Dir(file)); {
+		case hit && !c.conditional:
+			return node.Always
+		case hit, !c.known() && matches(path.Base(w.Text), path.Base(file)) && !strings.HasSuffix(w.Text, "*"):
+			return node.Maybe
+		}
+	}
+	return ""
+}
+
+var recursiveFlag = regexp.MustCompile(`^(-[a-z]*[rR][a-z]*|--recursive)$`)
+
+// matches is path.Match with one level of braces, as in {cpu,memory}_manager_state.
+func matches(pattern, name string) bool {
+	before, rest, _ := strings.Cut(pattern, "{")
+	choices, after, _ := strings.Cut(rest, "}")
+	return slices.ContainsFunc(strings.SplitN(choices, ",", 32), func(choice string) bool {
+		ok, _ := path.Match(before+choice+after, name)
+		return ok
+	})
+}

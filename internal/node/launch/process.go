@@ -1,0 +1,166 @@
+package launch
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+)
+
+// process is a kubelet that runs, or a program that has one inside.
+type process struct {
+	dir     string // /proc/PID
+	exe     string
+	argv    []string
+	service string // "": it is in none
+	// hidden is set if the arguments are not those of a kubelet.
+	hidden bool
+	// contained is set if its paths may not be those of the host.
+	contained bool
+}
+
+var (
+	embedsKubelet = regexp.MustCompile(`^(k3s-(server|agent)|kubelite|microshift)$`)
+	cgroupService = regexp.MustCompile(`(?m)^\d+:(?:name=systemd)?:(?:/[^/\n]+\.slice)*/([^/\n]+\.service)$`)
+)
+
+// processes returns the kubelets of this node, without those of nodes in its containers.
+func processes(h Host) (all []process) {
+	pids, _ := h.Names("/proc")
+	for _, pid := range pids {
+		if pid[0] < '1' || pid[0] > '9' || len(all) == maxServices {
+			continue
+		}
+		dir := "/proc/" + pid
+		apart := func(namespace string) bool {
+			own, init := h.Link(dir+"/ns/"+namespace), h.Link("/proc/1/ns/"+namespace)
+			return own != "" && init != "" && own != init
+		}
+		// Unlike cmdline, comm can be read of a process that hangs.
+		comm, err := h.Read(dir + "/comm")
+		name := strings.TrimSpace(string(comm))
+		if err != nil {
+			name = path.Base(h.Link(dir + "/exe"))
+		}
+		hidden := embedsKubelet.MatchString(name)
+		if !hidden && !kubeletName.MatchString(name) || apart("pid") {
+			continue
+		}
+		line, _ := h.Read(dir + "/cmdline")
+		if len(line) == 0 { // it has ended
+			continue
+		}
+		p := process{dir: dir, exe: h.Link(dir + "/exe"), argv: strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00"), hidden: hidden}
+		cgroup, _ := h.Read(dir + "/cgroup")
+		if m := cgroupService.FindSubmatch(cgroup); m != nil {
+			p.service = string(m[1])
+		}
+		p.contained = apart("mnt") || p.hasOwnRoot(h)
+		all = append(all, p)
+	}
+	return all
+}
+
+func (p *process) hasOwnRoot(h Host) bool { return strings.Trim(h.Link(p.dir+"/root"), "./") != "" }
+
+func (p *process) args() (words []word) {
+	if p.hidden {
+		return nil
+	}
+	for _, arg := range p.argv[1:] {
+		words = append(words, word{Text: arg})
+	}
+	return words
+}
+
+// fromProcess describes a kubelet of which only the process is found. That shows the last
+// start. It stands for the next only if all that matters is in files, which are read as they
+// are now: a flag may have been changed in a place that is not known.
+func (l *launch) fromProcess(p *process) {
+	l.Origin, l.ManualStop, l.workDir = node.FromProcess, manualStop, l.host.Link(p.dir+"/cwd")
+	l.setArgs(p.args())
+	switch {
+	case p.hidden:
+		l.notUnderstood("", errors.New("the kubelet runs inside another program, and what starts that was not found"))
+	case p.contained:
+		l.notUnderstood("", errors.New("the kubelet runs in a container, and what starts that was not found"))
+	case l.flag("config")+l.flag("config-dir") == "" || slices.ContainsFunc(config.SplitFlags(p.argv), config.Flag.Simulated):
+		l.notUnderstood("", fmt.Errorf("%w: %s/cmdline shows only the flags of its last start", errNoService, p.dir))
+	}
+}
+
+// compare holds the running kubelet against the one that starts next.
+func (l *launch) compare(p *process) {
+	if p == nil || p.hidden {
+		return
+	}
+	if l.found && p.service != l.Service {
+		for _, name := range []string{"config", "root-dir"} {
+			if flagValue(p.argv, name) != l.flag(name) {
+				l.notUnderstood("", fmt.Errorf("the kubelet that runs (%s) has another --%s than %s gives it", p.dir, name, l.Service))
+				l.ManualStop = manualStop
+				return
+			}
+		}
+	}
+	l.Process = &node.Process{}
+	if !l.readTimes(p) || l.Version == "" || p.exe != l.Binary && l.runningVersion(p) != l.Version {
+		return
+	}
+	// k0s and RKE2 add flags of their own, but their kubelets are not patched.
+	l.Process.Current = slices.Equal(p.argv[1:], l.Args.Strings())
+	for _, f := range config.SplitFlags(p.argv) {
+		if !f.Upstream() {
+			l.Vendor.Flags = append(l.Vendor.Flags, f.Name)
+		}
+	}
+}
+
+func (l *launch) runningVersion(p *process) string {
+	if p.contained && !p.hasOwnRoot(l.host) && !l.found {
+		return "" // the host may have another binary at that path
+	}
+	file := p.exe
+	if p.hasOwnRoot(l.host) {
+		file = p.dir + "/root" + file
+	}
+	version, _ := l.host.Version(file)
+	return version
+}
+
+var bootTime = regexp.MustCompile(`(?m)^btime (\d+)$`)
+
+// readTimes finds out when a kubelet was started, and reports whether it has outlived its start.
+// One that refuses its flags is in /proc too, for a moment of each restart.
+func (l *launch) readTimes(p *process) bool {
+	ready := l.host.Listening(l.Dir)
+	l.Process.Started, l.Process.Ready = ready, ready
+	settled := !ready.IsZero()
+	stat, _ := l.host.Read(p.dir + "/stat")
+	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
+	const startField, tick = 19, 10 * time.Millisecond
+	if len(fields) <= startField {
+		return settled
+	}
+	ticks, _ := strconv.ParseInt(fields[startField], 10, 64)
+	afterBoot := time.Duration(ticks) * tick
+	system, _ := l.host.Read("/proc/stat")
+	if m := bootTime.FindSubmatch(system); m != nil && settled {
+		boot, _ := strconv.ParseInt(string(m[1]), 10, 64)
+		if l.Process.Started = time.Unix(boot, 0).Add(afterBoot); ready.Before(l.Process.Started) {
+			l.Process.Ready = time.Time{} // the socket is that of an earlier kubelet
+		}
+	}
+	var uptime float64
+	text, _ := l.host.Read("/proc/uptime")
+	_, err := fmt.Sscan(string(text), &uptime)
+	return settled || err == nil && uptime > (afterBoot+time.Minute).Seconds()
+}
