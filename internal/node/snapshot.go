@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/dradriver"
+	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
@@ -54,6 +55,14 @@ type Kubelet struct {
 	Binary  string // on the node
 	// Running is set if a kubelet answers at its socket. It may be of another release.
 	Running bool
+}
+
+// Minor is the release of Version, such as "1.39", whether or not it can be simulated.
+func (k Kubelet) Minor() string {
+	if m, ok := release.Parse(k.Version); ok {
+		return m.String()
+	}
+	return k.Release
 }
 
 // Pod is the name of a pod.

@@ -18,7 +18,7 @@ type rule struct {
 var impure = []string{"os", "os/*", "io/fs", "syscall", "net", "net/*", "log", "log/*", "path/filepath", "github.com/spf13/*"}
 
 // Leaves of internal that are pure and may be used everywhere.
-var leaves = []string{"/internal/quantity", "/internal/sniff", "/internal/termtext", "/internal/allocresp", "/internal/fastsum", "/internal/jsonfault", "/internal/oldjson", "/internal/kubepod"}
+var leaves = []string{"/internal/quantity", "/internal/sniff", "/internal/termtext", "/internal/words", "/internal/secret", "/internal/allocresp", "/internal/fastsum", "/internal/jsonfault", "/internal/oldjson", "/internal/kubepod"}
 
 var rules = []rule{
 	{dir: "checksum", never: impure},
@@ -37,18 +37,13 @@ var rules = []rule{
 	{dir: "internal/node/shell", ours: []string{"/internal/node/systemd"}, never: impure},
 	{dir: "internal/node/launch", ours: []string{"/checkpoint/kubelet", "/internal/node", "/internal/node/config", "/internal/node/gap", "/internal/node/shell", "/internal/node/systemd"}, never: impure},
 	{dir: "internal/node/gap", never: []string{"os", "os/*", "net", "syscall"}},
-	{dir: "internal/node/running", ours: []string{"/internal/node/gap"}, never: impure},
-	{dir: "internal/node/holdings", ours: []string{"/checkpoint/kubelet", "/internal/allocresp", "/internal/node/running"}, never: impure},
-	{dir: "internal/node/preflight", ours: append([]string{"/internal/node/holdings", "/checksum", "/internal/node/gap", "/internal/node/running", "/internal/kubelet/finding", "/checkpoint/kubelet", "/internal/node/config"}, leaves...), never: impure},
-	{dir: "internal/node/remedy", ours: []string{"/internal/node/holdings", "/internal/kubelet/paste", "/internal/node/gap", "/internal/node/running", "/checkpoint/kubelet", "/internal/node/config", "/internal/node/preflight"}, never: impure},
-	{dir: "internal/node", ours: []string{"/internal/dradriver", "/internal/node/config", "/internal/node/gap", "/internal/node/preflight"}, never: impure},
 	{dir: "internal/node/host", ours: []string{"/filestore", "/checkpoint/kubelet", "/internal/*"}, never: []string{"net", "net/*", "log", "os/exec", "github.com/spf13/*"}},
 	// A kind of file knows no other.
 	{dir: "internal/kubelet/*", ours: append([]string{"/checksum", "/internal/kubelet/release", "/internal/kubelet/finding", "/internal/kubelet/format"}, leaves...), never: impure},
 	{dir: "checkpoint/kubelet", ours: append([]string{"/checksum", "/internal/kubelet/*"}, leaves...), never: impure},
 	{dir: "checkpoint/checkpointtest", ours: []string{"/checksum", "/filestore", "/migrate", "/checkpoint", "/internal/crashfs", "/internal/faultfs"}, never: []string{"net", "net/*", "log"}},
-	{dir: "cmd/ckpt/page", ours: []string{"/internal/termtext"}, never: impure},
-	{dir: "cmd/ckpt/report", ours: append([]string{"/checkpoint/kubelet", "/cmd/ckpt/page", "/internal/dradriver", "/internal/kubelet/finding", "/internal/node", "/internal/node/config", "/internal/node/gap", "/internal/node/preflight", "/internal/node/remedy"}, leaves...), never: impure},
+	{dir: "cmd/ckpt/page", ours: []string{"/internal/termtext", "/internal/words"}, never: impure},
+	{dir: "cmd/ckpt/report", ours: append([]string{"/checkpoint/kubelet", "/cmd/ckpt/page", "/internal/dradriver", "/internal/kubelet/finding", "/internal/node", "/internal/node/assess", "/internal/node/gap", "/internal/node/preflight", "/internal/node/remedy"}, leaves...), never: impure},
 	{dir: "cmd/ckpt/command", ours: []string{"*"}, never: []string{"net", "net/*", "log", "github.com/spf13/afero"}},
 	{dir: "cmd/ckpt/manual", ours: []string{"/cmd/ckpt/command"}},
 	{dir: "cmd/ckpt", ours: []string{"/cmd/ckpt/command"}},
@@ -59,6 +54,20 @@ var rules = []rule{
 	// Test file systems may know what they test, never the command.
 	{dir: "internal/*", ours: []string{"/checksum", "/filestore", "/internal/*"}, never: []string{"github.com/spf13/cobra"}},
 }
+
+// nodeLayers are the pure packages between the reader and the output, the lowest first. Each may
+// import those before it, and what checks single files.
+var nodeLayers = []string{
+	"/internal/node/running",
+	"/internal/node/holdings",
+	"/internal/node/preflight",
+	"/internal/node/remedy",
+	"/internal/node",
+	"/internal/node/assess",
+}
+
+var belowNodeLayers = []string{"/checksum", "/checkpoint/kubelet", "/internal/kubelet/finding", "/internal/kubelet/paste", "/internal/kubelet/release",
+	"/internal/dradriver", "/internal/node/config", "/internal/node/gap"}
 
 // match reports whether name is pattern, or begins as it does before its *.
 func match(pattern, name string) bool {
@@ -75,6 +84,9 @@ func (r rule) allows(path string) bool {
 }
 
 func ruleFor(dir string) (rule, bool) {
+	if i := slices.Index(nodeLayers, "/"+dir); i >= 0 {
+		return rule{dir: dir, ours: slices.Concat(nodeLayers[:i], belowNodeLayers, leaves), never: impure}, true
+	}
 	i := slices.IndexFunc(rules, func(r rule) bool { return match(r.dir, dir) })
 	if i < 0 {
 		return rule{}, false
@@ -111,6 +123,9 @@ func TestRulesRefuse(t *testing.T) {
 		{"cmd/ckpt/report", "/checkpoint"},
 		{"cmd/ckpt/command", "net/http"},
 		{"filestore", "/checksum"},
+		{"internal/node/assess", "/internal/node/host"},
+		{"internal/node/preflight", "/internal/node/remedy"},
+		{"internal/kubelet/format", "/internal/node"},
 	}
 	for _, tt := range tests {
 		if r, ok := ruleFor(tt.dir); !ok || r.allows(tt.path) {

@@ -52,7 +52,7 @@ func (o *fixOptions) heal(cmd *cobra.Command, env Env) error {
 	if len(told.files) == 0 {
 		return o.carryOut(cmd, env, &told)
 	}
-	late, plan := told.late(), told.Node.Plan
+	late, plan := told.late(), told.Assessment.Plan
 	told.Refused = late != nil || plan.Lossy() || !plan.After.Starts
 	err := o.carryOut(cmd, env, &told)
 	if late != nil {
@@ -63,7 +63,7 @@ func (o *fixOptions) heal(cmd *cobra.Command, env Env) error {
 
 // late says why pods may have run since the machine was started; nil: none has.
 func (f *fix) late() error {
-	n := f.Node.Node
+	n := f.Assessment.Before.Snapshot
 	if g := n.Gaps.Find(gap.Pods); g != nil {
 		return g.Err
 	}

@@ -54,7 +54,7 @@ func TestBoot(t *testing.T) {
 			}
 		case changed:
 			healed++
-		case !strings.Contains(said, " will start"):
+		case !strings.Contains(strings.Split(said, "\n")[0], " will start"):
 			left += s.title + "\n"
 		}
 	}

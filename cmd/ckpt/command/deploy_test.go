@@ -21,7 +21,7 @@ func TestSystemdUnit(t *testing.T) {
 	}
 	_, rest, _ := strings.Cut(string(text), "\nExecStart=/usr/bin/ckpt ")
 	line, _, _ := strings.Cut(rest, "\n")
-	if code, out, errs := run(0, nil, append(strings.Fields(line), "--root", t.TempDir())...); code != exitGood || !strings.Contains(errs, "no /sys") {
+	if code, out, errs := run(0, nil, append(strings.Fields(line), "--root", t.TempDir())...); code != exitGood || !strings.Contains(errs, "there is no kubelet") {
 		t.Errorf("%q ends with %d: %s%s", line, code, out, errs)
 	}
 }

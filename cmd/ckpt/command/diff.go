@@ -12,7 +12,9 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/host"
 )
 
@@ -29,8 +31,8 @@ func newDiff(env Env) *cobra.Command {
 		Use:   "diff [flags] A B",
 		Short: "Compare two files or two nodes",
 		Long: `diff shows what differs between two files of the same kind, or between all files of two
-nodes if A and B are directories. It compares what the files say, not how they are
-written, and ignores checksums.
+nodes if A and B are directories or archives. It compares what the files say, not how
+they are written, and ignores checksums.
 
 A or B can be - for standard input. Exit codes: 0 no difference; 1 they differ; 2 wrong
 usage; 3 a file cannot be read.`,
@@ -106,8 +108,11 @@ type named struct {
 
 // pairs returns what to compare: two files, or those of two nodes.
 func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, nodes []*node.Snapshot, err error) {
-	atA, isA := nodeAt(o.root, a)
-	atB, isB := nodeAt(o.root, b)
+	atA, isA, errA := nodeAt(cmd, o.root, a)
+	atB, isB, errB := nodeAt(cmd, o.root, b)
+	if err := errors.Join(errA, errB); err != nil {
+		return nil, nil, err
+	}
 	if isA != isB {
 		dir, file := a, b
 		if isB {
@@ -137,6 +142,9 @@ func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, 
 		if g := n.Gaps.Denied(); g != nil {
 			return nil, nil, errors.New(g.Path + " cannot be read: permission denied; try sudo")
 		}
+		if g := n.Gaps.Find(gap.StateFile); g != nil { // it must not look like a missing file
+			return nil, nil, g.Err
+		}
 		nodes = append(nodes, n)
 	}
 	for _, f := range kubelet.Files() {
@@ -149,17 +157,18 @@ func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, 
 	return pairs, nodes, nil
 }
 
-// nodeAt returns the node whose files are in a directory, be it without configuration.
-func nodeAt(root, dir string) (host.Where, bool) {
-	here := host.Where{Root: root}
-	if found := host.Find(here, dir); len(found) == 1 {
-		return found[0], true
+// nodeAt returns the node in an archive or a directory, which may have only state files.
+func nodeAt(cmd *cobra.Command, root, dir string) (host.Where, bool, error) {
+	if at, err := onlyNode(cmd, root, dir); err != nil {
+		return host.Where{}, false, err
+	} else if at != nil {
+		return *at, true, nil
 	}
 	r := host.Reader(root, nil)
 	return host.Where{Root: path.Join(root, dir), Bare: true}, slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool {
 		_, err := r.ReadFile(path.Join(dir, f.Name), nil)
 		return err == nil
-	})
+	}), nil
 }
 
 func notNil(blob []byte) []byte { return append([]byte{}, blob...) }
@@ -199,7 +208,7 @@ func compare(cmd *cobra.Command, pair [2]named, opts kubelet.Options) (report.Di
 // things and, if the half for older kubelets has a wrong sum, that one's name.
 func oddHalf(v kubelet.Verdict) (paths []string) {
 	for _, f := range v.Findings {
-		if f.Code == "halves-differ" || f.Code == "legacy-checksum-mismatch" {
+		if f.Code == finding.HalvesDiffer.Code || f.Code == finding.LegacyMismatch.Code {
 			paths = append(paths, f.Path)
 		}
 	}

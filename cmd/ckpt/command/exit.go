@@ -1,5 +1,7 @@
 package command
 
+import "github.com/kubeckpt/ckpt/internal/node/assess"
+
 const (
 	exitGood        = 0
 	exitBad         = 1
@@ -26,12 +28,7 @@ func (e *exitError) Unwrap() error { return e.err }
 // worse returns the code that decides of two, in the order of the package
 // comment.
 func worse(a, b int) int {
-	for _, code := range []int{exitBad, exitUndecided} {
-		if a == code || b == code {
-			return code
-		}
-	}
-	return exitGood
+	return int(assess.Worse(assess.Outcome(a), assess.Outcome(b)))
 }
 
 // exit turns the code of the worst file into what a command's function returns.

@@ -16,6 +16,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/host"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
@@ -35,8 +36,8 @@ func newExplain(env Env) *cobra.Command {
 		Long: `explain shows which pod has which CPUs, memory, devices and claims, and what is free on
 each NUMA node. For a broken file it says what was changed.
 
-PATH is a node's directory, a single file, or - for standard input. Without PATH it
-shows this node.`,
+PATH is a node's directory or archive, a single file, or - for standard input. Without
+PATH it shows this node.`,
 		Example: `  ckpt explain
   ckpt explain --cpu 5
   ckpt explain --pod dpdk-7x
@@ -70,16 +71,15 @@ func (o *explainOptions) run(cmd *cobra.Command, env Env, paths []string) error 
 	if o.who.Asked() && o.output == "json" {
 		return errors.New("--cpu, --numa and --pod answer in text only; -o json has all of it")
 	}
-	here := host.Where{Root: o.root}
-	nodes := []host.Where{here}
-	if len(paths) > 0 {
-		nodes = host.Find(here, paths[0])
-	}
-	if len(nodes) > 1 {
-		return fmt.Errorf("explain shows one node, and there are %d in %s", len(nodes), paths[0])
-	}
-	if len(nodes) == 1 && len(paths) <= 1 {
-		return o.node(cmd, env, nodes[0])
+	switch len(paths) {
+	case 0:
+		return o.node(cmd, env, host.Where{Root: o.root})
+	case 1:
+		if at, err := onlyNode(cmd, o.root, paths[0]); err != nil {
+			return err
+		} else if at != nil {
+			return o.node(cmd, env, *at)
+		}
 	}
 	return o.loose(cmd, env, paths)
 }
@@ -90,17 +90,18 @@ func (o *explainOptions) node(cmd *cobra.Command, env Env, place host.Where) err
 	if err != nil {
 		return err
 	}
-	w.Root, w.Bare, w.Whole = place.Root, place.Bare, true
+	w.Archive, w.Root, w.Bare, w.Whole = place.Archive, place.Root, place.Bare, true
 	show := o.display.options(env)
 	show.Content = true
-	a, err := o.answer(cmd, env, w, false)
+	result, err := o.assess(cmd, env, w, false)
 	if err != nil {
 		return err
 	}
+	a := o.view(result)
 	a.Denied = strings.Replace(a.Denied, "verify", "explain", 1)
 	if o.who.Asked() && a.Denied == "" {
 		code := exitGood
-		if o.code(a) == exitBad { // what is asked for may be wrong or missing in a file
+		if result.Outcome == assess.Bad { // what is asked for may be wrong or missing in a file
 			code = exitBad
 			if err := report.WriteNode(cmd.OutOrStdout(), report.Text, a, show); err != nil {
 				return undecided(err)
@@ -120,7 +121,7 @@ func (o *explainOptions) node(cmd *cobra.Command, env Env, place host.Where) err
 	if err := write(cmd.OutOrStdout(), e, show); err != nil {
 		return undecided(err)
 	}
-	return exit(o.code(a))
+	return exit(int(result.Outcome))
 }
 
 // holdings returns who holds what on a node. The last of the answers says which CPUs are
@@ -159,10 +160,11 @@ func (o *explainOptions) loose(cmd *cobra.Command, env Env, paths []string) erro
 		return undecided(err)
 	}
 	show.Pod = names
-	how := judging{opts: opts, also: also}
+	how := judging{opts: opts, also: also, onNode: o.withNode(cmd, env)}
 	out := cmd.OutOrStdout()
 	if o.who.Asked() {
 		var all collector
+		how.onNode = func(string) *assess.Result { return nil } // the question is about the content alone
 		if err := judgeAll(cmd, env, r, paths, &all, how); err != nil {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/dradriver"
 	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/host"
 )
 
@@ -54,6 +55,8 @@ type printer interface {
 type judging struct {
 	opts   kubelet.Options
 	strict bool // warnings count
+	// onNode assesses a file as part of its node; see withNode.
+	onNode func(name string) *assess.Result
 	// also may add to what is printed; nil: nothing is added.
 	also func(*report.File, []byte)
 }
@@ -61,7 +64,6 @@ type judging struct {
 // judgeAll judges the files that paths stand for and prints each as soon as it
 // is judged. Its error carries the exit code of the worst.
 func judgeAll(cmd *cobra.Command, env Env, r *input.Reader, paths []string, p printer, how judging) error {
-	onNode := onItsNode(r, how.opts.Releases)
 	one := func(w *worker, item input.Item) report.File {
 		c, err := item.Load(w.buf)
 		w.buf = c.Bytes
@@ -76,7 +78,7 @@ func judgeAll(cmd *cobra.Command, env Env, r *input.Reader, paths []string, p pr
 					f.Verdict.Findings = nil // it is no file of the kubelet, and is none to be
 				}
 			}
-			f.Verdict.Findings = append(onNode(item.Name), f.Verdict.Findings...)
+			f.OnNode = how.onNode(item.Name)
 			if how.also != nil {
 				more := f // a copy, so that f stays off the heap where there is no also
 				how.also(&more, c.Bytes)
@@ -156,6 +158,9 @@ func unread(name string, err error, opts kubelet.Options) (kubelet.Verdict, *rep
 
 // codeOf returns the exit code that one file asks for.
 func codeOf(f report.File, strict bool) int {
+	if f.OnNode != nil {
+		return int(f.OnNode.Outcome)
+	}
 	if f.Driver != nil && f.Driver.Corrupt {
 		return exitBad
 	} else if f.Driver != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/input"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/host"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
@@ -123,37 +124,33 @@ func (o *fixOptions) run(cmd *cobra.Command, env Env, args []string) error {
 // planNode plans for the kubelet of a node.
 func (o *fixOptions) planNode(cmd *cobra.Command, env Env, told *fix) error {
 	o.whole = true
-	n, err := o.nodeFlags.read(cmd, nil)
+	w, err := o.where(cmd, nil)
 	if err != nil {
 		return err
 	}
-	q := &n.Question
-	if len(q.Releases) == 0 {
-		if n.Kubelet.Release == "" {
-			return errors.New("the release of this node's kubelet is not known: give --kubelet")
-		}
-		q.Releases = []string{n.Kubelet.Release}
-	}
-	plan, err := remedy.Find(cmd.Context(), *q)
-	if err == nil && !o.allowLoss {
-		err = plan.Spare(o.boot || q.Running.Idle()) // without pods, a kubelet that starts is all there is to ask for
-	}
+	n, err := readNode(cmd, w)
 	if err != nil {
+		return err
+	}
+	for _, text := range n.Notes {
+		note(cmd, text)
+	}
+	planned, err := assess.PlanFix(cmd.Context(), n, assess.FixOptions{Flags: o.again(), AllowLoss: o.allowLoss, Boot: o.boot})
+	switch {
+	case err != nil:
 		return undecided(err)
+	case planned.Before.Denied != "":
+		return undecided(fmt.Errorf("%s cannot be read: permission denied; try again with sudo", planned.Before.Denied))
+	case planned.Undecided() != nil:
+		return undecided(planned.Undecided().Err)
 	}
-	if why := plan.Before.Undecided; why != "" {
-		return undecided(errors.New(why))
-	}
-	told.Node = &report.Start{Node: n, Answer: plan.Before, Plan: &plan, Flags: o.again(),
-		Find:    func(q preflight.Question) *remedy.Plan { return fixes(cmd.Context(), env, q, plan.Release) },
-		Planned: n.Kubelet.Release != "" && n.Kubelet.Release != q.Releases[0]}
-	told.Refused = len(plan.Changes) > 0 && !o.allowLoss && (plan.Lossy() || !told.Node.Advised() || told.RestartHarms())
+	told.Assessment, told.Refused = planned, planned.Refused
 	for _, f := range kubelet.Files() {
-		c := plan.Change(filepath.Base(f.Name))
+		c := planned.Plan.Change(filepath.Base(f.Name))
 		if c == nil {
 			continue
 		}
-		path, err := rewrite.Real(o.root, f.Path(q.RootDir))
+		path, err := rewrite.Real(o.root, f.Path(n.RootDir))
 		if err != nil {
 			return undecided(err)
 		}
@@ -166,11 +163,6 @@ func (o *fixOptions) planNode(cmd *cobra.Command, env Env, told *fix) error {
 	return undecided(err)
 }
 
-// isArchive reports whether a name is that of an archive.
-func isArchive(name string) bool {
-	return slices.ContainsFunc([]string{".tar", ".tar.gz", ".tgz"}, func(end string) bool { return strings.HasSuffix(name, end) })
-}
-
 // planFiles plans for files of which the node is not known.
 func (o *fixOptions) planFiles(cmd *cobra.Command, told *fix, paths []string) error {
 	releases, err := startReleases(o.releases)
@@ -178,7 +170,7 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, told *fix, paths []string) er
 		return err
 	}
 	for _, path := range paths {
-		if isArchive(path) {
+		if host.IsArchive(path) {
 			return fmt.Errorf("%q is an archive: run ckpt fix on the node", path)
 		}
 		blob, err := o.files.read(cmd, path)
@@ -247,7 +239,7 @@ func (o *fixOptions) carryOut(cmd *cobra.Command, env Env, told *fix) error {
 	var unit *rewrite.Unit
 	if _, isNode := rewrite.KubeletDir(filepath.Join(told.dir, preflight.CPUManagerState)); isNode && len(told.files) > 0 && !told.Refused {
 		if unit = rewrite.FindUnit(cmd.Context(), told.dir); unit != nil && !o.boot { // which waits for us
-			told.Stop, told.Start = unit.Runs(), (unit.Runs() || unit.Failed()) && !(told.Node != nil && told.Node.Planned)
+			told.Stop, told.Start = unit.Runs(), (unit.Runs() || unit.Failed()) && !(told.Assessment != nil && told.Assessment.Planned)
 			told.Down = !told.Stop && !told.Start
 		}
 	}
@@ -269,7 +261,7 @@ func (o *fixOptions) carryOut(cmd *cobra.Command, env Env, told *fix) error {
 			return &exitError{exitInterrupted, errors.New("interrupted; nothing was changed")}
 		}
 		told.Refused = true
-	case !o.yes && told.Node != nil && !told.same(o.replan(cmd, env)):
+	case !o.yes && told.Assessment != nil && !told.same(o.replan(cmd, env)):
 		return undecided(errChanged)
 	default:
 		if failed = o.write(cmd, env, told, unit); told.Written {

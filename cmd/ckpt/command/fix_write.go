@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/rewrite"
 )
 
@@ -37,7 +38,7 @@ func (o *fixOptions) write(cmd *cobra.Command, env Env, told *fix, unit *rewrite
 			return fmt.Errorf("%w; nothing was written", err)
 		}
 	}
-	if told.Node != nil && told.Node.Node.Question.Running.Known() {
+	if told.Assessment != nil && told.Assessment.Before.Snapshot.Running.Known() {
 		if err := o.renew(cmd, env, told); err != nil {
 			return err
 		}
@@ -81,14 +82,14 @@ func (f *fix) same(now *fix) bool {
 func (o *fixOptions) renew(cmd *cobra.Command, env Env, told *fix) error {
 	now := o.replan(cmd, env)
 	if !told.same(now) {
-		if now == nil || now.Refused || len(now.files) == 0 || now.Node.Plan.Lossy() {
+		if now == nil || now.Refused || len(now.files) == 0 || now.Assessment.Plan.Lossy() {
 			return errChanged
 		}
 		if note(cmd, "the node has changed, and so has the plan"); o.output == "text" {
 			_ = report.WritePlan(cmd.OutOrStdout(), now.Fix, o.display.options(env)) // the next output fails as well
 		}
 	}
-	told.Node, told.Files, told.files = now.Node, now.Files, now.files
+	told.Assessment, told.Files, told.files = now.Assessment, now.Files, now.files
 	return nil
 }
 
@@ -96,9 +97,9 @@ var errChanged = errors.New("the node has changed since the plan was made; nothi
 
 // restart starts the kubelet, unless pods then lose something that no plan has named.
 func (o *fixOptions) restart(cmd *cobra.Command, env Env, told *fix, unit *rewrite.Unit) error {
-	if !told.Written || told.Node == nil {
+	if !told.Written || told.Assessment == nil {
 		if now := o.replan(cmd, env); now != nil {
-			if t := now.Node.Tell(); t.Outcome == report.Bad && !t.Stops {
+			if t := now.Assessment.Before.Main; t.Outcome == assess.Bad && !t.Stops {
 				return fmt.Errorf("the kubelet was left stopped: it%s Do what ckpt verify says, then: sudo systemctl start kubelet", t.Sentence)
 			}
 		}

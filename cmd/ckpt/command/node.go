@@ -12,7 +12,6 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/host"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/termtext"
@@ -73,31 +72,37 @@ func (o *nodeFlags) where(cmd *cobra.Command, settings []string) (w host.Where, 
 	return w, o.machine.check()
 }
 
-// read reads the node, and gives up where nothing can be said without what is
-// missing.
-func (o *nodeFlags) read(cmd *cobra.Command, settings []string) (*node.Snapshot, error) {
-	w, err := o.where(cmd, settings)
-	if err != nil {
-		return nil, err
-	}
-	n, err := host.Read(cmd.Context(), w)
+// readNode reads a node. Only a wrong setting is an error of usage.
+func readNode(cmd *cobra.Command, w host.Where) (*node.Snapshot, error) {
+	snap, err := host.Read(cmd.Context(), w)
 	var setting *host.SettingError
-	if errors.As(err, &setting) {
+	switch {
+	case errors.As(err, &setting):
 		return nil, err
-	}
-	if err != nil {
+	case err != nil:
 		return nil, undecided(err)
+	case snap.NoKubelet() && w.Releases == nil:
+		return nil, undecided(fmt.Errorf("there is no kubelet: %s does not exist", snap.HostDir))
 	}
-	for _, text := range n.Notes {
-		note(cmd, text)
+	return snap, nil
+}
+
+// onlyNode returns the one node in a directory or an archive; nil if the path has single files.
+func onlyNode(cmd *cobra.Command, root, at string) (only *host.Where, err error) {
+	found := findNodes(cmd, host.Where{Root: root}, []string{at})
+	if found == nil {
+		return nil, nil
 	}
-	if g := n.Gaps.Denied(); g != nil {
-		return nil, undecided(fmt.Errorf("%s cannot be read: permission denied; try again with sudo", g.Path))
+	for p := range found.all {
+		switch {
+		case p.err != nil:
+			return nil, undecided(p.err)
+		case only != nil:
+			return nil, fmt.Errorf("%s takes one node, and there are several in %s", cmd.Name(), at)
+		}
+		only = &p.Where
 	}
-	if g := n.Gaps.Find(gap.Config, gap.Machine, gap.StateFile); g != nil {
-		return nil, undecided(g.Err)
-	}
-	return n, nil
+	return only, nil
 }
 
 // again are the flags that another command needs to find the same node, with a

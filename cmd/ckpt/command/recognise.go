@@ -2,6 +2,7 @@ package command
 
 import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/sniff"
 )
 
@@ -17,12 +18,12 @@ func recognise(v *kubelet.Verdict, blob []byte) {
 		return // damage that Judge has words for
 	}
 	for i, f := range v.Findings {
-		if f.Code != "not-json" && f.Code != "nul-bytes" {
+		if f.Code != finding.NotJSON.Code && f.Code != finding.NUL.Code {
 			continue
 		}
 		f.Message = "the file " + kind.String()
 		if v.Kind == kubelet.Unknown {
-			f.Code, f.Hint = "not-a-checkpoint", ""
+			f.Code, f.Hint = finding.NotACheckpoint.Code, ""
 		}
 		v.Findings[i] = f
 	}

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"path"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,7 +17,6 @@ type verifyOptions struct {
 	policy, kind string
 	set          []string
 	steps        bool
-	file         string // the only one that is asked about; "": all are
 	output       string
 	strict       bool
 }
@@ -88,13 +86,6 @@ func (o *verifyOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 		return err
 	}
 	where := host.Where{Root: o.root}
-	if len(paths) == 1 && format == report.Text && o.kind+o.policy == "" {
-		if of, file, ok := host.OfFile(where, paths[0]); ok {
-			if known, err := o.onNode(cmd, env, of.Root, path.Base(file)); known {
-				return err
-			}
-		}
-	}
 	if len(paths) == 0 {
 		return o.nodes(cmd, env, &places{all: here(where)}, format)
 	}
@@ -107,13 +98,22 @@ func (o *verifyOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 
 // loose judges single files.
 func (o *verifyOptions) loose(cmd *cobra.Command, env Env, paths []string, format report.Format) (err error) {
+	onNode := o.withNode(cmd, env)
+	if len(paths) == 1 && format == report.Text { // which needs no file name before it
+		if result := onNode(paths[0]); result != nil {
+			if err := report.WriteNode(cmd.OutOrStdout(), format, o.view(result), o.display.options(env)); err != nil {
+				return undecided(err)
+			}
+			return exit(int(result.Outcome))
+		}
+	}
 	r := o.reader(cmd)
 	opts, err := o.question().options(r)
 	if err != nil {
 		return err
 	}
 	show := o.display.options(env)
-	show.Root = o.root
+	show.Root, show.Strict = o.root, o.strict
 	out := cmd.OutOrStdout()
 	if env.Columns == 0 { // nobody looks on
 		d := newDelayed(out)
@@ -128,7 +128,7 @@ func (o *verifyOptions) loose(cmd *cobra.Command, env Env, paths []string, forma
 	if err != nil {
 		return err
 	}
-	how := judging{opts: opts, strict: o.strict}
+	how := judging{opts: opts, strict: o.strict, onNode: onNode}
 	if format == report.Text && few(r, paths) {
 		if how.also, err = new(diagnosis).diagnoser(cmd, env, r, opts); err != nil {
 			return err

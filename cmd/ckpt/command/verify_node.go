@@ -5,18 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
-	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/host"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
-	"github.com/kubeckpt/ckpt/internal/node/remedy"
 )
 
 // nodes answers for one node, or for several.
@@ -28,6 +25,7 @@ func (o *verifyOptions) nodes(cmd *cobra.Command, env Env, found *places, format
 	type answered struct {
 		place
 		answer report.NodeAnswer
+		code   int
 		err    error // of the answer
 	}
 	judge := func(_ *worker, p place) answered {
@@ -36,9 +34,13 @@ func (o *verifyOptions) nodes(cmd *cobra.Command, env Env, found *places, format
 		}
 		w := flags
 		w.Archive, w.Root, w.Bare = p.Archive, p.Root, p.Bare
-		a, err := o.answer(cmd, env, w, p.several)
+		result, err := o.assess(cmd, env, w, p.several)
+		if err != nil {
+			return answered{p, report.NodeAnswer{Name: p.name}, exitUndecided, err}
+		}
+		a := o.view(result)
 		a.Name = cmp.Or(a.Name, p.name)
-		return answered{p, a, err}
+		return answered{p, a, int(result.Outcome), nil}
 	}
 	show := o.display.options(env)
 	several := report.NewNodes(cmd.OutOrStdout(), format, show)
@@ -62,11 +64,11 @@ func (o *verifyOptions) nodes(cmd *cobra.Command, env Env, found *places, format
 		case r.err != nil && (!r.several || !errors.As(r.err, &why)):
 			return o.tellUndecided(cmd, format, r.err)
 		case r.err != nil:
-			unanswered(&r.answer, r.err)
+			r.answer.Partial(r.err)
 		case r.several && (o.steps || format == report.NPD || format == report.Prom):
 			return errors.New("--steps, and the outputs npd and prom, are for one node; there are several")
 		}
-		code, some = worse(code, o.code(r.answer)), true
+		code, some = worse(code, r.code), true
 		if many = r.several; many {
 			err = several.Add(r.answer, r.name)
 		} else {
@@ -84,7 +86,6 @@ func (o *verifyOptions) nodes(cmd *cobra.Command, env Env, found *places, format
 	if many {
 		err = several.Close(unread)
 	} else {
-		only.Steps = o.steps
 		only.Partial(unread)
 		err = report.WriteNode(cmd.OutOrStdout(), format, only, show)
 	}
@@ -95,25 +96,6 @@ func (o *verifyOptions) nodes(cmd *cobra.Command, env Env, found *places, format
 		return &exitError{code, unread}
 	}
 	return exit(code)
-}
-
-// onNode answers for one file of the node in root, with what the node tells; known is
-// false if that is nothing.
-func (o *verifyOptions) onNode(cmd *cobra.Command, env Env, root, file string) (known bool, err error) {
-	w, err := o.nodeWhere(cmd)
-	if err != nil {
-		return true, err
-	}
-	w.Root = root
-	o.file = file
-	a, err := o.answer(cmd, env, w, false)
-	if err != nil || a.Denied != "" || !slices.Contains(a.Files, file) || o.code(a) == exitUndecided {
-		return false, nil
-	}
-	if err := report.WriteNode(cmd.OutOrStdout(), report.Text, a, o.display.options(env)); err != nil {
-		return true, undecided(err)
-	}
-	return true, exit(o.code(a))
 }
 
 // nodeWhere checks the flags that are about a node.
@@ -131,127 +113,50 @@ func (o *verifyOptions) nodeWhere(cmd *cobra.Command) (w host.Where, err error) 
 	return w, err
 }
 
-// answer answers for one node. Of several, instructions are for the node itself.
-func (o *verifyOptions) answer(cmd *cobra.Command, env Env, w host.Where, several bool) (a report.NodeAnswer, err error) {
-	n, err := host.Read(cmd.Context(), w)
-	var setting *host.SettingError
-	if errors.As(err, &setting) {
-		return a, err
-	}
+// assess reads and assesses one node, which may be one of several.
+func (o *verifyOptions) assess(cmd *cobra.Command, env Env, w host.Where, several bool) (*assess.Result, error) {
+	snap, err := readNode(cmd, w)
 	if err != nil {
-		return a, undecided(err)
+		return nil, err
 	}
 	if o.steps {
-		for _, text := range n.Notes {
+		for _, text := range snap.Notes {
 			note(cmd, text)
 		}
 	}
-	a.Node, a.Name = n, n.Name
-	q := &n.Question
-	flags := ""
+	return assessInTime(cmd, env, snap, o.assessOptions(w, snap, several))
+}
+
+func assessInTime(cmd *cobra.Command, env Env, snap *node.Snapshot, o assess.Options) (*assess.Result, error) {
+	ctx, cancel := context.WithTimeout(cmd.Context(), cmp.Or(env.Patience, defaultPatience))
+	defer cancel()
+	result, err := assess.Node(ctx, snap, o)
+	return result, undecided(err)
+}
+
+// assessOptions translates the flags for the node at w.
+func (o *verifyOptions) assessOptions(w host.Where, snap *node.Snapshot, several bool) assess.Options {
+	how := assess.Options{Settings: o.set, Strict: o.strict, Several: several, Brief: several && o.output == string(report.Text),
+		Copied: w.Archive != nil || w.Root != o.root && !snap.Live}
 	if !several && w.Archive == nil {
 		found := o.nodeFlags
 		found.root = w.Root
-		flags = found.again()
+		how.Flags = found.again()
 	}
-	if g := n.Gaps.Denied(); g != nil {
-		a.Denied = "sudo ckpt verify" + flags
-		a.Undecided = g.Path + " cannot be read: permission denied"
-		return a, nil
-	}
-	own := n.Kubelet.Release
-	if own == "" && n.NoKubelet() && w.Releases == nil {
-		return a, undecided(fmt.Errorf("there is no kubelet: %s does not exist", n.HostDir))
-	}
-	named := len(w.Releases) > 0 && (own != "" || n.Kubelet.Running)
-	if w.Releases == nil && own != "" {
-		q.Releases = []string{own}
-	}
-	a.OwnUnknown = len(q.Releases) == 0
-	if a.Answers, err = preflight.Start(*q); err != nil {
-		return a, undecided(err)
-	}
-	text := o.output == string(report.Text)
-	if o.strict || !text { // which does not show it
-		a.Report = preflight.Explain(*q, a.Answers)
-		if n.NoDir {
-			a.Report.Findings = append(a.Report.Findings, finding.NoDirectory.At(n.Dir, n.Dir))
-		}
-	}
-	copied := w.Archive != nil || w.Root != o.root && !n.Live
-	if !several || !text { // a table has no notes
-		a.Notes = report.PlainEnv(n, copied)
-		a.Report.Findings = append(a.Report.Findings, a.Notes...)
-	}
-	a.Files = slices.Sorted(maps.Keys(q.Files))
-	ctx, cancel := context.WithTimeout(cmd.Context(), cmp.Or(env.Patience, defaultPatience)) // for all releases together
-	defer cancel()
-	for i, answer := range a.Answers {
-		s := report.Start{Node: n, Answer: answer, Settings: o.set, File: o.file, Flags: flags, Several: several,
-			Planned: len(o.set) > 0 || named && answer.Release != own,
-			Copied:  copied,
-			Find:    func(q preflight.Question) *remedy.Plan { return fixes(ctx, env, q, answer.Release) }}
-		if several && a.OwnUnknown && text && i < len(a.Answers)-1 {
-			s.Find = nil // people are shown the newest release at most
-		}
-		bad := answer.Error != "" || slices.ContainsFunc(answer.Steps, func(st preflight.Step) bool { return st.Warning != "" })
-		if s.Find != nil && (bad || q.Running.Known()) && // the containers may tell what a lost file said
-			len(preflight.Problems(*q, answer)) > 0 {
-			s.Plan = s.Find(*q)
-		}
-		a.Told = append(a.Told, s.Tell())
-	}
-	if len(o.set) > 0 {
-		now := *q
-		now.Config = n.Configured
-		a.Plan = o.set
-		if a.Now, err = preflight.Start(now); err != nil {
-			return a, undecided(err)
-		}
-	}
-	if !text {
+	return how
+}
+
+// view prepares a result for output.
+func (o *verifyOptions) view(result *assess.Result) report.NodeAnswer {
+	a := report.AnswerOf(result)
+	a.Steps = o.steps
+	if o.output == string(report.JSON) || o.output == string(report.JSONL) {
 		for _, name := range a.Files {
-			a.FileVerdicts = append(a.FileVerdicts, report.File{Name: name, Verdict: judge(name, q.Files[name], kubelet.Options{Releases: q.Releases})})
+			verdict := judge(name, result.Snapshot.Files[name], kubelet.Options{Releases: result.Releases})
+			a.FileVerdicts = append(a.FileVerdicts, report.File{Name: name, Verdict: verdict})
 		}
 	}
-	return a, nil
-}
-
-// fixes asks what ckpt fix would do; nil: nothing.
-func fixes(ctx context.Context, env Env, q preflight.Question, release string) *remedy.Plan {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(env.Patience, defaultPatience))
-	defer cancel()
-	if ctx.Err() != nil {
-		return nil
-	}
-	q.Releases = []string{release}
-	p, err := remedy.Find(ctx, q)
-	if err != nil {
-		return nil
-	}
-	return &p
-}
-
-// code is the exit code for a node. If it is not known which kubelet it has, only what
-// is true of all is an answer.
-func (o *verifyOptions) code(a report.NodeAnswer) int {
-	if a.Undecided != "" {
-		return exitUndecided
-	}
-	code, alike := exitGood, true
-	for _, t := range a.Told {
-		code = worse(code, int(t.Outcome))
-		alike = alike && t.Outcome == a.Told[0].Outcome
-	}
-	if a.OwnUnknown && !alike {
-		return exitUndecided
-	}
-	for _, f := range a.Report.Findings {
-		if o.strict && f.Severity == kubelet.SeverityWarning && f.Code != "start-undecided" {
-			code = worse(code, exitBad)
-		}
-	}
-	return code
+	return a
 }
 
 // tellUndecided gives a program that reads the output a form that says why there
@@ -261,15 +166,9 @@ func (o *verifyOptions) tellUndecided(cmd *cobra.Command, form report.Format, wh
 		return why
 	}
 	var a report.NodeAnswer
-	unanswered(&a, why)
+	a.Partial(why)
 	if err := report.WriteNode(cmd.OutOrStdout(), form, a, report.Options{}); err != nil {
 		return undecided(err)
 	}
 	return why
-}
-
-// unanswered says why there is no answer.
-func unanswered(a *report.NodeAnswer, why error) {
-	a.Undecided = why.Error()
-	a.Report.Findings = append(a.Report.Findings, kubelet.Finding{Code: "start-undecided", Severity: kubelet.SeverityWarning, Message: why.Error()})
 }

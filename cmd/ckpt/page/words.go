@@ -1,37 +1,12 @@
 package page
 
-import (
-	"strconv"
-	"strings"
-)
+import phrase "github.com/kubeckpt/ckpt/internal/words"
 
 // And joins names as a sentence does: "a", "a and b", "a, b and c".
-func And(names ...string) string {
-	if len(names) < 2 {
-		return strings.Join(names, "")
-	}
-	last := len(names) - 1
-	return strings.Join(names[:last], ", ") + " and " + names[last]
-}
+func And(names ...string) string { return phrase.And(names...) }
 
 // Count returns "1 pod" or "4,890 pods".
-func Count(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	s := strconv.Itoa(n)
-	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
-		s = s[:i] + "," + s[i:]
-	}
-	return s + " " + many
-}
+func Count(n int, one, many string) string { return phrase.Count(n, one, many) }
 
 // Size returns bytes in the largest unit that they fill: "13.5 GiB", "4 KiB", "0 B".
-func Size(bytes uint64) string {
-	unit, units := 0, []string{" B", " KiB", " MiB", " GiB", " TiB", " PiB", " EiB"}
-	for unit < len(units)-1 && bytes>>(10*(unit+1)) > 0 {
-		unit++
-	}
-	s := strconv.FormatFloat(float64(bytes)/float64(uint64(1)<<(10*unit)), 'f', 2, 64)
-	return strings.TrimSuffix(strings.TrimRight(s, "0"), ".") + units[unit]
-}
+func Size(bytes uint64) string { return phrase.Size(bytes) }

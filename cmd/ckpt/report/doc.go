@@ -1,6 +1,6 @@
 // Package report turns answers into text: sentences and tables for people, JSON, a line
-// for node-problem-detector, Prometheus metrics. Each command has one value here that all
-// its forms are made from.
+// for node-problem-detector, Prometheus metrics. What it says of a node is a view of the
+// result of package assess.
 //
 // It is the last layer before the output and knows nothing but plain data: it opens
 // no file, reads no environment and no clock, and decides no exit code. The same

@@ -8,6 +8,8 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
 // Explain writes what there is to say of one file: whether it is sound, what happened to
@@ -21,7 +23,11 @@ func Explain(w io.Writer, f File, o Options) error {
 		_, err := p.WriteTo(w)
 		return err
 	}
-	p.Answer(s, sentence, f.rows(o)...)
+	if f.OnNode != nil && f.OnNode.Outcome != assess.Good && f.count(kubelet.SeverityError) == 0 { // only the node shows it
+		f.writeOnNode(p)
+	} else {
+		p.Answer(s, sentence, f.rows(o)...)
+	}
 	if !f.undecided() && f.Verdict.Content != nil {
 		HoldingsOf([]any{f.Verdict.Content}, o.pod, nil, "").write(p)
 	}
@@ -110,7 +116,7 @@ func (f File) kubelets(add func(label, text string)) {
 func (f File) findings(add func(label, text string)) {
 	alike, hint := map[string]int{}, ""
 	for _, x := range bySeverity(f.Verdict.Findings) {
-		if x.Code == "checksum-mismatch" { // the sentence says so
+		if x.Code == finding.Mismatch.Code { // the sentence says so
 			continue
 		}
 		if alike[x.Code]++; alike[x.Code] > maxAlike {

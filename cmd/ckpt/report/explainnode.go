@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
 // Explained is a node's answer and what it rests on.
@@ -17,7 +18,7 @@ type Explained struct {
 // ExplainNode writes the answer, with the words of the kubelet's log, and who holds what.
 func ExplainNode(w io.Writer, e Explained, o Options) error {
 	p := page.New(o.Width, o.Color)
-	if len(e.Answers) == 1 && !e.Answers[0].Starts { // each kubelet has its own words
+	if len(e.Answers) == 1 && e.Answers[0].Error != "" && (e.Node == nil || !e.Node.Gaps.Has(gap.Model)) { // each kubelet has its own words
 		rows := e.Told[0].Rows
 		notes := slices.IndexFunc(append(rows, page.Row{Label: "note"}), func(r page.Row) bool { return r.Label == "note" })
 		e.Told[0].Rows = slices.Insert(rows, notes, page.Row{Label: "log", Text: e.Answers[0].Prefix + e.Answers[0].Error})

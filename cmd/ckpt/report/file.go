@@ -6,7 +6,10 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/dradriver"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
 // File is one file that was judged, or that could not be.
@@ -22,6 +25,8 @@ type File struct {
 	Driver *dradriver.Checkpoint
 	// Explanations of a broken file, the best first.
 	Explanations []kubelet.Explanation
+	// OnNode is the result for the file as part of its node, which then decides; nil: there is none.
+	OnNode *assess.Result
 }
 
 // Failure is why a file could not be judged.
@@ -41,6 +46,8 @@ type Options struct {
 	ShowSecrets bool
 	// Content adds what the file says to JSON objects.
 	Content bool
+	// Strict shows the warnings about a file, because they count.
+	Strict bool
 	// Root is the directory in which files are looked up, for commands to be given.
 	Root string
 	// Pod returns what people call the pod with a UID, "" if that is not known; nil: no
@@ -48,16 +55,41 @@ type Options struct {
 	Pod func(uid string) string
 }
 
-// bad reports whether the file has a finding of severity error.
-func (f File) bad() bool { return f.count(kubelet.SeverityError) > 0 }
+// bad reports whether the file is bad for its node or, without one, has an error.
+func (f File) bad() bool {
+	if f.OnNode != nil {
+		return f.OnNode.Outcome == assess.Bad
+	}
+	return f.count(kubelet.SeverityError) > 0
+}
+
+// writeOnNode writes the answer for the file as part of its node.
+func (f File) writeOnNode(p *page.Page) {
+	a := AnswerOf(f.OnNode)
+	a.prefix = f.Name + ": "
+	a.write(p)
+}
 
 // undecided reports whether there was nothing to judge.
 func (f File) undecided() bool {
 	return f.Failure != nil || f.Verdict.State == kubelet.StateMissing || f.Verdict.State == kubelet.StateUnreadable
 }
 
-func (f File) count(s kubelet.Severity) (n int) {
-	for _, finding := range f.Verdict.Findings {
+// allFindings are those that only the node shows, and the file's own.
+func (f File) allFindings() []kubelet.Finding {
+	if f.OnNode == nil {
+		return f.Verdict.Findings
+	}
+	shown := func(x kubelet.Finding) bool {
+		return f.finding(x.Code) != nil || x.Code == finding.FileRefused.Code && f.count(kubelet.SeverityError) > 0
+	}
+	return append(slices.DeleteFunc(slices.Clone(f.OnNode.Findings), shown), f.Verdict.Findings...)
+}
+
+func (f File) count(s kubelet.Severity) int { return count(f.Verdict.Findings, s) }
+
+func count(findings []kubelet.Finding, s kubelet.Severity) (n int) {
+	for _, finding := range findings {
 		if finding.Severity == s {
 			n++
 		}

@@ -3,17 +3,22 @@ package report
 import (
 	"io"
 	"slices"
-	"strings"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/words"
 )
 
 // Fix is what is to be done to the files of a node, or to files alone, and what was.
 type Fix struct {
-	Node  *Start // with its Plan; nil: the files alone are known
-	Files []Fixed
+	// Assessment is the plan for a node; nil: the files alone are known. Node, with its Plan, is
+	// another way to give it.
+	Assessment *assess.Fix
+	Node       *Start
+	Files      []Fixed
 	// Stop and Start: the kubelet's unit is stopped before and started after.
 	Stop, Start bool
 	Down        bool // somebody else has stopped the unit, so it stays stopped
@@ -36,53 +41,34 @@ func (f *Fix) Outcome() Outcome {
 	switch {
 	case f.Refused, f.DryRun && slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Path != "" }), slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Left != "" }):
 		return Bad
-	case f.Node != nil:
-		return f.after().Outcome
+	case f.assessment() != nil:
+		return Outcome(f.Assessment.After.Outcome)
 	}
 	return Good
 }
 
-// Advised reports whether ckpt verify answers with ckpt fix, be it for want of something better.
-func (s *Start) Advised() bool {
-	return slices.ContainsFunc(s.Tell().Rows, func(r page.Row) bool { return strings.Contains(r.Text, "sudo ckpt fix") })
+// headline is the answer that decides a result.
+func headline(r *assess.Result) joint {
+	a := AnswerOf(r)
+	return a.deciding(a.joined())
 }
 
-// RestartHarms reports whether a kubelet runs that would not come back with the new files, or
-// would take something from pods. As long as it runs, nothing is lost.
-func (f *Fix) RestartHarms() bool {
-	return f.Node.Node.Kubelet.Running && !f.Node.Planned && f.after().Outcome == Bad
-}
-
-// after answers for the node with the new files.
-func (f *Fix) after() Told {
-	s, n := *f.Node, *f.Node.Node
-	n.Question, s.Answer, s.Plan = f.Node.Plan.Question, f.Node.Plan.After, nil
-	s.Node = &n
-	n.Kubelet.Running = n.Kubelet.Running || f.Start
-	t := s.Tell()
-	if f.Node.Plan.Lossy() && !t.Stops && t.Outcome != Unknown { // what it costs was said, and accepted
-		return Told{Release: t.Release, Sentence: " will start."}
-	}
-	return t
-}
-
-func answerOn(p *page.Page, t Told, rows []page.Row) {
-	p.Answer(t.style(), "kubelet "+t.Release+t.Sentence, rows...)
+func answerOn(p *page.Page, j joint, rows []page.Row) {
+	p.Answer(j.style(), j.subject+j.Sentence, rows...)
 }
 
 // WritePlan shows what would be done, before a person is asked.
 func WritePlan(w io.Writer, f Fix, o Options) error {
 	p := page.New(o.Width, o.Color)
-	var t Told
+	var t joint
 	var rows []page.Row
-	if f.Node != nil {
-		t = f.Node.Tell()
-		rows = t.Rows
-		if f.Refused {
-			f.Files = nil
-		} else if len(f.Files) > 0 { // the other rows say how, which is said here
-			rows = slices.DeleteFunc(slices.Clone(rows), func(r page.Row) bool { return r.Label != "cause" })
+	node := f.assessment()
+	if node != nil {
+		if f.Refused || len(f.Files) == 0 {
+			return WriteNode(w, Text, AnswerOf(node.Before), o)
 		}
+		t = headline(node.Before)
+		rows = labelled("cause", node.Before.Main.Causes...) // the other rows say how, which is said here
 	}
 	add := func(label, text string) { rows = append(rows, page.Row{Label: label, Text: text}) }
 	if f.Stop {
@@ -98,20 +84,20 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 			add("change", c.File+": put back the version from before the last fix")
 		case c.Steps == nil:
 			p.Answer(page.Good, c.File+": nothing to fix.")
-		case f.Node == nil:
+		case node == nil:
 			p.Answer(page.Good, c.File+" can be fixed.", page.Row{Label: "change", Text: c.What()}, page.Row{Label: "basis", Text: c.Basis()})
 		default:
-			add("change", c.File+": "+f.Node.named(c.What()))
-			add("basis", f.Node.named(c.Basis()))
+			add("change", c.File+": "+node.Before.Named(c.What()))
+			add("basis", node.Before.Named(c.Basis()))
 			if c.Lossy() {
-				for _, text := range f.Node.cost(&c.Change) {
+				for _, text := range node.Costs(&c.Change) {
 					add("cost", text)
 				}
 				continue
 			}
 			for _, h := range c.Loses {
 				if had := had(h); had != "" {
-					add("note", f.Node.pods([]preflight.Holder{h})+" had "+had)
+					add("note", node.Before.Named(h.Pod)+" had "+had)
 				}
 			}
 		}
@@ -125,7 +111,7 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 	case f.Stop:
 		add("next", "install kubelet "+t.Release+" and start it")
 	}
-	if f.Node != nil {
+	if node != nil {
 		answerOn(p, t, rows)
 	} else {
 		p.Rows(rows...)
@@ -137,22 +123,13 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 // had says what a pod had to itself.
 func had(h preflight.Holder) string {
 	var all []string
-	if own := cpus(h.CPUs); !own.IsEmpty() {
-		all = append(all, one(own.Size(), "CPU ", "CPUs ")+own.String())
+	if own, _ := kubelet.ParseCPUs(h.CPUs); len(own) > 0 {
+		all = append(all, words.Plural(len(own), "CPU ", "CPUs ")+cpuList(own))
 	}
 	for _, kind := range sortedKeys(h.Memory) {
 		all = append(all, page.Size(h.Memory[kind])+" of "+kind)
 	}
 	return page.And(all...)
-}
-
-// named gives pods their names.
-func (s *Start) named(text string) string {
-	var pairs []string
-	for uid, pod := range s.Node.Pods {
-		pairs = append(pairs, uid, pod.String())
-	}
-	return strings.NewReplacer(pairs...).Replace(text)
 }
 
 // WriteFixed says what was done.
@@ -162,7 +139,8 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 	}
 	p := page.New(o.Width, o.Color)
 	var rows []page.Row
-	if f.Down && f.Node != nil && !f.Node.Planned && f.after().Outcome == Good {
+	node := f.assessment()
+	if f.Down && node != nil && !node.Planned && node.After.Outcome == assess.Good {
 		rows = append(rows, page.Row{Label: "next", Text: "sudo systemctl start kubelet"})
 	}
 	for _, c := range f.Files {
@@ -170,10 +148,10 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 			rows = append(rows, page.Row{Label: "kept", Text: c.Backup})
 		}
 	}
-	if f.Node == nil {
+	if node == nil {
 		p.Answer(page.Good, "Done.", rows...)
 	} else {
-		t := f.after()
+		t := headline(node.After)
 		answerOn(p, t, append(t.Rows, rows...))
 	}
 	_, err := p.WriteTo(w)
@@ -197,9 +175,8 @@ func WriteFixJSON(w io.Writer, f Fix, _ Options) error {
 		Before        *preflight.Answer `json:"before,omitempty"`
 		After         *preflight.Answer `json:"after,omitempty"`
 	}{SchemaVersion: schemaVersion, DryRun: f.DryRun, Written: f.Written, Files: []file{}}
-	if f.Node != nil {
-		plan := f.Node.Plan
-		out.Release, out.Before, out.After = plan.Release, &plan.Before, &plan.After
+	if node := f.assessment(); node != nil && !node.Before.AnyRelease {
+		out.Release, out.Before, out.After = node.Before.Main.Release, &node.Before.Main.Start, &node.After.Main.Start
 	}
 	for _, c := range f.Files {
 		j := file{Change: c.Change, Backup: c.Backup, Left: c.Left}

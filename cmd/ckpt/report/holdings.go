@@ -62,6 +62,8 @@ type Plugin struct {
 	Resource   string `json:"resource"`
 	Registered int    `json:"registered"`
 	Held       int    `json:"held"`
+	// Free are registered and not held. A device that is held may no longer be registered.
+	Free int `json:"free"`
 }
 
 // namesIn adds the names of pods that files of kubelet 1.38 have.
@@ -185,7 +187,9 @@ func (h *Holdings) devices(s *kubelet.DeviceState, holder func(uid, container st
 		}
 	}
 	for _, resource := range slices.Sorted(maps.Keys(s.RegisteredDevices)) {
-		h.Plugins = append(h.Plugins, Plugin{resource, len(s.RegisteredDevices[resource]), len(held[resource])})
+		registered := s.RegisteredDevices[resource]
+		free := slices.DeleteFunc(slices.Clone(registered), func(id string) bool { return held[resource][id] })
+		h.Plugins = append(h.Plugins, Plugin{resource, len(registered), len(held[resource]), len(free)})
 	}
 }
 

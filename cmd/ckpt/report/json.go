@@ -39,7 +39,7 @@ func objectOf(f File, o Options) object {
 	obj := object{
 		SchemaVersion: schemaVersion, File: f.Name, Kind: cmp.Or(v.Kind, kubelet.Unknown), Format: v.Format, State: v.State, Policy: v.Policy,
 		Checksums: notNil(v.Checksums), Kubelets: make([]kubelet.Answer, 0, len(v.Kubelets)),
-		Findings: notNil(v.Findings), Written: notNil(v.Written), Damage: v.Damage, Failure: f.Failure,
+		Findings: notNil(f.allFindings()), Written: notNil(v.Written), Damage: v.Damage, Failure: f.Failure,
 	}
 	for _, a := range v.Kubelets {
 		if a.Gates == nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 )
 
 // lines writes a sentence for each file and, if it was looked for, what happened to a
@@ -17,8 +18,12 @@ type lines struct {
 
 func (l lines) add(f File) error {
 	p := page.New(l.o.Width, l.o.Color)
-	s, sentence := f.Sentence()
-	p.Answer(s, sentence, l.rows(f, sentence)...)
+	if f.OnNode != nil {
+		f.writeOnNode(p)
+	} else {
+		s, sentence := f.Sentence()
+		p.Answer(s, sentence, l.rows(f, sentence)...)
+	}
 	_, err := p.WriteTo(l.w)
 	return err
 }
@@ -49,7 +54,9 @@ func (l lines) rows(f File, sentence string) (rows []page.Row) {
 				add("cause", x.Message)
 				break
 			}
-			if x.Severity == kubelet.SeverityWarning && x.Code == "cpu-in-no-set" { // what is left of a file may look so
+			if x.Severity == kubelet.SeverityWarning && l.o.Strict {
+				add("warning", x.Message)
+			} else if x.Severity == kubelet.SeverityWarning && x.Code == finding.CPUsUnassigned.Code { // what is left of a file may look so
 				add("note", x.Message)
 			}
 		}

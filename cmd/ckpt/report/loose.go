@@ -10,13 +10,10 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/termtext"
 )
-
-var kindNames = map[kubelet.Kind]string{
-	kubelet.CPU: "CPU manager state", kubelet.Memory: "memory manager state", kubelet.Device: "device manager state",
-	kubelet.DRA: "resource claims", kubelet.Allocated: "pod resources",
-}
 
 // Sentence answers for a file alone, whichever kubelet is to read it.
 func (f File) Sentence() (page.Style, string) {
@@ -24,7 +21,7 @@ func (f File) Sentence() (page.Style, string) {
 	if name == "-" {
 		name = "standard input"
 	}
-	kind := kindNames[v.Kind]
+	kind := assess.KindName(v.Kind)
 	switch {
 	case v.State == kubelet.StateMissing:
 		return page.Bad, name + " does not exist."
@@ -36,8 +33,8 @@ func (f File) Sentence() (page.Style, string) {
 			return page.Bad, name + ": claims of " + who + ", corrupt: the checksum does not match."
 		}
 		return page.Good, name + ": claims of " + who + ", good."
-	case f.finding("wrong-kind") != nil:
-		return page.Bad, name + ": " + f.finding("wrong-kind").Message + "."
+	case f.finding(finding.WrongKind.Code) != nil:
+		return page.Bad, name + ": " + f.finding(finding.WrongKind.Code).Message + "."
 	case kind == "" && v.Damage != nil:
 		return page.Bad, fmt.Sprintf("%s: not valid JSON: %s (byte %d).", name, v.Damage.Error, v.Damage.Offset)
 	case kind == "":

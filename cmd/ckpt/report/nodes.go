@@ -10,7 +10,8 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
 // Nodes writes the answers for several nodes as they come. For people that is a table of
@@ -21,15 +22,16 @@ type Nodes struct {
 	o    Options
 	json jsonArray
 
-	all, unseen         int        // nodes, and those of which only /sys is missing
-	stateless           int        // good nodes without state files
-	sos                 bool       // some lack the files that sos does not collect
-	stop, lose, unknown [][]string // rows
+	all, unseen      int                   // nodes, and those of which only /sys is missing
+	stateless        int                   // good nodes without state files
+	sos              bool                  // some lack the files that sos does not collect
+	stop, lose, warn [][]string            // rows
+	unknown          map[string][][]string // rows by reason
 }
 
 // NewNodes returns a writer of a form that can have several nodes.
 func NewNodes(w io.Writer, form Format, o Options) *Nodes {
-	return &Nodes{w: w, form: form, o: o, json: jsonArray{w: w}}
+	return &Nodes{w: w, form: form, o: o, json: jsonArray{w: w}, unknown: map[string][][]string{}}
 }
 
 // Add is called for each node, with the name of its directory or archive.
@@ -42,12 +44,9 @@ func (n *Nodes) Add(a NodeAnswer, place string) error {
 		return WriteNode(n.w, n.form, a, n.o)
 	}
 	n.all++
-	n.sos = n.sos || a.lacksFiles()
-	t := a.worst()
+	n.sos = n.sos || a.result != nil && a.result.Uncollected()
+	t := a.main()
 	if a.OwnUnknown {
-		if slices.ContainsFunc(a.Told, func(other Told) bool { return other.Outcome != t.Outcome }) {
-			t = Told{Outcome: Unknown, Problems: []string{"the answer depends on the kubelet's release: name it with --kubelet"}}
-		}
 		t.Release = "?"
 	}
 	name := a.Name
@@ -56,13 +55,15 @@ func (n *Nodes) Add(a NodeAnswer, place string) error {
 	}
 	row := []string{name, t.Release, cmp.Or(strings.Join(t.Problems, ", and "), a.Undecided), strings.Join(t.Fix, "; then ")}
 	switch {
+	case a.onlyWarns():
+		n.warn = append(n.warn, []string{name, t.Release, strings.Join(a.warnings(), "; "), ""})
 	case t.Outcome == Good && len(a.Files) == 0:
 		n.stateless++
 	case t.Outcome == Good:
 	case t.Outcome == Unknown && t.Unseen:
 		n.unseen++
 	case t.Outcome == Unknown:
-		n.unknown = append(n.unknown, row)
+		n.unknown[row[2]] = append(n.unknown[row[2]], row)
 	case t.Stops:
 		n.stop = append(n.stop, row)
 	default:
@@ -71,10 +72,21 @@ func (n *Nodes) Add(a NodeAnswer, place string) error {
 	return nil
 }
 
-const sosLacks = "the files for devices and pod resources were not checked: sos does not collect them"
+// maxEqualRows is how many nodes are listed that are unknown for the same reason. More are counted.
+const maxEqualRows = 3
 
-func (a *NodeAnswer) lacksFiles() bool {
-	return a.Node != nil && a.Node.SOS && !slices.Contains(a.Files, preflight.DeviceCheckpoint)
+// unknowns returns the rows of nodes without an answer, a clause for each reason that is only
+// counted, and the number of all these nodes.
+func (n *Nodes) unknowns() (rows [][]string, counted []string, total int) {
+	for _, why := range sortedKeys(n.unknown) {
+		some := n.unknown[why]
+		if total += len(some); len(some) > maxEqualRows {
+			counted = append(counted, fmt.Sprintf("%d unknown: %s", len(some), why))
+		} else {
+			rows = append(rows, some...)
+		}
+	}
+	return rows, counted, total
 }
 
 const partial = "not all of the input could be read"
@@ -88,7 +100,7 @@ func (a *NodeAnswer) Partial(why error) {
 		a.Told[i].Sentence = strings.TrimSuffix(t.Sentence, ".") + "; " + partial + "."
 	}
 	a.Undecided = why.Error()
-	a.Report.Findings = append(a.Report.Findings, kubelet.Finding{Code: "start-undecided", Severity: kubelet.SeverityWarning, Message: a.Undecided})
+	a.Report.Findings = append(a.Report.Findings, kubelet.Finding{Code: finding.Undecided.Code, Severity: kubelet.SeverityWarning, Message: a.Undecided})
 }
 
 // Close writes what is left to say. Unread is why some nodes may be missing, or nil.
@@ -112,7 +124,8 @@ func (n *Nodes) Close(unread error) error {
 	p.Prose(strings.ToUpper(sentence[:1]) + sentence[1:])
 	table := page.Table{Columns: "llll"}
 	table.Head("NODE", "KUBELET", "PROBLEM", "FIX")
-	for _, rows := range [][][]string{n.stop, n.lose, n.unknown} {
+	unknown, _, _ := n.unknowns()
+	for _, rows := range [][][]string{n.stop, n.lose, n.warn, unknown} {
 		slices.SortStableFunc(rows, func(a, b []string) int { return strings.Compare(a[0], b[0]) })
 		for _, row := range rows {
 			table.Row(row...)
@@ -142,7 +155,8 @@ func (n *Nodes) summary(whole bool) string {
 		}
 		return fmt.Sprintf("all %d kubelets", some)
 	}
-	switch good := n.all - len(n.stop) - len(n.lose) - len(n.unknown) - n.unseen; {
+	listed, counted, unknown := n.unknowns()
+	switch good := n.all - len(n.stop) - len(n.lose) - len(n.warn) - unknown - n.unseen; {
 	case len(n.stop) > 0:
 		add(len(n.stop), fmt.Sprintf(" of %d kubelets will not start", n.all))
 	case n.stateless > 0:
@@ -158,10 +172,12 @@ func (n *Nodes) summary(whole bool) string {
 		parts = append(parts, page.Count(n.stateless, "has", "have")+" no state files")
 	}
 	add(len(n.lose), " will start, but pods may lose something")
+	add(len(n.warn), " with warnings")
 	add(n.unseen, " unknown, for lack of /sys")
-	add(len(n.unknown), " could not be judged")
+	add(len(listed), " could not be judged")
+	parts = append(parts, counted...)
 	if n.sos {
-		parts = append(parts, sosLacks)
+		parts = append(parts, assess.UncollectedNote)
 	}
 	if !whole {
 		parts = append(parts, partial)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
 // npd writes one line of ASCII for all files: the worst one, and how many more
@@ -43,6 +44,9 @@ func (n *npd) line() string {
 	}
 	n.worst.Name = base(n.worst.Name)
 	_, sentence := n.worst.Sentence()
+	if n.worst.OnNode != nil {
+		sentence = new(AnswerOf(n.worst.OnNode)).Line()
+	}
 	if sentence = strings.TrimSuffix(sentence, "."); n.bad > 1 {
 		sentence += fmt.Sprintf(" (+%d more)", n.bad-1)
 	}
@@ -56,11 +60,13 @@ const calm = 5
 // not be checked, then what may be fine.
 func urgency(f File) int {
 	switch {
+	case f.OnNode != nil && f.OnNode.Outcome == assess.Good:
+		return calm
 	case f.Verdict.State == kubelet.StateDamaged || f.Verdict.State == kubelet.StateCorrupt:
 		return 0
 	case f.bad():
 		return 1
-	case f.undecided():
+	case f.undecided(), f.OnNode != nil:
 		return 2
 	case f.Verdict.State == kubelet.StateOther:
 		return 3

@@ -5,13 +5,14 @@ import (
 	"sort"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
 // Preflight is how kubelets would start, and what there is to say about it.
 type Preflight struct {
 	Answers []preflight.Answer
-	Report  preflight.Report
+	Report  assess.Report
 	// Plan are changes that are not made, as field=value, and Now how the
 	// kubelets start without them. Both are nil if there is no plan.
 	Plan []string
@@ -43,14 +44,14 @@ func startsOf(answers []preflight.Answer) []start {
 
 // preflightObject is the JSON of a start: names and order are a contract.
 type preflightObject struct {
-	SchemaVersion int                `json:"schemaVersion"`
-	Kubelets      []start            `json:"kubelets"`
-	Findings      []kubelet.Finding  `json:"findings"`
-	Advice        []preflight.Advice `json:"advice"`
-	Plan          []string           `json:"plan,omitempty"`
-	Now           []start            `json:"now,omitempty"`
-	Undecided     string             `json:"undecided,omitempty"`
-	Files         []string           `json:"files"`
+	SchemaVersion int               `json:"schemaVersion"`
+	Kubelets      []start           `json:"kubelets"`
+	Findings      []kubelet.Finding `json:"findings"`
+	Advice        []assess.Advice   `json:"advice"`
+	Plan          []string          `json:"plan,omitempty"`
+	Now           []start           `json:"now,omitempty"`
+	Undecided     string            `json:"undecided,omitempty"`
+	Files         []string          `json:"files"`
 }
 
 func (p *Preflight) object() preflightObject {

@@ -9,6 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
@@ -31,9 +32,9 @@ func nasty(t testing.TB) Preflight {
 		lost = append(lost, preflight.Holder{Pod: evil, CPUs: evil, Memory: map[string]uint64{evil: 1 << 30}, Devices: map[string]int{evil: 3}})
 	}
 	return Preflight{Answers: []preflight.Answer{f, e, d, c, a, b}, Plan: []string{evil}, Now: []preflight.Answer{c},
-		Report: preflight.Report{
+		Report: assess.Report{
 			Findings: []kubelet.Finding{{Code: "some-code", Severity: kubelet.SeverityError, Message: evil}, {Code: "other-code", Severity: kubelet.SeverityWarning, Message: evil, Hint: evil}},
-			Advice:   []preflight.Advice{{Code: "some-code", File: evil, Do: evil, Instead: []string{evil}, Deleting: evil, Lost: lost}},
+			Advice:   []assess.Advice{{Code: "some-code", File: evil, Do: evil, Instead: []string{evil}, Deleting: evil, Lost: lost}},
 		}}
 }
 

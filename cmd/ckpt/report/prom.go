@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/termtext"
 )
 
@@ -35,12 +36,12 @@ func (m *prom) add(f File) error {
 	}
 	m.seen[name] = true
 	v := f.Verdict
-	if v.State != kubelet.StateMissing {
+	if v.State != kubelet.StateMissing && (f.OnNode == nil || f.OnNode.Outcome != assess.Unknown) {
 		m.valid.sample(!f.bad() && !f.undecided(), "file", f.Name)
 	}
 	m.info.number(1, "file", f.Name, "kind", string(cmp.Or(v.Kind, kubelet.Unknown)), "format", v.Format, "state", string(v.State), "policy", v.Policy)
 	for _, s := range severities {
-		m.findings.number(f.count(s), "file", f.Name, "severity", string(s))
+		m.findings.number(count(f.allFindings(), s), "file", f.Name, "severity", string(s))
 	}
 	seen := map[[2]string]bool{}
 	for _, a := range v.Kubelets {

@@ -11,8 +11,11 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/termtext"
+	"github.com/kubeckpt/ckpt/internal/words"
 )
 
 // NodeAnswer is the answer for a node, for one kubelet or several.
@@ -33,6 +36,9 @@ type NodeAnswer struct {
 	Denied string
 	// Steps: people are shown every check.
 	Steps bool
+
+	result *assess.Result // of which this is a view; nil: there is none
+	prefix string         // of the first line
 }
 
 // WriteNode writes the answer for a node.
@@ -50,7 +56,9 @@ func WriteNode(w io.Writer, form Format, a NodeAnswer, o Options) error {
 				good.sample(t.Outcome == Good, "release", t.Release, "current", strconv.FormatBool(t.Release == a.Node.Kubelet.Release))
 			}
 		}
-		if _, err := io.WriteString(w, good.out.String()); err != nil {
+		outcome := family("ckpt_outcome", "The answer for the node, as in the exit code: good, bad or unknown; always 1.")
+		outcome.number(1, "outcome", a.outcome().String())
+		if _, err := io.WriteString(w, good.out.String()+outcome.out.String()); err != nil {
 			return err
 		}
 		return preflightProm(w, a.Preflight)
@@ -66,22 +74,19 @@ func (a *NodeAnswer) write(p *page.Page) {
 		p.Answer(page.Caution, "The kubelet's files cannot be read: permission denied.", page.Row{Label: "next", Text: a.Denied})
 		return
 	}
-	var once []page.Row
+	once := labelled("warning", a.warnings()...)
 	for _, f := range a.Notes {
 		once = append(once, page.Row{Label: "note", Text: f.Message})
 	}
-	if a.lacksFiles() {
-		once = append(once, page.Row{Label: "note", Text: sosLacks})
-	}
-	if a.OwnUnknown {
-		once = append(once, page.Row{Label: "note", Text: "no kubelet was found on this node: --kubelet names its release"})
+	if a.result != nil {
+		once = append(once, labelled("note", a.result.Notes...)...)
 	}
 	for i, t := range a.joined() {
 		if i > 0 {
 			p.Line()
 			once = nil
 		}
-		p.Answer(t.style(), t.subject+t.Sentence, append(t.Rows, once...)...)
+		p.Answer(t.style(), a.prefix+t.subject+t.Sentence, append(t.Rows, once...)...)
 	}
 	if a.Steps {
 		a.steps(p)
@@ -95,31 +100,41 @@ func (t Told) style() page.Style {
 // joint is what there is to say of several releases.
 type joint struct {
 	Told
-	subject string
+	subject  string
+	releases []string
 }
 
-// joined says once what is true of several releases, of the newest first.
+// joined says once what is true of several releases, of the newest first. If the node's release
+// is unknown, the answer that decides comes before them.
 func (a *NodeAnswer) joined() (all []joint) {
-	var releases [][]string
 	rows := func(t Told) string { // which ckpt fix is told the release
 		return strings.ReplaceAll(fmt.Sprint(t.Rows), " --kubelet "+t.Release, "")
 	}
 	for _, t := range slices.Backward(a.Told) {
 		i := slices.IndexFunc(all, func(j joint) bool { return j.Sentence == t.Sentence && rows(j.Told) == rows(t) })
 		if i < 0 {
-			i = len(all)
-			all, releases = append(all, joint{Told: t}), append(releases, nil)
+			i, all = len(all), append(all, joint{Told: t})
 		}
-		releases[i] = append(releases[i], t.Release)
+		j := &all[i]
+		j.releases = slices.Insert(j.releases, 0, t.Release)
+		j.subject = words.Plural(len(j.releases), "kubelet ", "kubelets ") + words.And(preflight.Ranges(j.releases)...)
 	}
-	for i := range all {
-		slices.Reverse(releases[i])
-		all[i].subject = "kubelet " + releases[i][0]
-		if len(releases[i]) > 1 {
-			all[i].subject = "kubelets " + page.And(preflight.Ranges(releases[i])...)
+	if !a.OwnUnknown {
+		return all
+	}
+	first := a.deciding(all)
+	return append([]joint{first}, slices.DeleteFunc(all, func(j joint) bool { return j.Release == first.Release })...)
+}
+
+// deciding returns the group that has the main answer.
+func (a *NodeAnswer) deciding(all []joint) joint {
+	main := a.main()
+	for _, j := range all {
+		if slices.Contains(j.releases, main.Release) {
+			return j
 		}
 	}
-	return all
+	return joint{Told: main, subject: "this node"}
 }
 
 // Line is the answer in one line, the reason first.
@@ -127,85 +142,71 @@ func (a *NodeAnswer) Line() string {
 	if a.Denied != "" {
 		return "the kubelet's files cannot be read: permission denied"
 	}
-	all := a.joined()
-	for _, worst := range []Outcome{Bad, Unknown, Good} {
-		for _, j := range all {
-			if j.Outcome == worst && len(j.Problems) > 0 {
-				does := " will start"
-				if j.Outcome == Unknown {
-					does = " cannot be judged"
-				} else if j.Stops {
-					does = " will not start"
-				}
-				return strings.Join(j.Problems, ", and ") + ": " + j.subject + does
-			}
-			if j.Outcome == worst {
-				return j.subject + strings.TrimSuffix(j.Sentence, ".")
-			}
-		}
+	if len(a.Told) == 0 {
+		return "the start of the kubelet cannot be judged: " + a.Undecided
 	}
-	return "the start of the kubelet cannot be judged: " + a.Undecided
+	j := a.deciding(a.joined())
+	if a.onlyWarns() {
+		j.Problems = a.warnings()[:1]
+	}
+	does := " will start"
+	switch {
+	case len(j.Problems) == 0:
+		return j.subject + strings.TrimSuffix(j.Sentence, ".")
+	case j.Outcome == Unknown:
+		does = " cannot be judged"
+	case j.Stops:
+		does = " will not start"
+	case j.undecided:
+		does = " may start"
+	}
+	return strings.Join(j.Problems, ", and ") + ": " + j.subject + does
 }
 
 // nodeObject is the JSON of a node: names and order are a contract; new fields go to
 // the end.
 type nodeObject struct {
 	preflightObject
-	Node         string   `json:"node"`
-	FileVerdicts []object `json:"fileVerdicts"`
-	Answers      []spoken `json:"answers"`
+	Node         string      `json:"node"`
+	FileVerdicts []object    `json:"fileVerdicts"`
+	Answers      []spoken    `json:"answers"`
+	Outcome      string      `json:"outcome"`
+	Gaps         []gapObject `json:"gaps"`
+}
+
+// gapObject is the JSON of missing evidence.
+type gapObject struct {
+	Part   gap.Part `json:"part"`
+	Path   string   `json:"path"`
+	Reason string   `json:"reason"`
 }
 
 // spoken is an answer as people read it.
 type spoken struct {
-	Release string   `json:"release"`
-	Good    bool     `json:"good"` // it starts, and pods keep what they hold
-	Answer  string   `json:"answer"`
-	Causes  []string `json:"causes"`
-	Fix     []string `json:"fix"` // in order
-}
-
-// advise says of each finding what people are told to do about it.
-func (a *NodeAnswer) advise() {
-	for i := range a.Report.Advice {
-		ad := &a.Report.Advice[i]
-		for _, t := range a.Told {
-			if !slices.Contains(ad.Releases, t.Release) {
-				continue // the newest of them comes last
-			}
-			ad.Do = strings.Join(t.Fix, "; then ") // of a finding that follows from another one
-			for _, p := range t.said {
-				if p.code != ad.Code || ad.Path != "" && p.path != ad.Path {
-					continue
-				}
-				var texts []string
-				for _, in := range p.fix {
-					texts = append(texts, in.text)
-				}
-				if ad.Do = strings.Join(texts, "; then "); p.note != "" {
-					ad.Instead = []string{p.note}
-				}
-			}
-		}
-		if at := strings.Index(ad.Do, "ckpt fix"); at >= 0 {
-			ad.Tool, _, _ = strings.Cut(ad.Do[at:], ";")
-		}
-		for j := range a.Report.Findings {
-			if f := &a.Report.Findings[j]; f.Code == ad.Code && (ad.Path == "" || f.Path == ad.Path) {
-				f.Hint = ad.Do
-			}
-		}
-	}
+	Release string          `json:"release"`
+	Good    bool            `json:"good"` // it starts, and pods keep what they hold
+	Answer  string          `json:"answer"`
+	Causes  []string        `json:"causes"`
+	Fix     []string        `json:"fix"` // in order
+	Actions []assess.Action `json:"actions"`
 }
 
 func (a *NodeAnswer) object() nodeObject {
-	a.advise()
-	obj := nodeObject{preflightObject: a.Preflight.object(), Node: a.Name, FileVerdicts: []object{}, Answers: []spoken{}}
+	obj := nodeObject{preflightObject: a.Preflight.object(), Node: a.Name, FileVerdicts: []object{}, Answers: []spoken{},
+		Outcome: a.outcome().String(), Gaps: []gapObject{}}
+	if a.Node != nil {
+		for _, g := range a.Node.Gaps {
+			obj.Gaps = append(obj.Gaps, gapObject{g.Part, g.Path, g.Err.Error()})
+		}
+	}
 	for _, f := range a.FileVerdicts {
 		obj.FileVerdicts = append(obj.FileVerdicts, objectOf(f, Options{}))
 	}
-	for _, t := range a.Told {
-		s := spoken{Release: t.Release, Good: t.Outcome == Good, Answer: "kubelet " + t.Release + t.Sentence, Causes: []string{}, Fix: notNil(t.Fix)}
+	for i, t := range a.Told {
+		s := spoken{Release: t.Release, Good: t.Outcome == Good, Answer: "kubelet " + t.Release + t.Sentence, Causes: []string{}, Fix: notNil(t.Fix), Actions: []assess.Action{}}
+		if a.result != nil {
+			s.Actions = notNil(a.result.Answers[i].Actions)
+		}
 		for _, r := range t.Rows {
 			if r.Label == "cause" {
 				s.Causes = append(s.Causes, r.Text)
@@ -222,22 +223,4 @@ func writeJSON(w io.Writer, value any, indent bool) error {
 		enc.SetIndent("", "  ")
 	}
 	return enc.Encode(value)
-}
-
-// worst is the answer that counts most: of the node's own release if that has it, or else
-// of the newest.
-func (a *NodeAnswer) worst() Told {
-	for _, worst := range []Outcome{Bad, Unknown, Good} {
-		for _, t := range a.Told {
-			if t.Outcome == worst && a.Node != nil && t.Release == a.Node.Kubelet.Release {
-				return t
-			}
-		}
-		for _, t := range slices.Backward(a.Told) {
-			if t.Outcome == worst {
-				return t
-			}
-		}
-	}
-	return Told{Outcome: Unknown}
 }

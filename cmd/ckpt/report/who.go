@@ -32,7 +32,7 @@ func (h Holdings) write(p *page.Page) {
 	plugins := page.Table{Columns: "lrr"}
 	plugins.Head("DEVICES", "HELD", "FREE")
 	for _, d := range h.Plugins {
-		plugins.Row(d.Resource, fmt.Sprint(d.Held), fmt.Sprint(max(d.Registered-d.Held, 0)))
+		plugins.Row(d.Resource, fmt.Sprint(d.Held), fmt.Sprint(d.Free))
 	}
 	for _, t := range []*page.Table{&cpus, &memory, &plugins} {
 		p.Section(t)

@@ -32,7 +32,7 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 				holder[d] = i + 1
 				// A kubelet that waits for its plugins after a start has written empty lists.
 				if len(s.RegisteredDevices[e.ResourceName]) > 0 && !registered[d] {
-					report(finding.DeviceNotRegistered.At(at("DeviceIDs"), id, e.ResourceName))
+					report(finding.DeviceNotRegistered.At(at("DeviceIDs"), id, e.holder(), e.ResourceName))
 				}
 			}
 		}

@@ -49,7 +49,7 @@ const dropsEntry = "the kubelet logs it and ignores the entry: it may give these
 var (
 	DeviceHeldTwice = Row{"device-held-twice", Error, "device %q of %s is held by %s and by %s",
 		"two containers believe that the device is theirs; restart one of the pods"}
-	DeviceNotRegistered = Row{"device-not-registered", Warning, "device %q is held, but %s has no such device registered",
+	DeviceNotRegistered = Row{"device-not-registered", Warning, "device %q is held by %s, but %s has no such device registered",
 		"the device is gone or its plugin names it otherwise since a reboot; restart the pod"}
 	AllocResp       = Row{"allocresp-invalid", Error, "the plugin's answer for %s is no ContainerAllocateResponse: %v", dropsEntry}
 	AllocRespLater  = Row{"allocresp-invalid", Warning, "kubelets from 1.34 on drop the entry of %s: %v", dropsEntry}

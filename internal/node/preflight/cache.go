@@ -3,7 +3,9 @@ package preflight
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"reflect"
+	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
@@ -23,6 +25,9 @@ type openedFile struct {
 	// verdict says what it is, which of a good file is the same whoever reads it; nil: not
 	// known yet.
 	verdict *kubelet.Verdict
+	// explanations say what damaged it, once diagnosed is set.
+	explanations []kubelet.Explanation
+	diagnosed    bool
 }
 
 // judge answers, and keeps what counts for every question.
@@ -71,6 +76,23 @@ func (q *Question) judge(name string) kubelet.Verdict {
 		f.verdict = &v
 	}
 	return *f.verdict
+}
+
+// Diagnose searches for what damaged a state file, with hints from the others. The search can
+// take seconds and does not depend on the release, so it runs once for each content.
+func (q *Question) Diagnose(ctx context.Context, name string) []kubelet.Explanation {
+	f := q.open(name)
+	if !f.diagnosed {
+		var others []any
+		for _, other := range StateFiles {
+			if content := q.Content(other.Name); content != nil && other.Name != name {
+				others = append(others, content)
+			}
+		}
+		o := kubelet.DiagnoseOptions{Options: kubelet.Options{FileName: name, Containers: q.Containers}, Hints: kubelet.HintsOf(others...)}
+		f.explanations, f.diagnosed = kubelet.Diagnose(ctx, f.blob, o), true
+	}
+	return slices.Clone(f.explanations)
 }
 
 // freshStart is the start of a CPU manager without a file, and what it depends on.

@@ -62,7 +62,7 @@ func (s *start) newStaticPolicy() {
 		return
 	}
 	if g := s.q.Gaps.Find(gap.Cores); g != nil {
-		s.undecided(StageCPUNew, g.Err.Error())
+		s.lacks(StageCPUNew, g)
 		return
 	}
 	if options == nil || s.topology.err != "" || !s.cpuKnown || s.resources.cpu == nil {

@@ -34,7 +34,7 @@ func FuzzExplain(f *testing.F) {
 		if err != nil {
 			return
 		}
-		report := preflight.Explain(q, answers)
+		report := reportOf(t, q)
 		for _, a := range answers {
 			if a.Starts || a.Undecided != "" {
 				continue

@@ -1,6 +1,7 @@
 package preflight_test
 
 import (
+	"context"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -9,10 +10,25 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	snapshot "github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
-func explain(t *testing.T, r recorded, release string) ([]preflight.Answer, preflight.Report) {
+// reportOf returns the findings and the advice for a question, without a search for damage.
+func reportOf(t *testing.T, q preflight.Question) assess.Report {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	q.Cache = new(preflight.Cache)
+	result, err := assess.Node(ctx, &snapshot.Snapshot{Question: q}, assess.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return result.Report
+}
+
+func explain(t *testing.T, r recorded, release string) ([]preflight.Answer, assess.Report) {
 	t.Helper()
 	q, err := r.question(release)
 	if err != nil {
@@ -22,7 +38,7 @@ func explain(t *testing.T, r recorded, release string) ([]preflight.Answer, pref
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answers, preflight.Explain(q, answers)
+	return answers, reportOf(t, q)
 }
 
 // Each start that fails has an error that says so, and advice for each; one
@@ -40,7 +56,7 @@ func TestEveryFailureHasAdvice(t *testing.T) {
 				}
 				if f.Severity == kubelet.SeverityError {
 					errors++
-					advised := slices.ContainsFunc(report.Advice, func(a preflight.Advice) bool { return a.Code == f.Code })
+					advised := slices.ContainsFunc(report.Advice, func(a assess.Advice) bool { return a.Code == f.Code })
 					if !advised && f.Code != "start-by-chance" {
 						t.Errorf("%s on %s: no advice on %s", r.ID, k.Version, f.Code)
 					}
@@ -83,25 +99,25 @@ func TestExplain(t *testing.T) {
 		{"cpu/policy/none-to-static", "1.37", "policy-changed",
 			"nothing is lost: no pod holds anything by this file"},
 		{"cpu/policy/static-to-none-busy", "1.37", "policy-changed",
-			"1 pod, if it goes on running, may be moved to other CPUs, or be stopped if none fit | p1 2"},
+			"1 pod, if it goes on running, may get other CPUs, or be stopped if none fit | p1 2"},
 		{"cpu/cpus/offline-default", "1.35", "cpus-changed",
-			"2 pods, if they go on running, may be moved to other CPUs, or be stopped if none fit | p1 2,10 | p2 4-5"},
+			"2 pods, if they go on running, may get other CPUs, or be stopped if none fit | p1 2,10 | p2 4-5"},
 		{"cpu/cpus/offline-assigned", "1.37", "reserved-cpus-changed cpus-changed",
-			"2 pods, if they go on running, may be moved to other CPUs, or be stopped if none fit | p1 2,10 | p2 4-5"},
+			"2 pods, if they go on running, may get other CPUs, or be stopped if none fit | p1 2,10 | p2 4-5"},
 		{"cpu/reserved/set-1", "1.37", "reserved-cpus-changed",
-			"1 pod, if it goes on running, may be moved to other CPUs, or be stopped if none fit | p1 1,9"},
+			"1 pod, if it goes on running, may get other CPUs, or be stopped if none fit | p1 1,9"},
 		{"cpu/fresh/reservedSystemCPUs-99", "1.30", "config-unfit",
 			""},
 		{"cpu/strict/turned-on", "1.31", "config-refused",
 			""},
 		{"cpu/strict/turned-on", "1.37", "reserved-cpus-changed cpus-changed",
-			"1 pod, if it goes on running, may be moved to other CPUs, or be stopped if none fit | p1 2,10"},
+			"1 pod, if it goes on running, may get other CPUs, or be stopped if none fit | p1 2,10"},
 		{"memory/machine/total+4k-idle", "1.34", "memory-changed",
 			"nothing is lost: no pod holds anything by this file"},
 		{"memory/machine/percent-drift", "1.37", "reserved-memory-sum memory-changed",
 			""},
 		{"memory/broken/checksum", "1.36", "state-file-refused",
-			"1 pod, if it goes on running, would keep memory that the kubelet promises to others as well; the file is broken, so there may be more | p1"},
+			"1 pod, if it goes on running, may have to share memory with other pods; the file is broken, so there may be more | p1"},
 	} {
 		r, ok := byID[test.id]
 		if !ok {
@@ -155,11 +171,7 @@ func TestSeverity(t *testing.T) {
 		{[]string{"1.31"}, kubelet.SeverityError, "new static policy error: "},
 	} {
 		q.Releases = test.releases
-		answers, err := preflight.Start(q)
-		if err != nil {
-			t.Fatal(err)
-		}
-		f := preflight.Explain(q, answers).Findings[0]
+		f := reportOf(t, q).Findings[0]
 		if f.Severity != test.want || !strings.HasPrefix(f.Message, test.message) {
 			t.Errorf("%v: %+v", test.releases, f)
 		}
@@ -177,7 +189,7 @@ func TestForgotten(t *testing.T) {
 	if err != nil || !answers[0].Starts {
 		t.Fatalf("%v %+v", err, answers)
 	}
-	report := preflight.Explain(q, answers)
+	report := reportOf(t, q)
 	var codes []string
 	for _, f := range report.Findings {
 		codes = append(codes, f.Code+" "+string(f.Severity))
@@ -195,7 +207,7 @@ func TestEachFaultIsNamed(t *testing.T) {
 	n.files[preflight.AllocatedPods] = []byte("{")
 	n.files[preflight.DRAManagerState] = []byte("{")
 	q := n.question()
-	report := preflight.Explain(q, []preflight.Answer{startOne(t, q)})
+	report := reportOf(t, q)
 	var got []string
 	for i, f := range report.Findings {
 		if f.Severity == kubelet.SeverityError {
@@ -245,7 +257,7 @@ func TestPriceOfAllocated(t *testing.T) {
 		n.release = test.release
 		n.files[preflight.AllocatedPods] = blob
 		q := n.question()
-		report := preflight.Explain(q, []preflight.Answer{startOne(t, q)})
+		report := reportOf(t, q)
 		if test.code == "" {
 			if len(report.Advice) > 0 {
 				t.Errorf("%+v", report)

@@ -33,9 +33,20 @@ func (q *Question) Broken(name string) bool {
 	return len(v.Kubelets) > 0 && !slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Refused })
 }
 
+// Intact reports whether there are state files, and the checksums of all match.
+func (q *Question) Intact() bool {
+	for name := range q.Files {
+		if q.judge(name).State != kubelet.StateOK {
+			return false
+		}
+	}
+	return len(q.Files) > 0
+}
+
 // runFilesOnly is the start of a kubelet whose configuration or behaviour is unknown. It fails
 // only for what no configuration can excuse, and is undecided otherwise.
 func (s *start) runFilesOnly(why *gap.Gap) Answer {
+	s.answer.Gap = why
 	s.step(StageConfig, Step{Warning: why.Err.Error()})
 	for _, stage := range stages[1:] {
 		before := len(s.answer.Steps)
@@ -107,10 +118,18 @@ func (s *start) checkMemoryConsistency(st *kubelet.MemoryState) {
 func (s *start) unreadable(stage, name string) bool {
 	g := s.q.Gaps.File(name)
 	if g != nil {
-		s.undecided(stage, g.Err.Error())
+		s.lacks(stage, g)
 		s.answer.Steps[len(s.answer.Steps)-1].Path = name
 	}
 	return g != nil
+}
+
+// lacks ends the start undecided for a gap.
+func (s *start) lacks(stage string, g *gap.Gap) {
+	if s.answer.Gap == nil {
+		s.answer.Gap = g
+	}
+	s.undecided(stage, g.Err.Error())
 }
 
 // machineGap returns the gap in the machine that matters to this kubelet, or nil.

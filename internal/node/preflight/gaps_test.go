@@ -3,7 +3,6 @@ package preflight_test
 import (
 	"errors"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -42,7 +41,7 @@ func TestUnreadFile(t *testing.T) {
 		if unread != (got != "started") {
 			t.Errorf("%s: %+v", test.name, a.Steps)
 		}
-		report := preflight.Explain(q, []preflight.Answer{a})
+		report := reportOf(t, q)
 		for _, f := range report.Findings {
 			if f.Code == "state-file-missing" {
 				t.Errorf("%s: it is not missing: %+v", test.name, f)
@@ -66,8 +65,8 @@ func TestUnknownConfig(t *testing.T) {
 			t.Errorf("%+v", st)
 		}
 	}
-	report := preflight.Explain(q, []preflight.Answer{a})
-	if f := report.Findings; len(f) != 1 || f[0].Code != "start-undecided" || !strings.Contains(f[0].Hint, "--config=") || len(report.Advice) != 0 {
+	report := reportOf(t, q)
+	if f := report.Findings; len(f) != 1 || f[0].Code != "start-undecided" || f[0].Hint == "" || len(report.Advice) != 0 {
 		t.Errorf("%+v", report)
 	}
 	q.Files[preflight.MemoryManagerState] = nil
@@ -83,7 +82,7 @@ func TestMissingFile(t *testing.T) {
 		q := n.question()
 		delete(q.Files, file)
 		codes := func() (all []string) {
-			for _, f := range preflight.Explain(q, []preflight.Answer{startOne(t, q)}).Findings {
+			for _, f := range reportOf(t, q).Findings {
 				all = append(all, f.Code+" "+f.Path)
 			}
 			return all

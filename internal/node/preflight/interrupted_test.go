@@ -101,7 +101,7 @@ func TestKilledBetweenWrites(t *testing.T) {
 			q.Files[name] = []byte(content)
 		}
 		answer := startOne(t, q)
-		report := preflight.Explain(q, []preflight.Answer{answer})
+		report := reportOf(t, q)
 		file, _, _ := strings.Cut(node.Name, ",")
 		if len(report.Findings) != 1 || report.Findings[0].Code != "interrupted-change" || !strings.HasPrefix(report.Findings[0].Message, "the kubelet was killed between two writes of "+file) {
 			t.Errorf("%s: %+v", node.Name, report.Findings)

@@ -179,6 +179,9 @@ func (c *comparison) table(path string, j int, node *kubelet.NUMANode, name kube
 	number := func(cause finding.Row, field string, got, want uint64) {
 		if got != want {
 			c.differ(cause, path+"."+field, got, want)
+			if cause != finding.SumsDiffer {
+				c.faults[len(c.faults)-1].memory = MemoryChange{Node: id, Type: string(name), Was: got, Is: want, reserved: cause == finding.ReservedMemory}
+			}
 		}
 	}
 	number(finding.MemoryChanged, "total", got.TotalMemSize, want.TotalMemSize)

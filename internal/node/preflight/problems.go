@@ -3,7 +3,6 @@ package preflight
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -19,6 +18,10 @@ type Problem struct {
 	Cause      Cause
 	// Stops: the kubelet does not start. Otherwise running pods lose something.
 	Stops bool
+	// Warning is set if it does neither, and Consequence if it only follows from another problem.
+	Warning, Consequence bool
+	// Finding reports it to programs; zero if the file's own findings do.
+	Finding kubelet.Finding
 	// File is the state file that it is about, or a file of the configuration that
 	// cannot be read; and Field is the field of the configuration, or the flag.
 	File, Field string
@@ -70,26 +73,40 @@ const (
 
 // MemoryChange is memory of a NUMA node that differs, in bytes.
 type MemoryChange struct {
-	Node    int
-	Type    string
-	Was, Is uint64
+	Node     int
+	Type     string
+	Was, Is  uint64
+	reserved bool // it is the reservation that differs, not the total
 }
 
-// Problems returns the causes behind one answer, those first that the kubelet meets
-// first. What only follows from another is left out.
-func Problems(q Question, a Answer) []Problem {
+// Problems returns the causes behind one answer, in the order in which the kubelet meets them.
+func Problems(q Question, a Answer) (all []Problem) {
 	q.Releases = []string{a.Release}
-	ad := &adviser{q: &q, answers: []Answer{a}, groups: groups([]Answer{a})}
-	var all []Problem
-	for _, g := range ad.groups {
-		if g.cause.Code != finding.FieldsIgnored.Code && g.cause.Code != finding.FieldTwice.Code {
-			all = append(all, ad.problem(g, a.Release))
+	ad := &adviser{q: &q, answers: []Answer{a}}
+	for _, g := range groups(a) {
+		p := ad.problem(g, a.Release)
+		p.Finding = g.cause.At(p.Path, g.message())
+		switch {
+		case g.cause == finding.NoCPUs && q.Machine.TopologyError != "":
+			p.Finding.Message += ": " + q.Machine.TopologyError
+		case p.Cause == HalfWritten:
+			p.Finding.Code, p.Finding.Message = p.Code, "the kubelet was killed between two writes of "+p.File+": "+p.Finding.Message
 		}
+		all = append(all, p)
 	}
-	all = slices.Concat(all, ad.unlisted(), ad.shared(), ad.podLevel(a.Release))
-	return slices.DeleteFunc(all, func(p Problem) bool {
-		return q.Running.Idle() && !p.Stops || slices.ContainsFunc(all, func(of Problem) bool { return p.follows(of) })
-	})
+	if q.FilesOnly() == nil {
+		for _, p := range slices.Concat(ad.unlisted(), ad.podLevel(a.Release)) {
+			p.Finding = p.finding()
+			all = append(all, p)
+		}
+		all = append(all, ad.shared()...)
+	}
+	for i := range all {
+		p := &all[i]
+		p.Warning = p.Warning || q.Running.Idle() && !p.Stops // no pod has anything to lose
+		p.Consequence = slices.ContainsFunc(all, p.follows)
+	}
+	return all
 }
 
 // follows reports whether p is there only because of another problem.
@@ -114,6 +131,8 @@ func (a *adviser) problem(g *group, release string) Problem {
 	st := g.steps[0]
 	p := Problem{Code: g.cause.Code, Path: st.Path, Stops: g.stops, Was: st.File, Is: st.Machine, Ignored: st.ignored, Text: cmp.Or(st.reason, st.Error+st.Warning)}
 	switch g.cause.Code {
+	case finding.FieldsIgnored.Code, finding.FieldTwice.Code:
+		p.Warning = true
 	case finding.ConfigRefused.Code, finding.ConfigUnfit.Code, finding.ReservedSum.Code, finding.NoConfigKind.Code, finding.NoCPUs.Code:
 		if p.Field = st.Path; st.Stage == StageNodeAllocatable {
 			p.Cause = Overcommitted
@@ -269,21 +288,17 @@ func (a *adviser) damage(name string) Cause {
 }
 
 // memoryChanges are the totals that differ, or else the reservations.
-func memoryChanges(steps []Step) (changes []MemoryChange) {
-	for _, field := range []string{".total", ".systemReserved"} {
-		for _, st := range steps {
-			path, is := strings.CutSuffix(st.Path, field)
-			node, kind, isNode := strings.Cut(strings.TrimPrefix(path, "machineState."), ".memoryMap.")
-			id, err := strconv.Atoi(node)
-			was, err2 := strconv.ParseUint(st.File, 10, 64)
-			now, err3 := strconv.ParseUint(st.Machine, 10, 64)
-			if is && isNode && err == nil && err2 == nil && err3 == nil {
-				changes = append(changes, MemoryChange{id, kind, was, now})
-			}
-		}
-		if changes != nil {
-			break
+func memoryChanges(steps []Step) []MemoryChange {
+	var totals, reservations []MemoryChange
+	for _, st := range steps {
+		if m := st.memory; m.reserved {
+			reservations = append(reservations, m)
+		} else if m != (MemoryChange{}) {
+			totals = append(totals, m)
 		}
 	}
-	return changes
+	if totals == nil {
+		return reservations
+	}
+	return totals
 }

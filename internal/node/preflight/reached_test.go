@@ -79,7 +79,7 @@ func TestBrokenConfigJudgesNoFile(t *testing.T) {
 		if a.Starts || a.Stage != preflight.StageConfig || len(a.Steps) != 12 || len(notReached(a)) != 11 {
 			t.Errorf("%s: %+v", name, a)
 		}
-		report := preflight.Explain(q, []preflight.Answer{a})
+		report := reportOf(t, q)
 		if len(report.Findings) != 1 || len(report.Advice) != 1 || report.Findings[0].Code != "config-refused" || strings.Contains(report.Advice[0].Do, "delete") {
 			t.Errorf("%s: %+v", name, report)
 		}

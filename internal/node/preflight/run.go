@@ -227,7 +227,7 @@ func (s *start) show(field *string, value string) {
 
 func (s *start) finish(last string) Answer {
 	a := &s.answer
-	a.Gates = s.askedGates()
+	a.Gates, a.Gap = s.askedGates(), cmp.Or(a.Gap, s.machineGap())
 	if a.Undecided != "" && len(s.ends) > 0 {
 		a.Undecided, a.Stage = "", "" // an earlier end is known to be possible
 	} else if a.Undecided != "" {
@@ -235,8 +235,8 @@ func (s *start) finish(last string) Answer {
 	}
 	a.Starts = len(s.ends) == 0
 	a.Stage = last
-	if g := s.machineGap(); a.Starts && g != nil {
-		a.Starts, a.Undecided = false, g.Err.Error()
+	if a.Starts && a.Gap != nil {
+		a.Starts, a.Undecided = false, a.Gap.Err.Error()
 		return *a
 	}
 	if !a.Starts {

@@ -1,6 +1,8 @@
 package preflight
 
 import (
+	"slices"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -93,6 +95,8 @@ type Answer struct {
 	// Undecided says why the answer is not known; then nothing after the step
 	// it names is judged, and Starts is false.
 	Undecided string `json:"undecided,omitempty"`
+	// Gap is the first gap that limited the simulation, also of a start that fails; nil: none.
+	Gap *gap.Gap `json:"-"`
 
 	// ReservedCPUs are the CPUs that the static policy keeps for the system.
 	ReservedCPUs string `json:"reservedCPUs"`
@@ -114,6 +118,11 @@ type Answer struct {
 	// writes the file.
 	CPUWritten    bool `json:"-"`
 	MemoryWritten bool `json:"-"`
+}
+
+// Checked reports whether the start came to the check of a state file, or needs none.
+func (a *Answer) Checked(file string) bool {
+	return !slices.ContainsFunc(a.Steps, func(st Step) bool { return !st.Reached && slices.Contains(StateFiles, StateFile{file, st.Stage}) })
 }
 
 // Step is one check of a start. A stage with several faults has several.
@@ -146,4 +155,6 @@ type Step struct {
 	cause finding.Row
 	// ignored is what this kubelet ignores of a file.
 	ignored string
+	// memory is the total or the reservation of a NUMA node that differs; zero: neither.
+	memory MemoryChange
 }

@@ -13,7 +13,7 @@ import (
 // unlisted tells of pods that hold something by the node's other files, but not by the
 // one that the kubelet goes by: it starts, and takes that for free.
 func (a *adviser) unlisted() (all []Problem) {
-	if a.q.Only != "" || a.q.FilesOnly() != nil {
+	if a.q.Only != "" {
 		return nil
 	}
 	add := func(row finding.Row, file string, pods []Holder) {

@@ -13,7 +13,7 @@ func TestSharedCPUs(t *testing.T) {
 	n.cpu.Entries["p2"] = map[string]string{"a": "9"}
 	q := n.question()
 	a := startOne(t, q)
-	report := preflight.Explain(q, []preflight.Answer{a})
+	report := reportOf(t, q)
 	if f := report.Findings; !a.Starts || len(f) != 1 || f[0].Code != "cpu-held-twice" || f[0].Severity != kubelet.SeverityWarning {
 		t.Errorf("%t %+v", a.Starts, f)
 	}

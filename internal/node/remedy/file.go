@@ -16,21 +16,14 @@ const maxChance = 1e-3
 // that may have happened only one leaves a file that fits the machine.
 func (p *planner) restore(file string) *Step {
 	blob := p.q.Files[file]
-	var others []any
-	for _, f := range preflight.StateFiles {
-		if other, found := p.q.Files[f.Name]; found && f.Name != file {
-			others = append(others, content(f.Name, other))
-		}
-	}
-	found := kubelet.Diagnose(p.ctx, blob, kubelet.DiagnoseOptions{
-		Options: kubelet.Options{FileName: file, Containers: p.q.Containers}, Hints: kubelet.HintsOf(others...)})
+	found := p.q.Diagnose(p.ctx, file)
 	found = slices.DeleteFunc(found, func(x kubelet.Explanation) bool { return x.Was == nil })
 	if len(found) == 1 && found[0].Confidence == kubelet.Certain && !halved(file, blob, &found[0]) {
 		return &Step{Does: Restore, Basis: "the checksum proves it", Undone: &found[0], blob: found[0].Was}
 	}
 	all := len(found)
 	found = slices.DeleteFunc(found, func(x kubelet.Explanation) bool { return x.Chance > maxChance || len(p.faults(file, x.Was)) > 0 })
-	if len(found) != 1 || p.alone && !complete(file, found[0].Was) {
+	if len(found) != 1 || (p.alone || p.restoreOnly) && !complete(file, found[0].Was) {
 		return nil
 	}
 	s := &Step{Does: Restore, Basis: "the checksum matches again, and nothing is missing", Undone: &found[0], blob: found[0].Was}
@@ -55,7 +48,7 @@ func complete(file string, blob []byte) bool {
 
 // convert writes a file as this kubelet does.
 func (p *planner) convert(file string) *Step {
-	if len(p.q.Releases) == 0 {
+	if len(p.q.Releases) == 0 || p.restoreOnly {
 		return nil
 	}
 	blob, err := kubelet.Convert(p.q.Files[file], p.q.Releases[0], p.gates(), kubelet.Options{FileName: file, Containers: p.q.Containers})

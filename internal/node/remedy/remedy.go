@@ -61,6 +61,9 @@ func (c *Change) Rebuilds() bool {
 	return slices.ContainsFunc(c.Steps, func(s Step) bool { return s.Does == Rebuild })
 }
 
+// OnlyRestores reports whether the file becomes what it was, and no more.
+func (c *Change) OnlyRestores() bool { return len(c.Steps) == 1 && c.Steps[0].Does == Restore }
+
 // What says in words what changes, with the UIDs of pods.
 func (c *Change) What() string { return c.words(func(s Step) string { return s.What }) }
 
@@ -109,17 +112,24 @@ func (p *Plan) Change(file string) *Change {
 // Find plans for the one release in q.Releases. It fails where [preflight.Start]
 // does. When ctx ends, less is found.
 func Find(ctx context.Context, q preflight.Question) (Plan, error) {
+	return find(ctx, q, q.FilesOnly() != nil)
+}
+
+// FindRestores is Find that only undoes damage, which needs no release, configuration or machine.
+func FindRestores(ctx context.Context, q preflight.Question) (Plan, error) { return find(ctx, q, true) }
+
+func find(ctx context.Context, q preflight.Question, restoreOnly bool) (Plan, error) {
 	if len(q.Releases) != 1 {
 		return Plan{}, fmt.Errorf("files are changed for one release, not for %d", len(q.Releases))
 	}
-	p := planner{ctx: ctx, q: q}
+	p := planner{ctx: ctx, q: q, restoreOnly: restoreOnly}
 	p.q.Files, p.restored = maps.Clone(q.Files), maps.Clone(q.Files)
 	plan := Plan{Release: q.Releases[0], Changes: []Change{}}
 	var err error
 	if plan.Before, err = p.simulate(p.q.Files); err != nil {
 		return Plan{}, err
 	}
-	p.configured = fits(plan.Before) && q.FilesOnly() == nil
+	p.configured = fits(plan.Before) && !restoreOnly
 	for _, f := range preflight.StateFiles {
 		if c := p.change(f.Name); c != nil {
 			plan.Changes = append(plan.Changes, *c)
@@ -183,9 +193,10 @@ var lasting = []string{preflight.PodStatusManager, preflight.AllocatedPods, pref
 
 // planner changes the files of its question one after the other.
 type planner struct {
-	ctx   context.Context
-	q     preflight.Question
-	alone bool // nothing is known but one file
+	ctx         context.Context
+	q           preflight.Question
+	alone       bool // nothing is known but one file
+	restoreOnly bool
 	// last is the latest simulated start, and lastFiles are its files.
 	last      preflight.Answer
 	lastFiles preflight.Files

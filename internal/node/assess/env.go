@@ -1,4 +1,4 @@
-package report
+package assess
 
 import (
 	"path"
@@ -8,6 +8,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/secret"
 	"github.com/kubeckpt/ckpt/internal/termtext"
 )
 
@@ -22,7 +23,7 @@ func PlainEnv(n *node.Snapshot, copied bool) []kubelet.Finding {
 	what, secrets := "", []string(nil)
 	for _, pod := range state.Pods {
 		for variable, value := range pod.Env {
-			if what = "environment variables"; looksSecret(variable, value) {
+			if what = "environment variables"; secret.Likely(variable, value) {
 				namespace, name := pod.Name()
 				secrets = append(secrets, variable+" of "+path.Join(namespace, name))
 			}

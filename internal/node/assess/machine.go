@@ -1,4 +1,4 @@
-package report
+package assess
 
 import (
 	"fmt"
@@ -10,50 +10,53 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/words"
 )
 
 // cpus words a machine that has other CPUs than the file.
-func (s *Start) cpus(p preflight.Problem) problem {
+func (s *Subject) cpus(p preflight.Problem) Problem {
 	list := cpuset.New(p.CPUs...).String()
-	are := one(len(p.CPUs), "CPU "+list+" is ", "CPUs "+list+" are ")
+	are := words.Plural(len(p.CPUs), "CPU "+list+" is ", "CPUs "+list+" are ")
 	switch p.Cause {
 	case preflight.HalfWritten:
 		return s.halfWritten(p)
 	case preflight.CPUsIgnored:
 		return s.ignored(p)
 	case preflight.CPUsNew:
-		return problem{what: "the machine has new CPUs (" + list + ")"}
+		return Problem{what: "the machine has new CPUs (" + list + ")"}
 	case preflight.CPUsOffline:
-		t := problem{what: are + "offline", fix: []instruction{{turn: setting, text: "sudo chcpu -e " + list, cpus: p.CPUs}}}
+		t := Problem{what: are + "offline", Actions: []Action{onlineCPUs(p.CPUs)}}
 		if c := s.change(p); c != nil && !c.Lossy() {
-			t.note = "if " + one(len(p.CPUs), "it stays", "they stay") + " offline: " + s.run("").text
+			fix := s.runFix(p).instead()
+			t.Actions = append(t.Actions, fix)
+			t.note = "if " + words.Plural(len(p.CPUs), "it stays", "they stay") + " offline: " + fix.Text
 		}
-		if s.Node.Question.Machine.NoSMT {
+		if s.Node.Machine.NoSMT {
 			t.cause = "the kernel keeps the second threads of cores off"
-			t.fix[0].text = "echo on | sudo tee /sys/devices/system/cpu/smt/control"
+			t.Actions[0].Text = "echo on | sudo tee /sys/devices/system/cpu/smt/control"
 		}
 		return t
 	case preflight.CPUsLost:
-		return problem{what: p.File + " does not mention " + one(len(p.CPUs), "CPU ", "CPUs ") + list}
+		return Problem{what: p.File + " does not mention " + words.Plural(len(p.CPUs), "CPU ", "CPUs ") + list}
 	}
-	t := problem{what: are + "gone"}
+	t := Problem{what: are + "gone"}
 	if len(p.Pods) > 0 {
 		var held cpuset.CPUSet
 		for _, h := range p.Pods {
 			held = held.Union(cpus(h.CPUs))
 		}
-		t.what += ", and " + s.pods(p.Pods) + one(len(p.Pods), " uses ", " use ") + one(held.Size(), "CPU ", "CPUs ") + held.String()
+		t.what += ", and " + s.pods(p.Pods) + words.Plural(len(p.Pods), " uses ", " use ") + words.Plural(held.Size(), "CPU ", "CPUs ") + held.String()
 		t.note = "if the machine gets these CPUs back, no pod moves"
 	}
 	return t
 }
 
 // halfWritten words a file whose kubelet was killed between two writes.
-func (s *Start) halfWritten(p preflight.Problem) problem {
-	t := problem{what: p.File + " is incomplete", cause: "the kubelet was killed while it wrote the file"}
+func (s *Subject) halfWritten(p preflight.Problem) Problem {
+	t := Problem{what: p.File + " is incomplete", cause: "the kubelet was killed while it wrote the file"}
 	if len(p.Pods) > 0 {
 		t.cause = "the kubelet was killed while it started or removed " + s.pods(p.Pods)
 	}
@@ -61,12 +64,12 @@ func (s *Start) halfWritten(p preflight.Problem) problem {
 }
 
 // ignored words CPUs that pods have as a whole.
-func (s *Start) ignored(p preflight.Problem) problem {
+func (s *Subject) ignored(p preflight.Problem) Problem {
 	const gate = kubelet.GatePodLevelResourceManagers
-	t := problem{what: "pod-level CPUs are ignored", cause: s.has(p.Pods, "pod-level CPUs")}
+	t := Problem{what: "pod-level CPUs are ignored", cause: s.has(p.Pods, "pod-level CPUs")}
 	if s.turnedOff(gate) {
 		t.what = "feature gate " + gate + " was turned off"
-		t.fix = []instruction{s.set("featureGates."+gate, "true")}
+		t.Actions = []Action{s.set("featureGates."+gate, "true")}
 		t.note = "to turn it off, drain the node first"
 	}
 	return t
@@ -74,24 +77,24 @@ func (s *Start) ignored(p preflight.Problem) problem {
 
 // turnedOff reports whether a feature gate that the files need is off in the node's own
 // configuration, and this kubelet has it.
-func (s *Start) turnedOff(gate string) bool {
+func (s *Subject) turnedOff(gate string) bool {
 	release := s.Answer.Release
-	return len(s.Settings) == 0 && config.KnowsGate(release, gate) && !config.GateOn(release, gate, s.Node.Question.Config.In(release).FeatureGates)
+	return len(s.Settings) == 0 && config.KnowsGate(release, gate) && !config.GateOn(release, gate, s.Node.Config.In(release).FeatureGates)
 }
 
 // reservedCPUs words CPUs that are to be reserved and are not free.
-func (s *Start) reservedCPUs(p preflight.Problem) problem {
+func (s *Subject) reservedCPUs(p preflight.Problem) Problem {
 	reserved, free := cpus(p.Is), cpus(p.Was)
 	list := cpuset.New(p.CPUs...).String()
-	these := one(len(p.CPUs), "CPU ", "CPUs ") + list
-	t := problem{what: fmt.Sprintf("it reserves %s, which %s", these, s.pods(p.Pods)+one(len(p.Pods), " uses", " use"))}
+	these := words.Plural(len(p.CPUs), "CPU ", "CPUs ") + list
+	t := Problem{what: fmt.Sprintf("it reserves %s, which %s", these, s.pods(p.Pods)+words.Plural(len(p.Pods), " uses", " use"))}
 	switch {
 	case p.Better != "" && len(p.Pods) == 0:
-		t.what = fmt.Sprintf("it reserves %s%s, not %s as before", one(reserved.Size(), "CPU ", "CPUs "), p.Is, p.Better)
+		t.what = fmt.Sprintf("it reserves %s%s, not %s as before", words.Plural(reserved.Size(), "CPU ", "CPUs "), p.Is, p.Better)
 	case len(p.CPUs) == 0:
-		return problem{what: one(reserved.Size(), "CPU ", "CPUs ") + p.Is + one(reserved.Size(), " is", " are") + " strictly reserved, and " + one(reserved.Size(), "was", "were") + " not before"}
+		return Problem{what: words.Plural(reserved.Size(), "CPU ", "CPUs ") + p.Is + words.Plural(reserved.Size(), " is", " are") + " strictly reserved, and " + words.Plural(reserved.Size(), "was", "were") + " not before"}
 	case len(p.Pods) == 0:
-		t.what = these + " would be reserved, but " + one(len(p.CPUs), "is", "are") + " not in the shared pool of " + p.File
+		t.what = these + " would be reserved, but " + words.Plural(len(p.CPUs), "is", "are") + " not in the shared pool of " + p.File
 	case p.Field != "":
 		t.what = fmt.Sprintf("%s %s includes %s of %s", p.Field, p.Is, these, s.pods(p.Pods))
 	}
@@ -108,7 +111,7 @@ func (s *Start) reservedCPUs(p preflight.Problem) problem {
 	case left.IsEmpty() || p.Field == "":
 		left = cpuset.New(free.List()[:min(reserved.Size(), free.Size())]...)
 	}
-	t.fix = []instruction{s.set("reservedSystemCPUs", strconv.Quote(left.String()))}
+	t.Actions = []Action{s.set("reservedSystemCPUs", strconv.Quote(left.String()))}
 	if p.Field != "" {
 		t.note = "to reserve " + these + ", drain the node first"
 	} else if p.Better != "" && len(p.Pods) > 0 {
@@ -123,22 +126,22 @@ func cpus(list string) cpuset.CPUSet {
 }
 
 // memory words NUMA nodes that are not as the file says.
-func (s *Start) memory(p preflight.Problem) problem {
+func (s *Subject) memory(p preflight.Problem) Problem {
 	if p.Cause == preflight.HalfWritten {
 		return s.halfWritten(p)
 	}
 	if len(p.Memory) == 0 {
-		if p.Code == "memory-changed" {
-			return problem{what: "the machine has other NUMA nodes or hugepages than before"}
+		if p.Code == finding.MemoryChanged.Code {
+			return Problem{what: "the machine has other NUMA nodes or hugepages than before"}
 		}
-		return problem{what: p.File + " contradicts itself"}
+		return Problem{what: p.File + " contradicts itself"}
 	}
-	if p.Code == "reserved-memory-changed" {
+	if p.Code == finding.ReservedMemory.Code {
 		m := p.Memory[0]
-		t := problem{what: fmt.Sprintf("reservedMemory of NUMA node %d changed from %s to %s", m.Node, amountOf(m.Was), amountOf(m.Is))}
+		t := Problem{what: fmt.Sprintf("reservedMemory of NUMA node %d changed from %s to %s", m.Node, amountOf(m.Was), amountOf(m.Is))}
 		if c := s.change(p); c == nil || c.Lossy() {
 			_, before := s.reservedBefore()
-			t.fix = []instruction{s.set("reservedMemory", before)}
+			t.Actions = []Action{s.set("reservedMemory", before)}
 			t.note = "to change reservedMemory, drain the node first"
 		}
 		return t
@@ -150,7 +153,7 @@ func (s *Start) memory(p preflight.Problem) problem {
 		if m.Is > m.Was {
 			by, word = m.Is-m.Was, "more"
 		}
-		phrase := fmt.Sprintf("%s %s memory than before", page.Size(by), word)
+		phrase := fmt.Sprintf("%s %s memory than before", words.Size(by), word)
 		if name, huge := strings.CutPrefix(m.Type, "hugepages-"); huge {
 			size, _ := resource.ParseQuantity(name)
 			pages := uint64(max(size.Value(), 1))
@@ -164,9 +167,9 @@ func (s *Start) memory(p preflight.Problem) problem {
 		nodes[phrase] = append(nodes[phrase], strconv.Itoa(m.Node))
 	}
 	for i, phrase := range phrases {
-		phrases[i] = one(len(nodes[phrase]), "NUMA node ", "NUMA nodes ") + page.And(nodes[phrase]...) + one(len(nodes[phrase]), " has ", " have ") + phrase
+		phrases[i] = words.Plural(len(nodes[phrase]), "NUMA node ", "NUMA nodes ") + words.And(nodes[phrase]...) + words.Plural(len(nodes[phrase]), " has ", " have ") + phrase
 	}
-	t := problem{what: page.And(phrases...)}
+	t := Problem{what: words.And(phrases...)}
 	switch {
 	case len(phrases) > 2:
 		t.what = "NUMA nodes have other memory than before"
@@ -185,8 +188,8 @@ func amountOf(bytes uint64) string {
 
 // reservedBefore is reservedMemory as it was when the file was written, and how much
 // memory that is; 0: unknown.
-func (s *Start) reservedBefore() (total int64, value string) {
-	st, _, err := kubelet.ReadMemory(s.Node.Question.Files[preflight.MemoryManagerState])
+func (s *Subject) reservedBefore() (total int64, value string) {
+	st, _, err := kubelet.ReadMemory(s.Node.Files[preflight.MemoryManagerState])
 	if err != nil {
 		return 0, ""
 	}

@@ -1,4 +1,4 @@
-package report
+package assess
 
 import (
 	"bufio"
@@ -53,7 +53,7 @@ func TestEveryFailureHasAFix(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		told := (&Start{Node: &node.Snapshot{Question: q}, Answer: answers[0]}).Tell()
+		told := (&Subject{Node: &node.Snapshot{Question: q}, Answer: answers[0]}).Assess()
 		if answers[0].Starts || answers[0].Random || answers[0].Undecided != "" {
 			continue
 		}

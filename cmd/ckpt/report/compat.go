@@ -1,0 +1,65 @@
+package report
+
+import (
+	"context"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+)
+
+// This file keeps released names that the command no longer uses. They forward to package assess.
+
+// Start is a kubelet that is asked about, on its node.
+type Start struct {
+	Node   *node.Snapshot
+	Answer preflight.Answer
+	// Plan is what ckpt fix would do, and Find makes the plan for another question.
+	Plan *remedy.Plan
+	Find func(preflight.Question) *remedy.Plan
+	// Planned is set if another release or configuration is asked about than the node has.
+	Planned bool
+
+	// These are the fields of assess.Options.
+	Settings        []string
+	File            string
+	Copied, Several bool
+	Flags           string
+}
+
+func (s *Start) options() assess.Options {
+	return assess.Options{Settings: s.Settings, File: s.File, Copied: s.Copied, Several: s.Several, Flags: s.Flags}
+}
+
+func (s *Start) assess() *assess.Answer {
+	subject := assess.Subject{Options: s.options(), Node: s.Node, Answer: s.Answer, Plan: s.Plan, Find: s.Find, Planned: s.Planned}
+	return new(subject.Assess())
+}
+
+// Tell answers in words.
+func (s *Start) Tell() Told { return told(s.assess()) }
+
+// Advised reports whether ckpt verify answers with ckpt fix, if only as an alternative.
+func (s *Start) Advised() bool { return s.assess().AdvisesFix() }
+
+// RestartHarms reports whether a kubelet runs that would not come back with the new files, or
+// would take something from pods.
+func (f *Fix) RestartHarms() bool {
+	a := f.assessment()
+	return a != nil && a.RestartHarms()
+}
+
+// assessment is f.Assessment, or the one of f.Node; nil if there is neither.
+func (f *Fix) assessment() *assess.Fix {
+	if f.Assessment == nil && f.Node != nil {
+		if before, err := assess.Node(context.Background(), f.Node.Node, f.Node.options()); err == nil {
+			f.Assessment, _ = assess.Review(before, f.Node.Plan) // it fails only where Node does
+		}
+	}
+	return f.Assessment
+}
+
+// PlainEnv says that a node's file holds the environment variables of pods, and who can read it.
+func PlainEnv(n *node.Snapshot, copied bool) []kubelet.Finding { return assess.PlainEnv(n, copied) }

@@ -1,0 +1,117 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+)
+
+// Outcome is the answer to the one question.
+type Outcome int
+
+// The outcomes; a command ends with the same numbers.
+const (
+	Good    = Outcome(assess.Good) // it starts, and pods keep what they hold
+	Bad     = Outcome(assess.Bad)
+	Unknown = Outcome(assess.Unknown)
+)
+
+// Told is the answer for one release, laid out in rows.
+type Told struct {
+	Outcome Outcome
+	// Stops: the kubelet does not start. Unseen: the machine is not known.
+	Stops, Unseen bool
+	Release       string
+	Problems      []string // a clause each
+	Fix           []string // instructions, in order
+	// Sentence is the answer behind its subject: " will start."
+	Sentence string
+	Rows     []page.Row
+
+	undecided bool // it is not known whether the kubelet starts
+}
+
+func told(a *assess.Answer) Told {
+	t := Told{Outcome: Outcome(a.Outcome), Stops: a.Stops, Unseen: a.Gap != nil && a.Gap.Part == gap.Machine,
+		Release: a.Release, Problems: a.Clauses, Fix: a.Fix, Sentence: a.Sentence, undecided: a.Start.Undecided != ""}
+	first := min(len(a.Fix), 1)
+	t.Rows = slices.Concat(labelled("cause", a.Causes...), labelled("cost", a.Costs...), labelled("fix", a.Fix[:first]...),
+		labelled("then", a.Fix[first:]...), labelled("next", a.Next), labelled("note", a.Notes...))
+	return t
+}
+
+func labelled(label string, texts ...string) (rows []page.Row) {
+	for _, text := range texts {
+		if text != "" {
+			rows = append(rows, page.Row{Label: label, Text: text})
+		}
+	}
+	return rows
+}
+
+// AnswerOf returns the view of a result that all forms of output are written from.
+func AnswerOf(r *assess.Result) NodeAnswer {
+	a := NodeAnswer{Node: r.Snapshot, Name: r.Snapshot.Name, result: r}
+	if r.Denied != "" {
+		a.Denied = "sudo ckpt verify" + r.Options.Flags
+		a.Undecided = r.Denied + " cannot be read: permission denied"
+		return a
+	}
+	a.OwnUnknown = r.AnyRelease
+	a.Preflight = Preflight{Report: r.Report, Plan: r.Options.Settings, Now: r.Unchanged, Files: sortedKeys(r.Snapshot.Files)}
+	for i := range r.Answers {
+		a.Answers, a.Told = append(a.Answers, r.Answers[i].Start), append(a.Told, told(&r.Answers[i]))
+	}
+	return a
+}
+
+// warnings returns the messages of the warnings, a few for each code, with pods by name.
+func (a *NodeAnswer) warnings() (texts []string) {
+	if a.result == nil {
+		return nil
+	}
+	alike := map[string]int{}
+	for _, f := range a.result.Warnings {
+		if alike[f.Code]++; alike[f.Code] <= maxAlike {
+			texts = append(texts, a.result.Named(f.Message))
+		}
+	}
+	for _, code := range sortedKeys(alike) {
+		if n := alike[code] - maxAlike; n > 0 {
+			texts = append(texts, fmt.Sprintf("%d more of %s, which -o json lists", n, code))
+		}
+	}
+	return texts
+}
+
+// main is the answer that decides. Without a result, it is the worst of the newest release.
+func (a *NodeAnswer) main() Told {
+	if a.result != nil && a.Denied == "" {
+		return told(a.result.Main)
+	}
+	worst := Told{Outcome: Unknown}
+	for i, t := range a.Told {
+		if i == 0 || Outcome(assess.Worse(assess.Outcome(worst.Outcome), assess.Outcome(t.Outcome))) == t.Outcome {
+			worst = t
+		}
+	}
+	return worst
+}
+
+// outcome is that of the node, and of the input that it came in.
+func (a *NodeAnswer) outcome() assess.Outcome {
+	o := assess.Outcome(a.main().Outcome)
+	if a.result != nil {
+		o = a.result.Outcome
+	}
+	if a.Undecided != "" {
+		return assess.Worse(o, assess.Unknown)
+	}
+	return o
+}
+
+// onlyWarns reports whether the outcome is bad only because warnings count.
+func (a *NodeAnswer) onlyWarns() bool { return a.outcome() == assess.Bad && a.main().Outcome != Bad }

@@ -1,0 +1,78 @@
+package assess
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+)
+
+// Advice is what can be done about one cause, and its price.
+type Advice struct {
+	Code string `json:"code"` // of the finding
+	// Path is that of the finding where several have the code.
+	Path string `json:"path,omitempty"`
+	// Releases are those of the answers that it is for.
+	Releases []string `json:"releases"`
+	// File is the state file it is about; empty: none, it is the configuration.
+	File string `json:"file"`
+	// Do is the smallest safe change, as people are told it.
+	Do string `json:"do"`
+	// Instead are other ways.
+	Instead []string `json:"instead"`
+	// Drain: pods hold something by the file, so deleting it is safe only after
+	// a drain.
+	Drain bool `json:"drain"`
+	// Deleting says what it costs to delete the file.
+	Deleting string `json:"deleting,omitempty"`
+	// Lost is what is forgotten with the file.
+	Lost []preflight.Holder `json:"lost"`
+	// Tool is the command that does it without deleting, if there is one.
+	Tool string `json:"tool,omitempty"`
+}
+
+// advise says what to do about a problem, by the newest release that has it.
+func (r *Result) advise(o *occurrence) Advice {
+	ad := Advice{Code: o.Code, Path: o.OwnPath(), Releases: o.releases(), Instead: []string{}, Lost: []preflight.Holder{}}
+	a := o.answers[len(o.answers)-1]
+	actions := a.Actions // which also solve a problem that follows from another
+	for _, p := range a.Problems {
+		if p.Code == o.Code && p.File == o.File && p.OwnPath() == ad.Path {
+			if actions = p.Actions; p.note != "" {
+				ad.Instead = []string{p.note}
+			}
+		}
+	}
+	if o.Warning {
+		ad.Do = o.Finding.Hint
+	} else {
+		ad.Do = strings.Join(instructions(actions), "; then ")
+		if i := slices.IndexFunc(actions, func(a Action) bool { return a.Kind == RunFix && !a.Instead }); i >= 0 {
+			ad.Tool = actions[i].Command
+		}
+	}
+	if kubelet.KindOfName(o.File) != "" {
+		r.priceOfDeleting(&ad, o)
+	}
+	return ad
+}
+
+// priceOfDeleting adds what it costs to delete the state file that a problem is about.
+func (r *Result) priceOfDeleting(ad *Advice, o *occurrence) {
+	held, readable := r.Snapshot.Holders(o.File)
+	if len(held) == 0 && readable { // the file is missing, or lacks these pods
+		held = o.Pods
+	}
+	ad.File, ad.Lost, ad.Drain = o.File, append(ad.Lost, held...), len(held) > 0 || !readable
+	switch {
+	case len(held) == 0 && !readable:
+		ad.Deleting = "what pods hold by this file cannot be read from it, so take it that they hold something"
+	case len(held) == 0:
+		ad.Deleting = "nothing is lost: no pod holds anything by this file"
+	case !readable:
+		ad.Deleting = preflight.LossOf(len(held), o.File) + "; the file is broken, so there may be more"
+	default:
+		ad.Deleting = preflight.LossOf(len(held), o.File)
+	}
+}

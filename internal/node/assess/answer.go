@@ -1,0 +1,152 @@
+package assess
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+)
+
+// Subject is the kubelet of one release on its node.
+type Subject struct {
+	Options
+	Node   *node.Snapshot
+	Answer preflight.Answer // its simulated start
+	// Plan is what ckpt fix would do. If it is nil and there is a problem, Find makes it.
+	Plan *remedy.Plan
+	Find func(preflight.Question) *remedy.Plan
+	// Planned is set if another release or configuration is asked about than the node has.
+	Planned bool
+}
+
+// Answer is the assessment for one release.
+type Answer struct {
+	Release string
+	Start   preflight.Answer
+	Outcome Outcome
+	Stops   bool // the kubelet does not start
+	// Problems make the outcome bad. Some show only once others are solved.
+	Problems []Problem
+	// Actions solve them, in this order.
+	Actions []Action
+	// Gap is the missing evidence that makes the outcome unknown, or that may hide more problems.
+	Gap *gap.Gap
+	Wording
+
+	subject *Subject
+	found   []preflight.Problem // all that the checks found, warnings and consequences included
+}
+
+// Problem is a cause of a bad outcome, with its way out.
+type Problem struct {
+	preflight.Problem
+	Actions []Action
+
+	what  string // a clause for the first line
+	cause string // only if it says more than what
+	// general is set for a cause that is true of many nodes, and said only if there is one problem.
+	general bool
+	cost    []string // what the actions take from running pods
+	// gates are the feature gates that what is about, and state is what it says of them.
+	gates []string
+	state string
+	note  string
+}
+
+// checks find the problems and warnings of a simulated start. A new problem also needs a case
+// in describe; a warning needs only its finding.
+var checks = []func(*Subject) []preflight.Problem{
+	func(s *Subject) []preflight.Problem { return preflight.Problems(s.Node.Question, s.Answer) },
+}
+
+// check returns what the checks find of the files that are asked about.
+func (s *Subject) check() (found []preflight.Problem) {
+	for _, check := range checks {
+		found = append(found, check(s)...)
+	}
+	return slices.DeleteFunc(found, func(p preflight.Problem) bool { return s.File != "" && p.File != s.File })
+}
+
+// decisive returns the problems that an answer names.
+func decisive(found []preflight.Problem) []preflight.Problem {
+	return slices.DeleteFunc(slices.Clone(found), func(p preflight.Problem) bool { return p.Warning || p.Consequence })
+}
+
+// question is the node's, for this release alone.
+func (s *Subject) question() preflight.Question {
+	q := s.Node.Question
+	q.Releases = []string{s.Answer.Release}
+	return q
+}
+
+// Assess answers for the subject.
+func (s *Subject) Assess() Answer {
+	a := Answer{Release: s.Answer.Release, Start: s.Answer, Gap: s.missing(), subject: s, found: s.check()}
+	if own := s.Node.Kubelet.Minor(); own != "" && len(s.Node.Releases) == 0 { // another release may have stood in
+		a.Release, a.Start.Release = own, own
+	}
+	switch problems := decisive(a.found); {
+	case len(problems) > 0:
+		if s.Plan == nil && s.Find != nil {
+			s.Plan = s.Find(s.question())
+		}
+		a.Outcome = Bad
+		a.Problems, a.Actions = s.solve(problems)
+		a.Stops = slices.ContainsFunc(a.Problems, func(p Problem) bool { return p.Stops })
+	case a.Gap != nil:
+		a.Outcome = Unknown
+	}
+	a.Wording = s.wording(&a)
+	return a
+}
+
+// missing returns the evidence without which there is no all-clear, or nil.
+func (s *Subject) missing() *gap.Gap {
+	n := s.Node
+	// Only these two files depend on the machine and on what containers have.
+	pinning := s.File == "" || s.File == preflight.CPUManagerState || s.File == preflight.MemoryManagerState
+	switch g := s.Answer.Gap; {
+	case g != nil && (pinning || g.Part != gap.Machine && g.Part != gap.Memory && g.Part != gap.Cores):
+		return g
+	case g == nil && s.Answer.Undecided != "":
+		return &gap.Gap{Part: gap.Model, Err: errors.New(s.Answer.Undecided)}
+	case s.File != "" && !s.Answer.Checked(s.File):
+		return &gap.Gap{Part: gap.Model, Err: errors.New("its configuration has to be corrected first"), Next: "sudo ckpt verify" + s.Flags}
+	case n.SOS && len(n.Files) == 0:
+		return &gap.Gap{Part: gap.StateFile, Err: errors.New("this sos report has no state files"), Next: onNode + "sudo ckpt verify"}
+	case !pinning || !s.exclusive() || n.Running.Idle():
+		return nil
+	case len(n.Files) == 0 && n.HadPods && !n.Running.Known():
+		return &gap.Gap{Part: gap.Pods, Err: errors.New("all state files are missing, but pods have run here"),
+			Next: "put the files back, if there is a copy; else " + s.withoutCopy()}
+	}
+	return n.Gaps.Find(gap.Pods)
+}
+
+// exclusive reports whether this kubelet gives pods CPUs or memory of their own.
+func (s *Subject) exclusive() bool {
+	c := s.Node.Config.In(s.Answer.Release)
+	return c.CPUManagerPolicy == "static" || c.MemoryManagerPolicy == "Static"
+}
+
+// held reports whether any file assigns anything to a pod.
+func (s *Subject) held() bool {
+	for name := range s.Node.Files {
+		if kubelet.KindOfName(name) == kubelet.Allocated {
+			continue // what was asked for, not what is held
+		}
+		if pods, _ := s.Node.Holders(name); len(pods) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// AdvisesFix reports whether ckpt fix is among the actions, if only as an alternative.
+func (a *Answer) AdvisesFix() bool {
+	return slices.ContainsFunc(a.Actions, func(do Action) bool { return do.Kind == RunFix })
+}

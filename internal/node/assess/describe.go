@@ -1,0 +1,140 @@
+package assess
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/words"
+)
+
+// describe words a problem as an operator would, and finds its way out.
+func (s *Subject) describe(p preflight.Problem) Problem {
+	var t Problem
+	switch p.Code {
+	case finding.ConfigRefused.Code, finding.ConfigUnfit.Code, finding.NoConfigKind.Code, finding.NoCPUs.Code, finding.ReservedSum.Code:
+		t = s.configuration(p)
+	case finding.FileRefused.Code, finding.DevicesIgnored.Code, finding.StateIgnored.Code:
+		t = s.file(p)
+	case finding.PolicyChanged.Code:
+		t = s.policy(p)
+	case finding.CPUsChanged.Code, finding.Interrupted.Code:
+		t = s.cpus(p)
+	case finding.ReservedCPUs.Code:
+		t = s.reservedCPUs(p)
+	case finding.MemoryChanged.Code, finding.ReservedMemory.Code, finding.SumsDiffer.Code:
+		t = s.memory(p)
+	case finding.SharedEmpty.Code:
+		t = Problem{what: p.File + " contradicts itself", cause: "no CPU is left in the shared pool"}
+	case finding.Overlap.Code:
+		t = Problem{what: p.File + " contradicts itself", cause: "CPUs of " + s.pods(p.Pods) + " are in the shared pool as well"}
+	case finding.FileMissing.Code, finding.EntryMissing.Code:
+		t = s.unlisted(p)
+	case finding.PodLevelIgnored.Code:
+		t = Problem{what: "ignores the pod-level resources of " + s.pods(p.Pods), cause: "an older kubelet did not record these resources; such a pod may get other CPUs, or be stopped",
+			Actions: []Action{s.set(p.Field, "false")}}
+	case finding.PodLevelMoved.Code:
+		t = Problem{what: "will move " + s.pods(p.Pods) + " to other CPUs", cause: "it assigns pod-level CPUs again at each start, a bug that 1.38 fixes", Actions: s.leave(p.Pods)}
+	case finding.InitMemory.Code:
+		t = Problem{what: "may stop " + s.pods(p.Pods), cause: "it reserves memory for completed init containers again, and too little is free"}
+	case finding.CPUHeldTwice.Code, finding.DeviceHeldTwice.Code:
+		what := "CPUs"
+		if p.File != preflight.CPUManagerState {
+			what = "devices"
+		}
+		t = Problem{what: s.pods(p.Pods) + " share " + what + " that each should have alone", cause: p.File + " assigns them twice", Actions: s.leave(p.Pods)}
+	default:
+		t = Problem{what: p.File + " contradicts itself", cause: p.Text}
+	}
+	if t.Actions == nil {
+		s.remedy(&t, p)
+	}
+	t.Problem = p
+	return t
+}
+
+// remedy is the way out of a problem that the configuration is not to blame for.
+func (s *Subject) remedy(t *Problem, p preflight.Problem) {
+	c := s.change(p)
+	switch g := s.incomplete(); {
+	case g != nil && g.Part != gap.Model && (c == nil || !c.OnlyRestores()):
+		// How the file can be repaired, and at what cost, is known once the gap is closed.
+		if t.Actions = []Action{s.runFix(p)}; s.Node.Live && !s.remote() {
+			t.Actions = slices.Insert(t.Actions, 0, Action{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, "correct this first: "+g.Err.Error())})
+		}
+	case c != nil && !c.Lossy():
+		t.Actions = []Action{s.runFix(p)}
+	case len(p.Pods) > 0 && s.drains() && (c == nil || !c.Rebuilds()):
+		t.Actions = []Action{s.drain()}
+		if p.Cause != preflight.CPUsIgnored && p.Code != finding.ReservedCPUs.Code { // these are settled without pods
+			t.Actions = append(t.Actions, s.runFix(p))
+		}
+	case c != nil:
+		t.Actions = []Action{s.runFix(p).allowingLoss()}
+		t.cost = s.cost(c)
+	case s.correcting():
+		t.Actions = []Action{s.runFix(p)} // what it will cost is known once the configuration is right
+	default:
+		if t.Actions = []Action{{Kind: DeleteFile, File: p.File, Text: "stop the kubelet, delete " + p.File + " and start the kubelet"}}; s.drains() {
+			t.Actions = append(t.Actions, s.drain())
+		} else if preflight.Loss(p.File) != "" {
+			t.cost = s.cost(&remedy.Change{File: p.File, Loses: p.Pods})
+		}
+	}
+}
+
+// change is what ckpt fix does about a problem; nil: it has no remedy.
+func (s *Subject) change(p preflight.Problem) *remedy.Change {
+	if s.Plan == nil {
+		return nil
+	}
+	left := decisive(s.withFiles(s.Plan.Question.Files, s.Plan.After).check())
+	if slices.ContainsFunc(left, func(l preflight.Problem) bool { return l.Code == p.Code && l.File == p.File }) {
+		return nil
+	}
+	return s.Plan.Change(p.File)
+}
+
+// correcting reports whether the configuration has to be corrected first.
+func (s *Subject) correcting() bool {
+	return slices.ContainsFunc(s.Answer.Steps, func(st preflight.Step) bool {
+		return st.Error != "" && !preflight.ReadsFile(st.Stage)
+	})
+}
+
+// holderKinds name the pods that have entries in a kind of file.
+var holderKinds = map[kubelet.Kind]string{
+	kubelet.CPU:       "pods with exclusive CPUs",
+	kubelet.Memory:    "pods with guaranteed memory",
+	kubelet.Device:    "running pods",
+	kubelet.DRA:       "pods with resource claims",
+	kubelet.Allocated: "resized pods",
+}
+
+// losing says what pods lose by a file; none: those who do are not known.
+func (s *Subject) losing(file string, pods []preflight.Holder) string {
+	return cmp.Or(s.pods(pods), holderKinds[kubelet.KindOfName(file)]) + " " + preflight.Loss(file)
+}
+
+// cost says what a change takes from running pods, and why where that is not plain.
+func (s *Subject) cost(c *remedy.Change) (costs []string) {
+	if c.Unread || len(c.Loses) == 0 {
+		return []string{s.losing(c.File, nil)}
+	}
+	because := map[string][]preflight.Holder{}
+	for _, h := range c.Loses {
+		because[h.Why] = append(because[h.Why], h)
+	}
+	for _, why := range sortedKeys(because) {
+		text := words.And(s.names(because[why])...) + " " + preflight.Loss(c.File)
+		if why != "" {
+			text += ": " + why
+		}
+		costs = append(costs, text)
+	}
+	return costs
+}

@@ -1,0 +1,209 @@
+package assess
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/termtext"
+	"github.com/kubeckpt/ckpt/internal/words"
+)
+
+// unlisted words what becomes of pods that a file does not list.
+func (s *Subject) unlisted(p preflight.Problem) Problem {
+	if p.Cause == preflight.Accepted {
+		return Problem{what: s.losing(p.File, p.Pods), cause: "this was accepted with ckpt fix --allow-loss", Actions: []Action{}, note: "once the kubelet runs, restart these pods"}
+	}
+	t := Problem{what: "may move pods to other CPUs"}
+	have := "exclusive CPUs"
+	switch p.File {
+	case preflight.MemoryManagerState:
+		t.what, have = "may hand out memory that is in use", "guaranteed memory"
+	case preflight.DRAManagerState:
+		t.what, have = "may give devices of pods to others", "resource claims"
+	}
+	if s.Node.Kubelet.Running && p.Code == finding.FileMissing.Code && p.File != preflight.DRAManagerState {
+		t.note = "nothing is lost yet: the running kubelet writes the file again when a pod with " + have + " starts"
+	}
+	have = s.has(p.Pods, have)
+	if c := s.change(p); c != nil && (!c.Lossy() || c.Rebuilds()) { // the containers tell
+		if t.cause = have + " that " + p.File + " does not list"; p.Code == finding.FileMissing.Code {
+			t.cause = p.File + " is missing"
+		}
+		return t
+	}
+	if p.Code == finding.EntryMissing.Code {
+		t.cause, t.Actions = have+" that "+p.File+" does not list", s.leave(p.Pods)
+		return t
+	}
+	t.cause = p.File + " is missing, and " + have
+	if backup := s.backup(p); backup != "" {
+		at := func(name string) string { return termtext.ShellWord(s.Node.HostDir + "/" + name) }
+		t.Actions = []Action{{Kind: RestoreFile, File: p.File, Text: "sudo cp -p " + at(backup) + " " + at(p.File)}, s.runFix(p)}
+		return t
+	}
+	t.Actions = []Action{{Kind: RestoreFile, File: p.File, Text: "put " + p.File + " back, if there is a copy"}}
+	if t.note != "" {
+		t.note += "; "
+	}
+	t.note += "without a copy, " + s.withoutCopy()
+	return t
+}
+
+// withoutCopy is what to do about pods if a file that is missing stays so. Only a kubelet
+// that runs can drain its node.
+func (s *Subject) withoutCopy() string {
+	if s.Node.Kubelet.Running {
+		return "drain the node before the kubelet is restarted"
+	}
+	return "start the kubelet, and then restart these pods"
+}
+
+// file words a file that is not as a kubelet wrote it, or that this kubelet does not
+// read whole.
+func (s *Subject) file(p preflight.Problem) Problem {
+	t := Problem{}
+	switch p.Cause {
+	case preflight.FileForeign:
+		t.what = s.foreign(p.File)
+		if p.Code != finding.FileRefused.Code {
+			t.what = "ignores " + p.Ignored + " in " + p.File
+			const gate = kubelet.GatePodLevelResourceManagers
+			if s.hasPodEntries(p.File) && s.turnedOff(gate) {
+				t.cause = "feature gate " + gate + " was turned off"
+				t.Actions = []Action{s.set("featureGates."+gate, "true")}
+			}
+		}
+	case preflight.FileDirectory:
+		t.what = p.File + " is a directory"
+		t.Actions = []Action{{Kind: Manual, Text: "stop the kubelet, move the directory away and start the kubelet"}}
+		if preflight.Loss(p.File) != "" {
+			t.cost = s.cost(&remedy.Change{File: p.File})
+		}
+	default:
+		t.what = p.File + " is " + string(p.Cause)
+		t.cause = s.damage(p)
+	}
+	switch {
+	case p.Code != finding.DevicesIgnored.Code:
+	case p.Cause == preflight.FileDirectory:
+		t.what, t.cause = "will reject pods that ask for devices", t.what
+	default:
+		t.what, t.cause = "may give devices that are in use to other pods", t.what
+	}
+	if c := s.change(p); !p.Stops && t.Actions == nil && (c == nil || c.Lossy()) {
+		t.Actions = s.leave(p.Pods)
+	}
+	return t
+}
+
+// hasPodEntries reports whether a file assigns anything to pods as a whole.
+func (s *Subject) hasPodEntries(file string) bool {
+	switch st := s.Node.Content(file).(type) {
+	case *kubelet.CPUState:
+		return len(st.PodEntries) > 0
+	case *kubelet.MemoryState:
+		return len(st.PodEntries) > 0
+	}
+	return false
+}
+
+// foreign says why a whole file is refused.
+func (s *Subject) foreign(file string) string {
+	blob := s.Node.Files[file]
+	if kind := kubelet.Judge(blob, kubelet.Options{}).Kind; kind != "" && kind != kubelet.KindOfName(file) {
+		return file + " holds " + kindNames[kind]
+	}
+	findings := kubelet.Judge(blob, kubelet.Options{FileName: file}).Findings
+	if slices.ContainsFunc(findings, func(f kubelet.Finding) bool { return f.Code == finding.LegacyMismatch.Code }) {
+		return "the part of " + file + " for older kubelets is damaged"
+	}
+	return file + " is from another release"
+}
+
+// backup is the newest one of a missing file that lists all its pods; "": there is none.
+func (s *Subject) backup(p preflight.Problem) (newest string) {
+	for name, blob := range s.Node.Backups {
+		old := preflight.Question{Files: preflight.Files{p.File: blob}}
+		held, _ := old.Holders(p.File)
+		lacks := func(pod preflight.Holder) bool {
+			return !slices.ContainsFunc(held, func(h preflight.Holder) bool { return h.Pod == pod.Pod })
+		}
+		if (!s.Copied || s.Several) && strings.HasPrefix(name, p.File+".") && !slices.ContainsFunc(p.Pods, lacks) {
+			newest = max(newest, name)
+		}
+	}
+	return newest
+}
+
+// damage says what happened to a file, if that is known.
+func (s *Subject) damage(p preflight.Problem) string {
+	unknown := ""
+	if p.Cause == preflight.FileCorrupt {
+		unknown = "unknown: no single change explains the checksum"
+	}
+	if s.Plan == nil || s.Plan.Change(p.File) == nil {
+		return unknown
+	}
+	for _, step := range s.Plan.Change(p.File).Steps {
+		switch {
+		case step.Does != remedy.Restore:
+		case step.Undone.Kind == kubelet.KindTrailing:
+			return "the end of an older file is still there, as after a power loss"
+		case len(step.Changes) == 1:
+			return s.became(kubelet.KindOfName(p.File), step.Changes[0])
+		default:
+			return step.Undone.Text
+		}
+	}
+	return unknown
+}
+
+// became words a value that was changed in a file. Change undoes it.
+func (s *Subject) became(kind kubelet.Kind, c kubelet.Change) string {
+	keys := strings.FieldsFunc(c.Path, func(r rune) bool { return strings.ContainsRune(`."[]`, r) })
+	what := ""
+	if kind == kubelet.CPU {
+		what = "CPUs "
+	}
+	// entries["uid"]["app"], and of allocated resources
+	// entries["uid"].ContainerResources["app"].limits["memory"].
+	keys = slices.DeleteFunc(keys, func(k string) bool { return k == "ContainerResources" })
+	if len(keys) >= 5 {
+		what = keys[4] + " " + strings.TrimSuffix(keys[3], "s") + " "
+	}
+	change := fmt.Sprintf("%s%s became %s", what, c.New, c.Old)
+	if len(keys) < 3 {
+		return words.And(keys...) + ": " + change
+	}
+	return fmt.Sprintf("%s, container %s: %s", s.pods([]preflight.Holder{{Pod: keys[1]}}), keys[2], change)
+}
+
+// policy words a file that was written under another policy.
+func (s *Subject) policy(p preflight.Problem) Problem {
+	what := "exclusive CPUs"
+	if p.File == preflight.MemoryManagerState {
+		what = "guaranteed memory"
+	}
+	if !slices.Contains(choices[p.Field], p.Was) {
+		if p.Was == "" {
+			return Problem{what: p.File + " names no policy"}
+		}
+		return Problem{what: fmt.Sprintf("%s is for policy %q", p.File, p.Was)}
+	}
+	if len(s.Settings) > 0 {
+		return Problem{what: fmt.Sprintf("%s is for policy %s", p.File, p.Was), cause: s.has(p.Pods, what)}
+	}
+	t := Problem{what: fmt.Sprintf("%s changed from %s to %s", p.Field, p.Was, p.Is)}
+	if c := s.change(p); len(p.Pods) > 0 && c == nil || c != nil && c.Lossy() {
+		t.Actions = []Action{s.set(p.Field, p.Was)}
+		if t.note = "to change the policy, drain the node first"; len(p.Pods) > 0 {
+			t.note += ": " + s.has(p.Pods, what)
+		}
+	}
+	return t
+}

@@ -1,0 +1,143 @@
+package assess
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+)
+
+// Report lists the problems of all answers for programs.
+type Report struct {
+	Findings []kubelet.Finding `json:"findings"`
+	Advice   []Advice          `json:"advice"`
+}
+
+// occurrence is a problem and the answers that have it.
+type occurrence struct {
+	preflight.Problem
+	answers []*Answer
+}
+
+func (o *occurrence) releases() (names []string) {
+	for _, a := range o.answers {
+		names = append(names, a.Release)
+	}
+	return names
+}
+
+// occurrences merges the problems of all answers.
+func (r *Result) occurrences() (all []*occurrence) {
+	byKey := map[[3]string][]*occurrence{}
+	for i := range r.Answers {
+		a, seen := &r.Answers[i], map[[3]string]int{}
+		for _, p := range a.found {
+			key := [3]string{p.Code, p.File, p.OwnPath()}
+			if seen[key]++; seen[key] > len(byKey[key]) {
+				all = append(all, &occurrence{Problem: p})
+				byKey[key] = append(byKey[key], all[len(all)-1])
+			}
+			o := byKey[key][seen[key]-1]
+			o.answers = append(o.answers, a)
+		}
+	}
+	return all
+}
+
+// report fills in findings, advice, warnings and notes. A problem that stops only some of the
+// releases that the node may have is a warning.
+func (r *Result) report(q preflight.Question, starts []preflight.Answer) {
+	r.Report = Report{Findings: []kubelet.Finding{}, Advice: []Advice{}}
+	stops := kubelet.SeverityError
+	if r.AnyRelease && !r.Main.Stops {
+		stops = kubelet.SeverityWarning
+	}
+	for _, o := range r.occurrences() {
+		advice, f := r.advise(o), o.Finding
+		r.Advice = append(r.Advice, advice)
+		if f.Code == "" {
+			continue // the file's own findings have it
+		}
+		if o.Stops {
+			f.Severity = stops
+		}
+		if len(o.answers) < len(r.Answers) {
+			f.Message = "kubelet " + ranges(o.releases()) + ": " + f.Message
+		}
+		if advice.Do != "" {
+			f.Hint = advice.Do
+		}
+		// With a single release, the problem itself makes the outcome bad.
+		r.add(f, o.Warning || r.Options.Strict && r.Outcome != Bad)
+	}
+	for _, f := range preflight.FileWarnings(q, starts, r.Options.File) {
+		r.add(f, !slices.ContainsFunc(r.Main.Problems, func(p Problem) bool { return p.Code == f.Code }))
+	}
+	if len(starts) == 1 && q.FilesOnly() == nil {
+		r.Findings = append(r.Findings, q.Announced(starts[0].Release)...)
+	}
+	r.reportUncertainty(stops)
+	r.reportSnapshot()
+}
+
+// add adds a finding. Unmentioned says that no answer names it.
+func (r *Result) add(f kubelet.Finding, unmentioned bool) {
+	r.Findings = append(r.Findings, f)
+	if unmentioned && f.Severity == kubelet.SeverityWarning {
+		r.Warnings = append(r.Warnings, f)
+	}
+}
+
+// reportUncertainty adds findings for starts that are unknown or depend on chance.
+func (r *Result) reportUncertainty(stops kubelet.Severity) {
+	var random []string
+	unknown, hints := map[string][]string{}, map[string]string{} // by reason
+	for _, a := range r.Answers {
+		if a.Start.Random {
+			random = append(random, a.Release)
+		}
+		if a.Gap != nil && !a.Stops {
+			why := a.Gap.Err.Error()
+			unknown[why], hints[why] = append(unknown[why], a.Release), a.Next
+		}
+	}
+	for _, why := range sortedKeys(unknown) {
+		r.add(finding.Undecided.Hinting(hints[why]).At("", ranges(unknown[why]), why), false)
+	}
+	if random != nil {
+		r.add(finding.ByChance.As(stops).At("", ranges(random)), false)
+	}
+}
+
+// reportSnapshot adds what is true of the node whichever kubelet starts.
+func (r *Result) reportSnapshot() {
+	snap := r.Snapshot
+	if snap.NoDir {
+		r.add(finding.NoDirectory.At(snap.Dir, snap.Dir), true)
+	}
+	for _, f := range PlainEnv(snap, r.Options.Copied) {
+		if r.add(f, true); f.Severity == kubelet.SeverityInfo {
+			r.Notes = append(r.Notes, f.Message)
+		}
+	}
+	if r.Uncollected() {
+		r.Notes = append(r.Notes, UncollectedNote)
+	}
+	if g := snap.Gaps.Find(gap.Release); g != nil && r.AnyRelease {
+		r.Notes = append(r.Notes, g.Err.Error()+": --kubelet names its release")
+	}
+}
+
+// Uncollected reports whether the node is an sos report that lacks some state files.
+func (r *Result) Uncollected() bool {
+	_, found := r.Snapshot.Files[preflight.DeviceCheckpoint]
+	return r.Snapshot.SOS && !found
+}
+
+// UncollectedNote says so.
+const UncollectedNote = "the files for devices and pod resources were not checked: sos does not collect them"
+
+func ranges(releases []string) string { return strings.Join(preflight.Ranges(releases), ", ") }

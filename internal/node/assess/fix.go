@@ -1,0 +1,117 @@
+package assess
+
+import (
+	"context"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+)
+
+// FixOptions say how far ckpt fix may go.
+type FixOptions struct {
+	Flags     string // see Options
+	AllowLoss bool
+	// Boot limits the changes to those without which the kubelet does not start.
+	Boot bool
+}
+
+// Fix is what ckpt fix would do on a node.
+type Fix struct {
+	// Before is the result of [Node], and After the one with the changes of Plan.
+	Before, After *Result
+	Plan          *remedy.Plan
+	// Planned is set if the changes are for another release than the node has.
+	Planned bool
+	// Refused is set if the changes must not be written without AllowLoss: pods would lose
+	// something, or the answer names another way out.
+	Refused bool
+}
+
+// PlanFix plans the changes to a node's state files. If evidence is missing, they only undo
+// damage that the files themselves prove.
+func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, error) {
+	before, err := Node(ctx, snap, Options{Flags: o.Flags})
+	if err != nil {
+		return nil, err
+	}
+	s := before.mainSubject()
+	find := remedy.Find
+	if before.AnyRelease || s.incomplete() != nil {
+		find = remedy.FindRestores
+	}
+	plan, err := find(ctx, s.question())
+	if err == nil && !o.AllowLoss {
+		// Without pods, a kubelet that starts is all there is to ask for.
+		err = plan.Spare(o.Boot || snap.Running.Idle() || before.Outcome != Bad)
+	}
+	if err != nil {
+		return nil, err
+	}
+	f, err := Review(before, &plan)
+	if err == nil {
+		f.Refused = len(plan.Changes) > 0 && !o.AllowLoss && (plan.Lossy() || !before.Main.AdvisesFix() || f.RestartHarms())
+	}
+	return f, err
+}
+
+// Review assesses a node as it will be with the changes of a plan.
+func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
+	s := before.mainSubject()
+	f := &Fix{Before: before, After: before, Plan: plan, Planned: s.Planned && s.Node.Kubelet.Version != ""}
+	if len(plan.Changes) == 0 {
+		return f, nil
+	}
+	var err error
+	if f.After, err = evaluate(s.withFiles(plan.Question.Files, plan.After).Node, before.Options, s.Find); err != nil {
+		return nil, err
+	}
+	if a := f.After.Main; plan.Lossy() && !a.Stops && a.Start.Starts { // the plan names the loss, and it was accepted
+		*a = Answer{Release: a.Release, Start: a.Start, Wording: Wording{Sentence: " will start."}, subject: a.subject}
+		f.After.Outcome, f.After.Warnings = Good, nil
+	}
+	return f, nil
+}
+
+// mainSubject is that of the main answer, or else of the newest release.
+func (r *Result) mainSubject() *Subject {
+	if r.Main.subject != nil {
+		return r.Main.subject
+	}
+	return r.Answers[len(r.Answers)-1].subject
+}
+
+// incomplete returns the gap because of which no file may be adapted to this node, or nil.
+func (s *Subject) incomplete() *gap.Gap {
+	if s.Answer.Gap != nil {
+		return s.Answer.Gap
+	}
+	return s.Node.Gaps.Find(gap.StateFile)
+}
+
+// RestartHarms reports whether a kubelet runs that would not come back with the new files, or
+// would take something from pods. As long as it runs, nothing is lost.
+func (f *Fix) RestartHarms() bool {
+	return f.Before.Snapshot.Kubelet.Running && !f.Planned && f.After.Outcome == Bad
+}
+
+// Undecided returns why nothing can be planned, or nil.
+func (f *Fix) Undecided() *gap.Gap {
+	if f.Before.Outcome != Unknown || f.Before.Main.Start.Undecided == "" {
+		return nil
+	}
+	return f.Before.Main.Gap
+}
+
+// Costs says what a change takes from running pods.
+func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainSubject().cost(c) }
+
+// Named replaces the UIDs of pods in a text with their names.
+func (r *Result) Named(text string) string {
+	var pairs []string
+	for uid, pod := range r.Snapshot.Pods {
+		pairs = append(pairs, uid, pod.String())
+	}
+	return strings.NewReplacer(pairs...).Replace(text)
+}

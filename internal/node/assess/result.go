@@ -1,0 +1,182 @@
+// Package assess answers the question about a node: will its kubelet start, and do running
+// pods keep what they hold?
+//
+// [Node] turns a snapshot into a [Result], and [PlanFix] adds what ckpt fix may write. Text,
+// JSON, metrics and the exit code are views of these values. The package does no I/O, and no
+// decision in it reads a sentence.
+//
+// Missing evidence makes a result unknown, never good or bad. A problem that is certain without
+// that evidence is reported all the same.
+package assess
+
+import (
+	"context"
+	"path"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+)
+
+// Outcome is the answer to the question. Its values are the command's exit codes.
+type Outcome int
+
+// The outcomes.
+const (
+	Good    Outcome = 0
+	Bad     Outcome = 1
+	Unknown Outcome = 3
+)
+
+func (o Outcome) String() string {
+	return map[Outcome]string{Good: "good", Bad: "bad", Unknown: "unknown"}[o]
+}
+
+// Worse returns the outcome that decides: bad before unknown before good.
+func Worse(a, b Outcome) Outcome {
+	if a == Good || b == Bad {
+		return b
+	}
+	return a
+}
+
+// Options narrow the question, and say how instructions reach the node.
+type Options struct {
+	// Settings are the changes in the snapshot's configuration that are only being asked about.
+	Settings []string
+	// File is the base name of the only state file that is asked about; "": all are.
+	File string
+	// Strict makes a result with a warning bad.
+	Strict bool
+	// Brief leaves out the report and the notes, which a table of many nodes does not show.
+	Brief bool
+	// Copied is set if ckpt fix has to be run elsewhere, and Several if the node is one of many,
+	// so that this goes without saying.
+	Copied, Several bool
+	// Flags make another command find this node, with a space before each.
+	Flags string
+}
+
+// Result is the assessment of a node.
+type Result struct {
+	Snapshot *node.Snapshot
+	Options  Options
+	Outcome  Outcome
+	// Answers has one for each release that was simulated, the oldest first.
+	Answers []Answer
+	// Releases are those that were simulated, unless all were.
+	Releases []string
+	// AnyRelease is set if the node's release is unknown, so that all were simulated.
+	AnyRelease bool
+	// Main is the answer that decides. If that depends on a release that is unknown, it is none
+	// of Answers, and its Release is empty.
+	Main *Answer
+	// Denied is the file for which root is needed, if nothing can be said without it.
+	Denied string
+
+	Report
+	// Warnings are the findings of that severity which no answer mentions.
+	Warnings []kubelet.Finding
+	// Notes hold whichever kubelet starts.
+	Notes []string
+	// Unchanged are the starts without Options.Settings.
+	Unchanged []preflight.Answer
+}
+
+// Node assesses a snapshot. The context only limits the search for what damaged a file.
+func Node(ctx context.Context, snap *node.Snapshot, o Options) (*Result, error) {
+	return evaluate(snap, o, func(q preflight.Question) *remedy.Plan {
+		plan, err := remedy.Find(ctx, q)
+		if err != nil { // the simulated start fails likewise, and reports it
+			return nil
+		}
+		return &plan
+	})
+}
+
+func evaluate(snap *node.Snapshot, o Options, find func(preflight.Question) *remedy.Plan) (*Result, error) {
+	q := snap.Question
+	q.Releases = releases(snap)
+	starts, err := preflight.Start(q)
+	if err != nil {
+		return nil, err
+	}
+	r := &Result{Snapshot: snap, Options: o, Releases: q.Releases, AnyRelease: len(q.Releases) == 0}
+	for _, start := range starts {
+		s := &Subject{Node: snap, Answer: start, Find: find, Options: o, Planned: len(o.Settings) > 0 || otherRelease(snap, start.Release)}
+		r.Answers = append(r.Answers, s.Assess())
+	}
+	r.decide()
+	if len(o.Settings) > 0 {
+		now := q
+		now.Config = snap.Configured
+		if r.Unchanged, err = preflight.Start(now); err != nil {
+			return nil, err
+		}
+	}
+	if o.Strict || !o.Brief {
+		r.report(q, starts)
+	}
+	if o.Strict && len(r.Warnings) > 0 && r.Denied == "" {
+		r.Outcome = Bad
+	}
+	return r, nil
+}
+
+// releases are those to simulate; none: all that are known.
+func releases(snap *node.Snapshot) []string {
+	known := preflight.Releases()
+	switch own := snap.Kubelet.Minor(); {
+	case len(snap.Releases) > 0 || own == "":
+		return snap.Releases
+	case slices.Contains(known, own):
+		return []string{own}
+	// The nearest release stands in for one that cannot be simulated, to read the files.
+	case kubelet.Span{From: known[0]}.Has(own):
+		return known[len(known)-1:]
+	}
+	return known[:1]
+}
+
+// otherRelease reports whether the question is about an upgrade or a rollback.
+func otherRelease(snap *node.Snapshot, release string) bool {
+	own := snap.Kubelet.Minor()
+	return len(snap.Releases) > 0 && (own != "" || snap.Kubelet.Running) && release != own
+}
+
+// decide chooses the main answer: the worst, and of equals that of the node's own release or
+// else the newest. Of an unknown release, only what holds for every release is an answer.
+func (r *Result) decide() {
+	alike := true
+	for i := range r.Answers {
+		a := &r.Answers[i]
+		alike = alike && a.Outcome == r.Answers[0].Outcome
+		if r.Main == nil || Worse(r.Main.Outcome, a.Outcome) != r.Main.Outcome ||
+			a.Outcome == r.Main.Outcome && r.Main.Release != r.Snapshot.Kubelet.Release {
+			r.Main = a
+		}
+	}
+	if r.AnyRelease && !alike {
+		r.Main = dependsOnRelease()
+		for i, a := range r.Answers {
+			if slices.ContainsFunc(a.Problems, func(p Problem) bool { return p.File != "" && r.Snapshot.Broken(p.File) }) {
+				r.Main = &r.Answers[i]
+			}
+		}
+	}
+	r.Outcome = r.Main.Outcome
+	if g := r.Snapshot.Gaps.Denied(); g != nil && r.Outcome == Unknown {
+		r.Denied = g.Path
+	}
+}
+
+// Covers reports whether the snapshot has the state file at a path on the node, and enough
+// else to say more about it than the file does alone.
+func Covers(snap *node.Snapshot, file string) bool {
+	_, found := snap.Files[path.Base(file)]
+	used := slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool { return f.Path(snap.RootDir) == file })
+	return found && used && !(snap.Gaps.Has(gap.Config) && snap.Gaps.Has(gap.Release))
+}

@@ -1,0 +1,146 @@
+package assess
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+)
+
+// solve describes the problems and those that they hide, and orders the actions. Actions on the
+// configuration and the CPUs come first, so what ckpt fix does, and what that costs, is
+// simulated on the node as it will be after them.
+func (s *Subject) solve(visible []preflight.Problem) (all []Problem, actions []Action) {
+	stops := slices.ContainsFunc(visible, func(p preflight.Problem) bool { return p.Stops })
+	var found []preflight.Problem
+	add := func(p preflight.Problem, described Problem) {
+		found, all, actions = append(found, p), append(all, described), append(actions, described.Actions...)
+	}
+	addHidden := func(at *Subject, keep func(preflight.Problem) bool) {
+		for _, p := range unlike(found, decisive(at.check())) {
+			if !p.Stops || !keep(p) {
+				continue
+			}
+			d := at.describe(p)
+			switch {
+			case p.File == "": // an earlier action brings it about
+				d = Problem{Problem: p, Actions: d.Actions}
+			case !stops: // the kubelet starts as long as a file is missing
+				d = Problem{Problem: p, Actions: d.Actions, cause: d.what}
+			}
+			d.Stops = stops
+			add(p, d)
+		}
+	}
+	for _, p := range visible {
+		add(p, s.describe(p))
+	}
+	last := s
+	for {
+		if restored := last.restored(); restored != nil {
+			addHidden(restored, restored.certain)
+		}
+		next := last.follow(actions)
+		if actions = nil; next == nil {
+			break
+		}
+		last = next
+		addHidden(last, func(preflight.Problem) bool { return true })
+	}
+	for i := range all {
+		p := &all[i]
+		if last != s && !slices.ContainsFunc(p.Actions, Action.simulated) {
+			again := last.describe(found[i])
+			p.Actions, p.cost, p.note = again.Actions, again.cost, again.note
+		}
+		if stops && !p.Stops && !slices.ContainsFunc(p.Actions, Action.beforeStart) && !s.Node.Kubelet.Running { // it can wait until the kubelet runs
+			p.note = "once it starts, it " + p.what + ": " + p.cause
+			p.cause, p.Actions = "", nil
+		}
+		actions = append(actions, p.Actions...)
+	}
+	if actions != nil {
+		actions = append(s.planned(actions), actions...)
+	}
+	slices.SortStableFunc(actions, func(a, b Action) int { return cmp.Compare(phases[a.Kind], phases[b.Kind]) })
+	// One run of ckpt fix does all or nothing.
+	lossy := slices.ContainsFunc(actions, func(a Action) bool { return a.AllowLoss && !a.Instead })
+	var needed []Action
+	for _, a := range actions {
+		covered := lossy && a.Kind == RunFix && !a.AllowLoss && !a.Instead
+		if !covered && !slices.ContainsFunc(needed, func(b Action) bool { return reflect.DeepEqual(a, b) }) {
+			needed = append(needed, a)
+		}
+	}
+	return all, needed
+}
+
+// certain reports whether a problem that damage hid is real: the file could be restored, or the
+// damage cannot have made it up.
+func (s *Subject) certain(p preflight.Problem) bool {
+	c := s.Plan.Change(p.File)
+	return c == nil || c.Steps[0].Does == remedy.Restore || c.Steps[0].Does == remedy.Rebuild || p.Code == finding.PolicyChanged.Code || p.Cause == preflight.CPUsOffline
+}
+
+// withFiles returns the subject with other state files, and the start with them.
+func (s *Subject) withFiles(files preflight.Files, start preflight.Answer) *Subject {
+	then, snap := *s, *s.Node
+	then.Node, then.Answer, snap.Files = &snap, start, files
+	return &then
+}
+
+// restored returns the subject once the damage to its files is undone; nil without a plan.
+func (s *Subject) restored() *Subject {
+	if s.Plan == nil {
+		return nil
+	}
+	return s.withFiles(s.Plan.Restored.Files, s.Answer).simulate()
+}
+
+// unlike returns the problems that are not known yet. Which CPUs a kubelet reserves by its
+// own choice cannot be told while some are offline: /sys does not say to which core they
+// belong.
+func unlike(known, all []preflight.Problem) []preflight.Problem {
+	return slices.DeleteFunc(all, func(p preflight.Problem) bool {
+		return slices.ContainsFunc(known, func(k preflight.Problem) bool {
+			return k.Code == p.Code && k.Cause == p.Cause && k.File == p.File && k.Field == p.Field ||
+				k.Cause == preflight.CPUsOffline && p.Code == finding.ReservedCPUs.Code && p.Field == ""
+		})
+	})
+}
+
+// follow returns the subject after the actions on its configuration and CPUs; nil if they
+// change neither.
+func (s *Subject) follow(actions []Action) *Subject {
+	then := s.withFiles(s.Node.Files, s.Answer)
+	snap, changed := then.Node, false
+	for _, a := range actions {
+		switch {
+		case !a.simulated():
+		case a.Kind == OnlineCPUs:
+			snap.Machine, changed = snap.Machine.TurnOn(a.CPUs.List()), true
+		case snap.Source.Change(a.Field+"="+a.Value, []string{s.Answer.Release}) == nil:
+			snap.Config, changed = snap.Source.Config(), true
+		}
+	}
+	if !changed || then.simulate() == nil {
+		return nil
+	}
+	if then.Plan = nil; s.Find != nil {
+		then.Plan = s.Find(then.question())
+	}
+	return then
+}
+
+// simulate starts the subject's kubelet again, and returns the subject; nil if that fails.
+func (s *Subject) simulate() *Subject {
+	starts, err := preflight.Start(s.question())
+	if err != nil {
+		return nil
+	}
+	s.Answer = starts[0]
+	return s
+}

@@ -1,0 +1,225 @@
+package assess
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/words"
+)
+
+// Wording is an answer in English. It is for people, and may change.
+type Wording struct {
+	// Sentence is the answer behind its subject: " will start."
+	Sentence string
+	// Clauses name the problems, or what is unknown.
+	Clauses []string
+	// Fix has the instructions in order, and Costs what they take from running pods.
+	Causes, Costs, Fix []string
+	// Next is how to get the evidence that is missing.
+	Next  string
+	Notes []string
+}
+
+func (s *Subject) wording(a *Answer) Wording {
+	with := ""
+	if len(s.Settings) > 0 {
+		with = " with " + strings.Join(s.Settings, " ")
+	}
+	var w Wording
+	switch a.Outcome {
+	case Bad:
+		w = s.wordBad(a, with)
+	case Unknown:
+		w = s.wordUnknown(a.Gap, with)
+	default:
+		w = s.wordGood(with)
+	}
+	// What is said about pods then rests on the state files alone.
+	if g := s.Node.Gaps.Find(gap.Cgroups); g != nil && a.Gap == nil && !a.Stops && s.File == "" && s.exclusive() && (s.Node.HadPods || s.held()) {
+		w.Notes = append(w.Notes, unchecked(g))
+	}
+	return w
+}
+
+func (s *Subject) wordBad(a *Answer, with string) Wording {
+	w := Wording{Fix: instructions(a.Actions)}
+	var stop, lose []string
+	all := together(a.Problems)
+	for _, p := range all {
+		if p.Stops {
+			stop = addOnce(stop, p.what)
+		} else {
+			lose = addOnce(lose, p.what)
+		}
+		if !p.general || len(all) == 1 {
+			w.Causes = addOnce(w.Causes, p.cause)
+		}
+		w.Costs, w.Notes = addOnce(w.Costs, p.cost...), addOnce(w.Notes, p.note)
+	}
+	w.Clauses = addOnce(slices.Clone(stop), lose...)
+	switch {
+	case a.Stops:
+		w.Sentence = " will not start" + with + ": " + strings.Join(stop, ", and ") + "."
+	case a.Start.Undecided != "":
+		w.Sentence = " may start" + with + ", but " + strings.Join(lose, ", and ") + "."
+	default:
+		w.Sentence = " will start" + with + ", but " + strings.Join(lose, ", and ") + "."
+	}
+	if a.Gap != nil {
+		w.Notes = append(w.Notes, unchecked(a.Gap))
+	}
+	return w
+}
+
+// unchecked says what an answer does not cover.
+func unchecked(g *gap.Gap) string {
+	switch g.Part {
+	case gap.Machine, gap.Cores, gap.Memory:
+		return "not checked against the machine: " + g.Err.Error()
+	case gap.Cgroups, gap.Pods, gap.Runtime:
+		return "not checked against running containers: " + g.Err.Error()
+	case gap.Config:
+		return "not checked against the configuration: " + g.Err.Error()
+	}
+	return "not checked any further: " + g.Err.Error()
+}
+
+func (s *Subject) wordUnknown(g *gap.Gap, with string) Wording {
+	why := g.Err.Error()
+	w := Wording{Clauses: []string{why}, Sentence: " cannot be judged" + with + ": " + why + "."}
+	if (s.Copied || !s.Node.Live) && g.Part != gap.Model {
+		w.Next = onNode + "sudo ckpt verify"
+	}
+	switch g.Part {
+	case gap.Machine, gap.Memory:
+		w.Sentence = " will accept these files; whether they fit the machine is unknown: " + why + "."
+	case gap.Pods, gap.Runtime:
+		w.Sentence = " will start" + with + "; whether pods keep what they hold is unknown: " + why + "."
+	case gap.Config:
+		if g.Path == node.ConfigFile && !s.Copied {
+			w.Next = "sudo ckpt verify" + s.Flags + " --config FILE"
+		}
+	}
+	if s.Node.FilesOnly() != nil && s.Node.Intact() {
+		w.Notes = []string{"the state files that were found are intact"}
+	}
+	w.Next = cmp.Or(g.Next, w.Next)
+	return w
+}
+
+func (s *Subject) wordGood(with string) (w Wording) {
+	switch n := s.Node; {
+	case s.File != "":
+		w.Sentence = " will accept " + s.File + with + "."
+	case len(n.Files) == 0 && !n.HadPods && !n.Running.Idle():
+		w.Sentence = " will start" + with + "; there is no state yet."
+	case n.Running.Idle() || !s.held():
+		w.Sentence = " will start" + with + "."
+	default:
+		w.Sentence = " will start" + with + "; all pods keep what they hold."
+	}
+	if release := s.Answer.Release; s.Planned {
+		for _, f := range s.Node.Announced(release) {
+			w.Notes = append(w.Notes, f.Message)
+		}
+		if own := s.Node.Kubelet.Release; own != "" && !preflight.WritesEnv.Has(own) && preflight.WritesEnv.Has(release) {
+			w.Notes = append(w.Notes, "kubelet "+release+" writes the environment variables of pods to "+preflight.AllocatedPods+" in plain text, except those from Secrets")
+		}
+	}
+	return w
+}
+
+// dependsOnRelease is the answer for a node on which the known releases do not agree.
+func dependsOnRelease() *Answer {
+	const why = "the answer depends on the kubelet's release, which is unknown"
+	return &Answer{Outcome: Unknown, Gap: &gap.Gap{Part: gap.Release, Err: errors.New(why)},
+		Wording: Wording{Sentence: " cannot be judged: " + why + ".", Clauses: []string{why}}}
+}
+
+// together says once what is true of several feature gates. A release can drop dozens.
+func together(all []Problem) (some []Problem) {
+	several := strings.NewReplacer("its feature is", "their features are", "it came", "they came")
+	for _, p := range all {
+		i := slices.IndexFunc(some, func(q Problem) bool { return p.gates != nil && q.state == p.state })
+		if i < 0 {
+			some = append(some, p)
+			continue
+		}
+		q := &some[i]
+		q.gates = slices.Concat(q.gates, p.gates)
+		q.what = "feature gates " + words.And(q.gates...) + strings.Replace(q.state, " is ", " are ", 1)
+		if q.cause = several.Replace(q.cause); q.cause != several.Replace(p.cause) {
+			q.cause = ""
+		}
+	}
+	return some
+}
+
+// instructions are actions as people read them: each once, and one line for all keys that are
+// removed from one field.
+func instructions(actions []Action) (texts []string) {
+	lead := func(a Action) string { return strings.TrimSuffix(a.Text, a.key) }
+	for _, a := range actions {
+		var keys []string
+		for _, other := range actions {
+			if a.key != "" && lead(other) == lead(a) {
+				keys = addOnce(keys, other.key)
+			}
+		}
+		if !a.Instead {
+			texts = addOnce(texts, lead(a)+words.And(keys...))
+		}
+	}
+	return texts
+}
+
+// addOnce appends the texts that are neither empty nor in the list.
+func addOnce(list []string, texts ...string) []string {
+	for _, text := range texts {
+		if text != "" && !slices.Contains(list, text) {
+			list = append(list, text)
+		}
+	}
+	return list
+}
+
+// pods names up to three pods, and counts more.
+func (s *Subject) pods(held []preflight.Holder) string {
+	if len(held) > 3 {
+		return words.Count(len(held), "pod", "pods")
+	}
+	return words.And(s.names(held)...)
+}
+
+func (s *Subject) names(held []preflight.Holder) (names []string) {
+	for _, h := range held {
+		names = append(names, cmp.Or(s.Node.PodName(h.Pod), h.Pod))
+	}
+	slices.Sort(names)
+	return names
+}
+
+// has is "A has …" or "A and B have …".
+func (s *Subject) has(held []preflight.Holder, what string) string {
+	if len(held) == 0 {
+		return ""
+	}
+	return s.pods(held) + words.Plural(len(held), " has ", " have ") + what
+}
+
+// KindName says what a kind of file holds; "" if it is none of the kubelet.
+func KindName(kind kubelet.Kind) string { return kindNames[kind] }
+
+var kindNames = map[kubelet.Kind]string{
+	kubelet.CPU: "CPU manager state", kubelet.Memory: "memory manager state", kubelet.Device: "device manager state",
+	kubelet.DRA: "resource claims", kubelet.Allocated: "pod resources",
+}
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
