@@ -234,7 +234,7 @@ func serve(log string) error {
 }
 
 // systemctl does what ckpt and people ask of the kubelet's unit: show, stop, start and
-// restart.
+// restart. The unit has no start limit, so reset-failed has nothing to do.
 func systemctl(args []string) error {
 	now := func() (active, sub string, pid int) {
 		text, _ := os.ReadFile(state)
@@ -246,8 +246,8 @@ func systemctl(args []string) error {
 		return fmt.Errorf("this node has no unit %s", args[len(args)-1])
 	}
 	if verb == "show" {
-		active, sub, _ := now()
-		fmt.Printf("LoadState=loaded\nActiveState=%s\nSubState=%s\n", active, sub)
+		active, sub, pid := now()
+		fmt.Printf("LoadState=loaded\nActiveState=%s\nSubState=%s\nInvocationID=%032x\n", active, sub, pid)
 		return nil
 	}
 	if verb == "stop" || verb == "restart" {

@@ -1,0 +1,119 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/kubeckpt/ckpt/tools/machine"
+)
+
+const busyNode = "node-1"
+
+// busy checks a healthy node again and again while pods come and go. No check may warn, until a
+// cpuset is changed behind the kubelet's back.
+func (c *cluster) busy(checks int, seed uint64) error {
+	defer c.down()
+	if err := c.startBusyNode(); err != nil {
+		return err
+	}
+	var (
+		workers sync.WaitGroup
+		pods    atomic.Int64
+	)
+	ctx, stop := context.WithCancelCause(context.Background())
+	defer workers.Wait()
+	defer stop(nil)
+	for worker := range uint64(3) {
+		workers.Go(func() {
+			for r := rand.New(rand.NewPCG(seed, worker)); ctx.Err() == nil; {
+				if err := c.visit(fmt.Sprint("p", pods.Add(1)), r); err != nil {
+					stop(err)
+				}
+			}
+		})
+	}
+	alarms := 0
+	for i := range checks {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if _, err := c.output(busyNode, "ckpt", "verify", "--strict"); err != nil {
+			alarms++
+			fmt.Printf("check %d: %v\n", i+1, err)
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+	fmt.Printf("%d checks while %d pods came and went: %d alarms\n", checks, pods.Load(), alarms)
+	if err := c.widen("pinned"); err != nil || alarms == 0 {
+		return err
+	}
+	return errors.New("a healthy node raised alarms")
+}
+
+func (c *cluster) startBusyNode() error {
+	if err := c.up(0, ""); err != nil {
+		return err
+	}
+	// The default period lets shared containers lag behind the state as on a real node.
+	const config = "{kind: KubeletConfiguration, apiVersion: kubelet.config.k8s.io/v1beta1, cpuManagerReconcilePeriod: 10s}"
+	if err := errors.Join(c.makeNamespace(busyNode), machine.Put(c.path(busyNode, "var/lib/kubelet/config.d/busy.conf"), config),
+		c.addNode(1, c.binaries[0], `{"numa":2,"cores":8,"threads":2,"memoryKiB":[8388608,8388608]}`)); err != nil {
+		return err
+	}
+	if err := c.ready(busyNode); err != nil {
+		return err
+	}
+	return c.create(busyNode, manifest("pinned", busyNode, map[string]any{"containers": []any{limited("2")}}),
+		manifest("shared", busyNode, map[string]any{"containers": []any{map[string]any{}}}))
+}
+
+func limited(cpus string, command ...string) map[string]any {
+	return map[string]any{"command": command, "resources": map[string]any{"limits": map[string]any{"cpu": cpus, "memory": "32Mi"}}}
+}
+
+// visit creates a pod and deletes it, sometimes by force or before it runs.
+func (c *cluster) visit(name string, r *rand.Rand) error {
+	specs := []map[string]any{
+		{"containers": []any{limited("1")}},
+		{"containers": []any{limited("2"), limited("500m")}},
+		{"containers": []any{limited("2")}, "initContainers": []any{limited("1", "sleep", "2")}},
+		{"containers": []any{limited("1", "false")}},
+		{"containers": []any{limited("1", "true")}, "restartPolicy": "Never"},
+		{"containers": []any{map[string]any{}}},
+	}
+	if err := c.send(busyNode, manifest(name, busyNode, specs[r.IntN(len(specs))])); err != nil {
+		return err
+	}
+	time.Sleep([]time.Duration{1, 3, 5, 8, 15, 40}[r.IntN(6)] * time.Second)
+	if r.IntN(3) == 0 {
+		return c.api("DELETE", "namespaces/"+busyNode+"/pods/"+name, map[string]any{"gracePeriodSeconds": 0}, nil)
+	}
+	return c.deletePod(busyNode, name)
+}
+
+// widen gives a pinned pod more CPUs, and expects a warning.
+func (c *cluster) widen(pod string) error {
+	v, err := c.look(busyNode)
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(c.root(busyNode), "run/made-up", v.held[pod+"/c0"].id, "cpus"), []byte("0-31\n"), 0o644); err != nil {
+		return err
+	}
+	said, err := c.output(busyNode, "ckpt", "verify", "--strict")
+	fmt.Print("with a widened cpuset: ", said)
+	if err == nil || !strings.Contains(said, busyNode+"/"+pod) {
+		return errors.New("a widened cpuset raised no alarm")
+	}
+	return nil
+}
