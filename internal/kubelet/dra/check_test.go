@@ -21,3 +21,16 @@ func TestCheck(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
+
+func TestRepeatedDevice(t *testing.T) {
+	gpu := Device{PoolName: "pool", DeviceName: "gpu-0"}
+	share, request := gpu, gpu
+	share.ShareID, request.RequestNames = new("1"), []string{"monitor"}
+	claim := func(uid string, devices ...Device) Claim {
+		return Claim{ClaimUID: uid, PodUIDs: NameSet{"p": {}}, DriverState: map[string]DriverState{"d": {Devices: devices}}}
+	}
+	got := found(&State{ClaimInfoStateList: []Claim{claim("1", gpu, share, request), claim("2", gpu, share, gpu)}})
+	if want := []string{"claim-device-repeated ClaimInfoStateList[1]"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

@@ -5,6 +5,7 @@ package dra
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -104,7 +105,31 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 	for i := range s.ClaimInfoStateList {
 		c := &s.ClaimInfoStateList[i]
 		one("ClaimInfoStateList", i, c.ClaimUID, c.Namespace, c.ClaimName, len(c.PodUIDs))
+		if device, n := c.mostRepeated(); n > 1 {
+			report(finding.ClaimDeviceRepeated.At(fmt.Sprintf("ClaimInfoStateList[%d]", i), c.Namespace, c.ClaimName, device, n))
+		}
 	}
+}
+
+// mostRepeated returns the device that a claim lists most often. Several shares of a device, or
+// several requests for it, are no repetition.
+func (c *Claim) mostRepeated() (device string, times int) {
+	type use struct{ pool, name, share, requests string }
+	for _, driver := range c.DriverState {
+		count := map[use]int{}
+		for _, d := range driver.Devices {
+			u := use{pool: d.PoolName, name: d.DeviceName, requests: strings.Join(d.RequestNames, ",")}
+			if d.ShareID != nil {
+				u.share = *d.ShareID
+			}
+			if count[u]++; count[u] > 1 {
+				if name := u.pool + "/" + u.name; count[u] > times || count[u] == times && name < device {
+					device, times = name, count[u]
+				}
+			}
+		}
+	}
+	return device, times
 }
 
 // Example has one claim with one device.

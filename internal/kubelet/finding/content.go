@@ -60,6 +60,8 @@ var (
 var (
 	ClaimTwice = Row{"claim-twice", Error, "claim %s/%s is listed at %s[%d] as well",
 		"the kubelet keeps one of the two; unprepare the claim by deleting its pods"}
+	ClaimDeviceRepeated = Row{"claim-device-repeated", Warning, "claim %s/%s lists device %s %d times",
+		"it is one device, which some kubelets add again at each restart; the entry goes with the claim's last pod"}
 	ClaimWithoutPods = Row{"claim-without-pods", Info, "no pod uses claim %s/%s", "the kubelet unprepares it when its driver answers"}
 	AboveLimit       = Row{"request-above-limit", Warning, "the request %s is above the limit %s", "no API server admits such a pod: the file was edited"}
 )
