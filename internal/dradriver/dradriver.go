@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/statefile"
 )
 
 // Checkpoint is the file of a driver.
@@ -64,7 +65,11 @@ func Read(blob []byte) *Checkpoint {
 	if newest == 0 {
 		return nil
 	}
-	c.Corrupt = !sound(versions)
+	if state := statefile.Parse(blob); state.Format != statefile.Foreign {
+		c.Corrupt = state.Check() != nil
+	} else {
+		c.Corrupt = !sound(versions)
+	}
 	for uid, raw := range claims {
 		c.Claims = append(c.Claims, c.claim(uid, raw))
 	}

@@ -29,7 +29,7 @@ type File struct {
 	Stale    []Version // of earlier writes, which State1 keeps
 	Others   []string  // members that are neither versions nor checksums
 	Damaged  bool      // a version of the last write is missing or not intact
-	Fault    error     // why no version is intact; nil for foreign JSON
+	Fault    error     // the syntax error, or why a State's file has no intact version
 	// Legacy is the part of a State1 file that is for a program of the kubelet's package, if
 	// it has changed since the State wrote it.
 	Legacy []byte
@@ -70,15 +70,35 @@ func Parse(text []byte) File {
 	default:
 		f = parseState2(text, members)
 	}
-	if len(f.Intact()) > 0 {
-		return f
+	if members == nil {
+		if fault := jsonfault.Find(text); fault != nil {
+			f.Fault = fmt.Errorf("it is no JSON at byte %d: %w", fault.Offset, fault.Err)
+		}
 	}
-	if fault := jsonfault.Find(text); fault != nil {
-		f.Fault = fmt.Errorf("it is no JSON at byte %d: %w", fault.Offset, fault.Err)
-	} else if f.Fault == nil && f.Format != Foreign {
+	if f.Fault == nil && f.Format != Foreign && len(f.Intact()) == 0 {
 		f.Fault = errors.New("no checksum matches")
 	}
 	return f
+}
+
+// Check returns the first sign that a State's file is not as it was written, even if a State can
+// still read it.
+func (f File) Check() error {
+	if f.Fault != nil {
+		return f.Fault
+	}
+	for _, v := range slices.Concat(f.Versions, f.Stale) {
+		if !v.Intact {
+			return fmt.Errorf("the checksum of %s does not match", v.Name)
+		}
+	}
+	if f.Damaged {
+		return errors.New("one checksum matches no version")
+	}
+	if f.Legacy != nil && split(membersOf(f.Legacy)).Damaged {
+		return errors.New("the legacy part has changed")
+	}
+	return nil
 }
 
 type object map[string]json.RawMessage

@@ -32,7 +32,7 @@ func FuzzParse(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if file := Parse(text); file.Format != Foreign && (file.Fault == nil) != (len(file.Intact()) > 0) {
+		if file := Parse(text); file.Format != Foreign && file.Check() == nil && (len(file.Intact()) == 0 || !json.Valid(text)) {
 			t.Errorf("intact: %q, fault: %v", file.Intact(), file.Fault)
 		}
 		if !json.Valid(text) {

@@ -77,9 +77,10 @@ func judgeAll(cmd *cobra.Command, env Env, r *input.Reader, paths []string, p pr
 				if f.Driver = dradriver.Read(c.Bytes); f.Driver != nil {
 					f.Verdict.Findings = nil // it is no file of the kubelet, and is none to be
 				}
+				f.CheckState(c.Bytes)
 			}
 			f.OnNode = how.onNode(item.Name)
-			if how.also != nil {
+			if how.also != nil && f.StateFile == nil {
 				more := f // a copy, so that f stays off the heap where there is no also
 				how.also(&more, c.Bytes)
 				f = more
@@ -166,7 +167,7 @@ func codeOf(f report.File, strict bool) int {
 	} else if f.Driver != nil {
 		return exitGood
 	}
-	if f.Verdict.Kind == kubelet.Unknown {
+	if f.Verdict.Kind == kubelet.Unknown && f.StateFile == nil {
 		return exitUndecided
 	}
 	for _, finding := range f.Verdict.Findings {

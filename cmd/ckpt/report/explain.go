@@ -17,9 +17,11 @@ import (
 func Explain(w io.Writer, f File, o Options) error {
 	p := page.New(o.Width, o.Color)
 	s, sentence := f.Sentence()
-	if f.Driver != nil {
-		p.Answer(s, sentence)
-		Driver{Checkpoint: *f.Driver}.write(p)
+	if f.Driver != nil || f.StateFile != nil {
+		p.Answer(s, sentence, f.StateFile.rows()...)
+		if f.Driver != nil {
+			Driver{Checkpoint: *f.Driver}.write(p)
+		}
 		_, err := p.WriteTo(w)
 		return err
 	}

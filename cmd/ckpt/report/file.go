@@ -23,6 +23,8 @@ type File struct {
 	Failure *Failure
 	// Driver is what the file says if it is not the kubelet's but that of a DRA driver.
 	Driver *dradriver.Checkpoint
+	// StateFile is set if a checkpoint.State has written the file.
+	StateFile *StateFile
 	// Explanations of a broken file, the best first.
 	Explanations []kubelet.Explanation
 	// OnNode is the result for the file as part of its node, which then decides; nil: there is none.

@@ -30,6 +30,8 @@ type object struct {
 	Explanations []kubelet.Explanation `json:"explanations,omitzero"`
 
 	Owner string `json:"owner,omitempty"` // of a file that is not the kubelet's
+
+	StateFile *StateFile `json:"stateFile,omitempty"`
 }
 
 const schemaVersion = 1
@@ -47,6 +49,9 @@ func objectOf(f File, o Options) object {
 		}
 		a.Lost = notNil(a.Lost)
 		obj.Kubelets = append(obj.Kubelets, a)
+	}
+	if f.StateFile != nil {
+		obj.Owner, obj.StateFile = "checkpoint.State", f.StateFile
 	}
 	if f.Driver != nil {
 		obj.Owner = cmp.Or(f.Driver.Driver, "unknown DRA driver")

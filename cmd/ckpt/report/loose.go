@@ -33,6 +33,8 @@ func (f File) Sentence() (page.Style, string) {
 			return page.Bad, name + ": claims of " + who + ", corrupt: the checksum does not match."
 		}
 		return page.Good, name + ": claims of " + who + ", good."
+	case f.StateFile != nil:
+		return f.StateFile.sentence(name)
 	case f.finding(finding.WrongKind.Code) != nil:
 		return page.Bad, name + ": " + f.finding(finding.WrongKind.Code).Message + "."
 	case kind == "" && v.Damage != nil:

@@ -13,10 +13,11 @@ import (
 // npd writes one line of ASCII for all files: the worst one, and how many more
 // are bad.
 type npd struct {
-	w     io.Writer
-	worst File
-	files int
-	bad   int // that are not calm
+	w      io.Writer
+	worst  File
+	files  int
+	bad    int  // that are not calm
+	states bool // some are not the kubelet's
 }
 
 func (n *npd) add(f File) error {
@@ -24,6 +25,7 @@ func (n *npd) add(f File) error {
 		n.worst = f
 	}
 	n.files++
+	n.states = n.states || f.StateFile != nil
 	if urgency(f) < calm {
 		n.bad++
 	}
@@ -39,6 +41,8 @@ func (n *npd) line() string {
 	switch {
 	case n.files == 0:
 		return "no kubelet checkpoint file was given"
+	case n.bad == 0 && n.states:
+		return page.Count(n.files, "checkpoint file is good", "checkpoint files are good")
 	case n.bad == 0:
 		return page.Count(n.files, "kubelet checkpoint file is good", "kubelet checkpoint files are good")
 	}
@@ -68,7 +72,7 @@ func urgency(f File) int {
 		return 1
 	case f.undecided(), f.OnNode != nil:
 		return 2
-	case f.Verdict.State == kubelet.StateOther:
+	case f.Verdict.State == kubelet.StateOther && f.StateFile == nil:
 		return 3
 	case f.Verdict.State == kubelet.StateUnsigned:
 		return 4

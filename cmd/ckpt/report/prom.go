@@ -17,6 +17,7 @@ import (
 type prom struct {
 	w                               io.Writer
 	valid, info, findings, accepted *metrics // all samples of one must be together
+	versions                        *metrics // nil without a State's file
 	seen                            map[string]bool
 }
 
@@ -43,6 +44,9 @@ func (m *prom) add(f File) error {
 	for _, s := range severities {
 		m.findings.number(count(f.allFindings(), s), "file", f.Name, "severity", string(s))
 	}
+	if f.StateFile != nil {
+		m.addVersions(f)
+	}
 	seen := map[[2]string]bool{}
 	for _, a := range v.Kubelets {
 		key := [2]string{a.Release, gateLabel(a.Gates)}
@@ -54,8 +58,24 @@ func (m *prom) add(f File) error {
 	return nil
 }
 
+func (m *prom) addVersions(f File) {
+	if m.versions == nil {
+		m.versions = family("ckpt_file_version_valid", "Whether the checksum of a version in the file of a checkpoint.State matches.")
+	}
+	seen := map[string]bool{}
+	for _, v := range f.StateFile.Versions {
+		if !seen[v.Name] {
+			seen[v.Name] = true
+			m.versions.sample(v.OK, "file", f.Name, "version", v.Name)
+		}
+	}
+}
+
 func (m *prom) end() error {
-	for _, f := range []*metrics{m.valid, m.info, m.findings, m.accepted} {
+	for _, f := range []*metrics{m.valid, m.info, m.findings, m.accepted, m.versions} {
+		if f == nil {
+			continue
+		}
 		if _, err := io.WriteString(m.w, f.out.String()); err != nil {
 			return err
 		}

@@ -54,6 +54,7 @@ var (
 	Unsigned         = Row{"checksum-missing", Warning, "no checksum protects this file: some kubelets accept it unseen", "nobody can say whether it is as it was written; compare it with the pods that run"}
 	NoChecksum       = Row{"checksum-missing", Error, "the checksum is 0 or absent; the content gives %d", Replace}
 	Mismatch         = Row{"checksum-mismatch", Error, "the stored checksum is %d, but the content gives %d", "the file was changed after the kubelet wrote it; " + Fix}
+	StateCorrupt     = Row{"state-corrupt", Error, "%v", "its program can go on with an intact version; without one, drain the node and move the file away"}
 	LegacyMismatch   = Row{"legacy-checksum-mismatch", Warning, "the checksum of the legacy half is %d, but that half gives %d", legacy}
 	LegacyNoChecksum = Row{"legacy-checksum-mismatch", Warning, "the legacy half has no checksum", legacy}
 	HalvesDiffer     = Row{"halves-differ", Warning, "the legacy half and the data half say different things", legacy}

@@ -1,0 +1,81 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/statefile"
+)
+
+// StateFile describes the file of a checkpoint.State. It leaves out the value, which may hold secrets.
+type StateFile struct {
+	Format   string         `json:"format"`
+	Corrupt  bool           `json:"corrupt"`
+	Versions []StateVersion `json:"versions"`
+
+	problem error
+}
+
+// StateVersion is one version in a [StateFile].
+type StateVersion struct {
+	Name  string `json:"name"`
+	Bytes int    `json:"bytes"`
+	OK    bool   `json:"ok"`
+	Stale bool   `json:"stale"` // left from an earlier write
+}
+
+// CheckState sets f.StateFile and the findings, if a checkpoint.State has written blob.
+func (f *File) CheckState(blob []byte) {
+	file := statefile.Parse(blob)
+	// Other programs' JSON may have a member "checksums" too.
+	if file.Format == statefile.Foreign || file.Format == statefile.State2 && len(file.Versions) == 0 && !statefile.Signed(blob) {
+		return
+	}
+	s := &StateFile{Format: fmt.Sprint("State ", file.Format), Versions: []StateVersion{}, problem: file.Check()}
+	for i, v := range slices.Concat(file.Versions, file.Stale) {
+		s.Versions = append(s.Versions, StateVersion{v.Name, len(v.JSON), v.Intact, i >= len(file.Versions)})
+	}
+	f.StateFile, f.Verdict.Findings = s, nil
+	if s.Corrupt = s.problem != nil; s.Corrupt {
+		f.Verdict.Findings = []kubelet.Finding{finding.StateCorrupt.At("", s.problem)}
+	}
+}
+
+func (s *StateFile) sentence(name string) (page.Style, string) {
+	var current []string
+	for _, v := range s.Versions {
+		if !v.Stale {
+			current = append(current, v.Name)
+		}
+	}
+	text := name + ": a program's state (" + s.Format + ")"
+	if len(current) > 0 {
+		text += " in " + page.And(current...)
+	}
+	if s.Corrupt {
+		return page.Bad, fmt.Sprintf("%s, corrupt: %v.", text, s.problem)
+	}
+	return page.Good, text + ", good."
+}
+
+func (s *StateFile) rows() (rows []page.Row) {
+	if s == nil {
+		return nil
+	}
+	for _, v := range s.Versions {
+		text := v.Name + ": " + page.Count(v.Bytes, "byte", "bytes")
+		if v.OK {
+			text += ", checksum matches"
+		} else {
+			text += ", checksum does not match"
+		}
+		if v.Stale {
+			text += ", left from an earlier write"
+		}
+		rows = append(rows, page.Row{Label: "version", Text: text})
+	}
+	return rows
+}
