@@ -23,6 +23,13 @@ spec:
       annotations:
         summary: Kubelet {{ $labels.release }} will not start on {{ $labels.instance }}, or its pods lose CPUs, memory or devices.
         description: Before you upgrade the node, run "sudo ckpt verify --kubelet {{ $labels.release }}" on it.
+    - alert: KubeletAssignmentMismatch
+      expr: sum without (code) (ckpt_assignment_mismatches) > 0
+      for: 15m
+      labels: {severity: warning}
+      annotations:
+        summary: Containers on {{ $labels.instance }} do not have the CPUs, memory or devices that the kubelet assigned.
+        description: Run "sudo ckpt verify" on the node, which names them.
     - alert: KubeletStateUnknown
       # The file is stale; a node has no answer, though others of its job have a file; or none has.
       expr: >-

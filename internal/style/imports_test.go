@@ -43,7 +43,7 @@ var rules = []rule{
 	{dir: "checkpoint/kubelet", ours: append([]string{"/checksum", "/internal/kubelet/*"}, leaves...), never: impure},
 	{dir: "checkpoint/checkpointtest", ours: []string{"/checksum", "/filestore", "/migrate", "/checkpoint", "/internal/crashfs", "/internal/faultfs"}, never: []string{"net", "net/*", "log"}},
 	{dir: "cmd/ckpt/page", ours: []string{"/internal/termtext", "/internal/words"}, never: impure},
-	{dir: "cmd/ckpt/report", ours: append([]string{"/checkpoint/kubelet", "/cmd/ckpt/page", "/internal/statefile", "/internal/dradriver", "/internal/kubelet/finding", "/internal/node", "/internal/node/assess", "/internal/node/gap", "/internal/node/preflight", "/internal/node/remedy"}, leaves...), never: impure},
+	{dir: "cmd/ckpt/report", ours: append([]string{"/checkpoint/kubelet", "/cmd/ckpt/page", "/internal/node/holdings", "/internal/statefile", "/internal/dradriver", "/internal/kubelet/finding", "/internal/node", "/internal/node/assess", "/internal/node/gap", "/internal/node/preflight", "/internal/node/remedy"}, leaves...), never: impure},
 	{dir: "cmd/ckpt/command", ours: []string{"*"}, never: []string{"net", "net/*", "log", "github.com/spf13/afero"}},
 	{dir: "cmd/ckpt/manual", ours: []string{"/cmd/ckpt/command"}},
 	{dir: "cmd/ckpt", ours: []string{"/cmd/ckpt/command"}},

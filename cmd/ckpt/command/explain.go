@@ -108,7 +108,7 @@ func (o *explainOptions) node(cmd *cobra.Command, env Env, place host.Where) err
 			}
 			fmt.Fprintln(cmd.OutOrStdout())
 		}
-		if err := report.WriteWho(cmd.OutOrStdout(), o.who, holdings(a.Node, a.Answers), show); err != nil {
+		if err := report.WriteWho(cmd.OutOrStdout(), o.who, holdings(a.Node, a.Answers).Observed(result), show); err != nil {
 			return undecided(err)
 		}
 		return exit(code)
@@ -117,7 +117,7 @@ func (o *explainOptions) node(cmd *cobra.Command, env Env, place host.Where) err
 	if o.output == "json" {
 		write = report.ExplainNodeJSON
 	}
-	e := report.Explained{NodeAnswer: a, Holdings: holdings(a.Node, a.Answers), Drivers: drivers(a.Node)}
+	e := report.Explained{NodeAnswer: a, Holdings: holdings(a.Node, a.Answers).Observed(result), Drivers: drivers(a.Node)}
 	if err := write(cmd.OutOrStdout(), e, show); err != nil {
 		return undecided(err)
 	}

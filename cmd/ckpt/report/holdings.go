@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
@@ -24,6 +25,7 @@ type Holdings struct {
 	Plugins  []Plugin   `json:"plugins"`
 	// cpusKnown: a file says who has which CPUs.
 	cpusKnown bool
+	observed  *assess.Result // nil: only the files are known
 }
 
 // Holder is a container, or a pod as a whole, and what it has to itself.
@@ -36,6 +38,8 @@ type Holder struct {
 	Devices   []Devices         `json:"devices,omitempty"`
 	Requests  map[string]string `json:"requests,omitempty"`
 	Limits    map[string]string `json:"limits,omitempty"`
+	// Status is "running", "ended", "not running" or "gone"; "": unknown.
+	Status string `json:"status,omitempty"`
 }
 
 // Devices are those of one resource, or of one driver for a claim.

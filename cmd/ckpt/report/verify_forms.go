@@ -58,7 +58,7 @@ func WriteNode(w io.Writer, form Format, a NodeAnswer, o Options) error {
 		}
 		outcome := family("ckpt_outcome", "The answer for the node, as in the exit code: good, bad or unknown; always 1.")
 		outcome.number(1, "outcome", a.outcome().String())
-		if _, err := io.WriteString(w, good.out.String()+outcome.out.String()); err != nil {
+		if _, err := io.WriteString(w, good.out.String()+outcome.out.String()+a.mismatchMetrics()); err != nil {
 			return err
 		}
 		return preflightProm(w, a.Preflight)

@@ -45,7 +45,7 @@ func (h Holdings) holders(p *page.Page) {
 	asks := page.Table{Columns: "llp"}
 	asks.Head("POD", "CONTAINER", "REQUESTS AND LIMITS")
 	for _, c := range h.Holders {
-		pod, container := cmp.Or(c.Pod, "(unknown)"), cmp.Or(c.Container, "(whole pod)")
+		pod, container := cmp.Or(c.Pod, "(unknown)"), c.marked()
 		if has := c.has(); has != "" || c.CPUs != "" {
 			t.Row(pod, container, c.CPUs, has)
 		}
@@ -114,7 +114,7 @@ func memory(blocks []kubelet.Block) string {
 func devices(all []Devices) string {
 	var parts []string
 	for i, d := range all {
-		text := strings.Join(d.IDs, " ")
+		text := onceEach(d.IDs)
 		if text == "" {
 			text = "no device"
 		}
@@ -161,6 +161,7 @@ func WriteWho(w io.Writer, q Who, h Holdings, o Options) error {
 	default:
 		h.pod(p, q.Pod)
 	}
+	h.writeObserved(p, q)
 	_, err := p.WriteTo(w)
 	return err
 }
@@ -175,7 +176,7 @@ func (h Holdings) cpu(n int) string {
 	containers := map[string][]string{}
 	for _, c := range h.Holders {
 		if among(c.CPUs, n) {
-			containers[c.Pod] = append(containers[c.Pod], cmp.Or(c.Container, "(whole pod)"))
+			containers[c.Pod] = append(containers[c.Pod], c.marked())
 		}
 	}
 	var who []string
@@ -234,7 +235,7 @@ func (h Holdings) node(p *page.Page, id int) {
 	p.Prose(sentence + ".")
 	only := Holdings{}
 	for _, c := range h.Holders {
-		part := Holder{Pod: c.Pod, Container: c.Container, CPUs: n.of(c.CPUs)}
+		part := Holder{Pod: c.Pod, Container: c.Container, Status: c.Status, CPUs: n.of(c.CPUs)}
 		for _, b := range c.Memory {
 			if slices.Contains(b.NUMAAffinity, id) {
 				part.Memory = append(part.Memory, b)

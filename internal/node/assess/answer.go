@@ -21,6 +21,8 @@ type Subject struct {
 	Find func(preflight.Question) *remedy.Plan
 	// Planned is set if another release or configuration is asked about than the node has.
 	Planned bool
+
+	mismatched bool // some containers do not have what the files say
 }
 
 // Answer is the assessment for one release.

@@ -79,6 +79,7 @@ func (r *Result) report(q preflight.Question, starts []preflight.Answer) {
 	if len(starts) == 1 && q.FilesOnly() == nil {
 		r.Findings = append(r.Findings, q.Announced(starts[0].Release)...)
 	}
+	r.reportMismatches()
 	r.reportUncertainty(stops)
 	r.reportSnapshot()
 }

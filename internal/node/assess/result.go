@@ -80,6 +80,8 @@ type Result struct {
 	Report
 	// Warnings are the findings of that severity which no answer mentions.
 	Warnings []kubelet.Finding
+	// Mismatches are the containers that differ from their assignments.
+	Mismatches []Mismatch
 	// Notes hold whichever kubelet starts.
 	Notes []string
 	// Unchanged are the starts without Options.Settings.
@@ -105,8 +107,10 @@ func evaluate(snap *node.Snapshot, o Options, find func(preflight.Question) *rem
 		return nil, err
 	}
 	r := &Result{Snapshot: snap, Options: o, Releases: q.Releases, AnyRelease: len(q.Releases) == 0}
+	r.Mismatches = mismatches(snap, o.File)
 	for _, start := range starts {
 		s := &Subject{Node: snap, Answer: start, Find: find, Options: o, Planned: len(o.Settings) > 0 || otherRelease(snap, start.Release)}
+		s.mismatched = len(r.Mismatches) > 0
 		r.Answers = append(r.Answers, s.Assess())
 	}
 	r.decide()

@@ -45,6 +45,9 @@ func (s *Subject) wording(a *Answer) Wording {
 	if g := s.Node.Gaps.Find(gap.Cgroups); g != nil && a.Gap == nil && !a.Stops && s.File == "" && s.exclusive() && (s.Node.HadPods || s.held()) {
 		w.Notes = append(w.Notes, unchecked(g))
 	}
+	if g := s.Node.Gaps.Find(gap.Runtime); g != nil && g != a.Gap && s.File == "" && s.exclusive() {
+		w.Notes = append(w.Notes, "some containers were not checked: "+g.Err.Error())
+	}
 	return w
 }
 
@@ -120,7 +123,7 @@ func (s *Subject) wordGood(with string) (w Wording) {
 		w.Sentence = " will accept " + s.File + with + "."
 	case len(n.Files) == 0 && !n.HadPods && !n.Running.Idle():
 		w.Sentence = " will start" + with + "; there is no state yet."
-	case n.Running.Idle() || !s.held():
+	case n.Running.Idle() || !s.held() || s.mismatched:
 		w.Sentence = " will start" + with + "."
 	default:
 		w.Sentence = " will start" + with + "; all pods keep what they hold."

@@ -46,7 +46,7 @@ func Compare(rec Recorded, o *Observed, online cpuset.CPUSet) []Mismatch {
 		c.findOwners()
 	}
 	for i, pod := range slices.Concat(o.Pods, o.Shared) {
-		eligible := i < len(o.Pods) && !rec.podLevel(pod.UID)
+		eligible := i < len(o.Pods) && !rec.RequestsUnknown && !rec.podLevel(pod.UID)
 		for _, ctr := range pod.Containers {
 			if !ctr.Runs || o.starting(ctr.Created) {
 				continue
@@ -169,9 +169,6 @@ func (c *comparison) intrusion(m Mismatch) (_ cpuset.CPUSet, pods []string) {
 func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, eligible bool) {
 	entries := c.Memory.Entries[pod.UID]
 	m := Mismatch{Pod: pod.UID, Container: ctr.Name, Observed: ctr.EffectiveMems, Requested: ctr.Memory["memory"]}
-	if r, listed := c.Allocated[pod.UID].ContainerResources[ctr.Name]; listed {
-		m.Requested = MemoryOf(r)["memory"]
-	}
 	if entries[ctr.Name] == nil {
 		// An ephemeral container requests nothing.
 		if eligible && m.Requested > 0 && (c.settled() || len(ctr.NUMANodes) == 0 && c.reconciled(ctr.Created)) {
@@ -187,6 +184,9 @@ func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, eligi
 	// The kubelet sets cpuset.mems only when it creates a container, so there is nothing to wait for.
 	if !m.Observed.IsEmpty() && !m.Observed.Equals(m.Recorded) {
 		c.add(OtherNUMANodes, m)
+	}
+	if r, listed := c.Allocated[pod.UID].ContainerResources[ctr.Name]; listed && MemoryOf(r)["memory"] == m.Assigned {
+		return // both have followed a resize
 	}
 	if eligible && m.Requested > 0 && (m.Assigned > m.Requested || m.Assigned < m.Requested && !initializing(pod, entries)) {
 		c.add(OtherMemorySize, m)

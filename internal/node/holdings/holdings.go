@@ -24,6 +24,8 @@ type Recorded struct {
 	Memory    *kubelet.MemoryState
 	Devices   *kubelet.DeviceState
 	Allocated map[string]kubelet.PodResources
+	// RequestsUnknown: the file for Allocated exists, but cannot be used.
+	RequestsUnknown bool
 }
 
 // Observed is what runs on a node. A nil value stands for unknown.

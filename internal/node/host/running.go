@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -52,12 +53,18 @@ func (r *reader) readRunning(ctx context.Context) {
 	}
 }
 
-var containerdDirs = []string{"/run/containerd", "/run/k3s/containerd", "/run/k0s/containerd", "/var/snap/microk8s/common/run/containerd"}
+// containerdDirs are the state directories of containerd: the kubelet's, or else all usual ones.
+func (r *reader) containerdDirs() []string {
+	if r.RuntimeDir != "" {
+		return []string{r.RuntimeDir}
+	}
+	return []string{"/run/containerd", "/run/k3s/containerd", "/run/k0s/containerd", "/var/snap/microk8s/common/run/containerd"}
+}
 
 // observe reads cgroups and the records of the runtime.
 func (r *reader) observe(ctx context.Context) running.Observation {
 	at := time.Now()
-	o := running.Read(running.Source{Files: nodeFiles{r}, StateDir: r.Dir, Containerd: containerdDirs,
+	o := running.Read(running.Source{Files: nodeFiles{r}, StateDir: r.Dir, Containerd: r.containerdDirs(),
 		Ask: func(pods []string) ([]running.Record, error) { return r.askContainerd(ctx, pods) }})
 	if o.At = at; !o.Busy {
 		return o
@@ -135,8 +142,15 @@ const runtimeTimeout = 5 * time.Second
 func (r *reader) askContainerd(ctx context.Context, pods []string) ([]running.Record, error) {
 	ctx, cancel := context.WithTimeout(ctx, runtimeTimeout)
 	defer cancel()
-	for _, dir := range containerdDirs {
-		socket := dir + "/containerd.sock"
+	var sockets []string
+	if strings.Contains(r.RuntimeSocket, "containerd") || r.RuntimeDir != "" && r.RuntimeSocket != "" {
+		sockets = []string{r.RuntimeSocket}
+	} else { // none is configured, or that of a proxy
+		for _, dir := range r.containerdDirs() {
+			sockets = append(sockets, dir+"/containerd.sock", dir+".sock")
+		}
+	}
+	for _, socket := range sockets {
 		if _, err := r.files.Stat(r.place(socket)); Missing(err) || r.Archive != nil {
 			continue
 		}

@@ -22,8 +22,11 @@ func (r *reader) addEnded() {
 	for _, name := range names {
 		logDirs[name[strings.LastIndexByte(name, '_')+1:]] = path.Join(logs, name)
 	}
+	started := make([]int, len(r.Pods)) // containers beyond these are known only by their logs
 	for i := range r.Pods {
-		r.listEnded(&r.Pods[i], logDirs[r.Pods[i].UID])
+		r.listEnded(&r.Pods[i])
+		started[i] = len(r.Pods[i].Containers)
+		r.listLogged(&r.Pods[i], logDirs[r.Pods[i].UID])
 	}
 	if len(r.undescribed()) > 0 {
 		r.describe(r.crioRecords())
@@ -34,22 +37,23 @@ func (r *reader) addEnded() {
 		r.noRecords(err)
 		r.describe(records)
 	}
-	for _, p := range r.Pods {
+	for i := range r.Pods {
+		p := &r.Pods[i]
+		if r.NoRecords == "" {
+			confirmed := slices.DeleteFunc(p.Containers[started[i]:], func(c Container) bool { return c.Memory == nil })
+			p.Containers = p.Containers[:started[i]+len(confirmed)]
+		}
 		markLast(p.Containers)
 	}
 }
 
 // listEnded adds the names. The kubelet makes a directory for each container, and in it a file
 // for each start.
-func (r *reader) listEnded(p *Pod, logDir string) {
+func (r *reader) listEnded(p *Pod) {
 	dir := path.Join(r.StateDir, "pods", p.UID, "containers")
 	names, err := r.names(dir)
 	if err != nil || len(names) == 0 && len(p.Containers) > 0 {
 		p.doubt("its ended containers are unknown: %s is missing or unreadable", dir)
-	}
-	if logDir != "" {
-		logged, _ := r.names(logDir)
-		names = append(names, slices.DeleteFunc(logged, func(name string) bool { return strings.Contains(name, ".") })...)
 	}
 	starts := func(name string) int {
 		files, err := r.names(path.Join(dir, name))
@@ -72,6 +76,19 @@ func (r *reader) listEnded(p *Pod, logDir string) {
 			sandboxes = min(sandboxes, starts(c.Name))
 		}
 		p.Containers = append(p.Containers, Container{Name: name, Crashes: starts(name) > sandboxes})
+	}
+}
+
+// listLogged adds containers that have logs, in case a copy lacks their directory.
+func (r *reader) listLogged(p *Pod, dir string) {
+	if dir == "" {
+		return
+	}
+	names, _ := r.names(dir)
+	for _, name := range names {
+		if !strings.Contains(name, ".") && !slices.ContainsFunc(p.Containers, func(c Container) bool { return c.Name == name }) {
+			p.Containers = append(p.Containers, Container{Name: name})
+		}
 	}
 }
 

@@ -1,0 +1,117 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+)
+
+// Observed adds what runs on the node of a result: the status of each holder, and the
+// containers that differ from their assignments.
+func (h Holdings) Observed(r *assess.Result) Holdings {
+	status := holdings.Statuses(r.Snapshot.Running)
+	for _, c := range h.Holders {
+		c.Status = string(status(c.UID, c.Container))
+	}
+	h.observed = r
+	return h
+}
+
+// marked is the name of the container, with its status unless it runs.
+func (c *Holder) marked() string {
+	mark := c.Status
+	switch holdings.Status(c.Status) {
+	case holdings.Running:
+		mark = ""
+	case holdings.Gone:
+		mark = "pod is gone"
+	}
+	switch {
+	case c.Container == "":
+		return "(" + strings.TrimSuffix("whole pod; "+mark, "; ") + ")"
+	case mark == "":
+		return c.Container
+	}
+	return c.Container + " (" + mark + ")"
+}
+
+// writeObserved adds what containers show of the CPU, NUMA node or pod that is asked about.
+func (h Holdings) writeObserved(p *page.Page, q Who) {
+	if h.observed == nil {
+		return
+	}
+	if text := h.unused(q.CPU); text != "" {
+		p.Prose(text)
+	}
+	asked := func(uid string) bool {
+		return q.Pod != "" && (uid == q.Pod || strings.HasSuffix("/"+h.observed.Snapshot.PodName(uid), "/"+q.Pod))
+	}
+	for _, m := range h.observed.Mismatches {
+		id := q.NUMA
+		if m.File == preflight.CPUManagerState {
+			id = q.CPU
+		}
+		misplaced := m.Kind == holdings.OtherCPUs || m.Kind == holdings.OtherNUMANodes
+		if asked(m.Pod) || slices.ContainsFunc(m.Victims, asked) || m.Recorded.Contains(id) || misplaced && m.Observed.Contains(id) {
+			p.Prose("warning: " + m.Finding.Message)
+		}
+	}
+}
+
+// unused explains an exclusive CPU whose holders are all gone or have ended.
+func (h Holdings) unused(cpu int) (text string) {
+	for _, c := range h.Holders {
+		switch status := holdings.Status(c.Status); {
+		case !among(c.CPUs, cpu):
+		case status == holdings.Gone:
+			text = "The kubelet frees it at the latest when it admits the next pod."
+		case status == holdings.Ended:
+			text = "Its pod does not use it, but keeps it for as long as the pod exists."
+		default:
+			return ""
+		}
+	}
+	return text
+}
+
+// onceEach lists devices, and counts those that are repeated.
+func onceEach(ids []string) string {
+	count := map[string]int{}
+	for _, id := range ids {
+		count[id]++
+	}
+	var parts []string
+	for _, id := range ids {
+		switch n := count[id]; {
+		case n == 1:
+			parts = append(parts, id)
+		case n > 1:
+			parts = append(parts, fmt.Sprintf("%s (listed %d times)", id, n))
+		}
+		delete(count, id)
+	}
+	return strings.Join(parts, " ")
+}
+
+// mismatchMetrics counts mismatches by code. A zero is written only if containers were observed.
+func (a *NodeAnswer) mismatchMetrics() string {
+	m, samples := family("ckpt_assignment_mismatches", "Differences between the kubelet's assignments and what containers really have, by finding code."), 0
+	for _, row := range finding.Mismatches {
+		n := len(slices.DeleteFunc(slices.Clone(a.Report.Findings), func(f kubelet.Finding) bool { return f.Code != row.Code }))
+		if n > 0 || a.result != nil && a.Denied == "" && a.Node.Running != nil && a.Node.Only == "" {
+			m.number(n, "code", row.Code)
+			samples++
+		}
+	}
+	if samples == 0 {
+		return ""
+	}
+	return m.out.String()
+}

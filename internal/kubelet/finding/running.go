@@ -1,0 +1,19 @@
+package finding
+
+const repin = "find the program that changes cgroups; recreating the pod restores its cpuset"
+
+// How a running container differs from the state files. The first argument names it.
+var (
+	OtherCPUs      = Row{"cpuset-mismatch", Warning, "%s runs on CPUs %s, but is assigned %s%s", repin}
+	Intruder       = Row{"exclusive-cpus-shared", Warning, "%s runs on CPUs %s, but %s exclusive to %s", repin}
+	OtherNUMANodes = Row{"numa-mismatch", Warning, "%s can use memory of %s, but is assigned %s",
+		"recreate the pod; if that does not help, the runtime or another program overrides cpuset.mems"}
+	NoAssignment = Row{"assignment-missing", Warning, "%s is Guaranteed and requests %s, but has no entry in %s",
+		"recreate the pod, unless it has pod-level resources"}
+	OtherSize    = Row{"assignment-size-mismatch", Warning, "%s requests %s, but is assigned %s", "recreate the pod"}
+	NoDeviceFile = Row{"device-file-missing", Warning, "%s is assigned %s, which does not exist",
+		"recreate the pod, so that the device plugin is asked again"}
+)
+
+// Mismatches are all findings of an assignment that does not match the node.
+var Mismatches = []Row{OtherCPUs, Intruder, OtherNUMANodes, NoAssignment, OtherSize, NoDeviceFile, DeviceNotRegistered}

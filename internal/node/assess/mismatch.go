@@ -1,0 +1,99 @@
+package assess
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/words"
+)
+
+// Mismatch is a running container that differs from a state file, whichever kubelet starts next.
+type Mismatch struct {
+	holdings.Mismatch
+	File    string
+	Finding kubelet.Finding
+}
+
+// mismatches compares one state file with the running containers; "": all files.
+func mismatches(snap *node.Snapshot, file string) (all []Mismatch) {
+	if !snap.Running.Known() || snap.Only != "" {
+		return nil
+	}
+	var online cpuset.CPUSet
+	if !snap.Gaps.Has(gap.Machine) {
+		online = cpuset.New(snap.Machine.Online()...)
+	}
+	recorded := snap.Recorded()
+	recorded.RequestsUnknown = snap.Gaps.File(preflight.AllocatedPods) != nil || snap.Broken(preflight.AllocatedPods)
+	s := Subject{Node: snap}
+	for _, m := range holdings.Compare(recorded, snap.Running, online) {
+		if worded := s.wordMismatch(m); file == "" || worded.File == file {
+			all = append(all, worded)
+		}
+	}
+	return all
+}
+
+func (s *Subject) wordMismatch(m holdings.Mismatch) Mismatch {
+	const cpu, memory = preflight.CPUManagerState, preflight.MemoryManagerState
+	who := fmt.Sprintf("container %s of %s", m.Container, cmp.Or(s.Node.PodName(m.Pod), m.Pod))
+	say := func(file string, row finding.Row, args ...any) Mismatch {
+		return Mismatch{m, file, row.At(fmt.Sprintf("%s[%q][%q]", file, m.Pod, m.Container), append([]any{who}, args...)...)}
+	}
+	victims := make([]preflight.Holder, len(m.Victims))
+	for i, pod := range m.Victims {
+		victims[i].Pod = pod
+	}
+	switch m.Kind {
+	case holdings.OtherCPUs:
+		also := ""
+		if len(victims) > 0 {
+			also = "; it shares the exclusive CPUs of " + s.pods(victims)
+		}
+		return say(cpu, finding.OtherCPUs, m.Observed, m.Recorded, also)
+	case holdings.Intruder:
+		return say(cpu, finding.Intruder, m.Observed, m.Recorded.String()+words.Plural(m.Recorded.Size(), " is", " are"), s.pods(victims))
+	case holdings.OtherNUMANodes:
+		return say(memory, finding.OtherNUMANodes, numaSet(m.Observed), numaSet(m.Recorded))
+	case holdings.NoCPUEntry:
+		return say(cpu, finding.NoAssignment, wholeCPUs(m.Requested), cpu)
+	case holdings.NoMemoryEntry:
+		return say(memory, finding.NoAssignment, words.Size(m.Requested), memory)
+	case holdings.OtherCPUCount:
+		return say(cpu, finding.OtherSize, wholeCPUs(m.Requested), wholeCPUs(m.Assigned))
+	case holdings.OtherMemorySize:
+		return say(memory, finding.OtherSize, words.Size(m.Requested)+" of memory", words.Size(m.Assigned))
+	}
+	return say(preflight.DeviceCheckpoint, finding.NoDeviceFile, m.DeviceFile)
+}
+
+func numaSet(set cpuset.CPUSet) string {
+	return words.Plural(set.Size(), "NUMA node ", "NUMA nodes ") + set.String()
+}
+
+func wholeCPUs(n uint64) string {
+	if n == 0 {
+		return "a fractional number of CPUs"
+	}
+	return words.Count(int(n), "CPU", "CPUs")
+}
+
+// reportMismatches adds their findings. One is no separate warning if the answer already says
+// that the file lacks what the pod has.
+func (r *Result) reportMismatches() {
+	for _, m := range r.Mismatches {
+		r.add(m.Finding, !slices.ContainsFunc(r.Main.Problems, func(p Problem) bool {
+			return (p.Code == finding.EntryMissing.Code && p.File == m.File || p.Code == finding.PodLevelIgnored.Code) &&
+				slices.ContainsFunc(p.Pods, func(h preflight.Holder) bool { return h.Pod == m.Pod })
+		}))
+	}
+}
