@@ -102,7 +102,7 @@ func find(root string) ([]target, error) {
 // that it wrote, so that is told apart and tried once more.
 func fuzz(root string, t target, each time.Duration) error {
 	for try := 0; ; try++ {
-		cmd := exec.Command("go", "test", "-run=^$", "-fuzz=^"+t.name+"$", "-fuzztime="+each.String(), t.dir)
+		cmd := exec.Command("go", "test", "-vet=off", "-run=^$", "-fuzz=^"+t.name+"$", "-fuzztime="+each.String(), t.dir)
 		cmd.Dir = root
 		out, err := cmd.CombinedOutput()
 		text := string(out)
