@@ -10,7 +10,7 @@ import (
 
 // Nothing can be said to have been right where no checksum says what there was.
 func TestDiagnoseWithoutChecksum(t *testing.T) {
-	blob, err := os.ReadFile("../../testdata/reports/77-rdma-fixture-no-entries-no-checksum.json")
+	blob, err := os.ReadFile("../../testdata/edited/device-no-checksum.json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ func ExampleReadDevices() {
 	for _, file := range []string{
 		"testdata/node/device-plugins/kubelet_internal_checkpoint",
 		"../../testdata/kubelets/device/1.13/v1-2resources.json",
-		"../../testdata/reports/47-nokia-cpupooler-fixture.json",
+		"../../testdata/edited/device-assigned-twice.json",
 	} {
 		blob, err := os.ReadFile(file)
 		if err != nil {
@@ -41,6 +41,6 @@ func ExampleReadDevices() {
 	//   922acc1f-d886-5cc8-b44f-9ca08bae216a app [GPU-9 GPU-0 GPU-1 GPU-4]
 	// device/v1
 	//   922acc1f-d886-5cc8-b44f-9ca08bae216a app [GPU-0 GPU-1]
-	// cannot read the device/v2 file: the stored checksum is 403603645, but the content gives 3162097514
+	// cannot read the device/v2 file: the stored checksum is 1675636251, but the content gives 31225994
 	//   may be shown: true
 }

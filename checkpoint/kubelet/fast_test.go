@@ -3,7 +3,6 @@ package kubelet
 import (
 	"bytes"
 	"math/rand/v2"
-	"path/filepath"
 	"reflect"
 	"testing"
 
@@ -43,9 +42,9 @@ func TestShortCuts(t *testing.T) {
 			t.Errorf("%s: there is no short cut", s.name)
 		}
 	}
-	for _, j := range readJudged(t, filepath.Join(testdata, "reports", "verdicts.jsonl.gz")) {
-		if kind := Judge(j.Blob(), Options{}).Kind; kind != Unknown {
-			agree(t, "report", j.Blob(), Options{Kind: kind})
+	for name := range editedFiles {
+		if kind := Judge(editedFile(t, name), Options{}).Kind; kind != Unknown {
+			agree(t, name, editedFile(t, name), Options{Kind: kind})
 		}
 	}
 }

@@ -2,7 +2,6 @@ package kubelet
 
 import (
 	"encoding/json"
-	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
@@ -15,8 +14,8 @@ func FuzzJudge(f *testing.F) {
 			f.Add(b, string(g.Kind))
 		}
 	}
-	for _, j := range readJudged(f, filepath.Join(testdata, "reports", "verdicts.jsonl.gz")) {
-		f.Add(j.Blob(), "")
+	for name := range editedFiles {
+		f.Add(editedFile(f, name), "")
 	}
 	f.Fuzz(func(t *testing.T, blob []byte, kind string) {
 		o := Options{Kind: Kind(kind)}

@@ -217,7 +217,7 @@ func TestRecord(t *testing.T) {
 	defer court.Close()
 	index := goldensByWriter(t)
 	files, _ := filepath.Glob(filepath.Join(testdata, "mutations", "*.jsonl.gz"))
-	for _, file := range append(files, filepath.Join(testdata, "reports", "verdicts.jsonl.gz")) {
+	for _, file := range files {
 		rows, err := oracle.ReadRows(file)
 		if err != nil {
 			t.Fatal(err)

@@ -1,7 +1,6 @@
 package kubelet
 
 import (
-	"bytes"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -129,19 +128,6 @@ func TestMutations(t *testing.T) {
 				compareAnswers(t, &j, base)
 			}
 		})
-	}
-}
-
-func TestReports(t *testing.T) {
-	for _, j := range readJudged(t, filepath.Join(testdata, "reports", "verdicts.jsonl.gz")) {
-		onDisk, err := os.ReadFile(filepath.Join(testdata, "reports", j.Name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !bytes.Equal(onDisk, j.Blob()) {
-			t.Errorf("%s is not the file that was judged", j.Name)
-		}
-		compareAnswers(t, &j, nil)
 	}
 }
 

@@ -97,13 +97,13 @@ func TestReadDamage(t *testing.T) {
 
 // A file whose sum does not fit is returned, with the error.
 func TestReadCorrupt(t *testing.T) {
-	blob, err := os.ReadFile(filepath.Join(testdata, "reports", "32-talos-7557-2containers.json"))
+	blob, err := os.ReadFile(filepath.Join(testdata, "edited", "cpu-rewritten.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	st, r, err := ReadCPU(blob)
-	want := "cannot read the cpu/v2 file: the stored checksum is 1986161931, but the content gives 1273885234"
-	if err == nil || err.Error() != want || st == nil || st.Entries["dae8d8fd-2321-413f-8775-201307c32252"]["nginx"] != "4" || r.State != StateCorrupt {
+	want := "cannot read the cpu/v2 file: the stored checksum is 1602937883, but the content gives 3130448951"
+	if err == nil || err.Error() != want || st == nil || st.Entries["5d0c7e42-91ab-4c36-8f10-6b2e9a7d3c58"]["proxy"] != "4" || r.State != StateCorrupt {
 		t.Errorf("%v\n%+v, %+v", err, st, r)
 	}
 }

@@ -19,7 +19,7 @@ func TestInterrupt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(self, "verify", "-o", "jsonl", "../../testdata/reports/13-qos-blog-memory-none.json", "-")
+	cmd := exec.Command(self, "verify", "-o", "jsonl", "../../testdata/kubelets/memory/1.29/created-at-start-None.json", "-")
 	cmd.Args[0] = "ckpt" // as which TestMain runs the command
 	hold, err := cmd.StdinPipe()
 	if err != nil {

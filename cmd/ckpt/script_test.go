@@ -57,7 +57,7 @@ func TestScripts(t *testing.T) {
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("KUBELETS", filepath.Join(testdata, "kubelets"))
 			env.Setenv("TESTDATA", testdata)
-			env.Setenv("REPORTS", filepath.Join(testdata, "reports"))
+			env.Setenv("EDITED", filepath.Join(testdata, "edited"))
 			env.Values[snapshotsKey{}] = make(map[string]seen)
 			return nil
 		},

@@ -11,7 +11,7 @@ import (
 )
 
 // Row is a file with what every kubelet said of it: a line of
-// testdata/mutations/*.jsonl.gz and testdata/reports/verdicts.jsonl.gz.
+// testdata/mutations/*.jsonl.gz.
 type Row struct {
 	Name       string               `json:"name"`
 	Base       string               `json:"base,omitempty"`     // the genuine file that was changed: KIND/PATCH/CASE.json

@@ -64,11 +64,11 @@ func (c *comparison) run() error {
 		kind := filepath.Base(filepath.Dir(filepath.Dir(name)))
 		c.same("verify", "-o", "json", "--kind", kind, name)
 	}
-	reports, err := filepath.Glob(filepath.Join(c.testdata, "reports", "*"))
+	edited, err := filepath.Glob(filepath.Join(c.testdata, "edited", "*.json"))
 	if err != nil {
 		return err
 	}
-	for _, name := range reports {
+	for _, name := range edited {
 		c.same("verify", "-o", "json", name)
 	}
 	if err := c.mutations(); err != nil {

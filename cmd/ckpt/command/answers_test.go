@@ -276,8 +276,8 @@ func TestAnswers(t *testing.T) {
 	if _, got, errs := run(0, nil, "verify", packed); got != want {
 		t.Errorf("of the same nodes in an archive: %s%s", got, errs)
 	}
-	t.Chdir("../../../testdata/reports")
-	ask("Files from reports", "/nowhere", "*.json", "12-qos-blog-static-2pods.json", "23-k8s-84703-valid.json", "32-talos-7557-2containers.json", "53-ub-rfc-invalid-json.json")
+	t.Chdir("../../../testdata/edited")
+	ask("Edited files", "/nowhere", "*.json", "cpu-indented.json", "../kubelets/cpu/1.13/v1-static-default-only.json", "cpu-rewritten.json", "device-trailing-comma.json")
 	t.Chdir("../../cmd/ckpt/command")
 	golden(t, "testdata/answers.txt", all.String())
 }

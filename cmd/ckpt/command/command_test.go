@@ -14,7 +14,7 @@ import (
 
 const (
 	goodFile = "../../../testdata/kubelets/cpu/1.37/static-3pods.json"
-	badFile  = "../../../testdata/reports/32-talos-7557-2containers.json"
+	badFile  = "../../../testdata/edited/cpu-rewritten.json"
 )
 
 // run runs args in an Env with a terminal of that many columns (0: none) and

@@ -59,10 +59,10 @@ func (f *File) explain(blob []byte) {
 		Options: kubelet.Options{FileName: f.Name, Kind: f.Verdict.Kind}})
 }
 
-// corpusFiles returns the paths of all genuine and reported files.
+// corpusFiles returns the paths of all genuine and edited files.
 func corpusFiles(t testing.TB) (paths []string) {
 	t.Helper()
-	for _, pattern := range []string{"kubelets/*/*/*.json", "reports/*.json"} {
+	for _, pattern := range []string{"kubelets/*/*/*.json", "edited/*.json"} {
 		found, err := filepath.Glob(corpus + pattern)
 		if err != nil || len(found) == 0 {
 			t.Fatalf("no files match %s (%v)", pattern, err)

@@ -16,8 +16,8 @@ func filesOfNode(t testing.TB) []File {
 		judged(t, "kubelets/memory/1.29/static-2numa-hugepages.json"),
 		judged(t, "kubelets/device/1.29/2resources-numa.json"),
 		judged(t, "kubelets/allocated/1.35/claims.json"),
-		judged(t, "reports/22-k8s-79823-1core.json"),
-		judged(t, "reports/28-k8s-71622-prechecksum-offline.json"),
+		judged(t, "edited/cpu-default-changed.json"),
+		judged(t, "edited/cpu-no-checksum.json"),
 		{Name: "/var/lib/kubelet/actuated_pods_state", Verdict: kubelet.Verdict{Kind: kubelet.Allocated, State: kubelet.StateMissing},
 			Failure: &Failure{"not-exist", "no such file"}},
 		{Name: "/var/lib/kubelet/pod_status_manager_state", Verdict: kubelet.Verdict{State: kubelet.StateUnreadable},
@@ -62,10 +62,10 @@ func TestVerifyNothing(t *testing.T) {
 
 // The worst comes first, whatever the order of the files.
 func TestNPD(t *testing.T) {
-	good := judged(t, "reports/01-numa-blog-none-default.json")
-	corrupt := judged(t, "reports/22-k8s-79823-1core.json")
+	good := judged(t, "kubelets/cpu/1.29/created-at-start-none.json")
+	corrupt := judged(t, "edited/cpu-default-changed.json")
 	files := filesOfNode(t)
-	unreadable, other := files[8], judged(t, "reports/56-k8stest-cpu-v4-first-reverted-shape.json")
+	unreadable, other := files[8], judged(t, "edited/cpu-draft-format.json")
 	other.Verdict.Findings = nil
 	tests := []struct {
 		files []File

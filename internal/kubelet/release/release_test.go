@@ -34,7 +34,7 @@ func TestRecorded(t *testing.T) {
 		}
 		return string(text)
 	}
-	flags, verdicts, files := read("config/flags.txt"), read("reports/verdicts.jsonl.gz"), read("kubelets/index.json")
+	flags, verdicts, files := read("config/flags.txt"), read("mutations/01-cpu-1.37-static-3pods.jsonl.gz"), read("kubelets/index.json")
 	if newest := All()[len(All())-1].String(); !strings.Contains(read("../README.md"), "1.29 to "+newest) {
 		t.Errorf("README.md does not say that ckpt knows kubelet %s", newest)
 	}
