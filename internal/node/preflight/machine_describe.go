@@ -10,6 +10,8 @@ import (
 	"slices"
 	"sort"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/oldjson"
 )
 
 // Linux is built for at most so many.
@@ -277,6 +279,7 @@ func decodeStrict(blob []byte, into any) error {
 	case errors.As(err, &syntax):
 		return fmt.Errorf("not JSON: %w at byte %d", err, syntax.Offset)
 	case errors.As(err, &mistyped):
+		errors.As(oldjson.Unmarshal(blob, into), &mistyped) // Go 1.27 names the field in another way
 		if mistyped.Field == "" {
 			return fmt.Errorf("found a JSON %s where an object was expected", mistyped.Value)
 		}
