@@ -42,7 +42,7 @@ func TestMain(m *testing.M) {
 //	nuls N FILE                  make a file of N NUL bytes that takes no space
 //	archive FILE NAME...         make a tar archive of files with these names
 //
-// and the environment variables TESTDATA and, in it, KUBELETS and REPORTS, the directories of files
+// and the environment variables TESTDATA and, in it, KUBELETS and EDITED, the directories of files
 // written by real kubelets and pasted by people.
 func TestScripts(t *testing.T) {
 	testdata, err := filepath.Abs("../../testdata")
