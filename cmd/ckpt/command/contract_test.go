@@ -30,13 +30,9 @@ func (s situation) wholeNode() bool { return s.args == "" || strings.HasPrefix(s
 
 // nodeJSON is what scripts decide by.
 type nodeJSON struct {
-	Findings []struct{ Code, Severity, Message string }
-	Advice   []struct{ Code, File, Do, Tool string }
-	Answers  []struct {
-		Release, Answer string
-		Good            bool
-		Fix             []string
-	}
+	Outcome string
+	Advice  []struct{ Code, File, Tool string }
+	Answers []struct{ Answer string }
 }
 
 func parseNodeJSON(t *testing.T, text string) (n nodeJSON) {

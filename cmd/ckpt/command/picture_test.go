@@ -11,6 +11,7 @@ import (
 // TestPicture draws what the README shows first: docs/answer.svg.
 func TestPicture(t *testing.T) {
 	n, dir := newMadeNode(t), t.TempDir()
+	n.runs()
 	n.memory[1] -= 4
 	n.plant(dir)
 	var lines []string
