@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -105,14 +106,17 @@ const (
 	Maybe When = "maybe"
 )
 
-// FlagFile is the file in which a flag of the kubelet, such as "--reserved-cpus", is set.
-func (l *Layout) FlagFile(flag string) string {
+// FlagFile is the file in which a flag of the kubelet, such as "--reserved-cpus", is set; or else
+// the file with the last flag, where it can be added. It is "" if no file is known.
+func (l *Layout) FlagFile(flag string) (file string) {
 	for _, f := range slices.Backward(config.SplitFlags(l.Args.Strings())) {
-		if file := l.Args[f.End-1].File; "--"+f.Name == strings.ReplaceAll(flag, "_", "-") && file != "" {
-			return file
+		own := l.Args[f.End-1].File
+		if "--"+f.Name == strings.ReplaceAll(flag, "_", "-") && own != "" {
+			return own
 		}
+		file = cmp.Or(file, own)
 	}
-	return "the kubelet's command line"
+	return file
 }
 
 // IsGenerated reports whether the node overwrites a file, so that an edit does not last.

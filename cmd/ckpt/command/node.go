@@ -37,7 +37,7 @@ func (o *nodeFlags) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&o.config, "config", "", "the kubelet's configuration `FILE`; \"\" for none (default: as in the kubelet's flags, or "+node.ConfigFile+")")
 	f.StringVar(&o.configDir, "config-dir", "", "`DIR` with drop-in files for the configuration (default: as in the kubelet's flags)")
-	f.StringVar(&o.kubeletFlags, "kubelet-flags", "", "the kubelet's `FLAGS`, as one argument (default: those of kubelet.service)")
+	f.StringVar(&o.kubeletFlags, "kubelet-flags", "", "the kubelet's `FLAGS`, as one argument (default: those of its service)")
 	f.StringSliceVar(&o.releases, "kubelet", nil, "kubelet releases to answer for, such as 1.36,1.37 (default: all known)")
 	complete(cmd, "kubelet", preflight.Releases())
 	f.StringSliceVar(&o.gates, "gates", nil, "feature `GATES` to change, as Name=true,…")

@@ -30,7 +30,9 @@ var (
 	Undecided   = Row{"start-undecided", Warning, "what kubelet %s does is not known: %s", ""}
 	FileMissing = Row{"state-file-missing", Warning, "there is no %s, though by other files of the node %s",
 		"put the file back, if there is a copy of it; else drain the node before the kubelet is started"}
-	EntryMissing = Row{"state-entry-missing", Warning, "%s does not list all that pods hold: %s",
+	FileDeleted   = Row{"state-file-deleted", Warning, "%s %s %s before the kubelet starts", "remove that command: running pods lose their assignments with the file"}
+	ServiceMasked = Row{"service-masked", Error, "%s is masked, so systemd does not start it", "unmask it"}
+	EntryMissing  = Row{"state-entry-missing", Warning, "%s does not list all that pods hold: %s",
 		"drain the node before the kubelet is started"}
 	PodLevelIgnored = Row{"pod-level-resources-ignored", Warning, "the kubelet ignores pod-level resources that %s does not list: %s", "turn off feature gate InPlacePodLevelResourcesVerticalScaling"}
 	PodLevelMoved   = Row{"pod-level-cpus-moved", Warning, "the kubelet assigns pod-level CPUs again at each start: %s", "drain the node before the kubelet is restarted, or upgrade to 1.38"}

@@ -8,7 +8,6 @@ import (
 
 	"k8s.io/utils/cpuset"
 
-	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/termtext"
@@ -131,42 +130,36 @@ func (a Action) allowingLoss() Action {
 	return a
 }
 
-// configFile is the file in which a field or its flag is set.
-func (s *Subject) configFile(place config.Place) string {
-	if place.Flag != "" {
-		return s.Node.FlagFile(place.Flag)
-	}
-	return cmp.Or(place.File, node.ConfigFile)
-}
-
 // set gives a field of the configuration a value, which is in YAML.
 func (s *Subject) set(field, value string) Action {
-	place := s.Node.Source.Place(field)
-	a := Action{Kind: SetConfig, File: s.configFile(place), Field: field, Value: strings.Trim(value, `"`)}
+	place := s.place(field)
+	where, file := s.lasting(place)
+	a := Action{Kind: SetConfig, File: file, Field: field, Value: strings.Trim(value, `"`)}
 	switch group, key, nested := strings.Cut(field, "."); {
 	case place.Flag != "" && nested:
-		a.Text = fmt.Sprintf("in %s set %s=%s in %s", a.File, key, a.Value, place.Flag)
+		a.Text = fmt.Sprintf("in %s set %s in %s", where, config.FlagPair(place.Flag, key, a.Value), place.Flag)
 	case place.Flag != "":
-		a.Text = fmt.Sprintf("in %s set %s=%s", a.File, place.Flag, a.Value)
+		a.Text = fmt.Sprintf("in %s set %s=%s", where, place.Flag, config.FlagValue(place.Flag, a.Value))
 	case nested:
-		a.Text = fmt.Sprintf("in %s under %s set %s: %s", a.File, group, key, value)
+		a.Text = fmt.Sprintf("in %s under %s set %s: %s", where, group, key, value)
 	default:
-		a.Text = fmt.Sprintf("in %s set %s: %s", a.File, field, value)
+		a.Text = fmt.Sprintf("in %s set %s: %s", where, field, value)
 	}
 	return a
 }
 
 // remove takes a field out of the configuration.
 func (s *Subject) remove(field string) Action {
-	place := s.Node.Source.Place(field)
-	a := Action{Kind: RemoveConfig, File: s.configFile(place), Field: field, Value: "null"}
+	place := s.place(field)
+	where, file := s.lasting(place)
+	a := Action{Kind: RemoveConfig, File: file, Field: field, Value: "null"}
 	switch group, key, nested := strings.Cut(field, "."); {
 	case place.Flag != "" && nested:
-		a.Text = fmt.Sprintf("in %s take %s out of %s", a.File, key, place.Flag)
+		a.Text = fmt.Sprintf("in %s take %s out of %s", where, key, place.Flag)
 	case nested:
-		a.Text, a.key = fmt.Sprintf("in %s under %s remove %s", a.File, group, key), key
+		a.Text, a.key = fmt.Sprintf("in %s under %s remove %s", where, group, key), key
 	default:
-		a.Text = fmt.Sprintf("in %s remove %s", a.File, cmp.Or(place.Flag, field))
+		a.Text = fmt.Sprintf("in %s remove %s", where, cmp.Or(place.Flag, field))
 	}
 	return a
 }

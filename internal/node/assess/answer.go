@@ -70,7 +70,7 @@ func (s *Subject) check() (found []preflight.Problem) {
 	for _, check := range checks {
 		found = append(found, check(s)...)
 	}
-	return slices.DeleteFunc(found, func(p preflight.Problem) bool { return s.File != "" && p.File != s.File })
+	return slices.DeleteFunc(s.withLaunch(found), func(p preflight.Problem) bool { return s.File != "" && p.File != s.File })
 }
 
 // decisive returns the problems that an answer names.

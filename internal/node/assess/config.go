@@ -10,7 +10,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/words"
 )
@@ -25,22 +25,27 @@ var choices = map[string][]string{
 
 // configuration words a field that the kubelet refuses, or that does not fit.
 func (s *Subject) configuration(p preflight.Problem) Problem {
-	file := cmp.Or(s.Node.Source.Place(p.Field).File, node.ConfigFile)
+	file, _ := s.lasting(s.place(p.Field))
 	correct := Action{Kind: CorrectConfig, Text: "in " + file + " correct " + cmp.Or(p.Field, "what the kubelet refuses"), Field: p.Field}
 	switch {
 	case p.Cause == preflight.GateUnknown || p.Cause == preflight.GateLocked || p.Cause == preflight.GateLacks:
 		return s.gate(p)
 	case strings.HasPrefix(p.Field, "--"):
-		return Problem{what: "flag " + p.Field + " is unknown", Actions: []Action{{Kind: CorrectConfig, Text: fmt.Sprintf("in %s remove %s", s.Node.FlagFile(p.Field), p.Field)}}}
+		file, _ = s.lasting(config.Place{Flag: p.Field})
+		return Problem{what: "flag " + p.Field + " is unknown", Actions: []Action{{Kind: CorrectConfig, Text: fmt.Sprintf("in %s remove %s", file, p.Field)}}}
 	case p.Code == finding.NoConfigKind.Code:
-		return Problem{what: file + " does not say that it is a KubeletConfiguration",
+		return Problem{what: cmp.Or(p.File, file) + " does not say that it is a KubeletConfiguration",
 			Actions: []Action{{Kind: CorrectConfig, Text: "in " + file + " add the lines apiVersion: kubelet.config.k8s.io/v1beta1 and kind: KubeletConfiguration"}}}
 	case p.Code == finding.NoCPUs.Code:
 		return Problem{what: "no CPUs are found in /sys", cause: s.Node.Machine.TopologyError, Actions: []Action{{Kind: Manual, Text: "ckpt debug machine"}}}
 	case p.Code == finding.ReservedSum.Code:
 		return s.reservedSum(p)
 	case p.Field == "systemReserved.cpu" && p.Was == "":
-		return Problem{what: "cpuManagerPolicy static needs at least one reserved CPU", Actions: []Action{s.set("reservedSystemCPUs", strconv.Quote(s.spareCPU()))}}
+		reserve := s.set("reservedSystemCPUs", strconv.Quote(s.spareCPU()))
+		if c := s.Node.Config.In(s.Answer.Release); c.KubeReservedCgroup+c.SystemReservedCgroup != "" { // which rule out a list of CPUs
+			reserve = s.set("kubeReserved.cpu", `"1"`)
+		}
+		return Problem{what: "cpuManagerPolicy static needs at least one reserved CPU", Actions: []Action{reserve}}
 	case p.Field == "failCgroupV1":
 		return Problem{what: "the node has cgroup v1", Actions: []Action{s.set(p.Field, "false")}, note: "or boot the node with cgroup v2"}
 	case p.Cause == preflight.Overcommitted:

@@ -34,6 +34,10 @@ func (s *Subject) describe(p preflight.Problem) Problem {
 		t = Problem{what: p.File + " contradicts itself", cause: "CPUs of " + s.pods(p.Pods) + " are in the shared pool as well"}
 	case finding.FileMissing.Code, finding.EntryMissing.Code:
 		t = s.unlisted(p)
+	case finding.FileDeleted.Code:
+		t = s.deleted(p)
+	case finding.ServiceMasked.Code:
+		t = s.masked()
 	case finding.PodLevelIgnored.Code:
 		t = Problem{what: "ignores the pod-level resources of " + s.pods(p.Pods), cause: "an older kubelet did not record these resources; such a pod may get other CPUs, or be stopped",
 			Actions: []Action{s.set(p.Field, "false")}}

@@ -124,10 +124,11 @@ func (r *Result) reportSnapshot() {
 			r.Notes = append(r.Notes, f.Message)
 		}
 	}
+	r.Notes = append(r.Notes, launchNotes(snap)...)
 	if r.Uncollected() {
 		r.Notes = append(r.Notes, UncollectedNote)
 	}
-	if g := snap.Gaps.Find(gap.Release); g != nil && r.AnyRelease {
+	if g := snap.Gaps.Find(gap.Release); g != nil && r.AnyRelease && !snap.Gaps.Has(gap.Model) {
 		r.Notes = append(r.Notes, g.Err.Error()+": --kubelet names its release")
 	}
 }

@@ -100,7 +100,8 @@ func Node(ctx context.Context, snap *node.Snapshot, o Options) (*Result, error) 
 }
 
 func evaluate(snap *node.Snapshot, o Options, find func(preflight.Question) *remedy.Plan) (*Result, error) {
-	q := snap.Question
+	started := atStart(snap)
+	q := started.Question
 	q.Releases = releases(snap)
 	starts, err := preflight.Start(q)
 	if err != nil {
@@ -109,7 +110,7 @@ func evaluate(snap *node.Snapshot, o Options, find func(preflight.Question) *rem
 	r := &Result{Snapshot: snap, Options: o, Releases: q.Releases, AnyRelease: len(q.Releases) == 0}
 	r.Mismatches = mismatches(snap, o.File)
 	for _, start := range starts {
-		s := &Subject{Node: snap, Answer: start, Find: find, Options: o, Planned: len(o.Settings) > 0 || otherRelease(snap, start.Release)}
+		s := &Subject{Node: started, Answer: start, Find: find, Options: o, Planned: len(o.Settings) > 0 || otherRelease(snap, start.Release)}
 		s.mismatched = len(r.Mismatches) > 0
 		r.Answers = append(r.Answers, s.Assess())
 	}

@@ -2,6 +2,8 @@ package config
 
 import (
 	"encoding/json"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -48,6 +50,53 @@ func (f Flag) Upstream() bool { return f.row().name != "" }
 
 // Simulated reports whether the flag sets a field of [Config].
 func (f Flag) Simulated() bool { return f.row().field != "" }
+
+// FlagFor returns the flag that sets a field or one of its keys; "": there is none.
+func FlagFor(field string) string {
+	name, _, _ := strings.Cut(field, ".")
+	for _, row := range flagTable() {
+		if row.field == name && name != "" {
+			return "--" + row.name
+		}
+	}
+	return ""
+}
+
+// FlagValue rewrites the value of a field, which is in YAML, as its flag takes it.
+func FlagValue(flag, value string) string {
+	pairs := func(m map[string]json.RawMessage) string {
+		var all []string
+		for _, key := range slices.Sorted(maps.Keys(m)) {
+			all = append(all, FlagPair(flag, key, strings.Trim(string(m[key]), `"`)))
+		}
+		return strings.Join(all, ",")
+	}
+	fields, _ := Fields([]byte("value: " + value))
+	var mapping map[string]json.RawMessage
+	var reservations []struct {
+		NUMANode int
+		Limits   map[string]json.RawMessage
+	}
+	switch {
+	case json.Unmarshal(fields["value"], &mapping) == nil:
+		return pairs(mapping)
+	case json.Unmarshal(fields["value"], &reservations) == nil:
+		var all []string
+		for _, r := range reservations {
+			all = append(all, fmt.Sprintf("%d:%s", r.NUMANode, pairs(r.Limits)))
+		}
+		return strings.Join(all, ";")
+	}
+	return value
+}
+
+// FlagPair is one key and its value in a flag that takes several.
+func FlagPair(flag, key, value string) string {
+	if (Flag{Name: strings.TrimPrefix(flag, "--")}).row().kind == "thresholds" {
+		return key + "<" + value
+	}
+	return key + "=" + value
+}
 
 // Flags returns the long flags of the line.
 func (l Line) Flags() []Flag { return SplitFlags(l.words) }

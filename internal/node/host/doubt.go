@@ -105,7 +105,6 @@ func (r *reader) checkOmitted() {
 	case memory && c.MemoryManagerPolicy == "Static" && len(c.ReservedMemory) == 0:
 		lacks = "reservedMemory"
 	default:
-		r.note("not found, and taken to add no flags: %s", strings.Join(r.Omitted, ", "))
 		return
 	}
 	r.Gaps.Add(gap.Config, "", fmt.Errorf("%s may be set in %s, which was not found", lacks, strings.Join(r.Omitted, " or ")))

@@ -40,9 +40,10 @@ func (r *reader) readLaunch() config.Line {
 	}
 	line := config.NewLine(r.Args.Strings())
 	if r.Flags != nil {
-		line = *r.Flags
-	} else if r.Origin == node.FromProcess {
-		r.note("the flags are those of the running kubelet: no service that starts it was found")
+		line, r.Omitted = *r.Flags, nil
+		if r.Origin == node.FromProcess {
+			r.Origin = node.Presumed
+		}
 	}
 	if r.Dir = node.StateDir; line.RootDir != "" && !r.Bare {
 		r.Dir, r.RootDir = line.RootDir, line.RootDir

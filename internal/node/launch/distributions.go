@@ -35,7 +35,7 @@ var distributions = []distribution{
 		generated: []string{"/etc/eks/kubelet/environment", "/etc/kubernetes/kubelet/config.json", "/etc/kubernetes/kubelet/config.json.d/*-nodeadm.conf"},
 		from:      "spec.kubelet of the NodeConfig in the user data"},
 	{name: "Bottlerocket", ids: []string{"bottlerocket"},
-		generated: []string{"/etc/kubernetes/kubelet/*", "/etc/systemd/system/kubelet.service.d/*"}, from: "settings.kubernetes (apiclient, or the user data)"},
+		generated: []string{"/etc/kubernetes/kubelet/*", "/etc/systemd/system/kubelet.service.d/*"}, from: "settings.kubernetes (with apiclient, by Bottlerocket's name for it)"},
 	{name: "Talos", ids: []string{"talos"}, more: (*launch).readTalos,
 		generated: []string{talosConfig}, from: "machine.kubelet of the machine configuration"},
 }

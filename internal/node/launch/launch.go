@@ -28,6 +28,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/shell"
 	"github.com/kubeckpt/ckpt/internal/node/systemd"
 )
 
@@ -129,6 +130,10 @@ func (l *launch) optional(file string) string {
 func (l *launch) setArgs(words []word) {
 	l.Args = nil
 	for _, w := range words {
+		if strings.Contains(w.Text, shell.Unknown) {
+			l.notUnderstood(w.File, fmt.Errorf("the kubelet's arguments in %s are not understood", w.File))
+			break
+		}
 		l.Args = append(l.Args, node.Arg(w))
 	}
 	for _, f := range config.SplitFlags(l.Args.Strings()) {

@@ -1,7 +1,6 @@
 package launch
 
 import (
-	"fmt"
 	"regexp"
 	"strings"
 
@@ -53,10 +52,6 @@ func (l *launch) readSnap(c command) {
 	var args []word
 	for _, line := range sh.Commands {
 		args = append(args, line.Argv...)
-	}
-	if !(command{argv: args}).known() {
-		l.notUnderstood(file, fmt.Errorf("the arguments in %s are not understood", file))
-		return
 	}
 	l.setArgs(args)
 }

@@ -26,6 +26,9 @@ type Question struct {
 	Gaps gap.List
 	// Cache may be nil.
 	Cache *Cache
+	// Discarded are the files that the node deletes before the kubelet reads them, so that they
+	// are not in Files. One that does not exist now is nil.
+	Discarded Files
 	// Directories lie in the place of state files, by base name.
 	Directories map[string]bool
 	// RootDir is the kubelet's --root-dir, which its errors name; empty: its default.

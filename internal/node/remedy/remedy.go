@@ -131,6 +131,9 @@ func find(ctx context.Context, q preflight.Question, restoreOnly bool) (Plan, er
 	}
 	p.configured = fits(plan.Before) && !restoreOnly
 	for _, f := range preflight.StateFiles {
+		if _, futile := q.Discarded[f.Name]; futile {
+			continue
+		}
 		if c := p.change(f.Name); c != nil {
 			plan.Changes = append(plan.Changes, *c)
 		}
