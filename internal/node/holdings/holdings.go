@@ -14,6 +14,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/utils/cpuset"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
@@ -26,6 +28,16 @@ type Recorded struct {
 	Allocated map[string]kubelet.PodResources
 	// RequestsUnknown: the file for Allocated exists, but cannot be used.
 	RequestsUnknown bool
+}
+
+// PodCPUs are the CPUs that a file assigns to a pod and its containers.
+func PodCPUs(st *kubelet.CPUState, pod string) cpuset.CPUSet {
+	all, _ := kubelet.ParseCPUs(st.PodEntries[pod]) // the file's own check reports a bad list
+	for _, list := range st.Entries[pod] {
+		own, _ := kubelet.ParseCPUs(list)
+		all = append(all, own...)
+	}
+	return cpuset.New(all...)
 }
 
 // Observed is what runs on a node. A nil value stands for unknown.

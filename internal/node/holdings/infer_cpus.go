@@ -173,7 +173,7 @@ func (c *Inferred) place(a *Assignment, own, inUse cpuset.CPUSet) (why string) {
 	case !beyond.IsSubsetOf(c.CPUs) && c.CPUs.IsEmpty():
 		return "the policy assigns no CPUs now"
 	case !beyond.IsSubsetOf(c.CPUs):
-		return fmt.Sprintf("its CPUs %s are not online", beyond.Difference(c.CPUs))
+		return fmt.Sprintf("its CPU %d is offline", beyond.Difference(c.CPUs).List()[0])
 	case !beyond.IsSubsetOf(c.pool):
 		return "another pod has its CPUs now"
 	case beyond.Intersection(inUse).IsEmpty():

@@ -90,7 +90,7 @@ func (q *Question) Absent(st *kubelet.CPUState) Absent {
 				}
 			}
 			if r.PodLevelResources != nil && newStart(&shared{q: q}, q.newest()).wholePods() {
-				if n := holdings.WholeCPUs(*r.PodLevelResources, limits); n > len(ofPod(st, pod)) {
+				if n := holdings.WholeCPUs(*r.PodLevelResources, limits); n > holdings.PodCPUs(st, pod).Size() {
 					may = n
 					a.containers = append(a.containers, n)
 				}
@@ -104,7 +104,7 @@ func (q *Question) Absent(st *kubelet.CPUState) Absent {
 		memory, _ := a.read(q, file).(*kubelet.MemoryState)
 		held, _ := q.Holders(file)
 		for _, h := range held {
-			if _, known := a.Pods[h.Pod]; known || told[h.Pod] || len(ofPod(st, h.Pod)) > 0 {
+			if _, known := a.Pods[h.Pod]; known || told[h.Pod] || holdings.PodCPUs(st, h.Pod).Size() > 0 {
 				continue
 			}
 			if a.Pods[h.Pod] = -1; memory != nil {
@@ -133,13 +133,4 @@ func (a *Absent) read(q *Question, file string) any {
 // keepsAllocated reports whether the kubelet writes down what every pod is given.
 func (q *Question) keepsAllocated() bool {
 	return newStart(&shared{q: q}, q.newest()).on(gateInPlaceResize)
-}
-
-// ofPod are the CPUs of a pod and its containers.
-func ofPod(st *kubelet.CPUState, pod string) cpuList {
-	all := mustList(st.PodEntries[pod])
-	for _, own := range st.Entries[pod] {
-		all = append(all, mustList(own)...)
-	}
-	return newList(all)
 }

@@ -51,7 +51,7 @@ func (a *adviser) podLevelIgnored(s *start, st *kubelet.CPUState) []Problem {
 	// All claims are of Guaranteed pods, so only pod-level resources explain that one has nothing.
 	pods := a.proven(func(c Claim) bool {
 		r, listed := allocated.Pods[c.Pod]
-		return listed && r.PodLevelResources == nil && len(ofPod(st, c.Pod)) == 0 &&
+		return listed && r.PodLevelResources == nil && holdings.PodCPUs(st, c.Pod).Size() == 0 &&
 			!slices.ContainsFunc(own, func(h Holder) bool { return h.Pod == c.Pod }) &&
 			(cpus && holdings.WholeCPUs(r.ContainerResources[c.Container], false) > 0 || memory && !holdings.Guaranteed(r))
 	})

@@ -152,7 +152,7 @@ func (a *adviser) withCPUs(st *kubelet.CPUState) (pods []Holder) {
 		})
 	}
 	for _, pod := range sortedKeys(absent.Pods) {
-		if may := absent.Pods[pod]; may >= 0 && st.PolicyName == "" || may > 0 && len(ofPod(st, pod)) > 0 {
+		if may := absent.Pods[pod]; may >= 0 && st.PolicyName == "" || may > 0 && holdings.PodCPUs(st, pod).Size() > 0 {
 			pods = include(pods, pod)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
 
@@ -52,9 +53,9 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strict bool) *Step {
 	new.Entries, new.PodEntries, new.Baselines = maps.Clone(st.Entries), maps.Clone(st.PodEntries), maps.Clone(st.Baselines)
 	known := set(st.DefaultCPUSet)
 	for _, h := range p.holders(preflight.CPUManagerState) {
-		own := podCPUs(full, h.Pod)
+		own := holdings.PodCPUs(full, h.Pod)
 		known = known.Union(own)
-		if !own.Equals(podCPUs(st, h.Pod)) || !own.IsSubsetOf(shared) || !own.Intersection(reserved).IsEmpty() {
+		if !own.Equals(holdings.PodCPUs(st, h.Pod)) || !own.IsSubsetOf(shared) || !own.Intersection(reserved).IsEmpty() {
 			delete(new.Entries, h.Pod)
 			delete(new.PodEntries, h.Pod)
 			delete(new.Baselines, h.Pod)
@@ -128,14 +129,6 @@ func listed(a preflight.Absent) (pods []preflight.Holder) {
 		pods = append(pods, preflight.Holder{Pod: pod})
 	}
 	return pods
-}
-
-func podCPUs(st *kubelet.CPUState, pod string) cpuset.CPUSet {
-	all := set(st.PodEntries[pod])
-	for _, own := range st.Entries[pod] {
-		all = all.Union(set(own))
-	}
-	return all
 }
 
 // set is a list that a kubelet has read.

@@ -53,7 +53,7 @@ func TestRebuildEvidence(t *testing.T) {
 		{name: "a stranded CPU", file: cpu, b: containers{container("init", 1, "6", ""), app}, shared: "0-1,7-15", entry: "6"},
 		{name: "a stale record", file: cpu, b: containers{container("init", 1, "6", ""), app}, shared: "0-1,6-15", entry: "4"},
 		{name: "a stale shared cpuset", file: cpu, b: containers{container("init", 1, "6", ""), app}, shared: "0-1,4-15", entry: "6"},
-		{name: "an offline CPU", file: cpu, b: containers{container("init", 1, "16", ""), app}, loses: "CPUs 16 are not online"},
+		{name: "an offline CPU", file: cpu, b: containers{container("init", 1, "16", ""), app}, loses: "its CPU 16 is offline"},
 		{name: "between two starts", file: cpu, b: containers{crashing(container("app", 2, "4-5", ""), 1)}, entry: "4-5"},
 		{name: "the same without a record", file: memory, b: containers{{Name: "app", Crashes: true}}, loses: "no runtime record"},
 		{name: "an init container that ran twice", file: memory, b: containers{app, crashing(container("init", 2, "4-5", ""), 1000)}, entry: "[{[0] memory 1073741824}]"},
