@@ -140,3 +140,18 @@ func TestStatuses(t *testing.T) {
 		t.Error("a status without evidence")
 	}
 }
+
+func TestCovers(t *testing.T) {
+	n := newNode()
+	n.Memory, n.Allocated = nil, map[string]kubelet.PodResources{}
+	for _, cpus := range []string{"500m", "2"} {
+		amount, _ := kubelet.ParseQuantity(cpus)
+		list := kubelet.ResourceList{"cpu": amount, "memory": amount}
+		n.Allocated[cpus] = kubelet.PodResources{ContainerResources: map[string]kubelet.Requirements{"app": {Requests: list, Limits: list}}}
+	}
+	for pod, want := range map[string]bool{"a": true, "500m": true, "2": false, "unknown": false} {
+		if n.Covers(pod) != want {
+			t.Errorf("pod %s: want %t", pod, want)
+		}
+	}
+}

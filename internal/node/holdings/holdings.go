@@ -30,6 +30,25 @@ type Recorded struct {
 	RequestsUnknown bool
 }
 
+// Covers reports whether the files have entries for a Guaranteed pod, or show that it is owed none.
+func (rec Recorded) Covers(uid string) bool {
+	requests, admitted := rec.Allocated[uid]
+	switch {
+	case admitted && rec.podLevel(uid):
+		return true
+	case rec.Memory != nil && rec.Memory.PolicyName == "Static":
+		return rec.Memory.Entries[uid] != nil
+	case rec.CPU != nil && rec.CPU.Entries[uid] != nil:
+		return true
+	}
+	for _, r := range requests.ContainerResources {
+		if WholeCPUs(r, true) > 0 {
+			return false
+		}
+	}
+	return admitted
+}
+
 // PodCPUs are the CPUs that a file assigns to a pod and its containers.
 func PodCPUs(st *kubelet.CPUState, pod string) cpuset.CPUSet {
 	all, _ := kubelet.ParseCPUs(st.PodEntries[pod]) // the file's own check reports a bad list

@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -41,7 +42,10 @@ func (n nodeFiles) Read(file string) ([]byte, time.Time, error) {
 func (r *reader) readRunning(ctx context.Context) {
 	o := r.observe(ctx)
 	// A container that starts or ends has a record without a cgroup for a moment.
-	for retry := 0; retry < 3 && r.Kubelet.Running && o.Incomplete == "" && o.NoRecords == "" && r.gapsOf(o).Has(gap.Pods) && ctx.Err() == nil; retry++ {
+	transient := func() bool {
+		return r.Kubelet.Running && r.pins() && o.Incomplete == "" && o.NoRecords == "" && r.gapsOf(o).Has(gap.Pods)
+	}
+	for retry := 0; retry < 3 && transient() && ctx.Err() == nil; retry++ {
 		time.Sleep(100 * time.Millisecond << retry)
 		o = r.observe(ctx)
 	}
@@ -51,6 +55,14 @@ func (r *reader) readRunning(ctx context.Context) {
 			MissingDevices: o.MissingDevices, At: o.At, Changed: o.Changed}
 		r.Running.ReconcilePeriod, _ = time.ParseDuration(r.Configured.CPUManagerReconcilePeriod) // else the default
 	}
+}
+
+// pins reports whether a static policy may be in use, or is asked about.
+func (r *reader) pins() bool {
+	cpu, _ := r.Content(preflight.CPUManagerState).(*kubelet.CPUState)
+	c := &r.Question.Config
+	return c.CPUManagerPolicy == "static" || c.MemoryManagerPolicy == "Static" || r.Configured.MemoryManagerPolicy == "Static" ||
+		cpu != nil && cpu.PolicyName == "static" || c.Unreadable || r.Gaps.Has(gap.Config)
 }
 
 // containerdDirs are the state directories of containerd: the kubelet's, or else all usual ones.
@@ -111,12 +123,13 @@ func (r *reader) gapsOf(o running.Observation) (gaps gap.List) {
 	if o.NoRecords != "" {
 		gaps.Add(gap.Runtime, "", errors.New(o.NoRecords))
 	}
+	recorded := sync.OnceValue(r.Recorded)
 	for _, pod := range o.Pods {
 		if pod.Unknown == "" {
 			continue
 		}
 		part := gap.Pods
-		if r.Kubelet.Running && r.assigned(pod.UID) { // a running kubelet vouches for its entries
+		if r.Kubelet.Running && recorded().Covers(pod.UID) { // a running kubelet vouches for its entries
 			part = gap.Runtime
 		}
 		if !gaps.Has(part) {
@@ -126,20 +139,14 @@ func (r *reader) gapsOf(o running.Observation) (gaps gap.List) {
 	return gaps
 }
 
-// assigned reports whether the state files have entries for a Guaranteed pod.
-func (r *reader) assigned(uid string) bool {
-	if st, ok := r.Content(preflight.MemoryManagerState).(*kubelet.MemoryState); ok && st.PolicyName == "Static" {
-		return st.Entries[uid] != nil
-	}
-	st, ok := r.Content(preflight.CPUManagerState).(*kubelet.CPUState)
-	return ok && st.Entries[uid] != nil
-}
-
 // runtimeTimeout is how long containerd may take.
 const runtimeTimeout = 5 * time.Second
 
 // askContainerd returns containerd's records of some pods.
 func (r *reader) askContainerd(ctx context.Context, pods []string) ([]running.Record, error) {
+	if !r.pins() { // no answer depends on what ended containers had
+		return nil, nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, runtimeTimeout)
 	defer cancel()
 	var sockets []string
