@@ -2,8 +2,12 @@ package command
 
 import (
 	"fmt"
+	"maps"
+	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
 // TestExplainNode: what ckpt explain shows of a node is in testdata/explain.txt, for a
@@ -28,6 +32,18 @@ func TestExplainNode(t *testing.T) {
 	empty := planted(func(n *madeNode) { n.files[cpuFile] = nil })
 	offline := planted(func(n *madeNode) { n.offline[12], n.offline[15] = true, true })
 	added := planted(func(n *madeNode) { n.cpus[1] = count(8, 24) })
+	shared := planted(func(n *madeNode) {
+		list := func(cpu string) kubelet.ResourceList {
+			c, _ := kubelet.ParseQuantity(cpu)
+			m, _ := kubelet.ParseQuantity("1Gi")
+			return kubelet.ResourceList{"cpu": c, "memory": m}
+		}
+		n.admit(func(pods map[string]kubelet.PodResources) {
+			pods["u1"] = kubelet.PodResources{ContainerResources: map[string]kubelet.Requirements{"app": {Requests: list("1"), Limits: list("2")}}}
+			pods["u2"] = kubelet.PodResources{ContainerResources: map[string]kubelet.Requirements{"app": {Requests: list("1500m"), Limits: list("1500m")}}}
+		})
+		maps.Copy(n.pods, map[string]string{"u1": "lab_burstable", "u2": "lab_fraction", "u3": "lab_logged"})
+	})
 	var all strings.Builder
 	for _, q := range []struct{ title, dir, args string }{
 		{"A healthy node", healthy, ""},
@@ -38,7 +54,10 @@ func TestExplainNode(t *testing.T) {
 		{"Two at once", healthy, "--cpu 5-6"},
 		{"A NUMA node", healthy, "--numa 1"},
 		{"A pod", healthy, "--pod dpdk-7x"},
-		{"A pod that has nothing to itself", healthy, "--pod web"},
+		{"A pod that is not there", healthy, "--pod web"},
+		{"A Burstable pod", shared, "--pod burstable"},
+		{"A Guaranteed pod with a fraction of a CPU", shared, "--pod fraction"},
+		{"A pod of which only the logs are there", shared, "--pod logged"},
 		{"One CPU number edited", broken, ""},
 		{"A pod of which a number was edited", broken, "--pod dpdk-7x"},
 		{"A CPU while the file is empty", empty, "--cpu 5"},
@@ -52,4 +71,26 @@ func TestExplainNode(t *testing.T) {
 		fmt.Fprintf(&all, "# %s: exit code %d\n$ ckpt %s\n%s\n", q.title, code, strings.TrimSpace("explain "+q.args), strings.ReplaceAll(out+errs, q.dir, "DIR"))
 	}
 	golden(t, "testdata/explain.txt", all.String())
+}
+
+// A machine of 256 CPUs fits 80 columns, and colour adds nothing but colour.
+func TestMapOfLargeMachine(t *testing.T) {
+	n, dir := newMadeNode(t), t.TempDir()
+	n.cpus, n.smt = [][]int{count(0, 128), count(128, 256)}, true
+	delete(n.files, allocatedFile)
+	n.assign(func(st *kubelet.CPUState) {
+		st.Entries[dpdk]["worker"], st.DefaultCPUSet = "8,10,12,128-159,200-203,240-255", "0-1,9,11,13-127,160-199,204-239"
+	})
+	n.plant(dir)
+	_, plain, _ := run(80, nil, "explain", "--no-color", "--root", dir)
+	_, coloured, _ := run(80, nil, "explain", "--root", dir)
+	if stripped := regexp.MustCompile("\x1b\\[[0-9;]+m").ReplaceAllString(coloured, ""); stripped != plain || coloured == plain {
+		t.Errorf("with colour:\n%s", coloured)
+	}
+	for line := range strings.SplitSeq(plain, "\n") {
+		if len(line) > 80 {
+			t.Errorf("%d columns: %s", len(line), line)
+		}
+	}
+	golden(t, "testdata/map.txt", plain)
 }

@@ -25,6 +25,17 @@ func TestPicture(t *testing.T) {
 	golden(t, "../../../docs/answer.svg", drawing(lines[:len(lines)-1]))
 }
 
+// TestPictureOfMap draws docs/map.svg.
+func TestPictureOfMap(t *testing.T) {
+	n, dir := newMadeNode(t), t.TempDir()
+	n.smt = true
+	n.runs()
+	n.plant(dir)
+	_, out, _ := run(0, nil, "explain", "--root", dir)
+	top, _, _ := strings.Cut(out, "\n\nPOD ") // the devices follow
+	golden(t, "../../../docs/map.svg", drawing(strings.Split("$ sudo ckpt explain\n"+top, "\n")))
+}
+
 var backupTime = regexp.MustCompile(`\d{8}T\d{6}Z`)
 
 func drawing(lines []string) string {

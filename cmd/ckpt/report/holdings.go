@@ -24,8 +24,10 @@ type Holdings struct {
 	NUMA     []NUMANode `json:"numa"`
 	Plugins  []Plugin   `json:"plugins"`
 	// cpusKnown: a file says who has which CPUs.
-	cpusKnown bool
-	observed  *assess.Result // nil: only the files are known
+	cpusKnown   bool
+	machine     *preflight.Machine // nil: unknown
+	memoryState *kubelet.MemoryState
+	observed    *assess.Result // nil: only the files are known
 }
 
 // Holder is a container, or a pod as a whole, and what it has to itself.
@@ -89,7 +91,7 @@ func namesIn(contents []any, name func(uid string) string) func(uid string) stri
 // kubelet.Verdict). Name says what people call the pod with a UID; "": not known. The
 // machine may be nil; reserved are the CPUs that its kubelet keeps for the system.
 func HoldingsOf(contents []any, name func(uid string) string, machine *preflight.Machine, reserved string) Holdings {
-	h := Holdings{Holders: []*Holder{}, Reserved: reserved, NUMA: []NUMANode{}, Plugins: []Plugin{}}
+	h := Holdings{Holders: []*Holder{}, Reserved: reserved, NUMA: []NUMANode{}, Plugins: []Plugin{}, machine: machine}
 	name = namesIn(contents, name)
 	byName := map[[2]string]*Holder{}
 	holder := func(uid, container string) *Holder {
@@ -123,6 +125,7 @@ func HoldingsOf(contents []any, name func(uid string) string, machine *preflight
 				holder("", id).CPUs = cpus
 			}
 		case *kubelet.MemoryState:
+			h.memoryState = c
 			for uid, containers := range c.Entries {
 				for container, blocks := range containers {
 					holder(uid, container).Memory = blocks

@@ -82,12 +82,11 @@ func (h Holdings) unused(cpu int) (text string) {
 }
 
 // onceEach lists devices, and counts those that are repeated.
-func onceEach(ids []string) string {
+func onceEach(ids []string) (parts []string) {
 	count := map[string]int{}
 	for _, id := range ids {
 		count[id]++
 	}
-	var parts []string
 	for _, id := range ids {
 		switch n := count[id]; {
 		case n == 1:
@@ -97,7 +96,7 @@ func onceEach(ids []string) string {
 		}
 		delete(count, id)
 	}
-	return strings.Join(parts, " ")
+	return parts
 }
 
 // mismatchMetrics counts mismatches by code. A zero is written only if containers were observed.

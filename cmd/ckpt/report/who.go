@@ -4,142 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 )
-
-// write lists who holds what, by pod and by NUMA node.
-func (h Holdings) write(p *page.Page) {
-	h.holders(p)
-	cpus := page.Table{Columns: "lllll"}
-	cpus.Head("NUMA", "CPUS", "EXCLUSIVE", "RESERVED", "SHARED")
-	memory := page.Table{Columns: "llrrrr"}
-	memory.Head("NUMA", "MEMORY", "TOTAL", "SYSTEM", "HELD", "FREE")
-	for _, n := range h.NUMA {
-		if n.CPUs != "" {
-			cpus.Row(fmt.Sprint(n.ID), n.CPUs, n.Exclusive, n.Reserved, n.Shared)
-		}
-		for _, name := range memoryFirst(n.Memory) {
-			if t := n.Memory[name]; t != nil && t.TotalMemSize > 0 {
-				memory.Row(fmt.Sprint(n.ID), string(name), page.Size(t.TotalMemSize), page.Size(t.SystemReserved), page.Size(t.Reserved), page.Size(t.Free))
-			}
-		}
-	}
-	plugins := page.Table{Columns: "lrr"}
-	plugins.Head("DEVICES", "HELD", "FREE")
-	for _, d := range h.Plugins {
-		plugins.Row(d.Resource, fmt.Sprint(d.Held), fmt.Sprint(d.Free))
-	}
-	for _, t := range []*page.Table{&cpus, &memory, &plugins} {
-		p.Section(t)
-	}
-}
-
-func (h Holdings) holders(p *page.Page) {
-	t := page.Table{Columns: "lllp"}
-	t.Head("POD", "CONTAINER", "CPUS", "MEMORY AND DEVICES")
-	asks := page.Table{Columns: "llp"}
-	asks.Head("POD", "CONTAINER", "REQUESTS AND LIMITS")
-	for _, c := range h.Holders {
-		pod, container := cmp.Or(c.Pod, "(unknown)"), c.marked()
-		if has := c.has(); has != "" || c.CPUs != "" {
-			t.Row(pod, container, c.CPUs, has)
-		}
-		asks.Row(pod, container, c.allocated())
-	}
-	if h.Shared != "" {
-		t.Row("all others", "", h.Shared)
-	}
-	if t.Empty() { // none of the files is about who has what to himself
-		t = asks
-	}
-	p.Section(&t)
-}
-
-// has says what a container has beside CPUs.
-func (c *Holder) has() string {
-	var parts []string
-	for _, part := range []string{memory(c.Memory), devices(c.Devices)} {
-		if part != "" {
-			parts = append(parts, part)
-		}
-	}
-	return strings.Join(parts, "; ")
-}
-
-// allocated are the requests, or what is limited without one: "cpu 2, memory 1Gi".
-func (c *Holder) allocated() string {
-	var parts []string
-	all := maps.Clone(c.Limits)
-	maps.Copy(all, c.Requests)
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		amount := all[name]
-		if limit, ok := c.Limits[name]; ok && limit != amount {
-			amount += " to " + limit
-		}
-		parts = append(parts, name+" "+amount)
-	}
-	return strings.Join(parts, ", ")
-}
-
-// memory says "4 GiB, 1 GiB of hugepages-1Gi on NUMA 0, 2 GiB on NUMA 0 and 1".
-func memory(blocks []kubelet.Block) string {
-	blocks = slices.Clone(blocks)
-	slices.SortStableFunc(blocks, func(a, b kubelet.Block) int {
-		return cmp.Or(slices.Compare(a.NUMAAffinity, b.NUMAAffinity), cmp.Compare(b.Type, a.Type))
-	})
-	var parts []string
-	for i, b := range blocks {
-		text := page.Size(b.Size)
-		if b.Type != "memory" {
-			text += " of " + string(b.Type)
-		}
-		if i == len(blocks)-1 || !slices.Equal(b.NUMAAffinity, blocks[i+1].NUMAAffinity) {
-			var nodes []string
-			for _, id := range b.NUMAAffinity {
-				nodes = append(nodes, fmt.Sprint(id))
-			}
-			text += " on NUMA " + page.And(nodes...)
-		}
-		parts = append(parts, text)
-	}
-	return strings.Join(parts, ", ")
-}
-
-// devices says "nvidia.com/gpu GPU-0 GPU-1 on NUMA 0, GPU-4 on NUMA 1".
-func devices(all []Devices) string {
-	var parts []string
-	for i, d := range all {
-		text := onceEach(d.IDs)
-		if text == "" {
-			text = "no device"
-		}
-		if d.NUMA != nil {
-			text += fmt.Sprint(" on NUMA ", *d.NUMA)
-		}
-		if i == 0 || all[i-1].Resource != d.Resource || all[i-1].Claim != d.Claim {
-			text = d.Resource + " " + text
-		}
-		if d.Claim != "" && (i == 0 || all[i-1].Claim != d.Claim) {
-			text = "claim " + d.Claim + ": " + text
-		}
-		parts = append(parts, text)
-	}
-	return strings.Join(parts, ", ")
-}
-
-// memoryFirst puts ordinary memory before hugepages.
-func memoryFirst(tables map[kubelet.ResourceName]*kubelet.MemoryTable) []kubelet.ResourceName {
-	names := slices.Sorted(maps.Keys(tables))
-	if i := slices.Index(names, "memory"); i > 0 {
-		names = slices.Insert(slices.Delete(names, i, i+1), 0, "memory")
-	}
-	return names
-}
 
 // Who asks for one CPU, one NUMA node or one pod; -1 and "" ask for none.
 type Who struct {
@@ -233,6 +103,7 @@ func (h Holdings) node(p *page.Page, id int) {
 		sentence += "; free: " + page.And(free...)
 	}
 	p.Prose(sentence + ".")
+	h.writePools(p, id)
 	only := Holdings{}
 	for _, c := range h.Holders {
 		part := Holder{Pod: c.Pod, Container: c.Container, Status: c.Status, CPUs: n.of(c.CPUs)}
@@ -250,20 +121,37 @@ func (h Holdings) node(p *page.Page, id int) {
 			only.Holders = append(only.Holders, &part)
 		}
 	}
-	only.holders(p)
+	only.holders(p, nil)
 }
 
-// pod lists what one pod has.
+// pod lists what one pod has and, on a node, why it has no more.
 func (h Holdings) pod(p *page.Page, name string) {
-	only := Holdings{}
+	only, uids := Holdings{}, map[string]bool{}
+	is := func(uid, pod string) bool { return uid == name || strings.HasSuffix("/"+pod, "/"+name) }
 	for _, c := range h.Holders {
-		if c.UID == name || c.Pod == name || strings.HasSuffix(c.Pod, "/"+name) {
-			only.Holders = append(only.Holders, c)
+		if is(c.UID, c.Pod) {
+			only.Holders, uids[c.UID] = append(only.Holders, c), true
 		}
 	}
-	if only.Holders == nil {
-		p.Prose(name + " has nothing to itself.")
-		return
+	var lines []string
+	if h.observed != nil {
+		for uid, pod := range h.observed.Snapshot.Pods {
+			if is(uid, pod.String()) {
+				uids[uid] = true
+			}
+		}
+		for _, uid := range sortedKeys(uids) {
+			lines = append(lines, h.observed.WhyShared(uid)...)
+		}
+	}
+	switch {
+	case h.observed != nil && len(uids) == 0:
+		lines = []string{"No pod " + name + " was found in the state files or the pod logs."}
+	case only.Holders == nil && lines == nil:
+		lines = []string{name + " has nothing to itself."}
+	}
+	for _, line := range lines {
+		p.Prose(line)
 	}
 	only.write(p)
 }

@@ -1,0 +1,202 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/words"
+)
+
+// The map fits 80 columns: a NUMA node with few cores shows the number of each CPU, and a
+// larger one that of every eighth.
+const (
+	fewCores = 16
+	barWidth = 24
+	letters  = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+)
+
+// Marks of what no single pod has.
+var (
+	markFree       = page.Faint.Say(".")
+	markReserved   = page.Plain.Say("#")
+	markUnassigned = page.Caution.Say("?")
+	markConflict   = page.Bad.Say("!")
+	markMorePods   = page.Plain.Say("*")
+	markMemoryHeld = page.Plain.Say("=")
+)
+
+// nodeMap draws the NUMA nodes of a machine with their cores, threads and memory.
+type nodeMap struct {
+	Holdings
+	marks map[string]page.Span // by pod UID
+	used  map[page.Span]bool   // for the legend
+}
+
+func newNodeMap(h Holdings) *nodeMap {
+	m := &nodeMap{Holdings: h, marks: map[string]page.Span{}, used: map[page.Span]bool{}}
+	pinned := slices.DeleteFunc(slices.Clone(h.Holders), func(c *Holder) bool { return c.CPUs == "" })
+	for _, c := range slices.Concat(pinned, h.Holders) { // pods with CPUs get letters first
+		if _, done := m.marks[c.UID]; done || c.CPUs == "" && c.Memory == nil {
+			continue
+		}
+		mark := markMorePods
+		if i := len(m.marks); i < len(letters) {
+			mark = page.Series(i).Say(letters[i : i+1])
+		}
+		m.marks[c.UID] = mark
+	}
+	return m
+}
+
+func (m *nodeMap) write(p *page.Page) {
+	for _, n := range m.NUMA {
+		var cores []preflight.Core
+		if i := slices.IndexFunc(m.machine.Nodes, func(at preflight.Node) bool { return at.ID == n.ID }); i >= 0 {
+			cores = slices.SortedFunc(slices.Values(m.machine.Nodes[i].Cores), func(a, b preflight.Core) int { return slices.Compare(a.Threads, b.Threads) })
+		}
+		p.Heading(fmt.Sprintf("NUMA node %d: %s", n.ID, words.Count(len(cores), "core", "cores")))
+		m.cores(p, cores)
+		m.memory(p, n)
+	}
+	legend := []page.Span{}
+	for _, key := range []struct {
+		mark  page.Span
+		means string
+	}{{markReserved, "reserved"}, {markFree, "shared or free"}, {markMemoryHeld, "held"}, {markUnassigned, "unknown"}, {markConflict, "two pods"}, {markMorePods, "more pods"}} {
+		if m.used[key.mark] {
+			legend = append(legend, key.mark, page.Faint.Say(" "+key.means), page.Span{Text: "  "})
+		}
+	}
+	p.Line()
+	p.Line(page.Faint.Say("A column is a core, a number the CPU after it, a letter a pod."))
+	p.Line(legend...)
+}
+
+// cores draws a column for each core, and a line for each of its threads.
+func (m *nodeMap) cores(p *page.Page, cores []preflight.Core) {
+	perNumber, perLine := 1, 8
+	if len(cores) > fewCores {
+		perNumber, perLine = 8, 32
+	}
+	for some := range slices.Chunk(cores, perLine) {
+		threads := len(slices.MaxFunc(some, func(a, b preflight.Core) int { return cmp.Compare(len(a.Threads), len(b.Threads)) }).Threads)
+		for thread := range threads {
+			line := []page.Span{page.Faint.Say(fmt.Sprintf("  %-11s", []string{"CPUs", " siblings"}[min(thread, 1)]))}
+			for i, core := range some {
+				number, mark := "", page.Span{Text: " "}
+				if thread < len(core.Threads) {
+					number, mark = fmt.Sprint(core.Threads[thread]), m.cpuMark(core.Threads[thread])
+				}
+				if i%perNumber == 0 {
+					line = append(line, page.Faint.Say(fmt.Sprintf("%5s ", number)))
+				}
+				line, m.used[mark] = append(line, mark), true
+			}
+			p.Line(line...)
+		}
+	}
+}
+
+func (m *nodeMap) cpuMark(cpu int) page.Span {
+	var holder *Holder
+	for _, c := range m.Holders {
+		if c.CPUs != "" && among(c.CPUs, cpu) {
+			if holder != nil && holder.UID != c.UID {
+				return markConflict
+			}
+			holder = c
+		}
+	}
+	switch {
+	case holder != nil:
+		return m.marks[holder.UID]
+	case among(m.Reserved, cpu):
+		return markReserved
+	case among(m.Shared, cpu), m.cpusKnown && m.Shared == "": // policy none lists no CPUs
+		return markFree
+	}
+	return markUnassigned
+}
+
+// memory draws a bar for each type of memory.
+func (m *nodeMap) memory(p *page.Page, n NUMANode) {
+	for _, name := range memoryFirst(n.Memory) {
+		t := n.Memory[name]
+		if t == nil || t.TotalMemSize == 0 {
+			continue
+		}
+		line := []page.Span{page.Faint.Say(fmt.Sprintf("  %-13s  [", name))}
+		total, sum, drawn := float64(t.SystemReserved)+float64(t.Reserved)+float64(t.Free), 0.0, 0
+		draw := func(mark page.Span, bytes uint64) {
+			sum += float64(bytes)
+			if to := int(math.Ceil(min(sum/max(total, 1), 1) * barWidth)); to > drawn {
+				line, drawn, m.used[mark] = append(line, mark.Style.Say(strings.Repeat(mark.Text, to-drawn))), to, true
+			}
+		}
+		draw(markReserved, t.SystemReserved)
+		held := t.Reserved
+		for _, c := range m.Holders {
+			for _, b := range c.Memory {
+				// The file does not say how a block on several NUMA nodes is split.
+				if size := min(b.Size, held); b.Type == name && slices.Equal(b.NUMAAffinity, []int{n.ID}) && !m.withinPod(c) {
+					draw(m.marks[c.UID], size)
+					held -= size
+				}
+			}
+		}
+		draw(markMemoryHeld, held)
+		draw(markFree, t.Free)
+		p.Line(append(line, page.Faint.Say("]"), page.Span{Text: fmt.Sprintf("  %s free of %s", words.Size(t.Free), words.Size(t.Allocatable))})...)
+	}
+}
+
+// withinPod reports whether a container's memory is part of what its pod has as a whole.
+func (h Holdings) withinPod(c *Holder) bool {
+	return c.Container != "" && len(h.memoryState.PodEntries[c.UID].MemoryBlocks) > 0
+}
+
+// writePools says which free memory can be combined: of all NUMA nodes, or of one.
+func (h Holdings) writePools(p *page.Page, only int) {
+	if h.memoryState == nil || len(h.memoryState.MachineState) < 2 {
+		return
+	}
+	pools := holdings.MemoryPools(h.memoryState)
+	if only < 0 && slices.ContainsFunc(pools, func(pool holdings.MemoryPool) bool { return pool.InUse }) {
+		p.Line()
+	}
+	if only < 0 && len(pools) > 1 {
+		largest := slices.MaxFunc(pools, func(a, b holdings.MemoryPool) int { return cmp.Compare(a.Free, b.Free) })
+		p.Prose("Free memory of a NUMA node or group in use cannot be combined with any other:")
+		p.Prose(fmt.Sprintf("a container can get at most %s, on NUMA %s.", words.Size(largest.Free), numbers(largest.Nodes)))
+	}
+	for _, pool := range pools {
+		if pool.InUse && len(pool.Nodes) > 1 && (only < 0 || slices.Contains(pool.Nodes, only)) {
+			p.Prose(fmt.Sprintf("NUMA nodes %s are a memory group with %s free:", numbers(pool.Nodes), words.Size(pool.Free)))
+			p.Prose("none of them serves a container alone until the group's pods have ended.")
+		}
+	}
+}
+
+func numbers(ids []int) string {
+	var texts []string
+	for _, id := range ids {
+		texts = append(texts, fmt.Sprint(id))
+	}
+	return words.And(texts...)
+}
+
+// memoryFirst puts ordinary memory before hugepages.
+func memoryFirst(tables map[kubelet.ResourceName]*kubelet.MemoryTable) []kubelet.ResourceName {
+	names := sortedKeys(tables)
+	if i := slices.Index(names, "memory"); i > 0 {
+		names = slices.Insert(slices.Delete(names, i, i+1), 0, "memory")
+	}
+	return names
+}

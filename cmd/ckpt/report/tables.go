@@ -1,0 +1,183 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+)
+
+// write shows who holds what: on a map if the machine is known, and in tables.
+func (h Holdings) write(p *page.Page) {
+	// Without the cores, a map would show each CPU as one of its own.
+	if h.machine != nil && (h.observed == nil || !h.observed.Snapshot.Gaps.Has(gap.Cores)) {
+		m := newNodeMap(h)
+		m.write(p)
+		h.holders(p, m.marks)
+	} else {
+		h.holders(p, nil)
+		h.memoryTable(p)
+	}
+	plugins := page.Table{Columns: "lrr"}
+	plugins.Head("DEVICES", "HELD", "FREE")
+	for _, d := range h.Plugins {
+		plugins.Row(d.Resource, fmt.Sprint(d.Held), fmt.Sprint(d.Free))
+	}
+	p.Section(&plugins)
+	h.writePools(p, -1)
+}
+
+func (h Holdings) memoryTable(p *page.Page) {
+	table := page.Table{Columns: "llrrrr"}
+	table.Head("NUMA", "MEMORY", "TOTAL", "SYSTEM", "HELD", "FREE")
+	for _, n := range h.NUMA {
+		for _, name := range memoryFirst(n.Memory) {
+			if t := n.Memory[name]; t != nil && t.TotalMemSize > 0 {
+				table.Row(fmt.Sprint(n.ID), string(name), page.Size(t.TotalMemSize), page.Size(t.SystemReserved), page.Size(t.Reserved), page.Size(t.Free))
+			}
+		}
+	}
+	p.Section(&table)
+}
+
+// holders lists the containers, with the marks that their pods have on a map.
+func (h Holdings) holders(p *page.Page, marks map[string]page.Span) {
+	pinned, devices := page.Table{Columns: "lllll"}, page.Table{Columns: "lllll"}
+	claims, asks := page.Table{Columns: "llll"}, page.Table{Columns: "llp"}
+	pinned.Head("", "POD", "CONTAINER", "CPUS", "MEMORY")
+	devices.Head("POD", "CONTAINER", "RESOURCE", "NUMA", "DEVICE")
+	claims.Head("POD", "CLAIM", "DRIVER", "DEVICE")
+	asks.Head("POD", "CONTAINER", "REQUESTS AND LIMITS")
+	addPinned := func(mark page.Span, pod, container, cpus string, blocks []kubelet.Block) {
+		lists := []string{cpus}
+		if marks != nil {
+			lists = foldList(cpus)
+		}
+		blocks = slices.SortedStableFunc(slices.Values(blocks), func(a, b kubelet.Block) int { return cmp.Compare(b.Type, a.Type) })
+		for i := 0; cpus != "" && i < len(lists) || i < len(blocks); i++ {
+			row := make([]page.Span, 5)
+			if i == 0 {
+				row[0], row[1].Text, row[2].Text = mark, pod, container
+			}
+			if i < len(lists) {
+				row[3].Text = lists[i]
+			}
+			if i < len(blocks) {
+				row[4].Text = memory(blocks[i : i+1])
+			}
+			pinned.Add(row...)
+		}
+	}
+	for _, c := range h.Holders {
+		pod := cmp.Or(c.Pod, "(unknown)")
+		addPinned(marks[c.UID], pod, c.marked(), c.CPUs, c.Memory)
+		c.deviceRows(pod, &devices, &claims)
+		asks.Row(pod, c.marked(), c.allocated())
+	}
+	addPinned(page.Span{}, "all others", "", h.Shared, nil)
+	if pinned.Empty() && devices.Empty() && claims.Empty() { // none of the files assigns anything
+		pinned = asks
+	}
+	for _, t := range []*page.Table{&pinned, &devices, &claims} {
+		p.Section(t)
+	}
+}
+
+// foldList breaks a long list of CPUs after commas, so that the legend of a map is no wider than it.
+func foldList(list string) (lines []string) {
+	const width = 16
+	for part := range strings.SplitAfterSeq(list, ",") {
+		if last := len(lines) - 1; last >= 0 && len(lines[last])+len(part) <= width {
+			lines[last] += part
+		} else {
+			lines = append(lines, part)
+		}
+	}
+	return lines
+}
+
+// deviceRows adds a row for each device of a holder.
+func (c *Holder) deviceRows(pod string, devices, claims *page.Table) {
+	for _, d := range c.Devices {
+		ids, numa := onceEach(d.IDs), ""
+		if ids == nil {
+			ids = []string{"no device"}
+		}
+		if d.NUMA != nil {
+			numa = fmt.Sprint(*d.NUMA)
+		}
+		for _, id := range ids {
+			switch {
+			case d.Claim == "":
+				devices.Row(pod, c.marked(), d.Resource, numa, id)
+			case holdings.Status(c.Status) == holdings.Gone:
+				claims.Row(pod+" (gone)", d.Claim, d.Resource, id)
+			default:
+				claims.Row(pod, d.Claim, d.Resource, id)
+			}
+		}
+	}
+}
+
+// allocated are the requests, or what is limited without one: "cpu 2, memory 1Gi".
+func (c *Holder) allocated() string {
+	var parts []string
+	all := maps.Clone(c.Limits)
+	maps.Copy(all, c.Requests)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		amount := all[name]
+		if limit, ok := c.Limits[name]; ok && limit != amount {
+			amount += " to " + limit
+		}
+		parts = append(parts, name+" "+amount)
+	}
+	return strings.Join(parts, ", ")
+}
+
+// memory says "4 GiB, 1 GiB of hugepages-1Gi on NUMA 0, 2 GiB on NUMA 0 and 1".
+func memory(blocks []kubelet.Block) string {
+	blocks = slices.Clone(blocks)
+	slices.SortStableFunc(blocks, func(a, b kubelet.Block) int {
+		return cmp.Or(slices.Compare(a.NUMAAffinity, b.NUMAAffinity), cmp.Compare(b.Type, a.Type))
+	})
+	var parts []string
+	for i, b := range blocks {
+		text := page.Size(b.Size)
+		if b.Type != "memory" {
+			text += " of " + string(b.Type)
+		}
+		if i == len(blocks)-1 || !slices.Equal(b.NUMAAffinity, blocks[i+1].NUMAAffinity) {
+			text += " on NUMA " + numbers(b.NUMAAffinity)
+		}
+		parts = append(parts, text)
+	}
+	return strings.Join(parts, ", ")
+}
+
+// devices says "nvidia.com/gpu GPU-0 GPU-1 on NUMA 0, GPU-4 on NUMA 1".
+func devices(all []Devices) string {
+	var parts []string
+	for i, d := range all {
+		text := strings.Join(onceEach(d.IDs), " ")
+		if text == "" {
+			text = "no device"
+		}
+		if d.NUMA != nil {
+			text += fmt.Sprint(" on NUMA ", *d.NUMA)
+		}
+		if i == 0 || all[i-1].Resource != d.Resource || all[i-1].Claim != d.Claim {
+			text = d.Resource + " " + text
+		}
+		if d.Claim != "" && (i == 0 || all[i-1].Claim != d.Claim) {
+			text = "claim " + d.Claim + ": " + text
+		}
+		parts = append(parts, text)
+	}
+	return strings.Join(parts, ", ")
+}

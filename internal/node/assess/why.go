@@ -1,0 +1,85 @@
+package assess
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// WhyShared explains, a sentence each, why a pod or some of its containers have no exclusive CPUs.
+func (r *Result) WhyShared(uid string) (reasons []string) {
+	snap := r.Snapshot
+	cpus, _ := snap.Content(preflight.CPUManagerState).(*kubelet.CPUState)
+	if cpus == nil || snap.Broken(preflight.CPUManagerState) || cpus.PodEntries[uid] != "" {
+		return nil
+	}
+	pod := func(why string) []string { return []string{r.Named(uid) + " has no exclusive CPUs: " + why + "."} }
+	var asked kubelet.PodResources
+	if st, ok := snap.Content(preflight.AllocatedPods).(*kubelet.AllocatedState); ok && st.Lists == nil {
+		asked = st.Pods[uid]
+	}
+	is := func(p running.Pod) bool { return p.UID == uid }
+	switch {
+	case len(cpus.Entries[uid]) > 0:
+	case cpus.PolicyName != "static":
+		return pod("cpuManagerPolicy is " + cpus.PolicyName + ", not static")
+	case !holdings.Guaranteed(asked):
+		return pod("it is not Guaranteed, because " + notGuaranteed(asked))
+	case snap.Running.Known() && slices.ContainsFunc(snap.Running.Shared, is):
+		return pod("it is not Guaranteed; all its containers, init containers too, need CPU and memory limits equal to their requests")
+	case asked.PodLevelResources != nil:
+		return pod("it has pod-level resources, which need whole CPUs and feature gate " + kubelet.GatePodLevelResourceManagers)
+	}
+	whole := map[string]int{} // CPUs by container; 0: a fraction
+	if snap.Running.Known() {
+		if i := slices.IndexFunc(snap.Running.Pods, is); i >= 0 {
+			for _, c := range snap.Running.Pods[i].Containers {
+				if c.Runs {
+					whole[c.Name] = c.Asked
+				}
+			}
+		}
+	}
+	for name, c := range asked.ContainerResources {
+		whole[name] = holdings.WholeCPUs(c, true)
+	}
+	if len(whole)+len(cpus.Entries[uid]) == 0 {
+		return pod("the reason is unknown, since its requests were not found")
+	}
+	for _, name := range sortedKeys(whole) {
+		why := "its CPU request is not a whole number"
+		if whole[name] > 0 {
+			why = fmt.Sprintf("it asks for %d, but %s has no entry for it", whole[name], preflight.CPUManagerState)
+		}
+		if cpus.Entries[uid][name] == "" {
+			reasons = append(reasons, "Container "+name+" has no exclusive CPUs: "+why+".")
+		}
+	}
+	return reasons
+}
+
+// notGuaranteed names the first request that keeps a pod out of that QoS class.
+func notGuaranteed(pod kubelet.PodResources) string {
+	all := map[string]kubelet.Requirements{}
+	for name, c := range pod.ContainerResources {
+		all["container "+name] = c
+	}
+	if pod.PodLevelResources != nil {
+		all = map[string]kubelet.Requirements{"the pod": *pod.PodLevelResources}
+	}
+	for _, who := range sortedKeys(all) {
+		for _, name := range []kubelet.ResourceName{"cpu", "memory"} {
+			switch request, limit := all[who].Requests[name], all[who].Limits[name]; {
+			case limit.Sign() == 0:
+				return fmt.Sprintf("%s has no %s limit", who, name)
+			case !request.Equal(limit):
+				return fmt.Sprintf("%s has a %s request of %s and a limit of %s", who, name, request, limit)
+			}
+		}
+	}
+	return "its requests differ from its limits"
+}

@@ -1,0 +1,39 @@
+package holdings
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+)
+
+// MemoryPool is a set of NUMA nodes whose free memory one container can get together.
+type MemoryPool struct {
+	Nodes []int
+	Free  uint64 // bytes, without hugepages
+	// InUse is set if assignments tie the nodes to exactly this set. Nodes without assignments
+	// can be used in any combination.
+	InUse bool
+}
+
+// MemoryPools divides the NUMA nodes as the memory manager does: a node serves containers either
+// alone or as part of one group, never both.
+func MemoryPools(st *kubelet.MemoryState) (pools []MemoryPool) {
+	const unused = -1
+	index := map[int]int{} // of the pool, by its lowest node
+	for _, id := range slices.Sorted(maps.Keys(st.MachineState)) {
+		n, key := st.MachineState[id], unused
+		if n == nil || n.MemoryMap["memory"] == nil {
+			continue
+		}
+		if n.NumberOfAssignments > 0 {
+			key = slices.Min(append([]int{id}, n.Cells...))
+		}
+		if _, known := index[key]; !known {
+			index[key], pools = len(pools), append(pools, MemoryPool{InUse: key != unused})
+		}
+		pool := &pools[index[key]]
+		pool.Nodes, pool.Free = append(pool.Nodes, id), pool.Free+n.MemoryMap["memory"].Free
+	}
+	return pools
+}
