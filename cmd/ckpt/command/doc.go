@@ -3,7 +3,8 @@
 //
 // # What is promised
 //
-//   - Only fix writes to a file or directory, and it asks before.
+//   - Only fix changes the files of a node, and it asks before. Other commands write
+//     only the output file that they are given.
 //   - Data goes to Env.Stdout, commentary to Env.Stderr. Nothing that came from
 //     a file or a file name reaches either with its control characters intact.
 //   - Answers are printed as they are found: memory does not grow with the
