@@ -12,6 +12,8 @@ spec:
     spec:
       automountServiceAccountToken: false
       nodeSelector: {kubernetes.io/os: linux}
+      # A node under disk pressure, where files get damaged, admits only critical pods.
+      priorityClassName: system-node-critical
       tolerations: [{operator: Exists}]
       terminationGracePeriodSeconds: 1
       containers:
@@ -22,12 +24,13 @@ spec:
         resources:
           requests: {cpu: 0, memory: 0}
           limits: {memory: 128Mi}
-        # The kubelet's files belong to root, who needs nothing else to read them.
         securityContext:
-          runAsUser: 0
+          runAsUser: 0 # owns the kubelet's files
+          seLinuxOptions: {type: spc_t} # container_t may not read them
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
-          capabilities: {drop: [ALL]}
+          # The directory for metrics usually belongs to node_exporter's user.
+          capabilities: {drop: [ALL], add: [DAC_OVERRIDE]}
         volumeMounts:
         # Without propagation, it would keep the volumes of deleted pods mounted.
         - {name: host, mountPath: /host, readOnly: true, mountPropagation: HostToContainer}

@@ -9,6 +9,10 @@ spec:
     spec:
       containers:
       - name: node-problem-detector
+        # ckpt runs in this container. The usual limits, 10m and 80Mi, would end it just
+        # when it examines a corrupt file.
+        resources:
+          limits: {cpu: 250m, memory: 256Mi}
         volumeMounts:
         - {name: ckpt, mountPath: /ckpt, readOnly: true}
         - {name: ckpt-config, mountPath: /ckpt-config, readOnly: true}

@@ -14,10 +14,11 @@ const (
 	JSONL Format = "jsonl" // one object a line
 	NPD   Format = "npd"   // one line for node-problem-detector
 	Prom  Format = "prom"  // for the textfile collector of Prometheus' node_exporter
+	TSV   Format = "tsv"   // short lines for shell scripts, such as the kubectl plugin
 )
 
 // Formats returns all formats, in the order in which help lists them.
-func Formats() []Format { return []Format{Text, JSON, JSONL, NPD, Prom} }
+func Formats() []Format { return []Format{Text, JSON, JSONL, NPD, Prom, TSV} }
 
 // ParseFormat returns the format of that name.
 func ParseFormat(name string) (Format, error) {

@@ -23,6 +23,8 @@ func NewPrinter(w io.Writer, format Format, o Options) (*Printer, error) {
 		return &Printer{newJSONLines(w, o)}, nil
 	case NPD:
 		return &Printer{&npd{w: w}}, nil
+	case TSV:
+		return &Printer{tsvFiles{w}}, nil
 	case Prom:
 		return &Printer{newProm(w)}, nil
 	}

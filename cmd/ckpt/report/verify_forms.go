@@ -49,6 +49,9 @@ func WriteNode(w io.Writer, form Format, a NodeAnswer, o Options) error {
 	case NPD:
 		_, err := io.WriteString(w, strings.TrimSpace(ascii(a.Line()))+"\n")
 		return err
+	case TSV:
+		_, err := io.WriteString(w, a.tsv())
+		return err
 	case Prom:
 		good := family("ckpt_kubelet_good", "Whether a kubelet will start and running pods keep what they hold. The installed release has current=true.")
 		for _, t := range a.Told {

@@ -1,0 +1,28 @@
+package command
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+)
+
+// The first line has the outcome and its reason, and all lines fit into the status of a pod.
+func TestTSV(t *testing.T) {
+	for i, s := range situations {
+		args := s.command(s.planted(t), "verify", "-o", "tsv")
+		if i%10 == 0 {
+			args = append(args, "--strict", "--kubelet", strings.Join(preflight.Releases(), ","))
+		}
+		code, out, errs := run(0, nil, args...)
+		if code == exitUsage {
+			continue
+		}
+		first := strings.Split(out, "\t")
+		if lines := strings.Count(out, "\n"); lines == 0 || len(first) != 5*lines+1 || len(out+errs) > 2048 ||
+			first[1] != assess.Outcome(code).String() || (first[2] != "") != (code == exitBad) || (first[4] == "") != (code == exitGood) {
+			t.Errorf("%s: exit code %d: %q", s.title, code, out+errs)
+		}
+	}
+}

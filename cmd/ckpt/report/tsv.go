@@ -1,0 +1,92 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/termtext"
+)
+
+// maxTSV bounds the lines of a node. A kubelet keeps the last 2048 bytes of a failed
+// container's output in the pod's status.
+const maxTSV = 1900
+
+// tsvRow is one line of the form TSV.
+type tsvRow struct {
+	name                          string
+	outcome                       assess.Outcome
+	effect, release, problem, fix string
+}
+
+func (r tsvRow) String() string {
+	fix := tsvField(r.fix, maxTSV)
+	if len(fix) > maxTSV/2 { // part of a command could do harm
+		fix = "sudo ckpt verify"
+	}
+	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%s\n", tsvField(r.name, 253), r.outcome, r.effect, tsvField(r.release, 32), tsvField(r.problem, 500), fix)
+}
+
+func tsvField(text string, limit int) string {
+	if text = strings.ReplaceAll(termtext.Sanitize(text), "\t", " "); len(text) > limit {
+		return strings.ToValidUTF8(text[:limit], "") + "..."
+	}
+	return text
+}
+
+// tsv returns the line of the answer that decides, and those of other releases as far as they fit.
+func (a *NodeAnswer) tsv() string {
+	row := func(t Told) tsvRow {
+		r := tsvRow{name: a.Name, outcome: assess.Outcome(t.Outcome), release: t.Release,
+			problem: strings.Join(t.Problems, ", and "), fix: strings.Join(t.Fix, "; then ")}
+		if t.Outcome == Bad {
+			if r.effect = "loses"; t.Stops {
+				r.effect = "stops"
+			}
+		}
+		return r
+	}
+	main := a.main()
+	first := row(main)
+	first.outcome, first.problem = a.outcome(), cmp.Or(first.problem, a.Undecided)
+	if a.onlyWarns() {
+		first.effect, first.problem = "warns", strings.Join(a.warnings(), "; ")
+	}
+	if a.OwnUnknown {
+		first.release = "?"
+		return first.String()
+	}
+	lines := first.String()
+	for _, t := range a.Told {
+		if line := row(t).String(); t.Release != main.Release && len(lines)+len(line) <= maxTSV {
+			lines += line
+		}
+	}
+	return lines
+}
+
+// tsvFiles writes a line for each single file.
+type tsvFiles struct{ w io.Writer }
+
+func (t tsvFiles) add(f File) error {
+	row := tsvRow{name: f.Name}
+	_, row.problem = f.Sentence()
+	switch {
+	case f.OnNode != nil:
+		a := AnswerOf(f.OnNode)
+		a.Name = f.Name
+		return WriteNode(t.w, TSV, a, Options{})
+	case f.bad():
+		row.outcome = assess.Bad
+	case f.undecided():
+		row.outcome = assess.Unknown
+	default:
+		row.problem = ""
+	}
+	_, err := io.WriteString(t.w, row.String())
+	return err
+}
+
+func (tsvFiles) end() error { return nil }
