@@ -36,7 +36,7 @@ func (i Item) Load(buf []byte) (Contents, error) {
 		return Contents{Bytes: buf[:0]}, i.err
 	case i.Name == Stdin:
 		return i.reader.readStdin(buf)
-	case i.dir != nil:
+	case i.dir != nil && i.reader.Tap == nil:
 		if c, ok, err := i.reader.readIn(i.dir, i.base, i.Name, buf); ok {
 			return c, err
 		}

@@ -39,6 +39,9 @@ type Reader struct {
 	// half a second old: then it was left so. Nil: no file is written in steps.
 	Halfway func(path string, content []byte) bool
 
+	// Tap records what is read, or replays such a recording; nil: neither.
+	Tap Tap
+
 	now func() time.Time // for tests; nil: time.Now
 }
 
@@ -185,6 +188,14 @@ func (r *Reader) readStdin(buf []byte) (Contents, error) {
 
 // find looks path up without opening it.
 func (r *Reader) find(path string) (place, error) {
+	p, err := r.lookUp(path)
+	if r.Tap != nil {
+		return r.Tap.lookedUp(path, p, err)
+	}
+	return p, err
+}
+
+func (r *Reader) lookUp(path string) (place, error) {
 	if r.Archive == nil && r.Root == "" {
 		p, err := findPlain(path)
 		if err != nil {

@@ -23,14 +23,23 @@ func (r *Reader) Stat(path string) (fs.FileInfo, error) {
 // Lstat is Stat, but describes a symbolic link itself.
 func (r *Reader) Lstat(path string) (info fs.FileInfo, err error) {
 	err = r.visitLast(path, func(l link) error {
+		if r.Tap != nil {
+			r.Tap.lookedUp(path, l, nil)
+		}
 		info, err = describe(path, l)
 		return err
 	})
+	if err != nil && r.Tap != nil {
+		_, err = r.Tap.lookedUp(path, nil, err)
+	}
 	return info, err
 }
 
 // Readlink returns the text of a symbolic link. The error is an *Error.
 func (r *Reader) Readlink(path string) (target string, err error) {
+	if r.Tap != nil {
+		return "", systemError(path, errNotRecorded)
+	}
 	err = r.visitLast(path, func(l link) error {
 		if l.mode()&fs.ModeSymlink == 0 {
 			return &Error{Path: path, Reason: IO, Message: "is not a symbolic link", Err: syscall.EINVAL}

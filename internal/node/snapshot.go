@@ -35,6 +35,8 @@ type Snapshot struct {
 	NoDir   bool
 	// Live is set for a running system, as opposed to a copy. SOS is set for an sos report.
 	Live, SOS bool
+	// Collected is set for what ckpt collect has packed: as the node was, but with secrets masked.
+	Collected bool
 	Booted    time.Time // zero: unknown
 
 	// Pods are the names of pods by UID. HadPods is set if the node has logs of any.

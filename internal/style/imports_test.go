@@ -37,6 +37,7 @@ var rules = []rule{
 	{dir: "internal/node/shell", ours: []string{"/internal/node/systemd"}, never: impure},
 	{dir: "internal/node/launch", ours: []string{"/checkpoint/kubelet", "/internal/node", "/internal/node/config", "/internal/node/gap", "/internal/node/shell", "/internal/node/systemd"}, never: impure},
 	{dir: "internal/node/gap", never: []string{"os", "os/*", "net", "syscall"}},
+	{dir: "internal/node/redact", ours: []string{"/checkpoint/kubelet", "/internal/kubepod", "/internal/node/config"}, never: impure},
 	{dir: "internal/node/host", ours: []string{"/filestore", "/checkpoint/kubelet", "/internal/*"}, never: []string{"net", "net/*", "log", "os/exec", "github.com/spf13/*"}},
 	// A kind of file knows no other.
 	{dir: "internal/kubelet/*", ours: append([]string{"/checksum", "/internal/kubelet/release", "/internal/kubelet/finding", "/internal/kubelet/format"}, leaves...), never: impure},

@@ -59,6 +59,7 @@ them. Start with: sudo ckpt verify`,
 		newExplain(env),
 		newDiff(env),
 		newFix(env),
+		newCollect(env),
 		newDebug(env),
 		newVersion(),
 	)

@@ -109,7 +109,7 @@ func (o *verifyOptions) nodeWhere(cmd *cobra.Command) (w host.Where, err error) 
 		return w, errors.New("--kind and --policy are for single files, not for a node")
 	}
 	w, err = o.where(cmd, o.set)
-	w.Pods = o.pods
+	w.Pods, w.PodCache = o.pods, new(host.PodCache)
 	return w, err
 }
 
@@ -137,7 +137,7 @@ func assessInTime(cmd *cobra.Command, env Env, snap *node.Snapshot, o assess.Opt
 // assessOptions translates the flags for the node at w.
 func (o *verifyOptions) assessOptions(w host.Where, snap *node.Snapshot, several bool) assess.Options {
 	how := assess.Options{Settings: o.set, Strict: o.strict, Several: several, Brief: several && o.output == string(report.Text),
-		Copied: w.Archive != nil || w.Root != o.root && !snap.Live}
+		Copied: w.Archive != nil || snap.Collected || w.Root != o.root && !snap.Live}
 	if !several && w.Archive == nil {
 		found := o.nodeFlags
 		found.root = w.Root

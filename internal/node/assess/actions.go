@@ -83,7 +83,7 @@ func (s *Subject) drain() Action {
 // leave moves pods away that the kubelet will take something from. Only a running kubelet can
 // end them.
 func (s *Subject) leave(pods []preflight.Holder) []Action {
-	if s.drains() || s.remote() { // of these, it is not known whether it runs
+	if s.drains() || s.secondHand() { // of these, it is not known whether it runs
 		return []Action{s.drain()}
 	}
 	restart := Action{Kind: RestartPods, Text: s.drain().Text}
@@ -99,6 +99,9 @@ func (s *Subject) drains() bool { return s.Planned || s.Node.Kubelet.Running }
 // remote reports whether the actions are for a node of which this is a copy.
 func (s *Subject) remote() bool { return s.Copied || s.Several }
 
+// secondHand reports whether ckpt would see more on the node than it does in this copy.
+func (s *Subject) secondHand() bool { return s.remote() && !(s.Node.Collected && s.Node.Live) }
+
 const onNode = "on the node: "
 
 // runFix is ckpt fix for a problem.
@@ -107,7 +110,7 @@ func (s *Subject) runFix(p preflight.Problem) Action {
 	restores := c != nil && c.OnlyRestores() // which works whatever is missing
 	flags := ""
 	switch own := s.Node.Kubelet.Minor(); {
-	case own == "" && !s.Planned && s.remote(): // a copy may lack the kubelet, which the node has
+	case own == "" && !s.Planned && s.secondHand(): // a copy may lack the kubelet, which the node has
 	case len(s.Node.Releases) > 0 && s.Answer.Release != own:
 		flags = " --kubelet " + s.Answer.Release
 	case own == "" && !restores:

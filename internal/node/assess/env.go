@@ -13,7 +13,8 @@ import (
 )
 
 // PlainEnv says that a node's file holds the environment variables of pods, and who can read
-// it; nothing if it holds none. The mode of a copy says nothing about the node.
+// it; nothing if it holds none. The mode of a copy says nothing about the node, unless
+// ckpt collect has made it.
 func PlainEnv(n *node.Snapshot, copied bool) []kubelet.Finding {
 	const file = preflight.AllocatedPods
 	state, _ := n.Question.Content(file).(*kubelet.AllocatedState)
@@ -35,7 +36,7 @@ func PlainEnv(n *node.Snapshot, copied bool) []kubelet.Finding {
 	switch {
 	case what == "":
 		return nil
-	case copied:
+	case copied && !n.Collected:
 		return []kubelet.Finding{finding.PlainEnv.At(file, file, what, "keep this copy private")}
 	case n.Exposed != "":
 		return []kubelet.Finding{finding.ExposedEnv.At(file, file, what, termtext.ShellWord(n.Exposed))}

@@ -42,8 +42,15 @@ func (s *Subject) unlisted(p preflight.Problem) Problem {
 	}
 	t.cause = p.File + " is missing, and " + have
 	if backup := s.backup(p); backup != "" {
-		at := func(name string) string { return termtext.ShellWord(s.Node.HostDir + "/" + name) }
-		t.Actions = []Action{{Kind: RestoreFile, File: p.File, Text: "sudo cp -p " + at(backup) + " " + at(p.File)}, s.runFix(p)}
+		where, dir := "", s.Node.HostDir
+		if s.remote() {
+			dir = s.Node.Dir
+		}
+		if s.Copied && !s.Several {
+			where = onNode
+		}
+		at := func(name string) string { return termtext.ShellWord(dir + "/" + name) }
+		t.Actions = []Action{{Kind: RestoreFile, File: p.File, Text: where + "sudo cp -p " + at(backup) + " " + at(p.File)}, s.runFix(p)}
 		return t
 	}
 	t.Actions = []Action{{Kind: RestoreFile, File: p.File, Text: "put " + p.File + " back, if there is a copy"}}
@@ -133,7 +140,7 @@ func (s *Subject) backup(p preflight.Problem) (newest string) {
 		lacks := func(pod preflight.Holder) bool {
 			return !slices.ContainsFunc(held, func(h preflight.Holder) bool { return h.Pod == pod.Pod })
 		}
-		if (!s.Copied || s.Several) && strings.HasPrefix(name, p.File+".") && !slices.ContainsFunc(p.Pods, lacks) {
+		if strings.HasPrefix(name, p.File+".") && !slices.ContainsFunc(p.Pods, lacks) {
 			newest = max(newest, name)
 		}
 	}

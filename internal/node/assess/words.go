@@ -97,7 +97,7 @@ func unchecked(g *gap.Gap) string {
 func (s *Subject) wordUnknown(g *gap.Gap, with string) Wording {
 	why := g.Err.Error()
 	w := Wording{Clauses: []string{why}, Sentence: " cannot be judged" + with + ": " + why + "."}
-	if (s.Copied || !s.Node.Live) && g.Part != gap.Model {
+	if (s.Copied && s.secondHand() || !s.Node.Live) && g.Part != gap.Model {
 		w.Next = onNode + "sudo ckpt verify"
 	}
 	switch g.Part {

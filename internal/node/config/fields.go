@@ -4,6 +4,7 @@ import (
 	_ "embed"
 	"encoding/json"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -35,6 +36,11 @@ var fieldTable = sync.OnceValue(func() (table []field) {
 	}
 	return table
 })
+
+// UpstreamField reports whether any known release has this field at the top of its configuration.
+func UpstreamField(name string) bool {
+	return slices.ContainsFunc(fieldTable(), func(f field) bool { return f.path == name || strings.HasPrefix(f.path, name+".") })
+}
 
 // rows yields the words of each line that is no comment.
 func rows(text string) func(yield func([]string) bool) {

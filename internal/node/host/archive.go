@@ -111,7 +111,7 @@ func (a *archive) notice(name string) {
 	dir, _, found := strings.Cut(name+"/", node.StateDir+"/")
 	if found {
 		dir = path.Clean("/" + dir)
-	} else if dir = path.Dir(name); !isStateName(path.Base(name)) {
+	} else if dir = path.Dir(name); !isStateName(path.Base(name)) && !strings.HasSuffix(name, manifestFile) {
 		return
 	}
 	n := len(a.waiting)

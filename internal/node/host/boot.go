@@ -5,11 +5,12 @@ import (
 	"time"
 )
 
-// readBoot finds out when the machine was started.
-func (r *reader) readBoot() {
+// bootTime is when the machine was started; zero: unknown.
+func (r *reader) bootTime() (booted time.Time) {
 	up, _ := r.read("/proc/uptime")
 	var seconds float64
 	if _, err := fmt.Sscan(string(up), &seconds); err == nil {
-		r.Booted = time.Now().Add(-time.Duration(seconds * float64(time.Second)))
+		booted = time.Now().Add(-time.Duration(seconds * float64(time.Second)))
 	}
+	return booted
 }

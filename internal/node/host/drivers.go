@@ -9,6 +9,14 @@ import (
 // readDrivers reads the checkpoints that DRA drivers keep for themselves.
 func (r *reader) readDrivers() {
 	r.Drivers = map[string]dradriver.Checkpoint{}
+	for file, d := range fact(r, &r.facts.Drivers, r.driverCheckpoints) {
+		r.Drivers[path.Join(r.HostDir, file)] = d
+	}
+}
+
+// driverCheckpoints returns them by their path in the kubelet's directory.
+func (r *reader) driverCheckpoints() map[string]dradriver.Checkpoint {
+	found := map[string]dradriver.Checkpoint{}
 	for _, name := range r.names(path.Join(r.Dir, "plugins")) {
 		file := path.Join("plugins", name, "checkpoint.json")
 		blob, err := r.read(path.Join(r.Dir, file))
@@ -17,7 +25,8 @@ func (r *reader) readDrivers() {
 		}
 		if d := dradriver.Read(blob); d != nil {
 			d.Driver = name // the directory is named after the driver
-			r.Drivers[path.Join(r.HostDir, file)] = *d
+			found[file] = *d
 		}
 	}
+	return found
 }

@@ -74,7 +74,7 @@ var preferred = []string{"/etc/", "/systemd/system/", "/bin/k", "/kubelet/config
 
 func priority(name string) input.Priority {
 	switch {
-	case isState(name) || strings.HasSuffix(name, "/"+rewrite.Log):
+	case isState(name) || strings.HasSuffix(name, "/"+rewrite.Log) || strings.HasSuffix(name, manifestFile):
 		return input.Essential
 	case slices.ContainsFunc(preferred, func(part string) bool { return strings.Contains(name, part) }):
 		return input.Preferred

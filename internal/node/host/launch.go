@@ -30,7 +30,7 @@ func ReadLayout(w Where) node.Layout {
 
 // readLaunch finds the kubelet that would start next, and returns its command line.
 func (r *reader) readLaunch() config.Line {
-	found := launch.Find(launchHost{r})
+	found := fact(r, &r.facts.Launch, r.findLaunch)
 	r.Layout = found.Layout
 	for _, g := range found.Gaps {
 		replaced := r.Flags != nil || (r.Config != "" || r.NoConfig) && r.Origin == node.Presumed && g.Path == ""
@@ -48,15 +48,21 @@ func (r *reader) readLaunch() config.Line {
 	if r.Dir = node.StateDir; line.RootDir != "" && !r.Bare {
 		r.Dir, r.RootDir = line.RootDir, line.RootDir
 	}
-	if r.Root == "" && r.Archive == nil {
-		found.Hostname, _ = os.Hostname()
-	}
 	r.Snapshot.Name = strings.ToLower(cmp.Or(strings.TrimSpace(line.Hostname), found.Hostname))
-	r.Kubelet = node.Kubelet{Version: found.Version, Binary: found.Binary, Running: r.listens(r.Dir)}
+	r.Kubelet = node.Kubelet{Version: found.Version, Binary: found.Binary}
+	r.Kubelet.Running = fact(r, &r.facts.Listening, func() bool { return r.listens(r.Dir) })
 	if release, ok := kubelet.ParseRelease(found.Version); ok && slices.Contains(preflight.Releases(), release.Name) {
 		r.Kubelet.Release = release.Name
 	}
 	return line
+}
+
+func (r *reader) findLaunch() launchFacts {
+	found := launch.Find(launchHost{r})
+	if r.Root == "" && r.Archive == nil {
+		found.Hostname, _ = os.Hostname()
+	}
+	return launchFacts{found}
 }
 
 func (r *reader) listens(dir string) bool {

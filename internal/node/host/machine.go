@@ -1,7 +1,6 @@
 package host
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -19,6 +18,7 @@ type Machine struct {
 	sysfs.Reading
 	// Described: it was not read from /sys, but from a description.
 	Described bool
+	kernel    bool // /sys is the kernel's own, and all of it could be read
 }
 
 var errNoSys = errors.New("this copy has no /sys")
@@ -29,7 +29,7 @@ func (r *reader) readMachine() error {
 		r.Gaps.Add(gap.Machine, "/sys", errNoSys)
 		return nil
 	}
-	m, err := ReadMachine(r.Where)
+	m, err := r.machine()
 	if err != nil && r.Where.Machine != "" {
 		return err
 	}
@@ -76,6 +76,34 @@ func (r *reader) checkPageSizes() {
 	}
 }
 
+// machine is ReadMachine, but through r.files for a node that is or was collected.
+func (r *reader) machine() (Machine, error) {
+	if r.files.Tap == nil || r.Where.Machine+r.Sysfs+r.Procfs != "" {
+		return ReadMachine(r.Where)
+	}
+	return machineIn(r.files, fact(r, &r.facts.KernelSys, func() bool {
+		m, _ := ReadMachine(r.Where) // machineIn meets the same error
+		return m.kernel
+	}))
+}
+
+func machineIn(files *input.Reader, kernel bool) (m Machine, err error) {
+	sys, err := files.FS("/sys")
+	if err != nil {
+		return m, err
+	}
+	proc, err := files.FS("/proc")
+	if err != nil {
+		return m, err
+	}
+	if kernel {
+		m.Reading, err = sysfs.Read(sys, proc)
+	} else {
+		m.Reading, err = sysfs.Survey(sys, proc)
+	}
+	return m, err
+}
+
 // ReadMachine reads the machine of w alone.
 func ReadMachine(w Where) (m Machine, err error) {
 	if w.Machine != "" {
@@ -89,14 +117,8 @@ func ReadMachine(w Where) (m Machine, err error) {
 		m.Described = true
 		return m, nil
 	}
-	if w.Archive != nil {
-		files := &input.Reader{Archive: w.Archive, Root: w.Root}
-		sys, err := files.FS("/sys")
-		proc, err2 := files.FS("/proc")
-		if err = cmp.Or(err, err2); err == nil {
-			m.Reading, err = sysfs.Survey(sys, proc)
-		}
-		return m, err
+	if w.Archive != nil && (w.Sysfs == "" || w.Procfs == "") {
+		return machineIn(&input.Reader{Archive: w.Archive, Root: w.Root}, false)
 	}
 	sys, err := openDir(w.Root, "sys", w.Sysfs)
 	if err != nil {
@@ -113,7 +135,7 @@ func ReadMachine(w Where) (m Machine, err error) {
 	if kernel {
 		m.Reading, err = sysfs.Read(sys, proc)
 	}
-	if !kernel || sys.Denied() || proc.Denied() {
+	if m.kernel = kernel && !sys.Denied() && !proc.Denied(); !m.kernel {
 		m.Reading, err = sysfs.Survey(sys, proc)
 	} else if err != nil {
 		err = fmt.Errorf("the machine cannot be read, and no kubelet starts on it: %w", err)

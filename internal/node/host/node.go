@@ -47,6 +47,7 @@ type Where struct {
 	// Containers and Pods are files with the output of "crictl ps -a -o json" and
 	// "kubectl get pods -o json".
 	Containers, Pods string
+	PodCache         *PodCache // may be nil
 
 	// Releases are those to answer for, Current and Next among them; none: that of the
 	// node, or all known.
@@ -58,6 +59,14 @@ type Where struct {
 
 // Read reads a node. Its error is about what w names.
 func Read(ctx context.Context, w Where) (*node.Snapshot, error) {
+	r, err := newReader(w)
+	if err != nil {
+		return nil, err
+	}
+	return r.readAll(ctx)
+}
+
+func newReader(w Where) (*reader, error) {
 	r := &reader{Where: w, files: Reader(w.Root, w.Stdin)}
 	if r.files.Archive = w.Archive; w.Archive != nil {
 		r.files.Limit = maxState
@@ -66,7 +75,11 @@ func Read(ctx context.Context, w Where) (*node.Snapshot, error) {
 	if _, err := r.files.ReadFile("/", nil); errors.As(err, &e) && e.Reason == input.BadRoot {
 		return nil, fmt.Errorf("the root %q cannot be read: %w", w.Root, e.Err)
 	}
-	n := &r.Snapshot
+	return r, r.readManifest()
+}
+
+func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
+	w, n := r.Where, &r.Snapshot
 	q := &n.Question
 	q.Gates, q.Only, q.Lenient = w.Gates, w.Only, w.Only == ""
 	line := r.readLaunch()
@@ -96,12 +109,12 @@ func Read(ctx context.Context, w Where) (*node.Snapshot, error) {
 	if err := r.readContainers(); err != nil {
 		return nil, err
 	}
-	r.readBoot()
+	n.Booted = fact(r, &r.facts.Booted, r.bootTime)
 	r.readRunning(ctx)
 	if w.Whole {
 		r.readDrivers()
 	}
-	r.readCosts()
+	n.Accepted = fact(r, &r.facts.Accepted, r.acceptedCosts)
 	r.readPodNames()
 	r.crossCheck()
 	return n, nil
@@ -144,6 +157,7 @@ type reader struct {
 	Where
 	node.Snapshot
 	files *input.Reader
+	facts facts
 	// pageSizesUnsure is set if the machine may have more sizes of hugepages than it shows.
 	pageSizesUnsure bool
 }
@@ -192,7 +206,7 @@ func (r *reader) readNamed(path string) ([]byte, error) {
 		return readOutside(path, r.Stdin)
 	}
 	c, err := r.files.ReadFile(path, nil)
-	if r.Root == "" || !Missing(err) {
+	if r.Root == "" || !Missing(err) && !(r.Collected && input.IsGap(err)) {
 		return c.Bytes, err
 	}
 	blob, err2 := readOutside(path, r.Stdin)

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"sync"
 
 	"github.com/kubeckpt/ckpt/internal/input"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -18,22 +20,39 @@ const (
 	podNameCost = 100      // beside the text
 )
 
-// readPodList reads the names in Where.Pods, a file inside the root or else outside. The
-// list of a large cluster has gigabytes, so it is never held whole.
+// PodCache lets many nodes share one reading of Where.Pods.
+type PodCache struct {
+	once  sync.Once
+	names map[string]node.Pod
+	err   error
+}
+
+// readPodList reads the names in Where.Pods, a file inside the root or else outside.
 func (r *reader) readPodList() error {
+	if r.Where.Pods != input.Stdin && exists(r.files, r.Where.Pods) {
+		return r.streamPods(r.files, r.Snapshot.Pods)
+	}
+	c := cmp.Or(r.PodCache, new(PodCache))
+	c.once.Do(func() {
+		c.names = map[string]node.Pod{}
+		c.err = r.streamPods(new(input.Reader), c.names)
+	})
+	maps.Copy(r.Snapshot.Pods, c.names)
+	return c.err
+}
+
+// streamPods never holds the list whole: that of a large cluster has gigabytes.
+func (r *reader) streamPods(files *input.Reader, pods map[string]node.Pod) error {
 	name, src := r.Where.Pods, cmp.Or[io.Reader](r.Stdin, os.Stdin)
 	if name != input.Stdin {
-		f, err := r.files.Open(name)
-		if Missing(err) || input.IsGap(err) {
-			f, err = new(input.Reader).Open(name)
-		}
+		f, err := files.Open(name)
 		if err != nil {
 			return err
 		}
 		defer f.Close()
 		src = f
 	}
-	if err := parsePods(src, r.Snapshot.Pods); err != nil {
+	if err := parsePods(src, pods); err != nil {
 		return fmt.Errorf("%q: %w", name, err)
 	}
 	return nil

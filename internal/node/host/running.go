@@ -38,8 +38,8 @@ func (n nodeFiles) Read(file string) ([]byte, time.Time, error) {
 	return c.Bytes, c.Written, err
 }
 
-// readRunning reads the pods that run.
-func (r *reader) readRunning(ctx context.Context) {
+// observeSettled is observe, repeated while containers are seen to change.
+func (r *reader) observeSettled(ctx context.Context) running.Observation {
 	o := r.observe(ctx)
 	// A container that starts or ends has a record without a cgroup for a moment.
 	transient := func() bool {
@@ -49,6 +49,12 @@ func (r *reader) readRunning(ctx context.Context) {
 		time.Sleep(100 * time.Millisecond << retry)
 		o = r.observe(ctx)
 	}
+	return o
+}
+
+// readRunning reads the pods that run.
+func (r *reader) readRunning(ctx context.Context) {
+	o := fact(r, &r.facts.Pods, func() running.Observation { return r.observeSettled(ctx) })
 	r.Gaps = append(r.Gaps, r.gapsOf(o)...)
 	if o.Incomplete == "" {
 		r.Running = &preflight.Running{Alive: o.Busy, Pods: o.Pods, Shared: o.Shared, Finished: o.Finished, Kubelet: r.Kubelet.Running,

@@ -48,8 +48,12 @@ func (s *search) at(dir string) (w Where, ok bool) {
 // root returns the node whose root directory is dir.
 func (s *search) root(dir string) (Where, bool) {
 	w, ok := s.at(dir)
+	if !ok || !isDir(s.files, dir) {
+		return w, false
+	}
 	// A link on the way means what it means on the node.
-	return w, ok && isDir(&input.Reader{Archive: w.Archive, Root: w.Root}, node.StateDir)
+	files := &input.Reader{Archive: w.Archive, Root: w.Root}
+	return w, isDir(files, node.StateDir) || exists(files, manifestFile) || s.systemDirsIn(dir) > 1 && isDir(files, ReadLayout(w).Dir)
 }
 
 // kubeletDir returns the node whose kubelet's directory, or a copy of that, is dir.

@@ -51,14 +51,14 @@ func (r *reader) readState() {
 	r.checkDir()
 }
 
-// readCosts finds out what pods lose when a kubelet starts with files that ckpt fix has
+// acceptedCosts finds out what pods lose when a kubelet starts with files that ckpt fix has
 // made. One that runs has started with them.
-func (r *reader) readCosts() {
+func (r *reader) acceptedCosts() map[string][]preflight.Holder {
 	log, _ := r.read(path.Join(r.Dir, rewrite.Log))
 	if len(log) == 0 || r.Snapshot.Kubelet.Running {
-		return
+		return nil
 	}
-	r.Accepted = map[string][]preflight.Holder{}
+	accepted := map[string][]preflight.Holder{}
 	for _, f := range kubelet.Files() {
 		name := path.Base(f.Name)
 		cost := rewrite.CostOf(log, f.Name, r.Question.Files[name])
@@ -72,9 +72,10 @@ func (r *reader) readCosts() {
 			}
 		}
 		if len(held) > 0 || len(cost.Pods) == 0 {
-			r.Accepted[name] = held
+			accepted[name] = held
 		}
 	}
+	return accepted
 }
 
 // checkDir looks for what keeps a kubelet from having a directory at all.

@@ -1,0 +1,100 @@
+package command
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/termtext"
+)
+
+type collectOptions struct {
+	nodeFlags
+	file string
+}
+
+func newCollect(env Env) *cobra.Command {
+	var o collectOptions
+	cmd := &cobra.Command{
+		Use:   "collect [flags] [FILE]",
+		Short: "Pack what ckpt reads of this node, to check it elsewhere",
+		Long: `collect writes a small .tar.gz archive for which verify and explain answer as they do on
+the node. It has the state files, the kubelet's release, flags and configuration, the
+machine, and the names, CPUs and memory of pods. Credentials and the values of
+environment variables are left out or masked.
+
+FILE must not exist; - is standard output. Without FILE it writes to standard output, or
+to ckpt-NODE.tar.gz if that is a terminal.
+
+Exit codes: 0 written; 2 wrong usage; 3 not written.`,
+		Example: `  sudo ckpt collect > node.tar.gz
+  ssh node-07 sudo ckpt collect | ckpt verify -`,
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 1 {
+				o.file = args[0]
+			}
+			return o.run(cmd, env)
+		},
+	}
+	o.files.addFlags(cmd)
+	cmd.Flags().StringVar(&o.kubeletFlags, "kubelet-flags", "", "the kubelet's `FLAGS`, as one argument, if ckpt does not find them; verify then needs them too")
+	return cmd
+}
+
+func (o *collectOptions) run(cmd *cobra.Command, env Env) error {
+	terminal := env.Columns > 0
+	if o.file == "-" && terminal {
+		return errors.New("an archive is not written to a terminal: name a file, or redirect the output")
+	}
+	w, err := o.where(cmd, nil)
+	if err != nil {
+		return err
+	}
+	c, err := host.Collect(cmd.Context(), w)
+	if err != nil {
+		return undecided(err)
+	}
+	for _, name := range c.Masked {
+		note(cmd, "possible secrets are masked in the copy of "+name)
+	}
+	file := cmp.Or(o.file, "ckpt-"+c.Top+".tar.gz")
+	if o.file == "-" || o.file == "" && !terminal {
+		_, err = cmd.OutOrStdout().Write(c.Archive)
+	} else if err = createFile(file, c.Archive); err == nil {
+		_, err = fmt.Fprintf(cmd.OutOrStdout(), "wrote %s (%d KiB).\n", termtext.Sanitize(file), (len(c.Archive)+1023)>>10)
+	}
+	if err != nil {
+		return undecided(err)
+	}
+	return nil
+}
+
+// createFile writes a new file, whole or not at all, that only its owner can read.
+func createFile(name string, content []byte) error {
+	if _, err := os.Lstat(name); err == nil {
+		return fmt.Errorf("%q exists, and is not replaced", name)
+	}
+	draft, err := os.CreateTemp(filepath.Dir(name), ".ckpt-")
+	if err != nil {
+		return fmt.Errorf("%q cannot be created: %w", name, errors.Unwrap(err))
+	}
+	defer os.Remove(draft.Name())
+	_, err = draft.Write(content)
+	if err := errors.Join(err, draft.Sync(), draft.Close()); err != nil {
+		return err
+	}
+	if err := os.Rename(draft.Name(), name); err != nil {
+		return err
+	}
+	if dir, err := os.Open(filepath.Dir(name)); err == nil {
+		dir.Sync() // not every system can, and the file is whole either way
+		dir.Close()
+	}
+	return nil
+}

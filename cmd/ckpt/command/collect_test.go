@@ -1,0 +1,105 @@
+package command
+
+import (
+	"bytes"
+	"compress/gzip"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// collected returns the name of the archive of the node in dir.
+func collected(t *testing.T, dir string) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "node.tar.gz")
+	if code, out, errs := run(0, nil, "collect", "--root", dir, file); code != exitGood {
+		t.Fatalf("collect: exit code %d: %s%s", code, out, errs)
+	}
+	return file
+}
+
+// sameAnswer runs a command on a node and on its archive. They may differ in where a fix is run.
+func sameAnswer(t *testing.T, dir, archive string, args ...string) {
+	t.Helper()
+	anywhere := strings.NewReplacer(" --root "+dir, "", dir, "", "on the node: ", "")
+	wantCode, want, _ := run(0, nil, slices.Concat(args, []string{dir})...)
+	code, got, errs := run(0, nil, slices.Concat(args, []string{archive})...)
+	if code != wantCode || anywhere.Replace(got) != anywhere.Replace(want) {
+		t.Errorf("%s: exit code %d:\n%s%swant %d:\n%s", args, code, got, errs, wantCode, want)
+	}
+}
+
+func TestCollectKeepsTheAnswer(t *testing.T) {
+	for _, s := range situations {
+		t.Run(s.title, func(t *testing.T) {
+			t.Parallel()
+			dir := s.planted(t)
+			archive := collected(t, dir)
+			args := []string{"verify", "--strict"}
+			if strings.HasPrefix(s.args, "-") {
+				args = append(args, strings.Fields(s.args)...)
+			}
+			sameAnswer(t, dir, archive, args...)
+			sameAnswer(t, dir, archive, "explain")
+		})
+	}
+}
+
+func TestCollectLeavesOutSecrets(t *testing.T) {
+	const secret = "hunter2"
+	n, dir := newMadeNode(t), t.TempDir()
+	n.byFlags("--manifest-url-header=Authorization:"+secret, "staticPodURL: https://me:"+secret+"@host # "+secret)
+	n.config["staticPodURLHeader"] = map[string][]string{"Authorization": {secret}}
+	n.others["usr/lib/systemd/system/kubelet.service"] += "Environment=HTTPS_PROXY=" + secret + "\n"
+	n.others["var/lib/kubelet/kubeadm-flags.env"] += "TOKEN=" + secret + "\n"
+	n.others["usr/bin/kubelet"] = "\x00v1.37.2\x00" + secret
+	id := strings.Repeat("a", 64)
+	for _, name := range []string{"var/lib/kubelet/kubeconfig", "var/lib/kubelet/pki/kubelet.key", "etc/kubelet.d/notes", "proc/1/environ", "proc/1/cmdline",
+		"var/lib/kubelet/plugins/x/checkpoint.json", "var/lib/kubelet/pods/" + dpdk + "/containers/worker/1", "var/log/pods/prod_dpdk-7x_" + dpdk + "/app/0.log"} {
+		n.others[name] = secret
+	}
+	n.others["run/containerd/io.containerd.runtime.v2.task/k8s.io/"+id+"/config.json"] =
+		`{"process":{"env":["A=` + secret + `"]},"annotations":{"io.kubernetes.cri.container-name":"planted","a":"` + secret + `"}}`
+	for _, cgroup := range []string{"", "/kubepods", "/kubepods/pod" + dpdk, "/kubepods/pod" + dpdk + "/" + id} {
+		for name, text := range map[string]string{"cgroup.events": "populated 1\n", "cgroup.procs": "1\n", "cgroup.controllers": "cpuset\n", "cpuset.cpus": "8\n"} {
+			n.others["sys/fs/cgroup"+cgroup+"/"+name] = text
+		}
+	}
+	n.plant(dir)
+	_, packed, _ := run(0, nil, "collect", "--root", dir)
+	z, err := gzip.NewReader(strings.NewReader(packed))
+	if err != nil {
+		t.Fatal(err)
+	}
+	all, err := io.ReadAll(z)
+	if err != nil || !bytes.Contains(all, []byte(`"planted"`)) {
+		t.Errorf("the container was not collected: %v", err)
+	}
+	if at := bytes.Index(all, []byte(secret)); at >= 0 {
+		t.Errorf("the archive has %q", all[at-80:at+len(secret)])
+	}
+	sameAnswer(t, dir, collected(t, dir), "verify")
+}
+
+func TestCollectRefuses(t *testing.T) {
+	dir, newer := t.TempDir(), t.TempDir()
+	newMadeNode(t).plant(dir)
+	archive := collected(t, dir)
+	if err := os.WriteFile(newer+"/ckpt-collect.json", []byte(`{"format":2}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for want, args := range map[string][]string{
+		"is not replaced":     {"collect", "--root", dir, archive},
+		"there is no kubelet": {"collect", "--root", t.TempDir(), archive + "2"},
+		"to a terminal":       {"collect", "--root", dir, "-"},
+		"has format 2":        {"verify", newer},
+		"was not collected":   {"verify", archive, "--kubelet-flags=--root-dir=/data"},
+	} {
+		if code, out, errs := run(1000, nil, args...); code < exitUsage || !strings.Contains(out+errs, want) {
+			t.Errorf("%s: exit code %d, want %q: %s%s", args, code, want, out, errs)
+		}
+	}
+}

@@ -1,0 +1,219 @@
+package input
+
+import (
+	"archive/tar"
+	"errors"
+	"io"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+)
+
+// Tap sees each lookup of a Reader, and may change its result: a *Recording or an *Index.
+type Tap interface {
+	lookedUp(name string, p place, err error) (place, error)
+}
+
+// Index has what the tree of a Recording cannot express. As the Tap of a Reader of that tree,
+// it turns all that was not recorded into a Gap. Paths are relative to the root.
+type Index struct {
+	Missing []string `json:"missing"`
+	// Whole are the directories that were listed, and the files that really are empty. Other
+	// empty files stand for one that was seen, but not read.
+	Whole      []string       `json:"whole"`
+	Unreadable map[string]Gap `json:"unreadable"`
+}
+
+const errNotRecorded Gap = "was not collected"
+
+func (x *Index) lookedUp(name string, p place, err error) (place, error) {
+	key := clean(name)
+	_, missing := slices.BinarySearch(x.Missing, key)
+	_, whole := slices.BinarySearch(x.Whole, key)
+	gap, unreadable := x.Unreadable[key]
+	if !unreadable {
+		gap = errNotRecorded
+	}
+	switch {
+	case err != nil && !missing && absent(err):
+		return nil, systemError(name, gap)
+	case err != nil || whole:
+		return p, err
+	}
+	if st, err := p.stat(); err == nil && st.mode.IsRegular() && st.size > 0 {
+		return p, nil
+	}
+	return reopened{p, func() (file, error) { return nil, gap }}, nil
+}
+
+func absent(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && (e.Reason == Missing || e.Reason == DanglingLink || e.Reason == NotDirectory)
+}
+
+// reopened is a place that is opened in another way.
+type reopened struct {
+	place
+	opener func() (file, error)
+}
+
+func (r reopened) open() (file, error) { return r.opener() }
+
+// Recording is a Tap that keeps what a Reader has seen, under the paths that were asked
+// for: what a link leads to takes the place of the link. It is for one goroutine.
+type Recording struct {
+	limit   int64
+	entries map[string]*recorded
+}
+
+type recorded struct {
+	status
+	content                []byte
+	exists, missing, whole bool
+	unreadable             Gap
+}
+
+// NewRecording returns one for which a file of more than limit bytes is unreadable.
+func NewRecording(limit int64) *Recording {
+	return &Recording{limit: limit, entries: map[string]*recorded{}}
+}
+
+func (r *Recording) entry(name string) *recorded {
+	key := clean(name)
+	if r.entries[key] == nil {
+		r.entries[key] = new(recorded)
+	}
+	return r.entries[key]
+}
+
+func (r *Recording) lookedUp(name string, p place, err error) (place, error) {
+	e := r.entry(name)
+	if err != nil {
+		if e.missing = absent(err); !e.missing {
+			e.unreadable = Gap(err.(*Error).Message)
+		}
+		return nil, err
+	}
+	for i, c := range name {
+		if c == '/' {
+			dir := r.entry(name[:i])
+			dir.exists, dir.mode = true, fs.ModeDir
+		}
+	}
+	isLink := p.mode()&fs.ModeSymlink != 0
+	if !isLink || !e.whole && !e.mode.IsDir() {
+		e.status, _ = p.stat() // if that fails, so does the read
+	}
+	if e.exists = true; !isLink {
+		if e.missing = false; p.mode()&^fs.ModeDir != 0 {
+			e.unreadable = Gap(kindError(name, p.mode()).Message)
+		}
+	}
+	return reopened{p, func() (file, error) {
+		f, err := r.open(name, p)
+		if e.whole = err == nil; err != nil {
+			e.content, e.unreadable = nil, Gap(readError(name, err).Message)
+		}
+		return f, err
+	}}, nil
+}
+
+// open reads a file or a directory at once, so that the Reader gets just what is recorded.
+func (r *Recording) open(name string, p place) (file, error) {
+	f, err := p.open()
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	e := r.entry(name)
+	if e.status, err = f.stat(); err != nil {
+		return nil, err
+	}
+	held := &archived{kind: e.mode, written: e.written.UnixNano(), public: e.public}
+	switch {
+	case e.mode.IsRegular():
+		if e.content, err = io.ReadAll(io.LimitReader(f, r.limit+1)); int64(len(e.content)) > r.limit {
+			err = Gap(tooLarge(r.limit))
+		}
+		held.Bytes, held.size = e.content, int64(len(e.content))
+	case e.mode.IsDir():
+		held.files, err = r.list(name, f)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return held.open()
+}
+
+func (r *Recording) list(dir string, f file) (map[string]*archived, error) {
+	entries, err := listAll(dir, f, maxEntries)
+	files := map[string]*archived{}
+	for _, listed := range entries {
+		kind := fs.ModeSymlink // has the Reader look it up
+		if listed.special {
+			kind = fs.ModeIrregular
+		} else if e := r.entry(path.Join(dir, listed.name)); listed.dir {
+			e.exists, e.mode, kind = true, fs.ModeDir, fs.ModeDir
+		} else {
+			e.exists = true
+		}
+		files[listed.name] = &archived{kind: kind}
+	}
+	return files, err
+}
+
+// Rewrite replaces the content of each file that was read. Its name is absolute and clean.
+func (r *Recording) Rewrite(change func(name string, content []byte) []byte) {
+	for name, e := range r.entries {
+		if len(e.content) > 0 {
+			e.content = change("/"+name, e.content)
+		}
+	}
+}
+
+// Index returns what belongs to the tree of WriteTree.
+func (r *Recording) Index() Index {
+	x := Index{Unreadable: map[string]Gap{}}
+	for _, name := range slices.Sorted(maps.Keys(r.entries)) {
+		switch e := r.entries[name]; {
+		case e.missing:
+			x.Missing = append(x.Missing, name)
+		case e.whole && len(e.content) == 0:
+			x.Whole = append(x.Whole, name)
+		case !e.whole && e.unreadable != "":
+			x.Unreadable[name] = e.unreadable
+		}
+	}
+	return x
+}
+
+// WriteTree writes the recorded files below the directory top. No link in it leads anywhere.
+func (r *Recording) WriteTree(w *tar.Writer, top string) error {
+	names := slices.SortedFunc(maps.Keys(r.entries), func(a, b string) int { return strings.Compare(a+"/", b+"/") })
+	for _, name := range names {
+		e := r.entries[name]
+		// Only PAX keeps fractions of a second, which decide what was written first.
+		h := &tar.Header{Name: path.Join(top, name), Mode: 0o600, ModTime: e.written, Format: tar.FormatPAX}
+		switch {
+		case !e.exists || name == "":
+			continue
+		case e.mode.IsDir():
+			h.Typeflag, h.Mode, h.Name = tar.TypeDir, 0o700, h.Name+"/"
+		case e.missing || e.mode&fs.ModeSymlink != 0:
+			h.Typeflag, h.Linkname = tar.TypeSymlink, "not-collected"
+		default:
+			if h.Typeflag, h.Size = tar.TypeReg, int64(len(e.content)); e.public {
+				h.Mode = 0o644
+			}
+		}
+		if err := w.WriteHeader(h); err != nil {
+			return err
+		}
+		if _, err := w.Write(e.content[:h.Size]); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,23 @@
+package host
+
+import (
+	"bytes"
+	"encoding/json"
+	"testing"
+)
+
+// What is read of a manifest survives being written again.
+func FuzzManifest(f *testing.F) {
+	f.Add([]byte(`{"format":1,"facts":{"launch":{"Gaps":[{"Part":"release","Reason":"x"}]},"pods":{"Pods":[{"Containers":[{"CPUs":"1-3"}]}]}}}`))
+	f.Fuzz(func(t *testing.T, text []byte) {
+		m, err := parseManifest(text)
+		once, unwritable := json.Marshal(m)
+		if err != nil || unwritable != nil {
+			return
+		}
+		m, err = parseManifest(once)
+		if twice, _ := json.Marshal(m); err != nil || !bytes.Equal(once, twice) {
+			t.Errorf("%s became %s, %v", once, twice, err)
+		}
+	})
+}
