@@ -43,7 +43,7 @@ func TestMain(m *testing.M) {
 //	archive FILE NAME...         make a tar archive of files with these names
 //
 // and the environment variables TESTDATA and, in it, KUBELETS and EDITED, the directories of files
-// written by real kubelets and pasted by people.
+// written by real kubelets and of edited ones.
 func TestScripts(t *testing.T) {
 	testdata, err := filepath.Abs("../../testdata")
 	if err != nil {

@@ -18,6 +18,9 @@ func TestSystemd(t *testing.T) {
 	if _, err := os.Stat("/lib/systemd/systemd"); err != nil || os.Getuid() != 0 || testing.Short() {
 		t.Skip("needs root and systemd, and boots a node")
 	}
+	if out, err := exec.Command("unshare", "--mount", "--cgroup", "--pid", "--fork", "true").CombinedOutput(); err != nil {
+		t.Skipf("needs namespaces of its own: %v: %s", err, out)
+	}
 	bin := t.TempDir() + "/ckpt"
 	if out, err := exec.Command("go", "build", "-o", bin, ".").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -32,7 +35,7 @@ func TestSystemd(t *testing.T) {
 	case ctx.Err() != nil:
 		t.Fatalf("hangs: %s", said)
 	case err != nil:
-		t.Skipf("no node can be made here: %v: %s", err, said)
+		t.Fatalf("the node did not boot: %v: %s", err, said)
 	}
 	want, err := os.ReadFile("testdata/systemd/said.txt")
 	if err != nil {

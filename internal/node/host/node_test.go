@@ -152,23 +152,6 @@ func TestBare(t *testing.T) {
 	}
 }
 
-// TestUnreadable: one file that cannot be read hides no other.
-func TestUnreadable(t *testing.T) {
-	if os.Getuid() == 0 {
-		t.Skip("root may read everything")
-	}
-	root := plant(t, map[string]string{"var/lib/kubelet/config.yaml": "", "var/lib/kubelet/cpu_manager_state": "", "var/lib/kubelet/memory_manager_state": "{}"})
-	for _, name := range []string{"config.yaml", "cpu_manager_state"} {
-		if err := os.Chmod(filepath.Join(root, node.StateDir, name), 0); err != nil {
-			t.Fatal(err)
-		}
-	}
-	n, err := Read(t.Context(), Where{Root: root})
-	if err != nil || n.Gaps.Denied() == nil || n.Gaps.Denied().Path != node.ConfigFile || len(n.Question.Files) != 1 || !n.Gaps.Has(gap.StateFile) {
-		t.Errorf("read %+v, %v", n, err)
-	}
-}
-
 func TestParseContainers(t *testing.T) {
 	const list = `{"containers":[{"id":"abc","podSandboxId":"x","metadata":{"name":"app"},
 		"labels":{"io.kubernetes.pod.uid":"u1","io.kubernetes.container.name":"app","io.kubernetes.pod.name":"p","io.kubernetes.pod.namespace":"n"}},{"id":"def"}]}`

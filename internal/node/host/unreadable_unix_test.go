@@ -1,0 +1,50 @@
+//go:build unix
+
+package host
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+)
+
+// TestUnreadable: one file that cannot be read hides no other.
+func TestUnreadable(t *testing.T) {
+	root := plant(t, map[string]string{"var/lib/kubelet/config.yaml": "", "var/lib/kubelet/cpu_manager_state": "", "var/lib/kubelet/memory_manager_state": "{}"})
+	for _, name := range []string{"config.yaml", "cpu_manager_state"} {
+		if err := os.Chmod(filepath.Join(root, node.StateDir, name), 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	dropRoot(t)
+	n, err := Read(t.Context(), Where{Root: root})
+	if err != nil || n.Gaps.Denied() == nil || n.Gaps.Denied().Path != node.ConfigFile || len(n.Question.Files) != 1 || !n.Gaps.Has(gap.StateFile) {
+		t.Errorf("read %+v, %v", n, err)
+	}
+}
+
+// dropRoot makes the process an ordinary user who owns the test's temporary directories,
+// until the test ends. Root could read any file.
+func dropRoot(t *testing.T) {
+	const nobody = 65534
+	if os.Geteuid() != 0 {
+		return
+	}
+	err := filepath.WalkDir(filepath.Dir(t.TempDir()), func(name string, _ fs.DirEntry, _ error) error { return os.Lchown(name, nobody, -1) })
+	if err == nil {
+		err = syscall.Seteuid(nobody)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := syscall.Seteuid(0); err != nil {
+			t.Error(err)
+		}
+	})
+}
