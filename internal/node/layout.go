@@ -32,7 +32,7 @@ type Layout struct {
 	// Args are the kubelet's own arguments at its next start, without any wrapper.
 	Args   Args
 	Origin Origin
-	// Omitted are optional files that could add to Args, and that a copy may have left out.
+	// Omitted are optional files that could hold settings, and that a copy may have left out.
 	Omitted []string
 	Vendor  config.Vendor
 	// Process is the kubelet that runs now; nil: none was seen.

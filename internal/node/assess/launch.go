@@ -152,7 +152,7 @@ func launchNotes(snap *node.Snapshot) []string {
 	case snap.Origin == node.FromProcess:
 		return []string{"the flags are those of the running kubelet: no service that starts it was found"}
 	case len(snap.Omitted) > 0:
-		return []string{"not checked against flags in " + strings.Join(snap.Omitted, " or ") + ", which was not found"}
+		return []string{"not checked against settings in " + strings.Join(snap.Omitted, " or ") + ", which was not found"}
 	}
 	return nil
 }

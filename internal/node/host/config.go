@@ -142,6 +142,9 @@ func (r *reader) readDropIns() error {
 	if names, err = r.withCopies(dir, names); err != nil {
 		return err
 	}
+	if len(names) == 0 && !r.Live && !r.configNamed() {
+		r.Omitted = append(r.Omitted, "a drop-in in "+dir)
+	}
 	files := *r.files
 	files.Limit = config.MaxSize
 	for _, name := range names {

@@ -95,7 +95,12 @@ func (r *reader) checkOmitted() {
 	}
 	switch {
 	case c.Unreadable:
-		return
+		// An unset variable leaves a flag such as --v=${LEVEL} without its value.
+		empty := slices.ContainsFunc(r.Source.Line.Flags(), func(f config.Flag) bool { return f.Value == "" })
+		if fault := c.Refusals[0].Faults[0]; !empty || fault.File+fault.Path != "" {
+			return
+		}
+		lacks = "the value of a flag"
 	case cpus && c.CPUManagerPolicy == "none" && !r.Source.Sets("cpuManagerPolicy"):
 		lacks = "cpuManagerPolicy"
 	case cpus && c.CPUManagerPolicy == "static" && c.ReservedSystemCPUs+c.KubeReserved["cpu"]+c.SystemReserved["cpu"] == "":

@@ -38,6 +38,10 @@ func (r *reader) readLaunch() config.Line {
 			r.Gaps = append(r.Gaps, g)
 		}
 	}
+	if found.Guessed && r.Gaps.Has(gap.Config) {
+		r.Gaps.Add(gap.Release, found.Binary, errors.New("nothing shows that the node runs "+found.Binary))
+		found.Binary, found.Version = "", ""
+	}
 	line := config.NewLine(r.Args.Strings())
 	if r.Flags != nil {
 		line, r.Omitted = *r.Flags, nil

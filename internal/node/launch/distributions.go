@@ -82,7 +82,7 @@ func (l *launch) readTalos() {
 	blob, err := l.host.Read(talosTask + "/config.json")
 	if err != nil || json.Unmarshal(blob, &spec) != nil || len(spec.Process.Args) == 0 {
 		l.setArgs([]word{{Text: "--config=" + talosConfig}})
-		l.Omitted, l.noBuild = []string{"the kubelet's container"}, errors.New("the kubelet's container was not found")
+		l.Omitted, l.versionErr = []string{"the kubelet's container"}, errors.New("the kubelet's container was not found")
 		return
 	}
 	l.setArgs((&process{argv: spec.Process.Args}).args())

@@ -49,6 +49,8 @@ type Host interface {
 type Result struct {
 	node.Layout
 	Binary, Version string
+	// Guessed is set if nothing on a running node says that Binary is the kubelet in use.
+	Guessed bool
 	// Hostname is the node's name, unless a flag overrides it.
 	Hostname string
 	// Gaps are of the parts Config and Release.
@@ -65,12 +67,12 @@ type launch struct {
 	// partial is set for a copy without /proc, where a missing file may have been left out.
 	partial bool
 
-	env     map[string]word
-	workDir string
-	found   bool  // a command starts a kubelet
-	opaque  bool  // a command that is not understood may start any kubelet
-	steps   int   // commands that were unwrapped
-	noBuild error // why Version is empty
+	env        map[string]word
+	workDir    string
+	found      bool  // a command starts a kubelet
+	opaque     bool  // a command that is not understood may start any kubelet
+	steps      int   // commands that were unwrapped
+	versionErr error // why Version is empty
 }
 
 // Find works out how the node launches its kubelet.

@@ -15,7 +15,7 @@ import (
 const kubeletService = "kubelet.service"
 
 var (
-	// mayLaunch are the services that are looked into. They count if they start a kubelet.
+	// mayLaunch are the services that are looked into first. They count if they start a kubelet.
 	mayLaunch = regexp.MustCompile(`kube|k3s|rke2|k0s`)
 	// mustLaunch are those that count even if they are not understood.
 	mustLaunch = regexp.MustCompile(`^(kubelet|k3s|k3s-agent|rke2-(agent|server)|k0sworker|snap\.kubelet\.daemon)(\.service)?$`)
@@ -48,7 +48,10 @@ func (l launch) choose(running []process) (*launch, *process) {
 		l.unknown(err.File, err)
 	}
 	l.Gaps = slices.Clip(l.Gaps) // each candidate appends to its own
-	all := l.systemdServices(units, running)
+	all := l.systemdServices(units, running, mayLaunch.MatchString)
+	if len(all) == 0 && l.host.Exists(node.StateDir) {
+		all = l.systemdServices(units, running, units.Enabled)
+	}
 	if len(all) == 0 {
 		all = l.openRCServices()
 	}
@@ -68,8 +71,8 @@ func (l launch) choose(running []process) (*launch, *process) {
 	return best, &running[max(own, 0)]
 }
 
-func (l launch) systemdServices(units *systemd.Units, running []process) (all []candidate) {
-	names := slices.DeleteFunc(units.Services(), func(name string) bool { return !mayLaunch.MatchString(name) })
+func (l launch) systemdServices(units *systemd.Units, running []process, wanted func(name string) bool) (all []candidate) {
+	names := slices.DeleteFunc(units.Services(), func(name string) bool { return !wanted(name) })
 	names = names[:min(len(names), maxServices)]
 	if !slices.Contains(names, kubeletService) && units.Enabled(kubeletService) {
 		names = append(names, kubeletService)

@@ -8,6 +8,7 @@ import (
 	"io"
 	"regexp"
 
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/systemd"
 )
@@ -67,11 +68,11 @@ func (l *launch) readVersion(file string) {
 	}
 	switch version, err := l.host.Version(file); {
 	case errors.Is(err, systemd.ErrMissing):
-		l.noBuild = cmp.Or(l.noBuild, fmt.Errorf("%s is missing", file))
+		l.versionErr = cmp.Or(l.versionErr, fmt.Errorf("%s is missing", file))
 	case err != nil:
-		l.noBuild = &systemd.Error{File: file, Err: err}
+		l.versionErr = &systemd.Error{File: file, Err: err}
 	case version == "":
-		l.noBuild = fmt.Errorf("no version was found in %s", file)
+		l.versionErr = fmt.Errorf("no version was found in %s", file)
 	default:
 		l.Binary, l.Version = file, version
 	}
@@ -101,6 +102,10 @@ func (l *launch) findVersion(p *process) {
 		l.Version = l.runningVersion(p)
 	case !l.opaque:
 		l.findUsualBinary()
+		l.Guessed = l.Version != "" && l.host.Exists("/proc/1")
+	}
+	if l.Origin != node.Presumed {
+		l.versionErr = cmp.Or(l.versionErr, errors.New("the kubelet's binary was not found"))
 	}
 	// sos leaves out binaries, but lists the packages.
 	for _, list := range []string{"/installed-debs", "/installed-rpms"} {
@@ -113,7 +118,7 @@ func (l *launch) findVersion(p *process) {
 		}
 	}
 	if l.Version == "" {
-		l.Gaps.Add(gap.Release, "", cmp.Or(l.noBuild, errors.New("no kubelet was found on this node")))
+		l.Gaps.Add(gap.Release, "", cmp.Or(l.versionErr, errors.New("no kubelet was found on this node")))
 	}
 }
 
@@ -124,7 +129,7 @@ func (l *launch) findUsualBinary() {
 		case l.Version == "":
 			l.Binary, l.Version = file, version
 		default:
-			l.noBuild = fmt.Errorf("%s and %s are different kubelets", l.Binary, file)
+			l.versionErr = fmt.Errorf("%s and %s are different kubelets", l.Binary, file)
 			l.Binary, l.Version = "", ""
 			return
 		}

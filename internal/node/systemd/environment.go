@@ -53,6 +53,10 @@ func (l *loader) assign(s setting) {
 			l.Uncertain[name] = s.fail(err)
 			continue
 		}
+		if l.expanded += len(value); l.expanded > maxCommand {
+			l.fail(s.fail(errTooLong))
+			return
+		}
 		l.set(name, Word{value, s.file})
 	}
 }
