@@ -91,6 +91,13 @@ func (s seconds) MarshalJSON() ([]byte, error) {
 	return s.Truncate(time.Second).UTC().MarshalJSON()
 }
 
+// rawJSON is like metav1.FieldsV1.
+type rawJSON struct{ text string }
+
+func (r rawJSON) Equal(other rawJSON) bool      { return r == other }
+func (r rawJSON) MarshalJSON() ([]byte, error)  { return []byte(r.text), nil }
+func (r *rawJSON) UnmarshalJSON(b []byte) error { r.text = string(b); return nil }
+
 type writeOnly struct{ n int }
 
 func (w writeOnly) MarshalJSON() ([]byte, error) { return json.Marshal(map[string]int{"n": w.n}) }
@@ -109,6 +116,7 @@ func TestValuesThatComeBack(t *testing.T) {
 	kept(t, []*seconds{{time.Now()}, {}, nil})
 	kept(t, []resource.Quantity{{}, resource.MustParse("1024Mi"), *resource.NewQuantity(1000, resource.BinarySI)})
 	kept(t, []json.RawMessage{nil, []byte(`{ "a": "<" }`)})
+	kept(t, rawJSON{`{ "a": "<" }`})
 	kept(t, []json.Number{"", "1766645012345678901"})
 
 	type device struct {

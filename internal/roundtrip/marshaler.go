@@ -30,7 +30,7 @@ func (c comparer) compareMarshalers(p *plan, was, is reflect.Value) *loss {
 	if len(p.fields) == 1 && p.fields[0].inline && p.fields[0].typ == timeType {
 		return nil // such a type, like metav1.Time, exists to choose a precision
 	}
-	if method := was.Addr().MethodByName("Equal"); method.IsValid() {
+	if method := was.Addr().MethodByName("Equal"); method.IsValid() && !reformatted(was) {
 		for _, other := range []reflect.Value{is, is.Addr()} {
 			if t := method.Type(); t.NumIn() != 1 || t.In(0) != other.Type() || t.NumOut() != 1 || t.Out(0).Kind() != reflect.Bool {
 				continue
@@ -58,6 +58,17 @@ func encoded(v reflect.Value) string {
 		return ""
 	}
 	return string(data)
+}
+
+// reformatted reports whether encoding/json changes the spacing or escapes of what v writes. A
+// holder of raw JSON, such as metav1.FieldsV1, is then no longer Equal, though nothing is lost.
+func reformatted(v reflect.Value) bool {
+	m, ok := v.Addr().Interface().(json.Marshaler)
+	if !ok {
+		return false
+	}
+	raw, err := m.MarshalJSON()
+	return err == nil && string(raw) != encoded(reflect.ValueOf(json.RawMessage(raw)))
 }
 
 // varies reports whether v has several encodings, as a set has that is written in map order.
