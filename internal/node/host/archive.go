@@ -18,9 +18,11 @@ import (
 const (
 	// A node waits until so many bytes, or so many nodes, are held, in case more of its files
 	// follow those of other nodes.
-	maxWaiting = 16 << 20
+	maxWaiting = 12 << 20
 	maxBehind  = 1000
-	// Beyond that, the largest files of a node become gaps, down to so many bytes of each priority.
+	// In an archive that has outgrown that, the files of each node have to be together anyway.
+	maxStreaming = 4 << 20
+	// Beyond maxWaiting, the largest files of a node become gaps, down to so many bytes of each priority.
 	maxOrdinary  = 4 << 20
 	maxPreferred = 16 << 20
 	// maxHeld bounds one node with its state files and all its names.
@@ -76,7 +78,11 @@ func (a *archive) read(members unpack.Reader) bool {
 			}
 			return false
 		}
-		if !a.release(maxWaiting) || !a.makeRoom() {
+		window := maxWaiting
+		if len(a.above) > 0 {
+			window = maxStreaming
+		}
+		if !a.release(window) || !a.makeRoom() {
 			return false
 		}
 	}

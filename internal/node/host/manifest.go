@@ -23,6 +23,8 @@ const (
 	collectFormat = 1
 	// maxManifestValues bounds memory: an empty object of three bytes decodes into hundreds.
 	maxManifestValues = 400_000
+	// maxManifestCPUs does so for cpusets, where a range of six bytes stands for thousands.
+	maxManifestCPUs = 4_000_000
 )
 
 type manifest struct {
@@ -122,9 +124,28 @@ func parseManifest(text []byte) (m manifest, err error) {
 		return m, fmt.Errorf("has format %d, and this ckpt reads format %d: use the ckpt that collected it, or a newer one", head.Format, collectFormat)
 	case bytes.Count(text, []byte(",")) > maxManifestValues:
 		return m, fmt.Errorf("is too large: the limit is %d values", maxManifestValues)
+	case cpusIn(text) > maxManifestCPUs:
+		return m, fmt.Errorf("is too large: the limit is %d CPUs in all cpusets together", maxManifestCPUs)
 	}
 	if err := strictDecoder(text).Decode(&m); err != nil {
 		return m, fmt.Errorf("is damaged, or needs a newer ckpt: %w", err)
 	}
 	return m, nil
+}
+
+// cpusIn adds up the sizes of all strings in a document that are cpusets, until that is too much.
+func cpusIn(doc []byte) (cpus int) {
+	d := json.NewDecoder(bytes.NewReader(doc))
+	d.UseNumber()
+	for cpus <= maxManifestCPUs {
+		token, err := d.Token()
+		if err != nil {
+			break
+		}
+		if text, ok := token.(string); ok {
+			set, _ := running.ParseSet(text)
+			cpus += set.Size()
+		}
+	}
+	return cpus
 }

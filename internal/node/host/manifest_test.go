@@ -3,6 +3,8 @@ package host
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -20,4 +22,13 @@ func FuzzManifest(f *testing.F) {
 			t.Errorf("%s became %s, %v", once, twice, err)
 		}
 	})
+}
+
+func TestManifestLimits(t *testing.T) {
+	for _, containers := range []string{strings.Repeat(`{},`, maxManifestValues), strings.Repeat(`{"CPUs":"0-8000"},`, 600)} {
+		_, err := parseManifest([]byte(`{"format":1,"facts":{"pods":{"Pods":[{"Containers":[` + containers + `{}]}]}}}`))
+		if !strings.Contains(fmt.Sprint(err), "is too large") {
+			t.Error(err)
+		}
+	}
 }
