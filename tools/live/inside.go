@@ -39,6 +39,11 @@ func enter(dir string, argv []string) error {
 	if err := machine.Mount(dir, "/var/lib", "/var/log"); err != nil {
 		return err
 	}
+	// Otherwise the kubelet mounts its directory over itself to share it, and fails if it
+	// renames a socket there at that moment.
+	if err := syscall.Mount("", "/var/lib", "", syscall.MS_SHARED, ""); err != nil {
+		return fmt.Errorf("cannot make /var/lib a shared mount: %w", err)
+	}
 	return syscall.Exec(argv[0], argv, os.Environ())
 }
 

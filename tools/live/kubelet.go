@@ -87,10 +87,6 @@ func (n *node) run(binary string, pods map[string]pod, during func(*kubelet) err
 	}()
 	err = k.says("Starting Kubelet Plugin Manager") // just after the last manager
 	if err == errEnded {
-		// A race in the kubelet: it mounts its directory while it renames a socket there.
-		if bytes.Contains(k.log, []byte(".sock: invalid cross-device link")) {
-			return n.run(binary, pods, during)
-		}
 		return why(string(k.log)), nil
 	}
 	if err == nil && pods != nil {
