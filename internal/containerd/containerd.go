@@ -18,7 +18,11 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/unixgrpc"
 )
+
+// namespace is the kubelet's.
+var namespace = map[string]string{"Containerd-Namespace": "k8s.io"}
 
 // podLabel is set by the kubelet on every container.
 const podLabel = "io.kubernetes.pod.uid"
@@ -35,7 +39,7 @@ func List(ctx context.Context, socket string, pods []string) (all []running.Reco
 		filters = protowire.AppendString(filters, fmt.Sprintf("labels.%q==%q", podLabel, uid))
 	}
 	kept := 0
-	err = stream(ctx, socket, "/containerd.services.containers.v1.Containers/ListStream", filters, func(message []byte) error {
+	err = unixgrpc.Call(ctx, socket, "/containerd.services.containers.v1.Containers/ListStream", namespace, filters, func(message []byte) error {
 		c, err := parse(message)
 		c.Spec = running.Redact(c.Spec)
 		if kept += 100 + len(c.Pod) + len(c.Spec); kept > maxKept {
@@ -52,15 +56,15 @@ func List(ctx context.Context, socket string, pods []string) (all []running.Reco
 
 // parse reads a ListContainerMessage.
 func parse(message []byte) (c running.Record, err error) {
-	err = each(message, func(number protowire.Number, value []byte, _ uint64) error {
+	err = unixgrpc.Fields(message, func(number protowire.Number, value []byte, _ uint64) error {
 		if number != 1 {
 			return nil
 		}
-		return each(value, func(number protowire.Number, value []byte, _ uint64) error {
+		return unixgrpc.Fields(value, func(number protowire.Number, value []byte, _ uint64) error {
 			switch number {
 			case 2:
 				var pair [3]string
-				err := each(value, func(number protowire.Number, value []byte, _ uint64) error {
+				err := unixgrpc.Fields(value, func(number protowire.Number, value []byte, _ uint64) error {
 					if number < 3 {
 						pair[number] = string(value)
 					}
@@ -71,7 +75,7 @@ func parse(message []byte) (c running.Record, err error) {
 				}
 				return err
 			case 5:
-				return each(value, func(number protowire.Number, value []byte, _ uint64) error {
+				return unixgrpc.Fields(value, func(number protowire.Number, value []byte, _ uint64) error {
 					if number == 2 {
 						c.Spec = value
 					}
@@ -79,7 +83,7 @@ func parse(message []byte) (c running.Record, err error) {
 				})
 			case 8:
 				var at [3]int64
-				err := each(value, func(number protowire.Number, _ []byte, n uint64) error {
+				err := unixgrpc.Fields(value, func(number protowire.Number, _ []byte, n uint64) error {
 					if number < 3 {
 						at[number] = int64(n)
 					}
@@ -92,34 +96,4 @@ func parse(message []byte) (c running.Record, err error) {
 		})
 	})
 	return c, err
-}
-
-// each calls do with the fields of a message: those with a length as bytes, and
-// numbers as such.
-func each(message []byte, do func(number protowire.Number, value []byte, n uint64) error) error {
-	for len(message) > 0 {
-		number, kind, size := protowire.ConsumeTag(message)
-		if size < 0 {
-			return protowire.ParseError(size)
-		}
-		message = message[size:]
-		var value []byte
-		var n uint64
-		switch kind {
-		case protowire.BytesType:
-			value, size = protowire.ConsumeBytes(message)
-		case protowire.VarintType:
-			n, size = protowire.ConsumeVarint(message)
-		default:
-			size = protowire.ConsumeFieldValue(number, kind, message)
-		}
-		if size < 0 {
-			return protowire.ParseError(size)
-		}
-		message = message[size:]
-		if err := do(number, value, n); err != nil {
-			return err
-		}
-	}
-	return nil
 }

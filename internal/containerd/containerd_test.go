@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"github.com/kubeckpt/ckpt/internal/unixgrpc"
 	"io"
 	"net"
 	"net/http"
@@ -99,7 +100,7 @@ func FuzzResponse(f *testing.F) {
 	f.Add(recorded(f))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		read := 0
-		err := messages(bytes.NewReader(body), func(message []byte) error {
+		err := unixgrpc.Messages(bytes.NewReader(body), func(message []byte) error {
 			read += 5 + len(message)
 			_, err := parse(message)
 			return err

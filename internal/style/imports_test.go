@@ -44,7 +44,7 @@ var rules = []rule{
 	{dir: "checkpoint/kubelet", ours: append([]string{"/checksum", "/internal/kubelet/*"}, leaves...), never: impure},
 	{dir: "checkpoint/checkpointtest", ours: []string{"/checksum", "/filestore", "/migrate", "/checkpoint", "/internal/crashfs", "/internal/faultfs"}, never: []string{"net", "net/*", "log"}},
 	{dir: "cmd/ckpt/page", ours: []string{"/internal/termtext", "/internal/words"}, never: impure},
-	{dir: "cmd/ckpt/report", ours: append([]string{"/checkpoint/kubelet", "/cmd/ckpt/page", "/internal/node/holdings", "/internal/statefile", "/internal/dradriver", "/internal/kubelet/finding", "/internal/node", "/internal/node/assess", "/internal/node/gap", "/internal/node/preflight", "/internal/node/remedy"}, leaves...), never: impure},
+	{dir: "cmd/ckpt/report", ours: append([]string{"/checkpoint/kubelet", "/cmd/ckpt/page", "/internal/node/holdings", "/internal/statefile", "/internal/dradriver", "/internal/kubelet/finding", "/internal/node", "/internal/node/admission", "/internal/node/assess", "/internal/node/gap", "/internal/node/preflight", "/internal/node/remedy"}, leaves...), never: impure},
 	{dir: "cmd/ckpt/command", ours: []string{"*"}, never: []string{"net", "net/*", "log", "github.com/spf13/afero"}},
 	{dir: "cmd/ckpt/manual", ours: []string{"/cmd/ckpt/command"}},
 	{dir: "cmd/ckpt", ours: []string{"/cmd/ckpt/command"}},
@@ -62,13 +62,14 @@ var nodeLayers = []string{
 	"/internal/node/running",
 	"/internal/node/holdings",
 	"/internal/node/preflight",
+	"/internal/node/admission",
 	"/internal/node/remedy",
 	"/internal/node",
 	"/internal/node/assess",
 }
 
 var belowNodeLayers = []string{"/checksum", "/checkpoint/kubelet", "/internal/kubelet/finding", "/internal/kubelet/paste", "/internal/kubelet/release",
-	"/internal/dradriver", "/internal/node/config", "/internal/node/gap"}
+	"/internal/kubelet/allocation", "/internal/kubepod", "/internal/dradriver", "/internal/node/config", "/internal/node/gap"}
 
 // match reports whether name is pattern, or begins as it does before its *.
 func match(pattern, name string) bool {

@@ -22,15 +22,18 @@ func (devices) GetDevicePluginOptions(context.Context, *api.Empty) (*api.DeviceP
 	return &api.DevicePluginOptions{}, nil
 }
 
-func (devices) ListAndWatch(_ *api.Empty, stream api.DevicePlugin_ListAndWatchServer) error {
-	var all []*api.Device
+func allDevices() (all []*api.Device) {
 	for i := range 4 {
 		all = append(all, &api.Device{
 			ID: fmt.Sprintf("device-%d", i), Health: api.Healthy,
 			Topology: &api.TopologyInfo{Nodes: []*api.NUMANode{{ID: int64(i / 2)}}},
 		})
 	}
-	if err := stream.Send(&api.ListAndWatchResponse{Devices: all}); err != nil {
+	return all
+}
+
+func (devices) ListAndWatch(_ *api.Empty, stream api.DevicePlugin_ListAndWatchServer) error {
+	if err := stream.Send(&api.ListAndWatchResponse{Devices: allDevices()}); err != nil {
 		return err
 	}
 	<-stream.Context().Done()

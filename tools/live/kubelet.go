@@ -118,12 +118,7 @@ func (n *node) admit(k *kubelet, pods map[string]pod) error {
 		return err
 	}
 	for _, name := range slices.Backward(slices.Sorted(maps.Keys(pods))) {
-		text, err := manifest(name, pods[name])
-		if err != nil {
-			return err
-		}
-		// Renamed into place, since the kubelet reads a file as soon as it is there.
-		if err := errors.Join(machine.Put(n.path("pod"), text), os.Rename(n.path("pod"), n.path("manifests/"+name+".yaml"))); err != nil {
+		if err := n.addPod(name, pods[name]); err != nil {
 			return err
 		}
 		if err := n.awaitPod(k, name, len(pods[name].Containers)); err != nil {
@@ -131,6 +126,16 @@ func (n *node) admit(k *kubelet, pods map[string]pod) error {
 		}
 	}
 	return nil
+}
+
+// addPod writes the manifest of a static pod.
+func (n *node) addPod(name string, spec pod) error {
+	text, err := manifest(name, spec)
+	if err != nil {
+		return err
+	}
+	// Renamed into place, since the kubelet reads a file as soon as it is there.
+	return errors.Join(machine.Put(n.path("pod"), text), os.Rename(n.path("pod"), n.path("manifests/"+name+".yaml")))
 }
 
 // refusal is why a kubelet does not run a pod.

@@ -11,6 +11,8 @@
 //	go run -C tools ./live -machines 100    machines made at random
 //	go run -C tools ./live -gates           each feature gate, on and off
 //	go run -C tools ./live -boot            scenarios that end with a reboot, as systemd's drop-in file has it
+//	go run -C tools ./live -restarts 100    random pods on random nodes: admission, then a restart
+//	go run -C tools ./live -replay FILE     the same from what -restarts -record FILE wrote, without kubelets
 //
 // A scenario is a list of changes to a node, in a file of the directory
 // scenarios. It has no expected result: the kubelet is right.
@@ -52,9 +54,22 @@ func main() {
 	gates := flag.Bool("gates", false, "play each feature gate, on and off, instead of the scenarios")
 	boot := flag.Bool("boot", false, "start the machine anew before the last start of a kubelet, with ckpt fix --boot before it")
 	cache := flag.String("cache", "", "where kubelets are built and found (default: ckpt-live in the user's cache directory)")
+	restarts := flag.Int("restarts", 0, "offer random pods to so many random nodes of each release, and restart their kubelets")
+	record := flag.String("record", "", "with -restarts: append what the kubelets did to this file, and do not ask ckpt")
+	replay := flag.String("replay", "", "compare ckpt with a file of -record, which may be gzipped")
 	flag.Parse()
 
 	versions, names, err := arguments(flag.Args())
+	if err == nil && (*restarts > 0 || *replay != "") {
+		if *replay != "" {
+			err = replayFile(*replay, names)
+		} else {
+			err = playRestarts(*cache, versions, *restarts, *seed, *record)
+		}
+		if err == nil {
+			return
+		}
+	}
 	scenarios := func(string) (map[string][]step, error) { return load(names) }
 	switch {
 	case *gates:

@@ -52,8 +52,21 @@ type step struct {
 
 // pod is the specification of one.
 type pod struct {
-	Resources  any   `json:"resources,omitempty"`
-	Containers []any `json:"containers"`
+	Resources      *resources      `json:"resources,omitempty"`
+	InitContainers []containerSpec `json:"initContainers,omitempty"`
+	Containers     []containerSpec `json:"containers"`
+}
+
+type containerSpec struct {
+	Name          string    `json:"name"`
+	Image         string    `json:"image"`
+	RestartPolicy string    `json:"restartPolicy,omitempty"`
+	Resources     resources `json:"resources,omitzero"`
+}
+
+type resources struct {
+	Limits   map[string]string `json:"limits,omitempty"`
+	Requests map[string]string `json:"requests,omitempty"`
 }
 
 // node is a directory that processes see as their /var/lib and so on.

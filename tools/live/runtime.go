@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -24,6 +25,7 @@ type runtime struct {
 	cri.UnimplementedImageServiceServer
 
 	*awaited
+	stop       func()
 	made       int
 	sandboxes  map[string]sandbox
 	containers map[string]container
@@ -41,7 +43,7 @@ type container struct {
 	created, started, finished int64
 }
 
-// serveRuntime listens on a socket until the program ends.
+// serveRuntime listens on a socket until stop is called.
 func serveRuntime(socket string) (*runtime, error) {
 	listener, err := net.Listen("unix", socket)
 	if err != nil {
@@ -51,6 +53,7 @@ func serveRuntime(socket string) (*runtime, error) {
 	server := grpc.NewServer()
 	cri.RegisterRuntimeServiceServer(server, r)
 	cri.RegisterImageServiceServer(server, r)
+	r.stop = server.Stop
 	go server.Serve(listener)
 	return r, nil
 }
@@ -168,8 +171,14 @@ func (r *runtime) CreateContainer(_ context.Context, q *cri.CreateContainerReque
 
 func (c container) start() container {
 	c.state, c.started = cri.ContainerState_CONTAINER_RUNNING, time.Now().UnixNano()
+	if strings.HasPrefix(c.request.Config.Metadata.Name, initPrefix) {
+		return c.end()
+	}
 	return c
 }
+
+// initPrefix begins the names of containers that complete at once.
+const initPrefix = "init"
 
 func (c container) end() container {
 	if c.state != cri.ContainerState_CONTAINER_EXITED {

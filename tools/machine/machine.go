@@ -14,8 +14,8 @@ import (
 	"k8s.io/utils/cpuset"
 )
 
-// Machine is the hardware that a node seems to have: one socket for each NUMA
-// node, numbered as Linux does, with the first threads of all cores before the
+// Machine is the hardware that a node seems to have: its CPUs are
+// numbered as Linux does, with the first threads of all cores before the
 // second ones.
 type Machine struct {
 	NUMA      int   `json:"numa"`      // nodes; 0: the machine that this runs on
@@ -24,6 +24,8 @@ type Machine struct {
 	MemoryKiB []int `json:"memoryKiB"` // of each node
 	Huge2M    []int `json:"huge2M"`    // pages of each node; missing ones are 0
 	Offline   []int `json:"offline"`   // CPUs
+	// NUMAPerSocket is how many nodes share a socket; 0: each has its own.
+	NUMAPerSocket int `json:"numaPerSocket,omitempty"`
 }
 
 // cpu is where a CPU sits.
@@ -72,6 +74,7 @@ func (m Machine) Write(root string) error {
 		"sys/devices/system/cpu/offline":  offline.String(),
 		"sys/devices/system/node/online":  cpuset.New(seq(m.NUMA)...).String(),
 	}
+	perSocket := max(1, m.NUMAPerSocket)
 	var info strings.Builder
 	for _, c := range cpus {
 		dir := fmt.Sprintf("sys/devices/system/cpu/cpu%d/", c.id)
@@ -81,15 +84,15 @@ func (m Machine) Write(root string) error {
 		}
 		files[dir+"online"] = "1"
 		core := list(func(o cpu) bool { return o.core == c.core })
-		socket := list(func(o cpu) bool { return o.node == c.node })
-		files[dir+"topology/core_id"] = fmt.Sprint(c.core % m.Cores)
-		files[dir+"topology/physical_package_id"] = fmt.Sprint(c.node)
+		socket := list(func(o cpu) bool { return o.node/perSocket == c.node/perSocket })
+		files[dir+"topology/core_id"] = fmt.Sprint(c.core % (m.Cores * perSocket))
+		files[dir+"topology/physical_package_id"] = fmt.Sprint(c.node / perSocket)
 		files[dir+"topology/thread_siblings_list"] = core
 		files[dir+"topology/core_siblings_list"] = socket
 		for i, cache := range []struct {
 			level, id int
 			shared    string
-		}{{1, c.core, core}, {3, c.node, socket}} {
+		}{{1, c.core, core}, {3, c.node / perSocket, socket}} {
 			index := fmt.Sprintf("%scache/index%d/", dir, i)
 			files[index+"id"] = fmt.Sprint(cache.id)
 			files[index+"level"] = fmt.Sprint(cache.level)
@@ -97,7 +100,7 @@ func (m Machine) Write(root string) error {
 			files[index+"size"] = "1024K"
 			files[index+"shared_cpu_list"] = cache.shared
 		}
-		fmt.Fprintf(&info, "processor\t: %d\nphysical id\t: %d\ncore id\t\t: %d\ncpu MHz\t\t: 2000.000\n\n", c.id, c.node, c.core%m.Cores)
+		fmt.Fprintf(&info, "processor\t: %d\nphysical id\t: %d\ncore id\t\t: %d\ncpu MHz\t\t: 2000.000\n\n", c.id, c.node/perSocket, c.core%(m.Cores*perSocket))
 	}
 	total, pages := 0, 0
 	for n := range m.NUMA {
@@ -112,6 +115,11 @@ func (m Machine) Write(root string) error {
 		files[dir+"hugepages/hugepages-2048kB/nr_hugepages"] = fmt.Sprint(huge)
 		files[dir+"cpulist"] = list(func(c cpu) bool { return c.node == n && online(c) })
 		distances := slices.Repeat([]string{"20"}, m.NUMA)
+		for other := range distances {
+			if other/perSocket == n/perSocket {
+				distances[other] = "12"
+			}
+		}
 		distances[n] = "10"
 		files[dir+"distance"] = strings.Join(distances, " ")
 	}

@@ -81,7 +81,7 @@ var situations = []situation{
 		n.runs()
 		n.admit(func(pods map[string]kubelet.PodResources) {
 			asked := pods[upf].ContainerResources["init"]
-			asked.Requests["memory"], _ = kubelet.ParseQuantity("120Gi")
+			asked.Requests["memory"], _ = kubelet.ParseQuantity("60Gi")
 			asked.Limits["memory"] = asked.Requests["memory"]
 		})
 	}, ""},

@@ -25,7 +25,8 @@ import (
 type explainOptions struct {
 	verifyOptions // what it asks, explain shows what the answer rests on
 	diagnosis
-	who report.Who
+	who  report.Who
+	fits string
 }
 
 func newExplain(env Env) *cobra.Command {
@@ -41,6 +42,7 @@ PATH it shows this node.`,
 		Example: `  ckpt explain
   ckpt explain --cpu 5
   ckpt explain --pod dpdk-7x
+  ckpt explain --fits cpu=8,memory=16Gi
   ckpt explain cpu_manager_state.bak`,
 		RunE: func(cmd *cobra.Command, args []string) error { return o.run(cmd, env, args) },
 	}
@@ -50,6 +52,7 @@ PATH it shows this node.`,
 	f.IntVar(&o.who.CPU, "cpu", -1, "show only which pod has CPU `N`")
 	f.IntVar(&o.who.NUMA, "numa", -1, "show only NUMA node `N`")
 	f.StringVar(&o.who.Pod, "pod", "", "show only this `POD`: [NAMESPACE/]NAME or UID")
+	f.StringVar(&o.fits, "fits", "", "say whether the kubelet would admit `POD`: a manifest, or cpu=8,memory=16Gi")
 	f.Lookup("cpu").DefValue, f.Lookup("numa").DefValue = "0", "0" // for the help, which then tells of none
 	outputFlag(cmd, &o.output, textOrJSON...)
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
@@ -70,6 +73,9 @@ func (o *explainOptions) run(cmd *cobra.Command, env Env, paths []string) error 
 	}
 	if o.who.Asked() && o.output == "json" {
 		return errors.New("--cpu, --numa and --pod answer in text only; -o json has all of it")
+	}
+	if cmd.Flags().Changed("fits") {
+		return o.fit(cmd, env, paths)
 	}
 	switch len(paths) {
 	case 0:

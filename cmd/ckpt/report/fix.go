@@ -102,6 +102,16 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 			}
 		}
 	}
+	if node != nil {
+		losses, prevention := node.Readmission()
+		for _, text := range losses {
+			rows = slices.DeleteFunc(rows, func(r page.Row) bool { return r.Text == text }) // it is no cause of this plan
+			add("cost", text)
+		}
+		for _, text := range prevention {
+			add("note", "to prevent that, first "+text)
+		}
+	}
 	if f.Undo && f.Files == nil {
 		p.Answer(page.Plain, "There is nothing to undo.")
 	}

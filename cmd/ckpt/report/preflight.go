@@ -44,18 +44,19 @@ func startsOf(answers []preflight.Answer) []start {
 
 // preflightObject is the JSON of a start: names and order are a contract.
 type preflightObject struct {
-	SchemaVersion int               `json:"schemaVersion"`
-	Kubelets      []start           `json:"kubelets"`
-	Findings      []kubelet.Finding `json:"findings"`
-	Advice        []assess.Advice   `json:"advice"`
-	Plan          []string          `json:"plan,omitempty"`
-	Now           []start           `json:"now,omitempty"`
-	Undecided     string            `json:"undecided,omitempty"`
-	Files         []string          `json:"files"`
+	SchemaVersion int                  `json:"schemaVersion"`
+	Kubelets      []start              `json:"kubelets"`
+	Findings      []kubelet.Finding    `json:"findings"`
+	Advice        []assess.Advice      `json:"advice"`
+	Plan          []string             `json:"plan,omitempty"`
+	Now           []start              `json:"now,omitempty"`
+	Undecided     string               `json:"undecided,omitempty"`
+	Files         []string             `json:"files"`
+	Admission     []assess.Readmission `json:"admission,omitempty"`
 }
 
 func (p *Preflight) object() preflightObject {
-	obj := preflightObject{schemaVersion, startsOf(p.Answers), notNil(p.Report.Findings), notNil(p.Report.Advice), p.Plan, nil, p.Undecided, notNil(p.Files)}
+	obj := preflightObject{schemaVersion, startsOf(p.Answers), notNil(p.Report.Findings), notNil(p.Report.Advice), p.Plan, nil, p.Undecided, notNil(p.Files), p.Report.Admission}
 	if p.Now != nil {
 		obj.Now = startsOf(p.Now)
 	}

@@ -123,3 +123,12 @@ func (s *State) Objects(hide string) (pods []json.RawMessage) {
 	}
 	return pods
 }
+
+// Spec returns a pod's specification if the kubelet recorded all of it, as it does from 1.38
+// on; otherwise nil.
+func Spec(p Pod) *kubepod.Object {
+	if _, name := p.Name(); name == "" { // converted from an older file
+		return nil
+	}
+	return p.object.Object("Spec")
+}

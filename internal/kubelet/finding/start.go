@@ -35,6 +35,7 @@ var (
 	EntryMissing  = Row{"state-entry-missing", Warning, "%s does not list all that pods hold: %s",
 		"drain the node before the kubelet is started"}
 	PodLevelIgnored = Row{"pod-level-resources-ignored", Warning, "the kubelet ignores pod-level resources that %s does not list: %s", "turn off feature gate InPlacePodLevelResourcesVerticalScaling"}
+	PodRejected     = Row{"pod-rejected", Warning, "a starting kubelet admits all pods again: %s", "drain the node before the kubelet is restarted"}
 	PodLevelMoved   = Row{"pod-level-cpus-moved", Warning, "the kubelet assigns pod-level CPUs again at each start: %s", "drain the node before the kubelet is restarted, or upgrade to 1.38"}
 	InitMemory      = Row{"init-memory-taken", Warning, "the kubelet reserves memory for completed init containers again, and too little is free: %s", "run ckpt fix"}
 	Announced       = Row{"change-announced", Info, "kubelet %s is planned to %s", ""}

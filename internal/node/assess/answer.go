@@ -6,6 +6,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
@@ -22,7 +23,8 @@ type Subject struct {
 	// Planned is set if another release or configuration is asked about than the node has.
 	Planned bool
 
-	mismatched bool // some containers do not have what the files say
+	mismatched bool               // some containers do not have what the files say
+	readmitted *admission.Outcome // see restart
 }
 
 // Answer is the assessment for one release.
@@ -48,8 +50,9 @@ type Problem struct {
 	preflight.Problem
 	Actions []Action
 
-	what  string // a clause for the first line
-	cause string // only if it says more than what
+	what    string   // a clause for the first line
+	cause   string   // only if it says more than what
+	details []string // more causes, a line each
 	// general is set for a cause that is true of many nodes, and said only if there is one problem.
 	general bool
 	cost    []string // what the actions take from running pods
@@ -63,6 +66,7 @@ type Problem struct {
 // in describe; a warning needs only its finding.
 var checks = []func(*Subject) []preflight.Problem{
 	func(s *Subject) []preflight.Problem { return preflight.Problems(s.Node.Question, s.Answer) },
+	(*Subject).readmission,
 }
 
 // check returns what the checks find of the files that are asked about.
@@ -70,7 +74,11 @@ func (s *Subject) check() (found []preflight.Problem) {
 	for _, check := range checks {
 		found = append(found, check(s)...)
 	}
-	return slices.DeleteFunc(s.withLaunch(found), func(p preflight.Problem) bool { return s.File != "" && p.File != s.File })
+	found = s.withLaunch(found)
+	if slices.ContainsFunc(found, lacksEntries) {
+		found = slices.DeleteFunc(found, isReadmission)
+	}
+	return slices.DeleteFunc(found, func(p preflight.Problem) bool { return s.File != "" && p.File != s.File })
 }
 
 // decisive returns the problems that an answer names.
@@ -88,6 +96,9 @@ func (s *Subject) question() preflight.Question {
 // Assess answers for the subject.
 func (s *Subject) Assess() Answer {
 	a := Answer{Release: s.Answer.Release, Start: s.Answer, Gap: s.missing(), subject: s, found: s.check()}
+	if a.Gap == nil && !slices.ContainsFunc(a.found, lacksEntries) {
+		a.Gap = s.admissionGap()
+	}
 	if own := s.Node.Kubelet.Minor(); own != "" && len(s.Node.Releases) == 0 { // another release may have stood in
 		a.Release, a.Start.Release = own, own
 	}

@@ -41,10 +41,8 @@ func (s *Subject) describe(p preflight.Problem) Problem {
 	case finding.PodLevelIgnored.Code:
 		t = Problem{what: "ignores the pod-level resources of " + s.pods(p.Pods), cause: "an older kubelet did not record these resources; such a pod may get other CPUs, or be stopped",
 			Actions: []Action{s.set(p.Field, "false")}}
-	case finding.PodLevelMoved.Code:
-		t = Problem{what: "will move " + s.pods(p.Pods) + " to other CPUs", cause: "it assigns pod-level CPUs again at each start, a bug that 1.38 fixes", Actions: s.leave(p.Pods)}
-	case finding.InitMemory.Code:
-		t = Problem{what: "may stop " + s.pods(p.Pods), cause: "it reserves memory for completed init containers again, and too little is free"}
+	case finding.PodRejected.Code, finding.PodLevelMoved.Code, finding.InitMemory.Code:
+		t = s.describeReadmission(p)
 	case finding.CPUHeldTwice.Code, finding.DeviceHeldTwice.Code:
 		what := "CPUs"
 		if p.File != preflight.CPUManagerState {

@@ -12,8 +12,9 @@ import (
 
 // Report lists the problems of all answers for programs.
 type Report struct {
-	Findings []kubelet.Finding `json:"findings"`
-	Advice   []Advice          `json:"advice"`
+	Findings  []kubelet.Finding `json:"findings"`
+	Advice    []Advice          `json:"advice"`
+	Admission []Readmission     `json:"admission,omitempty"`
 }
 
 // occurrence is a problem and the answers that have it.
@@ -80,6 +81,13 @@ func (r *Result) report(q preflight.Question, starts []preflight.Answer) {
 		r.Findings = append(r.Findings, q.Announced(starts[0].Release)...)
 	}
 	r.reportMismatches()
+	for _, a := range r.Answers {
+		if slices.ContainsFunc(a.found, isReadmission) {
+			for _, loss := range a.subject.restart().Losses {
+				r.Admission = append(r.Admission, Readmission{a.Release, r.Snapshot.PodName(loss.Pod), loss})
+			}
+		}
+	}
 	r.reportUncertainty(stops)
 	r.reportSnapshot()
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
@@ -43,6 +44,17 @@ func (s *Subject) solve(visible []preflight.Problem) (all []Problem, actions []A
 		if restored := last.restored(); restored != nil {
 			addHidden(restored, restored.certain)
 		}
+		// Admission comes after a start, which may take the actions so far and ckpt fix.
+		for _, at := range []*Subject{last, last.fixed()} {
+			if at == s || slices.ContainsFunc(all, func(p Problem) bool { return slices.ContainsFunc(p.Actions, isDrain) }) {
+				continue
+			}
+			for _, p := range unlike(found, decisive(at.check())) {
+				if isReadmission(p) {
+					add(p, at.describe(p))
+				}
+			}
+		}
 		next := last.follow(actions)
 		if actions = nil; next == nil {
 			break
@@ -57,8 +69,8 @@ func (s *Subject) solve(visible []preflight.Problem) (all []Problem, actions []A
 			p.Actions, p.cost, p.note = again.Actions, again.cost, again.note
 		}
 		if stops && !p.Stops && !slices.ContainsFunc(p.Actions, Action.beforeStart) && !s.Node.Kubelet.Running { // it can wait until the kubelet runs
-			p.note = "once it starts, it " + p.what + ": " + p.cause
-			p.cause, p.Actions = "", nil
+			p.note = "once it starts, it " + p.what + ": " + strings.Join(addOnce(addOnce(nil, p.cause), p.details...), "; ")
+			p.cause, p.details, p.Actions = "", nil, nil
 		}
 		actions = append(actions, p.Actions...)
 	}
@@ -88,9 +100,19 @@ func (s *Subject) certain(p preflight.Problem) bool {
 // withFiles returns the subject with other state files, and the start with them.
 func (s *Subject) withFiles(files preflight.Files, start preflight.Answer) *Subject {
 	then, snap := *s, *s.Node
-	then.Node, then.Answer, snap.Files = &snap, start, files
+	then.Node, then.Answer, snap.Files, then.readmitted = &snap, start, files, nil
 	return &then
 }
+
+// fixed returns the subject with the files of its plan.
+func (s *Subject) fixed() *Subject {
+	if s.Plan == nil || len(s.Plan.Changes) == 0 {
+		return s
+	}
+	return s.withFiles(s.Plan.Question.Files, s.Plan.After)
+}
+
+func isDrain(a Action) bool { return a.Kind == Drain && !a.Instead }
 
 // restored returns the subject once the damage to its files is undone; nil without a plan.
 func (s *Subject) restored() *Subject {
@@ -141,6 +163,6 @@ func (s *Subject) simulate() *Subject {
 	if err != nil {
 		return nil
 	}
-	s.Answer = starts[0]
+	s.Answer, s.readmitted = starts[0], nil
 	return s
 }

@@ -64,6 +64,7 @@ func (s *Subject) wordBad(a *Answer, with string) Wording {
 		if !p.general || len(all) == 1 {
 			w.Causes = addOnce(w.Causes, p.cause)
 		}
+		w.Causes = addOnce(w.Causes, p.details...)
 		w.Costs, w.Notes = addOnce(w.Costs, p.cost...), addOnce(w.Notes, p.note)
 	}
 	w.Clauses = addOnce(slices.Clone(stop), lose...)
@@ -103,7 +104,7 @@ func (s *Subject) wordUnknown(g *gap.Gap, with string) Wording {
 	switch g.Part {
 	case gap.Machine, gap.Memory:
 		w.Sentence = " will accept these files; whether they fit the machine is unknown: " + why + "."
-	case gap.Pods, gap.Runtime:
+	case gap.Pods, gap.Runtime, gap.Admission:
 		w.Sentence = " will start" + with + "; whether pods keep what they hold is unknown: " + why + "."
 	case gap.Config:
 		if g.Path == node.ConfigFile && !s.Copied {

@@ -39,6 +39,8 @@ const (
 	Pods Part = "running-pods"
 	// Runtime is the container runtime's record of containers that have ended.
 	Runtime Part = "runtime"
+	// Admission: it cannot be simulated whether the kubelet admits all pods again.
+	Admission Part = "admission"
 )
 
 // Gap is one piece of missing evidence.

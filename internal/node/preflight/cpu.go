@@ -99,34 +99,19 @@ func (s *start) newStaticPolicy() {
 
 // takeReserved chooses the reserved CPUs where only their number is given.
 func (s *start) takeReserved(number int) (cpuList, error) {
-	t := s.topology
-	o := takeOptions{spread: s.options[optAcrossCores], uncore: s.options[optUncore], roundsUp: uncoreRoundsUp.Has(s.release), exact: takesExactly.Has(s.release)}
-	if !s.options[optAcrossNUMA] {
-		cpus, crash := t.takePacked(t.cpus, number, o)
-		if crash {
-			return nil, errDivides
-		}
-		return newList(cpus), nil
+	key := distributedKey{number, s.topology.selector(s.release, s.options)}
+	known, ok := s.distributed[key]
+	if !ok {
+		known.cpus, known.err = key.selector.take(s.topology.cpus, number)
+		s.distributed[key] = known
 	}
-	group := 1
-	if s.options[optFullCores] {
-		group = t.cpusPerCore()
-	}
-	counts := socketsCount.Has(s.release)
-	key := distributedKey{number, group, distribution{sockets: counts && s.options[optBySocket], caps: counts, exact: o.exact}, o.spread}
-	if known, ok := s.distributed[key]; ok {
-		return known.cpus, known.err
-	}
-	cpus, err := t.takeDistributed(number, group, key.how, o)
-	s.distributed[key] = distributedCPUs{newList(cpus), err}
-	return newList(cpus), err
+	return known.cpus, known.err
 }
 
-// distributedKey is all that a distribution depends on, beside the machine.
+// distributedKey is all that the choice depends on.
 type distributedKey struct {
-	number, group int
-	how           distribution
-	spread        bool
+	number   int
+	selector CPUSelector
 }
 
 type distributedCPUs struct {

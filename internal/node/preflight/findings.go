@@ -19,7 +19,7 @@ type group struct {
 }
 
 // ownPath are the causes of which there is one for each path, a field or a file.
-var ownPath = []finding.Row{finding.ConfigRefused, finding.ConfigUnfit, finding.PolicyChanged, finding.FileRefused, finding.StateIgnored}
+var ownPath = []finding.Row{finding.ConfigRefused, finding.ConfigUnfit, finding.PolicyChanged, finding.FileRefused, finding.StateIgnored, finding.PodRejected}
 
 // OwnPath is the problem's path if several problems can have its code, and otherwise empty.
 func (p *Problem) OwnPath() string {

@@ -20,19 +20,7 @@ func (a *adviser) podLevel(release string) []Problem {
 	if st == nil || a.q.Only != "" {
 		return nil
 	}
-	return append(a.podLevelIgnored(s, st), podLevelMoved(s, st)...)
-}
-
-// podLevelMoved are the pods to which this kubelet gives CPUs a second time.
-func podLevelMoved(s *start, st *kubelet.CPUState) []Problem {
-	if len(st.PodEntries) == 0 || !assignsAgain.Has(s.release) || !s.wholePods() {
-		return nil
-	}
-	p := Problem{Code: finding.PodLevelMoved.Code, Path: CPUManagerState, File: CPUManagerState}
-	for _, pod := range sortedKeys(st.PodEntries) {
-		p.Pods = append(p.Pods, Holder{Pod: pod})
-	}
-	return []Problem{p}
+	return a.podLevelIgnored(s, st)
 }
 
 // podLevelIgnored are the pods that this kubelet takes for pods without pod-level resources,

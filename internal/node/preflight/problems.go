@@ -20,6 +20,8 @@ type Problem struct {
 	Stops bool
 	// Warning is set if it does neither, and Consequence if it only follows from another problem.
 	Warning, Consequence bool
+	// Uncertain is set if the order of pods or a device plugin decides whether it happens.
+	Uncertain bool
 	// Finding reports it to programs; zero if the file's own findings do.
 	Finding kubelet.Finding
 	// File is the state file that it is about, or a file of the configuration that

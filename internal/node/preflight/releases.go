@@ -77,10 +77,6 @@ const allocatedNow = "allocated/v4"
 // environment variables.
 var WritesEnv = kubelet.Span{From: "1.38"}
 
-// assignsAgain are the releases that give a pod new pod-level CPUs at each start. They never
-// free the old ones, so the start after that fails.
-var assignsAgain = kubelet.Span{From: "1.36", To: "1.37"}
-
 // believesNone are the releases for which a pod has no pod-level resources if
 // allocated_pods_state has none, though kubelets before them wrote none down.
 var believesNone = kubelet.Span{From: "1.36", To: "1.37"}

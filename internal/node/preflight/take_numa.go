@@ -41,6 +41,7 @@ type distribution struct {
 	sockets bool // combinations within one socket are preferred
 	caps    bool // no node gives more than the poorest has
 	exact   bool // as in takeOptions
+	atLeast int  // so many nodes give CPUs, if that is possible
 }
 
 // choice is a combination of nodes, and those of them that give what is left
@@ -51,22 +52,25 @@ type choice struct {
 	oneSocket   bool
 }
 
-// takeDistributed takes need of all CPUs.
-func (t *topology) takeDistributed(need, group int, how distribution, o takeOptions) ([]int, error) {
+// takeDistributed takes need of the free CPUs.
+func (t *topology) takeDistributed(free []cpuPlace, need, group int, how distribution, o takeOptions) ([]int, error) {
 	if group == 0 {
 		return nil, errDivides
 	}
 	o.uncore = false
 	if need%group != 0 {
-		cpus, _ := t.takePacked(t.cpus, need, o)
+		cpus, _ := t.takePacked(free, need, o)
 		return cpus, nil
 	}
-	if need < 1 || need > len(t.cpus) {
+	if need < 1 || need > len(free) {
 		return nil, nil
 	}
-	a := t.newTaker(t.cpus, need, o)
+	a := t.newTaker(free, need, o)
 	d := t.newDistributor(a, group, how)
 	fewest, most := d.bounds()
+	if how.atLeast <= most {
+		fewest = max(fewest, how.atLeast)
+	}
 	for k := fewest; k <= most; k++ {
 		best, err := d.best(k)
 		if err != nil {
@@ -76,7 +80,7 @@ func (t *topology) takeDistributed(need, group int, how distribution, o takeOpti
 			return d.take(a, best, o)
 		}
 	}
-	cpus, _ := t.takePacked(t.cpus, need, o)
+	cpus, _ := t.takePacked(free, need, o)
 	return cpus, nil
 }
 
@@ -93,7 +97,9 @@ func (t *topology) newDistributor(a *taker, group int, how distribution) distrib
 	}
 	d.twice = len(d.nodes) > len(d.ids)
 	for _, p := range t.cpus {
-		d.inSocket[index[p.group[byNode]]][p.group[bySocket]] = true
+		if i, hasFree := index[p.group[byNode]]; hasFree {
+			d.inSocket[i][p.group[bySocket]] = true
+		}
 	}
 	d.left, d.after = make([]int, len(d.ids)), make([]int, len(d.ids))
 	return d

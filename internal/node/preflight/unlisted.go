@@ -42,11 +42,6 @@ func (a *adviser) unlisted() (all []Problem) {
 		} else if a.q.Running.Known() && a.taken(MemoryManagerState) && a.q.Accepted[MemoryManagerState] == nil {
 			if st, ok := a.judged(MemoryManagerState).(*kubelet.MemoryState); ok {
 				add(finding.EntryMissing, MemoryManagerState, a.proven(func(c Claim) bool { return c.Memory != nil && st.Entries[c.Pod][c.Container] == nil }))
-				var crowded []Holder
-				for _, c := range a.q.Crowded(st) {
-					crowded = include(crowded, c.Pod)
-				}
-				add(finding.InitMemory, MemoryManagerState, crowded)
 			}
 		}
 	}
@@ -238,10 +233,6 @@ func (p *Problem) finding() kubelet.Finding {
 	switch p.Code {
 	case finding.PodLevelIgnored.Code:
 		return finding.PodLevelIgnored.At(p.Path, p.File, undrainedPods(len(p.Pods), "may get other CPUs, or be stopped"))
-	case finding.PodLevelMoved.Code:
-		return finding.PodLevelMoved.At(p.Path, undrainedPods(len(p.Pods), undrained[kubelet.CPU]))
-	case finding.InitMemory.Code:
-		return finding.InitMemory.At(p.Path, undrainedPods(len(p.Pods), "may be stopped"))
 	case finding.EntryMissing.Code:
 		return finding.EntryMissing.At(p.Path, p.File, undrainedPods(len(p.Pods), undrained[kubelet.KindOfName(p.File)]))
 	}

@@ -9,6 +9,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
@@ -171,9 +172,17 @@ func (p *planner) rebuildMemory() *Step {
 	}
 	// A kubelet reserves nothing more for a container that has an entry. It writes blocks of
 	// zero bytes itself, for init containers whose memory the pod reuses.
-	for _, c := range p.q.Crowded(booked) {
-		add(entries, c.Pod, c.Container, []kubelet.Block{{NUMAAffinity: c.Memory[0].NUMAAffinity, Type: "memory"}})
-		s.Evidence, missing = append(s.Evidence, Evidence{c.Pod, c.Container, c.By}), true
+	start, err := p.simulate(p.q.Files)
+	if err != nil {
+		return nil
+	}
+	start.Memory, start.MemoryWritten = booked, false
+	placeholders := admission.New(&p.q, &start).Restart().Placeholders
+	for _, pod := range slices.Sorted(maps.Keys(placeholders)) {
+		for _, name := range slices.Sorted(maps.Keys(placeholders[pod])) {
+			add(entries, pod, name, placeholders[pod][name])
+			s.Evidence, missing = append(s.Evidence, Evidence{pod, name, "container of the same pod"}), true
+		}
 	}
 	if booked, err = preflight.Book(p.q, &st); err != nil || !missing {
 		return nil

@@ -1,4 +1,8 @@
-package containerd
+// Package unixgrpc calls gRPC methods at a Unix socket. Two calls do not justify the gRPC modules.
+//
+// It promises to wait no longer than its context, and to return an error for a response that
+// is incomplete, too large or has an error status.
+package unixgrpc
 
 import (
 	"bytes"
@@ -12,6 +16,8 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+
+	"google.golang.org/protobuf/encoding/protowire"
 )
 
 // maxMessage bounds one record. It is also containerd's own default limit.
@@ -22,8 +28,8 @@ var codes = []string{"OK", "Canceled", "Unknown", "InvalidArgument", "DeadlineEx
 	"PermissionDenied", "ResourceExhausted", "FailedPrecondition", "Aborted", "OutOfRange", "Unimplemented", "Internal",
 	"Unavailable", "DataLoss", "Unauthenticated"}
 
-// stream calls a server-streaming gRPC method in the kubelet's namespace.
-func stream(ctx context.Context, socket, method string, request []byte, receive func(message []byte) error) error {
+// Call calls a unary or server-streaming method.
+func Call(ctx context.Context, socket, method string, metadata map[string]string, request []byte, receive func(message []byte) error) error {
 	// The connection is closed here, as a transport keeps one that a failed call has left busy.
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", socket)
 	if op := (*net.OpError)(nil); errors.As(err, &op) {
@@ -37,11 +43,14 @@ func stream(ctx context.Context, socket, method string, request []byte, receive 
 	transport.Protocols.SetUnencryptedHTTP2(true)
 
 	body := append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(request))), request...)
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://containerd"+method, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://localhost"+method, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
-	req.Header = http.Header{"Content-Type": {"application/grpc"}, "Te": {"trailers"}, "Containerd-Namespace": {"k8s.io"}}
+	req.Header = http.Header{"Content-Type": {"application/grpc"}, "Te": {"trailers"}}
+	for key, value := range metadata {
+		req.Header.Set(key, value)
+	}
 	resp, err := transport.RoundTrip(req)
 	if err != nil {
 		return err
@@ -50,14 +59,14 @@ func stream(ctx context.Context, socket, method string, request []byte, receive 
 	if resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("HTTP status %d", resp.StatusCode)
 	}
-	if err := messages(resp.Body, receive); err != nil {
+	if err := Messages(resp.Body, receive); err != nil {
 		return err
 	}
 	return status(resp)
 }
 
-// messages splits a gRPC body. A message is valid only during the call of receive.
-func messages(body io.Reader, receive func(message []byte) error) error {
+// Messages splits a gRPC body. A message is valid only during the call of receive.
+func Messages(body io.Reader, receive func(message []byte) error) error {
 	var head [5]byte
 	var message bytes.Buffer
 	for {
@@ -98,4 +107,34 @@ func status(resp *http.Response) error {
 		text = decoded
 	}
 	return fmt.Errorf("status %s: %.200q", codes[code], text)
+}
+
+// Fields calls do with the fields of a message: those with a length as bytes, and
+// numbers as such.
+func Fields(message []byte, do func(number protowire.Number, value []byte, n uint64) error) error {
+	for len(message) > 0 {
+		number, kind, size := protowire.ConsumeTag(message)
+		if size < 0 {
+			return protowire.ParseError(size)
+		}
+		message = message[size:]
+		var value []byte
+		var n uint64
+		switch kind {
+		case protowire.BytesType:
+			value, size = protowire.ConsumeBytes(message)
+		case protowire.VarintType:
+			n, size = protowire.ConsumeVarint(message)
+		default:
+			size = protowire.ConsumeFieldValue(number, kind, message)
+		}
+		if size < 0 {
+			return protowire.ParseError(size)
+		}
+		message = message[size:]
+		if err := do(number, value, n); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -1,0 +1,65 @@
+package command
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
+	"github.com/kubeckpt/ckpt/internal/node/host"
+)
+
+// fit answers --fits.
+func (o *explainOptions) fit(cmd *cobra.Command, env Env, paths []string) error {
+	if o.who.Asked() {
+		return errors.New("--fits cannot be combined with --cpu, --numa or --pod")
+	}
+	pod, err := readPod(cmd, o.fits)
+	if err != nil {
+		return fmt.Errorf("--fits: %w", err)
+	}
+	place := &host.Where{Root: o.root}
+	if len(paths) == 1 {
+		if place, err = onlyNode(cmd, o.root, paths[0]); err != nil {
+			return err
+		}
+	}
+	if place == nil || len(paths) > 1 {
+		return errors.New("--fits needs one node: give its directory or archive, or no path for this node")
+	}
+	w, err := o.nodeWhere(cmd)
+	if err != nil {
+		return err
+	}
+	w.Archive, w.Root, w.Bare = place.Archive, place.Root, place.Bare
+	result, err := o.assess(cmd, env, w, false)
+	if err != nil {
+		return err
+	}
+	var located admission.DeviceNodes
+	if pod.NeedsDevices() {
+		if located, err = host.DeviceNodes(cmd.Context(), w, result.Snapshot); err != nil {
+			note(cmd, "the kubelet could not be asked for its devices: "+err.Error())
+		}
+	}
+	fit := result.Fits(pod, located)
+	if err := report.WriteFit(cmd.OutOrStdout(), report.Format(o.output), pod.Name, fit, o.display.options(env)); err != nil {
+		return undecided(err)
+	}
+	return exit(int(fit.Outcome()))
+}
+
+// readPod takes a list of requests, or a manifest. That is the user's file, so --root does not apply.
+func readPod(cmd *cobra.Command, arg string) (*admission.Pod, error) {
+	text, err := new(files).read(cmd, arg)
+	switch {
+	case err == nil:
+		return admission.ParseManifest(text)
+	case arg == "" || strings.Contains(arg, "="):
+		return admission.ParseRequests(arg)
+	}
+	return nil, err
+}

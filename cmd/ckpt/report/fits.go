@@ -1,0 +1,70 @@
+package report
+
+import (
+	"cmp"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/words"
+)
+
+// WriteFit says, as Text or JSON, whether a kubelet would admit the pod of this name.
+func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) error {
+	if format == JSON {
+		return writeJSON(w, struct {
+			SchemaVersion int `json:"schemaVersion"`
+			assess.Fit
+		}{schemaVersion, f}, true)
+	}
+	var rows []page.Row
+	var nodes []int
+	for _, c := range f.Containers {
+		rows, nodes = append(rows, page.Row{Label: "gets", Text: placement(c, len(f.Containers) > 1)}), slices.Concat(nodes, c.CPUNodes, c.MemoryNodes)
+	}
+	for _, text := range f.Unchecked {
+		rows = append(rows, page.Row{Label: "note", Text: "not checked: " + text})
+	}
+	p := page.New(o.Width, o.Color)
+	kubelet, name := "kubelet "+strings.Join(preflight.Ranges(f.Releases), ", "), cmp.Or(name, "the pod")
+	switch r := f.Rejection; f.Verdict {
+	case admission.Admitted:
+		p.Answer(page.Good, kubelet+" would admit "+name+onNUMA(nodes)+".", rows...)
+	case admission.Rejected:
+		cause := page.Row{Label: "cause", Text: r.Detail}
+		if r.Container != "" {
+			cause.Text = "container " + r.Container + ": " + r.Detail
+		}
+		p.Answer(page.Bad, kubelet+" would reject "+name+" with "+r.Reason+".", slices.Insert(rows, 0, cause)...)
+	default:
+		p.Answer(page.Plain, "Whether "+kubelet+" would admit "+name+" is unknown: "+f.Why+".", rows...)
+	}
+	_, err := p.WriteTo(w)
+	return err
+}
+
+func placement(c admission.Placement, named bool) string {
+	text := "shared CPUs"
+	switch {
+	case strings.ContainsAny(c.CPUs, ",-"):
+		text = "CPUs " + c.CPUs + onNUMA(c.CPUNodes)
+	case c.CPUs != "":
+		text = "CPU " + c.CPUs + onNUMA(c.CPUNodes)
+	}
+	text += ", memory" + cmp.Or(onNUMA(c.MemoryNodes), " on any NUMA node")
+	if named {
+		return c.Name + ": " + text
+	}
+	return text
+}
+
+func onNUMA(nodes []int) string {
+	if nodes = slices.Compact(slices.Sorted(slices.Values(nodes))); len(nodes) == 0 {
+		return ""
+	}
+	return " on NUMA " + words.Plural(len(nodes), "node ", "nodes ") + cpuList(nodes)
+}

@@ -1,0 +1,156 @@
+package admission
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+)
+
+// pool is what no pod holds. Its parts are replaced, never changed, so a copy is independent.
+type pool struct {
+	cpus    freeCPUs
+	memory  freeMemory
+	devices map[kubelet.ResourceName][]device
+}
+
+// wholePod stands in place of a container's name for a pod-level assignment.
+const wholePod = ""
+
+// held is what the containers of one pod are assigned, by name.
+type held struct {
+	cpus    map[string]cpuset.CPUSet
+	memory  map[string]blocks
+	devices map[string]map[kubelet.ResourceName][]device
+}
+
+// with returns a copy of m that has one more entry.
+func with[K comparable, V any](m map[K]V, key K, value V) map[K]V {
+	out := make(map[K]V, len(m)+1)
+	maps.Copy(out, m)
+	out[key] = value
+	return out
+}
+
+// attempt is the admission of one pod. As in a kubelet, what it has taken from the pool
+// before a rejection stays taken.
+type attempt struct {
+	*Kubelet
+	pod  *Pod
+	free pool
+	held held
+	// noPlugins: the kubelet has just started, and no device plugin has registered yet.
+	noPlugins bool
+
+	took bool // something from the pool
+	// What init containers leave for the containers after them.
+	reusableCPUs    cpuset.CPUSet
+	reusableMemory  map[mask]amounts
+	reusableDevices map[kubelet.ResourceName][]device
+}
+
+// alignment returns the affinity for a new assignment. It is computed on demand, since
+// most pods need none after a restart.
+type alignment func() affinity
+
+// admit returns nil if the resource managers admit the pod.
+func (a *attempt) admit() *Rejection {
+	var aligned alignment
+	var r *Rejection
+	if a.podScope {
+		if aligned, r = a.align((*attempt).podHints); r != nil {
+			return r
+		}
+		if a.managesPodLevel() {
+			if r := a.assignPodCPUs(aligned); r != nil {
+				return r
+			}
+			return a.assignPodMemory(aligned)
+		}
+	}
+	for _, c := range a.pod.containers {
+		if !a.podScope {
+			aligned, r = a.align(func(a *attempt) []hints { return a.containerHints(c) })
+		}
+		for _, assign := range []func(container, alignment) *Rejection{a.assignDevices, a.assignCPUs, a.assignMemory} {
+			if r == nil {
+				r = assign(c, aligned)
+			}
+		}
+		if r != nil {
+			r.Container = c.name
+			return r
+		}
+	}
+	if a.pod.podLevel != nil && a.skipsPodLevel && !a.podLevelGate {
+		return &Rejection{Cause: PodLevelOff, Reason: "PodLevelResourcesNotSupported", Detail: "feature gate PodLevelResources is off"}
+	}
+	return nil
+}
+
+func (a *attempt) containerHints(c container) []hints {
+	return slices.Concat(a.deviceHints(c.requests, a.held.devices[c.name]), a.containerCPUHints(c), a.containerMemoryHints(c))
+}
+
+func (a *attempt) podHints() []hints {
+	return slices.Concat(a.podDeviceHints(), a.podCPUHints(), a.podMemoryHints())
+}
+
+// align asks the topology manager.
+func (a *attempt) align(gather func(*attempt) []hints) (alignment, *Rejection) {
+	if a.policy == noPolicy {
+		return func() affinity { return affinity{} }, nil
+	}
+	var chosen affinity
+	merged := a.policy != bestEffort // which admits whatever the hints are
+	if merged {
+		all, admitted := gather(a), false
+		if chosen, admitted = a.merge(all); !admitted {
+			return nil, a.misaligned(all)
+		}
+	}
+	before := *a // hints do not see the assignments that follow
+	return func() affinity {
+		if a.scoresHints {
+			a.giveUp(errors.New("the topology manager's option numa-allocation-strategy is not simulated"))
+		}
+		if !merged {
+			chosen, merged = a.merge(gather(&before))
+		}
+		return chosen
+	}, nil
+}
+
+func (a *attempt) managesPodLevel() bool { return a.pod.podLevel != nil && a.podManagersGate }
+
+// managed reports whether the CPU and memory managers assign anything to the pod.
+func (a *attempt) managed() bool {
+	return a.pod.guaranteed && (a.pod.podLevel == nil || a.podManagersGate || !a.skipsPodLevel)
+}
+
+// exclusive reports whether they assign something to this container alone.
+func (a *attempt) exclusive(c container) bool {
+	return a.managed() && (c.guaranteed || !a.managesPodLevel())
+}
+
+// starvesShared reports whether the exclusive containers of a pod use up a pod-level
+// resource, so that nothing is left for the others.
+func (a *attempt) starvesShared(total amounts, own func(container) amounts) bool {
+	used, shared := amounts{}, false
+	exhausted := func() bool {
+		return slices.ContainsFunc(total.names(), func(name kubelet.ResourceName) bool { return used[name] >= total[name] })
+	}
+	for _, c := range a.pod.containers {
+		switch need := own(c); {
+		case c.role != initContainer:
+			used.add(need)
+			shared = shared || len(need) == 0
+		case len(need) == 0 && exhausted():
+			return true
+		}
+	}
+	return shared && exhausted()
+}

@@ -1,0 +1,271 @@
+package admission
+
+import (
+	"fmt"
+	"slices"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+)
+
+// Options of the static CPU policy that admission reads itself.
+const (
+	OptionWholeCores = "full-pcpus-only"
+	optionBySocket   = "align-by-socket"
+)
+
+// layout is where the machine's CPUs are.
+type layout struct {
+	places        map[int]place // by CPU
+	cpusByNode    []int64
+	socketsByNode [][]int
+	cpuNodes      mask // the NUMA nodes that have CPUs
+	threads       int  // of an average core
+}
+
+type place struct {
+	node, socket int
+	reservedCore bool // a thread of its core is reserved
+}
+
+func newLayout(m *preflight.Machine, reserved cpuset.CPUSet) layout {
+	l := layout{places: make(map[int]place, m.CPUs), cpusByNode: make([]int64, len(m.Nodes)), socketsByNode: make([][]int, len(m.Nodes))}
+	cores := 0
+	for i, n := range m.Nodes {
+		for _, core := range n.Cores {
+			cores++
+			l.cpuNodes |= 1 << i
+			l.cpusByNode[i] += int64(len(core.Threads))
+			if !slices.Contains(l.socketsByNode[i], core.Socket) {
+				l.socketsByNode[i] = append(l.socketsByNode[i], core.Socket)
+			}
+			p := place{i, core.Socket, slices.ContainsFunc(core.Threads, reserved.Contains)}
+			for _, id := range core.Threads {
+				l.places[id] = p
+			}
+		}
+	}
+	l.threads = max(1, m.CPUs/max(1, cores))
+	return l
+}
+
+func (l *layout) sockets(nodes mask) cpuset.CPUSet {
+	var all []int
+	for i := range nodes.each {
+		all = append(all, l.socketsByNode[i]...)
+	}
+	return cpuset.New(all...)
+}
+
+// freeCPUs is a set of CPUs, counted.
+type freeCPUs struct {
+	set    cpuset.CPUSet
+	nodes  mask
+	byNode []int64
+	// physical are those on cores without a reserved thread. The kubelet counts them as
+	// whole cores even if a container has the other thread.
+	physical int
+}
+
+func (l *layout) countCPUs(set cpuset.CPUSet) freeCPUs {
+	f := freeCPUs{set: set, byNode: make([]int64, len(l.cpusByNode))}
+	for _, id := range set.UnsortedList() {
+		if p, online := l.places[id]; online {
+			f.nodes |= 1 << p.node
+			f.byNode[p.node]++
+			if !p.reservedCore {
+				f.physical++
+			}
+		}
+	}
+	return f
+}
+
+func (a *attempt) exclusiveCPUs(c container) int {
+	if !a.staticCPUs || !a.exclusive(c) {
+		return 0
+	}
+	return c.requests.wholeCPUs()
+}
+
+func (a *attempt) cpuNeed(c container) amounts {
+	if n := a.exclusiveCPUs(c); n > 0 {
+		return amounts{cpu: int64(n) * 1000}
+	}
+	return nil
+}
+
+func (a *attempt) podCPUs() int {
+	if a.staticCPUs && a.managed() && a.managesPodLevel() {
+		return a.pod.podLevel.wholeCPUs()
+	}
+	return a.pod.peak(a.cpuNeed).wholeCPUs()
+}
+
+func (a *attempt) starvesSharedCPUs() bool {
+	return a.managesPodLevel() && a.starvesShared(amounts{cpu: a.pod.podLevel[cpu]}, a.cpuNeed)
+}
+
+func (a *attempt) containerCPUHints(c container) []hints {
+	need := a.exclusiveCPUs(c)
+	if need == 0 {
+		return nil
+	}
+	if own, assigned := a.held.cpus[c.name]; assigned {
+		return a.assignedCPUHints(own, need)
+	}
+	return a.cpuHints(a.reusableCPUs, need)
+}
+
+func (a *attempt) podCPUHints() []hints {
+	need := a.podCPUs()
+	if need == 0 {
+		return nil
+	}
+	if own, assigned := a.held.cpus[wholePod]; assigned && a.restoresPodLevel && a.managesPodLevel() {
+		return a.assignedCPUHints(own, need)
+	}
+	if a.starvesSharedCPUs() {
+		return []hints{noHints(cpu)}
+	}
+	var all cpuset.CPUSet
+	for _, c := range a.pod.containers {
+		own, assigned := a.held.cpus[c.name]
+		if assigned && own.Size() != a.exclusiveCPUs(c) {
+			return a.assignedCPUHints(own, a.exclusiveCPUs(c))
+		}
+		all = all.Union(own)
+	}
+	return a.cpuHints(all, need)
+}
+
+func (a *attempt) assignedCPUHints(own cpuset.CPUSet, need int) []hints {
+	if own.Size() == need {
+		return a.cpuHints(own, need)
+	}
+	if a.resizeGate {
+		a.giveUp(fmt.Errorf("a resize from %d to %d exclusive CPUs is not simulated", own.Size(), need))
+	}
+	return []hints{noHints(cpu)}
+}
+
+// cpuHints are the sets of NUMA nodes that have all of the pod's own CPUs, and enough free ones for the rest.
+func (a *attempt) cpuHints(own cpuset.CPUSet, need int) []hints {
+	required, free := a.countCPUs(own).nodes, a.free.cpus.byNode
+	width := a.first(func(m mask) bool { return m.sum(a.cpusByNode) >= int64(need) }).count()
+	sockets := 0
+	if perSocket := a.cpuNodes.count() / max(1, a.machine.Sockets); perSocket > 0 && a.cpuOptions[optionBySocket] {
+		sockets = (width + perSocket - 1) / perSocket
+	}
+	return []hints{{
+		resource: cpu,
+		possible: func(m mask) bool {
+			return a.cpuNodes.contains(m) && m.contains(required) && m.sum(free) >= int64(need-own.Size())
+		},
+		minimal: func(m mask) bool { return m.count() == width || sockets > 0 && a.sockets(m).Size() == sockets },
+	}}
+}
+
+func (a *attempt) checkWholeCores(need int) *Rejection {
+	detail := ""
+	switch {
+	case !a.cpuOptions[OptionWholeCores]:
+		return nil
+	case need%a.threads != 0:
+		detail = fmt.Sprintf("%s needs a multiple of %d CPUs, not %d", OptionWholeCores, a.threads, need)
+	case need > a.free.cpus.physical:
+		detail = fmt.Sprintf("%s needs %s free on whole cores, and finds %d", OptionWholeCores, describe(cpu, int64(need)*1000), a.free.cpus.physical)
+	default:
+		return nil
+	}
+	return &Rejection{Cause: WholeCores, Reason: "SMTAlignmentError", Detail: detail}
+}
+
+func (a *attempt) assignCPUs(c container, aligned alignment) (r *Rejection) {
+	need := a.exclusiveCPUs(c)
+	if need == 0 {
+		return nil
+	}
+	own, assigned := a.held.cpus[c.name]
+	if !assigned || !a.keepsPartialCores {
+		if r = a.checkWholeCores(need); r != nil {
+			return r
+		}
+	}
+	if !assigned {
+		if own, r = a.takeCPUs(c.name, need, aligned().nodes); r != nil {
+			return r
+		}
+	}
+	if c.role == initContainer {
+		a.reusableCPUs = a.reusableCPUs.Union(own)
+	} else if !a.reusableCPUs.IsEmpty() {
+		a.reusableCPUs = a.reusableCPUs.Difference(own)
+	}
+	return nil
+}
+
+// takeCPUs assigns CPUs of the given NUMA nodes, and of others if those have too few.
+func (a *attempt) takeCPUs(name string, need int, nodes mask) (cpuset.CPUSet, *Rejection) {
+	usable, sockets := a.free.cpus.set.Union(a.reusableCPUs), a.sockets(nodes)
+	near := cpuset.New(slices.DeleteFunc(usable.UnsortedList(), func(id int) bool {
+		if a.cpuOptions[optionBySocket] {
+			return !sockets.Contains(a.places[id].socket)
+		}
+		return nodes&(1<<a.places[id].node) == 0
+	})...)
+	own := a.selectCPUs(near, min(need, near.Size()), nodes)
+	own = own.Union(a.selectCPUs(usable.Difference(own), need-own.Size(), 0))
+	if own.Size() < need {
+		return own, a.shortage(cpu, fmt.Sprintf("it needs %s of its own, and finds %d free", describe(cpu, int64(need)*1000), usable.Size()))
+	}
+	a.free.cpus, a.took = a.countCPUs(a.free.cpus.set.Difference(own)), true
+	a.held.cpus = with(a.held.cpus, name, own)
+	return own, nil
+}
+
+func (k *Kubelet) selectCPUs(from cpuset.CPUSet, count int, hint mask) cpuset.CPUSet {
+	if count == 0 || !k.spend(16*len(k.places)) {
+		return cpuset.New()
+	}
+	if !k.spreadsOverHint {
+		hint = 0
+	}
+	set, err := k.selector().Select(from, count, hint.count())
+	k.giveUp(err)
+	return set
+}
+
+// assignPodCPUs assigns CPUs to the pod as a whole, and divides them among its containers.
+func (a *attempt) assignPodCPUs(aligned alignment) *Rejection {
+	need := a.podCPUs()
+	if _, assigned := a.held.cpus[wholePod]; need == 0 || assigned && a.restoresPodLevel {
+		return nil
+	}
+	if a.starvesSharedCPUs() {
+		return emptySharedPool("CPUs")
+	}
+	if r := a.checkWholeCores(need); r != nil {
+		return r
+	}
+	shared, r := a.takeCPUs(wholePod, need, aligned().nodes)
+	if r != nil {
+		return r
+	}
+	for _, c := range a.pod.containers {
+		own := shared
+		if n := a.exclusiveCPUs(c); n > 0 {
+			if own = a.selectCPUs(shared, n, aligned().nodes); c.role != initContainer {
+				shared = shared.Difference(own)
+			}
+		}
+		a.held.cpus = with(a.held.cpus, c.name, own)
+	}
+	for _, c := range a.pod.containers {
+		if c.role != initContainer && a.exclusiveCPUs(c) == 0 {
+			a.held.cpus = with(a.held.cpus, c.name, shared)
+		}
+	}
+	return nil
+}

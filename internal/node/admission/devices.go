@@ -1,0 +1,118 @@
+package admission
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+)
+
+type device struct {
+	id    string
+	nodes mask // 0: it has no NUMA affinity, or none is known
+}
+
+func countOn(devices []device, nodes mask) (count int64) {
+	for _, d := range devices {
+		if d.nodes&nodes != 0 {
+			count++
+		}
+	}
+	return count
+}
+
+func nodesOf(devices []device) (nodes mask) {
+	for _, d := range devices {
+		nodes |= d.nodes
+	}
+	return nodes
+}
+
+func without(devices, these []device) []device {
+	drop := make(map[string]bool, len(these))
+	for _, d := range these {
+		drop[d.id] = true
+	}
+	return slices.DeleteFunc(slices.Clone(devices), func(d device) bool { return drop[d.id] })
+}
+
+// deviceNames returns the resources of device plugins that are requested.
+func (k *Kubelet) deviceNames(requests amounts) (names []kubelet.ResourceName) {
+	for name := range k.devices {
+		if requests[name] > 0 {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+func (a *attempt) podDeviceHints() []hints {
+	own := map[kubelet.ResourceName][]device{}
+	for _, byResource := range a.held.devices {
+		for name, devices := range byResource {
+			own[name] = append(without(own[name], devices), devices...)
+		}
+	}
+	return a.deviceHints(a.pod.requests(), own)
+}
+
+func (a *attempt) deviceHints(requests amounts, own map[kubelet.ResourceName][]device) (all []hints) {
+	for _, name := range a.deviceNames(requests) {
+		need, within := requests[name], nodesOf(a.devices[name])
+		if a.noPlugins || within == 0 {
+			continue
+		}
+		if !a.narrowsDeviceHints {
+			within = a.allNodes()
+		}
+		free, required := a.free.devices[name], a.reusableDevices[name]
+		if len(own[name]) > 0 {
+			free, required = nil, own[name]
+			if int64(len(required)) != need {
+				all = append(all, noHints(name))
+				continue
+			}
+		}
+		steps := len(a.devices[name]) / 16
+		width := a.first(func(m mask) bool { return a.spend(steps) && countOn(a.devices[name], m) >= need }).count()
+		all = append(all, hints{
+			resource: name,
+			possible: func(m mask) bool {
+				return within.contains(m) && a.spend(steps) &&
+					countOn(required, m) == countOn(required, within) && countOn(required, m)+countOn(free, m) >= need
+			},
+			minimal: func(m mask) bool { return m.count() == width },
+		})
+	}
+	return all
+}
+
+func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
+	for _, name := range a.deviceNames(c.requests) {
+		own := a.held.devices[c.name][name]
+		if a.noPlugins && c.ended {
+			return &Rejection{Cause: PluginLate, Reason: unexpected,
+				Detail: fmt.Sprintf("it has ended, so it needs the plugin for %s to register before pods are admitted", name)}
+		}
+		if own == nil {
+			// Reusable devices come first, then aligned ones. Among equals a plugin or chance decides.
+			nodes, free := aligned().nodes, a.free.devices[name]
+			near := slices.DeleteFunc(slices.Clone(free), func(d device) bool { return d.nodes&nodes == 0 })
+			own = slices.Concat(a.reusableDevices[name], near, without(free, near))
+			if int64(len(own)) < c.requests[name] {
+				return &Rejection{Cause: Shortage, Reason: unexpected,
+					Detail: fmt.Sprintf("it needs %s, and finds %d free", describe(name, c.requests[name]), len(own))}
+			}
+			own = own[:c.requests[name]]
+			a.free.devices, a.took = with(a.free.devices, name, without(free, own)), true
+			a.held.devices = with(a.held.devices, c.name, with(a.held.devices[c.name], name, own))
+		}
+		left := without(a.reusableDevices[name], own)
+		if c.role == initContainer {
+			left = append(left, own...)
+		}
+		a.reusableDevices = with(a.reusableDevices, name, left)
+	}
+	return nil
+}

@@ -1,0 +1,245 @@
+package admission
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+	"sync"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/quantity"
+)
+
+type topologyPolicy string
+
+// The policy restricted is what remains.
+const (
+	noPolicy       topologyPolicy = "none"
+	bestEffort     topologyPolicy = "best-effort"
+	singleNUMANode topologyPolicy = "single-numa-node"
+)
+
+// Kubelet is a kubelet whose managers have read their files. It is not safe for concurrent use.
+type Kubelet struct {
+	rules
+	settings
+	layout
+	machine  *preflight.Machine
+	selector func() preflight.CPUSelector
+
+	allocatable       amounts
+	allocatableMemory memoryTable
+	devices           map[kubelet.ResourceName][]device // free or not
+	initial           pool
+	residents         []*resident // by UID
+	observed          bool        // it is known which pods run
+
+	narrowest []mask // see masks
+	effort    int
+	err       error // why the simulation under way has no answer
+}
+
+type settings struct {
+	staticCPUs, staticMemory                  bool
+	cpuOptions                                map[string]bool
+	policy                                    topologyPolicy
+	podScope, preferClosest, scoresHints      bool
+	podLevelGate, podManagersGate, resizeGate bool
+}
+
+func settingsOf(q *preflight.Question, release string) settings {
+	c := q.Config.In(release)
+	gates := map[string]bool{}
+	maps.Copy(gates, c.FeatureGates)
+	maps.Copy(gates, q.Gates)
+	strategy := c.TopologyManagerPolicyOptions["numa-allocation-strategy"]
+	return settings{
+		staticCPUs:      c.CPUManagerPolicy == "static",
+		staticMemory:    c.MemoryManagerPolicy == "Static",
+		cpuOptions:      enabled(c.CPUManagerPolicyOptions),
+		policy:          topologyPolicy(c.TopologyManagerPolicy),
+		podScope:        c.TopologyManagerScope == "pod" && c.TopologyManagerPolicy != string(noPolicy),
+		preferClosest:   enabled(c.TopologyManagerPolicyOptions)["prefer-closest-numa-nodes"],
+		scoresHints:     strategy != "" && strategy != "none",
+		podLevelGate:    config.GateOn(release, "PodLevelResources", gates),
+		podManagersGate: config.GateOn(release, "PodLevelResourceManagers", gates),
+		resizeGate:      config.GateOn(release, "InPlacePodVerticalScalingExclusiveCPUs", gates),
+	}
+}
+
+func enabled(options map[string]string) map[string]bool {
+	on := map[string]bool{}
+	for name, value := range options {
+		on[name], _ = strconv.ParseBool(value)
+	}
+	return on
+}
+
+// New returns the kubelet that start, an answer to q, leaves. A manager that has no state in
+// start takes no part.
+func New(q *preflight.Question, start *preflight.Answer) *Kubelet {
+	reserved := parseSet(start.ReservedCPUs)
+	k := &Kubelet{rules: rulesOf(start.Release), settings: settingsOf(q, start.Release), machine: &q.Machine, layout: newLayout(&q.Machine, reserved)}
+	k.selector = sync.OnceValue(func() preflight.CPUSelector { return preflight.NewCPUSelector(k.machine, start.Release, k.cpuOptions) })
+	k.readAllocatable(start.Reservation)
+	pods := residents{}
+	if k.staticCPUs = k.staticCPUs && start.CPU != nil; k.staticCPUs {
+		k.readCPUs(start.CPU, reserved, pods)
+	}
+	if k.staticMemory = k.staticMemory && start.Memory != nil; k.staticMemory {
+		k.readMemory(start.Memory, pods)
+	}
+	if st, ok := q.Content(preflight.DeviceCheckpoint).(*kubelet.DeviceState); ok {
+		k.readDevices(st, pods)
+	}
+	k.readPods(q, pods, start.CPUWritten || start.MemoryWritten)
+	return k
+}
+
+// giveUp makes the answer unknown, unless err is nil.
+func (k *Kubelet) giveUp(err error) {
+	if k.err == nil {
+		k.err = err
+	}
+}
+
+// begin starts the work on one answer.
+func (k *Kubelet) begin() {
+	if k.effort, k.err = 0, nil; len(k.machine.Nodes) == 0 {
+		k.err = errors.New("the machine is not known")
+	}
+}
+
+// parseSet reads a set that the simulated start has already accepted.
+func parseSet(text string) cpuset.CPUSet {
+	ids, _ := kubelet.ParseCPUs(text)
+	return cpuset.New(ids...)
+}
+
+func (k *Kubelet) maskOf(ids ...int) (m mask) {
+	for i, n := range k.machine.Nodes[:min(len(k.machine.Nodes), MaxNUMANodes)] {
+		if slices.Contains(ids, n.ID) {
+			m |= 1 << i
+		}
+	}
+	return m
+}
+
+func (k *Kubelet) numaIDs(m mask) (ids []int) {
+	for i := range m.each {
+		ids = append(ids, k.machine.Nodes[i].ID)
+	}
+	return ids
+}
+
+func bounded(bytes uint64) int64 { return int64(min(bytes, maxAmount)) }
+
+func (k *Kubelet) readAllocatable(reservation map[string]string) {
+	k.allocatable = amounts{cpu: int64(k.machine.CPUs) * 1000, memory: bounded(k.machine.MemoryCapacity)}
+	for _, n := range k.machine.Nodes {
+		for _, h := range n.Hugepages {
+			name := "hugepages-" + quantity.New(bounded(h.PageSizeKiB<<10), false, quantity.BinarySI).String()
+			bytes := bounded(h.PageSizeKiB << 10 * h.NumPages)
+			k.allocatable.add(amounts{kubelet.ResourceName(name): bytes, memory: -bytes})
+		}
+	}
+	reserved := kubelet.ResourceList{}
+	for name, text := range reservation {
+		reserved[kubelet.ResourceName(name)], _ = kubelet.ParseQuantity(text)
+	}
+	for name, n := range amountsOf(reserved) {
+		k.allocatable[name] = max(0, k.allocatable[name]-n)
+	}
+}
+
+func (k *Kubelet) readCPUs(st *kubelet.CPUState, reserved cpuset.CPUSet, pods residents) {
+	k.initial.cpus = k.countCPUs(parseSet(st.DefaultCPUSet).Difference(reserved))
+	for uid, containers := range st.Entries {
+		for name, set := range containers {
+			pods.get(uid).held.cpus[name] = parseSet(set)
+		}
+	}
+	for uid, set := range st.PodEntries {
+		if k.podManagersGate {
+			pods.get(uid).held.cpus[wholePod] = parseSet(set)
+		}
+	}
+}
+
+func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods residents) {
+	free := &k.initial.memory
+	free.bytes, k.allocatableMemory = memoryTable{}, memoryTable{}
+	for i, n := range k.machine.Nodes {
+		state := st.MachineState[n.ID]
+		if state == nil || i >= MaxNUMANodes {
+			continue
+		}
+		free.groups[i], free.blocks[i] = k.maskOf(state.Cells...), int32(state.NumberOfAssignments)
+		for name, t := range state.MemoryMap {
+			if free.bytes[name] == nil {
+				free.bytes[name], k.allocatableMemory[name] = make([]int64, len(k.machine.Nodes)), make([]int64, len(k.machine.Nodes))
+			}
+			if t != nil {
+				free.bytes[name][i], k.allocatableMemory[name][i] = bounded(t.Free), bounded(t.Allocatable)
+			}
+		}
+	}
+	convert := func(list []kubelet.Block) blocks {
+		own := blocks{sizes: amounts{}}
+		for _, b := range list {
+			own.nodes, own.sizes[b.Type] = k.maskOf(b.NUMAAffinity...), bounded(b.Size)
+		}
+		return own
+	}
+	for uid, containers := range st.Entries {
+		for name, list := range containers {
+			pods.get(uid).held.memory[name] = convert(list)
+		}
+	}
+	for uid, pod := range st.PodEntries {
+		if k.podManagersGate {
+			pods.get(uid).held.memory[wholePod] = convert(pod.MemoryBlocks)
+		}
+	}
+}
+
+func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods residents) {
+	assigned := map[kubelet.ResourceName]map[string]mask{}
+	list := func(nodes map[string]mask) (all []device) {
+		for _, id := range slices.Sorted(maps.Keys(nodes)) {
+			all = append(all, device{id, nodes[id]})
+		}
+		return all
+	}
+	for _, e := range st.PodDeviceEntries {
+		name, own := kubelet.ResourceName(e.ResourceName), map[string]mask{}
+		for node, ids := range e.DeviceIDs {
+			for _, id := range ids {
+				own[id] |= k.maskOf(int(node))
+			}
+		}
+		byContainer := pods.get(e.PodUID).held.devices
+		byContainer[e.ContainerName] = with(byContainer[e.ContainerName], name, list(own))
+		if assigned[name] == nil {
+			assigned[name] = map[string]mask{}
+		}
+		maps.Copy(assigned[name], own)
+	}
+	k.devices, k.initial.devices = map[kubelet.ResourceName][]device{}, map[kubelet.ResourceName][]device{}
+	for name, nodes := range assigned {
+		k.devices[name] = list(nodes)
+	}
+	for resource, ids := range st.RegisteredDevices {
+		name, registered := kubelet.ResourceName(resource), map[string]mask{}
+		for _, id := range ids {
+			registered[id] = 0 // the file has the NUMA nodes of assigned devices only
+		}
+		k.initial.devices[name] = without(list(registered), k.devices[name])
+		k.devices[name] = append(k.devices[name], k.initial.devices[name]...)
+	}
+}

@@ -1,0 +1,226 @@
+package admission
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+)
+
+// blocks is the memory of one container.
+type blocks struct {
+	nodes mask
+	sizes amounts
+}
+
+// memoryTable is bytes by type and NUMA node.
+type memoryTable map[kubelet.ResourceName][]int64
+
+// covers reports whether the nodes have what is needed, beside extra.
+func (t memoryTable) covers(nodes mask, need, extra amounts) bool {
+	for name, size := range need {
+		if nodes.sum(t[name])+extra[name] < size {
+			return false
+		}
+	}
+	return true
+}
+
+type freeMemory struct {
+	bytes memoryTable
+	// A NUMA node that has blocks belongs to the group of the last one, and is offered
+	// only with that group.
+	groups [MaxNUMANodes]mask
+	blocks [MaxNUMANodes]int32
+}
+
+// combinable reports whether the nodes are unused or are one group.
+func (f *freeMemory) combinable(nodes mask) bool {
+	for i := range nodes.each {
+		if f.blocks[i] > 0 && f.groups[i] != nodes {
+			return false
+		}
+	}
+	return true
+}
+
+// reserve takes memory, from the lowest node first.
+func (f *freeMemory) reserve(b blocks, reused amounts) {
+	for name, size := range b.sizes {
+		size = max(0, size-reused[name])
+		left := slices.Clone(f.bytes[name])
+		for i := range b.nodes.each {
+			f.groups[i] = b.nodes
+			f.blocks[i]++
+			if size > 0 {
+				n := min(size, left[i])
+				left[i], size = left[i]-n, size-n
+			}
+		}
+		f.bytes = with(f.bytes, name, left)
+	}
+}
+
+func (f *freeMemory) release(b blocks, allocatable memoryTable) {
+	for name, size := range b.sizes {
+		left := slices.Clone(f.bytes[name])
+		for i := range b.nodes.each {
+			f.blocks[i]--
+			if left != nil {
+				n := min(size, allocatable[name][i]-left[i])
+				left[i], size = left[i]+n, size-n
+			}
+		}
+		f.bytes = with(f.bytes, name, left)
+	}
+}
+
+func (a *attempt) memoryNeed(c container) amounts {
+	if !a.staticMemory || !a.exclusive(c) {
+		return nil
+	}
+	return c.requests.memory()
+}
+
+func (a *attempt) podMemory() amounts {
+	if a.staticMemory && a.managed() && a.managesPodLevel() {
+		return a.pod.podLevel.memory()
+	}
+	need := a.pod.peak(a.memoryNeed)
+	maps.DeleteFunc(need, func(name kubelet.ResourceName, _ int64) bool {
+		return !a.exactPodHints && !slices.ContainsFunc(a.pod.containers, func(c container) bool {
+			_, asks := c.requests[name]
+			return asks && c.role == appContainer
+		})
+	})
+	return need
+}
+
+func (a *attempt) containerMemoryHints(c container) []hints {
+	if own, assigned := a.held.memory[c.name]; assigned {
+		return own.hints(a.memoryNeed(c))
+	}
+	return a.memoryHints(a.memoryNeed(c))
+}
+
+func (a *attempt) podMemoryHints() []hints {
+	need := a.podMemory()
+	if a.managesPodLevel() {
+		if a.starvesShared(need, a.memoryNeed) {
+			return []hints{noHints(memory)}
+		}
+		if own, assigned := a.held.memory[wholePod]; assigned && a.restoresPodLevel {
+			return own.hints(need)
+		}
+	}
+	for _, c := range a.pod.containers {
+		if own, assigned := a.held.memory[c.name]; assigned {
+			if a.exactPodHints {
+				need = a.memoryNeed(c)
+			}
+			return own.hints(need)
+		}
+	}
+	return a.memoryHints(need)
+}
+
+// hints of assigned memory prefer its nodes, however many they are. Blocks that differ from
+// the request give no hint, which the topology manager takes for consent.
+func (b blocks) hints(need amounts) []hints {
+	if len(need) == 0 || !maps.Equal(b.sizes, need) {
+		return nil
+	}
+	same := func(m mask) bool { return m == b.nodes }
+	return []hints{{memory, same, same}}
+}
+
+// memoryHints has the same hints for each type of memory. If nothing fits there are none,
+// so it is the memory manager that rejects the pod, not the topology manager.
+func (a *attempt) memoryHints(need amounts) []hints {
+	if len(need) == 0 {
+		return nil
+	}
+	width := a.first(func(m mask) bool { return a.allocatableMemory.covers(m, need, nil) }).count()
+	h := hints{
+		resource: memory,
+		possible: func(m mask) bool {
+			return a.free.memory.combinable(m) && a.free.memory.bytes.covers(m, need, a.reusableMemory[m]) && a.allocatableMemory.covers(m, need, nil)
+		},
+		minimal: func(m mask) bool { return m.count() == width },
+	}
+	if a.first(h.possible) == 0 {
+		return nil
+	}
+	return slices.Repeat([]hints{h}, len(need))
+}
+
+// takeMemory assigns memory on the chosen NUMA nodes, or on the narrowest set around them that has enough.
+func (a *attempt) takeMemory(name string, need amounts, chosen affinity) *Rejection {
+	if a.masks() == nil {
+		return nil // the answer is unknown
+	}
+	nodes := chosen.nodes
+	if nodes == 0 || !a.free.memory.bytes.covers(nodes, need, nil) {
+		all := a.memoryHints(need)
+		if all != nil {
+			nodes = a.first(func(m mask) bool { return m.contains(chosen.nodes) && all[0].possible(m) })
+		}
+		if all == nil || nodes == 0 || chosen.preferred && !all[0].minimal(nodes) {
+			return a.memoryShortage(need, chosen.nodes)
+		}
+	}
+	if a.checksGroups && nodes.count() > 1 && !a.free.memory.combinable(nodes) {
+		return a.memoryShortage(need, nodes)
+	}
+	own := blocks{nodes, need}
+	a.free.memory.reserve(own, a.reusableMemory[nodes])
+	a.held.memory, a.took = with(a.held.memory, name, own), true
+	return nil
+}
+
+func (a *attempt) assignMemory(c container, aligned alignment) *Rejection {
+	if !a.staticMemory || !a.managed() || c.unsized || !a.exclusive(c) && a.skipsSharedMemory {
+		return nil
+	}
+	if _, assigned := a.held.memory[c.name]; !assigned {
+		if c.fractional {
+			return &Rejection{Cause: BadRequest, Reason: unexpected, Detail: "its memory request is not a whole number of bytes"}
+		}
+		if r := a.takeMemory(c.name, a.memoryNeed(c), aligned()); r != nil {
+			return r
+		}
+	}
+	own := a.held.memory[c.name]
+	if c.role != initContainer && a.reusableMemory[own.nodes] == nil {
+		return nil
+	}
+	left := amounts{}
+	left.add(a.reusableMemory[own.nodes])
+	for name, size := range own.sizes {
+		if c.role == initContainer {
+			left[name] = max(left[name], size)
+		} else {
+			left[name] = max(0, left[name]-size)
+		}
+	}
+	a.reusableMemory = with(a.reusableMemory, own.nodes, left)
+	return nil
+}
+
+// assignPodMemory assigns memory to the pod as a whole. All its containers use the same NUMA nodes.
+func (a *attempt) assignPodMemory(aligned alignment) *Rejection {
+	need := a.podMemory()
+	if _, assigned := a.held.memory[wholePod]; len(need) == 0 || assigned && a.restoresPodLevel {
+		return nil
+	}
+	if a.starvesShared(need, a.memoryNeed) {
+		return emptySharedPool("memory")
+	}
+	if r := a.takeMemory(wholePod, need, aligned()); r != nil {
+		return r
+	}
+	for _, c := range a.pod.containers {
+		a.held.memory = with(a.held.memory, c.name, a.held.memory[wholePod])
+	}
+	return nil
+}

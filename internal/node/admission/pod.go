@@ -1,0 +1,131 @@
+package admission
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+)
+
+const (
+	cpu    kubelet.ResourceName = "cpu"
+	memory kubelet.ResourceName = "memory"
+)
+
+// amounts are requests by resource: CPU in thousandths, memory in bytes, devices by number.
+type amounts map[kubelet.ResourceName]int64
+
+// maxAmount is far beyond any machine. Amounts and their sums stop there, so none overflows.
+const maxAmount = 1 << 52
+
+func amountsOf(list kubelet.ResourceList) amounts {
+	all := make(amounts, len(list))
+	for name, q := range list {
+		scale := resource.Scale(0)
+		if name == cpu {
+			scale = resource.Milli
+		}
+		n, ok := q.Scaled(scale)
+		if !ok {
+			n = maxAmount
+		}
+		all[name] = max(0, min(n, maxAmount))
+	}
+	return all
+}
+
+func (a amounts) add(b amounts) {
+	for name, n := range b {
+		a[name] = min(a[name]+n, maxAmount)
+	}
+}
+
+// wholeCPUs is the CPU request if it is an integer, or else 0.
+func (a amounts) wholeCPUs() int {
+	if a[cpu]%1000 != 0 {
+		return 0
+	}
+	return int(min(a[cpu]/1000, 1<<20))
+}
+
+// memory returns the requests for memory and hugepages.
+func (a amounts) memory() amounts {
+	only := maps.Clone(a)
+	maps.DeleteFunc(only, func(name kubelet.ResourceName, _ int64) bool { return !isMemory(name) })
+	return only
+}
+
+func (a amounts) names() []kubelet.ResourceName { return slices.Sorted(maps.Keys(a)) }
+
+func isMemory(name kubelet.ResourceName) bool {
+	return name == memory || strings.HasPrefix(string(name), "hugepages-")
+}
+
+// Pod is what admission reads of a pod.
+type Pod struct {
+	// Name is that of its manifest, if it has one.
+	Name string
+
+	guaranteed bool
+	podLevel   amounts // spec.resources; nil: not set
+	overhead   amounts
+	containers []container // init containers and sidecars first, in the order of the spec
+}
+
+type role int
+
+const (
+	appContainer role = iota
+	initContainer
+	sidecar
+)
+
+type container struct {
+	name       string
+	role       role
+	requests   amounts
+	guaranteed bool // it has limits for CPU and memory, equal to its requests
+	fractional bool // its memory request is not a whole number of bytes
+	unsized    bool // its memory request is not known
+	ended      bool
+}
+
+// guaranteed reports whether requirements are those of the QoS class Guaranteed.
+func guaranteed(r kubelet.Requirements) bool {
+	exact := func(name kubelet.ResourceName) bool {
+		return r.Requests[name].Sign() > 0 && r.Requests[name].Equal(r.Limits[name])
+	}
+	return exact(cpu) && exact(memory)
+}
+
+// peak is the most that the pod's containers need at one time. An init container runs
+// beside the sidecars before it.
+func (p *Pod) peak(need func(container) amounts) amounts {
+	lasting, most := amounts{}, amounts{}
+	for _, c := range p.containers {
+		for name, n := range need(c) {
+			n = min(lasting[name]+n, maxAmount)
+			most[name] = max(most[name], n)
+			if c.role != initContainer {
+				lasting[name] = n
+			}
+		}
+	}
+	return most
+}
+
+// requests is what the pod counts for against the node's allocatable resources.
+func (p *Pod) requests() amounts {
+	total := p.peak(func(c container) amounts { return c.requests })
+	maps.Copy(total, p.podLevel)
+	total.add(p.overhead)
+	return total
+}
+
+// NeedsDevices reports whether the pod requests an extended resource.
+func (p *Pod) NeedsDevices() bool { return slices.ContainsFunc(p.requests().names(), isExtended) }
+
+func isExtended(name kubelet.ResourceName) bool { return strings.Contains(string(name), "/") }

@@ -1,0 +1,262 @@
+package admission
+
+import (
+	"cmp"
+	"compress/gzip"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+var recordings = flag.String("recordings", "../../../testdata/admission.jsonl.gz", "what tools/live -restarts -record wrote, gzipped")
+
+// recording is what a live kubelet did; see tools/live/recording.go.
+type recording struct {
+	Name, Release string
+	Machine       hardware
+	Config        config.Config
+	Files         map[string]string
+	Containers    []struct {
+		Pod, Name, CPUs, Mems string
+		Guaranteed, Runs      bool
+		Shares                int
+		Memory, Huge2M        uint64
+	}
+	Offered  json.RawMessage
+	Assigned map[string]struct {
+		CPUs   string
+		Memory []int
+	}
+	Failure  string
+	Rejected map[string]struct{ Reason, Message string }
+	Moved    []string
+}
+
+type hardware struct {
+	NUMA, Cores, Threads, NUMAPerSocket int
+	MemoryKiB, Huge2M                   []uint64
+}
+
+func (h hardware) machine() preflight.Machine {
+	per := max(1, h.NUMAPerSocket)
+	m := preflight.Machine{Sockets: h.NUMA / per, CPUs: h.NUMA * h.Cores * h.Threads}
+	for id := range h.NUMA {
+		n := preflight.Node{ID: id, Memory: h.MemoryKiB[id] << 10, Hugepages: []preflight.Hugepages{{PageSizeKiB: 2048, NumPages: h.Huge2M[id]}}}
+		for c := range h.Cores {
+			core := preflight.Core{ID: id%per*h.Cores + c, Socket: id / per, Uncore: id / per}
+			for thread := range h.Threads {
+				core.Threads = append(core.Threads, (thread*h.NUMA+id)*h.Cores+c)
+			}
+			n.Cores = append(n.Cores, core)
+		}
+		n.Distances = slices.Repeat([]int{20}, h.NUMA)
+		for i := range per {
+			n.Distances[id/per*per+i] = 12
+		}
+		n.Distances[id] = 10
+		m.Nodes, m.MemoryCapacity = append(m.Nodes, n), m.MemoryCapacity+n.Memory
+	}
+	return m
+}
+
+func readRecordings(t testing.TB, offers bool) (all []*recording) {
+	file, err := os.Open(*recordings)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	text, err := gzip.NewReader(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for d := json.NewDecoder(text); d.More(); {
+		r := new(recording)
+		if err := d.Decode(r); err != nil {
+			t.Fatal(err)
+		}
+		if offers == (r.Offered != nil) && r.Failure == "" {
+			all = append(all, r)
+		}
+	}
+	if len(all) == 0 {
+		t.Fatal("no recordings")
+	}
+	return all
+}
+
+func (r *recording) question() *preflight.Question {
+	q := &preflight.Question{Releases: []string{r.Release}, Machine: r.Machine.machine(), Config: r.Config,
+		Files: preflight.Files{}, Running: &preflight.Running{Alive: true}}
+	for name, text := range r.Files {
+		q.Files[path.Base(name)] = []byte(text)
+	}
+	for i, c := range r.Containers {
+		pods := &q.Running.Shared
+		if c.Guaranteed {
+			pods = &q.Running.Pods
+		}
+		if len(*pods) == 0 || (*pods)[len(*pods)-1].UID != c.Pod {
+			*pods = append(*pods, running.Pod{UID: c.Pod})
+		}
+		seen := running.Container{Name: c.Name, Runs: c.Runs, Created: time.Unix(int64(i), 0),
+			CPUs: parseSet(c.CPUs), NUMANodes: parseSet(c.Mems).List(), Memory: map[string]uint64{"memory": c.Memory, "hugepages-2Mi": c.Huge2M}}
+		if c.Shares%1024 == 0 {
+			seen.Asked = c.Shares / 1024
+		}
+		pod := &(*pods)[len(*pods)-1]
+		pod.Containers = append(pod.Containers, seen)
+	}
+	return q
+}
+
+// started returns nil if the kubelet would not start.
+func started(t testing.TB, q *preflight.Question) *Kubelet {
+	answers, err := preflight.Start(*q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !answers[0].Starts {
+		return nil
+	}
+	return New(q, &answers[0])
+}
+
+var preemption = regexp.MustCompile(`reclaim resources: \[\(res: ([^,]+),`)
+
+// reason is why the kubelet rejected a pod. For static pods it tries preemption first, and
+// reports the failure of that in place of OutOfcpu.
+func (r *recording) reason(uid string) string {
+	if m := preemption.FindStringSubmatch(r.Rejected[uid].Message); m != nil {
+		return "OutOf" + m[1]
+	}
+	return r.Rejected[uid].Reason
+}
+
+// check compares an outcome with the kubelet's, pod by pod.
+func (r *recording) check(t *testing.T, out Outcome, evidence string) {
+	for _, c := range r.Containers {
+		hurt := r.reason(c.Pod) != "" || slices.Contains(r.Moved, c.Pod)
+		i := slices.IndexFunc(out.Losses, func(l Loss) bool { return l.Pod == c.Pod })
+		unknown := slices.ContainsFunc(out.Unknown, func(d Doubt) bool { return cmp.Or(d.Pod, c.Pod) == c.Pod })
+		if hurt && i < 0 && !unknown {
+			t.Errorf("%s, %s: false all-clear for %s: %v", r.Name, evidence, c.Pod, r.Rejected[c.Pod])
+		} else if !hurt && i >= 0 && out.Losses[i].Certain {
+			t.Errorf("%s, %s: false alarm for %s: %v", r.Name, evidence, c.Pod, out.Losses[i].Rejection)
+		}
+	}
+}
+
+func TestRecordedRestarts(t *testing.T) {
+	count := map[string]int{}
+	for _, r := range readRecordings(t, false) {
+		k := started(t, r.question())
+		if k == nil {
+			t.Errorf("%s: the kubelet is said not to start", r.Name)
+			continue
+		}
+		out := k.Restart()
+		r.check(t, out, "all evidence")
+		if out.Unknown != nil {
+			t.Errorf("%s: unknown: %v", r.Name, out.Unknown)
+		}
+		for _, l := range out.Losses {
+			if l.Certain && l.Rejection != nil && l.Rejection.Reason != r.reason(l.Pod) {
+				t.Errorf("%s: %v; the kubelet: %v", r.Name, l.Rejection, r.Rejected[l.Pod])
+			}
+		}
+		switch {
+		case out.Losses == nil:
+			count["kept"]++
+		case slices.ContainsFunc(out.Losses, func(l Loss) bool { return l.Certain }):
+			count["loss"]++
+		default:
+			count["may"]++
+			t.Log(r.Name, "may:", out.Losses[0].Rejection, len(r.Rejected))
+		}
+	}
+	t.Log(count)
+}
+
+// Less evidence may make an outcome unknown, but never wrong, and raises no new alarm.
+func TestLessEvidence(t *testing.T) {
+	for _, r := range readRecordings(t, false) {
+		full := started(t, r.question()).Restart()
+		for name, remove := range map[string]func(*preflight.Question){
+			"no cgroups":        func(q *preflight.Question) { q.Running = nil },
+			"no actuated state": func(q *preflight.Question) { delete(q.Files, preflight.ActuatedPods) },
+			"no records of ended containers": func(q *preflight.Question) {
+				for _, pod := range q.Running.Pods {
+					for i, c := range pod.Containers {
+						if !c.Runs {
+							pod.Containers[i] = running.Container{Name: c.Name}
+						}
+					}
+				}
+			},
+		} {
+			q := r.question()
+			remove(q)
+			out := started(t, q).Restart()
+			r.check(t, out, name)
+			if full.Losses == nil && out.Losses != nil {
+				t.Errorf("%s, %s: new alarm: %v", r.Name, name, out.Losses[0].Rejection)
+			}
+		}
+	}
+}
+
+// pluginDevices are those of tools/live.
+var pluginDevices = DeviceNodes{"example.com/device": {"device-0": {0}, "device-1": {0}, "device-2": {1}, "device-3": {1}}}
+
+func TestRecordedOffers(t *testing.T) {
+	count := map[string]int{}
+	for _, r := range readRecordings(t, true) {
+		pod, err := ParseManifest(fmt.Appendf(nil, `{"spec": %s}`, r.Offered))
+		if err != nil {
+			t.Fatal(r.Name, err)
+		}
+		k := started(t, r.question())
+		if k == nil { // kubelets also write files that they refuse
+			count["no start"]++
+			continue
+		}
+		want, got := "", ""
+		for uid := range r.Rejected {
+			want = r.reason(uid)
+		}
+		fit := k.Fit(pod, pluginDevices)
+		if blind := k.Fit(pod, nil); blind.Verdict != fit.Verdict && blind.Verdict != Unknown {
+			t.Errorf("%s: %s without the devices' NUMA nodes, %s with them", r.Name, blind.Verdict, fit.Verdict)
+		}
+		if fit.Rejection != nil {
+			got = fit.Rejection.Reason
+		}
+		switch {
+		case fit.Verdict == Unknown && strings.Contains(fit.Why, "the plugin chooses"):
+			count["plugin"]++
+		case fit.Verdict == Unknown && fit.Containers != nil && !k.recordsPodLevel && (want == "" || strings.HasPrefix(want, "OutOf")):
+			count["sum unknown"]++
+		case got != want || fit.Verdict == Unknown:
+			t.Errorf("%s: %+v; the kubelet: %v", r.Name, fit, r.Rejected)
+		default:
+			count[cmp.Or(got, "admitted")]++
+			for _, c := range fit.Containers {
+				if is := r.Assigned[c.Name]; !strings.HasPrefix(c.Name, "init") && (is.CPUs != c.CPUs || !slices.Equal(is.Memory, c.MemoryNodes)) {
+					t.Errorf("%s: %+v; the kubelet: %+v", r.Name, c, is)
+				}
+			}
+		}
+	}
+	t.Log(count)
+}

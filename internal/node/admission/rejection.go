@@ -1,0 +1,141 @@
+package admission
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+)
+
+// Rejection is why a kubelet does not admit a pod.
+type Rejection struct {
+	Cause Cause `json:"-"`
+	// Reason is the kubelet's own, as in the pod's status: "TopologyAffinityError".
+	Reason string `json:"reason"`
+	// Container is empty if the pod is rejected as a whole.
+	Container string `json:"container,omitempty"`
+	// Detail says what is in the way.
+	Detail string `json:"detail"`
+}
+
+func (r Rejection) String() string {
+	if r.Container == "" {
+		return r.Reason + ": " + r.Detail
+	}
+	return fmt.Sprintf("%s for container %s: %s", r.Reason, r.Container, r.Detail)
+}
+
+// Cause is the kind of a rejection, which decides the way out.
+type Cause string
+
+// The causes of rejections.
+const (
+	WholeCores    Cause = "whole-cores"   // full-pcpus-only
+	Misaligned    Cause = "misaligned"    // the topology manager's policy
+	Shortage      Cause = "shortage"      // a manager has too little to assign
+	Overcommitted Cause = "allocatable"   // the requests of all pods exceed what the node can allocate
+	PluginLate    Cause = "plugin-late"   // a device plugin registers after the pod is admitted again
+	InitMemory    Cause = "init-memory"   // completed init containers get memory again; see [Outcome.Placeholders]
+	PodLevelOff   Cause = "pod-level-off" // feature gate PodLevelResources
+	BadRequest    Cause = "bad-request"   // the pod fits on no node with this configuration
+)
+
+const unexpected = "UnexpectedAdmissionError"
+
+func (k *Kubelet) shortage(name kubelet.ResourceName, detail string) *Rejection {
+	if k.namesResource {
+		return &Rejection{Cause: Shortage, Reason: "OutOf" + string(name), Detail: detail}
+	}
+	return &Rejection{Cause: Shortage, Reason: unexpected, Detail: detail}
+}
+
+func emptySharedPool(what string) *Rejection {
+	return &Rejection{Cause: BadRequest, Reason: "EmptyPodSharedPoolError", Detail: "its exclusive containers leave no " + what + " for the others"}
+}
+
+// misaligned says where each resource could be.
+func (a *attempt) misaligned(all []hints) *Rejection {
+	var parts []string
+	for _, h := range all {
+		var sets []string
+		a.first(func(m mask) bool {
+			if h.preferred(m) {
+				sets = append(sets, a.numaList(m))
+			}
+			return len(sets) == 8
+		})
+		switch narrowest := a.first(h.possible); {
+		case sets != nil:
+			parts = append(parts, fmt.Sprintf("%s fits NUMA %s", h.resource, strings.Join(sets, " or ")))
+		case narrowest != 0:
+			parts = append(parts, fmt.Sprintf("%s spans NUMA %s, more nodes than its size needs", h.resource, a.numaList(narrowest)))
+		default:
+			parts = append(parts, fmt.Sprintf("%s fits nowhere", h.resource))
+		}
+	}
+	return &Rejection{Cause: Misaligned, Reason: "TopologyAffinityError",
+		Detail: fmt.Sprintf("policy %s finds no alignment: %s", a.policy, strings.Join(slices.Compact(parts), "; "))}
+}
+
+// memoryShortage says what each group of NUMA nodes has free.
+func (a *attempt) memoryShortage(need amounts, on mask) *Rejection {
+	if len(need) == 0 {
+		return a.shortage(memory, "this release finds no NUMA nodes for a container that shares its pod's memory")
+	}
+	var needs, groups []string
+	for _, name := range need.names() {
+		needs = append(needs, describe(name, need[name]))
+	}
+	free := &a.free.memory
+	for i := range a.machine.Nodes {
+		group := mask(1) << i
+		if free.blocks[i] > 0 {
+			group = free.groups[i]
+		}
+		var sizes []string
+		for _, name := range need.names() {
+			sizes = append(sizes, size(group.sum(free.bytes[name])))
+		}
+		if text := strings.Join(sizes, " and ") + " on NUMA " + a.numaList(group); !slices.Contains(groups, text) {
+			groups = append(groups, text)
+		}
+	}
+	detail := "it needs " + strings.Join(needs, " and ")
+	if on != 0 {
+		detail += " on NUMA " + a.numaList(on)
+	}
+	detail += "; free: " + strings.Join(groups, ", ")
+	if on.count() != 1 && free.bytes.covers(a.allNodes(), need, nil) {
+		detail += "; NUMA nodes that are in use cannot be combined"
+	}
+	return a.shortage(memory, detail)
+}
+
+func (k *Kubelet) numaList(m mask) string { return cpuset.New(k.numaIDs(m)...).String() }
+
+func describe(name kubelet.ResourceName, n int64) string {
+	switch {
+	case name == cpu && n == 1000:
+		return "1 CPU"
+	case name == cpu:
+		return strconv.FormatFloat(float64(n)/1000, 'f', -1, 64) + " CPUs"
+	case isMemory(name):
+		return fmt.Sprintf("%s of %s", size(n), name)
+	}
+	return fmt.Sprintf("%d of %s", n, name)
+}
+
+// size rounds down, so that too little never reads as enough.
+func size(bytes int64) string {
+	switch {
+	case bytes < 1<<20:
+		return fmt.Sprintf("%d bytes", bytes)
+	case bytes < 1<<30:
+		return fmt.Sprintf("%d MiB", bytes>>20)
+	}
+	return strconv.FormatFloat(float64(bytes>>20*100>>10)/100, 'f', -1, 64) + " GiB"
+}

@@ -1,0 +1,262 @@
+package admission
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+)
+
+// Outcome is what a restart does to the pods. All that it does not name keep their assignments.
+type Outcome struct {
+	Losses []Loss // by UID
+	// Unknown are the pods whose fate the evidence does not decide.
+	Unknown []Doubt
+	// Placeholders are memory entries of zero bytes that prevent the losses with the cause
+	// InitMemory: a kubelet reserves nothing for a container that has an entry.
+	Placeholders kubelet.ContainerMemory
+}
+
+// Loss is a pod that is stopped or moved.
+type Loss struct {
+	Pod string `json:"pod"` // UID
+	// Rejection is nil if the pod goes on with other pod-level CPUs or memory.
+	Rejection *Rejection `json:"rejection,omitempty"`
+	// Certain is false if the order of pods or a device plugin decides.
+	Certain bool `json:"certain"`
+}
+
+// Doubt says why a pod's fate is unknown. Without a Pod it is about all.
+type Doubt struct{ Pod, Why string }
+
+// Restart admits all pods again, as a kubelet does at each start. Until it has seen them
+// all, it releases nothing: neither of pods that are gone nor of those that it rejects.
+func (k *Kubelet) Restart() (out Outcome) {
+	pods := slices.DeleteFunc(slices.Clone(k.residents), func(r *resident) bool { return k.observed && r.seen == nil })
+	if len(pods) == 0 {
+		return out
+	}
+	k.begin()
+	trials := k.readmit(pods)
+	if k.err == nil {
+		out.Placeholders = k.blameInitMemory(pods, trials)
+	}
+	if k.err != nil {
+		return Outcome{Unknown: []Doubt{{Why: k.err.Error()}}}
+	}
+	k.checkTotals(trials)
+	for _, t := range trials {
+		_, podCPUs := t.held.cpus[wholePod]
+		switch why := k.doubt(t); {
+		case why != "" && podCPUs && t.hurt() && !t.kept && !k.restoresPodLevel && k.podScope:
+			out.Losses = append(out.Losses, Loss{Pod: t.uid, Certain: true}) // the file alone shows that much
+		case why != "":
+			out.Unknown = append(out.Unknown, Doubt{t.uid, why})
+		case t.hurt() && t.runs():
+			out.Losses = append(out.Losses, Loss{t.uid, t.rejection, !t.kept && (t.rejection == nil || !t.moved)})
+		}
+	}
+	return out
+}
+
+// trial collects what happens to one pod in all simulated restarts.
+type trial struct {
+	*resident
+	kept, moved bool
+	rejection   *Rejection
+	takes       bool // it needs new assignments, and so competes with other pods
+	specDecides bool
+}
+
+func (t *trial) hurt() bool { return t.moved || t.rejection != nil }
+
+func (k *Kubelet) doubt(t *trial) string {
+	switch {
+	case !t.hurt(), t.missing != "" && t.specs[0].podLevel != nil:
+		return t.missing
+	case t.specDecides:
+		return "the order of its containers is not known"
+	case k.observed && (t.runs() || t.seen.Unknown == ""):
+		return ""
+	case t.rejection != nil:
+		return "if it still runs, it risks " + t.rejection.String()
+	}
+	return "if it still runs, it may get other CPUs or memory"
+}
+
+// try admits the pod with each of its specs, before and after its device plugins have
+// registered. It returns what one of these cases, chosen by turn, leaves free.
+func (k *Kubelet) try(t *trial, free pool, turn int) pool {
+	left, cases := free, len(t.specs)
+	if len(t.held.devices) > 0 {
+		cases *= 2
+	}
+	firstKept := false
+	for i := range cases {
+		spec := i % len(t.specs)
+		a := attempt{Kubelet: k, pod: t.specs[spec], free: free, held: t.held, noPlugins: i >= len(t.specs)}
+		if !k.spend(64 * len(a.pod.containers)) {
+			break
+		}
+		rejection := a.admit()
+		moved := rejection == nil && a.took && a.moved(t.held)
+		kept := rejection == nil && !moved
+		if spec == 0 {
+			firstKept = kept
+		}
+		t.rejection, t.moved, t.kept = cmp.Or(t.rejection, rejection), t.moved || moved, t.kept || kept
+		t.takes, t.specDecides = t.takes || a.took, t.specDecides || kept != firstKept
+		if i == turn%cases {
+			left = a.free
+		}
+	}
+	return left
+}
+
+// moved reports whether a new pod-level assignment gives a container other CPUs or NUMA nodes.
+func (a *attempt) moved(before held) bool {
+	return a.managesPodLevel() && a.podScope && slices.ContainsFunc(a.pod.containers, func(c container) bool {
+		return c.role != initContainer &&
+			(!a.held.cpus[c.name].Equals(before.cpus[c.name]) || a.held.memory[c.name].nodes != before.memory[c.name].nodes)
+	})
+}
+
+// Up to allOrders competing pods are tried in every order, and more in sampledOrders.
+const allOrders, sampledOrders = 5, 32
+
+// readmit tries the pods in the orders that matter. The kubelet's order is by creation time
+// for each source of pods, and random among static pods.
+func (k *Kubelet) readmit(pods []*resident) []*trial {
+	var trials, takers, others []*trial
+	for _, r := range pods {
+		t := &trial{resident: r}
+		if k.try(t, k.initial, 0); t.takes {
+			takers = append(takers, t)
+		} else {
+			others = append(others, t)
+		}
+		trials = append(trials, t)
+	}
+	turn := 0
+	play := func(order []*trial) pool {
+		free := k.initial
+		for _, t := range order {
+			free = k.try(t, free, turn)
+		}
+		for _, t := range others {
+			// Free CPUs are all that a pod with its assignments looks at.
+			if t.hurt() || free.cpus.set.Size() != k.initial.cpus.set.Size() {
+				k.try(t, free, turn)
+			}
+		}
+		turn++
+		return free
+	}
+	if len(takers) == 0 {
+		return trials
+	}
+	// Usually there is room to spare: after all pods, each would fit once more.
+	end := play(takers)
+	tight := slices.DeleteFunc(slices.Clone(takers), func(t *trial) bool {
+		again := trial{resident: t.resident}
+		k.try(&again, end, 0)
+		return !again.hurt()
+	})
+	switch {
+	case len(tight) == 0 && !slices.ContainsFunc(takers, (*trial).hurt):
+	case len(takers) <= allOrders:
+		permute(takers, 0, func() { play(takers); play(takers) }) // in both turns of the plugins
+	default:
+		random := rand.New(rand.NewPCG(1, 1))
+		for range sampledOrders {
+			random.Shuffle(len(takers), func(i, j int) { takers[i], takers[j] = takers[j], takers[i] })
+			play(takers)
+		}
+		for _, t := range tight {
+			if !t.hurt() {
+				i, last := slices.Index(takers, t), len(takers)-1
+				takers[i], takers[last] = takers[last], t
+				play(takers)
+			}
+		}
+	}
+	return trials
+}
+
+func permute(list []*trial, from int, visit func()) {
+	if from == len(list) {
+		visit()
+	}
+	for i := from; i < len(list); i++ {
+		list[from], list[i] = list[i], list[from]
+		permute(list, from+1, visit)
+		list[from], list[i] = list[i], list[from]
+	}
+}
+
+// blameInitMemory finds the rejections that placeholders prevent, and returns those.
+func (k *Kubelet) blameInitMemory(pods []*resident, trials []*trial) kubelet.ContainerMemory {
+	if !slices.ContainsFunc(trials, (*trial).hurt) {
+		return nil
+	}
+	placeholders, patched := kubelet.ContainerMemory{}, slices.Clone(pods)
+	for i, r := range pods {
+		names := slices.Sorted(maps.Keys(r.held.memory))
+		if len(names) == 0 || names[0] == wholePod || !r.runs() {
+			continue
+		}
+		nodes := r.held.memory[names[0]].nodes
+		patched[i] = new(*r)
+		for _, c := range r.specs[0].containers {
+			if c.role == initContainer && nodes != 0 && !slices.Contains(names, c.name) {
+				patched[i].held.memory = with(patched[i].held.memory, c.name, blocks{nodes, amounts{memory: 0}})
+				placeholders[r.uid] = with(placeholders[r.uid], c.name, []kubelet.Block{{NUMAAffinity: k.numaIDs(nodes), Type: memory}})
+			}
+		}
+	}
+	if len(placeholders) == 0 {
+		return nil
+	}
+	helps := false
+	for i, t := range k.readmit(patched) {
+		if r := trials[i].rejection; r != nil && !t.hurt() {
+			r.Cause, helps = InitMemory, true
+		}
+	}
+	if !helps {
+		return nil
+	}
+	return placeholders
+}
+
+// checkTotals notes that any pod may be the one too many if together they request more than
+// the node can allocate, as after a larger reservation.
+func (k *Kubelet) checkTotals(trials []*trial) {
+	total := amounts{}
+	for _, t := range trials {
+		if (t.kept || t.moved) && (!k.observed || t.runs()) {
+			total.add(t.specs[0].requests())
+		}
+	}
+	for _, name := range k.exceeded(total) {
+		for _, t := range trials {
+			if t.rejection == nil && t.specs[0].requests()[name] > 0 {
+				t.rejection = &Rejection{Cause: Overcommitted, Reason: "OutOf" + string(name),
+					Detail: fmt.Sprintf("all pods request %s, and the node can allocate %s", describe(name, total[name]), describe(name, k.allocatable[name]))}
+			}
+		}
+	}
+}
+
+// exceeded returns the resources of which the node cannot allocate so much, in the kubelet's order.
+func (k *Kubelet) exceeded(total amounts) (names []kubelet.ResourceName) {
+	for _, name := range append([]kubelet.ResourceName{cpu, memory}, total.memory().names()...) {
+		if total[name] > k.allocatable[name] && !slices.Contains(names, name) && (name == cpu || k.machine.MemoryCapacity > 0) {
+			names = append(names, name)
+		}
+	}
+	return names
+}

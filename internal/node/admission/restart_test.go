@@ -1,0 +1,150 @@
+package admission
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// busyNode has 64 CPUs and 64 GiB on each NUMA node, and a pod for each size of a completed
+// init container. As far as CPUs last, each pod has a core.
+func busyNode(t testing.TB, numa int, policy string, initMiB []uint64) *preflight.Question {
+	const release = "1.36"
+	q := &preflight.Question{
+		Releases: []string{release}, Running: &preflight.Running{Alive: true}, Files: preflight.Files{},
+		Machine: hardware{NUMA: numa, Cores: 32, Threads: 2, MemoryKiB: slices.Repeat([]uint64{64 << 20}, numa), Huge2M: make([]uint64, numa)}.machine(),
+		Config: config.Config{
+			CPUManagerPolicy: "static", ReservedSystemCPUs: "0", MemoryManagerPolicy: "Static", SystemReserved: map[string]string{"memory": "924Mi"},
+			ReservedMemory:        []config.MemoryReservation{{Limits: map[string]string{"memory": "1Gi"}}},
+			TopologyManagerPolicy: policy, TopologyManagerPolicyOptions: map[string]string{"max-allowable-numa-nodes": "64"},
+		},
+	}
+	shared := cpuset.New(q.Machine.Online()...)
+	cpus := &kubelet.CPUState{PolicyName: "static", Entries: map[string]map[string]string{}}
+	mem := &kubelet.MemoryState{PolicyName: "Static", Entries: kubelet.ContainerMemory{}}
+	for i, size := range initMiB {
+		uid, node := fmt.Sprintf("%08d", i), (i+1)%numa
+		if core := 31 - i/numa; core > 0 {
+			own := cpuset.New(q.Machine.Nodes[node].Cores[core].Threads...)
+			cpus.Entries[uid], shared = map[string]string{"init": own.String(), "app": own.String()}, shared.Difference(own)
+		}
+		mem.Entries[uid] = map[string][]kubelet.Block{"app": {{NUMAAffinity: []int{node}, Type: memory, Size: 64 << 20}}}
+		q.Running.Pods = append(q.Running.Pods, running.Pod{UID: uid, Containers: []running.Container{
+			{Name: "app", Runs: true}, {Name: "init", Memory: map[string]uint64{"memory": size << 20}},
+		}})
+	}
+	cpus.DefaultCPUSet = shared.String()
+	mem, err := preflight.Book(*q, mem)
+	if err == nil {
+		q.Files[preflight.CPUManagerState], err = kubelet.Encode(cpus, release, nil)
+	}
+	if err == nil {
+		q.Files[preflight.MemoryManagerState], err = kubelet.Encode(mem, release, nil)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return q
+}
+
+// The shortcut and the sample of orders find a loss whenever some order has one.
+func TestOrders(t *testing.T) {
+	random, lossy := rand.New(rand.NewPCG(7, 7)), 0
+	const nodes = 20
+	for range nodes {
+		sizes := make([]uint64, 3+random.IntN(allOrders-1))
+		for i := range sizes {
+			sizes[i] = 1 + random.Uint64N(240<<10/uint64(len(sizes)))
+		}
+		k := started(t, busyNode(t, 2, "none", sizes))
+		var all []*trial
+		for _, r := range k.residents {
+			all = append(all, &trial{resident: r})
+		}
+		permute(all, 0, func() {
+			free := k.initial
+			for _, one := range all {
+				free = k.try(one, free, 0)
+			}
+		})
+		want := slices.ContainsFunc(all, (*trial).hurt)
+		if got := slices.ContainsFunc(k.readmit(k.residents), (*trial).hurt); got != want || k.err != nil {
+			t.Errorf("init containers of %v MiB: loss %v, but %v over all orders (%v)", sizes, got, want, k.err)
+		}
+		if want {
+			lossy++
+		}
+	}
+	if lossy == 0 || lossy == nodes {
+		t.Errorf("%d of %d nodes have a loss", lossy, nodes)
+	}
+}
+
+func TestFullNode(t *testing.T) {
+	for mib, lossy := range map[uint64]bool{64: false, 1800: false, 2020: true} {
+		out := started(t, busyNode(t, 8, "single-numa-node", slices.Repeat([]uint64{mib}, 250))).Restart()
+		if out.Unknown != nil || (out.Losses != nil) != lossy || (out.Placeholders != nil) != lossy {
+			t.Errorf("init containers of %d MiB: %d losses, unknown: %v", mib, len(out.Losses), out.Unknown)
+		}
+	}
+}
+
+func TestNUMALimit(t *testing.T) {
+	pod, err := ParseRequests("cpu=100,memory=100Gi")
+	if err != nil {
+		t.Fatal(err)
+	}
+	k := started(t, busyNode(t, MaxNUMANodes, "restricted", []uint64{64}))
+	if out, fit := k.Restart(), k.Fit(pod, nil); out.Unknown != nil || fit.Containers == nil {
+		t.Errorf("at the limit: %+v, %+v", out, fit)
+	}
+	for _, numa := range []int{MaxNUMANodes + 1, 34} {
+		for _, policy := range []string{"none", "best-effort", "restricted", "single-numa-node"} {
+			k = started(t, busyNode(t, numa, policy, []uint64{64}))
+			out, fit := k.Restart(), k.Fit(pod, nil)
+			if why := errTooManyNodes.Error(); !slices.Equal(out.Unknown, []Doubt{{Why: why}}) || fit.Why != why || k.narrowest != nil {
+				t.Errorf("%d NUMA nodes, %s: %+v, %+v", numa, policy, out, fit)
+			}
+		}
+		// Pods that need no hint are judged on any machine.
+		q := busyNode(t, numa, "best-effort", []uint64{64})
+		q.Running.Pods[0].Containers = q.Running.Pods[0].Containers[:1]
+		if out := started(t, q).Restart(); out.Unknown != nil || out.Losses != nil {
+			t.Errorf("%d NUMA nodes, no hints: %+v", numa, out)
+		}
+	}
+}
+
+// BenchmarkRestart has 512 CPUs on 8 NUMA nodes, and an init container in every pod.
+func BenchmarkRestart(b *testing.B) {
+	var nodes [2]*preflight.Question
+	for i, pods := range []int{250, 2500} {
+		nodes[i] = busyNode(b, 8, "single-numa-node", slices.Repeat([]uint64{64}, pods))
+	}
+	var start, admit [2]time.Duration
+	for b.Loop() {
+		for i, q := range nodes {
+			began := time.Now()
+			answers, err := preflight.Start(*q)
+			if err != nil || !answers[0].Starts {
+				b.Fatal(err, answers)
+			}
+			start[i], began = start[i]+time.Since(began), time.Now()
+			if out := New(q, &answers[0]).Restart(); out.Losses != nil || out.Unknown != nil {
+				b.Fatal(out)
+			}
+			admit[i] += time.Since(began)
+		}
+	}
+	b.ReportMetric(float64(admit[0])/float64(start[0]), "admission/start")
+	b.ReportMetric(float64(admit[1])/float64(admit[0]), "2500pods/250pods")
+}
