@@ -2,12 +2,8 @@ package kubelet
 
 import (
 	"bytes"
-	"encoding/json"
-	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/kubeckpt/ckpt/checksum"
 )
 
 // TestMigrated: kubelet 1.38 writes files of 1.37 anew when it starts, and 1.37 reads them
@@ -15,7 +11,7 @@ import (
 func TestMigrated(t *testing.T) {
 	index, n := goldensByWriter(t), 0
 	for name, now := range index {
-		old, migrated := strings.CutPrefix(name, "allocated/1.38.0-beta.0/migrated.")
+		old, migrated := strings.CutPrefix(name, "allocated/1.38.0-rc.0/migrated.")
 		if !migrated {
 			continue
 		}
@@ -37,21 +33,7 @@ func TestMigrated(t *testing.T) {
 // TestActuated: from 1.38.0-rc.0 on, what older kubelets read of actuated_pods_state is without
 // the resources of pods' cgroups, which they would take for pod-level resources. Nothing is lost.
 func TestActuated(t *testing.T) {
-	var file struct {
-		Version  string            `json:"version"`
-		Data     string            `json:"data"`
-		Checksum checksum.Checksum `json:"checksum"`
-	}
-	if err := json.Unmarshal(goldenByFile(t, "allocated/1.38/actuated.pod-level-resources.json").read(t), &file); err != nil {
-		t.Fatal(err)
-	}
-	was := file.Data
-	file.Data = regexp.MustCompile(`"PodLevelResources":\{.*?\}\}`).ReplaceAllString(was, `"PodLevelResources":null`)
-	file.Checksum = checksum.New(file.Data)
-	blob, err := json.Marshal(file)
-	if err != nil || file.Data == was {
-		t.Fatal(err, was)
-	}
+	blob := goldenByFile(t, "allocated/1.38/actuated.pod-level-resources-rc.json").read(t)
 	for _, release := range []string{"1.35", "1.36", "1.37", "1.38"} {
 		v := Judge(blob, Options{Releases: []string{release}})
 		if a := v.Kubelets[0]; v.State != StateOK || a.Verdict != Accepted {

@@ -54,6 +54,7 @@ func (o *nodeFlags) where(cmd *cobra.Command, settings []string) (w host.Where, 
 	if w.Releases, err = startReleases(o.releases, host.Current, host.Next); err != nil {
 		return w, err
 	}
+	w.Versions = o.releases
 	if w.Gates, err = startGates(o.gates); err != nil {
 		return w, err
 	}

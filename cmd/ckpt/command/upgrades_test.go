@@ -53,7 +53,7 @@ var upgrades = []situation{
 	{"The same, to 1.38", shares, "--kubelet 1.38"},
 	{"An upgrade to 1.38", func(*madeNode) {}, "--kubelet 1.38"},
 	{"Feature gates that are gone, or always on", func(n *madeNode) {
-		n.config["featureGates"] = map[string]any{"NodeSwap": true, "KubeletTracing": true, "DynamicResourceAllocation": true, "EnvFiles": false}
+		n.config["featureGates"] = map[string]any{"NodeSwap": true, "KubeletTracing": true, "DynamicResourceAllocation": true, "HPAGeneration": false}
 	}, "--kubelet 1.38"},
 	{"A feature gate that another one needs now", func(n *madeNode) {
 		n.config["featureGates"] = map[string]any{"DRAConsumableCapacity": false}
@@ -64,7 +64,7 @@ var upgrades = []situation{
 	{"Other CPUs are reserved, and a pod has one", reservesTwo, "--kubelet 1.38"},
 	{"All at once, in the order in which the kubelet meets it", func(n *madeNode) {
 		reservesTwo(n)
-		n.config["featureGates"] = map[string]any{"CPUManagerPolicyAlphaOptions": true, "NodeSwap": true, "KubeletTracing": true, "EnvFiles": false}
+		n.config["featureGates"] = map[string]any{"CPUManagerPolicyAlphaOptions": true, "NodeSwap": true, "KubeletTracing": true, "HPAGeneration": false}
 	}, "--kubelet 1.38"},
 	{"Pod-level CPUs, which only 1.38 keeps at a start", func(n *madeNode) {
 		n.written("1.37", "1.37/static-pod-level+PLRM")

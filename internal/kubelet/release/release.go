@@ -25,6 +25,16 @@ func Parse(version string) (m Minor, ok bool) {
 	return Minor(n), err == nil && n >= 0
 }
 
+// PatchOf returns the patch number of a version: 4 for v1.35.4-eks-1 and 1.35.4+k3s1.
+func PatchOf(version string) (patch int, ok bool) {
+	_, rest, _ := strings.Cut(version, ".")
+	if _, rest, ok = strings.Cut(rest, "."); !ok {
+		return 0, false
+	}
+	patch, err := strconv.Atoi(strings.TrimSuffix(rest, strings.TrimLeft(rest, "0123456789")))
+	return patch, err == nil
+}
+
 // Release is one row of the table.
 type Release struct {
 	Minor
@@ -56,5 +66,5 @@ var table = []Release{
 	{35, "1.35.4"},
 	{36, "1.36.3"},
 	{37, "1.37.2"},
-	{38, "1.38.0-beta.0"},
+	{38, "1.38.0-rc.0"},
 }

@@ -49,6 +49,8 @@ type Config struct {
 	APIVersion string `json:"-"`
 	// Strict is what a kubelet logs about the fields of its file, and tolerates.
 	Strict []error `json:"-"`
+	// Version is the full version of the kubelet that loaded this; "": only its release is known.
+	Version string `json:"-"`
 
 	// read returns the configuration of one release; nil: all have this one.
 	read func(release string) Config

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
 // gateText has a line for each feature gate that a kubelet since 1.29 knows: those of
@@ -58,7 +59,8 @@ func parseGateState(word string) (s gateState) {
 }
 
 // gateOf returns what a gate is in a release that has it. Of a gate that is gone
-// the default stays: its feature is there for good, or never came.
+// the default stays: its feature is there for good, or never came. The release may be a
+// full version; without a patch number it stands for its newest patch.
 func gateOf(release, gate string) (state gateState, has bool) {
 	for _, s := range gateTable()[gate] {
 		if (kubelet.Span{From: s.from}).Has(release) {
@@ -66,8 +68,20 @@ func gateOf(release, gate string) (state gateState, has bool) {
 			state, has = s, !s.gone
 		}
 	}
+	if earlierPatch(release, state.from) {
+		return gateState{from: state.from}, false
+	}
 	return state, has
 }
+
+// earlierPatch reports whether two versions are patches of one release, and a is the older.
+func earlierPatch(a, b string) bool {
+	x, okA := release.PatchOf(a)
+	y, okB := release.PatchOf(b)
+	return okA && okB && x < y && sameRelease(a, b)
+}
+
+func sameRelease(a, b string) bool { return kubelet.Span{From: b, To: b}.Has(a) }
 
 // KnowsGate reports whether the kubelet of a release has a feature gate.
 func KnowsGate(release, gate string) bool {

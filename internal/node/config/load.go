@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"reflect"
@@ -10,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
 // Source is what a kubelet gets its configuration from.
@@ -24,6 +26,9 @@ type Source struct {
 	Dir     *File
 	DropIns []File
 	Vendor  Vendor
+	// Versions are the full versions of kubelets, such as v1.32.2, as far as they are known:
+	// some feature gates exist only from a patch release on. The first of a release counts.
+	Versions []string
 
 	changes []change
 }
@@ -105,6 +110,7 @@ func lazily(load func(*loader) error) Config {
 				l.c.Refusals = append(l.c.Refusals, Refusal{Lines: []string{fault.Text}, Faults: []Fault{fault}, Own: own})
 				l.c.Unreadable = true
 			}
+			l.c.Version = l.version
 			known[release] = l.c
 		}
 		return known[release]
@@ -139,6 +145,7 @@ func (e ownError) Unwrap() error { return e.error }
 // loader is the kubelet of one release while it loads its configuration.
 type loader struct {
 	release string
+	version string          // as Config.Version
 	gates   map[string]bool // of the command line
 	vendor  Vendor
 	c       Config
@@ -146,6 +153,11 @@ type loader struct {
 
 // load goes the way of cmd/kubelet/app/server.go.
 func (l *loader) load(s Source) error {
+	for _, v := range slices.Backward(s.Versions) {
+		if _, full := release.PatchOf(v); full && sameRelease(v, l.release) {
+			l.version = v
+		}
+	}
 	l.vendor = s.Vendor
 	defer func() { l.c.Reserved = s.Vendor.Reserved }()
 	flags, err := s.Vendor.upstreamLine(s.Line).read(l.release)
@@ -202,7 +214,7 @@ func (l *loader) checkGates(prefix string, set map[string]bool) {
 	if len(l.c.Refusals) > 0 {
 		return
 	}
-	if r, ok := refuseGates(l.release, prefix, l.vendor.upstreamGates(l.release, set)); !ok {
+	if r, ok := refuseGates(cmp.Or(l.version, l.release), prefix, l.vendor.upstreamGates(l.release, set)); !ok {
 		r.Panics = prefix == badGatesInFile
 		l.c.Refusals = append(l.c.Refusals, r)
 	}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -77,10 +78,11 @@ func LifeOfGate(release, gate string) (life GateLife) {
 		life.Nearest = nearest(gate, near)
 		return life
 	}
-	if state, _ := gateOf(release, gate); state.gone {
+	state, _ := gateOf(release, gate)
+	if state.gone {
 		life.Always = state.on
 		return life
 	}
-	life.From = states[0].from
+	life.From = cmp.Or(state.from, states[0].from)
 	return life
 }

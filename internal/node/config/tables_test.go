@@ -16,7 +16,7 @@ import (
 // TestGateTable: whoever adds a release finds each line in its form, sorted,
 // and no gate that needs one that is not there.
 func TestGateTable(t *testing.T) {
-	form := regexp.MustCompile(`^[A-Z]\w+( 1\.\d\d=((alpha|beta|ga|deprecated),(on|off)(,locked)?(,needs:[A-Z]\w+(\+[A-Z]\w+)*)?|gone))+$`)
+	form := regexp.MustCompile(`^[A-Z]\w+( 1\.\d\d(\.\d+)?=((alpha|beta|ga|deprecated),(on|off)(,locked)?(,needs:[A-Z]\w+(\+[A-Z]\w+)*)?|gone))+$`)
 	var names, needed []string
 	for line := range strings.Lines(gateText) {
 		line = strings.TrimSpace(line)
@@ -85,6 +85,33 @@ func TestFlagTable(t *testing.T) {
 	for _, f := range flagTable() {
 		if f.field != "" && !slices.ContainsFunc(fieldTable(), func(of field) bool { return of.path == f.field }) {
 			t.Errorf("--%s sets %s, which is no field", f.name, f.field)
+		}
+	}
+}
+
+func TestBackportedGate(t *testing.T) {
+	const gate = "OrderedNamespaceDeletion"
+	line, err := ParseLine("--feature-gates=" + gate + "=true")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ release, versions, comesWith string }{
+		{"1.29", "v1.29.15", "1.30.11"},
+		{"1.30", "v1.30.9-eks-5d632ec", "1.30.11"},
+		{"1.30", "v1.30.11+k3s1", ""},
+		{"1.32", "", ""},
+		{"1.32", "v1.31.0", ""},
+		{"1.32", "1.32 v1.32.2", "1.32.3"},
+		{"1.32", "1.32.3 v1.32.2", ""},
+		{"1.33", "v1.33.0", ""},
+	} {
+		got := Source{Line: line, Versions: strings.Fields(c.versions)}.Config().In(c.release)
+		comesWith := ""
+		if len(got.Refusals) > 0 {
+			comesWith = LifeOfGate(got.Version, gate).From
+		}
+		if comesWith != c.comesWith {
+			t.Errorf("%+v: refused until %q", c, comesWith)
 		}
 	}
 }

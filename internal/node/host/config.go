@@ -33,6 +33,7 @@ func (r *reader) readConfig(line config.Line) error {
 		r.Question.Gates = nil
 	}
 	r.Source = config.Source{Line: line, Part: r.Only != "", Vendor: r.Vendor}
+	r.Source.Versions = append(slices.Clip(r.Versions), r.Kubelet.Version)
 	r.readMain()
 	r.Gaps.Add(gap.Config, cmp.Or(r.ConfigDir, line.DropInDir), r.readDropIns())
 	r.findRuntime()

@@ -52,6 +52,8 @@ type Where struct {
 	// Releases are those to answer for, Current and Next among them; none: that of the
 	// node, or all known.
 	Releases []string
+	// Versions are Releases as the user wrote them, with their patch numbers.
+	Versions []string
 	// Only one manager is started, and its file alone is read, unless Whole is set.
 	Only  kubelet.Kind
 	Whole bool

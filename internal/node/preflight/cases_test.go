@@ -76,6 +76,17 @@ func TestRandomStarts(t *testing.T) {
 	}
 }
 
+// TestRecordedOptions covers the topology options and the check of resize baselines of 1.38.
+func TestRecordedOptions(t *testing.T) {
+	c := checker{t: t}
+	for _, r := range readRecorded(t, filepath.Join(recordings, "options.jsonl.gz")) {
+		c.check(r)
+	}
+	if c.equal != 33 {
+		t.Errorf("%d answers are equal, want 33", c.equal)
+	}
+}
+
 func readRecorded(t testing.TB, name string) []recorded {
 	t.Helper()
 	all, err := oracle.ReadLines[recorded](name)

@@ -155,8 +155,8 @@ func (s *start) startCPUManager() {
 // checkCPUConsistency makes the checks that depend neither on the machine nor on which CPUs
 // are reserved.
 func (s *start) checkCPUConsistency(st *kubelet.CPUState) {
-	if len(mustList(st.DefaultCPUSet)) == 0 && len(st.Entries) > 0 {
-		s.fail(StageCPUStart, emptyDefaults(st, s.topology.all))
+	if len(mustList(st.DefaultCPUSet)) == 0 {
+		s.refuseEmptyDefaults(st, s.topology.all)
 	}
 	s.failOneOf(StageCPUStart, overlaps(st), false)
 }
@@ -170,8 +170,7 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 	}
 	defaults := mustList(st.DefaultCPUSet)
 	if len(defaults) == 0 {
-		if len(st.Entries) > 0 {
-			s.fail(StageCPUStart, emptyDefaults(st, all))
+		if s.refuseEmptyDefaults(st, all) {
 			return nil
 		}
 		filled := *st
@@ -214,8 +213,19 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 	return st
 }
 
-func emptyDefaults(st *kubelet.CPUState, all cpuList) Step {
-	return Step{cause: finding.SharedEmpty, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: all.String(), Error: "default cpuset cannot be empty"}
+// refuseEmptyDefaults fails the start if a file with an empty default cpuset lists pods.
+func (s *start) refuseEmptyDefaults(st *kubelet.CPUState, all cpuList) (refused bool) {
+	text := "default cpuset cannot be empty"
+	switch checks := checksBaselines.Has(s.release); {
+	case checks && len(st.Entries) > 0:
+		text += " when assignments exist"
+	case checks && len(st.Baselines) > 0 && s.on(gateCPUResize):
+		text += " when baselines exist and assignments don't exist"
+	case len(st.Entries) == 0:
+		return false
+	}
+	s.fail(StageCPUStart, Step{cause: finding.SharedEmpty, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: all.String(), Error: text})
+	return true
 }
 
 // overlaps are the containers that hold CPUs of the default set.

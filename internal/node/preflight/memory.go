@@ -54,20 +54,19 @@ func (s *start) checkReservedMemory() {
 			totals[name] = sum
 		}
 	}
+	reservation := s.resources.byName()
+	for name := range reservation {
+		if name != resourceCPU && totals[name] == nil {
+			totals[name] = nil // is compared all the same
+		}
+	}
 	if !s.memoryKnown {
 		s.notReached(StageMemoryNew)
 		delete(totals, resourceMemory)
-	} else if s.resources.memory != nil && totals[resourceMemory] == nil {
-		totals[resourceMemory] = nil // is compared all the same
 	}
 	var faults []Step
 	for _, name := range sortedKeys(totals) {
-		var want quantity.Quantity
-		if name == resourceMemory && s.resources.memory != nil {
-			want = *s.resources.memory
-		} else if name == resourceCPU && s.resources.cpu != nil {
-			want = *s.resources.cpu
-		}
+		want := reservation[name]
 		var total quantity.Quantity
 		if totals[name] != nil {
 			total = *totals[name]

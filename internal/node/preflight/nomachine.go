@@ -28,10 +28,16 @@ func (q *Question) assumedMachine() Machine {
 			nodes[id] = n
 		}
 	}
-	config := q.config()
+	config, fromState := q.config(), len(nodes) > 0
 	for _, r := range config.ReservedMemory {
 		if id := int(r.NUMANode); nodes[id] == nil {
 			nodes[id] = &Node{ID: id, Memory: plenty}
+		}
+		for _, name := range sortedKeys(r.Limits) {
+			if n, kib := nodes[int(r.NUMANode)], pageKiB(name); kib > 0 && !fromState {
+				n.Hugepages = append(n.Hugepages, Hugepages{PageSizeKiB: kib, NumPages: plenty / 1024 / kib})
+				n.Memory += plenty
+			}
 		}
 	}
 	if len(nodes) == 0 {

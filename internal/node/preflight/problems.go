@@ -184,12 +184,13 @@ func (a *adviser) problem(g *group, release string) Problem {
 func (a *adviser) configured(p *Problem, release string) {
 	gate, isGate := strings.CutPrefix(p.Field, "featureGates.")
 	c := a.q.Config.In(release)
+	version := cmp.Or(c.Version, release)
 	switch {
 	case c.Unreadable && c.Refusals[len(c.Refusals)-1].Faults[0].File != "":
 		f := c.Refusals[len(c.Refusals)-1].Faults[0]
 		p.Cause, p.File, p.Text = FileCorrupt, f.File, f.Reason
-	case isGate && !config.KnowsGate(release, gate):
-		p.Cause, p.Gate = GateUnknown, config.LifeOfGate(release, gate)
+	case isGate && !config.KnowsGate(version, gate):
+		p.Cause, p.Gate = GateUnknown, config.LifeOfGate(version, gate)
 	case isGate && p.Was != "":
 		p.Cause = GateLocked
 	case isGate:
@@ -200,6 +201,13 @@ func (a *adviser) configured(p *Problem, release string) {
 		p.CPUs, p.Better = asked.minus(there), asked.and(there).String()
 		if p.Cause = CPUsGone; len(p.CPUs) > 0 && len(cpuList(p.CPUs).minus(newList(a.q.Machine.Offline))) == 0 {
 			p.Cause = CPUsOffline
+		}
+	case strings.HasPrefix(p.Field, "topologyManagerPolicyOptions."):
+		for _, l := range topologyLevels {
+			gate := map[level]string{alpha: gateTopologyAlpha, beta: gateTopologyBeta}[l.level]
+			if "topologyManagerPolicyOptions."+l.option == p.Field && l.span.Has(release) && gate != "" && !config.GateOn(release, gate, c.FeatureGates) {
+				p.Gate.Needs = []string{gate}
+			}
 		}
 	case strings.HasPrefix(p.Field, "cpuManagerPolicyOptions."):
 		for _, l := range optionLevels {

@@ -24,7 +24,15 @@ var topologyLevels = []optionLevel{
 	{optClosest, kubelet.Span{From: "1.32"}, stable},
 	{optMaxNodes, kubelet.Span{From: "1.31", To: "1.34"}, beta},
 	{optMaxNodes, kubelet.Span{From: "1.35"}, stable},
+	{optStrategy, kubelet.Span{From: "1.38"}, alpha},
+	{optWeights, kubelet.Span{From: "1.38"}, alpha},
 }
+
+// reservesHugepages are the releases that accept hugepages in kubeReserved and systemReserved.
+var reservesHugepages = kubelet.Span{From: "1.38"}
+
+// checksBaselines are the releases that refuse resize baselines beside an empty default cpuset.
+var checksBaselines = kubelet.Span{From: "1.38"}
 
 // lowerCase are the releases that spell the refusal of an option in lower case.
 var lowerCase = kubelet.Span{From: "1.33"}

@@ -2,18 +2,50 @@ package preflight
 
 import (
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
 // resources are amounts by resource; absent where nothing is kept.
 type resources struct {
 	cpu, memory *quantity.Quantity
+	hugepages   map[string]quantity.Quantity
+}
+
+// byName returns the amounts that are not zero.
+func (r resources) byName() map[string]quantity.Quantity {
+	all := map[string]quantity.Quantity{}
+	maps.Copy(all, r.hugepages)
+	if r.cpu != nil {
+		all[resourceCPU] = *r.cpu
+	}
+	if r.memory != nil {
+		all[resourceMemory] = *r.memory
+	}
+	return all
+}
+
+// capacity is what the machine has of each resource that can be reserved.
+func (m *Machine) capacity() map[string]quantity.Quantity {
+	bytes := map[string]uint64{resourceMemory: m.MemoryCapacity}
+	for _, n := range m.Nodes {
+		for _, h := range n.Hugepages {
+			bytes[pageName(h.PageSizeKiB)] += h.NumPages * h.PageSizeKiB * 1024
+		}
+	}
+	all := map[string]quantity.Quantity{resourceCPU: quantity.New(int64(m.CPUs)*1000, true, quantity.DecimalSI)}
+	for name, n := range bytes {
+		all[name] = quantity.New(int64(n), false, quantity.BinarySI)
+	}
+	return all
 }
 
 // checkReservation is what cmd/kubelet/app/server.go makes of the reservations,
@@ -31,13 +63,22 @@ func (s *start) checkReservation() {
 			system[resourceCPU] = strconv.Itoa(len(set))
 		}
 	}
-	var sum resources
+	sum := resources{hugepages: map[string]quantity.Quantity{}}
 	memoryKnown := true
 	add := func(amounts map[string]quantity.Quantity, bad map[string]bool) {
 		cpuKnown = cpuKnown && !bad[resourceCPU]
 		memoryKnown = memoryKnown && !bad[resourceMemory]
 		addTo(&sum.cpu, amounts[resourceCPU])
 		addTo(&sum.memory, amounts[resourceMemory])
+		for name, q := range amounts {
+			if !strings.HasPrefix(name, hugepages) || bad[name] || q.Sign() == 0 {
+				continue
+			}
+			// The kubelet ignores a page size that the machine does not have.
+			if _, has := s.q.Machine.capacity()[name]; has {
+				sum.hugepages[name] = sum.hugepages[name].Add(q)
+			}
+		}
 	}
 	kubeAmounts, kubeBad := s.amounts("kube", kube)
 	systemAmounts, systemBad := s.amounts("system", system)
@@ -52,10 +93,8 @@ func (s *start) checkReservation() {
 		return
 	}
 	s.answer.Reservation = map[string]string{}
-	for name, q := range map[string]*quantity.Quantity{resourceCPU: sum.cpu, resourceMemory: sum.memory} {
-		if q != nil {
-			s.answer.Reservation[name] = q.String()
-		}
+	for name, q := range sum.byName() {
+		s.answer.Reservation[name] = q.String()
 	}
 }
 
@@ -103,9 +142,9 @@ func (s *start) amounts(flag string, texts map[string]string) (out map[string]qu
 			faults = append(faults, Step{Path: flag + "Reserved." + name, File: texts[name],
 				Error: "--" + flag + "-reserved value failed to parse: " + fmt.Sprintf(format, args...)})
 		}
-		switch name {
-		case resourceCPU, resourceMemory, "ephemeral-storage", "pid":
-		default:
+		pageSize, isPages := strings.CutPrefix(name, hugepages)
+		isPages = isPages && reservesHugepages.Has(s.release)
+		if !isPages && !slices.Contains([]string{resourceCPU, resourceMemory, "ephemeral-storage", "pid"}, name) {
 			add("cannot reserve %q resource", name)
 			continue
 		}
@@ -115,6 +154,19 @@ func (s *start) amounts(flag string, texts map[string]string) (out map[string]qu
 			add("failed to parse quantity %q for %q resource: %v", texts[name], name, err)
 		case q.Sign() < 0:
 			add("resource quantity for %q cannot be negative: %v", name, texts[name])
+		case isPages:
+			size, err := quantity.Parse(pageSize)
+			page, pageFits := size.Scaled(0)
+			bytes, bytesFit := q.Scaled(0)
+			switch {
+			case err != nil:
+				add("invalid hugepage resource name %q: %v", name, err)
+			case !pageFits || !bytesFit:
+				s.undecided(StageReservation, fmt.Sprintf("%s of %s is more than a kubelet can count", texts[name], name))
+				bad[name] = true
+			case page <= 0 || bytes%page != 0:
+				add("resource quantity for %q must be a positive integer multiple of page size %s", name, size)
+			}
 		case name == resourceCPU && roundsCPU.Has(s.release):
 			micro, ok := q.Scaled(resource.Micro)
 			if !ok || micro > math.MaxInt64-500 {
@@ -145,28 +197,22 @@ func (s *start) checkOptionGates() {
 
 // checkNodeAllocatable compares the reservation with what the machine has.
 func (s *start) checkNodeAllocatable() {
-	m := &s.q.Machine
+	reserved, capacity := s.resources.byName(), s.q.Machine.capacity()
 	var texts []string
 	var faults []Step
-	for _, r := range []struct {
-		name      string
-		known     bool
-		kept, has *quantity.Quantity
-	}{
-		{resourceCPU, s.cpuKnown, s.resources.cpu, new(quantity.New(int64(m.CPUs)*1000, true, quantity.DecimalSI))},
-		{resourceMemory, s.memoryKnown, s.resources.memory, new(quantity.New(int64(m.MemoryCapacity), false, quantity.BinarySI))},
-	} {
-		if !r.known || r.kept == nil || r.kept.Cmp(*r.has) <= 0 {
+	for _, name := range sortedKeys(reserved) {
+		kept, has := reserved[name], capacity[name]
+		if name == resourceCPU && !s.cpuKnown || name == resourceMemory && !s.memoryKnown || kept.Cmp(has) <= 0 {
 			continue
 		}
-		text := fmt.Sprintf("Resource %q has a reservation of %v but capacity of %v. Expected capacity >= reservation.", r.name, s.bare(*r.kept), s.bare(*r.has))
+		text := fmt.Sprintf("Resource %q has a reservation of %v but capacity of %v. Expected capacity >= reservation.", name, s.bare(kept), s.bare(has))
 		texts = append(texts, text)
-		faults = append(faults, Step{Error: notAllocatable + text, Path: r.name, File: r.kept.String(), Machine: r.has.String(), Own: !strings.Contains(text, "of {{")})
+		faults = append(faults, Step{Error: notAllocatable + text, Path: name, File: kept.String(), Machine: has.String(), Own: !strings.Contains(text, "of {{")})
 	}
 	var lines []string
 	permute(texts, func(order []string) bool {
 		lines = append(lines, notAllocatable+strings.Join(order, " "))
-		return true
+		return len(lines) < config.MaxLines
 	})
 	if len(faults) > 0 {
 		s.failAs(StageNodeAllocatable, faults, lines)

@@ -2,6 +2,7 @@ package preflight_test
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -43,5 +44,30 @@ func TestReservedElsewhere(t *testing.T) {
 	}
 	if refused != 169 {
 		t.Errorf("%d are refused, want 169", refused)
+	}
+}
+
+// The reserved-hugepages scenarios of tools/live ask a real kubelet the same questions.
+func TestReservedHugepages(t *testing.T) {
+	for _, c := range []struct{ release, name, amount, onNode0, want string }{
+		{"1.37", "hugepages-2Mi", "4Mi", "4Mi", `cannot reserve "hugepages-2Mi" resource`},
+		{"1.38", "hugepages-2Mi", "4Mi", "4Mi", ""},
+		{"1.38", "hugepages-32Mi", "64Mi", "", ""},
+		{"1.38", "hugepages-2Mi", "4Mi", "", `the total amount "0" of type "hugepages-2Mi" is not equal to the value "4Mi"`},
+		{"1.38", "hugepages-2Mi", "3Gi", "3Gi", `Resource "hugepages-2Mi" has a reservation of`},
+		{"1.38", "hugepages-2Mi", "3Mi", "", "must be a positive integer multiple of page size 2Mi"},
+		{"1.38", "hugepages-0", "2Mi", "", "must be a positive integer multiple of page size 0"},
+		{"1.38", "hugepages-big", "2Mi", "", `invalid hugepage resource name "hugepages-big"`},
+	} {
+		n := newNode(t)
+		n.release, n.config.KubeReserved = c.release, map[string]string{c.name: c.amount}
+		if c.onNode0 != "" {
+			n.config.ReservedMemory[0].Limits[c.name] = c.onNode0
+		}
+		q := n.question()
+		q.Files = nil
+		if a := startOne(t, q); a.Starts != (c.want == "") || !strings.Contains(a.Error, c.want) {
+			t.Errorf("%+v: starts %t, %q", c, a.Starts, a.Error)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package preflight
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 )
 
@@ -9,6 +10,8 @@ import (
 const (
 	optClosest  = "prefer-closest-numa-nodes"
 	optMaxNodes = "max-allowable-numa-nodes"
+	optStrategy = "numa-allocation-strategy"
+	optWeights  = "numa-score-weights"
 )
 
 // defaultMaxNodes is how many NUMA nodes the policies allow by default.
@@ -58,12 +61,22 @@ func (s *start) readTopologyOptions() (maxNodes int, faults []Step) {
 		switch {
 		case !known:
 			add("unknown Topology Manager Policy option: %q", name)
+		case l == alpha && !s.on(gateTopologyAlpha):
+			add("topology manager policy alpha-level options not enabled, but option %q provided", name)
 		case l == beta && !s.on(gateTopologyBeta) && lowerCase.Has(s.release):
 			add("topology manager policy beta-level options not enabled, but option %q provided", name)
 		case l == beta && !s.on(gateTopologyBeta):
 			add("Topology Manager Policy Beta-level Options not enabled, but option %q provided", name)
 		case name == optClosest:
 			if _, err := strconv.ParseBool(given[name]); err != nil {
+				add("bad value for option %q: %v", name, err)
+			}
+		case name == optStrategy:
+			if all := []string{"least-allocated", "most-allocated", "none"}; !slices.Contains(all, given[name]) {
+				add("bad value for option %q: %q must be one of %q", name, given[name], all)
+			}
+		case name == optWeights:
+			if err := checkScoreWeights(given[name]); err != nil {
 				add("bad value for option %q: %v", name, err)
 			}
 		case name == optMaxNodes:

@@ -25,11 +25,7 @@ type allocatedState struct {
 var allocated = serve.Kind{
 	Name: "allocated_pods_state",
 	Restore: func(f serve.File) (any, error) {
-		var keep func(*v1.Pod)
-		if f.Name == "actuated_pods_state" {
-			keep = kuberuntime.KeepOnlyResourceValues
-		}
-		s, err := state.NewStateCheckpoint(logr.Discard(), f.Dir, f.Name, keep)
+		s, err := openAllocated(f)
 		if err != nil {
 			return nil, err
 		}
@@ -41,7 +37,7 @@ var allocated = serve.Kind{
 				list.Items = append(list.Items, *pod)
 			}
 		}
-		return allocatedStateOf(list)
+		return allocatedStateOf(list, f.Name == actuated)
 	},
 	// Write goes through the checkpoint type and not through the state, which
 	// writes at every pod, and never an empty list.
@@ -58,7 +54,7 @@ var allocated = serve.Kind{
 			}
 			list.Items = append(list.Items, pod)
 		}
-		cp, err := state.NewCheckpointV2(list)
+		cp, err := state.NewCheckpointV2(list, f.Name == actuated)
 		if err != nil {
 			return err
 		}
@@ -74,8 +70,17 @@ var allocated = serve.Kind{
 	},
 }
 
-func allocatedStateOf(list *v1.PodList) (any, error) {
-	cp, err := state.NewCheckpointV2(list)
+const actuated = "actuated_pods_state"
+
+func openAllocated(f serve.File) (state.State, error) {
+	if f.Name == actuated {
+		return state.NewActuatedStateCheckpoint(logr.Discard(), f.Dir, f.Name, kuberuntime.KeepOnlyResourceValues)
+	}
+	return state.NewStateCheckpoint(logr.Discard(), f.Dir, f.Name, nil)
+}
+
+func allocatedStateOf(list *v1.PodList, isActuated bool) (any, error) {
+	cp, err := state.NewCheckpointV2(list, isActuated)
 	if err != nil {
 		return nil, err
 	}

@@ -108,3 +108,35 @@ config-without-kind:
 - config: {kind: null}
 config-of-other-version:
 - config: {apiVersion: kubelet.config.k8s.io/v1}
+
+# --- hugepages in reservations, and NUMA scoring: from 1.38 on
+reserved-hugepages:
+- &hugepages
+  machine: {huge2M: [16, 16]}
+  files: {memory_manager_state: null}
+  config:
+    kubeReserved: {hugepages-2Mi: 4Mi}
+    systemReserved: {memory: 924Mi, hugepages-2Mi: 4Mi}
+    reservedMemory: [{numaNode: 0, limits: {memory: 1Gi, hugepages-2Mi: 8Mi}}]
+reserved-hugepages-changed:
+- *hugepages
+- config: {kubeReserved: null, reservedMemory: [{numaNode: 0, limits: {memory: 1Gi, hugepages-2Mi: 4Mi}}]}
+reserved-hugepages-not-in-reserved-memory:
+- config: {kubeReserved: {hugepages-2Mi: 4Mi}}
+reserved-hugepages-too-many:
+- machine: {huge2M: [16, 16]}
+  files: {memory_manager_state: null}
+  config: {kubeReserved: {hugepages-2Mi: 66Mi}, memoryManagerPolicy: None, reservedMemory: null}
+reserved-hugepages-of-another-size:
+- config: {kubeReserved: {hugepages-32Mi: 64Mi, hugepages-2048Ki: 2Mi}}
+reserved-hugepages-half-a-page:
+- config: {kubeReserved: {hugepages-2Mi: 3Mi}}
+reserved-hugepages-without-size:
+- config: {kubeReserved: {hugepages-big: 2Mi}}
+numa-scoring:
+- config:
+    topologyManagerPolicy: best-effort
+    topologyManagerPolicyOptions: {numa-allocation-strategy: most-allocated, numa-score-weights: 'cpu=3,example.com/gpu=10'}
+    featureGates: {TopologyManagerPolicyAlphaOptions: true}
+numa-scoring-without-gate:
+- config: {topologyManagerPolicy: best-effort, topologyManagerPolicyOptions: {numa-allocation-strategy: none}}
