@@ -3,11 +3,12 @@ package command
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/kubeckpt/ckpt/internal/words"
 )
 
 // noSuchCommand refuses the arguments of a command that only has others below it.
@@ -58,7 +59,7 @@ func nearest(word string, names []string) (found string) {
 	word = strings.ToLower(word)
 	best := 1 + min(len(word)/3+1, 3) // so many typing errors are too many
 	for _, name := range names {
-		d := distance(word, name)
+		d := words.Distance(word, name)
 		if len(word) > 1 && strings.HasPrefix(name, word) {
 			d = min(d, 1)
 		}
@@ -67,29 +68,4 @@ func nearest(word string, names []string) (found string) {
 		}
 	}
 	return found
-}
-
-// distance counts the letters to insert, delete or replace, and neighbours to swap, that
-// make b of a.
-func distance(a, b string) int {
-	var before, last []int
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		before, last, row = last, row, make([]int, len(b)+1)
-		row[0] = i + 1
-		for j := range len(b) {
-			same := last[j]
-			if a[i] != b[j] {
-				same++
-			}
-			row[j+1] = slices.Min([]int{same, last[j+1] + 1, row[j] + 1})
-			if i > 0 && j > 0 && a[i] == b[j-1] && a[i-1] == b[j] {
-				row[j+1] = min(row[j+1], before[j-1]+1)
-			}
-		}
-	}
-	return row[len(b)]
 }

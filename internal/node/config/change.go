@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/words"
 )
 
 // change sets a field of the configuration, or one within it.
@@ -100,32 +102,11 @@ func nearest(name string, known []string) (near string) {
 		if len(name)-len(k) >= least {
 			continue
 		}
-		if d := distance(strings.ToLower(name), strings.ToLower(k)); d < least {
+		if d := words.Distance(strings.ToLower(name), strings.ToLower(k)); d < least {
 			near, least = k, d
 		}
 	}
 	return near
-}
-
-// distance is how many letters must be added, removed or replaced to make b of a.
-func distance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		before := row[0] // of the row above, one to the left
-		row[0] = i + 1
-		for j := range len(b) {
-			replaced := before
-			if a[i] != b[j] {
-				replaced++
-			}
-			before = row[j+1]
-			row[j+1] = min(replaced, before+1, row[j]+1)
-		}
-	}
-	return row[len(b)]
 }
 
 // override sets what flags say over what the files say.
