@@ -141,7 +141,11 @@ func holdings(n *node.Snapshot, answers []preflight.Answer) report.Holdings {
 	var contents []any
 	for _, f := range kubelet.Files() {
 		if blob, ok := n.Question.Files[path.Base(f.Name)]; ok {
-			contents = append(contents, judge(f.Name, blob, kubelet.Options{}).Content)
+			v := judge(f.Name, blob, kubelet.Options{})
+			if files := pastedIn(v, blob); len(files) == 1 {
+				v = judge(f.Name, files[0], kubelet.Options{})
+			}
+			contents = append(contents, v.Content)
 		}
 	}
 	return report.HoldingsOf(contents, podNames(n), machine, reserved)
@@ -166,15 +170,11 @@ func (o *explainOptions) loose(cmd *cobra.Command, env Env, paths []string) erro
 		return undecided(err)
 	}
 	show.Pod = names
-	how := judging{opts: opts, also: also, onNode: o.withNode(cmd, env)}
+	how := judging{opts: opts, also: withPasted(also, opts), onNode: o.withNode(cmd, env)}
 	out := cmd.OutOrStdout()
 	if o.who.Asked() {
-		var all collector
 		how.onNode = func(string) *assess.Result { return nil } // the question is about the content alone
-		if err := judgeAll(cmd, env, r, paths, &all, how); err != nil {
-			return err
-		}
-		return undecided(report.WriteWho(out, o.who, report.HoldingsOf(all.contents, show.Pod, nil, ""), show))
+		return judgeAll(cmd, env, r, paths, &whoPrinter{w: out, who: o.who, show: show}, how)
 	}
 	var p printer = &pages{w: out, show: show}
 	if o.output == "json" {
@@ -224,15 +224,55 @@ func drivers(n *node.Snapshot) (all []report.Driver) {
 	return all
 }
 
-// collector keeps what files say instead of printing them.
-type collector struct{ contents []any }
+// whoPrinter answers --cpu, --numa or --pod from all files together, after saying what is
+// wrong with any of them.
+type whoPrinter struct {
+	w        io.Writer
+	who      report.Who
+	show     report.Options
+	contents []any
+	faulty   bool
+}
 
-func (c *collector) File(f report.File) error {
-	c.contents = append(c.contents, f.Verdict.Content)
+func (p *whoPrinter) File(f report.File) error {
+	if codeOf(f, false) != exitGood {
+		p.faulty = true
+		if err := p.verdict(f); err != nil {
+			return err
+		}
+	}
+	if f.Verdict.Content != nil {
+		p.contents = append(p.contents, f.Verdict.Content)
+	}
+	if len(f.Pasted) == 1 {
+		return p.File(f.Pasted[0])
+	}
+	for _, inner := range f.Pasted { // they may be of other nodes or times, so each answers alone
+		if err := errors.Join(p.verdict(inner), p.answer(inner.Verdict.Content)); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
-func (c *collector) Close() error { return nil }
+func (p *whoPrinter) Close() error {
+	if p.faulty && len(p.contents) == 0 {
+		return nil
+	}
+	return p.answer(p.contents...)
+}
+
+func (p *whoPrinter) verdict(f report.File) error {
+	text, err := report.NewPrinter(p.w, report.Text, p.show)
+	if err != nil {
+		return err
+	}
+	return errors.Join(text.File(f), text.Close())
+}
+
+func (p *whoPrinter) answer(contents ...any) error {
+	return report.WriteWho(p.w, p.who, report.HoldingsOf(contents, p.show.Pod, nil, ""), p.show)
+}
 
 // pages writes one page a file with an empty line between them.
 type pages struct {

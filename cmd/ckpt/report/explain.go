@@ -33,8 +33,18 @@ func Explain(w io.Writer, f File, o Options) error {
 	if !f.undecided() && f.Verdict.Content != nil {
 		HoldingsOf([]any{f.Verdict.Content}, o.pod, nil, "").write(p)
 	}
-	_, err := p.WriteTo(w)
-	return err
+	if _, err := p.WriteTo(w); err != nil {
+		return err
+	}
+	for _, inner := range f.Pasted {
+		if _, err := fmt.Fprintln(w); err != nil {
+			return err
+		}
+		if err := Explain(w, inner, o); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // pod returns the name of a pod, or its UID.

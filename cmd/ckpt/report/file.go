@@ -27,6 +27,8 @@ type File struct {
 	StateFile *StateFile
 	// Explanations of a broken file, the best first.
 	Explanations []kubelet.Explanation
+	// Pasted are the state files within a file that was pasted or re-saved.
+	Pasted []File
 	// OnNode is the result for the file as part of its node, which then decides; nil: there is none.
 	OnNode *assess.Result
 }
@@ -55,6 +57,14 @@ type Options struct {
 	// Pod returns what people call the pod with a UID, "" if that is not known; nil: no
 	// names are known.
 	Pod func(uid string) string
+}
+
+// content is what the file says, or the one state file that was pasted into it.
+func (f File) content() any {
+	if len(f.Pasted) == 1 {
+		return f.Pasted[0].Verdict.Content
+	}
+	return f.Verdict.Content
 }
 
 // bad reports whether the file is bad for its node or, without one, has an error.

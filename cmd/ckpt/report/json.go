@@ -32,6 +32,8 @@ type object struct {
 	Owner string `json:"owner,omitempty"` // of a file that is not the kubelet's
 
 	StateFile *StateFile `json:"stateFile,omitempty"`
+
+	Pasted []object `json:"pasted,omitempty"`
 }
 
 const schemaVersion = 1
@@ -59,8 +61,11 @@ func objectOf(f File, o Options) object {
 	if o.Content && f.Driver != nil {
 		obj.Content = f.Driver
 	} else if o.Content {
-		obj.Content = jsonContent(v.Content, o)
+		obj.Content = jsonContent(f.content(), o)
 		obj.Explanations = shown(f.Explanations, o)
+		for _, inner := range f.Pasted {
+			obj.Pasted = append(obj.Pasted, objectOf(inner, o))
+		}
 	}
 	return obj
 }

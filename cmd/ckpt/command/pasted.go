@@ -1,0 +1,47 @@
+package command
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
+)
+
+// pastedIn returns the state files within blob, if its verdict is that it was pasted.
+func pastedIn(v kubelet.Verdict, blob []byte) [][]byte {
+	if !slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Code == finding.Pasted.Code }) {
+		return nil
+	}
+	t := paste.Find(bytes.Clone(blob)) // the caller reuses its buffer
+	if !t.Ambiguous() {
+		return t.Files[:1]
+	}
+	return t.Files
+}
+
+// withPasted extends diagnose to the state files within a pasted file.
+func withPasted(diagnose func(*report.File, []byte), opts kubelet.Options) func(*report.File, []byte) {
+	const maxDiagnosed = 5 // each search may take seconds
+	return func(f *report.File, blob []byte) {
+		diagnose(f, blob)
+		files := pastedIn(f.Verdict, blob)
+		for i, file := range files {
+			inner := report.File{Name: "the file in it", Verdict: judge(input.Stdin, file, opts)}
+			if len(files) > 1 {
+				inner.Name = fmt.Sprintf("file %d of %d in it", i+1, len(files))
+			}
+			if i < maxDiagnosed {
+				diagnose(&inner, file)
+			}
+			for j := range inner.Explanations {
+				inner.Explanations[j].Was = nil // it has no path to give to ckpt fix
+			}
+			f.Pasted = append(f.Pasted, inner)
+		}
+	}
+}
