@@ -149,3 +149,17 @@ func TestPasswords(t *testing.T) {
 		}
 	}
 }
+
+func TestReleaseDetails(t *testing.T) {
+	for _, c := range []struct{ args, want string }{
+		{"--kubelet 1.34.1 --gates StatefulSetSemanticRevisionComparison=true", "it came with kubelet 1.34.2"},
+		{"--kubelet 1.34.2 --gates StatefulSetSemanticRevisionComparison=true", "will start"},
+		{"--set reservedMemory=[{\"numaNode\":0,\"limits\":{\"memory\":\"2Gi\",\"hugepages-2Mi\":\"4Mi\"}}]", "has 4Mi of hugepages-2Mi in total, but must have 0"},
+	} {
+		root := t.TempDir()
+		newMadeNode(t).plant(root)
+		if _, out, errs := run(0, nil, append([]string{"verify", "--root", root}, strings.Fields(c.args)...)...); !strings.Contains(out, c.want) {
+			t.Errorf("%s: %s%s, want %q", c.args, out, errs, c.want)
+		}
+	}
+}

@@ -38,6 +38,9 @@ func (s *Subject) configuration(p preflight.Problem) Problem {
 			Actions: []Action{{Kind: CorrectConfig, Text: "in " + file + " add the lines apiVersion: kubelet.config.k8s.io/v1beta1 and kind: KubeletConfiguration"}}}
 	case p.Code == finding.NoCPUs.Code:
 		return Problem{what: "no CPUs are found in /sys", cause: s.Node.Machine.TopologyError, Actions: []Action{{Kind: Manual, Text: "ckpt debug machine"}}}
+	case p.Code == finding.ReservedSum.Code && p.Resource != "memory":
+		return Problem{what: fmt.Sprintf("reservedMemory has %s of %s in total, but must have %s", p.Was, p.Resource, p.Is),
+			cause: "it must equal kubeReserved + systemReserved, which take hugepages from kubelet 1.38 on", Actions: []Action{correct}}
 	case p.Code == finding.ReservedSum.Code:
 		return s.reservedSum(p)
 	case p.Field == "systemReserved.cpu" && p.Was == "":

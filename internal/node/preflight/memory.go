@@ -72,7 +72,7 @@ func (s *start) checkReservedMemory() {
 			total = *totals[name]
 		}
 		if !total.Equal(want) {
-			faults = append(faults, Step{cause: finding.ReservedSum, Path: "reservedMemory", File: total.String(), Machine: want.String(),
+			faults = append(faults, Step{cause: finding.ReservedSum, resource: name, Path: "reservedMemory", File: total.String(), Machine: want.String(),
 				Error: fmt.Sprintf("the total amount %q of type %q is not equal to the value %q determined by Node Allocatable feature", total, name, want)})
 		}
 	}

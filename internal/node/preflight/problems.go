@@ -39,6 +39,8 @@ type Problem struct {
 	// Memory is what differs by NUMA node and type.
 	Memory []MemoryChange
 	Gate   config.GateLife
+	// Resource is the type of memory whose reservations do not add up.
+	Resource string
 	// Ignored is what this kubelet ignores of the file.
 	Ignored string
 	// Text is why, in the kubelet's words.
@@ -131,7 +133,7 @@ func (p *Problem) follows(of Problem) bool {
 
 func (a *adviser) problem(g *group, release string) Problem {
 	st := g.steps[0]
-	p := Problem{Code: g.cause.Code, Path: st.Path, Stops: g.stops, Was: st.File, Is: st.Machine, Ignored: st.ignored, Text: cmp.Or(st.reason, st.Error+st.Warning)}
+	p := Problem{Code: g.cause.Code, Path: st.Path, Stops: g.stops, Was: st.File, Is: st.Machine, Resource: st.resource, Ignored: st.ignored, Text: cmp.Or(st.reason, st.Error+st.Warning)}
 	switch g.cause.Code {
 	case finding.FieldsIgnored.Code, finding.FieldTwice.Code:
 		p.Warning = true

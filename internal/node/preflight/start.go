@@ -156,6 +156,8 @@ type Step struct {
 	reason string
 	// cause is the finding behind an error or a warning; zero: none.
 	cause finding.Row
+	// resource is the type of memory whose reservations do not add up.
+	resource string
 	// ignored is what this kubelet ignores of a file.
 	ignored string
 	// memory is the total or the reservation of a NUMA node that differs; zero: neither.
