@@ -19,7 +19,7 @@ func (e *explainer) pasted([]Version) {
 		e.found = append(e.found, x)
 	case e.propose(t.Files[0], x.Text, "with that undone, the checksum is right"):
 	case t.Evident() && !e.stopped():
-		x.Evidence = []string{"undoing that is not enough: the checksum still does not match"}
+		x.Evidence = []string{"undoing that alone does not give a good file"}
 		e.found = append(e.found, x)
 	default:
 		return
