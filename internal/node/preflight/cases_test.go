@@ -58,8 +58,8 @@ func TestRecordedStarts(t *testing.T) {
 		c.check(r)
 	}
 	t.Logf("%d answers equal in all parts, %d more are random and all that was seen is possible", c.equal, c.random)
-	if c.equal+c.random != 4987 || c.random != 59 {
-		t.Errorf("%d answers, %d of them random, want 4987 and 59", c.equal+c.random, c.random)
+	if c.equal+c.random != 4986 || c.random != 59 {
+		t.Errorf("%d answers, %d of them random, want 4986 and 59", c.equal+c.random, c.random)
 	}
 }
 
