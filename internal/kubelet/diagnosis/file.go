@@ -10,6 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/jsonfault"
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
+	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
 )
 
 // fileRules propose what a file was as a whole. Each proposal is read anew.
@@ -30,6 +31,9 @@ var fileRules = []func(*explainer, []Version){
 // tail looks for a whole file in front of the end.
 func (e *explainer) tail([]Version) {
 	n := int(jsonfault.FirstObject(e.blob))
+	if len(e.blob) > paste.MaxSize && jsonfault.FirstObject(e.blob[n:]) > 0 {
+		return // perhaps a second file, which pasted has not looked for
+	}
 	if n == 0 || n == len(e.blob) || !e.propose(e.blob[:n:n], "a tail", "the checksum of the first "+strconv.Itoa(n)+" bytes is right") {
 		return
 	}

@@ -32,6 +32,9 @@ type Text struct {
 	behind  bool
 }
 
+// MaxSize is the largest input that is searched. The search makes several copies of it.
+const MaxSize = 4 << 20
+
 // Limits of the search: how many objects are looked at, and how many bytes may be scanned in
 // vain beyond the length of the input.
 const maxObjects, maxRescan = 5000, 16 << 20
@@ -44,7 +47,7 @@ var opening = regexp.MustCompile(`\{[^}\\\w.]`)
 // or shows other damage: broken JSON in front, binary data, or the end of an older file behind
 // a newer one.
 func Find(blob []byte) *Text {
-	if json.Valid(blob) {
+	if len(blob) > MaxSize || json.Valid(blob) {
 		return nil
 	}
 	t := &Text{}
