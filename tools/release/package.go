@@ -25,6 +25,7 @@ var debian = strings.NewReplacer("zsh/site-functions", "zsh/vendor-completions",
 func writePackage(path, packager, tree, arch string, from commit) error {
 	contents := files.Contents{
 		{Source: filepath.Join(root, "deploy/systemd/*.service"), Destination: "/usr/lib/systemd/system/"},
+		{Source: filepath.Join(root, "deploy/systemd/ckpt-boot-generator"), Destination: "/usr/lib/systemd/system-generators/ckpt-boot-generator", FileInfo: &files.ContentFileInfo{Mode: 0o755}},
 		{Type: files.TypeDir, Destination: "/usr/share/doc/ckpt"}, // else rpm leaves it behind
 	}
 	err := filepath.WalkDir(tree, func(source string, entry fs.DirEntry, err error) error {

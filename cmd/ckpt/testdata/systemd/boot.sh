@@ -28,7 +28,14 @@ start "An old file, and a pod that runs"
 
 kill $!
 wait
+# Only the kubelet's own ExecStartPre makes the file one to repair, so ckpt has to run after it.
+touch $file
+mkdir /etc/systemd/system/kubelet.service.d
+printf '[Service]\nExecStartPre=touch -d 2001-01-01 %s\n' $file >/etc/systemd/system/kubelet.service.d/late.conf
+systemctl daemon-reload
 start "A boot"
+rm -r /etc/systemd/system/kubelet.service.d
+systemctl daemon-reload
 
 cp /old $file
 echo "touch -d '10 years ago' $file" >/fail

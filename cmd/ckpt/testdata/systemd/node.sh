@@ -13,6 +13,7 @@ rm -rf root/etc/systemd/system root/var/lib/kubelet
 mkdir -p root/etc/systemd/system root/var/lib/kubelet
 cp "$ckpt" root/usr/bin/ckpt
 cp "$here/../../../../deploy/systemd/ckpt-boot.service" root/usr/lib/systemd/system/
+cp "$here/../../../../deploy/systemd/ckpt-boot-generator" root/usr/lib/systemd/system-generators/
 cp "$here/boot.sh" "$here/kubelet" root/usr/bin/
 printf '\n\0v1.36.3\0' >>root/usr/bin/kubelet
 cat >root/usr/lib/systemd/system/kubelet.service <<END
