@@ -1,0 +1,37 @@
+# Lost files, changed cpusets and offline CPUs under running pods.
+check 'a healthy node' 'kubelet --version; mark; exits 0 ckpt verify --strict'
+check 'both files deleted' 'rm $CPU $MEM; exits 1 ckpt verify; fixes; cmp $CPU cpu_manager_state'
+check 'an edited memory file' 'sed -i s/314572800/314572801/ $MEM; exits 1 ckpt verify; fixes'
+
+dpdk=$(cgroup dpdk)/cpuset.cpus
+own=$(<$dpdk)
+check 'a container on the CPUs of another pod' '
+	cat $(cgroup db)/cpuset.cpus >$dpdk
+	exits 1 ckpt verify --strict; says dpdk'
+check 'a widened cpuset' '
+	echo 0-7 >$dpdk; : >$CPU
+	exits "[01]" ckpt fix --yes; says dpdk || cmp $CPU cpu_manager_state'
+echo $own >$dpdk
+
+check 'ckpt collect answers as the node does' '
+	cp cpu_manager_state $CPU
+	for code in 0 1; do
+		exits $code ckpt verify; answer=$(head -1 /run/output)
+		ckpt collect >node.tar.gz
+		exits $code ckpt verify node.tar.gz; says "$answer"
+		exits "[01]" ckpt explain node.tar.gz; says dpdk
+		rm -f $CPU
+	done'
+cp cpu_manager_state $CPU
+check 'an sos report without the numa plugin' '
+	sos report --batch --no-report -o kubernetes,processor,memory,dpkg,host --tmp-dir /root >/dev/null
+	xz -dc sosreport*.xz | exits "[03]" ckpt verify -'
+
+check 'SMT off' '
+	echo off >/sys/devices/system/cpu/smt/control
+	exits 1 ckpt fix --yes; says prod/dpdk; says --allow-loss
+	exits 0 ckpt fix --yes --allow-loss; settled; not says "another pod has"'
+check 'SMT on again, then a rebuild with stale runtime records' '
+	echo on >/sys/devices/system/cpu/smt/control
+	exits 0 ckpt fix --yes; await all_pods Running; mark
+	: >$CPU; fixes'

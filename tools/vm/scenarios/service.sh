@@ -1,0 +1,52 @@
+# Signals, and the states of the kubelet's unit.
+check 'the node comes up' 'kubelet --version; mark'
+
+finished() { await not pgrep -x ckpt >/dev/null; test -e /run/hit -a -s $CPU -a ! -e $K/ckpt-fix.pending; is running; same; }
+check 'SIGTERM after the stop' '
+	: >$CPU; at after stop "kill -TERM \$PPID"
+	exits 0 ./hooked fix --yes; finished'
+check 'SIGINT twice to the process group, at a terminal' '
+	: >$CPU; at before stop "kill -INT -\$PPID; sleep 1; kill -INT -\$PPID"
+	TERM=xterm exits 0 script -qec "exec ./hooked fix --yes" /dev/null >/dev/null
+	says "waiting for the kubelet"; finished'
+check 'the ssh connection drops' '
+	ssh-keygen -qt ed25519 -N "" -f .ssh/id_ed25519; cp .ssh/id_ed25519.pub .ssh/authorized_keys; systemctl start ssh
+	: >$CPU; at after stop "kill \$(</run/client); sleep 3"
+	since=$(date +@%s)
+	ssh -tt -o StrictHostKeyChecking=no 127.0.0.1 sudo ./hooked fix --yes >/dev/null & echo $! >/run/client
+	not wait $!; finished
+	exits 0 journalctl -t ckpt -o cat --since $since; says "is running"'
+for step in 'after stop' 'before start'; do
+	check "SIGKILL $step" '
+		: >$CPU; at $step "kill -KILL \$PPID; exit"
+		exits 137 ./hooked fix --yes; is dead; fixes'
+done
+
+check 'a crash loop' ': >$CPU; systemctl restart kubelet; await is auto-restart; fixes'
+check 'the start limit' '
+	drop_in [Unit] StartLimitIntervalSec=600 StartLimitBurst=1 [Service] RestartSec=1
+	: >$CPU; systemctl reset-failed kubelet; systemctl restart kubelet; await is failed; fixes'
+check 'the kubelet fails for another reason' '
+	drop_in [Service] Environment=KUBELET_EXTRA_ARGS=--kubeconfig=/missing
+	: >$CPU; exits 1 ckpt fix --yes; says "/missing"
+	drop_in; fixes'
+check 'masked' '
+	systemctl mask kubelet; : >$CPU; pid=$(unit MainPID)
+	exits 3 ckpt fix --yes; says unmask; [[ $(unit MainPID) = $pid ]]
+	systemctl stop kubelet
+	exits 1 ckpt fix --yes; says unmask; test -s $CPU'
+systemctl unmask kubelet
+
+companion() { printf '[Unit]\n%s\n[Service]\nExecStart=sleep inf\n' "$1" >$UNITS/companion.service; systemctl daemon-reload; systemctl start kubelet companion; up; }
+check 'Upholds=' '
+	companion Upholds=kubelet.service; : >$CPU; pid=$(unit MainPID)
+	exits 3 ckpt fix --yes; says "systemctl stop companion"; [[ $(unit MainPID) = $pid ]]
+	systemctl stop companion; fixes'
+check 'a unit that stops with the kubelet' 'companion Requires=kubelet.service; : >$CPU; fixes; systemctl is-active companion'
+check 'a unit file that systemd has not loaded' '
+	echo [Service] >$UNITS/kubelet.service.d/case.conf; : >$CPU
+	exits 3 ckpt fix --yes; says daemon-reload
+	systemctl daemon-reload; fixes'
+check 'undo to a missing file' '
+	rm $CPU; fixes
+	exits 3 ckpt fix --undo --yes; says "left stopped"; is dead; fixes'
