@@ -24,6 +24,7 @@ func TestMain(m *testing.M) {
 	release.KnowUpTo(37) // of which the scripts tell
 	testscript.Main(m, map[string]func(){"ckpt": func() {
 		env := command.System()
+		env.Journal = nil               // not this machine's
 		env.Patience = 10 * time.Minute // however slow the machine is
 		os.Exit(command.Run(env, os.Args[1:]))
 	}})

@@ -50,7 +50,7 @@ const maxEntries = 100
 
 // File is one to replace.
 type File struct {
-	Path     string // without links; see Real
+	Path     string // without links
 	Old, New []byte // nil: there is no such file
 	Why      string // for the log, and
 	Basis    string // what that rests on
@@ -68,6 +68,7 @@ type Cost struct {
 type Entry struct {
 	Time  time.Time `json:"time"`
 	Files []Change  `json:"files"`
+	Boot  bool      `json:"boot,omitempty"`
 }
 
 // Change is a file in the log. Its contents are named by their SHA-256.
@@ -100,6 +101,8 @@ func CostOf(log []byte, name string, now []byte) *Cost {
 // Dir is the directory of a kubelet, or of a file that a person has named.
 type Dir struct {
 	Path string
+	Root string // of its node; "": this machine
+	Boot bool   // marks changes in the log as made by ckpt fix --boot
 
 	// store returns the one of a directory whose files look like those in another.
 	store func(dir, like string) (*filestore.Store, error)
@@ -107,14 +110,14 @@ type Dir struct {
 
 // Open returns the directory in which the log is kept.
 func Open(path string) *Dir {
-	return &Dir{path, func(dir, like string) (*filestore.Store, error) {
+	return &Dir{Path: path, store: func(dir, like string) (*filestore.Store, error) {
 		return filestore.Open(alike{dir: like}, dir)
 	}}
 }
 
 // Replace replaces all files or, if that fails, none. It fills in their backups.
 func (d *Dir) Replace(files []File) error {
-	entry := Entry{Time: time.Now().UTC().Truncate(time.Second)}
+	entry := Entry{Time: time.Now().UTC().Truncate(time.Second), Boot: d.Boot}
 	for _, f := range files {
 		name, err := filepath.Rel(d.Path, f.Path)
 		if err != nil {
@@ -143,12 +146,21 @@ func (d *Dir) Replace(files []File) error {
 		d.log(before)
 		return err
 	}
+	for _, f := range files {
+		now, err := d.read(f.Path)
+		if err != nil && !errors.Is(err, filestore.ErrKeyNotFound) {
+			return err
+		}
+		if sum(now) != sum(f.New) {
+			return fmt.Errorf("%q does not hold what was written: something else writes it too", f.Path)
+		}
+	}
 	return nil
 }
 
 func (d *Dir) replace(f *File) error {
 	if dir, ok := KubeletDir(f.Path); ok {
-		if _, err := listening(dir); err != nil {
+		if _, err := (Kubelet{d.Root, dir}).listening(); err != nil {
 			return err
 		}
 	}
@@ -228,6 +240,9 @@ func (d *Dir) Last(only string) ([]File, error) {
 			f := File{Path: filepath.Join(d.Path, c.File), Why: undo}
 			if only != "" && f.Path != only {
 				continue
+			}
+			if f.Path, err = confine(d.Root, f.Path); err != nil { // the log may be anyone's
+				return nil, err
 			}
 			if f.Old, err = d.read(f.Path); errors.Is(err, filestore.ErrKeyNotFound) && c.Was != "" {
 				return nil, fmt.Errorf("%q was deleted after ckpt fix wrote it: nothing was undone", f.Path)

@@ -137,27 +137,6 @@ func TestChangedSince(t *testing.T) {
 	}
 }
 
-func TestReal(t *testing.T) {
-	d, files := node(t, "host/deep/a", "outside/b")
-	root := filepath.Join(d.Path, "host")
-	if err := errors.Join(os.Symlink("deep/a", root+"/in"), os.Symlink("/deep", root+"/absolute"), os.Symlink("../outside/b", root+"/out"), os.Symlink("round", root+"/round")); err != nil {
-		t.Fatal(err)
-	}
-	for _, tt := range []struct{ root, path, want string }{ // "": an error
-		{root, "/in", files[0].Path},
-		{root, "/absolute/a", files[0].Path},
-		{root, "/absolute/new", root + "/deep/new"},
-		{root, "/no/file", ""},
-		{root, "/out", ""},
-		{root, "/round", ""},
-		{"", root + "/out", files[1].Path},
-	} {
-		if real, err := Real(tt.root, tt.path); real != tt.want || (err == nil) != (tt.want != "") {
-			t.Errorf("Real(%q, %q) = %q, %v, want %q", tt.root, tt.path, real, err, tt.want)
-		}
-	}
-}
-
 var names = []string{"a", "b"}
 
 // fresh makes files with the content "old" on a file system in memory.
@@ -177,7 +156,7 @@ func fresh(t *testing.T) *crashfs.FS {
 
 // on returns the directory of these files, as fs has it.
 func on(fs afero.Fs) *Dir {
-	return &Dir{"/s", func(dir, _ string) (*filestore.Store, error) { return filestore.Open(fs, dir) }}
+	return &Dir{Path: "/s", store: func(dir, _ string) (*filestore.Store, error) { return filestore.Open(fs, dir) }}
 }
 
 // todo returns the files that are still old. Each is old or new.

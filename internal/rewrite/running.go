@@ -1,6 +1,7 @@
 package rewrite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,11 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/input"
 )
 
 // restart is how soon a kubelet that failed listens again. systemd starts it after
@@ -22,20 +25,15 @@ var restart = 20 * time.Second
 // Stopped returns an error if path is a state file of a kubelet that runs, or that is
 // about to be started again, and if that cannot be told. Where only time can tell, it
 // waits, and calls waits before.
-func Stopped(ctx context.Context, path string, waits func()) error {
+func Stopped(ctx context.Context, root, path string, waits func()) error {
 	dir, ok := KubeletDir(path)
 	if !ok {
 		return nil
 	}
-	failed, err := listening(dir)
+	k := Kubelet{root, dir}
+	failed, err := k.listening()
 	if err != nil {
 		return err
-	}
-	if u := FindUnit(ctx, dir); u != nil {
-		if !u.Runs() {
-			return nil
-		}
-		return fmt.Errorf("%s is %s (%s), and its kubelet would write over the result: stop it first, with systemctl stop kubelet", Name, u.active, u.sub)
 	}
 	for until := failed.Add(restart); time.Now().Before(until) && time.Until(until) <= restart; {
 		waits()
@@ -44,7 +42,7 @@ func Stopped(ctx context.Context, path string, waits func()) error {
 			return ctx.Err()
 		case <-time.After(restart / 100):
 		}
-		switch again, err := listening(dir); {
+		switch again, err := k.listening(); {
 		case err != nil:
 			return err
 		case again.After(failed):
@@ -85,7 +83,7 @@ func process(dir string) string {
 			}
 			proc := filepath.Dir(name)
 			line, _ := os.ReadFile(filepath.Join(proc, "cmdline"))
-			own := "/var/lib/kubelet"
+			own := defaultDir
 			if m := rootDir.FindSubmatch(line); m != nil {
 				own = string(m[1])
 			}
@@ -105,40 +103,99 @@ var (
 	rootDir    = regexp.MustCompile(`\x00--?root-dir[=\x00]([^\x00]*)`)
 )
 
-// Listens reports whether a kubelet answers at one of its sockets in dir.
-func Listens(dir string) bool {
-	for _, name := range sockets {
-		if err := connect(dir + name); err == nil || errors.Is(err, syscall.EAGAIN) {
-			return true
-		}
-	}
-	return false
-}
+// Kubelet is the kubelet that keeps its files in Dir, a path for this process, on the node
+// at Root. No link to one of its sockets leads out of Root.
+type Kubelet struct{ Root, Dir string }
+
+const podsSocket, devicesSocket = "/pod-resources/kubelet.sock", "/device-plugins/kubelet.sock"
 
 // sockets are those at which a kubelet listens, in the order in which it begins to.
-var sockets = [...]string{"/pod-resources/kubelet.sock", "/device-plugins/kubelet.sock"}
+var sockets = [...]string{podsSocket, devicesSocket}
+
+// defaultDir has the device manager's socket whatever --root-dir says.
+const defaultDir = "/var/lib/kubelet"
+
+// confine follows the links of a path for this process as the node at root would.
+func confine(root, path string) (string, error) {
+	if root == "" {
+		return path, nil
+	}
+	files := &input.Reader{Root: root}
+	top, err := files.Resolve("/")
+	if err != nil {
+		return "", err
+	}
+	inside, err := filepath.Rel(top, path)
+	if err != nil || !filepath.IsLocal(inside) {
+		return "", fmt.Errorf("%q is outside of %q", path, root)
+	}
+	return files.Resolve(inside)
+}
+
+// probe connects to a socket, and returns when it was made; zero: there is none.
+func (k Kubelet) probe(socket string) (made time.Time, err error) {
+	path, err := confine(k.Root, k.Dir+socket)
+	if err != nil {
+		return made, err
+	}
+	if info, err := os.Lstat(path); err == nil {
+		made = info.ModTime()
+	}
+	if err = connect(path); errors.Is(err, syscall.EAGAIN) { // its backlog is full
+		err = nil
+	}
+	return made, err
+}
+
+// Listens reports whether a kubelet answers at one of its sockets in dir, a path on the node at root.
+func Listens(root, dir string) bool {
+	dir, err := (&input.Reader{Root: root}).Resolve(dir)
+	return err == nil && slices.ContainsFunc(sockets[:], func(socket string) bool {
+		_, err := Kubelet{root, dir}.probe(socket)
+		return err == nil
+	})
+}
+
+// Ready reports whether the kubelet's device manager listens. It starts after the CPU and
+// memory managers have accepted their files. since is when it last began to, even if it has
+// ended; zero: unknown.
+func (k Kubelet) Ready() (ready bool, since time.Time) {
+	usual, _ := (&input.Reader{Root: k.Root}).Resolve(defaultDir) // "" if there is none
+	for _, dir := range slices.Compact([]string{k.Dir, cmp.Or(usual, k.Dir)}) {
+		made, err := Kubelet{k.Root, dir}.probe(devicesSocket)
+		if ready = ready || err == nil; made.After(since) {
+			since = made
+		}
+	}
+	return ready, since
+}
+
+// Visible reports whether there is a process or a socket by which to follow the kubelet's start.
+func (k Kubelet) Visible() bool {
+	made, _ := k.probe(podsSocket)
+	_, since := k.Ready()
+	return !made.IsZero() || !since.IsZero() || process(k.Dir) != ""
+}
 
 // listening returns an error if a kubelet runs that is seen, or that listens at one of
-// its sockets in dir, or if that cannot be told. A kubelet that ends leaves its sockets
+// its sockets, or if that cannot be told. A kubelet that ends leaves its sockets
 // behind, so they are connected to. One in another container is found as well.
 //
 // If the last kubelet did not get as far as its device manager, which listens last,
 // failed is when it was started. One that did has been stopped.
-func listening(dir string) (failed time.Time, err error) {
-	if pid := process(dir); pid != "" {
+func (k Kubelet) listening() (failed time.Time, err error) {
+	if pid := process(k.Dir); pid != "" {
 		return failed, fmt.Errorf("a kubelet runs (process %s), and would write over the result: stop it first", pid)
 	}
 	var since [len(sockets)]time.Time
 	for i, name := range sockets {
-		path := dir + name
-		switch err := connect(path); {
-		case err == nil, errors.Is(err, syscall.EAGAIN): // more wait there than it has taken
+		path := k.Dir + name
+		switch made, err := k.probe(name); {
+		case err == nil:
 			return failed, fmt.Errorf("a kubelet listens at %q, and would write over the result: stop it first", path)
 		case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
 		case errors.Is(err, syscall.ECONNREFUSED):
-			if info, err := os.Lstat(path); err == nil {
-				since[i] = info.ModTime()
-			}
+			since[i] = made
 		default:
 			return failed, fmt.Errorf("whether a kubelet listens at %q cannot be told: %w", path, err)
 		}

@@ -2,6 +2,7 @@ package rewrite
 
 import (
 	"context"
+	"errors"
 	"net"
 	"os"
 	"os/exec"
@@ -87,7 +88,7 @@ func TestStopped(t *testing.T) {
 						do(t)
 					}
 				})
-				err := Stopped(waited{t.Context(), once}, filepath.Join(dir, test.file), func() {})
+				err := Stopped(waited{t.Context(), once}, "", filepath.Join(dir, test.file), func() {})
 				if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
 					t.Errorf("got %v, want %q", err, test.want)
 				}
@@ -106,41 +107,35 @@ func TestStoppedWaits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := Stopped(t.Context(), "cpu_manager_state", func() {}); err != nil || time.Since(socket.ModTime()) < restart {
+	if err := Stopped(t.Context(), "", "cpu_manager_state", func() {}); err != nil || time.Since(socket.ModTime()) < restart {
 		t.Errorf("%v after %v", err, time.Since(socket.ModTime()))
 	}
 	restart = time.Hour
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := Stopped(ctx, "cpu_manager_state", func() {}); err != context.Canceled {
+	if err := Stopped(ctx, "", "cpu_manager_state", func() {}); err != context.Canceled {
 		t.Errorf("interrupted: %v", err)
 	}
 }
 
-func TestStoppedAsksSystemd(t *testing.T) {
-	defer func(dir string) { OwnDir = dir }(OwnDir)
-	for state, want := range map[string]string{
-		"LoadState=loaded\nActiveState=activating\nSubState=auto-restart":              "kubelet.service is activating (auto-restart)",
-		"LoadState=loaded\nActiveState=active\nSubState=running":                       "kubelet.service is active (running)",
-		"LoadState=loaded\nActiveState=activating\nSubState=start-pre\nInvocationID=1": "",
-		"LoadState=loaded\nActiveState=activating\nSubState=start-pre\nInvocationID=2": "kubelet.service is activating (start-pre)",
-		"LoadState=loaded\nActiveState=inactive\nSubState=dead":                        "",
-		"LoadState=loaded\nActiveState=failed\nSubState=failed":                        "",
-	} {
-		t.Run(state, func(t *testing.T) {
-			t.Chdir(t.TempDir())
-			if err := os.WriteFile("systemctl", []byte("#!/bin/sh\necho '"+state+"'\n"), 0o700); err != nil {
-				t.Fatal(err)
-			}
-			t.Setenv("INVOCATION_ID", "1")
-			OwnDir, _ = os.Getwd()
-			t.Setenv("PATH", OwnDir+":"+os.Getenv("PATH"))
-			listen(t, "pod-resources/kubelet.sock").Close() // and no need to wait
-			err := Stopped(t.Context(), "cpu_manager_state", func() {})
-			if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
-				t.Errorf("got %v, want %q", err, want)
-			}
-		})
+// A link in a copy of a node leads to the copy's socket, not to this machine's.
+func TestSocketsStayInRoot(t *testing.T) {
+	outside, root := t.TempDir(), t.TempDir()
+	t.Chdir(outside)
+	listen(t, "kubelet.sock")
+	if err := errors.Join(os.MkdirAll(root+outside, 0o700), os.Mkdir(root+"/k", 0o700), os.Symlink(outside, root+"/k/device-plugins")); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []bool{false, true} {
+		if want {
+			t.Chdir(root + outside)
+			listen(t, "kubelet.sock")
+		}
+		ready, _ := Kubelet{root, root + "/k"}.Ready()
+		err := Stopped(t.Context(), root, root+"/k/cpu_manager_state", func() {})
+		if ready != want || Listens(root, "/k") != want || (err != nil) != want {
+			t.Errorf("socket in the root: %v; ready: %v, %v", want, ready, err)
+		}
 	}
 }
 
@@ -189,15 +184,15 @@ func TestProcess(t *testing.T) {
 	if _, err := out.Read(make([]byte, 1)); err != nil { // it runs
 		t.Fatal(err)
 	}
-	if err := Stopped(t.Context(), filepath.Join(dir, "cpu_manager_state"), func() {}); err == nil || !strings.Contains(err.Error(), "a kubelet runs (process ") {
+	if err := Stopped(t.Context(), "", filepath.Join(dir, "cpu_manager_state"), func() {}); err == nil || !strings.Contains(err.Error(), "a kubelet runs (process ") {
 		t.Errorf("got %v", err)
 	}
-	if err := Stopped(t.Context(), filepath.Join(other, "cpu_manager_state"), func() {}); err != nil {
+	if err := Stopped(t.Context(), "", filepath.Join(other, "cpu_manager_state"), func() {}); err != nil {
 		t.Errorf("of another directory: %v", err)
 	}
 	end.Close()
 	_ = run.Wait() // read has found the end
-	if err := Stopped(t.Context(), filepath.Join(dir, "cpu_manager_state"), func() {}); err != nil {
+	if err := Stopped(t.Context(), "", filepath.Join(dir, "cpu_manager_state"), func() {}); err != nil {
 		t.Errorf("after it: %v", err)
 	}
 }

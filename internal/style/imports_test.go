@@ -38,6 +38,7 @@ var rules = []rule{
 	{dir: "internal/node/launch", ours: []string{"/checkpoint/kubelet", "/internal/node", "/internal/node/config", "/internal/node/gap", "/internal/node/shell", "/internal/node/systemd"}, never: impure},
 	{dir: "internal/node/gap", never: []string{"os", "os/*", "net", "syscall"}},
 	{dir: "internal/node/redact", ours: []string{"/checkpoint/kubelet", "/internal/kubepod", "/internal/node/config"}, never: impure},
+	{dir: "internal/node/repair", ours: []string{"/filestore", "/checkpoint/kubelet", "/internal/*"}, never: []string{"net", "net/*", "log", "github.com/spf13/*"}},
 	{dir: "internal/node/host", ours: []string{"/filestore", "/checkpoint/kubelet", "/internal/*"}, never: []string{"net", "net/*", "log", "os/exec", "github.com/spf13/*"}},
 	// A kind of file knows no other.
 	{dir: "internal/kubelet/*", ours: append([]string{"/checksum", "/internal/kubelet/release", "/internal/kubelet/finding", "/internal/kubelet/format"}, leaves...), never: impure},
@@ -51,7 +52,7 @@ var rules = []rule{
 	{dir: "internal/input", ours: leaves, never: []string{"net", "net/*", "log", "log/*", "github.com/spf13/*"}},
 	{dir: "internal/oracle/*", ours: []string{"/checkpoint/kubelet", "/internal/*"}, never: []string{"net", "net/*", "github.com/spf13/*"}},
 	{dir: "internal/sysfs", ours: []string{"/internal/node/preflight"}, never: []string{"net", "net/*", "log", "github.com/spf13/*"}},
-	{dir: "internal/rewrite", ours: []string{"/filestore", "/checkpoint/kubelet"}, never: []string{"net", "net/*", "log", "github.com/spf13/*"}},
+	{dir: "internal/rewrite", ours: []string{"/filestore", "/internal/input", "/checkpoint/kubelet"}, never: []string{"net", "net/*", "log", "github.com/spf13/*"}},
 	// Test file systems may know what they test, never the command.
 	{dir: "internal/*", ours: []string{"/checksum", "/filestore", "/internal/*"}, never: []string{"github.com/spf13/cobra"}},
 }

@@ -8,8 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 
-	"github.com/kubeckpt/ckpt/internal/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node/repair"
 )
 
 const dir = "host/var/lib/kubelet/"
@@ -41,12 +42,17 @@ func brokenNode(t *testing.T) string {
 
 func fixNode(t *testing.T, more ...string) (code int, said, now string) {
 	t.Helper()
-	code, out, errs := run(0, nil, append([]string{"fix", "--yes", "--root", "host", "--machine", "machine", "--kubelet", "1.36"}, more...)...)
+	var out strings.Builder
+	repair.HoldSignals()()                // the runtime starts its signal handling outside of the bubble
+	synctest.Test(t, func(t *testing.T) { // in which waiting for a kubelet takes no time
+		env := Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }}
+		code = runUntil(t.Context(), env, append([]string{"fix", "--yes", "--root", "host", "--machine", "machine", "--kubelet", "1.36"}, more...))
+	})
 	blob, err := os.ReadFile(dir + "cpu_manager_state")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return code, out + errs, string(blob)
+	return code, out.String(), string(blob)
 }
 
 // Nothing is written beside a kubelet that runs and that nobody here can stop.
@@ -190,8 +196,11 @@ func fakeUnit(t *testing.T, state string) {
 	script := `#!/bin/sh
 case $1 in
 show) cat state;;
+reset-failed) ;;
 *) if grep -q 8,10,12 ` + dir + `cpu_manager_state; then echo "$@" good; else echo "$@" broken; fi >>log
-   printf 'LoadState=loaded\nActiveState=inactive\nSubState=dead\n' >state;;
+   printf 'LoadState=loaded\nActiveState=inactive\nSubState=dead\n' >state
+   [ $1 = stop ] || printf 'LoadState=loaded\nActiveState=active\nSubState=running\n' >state
+   [ ! -e on-$1 ] || . ./on-$1;;
 esac
 `
 	if err := os.WriteFile("systemctl", []byte(script), 0o700); err != nil {
@@ -200,9 +209,9 @@ esac
 	if err := os.WriteFile("state", []byte("LoadState=loaded\nActiveState="+active+"\nSubState="+sub+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	own := rewrite.OwnDir
-	t.Cleanup(func() { rewrite.OwnDir = own })
-	rewrite.OwnDir = dir
+	own := repair.OwnRoot
+	t.Cleanup(func() { repair.OwnRoot = own })
+	repair.OwnRoot = "host"
 	here, _ := os.Getwd()
 	t.Setenv("PATH", here+":"+os.Getenv("PATH"))
 }

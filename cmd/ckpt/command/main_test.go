@@ -14,7 +14,9 @@ const childRole = "CKPT_TEST_COMMAND"
 func TestMain(m *testing.M) {
 	release.KnowUpTo(37) // of which the goldens tell: a new release changes none
 	if args, ok := testchild.Values(childRole); ok {
-		os.Exit(Run(System(), args))
+		env := System()
+		env.Journal = nil // not this machine's
+		os.Exit(Run(env, args))
 	}
 	os.Exit(m.Run())
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -74,8 +75,8 @@ func (o *nodeFlags) where(cmd *cobra.Command, settings []string) (w host.Where, 
 }
 
 // readNode reads a node. Only a wrong setting is an error of usage.
-func readNode(cmd *cobra.Command, w host.Where) (*node.Snapshot, error) {
-	snap, err := host.Read(cmd.Context(), w)
+func readNode(ctx context.Context, w host.Where) (*node.Snapshot, error) {
+	snap, err := host.Read(ctx, w)
 	var setting *host.SettingError
 	switch {
 	case errors.As(err, &setting):

@@ -115,7 +115,7 @@ func (o *verifyOptions) nodeWhere(cmd *cobra.Command) (w host.Where, err error) 
 
 // assess reads and assesses one node, which may be one of several.
 func (o *verifyOptions) assess(cmd *cobra.Command, env Env, w host.Where, several bool) (*assess.Result, error) {
-	snap, err := readNode(cmd, w)
+	snap, err := readNode(cmd.Context(), w)
 	if err != nil {
 		return nil, err
 	}

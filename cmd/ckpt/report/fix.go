@@ -1,14 +1,17 @@
 package report
 
 import (
+	"cmp"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/termtext"
 	"github.com/kubeckpt/ckpt/internal/words"
 )
 
@@ -26,6 +29,19 @@ type Fix struct {
 	DryRun      bool
 	Refused     bool // it would cost pods something, verify says something else, or a person said no
 	Written     bool
+
+	// Services are the kubelet's unit and those that stop with it; none: kubelet.service.
+	// StartCommand starts them.
+	Services     []string
+	StartCommand string
+	// Obstacle keeps the unit from starting, and Remedy is the command against it.
+	Obstacle, Remedy string
+	Resume           bool // an earlier fix did not get the kubelet running
+	// Active: the unit was started and stayed up. Running: its kubelet was seen to load the files.
+	Active, Running bool
+	Err             error // why the fix did not get to its end
+	// Unlogged are backups that Undo cannot vouch for, by the path of their file.
+	Unlogged map[string]string
 }
 
 // Fixed is a file that changes.
@@ -39,6 +55,8 @@ type Fixed struct {
 // Outcome says how things are once the plan is carried out.
 func (f *Fix) Outcome() Outcome {
 	switch {
+	case f.Err != nil, f.Obstacle != "" && !f.Undo, f.DryRun && f.Start, len(f.Unlogged) > 0:
+		return Bad
 	case f.Refused, f.DryRun && slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Path != "" }), slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Left != "" }):
 		return Bad
 	case f.assessment() != nil:
@@ -64,15 +82,29 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 	var rows []page.Row
 	node := f.assessment()
 	if node != nil {
-		if f.Refused || len(f.Files) == 0 {
-			return WriteNode(w, Text, AnswerOf(node.Before), o)
+		if f.Refused || len(f.Files) == 0 && !f.Start {
+			if f.Obstacle != "" && node.Before.Outcome == assess.Good {
+				f.blocked(p, nil)
+			} else if err := WriteNode(w, Text, AnswerOf(node.Before), o); err != nil {
+				return err
+			} else {
+				p.Rows(f.next()...)
+			}
+			_, err := p.WriteTo(w)
+			return err
 		}
 		t = headline(node.Before)
 		rows = labelled("cause", node.Before.Main.Causes...) // the other rows say how, which is said here
 	}
 	add := func(label, text string) { rows = append(rows, page.Row{Label: label, Text: text}) }
+	services := cmp.Or(strings.Join(f.Services, ", "), "kubelet.service")
+	if f.Resume {
+		add("note", "an earlier ckpt fix did not get the kubelet running")
+	} else if f.Start && len(f.Files) == 0 {
+		add("note", "its last start failed")
+	}
 	if f.Stop {
-		add("stop", "kubelet.service")
+		add("stop", services)
 	}
 	for _, c := range f.Files {
 		switch {
@@ -112,12 +144,17 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 			add("note", "to prevent that, first "+text)
 		}
 	}
-	if f.Undo && f.Files == nil {
+	for _, path := range sortedKeys(f.Unlogged) {
+		p.Answer(page.Bad, "Nothing was undone: "+path+" has a backup that ckpt-fix.log does not list.",
+			page.Row{Label: "note", Text: "the file may have changed since; compare them with ckpt diff"},
+			page.Row{Label: "next", Text: "with the kubelet stopped: sudo cp -p " + termtext.ShellWord(f.Unlogged[path]) + " " + termtext.ShellWord(path)})
+	}
+	if f.Undo && f.Files == nil && len(f.Unlogged) == 0 {
 		p.Answer(page.Plain, "There is nothing to undo.")
 	}
 	switch {
 	case f.Start:
-		add("start", "kubelet.service")
+		add("start", services)
 	case f.Stop:
 		add("next", "install kubelet "+t.Release+" and start it")
 	}
@@ -142,25 +179,46 @@ func had(h preflight.Holder) string {
 	return page.And(all...)
 }
 
+func (f *Fix) startCommand() string { return cmp.Or(f.StartCommand, "sudo systemctl start kubelet") }
+
+// next says how to start a kubelet that stays stopped, if that is safe.
+func (f *Fix) next() []page.Row {
+	if node := f.assessment(); f.Down && f.Obstacle == "" && node != nil && !node.Planned && node.After.Outcome == assess.Good {
+		return labelled("next", f.startCommand())
+	}
+	return nil
+}
+
+// blocked answers for a unit that cannot be started.
+func (f *Fix) blocked(p *page.Page, rows []page.Row) {
+	p.Answer(page.Bad, "The kubelet was not started: "+f.Obstacle+".", slices.Concat(labelled("fix", f.Remedy), labelled("then", f.startCommand()), rows)...)
+}
+
 // WriteFixed says what was done.
 func WriteFixed(w io.Writer, f Fix, o Options) error {
-	if !f.Written {
+	if !f.Written && (!f.Active || f.Err != nil) {
 		return nil
 	}
 	p := page.New(o.Width, o.Color)
-	var rows []page.Row
-	node := f.assessment()
-	if f.Down && node != nil && !node.Planned && node.After.Outcome == assess.Good {
-		rows = append(rows, page.Row{Label: "next", Text: "sudo systemctl start kubelet"})
+	node, rows := f.assessment(), f.next()
+	if f.Running {
+		rows = labelled("now", "the kubelet is running")
+	} else if f.Active {
+		rows = labelled("now", "its service is active; the kubelet's own sockets were not found")
 	}
 	for _, c := range f.Files {
 		if c.Backup != "" {
 			rows = append(rows, page.Row{Label: "kept", Text: c.Backup})
 		}
 	}
-	if node == nil {
+	switch {
+	case f.Err != nil:
+		p.Answer(page.Bad, "The change was written, but the kubelet is not up.", rows...)
+	case f.Obstacle != "" && (node == nil || node.After.Outcome == assess.Good):
+		f.blocked(p, rows)
+	case node == nil, !f.Written:
 		p.Answer(page.Good, "Done.", rows...)
-	} else {
+	default:
 		t := headline(node.After)
 		answerOn(p, t, append(t.Rows, rows...))
 	}
@@ -181,10 +239,16 @@ func WriteFixJSON(w io.Writer, f Fix, _ Options) error {
 		Release       string            `json:"release,omitempty"`
 		DryRun        bool              `json:"dryRun"`
 		Written       bool              `json:"written"`
+		Running       bool              `json:"running,omitempty"`
+		Error         string            `json:"error,omitempty"`
+		Unlogged      map[string]string `json:"unloggedBackups,omitempty"`
 		Files         []file            `json:"files"`
 		Before        *preflight.Answer `json:"before,omitempty"`
 		After         *preflight.Answer `json:"after,omitempty"`
-	}{SchemaVersion: schemaVersion, DryRun: f.DryRun, Written: f.Written, Files: []file{}}
+	}{SchemaVersion: schemaVersion, DryRun: f.DryRun, Written: f.Written, Running: f.Running, Error: f.Obstacle, Unlogged: f.Unlogged, Files: []file{}}
+	if f.Err != nil {
+		out.Error = f.Err.Error()
+	}
 	if node := f.assessment(); node != nil && !node.Before.AnyRelease {
 		out.Release, out.Before, out.After = node.Before.Main.Release, &node.Before.Main.Start, &node.After.Main.Start
 	}

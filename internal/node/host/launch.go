@@ -70,11 +70,7 @@ func (r *reader) findLaunch() launchFacts {
 }
 
 func (r *reader) listens(dir string) bool {
-	if r.Bare || r.Archive != nil {
-		return false
-	}
-	dir, err := r.files.Resolve(dir)
-	return err == nil && rewrite.Listens(dir)
+	return !r.Bare && r.Archive == nil && rewrite.Listens(r.Root, dir)
 }
 
 // findRuntime takes the runtime's paths from the kubelet's configuration. containerd has its

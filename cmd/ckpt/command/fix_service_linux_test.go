@@ -1,0 +1,124 @@
+package command
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+func putScript(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(text), 0o700); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// The signals are real: one that is not held ends the test binary.
+func TestFixOutlivesSignals(t *testing.T) {
+	good := brokenNode(t)
+	fakeUnit(t, "active running")
+	putScript(t, "on-stop", "for signal in HUP TERM INT QUIT INT; do kill -$signal $PPID; sleep 0.05; done")
+	code, out, errs := run(0, nil, "fix", "--yes", "--root", "host", "--machine", "machine", "--kubelet", "1.36")
+	if now, _ := os.ReadFile(dir + cpuFile); code != exitGood || string(now) != good || !strings.Contains(out, "its service is active") {
+		t.Errorf("code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestFixReportsFailedStart(t *testing.T) {
+	brokenNode(t)
+	fakeUnit(t, "active running")
+	putScript(t, "on-start", `printf 'LoadState=loaded\nActiveState=failed\nSubState=failed\n' >state`)
+	putScript(t, "journalctl", "#!/bin/sh\nprintf 'Error: swap is on\\033[2J\\n'")
+	if code, said, _ := fixNode(t); code != exitBad || !strings.Contains(said, "swap is on") || strings.Contains(said, "will start") || strings.Contains(said, "\x1b") {
+		t.Errorf("code %d: %s", code, said)
+	}
+	putScript(t, "on-start", "")
+	if code, said, _ := fixNode(t); code != exitGood || !strings.Contains(said, "an earlier ckpt fix") || !strings.Contains(said, "is active") {
+		t.Errorf("the second run: code %d: %s", code, said)
+	}
+}
+
+func TestFixMaskedUnit(t *testing.T) {
+	good := brokenNode(t)
+	fakeUnit(t, "inactive dead\nLoadState=masked")
+	for range 2 {
+		if code, said, now := fixNode(t); code != exitBad || now != good || !strings.Contains(said, "sudo systemctl unmask kubelet") {
+			t.Errorf("code %d: %s", code, said)
+		}
+	}
+}
+
+// The unit's --root-dir says which files are the service's; the same flag given to ckpt does not.
+func TestFixRootDir(t *testing.T) {
+	good := brokenNode(t)
+	fakeUnit(t, "active running")
+	const file, flags = "host/data/cpu_manager_state", "--config=/var/lib/kubelet/config.yaml --root-dir=/data"
+	step := func(want string, stops bool, args ...string) {
+		t.Helper()
+		putScript(t, "log", "")
+		code, said, _ := fixNode(t, args...)
+		now, _ := os.ReadFile(file)
+		if log, _ := os.ReadFile("log"); code != exitGood || string(now) != want || strings.Contains(string(log), "stop") != stops {
+			t.Errorf("%q: code %d, systemctl was told %q: %s", args, code, log, said)
+		}
+	}
+	putScript(t, file, good+"}")
+	step(good, false, "--kubelet-flags", flags)
+	step(good+"}", false, "--kubelet-flags", flags, "--undo")
+	putScript(t, "host/etc/systemd/system/kubelet.service", "[Service]\nExecStart=/usr/bin/kubelet "+flags)
+	step(good, true)
+	step(good+"}", true, "--undo")
+}
+
+func TestUndoNamesUnloggedBackup(t *testing.T) {
+	putScript(t, dir+cpuFile+".ckpt-backup-20260101T000000Z", brokenNode(t))
+	if code, said, _ := fixNode(t, "--undo"); code != exitBad || !strings.Contains(said, ".ckpt-backup-20260101T000000Z ") {
+		t.Errorf("code %d: %s", code, said)
+	}
+}
+
+func TestUndoStaysInRoot(t *testing.T) {
+	brokenNode(t)
+	putScript(t, "empty", "")
+	putScript(t, dir+"ckpt-fix.log", `{"files":[{"file":"../../../../empty","is":"e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"}]}`)
+	code, said, _ := fixNode(t, "--undo")
+	if _, err := os.Stat("empty"); err != nil || code != exitUndecided {
+		t.Errorf("code %d, %v: %s", code, err, said)
+	}
+}
+
+func TestAgain(t *testing.T) {
+	cmd := newFix(Env{})
+	if err := cmd.ParseFlags([]string{"--allow-loss=false", "--yes=false", "--undo", "--config=", "--root=a; b", "--", "--allow-loss"}); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := again(cmd), "sudo ckpt fix --allow-loss=false --config '' --root 'a; b' --undo ./--allow-loss --yes"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// What was taken from a pod while a CPU was still offline is its own again afterwards.
+func TestBootCorrectsItself(t *testing.T) {
+	good := brokenNode(t)
+	for path, text := range map[string]string{dir + cpuFile: good, "host/proc/uptime": "600 1", "host/sys/fs/cgroup/cgroup.controllers": "cpuset", "host/sys/fs/cgroup/cgroup.procs": "1\n"} {
+		putScript(t, path, text)
+	}
+	if err := os.Chtimes(dir+cpuFile, time.Time{}, time.Now().Add(-time.Hour)); err != nil {
+		t.Fatal(err)
+	}
+	fakeUnit(t, "activating auto-restart-queued")
+	for _, offline := range []string{"8,12", "12", ""} {
+		putScript(t, "machine", `{"coresPerNuma": 16, "memoryPerNuma": [33554432000], "offline": [`+offline+`]}`)
+		node := []string{"--root", "host", "--machine", "machine", "--kubelet", "1.36"}
+		_, out, errs := run(0, nil, append([]string{"fix", "--boot"}, node...)...)
+		code, _, _ := run(0, nil, append([]string{"verify"}, node...)...)
+		if now, _ := os.ReadFile(dir + cpuFile); code != exitGood || (string(now) == good) != (offline == "") {
+			t.Errorf("offline %q: verify ends with %d after: %s%s", offline, code, out, errs)
+		}
+	}
+}

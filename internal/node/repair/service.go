@@ -1,0 +1,58 @@
+package repair
+
+import "context"
+
+// Service is what runs the kubelet. Each call ends within a time limit of its own.
+type Service interface {
+	Name() string
+	State(context.Context) (State, error)
+	// Stop returns once the kubelet has ended.
+	Stop(context.Context) error
+	// Start asks for a start of the kubelet and of the given Dependents, and does not wait.
+	Start(ctx context.Context, dependents []string) error
+	// LastError is what the kubelet has logged about its failure since Start; "": nothing.
+	LastError(context.Context) string
+	// Constraints says what a restart would run into.
+	Constraints(context.Context) (Constraints, error)
+}
+
+// Phase is where a service is in its life cycle.
+type Phase int
+
+// The phases. In all but the first three, a kubelet may use the state files at any moment.
+const (
+	Stopped    Phase = iota
+	Failed           // and will not be restarted
+	Waiting          // starts when this process has ended
+	Queued           // starts when something else has ended
+	Restarting       // has failed, and starts again after a delay
+	Stopping
+	Starting // the kubelet runs, but has not loaded its state files yet
+	Active   // the service runs, and nothing shows how far its kubelet is
+	Running  // the kubelet has loaded its state files
+)
+
+func (p Phase) quiet() bool { return p <= Waiting }
+
+// State is a service at one moment.
+type State struct {
+	Phase      Phase
+	Invocation string // differs from one start to the next
+	Detail     string // the phase in the service manager's words
+}
+
+// Constraints are what makes a restart more than a stop and a start.
+type Constraints struct {
+	// NoStop says why the service must not be stopped, and what to do instead.
+	NoStop error
+	// NoStart is set if it cannot be started.
+	NoStart *Obstacle
+	// Dependents are the running services that stop with it, and do not start with it.
+	Dependents []string
+}
+
+// Obstacle keeps a service from starting.
+type Obstacle struct {
+	Reason string // "kubelet.service is masked"
+	Remedy string // a command
+}

@@ -1,0 +1,82 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+const (
+	pollInterval = 250 * time.Millisecond
+	startTimeout = 2 * time.Minute
+	// A phase counts once it has lasted: a kubelet can still fail just after it begins to
+	// listen, and a service can look stopped just after it was asked to start.
+	settleTime       = 2 * time.Second
+	activeSettleTime = 5 * time.Second
+)
+
+// StartError says that the kubelet was started and did not come up.
+type StartError struct {
+	Service string
+	State   State
+	Log     string // the kubelet's own error, if it logged one
+	// TimedOut is set if it has not failed either, and may still come up.
+	TimedOut bool
+}
+
+func (e *StartError) Error() string {
+	text := "the kubelet did not come up"
+	if e.TimedOut {
+		text = fmt.Sprintf("the kubelet has not come up within %.0f seconds", startTimeout.Seconds())
+	}
+	text += fmt.Sprintf(": %s is %s", e.Service, e.State.Detail)
+	if e.Log != "" {
+		text += "\n" + e.Log
+	}
+	return text
+}
+
+// retry repeats a call that fails. systemctl does so while systemd re-executes itself, and
+// when the processes of a closed session are signalled.
+func retry(call func() error) error {
+	err := call()
+	for i := 0; i < 2 && err != nil && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled); i++ {
+		time.Sleep(pollInterval)
+		err = call()
+	}
+	return err
+}
+
+func (j *Job) state(ctx context.Context) (state State, err error) {
+	err = retry(func() error {
+		state, err = j.Service.State(ctx)
+		return err
+	})
+	return state, err
+}
+
+// watch waits until the kubelet is up, and returns Running or Active.
+func (j *Job) watch(ctx context.Context) (Phase, error) {
+	var last State
+	begun := time.Now()
+	for since := begun; ; time.Sleep(pollInterval) {
+		now, err := j.state(ctx)
+		if err != nil {
+			return Stopped, fmt.Errorf("the kubelet was started, but whether it runs is unknown: %w", err)
+		}
+		if now.Phase != last.Phase {
+			since = time.Now()
+		}
+		lasted := time.Since(since)
+		exited := last.Phase >= Starting && (now.Phase < Starting || now.Invocation != last.Invocation)
+		failed := exited || now.Phase == Restarting || now.Phase.quiet() && lasted >= settleTime
+		switch {
+		case failed, time.Since(begun) > startTimeout:
+			return Stopped, &StartError{j.Service.Name(), now, j.Service.LastError(ctx), !failed}
+		case now.Phase == Running && lasted >= settleTime, now.Phase == Active && lasted >= activeSettleTime:
+			return now.Phase, nil
+		}
+		last = now
+	}
+}

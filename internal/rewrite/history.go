@@ -1,0 +1,71 @@
+package rewrite
+
+import (
+	"bytes"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+)
+
+// Unlogged returns the newest backup, by the path of its file, if the log does not list it and
+// it differs from the file. The first release of ckpt kept no log. Only one file counts if its
+// path is given.
+func (d *Dir) Unlogged(only string) (map[string]string, error) {
+	entries, err := d.entries()
+	if err != nil {
+		return nil, err
+	}
+	paths := []string{only}
+	if only == "" {
+		paths = nil
+		for _, f := range kubelet.Files() {
+			paths = append(paths, filepath.Join(d.Path, f.Name))
+		}
+	}
+	s, err := d.store(backups(paths[0]), d.Path)
+	if err != nil {
+		return nil, err
+	}
+	names, err := s.Backups()
+	found := map[string]string{}
+	for _, path := range paths {
+		for _, name := range slices.Backward(names) {
+			if !strings.HasPrefix(name, filepath.Base(path)+BackupMark) {
+				continue
+			}
+			old, _ := s.Read(name) // one that cannot be read is still worth naming
+			now, _ := s.Read(filepath.Base(path))
+			logged := slices.ContainsFunc(entries, func(e Entry) bool {
+				return slices.ContainsFunc(e.Files, func(c Change) bool { return c.Was == sum(old) })
+			})
+			if !logged && !bytes.Equal(old, now) {
+				found[path] = s.Path(name)
+			}
+			break
+		}
+	}
+	return found, err
+}
+
+// HealedAtBoot reports whether the last change of a file was made at boot and left it with
+// this content. If so, and unless that was an undo, revert takes the change back.
+func (d *Dir) HealedAtBoot(path string, now []byte) (healed bool, revert *File) {
+	entries, _ := d.entries() // without a log, nothing is known to be ours
+	for _, e := range slices.Backward(entries) {
+		for _, c := range e.Files {
+			if filepath.Join(d.Path, c.File) != path || c.Was == sum(now) { // or it was logged, but never written
+				continue
+			}
+			if !e.Boot || c.Is != sum(now) {
+				return false, nil
+			}
+			if old, err := d.backup(path, c.Was); err == nil && c.Why != undo {
+				revert = &File{Path: path, Old: now, New: old, Why: undo}
+			}
+			return true, revert
+		}
+	}
+	return false, nil
+}
