@@ -54,7 +54,7 @@ func TestFixDoesWhatVerifySays(t *testing.T) {
 		before := contents(t, dir)
 		args := []string{"fix", "--root", dir, "--yes"}
 		if strings.Contains(said, "--allow-loss") {
-			if code, out, errs := run(0, nil, args...); code != exitBad || contents(t, dir) != before || out != said {
+			if code, out, errs := run(0, nil, args...); code != exitBad || contents(t, dir) != before || !strings.HasPrefix(out, said) {
 				t.Errorf("%s: without --allow-loss, exit code %d: %s%s", s.title, code, out, errs)
 			}
 			args = append(args, "--allow-loss")
@@ -64,13 +64,12 @@ func TestFixDoesWhatVerifySays(t *testing.T) {
 			if strings.Contains(errs, "give --kubelet") {
 				continue // for which verify answers once for each release
 			}
-			if contents(t, dir) != before || out != said {
+			if contents(t, dir) != before || !strings.HasPrefix(out, said) {
 				t.Errorf("%s: exit code %d: %s%s", s.title, code, out, errs)
 			}
 			continue
 		}
 		fixed++
-		errs = strings.ReplaceAll(errs, "ckpt: waiting to see that no kubelet is started again\n", "") // said if the machine is slow
 		clean := strings.ReplaceAll(strings.ReplaceAll(backup.ReplaceAllString(out+errs, "backup-TIME"), " --root "+dir, ""), dir, "")
 		fmt.Fprintf(&all, "# %s: exit code %d\n$ sudo ckpt %s\n%s\n", s.title, code, strings.ReplaceAll(strings.Join(args, " "), " --root "+dir, ""), clean)
 		now, out, _ := run(0, nil, "verify", "--root", dir)
@@ -83,7 +82,11 @@ func TestFixDoesWhatVerifySays(t *testing.T) {
 		if now != code || len(steps) == 1 && now != exitGood && !strings.Contains(said, "once it starts, it ") {
 			t.Errorf("%s: exit code %d, then verify ends with %d: %s", s.title, code, now, out)
 		}
-		if code, _, errs := run(0, nil, "fix", "--root", dir, "--undo", "--yes"); code != exitGood || contents(t, dir) != before {
+		want := exitGood
+		if contents(t, dir) == before && strings.Contains(said, ".ckpt-backup-") { // which no log lists
+			want = exitBad
+		}
+		if code, _, errs := run(0, nil, "fix", "--root", dir, "--undo", "--yes"); code != want || contents(t, dir) != before {
 			t.Errorf("%s: undone with exit code %d: %s", s.title, code, errs)
 		}
 	}

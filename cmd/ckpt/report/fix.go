@@ -88,7 +88,7 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 			} else if err := WriteNode(w, Text, AnswerOf(node.Before), o); err != nil {
 				return err
 			} else {
-				p.Rows(f.next()...)
+				p.Rows(append(f.next(), labelled("note", node.WithoutCPUs()...)...)...)
 			}
 			_, err := p.WriteTo(w)
 			return err

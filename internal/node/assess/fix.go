@@ -2,10 +2,12 @@ package assess
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 )
 
@@ -106,6 +108,24 @@ func (f *Fix) Undecided() *gap.Gap {
 
 // Costs says what a change takes from running pods.
 func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainSubject().cost(c) }
+
+// WithoutCPUs returns the way out, and its costs, if the advice is to bring CPUs of pods online
+// and that may be impossible.
+func (f *Fix) WithoutCPUs() (notes []string) {
+	offline := slices.ContainsFunc(f.Before.Main.Actions, func(a Action) bool { return a.Kind == OnlineCPUs })
+	c := f.Plan.Change(preflight.CPUManagerState)
+	if c == nil || !c.Lossy() || !f.Plan.After.Starts || !offline {
+		return nil
+	}
+	for _, c := range f.Plan.Changes {
+		if c.Lossy() {
+			for _, cost := range f.Costs(&c) {
+				notes = append(notes, "without the offline CPUs, "+cost)
+			}
+		}
+	}
+	return append(notes, "to accept that: "+f.Before.mainSubject().runFix(preflight.Problem{}).allowingLoss().Text)
+}
 
 // Named replaces the UIDs of pods in a text with their names.
 func (r *Result) Named(text string) string {
