@@ -73,7 +73,7 @@ func (v Version[T]) Check() error {
 // have are ignored, as encoding/json does.
 func (v Version[T]) Decode(d Document) (value T, err error) {
 	if !slices.Contains(v.Names(), d.Version) {
-		return value, fmt.Errorf("version %q is not known here, only %q", d.Version, v.Names())
+		return value, unknownVersion(d.Version, v.Names())
 	}
 	return v.chain().Decode(chain.Document(d))
 }

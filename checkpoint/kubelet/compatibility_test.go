@@ -40,19 +40,6 @@ func TestCompatibilityDocument(t *testing.T) {
 	}
 }
 
-// kubelets returns all that know the file, with each setting of the gates that
-// matter.
-func (k typed[S]) kubelets() (all []release.Kubelet) {
-	for _, r := range release.All() {
-		for _, kubelet := range release.Settings(r.Minor, k.Gates()) {
-			if format.WrittenBy(k.Kind, kubelet) != nil {
-				all = append(all, kubelet)
-			}
-		}
-	}
-	return all
-}
-
 func (k typed[S]) compatibility(t *testing.T) string {
 	type row struct {
 		writers []release.Kubelet

@@ -9,7 +9,6 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
-	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
 // Convert returns the very bytes that a kubelet of another release, with the given
@@ -19,61 +18,81 @@ import (
 func Convert(blob []byte, version string, gates map[string]bool, o Options) ([]byte, error) {
 	o.Releases, o.Gates = nil, nil
 	v := Judge(blob, o)
-	switch has := func(code string) bool {
-		return slices.ContainsFunc(v.Findings, func(f Finding) bool { return f.Code == code })
-	}; {
-	case has(finding.UnknownField.Code):
+	switch {
+	case v.has(finding.UnknownField.Code):
 		return nil, errors.New("the file has fields that no known release writes")
-	case has(finding.WrongKind.Code), v.Content == nil, v.State == StateCorrupt && !has(finding.KubeletsFault("").Code):
+	case !v.intact():
 		return nil, fmt.Errorf("the file is %s", v.State)
 	}
-	return kindNamed(v.Kind).convert(&v, version, gates, &o)
+	c, err := kindNamed(v.Kind).convert(&v, version, gates, &o)
+	if err == nil && len(c.lost) > 0 {
+		err = fmt.Errorf("kubelet %s would lose %s", c.answer.Release, strings.Join(c.lost, ", "))
+	}
+	return c.blob, err
 }
 
-func (k typed[S]) convert(v *Verdict, version string, gates map[string]bool, o *Options) ([]byte, error) {
+func (v *Verdict) has(code string) bool {
+	return slices.ContainsFunc(v.Findings, func(f Finding) bool { return f.Code == code })
+}
+
+// intact reports whether the content is what a kubelet wrote.
+func (v *Verdict) intact() bool {
+	return !v.has(finding.WrongKind.Code) && v.Content != nil && (v.State != StateCorrupt || v.has(finding.KubeletsFault("").Code))
+}
+
+// conversion is a file as another kubelet writes it.
+type conversion struct {
+	blob   []byte
+	format string
+	// content is what blob says, and back is the same in the layout of the source.
+	content, back any
+	answer        Answer // also set if the conversion fails because the kubelet refuses it
+	lost          []string
+}
+
+func (k typed[S]) convert(v *Verdict, version string, gates map[string]bool, o *Options) (c conversion, err error) {
 	r, to, err := k.writer(version, gates)
 	if err != nil {
-		return nil, err
+		return c, err
 	}
 	node := o.node()
 	node.Policy = cmp.Or(node.Policy, v.Policy)
 	said, from := v.Content.(*S), k.version(v.Format)
-	content := said
-	if from.Name != to.Name {
-		if content, err = k.Convert(said, from, to, &node); err != nil {
-			return nil, err
+	relayout := func(content *S, from, to *format.Version[S]) (*S, error) {
+		if from.Name == to.Name {
+			return content, nil
 		}
-		// What is lost on the way is what the way back does not return.
-		back, err := k.Convert(content, to, from, &node)
-		if err == nil {
-			err = loses(r, k.Lost(said, back))
-		}
-		if err != nil {
-			return nil, err
-		}
+		return k.Convert(content, from, to, &node)
 	}
+	content, err := relayout(said, from, to)
+	if err != nil {
+		return c, err
+	}
+	// What is lost on the way is what the way back does not return.
+	back, err := relayout(content, to, from)
+	if err != nil {
+		return c, err
+	}
+	lost := k.Lost(said, back)
 	held := format.Restore(k.Kind, content, r, &node)
 	if held.Outcome == format.Refused {
-		return nil, fmt.Errorf("kubelet %s would refuse it: %s", r.Release, answer(k.Name(), format.Answer[S]{Kubelet: r, Restored: held}).Error)
+		c.answer = answer(k.Name(), format.Answer[S]{Kubelet: r, Restored: held})
+		return c, fmt.Errorf("kubelet %s would refuse it: %s", r.Release, c.answer.Error)
 	}
 	blob, err := to.Encode(k.ToWrite(content, held.Held))
 	if err != nil {
-		return nil, err
+		return c, err
 	}
 	says, err := format.Open(k.Kind, blob).As(to)
 	if err != nil {
-		return nil, err
+		return c, err
 	}
 	a, err := k.readBack(blob, r, *o)
 	if err != nil {
-		return nil, err
+		return c, err
 	}
-	return blob, loses(r, append(k.Lost(k.Canonical(content), says), a.Lost...))
-}
-
-func loses(r release.Kubelet, paths []string) error {
-	if len(paths) == 0 {
-		return nil
+	if back, err = relayout(says, to, from); err != nil {
+		return c, err
 	}
-	return fmt.Errorf("kubelet %s would lose %s", r.Release, strings.Join(paths, ", "))
+	return conversion{blob, k.Name() + "/" + to.Name, says, back, a, slices.Concat(lost, k.Lost(k.Canonical(content), says), a.Lost)}, nil
 }

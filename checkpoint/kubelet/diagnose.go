@@ -17,6 +17,15 @@ type DiagnoseOptions struct {
 	// Hints are names that the node's other files hold. Only with them can a
 	// removed entry be named.
 	Hints Hints
+	// Deep tries every CPU range and amount even in a large file. That is slow, and more
+	// likely to find a match by chance.
+	//
+	// Deprecated: Diagnose does so by itself where a match means something.
+	Deep bool
+	// Progress is called with the name of each stage of the search before it starts.
+	//
+	// Deprecated: Limit the search with the context.
+	Progress func(stage string)
 }
 
 // Explanation is one thing that may have happened to a file. Each was checked:
@@ -99,7 +108,7 @@ func Diagnose(ctx context.Context, blob []byte, o DiagnoseOptions) []Explanation
 			all = append(all, kindNamed(DRA)) // nothing but the document within it tells them apart
 		}
 	}
-	found := diagnosis.Explain(ctx, all, blob, o.Hints)
+	found := diagnosis.Explain(ctx, all, blob, o.Hints, diagnosis.Options{Deep: o.Deep, Progress: o.Progress})
 	if v.State == StateUnsigned { // no checksum says that anything is wrong
 		found = slices.DeleteFunc(found, func(x Explanation) bool { return x.Confidence == Possible })
 	}

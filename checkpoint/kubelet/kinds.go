@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/dra"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/memorymanager"
+	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
 // Kind says which part of the kubelet a file belongs to.
@@ -80,7 +81,9 @@ type kind interface {
 	texts(blob []byte, format string) (all []Text, err error, known bool)
 	encode(content any, version string, gates map[string]bool) (blob []byte, err error, is bool)
 	withDirectory(o *Options) []Answer
-	convert(v *Verdict, version string, gates map[string]bool, o *Options) ([]byte, error)
+	convert(v *Verdict, version string, gates map[string]bool, o *Options) (conversion, error)
+	kubelets() []release.Kubelet
+	example(by release.Kubelet) (id string, blob []byte, err error)
 }
 
 // file is a [format.File] without the type of its content.

@@ -67,3 +67,27 @@ func (k typed[S]) readBack(blob []byte, r release.Kubelet, o Options) (Answer, e
 	}
 	return read.Kubelets[0], nil
 }
+
+// kubelets returns all that know the file, with each setting of the gates that
+// matter.
+func (k typed[S]) kubelets() (all []release.Kubelet) {
+	for _, r := range release.All() {
+		for _, kubelet := range release.Settings(r.Minor, k.Gates()) {
+			if format.WrittenBy(k.Kind, kubelet) != nil {
+				all = append(all, kubelet)
+			}
+		}
+	}
+	return all
+}
+
+// example returns the format that a kubelet writes, and a file that uses every field it knows.
+func (k typed[S]) example(by release.Kubelet) (id string, blob []byte, err error) {
+	full, v := k.Example(by), format.WrittenBy(k.Kind, by)
+	held := format.Restore(k.Kind, full, by, &format.Node{Policy: k.Policy(full)})
+	if held.Held == nil {
+		return "", nil, fmt.Errorf("kubelet %s refuses its example: %s", by.Release, held.Error)
+	}
+	blob, err = v.Encode(k.ToWrite(full, held.Held))
+	return k.Name() + "/" + v.Name, blob, err
+}

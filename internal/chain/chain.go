@@ -65,7 +65,7 @@ func Next[Old, New any](before Version[Old], name string, up func(Old) (New, err
 			}
 		}
 		if err != nil {
-			err = fmt.Errorf("from version %s to %s: %w", before.Name(), name, err)
+			err = &StepError{before.Name(), name, err}
 		}
 		return value, err
 	}
@@ -116,8 +116,11 @@ func (v Version[T]) Decode(d Document) (value T, err error) {
 }
 
 func (v Version[T]) unmarshal(data []byte) (value T, err error) {
-	if err = json.Unmarshal(data, &value); err != nil || v.verify == nil {
-		return value, v.failed(err)
+	if err = json.Unmarshal(data, &value); err != nil {
+		return value, &DecodeError{v.Name(), err}
+	}
+	if v.verify == nil {
+		return value, nil
 	}
 	if err = (*v.verify)(&value); err != nil {
 		// The file does not say whether an omitted map was nil or empty, but the checksum does.
@@ -165,3 +168,23 @@ func (v Version[T]) failed(err error) error {
 	}
 	return fmt.Errorf("version %s: %w", v.Name(), err)
 }
+
+// DecodeError reports a document that is not JSON of its version's type.
+type DecodeError struct {
+	Version string
+	Err     error
+}
+
+func (e *DecodeError) Error() string { return fmt.Sprintf("version %s: %v", e.Version, e.Err) }
+func (e *DecodeError) Unwrap() error { return e.Err }
+
+// StepError reports a failed conversion to the next version.
+type StepError struct {
+	From, To string
+	Err      error
+}
+
+func (e *StepError) Error() string {
+	return fmt.Sprintf("from version %s to %s: %v", e.From, e.To, e.Err)
+}
+func (e *StepError) Unwrap() error { return e.Err }

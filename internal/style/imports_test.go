@@ -42,7 +42,8 @@ var rules = []rule{
 	{dir: "internal/node/host", ours: []string{"/filestore", "/checkpoint/kubelet", "/internal/*"}, never: []string{"net", "net/*", "log", "os/exec", "github.com/spf13/*"}},
 	// A kind of file knows no other.
 	{dir: "internal/kubelet/*", ours: append([]string{"/checksum", "/internal/kubelet/release", "/internal/kubelet/finding", "/internal/kubelet/format"}, leaves...), never: impure},
-	{dir: "checkpoint/kubelet", ours: append([]string{"/checksum", "/internal/kubelet/*"}, leaves...), never: impure},
+	{dir: "checkpoint/kubelet", ours: append([]string{"/checksum", "/migrate", "/internal/kubelet/*"}, leaves...), never: impure},
+	{dir: "checkpoint/kubelet/preflight", ours: append([]string{"/checkpoint/kubelet", "/internal/kubelet/finding", "/internal/node", "/internal/node/*"}, leaves...), never: []string{"os", "os/*", "net", "net/*", "log", "github.com/spf13/*"}},
 	{dir: "checkpoint/checkpointtest", ours: []string{"/checksum", "/filestore", "/migrate", "/checkpoint", "/internal/crashfs", "/internal/faultfs"}, never: []string{"net", "net/*", "log"}},
 	{dir: "cmd/ckpt/page", ours: []string{"/internal/termtext", "/internal/words"}, never: impure},
 	{dir: "cmd/ckpt/report", ours: append([]string{"/checkpoint/kubelet", "/cmd/ckpt/page", "/internal/node/holdings", "/internal/statefile", "/internal/dradriver", "/internal/kubelet/finding", "/internal/node", "/internal/node/admission", "/internal/node/assess", "/internal/node/gap", "/internal/node/preflight", "/internal/node/remedy"}, leaves...), never: impure},

@@ -203,7 +203,7 @@ func (s *search) otherCPUs() {
 		}
 	}
 	s.each(func(p *place) { s.oneNumber(p, top) }, cpus)
-	if small := 2_000_000; top*top/2*len(c.places) < small {
+	if small := 2_000_000; s.deep || top*top/2*len(c.places) < small {
 		s.ranges(top)
 	}
 }

@@ -140,6 +140,22 @@ type explainer struct {
 	tried uint64
 	found []Explanation
 	trees map[reflect.Type]*jsontree.Tree // the file as documents of these types
+
+	options Options
+}
+
+// Options tune a search.
+type Options struct {
+	// Deep tries all CPU ranges and amounts even in a large file.
+	Deep bool
+	// Progress is called before each stage, unless it is nil.
+	Progress func(stage string)
+}
+
+func (e *explainer) begin(stage string) {
+	if e.options.Progress != nil {
+		e.options.Progress(stage)
+	}
 }
 
 func (e *explainer) tree(t reflect.Type) *jsontree.Tree {
@@ -156,8 +172,9 @@ func newExplainer(ctx context.Context, core Core, blob []byte, hints Hints) *exp
 // Explain returns what may have happened to a file, the best explanation first;
 // none if it is good, and one of KindUnknown if nothing is found. When ctx ends, it
 // says what it has.
-func Explain(ctx context.Context, core Core, blob []byte, hints Hints) []Explanation {
+func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options) []Explanation {
 	e := newExplainer(ctx, core, blob, hints)
+	e.options = o
 	decides, all := core.Good(blob)
 	versions := core.Read(blob)
 	switch {
@@ -187,6 +204,7 @@ func Explain(ctx context.Context, core Core, blob []byte, hints Hints) []Explana
 }
 
 func (e *explainer) explain(versions []Version) {
+	e.begin("the whole file")
 	for _, rule := range fileRules {
 		if e.done() {
 			break
@@ -256,6 +274,7 @@ func (e *explainer) search(v Version, i int) {
 	if s == nil {
 		return
 	}
+	e.begin("single values")
 	for _, rule := range rules {
 		if s.stopped() {
 			break

@@ -15,6 +15,7 @@ type search struct {
 	text  *sumsearch.Text
 	file  *jsontree.Tree // as the values stand in the file
 	hints Hints
+	deep  bool
 
 	tried uint64 // changes that a kubelet's file could have
 	all   uint64 // and others

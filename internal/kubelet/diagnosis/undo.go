@@ -10,7 +10,7 @@ import (
 
 // newSearch prepares the text that a checksum covers; nil if it has the checksum.
 func (e *explainer) newSearch(v Version, sum Sum) *search {
-	s := &search{ctx: e.ctx, hints: e.hints, tried: e.tried, file: e.tree(v.Type)}
+	s := &search{ctx: e.ctx, hints: e.hints, deep: e.options.Deep, tried: e.tried, file: e.tree(v.Type)}
 	algorithm, head := sumsearch.FNV1a, ""
 	if text, ok := sum.Covers.(string); ok {
 		s.doc = within(v, text)

@@ -111,7 +111,7 @@ func (s *search) amounts() {
 		p.kind.usual(p.now(), func(old string) { s.was(p, old) })
 		n++
 	}, amount)
-	if few := 60; n <= few && len(s.found) == 0 {
+	if few := 60; (s.deep || n <= few) && len(s.found) == 0 {
 		s.multiples()
 	}
 }

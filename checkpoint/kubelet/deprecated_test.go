@@ -1,0 +1,123 @@
+package kubelet
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"slices"
+	"testing"
+)
+
+func kubeletFile(t *testing.T, name string) []byte {
+	t.Helper()
+	blob, err := os.ReadFile("../../testdata/kubelets/" + name + ".json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return blob
+}
+
+func otherCPU(blob []byte) []byte {
+	return bytes.ReplaceAll(blob, []byte("8,10,12"), []byte("8,10,13"))
+}
+
+func TestDeprecatedMigrate(t *testing.T) {
+	old, newer := kubeletFile(t, "cpu/1.29/static-3pods"), kubeletFile(t, "cpu/1.37/static-3pods")
+	for _, to := range []Target{{Release: "v1.29.3"}, {Format: "cpu/v2"}} {
+		m, err := Migrate(newer, to, Options{})
+		if err != nil || !bytes.Equal(m.Bytes, old) || m.From != "cpu/v4" || m.To != "cpu/v2" || len(m.Losses)+len(m.Changes()) > 0 {
+			t.Errorf("%s: %+v, %v", to, m, err)
+		}
+	}
+	podLevel, err := Encode(&CPUState{PolicyName: "static", DefaultCPUSet: "0", PodEntries: map[string]string{"p": "1-2"}}, "1.37", map[string]bool{GatePodLevelResourceManagers: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if m, err := Migrate(podLevel, Target{Release: "1.35"}, Options{}); err != nil || len(m.Losses) != 1 || len(m.Changes()) == 0 {
+		t.Errorf("a rollback loses %v, %v", m.Losses, err)
+	}
+	if m, err := Migrate(podLevel, Target{Format: "cpu/v4"}, Options{}); err != nil || !m.Same {
+		t.Errorf("its own format loses %v, %v", m.Losses, err)
+	}
+	fails := func(blob []byte, release, format, policy string) error {
+		_, err := Migrate(blob, Target{Release: release, Format: format}, Options{Policy: policy})
+		return err
+	}
+	wantErrorAs[*BrokenError](t, fails(otherCPU(old), "1.37", "", ""))
+	wantErrorAs[*BrokenError](t, fails(nil, "1.37", "", ""))
+	wantErrorAs[*LayoutError](t, fails([]byte(`{"a":1}`), "1.37", "", ""))
+	wantErrorAs[*TargetError](t, fails(old, "", "", ""))
+	wantErrorAs[*TargetError](t, fails(old, "1.37", "cpu/v2", ""))
+	wantErrorAs[*ContainersError](t, fails(old, "", "cpu/v1", ""))
+	wantErrorAs[*RefusedError](t, fails(old, "1.37", "", "none"))
+}
+
+func wantErrorAs[E error](t *testing.T, err error) {
+	t.Helper()
+	if want, ok := errors.AsType[E](err); !ok || want.Error() == "" {
+		t.Errorf("got %T (%v), want %T", err, err, want)
+	}
+}
+
+func TestDeprecatedRepair(t *testing.T) {
+	good := kubeletFile(t, "cpu/1.37/static-3pods")
+	repair := func(blob []byte, how Fix) (Repaired, error) {
+		o := Options{Kind: CPU}
+		how.Explanations = Diagnose(t.Context(), blob, DiagnoseOptions{Options: o})
+		return Repair(blob, how, o)
+	}
+	if r, err := repair(otherCPU(good), Fix{}); err != nil || !bytes.Equal(r.Bytes, good) || !r.LegacyToo || len(r.Changes) != 1 {
+		t.Errorf("undo: %s, %v", r.Bytes, err)
+	}
+	if r, err := repair(otherCPU(good), Fix{Reseal: true}); err != nil || r.After.State != StateOK || len(r.Certified) != 2 || len(r.Faults()) == 0 {
+		t.Errorf("reseal: %s, %v", r.Bytes, err)
+	}
+	half := good[:len(good)-100]
+	if r, err := repair(half, Fix{Apply: 1}); err != nil || !r.Half || len(r.Gone) == 0 {
+		t.Errorf("one half: %s, %v", r.Bytes, err)
+	}
+	for reason, c := range map[string]struct {
+		blob []byte
+		how  Fix
+	}{
+		RepairNothing:     {good, Fix{}},
+		RepairNoSuch:      {half, Fix{Apply: 9}},
+		RepairHalf:        {half, Fix{}},
+		RepairLost:        {good[:100], Fix{}},
+		RepairUndecodable: {half, Fix{Reseal: true}},
+	} {
+		_, err := repair(c.blob, c.how)
+		if no, ok := errors.AsType[*RepairError](err); !ok || no.Reason != reason {
+			t.Errorf("got %v, want %s", err, reason)
+		}
+	}
+}
+
+func TestDeprecatedVerifier(t *testing.T) {
+	var v Verifier
+	good := kubeletFile(t, "cpu/1.37/static-3pods")
+	if q, ok := v.Verify("", good); !ok || q.Format.String() != "cpu/v4" || string(q.Policy) != "static" || len(q.Checksums) != 2 {
+		t.Errorf("%+v, %v", q, ok)
+	}
+	if _, ok := v.Verify(CPU, bytes.Replace(good, []byte("8,10,12"), []byte("8,10,13"), 1)); ok {
+		t.Error("a damaged legacy half passes")
+	}
+}
+
+func TestDeprecatedMatrices(t *testing.T) {
+	for _, c := range append(Compatibilities(), Migrations()...) {
+		writers := 0
+		for _, row := range c.Rows {
+			for _, w := range row.Writers {
+				writers++
+				i := slices.IndexFunc(c.Readers, func(r Kubelet) bool { return r.Release == w.Release && slices.Equal(r.Gates, w.Gates) })
+				if a := row.Answers[i]; a.Release != w.Release || a.Verdict != Accepted {
+					t.Errorf("%v does not read its own %s: %+v", w, row.Format, a)
+				}
+			}
+		}
+		if writers == 0 || writers != len(c.Readers) {
+			t.Errorf("%s: %d writers, %d readers: %s", c.Kind, writers, len(c.Readers), c.Remarks)
+		}
+	}
+}

@@ -1,0 +1,151 @@
+package remedy
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+)
+
+// The changes of a node that [Adopt] follows.
+const (
+	AdoptPolicy   = "policy-turned-on"
+	AdoptCPUs     = "cpus-added"
+	AdoptReserved = "reserved-moved"
+	AdoptMemory   = "memory-drifted"
+)
+
+// Adoption is a state file rewritten for a changed node.
+type Adoption struct {
+	Change  string           `json:"change"`
+	File    string           `json:"file"`
+	Release string           `json:"release"`
+	Bytes   []byte           `json:"-"`
+	Changes []kubelet.Change `json:"changes"`
+	Before  preflight.Answer `json:"before"`
+	After   preflight.Answer `json:"after"`
+	// Refusal says why the file stays as it is. Then only File, Release and Before count.
+	Refusal string `json:"-"`
+}
+
+// Adopt is [Find] narrowed to what its deprecated callers promise: one intact CPU or memory file,
+// four kinds of change, and no loss.
+func Adopt(q preflight.Question, file string) (a Adoption, err error) {
+	if len(q.Releases) != 1 {
+		return a, fmt.Errorf("a file is adopted for one release, not for %d", len(q.Releases))
+	}
+	if file != preflight.CPUManagerState && file != preflight.MemoryManagerState {
+		return a, fmt.Errorf("%q is not a file that is adopted, only %q and %q", file, preflight.CPUManagerState, preflight.MemoryManagerState)
+	}
+	q.Only = kubelet.KindOfName(file)
+	a = Adoption{File: file, Release: q.Releases[0]}
+	if a.Before, err = start(q); err != nil {
+		return a, err
+	}
+	if refusal := (&planner{q: q}).adopt(&a); refusal != nil {
+		a.Refusal = refusal.Error()
+	}
+	return a, nil
+}
+
+func (p *planner) adopt(a *Adoption) (refusal error) {
+	old, found := p.q.Files[a.File]
+	v := p.judge(a.File, old)
+	fault := slices.IndexFunc(v.Findings, func(f kubelet.Finding) bool {
+		return f.Severity != kubelet.SeverityInfo && f.Code != finding.CPUsUnassigned.Code // which the machine decides
+	})
+	switch {
+	case a.Before.Undecided != "":
+		return fmt.Errorf("it is not known whether kubelet %s starts with it: %s", a.Release, a.Before.Undecided)
+	case !found:
+		return errors.New("there is no such file; the kubelet makes one")
+	case v.State != kubelet.StateOK:
+		return fmt.Errorf("the file itself is not good (%s)", v.State)
+	case len(v.Kubelets) != 1 || v.Kubelets[0].Verdict != kubelet.Accepted:
+		return fmt.Errorf("kubelet %s does not read all of this file, whatever the machine", a.Release)
+	case fault >= 0:
+		return fmt.Errorf("the file contradicts itself: %s", v.Findings[fault].Message)
+	case a.Before.Starts:
+		return fmt.Errorf("kubelet %s starts with it as it is", a.Release)
+	case slices.Contains(a.Before.Possible, ""):
+		return fmt.Errorf("kubelet %s sometimes starts with it: try again", a.Release)
+	case !fits(a.Before):
+		return fmt.Errorf("kubelet %s does not come to read it: %s", a.Release, a.Before.Error)
+	}
+	s := p.adapt(a.File)
+	if strings.EqualFold(v.Policy, "none") {
+		s, a.Change = p.renew(a.File), AdoptPolicy
+	}
+	switch {
+	case s == nil:
+		return fmt.Errorf("no change that keeps all assignments helps: %s", a.Before.Error)
+	case s.unread || len(s.loses) > 0:
+		return errors.New(s.Basis)
+	}
+	files := maps.Clone(p.q.Files)
+	files[a.File] = s.blob
+	if a.After, refusal = p.simulate(files); refusal != nil || !a.After.Starts {
+		return cmp.Or(refusal, fmt.Errorf("kubelet %s would refuse the new file as well: %s", a.Release, cmp.Or(a.After.Error, a.After.Undecided)))
+	}
+	switch {
+	case a.Change != "":
+	case v.Kind == kubelet.CPU:
+		a.Change, refusal = p.cpuChange(set(v.Content.(*kubelet.CPUState).DefaultCPUSet), set(a.After.CPU.DefaultCPUSet), set(a.After.ReservedCPUs))
+	default:
+		a.Change, refusal = AdoptMemory, onlyDrift(v.Content.(*kubelet.MemoryState), a.After.Memory)
+	}
+	if refusal == nil {
+		a.Bytes, a.Changes = s.blob, changes(a.File, old, s.blob)
+	}
+	return refusal
+}
+
+// cpuChange names the change between two shared pools.
+func (p *planner) cpuChange(was, is, reserved cpuset.CPUSet) (string, error) {
+	added, removed := is.Difference(was), was.Difference(is)
+	for _, n := range p.q.Machine.Nodes {
+		for _, core := range n.Cores {
+			threads := cpuset.New(core.Threads...)
+			if fresh := threads.Intersection(added); !fresh.IsEmpty() && !threads.IsSubsetOf(is.Union(reserved)) {
+				return "", fmt.Errorf("CPU %s was added on a core that a pod has for itself", fresh)
+			}
+		}
+	}
+	switch {
+	case !removed.IsSubsetOf(reserved):
+		return "", fmt.Errorf("CPUs of the default set are no longer there: %s", removed.Difference(reserved))
+	case added.IsEmpty() || reserved.IsSubsetOf(added):
+		return "", errors.New("no CPUs were added; perhaps strict-cpu-reservation was turned on or off")
+	case removed.IsEmpty():
+		return AdoptCPUs, nil
+	}
+	return AdoptReserved, nil
+}
+
+// onlyDrift returns an error if more has changed than totals of memory and of unassigned hugepages.
+func onlyDrift(was, is *kubelet.MemoryState) error {
+	drifted := func(a, b *kubelet.NUMANode) bool {
+		if a == nil || b == nil {
+			return false
+		}
+		for name, old := range a.MemoryMap {
+			now := cmp.Or(b.MemoryMap[name], new(kubelet.MemoryTable))
+			if old == nil || old.SystemReserved != now.SystemReserved || name != "memory" && old.Reserved > 0 && old.TotalMemSize != now.TotalMemSize {
+				return false
+			}
+		}
+		return true
+	}
+	if !maps.EqualFunc(was.MachineState, is.MachineState, drifted) {
+		return errors.New("more than the totals has changed: NUMA nodes, reserved memory, or hugepages that pods hold")
+	}
+	return nil
+}
