@@ -53,7 +53,7 @@ func TestHowTheKubeletIsLaunched(t *testing.T) {
 		"deletes a good file":       {deletes, nil, 1, "ExecStartPre in /" + dropIn + " deletes cpu_manager_state"},
 		"deletes an empty file":     {deletes, func(n *madeNode) { n.files[cpuFile] = nil }, 1, "will start, but prod/cache-0"},
 		"deletes an old policy":     {deletes, toNone, 1, "will start, but prod/cache-0"},
-		"may delete a good file":    {mayDelete, nil, 0, "may delete cpu_manager_state"},
+		"may delete a good file":    {mayDelete, nil, 3, "may delete cpu_manager_state"},
 		"may delete a refused file": {mayDelete, toNone, 3, "may delete that first"},
 		"Talos with another policy": {map[string]string{"etc/os-release": "ID=talos", "etc/kubernetes/kubelet.yaml": noPolicy + "cpuManagerPolicy: none",
 			"run/containerd/io.containerd.runtime.v2.task/system/kubelet/rootfs/k":    "\x00v1.37.0\x00",

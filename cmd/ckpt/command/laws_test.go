@@ -78,11 +78,12 @@ func TestSameNodeSameAnswer(t *testing.T) {
 				t.Errorf("verify ends with %d:\n%s\nbut %q with %d:\n%.1500s%s", want, said, args, code, out, errs)
 			}
 		}
+		// Files that do not decode cannot be compared.
+		if code, out, errs := run(0, nil, "diff", dir, archive); code == exitBad || code != exitGood && want == exitGood {
+			t.Errorf("the node differs from its archive: %s%s", out, errs)
+		}
 		if want != exitGood {
 			return
-		}
-		if code, out, errs := run(0, nil, "diff", dir, archive); code != exitGood {
-			t.Errorf("the node differs from its archive: %s%s", out, errs)
 		}
 		if code, out, _ := run(0, nil, s.command(dir, "verify", "--strict")...); (code == exitBad) != strings.Contains(out, "\n  warning ") {
 			t.Errorf("--strict ends with %d:\n%s", code, out)
@@ -267,5 +268,34 @@ node-41  ?        dra_manager_state is empty     sudo ckpt fix
 `
 	if code != exitBad || !strings.HasPrefix(out, "3 of 50 kubelets will not start; 47 unknown: ") || out != firstLine(out)+"\n"+table {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+// A file of 1.37 says everything twice, and older releases read only the legacy half.
+func TestOneHalfDamaged(t *testing.T) {
+	const legacy, data = `:"8,10,12"`, `\"8,10,12\"`
+	for _, test := range []struct {
+		half, release string
+		want          int
+	}{
+		{data, "none", exitBad}, {data, "1.37", exitBad}, {data, "1.39", exitBad},
+		{legacy, "1.34", exitBad}, {legacy, "none", exitUndecided}, {legacy, "1.37", exitUndecided},
+	} {
+		n, dir := newMadeNode(t), t.TempDir()
+		good := n.files[cpuFile]
+		n.files, n.config, n.noSys, n.release = map[string][]byte{cpuFile: good}, nil, true, test.release
+		n.edit(cpuFile, test.half, strings.Replace(test.half, "12", "13", 1))
+		n.plant(dir)
+		file := filepath.Join(dir, "var/lib/kubelet", cpuFile)
+		if code, out, errs := run(0, nil, "verify", "--root", dir); code != test.want || strings.Contains(out, "intact") {
+			t.Errorf("%+v: exit code %d: %s%s", test, code, out, errs)
+		}
+		if code, out, _ := run(0, nil, "verify", "--kind=cpu", "--kubelet=1.34,1.37", file); code != exitBad {
+			t.Errorf("%+v: exit code %d for the file alone: %s", test, code, out)
+		}
+		_, out, errs := run(0, nil, "fix", "--yes", "--root", dir)
+		if now, _ := os.ReadFile(file); bytes.Equal(now, good) != (test.want == exitBad) {
+			t.Errorf("%+v: %s%s", test, out, errs)
+		}
 	}
 }

@@ -150,7 +150,7 @@ func memory(blocks []kubelet.Block) string {
 	for i, b := range blocks {
 		text := page.Size(b.Size)
 		if b.Type != "memory" {
-			text += " of " + string(b.Type)
+			text += " " + string(b.Type)
 		}
 		if i == len(blocks)-1 || !slices.Equal(b.NUMAAffinity, blocks[i+1].NUMAAffinity) {
 			text += " on NUMA " + numbers(b.NUMAAffinity)

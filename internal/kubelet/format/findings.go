@@ -143,6 +143,8 @@ func (j *judging[S]) findOddities() {
 func (j *judging[S]) findInAnswers() {
 	whole := false // good bytes, which the kubelets could read
 	switch writes := j.Version != nil && j.written(j.Version); {
+	case j.Damage == nil && j.State == Corrupt && len(j.Checksums) > 1 && j.Checksums[0].OK:
+		j.findRefusals() // a damaged legacy half is only a warning, but these kubelets read it
 	case j.Damage != nil || j.State == Corrupt:
 	case j.State == Other && !writes:
 		j.report(finding.PreRelease.At("", j.Version.Title))

@@ -113,7 +113,7 @@ func (s *Subject) runFix(p preflight.Problem) Action {
 	case own == "" && !s.Planned && s.secondHand(): // a copy may lack the kubelet, which the node has
 	case len(s.Node.Releases) > 0 && s.Answer.Release != own:
 		flags = " --kubelet " + s.Answer.Release
-	case own == "" && !restores:
+	case own == "" && !(restores && s.Node.Broken(p.File)):
 		flags = " --kubelet RELEASE"
 	}
 	where := ""

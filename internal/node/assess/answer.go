@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -137,7 +138,7 @@ func (s *Subject) missing() *gap.Gap {
 		return &gap.Gap{Part: gap.Pods, Err: errors.New("all state files are missing, but pods have run here"),
 			Next: "put the files back, if there is a copy; else " + s.withoutCopy()}
 	}
-	return n.Gaps.Find(gap.Pods)
+	return cmp.Or(n.Gaps.Find(gap.Pods), s.possibleDeletion())
 }
 
 // exclusive reports whether this kubelet gives pods CPUs or memory of their own.

@@ -2,6 +2,7 @@ package assess
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -99,11 +100,11 @@ func (f *Fix) RestartHarms() bool {
 }
 
 // Undecided returns why nothing can be planned, or nil.
-func (f *Fix) Undecided() *gap.Gap {
+func (f *Fix) Undecided() error {
 	if f.Before.Outcome != Unknown || f.Before.Main.Start.Undecided == "" {
 		return nil
 	}
-	return f.Before.Main.Gap
+	return fmt.Errorf("%s cannot be judged: %w", strings.TrimSpace("kubelet "+f.Before.Snapshot.Kubelet.Minor()), f.Before.Main.Gap.Err)
 }
 
 // Costs says what a change takes from running pods.

@@ -102,6 +102,16 @@ func (s *Subject) withLaunch(found []preflight.Problem) []preflight.Problem {
 	return found
 }
 
+// possibleDeletion returns a gap if a script may delete a file in which pods have entries.
+func (s *Subject) possibleDeletion() *gap.Gap {
+	for _, d := range s.Node.Deleted {
+		if held, _ := s.Node.Holders(d.Name); d.When == node.Maybe && len(held) > 0 && (s.File == "" || s.File == d.Name) {
+			return &gap.Gap{Part: gap.Pods, Path: d.File, Err: fmt.Errorf("%s may delete %s", deleter(d), d.Name), Next: "check when that command deletes the file"}
+		}
+	}
+	return nil
+}
+
 // onDisk is a question about the files that will be deleted.
 func (s *Subject) onDisk() *preflight.Question {
 	q := s.question()

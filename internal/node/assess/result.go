@@ -165,7 +165,7 @@ func (r *Result) decide() {
 		}
 	}
 	if r.AnyRelease && !alike {
-		r.Main = dependsOnRelease()
+		r.Main = dependsOnRelease(r.Main)
 		for i, a := range r.Answers {
 			if slices.ContainsFunc(a.Problems, func(p Problem) bool { return p.File != "" && r.Snapshot.Broken(p.File) }) {
 				r.Main = &r.Answers[i]

@@ -14,7 +14,10 @@ import (
 func (r *Result) WhyShared(uid string) (reasons []string) {
 	snap := r.Snapshot
 	cpus, _ := snap.Content(preflight.CPUManagerState).(*kubelet.CPUState)
-	if cpus == nil || snap.Broken(preflight.CPUManagerState) || cpus.PodEntries[uid] != "" {
+	if cpus == nil || snap.Broken(preflight.CPUManagerState) {
+		return []string{"Which CPUs " + r.Named(uid) + " has is not certain without a good " + preflight.CPUManagerState + "."}
+	}
+	if cpus.PodEntries[uid] != "" {
 		return nil
 	}
 	pod := func(why string) []string { return []string{r.Named(uid) + " has no exclusive CPUs: " + why + "."} }

@@ -3,6 +3,7 @@ package assess
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -141,10 +142,11 @@ func (s *Subject) wordGood(with string) (w Wording) {
 }
 
 // dependsOnRelease is the answer for a node on which the known releases do not agree.
-func dependsOnRelease() *Answer {
+func dependsOnRelease(worst *Answer) *Answer {
 	const why = "the answer depends on the kubelet's release, which is unknown"
+	example := fmt.Sprintf("%s (for %s, %s)", why, worst.Release, strings.Join(worst.Clauses, ", and "))
 	return &Answer{Outcome: Unknown, Gap: &gap.Gap{Part: gap.Release, Err: errors.New(why)},
-		Wording: Wording{Sentence: " cannot be judged: " + why + ".", Clauses: []string{why}}}
+		Wording: Wording{Sentence: " cannot be judged: " + why + ".", Clauses: []string{example}}}
 }
 
 // together says once what is true of several feature gates. A release can drop dozens.

@@ -31,7 +31,9 @@ func (r *reader) readState() {
 		var e *input.Error
 		switch name := path.Base(f.Name); {
 		case err == nil:
-			q.Files[name] = blob
+			if q.Files[name] = blob; blob == nil { // an empty file is not a missing one
+				q.Files[name] = []byte{}
+			}
 		case errors.As(err, &e) && e.Reason == input.Directory:
 			q.Directories[name] = true
 		case Missing(err) || e != nil && e.Reason == input.DanglingLink:

@@ -3,6 +3,7 @@ package launch
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -102,6 +103,8 @@ func (l launch) systemdServices(units *systemd.Units, running []process, wanted 
 	return all
 }
 
+var standardTool = regexp.MustCompile(`^(/usr)?/s?bin/[^/.]+$`)
+
 const manualStop = "stop the kubelet and whatever restarts it, but not the container runtime"
 
 func (l launch) fromUnit(s *systemd.Service) *launch {
@@ -129,6 +132,10 @@ func (l launch) fromUnit(s *systemd.Service) *launch {
 	for _, hook := range s.Hooks {
 		commands := l.unwrap(l.unitCommand(hook))
 		l.findDeletions(commands)
+		// A copy has no standard tools, but a script of the site may delete state files.
+		if l.partial && path.IsAbs(hook.Program) && !standardTool.MatchString(hook.Program) && !l.host.Exists(hook.Program) {
+			l.Omitted = append(l.Omitted, hook.Program)
+		}
 		if len(start.Unset) > 0 && slices.ContainsFunc(commands, func(c command) bool { return c.name() == "systemctl" && c.has("set-environment") }) {
 			l.notUnderstood(hook.File, fmt.Errorf("%s in %s sets variables at each start", hook.Setting, hook.File))
 		}

@@ -12,8 +12,8 @@ import (
 // or nil.
 func (q *Question) FilesOnly() *gap.Gap { return q.Gaps.Find(gap.Model, gap.Config) }
 
-// Broken reports whether a state file is one that every kubelet refuses, whatever its release,
-// configuration and machine.
+// Broken reports whether a state file is one that every kubelet refuses, whatever its configuration
+// and machine. Of a file in two halves, the releases that write it count.
 func (q *Question) Broken(name string) bool {
 	if q.Directories[name] {
 		return true
@@ -30,13 +30,22 @@ func (q *Question) Broken(name string) bool {
 	case q.Gaps.Has(gap.Model) && (v.State == kubelet.StateOther || has(finding.UnknownField) || has(finding.WrongType)):
 		return false // it may be in a format that only the unknown kubelet has
 	}
+	return v.State == kubelet.StateCorrupt || allRefuse(v)
+}
+
+func allRefuse(v kubelet.Verdict) bool {
 	return len(v.Kubelets) > 0 && !slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Refused })
+}
+
+// legacyHalfDamaged reports whether a file is good but for the half that older releases read.
+func legacyHalfDamaged(v kubelet.Verdict) bool {
+	return v.State == kubelet.StateOK && slices.ContainsFunc(v.Checksums, func(c kubelet.Checksum) bool { return !c.OK })
 }
 
 // Intact reports whether there are state files, and the checksums of all match.
 func (q *Question) Intact() bool {
 	for name := range q.Files {
-		if q.judge(name).State != kubelet.StateOK {
+		if v := q.judge(name); v.State != kubelet.StateOK || legacyHalfDamaged(v) {
 			return false
 		}
 	}
@@ -68,7 +77,7 @@ func (s *start) runFilesOnly(why *gap.Gap) Answer {
 // checkAlone checks a file without a configuration.
 func (s *start) checkAlone(f StateFile) {
 	v := s.q.judge(f.Name)
-	switch broken := s.q.Broken(f.Name) || !s.q.Gaps.Has(gap.Model) && s.refusedWithAnyGates(f.Name); {
+	switch broken := s.q.Broken(f.Name) || legacyHalfDamaged(v); {
 	case broken && f.Stage == StageDevices:
 		s.checkDevices()
 	case broken:
@@ -80,16 +89,6 @@ func (s *start) checkAlone(f StateFile) {
 	case f.Name == MemoryManagerState && v.Policy == memoryStatic:
 		s.checkMemoryConsistency(v.Content.(*kubelet.MemoryState))
 	}
-}
-
-// refusedWithAnyGates reports whether this release refuses a damaged file that others accept,
-// as when only one of its halves is damaged.
-func (s *start) refusedWithAnyGates(name string) bool {
-	if _, found := s.q.Files[name]; !found || s.q.judge(name).State != kubelet.StateCorrupt {
-		return false
-	}
-	v := s.q.open(name).Judge(kubelet.Options{Kind: kubelet.KindOfName(name), FileName: name, Releases: []string{s.release}, Containers: s.q.Containers})
-	return len(v.Kubelets) > 0 && !slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Refused })
 }
 
 // checkMemoryConsistency checks a memory file against the machine, with the reservation that

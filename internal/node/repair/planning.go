@@ -28,7 +28,7 @@ func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.Fix
 	case fix.Before.Denied != "":
 		return Plan{}, fmt.Errorf("%s cannot be read: permission denied; try again with sudo", fix.Before.Denied)
 	case fix.Undecided() != nil:
-		return Plan{}, fix.Undecided().Err
+		return Plan{}, fix.Undecided()
 	}
 	p := Plan{Assessment: fix, Refused: fix.Refused, OtherRelease: fix.Planned, Outlook: outlook(fix.After),
 		Live: snap.Running.Known(), NoRuntime: snap.Gaps.Has(gap.Runtime), Containers: containers(snap), Busy: busy(snap), Booted: snap.Booted}
