@@ -109,7 +109,7 @@ func (r *Reader) readOpen(path string, f file, buf []byte) (Contents, error) {
 	c.Size, c.Written, c.Public = st.size, st.written, st.public
 	if held, ok := f.(*archivedFile); ok && held.of.Gap != "" {
 		return c, systemError(path, held.of.Gap)
-	} else if ok && buf == nil && st.size <= r.limit() {
+	} else if ok && buf == nil && st.size > 0 && st.size <= r.limit() {
 		c.Bytes = slices.Clip(held.of.Bytes) // which nobody changes
 		return c, nil
 	}

@@ -103,3 +103,20 @@ func TestCollectRefuses(t *testing.T) {
 		}
 	}
 }
+
+func TestNodeEqualsItsCollection(t *testing.T) {
+	n, dir := newMadeNode(t), t.TempDir()
+	n.files[allocatedFile] = n.recorded("allocated/1.38/pod-web")
+	n.plant(dir)
+	if code, out, errs := run(0, nil, "diff", dir, collected(t, dir)); code != exitGood {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+// Archives of format 1 stay readable, with their running containers. Never make this one anew.
+func TestCollectFormat1(t *testing.T) {
+	code, out, errs := run(0, nil, "verify", "testdata/collect-format-1.tar.gz")
+	if code != exitBad || !strings.Contains(out, "prod/dpdk-7x") || !strings.Contains(out, "on the node: sudo ckpt fix\n") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}

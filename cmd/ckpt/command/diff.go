@@ -147,6 +147,9 @@ func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, 
 		}
 		nodes = append(nodes, n)
 	}
+	if host.MaskAlike(cmd.Context(), nodes) {
+		note(cmd, "values that ckpt collect masks are not compared")
+	}
 	for _, f := range kubelet.Files() {
 		name := path.Base(f.Name)
 		pair := [2]named{{path.Join(a, f.Name), nodes[0].Question.Files[name]}, {path.Join(b, f.Name), nodes[1].Question.Files[name]}}

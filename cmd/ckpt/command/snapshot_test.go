@@ -63,7 +63,7 @@ func TestArchiveGivesSameSnapshot(t *testing.T) {
 		return s
 	}
 	options := cmp.Options{cmp.Exporter(func(reflect.Type) bool { return true }), cmpopts.EquateApproxTime(time.Minute),
-		cmp.Comparer(bytes.Equal), cmpopts.IgnoreTypes(node.Snapshot{}.Config), // derived from Source
+		cmp.Comparer(func(a, b []byte) bool { return reflect.DeepEqual(a, b) }), cmpopts.IgnoreTypes(node.Snapshot{}.Config), // derived from Source
 		cmp.Comparer(func(a, b error) bool { return a == nil == (b == nil) && (a == nil || a.Error() == b.Error()) }),
 		cmp.FilterPath(func(p cmp.Path) bool { return p.Last().String() == ".Opened" }, cmp.Ignore())} // a cache
 	for _, s := range situations {

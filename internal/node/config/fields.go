@@ -4,7 +4,6 @@ import (
 	_ "embed"
 	"encoding/json"
 	"reflect"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -37,9 +36,14 @@ var fieldTable = sync.OnceValue(func() (table []field) {
 	return table
 })
 
-// UpstreamField reports whether any known release has this field at the top of its configuration.
-func UpstreamField(name string) bool {
-	return slices.ContainsFunc(fieldTable(), func(f field) bool { return f.path == name || strings.HasPrefix(f.path, name+".") })
+// UpstreamField reports whether any known release has a field, such as "logging.format", and
+// whether that has fields of its own.
+func UpstreamField(path string) (known, nested bool) {
+	prefix := path + "."
+	for _, f := range fieldTable() {
+		known, nested = known || f.path == path, nested || strings.HasPrefix(f.path, prefix)
+	}
+	return known, nested
 }
 
 // rows yields the words of each line that is no comment.

@@ -80,13 +80,31 @@ func (r *reader) redact(ctx context.Context, name string, content []byte) []byte
 	switch {
 	case isConfig:
 	case isState(name):
-		ctx, cancel := context.WithTimeout(ctx, diagnosisTime)
-		defer cancel()
-		return redact.StateFile(ctx, name, content)
+		return maskState(ctx, name, content)
 	case within(name, "/sys") || path.Dir(name) == "/proc":
 		return content
 	}
 	return redact.Config(content) // which leaves nothing readable of a file that it does not know
+}
+
+func maskState(ctx context.Context, name string, content []byte) []byte {
+	ctx, cancel := context.WithTimeout(ctx, diagnosisTime)
+	defer cancel()
+	return redact.StateFile(ctx, name, content)
+}
+
+// MaskAlike reports whether any of the nodes was collected. It then masks the state files of
+// the others too, so that they can be compared.
+func MaskAlike(ctx context.Context, nodes []*node.Snapshot) bool {
+	some := slices.ContainsFunc(nodes, func(n *node.Snapshot) bool { return n.Collected })
+	for _, n := range nodes {
+		for name, content := range n.Files {
+			if some && !n.Collected {
+				n.Files[name] = maskState(ctx, name, content)
+			}
+		}
+	}
+	return some
 }
 
 func (m *manifest) pack(top string, recording *input.Recording) ([]byte, error) {

@@ -12,7 +12,7 @@ import (
 // DeviceNodes asks the node's kubelet for the NUMA nodes of its devices, by resource and ID.
 // It returns nil if no kubelet runs.
 func DeviceNodes(ctx context.Context, w Where, snap *node.Snapshot) (map[string]map[string][]int, error) {
-	if !snap.Kubelet.Running || w.Archive != nil {
+	if !snap.Kubelet.Running || snap.Collected || w.Archive != nil {
 		return nil, nil
 	}
 	r := &reader{Where: w, files: &input.Reader{Root: w.Root}}

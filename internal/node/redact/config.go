@@ -61,23 +61,43 @@ func Config(blob []byte) []byte {
 // publicConfig returns the configuration as JSON without secrets; nil if it is not an object.
 func publicConfig(blob []byte) []byte {
 	doc, err := yaml.YAMLToJSON(blob)
-	var fields map[string]json.RawMessage
-	if err != nil || json.Unmarshal(doc, &fields) != nil || fields == nil {
+	if err != nil || !bytes.HasPrefix(doc, []byte("{")) {
 		return nil
 	}
-	for name, value := range fields {
-		if config.UpstreamField(name) && !slices.Contains(secretFields, name) {
-			continue
-		}
-		fields[name] = jsonString.ReplaceAllFunc(value, func(s []byte) []byte {
-			if s[len(s)-1] == ':' || len(s) == len(`""`) {
-				return s
-			}
-			return []byte(`"********"`)
-		})
+	return publicFields("", doc)
+}
+
+// publicFields masks what is secret in an object whose fields have prefix before their names.
+func publicFields(prefix string, object json.RawMessage) json.RawMessage {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(object, &fields) != nil {
+		return maskStrings(object)
 	}
-	doc, _ = json.Marshal(fields) // valid JSON throughout
-	return doc
+	for name, value := range fields {
+		var list []json.RawMessage
+		switch known, nested := config.UpstreamField(prefix + name); {
+		case !known || slices.Contains(secretFields, prefix+name):
+			fields[name] = maskStrings(value)
+		case nested && json.Unmarshal(value, &list) == nil:
+			for i := range list {
+				list[i] = publicFields(prefix+name+".", list[i])
+			}
+			fields[name], _ = json.Marshal(list)
+		case nested:
+			fields[name] = publicFields(prefix+name+".", value)
+		}
+	}
+	object, _ = json.Marshal(fields) // valid JSON throughout
+	return object
+}
+
+func maskStrings(value json.RawMessage) json.RawMessage {
+	return jsonString.ReplaceAllFunc(value, func(s []byte) []byte {
+		if s[len(s)-1] == ':' || len(s) == len(`""`) {
+			return s
+		}
+		return []byte(`"********"`)
+	})
 }
 
 // Args masks the values of secret and unknown flags in a kubelet's arguments, and the stray

@@ -143,6 +143,8 @@ func TestConfig(t *testing.T) {
 		"staticPodURLHeader:\n  Auth:\n  - |\n    abc\n":              "staticPodURLHeader:\n  Auth:\n  - |\n    rrr\n",
 		`{"users":[{"token":"a\nb"}]}`:                                `{"users":[{"token":"r\rr"}]}`,
 		"failSwapOn: no\nstaticPodURL: abc\n":                         `{"failSwapOn":false,"staticPodURL":"********"}`,
+		"authentication: {token: abc}\n":                              "authentication: {token: rrr}\n",
+		"reservedMemory: [{limits: {memory: 1Gi}, x: abc}]":           "reservedMemory: [{limits: {memory: 1Gi}, x: rrr}]",
 		"kind: [\ntoken: abc\n":                                       "rrrr: [\nrrrrr: rrr\n",
 	} {
 		if got := string(Config([]byte(text))); got != cmp.Or(want, text) {
