@@ -179,10 +179,13 @@ func (a *attempt) takeMemory(name string, need amounts, chosen affinity) *Reject
 }
 
 func (a *attempt) assignMemory(c container, aligned alignment) *Rejection {
-	if !a.staticMemory || !a.managed() || c.unsized || !a.exclusive(c) && a.skipsSharedMemory {
+	if !a.staticMemory || !a.managed() || !a.exclusive(c) && a.skipsSharedMemory {
 		return nil
 	}
 	if _, assigned := a.held.memory[c.name]; !assigned {
+		if c.requests[memory] == 0 && a.exclusive(c) { // it has a request, which is not known
+			return nil
+		}
 		if c.fractional {
 			return &Rejection{Cause: BadRequest, Reason: unexpected, Detail: "its memory request is not a whole number of bytes"}
 		}

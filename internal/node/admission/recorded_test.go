@@ -188,6 +188,16 @@ func TestRecordedRestarts(t *testing.T) {
 	t.Log(count)
 }
 
+func forgetEnded(q *preflight.Question) {
+	for _, pod := range q.Running.Pods {
+		for i, c := range pod.Containers {
+			if !c.Runs {
+				pod.Containers[i] = running.Container{Name: c.Name}
+			}
+		}
+	}
+}
+
 // Less evidence may make an outcome unknown, but never wrong, and raises no new alarm.
 func TestLessEvidence(t *testing.T) {
 	for _, r := range readRecordings(t, false) {
@@ -195,15 +205,12 @@ func TestLessEvidence(t *testing.T) {
 		for name, remove := range map[string]func(*preflight.Question){
 			"no cgroups":        func(q *preflight.Question) { q.Running = nil },
 			"no actuated state": func(q *preflight.Question) { delete(q.Files, preflight.ActuatedPods) },
-			"no records of ended containers": func(q *preflight.Question) {
-				for _, pod := range q.Running.Pods {
-					for i, c := range pod.Containers {
-						if !c.Runs {
-							pod.Containers[i] = running.Container{Name: c.Name}
-						}
-					}
-				}
+			"no ended records":  forgetEnded,
+			"no actuated state or ended records": func(q *preflight.Question) {
+				delete(q.Files, preflight.ActuatedPods)
+				forgetEnded(q)
 			},
+			"no allocated state": func(q *preflight.Question) { delete(q.Files, preflight.AllocatedPods) },
 		} {
 			q := r.question()
 			remove(q)

@@ -25,6 +25,8 @@ type resident struct {
 	specs []*Pod
 	// missing says what is not known of the spec.
 	missing string
+	// unrecorded are the ended containers whose memory request nothing shows.
+	unrecorded []string
 
 	allocated, actuated kubelet.PodResources
 	seen                *running.Pod
@@ -126,11 +128,12 @@ func (k *Kubelet) inferSpecs(r *resident, fresh bool) {
 	}
 	for _, name := range names {
 		c := r.container(name)
-		if c.unsized && c.ended && k.staticMemory && pod.guaranteed && pod.podLevel == nil {
-			r.missing = "the memory request of the ended container " + name + " is not known"
+		unrecorded := c.unsized && c.ended && r.observed(name).Memory == nil && k.staticMemory && pod.guaranteed && pod.podLevel == nil
+		if unrecorded {
+			r.unrecorded = append(r.unrecorded, name)
 		}
 		// What is left out is a debug container, which is not admitted.
-		if _, listed := r.allocated.ContainerResources[name]; listed || len(c.requests) > 0 {
+		if _, listed := r.allocated.ContainerResources[name]; listed || unrecorded || len(c.requests) > 0 {
 			pod.containers = append(pod.containers, c)
 		}
 	}
@@ -198,8 +201,8 @@ func (r *resident) container(name string) (c container) {
 		}
 	}
 	maps.Copy(c.requests, r.assigned(name))
-	_, hasMemory := r.held.memory[name]
-	c.unsized = !hasMemory && seen.Memory == nil
+	_, sized := c.requests[memory]
+	c.unsized = !sized
 	return c
 }
 

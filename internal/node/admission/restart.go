@@ -43,6 +43,7 @@ func (k *Kubelet) Restart() (out Outcome) {
 	trials := k.readmit(pods)
 	if k.err == nil {
 		out.Placeholders = k.blameInitMemory(pods, trials)
+		k.tryUnrecorded(pods, trials)
 	}
 	if k.err != nil {
 		return Outcome{Unknown: []Doubt{{Why: k.err.Error()}}}
@@ -69,12 +70,15 @@ type trial struct {
 	rejection   *Rejection
 	takes       bool // it needs new assignments, and so competes with other pods
 	specDecides bool
+	sizeDecides bool // that of an unrecorded container
 }
 
 func (t *trial) hurt() bool { return t.moved || t.rejection != nil }
 
 func (k *Kubelet) doubt(t *trial) string {
 	switch {
+	case t.sizeDecides && !t.hurt():
+		return "the memory request of the ended container " + t.unrecorded[0] + " is not known"
 	case !t.hurt(), t.missing != "" && t.specs[0].podLevel != nil:
 		return t.missing
 	case t.specDecides:
@@ -230,6 +234,35 @@ func (k *Kubelet) blameInitMemory(pods []*resident, trials []*trial) kubelet.Con
 		return nil
 	}
 	return placeholders
+}
+
+// tryUnrecorded finds out whether unknown memory requests matter, by assuming that each fills
+// the largest NUMA node, or the group that its pod is on.
+func (k *Kubelet) tryUnrecorded(pods []*resident, trials []*trial) {
+	largest := slices.Clone(pods)
+	for i, r := range pods {
+		if r.unrecorded == nil {
+			continue
+		}
+		size := slices.Max(append([]int64{1}, k.allocatableMemory[memory]...))
+		for _, own := range r.held.memory {
+			size = max(size, own.nodes.sum(k.allocatableMemory[memory]))
+		}
+		spec := *r.specs[0]
+		spec.containers = slices.Clone(spec.containers)
+		for j, c := range spec.containers {
+			if slices.Contains(r.unrecorded, c.name) {
+				spec.containers[j].requests = with(c.requests, memory, size)
+			}
+		}
+		largest[i] = new(*r)
+		largest[i].specs = []*Pod{&spec}
+	}
+	if !slices.Equal(largest, pods) && slices.ContainsFunc(k.readmit(largest), (*trial).hurt) {
+		for _, t := range trials {
+			t.sizeDecides = t.unrecorded != nil
+		}
+	}
 }
 
 // checkTotals notes that any pod may be the one too many if together they request more than

@@ -98,6 +98,21 @@ func TestFullNode(t *testing.T) {
 	}
 }
 
+func TestUnknownRequests(t *testing.T) {
+	q := busyNode(t, 2, "none", []uint64{0})
+	if out := started(t, q).Restart(); out.Losses != nil || out.Unknown != nil {
+		t.Errorf("a record without a memory limit: %+v", out)
+	}
+	// With an unused NUMA node for each, the size of init containers does not matter.
+	for pods, unknown := range map[int]int{1: 0, 2: 2} {
+		q = busyNode(t, 3, "none", make([]uint64, pods))
+		forgetEnded(q)
+		if out := started(t, q).Restart(); out.Losses != nil || len(out.Unknown) != unknown {
+			t.Errorf("%d pods without records: %+v", pods, out)
+		}
+	}
+}
+
 func TestNUMALimit(t *testing.T) {
 	pod, err := ParseRequests("cpu=100,memory=100Gi")
 	if err != nil {
@@ -128,7 +143,7 @@ func TestNUMALimit(t *testing.T) {
 func BenchmarkRestart(b *testing.B) {
 	var nodes [2]*preflight.Question
 	for i, pods := range []int{250, 2500} {
-		nodes[i] = busyNode(b, 8, "single-numa-node", slices.Repeat([]uint64{64}, pods))
+		nodes[i] = busyNode(b, 8, "single-numa-node", slices.Repeat([]uint64{8}, pods))
 	}
 	var start, admit [2]time.Duration
 	for b.Loop() {

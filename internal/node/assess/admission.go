@@ -160,5 +160,8 @@ func (f *Fix) Readmission() (losses, prevention []string) {
 			prevention = addOnce(prevention, t.Actions[i].Text)
 		}
 	}
+	if g := s.admissionGap(); g != nil {
+		losses = append(losses, "unknown for admission: "+g.Err.Error())
+	}
 	return losses, prevention
 }
