@@ -1,27 +1,25 @@
 package finding
 
-const drainAndDelete = "drain the node, keep a copy of the file, delete it and restart the kubelet"
-
 // NoPolicy is about the files of managers that have one.
-var NoPolicy = Row{"policy-missing", Error, "the file names no policy, and no kubelet starts with that", Replace}
+var NoPolicy = Row{"policy-missing", Error, "the file names no policy, and no kubelet starts with that", Fix}
 
 // CPUs.
 var (
 	CPUSetInvalid = Row{"cpuset-invalid", Error, "%.60q is no CPU set: %v", "CPU sets look like 0-3,8; the kubelet refuses the file"}
 	CPUSetOdd     = Row{"cpuset-not-canonical", Warning, "the kubelet writes the CPU set %.60q as %.60q", "the file was edited by hand; it means the same"}
 	CPUInDefault  = Row{"cpu-in-default", Error, "CPUs %s are held exclusively and are in the default set as well",
-		"a kubelet with the static policy does not start on this (\"overlaps with default cpuset\"); " + drainAndDelete}
+		"a kubelet with the static policy does not start on this (\"overlaps with default cpuset\"); " + Fix}
 	CPUInDefaultHarmless = Row{"cpu-in-default", Warning, CPUInDefault.Message, "the kubelet starts all the same, and other containers run on these CPUs too"}
 	CPUHeldTwice         = Row{"cpu-held-twice", Warning, "CPUs %s are held by %s as well",
 		"two pods believe that these CPUs are theirs alone: drain the node"}
 	DefaultEmpty = Row{"default-cpuset-empty", Error, "CPUs are assigned, but no CPU is left in the default set",
-		"a kubelet with the static policy does not start on this: \"default cpuset cannot be empty\"; " + drainAndDelete}
+		"a kubelet with the static policy does not start on this: \"default cpuset cannot be empty\"; " + Fix}
 	CPUsUnassigned = Row{"cpu-in-no-set", Warning, "%s unassigned: reserved with strict-cpu-reservation, offline, or their entry is missing",
 		"if they are neither reserved nor offline, a running pod may still use them: drain the node before they are given to others"}
 )
 
 // notRestored is what comes of a file that contradicts itself.
-const notRestored = "no kubelet starts with this; " + drainAndDelete
+const notRestored = "no kubelet starts with this; " + Fix
 
 // NotRead is said of all that is wrong with memory if the policy does not look at it.
 const NotRead = "the kubelet starts all the same, as the policy None does not look at this"

@@ -1,23 +1,20 @@
 package finding
 
-// Replace is what an operator can do about a file that no kubelet reads.
-const Replace = "keep a copy, drain the node, delete the file and restart the kubelet; without the drain, pods that run on may lose what they hold"
-
-// Fix goes before Replace where the file may say what it was.
-const Fix = "run ckpt fix; if the file cannot be restored, " + Replace
+// Fix is what an operator can do about a file that no kubelet reads.
+const Fix = "run ckpt fix on the node: it restores or rebuilds the file, or names the pods that would lose something"
 
 // A file that does not decode.
 var (
 	Directory = Row{"directory", Error, "a directory lies in the place of the file: %s",
 		"stop the kubelet, move the directory away and start the kubelet"}
 	Empty = Row{"empty-file", Error, "the file is empty",
-		"the node lost power or ran out of disk space while the file was written; " + Replace}
+		"the node lost power or ran out of disk space while the file was written; " + Fix}
 	NUL = Row{"nul-bytes", Error, "the file holds NUL bytes (byte %d of %d)",
 		"blocks that were never written, as after a power cut: " + Fix}
 	Truncated = Row{"truncated", Error, "the file ends after %d bytes, in the middle of the JSON",
 		"the end is lost: " + Fix}
 	CPUCount = Row{"cpu-count", Error, "%s",
-		"no machine has so many, and a kubelet would use up its memory on this; " + Replace}
+		"no machine has so many, and a kubelet would use up its memory on this; " + Fix}
 	WrongType = Row{"wrong-type", Error, "the JSON has another structure than the kubelet's: %s",
 		"the file was edited, or another program wrote it"}
 	ByteOrderMark = Row{"byte-order-mark", Error, "the file begins with a byte order mark, which the kubelet does not skip",
@@ -42,7 +39,7 @@ var (
 	WrongKind = Row{"wrong-kind", Error, "this is a good %s file under the name of a %s file",
 		"a kubelet does not find it here; move it to the name it belongs to"}
 	PreRelease = Row{"pre-release-format", Error, "the file is whole, but no released kubelet reads its format: %s",
-		"it was written by a development build between two releases; " + Replace}
+		"it was written by a development build between two releases; " + Fix}
 	NoReader = Row{"no-reader", Error, "the file is whole, but none of the kubelets asked for reads %s (written by %s)",
 		"this is version skew, not corruption: go back to a release that reads it, or run ckpt fix with --kubelet and the release that you have"}
 )
@@ -52,7 +49,7 @@ var (
 	Inner            = Row{"inner-document", Error, "the document within the string does not decode: %s", Fix}
 	InnerOfAll       = Row{"inner-document", Error, "the file does not decode: %s", Fix}
 	Unsigned         = Row{"checksum-missing", Warning, "no checksum protects this file: some kubelets accept it unseen", "nobody can say whether it is as it was written; compare it with the pods that run"}
-	NoChecksum       = Row{"checksum-missing", Error, "the checksum is 0 or absent; the content gives %d", Replace}
+	NoChecksum       = Row{"checksum-missing", Error, "the checksum is 0 or absent; the content gives %d", Fix}
 	Mismatch         = Row{"checksum-mismatch", Error, "the stored checksum is %d, but the content gives %d", "the file was changed after the kubelet wrote it; " + Fix}
 	StateCorrupt     = Row{"state-corrupt", Error, "%v", "its program can go on with an intact version; without one, drain the node and move the file away"}
 	LegacyMismatch   = Row{"legacy-checksum-mismatch", Warning, "the checksum of the legacy half is %d, but that half gives %d", legacy}
@@ -76,7 +73,7 @@ var (
 	IgnoresAndFrees = Row{"forgets", Error, "%s gives %s of running pods to others: it ignores %s", drainFirst}
 	Refused         = Row{"refused", Error, "kubelet %s refuses the file: %s",
 		"the file is as it was written; see which release reads it, or change what the message names"}
-	Crash           = Row{"kubelet-crash", Error, Refused.Message, Replace}
+	Crash           = Row{"kubelet-crash", Error, Refused.Message, Fix}
 	NeedsContainers = Row{"needs-containers", Info, "the entries are keyed by container ID: kubelets 1.18 to 1.36 accept the file only while those containers run",
 		"give the running containers with --containers to have that judged"}
 	StartsEmpty = Row{"kubelet-starts-empty", Warning, "a kubelet that refuses this file logs the error and starts without it",

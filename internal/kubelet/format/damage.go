@@ -72,7 +72,7 @@ func (d *Damage) Finding(blob []byte) finding.Finding {
 // syntaxRow tells the edits that people make.
 func syntaxRow(blob []byte, offset int64) finding.Row {
 	if offset >= int64(len(blob)) {
-		return finding.NotJSON.Hinting(finding.Replace)
+		return finding.NotJSON
 	}
 	before := strings.TrimRight(string(blob[:offset]), " \t\r\n")
 	switch c := blob[offset]; {

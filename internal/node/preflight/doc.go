@@ -19,6 +19,5 @@
 //
 // Other parts of a kubelet may stop it: fields of the configuration that have
 // nothing to do with these managers, cgroups, swap, the container runtime. The
-// machine is believed to be as it is described. Of the eviction thresholds only
-// that of memory is looked at.
+// machine is believed to be as it is described.
 package preflight

@@ -4,8 +4,9 @@
 // A remedy proposes new bytes for one file and says what they rest on.
 // [preflight.Start] has the last word: a proposal counts only if the kubelet gets
 // further with it. The remedies come in this order, and each begins with what the
-// one before has left: undo damage, convert for the release, adapt to the machine
-// and the policy, keep what can still be read, start the file anew.
+// one before has left: undo damage, convert for the release, rebuild from running
+// containers, adapt to the machine and the policy, keep what can still be read, replace
+// the file with an empty one.
 //
 // # What is promised
 //
@@ -15,6 +16,5 @@
 //
 // # What is not
 //
-// No file tells which containers run. A configuration that the kubelet refuses, and
-// CPUs that are offline, are for others to put right.
+// It neither corrects a configuration that the kubelet refuses nor brings CPUs online.
 package remedy
