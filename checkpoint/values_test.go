@@ -114,7 +114,7 @@ func TestValuesThatComeBack(t *testing.T) {
 	}
 	kept(t, map[time.Time]time.Time{time.Now(): time.Now()})
 	kept(t, []*seconds{{time.Now()}, {}, nil})
-	kept(t, []resource.Quantity{{}, resource.MustParse("1024Mi"), *resource.NewQuantity(1000, resource.BinarySI)})
+	kept(t, []resource.Quantity{{}, resource.MustParse("1024Mi"), *resource.NewQuantity(1000, resource.BinarySI), *resource.NewQuantity(5e8, resource.BinarySI)})
 	kept(t, []json.RawMessage{nil, []byte(`{ "a": "<" }`)})
 	kept(t, rawJSON{`{ "a": "<" }`})
 	kept(t, []json.Number{"", "1766645012345678901"})
@@ -164,6 +164,8 @@ func TestValuesThatAreRefused(t *testing.T) {
 	refused(t, map[string]cpuset.CPUSet{"a": cpuset.New(2, 3)}, `["a"]`)
 	refused(t, map[string]int{"dev\xfe": 1}, `["dev\xfe"]`)
 	refused(t, set{has: map[string]bool{"dev\xfe": true}}, "")
+	refused(t, struct{ Sizes map[string]big.Int }{map[string]big.Int{"a": *big.NewInt(1)}}, `.Sizes["a"]`)
+	refused(t, []struct{ Pairs map[[2]int]int }{{map[[2]int]int{{1, 2}: 3}}}, "[0].Pairs")
 	refused(t, []writeOnly{{0}, {1}}, "[1]")
 	refused(t, new([]int), "")
 	refused(t, time.Unix(0, 0).In(time.FixedZone("", 3601)), "")

@@ -24,27 +24,40 @@ func (c comparer) compareMarshalers(p *plan, was, is reflect.Value) *loss {
 	if replaced && hasInvalidText(was, visits{}) && !hasInvalidText(is, visits{}) {
 		return &loss{reason: notUTF8}
 	}
+	equal, hasEqual := callEqual(was, is)
+	if equal && strings.HasPrefix(before, `"`) && strings.HasPrefix(after, `"`) {
+		return nil // the notation may differ: a resource.Quantity of "100000000" comes back as "100M"
+	}
 	if before == "" || before != after && (len(before) != len(after) || !varies(was, before)) {
 		return notRestored(p)
 	}
 	if len(p.fields) == 1 && p.fields[0].inline && p.fields[0].typ == timeType {
 		return nil // such a type, like metav1.Time, exists to choose a precision
 	}
-	if method := was.Addr().MethodByName("Equal"); method.IsValid() && !reformatted(was) {
-		for _, other := range []reflect.Value{is, is.Addr()} {
-			if t := method.Type(); t.NumIn() != 1 || t.In(0) != other.Type() || t.NumOut() != 1 || t.Out(0).Kind() != reflect.Bool {
-				continue
-			}
-			if method.Call([]reflect.Value{other})[0].Bool() {
-				return nil
-			}
-			return notRestored(p)
+	if hasEqual && !reformatted(was) {
+		if equal {
+			return nil
 		}
+		return notRestored(p)
 	}
 	if kind := was.Kind(); (kind == reflect.Map || kind == reflect.Slice && p.elem.typ.Kind() != reflect.Uint8) && was.Len() != is.Len() {
 		return notRestored(p)
 	}
 	return c.compareFields(p, was, is)
+}
+
+// callEqual calls the type's own Equal method, if it has one.
+func callEqual(was, is reflect.Value) (equal, hasEqual bool) {
+	method := was.Addr().MethodByName("Equal")
+	if !method.IsValid() {
+		return false, false
+	}
+	for _, other := range []reflect.Value{is, is.Addr()} {
+		if t := method.Type(); t.NumIn() == 1 && t.In(0) == other.Type() && t.NumOut() == 1 && t.Out(0).Kind() == reflect.Bool {
+			return method.Call([]reflect.Value{other})[0].Bool(), true
+		}
+	}
+	return false, false
 }
 
 func notRestored(p *plan) *loss {

@@ -27,11 +27,14 @@ func marshal(value, back reflect.Value) ([]byte, error) {
 		return nil, err
 	}
 	data, err := json.Marshal(written.Addr().Interface())
-	if err != nil || p.exact {
-		return data, err
+	if err == nil && !p.exact {
+		err = readBack(data, back.Addr())
 	}
-	if err := json.Unmarshal(data, back.Addr().Interface()); err != nil {
-		return nil, fmt.Errorf("the new value could not be read again: %w", err)
+	if err != nil {
+		return nil, locate(p, written, err, 0)
+	}
+	if p.exact {
+		return data, nil
 	}
 	allocate(back)
 	if l := (comparer{seen: visits{}}).compare(p, written, back); l != nil {
@@ -39,6 +42,13 @@ func marshal(value, back reflect.Value) ([]byte, error) {
 	}
 	fill(p, back, visits{})
 	return data, nil
+}
+
+func readBack(data []byte, into reflect.Value) error {
+	if err := json.Unmarshal(data, into.Interface()); err != nil {
+		return fmt.Errorf("it could not be read again: %w", err)
+	}
+	return nil
 }
 
 // Clone takes the results of Marshal, and returns a second value that shares nothing with back.
@@ -53,7 +63,12 @@ func Clone[T any](data []byte, back *T) (*T, error) {
 }
 
 // A loss is a part of a value that would not come back.
-type loss struct{ path, reason string }
+type loss struct {
+	path, reason string
+	cause        error // of encoding/json or a marshaler, if any
+}
+
+func (l *loss) Unwrap() error { return l.cause }
 
 const (
 	notUTF8 = "it has text that is not UTF-8; use []byte"
