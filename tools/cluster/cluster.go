@@ -20,7 +20,7 @@ import (
 )
 
 // controlPlane is a release whose API server works with all kubelets that can be built.
-const controlPlane = "1.36.3"
+const controlPlane = "1.38.0-rc.0"
 
 // maxNodes have a certificate and a network.
 const maxNodes = 9
