@@ -37,6 +37,11 @@ type Event struct {
 	Err  error    // what is wrong with a damaged file
 	Copy string   // where the file is kept if something in it is lost; empty until an Update replaces it
 	Lost []string // members of the file, such as "v2.claims.a.node"
+
+	// Key is the name of the file in its store.
+	//
+	// Deprecated: Use Path.
+	Key string
 }
 
 // String returns a line for a log.

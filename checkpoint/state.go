@@ -262,7 +262,7 @@ func (s *State[T]) report(c content) {
 		return
 	}
 	for _, e := range c.events {
-		e.Path = s.store.Path(s.key)
+		e.Path, e.Key = s.store.Path(s.key), s.key
 		s.options.Observe(e)
 	}
 }

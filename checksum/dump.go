@@ -2,7 +2,6 @@ package checksum
 
 import (
 	"cmp"
-	"fmt"
 	"reflect"
 	"slices"
 	"strconv"
@@ -91,7 +90,7 @@ func (d *dumper) dump(v any) error {
 		d.text("(interface {})<nil>")
 		return nil
 	}
-	return d.value(reflect.ValueOf(v))
+	return withPath(d.value(reflect.ValueOf(v)))
 }
 
 func (d *dumper) text(s string) { d.out = append(d.out, s...) }
@@ -113,7 +112,7 @@ func (d *dumper) value(v reflect.Value) error {
 		d.sum, d.out = fnv(d.sum, d.out), d.out[:0]
 	}
 	if d.depth++; d.depth > maxDepth {
-		return fmt.Errorf("a %s is nested too deeply to be summed", v.Type())
+		return &UnsoundError{Type: v.Type().String(), Reason: TooDeep}
 	}
 	defer func(level int) { d.depth, d.level = d.depth-1, level }(d.level)
 	if v.Kind() == reflect.Pointer {
@@ -153,20 +152,16 @@ func (d *dumper) value(v reflect.Value) error {
 	case reflect.Interface: // a nil one, see inside
 		d.text("<nil>")
 	default:
-		return unsupported(v.Type())
+		return unsupported(v)
 	}
 	return nil
-}
-
-func unsupported(t reflect.Type) error {
-	return fmt.Errorf("a %s cannot be summed: JSON has nothing like it", t)
 }
 
 func (d *dumper) pointer(v reflect.Value) error {
 	elem := v.Type().Elem()
 	switch {
 	case elem.Kind() == reflect.Pointer || elem.Kind() == reflect.Interface:
-		return unsupported(v.Type())
+		return unsupported(v)
 	case v.IsNil() && d.untyped:
 		d.text("<nil>")
 		return nil
@@ -220,7 +215,7 @@ func (d *dumper) elements(v reflect.Value) error {
 		}
 		d.untyped = true
 		if err := d.inside(len(d.out), v.Index(i)); err != nil {
-			return err
+			return within(err, v, "["+strconv.Itoa(i)+"]")
 		}
 	}
 	d.text("]")
@@ -237,7 +232,7 @@ func (d *dumper) structure(v reflect.Value) error {
 		d.text(v.Type().Field(i).Name)
 		d.text(":")
 		if err := d.inside(start, v.Field(i)); err != nil {
-			return err
+			return within(err, v, "."+v.Type().Field(i).Name)
 		}
 	}
 	d.text("}")
@@ -258,7 +253,7 @@ func (d *dumper) mapping(v reflect.Value) error {
 	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
 		slices.SortFunc(keys, func(a, b reflect.Value) int { return cmp.Compare(a.Uint(), b.Uint()) })
 	default:
-		return unsupported(v.Type())
+		return unsupported(v)
 	}
 	d.text("map[")
 	for i, key := range keys {
@@ -273,7 +268,7 @@ func (d *dumper) mapping(v reflect.Value) error {
 		d.text(":")
 		d.untyped, d.part = true, part
 		if err := d.inside(start, v.MapIndex(key)); err != nil {
-			return err
+			return within(err, v, keyStep(key))
 		}
 	}
 	d.text("]")

@@ -2,7 +2,6 @@ package filestore
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -114,7 +113,7 @@ func (s *Store) makeDir(dir string) error {
 	d, err := s.fs.Open(parent)
 	if err == nil {
 		defer closeQuietly(d)
-		err = syncDir(d)
+		err = syncDir(d, dir)
 	}
 	if existed {
 		return nil
@@ -123,14 +122,14 @@ func (s *Store) makeDir(dir string) error {
 }
 
 // syncDir makes what was done in an open directory durable.
-func syncDir(dir File) error {
+func syncDir(dir File, changed string) error {
 	err := dir.Sync()
 	if err == nil || !dirsCanSync {
 		// An xfs that has shut itself down returns 0 from fsync, but not from fstat.
 		_, err = dir.Stat()
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrUncertain, err)
+		return &NotDurableError{changed, err}
 	}
 	return nil
 }

@@ -1,7 +1,6 @@
 package filestore
 
 import (
-	"fmt"
 	"io/fs"
 	"regexp"
 	"slices"
@@ -19,7 +18,7 @@ func ValidateKey(key string) error {
 		ok = alphanumeric(key[i]) || key[i] == '-' || key[i] == '_' || key[i] == '.'
 	}
 	if !ok {
-		return fmt.Errorf("invalid key: %q: use up to %d letters, digits, '-', '_' and '.', with a letter or digit at both ends", key, maxKey)
+		return &InvalidKeyError{key}
 	}
 	return nil
 }

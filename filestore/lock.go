@@ -3,7 +3,6 @@ package filestore
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"math/rand/v2"
 	"os"
@@ -42,9 +41,10 @@ func (s *Store) Lock(ctx context.Context, name string) (unlock func(), err error
 	ctx, cancel := withPatience(ctx)
 	defer cancel()
 	path := s.beside(name, "lck")
+	start := time.Now()
 	leave, err := enter(ctx, place{s.id, path})
 	if err != nil {
-		return nil, fmt.Errorf("%w: %q: %w", ErrLocked, path, err)
+		return nil, &LockedError{Path: path, Waited: time.Since(start), cause: err}
 	}
 	if !s.shared {
 		return leave, nil
@@ -87,13 +87,13 @@ func (s *Store) lockInTurn(ctx context.Context, path, nextPath string) (f File, 
 // poll calls try until it gets the lock at path: a wait in the kernel could not be canceled.
 // The pause does not grow, as that would favor newcomers over those who have waited longest.
 func poll(ctx context.Context, path string, try func() (bool, error)) error {
-	for {
+	for start := time.Now(); ; {
 		if locked, err := try(); locked || err != nil {
 			return err
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%w: %q: %w", ErrLocked, path, ctx.Err())
+			return &LockedError{Path: path, Waited: time.Since(start), cause: ctx.Err()}
 		case <-time.After(rand.N(4 * time.Millisecond)):
 		}
 	}

@@ -116,7 +116,7 @@ func (s *Store) read(path string) ([]byte, fs.FileInfo, error) {
 		return nil, nil, err
 	}
 	if !info.Mode().IsRegular() {
-		return nil, nil, fmt.Errorf("%q is not a regular file", path)
+		return nil, nil, &NotRegularError{path, info.Mode()}
 	}
 	f, err := s.fs.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -134,7 +134,7 @@ func (s *Store) read(path string) ([]byte, fs.FileInfo, error) {
 		}
 	}
 	if info.Size() > maxSize || b.Len() > maxSize {
-		return nil, nil, fmt.Errorf("%q has more than %d bytes", path, maxSize)
+		return nil, nil, fmt.Errorf("%q has %w", path, &TooLargeError{max(info.Size(), int64(b.Len())), maxSize})
 	}
 	return b.Bytes(), info, nil
 }
@@ -184,7 +184,7 @@ func (s *Store) Update(ctx context.Context, key string, change func(old []byte) 
 		return err
 	}
 	if len(data) > maxSize {
-		return fmt.Errorf("%q would have %d bytes, and at most %d can be read", path, len(data), maxSize)
+		return fmt.Errorf("%q would have %w", path, &TooLargeError{int64(len(data)), maxSize})
 	}
 	// Opened first: if descriptors have run out, nothing has happened yet.
 	dir, err := s.openDir()
@@ -200,7 +200,7 @@ func (s *Store) Update(ctx context.Context, key string, change func(old []byte) 
 	if err != nil {
 		return err
 	}
-	return syncDir(dir)
+	return syncDir(dir, path)
 }
 
 // original returns the attributes of the file that key is a backup of, or nil. A backup
@@ -246,9 +246,9 @@ func (s *Store) put(path, tmp string, data []byte, like fs.FileInfo) error {
 	}
 	if err := s.fs.Rename(tmp, path); err != nil {
 		if errors.Is(err, syscall.EBUSY) {
-			err = fmt.Errorf("%w: if the file is a mount, mount its directory instead", err)
+			err = &MountPointError{path, err}
 		}
-		return errors.Join(s.failed(tmp, err), s.discard(tmp))
+		return errors.Join(s.failed(path, tmp, err), s.discard(tmp))
 	}
 	return nil
 }
@@ -292,21 +292,21 @@ func (s *Store) remove(path, tmp string) error {
 		return nil
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
-		return s.failed(path, err)
+		return s.failed(path, path, err)
 	}
 	// The process that removed it may have died before its fsync, or the fsync failed. After
 	// a failure, another fsync proves nothing unless the directory has changed again.
 	if err := errors.Join(s.fill(tmp, nil, nil), s.discard(tmp)); err != nil {
-		return fmt.Errorf("%w: %w", ErrUncertain, err)
+		return &NotDurableError{path, err}
 	}
 	return nil
 }
 
-// failed returns the error of a call that should have taken away the file at path. It is
+// failed returns the error of a change of path that should have taken away the file gone. It is
 // uncertain unless the file is still there: on a network an answer can be lost.
-func (s *Store) failed(path string, err error) error {
-	if _, serr := s.fs.Stat(path); serr != nil {
-		return fmt.Errorf("%w: %w", ErrUncertain, err)
+func (s *Store) failed(path, gone string, err error) error {
+	if _, serr := s.fs.Stat(gone); serr != nil {
+		return &UncertainError{path, err}
 	}
 	return err
 }

@@ -1,0 +1,31 @@
+package checksum
+
+import (
+	"errors"
+	"math"
+	"testing"
+)
+
+func TestDeprecatedReasons(t *testing.T) {
+	loop := map[string]any{}
+	loop["a"] = loop
+	var deep, endless any
+	for range MaxDepth + 1 {
+		deep = []any{deep}
+	}
+	endless = &endless
+	for want, v := range map[Reason]any{
+		SelfContaining: loop, TooDeep: deep, EndlessPointer: endless, Address: t.Name,
+		NaNKey: map[float64]int{math.NaN(): 1}, PointerKey: map[*int]int{nil: 1}, UnorderedKeys: map[any]int{1: 1},
+		UnexportedKeys: struct{ m map[any]int }{map[any]int{1: 1}},
+	} {
+		_, err := Sum(v, nil)
+		if e, ok := errors.AsType[*UnsoundError](err); !ok || e.Reason != want || len(e.Path) > 200 {
+			t.Errorf("got %#v, want %s", err, want)
+		}
+	}
+	_, err := Dump(struct{ Entries map[string][]any }{map[string][]any{"a": {1, map[int]uintptr{7: 1}}}}, nil)
+	if e, ok := errors.AsType[*UnsoundError](err); !ok || e.Path != `.Entries["a"][1][7]` || e.Type != "uintptr" {
+		t.Errorf("%#v", err)
+	}
+}

@@ -1,0 +1,75 @@
+package filestore
+
+import (
+	"context"
+	"errors"
+	"os"
+	"syscall"
+	"testing"
+	"time"
+)
+
+func errorAs[E error](t *testing.T, err error) E {
+	t.Helper()
+	e, ok := errors.AsType[E](err)
+	if !ok {
+		t.Fatalf("got %v, want a %T", err, e)
+	}
+	return e
+}
+
+// renameFails fails after or in place of a rename.
+type renameFails struct {
+	OS
+	err syscall.Errno
+}
+
+func (f renameFails) Rename(from, to string) error {
+	if f.err == syscall.EBUSY {
+		return f.err
+	}
+	return errors.Join(f.OS.Rename(from, to), f.err)
+}
+
+func TestDeprecatedNames(t *testing.T) {
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	s, err := Open(OS{}, t.TempDir())
+	must(err)
+	must(errors.Join(s.Write("a", nil), s.DeleteContext(t.Context(), "a"), s.Probe()))
+	if left, err := os.ReadDir(s.Dir()); err != nil || len(left) > 0 {
+		t.Errorf("left behind: %v, %v", left, err)
+	}
+	errorAs[*InvalidKeyError](t, s.Write("../a", nil))
+	must(errors.Join(os.Mkdir(s.Path("dir"), 0o700), s.Write("large", nil), os.Truncate(s.Path("large"), DefaultMaxSize+1)))
+	errorAs[*NotRegularError](t, s.Write("dir", nil))
+	errorAs[*TooLargeError](t, s.Write("large", nil))
+
+	unlock, err := s.Lock(t.Context(), "locked")
+	must(err)
+	defer unlock()
+	for wait := time.Millisecond; !errors.Is(err, ErrLocked) && wait < s.LockTimeout(); wait *= 2 { // a short one can end before the call
+		ctx, cancel := context.WithTimeout(t.Context(), wait)
+		err = s.DeleteContext(ctx, "locked")
+		cancel()
+	}
+	errorAs[*LockedError](t, err)
+
+	write := func(fails syscall.Errno) error {
+		s, err := Open(renameFails{err: fails}, s.Dir())
+		must(err)
+		return s.Write("a", nil)
+	}
+	errorAs[*MountPointError](t, write(syscall.EBUSY))
+	if e := errorAs[*UncertainError](t, write(syscall.EIO)); e.Path != s.Path("a") {
+		t.Errorf("uncertain is %s", e.Path)
+	}
+	closed, err := s.openDir()
+	must(err)
+	must(closed.Close())
+	errorAs[*NotDurableError](t, syncDir(closed, s.Dir()))
+}
