@@ -222,7 +222,7 @@ func reseal(blob []byte, before Verdict, o Options) (Repaired, error) {
 	}
 	var refused error
 	for _, f := range append([]FormatInfo{{ID: before.Format, Kind: before.Kind}}, Formats()...) {
-		if before.Damage != nil || before.Content == nil || f.Kind != before.Kind {
+		if before.Damage != nil || f.Kind != before.Kind {
 			continue
 		}
 		texts, _ := Texts(blob, f.ID, o) // none if it does not decode as f

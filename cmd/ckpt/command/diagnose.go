@@ -3,17 +3,17 @@ package command
 import (
 	"cmp"
 	"context"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
 // defaultPatience is Env.Patience for people who wait.
-const defaultPatience = 5 * time.Second
+const defaultPatience = assess.Patience
 
 // diagnosis is how a command looks for what happened to a broken file.
 type diagnosis struct {

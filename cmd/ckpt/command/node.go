@@ -76,35 +76,31 @@ func (o *nodeFlags) where(cmd *cobra.Command, settings []string) (w host.Where, 
 
 // readNode reads a node. Only a wrong setting is an error of usage.
 func readNode(ctx context.Context, w host.Where) (*node.Snapshot, error) {
-	snap, err := host.Read(ctx, w)
+	snap, err := host.ReadKubelet(ctx, w)
 	var setting *host.SettingError
 	switch {
 	case errors.As(err, &setting):
 		return nil, err
 	case err != nil:
 		return nil, undecided(err)
-	case snap.NoKubelet() && w.Releases == nil:
-		return nil, undecided(fmt.Errorf("there is no kubelet: %s does not exist", snap.HostDir))
 	}
 	return snap, nil
 }
 
 // onlyNode returns the one node in a directory or an archive; nil if the path has single files.
-func onlyNode(cmd *cobra.Command, root, at string) (only *host.Where, err error) {
+func onlyNode(cmd *cobra.Command, root, at string) (*host.Where, error) {
 	found := findNodes(cmd, host.Where{Root: root}, []string{at})
 	if found == nil {
 		return nil, nil
 	}
-	for p := range found.all {
-		switch {
-		case p.err != nil:
-			return nil, undecided(p.err)
-		case only != nil:
-			return nil, fmt.Errorf("%s takes one node, and there are several in %s", cmd.Name(), at)
-		}
-		only = &p.Where
+	only, err := found.found.Only(cmd.Context())
+	switch {
+	case errors.Is(err, host.ErrSeveral):
+		return nil, fmt.Errorf("%s takes one node, and there are several in %s", cmd.Name(), at)
+	case err != nil:
+		return nil, undecided(err)
 	}
-	return only, nil
+	return &only, nil
 }
 
 // again are the flags that another command needs to find the same node, with a
@@ -125,10 +121,8 @@ func (o *nodeFlags) again() string {
 // startReleases checks the releases that a start is asked for. Words may stand for some.
 func startReleases(names []string, words ...string) (found []string, err error) {
 	for _, name := range names {
-		release, err := parseRelease(name)
-		if slices.Contains(words, name) {
-			release = name
-		} else if err != nil || !slices.Contains(preflight.Releases(), release) {
+		release, known := host.ParseRelease(name, words...)
+		if !known {
 			return nil, unknown("--kubelet", name, preflight.Releases())
 		}
 		if !slices.Contains(found, release) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -56,11 +57,26 @@ type Problem struct {
 	details []string // more causes, a line each
 	// general is set for a cause that is true of many nodes, and said only if there is one problem.
 	general bool
-	cost    []string // what the actions take from running pods
+	cost    []string           // what the actions take from running pods
+	loses   []preflight.Holder // the pods that ckpt fix takes something from
 	// gates are the feature gates that what is about, and state is what it says of them.
 	gates []string
 	state string
 	note  string
+}
+
+// Message describes the problem without the rest of its answer.
+func (p *Problem) Message() string {
+	return cmp.Or(strings.Join(addOnce(addOnce(nil, p.what, p.cause), p.details...), "; "), p.Finding.Message)
+}
+
+// Affected returns the UIDs of the pods that the problem or its repair is about, sorted.
+func (p *Problem) Affected() (uids []string) {
+	for _, h := range slices.Concat(p.Pods, p.loses) {
+		uids = append(uids, h.Pod)
+	}
+	slices.Sort(uids)
+	return slices.Compact(uids)
 }
 
 // checks find the problems and warnings of a simulated start. A new problem also needs a case

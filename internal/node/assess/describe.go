@@ -56,6 +56,11 @@ func (s *Subject) describe(p preflight.Problem) Problem {
 		s.remedy(&t, p)
 	}
 	t.Problem = p
+	if slices.ContainsFunc(t.Actions, func(a Action) bool { return a.AllowLoss && !a.Instead }) {
+		if c := s.change(p); c != nil {
+			t.loses = c.Loses
+		}
+	}
 	return t
 }
 

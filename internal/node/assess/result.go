@@ -13,6 +13,7 @@ import (
 	"context"
 	"path"
 	"slices"
+	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -87,6 +88,9 @@ type Result struct {
 	// Unchanged are the starts without Options.Settings.
 	Unchanged []preflight.Answer
 }
+
+// Patience is how long callers let the search for what damaged a file run.
+const Patience = 5 * time.Second
 
 // Node assesses a snapshot. The context only limits the search for what damaged a file.
 func Node(ctx context.Context, snap *node.Snapshot, o Options) (*Result, error) {

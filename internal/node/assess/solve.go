@@ -66,7 +66,7 @@ func (s *Subject) solve(visible []preflight.Problem) (all []Problem, actions []A
 		p := &all[i]
 		if last != s && !slices.ContainsFunc(p.Actions, Action.simulated) {
 			again := last.describe(found[i])
-			p.Actions, p.cost, p.note = again.Actions, again.cost, again.note
+			p.Actions, p.cost, p.loses, p.note = again.Actions, again.cost, again.loses, again.note
 		}
 		if stops && !p.Stops && !slices.ContainsFunc(p.Actions, Action.beforeStart) && !s.Node.Kubelet.Running { // it can wait until the kubelet runs
 			p.note = "once it starts, it " + p.what + ": " + strings.Join(addOnce(addOnce(nil, p.cause), p.details...), "; ")

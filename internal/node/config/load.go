@@ -72,11 +72,15 @@ type loaded struct {
 
 // Parse reads a KubeletConfiguration in JSON, as if it were all that a kubelet is
 // configured with. The error is that of the newest release.
-func Parse(doc []byte) (Config, error) {
+func Parse(doc []byte) (Config, error) { return ParseEdited(doc, func(*Config) {}) }
+
+// ParseEdited is Parse with an edit of what each release decodes, before defaults are filled in.
+func ParseEdited(doc []byte, edit func(*Config)) (Config, error) {
 	c := lazily(func(l *loader) error {
 		if err := l.decode(doc); err != nil {
 			return err
 		}
+		edit(&l.c)
 		l.complete()
 		return nil
 	})

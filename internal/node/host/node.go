@@ -68,6 +68,20 @@ func Read(ctx context.Context, w Where) (*node.Snapshot, error) {
 	return r.readAll(ctx)
 }
 
+// ReadKubelet is Read, but fails for a node without a kubelet, unless w names a release.
+func ReadKubelet(ctx context.Context, w Where) (*node.Snapshot, error) {
+	snap, err := Read(ctx, w)
+	if err == nil && snap.NoKubelet() && w.Releases == nil {
+		return nil, fmt.Errorf("there is no kubelet: %s does not exist", snap.HostDir)
+	}
+	return snap, err
+}
+
+// IsCopy reports whether the node at w has to be repaired elsewhere. The caller's own root never is.
+func (w Where) IsCopy(snap *node.Snapshot, ownRoot string) bool {
+	return w.Archive != nil || snap.Collected || w.Root != ownRoot && !snap.Live
+}
+
 func newReader(w Where) (*reader, error) {
 	r := &reader{Where: w, files: Reader(w.Root, w.Stdin)}
 	if r.files.Archive = w.Archive; w.Archive != nil {
@@ -125,7 +139,17 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 // Releases that depend on the node: its own, and the one after that.
 const Current, Next = "current", "next"
 
-// relative replaces these by those of a node with a kubelet of the release own. After
+// ParseRelease returns the release of a version, and whether it can be simulated. Words such as
+// Next stand for themselves.
+func ParseRelease(version string, words ...string) (release string, known bool) {
+	if slices.Contains(words, version) {
+		return version, true
+	}
+	r, _ := kubelet.ParseRelease(strings.TrimSpace(version))
+	return r.Name, slices.Contains(preflight.Releases(), r.Name)
+}
+
+// relative replaces Current and Next by those of a node with a kubelet of the release own. After
 // the newest that is known comes none, which is an error only if nothing else is asked.
 func relative(releases []string, own string) (found []string, err error) {
 	all := preflight.Releases()

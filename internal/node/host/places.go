@@ -2,6 +2,7 @@ package host
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -33,6 +34,7 @@ type Places struct {
 	matches []match
 	size    int64 // of all archives that are files
 	read    atomic.Int64
+	stopped atomic.Bool
 }
 
 // FindPlaces returns the nodes in directories and archives within w.Root. It returns nil if
@@ -165,6 +167,25 @@ func (p *Places) All(yield func(Place) bool) {
 	}
 }
 
+// ErrSeveral is the error of [Places.Only] for more than one node.
+var ErrSeveral = errors.New("there are several nodes in it")
+
+// Only returns the one node. It stops reading archive files when ctx ends.
+func (p *Places) Only(ctx context.Context) (only Where, err error) {
+	defer context.AfterFunc(ctx, func() { p.stopped.Store(true) })()
+	err = errors.New("no node was found")
+	for place := range p.All {
+		switch {
+		case place.Err != nil:
+			return Where{}, place.Err
+		case err == nil:
+			return Where{}, ErrSeveral
+		}
+		only, err = place.Where, nil
+	}
+	return only, err
+}
+
 // dirName names a node after its directory, or else after the path that it was found in.
 func (w Where) dirName(foundIn string) string {
 	dir := filepath.ToSlash(w.Root)
@@ -192,19 +213,22 @@ func (p *Places) inFile(at string) iter.Seq2[Where, error] {
 			return
 		}
 		defer f.Close()
-		InArchive(p.where, io.NewSectionReader(counted{f, &p.read}, 0, info.Size()))(yield)
+		InArchive(p.where, io.NewSectionReader(counted{f, p}, 0, info.Size()))(yield)
 	}
 }
 
 // counted counts the bytes that are read.
 type counted struct {
 	io.ReaderAt
-	n *atomic.Int64
+	of *Places
 }
 
 func (c counted) ReadAt(p []byte, offset int64) (int, error) {
+	if c.of.stopped.Load() {
+		return 0, context.Canceled
+	}
 	n, err := c.ReaderAt.ReadAt(p, offset)
-	c.n.Add(int64(n))
+	c.of.read.Add(int64(n))
 	return n, err
 }
 

@@ -98,7 +98,7 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 	switch {
 	case a.Change != "":
 	case v.Kind == kubelet.CPU:
-		a.Change, refusal = p.cpuChange(set(v.Content.(*kubelet.CPUState).DefaultCPUSet), set(a.After.CPU.DefaultCPUSet), set(a.After.ReservedCPUs))
+		a.Change, refusal = p.cpuChange(v.Kubelets[0].State().(*kubelet.CPUState), set(a.After.CPU.DefaultCPUSet), set(a.After.ReservedCPUs))
 	default:
 		a.Change, refusal = AdoptMemory, onlyDrift(v.Content.(*kubelet.MemoryState), a.After.Memory)
 	}
@@ -108,8 +108,9 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 	return refusal
 }
 
-// cpuChange names the change between two shared pools.
-func (p *planner) cpuChange(was, is, reserved cpuset.CPUSet) (string, error) {
+// cpuChange names the change that gives a state another shared pool.
+func (p *planner) cpuChange(old *kubelet.CPUState, is, reserved cpuset.CPUSet) (string, error) {
+	was := set(old.DefaultCPUSet)
 	added, removed := is.Difference(was), was.Difference(is)
 	for _, n := range p.q.Machine.Nodes {
 		for _, core := range n.Cores {
@@ -122,8 +123,10 @@ func (p *planner) cpuChange(was, is, reserved cpuset.CPUSet) (string, error) {
 	switch {
 	case !removed.IsSubsetOf(reserved):
 		return "", fmt.Errorf("CPUs of the default set are no longer there: %s", removed.Difference(reserved))
-	case added.IsEmpty() || reserved.IsSubsetOf(added):
+	case added.IsEmpty() && reserved.IsSubsetOf(was) || reserved.IsSubsetOf(added):
 		return "", errors.New("no CPUs were added; perhaps strict-cpu-reservation was turned on or off")
+	case !added.IsEmpty() && len(p.q.Absent(old).Pods) > 0: // an interrupted write is not among the four
+		return "", errors.New("other files of the node name pods that may have these CPUs")
 	case removed.IsEmpty():
 		return AdoptCPUs, nil
 	}

@@ -1,0 +1,130 @@
+package preflight
+
+import (
+	"errors"
+	"os"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	engine "github.com/kubeckpt/ckpt/internal/node/preflight"
+)
+
+// question has a file that was written on 16 CPUs.
+func question(t *testing.T, cpus string) Question {
+	t.Helper()
+	machine, err1 := ParseMachine([]byte(`{"coresPerNuma": ` + cpus + `, "memoryPerNuma": [33554432000]}`))
+	c, err2 := ParseConfig([]byte(`{"cpuManagerPolicy": "static", "reservedSystemCPUs": "0"}`))
+	file, err3 := os.ReadFile(sampleNode + "/var/lib/kubelet/cpu_manager_state")
+	if err := errors.Join(err1, err2, err3); err != nil {
+		t.Fatal(err)
+	}
+	return Question{Releases: []string{"1.37"}, Machine: machine, Config: c, Files: Files{CPUManagerState: file}}
+}
+
+func start(t *testing.T, q Question) []Answer {
+	t.Helper()
+	answers, err := Start(q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return answers
+}
+
+// copyFields would skip a field that the engine has renamed.
+func TestEveryFieldIsForwarded(t *testing.T) {
+	for ours, theirs := range map[reflect.Type]reflect.Type{
+		reflect.TypeFor[Config]():   reflect.TypeFor[config.Config](),
+		reflect.TypeFor[Question](): reflect.TypeFor[engine.Question](),
+		reflect.TypeFor[Answer]():   reflect.TypeFor[engine.Answer](),
+	} {
+		for f := range ours.Fields() {
+			if to, _ := theirs.FieldByName(f.Name); f.IsExported() && f.Name != "Config" && to.Type != f.Type {
+				t.Errorf("%s has no %s %s", theirs, f.Name, f.Type)
+			}
+		}
+	}
+}
+
+func TestStartAndExplain(t *testing.T) {
+	q := question(t, "16")
+	good := start(t, q)
+	if !good[0].Starts {
+		t.Fatal(good[0].Error)
+	}
+	for _, u := range []Unknown{{Config: "/config.yaml"}, {Files: map[string]string{MemoryManagerState: "denied"}}} {
+		for _, a := range u.Limit(append(good, Answer{Starts: true})) {
+			if a.Starts || a.Undecided == "" {
+				t.Errorf("with %v: %+v", u, a)
+			}
+		}
+	}
+	q.Config.CPUManagerPolicy = "none"
+	if r := Explain(q, start(t, q), Circumstances{}); len(r.Advice) != 1 || r.Findings[0].Code != "policy-changed" || len(r.Advice[0].Lost) != 3 {
+		t.Errorf("after an edit of the parsed configuration: %+v", r)
+	}
+	q.Config = Broken("no configuration", true)
+	if a := start(t, q)[0]; a.Starts || a.Error != "no configuration" {
+		t.Errorf("broken: %+v", a)
+	}
+	if cause := start(t, question(t, "18"))[0].Cause(); !strings.Contains(cause, "0-17") {
+		t.Errorf("the cause of new CPUs is %q", cause)
+	}
+}
+
+func TestAdopt(t *testing.T) {
+	file := func(q *Question, name string, content any) {
+		var err error
+		if q.Files[name], err = kubelet.Encode(content, "1.37", nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	strict := func(q *Question) {
+		q.Config.CPUManagerPolicyOptions = map[string]string{"strict-cpu-reservation": "true"}
+	}
+	reserve := func(q *Question, memory string) {
+		q.Config.MemoryManagerPolicy, q.Config.EvictionHard, q.Config.SystemReserved = "Static", map[string]string{}, map[string]string{"memory": memory}
+		q.Config.ReservedMemory = []MemoryReservation{{Limits: map[string]string{"memory": memory}}}
+	}
+	memory := func(q *Question) { reserve(q, "1Gi"); file(q, MemoryManagerState, start(t, *q)[0].Memory) }
+	same := func(*Question) {}
+	for name, c := range map[string]struct {
+		cpus, file string
+		change     func(*Question)
+		want       string // "": refused
+	}{
+		"unchanged":          {"16", CPUManagerState, same, ""},
+		"new CPUs":           {"18", CPUManagerState, same, AdoptCPUs},
+		"shared CPUs gone":   {"14", CPUManagerState, same, ""},
+		"assigned CPUs gone": {"12", CPUManagerState, same, ""},
+		"strict turned on":   {"16", CPUManagerState, strict, ""},
+		"policy turned on":   {"16", CPUManagerState, func(q *Question) { file(q, CPUManagerState, &kubelet.CPUState{PolicyName: "none"}) }, AdoptPolicy},
+		"policy turned off":  {"16", CPUManagerState, func(q *Question) { q.Config.CPUManagerPolicy = "none" }, ""},
+		"reserved moved": {"16", CPUManagerState, func(q *Question) {
+			strict(q)
+			file(q, CPUManagerState, &kubelet.CPUState{PolicyName: "static", DefaultCPUSet: "0,2-15"})
+		}, AdoptReserved},
+		"reserved grown": {"16", CPUManagerState, func(q *Question) {
+			strict(q)
+			q.Config.ReservedSystemCPUs = "0-1"
+			file(q, CPUManagerState, &kubelet.CPUState{PolicyName: "static", DefaultCPUSet: "1-15"})
+		}, AdoptReserved},
+		"a pod that only the memory file names": {"18", CPUManagerState, func(q *Question) {
+			file(q, MemoryManagerState, &kubelet.MemoryState{PolicyName: "Static", Entries: kubelet.ContainerMemory{"p": {"c": {{NUMAAffinity: []int{0}, Type: "memory", Size: 1}}}}})
+		}, ""},
+		"less memory":       {"16", MemoryManagerState, func(q *Question) { memory(q); q.Machine.Nodes[0].Memory -= 4096 }, AdoptMemory},
+		"other reservation": {"16", MemoryManagerState, func(q *Question) { memory(q); reserve(q, "2Gi") }, ""},
+	} {
+		q := question(t, c.cpus)
+		c.change(&q)
+		a, err := Adopt(q, c.file)
+		if _, refused := errors.AsType[*NotAdoptedError](err); a.Change != c.want || refused != (c.want == "") {
+			t.Errorf("%s: %q, %v", name, a.Change, err)
+		}
+		if q.Files[c.file] = a.Bytes; err == nil && !start(t, q)[0].Starts {
+			t.Errorf("%s: the kubelet refuses %s", name, a.Bytes)
+		}
+	}
+}

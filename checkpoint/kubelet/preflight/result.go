@@ -1,0 +1,144 @@
+package preflight
+
+import (
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+)
+
+// Outcome is the answer for a node. Go ahead only on [OutcomeYes].
+type Outcome int
+
+const (
+	OutcomeUnknown Outcome = iota // evidence is missing
+	OutcomeYes                    // the kubelet starts, and running pods keep what they hold
+	OutcomeNo                     // it does not start, or a pod may lose something
+)
+
+// String returns "yes", "no" or "unknown".
+func (o Outcome) String() string {
+	switch o {
+	case OutcomeYes:
+		return "yes"
+	case OutcomeNo:
+		return "no"
+	}
+	return "unknown"
+}
+
+// Result is the answer for a node. Decide by its outcome, codes and kinds: sentences may change.
+// Names and sentences can contain any text from the node's files. Later versions may add fields
+// to the types of a Result, and new codes, parts and kinds.
+type Result struct {
+	Outcome Outcome
+	// Summary is the answer in one sentence.
+	Summary string
+	// Node is the node's name, and Release the kubelet that is answered for, such as "1.37".
+	// Either is empty if it is unknown; without a release, all of [Releases] were tried.
+	Node, Release string
+	// Causes say why the outcome is no. Actions are what can be done about them, in order. Not
+	// every cause has one, so verify again afterwards.
+	Causes  []Cause
+	Actions []Action
+	// Gaps are what could not be checked. If the outcome is unknown, the first says why. A yes
+	// can have gaps too: for a copy without cgroups, it rests on the state files.
+	Gaps []Gap
+	// Warnings do not change the outcome.
+	Warnings []Warning
+}
+
+// Cause is one reason for [OutcomeNo].
+type Cause struct {
+	Code    string // stable, such as "cpus-changed"; docs/findings.md lists them
+	Message string
+	// Stops is set if the kubelet does not start. Otherwise running pods may lose something.
+	Stops bool
+	// File is the state or configuration file concerned, and Field the configuration field or
+	// flag. Both may be empty.
+	File, Field string
+	// Pods hold what the cause is about, or lose something by its repair. A damaged file can
+	// hide some or all of them.
+	Pods []Pod
+}
+
+// Pod identifies a pod. Namespace and Name are empty if the node does not reveal them.
+type Pod struct{ UID, Namespace, Name string }
+
+// ActionKind says what an action does. Treat an unknown kind as [ActionManual].
+type ActionKind string
+
+const (
+	ActionDrain         ActionKind = "drain"          // drain the node
+	ActionSetConfig     ActionKind = "set-config"     // set Field to Value
+	ActionRemoveConfig  ActionKind = "remove-config"  // remove Field
+	ActionCorrectConfig ActionKind = "correct-config" // edit the configuration as Text says
+	ActionOnlineCPUs    ActionKind = "online-cpus"    // bring CPUs online
+	ActionRestoreFile   ActionKind = "restore-file"   // put a copy of a file back
+	ActionRunFix        ActionKind = "run-fix"        // run Command
+	ActionDeleteFile    ActionKind = "delete-file"    // delete a state file
+	ActionStartService  ActionKind = "start-service"  // start the kubelet
+	ActionRestartPods   ActionKind = "restart-pods"   // restart the affected pods
+	ActionManual        ActionKind = "manual"         // follow Text
+)
+
+// Action is one step towards [OutcomeYes].
+type Action struct {
+	Kind ActionKind
+	Text string // the instruction for people
+	// File is the file to change, if it is known. Field and Value are as in [Options.Settings].
+	File, Field, Value string
+	CPUs               []int
+	// Command is a command line of ckpt fix, to run on the node as root. If the node's release is
+	// needed and unknown, it has the placeholder RELEASE. Lossy is set if it has --allow-loss,
+	// without which it takes nothing from a pod.
+	Command string
+	Lossy   bool
+}
+
+// Gap is missing evidence.
+type Gap struct {
+	Part    string // stable, such as "machine" or "release"; docs/cli.md lists them
+	Path    string // on the node; may be empty
+	Message string
+}
+
+// Warning is a finding that neither stops the kubelet nor takes anything from a pod.
+type Warning struct {
+	Code    string // stable; docs/findings.md lists them
+	Message string
+}
+
+func resultOf(from *assess.Result) Result {
+	snap, a := from.Snapshot, from.Main
+	r := Result{Node: snap.Name, Summary: "the kubelet" + a.Sentence,
+		Outcome: map[assess.Outcome]Outcome{assess.Good: OutcomeYes, assess.Bad: OutcomeNo}[from.Outcome]}
+	if !from.AnyRelease {
+		r.Release, r.Summary = a.Release, "kubelet "+a.Release+a.Sentence
+	}
+	for _, p := range a.Problems {
+		c := Cause{Code: p.Code, Message: p.Message(), Stops: p.Stops, File: p.File, Field: p.Field}
+		for _, uid := range p.Affected() {
+			c.Pods = append(c.Pods, Pod{uid, snap.Pods[uid].Namespace, snap.Pods[uid].Name})
+		}
+		r.Causes = append(r.Causes, c)
+	}
+	for _, do := range a.Actions {
+		if !do.Instead { // a caller that works through the list must not run an alternative too
+			r.Actions = append(r.Actions, Action{ActionKind(do.Kind), do.Text, do.File, do.Field, do.Value, append([]int(nil), do.CPUs.List()...), do.Command, do.AllowLoss})
+		}
+	}
+	gaps := snap.Gaps
+	if a.Gap != nil {
+		gaps = append(gap.List{*a.Gap}, gaps...)
+	}
+	for _, g := range gaps {
+		if g := (Gap{string(g.Part), g.Path, g.Err.Error()}); !slices.Contains(r.Gaps, g) {
+			r.Gaps = append(r.Gaps, g)
+		}
+	}
+	for _, f := range from.Warnings {
+		r.Warnings = append(r.Warnings, Warning{f.Code, f.Message})
+	}
+	return r
+}

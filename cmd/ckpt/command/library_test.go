@@ -1,0 +1,105 @@
+package command
+
+import (
+	"encoding/json"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/kubelet/release"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+)
+
+// preflight.Verify gives the command's answer, for a directory and for an archive.
+func TestLibraryAgrees(t *testing.T) {
+	release.KnowUpTo(38)
+	t.Cleanup(func() { release.KnowUpTo(37) })
+	for i, s := range slices.Concat(situations, upgrades) {
+		if testing.Short() && i%20 != 0 {
+			continue
+		}
+		t.Run(s.title, func(t *testing.T) {
+			t.Parallel()
+			path := s.planted(t)
+			if i%3 == 0 {
+				packed := packShuffled(t, path, rand.New(rand.NewPCG(uint64(i), 1)))
+				path = filepath.Join(t.TempDir(), "node.tar")
+				if err := os.WriteFile(path, packed.Bytes(), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			// The call is about a whole node and one release.
+			var o preflight.Options
+			releases := ""
+			for flag := range slices.Chunk(strings.Fields(s.args), 2) {
+				switch flag[0] {
+				case "--set":
+					o.Settings = append(o.Settings, flag[1])
+				case "--kubelet":
+					releases = flag[1]
+				}
+			}
+			for o.Release = range strings.SplitSeq(releases, ",") {
+				libraryAgrees(t, path, o)
+			}
+		})
+	}
+}
+
+func libraryAgrees(t *testing.T, path string, o preflight.Options) {
+	args := []string{"verify", "-o", "json", path, "--kubelet=" + o.Release}
+	for _, s := range o.Settings {
+		args = append(args, "--set", s)
+	}
+	code, out, errs := run(0, nil, args...)
+	got, err := preflight.Verify(t.Context(), path, o)
+	if want := map[int]preflight.Outcome{exitGood: preflight.OutcomeYes, exitBad: preflight.OutcomeNo}[code]; got.Outcome != want || (err != nil) != (errs != "") {
+		t.Fatalf("the command ends with %d (%s), the call with %+v, %v", code, errs, got, err)
+	}
+	if err != nil {
+		return
+	}
+	if no := got.Outcome == preflight.OutcomeNo; no != (len(got.Causes) > 0) || got.Outcome == preflight.OutcomeUnknown && len(got.Gaps) == 0 ||
+		slices.ContainsFunc(got.Causes, func(c preflight.Cause) bool { return c.Code == "" || c.Message == "" }) {
+		t.Errorf("the outcome is not explained: %+v", got)
+	}
+	var said struct {
+		Gaps    []struct{ Part, Path, Reason string }
+		Answers []struct {
+			Answer  string
+			Actions []assess.Action
+		}
+	}
+	if err := json.Unmarshal([]byte(out), &said); err != nil {
+		t.Fatal(err)
+	}
+	for _, g := range said.Gaps {
+		if !slices.Contains(got.Gaps, preflight.Gap{Part: g.Part, Path: g.Path, Message: g.Reason}) {
+			t.Errorf("%v lacks %v", got.Gaps, g)
+		}
+	}
+	if got.Release == "" && len(said.Answers) > 1 {
+		return
+	}
+	var want []preflight.Action
+	for _, a := range said.Answers[0].Actions {
+		if !a.Instead {
+			want = append(want, preflight.Action{Kind: preflight.ActionKind(a.Kind), Text: a.Text, File: a.File, Field: a.Field, Value: a.Value, Command: a.Command, Lossy: a.AllowLoss})
+		}
+	}
+	for i, a := range got.Actions {
+		if got.Actions[i].CPUs = nil; (a.Kind == preflight.ActionOnlineCPUs) != (len(a.CPUs) > 0) {
+			t.Errorf("CPUs of %+v", a)
+		}
+	}
+	stops := slices.ContainsFunc(got.Causes, func(c preflight.Cause) bool { return c.Stops })
+	if d := cmp.Diff(said.Answers[0].Answer, got.Summary) + cmp.Diff(want, got.Actions); d != "" || stops != strings.Contains(got.Summary, "will not start") {
+		t.Errorf("%+v\n%s", got, d)
+	}
+}
