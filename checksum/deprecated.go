@@ -45,13 +45,19 @@ type UnsoundError struct {
 	Type   string
 	Reason Reason
 
-	// These are collected while the dump unwinds.
-	steps     []string
-	innermost reflect.Value // map or slice
+	steps []pathStep // collected while the dump unwinds, the innermost first
+}
+
+type pathStep struct {
+	from reflect.Value
+	text string
 }
 
 func (e *UnsoundError) Error() string {
-	if e.Reason == TooDeep || e.Reason == SelfContaining {
+	switch e.Reason {
+	case SelfContaining:
+		return fmt.Sprintf("no sound dump: %s of type %q contains itself", e.Path, e.Type)
+	case TooDeep:
 		return fmt.Sprintf("a %s is nested too deeply to be summed", e.Type)
 	}
 	return fmt.Sprintf("a %s cannot be summed: JSON has nothing like it", e.Type)
@@ -79,13 +85,7 @@ func unsupported(v reflect.Value) error {
 // within adds the step from v towards the cause of err.
 func within(err error, v reflect.Value, step string) error {
 	if e, ok := err.(*UnsoundError); ok {
-		switch e.steps = append(e.steps, step); {
-		case e.Reason != TooDeep || v.Kind() != reflect.Map && v.Kind() != reflect.Slice:
-		case !e.innermost.IsValid():
-			e.innermost = v
-		case v.Pointer() == e.innermost.Pointer():
-			e.Reason = SelfContaining
-		}
+		e.steps = append(e.steps, pathStep{v, step})
 	}
 	return err
 }
@@ -97,14 +97,27 @@ func keyStep(key reflect.Value) string {
 	return fmt.Sprintf("[%d]", key)
 }
 
-// withPath joins the steps of err.
+// withPath joins the steps of err, up to where they start to repeat.
 func withPath(err error) error {
-	if e, ok := err.(*UnsoundError); ok {
-		const ends = 12
-		if slices.Reverse(e.steps); len(e.steps) > 2*ends {
-			e.steps = slices.Replace(e.steps, ends, len(e.steps)-ends, "…")
-		}
-		return &UnsoundError{Path: "." + strings.TrimPrefix(strings.Join(e.steps, ""), "."), Type: e.Type, Reason: e.Reason}
+	e, ok := err.(*UnsoundError)
+	if !ok {
+		return err
 	}
-	return err
+	var path []string
+	seen := map[uintptr]bool{}
+	for _, step := range slices.Backward(e.steps) {
+		if v := step.from; e.Reason == TooDeep && (v.Kind() == reflect.Map || v.Kind() == reflect.Slice) {
+			if seen[v.Pointer()] {
+				e.Type, e.Reason = v.Type().String(), SelfContaining
+				break
+			}
+			seen[v.Pointer()] = true
+		}
+		path = append(path, step.text)
+	}
+	if ends := 12; len(path) > 2*ends {
+		path = slices.Replace(path, ends, len(path)-ends, "…")
+	}
+	e.Path, e.steps = "."+strings.TrimPrefix(strings.Join(path, ""), "."), nil
+	return e
 }

@@ -8,7 +8,8 @@
 //
 // All functions are pure: they work on bytes, accept any, and give the same answer for
 // the same bytes and options. Their answers are compared with those of real kubelets.
-// They say nothing of a file's node: whether its machine and configuration fit.
+// They say nothing of a file's node: package preflight checks whether its machine and
+// configuration fit.
 package kubelet
 
 import (

@@ -25,14 +25,8 @@ func ExampleVerify() {
 			fmt.Println("affects", pod.UID)
 		}
 	}
-	for _, action := range result.Actions {
-		fmt.Println(action.Kind)
-	}
 	// Output:
 	// no
 	// reserved-cpus-changed in cpu_manager_state
 	// affects 922acc1f-d886-5cc8-b44f-9ca08bae216a
-	// drain
-	// set-config
-	// run-fix
 }

@@ -98,7 +98,10 @@ type Action struct {
 
 // Gap is missing evidence.
 type Gap struct {
-	Part    string // stable, such as "machine" or "release"; docs/cli.md lists them
+	// Part is what is unknown: "release", "model" (how this kubelet behaves), "configuration",
+	// "machine", "cpu-topology", "numa-memory", "state-file", "cgroups", "running-pods",
+	// "runtime" or "admission".
+	Part    string
 	Path    string // on the node; may be empty
 	Message string
 }
