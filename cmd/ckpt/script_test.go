@@ -16,6 +16,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/command"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
+	"github.com/kubeckpt/ckpt/internal/node/repair"
 )
 
 var update = flag.Bool("update", false, "rewrite the expected outputs in the scripts")
@@ -23,6 +24,9 @@ var update = flag.Bool("update", false, "rewrite the expected outputs in the scr
 func TestMain(m *testing.M) {
 	release.KnowUpTo(37) // of which the scripts tell
 	testscript.Main(m, map[string]func(){"ckpt": func() {
+		if work := os.Getenv("WORK"); work != "" { // a script does not look for this machine's kubelet
+			repair.OwnRoot = filepath.Join(work, "no-node")
+		}
 		env := command.System()
 		env.Journal = nil               // not this machine's
 		env.Patience = 10 * time.Minute // however slow the machine is

@@ -136,7 +136,7 @@ func (r *Reader) withoutBackups(entries []entry) []entry {
 	if r.BackupMark == "" {
 		return entries
 	}
-	backup := func(e entry) bool { return strings.Contains(e.name, r.BackupMark) }
+	backup := func(e entry) bool { return strings.Contains(e.name, r.BackupMark) || e.name == r.BackupLog }
 	if !slices.ContainsFunc(entries, func(e entry) bool { return !backup(e) }) {
 		return entries
 	}

@@ -33,6 +33,8 @@ type Reader struct {
 	// BackupMark is part of the names of backups. Of a directory they are read
 	// only if nothing else is there; "": no name is one of a backup.
 	BackupMark string
+	// BackupLog is the name of the file that lists the backups, and is treated as one of them.
+	BackupLog string
 
 	// Halfway reports whether content may have been read between two writes that belong
 	// together. The file is then read again until that is over, or until the content is

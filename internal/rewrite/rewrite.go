@@ -31,6 +31,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/filestore"
+	"github.com/kubeckpt/ckpt/internal/input"
 )
 
 // Log is the file beside the state files that lists what was replaced.
@@ -56,6 +57,8 @@ type File struct {
 	Basis    string // what that rests on
 	Cost     *Cost  // what pods may lose by it; nil: nothing
 	Backup   string // of Old, once the file is replaced
+	// Written is set once New is in place, or may be, and Restored if Old was then put back.
+	Written, Restored bool
 }
 
 // Cost is what pods may lose by a change: Pods are their UIDs, none if it is not known
@@ -169,7 +172,7 @@ func (d *Dir) replace(f *File) error {
 	if err != nil {
 		return err
 	}
-	return s.Update(context.Background(), name, func(now []byte) ([]byte, error) {
+	err = s.Update(context.Background(), name, func(now []byte) ([]byte, error) {
 		if (now == nil) != (f.Old == nil) || !bytes.Equal(now, f.Old) {
 			return nil, errChanged
 		}
@@ -178,6 +181,17 @@ func (d *Dir) replace(f *File) error {
 		}
 		return f.New, err
 	})
+	f.Written = err == nil || errors.Is(err, filestore.ErrUncertain)
+	return err
+}
+
+// Output writes a file that a person has named for a result, and resolves its path. It keeps a
+// backup as Replace does, but no log.
+func Output(f *File) (err error) {
+	if f.Path, err = new(input.Reader).Resolve(f.Path); err != nil {
+		return err
+	}
+	return named(f.Path, Open(filepath.Dir(f.Path)).replace(f))
 }
 
 // backUp writes what a file holds to one with a new name.
@@ -207,7 +221,7 @@ func (d *Dir) backUp(path string, data []byte) (string, error) {
 }
 
 func (d *Dir) putBack(files []File) (err error) {
-	for _, f := range files {
+	for i, f := range files {
 		s, failed := d.store(filepath.Dir(f.Path), filepath.Dir(f.Path))
 		switch {
 		case failed != nil:
@@ -216,7 +230,7 @@ func (d *Dir) putBack(files []File) (err error) {
 		default:
 			failed = s.Write(filepath.Base(f.Path), f.Old)
 		}
-		if failed != nil {
+		if files[i].Restored = failed == nil; failed != nil {
 			err = errors.Join(err, fmt.Errorf("%q could not be put back: %w; what it held is in %q", f.Path, failed, f.Backup))
 		}
 	}

@@ -18,6 +18,7 @@ const defaultPatience = assess.Patience
 // diagnosis is how a command looks for what happened to a broken file.
 type diagnosis struct {
 	with string
+	deep bool // of the deprecated --deep
 }
 
 func (o *diagnosis) addFlags(cmd *cobra.Command) {
@@ -37,6 +38,9 @@ func (o *diagnosis) diagnoser(cmd *cobra.Command, env Env, r *input.Reader, opts
 		d := kubelet.DiagnoseOptions{Options: opts, Hints: hints}
 		if f.Name != input.Stdin {
 			d.FileName = f.Name
+		}
+		if o.deep {
+			ctx = searchDeep(cmd, &d)
 		}
 		f.Explanations = kubelet.Diagnose(ctx, blob, d)
 	}, nil

@@ -48,6 +48,7 @@ PATH it shows this node.`,
 	}
 	o.verifyOptions.addFlags(cmd)
 	o.diagnosis.addFlags(cmd)
+	o.addDeprecatedFlags(cmd)
 	f := cmd.Flags()
 	f.IntVar(&o.who.CPU, "cpu", -1, "show only which pod has CPU `N`")
 	f.IntVar(&o.who.NUMA, "numa", -1, "show only NUMA node `N`")

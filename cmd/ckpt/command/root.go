@@ -63,6 +63,7 @@ them. Start with: sudo ckpt verify`,
 		newDebug(env),
 		newVersion(),
 	)
+	root.AddCommand(deprecatedCommands(env)...)
 	return root
 }
 

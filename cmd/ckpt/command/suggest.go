@@ -21,6 +21,9 @@ func noSuchCommand(cmd *cobra.Command, args []string) error {
 	var collect func(*cobra.Command)
 	collect = func(parent *cobra.Command) {
 		for _, c := range parent.Commands() {
+			if c.Hidden {
+				continue
+			}
 			for _, name := range append([]string{c.Name()}, c.SuggestFor...) {
 				names = append(names, name)
 				paths[name] = c.CommandPath()
@@ -39,7 +42,11 @@ func noSuchFlag(cmd *cobra.Command, err error) error {
 		return err
 	}
 	var names []string
-	cmd.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			names = append(names, f.Name)
+		}
+	})
 	name := nearest(e.GetSpecifiedName(), names)
 	if name != "" {
 		name = "--" + name

@@ -11,7 +11,7 @@ func TestSuggestions(t *testing.T) {
 		want string
 	}{
 		{[]string{"verfiy"}, `there is no command "ckpt verfiy"; did you mean "ckpt verify"?`},
-		{[]string{"dump"}, `there is no command "ckpt dump"; did you mean "ckpt debug dump"?`},
+		{[]string{"dumps"}, `there is no command "ckpt dumps"; did you mean "ckpt debug dump"?`},
 		{[]string{"debug", "machnie"}, `there is no command "ckpt debug machnie"; did you mean "ckpt debug machine"?`},
 		{[]string{"exp"}, `there is no command "ckpt exp"; did you mean "ckpt explain"?`},
 		{[]string{"cpu_manager_state"}, `there is no command "ckpt cpu_manager_state"`},

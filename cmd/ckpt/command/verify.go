@@ -49,6 +49,7 @@ Exit codes: 0 yes; 1 no; 2 wrong usage; 3 unknown.`,
 	}
 	o.addFlags(cmd)
 	o.repeat.addFlags(cmd)
+	o.addDeprecatedFlags(cmd)
 	f := cmd.Flags()
 	f.StringArrayVar(&o.set, "set", nil, "ask what would happen with another `FIELD=VALUE` in the configuration")
 	f.BoolVar(&o.steps, "steps", false, "show every check that the kubelet makes when it starts, and its error messages")

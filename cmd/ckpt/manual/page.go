@@ -23,6 +23,9 @@ func writePage(w io.Writer, ckpt *cobra.Command) error {
 
 func describe(page *strings.Builder, commands []*cobra.Command) {
 	for _, c := range commands {
+		if c.Hidden {
+			continue
+		}
 		fmt.Fprintf(page, ".SS %s\n", roff(c.UseLine()))
 		text := c.Long
 		if text == "" {
@@ -33,6 +36,9 @@ func describe(page *strings.Builder, commands []*cobra.Command) {
 			page.WriteString(paragraphs(c.Example))
 		}
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
+			if f.Hidden {
+				return
+			}
 			value, usage := pflag.UnquoteUsage(f)
 			long := strings.TrimSpace("--" + f.Name + " " + value)
 			if f.Shorthand != "" {

@@ -191,7 +191,7 @@ type reader struct {
 // Reader reads files inside root as they are read of a node: a state file that is
 // between two writes is read again.
 func Reader(root string, stdin io.Reader) *input.Reader {
-	r := &input.Reader{Root: root, Stdin: stdin, BackupMark: rewrite.BackupMark}
+	r := &input.Reader{Root: root, Stdin: stdin, BackupMark: rewrite.BackupMark, BackupLog: rewrite.Log}
 	for _, f := range kubelet.Files() {
 		r.Known = append(r.Known, f.Name)
 	}

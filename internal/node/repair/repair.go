@@ -45,6 +45,7 @@ type Job struct {
 
 	stateDir   string // of the Service, which Plan.Dir need not be
 	manualStop string // see node.Layout
+	writeOnly  bool   // see Write
 }
 
 // Steps are what is done to the service.
@@ -84,7 +85,7 @@ func (j *Job) Prepare(ctx context.Context) error {
 		return nil
 	}
 	writes := len(p.Files) > 0
-	if j.Service == nil || p.Refused || !writes && (p.OtherRelease || p.Scope == NamedFiles) {
+	if j.Service == nil || j.writeOnly || p.Refused || !writes && (p.OtherRelease || p.Scope == NamedFiles) {
 		return nil
 	}
 	state, err := j.state(ctx)
@@ -169,7 +170,7 @@ func (j *Job) Apply(ctx context.Context) error {
 		if err := j.writePending(); err != nil {
 			return err
 		}
-	} else if j.Service != nil {
+	} else if j.Service != nil && !j.writeOnly {
 		j.clearPending()
 	}
 	if j.Applied.Begun = j.Steps.Stop || j.Steps.Start; j.Applied.Begun {

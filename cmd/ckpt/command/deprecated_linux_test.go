@@ -1,0 +1,55 @@
+package command
+
+import (
+	"net"
+	"os"
+	"strings"
+	"testing"
+)
+
+// The deprecated commands write only while the kubelet is down, and never stop or start it.
+func TestDeprecatedBesideKubelet(t *testing.T) {
+	const file = dir + "cpu_manager_state"
+	for _, line := range []string{
+		"repair --in-place " + file,
+		"migrate --kubelet 1.37 --in-place " + dir,
+		"migrate --kubelet 1.37 -o " + file + " copy",
+		"adopt --kubelet 1.36 --in-place --root host --machine grown",
+	} {
+		for state, want := range map[string]int{"listens": exitUndecided, "listens, file is a link": exitUndecided,
+			"active running": exitUndecided, "activating auto-restart": exitUndecided, "failed failed": exitGood} {
+			t.Run(strings.Fields(line)[0]+" "+state, func(t *testing.T) {
+				check := func(err error) {
+					t.Helper()
+					if err != nil {
+						t.Fatal(err)
+					}
+				}
+				good := []byte(brokenNode(t))
+				check(os.WriteFile("copy", good, 0o600))
+				check(os.WriteFile("grown", []byte(`{"coresPerNuma": 18, "memoryPerNuma": [33554432000]}`), 0o600))
+				if !strings.HasPrefix(line, "repair") {
+					check(os.WriteFile(file, good, 0o600))
+				}
+				if strings.HasSuffix(state, "link") {
+					check(os.Rename(file, "host/var/lib/moved"))
+					check(os.Symlink("../moved", file))
+				}
+				if fakeUnit(t, state); strings.HasPrefix(state, "listens") {
+					check(os.WriteFile("state", nil, 0o600)) // systemd has no such unit
+					l, err := net.Listen("unix", dir+"pod-resources/kubelet.sock")
+					check(err)
+					defer l.Close()
+				}
+				before, _ := os.ReadFile(file)
+				code, out, errs := run(0, nil, strings.Fields(line)...)
+				after, _ := os.ReadFile(file)
+				calls, _ := os.ReadFile("log")
+				written := string(before) != string(after)
+				if code != want || written != (want == exitGood) || len(calls) > 0 || written == strings.Contains(errs, "stop it") {
+					t.Errorf("%s: code %d, written %t, systemctl was told %q: %s%s", line, code, written, calls, out, errs)
+				}
+			})
+		}
+	}
+}

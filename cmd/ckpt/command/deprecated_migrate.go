@@ -1,0 +1,252 @@
+package command
+
+//lint:file-ignore SA1019 The deprecated commands share their code with the deprecated functions.
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/rewrite"
+	"github.com/kubeckpt/ckpt/migrate"
+)
+
+type migrateOptions struct {
+	destination
+	question
+	to        kubelet.Target
+	allowLoss bool
+
+	opts  kubelet.Options
+	isDir bool
+}
+
+func newMigrate(env Env) *cobra.Command {
+	var o migrateOptions
+	cmd := &cobra.Command{
+		Use:   "migrate [flags] (--kubelet RELEASE | --format FORMAT) PATH",
+		Short: "Write a state file, or all in a directory, as another kubelet does",
+		Args:  onePath,
+		RunE:  func(cmd *cobra.Command, args []string) error { return o.run(cmd, env, args[0]) },
+	}
+	o.addFileFlags(cmd)
+	o.question.addFlags(cmd)
+	f := cmd.Flags()
+	f.StringVar(&o.to.Release, "kubelet", "", "the `RELEASE` that should read the file, such as 1.35")
+	f.StringVar(&o.to.Format, "format", "", "the `FORMAT` to write, such as memory/v1")
+	f.BoolVar(&o.allowLoss, "allow-loss", false, "write even if something is lost")
+	return cmd
+}
+
+// parse checks the flags, and completes o.
+func (o *migrateOptions) parse(r *input.Reader, path string) error {
+	var formats []string
+	for _, f := range kubelet.Formats() {
+		if len(f.Written) > 0 {
+			formats = append(formats, f.ID)
+		}
+	}
+	info, err := os.Stat(path)
+	o.isDir = err == nil && path != input.Stdin && info.IsDir()
+	switch err := o.check(path); {
+	case err != nil:
+		return err
+	case o.isDir && o.out != "":
+		return errors.New("a directory is migrated with --in-place, not to --output")
+	case o.isDir && o.to.Format != "":
+		return errors.New("--format is for one file; a directory has files of several kinds")
+	case (o.to.Release == "") == (o.to.Format == ""):
+		return errors.New("want one of --kubelet RELEASE and --format FORMAT")
+	case o.to.Release != "":
+		if o.to.Release, err = parseRelease(o.to.Release); err != nil {
+			return err
+		}
+		o.releases = []string{o.to.Release}
+	case !slices.Contains(formats, o.to.Format):
+		return unknown("--format", o.to.Format, formats)
+	}
+	o.inPlace = o.inPlace || o.isDir
+	o.opts, err = o.question.options(r)
+	o.to.Gates, o.opts.Gates, o.opts.Releases = o.opts.Gates, nil, nil
+	return err
+}
+
+func (o *migrateOptions) run(cmd *cobra.Command, env Env, path string) error {
+	r := new(files).reader(cmd)
+	if err := o.parse(r, path); err != nil {
+		return err
+	}
+	s := &migrateSummary{SchemaVersion: 1, DryRun: o.dryRun}
+	for item := range r.Expand([]string{path}) {
+		name, known := stateFileAt(item.Name)
+		if o.isDir && !known {
+			return undecided(fmt.Errorf("%q has none of the files that a kubelet keeps", path))
+		}
+		c, err := item.Load(nil)
+		f := o.convert(item.Name, c.Bytes, err)
+		if o.inPlace && known && err == nil {
+			o.followRename(r, f, name, s.Files)
+		}
+		if f.code == exitUsage {
+			return fmt.Errorf("%q: %s\nnothing was written: drain the node, then use ckpt fix --kubelet RELEASE", f.File, f.Error)
+		}
+		s.Files = append(s.Files, f)
+	}
+
+	code, faults := exitGood, exitGood
+	var cause error
+	var changes []rewrite.File
+	var changed []*migratedFile
+	for _, f := range s.Files {
+		f.Gates, f.Losses, f.Gaps, f.Findings, f.Then = orEmpty(f.Gates), orEmpty(f.Losses), orEmpty(f.Gaps), orEmpty(f.Findings), orEmpty(f.Then)
+		f.Differences = o.maskChanges(f.Differences)
+		if code = worse(code, f.code); f.code != exitGood {
+			continue
+		}
+		if len(f.Losses)+len(f.Gaps) > 0 && !o.allowLoss {
+			code, cause = exitBad, errors.New("something would be lost; --allow-loss writes all the same")
+		}
+		if slices.ContainsFunc(f.Then, func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityError }) {
+			faults = exitBad
+		}
+		if f.Unused == "" && (!f.Same || !o.inPlace || f.Out != f.File) {
+			changes = append(changes, rewrite.File{Path: f.Out, Old: f.old, New: f.new, Why: "ckpt migrate for kubelet " + f.Release})
+			changed = append(changed, f)
+		}
+	}
+	switch {
+	case cmd.Context().Err() != nil:
+		return cmd.Context().Err()
+	case o.dryRun:
+	case code != exitGood:
+		cause = errors.Join(cause, errors.New("nothing was written"))
+	default:
+		if cause = o.write(cmd, changes); cause != nil {
+			code = exitUndecided
+		}
+		for i, c := range changes {
+			f := changed[i]
+			if f.Written, f.Restored, f.Backup = c.Written, c.Restored, c.Backup; cause != nil && !c.Written {
+				f.Error = cause.Error()
+			}
+		}
+	}
+	return o.finish(cmd, env, s, cmp.Or(code, faults), cause)
+}
+
+// convert migrates one file in memory.
+func (o *migrateOptions) convert(path string, blob []byte, readErr error) *migratedFile {
+	f := &migratedFile{File: path, Out: o.out, old: blob}
+	if o.inPlace {
+		f.Out = path
+	}
+	if readErr != nil {
+		f.Error, f.code = readErr.Error(), exitUndecided
+		return f
+	}
+	opts := optionsFor(path, blob, o.opts)
+	f.source = kubelet.Judge(blob, opts)
+	m, err := kubelet.Migrate(blob, o.to, opts)
+	if err != nil {
+		f.Error, f.code = err.Error(), exitUndecided
+		_, known := stateFileAt(path)
+		switch noTarget := errors.As(err, new(*kubelet.TargetError)); {
+		case noTarget && o.crossesLayouts(f.source.Kind):
+			f.code = exitUsage
+		case noTarget && known && o.inPlace && o.to.Format == "":
+			f.Kind = f.source.Kind
+			f.abandon(f.Error)
+		case noTarget, errors.As(err, new(*kubelet.BrokenError)), errors.As(err, new(*kubelet.RefusedError)):
+			f.code = exitBad
+		case errors.As(err, new(*kubelet.ContainersError)) && o.containers == "":
+			f.Error += `: give --containers, as "crictl ps -a -o json" prints them`
+		}
+		return f
+	}
+	f.Kind, f.From, f.To, f.Release, f.Same, f.Verdict = m.Kind, m.From, m.To, m.Release, m.Same, m.Answer.Verdict
+	f.Losses, f.Gaps, f.Differences, f.Then, f.new = m.Losses, m.Gaps, m.Changes(), m.Findings, m.Bytes
+	f.Gates = slices.DeleteFunc(slices.Sorted(maps.Keys(m.Gates)), func(gate string) bool { return !m.Gates[gate] })
+	f.Findings = slices.DeleteFunc(m.Source.Findings, func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityInfo })
+	return f
+}
+
+// crossesLayouts tells why there is no conversion: the target has such a file, but in one of
+// the unrelated layouts that only c5f55ee translated.
+func (o *migrateOptions) crossesLayouts(kind kubelet.Kind) bool {
+	if kind != kubelet.DRA && kind != kubelet.Allocated {
+		return false
+	}
+	if o.to.Format != "" {
+		return strings.HasPrefix(o.to.Format, string(kind)+"/")
+	}
+	return slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool { return f.Kind == kind && f.Span.Has(o.to.Release) })
+}
+
+type migrateSummary struct {
+	SchemaVersion int             `json:"schemaVersion"`
+	DryRun        bool            `json:"dryRun"`
+	Files         []*migratedFile `json:"files"`
+}
+
+type migratedFile struct {
+	File        string            `json:"file"`
+	Out         string            `json:"out"`
+	Kind        kubelet.Kind      `json:"kind"`
+	From        string            `json:"from"`
+	To          string            `json:"to"`
+	Release     string            `json:"release"`
+	Gates       []string          `json:"gates"`
+	Same        bool              `json:"same"`
+	Losses      []migrate.Loss    `json:"losses"`
+	Gaps        []migrate.Loss    `json:"gaps"`
+	Differences []kubelet.Change  `json:"differences"`
+	Findings    []kubelet.Finding `json:"findings"` // in the source
+	Then        []kubelet.Finding `json:"then"`     // only in the result
+	Verdict     kubelet.Outcome   `json:"verdict"`
+	Written     bool              `json:"written"`
+	Backup      string            `json:"backup,omitempty"`
+	Restored    bool              `json:"restored,omitempty"`
+	Unused      string            `json:"unused,omitempty"` // why the target does not read the file
+	Info        string            `json:"info,omitempty"`
+	Error       string            `json:"error,omitempty"`
+
+	source   kubelet.Verdict
+	old, new []byte
+	code     int
+}
+
+func (s *migrateSummary) text(p *page.Page) {
+	for _, f := range s.Files {
+		sentence := fmt.Sprintf(": %s → %s, as kubelet %s writes it", f.From, f.To, f.Release)
+		switch {
+		case f.Error != "":
+			sentence = " was not migrated: " + f.Error
+		case f.Unused != "":
+			sentence = " is left as it is: " + f.Unused
+		case f.Same:
+			sentence = fmt.Sprintf(": %s, just as kubelet %s writes it", f.To, f.Release)
+		}
+		var rows summaryRows
+		rows.addFindings("before", f.Findings)
+		rows.addChanges(f.Differences)
+		for _, l := range slices.Concat(f.Losses, f.Gaps) {
+			rows.add("lost", l.Path+": "+l.Reason)
+		}
+		rows.addFindings("after", f.Then)
+		rows.add("note", f.Info)
+		if f.Written && !f.Restored {
+			rows.add("written", f.Out)
+		}
+		rows.add("backup", f.Backup)
+		p.Answer(page.Strong, f.File+sentence+".", rows...)
+	}
+}

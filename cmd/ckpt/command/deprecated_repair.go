@@ -1,0 +1,177 @@
+package command
+
+//lint:file-ignore SA1019 The deprecated commands share their code with the deprecated functions.
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/rewrite"
+)
+
+type repairOptions struct {
+	destination
+	question
+	diagnosis
+	fix kubelet.Fix
+}
+
+func newRepair(env Env) *cobra.Command {
+	var o repairOptions
+	cmd := &cobra.Command{
+		Use:   "repair [flags] FILE",
+		Short: "Undo the damage in a state file",
+		Args:  onePath,
+		RunE:  func(cmd *cobra.Command, args []string) error { return o.run(cmd, env, args[0]) },
+	}
+	o.addFileFlags(cmd)
+	o.question.addFlags(cmd)
+	o.diagnosis.addFlags(cmd)
+	f := cmd.Flags()
+	f.StringSliceVar(&o.releases, "kubelet", nil, "`RELEASES` of which one must accept the result (default: all known)")
+	f.IntVar(&o.fix.Apply, "apply", 0, "undo explanation `N`, from 1 on (default: the only one, if it is certain)")
+	f.BoolVar(&o.fix.Reseal, "reseal", false, "undo nothing, and compute the checksum of the content as it is")
+	f.BoolVar(&o.deep, "deep", false, "try more kinds of damage, without a time limit")
+	return cmd
+}
+
+func (o *repairOptions) run(cmd *cobra.Command, env Env, path string) error {
+	switch {
+	case o.fix.Apply < 1 && cmd.Flags().Changed("apply"):
+		return errors.New("--apply: explanations are counted from 1 on")
+	case o.fix.Apply > 0 && o.fix.Reseal:
+		return errors.New("--apply and --reseal exclude each other")
+	}
+	if err := o.check(path); err != nil {
+		return err
+	}
+	var source files
+	opts, err := o.question.options(source.reader(cmd))
+	if err != nil {
+		return err
+	}
+	blob, err := source.read(cmd, path)
+	if err != nil {
+		return undecided(err)
+	}
+	opts = optionsFor(path, blob, opts)
+	file := report.File{Name: path, Verdict: judge(path, blob, opts)}
+	if v := kubelet.Judge(blob, kubelet.Options{}); o.kind != "" && file.Verdict.State != kubelet.StateOK && v.State == kubelet.StateOK && v.Kind != opts.Kind {
+		return &exitError{exitBad, fmt.Errorf("%q is a good %s file, not a broken %s file", path, v.Kind, o.kind)}
+	}
+	if !o.fix.Reseal {
+		diagnose, err := o.diagnoser(cmd, env, source.reader(cmd), opts)
+		if err != nil {
+			return err
+		}
+		diagnose(&file, blob)
+		o.fix.Explanations = file.Explanations
+	}
+	if err := cmd.Context().Err(); err != nil {
+		return err
+	}
+
+	result, err := kubelet.Repair(blob, o.fix, opts)
+	s := o.summarize(path, result, err)
+	if s.Repaired && !o.dryRun {
+		change := []rewrite.File{{Path: path, Old: orEmpty(blob), New: result.Bytes, Why: "ckpt repair"}}
+		if o.fix.Reseal {
+			change[0].Why += " --reseal"
+		}
+		if err := o.write(cmd, change); err != nil {
+			return undecided(err)
+		}
+		s.Out, s.Backup = change[0].Path, change[0].Backup
+	}
+	code := exitGood
+	switch {
+	case s.Reason == kubelet.RepairNothing && o.out == "": // with -o, a script waits for the result
+		code = codeOf(file, false)
+	case !s.Repaired || len(s.Faults) > 0:
+		code = exitBad
+	}
+	return o.finish(cmd, env, s, code, nil)
+}
+
+type repairSummary struct {
+	SchemaVersion int                   `json:"schemaVersion"`
+	File          string                `json:"file"`
+	Repaired      bool                  `json:"repaired"`
+	Reason        string                `json:"reason,omitempty"`
+	Error         string                `json:"error,omitempty"`
+	Explanations  []kubelet.Explanation `json:"explanations"`
+	Undone        *kubelet.Explanation  `json:"undone,omitempty"`
+	LegacyToo     bool                  `json:"legacyToo,omitempty"`
+	Half          bool                  `json:"half,omitempty"`
+	Faults        []kubelet.Finding     `json:"faults,omitempty"`
+	Certified     []kubelet.Checksum    `json:"certified,omitempty"`
+	Exact         bool                  `json:"exact"`
+	Changes       []kubelet.Change      `json:"changes"`
+	Gone          []string              `json:"gone"`
+	Kubelets      []kubelet.Answer      `json:"kubelets"`
+	DryRun        bool                  `json:"dryRun"`
+	Out           string                `json:"out,omitempty"`
+	Backup        string                `json:"backup,omitempty"`
+}
+
+func (o *repairOptions) summarize(path string, r kubelet.Repaired, err error) *repairSummary {
+	s := &repairSummary{SchemaVersion: 1, File: path, Repaired: err == nil, Explanations: []kubelet.Explanation{},
+		LegacyToo: r.LegacyToo, Half: r.Half, Faults: r.Faults(), Certified: r.Certified, Exact: r.Exact,
+		Changes: o.maskChanges(r.Changes), Gone: orEmpty(r.Gone), Kubelets: orEmpty(r.After.Kubelets), DryRun: o.dryRun}
+	for _, e := range o.fix.Explanations {
+		s.Explanations = append(s.Explanations, o.maskExplanation(e))
+	}
+	if r.Undone != nil {
+		undone := o.maskExplanation(*r.Undone)
+		s.Undone = &undone
+	}
+	if err != nil {
+		s.Error = err.Error()
+	}
+	if refusal := (*kubelet.RepairError)(nil); errors.As(err, &refusal) {
+		s.Reason, s.Half, s.Faults, s.Gone = refusal.Reason, refusal.Reason == kubelet.RepairHalf, refusal.Faults, orEmpty(refusal.Gone)
+	}
+	return s
+}
+
+func (o *repairOptions) maskExplanation(e kubelet.Explanation) kubelet.Explanation {
+	if old, now := o.mask(e.Path, e.Old), o.mask(e.Path, e.New); old != e.Old || now != e.New {
+		e.Text, e.Old, e.New = e.Path+" was changed", old, now
+	}
+	e.Also = o.maskChanges(e.Also)
+	return e
+}
+
+func (s *repairSummary) text(p *page.Page) {
+	var rows summaryRows
+	sentence := " was repaired"
+	switch {
+	case !s.Repaired:
+		sentence = " was not changed: " + s.Error
+		for i, e := range s.Explanations {
+			rows.add("cause", fmt.Sprintf("%d. %s (%s)", i+1, e.Text, e.Confidence))
+		}
+	case s.DryRun:
+		sentence = " can be repaired"
+	}
+	if s.Repaired && (s.Half || len(s.Faults) > 0) {
+		sentence += " only in part"
+	}
+	if s.Undone != nil {
+		rows.add("undone", fmt.Sprintf("%s (%s)", s.Undone.Text, s.Undone.Confidence))
+	}
+	for _, c := range s.Certified {
+		rows.add("resealed", fmt.Sprintf("%s is now %d: a kubelet believes whatever the file says", c.Field, c.Stored))
+	}
+	rows.addChanges(s.Changes)
+	rows.add("lost", s.Gone...)
+	rows.addFindings("error", s.Faults)
+	rows.add("written", s.Out)
+	rows.add("backup", s.Backup)
+	p.Answer(page.Strong, s.File+sentence+".", rows...)
+}

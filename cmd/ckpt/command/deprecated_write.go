@@ -1,0 +1,187 @@
+package command
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/node/repair"
+	"github.com/kubeckpt/ckpt/internal/rewrite"
+	"github.com/kubeckpt/ckpt/internal/secret"
+	"github.com/kubeckpt/ckpt/internal/termtext"
+)
+
+// destination is where repair, migrate and adopt put their result, and how they report it.
+type destination struct {
+	display
+	out                   string
+	inPlace, dryRun, json bool
+}
+
+func (o *destination) addFlags(cmd *cobra.Command) {
+	o.addColorFlag(cmd)
+	f := cmd.Flags()
+	f.BoolVar(&o.inPlace, "in-place", false, "replace files, and keep the old ones as FILE.ckpt-backup-TIME")
+	f.BoolVar(&o.dryRun, "dry-run", false, "only show what would change")
+	f.BoolVar(&o.json, "json", false, "report as JSON")
+}
+
+// addFileFlags is addFlags for a command that takes a PATH.
+func (o *destination) addFileFlags(cmd *cobra.Command) {
+	o.addFlags(cmd)
+	showSecretsFlag(cmd, &o.showSecrets)
+	cmd.Flags().StringVarP(&o.out, "output", "o", "", "write the result to `FILE`; - for standard output")
+}
+
+// check requires exactly one destination for what is made from the file at path.
+func (o *destination) check(path string) error {
+	switch name := descriptor(o.out); name {
+	case "":
+	case "/dev/stdout", "/dev/fd/1", "/proc/self/fd/1", "/proc/thread-self/fd/1", fmt.Sprintf("/proc/%d/fd/1", os.Getpid()):
+		o.out = input.Stdin
+	default:
+		return fmt.Errorf("%q is an open file, which is not replaced: give -o - or a file's own name", o.out)
+	}
+	source, _ := os.Stat(path) // SameFile is false for one that is missing
+	target, _ := os.Stat(o.out)
+	switch {
+	case !o.dryRun && o.out != input.Stdin && os.SameFile(source, target):
+		return fmt.Errorf("%q is the file itself: give --in-place to replace it", o.out)
+	case o.out != "" && o.inPlace:
+		return errors.New("--output and --in-place exclude each other")
+	case o.inPlace && path == input.Stdin:
+		return errors.New("standard input cannot be replaced: give -o FILE")
+	case o.out == "" && !o.inPlace && !o.dryRun:
+		return errors.New("nothing says where to write: give -o FILE, --in-place or --dry-run")
+	}
+	return nil
+}
+
+// descriptor returns the name of a file descriptor, such as /dev/stdout, that path leads to;
+// "": none. Replacing the file behind it would drop what others have written there.
+func descriptor(path string) string {
+	names := regexp.MustCompile(`^/dev/std(in|out|err)$|^/(dev|proc/.+)/fd/\d+$`)
+	for range 40 { // as many links as Linux follows
+		if path = filepath.Clean(path); names.MatchString(path) {
+			return path
+		}
+		to, err := os.Readlink(path)
+		if err != nil {
+			break
+		}
+		if !filepath.IsAbs(to) {
+			to = filepath.Join(filepath.Dir(path), to)
+		}
+		path = to
+	}
+	return ""
+}
+
+// write replaces the files, or puts the only one where --output says, and records the outcome in them.
+func (o *destination) write(cmd *cobra.Command, files []rewrite.File) error {
+	if o.inPlace || len(files) == 0 {
+		return repair.Write(cmd.Context(), "", files)
+	}
+	f := &files[0]
+	f.Path, f.Old = o.out, nil
+	if o.out == input.Stdin {
+		_, err := cmd.OutOrStdout().Write(f.New)
+		f.Written = err == nil
+		return err
+	}
+	if _, err := os.Lstat(o.out); err == nil {
+		old, err := new(input.Reader).ReadFile(o.out, nil)
+		if err != nil {
+			return err
+		}
+		f.Old = orEmpty(old.Bytes)
+	}
+	if _, state := rewrite.KubeletDir(o.out); state {
+		return repair.Write(cmd.Context(), "", files)
+	}
+	return rewrite.Output(f)
+}
+
+// summary is what one of these commands has done. Its JSON fields are those of c5f55ee.
+type summary interface{ text(*page.Page) }
+
+// finish prints the summary, and ends with the exit code and its cause, if there is one.
+func (o *destination) finish(cmd *cobra.Command, env Env, s summary, code int, cause error) (err error) {
+	w := cmd.OutOrStdout()
+	if o.out == input.Stdin && !o.dryRun {
+		w = cmd.ErrOrStderr()
+	}
+	if o.json {
+		enc := json.NewEncoder(termtext.JSONWriter(w))
+		enc.SetIndent("", "  ")
+		err = enc.Encode(s)
+	} else {
+		p := page.New(env.Columns, o.display.options(env).Color)
+		if s.text(p); o.dryRun {
+			p.Prose("Nothing was written: this was a dry run.")
+		}
+		_, err = p.WriteTo(w)
+	}
+	switch {
+	case err != nil:
+		return undecided(errors.Join(cause, err))
+	case cause != nil:
+		return &exitError{code, cause}
+	}
+	return exit(code)
+}
+
+func (o *destination) mask(path, value string) string {
+	if !o.showSecrets && secret.Likely(path, value) {
+		return "********"
+	}
+	return value
+}
+
+func (o *destination) maskChanges(changes []kubelet.Change) []kubelet.Change {
+	masked := []kubelet.Change{}
+	for _, c := range changes {
+		masked = append(masked, kubelet.Change{Path: c.Path, Old: o.mask(c.Path, c.Old), New: o.mask(c.Path, c.New)})
+	}
+	return masked
+}
+
+type summaryRows []page.Row
+
+func (r *summaryRows) add(label string, texts ...string) {
+	for _, text := range texts {
+		*r = append(*r, page.Row{Label: label, Text: text})
+	}
+}
+
+func (r *summaryRows) addChanges(changes []kubelet.Change) {
+	for _, c := range changes {
+		r.add("change", c.Path+": "+cmp.Or(c.Old, `""`)+" → "+cmp.Or(c.New, `""`))
+	}
+}
+
+func (r *summaryRows) addFindings(label string, findings []kubelet.Finding) {
+	for _, f := range findings {
+		r.add(label, f.Message+" ["+f.Code+"]")
+	}
+}
+
+func orEmpty[T any](list []T) []T { return append([]T{}, list...) }
+
+// optionsFor completes the options for one file.
+func optionsFor(path string, blob []byte, opts kubelet.Options) kubelet.Options {
+	if path != input.Stdin {
+		opts.FileName = path
+	}
+	opts.Policy = spelled(opts.Policy, judge(path, blob, opts).Kind)
+	return opts
+}
