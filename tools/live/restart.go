@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"hash/fnv"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -100,7 +101,7 @@ func (t *trial) play(dir string) (err error) {
 	}()
 	// The kubelet misses a manifest that is written before it watches the directory.
 	t.node.machine, t.node.flags = t.machine, strings.Fields(flags+" --file-check-frequency=3s")
-	if err := t.machine.Write(dir); err != nil {
+	if err := errors.Join(t.machine.Write(dir), t.presetActuated()); err != nil {
 		return err
 	}
 	if failure, err := t.run(t.settings, t.offerPods); err != nil || failure != "" {
@@ -120,6 +121,28 @@ func (t *trial) play(dir string) (err error) {
 		}
 	}
 	return nil
+}
+
+// presetActuated records pod-level resources as applied. Otherwise kubelet 1.36 tries to resize
+// each new pod's cgroup, and panics because there is none here.
+func (t *trial) presetActuated() error {
+	type entry struct {
+		ContainerResources struct{}
+		PodLevelResources  *resources
+	}
+	entries := map[string]entry{}
+	for i, spec := range t.pods {
+		if spec.Resources != nil && t.release == "1.36" {
+			entries[uid(fmt.Sprint("p", i))] = entry{PodLevelResources: spec.Resources}
+		}
+	}
+	if len(entries) == 0 {
+		return nil
+	}
+	data, err := json.Marshal(map[string]map[string]entry{"entries": entries})
+	sum := fnv.New32a()
+	fmt.Fprintf(sum, "(string)%s", data)
+	return errors.Join(err, machine.Put(t.node.path("actuated_pods_state"), fmt.Sprintf(`{"data":%q,"checksum":%d}`, data, sum.Sum32())))
 }
 
 // run starts a kubelet and a device plugin. As on a real node, the plugin races with the

@@ -50,6 +50,7 @@ type settings struct {
 	policy                                    topologyPolicy
 	podScope, preferClosest, scoresHints      bool
 	podLevelGate, podManagersGate, resizeGate bool
+	recordsPodLevel                           bool // allocated_pods_state has pod-level requests
 }
 
 func settingsOf(q *preflight.Question, release string) settings {
@@ -68,6 +69,7 @@ func settingsOf(q *preflight.Question, release string) settings {
 		scoresHints:     strategy != "" && strategy != "none",
 		podLevelGate:    config.GateOn(release, "PodLevelResources", gates),
 		podManagersGate: config.GateOn(release, "PodLevelResourceManagers", gates),
+		recordsPodLevel: config.GateOn(release, "InPlacePodLevelResourcesVerticalScaling", gates),
 		resizeGate:      config.GateOn(release, "InPlacePodVerticalScalingExclusiveCPUs", gates),
 	}
 }

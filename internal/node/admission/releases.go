@@ -9,8 +9,6 @@ type rules struct {
 	// skipsPodLevel: without PodLevelResourceManagers, a pod with pod-level resources gets
 	// no exclusive CPUs or memory.
 	skipsPodLevel bool
-	// recordsPodLevel: by default, allocated_pods_state has pod-level requests.
-	recordsPodLevel bool
 	// narrowsDeviceHints: hints name only NUMA nodes that have such devices.
 	narrowsDeviceHints bool
 	// keepsPartialCores: full-pcpus-only is not checked for a container that has its CPUs.
@@ -33,7 +31,6 @@ func rulesOf(release string) rules {
 	return rules{
 		checksGroups:       from("1.32"),
 		skipsPodLevel:      from("1.34"),
-		recordsPodLevel:    from("1.36"),
 		narrowsDeviceHints: from("1.36"),
 		keepsPartialCores:  from("1.37"),
 		skipsSharedMemory:  from("1.37"),

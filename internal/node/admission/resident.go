@@ -137,8 +137,8 @@ func (k *Kubelet) inferSpecs(r *resident, fresh bool) {
 			pod.containers = append(pod.containers, c)
 		}
 	}
-	if pod.podLevel != nil && r.allocated.ContainerResources == nil && !k.restoresPodLevel {
-		r.missing = "the requests of its containers are not known"
+	if k.podManagersGate && k.podScope && (pod.guaranteed || r.guaranteed) && r.allocated.ContainerResources == nil && (pod.podLevel == nil || !k.restoresPodLevel) {
+		r.missing = "its pod-level requests are not known, as " + preflight.AllocatedPods + " does not list it"
 	}
 	r.findInitContainers(pod.containers)
 	r.order(pod)
