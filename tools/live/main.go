@@ -62,7 +62,7 @@ func main() {
 	versions, names, err := arguments(flag.Args())
 	if err == nil && (*restarts > 0 || *replay != "") {
 		if *replay != "" {
-			err = replayFile(*replay, names)
+			err = replayFile(*replay, flag.Args())
 		} else {
 			err = playRestarts(*cache, versions, *restarts, *seed, *record)
 		}

@@ -48,7 +48,8 @@ type DeviceNodes map[string]map[string][]int
 func (k *Kubelet) Fit(pod *Pod, located DeviceNodes) Fit {
 	k = new(*k)
 	k.begin()
-	free, used := k.vacate()
+	free := k.vacate()
+	used, atMost := k.requested()
 	var unchecked []string
 	if !k.observed {
 		unchecked = append(unchecked, "which pods still run; all in the state files are counted")
@@ -80,7 +81,7 @@ func (k *Kubelet) Fit(pod *Pod, located DeviceNodes) Fit {
 	if k.err != nil {
 		return Fit{Verdict: Unknown, Why: k.err.Error()}
 	}
-	if fit.Verdict == Admitted && slices.ContainsFunc(k.residents, k.hidesRequests) {
+	if fit.Verdict == Admitted && (slices.ContainsFunc(k.residents, k.hidesRequests) || k.offer(pod, free, atMost).Verdict != Admitted) {
 		fit.Verdict, fit.Why = Unknown, "the resource managers have room for it, but the node does not record what all other pods request"
 	}
 	fit.Unchecked = unchecked
@@ -100,12 +101,11 @@ func (k *Kubelet) locate(devices map[kubelet.ResourceName][]device, located Devi
 }
 
 // vacate releases what pods that are gone still hold, as a running kubelet does before each
-// admission, and sums the requests of the others.
-func (k *Kubelet) vacate() (free pool, used amounts) {
-	free, used = k.initial, amounts{}
+// admission.
+func (k *Kubelet) vacate() pool {
+	free := k.initial
 	for _, r := range k.residents {
 		if r.seen != nil || !k.observed {
-			used.add(r.specs[0].requests())
 			continue
 		}
 		free.cpus = k.countCPUs(free.cpus.set.Union(slices.Collect(maps.Values(r.held.cpus))...))
@@ -121,7 +121,33 @@ func (k *Kubelet) vacate() (free pool, used amounts) {
 			}
 		}
 	}
-	return free, used
+	return free
+}
+
+// requested bounds what all pods request together, which depends on the roles and the order
+// of their containers.
+func (k *Kubelet) requested() (least, most amounts) {
+	least, most = amounts{}, amounts{}
+	for _, r := range k.residents {
+		if k.observed && r.seen == nil {
+			continue
+		}
+		lowest, highest := *r.specs[0], amounts{}
+		if r.rolesUnknown {
+			lowest.containers = slices.Clone(lowest.containers)
+			for i := range lowest.containers {
+				lowest.containers[i].role = initContainer
+			}
+		}
+		for _, spec := range r.specs {
+			for name, n := range spec.requests() {
+				highest[name] = max(highest[name], n)
+			}
+		}
+		least.add(lowest.requests())
+		most.add(highest)
+	}
+	return least, most
 }
 
 // hidesRequests reports whether a pod requests more than the files say. Pod-level requests

@@ -105,6 +105,8 @@ func (r *recording) question() *preflight.Question {
 		pods := &q.Running.Shared
 		if c.Guaranteed {
 			pods = &q.Running.Pods
+		} else if !c.Runs { // as package running reads them
+			continue
 		}
 		if len(*pods) == 0 || (*pods)[len(*pods)-1].UID != c.Pod {
 			*pods = append(*pods, running.Pod{UID: c.Pod})
@@ -182,11 +184,14 @@ func TestRecordedRestarts(t *testing.T) {
 			count["loss"]++
 		default:
 			count["may"]++
-			t.Log(r.Name, "may:", out.Losses[0].Rejection, len(r.Rejected))
 		}
 	}
-	t.Log(count)
+	if count["may"] > count["loss"]/4 {
+		t.Errorf("too many answers are uncertain: %v", count)
+	}
 }
+
+func overcommitted(l Loss) bool { return l.Rejection != nil && l.Rejection.Cause == Overcommitted }
 
 func forgetEnded(q *preflight.Question) {
 	for _, pod := range q.Running.Pods {
@@ -215,7 +220,10 @@ func TestLessEvidence(t *testing.T) {
 			q := r.question()
 			remove(q)
 			out := started(t, q).Restart()
-			r.check(t, out, name)
+			// Only allocated_pods_state has all requests, and a node need not have that file.
+			if q.Files[preflight.AllocatedPods] != nil || !slices.ContainsFunc(full.Losses, overcommitted) {
+				r.check(t, out, name)
+			}
 			if full.Losses == nil && out.Losses != nil {
 				t.Errorf("%s, %s: new alarm: %v", r.Name, name, out.Losses[0].Rejection)
 			}
@@ -252,7 +260,7 @@ func TestRecordedOffers(t *testing.T) {
 		switch {
 		case fit.Verdict == Unknown && strings.Contains(fit.Why, "the plugin chooses"):
 			count["plugin"]++
-		case fit.Verdict == Unknown && fit.Containers != nil && !k.recordsPodLevel && (want == "" || strings.HasPrefix(want, "OutOf")):
+		case fit.Verdict == Unknown && fit.Containers != nil && r.Release < "1.38" && (want == "" || strings.HasPrefix(want, "OutOf")):
 			count["sum unknown"]++
 		case got != want || fit.Verdict == Unknown:
 			t.Errorf("%s: %+v; the kubelet: %v", r.Name, fit, r.Rejected)
@@ -265,5 +273,7 @@ func TestRecordedOffers(t *testing.T) {
 			}
 		}
 	}
-	t.Log(count)
+	if count["sum unknown"]+count["plugin"] > count["admitted"]/8 {
+		t.Errorf("too many answers are unknown: %v", count)
+	}
 }

@@ -9,6 +9,8 @@ type rules struct {
 	// skipsPodLevel: without PodLevelResourceManagers, a pod with pod-level resources gets
 	// no exclusive CPUs or memory.
 	skipsPodLevel bool
+	// recordsInit: allocated_pods_state lists init containers like all others.
+	recordsInit bool
 	// narrowsDeviceHints: hints name only NUMA nodes that have such devices.
 	narrowsDeviceHints bool
 	// keepsPartialCores: full-pcpus-only is not checked for a container that has its CPUs.
@@ -31,6 +33,7 @@ func rulesOf(release string) rules {
 	return rules{
 		checksGroups:       from("1.32"),
 		skipsPodLevel:      from("1.34"),
+		recordsInit:        from("1.36"),
 		narrowsDeviceHints: from("1.36"),
 		keepsPartialCores:  from("1.37"),
 		skipsSharedMemory:  from("1.37"),

@@ -27,6 +27,8 @@ type resident struct {
 	missing string
 	// unrecorded are the ended containers whose memory request nothing shows.
 	unrecorded []string
+	// rolesUnknown: nothing tells its init containers from the others.
+	rolesUnknown bool
 
 	allocated, actuated kubelet.PodResources
 	seen                *running.Pod
@@ -82,6 +84,9 @@ func (r *resident) runs() bool {
 	return r.seen != nil && slices.ContainsFunc(r.seen.Containers, func(c running.Container) bool { return c.Runs })
 }
 
+// onlyRunningSeen is true of running pods that are not Guaranteed: their ended containers are not read.
+func (r *resident) onlyRunningSeen() bool { return !r.guaranteed && r.runs() }
+
 // observed returns what the runtime shows of a container; its Name is empty if nothing.
 func (r *resident) observed(name string) running.Container {
 	if r.seen != nil {
@@ -112,7 +117,11 @@ func (k *Kubelet) inferSpecs(r *resident, fresh bool) {
 	// records. If it has lost its entries instead, that is a finding of its own.
 	pod := &Pod{guaranteed: len(r.held.cpus)+len(r.held.memory) > 0 || fresh && r.guaranteed}
 	r.specs = []*Pod{pod}
-	if level := r.allocated.PodLevelResources; level != nil && len(level.Requests)+len(level.Limits) > 0 {
+	level := r.allocated.PodLevelResources
+	if r.allocated.ContainerResources == nil {
+		level = r.actuated.PodLevelResources
+	}
+	if level != nil && len(level.Requests)+len(level.Limits) > 0 {
 		pod.podLevel, pod.guaranteed = amountsOf(level.Requests), guaranteed(*level)
 	} else if assigned := r.assigned(wholePod); len(assigned) > 0 {
 		pod.podLevel = assigned
@@ -133,13 +142,14 @@ func (k *Kubelet) inferSpecs(r *resident, fresh bool) {
 			r.unrecorded = append(r.unrecorded, name)
 		}
 		// What is left out is a debug container, which is not admitted.
-		if _, listed := r.allocated.ContainerResources[name]; listed || unrecorded || len(c.requests) > 0 {
+		if _, listed := r.allocated.ContainerResources[name]; listed || pod.podLevel != nil && r.allocated.ContainerResources == nil || unrecorded || len(c.requests) > 0 {
 			pod.containers = append(pod.containers, c)
 		}
 	}
-	if k.podManagersGate && k.podScope && (pod.guaranteed || r.guaranteed) && r.allocated.ContainerResources == nil && (pod.podLevel == nil || !k.restoresPodLevel) {
+	if k.podManagersGate && (k.podScope || !k.skipsSharedMemory) && (pod.guaranteed || r.guaranteed) && r.allocated.ContainerResources == nil && (pod.podLevel == nil || !k.restoresPodLevel) {
 		r.missing = "its pod-level requests are not known, as " + preflight.AllocatedPods + " does not list it"
 	}
+	r.rolesUnknown = k.recordsInit && !r.runs() && len(r.held.memory) == 0
 	r.findInitContainers(pod.containers)
 	r.order(pod)
 }
@@ -180,7 +190,9 @@ func (r *resident) assigned(name string) amounts {
 // container takes the requests from the best source.
 func (r *resident) container(name string) (c container) {
 	seen := r.observed(name)
-	c = container{name: name, ended: seen.Name != "" && !seen.Runs && r.seen.Unknown == ""}
+	_, started := r.actuated.ContainerResources[name]
+	started = seen.Name != "" || started && r.onlyRunningSeen()
+	c = container{name: name, ended: started && !seen.Runs && r.seen.Unknown == ""}
 	for _, file := range []kubelet.PodResources{r.allocated, r.actuated} {
 		if asked, listed := file.ContainerResources[name]; listed {
 			c.requests, c.guaranteed = amountsOf(asked.Requests), guaranteed(asked)
@@ -219,7 +231,7 @@ func (r *resident) findInitContainers(all []container) {
 		seen := r.observed(c.name)
 		_, hasMemory := r.held.memory[c.name]
 		_, listed := r.allocated.ContainerResources[c.name]
-		if !seen.Runs && (c.ended && !seen.Crashes ||
+		if !seen.Runs && (c.ended && !seen.Crashes || r.onlyRunningSeen() ||
 			!hasMemory && len(r.held.memory) > 0 && c.guaranteed && !c.unsized ||
 			!listed && r.allocated.ContainerResources != nil && !c.unsized ||
 			!podCPUs && slices.ContainsFunc(all, func(o container) bool { return o.role != initContainer && r.sharesCPUs(c, o) })) {

@@ -116,7 +116,13 @@ func (s *Subject) fates(p preflight.Problem) (lines []string) {
 // describeReadmission words a problem of admission. Pods can leave only while a kubelet runs;
 // otherwise the way out is to relax the setting that rejects them.
 func (s *Subject) describeReadmission(p preflight.Problem) Problem {
-	t := Problem{what: modal(p) + " stop " + s.pods(p.Pods), details: s.fates(p), Actions: s.leave(p.Pods)}
+	var stopped []preflight.Holder // for any cause, so that the first line has one clause
+	for _, loss := range s.restart().Losses {
+		if loss.Rejection != nil && loss.Certain != p.Uncertain {
+			stopped = append(stopped, preflight.Holder{Pod: loss.Pod})
+		}
+	}
+	t := Problem{what: modal(p) + " stop " + s.pods(stopped), details: s.fates(p), Actions: s.leave(p.Pods)}
 	var relax Action
 	switch admission.Cause(p.Cause) {
 	case "":
@@ -140,13 +146,27 @@ func (s *Subject) describeReadmission(p preflight.Problem) Problem {
 		relax = s.set(p.Field, "true")
 	}
 	switch asked := slices.ContainsFunc(s.Settings, func(setting string) bool { return strings.HasPrefix(setting, p.Field+"=") }); {
-	case relax.Kind == "" || asked:
+	case relax.Kind == "" || asked || !s.saves(relax, p.Pods):
 	case s.drains():
 		t.Actions, t.note = append(t.Actions, relax.instead()), "or, without a drain: "+relax.Text
 	default:
 		t.Actions = []Action{relax}
 	}
 	return t
+}
+
+// saves reports whether, after a change of the configuration, one of the pods is admitted or
+// needs only another such change or ckpt fix.
+func (s *Subject) saves(change Action, pods []preflight.Holder) bool {
+	trial := *s
+	trial.Find = nil
+	then := trial.follow([]Action{change})
+	return then != nil && slices.ContainsFunc(pods, func(pod preflight.Holder) bool {
+		return !slices.ContainsFunc(then.restart().Losses, func(l admission.Loss) bool {
+			r := l.Rejection
+			return l.Pod == pod.Pod && l.Certain && r != nil && admissionFields[r.Cause] == "" && r.Cause != admission.InitMemory
+		})
+	})
 }
 
 // Readmission says which pods the kubelet stops or moves when it starts with the planned
