@@ -21,7 +21,7 @@ const (
 	maxWaiting = 12 << 20
 	maxBehind  = 1000
 	// In an archive that has outgrown that, the files of each node have to be together anyway.
-	maxStreaming = 4 << 20
+	maxStreaming = 8 << 20
 	// Beyond maxWaiting, the largest files of a node become gaps, down to so many bytes of each priority.
 	maxOrdinary  = 4 << 20
 	maxPreferred = 16 << 20
