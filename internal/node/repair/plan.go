@@ -27,8 +27,9 @@ type Outlook int
 // A kubelet that fails takes nothing from pods.
 const (
 	WillRun Outlook = iota
+	Unsure
 	WillFail
-	MayHarm
+	WillHarm
 )
 
 // Plan is what a job writes, and what that means for the kubelet.
@@ -72,9 +73,10 @@ type Container struct{ Pod, Name, CPUs string }
 
 var errUnchecked = errors.New("whether pods keep their assignments could not be checked")
 
-// same reports whether another plan does and costs what was agreed to.
+// same reports whether another plan does and costs what was agreed to. It may be less sure of
+// the result: a running kubelet is evidence, which the stop takes away.
 func (p *Plan) same(now Plan) bool {
-	return !now.Refused && now.Outlook <= p.Outlook && slices.EqualFunc(now.Files, p.Files, func(a, b rewrite.File) bool {
+	return !now.Refused && now.Outlook <= max(p.Outlook, Unsure) && slices.EqualFunc(now.Files, p.Files, func(a, b rewrite.File) bool {
 		return a.Path == b.Path && a.Why == b.Why && reflect.DeepEqual(a.Cost, b.Cost)
 	})
 }

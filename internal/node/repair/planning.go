@@ -56,7 +56,7 @@ func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.Fix
 		}
 	}
 	switch {
-	case outlook(installed) != MayHarm, o.AllowLoss && !writes && !fix.Planned:
+	case installed.Main.Stops, installed.Main.Outcome == assess.Good, o.AllowLoss && !writes && !fix.Planned:
 	case installed.Main.Outcome == assess.Bad:
 		p.Harm = errors.New("it" + strings.TrimSuffix(installed.Main.Sentence, "."))
 	case p.Busy != nil:
@@ -71,8 +71,10 @@ func outlook(r *assess.Result) Outlook {
 		return WillFail
 	case r.Main.Outcome == assess.Good:
 		return WillRun
+	case r.Main.Outcome == assess.Bad:
+		return WillHarm
 	}
-	return MayHarm
+	return Unsure
 }
 
 func busy(snap *node.Snapshot) error {

@@ -112,6 +112,8 @@ func (j *Job) Prepare(ctx context.Context) error {
 		s.Stop = s.Start && state.Phase == Restarting // an older systemd would sit out its delay
 	}
 	switch {
+	case s.Stop && s.Start && state.Phase == Running && p.Outlook == WillFail:
+		return errors.New("the kubelet runs, and would not come back even with these changes; nothing was changed: do what ckpt verify says first")
 	case c.NoStop != nil && s.Stop:
 		return c.NoStop
 	case c.NoStart != nil && s.Stop && s.Start:
@@ -208,7 +210,7 @@ func (j *Job) stop(ctx context.Context) (untouched bool, err error) {
 func (j *Job) write(ctx context.Context) error {
 	if j.Service == nil {
 		for _, f := range j.Plan.Files {
-			if err := rewrite.Stopped(ctx, j.Root, f.Path, func() { j.Progress("a kubelet that failed to stay down") }); err != nil {
+			if err := rewrite.Stopped(ctx, j.Root, f.Path, func() { j.Progress("any restart of the failed kubelet") }); err != nil {
 				if j.manualStop != "" {
 					err = fmt.Errorf("%w (%s)", err, j.manualStop)
 				}

@@ -136,9 +136,11 @@ func TestOutcomes(t *testing.T) {
 		{"hangs", Running, Starting, "bad", becomes(Queued, Starting), true, "within 120 seconds"},
 		{"a new plan", Running, Running, "bad", replans(func(p *Plan) { p.Files[0].Why = "else" }), true, ""},
 		{"a new plan with a cost", Running, Stopped, "missing", replans(func(p *Plan) { p.Files[0].Cost = &rewrite.Cost{} }), false, "left stopped: pods would move"},
-		{"a new plan with a worse result", Running, Stopped, "missing", replans(func(p *Plan) { p.Outlook = MayHarm }), false, "has changed"},
+		{"a new plan with a worse result", Running, Stopped, "missing", replans(func(p *Plan) { p.Outlook = WillHarm }), false, "has changed"},
 		{"the runtime stops too", Running, Running, "missing", replans(func(p *Plan) { p.NoRuntime, p.Refused = true, true }), true, ""},
 		{"and a pod is new", Running, Stopped, "missing", replans(func(p *Plan) { p.NoRuntime, p.Refused, p.Containers = true, true, []Container{{Pod: "new"}} }), false, "has changed"},
+		{"the same plan with less evidence", Running, Running, "missing", replans(func(p *Plan) { p.Outlook = Unsure }), true, ""},
+		{"would not come back", Running, Running, "bad", func(_ *fakeNode, j *Job) { j.Plan.Outlook = WillFail }, false, "would not come back"},
 		{"a panic", Running, Restarting, "bad", replans(func(*Plan) { panic("oops") }), false, "a bug in ckpt"},
 		{"the disk takes no write", Running, Running, "bad", func(n *fakeNode, _ *Job) {
 			if err := os.Mkdir(n.dir+"/"+pendingFile, 0o700); err != nil {
