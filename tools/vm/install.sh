@@ -106,4 +106,4 @@ chroot "$root" sh -ec '
 	dpkg -i /ckpt.deb
 	systemctl -q enable containerd kubelet prepare scenario
 	systemctl -q disable ssh
-	systemctl -q mask timers.target e2scrub_reap.service getty.target'
+	systemctl -q mask timers.target e2scrub_reap.service getty.target ldconfig.service systemd-hwdb-update.service systemd-journal-catalog-update.service'

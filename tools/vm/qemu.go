@@ -44,14 +44,15 @@ func parseScenario(text string) ([]boot, error) {
 
 func (b boot) qemuArgs() []string {
 	// With a thread per CPU, QEMU 7.2 makes the kernel panic in some boots.
-	args := fmt.Sprintf(`-accel tcg,thread=single -cpu Nehalem -smp sockets=%d,cores=%d,threads=2 -m %d
+	// With -icount, the guest's clock counts instructions, so a busy host causes no timeouts in it.
+	args := fmt.Sprintf(`-accel tcg,thread=single -icount shift=0 -cpu Nehalem -smp sockets=%d,cores=%d,threads=2 -m %d
 		-nodefaults -nic none -display none -no-reboot -device virtio-rng -serial file:console -serial stdio
 		-kernel root/vmlinuz -initrd root/initrd.img
 		-drive file=disk,format=raw,if=virtio,cache=unsafe -drive file=script,format=raw,if=virtio,readonly=on`, b.numa, b.cores, b.numa*b.mib)
 	for n := range b.numa {
 		args += fmt.Sprintf(" -object memory-backend-ram,id=m%[1]d,size=%[2]dM -numa node,nodeid=%[1]d,memdev=m%[1]d -numa cpu,node-id=%[1]d,socket-id=%[1]d", n, b.mib)
 	}
-	const faster = "norandmaps init_on_alloc=0 apparmor=0 mitigations=off nowatchdog tsc=reliable no_timer_check systemd.setenv=GOMAXPROCS=2"
+	const faster = "norandmaps init_on_alloc=0 apparmor=0 selinux=0 cryptomgr.notests mitigations=off nowatchdog tsc=reliable no_timer_check systemd.setenv=GOMAXPROCS=2"
 	return append(strings.Fields(args), "-append", fmt.Sprintf("root=/dev/vda rw console=ttyS0 quiet panic=-1 hugepages=%d %s", b.hugepages, faster))
 }
 

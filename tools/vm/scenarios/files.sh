@@ -1,7 +1,7 @@
 # Lost files, changed cpusets and offline CPUs under running pods.
 check 'a healthy node' 'kubelet --version; mark; exits 0 ckpt verify --strict'
 check 'both files deleted' 'rm $CPU $MEM; exits 1 ckpt verify; fixes; cmp $CPU cpu_manager_state'
-check 'an edited memory file' 'sed -i s/314572800/314572801/ $MEM; exits 1 ckpt verify; fixes'
+check 'an edited memory file' 'sed -i s/314572800/314572801/g $MEM; exits 1 ckpt verify; fixes'
 
 dpdk=$(cgroup dpdk)/cpuset.cpus
 own=$(<$dpdk)

@@ -32,7 +32,7 @@ check 'the kubelet fails for another reason' '
 	drop_in; fixes'
 check 'masked' '
 	systemctl mask kubelet; : >$CPU; pid=$(unit MainPID)
-	exits 3 ckpt fix --yes; says unmask; [[ $(unit MainPID) = $pid ]]
+	exits 1 ckpt fix --yes; says "fix +sudo systemctl unmask"; [[ $(unit MainPID) = $pid ]]
 	systemctl stop kubelet
 	exits 1 ckpt fix --yes; says unmask; test -s $CPU'
 systemctl unmask kubelet
