@@ -1,6 +1,7 @@
 package command
 
 import (
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -50,6 +51,22 @@ func TestFixMaskedUnit(t *testing.T) {
 		if code, said, now := fixNode(t); code != exitBad || now != good || !strings.Contains(said, "sudo systemctl unmask kubelet") {
 			t.Errorf("code %d: %s", code, said)
 		}
+	}
+}
+
+// Advice to run ckpt fix first would go round in a circle.
+func TestFixMaskedWhileRunning(t *testing.T) {
+	good := brokenNode(t)
+	putScript(t, "host/etc/systemd/system/kubelet.service", "") // an empty unit is masked
+	putScript(t, "host/usr/lib/systemd/system/kubelet.service", "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml")
+	putScript(t, "host/usr/bin/kubelet", "\x00v1.36.3\x00v1.36.3\x00")
+	l, err := net.Listen("unix", dir+"pod-resources/kubelet.sock")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	if code, said, now := fixNode(t); code != exitBad || now == good || !strings.Contains(said, "fix    sudo systemctl unmask") {
+		t.Errorf("code %d: %s", code, said)
 	}
 }
 

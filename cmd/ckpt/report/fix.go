@@ -185,6 +185,8 @@ func (f *Fix) startCommand() string { return cmp.Or(f.StartCommand, "sudo system
 func (f *Fix) next() []page.Row {
 	if node := f.assessment(); f.Down && f.Obstacle == "" && node != nil && !node.Planned && node.After.Outcome == assess.Good {
 		return labelled("next", f.startCommand())
+	} else if f.Written && f.Obstacle != "" && node != nil && node.After.Outcome != assess.Good { // which names the obstacle
+		return labelled("next", "once ckpt verify agrees: "+f.startCommand())
 	}
 	return nil
 }

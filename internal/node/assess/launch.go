@@ -152,7 +152,11 @@ func (s *Subject) masked() Problem {
 	if strings.HasPrefix(s.Node.Mask, "/run/") {
 		unmask += "--runtime "
 	}
-	return Problem{what: s.Node.Service + " is masked", Actions: []Action{{Kind: StartService, Text: unmask + termtext.ShellWord(s.Node.Service)}}}
+	kind := StartService
+	if s.Node.Kubelet.Running { // this comes first then: ckpt fix does not stop what it cannot start
+		kind = Manual
+	}
+	return Problem{what: s.Node.Service + " is masked", Actions: []Action{{Kind: kind, Text: unmask + termtext.ShellWord(s.Node.Service)}}}
 }
 
 // launchNotes say what is assumed about the kubelet's command line.

@@ -7,7 +7,7 @@ dpdk=$(cgroup dpdk)/cpuset.cpus
 own=$(<$dpdk)
 check 'a container on the CPUs of another pod' '
 	cat $(cgroup db)/cpuset.cpus >$dpdk
-	exits 1 ckpt verify --strict; says dpdk'
+	exits 1 ckpt verify --strict; says "dpdk.*runs on CPUs"'
 check 'a widened cpuset' '
 	echo 0-7 >$dpdk; : >$CPU
 	exits "[01]" ckpt fix --yes; says dpdk || cmp $CPU cpu_manager_state'
