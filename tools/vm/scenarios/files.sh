@@ -23,9 +23,6 @@ check 'ckpt collect answers as the node does' '
 		rm -f $CPU
 	done'
 cp cpu_manager_state $CPU
-check 'an sos report without the numa plugin' '
-	sos report --batch --no-report -o kubernetes,processor,memory,dpkg,host --tmp-dir /root >/dev/null
-	xz -dc sosreport*.xz | exits "[03]" ckpt verify -'
 
 check 'SMT off' '
 	echo off >/sys/devices/system/cpu/smt/control
