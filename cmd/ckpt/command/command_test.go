@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -23,8 +24,9 @@ func run(columns int, vars map[string]string, args ...string) (code int, stdout,
 	var out, errs strings.Builder
 	code = Run(Env{
 		Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs,
-		Getenv:  func(name string) string { return vars[name] },
-		Columns: columns,
+		Getenv:   func(name string) string { return vars[name] },
+		Columns:  columns,
+		Patience: time.Minute, // so that answers do not depend on the load
 	}, args)
 	return code, out.String(), errs.String()
 }

@@ -299,3 +299,10 @@ func TestOneHalfDamaged(t *testing.T) {
 		}
 	}
 }
+
+func TestPlannedChangeOnCopyStillDrains(t *testing.T) {
+	dir := situation{make: func(n *madeNode) { n.noSys = true }}.planted(t)
+	if _, out, _ := run(0, nil, "verify", dir, "--set", "cpuManagerPolicy=none"); !strings.Contains(out, "\n  fix    kubectl drain") {
+		t.Error(out)
+	}
+}

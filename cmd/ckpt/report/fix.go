@@ -143,6 +143,9 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 		for _, text := range prevention {
 			add("note", "to prevent that, first "+text)
 		}
+		if after := node.After.Main; f.Start && after.Outcome == assess.Unknown {
+			add("note", "what a start does to running pods is unknown: "+after.Gap.Err.Error())
+		}
 	}
 	for _, path := range sortedKeys(f.Unlogged) {
 		p.Answer(page.Bad, "Nothing was undone: "+path+" has a backup that ckpt-fix.log does not list.",

@@ -59,7 +59,11 @@ func (m *nodeMap) write(p *page.Page) {
 	for _, n := range m.NUMA {
 		var cores []preflight.Core
 		if i := slices.IndexFunc(m.machine.Nodes, func(at preflight.Node) bool { return at.ID == n.ID }); i >= 0 {
-			cores = slices.SortedFunc(slices.Values(m.machine.Nodes[i].Cores), func(a, b preflight.Core) int { return slices.Compare(a.Threads, b.Threads) })
+			for _, core := range m.machine.Nodes[i].Cores {
+				core.Threads = slices.Sorted(slices.Values(core.Threads)) // /sys lists cpu18 before cpu2
+				cores = append(cores, core)
+			}
+			slices.SortFunc(cores, func(a, b preflight.Core) int { return slices.Compare(a.Threads, b.Threads) })
 		}
 		p.Heading(fmt.Sprintf("NUMA node %d: %s", n.ID, words.Count(len(cores), "core", "cores")))
 		m.cores(p, cores)

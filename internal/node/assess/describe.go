@@ -68,7 +68,7 @@ func (s *Subject) describe(p preflight.Problem) Problem {
 func (s *Subject) remedy(t *Problem, p preflight.Problem) {
 	c := s.change(p)
 	switch g := s.incomplete(); {
-	case g != nil && g.Part != gap.Model && (c == nil || !c.OnlyRestores()):
+	case g != nil && g.Part != gap.Model && (c == nil || !c.OnlyRestores()) && !(s.Planned && len(p.Pods) > 0):
 		// How the file can be repaired, and at what cost, is known once the gap is closed.
 		if t.Actions = []Action{s.runFix(p)}; s.Node.Live && !s.secondHand() {
 			t.Actions = slices.Insert(t.Actions, 0, Action{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, "correct this first: "+g.Err.Error())})

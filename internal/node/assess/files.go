@@ -16,7 +16,8 @@ import (
 // unlisted words what becomes of pods that a file does not list.
 func (s *Subject) unlisted(p preflight.Problem) Problem {
 	if p.Cause == preflight.Accepted {
-		return Problem{what: s.losing(p.File, p.Pods), cause: "this was accepted with ckpt fix --allow-loss", Actions: []Action{}, note: "once the kubelet runs, restart these pods"}
+		restart := Action{Kind: RestartPods, Text: "once the kubelet runs, restart these pods"}
+		return Problem{what: s.losing(p.File, p.Pods), cause: "this was accepted with ckpt fix --allow-loss", Actions: []Action{restart.instead()}, note: restart.Text}
 	}
 	t := Problem{what: "may move pods to other CPUs"}
 	have := "exclusive CPUs"
