@@ -51,7 +51,11 @@ func TestNodeSafety(t *testing.T) {
 		if err := WriteNode(out[form], form, a, Options{Width: 80}); err != nil {
 			t.Fatal(err)
 		}
-		checkText(t, out[form].String(), 0)
+		text := out[form].String()
+		if form == TSV {
+			text = strings.ReplaceAll(text, "\t", " ")
+		}
+		checkText(t, text, 0)
 	}
 	line := out[NPD].String()
 	if strings.Count(line, "\n") != 1 || strings.IndexFunc(line, func(r rune) bool { return r > '~' }) >= 0 {
