@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -165,15 +164,7 @@ func (s *Subject) exclusive() bool {
 
 // held reports whether any file assigns anything to a pod.
 func (s *Subject) held() bool {
-	for name := range s.Node.Files {
-		if kubelet.KindOfName(name) == kubelet.Allocated {
-			continue // what was asked for, not what is held
-		}
-		if pods, _ := s.Node.Holders(name); len(pods) > 0 {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(preflight.StateFiles, func(f preflight.StateFile) bool { return len(s.Node.AssignedPods(f.Name)) > 0 })
 }
 
 // AdvisesFix reports whether ckpt fix is among the actions, if only as an alternative.

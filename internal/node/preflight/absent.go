@@ -102,14 +102,13 @@ func (q *Question) Absent(st *kubelet.CPUState) Absent {
 	}
 	for _, file := range []string{MemoryManagerState, DeviceCheckpoint, DRAManagerState} {
 		memory, _ := a.read(q, file).(*kubelet.MemoryState)
-		held, _ := q.Holders(file)
-		for _, h := range held {
-			if _, known := a.Pods[h.Pod]; known || told[h.Pod] || holdings.PodCPUs(st, h.Pod).Size() > 0 {
+		for _, pod := range q.AssignedPods(file) {
+			if _, known := a.Pods[pod]; known || told[pod] || holdings.PodCPUs(st, pod).Size() > 0 {
 				continue
 			}
-			if a.Pods[h.Pod] = -1; memory != nil {
-				a.Pods[h.Pod] = 0
-				a.containers = append(a.containers, make([]int, len(memory.Entries[h.Pod]))...)
+			if a.Pods[pod] = -1; memory != nil {
+				a.Pods[pod] = 0
+				a.containers = append(a.containers, make([]int, len(memory.Entries[pod]))...)
 			}
 		}
 	}

@@ -69,6 +69,31 @@ func (q *Question) Holders(name string) (held []Holder, readable bool) {
 	return held, v.State != kubelet.StateCorrupt && v.State != kubelet.StateDamaged
 }
 
+// AssignedPods returns the pods to which a file assigns anything, in no order and perhaps
+// repeated. It is several times faster than Holders.
+func (q *Question) AssignedPods(name string) (pods []string) {
+	switch st := q.Content(name).(type) {
+	case *kubelet.CPUState:
+		cpuHolders(st, func(uid string) *Holder { pods = append(pods, uid); return new(Holder) })
+	case *kubelet.MemoryState:
+		for uid, containers := range st.Entries {
+			if len(containers) > 0 {
+				pods = append(pods, uid)
+			}
+		}
+		pods = slices.AppendSeq(pods, maps.Keys(st.PodEntries))
+	case *kubelet.DeviceState:
+		for i := range st.PodDeviceEntries {
+			pods = append(pods, st.PodDeviceEntries[i].PodUID)
+		}
+	case *kubelet.DRAState:
+		for _, c := range st.List() {
+			pods = slices.AppendSeq(pods, maps.Keys(c.PodUIDs))
+		}
+	}
+	return pods
+}
+
 func cpuHolders(st *kubelet.CPUState, pod func(string) *Holder) {
 	add := func(uid, set string) {
 		cpus := newList(slices.Concat(mustList(pod(uid).CPUs), mustList(set)))
