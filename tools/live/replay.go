@@ -29,6 +29,7 @@ const (
 	sameFailure   grade = "same: no start"
 	sameAdmitted  grade = "same: admitted"
 	sameRejected  grade = "same: rejected"
+	otherShortage grade = "same: rejected, for another of the missing resources"
 	hedged        grade = "may"
 	unknown       grade = "unknown"
 	falseAllClear grade = "FALSE ALL-CLEAR"
@@ -64,7 +65,7 @@ func replayFile(path string, names []string) error {
 		if err := d.Decode(&c.recording); err != nil {
 			return err
 		}
-		if names != nil && !slices.ContainsFunc(names, func(part string) bool { return strings.Contains(c.Name, part) }) {
+		if len(names) > 0 && !slices.ContainsFunc(names, func(part string) bool { return strings.Contains(c.Name, part) }) {
 			continue
 		}
 		if err := c.write(); err != nil {
@@ -190,9 +191,9 @@ func (c *nodeCopy) compareFit() (grade, error) {
 		}
 	}
 	code, err := ask(c, &said, "explain", "--fits", path)
-	reason := ""
+	reason, message := "", ""
 	for _, r := range c.Rejected {
-		reason = r.reason()
+		reason, message = r.reason(), r.Message
 	}
 	switch {
 	case err != nil || code == 3:
@@ -201,6 +202,8 @@ func (c *nodeCopy) compareFit() (grade, error) {
 		return falseAllClear, nil
 	case code != 0 && reason == "":
 		return falseAlarm, nil
+	case said.Rejection.Reason != reason && strings.Contains(message, "(res: "+strings.TrimPrefix(said.Rejection.Reason, "OutOf")+","):
+		return otherShortage, nil
 	case said.Rejection.Reason != reason:
 		return otherDetails, nil
 	case reason != "":
