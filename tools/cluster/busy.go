@@ -65,7 +65,7 @@ func (c *cluster) startBusyNode() error {
 		return err
 	}
 	// The default period lets shared containers lag behind the state as on a real node.
-	const config = "{kind: KubeletConfiguration, apiVersion: kubelet.config.k8s.io/v1beta1, cpuManagerReconcilePeriod: 10s}"
+	const config = "kind: KubeletConfiguration\napiVersion: kubelet.config.k8s.io/v1beta1\ncpuManagerReconcilePeriod: 10s\n"
 	if err := errors.Join(c.makeNamespace(busyNode), machine.Put(c.path(busyNode, "var/lib/kubelet/config.d/busy.conf"), config),
 		c.addNode(1, c.binaries[0], `{"numa":2,"cores":8,"threads":2,"memoryKiB":[8388608,8388608]}`)); err != nil {
 		return err
