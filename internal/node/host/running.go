@@ -43,7 +43,7 @@ func (r *reader) observeSettled(ctx context.Context) running.Observation {
 	o := r.observe(ctx)
 	// A container that starts or ends has a record without a cgroup for a moment.
 	transient := func() bool {
-		return r.Kubelet.Running && r.pins() && o.Incomplete == "" && o.NoRecords == "" && r.gapsOf(o).Has(gap.Pods)
+		return r.Kubelet.Running && r.pins() && (o.Transient || o.Incomplete == "" && o.NoRecords == "" && r.gapsOf(o).Has(gap.Pods))
 	}
 	for retry := 0; retry < 3 && transient() && ctx.Err() == nil; retry++ {
 		time.Sleep(100 * time.Millisecond << retry)

@@ -31,7 +31,7 @@ func Read(src Source) Observation {
 		}
 	}
 	if r.Incomplete != "" {
-		return Observation{Busy: r.Busy, Incomplete: r.Incomplete}
+		return Observation{Busy: r.Busy, Incomplete: r.Incomplete, Transient: r.Transient}
 	}
 	for _, uid := range slices.Sorted(maps.Keys(r.pods)) {
 		if p := r.pods[uid]; p.guaranteed {
@@ -112,7 +112,8 @@ func (r *reader) checkTask(t task, dirs []string) {
 	switch {
 	case irrelevant && (r.Busy || t.store == crioStore):
 	case !r.Busy || rec.pod == "":
-		r.incomplete(fmt.Errorf("the runtime has container %.12s, but its cgroup was not found", t.id))
+		r.Transient = r.Transient || r.Incomplete == "" // runtimes do not write records atomically
+		r.incomplete(fmt.Errorf("the runtime has container %.12s, whose cgroup was not found", t.id))
 	case p == nil && len(dirs) > 0 && !slices.Contains(dirs, rec.pod): // leaked by a deleted pod
 	case p != nil && p.hasCgroup && t.store == crioStore && status == "" && r.exists(crioStorage.file(t.id)):
 		// Nothing says that it runs, and addEnded will find its record.

@@ -42,6 +42,8 @@ type Observation struct {
 	// NoTrace: they are incomplete only because no cgroups are visible, and nothing else shows
 	// a container either.
 	NoTrace bool
+	// Transient: a container that is being created can cause that, so a second look may succeed.
+	Transient bool `json:"-"`
 	// NoRecords says why records of the runtime are not available.
 	NoRecords string
 	// At is when the node was read, Changed when its CPU or memory state had last been written

@@ -245,6 +245,14 @@ func TestBadRecord(t *testing.T) {
 	}
 }
 
+func TestHalfWrittenRecord(t *testing.T) {
+	n := newNode(layout{})
+	n.files[tasks+id(db, "new")+"/config.json"] = ""
+	if o := n.observe(); o.Incomplete == "" || !o.Transient {
+		t.Errorf("%+v", o)
+	}
+}
+
 func TestEnded(t *testing.T) {
 	n := newNode(layout{})
 	ended := func() running.Container { return n.observe().Pods[0].Containers[1] }
