@@ -28,6 +28,7 @@ check 'SMT off' '
 	echo off >/sys/devices/system/cpu/smt/control
 	exits 1 ckpt fix --yes; says prod/dpdk; says --allow-loss
 	exits 0 ckpt fix --yes --allow-loss; settled; not says "another pod has"'
+sleep 10 # the kubelet stops the pod that it has rejected, and moves the other
 check 'SMT on again, then a rebuild with stale runtime records' '
 	echo on >/sys/devices/system/cpu/smt/control
 	exits 0 ckpt fix --yes; await all_pods Running; mark
