@@ -9,6 +9,7 @@ jobs:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v7
+        with: {fetch-depth: 0} # all tags, to tell which release is the latest
       - uses: actions/setup-go@v7
         with: {go-version-file: tools/release/go.mod}
       - run: go run -C tools/release . -publish

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/google/go-containerregistry/pkg/authn/github"
@@ -35,8 +36,15 @@ func publish(dir string, all v1.ImageIndex, from commit) error {
 	}
 	tags := []string{from.version, "latest"}
 	create := exec.Command("gh", append([]string{"release", "create", from.version, "--verify-tag", "--notes-file", "-"}, files...)...)
-	if semver.Prerelease(from.version) != "" {
+	released, err := exec.Command("git", "-C", root, "tag", "--list").Output()
+	if err != nil {
+		return fmt.Errorf("git tag: %w", err)
+	}
+	if !isLatest(from.version, strings.Fields(string(released))) {
 		tags = tags[:1]
+		create.Args = append(create.Args, "--latest=false")
+	}
+	if semver.Prerelease(from.version) != "" {
 		create.Args = append(create.Args, "--prerelease")
 	}
 	for _, tag := range tags {
@@ -47,6 +55,12 @@ func publish(dir string, all v1.ImageIndex, from commit) error {
 	create.Stdin = strings.NewReader(notes)
 	create.Stdout, create.Stderr = os.Stdout, os.Stderr
 	return create.Run()
+}
+
+// isLatest reports whether version is the newest stable one. A patch of an older line is not.
+func isLatest(version string, tags []string) bool {
+	newer := func(tag string) bool { return semver.Prerelease(tag) == "" && semver.Compare(tag, version) > 0 }
+	return semver.Prerelease(version) == "" && !slices.ContainsFunc(tags, newer)
 }
 
 func push(all v1.ImageIndex, to string) error {

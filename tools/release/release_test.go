@@ -170,3 +170,12 @@ func TestSection(t *testing.T) {
 		t.Errorf("section 0.3.0 is %q", got)
 	}
 }
+
+func TestIsLatest(t *testing.T) {
+	tags := []string{"v0.1.0", "v0.1.1", "v0.2.0", "v0.3.0-rc.1", "notes"}
+	for version, want := range map[string]bool{"v0.1.1": false, "v0.2.0": true, "v0.3.0-rc.1": false} {
+		if got := isLatest(version, tags); got != want {
+			t.Errorf("%s: %t, want %t", version, got, want)
+		}
+	}
+}
