@@ -94,7 +94,7 @@ func keyStep(key reflect.Value) string {
 	if key.Kind() == reflect.String {
 		return fmt.Sprintf("[%q]", key.String())
 	}
-	return fmt.Sprintf("[%d]", key)
+	return fmt.Sprintf("[%v]", key)
 }
 
 // withPath joins the steps of err, up to where they start to repeat.

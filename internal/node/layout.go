@@ -32,6 +32,8 @@ type Layout struct {
 	// Args are the kubelet's own arguments at its next start, without any wrapper.
 	Args   Args
 	Origin Origin
+	// FlagList is the key under which the distribution's YAML files list flags; "": none.
+	FlagList string `json:",omitempty"`
 	// Omitted are optional files that could hold settings, and that a copy may have left out.
 	Omitted []string
 	Vendor  config.Vendor

@@ -38,7 +38,7 @@ func newExplain(env Env) *cobra.Command {
 each NUMA node. For a broken file it says what was changed.
 
 PATH is a node's directory or archive, a single file, or - for standard input. Without
-PATH it shows this node.`,
+PATH it shows this node. The exit code is that of verify.`,
 		Example: `  ckpt explain
   ckpt explain --cpu 5
   ckpt explain --pod dpdk-7x

@@ -43,7 +43,8 @@ With --boot it does not ask. It changes files only before any pod has run since 
 machine was started, so that pods have nothing to lose, and always ends with exit code 0.
 
 Exit codes: 0 the kubelet starts; 1 it does not, or nothing was written; 2 wrong usage;
-3 a file cannot be read or written, or a kubelet is running.`,
+3 a file cannot be read or written, a kubelet is running, or the result is unknown.
+With --undo, 0 means that the files are back.`,
 		Example: `  sudo ckpt fix
   sudo ckpt fix --kubelet 1.36     # before that kubelet is installed
   sudo ckpt fix --undo`,

@@ -306,3 +306,18 @@ func TestPlannedChangeOnCopyStillDrains(t *testing.T) {
 		t.Error(out)
 	}
 }
+
+func TestMismatchAmongSeveralNodes(t *testing.T) {
+	healthy := situation{make: (*madeNode).runs}.planted(t)
+	widened := situation{make: func(n *madeNode) {
+		n.runs()
+		for name, cpus := range n.others {
+			if cpus == "8,10,12\n" {
+				n.others[name] = "0-15\n"
+			}
+		}
+	}}.planted(t)
+	if _, out, _ := run(0, nil, "verify", healthy, widened); !strings.Contains(out, "prod/dpdk-7x runs on CPUs 0-15") {
+		t.Error(out)
+	}
+}

@@ -30,7 +30,7 @@ func newVerify(env Env) *cobra.Command {
 configuration, and whether running pods keep what they hold. If not, it says why and
 what to do.
 
-Without PATH it checks this node. PATH is a directory or a tar archive with the files of
+Without PATH it checks this node. PATH is a directory or an archive with the files of
 one node or many, a single state file, or - for standard input.
 
 Use --kubelet before an upgrade or a roll-back, and --set before you change the

@@ -134,6 +134,9 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 			}
 		}
 	}
+	if f.Undo && len(f.Files) > 0 {
+		add("note", "whatever that fix repaired comes back, so the kubelet may not start")
+	}
 	if node != nil {
 		losses, prevention := node.Readmission()
 		for _, text := range losses {

@@ -79,7 +79,7 @@ func (m *nodeMap) write(p *page.Page) {
 		}
 	}
 	p.Line()
-	p.Line(page.Faint.Say("A column is a core, a number the CPU after it, a letter a pod."))
+	p.Line(page.Faint.Say("Each column is a core. Numbers are CPU IDs; letters are pods."))
 	p.Line(legend...)
 }
 

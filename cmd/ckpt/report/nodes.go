@@ -55,8 +55,8 @@ func (n *Nodes) Add(a NodeAnswer, place string) error {
 	}
 	row := []string{name, t.Release, cmp.Or(strings.Join(t.Problems, ", and "), a.Undecided), strings.Join(t.Fix, "; then ")}
 	switch {
-	case a.onlyWarns():
-		n.warn = append(n.warn, []string{name, t.Release, strings.Join(a.warnings(), "; "), ""})
+	case a.onlyWarns(), t.Outcome == Good && a.result != nil && len(a.result.Mismatches) > 0:
+		n.warn = append(n.warn, []string{name, t.Release, strings.Join(a.warnings(), "; "), a.warningHint()})
 	case t.Outcome == Good && len(a.Files) == 0:
 		n.stateless++
 	case t.Outcome == Good:

@@ -87,6 +87,14 @@ func (a *NodeAnswer) warnings() (texts []string) {
 	return texts
 }
 
+// warningHint says what to do about the first warning, unless the answer has a fix of its own.
+func (a *NodeAnswer) warningHint() string {
+	if a.result == nil || len(a.result.Warnings) == 0 || a.result.Main.Outcome != assess.Good {
+		return ""
+	}
+	return a.result.Warnings[0].Hint
+}
+
 // main is the answer that decides. Without a result, it is the worst of the newest release.
 func (a *NodeAnswer) main() Told {
 	if a.result != nil && a.Denied == "" {

@@ -77,7 +77,7 @@ func (a *NodeAnswer) write(p *page.Page) {
 		p.Answer(page.Caution, "The kubelet's files cannot be read: permission denied.", page.Row{Label: "next", Text: a.Denied})
 		return
 	}
-	once := labelled("warning", a.warnings()...)
+	once := append(labelled("warning", a.warnings()...), labelled("note", a.warningHint())...)
 	for _, f := range a.Notes {
 		once = append(once, page.Row{Label: "note", Text: f.Message})
 	}

@@ -3,6 +3,7 @@ package assess
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -141,6 +142,8 @@ func (s *Subject) set(field, value string) Action {
 	switch group, key, nested := strings.Cut(field, "."); {
 	case place.Flag != "" && nested:
 		a.Text = fmt.Sprintf("in %s set %s in %s", where, config.FlagPair(place.Flag, key, a.Value), place.Flag)
+	case place.Flag != "" && s.Node.FlagList != "" && path.Ext(file) == ".yaml":
+		a.Text = fmt.Sprintf("in %s under %s set %s=%s", where, s.Node.FlagList, strings.TrimPrefix(place.Flag, "--"), config.FlagValue(place.Flag, a.Value))
 	case place.Flag != "":
 		a.Text = fmt.Sprintf("in %s set %s=%s", where, place.Flag, config.FlagValue(place.Flag, a.Value))
 	case nested:

@@ -52,7 +52,8 @@ type Options struct {
 	File string
 	// Strict makes a result with a warning bad.
 	Strict bool
-	// Brief leaves out the report and the notes, which a table of many nodes does not show.
+	// Brief leaves out the report and the notes, which a table of many nodes shows only
+	// for mismatches.
 	Brief bool
 	// Copied is set if ckpt fix has to be run elsewhere, and Several if the node is one of many,
 	// so that this goes without saying.
@@ -126,7 +127,7 @@ func evaluate(snap *node.Snapshot, o Options, find func(preflight.Question) *rem
 			return nil, err
 		}
 	}
-	if o.Strict || !o.Brief {
+	if o.Strict || !o.Brief || len(r.Mismatches) > 0 {
 		r.report(q, starts)
 	}
 	if o.Strict && len(r.Warnings) > 0 && r.Denied == "" {

@@ -48,6 +48,7 @@ func (l *launch) readRancher(c command) {
 	if l.Distribution = "k3s"; name == "rke2" {
 		l.Distribution, unpacked = "RKE2", data+"/bin/kubelet"
 	}
+	l.FlagList = "kubelet-arg"
 	l.readBundledVersion(l.lookPath(c), unpacked)
 
 	own := []word{{Text: "--container-runtime-endpoint=" + cmp.Or(last(values("container-runtime-endpoint")).Text, "/run/k3s/containerd/containerd.sock")}}
