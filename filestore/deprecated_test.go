@@ -12,7 +12,7 @@ import (
 func errorAs[E error](t *testing.T, err error) E {
 	t.Helper()
 	e, ok := errors.AsType[E](err)
-	if !ok {
+	if !ok || e.Error() == "" {
 		t.Fatalf("got %v, want a %T", err, e)
 	}
 	return e
@@ -72,4 +72,38 @@ func TestDeprecatedNames(t *testing.T) {
 	must(err)
 	must(closed.Close())
 	errorAs[*NotDurableError](t, syncDir(closed, s.Dir()))
+}
+
+// dirUnreadable cannot open one directory.
+type dirUnreadable struct {
+	OS
+	dir *string
+}
+
+func (f dirUnreadable) OpenFile(name string, flag int, perm os.FileMode) (File, error) {
+	if name == *f.dir {
+		return nil, syscall.EIO
+	}
+	return f.OS.OpenFile(name, flag, perm)
+}
+
+func TestProbeFails(t *testing.T) {
+	fs := dirUnreadable{dir: new(string)}
+	s, err := Open(fs, t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	*fs.dir = s.Dir()
+	if err := s.Probe(); !errors.Is(err, syscall.EIO) {
+		t.Errorf("with an unreadable directory: %v", err)
+	}
+	if s, err = Open(OS{}, t.TempDir()); err == nil {
+		err = os.Mkdir(s.beside("probe", "lck"), 0o700)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s.Probe() == nil {
+		t.Error("no error, although the lock cannot be taken")
+	}
 }

@@ -111,7 +111,7 @@ func (s *Subject) runFix(p preflight.Problem) Action {
 	restores := c != nil && c.OnlyRestores() // which works whatever is missing
 	flags := ""
 	switch own := s.Node.Kubelet.Minor(); {
-	case own == "" && !s.Planned && s.secondHand(): // a copy may lack the kubelet, which the node has
+	case own == "" && !s.Planned && s.Copied && s.secondHand(): // a copy may lack the kubelet, which the node has
 	case len(s.Node.Releases) > 0 && s.Answer.Release != own:
 		flags = " --kubelet " + s.Answer.Release
 	case own == "" && !(restores && s.Node.Broken(p.File)):
