@@ -80,7 +80,7 @@ type dirUnreadable struct {
 	dir *string
 }
 
-func (f dirUnreadable) OpenFile(name string, flag int, perm os.FileMode) (File, error) {
+func (f dirUnreadable) OpenFile(name string, flag int, perm os.FileMode) (*os.File, error) {
 	if name == *f.dir {
 		return nil, syscall.EIO
 	}
