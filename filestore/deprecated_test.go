@@ -80,11 +80,11 @@ type dirUnreadable struct {
 	dir *string
 }
 
-func (f dirUnreadable) OpenFile(name string, flag int, perm os.FileMode) (*os.File, error) {
+func (f dirUnreadable) Open(name string) (*os.File, error) {
 	if name == *f.dir {
 		return nil, syscall.EIO
 	}
-	return f.OS.OpenFile(name, flag, perm)
+	return f.OS.Open(name)
 }
 
 func TestProbeFails(t *testing.T) {
