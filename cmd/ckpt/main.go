@@ -3,10 +3,14 @@ package main
 
 import (
 	"os"
+	"runtime/debug"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/command"
 )
 
 func main() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(75) // keeps an archive of many nodes under 64 MB
+	}
 	os.Exit(command.Run(command.System(), os.Args[1:]))
 }
