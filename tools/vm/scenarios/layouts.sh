@@ -18,7 +18,10 @@ cp -a /data/. $K
 sed -i 's/SystemdCgroup = true/SystemdCgroup = false/' /etc/containerd/config.toml
 
 #boot
-check 'cgroupDriver: systemd with SystemdCgroup = false' 'mark; cgroup db; : >$CPU; fixes'
+# With mismatched drivers, containers restart by themselves, so the kubelet's own file is the oracle.
+check 'cgroupDriver: systemd with SystemdCgroup = false' '
+	up; systemctl stop kubelet; cpusets; cp $CPU .; : >$CPU
+	exits 0 ckpt fix --yes; says "rebuild it"; cmp $CPU cpu_manager_state'
 sed -i 's/cgroupDriver: systemd/cgroupDriver: cgroupfs/' $K/config.yaml
 
 #boot
