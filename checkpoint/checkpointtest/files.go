@@ -53,9 +53,10 @@ func Files[T any](dir string, options checkpoint.Options[T], sample func(*T)) er
 	if !bytes.Equal(was, now) {
 		err = fmt.Errorf("%s is in use, and would be written as %s now: if there are only new fields, remove the file; else make a new version", newest, now)
 	}
-	files, gerr := filepath.Glob(filepath.Join(dir, "*.json"))
+	files, gerr := fs.Glob(os.DirFS(filepath.Clean(dir)), "*.json")
 	err = errors.Join(err, gerr)
-	for _, path := range files {
+	for _, name := range files {
+		path := filepath.Join(dir, name)
 		text, rerr := os.ReadFile(path)
 		if rerr == nil {
 			rerr = store.Write("state", text)

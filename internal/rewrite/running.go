@@ -75,13 +75,15 @@ func process(dir string) string {
 		return ""
 	}
 	for root := dir; ; root = filepath.Dir(root) { // the /proc of another root is below that
-		names, _ := filepath.Glob(filepath.Join(root, "proc/[0-9]*/exe"))
-		for _, name := range names {
-			exe, _ := os.Readlink(name)
-			if !executable.MatchString(exe) {
+		entries, _ := os.ReadDir(filepath.Join(root, "proc"))
+		for _, entry := range entries {
+			if first := entry.Name()[0]; first < '0' || first > '9' {
 				continue
 			}
-			proc := filepath.Dir(name)
+			proc := filepath.Join(root, "proc", entry.Name())
+			if exe, _ := os.Readlink(filepath.Join(proc, "exe")); !executable.MatchString(exe) {
+				continue
+			}
 			line, _ := os.ReadFile(filepath.Join(proc, "cmdline"))
 			own := defaultDir
 			if m := rootDir.FindSubmatch(line); m != nil {

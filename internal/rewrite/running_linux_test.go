@@ -196,3 +196,14 @@ func TestProcess(t *testing.T) {
 		t.Errorf("after it: %v", err)
 	}
 }
+
+func TestProcessBelowRootWithPatternCharacters(t *testing.T) {
+	root := filepath.Join(t.TempDir(), "node[1]")
+	dir, proc := root+defaultDir, root+"/proc/7"
+	if err := errors.Join(os.MkdirAll(dir, 0o700), os.MkdirAll(proc, 0o700), os.Symlink("/usr/bin/kubelet", proc+"/exe"), os.Symlink(root, proc+"/root")); err != nil {
+		t.Fatal(err)
+	}
+	if pid := process(dir); pid != "7" {
+		t.Errorf("found process %q, want 7", pid)
+	}
+}
