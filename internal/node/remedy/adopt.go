@@ -103,7 +103,7 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 		a.Change, refusal = AdoptMemory, onlyDrift(v.Content.(*kubelet.MemoryState), a.After.Memory)
 	}
 	if refusal == nil {
-		a.Bytes, a.Changes = s.blob, changes(a.File, old, s.blob)
+		a.Bytes, a.Changes = s.blob, p.changes(a.File, old, s.blob)
 	}
 	return refusal
 }

@@ -22,7 +22,7 @@ func (p *planner) prove(c *Change) {
 	}
 	c.Loses, c.Unread = []preflight.Holder{}, false
 	lose := map[string]string{} // and why
-	content := content(c.File, c.New)
+	content := p.content(c.File, c.New)
 	cpus, _ := content.(*kubelet.CPUState)
 	memory, _ := content.(*kubelet.MemoryState)
 	for _, claim := range claims.All {

@@ -60,7 +60,7 @@ func (p *planner) rebuildCPUs() *Step {
 	if good && old.PolicyName == "static" {
 		st = *old
 	} else if blob, _ := p.readable(preflight.CPUManagerState); !good && blob != nil {
-		old, _ = content(preflight.CPUManagerState, blob).(*kubelet.CPUState)
+		old, _ = p.content(preflight.CPUManagerState, blob).(*kubelet.CPUState)
 	}
 	s := &Step{Does: Rebuild}
 	st.Entries, s.Evidence = map[string]map[string]string{}, []Evidence{}

@@ -147,9 +147,11 @@ func find(ctx context.Context, q preflight.Question, restoreOnly bool) (Plan, er
 
 // Spare leaves out changes without which the kubelet starts: those that cost pods
 // something, or all. A rebuilt file stays: without it, more pods lose something.
+// Copies of the plan stay as they are.
 func (p *Plan) Spare(all bool) error {
 	before := len(p.Changes)
-	p.Changes = slices.DeleteFunc(p.Changes, func(c Change) bool {
+	p.Question.Files = maps.Clone(p.Question.Files)
+	p.Changes = slices.DeleteFunc(slices.Clone(p.Changes), func(c Change) bool {
 		stops := slices.ContainsFunc(about(c.File, p.Before.Steps), func(st preflight.Step) bool { return st.Error != "" })
 		if (all || c.Lossy() && !c.Rebuilds()) && !stops {
 			if p.Question.Files[c.File] = c.Old; c.Old == nil {
@@ -260,7 +262,7 @@ func (p *planner) change(file string) *Change {
 		if after := p.faults(file, s.blob); len(after) > 0 && s.Does != Restore && s.Does != Rebuild {
 			return
 		}
-		s.Changes = changes(file, p.q.Files[file], s.blob)
+		s.Changes = p.changes(file, p.q.Files[file], s.blob)
 		if s.What = s.words(p.q.Releases); c.Idle && (s.unread || len(s.loses) > 0) {
 			s.Basis = "no pod runs, so none loses anything"
 		}
@@ -344,14 +346,17 @@ func (p *planner) judge(file string, blob []byte) kubelet.Verdict {
 }
 
 // changes returns what two files mean differently; none if one cannot be read.
-func changes(file string, old, new []byte) []kubelet.Change {
-	a, b := content(file, old), content(file, new)
+func (p *planner) changes(file string, old, new []byte) []kubelet.Change {
+	a, b := p.content(file, old), p.content(file, new)
 	if a == nil || b == nil {
 		return []kubelet.Change{}
 	}
 	return append([]kubelet.Change{}, kubelet.Changes(a, b)...)
 }
 
-func content(file string, blob []byte) any {
-	return kubelet.Judge(blob, kubelet.Options{FileName: file}).Content
+// content is shared with the simulated starts, and must not be changed.
+func (p *planner) content(file string, blob []byte) any {
+	q := p.q
+	q.Files = preflight.Files{file: blob}
+	return q.Content(file)
 }

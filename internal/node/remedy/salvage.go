@@ -47,9 +47,9 @@ func (p *planner) readable(file string) (blob []byte, torn bool) {
 	} else if t != nil && t.Evident() {
 		old = t.Files[0]
 	}
-	said := content(file, old)
+	said := p.content(file, old)
 	if torn = said == nil; torn {
-		said = content(file, whole(old))
+		said = p.content(file, whole(old))
 	}
 	if said == nil {
 		return nil, torn
