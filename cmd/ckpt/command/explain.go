@@ -154,8 +154,14 @@ func holdings(n *node.Snapshot, answers []preflight.Answer) report.Holdings {
 
 // loose explains single files.
 func (o *explainOptions) loose(cmd *cobra.Command, env Env, paths []string) error {
+	nodes := &fileNodes{o: &o.verifyOptions, cmd: cmd, env: env}
+	q, err := nodes.question(paths)
+	if err != nil {
+		return err
+	}
+	defer nodes.noteUnusedFlags()
 	r := o.reader(cmd)
-	opts, err := o.question().options(r)
+	opts, err := q.options(r)
 	if err != nil {
 		return err
 	}
@@ -166,15 +172,15 @@ func (o *explainOptions) loose(cmd *cobra.Command, env Env, paths []string) erro
 	show := o.display.options(env)
 	show.Content = true
 	show.Root = o.root
-	names, err := namesFor(cmd.Context(), host.Where{Root: o.root, Stdin: cmd.InOrStdin(), Containers: o.containers, Pods: o.pods}, paths[0])
-	if err != nil {
+	if nodes.snap != nil {
+		show.Pod = podNames(nodes.snap)
+	} else if show.Pod, err = namesFor(cmd.Context(), host.Where{Root: o.root, Stdin: cmd.InOrStdin(), Containers: o.containers, Pods: o.pods}, paths[0]); err != nil {
 		return undecided(err)
 	}
-	show.Pod = names
-	how := judging{opts: opts, also: withPasted(also, opts), onNode: o.withNode(cmd, env)}
+	how := judging{opts: opts, also: withPasted(also, opts), onNode: nodes.assess}
 	out := cmd.OutOrStdout()
 	if o.who.Asked() {
-		how.onNode = func(string) *assess.Result { return nil } // the question is about the content alone
+		how.onNode = nil // the question is about the content alone
 		return judgeAll(cmd, env, r, paths, &whoPrinter{w: out, who: o.who, show: show}, how)
 	}
 	var p printer = &pages{w: out, show: show}

@@ -55,8 +55,8 @@ type printer interface {
 type judging struct {
 	opts   kubelet.Options
 	strict bool // warnings count
-	// onNode assesses a file as part of its node; see withNode.
-	onNode func(name string) *assess.Result
+	// onNode assesses a file as part of its node; nil: every file is judged alone.
+	onNode func(name string) (*assess.Result, error)
 	// also may add to what is printed; nil: nothing is added.
 	also func(*report.File, []byte)
 }
@@ -68,6 +68,9 @@ func judgeAll(cmd *cobra.Command, env Env, r *input.Reader, paths []string, p pr
 		c, err := item.Load(w.buf)
 		w.buf = c.Bytes
 		f := report.File{Name: item.Name}
+		if err == nil && how.onNode != nil {
+			f.OnNode, err = how.onNode(item.Name)
+		}
 		switch {
 		case err != nil:
 			f.Verdict, f.Failure = unread(item.Name, err, how.opts)
@@ -79,7 +82,6 @@ func judgeAll(cmd *cobra.Command, env Env, r *input.Reader, paths []string, p pr
 				}
 				f.CheckState(c.Bytes)
 			}
-			f.OnNode = how.onNode(item.Name)
 			if how.also != nil && f.StateFile == nil {
 				more := f // a copy, so that f stays off the heap where there is no also
 				how.also(&more, c.Bytes)

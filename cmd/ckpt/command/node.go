@@ -74,17 +74,18 @@ func (o *nodeFlags) where(cmd *cobra.Command, settings []string) (w host.Where, 
 	return w, o.machine.check()
 }
 
-// readNode reads a node. Only a wrong setting is an error of usage.
+// readNode reads a node that has a kubelet.
 func readNode(ctx context.Context, w host.Where) (*node.Snapshot, error) {
 	snap, err := host.ReadKubelet(ctx, w)
-	var setting *host.SettingError
-	switch {
-	case errors.As(err, &setting):
-		return nil, err
-	case err != nil:
-		return nil, undecided(err)
+	return snap, readError(err)
+}
+
+// readError gives an error from reading a node its exit code. Only a wrong setting is one of usage.
+func readError(err error) error {
+	if setting := (*host.SettingError)(nil); errors.As(err, &setting) {
+		return err
 	}
-	return snap, nil
+	return undecided(err)
 }
 
 // onlyNode returns the one node in a directory or an archive; nil if the path has single files.

@@ -76,11 +76,6 @@ func (o *verifyOptions) addFlags(cmd *cobra.Command) {
 	complete(cmd, "gates", gates())
 }
 
-// question is what is asked about a single file.
-func (o *verifyOptions) question() *question {
-	return &question{releases: o.releases, gates: o.gates, policy: o.policy, kind: o.kind, containers: o.containers}
-}
-
 func (o *verifyOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 	format, err := report.ParseFormat(o.output)
 	if err != nil {
@@ -99,9 +94,18 @@ func (o *verifyOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 
 // loose judges single files.
 func (o *verifyOptions) loose(cmd *cobra.Command, env Env, paths []string, format report.Format) (err error) {
-	onNode := o.withNode(cmd, env)
+	nodes := &fileNodes{o: o, cmd: cmd, env: env}
+	q, err := nodes.question(paths)
+	if err != nil {
+		return err
+	}
+	defer nodes.noteUnusedFlags()
 	if len(paths) == 1 && format == report.Text { // which needs no file name before it
-		if result := onNode(paths[0]); result != nil {
+		result, err := nodes.assess(paths[0])
+		if err != nil {
+			return err
+		}
+		if result != nil {
 			if err := report.WriteNode(cmd.OutOrStdout(), format, o.view(result), o.display.options(env)); err != nil {
 				return undecided(err)
 			}
@@ -109,7 +113,7 @@ func (o *verifyOptions) loose(cmd *cobra.Command, env Env, paths []string, forma
 		}
 	}
 	r := o.reader(cmd)
-	opts, err := o.question().options(r)
+	opts, err := q.options(r)
 	if err != nil {
 		return err
 	}
@@ -129,7 +133,7 @@ func (o *verifyOptions) loose(cmd *cobra.Command, env Env, paths []string, forma
 	if err != nil {
 		return err
 	}
-	how := judging{opts: opts, strict: o.strict, onNode: onNode}
+	how := judging{opts: opts, strict: o.strict, onNode: nodes.assess}
 	if format == report.Text && few(r, paths) {
 		if how.also, err = new(diagnosis).diagnoser(cmd, env, r, opts); err != nil {
 			return err
