@@ -167,6 +167,9 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan,
 			return plan, errors.New("standard input cannot be replaced: name a file")
 		}
 		blob, err := o.files.read(cmd, path)
+		if e := (*input.Error)(nil); errors.As(err, &e) && e.Reason == input.Directory {
+			err = fmt.Errorf("%w\nfor a whole node give no FILE, and name its root directory with --root", err)
+		}
 		if err == nil {
 			err = plan.AddFile(cmd.Context(), o.root, path, blob, releases)
 		}

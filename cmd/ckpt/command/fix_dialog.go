@@ -39,6 +39,9 @@ func (o *fixOptions) carryOut(cmd *cobra.Command, env Env, job *repair.Job) erro
 		if ctx.Err() != nil {
 			return &exitError{exitInterrupted, errors.New("interrupted; nothing was changed")}
 		}
+		if job.Plan.Refused {
+			fmt.Fprintln(out, "Nothing was changed.")
+		}
 		failed = job.Recheck(ctx)
 	}
 	if failed == nil && job.Needed() && !o.dryRun {
@@ -167,6 +170,9 @@ func again(cmd *cobra.Command) string {
 // confirmed asks a person.
 func confirmed(cmd *cobra.Command) bool {
 	fmt.Fprint(cmd.OutOrStdout(), "Continue? [y/N] ")
-	answer, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
+	answer, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
+	if err != nil { // Ctrl-D leaves the cursor after the question
+		fmt.Fprintln(cmd.OutOrStdout())
+	}
 	return slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(answer)))
 }

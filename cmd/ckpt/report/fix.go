@@ -139,7 +139,7 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 	}
 	if node != nil {
 		losses, prevention := node.Readmission()
-		for _, text := range losses {
+		for _, text := range append(node.Unsolved(), losses...) {
 			rows = slices.DeleteFunc(rows, func(r page.Row) bool { return r.Text == text }) // it is no cause of this plan
 			add("cost", text)
 		}

@@ -26,6 +26,7 @@ type Subject struct {
 
 	mismatched bool               // some containers do not have what the files say
 	readmitted *admission.Outcome // see restart
+	afterPlan  *Subject           // see fixed
 }
 
 // Answer is the assessment for one release.
@@ -67,6 +68,11 @@ type Problem struct {
 // Message describes the problem without the rest of its answer.
 func (p *Problem) Message() string {
 	return cmp.Or(strings.Join(addOnce(addOnce(nil, p.what, p.cause), p.details...), "; "), p.Finding.Message)
+}
+
+// onceStarted describes a loss while something else keeps the kubelet from starting.
+func (p *Problem) onceStarted() string {
+	return "once it starts, it " + p.what + ": " + strings.Join(addOnce(addOnce(nil, p.cause), p.details...), "; ")
 }
 
 // Affected returns the UIDs of the pods that the problem or its repair is about, sorted.

@@ -96,10 +96,10 @@ func (s *Subject) remedy(t *Problem, p preflight.Problem) {
 
 // change is what ckpt fix does about a problem; nil: it has no remedy.
 func (s *Subject) change(p preflight.Problem) *remedy.Change {
-	if s.Plan == nil {
+	if s.Plan == nil || s.Plan.Change(p.File) == nil {
 		return nil
 	}
-	left := decisive(s.withFiles(s.Plan.Question.Files, s.Plan.After).check())
+	left := decisive(s.fixed().check())
 	if slices.ContainsFunc(left, func(l preflight.Problem) bool { return l.Code == p.Code && l.File == p.File }) {
 		return nil
 	}

@@ -40,11 +40,15 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 		return nil, err
 	}
 	s := before.mainSubject()
-	find := remedy.Find
-	if before.AnyRelease || s.incomplete() != nil {
-		find = remedy.FindRestores
+	var plan remedy.Plan
+	switch {
+	case before.AnyRelease || s.incomplete() != nil:
+		plan, err = remedy.FindRestores(ctx, s.question())
+	case s.Plan != nil:
+		plan = *s.Plan
+	default:
+		plan, err = remedy.Find(ctx, s.question())
 	}
-	plan, err := find(ctx, s.question())
 	if err == nil && !o.AllowLoss {
 		// Without pods, a kubelet that starts is all there is to ask for.
 		err = plan.Spare(o.Boot || snap.Running.Idle() || before.Outcome != Bad)
@@ -70,11 +74,24 @@ func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	if f.After, err = evaluate(s.withFiles(plan.Question.Files, plan.After).Node, before.Options, s.Find); err != nil {
 		return nil, err
 	}
-	if a := f.After.Main; plan.Lossy() && !a.Stops && a.Start.Starts { // the plan names the loss, and it was accepted
+	if a := f.After.Main; plan.Lossy() && !a.Stops && a.Start.Starts && f.Unsolved() == nil { // the plan names each loss, and it was accepted
 		*a = Answer{Release: a.Release, Start: a.Start, Wording: Wording{Sentence: " will start."}, subject: a.subject}
 		f.After.Outcome, f.After.Warnings = Good, nil
 	}
 	return f, nil
+}
+
+// Unsolved says what the start takes from pods apart from [Fix.Costs] and [Fix.Readmission].
+func (f *Fix) Unsolved() (losses []string) {
+	if f.After.Main.Stops {
+		return nil
+	}
+	for _, p := range f.After.Main.Problems {
+		if c := f.Plan.Change(p.File); p.what != "" && !isReadmission(p.Problem) && (c == nil || !c.Lossy()) {
+			losses = addOnce(losses, p.onceStarted())
+		}
+	}
+	return losses
 }
 
 // mainSubject is that of the main answer, or else of the newest release.

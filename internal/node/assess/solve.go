@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
@@ -69,7 +68,7 @@ func (s *Subject) solve(visible []preflight.Problem) (all []Problem, actions []A
 			p.Actions, p.cost, p.loses, p.note = again.Actions, again.cost, again.loses, again.note
 		}
 		if stops && !p.Stops && !slices.ContainsFunc(p.Actions, Action.beforeStart) && !s.Node.Kubelet.Running { // it can wait until the kubelet runs
-			p.note = "once it starts, it " + p.what + ": " + strings.Join(addOnce(addOnce(nil, p.cause), p.details...), "; ")
+			p.note = p.onceStarted()
 			p.cause, p.details, p.Actions = "", nil, nil
 		}
 		actions = append(actions, p.Actions...)
@@ -100,7 +99,7 @@ func (s *Subject) certain(p preflight.Problem) bool {
 // withFiles returns the subject with other state files, and the start with them.
 func (s *Subject) withFiles(files preflight.Files, start preflight.Answer) *Subject {
 	then, snap := *s, *s.Node
-	then.Node, then.Answer, snap.Files, then.readmitted = &snap, start, files, nil
+	then.Node, then.Answer, snap.Files, then.readmitted, then.afterPlan = &snap, start, files, nil, nil
 	return &then
 }
 
@@ -109,7 +108,10 @@ func (s *Subject) fixed() *Subject {
 	if s.Plan == nil || len(s.Plan.Changes) == 0 {
 		return s
 	}
-	return s.withFiles(s.Plan.Question.Files, s.Plan.After)
+	if s.afterPlan == nil {
+		s.afterPlan = s.withFiles(s.Plan.Question.Files, s.Plan.After)
+	}
+	return s.afterPlan
 }
 
 func isDrain(a Action) bool { return a.Kind == Drain && !a.Instead }
