@@ -5,6 +5,7 @@ package effort
 
 import (
 	"os"
+	"runtime/debug"
 	"strconv"
 )
 
@@ -21,3 +22,10 @@ func Times(n int) int { return n * factor() }
 
 // Every returns the step through cases of which usually every nth is tried.
 func Every(n int) int { return max(n/factor(), 1) }
+
+// RelaxGC trades memory for time. Tests allocate much and keep little, so by default the
+// collector runs after every few megabytes.
+func RelaxGC() {
+	debug.SetGCPercent(1000)
+	debug.SetMemoryLimit(512 << 20)
+}

@@ -259,10 +259,11 @@ func TestAnswers(t *testing.T) {
 		all.WriteString(ask(title, dir, question, args...))
 	}
 	several := t.TempDir()
+	all.WriteString(transcript(t, func(t *testing.T, s situation) string { return s.answer(t) }))
 	for _, s := range situations {
-		n, answer := s.answer(t)
-		all.WriteString(answer)
 		if i := slices.Index(cluster, s.title); i >= 0 {
+			n := newMadeNode(t)
+			s.make(n)
 			n.name = fmt.Sprintf("node-%02d", i+1)
 			n.plant(filepath.Join(several, n.name))
 		}
@@ -283,15 +284,9 @@ func TestAnswers(t *testing.T) {
 }
 
 // answer makes the node, and asks.
-func (s situation) answer(t *testing.T) (*madeNode, string) {
-	n := newMadeNode(t)
-	s.make(n)
-	dir := t.TempDir()
-	n.plant(dir)
-	if s.args == "DIR" {
-		return n, ask(s.title, dir, s.args, dir)
-	}
-	return n, ask(s.title, dir, s.args, append(strings.Fields(s.args), "--root", dir)...)
+func (s situation) answer(t *testing.T) string {
+	dir := s.shared(t)
+	return ask(s.title, dir, s.args, s.command(dir)...)
 }
 
 func ask(title, dir, question string, args ...string) string {

@@ -29,6 +29,7 @@ func TestBoot(t *testing.T) {
 	if testing.Short() {
 		t.Skip("makes a hundred nodes")
 	}
+	t.Parallel()
 	healed, left := 0, ""
 	for _, s := range situations {
 		if s.args != "" {

@@ -36,7 +36,7 @@ func TestCollectKeepsTheAnswer(t *testing.T) {
 	for _, s := range situations {
 		t.Run(s.title, func(t *testing.T) {
 			t.Parallel()
-			dir := s.planted(t)
+			dir := s.shared(t)
 			archive := collected(t, dir)
 			args := []string{"verify", "--strict"}
 			if strings.HasPrefix(s.args, "-") {

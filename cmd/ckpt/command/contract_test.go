@@ -6,27 +6,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
-
-// planted makes the node in a new directory.
-func (s situation) planted(t *testing.T) string {
-	n, dir := newMadeNode(t), t.TempDir()
-	s.make(n)
-	n.plant(dir)
-	return dir
-}
-
-// command returns the arguments that ask the situation's question of the node in dir.
-func (s situation) command(dir string, words ...string) []string {
-	if s.args == "DIR" {
-		return append(words, dir)
-	}
-	return slices.Concat(words, strings.Fields(s.args), []string{"--root", dir})
-}
-
-// wholeNode reports whether the question is one that explain and fix take as well.
-func (s situation) wholeNode() bool { return s.args == "" || strings.HasPrefix(s.args, "--kubelet") }
 
 // nodeJSON is what scripts decide by.
 type nodeJSON struct {
@@ -76,12 +58,18 @@ func jsonFields(fields map[string]bool, path string, value json.RawMessage) {
 // TestNodeContract freezes what programs read of a node: exit codes, finding codes, advice,
 // metrics, and every JSON field with its type. A line of fields.txt must never go away.
 func TestNodeContract(t *testing.T) {
-	var answers strings.Builder
+	var mu sync.Mutex
 	fields := map[string]bool{}
-	for _, s := range situations {
-		dir := s.planted(t)
+	addFields := func(command, out string) {
+		mu.Lock()
+		defer mu.Unlock()
+		jsonFields(fields, command, []byte(out))
+	}
+	contract := transcript(t, func(t *testing.T, s situation) string {
+		var answers strings.Builder
+		dir := s.shared(t)
 		code, out, _ := run(0, nil, s.command(dir, "verify", "-o", "json")...)
-		jsonFields(fields, "verify", []byte(out))
+		addFields("verify", out)
 		fmt.Fprintf(&answers, "# %s\nverify: exit code %d\n", s.title, code)
 		if out[0] == '{' {
 			for _, a := range parseNodeJSON(t, out).Advice {
@@ -91,7 +79,7 @@ func TestNodeContract(t *testing.T) {
 		if s.wholeNode() {
 			code, out, _ = run(0, nil, s.command(dir, "fix", "--dry-run", "-o", "json")...)
 			if fmt.Fprintf(&answers, "fix --dry-run: exit code %d\n", code); out != "" {
-				jsonFields(fields, "fix", []byte(out))
+				addFields("fix", out)
 			}
 		}
 		_, out, _ = run(0, nil, s.command(dir, "verify", "-o", "prom")...)
@@ -100,7 +88,8 @@ func TestNodeContract(t *testing.T) {
 				answers.WriteString(line)
 			}
 		}
-	}
-	golden(t, "testdata/contract.txt", answers.String())
+		return answers.String()
+	})
+	golden(t, "testdata/contract.txt", contract)
 	golden(t, "testdata/fields.txt", strings.Join(slices.Sorted(maps.Keys(fields)), "\n")+"\n")
 }

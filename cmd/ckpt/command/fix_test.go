@@ -38,16 +38,11 @@ func contents(t *testing.T, dir string) string {
 func TestFixDoesWhatVerifySays(t *testing.T) {
 	advice := regexp.MustCompile(`(?m)^  (?:fix|then)    ?(.*)$`)
 	backup := regexp.MustCompile(`backup-\d+T\d+Z(-\d+)?`)
-	var all strings.Builder
-	fixed := 0
-	for _, s := range situations {
+	all := transcript(t, func(t *testing.T, s situation) string {
 		if s.args != "" {
-			continue
+			return ""
 		}
-		n := newMadeNode(t)
-		s.make(n)
-		dir := t.TempDir()
-		n.plant(dir)
+		dir := s.planted(t)
 		_, said, _ := run(0, nil, "verify", "--root", dir)
 		steps := advice.FindAllStringSubmatch(said, -1)
 		own := len(steps) > 0 && strings.HasPrefix(steps[len(steps)-1][1], "sudo ckpt fix") || strings.Contains(said, "offline: sudo ckpt fix")
@@ -62,16 +57,15 @@ func TestFixDoesWhatVerifySays(t *testing.T) {
 		code, out, errs := run(0, nil, args...)
 		if !own {
 			if strings.Contains(errs, "give --kubelet") {
-				continue // for which verify answers once for each release
+				return "" // for which verify answers once for each release
 			}
 			if contents(t, dir) != before || !strings.HasPrefix(out, said) {
 				t.Errorf("%s: exit code %d: %s%s", s.title, code, out, errs)
 			}
-			continue
+			return ""
 		}
-		fixed++
 		clean := strings.ReplaceAll(strings.ReplaceAll(backup.ReplaceAllString(out+errs, "backup-TIME"), " --root "+dir, ""), dir, "")
-		fmt.Fprintf(&all, "# %s: exit code %d\n$ sudo ckpt %s\n%s\n", s.title, code, strings.ReplaceAll(strings.Join(args, " "), " --root "+dir, ""), clean)
+		session := fmt.Sprintf("# %s: exit code %d\n$ sudo ckpt %s\n%s\n", s.title, code, strings.ReplaceAll(strings.Join(args, " "), " --root "+dir, ""), clean)
 		now, out, _ := run(0, nil, "verify", "--root", dir)
 		if slices.Contains(args, "--allow-loss") && code == exitGood { // which is said until a kubelet has started
 			if now != exitBad || !strings.Contains(out, " will start, but ") || !strings.Contains(out, "accepted") {
@@ -89,9 +83,31 @@ func TestFixDoesWhatVerifySays(t *testing.T) {
 		if code, _, errs := run(0, nil, "fix", "--root", dir, "--undo", "--yes"); code != want || contents(t, dir) != before {
 			t.Errorf("%s: undone with exit code %d: %s", s.title, code, errs)
 		}
-	}
-	if fixed < 12 {
+		return session
+	})
+	if fixed := strings.Count(all, "\n$ sudo ckpt fix"); fixed < 12 {
 		t.Errorf("only %d nodes were fixed", fixed)
 	}
-	golden(t, "testdata/fix.txt", all.String())
+	golden(t, "testdata/fix.txt", all)
+}
+
+// A loss that no change of the plan causes is named before anything is written, and stays in the answer.
+func TestFixNamesUnsolvedLoss(t *testing.T) {
+	for flag, damage := range map[string]func(*madeNode){"--yes": edited, "--allow-loss": func(n *madeNode) { n.files[cpuFile] = nil }} {
+		dir := situation{make: func(n *madeNode) {
+			damage(n)
+			delete(n.files, "dra_manager_state")
+		}}.planted(t)
+		code, out, errs := run(0, nil, "fix", "--yes", flag, "--root", dir)
+		plan, result, _ := strings.Cut(out, " will start, but ")
+		if code != exitBad || !regexp.MustCompile(`cost +once it starts, .*dra_manager_state`).MatchString(plan) || !strings.Contains(result, "dra_manager_state") {
+			t.Errorf("%s: exit code %d: %s%s", flag, code, out, errs)
+		}
+	}
+}
+
+func TestFixOfDirectorySuggestsRoot(t *testing.T) {
+	if code, _, errs := run(0, nil, "fix", t.TempDir()); code != exitUndecided || !strings.Contains(errs, "--root") {
+		t.Errorf("exit code %d: %s", code, errs)
+	}
 }

@@ -28,10 +28,9 @@ func TestFixesHelp(t *testing.T) {
 	}
 	for _, s := range nodes {
 		t.Run(s.title, func(t *testing.T) {
-			n := newMadeNode(t)
+			t.Parallel()
+			n, dir := newMadeNode(t), s.shared(t)
 			s.make(n)
-			dir := t.TempDir()
-			n.plant(dir)
 			code, out, _ := run(0, nil, "verify", "--root", dir)
 			if code == exitGood || strings.Contains(out, "ckpt debug") {
 				return // nothing to follow, or it leads to a person

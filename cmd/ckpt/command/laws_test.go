@@ -51,7 +51,7 @@ func firstLine(text string) string {
 // The answer does not depend on how the node is given, on the form of the output, or on the command.
 func TestSameNodeSameAnswer(t *testing.T) {
 	forAllNodes(t, func(t *testing.T, s situation, random *rand.Rand) {
-		dir := s.planted(t)
+		dir := s.shared(t)
 		want, said, _ := run(0, nil, s.command(dir, "verify")...)
 		archive := filepath.Join(t.TempDir(), "node.tar")
 		if err := os.WriteFile(archive, packShuffled(t, dir, random).Bytes(), 0o600); err != nil {

@@ -26,7 +26,7 @@ func TestLibraryAgrees(t *testing.T) {
 		}
 		t.Run(s.title, func(t *testing.T) {
 			t.Parallel()
-			path := s.planted(t)
+			path := s.shared(t)
 			if i%3 == 0 {
 				packed := packShuffled(t, path, rand.New(rand.NewPCG(uint64(i), 1)))
 				path = filepath.Join(t.TempDir(), "node.tar")

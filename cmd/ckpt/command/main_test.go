@@ -1,9 +1,12 @@
 package command
 
 import (
+	"log"
 	"os"
+	"sync"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/effort"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/testchild"
 )
@@ -18,5 +21,12 @@ func TestMain(m *testing.M) {
 		env.Journal = nil // not this machine's
 		os.Exit(Run(env, args))
 	}
-	os.Exit(m.Run())
+	effort.RelaxGC()
+	dir, err := os.MkdirTemp("", "situations")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	sharedTrees.dir, sharedTrees.once = dir, make([]sync.Once, len(situations))
+	m.Run()
 }

@@ -135,9 +135,10 @@ func policies() []string { return []string{"none", "static", "BestEffort"} }
 
 func kinds() []string {
 	var names []string
-	for _, f := range kubelet.Formats() {
+	for _, f := range kubelet.Files() {
 		names = append(names, string(f.Kind))
 	}
+	slices.Sort(names)
 	return slices.Compact(names)
 }
 

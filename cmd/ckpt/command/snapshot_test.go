@@ -53,6 +53,7 @@ func packShuffled(t *testing.T, dir string, random *rand.Rand) *bytes.Buffer {
 }
 
 func TestArchiveGivesSameSnapshot(t *testing.T) {
+	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
 	read := func(w host.Where) *node.Snapshot {
 		w.Whole = true
@@ -67,7 +68,7 @@ func TestArchiveGivesSameSnapshot(t *testing.T) {
 		cmp.Comparer(func(a, b error) bool { return a == nil == (b == nil) && (a == nil || a.Error() == b.Error()) }),
 		cmp.FilterPath(func(p cmp.Path) bool { return p.Last().String() == ".Opened" }, cmp.Ignore())} // a cache
 	for _, s := range situations {
-		dir := s.planted(t)
+		dir := s.shared(t)
 		var got []*node.Snapshot
 		for w, err := range host.InArchive(host.Where{}, packShuffled(t, dir, random)) {
 			if err != nil {

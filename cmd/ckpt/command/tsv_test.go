@@ -10,8 +10,9 @@ import (
 
 // The first line has the outcome and its reason, and all lines fit into the status of a pod.
 func TestTSV(t *testing.T) {
+	t.Parallel()
 	for i, s := range situations {
-		args := s.command(s.planted(t), "verify", "-o", "tsv")
+		args := s.command(s.shared(t), "verify", "-o", "tsv")
 		if i%10 == 0 {
 			args = append(args, "--strict", "--kubelet", strings.Join(preflight.Releases(), ","))
 		}

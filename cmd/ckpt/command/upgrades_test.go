@@ -92,7 +92,7 @@ func TestUpgrades(t *testing.T) {
 	defer release.KnowUpTo(37)
 	var all strings.Builder
 	for _, s := range upgrades {
-		_, answer := s.answer(t)
+		answer := s.answer(t)
 		all.WriteString(answer)
 	}
 	golden(t, "testdata/upgrades.txt", all.String())

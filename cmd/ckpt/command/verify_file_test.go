@@ -1,0 +1,58 @@
+package command
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// The file is intact and only its node shows the fault, so judging it alone would be an all-clear.
+func TestFileOnNodeTakesFlagsLikeNode(t *testing.T) {
+	dir := situation{make: func(n *madeNode) {
+		n.written("1.36", "1.29/static-3pods")
+		n.memory[1] -= 4
+	}}.planted(t)
+	file, other := filepath.Join(dir, "var/lib/kubelet", memoryFile), filepath.Join(dir, "var/lib/kubelet", cpuFile)
+	for flags, want := range map[string]int{
+		"--set policy": exitUsage, "--set noSuchField=1": exitUsage, "--only disk": exitUsage,
+		"--machine missing": exitUndecided, "--pods missing": exitUndecided,
+		"--kubelet next": exitBad, "--gates CPUManagerPolicyAlphaOptions=true": exitBad,
+	} {
+		ways := [][]string{{"verify", dir}, {"verify", file}, {"verify", other, file}, {"verify", "-o", "json", file}, {"verify", "-o", "npd", file}}
+		if !strings.HasPrefix(flags, "--set") {
+			ways = append(ways, []string{"explain", file})
+		}
+		for _, way := range ways {
+			if code, out, errs := run(0, nil, slices.Concat(way, strings.Fields(flags))...); code != want {
+				t.Errorf("%q %s: exit code %d, want %d: %.300s%s", way, flags, code, want, out, errs)
+			}
+		}
+	}
+}
+
+func TestLooseFileNamesUnusedFlags(t *testing.T) {
+	file := filepath.Join(t.TempDir(), cpuFile)
+	if err := os.WriteFile(file, newMadeNode(t).files[cpuFile], 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, errs := run(0, nil, "verify", "--set", "cpuManagerPolicy=none", file); !strings.HasSuffix(errs, "without their node: --set\n") {
+		t.Errorf("got %q", errs)
+	}
+	onNode := filepath.Join(situations[0].shared(t), "var/lib/kubelet", cpuFile)
+	if code, out, errs := run(0, nil, "verify", "--machine", "missing", file, onNode); code != exitUndecided {
+		t.Errorf("with a later file on a node: exit code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestFileOnNodeReadsStdinOnce(t *testing.T) {
+	dir := situation{make: func(n *madeNode) { n.memory[1] -= 4 }}.planted(t)
+	var out strings.Builder
+	pods := `{"kind":"List","items":[{"kind":"Pod","metadata":{"namespace":"piped","name":"in","uid":"` + upf + `"}}]}`
+	env := Env{Stdin: strings.NewReader(pods), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }}
+	code := Run(env, []string{"explain", "--pods", "-", filepath.Join(dir, "var/lib/kubelet", memoryFile)})
+	if code != exitBad || !strings.Contains(out.String(), "piped/in") {
+		t.Errorf("exit code %d: %s", code, &out)
+	}
+}
