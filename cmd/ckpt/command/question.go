@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -133,14 +134,14 @@ func spelled(policy string, kind kubelet.Kind) string {
 
 func policies() []string { return []string{"none", "static", "BestEffort"} }
 
-func kinds() []string {
+// kinds is computed once, as the help of most commands lists them.
+var kinds = sync.OnceValue(func() []string {
 	var names []string
-	for _, f := range kubelet.Files() {
+	for _, f := range kubelet.Formats() {
 		names = append(names, string(f.Kind))
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
-}
+	return slices.Clip(slices.Compact(names))
+})
 
 func releases() []string {
 	var names []string
