@@ -265,17 +265,3 @@ func decode(t testing.TB, b []byte, into any) {
 		t.Fatal(err)
 	}
 }
-
-// TestKubeletFixture has the values that the tests of the kubelet 1.37 expect,
-// in pkg/kubelet/cm/memorymanager/state.
-func TestKubeletFixture(t *testing.T) {
-	const document = `{"policyName":"static","machineState":{"0":{"numberOfAssignments":0,"memoryMap":{"memory":{"total":2048,"systemReserved":512,"allocatable":1536,"reserved":512,"free":1024}},"cells":[]}},"entries":{"pod":{"container1":[{"numaAffinity":[0],"type":"memory","size":512}]}}}`
-	var memory knownMemoryV1
-	decode(t, []byte(document), &memory)
-	if sum, err := checksum.Sum(&memory, knownNames); err != nil || sum != 4215593881 {
-		t.Errorf("checksum %d, %v", sum, err)
-	}
-	if sum := checksum.OfString(document); sum != 1849615440 {
-		t.Errorf("dataChecksum %d", sum)
-	}
-}

@@ -27,8 +27,8 @@ func TestCPUInNoSet(t *testing.T) {
 	if f := find(half, Options{}); f == nil || f.Severity != SeverityWarning || !strings.Contains(f.Message, "CPUs 5-7,10-11 are") {
 		t.Errorf("half of a file: %+v", f)
 	}
-	strict := []byte(`{"policyName":"static","defaultCpuSet":"1,3-15,17,19-31","checksum":1902567528}`)
-	if f := find(strict, Options{}); f == nil || f.Severity != SeverityInfo || !strings.Contains(f.Message, "CPUs 0,2,16,18 are") {
+	strict := []byte(`{"policyName":"static","defaultCpuSet":"1-15,17-31","checksum":2138963267}`)
+	if f := find(strict, Options{}); f == nil || f.Severity != SeverityInfo || !strings.Contains(f.Message, "CPUs 0,16 are") {
 		t.Errorf("reserved CPUs: %+v", f)
 	}
 }

@@ -168,7 +168,7 @@ type Container struct{ PodUID, Name string }
 // The pod and the container ID in examples.
 const (
 	ExamplePod       = "922acc1f-d886-5cc8-b44f-9ca08bae216a"
-	ExampleContainer = "cdc2c5cc531dd48bceb064e5411259a46bd8b8e70974fce10a36"
+	ExampleContainer = "a172cedcae47474b615c54d510a5d84a8dea3032e958587430b413538be3f333"
 )
 
 // path returns where k keeps a file of a kind that was found under node.File.

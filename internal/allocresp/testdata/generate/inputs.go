@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"encoding/base64"
 	"math/rand/v2"
 	"slices"
 
@@ -75,8 +74,7 @@ func vectors() [][]byte {
 		}
 	}
 	add(sample)
-	for _, s := range fromPlugins {
-		b, _ := base64.StdEncoding.DecodeString(s)
+	for _, b := range typical {
 		add(b)
 	}
 	for n := range sample {

@@ -1,19 +1,21 @@
 package main
 
-// fromPlugins are messages out of checkpoints published in bug reports and articles.
-var fromPlugins = []string{
-	"CmsKFk5WSURJQV9WSVNJQkxFX0RFVklDRVMSUUdQVS1jMWU5ZjI0OS1iMzdiLTgxYzItYThkOS1iYTVjYTAyOTQ4NDEsR1BVLTliMzQxYzU5LWY5NmItYmE4" +
-		"NS1jMTM3LTc4YzM2NTJmZWE2NRokCg4vZGV2L252aWRpYWN0bBIOL2Rldi9udmlkaWFjdGwaAnJ3GiYKDy9kZXYvbnZpZGlhLXV2bRIPL2Rldi9udmlkaWEt" +
-		"dXZtGgJydxoyChUvZGV2L252aWRpYS11dm0tdG9vbHMSFS9kZXYvbnZpZGlhLXV2bS10b29scxoCcncaLgoTL2Rldi9udmlkaWEtbW9kZXNldBITL2Rldi9u" +
-		"dmlkaWEtbW9kZXNldBoCcncaIAoML2Rldi9udmlkaWExEgwvZGV2L252aWRpYTEaAnJ3GiAKDC9kZXYvbnZpZGlhMhIML2Rldi9udmlkaWEyGgJydw==",
-	"CkIKFk5WSURJQV9WSVNJQkxFX0RFVklDRVMSKEdQVS03N2E3MDJkYi1lMzdmLTNhNzQtZDQ2ZC1jNTcxM2Y2NjA1OGMaJAoOL2Rldi9udmlkaWFjdGwSDi9k" +
-		"ZXYvbnZpZGlhY3RsGgJydxomCg8vZGV2L252aWRpYS11dm0SDy9kZXYvbnZpZGlhLXV2bRoCcncaMgoVL2Rldi9udmlkaWEtdXZtLXRvb2xzEhUvZGV2L252" +
-		"aWRpYS11dm0tdG9vbHMaAnJ3Gi4KEy9kZXYvbnZpZGlhLW1vZGVzZXQSEy9kZXYvbnZpZGlhLW1vZGVzZXQaAnJ3GiAKDC9kZXYvbnZpZGlhMBIML2Rldi9u" +
-		"dmlkaWEwGgJydw==",
-	"CikKC3NyaW92X25ldF9BEhogMDAwMDowMzowMi4zIDAwMDA6MDM6MDIuMA==",
-	"CkIKFk5WSURJQV9WSVNJQkxFX0RFVklDRVMSKEdQVS03ZDg0MjlkNS01MzFkLWQ2YTYtNjUxMC0zYjY2MjA4MWE3NWEaJAoOL2Rldi9udmlkaWFjdGwSDi9k" +
-		"ZXYvbnZpZGlhY3RsGgJydxomCg8vZGV2L252aWRpYS11dm0SDy9kZXYvbnZpZGlhLXV2bRoCcncaMgoVL2Rldi9udmlkaWEtdXZtLXRvb2xzEhUvZGV2L252" +
-		"aWRpYS11dm0tdG9vbHMaAnJ3Gi4KEy9kZXYvbnZpZGlhLW1vZGVzZXQSEy9kZXYvbnZpZGlhLW1vZGVzZXQaAnJ3GiAKDC9kZXYvbnZpZGlhMBIML2Rldi9u" +
-		"dmlkaWEwGgJydw==",
-	"L2Rldi91YnVybWEvdWRtYTE7L2Rldi91YnVybWEvdWRtYTMxOy9kZXYvdWJ1cm1hL2JpbmRpbmdfZGV2XzE=",
+// typical have the shapes that device plugins send: GPUs with their device files, and
+// network functions named only in a variable. The last is plain text in place of protobuf.
+var typical = [][]byte{
+	join(env("ACCEL_VISIBLE", "accel-4,accel-5"), devices("accelctl", "accel-mem", "accel-trace", "accel4", "accel5")),
+	join(env("ACCEL_VISIBLE", "accel-2"), devices("accelctl", "accel2")),
+	devices("accel7"),
+	env("FABRIC_FUNCTIONS", " 0000:5e:11.6 0000:5e:11.1"),
+	[]byte("/dev/fabric/port2;/dev/fabric/port9"),
+}
+
+func env(name, value string) []byte { return bytesField(1, entry(name, value)) }
+
+func devices(names ...string) (fields []byte) {
+	for _, name := range names {
+		path := "/dev/" + name
+		fields = append(fields, bytesField(3, join(text(1, path), text(2, path), text(3, "rw")))...)
+	}
+	return fields
 }
