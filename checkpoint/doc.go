@@ -1,5 +1,5 @@
 // Package checkpoint keeps what a program must know after a restart: which claims are
-// prepared, which devices are lent.
+// prepared, which devices are assigned.
 //
 // A [State] is one value of a Go type in one file:
 //
@@ -18,8 +18,8 @@
 // # What a State promises
 //
 // When Update returns nil, the value survives a power cut. After a crash at any moment
-// the file has the old value or the new one, whole. No other Update of the file comes in
-// between, of whichever process. Package filestore says what this needs.
+// the file has the old value or the new one, whole. Updates of one file are serialized,
+// also across processes. Package filestore says what this needs.
 //
 // Maps in the value are never nil when a program gets it, nor is the value itself if T is
 // a pointer. Update fails, and names the field, if the value would not come back from its
@@ -34,20 +34,21 @@
 //	v2 := migrate.Next(migrate.First[ClaimsV1]("v1"), "v2", up, down)
 //	claims, err := checkpoint.Open("/var/lib/driver/claims", &checkpoint.Options[ClaimsV2]{Version: v2})
 //
-// Every version in the chain can be read. The newest is written, and the one before it
-// beside it, so that the release before can take over. That one writes what it knows: what
-// only the newer version can say is lost with its first Update.
+// Every version in the chain can be read. The newest is written and, if it has a down
+// function, so is the one before it, for a rollback. The older release writes only the
+// versions that it knows, so its first Update drops what only the newer one can hold.
 //
 // A new field needs no new version. An older release ignores it, reports that, and drops
-// it with its next Update. A program of the kubelet's package takes the file for corrupt.
+// it with its next Update. But a program that uses the kubelet's checkpoint manager
+// rejects a file with a new field as corrupt.
 //
 // # Damage
 //
 // Each version in the file has a checksum of its bytes, not of what a Go type makes of
 // them. If the newest is damaged, the one before it is used, unless NoFallBack is set. If
-// none is left, calls fail with [ErrDamaged], or start empty with StartEmpty. A file that is intact, but of a newer
-// release, is never touched. Whatever an Update drops is kept in a copy of the file; the
-// first copy and the newest four stay.
+// none is left, calls fail with [ErrDamaged], or start empty with StartEmpty. An intact
+// file that has only versions of a newer release fails with [ErrNewer], and is left alone.
+// Before an Update drops anything, it copies the file; the first copy and the newest four stay.
 //
 // # The file
 //

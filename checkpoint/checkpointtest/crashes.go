@@ -1,5 +1,6 @@
-// Package checkpointtest tests programs that keep a checkpoint.State: [Crashes] and
-// [Faults] what they do, [Files] that each release reads the files of the others.
+// Package checkpointtest tests programs that keep a checkpoint.State. [Crashes] simulates
+// power cuts, [Faults] injects I/O errors, and [Files] checks that the files of earlier
+// releases can still be read.
 package checkpointtest
 
 import (

@@ -14,7 +14,7 @@ import (
 // Convert returns the very bytes that a kubelet of another release, with the given
 // gates on, writes for what a file says. It fails if that kubelet would learn less from
 // them than the file says, and for a file that is not as it was written: a good checksum
-// over broken content would hide that. Of o it takes what says more of the file.
+// over broken content would hide that. It ignores o.Releases and o.Gates.
 func Convert(blob []byte, version string, gates map[string]bool, o Options) ([]byte, error) {
 	o.Releases, o.Gates = nil, nil
 	v := Judge(blob, o)

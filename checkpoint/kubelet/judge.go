@@ -6,8 +6,8 @@
 // return what a file says, [Diagnose] what may have happened to a damaged one, and [Encode]
 // writes one.
 //
-// All functions are pure: they work on bytes, accept any, and give the same answer for
-// the same bytes and options. Their answers are compared with those of real kubelets.
+// The functions do no I/O and accept any bytes. The same bytes and options give the same
+// answer, unless a context ends a search early. Tests compare the answers with real kubelets.
 // They say nothing of a file's node: package preflight checks whether its machine and
 // configuration fit.
 package kubelet

@@ -40,9 +40,9 @@ func ParseRelease(version string) (r Release, known bool) {
 	return Release{}, false
 }
 
-// CheckGates returns an error for a gate that is not one of those above, and for
-// one that is on and unknown to the kubelet of a release, as [ParseRelease]
-// takes it. Without a release, or with one that is not known, any may know it.
+// CheckGates returns an error for a gate other than [GatePodLevelResourceManagers] and
+// [GateExclusiveCPUResize], and for one that is on although the release does not have it.
+// The second check is skipped if [ParseRelease] does not know the version.
 func CheckGates(version string, gates map[string]bool) error {
 	r, known := ParseRelease(version)
 	m, _ := release.Parse(r.Name)

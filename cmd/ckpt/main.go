@@ -1,4 +1,4 @@
-// Command ckpt verifies and explains the kubelet's checkpoint files.
+// Command ckpt verifies, explains and repairs the kubelet's checkpoint files.
 package main
 
 import (

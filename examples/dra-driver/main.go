@@ -1,5 +1,5 @@
 // Command dra-driver is an example of a DRA driver that keeps its prepared claims in a
-// checkpoint.State. It runs as a DaemonSet and lends eight GPUs that do not exist.
+// checkpoint.State. It is meant to run as a DaemonSet, and offers eight fake GPUs.
 package main
 
 import (

@@ -1,13 +1,9 @@
-// Package containerd asks containerd which containers it has.
+// Package containerd asks containerd for the records of some pods' containers, ended ones included.
 //
 // # What is promised
 //
 //   - It only reads, and waits no longer than its context.
 //   - A response that is incomplete or has an error status is an error, never a shorter list.
-//
-// # What is not
-//
-// It is no client for anything else: one call does not justify the gRPC modules.
 package containerd
 
 import (

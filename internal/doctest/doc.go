@@ -1,4 +1,4 @@
-// Package doctest runs the code blocks of the README and of docs/ as tests, so
+// Package doctest runs the code blocks of the top-level pages and of docs/ as tests, so
 // that what they show is what happens. It has nothing to import.
 //
 // A block is run by the language behind its opening fence:
@@ -8,12 +8,14 @@
 //	         goes on behind a line that ends in \. The lines after a command are
 //	         what it prints, to stdout and stderr; a line that is only "..."
 //	         stands for any number of lines. ckpt is in the PATH. Only commands
-//	         that leave the checkout alone are run; the tests list them.
+//	         that leave the checkout alone are run; the tests list them. The output
+//	         of a command with sudo is looked up in the goldens of cmd/ckpt/command.
 //	go       a whole file is compiled; package main is run too if its last lines
 //	         are an "// Output:" comment, which must be what it prints. Anything
 //	         else is compiled as the body of a function, with the imports it needs.
 //	json     must parse.
+//	sh       in the README, is run by the test of tools/release.
 //
 // Text, yaml, ini, diff and mermaid are for reading only. Any other language,
-// or none, is an error: a block that nothing checks is a choice.
+// or none, is an error, so that no block goes unchecked by accident.
 package doctest

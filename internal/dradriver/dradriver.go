@@ -2,9 +2,8 @@
 // keeps the claims that it has prepared. The kubelet has the same claims in its
 // dra_manager_state, and neither knows when the other loses one.
 //
-// What is promised: the file of NVIDIA's driver and of those that were made after it, or
-// after dra-example-driver, is recognised in any of its versions, and so are later ones
-// that keep the outline. What a driver stores beside claims and devices is not read.
+// It recognises the files of NVIDIA's driver, of dra-example-driver and of drivers derived
+// from them, in any version with the same structure. It reads only claims and devices.
 package dradriver
 
 import (

@@ -1,6 +1,5 @@
-// Package effort says how much the tests do. Usually that is little, so that all of
-// them run in a minute; with CKPT_EFFORT=20 those that draw at random draw twenty
-// times as often, and those that take samples of many cases go through all or most.
+// Package effort scales randomized and sampled tests, which are small by default. With
+// CKPT_EFFORT=20, they try twenty times as many cases.
 package effort
 
 import (

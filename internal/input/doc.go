@@ -1,8 +1,8 @@
 // Package input turns the path arguments of a command into bytes without
 // trusting what lies at those paths.
 //
-// It is the only package of the command that opens files to judge. All others
-// that judge turn bytes into verdicts.
+// State files and a node's configuration are read through it. Package sysfs has a
+// reader of its own for /sys and /proc.
 //
 // # What is promised
 //

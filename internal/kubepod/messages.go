@@ -1,8 +1,7 @@
-// Package kubepod reads a list of pods in protobuf, as the kubelet keeps it in a file.
+// Package kubepod reads, writes and masks a list of pods in protobuf, as the kubelet keeps it in a file.
 //
 // It does what the generated code of k8s.io/api does, down to the words of errors, with
-// a table of its messages in place of that code, which would add half its size to the
-// command.
+// a table of its messages in place of that code, which would make the command much larger.
 package kubepod
 
 import (

@@ -1,5 +1,5 @@
-// Package oracle talks to the programs of testdata/oracle, which are the
-// kubelet's own code as judge of its checkpoint files: one program a release,
+// Package oracle talks to the programs of testdata/oracle, which run the
+// kubelet's own code on checkpoint files: one program a release,
 // named oracle-1.37 and so on, that reads a JSON request a line and answers
 // each with a JSON line, in order.
 //

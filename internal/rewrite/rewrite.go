@@ -3,12 +3,13 @@
 // # What is promised
 //
 //   - Each write is atomic and durable, as package filestore promises it. The new file
-//     has the mode, owner and attributes of the old one, and the old one stays beside
-//     it as FILE.ckpt-backup-TIME.
+//     has the mode, owner and attributes of the old one, and the old one stays as
+//     FILE.ckpt-backup-TIME: beside it, or for the device file in the kubelet's directory.
 //   - A file that has changed since it was read is left alone.
 //   - If one of several files cannot be written, those before it are put back. A crash
 //     may leave some of them written, each of them whole.
-//   - Nothing is written beside a kubelet that runs.
+//   - No state file is replaced while its kubelet listens at a socket. The caller rules out
+//     one that is about to start, with [Stopped] or through its service.
 //
 // # What is not
 //

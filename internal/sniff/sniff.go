@@ -1,9 +1,6 @@
-// Package sniff tells from its first bytes what a file is that is no
-// checkpoint: an archive, a page of HTML, zeros left by a power cut.
-//
-// It is a guess to help a person, made of magic numbers and nothing deeper. It
-// is pure, never fails, and looks at no more than it is given: about a file
-// larger than those bytes it says what they look like.
+// Package sniff guesses the type of a file from its first bytes: an archive, a page of
+// HTML, zeros left by a power cut. The guess selects an archive reader, or tells the user
+// what a file is if it is no checkpoint. It validates nothing, does no I/O and never fails.
 package sniff
 
 import (

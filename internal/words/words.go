@@ -1,4 +1,5 @@
 // Package words has the phrases that answers are built from: lists, counts and sizes.
+// [Distance] finds near misses for suggestions.
 package words
 
 import (

@@ -18,7 +18,8 @@
 //	go run -C tools ./cluster down
 //
 // Each node has its own processes, network, control groups, /run, /var/lib and
-// /var/log. Nothing is installed, and down leaves nothing but what was built.
+// /var/log. It has no systemd: this program stands in for systemctl. Nothing is
+// installed, and down leaves nothing but what was built.
 package main
 
 import (

@@ -1,7 +1,6 @@
-// Command compare runs two builds of ckpt over everything in testdata and prints
-// what differs in their JSON, each change once with how often it occurs: verify over
-// all files and over the recorded starts. It is for changes of the code that should
-// change no answer:
+// Command compare runs two builds of ckpt over the state files and recorded starts in
+// testdata, and prints each difference in the JSON of verify once, with its count. It is
+// for changes of the code that should change no answer:
 //
 //	go build -o /tmp/old ./cmd/ckpt      # before
 //	go build -o /tmp/new ./cmd/ckpt      # after

@@ -1,16 +1,16 @@
 //go:build linux
 
-// Command live holds ckpt against real kubelets. It builds them, starts them on
+// Command live tests ckpt against real kubelets. It builds them, starts them on
 // nodes that are made for the purpose, and compares what they do with what ckpt
 // said they would do.
 //
 //	go run -C tools ./live                  all scenarios on the newest release
-//	go run -C tools ./live 1.35 1.37        on two, and from one to the other; all: on all releases
+//	go run -C tools ./live 1.35 1.37        on two, and from one to the other; all: from 1.32 on
 //	go run -C tools ./live 1.37 reserved    scenarios whose name contains "reserved"
 //	go run -C tools ./live -random 500 1.37 configurations made at random
 //	go run -C tools ./live -machines 100    machines made at random
 //	go run -C tools ./live -gates           each feature gate, on and off
-//	go run -C tools ./live -boot            scenarios that end with a reboot, as systemd's drop-in file has it
+//	go run -C tools ./live -boot            scenarios that end with a reboot, and ckpt fix --boot
 //	go run -C tools ./live -restarts 100    random pods on random nodes: admission, then a restart
 //	go run -C tools ./live -replay FILE     the same from what -restarts -record FILE wrote, without kubelets
 //

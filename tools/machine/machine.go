@@ -1,7 +1,7 @@
 //go:build linux
 
-// Package machine makes machines up: a kubelet sees the CPUs, the NUMA nodes and
-// the memory that a description has.
+// Package machine fakes /sys and /proc, so that a kubelet sees the CPUs, NUMA nodes and
+// memory of a description.
 package machine
 
 import (

@@ -1,4 +1,4 @@
-// Package checkpointmanager has the names that the kubelet's own test uses.
+// Package checkpointmanager exposes package checkpoint under the names that the kubelet's test uses.
 package checkpointmanager
 
 import "github.com/kubeckpt/ckpt/checkpoint"

@@ -1,4 +1,4 @@
-// Package store has the names that the kubelet's own tests use.
+// Package store exposes package filestore under the names that the kubelet's own tests use.
 package store
 
 import (

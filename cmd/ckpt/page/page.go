@@ -1,5 +1,5 @@
 // Package page lays out what ckpt tells people: an answer with its labelled rows,
-// prose, tables. It takes plain strings and is the only way to the terminal for them.
+// prose, tables. It takes plain strings.
 //
 // What is promised:
 //
@@ -8,7 +8,7 @@
 //   - Nothing is cut, and no word is broken. Prose wraps at the terminal's width between
 //     words, but not within "double quotes" or `backquotes`; nothing else wraps.
 //   - Without a terminal, nothing wraps at all: a fact is one line, for grep.
-//   - Meaning never hangs on colour.
+//   - Meaning never depends on colour.
 package page
 
 import (

@@ -1,12 +1,11 @@
 // Package diagnosis says what happened to a checkpoint file whose checksum does not
 // match, or that cannot be read.
 //
-// The answer is always another file: what it was. Rules propose what may have
-// changed, and the checksum says which of it did. Rules for a whole file (file.go)
-// undo encodings, tails and broken JSON. Rules for values (search.go) ask the text
-// that the checksum covers, where each of millions of changes costs a few
-// nanoseconds. How the file differs from what it was is then put into words in one
-// place (difference.go), and whoever mends the file takes what it was.
+// Rules propose candidates for the original file, and the stored checksum confirms
+// one. Rules for a whole file (file.go) undo encodings, trailing data and broken JSON.
+// Rules for values (search.go) try millions of edits in the text that the checksum
+// covers. difference.go describes how the file differs from the original. An
+// [Explanation] has the original bytes for a repair, if they could be recovered.
 //
 // All that is known of kubelets comes from a [Core].
 package diagnosis

@@ -1,6 +1,5 @@
-// Package finding has the table of everything that is worth saying of a file, or of a
-// kubelet's start: one row for each finding, with its code, severity, message and
-// hint.
+// Package finding is the table of findings about files, kubelet starts and running
+// containers: one row for each, with its code, severity, message and hint.
 package finding
 
 import "fmt"

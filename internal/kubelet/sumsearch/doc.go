@@ -1,5 +1,4 @@
-// Package sumsearch asks of a text that should have had another checksum: what
-// would the text have to be?
+// Package sumsearch finds edits that give a text a wanted checksum.
 //
 // FNV-1a and CRC-32 can be run backwards. Beside the state before each byte
 // there is thus a second one: the state from which the rest of the text leads to
@@ -16,6 +15,6 @@
 // passed in a few instructions from any state. Edits in several places, and parts
 // that move, are tested with those.
 //
-// A sum of 32 bits says yes to one wrong candidate in four billion. Callers
-// count what they ask.
+// A 32-bit sum matches one wrong candidate in four billion, so callers count their
+// candidates to know how likely a match is by chance.
 package sumsearch

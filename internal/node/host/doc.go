@@ -1,13 +1,15 @@
-// Package host reads a node: everything that decides how its kubelet starts,
-// once, into one plain value.
+// Package host reads everything that decides how a node's kubelet starts into a
+// snapshot. It also finds the nodes in directories and archives, and [Collect] packs one.
 //
 // # What is promised
 //
-//   - Read never writes, and executes nothing of the node.
+//   - Read never writes, and executes nothing of the node. It does connect to the sockets
+//     of the node's kubelet and containerd.
 //   - With Where.Root set, nothing outside of it is read, whatever links say. Files
 //     that the caller names are the exception.
-//   - What cannot be read is part of the value, with the reason, and hides nothing
-//     else. Only what the caller names itself, and gets wrong, is an error.
+//   - What cannot be read is a gap in the snapshot, with the reason, and hides nothing
+//     else. Errors are for what the caller names: a root, a collected archive, a file,
+//     a setting or a release that cannot be used.
 //   - A copy of a node is never taken for a part of this machine: without a /sys of
 //     its own, its machine is unknown.
 //

@@ -12,12 +12,13 @@
 // managers: the tests hold several thousand of them, with error texts, reserved
 // CPUs and the state that is left. Where a kubelet may end in several ways,
 // because it walks maps in random order, the answer says so and lists them.
-// Any input is decided on, in well under a second; what cannot be weighed in
-// that time is said to be undecided.
+// Work is bounded: a start that needs too many steps, or depends on missing
+// evidence, is undecided.
 //
 // # What is not
 //
 // Other parts of a kubelet may stop it: fields of the configuration that have
 // nothing to do with these managers, cgroups, swap, the container runtime. The
-// machine is believed to be as it is described.
+// machine is taken as described. Package admission simulates what happens to pods
+// after the start.
 package preflight

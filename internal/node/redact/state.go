@@ -1,8 +1,10 @@
 // Package redact removes secrets from the kubelet's files and flags, so that they can leave
 // their node.
 //
-// It overwrites in place: sizes, offsets and line numbers stay, and so does what a kubelet
-// makes of the result. Input without secrets comes back unchanged.
+// It overwrites values in place where it can, so that errors keep their positions and a
+// kubelet treats the result as it does the original. A masked state file gets a new checksum,
+// and a configuration that cannot be masked in place becomes JSON. It masks whatever could be
+// a secret, including comments and unknown fields.
 package redact
 
 import (

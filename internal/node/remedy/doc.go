@@ -2,15 +2,19 @@
 // kubelet starts.
 //
 // A remedy proposes new bytes for one file and says what they rest on.
-// [preflight.Start] has the last word: a proposal counts only if the kubelet gets
-// further with it. The remedies come in this order, and each begins with what the
+// [preflight.Start] has the last word: a proposal counts only if the kubelet accepts the
+// file, except that a restored or rebuilt file may still need adapting.
+//
+// The remedies come in this order, and each begins with what the
 // one before has left: undo damage, convert for the release, rebuild from running
 // containers, adapt to the machine and the policy, keep what can still be read, replace
 // the file with an empty one.
 //
 // # What is promised
 //
-// [Find] is pure. A change without Loses takes nothing from a running pod: no CPU,
+// [Find] does no I/O, but finds less if its context ends.
+//
+// A change without Loses takes nothing from a running pod: no CPU,
 // no memory, no claim. Where the files do not prove that, the change says what it
 // may cost, and it is for a person to accept that.
 //

@@ -3,8 +3,10 @@
 //
 // # What is promised
 //
-//   - A kubelet is stopped only if its service can be started again and the disk takes a write.
-//   - From the stop on, neither a signal nor the end of a context ends the procedure.
+//   - A kubelet is stopped for a restart only if its service can be started again and the disk
+//     takes a write. After a conversion for another release, it stays stopped on purpose.
+//   - From the stop on, the end of a context does not end the procedure. The caller keeps
+//     signals from doing so with [HoldSignals].
 //   - Whatever fails, the kubelet is started again, unless pods would then lose something that
 //     the plan has not named, or that cannot be ruled out. The error then says so.
 //   - After SIGKILL or a power cut, the next run finishes the job, including the start.
