@@ -30,9 +30,11 @@ func newFix(env Env) *cobra.Command {
 		Use:   "fix [flags] [FILE ...]",
 		Short: "Repair or adapt the kubelet's state files so that it starts",
 		Long: `fix makes the smallest change to the kubelet's state files with which it starts. It
-undoes damage, converts files from another release, and adapts files to a changed
-machine or policy. It shows the plan, asks, stops the kubelet, writes the files,
-starts the kubelet and waits until it runs. The old files are kept.
+undoes damage, rebuilds lost CPU and memory files from the running containers, converts
+files from another release, and adapts files to a changed machine or policy.
+
+It shows the plan, asks, and keeps the old files. If systemd runs the kubelet, fix
+stops it, writes, starts it and waits until it runs. Otherwise, stop it first.
 
 Running pods keep what they have, unless you add --allow-loss. The kubelet's
 configuration is never changed.

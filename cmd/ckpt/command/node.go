@@ -36,7 +36,7 @@ type nodeFlags struct {
 func (o *nodeFlags) addFlags(cmd *cobra.Command) {
 	o.files.addFlags(cmd)
 	f := cmd.Flags()
-	f.StringVar(&o.config, "config", "", "the kubelet's configuration `FILE`; \"\" for none (default: as in the kubelet's flags, or "+node.ConfigFile+")")
+	f.StringVar(&o.config, "config", "", "the kubelet's configuration `FILE`; \"\" for none (default: as in the kubelet's flags; if none are found, "+node.ConfigFile+")")
 	f.StringVar(&o.configDir, "config-dir", "", "`DIR` with drop-in files for the configuration (default: as in the kubelet's flags)")
 	f.StringVar(&o.kubeletFlags, "kubelet-flags", "", "the kubelet's `FLAGS`, as one argument (default: those of its service)")
 	f.StringSliceVar(&o.releases, "kubelet", nil, "kubelet releases to answer for, such as 1.36,1.37 (default: all known)")

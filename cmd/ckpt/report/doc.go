@@ -10,8 +10,8 @@
 //
 //   - Names and values from a file are untrusted: package page cleans them, and JSON
 //     escapes them.
-//   - Text for people and JSON truncate no path, command or error. Metric labels, TSV and
-//     the line for node-problem-detector have size limits.
+//   - Text for people and JSON truncate no path, command or error. Metric labels and TSV
+//     have size limits, and node-problem-detector gets a one-line summary.
 //   - Values that look like secrets are hidden in JSON unless asked for, and text has none.
 //   - Field names of JSON, metric names and labels do not change meaning.
 //

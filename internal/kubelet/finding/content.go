@@ -15,7 +15,7 @@ var (
 	DefaultEmpty = Row{"default-cpuset-empty", Error, "CPUs are assigned, but no CPU is left in the default set",
 		"a kubelet with the static policy does not start on this: \"default cpuset cannot be empty\"; " + Fix}
 	CPUsUnassigned = Row{"cpu-in-no-set", Warning, "%s unassigned: reserved with strict-cpu-reservation, offline, or their entry is missing",
-		"if they are neither reserved nor offline, a running pod may still use them: drain the node before they are given to others"}
+		"if they are neither reserved nor offline, a running pod may still use them: run ckpt fix on the node, which rebuilds missing entries from the containers"}
 )
 
 // notRestored is what comes of a file that contradicts itself.

@@ -77,7 +77,7 @@ var (
 	NeedsContainers = Row{"needs-containers", Info, "the entries are keyed by container ID: kubelets 1.18 to 1.36 accept the file only while those containers run",
 		"give the running containers with --containers to have that judged"}
 	StartsEmpty = Row{"kubelet-starts-empty", Warning, "a kubelet that refuses this file logs the error and starts without it",
-		"running containers keep their devices, but the kubelet does not know and may hand them out again: drain the node first"}
+		"running containers keep their devices, but the kubelet does not know and may hand them out again: run ckpt fix first, and drain the node if that cannot restore the file"}
 )
 
 const drainFirst = "drain the node before you start this kubelet"

@@ -58,7 +58,7 @@ func (s *Step) words(releases []string) string {
 		}
 		return strings.Join(all, ", ")
 	}
-	return "count the memory of the machine anew"
+	return "recalculate NUMA memory totals"
 }
 
 func cpus(set cpuset.CPUSet) string {
