@@ -14,6 +14,17 @@ func Likely(key, value string) bool {
 	return value != "" && (secretKey(key) || secretValue(value))
 }
 
+// Hidden stands in for a secret.
+const Hidden = "********"
+
+// Mask returns the value, or Hidden if it is likely a secret.
+func Mask(key, value string) string {
+	if Likely(key, value) {
+		return Hidden
+	}
+	return value
+}
+
 // secretKey looks for telling words. Parts of words count where they hardly mean
 // anything else; AUTH counts in AUTH_HEADER, not in AUTHOR.
 func secretKey(key string) bool {

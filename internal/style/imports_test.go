@@ -46,7 +46,7 @@ var rules = []rule{
 	{dir: "checkpoint/kubelet/preflight", ours: append([]string{"/checkpoint/kubelet", "/internal/kubelet/finding", "/internal/node", "/internal/node/*"}, leaves...), never: []string{"os", "os/*", "net", "net/*", "log", "github.com/spf13/*"}},
 	{dir: "checkpoint/checkpointtest", ours: []string{"/checksum", "/filestore", "/migrate", "/checkpoint", "/internal/crashfs", "/internal/faultfs"}, never: []string{"net", "net/*", "log"}},
 	{dir: "cmd/ckpt/page", ours: []string{"/internal/termtext", "/internal/words"}, never: impure},
-	{dir: "cmd/ckpt/report", ours: append([]string{"/checkpoint/kubelet", "/cmd/ckpt/page", "/internal/node/holdings", "/internal/statefile", "/internal/dradriver", "/internal/kubelet/finding", "/internal/node", "/internal/node/admission", "/internal/node/assess", "/internal/node/gap", "/internal/node/preflight", "/internal/node/remedy"}, leaves...), never: impure},
+	{dir: "cmd/ckpt/report", ours: append([]string{"/checkpoint/kubelet", "/cmd/ckpt/page", "/internal/node/holdings", "/internal/statefile", "/internal/dradriver", "/internal/kubelet/diagnosis", "/internal/kubelet/finding", "/internal/node", "/internal/node/admission", "/internal/node/assess", "/internal/node/gap", "/internal/node/preflight", "/internal/node/remedy"}, leaves...), never: impure},
 	{dir: "cmd/ckpt/command", ours: []string{"*"}, never: []string{"net", "net/*", "log", "github.com/spf13/afero"}},
 	{dir: "cmd/ckpt/manual", ours: []string{"/cmd/ckpt/command"}},
 	{dir: "cmd/ckpt", ours: []string{"/cmd/ckpt/command"}},
@@ -71,7 +71,7 @@ var nodeLayers = []string{
 }
 
 var belowNodeLayers = []string{"/checksum", "/checkpoint/kubelet", "/internal/kubelet/finding", "/internal/kubelet/paste", "/internal/kubelet/release",
-	"/internal/kubelet/allocation", "/internal/kubepod", "/internal/dradriver", "/internal/node/config", "/internal/node/gap"}
+	"/internal/kubelet/allocation", "/internal/kubelet/diagnosis", "/internal/kubepod", "/internal/dradriver", "/internal/node/config", "/internal/node/gap"}
 
 // match reports whether name is pattern, or begins as it does before its *.
 func match(pattern, name string) bool {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -10,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/rewrite"
 )
 
 // contents are the state files of a node.
@@ -109,5 +112,32 @@ func TestFixNamesUnsolvedLoss(t *testing.T) {
 func TestFixOfDirectorySuggestsRoot(t *testing.T) {
 	if code, _, errs := run(0, nil, "fix", t.TempDir()); code != exitUndecided || !strings.Contains(errs, "--root") {
 		t.Errorf("exit code %d: %s", code, errs)
+	}
+}
+
+// The plan names the damaged value, and never quotes a device plugin's response.
+func TestRestoreIsWorded(t *testing.T) {
+	for _, test := range []struct{ file, old, damaged, want string }{
+		{cpuFile, `"static"`, `"statid"`, "policyName static became statid\n"},
+		{cpuFile, upf, "4" + upf[1:], `undo: the name "4` + upf[1:] + `" in entries was "` + upf},
+		{memoryFile, `"free":6442450944`, `"free":7442450944`, "NUMA node 0: free hugepages-1Gi 6442450944 became 7442450944\n"},
+		{memoryFile, `"size":4294967296`, `"size":4294967297`, "prod/upf-0, container main: memory size 4294967297 → 4294967296\n"},
+		{memoryFile, `"cells"`, `"dells"`, `undo: the name "dells" in machineState["0"] was "cells"`},
+		{"dra_manager_state", "claim-1", "claim-7", ".ClaimName claim-1 became claim-7\n"},
+		{deviceFile, "nvidia.com", "nvidib.com", `ResourceName was changed from "nvidia.com/gpu" to "nvidib.com/gpu"`},
+		{deviceFile, `"AllocResp":"C`, `"AllocResp":"D`, "AllocResp was changed\n"},
+	} {
+		var response string
+		dir := situation{make: func(n *madeNode) {
+			n.written("1.36", "1.29/static-3pods")
+			_, response, _ = strings.Cut(string(n.files[deviceFile]), `"AllocResp":"`)
+			n.files[test.file] = bytes.Replace(n.files[test.file], []byte(test.old), []byte(test.damaged), 1)
+		}}.planted(t)
+		_, text, _ := run(0, nil, "fix", "--dry-run", "--root", dir)
+		_, data, _ := run(0, nil, "fix", "--yes", "-o", "json", "--root", dir)
+		log, err := os.ReadFile(filepath.Join(dir, "var/lib/kubelet", rewrite.Log))
+		if err != nil || !strings.Contains(text, test.want) || strings.Contains(text+data+string(log), response[1:20]) {
+			t.Errorf("%s: %v: %s%s", test.damaged, err, text, log)
+		}
 	}
 }

@@ -27,6 +27,9 @@ func newState(env Env) *cobra.Command {
 		Long: `state shows, as JSON, what the kubelet of one release reads from a file. To see what an
 upgrade or a roll-back changes, compare two releases.
 
+What device plugins and DRA drivers returned is printed as it is stored, and may contain
+secrets.
+
 If the kubelet does not accept the file, state prints the kubelet's error and exits
 with 1.`,
 		Example: `  ckpt debug state --as 1.37 /var/lib/kubelet/cpu_manager_state

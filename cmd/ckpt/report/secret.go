@@ -8,13 +8,13 @@ import (
 
 // redact is value for JSON, where it stays a string of the same field.
 func (o Options) redact(key, value string) string {
-	if o.ShowSecrets || !secret.Likely(key, value) {
+	if o.ShowSecrets {
 		return value
 	}
-	return hidden
+	return secret.Mask(key, value)
 }
 
-const hidden = "********"
+const hidden = secret.Hidden
 
 // HidePods hides the whole pods in the text of an allocated_pods_state, which hold
 // passwords in plain text. In a damaged file they may stand under any name, and in pieces.

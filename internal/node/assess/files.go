@@ -10,7 +10,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/termtext"
-	"github.com/kubeckpt/ckpt/internal/words"
 )
 
 // unlisted words what becomes of pods that a file does not list.
@@ -167,33 +166,14 @@ func (s *Subject) damage(p preflight.Problem) string {
 		case step.Does != remedy.Restore:
 		case step.Undone.Kind == kubelet.KindTrailing:
 			return "the end of an older file is still there, as after a power loss"
-		case len(step.Changes) == 1:
-			return s.became(kubelet.KindOfName(p.File), step.Changes[0])
+		case len(step.Changes) == 1 && step.Edits() != nil:
+			e := step.Edits()[0]
+			return named(s.Node, e.Subject) + " " + e.Original + " became " + e.Damaged
 		default:
 			return step.Undone.Text
 		}
 	}
 	return unknown
-}
-
-// became words a value that was changed in a file. Change undoes it.
-func (s *Subject) became(kind kubelet.Kind, c kubelet.Change) string {
-	keys := strings.FieldsFunc(c.Path, func(r rune) bool { return strings.ContainsRune(`."[]`, r) })
-	what := ""
-	if kind == kubelet.CPU {
-		what = "CPUs "
-	}
-	// entries["uid"]["app"], and of allocated resources
-	// entries["uid"].ContainerResources["app"].limits["memory"].
-	keys = slices.DeleteFunc(keys, func(k string) bool { return k == "ContainerResources" })
-	if len(keys) >= 5 {
-		what = keys[4] + " " + strings.TrimSuffix(keys[3], "s") + " "
-	}
-	change := fmt.Sprintf("%s%s became %s", what, c.New, c.Old)
-	if len(keys) < 3 {
-		return words.And(keys...) + ": " + change
-	}
-	return fmt.Sprintf("%s, container %s: %s", s.pods([]preflight.Holder{{Pod: keys[1]}}), keys[2], change)
 }
 
 // policy words a file that was written under another policy.

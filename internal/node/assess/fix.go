@@ -145,11 +145,13 @@ func (f *Fix) WithoutCPUs() (notes []string) {
 	return append(notes, "to accept that: "+f.Before.mainSubject().runFix(preflight.Problem{}).allowingLoss().Text)
 }
 
-// Named replaces the UIDs of pods in a text with their names.
-func (r *Result) Named(text string) string {
+// Named replaces the UIDs of pods in a text with their names, except where it quotes a file.
+func (r *Result) Named(text string) string { return named(r.Snapshot, text) }
+
+func named(snap *node.Snapshot, text string) string {
 	var pairs []string
-	for uid, pod := range r.Snapshot.Pods {
-		pairs = append(pairs, uid, pod.String())
+	for uid, pod := range snap.Pods {
+		pairs = append(pairs, `"`+uid, `"`+uid, uid, pod.String())
 	}
 	return strings.NewReplacer(pairs...).Replace(text)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
@@ -263,6 +264,7 @@ func (p *planner) change(file string) *Change {
 			return
 		}
 		s.Changes = p.changes(file, p.q.Files[file], s.blob)
+		p.mask(file, s)
 		if s.What = s.words(p.q.Releases); c.Idle && (s.unread || len(s.loses) > 0) {
 			s.Basis = "no pod runs, so none loses anything"
 		}
@@ -352,6 +354,16 @@ func (p *planner) changes(file string, old, new []byte) []kubelet.Change {
 		return []kubelet.Change{}
 	}
 	return append([]kubelet.Change{}, kubelet.Changes(a, b)...)
+}
+
+// mask hides secrets in a step on a file with data of plugins. Plans go to logs and the journal.
+func (p *planner) mask(file string, s *Step) {
+	switch p.content(file, s.blob).(type) {
+	case *kubelet.DeviceState, *kubelet.DRAState:
+		if s.Changes = diagnosis.MaskedChanges(s.Changes); s.Undone != nil {
+			s.Undone = new(diagnosis.Masked(*s.Undone))
+		}
+	}
 }
 
 // content is shared with the simulated starts, and must not be changed.

@@ -1,8 +1,6 @@
 package remedy
 
 import (
-	"cmp"
-	"regexp"
 	"strings"
 
 	"k8s.io/utils/cpuset"
@@ -15,16 +13,14 @@ func (s *Step) words(releases []string) string {
 	switch s.Does {
 	case Restore:
 		var all []string
-		for _, c := range s.Changes {
-			all = append(all, value(c))
+		for _, e := range s.Edits() {
+			all = append(all, e.Subject+" "+e.Damaged+" → "+e.Original)
 		}
 		switch {
 		case s.Undone.Kind == kubelet.KindTrailing:
 			return "remove what comes after its end"
 		case s.Undone.Kind == kubelet.KindTruncated:
 			return "add the missing end"
-		case len(all) == 0 && s.Undone.Kind == kubelet.KindValue: // in the half that this kubelet reads alone
-			return value(kubelet.Change{Path: strings.TrimPrefix(s.Undone.Path, "data."), Old: s.Undone.New, New: s.Undone.Old})
 		case len(all) == 0:
 			return "undo: " + s.Undone.Text
 		}
@@ -66,29 +62,4 @@ func cpus(set cpuset.CPUSet) string {
 		return "CPU " + set.String()
 	}
 	return "CPUs " + set.String()
-}
-
-var (
-	owner  = regexp.MustCompile(`\["([^"]+)"\](?:\.ContainerResources)?(?:\["([^"]+)"\])?(.*)`)
-	amount = regexp.MustCompile(`\.(limit|request)s\["([^"]+)"\]`)
-)
-
-// value says how one value changes, and whose it is.
-func value(c kubelet.Change) string {
-	arrow := " " + cmp.Or(c.Old, "none") + " → " + cmp.Or(c.New, "none")
-	m := owner.FindStringSubmatch(c.Path)
-	if m == nil || strings.HasPrefix(c.Path, "machineState") {
-		return c.Path + arrow
-	}
-	who := m[1]
-	if m[2] != "" {
-		who += ", container " + m[2]
-	}
-	if a := amount.FindStringSubmatch(m[3]); a != nil {
-		return who + ": " + a[2] + " " + a[1] + arrow
-	}
-	if strings.HasPrefix(strings.ToLower(c.Path), "entries") || strings.HasPrefix(c.Path, "podEntries") {
-		return who + ": CPUs" + arrow
-	}
-	return who + ": " + strings.TrimPrefix(m[3], ".") + arrow
 }

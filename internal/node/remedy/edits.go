@@ -1,0 +1,61 @@
+package remedy
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/secret"
+)
+
+// Edit is one value that a restore sets back.
+type Edit struct {
+	Subject           string // whose value it is and what it means, with the UID of a pod
+	Original, Damaged string
+}
+
+// Edits returns the values that a restore sets back. It returns none if the damage hit a name or
+// whole entries, which [kubelet.Explanation.Text] says in fewer words.
+func (s *Step) Edits() (edits []Edit) {
+	changes := s.Changes
+	switch x := s.Undone; {
+	case x.Kind == kubelet.KindKey:
+		return nil
+	case x.Kind == kubelet.KindValue && len(changes) == 0: // in the half that this kubelet reads alone
+		changes = []kubelet.Change{{Path: strings.TrimPrefix(x.Path, "data."), Old: x.New, New: x.Old}}
+	}
+	for _, c := range changes {
+		if both := c.Old + c.New; c.Old == c.New || strings.Contains(both, "{") || strings.Contains(both, secret.Hidden) {
+			return nil
+		}
+		edits = append(edits, Edit{subject(c.Path), cmp.Or(c.New, "none"), cmp.Or(c.Old, "none")})
+	}
+	return edits
+}
+
+// subjects name the values at some paths. [*] stands for a key.
+var subjects = []struct {
+	path *regexp.Regexp
+	name string
+}{
+	{pathPattern(`entries[*][*]`), "$1, container $2: CPUs"},
+	{pathPattern(`podEntries[*](?:\.cpuSet)?`), "$1: CPUs"},
+	{pathPattern(`entries[*][*]\[.*\]\.(\w+)`), "$1, container $2: memory $3"},
+	{pathPattern(`machineState[*]\.memoryMap[*]\.(\w+)`), "NUMA node $1: $3 $2"},
+	{pathPattern(`machineState[*]\.(\w+)`), "NUMA node $1: $2"},
+	{pathPattern(`\w+[*](?:\.ContainerResources)?[*]\.(limit|request)s[*]`), "$1, container $2: $4 $3"},
+}
+
+func pathPattern(path string) *regexp.Regexp {
+	return regexp.MustCompile("^" + strings.ReplaceAll(path, "[*]", `\["([^"]+)"\]`) + "$")
+}
+
+func subject(path string) string {
+	for _, s := range subjects {
+		if s.path.MatchString(path) {
+			return s.path.ReplaceAllString(path, s.name)
+		}
+	}
+	return path
+}
