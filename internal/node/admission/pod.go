@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
 const (
@@ -94,12 +95,7 @@ type container struct {
 }
 
 // guaranteed reports whether requirements are those of the QoS class Guaranteed.
-func guaranteed(r kubelet.Requirements) bool {
-	exact := func(name kubelet.ResourceName) bool {
-		return r.Requests[name].Sign() > 0 && r.Requests[name].Equal(r.Limits[name])
-	}
-	return exact(cpu) && exact(memory)
-}
+func guaranteed(r kubelet.Requirements) bool { return holdings.Burstable(r) == "" }
 
 // peak is the most that the pod's containers need at one time. An init container runs
 // beside the sidecars before it.

@@ -75,13 +75,13 @@ func notGuaranteed(pod kubelet.PodResources) string {
 		all = map[string]kubelet.Requirements{"the pod": *pod.PodLevelResources}
 	}
 	for _, who := range sortedKeys(all) {
-		for _, name := range []kubelet.ResourceName{"cpu", "memory"} {
-			switch request, limit := all[who].Requests[name], all[who].Limits[name]; {
-			case limit.Sign() == 0:
-				return fmt.Sprintf("%s has no %s limit", who, name)
-			case !request.Equal(limit):
-				return fmt.Sprintf("%s has a %s request of %s and a limit of %s", who, name, request, limit)
-			}
+		name := holdings.Burstable(all[who])
+		switch request, limit := all[who].Requests[name], all[who].Limits[name]; {
+		case name == "":
+		case limit.Sign() == 0:
+			return fmt.Sprintf("%s has no %s limit", who, name)
+		default:
+			return fmt.Sprintf("%s has a %s request of %s and a limit of %s", who, name, request, limit)
 		}
 	}
 	return "its requests differ from its limits"

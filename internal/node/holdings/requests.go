@@ -18,15 +18,17 @@ func Guaranteed(r kubelet.PodResources) bool {
 	if r.PodLevelResources != nil {
 		all = []kubelet.Requirements{*r.PodLevelResources}
 	}
-	return !slices.ContainsFunc(all, func(c kubelet.Requirements) bool {
-		for _, name := range []kubelet.ResourceName{"cpu", "memory"} {
-			request, limit := c.Requests[name], c.Limits[name]
-			if request.Sign() == 0 || !request.Equal(limit) {
-				return true
-			}
+	return !slices.ContainsFunc(all, func(c kubelet.Requirements) bool { return Burstable(c) != "" })
+}
+
+// Burstable returns the first resource that keeps requirements out of the QoS class Guaranteed, or "".
+func Burstable(r kubelet.Requirements) kubelet.ResourceName {
+	for _, name := range []kubelet.ResourceName{"cpu", "memory"} {
+		if request := r.Requests[name]; request.Sign() <= 0 || !request.Equal(r.Limits[name]) {
+			return name
 		}
-		return false
-	})
+	}
+	return ""
 }
 
 // WholeCPUs is how many CPUs are asked for as the static policy wants it: a whole

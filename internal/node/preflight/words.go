@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/words"
 )
 
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
@@ -17,16 +19,9 @@ func quotedName(text string) string {
 }
 
 // cpuWords are "CPU 3" or "CPUs 3-4".
-func cpuWords(l cpuList) string { return inNumber(l, "CPU ", "CPUs ") + l.String() }
+func cpuWords(l cpuList) string { return words.Plural(len(l), "CPU ", "CPUs ") + l.String() }
 
-func isAre(l cpuList) string { return cpuWords(l) + inNumber(l, " is", " are") }
-
-func inNumber(l cpuList, one, many string) string {
-	if len(l) == 1 {
-		return one
-	}
-	return many
-}
+func isAre(l cpuList) string { return cpuWords(l) + words.Plural(len(l), " is", " are") }
 
 // inWords counts one node as one.
 func inWords(machine string) string {
