@@ -2,6 +2,7 @@ package kubelet
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -120,12 +121,16 @@ func TestMutations(t *testing.T) {
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".jsonl.gz"), func(t *testing.T) {
 			t.Parallel()
+			bases := map[string]map[string]string{} // many mutations are of one file
 			for _, j := range readJudged(t, file) {
-				base := map[string]string{}
-				for _, a := range Judge(readBase(t, index, j.Base), j.options()).Kubelets {
-					base[a.label()] = stateText(t, a)
+				key := fmt.Sprint(j.Base, j.options())
+				if bases[key] == nil {
+					bases[key] = map[string]string{}
+					for _, a := range Judge(readBase(t, index, j.Base), j.options()).Kubelets {
+						bases[key][a.label()] = stateText(t, a)
+					}
 				}
-				compareAnswers(t, &j, base)
+				compareAnswers(t, &j, bases[key])
 			}
 		})
 	}

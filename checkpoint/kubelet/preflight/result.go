@@ -86,7 +86,8 @@ const (
 type Action struct {
 	Kind ActionKind
 	Text string // the instruction for people
-	// File is the file to change, if it is known. Field and Value are as in [Options.Settings].
+	// File is the file to change, if it is known. Field and Value are as in [Options.Settings],
+	// where "null" removes a field.
 	File, Field, Value string
 	CPUs               []int
 	// Command is a command line of ckpt fix, to run on the node as root. If the node's release is
