@@ -1,64 +1,86 @@
 package kubelet
 
 import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/effort"
 )
 
-// TestAskedKubelets: a kubelet that reads the legacy half of a newer file reads
-// the file, and damage of a half is damage to whoever is asked.
-func TestAskedKubelets(t *testing.T) {
-	good := string(goldenByFile(t, "cpu/1.37/static-3pods.json").read(t))
-	legacy := strings.Replace(good, `"app":"2-3"`, `"app":"2-5"`, 1)
-	data := strings.Replace(good, `\"app\":\"2-3\"`, `\"app\":\"2-5\"`, 1)
-	if legacy == good || data == good {
-		t.Fatal("the golden has changed")
-	}
-	for _, c := range []struct {
-		name, blob, release string
-		want                State
-	}{
-		{"good", good, "", StateOK},
-		{"good", good, "1.36", StateOK},
-		{"good", good, "1.29", StateOK},
-		{"good", good, "1.13", StateOther},
-		{"legacy half", legacy, "", StateOK},
-		{"legacy half", legacy, "1.36", StateCorrupt},
-		{"data half", data, "", StateCorrupt},
-		{"data half", data, "1.37", StateCorrupt},
-	} {
-		o := Options{Kind: CPU}
-		if c.release != "" {
-			o.Releases = []string{c.release}
-		}
-		v := Judge([]byte(c.blob), o)
-		if v.State != c.want || v.Format != "cpu/v4" {
-			t.Errorf("%s for %q: %s %s, want %s", c.name, c.release, v.Format, v.State, c.want)
-		}
-		if reads := len(v.Kubelets) > 0 && v.Kubelets[0].Verdict == Accepted; c.release != "" && reads != (c.want == StateOK) {
-			t.Errorf("%s for %q: %+v", c.name, c.release, v.Kubelets[0])
+// TestRollbacks compares with real kubelets what a writer finds after another release has
+// restored its file and written it again.
+func TestRollbacks(t *testing.T) {
+	t.Parallel()
+	var recorded struct {
+		Rows []struct {
+			Kind, Writer string
+			Cases        []string
+			Answers      map[string]string
 		}
 	}
-	// No release that is known was asked: nothing is said of version skew.
-	if v := Judge([]byte(good), Options{Kind: CPU, Releases: []string{"9.9"}}); v.State != StateOK || hasError(v) {
-		t.Errorf("an unknown release: %s %+v", v.State, v.Findings)
+	text, err := os.ReadFile(filepath.Join(testdata, "kubelets", "roundtrip.json"))
+	if err == nil {
+		err = json.Unmarshal(text, &recorded)
 	}
-}
-
-// TestHalfAlone: of a file whose newer half cannot be read, each older kubelet is
-// asked with the policy of the half that it reads.
-func TestHalfAlone(t *testing.T) {
-	for _, name := range []string{"cpu/1.37/static-3pods.json", "memory/1.37/static-1numa-1pod.json"} {
-		g := goldenByFile(t, name)
-		_, data, _ := strings.Cut(string(g.read(t)), `"data":`)
-		data, _, _ = strings.Cut(data, `,"dataChecksum"`)
-		for _, half := range []string{`""`, `"{"`, `null`} {
-			blob := strings.Replace(string(g.read(t)), data, half, 1)
-			for _, a := range Judge([]byte(blob), Options{Kind: g.Kind}).Kubelets {
-				if n := minor(a.Release); n >= 29 && (a.Verdict == Accepted) != (n < 37) {
-					t.Errorf("%s with data %s: %s %s %s", name, half, a.Release, a.Verdict, a.Error)
+	if err != nil {
+		t.Fatal(err)
+	}
+	index, n := goldensByWriter(t), 0
+	for _, row := range recorded.Rows {
+		if Kind(row.Kind) == Device {
+			continue // recorded without the manager, which drops entries that it cannot decode
+		}
+		for _, c := range row.Cases {
+			for _, other := range slices.Sorted(maps.Keys(row.Answers)) {
+				if n++; n%effort.Every(11) != 0 {
+					continue
+				}
+				g := index[row.Kind+"/"+row.Writer+"/"+c+".json"]
+				if got := rollBack(t, g, row.Writer, g.gatesOf(row.Writer, c), other); got != row.Answers[other] {
+					t.Errorf("%s/%s/%s through %s: %s, want %s", row.Kind, row.Writer, c, other, got, row.Answers[other])
 				}
 			}
 		}
 	}
+	if n == 0 {
+		t.Error("no recorded answers")
+	}
+}
+
+// rollBack answers in the notation of testdata/kubelets/README.md.
+func rollBack(t *testing.T, g golden, writer string, writerGates map[string]bool, other string) string {
+	restore := func(blob []byte, release string, gates map[string]bool) Answer {
+		o := g.options()
+		o.Releases, o.Gates = []string{release}, gates
+		if v := Judge(blob, o); len(v.Kubelets) == 1 {
+			return v.Kubelets[0]
+		}
+		return Answer{Verdict: Refused}
+	}
+	release, letters, _ := strings.Cut(other, "[")
+	gates := map[string]bool{GatePodLevelResourceManagers: strings.Contains(letters, "P"), GateExclusiveCPUResize: strings.Contains(letters, "X")}
+	blob := g.read(t)
+	there := restore(blob, release, gates)
+	if there.Verdict == Refused {
+		return "R"
+	}
+	rewritten, err := Encode(there.State(), release, gates)
+	if err != nil {
+		return err.Error()
+	}
+	switch back := restore(rewritten, releaseOf(writer), writerGates); {
+	case bytes.Equal(rewritten, blob):
+		return "="
+	case back.Verdict == Refused:
+		return "W"
+	case there.Verdict == Lossy || back.Verdict == Lossy && len(Changes(restore(blob, releaseOf(writer), writerGates).State(), back.State())) > 0:
+		return "LOSSY"
+	}
+	return "ok"
 }
