@@ -24,7 +24,7 @@ func Convert(blob []byte, version string, gates map[string]bool, o Options) ([]b
 	case !v.intact():
 		return nil, fmt.Errorf("the file is %s", v.State)
 	}
-	c, err := kindNamed(v.Kind).convert(&v, version, gates, &o)
+	c, err := kindNamed(v.Kind).convert(&v, conversionGoal{release: version, gates: gates}, &o)
 	if err == nil && len(c.lost) > 0 {
 		err = fmt.Errorf("kubelet %s would lose %s", c.answer.Release, strings.Join(c.lost, ", "))
 	}
@@ -40,6 +40,14 @@ func (v *Verdict) intact() bool {
 	return !v.has(finding.WrongKind.Code) && v.Content != nil && (v.State != StateCorrupt || v.has(finding.KubeletsFault("").Code))
 }
 
+// conversionGoal is the kubelet that a file is converted for.
+type conversionGoal struct {
+	release string
+	gates   map[string]bool
+	// approximate also converts between formats that record different things.
+	approximate bool
+}
+
 // conversion is a file as another kubelet writes it.
 type conversion struct {
 	blob   []byte
@@ -48,10 +56,12 @@ type conversion struct {
 	content, back any
 	answer        Answer // also set if the conversion fails because the kubelet refuses it
 	lost          []string
+	losses        func() []format.Loss // lost, with reasons
+	gaps          []format.Loss        // what the kubelet needs and the source does not record
 }
 
-func (k typed[S]) convert(v *Verdict, version string, gates map[string]bool, o *Options) (c conversion, err error) {
-	r, to, err := k.writer(version, gates)
+func (k typed[S]) convert(v *Verdict, goal conversionGoal, o *Options) (c conversion, err error) {
+	r, to, err := k.writer(goal.release, goal.gates)
 	if err != nil {
 		return c, err
 	}
@@ -61,6 +71,9 @@ func (k typed[S]) convert(v *Verdict, version string, gates map[string]bool, o *
 	relayout := func(content *S, from, to *format.Version[S]) (*S, error) {
 		if from.Name == to.Name {
 			return content, nil
+		}
+		if near, _ := k.Approximate(content, from, to); near != nil && goal.approximate {
+			return near, nil
 		}
 		return k.Convert(content, from, to, &node)
 	}
@@ -94,5 +107,53 @@ func (k typed[S]) convert(v *Verdict, version string, gates map[string]bool, o *
 	if back, err = relayout(says, to, from); err != nil {
 		return c, err
 	}
-	return conversion{blob, k.Name() + "/" + to.Name, says, back, a, slices.Concat(lost, k.Lost(k.Canonical(content), says), a.Lost)}, nil
+	lost = slices.Concat(lost, k.Lost(k.Canonical(content), says), a.Lost)
+	losses := func() []format.Loss { return format.Losses(k.Kind, said, lost, r, &node) }
+	_, gaps := k.Approximate(said, from, to)
+	return conversion{blob, k.Name() + "/" + to.Name, says, back, a, lost, losses, gaps}, nil
+}
+
+// convertTo converts to the format id, unless that is empty. Without a release, it takes the
+// newest that writes the format and, without gates, those that lose least.
+func convertTo(v *Verdict, id string, goal conversionGoal, o *Options) (c conversion, err error) {
+	if err := CheckGates(goal.release, goal.gates); err != nil {
+		return c, err
+	}
+	k := kindNamed(v.Kind)
+	if goal.release != "" {
+		if c, err = k.convert(v, goal, o); err == nil && id != "" && id != c.format {
+			err = errors.New("this kubelet writes " + c.format)
+		}
+		return c, err
+	}
+	if id == "" {
+		return c, errors.New("want a release or a format")
+	}
+	err = errors.New("no release writes it")
+	for _, w := range slices.Backward(k.kubelets()) { // within a release, the default gates come last
+		if writes, _, _ := k.example(w); writes != id || goal.release != "" && goal.release != w.Release.String() {
+			continue
+		}
+		if goal.release = w.Release.String(); goal.gates != nil {
+			return convertTo(v, id, goal, o)
+		}
+		next, failed := k.convert(v, conversionGoal{goal.release, w.Changed(), goal.approximate}, o)
+		if err != nil || failed == nil && len(next.lost) <= len(c.lost) {
+			c, err = next, failed
+		}
+	}
+	return c, err
+}
+
+// contradictions lists where the legacy half of a file differs in meaning from the data half,
+// which is the one that is converted.
+func (k typed[S]) contradictions(blob []byte, v *Verdict) (losses []format.Loss, err error) {
+	legacy, data, err := k.version(v.Format).BothHalves(blob, v.Content.(*S))
+	if legacy == nil || err != nil {
+		return nil, err
+	}
+	for _, c := range Changes(legacy, data) {
+		losses = append(losses, format.Contradiction(c.Path, c.Old, c.New))
+	}
+	return losses, nil
 }

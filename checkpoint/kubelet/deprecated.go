@@ -98,7 +98,7 @@ type Migration struct {
 	Bytes    []byte
 	Same     bool           // Bytes are those of the source
 	Losses   []migrate.Loss // what the target does not learn from Bytes
-	Gaps     []migrate.Loss // empty: a migration that would leave gaps fails
+	Gaps     []migrate.Loss // what the target acts on and the source does not record
 	Source   Verdict
 	Answer   Answer    // what the target does with Bytes
 	Findings []Finding // faults of Bytes that the source did not have
@@ -110,7 +110,7 @@ type Migration struct {
 // Changes returns where Bytes differ in meaning from the source, by path into the source.
 func (m *Migration) Changes() []Change { return Changes(m.Source.Content, cmp.Or(m.back, m.Content)) }
 
-// Migrate is [Convert], but lists losses where that fails for them. Its error is a
+// Migrate is [Convert], but lists losses and gaps where that fails for them. Its error is a
 // [*BrokenError], [*LayoutError], [*TargetError], [*ContainersError] or [*RefusedError].
 //
 // Deprecated: Use [Convert].
@@ -120,7 +120,7 @@ func Migrate(blob []byte, to Target, o Options) (Migration, error) {
 	if !v.intact() || v.Damage != nil {
 		return Migration{}, notMigrated(&v)
 	}
-	c, err := to.convert(&v, &o)
+	c, err := convertTo(&v, to.Format, conversionGoal{to.Release, to.Gates, true}, &o)
 	var container *cpumanager.ContainersError
 	switch {
 	case errors.As(err, &container):
@@ -132,11 +132,18 @@ func Migrate(blob []byte, to Target, o Options) (Migration, error) {
 	}
 	m := Migration{Kind: v.Kind, From: v.Format, To: c.format, Release: c.answer.Release, Gates: c.answer.Gates, Bytes: c.blob,
 		Same: bytes.Equal(c.blob, blob), Losses: []migrate.Loss{}, Gaps: []migrate.Loss{}, Source: v, Answer: c.answer, Content: c.content, back: c.back}
-	for _, path := range c.lost {
-		m.Losses = append(m.Losses, migrate.Loss{Path: path, Reason: Target{Release: m.Release, Gates: m.Gates}.String() + " does not keep it"})
+	halves, err := kindNamed(v.Kind).contradictions(blob, &v)
+	if err != nil {
+		return Migration{}, &LayoutError{Kind: v.Kind, Detail: err.Error()}
+	}
+	for _, loss := range append(halves, c.losses()...) {
+		m.Losses = append(m.Losses, migrate.Loss(loss))
+	}
+	for _, gap := range c.gaps {
+		m.Gaps = append(m.Gaps, migrate.Loss(gap))
 	}
 	for _, f := range v.Findings {
-		if f.Code == finding.UnknownField.Code || f.Code == finding.HalvesDiffer.Code {
+		if f.Code == finding.UnknownField.Code {
 			m.Losses = append(m.Losses, migrate.Loss{Path: f.Path, Reason: f.Message})
 		}
 	}
@@ -147,36 +154,6 @@ func Migrate(blob []byte, to Target, o Options) (Migration, error) {
 		}
 	}
 	return m, nil
-}
-
-// convert converts for the kubelet that t stands for.
-func (t Target) convert(v *Verdict, o *Options) (c conversion, err error) {
-	if err := CheckGates(t.Release, t.Gates); err != nil {
-		return c, err
-	}
-	k := kindNamed(v.Kind)
-	if t.Release != "" {
-		if c, err = k.convert(v, t.Release, t.Gates, o); err == nil && t.Format != "" && t.Format != c.format {
-			err = errors.New("this kubelet writes " + c.format)
-		}
-		return c, err
-	}
-	if t.Format == "" {
-		return c, errors.New("want a release or a format")
-	}
-	err = errors.New("no release writes it")
-	for _, w := range slices.Backward(k.kubelets()) { // within a release, the default gates come last
-		if id, _, _ := k.example(w); id != t.Format || t.Release != "" && t.Release != w.Release.String() {
-			continue
-		}
-		if t.Release = w.Release.String(); t.Gates != nil {
-			return t.convert(v, o)
-		}
-		if next, failed := k.convert(v, t.Release, w.Changed(), o); err != nil || failed == nil && len(next.lost) <= len(c.lost) {
-			c, err = next, failed
-		}
-	}
-	return c, err
 }
 
 func notMigrated(v *Verdict) error {
@@ -309,7 +286,11 @@ func Migrations() []Compatibility {
 		v, k := Judge(blob, o), kindNamed(o.Kind)
 		for _, r := range k.kubelets() {
 			a := Answer{Release: r.Release.String(), Gates: r.Changed(), Verdict: Accepted}
-			if c, err := k.convert(&v, a.Release, a.Gates, &o); err != nil {
+			c, err := k.convert(&v, conversionGoal{a.Release, a.Gates, true}, &o)
+			for _, gap := range c.gaps {
+				c.lost = append(c.lost, gap.Path+" (unknown)")
+			}
+			if err != nil {
 				a.Verdict, a.Error = Refused, err.Error()
 			} else if len(c.lost) > 0 {
 				a.Verdict, a.Lost = Lossy, c.lost

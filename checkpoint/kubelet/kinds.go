@@ -81,7 +81,8 @@ type kind interface {
 	texts(blob []byte, format string) (all []Text, err error, known bool)
 	encode(content any, version string, gates map[string]bool) (blob []byte, err error, is bool)
 	withDirectory(o *Options) []Answer
-	convert(v *Verdict, version string, gates map[string]bool, o *Options) (conversion, error)
+	convert(v *Verdict, goal conversionGoal, o *Options) (conversion, error)
+	contradictions(blob []byte, v *Verdict) ([]format.Loss, error)
 	kubelets() []release.Kubelet
 	example(by release.Kubelet) (id string, blob []byte, err error)
 }

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -96,9 +95,6 @@ func (o *migrateOptions) run(cmd *cobra.Command, env Env, path string) error {
 		if o.inPlace && known && err == nil {
 			o.followRename(r, f, name, s.Files)
 		}
-		if f.code == exitUsage {
-			return fmt.Errorf("%q: %s\nnothing was written: drain the node, then use ckpt fix --kubelet RELEASE", f.File, f.Error)
-		}
 		s.Files = append(s.Files, f)
 	}
 
@@ -160,8 +156,6 @@ func (o *migrateOptions) convert(path string, blob []byte, readErr error) *migra
 		f.Error, f.code = err.Error(), exitUndecided
 		_, known := stateFileAt(path)
 		switch noTarget := errors.As(err, new(*kubelet.TargetError)); {
-		case noTarget && o.crossesLayouts(f.source.Kind):
-			f.code = exitUsage
 		case noTarget && known && o.inPlace && o.to.Format == "":
 			f.Kind = f.source.Kind
 			f.abandon(f.Error)
@@ -177,18 +171,6 @@ func (o *migrateOptions) convert(path string, blob []byte, readErr error) *migra
 	f.Gates = slices.DeleteFunc(slices.Sorted(maps.Keys(m.Gates)), func(gate string) bool { return !m.Gates[gate] })
 	f.Findings = slices.DeleteFunc(m.Source.Findings, func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityInfo })
 	return f
-}
-
-// crossesLayouts tells why there is no conversion: the target has such a file, but in one of
-// the unrelated layouts that only c5f55ee translated.
-func (o *migrateOptions) crossesLayouts(kind kubelet.Kind) bool {
-	if kind != kubelet.DRA && kind != kubelet.Allocated {
-		return false
-	}
-	if o.to.Format != "" {
-		return strings.HasPrefix(o.to.Format, string(kind)+"/")
-	}
-	return slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool { return f.Kind == kind && f.Span.Has(o.to.Release) })
 }
 
 type migrateSummary struct {
@@ -238,7 +220,10 @@ func (s *migrateSummary) text(p *page.Page) {
 		var rows summaryRows
 		rows.addFindings("before", f.Findings)
 		rows.addChanges(f.Differences)
-		for _, l := range slices.Concat(f.Losses, f.Gaps) {
+		for _, gap := range f.Gaps {
+			rows.add("unknown", gap.Path+": "+gap.Reason)
+		}
+		for _, l := range f.Losses {
 			rows.add("lost", l.Path+": "+l.Reason)
 		}
 		rows.addFindings("after", f.Then)

@@ -227,3 +227,22 @@ func (Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node) (
 	}
 	return &State{}, nil
 }
+
+// Approximate carries the requests of containers from or to v1, which has no limits.
+func (Kind) Approximate(s *State, from, to *format.Version[State]) (_ *State, gaps []format.Loss) {
+	switch {
+	case (from == versionV1) == (to == versionV1):
+		return nil, nil
+	case to == versionV1:
+		return &State{Lists: format.Each(s.ByPod(), func(p Pod) map[string]List {
+			return format.Each(p.ContainerResources, func(r Requirements) List { return r.Requests })
+		})}, nil
+	case len(s.Lists) > 0:
+		gaps = []format.Loss{{Path: "limits", Reason: "allocated/v1 holds the requests of containers but not their limits; " +
+			"a kubelet that reads allocated/" + to.Name + " takes both from the file"}}
+	}
+	if to == versionV2 {
+		return &State{Containers: format.Each(s.ByPod(), func(p Pod) map[string]Requirements { return p.ContainerResources })}, gaps
+	}
+	return &State{Pods: s.ByPod()}, gaps
+}

@@ -2,18 +2,72 @@ package dra
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
 // Convert changes nothing between versions that keep the same of a claim. Those of 1.30
 // and before have other things than later ones, and no kubelet turns one into the other.
-func (Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node) (*State, error) {
+func (k Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node) (*State, error) {
+	converted, _ := k.Approximate(s, from, to)
 	switch {
-	case (from.Name == versionV3.Name) == (to.Name == versionV3.Name):
+	case converted == nil:
 		return s, nil
 	case len(s.Claims)+len(s.ClaimInfoStateList) > 0:
 		return nil, fmt.Errorf("dra/%s keeps other things of a claim than dra/%s", to.Name, from.Name)
 	}
-	return &State{}, nil
+	return converted, nil
+}
+
+// Approximate carries over what 1.30 and 1.31 both record: the pods of a claim, its drivers,
+// and their CDI IDs.
+func (Kind) Approximate(s *State, from, to *format.Version[State]) (_ *State, gaps []format.Loss) {
+	switch {
+	case (from.Name == versionV3.Name) == (to.Name == versionV3.Name):
+		return nil, nil
+	case from.Name == versionV3.Name:
+		return &State{Claims: format.List(s.ClaimInfoStateList, Claim.classic)}, nil
+	case len(s.Claims) > 0:
+		gaps = []format.Loss{{Path: "Devices", Reason: "dra/" + from.Name + " names the CDI devices of claims but not the pools, devices and requests behind them"}}
+	}
+	return &State{ClaimInfoStateList: format.List(s.Claims, ClassicClaim.modern)}, gaps
+}
+
+func (c ClassicClaim) modern() Claim {
+	drivers := map[string]DriverState{c.DriverName: {}}
+	for _, h := range c.ResourceHandles {
+		drivers[h.DriverName] = DriverState{}
+	}
+	delete(drivers, "")
+	for driver, ids := range c.CDIDevices {
+		drivers[driver] = DriverState{}
+		if len(ids) > 0 {
+			drivers[driver] = DriverState{Devices: []Device{{CDIDeviceIDs: ids}}}
+		}
+	}
+	if len(drivers) == 0 {
+		drivers = nil
+	}
+	return Claim{c.ClaimUID, c.ClaimName, c.Namespace, c.PodUIDs, drivers}
+}
+
+func (c Claim) classic() ClassicClaim {
+	out := ClassicClaim{ClaimUID: c.ClaimUID, ClaimName: c.ClaimName, Namespace: c.Namespace, PodUIDs: c.PodUIDs}
+	for i, driver := range slices.Sorted(maps.Keys(c.DriverState)) {
+		if i == 0 {
+			out.DriverName = driver
+		}
+		if len(c.DriverState) > 1 { // a kubelet asks the driver of each handle to release the claim
+			out.ResourceHandles = append(out.ResourceHandles, Handle{DriverName: driver})
+		}
+		for _, d := range c.DriverState[driver].Devices {
+			if len(d.CDIDeviceIDs) > 0 {
+				out.CDIDevices = format.Made(out.CDIDevices)
+				out.CDIDevices[driver] = append(out.CDIDevices[driver], d.CDIDeviceIDs...)
+			}
+		}
+	}
+	return out
 }

@@ -50,6 +50,10 @@ type Kind[S any] interface {
 
 	// A kind that embeds Common needs the following only where it differs from it.
 
+	// Approximate converts between versions that record different things, which Convert
+	// refuses unless the file is empty. It lists what a kubelet will miss in the result.
+	// For other versions it returns nil.
+	Approximate(content *S, from, to *Version[S]) (*S, []Loss)
 	// Policy returns the policy that content names.
 	Policy(content *S) string
 	// Canonical returns content as a kubelet would write it; content itself, if
@@ -79,6 +83,9 @@ type Kind[S any] interface {
 // Common has methods for a kind without a policy and with one way to write a
 // value.
 type Common[S any] struct{}
+
+// Approximate returns nil: all versions record the same things.
+func (Common[S]) Approximate(*S, *Version[S], *Version[S]) (*S, []Loss) { return nil, nil }
 
 // Policy returns none.
 func (Common[S]) Policy(*S) string { return "" }

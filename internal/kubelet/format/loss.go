@@ -1,0 +1,94 @@
+package format
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/kubelet/release"
+)
+
+// Loss is something that a converted file lacks.
+type Loss struct {
+	Path   string `json:"path"`
+	Reason string `json:"reason"`
+}
+
+// Losses explains the paths of content that target loses. It names the gate or the later
+// release that would keep one.
+func Losses[S any](kind Kind[S], content *S, paths []string, target release.Kubelet, node *Node) (losses []Loss) {
+	if len(paths) == 0 {
+		return nil
+	}
+	dropped := func(k release.Kubelet) map[string]bool { // nil: k refuses the content
+		held := Restore(kind, content, k, node).Held
+		if held == nil {
+			return nil
+		}
+		set := map[string]bool{}
+		for _, path := range kind.Lost(content, held) {
+			set[path] = true
+		}
+		return set
+	}
+	unexplained, reasons := dropped(target), map[string]string{}
+	for _, r := range release.All() {
+		for _, k := range release.Settings(r.Minor, kind.Gates()) {
+			if k.Release < target.Release || len(unexplained) == 0 {
+				continue
+			}
+			reason, still := fmt.Sprintf("only kubelet %s and later keep it", k.Release), dropped(k)
+			if k.Release == target.Release {
+				reason = fmt.Sprintf("kubelet %s keeps it only with %s", k.Release, strings.Join(k.Gates.Names(), " and "))
+			}
+			for path := range unexplained {
+				if still != nil && !still[path] {
+					reasons[path] = reason
+					delete(unexplained, path)
+				}
+			}
+		}
+	}
+	for _, path := range paths {
+		losses = append(losses, Loss{path, cmp.Or(reasons[path], "kubelet "+target.Release.String()+" does not keep it")})
+	}
+	return losses
+}
+
+// BothHalves returns what the legacy half of a file says, and what it would say if it agreed
+// with content. Both are nil if v has no halves.
+func (v *Version[S]) BothHalves(blob []byte, content *S) (legacy, agreeing *S, err error) {
+	stored, ok := v.New().(Halves[S])
+	if !ok {
+		return nil, nil, nil
+	}
+	twin := v.New().(Halves[S]).Legacy()
+	err = errors.Join(json.Unmarshal(blob, stored), twin.Write(content))
+	return stored.Legacy().Content(), twin.Content(), err
+}
+
+// Contradiction is the loss of a value in the legacy half. It rewrites a path a["b"].c as a.b.c.
+func Contradiction(path, legacy, data string) Loss {
+	var dotted strings.Builder
+	for {
+		before, rest, _ := strings.Cut(path, `["`)
+		quoted, err := strconv.QuotedPrefix(`"` + rest)
+		if err != nil {
+			break
+		}
+		key, _ := strconv.Unquote(quoted)
+		dotted.WriteString(before + "." + key)
+		path = strings.TrimPrefix(rest[len(quoted)-1:], "]")
+	}
+	short := func(value string) string {
+		if len(value) > 60 {
+			return "something else"
+		}
+		return cmp.Or(value, "nothing")
+	}
+	return Loss{dotted.String() + path, fmt.Sprintf(
+		"the legacy half, all that kubelets up to 1.36 read, says %s here; the data half, which is written, says %s", short(legacy), short(data))}
+}
