@@ -133,7 +133,7 @@ func TestMigrateApproximates(t *testing.T) {
 		{"allocated/1.32/1pod", "1.31", "", ".limits", "500m"},
 		{"allocated/1.38/1pod", "1.31", "", ".limits", "500m"},
 		{"dra/1.30/1claim", "1.31", "Devices", ".ClassName", "gpu="},
-		{"dra/1.31/1claim", "1.30", "", ".PoolName", "gpu="},
+		{"dra/1.31/1claim", "1.30", "", ".Devices", "gpu="},
 	} {
 		blob := kubeletFile(t, c.file)
 		m, err := Migrate(blob, Target{Release: c.release}, Options{})

@@ -31,6 +31,7 @@ var rules = []rule{
 	{dir: "internal/kubelet/release", never: impure},
 	{dir: "internal/kubelet/finding", never: impure},
 	{dir: "internal/kubelet/format", ours: append([]string{"/checksum", "/internal/kubelet/release", "/internal/kubelet/finding"}, leaves...), never: impure},
+	{dir: "internal/kubelet/undo", ours: []string{"/internal/kubelet/diagnosis", "/internal/kubelet/finding", "/internal/kubelet/format", "/internal/kubelet/jsontree"}, never: impure},
 	{dir: "internal/kubelet/diagnosis", ours: append([]string{"/checksum", "/internal/kubelet/jsontree", "/internal/kubelet/paste", "/internal/kubelet/sumsearch"}, leaves...), never: impure},
 	{dir: "internal/node/config", ours: []string{"/internal/words", "/internal/kubelet/release", "/checkpoint/kubelet", "/internal/oldjson", "/internal/quantity"}, never: []string{"os", "os/*", "io/fs", "syscall", "net", "log", "log/*", "path/filepath", "github.com/spf13/cobra"}},
 	{dir: "internal/node/systemd", never: impure},

@@ -1,19 +1,17 @@
 package command
 
-//lint:file-ignore SA1019 The deprecated commands share their code with the deprecated functions.
-
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 )
 
@@ -25,7 +23,7 @@ func deprecatedCommands(env Env) []*cobra.Command {
 		deprecate(newState(env), "ckpt debug state"),
 		deprecate(newFormats(env), "ckpt debug formats"),
 		deprecate(newMachine(env), "ckpt debug machine"),
-		deprecate(newPreflight(env), "ckpt verify"),
+		deprecate(newPreflight(env), "ckpt verify --steps"),
 		deprecate(newRepair(env), "ckpt fix FILE"),
 		deprecate(newMigrate(env), "ckpt fix --kubelet RELEASE"),
 		deprecate(newAdopt(env), "ckpt fix"),
@@ -84,7 +82,7 @@ func (o *verifyOptions) addDeprecatedFlags(cmd *cobra.Command) {
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
 		if o.output == "table" || o.output == "wide" {
 			noteDeprecated(cmd, "-o "+o.output, "-o text, or -o tsv for columns")
-			o.output = string(report.Text)
+			o.table, o.output = &fileTable{wide: o.output == "wide"}, string(report.Text)
 		}
 		if !*quick {
 			return nil
@@ -97,9 +95,18 @@ func (o *verifyOptions) addDeprecatedFlags(cmd *cobra.Command) {
 	}
 }
 
+// progressMu guards standard error while several files are searched at once.
+var progressMu sync.Mutex
+
 // searchDeep widens a search, and returns a context without a time limit.
 func searchDeep(cmd *cobra.Command, o *kubelet.DiagnoseOptions) context.Context {
-	o.Deep = true
+	name := cmp.Or(o.FileName, "-")
+	//lint:ignore SA1019 The deprecated flag forwards to it.
+	o.Deep, o.Progress = true, func(stage string) {
+		progressMu.Lock()
+		defer progressMu.Unlock()
+		note(cmd, name+": looking for "+stage)
+	}
 	return cmd.Context()
 }
 
@@ -119,37 +126,6 @@ func (o *explainOptions) addDeprecatedFlags(cmd *cobra.Command) {
 		}
 		return run(cmd, paths)
 	}
-}
-
-// writeMatrix lists, for the files of each kubelet, which others accept, reduce or refuse them.
-func writeMatrix(cmd *cobra.Command) error {
-	short := strings.NewReplacer(kubelet.GatePodLevelResourceManagers, "P", kubelet.GateExclusiveCPUResize, "X")
-	names := func(all ...kubelet.Kubelet) (list string) {
-		for _, k := range all {
-			list += " " + k.Release + short.Replace(strings.Join(k.Gates, ""))
-		}
-		return list
-	}
-	p := page.New(0, false)
-	p.Prose("P: with " + kubelet.GatePodLevelResourceManagers + ", X: with " + kubelet.GateExclusiveCPUResize + ".")
-	for _, c := range kubelet.Compatibilities() {
-		for _, row := range c.Rows {
-			p.Heading(row.Format + ", written by" + names(row.Writers...))
-			var rows summaryRows
-			for _, verdict := range []kubelet.Outcome{kubelet.Accepted, kubelet.Lossy, kubelet.Refused} {
-				var readers []kubelet.Kubelet
-				for i, a := range row.Answers {
-					if a.Verdict == verdict {
-						readers = append(readers, c.Readers[i])
-					}
-				}
-				rows.add(string(verdict), strings.TrimSpace(names(readers...)))
-			}
-			p.Rows(rows...)
-		}
-	}
-	_, err := p.WriteTo(cmd.OutOrStdout())
-	return undecided(err)
 }
 
 func onePath(cmd *cobra.Command, args []string) error {

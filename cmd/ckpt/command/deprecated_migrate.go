@@ -1,7 +1,5 @@
 package command
 
-//lint:file-ignore SA1019 The deprecated commands share their code with the deprecated functions.
-
 import (
 	"cmp"
 	"errors"
@@ -15,13 +13,14 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/rewrite"
-	"github.com/kubeckpt/ckpt/migrate"
 )
 
 type migrateOptions struct {
 	destination
 	question
+	//lint:ignore SA1019 The deprecated command forwards to it.
 	to        kubelet.Target
 	allowLoss bool
 
@@ -151,23 +150,32 @@ func (o *migrateOptions) convert(path string, blob []byte, readErr error) *migra
 	}
 	opts := optionsFor(path, blob, o.opts)
 	f.source = kubelet.Judge(blob, opts)
+	//lint:ignore SA1019 The deprecated command forwards to it.
 	m, err := kubelet.Migrate(blob, o.to, opts)
 	if err != nil {
 		f.Error, f.code = err.Error(), exitUndecided
 		_, known := stateFileAt(path)
-		switch noTarget := errors.As(err, new(*kubelet.TargetError)); {
+		//lint:ignore SA1019 These are the errors of Migrate.
+		target, broken, refused, containers := new(*kubelet.TargetError), new(*kubelet.BrokenError), new(*kubelet.RefusedError), new(*kubelet.ContainersError)
+		switch noTarget := errors.As(err, target); {
 		case noTarget && known && o.inPlace && o.to.Format == "":
 			f.Kind = f.source.Kind
 			f.abandon(f.Error)
-		case noTarget, errors.As(err, new(*kubelet.BrokenError)), errors.As(err, new(*kubelet.RefusedError)):
+		case noTarget, errors.As(err, broken), errors.As(err, refused):
 			f.code = exitBad
-		case errors.As(err, new(*kubelet.ContainersError)) && o.containers == "":
+		case errors.As(err, containers) && o.containers == "":
 			f.Error += `: give --containers, as "crictl ps -a -o json" prints them`
 		}
 		return f
 	}
 	f.Kind, f.From, f.To, f.Release, f.Same, f.Verdict = m.Kind, m.From, m.To, m.Release, m.Same, m.Answer.Verdict
-	f.Losses, f.Gaps, f.Differences, f.Then, f.new = m.Losses, m.Gaps, m.Changes(), m.Findings, m.Bytes
+	for _, loss := range m.Losses {
+		f.Losses = append(f.Losses, format.Loss(loss))
+	}
+	for _, gap := range m.Gaps {
+		f.Gaps = append(f.Gaps, format.Loss(gap))
+	}
+	f.Differences, f.Then, f.new = m.Changes(), m.Findings, m.Bytes
 	f.Gates = slices.DeleteFunc(slices.Sorted(maps.Keys(m.Gates)), func(gate string) bool { return !m.Gates[gate] })
 	f.Findings = slices.DeleteFunc(m.Source.Findings, func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityInfo })
 	return f
@@ -188,8 +196,8 @@ type migratedFile struct {
 	Release     string            `json:"release"`
 	Gates       []string          `json:"gates"`
 	Same        bool              `json:"same"`
-	Losses      []migrate.Loss    `json:"losses"`
-	Gaps        []migrate.Loss    `json:"gaps"`
+	Losses      []format.Loss     `json:"losses"`
+	Gaps        []format.Loss     `json:"gaps"`
 	Differences []kubelet.Change  `json:"differences"`
 	Findings    []kubelet.Finding `json:"findings"` // in the source
 	Then        []kubelet.Finding `json:"then"`     // only in the result

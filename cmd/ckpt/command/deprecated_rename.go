@@ -1,7 +1,5 @@
 package command
 
-//lint:file-ignore SA1019 The deprecated commands share their code with the deprecated functions.
-
 import (
 	"bytes"
 	"cmp"
@@ -17,9 +15,9 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/termtext"
-	"github.com/kubeckpt/ckpt/migrate"
 )
 
 // renamed are the two names of one state: 1.33 changed it, and no kubelet reads both.
@@ -60,7 +58,7 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, name kub
 	if read {
 		// A new modification time would make the other file look stale.
 		if err == nil && age <= 0 && !o.isDir && !f.Same && f.code == exitGood {
-			f.Losses = append(f.Losses, migrate.Loss{Path: otherName, Reason: "it lies beside this file and is not older: migrate the directory, which compares them"})
+			f.Losses = append(f.Losses, format.Loss{Path: otherName, Reason: "it lies beside this file and is not older: migrate the directory, which compares them"})
 		}
 		return
 	}
@@ -101,11 +99,11 @@ func (f *migratedFile) abandon(why string) {
 	const reason = "the kubelet does not read this file"
 	var fields map[string]json.RawMessage
 	if blob, err := json.Marshal(f.source.Content); err != nil || json.Unmarshal(blob, &fields) != nil {
-		f.Losses = []migrate.Loss{{Reason: reason}}
+		f.Losses = []format.Loss{{Reason: reason}}
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		if !slices.Contains([]string{"null", "{}", "[]", `""`}, string(fields[name])) {
-			f.Losses = append(f.Losses, migrate.Loss{Path: name, Reason: reason})
+			f.Losses = append(f.Losses, format.Loss{Path: name, Reason: reason})
 		}
 	}
 }
@@ -116,7 +114,7 @@ func (f *migratedFile) compareAllocated(earlier []*migratedFile) {
 		if len(f.Losses) > 0 && other.Kind == f.Kind && other.code == exitGood && filepath.Base(other.File) == preflight.AllocatedPods {
 			f.Losses = nil
 			for _, c := range kubelet.Changes(f.source.Content, other.source.Content) {
-				f.Losses = append(f.Losses, migrate.Loss{Path: c.Path, Reason: preflight.AllocatedPods + " differs, and this file is not read"})
+				f.Losses = append(f.Losses, format.Loss{Path: c.Path, Reason: preflight.AllocatedPods + " differs, and this file is not read"})
 			}
 		}
 	}

@@ -1,7 +1,5 @@
 package command
 
-//lint:file-ignore SA1019 The deprecated commands share their code with the deprecated functions.
-
 import (
 	"errors"
 	"fmt"
@@ -11,6 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/kubelet/undo"
 	"github.com/kubeckpt/ckpt/internal/rewrite"
 )
 
@@ -18,7 +17,7 @@ type repairOptions struct {
 	destination
 	question
 	diagnosis
-	fix kubelet.Fix
+	fix undo.Fix
 }
 
 func newRepair(env Env) *cobra.Command {
@@ -76,10 +75,9 @@ func (o *repairOptions) run(cmd *cobra.Command, env Env, path string) error {
 		return err
 	}
 
-	result, err := kubelet.Repair(blob, o.fix, opts)
-	s := o.summarize(path, result, err)
+	repaired, s := o.repair(path, blob, opts)
 	if s.Repaired && !o.dryRun {
-		change := []rewrite.File{{Path: path, Old: orEmpty(blob), New: result.Bytes, Why: "ckpt repair"}}
+		change := []rewrite.File{{Path: path, Old: orEmpty(blob), New: repaired, Why: "ckpt repair"}}
 		if o.fix.Reseal {
 			change[0].Why += " --reseal"
 		}
@@ -90,7 +88,7 @@ func (o *repairOptions) run(cmd *cobra.Command, env Env, path string) error {
 	}
 	code := exitGood
 	switch {
-	case s.Reason == kubelet.RepairNothing && o.out == "": // with -o, a script waits for the result
+	case s.Reason == undo.Nothing && o.out == "": // with -o, a script waits for the result
 		code = codeOf(file, false)
 	case !s.Repaired || len(s.Faults) > 0:
 		code = exitBad
@@ -119,7 +117,9 @@ type repairSummary struct {
 	Backup        string                `json:"backup,omitempty"`
 }
 
-func (o *repairOptions) summarize(path string, r kubelet.Repaired, err error) *repairSummary {
+func (o *repairOptions) repair(path string, blob []byte, opts kubelet.Options) ([]byte, *repairSummary) {
+	//lint:ignore SA1019 The deprecated command forwards to it.
+	r, err := kubelet.Repair(blob, o.fix, opts)
 	s := &repairSummary{SchemaVersion: 1, File: path, Repaired: err == nil, Explanations: []kubelet.Explanation{},
 		LegacyToo: r.LegacyToo, Half: r.Half, Faults: r.Faults(), Certified: r.Certified, Exact: r.Exact,
 		Changes: o.maskChanges(r.Changes), Gone: orEmpty(r.Gone), Kubelets: orEmpty(r.After.Kubelets), DryRun: o.dryRun}
@@ -133,10 +133,10 @@ func (o *repairOptions) summarize(path string, r kubelet.Repaired, err error) *r
 	if err != nil {
 		s.Error = err.Error()
 	}
-	if refusal := (*kubelet.RepairError)(nil); errors.As(err, &refusal) {
-		s.Reason, s.Half, s.Faults, s.Gone = refusal.Reason, refusal.Reason == kubelet.RepairHalf, refusal.Faults, orEmpty(refusal.Gone)
+	if refusal := (*undo.Error)(nil); errors.As(err, &refusal) {
+		s.Reason, s.Half, s.Faults, s.Gone = refusal.Reason, refusal.Reason == undo.Half, refusal.Faults, orEmpty(refusal.Gone)
 	}
-	return s
+	return r.Bytes, s
 }
 
 func (o *repairOptions) maskExplanation(e kubelet.Explanation) kubelet.Explanation {

@@ -19,6 +19,7 @@ type verifyOptions struct {
 	steps        bool
 	output       string
 	strict       bool
+	table        *fileTable // of the deprecated -o table and -o wide
 }
 
 func newVerify(env Env) *cobra.Command {
@@ -100,7 +101,7 @@ func (o *verifyOptions) loose(cmd *cobra.Command, env Env, paths []string, forma
 		return err
 	}
 	defer nodes.noteUnusedFlags()
-	if len(paths) == 1 && format == report.Text { // which needs no file name before it
+	if len(paths) == 1 && format == report.Text && o.table == nil { // which needs no file name before it
 		result, err := nodes.assess(paths[0])
 		if err != nil {
 			return err
@@ -134,6 +135,9 @@ func (o *verifyOptions) loose(cmd *cobra.Command, env Env, paths []string, forma
 		return err
 	}
 	how := judging{opts: opts, strict: o.strict, onNode: nodes.assess}
+	if o.table != nil {
+		return judgeAll(cmd, env, r, paths, o.table.start(out), how)
+	}
 	if format == report.Text && few(r, paths) {
 		if how.also, err = new(diagnosis).diagnoser(cmd, env, r, opts); err != nil {
 			return err
