@@ -1,9 +1,7 @@
 package checksum
 
 import (
-	"errors"
 	"fmt"
-	"math"
 	"reflect"
 	"slices"
 	"strings"
@@ -24,17 +22,16 @@ type Reason string
 // Deprecated: See [Reason].
 const (
 	SelfContaining Reason = "self-containing" // a map or slice that contains itself
-	EndlessPointer Reason = "endless-pointer" // a pointer to a pointer or to an interface
+	EndlessPointer Reason = "endless-pointer" // a chain of more than MaxDepth pointers
 	TooDeep        Reason = "too-deep"        // nesting beyond MaxDepth
-	Address        Reason = "address"         // a channel, function, unsafe.Pointer or uintptr
+	Address        Reason = "address"         // a channel, function, unsafe.Pointer or uintptr that is not zero
 	NaNKey         Reason = "nan-key"         // a map with a NaN as a key
 	PointerKey     Reason = "pointer-key"     // a map with pointers or channels as keys
-	UnorderedKeys  Reason = "unordered-keys"  // any other map whose keys are not strings or integers
-	UnexportedKeys Reason = "unexported-keys" // such a map in an unexported field
+	UnorderedKeys  Reason = "unordered-keys"  // a map with keys that sort alike
+	UnexportedKeys Reason = "unexported-keys" // a map with composite keys in an unexported field
+	RenamedInside  Reason = "renamed-inside"  // a renamed type in a key, or in a function or channel type
 
-	// No error has these two: such values are summed.
-	EmptyPointer  Reason = "empty-pointer"
-	RenamedInside Reason = "renamed-inside"
+	EmptyPointer Reason = "empty-pointer" // no error has it: such values are summed
 )
 
 // UnsoundError reports a part of a value that cannot be summed.
@@ -54,32 +51,21 @@ type pathStep struct {
 }
 
 func (e *UnsoundError) Error() string {
-	switch e.Reason {
-	case SelfContaining:
-		return fmt.Sprintf("no sound dump: %s of type %q contains itself", e.Path, e.Type)
-	case TooDeep:
-		return fmt.Sprintf("a %s is nested too deeply to be summed", e.Type)
-	}
-	return fmt.Sprintf("a %s cannot be summed: JSON has nothing like it", e.Type)
+	return fmt.Sprintf("no sound dump: %s of type %q %s", e.Path, e.Type, map[Reason]string{
+		SelfContaining: "contains itself",
+		EndlessPointer: "is too long a chain of pointers",
+		TooDeep:        "is nested too deeply",
+		Address:        "holds an address, which differs between processes",
+		NaNKey:         "has a key with a NaN, which cannot be ordered",
+		PointerKey:     "has a key with a pointer, which cannot be ordered",
+		UnorderedKeys:  "has keys that sort alike",
+		UnexportedKeys: "has keys that cannot be sorted in an unexported field",
+		RenamedInside:  "mentions a renamed type where renaming does not reach",
+	}[e.Reason])
 }
 
-func unsupported(v reflect.Value) error {
-	e := &UnsoundError{Type: v.Type().String(), Reason: UnorderedKeys}
-	switch {
-	case v.CanComplex():
-		return errors.New(e.Error()) // no Reason fits
-	case v.Kind() == reflect.Pointer:
-		e.Reason = EndlessPointer
-	case v.Kind() != reflect.Map:
-		e.Reason = Address
-	case v.Type().Key().Kind() == reflect.Pointer || v.Type().Key().Kind() == reflect.Chan:
-		e.Reason = PointerKey
-	case slices.ContainsFunc(v.MapKeys(), func(key reflect.Value) bool { return key.CanFloat() && math.IsNaN(key.Float()) }):
-		e.Reason = NaNKey
-	case !v.CanInterface():
-		e.Reason = UnexportedKeys
-	}
-	return e
+func unsound(v reflect.Value, why Reason) error {
+	return &UnsoundError{Type: v.Type().String(), Reason: why}
 }
 
 // within adds the step from v towards the cause of err.
@@ -91,10 +77,16 @@ func within(err error, v reflect.Value, step string) error {
 }
 
 func keyStep(key reflect.Value) string {
-	if key.Kind() == reflect.String {
+	const long = 64
+	switch {
+	case key.Kind() == reflect.String && key.Len() > long:
+		return fmt.Sprintf("[%q]", key.String()[:long]+"…")
+	case key.Kind() == reflect.String:
 		return fmt.Sprintf("[%q]", key.String())
+	case key.Kind() == reflect.Bool || key.CanInt() || key.CanUint():
+		return fmt.Sprintf("[%v]", key)
 	}
-	return fmt.Sprintf("[%v]", key)
+	return "[…]"
 }
 
 // withPath joins the steps of err, up to where they start to repeat.

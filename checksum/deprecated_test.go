@@ -16,12 +16,18 @@ func TestDeprecatedReasons(t *testing.T) {
 	endless = &endless
 	for want, v := range map[Reason]any{
 		SelfContaining: loop, TooDeep: deep, EndlessPointer: endless, Address: t.Name,
-		NaNKey: map[float64]int{math.NaN(): 1}, PointerKey: map[*int]int{nil: 1}, UnorderedKeys: map[any]int{1: 1},
+		NaNKey: map[float64]int{math.NaN(): 1}, PointerKey: map[*int]int{nil: 1}, UnorderedKeys: map[[1]any]int{{1}: 1, {2}: 2},
 		UnexportedKeys: struct{ m map[any]int }{map[any]int{1: 1}},
 	} {
 		_, err := Sum(v, nil)
 		if e, ok := errors.AsType[*UnsoundError](err); !ok || e.Reason != want || len(e.Path) > 200 {
 			t.Errorf("got %#v, want %s", err, want)
+		}
+	}
+	for _, v := range []any{map[any]int{Checksum(1): 1}, (chan Checksum)(nil)} {
+		_, err := Sum(v, Name[Checksum]("other.Sum"))
+		if e, ok := errors.AsType[*UnsoundError](err); !ok || e.Reason != RenamedInside {
+			t.Errorf("%T: %v", v, err)
 		}
 	}
 	_, err := Dump(struct{ Entries map[string][]any }{map[string][]any{"a": {1, map[int]uintptr{7: 1}}}}, nil)

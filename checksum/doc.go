@@ -12,10 +12,10 @@
 //
 // [New] and [Checksum.Verify] are the kubelet's functions, and take any value.
 //
-// [Dump] and [Sum] print types under other names if need be (see [Names]). They take what
-// JSON can be decoded to: numbers, strings, structs, slices, maps with keys of strings or
-// integers, and pointers to such. Of everything else they return an error, never a wrong
-// sum. Like ForHash, they print some repeated addresses as "<shown>", so a value with
+// [Dump] and [Sum] print types under other names if need be (see [Names]). For a value
+// whose text is endless or can differ between processes, such as one with an open channel or
+// with pointers as map keys, they return an error, never a wrong sum.
+// Like ForHash, they print some repeated addresses as "<shown>", so a value with
 // shared pointers may have another sum once it has been encoded and decoded.
 //
 // All functions are safe for concurrent use.

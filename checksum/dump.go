@@ -67,7 +67,6 @@ type dumper struct {
 	summing bool   // text moves from out to sum
 	sum     uint32 // of the text no longer in out
 
-	depth int
 	// level counts the structs, lists and maps around the value. seen has the last pointer
 	// of each level, which ForHash takes for a cycle if it meets the address further in.
 	level int
@@ -111,14 +110,16 @@ func (d *dumper) value(v reflect.Value) error {
 	if d.summing && len(d.out) >= chunk {
 		d.sum, d.out = fnv(d.sum, d.out), d.out[:0]
 	}
-	if d.depth++; d.depth > maxDepth {
-		return &UnsoundError{Type: v.Type().String(), Reason: TooDeep}
-	}
-	defer func(level int) { d.depth, d.level = d.depth-1, level }(d.level)
-	if v.Kind() == reflect.Pointer {
+	switch v.Kind() {
+	case reflect.Pointer:
 		return d.pointer(v)
+	case reflect.Slice, reflect.Array, reflect.Map, reflect.Struct:
+		if d.level == maxDepth {
+			return unsound(v, TooDeep)
+		}
+		d.level++
+		defer func() { d.level-- }()
 	}
-	d.level++
 	if !d.untyped {
 		d.text("(")
 		d.text(d.typeName(v.Type()))
@@ -135,6 +136,12 @@ func (d *dumper) value(v reflect.Value) error {
 		d.out = strconv.AppendUint(d.out, v.Uint(), 10)
 	case reflect.Float32, reflect.Float64:
 		d.out = strconv.AppendFloat(d.out, v.Float(), 'g', -1, v.Type().Bits())
+	case reflect.Complex64, reflect.Complex128:
+		c, bits, sign := v.Complex(), v.Type().Bits()/2, ""
+		if imag(c) >= 0 { // also before "+Inf" and "-0"
+			sign = "+"
+		}
+		d.text("(" + strconv.FormatFloat(real(c), 'g', -1, bits) + sign + strconv.FormatFloat(imag(c), 'g', -1, bits) + "i)")
 	case reflect.String:
 		d.text(v.String())
 	case reflect.Slice:
@@ -151,49 +158,60 @@ func (d *dumper) value(v reflect.Value) error {
 		return d.structure(v)
 	case reflect.Interface: // a nil one, see inside
 		d.text("<nil>")
-	default:
-		return unsupported(v)
+	default: // a channel, function, unsafe.Pointer or uintptr
+		if !v.IsZero() {
+			return unsound(v, Address)
+		}
+		if d.names.hiddenIn(v.Type()) {
+			return unsound(v, RenamedInside)
+		}
+		d.text("<nil>")
 	}
 	return nil
 }
 
+// pointer prints what v points to, through further pointers and the interfaces between them.
 func (d *dumper) pointer(v reflect.Value) error {
-	elem := v.Type().Elem()
-	switch {
-	case elem.Kind() == reflect.Pointer || elem.Kind() == reflect.Interface:
-		return unsupported(v)
-	case v.IsNil() && d.untyped:
+	if v.IsNil() && d.untyped {
 		d.text("<nil>")
 		return nil
 	}
 	for len(d.seen) > 0 && d.seen[len(d.seen)-1].level >= d.level {
 		d.seen = d.seen[:len(d.seen)-1]
 	}
-	shown := slices.ContainsFunc(d.seen, func(p seenPointer) bool { return p.address == v.Pointer() })
-	switch {
-	case v.IsNil():
-		d.text("(" + d.typeName(v.Type()) + ")")
-		d.begins()
-		d.text("<nil>")
-		return nil
-	case shown && d.untyped:
-		d.text("<" + strings.Repeat("*", strings.Count(v.Type().String(), "*")) + "><shown>")
-		return nil
-	case shown:
-		d.text("(" + d.typeName(v.Type()) + ")")
-		d.begins()
-		d.text("<shown>")
-		return nil
-	case d.untyped:
-		d.text("<*>")
-	default:
-		d.text("(*")
-		d.text(d.typeName(elem))
+	above, target, stars, end := d.seen, v, 0, ""
+	for end == "" && (target.Kind() == reflect.Pointer || target.Kind() == reflect.Interface) {
+		switch {
+		case target.IsNil():
+			end = "<nil>"
+		case target.Kind() == reflect.Interface:
+			target = target.Elem()
+		case stars == maxDepth:
+			return unsound(v, EndlessPointer)
+		case slices.ContainsFunc(above, func(p seenPointer) bool { return p.address == target.Pointer() }):
+			end = "<shown>"
+		default:
+			d.seen = append(d.seen, seenPointer{target.Pointer(), d.level})
+			target, stars = target.Elem(), stars+1
+		}
+	}
+	if d.untyped {
+		if end != "" {
+			stars += strings.Count(d.typeName(target.Type()), "*")
+		}
+		d.text("<" + strings.Repeat("*", stars) + ">")
+	} else {
+		d.text("(" + strings.Repeat("*", stars))
+		d.text(d.typeName(target.Type()))
 		d.text(")")
+		d.begins()
+	}
+	if end != "" {
+		d.text(end)
+		return nil
 	}
 	d.untyped = true
-	d.seen = append(d.seen, seenPointer{v.Pointer(), d.level})
-	return d.value(v.Elem())
+	return d.value(target)
 }
 
 func (d *dumper) elements(v reflect.Value) error {
@@ -253,7 +271,9 @@ func (d *dumper) mapping(v reflect.Value) error {
 	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
 		slices.SortFunc(keys, func(a, b reflect.Value) int { return cmp.Compare(a.Uint(), b.Uint()) })
 	default:
-		return unsupported(v)
+		if why := d.sortKeys(v, keys); why != "" {
+			return unsound(v, why)
+		}
 	}
 	d.text("map[")
 	for i, key := range keys {
@@ -262,7 +282,7 @@ func (d *dumper) mapping(v reflect.Value) error {
 		}
 		start, part := len(d.out), d.part
 		d.untyped, d.part = true, nil
-		if err := d.value(key); err != nil {
+		if err := d.inside(start, key); err != nil {
 			return err
 		}
 		d.text(":")

@@ -130,14 +130,23 @@ func TestSharedPointers(t *testing.T) {
 	}
 }
 
-// What JSON has nothing like is refused, at whatever depth.
+func TestValuesThatJSONLacks(t *testing.T) {
+	for _, v := range []any{
+		1i, complex64(2 - 3i), new(new(5)), new(any), []any{new(any(new(1)))}, []**int{new(*int), nil},
+		[]any{uintptr(0), (func())(nil), (chan int)(nil)},
+		map[float64]int{10: 1, 9: 2}, map[bool]int{true: 1, false: 2}, map[[2]int]int{{1, 10}: 1, {1, 9}: 2},
+		map[struct{ A int }]int{{10}: 1, {9}: 2}, map[any]int{1: 1, "a": 2, nil: 3},
+	} {
+		compare(t, v)
+	}
+}
+
+// What has no stable text is refused, at whatever depth.
 func TestRefused(t *testing.T) {
 	loop := map[string]any{}
 	loop["a"] = []any{1, loop}
-	five := 5
-	p := &five
 	for _, v := range []any{
-		loop, func() {}, []any{make(chan int)}, 1i, map[float64]int{}, map[table]int{{}: 1}, &p, errors.New, struct{ P uintptr }{},
+		loop, func() {}, []any{make(chan int)}, map[*int]int{nil: 1}, errors.New, struct{ P uintptr }{1},
 	} {
 		if text, err := checksum.Dump(v, nil); err == nil || text != "" {
 			t.Errorf("%T: %q, %v", v, text, err)

@@ -49,3 +49,14 @@ func (names Names) TypeString(t reflect.Type) string {
 	}
 	return t.String()
 }
+
+// hiddenIn reports whether a function or channel type may mention a renamed type, which
+// TypeString would not rename.
+func (names Names) hiddenIn(t reflect.Type) bool {
+	for renamed := range names {
+		if t.Name() == "" && strings.Contains(t.String(), renamed.String()) {
+			return true
+		}
+	}
+	return false
+}
