@@ -5,7 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
 	"time"
+	"unicode"
 )
 
 const (
@@ -37,13 +41,14 @@ func (s *Store) LockTimeout() time.Duration { return patience }
 //
 // Deprecated: Use [Store.Update] with a function that returns nil.
 func (s *Store) DeleteContext(ctx context.Context, key string) error {
-	return s.Update(ctx, key, func([]byte) ([]byte, error) { return nil, nil })
+	return s.update(ctx, "delete", key, func([]byte) ([]byte, error) { return nil, nil })
 }
 
 // Probe checks that the directory can be written durably, with a temporary file.
 //
 // Deprecated: Write and delete a key.
-func (s *Store) Probe() error {
+func (s *Store) Probe() (err error) {
+	defer annotate(&err, "probe", "")
 	unlock, err := s.Lock(context.Background(), "probe")
 	if err != nil {
 		return err
@@ -56,6 +61,29 @@ func (s *Store) Probe() error {
 	defer closeQuietly(dir)
 	tmp := s.beside("probe", "tmp")
 	return errors.Join(s.fill(tmp, []byte("probe\n"), nil), s.discard(tmp), syncDir(dir, s.dir))
+}
+
+// OpError says which operation on which key failed. It does not wrap [ErrKeyNotFound], an
+// invalid key, the error of a context or of Update's function, or a bare *fs.PathError: callers
+// test those with == or os.IsPermission, which do not unwrap.
+//
+// Deprecated: Use errors.As with *fs.PathError.
+type OpError struct {
+	Op  string // read, write, delete, update or probe
+	Key string // empty for probe
+	Err error
+}
+
+// Error returns the text of Err, which names the file.
+func (e *OpError) Error() string { return e.Err.Error() }
+func (e *OpError) Unwrap() error { return e.Err }
+
+func annotate(err *error, op, key string) {
+	switch (*err).(type) {
+	case *fs.PathError:
+	case *NotRegularError, interface{ Unwrap() error }, interface{ Unwrap() []error }:
+		*err = &OpError{op, key, *err}
+	}
 }
 
 // InvalidKeyError reports a string that cannot be a key.
@@ -72,7 +100,7 @@ func (e *InvalidKeyError) Error() string {
 // Deprecated: Use errors.Is with [ErrLocked].
 type LockedError struct {
 	Path   string // the lock file
-	Owner  string // empty: lslocks(8) shows the holder
+	Owner  string // "NAME, pid N"; empty if /proc/locks does not show the holder
 	Waited time.Duration
 
 	cause error
@@ -81,6 +109,24 @@ type LockedError struct {
 func (e *LockedError) Error() string        { return fmt.Sprintf("%v: %q: %v", ErrLocked, e.Path, e.cause) }
 func (e *LockedError) Is(target error) bool { return target == ErrLocked }
 func (e *LockedError) Unwrap() error        { return e.cause }
+
+// lockOwner names the process that holds a lock file. It asks the kernel only after a wait has
+// failed, so that holders need not write their names.
+func (s *Store) lockOwner(path string) string {
+	if !s.shared {
+		return fmt.Sprintf("%s, pid %d", filepath.Base(os.Args[0]), os.Getpid())
+	}
+	info, err := s.fs.Stat(path)
+	if err != nil {
+		return ""
+	}
+	return strings.Map(func(r rune) rune {
+		if unicode.IsPrint(r) {
+			return r
+		}
+		return '?'
+	}, flockHolder(info))
+}
 
 // NotRegularError reports that something other than a regular file has the name of a key.
 //

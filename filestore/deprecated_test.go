@@ -3,7 +3,10 @@ package filestore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
+	"runtime"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -57,13 +60,23 @@ func TestDeprecatedNames(t *testing.T) {
 		err = s.DeleteContext(ctx, "locked")
 		cancel()
 	}
-	errorAs[*LockedError](t, err)
+	if owner := errorAs[*LockedError](t, err).Owner; runtime.GOOS == "linux" && !strings.HasSuffix(owner, fmt.Sprint(", pid ", os.Getpid())) {
+		t.Errorf("the lock is held by %q", owner)
+	}
+	if e := errorAs[*OpError](t, err); e.Op != "delete" || e.Key != "locked" {
+		t.Errorf("%#v", e)
+	}
+	own := fmt.Errorf("the caller's: %w", syscall.EIO)
+	if err := s.Update(t.Context(), "a", func([]byte) ([]byte, error) { return nil, own }); err != own {
+		t.Errorf("Update returns %#v", err)
+	}
 
 	write := func(fails syscall.Errno) error {
 		s, err := Open(renameFails{err: fails}, s.Dir())
 		must(err)
 		return s.Write("a", nil)
 	}
+	errorAs[*OpError](t, write(syscall.EBUSY))
 	errorAs[*MountPointError](t, write(syscall.EBUSY))
 	if e := errorAs[*UncertainError](t, write(syscall.EIO)); e.Path != s.Path("a") {
 		t.Errorf("uncertain is %s", e.Path)

@@ -28,7 +28,7 @@ func (s *Store) lockDirectory(ctx context.Context) (unlock func(), err error) {
 		return nil, err
 	}
 	fd, _ := fileDescriptor(f)
-	err = poll(ctx, path, func() (bool, error) {
+	err = s.poll(ctx, path, func() (bool, error) {
 		locked, err := shareDirectoryLock(fd)
 		if err != nil {
 			err = &fs.PathError{Op: "lock", Path: path, Err: err}

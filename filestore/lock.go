@@ -44,7 +44,7 @@ func (s *Store) Lock(ctx context.Context, name string) (unlock func(), err error
 	start := time.Now()
 	leave, err := enter(ctx, place{s.id, path})
 	if err != nil {
-		return nil, &LockedError{Path: path, Waited: time.Since(start), cause: err}
+		return nil, &LockedError{Path: path, Owner: s.lockOwner(path), Waited: time.Since(start), cause: err}
 	}
 	if !s.shared {
 		return leave, nil
@@ -68,7 +68,7 @@ func (s *Store) lockInTurn(ctx context.Context, path, nextPath string) (f File, 
 	}
 	var next File
 	start := time.Now()
-	err = poll(ctx, path, func() (locked bool, err error) {
+	err = s.poll(ctx, path, func() (locked bool, err error) {
 		if next == nil {
 			// An error here costs only fairness.
 			if next, err = s.tryLock(nextPath); next == nil && err == nil && time.Since(start) < courtesy {
@@ -86,14 +86,14 @@ func (s *Store) lockInTurn(ctx context.Context, path, nextPath string) (f File, 
 
 // poll calls try until it gets the lock at path: a wait in the kernel could not be canceled.
 // The pause does not grow, as that would favor newcomers over those who have waited longest.
-func poll(ctx context.Context, path string, try func() (bool, error)) error {
+func (s *Store) poll(ctx context.Context, path string, try func() (bool, error)) error {
 	for start := time.Now(); ; {
 		if locked, err := try(); locked || err != nil {
 			return err
 		}
 		select {
 		case <-ctx.Done():
-			return &LockedError{Path: path, Waited: time.Since(start), cause: ctx.Err()}
+			return &LockedError{Path: path, Owner: s.lockOwner(path), Waited: time.Since(start), cause: ctx.Err()}
 		case <-time.After(rand.N(4 * time.Millisecond)):
 		}
 	}

@@ -98,6 +98,7 @@ func (s *Store) Read(key string) ([]byte, error) {
 		return nil, err
 	}
 	data, _, err := s.read(s.Path(key))
+	annotate(&err, "read", key)
 	return data, err
 }
 
@@ -145,12 +146,12 @@ func (s *Store) Write(key string, data []byte) error {
 	if data == nil {
 		data = []byte{}
 	}
-	return s.Update(context.Background(), key, func([]byte) ([]byte, error) { return data, nil })
+	return s.update(context.Background(), "write", key, func([]byte) ([]byte, error) { return data, nil })
 }
 
 // Delete removes key and its value. That there is none is no error.
 func (s *Store) Delete(key string) error {
-	return s.Update(context.Background(), key, func([]byte) ([]byte, error) { return nil, nil })
+	return s.update(context.Background(), "delete", key, func([]byte) ([]byte, error) { return nil, nil })
 }
 
 // Update sets the value of key to what change makes of the old one. Nil stands for no
@@ -159,6 +160,16 @@ func (s *Store) Delete(key string) error {
 // The function may use other keys. A change of the same key would wait for itself,
 // until ctx ends, or a minute if ctx has no deadline.
 func (s *Store) Update(ctx context.Context, key string, change func(old []byte) ([]byte, error)) error {
+	return s.update(ctx, "update", key, change)
+}
+
+func (s *Store) update(ctx context.Context, op, key string, change func(old []byte) ([]byte, error)) (err error) {
+	var refused error
+	defer func() {
+		if refused == nil {
+			annotate(&err, op, key)
+		}
+	}()
 	ctx, cancel := withPatience(ctx)
 	defer cancel()
 	unlock, err := s.Lock(ctx, key)
@@ -179,9 +190,9 @@ func (s *Store) Update(ctx context.Context, key string, change func(old []byte) 
 	if err != nil {
 		return err
 	}
-	data, err := change(old)
-	if err != nil {
-		return err
+	data, refused := change(old)
+	if refused != nil {
+		return refused
 	}
 	if len(data) > maxSize {
 		return fmt.Errorf("%q would have %w", path, &TooLargeError{int64(len(data)), maxSize})
