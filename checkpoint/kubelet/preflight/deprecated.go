@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -151,6 +152,10 @@ type Config struct {
 //
 // Deprecated: [Verify] reads the configuration.
 func ParseConfig(doc []byte) (c Config, err error) {
+	if string(bytes.TrimSpace(doc)) == "null" { // which decodes as the default configuration
+		const text = `"null" is no JSON object`
+		return Broken(text, true), errors.New("kubelet configuration: " + text)
+	}
 	c.doc = append([]byte{}, doc...)
 	_, err = config.ParseEdited(doc, func(decoded *config.Config) { copyFields(&c, decoded) })
 	return c, err
@@ -266,6 +271,7 @@ type Unknown struct {
 func (u Unknown) gaps() (gaps gap.List) {
 	if u.Config != "" {
 		gaps.Add(gap.Config, u.Config, fmt.Errorf("%s does not exist", u.Config))
+		gaps[0].Next = "look for --config= on the kubelet's command line"
 	}
 	for _, name := range slices.Sorted(maps.Keys(u.Files)) {
 		if why := u.Files[name]; why != "" {
@@ -331,13 +337,16 @@ func Explain(q Question, answers []Answer, c Circumstances) Report {
 			snap.Releases = append(snap.Releases, a.Release)
 		}
 	}
+	if c.Flags == "" && c.Dir != "" && c.Dir != node.StateDir { // or the commands would be for this machine's files
+		c.Flags = termtext.ShellWord(c.Dir)
+	}
 	r := Report{[]kubelet.Finding{}, []Advice{}}
 	ctx, cancel := context.WithTimeout(context.Background(), assess.Patience)
 	defer cancel()
 	if result, err := assess.Node(ctx, snap, assess.Options{Flags: strings.TrimRight(" "+strings.TrimSpace(c.Flags), " ")}); err != nil {
 		r.Findings = append(r.Findings, finding.Undecided.At("", strings.Join(snap.Releases, ", "), err))
 	} else if len(answers) > 0 {
-		r = Report{result.Findings, result.Advice}
+		r = Report{result.Findings, withoutLossyTools(result)}
 	}
 	for _, text := range c.Twice {
 		r.Findings = append(r.Findings, finding.FieldTwice.At("", text))
@@ -348,6 +357,25 @@ func Explain(q Question, answers []Answer, c Circumstances) Report {
 		}
 	}
 	return r
+}
+
+// withoutLossyTools clears Tool where it takes something from pods: callers of Explain may
+// run it without a drain. Do still names the command.
+func withoutLossyTools(r *assess.Result) []Advice {
+	lossy := map[string]bool{}
+	for _, answer := range r.Answers {
+		for _, p := range answer.Problems {
+			for _, a := range slices.Concat(p.Actions, answer.Actions) {
+				lossy[a.Command] = a.AllowLoss
+			}
+		}
+	}
+	for i, ad := range r.Advice {
+		if lossy[ad.Tool] {
+			r.Advice[i].Tool = ""
+		}
+	}
+	return r.Advice
 }
 
 // Adoption is a state file rewritten for a changed node, with all assignments as they were.

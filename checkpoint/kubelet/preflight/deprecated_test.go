@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"encoding/json"
 	"errors"
 	"os"
 	"reflect"
@@ -126,5 +127,59 @@ func TestAdopt(t *testing.T) {
 		if q.Files[c.file] = a.Bytes; err == nil && !start(t, q)[0].Starts {
 			t.Errorf("%s: the kubelet refuses %s", name, a.Bytes)
 		}
+	}
+}
+
+func TestExplainIsCareful(t *testing.T) {
+	advice := func(q Question, c Circumstances) Advice {
+		t.Helper()
+		r := Explain(q, start(t, q), c)
+		if len(r.Advice) == 0 || len(r.Advice[0].Instead) == 0 {
+			t.Fatalf("no alternative: %+v", r)
+		}
+		return r.Advice[0]
+	}
+	put := func(q Question, name string, content any) {
+		var err error
+		if q.Files[name], err = kubelet.Encode(content, "1.37", nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	q := question(t, "18")
+	put(q, CPUManagerState, &kubelet.CPUState{PolicyName: "static", DefaultCPUSet: "0-15"})
+	if a := advice(q, Circumstances{Dir: "/host/k"}); a.Drain || !strings.Contains(a.Tool, " /host/k") {
+		t.Errorf("an idle node: %+v", a)
+	}
+	var whole kubelet.ResourceList
+	if err := json.Unmarshal([]byte(`{"cpu": "4", "memory": "1Gi"}`), &whole); err != nil {
+		t.Fatal(err)
+	}
+	put(q, AllocatedPods, &kubelet.AllocatedState{Pods: map[string]kubelet.PodResources{
+		"p": {ContainerResources: map[string]kubelet.Requirements{"c": {Requests: whole, Limits: whole}}}}})
+	if a := advice(q, Circumstances{}); !a.Drain || !strings.HasPrefix(a.Instead[len(a.Instead)-1], "drain") {
+		t.Errorf("a pod that only another file names: %+v", a)
+	}
+
+	q = question(t, "16")
+	put(q, MemoryManagerState, &kubelet.MemoryState{PolicyName: "Static"})
+	if a := advice(q, Circumstances{}); !a.Drain || a.File != MemoryManagerState {
+		t.Errorf("pods with CPUs, but without memory: %+v", a)
+	}
+
+	q = question(t, "16")
+	put(q, CPUManagerState, &kubelet.CPUState{PolicyName: "static", DefaultCPUSet: "0,2-6,8-15", Entries: map[string]map[string]string{"p": {"c": "1"}}})
+	if a := advice(q, Circumstances{}); a.Tool != "" || !strings.Contains(a.Do, "--allow-loss") {
+		t.Errorf("a CPU that a pod may have: %+v", a)
+	}
+}
+
+func TestWithoutConfig(t *testing.T) {
+	q := question(t, "16")
+	if r := Explain(q, start(t, q), Circumstances{Unknown: Unknown{Config: "/c.yaml"}}); len(r.Findings) != 1 || r.Findings[0].Hint == "" {
+		t.Errorf("no hint: %+v", r)
+	}
+	var err error
+	if q.Config, err = ParseConfig([]byte("null")); err == nil || start(t, q)[0].Stage != StageConfig {
+		t.Errorf("null is a configuration: %v", err)
 	}
 }

@@ -19,7 +19,7 @@ type Advice struct {
 	File string `json:"file"`
 	// Do is the smallest safe change, as people are told it.
 	Do string `json:"do"`
-	// Instead are other ways.
+	// Instead are other ways. If File stops the kubelet, the last one deletes it.
 	Instead []string `json:"instead"`
 	// Drain: pods hold something by the file, so deleting it is safe only after
 	// a drain.
@@ -54,8 +54,20 @@ func (r *Result) advise(o *occurrence) Advice {
 	}
 	if kubelet.KindOfName(o.File) != "" {
 		r.priceOfDeleting(&ad, o)
+		if _, exists := r.Snapshot.Files[o.File]; exists && o.Stops {
+			ad.Instead = append(ad.Instead, ad.lastResort())
+		}
 	}
 	return ad
+}
+
+// lastResort is the way whose price Deleting names.
+func (ad *Advice) lastResort() string {
+	way := "stop the kubelet, keep a copy of " + ad.File + ", delete it and start the kubelet"
+	if ad.Drain {
+		return "drain the node, " + way
+	}
+	return way
 }
 
 // priceOfDeleting adds what it costs to delete the state file that a problem is about.
@@ -70,6 +82,13 @@ func (r *Result) priceOfDeleting(ad *Advice, o *occurrence) {
 		ad.Deleting = "what pods hold by this file cannot be read from it, so take it that they hold something"
 	case len(held) == 0:
 		ad.Deleting = "nothing is lost: no pod holds anything by this file"
+		if pods := r.Snapshot.Suspected(o.File); len(pods) > 0 {
+			what := "CPUs"
+			if o.File == preflight.MemoryManagerState {
+				what = "memory"
+			}
+			ad.Drain, ad.Deleting = true, "this file lists no pod, but by the node's other files pod "+pods[0].Pod+" may hold "+what
+		}
 	case !readable:
 		ad.Deleting = preflight.LossOf(len(held), o.File) + "; the file is broken, so there may be more"
 	default:

@@ -238,3 +238,23 @@ func (p *Problem) finding() kubelet.Finding {
 	}
 	return finding.FileMissing.At(p.Path, p.File, undrainedPods(len(p.Pods), undrained[kubelet.KindOfName(p.File)]))
 }
+
+// Suspected returns the pods that may have assignments by the node's other files, for a CPU or
+// memory file of the static policy that lists none.
+func (q *Question) Suspected(file string) (pods []Holder) {
+	a := &adviser{q: q}
+	switch st := q.Content(file).(type) {
+	case *kubelet.CPUState:
+		absent := q.Absent(st).Pods
+		for _, pod := range sortedKeys(absent) {
+			if st.PolicyName == policyStatic && absent[pod] >= 0 {
+				pods = append(pods, Holder{Pod: pod})
+			}
+		}
+	case *kubelet.MemoryState:
+		if st.PolicyName == memoryStatic {
+			pods = a.admitted(distinct(a.holders(CPUManagerState)), holdings.Guaranteed)
+		}
+	}
+	return pods
+}
