@@ -79,12 +79,17 @@ func TestDeprecatedRepair(t *testing.T) {
 	if r, err := repair(half, Fix{Apply: 1}); err != nil || !r.Half || len(r.Gone) == 0 {
 		t.Errorf("one half: %s, %v", r.Bytes, err)
 	}
+	twice, err := Encode(&CPUState{PolicyName: "static", DefaultCPUSet: "0-3", Entries: map[string]map[string]string{"p": {"c": "2"}}}, "1.35", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for reason, c := range map[string]struct {
 		blob []byte
 		how  Fix
 	}{
 		RepairNothing:     {good, Fix{}},
 		RepairNoSuch:      {half, Fix{Apply: 9}},
+		RepairFaulty:      {twice[:len(twice)-1], Fix{}},
 		RepairHalf:        {half, Fix{}},
 		RepairLost:        {good[:100], Fix{}},
 		RepairUndecodable: {half, Fix{Reseal: true}},

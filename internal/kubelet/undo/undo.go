@@ -153,9 +153,12 @@ func Repair(blob []byte, how Fix, files Files) (Result, error) {
 	if len(sums) > 0 && x.Confidence == diagnosis.Possible && x.Path == sums[0].Field {
 		r.Certified = sums[:1]
 	}
-	// A file that lacks only its last brace can be whole, or be cut between its halves.
+	// A file that lacks only its last brace can be whole, or be cut between its halves. Then
+	// CPUs or memory are not accounted for.
 	whole := bytes.Equal(blob, bytes.TrimSuffix(x.Was, []byte("}"))) &&
-		!slices.ContainsFunc(r.After.Findings, func(f finding.Finding) bool { return f.Severity != finding.Info })
+		!slices.ContainsFunc(r.After.Findings, func(f finding.Finding) bool {
+			return f.Severity != finding.Info && (f.Code == finding.CPUsUnassigned.Code || f.Code == finding.NullNode.Code)
+		})
 	r.LegacyToo, r.Half = x.BothHalves, r.After.Halves && len(sums) == 1 && (x.Kind == diagnosis.KindTruncated && !whole || len(before.Checksums) > 1)
 	if r.Half {
 		r.Gone = append(r.Gone, "what only the lost half held, such as pod-level assignments")
