@@ -338,7 +338,10 @@ func Explain(q Question, answers []Answer, c Circumstances) Report {
 		}
 	}
 	if c.Flags == "" && c.Dir != "" && c.Dir != node.StateDir { // or the commands would be for this machine's files
-		c.Flags = termtext.ShellWord(c.Dir)
+		c.Flags = "--kubelet-flags " + termtext.ShellWord("--root-dir="+termtext.ShellWord(c.Dir))
+		if root, mounted := strings.CutSuffix(c.Dir, node.StateDir); mounted {
+			c.Flags = "--root " + termtext.ShellWord(root)
+		}
 	}
 	r := Report{[]kubelet.Finding{}, []Advice{}}
 	ctx, cancel := context.WithTimeout(context.Background(), assess.Patience)

@@ -147,7 +147,7 @@ func TestExplainIsCareful(t *testing.T) {
 	}
 	q := question(t, "18")
 	put(q, CPUManagerState, &kubelet.CPUState{PolicyName: "static", DefaultCPUSet: "0-15"})
-	if a := advice(q, Circumstances{Dir: "/host/k"}); a.Drain || !strings.Contains(a.Tool, " /host/k") {
+	if a := advice(q, Circumstances{Dir: "/host/var/lib/kubelet"}); a.Drain || !strings.Contains(a.Tool, " --root /host ") {
 		t.Errorf("an idle node: %+v", a)
 	}
 	var whole kubelet.ResourceList

@@ -157,7 +157,7 @@ func Repair(blob []byte, how Fix, files Files) (Result, error) {
 	// CPUs or memory are not accounted for.
 	whole := bytes.Equal(blob, bytes.TrimSuffix(x.Was, []byte("}"))) &&
 		!slices.ContainsFunc(r.After.Findings, func(f finding.Finding) bool {
-			return f.Severity != finding.Info && (f.Code == finding.CPUsUnassigned.Code || f.Code == finding.NullNode.Code)
+			return f.Severity != finding.Info && (f.Code == finding.CPUsUnassigned.Code || f.Code == finding.MachineState.Code)
 		})
 	r.LegacyToo, r.Half = x.BothHalves, r.After.Halves && len(sums) == 1 && (x.Kind == diagnosis.KindTruncated && !whole || len(before.Checksums) > 1)
 	if r.Half {
