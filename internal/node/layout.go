@@ -111,6 +111,10 @@ const (
 // FlagFile is the file in which a flag of the kubelet, such as "--reserved-cpus", is set; or else
 // the file with the last flag, where it can be added. It is "" if no file is known.
 func (l *Layout) FlagFile(flag string) (file string) {
+	// It may also be any word that the kubelet refuses.
+	if i := slices.IndexFunc(l.Args, func(a Arg) bool { return a.Text == flag }); i >= 0 {
+		file = l.Args[i].File
+	}
 	for _, f := range slices.Backward(config.SplitFlags(l.Args.Strings())) {
 		own := l.Args[f.End-1].File
 		if "--"+f.Name == strings.ReplaceAll(flag, "_", "-") && own != "" {

@@ -159,7 +159,7 @@ func (o *explainOptions) loose(cmd *cobra.Command, env Env, paths []string) erro
 	if err != nil {
 		return err
 	}
-	defer nodes.noteUnusedFlags()
+	defer nodes.noteLimits()
 	r := o.reader(cmd)
 	opts, err := q.options(r)
 	if err != nil {

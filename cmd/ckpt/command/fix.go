@@ -178,6 +178,9 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan,
 		if err != nil {
 			return plan, undecided(err)
 		}
+		if _, _, onNode := host.OfFile(host.Where{Root: o.root}, path); onNode && plan.Items[len(plan.Items)-1].Steps == nil {
+			note(cmd, path+" was checked alone; without FILE, fix also adapts it to its node")
+		}
 	}
 	return plan, nil
 }

@@ -100,7 +100,7 @@ func (o *verifyOptions) loose(cmd *cobra.Command, env Env, paths []string, forma
 	if err != nil {
 		return err
 	}
-	defer nodes.noteUnusedFlags()
+	defer nodes.noteLimits()
 	if len(paths) == 1 && format == report.Text && o.table == nil { // which needs no file name before it
 		result, err := nodes.assess(paths[0])
 		if err != nil {

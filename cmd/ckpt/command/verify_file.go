@@ -25,8 +25,8 @@ type fileNodes struct {
 	// The node that was read last: the files of one node come in a row.
 	where host.Where
 	snap  *node.Snapshot
-	// alone is set once a file has been judged without a node.
-	alone bool
+	// alone is set once a file has been judged without a node, and detached if it has one.
+	alone, detached bool
 }
 
 // withoutNode reports whether the flags ask what only a file alone can answer.
@@ -42,6 +42,7 @@ func (o *verifyOptions) withoutNode() bool {
 func (n *fileNodes) read(name string) (snap *node.Snapshot, covers bool, err error) {
 	at, file, ok := host.OfFile(host.Where{Root: n.o.root}, name)
 	if !ok || n.o.withoutNode() {
+		n.detached = n.detached || ok
 		return nil, false, nil
 	}
 	if n.snap == nil {
@@ -93,10 +94,13 @@ func (n *fileNodes) question(paths []string) (*question, error) {
 	return q, nil
 }
 
-// noteUnusedFlags keeps a good file from passing for the answer to a question about its node.
-func (n *fileNodes) noteUnusedFlags() {
+// noteLimits keeps a good file from passing for the answer to a question about its node.
+func (n *fileNodes) noteLimits() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if n.detached {
+		note(n.cmd, "with --kind, --policy or a release that is not simulated, files are not checked against their node")
+	}
 	given := slices.DeleteFunc([]string{"set", "config", "config-dir", "kubelet-flags", "machine", "sysfs", "procfs"},
 		func(name string) bool { return !n.cmd.Flags().Changed(name) })
 	if n.alone && len(given) > 0 {

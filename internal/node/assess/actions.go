@@ -103,6 +103,18 @@ func (s *Subject) remote() bool { return s.Copied || s.Several }
 // secondHand reports whether ckpt would see more on the node than it does in this copy.
 func (s *Subject) secondHand() bool { return s.remote() && !(s.Node.Collected && s.Node.Live) }
 
+// verifyNode is the command that asks the subject's question about its whole node.
+func (s *Subject) verifyNode() string {
+	command := "sudo ckpt verify" + s.Flags
+	if len(s.Node.Releases) > 0 {
+		command += " --kubelet " + strings.Join(s.Node.Releases, ",")
+	}
+	for _, setting := range s.Settings {
+		command += " --set " + termtext.ShellWord(setting)
+	}
+	return command
+}
+
 const onNode = "on the node: "
 
 // runFix is ckpt fix for a problem.
@@ -173,6 +185,9 @@ func (s *Subject) remove(field string) Action {
 // planned returns the actions that apply the settings being asked about, except those that
 // other actions give another value.
 func (s *Subject) planned(others []Action) (actions []Action) {
+	if release := s.Answer.Release; s.Node.Config.In(release).Unreadable && !s.Node.Configured.In(release).Unreadable {
+		return nil // the settings themselves do not decode
+	}
 	for _, setting := range s.Settings {
 		switch field, value, _ := strings.Cut(setting, "="); {
 		case slices.ContainsFunc(others, func(a Action) bool { return a.Field == field }):

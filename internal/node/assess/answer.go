@@ -89,6 +89,7 @@ func (p *Problem) Affected() (uids []string) {
 var checks = []func(*Subject) []preflight.Problem{
 	func(s *Subject) []preflight.Problem { return preflight.Problems(s.Node.Question, s.Answer) },
 	(*Subject).readmission,
+	(*Subject).ignoredClaims,
 }
 
 // check returns what the checks find of the files that are asked about.
@@ -150,7 +151,7 @@ func (s *Subject) missing() *gap.Gap {
 	case g == nil && s.Answer.Undecided != "":
 		return &gap.Gap{Part: gap.Model, Err: errors.New(s.Answer.Undecided)}
 	case s.File != "" && !s.Answer.Checked(s.File):
-		return &gap.Gap{Part: gap.Model, Err: errors.New("its configuration has to be corrected first"), Next: "sudo ckpt verify" + s.Flags}
+		return &gap.Gap{Part: gap.Model, Err: errors.New("its configuration has to be corrected first"), Next: s.verifyNode()}
 	case n.SOS && len(n.Files) == 0:
 		return &gap.Gap{Part: gap.StateFile, Err: errors.New("this sos report has no state files"), Next: onNode + "sudo ckpt verify"}
 	case !pinning || !s.exclusive() || n.Running.Idle():

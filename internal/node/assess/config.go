@@ -30,9 +30,8 @@ func (s *Subject) configuration(p preflight.Problem) Problem {
 	switch {
 	case p.Cause == preflight.GateUnknown || p.Cause == preflight.GateLocked || p.Cause == preflight.GateLacks:
 		return s.gate(p)
-	case strings.HasPrefix(p.Field, "--"):
-		file, _ = s.lasting(config.Place{Flag: p.Field})
-		return Problem{what: "flag " + p.Field + " is unknown", Actions: []Action{{Kind: CorrectConfig, Text: fmt.Sprintf("in %s remove %s", file, p.Field)}}}
+	case p.Arg != "", strings.HasPrefix(p.Field, "--"):
+		return s.commandLine(p)
 	case p.Code == finding.NoConfigKind.Code:
 		return Problem{what: cmp.Or(p.File, file) + " does not say that it is a KubeletConfiguration",
 			Actions: []Action{{Kind: CorrectConfig, Text: "in " + file + " add the lines apiVersion: kubelet.config.k8s.io/v1beta1 and kind: KubeletConfiguration"}}}
@@ -89,6 +88,11 @@ func (s *Subject) configuration(p preflight.Problem) Problem {
 	if p.Was != "" {
 		t.what = fmt.Sprintf("%s %q is not valid", p.Field, p.Was)
 	}
+	if p.Field == "reservedMemory" {
+		if total, before := s.reservedBefore(); total > 0 {
+			t.Actions = []Action{s.set(p.Field, before)}
+		}
+	}
 	if all := choices[p.Field]; all != nil {
 		t.cause = "it is one of " + strings.Join(all, ", ")
 	}
@@ -97,6 +101,19 @@ func (s *Subject) configuration(p preflight.Problem) Problem {
 			t.cause, t.Actions = "", []Action{s.set(p.Field, choice)}
 		}
 	}
+	return t
+}
+
+// commandLine words an argument that the kubelet refuses.
+func (s *Subject) commandLine(p preflight.Problem) Problem {
+	t, do := Problem{what: "flag " + p.Field + " is unknown"}, "remove "+p.Field
+	where, file := s.lasting(config.Place{Flag: cmp.Or(p.Arg, p.Field)})
+	if p.Arg != "" {
+		t, do = Problem{what: "its command line is not valid", cause: p.Text}, "correct or remove that argument"
+	} else if meant := config.MeantFlag(s.Answer.Release, p.Field); meant != "" {
+		do = "change " + p.Field + " to " + meant
+	}
+	t.Actions = []Action{{Kind: CorrectConfig, File: file, Text: "in " + where + " " + do}}
 	return t
 }
 
@@ -157,14 +174,19 @@ func (s *Subject) reservedSum(p preflight.Problem) Problem {
 	t := Problem{what: fmt.Sprintf("reservedMemory is %s in total, but must be %s", is, want),
 		cause: "it must equal kubeReserved + systemReserved + evictionHard", general: true}
 	before, value := s.reservedBefore()
-	switch kube, err := resource.ParseQuantity(s.Node.Config.In(s.Answer.Release).KubeReserved["memory"]); {
+	c := s.Node.Config.In(s.Answer.Release)
+	field, amount := "kubeReserved.memory", c.KubeReserved["memory"]
+	if system := c.SystemReserved["memory"]; amount == "" {
+		field, amount = "systemReserved.memory", cmp.Or(system, "0")
+	}
+	switch other, err := resource.ParseQuantity(amount); {
 	case before == must.Value():
 		t.Actions = []Action{s.set("reservedMemory", value)}
-	case before == total.Value() && err == nil && kube.Value()+total.Value() >= must.Value():
+	case before > 0 && before == total.Value() && err == nil && other.Value()+total.Value() >= must.Value():
 		// The others have changed.
-		kube.Sub(must)
-		kube.Add(total)
-		t.Actions = []Action{s.set("kubeReserved.memory", amountOf(uint64(kube.Value())))}
+		other.Sub(must)
+		other.Add(total)
+		t.Actions = []Action{s.set(field, s.Node.Source.Literal(field, amountOf(uint64(other.Value()))))}
 	default:
 		t.Actions = []Action{s.set("reservedMemory", fmt.Sprintf("[{numaNode: 0, limits: {memory: %s}}]", amountOf(uint64(must.Value()))))}
 	}

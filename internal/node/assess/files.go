@@ -150,7 +150,7 @@ func (s *Subject) backup(p preflight.Problem) (newest string) {
 // damage says what happened to a file, if that is known.
 func (s *Subject) damage(p preflight.Problem) string {
 	for _, f := range kubelet.Judge(s.Node.Files[p.File], kubelet.Options{FileName: p.File}).Findings {
-		if f.Code == finding.Pasted.Code {
+		if f.Code == finding.Pasted.Code || f.Code == finding.WrongKind.Code {
 			return f.Message
 		}
 	}

@@ -26,7 +26,7 @@ func (s *Subject) solve(visible []preflight.Problem) (all []Problem, actions []A
 			}
 			d := at.describe(p)
 			switch {
-			case p.File == "": // an earlier action brings it about
+			case p.File == "", slices.ContainsFunc(found, p.Follows): // an earlier action brings it about
 				d = Problem{Problem: p, Actions: d.Actions}
 			case !stops: // the kubelet starts as long as a file is missing
 				d = Problem{Problem: p, Actions: d.Actions, cause: d.what}

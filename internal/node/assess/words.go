@@ -109,7 +109,7 @@ func (s *Subject) wordUnknown(g *gap.Gap, with string) Wording {
 		w.Sentence = " will start" + with + "; whether pods keep what they hold is unknown: " + why + "."
 	case gap.Config:
 		if g.Path == node.ConfigFile && !s.Copied {
-			w.Next = "sudo ckpt verify" + s.Flags + " --config FILE"
+			w.Next = s.verifyNode() + " --config FILE"
 		}
 	}
 	if s.Node.FilesOnly() != nil && s.Node.Intact() {
@@ -121,6 +121,8 @@ func (s *Subject) wordUnknown(g *gap.Gap, with string) Wording {
 
 func (s *Subject) wordGood(with string) (w Wording) {
 	switch n := s.Node; {
+	case s.File != "" && n.Only == "" && !s.Answer.Reads(s.File):
+		w.Sentence = " does not read " + s.File + with + "."
 	case s.File != "":
 		w.Sentence = " will accept " + s.File + with + "."
 	case len(n.Files) == 0 && !n.HadPods && !n.Running.Idle():

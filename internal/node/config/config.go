@@ -85,6 +85,8 @@ type Fault struct {
 	Path, Value, Text string
 	// File is a file that cannot be read or decoded, and Reason is why.
 	File, Reason string
+	// Arg is the word of the command line that is refused, unless that is an unknown long flag.
+	Arg string
 }
 
 // In is what the kubelet of a release is configured with.

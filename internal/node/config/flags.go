@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/words"
 )
 
 // flagText has a line for each flag of a kubelet on Linux.
@@ -120,10 +121,56 @@ func (l Line) read(release string) (values map[string]any, err error) {
 		}
 	}
 	if err := set.Parse(l.words); err != nil {
-		return values, fmt.Errorf("failed to parse kubelet flag: %w", err)
+		return values, argError{l.refused(err), fmt.Errorf("failed to parse kubelet flag: %w", err)}
 	}
 	if set.NArg() > 0 {
-		return values, fmt.Errorf("unknown command %s", set.Arg(0))
+		return values, argError{set.Arg(0), fmt.Errorf("unknown command %s", set.Arg(0))}
 	}
 	return values, nil
+}
+
+// argError is about one word of the command line.
+type argError struct {
+	word string
+	error
+}
+
+func (e argError) Unwrap() error { return e.error }
+
+// refused returns the word that an error of pflag is about, as [Fault.Arg].
+func (l Line) refused(err error) string {
+	switch e := err.(type) {
+	case *pflag.NotExistError:
+		if letters := e.GetSpecifiedShortnames(); letters != "" {
+			return "-" + letters
+		}
+	case *pflag.InvalidSyntaxError:
+		return e.GetSpecifiedFlag()
+	case *pflag.ValueRequiredError:
+		return l.words[len(l.words)-1]
+	case *pflag.InvalidValueError:
+		for _, f := range l.Flags() {
+			if f.Name == e.GetFlag().Name && f.Value == e.GetValue() {
+				return l.words[f.End-1]
+			}
+		}
+	}
+	return ""
+}
+
+// MeantFlag returns the flag of a release that a name is a misspelling of, or "".
+func MeantFlag(release, name string) string {
+	if name = strings.TrimPrefix(name, "--"); (Flag{Name: name}).Upstream() { // another release has it
+		return ""
+	}
+	var known []string
+	for _, row := range flagTable() {
+		if row.span.Has(release) {
+			known = append(known, row.name)
+		}
+	}
+	if near := nearest(name, known); near != "" && words.Distance(name, near) <= 2 {
+		return "--" + near
+	}
+	return ""
 }

@@ -105,6 +105,9 @@ func lazily(load func(*loader) error) Config {
 				if flag, is := errors.AsType[*pflag.NotExistError](err); is {
 					fault.Path = "--" + flag.GetSpecifiedName()
 				}
+				if arg, is := errors.AsType[argError](err); is {
+					fault.Arg = arg.word
+				}
 				if file, is := errors.AsType[fileError](err); is {
 					fault.File, fault.Reason = file.name, innermost(file).Error()
 				}

@@ -20,7 +20,7 @@ func (s *Source) Place(field string) Place {
 	name, key, _ := strings.Cut(field, ".")
 	name, _, _ = strings.Cut(name, "[")
 	for _, row := range flagTable() {
-		if row.field == name && s.Line.sets(row.name, key) {
+		if name != "" && row.field == name && s.Line.sets(row.name, key) {
 			return Place{Flag: "--" + row.name}
 		}
 	}

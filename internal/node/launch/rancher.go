@@ -57,7 +57,7 @@ func (l *launch) readRancher(c command) {
 	}
 	dir := data + "/agent/etc/kubelet.conf.d"
 	defaults := dir + "/00-" + name + "-defaults.conf"
-	l.Generated, l.GeneratedFrom = []string{defaults}, "a drop-in of your own in "+dir
+	l.Generated, l.GeneratedFrom = []string{defaults}, "a drop-in of your own in "+dir+" (a *.conf file with apiVersion and kind)"
 	if rancherDropIns.Has(l.Version) || l.Version == "" && l.host.Exists(defaults) {
 		l.require(defaults)
 		own = append(own, word{Text: "--config-dir=" + dir})

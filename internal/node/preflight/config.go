@@ -46,7 +46,7 @@ const (
 	gatePodManagers     = kubelet.GatePodLevelResourceManagers
 	gateCPUResize       = kubelet.GateExclusiveCPUResize
 	gateInPlaceResize   = "InPlacePodVerticalScaling"
-	gateDRA             = "DynamicResourceAllocation"
+	GateDRA             = "DynamicResourceAllocation"
 	gatePodLevelResize  = "InPlacePodLevelResourcesVerticalScaling"
 )
 
@@ -58,7 +58,7 @@ func (s *start) on(gate string) bool { return config.GateOn(s.release, gate, s.g
 func (s *start) askedGates() map[string]bool {
 	out := map[string]bool{}
 	for _, gate := range []string{gateCPUOptions, gateCPUAlpha, gateCPUBeta, gateMemoryManager, gateTopologyOptions, gateTopologyAlpha,
-		gateTopologyBeta, gatePodManagers, gateCPUResize, gateInPlaceResize, gateDRA} {
+		gateTopologyBeta, gatePodManagers, gateCPUResize, gateInPlaceResize, GateDRA} {
 		if on := s.on(gate); on != config.GateOn(s.release, gate, nil) {
 			out[gate] = on
 		}

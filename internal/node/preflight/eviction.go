@@ -49,7 +49,8 @@ func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
 		}
 	}
 	s.failOneOf(StageReservation, faults, false)
-	return memory, ok
+	_, isSet := c.EvictionHard[signalMemory] // if not, a refused signal may be that one, misspelt
+	return memory, ok && (isSet || faults == nil)
 }
 
 // evictionThreshold reads one threshold: an amount, or a share of the memory that

@@ -58,15 +58,7 @@ func (s *start) runFilesOnly(why *gap.Gap) Answer {
 	s.answer.Gap = why
 	s.step(StageConfig, Step{Warning: why.Err.Error()})
 	for _, stage := range stages[1:] {
-		before := len(s.answer.Steps)
-		for _, f := range StateFiles {
-			if f.Stage == stage && usesFile(s.release, f.Name) && (s.q.Only == "" || s.q.Only == kubelet.KindOfName(f.Name)) {
-				s.checkAlone(f)
-			}
-		}
-		if len(s.answer.Steps) == before {
-			s.notReached(stage)
-		}
+		s.checkStageAlone(stage)
 	}
 	if len(s.ends) == 0 {
 		s.answer.Undecided, s.answer.Stage = why.Err.Error(), StageConfig
@@ -137,4 +129,22 @@ func (s *start) machineGap() *gap.Gap {
 		return s.q.Gaps.Find(gap.Machine, gap.Memory)
 	}
 	return s.q.Gaps.Find(gap.Machine)
+}
+
+// checkStageAlone reports what is wrong with the files of a stage under any configuration.
+func (s *start) checkStageAlone(stage string) {
+	before := len(s.answer.Steps)
+	for _, f := range StateFiles {
+		if f.Stage == stage && usesFile(s.release, f.Name) && (s.q.Only == "" || s.q.Only == kubelet.KindOfName(f.Name)) {
+			s.checkAlone(f)
+		}
+	}
+	if len(s.answer.Steps) == before {
+		s.notReached(stage)
+	}
+}
+
+// Reads reports whether the release and its feature gates make this kubelet read a state file.
+func (a *Answer) Reads(file string) bool {
+	return usesFile(a.Release, file) && slices.ContainsFunc(a.Steps, func(st Step) bool { return slices.Contains(StateFiles, StateFile{file, st.Stage}) })
 }

@@ -27,6 +27,8 @@ type Problem struct {
 	// File is the state file that it is about, or a file of the configuration that
 	// cannot be read; and Field is the field of the configuration, or the flag.
 	File, Field string
+	// Arg is the word of its command line that the kubelet refuses.
+	Arg string
 	// Was is the value by the file, or the one that is configured and wrong; Is is the
 	// one that is configured now, or that the machine or another field demands.
 	Was, Is string
@@ -108,13 +110,13 @@ func Problems(q Question, a Answer) (all []Problem) {
 	for i := range all {
 		p := &all[i]
 		p.Warning = p.Warning || q.Running.Idle() && !p.Stops // no pod has anything to lose
-		p.Consequence = slices.ContainsFunc(all, p.follows)
+		p.Consequence = slices.ContainsFunc(all, p.Follows)
 	}
 	return all
 }
 
-// follows reports whether p is there only because of another problem.
-func (p *Problem) follows(of Problem) bool {
+// Follows reports whether p is there only because of another problem.
+func (p *Problem) Follows(of Problem) bool {
 	if of.Code == finding.NoCPUs.Code && p.Field == "reservedSystemCPUs" {
 		return true
 	}
@@ -187,9 +189,12 @@ func (a *adviser) configured(p *Problem, release string) {
 	gate, isGate := strings.CutPrefix(p.Field, "featureGates.")
 	c := a.q.Config.In(release)
 	version := cmp.Or(c.Version, release)
-	switch {
-	case c.Unreadable && c.Refusals[len(c.Refusals)-1].Faults[0].File != "":
-		f := c.Refusals[len(c.Refusals)-1].Faults[0]
+	var f config.Fault
+	if c.Unreadable {
+		f = c.Refusals[len(c.Refusals)-1].Faults[0]
+	}
+	switch p.Arg = f.Arg; {
+	case f.File != "":
 		p.Cause, p.File, p.Text = FileCorrupt, f.File, f.Reason
 	case isGate && !config.KnowsGate(version, gate):
 		p.Cause, p.Gate = GateUnknown, config.LifeOfGate(version, gate)

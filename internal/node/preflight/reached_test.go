@@ -68,19 +68,19 @@ func TestReached(t *testing.T) {
 	}
 }
 
-// TestBrokenConfigJudgesNoFile: of a configuration that no kubelet reads,
-// nothing follows for the state files.
-func TestBrokenConfigJudgesNoFile(t *testing.T) {
+// With a configuration that no kubelet reads, only files that are broken under any other are judged.
+func TestBrokenConfigJudgesOnlyBrokenFiles(t *testing.T) {
 	q := newNode(t).question()
 	q.Files[preflight.DeviceCheckpoint] = []byte("no")
 	for name, doc := range map[string]string{"empty": "", "a number": `{"systemReserved":{"memory":0.5}}`} {
 		q.Config, _ = config.Parse([]byte(doc))
 		a := startOne(t, q)
-		if a.Starts || a.Stage != preflight.StageConfig || len(a.Steps) != 12 || len(notReached(a)) != 11 {
+		if a.Starts || a.Stage != preflight.StageConfig || len(a.Steps) != 12 || len(notReached(a)) != 10 {
 			t.Errorf("%s: %+v", name, a)
 		}
 		report := reportOf(t, q)
-		if len(report.Findings) != 1 || len(report.Advice) != 1 || report.Findings[0].Code != "config-refused" || strings.Contains(report.Advice[0].Do, "delete") {
+		if len(report.Advice) != 2 || report.Findings[0].Code != "config-refused" || report.Advice[1].File != preflight.DeviceCheckpoint ||
+			strings.Contains(report.Advice[0].Do, "delete") {
 			t.Errorf("%s: %+v", name, report)
 		}
 	}

@@ -117,7 +117,7 @@ func (s *start) run() Answer {
 	// blame the files. Nor does an assumed machine have a capacity.
 	check := func(stage string, make func()) {
 		if s.config.Unreadable || stage == StageNodeAllocatable && s.q.Gaps.Has(gap.Machine) {
-			s.notReached(stage)
+			s.checkStageAlone(stage)
 		} else {
 			make()
 		}
@@ -125,7 +125,7 @@ func (s *start) run() Answer {
 	check(StageValidation, s.checkValidation)
 	check(StageReservation, s.checkReservation)
 	check(StageTopology, s.checkTopologyManager)
-	if all && s.on(gateDRA) {
+	if all && s.on(GateDRA) {
 		check(StageDRA, func() { s.checkFile(StageDRA, DRAManagerState) })
 	}
 	if cpu {

@@ -21,7 +21,7 @@ const (
 	Rebuild = "rebuild" // list what the containers that run have
 	Adapt   = "adapt"   // to the machine, the policy, or what a killed kubelet left half-made
 	Salvage = "salvage" // keep what can still be read
-	Renew   = "renew"   // replace it with an empty one
+	Renew   = "renew"   // write a valid file without assignments
 )
 
 // Plan is what has to change.

@@ -32,7 +32,7 @@ func (s *Step) words(releases []string) string {
 	case Salvage:
 		return "keep what can still be read"
 	case Renew:
-		return "replace it with an empty one"
+		return "write a valid file without assignments"
 	}
 	for _, c := range s.Changes {
 		if c.Path != "defaultCpuSet" {

@@ -1,0 +1,72 @@
+package command
+
+import (
+	"strings"
+	"testing"
+)
+
+// withExtraArgs puts arguments into an environment file that is neither the unit's first nor its last source.
+func withExtraArgs(args string) func(*madeNode) {
+	return func(n *madeNode) {
+		n.byFlags("--v=2", "")
+		const unit = "usr/lib/systemd/system/kubelet.service"
+		n.others[unit] = strings.Replace(n.others[unit], "$KUBELET_", "$EXTRA $KUBELET_", 1) + "EnvironmentFile=/etc/default/kubelet\n"
+		n.others["etc/default/kubelet"] = "EXTRA=" + args + "\n"
+	}
+}
+
+func withClaims(release string, running bool) func(*madeNode) {
+	return func(n *madeNode) {
+		n.written("1.36", "1.29/static-3pods")
+		n.release = release
+		n.files[allocatedFile], n.files["dra_manager_state"] = n.allocated(), n.recorded("dra/1.31/2claims")
+		if running {
+			n.runs()
+		}
+	}
+}
+
+func TestAdvice(t *testing.T) {
+	const inDefaults, turnOn = "in /etc/default/kubelet correct or remove", "under featureGates set DynamicResourceAllocation: true\n"
+	for _, test := range []struct {
+		situation
+		code int
+		want string
+	}{
+		{situation{"bad value", withExtraArgs("--max-pods=abc"), ""}, exitBad, inDefaults},
+		{situation{"bad separate value", withExtraArgs("--max-pods abc"), ""}, exitBad, inDefaults},
+		{situation{"one dash", withExtraArgs("-max-pods=9"), ""}, exitBad, inDefaults},
+		{situation{"three dashes", withExtraArgs("---max-pods=9"), ""}, exitBad, inDefaults},
+		{situation{"comment", withExtraArgs("--max-pods=9 # more"), ""}, exitBad, inDefaults},
+		{situation{"misspelt flag", withExtraArgs("--max-pod=9"), ""}, exitBad, "in /etc/default/kubelet change --max-pod to --max-pods\n"},
+		{situation{"bad flag and damage", func(n *madeNode) { edited(n); withExtraArgs("--foo")(n) }, ""},
+			exitBad, "flag --foo is unknown, and cpu_manager_state is corrupt.\n"},
+		{situation{"file behind a bad flag", withExtraArgs("--foo"), "/var/lib/kubelet/cpu_manager_state --kubelet 1.36"}, exitUndecided, " --kubelet 1.36\n"},
+		{situation{"misspelt signal", func(n *madeNode) { n.config["evictionHard"] = map[string]string{"memory.availble": "100Mi"} }, ""},
+			exitBad, `"100Mi" is not valid.`},
+		{situation{"millibytes", func(n *madeNode) {
+			delete(n.config, "kubeReserved")
+			n.config["systemReserved"] = map[string]string{"memory": "1948m"}
+		}, ""}, exitBad, "under systemReserved set memory: 1948Mi\n"},
+		{situation{"no reservations", func(n *madeNode) {
+			delete(n.config, "kubeReserved")
+			delete(n.config, "reservedMemory")
+			n.config["evictionHard"] = map[string]string{"nodefs.available": "5%"}
+		}, ""}, exitBad, "1Gi}}]\n  then   in /var/lib/kubelet/config.yaml under systemReserved set memory: 2Gi\n"},
+		{situation{"swapped file", func(n *madeNode) { n.files[memoryFile] = n.recorded("cpu/1.29/static-3pods") }, ""}, exitBad, "a good cpu file"},
+		{situation{"rollback with claims", withClaims("1.34", false), "--kubelet 1.33"}, exitBad, turnOn},
+		{situation{"rolled back with claims", withClaims("1.33", true), ""}, exitBad, turnOn},
+		{situation{"claims that may be stale", withClaims("1.33", false), ""}, exitGood, "warning  the kubelet ignores the resource claims"},
+		{situation{"rollback with the gate", withClaims("1.34", true), "--kubelet 1.33 --set featureGates.DynamicResourceAllocation=true"}, exitGood, "all pods keep"},
+		{situation{"turning the gate off", withClaims("1.34", false), "--set featureGates.DynamicResourceAllocation=false"}, exitBad, "kubectl drain"},
+		{situation{"file that is not read", func(n *madeNode) { n.files["dra_manager_state"] = nil }, "/var/lib/kubelet/dra_manager_state --kubelet 1.33"},
+			exitGood, "does not read dra_manager_state"},
+	} {
+		t.Run(test.title, func(t *testing.T) {
+			t.Parallel()
+			if code, out, errs := run(0, nil, test.command(test.planted(t), "verify")...); code != test.code || !strings.Contains(out, test.want) {
+				t.Errorf("exit code %d, want %d and %q:\n%s%s", code, test.code, test.want, out, errs)
+			}
+		})
+	}
+}
