@@ -346,7 +346,7 @@ func Explain(q Question, answers []Answer, c Circumstances) Report {
 	r := Report{[]kubelet.Finding{}, []Advice{}}
 	ctx, cancel := context.WithTimeout(context.Background(), assess.Patience)
 	defer cancel()
-	if result, err := assess.Node(ctx, snap, assess.Options{Flags: strings.TrimRight(" "+strings.TrimSpace(c.Flags), " ")}); err != nil {
+	if result, err := assess.Node(ctx, snap, assess.Options{LastResort: true, Flags: strings.TrimRight(" "+strings.TrimSpace(c.Flags), " ")}); err != nil {
 		r.Findings = append(r.Findings, finding.Undecided.At("", strings.Join(snap.Releases, ", "), err))
 	} else if len(answers) > 0 {
 		r = Report{result.Findings, withoutLossyTools(result)}

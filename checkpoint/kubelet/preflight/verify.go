@@ -25,6 +25,7 @@ type Options struct {
 	// Release is the kubelet to upgrade or roll back to: "1.37", "v1.37.2" or "next".
 	Release string
 	// Settings change the configuration, as ckpt verify --set does: "reservedSystemCPUs=0-3".
+	// Each replaces the effective value, even one that a flag or a drop-in sets on the node.
 	Settings []string
 }
 

@@ -53,6 +53,11 @@ func TestAdvice(t *testing.T) {
 			delete(n.config, "reservedMemory")
 			n.config["evictionHard"] = map[string]string{"nodefs.available": "5%"}
 		}, ""}, exitBad, "1Gi}}]\n  then   in /var/lib/kubelet/config.yaml under systemReserved set memory: 2Gi\n"},
+		{situation{"setting under a flag", withExtraArgs("--reserved-cpus=99"), "--set reservedSystemCPUs=0-1"}, exitGood, "in /etc/default/kubelet set --reserved-cpus=0-1"},
+		{situation{"wrong flag as a setting", withExtraArgs("--reserved-cpus=0"), "--set reserved-cpus=99"}, exitBad, "fix    in /etc/default/kubelet set --reserved-cpus=0"},
+		{situation{"setting another config", withExtraArgs(""), "--set config=/other"}, exitUsage, ""},
+		{situation{"setting other drop-ins", withExtraArgs(""), "--set config-dir=/other"}, exitUsage, ""},
+		{situation{"setting another root", withExtraArgs(""), "--set root-dir=/other"}, exitUsage, ""},
 		{situation{"swapped file", func(n *madeNode) { n.files[memoryFile] = n.recorded("cpu/1.29/static-3pods") }, ""}, exitBad, "a good cpu file"},
 		{situation{"rollback with claims", withClaims("1.34", false), "--kubelet 1.33"}, exitBad, turnOn},
 		{situation{"rolled back with claims", withClaims("1.33", true), ""}, exitBad, turnOn},

@@ -48,7 +48,7 @@ func hiddenBool(f *pflag.FlagSet, name string) *bool {
 }
 
 func newPreflight(env Env) *cobra.Command {
-	var o verifyOptions
+	o := verifyOptions{asPreflight: true}
 	var plan bool
 	forms := []string{"table", "json", "npd", "prom"}
 	cmd := &cobra.Command{

@@ -73,6 +73,9 @@ func (o *adoptOptions) run(cmd *cobra.Command, env Env) error {
 		if q.Only != "" && kubelet.KindOfName(name) != q.Only {
 			continue
 		}
+		if q.Directories[name] {
+			return undecided(fmt.Errorf("%q is a directory", path.Join(snap.HostDir, name)))
+		}
 		a, err := remedy.Adopt(q, name)
 		f := &adoptedFile{File: name, Changes: orEmpty(a.Changes)}
 		switch old, found := q.Files[name]; {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -84,7 +85,7 @@ func (o *repairOptions) run(cmd *cobra.Command, env Env, path string) error {
 		if err := o.write(cmd, change); err != nil {
 			return undecided(err)
 		}
-		s.Out, s.Backup = change[0].Path, change[0].Backup
+		s.Out, s.Backup = cmp.Or(o.out, change[0].Path), change[0].Backup
 	}
 	code := exitGood
 	switch {
@@ -137,14 +138,6 @@ func (o *repairOptions) repair(path string, blob []byte, opts kubelet.Options) (
 		s.Reason, s.Half, s.Faults, s.Gone = refusal.Reason, refusal.Reason == undo.Half, refusal.Faults, orEmpty(refusal.Gone)
 	}
 	return r.Bytes, s
-}
-
-func (o *repairOptions) maskExplanation(e kubelet.Explanation) kubelet.Explanation {
-	if old, now := o.mask(e.Path, e.Old), o.mask(e.Path, e.New); old != e.Old || now != e.New {
-		e.Text, e.Old, e.New = e.Path+" was changed", old, now
-	}
-	e.Also = o.maskChanges(e.Also)
-	return e
 }
 
 func (s *repairSummary) text(p *page.Page) {

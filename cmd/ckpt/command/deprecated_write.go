@@ -14,9 +14,9 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/input"
+	damage "github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
 	"github.com/kubeckpt/ckpt/internal/node/repair"
 	"github.com/kubeckpt/ckpt/internal/rewrite"
-	"github.com/kubeckpt/ckpt/internal/secret"
 	"github.com/kubeckpt/ckpt/internal/termtext"
 )
 
@@ -140,19 +140,18 @@ func (o *destination) finish(cmd *cobra.Command, env Env, s summary, code int, c
 	return exit(code)
 }
 
-func (o *destination) mask(path, value string) string {
-	if !o.showSecrets && secret.Likely(path, value) {
-		return "********"
+func (o *destination) maskChanges(changes []kubelet.Change) []kubelet.Change {
+	if o.showSecrets {
+		return orEmpty(changes)
 	}
-	return value
+	return damage.MaskedChanges(changes)
 }
 
-func (o *destination) maskChanges(changes []kubelet.Change) []kubelet.Change {
-	masked := []kubelet.Change{}
-	for _, c := range changes {
-		masked = append(masked, kubelet.Change{Path: c.Path, Old: o.mask(c.Path, c.Old), New: o.mask(c.Path, c.New)})
+func (o *destination) maskExplanation(e kubelet.Explanation) kubelet.Explanation {
+	if o.showSecrets {
+		return e
 	}
-	return masked
+	return damage.Masked(e)
 }
 
 type summaryRows []page.Row

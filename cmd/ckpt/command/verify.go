@@ -20,6 +20,7 @@ type verifyOptions struct {
 	output       string
 	strict       bool
 	table        *fileTable // of the deprecated -o table and -o wide
+	asPreflight  bool       // fills the fields that only the deprecated command has
 }
 
 func newVerify(env Env) *cobra.Command {

@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/host"
 )
 
@@ -137,7 +138,7 @@ func assessInTime(cmd *cobra.Command, env Env, snap *node.Snapshot, o assess.Opt
 // assessOptions translates the flags for the node at w.
 func (o *verifyOptions) assessOptions(w host.Where, snap *node.Snapshot, several bool) assess.Options {
 	how := assess.Options{Settings: o.set, Strict: o.strict, Several: several, Brief: several && o.output == string(report.Text),
-		Copied: w.IsCopy(snap, o.root)}
+		Copied: w.IsCopy(snap, o.root), LastResort: o.asPreflight}
 	if !several && w.Archive == nil {
 		found := o.nodeFlags
 		found.root = w.Root
@@ -150,6 +151,9 @@ func (o *verifyOptions) assessOptions(w host.Where, snap *node.Snapshot, several
 func (o *verifyOptions) view(result *assess.Result) report.NodeAnswer {
 	a := report.AnswerOf(result)
 	a.Steps = o.steps
+	if g := result.Snapshot.Gaps.Find(gap.Machine); g != nil && o.asPreflight && result.Outcome == assess.Unknown {
+		a.Undecided = g.Err.Error()
+	}
 	if o.output == string(report.JSON) || o.output == string(report.JSONL) {
 		for _, name := range a.Files {
 			verdict := judge(name, result.Snapshot.Files[name], kubelet.Options{Releases: result.Releases})

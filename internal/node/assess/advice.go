@@ -19,7 +19,7 @@ type Advice struct {
 	File string `json:"file"`
 	// Do is the smallest safe change, as people are told it.
 	Do string `json:"do"`
-	// Instead are other ways. If File stops the kubelet, the last one deletes it.
+	// Instead are other ways.
 	Instead []string `json:"instead"`
 	// Drain: pods hold something by the file, so deleting it is safe only after
 	// a drain.
@@ -54,7 +54,7 @@ func (r *Result) advise(o *occurrence) Advice {
 	}
 	if kubelet.KindOfName(o.File) != "" {
 		r.priceOfDeleting(&ad, o)
-		if _, exists := r.Snapshot.Files[o.File]; exists && o.Stops {
+		if _, exists := r.Snapshot.Files[o.File]; exists && o.Stops && r.Options.LastResort {
 			ad.Instead = append(ad.Instead, ad.lastResort())
 		}
 	}

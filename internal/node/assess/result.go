@@ -58,6 +58,8 @@ type Options struct {
 	// Copied is set if ckpt fix has to be run elsewhere, and Several if the node is one of many,
 	// so that this goes without saying.
 	Copied, Several bool
+	// LastResort ends [Advice.Instead] with deleting a refused file, as deprecated callers expect.
+	LastResort bool
 	// Flags make another command find this node, with a space before each.
 	Flags string
 }

@@ -132,6 +132,11 @@ func (s *Subject) wordGood(with string) (w Wording) {
 	default:
 		w.Sentence = " will start" + with + "; all pods keep what they hold."
 	}
+	for _, a := range s.planned(nil) {
+		if s.Node.Source.Place(a.Field).Flag != "" {
+			w.Notes = append(w.Notes, "a flag overrides the configuration file: "+a.Text)
+		}
+	}
 	if release := s.Answer.Release; s.Planned {
 		for _, f := range s.Node.Announced(release) {
 			w.Notes = append(w.Notes, f.Message)

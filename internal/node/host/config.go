@@ -47,6 +47,10 @@ func (r *reader) readConfig(line config.Line) error {
 		if err := r.Source.Change(setting, r.Question.Releases); err != nil {
 			return &SettingError{setting, err}
 		}
+		if now := r.Source.Line; now.Config != line.Config || now.NoConfig != line.NoConfig || now.DropInDir != line.DropInDir ||
+			cmp.Or(now.RootDir, node.StateDir) != cmp.Or(line.RootDir, node.StateDir) {
+			return &SettingError{setting, errors.New("a setting cannot change which files are read; --config, --config-dir and --kubelet-flags can")}
+		}
 	}
 	if len(r.Settings) > 0 {
 		r.Question.Config = r.Source.Config()
