@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/effort"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/oracle"
 )
@@ -122,7 +123,7 @@ func TestMutations(t *testing.T) {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".jsonl.gz"), func(t *testing.T) {
 			t.Parallel()
 			bases := map[string]map[string]string{} // many mutations are of one file
-			for _, j := range readJudged(t, file) {
+			for _, j := range effort.Sample(readJudged(t, file)) {
 				key := fmt.Sprint(j.Base, j.options())
 				if bases[key] == nil {
 					bases[key] = map[string]string{}

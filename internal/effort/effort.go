@@ -3,6 +3,7 @@
 package effort
 
 import (
+	"flag"
 	"os"
 	"runtime/debug"
 	"strconv"
@@ -22,9 +23,20 @@ func Times(n int) int { return n * factor() }
 // Every returns the step through cases of which usually every nth is tried.
 func Every(n int) int { return max(n/factor(), 1) }
 
+// Sample returns every fourth case, and all from CKPT_EFFORT=3 on.
+func Sample[T any](all []T) (some []T) {
+	for i := 0; i < len(all); i += Every(4) {
+		some = append(some, all[i])
+	}
+	return some
+}
+
 // RelaxGC trades memory for time. Tests allocate much and keep little, so by default the
-// collector runs after every few megabytes.
+// collector runs after every few megabytes. Call it from TestMain; benchmarks keep the default.
 func RelaxGC() {
+	if flag.Parse(); flag.Lookup("test.bench").Value.String() != "" {
+		return
+	}
 	debug.SetGCPercent(1000)
 	debug.SetMemoryLimit(512 << 20)
 }

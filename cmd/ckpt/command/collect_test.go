@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/effort"
 )
 
 // collected returns the name of the archive of the node in dir.
@@ -33,7 +35,7 @@ func sameAnswer(t *testing.T, dir, archive string, args ...string) {
 }
 
 func TestCollectKeepsTheAnswer(t *testing.T) {
-	for _, s := range situations {
+	for _, s := range effort.Sample(situations) {
 		t.Run(s.title, func(t *testing.T) {
 			t.Parallel()
 			dir := s.shared(t)

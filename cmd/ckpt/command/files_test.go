@@ -1,6 +1,7 @@
 package command
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -36,7 +37,7 @@ func smallNode(t *testing.T, config string) (root string) {
 		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
+		if err := errors.Join(os.WriteFile(name, []byte(text), 0o644), os.Chtimes(name, longAgo, longAgo)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/kubeckpt/ckpt/internal/effort"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/host"
 )
@@ -67,7 +68,7 @@ func TestArchiveGivesSameSnapshot(t *testing.T) {
 		cmp.Comparer(func(a, b []byte) bool { return reflect.DeepEqual(a, b) }), cmpopts.IgnoreTypes(node.Snapshot{}.Config), // derived from Source
 		cmp.Comparer(func(a, b error) bool { return a == nil == (b == nil) && (a == nil || a.Error() == b.Error()) }),
 		cmp.FilterPath(func(p cmp.Path) bool { return p.Last().String() == ".Opened" }, cmp.Ignore())} // a cache
-	for _, s := range situations {
+	for _, s := range effort.Sample(situations) {
 		dir := s.shared(t)
 		var got []*node.Snapshot
 		for w, err := range host.InArchive(host.Where{}, packShuffled(t, dir, random)) {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/effort"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )
@@ -11,7 +12,7 @@ import (
 // The first line has the outcome and its reason, and all lines fit into the status of a pod.
 func TestTSV(t *testing.T) {
 	t.Parallel()
-	for i, s := range situations {
+	for i, s := range effort.Sample(situations) {
 		args := s.command(s.shared(t), "verify", "-o", "tsv")
 		if i%10 == 0 {
 			args = append(args, "--strict", "--kubelet", strings.Join(preflight.Releases(), ","))

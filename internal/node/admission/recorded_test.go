@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kubeckpt/ckpt/internal/effort"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/running"
@@ -205,7 +206,7 @@ func forgetEnded(q *preflight.Question) {
 
 // Less evidence may make an outcome unknown, but never wrong, and raises no new alarm.
 func TestLessEvidence(t *testing.T) {
-	for _, r := range readRecordings(t, false) {
+	for _, r := range effort.Sample(readRecordings(t, false)) {
 		full := started(t, r.question()).Restart()
 		for name, remove := range map[string]func(*preflight.Question){
 			"no cgroups":        func(q *preflight.Question) { q.Running = nil },

@@ -1,0 +1,12 @@
+package preflight_test
+
+import (
+	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/effort"
+)
+
+func TestMain(m *testing.M) {
+	effort.RelaxGC()
+	m.Run()
+}
