@@ -29,6 +29,8 @@ type Snapshot struct {
 	// only being asked about.
 	Source     config.Source
 	Configured config.Config
+	// AskedGates are those in Configured that the caller gave, not the node.
+	AskedGates map[string]bool
 
 	// HostDir is Dir as this process reaches it. NoDir is set if it does not exist.
 	HostDir string

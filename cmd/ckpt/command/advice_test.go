@@ -64,6 +64,8 @@ func TestAdvice(t *testing.T) {
 		{situation{"claims that may be stale", withClaims("1.33", false), ""}, exitGood, "warning  the kubelet ignores the resource claims"},
 		{situation{"rollback with the gate", withClaims("1.34", true), "--kubelet 1.33 --set featureGates.DynamicResourceAllocation=true"}, exitGood, "all pods keep"},
 		{situation{"turning the gate off", withClaims("1.34", false), "--set featureGates.DynamicResourceAllocation=false"}, exitBad, "kubectl drain"},
+		{situation{"the same with --gates", withClaims("1.34", false), "--gates DynamicResourceAllocation=false"}, exitBad, "ignores the resource claims"},
+		{situation{"invalid pair as a setting", withExtraArgs(""), "--set system-reserved=memory=400MB"}, exitBad, "fix    in "},
 		{situation{"file that is not read", func(n *madeNode) { n.files["dra_manager_state"] = nil }, "/var/lib/kubelet/dra_manager_state --kubelet 1.33"},
 			exitGood, "does not read dra_manager_state"},
 	} {
@@ -73,5 +75,18 @@ func TestAdvice(t *testing.T) {
 				t.Errorf("exit code %d, want %d and %q:\n%s%s", code, test.code, test.want, out, errs)
 			}
 		})
+	}
+}
+
+func TestMisspeltFieldIsNamedBeforeLoss(t *testing.T) {
+	dir := situation{make: func(n *madeNode) {
+		n.runs()
+		delete(n.config, "cpuManagerPolicy")
+		n.config["cpuManagerPolcy"], n.files[cpuFile] = "static", nil
+	}}.planted(t)
+	for _, command := range [][]string{{"verify"}, {"fix", "--allow-loss", "--dry-run"}} {
+		if _, out, errs := run(0, nil, append(command, "--root", dir)...); !strings.Contains(out, "may avoid this loss") {
+			t.Errorf("%s: %s%s", command, out, errs)
+		}
 	}
 }

@@ -143,6 +143,9 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 			rows = slices.DeleteFunc(rows, func(r page.Row) bool { return r.Text == text }) // it is no cause of this plan
 			add("cost", text)
 		}
+		if text := node.Before.Main.BeforeLoss(); text != "" && node.Plan.Lossy() {
+			add("note", text)
+		}
 		for _, text := range prevention {
 			add("note", "to prevent that, first "+text)
 		}

@@ -191,7 +191,8 @@ func (s *Subject) planned(others []Action) (actions []Action) {
 	for _, setting := range s.Settings {
 		switch field, value, _ := strings.Cut(setting, "="); {
 		case slices.ContainsFunc(others, func(a Action) bool {
-			return a.Field == field || !strings.Contains(a.Field, ".") && config.FlagFor(a.Field) == "--"+field
+			replaces := a.Kind == CorrectConfig || !strings.Contains(a.Field, ".")
+			return a.Field == field || replaces && config.FlagFor(a.Field) == "--"+field
 		}):
 		case strings.Contains(field, "-") && !strings.Contains(field, "."):
 			actions = append(actions, Action{Kind: SetConfig, Field: field, Value: value, Text: "give the kubelet the flag --" + setting})

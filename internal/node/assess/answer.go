@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -177,4 +178,13 @@ func (s *Subject) held() bool {
 // AdvisesFix reports whether ckpt fix is among the actions, if only as an alternative.
 func (a *Answer) AdvisesFix() bool {
 	return slices.ContainsFunc(a.Actions, func(do Action) bool { return do.Kind == RunFix })
+}
+
+// BeforeLoss says what to rule out before a loss is accepted, or is empty. A misspelt policy
+// field turns its manager off, and assignments can then be neither kept nor rebuilt.
+func (a *Answer) BeforeLoss() string {
+	if slices.ContainsFunc(a.found, func(p preflight.Problem) bool { return p.Code == finding.FieldsIgnored.Code }) {
+		return "the configuration has unknown fields: if one is misspelt, correct it first, which may avoid this loss"
+	}
+	return ""
 }

@@ -31,7 +31,8 @@ func (s *Subject) ignoredClaims() []preflight.Problem {
 		return nil
 	}
 	// A file that the node's own kubelet ignores too may list pods that are long gone.
-	current := n.Running.Known() || own != "" && config.GateOn(own, preflight.GateDRA, n.Configured.In(own).FeatureGates)
+	_, asked := n.AskedGates[preflight.GateDRA]
+	current := asked || n.Running.Known() || own != "" && config.GateOn(own, preflight.GateDRA, n.Configured.In(own).FeatureGates)
 	return []preflight.Problem{{Code: finding.ClaimsIgnored.Code, Path: file, File: file, Field: claimsField, Pods: pods,
 		Warning: !current, Finding: finding.ClaimsIgnored.At(file, s.pods(pods))}}
 }

@@ -176,7 +176,7 @@ func (s *Subject) reservedSum(p preflight.Problem) Problem {
 	before, value := s.reservedBefore()
 	c := s.Node.Config.In(s.Answer.Release)
 	field, amount := "kubeReserved.memory", c.KubeReserved["memory"]
-	if system := c.SystemReserved["memory"]; amount == "" {
+	if system := c.SystemReserved["memory"]; amount == "" && len(s.Settings) == 0 {
 		field, amount = "systemReserved.memory", cmp.Or(system, "0")
 	}
 	switch other, err := resource.ParseQuantity(amount); {

@@ -68,6 +68,9 @@ func (s *Subject) wordBad(a *Answer, with string) Wording {
 		w.Causes = addOnce(w.Causes, p.details...)
 		w.Costs, w.Notes = addOnce(w.Costs, p.cost...), addOnce(w.Notes, p.note)
 	}
+	if slices.ContainsFunc(a.Actions, func(do Action) bool { return do.AllowLoss }) {
+		w.Notes = addOnce(w.Notes, a.BeforeLoss())
+	}
 	w.Clauses = addOnce(slices.Clone(stop), lose...)
 	switch {
 	case a.Stops:

@@ -30,7 +30,7 @@ func (r *reader) readConfig(line config.Line) error {
 			all = append(all, fmt.Sprintf("%s=%t", name, r.Gates[name]))
 		}
 		line = line.With("--feature-gates=" + strings.Join(all, ","))
-		r.Question.Gates = nil
+		r.Question.Gates, r.AskedGates = nil, r.Gates
 	}
 	r.Source = config.Source{Line: line, Part: r.Only != "", Vendor: r.Vendor}
 	r.Source.Versions = append(slices.Clip(r.Versions), r.Kubelet.Version)
