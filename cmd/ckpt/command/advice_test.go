@@ -66,6 +66,10 @@ func TestAdvice(t *testing.T) {
 		{situation{"turning the gate off", withClaims("1.34", false), "--set featureGates.DynamicResourceAllocation=false"}, exitBad, "kubectl drain"},
 		{situation{"the same with --gates", withClaims("1.34", false), "--gates DynamicResourceAllocation=false"}, exitBad, "ignores the resource claims"},
 		{situation{"invalid pair as a setting", withExtraArgs(""), "--set system-reserved=memory=400MB"}, exitBad, "fix    in "},
+		{situation{"rollback from a locked gate", withClaims("1.37", false), "--kubelet 1.33"}, exitBad, turnOn},
+		{situation{"no memory manager", withClaims("1.34", false), "--kubelet 1.31 --set featureGates.MemoryManager=false"}, exitBad, "without their NUMA affinity"},
+		{situation{"file refused as a consequence", func(n *madeNode) { withExtraArgs("--reserved-memory=0:memory=1Gi")(n) }, "/var/lib/kubelet/memory_manager_state"},
+			exitBad, "reservedMemory is 1Gi in total"},
 		{situation{"file that is not read", func(n *madeNode) { n.files["dra_manager_state"] = nil }, "/var/lib/kubelet/dra_manager_state --kubelet 1.33"},
 			exitGood, "does not read dra_manager_state"},
 	} {

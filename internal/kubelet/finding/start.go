@@ -34,7 +34,7 @@ var (
 	ServiceMasked = Row{"service-masked", Error, "%s is masked, so systemd does not start it", "unmask it"}
 	EntryMissing  = Row{"state-entry-missing", Warning, "%s does not list all that pods hold: %s",
 		"drain the node before the kubelet is started"}
-	ClaimsIgnored   = Row{"claims-ignored", Warning, "the kubelet ignores the resource claims of %s", "turn on feature gate DynamicResourceAllocation if these pods still run"}
+	ManagerDisabled = Row{"manager-disabled", Warning, "the kubelet ignores the %s of %s: feature gate %s is off", "turn on that feature gate if these pods still run"}
 	PodLevelIgnored = Row{"pod-level-resources-ignored", Warning, "the kubelet ignores pod-level resources that %s does not list: %s", "turn off feature gate InPlacePodLevelResourcesVerticalScaling"}
 	PodRejected     = Row{"pod-rejected", Warning, "a starting kubelet admits all pods again: %s", "drain the node before the kubelet is restarted"}
 	PodLevelMoved   = Row{"pod-level-cpus-moved", Warning, "the kubelet assigns pod-level CPUs again at each start: %s", "drain the node before the kubelet is restarted, or upgrade to 1.38"}

@@ -90,10 +90,10 @@ func (p *Problem) Affected() (uids []string) {
 var checks = []func(*Subject) []preflight.Problem{
 	func(s *Subject) []preflight.Problem { return preflight.Problems(s.Node.Question, s.Answer) },
 	(*Subject).readmission,
-	(*Subject).ignoredClaims,
+	(*Subject).disabledManagers,
 }
 
-// check returns what the checks find of the files that are asked about.
+// check returns what the checks find of the files that are asked about, and what causes that.
 func (s *Subject) check() (found []preflight.Problem) {
 	for _, check := range checks {
 		found = append(found, check(s)...)
@@ -102,7 +102,10 @@ func (s *Subject) check() (found []preflight.Problem) {
 	if slices.ContainsFunc(found, lacksEntries) {
 		found = slices.DeleteFunc(found, isReadmission)
 	}
-	return slices.DeleteFunc(found, func(p preflight.Problem) bool { return s.File != "" && p.File != s.File })
+	return slices.DeleteFunc(slices.Clone(found), func(p preflight.Problem) bool {
+		causes := func(own preflight.Problem) bool { return own.File == s.File && own.Follows(p) }
+		return s.File != "" && p.File != s.File && !slices.ContainsFunc(found, causes)
+	})
 }
 
 // decisive returns the problems that an answer names.

@@ -38,8 +38,8 @@ func (s *Subject) describe(p preflight.Problem) Problem {
 		t = s.deleted(p)
 	case finding.ServiceMasked.Code:
 		t = s.masked()
-	case finding.ClaimsIgnored.Code:
-		t = s.describeIgnoredClaims(p)
+	case finding.ManagerDisabled.Code:
+		t = s.describeDisabled(p)
 	case finding.PodLevelIgnored.Code:
 		t = Problem{what: "ignores the pod-level resources of " + s.pods(p.Pods), cause: "an older kubelet did not record these resources; such a pod may get other CPUs, or be stopped",
 			Actions: []Action{s.set(p.Field, "false")}}

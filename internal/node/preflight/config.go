@@ -39,7 +39,7 @@ const (
 	gateCPUOptions      = "CPUManagerPolicyOptions"
 	gateCPUAlpha        = "CPUManagerPolicyAlphaOptions"
 	gateCPUBeta         = "CPUManagerPolicyBetaOptions"
-	gateMemoryManager   = "MemoryManager"
+	GateMemoryManager   = "MemoryManager"
 	gateTopologyOptions = "TopologyManagerPolicyOptions"
 	gateTopologyAlpha   = "TopologyManagerPolicyAlphaOptions"
 	gateTopologyBeta    = "TopologyManagerPolicyBetaOptions"
@@ -57,7 +57,7 @@ func (s *start) on(gate string) bool { return config.GateOn(s.release, gate, s.g
 // which the checks here depend.
 func (s *start) askedGates() map[string]bool {
 	out := map[string]bool{}
-	for _, gate := range []string{gateCPUOptions, gateCPUAlpha, gateCPUBeta, gateMemoryManager, gateTopologyOptions, gateTopologyAlpha,
+	for _, gate := range []string{gateCPUOptions, gateCPUAlpha, gateCPUBeta, GateMemoryManager, gateTopologyOptions, gateTopologyAlpha,
 		gateTopologyBeta, gatePodManagers, gateCPUResize, gateInPlaceResize, GateDRA} {
 		if on := s.on(gate); on != config.GateOn(s.release, gate, nil) {
 			out[gate] = on

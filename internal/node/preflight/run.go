@@ -131,7 +131,7 @@ func (s *start) run() Answer {
 	if cpu {
 		check(StageCPUNew, s.newCPUManager)
 	}
-	disabled := memory && !s.on(gateMemoryManager)
+	disabled := memory && !s.on(GateMemoryManager)
 	if memory && !disabled {
 		check(StageMemoryNew, s.newMemoryManager)
 	}
