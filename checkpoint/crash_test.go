@@ -20,8 +20,8 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint"
 	"github.com/kubeckpt/ckpt/checkpoint/checkpointtest"
 	"github.com/kubeckpt/ckpt/filestore"
-	"github.com/kubeckpt/ckpt/internal/effort"
-	"github.com/kubeckpt/ckpt/internal/testchild"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/testchild"
 )
 
 const dir = "/var/lib/driver"

@@ -7,9 +7,9 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/internal/chain"
-	"github.com/kubeckpt/ckpt/internal/roundtrip"
-	"github.com/kubeckpt/ckpt/internal/statefile"
+	"github.com/kubeckpt/ckpt/internal/state/chain"
+	"github.com/kubeckpt/ckpt/internal/state/roundtrip"
+	"github.com/kubeckpt/ckpt/internal/state/statefile"
 )
 
 // decode returns the value in a file, and the events that come with it. If there are none

@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/afero"
 
 	"github.com/kubeckpt/ckpt/checkpoint"
-	"github.com/kubeckpt/ckpt/internal/chain"
-	"github.com/kubeckpt/ckpt/internal/faultfs"
-	"github.com/kubeckpt/ckpt/internal/statefile"
+	"github.com/kubeckpt/ckpt/internal/state/chain"
+	"github.com/kubeckpt/ckpt/internal/state/statefile"
+	"github.com/kubeckpt/ckpt/internal/testkit/faultfs"
 	"github.com/kubeckpt/ckpt/migrate"
 )
 

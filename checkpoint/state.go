@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 
 	"github.com/kubeckpt/ckpt/filestore"
-	"github.com/kubeckpt/ckpt/internal/chain"
+	"github.com/kubeckpt/ckpt/internal/state/chain"
 	"github.com/kubeckpt/ckpt/migrate"
 )
 

@@ -20,7 +20,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint"
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/filestore"
-	"github.com/kubeckpt/ckpt/internal/faultfs"
+	"github.com/kubeckpt/ckpt/internal/testkit/faultfs"
 	"github.com/kubeckpt/ckpt/migrate"
 )
 

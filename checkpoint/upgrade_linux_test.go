@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kubeckpt/ckpt/internal/effort"
-	"github.com/kubeckpt/ckpt/internal/powercut"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/powercut"
 )
 
 func TestPowerCutsDuringUpgrade(t *testing.T) {

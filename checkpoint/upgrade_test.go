@@ -14,8 +14,8 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint"
 	"github.com/kubeckpt/ckpt/filestore"
-	"github.com/kubeckpt/ckpt/internal/effort"
-	"github.com/kubeckpt/ckpt/internal/testchild"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/testchild"
 )
 
 // The first write over a file of the format State 1.

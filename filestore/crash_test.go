@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/afero"
 
 	"github.com/kubeckpt/ckpt/filestore"
-	"github.com/kubeckpt/ckpt/internal/crashfs"
-	"github.com/kubeckpt/ckpt/internal/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/crashfs"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // long makes a value of four blocks of the simulated disk that no other has.

@@ -16,8 +16,8 @@ import (
 	"github.com/spf13/afero"
 
 	"github.com/kubeckpt/ckpt/filestore"
-	"github.com/kubeckpt/ckpt/internal/crashfs"
-	"github.com/kubeckpt/ckpt/internal/faultfs"
+	"github.com/kubeckpt/ckpt/internal/testkit/crashfs"
+	"github.com/kubeckpt/ckpt/internal/testkit/faultfs"
 )
 
 // flakyOS fails one call on real files, which unlike simulated ones have locks and owners.

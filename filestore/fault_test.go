@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/afero"
 
 	"github.com/kubeckpt/ckpt/filestore"
-	"github.com/kubeckpt/ckpt/internal/crashfs"
-	"github.com/kubeckpt/ckpt/internal/faultfs"
+	"github.com/kubeckpt/ckpt/internal/testkit/crashfs"
+	"github.com/kubeckpt/ckpt/internal/testkit/faultfs"
 )
 
 // operations are what a program does with a store, and what becomes of it.

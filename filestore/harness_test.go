@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/afero"
 
 	"github.com/kubeckpt/ckpt/filestore"
-	"github.com/kubeckpt/ckpt/internal/crashfs"
-	"github.com/kubeckpt/ckpt/internal/testchild"
+	"github.com/kubeckpt/ckpt/internal/testkit/crashfs"
+	"github.com/kubeckpt/ckpt/internal/testkit/testchild"
 )
 
 func TestMain(m *testing.M) {

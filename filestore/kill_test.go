@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/afero"
 
 	"github.com/kubeckpt/ckpt/filestore"
-	"github.com/kubeckpt/ckpt/internal/effort"
-	"github.com/kubeckpt/ckpt/internal/faultfs"
-	"github.com/kubeckpt/ckpt/internal/testchild"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/faultfs"
+	"github.com/kubeckpt/ckpt/internal/testkit/testchild"
 )
 
 // endless is the workload on real file systems: overwrites of a few keys by values of

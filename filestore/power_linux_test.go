@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kubeckpt/ckpt/internal/effort"
-	"github.com/kubeckpt/ckpt/internal/powercut"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/powercut"
 )
 
 // powerCuts writes to a real file system, takes its power away at a random moment,

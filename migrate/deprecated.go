@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/internal/chain"
+	"github.com/kubeckpt/ckpt/internal/state/chain"
 )
 
 // DecodeError reports a document that is not JSON of its version's type. It has the fields

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/internal/chain"
+	"github.com/kubeckpt/ckpt/internal/state/chain"
 )
 
 // Verified returns v with a check of its documents, usually [checksum.Names.Verify]. It is for

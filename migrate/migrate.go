@@ -16,7 +16,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/internal/chain"
+	"github.com/kubeckpt/ckpt/internal/state/chain"
 )
 
 // A Document is a value in one of its versions.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/afero"
 
-	"github.com/kubeckpt/ckpt/internal/crashfs"
-	"github.com/kubeckpt/ckpt/internal/faultfs"
+	"github.com/kubeckpt/ckpt/internal/testkit/crashfs"
+	"github.com/kubeckpt/ckpt/internal/testkit/faultfs"
 )
 
 // Crashes runs prepare and then work on a disk in memory. Then it stops the machine, at

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kubeckpt/ckpt/internal/fastsum"
+	"github.com/kubeckpt/ckpt/internal/kubelet/fastsum"
 )
 
 var samplePods = []int{1, 110, 5000}

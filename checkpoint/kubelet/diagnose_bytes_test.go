@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kubeckpt/ckpt/internal/effort"
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // byteGoldens are files of all kinds and formats, with names that Kubernetes accepts.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
 
-	"github.com/kubeckpt/ckpt/internal/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 func replaced(b []byte, from, to int, by string) []byte {

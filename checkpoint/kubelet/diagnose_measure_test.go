@@ -14,9 +14,9 @@ import (
 
 	"k8s.io/utils/cpuset"
 
-	"github.com/kubeckpt/ckpt/internal/effort"
 	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // An anEdit changes a document, and says which path had which value; path ""

@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/kubeckpt/ckpt/internal/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // removing takes pods out of a file, and asks what happened with and without the

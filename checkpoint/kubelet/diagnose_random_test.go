@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kubeckpt/ckpt/internal/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // damaged does something to a file in one to three places.

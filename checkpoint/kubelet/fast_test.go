@@ -6,8 +6,8 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/kubeckpt/ckpt/internal/effort"
-	"github.com/kubeckpt/ckpt/internal/fastsum"
+	"github.com/kubeckpt/ckpt/internal/kubelet/fastsum"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // agree holds the verdict on a file against the one that takes no short cut, and

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"github.com/kubeckpt/ckpt/internal/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // flipped are small goldens of every format.

@@ -3,7 +3,7 @@ package kubelet
 import (
 	"testing"
 
-	"github.com/kubeckpt/ckpt/internal/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 func TestMain(m *testing.M) {

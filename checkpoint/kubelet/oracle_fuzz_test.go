@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kubeckpt/ckpt/internal/oracle"
+	"github.com/kubeckpt/ckpt/internal/testkit/oracle"
 )
 
 // FuzzKubelets holds our answers against those of the kubelets' own code, on files that

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kubeckpt/ckpt/internal/effort"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
-	"github.com/kubeckpt/ckpt/internal/oracle"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/oracle"
 )
 
 const testdata = "../../testdata"

@@ -15,8 +15,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/command"
+	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
-	"github.com/kubeckpt/ckpt/internal/node/repair"
 )
 
 var update = flag.Bool("update", false, "rewrite the expected outputs in the scripts")

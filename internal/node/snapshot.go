@@ -9,9 +9,9 @@ package node
 import (
 	"time"
 
-	"github.com/kubeckpt/ckpt/internal/dradriver"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 )

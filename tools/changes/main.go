@@ -20,7 +20,7 @@ import (
 )
 
 func main() {
-	write := flag.Bool("w", false, "write the changes into the tables of internal/node/config, and the fields of a pod into internal/kubepod")
+	write := flag.Bool("w", false, "write the changes into the tables of internal/node/config, and the fields of a pod into internal/kubelet/kubepod")
 	cache := flag.String("cache", "", "where go.mod files are kept (default: ckpt-live in the user's cache directory)")
 	flag.Parse()
 	if flag.NArg() != 2 {

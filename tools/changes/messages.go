@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-const messagesFile = "../internal/kubepod/messages.txt"
+const messagesFile = "../internal/kubelet/kubepod/messages.txt"
 
 // writeMessages renews the table of what a list of pods consists of in protobuf. What stands
 // above the table stays.

@@ -19,7 +19,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	engine "github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
-	"github.com/kubeckpt/ckpt/internal/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // Names of state files, stages of a start, and the changes that [Adopt] follows.

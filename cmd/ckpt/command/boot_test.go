@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kubeckpt/ckpt/internal/effort"
-	"github.com/kubeckpt/ckpt/internal/rewrite"
-	"github.com/kubeckpt/ckpt/internal/testchild"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/testchild"
 )
 
 // booted makes it a node that was started ten minutes ago, and on which no pod has run since.

@@ -10,11 +10,11 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/host/repair"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
-	"github.com/kubeckpt/ckpt/internal/node/repair"
-	"github.com/kubeckpt/ckpt/internal/rewrite"
 )
 
 type adoptOptions struct {

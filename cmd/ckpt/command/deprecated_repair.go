@@ -10,8 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/kubelet/undo"
-	"github.com/kubeckpt/ckpt/internal/rewrite"
 )
 
 type repairOptions struct {

@@ -13,7 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
-	"github.com/kubeckpt/ckpt/internal/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // fileTable prints a line for each file, for verify -o table and -o wide.

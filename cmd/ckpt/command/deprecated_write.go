@@ -13,11 +13,11 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/repair"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	damage "github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
-	"github.com/kubeckpt/ckpt/internal/node/repair"
-	"github.com/kubeckpt/ckpt/internal/rewrite"
-	"github.com/kubeckpt/ckpt/internal/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // destination is where repair, migrate and adopt put their result, and how they report it.

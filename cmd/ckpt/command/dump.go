@@ -12,8 +12,8 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
-	"github.com/kubeckpt/ckpt/internal/input"
-	"github.com/kubeckpt/ckpt/internal/termtext"
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 type dumpOptions struct {

@@ -11,10 +11,10 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
-	"github.com/kubeckpt/ckpt/internal/dradriver"
-	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 )
 
 // files is which files a command reads: its arguments and --root.

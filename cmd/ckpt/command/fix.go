@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/node/host"
-	"github.com/kubeckpt/ckpt/internal/node/repair"
 )
 
 type fixOptions struct {

@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
-	"github.com/kubeckpt/ckpt/internal/node/repair"
-	"github.com/kubeckpt/ckpt/internal/termtext"
+	"github.com/kubeckpt/ckpt/internal/host/repair"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // carryOut shows the plan, asks, has it applied, and shows the result.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/kubeckpt/ckpt/internal/node/repair"
+	"github.com/kubeckpt/ckpt/internal/host/repair"
 )
 
 const dir = "host/var/lib/kubelet/"

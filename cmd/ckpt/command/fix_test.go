@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/kubeckpt/ckpt/internal/rewrite"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 )
 
 // contents are the state files of a node.

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // TestFixesHelp follows to the letter what ckpt verify says. After that the kubelet starts,

@@ -14,9 +14,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kubeckpt/ckpt/internal/effort"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // forAllNodes runs a property on every situation and on some random nodes, each with its own seed.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/rewrite"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 )
 
 // madeNode is a node that a test makes: two sockets of 8 CPUs and 64 GiB each, static

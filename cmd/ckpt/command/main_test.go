@@ -6,9 +6,9 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/kubeckpt/ckpt/internal/effort"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
-	"github.com/kubeckpt/ckpt/internal/testchild"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/testchild"
 )
 
 // childRole makes the test binary a ckpt that may be killed.

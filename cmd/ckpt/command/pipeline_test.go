@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
-	"github.com/kubeckpt/ckpt/internal/input"
+	"github.com/kubeckpt/ckpt/internal/host/input"
 )
 
 // items are n files that need not exist.

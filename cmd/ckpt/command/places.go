@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kubeckpt/ckpt/internal/input"
-	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/input"
 )
 
 // places are the nodes that paths stand for.

@@ -2,8 +2,8 @@ package command
 
 import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host/sniff"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/sniff"
 )
 
 // recognise says in v what the bytes are if they are something else altogether:

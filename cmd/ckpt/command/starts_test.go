@@ -3,8 +3,8 @@ package command
 import (
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/node/host"
 )
 
 // Planning a fix for a healthy node simulates only a few starts.

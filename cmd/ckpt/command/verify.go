@@ -6,8 +6,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
-	"github.com/kubeckpt/ckpt/internal/input"
-	"github.com/kubeckpt/ckpt/internal/node/host"
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/input"
 )
 
 type verifyOptions struct {

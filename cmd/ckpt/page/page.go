@@ -3,7 +3,7 @@
 //
 // What is promised:
 //
-//   - Whatever is put on a page is cleaned by internal/termtext, so names and values
+//   - Whatever is put on a page is cleaned by internal/text/termtext, so names and values
 //     from files need no care.
 //   - Nothing is cut, and no word is broken. Prose wraps at the terminal's width between
 //     words, but not within "double quotes" or `backquotes`; nothing else wraps.
@@ -15,7 +15,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // Page collects lines for people.

@@ -3,7 +3,7 @@ package page
 import (
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // gap is the number of columns between two cells.

@@ -1,6 +1,6 @@
 package page
 
-import phrase "github.com/kubeckpt/ckpt/internal/words"
+import phrase "github.com/kubeckpt/ckpt/internal/text/words"
 
 // And joins names as a sentence does: "a", "a and b", "a, b and c".
 func And(names ...string) string { return phrase.And(names...) }

@@ -3,7 +3,7 @@ package page
 import (
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // narrowest is the room that text needs to be wrapped. With less, that is left to the

@@ -6,7 +6,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/dradriver"
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 )
 
 // Driver is the file of a DRA driver on its node.

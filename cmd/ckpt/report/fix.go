@@ -11,8 +11,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
-	"github.com/kubeckpt/ckpt/internal/termtext"
-	"github.com/kubeckpt/ckpt/internal/words"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // Fix is what is to be done to the files of a node, or to files alone, and what was.

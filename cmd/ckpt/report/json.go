@@ -6,7 +6,7 @@ import (
 	"io"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // object is the JSON of one file. Names and order of the fields are a contract;

@@ -2,7 +2,7 @@ package report
 
 import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/allocresp"
+	"github.com/kubeckpt/ckpt/internal/kubelet/allocresp"
 )
 
 // jsonContent returns the content for JSON: as the file has it, but for AllocResp,

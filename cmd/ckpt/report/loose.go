@@ -12,7 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // Sentence answers for a file alone, whichever kubelet is to read it.

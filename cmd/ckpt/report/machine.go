@@ -11,7 +11,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
-	"github.com/kubeckpt/ckpt/internal/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // Machine is a machine and what there is to say about how it was read.

@@ -11,7 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
-	"github.com/kubeckpt/ckpt/internal/words"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // The map fits 80 columns: a NUMA node with few cores shows the number of each CPU, and a

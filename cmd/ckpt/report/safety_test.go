@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 var (

@@ -3,7 +3,7 @@ package report
 import (
 	"regexp"
 
-	"github.com/kubeckpt/ckpt/internal/secret"
+	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
 // redact is value for JSON, where it stays a string of the same field.

@@ -7,7 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/statefile"
+	"github.com/kubeckpt/ckpt/internal/state/statefile"
 )
 
 // StateFile describes the file of a checkpoint.State. It leaves out the value, which may hold secrets.

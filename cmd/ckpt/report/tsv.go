@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // maxTSV bounds the lines of a node. A kubelet keeps the last 2048 bytes of a failed

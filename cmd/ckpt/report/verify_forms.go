@@ -14,8 +14,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
-	"github.com/kubeckpt/ckpt/internal/termtext"
-	"github.com/kubeckpt/ckpt/internal/words"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // NodeAnswer is the answer for a node, for one kubelet or several.

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/internal/kubepod"
+	"github.com/kubeckpt/ckpt/internal/kubelet/kubepod"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 

@@ -5,7 +5,7 @@ import (
 	"maps"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
-	"github.com/kubeckpt/ckpt/internal/kubepod"
+	"github.com/kubeckpt/ckpt/internal/kubelet/kubepod"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
-	"github.com/kubeckpt/ckpt/internal/kubepod"
+	"github.com/kubeckpt/ckpt/internal/kubelet/kubepod"
 )
 
 // v4 has whole pods, and beside them what v3 has, for older kubelets.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
-	"github.com/kubeckpt/ckpt/internal/oldjson"
+	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
 // v3 adds CPUs that a pod holds for its containers to share.

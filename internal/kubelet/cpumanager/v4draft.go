@@ -3,7 +3,7 @@ package cpumanager
 import (
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
-	"github.com/kubeckpt/ckpt/internal/oldjson"
+	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
 // v4Draft is the first shape of v4, with the data half alone. It was merged for

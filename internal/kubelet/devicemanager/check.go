@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/internal/allocresp"
+	"github.com/kubeckpt/ckpt/internal/kubelet/allocresp"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 )
 

@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/kubeckpt/ckpt/checksum"
-	"github.com/kubeckpt/ckpt/internal/allocresp"
+	"github.com/kubeckpt/ckpt/internal/kubelet/allocresp"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )

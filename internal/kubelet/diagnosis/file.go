@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/kubeckpt/ckpt/internal/jsonfault"
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
+	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 )
 
 // fileRules propose what a file was as a whole. Each proposal is read anew.

@@ -1,6 +1,6 @@
 package diagnosis
 
-import "github.com/kubeckpt/ckpt/internal/secret"
+import "github.com/kubeckpt/ckpt/internal/text/secret"
 
 // Masked returns an explanation without the values that look like secrets.
 func Masked(x Explanation) Explanation {

@@ -1,8 +1,8 @@
 package diagnosis
 
 import (
-	"github.com/kubeckpt/ckpt/internal/jsonfault"
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
+	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 )
 
 // pasted explains a file that went through a terminal, a web page or an editor. It says what

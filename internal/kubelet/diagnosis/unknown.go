@@ -13,9 +13,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/jsonfault"
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
-	"github.com/kubeckpt/ckpt/internal/oldjson"
+	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
+	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
 // unknown says what can be said of a file that nothing explains.

@@ -9,9 +9,9 @@ import (
 
 	"k8s.io/utils/cpuset"
 
-	"github.com/kubeckpt/ckpt/internal/jsonfault"
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
-	"github.com/kubeckpt/ckpt/internal/oldjson"
+	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
+	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
 // What cannot be read has no checksum to search with. Here it is made readable first.

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/jsonfault"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 )
 
 // Damage says where and how decoding a file stopped.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/internal/fastsum"
+	"github.com/kubeckpt/ckpt/internal/kubelet/fastsum"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checksum"
-	"github.com/kubeckpt/ckpt/internal/fastsum"
-	"github.com/kubeckpt/ckpt/internal/oldjson"
+	"github.com/kubeckpt/ckpt/internal/kubelet/fastsum"
+	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
 // reading is the file as one version reads it.

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/kubeckpt/ckpt/checksum"
-	"github.com/kubeckpt/ckpt/internal/fastsum"
+	"github.com/kubeckpt/ckpt/internal/kubelet/fastsum"
 )
 
 // Document is a file decoded as one version: a pointer to a struct with the

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"github.com/kubeckpt/ckpt/internal/jsonfault"
+	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 )
 
 // Text is input that is not JSON, but has state files in it.

@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kubeckpt/ckpt/internal/effort"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 var recordings = flag.String("recordings", "../../../testdata/admission.jsonl.gz", "what tools/live -restarts -record wrote, gzipped")

@@ -10,7 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/allocation"
-	"github.com/kubeckpt/ckpt/internal/kubepod"
+	"github.com/kubeckpt/ckpt/internal/kubelet/kubepod"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
-	"github.com/kubeckpt/ckpt/internal/words"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // Readmission is a running pod that the start of a kubelet stops or moves.

@@ -13,7 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
-	"github.com/kubeckpt/ckpt/internal/words"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // Mismatch is a running container that differs from a state file, whichever kubelet starts next.

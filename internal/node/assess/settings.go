@@ -6,7 +6,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
-	"github.com/kubeckpt/ckpt/internal/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // planned returns the actions that apply the settings being asked about, except those that

@@ -9,7 +9,7 @@ import (
 
 	kjson "sigs.k8s.io/json"
 
-	"github.com/kubeckpt/ckpt/internal/oldjson"
+	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
 // decode reads a KubeletConfiguration as a kubelet reads its file: names are

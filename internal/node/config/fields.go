@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/oldjson"
 	"github.com/kubeckpt/ckpt/internal/quantity"
+	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
 // fieldText has a line for each field of staging/src/k8s.io/kubelet/config/v1beta1

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/words"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // flagText has a line for each flag of a kubelet on Linux.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/allocresp"
+	"github.com/kubeckpt/ckpt/internal/kubelet/allocresp"
 )
 
 // DeviceFiles are the files in /dev that a device plugin's stored response names. The kubelet

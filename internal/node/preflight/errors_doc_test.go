@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kubeckpt/ckpt/internal/oracle"
+	"github.com/kubeckpt/ckpt/internal/testkit/oracle"
 )
 
 // docs/errors.md has every error with which a real kubelet refused a state file or a

@@ -9,7 +9,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
-	"github.com/kubeckpt/ckpt/internal/oracle"
+	"github.com/kubeckpt/ckpt/internal/testkit/oracle"
 )
 
 // moment is a content that a state file had while pods came and went.

@@ -11,7 +11,7 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/oldjson"
+	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
 // Linux is built for at most so many.

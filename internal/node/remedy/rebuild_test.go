@@ -10,10 +10,10 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/effort"
 	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // crowd fills a node with pods at random: what their containers have, and what the

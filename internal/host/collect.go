@@ -1,0 +1,124 @@
+package host
+
+import (
+	"archive/tar"
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/redact"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+)
+
+// Collection is what Collect has made of a node.
+type Collection struct {
+	*node.Snapshot
+	// Top is the directory in Archive, a gzipped tar archive. It is safe as a file name.
+	Top     string
+	Archive []byte
+	// Masked are the files that differ from those on the node.
+	Masked []string
+}
+
+// diagnosisTime is how long the search for the damage in one file may take.
+const diagnosisTime = 5 * time.Second
+
+var unsafeInName = regexp.MustCompile(`^[-.]+|[^-.\w]+`)
+
+// Collect reads a node, and packs what it has used without secrets. Reading that archive
+// gives the same snapshot.
+func Collect(ctx context.Context, w Where) (*Collection, error) {
+	w.Whole = true
+	r, err := newReader(w)
+	if err != nil {
+		return nil, err
+	}
+	if r.Collected {
+		return nil, fmt.Errorf("%q was made by ckpt collect already", w.Root)
+	}
+	recording := input.NewRecording(maxState)
+	r.files.Tap = recording
+	n, err := r.readAll(ctx)
+	switch {
+	case err != nil:
+		return nil, err
+	case n.Gaps.Denied() != nil:
+		return nil, fmt.Errorf("%s cannot be read: permission denied; try again with sudo", n.Gaps.Denied().Path)
+	case n.NoKubelet():
+		return nil, fmt.Errorf("there is no kubelet: %s does not exist", n.HostDir)
+	}
+	c := &Collection{Snapshot: n, Top: fmt.Sprintf("%.200s", cmp.Or(unsafeInName.ReplaceAllString(n.Name, "_"), "node"))}
+	recording.Rewrite(func(name string, content []byte) []byte {
+		masked := r.redact(ctx, name, content)
+		if !bytes.Equal(masked, content) {
+			c.Masked = append(c.Masked, name)
+		}
+		return masked
+	})
+	slices.Sort(c.Masked)
+	m := manifest{Format: collectFormat, Masked: c.Masked, Facts: r.facts, Index: recording.Index()}
+	m.Facts.Launch.Args = slices.Clone(m.Facts.Launch.Args)
+	for i, text := range redact.Args(m.Facts.Launch.Args.Strings()) {
+		m.Facts.Launch.Args[i].Text = text
+	}
+	c.Archive, err = m.pack(c.Top, recording)
+	return c, cmp.Or(ctx.Err(), err)
+}
+
+func (r *reader) redact(ctx context.Context, name string, content []byte) []byte {
+	isConfig := slices.ContainsFunc(r.Source.Files(), func(f config.File) bool { return path.Join("/", f.Name) == name })
+	switch {
+	case isConfig:
+	case isState(name):
+		return maskState(ctx, name, content)
+	case within(name, "/sys") || path.Dir(name) == "/proc":
+		return content
+	}
+	return redact.Config(content) // which leaves nothing readable of a file that it does not know
+}
+
+func maskState(ctx context.Context, name string, content []byte) []byte {
+	ctx, cancel := context.WithTimeout(ctx, diagnosisTime)
+	defer cancel()
+	return redact.StateFile(ctx, name, content)
+}
+
+// MaskAlike reports whether any of the nodes was collected. It then masks the state files of
+// the others too, so that they can be compared.
+func MaskAlike(ctx context.Context, nodes []*node.Snapshot) bool {
+	some := slices.ContainsFunc(nodes, func(n *node.Snapshot) bool { return n.Collected })
+	for _, n := range nodes {
+		for name, content := range n.Files {
+			if some && !n.Collected {
+				n.Files[name] = maskState(ctx, name, content)
+			}
+		}
+	}
+	return some
+}
+
+func (m *manifest) pack(top string, recording *input.Recording) ([]byte, error) {
+	text, err := json.MarshalIndent(m, "", "\t")
+	if err != nil {
+		return nil, err
+	}
+	var packed bytes.Buffer
+	z := gzip.NewWriter(&packed)
+	w := tar.NewWriter(z)
+	now := time.Now().Truncate(time.Second)
+	begun := errors.Join(w.WriteHeader(&tar.Header{Name: top + "/", Typeflag: tar.TypeDir, Mode: 0o700, ModTime: now}),
+		w.WriteHeader(&tar.Header{Name: top + manifestFile, Size: int64(len(text)), Mode: 0o600, ModTime: now}))
+	_, err = w.Write(text)
+	err = cmp.Or(begun, err, recording.WriteTree(w, top), w.Close(), z.Close())
+	return packed.Bytes(), err
+}

@@ -1,0 +1,26 @@
+package host
+
+import (
+	"context"
+	"path"
+
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/podresources"
+	"github.com/kubeckpt/ckpt/internal/node"
+)
+
+// DeviceNodes asks the node's kubelet for the NUMA nodes of its devices, by resource and ID.
+// It returns nil if no kubelet runs.
+func DeviceNodes(ctx context.Context, w Where, snap *node.Snapshot) (map[string]map[string][]int, error) {
+	if !snap.Kubelet.Running || snap.Collected || w.Archive != nil {
+		return nil, nil
+	}
+	r := &reader{Where: w, files: &input.Reader{Root: w.Root}}
+	socket, err := r.files.Resolve(r.place(path.Join(snap.Dir, podresources.Socket)))
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, runtimeTimeout)
+	defer cancel()
+	return podresources.DeviceNodes(ctx, socket)
+}

@@ -1,0 +1,293 @@
+package host
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/launch"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// This file finds the gaps that show only when the parts of a node are compared: a kubelet that
+// is not the simulated one, and a configuration that cannot be the whole.
+
+var errWindows = errors.New("it runs on Windows, and ckpt simulates only kubelets on Linux")
+
+func (r *reader) crossCheck() {
+	for _, check := range []func(){r.checkRelease, r.checkWindows} {
+		if !r.Gaps.Has(gap.Model) {
+			check()
+		}
+	}
+	for _, check := range []func(){r.checkOmitted, r.checkGatedDropIns, r.checkMovedDir, r.checkVendorSettings, r.checkModel} {
+		if r.FilesOnly() == nil {
+			check()
+		}
+	}
+}
+
+// releaseNamed reports whether the caller has said which kubelet to simulate.
+func (r *reader) releaseNamed() bool {
+	return slices.ContainsFunc(r.Releases, func(name string) bool { return name != Current && name != Next })
+}
+
+// configNamed reports whether the caller has replaced a part of the node's configuration.
+func (r *reader) configNamed() bool {
+	return r.Flags != nil || r.Config != "" || r.NoConfig || r.ConfigDir != "" || len(r.Gates) > 0
+}
+
+func (r *reader) checkRelease() {
+	if r.Kubelet.Version == "" || r.Kubelet.Release != "" || len(r.Question.Releases) > 0 {
+		return
+	}
+	all, age := preflight.Releases(), "older"
+	if (kubelet.Span{From: all[0]}).Has(r.Kubelet.Version) {
+		age = "newer"
+	}
+	r.Gaps.Add(gap.Model, r.Kubelet.Binary, fmt.Errorf("it is %s than this ckpt knows (%s to %s)", age, all[0], all[len(all)-1]))
+}
+
+// checkWindows looks for the one memory policy that no kubelet on Linux writes.
+func (r *reader) checkWindows() {
+	const policy = "BestEffort"
+	if r.Configured.MemoryManagerPolicy == policy && r.recordedMemoryPolicy() == policy {
+		r.Gaps.Add(gap.Model, "", errWindows)
+	}
+}
+
+func (r *reader) recordedMemoryPolicy() string {
+	if st, _ := r.Content(preflight.MemoryManagerState).(*kubelet.MemoryState); st != nil {
+		return st.PolicyName
+	}
+	return ""
+}
+
+// staticCPUs returns the CPU manager's state if it is valid and for the static policy.
+func (r *reader) staticCPUs() *kubelet.CPUState {
+	if st, _ := r.Content(preflight.CPUManagerState).(*kubelet.CPUState); st != nil && st.PolicyName == "static" {
+		return st
+	}
+	return nil
+}
+
+// checkOmitted decides whether optional files are absent or were left out. They count as left
+// out if the state files need a setting that nothing else has.
+func (r *reader) checkOmitted() {
+	if len(r.Omitted) == 0 || r.configNamed() {
+		return
+	}
+	c, lacks := r.Configured, ""
+	// A damaged file may have had any policy.
+	cpus := r.staticCPUs() != nil || r.Broken(preflight.CPUManagerState)
+	memory := r.recordedMemoryPolicy() == "Static" || r.Broken(preflight.MemoryManagerState)
+	if r.Kubelet.Release != "" {
+		c = c.In(r.Kubelet.Release)
+	}
+	switch {
+	case c.Unreadable:
+		// An unset variable leaves a flag such as --v=${LEVEL} without its value.
+		empty := slices.ContainsFunc(r.Source.Line.Flags(), func(f config.Flag) bool { return f.Value == "" })
+		if fault := c.Refusals[0].Faults[0]; !empty || fault.File+fault.Path != "" {
+			return
+		}
+		lacks = "the value of a flag"
+	case cpus && c.CPUManagerPolicy == "none" && !r.Source.Sets("cpuManagerPolicy"):
+		lacks = "cpuManagerPolicy"
+	case cpus && c.CPUManagerPolicy == "static" && c.ReservedSystemCPUs+c.KubeReserved["cpu"]+c.SystemReserved["cpu"] == "":
+		lacks = "the reserved CPUs"
+	case memory && c.MemoryManagerPolicy == "None" && !r.Source.Sets("memoryManagerPolicy"):
+		lacks = "memoryManagerPolicy"
+	case memory && c.MemoryManagerPolicy == "Static" && len(c.ReservedMemory) == 0:
+		lacks = "reservedMemory"
+	default:
+		return
+	}
+	r.Gaps.Add(gap.Config, "", fmt.Errorf("%s may be set in %s, which was not found", lacks, strings.Join(r.Omitted, " or ")))
+}
+
+// checkGatedDropIns withholds judgement on a release for which the node would not apply the
+// same drop-ins as it does now.
+func (r *reader) checkGatedDropIns() {
+	gated := r.GatedDropIns
+	if gated == nil || r.configNamed() {
+		return
+	}
+	applied, span := r.Source.Dir != nil, kubelet.Span{From: gated.From}
+	differs := slices.ContainsFunc(r.Question.Releases, func(release string) bool { return span.Has(release) != applied })
+	if applied && !differs { // readDropIns has listed them
+		return
+	}
+	names, err := r.dropIns(gated.Dir) // also if no release needs them, so that a collection has them
+	if !differs {
+		return
+	}
+	if input.IsGap(err) || err != nil && isDir(r.files, gated.Dir) {
+		r.Gaps.Add(gap.Config, gated.Dir, err)
+	}
+	for _, name := range names {
+		if entry, _, _ := strings.Cut(strings.TrimPrefix(name, gated.Dir+"/"), "/"); !launch.RancherWrites(entry) {
+			r.Gaps = append(r.Gaps, gap.Gap{Part: gap.Config, Path: name, Next: "move its settings to " + r.FlagList + ", or remove it",
+				Err: fmt.Errorf("%s applies %s only from %s on", r.Distribution, name, gated.From)})
+			return
+		}
+	}
+}
+
+// checkMovedDir notices a --root-dir that was changed under running pods. Their state is still
+// where they were started, so the files in the new directory say nothing about them.
+func (r *reader) checkMovedDir() {
+	if !r.Running.Known() {
+		return
+	}
+	hasPods := func(dir string) bool {
+		return slices.ContainsFunc(slices.Concat(r.Running.Pods, r.Running.Shared), func(p running.Pod) bool {
+			return isDir(r.files, r.place(path.Join(dir, "pods", p.UID)))
+		})
+	}
+	switch {
+	case hasPods(r.Dir):
+	case hasPods(node.StateDir):
+		r.Gaps = append(r.Gaps, gap.Gap{Part: gap.Config, Next: "set --root-dir back to " + node.StateDir,
+			Err: fmt.Errorf("--root-dir is %s, but the running pods have their state in %s", r.Dir, node.StateDir)})
+	case r.Live && len(r.Running.Pods) > 0:
+		r.StrayPods = true
+	}
+}
+
+// witnessed reports whether a kubelet runs with the binary, flags and configuration files that
+// the next start will have.
+func (r *reader) witnessed() bool {
+	if r.Process == nil || !r.Process.Current || r.Process.Ready.IsZero() || r.Kubelet.Release == "" || r.configNamed() {
+		return false
+	}
+	files := r.Source.Files()
+	if r.Source.Dir != nil {
+		files = append(slices.Clip(files), *r.Source.Dir)
+	}
+	return !slices.ContainsFunc(files, func(f config.File) bool { return r.changedAfter(f.Name, r.Process.Started) })
+}
+
+func (r *reader) changedAfter(file string, t time.Time) bool {
+	info, err := r.files.Stat(file)
+	return err != nil || info.ModTime().After(t)
+}
+
+// foreignGates are the configured feature gates that no upstream release has.
+func (r *reader) foreignGates() []string {
+	gates := r.Source.Config().In(r.Kubelet.Release).FeatureGates
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(gates)), config.UpstreamGate)
+}
+
+// checkVendorSettings withholds judgement on a flag or gate that a vendor may have added.
+func (r *reader) checkVendorSettings() {
+	if !launch.Patched(r.Kubelet.Version) || r.releaseNamed() {
+		return
+	}
+	var foreign []string
+	for _, f := range r.Source.Line.Flags() {
+		if !f.Upstream() && !slices.Contains(r.Vendor.Flags, f.Name) {
+			foreign = append(foreign, "flag --"+f.Name)
+		}
+	}
+	for _, gate := range r.foreignGates() {
+		if !r.Vendor.AnyGate && !slices.Contains(r.Vendor.Gates, gate) {
+			foreign = append(foreign, "feature gate "+gate)
+		}
+	}
+	if len(foreign) > 0 {
+		r.maybePatched(fmt.Errorf("the upstream kubelet has no %s, but the build %s may", foreign[0], r.Kubelet.Version))
+	}
+}
+
+func (r *reader) maybePatched(err error) {
+	asked := cmp.Or(strings.Join(r.Question.Releases, ","), r.Kubelet.Release)
+	r.Gaps = append(r.Gaps, gap.Gap{Part: gap.Model, Err: err, Next: "if this kubelet is not patched, add --kubelet " + asked})
+}
+
+// strictReservation are the releases that can keep reserved CPUs out of the shared pool.
+var strictReservation = kubelet.Span{From: "1.32"}
+
+// checkModel doubts the simulation where it refuses what the real kubelet has accepted or
+// written, and no change since explains that. A repair would then break a healthy node.
+func (r *reader) checkModel() {
+	witnessed := r.witnessed()
+	suspect := r.Kubelet.Release != "" && !r.releaseNamed() && r.Origin != node.Presumed &&
+		(launch.Patched(r.Kubelet.Version) || r.Vendor.AnyGate || !strictReservation.Has(r.Kubelet.Release))
+	if !witnessed && !suspect {
+		return
+	}
+	absent := r.unmentionedCPUs()
+	if !witnessed && absent.IsEmpty() {
+		return
+	}
+	q := r.Question
+	q.Releases, q.Config = []string{r.Kubelet.Release}, r.Configured
+	answers, err := preflight.Start(q)
+	if err != nil || answers[0].Error == "" || len(q.Machine.Offline) > 0 {
+		return
+	}
+	doubt := func(what string) {
+		r.Gaps = append(r.Gaps, gap.Gap{Part: gap.Model, Next: "leave the state files as they are",
+			Err: fmt.Errorf("it runs with %s that the upstream kubelet refuses (%s), so it may be patched", what, answers[0].Error)})
+	}
+	switch reserved := cpus(answers[0].ReservedCPUs); answers[0].Stage {
+	case preflight.StageConfig, preflight.StageValidation, preflight.StageTopology, preflight.StageCPUNew:
+		if witnessed {
+			doubt("a configuration")
+		}
+	case preflight.StageCPUStart:
+		switch c := r.Configured.In(r.Kubelet.Release); {
+		case absent.IsEmpty() || c.CPUManagerPolicy != "static" || !c.SharesReserved() && absent.IsSubsetOf(reserved):
+		case witnessed && r.withheld(absent.Difference(reserved)):
+			doubt("a " + preflight.CPUManagerState)
+		case suspect && absent.Equals(reserved):
+			r.maybePatched(fmt.Errorf("%s leaves out exactly the reserved CPUs %s, as some vendors' kubelets do", preflight.CPUManagerState, reserved))
+		}
+	}
+}
+
+// unmentionedCPUs are the online CPUs that a valid file of the static policy does not have.
+func (r *reader) unmentionedCPUs() cpuset.CPUSet {
+	st := r.staticCPUs()
+	if st == nil {
+		return cpuset.New()
+	}
+	known := []cpuset.CPUSet{cpus(st.DefaultCPUSet)}
+	for _, containers := range st.Entries {
+		for _, list := range containers {
+			known = append(known, cpus(list))
+		}
+	}
+	for _, list := range st.PodEntries {
+		known = append(known, cpus(list))
+	}
+	return cpuset.New(r.Question.Machine.Online()...).Difference(cpuset.New().Union(known...))
+}
+
+// withheld reports whether the running kubelet leaves these CPUs out by its own choice: they were
+// online at its start, and no pod has lost its entry.
+func (r *reader) withheld(set cpuset.CPUSet) bool {
+	return set.IsEmpty() || len(r.Absent(r.staticCPUs()).Pods) == 0 && !slices.ContainsFunc(set.List(), func(cpu int) bool {
+		// The kernel creates this directory when a CPU comes online.
+		return r.changedAfter(fmt.Sprintf("/sys/devices/system/cpu/cpu%d/topology", cpu), r.Process.Ready)
+	})
+}
+
+func cpus(list string) cpuset.CPUSet {
+	ids, _ := kubelet.ParseCPUs(list)
+	return cpuset.New(ids...)
+}

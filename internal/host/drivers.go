@@ -1,0 +1,32 @@
+package host
+
+import (
+	"path"
+
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
+)
+
+// readDrivers reads the checkpoints that DRA drivers keep for themselves.
+func (r *reader) readDrivers() {
+	r.Drivers = map[string]dradriver.Checkpoint{}
+	for file, d := range fact(r, &r.facts.Drivers, r.driverCheckpoints) {
+		r.Drivers[path.Join(r.HostDir, file)] = d
+	}
+}
+
+// driverCheckpoints returns them by their path in the kubelet's directory.
+func (r *reader) driverCheckpoints() map[string]dradriver.Checkpoint {
+	found := map[string]dradriver.Checkpoint{}
+	for _, name := range r.names(path.Join(r.Dir, "plugins")) {
+		file := path.Join("plugins", name, "checkpoint.json")
+		blob, err := r.read(path.Join(r.Dir, file))
+		if err != nil { // most plugins have none
+			continue
+		}
+		if d := dradriver.Read(blob); d != nil {
+			d.Driver = name // the directory is named after the driver
+			found[file] = *d
+		}
+	}
+	return found
+}

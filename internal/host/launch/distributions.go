@@ -1,0 +1,90 @@
+package launch
+
+import (
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/host/systemd"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+)
+
+// distribution is what the general rules cannot find out about a kind of node.
+type distribution struct {
+	name string
+	// It is recognised by any of these: the ID in os-release, or a file.
+	ids, files []string
+	vendor     config.Vendor
+	// generated and from are Generated and GeneratedFrom of the layout.
+	generated []string
+	from      string
+	more      func(*launch)
+}
+
+const workloadPinning = "/etc/kubernetes/openshift-workload-pinning"
+
+var distributions = []distribution{
+	{name: "OpenShift", ids: []string{"rhcos", "scos"}, files: []string{"/etc/machine-config-daemon", "/usr/local/bin/kubenswrapper", workloadPinning},
+		vendor: config.Vendor{AnyGate: true}, more: (*launch).readOpenShift,
+		generated: []string{"/etc/kubernetes/kubelet.conf", "/etc/node-sizing.env"}, from: "the pool's KubeletConfig or PerformanceProfile"},
+	{name: "StarlingX", files: []string{"/etc/platform/platform.conf"}, vendor: config.Vendor{Reserved: config.ReservedUnchecked}},
+	{name: "GKE", files: []string{"/home/kubernetes/kubelet-config.yaml"}, vendor: config.Vendor{Flags: []string{"pod-sysctls"}},
+		generated: []string{"/home/kubernetes/kubelet-config.yaml", "/etc/default/kubelet"}, from: "the node pool's system configuration"},
+	{name: "EKS", files: []string{"/etc/eks/kubelet/environment"},
+		generated: []string{"/etc/eks/kubelet/environment", "/etc/kubernetes/kubelet/config.json", "/etc/kubernetes/kubelet/config.json.d/*-nodeadm.conf"},
+		from:      "spec.kubelet of the NodeConfig in the user data"},
+	{name: "Bottlerocket", ids: []string{"bottlerocket"},
+		generated: []string{"/etc/kubernetes/kubelet/*", "/etc/systemd/system/kubelet.service.d/*"}, from: "settings.kubernetes (with apiclient, by Bottlerocket's name for it)"},
+	{name: "Talos", ids: []string{"talos"}, more: (*launch).readTalos,
+		generated: []string{talosConfig}, from: "machine.kubelet of the machine configuration"},
+}
+
+// applyDistribution adds what the table knows, unless a launcher has brought its own kubelet.
+func (l *launch) applyDistribution() {
+	if l.Distribution != "" {
+		return
+	}
+	blob, err := l.host.Read("/etc/os-release")
+	if err != nil {
+		blob, _ = l.host.Read("/usr/lib/os-release")
+	}
+	os, _ := systemd.ParseEnvFile(string(blob))
+	for _, d := range distributions {
+		if slices.Contains(d.ids, os["ID"]) || slices.ContainsFunc(d.files, l.host.Exists) {
+			l.Distribution, l.Vendor, l.Generated, l.GeneratedFrom = d.name, d.vendor, d.generated, d.from
+			if d.more != nil {
+				d.more(l)
+			}
+			return
+		}
+	}
+}
+
+func (l *launch) readOpenShift() {
+	if l.host.Exists(workloadPinning) {
+		l.Vendor.Reserved = config.ReservedExcluded
+	}
+}
+
+const (
+	talosConfig = "/etc/kubernetes/kubelet.yaml"
+	talosTask   = "/run/containerd/io.containerd.runtime.v2.task/system/kubelet"
+)
+
+// readTalos reads the kubelet's container. While that does not run, neither its image nor the
+// extra arguments of the machine configuration can be seen.
+func (l *launch) readTalos() {
+	l.Origin, l.found = node.FromService, true
+	l.ManualStop = "Talos cannot stop its kubelet: repair the file while the kubelet is failing, or drain and reboot the node"
+	l.Deleted = []node.Deletion{{Name: "cpu_manager_state", By: "Talos", When: node.OnPolicyChange}}
+	var spec struct{ Process struct{ Args []string } }
+	blob, err := l.host.Read(talosTask + "/config.json")
+	if err != nil || json.Unmarshal(blob, &spec) != nil || len(spec.Process.Args) == 0 {
+		l.setArgs([]word{{Text: "--config=" + talosConfig}})
+		l.Omitted, l.versionErr = []string{"the kubelet's container"}, errors.New("the kubelet's container was not found")
+		return
+	}
+	l.setArgs((&process{argv: spec.Process.Args}).args())
+	l.readVersion(talosTask + "/rootfs" + spec.Process.Args[0])
+}

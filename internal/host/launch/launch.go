@@ -1,0 +1,215 @@
+// Package launch finds out how a node starts its kubelet: which service, which binary, and
+// with which arguments.
+//
+// General rules come first: systemd units and OpenRC scripts, wrappers around the kubelet, and
+// the running process. A program that hides its kubelet is a row of launchers, and what
+// else sets a distribution apart is a row of distributions.
+//
+// # What is promised
+//
+//   - The result describes the next start. Where that cannot be worked out, it has a gap.
+//   - Nothing of the node is executed, and all I/O goes through [Host].
+//
+// # What is not
+//
+//   - Of what runs before the kubelet, only the deletion of state files is taken into
+//     account. A generated configuration counts as it was last written.
+package launch
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/host/shell"
+	"github.com/kubeckpt/ckpt/internal/host/systemd"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+)
+
+// Host is the node, or a copy of it.
+type Host interface {
+	systemd.Files
+	// Exists reports whether there is a file, directory or link at path.
+	Exists(path string) bool
+	// Script returns the text of a file that starts with "#!"; "": it is no script.
+	Script(path string) string
+	// Version is [ScanVersion] of a file.
+	Version(path string) (string, error)
+	// Listening returns since when a kubelet listens in its directory; zero: none does.
+	Listening(dir string) time.Time
+}
+
+// Result is how a node launches its kubelet.
+type Result struct {
+	node.Layout
+	Binary, Version string
+	// Guessed is set if nothing on a running node says that Binary is the kubelet in use.
+	Guessed bool
+	// Hostname is the node's name, unless a flag overrides it.
+	Hostname string
+	// Gaps are of the parts Config and Release.
+	Gaps gap.List
+}
+
+// word is an argument and the file in which it is written.
+type word = systemd.Word
+
+// launch is one way in which the node may start a kubelet, while it is worked out.
+type launch struct {
+	Result
+	host Host
+	// partial is set for a copy without /proc, where a missing file may have been left out.
+	partial bool
+
+	env        map[string]word
+	workDir    string
+	found      bool  // a command starts a kubelet
+	opaque     bool  // a command that is not understood may start any kubelet
+	steps      int   // commands that were unwrapped
+	versionErr error // why Version is empty
+}
+
+// Find works out how the node launches its kubelet.
+func Find(h Host) Result {
+	base := launch{host: h, partial: !h.Exists("/proc/self")}
+	base.Hostname = hostname(h)
+	running := processes(h)
+	l, p := base.choose(running)
+	l.applyDistribution()
+	switch {
+	case l.Origin != node.Presumed:
+	case p != nil:
+		l.fromProcess(p)
+	default:
+		l.presume()
+	}
+	if p != nil && !l.found { // good enough to find the state files
+		l.setArgs(p.args())
+	}
+	l.Dir = cmp.Or(l.flag("root-dir"), node.StateDir)
+	l.findVersion(p)
+	l.compare(p)
+	return l.Result
+}
+
+// unknown records why the command line is not known.
+func (l *launch) unknown(file string, err error) {
+	l.Gaps = append(l.Gaps, gap.Gap{Part: gap.Config, Path: file, Err: err})
+}
+
+// notUnderstood is unknown for a cause that more files or permissions would not remove.
+func (l *launch) notUnderstood(file string, err error) {
+	l.Gaps = append(l.Gaps, gap.Gap{Part: gap.Config, Path: file, Err: err, Next: "give the kubelet's flags with --kubelet-flags"})
+}
+
+// require reads a file without which the command line is not known.
+func (l *launch) require(file string) string {
+	blob, err := l.host.Read(file)
+	if err != nil {
+		l.unknown(file, &systemd.Error{File: file, Err: err})
+	}
+	return string(blob)
+}
+
+// optional reads a file that the node may rightly lack.
+func (l *launch) optional(file string) string {
+	if _, err := l.host.Read(file); !errors.Is(err, systemd.ErrMissing) || l.host.Exists(file) {
+		return l.require(file)
+	}
+	if l.partial {
+		l.Omitted = append(l.Omitted, file)
+	}
+	return ""
+}
+
+// setArgs sets the kubelet's arguments, with absolute paths for the flags that ckpt follows.
+func (l *launch) setArgs(words []word) {
+	l.Args = nil
+	for _, w := range words {
+		if strings.Contains(w.Text, shell.Unknown) {
+			l.notUnderstood(w.File, fmt.Errorf("the kubelet's arguments in %s are not understood", w.File))
+			break
+		}
+		l.Args = append(l.Args, node.Arg(w))
+	}
+	for _, f := range config.SplitFlags(l.Args.Strings()) {
+		if (f.Name == "config" || f.Name == "config-dir") && f.Value != "" && !path.IsAbs(f.Value) {
+			arg := &l.Args[f.End-1]
+			arg.Text = strings.TrimSuffix(arg.Text, f.Value) + l.absolute(f.Value)
+		}
+	}
+}
+
+func (l *launch) absolute(file string) string {
+	if path.IsAbs(file) {
+		return path.Clean(file)
+	}
+	return path.Join("/", l.workDir, file)
+}
+
+// flag returns the value of one of the kubelet's flags.
+func (l *launch) flag(name string) string { return flagValue(l.Args.Strings(), name) }
+
+func flagValue(args []string, name string) string {
+	for _, f := range slices.Backward(config.SplitFlags(args)) {
+		if f.Name == name {
+			return f.Value
+		}
+	}
+	return ""
+}
+
+const kubeadmFlags = node.StateDir + "/kubeadm-flags.env"
+
+// errNoService is the gap of a node that must have a service for its kubelet, and shows none.
+var errNoService = errors.New("no service that starts a kubelet was found")
+
+// presume describes a copy without any service by kubeadm's conventions.
+func (l *launch) presume() {
+	var args []word
+	hasFlags := false
+	for _, file := range []string{kubeadmFlags, "/etc/default/kubelet", "/etc/sysconfig/kubelet"} {
+		if !l.host.Exists(file) {
+			continue
+		}
+		hasFlags = true
+		vars, err := systemd.ParseEnvFile(l.require(file))
+		if err != nil {
+			l.unknown(file, &systemd.Error{File: file, Err: err})
+		}
+		args = append(args, word{Text: vars["KUBELET_KUBEADM_ARGS"] + " " + vars["KUBELET_EXTRA_ARGS"], File: file}.Fields()...)
+	}
+	l.setArgs(args)
+	if hasFlags {
+		l.Omitted = append(l.Omitted, kubeletService)
+	}
+	// An sos report and a copy of the kubelet's directory alone are not expected to have units.
+	expected := l.host.Exists("/proc/1") || hasFlags && !l.host.Exists("/sos_commands") && (l.host.Exists("/etc") || l.host.Exists("/usr"))
+	if expected && l.host.Exists(node.StateDir) {
+		l.notUnderstood("", errNoService)
+	}
+}
+
+// hostname returns the name that the kernel has, or will have after a boot.
+func hostname(h Host) string {
+	// Through a mount, /proc/sys shows the name of the container that reads it.
+	for _, file := range []string{"/etc/hostname", "/proc/sys/kernel/hostname"} {
+		blob, _ := h.Read(file)
+		for line := range strings.Lines(string(blob)) {
+			if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+				return line[:min(len(line), 255)]
+			}
+		}
+	}
+	return ""
+}
+
+func errNotUnderstood(file, program string) error {
+	return fmt.Errorf("%s runs %s, and how that starts a kubelet is not understood", file, program)
+}

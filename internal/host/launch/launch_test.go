@@ -1,0 +1,77 @@
+package launch
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/host/shell"
+	"github.com/kubeckpt/ckpt/internal/host/systemd"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+)
+
+// The nodes of each distribution are tested on real files, in package host.
+
+func TestScanVersion(t *testing.T) {
+	for tail, want := range map[string]string{
+		"\x00v1.34.1-gke.14\x00v1.2.3\x00":    "v1.34.1-gke.14",
+		"\x00v1.7.1-k3s1\x00v1.33.4+k3s1\x00": "v1.33.4+k3s1",
+		" v1.20.0\x00v1.x\x00v1.34.1":         "",
+	} {
+		for offset := 1<<14 - 100; offset <= 1<<14; offset++ { // across the end of the buffer
+			if got := ScanVersion(strings.NewReader(strings.Repeat("x", offset) + tail)); got != want {
+				t.Fatalf("%q at %d has version %q, want %q", tail, offset, got, want)
+			}
+		}
+	}
+}
+
+// uniform is a node with one unit and one process, on which all other files have the same text.
+type uniform struct{ unit, text string }
+
+func (u uniform) Read(path string) ([]byte, error) {
+	switch path {
+	case "/etc/systemd/system/kubelet.service":
+		return []byte("[Service]\nExecStart=" + u.unit), nil
+	case "/proc/7/comm":
+		return []byte("kubelet"), nil
+	}
+	return []byte(u.text), nil
+}
+
+func (u uniform) Names(dir string) ([]string, error) {
+	if name := map[string]string{"/etc/systemd/system": "kubelet.service", "/proc": "7"}[dir]; name != "" {
+		return []string{name}, nil
+	}
+	return nil, systemd.ErrMissing
+}
+
+func (u uniform) Script(path string) string {
+	if path != "/w" {
+		return ""
+	}
+	return "#!/bin/sh\n" + u.text
+}
+
+func (uniform) Link(string) string               { return "" }
+func (uniform) Exists(string) bool               { return false }
+func (uniform) Listening(string) time.Time       { return time.Time{} }
+func (u uniform) Version(string) (string, error) { return ScanVersion(strings.NewReader(u.text)), nil }
+
+// Whatever is not known has a gap.
+func FuzzFind(f *testing.F) {
+	f.Add("/w env A=b kubelet --config c\nExecStartPre=sh -c 'rm /{a,b}*'", `exec "$@" $(x)`)
+	f.Add("k3s agent --kubelet-arg a+=b", "kubelet-arg: [config=c]")
+	f.Add("k0s worker --kubelet-extra-args=--root-dir", "\x00v1.33.1+k0s\x00")
+	f.Add("snap run k8s.kubelet", "--a=$SNAP\n--b=`c`")
+	f.Fuzz(func(t *testing.T, unit, text string) {
+		r := Find(uniform{unit, text})
+		if (r.Version == "") != r.Gaps.Has(gap.Release) || r.Dir == "" {
+			t.Errorf("version %q, directory %q, gaps %v", r.Version, r.Dir, r.Gaps)
+		}
+		if !r.Gaps.Has(gap.Config) && slices.ContainsFunc(r.Args.Strings(), func(arg string) bool { return strings.Contains(arg, shell.Unknown) }) {
+			t.Errorf("no gap for %q", r.Args)
+		}
+	})
+}

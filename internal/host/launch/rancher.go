@@ -1,0 +1,152 @@
+package launch
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host/shell"
+	"github.com/kubeckpt/ckpt/internal/host/systemd"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+)
+
+// k3s and RKE2 share the code that starts the kubelet.
+
+func startsRancher(c command) bool {
+	return (c.name() == "k3s" || c.name() == "rke2") && (c.has("server") || c.has("agent"))
+}
+
+// rancherDropIns are the releases in which they write their defaults to a drop-in, instead
+// of passing flags.
+var rancherDropIns = kubelet.Span{From: "1.32"}
+
+// rancherCopies are the drop-ins to which they copy what these flags name.
+var rancherCopies = map[string]string{"config": "10-cli-config.conf", "config-dir": "20-cli-config-dir"}
+
+func rancherDefaults(program string) string { return "00-" + program + "-defaults.conf" }
+
+// RancherWrites reports whether k3s or RKE2 itself writes an entry of its directory of drop-ins.
+func RancherWrites(name string) bool {
+	return slices.Contains([]string{rancherDefaults("k3s"), rancherDefaults("rke2"), rancherCopies["config"], rancherCopies["config-dir"]}, name)
+}
+
+func (l *launch) readRancher(c command) {
+	name := c.name()
+	env := func(key string) string {
+		value := c.env[strings.ToUpper(name)+"_"+key]
+		if strings.Contains(value.Text, shell.Unknown) {
+			l.notUnderstood(value.File, fmt.Errorf("the variables in %s are not understood", value.File))
+			return ""
+		}
+		return value.Text
+	}
+	file, read := cmp.Or(env("CONFIG_FILE"), last(c.values("config", "c")).Text), l.require
+	if file == "" {
+		file, read = "/etc/rancher/"+name+"/config.yaml", l.optional
+	}
+	file = l.absolute(file)
+	settings := l.rancherSettings(file, read(file))
+	values := func(names ...string) []word { return append(settings[names[0]], c.values(names...)...) }
+
+	data := l.absolute(cmp.Or(last(values("data-dir", "d")).Text, env("DATA_DIR"), "/var/lib/rancher/"+name))
+	unpacked := data + "/data/current/bin/k3s"
+	if l.Distribution = "k3s"; name == "rke2" {
+		l.Distribution, unpacked = "RKE2", data+"/bin/kubelet"
+	}
+	l.FlagList = "kubelet-arg"
+	l.readBundledVersion(l.lookPath(c), unpacked)
+
+	own := []word{{Text: "--container-runtime-endpoint=" + cmp.Or(last(values("container-runtime-endpoint")).Text, "/run/k3s/containerd/containerd.sock")}}
+	if hostname := cmp.Or(last(values("node-name")).Text, env("NODE_NAME")); hostname != "" {
+		own = append(own, word{Text: "--hostname-override=" + hostname})
+	}
+	dir := data + "/agent/etc/kubelet.conf.d"
+	l.GatedDropIns = &node.GatedDropIns{Dir: dir, From: rancherDropIns.From}
+	defaults := dir + "/" + rancherDefaults(name)
+	l.Generated, l.GeneratedFrom = []string{defaults}, "a drop-in of your own in "+dir+" (a *.conf file with apiVersion and kind)"
+	if rancherDropIns.Has(l.Version) || l.Version == "" && l.host.Exists(defaults) {
+		l.require(defaults)
+		own = append(own, word{Text: "--config-dir=" + dir})
+	} else {
+		own = append(own, word{Text: "--eviction-hard=imagefs.available<5%,nodefs.available<5%"})
+		l.Generated, l.GeneratedFrom, dir = nil, "kubelet-arg in "+file, ""
+	}
+	l.setArgs(l.rancherArgs(own, values("kubelet-arg"), dir))
+}
+
+// rancherArgs merges kubelet-arg into the program's own flags. NAME=VALUE replaces its own flag;
+// NAME+=VALUE goes after it and NAME-=VALUE before. Dir is its directory of drop-ins, if any.
+func (l *launch) rancherArgs(own, extra []word, dir string) []word {
+	var before, after []word
+	l.Copied = map[string]string{}
+	for _, w := range extra {
+		key, value, hasValue := strings.Cut(strings.TrimPrefix(w.Text, "--"), "=")
+		if !hasValue {
+			value = "true"
+		}
+		if to := rancherCopies[key]; to != "" && dir != "" {
+			if !strings.HasPrefix(value, dir) {
+				l.Copied[dir+"/"+to] = l.absolute(value)
+			}
+			continue
+		}
+		flag := "--" + strings.TrimRight(key, "+-") + "="
+		switch w.Text = flag + value; {
+		case strings.HasSuffix(key, "-"):
+			before = append(before, w)
+		case !strings.HasSuffix(key, "+"):
+			own = slices.DeleteFunc(own, func(o word) bool { return strings.HasPrefix(o.Text, flag) })
+			fallthrough
+		default:
+			after = append(after, w)
+		}
+	}
+	slices.Reverse(before)
+	return slices.Concat(before, own, after)
+}
+
+// rancherSettings merges the configuration file and its drop-ins. A later file replaces a
+// key, unless it writes the key with a plus sign.
+func (l *launch) rancherSettings(file, text string) map[string][]word {
+	settings := map[string][]word{}
+	merge := func(file, text string) {
+		fields, err := config.Fields([]byte(text))
+		if err != nil { // its message may quote the cluster's token
+			l.unknown(file, fmt.Errorf("%s is not a YAML mapping", file))
+		}
+		for _, key := range []string{"kubelet-arg", "data-dir", "node-name", "container-runtime-endpoint"} {
+			if fields[key] != nil {
+				settings[key] = nil
+			}
+			for _, raw := range []json.RawMessage{fields[key], fields[key+"+"]} {
+				list := []string{""}
+				if raw != nil && json.Unmarshal(raw, &list[0]) != nil && json.Unmarshal(raw, &list) != nil {
+					l.notUnderstood(file, fmt.Errorf("%s in %s is neither a string nor a list of strings", key, file))
+				}
+				for _, value := range list {
+					if value != "" {
+						settings[key] = append(settings[key], word{Text: value, File: file})
+					}
+				}
+			}
+		}
+	}
+	merge(file, text)
+	dir := file + ".d"
+	names, err := l.host.Names(dir)
+	if err != nil && !errors.Is(err, systemd.ErrMissing) {
+		l.unknown(dir, &systemd.Error{File: dir, Err: err})
+	}
+	for _, name := range names {
+		if ext := strings.ToLower(path.Ext(name)); ext == ".yaml" || ext == ".yml" {
+			merge(dir+"/"+name, l.require(dir+"/"+name))
+		}
+	}
+	return settings
+}

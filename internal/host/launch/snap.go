@@ -1,0 +1,57 @@
+package launch
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/host/shell"
+)
+
+// snap is an application of a snap that starts a kubelet with the arguments in a file.
+type snap struct {
+	distribution string
+	binary       string // below $SNAP
+	args         string // below /var/snap/NAME
+	// dropsQuotes is set if quotes are removed before the file is split into words.
+	dropsQuotes bool
+}
+
+var snaps = map[string]*snap{
+	"microk8s.daemon-kubelite": {"MicroK8s", "kubelite", "current/args/kubelet", true},
+	"k8s.kubelet":              {"Canonical Kubernetes", "bin/kubelet", "common/args/kubelet", false},
+}
+
+func startsSnap(c command) bool {
+	return c.name() == "snap" && len(c.argv) == 3 && c.has("run") && snaps[c.argv[2].Text] != nil
+}
+
+var snapVersion = regexp.MustCompile(`(?m)^version: *["']?(v1\.\d+\.\d+)`)
+
+func (l *launch) readSnap(c command) {
+	s := snaps[c.argv[2].Text]
+	name, _, _ := strings.Cut(c.argv[2].Text, ".")
+	mount, data := "/snap/"+name+"/current", "/var/snap/"+name
+	if other := "/var/lib/snapd" + mount; l.host.Exists(other) {
+		mount = other
+	}
+	l.Distribution = s.distribution
+	meta, _ := l.host.Read(mount + "/meta/snap.yaml")
+	if l.readVersion(mount + "/" + s.binary); l.Version == "" {
+		if m := snapVersion.FindSubmatch(meta); m != nil {
+			l.Version = string(m[1])
+		}
+	}
+	file := data + "/" + s.args
+	text := l.require(file)
+	if s.dropsQuotes { // no shell is involved, so nothing is an operator
+		text = strings.NewReplacer(`"`, "", "'", "", "<", `\<`, ">", `\>`, ";", `\;`).Replace(text)
+	}
+	env := withAssignments(c.env, []word{{Text: "SNAP=" + mount}, {Text: "SNAP_DATA=" + data + "/current"}, {Text: "SNAP_COMMON=" + data + "/common"}})
+	sh := shell.New(env, nil, l.source)
+	sh.Run(text, file)
+	var args []word
+	for _, line := range sh.Commands {
+		args = append(args, line.Argv...)
+	}
+	l.setArgs(args)
+}

@@ -1,0 +1,242 @@
+package host
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/sniff"
+	"github.com/kubeckpt/ckpt/internal/host/unpack"
+)
+
+// Place is a node, or why some may be missing.
+type Place struct {
+	Where
+	// Path is the node's directory, behind the path of its archive if it is in one. Its last
+	// element names a node that does not tell its name.
+	Path string
+	Err  error
+}
+
+// Places are the nodes that the path arguments of a command stand for.
+type Places struct {
+	*search
+	stdin   *bufio.Reader
+	matches []match
+	size    int64 // of all archives that are files
+	read    atomic.Int64
+	stopped atomic.Bool
+}
+
+// FindPlaces returns the nodes in directories and archives within w.Root. It returns nil if
+// there are none, or if paths have single state files; stdin is then still at its start.
+func FindPlaces(w Where, stdin *bufio.Reader, paths []string) *Places {
+	p := &Places{search: newSearch(w), stdin: stdin}
+	for _, at := range paths {
+		add := p.addFile
+		if at != input.Stdin && (isDir(p.files, at) || w.isOwnDir(at)) {
+			add = p.addDir
+		}
+		if !add(at) {
+			return nil
+		}
+	}
+	if !slices.ContainsFunc(p.matches, func(m match) bool { return m.err == nil }) {
+		return nil
+	}
+	return p
+}
+
+// addDir reports false for a directory of single state files.
+func (p *Places) addDir(dir string) bool {
+	if one, ok := p.named(dir); ok {
+		p.matches = append(p.matches, match{node: one})
+		return true
+	}
+	names, _ := p.files.Names(dir)
+	has := func(test func(string) bool) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return test(path.Join(dir, name)) })
+	}
+	if (hasState(p.files, dir) || has(p.isCheckpoint)) && !p.hasRoots(dir, 1) {
+		return false
+	}
+	found, some := p.below(dir, 0)
+	switch {
+	case some:
+	case has(p.mayBeCheckpoint):
+		return false
+	case !has(IsArchive):
+		found = []match{{err: notChecked(dir)}}
+	}
+	for _, m := range found {
+		if m.archive != "" {
+			p.addFile(m.archive)
+		} else {
+			p.matches = append(p.matches, m)
+		}
+	}
+	return true
+}
+
+// addFile reports false for a single state file.
+func (p *Places) addFile(at string) bool {
+	head, err := p.head(at)
+	switch {
+	case err != nil:
+	case unpack.Recognize(head) && !isStateName(filepath.Base(at)):
+		if info, err := p.files.Stat(at); err == nil {
+			p.size += info.Size()
+		}
+	case p.mayBeCheckpoint(at):
+		return false
+	default:
+		err = fmt.Errorf("%s is not a tar archive", called(at))
+	}
+	p.matches = append(p.matches, match{archive: at, err: err})
+	return true
+}
+
+func (p *Places) mayBeCheckpoint(at string) bool {
+	head, _ := p.head(at)
+	return !IsArchive(at) && (sniff.Guess(head) == sniff.JSON || isState(at))
+}
+
+// isCheckpoint tells a state file from other JSON, such as a list of pods beside the nodes.
+func (p *Places) isCheckpoint(at string) bool {
+	if !p.mayBeCheckpoint(at) {
+		return false
+	}
+	c, err := p.files.ReadFile(at, nil)
+	return err == nil && (isState(at) || kubelet.Judge(c.Bytes, kubelet.Options{}).State != kubelet.StateOther)
+}
+
+// head returns the first bytes of a file. An error in them is left to whoever reads it all.
+func (p *Places) head(at string) ([]byte, error) {
+	in := p.stdin
+	if at != input.Stdin {
+		f, err := p.files.Open(at)
+		if err != nil {
+			return nil, err
+		}
+		defer f.Close()
+		in = bufio.NewReaderSize(f, unpack.HeadSize)
+	}
+	head, _ := in.Peek(unpack.HeadSize)
+	return head, nil
+}
+
+// called is a path in a message.
+func called(at string) string {
+	if at == input.Stdin {
+		return "standard input"
+	}
+	return strconv.Quote(at)
+}
+
+// All yields the nodes in the order of the paths. Archives are read as it goes.
+func (p *Places) All(yield func(Place) bool) {
+	for _, m := range p.matches {
+		if m.err != nil || m.archive == "" {
+			if !yield(Place{m.node, cmp.Or(m.node.dir(), "/"), m.err}) {
+				return
+			}
+			continue
+		}
+		for w, err := range p.inFile(m.archive) {
+			switch name := called(m.archive); {
+			case errors.Is(err, io.ErrUnexpectedEOF):
+				err = fmt.Errorf("%s is truncated: there may have been more nodes", name)
+			case errors.Is(err, unpack.ErrChecksum):
+				err = fmt.Errorf("%s is damaged, so its answers may be wrong: %w", name, err)
+			case err != nil:
+				err = fmt.Errorf("%s: %w", name, err)
+			}
+			if !yield(Place{w, path.Join(m.archive, w.dir()), err}) {
+				return
+			}
+		}
+	}
+}
+
+// ErrSeveral is the error of [Places.Only] for more than one node.
+var ErrSeveral = errors.New("there are several nodes in it")
+
+// Only returns the one node. It stops reading archive files when ctx ends.
+func (p *Places) Only(ctx context.Context) (only Where, err error) {
+	defer context.AfterFunc(ctx, func() { p.stopped.Store(true) })()
+	err = errors.New("no node was found")
+	for place := range p.All {
+		switch {
+		case place.Err != nil:
+			return Where{}, place.Err
+		case err == nil:
+			return Where{}, ErrSeveral
+		}
+		only, err = place.Where, nil
+	}
+	return only, err
+}
+
+// dir is the directory that stands for a node. One that is just called kubelet does not.
+func (w Where) dir() string {
+	dir := filepath.ToSlash(w.Root)
+	if w.Bare {
+		dir = strings.TrimSuffix(dir, "/kubelet")
+	}
+	return dir
+}
+
+func (p *Places) inFile(at string) iter.Seq2[Where, error] {
+	if at == input.Stdin {
+		return InArchive(p.where, p.stdin)
+	}
+	return func(yield func(Where, error) bool) {
+		info, err := p.files.Stat(at)
+		var f input.File
+		if err == nil {
+			f, err = p.files.Open(at)
+		}
+		if err != nil {
+			yield(Where{}, err)
+			return
+		}
+		defer f.Close()
+		InArchive(p.where, io.NewSectionReader(counted{f, p}, 0, info.Size()))(yield)
+	}
+}
+
+// counted counts the bytes that are read.
+type counted struct {
+	io.ReaderAt
+	of *Places
+}
+
+func (c counted) ReadAt(p []byte, offset int64) (int, error) {
+	if c.of.stopped.Load() {
+		return 0, context.Canceled
+	}
+	n, err := c.ReaderAt.ReadAt(p, offset)
+	c.of.read.Add(int64(n))
+	return n, err
+}
+
+// Progress is the share of the archives that was read; 0: unknown. It may be called
+// while All runs.
+func (p *Places) Progress() float64 {
+	if p.size == 0 {
+		return 0
+	}
+	return min(float64(p.read.Load())/float64(p.size), 1)
+}

@@ -1,0 +1,55 @@
+package repair
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+)
+
+// OwnRoot is the root of the node whose services systemctl controls. Only tests change it.
+var OwnRoot = "/"
+
+// FindService sets the Service, if the plan is about the files of this machine's kubelet and
+// systemd runs that. It goes by the node's own layout: flags that point ckpt at a copy must
+// not stop the real kubelet.
+func (j *Job) FindService(ctx context.Context) error {
+	l := host.ReadLayout(host.Where{Root: cmp.Or(j.Root, strings.TrimSuffix(OwnRoot, "/"))})
+	j.manualStop = l.ManualStop
+	ours := j.Plan.Scope != NamedFiles && isOwn(l.Dir, j.Plan.Dir)
+	for _, state := range kubelet.Files() {
+		ours = ours || slices.ContainsFunc(j.Plan.Files, func(f rewrite.File) bool { return isOwn(state.Path(l.Dir), f.Path) })
+	}
+	if !ours || l.Service == "" && l.ManualStop != "" {
+		return nil
+	}
+	var p map[string]string
+	unit := cmp.Or(l.Service, "kubelet.service")
+	err := retry(func() (err error) { p, err = show(ctx, unit, "LoadState,ActiveState"); return err })
+	if err != nil {
+		if first, _ := os.ReadFile(filepath.Join(OwnRoot, "proc/1/comm")); string(first) == "systemd\n" && len(j.Plan.Files) > 0 && !errors.Is(err, exec.ErrNotFound) {
+			return err
+		}
+	}
+	if p["LoadState"] == "" || p["LoadState"] == "not-found" && p["ActiveState"] == "inactive" {
+		return nil // processes and sockets have to show whether a kubelet runs
+	}
+	j.stateDir, _ = resolve(j.Root, l.Dir) // or that of the plan
+	j.Service = &systemd{unit: unit, kubelet: j.kubelet(), manual: l.ManualStop}
+	return nil
+}
+
+// isOwn reports whether a path on this machine and one for this process are the same file.
+func isOwn(onNode, path string) bool {
+	a, errA := os.Stat(filepath.Join(OwnRoot, onNode))
+	b, errB := os.Stat(path)
+	return errA == nil && errB == nil && os.SameFile(a, b)
+}

@@ -1,0 +1,56 @@
+package repair
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/kubeckpt/ckpt/filestore"
+	"github.com/kubeckpt/ckpt/internal/host/input"
+)
+
+// pendingFile lies beside the state files from before the stop until the kubelet is up again.
+// It tells a kubelet that ckpt has stopped from one that an operator wants stopped.
+const pendingFile = "ckpt-fix.pending"
+
+type pending struct {
+	// LastReady is when a kubelet had last come up. If that has changed, someone else has
+	// started it since, and the start is no longer owed.
+	LastReady  time.Time `json:"lastReady"`
+	Dependents []string  `json:"dependents,omitempty"`
+}
+
+// readPending returns the start that an earlier run still owes, or nil.
+func (j *Job) readPending() *pending {
+	var p pending
+	if file, err := (&input.Reader{Root: j.kubelet().Dir}).ReadFile(pendingFile, nil); err != nil || json.Unmarshal(file.Bytes, &p) != nil {
+		return nil
+	}
+	if _, ready := j.kubelet().Ready(); !ready.IsZero() && !ready.Equal(p.LastReady) {
+		return nil
+	}
+	return &p
+}
+
+// writePending also proves that the disk takes a write, before anything is stopped.
+func (j *Job) writePending() error {
+	_, ready := j.kubelet().Ready()
+	blob, err := json.Marshal(pending{ready, j.Steps.Dependents})
+	if err != nil {
+		return err
+	}
+	store, err := filestore.Open(filestore.OS{}, j.kubelet().Dir)
+	if err == nil {
+		err = store.Write(pendingFile, blob)
+	}
+	if err != nil {
+		return fmt.Errorf("%w; nothing was changed", err)
+	}
+	return nil
+}
+
+func (j *Job) clearPending() {
+	if store, err := filestore.Open(filestore.OS{}, j.kubelet().Dir); err == nil {
+		_ = store.Delete(pendingFile) // one that stays is outdated by the kubelet's next start
+	}
+}

@@ -1,0 +1,86 @@
+package repair
+
+import (
+	"errors"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+)
+
+// Scope is what a plan was made from.
+type Scope int
+
+// Only a plan for the whole node says what the kubelet will do with the result.
+const (
+	WholeNode Scope = iota
+	NamedFiles
+	LastFix // which is undone
+)
+
+// Outlook is what the kubelet will do with the planned files, from best to worst.
+type Outlook int
+
+// A kubelet that fails takes nothing from pods.
+const (
+	WillRun Outlook = iota
+	Unsure
+	WillFail
+	WillHarm
+)
+
+// Plan is what a job writes, and what that means for the kubelet.
+type Plan struct {
+	Scope Scope
+	Dir   string // of the log, for this process
+	Files []rewrite.File
+	// Refused is set if the files may not be written.
+	Refused bool
+	// Harm says what pods may lose if the kubelet starts with the files as they are; nil:
+	// nothing, or nothing that the operator has not accepted.
+	Harm    error
+	Outlook Outlook
+	// OtherRelease is set if the files are for a kubelet that is not installed yet.
+	OtherRelease bool
+	// Live is set if the plan rests on which containers run.
+	Live bool
+	// Containers are those of Guaranteed pods. NoRuntime is set if ended ones could not be looked up.
+	Containers []Container
+	NoRuntime  bool
+	// Busy says why pods may be running; nil: none is.
+	Busy   error
+	Booted time.Time
+
+	// The rest is for people. Assessment is nil unless the Scope is WholeNode.
+	Assessment *assess.Fix
+	Items      []Item
+	// Unlogged are backups that an undo cannot vouch for, by the path of their file.
+	Unlogged map[string]string
+}
+
+// Item is a file that changes, or that was named and does not.
+type Item struct {
+	remedy.Change
+	Path string // which is written; "": none
+	Left string // what is wrong with it, if nothing can be done
+}
+
+// Container is one that runs, or without a Name its pod.
+type Container struct{ Pod, Name, CPUs string }
+
+var errUnchecked = errors.New("whether pods keep their assignments could not be checked")
+
+// same reports whether another plan does and costs what was agreed to. It may be less sure of
+// the result: a running kubelet is evidence, which the stop takes away.
+func (p *Plan) same(now Plan) bool {
+	return !now.Refused && now.Outlook <= max(p.Outlook, Unsure) && slices.EqualFunc(now.Files, p.Files, func(a, b rewrite.File) bool {
+		return a.Path == b.Path && a.Why == b.Why && reflect.DeepEqual(a.Cost, b.Cost)
+	})
+}
+
+func (p *Plan) lossy() bool {
+	return slices.ContainsFunc(p.Files, func(f rewrite.File) bool { return f.Cost != nil })
+}

@@ -1,0 +1,177 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+)
+
+// ForNode plans for a snapshot of the node at root.
+func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.FixOptions) (Plan, error) {
+	fix, err := assess.PlanFix(ctx, snap, o)
+	switch {
+	case err != nil:
+		return Plan{}, err
+	case fix.Before.Denied != "":
+		return Plan{}, fmt.Errorf("%s cannot be read: permission denied; try again with sudo", fix.Before.Denied)
+	case fix.Undecided() != nil:
+		return Plan{}, fix.Undecided()
+	}
+	p := Plan{Assessment: fix, Refused: fix.Refused, OtherRelease: fix.Planned, Outlook: outlook(fix.After),
+		Live: snap.Running.Known(), NoRuntime: snap.Gaps.Has(gap.Runtime), Containers: containers(snap), Busy: busy(snap), Booted: snap.Booted}
+	for _, f := range kubelet.Files() {
+		if c := fix.Plan.Change(filepath.Base(f.Name)); c != nil {
+			if err := p.add(root, f.Path(snap.RootDir), *c); err != nil {
+				return Plan{}, err
+			}
+		}
+	}
+	writes := len(p.Files) > 0
+	if p.Dir, err = resolve(root, snap.Dir); err != nil && writes {
+		return Plan{}, err
+	}
+	if o.Boot && writes {
+		p.Refused = fix.Plan.Lossy() || !fix.Plan.After.Starts
+	}
+
+	installed := fix.Before
+	if fix.Planned {
+		own := *snap
+		own.Releases = nil
+		if installed, err = assess.Node(ctx, &own, assess.Options{Brief: true}); err != nil {
+			return Plan{}, err
+		}
+	}
+	switch {
+	case installed.Main.Stops, installed.Main.Outcome == assess.Good, o.AllowLoss && !writes && !fix.Planned:
+	case installed.Main.Outcome == assess.Bad:
+		p.Harm = errors.New("it" + strings.TrimSuffix(installed.Main.Sentence, "."))
+	case p.Busy != nil:
+		p.Harm = errUnchecked
+	}
+	return p, nil
+}
+
+func outlook(r *assess.Result) Outlook {
+	switch {
+	case r.Main.Stops:
+		return WillFail
+	case r.Main.Outcome == assess.Good:
+		return WillRun
+	case r.Main.Outcome == assess.Bad:
+		return WillHarm
+	}
+	return Unsure
+}
+
+func busy(snap *node.Snapshot) error {
+	if g := snap.Gaps.Find(gap.Pods); g != nil {
+		return g.Err
+	}
+	if g := snap.Gaps.Find(gap.Cgroups); g != nil {
+		return fmt.Errorf("whether pods run is unknown: %w", g.Err)
+	}
+	if !snap.Running.Idle() {
+		return errors.New("pods are running")
+	}
+	return nil
+}
+
+func containers(snap *node.Snapshot) (all []Container) {
+	if !snap.Running.Known() {
+		return nil
+	}
+	for _, pod := range snap.Running.Pods {
+		all = append(all, Container{Pod: pod.UID})
+		for _, c := range pod.Containers {
+			if c.Runs {
+				all = append(all, Container{pod.UID, c.Name, c.CPUs.String()})
+			}
+		}
+	}
+	return all
+}
+
+// ForFiles returns an empty plan for files whose node is not known; see AddFile.
+func ForFiles() Plan { return Plan{Scope: NamedFiles, Harm: errUnchecked} }
+
+// AddFile plans to undo the damage in a file, and to convert it for the release, if one is given.
+func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, releases []string) error {
+	if c := remedy.FindAlone(ctx, filepath.Base(path), blob, releases); c != nil {
+		c.File = path
+		if err := p.add(root, path, *c); err != nil {
+			return err
+		}
+		p.Dir = filepath.Dir(p.Files[0].Path)
+		return nil
+	}
+	item := Item{Change: remedy.Change{File: path}}
+	v := kubelet.Judge(blob, kubelet.Options{FileName: path, Releases: releases})
+	fault := slices.IndexFunc(v.Findings, func(f kubelet.Finding) bool { return f.Severity == kubelet.SeverityError })
+	switch {
+	case v.State == kubelet.StateCorrupt || v.State == kubelet.StateDamaged:
+		item.Left = string(v.State) + ", and could not be restored"
+	case fault >= 0 && len(releases) == 0:
+		item.Left = "left as it is: " + v.Findings[fault].Message
+	case len(releases) > 0 && slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted }):
+		item.Left = "from another release, and kubelet " + releases[0] + " does not know all that it says"
+	}
+	p.Items = append(p.Items, item)
+	return nil
+}
+
+// Undo plans to take back the last fix of a node's state files, or of one file if it is named.
+func Undo(w host.Where, only string) (p Plan, err error) {
+	p = Plan{Scope: LastFix, Harm: errUnchecked}
+	if only == "" {
+		p.Dir, err = resolve(w.Root, host.ReadLayout(w).Dir)
+	} else {
+		only, err = resolve(w.Root, only)
+		p.Dir = filepath.Dir(only)
+	}
+	if _, missing := os.Stat(p.Dir); err != nil || errors.Is(missing, os.ErrNotExist) {
+		return p, err
+	}
+	dir := rewrite.Open(p.Dir)
+	dir.Root = w.Root
+	if p.Files, err = dir.Last(only); err == nil && len(p.Files) == 0 {
+		p.Unlogged, err = dir.Unlogged(only)
+	}
+	for _, f := range p.Files {
+		p.Items = append(p.Items, Item{Change: remedy.Change{File: filepath.Base(f.Path), New: f.New}, Path: f.Path})
+	}
+	return p, err
+}
+
+func (p *Plan) add(root, path string, c remedy.Change) error {
+	path, err := resolve(root, path)
+	if err != nil {
+		return err
+	}
+	file := rewrite.File{Path: path, Old: c.Old, New: c.New, Why: c.What(), Basis: c.Basis()}
+	if c.Lossy() {
+		file.Cost = &rewrite.Cost{}
+		for _, h := range c.Loses {
+			if !c.Unread {
+				file.Cost.Pods = append(file.Cost.Pods, h.Pod)
+			}
+		}
+	}
+	p.Files, p.Items = append(p.Files, file), append(p.Items, Item{Change: c, Path: path})
+	return nil
+}
+
+func resolve(root, path string) (string, error) { return (&input.Reader{Root: root}).Resolve(path) }

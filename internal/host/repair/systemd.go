@@ -1,0 +1,227 @@
+package repair
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+)
+
+// systemd is a Service that is a unit.
+type systemd struct {
+	unit    string
+	kubelet rewrite.Kubelet
+	manual  string    // how to stop it, if that must be left to the operator
+	since   time.Time // of the last Start
+}
+
+const (
+	queryTimeout = 30 * time.Second
+	stopTimeout  = 5 * time.Minute // by default, systemd resorts to SIGKILL after 90 seconds
+)
+
+// Systemctl is the command by which an operator does something to units.
+func Systemctl(verb string, units ...string) string {
+	text := "sudo systemctl " + verb
+	for _, unit := range units {
+		text += " " + termtext.ShellWord(strings.TrimSuffix(unit, ".service"))
+	}
+	return text
+}
+
+func (s *systemd) Name() string { return s.unit }
+
+func (s *systemd) State(ctx context.Context) (State, error) {
+	p, err := show(ctx, s.unit, "ActiveState,SubState,InvocationID,Job,After")
+	if err != nil {
+		return State{}, err
+	}
+	active, sub := p["ActiveState"], p["SubState"]
+	state := State{Invocation: p["InvocationID"], Detail: active + " (" + sub + ")"}
+	ready, _ := s.kubelet.Ready()
+	down := active == "inactive" || active == "failed"
+	switch {
+	case down && p["Job"] != "" && p["Job"] != "0", sub == "auto-restart-queued", sub == "condition", sub == "start-pre":
+		if state.Phase = Queued; waitsForUs(ctx, append(units(p["After"]), s.unit)) {
+			state.Phase = Waiting
+		}
+	case strings.HasSuffix(sub, "auto-restart"): // also failed-before-auto-restart
+		state.Phase = Restarting
+	case active == "inactive":
+		state.Phase = Stopped
+	case active == "failed":
+		state.Phase = Failed
+	case active == "deactivating":
+		state.Phase = Stopping
+	case ready:
+		state.Phase = Running
+	case active == "activating" || s.kubelet.Visible():
+		state.Phase = Starting
+	default:
+		state.Phase = Active
+	}
+	return state, nil
+}
+
+// waitsForUs reports whether this process is part of the start of one of the units.
+func waitsForUs(ctx context.Context, units []string) bool {
+	id := os.Getenv("INVOCATION_ID")
+	return id != "" && slices.ContainsFunc(units, func(unit string) bool {
+		if !strings.HasSuffix(unit, ".service") {
+			return false
+		}
+		p, _ := show(ctx, unit, "ActiveState,InvocationID") // without an answer, it is not known to wait
+		return p["InvocationID"] == id && p["ActiveState"] == "activating"
+	})
+}
+
+func (s *systemd) Constraints(ctx context.Context) (c Constraints, err error) {
+	p, err := show(ctx, s.unit, "LoadState,RefuseManualStart,NeedDaemonReload,UpheldBy")
+	if err != nil {
+		return c, err
+	}
+	switch {
+	case p["LoadState"] == "masked":
+		c.NoStart = &Obstacle{s.unit + " is masked", Systemctl("unmask", s.unit)}
+	case p["LoadState"] != "loaded":
+		c.NoStart = &Obstacle{"systemd cannot load " + s.unit + " (" + p["LoadState"] + ")", Systemctl("status", s.unit)}
+	case p["RefuseManualStart"] == "yes":
+		c.NoStart = &Obstacle{s.unit + " has RefuseManualStart=yes", Systemctl("edit", s.unit)}
+	case p["NeedDaemonReload"] == "yes": // the plan is for the unit on disk, and systemd would start the old one
+		c.NoStart = &Obstacle{s.unit + " has changed since systemd loaded it", Systemctl("daemon-reload")}
+	}
+	upholders, err := activeOf(ctx, units(p["UpheldBy"]))
+	switch {
+	case err != nil:
+		return c, err
+	case s.manual != "":
+		c.NoStop = fmt.Errorf("ckpt does not stop %s: %s", s.unit, s.manual)
+	case len(upholders) > 0:
+		c.NoStop = fmt.Errorf("systemd would restart %s at once, because of Upholds= in %s\nrun %s, then ckpt fix again, then %s",
+			s.unit, strings.Join(upholders, ", "), Systemctl("stop", upholders...), Systemctl("start", upholders...))
+	}
+	c.Dependents, err = dependents(ctx, s.unit)
+	return c, err
+}
+
+// dependents returns the active units to which systemd propagates a stop.
+func dependents(ctx context.Context, unit string) ([]string, error) {
+	const relations = "RequiredBy,RequisiteOf,BoundBy,ConsistsOf,PropagatesStopTo"
+	all := []string{unit}
+	for i := 0; i < len(all); i++ {
+		p, err := show(ctx, all[i], relations)
+		if err != nil {
+			return nil, err
+		}
+		for relation := range strings.SplitSeq(relations, ",") {
+			for _, other := range units(p[relation]) {
+				if !slices.Contains(all, other) {
+					all = append(all, other)
+				}
+			}
+		}
+	}
+	return activeOf(ctx, all[1:])
+}
+
+func activeOf(ctx context.Context, units []string) (active []string, err error) {
+	for _, unit := range units {
+		p, err := show(ctx, unit, "ActiveState")
+		if err != nil {
+			return nil, err
+		}
+		if p["ActiveState"] != "inactive" && p["ActiveState"] != "failed" {
+			active = append(active, unit)
+		}
+	}
+	return active, nil
+}
+
+func (s *systemd) Stop(ctx context.Context) error {
+	_, err := run(ctx, stopTimeout, "systemctl", "stop", s.unit)
+	return err
+}
+
+func (s *systemd) Start(ctx context.Context, dependents []string) error {
+	s.since = time.Now()
+	// This clears the count towards the start limit. It fails for a unit that is not in memory, and so has no count.
+	_, _ = run(ctx, queryTimeout, "systemctl", "reset-failed", s.unit)
+	_, err := run(ctx, queryTimeout, "systemctl", append([]string{"start", "--no-block", s.unit}, dependents...)...)
+	return err
+}
+
+func (s *systemd) LastError(ctx context.Context) string {
+	// Without a journal, the caller still has the unit's state to report.
+	_, _ = run(ctx, queryTimeout, "journalctl", "--sync")
+	log, _ := run(ctx, queryTimeout, "journalctl", "-u", s.unit, "-q", "-o", "cat", "-n", "2000", fmt.Sprintf("--since=@%d", s.since.Unix()))
+	return lastError(log)
+}
+
+var (
+	fatalLine = regexp.MustCompile(`^(panic: |Error: |F\d{4} )|"command failed"|"Failed to start |level=fatal`)
+	errorLine = regexp.MustCompile(`^E\d{4} |"err":|level=error`)
+	unitLine  = regexp.MustCompile(`Failed at step|repeated too quickly|process exited|Dependency failed|condition check`)
+)
+
+// lastError picks the line that explains a failure best. Other goroutines of a kubelet log
+// harmless errors even after the fatal one, and systemd has the last word.
+func lastError(log string) string {
+	lines := strings.Split(strings.TrimSpace(log), "\n")
+	for _, pattern := range []*regexp.Regexp{fatalLine, errorLine, unitLine} {
+		for i, line := range slices.Backward(lines) {
+			if !pattern.MatchString(line) {
+				continue
+			}
+			if rest := lines[i+1:]; strings.HasSuffix(line, "=<") { // klog's form for a value of several lines
+				end := slices.IndexFunc(rest, func(l string) bool { return strings.HasPrefix(strings.TrimSpace(l), ">") })
+				for _, more := range rest[:end+1] {
+					line += " " + strings.TrimSpace(more)
+				}
+			}
+			return line
+		}
+	}
+	return lines[len(lines)-1]
+}
+
+// units splits a list of names, in which systemctl quotes those with a backslash.
+func units(list string) []string {
+	return strings.Fields(strings.NewReplacer(`"`, "", `\\`, `\`).Replace(list))
+}
+
+// show returns properties of a unit. Those that this systemd does not have are empty.
+func show(ctx context.Context, unit, properties string) (map[string]string, error) {
+	out, err := run(ctx, queryTimeout, "systemctl", "show", "--property="+properties, unit)
+	values := map[string]string{}
+	for line := range strings.Lines(out) {
+		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
+		values[name] = value
+	}
+	return values, err
+}
+
+func run(ctx context.Context, limit time.Duration, program string, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	var stderr strings.Builder
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Stderr, cmd.WaitDelay = &stderr, time.Second
+	detach(cmd)
+	out, err := cmd.Output()
+	if err == nil {
+		return string(out), nil
+	}
+	err = fmt.Errorf("%s: %w", strings.Join(cmd.Args, " "), cmp.Or(ctx.Err(), err))
+	if said := strings.TrimSpace(stderr.String()); said != "" {
+		err = fmt.Errorf("%w: %s", err, said)
+	}
+	return "", err
+}

@@ -1,0 +1,43 @@
+package repair
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+)
+
+// Write replaces files of one kubelet, or a single file, and neither stops nor starts anything:
+// it fails if that kubelet runs or is about to. It takes paths on the node at root, and resolves them.
+func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
+	if len(files) == 0 {
+		return nil
+	}
+	// The directory is the one that the kubelet looks in, wherever a link there leads.
+	parent, name := filepath.Split(files[0].Path)
+	if parent, err = resolve(root, parent+"."); err != nil {
+		return err
+	}
+	for i := range files {
+		if files[i].Path, err = resolve(root, files[i].Path); err != nil {
+			return err
+		}
+	}
+	j := &Job{Root: root, Plan: Plan{Scope: NamedFiles, Dir: filepath.Dir(files[0].Path), Files: files}, Progress: func(string) {}, writeOnly: true}
+	dir, ofKubelet := rewrite.KubeletDir(filepath.Join(parent, name))
+	if ofKubelet {
+		j.Plan.Scope, j.Plan.Dir = WholeNode, dir
+	}
+	if err := j.FindService(ctx); err != nil {
+		return err
+	}
+	if ofKubelet && j.Service == nil {
+		if err := rewrite.Stopped(ctx, root, filepath.Join(dir, preflight.CPUManagerState), func() {}); err != nil {
+			return fmt.Errorf("%w; nothing was written", err)
+		}
+	}
+	defer HoldSignals()()
+	return j.Apply(ctx)
+}

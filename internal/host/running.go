@@ -1,0 +1,181 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host/containerd"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// nodeFiles is a node as package running reads it.
+type nodeFiles struct{ *reader }
+
+func (n nodeFiles) Names(dir string) ([]string, error) {
+	names, err := n.files.Names(n.place(dir))
+	if Missing(err) {
+		err = running.ErrMissing
+	}
+	return names, err
+}
+
+func (n nodeFiles) Read(file string) ([]byte, time.Time, error) {
+	c, err := n.files.ReadFile(n.place(file), nil)
+	if Missing(err) {
+		err = fmt.Errorf("%s %w", path.Base(file), running.ErrMissing)
+	}
+	return c.Bytes, c.Written, err
+}
+
+// observeSettled is observe, repeated while containers are seen to change.
+func (r *reader) observeSettled(ctx context.Context) running.Observation {
+	o := r.observe(ctx)
+	// A container that starts or ends has a record without a cgroup for a moment.
+	transient := func() bool {
+		return r.Kubelet.Running && r.pins() && (o.Transient || o.Incomplete == "" && o.NoRecords == "" && r.gapsOf(o).Has(gap.Pods))
+	}
+	for retry := 0; retry < 3 && transient() && ctx.Err() == nil; retry++ {
+		time.Sleep(100 * time.Millisecond << retry)
+		o = r.observe(ctx)
+	}
+	return o
+}
+
+// readRunning reads the pods that run.
+func (r *reader) readRunning(ctx context.Context) {
+	o := fact(r, &r.facts.Pods, func() running.Observation { return r.observeSettled(ctx) })
+	r.Gaps = append(r.Gaps, r.gapsOf(o)...)
+	if o.Incomplete == "" {
+		r.Running = &preflight.Running{Alive: o.Busy, Pods: o.Pods, Shared: o.Shared, Finished: o.Finished, Kubelet: r.Kubelet.Running,
+			MissingDevices: o.MissingDevices, At: o.At, Changed: o.Changed}
+		r.Running.ReconcilePeriod, _ = time.ParseDuration(r.Configured.CPUManagerReconcilePeriod) // else the default
+	}
+}
+
+// pins reports whether a static policy may be in use, or is asked about.
+func (r *reader) pins() bool {
+	cpu, _ := r.Content(preflight.CPUManagerState).(*kubelet.CPUState)
+	c := &r.Question.Config
+	return c.CPUManagerPolicy == "static" || c.MemoryManagerPolicy == "Static" || r.Configured.MemoryManagerPolicy == "Static" ||
+		cpu != nil && cpu.PolicyName == "static" || c.Unreadable || r.Gaps.Has(gap.Config)
+}
+
+// containerdDirs are the state directories of containerd: the kubelet's, or else all usual ones.
+func (r *reader) containerdDirs() []string {
+	if r.RuntimeDir != "" {
+		return []string{r.RuntimeDir}
+	}
+	return []string{"/run/containerd", "/run/k3s/containerd", "/run/k0s/containerd", "/var/snap/microk8s/common/run/containerd"}
+}
+
+// observe reads cgroups and the records of the runtime.
+func (r *reader) observe(ctx context.Context) running.Observation {
+	at := time.Now()
+	o := running.Read(running.Source{Files: nodeFiles{r}, StateDir: r.Dir, Containerd: r.containerdDirs(),
+		Ask: func(pods []string) ([]running.Record, error) { return r.askContainerd(ctx, pods) }})
+	if o.At = at; !o.Busy {
+		return o
+	}
+	// Looking last catches a write since the state files were read.
+	for _, name := range []string{preflight.CPUManagerState, preflight.MemoryManagerState} {
+		if info, err := r.files.Stat(r.place(path.Join(r.Dir, name))); err == nil && info.ModTime().After(o.Changed) {
+			o.Changed = info.ModTime()
+		}
+	}
+	o.MissingDevices = r.missingDevices()
+	return o
+}
+
+// missingDevices are the assigned device files that the node certainly lacks. In a copy, that
+// takes other files in the same directory.
+func (r *reader) missingDevices() (missing []string) {
+	st, _ := r.Content(preflight.DeviceCheckpoint).(*kubelet.DeviceState)
+	if st == nil {
+		return nil
+	}
+	_, noDev := r.files.Stat(r.place("/dev/null"))
+	for _, e := range st.PodDeviceEntries {
+		for _, file := range holdings.DeviceFiles(e.AllocResp) {
+			if _, err := r.files.Lstat(r.place(file)); Missing(err) && noDev == nil && (r.Live || len(r.names(path.Dir(file))) > 0) {
+				missing = append(missing, file)
+			}
+		}
+	}
+	slices.Sort(missing)
+	return slices.Compact(missing)
+}
+
+func (r *reader) gapsOf(o running.Observation) (gaps gap.List) {
+	switch {
+	case o.Incomplete == "":
+	case o.NoTrace || r.Bare:
+		gaps.Add(gap.Cgroups, "", errors.New(o.Incomplete))
+	case o.Busy:
+		gaps.Add(gap.Pods, "", errors.New("pods are running, but "+o.Incomplete))
+	default:
+		gaps.Add(gap.Pods, "", errors.New(o.Incomplete))
+	}
+	if o.NoRecords != "" {
+		gaps.Add(gap.Runtime, "", errors.New(o.NoRecords))
+	}
+	recorded := sync.OnceValue(r.Recorded)
+	for _, pod := range o.Pods {
+		if pod.Unknown == "" {
+			continue
+		}
+		part := gap.Pods
+		if r.Kubelet.Running && recorded().Covers(pod.UID) { // a running kubelet vouches for its entries
+			part = gap.Runtime
+		}
+		if !gaps.Has(part) {
+			gaps.Add(part, "", fmt.Errorf("pod %s: %s", cmp.Or(r.PodName(pod.UID), pod.UID), pod.Unknown))
+		}
+	}
+	return gaps
+}
+
+// runtimeTimeout is how long containerd may take.
+const runtimeTimeout = 5 * time.Second
+
+// askContainerd returns containerd's records of some pods.
+func (r *reader) askContainerd(ctx context.Context, pods []string) ([]running.Record, error) {
+	if !r.pins() { // no answer depends on what ended containers had
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, runtimeTimeout)
+	defer cancel()
+	var sockets []string
+	if strings.Contains(r.RuntimeSocket, "containerd") || r.RuntimeDir != "" && r.RuntimeSocket != "" {
+		sockets = []string{r.RuntimeSocket}
+	} else { // none is configured, or that of a proxy
+		for _, dir := range r.containerdDirs() {
+			sockets = append(sockets, dir+"/containerd.sock", dir+".sock")
+		}
+	}
+	for _, socket := range sockets {
+		if _, err := r.files.Stat(r.place(socket)); Missing(err) || r.Archive != nil {
+			continue
+		}
+		var records []running.Record
+		resolved, err := r.files.Resolve(r.place(socket))
+		if err == nil {
+			records, err = containerd.List(ctx, resolved, pods)
+		}
+		if err != nil {
+			err = fmt.Errorf("containerd could not be asked at %s: %w", socket, err)
+		}
+		return records, err
+	}
+	return nil, errors.New("containerd could not be asked: its socket was not found")
+}

@@ -1,0 +1,100 @@
+package host
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+)
+
+// readState reads the state files that are there, and the backups of that of the
+// CPU manager.
+func (r *reader) readState() {
+	q := &r.Question
+	q.Files, q.Directories, q.Backups = preflight.Files{}, map[string]bool{}, preflight.Files{}
+	q.Cache = new(preflight.Cache)
+	for _, f := range kubelet.Files() {
+		if r.Only != "" && f.Kind != r.Only && !r.Whole {
+			continue
+		}
+		blob, err := r.read(f.Path(q.RootDir))
+		if r.Bare && Missing(err) { // copied without its directory
+			blob, err = r.read(node.StateDir + "/" + path.Base(f.Name))
+		}
+		var e *input.Error
+		switch name := path.Base(f.Name); {
+		case err == nil:
+			if q.Files[name] = blob; blob == nil { // an empty file is not a missing one
+				q.Files[name] = []byte{}
+			}
+		case errors.As(err, &e) && e.Reason == input.Directory:
+			q.Directories[name] = true
+		case Missing(err) || e != nil && e.Reason == input.DanglingLink:
+		default:
+			r.Gaps.Add(gap.StateFile, f.Path(q.RootDir), err)
+		}
+	}
+	all := *r.files
+	all.Known, all.BackupMark = nil, ""
+	for item := range all.Expand([]string{r.place(r.Dir)}) {
+		if name := path.Base(item.Name); strings.HasPrefix(name, preflight.CPUManagerState+rewrite.BackupMark) {
+			if c, err := item.Load(nil); err == nil {
+				q.Backups[name] = c.Bytes
+			}
+		}
+	}
+	r.checkDir()
+}
+
+// acceptedCosts finds out what pods lose when a kubelet starts with files that ckpt fix has
+// made. One that runs has started with them.
+func (r *reader) acceptedCosts() map[string][]preflight.Holder {
+	log, _ := r.read(path.Join(r.Dir, rewrite.Log))
+	if len(log) == 0 || r.Snapshot.Kubelet.Running {
+		return nil
+	}
+	accepted := map[string][]preflight.Holder{}
+	for _, f := range kubelet.Files() {
+		name := path.Base(f.Name)
+		cost := rewrite.CostOf(log, f.Name, r.Question.Files[name])
+		if cost == nil {
+			continue
+		}
+		held := []preflight.Holder{}
+		for _, pod := range cost.Pods {
+			if _, known := r.Snapshot.Pods[pod]; known || len(r.Snapshot.Pods) == 0 { // others are gone
+				held = append(held, preflight.Holder{Pod: pod})
+			}
+		}
+		if len(held) > 0 || len(cost.Pods) == 0 {
+			accepted[name] = held
+		}
+	}
+	return accepted
+}
+
+// checkDir looks for what keeps a kubelet from having a directory at all.
+func (r *reader) checkDir() {
+	q := &r.Question
+	_, err := r.read(r.Dir)
+	var e *input.Error
+	unfit := "" // where such a kubelet ends depends on what it finds before, but its managers never start
+	switch {
+	case !strings.HasPrefix(r.Dir, "/"):
+		unfit = "--root-dir is not an absolute path"
+	case err == nil, errors.As(err, &e) && e.Reason == input.NotDirectory:
+		unfit = fmt.Sprintf("%q is not a directory", r.Dir)
+	case Missing(err) && len(q.Files)+len(q.Directories) == 0 && !r.Gaps.Has(gap.StateFile):
+		r.NoDir = true
+	}
+	if unfit != "" {
+		r.Gaps.Add(gap.StateFile, path.Join(r.Dir, preflight.CPUManagerState), errors.New(unfit+", and no kubelet is known to start with that"))
+	}
+}

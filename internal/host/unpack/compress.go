@@ -1,0 +1,103 @@
+package unpack
+
+import (
+	"archive/zip"
+	"bufio"
+	"compress/bzip2"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/klauspost/compress/gzip"
+	"github.com/klauspost/compress/zstd"
+	"github.com/mikelolasagasti/xz"
+
+	"github.com/kubeckpt/ckpt/internal/host/sniff"
+)
+
+// MaxWindow bounds the history that a decompressor keeps. It is that of xz -9.
+const MaxWindow = 64 << 20
+
+var errWindow = fmt.Errorf("decompressing it needs more than the limit of %d MiB: decompress it into a pipe, and name - in its place", MaxWindow>>20)
+
+func decompress(in *bufio.Reader, kind sniff.Kind) (plain io.Reader, err error) {
+	switch kind {
+	case sniff.Gzip:
+		plain = newGzipReader(in)
+	case sniff.Bzip2:
+		plain = bzip2.NewReader(in)
+	case sniff.XZ:
+		// This decoder reuses its dictionary, so many small blocks cannot multiply the limit.
+		plain, err = xz.NewReader(in, MaxWindow)
+	case sniff.Zstd:
+		// Without concurrency it starts no goroutine, and need not be closed.
+		plain, err = zstd.NewReader(in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
+			zstd.WithDecoderMaxWindow(MaxWindow), zstd.WithDecoderMaxMemory(MaxWindow))
+	default:
+		return in, nil
+	}
+	return &decompressor{src: plain}, commonError(err)
+}
+
+// decompressor repeats its first error, which a Peek would otherwise swallow.
+type decompressor struct {
+	src io.Reader
+	err error
+}
+
+func (d *decompressor) Read(p []byte) (n int, err error) {
+	if d.err == nil {
+		n, err = d.src.Read(p)
+		d.err = commonError(err)
+	}
+	return n, d.err
+}
+
+// commonError gives one cause the same error in all formats.
+func commonError(err error) error {
+	switch err {
+	case xz.ErrBuf:
+		return io.ErrUnexpectedEOF
+	case xz.ErrMemlimit, zstd.ErrWindowSizeExceeded, zstd.ErrDecoderSizeExceeded:
+		return errWindow
+	case gzip.ErrHeader, xz.ErrFormat, zstd.ErrMagicMismatch:
+		return ErrTrailing
+	case gzip.ErrChecksum, zip.ErrChecksum, xz.ErrData, zstd.ErrCRCMismatch:
+		return ErrChecksum
+	}
+	if _, damaged := errors.AsType[bzip2.StructuralError](err); damaged {
+		return fmt.Errorf("%w (%w)", ErrChecksum, err)
+	}
+	return err
+}
+
+// gzipReader reads gzip files in a row. Unlike package gzip, it allows the zeros with which
+// bsdtar pads what it writes to a pipe.
+type gzipReader struct {
+	in  *bufio.Reader
+	z   gzip.Reader
+	err error // io.EOF: between two files
+}
+
+func newGzipReader(in *bufio.Reader) *gzipReader { return &gzipReader{in: in, err: io.EOF} }
+
+func (g *gzipReader) Read(p []byte) (n int, err error) {
+	for g.err == io.EOF {
+		next, err := g.in.Peek(1)
+		if err != nil {
+			return 0, err
+		}
+		if next[0] == 0 {
+			g.in.Discard(1)
+			continue
+		}
+		g.err = g.z.Reset(g.in)
+		g.z.Multistream(false)
+	}
+	if g.err == nil {
+		if n, g.err = g.z.Read(p); g.err == io.EOF {
+			return n, nil
+		}
+	}
+	return n, g.err
+}

@@ -1,0 +1,134 @@
+// Package unpack reads the members of tar and zip archives, one after the other. Tar
+// archives may be compressed with gzip, xz, zstd or bzip2, and joined with cat.
+//
+// # What is promised
+//
+//   - Nothing is written, and the format is recognised by content.
+//   - Memory is bounded whatever the headers ask for: see MaxWindow and MaxZipIndex.
+//   - An archive that ends early, even between two members, gives io.ErrUnexpectedEOF.
+//
+// Names are passed on as they are, and may contain "..". A checksum is verified only after
+// the data that it covers has been handed out.
+package unpack
+
+import (
+	"archive/tar"
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/kubeckpt/ckpt/internal/host/sniff"
+)
+
+var (
+	// ErrTrailing is returned for unreadable data behind an archive.
+	ErrTrailing = errors.New("an archive is followed by something else: join only archives that are compressed the same way")
+	// ErrChecksum means that members which were already read may be wrong.
+	ErrChecksum = errors.New("invalid checksum")
+)
+
+// Reader reads archives. Read returns the content of the current member.
+type Reader interface {
+	io.Reader
+	// Next advances to the next member. It returns io.EOF at the end of an archive.
+	Next() (*tar.Header, error)
+	// NextArchive advances to the archive that follows. It returns io.EOF if none does.
+	NextArchive() error
+}
+
+// HeadSize is how many bytes Recognize needs.
+const HeadSize = 4096
+
+// Recognize reports whether a file that starts with head is meant for NewReader.
+func Recognize(head []byte) bool {
+	switch sniff.Guess(head) {
+	case sniff.Tar, sniff.Zip, sniff.XZ, sniff.Zstd, sniff.Bzip2: // head is too short to look into their blocks
+		return true
+	case sniff.Gzip:
+		inner, _ := io.ReadAll(io.LimitReader(newGzipReader(bufio.NewReader(bytes.NewReader(head))), 1<<20)) // as far as it goes
+		return sniff.Guess(inner) == sniff.Tar
+	}
+	return false
+}
+
+// NewReader reads src. A zip archive has its index at the end, so it is held in memory
+// unless src is an *io.SectionReader.
+func NewReader(src io.Reader) (Reader, error) {
+	in := bufio.NewReaderSize(src, 1<<16)
+	head, _ := in.Peek(HeadSize)
+	kind := sniff.Guess(head)
+	if kind == sniff.Zip {
+		if file, ok := src.(*io.SectionReader); ok {
+			return newZipReader(file, file.Size())
+		}
+		return bufferZip(in)
+	}
+	plain, err := decompress(in, kind)
+	if err != nil {
+		return nil, err
+	}
+	t := &tarReader{in: bufio.NewReaderSize(plain, 1<<16)}
+	head, err = t.in.Peek(HeadSize)
+	switch inner := sniff.Guess(head); {
+	case inner == sniff.Tar:
+		return t, t.NextArchive()
+	case err != nil && err != io.EOF:
+		return nil, err
+	default:
+		return nil, fmt.Errorf("not a tar archive: its content %s", inner)
+	}
+}
+
+type tarReader struct {
+	*tar.Reader
+	in *bufio.Reader
+}
+
+// Members that GNU tar writes with -g and -V.
+const typeDumpDir, typeVolume = 'D', 'V'
+
+func (t *tarReader) Next() (*tar.Header, error) {
+	for {
+		h, err := t.Reader.Next()
+		if err != nil && !errors.Is(err, tar.ErrInsecurePath) {
+			return nil, err
+		}
+		switch h.Typeflag {
+		case typeVolume, tar.TypeXGlobalHeader:
+			continue
+		case typeDumpDir:
+			h.Typeflag = tar.TypeDir
+		}
+		return h, nil
+	}
+}
+
+func (t *tarReader) NextArchive() error {
+	for {
+		block, err := t.in.Peek(512)
+		switch {
+		case sniff.Guess(block) == sniff.Tar:
+			t.Reader = tar.NewReader(unended{t.in})
+			return nil
+		case len(bytes.Trim(block, "\x00")) > 0:
+			return ErrTrailing
+		case err != nil:
+			return err
+		}
+		t.in.Discard(len(block)) // padding
+	}
+}
+
+// unended makes the end of the input an error. Package tar does not insist on the marker
+// at the end of an archive, but nothing else shows that one was cut between two files.
+type unended struct{ io.Reader }
+
+func (u unended) Read(p []byte) (int, error) {
+	n, err := u.Reader.Read(p)
+	if err == io.EOF {
+		err = io.ErrUnexpectedEOF
+	}
+	return n, err
+}

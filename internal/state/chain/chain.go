@@ -1,0 +1,190 @@
+// Package chain implements migrate.Version. It is apart so that package checkpoint can use
+// more of it than is public.
+package chain
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+
+	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/state/roundtrip"
+)
+
+// A Document is a value in one of its versions.
+type Document struct {
+	Version string
+	JSON    []byte
+}
+
+// A Version is a type and all that came before it. It is comparable.
+type Version[T any] struct {
+	name   string
+	verify *func(*T) error
+	older  *older[T]
+}
+
+// older is the version before one of T, as T sees it.
+type older[T any] struct {
+	links  []Link
+	decode func(Document) (T, error)
+	encode func(T) (Document, error)
+}
+
+// A Link is what can be asked of one version without knowing its type.
+type Link struct {
+	Name      string
+	Verify    func(data []byte) error // nil: the version has no checksum of its own
+	HasMember func(name string) bool
+	Dropped   func(root string, data []byte) ([]string, error)
+}
+
+var name = regexp.MustCompile(`^v[1-9][0-9]{0,8}((alpha|beta)[1-9][0-9]{0,8})?$`)
+
+// IsName reports whether a string has the form of a version's name.
+func IsName(s string) bool { return name.MatchString(s) }
+
+// First is migrate.First.
+func First[T any](name string) Version[T] { return Version[T]{name: name} }
+
+// Next is migrate.Next.
+func Next[Old, New any](before Version[Old], name string, up func(Old) (New, error), down func(New) Old) Version[New] {
+	o := &older[New]{links: before.Links()}
+	o.decode = func(d Document) (value New, err error) {
+		old, err := before.Decode(d)
+		if err != nil {
+			return value, err
+		}
+		value, err = up(old)
+		if errors.Is(err, checksum.ErrCorruptCheckpoint) && d.Version == before.Name() {
+			// Up verifies a checksum, which may be of the nil maps that Decode has filled.
+			if old, derr := before.unmarshal(d.JSON); derr == nil {
+				value, err = up(old)
+			}
+		}
+		if err != nil {
+			err = &StepError{before.Name(), name, err}
+		}
+		return value, err
+	}
+	if down != nil {
+		o.encode = func(value New) (Document, error) {
+			old := down(value)
+			d, _, err := before.marshal(&old)
+			return d, err
+		}
+	}
+	return Version[New]{name: name, older: o}
+}
+
+// Verified is migrate.Version.Verified.
+func (v Version[T]) Verified(verify func(*T) error) Version[T] {
+	if v.verify = nil; verify != nil {
+		v.verify = &verify
+	}
+	return v
+}
+
+// Name returns the name of the newest version.
+func (v Version[T]) Name() string { return cmp.Or(v.name, "v1") }
+
+// Links returns all versions, the newest first.
+func (v Version[T]) Links() []Link {
+	links := []Link{{Name: v.Name(), HasMember: roundtrip.HasMember[T], Dropped: roundtrip.Dropped[T]}}
+	if v.verify != nil {
+		links[0].Verify = func(data []byte) error { _, err := v.unmarshal(data); return err }
+	}
+	if v.older != nil {
+		links = append(links, v.older.links...)
+	}
+	return links
+}
+
+// Decode reads a document, which must be of a version in the chain.
+func (v Version[T]) Decode(d Document) (value T, err error) {
+	if d.Version == v.Name() {
+		value, err = v.unmarshal(d.JSON)
+	} else {
+		value, err = v.older.decode(d)
+	}
+	if v.verify == nil {
+		roundtrip.Fill(&value)
+	}
+	return value, err
+}
+
+func (v Version[T]) unmarshal(data []byte) (value T, err error) {
+	if err = json.Unmarshal(data, &value); err != nil {
+		return value, &DecodeError{v.Name(), err}
+	}
+	if v.verify == nil {
+		return value, nil
+	}
+	if err = (*v.verify)(&value); err != nil {
+		// The file does not say whether an omitted map was nil or empty, but the checksum does.
+		var filled T
+		if json.Unmarshal(data, &filled) == nil {
+			if roundtrip.Fill(&filled); (*v.verify)(&filled) == nil {
+				return filled, nil
+			}
+		}
+	}
+	return value, v.failed(err)
+}
+
+// Encode returns the documents of a value, the newest first, and what decoding that one gives.
+func (v Version[T]) Encode(value *T) (docs []Document, back T, err error) {
+	newest, back, err := v.marshal(value)
+	if err != nil || v.older == nil || v.older.encode == nil {
+		return []Document{newest}, back, err
+	}
+	clone, err := roundtrip.Clone(newest.JSON, &back) // down may edit its argument
+	if err != nil {
+		return nil, back, v.failed(err)
+	}
+	before, err := v.older.encode(*clone)
+	return []Document{newest, before}, back, err
+}
+
+func (v Version[T]) marshal(value *T) (d Document, back T, err error) {
+	d.Version = v.Name()
+	if v.verify == nil {
+		d.JSON, back, err = roundtrip.Marshal(value)
+		return d, back, v.failed(err)
+	}
+	// Nil maps have to stay nil, and the checksum shows that the value comes back.
+	if d.JSON, err = json.Marshal(value); err != nil {
+		return d, back, v.failed(err)
+	}
+	back, err = v.Decode(d)
+	return d, back, err
+}
+
+func (v Version[T]) failed(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("version %s: %w", v.Name(), err)
+}
+
+// DecodeError reports a document that is not JSON of its version's type.
+type DecodeError struct {
+	Version string
+	Err     error
+}
+
+func (e *DecodeError) Error() string { return fmt.Sprintf("version %s: %v", e.Version, e.Err) }
+func (e *DecodeError) Unwrap() error { return e.Err }
+
+// StepError reports a failed conversion to the next version.
+type StepError struct {
+	From, To string
+	Err      error
+}
+
+func (e *StepError) Error() string {
+	return fmt.Sprintf("from version %s to %s: %v", e.From, e.To, e.Err)
+}
+func (e *StepError) Unwrap() error { return e.Err }

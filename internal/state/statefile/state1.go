@@ -1,0 +1,114 @@
+package statefile
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/state/chain"
+)
+
+// EnvelopeMember holds all of a State1 file but its legacy part.
+const EnvelopeMember = "ckpt"
+
+type envelope struct {
+	Name, Boot string
+	Versions   []struct {
+		Version    string
+		Generation uint64 // the same for all versions of one write
+		Payload    json.RawMessage
+		SHA256     string
+		FNV32a     checksum.Checksum
+	}
+	Legacy *struct {
+		Members []string
+		SHA256  string
+	}
+	Seal string
+}
+
+// envelopeSigns recognizes a damaged envelope, so that the legacy part beside it is not taken
+// for the whole state.
+var envelopeSigns = regexp.MustCompile(`"ckpt":\s*\{\s*"name":\s*"[^"]*",\s*"(boot|versions)"|"sha256":\s*"[0-9a-f]{64}",\s*"fnv32a":`)
+
+func hasEnvelope(members object) bool {
+	e := membersOf(members[EnvelopeMember])
+	return e["seal"] != nil && e["versions"] != nil
+}
+
+func parseState1(members object) File {
+	var e envelope
+	if json.Unmarshal(compact(members[EnvelopeMember]), &e) != nil || e.seal() != e.Seal {
+		return File{Format: State1, Damaged: true, Fault: errors.New("the seal does not match")}
+	}
+	f := File{Format: State1}
+	var last uint64
+	for _, v := range e.Versions {
+		last = max(last, v.Generation)
+	}
+	for _, v := range e.Versions {
+		version := Version{versionName(v.Version), v.Payload, digest(v.Payload) == v.SHA256 && checksum.OfString(string(v.Payload)) == v.FNV32a}
+		if v.Generation < last {
+			f.Stale = append(f.Stale, version)
+			continue
+		}
+		f.Versions, f.Damaged = append(f.Versions, version), f.Damaged || !version.Intact
+	}
+	known := []string{EnvelopeMember}
+	if e.Legacy != nil {
+		if legacy := members.only(e.Legacy.Members); digest(legacy) == e.Legacy.SHA256 {
+			known = append(known, e.Legacy.Members...)
+		} else {
+			f.Legacy = legacy
+		}
+	}
+	for _, name := range known {
+		delete(members, name)
+	}
+	f.Others = slices.Sorted(maps.Keys(members))
+	return f
+}
+
+func (e envelope) seal() string {
+	text := fmt.Appendf(nil, "ckpt/1\n%s\n%s\n", e.Name, e.Boot)
+	for _, v := range e.Versions {
+		text = fmt.Appendf(text, "%s %d %s\n", v.Version, v.Generation, v.SHA256)
+	}
+	if e.Legacy != nil {
+		text = fmt.Appendf(text, "%q %s\n", e.Legacy.Members, e.Legacy.SHA256)
+	}
+	return digest(text)
+}
+
+func digest(b []byte) string { return fmt.Sprintf("%x", sha256.Sum256(b)) }
+
+// only returns the text of an object with the named members, each once, in that order.
+func (o object) only(names []string) []byte {
+	left := maps.Clone(o)
+	var members []string
+	for _, name := range names {
+		if value, ok := left[name]; ok {
+			members = append(members, fmt.Sprintf("%q:%s", name, compact(value)))
+			delete(left, name)
+		}
+	}
+	return []byte("{" + strings.Join(members, ",") + "}")
+}
+
+// versionName translates a name of State1, which is any prefix and a number.
+func versionName(id string) string {
+	if name := path.Base(id); chain.IsName(name) {
+		return name
+	}
+	if number := id[len(strings.TrimRight(id, "0123456789")):]; number != "0" {
+		return "v" + number
+	}
+	return "v1alpha1"
+}

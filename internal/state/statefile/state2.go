@@ -1,0 +1,139 @@
+package statefile
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/state/chain"
+)
+
+// The members of a file that are no versions.
+const (
+	sumMember  = "checksum"  // of the oldest version, for programs of the kubelet's package
+	sumsMember = "checksums" // of all; only a State writes it
+)
+
+func parseState2(text []byte, members object) File {
+	f := split(members)
+	if len(f.Intact()) == 0 {
+		f = split(membersOf(compact(text)))
+	}
+	if len(f.Intact()) == 0 {
+		if left := salvage(text); len(left.Intact()) > 0 {
+			f = left
+		}
+	}
+	if isState2(text) {
+		f.Format = State2
+	}
+	return f
+}
+
+func split(members object) File {
+	// A malformed checksum is 0 and matches nothing.
+	var first checksum.Checksum
+	var sums []checksum.Checksum
+	_ = json.Unmarshal(members[sumMember], &first)
+	_ = json.Unmarshal(members[sumsMember], &sums)
+	return verified(members, append(sums, first))
+}
+
+// verified compares the versions with the checksums. Each is of a version and its name,
+// so it does not matter which of them is whose.
+func verified(members object, sums []checksum.Checksum) File {
+	var f File
+	matched := map[checksum.Checksum]bool{}
+	for _, sum := range sums {
+		matched[sum] = false
+	}
+	for _, name := range slices.Sorted(maps.Keys(members)) {
+		if chain.IsName(name) {
+			sum := sumOf(chain.Document{Version: name, JSON: members[name]})
+			_, intact := matched[sum]
+			if intact {
+				matched[sum] = true
+			}
+			f.Versions, f.Damaged = append(f.Versions, Version{name, members[name], intact}), f.Damaged || !intact
+		} else if name != sumMember && name != sumsMember {
+			f.Others = append(f.Others, name)
+		}
+	}
+	for _, ok := range matched {
+		f.Damaged = f.Damaged || !ok
+	}
+	return f
+}
+
+const head = 64 // what the checksums take at most
+
+var (
+	memberStart = regexp.MustCompile(`"(v[1-9][a-z0-9]*)":`)
+	number      = regexp.MustCompile(`[0-9]+`)
+	signed      = regexp.MustCompile(`^\s*\{\s*"` + sumMember + `"`)
+)
+
+// salvage finds the versions in a text whose structure is damaged: one changed quotation
+// mark, or a name that became another, must not cost them all.
+func salvage(text []byte) File {
+	const most = 16 // members of that form
+	sums := firstNumbers(text)
+	members := object{}
+	for _, at := range memberStart.FindAllSubmatchIndex(text, most) {
+		name := string(text[at[2]:at[3]])
+		var data json.RawMessage
+		if json.NewDecoder(bytes.NewReader(text[at[1]:])).Decode(&data) != nil {
+			continue
+		}
+		// A damaged name can be that of another version.
+		if members[name] == nil || slices.Contains(sums, sumOf(chain.Document{Version: name, JSON: data})) {
+			members[name] = data
+		}
+	}
+	return verified(members, sums)
+}
+
+// firstNumbers returns the checksums, which Encode writes first, and maybe more.
+func firstNumbers(text []byte) (sums []checksum.Checksum) {
+	for _, digits := range number.FindAll(text[:min(head, len(text))], -1) {
+		if n, err := strconv.ParseUint(string(digits), 10, 32); err == nil {
+			sums = append(sums, checksum.Checksum(n))
+		}
+	}
+	return sums
+}
+
+// isState2 reports whether a State wrote the file. It has two signs, as one may be damaged:
+// the name of the checksums, and that the first of them begins a list too.
+func isState2(text []byte) bool {
+	start, sums := text[:min(head, len(text))], firstNumbers(text)
+	return bytes.Contains(start, []byte(`"`+sumsMember+`"`)) ||
+		signed.Match(text) && len(sums) > 0 && bytes.Contains(start, fmt.Appendf(nil, "[%d", sums[0]))
+}
+
+// Signed reports whether a text begins with a checksum, as the files of most drivers do.
+func Signed(text []byte) bool { return signed.Match(text) }
+
+// Encode returns the State2 file of documents, which are given newest first and written oldest first.
+func Encode(docs []chain.Document) []byte {
+	var sums []string
+	parts := [][]byte{nil}
+	for _, d := range slices.Backward(docs) {
+		sums = append(sums, strconv.FormatUint(uint64(sumOf(d)), 10))
+		parts = append(parts, []byte(`,"`+d.Version+`":`), d.JSON)
+	}
+	parts[0] = fmt.Appendf(nil, `{"%s":%s,"%s":[%s]`, sumMember, sums[0], sumsMember, strings.Join(sums, ","))
+	return bytes.Join(append(parts, []byte("}")), nil)
+}
+
+// sumOf is the checksum that programs of the kubelet's package give a file with this
+// version only: that of its JSON, in which the checksum is 0.
+func sumOf(d chain.Document) checksum.Checksum {
+	return checksum.New(bytes.Join([][]byte{[]byte(`{"` + sumMember + `":0,"` + d.Version + `":`), d.JSON, []byte("}")}, nil))
+}

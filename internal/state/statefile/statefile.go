@@ -1,0 +1,121 @@
+// Package statefile reads and writes the file of a checkpoint.State, and verifies its checksums.
+// That needs no Go type of the value. docs/state.md describes the formats.
+package statefile
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
+)
+
+// A Format is a layout of the file.
+type Format int
+
+// The formats.
+const (
+	Foreign Format = iota // no State wrote it; it may still have versions, as State2 does
+	State1
+	State2
+)
+
+// A File is what could be read of a file.
+type File struct {
+	Format   Format
+	Versions []Version // of the last write
+	Stale    []Version // of earlier writes, which State1 keeps
+	Others   []string  // members that are neither versions nor checksums
+	Damaged  bool      // a version of the last write is missing or not intact
+	Fault    error     // the syntax error, or why a State's file has no intact version
+	// Legacy is the part of a State1 file that is for a program of the kubelet's package, if
+	// it has changed since the State wrote it.
+	Legacy []byte
+}
+
+// A Version is the value in one of its shapes.
+type Version struct {
+	Name   string
+	JSON   []byte
+	Intact bool
+}
+
+// Version returns the version of that name, or the zero Version.
+func (f File) Version(name string) Version {
+	if i := slices.IndexFunc(f.Versions, func(v Version) bool { return v.Name == name }); i >= 0 {
+		return f.Versions[i]
+	}
+	return Version{}
+}
+
+// Intact returns the names of the versions that are as they were written.
+func (f File) Intact() (names []string) {
+	for _, v := range f.Versions {
+		if v.Intact {
+			names = append(names, v.Name)
+		}
+	}
+	return names
+}
+
+// Parse reads any text.
+func Parse(text []byte) File {
+	members := membersOf(text)
+	var f File
+	switch {
+	case hasEnvelope(members), !isState2(text) && envelopeSigns.Match(text):
+		f = parseState1(members)
+	default:
+		f = parseState2(text, members)
+	}
+	if members == nil {
+		if fault := jsonfault.Find(text); fault != nil {
+			f.Fault = fmt.Errorf("it is no JSON at byte %d: %w", fault.Offset, fault.Err)
+		}
+	}
+	if f.Fault == nil && f.Format != Foreign && len(f.Intact()) == 0 {
+		f.Fault = errors.New("no checksum matches")
+	}
+	return f
+}
+
+// Check returns the first sign that a State's file is not as it was written, even if a State can
+// still read it.
+func (f File) Check() error {
+	if f.Fault != nil {
+		return f.Fault
+	}
+	for _, v := range slices.Concat(f.Versions, f.Stale) {
+		if !v.Intact {
+			return fmt.Errorf("the checksum of %s does not match", v.Name)
+		}
+	}
+	if f.Damaged {
+		return errors.New("one checksum matches no version")
+	}
+	if f.Legacy != nil && split(membersOf(f.Legacy)).Damaged {
+		return errors.New("the legacy part has changed")
+	}
+	return nil
+}
+
+type object map[string]json.RawMessage
+
+// membersOf returns nil for what is not a JSON object.
+func membersOf(text []byte) (members object) {
+	if json.Unmarshal(text, &members) != nil {
+		return nil
+	}
+	return members
+}
+
+// compact undoes indentation, which does not damage a file.
+func compact(text []byte) []byte {
+	var b bytes.Buffer
+	if json.Compact(&b, text) != nil {
+		return text
+	}
+	return b.Bytes()
+}

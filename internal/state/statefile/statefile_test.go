@@ -1,0 +1,47 @@
+package statefile
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/state/chain"
+)
+
+func TestVersionName(t *testing.T) {
+	for id, want := range map[string]string{"v2": "v2", "claims/v3": "v3", "schema-12": "v12", "a/v1beta2": "v1beta2", "v0": "v1alpha1"} {
+		if got := versionName(id); got != want {
+			t.Errorf("%q is %q, want %q", id, got, want)
+		}
+	}
+}
+
+// Any text can be parsed, and any JSON, even another State's file, can be a value.
+func FuzzParse(f *testing.F) {
+	paths, err := filepath.Glob("../../../checkpoint/testdata/state?/*/claims")
+	if err != nil || len(paths) == 0 {
+		f.Fatal("no samples: ", err)
+	}
+	for _, path := range paths {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		if file := Parse(text); file.Format != Foreign && file.Check() == nil && (len(file.Intact()) == 0 || !json.Valid(text)) {
+			t.Errorf("intact: %q, fault: %v", file.Intact(), file.Fault)
+		}
+		if !json.Valid(text) {
+			return
+		}
+		text = compact(text)
+		file := Parse(Encode([]chain.Document{{Version: "v2", JSON: text}, {Version: "v1", JSON: text}}))
+		if file.Format != State2 || len(file.Intact()) != 2 || !bytes.Equal(file.Version("v2").JSON, text) {
+			t.Errorf("read back as %+v", file)
+		}
+	})
+}
