@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"go/types"
 	"slices"
 	"strings"
@@ -41,12 +42,26 @@ func breaks(old *types.Package, now map[string]*types.Package) []string {
 	return found
 }
 
+// moved are internal packages by the path that they had in the release. Importers cannot see such
+// a move, but apidiff reports it.
+var moved = map[string]string{module + "internal/chain": module + "internal/state/chain"}
+
+func isMoveOnly(change string) bool {
+	_, both, _ := strings.Cut(change, ": changed from ")
+	was, is, found := strings.Cut(both, " to ")
+	for from, to := range moved {
+		was = strings.ReplaceAll(was, from+".", to+".")
+	}
+	return found && was == is
+}
+
 func incompatible(old *types.Package, now map[string]*types.Package) (found []string) {
-	if now[old.Path()] == nil {
+	current := now[cmp.Or(moved[old.Path()], old.Path())]
+	if current == nil {
 		return []string{old.Path() + ": package removed"}
 	}
-	for _, c := range apidiff.Changes(old, now[old.Path()]).Changes {
-		if !c.Compatible {
+	for _, c := range apidiff.Changes(old, current).Changes {
+		if !c.Compatible && !isMoveOnly(c.Message) {
 			found = append(found, old.Path()+": "+c.Message)
 		}
 	}

@@ -76,18 +76,6 @@ func record(dir string) error {
 	return nil
 }
 
-// moved are internal packages by the path that they had in the release. Importers cannot see such
-// a move, but apidiff would report it.
-var moved = map[string]string{"internal/chain": "internal/state/chain"}
-
-func readRecord(data []byte, importPath string) (*types.Package, error) {
-	imports := map[string]*types.Package{}
-	for from, to := range moved {
-		imports[module+from] = types.NewPackage(module+to, filepath.Base(to))
-	}
-	return gcexportdata.Read(bytes.NewReader(data), token.NewFileSet(), imports, importPath)
-}
-
 func check(dir string) error {
 	records, err := os.ReadDir(released)
 	if err != nil {
@@ -111,7 +99,7 @@ func check(dir string) error {
 			return err
 		}
 		path := module + strings.ReplaceAll(r.Name(), "+", "/")
-		old, err := readRecord(data, path)
+		old, err := gcexportdata.Read(bytes.NewReader(data), token.NewFileSet(), map[string]*types.Package{}, path)
 		if err != nil {
 			return fmt.Errorf("%s: %w", r.Name(), err)
 		}
