@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"compress/gzip"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"path"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/manifest"
 	"github.com/kubeckpt/ckpt/internal/host/redact"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -66,12 +66,12 @@ func Collect(ctx context.Context, w Where) (*Collection, error) {
 		return masked
 	})
 	slices.Sort(c.Masked)
-	m := manifest{Format: collectFormat, Masked: c.Masked, Facts: r.facts, Index: recording.Index()}
+	m := manifest.Manifest{Masked: c.Masked, Facts: r.facts, Index: recording.Index()}
 	m.Facts.Launch.Args = slices.Clone(m.Facts.Launch.Args)
 	for i, text := range redact.Args(m.Facts.Launch.Args.Strings()) {
 		m.Facts.Launch.Args[i].Text = text
 	}
-	c.Archive, err = m.pack(c.Top, recording)
+	c.Archive, err = packArchive(m, c.Top, recording)
 	return c, cmp.Or(ctx.Err(), err)
 }
 
@@ -107,8 +107,8 @@ func MaskAlike(ctx context.Context, nodes []*node.Snapshot) bool {
 	return some
 }
 
-func (m *manifest) pack(top string, recording *input.Recording) ([]byte, error) {
-	text, err := json.MarshalIndent(m, "", "\t")
+func packArchive(m manifest.Manifest, top string, recording *input.Recording) ([]byte, error) {
+	text, err := manifest.Encode(m)
 	if err != nil {
 		return nil, err
 	}

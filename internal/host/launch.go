@@ -61,12 +61,12 @@ func (r *reader) readLaunch() config.Line {
 	return line
 }
 
-func (r *reader) findLaunch() launchFacts {
+func (r *reader) findLaunch() launch.Result {
 	found := launch.Find(launchHost{r})
 	if r.Root == "" && r.Archive == nil {
 		found.Hostname, _ = os.Hostname()
 	}
-	return launchFacts{found}
+	return found
 }
 
 func (r *reader) listens(dir string) bool {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/manifest"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -198,7 +199,7 @@ type reader struct {
 	Where
 	node.Snapshot
 	files *input.Reader
-	facts facts
+	facts manifest.Facts
 	// pageSizesUnsure is set if the machine may have more sizes of hugepages than it shows.
 	pageSizesUnsure bool
 }

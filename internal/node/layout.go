@@ -33,7 +33,7 @@ type Layout struct {
 	Args   Args
 	Origin Origin
 	// FlagList is the key under which the distribution's YAML files list flags; "": none.
-	FlagList string `json:",omitempty"`
+	FlagList string
 	// Omitted are optional files that could hold settings, and that a copy may have left out.
 	Omitted []string
 	Vendor  config.Vendor
@@ -50,7 +50,7 @@ type Layout struct {
 	// each start, by their destination.
 	Copied map[string]string
 	// GatedDropIns is set if the node gives its kubelet drop-ins only from some release on.
-	GatedDropIns *GatedDropIns `json:",omitempty"`
+	GatedDropIns *GatedDropIns
 	// Generated are patterns for the files that the node writes anew, and GeneratedFrom is
 	// where an operator changes what they hold, such as "the machine configuration".
 	Generated     []string

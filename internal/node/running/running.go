@@ -1,7 +1,6 @@
 package running
 
 import (
-	"encoding/json"
 	"errors"
 	"time"
 
@@ -29,7 +28,7 @@ type Source struct {
 	Ask func(pods []string) ([]Record, error)
 }
 
-// Observation is what runs on a node. It can be stored as JSON, and holds no secrets.
+// Observation is what runs on a node. It holds no secrets.
 type Observation struct {
 	// Pods are the Guaranteed pods and Shared all others, each sorted by UID.
 	Pods, Shared []Pod
@@ -43,7 +42,7 @@ type Observation struct {
 	// a container either.
 	NoTrace bool
 	// Transient: a container that is being created can cause that, so a second look may succeed.
-	Transient bool `json:"-"`
+	Transient bool
 	// NoRecords says why records of the runtime are not available.
 	NoRecords string
 	// At is when the node was read, Changed when its CPU or memory state had last been written
@@ -91,34 +90,6 @@ type Container struct {
 	// name.
 	NUMANodes []int
 	Memory    map[string]uint64
-}
-
-// containerJSON is a Container with its sets in the kernel's list format.
-type containerJSON struct {
-	plainContainer
-	CPUs, InitialCPUs, EffectiveCPUs, EffectiveMems string `json:",omitzero"`
-}
-
-type plainContainer Container
-
-// MarshalJSON is needed because a cpuset.CPUSet has no JSON form.
-func (c Container) MarshalJSON() ([]byte, error) {
-	return json.Marshal(containerJSON{plainContainer(c), c.CPUs.String(), c.InitialCPUs.String(), c.EffectiveCPUs.String(), c.EffectiveMems.String()})
-}
-
-// UnmarshalJSON reads what MarshalJSON wrote.
-func (c *Container) UnmarshalJSON(blob []byte) error {
-	var j containerJSON
-	err := json.Unmarshal(blob, &j)
-	set := func(text string) (s cpuset.CPUSet) {
-		if err == nil {
-			s, err = ParseSet(text)
-		}
-		return s
-	}
-	*c = Container(j.plainContainer)
-	c.CPUs, c.InitialCPUs, c.EffectiveCPUs, c.EffectiveMems = set(j.CPUs), set(j.InitialCPUs), set(j.EffectiveCPUs), set(j.EffectiveMems)
-	return err
 }
 
 // Record is what a runtime keeps of a container until it is removed.

@@ -2,7 +2,6 @@ package running_test
 
 import (
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -191,11 +190,6 @@ func TestRead(t *testing.T) {
 		}
 		if slices.Equal(n.asked, []string{db}) == l.crio {
 			t.Errorf("%+v: containerd was asked for %v", l, n.asked)
-		}
-		var stored running.Observation
-		blob, err := json.Marshal(o)
-		if err = errors.Join(err, json.Unmarshal(blob, &stored)); err != nil || !cmp.Equal(o, stored, sets) {
-			t.Errorf("%+v: as JSON: %v %s", l, err, cmp.Diff(o, stored, sets))
 		}
 	}
 }

@@ -1,0 +1,339 @@
+package manifest
+
+import (
+	"errors"
+
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/launch"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+func storeManifest(v Manifest) storedManifest {
+	return storedManifest{Format: currentFormat, Masked: v.Masked, Facts: storeFacts(v.Facts), Index: storeIndex(v.Index)}
+}
+
+func loadManifest(s storedManifest) Manifest {
+	return Manifest{Masked: s.Masked, Facts: loadFacts(s.Facts), Index: loadIndex(s.Index)}
+}
+
+func storeFacts(v Facts) storedFacts {
+	return storedFacts{
+		Launch:    storeLaunch(v.Launch),
+		Listening: v.Listening,
+		KernelSys: v.KernelSys,
+		Booted:    v.Booted,
+		Pods:      storeObservation(v.Pods),
+		Drivers:   convertMap(v.Drivers, storeDriver),
+		Accepted:  convertMap(v.Accepted, storeHolders),
+	}
+}
+
+func loadFacts(s storedFacts) Facts {
+	return Facts{
+		Launch:    loadLaunch(s.Launch),
+		Listening: s.Listening,
+		KernelSys: s.KernelSys,
+		Booted:    s.Booted,
+		Pods:      loadObservation(s.Pods),
+		Drivers:   convertMap(s.Drivers, loadDriver),
+		Accepted:  convertMap(s.Accepted, loadHolders),
+	}
+}
+
+func storeIndex(v input.Index) storedIndex {
+	return storedIndex{
+		Missing:    v.Missing,
+		Whole:      v.Whole,
+		Unreadable: convertMap(v.Unreadable, func(reason input.Gap) string { return string(reason) }),
+	}
+}
+
+func loadIndex(s storedIndex) input.Index {
+	return input.Index{
+		Missing:    s.Missing,
+		Whole:      s.Whole,
+		Unreadable: convertMap(s.Unreadable, func(reason string) input.Gap { return input.Gap(reason) }),
+	}
+}
+
+func storeLaunch(v launch.Result) storedLaunch {
+	return storedLaunch{
+		storedLayout: storeLayout(v.Layout),
+		Binary:       v.Binary,
+		Version:      v.Version,
+		Guessed:      v.Guessed,
+		Hostname:     v.Hostname,
+		Gaps:         convertSlice(v.Gaps, storeGap),
+	}
+}
+
+func loadLaunch(s storedLaunch) launch.Result {
+	return launch.Result{
+		Layout:   loadLayout(s.storedLayout),
+		Binary:   s.Binary,
+		Version:  s.Version,
+		Guessed:  s.Guessed,
+		Hostname: s.Hostname,
+		Gaps:     convertSlice(s.Gaps, loadGap),
+	}
+}
+
+func storeLayout(v node.Layout) storedLayout {
+	return storedLayout{
+		Distribution:  v.Distribution,
+		Dir:           v.Dir,
+		Service:       v.Service,
+		Mask:          v.Mask,
+		ManualStop:    v.ManualStop,
+		Args:          convertSlice(v.Args, storeArg),
+		Origin:        string(v.Origin),
+		FlagList:      v.FlagList,
+		Omitted:       v.Omitted,
+		Vendor:        storeVendor(v.Vendor),
+		Process:       convertPointer(v.Process, storeProcess),
+		RuntimeSocket: v.RuntimeSocket,
+		RuntimeDir:    v.RuntimeDir,
+		Deleted:       convertSlice(v.Deleted, storeDeletion),
+		Copied:        v.Copied,
+		GatedDropIns:  convertPointer(v.GatedDropIns, storeGatedDropIns),
+		Generated:     v.Generated,
+		GeneratedFrom: v.GeneratedFrom,
+	}
+}
+
+func loadLayout(s storedLayout) node.Layout {
+	return node.Layout{
+		Distribution:  s.Distribution,
+		Dir:           s.Dir,
+		Service:       s.Service,
+		Mask:          s.Mask,
+		ManualStop:    s.ManualStop,
+		Args:          convertSlice(s.Args, loadArg),
+		Origin:        node.Origin(s.Origin),
+		FlagList:      s.FlagList,
+		Omitted:       s.Omitted,
+		Vendor:        loadVendor(s.Vendor),
+		Process:       convertPointer(s.Process, loadProcess),
+		RuntimeSocket: s.RuntimeSocket,
+		RuntimeDir:    s.RuntimeDir,
+		Deleted:       convertSlice(s.Deleted, loadDeletion),
+		Copied:        s.Copied,
+		GatedDropIns:  convertPointer(s.GatedDropIns, loadGatedDropIns),
+		Generated:     s.Generated,
+		GeneratedFrom: s.GeneratedFrom,
+	}
+}
+
+func storeArg(v node.Arg) storedArg {
+	return storedArg{Text: v.Text, File: v.File}
+}
+
+func loadArg(s storedArg) node.Arg {
+	return node.Arg{Text: s.Text, File: s.File}
+}
+
+func storeVendor(v config.Vendor) storedVendor {
+	return storedVendor{Flags: v.Flags, Gates: v.Gates, AnyGate: v.AnyGate, Reserved: string(v.Reserved)}
+}
+
+func loadVendor(s storedVendor) config.Vendor {
+	return config.Vendor{Flags: s.Flags, Gates: s.Gates, AnyGate: s.AnyGate, Reserved: config.ReservedCPUs(s.Reserved)}
+}
+
+func storeProcess(v node.Process) storedProcess {
+	return storedProcess{Started: v.Started, Ready: v.Ready, Current: v.Current}
+}
+
+func loadProcess(s storedProcess) node.Process {
+	return node.Process{Started: s.Started, Ready: s.Ready, Current: s.Current}
+}
+
+func storeDeletion(v node.Deletion) storedDeletion {
+	return storedDeletion{Name: v.Name, By: v.By, File: v.File, When: string(v.When)}
+}
+
+func loadDeletion(s storedDeletion) node.Deletion {
+	return node.Deletion{Name: s.Name, By: s.By, File: s.File, When: node.When(s.When)}
+}
+
+func storeGatedDropIns(v node.GatedDropIns) storedGatedDropIns {
+	return storedGatedDropIns{Dir: v.Dir, From: v.From}
+}
+
+func loadGatedDropIns(s storedGatedDropIns) node.GatedDropIns {
+	return node.GatedDropIns{Dir: s.Dir, From: s.From}
+}
+
+func storeGap(v gap.Gap) storedGap {
+	return storedGap{Part: string(v.Part), Path: v.Path, Reason: v.Err.Error(), Next: v.Next}
+}
+
+func loadGap(s storedGap) gap.Gap {
+	return gap.Gap{Part: gap.Part(s.Part), Path: s.Path, Err: errors.New(s.Reason), Next: s.Next}
+}
+
+func storeObservation(v running.Observation) storedObservation {
+	return storedObservation{
+		Pods:           convertSlice(v.Pods, storePod),
+		Shared:         convertSlice(v.Shared, storePod),
+		Finished:       v.Finished,
+		Busy:           v.Busy,
+		Incomplete:     v.Incomplete,
+		NoTrace:        v.NoTrace,
+		NoRecords:      v.NoRecords,
+		At:             v.At,
+		Changed:        v.Changed,
+		MissingDevices: v.MissingDevices,
+	}
+}
+
+func loadObservation(s storedObservation) running.Observation {
+	return running.Observation{
+		Pods:           convertSlice(s.Pods, loadPod),
+		Shared:         convertSlice(s.Shared, loadPod),
+		Finished:       s.Finished,
+		Busy:           s.Busy,
+		Incomplete:     s.Incomplete,
+		NoTrace:        s.NoTrace,
+		NoRecords:      s.NoRecords,
+		At:             s.At,
+		Changed:        s.Changed,
+		MissingDevices: s.MissingDevices,
+	}
+}
+
+func storePod(v running.Pod) storedPod {
+	return storedPod{
+		UID:        v.UID,
+		Containers: convertSlice(v.Containers, storeContainer),
+		Stopped:    v.Stopped,
+		HugePages:  v.HugePages,
+		Unknown:    v.Unknown,
+	}
+}
+
+func loadPod(s storedPod) running.Pod {
+	return running.Pod{
+		UID:        s.UID,
+		Containers: convertSlice(s.Containers, loadContainer),
+		Stopped:    s.Stopped,
+		HugePages:  s.HugePages,
+		Unknown:    s.Unknown,
+	}
+}
+
+func storeContainer(v running.Container) storedContainer {
+	return storedContainer{
+		Name:          v.Name,
+		Created:       v.Created,
+		Runs:          v.Runs,
+		Crashes:       v.Crashes,
+		Asked:         v.Asked,
+		NoQuota:       v.NoQuota,
+		NUMANodes:     v.NUMANodes,
+		Memory:        v.Memory,
+		CPUs:          storedSet{v.CPUs},
+		InitialCPUs:   storedSet{v.InitialCPUs},
+		EffectiveCPUs: storedSet{v.EffectiveCPUs},
+		EffectiveMems: storedSet{v.EffectiveMems},
+	}
+}
+
+func loadContainer(s storedContainer) running.Container {
+	return running.Container{
+		Name:          s.Name,
+		Created:       s.Created,
+		Runs:          s.Runs,
+		Crashes:       s.Crashes,
+		Asked:         s.Asked,
+		NoQuota:       s.NoQuota,
+		NUMANodes:     s.NUMANodes,
+		Memory:        s.Memory,
+		CPUs:          s.CPUs.load(),
+		InitialCPUs:   s.InitialCPUs.load(),
+		EffectiveCPUs: s.EffectiveCPUs.load(),
+		EffectiveMems: s.EffectiveMems.load(),
+	}
+}
+
+func storeDriver(v dradriver.Checkpoint) storedDriver {
+	return storedDriver{
+		Driver:  v.Driver,
+		Version: v.Version,
+		Corrupt: v.Corrupt,
+		Claims:  convertSlice(v.Claims, storeClaim),
+	}
+}
+
+func loadDriver(s storedDriver) dradriver.Checkpoint {
+	return dradriver.Checkpoint{Driver: s.Driver, Version: s.Version, Corrupt: s.Corrupt, Claims: convertSlice(s.Claims, loadClaim)}
+}
+
+func storeClaim(v dradriver.Claim) storedClaim {
+	return storedClaim{UID: v.UID, Name: v.Name, State: v.State, Devices: v.Devices}
+}
+
+func loadClaim(s storedClaim) dradriver.Claim {
+	return dradriver.Claim{UID: s.UID, Name: s.Name, State: s.State, Devices: s.Devices}
+}
+
+func storeHolder(v preflight.Holder) storedHolder {
+	return storedHolder{
+		Pod:       v.Pod,
+		CPUs:      v.CPUs,
+		Memory:    v.Memory,
+		Devices:   v.Devices,
+		Allocated: v.Allocated,
+		Why:       v.Why,
+	}
+}
+
+func loadHolder(s storedHolder) preflight.Holder {
+	return preflight.Holder{
+		Pod:       s.Pod,
+		CPUs:      s.CPUs,
+		Memory:    s.Memory,
+		Devices:   s.Devices,
+		Allocated: s.Allocated,
+		Why:       s.Why,
+	}
+}
+
+func storeHolders(v []preflight.Holder) []storedHolder { return convertSlice(v, storeHolder) }
+
+func loadHolders(s []storedHolder) []preflight.Holder { return convertSlice(s, loadHolder) }
+
+// convertSlice keeps nil apart from empty, as convertMap does: nil often means "unknown".
+func convertSlice[From, To any](from []From, convert func(From) To) []To {
+	if from == nil {
+		return nil
+	}
+	to := make([]To, len(from))
+	for i, element := range from {
+		to[i] = convert(element)
+	}
+	return to
+}
+
+func convertMap[From, To any](from map[string]From, convert func(From) To) map[string]To {
+	if from == nil {
+		return nil
+	}
+	to := make(map[string]To, len(from))
+	for key, value := range from {
+		to[key] = convert(value)
+	}
+	return to
+}
+
+func convertPointer[From, To any](from *From, convert func(From) To) *To {
+	if from == nil {
+		return nil
+	}
+	return new(convert(*from))
+}

@@ -1,0 +1,175 @@
+package manifest
+
+import (
+	"time"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// These types are format 1. Their tags are released, and never change.
+
+type storedManifest struct {
+	Format int         `json:"format"`
+	Masked []string    `json:"masked"`
+	Facts  storedFacts `json:"facts"`
+	Index  storedIndex `json:"index"`
+}
+
+type storedFacts struct {
+	Launch    storedLaunch              `json:"launch"`
+	Listening bool                      `json:"listening"`
+	KernelSys bool                      `json:"kernelSys"`
+	Booted    time.Time                 `json:"booted"`
+	Pods      storedObservation         `json:"pods"`
+	Drivers   map[string]storedDriver   `json:"drivers"`
+	Accepted  map[string][]storedHolder `json:"accepted"`
+}
+
+type storedIndex struct {
+	Missing    []string          `json:"missing"`
+	Whole      []string          `json:"whole"`
+	Unreadable map[string]string `json:"unreadable"`
+}
+
+type storedLaunch struct {
+	storedLayout
+	Binary   string      `json:"Binary"`
+	Version  string      `json:"Version"`
+	Guessed  bool        `json:"Guessed"`
+	Hostname string      `json:"Hostname"`
+	Gaps     []storedGap `json:"Gaps"`
+}
+
+type storedLayout struct {
+	Distribution  string              `json:"Distribution"`
+	Dir           string              `json:"Dir"`
+	Service       string              `json:"Service"`
+	Mask          string              `json:"Mask"`
+	ManualStop    string              `json:"ManualStop"`
+	Args          []storedArg         `json:"Args"`
+	Origin        string              `json:"Origin"`
+	FlagList      string              `json:"FlagList,omitempty"`
+	Omitted       []string            `json:"Omitted"`
+	Vendor        storedVendor        `json:"Vendor"`
+	Process       *storedProcess      `json:"Process"`
+	RuntimeSocket string              `json:"RuntimeSocket"`
+	RuntimeDir    string              `json:"RuntimeDir"`
+	Deleted       []storedDeletion    `json:"Deleted"`
+	Copied        map[string]string   `json:"Copied"`
+	GatedDropIns  *storedGatedDropIns `json:"GatedDropIns,omitempty"`
+	Generated     []string            `json:"Generated"`
+	GeneratedFrom string              `json:"GeneratedFrom"`
+}
+
+type storedArg struct {
+	Text string `json:"Text"`
+	File string `json:"File"`
+}
+
+type storedVendor struct {
+	Flags    []string `json:"Flags"`
+	Gates    []string `json:"Gates"`
+	AnyGate  bool     `json:"AnyGate"`
+	Reserved string   `json:"Reserved"`
+}
+
+type storedProcess struct {
+	Started time.Time `json:"Started"`
+	Ready   time.Time `json:"Ready"`
+	Current bool      `json:"Current"`
+}
+
+type storedDeletion struct {
+	Name string `json:"Name"`
+	By   string `json:"By"`
+	File string `json:"File"`
+	When string `json:"When"`
+}
+
+type storedGatedDropIns struct {
+	Dir  string `json:"Dir"`
+	From string `json:"From"`
+}
+
+type storedGap struct {
+	Part   string `json:"Part"`
+	Path   string `json:"Path"`
+	Reason string `json:"Reason"`
+	Next   string `json:"Next"`
+}
+
+type storedObservation struct {
+	Pods           []storedPod `json:"Pods"`
+	Shared         []storedPod `json:"Shared"`
+	Finished       []string    `json:"Finished"`
+	Busy           bool        `json:"Busy"`
+	Incomplete     string      `json:"Incomplete"`
+	NoTrace        bool        `json:"NoTrace"`
+	NoRecords      string      `json:"NoRecords"`
+	At             time.Time   `json:"At"`
+	Changed        time.Time   `json:"Changed"`
+	MissingDevices []string    `json:"MissingDevices"`
+}
+
+type storedPod struct {
+	UID        string            `json:"UID"`
+	Containers []storedContainer `json:"Containers"`
+	Stopped    bool              `json:"Stopped"`
+	HugePages  map[string]uint64 `json:"HugePages"`
+	Unknown    string            `json:"Unknown"`
+}
+
+type storedContainer struct {
+	Name          string            `json:"Name"`
+	Created       time.Time         `json:"Created"`
+	Runs          bool              `json:"Runs"`
+	Crashes       bool              `json:"Crashes"`
+	Asked         int               `json:"Asked"`
+	NoQuota       bool              `json:"NoQuota"`
+	NUMANodes     []int             `json:"NUMANodes"`
+	Memory        map[string]uint64 `json:"Memory"`
+	CPUs          storedSet         `json:"CPUs,omitzero"`
+	InitialCPUs   storedSet         `json:"InitialCPUs,omitzero"`
+	EffectiveCPUs storedSet         `json:"EffectiveCPUs,omitzero"`
+	EffectiveMems storedSet         `json:"EffectiveMems,omitzero"`
+}
+
+type storedDriver struct {
+	Driver  string        `json:"driver"`
+	Version string        `json:"version"`
+	Corrupt bool          `json:"corrupt"`
+	Claims  []storedClaim `json:"claims"`
+}
+
+type storedClaim struct {
+	UID     string   `json:"uid"`
+	Name    string   `json:"name"`
+	State   string   `json:"state"`
+	Devices []string `json:"devices"`
+}
+
+type storedHolder struct {
+	Pod       string            `json:"pod"`
+	CPUs      string            `json:"cpus,omitempty"`
+	Memory    map[string]uint64 `json:"memory,omitempty"`
+	Devices   map[string]int    `json:"devices,omitempty"`
+	Allocated map[string]string `json:"allocated,omitempty"`
+	Why       string            `json:"why,omitempty"`
+}
+
+// storedSet is a set of CPUs or NUMA nodes in the kernel's list format.
+type storedSet struct{ set cpuset.CPUSet }
+
+func (s storedSet) IsZero() bool { return s.set.IsEmpty() }
+
+func (s storedSet) MarshalText() ([]byte, error) { return []byte(s.set.String()), nil }
+
+func (s *storedSet) UnmarshalText(text []byte) (err error) {
+	s.set, err = running.ParseSet(string(text))
+	return err
+}
+
+// load turns an absent set into cpuset.New(), which Equals tells from the zero CPUSet.
+func (s storedSet) load() cpuset.CPUSet { return s.set.Clone() }

@@ -1,0 +1,95 @@
+// Package manifest reads and writes ckpt-collect.json, the part of a collected node that is not
+// a copy of a file.
+//
+// Users keep their archives, so the stored form has types of its own, in format1.go, and the
+// types that it is converted from are free to change. To store another fact, add it to those
+// types and to both conversions, with omitzero: older archives then read as before, and an older
+// ckpt refuses only an archive that has the fact. If a stored field changes its meaning, or the
+// absence of a new one must not be read as zero, Encode writes a new format, and Decode reads both.
+package manifest
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/launch"
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
+	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+const (
+	currentFormat = 1
+	// maxValues bounds memory: an empty object of three bytes decodes into hundreds.
+	maxValues = 400_000
+	// maxCPUs does so for cpusets, where a range of six bytes stands for thousands.
+	maxCPUs = 4_000_000
+)
+
+// Manifest describes a collected node.
+type Manifest struct {
+	// Masked are the files that differ from those on the node.
+	Masked []string
+	Facts  Facts
+	Index  input.Index
+}
+
+// Facts are collected in place of their sources, which have secrets, are large, or are no files.
+type Facts struct {
+	Launch    launch.Result
+	Listening bool
+	KernelSys bool
+	Booted    time.Time
+	Pods      running.Observation
+	Drivers   map[string]dradriver.Checkpoint
+	Accepted  map[string][]preflight.Holder
+}
+
+// Encode returns m in the current format.
+func Encode(m Manifest) ([]byte, error) {
+	return json.MarshalIndent(storeManifest(m), "", "\t")
+}
+
+// Decode reads a manifest. Its errors read as a predicate of the file's name: "is damaged".
+func Decode(text []byte) (Manifest, error) {
+	var head struct {
+		Format int `json:"format"`
+	}
+	switch err := json.Unmarshal(text, &head); {
+	case err != nil:
+		return Manifest{}, fmt.Errorf("is damaged: %w", err)
+	case head.Format != currentFormat:
+		return Manifest{}, fmt.Errorf("has format %d, and this ckpt reads format %d: use the ckpt that collected it, or a newer one", head.Format, currentFormat)
+	case bytes.Count(text, []byte(",")) > maxValues:
+		return Manifest{}, fmt.Errorf("is too large: the limit is %d values", maxValues)
+	case countCPUs(text) > maxCPUs:
+		return Manifest{}, fmt.Errorf("is too large: the limit is %d CPUs in all cpusets together", maxCPUs)
+	}
+	var stored storedManifest
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields() // a fact that is ignored could change the answer
+	if err := decoder.Decode(&stored); err != nil {
+		return Manifest{}, fmt.Errorf("is damaged, or needs a newer ckpt: %w", err)
+	}
+	return loadManifest(stored), nil
+}
+
+// countCPUs adds up the sizes of all strings in a document that are cpusets. It stops above maxCPUs.
+func countCPUs(doc []byte) (cpus int) {
+	d := json.NewDecoder(bytes.NewReader(doc))
+	d.UseNumber()
+	for cpus <= maxCPUs {
+		token, err := d.Token()
+		if err != nil {
+			break
+		}
+		if text, ok := token.(string); ok {
+			set, _ := running.ParseSet(text)
+			cpus += set.Size()
+		}
+	}
+	return cpus
+}
