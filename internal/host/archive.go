@@ -33,8 +33,8 @@ const (
 // InArchive yields the nodes whose files are in an archive, or in several that follow
 // each other, each node in a directory of its own. Memory does not grow with their number.
 // An error is about a part of the archive that could not be read.
-func InArchive(w Where, src io.Reader) iter.Seq2[Where, error] {
-	return func(yield func(Where, error) bool) {
+func InArchive(w Options, src io.Reader) iter.Seq2[Options, error] {
+	return func(yield func(Options, error) bool) {
 		members, err := unpack.NewReader(src)
 		for ; err == nil; err = members.NextArchive() {
 			w.Root, w.Archive = "", input.NewArchive()
@@ -44,7 +44,7 @@ func InArchive(w Where, src io.Reader) iter.Seq2[Where, error] {
 			}
 		}
 		if err != io.EOF {
-			yield(Where{}, err)
+			yield(Options{}, err)
 		}
 	}
 }
@@ -53,7 +53,7 @@ func InArchive(w Where, src io.Reader) iter.Seq2[Where, error] {
 type archive struct {
 	*input.Archive
 	*search
-	yield   func(Where, error) bool
+	yield   func(Options, error) bool
 	current string   // the last member
 	waiting []string // directories that are probably nodes, or in one; the oldest first
 	trimmed int      // bytes that were held after the last trim
@@ -67,14 +67,14 @@ func (a *archive) read(members unpack.Reader) bool {
 		h, err := members.Next()
 		if err == io.EOF {
 			a.current = ""
-			return a.release(0) && (a.lost == nil || a.yield(Where{}, a.lost)) && a.leftOver()
+			return a.release(0) && (a.lost == nil || a.yield(Options{}, a.lost)) && a.leftOver()
 		}
 		if err == nil {
 			err = a.add(h, members)
 		}
 		if err != nil {
 			if a.release(0) {
-				a.yield(Where{}, err)
+				a.yield(Options{}, err)
 			}
 			return false
 		}
@@ -151,7 +151,7 @@ func (a *archive) release(most int) bool {
 	return true
 }
 
-func (a *archive) take(one Where) bool {
+func (a *archive) take(one Options) bool {
 	one.Archive = a.Take(one.Root)
 	for dir := path.Dir(one.Root); !a.above[dir]; dir = path.Dir(dir) {
 		a.above[dir] = true
@@ -173,7 +173,7 @@ func (a *archive) makeRoom() bool {
 			continue
 		}
 		dir := a.Shed(input.Essential, least)
-		if !a.yield(Where{}, fmt.Errorf("%q was skipped: the limit for a node is %d MiB", dir, maxHeld>>20)) || len(dir) <= 1 {
+		if !a.yield(Options{}, fmt.Errorf("%q was skipped: the limit for a node is %d MiB", dir, maxHeld>>20)) || len(dir) <= 1 {
 			return false
 		}
 	}
@@ -194,7 +194,7 @@ func (a *archive) leftOver() bool {
 		if a.nested {
 			hint = "; if the nodes are in the archives inside, unpack the outer one"
 		}
-		return a.yield(Where{}, fmt.Errorf("no node was found%s: no directory has var/lib/kubelet%s", where, hint))
+		return a.yield(Options{}, fmt.Errorf("no node was found%s: no directory has var/lib/kubelet%s", where, hint))
 	}
 	for _, f := range found {
 		if f.archive != "" {

@@ -37,7 +37,7 @@ var unsafeInName = regexp.MustCompile(`^[-.]+|[^-.\w]+`)
 
 // Collect reads a node, and packs what it has used without secrets. Reading that archive
 // gives the same snapshot.
-func Collect(ctx context.Context, w Where) (*Collection, error) {
+func Collect(ctx context.Context, w Options) (*Collection, error) {
 	w.Whole = true
 	r, err := newReader(w)
 	if err != nil {

@@ -30,7 +30,7 @@ func (r *reader) readConfig(line config.Line) error {
 			all = append(all, fmt.Sprintf("%s=%t", name, r.Gates[name]))
 		}
 		line = line.With("--feature-gates=" + strings.Join(all, ","))
-		r.Question.Gates, r.AskedGates = nil, r.Gates
+		r.Input.Gates, r.AskedGates = nil, r.Gates
 	}
 	r.Source = config.Source{Line: line, Part: r.Only != "", Vendor: r.Vendor}
 	r.Source.Versions = append(slices.Clip(r.Versions), r.Kubelet.Version)
@@ -42,9 +42,9 @@ func (r *reader) readConfig(line config.Line) error {
 		r.Source.Vendor = r.Vendor
 	}
 	r.Configured = r.Source.Config()
-	r.Question.Config = r.Configured
+	r.Input.Config = r.Configured
 	for _, setting := range r.Settings {
-		if err := r.Source.Change(setting, r.Question.Releases); err != nil {
+		if err := r.Source.Change(setting, r.Input.Releases); err != nil {
 			return &SettingError{setting, err}
 		}
 		if now := r.Source.Line; now.Config != line.Config || now.NoConfig != line.NoConfig || now.DropInDir != line.DropInDir ||
@@ -53,7 +53,7 @@ func (r *reader) readConfig(line config.Line) error {
 		}
 	}
 	if len(r.Settings) > 0 {
-		r.Question.Config = r.Source.Config()
+		r.Input.Config = r.Source.Config()
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func (r *reader) readMain() {
 	}
 	name := cmp.Or(r.Config, r.Source.Line.Config, node.ConfigFile)
 	read := r.read
-	if name != node.ConfigFile && (r.Config != "" || r.Where.Flags != nil) { // what a copy names is never a file of this machine
+	if name != node.ConfigFile && (r.Config != "" || r.Options.Flags != nil) { // what a copy names is never a file of this machine
 		read = r.readNamed
 	}
 	blob, err := read(name)

@@ -11,11 +11,11 @@ import (
 
 // DeviceNodes asks the node's kubelet for the NUMA nodes of its devices, by resource and ID.
 // It returns nil if no kubelet runs.
-func DeviceNodes(ctx context.Context, w Where, snap *node.Snapshot) (map[string]map[string][]int, error) {
+func DeviceNodes(ctx context.Context, w Options, snap *node.Snapshot) (map[string]map[string][]int, error) {
 	if !snap.Kubelet.Running || snap.Collected || w.Archive != nil {
 		return nil, nil
 	}
-	r := &reader{Where: w, files: &input.Reader{Root: w.Root}}
+	r := &reader{Options: w, files: &input.Reader{Root: w.Root}}
 	socket, err := r.files.Resolve(r.place(path.Join(snap.Dir, podresources.Socket)))
 	if err != nil {
 		return nil, err

@@ -5,7 +5,7 @@
 //
 //   - Read never writes, and executes nothing of the node. It does connect to the sockets
 //     of the node's kubelet and containerd.
-//   - With Where.Root set, nothing outside of it is read, whatever links say. Files
+//   - With Options.Root set, nothing outside of it is read, whatever links say. Files
 //     that the caller names are the exception.
 //   - What cannot be read is a gap in the snapshot, with the reason, and hides nothing
 //     else. Errors are for what the caller names: a root, a collected archive, a file,

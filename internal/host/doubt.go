@@ -17,9 +17,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // This file finds the gaps that show only when the parts of a node are compared: a kubelet that
@@ -51,10 +52,10 @@ func (r *reader) configNamed() bool {
 }
 
 func (r *reader) checkRelease() {
-	if r.Kubelet.Version == "" || r.Kubelet.Release != "" || len(r.Question.Releases) > 0 {
+	if r.Kubelet.Version == "" || r.Kubelet.Release != "" || len(r.Input.Releases) > 0 {
 		return
 	}
-	all, age := preflight.Releases(), "older"
+	all, age := startup.Releases(), "older"
 	if (kubelet.Span{From: all[0]}).Has(r.Kubelet.Version) {
 		age = "newer"
 	}
@@ -70,7 +71,7 @@ func (r *reader) checkWindows() {
 }
 
 func (r *reader) recordedMemoryPolicy() string {
-	if st, _ := r.Content(preflight.MemoryManagerState).(*kubelet.MemoryState); st != nil {
+	if st, _ := r.Content(startup.MemoryManagerState).(*kubelet.MemoryState); st != nil {
 		return st.PolicyName
 	}
 	return ""
@@ -78,7 +79,7 @@ func (r *reader) recordedMemoryPolicy() string {
 
 // staticCPUs returns the CPU manager's state if it is valid and for the static policy.
 func (r *reader) staticCPUs() *kubelet.CPUState {
-	if st, _ := r.Content(preflight.CPUManagerState).(*kubelet.CPUState); st != nil && st.PolicyName == "static" {
+	if st, _ := r.Content(startup.CPUManagerState).(*kubelet.CPUState); st != nil && st.PolicyName == config.CPUPolicyStatic {
 		return st
 	}
 	return nil
@@ -92,8 +93,8 @@ func (r *reader) checkOmitted() {
 	}
 	c, lacks := r.Configured, ""
 	// A damaged file may have had any policy.
-	cpus := r.staticCPUs() != nil || r.Broken(preflight.CPUManagerState)
-	memory := r.recordedMemoryPolicy() == "Static" || r.Broken(preflight.MemoryManagerState)
+	cpus := r.staticCPUs() != nil || r.Broken(startup.CPUManagerState)
+	memory := r.recordedMemoryPolicy() == config.MemoryPolicyStatic || r.Broken(startup.MemoryManagerState)
 	if r.Kubelet.Release != "" {
 		c = c.In(r.Kubelet.Release)
 	}
@@ -107,11 +108,11 @@ func (r *reader) checkOmitted() {
 		lacks = "the value of a flag"
 	case cpus && c.CPUManagerPolicy == "none" && !r.Source.Sets("cpuManagerPolicy"):
 		lacks = "cpuManagerPolicy"
-	case cpus && c.CPUManagerPolicy == "static" && c.ReservedSystemCPUs+c.KubeReserved["cpu"]+c.SystemReserved["cpu"] == "":
+	case cpus && c.StaticCPU() && c.ReservedSystemCPUs+c.KubeReserved["cpu"]+c.SystemReserved["cpu"] == "":
 		lacks = "the reserved CPUs"
 	case memory && c.MemoryManagerPolicy == "None" && !r.Source.Sets("memoryManagerPolicy"):
 		lacks = "memoryManagerPolicy"
-	case memory && c.MemoryManagerPolicy == "Static" && len(c.ReservedMemory) == 0:
+	case memory && c.StaticMemory() && len(c.ReservedMemory) == 0:
 		lacks = "reservedMemory"
 	default:
 		return
@@ -127,7 +128,7 @@ func (r *reader) checkGatedDropIns() {
 		return
 	}
 	applied, span := r.Source.Dir != nil, kubelet.Span{From: gated.From}
-	differs := slices.ContainsFunc(r.Question.Releases, func(release string) bool { return span.Has(release) != applied })
+	differs := slices.ContainsFunc(r.Input.Releases, func(release string) bool { return span.Has(release) != applied })
 	if applied && !differs { // readDropIns has listed them
 		return
 	}
@@ -150,7 +151,7 @@ func (r *reader) checkGatedDropIns() {
 // checkMovedDir notices a --root-dir that was changed under running pods. Their state is still
 // where they were started, so the files in the new directory say nothing about them.
 func (r *reader) checkMovedDir() {
-	if !r.Running.Known() {
+	if !r.Running.HasRunningPods() {
 		return
 	}
 	hasPods := func(dir string) bool {
@@ -214,7 +215,7 @@ func (r *reader) checkVendorSettings() {
 }
 
 func (r *reader) maybePatched(err error) {
-	asked := cmp.Or(strings.Join(r.Question.Releases, ","), r.Kubelet.Release)
+	asked := cmp.Or(strings.Join(r.Input.Releases, ","), r.Kubelet.Release)
 	r.Gaps = append(r.Gaps, gap.Gap{Part: gap.Model, Err: err, Next: "if this kubelet is not patched, add --kubelet " + asked})
 }
 
@@ -234,9 +235,9 @@ func (r *reader) checkModel() {
 	if !witnessed && absent.IsEmpty() {
 		return
 	}
-	q := r.Question
+	q := r.Input
 	q.Releases, q.Config = []string{r.Kubelet.Release}, r.Configured
-	answers, err := preflight.Start(q)
+	answers, err := startup.Start(q)
 	if err != nil || answers[0].Error == "" || len(q.Machine.Offline) > 0 {
 		return
 	}
@@ -244,18 +245,18 @@ func (r *reader) checkModel() {
 		r.Gaps = append(r.Gaps, gap.Gap{Part: gap.Model, Next: "leave the state files as they are",
 			Err: fmt.Errorf("it runs with %s that the upstream kubelet refuses (%s), so it may be patched", what, answers[0].Error)})
 	}
-	switch reserved := cpus(answers[0].ReservedCPUs); answers[0].Stage {
-	case preflight.StageConfig, preflight.StageValidation, preflight.StageTopology, preflight.StageCPUNew:
+	switch reserved := cpulist.Set(answers[0].ReservedCPUs); answers[0].Stage {
+	case startup.StageConfig, startup.StageValidation, startup.StageTopology, startup.StageCPUNew:
 		if witnessed {
 			doubt("a configuration")
 		}
-	case preflight.StageCPUStart:
+	case startup.StageCPUStart:
 		switch c := r.Configured.In(r.Kubelet.Release); {
-		case absent.IsEmpty() || c.CPUManagerPolicy != "static" || !c.SharesReserved() && absent.IsSubsetOf(reserved):
+		case absent.IsEmpty() || !c.StaticCPU() || !c.SharesReserved() && absent.IsSubsetOf(reserved):
 		case witnessed && r.withheld(absent.Difference(reserved)):
-			doubt("a " + preflight.CPUManagerState)
+			doubt("a " + startup.CPUManagerState)
 		case suspect && absent.Equals(reserved):
-			r.maybePatched(fmt.Errorf("%s leaves out exactly the reserved CPUs %s, as some vendors' kubelets do", preflight.CPUManagerState, reserved))
+			r.maybePatched(fmt.Errorf("%s leaves out exactly the reserved CPUs %s, as some vendors' kubelets do", startup.CPUManagerState, reserved))
 		}
 	}
 }
@@ -266,28 +267,23 @@ func (r *reader) unmentionedCPUs() cpuset.CPUSet {
 	if st == nil {
 		return cpuset.New()
 	}
-	known := []cpuset.CPUSet{cpus(st.DefaultCPUSet)}
+	known := []cpuset.CPUSet{cpulist.Set(st.DefaultCPUSet)}
 	for _, containers := range st.Entries {
 		for _, list := range containers {
-			known = append(known, cpus(list))
+			known = append(known, cpulist.Set(list))
 		}
 	}
 	for _, list := range st.PodEntries {
-		known = append(known, cpus(list))
+		known = append(known, cpulist.Set(list))
 	}
-	return cpuset.New(r.Question.Machine.Online()...).Difference(cpuset.New().Union(known...))
+	return cpuset.New(r.Input.Machine.Online()...).Difference(cpuset.New().Union(known...))
 }
 
 // withheld reports whether the running kubelet leaves these CPUs out by its own choice: they were
 // online at its start, and no pod has lost its entry.
 func (r *reader) withheld(set cpuset.CPUSet) bool {
-	return set.IsEmpty() || len(r.Absent(r.staticCPUs()).Pods) == 0 && !slices.ContainsFunc(set.List(), func(cpu int) bool {
+	return set.IsEmpty() || len(r.UnlistedPods(r.staticCPUs()).Pods) == 0 && !slices.ContainsFunc(set.List(), func(cpu int) bool {
 		// The kernel creates this directory when a CPU comes online.
 		return r.changedAfter(fmt.Sprintf("/sys/devices/system/cpu/cpu%d/topology", cpu), r.Process.Ready)
 	})
-}
-
-func cpus(list string) cpuset.CPUSet {
-	ids, _ := kubelet.ParseCPUs(list)
-	return cpuset.New(ids...)
 }

@@ -14,7 +14,7 @@ import (
 // Find returns the nodes that the directory at holds: the one whose files are below it, or
 // whose kubelet's directory it is, or those in the directories below it. There are
 // none in a directory of loose files. Stdin and Root are those of w.
-func Find(w Where, at string) (found []Where) {
+func Find(w Options, at string) (found []Options) {
 	p := &Places{search: newSearch(w)}
 	p.addDir(at)
 	for _, m := range p.matches {
@@ -27,7 +27,7 @@ func Find(w Where, at string) (found []Where) {
 
 // named returns the node that a directory stands for if the caller names it. State files
 // without a configuration are loose files then.
-func (s *search) named(dir string) (Where, bool) {
+func (s *search) named(dir string) (Options, bool) {
 	if s.where.isOwnDir(dir) {
 		return s.where, true
 	}
@@ -35,16 +35,16 @@ func (s *search) named(dir string) (Where, bool) {
 		return one, true
 	}
 	if _, err := s.files.ReadFile(dir+"/config.yaml", nil); err != nil {
-		return Where{}, false
+		return Options{}, false
 	}
 	return s.kubeletDir(dir)
 }
 
-func (w Where) isOwnDir(dir string) bool { return w.absolute(dir) == node.StateDir }
+func (w Options) isOwnDir(dir string) bool { return w.absolute(dir) == node.StateDir }
 
 // OfFile returns the node that has the state file at path in its kubelet's directory,
 // and the file's name in there; ok is false if there is none.
-func OfFile(w Where, at string) (of Where, name string, ok bool) {
+func OfFile(w Options, at string) (of Options, name string, ok bool) {
 	dir, name, ok := strings.Cut(w.absolute(at), node.StateDir+"/")
 	if !ok || kubelet.KindOfName(name) == "" {
 		return w, "", false
@@ -58,7 +58,7 @@ func OfFile(w Where, at string) (of Where, name string, ok bool) {
 }
 
 // absolute is a path of the caller, or one inside the root.
-func (w Where) absolute(at string) string {
+func (w Options) absolute(at string) string {
 	if abs, err := filepath.Abs(at); err == nil && w.Root == "" {
 		at = abs
 	}

@@ -18,12 +18,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // ReadLayout reads only how a node launches its kubelet, without the runtime's paths.
-func ReadLayout(w Where) node.Layout {
-	r := &reader{Where: w, files: &input.Reader{Root: w.Root, Archive: w.Archive}}
+func ReadLayout(w Options) node.Layout {
+	r := &reader{Options: w, files: &input.Reader{Root: w.Root, Archive: w.Archive}}
 	r.readLaunch()
 	return r.Layout
 }
@@ -55,7 +55,7 @@ func (r *reader) readLaunch() config.Line {
 	r.Snapshot.Name = strings.ToLower(cmp.Or(strings.TrimSpace(line.Hostname), found.Hostname))
 	r.Kubelet = node.Kubelet{Version: found.Version, Binary: found.Binary}
 	r.Kubelet.Running = fact(r, &r.facts.Listening, func() bool { return r.listens(r.Dir) })
-	if release, ok := kubelet.ParseRelease(found.Version); ok && slices.Contains(preflight.Releases(), release.Name) {
+	if release, ok := kubelet.ParseRelease(found.Version); ok && slices.Contains(startup.Releases(), release.Name) {
 		r.Kubelet.Release = release.Name
 	}
 	return line

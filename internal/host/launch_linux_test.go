@@ -21,7 +21,7 @@ func TestSocketWithinRoot(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		n, err := Read(t.Context(), Where{Root: root})
+		n, err := Read(t.Context(), Options{Root: root})
 		l.Close()
 		if err != nil {
 			t.Fatal(err)

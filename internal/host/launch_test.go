@@ -70,7 +70,7 @@ func plantLayers(t *testing.T, layers ...layer) string {
 
 func readLayers(t *testing.T, layers ...layer) *node.Snapshot {
 	t.Helper()
-	n, err := Read(t.Context(), Where{Root: plantLayers(t, layers...)})
+	n, err := Read(t.Context(), Options{Root: plantLayers(t, layers...)})
 	if err != nil {
 		t.Fatal(err)
 	}

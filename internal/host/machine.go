@@ -10,7 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/sysfs"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // Machine is a machine and how it was read.
@@ -25,12 +26,12 @@ var errNoSys = errors.New("this copy has no /sys")
 
 // readMachine reads the machine. A copy of the kubelet's directory alone has none.
 func (r *reader) readMachine() error {
-	if r.Bare && r.Where.Machine+r.Sysfs+r.Procfs == "" {
+	if r.Bare && r.Options.Machine+r.Sysfs+r.Procfs == "" {
 		r.Gaps.Add(gap.Machine, "/sys", errNoSys)
 		return nil
 	}
 	m, err := r.machine()
-	if err != nil && r.Where.Machine != "" {
+	if err != nil && r.Options.Machine != "" {
 		return err
 	}
 	if err != nil {
@@ -40,7 +41,7 @@ func (r *reader) readMachine() error {
 		r.Gaps.Add(gap.Machine, "/sys", err)
 		return nil
 	}
-	r.Question.Machine, r.pageSizesUnsure = m.Machine, m.Unknown.PageSizes
+	r.Input.Machine, r.pageSizesUnsure = m.Machine, m.Unknown.PageSizes
 	if err := m.Unknown.Memory; err != nil {
 		g := gap.Gap{Part: gap.Memory, Path: "/sys", Err: err}
 		if r.SOS {
@@ -54,7 +55,7 @@ func (r *reader) readMachine() error {
 	}
 	r.Gaps.Add(gap.Cores, "/sys", m.Unknown.Cores)
 	if m.Lost != nil {
-		r.Question.Machine.TopologyError = m.Lost.Error()
+		r.Input.Machine.TopologyError = m.Lost.Error()
 		r.note("the topology is lost: %v", m.Lost)
 	}
 	r.Notes = append(r.Notes, m.Notes...)
@@ -67,8 +68,8 @@ func (r *reader) checkPageSizes() {
 	if !r.pageSizesUnsure || r.Gaps.Has(gap.Memory) {
 		return
 	}
-	state, _ := r.Question.Content(preflight.MemoryManagerState).(*kubelet.MemoryState)
-	for _, n := range r.Question.Machine.Nodes {
+	state, _ := r.Input.Content(startup.MemoryManagerState).(*kubelet.MemoryState)
+	for _, n := range r.Input.Machine.Nodes {
 		if state != nil && state.MachineState[n.ID] != nil && len(state.MachineState[n.ID].MemoryMap) > 1+len(n.Hugepages) {
 			r.Gaps.Add(gap.Memory, "/sys", fmt.Errorf("/sys does not show all hugepages of NUMA node %d", n.ID))
 			return
@@ -78,11 +79,11 @@ func (r *reader) checkPageSizes() {
 
 // machine is ReadMachine, but through r.files for a node that is or was collected.
 func (r *reader) machine() (Machine, error) {
-	if r.files.Tap == nil || r.Where.Machine+r.Sysfs+r.Procfs != "" {
-		return ReadMachine(r.Where)
+	if r.files.Tap == nil || r.Options.Machine+r.Sysfs+r.Procfs != "" {
+		return ReadMachine(r.Options)
 	}
 	return machineIn(r.files, fact(r, &r.facts.KernelSys, func() bool {
-		m, _ := ReadMachine(r.Where) // machineIn meets the same error
+		m, _ := ReadMachine(r.Options) // machineIn meets the same error
 		return m.kernel
 	}))
 }
@@ -105,13 +106,13 @@ func machineIn(files *input.Reader, kernel bool) (m Machine, err error) {
 }
 
 // ReadMachine reads the machine of w alone.
-func ReadMachine(w Where) (m Machine, err error) {
+func ReadMachine(w Options) (m Machine, err error) {
 	if w.Machine != "" {
 		blob, err := readOutside(w.Machine, w.Stdin)
 		if err != nil {
 			return m, err
 		}
-		if m.Machine, err = preflight.ParseMachine(blob); err != nil {
+		if m.Machine, err = machine.Parse(blob); err != nil {
 			return m, fmt.Errorf("%q: %w", w.Machine, err)
 		}
 		m.Described = true

@@ -18,12 +18,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Where says where a node is, and what stands in for what it has. The zero Where
+// Options says where a node is, and what stands in for what it has. The zero Where
 // is this machine.
-type Where struct {
+type Options struct {
 	// Root is the directory in which the node's files are; "": this machine.
 	Root string
 	// Archive is where Root is, if that is not in the file system.
@@ -63,7 +63,7 @@ type Where struct {
 }
 
 // Read reads a node. Its error is about what w names.
-func Read(ctx context.Context, w Where) (*node.Snapshot, error) {
+func Read(ctx context.Context, w Options) (*node.Snapshot, error) {
 	r, err := newReader(w)
 	if err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func Read(ctx context.Context, w Where) (*node.Snapshot, error) {
 }
 
 // ReadKubelet is Read, but fails for a node without a kubelet, unless w names a release.
-func ReadKubelet(ctx context.Context, w Where) (*node.Snapshot, error) {
+func ReadKubelet(ctx context.Context, w Options) (*node.Snapshot, error) {
 	snap, err := Read(ctx, w)
 	if err == nil && snap.NoKubelet() && w.Releases == nil {
 		return nil, fmt.Errorf("there is no kubelet: %s does not exist", snap.HostDir)
@@ -81,12 +81,12 @@ func ReadKubelet(ctx context.Context, w Where) (*node.Snapshot, error) {
 }
 
 // IsCopy reports whether the node at w has to be repaired elsewhere. The caller's own root never is.
-func (w Where) IsCopy(snap *node.Snapshot, ownRoot string) bool {
+func (w Options) IsCopy(snap *node.Snapshot, ownRoot string) bool {
 	return w.Archive != nil || snap.Collected || w.Root != ownRoot && !snap.Live
 }
 
 // StatePath returns where a state file of snap is, for this process or within w.Archive.
-func (w Where) StatePath(snap *node.Snapshot, f kubelet.File) string {
+func (w Options) StatePath(snap *node.Snapshot, f kubelet.File) string {
 	if flat := path.Base(f.Name); w.Bare {
 		if files := (&input.Reader{Root: w.Root, Archive: w.Archive}); !exists(files, "/"+f.Name) && exists(files, "/"+flat) {
 			return filepath.Join(w.Root, flat)
@@ -97,8 +97,8 @@ func (w Where) StatePath(snap *node.Snapshot, f kubelet.File) string {
 	return filepath.Join(snap.HostDir, f.Name)
 }
 
-func newReader(w Where) (*reader, error) {
-	r := &reader{Where: w, files: Reader(w.Root, w.Stdin)}
+func newReader(w Options) (*reader, error) {
+	r := &reader{Options: w, files: Reader(w.Root, w.Stdin)}
 	if r.files.Archive = w.Archive; w.Archive != nil {
 		r.files.Limit = maxState
 	}
@@ -110,8 +110,8 @@ func newReader(w Where) (*reader, error) {
 }
 
 func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
-	w, n := r.Where, &r.Snapshot
-	q := &n.Question
+	w, n := r.Options, &r.Snapshot
+	q := &n.Input
 	q.Gates, q.Only, q.Lenient = w.Gates, w.Only, w.Only == ""
 	line := r.readLaunch()
 	n.HostDir = n.Dir
@@ -161,13 +161,13 @@ func ParseRelease(version string, words ...string) (release string, known bool) 
 		return version, true
 	}
 	r, _ := kubelet.ParseRelease(strings.TrimSpace(version))
-	return r.Name, slices.Contains(preflight.Releases(), r.Name)
+	return r.Name, slices.Contains(startup.Releases(), r.Name)
 }
 
 // relative replaces Current and Next by those of a node with a kubelet of the release own. After
 // the newest that is known comes none, which is an error only if nothing else is asked.
 func relative(releases []string, own string) (found []string, err error) {
-	all := preflight.Releases()
+	all := startup.Releases()
 	for _, name := range releases {
 		if name == Current || name == Next {
 			minor, _ := release.Parse(own)
@@ -196,7 +196,7 @@ func relative(releases []string, own string) (found []string, err error) {
 
 // reader is a node while it is read.
 type reader struct {
-	Where
+	Options
 	node.Snapshot
 	files *input.Reader
 	facts manifest.Facts
@@ -212,7 +212,7 @@ func Reader(root string, stdin io.Reader) *input.Reader {
 		r.Known = append(r.Known, f.Name)
 	}
 	r.Halfway = func(path string, content []byte) bool {
-		return preflight.Halfway(path, content, func() string {
+		return startup.IsMidUpdate(path, content, func() string {
 			c, _ := r.ReadFile("/sys/devices/system/cpu/online", nil)
 			return strings.TrimSpace(string(c.Bytes))
 		})

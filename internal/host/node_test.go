@@ -12,7 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // plant writes files below a new directory.
@@ -52,14 +52,14 @@ ExecStart=/usr/bin/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELE
 
 // TestUnit: the kubelet is the one that systemd would start next, with its flags.
 func TestUnit(t *testing.T) {
-	n, err := Read(t.Context(), Where{Root: plant(t, kubeadm)})
+	n, err := Read(t.Context(), Options{Root: plant(t, kubeadm)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if want := (node.Kubelet{Release: "1.36", Version: "v1.36.3", Binary: "/usr/bin/kubelet"}); n.Kubelet != want {
 		t.Errorf("the kubelet is %+v, want %+v", n.Kubelet, want)
 	}
-	if c := n.Question.Config.In("1.36"); c.CPUManagerPolicy != "static" || c.ReservedSystemCPUs != "0-1" {
+	if c := n.Input.Config.In("1.36"); c.CPUManagerPolicy != "static" || c.ReservedSystemCPUs != "0-1" {
 		t.Errorf("the configuration is %+v", c)
 	}
 	if n.Name != "node-07" {
@@ -88,7 +88,7 @@ func TestPodNames(t *testing.T) {
 			if err := os.Chmod(file, mode); err != nil {
 				t.Fatal(err)
 			}
-			n, err := Read(t.Context(), Where{Root: root, Only: only})
+			n, err := Read(t.Context(), Options{Root: root, Only: only})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -108,7 +108,7 @@ func TestUnitOverrides(t *testing.T) {
 	files["etc/systemd/system/kubelet.service"] = "[Service]\nExecStart=/opt/kubelet \\\n  --hostname-override \"${NAME}\" $MORE\nEnvironment=NAME=x MORE=\nEnvironment='MORE=--v=2 --root-dir=/data'"
 	files["etc/systemd/system/kubelet.service.d/10-kubeadm.conf"] = ""
 	files["opt/kubelet"] = "\x00v1.9.0\x00"
-	n, err := Read(t.Context(), Where{Root: plant(t, files)})
+	n, err := Read(t.Context(), Options{Root: plant(t, files)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -139,15 +139,15 @@ func TestRelativeReleases(t *testing.T) {
 	}
 }
 
-var newest = preflight.Releases()[len(preflight.Releases())-1]
+var newest = startup.Releases()[len(startup.Releases())-1]
 
 func TestBare(t *testing.T) {
 	root := plant(t, map[string]string{"config.yaml": "{", "cpu_manager_state": "{}", "kubelet_internal_checkpoint": "{}"})
-	n, err := Read(t.Context(), Where{Root: root, Bare: true})
+	n, err := Read(t.Context(), Options{Root: root, Bare: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(n.Question.Files) != 2 || n.Source.Main == nil || !n.Gaps.Has(gap.Machine) || n.Name != "" || n.Kubelet != (node.Kubelet{}) {
+	if len(n.Input.Files) != 2 || n.Source.Main == nil || !n.Gaps.Has(gap.Machine) || n.Name != "" || n.Kubelet != (node.Kubelet{}) {
 		t.Errorf("read %+v", n)
 	}
 }

@@ -23,7 +23,7 @@ import (
 
 // Place is a node, or why some may be missing.
 type Place struct {
-	Where
+	Options
 	// Path is the node's directory, behind the path of its archive if it is in one. Its last
 	// element names a node that does not tell its name.
 	Path string
@@ -42,7 +42,7 @@ type Places struct {
 
 // FindPlaces returns the nodes in directories and archives within w.Root. It returns nil if
 // there are none, or if paths have single state files; stdin is then still at its start.
-func FindPlaces(w Where, stdin *bufio.Reader, paths []string) *Places {
+func FindPlaces(w Options, stdin *bufio.Reader, paths []string) *Places {
 	p := &Places{search: newSearch(w), stdin: stdin}
 	for _, at := range paths {
 		add := p.addFile
@@ -174,23 +174,23 @@ func (p *Places) All(yield func(Place) bool) {
 var ErrSeveral = errors.New("there are several nodes in it")
 
 // Only returns the one node. It stops reading archive files when ctx ends.
-func (p *Places) Only(ctx context.Context) (only Where, err error) {
+func (p *Places) Only(ctx context.Context) (only Options, err error) {
 	defer context.AfterFunc(ctx, func() { p.stopped.Store(true) })()
 	err = errors.New("no node was found")
 	for place := range p.All {
 		switch {
 		case place.Err != nil:
-			return Where{}, place.Err
+			return Options{}, place.Err
 		case err == nil:
-			return Where{}, ErrSeveral
+			return Options{}, ErrSeveral
 		}
-		only, err = place.Where, nil
+		only, err = place.Options, nil
 	}
 	return only, err
 }
 
 // dir is the directory that stands for a node. One that is just called kubelet does not.
-func (w Where) dir() string {
+func (w Options) dir() string {
 	dir := filepath.ToSlash(w.Root)
 	if w.Bare {
 		dir = strings.TrimSuffix(dir, "/kubelet")
@@ -198,18 +198,18 @@ func (w Where) dir() string {
 	return dir
 }
 
-func (p *Places) inFile(at string) iter.Seq2[Where, error] {
+func (p *Places) inFile(at string) iter.Seq2[Options, error] {
 	if at == input.Stdin {
 		return InArchive(p.where, p.stdin)
 	}
-	return func(yield func(Where, error) bool) {
+	return func(yield func(Options, error) bool) {
 		info, err := p.files.Stat(at)
 		var f input.File
 		if err == nil {
 			f, err = p.files.Open(at)
 		}
 		if err != nil {
-			yield(Where{}, err)
+			yield(Options{}, err)
 			return
 		}
 		defer f.Close()

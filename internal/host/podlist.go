@@ -29,7 +29,7 @@ type PodCache struct {
 
 // readPodList reads the names in Where.Pods, a file inside the root or else outside.
 func (r *reader) readPodList() error {
-	if r.Where.Pods != input.Stdin && exists(r.files, r.Where.Pods) {
+	if r.Options.Pods != input.Stdin && exists(r.files, r.Options.Pods) {
 		return r.streamPods(r.files, r.Snapshot.Pods)
 	}
 	c := cmp.Or(r.PodCache, new(PodCache))
@@ -43,7 +43,7 @@ func (r *reader) readPodList() error {
 
 // streamPods never holds the list whole: that of a large cluster has gigabytes.
 func (r *reader) streamPods(files *input.Reader, pods map[string]node.Pod) error {
-	name, src := r.Where.Pods, cmp.Or[io.Reader](r.Stdin, os.Stdin)
+	name, src := r.Options.Pods, cmp.Or[io.Reader](r.Stdin, os.Stdin)
 	if name != input.Stdin {
 		f, err := files.Open(name)
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // names returns the names in a directory of the node; none if there is no such
@@ -34,11 +34,11 @@ func (r *reader) readContainers() error {
 		if err != nil {
 			return err
 		}
-		if r.Question.Containers, err = ParseContainers(blob, r.Snapshot.Pods); err != nil {
+		if r.Input.Containers, err = ParseContainers(blob, r.Snapshot.Pods); err != nil {
 			return fmt.Errorf("%q: %w", r.Containers, err)
 		}
 	}
-	if r.Where.Pods != "" {
+	if r.Options.Pods != "" {
 		return r.readPodList()
 	}
 	return nil
@@ -47,8 +47,8 @@ func (r *reader) readContainers() error {
 // readPodNames reads what the kubelet itself calls the pods in its files, from 1.38 on. The
 // files may have pods that are gone.
 func (r *reader) readPodNames() {
-	for _, name := range []string{preflight.ActuatedPods, preflight.AllocatedPods} {
-		s, _ := r.Question.Content(name).(*kubelet.AllocatedState)
+	for _, name := range []string{startup.ActuatedPods, startup.AllocatedPods} {
+		s, _ := r.Input.Content(name).(*kubelet.AllocatedState)
 		file := path.Join(r.Dir, name)
 		if s == nil && r.Only != "" { // it was not read
 			blob, _ := r.read(file)

@@ -13,10 +13,11 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/containerd"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // nodeFiles is a node as package running reads it.
@@ -57,7 +58,7 @@ func (r *reader) readRunning(ctx context.Context) {
 	o := fact(r, &r.facts.Pods, func() running.Observation { return r.observeSettled(ctx) })
 	r.Gaps = append(r.Gaps, r.gapsOf(o)...)
 	if o.Incomplete == "" {
-		r.Running = &preflight.Running{Alive: o.Busy, Pods: o.Pods, Shared: o.Shared, Finished: o.Finished, Kubelet: r.Kubelet.Running,
+		r.Running = &startup.Running{Alive: o.Busy, Pods: o.Pods, Shared: o.Shared, Finished: o.Finished, Kubelet: r.Kubelet.Running,
 			MissingDevices: o.MissingDevices, At: o.At, Changed: o.Changed}
 		r.Running.ReconcilePeriod, _ = time.ParseDuration(r.Configured.CPUManagerReconcilePeriod) // else the default
 	}
@@ -65,10 +66,10 @@ func (r *reader) readRunning(ctx context.Context) {
 
 // pins reports whether a static policy may be in use, or is asked about.
 func (r *reader) pins() bool {
-	cpu, _ := r.Content(preflight.CPUManagerState).(*kubelet.CPUState)
-	c := &r.Question.Config
-	return c.CPUManagerPolicy == "static" || c.MemoryManagerPolicy == "Static" || r.Configured.MemoryManagerPolicy == "Static" ||
-		cpu != nil && cpu.PolicyName == "static" || c.Unreadable || r.Gaps.Has(gap.Config)
+	cpu, _ := r.Content(startup.CPUManagerState).(*kubelet.CPUState)
+	c := &r.Input.Config
+	return c.StaticCPU() || c.StaticMemory() || r.Configured.StaticMemory() ||
+		cpu != nil && cpu.PolicyName == config.CPUPolicyStatic || c.Unreadable || r.Gaps.Has(gap.Config)
 }
 
 // containerdDirs are the state directories of containerd: the kubelet's, or else all usual ones.
@@ -88,7 +89,7 @@ func (r *reader) observe(ctx context.Context) running.Observation {
 		return o
 	}
 	// Looking last catches a write since the state files were read.
-	for _, name := range []string{preflight.CPUManagerState, preflight.MemoryManagerState} {
+	for _, name := range []string{startup.CPUManagerState, startup.MemoryManagerState} {
 		if info, err := r.files.Stat(r.place(path.Join(r.Dir, name))); err == nil && info.ModTime().After(o.Changed) {
 			o.Changed = info.ModTime()
 		}
@@ -100,7 +101,7 @@ func (r *reader) observe(ctx context.Context) running.Observation {
 // missingDevices are the assigned device files that the node certainly lacks. In a copy, that
 // takes other files in the same directory.
 func (r *reader) missingDevices() (missing []string) {
-	st, _ := r.Content(preflight.DeviceCheckpoint).(*kubelet.DeviceState)
+	st, _ := r.Content(startup.DeviceCheckpoint).(*kubelet.DeviceState)
 	if st == nil {
 		return nil
 	}

@@ -31,7 +31,7 @@ func withPod(more map[string]string) map[string]string {
 
 func snapshotAt(t *testing.T, root string) *node.Snapshot {
 	t.Helper()
-	n, err := Read(t.Context(), Where{Root: root})
+	n, err := Read(t.Context(), Options{Root: root})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,25 +19,25 @@ const finderMetadata = "__MACOSX"
 
 // search finds nodes, by the same rules in a file system and in an archive.
 type search struct {
-	where    Where
+	where    Options
 	files    *input.Reader
 	above    map[string]bool // directories of an archive from which nodes were taken
 	searched int
 }
 
-func newSearch(w Where) *search {
+func newSearch(w Options) *search {
 	return &search{where: w, files: &input.Reader{Root: w.Root, Archive: w.Archive}, above: map[string]bool{}}
 }
 
 // match is a node, the path of an archive that may have some, or why one may be missing.
 type match struct {
-	node    Where
+	node    Options
 	archive string
 	err     error
 }
 
 // at returns the place with dir as its root.
-func (s *search) at(dir string) (w Where, ok bool) {
+func (s *search) at(dir string) (w Options, ok bool) {
 	var err error
 	if w = s.where; w.Root != "" {
 		dir, err = s.files.Resolve(dir)
@@ -47,7 +47,7 @@ func (s *search) at(dir string) (w Where, ok bool) {
 }
 
 // root returns the node whose root directory is dir.
-func (s *search) root(dir string) (Where, bool) {
+func (s *search) root(dir string) (Options, bool) {
 	w, ok := s.at(dir)
 	if !ok || !isDir(s.files, dir) {
 		return w, false
@@ -64,7 +64,7 @@ func hasOtherDir(files *input.Reader, l node.Layout) bool {
 }
 
 // kubeletDir returns the node whose kubelet's directory, or a copy of that, is dir.
-func (s *search) kubeletDir(dir string) (Where, bool) {
+func (s *search) kubeletDir(dir string) (Options, bool) {
 	w, ok := s.at(dir)
 	if root, inPlace := strings.CutSuffix(s.where.absolute(w.Root), node.StateDir); inPlace && w.Archive == nil {
 		w.Root = root
@@ -75,9 +75,9 @@ func (s *search) kubeletDir(dir string) (Where, bool) {
 }
 
 // stateOnly returns the node whose state files are in dir, unless they lie beside other nodes.
-func (s *search) stateOnly(dir string) (Where, bool) {
+func (s *search) stateOnly(dir string) (Options, bool) {
 	if s.above[dir] || !hasState(s.files, dir) || s.hasRoots(dir, 2) {
-		return Where{}, false
+		return Options{}, false
 	}
 	return s.kubeletDir(dir)
 }
@@ -105,7 +105,7 @@ func (s *search) systemDirsIn(dir string) (n int) {
 }
 
 // around returns the outermost node that has the absolute path dir in it.
-func (s *search) around(dir string) (Where, bool) {
+func (s *search) around(dir string) (Options, bool) {
 	dirs := []string{dir}
 	for dir != "/" {
 		dir = path.Dir(dir)
@@ -121,7 +121,7 @@ func (s *search) around(dir string) (Where, bool) {
 			return one, ok
 		}
 	}
-	return Where{}, false
+	return Options{}, false
 }
 
 // below returns the nodes at any depth below dir, and the archives and failed copies beside

@@ -11,15 +11,15 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // readState reads the state files that are there, and the backups of that of the
 // CPU manager.
 func (r *reader) readState() {
-	q := &r.Question
-	q.Files, q.Directories, q.Backups = preflight.Files{}, map[string]bool{}, preflight.Files{}
-	q.Cache = new(preflight.Cache)
+	q := &r.Input
+	q.Files, q.Directories, q.Backups = startup.Files{}, map[string]bool{}, startup.Files{}
+	q.Cache = new(startup.Cache)
 	for _, f := range kubelet.Files() {
 		if r.Only != "" && f.Kind != r.Only && !r.Whole {
 			continue
@@ -44,7 +44,7 @@ func (r *reader) readState() {
 	all := *r.files
 	all.Known, all.BackupMark = nil, ""
 	for item := range all.Expand([]string{r.place(r.Dir)}) {
-		if name := path.Base(item.Name); strings.HasPrefix(name, preflight.CPUManagerState+rewrite.BackupMark) {
+		if name := path.Base(item.Name); strings.HasPrefix(name, startup.CPUManagerState+rewrite.BackupMark) {
 			if c, err := item.Load(nil); err == nil {
 				q.Backups[name] = c.Bytes
 			}
@@ -55,22 +55,22 @@ func (r *reader) readState() {
 
 // acceptedCosts finds out what pods lose when a kubelet starts with files that ckpt fix has
 // made. One that runs has started with them.
-func (r *reader) acceptedCosts() map[string][]preflight.Holder {
+func (r *reader) acceptedCosts() map[string][]startup.Holder {
 	log, _ := r.read(path.Join(r.Dir, rewrite.Log))
 	if len(log) == 0 || r.Snapshot.Kubelet.Running {
 		return nil
 	}
-	accepted := map[string][]preflight.Holder{}
+	accepted := map[string][]startup.Holder{}
 	for _, f := range kubelet.Files() {
 		name := path.Base(f.Name)
-		cost := rewrite.CostOf(log, f.Name, r.Question.Files[name])
+		cost := rewrite.CostOf(log, f.Name, r.Input.Files[name])
 		if cost == nil {
 			continue
 		}
-		held := []preflight.Holder{}
+		held := []startup.Holder{}
 		for _, pod := range cost.Pods {
 			if _, known := r.Snapshot.Pods[pod]; known || len(r.Snapshot.Pods) == 0 { // others are gone
-				held = append(held, preflight.Holder{Pod: pod})
+				held = append(held, startup.Holder{Pod: pod})
 			}
 		}
 		if len(held) > 0 || len(cost.Pods) == 0 {
@@ -82,7 +82,7 @@ func (r *reader) acceptedCosts() map[string][]preflight.Holder {
 
 // checkDir looks for what keeps a kubelet from having a directory at all.
 func (r *reader) checkDir() {
-	q := &r.Question
+	q := &r.Input
 	_, err := r.read(r.Dir)
 	var e *input.Error
 	unfit := "" // where such a kubelet ends depends on what it finds before, but its managers never start
@@ -95,6 +95,6 @@ func (r *reader) checkDir() {
 		r.NoDir = true
 	}
 	if unfit != "" {
-		r.Gaps.Add(gap.StateFile, path.Join(r.Dir, preflight.CPUManagerState), errors.New(unfit+", and no kubelet is known to start with that"))
+		r.Gaps.Add(gap.StateFile, path.Join(r.Dir, startup.CPUManagerState), errors.New(unfit+", and no kubelet is known to start with that"))
 	}
 }

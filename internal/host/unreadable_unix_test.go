@@ -22,8 +22,8 @@ func TestUnreadable(t *testing.T) {
 		}
 	}
 	dropRoot(t)
-	n, err := Read(t.Context(), Where{Root: root})
-	if err != nil || n.Gaps.Denied() == nil || n.Gaps.Denied().Path != node.ConfigFile || len(n.Question.Files) != 1 || !n.Gaps.Has(gap.StateFile) {
+	n, err := Read(t.Context(), Options{Root: root})
+	if err != nil || n.Gaps.Denied() == nil || n.Gaps.Denied().Path != node.ConfigFile || len(n.Input.Files) != 1 || !n.Gaps.Has(gap.StateFile) {
 		t.Errorf("read %+v, %v", n, err)
 	}
 }

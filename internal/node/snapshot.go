@@ -13,7 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // Snapshot is a node at one moment.
@@ -23,7 +23,7 @@ type Snapshot struct {
 	Layout
 	// Question is the input of a simulated start: machine, configuration, state files,
 	// running pods, and the gaps in them.
-	preflight.Question
+	startup.Input
 
 	// Source is where Config comes from. Configured is Config without the changes that are
 	// only being asked about.

@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -28,7 +29,8 @@ func (s packageSet) Import(path string) (*types.Package, error) { return s[path]
 // compile returns both packages of a source, and the syntax of the public one.
 func compile(t *testing.T, text string) (all packageSet, file *ast.File) {
 	all, fset := packageSet{}, token.NewFileSet()
-	for i, path := range []string{module + "internal/inner", module + "public"} {
+	inner := regexp.MustCompile(`import "(.*)"`).FindStringSubmatch(text)[1]
+	for i, path := range []string{inner, module + "public"} {
 		var err error
 		if file, err = parser.ParseFile(fset, path, strings.Split(text, "---")[i], parser.ParseComments); err != nil {
 			t.Fatal(err)
@@ -54,6 +56,19 @@ func TestBreaks(t *testing.T) {
 		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%q becomes %q: found %q, want %q", c.from, c.to, got, c.want)
 		}
+	}
+}
+
+func TestMovedType(t *testing.T) {
+	old, _ := compile(t, source)
+	moved := strings.Replace(source, "internal/inner", "internal/group/inner", 1)
+	now, _ := compile(t, moved)
+	if got := breaks(old[module+"public"], now); len(got) > 0 {
+		t.Errorf("after a move: found %q, want nothing", got)
+	}
+	now, _ = compile(t, strings.Replace(moved, "Size int", "", 1))
+	if got := breaks(old[module+"public"], now); len(got) != 1 || !strings.Contains(got[0], "Row.Size: removed") {
+		t.Errorf("after a move that loses a field: found %q, want that field", got)
 	}
 }
 

@@ -1,8 +1,9 @@
 package main
 
 import (
-	"cmp"
+	"fmt"
 	"go/types"
+	"maps"
 	"slices"
 	"strings"
 
@@ -17,59 +18,94 @@ func isOutputLayer(p *types.Package) bool {
 
 // breaks returns the changes that can break a program written against old.
 func breaks(old *types.Package, now map[string]*types.Package) []string {
-	found := incompatible(old, now)
+	current := now[old.Path()]
+	if current == nil {
+		return []string{old.Path() + ": package removed"}
+	}
 	if isOutputLayer(old) {
-		return slices.DeleteFunc(found, func(change string) bool {
+		return slices.DeleteFunc(incompatible(old, current), func(change string) bool {
 			was, _, _ := strings.Cut(change, " to ")
 			return strings.Contains(was, "/internal/")
 		})
 	}
+	found := incompatible(old, current)
+	var moves []string
+	before, after := reachOf(old), reachOf(current)
 	// apidiff compares a type of another package by name only, so it has to be asked about
 	// each internal type that old hands out.
-	reached := reach{}
-	for _, name := range old.Scope().Names() {
-		reached.object(old.Scope().Lookup(name))
-	}
-	for t := range reached {
-		if isInternal(t.Pkg()) {
-			found = append(found, slices.DeleteFunc(incompatible(t.Pkg(), now), func(change string) bool {
-				words := strings.FieldsFunc(strings.TrimPrefix(change, t.Pkg().Path()), func(r rune) bool { return strings.ContainsRune(" :.(*)[", r) })
-				return words[0] != t.Name()
-			})...)
+	for t := range before {
+		if !isInternal(t.Pkg()) {
+			continue
 		}
+		home := homeOf(t, before, after)
+		if home == nil {
+			found = append(found, fmt.Sprintf("%s: %s: removed", t.Pkg().Path(), t.Name()))
+			continue
+		}
+		moves = append(moves, t.Pkg().Path()+"."+t.Name(), home.Path()+"."+t.Name())
+		found = append(found, slices.DeleteFunc(incompatible(t.Pkg(), home), func(change string) bool {
+			words := strings.FieldsFunc(strings.TrimPrefix(change, t.Pkg().Path()), func(r rune) bool { return strings.ContainsRune(" :.(*)[", r) })
+			return words[0] != t.Name()
+		})...)
 	}
+	// Importers cannot see that an internal type has moved, but apidiff reports it.
+	afterMoves := strings.NewReplacer(moves...)
+	found = slices.DeleteFunc(found, func(change string) bool {
+		_, both, _ := strings.Cut(change, ": changed from ")
+		was, is, changed := strings.Cut(both, " to ")
+		return changed && afterMoves.Replace(was) == is
+	})
 	slices.Sort(found)
 	return found
 }
 
-// moved are internal packages by the path that they had in the release. Importers cannot see such
-// a move, but apidiff reports it.
-var moved = map[string]string{module + "internal/chain": module + "internal/state/chain"}
-
-func isMoveOnly(change string) bool {
-	_, both, _ := strings.Cut(change, ": changed from ")
-	was, is, found := strings.Cut(both, " to ")
-	for from, to := range moved {
-		was = strings.ReplaceAll(was, from+".", to+".")
+// homeOf returns the package that has an old internal type now: the same, or else the only
+// one that has gained a type of that name.
+func homeOf(old *types.TypeName, before, after reach) *types.Package {
+	homes := after.internalHomes(old.Name())
+	if same := homes[old.Pkg().Path()]; same != nil {
+		return same
 	}
-	return found && was == is
+	for path := range before.internalHomes(old.Name()) {
+		delete(homes, path)
+	}
+	others := slices.Collect(maps.Values(homes))
+	if len(others) != 1 {
+		return nil
+	}
+	return others[0]
 }
 
-func incompatible(old *types.Package, now map[string]*types.Package) (found []string) {
-	current := now[cmp.Or(moved[old.Path()], old.Path())]
-	if current == nil {
-		return []string{old.Path() + ": package removed"}
-	}
+func incompatible(old, current *types.Package) (found []string) {
 	for _, c := range apidiff.Changes(old, current).Changes {
-		if !c.Compatible && !isMoveOnly(c.Message) {
+		if !c.Compatible {
 			found = append(found, old.Path()+": "+c.Message)
 		}
 	}
 	return found
 }
 
+func reachOf(p *types.Package) reach {
+	reached := reach{}
+	for _, name := range p.Scope().Names() {
+		reached.object(p.Scope().Lookup(name))
+	}
+	return reached
+}
+
 // reach collects the named types that exported names lead to.
 type reach map[*types.TypeName]bool
+
+// internalHomes are the internal packages with a type of this name, by their paths.
+func (r reach) internalHomes(name string) map[string]*types.Package {
+	homes := map[string]*types.Package{}
+	for t := range r {
+		if t.Name() == name && isInternal(t.Pkg()) {
+			homes[t.Pkg().Path()] = t.Pkg()
+		}
+	}
+	return homes
+}
 
 func (r reach) object(o types.Object) {
 	if v, ok := o.(*types.Var); o.Exported() || ok && v.Embedded() {

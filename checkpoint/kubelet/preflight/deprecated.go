@@ -17,8 +17,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	engine "github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -26,28 +27,28 @@ import (
 //
 // Deprecated: Use [kubelet.Files] and [Cause.Code].
 const (
-	DRAManagerState    = engine.DRAManagerState
-	AllocatedPods      = engine.AllocatedPods
-	ActuatedPods       = engine.ActuatedPods
-	PodStatusManager   = engine.PodStatusManager
-	CPUManagerState    = engine.CPUManagerState
-	MemoryManagerState = engine.MemoryManagerState
-	DeviceCheckpoint   = engine.DeviceCheckpoint
+	DRAManagerState    = startup.DRAManagerState
+	AllocatedPods      = startup.AllocatedPods
+	ActuatedPods       = startup.ActuatedPods
+	PodStatusManager   = startup.PodStatusManager
+	CPUManagerState    = startup.CPUManagerState
+	MemoryManagerState = startup.MemoryManagerState
+	DeviceCheckpoint   = startup.DeviceCheckpoint
 
-	StageConfig          = engine.StageConfig
-	StageValidation      = engine.StageValidation
-	StageReservation     = engine.StageReservation
-	StageTopology        = engine.StageTopology
-	StageDRA             = engine.StageDRA
-	StageCPUNew          = engine.StageCPUNew
-	StageMemoryNew       = engine.StageMemoryNew
-	StageAllocated       = engine.StageAllocated
-	StageCPUStart        = engine.StageCPUStart
-	StageMemoryStart     = engine.StageMemoryStart
-	StageNodeAllocatable = engine.StageNodeAllocatable
-	StageDevices         = engine.StageDevices
-	StageStarted         = engine.StageStarted
-	StageDisabled        = engine.StageDisabled
+	StageConfig          = startup.StageConfig
+	StageValidation      = startup.StageValidation
+	StageReservation     = startup.StageReservation
+	StageTopology        = startup.StageTopology
+	StageDRA             = startup.StageDRA
+	StageCPUNew          = startup.StageCPUNew
+	StageMemoryNew       = startup.StageMemoryNew
+	StageAllocated       = startup.StageAllocated
+	StageCPUStart        = startup.StageCPUStart
+	StageMemoryStart     = startup.StageMemoryStart
+	StageNodeAllocatable = startup.StageNodeAllocatable
+	StageDevices         = startup.StageDevices
+	StageStarted         = startup.StageStarted
+	StageDisabled        = startup.StageDisabled
 
 	AdoptPolicy   = remedy.AdoptPolicy
 	AdoptCPUs     = remedy.AdoptCPUs
@@ -59,27 +60,27 @@ const (
 // CgroupV1, Offline, NoSMT and TopologyError. It has the methods Online and TurnOn.
 //
 // Deprecated: [Verify] reads the machine.
-type Machine = engine.Machine
+type Machine = machine.Machine
 
 // Node is a NUMA node: ID, Memory, Hugepages, Cores and Distances.
 //
 // Deprecated: [Verify] reads the machine.
-type Node = engine.Node
+type Node = machine.Node
 
 // Core is a physical core: ID, Socket, Threads and Uncore.
 //
 // Deprecated: [Verify] reads the machine.
-type Core = engine.Core
+type Core = machine.Core
 
 // Hugepages are NumPages pages of PageSizeKiB.
 //
 // Deprecated: [Verify] reads the machine.
-type Hugepages = engine.Hugepages
+type Hugepages = machine.Hugepages
 
 // Files is a map[string][]byte of state files by base name.
 //
 // Deprecated: [Verify] reads the files.
-type Files = engine.Files
+type Files = startup.Files
 
 // MemoryReservation reserves the Limits of a NUMANode for the system.
 //
@@ -90,12 +91,12 @@ type MemoryReservation = config.MemoryReservation
 // Machine. Its method Because names the values that conflict.
 //
 // Deprecated: Use [Cause].
-type Step = engine.Step
+type Step = startup.Step
 
 // Holder is a Pod with its CPUs, Memory, Devices and Allocated resources, and Why it may lose them.
 //
 // Deprecated: Use [Pod].
-type Holder = engine.Holder
+type Holder = startup.Holder
 
 // Advice says what to do about a finding: Code, Path, Releases, File, Do, Instead, Drain,
 // Deleting, Lost and Tool.
@@ -106,7 +107,7 @@ type Advice = assess.Advice
 // ParseMachine reads the JSON that ckpt verify --machine takes.
 //
 // Deprecated: [Verify] reads the machine.
-func ParseMachine(blob []byte) (Machine, error) { return engine.ParseMachine(blob) }
+func ParseMachine(blob []byte) (Machine, error) { return machine.Parse(blob) }
 
 // KnowsGate reports whether a release has a feature gate.
 //
@@ -116,7 +117,7 @@ func KnowsGate(release, name string) bool { return config.KnowsGate(release, nam
 // Ranges joins adjacent releases: 1.29–1.31, 1.34.
 //
 // Deprecated: A [Result] is about one release.
-func Ranges(releases []string) []string { return engine.Ranges(releases) }
+func Ranges(releases []string) []string { return startup.Ranges(releases) }
 
 // ShellWord quotes text as one word for a shell.
 //
@@ -193,7 +194,7 @@ type Question struct {
 	Only       kubelet.Kind                    // start only the CPU or the memory manager
 }
 
-func (q Question) forward() (to engine.Question) {
+func (q Question) forward() (to startup.Input) {
 	copyFields(&to, &q)
 	fill := func(c *config.Config) { copyFields(c, &q.Config) }
 	switch {
@@ -233,7 +234,7 @@ type Answer struct {
 	question *Question // nil: Unknown.Limit cannot repeat the start
 }
 
-func answerOf(from engine.Answer, q *Question) Answer {
+func answerOf(from startup.Result, q *Question) Answer {
 	a := Answer{question: q}
 	copyFields(&a, &from)
 	return a
@@ -253,7 +254,7 @@ func (a Answer) Cause() string {
 //
 // Deprecated: Use [Verify].
 func Start(q Question) (answers []Answer, err error) {
-	starts, err := engine.Start(q.forward())
+	starts, err := startup.Start(q.forward())
 	for _, start := range starts {
 		answers = append(answers, answerOf(start, &q))
 	}
@@ -293,7 +294,7 @@ func (u Unknown) Limit(answers []Answer) []Answer {
 		if a.question != nil {
 			q := a.question.forward()
 			q.Releases, q.Gaps = []string{a.Release}, gaps
-			if starts, err := engine.Start(q); err == nil {
+			if starts, err := startup.Start(q); err == nil {
 				limited[i] = answerOf(starts[0], nil) // a repeat would forget these gaps
 			}
 		}
@@ -327,7 +328,7 @@ type Report struct {
 //
 // Deprecated: Use [Verify].
 func Explain(q Question, answers []Answer, c Circumstances) Report {
-	snap := &node.Snapshot{Question: q.forward(), NoDir: c.NoDir != "", Live: true}
+	snap := &node.Snapshot{Input: q.forward(), NoDir: c.NoDir != "", Live: true}
 	snap.Dir = cmp.Or(c.NoDir, c.Dir, node.StateDir)
 	snap.HostDir, snap.Gaps, snap.Machine.TopologyError = snap.Dir, c.Unknown.gaps(), c.Lost
 	snap.Kubelet.Running = c.Planned // so the node can still be drained

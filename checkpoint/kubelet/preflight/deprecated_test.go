@@ -10,7 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	engine "github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // question has a file that was written on 16 CPUs.
@@ -38,8 +38,8 @@ func start(t *testing.T, q Question) []Answer {
 func TestEveryFieldIsForwarded(t *testing.T) {
 	for ours, theirs := range map[reflect.Type]reflect.Type{
 		reflect.TypeFor[Config]():   reflect.TypeFor[config.Config](),
-		reflect.TypeFor[Question](): reflect.TypeFor[engine.Question](),
-		reflect.TypeFor[Answer]():   reflect.TypeFor[engine.Answer](),
+		reflect.TypeFor[Question](): reflect.TypeFor[startup.Input](),
+		reflect.TypeFor[Answer]():   reflect.TypeFor[startup.Result](),
 	} {
 		for f := range ours.Fields() {
 			if to, _ := theirs.FieldByName(f.Name); f.IsExported() && f.Name != "Config" && to.Type != f.Type {

@@ -17,7 +17,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	engine "github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -31,7 +31,7 @@ type Options struct {
 }
 
 // Releases returns the kubelet releases that Verify can answer for, the oldest first.
-func Releases() []string { return engine.Releases() }
+func Releases() []string { return startup.Releases() }
 
 // Verify answers for the one node at path: "/" for this machine, a mount or a copy of a node's
 // root, or an archive such as that of ckpt collect. Reading a live node needs root.
@@ -55,7 +55,7 @@ func Verify(ctx context.Context, path string, o Options) (Result, error) {
 func verify(ctx context.Context, path string, o Options) (Result, error) {
 	release, known := host.ParseRelease(o.Release, host.Current, host.Next)
 	if o.Release != "" && !known {
-		return Result{}, fmt.Errorf("kubelet %q is not known, only %s", o.Release, strings.Join(engine.Ranges(Releases()), ", "))
+		return Result{}, fmt.Errorf("kubelet %q is not known, only %s", o.Release, strings.Join(startup.Ranges(Releases()), ", "))
 	}
 	for _, s := range o.Settings {
 		if !strings.Contains(s, "=") {
@@ -86,23 +86,23 @@ func verify(ctx context.Context, path string, o Options) (Result, error) {
 	return resultOf(result), nil
 }
 
-func find(ctx context.Context, path string) (host.Where, error) {
+func find(ctx context.Context, path string) (host.Options, error) {
 	if path == "" {
-		return host.Where{}, errors.New(`the path is empty; this machine is "/"`)
+		return host.Options{}, errors.New(`the path is empty; this machine is "/"`)
 	}
 	path, err := filepath.Abs(path) // which also keeps "-" from meaning standard input
 	if err != nil || path == "/" {
-		return host.Where{}, err
+		return host.Options{}, err
 	}
-	if found := host.FindPlaces(host.Where{}, nil, []string{path}); found != nil {
+	if found := host.FindPlaces(host.Options{}, nil, []string{path}); found != nil {
 		return found.Only(ctx)
 	}
 	f, err := host.Reader("", nil).Stat(path)
 	switch {
 	case err != nil:
-		return host.Where{}, err
+		return host.Options{}, err
 	case f.IsDir():
-		return host.Where{}, errors.New("no readable kubelet directory was found in it")
+		return host.Options{}, errors.New("no readable kubelet directory was found in it")
 	}
-	return host.Where{}, errors.New("it is not a readable archive")
+	return host.Options{}, errors.New("it is not a readable archive")
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 type adoptOptions struct {
@@ -54,8 +54,8 @@ func (o *adoptOptions) run(cmd *cobra.Command, env Env) error {
 	if err != nil {
 		return err
 	}
-	q := snap.Question
-	before, err := preflight.Start(q)
+	q := snap.Input
+	before, err := startup.Start(q)
 	if err != nil {
 		return undecided(err)
 	}
@@ -69,7 +69,7 @@ func (o *adoptOptions) run(cmd *cobra.Command, env Env) error {
 	code := exitGood
 	var changes []rewrite.File
 	var changed []*adoptedFile
-	for _, name := range []string{preflight.CPUManagerState, preflight.MemoryManagerState} {
+	for _, name := range []string{startup.CPUManagerState, startup.MemoryManagerState} {
 		if q.Only != "" && kubelet.KindOfName(name) != q.Only {
 			continue
 		}
@@ -114,7 +114,7 @@ func (o *adoptOptions) run(cmd *cobra.Command, env Env) error {
 			f.Error = failure.Error()
 		}
 	}
-	after, err := preflight.Start(q)
+	after, err := startup.Start(q)
 	if err != nil {
 		return undecided(errors.Join(failure, err))
 	}
@@ -136,22 +136,22 @@ type adoptSummary struct {
 }
 
 type adoptedFile struct {
-	File     string            `json:"file"`
-	Adopted  bool              `json:"adopted"` // or would be
-	Change   string            `json:"change,omitempty"`
-	Reason   string            `json:"reason,omitempty"`
-	Refused  bool              `json:"refused"`
-	Changes  []kubelet.Change  `json:"changes"`
-	Out      string            `json:"out,omitempty"`
-	Backup   string            `json:"backup,omitempty"`
-	Restored bool              `json:"restored,omitempty"`
-	Error    string            `json:"error,omitempty"`
-	Before   *preflight.Answer `json:"before,omitempty"`
-	After    *preflight.Answer `json:"after,omitempty"`
+	File     string           `json:"file"`
+	Adopted  bool             `json:"adopted"` // or would be
+	Change   string           `json:"change,omitempty"`
+	Reason   string           `json:"reason,omitempty"`
+	Refused  bool             `json:"refused"`
+	Changes  []kubelet.Change `json:"changes"`
+	Out      string           `json:"out,omitempty"`
+	Backup   string           `json:"backup,omitempty"`
+	Restored bool             `json:"restored,omitempty"`
+	Error    string           `json:"error,omitempty"`
+	Before   *startup.Result  `json:"before,omitempty"`
+	After    *startup.Result  `json:"after,omitempty"`
 }
 
 type adoptedStart struct {
-	preflight.Answer
+	startup.Result
 	CPUState    *kubelet.CPUState    `json:"cpuState,omitempty"`
 	MemoryState *kubelet.MemoryState `json:"memoryState,omitempty"`
 }

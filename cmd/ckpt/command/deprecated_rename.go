@@ -16,12 +16,12 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // renamed are the two names of one state: 1.33 changed it, and no kubelet reads both.
-var renamed = map[string]string{preflight.PodStatusManager: preflight.AllocatedPods, preflight.AllocatedPods: preflight.PodStatusManager}
+var renamed = map[string]string{startup.PodStatusManager: startup.AllocatedPods, startup.AllocatedPods: startup.PodStatusManager}
 
 func stateFileAt(path string) (kubelet.File, bool) {
 	for _, f := range kubelet.Files() {
@@ -111,10 +111,10 @@ func (f *migratedFile) abandon(why string) {
 // compareAllocated narrows the losses of actuated_pods_state to the resizes that are under way.
 func (f *migratedFile) compareAllocated(earlier []*migratedFile) {
 	for _, other := range earlier {
-		if len(f.Losses) > 0 && other.Kind == f.Kind && other.code == exitGood && filepath.Base(other.File) == preflight.AllocatedPods {
+		if len(f.Losses) > 0 && other.Kind == f.Kind && other.code == exitGood && filepath.Base(other.File) == startup.AllocatedPods {
 			f.Losses = nil
 			for _, c := range kubelet.Changes(f.source.Content, other.source.Content) {
-				f.Losses = append(f.Losses, format.Loss{Path: c.Path, Reason: preflight.AllocatedPods + " differs, and this file is not read"})
+				f.Losses = append(f.Losses, format.Loss{Path: c.Path, Reason: startup.AllocatedPods + " differs, and this file is not read"})
 			}
 		}
 	}

@@ -85,7 +85,7 @@ func (o *diffOptions) run(cmd *cobra.Command, env Env, a, b string) error {
 	show := o.display.options(env)
 	show.Pod = podNames(nodes...)
 	if nodes == nil {
-		if show.Pod, err = namesFor(cmd.Context(), host.Where{Root: o.root}, b); err != nil {
+		if show.Pod, err = namesFor(cmd.Context(), host.Options{Root: o.root}, b); err != nil {
 			return undecided(err)
 		}
 	}
@@ -134,7 +134,7 @@ func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, 
 		}
 		return [][2]named{pair}, nil, nil
 	}
-	args, places := []string{a, b}, []host.Where{atA, atB}
+	args, places := []string{a, b}, []host.Options{atA, atB}
 	for i, where := range places {
 		n, err := host.Read(cmd.Context(), where)
 		if err != nil {
@@ -154,7 +154,7 @@ func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, 
 	for _, f := range kubelet.Files() {
 		var pair [2]named
 		for i, where := range places {
-			pair[i] = named{where.StatePath(nodes[i], f), nodes[i].Question.Files[path.Base(f.Name)]}
+			pair[i] = named{where.StatePath(nodes[i], f), nodes[i].Input.Files[path.Base(f.Name)]}
 			if where.Archive != nil {
 				pair[i].name = path.Join(args[i], pair[i].name)
 			}
@@ -167,14 +167,14 @@ func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, 
 }
 
 // nodeAt returns the node in an archive or a directory, which may have only state files.
-func nodeAt(cmd *cobra.Command, root, dir string) (host.Where, bool, error) {
+func nodeAt(cmd *cobra.Command, root, dir string) (host.Options, bool, error) {
 	if at, err := onlyNode(cmd, root, dir); err != nil {
-		return host.Where{}, false, err
+		return host.Options{}, false, err
 	} else if at != nil {
 		return *at, true, nil
 	}
 	r := host.Reader(root, nil)
-	return host.Where{Root: path.Join(root, dir), Bare: true}, slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool {
+	return host.Options{Root: path.Join(root, dir), Bare: true}, slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool {
 		_, err := r.ReadFile(path.Join(dir, f.Name), nil)
 		return err == nil
 	}), nil

@@ -19,7 +19,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 type explainOptions struct {
@@ -80,7 +81,7 @@ func (o *explainOptions) run(cmd *cobra.Command, env Env, paths []string) error 
 	}
 	switch len(paths) {
 	case 0:
-		return o.node(cmd, env, host.Where{Root: o.root})
+		return o.node(cmd, env, host.Options{Root: o.root})
 	case 1:
 		if at, err := onlyNode(cmd, o.root, paths[0]); err != nil {
 			return err
@@ -92,7 +93,7 @@ func (o *explainOptions) run(cmd *cobra.Command, env Env, paths []string) error 
 }
 
 // node explains all files of a node together.
-func (o *explainOptions) node(cmd *cobra.Command, env Env, place host.Where) error {
+func (o *explainOptions) node(cmd *cobra.Command, env Env, place host.Options) error {
 	w, err := o.nodeWhere(cmd)
 	if err != nil {
 		return err
@@ -132,15 +133,15 @@ func (o *explainOptions) node(cmd *cobra.Command, env Env, place host.Where) err
 
 // holdings returns who holds what on a node. The last of the answers says which CPUs are
 // reserved.
-func holdings(n *node.Snapshot, answers []preflight.Answer) report.Holdings {
-	var machine *preflight.Machine
+func holdings(n *node.Snapshot, answers []startup.Result) report.Holdings {
+	var machine *machine.Machine
 	reserved := ""
 	if !n.Gaps.Has(gap.Machine) && len(answers) > 0 {
-		machine, reserved = &n.Question.Machine, answers[len(answers)-1].ReservedCPUs
+		machine, reserved = &n.Input.Machine, answers[len(answers)-1].ReservedCPUs
 	}
 	var contents []any
 	for _, f := range kubelet.Files() {
-		if blob, ok := n.Question.Files[path.Base(f.Name)]; ok {
+		if blob, ok := n.Input.Files[path.Base(f.Name)]; ok {
 			v := judge(f.Name, blob, kubelet.Options{})
 			if files := pastedIn(v, blob); len(files) == 1 {
 				v = judge(f.Name, files[0], kubelet.Options{})
@@ -172,7 +173,7 @@ func (o *explainOptions) loose(cmd *cobra.Command, env Env, paths []string) erro
 	show.Content = true
 	if nodes.snap != nil {
 		show.Pod = podNames(nodes.snap)
-	} else if show.Pod, err = namesFor(cmd.Context(), host.Where{Root: o.root, Stdin: cmd.InOrStdin(), Containers: o.containers, Pods: o.pods}, paths[0]); err != nil {
+	} else if show.Pod, err = namesFor(cmd.Context(), host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Containers: o.containers, Pods: o.pods}, paths[0]); err != nil {
 		return undecided(err)
 	}
 	how := judging{opts: opts, also: withPasted(also, opts), onNode: nodes.assess}
@@ -192,7 +193,7 @@ func (o *explainOptions) loose(cmd *cobra.Command, env Env, paths []string) erro
 
 // namesFor returns what pods are called, if a file is in a kubelet's directory or w names
 // lists of pods.
-func namesFor(ctx context.Context, w host.Where, file string) (func(uid string) string, error) {
+func namesFor(ctx context.Context, w host.Options, file string) (func(uid string) string, error) {
 	above, _, found := strings.Cut(file, node.StateDir+"/")
 	if !found && w.Pods+w.Containers == "" {
 		return podNames(), nil
@@ -220,7 +221,7 @@ func podNames(nodes ...*node.Snapshot) func(uid string) string {
 // drivers returns what the DRA drivers of a node keep for themselves.
 func drivers(n *node.Snapshot) (all []report.Driver) {
 	var claims []kubelet.Claim
-	if s, _, _ := kubelet.ReadDRA(n.Question.Files["dra_manager_state"]); s != nil {
+	if s, _, _ := kubelet.ReadDRA(n.Input.Files["dra_manager_state"]); s != nil {
 		claims = s.List()
 	}
 	for _, file := range slices.Sorted(maps.Keys(n.Drivers)) {

@@ -21,7 +21,7 @@ func (o *explainOptions) fit(cmd *cobra.Command, env Env, paths []string) error 
 	if err != nil {
 		return fmt.Errorf("--fits: %w", err)
 	}
-	place := &host.Where{Root: o.root}
+	place := &host.Options{Root: o.root}
 	if len(paths) == 1 {
 		if place, err = onlyNode(cmd, o.root, paths[0]); err != nil {
 			return err

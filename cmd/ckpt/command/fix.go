@@ -138,7 +138,7 @@ func (o *fixOptions) fix(cmd *cobra.Command, env Env, args []string) error {
 }
 
 // planner returns what reads the node and plans for it, as often as it is called.
-func (o *fixOptions) planner(w host.Where) func(context.Context) (repair.Plan, error) {
+func (o *fixOptions) planner(w host.Options) func(context.Context) (repair.Plan, error) {
 	var seen bytes.Buffer
 	rest := io.TeeReader(w.Stdin, &seen)
 	return func(ctx context.Context) (repair.Plan, error) {
@@ -180,7 +180,7 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan,
 		if err != nil {
 			return plan, undecided(err)
 		}
-		if _, _, onNode := host.OfFile(host.Where{Root: o.root}, path); onNode && plan.Items[len(plan.Items)-1].Steps == nil {
+		if _, _, onNode := host.OfFile(host.Options{Root: o.root}, path); onNode && plan.Items[len(plan.Items)-1].Steps == nil {
 			note(cmd, path+" was checked alone; without FILE, fix also adapts it to its node")
 		}
 	}

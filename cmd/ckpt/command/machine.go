@@ -13,7 +13,7 @@ import (
 )
 
 type machineOptions struct {
-	machine
+	machineFlags
 	display
 	root   string
 	output string
@@ -39,7 +39,7 @@ cannot be read.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd, env) },
 	}
 	cmd.Flags().StringVar(&o.root, "root", "", "`DIR` with the node's sys and proc, such as /host")
-	o.machine.addFlags(cmd)
+	o.machineFlags.addFlags(cmd)
 	o.addColorFlag(cmd)
 	outputFlag(cmd, &o.output, "table", "json")
 	return cmd
@@ -49,10 +49,10 @@ func (o *machineOptions) run(cmd *cobra.Command, env Env) error {
 	if o.output != "table" && o.output != "json" {
 		return unknown("--output", o.output, []string{"table", "json"})
 	}
-	if err := o.machine.check(); err != nil {
+	if err := o.machineFlags.check(); err != nil {
 		return err
 	}
-	read, err := host.ReadMachine(host.Where{Root: o.root, Stdin: cmd.InOrStdin(), Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir})
+	read, err := host.ReadMachine(host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir})
 	if err != nil {
 		return undecided(err)
 	}
@@ -90,13 +90,13 @@ func noPaths(name string) cobra.PositionalArgs {
 	}
 }
 
-// machine is where a machine is read from.
-type machine struct {
+// machineFlags is where a machine is read from.
+type machineFlags struct {
 	description     string
 	sysDir, procDir string
 }
 
-func (o *machine) addFlags(cmd *cobra.Command) {
+func (o *machineFlags) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&o.description, "machine", "", "`FILE` that describes the machine, instead of /sys and /proc; - for standard input")
 	f.StringVar(&o.sysDir, "sysfs", "", "`DIR` to read instead of /sys")
@@ -104,7 +104,7 @@ func (o *machine) addFlags(cmd *cobra.Command) {
 }
 
 // check refuses flags that contradict each other.
-func (o *machine) check() error {
+func (o *machineFlags) check() error {
 	if o.description != "" && o.sysDir+o.procDir != "" {
 		return errors.New("--machine takes the place of --sysfs and --procfs: give one or the other")
 	}

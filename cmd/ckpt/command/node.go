@@ -14,14 +14,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // nodeFlags say which node is asked about, and what stands in for what it has.
 type nodeFlags struct {
 	files
-	machine
+	machineFlags
 	config, configDir string
 	kubeletFlags      string
 	releases, gates   []string
@@ -40,17 +40,17 @@ func (o *nodeFlags) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.configDir, "config-dir", "", "`DIR` with drop-in files for the configuration (default: as in the kubelet's flags)")
 	f.StringVar(&o.kubeletFlags, "kubelet-flags", "", "the kubelet's `FLAGS`, as one argument (default: those of its service)")
 	f.StringSliceVar(&o.releases, "kubelet", nil, "kubelet releases to answer for, such as 1.36,1.37 (default: all known)")
-	complete(cmd, "kubelet", preflight.Releases())
+	complete(cmd, "kubelet", startup.Releases())
 	f.StringSliceVar(&o.gates, "gates", nil, "feature `GATES` to change, as Name=true,…")
 	f.StringVar(&o.containers, "containers", "", "`FILE` with the output of \"crictl ps -a -o json\", for files of kubelet 1.17 and older")
 	f.StringVar(&o.only, "only", "", "check only one `MANAGER`, cpu or memory, and accept no unknown fields in the configuration")
 	complete(cmd, "only", []string{"cpu", "memory"})
-	o.machine.addFlags(cmd)
+	o.machineFlags.addFlags(cmd)
 }
 
 // where checks the flags.
-func (o *nodeFlags) where(cmd *cobra.Command, settings []string) (w host.Where, err error) {
-	w = host.Where{Root: o.root, Stdin: cmd.InOrStdin(), Config: o.config, ConfigDir: o.configDir, Settings: settings,
+func (o *nodeFlags) where(cmd *cobra.Command, settings []string) (w host.Options, err error) {
+	w = host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Config: o.config, ConfigDir: o.configDir, Settings: settings,
 		Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir, Containers: o.containers, Only: kubelet.Kind(o.only), Whole: o.whole}
 	if w.Releases, err = startReleases(o.releases, host.Current, host.Next); err != nil {
 		return w, err
@@ -71,11 +71,11 @@ func (o *nodeFlags) where(cmd *cobra.Command, settings []string) (w host.Where, 
 	}
 	o.noConfig = o.config == "" && cmd.Flags().Changed("config")
 	w.NoConfig = o.noConfig
-	return w, o.machine.check()
+	return w, o.machineFlags.check()
 }
 
 // readNode reads a node that has a kubelet.
-func readNode(ctx context.Context, w host.Where) (*node.Snapshot, error) {
+func readNode(ctx context.Context, w host.Options) (*node.Snapshot, error) {
 	snap, err := host.ReadKubelet(ctx, w)
 	return snap, readError(err)
 }
@@ -89,8 +89,8 @@ func readError(err error) error {
 }
 
 // onlyNode returns the one node in a directory or an archive; nil if the path has single files.
-func onlyNode(cmd *cobra.Command, root, at string) (*host.Where, error) {
-	found := findNodes(cmd, host.Where{Root: root}, []string{at})
+func onlyNode(cmd *cobra.Command, root, at string) (*host.Options, error) {
+	found := findNodes(cmd, host.Options{Root: root}, []string{at})
 	if found == nil {
 		return nil, nil
 	}
@@ -124,7 +124,7 @@ func startReleases(names []string, words ...string) (found []string, err error) 
 	for _, name := range names {
 		release, known := host.ParseRelease(name, words...)
 		if !known {
-			return nil, unknown("--kubelet", name, preflight.Releases())
+			return nil, unknown("--kubelet", name, startup.Releases())
 		}
 		if !slices.Contains(found, release) {
 			found = append(found, release)
@@ -143,8 +143,8 @@ func startGates(list []string) (map[string]bool, error) {
 		if !ok || name == "" || err != nil {
 			return nil, fmt.Errorf("--gates: %q is not Name=true or Name=false", text)
 		}
-		if all := preflight.Releases(); !slices.ContainsFunc(all, func(r string) bool { return config.KnowsGate(r, name) }) {
-			return nil, fmt.Errorf("--gates: no kubelet of %s has a gate %q", strings.Join(preflight.Ranges(all), ", "), name)
+		if all := startup.Releases(); !slices.ContainsFunc(all, func(r string) bool { return config.KnowsGate(r, name) }) {
+			return nil, fmt.Errorf("--gates: no kubelet of %s has a gate %q", strings.Join(startup.Ranges(all), ", "), name)
 		}
 		gates[name] = on
 	}

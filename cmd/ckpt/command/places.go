@@ -19,17 +19,17 @@ type places struct {
 
 // place is a node, or why some may be missing.
 type place struct {
-	host.Where
+	host.Options
 	path string // see host.Place
 	err  error
 	// several: it is one of several.
 	several bool
 }
 
-func here(nodes ...host.Where) iter.Seq[place] {
+func here(nodes ...host.Options) iter.Seq[place] {
 	return func(yield func(place) bool) {
 		for _, w := range nodes {
-			if !yield(place{Where: w, path: w.Root}) {
+			if !yield(place{Options: w, path: w.Root}) {
 				return
 			}
 		}
@@ -38,7 +38,7 @@ func here(nodes ...host.Where) iter.Seq[place] {
 
 // findNodes returns the nodes in directories and archives; nil if there are none, or if
 // paths have single state files.
-func findNodes(cmd *cobra.Command, where host.Where, paths []string) *places {
+func findNodes(cmd *cobra.Command, where host.Options, paths []string) *places {
 	stdin := bufio.NewReader(cmd.InOrStdin())
 	if slices.Contains(paths, input.Stdin) {
 		cmd.SetIn(stdin)
@@ -48,7 +48,7 @@ func findNodes(cmd *cobra.Command, where host.Where, paths []string) *places {
 		return nil
 	}
 	return &places{found: found, all: func(yield func(place) bool) {
-		found.All(func(p host.Place) bool { return yield(place{Where: p.Where, path: p.Path, err: p.Err}) })
+		found.All(func(p host.Place) bool { return yield(place{Options: p.Options, path: p.Path, err: p.Err}) })
 	}}
 }
 

@@ -56,7 +56,7 @@ func packShuffled(t *testing.T, dir string, random *rand.Rand) *bytes.Buffer {
 func TestArchiveGivesSameSnapshot(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
-	read := func(w host.Where) *node.Snapshot {
+	read := func(w host.Options) *node.Snapshot {
 		w.Whole = true
 		s, err := host.Read(t.Context(), w)
 		if err != nil {
@@ -71,13 +71,13 @@ func TestArchiveGivesSameSnapshot(t *testing.T) {
 	for _, s := range effort.Sample(situations) {
 		dir := s.shared(t)
 		var got []*node.Snapshot
-		for w, err := range host.InArchive(host.Where{}, packShuffled(t, dir, random)) {
+		for w, err := range host.InArchive(host.Options{}, packShuffled(t, dir, random)) {
 			if err != nil {
 				t.Fatal(s.title, err)
 			}
 			got = append(got, read(w))
 		}
-		if diff := cmp.Diff([]*node.Snapshot{read(host.Where{Root: dir})}, got, options); diff != "" {
+		if diff := cmp.Diff([]*node.Snapshot{read(host.Options{Root: dir})}, got, options); diff != "" {
 			t.Errorf("%s: -directory +archive\n%s", s.title, diff)
 		}
 	}

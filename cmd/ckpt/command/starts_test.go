@@ -12,7 +12,7 @@ func TestStartsOfHealthyFix(t *testing.T) {
 	n, dir := newMadeNode(t), t.TempDir()
 	n.runs()
 	n.plant(dir)
-	snap, err := host.Read(t.Context(), host.Where{Root: dir, Whole: true})
+	snap, err := host.Read(t.Context(), host.Options{Root: dir, Whole: true})
 	if err != nil {
 		t.Fatal(err)
 	}

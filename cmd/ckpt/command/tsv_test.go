@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
@@ -15,7 +15,7 @@ func TestTSV(t *testing.T) {
 	for i, s := range effort.Sample(situations) {
 		args := s.command(s.shared(t), "verify", "-o", "tsv")
 		if i%10 == 0 {
-			args = append(args, "--strict", "--kubelet", strings.Join(preflight.Releases(), ","))
+			args = append(args, "--strict", "--kubelet", strings.Join(startup.Releases(), ","))
 		}
 		code, out, errs := run(0, nil, args...)
 		if code == exitUsage {

@@ -83,7 +83,7 @@ func (o *verifyOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 	if err != nil {
 		return err
 	}
-	where := host.Where{Root: o.root}
+	where := host.Options{Root: o.root}
 	if len(paths) == 0 {
 		return o.nodes(cmd, env, &places{all: here(where)}, format)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // fileNodes assesses state files as part of the nodes in whose directories they lie.
@@ -23,7 +23,7 @@ type fileNodes struct {
 
 	mu sync.Mutex
 	// The node that was read last: the files of one node come in a row.
-	where host.Where
+	where host.Options
 	snap  *node.Snapshot
 	// alone is set once a file has been judged without a node, and detached if it has one.
 	alone, detached bool
@@ -33,14 +33,14 @@ type fileNodes struct {
 func (o *verifyOptions) withoutNode() bool {
 	return o.kind+o.policy != "" || slices.ContainsFunc(o.releases, func(name string) bool {
 		release, err := parseRelease(name)
-		return err == nil && !slices.Contains(preflight.Releases(), release)
+		return err == nil && !slices.Contains(startup.Releases(), release)
 	})
 }
 
 // read returns the snapshot of a file's node, or nil, and whether that says more about the file
 // than its content does.
 func (n *fileNodes) read(name string) (snap *node.Snapshot, covers bool, err error) {
-	at, file, ok := host.OfFile(host.Where{Root: n.o.root}, name)
+	at, file, ok := host.OfFile(host.Options{Root: n.o.root}, name)
 	if !ok || n.o.withoutNode() {
 		n.detached = n.detached || ok
 		return nil, false, nil
@@ -80,7 +80,7 @@ func (n *fileNodes) question(paths []string) (*question, error) {
 	q := &question{releases: o.releases, gates: o.gates, policy: o.policy, kind: o.kind, containers: o.containers}
 	snap, covers, err := n.read(paths[0])
 	elsewhere := func(name string) bool {
-		at, _, ok := host.OfFile(host.Where{Root: o.root}, name)
+		at, _, ok := host.OfFile(host.Options{Root: o.root}, name)
 		return !ok || at.Root != n.where.Root
 	}
 	if !covers || slices.ContainsFunc(paths, elsewhere) {

@@ -101,7 +101,7 @@ func (o *verifyOptions) nodes(cmd *cobra.Command, env Env, found *places, format
 }
 
 // nodeWhere checks the flags that are about a node.
-func (o *verifyOptions) nodeWhere(cmd *cobra.Command) (w host.Where, err error) {
+func (o *verifyOptions) nodeWhere(cmd *cobra.Command) (w host.Options, err error) {
 	for _, s := range o.set {
 		if !strings.Contains(s, "=") {
 			return w, fmt.Errorf("--set: %q is not FIELD=VALUE", s)
@@ -116,7 +116,7 @@ func (o *verifyOptions) nodeWhere(cmd *cobra.Command) (w host.Where, err error) 
 }
 
 // assess reads and assesses one node, which may be one of several.
-func (o *verifyOptions) assess(cmd *cobra.Command, env Env, w host.Where, several bool) (*assess.Result, error) {
+func (o *verifyOptions) assess(cmd *cobra.Command, env Env, w host.Options, several bool) (*assess.Result, error) {
 	snap, err := readNode(cmd.Context(), w)
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func assessInTime(cmd *cobra.Command, env Env, snap *node.Snapshot, o assess.Opt
 }
 
 // assessOptions translates the flags for the node at w.
-func (o *verifyOptions) assessOptions(w host.Where, snap *node.Snapshot, several bool) assess.Options {
+func (o *verifyOptions) assessOptions(w host.Options, snap *node.Snapshot, several bool) assess.Options {
 	how := assess.Options{Settings: o.set, Strict: o.strict, Several: several, Brief: several && o.output == string(report.Text),
 		Copied: w.IsCopy(snap, o.root), LastResort: o.asPreflight}
 	if !several && w.Archive == nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // This file keeps released names that the command no longer uses. They forward to package assess.
@@ -15,10 +15,10 @@ import (
 // Start is a kubelet that is asked about, on its node.
 type Start struct {
 	Node   *node.Snapshot
-	Answer preflight.Answer
+	Answer startup.Result
 	// Plan is what ckpt fix would do, and Find makes the plan for another question.
 	Plan *remedy.Plan
-	Find func(preflight.Question) *remedy.Plan
+	Find func(startup.Input) *remedy.Plan
 	// Planned is set if another release or configuration is asked about than the node has.
 	Planned bool
 
@@ -34,7 +34,7 @@ func (s *Start) options() assess.Options {
 }
 
 func (s *Start) assess() *assess.Answer {
-	subject := assess.Subject{Options: s.options(), Node: s.Node, Answer: s.Answer, Plan: s.Plan, Find: s.Find, Planned: s.Planned}
+	subject := assess.Scenario{Options: s.options(), Node: s.Node, Answer: s.Answer, Plan: s.Plan, Find: s.Find, Planned: s.Planned}
 	return new(subject.Assess())
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -30,7 +30,7 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 		rows = append(rows, page.Row{Label: "note", Text: "not checked: " + text})
 	}
 	p := page.New(o.Width, o.Color)
-	kubelet, name := "kubelet "+strings.Join(preflight.Ranges(f.Releases), ", "), cmp.Or(name, "the pod")
+	kubelet, name := "kubelet "+strings.Join(startup.Ranges(f.Releases), ", "), cmp.Or(name, "the pod")
 	switch r := f.Rejection; f.Verdict {
 	case admission.Admitted:
 		p.Answer(page.Good, kubelet+" would admit "+name+onNUMA(nodes)+".", rows...)

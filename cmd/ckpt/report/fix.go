@@ -9,8 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -177,7 +177,7 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 }
 
 // had says what a pod had to itself.
-func had(h preflight.Holder) string {
+func had(h startup.Holder) string {
 	var all []string
 	if own, _ := kubelet.ParseCPUs(h.CPUs); len(own) > 0 {
 		all = append(all, words.Plural(len(own), "CPU ", "CPUs ")+cpuList(own))
@@ -254,8 +254,8 @@ func WriteFixJSON(w io.Writer, f Fix, _ Options) error {
 		Error         string            `json:"error,omitempty"`
 		Unlogged      map[string]string `json:"unloggedBackups,omitempty"`
 		Files         []file            `json:"files"`
-		Before        *preflight.Answer `json:"before,omitempty"`
-		After         *preflight.Answer `json:"after,omitempty"`
+		Before        *startup.Result   `json:"before,omitempty"`
+		After         *startup.Result   `json:"after,omitempty"`
 	}{SchemaVersion: schemaVersion, DryRun: f.DryRun, Written: f.Written, Running: f.Running, Error: f.Obstacle, Unlogged: f.Unlogged, Files: []file{}}
 	if f.Err != nil {
 		out.Error = f.Err.Error()

@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
 // Holdings is who holds what, by one state file or by all files of a node together.
@@ -25,7 +25,7 @@ type Holdings struct {
 	Plugins  []Plugin   `json:"plugins"`
 	// cpusKnown: a file says who has which CPUs.
 	cpusKnown   bool
-	machine     *preflight.Machine // nil: unknown
+	machine     *machine.Machine // nil: unknown
 	memoryState *kubelet.MemoryState
 	observed    *assess.Result // nil: only the files are known
 }
@@ -90,7 +90,7 @@ func namesIn(contents []any, name func(uid string) string) func(uid string) stri
 // HoldingsOf returns who holds what by the contents of state files (see
 // kubelet.Verdict). Name says what people call the pod with a UID; "": not known. The
 // machine may be nil; reserved are the CPUs that its kubelet keeps for the system.
-func HoldingsOf(contents []any, name func(uid string) string, machine *preflight.Machine, reserved string) Holdings {
+func HoldingsOf(contents []any, name func(uid string) string, machine *machine.Machine, reserved string) Holdings {
 	h := Holdings{Holders: []*Holder{}, Reserved: reserved, NUMA: []NUMANode{}, Plugins: []Plugin{}, machine: machine}
 	name = namesIn(contents, name)
 	byName := map[[2]string]*Holder{}
@@ -110,57 +110,21 @@ func HoldingsOf(contents []any, name func(uid string) string, machine *preflight
 		return nodes[id]
 	}
 	for _, content := range contents {
+		for e := range holdings.Entries(content) {
+			addEntry(holder(e.Pod, e.Container), e)
+		}
 		switch c := content.(type) {
 		case *kubelet.CPUState:
 			h.Shared, h.cpusKnown = c.DefaultCPUSet, true
-			for uid, containers := range c.Entries {
-				for container, cpus := range containers {
-					holder(uid, container).CPUs = cpus
-				}
-			}
-			for uid, cpus := range c.PodEntries {
-				holder(uid, "").CPUs = cpus
-			}
-			for id, cpus := range c.Containers {
-				holder("", id).CPUs = cpus
-			}
 		case *kubelet.MemoryState:
 			h.memoryState = c
-			for uid, containers := range c.Entries {
-				for container, blocks := range containers {
-					holder(uid, container).Memory = blocks
-				}
-			}
-			for uid, pod := range c.PodEntries {
-				holder(uid, "").Memory = pod.MemoryBlocks
-			}
 			for id, n := range c.MachineState {
 				if n != nil {
 					node(id).Memory = n.MemoryMap
 				}
 			}
 		case *kubelet.DeviceState:
-			h.devices(c, holder)
-		case *kubelet.DRAState:
-			for _, claim := range c.List() {
-				for uid := range claim.PodUIDs {
-					p := holder(uid, "")
-					for _, driver := range slices.Sorted(maps.Keys(claim.DriverState)) {
-						p.Devices = append(p.Devices, claimed(claim, driver))
-					}
-				}
-			}
-		case *kubelet.AllocatedState:
-			for uid, pod := range c.ByPod() {
-				for container, r := range pod.ContainerResources {
-					p := holder(uid, container)
-					p.Requests, p.Limits = amounts(r.Requests), amounts(r.Limits)
-				}
-				if r := pod.PodLevelResources; r != nil {
-					p := holder(uid, "")
-					p.Requests, p.Limits = amounts(r.Requests), amounts(r.Limits)
-				}
-			}
+			h.Plugins = append(h.Plugins, pluginsOf(c)...)
 		}
 	}
 	slices.SortFunc(h.Holders, func(a, b *Holder) int {
@@ -175,29 +139,46 @@ func HoldingsOf(contents []any, name func(uid string) string, machine *preflight
 	return h
 }
 
-func (h *Holdings) devices(s *kubelet.DeviceState, holder func(uid, container string) *Holder) {
-	held := map[string]map[string]bool{}
-	for _, e := range s.PodDeviceEntries {
-		p := holder(e.PodUID, e.ContainerName)
-		if held[e.ResourceName] == nil {
-			held[e.ResourceName] = map[string]bool{}
+func addEntry(h *Holder, e holdings.Entry) {
+	h.CPUs = cmp.Or(e.CPUs, h.CPUs)
+	if e.Memory != nil {
+		h.Memory = e.Memory
+	}
+	for _, numa := range slices.Sorted(maps.Keys(e.DeviceIDs)) {
+		d := Devices{Resource: e.Resource, IDs: e.DeviceIDs[numa]}
+		if numa >= 0 {
+			d.NUMA = &numa
 		}
-		for _, id := range slices.Sorted(maps.Keys(e.DeviceIDs)) {
-			d := Devices{Resource: e.ResourceName, IDs: e.DeviceIDs[id]}
-			if id >= 0 {
-				d.NUMA = &id
-			}
-			p.Devices = append(p.Devices, d)
-			for _, device := range d.IDs {
-				held[e.ResourceName][device] = true
+		h.Devices = append(h.Devices, d)
+	}
+	if e.Claim != nil {
+		for _, driver := range slices.Sorted(maps.Keys(e.Claim.DriverState)) {
+			h.Devices = append(h.Devices, claimed(*e.Claim, driver))
+		}
+	}
+	if e.Admitted != nil {
+		h.Requests, h.Limits = amounts(e.Admitted.Requests), amounts(e.Admitted.Limits)
+	}
+}
+
+func pluginsOf(s *kubelet.DeviceState) (plugins []Plugin) {
+	held := map[string]map[string]bool{}
+	for e := range holdings.Entries(s) {
+		if held[e.Resource] == nil {
+			held[e.Resource] = map[string]bool{}
+		}
+		for _, ids := range e.DeviceIDs {
+			for _, id := range ids {
+				held[e.Resource][id] = true
 			}
 		}
 	}
 	for _, resource := range slices.Sorted(maps.Keys(s.RegisteredDevices)) {
 		registered := s.RegisteredDevices[resource]
 		free := slices.DeleteFunc(slices.Clone(registered), func(id string) bool { return held[resource][id] })
-		h.Plugins = append(h.Plugins, Plugin{resource, len(registered), len(held[resource]), len(free)})
+		plugins = append(plugins, Plugin{resource, len(registered), len(held[resource]), len(free)})
 	}
+	return plugins
 }
 
 func claimed(claim kubelet.Claim, driver string) Devices {
@@ -221,18 +202,18 @@ func amounts(list kubelet.ResourceList) map[string]string {
 }
 
 // cpus shares out the CPUs of each NUMA node.
-func (h *Holdings) cpus(machine *preflight.Machine, node func(int) *NUMANode) {
+func (h *Holdings) cpus(machine *machine.Machine, node func(int) *NUMANode) {
 	for _, m := range machine.Nodes {
 		var all, exclusive, reserved, shared []int
 		for _, core := range m.Cores {
 			for _, cpu := range core.Threads {
 				all = append(all, cpu)
 				switch {
-				case slices.ContainsFunc(h.Holders, func(p *Holder) bool { return among(p.CPUs, cpu) }):
+				case slices.ContainsFunc(h.Holders, func(p *Holder) bool { return cpulist.Contains(p.CPUs, cpu) }):
 					exclusive = append(exclusive, cpu)
-				case among(h.Reserved, cpu):
+				case cpulist.Contains(h.Reserved, cpu):
 					reserved = append(reserved, cpu)
-				case among(h.Shared, cpu):
+				case cpulist.Contains(h.Shared, cpu):
 					shared = append(shared, cpu)
 				}
 			}
@@ -243,20 +224,3 @@ func (h *Holdings) cpus(machine *preflight.Machine, node func(int) *NUMANode) {
 }
 
 func cpuList(cpus []int) string { return cpuset.New(cpus...).String() }
-
-// among reports whether a CPU is in a list such as "0-3,8". A list may name millions, so
-// it is not taken apart.
-func among(list string, cpu int) bool {
-	for part := range strings.SplitSeq(list, ",") {
-		from, to, isRange := strings.Cut(part, "-")
-		if !isRange {
-			to = from
-		}
-		a, errA := strconv.Atoi(from)
-		b, errB := strconv.Atoi(to)
-		if errA == nil && errB == nil && a <= cpu && cpu <= b {
-			return true
-		}
-	}
-	return false
-}

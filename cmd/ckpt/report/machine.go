@@ -10,20 +10,20 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // Machine is a machine and what there is to say about how it was read.
 type Machine struct {
-	preflight.Machine
+	machine.Machine
 	NoNUMA bool
 	Lost   string   // why the topology is not known
 	Untold string   // why that of some CPUs is not
 	Notes  []string // what was passed over
 }
 
-// MachineJSON writes the description that preflight.ParseMachine reads.
+// MachineJSON writes the description that machine.ParseMachine reads.
 func MachineJSON(w io.Writer, m Machine) error {
 	m.Nodes = notNil(m.Nodes)
 	b, err := json.MarshalIndent(m.Machine, "", "  ")
@@ -76,7 +76,7 @@ func MachineTable(w io.Writer, m Machine, o Options) error {
 }
 
 // hugepages names the sizes with pages first.
-func hugepages(all []preflight.Hugepages) string {
+func hugepages(all []machine.Hugepages) string {
 	var some, none []string
 	for _, h := range all {
 		if h.NumPages > 0 {

@@ -9,8 +9,9 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -57,13 +58,13 @@ func newNodeMap(h Holdings) *nodeMap {
 
 func (m *nodeMap) write(p *page.Page) {
 	for _, n := range m.NUMA {
-		var cores []preflight.Core
-		if i := slices.IndexFunc(m.machine.Nodes, func(at preflight.Node) bool { return at.ID == n.ID }); i >= 0 {
+		var cores []machine.Core
+		if i := slices.IndexFunc(m.machine.Nodes, func(at machine.Node) bool { return at.ID == n.ID }); i >= 0 {
 			for _, core := range m.machine.Nodes[i].Cores {
 				core.Threads = slices.Sorted(slices.Values(core.Threads)) // /sys lists cpu18 before cpu2
 				cores = append(cores, core)
 			}
-			slices.SortFunc(cores, func(a, b preflight.Core) int { return slices.Compare(a.Threads, b.Threads) })
+			slices.SortFunc(cores, func(a, b machine.Core) int { return slices.Compare(a.Threads, b.Threads) })
 		}
 		p.Heading(fmt.Sprintf("NUMA node %d: %s", n.ID, words.Count(len(cores), "core", "cores")))
 		m.cores(p, cores)
@@ -84,13 +85,13 @@ func (m *nodeMap) write(p *page.Page) {
 }
 
 // cores draws a column for each core, and a line for each of its threads.
-func (m *nodeMap) cores(p *page.Page, cores []preflight.Core) {
+func (m *nodeMap) cores(p *page.Page, cores []machine.Core) {
 	perNumber, perLine := 1, 8
 	if len(cores) > fewCores {
 		perNumber, perLine = 8, 32
 	}
 	for some := range slices.Chunk(cores, perLine) {
-		threads := len(slices.MaxFunc(some, func(a, b preflight.Core) int { return cmp.Compare(len(a.Threads), len(b.Threads)) }).Threads)
+		threads := len(slices.MaxFunc(some, func(a, b machine.Core) int { return cmp.Compare(len(a.Threads), len(b.Threads)) }).Threads)
 		for thread := range threads {
 			line := []page.Span{page.Faint.Say(fmt.Sprintf("  %-11s", []string{"CPUs", " siblings"}[min(thread, 1)]))}
 			for i, core := range some {
@@ -111,7 +112,7 @@ func (m *nodeMap) cores(p *page.Page, cores []preflight.Core) {
 func (m *nodeMap) cpuMark(cpu int) page.Span {
 	var holder *Holder
 	for _, c := range m.Holders {
-		if c.CPUs != "" && among(c.CPUs, cpu) {
+		if c.CPUs != "" && cpulist.Contains(c.CPUs, cpu) {
 			if holder != nil && holder.UID != c.UID {
 				return markConflict
 			}
@@ -121,9 +122,9 @@ func (m *nodeMap) cpuMark(cpu int) page.Span {
 	switch {
 	case holder != nil:
 		return m.marks[holder.UID]
-	case among(m.Reserved, cpu):
+	case cpulist.Contains(m.Reserved, cpu):
 		return markReserved
-	case among(m.Shared, cpu), m.cpusKnown && m.Shared == "": // policy none lists no CPUs
+	case cpulist.Contains(m.Shared, cpu), m.cpusKnown && m.Shared == "": // policy none lists no CPUs
 		return markFree
 	}
 	return markUnassigned

@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
 func TestMapOrdersCPUsByNumber(t *testing.T) {
-	machine := &preflight.Machine{Nodes: []preflight.Node{{Cores: []preflight.Core{{Threads: []int{10, 26}}, {Threads: []int{18, 2}}}}}}
+	machine := &machine.Machine{Nodes: []machine.Node{{Cores: []machine.Core{{Threads: []int{10, 26}}, {Threads: []int{18, 2}}}}}}
 	p := page.New(0, false)
 	HoldingsOf(nil, func(string) string { return "" }, machine, "2").write(p)
 	var out strings.Builder

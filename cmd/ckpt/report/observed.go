@@ -9,8 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // Observed adds what runs on the node of a result: the status of each holder, and the
@@ -55,7 +56,7 @@ func (h Holdings) writeObserved(p *page.Page, q Who) {
 	}
 	for _, m := range h.observed.Mismatches {
 		id := q.NUMA
-		if m.File == preflight.CPUManagerState {
+		if m.File == startup.CPUManagerState {
 			id = q.CPU
 		}
 		misplaced := m.Kind == holdings.OtherCPUs || m.Kind == holdings.OtherNUMANodes
@@ -69,7 +70,7 @@ func (h Holdings) writeObserved(p *page.Page, q Who) {
 func (h Holdings) unused(cpu int) (text string) {
 	for _, c := range h.Holders {
 		switch status := holdings.Status(c.Status); {
-		case !among(c.CPUs, cpu):
+		case !cpulist.Contains(c.CPUs, cpu):
 		case status == holdings.Gone:
 			text = "The kubelet frees it at the latest when it admits the next pod."
 		case status == holdings.Ended:

@@ -6,17 +6,17 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // Preflight is how kubelets would start, and what there is to say about it.
 type Preflight struct {
-	Answers []preflight.Answer
+	Answers []startup.Result
 	Report  assess.Report
 	// Plan are changes that are not made, as field=value, and Now how the
 	// kubelets start without them. Both are nil if there is no plan.
 	Plan []string
-	Now  []preflight.Answer
+	Now  []startup.Result
 	// Files are the names of the state files that were found.
 	Files []string
 	// Undecided says why there are no answers; empty: there are.
@@ -25,12 +25,12 @@ type Preflight struct {
 
 // start is the JSON of one answer: names and order are a contract.
 type start struct {
-	preflight.Answer
+	startup.Result
 	CPUState    *kubelet.CPUState    `json:"cpuState,omitempty"`
 	MemoryState *kubelet.MemoryState `json:"memoryState,omitempty"`
 }
 
-func startsOf(answers []preflight.Answer) []start {
+func startsOf(answers []startup.Result) []start {
 	all := []start{}
 	for _, a := range answers {
 		if a.Gates == nil {

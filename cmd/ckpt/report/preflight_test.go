@@ -10,28 +10,29 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // nasty is a node of which every name is meant to harm a terminal.
 func nasty(t testing.TB) Preflight {
 	t.Helper()
 	const evil = "\x1b[2J\u202epod\n\"\\\u2028"
-	failed := preflight.Step{Stage: preflight.StageCPUStart, Error: "pod: " + evil + " overlaps", Path: "entries." + evil, File: evil, Machine: strings.Repeat("1,", 400) + "1"}
-	passed := preflight.Step{Stage: preflight.StageConfig, OK: true}
-	warned := preflight.Step{Stage: preflight.StageDevices, OK: true, Path: evil, Warning: "the kubelet forgets " + evil}
-	a := preflight.Answer{Release: "1.36", Error: failed.Error, Stage: failed.Stage, Steps: []preflight.Step{passed, failed, failed, failed, failed, warned}}
+	failed := startup.Step{Stage: startup.StageCPUStart, Error: "pod: " + evil + " overlaps", Path: "entries." + evil, File: evil, Machine: strings.Repeat("1,", 400) + "1"}
+	passed := startup.Step{Stage: startup.StageConfig, OK: true}
+	warned := startup.Step{Stage: startup.StageDevices, OK: true, Path: evil, Warning: "the kubelet forgets " + evil}
+	a := startup.Result{Release: "1.36", Error: failed.Error, Stage: failed.Stage, Steps: []startup.Step{passed, failed, failed, failed, failed, warned}}
 	b := a
 	b.Release = "1.37"
-	c := preflight.Answer{Release: "1.35", Starts: true, Stage: preflight.StageStarted, ReservedCPUs: evil, Steps: []preflight.Step{passed, warned}}
-	d := preflight.Answer{Release: "1.34", Random: true, Error: evil, Possible: []string{evil, ""}, Stage: failed.Stage, Steps: []preflight.Step{failed}}
-	e := preflight.Answer{Release: "1.33", Undecided: evil, Steps: []preflight.Step{{Stage: preflight.StageCPUNew, Warning: evil}}}
-	f := preflight.Answer{Release: "1.32", Error: "panic: " + evil, Panics: true, Steps: []preflight.Step{failed}}
-	var lost []preflight.Holder
+	c := startup.Result{Release: "1.35", Starts: true, Stage: startup.StageStarted, ReservedCPUs: evil, Steps: []startup.Step{passed, warned}}
+	d := startup.Result{Release: "1.34", Random: true, Error: evil, Possible: []string{evil, ""}, Stage: failed.Stage, Steps: []startup.Step{failed}}
+	e := startup.Result{Release: "1.33", Undecided: evil, Steps: []startup.Step{{Stage: startup.StageCPUNew, Warning: evil}}}
+	f := startup.Result{Release: "1.32", Error: "panic: " + evil, Panics: true, Steps: []startup.Step{failed}}
+	var lost []startup.Holder
 	for range 23 {
-		lost = append(lost, preflight.Holder{Pod: evil, CPUs: evil, Memory: map[string]uint64{evil: 1 << 30}, Devices: map[string]int{evil: 3}})
+		lost = append(lost, startup.Holder{Pod: evil, CPUs: evil, Memory: map[string]uint64{evil: 1 << 30}, Devices: map[string]int{evil: 3}})
 	}
-	return Preflight{Answers: []preflight.Answer{f, e, d, c, a, b}, Plan: []string{evil}, Now: []preflight.Answer{c},
+	return Preflight{Answers: []startup.Result{f, e, d, c, a, b}, Plan: []string{evil}, Now: []startup.Result{c},
 		Report: assess.Report{
 			Findings: []kubelet.Finding{{Code: "some-code", Severity: kubelet.SeverityError, Message: evil}, {Code: "other-code", Severity: kubelet.SeverityWarning, Message: evil, Hint: evil}},
 			Advice:   []assess.Advice{{Code: "some-code", File: evil, Do: evil, Instead: []string{evil}, Deleting: evil, Lost: lost}},
@@ -65,7 +66,7 @@ func TestNodeSafety(t *testing.T) {
 		t.Errorf("a pod's name in a metric:\n%s", out[Prom])
 	}
 	var back struct {
-		Kubelets []preflight.Answer
+		Kubelets []startup.Result
 	}
 	if err := json.Unmarshal(out[JSON].Bytes(), &back); err != nil {
 		t.Fatal(err)
@@ -101,7 +102,7 @@ func TestJoined(t *testing.T) {
 func TestMachineSafety(t *testing.T) {
 	m := Machine{NoNUMA: true, Lost: "\x1b[2J", Notes: []string{"a\nb\u202e"}}
 	for i := range 300 {
-		m.Nodes = append(m.Nodes, preflight.Node{ID: i, Cores: []preflight.Core{{Socket: i, Threads: []int{2 * i}}}})
+		m.Nodes = append(m.Nodes, machine.Node{ID: i, Cores: []machine.Core{{Socket: i, Threads: []int{2 * i}}}})
 	}
 	for _, width := range []int{40, 80} {
 		var out bytes.Buffer

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // readers are the kubelets that start with a file, and those that do not, as ranges of
@@ -48,14 +48,14 @@ func readersOf(answers []kubelet.Answer) readers {
 		}
 	}
 	for _, gates := range sortedKeys(gated) {
-		for _, releases := range preflight.Ranges(gated[gates]) {
+		for _, releases := range startup.Ranges(gated[gates]) {
 			r.gated = append(r.gated, releases+" with "+gates)
 		}
 	}
 	for name, releases := range r.ignore {
-		r.ignore[name] = preflight.Ranges(releases)
+		r.ignore[name] = startup.Ranges(releases)
 	}
-	r.accept, r.refuse = preflight.Ranges(r.accept), preflight.Ranges(r.refuse)
+	r.accept, r.refuse = startup.Ranges(r.accept), startup.Ranges(r.refuse)
 	return r
 }
 

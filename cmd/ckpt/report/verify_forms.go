@@ -13,7 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -120,7 +120,7 @@ func (a *NodeAnswer) joined() (all []joint) {
 		}
 		j := &all[i]
 		j.releases = slices.Insert(j.releases, 0, t.Release)
-		j.subject = words.Plural(len(j.releases), "kubelet ", "kubelets ") + words.And(preflight.Ranges(j.releases)...)
+		j.subject = words.Plural(len(j.releases), "kubelet ", "kubelets ") + words.And(startup.Ranges(j.releases)...)
 	}
 	if !a.OwnUnknown {
 		return all

@@ -3,7 +3,7 @@ package report
 import (
 	"fmt"
 
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 )
@@ -13,18 +13,18 @@ const maxSteps = 3
 
 // stages say in words what a stage is.
 var stages = map[string]string{
-	preflight.StageConfig:          "reads its configuration",
-	preflight.StageValidation:      "validates it",
-	preflight.StageReservation:     "reserves resources",
-	preflight.StageTopology:        "makes the topology manager",
-	preflight.StageDRA:             "reads dra_manager_state",
-	preflight.StageCPUNew:          "makes the CPU manager",
-	preflight.StageMemoryNew:       "makes the memory manager",
-	preflight.StageAllocated:       "reads the allocated pods",
-	preflight.StageCPUStart:        "checks cpu_manager_state",
-	preflight.StageMemoryStart:     "checks memory_manager_state",
-	preflight.StageNodeAllocatable: "compares with the capacity",
-	preflight.StageDevices:         "reads the device checkpoint",
+	startup.StageConfig:          "reads its configuration",
+	startup.StageValidation:      "validates it",
+	startup.StageReservation:     "reserves resources",
+	startup.StageTopology:        "makes the topology manager",
+	startup.StageDRA:             "reads dra_manager_state",
+	startup.StageCPUNew:          "makes the CPU manager",
+	startup.StageMemoryNew:       "makes the memory manager",
+	startup.StageAllocated:       "reads the allocated pods",
+	startup.StageCPUStart:        "checks cpu_manager_state",
+	startup.StageMemoryStart:     "checks memory_manager_state",
+	startup.StageNodeAllocatable: "compares with the capacity",
+	startup.StageDevices:         "reads the device checkpoint",
 }
 
 // steps are the checks of each kubelet, with its own words.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
 // Who asks for one CPU, one NUMA node or one pod; -1 and "" ask for none.
@@ -38,14 +39,14 @@ func WriteWho(w io.Writer, q Who, h Holdings, o Options) error {
 
 func (h Holdings) cpu(n int) string {
 	where, online := fmt.Sprint("CPU ", n), true
-	if i := slices.IndexFunc(h.NUMA, func(node NUMANode) bool { return among(node.CPUs, n) }); i >= 0 {
+	if i := slices.IndexFunc(h.NUMA, func(node NUMANode) bool { return cpulist.Contains(node.CPUs, n) }); i >= 0 {
 		where += fmt.Sprintf(" (NUMA node %d)", h.NUMA[i].ID)
 	} else {
 		online = !slices.ContainsFunc(h.NUMA, func(node NUMANode) bool { return node.CPUs != "" })
 	}
 	containers := map[string][]string{}
 	for _, c := range h.Holders {
-		if among(c.CPUs, n) {
+		if cpulist.Contains(c.CPUs, n) {
 			containers[c.Pod] = append(containers[c.Pod], c.marked())
 		}
 	}
@@ -57,7 +58,7 @@ func (h Holdings) cpu(n int) string {
 		}
 		who = append(who, pod+noun+page.And(containers[pod]...))
 	}
-	reserved, shared := among(h.Reserved, n), among(h.Shared, n)
+	reserved, shared := cpulist.Contains(h.Reserved, n), cpulist.Contains(h.Shared, n)
 	switch {
 	case !online && len(who) > 0:
 		return where + " is offline or does not exist; it is assigned to " + strings.Join(who, "; ")
@@ -159,5 +160,5 @@ func (h Holdings) pod(p *page.Page, name string) {
 // of returns which CPUs of a list are on the node.
 func (n NUMANode) of(list string) string {
 	here, _ := kubelet.ParseCPUs(n.CPUs)
-	return cpuList(slices.DeleteFunc(here, func(cpu int) bool { return !among(list, cpu) }))
+	return cpuList(slices.DeleteFunc(here, func(cpu int) bool { return !cpulist.Contains(list, cpu) }))
 }

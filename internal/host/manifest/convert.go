@@ -9,8 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 func storeManifest(v Manifest) storedManifest {
@@ -282,7 +282,7 @@ func loadClaim(s storedClaim) dradriver.Claim {
 	return dradriver.Claim{UID: s.UID, Name: s.Name, State: s.State, Devices: s.Devices}
 }
 
-func storeHolder(v preflight.Holder) storedHolder {
+func storeHolder(v startup.Holder) storedHolder {
 	return storedHolder{
 		Pod:       v.Pod,
 		CPUs:      v.CPUs,
@@ -293,8 +293,8 @@ func storeHolder(v preflight.Holder) storedHolder {
 	}
 }
 
-func loadHolder(s storedHolder) preflight.Holder {
-	return preflight.Holder{
+func loadHolder(s storedHolder) startup.Holder {
+	return startup.Holder{
 		Pod:       s.Pod,
 		CPUs:      s.CPUs,
 		Memory:    s.Memory,
@@ -304,9 +304,9 @@ func loadHolder(s storedHolder) preflight.Holder {
 	}
 }
 
-func storeHolders(v []preflight.Holder) []storedHolder { return convertSlice(v, storeHolder) }
+func storeHolders(v []startup.Holder) []storedHolder { return convertSlice(v, storeHolder) }
 
-func loadHolders(s []storedHolder) []preflight.Holder { return convertSlice(s, loadHolder) }
+func loadHolders(s []storedHolder) []startup.Holder { return convertSlice(s, loadHolder) }
 
 // convertSlice keeps nil apart from empty, as convertMap does: nil often means "unknown".
 func convertSlice[From, To any](from []From, convert func(From) To) []To {

@@ -5,7 +5,7 @@ import (
 
 	"k8s.io/utils/cpuset"
 
-	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
 // These types are format 1. Their tags are released, and never change.
@@ -167,7 +167,7 @@ func (s storedSet) IsZero() bool { return s.set.IsEmpty() }
 func (s storedSet) MarshalText() ([]byte, error) { return []byte(s.set.String()), nil }
 
 func (s *storedSet) UnmarshalText(text []byte) (err error) {
-	s.set, err = running.ParseSet(string(text))
+	s.set, err = cpulist.ParseSet(string(text))
 	return err
 }
 

@@ -15,8 +15,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // format1File has every field of format 1. The code of 5ea0ab1 wrote it; never write it again.
@@ -91,7 +91,7 @@ func format1Content() Manifest {
 		Corrupt: true,
 		Claims:  []dradriver.Claim{{UID: "claim", Name: "prod/gpu", State: "PrepareCompleted", Devices: []string{"pool/gpu-0"}}},
 	}
-	holder := preflight.Holder{
+	holder := startup.Holder{
 		Pod:       "holder",
 		CPUs:      "6-7",
 		Memory:    map[string]uint64{"memory": 1 << 30},
@@ -108,7 +108,7 @@ func format1Content() Manifest {
 			Booted:    at(0),
 			Pods:      pods,
 			Drivers:   map[string]dradriver.Checkpoint{"plugins/gpu.example.com/checkpoint.json": driver},
-			Accepted:  map[string][]preflight.Holder{"cpu_manager_state": {holder, {Pod: "other"}}, "memory_manager_state": {}},
+			Accepted:  map[string][]startup.Holder{"cpu_manager_state": {holder, {Pod: "other"}}, "memory_manager_state": {}},
 		},
 		Index: input.Index{
 			Missing:    []string{"etc/kubernetes"},

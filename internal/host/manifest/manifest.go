@@ -16,9 +16,10 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/launch"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 const (
@@ -45,7 +46,7 @@ type Facts struct {
 	Booted    time.Time
 	Pods      running.Observation
 	Drivers   map[string]dradriver.Checkpoint
-	Accepted  map[string][]preflight.Holder
+	Accepted  map[string][]startup.Holder
 }
 
 // Encode returns m in the current format.
@@ -87,7 +88,7 @@ func countCPUs(doc []byte) (cpus int) {
 			break
 		}
 		if text, ok := token.(string); ok {
-			set, _ := running.ParseSet(text)
+			set, _ := cpulist.ParseSet(text)
 			cpus += set.Size()
 		}
 	}

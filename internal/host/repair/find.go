@@ -22,7 +22,7 @@ var OwnRoot = "/"
 // systemd runs that. It goes by the node's own layout: flags that point ckpt at a copy must
 // not stop the real kubelet.
 func (j *Job) FindService(ctx context.Context) error {
-	l := host.ReadLayout(host.Where{Root: cmp.Or(j.Root, strings.TrimSuffix(OwnRoot, "/"))})
+	l := host.ReadLayout(host.Options{Root: cmp.Or(j.Root, strings.TrimSuffix(OwnRoot, "/"))})
 	j.manualStop = l.ManualStop
 	ours := j.Plan.Scope != NamedFiles && isOwn(l.Dir, j.Plan.Dir)
 	for _, state := range kubelet.Files() {

@@ -31,7 +31,7 @@ func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.Fix
 		return Plan{}, fix.Undecided()
 	}
 	p := Plan{Assessment: fix, Refused: fix.Refused, OtherRelease: fix.Planned, Outlook: outlook(fix.After),
-		Live: snap.Running.Known(), NoRuntime: snap.Gaps.Has(gap.Runtime), Containers: containers(snap), Busy: busy(snap), Booted: snap.Booted}
+		Live: snap.Running.HasRunningPods(), NoRuntime: snap.Gaps.Has(gap.Runtime), Containers: containers(snap), Busy: busy(snap), Booted: snap.Booted}
 	for _, f := range kubelet.Files() {
 		if c := fix.Plan.Change(filepath.Base(f.Name)); c != nil {
 			if err := p.add(root, f.Path(snap.RootDir), *c); err != nil {
@@ -91,7 +91,7 @@ func busy(snap *node.Snapshot) error {
 }
 
 func containers(snap *node.Snapshot) (all []Container) {
-	if !snap.Running.Known() {
+	if !snap.Running.HasRunningPods() {
 		return nil
 	}
 	for _, pod := range snap.Running.Pods {
@@ -134,7 +134,7 @@ func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, rele
 }
 
 // Undo plans to take back the last fix of a node's state files, or of one file if it is named.
-func Undo(w host.Where, only string) (p Plan, err error) {
+func Undo(w host.Options, only string) (p Plan, err error) {
 	p = Plan{Scope: LastFix, Harm: errUnchecked}
 	if only == "" {
 		p.Dir, err = resolve(w.Root, host.ReadLayout(w).Dir)

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // Write replaces files of one kubelet, or a single file, and neither stops nor starts anything:
@@ -34,7 +34,7 @@ func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
 		return err
 	}
 	if ofKubelet && j.Service == nil {
-		if err := rewrite.Stopped(ctx, root, filepath.Join(dir, preflight.CPUManagerState), func() {}); err != nil {
+		if err := rewrite.Stopped(ctx, root, filepath.Join(dir, startup.CPUManagerState), func() {}); err != nil {
 			return fmt.Errorf("%w; nothing was written", err)
 		}
 	}

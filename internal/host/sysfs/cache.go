@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
 // cache is a cache as one of its CPUs sees it.
@@ -18,7 +18,7 @@ type cache struct {
 // uncore gives each core the id of the first cache beyond level 2 that it
 // shares with some of its node only. Many virtual machines do not tell; the
 // cores from the first that does not on keep the id of their socket.
-func (r *reader) uncore(cores []preflight.Core) {
+func (r *reader) uncore(cores []machine.Core) {
 	for i := range cores {
 		caches, err := r.caches(cores[i].Threads[0])
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/testkit/oracle"
 )
 
@@ -20,7 +20,7 @@ func TestCadvisor(t *testing.T) {
 		Files, Links map[string]string
 		Dirs         []string
 		Lost         bool
-		Machine      preflight.Machine
+		Machine      machine.Machine
 	}](filepath.Join("testdata", "cadvisor.jsonl.gz"))
 	must(t, err)
 	machines, lost := 0, 0

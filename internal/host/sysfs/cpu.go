@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
 // physical is what tells one core from another.
@@ -19,7 +19,7 @@ type physical struct {
 }
 
 // cores groups the CPUs at paths that are on by the core they are threads of.
-func (r *reader) cores(paths []string) ([]preflight.Core, error) {
+func (r *reader) cores(paths []string) ([]machine.Core, error) {
 	var cores coreList
 	for _, p := range paths {
 		cpu, err := leadingNumber(path.Base(p), "cpu")
@@ -47,7 +47,7 @@ func (r *reader) cores(paths []string) ([]preflight.Core, error) {
 
 // coreList groups CPUs by core, in the order in which they are added.
 type coreList struct {
-	all []preflight.Core
+	all []machine.Core
 	ids []physical
 }
 
@@ -55,7 +55,7 @@ func (l *coreList) add(id physical, cpu int) {
 	i := slices.Index(l.ids, id)
 	if i < 0 {
 		i = len(l.all)
-		l.ids, l.all = append(l.ids, id), append(l.all, preflight.Core{ID: id.core, Socket: id.pkg, Uncore: id.pkg})
+		l.ids, l.all = append(l.ids, id), append(l.all, machine.Core{ID: id.core, Socket: id.pkg, Uncore: id.pkg})
 	}
 	l.all[i].Threads = append(l.all[i].Threads, cpu)
 }

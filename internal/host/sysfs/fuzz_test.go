@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
 // FuzzRead: whatever the files say, there is a machine or a sentence, and the
@@ -47,7 +47,7 @@ func FuzzRead(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := preflight.ParseMachine(blob); err != nil {
+		if _, err := machine.Parse(blob); err != nil {
 			t.Errorf("%s: %v", blob, err)
 		}
 	})

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
 var memTotalLine = regexp.MustCompile(`MemTotal:\s*([0-9]+) kB`)
@@ -43,16 +43,16 @@ func (r *reader) nodeMemory(dir string) (uint64, error) {
 
 // hugepages returns the sizes that a node lists, also those with no page set
 // aside; nil if the kernel has no hugepages.
-func (r *reader) hugepages(dir string) ([]preflight.Hugepages, error) {
+func (r *reader) hugepages(dir string) ([]machine.Hugepages, error) {
 	names, err := readNames(r.sys, dir, 64, func(string) bool { return true })
 	if err != nil {
 		return nil, nil
 	}
-	var all []preflight.Hugepages
+	var all []machine.Hugepages
 	for _, name := range names {
 		_, kib, ok := strings.Cut(name, "-")
 		kib, _, _ = strings.Cut(kib, "kB")
-		h := preflight.Hugepages{}
+		h := machine.Hugepages{}
 		if h.PageSizeKiB, err = strconv.ParseUint(kib, 10, 53); !ok || err != nil {
 			return nil, fmt.Errorf("/sys/%s: %q is not hugepages-NkB", dir, clip(name))
 		}

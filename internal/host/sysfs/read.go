@@ -9,7 +9,7 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
 // Linux is built for at most so many.
@@ -20,7 +20,7 @@ const (
 
 // Reading is a machine and how it was found.
 type Reading struct {
-	Machine preflight.Machine
+	Machine machine.Machine
 	// NoNUMA: the kernel names no NUMA node, and the processor packages stand
 	// in for nodes, without memory.
 	NoNUMA bool

@@ -13,7 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/rogpeppe/go-internal/txtar"
 
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
 func TestTrees(t *testing.T) {
@@ -36,7 +36,7 @@ func TestTrees(t *testing.T) {
 			if err != nil || got.Lost != nil {
 				t.Fatal(err, got.Lost)
 			}
-			var want preflight.Machine
+			var want machine.Machine
 			must(t, json.Unmarshal([]byte(part["machine.json"]), &want))
 			want.Offline = got.Machine.Offline // which is compared below
 			if d := cmp.Diff(want, got.Machine); d != "" {
@@ -57,7 +57,7 @@ func TestTrees(t *testing.T) {
 			// A description is as good as the machine.
 			blob, err := json.Marshal(got.Machine)
 			must(t, err)
-			again, err := preflight.ParseMachine(blob)
+			again, err := machine.Parse(blob)
 			must(t, err)
 			if d := cmp.Diff(got.Machine, again, cmpopts.EquateEmpty()); d != "" {
 				t.Errorf("described: -machine +description\n%s", d)
@@ -177,7 +177,7 @@ proc/cpuinfo = processor : 0`)
 	}
 	blob, err := json.Marshal(got.Machine)
 	must(t, err)
-	if _, err := preflight.ParseMachine(blob); err != nil {
+	if _, err := machine.Parse(blob); err != nil {
 		t.Error(err)
 	}
 }

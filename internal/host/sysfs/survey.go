@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
 // Unknown says why parts of a surveyed machine are not known; nil: the part is.
@@ -177,8 +177,8 @@ func (s *survey) members(cpus []int) map[int][]int {
 	return members
 }
 
-func (s *survey) node(id int, cpus []int) preflight.Node {
-	n, dir := preflight.Node{ID: id}, nodePath(id)
+func (s *survey) node(id int, cpus []int) machine.Node {
+	n, dir := machine.Node{ID: id}, nodePath(id)
 	slices.SortFunc(cpus, func(a, b int) int { return strings.Compare(strconv.Itoa(a), strconv.Itoa(b)) }) // as their links are listed
 	var cores coreList
 	for _, cpu := range cpus {
@@ -229,7 +229,7 @@ func (s *survey) checkHugepages() {
 	s.Unknown.PageSizes = all == nil
 	if m := defaultPageLine.FindSubmatch(s.meminfo); m != nil {
 		size, _ := strconv.ParseUint(string(m[1]), 10, 64)
-		all = append(all, preflight.Hugepages{PageSizeKiB: size})
+		all = append(all, machine.Hugepages{PageSizeKiB: size})
 	}
 	sizes := map[uint64]bool{}
 	for _, n := range s.Machine.Nodes {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
@@ -93,7 +93,7 @@ func surveyWithout(t *testing.T, dir string, cause error, hidden ...string) (Rea
 }
 
 // claims are the facts of a machine that a reading with these unknowns vouches for.
-func claims(m preflight.Machine, u Unknown) []string {
+func claims(m machine.Machine, u Unknown) []string {
 	all := []string{fmt.Sprint(m.Online(), m.CPUs, m.Sockets, m.MemoryCapacity)}
 	for _, n := range m.Nodes {
 		if u.Cores == nil && n.Cores != nil {

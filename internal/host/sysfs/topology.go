@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
 const (
@@ -16,7 +16,7 @@ const (
 )
 
 // topology returns the nodes and how many CPUs the kubelet counts.
-func (r *reader) topology() (nodes []preflight.Node, cpus int, noNUMA bool, err error) {
+func (r *reader) topology() (nodes []machine.Node, cpus int, noNUMA bool, err error) {
 	names, err := r.list(nodeDir, maxNodes, numbered("node"))
 	if err != nil {
 		return nil, 0, false, err
@@ -51,7 +51,7 @@ func (r *reader) list(dir string, limit int, keep func(string) bool) ([]string, 
 	return names, nil
 }
 
-func (r *reader) node(name string) (n preflight.Node, err error) {
+func (r *reader) node(name string) (n machine.Node, err error) {
 	dir := nodeDir + "/" + name
 	if n.ID, err = leadingNumber(name, "node"); err != nil {
 		return n, fmt.Errorf("/sys/%s: no number of a node", dir)
@@ -84,7 +84,7 @@ func (r *reader) node(name string) (n preflight.Node, err error) {
 
 // packages makes a node of each processor package. All CPUs are counted here,
 // also those that are off.
-func (r *reader) packages() ([]preflight.Node, int, error) {
+func (r *reader) packages() ([]machine.Node, int, error) {
 	names, err := r.list(cpuDir, maxCPUs, numbered("cpu"))
 	if err != nil {
 		return nil, 0, err
@@ -111,10 +111,10 @@ func (r *reader) packages() ([]preflight.Node, int, error) {
 		}
 		of[id] = append(of[id], path)
 	}
-	var nodes []preflight.Node
+	var nodes []machine.Node
 	slices.Sort(ids)
 	for _, id := range ids {
-		n := preflight.Node{ID: id}
+		n := machine.Node{ID: id}
 		if n.Cores, err = r.cores(of[id]); err != nil {
 			return nil, 0, err
 		}

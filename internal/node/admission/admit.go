@@ -17,9 +17,6 @@ type pool struct {
 	devices map[kubelet.ResourceName][]device
 }
 
-// wholePod stands in place of a container's name for a pod-level assignment.
-const wholePod = ""
-
 // held is what the containers of one pod are assigned, by name.
 type held struct {
 	cpus    map[string]cpuset.CPUSet

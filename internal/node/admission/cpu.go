@@ -6,7 +6,8 @@ import (
 
 	"k8s.io/utils/cpuset"
 
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
 // Options of the static CPU policy that admission reads itself.
@@ -29,7 +30,7 @@ type place struct {
 	reservedCore bool // a thread of its core is reserved
 }
 
-func newLayout(m *preflight.Machine, reserved cpuset.CPUSet) layout {
+func newLayout(m *machine.Machine, reserved cpuset.CPUSet) layout {
 	l := layout{places: make(map[int]place, m.CPUs), cpusByNode: make([]int64, len(m.Nodes)), socketsByNode: make([][]int, len(m.Nodes))}
 	cores := 0
 	for i, n := range m.Nodes {
@@ -123,7 +124,7 @@ func (a *attempt) podCPUHints() []hints {
 	if need == 0 {
 		return nil
 	}
-	if own, assigned := a.held.cpus[wholePod]; assigned && a.restoresPodLevel && a.managesPodLevel() {
+	if own, assigned := a.held.cpus[holdings.WholePod]; assigned && a.restoresPodLevel && a.managesPodLevel() {
 		return a.assignedCPUHints(own, need)
 	}
 	if a.starvesSharedCPUs() {
@@ -240,7 +241,7 @@ func (k *Kubelet) selectCPUs(from cpuset.CPUSet, count int, hint mask) cpuset.CP
 // assignPodCPUs assigns CPUs to the pod as a whole, and divides them among its containers.
 func (a *attempt) assignPodCPUs(aligned alignment) *Rejection {
 	need := a.podCPUs()
-	if _, assigned := a.held.cpus[wholePod]; need == 0 || assigned && a.restoresPodLevel {
+	if _, assigned := a.held.cpus[holdings.WholePod]; need == 0 || assigned && a.restoresPodLevel {
 		return nil
 	}
 	if a.starvesSharedCPUs() {
@@ -249,7 +250,7 @@ func (a *attempt) assignPodCPUs(aligned alignment) *Rejection {
 	if r := a.checkWholeCores(need); r != nil {
 		return r
 	}
-	shared, r := a.takeCPUs(wholePod, need, aligned().nodes)
+	shared, r := a.takeCPUs(holdings.WholePod, need, aligned().nodes)
 	if r != nil {
 		return r
 	}

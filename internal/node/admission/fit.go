@@ -9,6 +9,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
 // Verdict is what a kubelet does with a new pod.
@@ -109,9 +110,9 @@ func (k *Kubelet) vacate() pool {
 			continue
 		}
 		free.cpus = k.countCPUs(free.cpus.set.Union(slices.Collect(maps.Values(r.held.cpus))...))
-		_, whole := r.held.memory[wholePod]
+		_, whole := r.held.memory[holdings.WholePod]
 		for name, own := range r.held.memory {
-			if whole == (name == wholePod) {
+			if whole == (name == holdings.WholePod) {
 				free.memory.release(own, k.allocatableMemory)
 			}
 		}

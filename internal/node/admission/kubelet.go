@@ -10,8 +10,11 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
@@ -29,8 +32,8 @@ type Kubelet struct {
 	rules
 	settings
 	layout
-	machine  *preflight.Machine
-	selector func() preflight.CPUSelector
+	machine  *machine.Machine
+	selector func() cpualloc.Selector
 
 	allocatable       amounts
 	allocatableMemory memoryTable
@@ -53,24 +56,21 @@ type settings struct {
 	recordsPodLevel                           bool // allocated_pods_state has pod-level requests
 }
 
-func settingsOf(q *preflight.Question, release string) settings {
-	c := q.Config.In(release)
-	gates := map[string]bool{}
-	maps.Copy(gates, c.FeatureGates)
-	maps.Copy(gates, q.Gates)
+func settingsOf(q *startup.Input, release string) settings {
+	c := q.SettingsIn(release)
 	strategy := c.TopologyManagerPolicyOptions["numa-allocation-strategy"]
 	return settings{
-		staticCPUs:      c.CPUManagerPolicy == "static",
-		staticMemory:    c.MemoryManagerPolicy == "Static",
+		staticCPUs:      c.StaticCPU(),
+		staticMemory:    c.StaticMemory(),
 		cpuOptions:      enabled(c.CPUManagerPolicyOptions),
 		policy:          topologyPolicy(c.TopologyManagerPolicy),
-		podScope:        c.TopologyManagerScope == "pod" && c.TopologyManagerPolicy != string(noPolicy),
+		podScope:        c.PodScope(),
 		preferClosest:   enabled(c.TopologyManagerPolicyOptions)["prefer-closest-numa-nodes"],
 		scoresHints:     strategy != "" && strategy != "none",
-		podLevelGate:    config.GateOn(release, preflight.GatePodLevel, gates),
-		podManagersGate: config.GateOn(release, "PodLevelResourceManagers", gates),
-		recordsPodLevel: config.GateOn(release, "InPlacePodLevelResourcesVerticalScaling", gates),
-		resizeGate:      config.GateOn(release, "InPlacePodVerticalScalingExclusiveCPUs", gates),
+		podLevelGate:    c.GateOn(startup.GatePodLevel),
+		podManagersGate: c.GateOn(kubelet.GatePodLevelResourceManagers),
+		recordsPodLevel: c.GateOn(startup.GatePodLevelResize),
+		resizeGate:      c.GateOn(kubelet.GateExclusiveCPUResize),
 	}
 }
 
@@ -84,10 +84,10 @@ func enabled(options map[string]string) map[string]bool {
 
 // New returns the kubelet that start, an answer to q, leaves. A manager that has no state in
 // start takes no part.
-func New(q *preflight.Question, start *preflight.Answer) *Kubelet {
-	reserved := parseSet(start.ReservedCPUs)
+func New(q *startup.Input, start *startup.Result) *Kubelet {
+	reserved := cpulist.Set(start.ReservedCPUs)
 	k := &Kubelet{rules: rulesOf(start.Release), settings: settingsOf(q, start.Release), machine: &q.Machine, layout: newLayout(&q.Machine, reserved)}
-	k.selector = sync.OnceValue(func() preflight.CPUSelector { return preflight.NewCPUSelector(k.machine, start.Release, k.cpuOptions) })
+	k.selector = sync.OnceValue(func() cpualloc.Selector { return cpualloc.NewTopology(k.machine).Selector(start.Release, k.cpuOptions) })
 	k.readAllocatable(start.Reservation)
 	pods := residents{}
 	if k.staticCPUs = k.staticCPUs && start.CPU != nil; k.staticCPUs {
@@ -96,7 +96,7 @@ func New(q *preflight.Question, start *preflight.Answer) *Kubelet {
 	if k.staticMemory = k.staticMemory && start.Memory != nil; k.staticMemory {
 		k.readMemory(start.Memory, pods)
 	}
-	if st, ok := q.Content(preflight.DeviceCheckpoint).(*kubelet.DeviceState); ok {
+	if st, ok := q.Content(startup.DeviceCheckpoint).(*kubelet.DeviceState); ok {
 		k.readDevices(st, pods)
 	}
 	k.readPods(q, pods, start.CPUWritten || start.MemoryWritten)
@@ -115,12 +115,6 @@ func (k *Kubelet) begin() {
 	if k.effort, k.err = 0, nil; len(k.machine.Nodes) == 0 {
 		k.err = errors.New("the machine is not known")
 	}
-}
-
-// parseSet reads a set that the simulated start has already accepted.
-func parseSet(text string) cpuset.CPUSet {
-	ids, _ := kubelet.ParseCPUs(text)
-	return cpuset.New(ids...)
 }
 
 func (k *Kubelet) maskOf(ids ...int) (m mask) {
@@ -160,17 +154,17 @@ func (k *Kubelet) readAllocatable(reservation map[string]string) {
 }
 
 func (k *Kubelet) readCPUs(st *kubelet.CPUState, reserved cpuset.CPUSet, pods residents) {
-	k.initial.cpus = k.countCPUs(parseSet(st.DefaultCPUSet).Difference(reserved))
-	for uid, containers := range st.Entries {
-		for name, set := range containers {
-			pods.get(uid).held.cpus[name] = parseSet(set)
+	k.initial.cpus = k.countCPUs(cpulist.Set(st.DefaultCPUSet).Difference(reserved))
+	for e := range holdings.Entries(st) {
+		if k.restores(e) {
+			pods.get(e.Pod).held.cpus[e.Container] = cpulist.Set(e.CPUs)
 		}
 	}
-	for uid, set := range st.PodEntries {
-		if k.podManagersGate {
-			pods.get(uid).held.cpus[wholePod] = parseSet(set)
-		}
-	}
+}
+
+// restores reports whether the kubelet's CPU or memory manager takes an entry from its file.
+func (k *Kubelet) restores(e holdings.Entry) bool {
+	return e.Pod != "" && (e.Container != holdings.WholePod || k.podManagersGate)
 }
 
 func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods residents) {
@@ -198,14 +192,9 @@ func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods residents) {
 		}
 		return own
 	}
-	for uid, containers := range st.Entries {
-		for name, list := range containers {
-			pods.get(uid).held.memory[name] = convert(list)
-		}
-	}
-	for uid, pod := range st.PodEntries {
-		if k.podManagersGate {
-			pods.get(uid).held.memory[wholePod] = convert(pod.MemoryBlocks)
+	for e := range holdings.Entries(st) {
+		if k.restores(e) {
+			pods.get(e.Pod).held.memory[e.Container] = convert(e.Memory)
 		}
 	}
 }
@@ -218,15 +207,15 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods residents) {
 		}
 		return all
 	}
-	for _, e := range st.PodDeviceEntries {
-		name, own := kubelet.ResourceName(e.ResourceName), map[string]mask{}
+	for e := range holdings.Entries(st) {
+		name, own := kubelet.ResourceName(e.Resource), map[string]mask{}
 		for node, ids := range e.DeviceIDs {
 			for _, id := range ids {
 				own[id] |= k.maskOf(int(node))
 			}
 		}
-		byContainer := pods.get(e.PodUID).held.devices
-		byContainer[e.ContainerName] = with(byContainer[e.ContainerName], name, list(own))
+		byContainer := pods.get(e.Pod).held.devices
+		byContainer[e.Container] = with(byContainer[e.Container], name, list(own))
 		if assigned[name] == nil {
 			assigned[name] = map[string]mask{}
 		}

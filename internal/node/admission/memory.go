@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
 // blocks is the memory of one container.
@@ -109,7 +110,7 @@ func (a *attempt) podMemoryHints() []hints {
 		if a.starvesShared(need, a.memoryNeed) {
 			return []hints{noHints(memory)}
 		}
-		if own, assigned := a.held.memory[wholePod]; assigned && a.restoresPodLevel {
+		if own, assigned := a.held.memory[holdings.WholePod]; assigned && a.restoresPodLevel {
 			return own.hints(need)
 		}
 	}
@@ -213,17 +214,17 @@ func (a *attempt) assignMemory(c container, aligned alignment) *Rejection {
 // assignPodMemory assigns memory to the pod as a whole. All its containers use the same NUMA nodes.
 func (a *attempt) assignPodMemory(aligned alignment) *Rejection {
 	need := a.podMemory()
-	if _, assigned := a.held.memory[wholePod]; len(need) == 0 || assigned && a.restoresPodLevel {
+	if _, assigned := a.held.memory[holdings.WholePod]; len(need) == 0 || assigned && a.restoresPodLevel {
 		return nil
 	}
 	if a.starvesShared(need, a.memoryNeed) {
 		return emptySharedPool("memory")
 	}
-	if r := a.takeMemory(wholePod, need, aligned()); r != nil {
+	if r := a.takeMemory(holdings.WholePod, need, aligned()); r != nil {
 		return r
 	}
 	for _, c := range a.pod.containers {
-		a.held.memory = with(a.held.memory, c.name, a.held.memory[wholePod])
+		a.held.memory = with(a.held.memory, c.name, a.held.memory[holdings.WholePod])
 	}
 	return nil
 }

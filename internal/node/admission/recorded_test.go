@@ -15,8 +15,10 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
@@ -49,13 +51,13 @@ type hardware struct {
 	MemoryKiB, Huge2M                   []uint64
 }
 
-func (h hardware) machine() preflight.Machine {
+func (h hardware) machine() machine.Machine {
 	per := max(1, h.NUMAPerSocket)
-	m := preflight.Machine{Sockets: h.NUMA / per, CPUs: h.NUMA * h.Cores * h.Threads}
+	m := machine.Machine{Sockets: h.NUMA / per, CPUs: h.NUMA * h.Cores * h.Threads}
 	for id := range h.NUMA {
-		n := preflight.Node{ID: id, Memory: h.MemoryKiB[id] << 10, Hugepages: []preflight.Hugepages{{PageSizeKiB: 2048, NumPages: h.Huge2M[id]}}}
+		n := machine.Node{ID: id, Memory: h.MemoryKiB[id] << 10, Hugepages: []machine.Hugepages{{PageSizeKiB: 2048, NumPages: h.Huge2M[id]}}}
 		for c := range h.Cores {
-			core := preflight.Core{ID: id%per*h.Cores + c, Socket: id / per, Uncore: id / per}
+			core := machine.Core{ID: id%per*h.Cores + c, Socket: id / per, Uncore: id / per}
 			for thread := range h.Threads {
 				core.Threads = append(core.Threads, (thread*h.NUMA+id)*h.Cores+c)
 			}
@@ -96,9 +98,9 @@ func readRecordings(t testing.TB, offers bool) (all []*recording) {
 	return all
 }
 
-func (r *recording) question() *preflight.Question {
-	q := &preflight.Question{Releases: []string{r.Release}, Machine: r.Machine.machine(), Config: r.Config,
-		Files: preflight.Files{}, Running: &preflight.Running{Alive: true}}
+func (r *recording) question() *startup.Input {
+	q := &startup.Input{Releases: []string{r.Release}, Machine: r.Machine.machine(), Config: r.Config,
+		Files: startup.Files{}, Running: &startup.Running{Alive: true}}
 	for name, text := range r.Files {
 		q.Files[path.Base(name)] = []byte(text)
 	}
@@ -113,7 +115,7 @@ func (r *recording) question() *preflight.Question {
 			*pods = append(*pods, running.Pod{UID: c.Pod})
 		}
 		seen := running.Container{Name: c.Name, Runs: c.Runs, Created: time.Unix(int64(i), 0),
-			CPUs: parseSet(c.CPUs), NUMANodes: parseSet(c.Mems).List(), Memory: map[string]uint64{"memory": c.Memory, "hugepages-2Mi": c.Huge2M}}
+			CPUs: cpulist.Set(c.CPUs), NUMANodes: cpulist.Set(c.Mems).List(), Memory: map[string]uint64{"memory": c.Memory, "hugepages-2Mi": c.Huge2M}}
 		if c.Shares%1024 == 0 {
 			seen.Asked = c.Shares / 1024
 		}
@@ -124,8 +126,8 @@ func (r *recording) question() *preflight.Question {
 }
 
 // started returns nil if the kubelet would not start.
-func started(t testing.TB, q *preflight.Question) *Kubelet {
-	answers, err := preflight.Start(*q)
+func started(t testing.TB, q *startup.Input) *Kubelet {
+	answers, err := startup.Start(*q)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,7 +196,7 @@ func TestRecordedRestarts(t *testing.T) {
 
 func overcommitted(l Loss) bool { return l.Rejection != nil && l.Rejection.Cause == Overcommitted }
 
-func forgetEnded(q *preflight.Question) {
+func forgetEnded(q *startup.Input) {
 	for _, pod := range q.Running.Pods {
 		for i, c := range pod.Containers {
 			if !c.Runs {
@@ -208,21 +210,21 @@ func forgetEnded(q *preflight.Question) {
 func TestLessEvidence(t *testing.T) {
 	for _, r := range effort.Sample(readRecordings(t, false)) {
 		full := started(t, r.question()).Restart()
-		for name, remove := range map[string]func(*preflight.Question){
-			"no cgroups":        func(q *preflight.Question) { q.Running = nil },
-			"no actuated state": func(q *preflight.Question) { delete(q.Files, preflight.ActuatedPods) },
+		for name, remove := range map[string]func(*startup.Input){
+			"no cgroups":        func(q *startup.Input) { q.Running = nil },
+			"no actuated state": func(q *startup.Input) { delete(q.Files, startup.ActuatedPods) },
 			"no ended records":  forgetEnded,
-			"no actuated state or ended records": func(q *preflight.Question) {
-				delete(q.Files, preflight.ActuatedPods)
+			"no actuated state or ended records": func(q *startup.Input) {
+				delete(q.Files, startup.ActuatedPods)
 				forgetEnded(q)
 			},
-			"no allocated state": func(q *preflight.Question) { delete(q.Files, preflight.AllocatedPods) },
+			"no allocated state": func(q *startup.Input) { delete(q.Files, startup.AllocatedPods) },
 		} {
 			q := r.question()
 			remove(q)
 			out := started(t, q).Restart()
 			// Only allocated_pods_state has all requests, and a node need not have that file.
-			if q.Files[preflight.AllocatedPods] != nil || !slices.ContainsFunc(full.Losses, overcommitted) {
+			if q.Files[startup.AllocatedPods] != nil || !slices.ContainsFunc(full.Losses, overcommitted) {
 				r.check(t, out, name)
 			}
 			if full.Losses == nil && out.Losses != nil {

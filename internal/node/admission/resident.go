@@ -11,8 +11,9 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/allocation"
 	"github.com/kubeckpt/ckpt/internal/kubelet/kubepod"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // resident is a pod that is on the node or in its files. Before 1.38 the node does not keep
@@ -49,8 +50,8 @@ const maxContainers = 100
 
 // readPods completes the pods that have assignments, and adds the others. If a manager has
 // begun a fresh file, pods without assignments are about to get them.
-func (k *Kubelet) readPods(q *preflight.Question, pods residents, fresh bool) {
-	if st, ok := q.Content(preflight.AllocatedPods).(*kubelet.AllocatedState); ok {
+func (k *Kubelet) readPods(q *startup.Input, pods residents, fresh bool) {
+	if st, ok := q.Content(startup.AllocatedPods).(*kubelet.AllocatedState); ok {
 		for uid, pod := range st.ByPod() {
 			pods.get(uid).allocated = pod
 		}
@@ -65,7 +66,7 @@ func (k *Kubelet) readPods(q *preflight.Question, pods residents, fresh bool) {
 		}
 	}
 	// Up to 1.35 only this file has init containers.
-	if st, ok := q.Content(preflight.ActuatedPods).(*kubelet.AllocatedState); ok {
+	if st, ok := q.Content(startup.ActuatedPods).(*kubelet.AllocatedState); ok {
 		for uid, pod := range st.ByPod() {
 			if r := pods[uid]; r != nil {
 				r.actuated = pod
@@ -108,7 +109,7 @@ func (r *resident) containerNames() []string {
 		}
 	}
 	slices.Sort(names)
-	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == wholePod })
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == holdings.WholePod })
 }
 
 func (k *Kubelet) inferSpecs(r *resident, fresh bool) {
@@ -122,7 +123,7 @@ func (k *Kubelet) inferSpecs(r *resident, fresh bool) {
 	}
 	if level != nil && len(level.Requests)+len(level.Limits) > 0 {
 		pod.podLevel, pod.guaranteed = amountsOf(level.Requests), guaranteed(*level)
-	} else if assigned := r.assigned(wholePod); len(assigned) > 0 {
+	} else if assigned := r.assigned(holdings.WholePod); len(assigned) > 0 {
 		pod.podLevel = assigned
 	}
 	names := r.containerNames()
@@ -146,7 +147,7 @@ func (k *Kubelet) inferSpecs(r *resident, fresh bool) {
 		}
 	}
 	if k.podManagersGate && (k.podScope || !k.skipsSharedMemory) && (pod.guaranteed || r.guaranteed) && r.allocated.ContainerResources == nil && (pod.podLevel == nil || !k.restoresPodLevel) {
-		r.missing = "its pod-level requests are not known, as " + preflight.AllocatedPods + " does not list it"
+		r.missing = "its pod-level requests are not known, as " + startup.AllocatedPods + " does not list it"
 	}
 	r.rolesUnknown = k.recordsInit && !r.runs() && len(r.held.memory) == 0
 	r.findInitContainers(pod.containers)
@@ -226,7 +227,7 @@ func (r *resident) sharesCPUs(a, b container) bool {
 // was released, older kubelets do not list them, or other containers reuse their CPUs.
 func (r *resident) findInitContainers(all []container) {
 	slices.SortStableFunc(all, func(a, b container) int { return cmp.Compare(b.requests[cpu], a.requests[cpu]) })
-	_, podCPUs := r.held.cpus[wholePod]
+	_, podCPUs := r.held.cpus[holdings.WholePod]
 	for i, c := range all {
 		seen := r.observed(c.name)
 		_, hasMemory := r.held.memory[c.name]

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
 // Outcome is what a restart does to the pods. All that it does not name keep their assignments.
@@ -50,7 +51,7 @@ func (k *Kubelet) Restart() (out Outcome) {
 	}
 	k.checkTotals(trials)
 	for _, t := range trials {
-		_, podCPUs := t.held.cpus[wholePod]
+		_, podCPUs := t.held.cpus[holdings.WholePod]
 		switch why := k.doubt(t); {
 		case why != "" && podCPUs && t.hurt() && !t.kept && !k.restoresPodLevel && k.podScope:
 			out.Losses = append(out.Losses, Loss{Pod: t.uid, Certain: true}) // the file alone shows that much
@@ -209,7 +210,7 @@ func (k *Kubelet) blameInitMemory(pods []*resident, trials []*trial) kubelet.Con
 	placeholders, patched := kubelet.ContainerMemory{}, slices.Clone(pods)
 	for i, r := range pods {
 		names := slices.Sorted(maps.Keys(r.held.memory))
-		if len(names) == 0 || names[0] == wholePod || !r.runs() {
+		if len(names) == 0 || names[0] == holdings.WholePod || !r.runs() {
 			continue
 		}
 		nodes := r.held.memory[names[0]].nodes

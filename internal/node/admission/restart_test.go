@@ -11,16 +11,16 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // busyNode has 64 CPUs and 64 GiB on each NUMA node, and a pod for each size of a completed
 // init container. As far as CPUs last, each pod has a core.
-func busyNode(t testing.TB, numa int, policy string, initMiB []uint64) *preflight.Question {
+func busyNode(t testing.TB, numa int, policy string, initMiB []uint64) *startup.Input {
 	const release = "1.36"
-	q := &preflight.Question{
-		Releases: []string{release}, Running: &preflight.Running{Alive: true}, Files: preflight.Files{},
+	q := &startup.Input{
+		Releases: []string{release}, Running: &startup.Running{Alive: true}, Files: startup.Files{},
 		Machine: hardware{NUMA: numa, Cores: 32, Threads: 2, MemoryKiB: slices.Repeat([]uint64{64 << 20}, numa), Huge2M: make([]uint64, numa)}.machine(),
 		Config: config.Config{
 			CPUManagerPolicy: "static", ReservedSystemCPUs: "0", MemoryManagerPolicy: "Static", SystemReserved: map[string]string{"memory": "924Mi"},
@@ -43,12 +43,12 @@ func busyNode(t testing.TB, numa int, policy string, initMiB []uint64) *prefligh
 		}})
 	}
 	cpus.DefaultCPUSet = shared.String()
-	mem, err := preflight.Book(*q, mem)
+	mem, err := startup.RebuildMemoryState(*q, mem)
 	if err == nil {
-		q.Files[preflight.CPUManagerState], err = kubelet.Encode(cpus, release, nil)
+		q.Files[startup.CPUManagerState], err = kubelet.Encode(cpus, release, nil)
 	}
 	if err == nil {
-		q.Files[preflight.MemoryManagerState], err = kubelet.Encode(mem, release, nil)
+		q.Files[startup.MemoryManagerState], err = kubelet.Encode(mem, release, nil)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -141,7 +141,7 @@ func TestNUMALimit(t *testing.T) {
 
 // BenchmarkRestart has 512 CPUs on 8 NUMA nodes, and an init container in every pod.
 func BenchmarkRestart(b *testing.B) {
-	var nodes [2]*preflight.Question
+	var nodes [2]*startup.Input
 	for i, pods := range []int{250, 2500} {
 		nodes[i] = busyNode(b, 8, "single-numa-node", slices.Repeat([]uint64{8}, pods))
 	}
@@ -149,7 +149,7 @@ func BenchmarkRestart(b *testing.B) {
 	for b.Loop() {
 		for i, q := range nodes {
 			began := time.Now()
-			answers, err := preflight.Start(*q)
+			answers, err := startup.Start(*q)
 			if err != nil || !answers[0].Starts {
 				b.Fatal(err, answers)
 			}

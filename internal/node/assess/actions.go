@@ -9,7 +9,8 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -83,13 +84,13 @@ func onlineCPUs(cpus []int) Action {
 	return Action{Kind: OnlineCPUs, CPUs: set, Text: "sudo chcpu -e " + set.String()}
 }
 
-func (s *Subject) drain() Action {
+func (s *Scenario) drain() Action {
 	return Action{Kind: Drain, Text: fmt.Sprintf("kubectl drain %s --ignore-daemonsets --delete-emptydir-data", termtext.ShellWord(cmp.Or(s.Node.Name, "NODE")))}
 }
 
 // leave moves pods away that the kubelet will take something from. Only a running kubelet can
 // end them.
-func (s *Subject) leave(pods []preflight.Holder) []Action {
+func (s *Scenario) leave(pods []startup.Holder) []Action {
 	if s.drains() || s.secondHand() { // of these, it is not known whether it runs
 		return []Action{s.drain()}
 	}
@@ -101,21 +102,21 @@ func (s *Subject) leave(pods []preflight.Holder) []Action {
 }
 
 // drains reports whether the node can be drained before a kubelet starts with its files.
-func (s *Subject) drains() bool { return s.Planned || s.Node.Kubelet.Running }
+func (s *Scenario) drains() bool { return s.Planned || s.Node.Kubelet.Running }
 
 // remote reports whether the actions are for a node of which this is a copy.
-func (s *Subject) remote() bool { return s.Copied || s.Several }
+func (s *Scenario) remote() bool { return s.Copied || s.Several }
 
 // secondHand reports whether ckpt would see more on the node than it does in this copy.
-func (s *Subject) secondHand() bool { return s.remote() && !(s.Node.Collected && s.Node.Live) }
+func (s *Scenario) secondHand() bool { return s.remote() && !(s.Node.Collected && s.Node.Live) }
 
 // verifyNode is the command that asks the subject's question about its whole node.
-func (s *Subject) verifyNode() string { return "sudo ckpt verify" + s.Flags + s.questionFlags() }
+func (s *Scenario) verifyNode() string { return "sudo ckpt verify" + s.Flags + s.questionFlags() }
 
 // verifyOnNode asks the same where all evidence is.
-func (s *Subject) verifyOnNode() string { return onNode + "sudo ckpt verify" + s.questionFlags() }
+func (s *Scenario) verifyOnNode() string { return onNode + "sudo ckpt verify" + s.questionFlags() }
 
-func (s *Subject) questionFlags() (flags string) {
+func (s *Scenario) questionFlags() (flags string) {
 	if len(s.Node.Releases) > 0 {
 		flags = " --kubelet " + strings.Join(s.Node.Releases, ",")
 	}
@@ -125,7 +126,7 @@ func (s *Subject) questionFlags() (flags string) {
 const onNode = "on the node: "
 
 // runFix is ckpt fix for a problem.
-func (s *Subject) runFix(p preflight.Problem) Action {
+func (s *Scenario) runFix(p problem.Problem) Action {
 	c := s.change(p)
 	restores := c != nil && c.OnlyRestores() // which works whatever is missing
 	flags := ""
@@ -154,7 +155,7 @@ func (a Action) allowingLoss() Action {
 }
 
 // set gives a field of the configuration a value, which is in YAML.
-func (s *Subject) set(field, value string) Action {
+func (s *Scenario) set(field, value string) Action {
 	place := s.place(field)
 	where, file := s.lasting(place)
 	a := Action{Kind: SetConfig, File: file, Field: field, Value: strings.Trim(value, `"`)}
@@ -174,7 +175,7 @@ func (s *Subject) set(field, value string) Action {
 }
 
 // remove takes a field out of the configuration.
-func (s *Subject) remove(field string) Action {
+func (s *Scenario) remove(field string) Action {
 	place := s.place(field)
 	where, file := s.lasting(place)
 	a := Action{Kind: RemoveConfig, File: file, Field: field, Value: "null"}

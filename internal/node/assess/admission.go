@@ -9,7 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -21,18 +22,18 @@ type Readmission struct {
 }
 
 // restart admits the pods again after the subject's start, once.
-func (s *Subject) restart() *admission.Outcome {
+func (s *Scenario) restart() *admission.Outcome {
 	if s.readmitted == nil {
 		s.readmitted = new(admission.Outcome)
 		if s.Answer.Starts && s.Node.Only == "" {
-			*s.readmitted = admission.New(&s.Node.Question, &s.Answer).Restart()
+			*s.readmitted = admission.New(&s.Node.Input, &s.Answer).Restart()
 		}
 	}
 	return s.readmitted
 }
 
 // admissionGap says why it is unknown whether all pods are admitted again, or is nil.
-func (s *Subject) admissionGap() *gap.Gap {
+func (s *Scenario) admissionGap() *gap.Gap {
 	if s.File != "" || s.Node.Running.Idle() || len(s.restart().Unknown) == 0 {
 		return nil
 	}
@@ -51,22 +52,22 @@ func (s *Subject) admissionGap() *gap.Gap {
 var admissionFields = map[admission.Cause]string{
 	admission.WholeCores:  "cpuManagerPolicyOptions." + admission.OptionWholeCores,
 	admission.Misaligned:  "topologyManagerPolicy",
-	admission.PodLevelOff: "featureGates." + preflight.GatePodLevel,
+	admission.PodLevelOff: "featureGates." + startup.GatePodLevel,
 }
 
 // readmission has one problem for the pods that are hurt for the same cause and as certainly.
-func (s *Subject) readmission() (all []preflight.Problem) {
+func (s *Scenario) readmission() (all []problem.Problem) {
 	rows := map[string]finding.Row{}
 	for _, loss := range s.restart().Losses {
-		p := preflight.Problem{Uncertain: !loss.Certain, Warning: s.Node.Running.Idle()}
-		row, pod := finding.PodRejected, preflight.Holder{Pod: loss.Pod}
+		p := problem.Problem{Uncertain: !loss.Certain, Warning: s.Node.Running.Idle()}
+		row, pod := finding.PodRejected, startup.Holder{Pod: loss.Pod}
 		if r := loss.Rejection; r == nil {
-			row, p.File = finding.PodLevelMoved, preflight.CPUManagerState
-		} else if pod.Why, p.Cause, p.Field = r.String(), preflight.Cause(r.Cause), admissionFields[r.Cause]; r.Cause == admission.InitMemory {
-			row, p.File = finding.InitMemory, preflight.MemoryManagerState
+			row, p.File = finding.PodLevelMoved, startup.CPUManagerState
+		} else if pod.Why, p.Cause, p.Field = r.String(), problem.Cause(r.Cause), admissionFields[r.Cause]; r.Cause == admission.InitMemory {
+			row, p.File = finding.InitMemory, startup.MemoryManagerState
 		}
 		p.Code, p.Path, rows[row.Code] = row.Code, cmp.Or(p.File, p.Field), row
-		i := slices.IndexFunc(all, func(o preflight.Problem) bool { return o.Cause == p.Cause && o.Uncertain == p.Uncertain })
+		i := slices.IndexFunc(all, func(o problem.Problem) bool { return o.Cause == p.Cause && o.Uncertain == p.Uncertain })
 		if i < 0 {
 			i, all = len(all), append(all, p)
 		}
@@ -78,18 +79,18 @@ func (s *Subject) readmission() (all []preflight.Problem) {
 	return all
 }
 
-func isReadmission(p preflight.Problem) bool {
+func isReadmission(p problem.Problem) bool {
 	return p.Code == finding.PodRejected.Code || p.Code == finding.InitMemory.Code || p.Code == finding.PodLevelMoved.Code
 }
 
 // lacksEntries reports whether the kubelet starts without some assignments. What admission
 // makes of that is a consequence.
-func lacksEntries(p preflight.Problem) bool {
+func lacksEntries(p problem.Problem) bool {
 	lacks := p.Code == finding.FileMissing.Code || p.Code == finding.FileDeleted.Code || p.Code == finding.EntryMissing.Code || p.Code == finding.StateIgnored.Code
-	return lacks && !p.Warning && (p.File == preflight.CPUManagerState || p.File == preflight.MemoryManagerState)
+	return lacks && !p.Warning && (p.File == startup.CPUManagerState || p.File == startup.MemoryManagerState)
 }
 
-func modal(p preflight.Problem) string {
+func modal(p problem.Problem) string {
 	if p.Uncertain {
 		return "may"
 	}
@@ -97,8 +98,8 @@ func modal(p preflight.Problem) string {
 }
 
 // fates names all pods of a problem, with one sentence for each reason.
-func (s *Subject) fates(p preflight.Problem) (lines []string) {
-	byReason := map[string][]preflight.Holder{}
+func (s *Scenario) fates(p problem.Problem) (lines []string) {
+	byReason := map[string][]startup.Holder{}
 	for _, pod := range p.Pods {
 		byReason[pod.Why] = append(byReason[pod.Why], pod)
 	}
@@ -115,11 +116,11 @@ func (s *Subject) fates(p preflight.Problem) (lines []string) {
 
 // describeReadmission words a problem of admission. Pods can leave only while a kubelet runs;
 // otherwise the way out is to relax the setting that rejects them.
-func (s *Subject) describeReadmission(p preflight.Problem) Problem {
-	var stopped []preflight.Holder // for any cause, so that the first line has one clause
+func (s *Scenario) describeReadmission(p problem.Problem) Problem {
+	var stopped []startup.Holder // for any cause, so that the first line has one clause
 	for _, loss := range s.restart().Losses {
 		if loss.Rejection != nil && loss.Certain != p.Uncertain {
-			stopped = append(stopped, preflight.Holder{Pod: loss.Pod})
+			stopped = append(stopped, startup.Holder{Pod: loss.Pod})
 		}
 	}
 	t := Problem{what: modal(p) + " stop " + s.pods(stopped), details: s.fates(p), Actions: s.leave(p.Pods)}
@@ -157,11 +158,11 @@ func (s *Subject) describeReadmission(p preflight.Problem) Problem {
 
 // saves reports whether, after a change of the configuration, one of the pods is admitted or
 // needs only another such change or ckpt fix.
-func (s *Subject) saves(change Action, pods []preflight.Holder) bool {
+func (s *Scenario) saves(change Action, pods []startup.Holder) bool {
 	trial := *s
 	trial.Find = nil
 	then := trial.follow([]Action{change})
-	return then != nil && slices.ContainsFunc(pods, func(pod preflight.Holder) bool {
+	return then != nil && slices.ContainsFunc(pods, func(pod startup.Holder) bool {
 		return !slices.ContainsFunc(then.restart().Losses, func(l admission.Loss) bool {
 			r := l.Rejection
 			return l.Pod == pod.Pod && l.Certain && r != nil && admissionFields[r.Cause] == "" && r.Cause != admission.InitMemory

@@ -5,7 +5,8 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // Advice is what can be done about one cause, and its price.
@@ -27,14 +28,14 @@ type Advice struct {
 	// Deleting says what it costs to delete the file.
 	Deleting string `json:"deleting,omitempty"`
 	// Lost is what is forgotten with the file.
-	Lost []preflight.Holder `json:"lost"`
+	Lost []startup.Holder `json:"lost"`
 	// Tool is the command that does it without deleting, if there is one.
 	Tool string `json:"tool,omitempty"`
 }
 
 // advise says what to do about a problem, by the newest release that has it.
 func (r *Result) advise(o *occurrence) Advice {
-	ad := Advice{Code: o.Code, Path: o.OwnPath(), Releases: o.releases(), Instead: []string{}, Lost: []preflight.Holder{}}
+	ad := Advice{Code: o.Code, Path: o.OwnPath(), Releases: o.releases(), Instead: []string{}, Lost: []startup.Holder{}}
 	a := o.answers[len(o.answers)-1]
 	actions := a.Actions // which also solve a problem that follows from another
 	for _, p := range a.Problems {
@@ -82,16 +83,16 @@ func (r *Result) priceOfDeleting(ad *Advice, o *occurrence) {
 		ad.Deleting = "what pods hold by this file cannot be read from it, so take it that they hold something"
 	case len(held) == 0:
 		ad.Deleting = "nothing is lost: no pod holds anything by this file"
-		if pods := r.Snapshot.Suspected(o.File); len(pods) > 0 {
+		if pods := problem.SuspectedPods(&r.Snapshot.Input, o.File); len(pods) > 0 {
 			what := "CPUs"
-			if o.File == preflight.MemoryManagerState {
+			if o.File == startup.MemoryManagerState {
 				what = "memory"
 			}
 			ad.Drain, ad.Deleting = true, "this file lists no pod, but by the node's other files pod "+pods[0].Pod+" may hold "+what
 		}
 	case !readable:
-		ad.Deleting = preflight.LossOf(len(held), o.File) + "; the file is broken, so there may be more"
+		ad.Deleting = problem.LossOf(len(held), o.File) + "; the file is broken, so there may be more"
 	default:
-		ad.Deleting = preflight.LossOf(len(held), o.File)
+		ad.Deleting = problem.LossOf(len(held), o.File)
 	}
 }

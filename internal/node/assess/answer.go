@@ -10,30 +10,31 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Subject is the kubelet of one release on its node.
-type Subject struct {
+// Scenario is the kubelet of one release on its node.
+type Scenario struct {
 	Options
 	Node   *node.Snapshot
-	Answer preflight.Answer // its simulated start
+	Answer startup.Result // its simulated start
 	// Plan is what ckpt fix would do. If it is nil and there is a problem, Find makes it.
 	Plan *remedy.Plan
-	Find func(preflight.Question) *remedy.Plan
+	Find func(startup.Input) *remedy.Plan
 	// Planned is set if another release or configuration is asked about than the node has.
 	Planned bool
 
 	mismatched bool               // some containers do not have what the files say
 	readmitted *admission.Outcome // see restart
-	afterPlan  *Subject           // see fixed
+	afterPlan  *Scenario          // see fixed
 }
 
 // Answer is the assessment for one release.
 type Answer struct {
 	Release string
-	Start   preflight.Answer
+	Start   startup.Result
 	Outcome Outcome
 	Stops   bool // the kubelet does not start
 	// Problems make the outcome bad. Some show only once others are solved.
@@ -44,13 +45,13 @@ type Answer struct {
 	Gap *gap.Gap
 	Wording
 
-	subject *Subject
-	found   []preflight.Problem // all that the checks found, warnings and consequences included
+	subject *Scenario
+	found   []problem.Problem // all that the checks found, warnings and consequences included
 }
 
 // Problem is a cause of a bad outcome, with its way out.
 type Problem struct {
-	preflight.Problem
+	problem.Problem
 	Actions []Action
 
 	what    string   // a clause for the first line
@@ -58,8 +59,8 @@ type Problem struct {
 	details []string // more causes, a line each
 	// general is set for a cause that is true of many nodes, and said only if there is one problem.
 	general bool
-	cost    []string           // what the actions take from running pods
-	loses   []preflight.Holder // the pods that ckpt fix takes something from
+	cost    []string         // what the actions take from running pods
+	loses   []startup.Holder // the pods that ckpt fix takes something from
 	// gates are the feature gates that what is about, and state is what it says of them.
 	gates []string
 	state string
@@ -87,16 +88,16 @@ func (p *Problem) Affected() (uids []string) {
 
 // checks find the problems and warnings of a simulated start. A new problem also needs a case
 // in describe; a warning needs only its finding.
-var checks = []func(*Subject) []preflight.Problem{
-	func(s *Subject) []preflight.Problem { return preflight.Problems(s.Node.Question, s.Answer) },
-	(*Subject).readmission,
-	(*Subject).disabledManagers,
-	(*Subject).unsupportedPodLevel,
-	(*Subject).unpinned,
+var checks = []func(*Scenario) []problem.Problem{
+	func(s *Scenario) []problem.Problem { return problem.Problems(s.Node.Input, s.Answer) },
+	(*Scenario).readmission,
+	(*Scenario).disabledManagers,
+	(*Scenario).unsupportedPodLevel,
+	(*Scenario).unpinned,
 }
 
 // check returns what the checks find of the files that are asked about, and what causes that.
-func (s *Subject) check() (found []preflight.Problem) {
+func (s *Scenario) check() (found []problem.Problem) {
 	for _, check := range checks {
 		found = append(found, check(s)...)
 	}
@@ -104,26 +105,26 @@ func (s *Subject) check() (found []preflight.Problem) {
 	if slices.ContainsFunc(found, lacksEntries) {
 		found = slices.DeleteFunc(found, isReadmission)
 	}
-	return slices.DeleteFunc(slices.Clone(found), func(p preflight.Problem) bool {
-		causes := func(own preflight.Problem) bool { return own.File == s.File && own.Follows(p) }
+	return slices.DeleteFunc(slices.Clone(found), func(p problem.Problem) bool {
+		causes := func(own problem.Problem) bool { return own.File == s.File && own.Follows(p) }
 		return s.File != "" && p.File != s.File && !slices.ContainsFunc(found, causes)
 	})
 }
 
 // decisive returns the problems that an answer names.
-func decisive(found []preflight.Problem) []preflight.Problem {
-	return slices.DeleteFunc(slices.Clone(found), func(p preflight.Problem) bool { return p.Warning || p.Consequence })
+func decisive(found []problem.Problem) []problem.Problem {
+	return slices.DeleteFunc(slices.Clone(found), func(p problem.Problem) bool { return p.Warning || p.Consequence })
 }
 
 // question is the node's, for this release alone.
-func (s *Subject) question() preflight.Question {
-	q := s.Node.Question
+func (s *Scenario) question() startup.Input {
+	q := s.Node.Input
 	q.Releases = []string{s.Answer.Release}
 	return q
 }
 
 // Assess answers for the subject.
-func (s *Subject) Assess() Answer {
+func (s *Scenario) Assess() Answer {
 	a := Answer{Release: s.Answer.Release, Start: s.Answer, Gap: s.missing(), subject: s, found: s.check()}
 	if a.Gap == nil && !slices.ContainsFunc(a.found, lacksEntries) {
 		a.Gap = cmp.Or(s.admissionGap(), s.disabledGap(a.found))
@@ -147,10 +148,10 @@ func (s *Subject) Assess() Answer {
 }
 
 // missing returns the evidence without which there is no all-clear, or nil.
-func (s *Subject) missing() *gap.Gap {
+func (s *Scenario) missing() *gap.Gap {
 	n := s.Node
 	// Only these two files depend on the machine and on what containers have.
-	pinning := s.File == "" || s.File == preflight.CPUManagerState || s.File == preflight.MemoryManagerState
+	pinning := s.File == "" || s.File == startup.CPUManagerState || s.File == startup.MemoryManagerState
 	switch g := s.Answer.Gap; {
 	case g != nil && (pinning || g.Part != gap.Machine && g.Part != gap.Memory && g.Part != gap.Cores):
 		return g
@@ -162,11 +163,11 @@ func (s *Subject) missing() *gap.Gap {
 		return &gap.Gap{Part: gap.StateFile, Err: errors.New("this sos report has no state files"), Next: s.verifyOnNode()}
 	case !pinning || n.Running.Idle():
 		return nil
-	case !s.exclusive() && (s.policyUnrecorded(preflight.CPUManagerState) || s.policyUnrecorded(preflight.MemoryManagerState)):
+	case !s.exclusive() && (s.policyUnrecorded(startup.CPUManagerState) || s.policyUnrecorded(startup.MemoryManagerState)):
 		return n.Gaps.Find(gap.Pods)
 	case !s.exclusive():
 		return nil
-	case len(n.Files) == 0 && n.HadPods && !n.Running.Known():
+	case len(n.Files) == 0 && n.HadPods && !n.Running.HasRunningPods():
 		return &gap.Gap{Part: gap.Pods, Err: errors.New("all state files are missing, but pods have run here"),
 			Next: "put the files back, if there is a copy; else " + s.withoutCopy()}
 	}
@@ -174,13 +175,13 @@ func (s *Subject) missing() *gap.Gap {
 }
 
 // exclusive reports whether this kubelet gives pods CPUs or memory of their own.
-func (s *Subject) exclusive() bool {
-	return s.pins(preflight.CPUManagerState) || s.pins(preflight.MemoryManagerState)
+func (s *Scenario) exclusive() bool {
+	return s.pins(startup.CPUManagerState) || s.pins(startup.MemoryManagerState)
 }
 
 // held reports whether any file assigns anything to a pod.
-func (s *Subject) held() bool {
-	return slices.ContainsFunc(preflight.StateFiles, func(f preflight.StateFile) bool { return len(s.Node.AssignedPods(f.Name)) > 0 })
+func (s *Scenario) held() bool {
+	return slices.ContainsFunc(startup.StateFiles, func(f startup.StateFile) bool { return len(s.Node.AssignedPods(f.Name)) > 0 })
 }
 
 // AdvisesFix reports whether ckpt fix is among the actions, if only as an alternative.
@@ -191,7 +192,7 @@ func (a *Answer) AdvisesFix() bool {
 // BeforeLoss says what to rule out before a loss is accepted, or is empty. A misspelt policy
 // field turns its manager off, and assignments can then be neither kept nor rebuilt.
 func (a *Answer) BeforeLoss() string {
-	if slices.ContainsFunc(a.found, func(p preflight.Problem) bool { return p.Code == finding.FieldsIgnored.Code }) {
+	if slices.ContainsFunc(a.found, func(p problem.Problem) bool { return p.Code == finding.FieldsIgnored.Code }) {
 		return "the configuration has unknown fields: if one is misspelt, correct it first, which may avoid this loss"
 	}
 	return ""

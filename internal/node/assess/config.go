@@ -12,24 +12,26 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // choices are the fields with few values.
 var choices = map[string][]string{
-	"cpuManagerPolicy":      {"none", "static"},
-	"memoryManagerPolicy":   {"None", "Static"},
+	"cpuManagerPolicy":      {config.CPUPolicyNone, config.CPUPolicyStatic},
+	"memoryManagerPolicy":   {config.MemoryPolicyNone, config.MemoryPolicyStatic},
 	"topologyManagerPolicy": {"none", "best-effort", "restricted", "single-numa-node"},
 	"topologyManagerScope":  {"container", "pod"},
 }
 
 // configuration words a field that the kubelet refuses, or that does not fit.
-func (s *Subject) configuration(p preflight.Problem) Problem {
+func (s *Scenario) configuration(p problem.Problem) Problem {
 	file, _ := s.lasting(s.place(p.Field))
 	correct := Action{Kind: CorrectConfig, Text: "in " + file + " correct " + cmp.Or(p.Field, "what the kubelet refuses"), Field: p.Field}
 	switch {
-	case p.Cause == preflight.GateUnknown || p.Cause == preflight.GateLocked || p.Cause == preflight.GateLacks:
+	case p.Cause == problem.GateUnknown || p.Cause == problem.GateLocked || p.Cause == problem.GateLacks:
 		return s.gate(p)
 	case p.Arg != "", strings.HasPrefix(p.Field, "--"):
 		return s.commandLine(p)
@@ -52,7 +54,7 @@ func (s *Subject) configuration(p preflight.Problem) Problem {
 		return Problem{what: "cpuManagerPolicy static needs at least one reserved CPU", Actions: []Action{reserve}}
 	case p.Field == "failCgroupV1":
 		return Problem{what: "the node has cgroup v1", Actions: []Action{s.set(p.Field, "false")}, note: "or boot the node with cgroup v2"}
-	case p.Cause == preflight.Overcommitted:
+	case p.Cause == problem.Overcommitted:
 		what := strings.Replace(p.Field+" is", "cpu is", "CPUs are", 1)
 		return Problem{what: fmt.Sprintf("more %s reserved (%s) than the machine has (%s)", what, p.Was, p.Is),
 			Actions: []Action{{Kind: CorrectConfig, Text: fmt.Sprintf("in %s reserve less %s in systemReserved, kubeReserved or evictionHard", file, p.Field)}}}
@@ -75,14 +77,14 @@ func (s *Subject) configuration(p preflight.Problem) Problem {
 	case len(p.CPUs) > 0:
 		list := cpuset.New(p.CPUs...).String()
 		t := Problem{what: fmt.Sprintf("%s %s includes %s, which %s ", p.Field, p.Was, words.Plural(len(p.CPUs), "CPU ", "CPUs ")+list, words.Plural(len(p.CPUs), "is", "are"))}
-		if p.Cause == preflight.CPUsOffline {
+		if p.Cause == problem.CPUsOffline {
 			t.what += "offline"
 			t.Actions = []Action{onlineCPUs(p.CPUs)}
 			return t
 		}
 		t.what += "not there"
 		t.Actions = []Action{s.set(p.Field, strconv.Quote(cmp.Or(p.Better, s.spareCPU())))}
-		if spare := s.spareCPUs(); p.Better != "" && spare.IsSubsetOf(cpus(p.Better)) { // dropping the others would leave none for pods
+		if spare := s.spareCPUs(); p.Better != "" && spare.IsSubsetOf(cpulist.Set(p.Better)) { // dropping the others would leave none for pods
 			t.cause, t.Actions = "the machine has CPUs "+p.Is, []Action{correct}
 		}
 		return t
@@ -110,7 +112,7 @@ func (s *Subject) configuration(p preflight.Problem) Problem {
 }
 
 // commandLine words an argument that the kubelet refuses.
-func (s *Subject) commandLine(p preflight.Problem) Problem {
+func (s *Scenario) commandLine(p problem.Problem) Problem {
 	t, do := Problem{what: "flag " + p.Field + " is unknown"}, "remove "+p.Field
 	where, file := s.lasting(config.Place{Flag: cmp.Or(p.Arg, p.Field)})
 	if p.Arg != "" {
@@ -123,21 +125,21 @@ func (s *Subject) commandLine(p preflight.Problem) Problem {
 }
 
 // spareCPUs are those of the machine that no pod has.
-func (s *Subject) spareCPUs() (free cpuset.CPUSet) {
+func (s *Scenario) spareCPUs() (free cpuset.CPUSet) {
 	for _, n := range s.Node.Machine.Nodes {
 		for _, c := range n.Cores {
 			free = free.Union(cpuset.New(c.Threads...))
 		}
 	}
-	held, _ := s.Node.Holders(preflight.CPUManagerState)
+	held, _ := s.Node.Holders(startup.CPUManagerState)
 	for _, h := range held {
-		free = free.Difference(cpus(h.CPUs))
+		free = free.Difference(cpulist.Set(h.CPUs))
 	}
 	return free
 }
 
 // spareCPU is the first of them.
-func (s *Subject) spareCPU() string {
+func (s *Scenario) spareCPU() string {
 	if free := s.spareCPUs(); !free.IsEmpty() {
 		return strconv.Itoa(free.List()[0])
 	}
@@ -145,13 +147,13 @@ func (s *Subject) spareCPU() string {
 }
 
 // gate words a feature gate that the kubelet refuses.
-func (s *Subject) gate(p preflight.Problem) Problem {
+func (s *Scenario) gate(p problem.Problem) Problem {
 	name := strings.TrimPrefix(p.Field, "featureGates.")
 	t := Problem{gates: []string{name}, state: " is unknown", Actions: []Action{s.remove(p.Field)}, general: true}
 	switch {
-	case p.Cause == preflight.GateLocked:
+	case p.Cause == problem.GateLocked:
 		t.state = " cannot be turned " + map[string]string{"true": "on", "false": "off"}[p.Was]
-	case p.Cause == preflight.GateLacks:
+	case p.Cause == problem.GateLacks:
 		t.state = " needs " + words.And(p.Gate.Needs...)
 		t.Actions = nil
 		if _, isSet := s.Node.Config.In(s.Answer.Release).FeatureGates[name]; !isSet { // it is on by default
@@ -173,7 +175,7 @@ func (s *Subject) gate(p preflight.Problem) Problem {
 }
 
 // reservedSum words reservedMemory that does not add up to what is reserved.
-func (s *Subject) reservedSum(p preflight.Problem) Problem {
+func (s *Scenario) reservedSum(p problem.Problem) Problem {
 	total, _ := resource.ParseQuantity(p.Was)
 	must, _ := resource.ParseQuantity(p.Is)
 	is, want := amountOf(uint64(total.Value())), amountOf(uint64(must.Value()))

@@ -7,13 +7,14 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // describe words a problem as an operator would, and finds its way out.
-func (s *Subject) describe(p preflight.Problem) Problem {
+func (s *Scenario) describe(p problem.Problem) Problem {
 	var t Problem
 	switch p.Code {
 	case finding.ConfigRefused.Code, finding.ConfigUnfit.Code, finding.NoConfigKind.Code, finding.NoCPUs.Code, finding.ReservedSum.Code:
@@ -52,7 +53,7 @@ func (s *Subject) describe(p preflight.Problem) Problem {
 		t = s.describeReadmission(p)
 	case finding.CPUHeldTwice.Code, finding.DeviceHeldTwice.Code:
 		what := "CPUs"
-		if p.File != preflight.CPUManagerState {
+		if p.File != startup.CPUManagerState {
 			what = "devices"
 		}
 		t = Problem{what: s.pods(p.Pods) + " share " + what + " that each should have alone", cause: p.File + " assigns them twice"}
@@ -75,7 +76,7 @@ func (s *Subject) describe(p preflight.Problem) Problem {
 }
 
 // remedy is the way out of a problem that the configuration is not to blame for.
-func (s *Subject) remedy(t *Problem, p preflight.Problem) {
+func (s *Scenario) remedy(t *Problem, p problem.Problem) {
 	c := s.change(p)
 	switch g := s.incomplete(); {
 	case g != nil && g.Part != gap.Model && (c == nil || !c.OnlyRestores()) && !(s.Planned && len(p.Pods) > 0):
@@ -87,7 +88,7 @@ func (s *Subject) remedy(t *Problem, p preflight.Problem) {
 		t.Actions = []Action{s.runFix(p)}
 	case slices.ContainsFunc(p.Pods, s.mayRun) && s.drains() && (c == nil || !c.Rebuilds()):
 		t.Actions = []Action{s.drain()}
-		settles := p.Cause == preflight.CPUsIgnored || p.Code == finding.ReservedCPUs.Code && s.Node.Config.In(s.Answer.Release).SharesReserved()
+		settles := p.Cause == problem.CPUsIgnored || p.Code == finding.ReservedCPUs.Code && s.Node.Config.In(s.Answer.Release).SharesReserved()
 		if !settles { // once the pods have left
 			t.Actions = append(t.Actions, s.runFix(p))
 		}
@@ -99,28 +100,28 @@ func (s *Subject) remedy(t *Problem, p preflight.Problem) {
 	default:
 		if t.Actions = []Action{{Kind: DeleteFile, File: p.File, Text: "stop the kubelet, delete " + p.File + " and start the kubelet"}}; s.drains() {
 			t.Actions = append(t.Actions, s.drain())
-		} else if preflight.Loss(p.File) != "" {
+		} else if problem.Loss(p.File) != "" {
 			t.cost = s.cost(&remedy.Change{File: p.File, Loses: p.Pods})
 		}
 	}
 }
 
 // change is what ckpt fix does about a problem; nil: it has no remedy.
-func (s *Subject) change(p preflight.Problem) *remedy.Change {
+func (s *Scenario) change(p problem.Problem) *remedy.Change {
 	if s.Plan == nil || s.Plan.Change(p.File) == nil {
 		return nil
 	}
 	left := decisive(s.fixed().check())
-	if slices.ContainsFunc(left, func(l preflight.Problem) bool { return l.Code == p.Code && l.File == p.File }) {
+	if slices.ContainsFunc(left, func(l problem.Problem) bool { return l.Code == p.Code && l.File == p.File }) {
 		return nil
 	}
 	return s.Plan.Change(p.File)
 }
 
 // correcting reports whether the configuration has to be corrected first.
-func (s *Subject) correcting() bool {
-	return slices.ContainsFunc(s.Answer.Steps, func(st preflight.Step) bool {
-		return st.Error != "" && !preflight.ReadsFile(st.Stage)
+func (s *Scenario) correcting() bool {
+	return slices.ContainsFunc(s.Answer.Steps, func(st startup.Step) bool {
+		return st.Error != "" && !startup.ReadsFile(st.Stage)
 	})
 }
 
@@ -134,21 +135,21 @@ var holderKinds = map[kubelet.Kind]string{
 }
 
 // losing says what pods lose by a file; none: those who do are not known.
-func (s *Subject) losing(file string, pods []preflight.Holder) string {
-	return cmp.Or(s.pods(pods), holderKinds[kubelet.KindOfName(file)]) + " " + preflight.Loss(file)
+func (s *Scenario) losing(file string, pods []startup.Holder) string {
+	return cmp.Or(s.pods(pods), holderKinds[kubelet.KindOfName(file)]) + " " + problem.Loss(file)
 }
 
 // cost says what a change takes from running pods, and why where that is not plain.
-func (s *Subject) cost(c *remedy.Change) (costs []string) {
+func (s *Scenario) cost(c *remedy.Change) (costs []string) {
 	if c.Unread || len(c.Loses) == 0 {
 		return []string{s.losing(c.File, nil)}
 	}
-	because := map[string][]preflight.Holder{}
+	because := map[string][]startup.Holder{}
 	for _, h := range c.Loses {
 		because[h.Why] = append(because[h.Why], h)
 	}
 	for _, why := range sortedKeys(because) {
-		text := words.And(s.names(because[why])...) + " " + preflight.Loss(c.File)
+		text := words.And(s.names(because[why])...) + " " + problem.Loss(c.File)
 		if why != "" {
 			text += ": " + why
 		}

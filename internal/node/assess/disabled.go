@@ -8,18 +8,19 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // gatedManagers are the managers that a kubelet does not create without a feature gate, by their file.
 var gatedManagers = map[string]struct{ gate, holds, needed string }{
-	preflight.DRAManagerState:    {preflight.GateDRA, "resource claims", "devices"},
-	preflight.MemoryManagerState: {preflight.GateMemoryManager, "guaranteed memory", "NUMA affinity"},
+	startup.DRAManagerState:    {startup.GateDRA, "resource claims", "devices"},
+	startup.MemoryManagerState: {startup.GateMemoryManager, "guaranteed memory", "NUMA affinity"},
 }
 
 // disabledManagers finds pods with assignments in a file that this kubelet does not read.
-func (s *Subject) disabledManagers() (found []preflight.Problem) {
+func (s *Scenario) disabledManagers() (found []problem.Problem) {
 	if !s.knowsGates() {
 		return nil
 	}
@@ -28,36 +29,36 @@ func (s *Subject) disabledManagers() (found []preflight.Problem) {
 			continue
 		}
 		pods, _ := s.Node.Holders(file)
-		if pods = slices.DeleteFunc(pods, func(h preflight.Holder) bool { return !s.mayRun(h) }); len(pods) == 0 {
+		if pods = slices.DeleteFunc(pods, func(h startup.Holder) bool { return !s.mayRun(h) }); len(pods) == 0 {
 			continue
 		}
 		m := gatedManagers[file]
-		found = append(found, preflight.Problem{Code: finding.ManagerDisabled.Code, Path: file, File: file, Field: "featureGates." + m.gate, Pods: pods,
+		found = append(found, problem.Problem{Code: finding.ManagerDisabled.Code, Path: file, File: file, Field: "featureGates." + m.gate, Pods: pods,
 			Warning: s.mayBeStale(m.gate), Finding: finding.ManagerDisabled.At(file, m.holds, s.pods(pods), m.gate)})
 	}
 	return found
 }
 
 // knowsGates reports whether the question is about a whole kubelet of a known release and configuration.
-func (s *Subject) knowsGates() bool {
+func (s *Scenario) knowsGates() bool {
 	n := s.Node
 	return n.Only == "" && (n.Kubelet.Minor() != "" || len(n.Releases) > 0) && !n.Config.In(s.Answer.Release).Unreadable
 }
 
-func (s *Subject) gateOn(gate string) bool {
-	return config.GateOn(s.Answer.Release, gate, s.Node.Config.In(s.Answer.Release).FeatureGates)
+func (s *Scenario) gateOn(gate string) bool {
+	return s.Node.SettingsIn(s.Answer.Release).GateOn(gate)
 }
 
 // mayBeStale reports whether the users of a gate that a file lists may be long gone: the node's
 // own kubelet may have that gate off too, and no cgroups show which pods run.
-func (s *Subject) mayBeStale(gate string) bool {
+func (s *Scenario) mayBeStale(gate string) bool {
 	n, own := s.Node, s.Node.Kubelet.Minor()
 	_, asked := n.AskedGates[gate]
-	return !asked && !n.Running.Known() && (own == "" || !config.GateOn(own, gate, n.Configured.In(own).FeatureGates))
+	return !asked && !n.Running.HasRunningPods() && (own == "" || !config.Resolve(n.Configured, own, nil).GateOn(gate))
 }
 
 // disabledGap returns a gap if pods that may still run use a disabled feature, or nil.
-func (s *Subject) disabledGap(found []preflight.Problem) *gap.Gap {
+func (s *Scenario) disabledGap(found []problem.Problem) *gap.Gap {
 	for _, p := range found {
 		if (p.Code == finding.ManagerDisabled.Code || p.Code == finding.PodLevelUnsupported.Code) && p.Warning && !s.Node.Running.Idle() {
 			return &gap.Gap{Part: gap.Pods, Err: fmt.Errorf("no cgroups show whether the pods in %s still run", p.File)}
@@ -67,12 +68,12 @@ func (s *Subject) disabledGap(found []preflight.Problem) *gap.Gap {
 }
 
 // mayRun is false if the cgroups show that a pod has left.
-func (s *Subject) mayRun(h preflight.Holder) bool {
+func (s *Scenario) mayRun(h startup.Holder) bool {
 	r, is := s.Node.Running, func(p running.Pod) bool { return p.UID == h.Pod }
 	return !r.Complete() || slices.ContainsFunc(r.Pods, is) || slices.ContainsFunc(r.Shared, is)
 }
 
-func (s *Subject) describeDisabled(p preflight.Problem) Problem {
+func (s *Scenario) describeDisabled(p problem.Problem) Problem {
 	m := gatedManagers[p.File]
 	t := Problem{what: "ignores the " + m.holds + " of " + s.pods(p.Pods), Actions: s.leave(p.Pods),
 		cause: "feature gate " + m.gate + " is off, so containers restart without their " + m.needed}

@@ -7,7 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/secret"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
@@ -16,8 +16,8 @@ import (
 // it; nothing if it holds none. The mode of a copy says nothing about the node, unless
 // ckpt collect has made it.
 func PlainEnv(n *node.Snapshot, copied bool) []kubelet.Finding {
-	const file = preflight.AllocatedPods
-	state, _ := n.Question.Content(file).(*kubelet.AllocatedState)
+	const file = startup.AllocatedPods
+	state, _ := n.Input.Content(file).(*kubelet.AllocatedState)
 	if state == nil {
 		return nil
 	}

@@ -7,26 +7,27 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // unlisted words what becomes of pods that a file does not list.
-func (s *Subject) unlisted(p preflight.Problem) Problem {
-	if p.Cause == preflight.Accepted {
+func (s *Scenario) unlisted(p problem.Problem) Problem {
+	if p.Cause == problem.Accepted {
 		restart := Action{Kind: RestartPods, Text: "once the kubelet runs, restart these pods"}
 		return Problem{what: s.losing(p.File, p.Pods), cause: "this was accepted with ckpt fix --allow-loss", Actions: []Action{restart.instead()}, note: restart.Text}
 	}
 	t := Problem{what: "may move pods to other CPUs"}
 	have := "exclusive CPUs"
 	switch p.File {
-	case preflight.MemoryManagerState:
+	case startup.MemoryManagerState:
 		t.what, have = "may hand out memory that is in use", "guaranteed memory"
-	case preflight.DRAManagerState:
+	case startup.DRAManagerState:
 		t.what, have = "may give devices of pods to others", "resource claims"
 	}
-	if s.Node.Kubelet.Running && p.Code == finding.FileMissing.Code && p.File != preflight.DRAManagerState {
+	if s.Node.Kubelet.Running && p.Code == finding.FileMissing.Code && p.File != startup.DRAManagerState {
 		t.note = "nothing is lost yet: the running kubelet writes the file again when a pod with " + have + " starts"
 	}
 	have = s.has(p.Pods, have)
@@ -63,7 +64,7 @@ func (s *Subject) unlisted(p preflight.Problem) Problem {
 
 // withoutCopy is what to do about pods if a file that is missing stays so. Only a kubelet
 // that runs can drain its node.
-func (s *Subject) withoutCopy() string {
+func (s *Scenario) withoutCopy() string {
 	if s.Node.Kubelet.Running {
 		return "drain the node before the kubelet is restarted"
 	}
@@ -72,10 +73,10 @@ func (s *Subject) withoutCopy() string {
 
 // file words a file that is not as a kubelet wrote it, or that this kubelet does not
 // read whole.
-func (s *Subject) file(p preflight.Problem) Problem {
+func (s *Scenario) file(p problem.Problem) Problem {
 	t := Problem{}
 	switch p.Cause {
-	case preflight.FileForeign:
+	case problem.FileForeign:
 		t.what = s.foreign(p.File)
 		if p.Code != finding.FileRefused.Code {
 			t.what = "ignores " + p.Ignored + " in " + p.File
@@ -85,12 +86,12 @@ func (s *Subject) file(p preflight.Problem) Problem {
 				t.Actions = []Action{s.set("featureGates."+gate, "true")}
 			}
 		}
-	case preflight.FileDirectory:
+	case problem.FileDirectory:
 		t.what = p.File + " is a directory"
 		t.Actions = []Action{{Kind: Manual, Text: "stop the kubelet, move the directory away and start the kubelet"}}
-		if _, rebuildable := pinningPolicies[p.File]; rebuildable && s.pins(p.File) && s.Node.Running.Known() {
+		if _, rebuildable := pinningPolicies[p.File]; rebuildable && s.pins(p.File) && s.Node.Running.HasRunningPods() {
 			t.Actions = []Action{{Kind: Manual, Text: "stop the kubelet and move the directory away"}, s.runFix(p)}
-		} else if preflight.Loss(p.File) != "" {
+		} else if problem.Loss(p.File) != "" {
 			t.cost = s.cost(&remedy.Change{File: p.File})
 		}
 	default:
@@ -99,7 +100,7 @@ func (s *Subject) file(p preflight.Problem) Problem {
 	}
 	switch {
 	case p.Code != finding.DevicesIgnored.Code:
-	case p.Cause == preflight.FileDirectory:
+	case p.Cause == problem.FileDirectory:
 		t.what, t.cause = "will reject pods that ask for devices", t.what
 	default:
 		t.what, t.cause = "may give devices that are in use to other pods", t.what
@@ -111,7 +112,7 @@ func (s *Subject) file(p preflight.Problem) Problem {
 }
 
 // hasPodEntries reports whether a file assigns anything to pods as a whole.
-func (s *Subject) hasPodEntries(file string) bool {
+func (s *Scenario) hasPodEntries(file string) bool {
 	switch st := s.Node.Content(file).(type) {
 	case *kubelet.CPUState:
 		return len(st.PodEntries) > 0
@@ -122,7 +123,7 @@ func (s *Subject) hasPodEntries(file string) bool {
 }
 
 // foreign says why a whole file is refused.
-func (s *Subject) foreign(file string) string {
+func (s *Scenario) foreign(file string) string {
 	blob := s.Node.Files[file]
 	if kind := kubelet.Judge(blob, kubelet.Options{}).Kind; kind != "" && kind != kubelet.KindOfName(file) {
 		return file + " holds " + kindNames[kind]
@@ -135,12 +136,12 @@ func (s *Subject) foreign(file string) string {
 }
 
 // backup is the newest one of a missing file that lists all its pods; "": there is none.
-func (s *Subject) backup(p preflight.Problem) (newest string) {
+func (s *Scenario) backup(p problem.Problem) (newest string) {
 	for name, blob := range s.Node.Backups {
-		old := preflight.Question{Files: preflight.Files{p.File: blob}}
+		old := startup.Input{Files: startup.Files{p.File: blob}}
 		held, _ := old.Holders(p.File)
-		lacks := func(pod preflight.Holder) bool {
-			return !slices.ContainsFunc(held, func(h preflight.Holder) bool { return h.Pod == pod.Pod })
+		lacks := func(pod startup.Holder) bool {
+			return !slices.ContainsFunc(held, func(h startup.Holder) bool { return h.Pod == pod.Pod })
 		}
 		if strings.HasPrefix(name, p.File+".") && !slices.ContainsFunc(p.Pods, lacks) {
 			newest = max(newest, name)
@@ -150,14 +151,14 @@ func (s *Subject) backup(p preflight.Problem) (newest string) {
 }
 
 // damage says what happened to a file, if that is known.
-func (s *Subject) damage(p preflight.Problem) string {
+func (s *Scenario) damage(p problem.Problem) string {
 	for _, f := range kubelet.Judge(s.Node.Files[p.File], kubelet.Options{FileName: p.File}).Findings {
 		if f.Code == finding.Pasted.Code || f.Code == finding.WrongKind.Code {
 			return f.Message
 		}
 	}
 	unknown := ""
-	if p.Cause == preflight.FileCorrupt {
+	if p.Cause == problem.FileCorrupt {
 		unknown = "unknown: no single change explains the checksum"
 	}
 	if s.Plan == nil || s.Plan.Change(p.File) == nil {
@@ -179,7 +180,7 @@ func (s *Subject) damage(p preflight.Problem) string {
 }
 
 // policy words a file that was written under another policy.
-func (s *Subject) policy(p preflight.Problem) Problem {
+func (s *Scenario) policy(p problem.Problem) Problem {
 	what := pinningPolicies[p.File].holds
 	if !slices.Contains(choices[p.Field], p.Was) {
 		if p.Was == "" {

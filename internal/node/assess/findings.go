@@ -7,7 +7,8 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // Report lists the problems of all answers for programs.
@@ -19,7 +20,7 @@ type Report struct {
 
 // occurrence is a problem and the answers that have it.
 type occurrence struct {
-	preflight.Problem
+	problem.Problem
 	answers []*Answer
 }
 
@@ -50,7 +51,7 @@ func (r *Result) occurrences() (all []*occurrence) {
 
 // report fills in findings, advice, warnings and notes. A problem that stops only some of the
 // releases that the node may have is a warning.
-func (r *Result) report(q preflight.Question, starts []preflight.Answer) {
+func (r *Result) report(q startup.Input, starts []startup.Result) {
 	r.Report = Report{Findings: []kubelet.Finding{}, Advice: []Advice{}}
 	stops := kubelet.SeverityError
 	if r.AnyRelease && !r.Main.Stops {
@@ -74,7 +75,7 @@ func (r *Result) report(q preflight.Question, starts []preflight.Answer) {
 		// With a single release, the problem itself makes the outcome bad.
 		r.add(f, o.Warning || r.Options.Strict && r.Outcome != Bad)
 	}
-	for _, f := range preflight.FileWarnings(q, starts, r.Options.File) {
+	for _, f := range problem.FileWarnings(q, starts, r.Options.File) {
 		r.add(f, !slices.ContainsFunc(r.Main.Problems, func(p Problem) bool { return p.Code == f.Code }))
 	}
 	if len(starts) == 1 && q.FilesOnly() == nil {
@@ -146,11 +147,11 @@ func (r *Result) reportSnapshot() {
 
 // Uncollected reports whether the node is an sos report that lacks some state files.
 func (r *Result) Uncollected() bool {
-	_, found := r.Snapshot.Files[preflight.DeviceCheckpoint]
+	_, found := r.Snapshot.Files[startup.DeviceCheckpoint]
 	return r.Snapshot.SOS && !found
 }
 
 // UncollectedNote says so.
 const UncollectedNote = "the files for devices and pod resources were not checked: sos does not collect them"
 
-func ranges(releases []string) string { return strings.Join(preflight.Ranges(releases), ", ") }
+func ranges(releases []string) string { return strings.Join(startup.Ranges(releases), ", ") }

@@ -44,7 +44,7 @@ func (a *Answer) fits(pod *admission.Pod, located admission.DeviceNodes) admissi
 	case a.Gap != nil && a.Gap.Part != gap.Admission:
 		why = a.Gap.Err.Error()
 	default:
-		return admission.New(&a.subject.Node.Question, &a.subject.Answer).Fit(pod, located)
+		return admission.New(&a.subject.Node.Input, &a.subject.Answer).Fit(pod, located)
 	}
 	return admission.Fit{Verdict: admission.Unknown, Why: why}
 }

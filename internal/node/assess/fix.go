@@ -8,8 +8,9 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // FixOptions say how far ckpt fix may go.
@@ -51,7 +52,7 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 	}
 	if err == nil && !o.AllowLoss {
 		// Without pods, a kubelet that starts is all there is to ask for.
-		err = plan.Spare(o.Boot || snap.Running.Idle() || before.Outcome != Bad)
+		err = plan.DropOptionalChanges(o.Boot || snap.Running.Idle() || before.Outcome != Bad)
 	}
 	if err != nil {
 		return nil, err
@@ -95,7 +96,7 @@ func (f *Fix) Unsolved() (losses []string) {
 }
 
 // mainSubject is that of the main answer, or else of the newest release.
-func (r *Result) mainSubject() *Subject {
+func (r *Result) mainSubject() *Scenario {
 	if r.Main.subject != nil {
 		return r.Main.subject
 	}
@@ -103,7 +104,7 @@ func (r *Result) mainSubject() *Subject {
 }
 
 // incomplete returns the gap because of which no file may be adapted to this node, or nil.
-func (s *Subject) incomplete() *gap.Gap {
+func (s *Scenario) incomplete() *gap.Gap {
 	if s.Answer.Gap != nil {
 		return s.Answer.Gap
 	}
@@ -131,7 +132,7 @@ func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainSubject().c
 // and that may be impossible.
 func (f *Fix) WithoutCPUs() (notes []string) {
 	offline := slices.ContainsFunc(f.Before.Main.Actions, func(a Action) bool { return a.Kind == OnlineCPUs })
-	c := f.Plan.Change(preflight.CPUManagerState)
+	c := f.Plan.Change(startup.CPUManagerState)
 	if c == nil || !c.Lossy() || !f.Plan.After.Starts || !offline {
 		return nil
 	}
@@ -142,7 +143,7 @@ func (f *Fix) WithoutCPUs() (notes []string) {
 			}
 		}
 	}
-	return append(notes, "to accept that: "+f.Before.mainSubject().runFix(preflight.Problem{}).allowingLoss().Text)
+	return append(notes, "to accept that: "+f.Before.mainSubject().runFix(problem.Problem{}).allowingLoss().Text)
 }
 
 // Named replaces the UIDs of pods in a text with their names, except where it quotes a file.

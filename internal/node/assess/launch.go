@@ -12,7 +12,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -22,7 +23,7 @@ func atStart(snap *node.Snapshot) *node.Snapshot {
 		return snap
 	}
 	then := *snap
-	then.Files, then.Discarded, then.Gaps = maps.Clone(snap.Files), preflight.Files{}, slices.Clone(snap.Gaps)
+	then.Files, then.Discarded, then.Gaps = maps.Clone(snap.Files), startup.Files{}, slices.Clone(snap.Gaps)
 	for _, d := range snap.Deleted {
 		switch {
 		case d.When == node.Always, d.When == node.OnPolicyChange && refusal(snap, d.Name) == finding.PolicyChanged.Code:
@@ -42,11 +43,11 @@ func atStart(snap *node.Snapshot) *node.Snapshot {
 
 // refusal is the code of the first finding for which the kubelet refuses a file; "": it does not.
 func refusal(snap *node.Snapshot, file string) string {
-	q := snap.Question
+	q := snap.Input
 	q.Releases = releases(snap)
-	starts, _ := preflight.Start(q) // evaluate reports the error
+	starts, _ := startup.Start(q) // evaluate reports the error
 	for _, start := range slices.Backward(starts) {
-		for _, p := range preflight.Problems(q, start) {
+		for _, p := range problem.Problems(q, start) {
 			if p.Stops && p.File == file {
 				return p.Code
 			}
@@ -63,7 +64,7 @@ func deleter(d node.Deletion) string {
 }
 
 // deletion returns what deletes a file, preferring what certainly does.
-func (s *Subject) deletion(file string) (found node.Deletion) {
+func (s *Scenario) deletion(file string) (found node.Deletion) {
 	for _, d := range s.Node.Deleted {
 		if d.Name == file && found.When != node.Always {
 			found = d
@@ -74,27 +75,27 @@ func (s *Subject) deletion(file string) (found node.Deletion) {
 
 // withLaunch adds the problems of how the node launches its kubelet. A deletion takes the place
 // of all that follows from the missing file.
-func (s *Subject) withLaunch(found []preflight.Problem) []preflight.Problem {
+func (s *Scenario) withLaunch(found []problem.Problem) []problem.Problem {
 	n := s.Node
 	if n.Mask != "" {
-		found = append(found, preflight.Problem{Code: finding.ServiceMasked.Code, Path: n.Mask, Stops: true, Finding: finding.ServiceMasked.At(n.Mask, n.Service)})
+		found = append(found, problem.Problem{Code: finding.ServiceMasked.Code, Path: n.Mask, Stops: true, Finding: finding.ServiceMasked.At(n.Mask, n.Service)})
 	}
-	for _, f := range preflight.StateFiles {
+	for _, f := range startup.StateFiles {
 		d := s.deletion(f.Name)
 		_, certain := n.Discarded[f.Name]
 		if !certain && d.When != node.Maybe {
 			continue
 		}
-		p := preflight.Problem{Code: finding.FileDeleted.Code, Path: f.Name, File: f.Name, Finding: finding.FileDeleted.At(f.Name, deleter(d), "may delete", f.Name)}
+		p := problem.Problem{Code: finding.FileDeleted.Code, Path: f.Name, File: f.Name, Finding: finding.FileDeleted.At(f.Name, deleter(d), "may delete", f.Name)}
 		if certain {
 			p.Finding = finding.FileDeleted.At(f.Name, deleter(d), "deletes", f.Name)
 			p.Pods, _ = s.onDisk().Holders(f.Name)
-			if i := slices.IndexFunc(found, func(o preflight.Problem) bool { return o.Code == finding.FileMissing.Code && o.File == f.Name }); i >= 0 {
+			if i := slices.IndexFunc(found, func(o problem.Problem) bool { return o.Code == finding.FileMissing.Code && o.File == f.Name }); i >= 0 {
 				p.Pods = found[i].Pods
 				found = slices.Delete(found, i, i+1)
 			}
 		}
-		unseen := certain && s.onDisk().Broken(f.Name) && !n.Running.Known() && s.assigns(f.Name)
+		unseen := certain && s.onDisk().Broken(f.Name) && !n.Running.HasRunningPods() && s.assigns(f.Name)
 		if p.Warning = len(p.Pods) == 0 && !unseen || n.Running.Idle(); !p.Warning || s.assigns(f.Name) && d.When != node.OnPolicyChange {
 			found = append(found, p)
 		}
@@ -103,7 +104,7 @@ func (s *Subject) withLaunch(found []preflight.Problem) []preflight.Problem {
 }
 
 // possibleDeletion returns a gap if a script may delete a file in which pods have entries.
-func (s *Subject) possibleDeletion() *gap.Gap {
+func (s *Scenario) possibleDeletion() *gap.Gap {
 	for _, d := range s.Node.Deleted {
 		if held, _ := s.Node.Holders(d.Name); d.When == node.Maybe && len(held) > 0 && (s.File == "" || s.File == d.Name) {
 			return &gap.Gap{Part: gap.Pods, Path: d.File, Err: fmt.Errorf("%s may delete %s", deleter(d), d.Name), Next: "check when that command deletes the file"}
@@ -113,7 +114,7 @@ func (s *Subject) possibleDeletion() *gap.Gap {
 }
 
 // onDisk is a question about the files that will be deleted.
-func (s *Subject) onDisk() *preflight.Question {
+func (s *Scenario) onDisk() *startup.Input {
 	q := s.question()
 	q.Files = maps.Clone(q.Discarded)
 	maps.DeleteFunc(q.Files, func(_ string, blob []byte) bool { return blob == nil })
@@ -121,12 +122,12 @@ func (s *Subject) onDisk() *preflight.Question {
 }
 
 // assigns reports whether this kubelet may record assignments in a file.
-func (s *Subject) assigns(file string) bool {
+func (s *Scenario) assigns(file string) bool {
 	_, hasPolicy := pinningPolicies[file]
 	return s.Node.FilesOnly() != nil || !hasPolicy || s.pins(file)
 }
 
-func (s *Subject) deleted(p preflight.Problem) Problem {
+func (s *Scenario) deleted(p problem.Problem) Problem {
 	d := s.deletion(p.File)
 	t := Problem{what: s.losing(p.File, p.Pods), cause: p.Finding.Message}
 	if st, _ := s.onDisk().Content(p.File).(*kubelet.CPUState); st != nil && d.When == node.OnPolicyChange {
@@ -146,7 +147,7 @@ func (s *Subject) deleted(p preflight.Problem) Problem {
 	return t
 }
 
-func (s *Subject) masked() Problem {
+func (s *Scenario) masked() Problem {
 	unmask := "sudo systemctl unmask "
 	if strings.HasPrefix(s.Node.Mask, "/run/") {
 		unmask += "--runtime "
@@ -171,7 +172,7 @@ func launchNotes(snap *node.Snapshot) []string {
 }
 
 // place is where a field is set, or belongs. A kubelet without configuration files takes a flag.
-func (s *Subject) place(field string) config.Place {
+func (s *Scenario) place(field string) config.Place {
 	place := s.Node.Source.Place(field)
 	if place == (config.Place{}) && s.Node.Origin != node.Presumed && s.Node.Source.Dir == nil {
 		place.Flag = config.FlagFor(field)
@@ -181,7 +182,7 @@ func (s *Subject) place(field string) config.Place {
 
 // lasting returns where an operator changes a setting so that the node does not undo it, and the
 // same as a path if that is a file on the node.
-func (s *Subject) lasting(place config.Place) (where, file string) {
+func (s *Scenario) lasting(place config.Place) (where, file string) {
 	n := s.Node
 	switch file = place.File; {
 	case place.Flag != "":

@@ -12,28 +12,30 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // cpus words a machine that has other CPUs than the file.
-func (s *Subject) cpus(p preflight.Problem) Problem {
+func (s *Scenario) cpus(p problem.Problem) Problem {
 	list := cpuset.New(p.CPUs...).String()
 	are := words.Plural(len(p.CPUs), "CPU "+list+" is ", "CPUs "+list+" are ")
 	unlisted := Problem{what: p.File + " does not mention " + words.Plural(len(p.CPUs), "CPU ", "CPUs ") + list}
 	switch p.Cause {
-	case preflight.HalfWritten:
+	case problem.HalfWritten:
 		return s.halfWritten(p)
-	case preflight.CPUsIgnored:
+	case problem.CPUsIgnored:
 		return s.ignored(p)
-	case preflight.CPUsNew:
+	case problem.CPUsNew:
 		if s.Node.Gaps.Has(gap.Machine) { // only the configuration names these CPUs
 			unlisted.cause = "reservedSystemCPUs includes " + list
 			return unlisted
 		}
 		return Problem{what: "the machine has new CPUs (" + list + ")"}
-	case preflight.CPUsOffline:
+	case problem.CPUsOffline:
 		t := Problem{what: are + "offline", Actions: []Action{onlineCPUs(p.CPUs)}}
 		if c := s.change(p); c != nil && !c.Lossy() {
 			fix := s.runFix(p).instead()
@@ -45,14 +47,14 @@ func (s *Subject) cpus(p preflight.Problem) Problem {
 			t.Actions[0].Text = "echo on | sudo tee /sys/devices/system/cpu/smt/control"
 		}
 		return t
-	case preflight.CPUsLost:
+	case problem.CPUsLost:
 		return unlisted
 	}
 	t := Problem{what: are + "gone"}
 	if len(p.Pods) > 0 {
 		var held cpuset.CPUSet
 		for _, h := range p.Pods {
-			held = held.Union(cpus(h.CPUs))
+			held = held.Union(cpulist.Set(h.CPUs))
 		}
 		t.what += ", and " + s.pods(p.Pods) + words.Plural(len(p.Pods), " uses ", " use ") + words.Plural(held.Size(), "CPU ", "CPUs ") + held.String()
 		t.note = "if the machine gets these CPUs back, no pod moves"
@@ -61,7 +63,7 @@ func (s *Subject) cpus(p preflight.Problem) Problem {
 }
 
 // halfWritten words a file whose kubelet was killed between two writes.
-func (s *Subject) halfWritten(p preflight.Problem) Problem {
+func (s *Scenario) halfWritten(p problem.Problem) Problem {
 	t := Problem{what: p.File + " is incomplete", cause: "the kubelet was killed while it wrote the file"}
 	if len(p.Pods) > 0 {
 		t.cause = "the kubelet was killed while it started or removed " + s.pods(p.Pods)
@@ -70,7 +72,7 @@ func (s *Subject) halfWritten(p preflight.Problem) Problem {
 }
 
 // ignored words CPUs that pods have as a whole.
-func (s *Subject) ignored(p preflight.Problem) Problem {
+func (s *Scenario) ignored(p problem.Problem) Problem {
 	const gate = kubelet.GatePodLevelResourceManagers
 	t := Problem{what: "pod-level CPUs are ignored", cause: s.has(p.Pods, "pod-level CPUs")}
 	if s.turnedOff(gate) {
@@ -83,13 +85,13 @@ func (s *Subject) ignored(p preflight.Problem) Problem {
 
 // turnedOff reports whether a feature gate that the files need is off in the node's own
 // configuration, and this kubelet has it.
-func (s *Subject) turnedOff(gate string) bool {
+func (s *Scenario) turnedOff(gate string) bool {
 	return len(s.Settings) == 0 && config.KnowsGate(s.Answer.Release, gate) && !s.gateOn(gate)
 }
 
 // reservedCPUs words CPUs that are to be reserved and are not free.
-func (s *Subject) reservedCPUs(p preflight.Problem) Problem {
-	reserved, free := cpus(p.Is), cpus(p.Was)
+func (s *Scenario) reservedCPUs(p problem.Problem) Problem {
+	reserved, free := cpulist.Set(p.Is), cpulist.Set(p.Was)
 	list := cpuset.New(p.CPUs...).String()
 	these := words.Plural(len(p.CPUs), "CPU ", "CPUs ") + list
 	t := Problem{what: fmt.Sprintf("it reserves %s, which %s", these, s.pods(p.Pods)+words.Plural(len(p.Pods), " uses", " use"))}
@@ -116,7 +118,7 @@ func (s *Subject) reservedCPUs(p preflight.Problem) Problem {
 	left := reserved.Intersection(free)
 	switch {
 	case p.Better != "":
-		left = cpus(p.Better)
+		left = cpulist.Set(p.Better)
 	case left.IsEmpty() || p.Field == "":
 		left = cpuset.New(free.List()[:min(reserved.Size(), free.Size())]...)
 	}
@@ -133,14 +135,9 @@ func (s *Subject) reservedCPUs(p preflight.Problem) Problem {
 	return t
 }
 
-func cpus(list string) cpuset.CPUSet {
-	all, _ := kubelet.ParseCPUs(list)
-	return cpuset.New(all...)
-}
-
 // memory words NUMA nodes that are not as the file says.
-func (s *Subject) memory(p preflight.Problem) Problem {
-	if p.Cause == preflight.HalfWritten {
+func (s *Scenario) memory(p problem.Problem) Problem {
+	if p.Cause == problem.HalfWritten {
 		return s.halfWritten(p)
 	}
 	if len(p.Memory) == 0 {
@@ -201,8 +198,8 @@ func amountOf(bytes uint64) string {
 
 // reservedBefore is reservedMemory as it was when the file was written, and how much
 // memory that is; 0: unknown.
-func (s *Subject) reservedBefore() (total int64, value string) {
-	st, _, err := kubelet.ReadMemory(s.Node.Files[preflight.MemoryManagerState])
+func (s *Scenario) reservedBefore() (total int64, value string) {
+	st, _, err := kubelet.ReadMemory(s.Node.Files[startup.MemoryManagerState])
 	if err != nil {
 		return 0, ""
 	}

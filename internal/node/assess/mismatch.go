@@ -12,7 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -25,7 +25,7 @@ type Mismatch struct {
 
 // mismatches compares one state file with the running containers; "": all files.
 func mismatches(snap *node.Snapshot, file string) (all []Mismatch) {
-	if !snap.Running.Known() || snap.Only != "" {
+	if !snap.Running.HasRunningPods() || snap.Only != "" {
 		return nil
 	}
 	var online cpuset.CPUSet
@@ -33,8 +33,8 @@ func mismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 		online = cpuset.New(snap.Machine.Online()...)
 	}
 	recorded := snap.Recorded()
-	recorded.RequestsUnknown = snap.Gaps.File(preflight.AllocatedPods) != nil || snap.Broken(preflight.AllocatedPods)
-	s := Subject{Node: snap}
+	recorded.RequestsUnknown = snap.Gaps.File(startup.AllocatedPods) != nil || snap.Broken(startup.AllocatedPods)
+	s := Scenario{Node: snap}
 	for _, m := range holdings.Compare(recorded, snap.Running, online) {
 		if worded := s.wordMismatch(m); file == "" || worded.File == file {
 			all = append(all, worded)
@@ -43,13 +43,13 @@ func mismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 	return all
 }
 
-func (s *Subject) wordMismatch(m holdings.Mismatch) Mismatch {
-	const cpu, memory = preflight.CPUManagerState, preflight.MemoryManagerState
+func (s *Scenario) wordMismatch(m holdings.Mismatch) Mismatch {
+	const cpu, memory = startup.CPUManagerState, startup.MemoryManagerState
 	who := fmt.Sprintf("container %s of %s", m.Container, cmp.Or(s.Node.PodName(m.Pod), m.Pod))
 	say := func(file string, row finding.Row, args ...any) Mismatch {
 		return Mismatch{m, file, row.At(fmt.Sprintf("%s[%q][%q]", file, m.Pod, m.Container), append([]any{who}, args...)...)}
 	}
-	victims := make([]preflight.Holder, len(m.Victims))
+	victims := make([]startup.Holder, len(m.Victims))
 	for i, pod := range m.Victims {
 		victims[i].Pod = pod
 	}
@@ -73,7 +73,7 @@ func (s *Subject) wordMismatch(m holdings.Mismatch) Mismatch {
 	case holdings.OtherMemorySize:
 		return say(memory, finding.OtherSize, words.Size(m.Requested)+" of memory", words.Size(m.Assigned))
 	}
-	return say(preflight.DeviceCheckpoint, finding.NoDeviceFile, m.DeviceFile)
+	return say(startup.DeviceCheckpoint, finding.NoDeviceFile, m.DeviceFile)
 }
 
 func numaSet(set cpuset.CPUSet) string {
@@ -93,7 +93,7 @@ func (r *Result) reportMismatches() {
 	for _, m := range r.Mismatches {
 		r.add(m.Finding, !slices.ContainsFunc(r.Main.Problems, func(p Problem) bool {
 			return (p.Code == finding.EntryMissing.Code && p.File == m.File || p.Code == finding.PodLevelIgnored.Code) &&
-				slices.ContainsFunc(p.Pods, func(h preflight.Holder) bool { return h.Pod == m.Pod })
+				slices.ContainsFunc(p.Pods, func(h startup.Holder) bool { return h.Pod == m.Pod })
 		}))
 	}
 }

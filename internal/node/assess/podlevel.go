@@ -7,29 +7,30 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // unsupportedPodLevel finds pods with pod-level resources that this kubelet cannot run as they are.
-func (s *Subject) unsupportedPodLevel() []preflight.Problem {
-	const file, gate = preflight.AllocatedPods, preflight.GatePodLevel
+func (s *Scenario) unsupportedPodLevel() []problem.Problem {
+	const file, gate = startup.AllocatedPods, startup.GatePodLevel
 	enabled := s.gateOn(gate)
-	if !s.knowsGates() || enabled && (admission.SkipsPodLevel(s.Answer.Release) || !s.pins(preflight.MemoryManagerState)) {
+	if !s.knowsGates() || enabled && (admission.SkipsPodLevel(s.Answer.Release) || !s.pins(startup.MemoryManagerState)) {
 		return nil
 	}
 	st, _ := s.Node.Content(file).(*kubelet.AllocatedState)
-	memory, _ := s.Node.Content(preflight.MemoryManagerState).(*kubelet.MemoryState)
+	memory, _ := s.Node.Content(startup.MemoryManagerState).(*kubelet.MemoryState)
 	if st == nil || enabled && memory == nil {
 		return nil
 	}
 	requests := st.ByPod()
-	var pods []preflight.Holder
+	var pods []startup.Holder
 	for _, uid := range sortedKeys(requests) {
-		r, pod := requests[uid], preflight.Holder{Pod: uid}
+		r, pod := requests[uid], startup.Holder{Pod: uid}
 		recorded := r.PodLevelResources != nil && len(r.PodLevelResources.Requests)+len(r.PodLevelResources.Limits) > 0
 		// Up to 1.35 they are not recorded, and show only if they alone make a pod Guaranteed.
-		inferred := !recorded && !holdings.Guaranteed(r) && s.Node.Running.Known() &&
+		inferred := !recorded && !holdings.Guaranteed(r) && s.Node.Running.HasRunningPods() &&
 			slices.ContainsFunc(s.Node.Running.Pods, func(p running.Pod) bool { return p.UID == uid })
 		switch {
 		case !recorded && !inferred, !s.mayRun(pod):
@@ -42,7 +43,7 @@ func (s *Subject) unsupportedPodLevel() []preflight.Problem {
 	if pods == nil {
 		return nil
 	}
-	return []preflight.Problem{{Code: finding.PodLevelUnsupported.Code, Path: file, File: file, Pods: pods,
+	return []problem.Problem{{Code: finding.PodLevelUnsupported.Code, Path: file, File: file, Pods: pods,
 		Warning: s.mayBeStale(gate), Finding: finding.PodLevelUnsupported.At(file, s.pods(pods))}}
 }
 
@@ -55,10 +56,10 @@ func lacksMemoryRequest(pod kubelet.PodResources) bool {
 	return false
 }
 
-func (s *Subject) describeUnsupportedPodLevel(p preflight.Problem) Problem {
+func (s *Scenario) describeUnsupportedPodLevel(p problem.Problem) Problem {
 	t := Problem{what: "ignores the pod-level resources of " + s.pods(p.Pods), Actions: s.leave(p.Pods),
-		cause: "feature gate " + preflight.GatePodLevel + " is off, so such pods lose their limits, or are rejected"}
-	if s.gateOn(preflight.GatePodLevel) {
+		cause: "feature gate " + startup.GatePodLevel + " is off, so such pods lose their limits, or are rejected"}
+	if s.gateOn(startup.GatePodLevel) {
 		t.cause = "before 1.34, the memory manager rejects a Guaranteed container that requests no memory itself"
 	}
 	return t

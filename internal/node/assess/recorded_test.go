@@ -10,7 +10,8 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
@@ -41,19 +42,19 @@ func TestEveryFailureHasAFix(t *testing.T) {
 		if err := json.Unmarshal(lines.Bytes(), &r); err != nil {
 			t.Fatal(err)
 		}
-		q := preflight.Question{Releases: []string{"1.37"}, Lenient: true, Files: preflight.Files{}}
-		if q.Machine, err = preflight.ParseMachine(r.Machine); err != nil {
+		q := startup.Input{Releases: []string{"1.37"}, Lenient: true, Files: startup.Files{}}
+		if q.Machine, err = machine.Parse(r.Machine); err != nil {
 			t.Fatal(err)
 		}
 		q.Config, _ = config.Parse(r.Config)
 		if text, ok := r.Content["*"]; ok {
 			q.Files[r.Kind+"_manager_state"] = []byte(text)
 		}
-		answers, err := preflight.Start(q)
+		answers, err := startup.Start(q)
 		if err != nil {
 			t.Fatal(err)
 		}
-		told := (&Subject{Node: &node.Snapshot{Question: q}, Answer: answers[0]}).Assess()
+		told := (&Scenario{Node: &node.Snapshot{Input: q}, Answer: answers[0]}).Assess()
 		if answers[0].Starts || answers[0].Random || answers[0].Undecided != "" {
 			continue
 		}

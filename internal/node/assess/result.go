@@ -18,8 +18,8 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // Outcome is the answer to the question. Its values are the command's exit codes.
@@ -89,7 +89,7 @@ type Result struct {
 	// Notes hold whichever kubelet starts.
 	Notes []string
 	// Unchanged are the starts without Options.Settings.
-	Unchanged []preflight.Answer
+	Unchanged []startup.Result
 }
 
 // Patience is how long callers let the search for what damaged a file run.
@@ -97,7 +97,7 @@ const Patience = 5 * time.Second
 
 // Node assesses a snapshot. The context only limits the search for what damaged a file.
 func Node(ctx context.Context, snap *node.Snapshot, o Options) (*Result, error) {
-	return evaluate(snap, o, func(q preflight.Question) *remedy.Plan {
+	return evaluate(snap, o, func(q startup.Input) *remedy.Plan {
 		plan, err := remedy.Find(ctx, q)
 		if err != nil { // the simulated start fails likewise, and reports it
 			return nil
@@ -106,18 +106,18 @@ func Node(ctx context.Context, snap *node.Snapshot, o Options) (*Result, error) 
 	})
 }
 
-func evaluate(snap *node.Snapshot, o Options, find func(preflight.Question) *remedy.Plan) (*Result, error) {
+func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.Plan) (*Result, error) {
 	started := atStart(snap)
-	q := started.Question
+	q := started.Input
 	q.Releases = releases(snap)
-	starts, err := preflight.Start(q)
+	starts, err := startup.Start(q)
 	if err != nil {
 		return nil, err
 	}
 	r := &Result{Snapshot: snap, Options: o, Releases: q.Releases, AnyRelease: len(q.Releases) == 0}
 	r.Mismatches = mismatches(snap, o.File)
 	for _, start := range starts {
-		s := &Subject{Node: started, Answer: start, Find: find, Options: o, Planned: len(o.Settings) > 0 || otherRelease(snap, start.Release)}
+		s := &Scenario{Node: started, Answer: start, Find: find, Options: o, Planned: len(o.Settings) > 0 || otherRelease(snap, start.Release)}
 		s.mismatched = len(r.Mismatches) > 0
 		r.Answers = append(r.Answers, s.Assess())
 	}
@@ -125,7 +125,7 @@ func evaluate(snap *node.Snapshot, o Options, find func(preflight.Question) *rem
 	if len(o.Settings) > 0 {
 		now := q
 		now.Config = snap.Configured
-		if r.Unchanged, err = preflight.Start(now); err != nil {
+		if r.Unchanged, err = startup.Start(now); err != nil {
 			return nil, err
 		}
 	}
@@ -140,7 +140,7 @@ func evaluate(snap *node.Snapshot, o Options, find func(preflight.Question) *rem
 
 // releases are those to simulate; none: all that are known.
 func releases(snap *node.Snapshot) []string {
-	known := preflight.Releases()
+	known := startup.Releases()
 	switch own := snap.Kubelet.Minor(); {
 	case len(snap.Releases) > 0 || own == "":
 		return snap.Releases

@@ -5,13 +5,13 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // planned returns the actions that apply the settings being asked about, except those that
 // other actions give another value.
-func (s *Subject) planned(others []Action) (actions []Action) {
+func (s *Scenario) planned(others []Action) (actions []Action) {
 	for _, setting := range s.Settings {
 		switch field, value, _ := strings.Cut(setting, "="); {
 		case slices.ContainsFunc(others, func(a Action) bool {
@@ -30,7 +30,7 @@ func (s *Subject) planned(others []Action) (actions []Action) {
 
 // blameSettings replaces an edit of the node's configuration with one of the question, if the
 // value to correct or remove is only being asked about. No file on the node has that value.
-func (s *Subject) blameSettings(t *Problem, p preflight.Problem) {
+func (s *Scenario) blameSettings(t *Problem, p problem.Problem) {
 	if !slices.ContainsFunc(t.Actions, func(a Action) bool { return a.Kind == CorrectConfig || a.Kind == RemoveConfig }) {
 		return
 	}
@@ -46,8 +46,8 @@ func (s *Subject) blameSettings(t *Problem, p preflight.Problem) {
 }
 
 // isCause reports whether a setting gives the value that a problem is about.
-func isCause(setting string, p preflight.Problem) bool {
-	if p.Cause == preflight.Overcommitted { // its field is a resource
+func isCause(setting string, p problem.Problem) bool {
+	if p.Cause == problem.Overcommitted { // its field is a resource
 		return sets(setting, "systemReserved."+p.Field) || sets(setting, "kubeReserved."+p.Field) || sets(setting, "evictionHard."+p.Field+".available")
 	}
 	return sets(setting, p.Field) || p.Arg == "--"+setting && !removes(setting)

@@ -6,21 +6,22 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // solve describes the problems and those that they hide, and orders the actions. Actions on the
 // configuration and the CPUs come first, so what ckpt fix does, and what that costs, is
 // simulated on the node as it will be after them.
-func (s *Subject) solve(visible []preflight.Problem) (all []Problem, actions []Action) {
-	stops := slices.ContainsFunc(visible, func(p preflight.Problem) bool { return p.Stops })
-	var found []preflight.Problem
+func (s *Scenario) solve(visible []problem.Problem) (all []Problem, actions []Action) {
+	stops := slices.ContainsFunc(visible, func(p problem.Problem) bool { return p.Stops })
+	var found []problem.Problem
 	last := s
-	add := func(p preflight.Problem, described Problem) {
+	add := func(p problem.Problem, described Problem) {
 		found, all, actions = append(found, p), append(all, described), append(actions, described.Actions...)
 	}
-	addHidden := func(at *Subject, keep func(preflight.Problem) bool) {
+	addHidden := func(at *Scenario, keep func(problem.Problem) bool) {
 		for _, p := range unlike(found, decisive(at.check())) {
 			// A corrected policy can show that its file is missing, or that it has to be on.
 			if !keep(p) || !p.Stops && (at != last || !lacksEntries(p) && p.Code != finding.PolicyTurnedOff.Code) {
@@ -48,7 +49,7 @@ func (s *Subject) solve(visible []preflight.Problem) (all []Problem, actions []A
 			addHidden(restored, restored.certain)
 		}
 		// Admission comes after a start, which may take the actions so far and ckpt fix.
-		for _, at := range []*Subject{last, last.fixed()} {
+		for _, at := range []*Scenario{last, last.fixed()} {
 			if at == s || slices.ContainsFunc(all, func(p Problem) bool { return slices.ContainsFunc(p.Actions, isDrain) }) {
 				continue
 			}
@@ -63,7 +64,7 @@ func (s *Subject) solve(visible []preflight.Problem) (all []Problem, actions []A
 			break
 		}
 		last = next
-		addHidden(last, func(preflight.Problem) bool { return true })
+		addHidden(last, func(problem.Problem) bool { return true })
 	}
 	for i := range all {
 		p := &all[i]
@@ -98,20 +99,20 @@ func (s *Subject) solve(visible []preflight.Problem) (all []Problem, actions []A
 
 // certain reports whether a problem that damage hid is real: the file could be restored, or the
 // damage cannot have made it up.
-func (s *Subject) certain(p preflight.Problem) bool {
+func (s *Scenario) certain(p problem.Problem) bool {
 	c := s.Plan.Change(p.File)
-	return c == nil || c.Steps[0].Does == remedy.Restore || c.Steps[0].Does == remedy.Rebuild || p.Code == finding.PolicyChanged.Code || p.Cause == preflight.CPUsOffline
+	return c == nil || c.Steps[0].Does == remedy.Restore || c.Steps[0].Does == remedy.Rebuild || p.Code == finding.PolicyChanged.Code || p.Cause == problem.CPUsOffline
 }
 
 // withFiles returns the subject with other state files, and the start with them.
-func (s *Subject) withFiles(files preflight.Files, start preflight.Answer) *Subject {
+func (s *Scenario) withFiles(files startup.Files, start startup.Result) *Scenario {
 	then, snap := *s, *s.Node
 	then.Node, then.Answer, snap.Files, then.readmitted, then.afterPlan = &snap, start, files, nil, nil
 	return &then
 }
 
 // fixed returns the subject with the files of its plan.
-func (s *Subject) fixed() *Subject {
+func (s *Scenario) fixed() *Scenario {
 	if s.Plan == nil || len(s.Plan.Changes) == 0 {
 		return s
 	}
@@ -124,7 +125,7 @@ func (s *Subject) fixed() *Subject {
 func isDrain(a Action) bool { return a.Kind == Drain && !a.Instead }
 
 // restored returns the subject once the damage to its files is undone; nil without a plan.
-func (s *Subject) restored() *Subject {
+func (s *Scenario) restored() *Scenario {
 	if s.Plan == nil {
 		return nil
 	}
@@ -134,18 +135,18 @@ func (s *Subject) restored() *Subject {
 // unlike returns the problems that are not known yet. Which CPUs a kubelet reserves by its
 // own choice cannot be told while some are offline: /sys does not say to which core they
 // belong.
-func unlike(known, all []preflight.Problem) []preflight.Problem {
-	return slices.DeleteFunc(all, func(p preflight.Problem) bool {
-		return slices.ContainsFunc(known, func(k preflight.Problem) bool {
+func unlike(known, all []problem.Problem) []problem.Problem {
+	return slices.DeleteFunc(all, func(p problem.Problem) bool {
+		return slices.ContainsFunc(known, func(k problem.Problem) bool {
 			return k.Code == p.Code && k.Cause == p.Cause && k.File == p.File && k.Field == p.Field ||
-				k.Cause == preflight.CPUsOffline && p.Code == finding.ReservedCPUs.Code && p.Field == ""
+				k.Cause == problem.CPUsOffline && p.Code == finding.ReservedCPUs.Code && p.Field == ""
 		})
 	})
 }
 
 // follow returns the subject after the actions on its configuration and CPUs; nil if they
 // change neither.
-func (s *Subject) follow(actions []Action) *Subject {
+func (s *Scenario) follow(actions []Action) *Scenario {
 	then := s.withFiles(s.Node.Files, s.Answer)
 	snap, changed := then.Node, false
 	for _, a := range actions {
@@ -167,8 +168,8 @@ func (s *Subject) follow(actions []Action) *Subject {
 }
 
 // simulate starts the subject's kubelet again, and returns the subject; nil if that fails.
-func (s *Subject) simulate() *Subject {
-	starts, err := preflight.Start(s.question())
+func (s *Scenario) simulate() *Scenario {
+	starts, err := startup.Start(s.question())
 	if err != nil {
 		return nil
 	}

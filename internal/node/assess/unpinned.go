@@ -6,7 +6,9 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // pinningPolicy is the setting with which a manager pins containers.
@@ -14,27 +16,27 @@ type pinningPolicy struct{ field, off, on, holds string }
 
 // pinningPolicies are by the manager's file.
 var pinningPolicies = map[string]pinningPolicy{
-	preflight.CPUManagerState:    {"cpuManagerPolicy", "none", "static", "exclusive CPUs"},
-	preflight.MemoryManagerState: {"memoryManagerPolicy", "None", "Static", "guaranteed memory"},
+	startup.CPUManagerState:    {"cpuManagerPolicy", config.CPUPolicyNone, config.CPUPolicyStatic, "exclusive CPUs"},
+	startup.MemoryManagerState: {"memoryManagerPolicy", config.MemoryPolicyNone, config.MemoryPolicyStatic, "guaranteed memory"},
 }
 
 // policyOf is the policy of a file's manager in a configuration.
-func (s *Subject) policyOf(file string, in *preflight.Config) string {
+func (s *Scenario) policyOf(file string, in *startup.Config) string {
 	c := in.In(s.Answer.Release)
-	if file == preflight.MemoryManagerState {
+	if file == startup.MemoryManagerState {
 		return c.MemoryManagerPolicy
 	}
 	return c.CPUManagerPolicy
 }
 
 // pins reports whether the manager of the CPU or memory file has its static policy.
-func (s *Subject) pins(file string) bool {
+func (s *Scenario) pins(file string) bool {
 	return s.policyOf(file, &s.Node.Config) == pinningPolicies[file].on
 }
 
 // policyUnrecorded reports whether a manager is off, and its file is missing or does not decode.
 // Then only the containers show whether it was on.
-func (s *Subject) policyUnrecorded(file string) bool {
+func (s *Scenario) policyUnrecorded(file string) bool {
 	n := s.Node
 	_, discarded := n.Discarded[file] // what that file says is checked with the launch
 	return s.policyOf(file, &n.Config) == pinningPolicies[file].off && n.Only == "" && n.FilesOnly() == nil && !discarded &&
@@ -43,13 +45,13 @@ func (s *Subject) policyUnrecorded(file string) bool {
 
 // unpinned finds running containers that are pinned although the policy is off. A kubelet refuses
 // such a change only as long as the old file is there.
-func (s *Subject) unpinned() (found []preflight.Problem) {
+func (s *Scenario) unpinned() (found []problem.Problem) {
 	for _, file := range sortedKeys(pinningPolicies) {
 		if !s.policyUnrecorded(file) {
 			continue
 		}
 		if pods, policy := s.pinned(file), pinningPolicies[file]; len(pods) > 0 {
-			found = append(found, preflight.Problem{Code: finding.PolicyTurnedOff.Code, Path: file, File: file, Field: policy.field, Was: policy.on, Is: policy.off,
+			found = append(found, problem.Problem{Code: finding.PolicyTurnedOff.Code, Path: file, File: file, Field: policy.field, Was: policy.on, Is: policy.off,
 				Pods: pods, Finding: finding.PolicyTurnedOff.At(file, s.has(pods, policy.holds), policy.field, policy.off)})
 		}
 	}
@@ -57,26 +59,26 @@ func (s *Subject) unpinned() (found []preflight.Problem) {
 }
 
 // pinned are the pods with a running container that has what a file's manager assigns.
-func (s *Subject) pinned(file string) (pods []preflight.Holder) {
+func (s *Scenario) pinned(file string) (pods []startup.Holder) {
 	q := s.question()
-	inferred := q.Claims()
+	inferred := q.InferAssignments()
 	if inferred == nil {
 		return nil
 	}
 	all := cpuset.New(q.Machine.Online()...) // which an unpinned container inherits with cgroup v1
 	for _, c := range inferred.All {
 		has := !c.CPUs.IsEmpty() && !c.CPUs.Equals(all)
-		if file == preflight.MemoryManagerState {
+		if file == startup.MemoryManagerState {
 			has = c.Memory != nil
 		}
-		if has && c.Runs && !slices.ContainsFunc(pods, func(h preflight.Holder) bool { return h.Pod == c.Pod }) {
-			pods = append(pods, preflight.Holder{Pod: c.Pod})
+		if has && c.Runs && !slices.ContainsFunc(pods, func(h startup.Holder) bool { return h.Pod == c.Pod }) {
+			pods = append(pods, startup.Holder{Pod: c.Pod})
 		}
 	}
 	return pods
 }
 
-func (s *Subject) describeUnpinned(p preflight.Problem) Problem {
+func (s *Scenario) describeUnpinned(p problem.Problem) Problem {
 	t := Problem{what: "ignores the " + pinningPolicies[p.File].holds + " of " + s.pods(p.Pods), cause: p.Finding.Message}
 	_, damaged := s.Node.Files[p.File]
 	if !damaged {

@@ -5,40 +5,41 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // WhyShared explains, a sentence each, why a pod or some of its containers have no exclusive CPUs.
 func (r *Result) WhyShared(uid string) (reasons []string) {
 	snap := r.Snapshot
-	cpus, _ := snap.Content(preflight.CPUManagerState).(*kubelet.CPUState)
-	if cpus == nil || snap.Broken(preflight.CPUManagerState) {
-		return []string{"Which CPUs " + r.Named(uid) + " has is not certain without a good " + preflight.CPUManagerState + "."}
+	cpus, _ := snap.Content(startup.CPUManagerState).(*kubelet.CPUState)
+	if cpus == nil || snap.Broken(startup.CPUManagerState) {
+		return []string{"Which CPUs " + r.Named(uid) + " has is not certain without a good " + startup.CPUManagerState + "."}
 	}
 	if cpus.PodEntries[uid] != "" {
 		return nil
 	}
 	pod := func(why string) []string { return []string{r.Named(uid) + " has no exclusive CPUs: " + why + "."} }
 	var asked kubelet.PodResources
-	if st, ok := snap.Content(preflight.AllocatedPods).(*kubelet.AllocatedState); ok && st.Lists == nil {
+	if st, ok := snap.Content(startup.AllocatedPods).(*kubelet.AllocatedState); ok && st.Lists == nil {
 		asked = st.Pods[uid]
 	}
 	is := func(p running.Pod) bool { return p.UID == uid }
 	switch {
 	case len(cpus.Entries[uid]) > 0:
-	case cpus.PolicyName != "static":
+	case cpus.PolicyName != config.CPUPolicyStatic:
 		return pod("cpuManagerPolicy is " + cpus.PolicyName + ", not static")
 	case !holdings.Guaranteed(asked):
 		return pod("it is not Guaranteed, because " + notGuaranteed(asked))
-	case snap.Running.Known() && slices.ContainsFunc(snap.Running.Shared, is):
+	case snap.Running.HasRunningPods() && slices.ContainsFunc(snap.Running.Shared, is):
 		return pod("it is not Guaranteed; all its containers, init containers too, need CPU and memory limits equal to their requests")
 	case asked.PodLevelResources != nil:
 		return pod("it has pod-level resources, which need whole CPUs and feature gate " + kubelet.GatePodLevelResourceManagers)
 	}
 	whole := map[string]int{} // CPUs by container; 0: a fraction
-	if snap.Running.Known() {
+	if snap.Running.HasRunningPods() {
 		if i := slices.IndexFunc(snap.Running.Pods, is); i >= 0 {
 			for _, c := range snap.Running.Pods[i].Containers {
 				if c.Runs {
@@ -56,7 +57,7 @@ func (r *Result) WhyShared(uid string) (reasons []string) {
 	for _, name := range sortedKeys(whole) {
 		why := "its CPU request is not a whole number"
 		if whole[name] > 0 {
-			why = fmt.Sprintf("it asks for %d, but %s has no entry for it", whole[name], preflight.CPUManagerState)
+			why = fmt.Sprintf("it asks for %d, but %s has no entry for it", whole[name], startup.CPUManagerState)
 		}
 		if cpus.Entries[uid][name] == "" {
 			reasons = append(reasons, "Container "+name+" has no exclusive CPUs: "+why+".")

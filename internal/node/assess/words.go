@@ -11,7 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -28,7 +28,7 @@ type Wording struct {
 	Notes []string
 }
 
-func (s *Subject) wording(a *Answer) Wording {
+func (s *Scenario) wording(a *Answer) Wording {
 	with := ""
 	if len(s.Settings) > 0 {
 		with = " with " + strings.Join(s.Settings, " ")
@@ -52,7 +52,7 @@ func (s *Subject) wording(a *Answer) Wording {
 	return w
 }
 
-func (s *Subject) wordBad(a *Answer, with string) Wording {
+func (s *Scenario) wordBad(a *Answer, with string) Wording {
 	w := Wording{Fix: instructions(a.Actions)}
 	var stop, lose []string
 	all := together(a.Problems)
@@ -99,7 +99,7 @@ func unchecked(g *gap.Gap) string {
 	return "not checked any further: " + g.Err.Error()
 }
 
-func (s *Subject) wordUnknown(g *gap.Gap, with string) Wording {
+func (s *Scenario) wordUnknown(g *gap.Gap, with string) Wording {
 	why := g.Err.Error()
 	w := Wording{Clauses: []string{why}, Sentence: " cannot be judged" + with + ": " + why + "."}
 	if (s.Copied && s.secondHand() || !s.Node.Live) && g.Part != gap.Model {
@@ -122,7 +122,7 @@ func (s *Subject) wordUnknown(g *gap.Gap, with string) Wording {
 	return w
 }
 
-func (s *Subject) wordGood(with string) (w Wording) {
+func (s *Scenario) wordGood(with string) (w Wording) {
 	switch n := s.Node; {
 	case s.File != "" && n.Only == "" && !s.Answer.Reads(s.File):
 		w.Sentence = " does not read " + s.File + with + "."
@@ -144,8 +144,8 @@ func (s *Subject) wordGood(with string) (w Wording) {
 		for _, f := range s.Node.Announced(release) {
 			w.Notes = append(w.Notes, f.Message)
 		}
-		if own := s.Node.Kubelet.Release; own != "" && !preflight.WritesEnv.Has(own) && preflight.WritesEnv.Has(release) {
-			w.Notes = append(w.Notes, "kubelet "+release+" writes the environment variables of pods to "+preflight.AllocatedPods+" in plain text, except those from Secrets")
+		if own := s.Node.Kubelet.Release; own != "" && !startup.WritesEnv.Has(own) && startup.WritesEnv.Has(release) {
+			w.Notes = append(w.Notes, "kubelet "+release+" writes the environment variables of pods to "+startup.AllocatedPods+" in plain text, except those from Secrets")
 		}
 	}
 	return w
@@ -207,14 +207,14 @@ func addOnce(list []string, texts ...string) []string {
 }
 
 // pods names up to three pods, and counts more.
-func (s *Subject) pods(held []preflight.Holder) string {
+func (s *Scenario) pods(held []startup.Holder) string {
 	if len(held) > 3 {
 		return words.Count(len(held), "pod", "pods")
 	}
 	return words.And(s.names(held)...)
 }
 
-func (s *Subject) names(held []preflight.Holder) (names []string) {
+func (s *Scenario) names(held []startup.Holder) (names []string) {
 	for _, h := range held {
 		names = append(names, cmp.Or(s.Node.PodName(h.Pod), h.Pod))
 	}
@@ -223,7 +223,7 @@ func (s *Subject) names(held []preflight.Holder) (names []string) {
 }
 
 // has is "A has …" or "A and B have …".
-func (s *Subject) has(held []preflight.Holder, what string) string {
+func (s *Scenario) has(held []startup.Holder, what string) string {
 	if len(held) == 0 {
 		return ""
 	}

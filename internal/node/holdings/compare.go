@@ -6,6 +6,8 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
@@ -37,11 +39,11 @@ type Mismatch struct {
 // Compare returns the mismatches, those of Guaranteed pods first. Online are the machine's
 // CPUs; none: unknown.
 func Compare(rec Recorded, o *Observed, online cpuset.CPUSet) []Mismatch {
-	if !o.Known() {
+	if !o.HasRunningPods() {
 		return nil
 	}
 	c := comparison{Recorded: rec, Observed: o, online: online}
-	cpus, memory := rec.CPU != nil && rec.CPU.PolicyName == "static", rec.Memory != nil && rec.Memory.PolicyName == "Static"
+	cpus, memory := rec.CPU != nil && rec.CPU.PolicyName == config.CPUPolicyStatic, rec.Memory != nil && rec.Memory.PolicyName == config.MemoryPolicyStatic
 	if cpus {
 		c.findOwners()
 	}
@@ -85,7 +87,7 @@ func (rec Recorded) podLevel(uid string) bool {
 
 // cpus are the exclusive CPUs of a container; none: it has no entry.
 func (rec Recorded) cpus(pod, container string) cpuset.CPUSet {
-	set, _ := running.ParseSet(rec.CPU.Entries[pod][container]) // the file's own check reports a bad list
+	set, _ := cpulist.ParseSet(rec.CPU.Entries[pod][container]) // the file's own check reports a bad list
 	return set
 }
 

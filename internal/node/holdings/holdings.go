@@ -17,6 +17,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
@@ -36,7 +37,7 @@ func (rec Recorded) Covers(uid string) bool {
 	switch {
 	case admitted && rec.podLevel(uid):
 		return true
-	case rec.Memory != nil && rec.Memory.PolicyName == "Static":
+	case rec.Memory != nil && rec.Memory.PolicyName == config.MemoryPolicyStatic:
 		return rec.Memory.Entries[uid] != nil
 	case rec.CPU != nil && rec.CPU.Entries[uid] != nil:
 		return true
@@ -83,14 +84,14 @@ type Observed struct {
 // Idle reports whether it is known that no pod runs.
 func (o *Observed) Idle() bool { return o != nil && !o.Alive }
 
-// Known reports whether pods run, and it is known which.
-func (o *Observed) Known() bool { return o != nil && o.Alive }
+// HasRunningPods reports whether pods run, and it is known which.
+func (o *Observed) HasRunningPods() bool { return o != nil && o.Alive }
 
 // Complete reports whether a pod that is not listed has left. After a boot, any pod may come back.
-func (o *Observed) Complete() bool { return o.Known() || o.Idle() && o.Kubelet }
+func (o *Observed) Complete() bool { return o.HasRunningPods() || o.Idle() && o.Kubelet }
 
-// Decide reports whether the containers count for more than the files.
-func (o *Observed) Decide() bool { return o.Known() && !o.Kubelet }
+// OverridesFiles reports whether the containers count for more than the files.
+func (o *Observed) OverridesFiles() bool { return o.HasRunningPods() && !o.Kubelet }
 
 const (
 	defaultPeriod = 10 * time.Second

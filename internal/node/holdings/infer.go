@@ -13,8 +13,8 @@ import (
 type Inferred struct {
 	// All has running containers before ended ones.
 	All []Assignment
-	// Doubts are the containers of which it is not known what they have, and why.
-	Doubts []Doubt
+	// Ambiguities are the containers of which it is not known what they have, and why.
+	Ambiguities []Ambiguity
 	// CPUs are those that a file with no pods has in the shared pool, and Reserved those
 	// that no pod may have to itself.
 	CPUs, Reserved cpuset.CPUSet
@@ -36,14 +36,16 @@ type Assignment struct {
 	By     string // what says so
 }
 
-// Doubt is about a container; "": its pod as a whole.
-type Doubt struct {
+// Ambiguity is about a container; "": its pod as a whole.
+type Ambiguity struct {
 	Pod, Container, Why string
 	only                kubelet.Kind // of the file that it is about; "": both
 }
 
 // Concerns reports whether what a file says is in doubt.
-func (d Doubt) Concerns(file string) bool { return d.only == "" || d.only == kubelet.KindOfName(file) }
+func (d Ambiguity) Concerns(file string) bool {
+	return d.only == "" || d.only == kubelet.KindOfName(file)
+}
 
 // Setup is what inference needs to know of the kubelet and its machine.
 type Setup struct {
@@ -98,8 +100,8 @@ func (s Setup) infer(o *Observed) *Inferred {
 }
 
 func (c *Inferred) doubt(pod, container, why string) {
-	if d := (Doubt{Pod: pod, Container: container, Why: why}); !slices.Contains(c.Doubts, d) {
-		c.Doubts = append(c.Doubts, d)
+	if d := (Ambiguity{Pod: pod, Container: container, Why: why}); !slices.Contains(c.Ambiguities, d) {
+		c.Ambiguities = append(c.Ambiguities, d)
 	}
 }
 
@@ -107,5 +109,5 @@ func (c *Inferred) doubt(pod, container, why string) {
 // may be changing them.
 func (o *Observed) InCPUState(st *kubelet.CPUState, a Assignment) bool {
 	_, listed := st.Entries[a.Pod][a.Container]
-	return listed && (!o.Decide() || !a.Runs || Recorded{CPU: st}.cpus(a.Pod, a.Container).Equals(a.CPUs))
+	return listed && (!o.OverridesFiles() || !a.Runs || Recorded{CPU: st}.cpus(a.Pod, a.Container).Equals(a.CPUs))
 }

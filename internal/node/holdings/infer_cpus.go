@@ -68,7 +68,7 @@ func (c *Inferred) take(pods []running.Pod, inFlux func(pod string, ctr running.
 		c.resolve(&c.All[i], unclear[i])
 	}
 	c.All = slices.DeleteFunc(c.All, func(a Assignment) bool {
-		return slices.ContainsFunc(c.Doubts, func(d Doubt) bool { return d.only == "" && d.Pod == a.Pod && d.Container == a.Container })
+		return slices.ContainsFunc(c.Ambiguities, func(d Ambiguity) bool { return d.only == "" && d.Pod == a.Pod && d.Container == a.Container })
 	})
 }
 
@@ -96,7 +96,7 @@ func (c *Inferred) resolve(a *Assignment, ctr running.Container) {
 }
 
 func (c *Inferred) doubtCPUs(of Assignment, format string, args ...any) {
-	c.Doubts = append(c.Doubts, Doubt{of.Pod, of.Container, "container " + of.Container + " " + fmt.Sprintf(format, args...), kubelet.CPU})
+	c.Ambiguities = append(c.Ambiguities, Ambiguity{of.Pod, of.Container, "container " + of.Container + " " + fmt.Sprintf(format, args...), kubelet.CPU})
 }
 
 // inUse are the CPUs that are certainly in the shared pool. A cpuset that overlaps exclusive

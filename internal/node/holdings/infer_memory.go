@@ -26,7 +26,7 @@ func (c *Inferred) hugePages(pods []running.Pod, admitted map[string]kubelet.Pod
 				if pages != nil { // it has some, so let the kubelet count them
 					a.Memory = nil
 				}
-				c.Doubts = append(c.Doubts, Doubt{Pod: a.Pod, Why: "nothing records how many hugepages each container has", only: kubelet.Memory})
+				c.Ambiguities = append(c.Ambiguities, Ambiguity{Pod: a.Pod, Why: "nothing records how many hugepages each container has", only: kubelet.Memory})
 				continue
 			}
 		}

@@ -12,7 +12,8 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // The changes of a node that [Adopt] follows.
@@ -30,20 +31,20 @@ type Adoption struct {
 	Release string           `json:"release"`
 	Bytes   []byte           `json:"-"`
 	Changes []kubelet.Change `json:"changes"`
-	Before  preflight.Answer `json:"before"`
-	After   preflight.Answer `json:"after"`
+	Before  startup.Result   `json:"before"`
+	After   startup.Result   `json:"after"`
 	// Refusal says why the file stays as it is. Then only File, Release and Before count.
 	Refusal string `json:"-"`
 }
 
 // Adopt is [Find] narrowed to what its deprecated callers promise: one intact CPU or memory file,
 // four kinds of change, and no loss.
-func Adopt(q preflight.Question, file string) (a Adoption, err error) {
+func Adopt(q startup.Input, file string) (a Adoption, err error) {
 	if len(q.Releases) != 1 {
 		return a, fmt.Errorf("a file is adopted for one release, not for %d", len(q.Releases))
 	}
-	if file != preflight.CPUManagerState && file != preflight.MemoryManagerState {
-		return a, fmt.Errorf("%q is not a file that is adopted, only %q and %q", file, preflight.CPUManagerState, preflight.MemoryManagerState)
+	if file != startup.CPUManagerState && file != startup.MemoryManagerState {
+		return a, fmt.Errorf("%q is not a file that is adopted, only %q and %q", file, startup.CPUManagerState, startup.MemoryManagerState)
 	}
 	q.Only = kubelet.KindOfName(file)
 	a = Adoption{File: file, Release: q.Releases[0]}
@@ -98,7 +99,7 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 	switch {
 	case a.Change != "":
 	case v.Kind == kubelet.CPU:
-		a.Change, refusal = p.cpuChange(v.Kubelets[0].State().(*kubelet.CPUState), set(a.After.CPU.DefaultCPUSet), set(a.After.ReservedCPUs))
+		a.Change, refusal = p.cpuChange(v.Kubelets[0].State().(*kubelet.CPUState), cpulist.Set(a.After.CPU.DefaultCPUSet), cpulist.Set(a.After.ReservedCPUs))
 	default:
 		a.Change, refusal = AdoptMemory, onlyDrift(v.Content.(*kubelet.MemoryState), a.After.Memory)
 	}
@@ -110,7 +111,7 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 
 // cpuChange names the change that gives a state another shared pool.
 func (p *planner) cpuChange(old *kubelet.CPUState, is, reserved cpuset.CPUSet) (string, error) {
-	was := set(old.DefaultCPUSet)
+	was := cpulist.Set(old.DefaultCPUSet)
 	added, removed := is.Difference(was), was.Difference(is)
 	for _, n := range p.q.Machine.Nodes {
 		for _, core := range n.Cores {
@@ -125,7 +126,7 @@ func (p *planner) cpuChange(old *kubelet.CPUState, is, reserved cpuset.CPUSet) (
 		return "", fmt.Errorf("CPUs of the default set are no longer there: %s", removed.Difference(reserved))
 	case added.IsEmpty() && reserved.IsSubsetOf(was) || reserved.IsSubsetOf(added):
 		return "", errors.New("no CPUs were added; perhaps strict-cpu-reservation was turned on or off")
-	case !added.IsEmpty() && len(p.q.Absent(old).Pods) > 0: // an interrupted write is not among the four
+	case !added.IsEmpty() && len(p.q.UnlistedPods(old).Pods) > 0: // an interrupted write is not among the four
 		return "", errors.New("other files of the node name pods that may have these CPUs")
 	case removed.IsEmpty():
 		return AdoptCPUs, nil

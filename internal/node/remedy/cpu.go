@@ -8,8 +8,10 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // adapt changes a good file for the machine and the policy.
@@ -21,11 +23,11 @@ func (p *planner) adapt(file string) *Step {
 	c := p.q.Config.In(p.q.Releases[0])
 	switch st := v.Kubelets[0].State().(type) {
 	case *kubelet.CPUState:
-		if st != nil && st.PolicyName == "static" && c.CPUManagerPolicy == "static" {
+		if st != nil && st.PolicyName == config.CPUPolicyStatic && c.StaticCPU() {
 			return p.adaptCPUs(v.Content.(*kubelet.CPUState), st, !c.SharesReserved())
 		}
 	case *kubelet.MemoryState:
-		if st != nil && st.PolicyName == "Static" && c.MemoryManagerPolicy == "Static" {
+		if st != nil && st.PolicyName == config.MemoryPolicyStatic && c.StaticMemory() {
 			return p.adaptMemory(st)
 		}
 	}
@@ -42,7 +44,7 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strict bool) *Step {
 	if err != nil || a.ReservedCPUs == "" {
 		return nil
 	}
-	reserved := set(a.ReservedCPUs)
+	reserved := cpulist.Set(a.ReservedCPUs)
 	machine := cpuset.New(q.Machine.Online()...)
 	shared := machine
 	if strict {
@@ -51,8 +53,8 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strict bool) *Step {
 	s := &Step{Does: Adapt}
 	new := *st
 	new.Entries, new.PodEntries, new.Baselines = maps.Clone(st.Entries), maps.Clone(st.PodEntries), maps.Clone(st.Baselines)
-	known := set(st.DefaultCPUSet)
-	for _, h := range p.holders(preflight.CPUManagerState) {
+	known := cpulist.Set(st.DefaultCPUSet)
+	for _, h := range p.holders(startup.CPUManagerState) {
 		own := holdings.PodCPUs(full, h.Pod)
 		known = known.Union(own)
 		if !own.Equals(holdings.PodCPUs(st, h.Pod)) || !own.IsSubsetOf(shared) || !own.Intersection(reserved).IsEmpty() {
@@ -69,12 +71,12 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strict bool) *Step {
 	switch s.Basis = "no pod has the CPUs that change"; {
 	case s.loses != nil:
 		s.Basis = "the file cannot be repaired without a loss"
-		if off := cpuset.New(p.q.Machine.Offline...); slices.ContainsFunc(s.loses, func(h preflight.Holder) bool { return !set(h.CPUs).Intersection(off).IsEmpty() }) {
+		if off := cpuset.New(p.q.Machine.Offline...); slices.ContainsFunc(s.loses, func(h startup.Holder) bool { return !cpulist.Set(h.CPUs).Intersection(off).IsEmpty() }) {
 			s.Basis = "the file cannot have CPUs that are offline; to turn them on again costs nothing"
 		}
 	case !given.IsEmpty():
 		// Of strictly reserved CPUs a file says nothing either.
-		moved := strict && reserved.IsSubsetOf(set(st.DefaultCPUSet)) && given.Size() <= reserved.Size()
+		moved := strict && reserved.IsSubsetOf(cpulist.Set(st.DefaultCPUSet)) && given.Size() <= reserved.Size()
 		s.Basis, s.loses, s.unread = p.basis(st, given, known, moved)
 	}
 	s.blob, err = kubelet.Encode(&new, p.q.Releases[0], p.gates())
@@ -87,8 +89,8 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strict bool) *Step {
 // basis says why CPUs of which a file knows nothing may be given away. A file does
 // not tell new CPUs from those of a pod that was lost from it. Moved: as many others are
 // strictly reserved instead.
-func (p *planner) basis(st *kubelet.CPUState, given, known cpuset.CPUSet, moved bool) (why string, loses []preflight.Holder, unread bool) {
-	absent := p.q.Absent(st)
+func (p *planner) basis(st *kubelet.CPUState, given, known cpuset.CPUSet, moved bool) (why string, loses []startup.Holder, unread bool) {
+	absent := p.q.UnlistedPods(st)
 	switch {
 	case absent.Unread:
 		return "other files of the node cannot be read, so a pod may have these CPUs", nil, true
@@ -102,13 +104,13 @@ func (p *planner) basis(st *kubelet.CPUState, given, known cpuset.CPUSet, moved 
 		return "", nil, true
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.q.Backups)) {
-		if !strings.HasPrefix(name, preflight.CPUManagerState+".") {
+		if !strings.HasPrefix(name, startup.CPUManagerState+".") {
 			continue
 		}
-		old := preflight.Question{Files: preflight.Files{preflight.CPUManagerState: p.q.Backups[name]}}
-		held, _ := old.Holders(preflight.CPUManagerState)
+		old := startup.Input{Files: startup.Files{startup.CPUManagerState: p.q.Backups[name]}}
+		held, _ := old.Holders(startup.CPUManagerState)
 		for _, h := range held {
-			if !set(h.CPUs).Intersection(given).IsEmpty() {
+			if !cpulist.Set(h.CPUs).Intersection(given).IsEmpty() {
 				loses = append(loses, h)
 			}
 		}
@@ -124,18 +126,9 @@ func (p *planner) basis(st *kubelet.CPUState, given, known cpuset.CPUSet, moved 
 	return "the CPUs are new: they have higher numbers than all that the file knows", nil, false
 }
 
-func listed(a preflight.Absent) (pods []preflight.Holder) {
+func listed(a startup.UnlistedPods) (pods []startup.Holder) {
 	for _, pod := range slices.Sorted(maps.Keys(a.Pods)) {
-		pods = append(pods, preflight.Holder{Pod: pod})
+		pods = append(pods, startup.Holder{Pod: pod})
 	}
 	return pods
-}
-
-// set is a list that a kubelet has read.
-func set(list string) cpuset.CPUSet {
-	cpus, err := kubelet.ParseCPUs(list)
-	if err != nil {
-		return cpuset.New()
-	}
-	return cpuset.New(cpus...)
 }

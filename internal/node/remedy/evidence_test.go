@@ -8,9 +8,9 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // container was created on the CPUs initial, with 1 GiB on NUMA node 0. It runs on now; "": it
@@ -61,11 +61,11 @@ func TestRebuildEvidence(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			q := healthy(t)
-			q.Files = preflight.Files{tt.file: {}}
+			q.Files = startup.Files{tt.file: {}}
 			if tt.strict {
 				q.Config.CPUManagerPolicyOptions = map[string]string{"strict-cpu-reservation": "true"}
 			}
-			q.Running = &preflight.Running{Alive: true, Pods: []running.Pod{
+			q.Running = &startup.Running{Alive: true, Pods: []running.Pod{
 				{UID: "a", Containers: containers{container("app", 2, "2-3", "2-3")}}, {UID: "b", Containers: tt.b}}}
 			if tt.shared != "" {
 				q.Running.Shared = []running.Pod{{UID: "c", Containers: containers{container("app", 0, "", tt.shared)}}}
@@ -89,7 +89,7 @@ func TestRebuildEvidence(t *testing.T) {
 func TestRebuildKeepsWaitingPods(t *testing.T) {
 	q := healthy(t)
 	book := func(entries kubelet.ContainerMemory) *kubelet.MemoryState {
-		st, err := preflight.Book(q, &kubelet.MemoryState{PolicyName: "Static", Entries: entries})
+		st, err := startup.RebuildMemoryState(q, &kubelet.MemoryState{PolicyName: "Static", Entries: entries})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -98,10 +98,10 @@ func TestRebuildKeepsWaitingPods(t *testing.T) {
 	entry := func(numa int, size uint64) map[string][]kubelet.Block {
 		return map[string][]kubelet.Block{"app": {{NUMAAffinity: []int{numa}, Type: "memory", Size: size}}}
 	}
-	q.Files = preflight.Files{}
+	q.Files = startup.Files{}
 	encode(t, &q, memory, book(kubelet.ContainerMemory{"pulling": entry(1, 1), "rebooted": entry(1, 1), "deleted": entry(1, 1),
 		"large": entry(0, book(nil).MachineState[0].MemoryMap["memory"].Free)}))
-	q.Running = &preflight.Running{Alive: true, Finished: []string{"large", "rebooted"}, Pods: []running.Pod{
+	q.Running = &startup.Running{Alive: true, Finished: []string{"large", "rebooted"}, Pods: []running.Pod{
 		{UID: "a", Containers: []running.Container{container("app", 2, "2-3", "2-3")}}, {UID: "pulling", Stopped: true}}}
 	plan, err := remedy.Find(t.Context(), q)
 	c := plan.Change(memory)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // maxChance is how likely an explanation may be an accident that only this machine
@@ -87,7 +87,7 @@ func (p *planner) renew(file string) *Step {
 	s := &Step{Does: Renew, Basis: "no pod holds anything by this file", blob: blob}
 	held, readable := p.q.Holders(file)
 	s.loses, s.unread = held, !readable
-	if absent := p.q.Absent(new(kubelet.CPUState)); q.Only == kubelet.CPU && !readable && held == nil && absent.All && !absent.Unread {
+	if absent := p.q.UnlistedPods(new(kubelet.CPUState)); q.Only == kubelet.CPU && !readable && held == nil && absent.All && !absent.Unread {
 		s.loses, s.unread = listed(absent), false // the other files name every pod
 		s.Basis = "by the node's other files no pod has CPUs of its own"
 	}
@@ -98,7 +98,7 @@ func (p *planner) renew(file string) *Step {
 }
 
 // holders are the pods that a file names.
-func (p *planner) holders(file string) []preflight.Holder {
+func (p *planner) holders(file string) []startup.Holder {
 	held, _ := p.q.Holders(file)
 	return held
 }

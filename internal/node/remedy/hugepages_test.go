@@ -6,9 +6,9 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
@@ -32,7 +32,7 @@ func TestRebuildHugePages(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			q := healthy(t)
-			machine(t, &q, `{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[68719476736],"hugepages":[[{"pageSizeKiB":2048,"numPages":512}]]}`)
+			setMachine(t, &q, `{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[68719476736],"hugepages":[[{"pageSizeKiB":2048,"numPages":512}]]}`)
 			pod := running.Pod{UID: app, HugePages: tt.cgroup}
 			resources := map[string]kubelet.Requirements{}
 			for i, name := range []string{"a", "b"}[:tt.containers] {
@@ -40,11 +40,11 @@ func TestRebuildHugePages(t *testing.T) {
 					NUMANodes: []int{0}, Memory: map[string]uint64{"memory": 1 << 30}})
 				resources[name] = kubelet.Requirements{Limits: listed, Requests: listed}
 			}
-			q.Files = preflight.Files{}
+			q.Files = startup.Files{}
 			if tt.admitted {
 				encode(t, &q, allocated, &kubelet.AllocatedState{Pods: map[string]kubelet.PodResources{app: {ContainerResources: resources}}})
 			}
-			q.Running = &preflight.Running{Alive: true, Pods: []running.Pod{pod}}
+			q.Running = &startup.Running{Alive: true, Pods: []running.Pod{pod}}
 			q.Files[memory] = []byte("{")
 			plan, err := remedy.Find(t.Context(), q)
 			if err != nil {

@@ -6,8 +6,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
@@ -18,8 +18,8 @@ func TestFindIdle(t *testing.T) {
 	for i := range effort.Times(100) {
 		r := rand.New(rand.NewPCG(7, uint64(i)))
 		q := healthy(t)
-		q.Running = new(preflight.Running)
-		q.Files[preflight.ActuatedPods] = []byte{}
+		q.Running = new(startup.Running)
+		q.Files[startup.ActuatedPods] = []byte{}
 		for _, file := range []string{cpu, memory} {
 			blob := bytes.Clone(q.Files[file])
 			switch at := r.IntN(len(blob)); r.IntN(4) {
@@ -33,7 +33,7 @@ func TestFindIdle(t *testing.T) {
 			q.Files[file] = blob
 		}
 		m := fmt.Sprintf(`{"sockets":2,"coresPerNuma":%d,"memoryPerNuma":[%d,%d],"offline":[%d]}`, 4+r.IntN(8), 4<<30+r.Int64N(4<<30), 4<<30+r.Int64N(64<<30), 2+r.IntN(6))
-		machine(t, &q, m)
+		setMachine(t, &q, m)
 		plan, err := remedy.Find(t.Context(), q)
 		if err != nil || !plan.After.Starts || plan.Lossy() {
 			t.Errorf("case %d, %s: %v, %s, costs something: %t", i, m, err, plan.After.Error, plan.Lossy())

@@ -2,14 +2,14 @@ package remedy
 
 import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // adaptMemory books what pods hold on the machine as it is now. That pods hold no
 // more than the file lists is what its own books say, but for a kubelet that was
 // killed: it writes what is free before it writes who has what.
 func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
-	booked, err := preflight.Book(p.q, st)
+	booked, err := startup.RebuildMemoryState(p.q, st)
 	if err != nil {
 		return nil
 	}
@@ -18,10 +18,10 @@ func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
 		return nil
 	}
 	s := &Step{Does: Adapt, Basis: "all that pods hold fits", blob: blob}
-	for _, f := range p.judge(preflight.MemoryManagerState, p.q.Files[preflight.MemoryManagerState]).Findings {
+	for _, f := range p.judge(startup.MemoryManagerState, p.q.Files[startup.MemoryManagerState]).Findings {
 		switch {
 		case f.Code == "interrupted-change":
-			if s.loses = p.q.AbsentMemory(st); s.loses != nil {
+			if s.loses = p.q.PodsUnlistedInMemory(st); s.loses != nil {
 				s.Basis = "other files of the node name pods that may have this memory"
 				return s
 			}

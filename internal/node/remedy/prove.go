@@ -7,20 +7,22 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // prove says what a change costs by the containers that run, where they tell.
 func (p *planner) prove(c *Change) {
-	if p.alone || c.Idle || c.File != preflight.CPUManagerState && c.File != preflight.MemoryManagerState || !c.Lossy() && !c.Rebuilds() {
+	if p.alone || c.Idle || c.File != startup.CPUManagerState && c.File != startup.MemoryManagerState || !c.Lossy() && !c.Rebuilds() {
 		return
 	}
-	claims := p.q.Claims()
+	claims := p.q.InferAssignments()
 	if claims == nil {
 		return
 	}
-	c.Loses, c.Unread = []preflight.Holder{}, false
+	c.Loses, c.Unread = []startup.Holder{}, false
 	lose := map[string]string{} // and why
 	content := p.content(c.File, c.New)
 	cpus, _ := content.(*kubelet.CPUState)
@@ -31,13 +33,13 @@ func (p *planner) prove(c *Change) {
 			memory != nil && claim.Memory != nil && !holdsMemory(memory.Entries[claim.Pod])) {
 			lose[claim.Pod] = ""
 		}
-		if claim.Runs && (cpus != nil && !claim.CPUs.IsEmpty() && !set(cpus.Entries[claim.Pod][claim.Container]).Equals(claim.CPUs) ||
+		if claim.Runs && (cpus != nil && !claim.CPUs.IsEmpty() && !cpulist.Set(cpus.Entries[claim.Pod][claim.Container]).Equals(claim.CPUs) ||
 			memory != nil && claim.Memory != nil && memory.Entries[claim.Pod][claim.Container] == nil) {
 			lose[claim.Pod] = ""
 		}
 	}
 	before := p.judge(c.File, c.Old)
-	for _, d := range claims.Doubts {
+	for _, d := range claims.Ambiguities {
 		if !d.Concerns(c.File) {
 			continue
 		}
@@ -47,7 +49,7 @@ func (p *planner) prove(c *Change) {
 		}
 	}
 	for _, pod := range slices.Sorted(maps.Keys(lose)) {
-		c.Loses = append(c.Loses, preflight.Holder{Pod: pod, Why: lose[pod]})
+		c.Loses = append(c.Loses, startup.Holder{Pod: pod, Why: lose[pod]})
 	}
 	last := &c.Steps[len(c.Steps)-1]
 	if !c.Lossy() && last.Does != Rebuild {
@@ -56,12 +58,12 @@ func (p *planner) prove(c *Change) {
 	// These have nothing to lose, but are not dropped without a word.
 	var omitted []string
 	omit := func(uid string, wanted bool) {
-		pod := holdings.Doubt{Pod: uid}
+		pod := holdings.Ambiguity{Pod: uid}
 		if _, named := lose[uid]; !named && !lists(content, pod) && (wanted || lists(before.Content, pod)) {
 			omitted = append(omitted, uid)
 		}
 	}
-	assigns := cpus != nil && cpus.PolicyName == "static" || memory != nil && memory.PolicyName == "Static"
+	assigns := cpus != nil && cpus.PolicyName == config.CPUPolicyStatic || memory != nil && memory.PolicyName == config.MemoryPolicyStatic
 	for _, pod := range p.q.Running.Pods {
 		if pod.Stopped || len(pod.Containers) == 0 {
 			omit(pod.UID, assigns && len(pod.Containers) == 0)
@@ -85,7 +87,7 @@ func holdsMemory(containers map[string][]kubelet.Block) bool {
 }
 
 // lists reports whether a file has an entry for what is in doubt.
-func lists(content any, d holdings.Doubt) bool {
+func lists(content any, d holdings.Ambiguity) bool {
 	switch st := content.(type) {
 	case *kubelet.CPUState:
 		return entered(st.Entries[d.Pod], d.Container)

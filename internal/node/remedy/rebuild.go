@@ -10,8 +10,10 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // Evidence is what the entry of a container in a rebuilt file rests on.
@@ -26,15 +28,13 @@ type Evidence struct {
 func (p *planner) rebuild(file string) *Step {
 	switch {
 	case p.alone:
-	case file == preflight.CPUManagerState && p.config().CPUManagerPolicy == "static" && p.lacksPods():
+	case file == startup.CPUManagerState && p.q.Settings().StaticCPU() && p.lacksPods():
 		return p.rebuildCPUs()
-	case file == preflight.MemoryManagerState && p.config().MemoryManagerPolicy == "Static":
+	case file == startup.MemoryManagerState && p.q.Settings().StaticMemory():
 		return p.rebuildMemory()
 	}
 	return nil
 }
-
-func (p *planner) config() preflight.Config { return p.q.Config.In(p.q.Releases[0]) }
 
 // good returns what a file says if it is as a kubelet wrote it.
 func (p *planner) good(file string) any {
@@ -46,21 +46,21 @@ func (p *planner) good(file string) any {
 
 // lacksPods reports whether pods may be missing in the file of the CPU manager.
 func (p *planner) lacksPods() bool {
-	st, ok := p.good(preflight.CPUManagerState).(*kubelet.CPUState)
-	return !ok || p.q.Running.Decide() || len(p.q.Absent(st).Pods) > 0
+	st, ok := p.good(startup.CPUManagerState).(*kubelet.CPUState)
+	return !ok || p.q.Running.OverridesFiles() || len(p.q.UnlistedPods(st).Pods) > 0
 }
 
 func (p *planner) rebuildCPUs() *Step {
-	claims := p.q.Claims()
+	claims := p.q.InferAssignments()
 	if claims == nil {
 		return nil
 	}
-	st := kubelet.CPUState{PolicyName: "static"}
-	old, good := p.good(preflight.CPUManagerState).(*kubelet.CPUState)
-	if good && old.PolicyName == "static" {
+	st := kubelet.CPUState{PolicyName: config.CPUPolicyStatic}
+	old, good := p.good(startup.CPUManagerState).(*kubelet.CPUState)
+	if good && old.PolicyName == config.CPUPolicyStatic {
 		st = *old
-	} else if blob, _ := p.readable(preflight.CPUManagerState); !good && blob != nil {
-		old, _ = p.content(preflight.CPUManagerState, blob).(*kubelet.CPUState)
+	} else if blob, _ := p.readable(startup.CPUManagerState); !good && blob != nil {
+		old, _ = p.content(startup.CPUManagerState, blob).(*kubelet.CPUState)
 	}
 	s := &Step{Does: Rebuild}
 	st.Entries, s.Evidence = map[string]map[string]string{}, []Evidence{}
@@ -88,7 +88,7 @@ func (p *planner) rebuildCPUs() *Step {
 		there := cpuset.New(slices.Concat(p.q.Machine.Online(), p.q.Machine.Offline)...) // a damaged file may name others
 		for _, pod := range slices.Sorted(maps.Keys(old.Entries)) {
 			for _, name := range slices.Sorted(maps.Keys(old.Entries[pod])) {
-				if own := set(old.Entries[pod][name]); st.Entries[pod][name] == "" && own.IsSubsetOf(there) {
+				if own := cpulist.Set(old.Entries[pod][name]); st.Entries[pod][name] == "" && own.IsSubsetOf(there) {
 					enter(pod, name, own, "old entry")
 				}
 			}
@@ -113,19 +113,19 @@ func add[V any](entries map[string]map[string]V, pod, container string, has V) {
 func of(entries map[string]string) cpuset.CPUSet {
 	all := cpuset.New()
 	for _, own := range entries {
-		all = all.Union(set(own))
+		all = all.Union(cpulist.Set(own))
 	}
 	return all
 }
 
 func (p *planner) rebuildMemory() *Step {
-	old, good := p.good(preflight.MemoryManagerState).(*kubelet.MemoryState)
-	claims := p.q.Claims()
+	old, good := p.good(startup.MemoryManagerState).(*kubelet.MemoryState)
+	claims := p.q.InferAssignments()
 	if claims == nil {
 		return nil
 	}
-	st := kubelet.MemoryState{PolicyName: "Static"}
-	if good && old.PolicyName == "Static" {
+	st := kubelet.MemoryState{PolicyName: config.MemoryPolicyStatic}
+	if good && old.PolicyName == config.MemoryPolicyStatic {
 		st = *old
 	}
 	s := &Step{Does: Rebuild, Evidence: []Evidence{}}
@@ -144,7 +144,7 @@ func (p *planner) rebuildMemory() *Step {
 		if add(entries, pod, container, memory); runs {
 			return true
 		}
-		_, err := preflight.Book(p.q, &st)
+		_, err := startup.RebuildMemoryState(p.q, &st)
 		if err != nil {
 			if delete(entries[pod], container); len(entries[pod]) == 0 {
 				delete(entries, pod)
@@ -166,7 +166,7 @@ func (p *planner) rebuildMemory() *Step {
 			}
 		}
 	}
-	booked, err := preflight.Book(p.q, &st)
+	booked, err := startup.RebuildMemoryState(p.q, &st)
 	if err != nil {
 		return nil
 	}
@@ -184,7 +184,7 @@ func (p *planner) rebuildMemory() *Step {
 			s.Evidence, missing = append(s.Evidence, Evidence{pod, name, "container of the same pod"}), true
 		}
 	}
-	if booked, err = preflight.Book(p.q, &st); err != nil || !missing {
+	if booked, err = startup.RebuildMemoryState(p.q, &st); err != nil || !missing {
 		return nil
 	}
 	return p.rebuilt(s, booked)

@@ -10,16 +10,16 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // crowd fills a node with pods at random: what their containers have, and what the
 // files say of that. Some containers have ended, and of some of these the runtime has
 // no record.
-func crowd(t *testing.T, r *rand.Rand) (q preflight.Question, pods []running.Pod) {
+func crowd(t *testing.T, r *rand.Rand) (q startup.Input, pods []running.Pod) {
 	q = healthy(t)
 	free := []int{2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15}
 	r.Shuffle(len(free), func(i, j int) { free[i], free[j] = free[j], free[i] })
@@ -58,25 +58,25 @@ func crowd(t *testing.T, r *rand.Rand) (q preflight.Question, pods []running.Pod
 			}
 		}
 	}
-	booked, err := preflight.Book(q, &kubelet.MemoryState{PolicyName: "Static", Entries: blocks})
+	booked, err := startup.RebuildMemoryState(q, &kubelet.MemoryState{PolicyName: "Static", Entries: blocks})
 	if err != nil {
 		t.Fatal(err)
 	}
 	delete(q.Files, allocated)
 	encode(t, &q, cpu, cpus)
 	encode(t, &q, memory, booked)
-	q.Running = &preflight.Running{Alive: true, Pods: pods}
+	q.Running = &startup.Running{Alive: true, Pods: pods}
 	return q, pods
 }
 
 // damages are what befalls a file.
-var damages = []func(r *rand.Rand, q *preflight.Question, file string){
-	func(_ *rand.Rand, q *preflight.Question, file string) { delete(q.Files, file) },
-	func(_ *rand.Rand, q *preflight.Question, file string) { q.Files[file] = []byte{} },
-	func(r *rand.Rand, q *preflight.Question, file string) {
+var damages = []func(r *rand.Rand, q *startup.Input, file string){
+	func(_ *rand.Rand, q *startup.Input, file string) { delete(q.Files, file) },
+	func(_ *rand.Rand, q *startup.Input, file string) { q.Files[file] = []byte{} },
+	func(r *rand.Rand, q *startup.Input, file string) {
 		q.Files[file] = q.Files[file][:r.IntN(len(q.Files[file]))]
 	},
-	func(r *rand.Rand, q *preflight.Question, file string) {
+	func(r *rand.Rand, q *startup.Input, file string) {
 		blob := bytes.Clone(q.Files[file])
 		from := r.IntN(len(blob))
 		clear(blob[from:min(len(blob), from+512)]) // a block that was never written
@@ -91,7 +91,7 @@ func TestRebuild(t *testing.T) {
 		r := rand.New(rand.NewPCG(uint64(seed), 7))
 		q, pods := crowd(t, r)
 		was := q.Files
-		q.Files = preflight.Files{cpu: was[cpu], memory: was[memory]}
+		q.Files = startup.Files{cpu: was[cpu], memory: was[memory]}
 		for _, file := range [][]string{{cpu}, {memory}, {cpu, memory}}[r.IntN(3)] {
 			damages[r.IntN(len(damages))](r, &q, file)
 		}
@@ -105,7 +105,7 @@ func TestRebuild(t *testing.T) {
 		for _, file := range []string{cpu, memory} {
 			c := plan.Change(file)
 			for _, pod := range pods {
-				if c != nil && (c.Unread || slices.ContainsFunc(c.Loses, func(h preflight.Holder) bool { return h.Pod == pod.UID })) {
+				if c != nil && (c.Unread || slices.ContainsFunc(c.Loses, func(h startup.Holder) bool { return h.Pod == pod.UID })) {
 					named++
 					continue
 				}

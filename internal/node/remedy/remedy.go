@@ -10,8 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
-	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // What a remedy does.
@@ -30,15 +29,15 @@ type Plan struct {
 	// Changes are the files to write, in the order in which the kubelet reads them.
 	Changes []Change `json:"changes"`
 	// Before and After are how the kubelet starts without and with them.
-	Before preflight.Answer `json:"before"`
-	After  preflight.Answer `json:"after"`
+	Before startup.Result `json:"before"`
+	After  startup.Result `json:"after"`
 	// Left is what the kubelet has against the node even then, or what it takes from
 	// pods; none: it starts, and all pods keep what they hold.
-	Left []preflight.Step `json:"left"`
+	Left []startup.Step `json:"left"`
 	// Question is the node after the changes, and Restored the node with its damage
 	// undone as far as it can be, and nothing else changed. What is wrong there was hidden.
-	Question preflight.Question `json:"-"`
-	Restored preflight.Question `json:"-"`
+	Question startup.Input `json:"-"`
+	Restored startup.Input `json:"-"`
 }
 
 // Change is a file with its new bytes.
@@ -49,9 +48,9 @@ type Change struct {
 	Steps []Step `json:"steps"`
 	// Loses are the pods that may lose what they hold by this file. Unread: the
 	// file does not tell all of them. Idle: none of them runs, so that this costs nothing.
-	Loses  []preflight.Holder `json:"loses"`
-	Unread bool               `json:"unread"`
-	Idle   bool               `json:"idle,omitempty"`
+	Loses  []startup.Holder `json:"loses"`
+	Unread bool             `json:"unread"`
+	Idle   bool             `json:"idle,omitempty"`
 }
 
 // Lossy reports whether a running pod may lose something.
@@ -92,7 +91,7 @@ type Step struct {
 	Evidence []Evidence `json:"evidence,omitempty"`
 
 	blob   []byte
-	loses  []preflight.Holder
+	loses  []startup.Holder
 	unread bool
 }
 
@@ -110,16 +109,16 @@ func (p *Plan) Change(file string) *Change {
 	return &p.Changes[i]
 }
 
-// Find plans for the one release in q.Releases. It fails where [preflight.Start]
+// Find plans for the one release in q.Releases. It fails where [startup.Start]
 // does. When ctx ends, less is found.
-func Find(ctx context.Context, q preflight.Question) (Plan, error) {
+func Find(ctx context.Context, q startup.Input) (Plan, error) {
 	return find(ctx, q, q.FilesOnly() != nil)
 }
 
 // FindRestores is Find that only undoes damage, which needs no release, configuration or machine.
-func FindRestores(ctx context.Context, q preflight.Question) (Plan, error) { return find(ctx, q, true) }
+func FindRestores(ctx context.Context, q startup.Input) (Plan, error) { return find(ctx, q, true) }
 
-func find(ctx context.Context, q preflight.Question, restoreOnly bool) (Plan, error) {
+func find(ctx context.Context, q startup.Input, restoreOnly bool) (Plan, error) {
 	if len(q.Releases) != 1 {
 		return Plan{}, fmt.Errorf("files are changed for one release, not for %d", len(q.Releases))
 	}
@@ -131,7 +130,7 @@ func find(ctx context.Context, q preflight.Question, restoreOnly bool) (Plan, er
 		return Plan{}, err
 	}
 	p.configured = fits(plan.Before) && !restoreOnly
-	for _, f := range preflight.StateFiles {
+	for _, f := range startup.StateFiles {
 		if _, futile := q.Discarded[f.Name]; futile {
 			continue
 		}
@@ -146,14 +145,14 @@ func find(ctx context.Context, q preflight.Question, restoreOnly bool) (Plan, er
 	return plan, err
 }
 
-// Spare leaves out changes without which the kubelet starts: those that cost pods
+// DropOptionalChanges leaves out changes without which the kubelet starts: those that cost pods
 // something, or all. A rebuilt file stays: without it, more pods lose something.
 // Copies of the plan stay as they are.
-func (p *Plan) Spare(all bool) error {
+func (p *Plan) DropOptionalChanges(all bool) error {
 	before := len(p.Changes)
 	p.Question.Files = maps.Clone(p.Question.Files)
 	p.Changes = slices.DeleteFunc(slices.Clone(p.Changes), func(c Change) bool {
-		stops := slices.ContainsFunc(about(c.File, p.Before.Steps), func(st preflight.Step) bool { return st.Error != "" })
+		stops := slices.ContainsFunc(about(c.File, p.Before.Steps), func(st startup.Step) bool { return st.Error != "" })
 		if (all || c.Lossy() && !c.Rebuilds()) && !stops {
 			if p.Question.Files[c.File] = c.Old; c.Old == nil {
 				delete(p.Question.Files, c.File)
@@ -171,14 +170,14 @@ func (p *Plan) Spare(all bool) error {
 }
 
 // conclude records how the kubelet starts with the changes.
-func (p *Plan) conclude(after preflight.Answer) {
-	p.After, p.Left = after, append([]preflight.Step{}, wrong(after)...)
+func (p *Plan) conclude(after startup.Result) {
+	p.After, p.Left = after, append([]startup.Step{}, wrong(after)...)
 }
 
 // wrong are the steps that stop a kubelet or cost pods something.
-func wrong(a preflight.Answer) (some []preflight.Step) {
+func wrong(a startup.Result) (some []startup.Step) {
 	for _, st := range a.Steps {
-		if st.Error != "" || st.Warning != "" && preflight.ReadsFile(st.Stage) {
+		if st.Error != "" || st.Warning != "" && startup.ReadsFile(st.Stage) {
 			some = append(some, st)
 		}
 	}
@@ -189,25 +188,25 @@ func wrong(a preflight.Answer) (some []preflight.Step) {
 // and the file is converted for the one release in releases, if there is one. It
 // returns nil if there is nothing to do, or nothing that is safe.
 func FindAlone(ctx context.Context, name string, blob []byte, releases []string) *Change {
-	p := planner{ctx: ctx, alone: true, q: preflight.Question{Releases: releases, Files: preflight.Files{name: blob}}}
+	p := planner{ctx: ctx, alone: true, q: startup.Input{Releases: releases, Files: startup.Files{name: blob}}}
 	return p.change(name)
 }
 
 // lasting are the files that tell of more than containers that run: of resizes that are
 // granted, and of claims that drivers have prepared.
-var lasting = []string{preflight.PodStatusManager, preflight.AllocatedPods, preflight.DRAManagerState}
+var lasting = []string{startup.PodStatusManager, startup.AllocatedPods, startup.DRAManagerState}
 
 // planner changes the files of its question one after the other.
 type planner struct {
 	ctx         context.Context
-	q           preflight.Question
+	q           startup.Input
 	alone       bool // nothing is known but one file
 	restoreOnly bool
 	// last is the latest simulated start, and lastFiles are its files.
-	last      preflight.Answer
-	lastFiles preflight.Files
+	last      startup.Result
+	lastFiles startup.Files
 	// restored are the files without their damage.
-	restored preflight.Files
+	restored startup.Files
 	// configured: the configuration is what it is meant to be, so that a file may
 	// be adapted to it.
 	configured bool
@@ -217,22 +216,22 @@ type planner struct {
 
 // fits reports whether the kubelet has nothing against its configuration. A feature
 // gate that it does not know changes nothing in the files.
-func fits(a preflight.Answer) bool {
-	return !slices.ContainsFunc(a.Steps, func(st preflight.Step) bool {
-		return st.Error != "" && !strings.HasPrefix(st.Path, "featureGates.") && !preflight.ReadsFile(st.Stage)
+func fits(a startup.Result) bool {
+	return !slices.ContainsFunc(a.Steps, func(st startup.Step) bool {
+		return st.Error != "" && !strings.HasPrefix(st.Path, "featureGates.") && !startup.ReadsFile(st.Stage)
 	})
 }
 
-func start(q preflight.Question) (preflight.Answer, error) {
-	answers, err := preflight.Start(q)
+func start(q startup.Input) (startup.Result, error) {
+	answers, err := startup.Start(q)
 	if err != nil {
-		return preflight.Answer{}, err
+		return startup.Result{}, err
 	}
 	return answers[0], nil
 }
 
 // simulate starts the kubelet with these files, unless they are those of the last start.
-func (p *planner) simulate(files preflight.Files) (preflight.Answer, error) {
+func (p *planner) simulate(files startup.Files) (startup.Result, error) {
 	if p.lastFiles != nil && maps.EqualFunc(p.lastFiles, files, bytes.Equal) {
 		return p.last, nil
 	}
@@ -248,7 +247,7 @@ func (p *planner) simulate(files preflight.Files) (preflight.Answer, error) {
 // change tries the remedies on a file.
 func (p *planner) change(file string) *Change {
 	old, there := p.q.Files[file]
-	c := Change{File: file, Old: old, Loses: []preflight.Holder{}, Idle: p.q.Running.Idle() && !slices.Contains(lasting, file)}
+	c := Change{File: file, Old: old, Loses: []startup.Holder{}, Idle: p.q.Running.Idle() && !slices.Contains(lasting, file)}
 	if there && p.restored != nil && len(p.faults(file, old)) > 0 {
 		if blob, _ := p.readable(file); blob != nil {
 			p.restored[file] = blob
@@ -296,12 +295,12 @@ func (p *planner) change(file string) *Change {
 }
 
 // faults are what the kubelet has against a file with these bytes, losses included.
-func (p *planner) faults(file string, blob []byte) (some []preflight.Step) {
+func (p *planner) faults(file string, blob []byte) (some []startup.Step) {
 	if p.alone {
 		v := p.judge(file, blob)
 		if slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Severity == kubelet.SeverityError }) ||
 			len(p.q.Releases) > 0 && slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted }) {
-			return []preflight.Step{{Path: file}}
+			return []startup.Step{{Path: file}}
 		}
 		return nil
 	}
@@ -315,9 +314,9 @@ func (p *planner) faults(file string, blob []byte) (some []preflight.Step) {
 }
 
 // about returns the steps that a file is to blame for.
-func about(name string, steps []preflight.Step) (some []preflight.Step) {
+func about(name string, steps []startup.Step) (some []startup.Step) {
 	for _, st := range steps {
-		if slices.Contains(preflight.StateFiles, preflight.StateFile{Name: name, Stage: st.Stage}) && (st.Stage != preflight.StageAllocated || st.Path == name) {
+		if slices.Contains(startup.StateFiles, startup.StateFile{Name: name, Stage: st.Stage}) && (st.Stage != startup.StageAllocated || st.Path == name) {
 			some = append(some, st)
 		}
 	}
@@ -329,15 +328,10 @@ func (p *planner) gates() map[string]bool {
 	if p.alone {
 		return nil
 	}
-	release := p.q.Releases[0]
-	set := maps.Clone(p.q.Config.In(release).FeatureGates)
-	if set == nil {
-		set = map[string]bool{}
-	}
-	maps.Copy(set, p.q.Gates)
+	settings := p.q.Settings()
 	on := map[string]bool{}
 	for _, gate := range []string{kubelet.GatePodLevelResourceManagers, kubelet.GateExclusiveCPUResize} {
-		on[gate] = config.GateOn(release, gate, set)
+		on[gate] = settings.GateOn(gate)
 	}
 	return on
 }
@@ -369,6 +363,6 @@ func (p *planner) mask(file string, s *Step) {
 // content is shared with the simulated starts, and must not be changed.
 func (p *planner) content(file string, blob []byte) any {
 	q := p.q
-	q.Files = preflight.Files{file: blob}
+	q.Files = startup.Files{file: blob}
 	return q.Content(file)
 }

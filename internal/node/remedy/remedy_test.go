@@ -10,14 +10,15 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 const (
-	cpu, memory, allocated = preflight.CPUManagerState, preflight.MemoryManagerState, preflight.AllocatedPods
+	cpu, memory, allocated = startup.CPUManagerState, startup.MemoryManagerState, startup.AllocatedPods
 
 	app    = "922acc1f-d886-5cc8-b44f-9ca08bae216a" // CPUs 2-4, 4 GiB on both NUMA nodes
 	worker = "39e8f42e-c31c-5523-b94a-280a7aa13c19" // CPUs 8, 10 and 12
@@ -25,14 +26,14 @@ const (
 )
 
 // healthy is a node with files of kubelet 1.37: 16 CPUs on two NUMA nodes.
-func healthy(t *testing.T) preflight.Question {
+func healthy(t *testing.T) startup.Input {
 	t.Helper()
-	q := preflight.Question{Releases: []string{"1.37"}, Lenient: true, Files: preflight.Files{}, Config: preflight.Config{
+	q := startup.Input{Releases: []string{"1.37"}, Lenient: true, Files: startup.Files{}, Config: startup.Config{
 		CPUManagerPolicy: "static", ReservedSystemCPUs: "0-1", MemoryManagerPolicy: "Static",
 		KubeReserved: map[string]string{"memory": "1948Mi"}, EvictionHard: map[string]string{"memory.available": "100Mi"},
-		ReservedMemory: []preflight.MemoryReservation{{NUMANode: 0, Limits: map[string]string{"memory": "1Gi"}}, {NUMANode: 1, Limits: map[string]string{"memory": "1Gi"}}},
+		ReservedMemory: []startup.MemoryReservation{{NUMANode: 0, Limits: map[string]string{"memory": "1Gi"}}, {NUMANode: 1, Limits: map[string]string{"memory": "1Gi"}}},
 	}}
-	machine(t, &q, `{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[68719476736]}`)
+	setMachine(t, &q, `{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[68719476736]}`)
 	q.Files[cpu] = written(t, "cpu/1.37/static-3pods.json")
 	has := func(cpus int64) kubelet.Requirements {
 		l := kubelet.ResourceList{"cpu": quantity.New(cpus, false, quantity.DecimalSI), "memory": quantity.New(2<<30, false, quantity.BinarySI)}
@@ -46,7 +47,7 @@ func healthy(t *testing.T) preflight.Question {
 	block := func(node int) []kubelet.Block {
 		return []kubelet.Block{{NUMAAffinity: []int{node}, Type: "memory", Size: 4 << 30}}
 	}
-	booked, err := preflight.Book(q, &kubelet.MemoryState{PolicyName: "Static", Entries: kubelet.ContainerMemory{app: {"app": block(0), "sidecar": block(1)}}})
+	booked, err := startup.RebuildMemoryState(q, &kubelet.MemoryState{PolicyName: "Static", Entries: kubelet.ContainerMemory{app: {"app": block(0), "sidecar": block(1)}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,16 +55,16 @@ func healthy(t *testing.T) preflight.Question {
 	return q
 }
 
-func machine(t *testing.T, q *preflight.Question, description string) {
+func setMachine(t *testing.T, q *startup.Input, description string) {
 	t.Helper()
-	m, err := preflight.ParseMachine([]byte(description))
+	m, err := machine.Parse([]byte(description))
 	if err != nil {
 		t.Fatal(err)
 	}
 	q.Machine = m
 }
 
-func encode(t *testing.T, q *preflight.Question, name string, content any) {
+func encode(t *testing.T, q *startup.Input, name string, content any) {
 	t.Helper()
 	blob, err := kubelet.Encode(content, q.Releases[0], nil)
 	if err != nil {
@@ -73,14 +74,14 @@ func encode(t *testing.T, q *preflight.Question, name string, content any) {
 }
 
 // remove removes a pod from the CPU file, with checksums that match again.
-func remove(t *testing.T, q *preflight.Question, pod string) {
+func remove(t *testing.T, q *startup.Input, pod string) {
 	t.Helper()
 	st := kubelet.Judge(q.Files[cpu], kubelet.Options{FileName: cpu}).Content.(*kubelet.CPUState)
 	delete(st.Entries, pod)
 	encode(t, q, cpu, st)
 }
 
-func edit(q *preflight.Question, name, old, new string) {
+func edit(q *startup.Input, name, old, new string) {
 	if !strings.Contains(string(q.Files[name]), old) {
 		panic(name + " has no " + old)
 	}
@@ -91,79 +92,79 @@ func edit(q *preflight.Question, name, old, new string) {
 // something; "?": the file does not tell.
 var situations = []struct {
 	name   string
-	happen func(t *testing.T, q *preflight.Question)
+	happen func(t *testing.T, q *startup.Input)
 	want   string
 	loses  string
 }{
-	{"nothing", func(*testing.T, *preflight.Question) {}, "", ""},
-	{"no files", func(_ *testing.T, q *preflight.Question) { q.Files = nil }, "", ""},
-	{"a CPU number changed", func(_ *testing.T, q *preflight.Question) { edit(q, cpu, "8,10,12", "8,10,13") }, "cpu: restore", ""},
-	{"the end of an older file", func(_ *testing.T, q *preflight.Question) { q.Files[cpu] = append(q.Files[cpu], `"}`...) }, "cpu: restore", ""},
-	{"a limit changed", func(_ *testing.T, q *preflight.Question) {
+	{"nothing", func(*testing.T, *startup.Input) {}, "", ""},
+	{"no files", func(_ *testing.T, q *startup.Input) { q.Files = nil }, "", ""},
+	{"a CPU number changed", func(_ *testing.T, q *startup.Input) { edit(q, cpu, "8,10,12", "8,10,13") }, "cpu: restore", ""},
+	{"the end of an older file", func(_ *testing.T, q *startup.Input) { q.Files[cpu] = append(q.Files[cpu], `"}`...) }, "cpu: restore", ""},
+	{"a limit changed", func(_ *testing.T, q *startup.Input) {
 		edit(q, allocated, `limits\":{\"cpu\":\"3`, `limits\":{\"cpu\":\"4`)
 	}, "allocated: restore", ""},
-	{"the half of newer kubelets truncated", func(_ *testing.T, q *preflight.Question) { q.Files[cpu] = q.Files[cpu][:len(q.Files[cpu])-40] }, "cpu: restore", ""},
-	{"truncated", func(_ *testing.T, q *preflight.Question) { q.Files[cpu] = q.Files[cpu][:150] }, "cpu: salvage", worker + " " + app},
-	{"truncated in the checksum", func(_ *testing.T, q *preflight.Question) {
+	{"the half of newer kubelets truncated", func(_ *testing.T, q *startup.Input) { q.Files[cpu] = q.Files[cpu][:len(q.Files[cpu])-40] }, "cpu: restore", ""},
+	{"truncated", func(_ *testing.T, q *startup.Input) { q.Files[cpu] = q.Files[cpu][:150] }, "cpu: salvage", worker + " " + app},
+	{"truncated in the checksum", func(_ *testing.T, q *startup.Input) {
 		q.Files[allocated] = q.Files[allocated][:len(q.Files[allocated])-5]
 	}, "allocated: salvage", ""},
-	{"truncated before the first pod", func(_ *testing.T, q *preflight.Question) { q.Files[cpu] = q.Files[cpu][:50] }, "cpu: salvage", main + " " + worker + " " + app},
-	{"truncated behind the last pod", func(t *testing.T, q *preflight.Question) {
+	{"truncated before the first pod", func(_ *testing.T, q *startup.Input) { q.Files[cpu] = q.Files[cpu][:50] }, "cpu: salvage", main + " " + worker + " " + app},
+	{"truncated behind the last pod", func(t *testing.T, q *startup.Input) {
 		q.Files[cpu] = written(t, "cpu/1.29/static-3pods.json")
 		q.Files[cpu] = q.Files[cpu][:strings.Index(string(q.Files[cpu]), "checksum")]
 	}, "cpu: salvage", ""},
-	{"three edits", func(_ *testing.T, q *preflight.Question) {
+	{"three edits", func(_ *testing.T, q *startup.Input) {
 		edit(q, cpu, "8,10,12", "8,10,13")
 		edit(q, cpu, `2-3`, "2,9")
 		edit(q, cpu, "log", "logs")
 	}, "cpu: salvage", "? " + main},
-	{"empty", func(_ *testing.T, q *preflight.Question) { q.Files[memory] = []byte{} }, "memory: renew", "?"},
-	{"an empty file, and no pod with CPUs", func(t *testing.T, q *preflight.Question) {
-		q.Files = preflight.Files{cpu: []byte{}}
+	{"empty", func(_ *testing.T, q *startup.Input) { q.Files[memory] = []byte{} }, "memory: renew", "?"},
+	{"an empty file, and no pod with CPUs", func(t *testing.T, q *startup.Input) {
+		q.Files = startup.Files{cpu: []byte{}}
 		encode(t, q, allocated, new(kubelet.AllocatedState))
 	}, "cpu: renew", ""},
-	{"a pod of one container removed", func(t *testing.T, q *preflight.Question) { remove(t, q, worker) }, "cpu: adapt", ""}, // as a kill leaves it
-	{"a pod of two containers removed", func(t *testing.T, q *preflight.Question) { remove(t, q, app) }, "cpu: adapt", app},
-	{"CPUs added", func(t *testing.T, q *preflight.Question) {
-		machine(t, q, `{"sockets":2,"coresPerNuma":9,"memoryPerNuma":[68719476736]}`)
+	{"a pod of one container removed", func(t *testing.T, q *startup.Input) { remove(t, q, worker) }, "cpu: adapt", ""}, // as a kill leaves it
+	{"a pod of two containers removed", func(t *testing.T, q *startup.Input) { remove(t, q, app) }, "cpu: adapt", app},
+	{"CPUs added", func(t *testing.T, q *startup.Input) {
+		setMachine(t, q, `{"sockets":2,"coresPerNuma":9,"memoryPerNuma":[68719476736]}`)
 	}, "cpu: adapt", ""},
-	{"a free CPU gone", func(t *testing.T, q *preflight.Question) {
-		machine(t, q, `{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[68719476736],"offline":[15]}`)
+	{"a free CPU gone", func(t *testing.T, q *startup.Input) {
+		setMachine(t, q, `{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[68719476736],"offline":[15]}`)
 	}, "cpu: adapt", ""},
-	{"a CPU of a pod gone", func(t *testing.T, q *preflight.Question) {
-		machine(t, q, `{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[68719476736],"offline":[12]}`)
+	{"a CPU of a pod gone", func(t *testing.T, q *startup.Input) {
+		setMachine(t, q, `{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[68719476736],"offline":[12]}`)
 	}, "cpu: adapt", worker},
-	{"a page less memory", func(t *testing.T, q *preflight.Question) {
-		machine(t, q, `{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[68719476736,68719472640]}`)
+	{"a page less memory", func(t *testing.T, q *startup.Input) {
+		setMachine(t, q, `{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[68719476736,68719472640]}`)
 	}, "memory: adapt", ""},
-	{"less memory than pods hold", func(t *testing.T, q *preflight.Question) {
-		machine(t, q, `{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[68719476736,4294967296]}`)
+	{"less memory than pods hold", func(t *testing.T, q *startup.Input) {
+		setMachine(t, q, `{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[68719476736,4294967296]}`)
 	}, "memory: renew", app},
-	{"reserved memory moved", func(_ *testing.T, q *preflight.Question) {
-		q.Config.ReservedMemory = []preflight.MemoryReservation{{NUMANode: 0, Limits: map[string]string{"memory": "2Gi"}}}
+	{"reserved memory moved", func(_ *testing.T, q *startup.Input) {
+		q.Config.ReservedMemory = []startup.MemoryReservation{{NUMANode: 0, Limits: map[string]string{"memory": "2Gi"}}}
 	}, "memory: adapt", ""},
-	{"reserved memory of another sum", func(_ *testing.T, q *preflight.Question) { q.Config.ReservedMemory = q.Config.ReservedMemory[:1] }, "", ""},
-	{"CPUs of a pod reserved", func(_ *testing.T, q *preflight.Question) { q.Config.ReservedSystemCPUs = "0-2" }, "cpu: adapt", app},
-	{"reserved strictly", func(_ *testing.T, q *preflight.Question) {
+	{"reserved memory of another sum", func(_ *testing.T, q *startup.Input) { q.Config.ReservedMemory = q.Config.ReservedMemory[:1] }, "", ""},
+	{"CPUs of a pod reserved", func(_ *testing.T, q *startup.Input) { q.Config.ReservedSystemCPUs = "0-2" }, "cpu: adapt", app},
+	{"reserved strictly", func(_ *testing.T, q *startup.Input) {
 		q.Config.CPUManagerPolicyOptions = map[string]string{"strict-cpu-reservation": "true"}
 	}, "cpu: adapt", ""},
-	{"strictly reserved CPUs moved, and no file tells of pods", func(t *testing.T, q *preflight.Question) {
-		q.Files, q.Config.ReservedSystemCPUs = preflight.Files{}, "14-15"
+	{"strictly reserved CPUs moved, and no file tells of pods", func(t *testing.T, q *startup.Input) {
+		q.Files, q.Config.ReservedSystemCPUs = startup.Files{}, "14-15"
 		q.Config.CPUManagerPolicyOptions = map[string]string{"strict-cpu-reservation": "true"}
 		encode(t, q, cpu, &kubelet.CPUState{PolicyName: "static", DefaultCPUSet: "2-15"})
 	}, "cpu: adapt", ""},
-	{"policy turned off", func(_ *testing.T, q *preflight.Question) { q.Config.CPUManagerPolicy = "none" }, "cpu: renew", main + " " + worker + " " + app},
-	{"policy turned on", func(t *testing.T, q *preflight.Question) { encode(t, q, cpu, &kubelet.CPUState{PolicyName: "none"}) }, "cpu: renew", ""},
-	{"written by an early 1.36", func(t *testing.T, q *preflight.Question) {
+	{"policy turned off", func(_ *testing.T, q *startup.Input) { q.Config.CPUManagerPolicy = "none" }, "cpu: renew", main + " " + worker + " " + app},
+	{"policy turned on", func(t *testing.T, q *startup.Input) { encode(t, q, cpu, &kubelet.CPUState{PolicyName: "none"}) }, "cpu: renew", ""},
+	{"written by an early 1.36", func(t *testing.T, q *startup.Input) {
 		blob, err := os.ReadFile("../../../testdata/kubelets/cpu/1.36/none-empty+PLRM.json")
 		if err != nil {
 			t.Fatal(err)
 		}
 		q.Files[cpu], q.Config.CPUManagerPolicy, q.Releases = blob, "none", []string{"1.35"}
 	}, "cpu: convert", ""},
-	{"two faults", func(t *testing.T, q *preflight.Question) {
+	{"two faults", func(t *testing.T, q *startup.Input) {
 		edit(q, cpu, "8,10,12", "8,10,13")
-		machine(t, q, `{"sockets":2,"coresPerNuma":9,"memoryPerNuma":[68719476736,68719472640]}`)
+		setMachine(t, q, `{"sockets":2,"coresPerNuma":9,"memoryPerNuma":[68719476736,68719472640]}`)
 	}, "cpu: restore adapt, memory: adapt", ""},
 }
 
@@ -217,7 +218,7 @@ func TestFind(t *testing.T) {
 }
 
 // held is what each pod holds.
-func held(q preflight.Question) map[string]string {
+func held(q startup.Input) map[string]string {
 	all := map[string]string{}
 	for _, name := range []string{cpu, memory, allocated} {
 		holders, _ := q.Holders(name)
@@ -245,11 +246,11 @@ func TestKilled(t *testing.T) {
 		if err := d.Decode(&node); err != nil {
 			t.Fatal(err)
 		}
-		q := preflight.Question{Releases: []string{node.Release}, Files: preflight.Files{}, Config: preflight.Config{
+		q := startup.Input{Releases: []string{node.Release}, Files: startup.Files{}, Config: startup.Config{
 			CPUManagerPolicy: "static", ReservedSystemCPUs: "0", MemoryManagerPolicy: "Static", SystemReserved: map[string]string{"memory": "924Mi"},
-			ReservedMemory: []preflight.MemoryReservation{{Limits: map[string]string{"memory": "1Gi"}}},
+			ReservedMemory: []startup.MemoryReservation{{Limits: map[string]string{"memory": "1Gi"}}},
 		}}
-		machine(t, &q, string(node.Machine))
+		setMachine(t, &q, string(node.Machine))
 		for name, content := range node.Files {
 			q.Files[name] = []byte(content)
 		}
@@ -299,7 +300,7 @@ func TestFindNeverWrong(t *testing.T) {
 			}
 			after := held(plan.Question)
 			for pod, has := range before {
-				if after[pod] != has && (c == nil || !slices.ContainsFunc(c.Loses, func(h preflight.Holder) bool { return h.Pod == pod })) {
+				if after[pod] != has && (c == nil || !slices.ContainsFunc(c.Loses, func(h startup.Holder) bool { return h.Pod == pod })) {
 					t.Errorf("%s: %s had %s, and has %s", damage, pod, has, after[pod])
 				}
 			}

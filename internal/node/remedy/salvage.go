@@ -7,7 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
-	"github.com/kubeckpt/ckpt/internal/node/preflight"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // salvage keeps what can still be read of a file that cannot be restored. Of a truncated
@@ -26,12 +26,12 @@ func (p *planner) salvage(file string) *Step {
 	defer func() { p.q.Files[file], p.torn = old, false }()
 	s := &Step{blob: blob}
 	// An empty list of CPUs is good as well, and gives away all that pods had.
-	if torn && file == preflight.CPUManagerState || len(p.faults(file, blob)) > 0 {
+	if torn && file == startup.CPUManagerState || len(p.faults(file, blob)) > 0 {
 		if s = p.adapt(file); s == nil {
 			return nil
 		}
 	}
-	s.unread = s.unread || !torn || file != preflight.CPUManagerState
+	s.unread = s.unread || !torn || file != startup.CPUManagerState
 	if s.Does = Salvage; s.Basis == "" || s.unread {
 		s.Basis = "the file cannot be repaired without a loss"
 	}

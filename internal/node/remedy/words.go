@@ -6,6 +6,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
 // words say what a remedy does.
@@ -38,10 +39,10 @@ func (s *Step) words(releases []string) string {
 		if c.Path != "defaultCpuSet" {
 			continue
 		}
-		was, is := set(c.Old), set(c.New)
+		was, is := cpulist.Set(c.Old), cpulist.Set(c.New)
 		var all []string
 		for _, h := range s.loses {
-			if own := set(h.CPUs); !own.IsEmpty() {
+			if own := cpulist.Set(h.CPUs); !own.IsEmpty() {
 				all = append(all, "take "+cpus(own)+" from "+h.Pod)
 				is = is.Difference(own)
 			}

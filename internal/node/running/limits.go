@@ -1,40 +1,23 @@
 package running
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
 	"path"
 	"regexp"
 	"strconv"
 	"strings"
 
 	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
-
-// maxID is above the number of any CPU or NUMA node.
-const maxID = 1 << 14
-
-// ParseSet parses a list of CPUs or NUMA nodes. It refuses one that would take long to expand.
-func ParseSet(text string) (cpuset.CPUSet, error) {
-	size := 0
-	for span := range strings.SplitSeq(text, ",") {
-		from, to, _ := strings.Cut(span, "-")
-		first, _ := strconv.Atoi(from) // cpuset.Parse reports bad syntax
-		last, _ := strconv.Atoi(cmp.Or(to, from))
-		if size += max(last-first, 0) + 1; last >= maxID || size > maxID {
-			return cpuset.CPUSet{}, fmt.Errorf("%.20q is no set of CPUs", text)
-		}
-	}
-	return cpuset.Parse(text)
-}
 
 // set reads a cpuset file. Most containers have the same few, so each is parsed once.
 func (r *reader) set(file string) (cpuset.CPUSet, error) {
 	text, err := r.text(file)
 	set, parsed := r.sets[text]
 	if err == nil && !parsed {
-		if set, err = ParseSet(text); err == nil {
+		if set, err = cpulist.ParseSet(text); err == nil {
 			r.sets[text] = set
 		}
 	}

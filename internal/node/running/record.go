@@ -8,6 +8,8 @@ import (
 	"path"
 	"strings"
 	"time"
+
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
 // store is a directory in which a runtime has a subdirectory for each container.
@@ -169,13 +171,13 @@ func parse(blob []byte) (rec record, err error) {
 	rec.pod, rec.guaranteed = cmp.Or(l.Pod, notes.Pod, podUID(path.Base(parent))), isGuaranteed(parent)
 	rec.Created, _ = time.Parse(time.RFC3339Nano, notes.CRIOCreated)
 	if shares := res.CPU.Shares; shares%1024 == 0 {
-		rec.Asked = int(min(shares/1024, maxID))
+		rec.Asked = int(min(shares/1024, cpulist.MaxID))
 	}
 	rec.NoQuota = res.CPU.Quota < 0
-	if rec.CPUs, err = ParseSet(res.CPU.CPUs); err != nil {
+	if rec.CPUs, err = cpulist.ParseSet(res.CPU.CPUs); err != nil {
 		return rec, err
 	}
-	mems, err := ParseSet(res.CPU.Mems)
+	mems, err := cpulist.ParseSet(res.CPU.Mems)
 	if err != nil {
 		return rec, err
 	}

@@ -1,0 +1,58 @@
+package config
+
+import (
+	"maps"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+)
+
+// Policies of the CPU and memory managers, as a kubelet spells them.
+const (
+	CPUPolicyNone   = "none"
+	CPUPolicyStatic = "static"
+
+	MemoryPolicyNone       = "None"
+	MemoryPolicyStatic     = "Static"
+	MemoryPolicyBestEffort = "BestEffort"
+)
+
+// Effective is what the kubelet of one release runs with.
+type Effective struct {
+	Config
+	Release string
+	gates   map[string]bool // those that are set
+}
+
+// Resolve returns the settings of a release. Gates override the configuration's feature gates.
+func Resolve(c Config, release string, gates map[string]bool) Effective {
+	e := Effective{Config: c.In(release), Release: release}
+	e.gates = e.FeatureGates
+	if len(gates) > 0 {
+		e.gates = map[string]bool{}
+		maps.Copy(e.gates, e.FeatureGates)
+		maps.Copy(e.gates, gates)
+	}
+	return e
+}
+
+// GateOn reports whether a feature gate is on.
+func (e Effective) GateOn(gate string) bool { return e.GateOnIn(e.Release, gate) }
+
+// GateOnIn reports whether a feature gate would be on in another release with the same gates set.
+func (e Effective) GateOnIn(release, gate string) bool { return GateOn(release, gate, e.gates) }
+
+// StaticCPU reports whether the CPU manager assigns exclusive CPUs.
+func (c Config) StaticCPU() bool { return c.CPUManagerPolicy == CPUPolicyStatic }
+
+// StaticMemory reports whether the memory manager assigns guaranteed memory.
+func (c Config) StaticMemory() bool { return c.MemoryManagerPolicy == MemoryPolicyStatic }
+
+// PodScope reports whether the topology manager aligns each pod as a whole.
+func (c Config) PodScope() bool {
+	return c.TopologyManagerScope == "pod" && c.TopologyManagerPolicy != "none"
+}
+
+// AssignsToPods reports whether the managers give CPUs and memory to pods, not only to containers.
+func (e Effective) AssignsToPods() bool {
+	return e.GateOn(kubelet.GatePodLevelResourceManagers) && e.PodScope()
+}

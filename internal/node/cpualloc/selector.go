@@ -1,0 +1,72 @@
+// Package cpualloc chooses CPUs as the static policy of each kubelet release does.
+package cpualloc
+
+import (
+	"maps"
+	"slices"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+)
+
+// Selector chooses CPUs as the static policy does, for the system and for containers.
+type Selector struct {
+	topology   *Topology
+	options    takeOptions
+	acrossNUMA bool
+	group      int
+	how        distribution
+}
+
+// Selector returns the selector of a release, given the policy options that are on.
+func (t *Topology) Selector(release string, on map[string]bool) Selector {
+	exact, counts := takesExactly.Has(release), socketsCount.Has(release)
+	s := Selector{
+		topology: t, acrossNUMA: on[OptionAcrossNUMA], group: 1,
+		options: takeOptions{spread: on[OptionAcrossCores], uncore: on[OptionUncore], roundsUp: on[OptionUncore] && uncoreRoundsUp.Has(release), exact: exact},
+		how:     distribution{sockets: counts && on[OptionBySocket], caps: counts, exact: exact},
+	}
+	if on[OptionFullCores] {
+		s.group = t.cpusPerCore()
+	}
+	return s
+}
+
+// Select returns count of the free CPUs, or none if the kubelet finds too few. With
+// distribute-cpus-across-numa it uses at least minNUMA nodes if it can. An error means that
+// the kubelet would crash or hang, or that the search is too large.
+func (s Selector) Select(free cpuset.CPUSet, count, minNUMA int) (cpuset.CPUSet, error) {
+	s.how.atLeast = minNUMA
+	cpus, err := s.take(slices.DeleteFunc(slices.Clone(s.topology.places), func(p cpuPlace) bool { return !free.Contains(p.cpu) }), count)
+	return cpuset.New(cpus...), err
+}
+
+// SelectReserved returns count of all the machine's CPUs, as the kubelet reserves them.
+func (s Selector) SelectReserved(count int) (cpulist.List, error) {
+	return s.take(s.topology.places, count)
+}
+
+func (s Selector) take(free []cpuPlace, count int) (cpulist.List, error) {
+	if s.acrossNUMA {
+		cpus, err := s.topology.takeDistributed(free, count, s.group, s.how, s.options)
+		return cpulist.New(cpus), err
+	}
+	cpus, crash := s.topology.takePacked(free, count, s.options)
+	if crash {
+		return nil, ErrDivideByZero
+	}
+	return cpulist.New(cpus), nil
+}
+
+// Options of the static CPU policy.
+const (
+	OptionFullCores         = "full-pcpus-only"
+	OptionAcrossNUMA        = "distribute-cpus-across-numa"
+	OptionBySocket          = "align-by-socket"
+	OptionAcrossCores       = "distribute-cpus-across-cores"
+	OptionStrictReservation = "strict-cpu-reservation"
+	OptionUncore            = "prefer-align-cpus-by-uncorecache"
+)
+
+func sortedKeys[V any](m map[int]V) []int { return slices.Sorted(maps.Keys(m)) }

@@ -1,0 +1,92 @@
+package cpualloc
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
+)
+
+// Topology is the machine as the CPU manager sees it
+// (pkg/kubelet/cm/cpumanager/topology). A core's id is its lowest CPU.
+type Topology struct {
+	places []cpuPlace // ascending by CPU
+	CPUs   cpulist.List
+	Err    string // why a kubelet cannot make one
+
+	// The numbers that averages are taken of: CPUs and sockets are what the
+	// machine says, the others what is listed.
+	numCPUs, NumSockets, numCores, NumNodes, numUncores int
+	// members are the CPUs by group.
+	members [levels]map[int][]int
+}
+
+// level of a group of CPUs.
+const (
+	byNode = iota
+	bySocket
+	byUncore
+	byCore
+	levels
+)
+
+// cpuPlace is a CPU and the groups that it is in.
+type cpuPlace struct {
+	cpu   int
+	group [levels]int
+}
+
+// NewTopology discovers the topology of a machine.
+func NewTopology(m *machine.Machine) *Topology {
+	t := &Topology{numCPUs: m.CPUs, NumSockets: m.Sockets}
+	if m.CPUs == 0 {
+		t.Err = "could not detect number of cpus"
+	}
+	places := map[int]cpuPlace{}
+	for _, n := range m.Nodes {
+		t.numCores += len(n.Cores)
+		for _, c := range n.Cores {
+			if len(c.Threads) == 0 {
+				t.Err = cmp.Or(t.Err, "no cpus provided")
+				continue
+			}
+			if len(cpulist.New(c.Threads)) != len(c.Threads) {
+				t.Err = cmp.Or(t.Err, "cpus provided are not unique")
+			}
+			core := slices.Min(c.Threads)
+			for _, cpu := range c.Threads {
+				places[cpu] = cpuPlace{cpu, [levels]int{byNode: n.ID, bySocket: c.Socket, byUncore: c.Uncore, byCore: core}}
+			}
+		}
+	}
+	for _, p := range places {
+		t.places = append(t.places, p)
+	}
+	sort.Slice(t.places, func(i, j int) bool { return t.places[i].cpu < t.places[j].cpu })
+	for i := range t.members {
+		t.members[i] = map[int][]int{}
+	}
+	for _, p := range t.places {
+		t.CPUs = append(t.CPUs, p.cpu)
+		for i, id := range p.group {
+			t.members[i][id] = append(t.members[i][id], p.cpu)
+		}
+	}
+	t.NumNodes, t.numUncores = len(t.members[byNode]), len(t.members[byUncore])
+	return t
+}
+
+// The averages by which a kubelet tells whole groups. Integers: with one thread
+// offline, 15 CPUs on 8 cores are 1 a core.
+func (t *Topology) cpusPerCore() int   { return average(t.numCPUs, t.numCores) }
+func (t *Topology) cpusPerSocket() int { return average(t.numCPUs, t.NumSockets) }
+func (t *Topology) cpusPerUncore() int { return average(t.numCPUs, t.numUncores) }
+
+func average(n, groups int) int {
+	if groups == 0 {
+		return 0
+	}
+	return n / groups
+}

@@ -1,0 +1,164 @@
+// Package cpulist reads and writes sets of CPUs or NUMA nodes in the kernel's list format, "0-3,8".
+//
+// It accepts what k8s.io/utils/cpuset accepts, but bounds the work: "0-999999999" is eleven
+// bytes long, and a set of a billion CPUs.
+package cpulist
+
+import (
+	"fmt"
+	"slices"
+	"sort"
+	"strconv"
+	"strings"
+
+	"k8s.io/utils/cpuset"
+)
+
+// List is a set of CPUs in ascending order. It is cheaper to build than a cpuset.CPUSet, and is never changed.
+type List []int
+
+// Range is From and To, both included.
+type Range struct{ From, To int }
+
+// ParseRanges reads a CPU set without listing its CPUs.
+func ParseRanges(text string) ([]Range, error) {
+	if text == "" {
+		return nil, nil
+	}
+	var out []Range
+	for part := range strings.SplitSeq(text, ",") {
+		first, last, isRange := strings.Cut(part, "-")
+		from, err := strconv.Atoi(first)
+		if err != nil {
+			return nil, err
+		}
+		to := from
+		if isRange {
+			if to, err = strconv.Atoi(last); err != nil {
+				return nil, err
+			}
+			if from > to {
+				return nil, fmt.Errorf("invalid range %q (%d > %d)", part, from, to)
+			}
+		}
+		out = append(out, Range{from, to})
+	}
+	return out, nil
+}
+
+// Parse reads a CPU set. It reports false for one that is none, or that has
+// more than limit CPUs.
+func Parse(text string, limit int) (List, bool) {
+	ranges, err := ParseRanges(text)
+	if err != nil {
+		return nil, false
+	}
+	sort.Slice(ranges, func(i, j int) bool { return ranges[i].From < ranges[j].From })
+	var out List
+	for _, r := range ranges {
+		from := r.From
+		if n := len(out); n > 0 {
+			if r.To <= out[n-1] {
+				continue
+			}
+			from = max(from, out[n-1]+1)
+		}
+		if r.To-from >= limit-len(out) {
+			return nil, false
+		}
+		for i := range r.To - from + 1 { // counting to r.To would overflow at the largest int
+			out = append(out, from+i)
+		}
+	}
+	return out, true
+}
+
+// maxInFile is the most CPUs that a state file may name; see kubelet.ParseCPUs.
+const maxInFile = 1 << 20
+
+// Of reads a set that has been checked elsewhere. One that does not parse is empty.
+func Of(text string) List {
+	list, _ := Parse(text, maxInFile)
+	return list
+}
+
+// Set is [Of] as a cpuset.CPUSet.
+func Set(text string) cpuset.CPUSet { return cpuset.New(Of(text)...) }
+
+// MaxID is above the number of any CPU or NUMA node.
+const MaxID = 1 << 14
+
+// ParseSet reads a set from the kernel or a runtime, and refuses numbers that no machine has.
+func ParseSet(text string) (cpuset.CPUSet, error) {
+	ranges, err := ParseRanges(text)
+	if err != nil {
+		return cpuset.New(), err
+	}
+	size := 0
+	for _, r := range ranges {
+		size += r.To - r.From + 1
+		if r.To >= MaxID || size > MaxID {
+			return cpuset.New(), fmt.Errorf("%.20q is no set of CPUs", text)
+		}
+	}
+	return Set(text), nil
+}
+
+// Contains reports whether a CPU is in a set, of any size.
+func Contains(text string, cpu int) bool {
+	ranges, _ := ParseRanges(text)
+	return slices.ContainsFunc(ranges, func(r Range) bool { return r.From <= cpu && cpu <= r.To })
+}
+
+// New returns the set of some CPUs.
+func New(cpus []int) List {
+	out := slices.Clone(cpus)
+	slices.Sort(out)
+	return List(slices.Compact(out))
+}
+
+// Has reports whether a CPU is in l.
+func (l List) Has(cpu int) bool {
+	_, found := slices.BinarySearch(l, cpu)
+	return found
+}
+
+// Intersect returns the CPUs that are in both sets.
+func (l List) Intersect(m List) List {
+	return l.filter(m.Has)
+}
+
+// Minus returns the CPUs of l that are not in m.
+func (l List) Minus(m List) List {
+	return l.filter(func(cpu int) bool { return !m.Has(cpu) })
+}
+
+func (l List) filter(keep func(int) bool) (out List) {
+	for _, cpu := range l {
+		if keep(cpu) {
+			out = append(out, cpu)
+		}
+	}
+	return out
+}
+
+// String is the set as the kernel and the kubelet write it: "0-3,8".
+func (l List) String() string {
+	var b strings.Builder
+	for i := 0; i < len(l); {
+		end := i
+		for end+1 < len(l) && l[end+1] == l[end]+1 {
+			end++
+		}
+		if i > 0 {
+			b.WriteByte(',')
+		}
+		b.WriteString(strconv.Itoa(l[i]))
+		if end > i {
+			b.WriteByte('-')
+			b.WriteString(strconv.Itoa(l[end]))
+		}
+		i = end + 1
+	}
+	return b.String()
+}

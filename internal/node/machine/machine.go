@@ -1,0 +1,101 @@
+// Package machine describes the CPUs, memory and NUMA nodes that a kubelet finds when it starts,
+// and reads such a description from JSON.
+package machine
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+)
+
+// Machine is what a kubelet learns of its machine when it starts. It sees no
+// later change.
+type Machine struct {
+	// Nodes are the NUMA nodes, in ascending order of their ids.
+	Nodes []Node `json:"numa"`
+	// Sockets is how many the kernel lists in /proc/cpuinfo.
+	Sockets int `json:"numSockets"`
+	// CPUs is how many are online; 0 if the topology could not be read.
+	CPUs int `json:"numCores"`
+	// MemoryCapacity is the machine's memory in bytes, MemTotal of
+	// /proc/meminfo: somewhat less than its nodes have together.
+	MemoryCapacity uint64 `json:"memoryCapacity"`
+	// CgroupV1: the system still has cgroup v1. It is false if that is not known.
+	CgroupV1 bool `json:"cgroupV1,omitempty"`
+	// Offline are the CPUs that are there, but off. A kubelet does not know of them.
+	Offline []int `json:"offline,omitempty"`
+	// NoSMT: the kernel keeps all but one thread of each core off.
+	NoSMT bool `json:"-"`
+	// TopologyError is why a kubelet finds no topology on this machine; "": it finds one.
+	TopologyError string `json:"-"`
+}
+
+// Node is a NUMA node. It may lack CPUs, or memory.
+type Node struct {
+	ID        int         `json:"id"`
+	Memory    uint64      `json:"memory"` // bytes
+	Hugepages []Hugepages `json:"hugepages,omitempty"`
+	Cores     []Core      `json:"cores,omitempty"`
+	Distances []int       `json:"distances,omitempty"`
+}
+
+// Hugepages are the pages of one size that a node has set aside.
+type Hugepages struct {
+	PageSizeKiB uint64 `json:"pageSizeKiB"`
+	NumPages    uint64 `json:"numPages"`
+}
+
+// Core is a physical core with the CPUs of it that are online.
+type Core struct {
+	ID      int   `json:"id"`
+	Socket  int   `json:"socket"`
+	Threads []int `json:"threads"` // CPUs
+	Uncore  int   `json:"uncore"`  // id of the cache that its neighbours share
+}
+
+// Online are the CPUs that are on, in ascending order.
+func (m *Machine) Online() []int {
+	var all []int
+	for _, n := range m.Nodes {
+		for _, c := range n.Cores {
+			all = append(all, c.Threads...)
+		}
+	}
+	return cpulist.New(all)
+}
+
+// TurnOn returns the machine with CPUs on that are offline. The kernel does not tell
+// their cores: each is taken for one of its own, beside the CPU with the nearest number.
+func (m Machine) TurnOn(cpus []int) Machine {
+	m.Nodes = slices.Clone(m.Nodes)
+	m.Offline = cpulist.List(m.Offline).Minus(cpus)
+	for _, cpu := range cpus {
+		distance := func(n Node) int {
+			least := MaxCPUs
+			for _, c := range n.Cores {
+				for _, t := range c.Threads {
+					least = min(least, max(t-cpu, cpu-t))
+				}
+			}
+			return least
+		}
+		if len(m.Nodes) == 0 {
+			break
+		}
+		i := 0
+		for j, n := range m.Nodes {
+			if cmp.Less(distance(n), distance(m.Nodes[i])) {
+				i = j
+			}
+		}
+		n := &m.Nodes[i]
+		core := Core{Threads: []int{cpu}}
+		for _, c := range n.Cores {
+			core.ID, core.Socket, core.Uncore = max(core.ID, c.ID+1), c.Socket, c.Uncore
+		}
+		n.Cores = append(slices.Clip(n.Cores), core)
+		m.CPUs++
+	}
+	return m
+}

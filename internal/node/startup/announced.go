@@ -1,0 +1,42 @@
+package startup
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+)
+
+// Announced is what the release after the newest is planned to refuse, though the newest
+// takes it. Of an older release there is nothing to say: it has other upgrades before it.
+func (q *Input) Announced(asked string) (all []kubelet.Finding) {
+	known := Releases()
+	minor := 0
+	if _, err := fmt.Sscanf(asked, "1.%d", &minor); err != nil || asked != known[len(known)-1] {
+		return nil
+	}
+	next := fmt.Sprintf("1.%d", minor+1)
+	var gone, locked []string
+	set := q.Config.In(asked).FeatureGates
+	for _, gate := range sortedKeys(set) {
+		switch {
+		case !config.KnowsGate(asked, gate):
+		case !config.KnowsGate(next, gate):
+			gone = append(gone, gate)
+		case config.GateOn(next, gate, set) != config.GateOn(asked, gate, set):
+			locked = append(locked, gate)
+		}
+	}
+	if gone != nil {
+		all = append(all, finding.Announced.At("featureGates", next, "refuse a configuration that names "+strings.Join(gone, " or ")))
+	}
+	if locked != nil {
+		all = append(all, finding.Announced.At("featureGates", next, "refuse a configuration that changes "+strings.Join(locked, " or ")))
+	}
+	if v := q.Verdict(AllocatedPods); v.State == kubelet.StateOK && v.Format != allocatedNow && refusesOldAllocated.Has(next) {
+		all = append(all, finding.Announced.At(AllocatedPods, next, "refuse today's "+AllocatedPods+": do not skip "+asked))
+	}
+	return all
+}

@@ -1,0 +1,91 @@
+package startup_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+)
+
+func TestParseConfig(t *testing.T) {
+	for doc, change := range map[string]func(*startup.Config){
+		`{}`: func(*startup.Config) {},
+		`{"kind":"KubeletConfiguration","port":10250,"cpuManagerPolicy":"static","cpuManagerPolicyOptions":{"full-pcpus-only":"true"}}`: func(c *startup.Config) {
+			c.CPUManagerPolicy, c.CPUManagerPolicyOptions = "static", map[string]string{"full-pcpus-only": "true"}
+		},
+		`{"cpuManagerPolicy":"","evictionHard":null}`: func(*startup.Config) {},
+		`{"evictionHard":{}}`:                         func(c *startup.Config) { c.EvictionHard = map[string]string{} },
+		`{"reservedMemory":[{"numaNode":1,"limits":{"memory":"1Gi","hugepages-2Mi":5}},null,{"limits":{"memory":null}}]}`: func(c *startup.Config) {
+			c.ReservedMemory = []startup.MemoryReservation{{NUMANode: 1, Limits: map[string]string{"memory": "1Gi", "hugepages-2Mi": "5"}}, {}, {Limits: map[string]string{"memory": "0"}}}
+		},
+		`{"x-ignoreEvictionThreshold":true,"featureGates":{"LoggingAlphaOptions":true}}`: func(c *startup.Config) {
+			c.IgnoreEvictionThreshold, c.FeatureGates = true, map[string]bool{"LoggingAlphaOptions": true}
+		},
+	} {
+		want := startup.Config{}.In("1.37") // with its defaults
+		change(&want)
+		got, err := config.Parse([]byte(doc))
+		if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(startup.Config{})); diff != "" {
+			t.Errorf("%s: %v %s", doc, err, diff)
+		}
+	}
+}
+
+// TestBrokenConfigs: the texts are those of kubelet 1.35 and 1.37, if it is
+// JSON at all.
+func TestBrokenConfigs(t *testing.T) {
+	const wrong = "json: cannot unmarshal "
+	for doc, want := range map[string]string{
+		``:                                   "unexpected end of JSON input",
+		`{"a":`:                              "unexpected end of JSON input",
+		`{"a":1`:                             "unexpected end of JSON input",
+		`{} {}`:                              "invalid character '{' after top-level value",
+		`[]`:                                 "json: cannot unmarshal array into Go value of type v1beta1.KubeletConfiguration",
+		`{"a" 1}`:                            "invalid character '1' after object key",
+		`{"cpuManagerPolicy":1}`:             wrong + "number into Go struct field KubeletConfiguration.cpuManagerPolicy of type string",
+		`{"systemReserved":{"cpu":1}}`:       wrong + "number into Go struct field KubeletConfiguration.systemReserved of type string",
+		`{"systemReserved":[]}`:              wrong + "array into Go struct field KubeletConfiguration.systemReserved of type map[string]string",
+		`{"reservedMemory":{}}`:              wrong + "object into Go struct field KubeletConfiguration.reservedMemory of type []v1beta1.MemoryReservation",
+		`{"reservedMemory":[5]}`:             wrong + "number into Go struct field KubeletConfiguration.reservedMemory of type v1beta1.MemoryReservation",
+		`{"reservedMemory":[{"limits":[]}]}`: wrong + "array into Go struct field MemoryReservation.reservedMemory.limits of type v1.ResourceList",
+		`{"reservedMemory":[{"limits":{"memory":"x"}}]}`: "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'",
+		`{"reservedMemory":[{"numaNode":99999999999}]}`:  wrong + "number 99999999999 into Go struct field MemoryReservation.reservedMemory.numaNode of type int32",
+		`{"featureGates":{"A":"x"}}`:                     wrong + "string into Go struct field KubeletConfiguration.featureGates of type bool",
+	} {
+		config, err := config.Parse([]byte(doc))
+		if err == nil || err.Error() != "kubelet configuration: "+want {
+			t.Errorf("%s: %v, want %s", doc, err, want)
+			continue
+		}
+		a := startOne(t, startup.Input{Releases: []string{"1.37"}, Config: config})
+		if a.Starts || a.Stage != startup.StageConfig || a.Error != want {
+			t.Errorf("%s: %s %q, want %q", doc, a.Stage, a.Error, want)
+		}
+	}
+}
+
+// TestKeys: the texts are those of kubelet 1.38.
+func TestKeys(t *testing.T) {
+	for doc, want := range map[string]string{
+		`{"clientCertificateKeyAlgorithm":"ML-DSA-44","serverCertificateKeyAlgorithm":"RSA-2048"}`: "",
+		`{"clientCertificateKeyAlgorithm":"RSA-1024"}`:                                             `clientCertificateKeyAlgorithm "RSA-1024" is not a supported algorithm`,
+		`{"serverCertificateKeyAlgorithm":"ML-DSA-44","tlsMinVersion":"VersionTLS13"}`:             "",
+		`{"serverCertificateKeyAlgorithm":"ML-DSA-44","tlsMinVersion":"VersionTLS12"}`:             `tlsMinVersion "VersionTLS12" is incompatible with serverCertificateKeyAlgorithm "ML-DSA-44", ML-DSA requires VersionTLS13`,
+	} {
+		c, err := config.Parse([]byte(doc))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, release := range []string{"1.37", "1.38"} { // 1.37 ignores the fields
+			a := startOne(t, startup.Input{Releases: []string{release}, Config: c, Lenient: true, Machine: machine.Machine{CPUs: 1, MemoryCapacity: 1 << 30}})
+			if good := want == "" || release == "1.37"; good != a.Starts || !good && !strings.Contains(a.Error, "invalid configuration: "+want+", path:") {
+				t.Errorf("%s on %s: %t %q", doc, release, a.Starts, a.Error)
+			}
+		}
+	}
+}

@@ -1,0 +1,245 @@
+package startup
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+)
+
+// newCPUManager is NewManager in pkg/kubelet/cm/cpumanager: all that fails
+// before the file is read.
+func (s *start) newCPUManager() {
+	defer s.passed(StageCPUNew)
+	policy := s.config.CPUManagerPolicy
+	discovers := discoversAlways.Has(s.release) || policy == config.CPUPolicyStatic
+	if discovers && s.topology.Err != "" {
+		s.fail(StageCPUNew, Step{cause: finding.NoCPUs, Error: s.topology.Err, Path: "numCores", Machine: fmt.Sprint(s.q.Machine.CPUs)})
+	}
+	switch policy {
+	case config.CPUPolicyNone:
+		if given := s.config.CPUManagerPolicyOptions; len(given) > 0 {
+			s.fail(StageCPUNew, Step{Path: "cpuManagerPolicyOptions",
+				Error: fmt.Sprintf("new none policy error: None policy: received unsupported options=%v", given)})
+		}
+	case config.CPUPolicyStatic:
+		s.newStaticPolicy()
+	default:
+		s.fail(StageCPUNew, Step{Path: "cpuManagerPolicy", File: policy, Error: fmt.Sprintf("unknown policy: \"%s\"", policy)})
+	}
+}
+
+func (s *start) newStaticPolicy() {
+	if s.cpuKnown && s.resources.cpu == nil {
+		s.fail(StageCPUNew, Step{Path: "systemReserved.cpu",
+			Error: "[cpumanager] unable to determine reserved CPU resources for static policy"})
+	}
+	const prefix = "new static policy error: "
+	options, faults := s.readOptions()
+	for i := range faults {
+		faults[i].Error, faults[i].reason = prefix+faults[i].Error, faults[i].Error
+	}
+	s.failOneOf(StageCPUNew, faults, false)
+	s.options = options
+	if options[cpualloc.OptionBySocket] {
+		switch t := s.topology; {
+		case s.config.TopologyManagerPolicy == topologySingleNode:
+			s.fail(StageCPUNew, Step{Path: "topologyManagerPolicy", File: topologySingleNode,
+				Error: prefix + "Topolgy manager single-numa-node policy is incompatible with CPUManager align-by-socket policy option"})
+		case t.Err == "" && t.NumSockets > t.NumNodes:
+			s.fail(StageCPUNew, Step{Path: "cpuManagerPolicyOptions." + cpualloc.OptionBySocket, Machine: fmt.Sprintf("%d sockets, %d NUMA nodes", t.NumSockets, t.NumNodes),
+				Error: prefix + "Align by socket is not compatible with hardware where number of sockets are more than number of NUMA"})
+		}
+	}
+	if s.q.Gaps.Has(gap.Machine) && len(s.reserved) == 0 {
+		s.notReached(StageCPUNew)
+		return
+	}
+	if g := s.q.Gaps.Find(gap.Cores); g != nil {
+		s.lacks(StageCPUNew, g)
+		return
+	}
+	if options == nil || s.topology.Err != "" || !s.cpuKnown || s.resources.cpu == nil {
+		if !s.cpuKnown || options == nil {
+			s.notReached(StageCPUNew)
+		}
+		return
+	}
+	milli, ok := s.resources.cpu.Scaled(resource.Milli)
+	if !ok {
+		s.undecided(StageCPUNew, fmt.Sprintf("%s reserved CPUs are more than a kubelet can count", s.resources.cpu))
+		return
+	}
+	number := int(math.Ceil(float64(milli) / 1000))
+	reserved, err := s.reserved, error(nil)
+	if len(reserved) == 0 {
+		reserved, err = s.takeReserved(number)
+	}
+	switch {
+	case err == cpualloc.ErrDivideByZero:
+		s.fail(StageCPUNew, Step{Error: err.Error(), Path: "systemReserved.cpu"})
+		return
+	case err != nil:
+		s.undecided(StageCPUNew, err.Error())
+		return
+	case len(reserved) != number:
+		s.fail(StageCPUNew, Step{Path: "systemReserved.cpu", File: s.resources.cpu.String(), Machine: fmt.Sprintf("%d CPUs", len(s.topology.CPUs)),
+			Error: fmt.Sprintf("%s[cpumanager] unable to reserve the required amount of CPUs (size of %s did not equal %d)", prefix, reserved, number)})
+		return
+	}
+	s.reserved, s.reservedKnown = reserved, true
+	s.show(&s.answer.ReservedCPUs, reserved.String())
+}
+
+// takeReserved chooses the reserved CPUs where only their number is given.
+func (s *start) takeReserved(number int) (cpulist.List, error) {
+	key := distributedKey{number, s.topology.Selector(s.release, s.options)}
+	known, ok := s.distributed[key]
+	if !ok {
+		known.cpus, known.err = key.selector.SelectReserved(number)
+		s.distributed[key] = known
+	}
+	return known.cpus, known.err
+}
+
+// distributedKey is all that the choice depends on.
+type distributedKey struct {
+	number   int
+	selector cpualloc.Selector
+}
+
+type distributedCPUs struct {
+	cpus cpulist.List
+	err  error
+}
+
+// startCPUManager restores the file and makes the policy's check of it.
+func (s *start) startCPUManager() {
+	defer s.passed(StageCPUStart)
+	policy := s.config.CPUManagerPolicy
+	if policy != config.CPUPolicyNone && policy != config.CPUPolicyStatic {
+		s.notReached(StageCPUStart)
+		return
+	}
+	fresh := &kubelet.CPUState{PolicyName: policy, Entries: map[string]map[string]string{}}
+	st, _ := s.restoreFile(StageCPUStart, CPUManagerState, policy, fresh).(*kubelet.CPUState)
+	if st == nil {
+		return
+	}
+	if policy == config.CPUPolicyNone {
+		s.answer.CPU = st
+		return
+	}
+	if !s.reservedKnown || s.topology.Err != "" {
+		s.checkCPUConsistency(st)
+		s.notReached(StageCPUStart)
+		return
+	}
+	before := len(s.answer.Steps)
+	after := s.checkCPUState(st)
+	for _, step := range s.answer.Steps[before:] {
+		if !step.OK {
+			return
+		}
+	}
+	s.answer.AllocatableCPUs = s.topology.CPUs.Minus(s.reserved).String()
+	s.answer.CPU = after
+}
+
+// checkCPUConsistency makes the checks that depend neither on the machine nor on which CPUs
+// are reserved.
+func (s *start) checkCPUConsistency(st *kubelet.CPUState) {
+	if len(cpulist.Of(st.DefaultCPUSet)) == 0 {
+		s.refuseEmptyDefaults(st, s.topology.CPUs)
+	}
+	s.failOneOf(StageCPUStart, overlaps(st), false)
+}
+
+// checkCPUState is validateState of the static policy: it returns the state
+// that it leaves.
+func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
+	all := s.topology.CPUs
+	if !s.config.SharesReserved() {
+		all = all.Minus(s.reserved)
+	}
+	defaults := cpulist.Of(st.DefaultCPUSet)
+	if len(defaults) == 0 {
+		if s.refuseEmptyDefaults(st, all) {
+			return nil
+		}
+		filled := *st
+		filled.DefaultCPUSet = all.String()
+		s.answer.CPUWritten = true
+		return &filled
+	}
+	both := s.reserved.Intersect(defaults)
+	switch {
+	case s.options[cpualloc.OptionStrictReservation] && len(both) > 0:
+		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: s.reserved.String(),
+			Error: fmt.Sprintf("some of strictly reserved cpus: %q are present in defaultCpuSet: %q", both, defaults)})
+	case s.config.SharesReserved() && len(both) < len(s.reserved):
+		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: s.reserved.String(),
+			Error: fmt.Sprintf("not all reserved cpus: %q are present in defaultCpuSet: %q", s.reserved, defaults)})
+	}
+	s.failOneOf(StageCPUStart, overlaps(st), false)
+	known := slices.Clone(defaults)
+	for _, containers := range st.Entries {
+		for _, set := range containers {
+			known = append(known, cpulist.Of(set)...)
+		}
+	}
+	if s.on(gatePodManagers) {
+		for _, set := range st.PodEntries {
+			known = append(known, cpulist.Of(set)...)
+		}
+	}
+	if s.config.Reserved == config.ReservedUnchecked {
+		all, known = s.topology.CPUs, append(known, s.reserved...)
+	}
+	if total := cpulist.New(known); total.String() != all.String() {
+		cause := finding.CPUsChanged
+		if s.config.Reserved == config.ReservedExcluded && len(total.Intersect(s.reserved)) > 0 {
+			cause = finding.ReservedCPUs
+		}
+		s.fail(StageCPUStart, Step{cause: cause, Path: "defaultCpuSet", File: total.String(), Machine: all.String(),
+			Error: fmt.Sprintf("current set of available CPUs %q doesn't match with CPUs in state %q", all, total)})
+	}
+	return st
+}
+
+// refuseEmptyDefaults fails the start if a file with an empty default cpuset lists pods.
+func (s *start) refuseEmptyDefaults(st *kubelet.CPUState, all cpulist.List) (refused bool) {
+	text := "default cpuset cannot be empty"
+	switch checks := checksBaselines.Has(s.release); {
+	case checks && len(st.Entries) > 0:
+		text += " when assignments exist"
+	case checks && len(st.Baselines) > 0 && s.on(gateCPUResize):
+		text += " when baselines exist and assignments don't exist"
+	case len(st.Entries) == 0:
+		return false
+	}
+	s.fail(StageCPUStart, Step{cause: finding.SharedEmpty, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: all.String(), Error: text})
+	return true
+}
+
+// overlaps are the containers that hold CPUs of the default set.
+func overlaps(st *kubelet.CPUState) (faults []Step) {
+	defaults := cpulist.Of(st.DefaultCPUSet)
+	for _, pod := range sortedKeys(st.Entries) {
+		for _, name := range sortedKeys(st.Entries[pod]) {
+			if set := cpulist.Of(st.Entries[pod][name]); len(set.Intersect(defaults)) > 0 {
+				faults = append(faults, Step{cause: finding.Overlap, Path: "entries." + pod + "." + name, File: st.Entries[pod][name], Machine: st.DefaultCPUSet,
+					Error: fmt.Sprintf("pod: %s, container: %s cpuset: %q overlaps with default cpuset %q", pod, name, set, defaults)})
+			}
+		}
+	}
+	return faults
+}

@@ -1,0 +1,88 @@
+package startup
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/quantity"
+)
+
+const signalMemory = "memory.available"
+
+// evictionSignal reports whether pkg/kubelet/eviction knows a signal. All releases
+// from 1.29 on know the same.
+func evictionSignal(name string) bool {
+	switch name {
+	case signalMemory, "allocatableMemory.available", "nodefs.available", "nodefs.inodesFree", "imagefs.available",
+		"imagefs.inodesFree", "containerfs.available", "containerfs.inodesFree", "pid.available":
+		return true
+	}
+	return false
+}
+
+// checkEviction reads all thresholds of evictionHard, of which any that is bad may
+// be the one that is printed, and returns the memory that they keep.
+func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
+	c := &s.config
+	if c.IgnoreEvictionThreshold {
+		return memory, true
+	}
+	ok = true
+	var faults []Step
+	for _, signal := range sortedKeys(c.EvictionHard) {
+		if s.q.Only != "" && signal != signalMemory {
+			continue // a manager alone is given the memory, and no more
+		}
+		kept, err := s.evictionThreshold(signal, c.EvictionHard[signal])
+		if signal == signalMemory && err == nil && s.q.Gaps.Has(gap.Machine) && strings.HasSuffix(c.EvictionHard[signal], "%") {
+			ok = false // nobody knows of how much
+			continue
+		}
+		if err != nil {
+			faults = append(faults, Step{Path: "evictionHard." + signal, File: c.EvictionHard[signal], Error: err.Error()})
+		}
+		if signal == signalMemory {
+			memory, ok = kept, err == nil
+		}
+	}
+	s.failOneOf(StageReservation, faults, false)
+	_, isSet := c.EvictionHard[signalMemory] // if not, a refused signal may be that one, misspelt
+	return memory, ok && (isSet || faults == nil)
+}
+
+// evictionThreshold reads one threshold: an amount, or a share of the memory that
+// the machine has.
+func (s *start) evictionThreshold(signal, text string) (none quantity.Quantity, err error) {
+	switch {
+	case !evictionSignal(signal):
+		return none, fmt.Errorf("unsupported eviction signal %s", signal)
+	case text == "0%" || text == "100%":
+		return none, nil
+	case strings.HasSuffix(text, "%"):
+		f, err := strconv.ParseFloat(strings.TrimRight(text, "%"), 32)
+		share := float32(f) / 100
+		switch {
+		case err != nil:
+			return none, err
+		case share < 0:
+			return none, fmt.Errorf("eviction percentage threshold %s must be >= 0%%: %s", signal, text)
+		case share > 1:
+			return none, fmt.Errorf("eviction percentage threshold %s must be <= 100%%: %s", signal, text)
+		case share != share: // "NaN%", of which amd64 makes this number
+			return quantity.New(math.MinInt64, false, quantity.BinarySI), nil
+		}
+		amount := float64(int64(s.q.Machine.MemoryCapacity)) * float64(share)
+		return quantity.New(int64(amount), false, quantity.BinarySI), nil
+	}
+	q, err := quantity.Parse(text)
+	switch {
+	case err != nil:
+		return none, err
+	case q.Sign() <= 0:
+		return none, fmt.Errorf("eviction threshold %s must be positive: %s", signal, q)
+	}
+	return q, nil
+}

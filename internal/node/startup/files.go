@@ -1,0 +1,40 @@
+package startup
+
+import "slices"
+
+// Names of the files that a kubelet reads when it starts, in the order in which
+// it does. The last is in the directory device-plugins, all others are directly
+// under the kubelet's root directory.
+const (
+	DRAManagerState    = "dra_manager_state"
+	AllocatedPods      = "allocated_pods_state"
+	ActuatedPods       = "actuated_pods_state"
+	PodStatusManager   = "pod_status_manager_state"
+	CPUManagerState    = "cpu_manager_state"
+	MemoryManagerState = "memory_manager_state"
+	DeviceCheckpoint   = "kubelet_internal_checkpoint"
+)
+
+// Files are the contents of state files by base name. A name that is not there
+// is a file that does not exist; a file of no bytes is something else.
+type Files map[string][]byte
+
+// StateFile is a file that a kubelet reads in a stage of its start.
+type StateFile struct{ Name, Stage string }
+
+// StateFiles lists them all. One that tells of pods comes before those whose holders it
+// may tell.
+var StateFiles = []StateFile{
+	{DRAManagerState, StageDRA},
+	{PodStatusManager, StageAllocated},
+	{AllocatedPods, StageAllocated},
+	{ActuatedPods, StageAllocated},
+	{DeviceCheckpoint, StageDevices},
+	{CPUManagerState, StageCPUStart},
+	{MemoryManagerState, StageMemoryStart},
+}
+
+// ReadsFile reports whether a kubelet reads a state file in this stage.
+func ReadsFile(stage string) bool {
+	return slices.ContainsFunc(StateFiles, func(f StateFile) bool { return f.Stage == stage })
+}

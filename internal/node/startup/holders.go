@@ -1,0 +1,114 @@
+package startup
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/quantity"
+)
+
+// Holder is what a pod holds by what a state file says.
+type Holder struct {
+	Pod     string            `json:"pod"` // UID; a container's id in files of before 1.18
+	CPUs    string            `json:"cpus,omitempty"`
+	Memory  map[string]uint64 `json:"memory,omitempty"`  // by type, in bytes
+	Devices map[string]int    `json:"devices,omitempty"` // by resource
+	// Allocated is what the pod's containers were admitted with, or the pod as a
+	// whole, by resource.
+	Allocated map[string]string `json:"allocated,omitempty"`
+	// Why says why it may lose that; "": what happened to the file says it.
+	Why string `json:"why,omitempty"`
+}
+
+// Holders reads who holds what from a file. readable is false for a file that
+// does not tell, or may not have told all: one that is broken.
+func (q *Input) Holders(name string) (held []Holder, readable bool) {
+	if _, found := q.Files[name]; !found {
+		return nil, true
+	}
+	v := q.Verdict(name)
+	if v.Content == nil {
+		return nil, false
+	}
+	return holdersOf(v.Content), v.State != kubelet.StateCorrupt && v.State != kubelet.StateDamaged
+}
+
+// holdersOf adds up the entries of a file by pod, in the order of their UIDs.
+func holdersOf(content any) (held []Holder) {
+	if allocated, ok := content.(*kubelet.AllocatedState); ok {
+		pods := allocated.ByPod()
+		for _, uid := range sortedKeys(pods) {
+			held = append(held, Holder{Pod: uid, Allocated: amounts(pods[uid])})
+		}
+		return held
+	}
+	memory, _ := content.(*kubelet.MemoryState)
+	byPod := map[string]Holder{}
+	for e := range holdings.Entries(content) {
+		sharesPodMemory := memory != nil && e.Container != holdings.WholePod && len(memory.PodEntries[e.Pod].MemoryBlocks) > 0
+		if !sharesPodMemory {
+			uid := holderID(e)
+			byPod[uid] = withEntry(byPod[uid], e)
+		}
+	}
+	for _, uid := range sortedKeys(byPod) {
+		held = append(held, byPod[uid])
+	}
+	return held
+}
+
+// holderID is the pod of an entry, or its container's ID if the file is too old to name pods.
+func holderID(e holdings.Entry) string { return cmp.Or(e.Pod, e.Container) }
+
+func withEntry(h Holder, e holdings.Entry) Holder {
+	h.Pod = holderID(e)
+	if e.CPUs != "" {
+		h.CPUs = cpulist.New(slices.Concat(cpulist.Of(h.CPUs), cpulist.Of(e.CPUs))).String()
+	}
+	for _, b := range e.Memory {
+		if h.Memory == nil {
+			h.Memory = map[string]uint64{}
+		}
+		h.Memory[string(b.Type)] += b.Size
+	}
+	for _, ids := range e.DeviceIDs {
+		if h.Devices == nil {
+			h.Devices = map[string]int{}
+		}
+		h.Devices[e.Resource] += len(ids)
+	}
+	return h
+}
+
+// AssignedPods returns the pods that have an entry in a file, in no order and perhaps
+// repeated. It is several times faster than Holders.
+func (q *Input) AssignedPods(name string) (pods []string) {
+	for e := range holdings.Entries(q.Content(name)) {
+		if e.Admitted == nil {
+			pods = append(pods, holderID(e))
+		}
+	}
+	return pods
+}
+
+// amounts adds up what is asked for, in the notation of the first container.
+func amounts(pod kubelet.PodResources) map[string]string {
+	sums := map[kubelet.ResourceName]quantity.Quantity{}
+	for _, container := range sortedKeys(pod.ContainerResources) {
+		for name, q := range pod.ContainerResources[container].Requests {
+			sums[name] = sums[name].Add(q)
+		}
+	}
+	if pod.PodLevelResources != nil {
+		maps.Copy(sums, pod.PodLevelResources.Requests)
+	}
+	texts := map[string]string{}
+	for name, q := range sums {
+		texts[string(name)] = q.String()
+	}
+	return texts
+}

@@ -1,0 +1,39 @@
+package startup
+
+import (
+	"path"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
+)
+
+// IsMidUpdate reports whether a state file of a node may have been read between two
+// writes of its kubelet that belong together: who gets CPUs or memory of its own is
+// written after what is free then. Online returns the CPUs of the machine that are on,
+// in the list format.
+func IsMidUpdate(file string, blob []byte, online func() string) bool {
+	name := path.Base(file)
+	if name != CPUManagerState && name != MemoryManagerState {
+		return false
+	}
+	v := kubelet.Judge(blob, kubelet.Options{Kind: kubelet.KindOfName(name), Releases: []string{newestRelease()}})
+	if st, ok := v.Content.(*kubelet.CPUState); ok && st.PolicyName == config.CPUPolicyStatic {
+		cpus, _ := cpulist.Parse(online(), machine.MaxCPUs)
+		return len(cpus.Minus(knownCPUs(st))) > 0
+	}
+	return slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Code == finding.Interrupted.Code })
+}
+
+// knownCPUs are those that are in any set.
+func knownCPUs(st *kubelet.CPUState) cpulist.List {
+	cpus := cpulist.Of(st.DefaultCPUSet)
+	for e := range holdings.Entries(st) {
+		cpus = append(cpus, cpulist.Of(e.CPUs)...)
+	}
+	return cpulist.New(cpus)
+}

@@ -1,0 +1,88 @@
+package startup
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
+)
+
+// assumedMachine has what the state files and the configuration count on, for a node
+// whose machine is not known: what a kubelet refuses there, it refuses everywhere.
+func (q *Input) assumedMachine() machine.Machine {
+	const plenty = 1 << 50
+	nodes := map[int]*machine.Node{}
+	if st, ok := q.Verdict(MemoryManagerState).Content.(*kubelet.MemoryState); ok {
+		for id, node := range st.MachineState {
+			n := &machine.Node{ID: id}
+			if node == nil {
+				node = new(kubelet.NUMANode)
+			}
+			for name, table := range node.MemoryMap {
+				if name == resourceMemory && table != nil {
+					n.Memory = min(table.TotalMemSize, plenty)
+				} else if kib := pageKiB(string(name)); kib > 0 && table != nil {
+					n.Hugepages = append(n.Hugepages, machine.Hugepages{PageSizeKiB: kib, NumPages: table.TotalMemSize / 1024 / kib})
+				}
+			}
+			nodes[id] = n
+		}
+	}
+	settings, fromState := q.Settings(), len(nodes) > 0
+	for _, r := range settings.ReservedMemory {
+		if id := int(r.NUMANode); nodes[id] == nil {
+			nodes[id] = &machine.Node{ID: id, Memory: plenty}
+		}
+		for _, name := range sortedKeys(r.Limits) {
+			if n, kib := nodes[int(r.NUMANode)], pageKiB(name); kib > 0 && !fromState {
+				n.Hugepages = append(n.Hugepages, machine.Hugepages{PageSizeKiB: kib, NumPages: plenty / 1024 / kib})
+				n.Memory += plenty
+			}
+		}
+	}
+	if len(nodes) == 0 {
+		nodes[0] = &machine.Node{Memory: plenty}
+	}
+	cpus, _ := cpulist.Parse(settings.ReservedSystemCPUs, machine.MaxCPUs)
+	if st, ok := q.Verdict(CPUManagerState).Content.(*kubelet.CPUState); ok {
+		cpus = cpulist.New(slices.Concat(cpus, knownCPUs(st)))
+	}
+	if len(cpus) == 0 {
+		cpus = cpulist.List{0}
+	}
+	m := machine.Machine{Sockets: 1, CPUs: len(cpus)}
+	for _, id := range sortedKeys(nodes) {
+		m.Nodes = append(m.Nodes, *nodes[id])
+		m.MemoryCapacity += nodes[id].Memory
+	}
+	for _, cpu := range cpus {
+		m.Nodes[0].Cores = append(m.Nodes[0].Cores, machine.Core{ID: cpu, Threads: []int{cpu}})
+	}
+	return m
+}
+
+// assumedMemory is the machine with its own CPUs, and the memory that the files count on.
+func (q *Input) assumedMemory() machine.Machine {
+	m := q.Machine
+	m.Nodes = slices.Clone(m.Nodes)
+	for _, assumed := range q.assumedMachine().Nodes {
+		i, found := slices.BinarySearchFunc(m.Nodes, assumed.ID, func(n machine.Node, id int) int { return cmp.Compare(n.ID, id) })
+		if !found { // a NUMA node without CPUs
+			m.Nodes = slices.Insert(m.Nodes, i, machine.Node{ID: assumed.ID})
+		}
+		m.Nodes[i].Memory, m.Nodes[i].Hugepages = assumed.Memory, assumed.Hugepages
+	}
+	return m
+}
+
+// pageKiB reads the size in hugepages-2Mi; 0: it is no such name.
+func pageKiB(name string) uint64 {
+	for kib := uint64(4); kib <= 16<<20; kib *= 2 {
+		if name == pageName(kib) {
+			return kib
+		}
+	}
+	return 0
+}

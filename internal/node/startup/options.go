@@ -1,0 +1,97 @@
+package startup
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
+)
+
+// level is how far an option has come. All but stable ones need a gate.
+type level string
+
+const (
+	alpha  level = "Alpha"
+	beta   level = "Beta"
+	stable level = "stable"
+)
+
+var levelGates = map[level]string{alpha: gateCPUAlpha, beta: gateCPUBeta}
+
+// optionLevel is the level of an option in some releases. In a release without
+// a row the option is unknown.
+type optionLevel struct {
+	option string
+	span   kubelet.Span
+	level  level
+}
+
+// excluding are the options that cannot be on together, in the order in which
+// they are looked at. A release that lacks one of them has no such rule.
+var excluding = [][2]string{
+	{cpualloc.OptionFullCores, cpualloc.OptionAcrossCores},
+	{cpualloc.OptionAcrossNUMA, cpualloc.OptionAcrossCores},
+	{cpualloc.OptionUncore, cpualloc.OptionAcrossCores},
+	{cpualloc.OptionUncore, cpualloc.OptionAcrossNUMA},
+}
+
+// cpuOptions are the options that are on.
+type cpuOptions map[string]bool
+
+// readOptions returns the options of the static policy, or what is wrong with
+// them. Of several faults with single options any may come first.
+func (s *start) readOptions() (cpuOptions, []Step) {
+	given := s.config.CPUManagerPolicyOptions
+	on := cpuOptions{}
+	var faults []Step
+	for _, name := range sortedKeys(given) {
+		add := func(format string, args ...any) {
+			faults = append(faults, Step{Path: "cpuManagerPolicyOptions." + name, File: given[name], Error: fmt.Sprintf(format, args...)})
+		}
+		row := slices.IndexFunc(optionLevels, func(l optionLevel) bool { return l.option == name && l.span.Has(s.release) })
+		if row < 0 {
+			add("unknown CPU Manager Policy option: %q", name)
+			continue
+		}
+		l := optionLevels[row].level
+		if gate := levelGates[l]; gate != "" && !s.on(gate) {
+			add("CPU Manager Policy %s-level Options not enabled, but option %q provided", l, name)
+			continue
+		}
+		value, err := strconv.ParseBool(given[name])
+		if err != nil {
+			add("bad value for option %q: %v", name, err)
+		}
+		on[name] = value
+	}
+	if faults != nil {
+		return nil, faults
+	}
+	for _, pair := range excluding {
+		if on[pair[0]] && on[pair[1]] {
+			return nil, []Step{{Path: "cpuManagerPolicyOptions", File: pair[0] + ", " + pair[1],
+				Error: fmt.Sprintf("static policy options %s and %s can not be used at the same time", pair[0], pair[1])}}
+		}
+	}
+	return on, nil
+}
+
+// OptionGate returns the feature gate that a release requires for a policy option, given as a
+// field such as "cpuManagerPolicyOptions.align-by-socket"; "": none.
+func OptionGate(release, field string) string {
+	levels, gates := optionLevels, levelGates
+	option, isOption := strings.CutPrefix(field, "cpuManagerPolicyOptions.")
+	if !isOption {
+		levels, gates = topologyLevels, map[level]string{alpha: gateTopologyAlpha, beta: gateTopologyBeta}
+		option, isOption = strings.CutPrefix(field, "topologyManagerPolicyOptions.")
+	}
+	for _, l := range levels {
+		if isOption && l.option == option && l.span.Has(release) {
+			return gates[l.level]
+		}
+	}
+	return ""
+}

@@ -1,0 +1,84 @@
+package startup
+
+import (
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
+)
+
+// All that differs between the starts of the known releases is here.
+
+// oldest is the first release whose start is known.
+const oldest = "1.29"
+
+// dropsCgroupV1 are the releases that call cgroup v1 unsupported.
+var dropsCgroupV1 = kubelet.Span{From: "1.35"}
+
+// roundsCPU are the releases that round reserved CPUs to whole milli-CPUs.
+// Before, any fraction counts upwards.
+var roundsCPU = kubelet.Span{From: "1.37"}
+
+// keepsFormat are the releases whose amounts remember in what format they were last
+// written, which shows where a kubelet prints one as a Go struct.
+var keepsFormat = kubelet.Span{From: "1.38"}
+
+// topologyLevels are those of pkg/kubelet/cm/topologymanager/policy_options.go.
+var topologyLevels = []optionLevel{
+	{optClosest, kubelet.Span{To: "1.31"}, beta},
+	{optClosest, kubelet.Span{From: "1.32"}, stable},
+	{optMaxNodes, kubelet.Span{From: "1.31", To: "1.34"}, beta},
+	{optMaxNodes, kubelet.Span{From: "1.35"}, stable},
+	{optStrategy, kubelet.Span{From: "1.38"}, alpha},
+	{optWeights, kubelet.Span{From: "1.38"}, alpha},
+}
+
+// reservesHugepages are the releases that accept hugepages in kubeReserved and systemReserved.
+var reservesHugepages = kubelet.Span{From: "1.38"}
+
+// checksBaselines are the releases that refuse resize baselines beside an empty default cpuset.
+var checksBaselines = kubelet.Span{From: "1.38"}
+
+// lowerCase are the releases that spell the refusal of an option in lower case.
+var lowerCase = kubelet.Span{From: "1.33"}
+
+// optionLevels are those of pkg/kubelet/cm/cpumanager/policy_options.go.
+var optionLevels = []optionLevel{
+	{cpualloc.OptionFullCores, kubelet.Span{To: "1.32"}, beta},
+	{cpualloc.OptionFullCores, kubelet.Span{From: "1.33"}, stable},
+	{cpualloc.OptionAcrossNUMA, kubelet.Span{To: "1.32"}, alpha},
+	{cpualloc.OptionAcrossNUMA, kubelet.Span{From: "1.33"}, beta},
+	{cpualloc.OptionBySocket, kubelet.Span{}, alpha},
+	{cpualloc.OptionAcrossCores, kubelet.Span{From: "1.31"}, alpha},
+	{cpualloc.OptionStrictReservation, kubelet.Span{From: "1.32", To: "1.32"}, alpha},
+	{cpualloc.OptionStrictReservation, kubelet.Span{From: "1.33", To: "1.34"}, beta},
+	{cpualloc.OptionStrictReservation, kubelet.Span{From: "1.35"}, stable},
+	{cpualloc.OptionUncore, kubelet.Span{From: "1.32", To: "1.33"}, alpha},
+	{cpualloc.OptionUncore, kubelet.Span{From: "1.34", To: "1.35"}, beta},
+	{cpualloc.OptionUncore, kubelet.Span{From: "1.36"}, stable},
+}
+
+// discoversAlways are the releases that look at the CPUs whatever the policy.
+var discoversAlways = kubelet.Span{From: "1.32"}
+
+// knowsBestEffort are the releases that know the policy of Windows by name.
+var knowsBestEffort = kubelet.Span{From: "1.32"}
+
+// sumsGroups are the releases that compare what is free and reserved as sums
+// over a group of nodes. Before, each node had to agree.
+var sumsGroups = kubelet.Span{From: "1.32"}
+
+// refusesOldAllocated are the releases that are announced to read allocated pods only as
+// the one before them writes them.
+var refusesOldAllocated = kubelet.Span{From: "1.39"}
+
+const allocatedNow = "allocated/v4"
+
+// WritesEnv are the releases that write whole pods to allocated_pods_state, with their
+// environment variables.
+var WritesEnv = kubelet.Span{From: "1.38"}
+
+var (
+	// returnsActuated are the releases that do not panic for actuated_pods_state.
+	returnsActuated = kubelet.Span{From: "1.35"}
+	// namesClaims are the releases that speak of a ResourceClaim cache.
+	namesClaims = kubelet.Span{From: "1.34"}
+)

@@ -1,0 +1,263 @@
+package startup
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
+	"github.com/kubeckpt/ckpt/internal/quantity"
+)
+
+// resources are amounts by resource; absent where nothing is kept.
+type resources struct {
+	cpu, memory *quantity.Quantity
+	hugepages   map[string]quantity.Quantity
+}
+
+// byName returns the amounts that are not zero.
+func (r resources) byName() map[string]quantity.Quantity {
+	all := map[string]quantity.Quantity{}
+	maps.Copy(all, r.hugepages)
+	if r.cpu != nil {
+		all[resourceCPU] = *r.cpu
+	}
+	if r.memory != nil {
+		all[resourceMemory] = *r.memory
+	}
+	return all
+}
+
+// capacityOf is what the machine has of each resource that can be reserved.
+func capacityOf(m *machine.Machine) map[string]quantity.Quantity {
+	bytes := map[string]uint64{resourceMemory: m.MemoryCapacity}
+	for _, n := range m.Nodes {
+		for _, h := range n.Hugepages {
+			bytes[pageName(h.PageSizeKiB)] += h.NumPages * h.PageSizeKiB * 1024
+		}
+	}
+	all := map[string]quantity.Quantity{resourceCPU: quantity.New(int64(m.CPUs)*1000, true, quantity.DecimalSI)}
+	for name, n := range bytes {
+		all[name] = quantity.New(int64(n), false, quantity.BinarySI)
+	}
+	return all
+}
+
+// checkReservation is what cmd/kubelet/app/server.go makes of the reservations,
+// and the sum of them that the managers get.
+func (s *start) checkReservation() {
+	c := &s.config
+	kube, system := c.KubeReserved, c.SystemReserved
+	cpuKnown := true
+	if c.ReservedSystemCPUs != "" {
+		set, ok := s.reservedSystemCPUs()
+		if cpuKnown = ok; ok && len(set) > 0 {
+			s.reserved = set
+			kube = without(kube, resourceCPU)
+			system = without(system, resourceCPU)
+			system[resourceCPU] = strconv.Itoa(len(set))
+		}
+	}
+	sum := resources{hugepages: map[string]quantity.Quantity{}}
+	memoryKnown := true
+	add := func(amounts map[string]quantity.Quantity, bad map[string]bool) {
+		cpuKnown = cpuKnown && !bad[resourceCPU]
+		memoryKnown = memoryKnown && !bad[resourceMemory]
+		addTo(&sum.cpu, amounts[resourceCPU])
+		addTo(&sum.memory, amounts[resourceMemory])
+		for name, q := range amounts {
+			if !strings.HasPrefix(name, hugepages) || bad[name] || q.Sign() == 0 {
+				continue
+			}
+			// The kubelet ignores a page size that the machine does not have.
+			if _, has := capacityOf(&s.q.Machine)[name]; has {
+				sum.hugepages[name] = sum.hugepages[name].Add(q)
+			}
+		}
+	}
+	kubeAmounts, kubeBad := s.amounts("kube", kube)
+	systemAmounts, systemBad := s.amounts("system", system)
+	eviction, evictionOK := s.checkEviction()
+	add(systemAmounts, systemBad) // the sum keeps the format of its first part
+	add(kubeAmounts, kubeBad)
+	add(map[string]quantity.Quantity{resourceMemory: eviction}, map[string]bool{resourceMemory: !evictionOK})
+	s.checkOptionGates()
+	s.passed(StageReservation)
+	s.resources, s.cpuKnown, s.memoryKnown = sum, cpuKnown, memoryKnown
+	if s.ended || !cpuKnown || !memoryKnown {
+		return
+	}
+	s.answer.Reservation = map[string]string{}
+	for name, q := range sum.byName() {
+		s.answer.Reservation[name] = q.String()
+	}
+}
+
+// maxListed bounds a range of reserved CPUs of which it is sure that a kubelet
+// can hold it in memory.
+const maxListed = 1 << 24
+
+// reservedSystemCPUs returns the configured set if it lies within the CPUs that
+// are online.
+func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
+	text := s.config.ReservedSystemCPUs
+	if s.topology.Err != "" {
+		s.fail(StageReservation, Step{Error: "unable to discover CPU topology info: " + s.topology.Err, Path: "reservedSystemCPUs", File: text})
+		return nil, false
+	}
+	ranges, err := cpulist.ParseRanges(text)
+	if err != nil {
+		return nil, false // refused by the validation
+	}
+	for _, r := range ranges {
+		// A kubelet lists them before it compares.
+		if uint64(r.To)-uint64(r.From) >= maxListed {
+			s.undecided(StageReservation, fmt.Sprintf("reservedSystemCPUs %s has more CPUs than the %d that are judged here; a kubelet lists them one by one, and no machine has them", text, maxListed))
+			return nil, false
+		}
+	}
+	online := s.topology.CPUs
+	set, ok := cpulist.Parse(text, machine.MaxCPUs)
+	if !ok || len(set.Minus(online)) > 0 {
+		s.fail(StageReservation, Step{Path: "reservedSystemCPUs", File: text, Machine: online.String(),
+			Error: fmt.Sprintf("reserved-cpus: %s is not a subset of online-cpus: %s", text, online)})
+		return nil, false
+	}
+	return set, true
+}
+
+// amounts reads kubeReserved or systemReserved, and says which of them it could
+// not. Any of several faults may be the one that is printed.
+func (s *start) amounts(flag string, texts map[string]string) (out map[string]quantity.Quantity, bad map[string]bool) {
+	out, bad = map[string]quantity.Quantity{}, map[string]bool{}
+	var faults []Step
+	for _, name := range sortedKeys(texts) {
+		add := func(format string, args ...any) {
+			bad[name] = true
+			faults = append(faults, Step{Path: flag + "Reserved." + name, File: texts[name],
+				Error: "--" + flag + "-reserved value failed to parse: " + fmt.Sprintf(format, args...)})
+		}
+		pageSize, isPages := strings.CutPrefix(name, hugepages)
+		isPages = isPages && reservesHugepages.Has(s.release)
+		if !isPages && !slices.Contains([]string{resourceCPU, resourceMemory, "ephemeral-storage", "pid"}, name) {
+			add("cannot reserve %q resource", name)
+			continue
+		}
+		q, err := quantity.Parse(texts[name])
+		switch {
+		case err != nil:
+			add("failed to parse quantity %q for %q resource: %v", texts[name], name, err)
+		case q.Sign() < 0:
+			add("resource quantity for %q cannot be negative: %v", name, texts[name])
+		case isPages:
+			size, err := quantity.Parse(pageSize)
+			page, pageFits := size.Scaled(0)
+			bytes, bytesFit := q.Scaled(0)
+			switch {
+			case err != nil:
+				add("invalid hugepage resource name %q: %v", name, err)
+			case !pageFits || !bytesFit:
+				s.undecided(StageReservation, fmt.Sprintf("%s of %s is more than a kubelet can count", texts[name], name))
+				bad[name] = true
+			case page <= 0 || bytes%page != 0:
+				add("resource quantity for %q must be a positive integer multiple of page size %s", name, size)
+			}
+		case name == resourceCPU && roundsCPU.Has(s.release):
+			micro, ok := q.Scaled(resource.Micro)
+			if !ok || micro > math.MaxInt64-500 {
+				s.undecided(StageReservation, fmt.Sprintf("%s CPUs are more than a kubelet can count", texts[name]))
+				bad[name] = true
+				continue
+			}
+			q = quantity.New((micro+500)/1000, true, q.Format)
+		}
+		out[name] = q
+	}
+	s.failOneOf(StageReservation, faults, false)
+	return out, bad
+}
+
+// checkOptionGates: options whose gate is off.
+func (s *start) checkOptionGates() {
+	c := &s.config
+	if c.CPUManagerPolicyOptions != nil && !s.on(gateCPUOptions) {
+		s.fail(StageReservation, Step{Path: "cpuManagerPolicyOptions",
+			Error: fmt.Sprintf("CPU Manager policy options %v require feature gates %q, %q enabled", c.CPUManagerPolicyOptions, "CPUManager", gateCPUOptions)})
+	}
+	if c.TopologyManagerPolicyOptions != nil && !s.on(gateTopologyOptions) {
+		s.fail(StageReservation, Step{Path: "topologyManagerPolicyOptions",
+			Error: fmt.Sprintf("topology manager policy options %v require feature gates %q enabled", c.TopologyManagerPolicyOptions, gateTopologyOptions)})
+	}
+}
+
+// checkNodeAllocatable compares the reservation with what the machine has.
+func (s *start) checkNodeAllocatable() {
+	reserved, capacity := s.resources.byName(), capacityOf(&s.q.Machine)
+	var texts []string
+	var faults []Step
+	for _, name := range sortedKeys(reserved) {
+		kept, has := reserved[name], capacity[name]
+		if name == resourceCPU && !s.cpuKnown || name == resourceMemory && !s.memoryKnown || kept.Cmp(has) <= 0 {
+			continue
+		}
+		text := fmt.Sprintf("Resource %q has a reservation of %v but capacity of %v. Expected capacity >= reservation.", name, s.bare(kept), s.bare(has))
+		texts = append(texts, text)
+		faults = append(faults, Step{Error: notAllocatable + text, Path: name, File: kept.String(), Machine: has.String(), Own: !strings.Contains(text, "of {{")})
+	}
+	var lines []string
+	permute(texts, func(order []string) bool {
+		lines = append(lines, notAllocatable+strings.Join(order, " "))
+		return len(lines) < config.MaxLines
+	})
+	if len(faults) > 0 {
+		s.failAs(StageNodeAllocatable, faults, lines)
+	}
+	if !s.cpuKnown || !s.memoryKnown {
+		s.notReached(StageNodeAllocatable)
+	}
+	s.passed(StageNodeAllocatable)
+}
+
+const notAllocatable = "invalid Node Allocatable configuration. "
+
+// bare spells an amount as a kubelet does here, as a Go struct; but one that this
+// struct only points to as an amount.
+func (s *start) bare(q quantity.Quantity) string {
+	text := quantity.Fields(q)
+	switch {
+	case strings.Contains(text, "0x"):
+		return q.String()
+	case keepsFormat.Has(s.release):
+		return strings.Replace(text, "}  ", "} { 0} ", 1)
+	}
+	return text
+}
+
+// addTo adds q to *sum, which stays nil while it is 0.
+func addTo(sum **quantity.Quantity, q quantity.Quantity) {
+	if q.Sign() == 0 {
+		return
+	}
+	var before quantity.Quantity
+	if *sum != nil {
+		before = **sum
+	}
+	*sum = new(before.Add(q))
+}
+
+func without(m map[string]string, key string) map[string]string {
+	out := make(map[string]string, len(m)+1)
+	for k, v := range m {
+		if k != key {
+			out[k] = v
+		}
+	}
+	return out
+}

@@ -1,0 +1,73 @@
+package startup_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+)
+
+// TestReservedElsewhere: from one release to the next, other CPUs may be reserved, and the
+// file of a busy node is refused. The way out is to reserve those of before by name.
+func TestReservedElsewhere(t *testing.T) {
+	refused := 0
+	for _, r := range readRecorded(t, filepath.Join(recordings, "reserved.jsonl.gz")) {
+		old := r.Kubelets[0]
+		for _, want := range r.Kubelets {
+			q, err := r.question(want.Version)
+			if err != nil {
+				t.Fatal(err)
+			}
+			a := startOne(t, q)
+			if a.ReservedCPUs != want.ReservedCPUs || a.Starts != want.Accepted || a.Error != want.Error {
+				t.Errorf("%s on %s reserves %s, want %s: %q, want %q", r.ID, want.Version, a.ReservedCPUs, want.ReservedCPUs, a.Error, want.Error)
+			}
+			if a.Starts || !old.Accepted {
+				continue
+			}
+			refused++
+			p := problem.Problems(q, a)
+			if len(p) != 1 || p[0].Better != old.ReservedCPUs {
+				t.Errorf("%s on %s: %+v, want those of %s: %s", r.ID, want.Version, p, old.Version, old.ReservedCPUs)
+				continue
+			}
+			named := `{"reservedSystemCPUs":"` + p[0].Better + `",` + string(r.Config[1:])
+			if q.Config, err = config.Parse([]byte(named)); err != nil {
+				t.Fatal(err)
+			}
+			if a := startOne(t, q); !a.Starts {
+				t.Errorf("%s with reservedSystemCPUs %s: %s", r.ID, p[0].Better, a.Error)
+			}
+		}
+	}
+	if refused != 169 {
+		t.Errorf("%d are refused, want 169", refused)
+	}
+}
+
+// The reserved-hugepages scenarios of tools/live ask a real kubelet the same questions.
+func TestReservedHugepages(t *testing.T) {
+	for _, c := range []struct{ release, name, amount, onNode0, want string }{
+		{"1.37", "hugepages-2Mi", "4Mi", "4Mi", `cannot reserve "hugepages-2Mi" resource`},
+		{"1.38", "hugepages-2Mi", "4Mi", "4Mi", ""},
+		{"1.38", "hugepages-32Mi", "64Mi", "", ""},
+		{"1.38", "hugepages-2Mi", "4Mi", "", `the total amount "0" of type "hugepages-2Mi" is not equal to the value "4Mi"`},
+		{"1.38", "hugepages-2Mi", "3Gi", "3Gi", `Resource "hugepages-2Mi" has a reservation of`},
+		{"1.38", "hugepages-2Mi", "3Mi", "", "must be a positive integer multiple of page size 2Mi"},
+		{"1.38", "hugepages-0", "2Mi", "", "must be a positive integer multiple of page size 0"},
+		{"1.38", "hugepages-big", "2Mi", "", `invalid hugepage resource name "hugepages-big"`},
+	} {
+		n := newNode(t)
+		n.release, n.config.KubeReserved = c.release, map[string]string{c.name: c.amount}
+		if c.onNode0 != "" {
+			n.config.ReservedMemory[0].Limits[c.name] = c.onNode0
+		}
+		q := n.question()
+		q.Files = nil
+		if a := startOne(t, q); a.Starts != (c.want == "") || !strings.Contains(a.Error, c.want) {
+			t.Errorf("%+v: starts %t, %q", c, a.Starts, a.Error)
+		}
+	}
+}

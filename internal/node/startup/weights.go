@@ -1,0 +1,53 @@
+package startup
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// checkScoreWeights returns the kubelet's error for a value of numa-score-weights, which
+// is a list such as cpu=2,example.com/gpu=10.
+func checkScoreWeights(list string) error {
+	const badName = "invalid resource name %q in weight entry %q: %s"
+	seen := map[string]bool{}
+	for entry := range strings.SplitSeq(list, ",") {
+		entry = strings.TrimSpace(entry)
+		name, number, isPair := strings.Cut(entry, "=")
+		name = strings.TrimSpace(name)
+		weight, err := strconv.Atoi(strings.TrimSpace(number))
+		switch {
+		case entry == "":
+		case !isPair:
+			return fmt.Errorf("invalid weight entry %q: expected resource=weight", entry)
+		case name == "":
+			return fmt.Errorf("empty resource name in weight entry %q", entry)
+		case strings.HasPrefix(name, quotaPrefix):
+			return fmt.Errorf(badName, name, entry, `must not use the "requests." prefix (reserved for quota notation)`)
+		case name != resourceCPU && name != resourceMemory && !strings.HasPrefix(name, hugepages) && !isExtendedResource(name):
+			return fmt.Errorf(badName, name, entry, "must be a known native resource (cpu, memory, hugepages-<size>) or a valid extended resource (e.g., nvidia.com/gpu)")
+		case err != nil:
+			return fmt.Errorf("invalid weight value for %q: %w", name, err)
+		case weight < 0 || weight > 100:
+			return fmt.Errorf("invalid weight entry %q: weight must be in range [0, 100], got %d", entry, weight)
+		case seen[name]:
+			return fmt.Errorf("duplicate resource %q in weight entries", name)
+		}
+		seen[name] = true
+	}
+	return nil
+}
+
+const quotaPrefix = "requests."
+
+// qualifiedName is a DNS subdomain, a slash and a name. apimachinery's validation package
+// would add klog to the dependencies.
+var qualifiedName = regexp.MustCompile(`^[a-z0-9]+((-+|\.)[a-z0-9]+)*/[[:alnum:]]([-\w.]*[[:alnum:]])?$`)
+
+// isExtendedResource reports whether a device plugin could register this resource. The
+// domain must leave room for the quota prefix.
+func isExtendedResource(resource string) bool {
+	domain, name, _ := strings.Cut(resource, "/")
+	return qualifiedName.MatchString(resource) && !strings.HasSuffix(domain, "kubernetes.io") && len(quotaPrefix+domain) <= 253 && len(name) <= 63
+}
