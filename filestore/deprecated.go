@@ -41,7 +41,7 @@ func (s *Store) LockTimeout() time.Duration { return patience }
 //
 // Deprecated: Use [Store.Update] with a function that returns nil.
 func (s *Store) DeleteContext(ctx context.Context, key string) error {
-	return s.update(ctx, "delete", key, func([]byte) ([]byte, error) { return nil, nil })
+	return s.delete(ctx, key)
 }
 
 // Probe checks that the directory can be written durably, with a temporary file.

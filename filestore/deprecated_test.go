@@ -50,7 +50,7 @@ func TestDeprecatedNames(t *testing.T) {
 	errorAs[*InvalidKeyError](t, s.Write("../a", nil))
 	must(errors.Join(os.Mkdir(s.Path("dir"), 0o700), s.Write("large", nil), os.Truncate(s.Path("large"), DefaultMaxSize+1)))
 	errorAs[*NotRegularError](t, s.Write("dir", nil))
-	errorAs[*TooLargeError](t, s.Write("large", nil))
+	errorAs[*TooLargeError](t, s.Update(t.Context(), "large", func(old []byte) ([]byte, error) { return old, nil }))
 
 	unlock, err := s.Lock(t.Context(), "locked")
 	must(err)

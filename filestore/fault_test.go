@@ -31,6 +31,9 @@ var operations = []struct {
 		return s.Update(context.Background(), "k", func(old []byte) ([]byte, error) { return append(old, "er"...), nil })
 	}, put("k", "older")},
 	{"delete", func(s *filestore.Store) error { return s.Delete("k") }, del("k")},
+	{"update to nothing", func(s *filestore.Store) error {
+		return s.Update(context.Background(), "k", func([]byte) ([]byte, error) { return nil, nil })
+	}, del("k")},
 	{"delete what is gone", func(s *filestore.Store) error { return s.Delete("n") }, del("n")},
 	{"read", func(s *filestore.Store) error { _, err := s.Read("k"); return err }, del("n")},
 	{"list", func(s *filestore.Store) error { _, err := s.List(); return err }, del("n")},

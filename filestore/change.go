@@ -1,0 +1,294 @@
+package filestore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"syscall"
+)
+
+// Write sets the value of key, even if the old one cannot be read. Like Delete, it waits a
+// minute at most for other changes of the key.
+func (s *Store) Write(key string, data []byte) (err error) {
+	defer annotate(&err, "write", key)
+	unlock, err := s.lockKey(context.Background(), key)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	like, err := s.attributesToKeep(key)
+	if err != nil {
+		return err
+	}
+	return s.replace(key, data, like)
+}
+
+// Delete removes key and its value, even if that cannot be read or the disk is full. That
+// there is none is no error.
+func (s *Store) Delete(key string) error { return s.delete(context.Background(), key) }
+
+func (s *Store) delete(ctx context.Context, key string) (err error) {
+	defer annotate(&err, "delete", key)
+	unlock, err := s.lockKey(ctx, key)
+	if cannotCreate(err) && s.isMissing(s.beside(key, "lck")) {
+		return s.deleteWithoutLockFile(ctx, key)
+	}
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	return s.removeIfRegular(key)
+}
+
+// deleteWithoutLockFile is for a directory in which no lock file can be created. Nobody held
+// the lock a moment ago, but an Update may take it now, read the value and write it back. Such
+// an Update either still has its lock file afterwards, or has already written the key.
+func (s *Store) deleteWithoutLockFile(ctx context.Context, key string) error {
+	ctx, cancel := withPatience(ctx)
+	defer cancel()
+	unlockDir, err := s.lockDirectory(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlockDir()
+	if err := s.removeIfRegular(key); err != nil {
+		return err
+	}
+	if !s.isMissing(s.beside(key, "lck")) || !s.isMissing(s.Path(key)) { // in this order
+		return &UncertainError{s.Path(key), fmt.Errorf("another call changed %q at the same time", s.Path(key))}
+	}
+	return nil
+}
+
+// Update sets the value of key to what change makes of the old one. Nil stands for no
+// value, before and after. If change returns an error, nothing is written.
+//
+// The function may use other keys. A change of the same key would wait for itself,
+// until ctx ends, or a minute if ctx has no deadline.
+func (s *Store) Update(ctx context.Context, key string, change func(old []byte) ([]byte, error)) (err error) {
+	var refused error
+	defer func() {
+		if refused == nil {
+			annotate(&err, "update", key)
+		}
+	}()
+	unlock, err := s.lockKey(ctx, key)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	old, like, err := s.read(s.Path(key))
+	if err == ErrKeyNotFound {
+		like, err = s.original(key), nil
+	}
+	if err != nil {
+		return err
+	}
+	data, refused := change(old)
+	if refused != nil {
+		return refused
+	}
+	if data == nil {
+		return s.durably(key, s.remove)
+	}
+	return s.replace(key, data, like)
+}
+
+// lockKey takes the locks that a change of key needs.
+func (s *Store) lockKey(ctx context.Context, key string) (unlock func(), err error) {
+	ctx, cancel := withPatience(ctx)
+	defer cancel()
+	unlockKey, err := s.Lock(ctx, key)
+	if err != nil {
+		return nil, err
+	}
+	unlockDir, err := s.lockDirectory(ctx)
+	if err != nil {
+		unlockKey()
+		return nil, err
+	}
+	return func() { unlockDir(); unlockKey() }, nil
+}
+
+// attributesToKeep returns the mode and owner for the next file of key, or nil for those of a
+// new file. It drops attributes that would make the next file unreadable too.
+func (s *Store) attributesToKeep(key string) (fs.FileInfo, error) {
+	info, err := s.statRegular(s.Path(key))
+	if isUnreachable(err) {
+		return s.original(key), nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if !s.mayRead(s.Path(key)) {
+		return nil, nil
+	}
+	return info, nil
+}
+
+// mayRead reports whether the permissions of a regular file let this process read it.
+func (s *Store) mayRead(path string) bool {
+	f, err := s.fs.Open(path)
+	if err == nil {
+		closeQuietly(f)
+	}
+	return !errors.Is(err, fs.ErrPermission)
+}
+
+// original returns the attributes of the file that key is a backup of, or nil. A backup
+// that root makes has to be of use to the owner of the original.
+func (s *Store) original(key string) fs.FileInfo {
+	at := backupSuffix.FindStringIndex(key)
+	if at == nil {
+		return nil
+	}
+	path := s.Path(key[:at[0]])
+	info, err := s.fs.Stat(path)
+	if err != nil || !info.Mode().IsRegular() || !s.mayRead(path) {
+		return nil
+	}
+	return info
+}
+
+// isUnreachable reports whether statRegular found no file behind a name. There may still be a
+// broken link, on a file system that follows links.
+func isUnreachable(err error) bool {
+	return err == ErrKeyNotFound || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.ELOOP) || errors.Is(err, syscall.ENOTDIR)
+}
+
+// cannotCreate reports whether err says that a directory takes no new file.
+func cannotCreate(err error) bool { return isDiskFull(err) || errors.Is(err, fs.ErrPermission) }
+
+func (s *Store) isMissing(path string) bool {
+	_, err := s.fs.Stat(path)
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+func (s *Store) replace(key string, data []byte, like fs.FileInfo) error {
+	if len(data) > maxSize {
+		return fmt.Errorf("%q would have %w", s.Path(key), &TooLargeError{int64(len(data)), maxSize})
+	}
+	return s.durably(key, func(path, tmp string) error { return s.put(path, tmp, data, like) })
+}
+
+func (s *Store) removeIfRegular(key string) error {
+	if _, err := s.statRegular(s.Path(key)); err != nil && !isUnreachable(err) {
+		return err
+	}
+	return s.durably(key, s.remove)
+}
+
+// durably changes the file of key, and syncs the directory.
+func (s *Store) durably(key string, change func(path, tmp string) error) error {
+	// Opened first: if descriptors have run out, nothing has happened yet.
+	dir, err := s.openDir()
+	if err != nil {
+		return err
+	}
+	defer closeQuietly(dir)
+	if err := change(s.Path(key), s.beside(key, "tmp")); err != nil {
+		return err
+	}
+	if err := syncDir(dir, s.Path(key)); err != nil {
+		s.syncFailed.Store(true)
+		return err
+	}
+	return nil
+}
+
+// put replaces a file. The order of its steps is what the promise rests on.
+func (s *Store) put(path, tmp string, data []byte, like fs.FileInfo) error {
+	if err := s.fill(tmp, data, like); err != nil {
+		return errors.Join(err, s.discard(tmp))
+	}
+	if err := s.fs.Rename(tmp, path); err != nil {
+		if errors.Is(err, syscall.EBUSY) {
+			err = &MountPointError{path, err}
+		}
+		return errors.Join(s.failed(path, tmp, err), s.discard(tmp))
+	}
+	return nil
+}
+
+// createTemp creates a file, in place of one that a killed process has left.
+func (s *Store) createTemp(path string) (File, error) {
+	const create = os.O_WRONLY | os.O_CREATE | os.O_EXCL
+	f, err := s.fs.OpenFile(path, create, newMode)
+	if !errors.Is(err, fs.ErrExist) {
+		return f, err
+	}
+	if err := s.fs.Remove(path); err != nil {
+		return nil, err
+	}
+	return s.fs.OpenFile(path, create, newMode)
+}
+
+// fill makes a new file and makes its bytes durable. After a failed fsync the file is
+// given up: the kernel may have dropped its pages, and a second fsync proves nothing.
+func (s *Store) fill(path string, data []byte, like fs.FileInfo) error {
+	f, err := s.createTemp(path)
+	if err != nil {
+		return err
+	}
+	n, err := f.Write(data)
+	if err == nil && n < len(data) {
+		err = fmt.Errorf("write %q: %w", path, io.ErrShortWrite)
+	}
+	if err == nil && like != nil {
+		err = keepOwner(f, like)
+	}
+	if err == nil && like != nil && like.Mode().Perm() != newMode {
+		err = s.fs.Chmod(path, like.Mode().Perm())
+	}
+	if err == nil {
+		err = f.Sync()
+	}
+	if cerr := f.Close(); err == nil {
+		err = cerr
+	}
+	return err
+}
+
+// remove removes a file that may be gone already.
+func (s *Store) remove(path, tmp string) error {
+	err := s.fs.Remove(path)
+	if err == nil {
+		return nil
+	}
+	if !errors.Is(err, fs.ErrNotExist) {
+		return s.failed(path, path, err)
+	}
+	// The process that removed it may have died before its fsync, or the fsync failed. After
+	// a failure, another fsync proves nothing unless the directory has changed again.
+	f, err := s.createTemp(tmp)
+	if cannotCreate(err) && !s.syncFailed.Load() {
+		return nil
+	}
+	if err == nil {
+		err = f.Close()
+	}
+	if err := errors.Join(err, s.discard(tmp)); err != nil {
+		return &NotDurableError{path, err}
+	}
+	return nil
+}
+
+// failed returns the error of a change of path that should have taken away the file gone. It is
+// uncertain unless the file is still there: on a network an answer can be lost.
+func (s *Store) failed(path, gone string, err error) error {
+	if _, serr := s.fs.Stat(gone); serr != nil {
+		return &UncertainError{path, err}
+	}
+	return err
+}
+
+// discard removes a file that need not be there.
+func (s *Store) discard(path string) error {
+	if err := s.fs.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
