@@ -3,6 +3,7 @@ package checkpoint
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"sync"
 
 	"github.com/kubeckpt/ckpt/filestore"
@@ -52,13 +53,22 @@ type Store interface {
 var _ Store = (*filestore.Store)(nil)
 
 // NewCheckpointManager returns a manager of the files in a directory, which is
-// created if need be.
+// created if need be. Like the kubelet's manager, it reads through a symbolic link, and
+// replaces or removes the link itself. docs/switch.md lists where the two differ.
 func NewCheckpointManager(checkpointDir string) (CheckpointManager, error) {
-	store, err := filestore.Open(filestore.OS{}, checkpointDir)
+	store, err := filestore.Open(followLinks{}, checkpointDir)
 	if err != nil {
 		return nil, err
 	}
 	return NewManager(store), nil
+}
+
+// followLinks shows a store the target of a link, where filestore.OS has it refuse the link.
+type followLinks struct{ filestore.OS }
+
+func (f followLinks) LstatIfPossible(name string) (fs.FileInfo, bool, error) {
+	info, err := f.Stat(name)
+	return info, false, err
 }
 
 // NewManager returns a manager of what is in store.
