@@ -42,6 +42,11 @@
 // it with its next Update. But a program that uses the kubelet's checkpoint manager
 // rejects a file with a new field as corrupt.
 //
+// # Adopting a State
+//
+// [Options.Import] reads the file of the release that had no State yet. [Options.Export] goes on
+// writing what that release reads, so that it can be rolled back to. docs/switch.md has the details.
+//
 // # Damage
 //
 // Each version in the file has a checksum of its bytes, not of what a Go type makes of

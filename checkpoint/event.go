@@ -19,8 +19,8 @@ const (
 	Removed Kind = "removed"
 	// Damaged: nothing in the file is as it was written, and the state starts empty.
 	Damaged Kind = "damaged"
-	// FellBack: the newest version is damaged, and the one before it is used. Lost is what
-	// only the newest had.
+	// FellBack: the newest version is damaged, and the one before it is used, or else what
+	// Options.Export wrote. Lost is what only the newest had.
 	FellBack Kind = "fell back"
 	// Dropped: the file has something that T has no place for, and that the next Update
 	// drops. Another release has written it, or a field has got another name.
@@ -70,7 +70,7 @@ func (e Event) String() string {
 	return text
 }
 
-func log(e Event) {
+func logEvent(e Event) {
 	level := slog.LevelWarn
 	if e.Kind == Missing || e.Kind == Imported {
 		level = slog.LevelInfo

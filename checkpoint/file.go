@@ -12,113 +12,140 @@ import (
 	"github.com/kubeckpt/ckpt/internal/state/statefile"
 )
 
-// decode returns the value in a file, and the events that come with it. If there are none
-// and the newest version was read, payload is its JSON.
-func (s *State[T]) decode(text []byte) (value T, payload []byte, events []Event, err error) {
-	f := statefile.Parse(text)
-	if f.Legacy != nil {
-		// If that part is valid, it is not damaged: the old program wrote last.
-		if value, _, events, err = s.decodeFile(statefile.Parse(f.Legacy), f.Legacy); err == nil {
-			return value, nil, append(events, Event{Kind: Dropped, Lost: []string{statefile.EnvelopeMember}}), nil
-		}
-	}
-	value, payload, events, err = s.decodeFile(f, text)
-	if errors.Is(err, ErrDamaged) {
-		return s.damaged(err)
-	}
-	return value, payload, events, err
+// A reading is what a file says.
+type reading[T any] struct {
+	value   T
+	payload []byte // the JSON of the newest version, if it was read and there are no events
+	events  []Event
+	guards  []string // members of the old program that the file has or had
 }
 
-func (s *State[T]) decodeFile(f statefile.File, text []byte) (value T, payload []byte, events []Event, err error) {
+// decode reads the text of a file.
+func (s *State[T]) decode(text []byte) (reading[T], error) {
+	var checksummed []string
+	for _, link := range s.version.Links() {
+		if link.Checksummed {
+			checksummed = append(checksummed, link.Name)
+		}
+	}
+	f := statefile.Parse(text, checksummed...)
+	if f.Legacy != nil {
+		// If that part is valid, it is not damaged: the old program wrote last.
+		if r, err := s.decodeFile(statefile.Parse(f.Legacy, checksummed...), f.Legacy); err == nil {
+			r.payload, r.events = nil, append(r.events, Event{Kind: Dropped, Lost: []string{statefile.EnvelopeMember}})
+			return r, nil
+		}
+	}
+	r, err := s.decodeFile(f, text)
+	if errors.Is(err, ErrDamaged) {
+		r, err = s.startEmpty(err)
+	}
+	r.guards = s.oldMembers(f)
+	return r, err
+}
+
+func (s *State[T]) decodeFile(f statefile.File, text []byte) (r reading[T], err error) {
 	foreign := f.Format == statefile.Foreign // what others have written is read whole or not at all
 	if foreign && s.options.Import != nil {
-		value, err = s.imported(text)
-		return value, nil, []Event{{Kind: Imported}}, err
+		r.events = []Event{{Kind: Imported}}
+		r.value, err = s.importFile(text)
+		return r, err
 	}
 	if foreign && len(f.Intact()) > 0 && f.Damaged {
-		return value, nil, nil, errors.New("the checksum matches only a part of the file, which is left alone: set Options.Import, and see what the rest is")
+		return r, errors.New("the checksum matches only a part of the file, which is left alone: " +
+			"if a version has a checksum of its own, make it Checksummed; else set Options.Import")
 	}
 	links := s.version.Links()
 	at := slices.IndexFunc(links, func(l chain.Link) bool { return f.Version(l.Name).Intact })
 	if at < 0 {
-		return value, nil, nil, s.withoutVersion(f, text)
+		return s.decodeWithoutVersion(f, text)
 	}
-	newest, read, fellBack := links[0].Name, f.Version(links[at].Name), f.Damaged && at > 0
+	read, fellBack := f.Version(links[at].Name), f.Damaged && at > 0
 	if fellBack && s.options.NoFallBack {
-		return value, nil, nil, fmt.Errorf("%w: no checksum matches version %s", ErrDamaged, newest)
+		return r, fmt.Errorf("%w: no checksum matches version %s", ErrDamaged, s.version.Name())
 	}
-	if value, err = s.version.Decode(chain.Document{Version: read.Name, JSON: read.JSON}); err != nil {
-		return value, nil, nil, fmt.Errorf("the file is intact, but does not fit this program: %w; run the release that wrote it, or correct Options.Version", err)
+	r.value, err = s.version.Decode(chain.Document{Version: read.Name, JSON: read.JSON})
+	if err != nil {
+		return r, fmt.Errorf("the file is intact, but does not fit this program: %w; run the release that wrote it, or correct Options.Version", err)
 	}
 	if f.Format == statefile.State1 {
-		events = append(events, Event{Kind: Imported})
+		r.events = append(r.events, Event{Kind: Imported})
 	}
 	if fellBack {
-		now, err := json.Marshal(&value)
-		if err != nil {
-			return value, nil, nil, err
+		if err := s.addFellBack(&r, f); err != nil {
+			return r, err
 		}
-		events = append(events, Event{Kind: FellBack, Lost: roundtrip.Lost(newest, f.Version(newest).JSON, now)})
 	}
 	unknown, err := links[at].Dropped(read.Name, read.JSON)
-	if lost := append(s.unread(f, read), unknown...); len(lost) > 0 {
-		events = append(events, Event{Kind: Dropped, Lost: lost})
+	if lost := append(s.unreadMembers(f, read), unknown...); len(lost) > 0 {
+		r.events = append(r.events, Event{Kind: Dropped, Lost: lost})
 	}
-	if len(events) == 0 && at == 0 {
-		payload = read.JSON
+	if len(r.events) == 0 && at == 0 {
+		r.payload = read.JSON
 	}
-	return value, payload, events, err
+	return r, err
 }
 
-// unread names what an Update drops beside the version that is read: foreign members, and each
-// unknown or stale version, followed by the members in which it differs.
-func (s *State[T]) unread(f statefile.File, read statefile.Version) []string {
+// addFellBack adds the event that says what the value lacks of the damaged newest version.
+func (s *State[T]) addFellBack(r *reading[T], f statefile.File) error {
+	now, err := json.Marshal(&r.value)
+	newest := s.version.Name()
+	r.events = append(r.events, Event{Kind: FellBack, Lost: roundtrip.Lost(newest, f.Version(newest).JSON, now)})
+	return err
+}
+
+// unreadMembers names what an Update drops beside the version that is read: foreign members, a
+// damaged export, and each unknown or stale version, followed by the members in which it differs.
+func (s *State[T]) unreadMembers(f statefile.File, read statefile.Version) []string {
 	lost, names := slices.Clone(f.Others), s.options.Version.Names()
+	if f.Export != nil && !f.Export.Intact {
+		lost = append(lost, f.Export.Members...)
+	}
 	unknown := slices.DeleteFunc(slices.Clone(f.Versions), func(v statefile.Version) bool { return slices.Contains(names, v.Name) })
 	for _, v := range append(unknown, f.Stale...) {
-		if lost = append(lost, v.Name); v.Intact {
+		lost = append(lost, v.Name)
+		if v.Intact {
 			lost = append(lost, roundtrip.Lost(v.Name, v.JSON, read.JSON)...)
 		}
 	}
 	return slices.Compact(lost)
 }
 
-// withoutVersion is for a file without any version that can be read here.
-func (s *State[T]) withoutVersion(f statefile.File, text []byte) error {
+// decodeWithoutVersion is for a file without any version that can be read here.
+func (s *State[T]) decodeWithoutVersion(f statefile.File, text []byte) (r reading[T], err error) {
 	switch {
 	case len(f.Intact()) > 0:
-		return fmt.Errorf("%w: it has version %q, and known here are %q; run that release again", ErrNewer, f.Intact(), s.options.Version.Names())
+		return r, fmt.Errorf("%w: it has version %q, and known here are %q; run that release again", ErrNewer, f.Intact(), s.options.Version.Names())
+	case f.Export != nil && f.Export.Intact && s.options.Import != nil && !s.options.NoFallBack:
+		r.value, err = s.importFile(text)
+		if err == nil {
+			err = s.addFellBack(&r, f)
+		}
+		return r, err
 	case f.Fault != nil:
-		return fmt.Errorf("%w: %w", ErrDamaged, f.Fault)
+		return r, fmt.Errorf("%w: %w", ErrDamaged, f.Fault)
 	case !statefile.Signed(text):
-		return errors.New("the file was not written by a State, and is left alone; if it is an old file of this program, set Options.Import")
+		return r, errors.New("the file was not written by a State, and is left alone; if it is an old file of this program, set Options.Import")
 	}
-	return fmt.Errorf("%w, or needs Options.Import: no checksum matches", ErrDamaged)
+	return r, fmt.Errorf("%w, or needs Options.Import: no checksum matches", ErrDamaged)
 }
 
-func (s *State[T]) damaged(err error) (value T, payload []byte, events []Event, _ error) {
+// startEmpty answers damage as StartEmpty says.
+func (s *State[T]) startEmpty(damage error) (r reading[T], err error) {
 	if !s.options.StartEmpty {
-		return value, nil, nil, fmt.Errorf("%w; to start empty, move it away when nothing is in use", err)
+		return r, fmt.Errorf("%w; to start empty, move it away when nothing is in use", damage)
 	}
-	value, eerr := s.empty()
-	return value, nil, []Event{{Kind: Damaged, Err: err}}, eerr
+	return s.emptyReading(Event{Kind: Damaged, Err: damage})
 }
 
-func (s *State[T]) imported(text []byte) (value T, err error) {
-	if value, err = s.options.Import(text); err != nil {
-		return value, fmt.Errorf("%w: Options.Import: %w", ErrDamaged, err)
-	}
-	_, back, err := roundtrip.Marshal(&value) // as if it had been in a file
-	return back, err
+// emptyReading returns an empty value that can be used, and the event that says why.
+func (s *State[T]) emptyReading(why Event) (reading[T], error) {
+	value, err := s.version.Decode(chain.Document{Version: s.version.Name(), JSON: []byte("null")})
+	return reading[T]{value: value, events: []Event{why}}, err
 }
 
-// empty returns a value that can be used.
-func (s *State[T]) empty() (T, error) {
-	return s.version.Decode(chain.Document{Version: s.version.Name(), JSON: []byte("null")})
-}
-
-// storable returns an error for a struct of which JSON would keep nothing.
-func storable(t reflect.Type) error {
+// checkStorable returns an error for a struct of which JSON would keep nothing.
+func checkStorable(t reflect.Type) error {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -132,13 +159,21 @@ func storable(t reflect.Type) error {
 }
 
 // encode returns the file that holds a value, or an error if the value would not come back.
-func (s *State[T]) encode(value *T) (content, error) {
+func (s *State[T]) encode(value *T, guards []string) (content, error) {
 	docs, back, err := s.version.Encode(value)
 	if err != nil {
 		return content{}, err
 	}
-	file := statefile.Encode(docs)
-	s.spare.Store(&decoded[T]{file, back})
-	end := len(file) - len("}") // of the newest version
-	return content{known: true, file: file, payload: file[end-len(docs[0].JSON) : end]}, nil
+	now := content{known: true, payload: docs[0].JSON}
+	if s.options.Export != nil {
+		now.file, err = s.encodeWithExport(docs, &back)
+	} else {
+		now.guards = s.withLikelyMembers(guards)
+		now.file = statefile.EncodeWithGuards(docs, now.guards)
+	}
+	if err != nil {
+		return content{}, err
+	}
+	s.spare.Store(&decoded[T]{now.file, back, now.guards})
+	return now, nil
 }

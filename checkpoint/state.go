@@ -42,7 +42,17 @@ type Options[T any] struct {
 	// the old checksum, and return an error for what it does not know. The first Update
 	// keeps a copy of the file. A file {"checksum":…,"v1":{…}} needs no Import if the
 	// checksum is of its JSON.
+	//
+	// An error means that the file is damaged, unless it matches ErrNewer or
+	// errors.ErrUnsupported, or comes from a context, the network or a system call.
 	Import func(file []byte) (T, error)
+	// Export returns the file that the old program would write for a value, a JSON object.
+	// Its members are written beside the versions, so that a rollback to that program loses
+	// nothing; Import reads what it has written then. Export gets a copy, which it may edit.
+	//
+	// With Import alone, the file gets members that make the old program fail where that is
+	// possible. docs/switch.md says where it is not.
+	Export func(T) ([]byte, error)
 	// Observe gets events that are not errors, but that an operator should see, once for
 	// each content of the file. The default logs them with log/slog.
 	Observe func(Event)
@@ -65,18 +75,20 @@ type State[T any] struct {
 // decoded is the value of a file, to which nobody else has a reference. It saves the next
 // Update from decoding the file, if that is still the same.
 type decoded[T any] struct {
-	file  []byte
-	value T
+	file   []byte
+	value  T
+	guards []string
 }
 
 // content is a file as it was last read or written, so that its events are reported once,
 // and its checksums are verified once.
 type content struct {
-	known   bool
-	file    []byte // nil: there was none
-	payload []byte // the newest version, if there are no events
-	events  []Event
-	told    bool // the events have been reported
+	known    bool
+	file     []byte // nil: there was none
+	payload  []byte // the newest version, if there are no events
+	events   []Event
+	guards   []string
+	reported bool // the events
 }
 
 // Open returns the state in the file at path. Its directory is made if need be; the file
@@ -99,13 +111,16 @@ func OpenIn[T any](store *filestore.Store, key string, options *Options[T]) (*St
 	}
 	s.version = chain.Version[T](s.options.Version)
 	if s.version.Links()[0].Verify != nil {
-		return nil, s.failed("open", errors.New("the newest version must not be Verified: a State has its own checksums"))
+		return nil, s.wrapError("open", errors.New("the newest version must not be Verified: a State has its own checksums"))
+	}
+	if s.options.Export != nil && s.options.Import == nil {
+		return nil, s.wrapError("open", errors.New("set Options.Import too, to read what the old program writes after a rollback"))
 	}
 	if s.options.Observe == nil {
-		s.options.Observe = log
+		s.options.Observe = logEvent
 	}
-	if err := cmp.Or(s.options.Version.Check(), filestore.ValidateKey(key), filestore.ValidateKey(s.copyKey(0)), storable(reflect.TypeFor[T]())); err != nil {
-		return nil, s.failed("open", err)
+	if err := cmp.Or(s.options.Version.Check(), filestore.ValidateKey(key), filestore.ValidateKey(s.copyKey(0)), checkStorable(reflect.TypeFor[T]())); err != nil {
+		return nil, s.wrapError("open", err)
 	}
 	return s, nil
 }
@@ -114,25 +129,26 @@ func OpenIn[T any](store *filestore.Store, key string, options *Options[T]) (*St
 // was killed while it wrote the value, a power cut may still bring back the old one.
 func (s *State[T]) Load() (T, error) {
 	s.mu.Lock()
-	begun, quiet := s.begun, s.pending == 0
+	begun, noWriter := s.begun, s.pending == 0
 	s.mu.Unlock()
 	file, err := s.store.Read(s.key)
 	if err != nil && !errors.Is(err, filestore.ErrKeyNotFound) {
-		return *new(T), s.failed("load", err)
+		return *new(T), s.wrapError("load", err)
 	}
 	value, now, err := s.read(file)
 	s.mu.Lock()
-	if quiet = quiet && s.pending == 0 && s.begun == begun; quiet && err == nil {
+	noWriter = noWriter && s.pending == 0 && s.begun == begun
+	if noWriter && err == nil {
 		s.last = now
 	}
 	s.mu.Unlock()
-	if err == ErrRemoved && !quiet {
+	if err == ErrRemoved && !noWriter {
 		return s.Load() // this program itself has just made or deleted the file
 	}
 	if err != nil {
-		return *new(T), s.failed("load", err)
+		return *new(T), s.wrapError("load", err)
 	}
-	if quiet { // otherwise the change reports the events
+	if noWriter { // otherwise the change reports the events
 		s.report(now)
 	}
 	return value, nil
@@ -152,14 +168,18 @@ func (s *State[T]) Update(ctx context.Context, change func(*T) error) error {
 	err := s.write(ctx, func(old []byte) (now content, err error) {
 		var value T
 		if spare := s.spare.Swap(nil); spare != nil && bytes.Equal(spare.file, old) {
-			value = spare.value
-		} else if value, was, err = s.read(old); err != nil {
-			return now, err
+			value, was.guards = spare.value, spare.guards
+		} else {
+			value, was, err = s.read(old)
+			if err != nil {
+				return now, err
+			}
 		}
 		if err := change(&value); err != nil {
 			return now, err
 		}
-		if now, err = s.encode(&value); err != nil || old == nil || len(was.events) == 0 {
+		now, err = s.encode(&value, was.guards)
+		if err != nil || old == nil || len(was.events) == 0 {
 			return now, err
 		}
 		// Something in the file will be lost. The copy comes first: an update that is cut
@@ -168,22 +188,22 @@ func (s *State[T]) Update(ctx context.Context, change func(*T) error) error {
 		for i := range was.events {
 			was.events[i].Copy = path
 		}
-		was.told = false
+		was.reported = false
 		return now, err
 	})
 	if err == nil {
 		s.report(was)
 	}
-	return s.failed("update", err)
+	return s.wrapError("update", err)
 }
 
 // Delete removes the file, unless it is of a newer release. That there is none is no error.
 func (s *State[T]) Delete(ctx context.Context) error {
-	return s.failed("delete", s.write(ctx, func(old []byte) (now content, err error) {
+	return s.wrapError("delete", s.write(ctx, func(old []byte) (now content, err error) {
 		if _, _, err := s.read(old); errors.Is(err, ErrNewer) {
 			return now, err
 		}
-		return content{known: true, told: true}, nil
+		return content{known: true, reported: true}, nil
 	}))
 }
 
@@ -207,7 +227,8 @@ func (s *State[T]) write(ctx context.Context, change func(old []byte) (content, 
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.pending--; err != nil && s.begun == turn {
+	s.pending--
+	if err != nil && s.begun == turn {
 		if s.last.file == nil && errors.Is(err, filestore.ErrUncertain) {
 			before = nil // this program may have deleted it
 		}
@@ -223,34 +244,33 @@ func (s *State[T]) read(file []byte) (value T, now content, err error) {
 	s.mu.Unlock()
 	same := last.known && (file == nil) == (last.file == nil) && bytes.Equal(file, last.file)
 	if same && last.payload != nil {
-		value, err = s.options.Version.Decode(migrate.Document{Version: s.options.Version.Name(), JSON: last.payload})
+		value, err = s.version.Decode(chain.Document{Version: s.version.Name(), JSON: last.payload})
 		return value, last, err
 	}
-	now = content{known: true, file: file, told: same}
+	var r reading[T]
+	hadFile := last.file != nil && !pending
 	switch {
 	case file != nil:
-		value, now.payload, now.events, err = s.decode(file)
-	case last.file != nil && !pending || last.removed():
+		r, err = s.decode(file)
+	case hadFile || last.wasRemoved():
 		if !s.options.StartEmpty {
 			return value, now, ErrRemoved
 		}
-		now.events = []Event{{Kind: Removed}}
-		value, err = s.empty()
+		r, err = s.emptyReading(Event{Kind: Removed})
 	default:
-		now.events = []Event{{Kind: Missing}}
-		value, err = s.empty()
+		r, err = s.emptyReading(Event{Kind: Missing})
 	}
 	if err != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.last = content{} // such a file may be moved away
 	}
-	return value, now, err
+	return r.value, content{known: true, file: file, payload: r.payload, events: r.events, guards: r.guards, reported: same}, err
 }
 
-func (c content) removed() bool { return len(c.events) > 0 && c.events[0].Kind == Removed }
+func (c content) wasRemoved() bool { return len(c.events) > 0 && c.events[0].Kind == Removed }
 
-func (s *State[T]) failed(op string, err error) error {
+func (s *State[T]) wrapError(op string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -258,7 +278,7 @@ func (s *State[T]) failed(op string, err error) error {
 }
 
 func (s *State[T]) report(c content) {
-	if c.told {
+	if c.reported {
 		return
 	}
 	for _, e := range c.events {

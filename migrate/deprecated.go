@@ -51,7 +51,7 @@ func unknownVersion(found string, names []string) error {
 	err := &UnknownVersionError{found, reversed(names)}
 	var number, newest int
 	if _, bad := fmt.Sscanf(names[0], "v%d", &newest); bad == nil && IsName(found) {
-		if _, bad = fmt.Sscanf(found, "v%d", &number); bad == nil && number > newest {
+		if _, bad := fmt.Sscanf(found, "v%d", &number); bad == nil && number > newest {
 			return &NewerVersionError{found, names[0], err}
 		}
 	}

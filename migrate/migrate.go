@@ -40,6 +40,17 @@ func Next[Old, New any](before Version[Old], name string, up func(Old) (New, err
 	return Version[New](chain.Next(before.chain(), name, up, down))
 }
 
+// Checksummed returns v for a type that has a checksum of its own JSON, as the "v2" of NVIDIA's DRA
+// drivers has:
+//
+//	type ClaimsV2 struct {
+//		Checksum checksum.Checksum `json:"checksum"` // checksum.New of the JSON, with 0 here
+//		…
+//	}
+//
+// The checksum is set in what is written, and verified in what others wrote. Do not use the field.
+func (v Version[T]) Checksummed() Version[T] { return Version[T](v.chain().Checksummed()) }
+
 // Name returns the name of the newest version.
 func (v Version[T]) Name() string { return v.chain().Name() }
 
@@ -55,7 +66,8 @@ func (v Version[T]) Names() []string {
 // IsName reports whether a string has the form of a version's name.
 func IsName(s string) bool { return chain.IsName(s) }
 
-// Check returns an error if a name is none, or if two versions have the same.
+// Check returns an error if a name is malformed or used twice, or if a version is
+// [Version.Checksummed] but has no field for it.
 func (v Version[T]) Check() error {
 	names := v.Names()
 	for i, name := range names {
@@ -66,14 +78,25 @@ func (v Version[T]) Check() error {
 			return fmt.Errorf("there are two versions %s: give each its own name", name)
 		}
 	}
+	for _, link := range v.chain().Links() {
+		if err := link.CheckChecksumField(); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
 // Decode reads a document of any version in the chain. Members that its type does not
 // have are ignored, as encoding/json does.
 func (v Version[T]) Decode(d Document) (value T, err error) {
-	if !slices.Contains(v.Names(), d.Version) {
+	at := slices.Index(v.Names(), d.Version)
+	if at < 0 {
 		return value, unknownVersion(d.Version, v.Names())
+	}
+	if v.chain().Links()[at].Checksummed {
+		if err := chain.VerifyOwnChecksum(d.JSON); err != nil {
+			return value, fmt.Errorf("version %s: %w", d.Version, err)
+		}
 	}
 	return v.chain().Decode(chain.Document(d))
 }

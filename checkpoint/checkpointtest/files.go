@@ -1,18 +1,19 @@
 package checkpointtest
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"reflect"
 
 	"github.com/spf13/afero"
 
 	"github.com/kubeckpt/ckpt/checkpoint"
 	"github.com/kubeckpt/ckpt/filestore"
+	"github.com/kubeckpt/ckpt/internal/state/statefile"
 )
 
 // Files keeps a file of each version in a directory, such as testdata/claims, and
@@ -20,6 +21,7 @@ import (
 // the newest version it writes a state with the sample, which must be the same each time
 // and come back from the file.
 // If there is a file already that differs, the type of a version in use has been changed.
+// With Options.Export, Options.Import must accept the whole file, as the old program has to.
 func Files[T any](dir string, options checkpoint.Options[T], sample func(*T)) error {
 	var events []checkpoint.Event
 	options.Observe = func(e checkpoint.Event) { events = append(events, e) }
@@ -39,6 +41,11 @@ func Files[T any](dir string, options checkpoint.Options[T], sample func(*T)) er
 	if err != nil {
 		return err
 	}
+	if options.Export != nil {
+		if _, err := options.Import(now); err != nil {
+			return fmt.Errorf("the old program could not read %s: Options.Import: %w", now, err)
+		}
+	}
 	newest := filepath.Join(dir, options.Version.Name()+".json")
 	was, err := os.ReadFile(newest)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -50,7 +57,7 @@ func Files[T any](dir string, options checkpoint.Options[T], sample func(*T)) er
 	if err != nil {
 		return err
 	}
-	if !bytes.Equal(was, now) {
+	if !sameVersions(was, now) {
 		err = fmt.Errorf("%s is in use, and would be written as %s now: if there are only new fields, remove the file; else make a new version", newest, now)
 	}
 	files, gerr := fs.Glob(os.DirFS(filepath.Clean(dir)), "*.json")
@@ -75,4 +82,9 @@ func Files[T any](dir string, options checkpoint.Options[T], sample func(*T)) er
 		}
 	}
 	return err
+}
+
+// sameVersions ignores the members for the old program, which come and go within a version.
+func sameVersions(a, b []byte) bool {
+	return reflect.DeepEqual(statefile.Parse(a).Versions, statefile.Parse(b).Versions)
 }

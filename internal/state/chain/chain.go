@@ -21,9 +21,10 @@ type Document struct {
 
 // A Version is a type and all that came before it. It is comparable.
 type Version[T any] struct {
-	name   string
-	verify *func(*T) error
-	older  *older[T]
+	name        string
+	checksummed bool
+	verify      *func(*T) error
+	older       *older[T]
 }
 
 // older is the version before one of T, as T sees it.
@@ -35,10 +36,12 @@ type older[T any] struct {
 
 // A Link is what can be asked of one version without knowing its type.
 type Link struct {
-	Name      string
-	Verify    func(data []byte) error // nil: the version has no checksum of its own
-	HasMember func(name string) bool
-	Dropped   func(root string, data []byte) ([]string, error)
+	Name        string
+	Checksummed bool                    // it has a checksum of its JSON within it
+	Verify      func(data []byte) error // nil unless it is Verified
+	MemberNames func() []string
+	HasMember   func(name string) bool
+	Dropped     func(root string, data []byte) ([]string, error)
 }
 
 var name = regexp.MustCompile(`^v[1-9][0-9]{0,8}((alpha|beta)[1-9][0-9]{0,8})?$`)
@@ -81,9 +84,16 @@ func Next[Old, New any](before Version[Old], name string, up func(Old) (New, err
 
 // Verified is migrate.Version.Verified.
 func (v Version[T]) Verified(verify func(*T) error) Version[T] {
-	if v.verify = nil; verify != nil {
+	v.verify = nil
+	if verify != nil {
 		v.verify = &verify
 	}
+	return v
+}
+
+// Checksummed is migrate.Version.Checksummed.
+func (v Version[T]) Checksummed() Version[T] {
+	v.checksummed = true
 	return v
 }
 
@@ -92,7 +102,10 @@ func (v Version[T]) Name() string { return cmp.Or(v.name, "v1") }
 
 // Links returns all versions, the newest first.
 func (v Version[T]) Links() []Link {
-	links := []Link{{Name: v.Name(), HasMember: roundtrip.HasMember[T], Dropped: roundtrip.Dropped[T]}}
+	links := []Link{{
+		Name: v.Name(), Checksummed: v.checksummed,
+		MemberNames: roundtrip.MemberNames[T], HasMember: roundtrip.HasMember[T], Dropped: roundtrip.Dropped[T],
+	}}
 	if v.verify != nil {
 		links[0].Verify = func(data []byte) error { _, err := v.unmarshal(data); return err }
 	}
@@ -126,12 +139,13 @@ func (v Version[T]) unmarshal(data []byte) (value T, err error) {
 		// The file does not say whether an omitted map was nil or empty, but the checksum does.
 		var filled T
 		if json.Unmarshal(data, &filled) == nil {
-			if roundtrip.Fill(&filled); (*v.verify)(&filled) == nil {
+			roundtrip.Fill(&filled)
+			if (*v.verify)(&filled) == nil {
 				return filled, nil
 			}
 		}
 	}
-	return value, v.failed(err)
+	return value, v.wrapError(err)
 }
 
 // Encode returns the documents of a value, the newest first, and what decoding that one gives.
@@ -142,7 +156,7 @@ func (v Version[T]) Encode(value *T) (docs []Document, back T, err error) {
 	}
 	clone, err := roundtrip.Clone(newest.JSON, &back) // down may edit its argument
 	if err != nil {
-		return nil, back, v.failed(err)
+		return nil, back, v.wrapError(err)
 	}
 	before, err := v.older.encode(*clone)
 	return []Document{newest, before}, back, err
@@ -152,17 +166,21 @@ func (v Version[T]) marshal(value *T) (d Document, back T, err error) {
 	d.Version = v.Name()
 	if v.verify == nil {
 		d.JSON, back, err = roundtrip.Marshal(value)
-		return d, back, v.failed(err)
+		if err == nil && v.checksummed {
+			d.JSON, err = setOwnChecksum(d.JSON)
+		}
+		return d, back, v.wrapError(err)
 	}
 	// Nil maps have to stay nil, and the checksum shows that the value comes back.
-	if d.JSON, err = json.Marshal(value); err != nil {
-		return d, back, v.failed(err)
+	d.JSON, err = json.Marshal(value)
+	if err != nil {
+		return d, back, v.wrapError(err)
 	}
 	back, err = v.Decode(d)
 	return d, back, err
 }
 
-func (v Version[T]) failed(err error) error {
+func (v Version[T]) wrapError(err error) error {
 	if err == nil {
 		return nil
 	}

@@ -32,6 +32,35 @@ func Lost(root string, before, after []byte) []string {
 // HasMember reports whether the struct T has a field for a member of its object.
 func HasMember[T any](name string) bool { return planOf(reflect.TypeFor[T]()).member(name) != nil }
 
+// MemberNames returns the members that the object of a struct T can have.
+func MemberNames[T any]() (names []string) {
+	for _, f := range planOf(reflect.TypeFor[T]()).members() {
+		names = append(names, f.name)
+	}
+	return names
+}
+
+// MemberSpan returns where the value of a member is in the text of an object, or 0 and 0. Like
+// encoding/json, it ignores the case of names.
+func MemberSpan(object []byte, name string) (start, end int) {
+	decoder := json.NewDecoder(bytes.NewReader(object))
+	if token, err := decoder.Token(); err != nil || token != json.Delim('{') {
+		return 0, 0
+	}
+	var value json.RawMessage
+	for decoder.More() {
+		token, err := decoder.Token()
+		if err != nil || decoder.Decode(&value) != nil {
+			break
+		}
+		if key, _ := token.(string); strings.EqualFold(key, name) {
+			end = int(decoder.InputOffset())
+			return end - len(value), end
+		}
+	}
+	return 0, 0
+}
+
 // member returns the plan of a member or an element, or nil if it is not known.
 func (p *plan) member(name string) *plan {
 	switch {

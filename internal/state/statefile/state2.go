@@ -20,34 +20,47 @@ const (
 	sumsMember = "checksums" // of all; only a State writes it
 )
 
-func parseState2(text []byte, members object) File {
-	f := split(members)
+func parseState2(text []byte, members object, checksummed []string) File {
+	f := splitMembers(members, checksummed)
 	if len(f.Intact()) == 0 {
-		f = split(membersOf(compact(text)))
+		f = splitMembers(membersOf(compact(text)), checksummed)
+	}
+	if f.Export != nil && rewrittenByOldProgram(text, f) {
+		return File{Others: f.Export.Members}
 	}
 	if len(f.Intact()) == 0 {
 		if left := salvage(text); len(left.Intact()) > 0 {
+			left.Export, left.Guards = f.Export, f.Guards
 			f = left
 		}
 	}
-	if isState2(text) {
+	if isState2(text) || (f.Export != nil && f.Export.Intact) {
 		f.Format = State2
 	}
 	return f
 }
 
-func split(members object) File {
+// splitMembers tells the versions from the other members, and verifies them.
+func splitMembers(members object, checksummed []string) File {
+	export, guards := takeExport(members), takeGuards(members)
 	// A malformed checksum is 0 and matches nothing.
 	var first checksum.Checksum
 	var sums []checksum.Checksum
 	_ = json.Unmarshal(members[sumMember], &first)
 	_ = json.Unmarshal(members[sumsMember], &sums)
-	return verified(members, append(sums, first))
+	// The export may have taken that name, and versions with their own checksum need no other.
+	optional := export != nil || (members[sumsMember] == nil && len(checksummed) > 0)
+	if members[sumMember] != nil || !optional {
+		sums = append(sums, first)
+	}
+	f := verifyVersions(members, sums, checksummed)
+	f.Export, f.Guards = export, guards
+	return f
 }
 
-// verified compares the versions with the checksums. Each is of a version and its name,
+// verifyVersions compares the versions with the checksums. Each is of a version and its name,
 // so it does not matter which of them is whose.
-func verified(members object, sums []checksum.Checksum) File {
+func verifyVersions(members object, sums []checksum.Checksum, checksummed []string) File {
 	var f File
 	matched := map[checksum.Checksum]bool{}
 	for _, sum := range sums {
@@ -59,6 +72,8 @@ func verified(members object, sums []checksum.Checksum) File {
 			_, intact := matched[sum]
 			if intact {
 				matched[sum] = true
+			} else if slices.Contains(checksummed, name) {
+				intact = chain.VerifyOwnChecksum(members[name]) == nil
 			}
 			f.Versions, f.Damaged = append(f.Versions, Version{name, members[name], intact}), f.Damaged || !intact
 		} else if name != sumMember && name != sumsMember {
@@ -96,7 +111,7 @@ func salvage(text []byte) File {
 			members[name] = data
 		}
 	}
-	return verified(members, sums)
+	return verifyVersions(members, sums, nil)
 }
 
 // firstNumbers returns the checksums, which Encode writes first, and maybe more.
@@ -113,23 +128,30 @@ func firstNumbers(text []byte) (sums []checksum.Checksum) {
 // the name of the checksums, and that the first of them begins a list too.
 func isState2(text []byte) bool {
 	start, sums := text[:min(head, len(text))], firstNumbers(text)
-	return bytes.Contains(start, []byte(`"`+sumsMember+`"`)) ||
-		signed.Match(text) && len(sums) > 0 && bytes.Contains(start, fmt.Appendf(nil, "[%d", sums[0]))
+	firstBeginsList := signed.Match(text) && len(sums) > 0 && bytes.Contains(start, fmt.Appendf(nil, "[%d", sums[0]))
+	return firstBeginsList || bytes.Contains(start, []byte(`"`+sumsMember+`"`))
 }
 
 // Signed reports whether a text begins with a checksum, as the files of most drivers do.
 func Signed(text []byte) bool { return signed.Match(text) }
 
 // Encode returns the State2 file of documents, which are given newest first and written oldest first.
-func Encode(docs []chain.Document) []byte {
+func Encode(docs []chain.Document) []byte { return encodeState2(docs, true, nil) }
+
+// encodeState2 puts tail, which is members with a comma before each, after the versions.
+func encodeState2(docs []chain.Document, withSumMember bool, tail []byte) []byte {
 	var sums []string
 	parts := [][]byte{nil}
 	for _, d := range slices.Backward(docs) {
 		sums = append(sums, strconv.FormatUint(uint64(sumOf(d)), 10))
 		parts = append(parts, []byte(`,"`+d.Version+`":`), d.JSON)
 	}
-	parts[0] = fmt.Appendf(nil, `{"%s":%s,"%s":[%s]`, sumMember, sums[0], sumsMember, strings.Join(sums, ","))
-	return bytes.Join(append(parts, []byte("}")), nil)
+	parts[0] = []byte("{")
+	if withSumMember {
+		parts[0] = fmt.Appendf(parts[0], `"%s":%s,`, sumMember, sums[0])
+	}
+	parts[0] = fmt.Appendf(parts[0], `"%s":[%s]`, sumsMember, strings.Join(sums, ","))
+	return bytes.Join(append(parts, tail, []byte("}")), nil)
 }
 
 // sumOf is the checksum that programs of the kubelet's package give a file with this

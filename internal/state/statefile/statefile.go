@@ -27,7 +27,9 @@ type File struct {
 	Format   Format
 	Versions []Version // of the last write
 	Stale    []Version // of earlier writes, which State1 keeps
-	Others   []string  // members that are neither versions nor checksums
+	Export   *Export   // members that the old program reads
+	Guards   []string  // members that make the old program fail
+	Others   []string  // members that a State does not write
 	Damaged  bool      // a version of the last write is missing or not intact
 	Fault    error     // the syntax error, or why a State's file has no intact version
 	// Legacy is the part of a State1 file that is for a program of the kubelet's package, if
@@ -60,15 +62,15 @@ func (f File) Intact() (names []string) {
 	return names
 }
 
-// Parse reads any text.
-func Parse(text []byte) File {
+// Parse reads any text. For the versions named in checksummed, a checksum within them is enough.
+func Parse(text []byte, checksummed ...string) File {
 	members := membersOf(text)
 	var f File
 	switch {
 	case hasEnvelope(members), !isState2(text) && envelopeSigns.Match(text):
 		f = parseState1(members)
 	default:
-		f = parseState2(text, members)
+		f = parseState2(text, members, checksummed)
 	}
 	if members == nil {
 		if fault := jsonfault.Find(text); fault != nil {
@@ -95,7 +97,10 @@ func (f File) Check() error {
 	if f.Damaged {
 		return errors.New("one checksum matches no version")
 	}
-	if f.Legacy != nil && split(membersOf(f.Legacy)).Damaged {
+	if f.Export != nil && !f.Export.Intact {
+		return errors.New("the checksum of the exported members does not match")
+	}
+	if f.Legacy != nil && splitMembers(membersOf(f.Legacy), nil).Damaged {
 		return errors.New("the legacy part has changed")
 	}
 	return nil

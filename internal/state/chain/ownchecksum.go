@@ -1,0 +1,64 @@
+package chain
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/state/roundtrip"
+)
+
+// checksumMember is where a Checksummed version has the checksum of its own JSON.
+const checksumMember = "checksum"
+
+var errNoChecksumField = errors.New(`a Checksummed version needs a field of type checksum.Checksum, tagged json:"checksum"`)
+
+// CheckChecksumField returns an error if the version is Checksummed, but its type cannot hold a checksum.
+func (l Link) CheckChecksumField() error {
+	if !l.Checksummed {
+		return nil
+	}
+	if l.Verify != nil {
+		return fmt.Errorf("version %s cannot be both Verified and Checksummed", l.Name)
+	}
+	lost, err := l.Dropped(l.Name, []byte(`{"`+checksumMember+`":4294967295}`))
+	if err != nil || len(lost) > 0 {
+		return fmt.Errorf("version %s: %w", l.Name, errNoChecksumField)
+	}
+	return nil
+}
+
+// VerifyOwnChecksum checks the JSON of a Checksummed version.
+func VerifyOwnChecksum(data []byte) error {
+	var compact bytes.Buffer
+	if err := json.Compact(&compact, data); err != nil {
+		return err
+	}
+	before, stored, after, err := cutChecksum(compact.Bytes())
+	if err != nil {
+		return err
+	}
+	return stored.Verify(slices.Concat(before, []byte("0"), after))
+}
+
+func setOwnChecksum(data []byte) ([]byte, error) {
+	before, _, after, err := cutChecksum(data)
+	if err != nil {
+		return nil, errNoChecksumField
+	}
+	sum := checksum.New(slices.Concat(before, []byte("0"), after))
+	return slices.Concat(before, strconv.AppendUint(nil, uint64(sum), 10), after), nil
+}
+
+func cutChecksum(data []byte) (before []byte, stored checksum.Checksum, after []byte, err error) {
+	start, end := roundtrip.MemberSpan(data, checksumMember)
+	number, err := strconv.ParseUint(string(data[start:end]), 10, 64)
+	if err != nil {
+		return nil, 0, nil, fmt.Errorf("it has no member %q with a number", checksumMember)
+	}
+	return data[:start], checksum.Checksum(number), data[end:], nil
+}

@@ -1,0 +1,136 @@
+package statefile
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/state/chain"
+	"github.com/kubeckpt/ckpt/internal/state/roundtrip"
+)
+
+// After its versions, a State2 file can have members for the old program, the release that had no
+// State yet. They are either an export, which that program reads, or guards, which make it fail.
+
+// exportMember lists the members of the export, and has their checksum.
+const exportMember = "exported"
+
+// guardValue fits no Go type but an interface: a string, number, map or struct cannot take a list,
+// and no typed list can take both elements.
+const guardValue = `["moved by a newer release",0]`
+
+// An Export is the part of a file that the old program reads.
+type Export struct {
+	Members  []string          `json:"members"`
+	Checksum checksum.Checksum `json:"checksum"`
+	Intact   bool              `json:"-"`
+}
+
+// EncodeWithExport is [Encode], followed by the members of the old program's file.
+func EncodeWithExport(docs []chain.Document, oldFile []byte) ([]byte, error) {
+	members := membersOf(oldFile)
+	if members == nil {
+		return nil, errors.New("the result is not a JSON object")
+	}
+	names, hasChecksum := slices.Sorted(maps.Keys(members)), false
+	for _, name := range names {
+		folded := strings.ToLower(name) // as encoding/json matches names
+		switch {
+		case slices.ContainsFunc(docs, func(d chain.Document) bool { return d.Version == folded }):
+			return nil, fmt.Errorf("member %q is also a version of the State: give that version another name", name)
+		case folded == sumMember:
+			hasChecksum = true
+		case isReserved(folded):
+			return nil, fmt.Errorf("a State needs the member %q itself", name)
+		}
+	}
+	text := members.canonical()
+	header, err := json.Marshal(Export{Members: names, Checksum: checksum.New(text)})
+	if err != nil {
+		return nil, err
+	}
+	tail := fmt.Appendf(nil, `,"%s":%s`, exportMember, header)
+	if len(names) > 0 {
+		tail = append(append(tail, ','), text[1:len(text)-1]...)
+	}
+	return encodeState2(docs, !hasChecksum, tail), nil
+}
+
+// EncodeWithGuards is [Encode], followed by members of these names that the old program cannot
+// decode. It leaves out the names that a State uses itself.
+func EncodeWithGuards(docs []chain.Document, names []string) []byte {
+	guards := object{}
+	for _, name := range names {
+		folded := strings.ToLower(name)
+		if !isReserved(folded) && !chain.IsName(folded) {
+			guards[name] = json.RawMessage(guardValue)
+		}
+	}
+	if len(guards) == 0 {
+		return Encode(docs)
+	}
+	tail := guards.canonical()
+	tail[0] = ','
+	return encodeState2(docs, true, tail[:len(tail)-1])
+}
+
+func isReserved(name string) bool {
+	return slices.Contains([]string{sumMember, sumsMember, exportMember, EnvelopeMember}, name)
+}
+
+// canonical returns the compact text of an object with sorted members.
+func (o object) canonical() []byte {
+	var b bytes.Buffer
+	encoder := json.NewEncoder(&b)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(o) // the values are valid JSON
+	return bytes.TrimSpace(b.Bytes())
+}
+
+// takeExport removes the export from the members of a file. It returns nil if there is none.
+func takeExport(members object) *Export {
+	var export Export
+	if json.Unmarshal(members[exportMember], &export) != nil || export.Checksum == 0 {
+		return nil
+	}
+	delete(members, exportMember)
+	exported := object{}
+	for _, name := range export.Members {
+		if value, ok := members[name]; ok {
+			exported[name] = value
+			delete(members, name)
+		}
+	}
+	export.Intact = checksum.New(exported.canonical()) == export.Checksum
+	return &export
+}
+
+// takeGuards removes the guards from the members of a file, and returns their names.
+func takeGuards(members object) (names []string) {
+	for name, value := range members {
+		if bytes.HasPrefix(value, []byte("[")) && string(compact(value)) == guardValue {
+			names = append(names, name)
+			delete(members, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// rewrittenByOldProgram tells a change of the export from damage to it. Most old programs drop the
+// members that they do not know. One that keeps them, in a map, sorts the versions to the end, which
+// damage does not do.
+func rewrittenByOldProgram(text []byte, f File) bool {
+	untouched := f.Export.Intact && !f.Damaged && len(f.Others) == 0
+	if untouched || len(f.Versions) == 0 {
+		return false
+	}
+	export, _ := roundtrip.MemberSpan(text, exportMember)
+	version, _ := roundtrip.MemberSpan(text, f.Versions[0].Name)
+	return export < version
+}
