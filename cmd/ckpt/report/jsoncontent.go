@@ -18,18 +18,18 @@ func jsonContent(content any, o Options) any {
 }
 
 type jsonDevices struct {
-	PodDeviceEntries  []jsonDeviceEntry
-	RegisteredDevices map[string][]string
+	PodDeviceEntries  []jsonDeviceEntry   `json:"PodDeviceEntries"`
+	RegisteredDevices map[string][]string `json:"RegisteredDevices"`
 }
 
 type jsonDeviceEntry struct {
-	PodUID        string
-	ContainerName string
-	ResourceName  string
-	DeviceIDs     kubelet.DevicesPerNUMA
-	AllocResp     []byte         `json:",omitempty"` // only with secrets: it holds them in plain
-	Response      *jsonAllocResp `json:",omitempty"` // nil if it does not decode
-	Error         string         `json:",omitempty"` // why kubelets since 1.34 drop the entry
+	PodUID        string                 `json:"PodUID"`
+	ContainerName string                 `json:"ContainerName"`
+	ResourceName  string                 `json:"ResourceName"`
+	DeviceIDs     kubelet.DevicesPerNUMA `json:"DeviceIDs"`
+	AllocResp     []byte                 `json:"AllocResp,omitempty"` // only with secrets: it holds them in plain
+	Response      *jsonAllocResp         `json:"Response,omitempty"`  // nil if it does not decode
+	Error         string                 `json:"Error,omitempty"`     // why kubelets since 1.34 drop the entry
 }
 
 type jsonAllocResp struct {

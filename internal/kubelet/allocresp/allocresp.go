@@ -72,17 +72,17 @@ type Response struct {
 
 // Mount is a path of the host to mount into the container.
 type Mount struct {
-	ContainerPath string
-	HostPath      string
-	ReadOnly      bool
+	ContainerPath string `json:"ContainerPath"`
+	HostPath      string `json:"HostPath"`
+	ReadOnly      bool   `json:"ReadOnly"`
 }
 
 // Device is a device node to make accessible in the container. Permissions are
 // some of r (read), w (write) and m (make nodes).
 type Device struct {
-	ContainerPath string
-	HostPath      string
-	Permissions   string
+	ContainerPath string `json:"ContainerPath"`
+	HostPath      string `json:"HostPath"`
+	Permissions   string `json:"Permissions"`
 }
 
 // Field is a field of a message, by its number and the wire type it came with.
