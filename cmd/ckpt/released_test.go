@@ -6,6 +6,9 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -19,16 +22,28 @@ import (
 )
 
 // Not -update: what was released does not change with the goldens.
-var recordRelease = flag.Bool("record-release", false, "record this tree's commands, flags and JSON fields as released")
+var recordRelease = flag.Bool("record-release", false, "add this tree's commands, flags and output forms to the released ones")
 
-// Whatever a script could use of the last release is still there. More may be.
+const (
+	releaseRecord = "cmd/ckpt/testdata/released.txtar"
+	// releasedInputs has archives that ckpt collect of 5ea0ab1 made. Never make them again.
+	releasedInputs = "cmd/ckpt/testdata/released"
+)
+
+// Whatever a script could use of any release is still there. More may be.
 func TestReleased(t *testing.T) {
-	const record = "cmd/ckpt/testdata/released.txtar"
 	t.Chdir("../..")
-	released, err := txtar.ParseFile(record)
+	released, err := txtar.ParseFile(releaseRecord)
 	if err != nil {
 		t.Fatal(err)
 	}
+	placeholders := strings.NewReplacer(
+		"NODE", "--root testdata/preflight/node --kubelet 1.37 --machine testdata/preflight/machine.json",
+		"FILES", "checkpoint/kubelet/testdata/node",
+		"BAD", "cmd/ckpt/testdata/damaged",
+		"INPUTS", releasedInputs,
+		"TMP", writableNodes(t),
+	)
 	for i, section := range released.Files {
 		var has []string
 		if section.Name == "commands" {
@@ -37,24 +52,56 @@ func TestReleased(t *testing.T) {
 			root.InitDefaultCompletionCmd()
 			has = commandsAndFlags("ckpt", root)
 		} else {
-			has = exitAndFields(t, section.Name)
-		}
-		if *recordRelease {
-			slices.Sort(has)
-			released.Files[i].Data = []byte(strings.Join(slices.Compact(has), "\n") + "\n")
-			continue
-		}
-		for want := range strings.SplitSeq(strings.TrimSpace(string(section.Data)), "\n") {
-			if !slices.Contains(has, want) {
-				t.Errorf("%s: the release has %q, this tree does not", section.Name, want)
+			for _, args := range expandPattern(strings.Fields(placeholders.Replace(section.Name))) {
+				has = append(has, exitAndShape(t, args)...)
 			}
 		}
+		for line := range strings.Lines(string(section.Data)) {
+			if want := strings.TrimSpace(line); !slices.Contains(has, want) {
+				t.Errorf("%s: a release has %q, this tree does not", section.Name, want)
+			}
+		}
+		slices.Sort(has)
+		released.Files[i].Data = []byte(strings.Join(slices.Compact(has), "\n") + "\n")
 	}
-	if *recordRelease {
-		if err := os.WriteFile(record, txtar.Format(released), 0o644); err != nil {
+	if *recordRelease && !t.Failed() {
+		if err := os.WriteFile(releaseRecord, txtar.Format(released), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
+}
+
+// writableNodes returns a directory with the example node in "broken", and each released archive
+// unpacked in "unpacked".
+func writableNodes(t *testing.T) string {
+	tmp := t.TempDir()
+	if err := os.CopyFS(filepath.Join(tmp, "broken"), os.DirFS("examples/broken-node")); err != nil {
+		t.Fatal(err)
+	}
+	archives, _ := filepath.Glob(releasedInputs + "/*.tar.gz") // the pattern is valid
+	for _, archive := range archives {
+		dir := filepath.Join(tmp, "unpacked", strings.TrimSuffix(filepath.Base(archive), ".tar.gz"))
+		if err := os.MkdirAll(dir, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if out, err := exec.Command("tar", "-xzf", archive, "--strip-components=1", "-C", dir).CombinedOutput(); err != nil {
+			t.Fatalf("cannot unpack %s: %v\n%s", archive, err, out)
+		}
+	}
+	return tmp
+}
+
+// expandPattern returns one command line for each file that matches the last argument.
+func expandPattern(args []string) (lines [][]string) {
+	last := len(args) - 1
+	if !strings.Contains(args[last], "*") {
+		return [][]string{args}
+	}
+	matches, _ := filepath.Glob(args[last]) // without a match, the recorded exit code is missed
+	for _, match := range matches {
+		lines = append(lines, slices.Concat(args[:last], []string{match}))
+	}
+	return lines
 }
 
 func commandsAndFlags(path string, c *cobra.Command) []string {
@@ -79,16 +126,59 @@ func commandsAndFlags(path string, c *cobra.Command) []string {
 	return all
 }
 
-// exitAndFields runs a command line, and returns its exit code and the fields of any JSON it prints.
-func exitAndFields(t *testing.T, line string) []string {
-	args := strings.NewReplacer(
-		"NODE", "--root testdata/preflight/node --kubelet 1.37 --machine testdata/preflight/machine.json",
-		"FILES", "checkpoint/kubelet/testdata/node", "BAD", "cmd/ckpt/testdata/damaged",
-	).Replace(line)
-	var out bytes.Buffer
-	env := command.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: t.Output(), Getenv: func(string) string { return "" }, Patience: time.Minute}
-	all := []string{fmt.Sprint("exit ", command.Run(env, strings.Fields(args)))}
-	for values := json.NewDecoder(&out); ; {
+// exitAndShape runs a command line, and returns its exit code and what a program relies on in its output.
+func exitAndShape(t *testing.T, args []string) []string {
+	var stdout bytes.Buffer
+	env := command.Env{Stdin: strings.NewReader(""), Stdout: &stdout, Stderr: t.Output(), Getenv: func(string) string { return "" }, Patience: time.Minute}
+	exit := []string{fmt.Sprint("exit ", command.Run(env, args))}
+	out := stdout.String()
+	if i := slices.Index(args, "--write"); i >= 0 {
+		written, err := os.ReadFile(args[i+1])
+		if err != nil {
+			t.Errorf("%s wrote no file: %v", args, err)
+		}
+		out = string(written)
+	}
+	switch {
+	case slices.Contains(args, "prom"):
+		return append(exit, metricsAndLabels(out)...)
+	case slices.Contains(args, "tsv"):
+		return append(exit, tsvColumns(out)...)
+	}
+	return append(exit, jsonShape(out)...)
+}
+
+var metricLabel = regexp.MustCompile(`(\w+)="(?:[^"\\]|\\.)*"`)
+
+// metricsAndLabels returns the type of each metric, and its name with each of its labels.
+func metricsAndLabels(out string) (all []string) {
+	for line := range strings.Lines(out) {
+		if nameAndType, ok := strings.CutPrefix(line, "# TYPE "); ok {
+			all = append(all, strings.TrimSpace(nameAndType))
+		}
+		if strings.HasPrefix(line, "#") {
+			continue
+		}
+		name, labels, _ := strings.Cut(line, "{")
+		for _, label := range metricLabel.FindAllStringSubmatch(labels, -1) {
+			all = append(all, name+"{"+label[1]+"}")
+		}
+	}
+	return all
+}
+
+// tsvColumns returns the number of columns in each line, and the values of those that are not prose or paths.
+func tsvColumns(out string) (all []string) {
+	for line := range strings.Lines(out) {
+		columns := strings.Split(line, "\t")
+		all = append(all, fmt.Sprintf("%d columns, after the first %q", len(columns), columns[1:min(4, len(columns))]))
+	}
+	return all
+}
+
+// jsonShape returns the fields of all JSON values at the start of out, with their types.
+func jsonShape(out string) (all []string) {
+	for values := json.NewDecoder(strings.NewReader(out)); ; {
 		var value any
 		if values.Decode(&value) != nil {
 			return all
