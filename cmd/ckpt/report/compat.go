@@ -34,7 +34,7 @@ func (s *Start) options() assess.Options {
 }
 
 func (s *Start) assess() *assess.Answer {
-	subject := assess.Scenario{Options: s.options(), Node: s.Node, Answer: s.Answer, Plan: s.Plan, Find: s.Find, Planned: s.Planned}
+	subject := assess.Scenario{Options: s.options(), Node: s.Node, Start: s.Answer, Plan: s.Plan, Find: s.Find, Planned: s.Planned}
 	return new(subject.Assess())
 }
 

@@ -59,13 +59,13 @@ type Action struct {
 	inQuestion bool
 }
 
-// simulated reports whether the action changes the input of a start in a known way.
-func (a Action) simulated() bool {
+// isSimulated reports whether the action changes the input of a start in a known way.
+func (a Action) isSimulated() bool {
 	return !a.Instead && (a.Kind == SetConfig || a.Kind == RemoveConfig || a.Kind == OnlineCPUs)
 }
 
-// beforeStart reports whether the action needs no running kubelet.
-func (a Action) beforeStart() bool {
+// worksWithoutKubelet reports whether the action needs no running kubelet.
+func (a Action) worksWithoutKubelet() bool {
 	return a.Kind != Drain && phases[a.Kind] < phases[StartService]
 }
 
@@ -74,47 +74,50 @@ func (a Action) overriddenBy(later Action) bool {
 	return a.Kind == SetConfig && later.Kind == SetConfig && !a.Instead && !later.Instead && a.Field == later.Field && a.Value != later.Value
 }
 
-func (a Action) instead() Action {
+func (a Action) asAlternative() Action {
 	a.Instead = true
 	return a
 }
 
-func onlineCPUs(cpus []int) Action {
+func onlineAction(cpus []int) Action {
 	set := cpuset.New(cpus...)
 	return Action{Kind: OnlineCPUs, CPUs: set, Text: "sudo chcpu -e " + set.String()}
 }
 
-func (s *Scenario) drain() Action {
-	return Action{Kind: Drain, Text: fmt.Sprintf("kubectl drain %s --ignore-daemonsets --delete-emptydir-data", termtext.ShellWord(cmp.Or(s.Node.Name, "NODE")))}
+func (s *Scenario) drainAction() Action {
+	name := termtext.ShellWord(cmp.Or(s.Node.Name, "NODE"))
+	return Action{Kind: Drain, Text: "kubectl drain " + name + " --ignore-daemonsets --delete-emptydir-data"}
 }
 
-// leave moves pods away that the kubelet will take something from. Only a running kubelet can
+// evictionActions move away the pods that the kubelet will take something from. Only a running kubelet can
 // end them.
-func (s *Scenario) leave(pods []startup.Holder) []Action {
-	if s.drains() || s.secondHand() { // of these, it is not known whether it runs
-		return []Action{s.drain()}
+func (s *Scenario) evictionActions(pods []startup.Holder) []Action {
+	if s.canDrain() || s.lacksLiveEvidence() { // a copy does not show whether the kubelet runs
+		return []Action{s.drainAction()}
 	}
-	restart := Action{Kind: RestartPods, Text: s.drain().Text}
+	restart := Action{Kind: RestartPods, Text: s.drainAction().Text}
 	if n := len(pods); n > 0 && n <= 3 {
-		restart.Text = "restart " + s.pods(pods)
+		restart.Text = "restart " + s.podsPhrase(pods)
 	}
 	return []Action{{Kind: StartService, Text: "start the kubelet"}, restart}
 }
 
-// drains reports whether the node can be drained before a kubelet starts with its files.
-func (s *Scenario) drains() bool { return s.Planned || s.Node.Kubelet.Running }
+// canDrain reports whether the node can be drained before a kubelet starts with its files.
+func (s *Scenario) canDrain() bool { return s.Planned || s.Node.Kubelet.Running }
 
-// remote reports whether the actions are for a node of which this is a copy.
-func (s *Scenario) remote() bool { return s.Copied || s.Several }
+// isCopy reports whether the actions are for a node of which this is a copy.
+func (s *Scenario) isCopy() bool { return s.Copied || s.Several }
 
-// secondHand reports whether ckpt would see more on the node than it does in this copy.
-func (s *Scenario) secondHand() bool { return s.remote() && !(s.Node.Collected && s.Node.Live) }
+// lacksLiveEvidence reports whether ckpt would see more on the node than it does in this copy.
+func (s *Scenario) lacksLiveEvidence() bool { return s.isCopy() && !(s.Node.Collected && s.Node.Live) }
 
-// verifyNode is the command that asks the subject's question about its whole node.
-func (s *Scenario) verifyNode() string { return "sudo ckpt verify" + s.Flags + s.questionFlags() }
+// verifyCommand is the command that asks the scenario's question about its whole node.
+func (s *Scenario) verifyCommand() string { return "sudo ckpt verify" + s.Flags + s.questionFlags() }
 
-// verifyOnNode asks the same where all evidence is.
-func (s *Scenario) verifyOnNode() string { return onNode + "sudo ckpt verify" + s.questionFlags() }
+// verifyCommandOnNode asks the same where all evidence is.
+func (s *Scenario) verifyCommandOnNode() string {
+	return onNode + "sudo ckpt verify" + s.questionFlags()
+}
 
 func (s *Scenario) questionFlags() (flags string) {
 	if len(s.Node.Releases) > 0 {
@@ -125,20 +128,20 @@ func (s *Scenario) questionFlags() (flags string) {
 
 const onNode = "on the node: "
 
-// runFix is ckpt fix for a problem.
-func (s *Scenario) runFix(p problem.Problem) Action {
-	c := s.change(p)
+// fixAction returns the ckpt fix command that solves a problem, with the flags that it needs.
+func (s *Scenario) fixAction(p problem.Problem) Action {
+	c := s.plannedChange(p)
 	restores := c != nil && c.OnlyRestores() // which works whatever is missing
 	flags := ""
 	switch own := s.Node.Kubelet.Minor(); {
-	case own == "" && !s.Planned && s.Copied && s.secondHand(): // a copy may lack the kubelet, which the node has
-	case len(s.Node.Releases) > 0 && s.Answer.Release != own:
-		flags = " --kubelet " + s.Answer.Release
+	case own == "" && !s.Planned && s.Copied && s.lacksLiveEvidence(): // a copy may lack the kubelet, which the node has
+	case len(s.Node.Releases) > 0 && s.Start.Release != own:
+		flags = " --kubelet " + s.Start.Release
 	case own == "" && !(restores && s.Node.Broken(p.File)):
 		flags = " --kubelet RELEASE"
 	}
 	where := ""
-	switch g := s.incomplete(); {
+	switch g := s.blockingGap(); {
 	case s.Several:
 	case s.Copied, g != nil && !restores && !s.Node.Live:
 		where = onNode
@@ -154,16 +157,17 @@ func (a Action) allowingLoss() Action {
 	return a
 }
 
-// set gives a field of the configuration a value, which is in YAML.
-func (s *Scenario) set(field, value string) Action {
-	place := s.place(field)
-	where, file := s.lasting(place)
+// setAction returns the action that sets a configuration field to a YAML value.
+func (s *Scenario) setAction(field, value string) Action {
+	place := s.placeOf(field)
+	where, file := s.persistentLocation(place)
 	a := Action{Kind: SetConfig, File: file, Field: field, Value: strings.Trim(value, `"`)}
 	switch group, key, nested := strings.Cut(field, "."); {
 	case place.Flag != "" && nested:
 		a.Text = fmt.Sprintf("in %s set %s in %s", where, config.FlagPair(place.Flag, key, a.Value), place.Flag)
 	case place.Flag != "" && s.Node.FlagList != "" && path.Ext(file) == ".yaml":
-		a.Text = fmt.Sprintf("in %s under %s set %s=%s", where, s.Node.FlagList, strings.TrimPrefix(place.Flag, "--"), config.FlagValue(place.Flag, a.Value))
+		name := strings.TrimPrefix(place.Flag, "--")
+		a.Text = fmt.Sprintf("in %s under %s set %s=%s", where, s.Node.FlagList, name, config.FlagValue(place.Flag, a.Value))
 	case place.Flag != "":
 		a.Text = fmt.Sprintf("in %s set %s=%s", where, place.Flag, config.FlagValue(place.Flag, a.Value))
 	case nested:
@@ -174,10 +178,10 @@ func (s *Scenario) set(field, value string) Action {
 	return a
 }
 
-// remove takes a field out of the configuration.
-func (s *Scenario) remove(field string) Action {
-	place := s.place(field)
-	where, file := s.lasting(place)
+// removeAction returns the action that removes a configuration field.
+func (s *Scenario) removeAction(field string) Action {
+	place := s.placeOf(field)
+	where, file := s.persistentLocation(place)
 	a := Action{Kind: RemoveConfig, File: file, Field: field, Value: "null"}
 	switch group, key, nested := strings.Cut(field, "."); {
 	case place.Flag != "" && nested:
@@ -189,3 +193,7 @@ func (s *Scenario) remove(field string) Action {
 	}
 	return a
 }
+
+func isDrain(a Action) bool { return a.Kind == Drain && !a.Instead }
+
+func acceptsLoss(a Action) bool { return a.AllowLoss && !a.Instead }

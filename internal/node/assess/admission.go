@@ -21,12 +21,12 @@ type Readmission struct {
 	admission.Loss
 }
 
-// restart admits the pods again after the subject's start, once.
-func (s *Scenario) restart() *admission.Outcome {
+// simulateAdmission admits the running pods again after the start. The result is cached.
+func (s *Scenario) simulateAdmission() *admission.Outcome {
 	if s.readmitted == nil {
 		s.readmitted = new(admission.Outcome)
-		if s.Answer.Starts && s.Node.Only == "" {
-			*s.readmitted = admission.New(&s.Node.Input, &s.Answer).Restart()
+		if s.Start.Starts && s.Node.Only == "" {
+			*s.readmitted = admission.New(&s.Node.Input, &s.Start).Restart()
 		}
 	}
 	return s.readmitted
@@ -34,16 +34,16 @@ func (s *Scenario) restart() *admission.Outcome {
 
 // admissionGap says why it is unknown whether all pods are admitted again, or is nil.
 func (s *Scenario) admissionGap() *gap.Gap {
-	if s.File != "" || s.Node.Running.Idle() || len(s.restart().Unknown) == 0 {
+	if s.File != "" || s.Node.Running.Idle() || len(s.simulateAdmission().Unknown) == 0 {
 		return nil
 	}
-	doubts := s.restart().Unknown
-	why := doubts[0].Why
-	if uid := doubts[0].Pod; uid != "" {
+	unknown := s.simulateAdmission().Unknown
+	why := unknown[0].Why
+	if uid := unknown[0].Pod; uid != "" {
 		why = "pod " + cmp.Or(s.Node.PodName(uid), uid) + ": " + why
 	}
-	if len(doubts) > 1 {
-		why += " (and " + words.Count(len(doubts)-1, "more pod", "more pods") + ")"
+	if len(unknown) > 1 {
+		why += " (and " + words.Count(len(unknown)-1, "more pod", "more pods") + ")"
 	}
 	return &gap.Gap{Part: gap.Admission, Err: errors.New(why)}
 }
@@ -55,26 +55,33 @@ var admissionFields = map[admission.Cause]string{
 	admission.PodLevelOff: "featureGates." + startup.GatePodLevel,
 }
 
-// readmission has one problem for the pods that are hurt for the same cause and as certainly.
-func (s *Scenario) readmission() (all []problem.Problem) {
+// findRejectedPods returns the pods that admission stops or moves, as one problem for each
+// cause and certainty.
+func (s *Scenario) findRejectedPods() (all []problem.Problem) {
 	rows := map[string]finding.Row{}
-	for _, loss := range s.restart().Losses {
+	for _, loss := range s.simulateAdmission().Losses {
 		p := problem.Problem{Uncertain: !loss.Certain, Warning: s.Node.Running.Idle()}
 		row, pod := finding.PodRejected, startup.Holder{Pod: loss.Pod}
 		if r := loss.Rejection; r == nil {
 			row, p.File = finding.PodLevelMoved, startup.CPUManagerState
-		} else if pod.Why, p.Cause, p.Field = r.String(), problem.Cause(r.Cause), admissionFields[r.Cause]; r.Cause == admission.InitMemory {
-			row, p.File = finding.InitMemory, startup.MemoryManagerState
+		} else {
+			pod.Why = r.String()
+			p.Cause, p.Field = problem.Cause(r.Cause), admissionFields[r.Cause]
+			if r.Cause == admission.InitMemory {
+				row, p.File = finding.InitMemory, startup.MemoryManagerState
+			}
 		}
-		p.Code, p.Path, rows[row.Code] = row.Code, cmp.Or(p.File, p.Field), row
+		p.Code, p.Path = row.Code, cmp.Or(p.File, p.Field)
+		rows[row.Code] = row
 		i := slices.IndexFunc(all, func(o problem.Problem) bool { return o.Cause == p.Cause && o.Uncertain == p.Uncertain })
 		if i < 0 {
-			i, all = len(all), append(all, p)
+			i = len(all)
+			all = append(all, p)
 		}
 		all[i].Pods = append(all[i].Pods, pod)
 	}
 	for i, p := range all {
-		all[i].Finding = rows[p.Code].At(p.Path, strings.Join(s.fates(p), "; "))
+		all[i].Finding = rows[p.Code].At(p.Path, strings.Join(s.rejectionMessages(p), "; "))
 	}
 	return all
 }
@@ -86,29 +93,32 @@ func isReadmission(p problem.Problem) bool {
 // lacksEntries reports whether the kubelet starts without some assignments. What admission
 // makes of that is a consequence.
 func lacksEntries(p problem.Problem) bool {
-	lacks := p.Code == finding.FileMissing.Code || p.Code == finding.FileDeleted.Code || p.Code == finding.EntryMissing.Code || p.Code == finding.StateIgnored.Code
-	return lacks && !p.Warning && (p.File == startup.CPUManagerState || p.File == startup.MemoryManagerState)
+	switch p.Code {
+	case finding.FileMissing.Code, finding.FileDeleted.Code, finding.EntryMissing.Code, finding.StateIgnored.Code:
+		return !p.Warning && (p.File == startup.CPUManagerState || p.File == startup.MemoryManagerState)
+	}
+	return false
 }
 
-func modal(p problem.Problem) string {
+func willOrMay(p problem.Problem) string {
 	if p.Uncertain {
 		return "may"
 	}
 	return "will"
 }
 
-// fates names all pods of a problem, with one sentence for each reason.
-func (s *Scenario) fates(p problem.Problem) (lines []string) {
+// rejectionMessages names all pods of a problem, with one sentence for each reason.
+func (s *Scenario) rejectionMessages(p problem.Problem) (lines []string) {
 	byReason := map[string][]startup.Holder{}
 	for _, pod := range p.Pods {
 		byReason[pod.Why] = append(byReason[pod.Why], pod)
 	}
 	for why, pods := range byReason {
-		fate := " be rejected with " + why
+		outcome := " be rejected with " + why
 		if why == "" {
-			fate = " get other CPUs or memory"
+			outcome = " get other CPUs or memory"
 		}
-		lines = append(lines, words.And(s.names(pods)...)+" "+modal(p)+fate)
+		lines = append(lines, words.And(s.podNames(pods)...)+" "+willOrMay(p)+outcome)
 	}
 	slices.Sort(lines)
 	return lines
@@ -118,54 +128,57 @@ func (s *Scenario) fates(p problem.Problem) (lines []string) {
 // otherwise the way out is to relax the setting that rejects them.
 func (s *Scenario) describeReadmission(p problem.Problem) Problem {
 	var stopped []startup.Holder // for any cause, so that the first line has one clause
-	for _, loss := range s.restart().Losses {
+	for _, loss := range s.simulateAdmission().Losses {
 		if loss.Rejection != nil && loss.Certain != p.Uncertain {
 			stopped = append(stopped, startup.Holder{Pod: loss.Pod})
 		}
 	}
-	t := Problem{what: modal(p) + " stop " + s.pods(stopped), details: s.fates(p), Actions: s.leave(p.Pods)}
+	d := Problem{headline: willOrMay(p) + " stop " + s.podsPhrase(stopped), details: s.rejectionMessages(p), Actions: s.evictionActions(p.Pods)}
 	var relax Action
 	switch admission.Cause(p.Cause) {
 	case "":
-		t.what, t.cause = modal(p)+" move "+s.pods(p.Pods)+" to other CPUs", "it assigns pod-level CPUs again at each start, a bug that 1.38 fixes"
-		if st := s.Answer.CPU; st == nil || st.PodEntries[p.Pods[0].Pod] == "" {
-			t.what, t.cause = t.what+" or NUMA nodes", "it makes new assignments for pods with pod-level resources"
+		d.headline = willOrMay(p) + " move " + s.podsPhrase(p.Pods) + " to other CPUs"
+		d.cause = "it assigns pod-level CPUs again at each start, a bug that 1.38 fixes"
+		if st := s.Start.CPU; st == nil || st.PodEntries[p.Pods[0].Pod] == "" {
+			d.headline, d.cause = d.headline+" or NUMA nodes", "it makes new assignments for pods with pod-level resources"
 		}
 		if len(p.Pods) <= 3 { // the first line names them
-			t.details = nil
+			d.details = nil
 		}
 	case admission.InitMemory:
-		t.cause, t.Actions = "it reserves memory for completed init containers again, and too little is free", nil
+		d.cause, d.Actions = "it reserves memory for completed init containers again, and too little is free", nil
 	case admission.WholeCores:
-		t.cause, relax = "up to 1.36, a starting kubelet checks running pods as if they had no CPUs yet", s.remove(p.Field)
-		if admission.KeepsPartialCores(s.Answer.Release) {
-			t.cause = ""
+		d.cause, relax = "up to 1.36, a starting kubelet checks running pods as if they had no CPUs yet", s.removeAction(p.Field)
+		if admission.KeepsPartialCores(s.Start.Release) {
+			d.cause = ""
 		}
 	case admission.Misaligned:
-		relax = s.set(p.Field, "best-effort")
+		relax = s.setAction(p.Field, "best-effort")
 	case admission.PodLevelOff:
-		relax = s.set(p.Field, "true")
+		relax = s.setAction(p.Field, "true")
 	}
-	switch asked := slices.ContainsFunc(s.Settings, func(setting string) bool { return strings.HasPrefix(setting, p.Field+"=") }); {
-	case relax.Kind == "" || asked || !s.saves(relax, p.Pods):
-	case s.drains():
-		t.Actions, t.note = append(t.Actions, relax.instead()), "or, without a drain: "+relax.Text
+	asked := slices.ContainsFunc(s.Settings, func(setting string) bool { return strings.HasPrefix(setting, p.Field+"=") })
+	switch {
+	case relax.Kind == "" || asked || !s.savesAnyPod(relax, p.Pods):
+	case s.canDrain():
+		d.Actions, d.note = append(d.Actions, relax.asAlternative()), "or, without a drain: "+relax.Text
 	default:
-		t.Actions = []Action{relax}
+		d.Actions = []Action{relax}
 	}
-	return t
+	return d
 }
 
-// saves reports whether, after a change of the configuration, one of the pods is admitted or
+// savesAnyPod reports whether, after a change of the configuration, one of the pods is admitted or
 // needs only another such change or ckpt fix.
-func (s *Scenario) saves(change Action, pods []startup.Holder) bool {
+func (s *Scenario) savesAnyPod(change Action, pods []startup.Holder) bool {
 	trial := *s
 	trial.Find = nil
-	then := trial.follow([]Action{change})
+	then := trial.afterActions([]Action{change})
 	return then != nil && slices.ContainsFunc(pods, func(pod startup.Holder) bool {
-		return !slices.ContainsFunc(then.restart().Losses, func(l admission.Loss) bool {
+		return !slices.ContainsFunc(then.simulateAdmission().Losses, func(l admission.Loss) bool {
 			r := l.Rejection
-			return l.Pod == pod.Pod && l.Certain && r != nil && admissionFields[r.Cause] == "" && r.Cause != admission.InitMemory
+			noRemedy := r != nil && admissionFields[r.Cause] == "" && r.Cause != admission.InitMemory
+			return l.Pod == pod.Pod && l.Certain && noRemedy
 		})
 	})
 }
@@ -173,12 +186,12 @@ func (s *Scenario) saves(change Action, pods []startup.Holder) bool {
 // Readmission says which pods the kubelet stops or moves when it starts with the planned
 // files, and which changes of the configuration prevent that.
 func (f *Fix) Readmission() (losses, prevention []string) {
-	s := f.After.mainSubject()
-	for _, p := range decisive(s.readmission()) {
-		t := s.describeReadmission(p)
-		losses = append(losses, s.fates(p)...)
-		if i := slices.IndexFunc(t.Actions, func(a Action) bool { return a.Field != "" }); i >= 0 {
-			prevention = addOnce(prevention, t.Actions[i].Text)
+	s := f.After.mainScenario()
+	for _, p := range decisiveProblems(s.findRejectedPods()) {
+		d := s.describeReadmission(p)
+		losses = append(losses, s.rejectionMessages(p)...)
+		if i := slices.IndexFunc(d.Actions, func(a Action) bool { return a.Field != "" }); i >= 0 {
+			prevention = addOnce(prevention, d.Actions[i].Text)
 		}
 	}
 	if g := s.admissionGap(); g != nil {

@@ -18,7 +18,7 @@ type Advice struct {
 	Releases []string `json:"releases"`
 	// File is the state file it is about; empty: none, it is the configuration.
 	File string `json:"file"`
-	// Do is the smallest safe change, as people are told it.
+	// Do is the smallest safe change, as an instruction for people.
 	Do string `json:"do"`
 	// Instead are other ways.
 	Instead []string `json:"instead"`
@@ -27,20 +27,21 @@ type Advice struct {
 	Drain bool `json:"drain"`
 	// Deleting says what it costs to delete the file.
 	Deleting string `json:"deleting,omitempty"`
-	// Lost is what is forgotten with the file.
+	// Lost is what pods lose with the file.
 	Lost []startup.Holder `json:"lost"`
 	// Tool is the command that does it without deleting, if there is one.
 	Tool string `json:"tool,omitempty"`
 }
 
-// advise says what to do about a problem, by the newest release that has it.
-func (r *Result) advise(o *occurrence) Advice {
-	ad := Advice{Code: o.Code, Path: o.OwnPath(), Releases: o.releases(), Instead: []string{}, Lost: []startup.Holder{}}
+// adviceFor says what to do about a problem, by the newest release that has it.
+func (r *Result) adviceFor(o *occurrence) Advice {
+	ad := Advice{Code: o.Code, Path: o.OwnPath(), Releases: o.releaseNames(), Instead: []string{}, Lost: []startup.Holder{}}
 	a := o.answers[len(o.answers)-1]
 	actions := a.Actions // which also solve a problem that follows from another
 	for _, p := range a.Problems {
 		if p.Code == o.Code && p.File == o.File && p.OwnPath() == ad.Path {
-			if actions = p.Actions; p.note != "" {
+			actions = p.Actions
+			if p.note != "" {
 				ad.Instead = []string{p.note}
 			}
 		}
@@ -48,13 +49,13 @@ func (r *Result) advise(o *occurrence) Advice {
 	if o.Warning {
 		ad.Do = o.Finding.Hint
 	} else {
-		ad.Do = strings.Join(instructions(actions), "; then ")
+		ad.Do = strings.Join(instructionTexts(actions), "; then ")
 		if i := slices.IndexFunc(actions, func(a Action) bool { return a.Kind == RunFix && !a.Instead }); i >= 0 {
 			ad.Tool = actions[i].Command
 		}
 	}
 	if kubelet.KindOfName(o.File) != "" {
-		r.priceOfDeleting(&ad, o)
+		r.addCostOfDeleting(&ad, o)
 		if _, exists := r.Snapshot.Files[o.File]; exists && o.Stops && r.Options.LastResort {
 			ad.Instead = append(ad.Instead, ad.lastResort())
 		}
@@ -62,7 +63,7 @@ func (r *Result) advise(o *occurrence) Advice {
 	return ad
 }
 
-// lastResort is the way whose price Deleting names.
+// lastResort is the instruction to delete the file, at the cost that Deleting names.
 func (ad *Advice) lastResort() string {
 	way := "stop the kubelet, keep a copy of " + ad.File + ", delete it and start the kubelet"
 	if ad.Drain {
@@ -71,13 +72,15 @@ func (ad *Advice) lastResort() string {
 	return way
 }
 
-// priceOfDeleting adds what it costs to delete the state file that a problem is about.
-func (r *Result) priceOfDeleting(ad *Advice, o *occurrence) {
+// addCostOfDeleting adds what it costs to delete the state file that a problem is about.
+func (r *Result) addCostOfDeleting(ad *Advice, o *occurrence) {
 	held, readable := r.Snapshot.Holders(o.File)
 	if len(held) == 0 && readable { // the file is missing, or lacks these pods
 		held = o.Pods
 	}
-	ad.File, ad.Lost, ad.Drain = o.File, append(ad.Lost, held...), len(held) > 0 || !readable
+	ad.File = o.File
+	ad.Lost = append(ad.Lost, held...)
+	ad.Drain = len(held) > 0 || !readable
 	switch {
 	case len(held) == 0 && !readable:
 		ad.Deleting = "what pods hold by this file cannot be read from it, so take it that they hold something"

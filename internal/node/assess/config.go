@@ -3,11 +3,9 @@ package assess
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -18,119 +16,154 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// choices are the fields with few values.
-var choices = map[string][]string{
+// fieldValues are the valid values of the fields that have only a few.
+var fieldValues = map[string][]string{
 	"cpuManagerPolicy":      {config.CPUPolicyNone, config.CPUPolicyStatic},
 	"memoryManagerPolicy":   {config.MemoryPolicyNone, config.MemoryPolicyStatic},
 	"topologyManagerPolicy": {"none", "best-effort", "restricted", "single-numa-node"},
 	"topologyManagerScope":  {"container", "pod"},
 }
 
-// configuration words a field that the kubelet refuses, or that does not fit.
-func (s *Scenario) configuration(p problem.Problem) Problem {
-	file, _ := s.lasting(s.place(p.Field))
-	correct := Action{Kind: CorrectConfig, Text: "in " + file + " correct " + cmp.Or(p.Field, "what the kubelet refuses"), Field: p.Field}
+// describeConfig words a field that the kubelet refuses, or that does not fit.
+func (s *Scenario) describeConfig(p problem.Problem) Problem {
 	switch {
 	case p.Cause == problem.GateUnknown || p.Cause == problem.GateLocked || p.Cause == problem.GateLacks:
-		return s.gate(p)
+		return s.describeGate(p)
 	case p.Arg != "", strings.HasPrefix(p.Field, "--"):
-		return s.commandLine(p)
+		return s.describeArgument(p)
 	case p.Code == finding.NoConfigKind.Code:
-		file = cmp.Or(p.File, file)
-		return Problem{what: file + " does not say that it is a KubeletConfiguration",
-			Actions: []Action{{Kind: CorrectConfig, Text: "in " + file + " add the lines apiVersion: kubelet.config.k8s.io/v1beta1 and kind: KubeletConfiguration"}}}
+		file := cmp.Or(p.File, s.locationOf(p.Field))
+		add := "in " + file + " add the lines apiVersion: kubelet.config.k8s.io/v1beta1 and kind: KubeletConfiguration"
+		return Problem{headline: file + " does not say that it is a KubeletConfiguration", Actions: []Action{{Kind: CorrectConfig, Text: add}}}
 	case p.Code == finding.NoCPUs.Code:
-		return Problem{what: "no CPUs are found in /sys", cause: s.Node.Machine.TopologyError, Actions: []Action{{Kind: Manual, Text: "ckpt debug machine"}}}
+		return Problem{headline: "no CPUs are found in /sys", cause: s.Node.Machine.TopologyError,
+			Actions: []Action{{Kind: Manual, Text: "ckpt debug machine"}}}
 	case p.Code == finding.ReservedSum.Code && p.Resource != "memory":
-		return Problem{what: fmt.Sprintf("reservedMemory has %s of %s in total, but must have %s", p.Was, p.Resource, p.Is),
-			cause: "it must equal kubeReserved + systemReserved, which take hugepages from kubelet 1.38 on", Actions: []Action{correct}}
+		return Problem{headline: fmt.Sprintf("reservedMemory has %s of %s in total, but must have %s", p.Was, p.Resource, p.Is),
+			cause: "it must equal kubeReserved + systemReserved, which take hugepages from kubelet 1.38 on", Actions: s.correctionOf(p.Field)}
 	case p.Code == finding.ReservedSum.Code:
-		return s.reservedSum(p)
+		return s.describeReservedSum(p)
+	}
+	return s.describeField(p)
+}
+
+// describeField words a refused field, with the value that corrects it where that is known.
+func (s *Scenario) describeField(p problem.Problem) Problem {
+	switch {
 	case p.Field == "systemReserved.cpu" && p.Was == "":
-		reserve := s.set("reservedSystemCPUs", strconv.Quote(s.spareCPU()))
-		if c := s.Node.Config.In(s.Answer.Release); c.KubeReservedCgroup+c.SystemReservedCgroup != "" { // which rule out a list of CPUs
-			reserve = s.set("kubeReserved.cpu", `"1"`)
-		}
-		return Problem{what: "cpuManagerPolicy static needs at least one reserved CPU", Actions: []Action{reserve}}
+		return Problem{headline: "cpuManagerPolicy static needs at least one reserved CPU", Actions: []Action{s.reserveOneCPU()}}
 	case p.Field == "failCgroupV1":
-		return Problem{what: "the node has cgroup v1", Actions: []Action{s.set(p.Field, "false")}, note: "or boot the node with cgroup v2"}
+		return Problem{headline: "the node has cgroup v1", Actions: []Action{s.setAction(p.Field, "false")}, note: "or boot the node with cgroup v2"}
 	case p.Cause == problem.Overcommitted:
 		what := strings.Replace(p.Field+" is", "cpu is", "CPUs are", 1)
-		return Problem{what: fmt.Sprintf("more %s reserved (%s) than the machine has (%s)", what, p.Was, p.Is),
-			Actions: []Action{{Kind: CorrectConfig, Text: fmt.Sprintf("in %s reserve less %s in systemReserved, kubeReserved or evictionHard", file, p.Field)}}}
+		reserveLess := fmt.Sprintf("in %s reserve less %s in systemReserved, kubeReserved or evictionHard", s.locationOf(p.Field), p.Field)
+		return Problem{headline: fmt.Sprintf("more %s reserved (%s) than the machine has (%s)", what, p.Was, p.Is),
+			Actions: []Action{{Kind: CorrectConfig, Text: reserveLess}}}
 	case len(p.Gate.Needs) > 0:
-		t := Problem{what: p.Field + " needs feature gate " + words.And(p.Gate.Needs...)}
-		for _, need := range p.Gate.Needs {
-			t.Actions = append(t.Actions, s.set("featureGates."+need, "true"))
-		}
-		return t
+		return Problem{headline: p.Field + " needs feature gate " + words.And(p.Gate.Needs...), Actions: s.enableGates(p.Gate.Needs)}
 	case p.Field == "cpuManagerPolicyOptions" && p.Was == "":
-		return Problem{what: "cpuManagerPolicy none has no options", Actions: []Action{s.remove(p.Field)}}
+		return Problem{headline: "cpuManagerPolicy none has no options", Actions: []Action{s.removeAction(p.Field)}}
 	case p.Field == "topologyManagerPolicy" && p.Code == finding.ConfigUnfit.Code:
-		return Problem{what: fmt.Sprintf("topologyManagerPolicy %s does not allow %s", p.Was, p.Is),
-			Actions: []Action{s.set("topologyManagerPolicyOptions.max-allowable-numa-nodes", strconv.Quote(strconv.Itoa(len(s.Node.Machine.Nodes))))},
+		nodes := strconv.Quote(strconv.Itoa(len(s.Node.Machine.Nodes)))
+		return Problem{headline: fmt.Sprintf("topologyManagerPolicy %s does not allow %s", p.Was, p.Is),
+			Actions: []Action{s.setAction("topologyManagerPolicyOptions.max-allowable-numa-nodes", nodes)},
 			note:    "kubelets before 1.31 need topologyManagerPolicy: none"}
 	case p.Field == "" && p.File != "":
-		return Problem{what: p.File + " cannot be read", cause: p.Text, Actions: []Action{{Kind: CorrectConfig, Text: "correct " + p.File}}}
+		return Problem{headline: p.File + " cannot be read", cause: p.Text, Actions: []Action{{Kind: CorrectConfig, Text: "correct " + p.File}}}
 	case p.Field == "":
-		return Problem{what: "the configuration is not valid", cause: p.Text, Actions: []Action{correct}}
+		return Problem{headline: "the configuration is not valid", cause: p.Text, Actions: s.correctionOf(p.Field)}
 	case len(p.CPUs) > 0:
-		list := cpuset.New(p.CPUs...).String()
-		t := Problem{what: fmt.Sprintf("%s %s includes %s, which %s ", p.Field, p.Was, words.Plural(len(p.CPUs), "CPU ", "CPUs ")+list, words.Plural(len(p.CPUs), "is", "are"))}
-		if p.Cause == problem.CPUsOffline {
-			t.what += "offline"
-			t.Actions = []Action{onlineCPUs(p.CPUs)}
-			return t
-		}
-		t.what += "not there"
-		t.Actions = []Action{s.set(p.Field, strconv.Quote(cmp.Or(p.Better, s.spareCPU())))}
-		if spare := s.spareCPUs(); p.Better != "" && spare.IsSubsetOf(cpulist.Set(p.Better)) { // dropping the others would leave none for pods
-			t.cause, t.Actions = "the machine has CPUs "+p.Is, []Action{correct}
-		}
-		return t
+		return s.describeAbsentCPUs(p)
 	case p.Is != "":
-		return Problem{what: strings.TrimSpace(p.Field+" "+p.Was) + " does not fit the machine, which has " + p.Is, Actions: []Action{correct}}
+		setting := strings.TrimSpace(p.Field + " " + p.Was)
+		return Problem{headline: setting + " does not fit the machine, which has " + p.Is, Actions: s.correctionOf(p.Field)}
 	}
-	t := Problem{what: p.Field + " is not valid", cause: p.Text, Actions: []Action{correct}}
+	return s.describeInvalidValue(p)
+}
+
+// locationOf names the place where an operator changes a field.
+func (s *Scenario) locationOf(field string) string {
+	where, _ := s.persistentLocation(s.placeOf(field))
+	return where
+}
+
+// correctionOf asks the operator to correct a field whose right value is not known.
+func (s *Scenario) correctionOf(field string) []Action {
+	text := "in " + s.locationOf(field) + " correct " + cmp.Or(field, "what the kubelet refuses")
+	return []Action{{Kind: CorrectConfig, Text: text, Field: field}}
+}
+
+func (s *Scenario) enableGates(gates []string) (actions []Action) {
+	for _, gate := range gates {
+		actions = append(actions, s.setAction("featureGates."+gate, "true"))
+	}
+	return actions
+}
+
+// reserveOneCPU returns the setting that gives the static policy its reserved CPU.
+func (s *Scenario) reserveOneCPU() Action {
+	c := s.Node.Config.In(s.Start.Release)
+	if c.KubeReservedCgroup != "" || c.SystemReservedCgroup != "" { // the kubelet refuses a list of CPUs beside these
+		return s.setAction("kubeReserved.cpu", `"1"`)
+	}
+	return s.setAction("reservedSystemCPUs", strconv.Quote(s.firstUnassignedCPU()))
+}
+
+// describeAbsentCPUs words a field that names CPUs which are offline, or not in the machine.
+func (s *Scenario) describeAbsentCPUs(p problem.Problem) Problem {
+	includes := fmt.Sprintf("%s %s includes %s, which %s", p.Field, p.Was, cpusPhrase(p.CPUs), words.Plural(len(p.CPUs), "is", "are"))
+	if p.Cause == problem.CPUsOffline {
+		return Problem{headline: includes + " offline", Actions: []Action{onlineAction(p.CPUs)}}
+	}
+	d := Problem{headline: includes + " not there"}
+	leavesNoneForPods := p.Better != "" && s.unassignedCPUs().IsSubsetOf(cpulist.Set(p.Better))
+	if leavesNoneForPods {
+		d.cause, d.Actions = "the machine has CPUs "+p.Is, s.correctionOf(p.Field)
+	} else {
+		d.Actions = []Action{s.setAction(p.Field, strconv.Quote(cmp.Or(p.Better, s.firstUnassignedCPU())))}
+	}
+	return d
+}
+
+// describeInvalidValue words a value that the kubelet refuses on any machine.
+func (s *Scenario) describeInvalidValue(p problem.Problem) Problem {
+	d := Problem{headline: p.Field + " is not valid", cause: p.Text, Actions: s.correctionOf(p.Field)}
 	if p.Was != "" {
-		t.what = fmt.Sprintf("%s %q is not valid", p.Field, p.Was)
+		d.headline = fmt.Sprintf("%s %q is not valid", p.Field, p.Was)
 	}
 	if p.Field == "reservedMemory" {
-		if total, before := s.reservedBefore(); total > 0 {
-			t.Actions = []Action{s.set(p.Field, before)}
+		if total, before := s.recordedReservation(); total > 0 {
+			d.Actions = []Action{s.setAction(p.Field, before)}
 		}
 	}
-	if all := choices[p.Field]; all != nil {
-		t.cause = "it is one of " + strings.Join(all, ", ")
+	valid := fieldValues[p.Field]
+	if valid != nil {
+		d.cause = "it is one of " + strings.Join(valid, ", ")
 	}
-	for _, choice := range choices[p.Field] {
-		if strings.EqualFold(choice, p.Was) {
-			t.cause, t.Actions = "", []Action{s.set(p.Field, choice)}
+	for _, value := range valid {
+		if strings.EqualFold(value, p.Was) {
+			d.cause, d.Actions = "", []Action{s.setAction(p.Field, value)}
 		}
 	}
-	return t
+	return d
 }
 
-// commandLine words an argument that the kubelet refuses.
-func (s *Scenario) commandLine(p problem.Problem) Problem {
-	t, do := Problem{what: "flag " + p.Field + " is unknown"}, "remove "+p.Field
-	where, file := s.lasting(config.Place{Flag: cmp.Or(p.Arg, p.Field)})
+// describeArgument words an argument that the kubelet refuses.
+func (s *Scenario) describeArgument(p problem.Problem) Problem {
+	d, do := Problem{headline: "flag " + p.Field + " is unknown"}, "remove "+p.Field
+	where, file := s.persistentLocation(config.Place{Flag: cmp.Or(p.Arg, p.Field)})
 	if p.Arg != "" {
-		t, do = Problem{what: "its command line is not valid", cause: p.Text}, "correct or remove that argument"
-	} else if meant := config.MeantFlag(s.Answer.Release, p.Field); meant != "" {
+		d, do = Problem{headline: "its command line is not valid", cause: p.Text}, "correct or remove that argument"
+	} else if meant := config.MeantFlag(s.Start.Release, p.Field); meant != "" {
 		do = "change " + p.Field + " to " + meant
 	}
-	t.Actions = []Action{{Kind: CorrectConfig, File: file, Text: "in " + where + " " + do}}
-	return t
+	d.Actions = []Action{{Kind: CorrectConfig, File: file, Text: "in " + where + " " + do}}
+	return d
 }
 
-// spareCPUs are those of the machine that no pod has.
-func (s *Scenario) spareCPUs() (free cpuset.CPUSet) {
-	for _, n := range s.Node.Machine.Nodes {
-		for _, c := range n.Cores {
-			free = free.Union(cpuset.New(c.Threads...))
-		}
-	}
+// unassignedCPUs are those of the machine that no pod has.
+func (s *Scenario) unassignedCPUs() cpuset.CPUSet {
+	free := cpuset.New(s.Node.Machine.Online()...)
 	held, _ := s.Node.Holders(startup.CPUManagerState)
 	for _, h := range held {
 		free = free.Difference(cpulist.Set(h.CPUs))
@@ -138,69 +171,34 @@ func (s *Scenario) spareCPUs() (free cpuset.CPUSet) {
 	return free
 }
 
-// spareCPU is the first of them.
-func (s *Scenario) spareCPU() string {
-	if free := s.spareCPUs(); !free.IsEmpty() {
+// firstUnassignedCPU is the lowest CPU that no pod has, or else 0.
+func (s *Scenario) firstUnassignedCPU() string {
+	if free := s.unassignedCPUs(); !free.IsEmpty() {
 		return strconv.Itoa(free.List()[0])
 	}
 	return "0"
 }
 
-// gate words a feature gate that the kubelet refuses.
-func (s *Scenario) gate(p problem.Problem) Problem {
+// describeGate words a feature gate that the kubelet refuses.
+func (s *Scenario) describeGate(p problem.Problem) Problem {
 	name := strings.TrimPrefix(p.Field, "featureGates.")
-	t := Problem{gates: []string{name}, state: " is unknown", Actions: []Action{s.remove(p.Field)}, general: true}
+	d := Problem{gates: []string{name}, gateState: " is unknown", Actions: []Action{s.removeAction(p.Field)}, general: true}
 	switch {
 	case p.Cause == problem.GateLocked:
-		t.state = " cannot be turned " + map[string]string{"true": "on", "false": "off"}[p.Was]
+		d.gateState = " cannot be turned " + map[string]string{"true": "on", "false": "off"}[p.Was]
 	case p.Cause == problem.GateLacks:
-		t.state = " needs " + words.And(p.Gate.Needs...)
-		t.Actions = nil
-		if _, isSet := s.Node.Config.In(s.Answer.Release).FeatureGates[name]; !isSet { // it is on by default
-			t.Actions = []Action{s.set(p.Field, "false")}
-			break
-		}
-		for _, need := range p.Gate.Needs {
-			t.Actions = append(t.Actions, s.set("featureGates."+need, "true"))
+		d.gateState = " needs " + words.And(p.Gate.Needs...)
+		d.Actions = s.enableGates(p.Gate.Needs)
+		if _, isSet := s.Node.Config.In(s.Start.Release).FeatureGates[name]; !isSet { // it is on by default
+			d.Actions = []Action{s.setAction(p.Field, "false")}
 		}
 	case p.Gate.Nearest != "":
-		t.cause = "misspelt, and probably meant as " + p.Gate.Nearest
+		d.cause = "misspelt, and probably meant as " + p.Gate.Nearest
 	case p.Gate.Always:
-		t.cause = "its feature is now always on"
+		d.cause = "its feature is now always on"
 	case p.Gate.From != "":
-		t.cause = "it came with kubelet " + p.Gate.From
+		d.cause = "it came with kubelet " + p.Gate.From
 	}
-	t.what = "feature gate " + name + t.state
-	return t
-}
-
-// reservedSum words reservedMemory that does not add up to what is reserved.
-func (s *Scenario) reservedSum(p problem.Problem) Problem {
-	total, _ := resource.ParseQuantity(p.Was)
-	must, _ := resource.ParseQuantity(p.Is)
-	is, want := amountOf(uint64(total.Value())), amountOf(uint64(must.Value()))
-	if is == want { // they differ by less than a byte
-		is, want = p.Was, p.Is
-	}
-	t := Problem{what: fmt.Sprintf("reservedMemory is %s in total, but must be %s", is, want),
-		cause: "it must equal kubeReserved + systemReserved + evictionHard", general: true}
-	before, value := s.reservedBefore()
-	c := s.Node.Config.In(s.Answer.Release)
-	field, amount := "kubeReserved.memory", c.KubeReserved["memory"]
-	if system := c.SystemReserved["memory"]; amount == "" && len(s.Settings) == 0 {
-		field, amount = "systemReserved.memory", cmp.Or(system, "0")
-	}
-	asked := slices.ContainsFunc(s.Settings, func(setting string) bool { return sets(setting, field) })
-	switch other, err := resource.ParseQuantity(amount); {
-	case before == must.Value():
-		t.Actions = []Action{s.set("reservedMemory", value)}
-	case !asked && before > 0 && before == total.Value() && err == nil && other.Value()+total.Value() >= must.Value():
-		// The others have changed.
-		other.Sub(must)
-		other.Add(total)
-		t.Actions = []Action{s.set(field, s.Node.Source.Literal(field, amountOf(uint64(other.Value()))))}
-	default:
-		t.Actions = []Action{s.set("reservedMemory", fmt.Sprintf("[{numaNode: 0, limits: {memory: %s}}]", amountOf(uint64(must.Value()))))}
-	}
-	return t
+	d.headline = "feature gate " + name + d.gateState
+	return d
 }

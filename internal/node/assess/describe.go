@@ -15,112 +15,120 @@ import (
 
 // describe words a problem as an operator would, and finds its way out.
 func (s *Scenario) describe(p problem.Problem) Problem {
-	var t Problem
+	var d Problem
 	switch p.Code {
 	case finding.ConfigRefused.Code, finding.ConfigUnfit.Code, finding.NoConfigKind.Code, finding.NoCPUs.Code, finding.ReservedSum.Code:
-		t = s.configuration(p)
-		s.blameSettings(&t, p)
+		d = s.describeConfig(p)
+		s.blameSettings(&d, p)
 	case finding.FileRefused.Code, finding.DevicesIgnored.Code, finding.StateIgnored.Code:
-		t = s.file(p)
+		d = s.describeBadFile(p)
 	case finding.PolicyChanged.Code:
-		t = s.policy(p)
+		d = s.describePolicyChange(p)
 	case finding.CPUsChanged.Code, finding.Interrupted.Code:
-		t = s.cpus(p)
+		d = s.describeCPUs(p)
 	case finding.ReservedCPUs.Code:
-		t = s.reservedCPUs(p)
+		d = s.describeReservedCPUs(p)
 	case finding.MemoryChanged.Code, finding.ReservedMemory.Code, finding.SumsDiffer.Code:
-		t = s.memory(p)
+		d = s.describeMemory(p)
 	case finding.SharedEmpty.Code:
-		t = Problem{what: p.File + " contradicts itself", cause: "no CPU is left in the shared pool"}
+		d = Problem{headline: p.File + " contradicts itself", cause: "no CPU is left in the shared pool"}
 	case finding.Overlap.Code:
-		t = Problem{what: p.File + " contradicts itself", cause: "CPUs of " + s.pods(p.Pods) + " are in the shared pool as well"}
+		d = Problem{headline: p.File + " contradicts itself", cause: "CPUs of " + s.podsPhrase(p.Pods) + " are in the shared pool as well"}
 	case finding.FileMissing.Code, finding.EntryMissing.Code:
-		t = s.unlisted(p)
+		d = s.describeUnlisted(p)
 	case finding.FileDeleted.Code:
-		t = s.deleted(p)
+		d = s.describeDeleted(p)
 	case finding.ServiceMasked.Code:
-		t = s.masked()
+		d = s.describeMasked()
 	case finding.ManagerDisabled.Code:
-		t = s.describeDisabled(p)
+		d = s.describeDisabled(p)
 	case finding.PodLevelUnsupported.Code:
-		t = s.describeUnsupportedPodLevel(p)
+		d = s.describeUnsupportedPodLevel(p)
 	case finding.PolicyTurnedOff.Code:
-		t = s.describeUnpinned(p)
+		d = s.describePolicyTurnedOff(p)
 	case finding.PodLevelIgnored.Code:
-		t = Problem{what: "ignores the pod-level resources of " + s.pods(p.Pods), cause: "an older kubelet did not record these resources; such a pod may get other CPUs, or be stopped",
-			Actions: []Action{s.set(p.Field, "false")}}
+		d = s.describeIgnoredPodLevel(p)
 	case finding.PodRejected.Code, finding.PodLevelMoved.Code, finding.InitMemory.Code:
-		t = s.describeReadmission(p)
+		d = s.describeReadmission(p)
 	case finding.CPUHeldTwice.Code, finding.DeviceHeldTwice.Code:
-		what := "CPUs"
-		if p.File != startup.CPUManagerState {
-			what = "devices"
-		}
-		t = Problem{what: s.pods(p.Pods) + " share " + what + " that each should have alone", cause: p.File + " assigns them twice"}
-		if c := s.change(p); c == nil || c.Lossy() { // otherwise only the file is wrong, not the containers
-			t.Actions = s.leave(p.Pods)
-		}
+		d = s.describeDoubleAssignment(p)
 	default:
-		t = Problem{what: p.File + " contradicts itself", cause: p.Text}
+		d = Problem{headline: p.File + " contradicts itself", cause: p.Text}
 	}
-	if t.Actions == nil {
-		s.remedy(&t, p)
+	if d.Actions == nil {
+		s.addFileActions(&d, p)
 	}
-	t.Problem = p
-	if slices.ContainsFunc(t.Actions, func(a Action) bool { return a.AllowLoss && !a.Instead }) {
-		if c := s.change(p); c != nil {
-			t.loses = c.Loses
+	d.Problem = p
+	if slices.ContainsFunc(d.Actions, acceptsLoss) {
+		if c := s.plannedChange(p); c != nil {
+			d.losers = c.Loses
 		}
 	}
-	return t
+	return d
 }
 
-// remedy is the way out of a problem that the configuration is not to blame for.
-func (s *Scenario) remedy(t *Problem, p problem.Problem) {
-	c := s.change(p)
-	switch g := s.incomplete(); {
-	case g != nil && g.Part != gap.Model && (c == nil || !c.OnlyRestores()) && !(s.Planned && len(p.Pods) > 0):
+// addFileActions gives a problem of a state file its way out: ckpt fix, a drain, or deleting the file.
+func (s *Scenario) addFileActions(d *Problem, p problem.Problem) {
+	c, g := s.plannedChange(p), s.blockingGap()
+	needsEvidence := g != nil && g.Part != gap.Model && (c == nil || !c.OnlyRestores())
+	plannedAgainstPods := s.Planned && len(p.Pods) > 0
+	drainAvoidsLoss := slices.ContainsFunc(p.Pods, s.mayRun) && s.canDrain() && (c == nil || !c.Rebuilds())
+	switch {
+	case needsEvidence && !plannedAgainstPods:
 		// How the file can be repaired, and at what cost, is known once the gap is closed.
-		if t.Actions = []Action{s.runFix(p)}; s.Node.Live && !s.secondHand() {
-			t.Actions = slices.Insert(t.Actions, 0, Action{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, "correct this first: "+g.Err.Error())})
+		if s.Node.Live && !s.lacksLiveEvidence() {
+			d.Actions = []Action{{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, "correct this first: "+g.Err.Error())}}
 		}
+		d.Actions = append(d.Actions, s.fixAction(p))
 	case c != nil && !c.Lossy():
-		t.Actions = []Action{s.runFix(p)}
-	case slices.ContainsFunc(p.Pods, s.mayRun) && s.drains() && (c == nil || !c.Rebuilds()):
-		t.Actions = []Action{s.drain()}
-		settles := p.Cause == problem.CPUsIgnored || p.Code == finding.ReservedCPUs.Code && s.Node.Config.In(s.Answer.Release).SharesReserved()
-		if !settles { // once the pods have left
-			t.Actions = append(t.Actions, s.runFix(p))
+		d.Actions = []Action{s.fixAction(p)}
+	case drainAvoidsLoss:
+		d.Actions = []Action{s.drainAction()}
+		if !s.drainSuffices(p) {
+			d.Actions = append(d.Actions, s.fixAction(p))
 		}
 	case c != nil:
-		t.Actions = []Action{s.runFix(p).allowingLoss()}
-		t.cost = s.cost(c)
-	case s.correcting():
-		t.Actions = []Action{s.runFix(p)} // what it will cost is known once the configuration is right
+		d.Actions = []Action{s.fixAction(p).allowingLoss()}
+		d.cost = s.costsOf(c)
+	case s.hasConfigError():
+		d.Actions = []Action{s.fixAction(p)} // what it will cost is known once the configuration is right
 	default:
-		if t.Actions = []Action{{Kind: DeleteFile, File: p.File, Text: "stop the kubelet, delete " + p.File + " and start the kubelet"}}; s.drains() {
-			t.Actions = append(t.Actions, s.drain())
+		d.Actions = []Action{{Kind: DeleteFile, File: p.File, Text: "stop the kubelet, delete " + p.File + " and start the kubelet"}}
+		if s.canDrain() {
+			d.Actions = append(d.Actions, s.drainAction())
 		} else if problem.Loss(p.File) != "" {
-			t.cost = s.cost(&remedy.Change{File: p.File, Loses: p.Pods})
+			d.cost = s.costsOf(&remedy.Change{File: p.File, Loses: p.Pods})
 		}
 	}
 }
 
-// change is what ckpt fix does about a problem; nil: it has no remedy.
-func (s *Scenario) change(p problem.Problem) *remedy.Change {
+// drainSuffices reports whether the file fits again once the pods have left.
+func (s *Scenario) drainSuffices(p problem.Problem) bool {
+	freesReservedCPUs := p.Code == finding.ReservedCPUs.Code && s.Node.Config.In(s.Start.Release).SharesReserved()
+	return freesReservedCPUs || p.Cause == problem.CPUsIgnored
+}
+
+// fixesWithoutLoss reports whether ckpt fix solves a problem and takes nothing from a pod.
+func (s *Scenario) fixesWithoutLoss(p problem.Problem) bool {
+	c := s.plannedChange(p)
+	return c != nil && !c.Lossy()
+}
+
+// plannedChange is what ckpt fix does about a problem; nil: it has no remedy.
+func (s *Scenario) plannedChange(p problem.Problem) *remedy.Change {
 	if s.Plan == nil || s.Plan.Change(p.File) == nil {
 		return nil
 	}
-	left := decisive(s.fixed().check())
+	left := decisiveProblems(s.afterFix().findProblems())
 	if slices.ContainsFunc(left, func(l problem.Problem) bool { return l.Code == p.Code && l.File == p.File }) {
 		return nil
 	}
 	return s.Plan.Change(p.File)
 }
 
-// correcting reports whether the configuration has to be corrected first.
-func (s *Scenario) correcting() bool {
-	return slices.ContainsFunc(s.Answer.Steps, func(st startup.Step) bool {
+// hasConfigError reports whether the configuration has to be corrected first.
+func (s *Scenario) hasConfigError() bool {
+	return slices.ContainsFunc(s.Start.Steps, func(st startup.Step) bool {
 		return st.Error != "" && !startup.ReadsFile(st.Stage)
 	})
 }
@@ -134,22 +142,22 @@ var holderKinds = map[kubelet.Kind]string{
 	kubelet.Allocated: "resized pods",
 }
 
-// losing says what pods lose by a file; none: those who do are not known.
-func (s *Scenario) losing(file string, pods []startup.Holder) string {
-	return cmp.Or(s.pods(pods), holderKinds[kubelet.KindOfName(file)]) + " " + problem.Loss(file)
+// lossClause says what some pods lose with a file. Without pods, it speaks of their kind.
+func (s *Scenario) lossClause(file string, pods []startup.Holder) string {
+	return cmp.Or(s.podsPhrase(pods), holderKinds[kubelet.KindOfName(file)]) + " " + problem.Loss(file)
 }
 
-// cost says what a change takes from running pods, and why where that is not plain.
-func (s *Scenario) cost(c *remedy.Change) (costs []string) {
+// costsOf says what a change takes from running pods, and why where that is not plain.
+func (s *Scenario) costsOf(c *remedy.Change) (costs []string) {
 	if c.Unread || len(c.Loses) == 0 {
-		return []string{s.losing(c.File, nil)}
+		return []string{s.lossClause(c.File, nil)}
 	}
 	because := map[string][]startup.Holder{}
 	for _, h := range c.Loses {
 		because[h.Why] = append(because[h.Why], h)
 	}
 	for _, why := range sortedKeys(because) {
-		text := words.And(s.names(because[why])...) + " " + problem.Loss(c.File)
+		text := words.And(s.podNames(because[why])...) + " " + problem.Loss(c.File)
 		if why != "" {
 			text += ": " + why
 		}

@@ -19,22 +19,23 @@ var gatedManagers = map[string]struct{ gate, holds, needed string }{
 	startup.MemoryManagerState: {startup.GateMemoryManager, "guaranteed memory", "NUMA affinity"},
 }
 
-// disabledManagers finds pods with assignments in a file that this kubelet does not read.
-func (s *Scenario) disabledManagers() (found []problem.Problem) {
+// findDisabledManagers finds pods with assignments in a file that this kubelet does not read.
+func (s *Scenario) findDisabledManagers() (found []problem.Problem) {
 	if !s.knowsGates() {
 		return nil
 	}
 	for _, file := range sortedKeys(gatedManagers) {
-		if s.Answer.Reads(file) {
+		if s.Start.Reads(file) {
 			continue
 		}
 		pods, _ := s.Node.Holders(file)
-		if pods = slices.DeleteFunc(pods, func(h startup.Holder) bool { return !s.mayRun(h) }); len(pods) == 0 {
+		pods = slices.DeleteFunc(pods, func(h startup.Holder) bool { return !s.mayRun(h) })
+		if len(pods) == 0 {
 			continue
 		}
 		m := gatedManagers[file]
 		found = append(found, problem.Problem{Code: finding.ManagerDisabled.Code, Path: file, File: file, Field: "featureGates." + m.gate, Pods: pods,
-			Warning: s.mayBeStale(m.gate), Finding: finding.ManagerDisabled.At(file, m.holds, s.pods(pods), m.gate)})
+			Warning: s.mayBeStale(m.gate), Finding: finding.ManagerDisabled.At(file, m.holds, s.podsPhrase(pods), m.gate)})
 	}
 	return found
 }
@@ -42,11 +43,11 @@ func (s *Scenario) disabledManagers() (found []problem.Problem) {
 // knowsGates reports whether the question is about a whole kubelet of a known release and configuration.
 func (s *Scenario) knowsGates() bool {
 	n := s.Node
-	return n.Only == "" && (n.Kubelet.Minor() != "" || len(n.Releases) > 0) && !n.Config.In(s.Answer.Release).Unreadable
+	return n.Only == "" && (n.Kubelet.Minor() != "" || len(n.Releases) > 0) && !n.Config.In(s.Start.Release).Unreadable
 }
 
 func (s *Scenario) gateOn(gate string) bool {
-	return s.Node.SettingsIn(s.Answer.Release).GateOn(gate)
+	return s.Node.SettingsIn(s.Start.Release).GateOn(gate)
 }
 
 // mayBeStale reports whether the users of a gate that a file lists may be long gone: the node's
@@ -60,7 +61,8 @@ func (s *Scenario) mayBeStale(gate string) bool {
 // disabledGap returns a gap if pods that may still run use a disabled feature, or nil.
 func (s *Scenario) disabledGap(found []problem.Problem) *gap.Gap {
 	for _, p := range found {
-		if (p.Code == finding.ManagerDisabled.Code || p.Code == finding.PodLevelUnsupported.Code) && p.Warning && !s.Node.Running.Idle() {
+		usesDisabledFeature := p.Code == finding.ManagerDisabled.Code || p.Code == finding.PodLevelUnsupported.Code
+		if usesDisabledFeature && p.Warning && !s.Node.Running.Idle() {
 			return &gap.Gap{Part: gap.Pods, Err: fmt.Errorf("no cgroups show whether the pods in %s still run", p.File)}
 		}
 	}
@@ -69,17 +71,18 @@ func (s *Scenario) disabledGap(found []problem.Problem) *gap.Gap {
 
 // mayRun is false if the cgroups show that a pod has left.
 func (s *Scenario) mayRun(h startup.Holder) bool {
-	r, is := s.Node.Running, func(p running.Pod) bool { return p.UID == h.Pod }
+	r := s.Node.Running
+	is := func(p running.Pod) bool { return p.UID == h.Pod }
 	return !r.Complete() || slices.ContainsFunc(r.Pods, is) || slices.ContainsFunc(r.Shared, is)
 }
 
 func (s *Scenario) describeDisabled(p problem.Problem) Problem {
 	m := gatedManagers[p.File]
-	t := Problem{what: "ignores the " + m.holds + " of " + s.pods(p.Pods), Actions: s.leave(p.Pods),
+	d := Problem{headline: "ignores the " + m.holds + " of " + s.podsPhrase(p.Pods), Actions: s.evictionActions(p.Pods),
 		cause: "feature gate " + m.gate + " is off, so containers restart without their " + m.needed}
-	v := kubelet.Judge(s.Node.Files[p.File], kubelet.Options{FileName: p.File, Releases: []string{s.Answer.Release}})
-	if s.turnedOff(m.gate) && slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict == kubelet.Accepted }) {
-		t.Actions = []Action{s.set(p.Field, "true")}
+	v := kubelet.Judge(s.Node.Files[p.File], kubelet.Options{FileName: p.File, Releases: []string{s.Start.Release}})
+	if s.gateTurnedOff(m.gate) && slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict == kubelet.Accepted }) {
+		d.Actions = []Action{s.setAction(p.Field, "true")}
 	}
-	return t
+	return d
 }

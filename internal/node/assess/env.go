@@ -24,7 +24,8 @@ func PlainEnv(n *node.Snapshot, copied bool) []kubelet.Finding {
 	what, secrets := "", []string(nil)
 	for _, pod := range state.Pods {
 		for variable, value := range pod.Env {
-			if what = "environment variables"; secret.Likely(variable, value) {
+			what = "environment variables"
+			if secret.Likely(variable, value) {
 				namespace, name := pod.Name()
 				secrets = append(secrets, variable+" of "+path.Join(namespace, name))
 			}

@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -13,102 +12,109 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// unlisted words what becomes of pods that a file does not list.
-func (s *Scenario) unlisted(p problem.Problem) Problem {
+// describeUnlisted words what becomes of pods that a file does not list.
+func (s *Scenario) describeUnlisted(p problem.Problem) Problem {
 	if p.Cause == problem.Accepted {
 		restart := Action{Kind: RestartPods, Text: "once the kubelet runs, restart these pods"}
-		return Problem{what: s.losing(p.File, p.Pods), cause: "this was accepted with ckpt fix --allow-loss", Actions: []Action{restart.instead()}, note: restart.Text}
+		return Problem{headline: s.lossClause(p.File, p.Pods), cause: "this was accepted with ckpt fix --allow-loss",
+			Actions: []Action{restart.asAlternative()}, note: restart.Text}
 	}
-	t := Problem{what: "may move pods to other CPUs"}
+	d := Problem{headline: "may move pods to other CPUs"}
 	have := "exclusive CPUs"
 	switch p.File {
 	case startup.MemoryManagerState:
-		t.what, have = "may hand out memory that is in use", "guaranteed memory"
+		d.headline, have = "may hand out memory that is in use", "guaranteed memory"
 	case startup.DRAManagerState:
-		t.what, have = "may give devices of pods to others", "resource claims"
+		d.headline, have = "may give devices of pods to others", "resource claims"
 	}
 	if s.Node.Kubelet.Running && p.Code == finding.FileMissing.Code && p.File != startup.DRAManagerState {
-		t.note = "nothing is lost yet: the running kubelet writes the file again when a pod with " + have + " starts"
+		d.note = "nothing is lost yet: the running kubelet writes the file again when a pod with " + have + " starts"
 	}
-	have = s.has(p.Pods, have)
-	if c := s.change(p); c != nil && (!c.Lossy() || c.Rebuilds()) { // the containers tell
-		if t.cause = have + " that " + p.File + " does not list"; p.Code == finding.FileMissing.Code {
-			t.cause = p.File + " is missing"
+	have = s.podsHave(p.Pods, have)
+	if c := s.plannedChange(p); c != nil && (!c.Lossy() || c.Rebuilds()) { // the file can be rebuilt from the containers
+		d.cause = have + " that " + p.File + " does not list"
+		if p.Code == finding.FileMissing.Code {
+			d.cause = p.File + " is missing"
 		}
-		return t
+		return d
 	}
 	if p.Code == finding.EntryMissing.Code {
-		t.cause, t.Actions = have+" that "+p.File+" does not list", s.leave(p.Pods)
-		return t
+		d.cause, d.Actions = have+" that "+p.File+" does not list", s.evictionActions(p.Pods)
+		return d
 	}
-	t.cause = p.File + " is missing, and " + have
-	if backup := s.backup(p); backup != "" {
-		where, dir := "", s.Node.HostDir
-		if s.remote() {
-			dir = s.Node.Dir
-		}
-		if s.Copied && !s.Several {
-			where = onNode
-		}
-		at := func(name string) string { return termtext.ShellWord(dir + "/" + name) }
-		t.Actions = []Action{{Kind: RestoreFile, File: p.File, Text: where + "sudo cp -p " + at(backup) + " " + at(p.File)}, s.runFix(p)}
-		return t
+	d.cause = p.File + " is missing, and " + have
+	if backup := s.newestCompleteBackup(p); backup != "" {
+		d.Actions = []Action{s.restoreAction(backup, p.File), s.fixAction(p)}
+		return d
 	}
-	t.Actions = []Action{{Kind: RestoreFile, File: p.File, Text: "put " + p.File + " back, if there is a copy"}}
-	if t.note != "" {
-		t.note += "; "
+	d.Actions = []Action{{Kind: RestoreFile, File: p.File, Text: "put " + p.File + " back, if there is a copy"}}
+	if d.note != "" {
+		d.note += "; "
 	}
-	t.note += "without a copy, " + s.withoutCopy()
-	return t
+	d.note += "without a copy, " + s.adviceWithoutBackup()
+	return d
 }
 
-// withoutCopy is what to do about pods if a file that is missing stays so. Only a kubelet
+// restoreAction returns the command that copies a backup to a state file.
+func (s *Scenario) restoreAction(backup, file string) Action {
+	where, dir := "", s.Node.HostDir
+	if s.isCopy() {
+		dir = s.Node.Dir
+	}
+	if s.Copied && !s.Several {
+		where = onNode
+	}
+	from, to := termtext.ShellWord(dir+"/"+backup), termtext.ShellWord(dir+"/"+file)
+	return Action{Kind: RestoreFile, File: file, Text: where + "sudo cp -p " + from + " " + to}
+}
+
+// adviceWithoutBackup is what to do about pods if a file that is missing stays so. Only a kubelet
 // that runs can drain its node.
-func (s *Scenario) withoutCopy() string {
+func (s *Scenario) adviceWithoutBackup() string {
 	if s.Node.Kubelet.Running {
 		return "drain the node before the kubelet is restarted"
 	}
 	return "start the kubelet, and then restart these pods"
 }
 
-// file words a file that is not as a kubelet wrote it, or that this kubelet does not
+// describeBadFile words a file that is not as a kubelet wrote it, or that this kubelet does not
 // read whole.
-func (s *Scenario) file(p problem.Problem) Problem {
-	t := Problem{}
+func (s *Scenario) describeBadFile(p problem.Problem) Problem {
+	d := Problem{}
 	switch p.Cause {
 	case problem.FileForeign:
-		t.what = s.foreign(p.File)
+		d.headline = s.whyRefused(p.File)
 		if p.Code != finding.FileRefused.Code {
-			t.what = "ignores " + p.Ignored + " in " + p.File
+			d.headline = "ignores " + p.Ignored + " in " + p.File
 			const gate = kubelet.GatePodLevelResourceManagers
-			if s.hasPodEntries(p.File) && s.turnedOff(gate) {
-				t.cause = "feature gate " + gate + " was turned off"
-				t.Actions = []Action{s.set("featureGates."+gate, "true")}
+			if s.hasPodEntries(p.File) && s.gateTurnedOff(gate) {
+				d.cause = "feature gate " + gate + " was turned off"
+				d.Actions = []Action{s.setAction("featureGates."+gate, "true")}
 			}
 		}
 	case problem.FileDirectory:
-		t.what = p.File + " is a directory"
-		t.Actions = []Action{{Kind: Manual, Text: "stop the kubelet, move the directory away and start the kubelet"}}
-		if _, rebuildable := pinningPolicies[p.File]; rebuildable && s.pins(p.File) && s.Node.Running.HasRunningPods() {
-			t.Actions = []Action{{Kind: Manual, Text: "stop the kubelet and move the directory away"}, s.runFix(p)}
+		d.headline = p.File + " is a directory"
+		d.Actions = []Action{{Kind: Manual, Text: "stop the kubelet, move the directory away and start the kubelet"}}
+		if _, rebuildable := pinningPolicies[p.File]; rebuildable && s.isStatic(p.File) && s.Node.Running.HasRunningPods() {
+			d.Actions = []Action{{Kind: Manual, Text: "stop the kubelet and move the directory away"}, s.fixAction(p)}
 		} else if problem.Loss(p.File) != "" {
-			t.cost = s.cost(&remedy.Change{File: p.File})
+			d.cost = s.costsOf(&remedy.Change{File: p.File})
 		}
 	default:
-		t.what = p.File + " is " + string(p.Cause)
-		t.cause = s.damage(p)
+		d.headline = p.File + " is " + string(p.Cause)
+		d.cause = s.damageCause(p)
 	}
 	switch {
 	case p.Code != finding.DevicesIgnored.Code:
 	case p.Cause == problem.FileDirectory:
-		t.what, t.cause = "will reject pods that ask for devices", t.what
+		d.headline, d.cause = "will reject pods that ask for devices", d.headline
 	default:
-		t.what, t.cause = "may give devices that are in use to other pods", t.what
+		d.headline, d.cause = "may give devices that are in use to other pods", d.headline
 	}
-	if c := s.change(p); !p.Stops && t.Actions == nil && (c == nil || c.Lossy()) {
-		t.Actions = s.leave(p.Pods)
+	if !p.Stops && d.Actions == nil && !s.fixesWithoutLoss(p) {
+		d.Actions = s.evictionActions(p.Pods)
 	}
-	return t
+	return d
 }
 
 // hasPodEntries reports whether a file assigns anything to pods as a whole.
@@ -122,8 +128,8 @@ func (s *Scenario) hasPodEntries(file string) bool {
 	return false
 }
 
-// foreign says why a whole file is refused.
-func (s *Scenario) foreign(file string) string {
+// whyRefused says why a whole file is refused.
+func (s *Scenario) whyRefused(file string) string {
 	blob := s.Node.Files[file]
 	if kind := kubelet.Judge(blob, kubelet.Options{}).Kind; kind != "" && kind != kubelet.KindOfName(file) {
 		return file + " holds " + kindNames[kind]
@@ -135,8 +141,8 @@ func (s *Scenario) foreign(file string) string {
 	return file + " is from another release"
 }
 
-// backup is the newest one of a missing file that lists all its pods; "": there is none.
-func (s *Scenario) backup(p problem.Problem) (newest string) {
+// newestCompleteBackup is the newest backup of a missing file that lists all its pods; "": there is none.
+func (s *Scenario) newestCompleteBackup(p problem.Problem) (newest string) {
 	for name, blob := range s.Node.Backups {
 		old := startup.Input{Files: startup.Files{p.File: blob}}
 		held, _ := old.Holders(p.File)
@@ -150,8 +156,8 @@ func (s *Scenario) backup(p problem.Problem) (newest string) {
 	return newest
 }
 
-// damage says what happened to a file, if that is known.
-func (s *Scenario) damage(p problem.Problem) string {
+// damageCause says what happened to a file, if that is known.
+func (s *Scenario) damageCause(p problem.Problem) string {
 	for _, f := range kubelet.Judge(s.Node.Files[p.File], kubelet.Options{FileName: p.File}).Findings {
 		if f.Code == finding.Pasted.Code || f.Code == finding.WrongKind.Code {
 			return f.Message
@@ -171,7 +177,7 @@ func (s *Scenario) damage(p problem.Problem) string {
 			return "the end of an older file is still there, as after a power loss"
 		case len(step.Changes) == 1 && step.Edits() != nil:
 			e := step.Edits()[0]
-			return named(s.Node, e.Subject) + " " + e.Original + " became " + e.Damaged
+			return withPodNames(s.Node, e.Subject) + " " + e.Original + " became " + e.Damaged
 		default:
 			return step.Undone.Text
 		}
@@ -179,24 +185,14 @@ func (s *Scenario) damage(p problem.Problem) string {
 	return unknown
 }
 
-// policy words a file that was written under another policy.
-func (s *Scenario) policy(p problem.Problem) Problem {
-	what := pinningPolicies[p.File].holds
-	if !slices.Contains(choices[p.Field], p.Was) {
-		if p.Was == "" {
-			return Problem{what: p.File + " names no policy"}
-		}
-		return Problem{what: fmt.Sprintf("%s is for policy %q", p.File, p.Was)}
+func (s *Scenario) describeDoubleAssignment(p problem.Problem) Problem {
+	what := "CPUs"
+	if p.File != startup.CPUManagerState {
+		what = "devices"
 	}
-	if len(s.Settings) > 0 {
-		return Problem{what: fmt.Sprintf("%s is for policy %s", p.File, p.Was), cause: s.has(p.Pods, what)}
+	d := Problem{headline: s.podsPhrase(p.Pods) + " share " + what + " that each should have alone", cause: p.File + " assigns them twice"}
+	if !s.fixesWithoutLoss(p) { // otherwise only the file is wrong, not the containers
+		d.Actions = s.evictionActions(p.Pods)
 	}
-	t := Problem{what: fmt.Sprintf("%s changed from %s to %s", p.Field, p.Was, p.Is)}
-	if c := s.change(p); len(p.Pods) > 0 && c == nil || c != nil && c.Lossy() {
-		t.Actions = []Action{s.set(p.Field, p.Was)}
-		if t.note = "to change the policy, drain the node first"; len(p.Pods) > 0 {
-			t.note += ": " + s.has(p.Pods, what)
-		}
-	}
-	return t
+	return d
 }

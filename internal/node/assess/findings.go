@@ -24,21 +24,22 @@ type occurrence struct {
 	answers []*Answer
 }
 
-func (o *occurrence) releases() (names []string) {
+func (o *occurrence) releaseNames() (names []string) {
 	for _, a := range o.answers {
 		names = append(names, a.Release)
 	}
 	return names
 }
 
-// occurrences merges the problems of all answers.
-func (r *Result) occurrences() (all []*occurrence) {
+// mergeProblems merges the problems of all answers.
+func (r *Result) mergeProblems() (all []*occurrence) {
 	byKey := map[[3]string][]*occurrence{}
 	for i := range r.Answers {
 		a, seen := &r.Answers[i], map[[3]string]int{}
 		for _, p := range a.found {
 			key := [3]string{p.Code, p.File, p.OwnPath()}
-			if seen[key]++; seen[key] > len(byKey[key]) {
+			seen[key]++
+			if seen[key] > len(byKey[key]) {
 				all = append(all, &occurrence{Problem: p})
 				byKey[key] = append(byKey[key], all[len(all)-1])
 			}
@@ -49,16 +50,16 @@ func (r *Result) occurrences() (all []*occurrence) {
 	return all
 }
 
-// report fills in findings, advice, warnings and notes. A problem that stops only some of the
+// buildReport fills in findings, advice, warnings and notes. A problem that stops only some of the
 // releases that the node may have is a warning.
-func (r *Result) report(q startup.Input, starts []startup.Result) {
+func (r *Result) buildReport(q startup.Input, starts []startup.Result) {
 	r.Report = Report{Findings: []kubelet.Finding{}, Advice: []Advice{}}
 	stops := kubelet.SeverityError
 	if r.AnyRelease && !r.Main.Stops {
 		stops = kubelet.SeverityWarning
 	}
-	for _, o := range r.occurrences() {
-		advice, f := r.advise(o), o.Finding
+	for _, o := range r.mergeProblems() {
+		advice, f := r.adviceFor(o), o.Finding
 		r.Advice = append(r.Advice, advice)
 		if f.Code == "" {
 			continue // the file's own findings have it
@@ -67,16 +68,17 @@ func (r *Result) report(q startup.Input, starts []startup.Result) {
 			f.Severity = stops
 		}
 		if len(o.answers) < len(r.Answers) {
-			f.Message = "kubelet " + ranges(o.releases()) + ": " + f.Message
+			f.Message = "kubelet " + releaseRanges(o.releaseNames()) + ": " + f.Message
 		}
 		if advice.Do != "" {
 			f.Hint = advice.Do
 		}
 		// With a single release, the problem itself makes the outcome bad.
-		r.add(f, o.Warning || r.Options.Strict && r.Outcome != Bad)
+		countsAsWarning := o.Warning || (r.Options.Strict && r.Outcome != Bad)
+		r.addFinding(f, countsAsWarning)
 	}
 	for _, f := range problem.FileWarnings(q, starts, r.Options.File) {
-		r.add(f, !slices.ContainsFunc(r.Main.Problems, func(p Problem) bool { return p.Code == f.Code }))
+		r.addFinding(f, !slices.ContainsFunc(r.Main.Problems, func(p Problem) bool { return p.Code == f.Code }))
 	}
 	if len(starts) == 1 && q.FilesOnly() == nil {
 		r.Findings = append(r.Findings, q.Announced(starts[0].Release)...)
@@ -84,7 +86,7 @@ func (r *Result) report(q startup.Input, starts []startup.Result) {
 	r.reportMismatches()
 	for _, a := range r.Answers {
 		if slices.ContainsFunc(a.found, isReadmission) {
-			for _, loss := range a.subject.restart().Losses {
+			for _, loss := range a.scenario.simulateAdmission().Losses {
 				r.Admission = append(r.Admission, Readmission{a.Release, r.Snapshot.PodName(loss.Pod), loss})
 			}
 		}
@@ -93,8 +95,8 @@ func (r *Result) report(q startup.Input, starts []startup.Result) {
 	r.reportSnapshot()
 }
 
-// add adds a finding. Unmentioned says that no answer names it.
-func (r *Result) add(f kubelet.Finding, unmentioned bool) {
+// addFinding adds a finding. A warning that no answer mentions is listed under Warnings too.
+func (r *Result) addFinding(f kubelet.Finding, unmentioned bool) {
 	r.Findings = append(r.Findings, f)
 	if unmentioned && f.Severity == kubelet.SeverityWarning {
 		r.Warnings = append(r.Warnings, f)
@@ -115,10 +117,10 @@ func (r *Result) reportUncertainty(stops kubelet.Severity) {
 		}
 	}
 	for _, why := range sortedKeys(unknown) {
-		r.add(finding.Undecided.Hinting(hints[why]).At("", ranges(unknown[why]), why), false)
+		r.addFinding(finding.Undecided.Hinting(hints[why]).At("", releaseRanges(unknown[why]), why), false)
 	}
 	if random != nil {
-		r.add(finding.ByChance.As(stops).At("", ranges(random)), false)
+		r.addFinding(finding.ByChance.As(stops).At("", releaseRanges(random)), false)
 	}
 }
 
@@ -126,13 +128,14 @@ func (r *Result) reportUncertainty(stops kubelet.Severity) {
 func (r *Result) reportSnapshot() {
 	snap := r.Snapshot
 	if snap.NoDir {
-		r.add(finding.NoDirectory.At(snap.Dir, snap.Dir), true)
+		r.addFinding(finding.NoDirectory.At(snap.Dir, snap.Dir), true)
 	}
 	if snap.StrayPods {
-		r.add(finding.StrayPods.At(snap.Dir, snap.Dir), true)
+		r.addFinding(finding.StrayPods.At(snap.Dir, snap.Dir), true)
 	}
 	for _, f := range PlainEnv(snap, r.Options.Copied) {
-		if r.add(f, true); f.Severity == kubelet.SeverityInfo {
+		r.addFinding(f, true)
+		if f.Severity == kubelet.SeverityInfo {
 			r.Notes = append(r.Notes, f.Message)
 		}
 	}
@@ -151,7 +154,7 @@ func (r *Result) Uncollected() bool {
 	return r.Snapshot.SOS && !found
 }
 
-// UncollectedNote says so.
+// UncollectedNote is the note for such a report.
 const UncollectedNote = "the files for devices and pod resources were not checked: sos does not collect them"
 
-func ranges(releases []string) string { return strings.Join(startup.Ranges(releases), ", ") }
+func releaseRanges(releases []string) string { return strings.Join(startup.Ranges(releases), ", ") }

@@ -24,9 +24,11 @@ func (f Fit) Outcome() Outcome {
 func (r *Result) Fits(pod *admission.Pod, located admission.DeviceNodes) (f Fit) {
 	agree := true
 	for i, a := range r.Answers {
-		one := a.fits(pod, located)
-		agree = agree && (i == 0 || one.Verdict == f.Verdict && reflect.DeepEqual(one.Containers, f.Containers))
-		f.Fit, f.Releases = one, append(f.Releases, a.Release)
+		one := a.simulateNewPod(pod, located)
+		sameAsLast := one.Verdict == f.Verdict && reflect.DeepEqual(one.Containers, f.Containers)
+		agree = agree && (i == 0 || sameAsLast)
+		f.Fit = one
+		f.Releases = append(f.Releases, a.Release)
 	}
 	if !agree {
 		f.Fit = admission.Fit{Verdict: admission.Unknown, Why: "that depends on the release; name one with --kubelet"}
@@ -34,7 +36,7 @@ func (r *Result) Fits(pod *admission.Pod, located admission.DeviceNodes) (f Fit)
 	return f
 }
 
-func (a *Answer) fits(pod *admission.Pod, located admission.DeviceNodes) admission.Fit {
+func (a *Answer) simulateNewPod(pod *admission.Pod, located admission.DeviceNodes) admission.Fit {
 	why := ""
 	switch {
 	case a.Stops:
@@ -44,7 +46,7 @@ func (a *Answer) fits(pod *admission.Pod, located admission.DeviceNodes) admissi
 	case a.Gap != nil && a.Gap.Part != gap.Admission:
 		why = a.Gap.Err.Error()
 	default:
-		return admission.New(&a.subject.Node.Input, &a.subject.Answer).Fit(pod, located)
+		return admission.New(&a.scenario.Node.Input, &a.scenario.Start).Fit(pod, located)
 	}
 	return admission.Fit{Verdict: admission.Unknown, Why: why}
 }

@@ -40,15 +40,15 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 	if err != nil {
 		return nil, err
 	}
-	s := before.mainSubject()
+	s := before.mainScenario()
 	var plan remedy.Plan
 	switch {
-	case before.AnyRelease || s.incomplete() != nil:
-		plan, err = remedy.FindRestores(ctx, s.question())
+	case before.AnyRelease || s.blockingGap() != nil:
+		plan, err = remedy.FindRestores(ctx, s.startInput())
 	case s.Plan != nil:
 		plan = *s.Plan
 	default:
-		plan, err = remedy.Find(ctx, s.question())
+		plan, err = remedy.Find(ctx, s.startInput())
 	}
 	if err == nil && !o.AllowLoss {
 		// Without pods, a kubelet that starts is all there is to ask for.
@@ -66,17 +66,20 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 
 // Review assesses a node as it will be with the changes of a plan.
 func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
-	s := before.mainSubject()
+	s := before.mainScenario()
 	f := &Fix{Before: before, After: before, Plan: plan, Planned: s.Planned && s.Node.Kubelet.Version != ""}
 	if len(plan.Changes) == 0 {
 		return f, nil
 	}
-	var err error
-	if f.After, err = evaluate(s.withFiles(plan.Question.Files, plan.After).Node, before.Options, s.Find); err != nil {
+	after, err := evaluate(s.withFiles(plan.Question.Files, plan.After).Node, before.Options, s.Find)
+	if err != nil {
 		return nil, err
 	}
-	if a := f.After.Main; plan.Lossy() && !a.Stops && a.Start.Starts && f.Unsolved() == nil { // the plan names each loss, and it was accepted
-		*a = Answer{Release: a.Release, Start: a.Start, Wording: Wording{Sentence: " will start."}, subject: a.subject}
+	f.After = after
+	a := after.Main
+	onlyAcceptedLosses := plan.Lossy() && !a.Stops && a.Start.Starts && f.Unsolved() == nil
+	if onlyAcceptedLosses {
+		*a = Answer{Release: a.Release, Start: a.Start, Wording: Wording{Sentence: " will start."}, scenario: a.scenario}
 		f.After.Outcome, f.After.Warnings = Good, nil
 	}
 	return f, nil
@@ -88,25 +91,25 @@ func (f *Fix) Unsolved() (losses []string) {
 		return nil
 	}
 	for _, p := range f.After.Main.Problems {
-		if c := f.Plan.Change(p.File); p.what != "" && !isReadmission(p.Problem) && (c == nil || !c.Lossy()) {
-			losses = addOnce(losses, p.onceStarted())
+		if c := f.Plan.Change(p.File); p.headline != "" && !isReadmission(p.Problem) && (c == nil || !c.Lossy()) {
+			losses = addOnce(losses, p.lossOnceStarted())
 		}
 	}
 	return losses
 }
 
-// mainSubject is that of the main answer, or else of the newest release.
-func (r *Result) mainSubject() *Scenario {
-	if r.Main.subject != nil {
-		return r.Main.subject
+// mainScenario is the scenario of the main answer, or else of the newest release.
+func (r *Result) mainScenario() *Scenario {
+	if r.Main.scenario != nil {
+		return r.Main.scenario
 	}
-	return r.Answers[len(r.Answers)-1].subject
+	return r.Answers[len(r.Answers)-1].scenario
 }
 
-// incomplete returns the gap because of which no file may be adapted to this node, or nil.
-func (s *Scenario) incomplete() *gap.Gap {
-	if s.Answer.Gap != nil {
-		return s.Answer.Gap
+// blockingGap returns the gap because of which no file may be adapted to this node, or nil.
+func (s *Scenario) blockingGap() *gap.Gap {
+	if s.Start.Gap != nil {
+		return s.Start.Gap
 	}
 	return s.Node.Gaps.Find(gap.StateFile)
 }
@@ -126,7 +129,7 @@ func (f *Fix) Undecided() error {
 }
 
 // Costs says what a change takes from running pods.
-func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainSubject().cost(c) }
+func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainScenario().costsOf(c) }
 
 // WithoutCPUs returns the way out, and its costs, if the advice is to bring CPUs of pods online
 // and that may be impossible.
@@ -143,13 +146,13 @@ func (f *Fix) WithoutCPUs() (notes []string) {
 			}
 		}
 	}
-	return append(notes, "to accept that: "+f.Before.mainSubject().runFix(problem.Problem{}).allowingLoss().Text)
+	return append(notes, "to accept that: "+f.Before.mainScenario().fixAction(problem.Problem{}).allowingLoss().Text)
 }
 
 // Named replaces the UIDs of pods in a text with their names, except where it quotes a file.
-func (r *Result) Named(text string) string { return named(r.Snapshot, text) }
+func (r *Result) Named(text string) string { return withPodNames(r.Snapshot, text) }
 
-func named(snap *node.Snapshot, text string) string {
+func withPodNames(snap *node.Snapshot, text string) string {
 	var pairs []string
 	for uid, pod := range snap.Pods {
 		pairs = append(pairs, `"`+uid, `"`+uid, uid, pod.String())

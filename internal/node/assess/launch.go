@@ -17,8 +17,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// atStart returns the node as its kubelet will find it, without the files that are deleted first.
-func atStart(snap *node.Snapshot) *node.Snapshot {
+// withoutDeletedFiles returns the node as its kubelet will find it, without the files that are deleted first.
+func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 	if len(snap.Deleted) == 0 || snap.Discarded != nil {
 		return snap
 	}
@@ -26,25 +26,26 @@ func atStart(snap *node.Snapshot) *node.Snapshot {
 	then.Files, then.Discarded, then.Gaps = maps.Clone(snap.Files), startup.Files{}, slices.Clone(snap.Gaps)
 	for _, d := range snap.Deleted {
 		switch {
-		case d.When == node.Always, d.When == node.OnPolicyChange && refusal(snap, d.Name) == finding.PolicyChanged.Code:
+		case d.When == node.Always, d.When == node.OnPolicyChange && refusalCode(snap, d.Name) == finding.PolicyChanged.Code:
 			then.Discarded[d.Name] = nil
 			if blob, exists := snap.Files[d.Name]; exists {
 				then.Discarded[d.Name] = append([]byte{}, blob...)
 			}
 			delete(then.Files, d.Name)
 		// Such scripts exist to delete a file that no longer fits.
-		case d.When == node.Maybe && !snap.Broken(d.Name) && refusal(snap, d.Name) != "":
-			then.Gaps.Add(gap.StateFile, d.Name, fmt.Errorf("it would refuse %s (%s), but %s may delete that first", d.Name, refusal(snap, d.Name), deleter(d)))
+		case d.When == node.Maybe && !snap.Broken(d.Name) && refusalCode(snap, d.Name) != "":
+			why := fmt.Errorf("it would refuse %s (%s), but %s may delete that first", d.Name, refusalCode(snap, d.Name), deletedBy(d))
+			then.Gaps.Add(gap.StateFile, d.Name, why)
 			delete(then.Files, d.Name)
 		}
 	}
 	return &then
 }
 
-// refusal is the code of the first finding for which the kubelet refuses a file; "": it does not.
-func refusal(snap *node.Snapshot, file string) string {
+// refusalCode is the code of the first finding for which the kubelet refuses a file; "": it does not.
+func refusalCode(snap *node.Snapshot, file string) string {
 	q := snap.Input
-	q.Releases = releases(snap)
+	q.Releases = releasesToSimulate(snap)
 	starts, _ := startup.Start(q) // evaluate reports the error
 	for _, start := range slices.Backward(starts) {
 		for _, p := range problem.Problems(q, start) {
@@ -56,15 +57,15 @@ func refusal(snap *node.Snapshot, file string) string {
 	return ""
 }
 
-func deleter(d node.Deletion) string {
+func deletedBy(d node.Deletion) string {
 	if d.File == "" {
 		return d.By
 	}
 	return d.By + " in " + d.File
 }
 
-// deletion returns what deletes a file, preferring what certainly does.
-func (s *Scenario) deletion(file string) (found node.Deletion) {
+// deletionOf returns what deletes a file, preferring what certainly does.
+func (s *Scenario) deletionOf(file string) (found node.Deletion) {
 	for _, d := range s.Node.Deleted {
 		if d.Name == file && found.When != node.Always {
 			found = d
@@ -73,32 +74,43 @@ func (s *Scenario) deletion(file string) (found node.Deletion) {
 	return found
 }
 
-// withLaunch adds the problems of how the node launches its kubelet. A deletion takes the place
-// of all that follows from the missing file.
-func (s *Scenario) withLaunch(found []problem.Problem) []problem.Problem {
-	n := s.Node
-	if n.Mask != "" {
-		found = append(found, problem.Problem{Code: finding.ServiceMasked.Code, Path: n.Mask, Stops: true, Finding: finding.ServiceMasked.At(n.Mask, n.Service)})
+// addLaunchProblems adds the problems of how the node launches its kubelet.
+func (s *Scenario) addLaunchProblems(found []problem.Problem) []problem.Problem {
+	if n := s.Node; n.Mask != "" {
+		masked := finding.ServiceMasked
+		found = append(found, problem.Problem{Code: masked.Code, Path: n.Mask, Stops: true, Finding: masked.At(n.Mask, n.Service)})
 	}
 	for _, f := range startup.StateFiles {
-		d := s.deletion(f.Name)
-		_, certain := n.Discarded[f.Name]
-		if !certain && d.When != node.Maybe {
-			continue
+		found = s.addDeletion(found, f.Name)
+	}
+	return found
+}
+
+// addDeletion adds a problem if the node deletes a file before the kubelet starts. That takes the
+// place of the problem that the file is missing.
+func (s *Scenario) addDeletion(found []problem.Problem, file string) []problem.Problem {
+	deletion := s.deletionOf(file)
+	_, certain := s.Node.Discarded[file]
+	if !certain && deletion.When != node.Maybe {
+		return found
+	}
+	p := problem.Problem{Code: finding.FileDeleted.Code, Path: file, File: file}
+	verb := "may delete"
+	if certain {
+		verb = "deletes"
+		p.Pods, _ = s.filesBeforeDeletion().Holders(file)
+		if i := slices.IndexFunc(found, func(o problem.Problem) bool { return o.Code == finding.FileMissing.Code && o.File == file }); i >= 0 {
+			p.Pods = found[i].Pods
+			found = slices.Delete(found, i, i+1)
 		}
-		p := problem.Problem{Code: finding.FileDeleted.Code, Path: f.Name, File: f.Name, Finding: finding.FileDeleted.At(f.Name, deleter(d), "may delete", f.Name)}
-		if certain {
-			p.Finding = finding.FileDeleted.At(f.Name, deleter(d), "deletes", f.Name)
-			p.Pods, _ = s.onDisk().Holders(f.Name)
-			if i := slices.IndexFunc(found, func(o problem.Problem) bool { return o.Code == finding.FileMissing.Code && o.File == f.Name }); i >= 0 {
-				p.Pods = found[i].Pods
-				found = slices.Delete(found, i, i+1)
-			}
-		}
-		unseen := certain && s.onDisk().Broken(f.Name) && !n.Running.HasRunningPods() && s.assigns(f.Name)
-		if p.Warning = len(p.Pods) == 0 && !unseen || n.Running.Idle(); !p.Warning || s.assigns(f.Name) && d.When != node.OnPolicyChange {
-			found = append(found, p)
-		}
+	}
+	p.Finding = finding.FileDeleted.At(file, deletedBy(deletion), verb, file)
+	mayHidePods := certain && s.filesBeforeDeletion().Broken(file) && !s.Node.Running.HasRunningPods() && s.mayAssignIn(file)
+	hurtsPods := len(p.Pods) > 0 || mayHidePods
+	p.Warning = !hurtsPods || s.Node.Running.Idle()
+	canHurtLater := s.mayAssignIn(file) && deletion.When != node.OnPolicyChange
+	if !p.Warning || canHurtLater {
+		found = append(found, p)
 	}
 	return found
 }
@@ -106,48 +118,53 @@ func (s *Scenario) withLaunch(found []problem.Problem) []problem.Problem {
 // possibleDeletion returns a gap if a script may delete a file in which pods have entries.
 func (s *Scenario) possibleDeletion() *gap.Gap {
 	for _, d := range s.Node.Deleted {
-		if held, _ := s.Node.Holders(d.Name); d.When == node.Maybe && len(held) > 0 && (s.File == "" || s.File == d.Name) {
-			return &gap.Gap{Part: gap.Pods, Path: d.File, Err: fmt.Errorf("%s may delete %s", deleter(d), d.Name), Next: "check when that command deletes the file"}
+		held, _ := s.Node.Holders(d.Name)
+		askedAbout := s.File == "" || s.File == d.Name
+		if d.When == node.Maybe && len(held) > 0 && askedAbout {
+			return &gap.Gap{Part: gap.Pods, Path: d.File, Err: fmt.Errorf("%s may delete %s", deletedBy(d), d.Name),
+				Next: "check when that command deletes the file"}
 		}
 	}
 	return nil
 }
 
-// onDisk is a question about the files that will be deleted.
-func (s *Scenario) onDisk() *startup.Input {
-	q := s.question()
+// filesBeforeDeletion is the input of a start with only the files that the node will delete.
+func (s *Scenario) filesBeforeDeletion() *startup.Input {
+	q := s.startInput()
 	q.Files = maps.Clone(q.Discarded)
 	maps.DeleteFunc(q.Files, func(_ string, blob []byte) bool { return blob == nil })
 	return &q
 }
 
-// assigns reports whether this kubelet may record assignments in a file.
-func (s *Scenario) assigns(file string) bool {
+// mayAssignIn reports whether this kubelet may record assignments in a file.
+func (s *Scenario) mayAssignIn(file string) bool {
 	_, hasPolicy := pinningPolicies[file]
-	return s.Node.FilesOnly() != nil || !hasPolicy || s.pins(file)
+	return s.Node.FilesOnly() != nil || !hasPolicy || s.isStatic(file)
 }
 
-func (s *Scenario) deleted(p problem.Problem) Problem {
-	d := s.deletion(p.File)
-	t := Problem{what: s.losing(p.File, p.Pods), cause: p.Finding.Message}
-	if st, _ := s.onDisk().Content(p.File).(*kubelet.CPUState); st != nil && d.When == node.OnPolicyChange {
-		t.cause += ", because the CPU policy has changed"
-		if t.Actions = []Action{s.set("cpuManagerPolicy", st.PolicyName)}; s.Planned {
-			t.Actions = []Action{s.drain()}
+func (s *Scenario) describeDeleted(p problem.Problem) Problem {
+	deletion := s.deletionOf(p.File)
+	d := Problem{headline: s.lossClause(p.File, p.Pods), cause: p.Finding.Message}
+	if st, _ := s.filesBeforeDeletion().Content(p.File).(*kubelet.CPUState); st != nil && deletion.When == node.OnPolicyChange {
+		d.cause += ", because the CPU policy has changed"
+		d.Actions = []Action{s.setAction("cpuManagerPolicy", st.PolicyName)}
+		if s.Planned {
+			d.Actions = []Action{s.drainAction()}
 		}
-		return t
+		return d
 	}
-	t.Actions = []Action{{Kind: Manual, File: d.File, Text: fmt.Sprintf("in %s remove the command that deletes %s", d.File, p.File)}}
+	text := fmt.Sprintf("in %s remove the command that deletes %s", deletion.File, p.File)
 	if s.Node.Service != "" {
-		t.Actions[0].Text += ", and run sudo systemctl daemon-reload"
+		text += ", and run sudo systemctl daemon-reload"
 	}
-	if s.Node.Discarded[p.File] == nil || s.onDisk().Broken(p.File) {
-		t.Actions = append(t.Actions, s.runFix(p))
+	d.Actions = []Action{{Kind: Manual, File: deletion.File, Text: text}}
+	if s.Node.Discarded[p.File] == nil || s.filesBeforeDeletion().Broken(p.File) {
+		d.Actions = append(d.Actions, s.fixAction(p))
 	}
-	return t
+	return d
 }
 
-func (s *Scenario) masked() Problem {
+func (s *Scenario) describeMasked() Problem {
 	unmask := "sudo systemctl unmask "
 	if strings.HasPrefix(s.Node.Mask, "/run/") {
 		unmask += "--runtime "
@@ -156,7 +173,7 @@ func (s *Scenario) masked() Problem {
 	if s.Node.Kubelet.Running { // this comes first then: ckpt fix does not stop what it cannot start
 		kind = Manual
 	}
-	return Problem{what: s.Node.Service + " is masked", Actions: []Action{{Kind: kind, Text: unmask + termtext.ShellWord(s.Node.Service)}}}
+	return Problem{headline: s.Node.Service + " is masked", Actions: []Action{{Kind: kind, Text: unmask + termtext.ShellWord(s.Node.Service)}}}
 }
 
 // launchNotes say what is assumed about the kubelet's command line.
@@ -171,8 +188,8 @@ func launchNotes(snap *node.Snapshot) []string {
 	return nil
 }
 
-// place is where a field is set, or belongs. A kubelet without configuration files takes a flag.
-func (s *Scenario) place(field string) config.Place {
+// placeOf is where a field is set, or belongs. A kubelet without configuration files takes a flag.
+func (s *Scenario) placeOf(field string) config.Place {
 	place := s.Node.Source.Place(field)
 	if place == (config.Place{}) && s.Node.Origin != node.Presumed && s.Node.Source.Dir == nil {
 		place.Flag = config.FlagFor(field)
@@ -180,11 +197,12 @@ func (s *Scenario) place(field string) config.Place {
 	return place
 }
 
-// lasting returns where an operator changes a setting so that the node does not undo it, and the
+// persistentLocation returns where an operator changes a setting so that the node does not undo it, and the
 // same as a path if that is a file on the node.
-func (s *Scenario) lasting(place config.Place) (where, file string) {
+func (s *Scenario) persistentLocation(place config.Place) (where, file string) {
 	n := s.Node
-	switch file = place.File; {
+	file = place.File
+	switch {
 	case place.Flag != "":
 		file = n.FlagFile(place.Flag)
 	case n.Origin == node.Presumed:

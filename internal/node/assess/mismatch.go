@@ -23,8 +23,8 @@ type Mismatch struct {
 	Finding kubelet.Finding
 }
 
-// mismatches compares one state file with the running containers; "": all files.
-func mismatches(snap *node.Snapshot, file string) (all []Mismatch) {
+// findMismatches compares one state file with the running containers; "": all files.
+func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 	if !snap.Running.HasRunningPods() || snap.Only != "" {
 		return nil
 	}
@@ -57,30 +57,30 @@ func (s *Scenario) wordMismatch(m holdings.Mismatch) Mismatch {
 	case holdings.OtherCPUs:
 		also := ""
 		if len(victims) > 0 {
-			also = "; it shares the exclusive CPUs of " + s.pods(victims)
+			also = "; it shares the exclusive CPUs of " + s.podsPhrase(victims)
 		}
 		return say(cpu, finding.OtherCPUs, m.Observed, m.Recorded, also)
 	case holdings.Intruder:
-		return say(cpu, finding.Intruder, m.Observed, m.Recorded.String()+words.Plural(m.Recorded.Size(), " is", " are"), s.pods(victims))
+		return say(cpu, finding.Intruder, m.Observed, m.Recorded.String()+words.Plural(m.Recorded.Size(), " is", " are"), s.podsPhrase(victims))
 	case holdings.OtherNUMANodes:
-		return say(memory, finding.OtherNUMANodes, numaSet(m.Observed), numaSet(m.Recorded))
+		return say(memory, finding.OtherNUMANodes, numaNodesPhrase(m.Observed), numaNodesPhrase(m.Recorded))
 	case holdings.NoCPUEntry:
-		return say(cpu, finding.NoAssignment, wholeCPUs(m.Requested), cpu)
+		return say(cpu, finding.NoAssignment, cpuCountPhrase(m.Requested), cpu)
 	case holdings.NoMemoryEntry:
 		return say(memory, finding.NoAssignment, words.Size(m.Requested), memory)
 	case holdings.OtherCPUCount:
-		return say(cpu, finding.OtherSize, wholeCPUs(m.Requested), wholeCPUs(m.Assigned))
+		return say(cpu, finding.OtherSize, cpuCountPhrase(m.Requested), cpuCountPhrase(m.Assigned))
 	case holdings.OtherMemorySize:
 		return say(memory, finding.OtherSize, words.Size(m.Requested)+" of memory", words.Size(m.Assigned))
 	}
 	return say(startup.DeviceCheckpoint, finding.NoDeviceFile, m.DeviceFile)
 }
 
-func numaSet(set cpuset.CPUSet) string {
+func numaNodesPhrase(set cpuset.CPUSet) string {
 	return words.Plural(set.Size(), "NUMA node ", "NUMA nodes ") + set.String()
 }
 
-func wholeCPUs(n uint64) string {
+func cpuCountPhrase(n uint64) string {
 	if n == 0 {
 		return "a fractional number of CPUs"
 	}
@@ -91,9 +91,9 @@ func wholeCPUs(n uint64) string {
 // that the file lacks what the pod has.
 func (r *Result) reportMismatches() {
 	for _, m := range r.Mismatches {
-		r.add(m.Finding, !slices.ContainsFunc(r.Main.Problems, func(p Problem) bool {
-			return (p.Code == finding.EntryMissing.Code && p.File == m.File || p.Code == finding.PodLevelIgnored.Code) &&
-				slices.ContainsFunc(p.Pods, func(h startup.Holder) bool { return h.Pod == m.Pod })
+		r.addFinding(m.Finding, !slices.ContainsFunc(r.Main.Problems, func(p Problem) bool {
+			explains := (p.Code == finding.EntryMissing.Code && p.File == m.File) || p.Code == finding.PodLevelIgnored.Code
+			return explains && slices.ContainsFunc(p.Pods, func(h startup.Holder) bool { return h.Pod == m.Pod })
 		}))
 	}
 }

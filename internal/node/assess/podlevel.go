@@ -12,30 +12,30 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// unsupportedPodLevel finds pods with pod-level resources that this kubelet cannot run as they are.
-func (s *Scenario) unsupportedPodLevel() []problem.Problem {
+// findUnsupportedPodLevel finds pods with pod-level resources that this kubelet cannot run as they are.
+func (s *Scenario) findUnsupportedPodLevel() []problem.Problem {
 	const file, gate = startup.AllocatedPods, startup.GatePodLevel
-	enabled := s.gateOn(gate)
-	if !s.knowsGates() || enabled && (admission.SkipsPodLevel(s.Answer.Release) || !s.pins(startup.MemoryManagerState)) {
+	if !s.knowsGates() {
 		return nil
 	}
-	st, _ := s.Node.Content(file).(*kubelet.AllocatedState)
+	allocated, _ := s.Node.Content(file).(*kubelet.AllocatedState)
 	memory, _ := s.Node.Content(startup.MemoryManagerState).(*kubelet.MemoryState)
-	if st == nil || enabled && memory == nil {
+	enabled := s.gateOn(gate)
+	// Even with the gate, an older memory manager wants a request from each Guaranteed container.
+	needsMemoryRequests := !admission.SkipsPodLevel(s.Start.Release) && s.isStatic(startup.MemoryManagerState) && memory != nil
+	if allocated == nil || (enabled && !needsMemoryRequests) {
 		return nil
 	}
-	requests := st.ByPod()
+	requests := allocated.ByPod()
 	var pods []startup.Holder
 	for _, uid := range sortedKeys(requests) {
 		r, pod := requests[uid], startup.Holder{Pod: uid}
 		recorded := r.PodLevelResources != nil && len(r.PodLevelResources.Requests)+len(r.PodLevelResources.Limits) > 0
 		// Up to 1.35 they are not recorded, and show only if they alone make a pod Guaranteed.
-		inferred := !recorded && !holdings.Guaranteed(r) && s.Node.Running.HasRunningPods() &&
-			slices.ContainsFunc(s.Node.Running.Pods, func(p running.Pod) bool { return p.UID == uid })
+		inferred := !recorded && !holdings.Guaranteed(r) && s.runsAsGuaranteed(uid)
 		switch {
 		case !recorded && !inferred, !s.mayRun(pod):
-		case recorded && s.Answer.Reads(file): // the file's check or admission reports it
-		// Even with the gate, an older memory manager wants a request from each Guaranteed container.
+		case recorded && s.Start.Reads(file): // the file's check or admission reports it
 		case !enabled, memory.Entries[uid] == nil && (inferred || holdings.Guaranteed(r)) && lacksMemoryRequest(r):
 			pods = append(pods, pod)
 		}
@@ -44,7 +44,12 @@ func (s *Scenario) unsupportedPodLevel() []problem.Problem {
 		return nil
 	}
 	return []problem.Problem{{Code: finding.PodLevelUnsupported.Code, Path: file, File: file, Pods: pods,
-		Warning: s.mayBeStale(gate), Finding: finding.PodLevelUnsupported.At(file, s.pods(pods))}}
+		Warning: s.mayBeStale(gate), Finding: finding.PodLevelUnsupported.At(file, s.podsPhrase(pods))}}
+}
+
+func (s *Scenario) runsAsGuaranteed(uid string) bool {
+	r := s.Node.Running
+	return r.HasRunningPods() && slices.ContainsFunc(r.Pods, func(p running.Pod) bool { return p.UID == uid })
 }
 
 func lacksMemoryRequest(pod kubelet.PodResources) bool {
@@ -57,10 +62,18 @@ func lacksMemoryRequest(pod kubelet.PodResources) bool {
 }
 
 func (s *Scenario) describeUnsupportedPodLevel(p problem.Problem) Problem {
-	t := Problem{what: "ignores the pod-level resources of " + s.pods(p.Pods), Actions: s.leave(p.Pods),
+	d := Problem{headline: "ignores the pod-level resources of " + s.podsPhrase(p.Pods), Actions: s.evictionActions(p.Pods),
 		cause: "feature gate " + startup.GatePodLevel + " is off, so such pods lose their limits, or are rejected"}
 	if s.gateOn(startup.GatePodLevel) {
-		t.cause = "before 1.34, the memory manager rejects a Guaranteed container that requests no memory itself"
+		d.cause = "before 1.34, the memory manager rejects a Guaranteed container that requests no memory itself"
 	}
-	return t
+	return d
+}
+
+func (s *Scenario) describeIgnoredPodLevel(p problem.Problem) Problem {
+	return Problem{
+		headline: "ignores the pod-level resources of " + s.podsPhrase(p.Pods),
+		cause:    "an older kubelet did not record these resources; such a pod may get other CPUs, or be stopped",
+		Actions:  []Action{s.setAction(p.Field, "false")},
+	}
 }

@@ -54,13 +54,13 @@ func TestEveryFailureHasAFix(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		told := (&Scenario{Node: &node.Snapshot{Input: q}, Answer: answers[0]}).Assess()
+		got := (&Scenario{Node: &node.Snapshot{Input: q}, Start: answers[0]}).Assess()
 		if answers[0].Starts || answers[0].Random || answers[0].Undecided != "" {
 			continue
 		}
 		fails++
-		if told.Outcome != Bad || !told.Stops || len(told.Fix) == 0 || !strings.HasPrefix(told.Sentence, " will not start: ") || strings.Contains(told.Sentence, "%!") {
-			t.Errorf("%s\n%s\n%+v", lines.Text(), answers[0].Error, told)
+		if got.Outcome != Bad || !got.Stops || len(got.Fix) == 0 || !strings.HasPrefix(got.Sentence, " will not start: ") || strings.Contains(got.Sentence, "%!") {
+			t.Errorf("case %s\nfails with %s\nand gets %+v\nwant a bad outcome with a fix", lines.Text(), answers[0].Error, got)
 		}
 	}
 	if fails < 10 {

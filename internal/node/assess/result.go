@@ -107,30 +107,31 @@ func Node(ctx context.Context, snap *node.Snapshot, o Options) (*Result, error) 
 }
 
 func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.Plan) (*Result, error) {
-	started := atStart(snap)
+	started := withoutDeletedFiles(snap)
 	q := started.Input
-	q.Releases = releases(snap)
+	q.Releases = releasesToSimulate(snap)
 	starts, err := startup.Start(q)
 	if err != nil {
 		return nil, err
 	}
 	r := &Result{Snapshot: snap, Options: o, Releases: q.Releases, AnyRelease: len(q.Releases) == 0}
-	r.Mismatches = mismatches(snap, o.File)
+	r.Mismatches = findMismatches(snap, o.File)
 	for _, start := range starts {
-		s := &Scenario{Node: started, Answer: start, Find: find, Options: o, Planned: len(o.Settings) > 0 || otherRelease(snap, start.Release)}
-		s.mismatched = len(r.Mismatches) > 0
+		planned := len(o.Settings) > 0 || isOtherRelease(snap, start.Release)
+		s := &Scenario{Node: started, Start: start, Find: find, Options: o, Planned: planned, mismatched: len(r.Mismatches) > 0}
 		r.Answers = append(r.Answers, s.Assess())
 	}
-	r.decide()
+	r.chooseMainAnswer()
 	if len(o.Settings) > 0 {
 		now := q
 		now.Config = snap.Configured
-		if r.Unchanged, err = startup.Start(now); err != nil {
+		r.Unchanged, err = startup.Start(now)
+		if err != nil {
 			return nil, err
 		}
 	}
 	if o.Strict || !o.Brief || len(r.Mismatches) > 0 {
-		r.report(q, starts)
+		r.buildReport(q, starts)
 	}
 	if o.Strict && len(r.Warnings) > 0 && r.Denied == "" {
 		r.Outcome = Bad
@@ -138,8 +139,8 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 	return r, nil
 }
 
-// releases are those to simulate; none: all that are known.
-func releases(snap *node.Snapshot) []string {
+// releasesToSimulate returns those asked about, or else the node's own; none: all that are known.
+func releasesToSimulate(snap *node.Snapshot) []string {
 	known := startup.Releases()
 	switch own := snap.Kubelet.Minor(); {
 	case len(snap.Releases) > 0 || own == "":
@@ -153,21 +154,20 @@ func releases(snap *node.Snapshot) []string {
 	return known[:1]
 }
 
-// otherRelease reports whether the question is about an upgrade or a rollback.
-func otherRelease(snap *node.Snapshot, release string) bool {
+// isOtherRelease reports whether the question is about an upgrade or a rollback.
+func isOtherRelease(snap *node.Snapshot, release string) bool {
 	own := snap.Kubelet.Minor()
 	return len(snap.Releases) > 0 && (own != "" || snap.Kubelet.Running) && release != own
 }
 
-// decide chooses the main answer: the worst, and of equals that of the node's own release or
+// chooseMainAnswer chooses the main answer: the worst, and of equals that of the node's own release or
 // else the newest. Of an unknown release, only what holds for every release is an answer.
-func (r *Result) decide() {
+func (r *Result) chooseMainAnswer() {
 	alike := true
 	for i := range r.Answers {
 		a := &r.Answers[i]
 		alike = alike && a.Outcome == r.Answers[0].Outcome
-		if r.Main == nil || Worse(r.Main.Outcome, a.Outcome) != r.Main.Outcome ||
-			a.Outcome == r.Main.Outcome && r.Main.Release != r.Snapshot.Kubelet.Release {
+		if r.Main == nil || r.outranksMain(a) {
 			r.Main = a
 		}
 	}
@@ -183,6 +183,13 @@ func (r *Result) decide() {
 	if g := r.Snapshot.Gaps.Denied(); g != nil && r.Outcome == Unknown {
 		r.Denied = g.Path
 	}
+}
+
+func (r *Result) outranksMain(a *Answer) bool {
+	if a.Outcome == r.Main.Outcome {
+		return r.Main.Release != r.Snapshot.Kubelet.Release
+	}
+	return Worse(r.Main.Outcome, a.Outcome) == a.Outcome
 }
 
 // Covers reports whether the snapshot has the state file at a path on the node, and enough

@@ -9,20 +9,23 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// planned returns the actions that apply the settings being asked about, except those that
+// settingActions returns the actions that apply the settings being asked about, except those that
 // other actions give another value.
-func (s *Scenario) planned(others []Action) (actions []Action) {
+func (s *Scenario) settingActions(others []Action) (actions []Action) {
 	for _, setting := range s.Settings {
-		switch field, value, _ := strings.Cut(setting, "="); {
-		case slices.ContainsFunc(others, func(a Action) bool {
-			return a.Field == field || !strings.Contains(a.Field, ".") && config.FlagFor(a.Field) == "--"+field
-		}):
+		field, value, _ := strings.Cut(setting, "=")
+		setsSameField := func(a Action) bool {
+			asFlag := !strings.Contains(a.Field, ".") && config.FlagFor(a.Field) == "--"+field
+			return a.Field == field || asFlag
+		}
+		switch {
+		case slices.ContainsFunc(others, setsSameField):
 		case strings.Contains(field, "-") && !strings.Contains(field, "."):
 			actions = append(actions, Action{Kind: SetConfig, Field: field, Value: value, Text: "give the kubelet the flag --" + setting})
-		case removes(setting):
-			actions = append(actions, s.remove(field))
+		case isRemoval(setting):
+			actions = append(actions, s.removeAction(field))
 		default:
-			actions = append(actions, s.set(field, s.Node.Source.Literal(field, value)))
+			actions = append(actions, s.setAction(field, s.Node.Source.Literal(field, value)))
 		}
 	}
 	return actions
@@ -30,38 +33,42 @@ func (s *Scenario) planned(others []Action) (actions []Action) {
 
 // blameSettings replaces an edit of the node's configuration with one of the question, if the
 // value to correct or remove is only being asked about. No file on the node has that value.
-func (s *Scenario) blameSettings(t *Problem, p problem.Problem) {
-	if !slices.ContainsFunc(t.Actions, func(a Action) bool { return a.Kind == CorrectConfig || a.Kind == RemoveConfig }) {
+func (s *Scenario) blameSettings(d *Problem, p problem.Problem) {
+	if !slices.ContainsFunc(d.Actions, func(a Action) bool { return a.Kind == CorrectConfig || a.Kind == RemoveConfig }) {
 		return
 	}
-	release := s.Answer.Release
+	release := s.Start.Release
 	undecodable := s.Node.Config.In(release).Unreadable && !s.Node.Configured.In(release).Unreadable
 	blamed := slices.DeleteFunc(slices.Clone(s.Settings), func(setting string) bool { return !isCause(setting, p) })
 	if len(blamed) == 0 && undecodable {
 		blamed = s.Settings
 	}
 	if len(blamed) > 0 {
-		t.Actions = []Action{{Kind: CorrectConfig, Field: p.Field, Text: "correct or leave out" + setFlags(blamed), inQuestion: true}}
+		d.Actions = []Action{{Kind: CorrectConfig, Field: p.Field, Text: "correct or leave out" + setFlags(blamed), inQuestion: true}}
 	}
 }
 
 // isCause reports whether a setting gives the value that a problem is about.
 func isCause(setting string, p problem.Problem) bool {
 	if p.Cause == problem.Overcommitted { // its field is a resource
-		return sets(setting, "systemReserved."+p.Field) || sets(setting, "kubeReserved."+p.Field) || sets(setting, "evictionHard."+p.Field+".available")
+		fields := []string{"systemReserved." + p.Field, "kubeReserved." + p.Field, "evictionHard." + p.Field + ".available"}
+		return slices.ContainsFunc(fields, func(field string) bool { return setsField(setting, field) })
 	}
-	return sets(setting, p.Field) || p.Arg == "--"+setting && !removes(setting)
+	isRefusedArg := p.Arg == "--"+setting && !isRemoval(setting)
+	return isRefusedArg || setsField(setting, p.Field)
 }
 
-// sets reports whether a setting gives a field its value.
-func sets(setting, field string) bool {
+// setsField reports whether a setting gives a field its value.
+func setsField(setting, field string) bool {
 	name, value, _ := strings.Cut(setting, "=")
 	group, key, _ := strings.Cut(field, ".")
-	whole := name == group || "--"+name == config.FlagFor(field)
-	return !removes(setting) && (name == field || whole && strings.Contains(value, key) || key == "" && strings.HasPrefix(name, field+"."))
+	setsGroup := name == group || "--"+name == config.FlagFor(field)
+	setsKeyInGroup := setsGroup && strings.Contains(value, key)
+	setsPartOfField := key == "" && strings.HasPrefix(name, field+".")
+	return !isRemoval(setting) && (name == field || setsKeyInGroup || setsPartOfField)
 }
 
-func removes(setting string) bool {
+func isRemoval(setting string) bool {
 	_, value, _ := strings.Cut(setting, "=")
 	return value == "null"
 }

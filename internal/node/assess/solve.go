@@ -8,171 +8,173 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
-	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // solve describes the problems and those that they hide, and orders the actions. Actions on the
 // configuration and the CPUs come first, so what ckpt fix does, and what that costs, is
 // simulated on the node as it will be after them.
-func (s *Scenario) solve(visible []problem.Problem) (all []Problem, actions []Action) {
-	stops := slices.ContainsFunc(visible, func(p problem.Problem) bool { return p.Stops })
-	var found []problem.Problem
-	last := s
-	add := func(p problem.Problem, described Problem) {
-		found, all, actions = append(found, p), append(all, described), append(actions, described.Actions...)
-	}
-	addHidden := func(at *Scenario, keep func(problem.Problem) bool) {
-		for _, p := range unlike(found, decisive(at.check())) {
-			// A corrected policy can show that its file is missing, or that it has to be on.
-			if !keep(p) || !p.Stops && (at != last || !lacksEntries(p) && p.Code != finding.PolicyTurnedOff.Code) {
-				continue
-			}
-			d := at.describe(p)
-			switch {
-			case !p.Stops && stops:
-			case !p.Stops: // the first line is about the node as it is
-				d.what = ""
-			case p.File == "", slices.ContainsFunc(found, p.Follows): // an earlier action brings it about
-				d = Problem{Problem: p, Actions: d.Actions}
-			case !stops: // the kubelet starts as long as a file is missing
-				d = Problem{Problem: p, Actions: d.Actions, cause: d.what}
-			}
-			d.Stops = stops && p.Stops
-			add(p, d)
-		}
-	}
+func (s *Scenario) solve(visible []problem.Problem) ([]Problem, []Action) {
+	v := &solver{original: s, current: s, stops: slices.ContainsFunc(visible, func(p problem.Problem) bool { return p.Stops })}
 	for _, p := range visible {
-		add(p, s.describe(p))
+		v.add(p, s.describe(p))
 	}
 	for {
-		if restored := last.restored(); restored != nil {
-			addHidden(restored, restored.certain)
-		}
-		// Admission comes after a start, which may take the actions so far and ckpt fix.
-		for _, at := range []*Scenario{last, last.fixed()} {
-			if at == s || slices.ContainsFunc(all, func(p Problem) bool { return slices.ContainsFunc(p.Actions, isDrain) }) {
-				continue
-			}
-			for _, p := range unlike(found, decisive(at.check())) {
-				if isReadmission(p) {
-					add(p, at.describe(p))
-				}
-			}
-		}
-		next := last.follow(actions)
-		if actions = nil; next == nil {
+		v.addProblemsBehindDamage()
+		v.addLaterRejections()
+		next := v.current.afterActions(v.pending)
+		if next == nil {
 			break
 		}
-		last = next
-		addHidden(last, func(problem.Problem) bool { return true })
+		v.current, v.pending = next, nil
+		v.addProblemsBehindActions()
 	}
-	for i := range all {
-		p := &all[i]
-		if last != s && !slices.ContainsFunc(p.Actions, Action.simulated) {
-			again := last.describe(found[i])
-			p.Actions, p.cost, p.loses, p.note = again.Actions, again.cost, again.loses, again.note
-		}
-		if stops && !p.Stops && !slices.ContainsFunc(p.Actions, Action.beforeStart) && !s.Node.Kubelet.Running { // it can wait until the kubelet runs
-			p.note = p.onceStarted()
-			p.cause, p.details, p.Actions = "", nil, nil
-		}
-		actions = append(actions, p.Actions...)
+	var actions []Action
+	for i := range v.described {
+		v.revise(i)
+		actions = append(actions, v.described[i].Actions...)
 	}
-	// What to do on the node is known only once the kubelet accepts the settings.
-	if asking := slices.DeleteFunc(slices.Clone(actions), func(a Action) bool { return !a.inQuestion }); len(asking) > 0 {
-		actions = asking
-	} else if actions != nil {
-		actions = append(s.planned(actions), actions...)
-	}
-	slices.SortStableFunc(actions, func(a, b Action) int { return cmp.Compare(phases[a.Kind], phases[b.Kind]) })
-	// One run of ckpt fix does all or nothing.
-	lossy := slices.ContainsFunc(actions, func(a Action) bool { return a.AllowLoss && !a.Instead })
-	var needed []Action
-	for i, a := range actions {
-		covered := lossy && a.Kind == RunFix && !a.AllowLoss && !a.Instead || slices.ContainsFunc(actions[i+1:], a.overriddenBy)
-		if !covered && !slices.ContainsFunc(needed, func(b Action) bool { return reflect.DeepEqual(a, b) }) {
-			needed = append(needed, a)
-		}
-	}
-	return all, needed
+	return v.described, withoutRedundant(s.orderActions(actions))
 }
 
-// certain reports whether a problem that damage hid is real: the file could be restored, or the
-// damage cannot have made it up.
-func (s *Scenario) certain(p problem.Problem) bool {
-	c := s.Plan.Change(p.File)
-	return c == nil || c.Steps[0].Does == remedy.Restore || c.Steps[0].Does == remedy.Rebuild || p.Code == finding.PolicyChanged.Code || p.Cause == problem.CPUsOffline
+// solver collects problems while it applies their actions to a copy of the node.
+type solver struct {
+	original *Scenario
+	current  *Scenario // after the actions that have been simulated
+	stops    bool      // the original kubelet does not start
+
+	found     []problem.Problem
+	described []Problem // one for each of found
+	pending   []Action  // not applied to current yet
 }
 
-// withFiles returns the subject with other state files, and the start with them.
-func (s *Scenario) withFiles(files startup.Files, start startup.Result) *Scenario {
-	then, snap := *s, *s.Node
-	then.Node, then.Answer, snap.Files, then.readmitted, then.afterPlan = &snap, start, files, nil, nil
-	return &then
+func (v *solver) add(p problem.Problem, d Problem) {
+	v.found = append(v.found, p)
+	v.described = append(v.described, d)
+	v.pending = append(v.pending, d.Actions...)
 }
 
-// fixed returns the subject with the files of its plan.
-func (s *Scenario) fixed() *Scenario {
-	if s.Plan == nil || len(s.Plan.Changes) == 0 {
-		return s
-	}
-	if s.afterPlan == nil {
-		s.afterPlan = s.withFiles(s.Plan.Question.Files, s.Plan.After)
-	}
-	return s.afterPlan
-}
-
-func isDrain(a Action) bool { return a.Kind == Drain && !a.Instead }
-
-// restored returns the subject once the damage to its files is undone; nil without a plan.
-func (s *Scenario) restored() *Scenario {
-	if s.Plan == nil {
-		return nil
-	}
-	return s.withFiles(s.Plan.Restored.Files, s.Answer).simulate()
-}
-
-// unlike returns the problems that are not known yet. Which CPUs a kubelet reserves by its
-// own choice cannot be told while some are offline: /sys does not say to which core they
-// belong.
-func unlike(known, all []problem.Problem) []problem.Problem {
-	return slices.DeleteFunc(all, func(p problem.Problem) bool {
-		return slices.ContainsFunc(known, func(k problem.Problem) bool {
-			return k.Code == p.Code && k.Cause == p.Cause && k.File == p.File && k.Field == p.Field ||
-				k.Cause == problem.CPUsOffline && p.Code == finding.ReservedCPUs.Code && p.Field == ""
-		})
+// newProblems returns the problems of a scenario that have not been collected yet.
+func (v *solver) newProblems(at *Scenario) []problem.Problem {
+	return slices.DeleteFunc(decisiveProblems(at.findProblems()), func(p problem.Problem) bool {
+		return slices.ContainsFunc(v.found, func(known problem.Problem) bool { return repeats(p, known) })
 	})
 }
 
-// follow returns the subject after the actions on its configuration and CPUs; nil if they
-// change neither.
-func (s *Scenario) follow(actions []Action) *Scenario {
-	then := s.withFiles(s.Node.Files, s.Answer)
-	snap, changed := then.Node, false
-	for _, a := range actions {
-		switch {
-		case !a.simulated():
-		case a.Kind == OnlineCPUs:
-			snap.Machine, changed = snap.Machine.TurnOn(a.CPUs.List()), true
-		case snap.Source.Change(a.Field+"="+a.Value, []string{s.Answer.Release}) == nil:
-			snap.Config, changed = snap.Source.Config(), true
-		}
-	}
-	if !changed || then.simulate() == nil {
-		return nil
-	}
-	if then.Plan = nil; s.Find != nil {
-		then.Plan = s.Find(then.question())
-	}
-	return then
+// repeats reports whether a problem adds nothing to a known one.
+func repeats(p, known problem.Problem) bool {
+	same := known.Code == p.Code && known.Cause == p.Cause && known.File == p.File && known.Field == p.Field
+	// Which CPUs a kubelet picks to reserve cannot be told while some are offline: /sys does not
+	// say to which core those belong.
+	unknowable := known.Cause == problem.CPUsOffline && p.Code == finding.ReservedCPUs.Code && p.Field == ""
+	return same || unknowable
 }
 
-// simulate starts the subject's kubelet again, and returns the subject; nil if that fails.
-func (s *Scenario) simulate() *Scenario {
-	starts, err := startup.Start(s.question())
-	if err != nil {
-		return nil
+// addProblemsBehindDamage adds what stops the kubelet once its damaged files are restored.
+func (v *solver) addProblemsBehindDamage() {
+	restored := v.current.afterRestore()
+	if restored == nil {
+		return
 	}
-	s.Answer, s.readmitted = starts[0], nil
-	return s
+	for _, p := range v.newProblems(restored) {
+		if p.Stops && restored.isRealDespiteDamage(p) {
+			v.addHidden(restored, p)
+		}
+	}
+}
+
+// addProblemsBehindActions adds what shows once the configuration and the CPUs are corrected.
+func (v *solver) addProblemsBehindActions() {
+	for _, p := range v.newProblems(v.current) {
+		// A corrected policy can show that its file is missing, or that it has to be on.
+		if p.Stops || lacksEntries(p) || p.Code == finding.PolicyTurnedOff.Code {
+			v.addHidden(v.current, p)
+		}
+	}
+}
+
+// addHidden adds a problem that the node does not show yet, and so keeps it out of the first line
+// where it would mislead.
+func (v *solver) addHidden(at *Scenario, p problem.Problem) {
+	d := at.describe(p)
+	causedByActions := p.File == "" || slices.ContainsFunc(v.found, p.Follows)
+	switch {
+	case !p.Stops && v.stops: // revise turns it into a note if it can wait
+	case !p.Stops:
+		d.headline = ""
+	case causedByActions:
+		d = Problem{Problem: p, Actions: d.Actions}
+	case !v.stops: // the kubelet starts as long as a file is missing
+		d = Problem{Problem: p, Actions: d.Actions, cause: d.headline}
+	}
+	d.Stops = v.stops && p.Stops
+	v.add(p, d)
+}
+
+// addLaterRejections adds the pods that are hurt by a start which only the actions so far, or
+// ckpt fix, make possible. After a drain there are none.
+func (v *solver) addLaterRejections() {
+	for _, at := range []*Scenario{v.current, v.current.afterFix()} {
+		if at == v.original || v.advisesDrain() {
+			continue
+		}
+		for _, p := range v.newProblems(at) {
+			if isReadmission(p) {
+				v.add(p, at.describe(p))
+			}
+		}
+	}
+}
+
+func (v *solver) advisesDrain() bool {
+	return slices.ContainsFunc(v.described, func(p Problem) bool { return slices.ContainsFunc(p.Actions, isDrain) })
+}
+
+// revise fits the actions of one problem to the node as the other actions leave it.
+func (v *solver) revise(i int) {
+	p := &v.described[i]
+	if v.current != v.original && !slices.ContainsFunc(p.Actions, Action.isSimulated) {
+		later := v.current.describe(v.found[i])
+		p.Actions, p.cost, p.losers, p.note = later.Actions, later.cost, later.losers, later.note
+	}
+	kubeletIsDown := v.stops && !v.original.Node.Kubelet.Running
+	needsKubelet := !p.Stops && !slices.ContainsFunc(p.Actions, Action.worksWithoutKubelet)
+	if kubeletIsDown && needsKubelet {
+		p.note = p.lossOnceStarted()
+		p.cause, p.details, p.Actions = "", nil, nil
+	}
+}
+
+// orderActions sorts actions by phase, together with those that apply the settings asked about.
+func (s *Scenario) orderActions(actions []Action) []Action {
+	onQuestion := slices.DeleteFunc(slices.Clone(actions), func(a Action) bool { return !a.inQuestion })
+	if len(onQuestion) > 0 { // what to do on the node is known only once the kubelet accepts the settings
+		actions = onQuestion
+	} else if actions != nil {
+		actions = append(s.settingActions(actions), actions...)
+	}
+	slices.SortStableFunc(actions, func(a, b Action) int { return cmp.Compare(phases[a.Kind], phases[b.Kind]) })
+	return actions
+}
+
+// withoutRedundant drops the actions that another one repeats, includes or overrides.
+func withoutRedundant(actions []Action) (needed []Action) {
+	lossy := slices.ContainsFunc(actions, acceptsLoss)
+	for i, a := range actions {
+		// One run of ckpt fix does all or nothing.
+		partOfLossyFix := lossy && a.Kind == RunFix && !a.AllowLoss && !a.Instead
+		overridden := slices.ContainsFunc(actions[i+1:], a.overriddenBy)
+		repeated := slices.ContainsFunc(needed, func(b Action) bool { return reflect.DeepEqual(a, b) })
+		if !partOfLossyFix && !overridden && !repeated {
+			needed = append(needed, a)
+		}
+	}
+	return needed
+}
+
+// isRealDespiteDamage reports whether a problem that damage hid is real: the file could be
+// restored, or the damage cannot have made it up.
+func (s *Scenario) isRealDespiteDamage(p problem.Problem) bool {
+	c := s.Plan.Change(p.File)
+	recovered := c == nil || c.Steps[0].Does == remedy.Restore || c.Steps[0].Does == remedy.Rebuild
+	return recovered || p.Code == finding.PolicyChanged.Code || p.Cause == problem.CPUsOffline
 }

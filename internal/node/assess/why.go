@@ -32,25 +32,13 @@ func (r *Result) WhyShared(uid string) (reasons []string) {
 	case cpus.PolicyName != config.CPUPolicyStatic:
 		return pod("cpuManagerPolicy is " + cpus.PolicyName + ", not static")
 	case !holdings.Guaranteed(asked):
-		return pod("it is not Guaranteed, because " + notGuaranteed(asked))
+		return pod("it is not Guaranteed, because " + whyNotGuaranteed(asked))
 	case snap.Running.HasRunningPods() && slices.ContainsFunc(snap.Running.Shared, is):
 		return pod("it is not Guaranteed; all its containers, init containers too, need CPU and memory limits equal to their requests")
 	case asked.PodLevelResources != nil:
 		return pod("it has pod-level resources, which need whole CPUs and feature gate " + kubelet.GatePodLevelResourceManagers)
 	}
-	whole := map[string]int{} // CPUs by container; 0: a fraction
-	if snap.Running.HasRunningPods() {
-		if i := slices.IndexFunc(snap.Running.Pods, is); i >= 0 {
-			for _, c := range snap.Running.Pods[i].Containers {
-				if c.Runs {
-					whole[c.Name] = c.Asked
-				}
-			}
-		}
-	}
-	for name, c := range asked.ContainerResources {
-		whole[name] = holdings.WholeCPUs(c, true)
-	}
+	whole := wholeCPURequests(snap.Running, uid, asked)
 	if len(whole)+len(cpus.Entries[uid]) == 0 {
 		return pod("the reason is unknown, since its requests were not found")
 	}
@@ -66,8 +54,26 @@ func (r *Result) WhyShared(uid string) (reasons []string) {
 	return reasons
 }
 
-// notGuaranteed names the first request that keeps a pod out of that QoS class.
-func notGuaranteed(pod kubelet.PodResources) string {
+// wholeCPURequests returns how many CPUs each container of a pod asks for; 0: a fraction.
+func wholeCPURequests(observed *holdings.Observed, uid string, admitted kubelet.PodResources) map[string]int {
+	whole := map[string]int{}
+	if observed.HasRunningPods() {
+		if i := slices.IndexFunc(observed.Pods, func(p running.Pod) bool { return p.UID == uid }); i >= 0 {
+			for _, c := range observed.Pods[i].Containers {
+				if c.Runs {
+					whole[c.Name] = c.Asked
+				}
+			}
+		}
+	}
+	for name, c := range admitted.ContainerResources {
+		whole[name] = holdings.WholeCPUs(c, true)
+	}
+	return whole
+}
+
+// whyNotGuaranteed names the first request that keeps a pod out of that QoS class.
+func whyNotGuaranteed(pod kubelet.PodResources) string {
 	all := map[string]kubelet.Requirements{}
 	for name, c := range pod.ContainerResources {
 		all["container "+name] = c

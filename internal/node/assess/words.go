@@ -10,6 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
@@ -17,7 +18,7 @@ import (
 
 // Wording is an answer in English. It is for people, and may change.
 type Wording struct {
-	// Sentence is the answer behind its subject: " will start."
+	// Sentence is the answer behind its scenario: " will start."
 	Sentence string
 	// Clauses name the problems, or what is unknown.
 	Clauses []string
@@ -28,7 +29,7 @@ type Wording struct {
 	Notes []string
 }
 
-func (s *Scenario) wording(a *Answer) Wording {
+func (s *Scenario) wordAnswer(a *Answer) Wording {
 	with := ""
 	if len(s.Settings) > 0 {
 		with = " with " + strings.Join(s.Settings, " ")
@@ -42,25 +43,26 @@ func (s *Scenario) wording(a *Answer) Wording {
 	default:
 		w = s.wordGood(with)
 	}
-	// What is said about pods then rests on the state files alone.
-	if g := s.Node.Gaps.Find(gap.Cgroups); g != nil && a.Gap == nil && !a.Stops && s.File == "" && s.exclusive() && (s.Node.HadPods || s.held()) {
-		w.Notes = append(w.Notes, unchecked(g))
+	containersMatter := s.File == "" && s.hasStaticPolicy()
+	speaksOfPods := a.Gap == nil && !a.Stops
+	if g := s.Node.Gaps.Find(gap.Cgroups); g != nil && containersMatter && speaksOfPods && (s.Node.HadPods || s.hasAssignments()) {
+		w.Notes = append(w.Notes, uncheckedNote(g))
 	}
-	if g := s.Node.Gaps.Find(gap.Runtime); g != nil && g != a.Gap && s.File == "" && s.exclusive() {
+	if g := s.Node.Gaps.Find(gap.Runtime); g != nil && g != a.Gap && containersMatter {
 		w.Notes = append(w.Notes, "some containers were not checked: "+g.Err.Error())
 	}
 	return w
 }
 
 func (s *Scenario) wordBad(a *Answer, with string) Wording {
-	w := Wording{Fix: instructions(a.Actions)}
+	w := Wording{Fix: instructionTexts(a.Actions)}
 	var stop, lose []string
-	all := together(a.Problems)
+	all := mergeGateProblems(a.Problems)
 	for _, p := range all {
 		if p.Stops {
-			stop = addOnce(stop, p.what)
+			stop = addOnce(stop, p.headline)
 		} else {
-			lose = addOnce(lose, p.what)
+			lose = addOnce(lose, p.headline)
 		}
 		if !p.general || len(all) == 1 {
 			w.Causes = addOnce(w.Causes, p.cause)
@@ -81,13 +83,13 @@ func (s *Scenario) wordBad(a *Answer, with string) Wording {
 		w.Sentence = " will start" + with + ", but " + strings.Join(lose, ", and ") + "."
 	}
 	if a.Gap != nil {
-		w.Notes = append(w.Notes, unchecked(a.Gap))
+		w.Notes = append(w.Notes, uncheckedNote(a.Gap))
 	}
 	return w
 }
 
-// unchecked says what an answer does not cover.
-func unchecked(g *gap.Gap) string {
+// uncheckedNote says what an answer does not cover.
+func uncheckedNote(g *gap.Gap) string {
 	switch g.Part {
 	case gap.Machine, gap.Cores, gap.Memory:
 		return "not checked against the machine: " + g.Err.Error()
@@ -102,8 +104,9 @@ func unchecked(g *gap.Gap) string {
 func (s *Scenario) wordUnknown(g *gap.Gap, with string) Wording {
 	why := g.Err.Error()
 	w := Wording{Clauses: []string{why}, Sentence: " cannot be judged" + with + ": " + why + "."}
-	if (s.Copied && s.secondHand() || !s.Node.Live) && g.Part != gap.Model {
-		w.Next = s.verifyOnNode()
+	nodeShowsMore := (s.Copied && s.lacksLiveEvidence()) || !s.Node.Live
+	if nodeShowsMore && g.Part != gap.Model {
+		w.Next = s.verifyCommandOnNode()
 	}
 	switch g.Part {
 	case gap.Machine, gap.Memory:
@@ -112,7 +115,7 @@ func (s *Scenario) wordUnknown(g *gap.Gap, with string) Wording {
 		w.Sentence = " will start" + with + "; whether pods keep what they hold is unknown: " + why + "."
 	case gap.Config:
 		if g.Path == node.ConfigFile && !s.Copied {
-			w.Next = s.verifyNode() + " --config FILE"
+			w.Next = s.verifyCommand() + " --config FILE"
 		}
 	}
 	if s.Node.FilesOnly() != nil && s.Node.Intact() {
@@ -124,28 +127,29 @@ func (s *Scenario) wordUnknown(g *gap.Gap, with string) Wording {
 
 func (s *Scenario) wordGood(with string) (w Wording) {
 	switch n := s.Node; {
-	case s.File != "" && n.Only == "" && !s.Answer.Reads(s.File):
+	case s.File != "" && n.Only == "" && !s.Start.Reads(s.File):
 		w.Sentence = " does not read " + s.File + with + "."
 	case s.File != "":
 		w.Sentence = " will accept " + s.File + with + "."
 	case len(n.Files) == 0 && !n.HadPods && !n.Running.Idle():
 		w.Sentence = " will start" + with + "; there is no state yet."
-	case n.Running.Idle() || !s.held() || s.mismatched:
+	case n.Running.Idle() || !s.hasAssignments() || s.mismatched:
 		w.Sentence = " will start" + with + "."
 	default:
 		w.Sentence = " will start" + with + "; all pods keep what they hold."
 	}
-	for _, a := range s.planned(nil) {
+	for _, a := range s.settingActions(nil) {
 		if s.Node.Source.Place(a.Field).Flag != "" {
 			w.Notes = append(w.Notes, "a flag overrides the configuration file: "+a.Text)
 		}
 	}
-	if release := s.Answer.Release; s.Planned {
+	if release := s.Start.Release; s.Planned {
 		for _, f := range s.Node.Announced(release) {
 			w.Notes = append(w.Notes, f.Message)
 		}
 		if own := s.Node.Kubelet.Release; own != "" && !startup.WritesEnv.Has(own) && startup.WritesEnv.Has(release) {
-			w.Notes = append(w.Notes, "kubelet "+release+" writes the environment variables of pods to "+startup.AllocatedPods+" in plain text, except those from Secrets")
+			w.Notes = append(w.Notes, "kubelet "+release+" writes the environment variables of pods to "+startup.AllocatedPods+
+				" in plain text, except those from Secrets")
 		}
 	}
 	return w
@@ -159,28 +163,29 @@ func dependsOnRelease(worst *Answer) *Answer {
 		Wording: Wording{Sentence: " cannot be judged: " + why + ".", Clauses: []string{example}}}
 }
 
-// together says once what is true of several feature gates. A release can drop dozens.
-func together(all []Problem) (some []Problem) {
+// mergeGateProblems says once what is true of several feature gates. A release can drop dozens.
+func mergeGateProblems(all []Problem) (some []Problem) {
 	several := strings.NewReplacer("its feature is", "their features are", "it came", "they came")
 	for _, p := range all {
-		i := slices.IndexFunc(some, func(q Problem) bool { return p.gates != nil && q.state == p.state })
+		i := slices.IndexFunc(some, func(q Problem) bool { return p.gates != nil && q.gateState == p.gateState })
 		if i < 0 {
 			some = append(some, p)
 			continue
 		}
 		q := &some[i]
 		q.gates = slices.Concat(q.gates, p.gates)
-		q.what = "feature gates " + words.And(q.gates...) + strings.Replace(q.state, " is ", " are ", 1)
-		if q.cause = several.Replace(q.cause); q.cause != several.Replace(p.cause) {
+		q.headline = "feature gates " + words.And(q.gates...) + strings.Replace(q.gateState, " is ", " are ", 1)
+		q.cause = several.Replace(q.cause)
+		if q.cause != several.Replace(p.cause) {
 			q.cause = ""
 		}
 	}
 	return some
 }
 
-// instructions are actions as people read them: each once, and one line for all keys that are
+// instructionTexts are actions as people read them: each once, and one line for all keys that are
 // removed from one field.
-func instructions(actions []Action) (texts []string) {
+func instructionTexts(actions []Action) (texts []string) {
 	lead := func(a Action) string { return strings.TrimSuffix(a.Text, a.key) }
 	for _, a := range actions {
 		var keys []string
@@ -206,15 +211,15 @@ func addOnce(list []string, texts ...string) []string {
 	return list
 }
 
-// pods names up to three pods, and counts more.
-func (s *Scenario) pods(held []startup.Holder) string {
+// podsPhrase names up to three pods, and counts more.
+func (s *Scenario) podsPhrase(held []startup.Holder) string {
 	if len(held) > 3 {
 		return words.Count(len(held), "pod", "pods")
 	}
-	return words.And(s.names(held)...)
+	return words.And(s.podNames(held)...)
 }
 
-func (s *Scenario) names(held []startup.Holder) (names []string) {
+func (s *Scenario) podNames(held []startup.Holder) (names []string) {
 	for _, h := range held {
 		names = append(names, cmp.Or(s.Node.PodName(h.Pod), h.Pod))
 	}
@@ -222,12 +227,17 @@ func (s *Scenario) names(held []startup.Holder) (names []string) {
 	return names
 }
 
-// has is "A has …" or "A and B have …".
-func (s *Scenario) has(held []startup.Holder, what string) string {
+// podsHave is "A has …" or "A and B have …".
+func (s *Scenario) podsHave(held []startup.Holder, what string) string {
 	if len(held) == 0 {
 		return ""
 	}
-	return s.pods(held) + words.Plural(len(held), " has ", " have ") + what
+	return s.podsPhrase(held) + words.Plural(len(held), " has ", " have ") + what
+}
+
+// cpusPhrase is "CPU 3" or "CPUs 3-4".
+func cpusPhrase(cpus []int) string {
+	return words.Plural(len(cpus), "CPU ", "CPUs ") + cpulist.New(cpus).String()
 }
 
 // KindName says what a kind of file holds; "" if it is none of the kubelet.

@@ -1,0 +1,147 @@
+package assess
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/words"
+)
+
+// describeReservedSum words reservedMemory that does not add up to what is reserved.
+func (s *Scenario) describeReservedSum(p problem.Problem) Problem {
+	total, _ := resource.ParseQuantity(p.Was)
+	must, _ := resource.ParseQuantity(p.Is)
+	is, want := formatAmount(uint64(total.Value())), formatAmount(uint64(must.Value()))
+	if is == want { // they differ by less than a byte
+		is, want = p.Was, p.Is
+	}
+	d := Problem{headline: fmt.Sprintf("reservedMemory is %s in total, but must be %s", is, want),
+		cause: "it must equal kubeReserved + systemReserved + evictionHard", general: true}
+	before, value := s.recordedReservation()
+	c := s.Node.Config.In(s.Start.Release)
+	field, amount := "kubeReserved.memory", c.KubeReserved["memory"]
+	if system := c.SystemReserved["memory"]; amount == "" && len(s.Settings) == 0 {
+		field, amount = "systemReserved.memory", cmp.Or(system, "0")
+	}
+	asked := slices.ContainsFunc(s.Settings, func(setting string) bool { return setsField(setting, field) })
+	other, err := resource.ParseQuantity(amount)
+	onlyOthersChanged := !asked && before > 0 && before == total.Value()
+	switch {
+	case before == must.Value():
+		d.Actions = []Action{s.setAction("reservedMemory", value)}
+	case onlyOthersChanged && err == nil && other.Value()+total.Value() >= must.Value():
+		other.Sub(must)
+		other.Add(total)
+		d.Actions = []Action{s.setAction(field, s.Node.Source.Literal(field, formatAmount(uint64(other.Value()))))}
+	default:
+		d.Actions = []Action{s.setAction("reservedMemory", fmt.Sprintf("[{numaNode: 0, limits: {memory: %s}}]", formatAmount(uint64(must.Value()))))}
+	}
+	return d
+}
+
+// formatAmount writes bytes as a configuration does, such as "1Gi".
+func formatAmount(bytes uint64) string {
+	return resource.NewQuantity(int64(bytes), resource.BinarySI).String()
+}
+
+// recordedReservation is reservedMemory as it was when the file was written, and how much
+// memory that is; 0: unknown.
+func (s *Scenario) recordedReservation() (total int64, value string) {
+	st, _, err := kubelet.ReadMemory(s.Node.Files[startup.MemoryManagerState])
+	if err != nil {
+		return 0, ""
+	}
+	var nodes []string
+	for id, n := range st.MachineState {
+		var limits []string
+		for kind, table := range n.MemoryMap {
+			if table != nil && table.SystemReserved > 0 {
+				limits = append(limits, string(kind)+": "+formatAmount(table.SystemReserved))
+				if kind == "memory" {
+					total += int64(table.SystemReserved)
+				}
+			}
+		}
+		slices.Sort(limits)
+		if limits != nil {
+			nodes = append(nodes, fmt.Sprintf("{numaNode: %d, limits: {%s}}", id, strings.Join(limits, ", ")))
+		}
+	}
+	slices.Sort(nodes)
+	return total, "[" + strings.Join(nodes, ", ") + "]"
+}
+
+// describeReservedCPUs words CPUs that are to be reserved and are not free.
+func (s *Scenario) describeReservedCPUs(p problem.Problem) Problem {
+	d := Problem{headline: s.reservedCPUsHeadline(p)}
+	reserved, shared := cpulist.Set(p.Is), cpulist.Set(p.Was)
+	blocked := cpusPhrase(p.CPUs)
+	if isNewlyStrict(p) {
+		if !shared.IsSubsetOf(reserved) || p.Field == "" {
+			return d
+		}
+		blocked = "the whole shared pool"
+	}
+	onlyAskedAbout := s.Planned && len(s.Settings) > 0
+	if s.fixesWithoutLoss(p) || onlyAskedAbout {
+		return d
+	}
+	d.Actions = []Action{s.reserveFreeCPUs(p)}
+	if p.Field != "" {
+		d.note = "to reserve " + blocked + ", drain the node first"
+	} else if p.Better != "" && len(p.Pods) > 0 {
+		d.cause = "without reservedSystemCPUs the kubelet picks the CPUs itself, and it picked " + p.Better + " before"
+		d.general = true
+	}
+	return d
+}
+
+// picksOtherCPUs reports whether only the kubelet's choice of reserved CPUs has changed.
+func picksOtherCPUs(p problem.Problem) bool { return p.Better != "" && len(p.Pods) == 0 }
+
+// isNewlyStrict reports whether the reserved CPUs are in the shared pool, and may no longer be.
+func isNewlyStrict(p problem.Problem) bool { return len(p.CPUs) == 0 && !picksOtherCPUs(p) }
+
+func (s *Scenario) reservedCPUsHeadline(p problem.Problem) string {
+	n := cpulist.Set(p.Is).Size()
+	reserved, blocked := words.Plural(n, "CPU ", "CPUs ")+p.Is, cpusPhrase(p.CPUs)
+	switch {
+	case picksOtherCPUs(p):
+		return fmt.Sprintf("it reserves %s, not %s as before", reserved, p.Better)
+	case isNewlyStrict(p):
+		return fmt.Sprintf("%s %s strictly reserved, and %s not before", reserved, words.Plural(n, "is", "are"), words.Plural(n, "was", "were"))
+	case len(p.Pods) == 0:
+		return fmt.Sprintf("%s would be reserved, but %s not in the shared pool of %s", blocked, words.Plural(len(p.CPUs), "is", "are"), p.File)
+	case p.Field != "":
+		return fmt.Sprintf("%s %s includes %s of %s", p.Field, p.Is, blocked, s.podsPhrase(p.Pods))
+	}
+	return fmt.Sprintf("it reserves %s, which %s %s", blocked, s.podsPhrase(p.Pods), words.Plural(len(p.Pods), "uses", "use"))
+}
+
+// reserveFreeCPUs returns the setting that reserves only CPUs of the shared pool.
+func (s *Scenario) reserveFreeCPUs(p problem.Problem) Action {
+	reserved, shared := cpulist.Set(p.Is), cpulist.Set(p.Was)
+	choice := reserved.Intersection(shared)
+	switch {
+	case p.Better != "":
+		choice = cpulist.Set(p.Better)
+	case choice.IsEmpty() || p.Field == "":
+		choice = cpuset.New(shared.List()[:min(reserved.Size(), shared.Size())]...)
+	}
+	starvesSharedPods := p.Field != "" && choice.Equals(shared) && shared.Size() > 1
+	if starvesSharedPods {
+		where, file := s.persistentLocation(s.placeOf(p.Field))
+		return Action{Kind: CorrectConfig, File: file, Field: p.Field, Text: "in " + where + " reserve only some of the shared CPUs " + p.Was}
+	}
+	return s.setAction("reservedSystemCPUs", strconv.Quote(choice.String()))
+}
