@@ -16,9 +16,13 @@ import (
 	"net/http"
 	"os"
 	"runtime"
+	"strings"
 
 	"golang.org/x/sys/unix"
 )
+
+// object is JSON for the API server, or a part of a configuration.
+type object = map[string]any
 
 // connect prepares api. Trials ask often, and kubectl takes more time than they do.
 func (c *cluster) connect() error {
@@ -60,17 +64,23 @@ func (c *cluster) dial(ctx context.Context, network, addr string) (conn net.Conn
 }
 
 // api asks the API server, and reads its answer into a value. Its error can be
-// fs.ErrNotExist or fs.ErrExist.
+// fs.ErrNotExist or fs.ErrExist. A relative path is one of the core API.
 func (c *cluster) api(method, path string, body, answer any) error {
 	text, err := json.Marshal(body)
 	if err != nil {
 		return err
 	}
-	req, err := http.NewRequest(method, "https://"+apiServer+"/api/v1/"+path, bytes.NewReader(text))
+	if !strings.HasPrefix(path, "/") {
+		path = "/api/v1/" + path
+	}
+	req, err := http.NewRequest(method, "https://"+apiServer+path, bytes.NewReader(text))
 	if err != nil {
 		return err
 	}
 	req.Header.Set("Content-Type", "application/json")
+	if method == "PATCH" {
+		req.Header.Set("Content-Type", "application/strategic-merge-patch+json")
+	}
 	resp, err := c.client.Do(req)
 	if err != nil {
 		return err

@@ -65,9 +65,9 @@ func (c *cluster) startBusyNode() error {
 		return err
 	}
 	// The default period lets shared containers lag behind the state as on a real node.
-	const config = "kind: KubeletConfiguration\napiVersion: kubelet.config.k8s.io/v1beta1\ncpuManagerReconcilePeriod: 10s\n"
-	if err := errors.Join(c.makeNamespace(busyNode), machine.Put(c.path(busyNode, "var/lib/kubelet/config.d/busy.conf"), config),
-		c.addNode(1, c.binaries[0], `{"numa":2,"cores":8,"threads":2,"memoryKiB":[8388608,8388608]}`)); err != nil {
+	config := object{"cpuManagerReconcilePeriod": "10s"}
+	hardware := machine.Machine{NUMA: 2, Cores: 8, Threads: 2, MemoryKiB: []int{8 << 20, 8 << 20}}
+	if err := c.addMadeUpNode(1, c.binaries[0], hardware, config); err != nil {
 		return err
 	}
 	if err := c.ready(busyNode); err != nil {

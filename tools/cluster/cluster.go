@@ -4,9 +4,11 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -16,6 +18,9 @@ import (
 	"syscall"
 	"time"
 
+	"sigs.k8s.io/yaml"
+
+	"github.com/kubeckpt/ckpt/tools/machine"
 	"github.com/kubeckpt/ckpt/tools/upstream"
 )
 
@@ -28,6 +33,7 @@ const maxNodes = 9
 // cluster is a control plane and nodes that run, each in a directory of dir.
 type cluster struct {
 	dir, cache string
+	ckpt       string   // the binary under test; "": one built from this checkout
 	kubelets   string   // their releases
 	binaries   []string // of the kubelets
 	nodes      int      // that trials use at the same time
@@ -116,11 +122,25 @@ func (c *cluster) install() error {
 	if err := c.makeBusybox(); err != nil {
 		return err
 	}
-	_, err = upstream.Run("..", "go", "build", "-o", filepath.Join(bin, "ckpt"), "./cmd/ckpt")
-	return err
+	return c.installCkpt(filepath.Join(bin, "ckpt"))
+}
+
+// installCkpt copies the binary under test, so that it may be built again during a run.
+func (c *cluster) installCkpt(at string) error {
+	if c.ckpt == "" {
+		_, err := upstream.Run("..", "go", "build", "-o", at, "./cmd/ckpt")
+		return err
+	}
+	if err := copyFile(at, c.ckpt); err != nil {
+		return err
+	}
+	return os.Chmod(at, 0o755)
 }
 
 func link(to, name string) error {
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+		return err
+	}
 	os.Remove(name)
 	return os.Symlink(to, name)
 }
@@ -217,6 +237,30 @@ func (c *cluster) addNode(n int, kubelet, machine string) error {
 	return c.loadImages(name)
 }
 
+// configure writes fields of the configuration that a node's kubelet starts with next.
+func (c *cluster) configure(node string, fields object) error {
+	config := object{"kind": "KubeletConfiguration", "apiVersion": "kubelet.config.k8s.io/v1beta1"}
+	maps.Copy(config, fields)
+	text, err := yaml.Marshal(config)
+	if err != nil {
+		return err
+	}
+	return machine.Put(c.path(node, "var/lib/kubelet/config.d/trial.conf"), string(text))
+}
+
+// addMadeUpNode starts a node with made-up hardware, and a namespace for its pods.
+func (c *cluster) addMadeUpNode(n int, kubelet string, m machine.Machine, config object) error {
+	node := fmt.Sprintf("node-%d", n)
+	hardware, err := json.Marshal(m)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(c.makeNamespace(node), c.configure(node, config)); err != nil {
+		return err
+	}
+	return c.addNode(n, kubelet, string(hardware))
+}
+
 // ready waits until a node can have pods.
 func (c *cluster) ready(node string) error {
 	return eventually(node+" to be ready", func() error {
@@ -272,8 +316,11 @@ func (c *cluster) stop(name string) error {
 const patience = 3 * time.Minute
 
 // eventually tries until it works.
-func eventually(what string, try func() error) error {
-	for end := time.Now().Add(patience); ; time.Sleep(200 * time.Millisecond) {
+func eventually(what string, try func() error) error { return within(patience, what, try) }
+
+// within tries until it works, or the time is up.
+func within(limit time.Duration, what string, try func() error) error {
+	for end := time.Now().Add(limit); ; time.Sleep(200 * time.Millisecond) {
 		err := try()
 		if err == nil || errors.Is(err, errFinal) {
 			return err

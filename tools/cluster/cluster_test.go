@@ -44,13 +44,16 @@ func TestHalfway(t *testing.T) {
 
 func TestCompare(t *testing.T) {
 	run := func(phase string, a, b held) view {
-		v := view{pods: map[string]pod{"a": {}, "b": {}}, held: map[string]held{"a/c": a, "b/c": b}}
-		p := v.pods["b"]
-		p.Status.Phase = phase
-		v.pods["b"] = p
+		v := view{pods: map[string]pod{}, held: map[string]held{"a/c": a, "b/c": b}}
+		v.assigned = map[string]assignment{"a/c": {cpus: "1-2"}}
+		for name, phase := range map[string]string{"a": "Running", "b": phase} {
+			var p pod
+			p.Metadata.Name, p.Status.Phase = name, phase
+			v.pods[name] = p
+		}
 		return v
 	}
-	a, b := held{id: "1", cpus: "1-2", mems: "0", exclusive: true}, held{id: "2", cpus: "0,3", mems: "0-1"}
+	a, b := held{id: "1", cpus: "1-2", mems: "0"}, held{id: "2", cpus: "0,3", mems: "0-1"}
 	before := run("Running", a, b)
 	tests := []struct {
 		name  string

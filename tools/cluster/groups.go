@@ -136,6 +136,21 @@ func mountGroups() error {
 	return os.Mkdir(groups+"/systemd"+scope, 0o755)
 }
 
+// makePodsGroup makes the group of all pods. A kubelet without a CPU policy would make it
+// with all CPUs, and fail if they are made up.
+func makePodsGroup() error {
+	all, err := hierarchies()
+	if err != nil {
+		return err
+	}
+	for _, h := range all {
+		if err := os.Mkdir(filepath.Join(groups, h.name, "kubepods"), 0o755); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // removeGroups removes the groups that join noted, once their processes have ended.
 func removeGroups(list string) error {
 	text, err := os.ReadFile(list)

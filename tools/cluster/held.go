@@ -13,112 +13,159 @@ import (
 	"k8s.io/utils/cpuset"
 )
 
-// held is what a running container has.
+// held is what a running container has, by its control group.
 type held struct {
 	id         string
 	cpus, mems string
-	exclusive  bool
-	memory     string // which the kubelet guarantees
+	transient  bool // it ends by itself
 }
 
-// view is what runs on a node.
+// assignment is what the kubelet's files give a container, whether or not it runs.
+type assignment struct {
+	cpus        string
+	memory      string // sizes and NUMA nodes
+	memoryBytes int64
+	devices     string
+}
+
+// view is what runs on a node. Containers are named POD/CONTAINER.
 type view struct {
-	pods map[string]pod
-	// held is of the containers that run and do not end by themselves, by the names of
-	// their pod and their own.
-	held map[string]held
+	pods       map[string]pod
+	held       map[string]held
+	assigned   map[string]assignment
+	sharedCPUs string // "" without a CPU policy
 }
 
-func (c *cluster) look(node string) (v view, err error) {
-	v.held = map[string]held{}
-	if v.pods, err = c.pods(node); err != nil {
-		return v, err
+// books are the kubelet's files. They are decoded here and not by ckpt, which is on trial.
+type books struct {
+	cpu struct {
+		DefaultCPUSet string
+		Entries       map[string]map[string]string
 	}
-	root := c.root(node)
-	var cpus struct{ Entries map[string]map[string]string }
-	var memory struct {
+	memory struct {
 		Entries map[string]map[string][]struct {
 			NUMAAffinity []int
 			Type         string
 			Size         int64
 		}
 	}
-	for file, into := range map[string]any{cpuFile: &cpus, memoryFile: &memory} {
+	devices struct {
+		Data struct {
+			PodDeviceEntries []struct {
+				PodUID, ContainerName string
+				DeviceIDs             map[string][]string
+			}
+		}
+	}
+}
+
+// readBooks takes a file that is missing or damaged for one that assigns nothing.
+func readBooks(root string) (b books) {
+	for file, into := range map[string]any{cpuFile: &b.cpu, memoryFile: &b.memory, deviceFile: &b.devices} {
 		if text, err := os.ReadFile(root + file); err == nil {
 			json.Unmarshal(text, into)
 		}
 	}
+	return b
+}
+
+func (b books) assignment(uid, container string) assignment {
+	a := assignment{cpus: b.cpu.Entries[uid][container]}
+	var blocks, devices []string
+	for _, block := range b.memory.Entries[uid][container] {
+		blocks = append(blocks, fmt.Sprintf("%d of %s on %d", block.Size, block.Type, block.NUMAAffinity))
+		a.memoryBytes += block.Size
+	}
+	for _, entry := range b.devices.Data.PodDeviceEntries {
+		if entry.PodUID != uid || entry.ContainerName != container {
+			continue
+		}
+		for _, ids := range entry.DeviceIDs {
+			devices = append(devices, ids...)
+		}
+	}
+	slices.Sort(blocks)
+	slices.Sort(devices)
+	a.memory, a.devices = strings.Join(blocks, ", "), strings.Join(devices, " ")
+	return a
+}
+
+func (c *cluster) look(node string) (v view, err error) {
+	v.held, v.assigned = map[string]held{}, map[string]assignment{}
+	v.pods, err = c.pods(node)
+	if err != nil {
+		return v, err
+	}
+	root := c.root(node)
+	b := readBooks(root)
+	v.sharedCPUs = b.cpu.DefaultCPUSet
 	for name, p := range v.pods {
 		for _, c := range p.containers() {
-			if c.State.Running == nil || !p.lasts(c.Name) {
+			v.assigned[name+"/"+c.Name] = b.assignment(p.Metadata.UID, c.Name)
+			if c.State.Running == nil {
 				continue
 			}
-			id := strings.TrimPrefix(c.ContainerID, "containerd://")
-			h := held{id: id}
-			for _, pattern := range []string{"/cpuset/kubepods/", "/cpuset/kubepods/*/", "/kubepods/", "/kubepods/*/"} {
-				found, _ := filepath.Glob(root + groups + pattern + "pod" + p.Metadata.UID + "/" + id)
-				if found == nil {
-					continue
-				}
-				procs, _ := os.ReadFile(found[0] + "/cgroup.procs")
-				if len(procs) == 0 {
-					continue
-				}
-				cpus, _ := os.ReadFile(found[0] + "/cpuset.cpus")
-				mems, _ := os.ReadFile(found[0] + "/cpuset.mems")
-				h.cpus, h.mems = strings.TrimSpace(string(cpus)), strings.TrimSpace(string(mems))
+			if h, runs := readGroup(root, p.Metadata.UID, strings.TrimPrefix(c.ContainerID, "containerd://")); runs {
+				h.transient = !p.lasts(c.Name)
+				v.held[name+"/"+c.Name] = h
 			}
-			_, h.exclusive = cpus.Entries[p.Metadata.UID][c.Name]
-			var blocks []string
-			for _, b := range memory.Entries[p.Metadata.UID][c.Name] {
-				blocks = append(blocks, fmt.Sprintf("%d of %s on %d", b.Size, b.Type, b.NUMAAffinity))
-			}
-			slices.Sort(blocks)
-			h.memory = strings.Join(blocks, ", ")
-			v.held[name+"/"+c.Name] = h
 		}
 	}
 	return v, nil
 }
 
-// owned are the CPUs that containers have to themselves.
+// readGroup reads the control group of a container, and reports whether it has a process.
+func readGroup(root, uid, id string) (held, bool) {
+	for _, hierarchy := range []string{"/cpuset", ""} {
+		for _, class := range []string{"", "burstable", "besteffort"} {
+			dir := filepath.Join(root, groups, hierarchy, "kubepods", class, "pod"+uid, id)
+			if procs, _ := os.ReadFile(dir + "/cgroup.procs"); len(procs) == 0 {
+				continue
+			}
+			cpus, _ := os.ReadFile(dir + "/cpuset.cpus")
+			mems, _ := os.ReadFile(dir + "/cpuset.mems")
+			return held{id: id, cpus: strings.TrimSpace(string(cpus)), mems: strings.TrimSpace(string(mems))}, true
+		}
+	}
+	return held{}, false
+}
+
+// cpusOf parses what the kernel or a kubelet wrote.
+func cpusOf(list string) cpuset.CPUSet {
+	set, _ := cpuset.Parse(list)
+	return set
+}
+
+func podOf(container string) string {
+	name, _, _ := strings.Cut(container, "/")
+	return name
+}
+
+func (v view) exclusive(container string) bool { return v.assigned[container].cpus != "" }
+
+// owned are the CPUs that running containers have to themselves.
 func (v view) owned() cpuset.CPUSet {
 	all := cpuset.New()
-	for _, h := range v.held {
-		if h.exclusive {
-			cpus, _ := cpuset.Parse(h.cpus)
-			all = all.Union(cpus)
+	for name, h := range v.held {
+		if v.exclusive(name) {
+			all = all.Union(cpusOf(h.cpus))
 		}
 	}
 	return all
 }
 
-// compare says what running pods have lost, by their names.
-func compare(before, after view) map[string]string {
-	lost, owned := map[string]string{}, before.owned()
-	for name, was := range before.held {
-		pod, _, _ := strings.Cut(name, "/")
-		is, runs := after.held[name]
-		cpus, _ := cpuset.Parse(is.cpus)
-		switch {
-		case !runs || is.id != was.id || is.cpus == "":
-			lost[pod] = name + " has ended"
-		case was.exclusive && is.cpus != was.cpus:
-			lost[pod] = fmt.Sprintf("%s had CPUs %s, now %s", name, was.cpus, is.cpus)
-		case !was.exclusive && !cpus.Intersection(owned).IsEmpty():
-			lost[pod] = fmt.Sprintf("%s runs on CPUs %s, of which others own some", name, is.cpus)
-		case is.mems != was.mems:
-			lost[pod] = fmt.Sprintf("%s had NUMA nodes %s, now %s", name, was.mems, is.mems)
-		case is.memory != was.memory:
-			lost[pod] = fmt.Sprintf("%s had %q, now %q", name, was.memory, is.memory)
+// reconciled reports whether all containers run on the CPUs that the kubelet's file says.
+func (v view) reconciled() bool {
+	for name, h := range v.held {
+		want := v.sharedCPUs
+		if v.exclusive(name) {
+			want = v.assigned[name].cpus
+		}
+		if want != "" && h.cpus != want {
+			return false
 		}
 	}
-	for name, was := range before.pods {
-		if is := after.pods[name].Status; was.Status.Phase == "Running" && is.Phase != "Running" {
-			lost[name] = fmt.Sprintf("%s is %s: %s %s", name, is.Phase, is.Reason, is.Message)
-		}
-	}
-	return lost
+	return true
 }
 
 // newcomer is a pod that has a CPU to itself, on nodes that have one left.
@@ -134,11 +181,11 @@ func oneCPU(node string) map[string]any {
 func refused(before, after view) string {
 	p := after.pods[newcomer].Status
 	has := after.held[newcomer+"/c0"]
-	cpus, _ := cpuset.Parse(has.cpus)
+	cpus := cpusOf(has.cpus)
 	switch {
 	case p.Phase != "Running":
 		return fmt.Sprintf("a new pod is %s: %s %s", p.Phase, p.Reason, p.Message)
-	case !has.exclusive || cpus.Size() != 1 || !cpus.Intersection(before.owned()).IsEmpty():
+	case !after.exclusive(newcomer+"/c0") || cpus.Size() != 1 || !cpus.Intersection(before.owned()).IsEmpty():
 		return fmt.Sprintf("a new pod runs on CPUs %s, which are not its own", has.cpus)
 	}
 	return ""

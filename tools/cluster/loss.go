@@ -15,10 +15,14 @@ import (
 	"k8s.io/utils/cpuset"
 )
 
-// stateFiles are those that a kubelet does not start with if they are broken.
+// The state files of a kubelet.
 const (
 	cpuFile    = "/var/lib/kubelet/cpu_manager_state"
 	memoryFile = "/var/lib/kubelet/memory_manager_state"
+
+	deviceFile    = "/var/lib/kubelet/device-plugins/kubelet_internal_checkpoint"
+	allocatedFile = "/var/lib/kubelet/allocated_pods_state"
+	actuatedFile  = "/var/lib/kubelet/actuated_pods_state"
 )
 
 // loss is something that happens to state files.

@@ -8,7 +8,46 @@
 //	go run -C tools ./cluster -random 50 -seed 7   nodes made at random
 //	go run -C tools ./cluster busy 1000            checks of a healthy node while pods come and go
 //
-// It also starts a cluster to look at by hand:
+// # The judge
+//
+// The judge tests ckpt's answers against what real kubelets then do:
+//
+//	go run -C tools ./cluster -kubelet 1.32,1.33,1.34,1.36,1.38 -seed 7 -record /tmp/trials judge 200
+//	go run -C tools ./cluster -kubelet 1.32,1.33,1.34,1.36,1.38 -seed 7 -only 12 -logs /tmp/logs judge 4
+//	go run -C tools ./cluster replay /tmp/trials
+//
+// A seed and the list of kubelets decide each node's hardware, policies, workloads and
+// trials; -only repeats one node. Trial 7-012-3 is the third on node 12 of seed 7. Pods
+// come from Deployments, DaemonSets, Jobs and manifests. Some wait for an init container
+// or an image, crash, terminate or are being resized; their device plugin may return
+// late or never. -ckpt names a binary to test instead of this checkout.
+//
+// A trial runs "ckpt verify" with and without --pods. Then it restarts, reconfigures or
+// upgrades the kubelet (the newest is rolled back), or damages a file, with or without
+// "ckpt fix --yes". The API server, the control groups and the kubelet's own files show
+// what pods lost, also after the waiting containers have started. Only exit codes and
+// JSON are judged:
+//
+//	right            the answer was certain and came true, or fix hurt no pod
+//	harmful fix      after fix, the kubelet did not start, or a pod that ckpt had not named lost something
+//	false all-clear  the same after verify, or after a fix that found nothing to do
+//	false alarm      what verify was certain of did not happen
+//	false warning    a warning that is no part of the answer, about files as a kubelet wrote them
+//	may/unknown      verify was not certain; or fix refused, or asked for --allow-loss in vain
+//	unsettled        the pods did not reach the planned state, so nothing was judged
+//	other plan       in a replay, fix would write something else than was tried
+//
+// It also checks a law: the answer without --pods is the answer with it, or less certain.
+// A wrong answer or a broken law makes the exit code 1. A node is used for up to four
+// trials, until a pod loses something or a file is damaged.
+//
+// A recording has trial.json with the question and the outcome, pods.json, and what "ckpt
+// collect" packed: node.tar.gz, and intact.tar.gz from before a damage that fix repairs.
+// A replay needs neither a cluster nor root.
+//
+// # By hand
+//
+// It also starts a cluster to look at:
 //
 //	go run -C tools ./cluster up 3
 //	go run -C tools ./cluster on control kubectl get nodes
@@ -38,6 +77,11 @@ func main() {
 		exit(role(os.Args[1:]))
 	}
 	c := &cluster{}
+	j := &judge{cluster: c}
+	flag.StringVar(&c.ckpt, "ckpt", "", "the binary under test (default: one built from this checkout)")
+	flag.StringVar(&j.recordings, "record", "", "for judge: the directory to record trials in")
+	flag.StringVar(&j.logs, "logs", "", "for judge: the directory to keep the kubelets' logs in")
+	flag.IntVar(&j.only, "only", 0, "for judge: try only the node with this number")
 	flag.StringVar(&c.dir, "dir", filepath.Join(os.TempDir(), "ckpt-nodes"), "where the cluster is")
 	flag.StringVar(&c.cache, "cache", "", "where programs are built and found (default: ckpt-live in the user's cache directory)")
 	flag.StringVar(&c.kubelets, "kubelet", "1.35", "releases of the kubelets, such as 1.32,1.38")
@@ -46,6 +90,12 @@ func main() {
 	random := flag.Int("random", 0, "try so many nodes made at random instead of the trials")
 	seed := flag.Uint64("seed", 1, "of what is made at random")
 	flag.Parse()
+	if flag.NArg() == 2 && flag.Arg(0) == "judge" {
+		exit(j.run(flag.Arg(1), *seed))
+	}
+	if flag.NArg() > 1 && flag.Arg(0) == "replay" {
+		exit(c.replay(flag.Args()[1:]))
+	}
 	exit(c.run(flag.Args(), *machine, *random, *seed))
 }
 

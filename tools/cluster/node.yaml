@@ -1,7 +1,7 @@
-# What a node finds as its own. DIR, NAME and so on are filled in.
+# What a node finds as its own. NUMBER, PLUGINS and RUNC are filled in.
 etc/systemd/system/kubelet.service: |
   [Service]
-  ExecStart=KUBELET --config=/var/lib/kubelet/config.yaml --config-dir=/var/lib/kubelet/config.d --kubeconfig=DIR/pki/NAME.conf --node-ip=10.99.NUMBER.2 -v=2
+  ExecStart=/var/lib/kubelet/bin/kubelet --config=/var/lib/kubelet/config.yaml --config-dir=/var/lib/kubelet/config.d --kubeconfig=/var/lib/kubelet/kubeconfig --node-ip=10.99.NUMBER.2 -v=2
   Restart=always
 
 var/lib/kubelet/config.yaml: |
@@ -9,9 +9,9 @@ var/lib/kubelet/config.yaml: |
   apiVersion: kubelet.config.k8s.io/v1beta1
   authentication:
     anonymous: {enabled: false}
-    x509: {clientCAFile: DIR/pki/ca.crt}
-  tlsCertFile: DIR/pki/NAME.crt
-  tlsPrivateKeyFile: DIR/pki/NAME.key
+    x509: {clientCAFile: /var/lib/kubelet/pki/ca.crt}
+  tlsCertFile: /var/lib/kubelet/pki/kubelet.crt
+  tlsPrivateKeyFile: /var/lib/kubelet/pki/kubelet.key
   containerRuntimeEndpoint: unix:///run/containerd/containerd.sock
   staticPodPath: /var/lib/kubelet/manifests
   volumePluginDir: /var/lib/kubelet/volumeplugins
@@ -31,6 +31,7 @@ var/lib/kubelet/config.yaml: |
 
 var/lib/kubelet/manifests/.keep: ''
 var/lib/kubelet/config.d/.keep: ''
+var/lib/gates/.keep: ''
 
 var/lib/cni/net.d/10-pods.conflist: |
   {"cniVersion": "1.0.0", "name": "pods", "plugins": [{"type": "ptp", "ipam": {"type": "host-local", "dataDir": "/run/cni",

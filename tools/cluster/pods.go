@@ -7,15 +7,20 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/kubeckpt/ckpt/tools/machine"
 )
 
 // pod is one as the API server knows it, with what trials look at.
 type pod struct {
 	Metadata struct {
-		Name, UID   string
-		Annotations map[string]string
+		Name, UID, DeletionTimestamp string
+		Labels, Annotations          map[string]string
 	}
 	Spec struct {
+		NodeName                   string
 		Containers, InitContainers []struct {
 			Name    string
 			Command []string
@@ -23,6 +28,7 @@ type pod struct {
 	}
 	Status struct {
 		Phase, Reason, Message                   string
+		Conditions                               []struct{ Type, Reason string }
 		ContainerStatuses, InitContainerStatuses []container
 	}
 }
@@ -31,22 +37,42 @@ type container struct {
 	Name, ContainerID string
 	RestartCount      int
 	State             struct {
-		Running *struct{}
-		Waiting *struct{}
+		Running, Terminated *struct{}
+		Waiting             *struct{ Reason string }
 	}
+	Resources struct{ Requests map[string]string }
 }
 
 // containers are all of a pod.
 func (p pod) containers() []container {
-	return append(p.Status.InitContainerStatuses, p.Status.ContainerStatuses...)
+	return slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses)
 }
 
-// lasts reports whether a container runs until somebody ends it: commands of trials end by
-// themselves.
+// lasts reports whether a container runs until somebody ends it or opens its gate. Other
+// commands end by themselves.
 func (p pod) lasts(name string) bool {
-	for _, c := range append(p.Spec.InitContainers, p.Spec.Containers...) {
+	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
 		if c.Name == name {
-			return c.Command == nil
+			return c.Command == nil || name == gatedContainer
+		}
+	}
+	return false
+}
+
+// live reports whether a pod is on a node and has not ended.
+func (p pod) live() bool {
+	starting := p.Status.Phase == "Pending" && p.Spec.NodeName != ""
+	return starting || p.Status.Phase == "Running"
+}
+
+// staticUID is the UID that a static pod has on its node, or "" for other pods.
+func (p pod) staticUID() string { return p.Metadata.Annotations["kubernetes.io/config.hash"] }
+
+// hasCondition reports whether a pod has a condition for one of some reasons.
+func (p pod) hasCondition(kind string, reasons ...string) bool {
+	for _, c := range p.Status.Conditions {
+		if c.Type == kind && slices.Contains(reasons, c.Reason) {
+			return true
 		}
 	}
 	return false
@@ -79,7 +105,7 @@ func (c *cluster) pods(node string) (map[string]pod, error) {
 	}
 	all := map[string]pod{}
 	for _, p := range list.Items {
-		if uid := p.Metadata.Annotations["kubernetes.io/config.hash"]; uid != "" { // a static pod on its node
+		if uid := p.staticUID(); uid != "" {
 			p.Metadata.UID = uid
 		}
 		all[p.Metadata.Name] = p
@@ -107,6 +133,15 @@ func manifest(name, node string, spec map[string]any) map[string]any {
 		full[kind] = all
 	}
 	return map[string]any{"apiVersion": "v1", "kind": "Pod", "metadata": map[string]any{"name": name, "namespace": node}, "spec": full}
+}
+
+// addStaticPod puts a manifest on a node.
+func (c *cluster) addStaticPod(node, name string, spec object) error {
+	text, err := yaml.Marshal(manifest(name, node, spec))
+	if err != nil {
+		return err
+	}
+	return machine.Put(c.path(node, "var/lib/kubelet/manifests", name+".yaml"), string(text))
 }
 
 // send gives pods to the API server, unless it has them.

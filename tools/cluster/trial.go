@@ -3,7 +3,6 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -142,20 +141,7 @@ func (c *cluster) play(number int, t trial) (results []result, err error) {
 	if t.Machine == nil {
 		t.Machine = &machine.Machine{NUMA: 2, Cores: 4, Threads: 1, MemoryKiB: []int{8 << 20, 8 << 20}}
 	}
-	hardware, err := json.Marshal(t.Machine)
-	if err != nil {
-		return nil, err
-	}
-	config := map[string]any{"kind": "KubeletConfiguration", "apiVersion": "kubelet.config.k8s.io/v1beta1"}
-	maps.Copy(config, t.Config)
-	dropIn, err := yaml.Marshal(config)
-	if err != nil {
-		return nil, err
-	}
-	if err := errors.Join(c.makeNamespace(node), machine.Put(c.path(node, "var/lib/kubelet/config.d/trial.conf"), string(dropIn))); err != nil {
-		return nil, err
-	}
-	if err := c.addNode(number, t.kubelet, string(hardware)); err != nil {
+	if err := c.addMadeUpNode(number, t.kubelet, *t.Machine, t.Config); err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -165,11 +151,7 @@ func (c *cluster) play(number int, t trial) (results []result, err error) {
 		err = errors.Join(err, c.stop(node), c.forget(node)) // the next one has other hardware
 	}()
 	for name, spec := range t.Static {
-		text, err := yaml.Marshal(manifest(name, node, spec))
-		if err != nil {
-			return nil, err
-		}
-		if err := machine.Put(c.path(node, "var/lib/kubelet/manifests", name+".yaml"), string(text)); err != nil {
+		if err := c.addStaticPod(node, name, spec); err != nil {
 			return nil, err
 		}
 	}
@@ -252,10 +234,10 @@ func (c *cluster) lose(node string, l loss) (r result, err error) {
 	}
 	lost := compare(before, after)
 	if why := refused(before, after); free && refusal == "" && why != "" {
-		lost[newcomer] = why
+		lost[newcomer] = harm{Text: why}
 	}
 	if still, _ := os.ReadFile(c.root(node) + state); string(still) != string(runs) {
-		lost["kubelet"] = "the kubelet has ended"
+		lost["kubelet"] = harm{Text: "the kubelet has ended"}
 	}
 	r = result{kept, fmt.Sprintf("%d running; %s", len(before.held), changes(said))}
 	if refusal != "" {
@@ -265,7 +247,7 @@ func (c *cluster) lose(node string, l loss) (r result, err error) {
 		if !regexp.MustCompile(`\b` + node + "/" + pod + `([^\w-]|$)`).MatchString(refusal) {
 			r.end = bad
 		}
-		r.text += "\n  " + lost[pod]
+		r.text += "\n  " + lost[pod].Text
 	}
 	if r.end != kept {
 		r.text += "\n" + refusal + said

@@ -153,16 +153,22 @@ func runNode(dir, own, name, number, kubelet, hardware string) error {
 	if hardware != "" {
 		runtime = filepath.Join(dir, "runc")
 	}
-	fill := strings.NewReplacer("DIR", dir, "NAME", name, "NUMBER", number, "KUBELET", kubelet, "PLUGINS", plugins, "RUNC", runtime)
+	fill := strings.NewReplacer("NUMBER", number, "PLUGINS", plugins, "RUNC", runtime)
 	for path, text := range files {
 		if err := machine.Put(filepath.Join(own, path), fill.Replace(text)); err != nil {
 			return err
 		}
 	}
+	if err := linkKubeletFiles(own, filepath.Join(dir, "pki"), name, kubelet); err != nil {
+		return err
+	}
 	if err := os.MkdirAll(own+"/var/log", 0o755); err != nil {
 		return err
 	}
 	if err := mountGroups(); err != nil {
+		return err
+	}
+	if err := makePodsGroup(); err != nil {
 		return err
 	}
 	if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_SHARED, ""); err != nil {
@@ -191,6 +197,20 @@ func runNode(dir, own, name, number, kubelet, hardware string) error {
 	}
 	return serve(own + "/kubelet.log")
 }
+
+// linkKubeletFiles puts the kubelet and its credentials where a node has them, so that
+// what ckpt collects has no path of this machine.
+func linkKubeletFiles(own, pki, name, kubelet string) error {
+	return errors.Join(
+		link(kubelet, own+kubeletLink),
+		link(filepath.Join(pki, name+".conf"), own+"/var/lib/kubelet/kubeconfig"),
+		link(filepath.Join(pki, "ca.crt"), own+"/var/lib/kubelet/pki/ca.crt"),
+		link(filepath.Join(pki, name+".crt"), own+"/var/lib/kubelet/pki/kubelet.crt"),
+		link(filepath.Join(pki, name+".key"), own+"/var/lib/kubelet/pki/kubelet.key"))
+}
+
+// kubeletLink is what the unit starts. An upgrade points it at another binary.
+const kubeletLink = "/var/lib/kubelet/bin/kubelet"
 
 // unit is the kubelet's.
 const unit = "/etc/systemd/system/kubelet.service"

@@ -1,0 +1,220 @@
+//go:build linux
+
+package main
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+// outcome is what happened when the kubelet was started.
+type outcome struct {
+	Started bool   `json:"started"`
+	Error   string `json:"error,omitempty"` // the last one that it logged before it ended
+	Harms   []harm `json:"harms,omitempty"`
+}
+
+const (
+	// quietPeriod is longer than the periods in which a kubelet sets CPUs and stops rejected pods.
+	quietPeriod = 2500 * time.Millisecond
+	// catchUpLimit is how long to wait for what a kubelet usually does at once, but may never do.
+	catchUpLimit = 20 * time.Second
+)
+
+var errKubeletEnded = fmt.Errorf("the kubelet has ended: %w", errFinal)
+
+// observe starts the kubelet and sees what pods lose: when it admits them, and when their
+// waiting containers start.
+func (b *bench) observe(t trialPlan, before view) (outcome, error) {
+	// A new kubelet starts a crashed container at once, and after that only with a back-off.
+	if err := errors.Join(b.openGate(crashGate, t.number), b.startKubelet(b.node)); err != nil {
+		return outcome{}, err
+	}
+	service := b.serviceState()
+	err := b.awaitAdmission(t, service)
+	if errors.Is(err, errKubeletEnded) {
+		return outcome{Error: b.lastError()}, nil
+	}
+	if err != nil {
+		return outcome{}, err
+	}
+	if t.NextRelease != "" {
+		b.awaitStaticPods(before)
+	}
+	admitted, err := b.steadyView()
+	if err != nil {
+		return outcome{}, err
+	}
+	lost := compare(before, admitted)
+	if len(before.waiting()) > 0 {
+		started, err := b.release(t.number, before, lost)
+		if err != nil {
+			return outcome{}, err
+		}
+		// Init containers have ended by now, as they should.
+		for name := range before.held {
+			if before.pods[podOf(name)].gatedInit(name) {
+				delete(before.held, name)
+			}
+		}
+		late := compare(before, started)
+		late.addStarted(before, started)
+		maps.Copy(late, lost)
+		lost = late
+	}
+	if b.serviceState() != service {
+		return outcome{Error: b.lastError()}, nil
+	}
+	o := outcome{Started: true}
+	for _, name := range slices.Sorted(maps.Keys(lost)) {
+		h := lost[name]
+		if _, exists := admitted.pods[name]; !exists {
+			h.Text += ", after the events " + b.warnings(b.node, h.UID)
+		}
+		o.Harms = append(o.Harms, h)
+	}
+	return o, nil
+}
+
+func (p pod) gatedInit(name string) bool {
+	return len(p.Spec.InitContainers) > 0 && strings.HasSuffix(name, "/"+gatedContainer)
+}
+
+func (b *bench) serviceState() string {
+	text, _ := os.ReadFile(b.root(b.node) + state)
+	return string(text)
+}
+
+func (b *bench) lastError() (last string) {
+	text, _ := os.ReadFile(b.path(b.node, "kubelet.log"))
+	for line := range strings.Lines(string(text)) {
+		if strings.HasPrefix(line, "E") || strings.HasPrefix(line, "panic:") {
+			last = strings.TrimSpace(line)
+		}
+	}
+	return last
+}
+
+// awaitAdmission waits until the kubelet has admitted or rejected all pods. It takes them
+// in the order of their age, so the verdict on a new pod comes last. That one is made to be
+// rejected, which takes nothing from the node.
+func (b *bench) awaitAdmission(t trialPlan, service string) error {
+	const probe = "probe"
+	spec := object{"nodeSelector": object{"example.com/no-such-label": "true"}, "containers": []any{object{}}}
+	if err := b.send(b.node, manifest(probe, b.node, spec)); err != nil {
+		return err
+	}
+	registered := false
+	err := within(settleLimit, "the kubelet to admit pods", func() error {
+		if !strings.HasPrefix(service, "active ") || b.serviceState() != service {
+			return errKubeletEnded
+		}
+		if t.Plugin == pluginPrompt && !registered {
+			registered = b.plugin.register() == nil
+		}
+		var p pod
+		if err := b.api("GET", collection(b.node, "Pod")+"/"+probe, nil, &p); err != nil {
+			return err
+		}
+		if p.Status.Phase != "Failed" {
+			return errors.New("it has not rejected the probe")
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if t.Plugin != "" && t.Plugin != pluginGone && !registered {
+		err = within(settleLimit, "the device plugin", b.plugin.register)
+	}
+	return errors.Join(err, b.deletePod(b.node, probe))
+}
+
+// awaitStaticPods gives another release the time to replace the static pods. One that
+// does not come back is a harm, not an error.
+func (b *bench) awaitStaticPods(before view) {
+	within(catchUpLimit, "static pods", func() error {
+		now, err := b.pods(b.node)
+		for name, was := range before.pods {
+			replaced := now[name].staticUID() != was.staticUID() && now[name].inPlace()
+			if was.staticUID() != "" && !replaced {
+				return errors.New("one is not replaced")
+			}
+		}
+		return err
+	})
+}
+
+// release lets the waiting containers start, and returns the node once they run.
+func (b *bench) release(trial int, before view, lost harms) (view, error) {
+	if err := b.openGate(initGate, trial); err != nil {
+		return view{}, err
+	}
+	if _, err := b.output(b.node, "ctr", "--namespace=k8s.io", "images", "tag", "docker.io/library/busybox:1", lateImage(trial)); err != nil {
+		return view{}, err
+	}
+	err := within(settleLimit, "the waiting containers", func() error {
+		now, err := b.look(b.node)
+		if err != nil {
+			return err
+		}
+		for _, name := range before.waiting() {
+			_, runs := now.held[name]
+			if runs || !now.pods[podOf(name)].live() || lost[podOf(name)].Kind == podStopped {
+				continue
+			}
+			// A change makes the kubelet look for the image again without a back-off.
+			nudge := object{"metadata": object{"annotations": object{"example.com/nudged": fmt.Sprint(time.Now().Unix() / 2)}}}
+			err = errors.Join(err, b.api("PATCH", collection(b.node, "Pod")+"/"+podOf(name), nudge, nil), fmt.Errorf("%s does not run", name))
+		}
+		return err
+	})
+	if err != nil {
+		return view{}, err
+	}
+	return b.steadyView()
+}
+
+// steadyView returns the node once nothing has changed for a while, and the kubelet has
+// had the time to give each container the CPUs that its file says.
+func (b *bench) steadyView() (v view, err error) {
+	var last string
+	var since time.Time
+	err = within(settleLimit, "the node to be steady", func() (err error) {
+		v, err = b.look(b.node)
+		if err != nil {
+			return err
+		}
+		if now := v.summary(); now != last {
+			last, since = now, time.Now()
+		}
+		quiet := time.Since(since)
+		if quiet > catchUpLimit || (quiet > quietPeriod && v.reconciled()) {
+			return nil
+		}
+		return errors.New("it still changes")
+	})
+	return v, err
+}
+
+// summary differs between two views if a pod has ended, or a lasting container has changed.
+func (v view) summary() string {
+	var lines []string
+	for name, p := range v.pods {
+		if len(p.containers()) > 0 && p.live() {
+			lines = append(lines, name)
+		}
+	}
+	for name, h := range v.held {
+		if !h.transient {
+			lines = append(lines, fmt.Sprint(name, h, v.assigned[name]))
+		}
+	}
+	slices.Sort(lines)
+	return fmt.Sprint(lines)
+}
