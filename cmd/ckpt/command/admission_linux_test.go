@@ -6,13 +6,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // wholeCores is a node whose running pods kubelet 1.36 rejects at its next start.
-func wholeCores(n *madeNode) {
-	n.written("1.36", "1.29/static-3pods")
-	n.runs()
-	n.smt, n.config["cpuManagerPolicyOptions"] = true, map[string]string{"full-pcpus-only": "true"}
+func wholeCores(n *fakenode.Node) {
+	n.UseFilesOf("1.36", "1.29/static-3pods")
+	n.StartContainers()
+	n.SMT, n.Config["cpuManagerPolicyOptions"] = true, map[string]string{"full-pcpus-only": "true"}
 }
 
 func TestAdmission(t *testing.T) {
@@ -22,19 +24,22 @@ func TestAdmission(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	damaged := func(n *madeNode) { wholeCores(n); n.files[cpuFile] = append(n.files[cpuFile], `"}`...) }
+	damaged := func(n *fakenode.Node) {
+		wholeCores(n)
+		n.Files[fakenode.CPUFile] = append(n.Files[fakenode.CPUFile], `"}`...)
+	}
 	var got strings.Builder
 	for _, c := range []struct {
 		title    string
-		make     func(*madeNode)
+		make     func(*fakenode.Node)
 		kubelet  bool // runs
 		commands []string
 	}{
 		{"Whole cores", wholeCores, true, []string{"verify", "verify --kubelet 1.37", "verify --set cpuManagerPolicyOptions.full-pcpus-only=null"}},
-		{"Whole cores, no cgroups", func(n *madeNode) { wholeCores(n); n.others = nil }, false, []string{"verify"}},
+		{"Whole cores, no cgroups", func(n *fakenode.Node) { wholeCores(n); n.Others = nil }, false, []string{"verify"}},
 		{"Whole cores and a damaged file", damaged, true, []string{"fix --dry-run", "fix --dry-run --allow-loss"}},
 		{"The same, and the kubelet is down", damaged, false, []string{"verify", "fix --dry-run", "explain --fits cpu=2,memory=1Gi"}},
-		{"A healthy node", (*madeNode).runs, false, []string{
+		{"A healthy node", (*fakenode.Node).StartContainers, false, []string{
 			"verify --set topologyManagerPolicy=single-numa-node",
 			"explain --fits " + manifest,
 			"explain --fits cpu=2,memory=16Gi -o json",
@@ -46,9 +51,9 @@ func TestAdmission(t *testing.T) {
 			"explain --fits cpu=2,memory=1GB",
 		}},
 	} {
-		n, dir := newMadeNode(t), t.TempDir()
+		n, dir := newFakeNode(t), t.TempDir()
 		c.make(n)
-		if n.plant(dir); c.kubelet {
+		if n.Write(dir); c.kubelet {
 			listenAsKubelet(t, filepath.Join(dir, "var/lib/kubelet"))
 		}
 		for _, command := range c.commands {

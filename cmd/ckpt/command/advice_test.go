@@ -6,138 +6,145 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // withExtraArgs puts arguments into an environment file that is neither the unit's first nor its last source.
-func withExtraArgs(args string) func(*madeNode) {
-	return func(n *madeNode) {
-		n.byFlags("--v=2", "")
+func withExtraArgs(args string) func(*fakenode.Node) {
+	return func(n *fakenode.Node) {
+		n.LaunchWithFlags("--v=2", "")
 		const unit = "usr/lib/systemd/system/kubelet.service"
-		n.others[unit] = strings.Replace(n.others[unit], "$KUBELET_", "$EXTRA $KUBELET_", 1) + "EnvironmentFile=/etc/default/kubelet\n"
-		n.others["etc/default/kubelet"] = "EXTRA=" + args + "\n"
+		n.Others[unit] = strings.Replace(n.Others[unit], "$KUBELET_", "$EXTRA $KUBELET_", 1) + "EnvironmentFile=/etc/default/kubelet\n"
+		n.Others["etc/default/kubelet"] = "EXTRA=" + args + "\n"
 	}
 }
 
-func withClaims(release string, running bool) func(*madeNode) {
-	return func(n *madeNode) {
-		n.written("1.36", "1.29/static-3pods")
-		n.release = release
-		n.files[allocatedFile], n.files["dra_manager_state"] = n.allocated(), n.recorded("dra/1.31/2claims")
+func withClaims(release string, running bool) func(*fakenode.Node) {
+	return func(n *fakenode.Node) {
+		n.UseFilesOf("1.36", "1.29/static-3pods")
+		n.Release = release
+		n.Files[fakenode.AllocatedFile], n.Files["dra_manager_state"] = n.AllocatedState(), n.Recorded("dra/1.31/2claims")
 		if running {
-			n.runs()
+			n.StartContainers()
 		}
 	}
 }
 
 // withOldClaims is a node of 1.30 with claims of two pods. If drained, only a third pod still runs.
-func withOldClaims(drained bool) func(*madeNode) {
-	return func(n *madeNode) {
-		n.written("1.36", "1.29/static-3pods")
+func withOldClaims(drained bool) func(*fakenode.Node) {
+	return func(n *fakenode.Node) {
+		n.UseFilesOf("1.36", "1.29/static-3pods")
 		if drained {
-			n.assign(func(st *kubelet.CPUState) {
-				st.Entries, st.DefaultCPUSet = map[string]map[string]string{dpdk: st.Entries[dpdk]}, "0-7,9,11,13-15"
+			n.EditCPUState(func(st *kubelet.CPUState) {
+				st.Entries, st.DefaultCPUSet = map[string]map[string]string{fakenode.DPDKPod: st.Entries[fakenode.DPDKPod]}, "0-7,9,11,13-15"
 			})
 		}
-		n.runs()
-		n.release, n.config["featureGates"] = "1.30", gatesOn("DynamicResourceAllocation")
-		n.files["dra_manager_state"] = n.recorded("dra/1.30/1claim")
+		n.StartContainers()
+		n.Release, n.Config["featureGates"] = "1.30", fakenode.GatesOn("DynamicResourceAllocation")
+		n.Files["dra_manager_state"] = n.Recorded("dra/1.30/1claim")
 	}
 }
 
 func TestAdvice(t *testing.T) {
 	const inDefaults, turnOn = "in /etc/default/kubelet correct or remove", "under featureGates set DynamicResourceAllocation: true\n"
 	for _, test := range []struct {
-		situation
+		fakenode.Situation
 		code int
 		want string
 	}{
-		{situation{"bad value", withExtraArgs("--max-pods=abc"), ""}, exitBad, inDefaults},
-		{situation{"bad separate value", withExtraArgs("--max-pods abc"), ""}, exitBad, inDefaults},
-		{situation{"one dash", withExtraArgs("-max-pods=9"), ""}, exitBad, inDefaults},
-		{situation{"three dashes", withExtraArgs("---max-pods=9"), ""}, exitBad, inDefaults},
-		{situation{"comment", withExtraArgs("--max-pods=9 # more"), ""}, exitBad, inDefaults},
-		{situation{"misspelt flag", withExtraArgs("--max-pod=9"), ""}, exitBad, "in /etc/default/kubelet change --max-pod to --max-pods\n"},
-		{situation{"bad flag and damage", func(n *madeNode) { edited(n); withExtraArgs("--foo")(n) }, ""},
+		{fakenode.Situation{Title: "bad value", Make: withExtraArgs("--max-pods=abc")}, exitBad, inDefaults},
+		{fakenode.Situation{Title: "bad separate value", Make: withExtraArgs("--max-pods abc")}, exitBad, inDefaults},
+		{fakenode.Situation{Title: "one dash", Make: withExtraArgs("-max-pods=9")}, exitBad, inDefaults},
+		{fakenode.Situation{Title: "three dashes", Make: withExtraArgs("---max-pods=9")}, exitBad, inDefaults},
+		{fakenode.Situation{Title: "comment", Make: withExtraArgs("--max-pods=9 # more")}, exitBad, inDefaults},
+		{fakenode.Situation{Title: "misspelt flag", Make: withExtraArgs("--max-pod=9")}, exitBad, "in /etc/default/kubelet change --max-pod to --max-pods\n"},
+		{fakenode.Situation{Title: "bad flag and damage", Make: func(n *fakenode.Node) { fakenode.EditCPUNumber(n); withExtraArgs("--foo")(n) }},
 			exitBad, "flag --foo is unknown, and cpu_manager_state is corrupt.\n"},
-		{situation{"file behind a bad flag", withExtraArgs("--foo"), "/var/lib/kubelet/cpu_manager_state --kubelet 1.36"}, exitUndecided, " --kubelet 1.36\n"},
-		{situation{"misspelt signal", func(n *madeNode) { n.config["evictionHard"] = map[string]string{"memory.availble": "100Mi"} }, ""},
+		{fakenode.Situation{Title: "file behind a bad flag", Make: withExtraArgs("--foo"), Args: "/var/lib/kubelet/cpu_manager_state --kubelet 1.36"}, exitUndecided, " --kubelet 1.36\n"},
+		{fakenode.Situation{Title: "misspelt signal", Make: func(n *fakenode.Node) { n.Config["evictionHard"] = map[string]string{"memory.availble": "100Mi"} }},
 			exitBad, `"100Mi" is not valid.`},
-		{situation{"millibytes", func(n *madeNode) {
-			delete(n.config, "kubeReserved")
-			n.config["systemReserved"] = map[string]string{"memory": "1948m"}
-		}, ""}, exitBad, "under systemReserved set memory: 1948Mi\n"},
-		{situation{"no reservations", func(n *madeNode) {
-			delete(n.config, "kubeReserved")
-			delete(n.config, "reservedMemory")
-			n.config["evictionHard"] = map[string]string{"nodefs.available": "5%"}
-		}, ""}, exitBad, "1Gi}}]\n  then   in /var/lib/kubelet/config.yaml under systemReserved set memory: 2Gi\n"},
-		{situation{"setting under a flag", withExtraArgs("--reserved-cpus=99"), "--set reservedSystemCPUs=0-1"}, exitGood, "in /etc/default/kubelet set --reserved-cpus=0-1"},
-		{situation{"wrong flag as a setting", withExtraArgs("--reserved-cpus=0"), "--set reserved-cpus=99"}, exitBad, "fix    in /etc/default/kubelet set --reserved-cpus=0"},
-		{situation{"setting another config", withExtraArgs(""), "--set config=/other"}, exitUsage, ""},
-		{situation{"setting other drop-ins", withExtraArgs(""), "--set config-dir=/other"}, exitUsage, ""},
-		{situation{"setting another root", withExtraArgs(""), "--set root-dir=/other"}, exitUsage, ""},
-		{situation{"swapped file", func(n *madeNode) { n.files[memoryFile] = n.recorded("cpu/1.29/static-3pods") }, ""}, exitBad, "a good cpu file"},
-		{situation{"rollback with claims", withClaims("1.34", false), "--kubelet 1.33"}, exitBad, turnOn},
-		{situation{"rolled back with claims", withClaims("1.33", true), ""}, exitBad, turnOn},
-		{situation{"claims that may be stale", withClaims("1.33", false), ""}, exitUndecided, "warning  the kubelet ignores the resource claims"},
-		{situation{"rollback with the gate", withClaims("1.34", true), "--kubelet 1.33 --set featureGates.DynamicResourceAllocation=true"}, exitGood, "all pods keep"},
-		{situation{"turning the gate off", withClaims("1.34", false), "--set featureGates.DynamicResourceAllocation=false"}, exitBad, "kubectl drain"},
-		{situation{"the same with --gates", withClaims("1.34", false), "--gates DynamicResourceAllocation=false"}, exitBad, "ignores the resource claims"},
-		{situation{"invalid pair as a setting", withExtraArgs(""), "--set system-reserved=memory=400MB"}, exitBad, "fix    correct or leave out --set system-reserved=memory=400MB\n"},
-		{situation{"reserved CPU that a copy cannot show", func(n *madeNode) { n.noSys, n.config["reservedSystemCPUs"] = true, "0-1,99" }, ""},
+		{fakenode.Situation{Title: "millibytes", Make: func(n *fakenode.Node) {
+			delete(n.Config, "kubeReserved")
+			n.Config["systemReserved"] = map[string]string{"memory": "1948m"}
+		}}, exitBad, "under systemReserved set memory: 1948Mi\n"},
+		{fakenode.Situation{Title: "no reservations", Make: func(n *fakenode.Node) {
+			delete(n.Config, "kubeReserved")
+			delete(n.Config, "reservedMemory")
+			n.Config["evictionHard"] = map[string]string{"nodefs.available": "5%"}
+		}}, exitBad, "1Gi}}]\n  then   in /var/lib/kubelet/config.yaml under systemReserved set memory: 2Gi\n"},
+		{fakenode.Situation{Title: "setting under a flag", Make: withExtraArgs("--reserved-cpus=99"), Args: "--set reservedSystemCPUs=0-1"}, exitGood, "in /etc/default/kubelet set --reserved-cpus=0-1"},
+		{fakenode.Situation{Title: "wrong flag as a setting", Make: withExtraArgs("--reserved-cpus=0"), Args: "--set reserved-cpus=99"}, exitBad, "fix    in /etc/default/kubelet set --reserved-cpus=0"},
+		{fakenode.Situation{Title: "setting another config", Make: withExtraArgs(""), Args: "--set config=/other"}, exitUsage, ""},
+		{fakenode.Situation{Title: "setting other drop-ins", Make: withExtraArgs(""), Args: "--set config-dir=/other"}, exitUsage, ""},
+		{fakenode.Situation{Title: "setting another root", Make: withExtraArgs(""), Args: "--set root-dir=/other"}, exitUsage, ""},
+		{fakenode.Situation{Title: "swapped file", Make: func(n *fakenode.Node) { n.Files[fakenode.MemoryFile] = n.Recorded("cpu/1.29/static-3pods") }}, exitBad, "a good cpu file"},
+		{fakenode.Situation{Title: "rollback with claims", Make: withClaims("1.34", false), Args: "--kubelet 1.33"}, exitBad, turnOn},
+		{fakenode.Situation{Title: "rolled back with claims", Make: withClaims("1.33", true)}, exitBad, turnOn},
+		{fakenode.Situation{Title: "claims that may be stale", Make: withClaims("1.33", false)}, exitUndecided, "warning  the kubelet ignores the resource claims"},
+		{fakenode.Situation{Title: "rollback with the gate", Make: withClaims("1.34", true), Args: "--kubelet 1.33 --set featureGates.DynamicResourceAllocation=true"}, exitGood, "all pods keep"},
+		{fakenode.Situation{Title: "turning the gate off", Make: withClaims("1.34", false), Args: "--set featureGates.DynamicResourceAllocation=false"}, exitBad, "kubectl drain"},
+		{fakenode.Situation{Title: "the same with --gates", Make: withClaims("1.34", false), Args: "--gates DynamicResourceAllocation=false"}, exitBad, "ignores the resource claims"},
+		{fakenode.Situation{Title: "invalid pair as a setting", Make: withExtraArgs(""), Args: "--set system-reserved=memory=400MB"}, exitBad, "fix    correct or leave out --set system-reserved=memory=400MB\n"},
+		{fakenode.Situation{Title: "reserved CPU that a copy cannot show", Make: func(n *fakenode.Node) { n.NoSys, n.Config["reservedSystemCPUs"] = true, "0-1,99" }},
 			exitBad, "cpu_manager_state does not mention CPU 99."},
-		{situation{"question for the node", func(n *madeNode) { n.noSys = true }, "--kubelet 1.36 --set maxPods=9"},
+		{fakenode.Situation{Title: "question for the node", Make: func(n *fakenode.Node) { n.NoSys = true }, Args: "--kubelet 1.36 --set maxPods=9"},
 			exitUndecided, "on the node: sudo ckpt verify --kubelet 1.36 --set maxPods=9\n"},
-		{situation{"rollback from a locked gate", withClaims("1.37", false), "--kubelet 1.33"}, exitBad, turnOn},
-		{situation{"no memory manager", withClaims("1.34", false), "--kubelet 1.31 --set featureGates.MemoryManager=false"}, exitBad, "without their NUMA affinity"},
-		{situation{"file refused as a consequence", func(n *madeNode) { withExtraArgs("--reserved-memory=0:memory=1Gi")(n) }, "/var/lib/kubelet/memory_manager_state"},
+		{fakenode.Situation{Title: "rollback from a locked gate", Make: withClaims("1.37", false), Args: "--kubelet 1.33"}, exitBad, turnOn},
+		{fakenode.Situation{Title: "no memory manager", Make: withClaims("1.34", false), Args: "--kubelet 1.31 --set featureGates.MemoryManager=false"}, exitBad, "without their NUMA affinity"},
+		{fakenode.Situation{Title: "file refused as a consequence", Make: func(n *fakenode.Node) { withExtraArgs("--reserved-memory=0:memory=1Gi")(n) }, Args: "/var/lib/kubelet/memory_manager_state"},
 			exitBad, "reservedMemory is 1Gi in total"},
-		{situation{"assigned twice by the file alone", func(n *madeNode) {
-			n.runs()
-			assignedTwice(n)
-		}, ""}, exitBad, "fix    sudo ckpt fix --root"},
-		{situation{"directory under running pods", func(n *madeNode) {
-			n.runs()
-			delete(n.files, cpuFile)
-			n.files[cpuFile+"/old"] = nil
-		}, ""}, exitBad, "move the directory away\n  then   sudo ckpt fix --root"},
-		{situation{"old claims of running pods", withOldClaims(false), "--kubelet 1.31"}, exitBad, "fix    kubectl drain"},
-		{situation{"old claims after a drain", withOldClaims(true), "--kubelet 1.31"}, exitBad, "--kubelet 1.31 --allow-loss\n"},
-		{situation{"more CPUs reserved than there are", func(n *madeNode) { n.config["reservedSystemCPUs"] = "0-99" }, ""}, exitBad, "correct reservedSystemCPUs\n"},
-		{situation{"all CPUs reserved", func(n *madeNode) { n.config["reservedSystemCPUs"] = "0-15" }, ""}, exitBad, "reserve only some of the shared CPUs"},
-		{situation{"shared pool strictly reserved", func(n *madeNode) {
-			n.config["reservedSystemCPUs"], n.config["cpuManagerPolicyOptions"] = "0-1,9,11,13-15", map[string]string{"strict-cpu-reservation": "true"}
-		}, ""}, exitBad, "reserve only some of the shared CPUs"},
-		{situation{"strict reservation after a drain", func(*madeNode) {}, "--set reservedSystemCPUs=0-3 --set cpuManagerPolicyOptions.strict-cpu-reservation=true"},
+		{fakenode.Situation{Title: "assigned twice by the file alone", Make: func(n *fakenode.Node) {
+			n.StartContainers()
+			fakenode.AssignCPUsTwice(n)
+		}}, exitBad, "fix    sudo ckpt fix --root"},
+		{fakenode.Situation{Title: "directory under running pods", Make: func(n *fakenode.Node) {
+			n.StartContainers()
+			delete(n.Files, fakenode.CPUFile)
+			n.Files[fakenode.CPUFile+"/old"] = nil
+		}}, exitBad, "move the directory away\n  then   sudo ckpt fix --root"},
+		{fakenode.Situation{Title: "old claims of running pods", Make: withOldClaims(false), Args: "--kubelet 1.31"}, exitBad, "fix    kubectl drain"},
+		{fakenode.Situation{Title: "old claims after a drain", Make: withOldClaims(true), Args: "--kubelet 1.31"}, exitBad, "--kubelet 1.31 --allow-loss\n"},
+		{fakenode.Situation{Title: "more CPUs reserved than there are", Make: func(n *fakenode.Node) { n.Config["reservedSystemCPUs"] = "0-99" }}, exitBad, "correct reservedSystemCPUs\n"},
+		{fakenode.Situation{Title: "all CPUs reserved", Make: func(n *fakenode.Node) { n.Config["reservedSystemCPUs"] = "0-15" }}, exitBad, "reserve only some of the shared CPUs"},
+		{fakenode.Situation{Title: "shared pool strictly reserved", Make: func(n *fakenode.Node) {
+			n.Config["reservedSystemCPUs"], n.Config["cpuManagerPolicyOptions"] = "0-1,9,11,13-15", map[string]string{"strict-cpu-reservation": "true"}
+		}}, exitBad, "reserve only some of the shared CPUs"},
+		{fakenode.Situation{Title: "strict reservation after a drain", Make: func(*fakenode.Node) {}, Args: "--set reservedSystemCPUs=0-3 --set cpuManagerPolicyOptions.strict-cpu-reservation=true"},
 			exitBad, "\n  then   sudo ckpt fix --root"},
-		{situation{"more memory for the kubelet", func(*madeNode) {}, "--set kubeReserved.memory=3Gi"}, exitBad, "under kubeReserved set memory: 3Gi\n"},
-		{situation{"policy off in the wrong case", func(n *madeNode) { n.config["cpuManagerPolicy"] = "None" }, ""},
+		{fakenode.Situation{Title: "more memory for the kubelet", Make: func(*fakenode.Node) {}, Args: "--set kubeReserved.memory=3Gi"}, exitBad, "under kubeReserved set memory: 3Gi\n"},
+		{fakenode.Situation{Title: "policy off in the wrong case", Make: func(n *fakenode.Node) { n.Config["cpuManagerPolicy"] = "None" }},
 			exitBad, ".\n  fix    in /var/lib/kubelet/config.yaml set cpuManagerPolicy: static\n  note "},
-		{situation{"the same with an empty file", func(n *madeNode) { withoutPolicy(cpuFile, true)(n); n.config["cpuManagerPolicy"] = "None" }, ""},
+		{fakenode.Situation{Title: "the same with an empty file", Make: func(n *fakenode.Node) {
+			fakenode.WithoutPolicy(fakenode.CPUFile, true)(n)
+			n.Config["cpuManagerPolicy"] = "None"
+		}},
 			exitBad, "fix    in /var/lib/kubelet/config.yaml set cpuManagerPolicy: static\n  then   sudo ckpt fix --root"},
-		{situation{"misspelt policy hides a missing file", func(n *madeNode) { withoutPolicy(cpuFile, false)(n); n.config["cpuManagerPolicy"] = "Static" }, ""},
+		{fakenode.Situation{Title: "misspelt policy hides a missing file", Make: func(n *fakenode.Node) {
+			fakenode.WithoutPolicy(fakenode.CPUFile, false)(n)
+			n.Config["cpuManagerPolicy"] = "Static"
+		}},
 			exitBad, "set cpuManagerPolicy: static\n  then   sudo ckpt fix --root"},
-		{situation{"missing directory of drop-ins", withExtraArgs("--config-dir=/nope"), ""}, exitBad, "fix    correct /nope\n"},
-		{situation{"pods without directories", func(n *madeNode) {
-			n.runs()
-			maps.DeleteFunc(n.others, func(name, _ string) bool { return strings.HasPrefix(name, "var/lib/kubelet/pods/") })
-		}, ""}, exitUndecided, "warning  no running pod has a directory in /var/lib/kubelet"},
-		{situation{"drop-in without kind", func(n *madeNode) {
-			n.byFlags("", "")
-			n.others["etc/kubelet.d/10.conf"] = "maxPods: 9\n"
-		}, ""}, exitBad, "in /etc/kubelet.d/10.conf add the lines"},
-		{situation{"moved root directory", func(n *madeNode) {
-			n.runs()
-			own := n.others
-			n.byFlags("--root-dir=/data", "")
-			maps.Copy(n.others, own)
-		}, ""}, exitUndecided, "next   set --root-dir back to /var/lib/kubelet"},
-		{situation{"file that is not read", func(n *madeNode) { n.files["dra_manager_state"] = nil }, "/var/lib/kubelet/dra_manager_state --kubelet 1.33"},
+		{fakenode.Situation{Title: "missing directory of drop-ins", Make: withExtraArgs("--config-dir=/nope")}, exitBad, "fix    correct /nope\n"},
+		{fakenode.Situation{Title: "pods without directories", Make: func(n *fakenode.Node) {
+			n.StartContainers()
+			maps.DeleteFunc(n.Others, func(name, _ string) bool { return strings.HasPrefix(name, "var/lib/kubelet/pods/") })
+		}}, exitUndecided, "warning  no running pod has a directory in /var/lib/kubelet"},
+		{fakenode.Situation{Title: "drop-in without kind", Make: func(n *fakenode.Node) {
+			n.LaunchWithFlags("", "")
+			n.Others["etc/kubelet.d/10.conf"] = "maxPods: 9\n"
+		}}, exitBad, "in /etc/kubelet.d/10.conf add the lines"},
+		{fakenode.Situation{Title: "moved root directory", Make: func(n *fakenode.Node) {
+			n.StartContainers()
+			own := n.Others
+			n.LaunchWithFlags("--root-dir=/data", "")
+			maps.Copy(n.Others, own)
+		}}, exitUndecided, "next   set --root-dir back to /var/lib/kubelet"},
+		{fakenode.Situation{Title: "file that is not read", Make: func(n *fakenode.Node) { n.Files["dra_manager_state"] = nil }, Args: "/var/lib/kubelet/dra_manager_state --kubelet 1.33"},
 			exitGood, "does not read dra_manager_state"},
 	} {
-		t.Run(test.title, func(t *testing.T) {
+		t.Run(test.Title, func(t *testing.T) {
 			t.Parallel()
-			if code, out, errs := run(0, nil, test.command(test.planted(t), "verify")...); code != test.code || !strings.Contains(out, test.want) {
+			if code, out, errs := run(0, nil, test.CommandLine(test.Tree(t, runCkpt), "verify")...); code != test.code || !strings.Contains(out, test.want) {
 				t.Errorf("exit code %d, want %d and %q:\n%s%s", code, test.code, test.want, out, errs)
 			}
 		})
@@ -145,20 +152,20 @@ func TestAdvice(t *testing.T) {
 }
 
 func TestMisspeltFieldIsNamedBeforeLoss(t *testing.T) {
-	dir := situation{make: func(n *madeNode) {
-		delete(n.config, "cpuManagerPolicy")
-		n.config["cpuManagerPolcy"], n.files[cpuFile] = "static", nil
-	}}.planted(t)
+	dir := fakenode.Situation{Make: func(n *fakenode.Node) {
+		delete(n.Config, "cpuManagerPolicy")
+		n.Config["cpuManagerPolcy"], n.Files[fakenode.CPUFile] = "static", nil
+	}}.Tree(t, runCkpt)
 	for _, command := range [][]string{{"verify"}, {"fix", "--allow-loss", "--dry-run"}} {
 		if _, out, errs := run(0, nil, append(command, "--root", dir)...); !strings.Contains(out, "may avoid this loss") {
-			t.Errorf("%s: %s%s", command, out, errs)
+			t.Errorf("%s prints\n%s%swant a note that the loss may be avoided", command, out, errs)
 		}
 	}
 }
 
 // No file on the node has a refused setting, and nobody is told to put it there.
 func TestRefusedSettingIsCorrectedInTheQuestion(t *testing.T) {
-	dir := situation{make: withExtraArgs("")}.planted(t)
+	dir := fakenode.Situation{Make: withExtraArgs("")}.Tree(t, runCkpt)
 	for _, setting := range []string{"cpuManagerPolicy=foo", "cpu-manager-policy=foo", "reservedSystemCPUs=x", "featureGates.Foo=true", "feature-gates=Foo=true",
 		"kubeReserved.memory=x", "systemReserved.memory=999Gi", "cpuManagerPolicyOptions.foo=true", "max-pods=x", "maxPods=x"} {
 		code, out, errs := run(0, nil, "verify", "--root", dir, "--set", setting)
@@ -167,7 +174,7 @@ func TestRefusedSettingIsCorrectedInTheQuestion(t *testing.T) {
 		}
 	}
 	// The node's own fault is not blamed on a good setting.
-	dir = situation{make: func(n *madeNode) { n.config["featureGates"] = gatesOn("Foo") }}.planted(t)
+	dir = fakenode.Situation{Make: func(n *fakenode.Node) { n.Config["featureGates"] = fakenode.GatesOn("Foo") }}.Tree(t, runCkpt)
 	if _, out, _ := run(0, nil, "verify", "--root", dir, "--set", "featureGates.NodeSwap=true"); !strings.Contains(out, "under featureGates remove Foo\n") {
 		t.Error(out)
 	}

@@ -10,17 +10,18 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 	"github.com/kubeckpt/ckpt/internal/testkit/testchild"
 )
 
-// booted makes it a node that was started ten minutes ago, and on which no pod has run since.
-func (n *madeNode) booted() {
-	if n.others == nil {
-		n.others = map[string]string{}
+// afterBoot makes it a node that was started ten minutes ago, and on which no pod has run since.
+func afterBoot(n *fakenode.Node) {
+	if n.Others == nil {
+		n.Others = map[string]string{}
 	}
-	n.others["proc/uptime"] = "600.00 1000.00\n"
-	n.others["sys/fs/cgroup/cgroup.controllers"] = "cpuset cpu\n"
-	n.others["sys/fs/cgroup/cgroup.procs"] = "2\n"
+	n.Others["proc/uptime"] = "600.00 1000.00\n"
+	n.Others["sys/fs/cgroup/cgroup.controllers"] = "cpuset cpu\n"
+	n.Others["sys/fs/cgroup/cgroup.procs"] = "2\n"
 }
 
 // After a boot the kubelet starts, whatever happened to its files and to the machine. What
@@ -31,15 +32,15 @@ func TestBoot(t *testing.T) {
 	}
 	t.Parallel()
 	healed, left := 0, ""
-	for _, s := range situations {
-		if s.args != "" {
+	for _, s := range fakenode.Situations {
+		if s.Args != "" {
 			continue
 		}
-		n := newMadeNode(t)
-		s.make(n)
-		n.booted()
+		n := newFakeNode(t)
+		s.Make(n)
+		afterBoot(n)
 		dir := t.TempDir()
-		n.plant(dir)
+		n.Write(dir)
 		before := contents(t, dir)
 		code, said, errs := run(0, nil, "fix", "--boot", "--root", dir)
 		changed, now := contents(t, dir) != before, exitGood
@@ -48,15 +49,15 @@ func TestBoot(t *testing.T) {
 		}
 		switch {
 		case code != exitGood, now != exitGood:
-			t.Errorf("%s: exit code %d, then %d\n%s%s", s.title, code, now, said, errs)
-		case n.others["sys/fs/cgroup/kubepods.slice/cgroup.events"] != "":
+			t.Errorf("%s: exit code %d, then %d\n%s%s", s.Title, code, now, said, errs)
+		case n.Others["sys/fs/cgroup/kubepods.slice/cgroup.events"] != "":
 			if changed {
-				t.Errorf("%s: files were changed while pods run\n%s", s.title, said)
+				t.Errorf("%s: files were changed while pods run\n%s", s.Title, said)
 			}
 		case changed:
 			healed++
 		case !strings.Contains(strings.Split(said, "\n")[0], " will start"):
-			left += s.title + "\n"
+			left += s.Title + "\n"
 		}
 	}
 	if want := `A directory in the place of a file
@@ -78,19 +79,19 @@ A kubelet that is not found
 
 // A kubelet that is only started again finds its files as they were.
 func TestBootOnlyAfterBoot(t *testing.T) {
-	for want, change := range map[string]func(n *madeNode, dir string){
-		"pods are running": func(n *madeNode, _ string) {
-			n.others["sys/fs/cgroup/kubepods.slice/cgroup.events"] = "populated 1\nfrozen 0\n"
+	for want, change := range map[string]func(n *fakenode.Node, dir string){
+		"pods are running": func(n *fakenode.Node, _ string) {
+			n.Others["sys/fs/cgroup/kubepods.slice/cgroup.events"] = "populated 1\nfrozen 0\n"
 		},
-		"whether pods run is unknown: a container sees only its own cgroups": func(n *madeNode, _ string) { n.others["sys/fs/cgroup/cgroup.type"] = "domain\n" },
-		"whether pods run is unknown: no cgroups are found":                  func(n *madeNode, _ string) { delete(n.others, "sys/fs/cgroup/cgroup.procs") },
-		cpuFile + " was written after the last boot":                         func(n *madeNode, _ string) { n.others["proc/uptime"] = "7200.00 1000.00\n" },
+		"whether pods run is unknown: a container sees only its own cgroups": func(n *fakenode.Node, _ string) { n.Others["sys/fs/cgroup/cgroup.type"] = "domain\n" },
+		"whether pods run is unknown: no cgroups are found":                  func(n *fakenode.Node, _ string) { delete(n.Others, "sys/fs/cgroup/cgroup.procs") },
+		fakenode.CPUFile + " was written after the last boot":                func(n *fakenode.Node, _ string) { n.Others["proc/uptime"] = "7200.00 1000.00\n" },
 	} {
-		n, dir := newMadeNode(t), t.TempDir()
-		n.edit(cpuFile, "8,10,12", "8,10,13")
-		n.booted()
+		n, dir := newFakeNode(t), t.TempDir()
+		n.ReplaceText(fakenode.CPUFile, "8,10,12", "8,10,13")
+		afterBoot(n)
 		change(n, dir)
-		n.plant(dir)
+		n.Write(dir)
 		before := contents(t, dir)
 		code, out, errs := run(0, nil, "fix", "--boot", "--root", dir)
 		if code != exitGood || contents(t, dir) != before || !strings.Contains(errs, "nothing was changed: ") || !strings.Contains(errs, want) || !strings.Contains(out, "  fix    sudo ckpt fix") {
@@ -101,11 +102,11 @@ func TestBootOnlyAfterBoot(t *testing.T) {
 
 // What a new file cannot say, and a pod or a driver still counts on, is left to a person.
 func TestBootLeaves(t *testing.T) {
-	for _, file := range []string{allocatedFile, "dra_manager_state"} {
-		n, dir := newMadeNode(t), t.TempDir()
-		n.files[file] = nil // as after a power cut
-		n.booted()
-		n.plant(dir)
+	for _, file := range []string{fakenode.AllocatedFile, "dra_manager_state"} {
+		n, dir := newFakeNode(t), t.TempDir()
+		n.Files[file] = nil // as after a power cut
+		afterBoot(n)
+		n.Write(dir)
 		before := contents(t, dir)
 		code, out, errs := run(0, nil, "fix", "--boot", "--root", dir)
 		if code != exitGood || contents(t, dir) != before || !strings.Contains(out, file+" is empty") || !strings.Contains(out, "--allow-loss") {
@@ -116,10 +117,10 @@ func TestBootLeaves(t *testing.T) {
 
 // A kubelet is never kept from starting.
 func TestBootNeverFails(t *testing.T) {
-	n, dir := newMadeNode(t), t.TempDir()
-	n.edit(cpuFile, "8,10,12", "8,10,13")
-	n.booted()
-	n.plant(dir)
+	n, dir := newFakeNode(t), t.TempDir()
+	n.ReplaceText(fakenode.CPUFile, "8,10,12", "8,10,13")
+	afterBoot(n)
+	n.Write(dir)
 	if err := os.Mkdir(filepath.Join(dir, "var/lib/kubelet", rewrite.Log), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -145,12 +146,12 @@ func TestBootNeverFails(t *testing.T) {
 // Killed while it writes, ckpt leaves of each file the old one or the new one, and the next
 // start of the kubelet completes the change.
 func TestBootKilled(t *testing.T) {
-	n := newMadeNode(t)
-	n.edit(cpuFile, "8,10,12", "8,10,13")
-	n.memory[1] -= 4
-	n.booted()
+	n := newFakeNode(t)
+	n.ReplaceText(fakenode.CPUFile, "8,10,12", "8,10,13")
+	n.MemoryKiB[1] -= 4
+	afterBoot(n)
 	good := t.TempDir()
-	n.plant(good)
+	n.Write(good)
 	run(0, nil, "fix", "--boot", "--root", good)
 	read := func(dir, file string) string {
 		blob, err := os.ReadFile(filepath.Join(dir, "var/lib/kubelet", file))
@@ -162,7 +163,7 @@ func TestBootKilled(t *testing.T) {
 	partly := 0
 	for i := range effort.Times(10) {
 		dir := t.TempDir()
-		n.plant(dir)
+		n.Write(dir)
 		cmd, err := testchild.Command(childRole, "fix", "--boot", "--root", dir)
 		if err == nil {
 			err = cmd.Start()
@@ -178,11 +179,11 @@ func TestBootKilled(t *testing.T) {
 		_ = cmd.Process.Kill() // it may have ended
 		<-ended
 		changed := 0
-		for _, file := range []string{cpuFile, memoryFile} {
+		for _, file := range []string{fakenode.CPUFile, fakenode.MemoryFile} {
 			switch read(dir, file) {
 			case read(good, file):
 				changed++
-			case string(n.files[file]):
+			case string(n.Files[file]):
 			default:
 				t.Errorf("%s is neither old nor new", file)
 			}
@@ -190,7 +191,7 @@ func TestBootKilled(t *testing.T) {
 		if changed == 1 {
 			partly++
 		}
-		if code, out, errs := run(0, nil, "fix", "--boot", "--root", dir); read(dir, cpuFile) != read(good, cpuFile) || read(dir, memoryFile) != read(good, memoryFile) {
+		if code, out, errs := run(0, nil, "fix", "--boot", "--root", dir); read(dir, fakenode.CPUFile) != read(good, fakenode.CPUFile) || read(dir, fakenode.MemoryFile) != read(good, fakenode.MemoryFile) {
 			t.Errorf("not completed: exit code %d: %s%s", code, out, errs)
 		}
 	}

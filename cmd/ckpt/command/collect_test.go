@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // collected returns the name of the archive of the node in dir.
@@ -35,14 +36,14 @@ func sameAnswer(t *testing.T, dir, archive string, args ...string) {
 }
 
 func TestCollectKeepsTheAnswer(t *testing.T) {
-	for _, s := range effort.Sample(situations) {
-		t.Run(s.title, func(t *testing.T) {
+	for _, s := range effort.Sample(fakenode.Situations) {
+		t.Run(s.Title, func(t *testing.T) {
 			t.Parallel()
-			dir := s.shared(t)
+			dir := sharedTree(t, s)
 			archive := collected(t, dir)
 			args := []string{"verify", "--strict"}
-			if strings.HasPrefix(s.args, "-") {
-				args = append(args, strings.Fields(s.args)...)
+			if strings.HasPrefix(s.Args, "-") {
+				args = append(args, strings.Fields(s.Args)...)
 			}
 			sameAnswer(t, dir, archive, args...)
 			sameAnswer(t, dir, archive, "explain")
@@ -52,25 +53,25 @@ func TestCollectKeepsTheAnswer(t *testing.T) {
 
 func TestCollectLeavesOutSecrets(t *testing.T) {
 	const secret = "hunter2"
-	n, dir := newMadeNode(t), t.TempDir()
-	n.byFlags("--manifest-url-header=Authorization:"+secret, "staticPodURL: https://me:"+secret+"@host # "+secret)
-	n.config["staticPodURLHeader"] = map[string][]string{"Authorization": {secret}}
-	n.others["usr/lib/systemd/system/kubelet.service"] += "Environment=HTTPS_PROXY=" + secret + "\n"
-	n.others["var/lib/kubelet/kubeadm-flags.env"] += "TOKEN=" + secret + "\n"
-	n.others["usr/bin/kubelet"] = "\x00v1.37.2\x00" + secret
+	n, dir := newFakeNode(t), t.TempDir()
+	n.LaunchWithFlags("--manifest-url-header=Authorization:"+secret, "staticPodURL: https://me:"+secret+"@host # "+secret)
+	n.Config["staticPodURLHeader"] = map[string][]string{"Authorization": {secret}}
+	n.Others["usr/lib/systemd/system/kubelet.service"] += "Environment=HTTPS_PROXY=" + secret + "\n"
+	n.Others["var/lib/kubelet/kubeadm-flags.env"] += "TOKEN=" + secret + "\n"
+	n.Others["usr/bin/kubelet"] = "\x00v1.37.2\x00" + secret
 	id := strings.Repeat("a", 64)
 	for _, name := range []string{"var/lib/kubelet/kubeconfig", "var/lib/kubelet/pki/kubelet.key", "etc/kubelet.d/notes", "proc/1/environ", "proc/1/cmdline",
-		"var/lib/kubelet/plugins/x/checkpoint.json", "var/lib/kubelet/pods/" + dpdk + "/containers/worker/1", "var/log/pods/prod_dpdk-7x_" + dpdk + "/app/0.log"} {
-		n.others[name] = secret
+		"var/lib/kubelet/plugins/x/checkpoint.json", "var/lib/kubelet/pods/" + fakenode.DPDKPod + "/containers/worker/1", "var/log/pods/prod_dpdk-7x_" + fakenode.DPDKPod + "/app/0.log"} {
+		n.Others[name] = secret
 	}
-	n.others["run/containerd/io.containerd.runtime.v2.task/k8s.io/"+id+"/config.json"] =
+	n.Others["run/containerd/io.containerd.runtime.v2.task/k8s.io/"+id+"/config.json"] =
 		`{"process":{"env":["A=` + secret + `"]},"annotations":{"io.kubernetes.cri.container-name":"planted","a":"` + secret + `"}}`
-	for _, cgroup := range []string{"", "/kubepods", "/kubepods/pod" + dpdk, "/kubepods/pod" + dpdk + "/" + id} {
+	for _, cgroup := range []string{"", "/kubepods", "/kubepods/pod" + fakenode.DPDKPod, "/kubepods/pod" + fakenode.DPDKPod + "/" + id} {
 		for name, text := range map[string]string{"cgroup.events": "populated 1\n", "cgroup.procs": "1\n", "cgroup.controllers": "cpuset\n", "cpuset.cpus": "8\n"} {
-			n.others["sys/fs/cgroup"+cgroup+"/"+name] = text
+			n.Others["sys/fs/cgroup"+cgroup+"/"+name] = text
 		}
 	}
-	n.plant(dir)
+	n.Write(dir)
 	_, packed, _ := run(0, nil, "collect", "--root", dir)
 	z, err := gzip.NewReader(strings.NewReader(packed))
 	if err != nil {
@@ -88,7 +89,7 @@ func TestCollectLeavesOutSecrets(t *testing.T) {
 
 func TestCollectRefuses(t *testing.T) {
 	dir, newer := t.TempDir(), t.TempDir()
-	newMadeNode(t).plant(dir)
+	newFakeNode(t).Write(dir)
 	archive := collected(t, dir)
 	if err := os.WriteFile(newer+"/ckpt-collect.json", []byte(`{"format":2}`), 0o600); err != nil {
 		t.Fatal(err)
@@ -107,9 +108,9 @@ func TestCollectRefuses(t *testing.T) {
 }
 
 func TestNodeEqualsItsCollection(t *testing.T) {
-	n, dir := newMadeNode(t), t.TempDir()
-	n.files[allocatedFile] = n.recorded("allocated/1.38/pod-web")
-	n.plant(dir)
+	n, dir := newFakeNode(t), t.TempDir()
+	n.Files[fakenode.AllocatedFile] = n.Recorded("allocated/1.38/pod-web")
+	n.Write(dir)
 	if code, out, errs := run(0, nil, "diff", dir, collected(t, dir)); code != exitGood {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // nodeJSON is what scripts decide by.
@@ -20,7 +22,7 @@ type nodeJSON struct {
 func parseNodeJSON(t *testing.T, text string) (n nodeJSON) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(text), &n); err != nil {
-		t.Fatalf("%v: %s", err, text)
+		t.Fatalf("want a node as JSON: %v in %s", err, text)
 	}
 	return n
 }
@@ -65,24 +67,24 @@ func TestNodeContract(t *testing.T) {
 		defer mu.Unlock()
 		jsonFields(fields, command, []byte(out))
 	}
-	contract := transcript(t, func(t *testing.T, s situation) string {
+	contract := transcript(t, func(t *testing.T, s fakenode.Situation) string {
 		var answers strings.Builder
-		dir := s.shared(t)
-		code, out, _ := run(0, nil, s.command(dir, "verify", "-o", "json")...)
+		dir := sharedTree(t, s)
+		code, out, _ := run(0, nil, s.CommandLine(dir, "verify", "-o", "json")...)
 		addFields("verify", out)
-		fmt.Fprintf(&answers, "# %s\nverify: exit code %d\n", s.title, code)
+		fmt.Fprintf(&answers, "# %s\nverify: exit code %d\n", s.Title, code)
 		if out[0] == '{' {
 			for _, a := range parseNodeJSON(t, out).Advice {
 				fmt.Fprintf(&answers, "advice: %s file=%q tool=%q\n", a.Code, a.File, strings.ReplaceAll(a.Tool, " --root "+dir, ""))
 			}
 		}
-		if s.wholeNode() {
-			code, out, _ = run(0, nil, s.command(dir, "fix", "--dry-run", "-o", "json")...)
+		if s.IsWholeNode() {
+			code, out, _ = run(0, nil, s.CommandLine(dir, "fix", "--dry-run", "-o", "json")...)
 			if fmt.Fprintf(&answers, "fix --dry-run: exit code %d\n", code); out != "" {
 				addFields("fix", out)
 			}
 		}
-		_, out, _ = run(0, nil, s.command(dir, "verify", "-o", "prom")...)
+		_, out, _ = run(0, nil, s.CommandLine(dir, "verify", "-o", "prom")...)
 		for line := range strings.Lines(out) {
 			if line[0] != '#' {
 				answers.WriteString(line)

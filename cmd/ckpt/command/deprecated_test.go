@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // Each deprecated command and flag is hidden, and names its successor once, even after a usage error.
@@ -51,8 +53,8 @@ func TestDeprecatedNamesSuccessor(t *testing.T) {
 
 // preflight has the JSON of verify, and two things that only c5f55ee printed.
 func TestPreflightJSON(t *testing.T) {
-	for extra, change := range map[string]func(*madeNode){"delete it and start the kubelet": edited, "\n  \"undecided\": ": func(n *madeNode) { n.noSys = true }} {
-		dir := situation{make: change}.planted(t)
+	for extra, change := range map[string]func(*fakenode.Node){"delete it and start the kubelet": fakenode.EditCPUNumber, "\n  \"undecided\": ": func(n *fakenode.Node) { n.NoSys = true }} {
+		dir := fakenode.Situation{Make: change}.Tree(t, runCkpt)
 		want, today, _ := run(0, nil, "verify", "-o", "json", "--root", dir)
 		code, old, _ := run(0, nil, "preflight", "-o", "json", "--root", dir)
 		if d := cmp.Diff(parseNodeJSON(t, today), parseNodeJSON(t, old)); d != "" || code != want || !strings.Contains(old, extra) || strings.Contains(today, extra) {
@@ -62,7 +64,7 @@ func TestPreflightJSON(t *testing.T) {
 }
 
 func TestAdoptOfDirectory(t *testing.T) {
-	dir := situation{make: func(n *madeNode) { delete(n.files, cpuFile); n.files[cpuFile+"/old"] = nil }}.planted(t)
+	dir := fakenode.Situation{Make: func(n *fakenode.Node) { delete(n.Files, fakenode.CPUFile); n.Files[fakenode.CPUFile+"/old"] = nil }}.Tree(t, runCkpt)
 	if code, out, errs := run(0, nil, "adopt", "--dry-run", "--kubelet", "1.37", "--root", dir); code != exitUndecided {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}

@@ -8,41 +8,42 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // TestExplainNode: what ckpt explain shows of a node is in testdata/explain.txt, for a
 // person to read aloud.
 func TestExplainNode(t *testing.T) {
-	n := newMadeNode(t)
+	n := newFakeNode(t)
 	healthy := t.TempDir()
-	n.plant(healthy)
-	edited(n)
+	n.Write(healthy)
+	fakenode.EditCPUNumber(n)
 	broken := t.TempDir()
-	n.plant(broken)
-	idle := newMadeNode(t)
-	idle.idle()
+	n.Write(broken)
+	idle := newFakeNode(t)
+	idle.MakeIdle()
 	unused := t.TempDir()
-	idle.plant(unused)
-	planted := func(change func(n *madeNode)) string {
-		n, dir := newMadeNode(t), t.TempDir()
+	idle.Write(unused)
+	planted := func(change func(n *fakenode.Node)) string {
+		n, dir := newFakeNode(t), t.TempDir()
 		change(n)
-		n.plant(dir)
+		n.Write(dir)
 		return dir
 	}
-	empty := planted(func(n *madeNode) { n.files[cpuFile] = nil })
-	offline := planted(func(n *madeNode) { n.offline[12], n.offline[15] = true, true })
-	added := planted(func(n *madeNode) { n.cpus[1] = count(8, 24) })
-	shared := planted(func(n *madeNode) {
+	empty := planted(func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = nil })
+	offline := planted(func(n *fakenode.Node) { n.Offline[12], n.Offline[15] = true, true })
+	added := planted(func(n *fakenode.Node) { n.CPUs[1] = fakenode.CPURange(8, 24) })
+	shared := planted(func(n *fakenode.Node) {
 		list := func(cpu string) kubelet.ResourceList {
 			c, _ := kubelet.ParseQuantity(cpu)
 			m, _ := kubelet.ParseQuantity("1Gi")
 			return kubelet.ResourceList{"cpu": c, "memory": m}
 		}
-		n.admit(func(pods map[string]kubelet.PodResources) {
+		n.EditAllocated(func(pods map[string]kubelet.PodResources) {
 			pods["u1"] = kubelet.PodResources{ContainerResources: map[string]kubelet.Requirements{"app": {Requests: list("1"), Limits: list("2")}}}
 			pods["u2"] = kubelet.PodResources{ContainerResources: map[string]kubelet.Requirements{"app": {Requests: list("1500m"), Limits: list("1500m")}}}
 		})
-		maps.Copy(n.pods, map[string]string{"u1": "lab_burstable", "u2": "lab_fraction", "u3": "lab_logged"})
+		maps.Copy(n.Pods, map[string]string{"u1": "lab_burstable", "u2": "lab_fraction", "u3": "lab_logged"})
 	})
 	var all strings.Builder
 	for _, q := range []struct{ title, dir, args string }{
@@ -75,13 +76,13 @@ func TestExplainNode(t *testing.T) {
 
 // A machine of 256 CPUs fits 80 columns, and colour adds nothing but colour.
 func TestMapOfLargeMachine(t *testing.T) {
-	n, dir := newMadeNode(t), t.TempDir()
-	n.cpus, n.smt = [][]int{count(0, 128), count(128, 256)}, true
-	delete(n.files, allocatedFile)
-	n.assign(func(st *kubelet.CPUState) {
-		st.Entries[dpdk]["worker"], st.DefaultCPUSet = "8,10,12,128-159,200-203,240-255", "0-1,9,11,13-127,160-199,204-239"
+	n, dir := newFakeNode(t), t.TempDir()
+	n.CPUs, n.SMT = [][]int{fakenode.CPURange(0, 128), fakenode.CPURange(128, 256)}, true
+	delete(n.Files, fakenode.AllocatedFile)
+	n.EditCPUState(func(st *kubelet.CPUState) {
+		st.Entries[fakenode.DPDKPod]["worker"], st.DefaultCPUSet = "8,10,12,128-159,200-203,240-255", "0-1,9,11,13-127,160-199,204-239"
 	})
-	n.plant(dir)
+	n.Write(dir)
 	_, plain, _ := run(80, nil, "explain", "--no-color", "--root", dir)
 	_, coloured, _ := run(80, nil, "explain", "--root", dir)
 	if stripped := regexp.MustCompile("\x1b\\[[0-9;]+m").ReplaceAllString(coloured, ""); stripped != plain || coloured == plain {

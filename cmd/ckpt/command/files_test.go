@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // leftHalf is what a kubelet left of a machine with the CPUs 0 and 1 when it was killed
@@ -37,7 +39,7 @@ func smallNode(t *testing.T, config string) (root string) {
 		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := errors.Join(os.WriteFile(name, []byte(text), 0o644), os.Chtimes(name, longAgo, longAgo)); err != nil {
+		if err := errors.Join(os.WriteFile(name, []byte(text), 0o644), os.Chtimes(name, fakenode.LongAgo, fakenode.LongAgo)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kubeckpt/ckpt/internal/host/repair"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 const dir = "host/var/lib/kubelet/"
@@ -74,11 +75,11 @@ func TestFixBesideKubelet(t *testing.T) {
 // A kubelet that runs still knows what a damaged file said, so it is not restarted for the sake
 // of another file.
 func TestFixLeavesKubeletRunning(t *testing.T) {
-	n := newMadeNode(t)
-	edited(n)
-	n.files[deviceFile], n.files["pod-resources/x"] = n.files[deviceFile][:900], nil
+	n := newFakeNode(t)
+	fakenode.EditCPUNumber(n)
+	n.Files[fakenode.DeviceFile], n.Files["pod-resources/x"] = n.Files[fakenode.DeviceFile][:900], nil
 	t.Chdir(t.TempDir())
-	n.plant("host")
+	n.Write("host")
 	l, err := net.Listen("unix", dir+"pod-resources/kubelet.sock")
 	if err != nil {
 		t.Fatal(err)
@@ -112,7 +113,7 @@ func TestFixStopsUnit(t *testing.T) {
 			}
 			for _, verb := range []string{"stop", "start"} {
 				if strings.Contains(said, "\n  "+verb) != strings.Contains(want, verb) {
-					t.Errorf("%s: %s", verb, said)
+					t.Errorf("the plan is\n%s\nwant step %q in it only if it is among %q", said, verb, want)
 				}
 			}
 		})
@@ -218,11 +219,11 @@ esac
 
 // Without the rebuilt file, a kubelet that starts would move pods.
 func TestUndoLeavesKubeletStopped(t *testing.T) {
-	n := newMadeNode(t)
-	n.runs()
-	delete(n.files, cpuFile)
+	n := newFakeNode(t)
+	n.StartContainers()
+	delete(n.Files, fakenode.CPUFile)
 	t.Chdir(t.TempDir())
-	n.plant("host")
+	n.Write("host")
 	if code, out, errs := run(0, nil, "fix", "--yes", "--root", "host"); code != exitGood {
 		t.Fatal(out, errs)
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 func putScript(t *testing.T, path, text string) {
@@ -25,7 +27,7 @@ func TestFixOutlivesSignals(t *testing.T) {
 	fakeUnit(t, "active running")
 	putScript(t, "on-stop", "for signal in HUP TERM INT QUIT INT; do kill -$signal $PPID; sleep 0.05; done")
 	code, out, errs := run(0, nil, "fix", "--yes", "--root", "host", "--machine", "machine", "--kubelet", "1.36")
-	if now, _ := os.ReadFile(dir + cpuFile); code != exitGood || string(now) != good || !strings.Contains(out, "its service is active") {
+	if now, _ := os.ReadFile(dir + fakenode.CPUFile); code != exitGood || string(now) != good || !strings.Contains(out, "its service is active") {
 		t.Errorf("code %d: %s%s", code, out, errs)
 	}
 }
@@ -93,7 +95,7 @@ func TestFixRootDir(t *testing.T) {
 }
 
 func TestUndoNamesUnloggedBackup(t *testing.T) {
-	putScript(t, dir+cpuFile+".ckpt-backup-20260101T000000Z", brokenNode(t))
+	putScript(t, dir+fakenode.CPUFile+".ckpt-backup-20260101T000000Z", brokenNode(t))
 	if code, said, _ := fixNode(t, "--undo"); code != exitBad || !strings.Contains(said, ".ckpt-backup-20260101T000000Z ") {
 		t.Errorf("code %d: %s", code, said)
 	}
@@ -122,10 +124,10 @@ func TestAgain(t *testing.T) {
 // What was taken from a pod while a CPU was still offline is its own again afterwards.
 func TestBootCorrectsItself(t *testing.T) {
 	good := brokenNode(t)
-	for path, text := range map[string]string{dir + cpuFile: good, "host/proc/uptime": "600 1", "host/sys/fs/cgroup/cgroup.controllers": "cpuset", "host/sys/fs/cgroup/cgroup.procs": "1\n"} {
+	for path, text := range map[string]string{dir + fakenode.CPUFile: good, "host/proc/uptime": "600 1", "host/sys/fs/cgroup/cgroup.controllers": "cpuset", "host/sys/fs/cgroup/cgroup.procs": "1\n"} {
 		putScript(t, path, text)
 	}
-	if err := os.Chtimes(dir+cpuFile, time.Time{}, time.Now().Add(-time.Hour)); err != nil {
+	if err := os.Chtimes(dir+fakenode.CPUFile, time.Time{}, time.Now().Add(-time.Hour)); err != nil {
 		t.Fatal(err)
 	}
 	fakeUnit(t, "activating auto-restart-queued")
@@ -134,7 +136,7 @@ func TestBootCorrectsItself(t *testing.T) {
 		node := []string{"--root", "host", "--machine", "machine", "--kubelet", "1.36"}
 		_, out, errs := run(0, nil, append([]string{"fix", "--boot"}, node...)...)
 		code, _, _ := run(0, nil, append([]string{"verify"}, node...)...)
-		if now, _ := os.ReadFile(dir + cpuFile); code != exitGood || (string(now) == good) != (offline == "") {
+		if now, _ := os.ReadFile(dir + fakenode.CPUFile); code != exitGood || (string(now) == good) != (offline == "") {
 			t.Errorf("offline %q: verify ends with %d after: %s%s", offline, code, out, errs)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // contents are the state files of a node.
@@ -41,11 +42,11 @@ func contents(t *testing.T, dir string) string {
 func TestFixDoesWhatVerifySays(t *testing.T) {
 	advice := regexp.MustCompile(`(?m)^  (?:fix|then)    ?(.*)$`)
 	backup := regexp.MustCompile(`backup-\d+T\d+Z(-\d+)?`)
-	all := transcript(t, func(t *testing.T, s situation) string {
-		if s.args != "" {
+	all := transcript(t, func(t *testing.T, s fakenode.Situation) string {
+		if s.Args != "" {
 			return ""
 		}
-		dir := s.planted(t)
+		dir := s.Tree(t, runCkpt)
 		_, said, _ := run(0, nil, "verify", "--root", dir)
 		steps := advice.FindAllStringSubmatch(said, -1)
 		own := len(steps) > 0 && strings.HasPrefix(steps[len(steps)-1][1], "sudo ckpt fix") || strings.Contains(said, "offline: sudo ckpt fix")
@@ -53,7 +54,7 @@ func TestFixDoesWhatVerifySays(t *testing.T) {
 		args := []string{"fix", "--root", dir, "--yes"}
 		if strings.Contains(said, "--allow-loss") {
 			if code, out, errs := run(0, nil, args...); code != exitBad || contents(t, dir) != before || !strings.HasPrefix(out, said) {
-				t.Errorf("%s: without --allow-loss, exit code %d: %s%s", s.title, code, out, errs)
+				t.Errorf("%s: without --allow-loss, exit code %d: %s%s", s.Title, code, out, errs)
 			}
 			args = append(args, "--allow-loss")
 		}
@@ -63,28 +64,28 @@ func TestFixDoesWhatVerifySays(t *testing.T) {
 				return "" // for which verify answers once for each release
 			}
 			if contents(t, dir) != before || !strings.HasPrefix(out, said) {
-				t.Errorf("%s: exit code %d: %s%s", s.title, code, out, errs)
+				t.Errorf("%s: exit code %d: %s%s", s.Title, code, out, errs)
 			}
 			return ""
 		}
 		clean := strings.ReplaceAll(strings.ReplaceAll(backup.ReplaceAllString(out+errs, "backup-TIME"), " --root "+dir, ""), dir, "")
-		session := fmt.Sprintf("# %s: exit code %d\n$ sudo ckpt %s\n%s\n", s.title, code, strings.ReplaceAll(strings.Join(args, " "), " --root "+dir, ""), clean)
+		session := fmt.Sprintf("# %s: exit code %d\n$ sudo ckpt %s\n%s\n", s.Title, code, strings.ReplaceAll(strings.Join(args, " "), " --root "+dir, ""), clean)
 		now, out, _ := run(0, nil, "verify", "--root", dir)
 		if slices.Contains(args, "--allow-loss") && code == exitGood { // which is said until a kubelet has started
 			if now != exitBad || !strings.Contains(out, " will start, but ") || !strings.Contains(out, "accepted") {
-				t.Errorf("%s: after a loss, verify says %s", s.title, out)
+				t.Errorf("%s: after a loss, verify says %s", s.Title, out)
 			}
 			now = exitGood
 		}
 		if now != code || len(steps) == 1 && now != exitGood && !strings.Contains(said, "once it starts, it ") {
-			t.Errorf("%s: exit code %d, then verify ends with %d: %s", s.title, code, now, out)
+			t.Errorf("%s: exit code %d, then verify ends with %d: %s", s.Title, code, now, out)
 		}
 		want := exitGood
 		if contents(t, dir) == before && strings.Contains(said, ".ckpt-backup-") { // which no log lists
 			want = exitBad
 		}
 		if code, _, errs := run(0, nil, "fix", "--root", dir, "--undo", "--yes"); code != want || contents(t, dir) != before {
-			t.Errorf("%s: undone with exit code %d: %s", s.title, code, errs)
+			t.Errorf("%s: undone with exit code %d: %s", s.Title, code, errs)
 		}
 		return session
 	})
@@ -96,11 +97,11 @@ func TestFixDoesWhatVerifySays(t *testing.T) {
 
 // A loss that no change of the plan causes is named before anything is written, and stays in the answer.
 func TestFixNamesUnsolvedLoss(t *testing.T) {
-	for flag, damage := range map[string]func(*madeNode){"--yes": edited, "--allow-loss": func(n *madeNode) { n.files[cpuFile] = nil }} {
-		dir := situation{make: func(n *madeNode) {
+	for flag, damage := range map[string]func(*fakenode.Node){"--yes": fakenode.EditCPUNumber, "--allow-loss": func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = nil }} {
+		dir := fakenode.Situation{Make: func(n *fakenode.Node) {
 			damage(n)
-			delete(n.files, "dra_manager_state")
-		}}.planted(t)
+			delete(n.Files, "dra_manager_state")
+		}}.Tree(t, runCkpt)
 		code, out, errs := run(0, nil, "fix", "--yes", flag, "--root", dir)
 		plan, result, _ := strings.Cut(out, " will start, but ")
 		if code != exitBad || !regexp.MustCompile(`cost +once it starts, .*dra_manager_state`).MatchString(plan) || !strings.Contains(result, "dra_manager_state") {
@@ -118,26 +119,26 @@ func TestFixOfDirectorySuggestsRoot(t *testing.T) {
 // The plan names the damaged value, and never quotes a device plugin's response.
 func TestRestoreIsWorded(t *testing.T) {
 	for _, test := range []struct{ file, old, damaged, want string }{
-		{cpuFile, `"static"`, `"statid"`, "policyName static became statid\n"},
-		{cpuFile, upf, "4" + upf[1:], `undo: the name "4` + upf[1:] + `" in entries was "` + upf},
-		{memoryFile, `"free":6442450944`, `"free":7442450944`, "NUMA node 0: free hugepages-1Gi 6442450944 became 7442450944\n"},
-		{memoryFile, `"size":4294967296`, `"size":4294967297`, "prod/upf-0, container main: memory size 4294967297 → 4294967296\n"},
-		{memoryFile, `"cells"`, `"dells"`, `undo: the name "dells" in machineState["0"] was "cells"`},
+		{fakenode.CPUFile, `"static"`, `"statid"`, "policyName static became statid\n"},
+		{fakenode.CPUFile, fakenode.UPFPod, "4" + fakenode.UPFPod[1:], `undo: the name "4` + fakenode.UPFPod[1:] + `" in entries was "` + fakenode.UPFPod},
+		{fakenode.MemoryFile, `"free":6442450944`, `"free":7442450944`, "NUMA node 0: free hugepages-1Gi 6442450944 became 7442450944\n"},
+		{fakenode.MemoryFile, `"size":4294967296`, `"size":4294967297`, "prod/upf-0, container main: memory size 4294967297 → 4294967296\n"},
+		{fakenode.MemoryFile, `"cells"`, `"dells"`, `undo: the name "dells" in machineState["0"] was "cells"`},
 		{"dra_manager_state", "claim-1", "claim-7", ".ClaimName claim-1 became claim-7\n"},
-		{deviceFile, "nvidia.com", "nvidib.com", `ResourceName was changed from "nvidia.com/gpu" to "nvidib.com/gpu"`},
-		{deviceFile, `"AllocResp":"C`, `"AllocResp":"D`, "AllocResp was changed\n"},
+		{fakenode.DeviceFile, "nvidia.com", "nvidib.com", `ResourceName was changed from "nvidia.com/gpu" to "nvidib.com/gpu"`},
+		{fakenode.DeviceFile, `"AllocResp":"C`, `"AllocResp":"D`, "AllocResp was changed\n"},
 	} {
 		var response string
-		dir := situation{make: func(n *madeNode) {
-			n.written("1.36", "1.29/static-3pods")
-			_, response, _ = strings.Cut(string(n.files[deviceFile]), `"AllocResp":"`)
-			n.files[test.file] = bytes.Replace(n.files[test.file], []byte(test.old), []byte(test.damaged), 1)
-		}}.planted(t)
+		dir := fakenode.Situation{Make: func(n *fakenode.Node) {
+			n.UseFilesOf("1.36", "1.29/static-3pods")
+			_, response, _ = strings.Cut(string(n.Files[fakenode.DeviceFile]), `"AllocResp":"`)
+			n.Files[test.file] = bytes.Replace(n.Files[test.file], []byte(test.old), []byte(test.damaged), 1)
+		}}.Tree(t, runCkpt)
 		_, text, _ := run(0, nil, "fix", "--dry-run", "--root", dir)
 		_, data, _ := run(0, nil, "fix", "--yes", "-o", "json", "--root", dir)
 		log, err := os.ReadFile(filepath.Join(dir, "var/lib/kubelet", rewrite.Log))
 		if err != nil || !strings.Contains(text, test.want) || strings.Contains(text+data+string(log), response[1:20]) {
-			t.Errorf("%s: %v: %s%s", test.damaged, err, text, log)
+			t.Errorf("fix of %s: error %v, plan and log\n%s%s\nwant %q, and no plugin's response", test.damaged, err, text, log, test.want)
 		}
 	}
 }

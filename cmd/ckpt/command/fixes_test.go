@@ -14,6 +14,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // TestFixesHelp follows to the letter what ckpt verify says. After that the kubelet starts,
@@ -22,24 +23,25 @@ func TestFixesHelp(t *testing.T) {
 	if testing.Short() {
 		t.Skip("makes more than a hundred nodes")
 	}
-	nodes := slices.DeleteFunc(slices.Clone(situations), func(s situation) bool { return s.args != "" }) // a plan, or a copy
+	nodes := slices.DeleteFunc(slices.Clone(fakenode.Situations), func(s fakenode.Situation) bool { return s.Args != "" }) // a plan, or a copy
 	for seed := range effort.Times(20) {
-		nodes = append(nodes, situation{fmt.Sprint("seed ", seed), func(n *madeNode) { n.befall(rand.New(rand.NewPCG(uint64(seed), 5))) }, ""})
+		nodes = append(nodes, fakenode.Situation{Title: fmt.Sprint("seed ", seed),
+			Make: func(n *fakenode.Node) { addRandomFault(n, rand.New(rand.NewPCG(uint64(seed), 5))) }})
 	}
 	for _, s := range nodes {
-		t.Run(s.title, func(t *testing.T) {
+		t.Run(s.Title, func(t *testing.T) {
 			t.Parallel()
-			n, dir := newMadeNode(t), s.shared(t)
-			s.make(n)
+			n, dir := newFakeNode(t), sharedTree(t, s)
+			s.Make(n)
 			code, out, _ := run(0, nil, "verify", "--root", dir)
 			if code == exitGood || strings.Contains(out, "ckpt debug") {
 				return // nothing to follow, or it leads to a person
 			}
 			for _, m := range regexp.MustCompile(`(?m)^  (?:fix|then) +(.*)$`).FindAllStringSubmatch(out, -1) {
-				n.follow(strings.ReplaceAll(strings.ReplaceAll(m[1], " --root "+dir, ""), dir, ""))
+				followInstruction(n, strings.ReplaceAll(strings.ReplaceAll(m[1], " --root "+dir, ""), dir, ""))
 			}
 			dir = t.TempDir()
-			n.plant(dir)
+			n.Write(dir)
 			code, after, _ := run(0, nil, "verify", "--root", dir)
 			_, loses, _ := strings.Cut(strings.Split(after, "\n")[0], " will start")
 			loses = strings.TrimSuffix(strings.TrimPrefix(loses, ", but "), ".")
@@ -51,36 +53,36 @@ func TestFixesHelp(t *testing.T) {
 	}
 }
 
-// befall has up to three things happen to a node, on which containers may run.
-func (n *madeNode) befall(r *rand.Rand) {
+// addRandomFault has up to three things happen to a node, on which containers may run.
+func addRandomFault(n *fakenode.Node, r *rand.Rand) {
 	if r.IntN(4) > 0 {
-		n.runs()
+		n.StartContainers()
 	}
 	for range 1 + r.IntN(3) {
-		file := []string{cpuFile, cpuFile, cpuFile, memoryFile, memoryFile, allocatedFile, "dra_manager_state", deviceFile}[r.IntN(8)]
-		blob := bytes.Clone(n.files[file])
+		file := []string{fakenode.CPUFile, fakenode.CPUFile, fakenode.CPUFile, fakenode.MemoryFile, fakenode.MemoryFile, fakenode.AllocatedFile, "dra_manager_state", fakenode.DeviceFile}[r.IntN(8)]
+		blob := bytes.Clone(n.Files[file])
 		at := r.IntN(len(blob) + 1)
 		switch r.IntN(10) {
 		case 0:
-			delete(n.files, file)
+			delete(n.Files, file)
 		case 1:
-			n.files[file] = nil
+			n.Files[file] = nil
 		case 2:
-			n.files[file] = blob[:at]
+			n.Files[file] = blob[:at]
 		case 3:
-			n.files[file] = append(blob[:at], blob[min(at+1, len(blob)):]...)
+			n.Files[file] = append(blob[:at], blob[min(at+1, len(blob)):]...)
 		case 4:
-			n.forget()
+			n.RemoveEndedContainers()
 		case 5:
-			n.memory[1] -= 4
+			n.MemoryKiB[1] -= 4
 		case 6:
-			n.offline[r.IntN(16)] = true
+			n.Offline[r.IntN(16)] = true
 		case 7:
-			n.cpus = [][]int{append(count(0, 8), 16), append(count(8, 16), 17)}
+			n.CPUs = [][]int{append(fakenode.CPURange(0, 8), 16), append(fakenode.CPURange(8, 16), 17)}
 		case 8:
-			n.config["reservedSystemCPUs"] = "0-3"
+			n.Config["reservedSystemCPUs"] = "0-3"
 		case 9:
-			n.config["cpuManagerPolicy"] = "none"
+			n.Config["cpuManagerPolicy"] = "none"
 		}
 	}
 }
@@ -99,22 +101,22 @@ var (
 	parsedValue = func(text string) (v any) { _ = yaml.Unmarshal([]byte(text), &v); return v }
 )
 
-// follow does what an instruction says.
-func (n *madeNode) follow(instruction string) {
+// followInstruction does what an instruction says.
+func followInstruction(n *fakenode.Node, instruction string) {
 	group := func(name string) map[string]any {
-		old, _ := n.config[name].(map[string]any)
+		old, _ := n.Config[name].(map[string]any)
 		all := map[string]any{}
 		maps.Copy(all, old)
-		n.config[name] = all
+		n.Config[name] = all
 		return all
 	}
 	edit := func(file, old, new string) {
-		n.others[file] = regexp.MustCompile(`(?m)`+old).ReplaceAllLiteralString(n.others[file], new)
+		n.Others[file] = regexp.MustCompile(`(?m)`+old).ReplaceAllLiteralString(n.Others[file], new)
 	}
 	if m := setField.FindStringSubmatch(instruction); m != nil && m[1] != "var/lib/kubelet/config.yaml" {
 		edit(m[1], "^"+m[2]+":.*$", m[2]+": "+m[3])
 	} else if m != nil {
-		n.config[m[2]] = parsedValue(m[3])
+		n.Config[m[2]] = parsedValue(m[3])
 	} else if m := setFlag.FindStringSubmatch(instruction); m != nil {
 		edit(m[1], m[2]+"\\w+", m[2]+m[3])
 	} else if m := removeFlag.FindStringSubmatch(instruction); m != nil {
@@ -128,26 +130,26 @@ func (n *madeNode) follow(instruction string) {
 	} else if m := turnOn.FindStringSubmatch(instruction); m != nil {
 		cpus, _ := kubelet.ParseCPUs(m[1])
 		for _, cpu := range cpus {
-			delete(n.offline, cpu)
+			delete(n.Offline, cpu)
 		}
 	} else if m := putBack.FindStringSubmatch(instruction); m != nil {
-		n.files[m[1]] = newMadeNode(n.t).files[m[1]]
+		n.Files[m[1]] = newFakeNode(n.T).Files[m[1]]
 	} else if m := copyBack.FindStringSubmatch(instruction); m != nil {
-		n.files[m[2]] = n.files[m[1]]
+		n.Files[m[2]] = n.Files[m[1]]
 	} else if args, ok := strings.CutPrefix(instruction, "sudo ckpt fix"); ok {
-		n.fix(strings.Fields(args)...)
+		n.Fix(strings.Fields(args)...)
 	} else if strings.Contains(instruction, "move the directory away") {
-		maps.DeleteFunc(n.files, func(name string, _ []byte) bool { return strings.Contains(name, "_state/") })
+		maps.DeleteFunc(n.Files, func(name string, _ []byte) bool { return strings.Contains(name, "_state/") })
 	} else if !byHand.MatchString(instruction) {
-		n.t.Fatalf("nobody knows how to do %q", instruction)
+		n.T.Fatalf("nobody knows how to do %q", instruction)
 	}
 }
 
 // The command that is to be pasted is about the node that was asked about.
 func TestFixNamesTheRoot(t *testing.T) {
-	n, dir := newMadeNode(t), t.TempDir()
-	n.memory[1] -= 4
-	n.plant(dir)
+	n, dir := newFakeNode(t), t.TempDir()
+	n.MemoryKiB[1] -= 4
+	n.Write(dir)
 	for _, args := range [][]string{{"--root", dir}, {"--root", "/", dir}, {dir}} {
 		_, out, _ := run(0, nil, append([]string{"verify"}, args...)...)
 		if want := "  fix    sudo ckpt fix --root " + dir + "\n"; !strings.HasSuffix(out, want) {

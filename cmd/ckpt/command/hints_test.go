@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // says fails unless the command ends with this code, and prints each of the texts.
@@ -22,45 +24,45 @@ func says(t *testing.T, line string, code int, texts ...string) {
 }
 
 // madeHere returns a node, and moves the test into an empty directory.
-func madeHere(t *testing.T) *madeNode {
-	n := newMadeNode(t)
+func madeHere(t *testing.T) *fakenode.Node {
+	n := newFakeNode(t)
 	t.Chdir(t.TempDir())
 	return n
 }
 
 func TestHintsAskTheSame(t *testing.T) {
 	n := madeHere(t)
-	n.edit(cpuFile, "8,10,12", "8,10,13")
-	n.others = map[string]string{"cut": string(n.files[cpuFile][:80])}
-	n.plant("n")
+	n.ReplaceText(fakenode.CPUFile, "8,10,12", "8,10,13")
+	n.Others = map[string]string{"cut": string(n.Files[fakenode.CPUFile][:80])}
+	n.Write("n")
 	says(t, "fix n/cut --kubelet 1.36", exitBad, "on its node: sudo ckpt fix --kubelet 1.36\n")
 	says(t, "verify --root n --kubelet-flags=", exitBad, "ckpt fix --root n --kubelet-flags ''")
 }
 
 func TestHintsForFiles(t *testing.T) {
-	n := newMadeNode(t)
-	n.files[cpuFile] = n.recorded("cpu/1.29/static-3pods")
-	n.edit(cpuFile, "8,10,12", "8,10,13")
-	n.others = map[string]string{"-edited": string(n.files[cpuFile])}
+	n := newFakeNode(t)
+	n.Files[fakenode.CPUFile] = n.Recorded("cpu/1.29/static-3pods")
+	n.ReplaceText(fakenode.CPUFile, "8,10,12", "8,10,13")
+	n.Others = map[string]string{"-edited": string(n.Files[fakenode.CPUFile])}
 	dir := t.TempDir()
-	n.plant(filepath.Join(dir, "n"))
+	n.Write(filepath.Join(dir, "n"))
 	t.Chdir(dir)
 	says(t, "verify n/-edited --kubelet 1.36", exitBad, " ckpt fix --kubelet 1.36 n/-edited\n")
 	says(t, "verify n/-edited --kubelet 1.36,1.37", exitBad, " ckpt fix n/-edited\n")
 	says(t, "verify n/-edited --kubelet 1.13", exitBad, "kubelet 1.13")
 	says(t, "explain --root n --kubelet 1.36 -- -edited", exitBad, " ckpt fix --root n --kubelet 1.36 ./-edited\n")
-	says(t, "explain --root n --kubelet current --only cpu /var/lib/kubelet/"+cpuFile, exitBad, " sudo ckpt fix --root n --only cpu --kubelet 1.37\n")
+	says(t, "explain --root n --kubelet current --only cpu /var/lib/kubelet/"+fakenode.CPUFile, exitBad, " sudo ckpt fix --root n --only cpu --kubelet 1.37\n")
 }
 
 func TestMisspeltPathFlags(t *testing.T) {
 	n := madeHere(t)
-	n.config = nil
-	n.others = map[string]string{"var/lib/kubelet/kubeadm-flags.env": `KUBELET_KUBEADM_ARGS="--confg=/etc/kubelet.yaml"`, "sos_commands/x": ""}
-	n.plant("sos")
+	n.Config = nil
+	n.Others = map[string]string{"var/lib/kubelet/kubeadm-flags.env": `KUBELET_KUBEADM_ARGS="--confg=/etc/kubelet.yaml"`, "sos_commands/x": ""}
+	n.Write("sos")
 	says(t, "verify sos", exitBad, "flag --confg is unknown", "change --confg to --config")
 
-	n.others = map[string]string{"etc/systemd/system/kubelet.service": "[Service]\nExecStart=/usr/bin/kubelet --rootdir=/data\n"}
-	n.plant("moved")
+	n.Others = map[string]string{"etc/systemd/system/kubelet.service": "[Service]\nExecStart=/usr/bin/kubelet --rootdir=/data\n"}
+	n.Write("moved")
 	if err := os.Rename("moved/var/lib/kubelet", "moved/data"); err != nil {
 		t.Fatal(err)
 	}
@@ -71,11 +73,11 @@ func TestMisspeltPathFlags(t *testing.T) {
 
 func TestNamesakes(t *testing.T) {
 	n := madeHere(t)
-	n.plant("good/node-07")
-	n.memory[1] -= 4
-	n.plant("bad/node-07")
-	n.name = "node-08"
-	n.plant("bad/node-08")
+	n.Write("good/node-07")
+	n.MemoryKiB[1] -= 4
+	n.Write("bad/node-07")
+	n.Name = "node-08"
+	n.Write("bad/node-08")
 	says(t, "verify good bad", exitBad, "\nnode-07 (bad/node-07)  1.37", "\nnode-08      ")
 	says(t, "collect --root bad/node-07 a.tgz", exitGood)
 	says(t, "collect --root bad/node-07 b.tgz", exitGood)
@@ -93,41 +95,41 @@ func TestNamesakes(t *testing.T) {
 
 func TestDiffCitesWholePaths(t *testing.T) {
 	n := madeHere(t)
-	n.others = map[string]string{"flat/kubelet_internal_checkpoint": string(n.files[deviceFile]), "flat/" + cpuFile: "{"}
-	n.plant("a")
+	n.Others = map[string]string{"flat/kubelet_internal_checkpoint": string(n.Files[fakenode.DeviceFile]), "flat/" + fakenode.CPUFile: "{"}
+	n.Write("a")
 	says(t, "diff a a/flat", exitUndecided, `"a/flat/cpu_manager_state"`)
-	if err := os.WriteFile("a/flat/"+cpuFile, n.files[cpuFile], 0o644); err != nil {
+	if err := os.WriteFile("a/flat/"+fakenode.CPUFile, n.Files[fakenode.CPUFile], 0o644); err != nil {
 		t.Fatal(err)
 	}
 	says(t, "collect --root a a.tgz", exitGood)
-	says(t, "diff -o json a.tgz a/flat", exitBad, `"a.tgz/node-07/var/lib/kubelet/`+deviceFile+`"`, `"a/flat/kubelet_internal_checkpoint"`)
+	says(t, "diff -o json a.tgz a/flat", exitBad, `"a.tgz/node-07/var/lib/kubelet/`+fakenode.DeviceFile+`"`, `"a/flat/kubelet_internal_checkpoint"`)
 
-	n.byFlags("--root-dir=/data", "")
-	n.others["data/"+cpuFile] = string(n.files[cpuFile])
-	n.plant("b")
-	says(t, "diff -o json a b", exitBad, `"a/var/lib/kubelet/cpu_manager_state"`, `"b/data/cpu_manager_state"`, `"b/var/lib/kubelet/`+deviceFile+`"`)
+	n.LaunchWithFlags("--root-dir=/data", "")
+	n.Others["data/"+fakenode.CPUFile] = string(n.Files[fakenode.CPUFile])
+	n.Write("b")
+	says(t, "diff -o json a b", exitBad, `"a/var/lib/kubelet/cpu_manager_state"`, `"b/data/cpu_manager_state"`, `"b/var/lib/kubelet/`+fakenode.DeviceFile+`"`)
 }
 
 func TestNextOfAnOlderRelease(t *testing.T) {
 	n := madeHere(t)
-	n.files = nil
-	n.pods = nil
-	for _, n.release = range []string{"1.27", "1.28"} {
-		n.plant(n.release)
+	n.Files = nil
+	n.Pods = nil
+	for _, n.Release = range []string{"1.27", "1.28"} {
+		n.Write(n.Release)
 	}
 	code, out, _ := run(0, nil, "verify", "--root", "1.28", "--kubelet", "1.29")
 	says(t, "verify --root 1.28 --kubelet next", code, out, "kubelet 1.29 will start")
 	says(t, "verify --root 1.28 --kubelet current,next", exitUndecided, "kubelet 1.28 cannot be judged")
 	says(t, "verify --root 1.27 --kubelet next", exitUndecided, "kubelet 1.27 cannot be judged")
 
-	n.byFlags("--vendor-flag=1", "")
-	n.others["usr/bin/kubelet"] = "\x00v1.28.3-eks-113cf36\x00"
-	n.plant("vendor")
+	n.LaunchWithFlags("--vendor-flag=1", "")
+	n.Others["usr/bin/kubelet"] = "\x00v1.28.3-eks-113cf36\x00"
+	n.Write("vendor")
 	says(t, "verify --root vendor --kubelet next", exitUndecided, "has no flag --vendor-flag", "add --kubelet 1.29\n")
 }
 
 func TestFixOfADirectory(t *testing.T) {
-	madeHere(t).plant("n")
+	madeHere(t).Write("n")
 	for _, line := range []string{"fix n", "fix --undo n"} {
 		says(t, line, exitUndecided, "name its root directory with --root")
 	}

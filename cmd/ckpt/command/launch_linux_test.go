@@ -9,19 +9,20 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // launched is a node with running pods whose unit gives the kubelet a configuration file.
-func launched(t *testing.T, more map[string]string) *madeNode {
-	n := newMadeNode(t)
-	n.runs()
-	n.others["usr/lib/systemd/system/kubelet.service"] = "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml\n"
-	maps.Copy(n.others, more)
+func launched(t *testing.T, more map[string]string) *fakenode.Node {
+	n := newFakeNode(t)
+	n.StartContainers()
+	n.Others["usr/lib/systemd/system/kubelet.service"] = "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml\n"
+	maps.Copy(n.Others, more)
 	return n
 }
 
-func (n *madeNode) sharedPool(cpus string) {
-	n.assign(func(st *kubelet.CPUState) { st.DefaultCPUSet = cpus })
+func setSharedPool(n *fakenode.Node, cpus string) {
+	n.EditCPUState(func(st *kubelet.CPUState) { st.DefaultCPUSet = cpus })
 }
 
 // expect verifies the node in the working directory, and checks that fix plans no change.
@@ -41,17 +42,17 @@ func TestHowTheKubeletIsLaunched(t *testing.T) {
 	starts := func(flags string) string { return "[Service]\nExecStart=\nExecStart=/usr/bin/kubelet " + flags }
 	deletes := map[string]string{dropIn: "[Service]\nExecStartPre=" + rm}
 	mayDelete := map[string]string{dropIn: "[Service]\nExecStartPre=/bin/sh -c 'check || " + rm + "'"}
-	toNone := func(n *madeNode) { n.config["cpuManagerPolicy"] = "none" }
-	noMemory := func(n *madeNode) { delete(n.files, memoryFile) }
+	toNone := func(n *fakenode.Node) { n.Config["cpuManagerPolicy"] = "none" }
+	noMemory := func(n *fakenode.Node) { delete(n.Files, fakenode.MemoryFile) }
 	for name, tt := range map[string]struct {
 		files  map[string]string
-		change func(*madeNode)
+		change func(*fakenode.Node)
 		code   int
 		says   string
 	}{
 		"masked":                    {map[string]string{"etc/systemd/system/kubelet.service": ""}, nil, 1, "sudo systemctl unmask kubelet.service"},
 		"deletes a good file":       {deletes, nil, 1, "ExecStartPre in /" + dropIn + " deletes cpu_manager_state"},
-		"deletes an empty file":     {deletes, func(n *madeNode) { n.files[cpuFile] = nil }, 1, "will start, but prod/cache-0"},
+		"deletes an empty file":     {deletes, func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = nil }, 1, "will start, but prod/cache-0"},
 		"deletes an old policy":     {deletes, toNone, 1, "will start, but prod/cache-0"},
 		"may delete a good file":    {mayDelete, nil, 3, "may delete cpu_manager_state"},
 		"may delete a refused file": {mayDelete, toNone, 3, "may delete that first"},
@@ -63,7 +64,7 @@ func TestHowTheKubeletIsLaunched(t *testing.T) {
 			noMemory, 1, "in the node pool's system configuration set cpuManagerPolicy: static"},
 		"flags alone": {map[string]string{dropIn: starts("--cpu-manager-policy=static --reserved-cpus=0-1 --memory-manager-policy=Static --kube-reserved=memory=2Gi")},
 			nil, 1, "in /" + dropIn + " set --reserved-memory=0:memory=1Gi;1:memory=1Gi"},
-		"unknown vendor": {map[string]string{"usr/bin/kubelet": "\x00v1.37.2-acme\x00"}, func(n *madeNode) { n.sharedPool("9,11,13-15") }, 3, "exactly the reserved CPUs 0-1"},
+		"unknown vendor": {map[string]string{"usr/bin/kubelet": "\x00v1.37.2-acme\x00"}, func(n *fakenode.Node) { setSharedPool(n, "9,11,13-15") }, 3, "exactly the reserved CPUs 0-1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := launched(t, tt.files)
@@ -71,7 +72,7 @@ func TestHowTheKubeletIsLaunched(t *testing.T) {
 				tt.change(n)
 			}
 			t.Chdir(t.TempDir())
-			n.plant(".")
+			n.Write(".")
 			expect(t, tt.code, tt.says)
 		})
 	}
@@ -83,11 +84,11 @@ func TestVendorsReservedCPUs(t *testing.T) {
 	for mark, kept := range map[string]string{"etc/kubernetes/openshift-workload-pinning": vendor, "etc/platform/platform.conf": upstream} {
 		for before, want := range map[string]string{"": vendor, vendor: vendor, upstream: kept} {
 			n := launched(t, map[string]string{mark: ""})
-			if n.sharedPool(before); before == "" {
-				n.files[cpuFile] = nil
+			if setSharedPool(n, before); before == "" {
+				n.Files[fakenode.CPUFile] = nil
 			}
-			n.fix()
-			if st := n.cpuState(); st.DefaultCPUSet != want || st.Entries[dpdk]["worker"] != "8,10,12" {
+			n.Fix()
+			if st := n.CPUState(); st.DefaultCPUSet != want || st.Entries[fakenode.DPDKPod]["worker"] != "8,10,12" {
 				t.Errorf("with %s, fix turned shared pool %q into %+v, want %q", mark, before, st, want)
 			}
 		}
@@ -106,21 +107,21 @@ func listenAsKubelet(t *testing.T, dir string) {
 // What the running kubelet has accepted is no fault, unless something has changed since its start.
 func TestRunningKubeletIsRight(t *testing.T) {
 	for name, tt := range map[string]struct {
-		change  func(*madeNode)
+		change  func(*fakenode.Node)
 		code    int
 		says    string
 		touched string
 	}{
-		"gate":          {func(n *madeNode) { n.config["featureGates"] = map[string]bool{"Acme": true} }, 0, "will start", "var/lib/kubelet/config.yaml"},
-		"option":        {func(n *madeNode) { n.config["cpuManagerPolicyOptions"] = map[string]string{"acme": "true"} }, 3, "may be patched", "var/lib/kubelet/config.yaml"},
-		"reserved CPUs": {func(n *madeNode) { n.sharedPool("9,11,13-15") }, 3, "may be patched", "var/lib/kubelet/config.yaml"},
-		"other CPUs":    {func(n *madeNode) { n.sharedPool("0-1,9,11,13-14") }, 3, "may be patched", "sys/devices/system/cpu/cpu15/topology"},
+		"gate":          {func(n *fakenode.Node) { n.Config["featureGates"] = map[string]bool{"Acme": true} }, 0, "will start", "var/lib/kubelet/config.yaml"},
+		"option":        {func(n *fakenode.Node) { n.Config["cpuManagerPolicyOptions"] = map[string]string{"acme": "true"} }, 3, "may be patched", "var/lib/kubelet/config.yaml"},
+		"reserved CPUs": {func(n *fakenode.Node) { setSharedPool(n, "9,11,13-15") }, 3, "may be patched", "var/lib/kubelet/config.yaml"},
+		"other CPUs":    {func(n *fakenode.Node) { setSharedPool(n, "0-1,9,11,13-14") }, 3, "may be patched", "sys/devices/system/cpu/cpu15/topology"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := launched(t, map[string]string{"proc/7/comm": "kubelet\n", "proc/7/cmdline": "kubelet\x00--config=/var/lib/kubelet/config.yaml\x00"})
 			tt.change(n)
 			t.Chdir(t.TempDir())
-			n.plant(".")
+			n.Write(".")
 			if err := os.Symlink("/usr/bin/kubelet", "proc/7/exe"); err != nil {
 				t.Fatal(err)
 			}

@@ -17,21 +17,23 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // forAllNodes runs a property on every situation and on some random nodes, each with its own seed.
-func forAllNodes(t *testing.T, property func(t *testing.T, s situation, random *rand.Rand)) {
-	nodes := slices.Clone(situations)
+func forAllNodes(t *testing.T, property func(t *testing.T, s fakenode.Situation, random *rand.Rand)) {
+	nodes := slices.Clone(fakenode.Situations)
 	for seed := range effort.Times(3) {
-		nodes = append(nodes, situation{fmt.Sprint("seed ", seed), func(n *madeNode) { n.befall(rand.New(rand.NewPCG(uint64(seed), 23))) }, ""})
+		nodes = append(nodes, fakenode.Situation{Title: fmt.Sprint("seed ", seed),
+			Make: func(n *fakenode.Node) { addRandomFault(n, rand.New(rand.NewPCG(uint64(seed), 23))) }})
 	}
 	for i, s := range nodes {
 		if testing.Short() && i%20 != 0 {
 			continue
 		}
-		t.Run(s.title, func(t *testing.T) {
+		t.Run(s.Title, func(t *testing.T) {
 			t.Parallel()
-			property(t, s, rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE([]byte(s.title))), 1)))
+			property(t, s, rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE([]byte(s.Title))), 1)))
 		})
 	}
 }
@@ -50,28 +52,28 @@ func firstLine(text string) string {
 
 // The answer does not depend on how the node is given, on the form of the output, or on the command.
 func TestSameNodeSameAnswer(t *testing.T) {
-	forAllNodes(t, func(t *testing.T, s situation, random *rand.Rand) {
-		dir := s.shared(t)
-		want, said, _ := run(0, nil, s.command(dir, "verify")...)
+	forAllNodes(t, func(t *testing.T, s fakenode.Situation, random *rand.Rand) {
+		dir := sharedTree(t, s)
+		want, said, _ := run(0, nil, s.CommandLine(dir, "verify")...)
 		archive := filepath.Join(t.TempDir(), "node.tar")
 		if err := os.WriteFile(archive, packShuffled(t, dir, random).Bytes(), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		oneFile := strings.HasPrefix(s.args, "/")
+		oneFile := strings.HasPrefix(s.Args, "/")
 		ways := [][]string{{"verify", "-o", "text"}, {"verify", "-o", "json"}, {"verify", "-o", "jsonl"}, {"verify", "-o", "npd"}, {"verify", "-o", "prom"}}
-		if !strings.HasPrefix(s.args, "--set") {
+		if !strings.HasPrefix(s.Args, "--set") {
 			ways = append(ways, []string{"explain", "-o", "text"}, []string{"explain", "-o", "json"})
 		}
-		if s.wholeNode() {
+		if s.IsWholeNode() {
 			ways = append(ways, []string{"fix", "-o", "text", "--dry-run"})
 		}
 		if !oneFile {
 			ways = sample(random, ways, 2)
 		}
 		for i, way := range ways {
-			args := s.command(dir, way...)
+			args := s.CommandLine(dir, way...)
 			if i%2 == 0 && !oneFile && way[0] != "fix" {
-				args = slices.Concat(way, strings.Fields(strings.TrimPrefix(s.args, "DIR")), []string{archive})
+				args = slices.Concat(way, strings.Fields(strings.TrimPrefix(s.Args, "DIR")), []string{archive})
 			}
 			code, out, errs := run(0, nil, args...)
 			if code != want || !oneFile && !agrees(t, way[2], out, assess.Outcome(want), firstLine(said)) {
@@ -85,7 +87,7 @@ func TestSameNodeSameAnswer(t *testing.T) {
 		if want != exitGood {
 			return
 		}
-		if code, out, _ := run(0, nil, s.command(dir, "verify", "--strict")...); (code == exitBad) != strings.Contains(out, "\n  warning ") {
+		if code, out, _ := run(0, nil, s.CommandLine(dir, "verify", "--strict")...); (code == exitBad) != strings.Contains(out, "\n  warning ") {
 			t.Errorf("--strict ends with %d:\n%s", code, out)
 		}
 	})
@@ -115,11 +117,11 @@ var evidence = []string{
 	"run/containers", "run/containers/storage/overlay-containers/*", "var/lib/containers",
 }
 
-// withUnit gives the node a unit, unless it has one.
-func (n *madeNode) withUnit() {
-	own := n.others
-	n.byFlags("", "")
-	maps.Copy(n.others, own)
+// addUnit gives the node a unit, unless it has one.
+func addUnit(n *fakenode.Node) {
+	own := n.Others
+	n.LaunchWithFlags("", "")
+	maps.Copy(n.Others, own)
 }
 
 // evidenceIn returns one random match of each pattern that has any.
@@ -166,11 +168,11 @@ func exists(name string) bool {
 }
 
 // adapted returns the files that ckpt fix --yes would change in other ways than undoing damage.
-func adapted(t *testing.T, s situation, dir string) (files []string) {
-	if _, out, _ := run(0, nil, s.command(dir, "fix", "--dry-run")...); !s.wholeNode() || !strings.Contains(out, "\n  change ") {
+func adapted(t *testing.T, s fakenode.Situation, dir string) (files []string) {
+	if _, out, _ := run(0, nil, s.CommandLine(dir, "fix", "--dry-run")...); !s.IsWholeNode() || !strings.Contains(out, "\n  change ") {
 		return nil
 	}
-	_, out, _ := run(0, nil, s.command(dir, "fix", "--dry-run", "-o", "json")...)
+	_, out, _ := run(0, nil, s.CommandLine(dir, "fix", "--dry-run", "-o", "json")...)
 	var plan struct{ Files []remedy.Change }
 	if err := json.Unmarshal([]byte(out), &plan); err != nil {
 		t.Fatal(err)
@@ -186,19 +188,19 @@ func adapted(t *testing.T, s situation, dir string) (files []string) {
 // With less evidence the answer stays or becomes unknown. It never becomes an all-clear, an alarm,
 // another release or a write.
 func TestLessEvidenceNoFalseClaim(t *testing.T) {
-	forAllNodes(t, func(t *testing.T, s situation, random *rand.Rand) {
-		n, dir := newMadeNode(t), t.TempDir()
-		s.make(n)
-		n.withUnit()
-		n.plant(dir)
-		want, said, _ := run(0, nil, s.command(dir, "verify")...)
+	forAllNodes(t, func(t *testing.T, s fakenode.Situation, random *rand.Rand) {
+		n, dir := newFakeNode(t), t.TempDir()
+		s.Make(n)
+		addUnit(n)
+		n.Write(dir)
+		want, said, _ := run(0, nil, s.CommandLine(dir, "verify")...)
 		for _, part := range sample(random, evidenceIn(dir, random), 1) {
 			unreadable, changes := random.IntN(2) == 0, []string(nil)
 			t.Run(fmt.Sprintf("%s unreadable=%t", strings.TrimPrefix(part, dir+"/"), unreadable), func(t *testing.T) {
 				withhold(t, dir, part, unreadable)
-				code, out, errs := run(0, nil, s.command(dir, "verify")...)
+				code, out, errs := run(0, nil, s.CommandLine(dir, "verify")...)
 				alarm := strings.Contains(firstLine(out), "will not start") && !strings.Contains(firstLine(said), "will not start")
-				invented := strings.Contains(out, "--kubelet 1.") && !strings.Contains(s.args, "--kubelet")
+				invented := strings.Contains(out, "--kubelet 1.") && !strings.Contains(s.Args, "--kubelet")
 				if code != want && code != exitUndecided || alarm || invented {
 					t.Errorf("exit code %d:\n%s\nbecame %d:\n%s%s", want, said, code, out, errs)
 				}
@@ -215,18 +217,18 @@ func TestLessEvidenceNoFalseClaim(t *testing.T) {
 
 // A file that every kubelet refuses is reported whatever else is missing, and certain damage is undone.
 func TestCertainComesFirst(t *testing.T) {
-	forAllNodes(t, func(t *testing.T, s situation, random *rand.Rand) {
-		n, dir := newMadeNode(t), t.TempDir()
-		s.make(n)
-		file := []string{cpuFile, memoryFile, allocatedFile, "dra_manager_state"}[random.IntN(4)]
-		good := newMadeNode(t).files[file]
-		if n.files == nil {
-			n.files = map[string][]byte{}
+	forAllNodes(t, func(t *testing.T, s fakenode.Situation, random *rand.Rand) {
+		n, dir := newFakeNode(t), t.TempDir()
+		s.Make(n)
+		file := []string{fakenode.CPUFile, fakenode.MemoryFile, fakenode.AllocatedFile, "dra_manager_state"}[random.IntN(4)]
+		good := newFakeNode(t).Files[file]
+		if n.Files == nil {
+			n.Files = map[string][]byte{}
 		}
-		delete(n.files, file+"/old")
-		n.files[file] = append(bytes.Clone(good), `"}`...)
-		n.withUnit()
-		n.plant(dir)
+		delete(n.Files, file+"/old")
+		n.Files[file] = append(bytes.Clone(good), `"}`...)
+		addUnit(n)
+		n.Write(dir)
 		lost := slices.DeleteFunc(evidenceIn(dir, random), func(string) bool { return random.IntN(2) == 0 })
 		for _, part := range append(lost, filepath.Join(dir, "proc/self")) {
 			if err := os.RemoveAll(part); err != nil {
@@ -247,15 +249,15 @@ func TestCertainComesFirst(t *testing.T) {
 }
 
 func TestBrokenNodesAmongStateFilesOnly(t *testing.T) {
-	n, dir := newMadeNode(t), t.TempDir()
-	broken := map[int]string{7: cpuFile, 23: memoryFile, 41: "dra_manager_state"}
+	n, dir := newFakeNode(t), t.TempDir()
+	broken := map[int]string{7: fakenode.CPUFile, 23: fakenode.MemoryFile, 41: "dra_manager_state"}
 	for i := range 50 {
 		for _, file := range broken {
-			blob, name := n.files[file], filepath.Join(dir, fmt.Sprintf("node-%02d/var/lib/kubelet", i), file)
+			blob, name := n.Files[file], filepath.Join(dir, fmt.Sprintf("node-%02d/var/lib/kubelet", i), file)
 			if broken[i] == file {
 				blob = nil
 			}
-			if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, blob, 0o600), os.Chtimes(name, longAgo, longAgo)); err != nil {
+			if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, blob, 0o600), os.Chtimes(name, fakenode.LongAgo, fakenode.LongAgo)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -281,12 +283,12 @@ func TestOneHalfDamaged(t *testing.T) {
 		{data, "none", exitBad}, {data, "1.37", exitBad}, {data, "1.39", exitBad},
 		{legacy, "1.34", exitBad}, {legacy, "none", exitUndecided}, {legacy, "1.37", exitUndecided},
 	} {
-		n, dir := newMadeNode(t), t.TempDir()
-		good := n.files[cpuFile]
-		n.files, n.config, n.noSys, n.release = map[string][]byte{cpuFile: good}, nil, true, test.release
-		n.edit(cpuFile, test.half, strings.Replace(test.half, "12", "13", 1))
-		n.plant(dir)
-		file := filepath.Join(dir, "var/lib/kubelet", cpuFile)
+		n, dir := newFakeNode(t), t.TempDir()
+		good := n.Files[fakenode.CPUFile]
+		n.Files, n.Config, n.NoSys, n.Release = map[string][]byte{fakenode.CPUFile: good}, nil, true, test.release
+		n.ReplaceText(fakenode.CPUFile, test.half, strings.Replace(test.half, "12", "13", 1))
+		n.Write(dir)
+		file := filepath.Join(dir, "var/lib/kubelet", fakenode.CPUFile)
 		if code, out, errs := run(0, nil, "verify", "--root", dir); code != test.want || strings.Contains(out, "intact") {
 			t.Errorf("%+v: exit code %d: %s%s", test, code, out, errs)
 		}
@@ -295,28 +297,28 @@ func TestOneHalfDamaged(t *testing.T) {
 		}
 		_, out, errs := run(0, nil, "fix", "--yes", "--root", dir)
 		if now, _ := os.ReadFile(file); bytes.Equal(now, good) != (test.want == exitBad) {
-			t.Errorf("%+v: %s%s", test, out, errs)
+			t.Errorf("%+v: want the file restored exactly if the exit code is 1, after\n%s%s", test, out, errs)
 		}
 	}
 }
 
 func TestPlannedChangeOnCopyStillDrains(t *testing.T) {
-	dir := situation{make: func(n *madeNode) { n.noSys = true }}.planted(t)
+	dir := fakenode.Situation{Make: func(n *fakenode.Node) { n.NoSys = true }}.Tree(t, runCkpt)
 	if _, out, _ := run(0, nil, "verify", dir, "--set", "cpuManagerPolicy=none"); !strings.Contains(out, "\n  fix    kubectl drain") {
 		t.Error(out)
 	}
 }
 
 func TestMismatchAmongSeveralNodes(t *testing.T) {
-	healthy := situation{make: (*madeNode).runs}.planted(t)
-	widened := situation{make: func(n *madeNode) {
-		n.runs()
-		for name, cpus := range n.others {
+	healthy := fakenode.Situation{Make: (*fakenode.Node).StartContainers}.Tree(t, runCkpt)
+	widened := fakenode.Situation{Make: func(n *fakenode.Node) {
+		n.StartContainers()
+		for name, cpus := range n.Others {
 			if cpus == "8,10,12\n" {
-				n.others[name] = "0-15\n"
+				n.Others[name] = "0-15\n"
 			}
 		}
-	}}.planted(t)
+	}}.Tree(t, runCkpt)
 	if _, out, _ := run(0, nil, "verify", healthy, widened); !strings.Contains(out, "prod/dpdk-7x runs on CPUs 0-15") {
 		t.Error(out)
 	}

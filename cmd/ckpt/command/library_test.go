@@ -14,19 +14,20 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet/preflight"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // preflight.Verify gives the command's answer, for a directory and for an archive.
 func TestLibraryAgrees(t *testing.T) {
 	release.KnowUpTo(38)
 	t.Cleanup(func() { release.KnowUpTo(37) })
-	for i, s := range slices.Concat(situations, upgrades) {
+	for i, s := range slices.Concat(fakenode.Situations, upgrades) {
 		if testing.Short() && i%20 != 0 {
 			continue
 		}
-		t.Run(s.title, func(t *testing.T) {
+		t.Run(s.Title, func(t *testing.T) {
 			t.Parallel()
-			path := s.shared(t)
+			path := sharedTree(t, s)
 			if i%3 == 0 {
 				packed := packShuffled(t, path, rand.New(rand.NewPCG(uint64(i), 1)))
 				path = filepath.Join(t.TempDir(), "node.tar")
@@ -37,7 +38,7 @@ func TestLibraryAgrees(t *testing.T) {
 			// The call is about a whole node and one release.
 			var o preflight.Options
 			releases := ""
-			for flag := range slices.Chunk(strings.Fields(s.args), 2) {
+			for flag := range slices.Chunk(strings.Fields(s.Args), 2) {
 				switch flag[0] {
 				case "--set":
 					o.Settings = append(o.Settings, flag[1])
@@ -100,6 +101,6 @@ func libraryAgrees(t *testing.T, path string, o preflight.Options) {
 	}
 	stops := slices.ContainsFunc(got.Causes, func(c preflight.Cause) bool { return c.Stops })
 	if d := cmp.Diff(said.Answers[0].Answer, got.Summary) + cmp.Diff(want, got.Actions); d != "" || stops != strings.Contains(got.Summary, "will not start") {
-		t.Errorf("%+v\n%s", got, d)
+		t.Errorf("Verify returns %+v, want what the command says (-command +Verify):\n%s", got, d)
 	}
 }

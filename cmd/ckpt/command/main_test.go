@@ -8,6 +8,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 	"github.com/kubeckpt/ckpt/internal/testkit/testchild"
 )
 
@@ -28,6 +29,6 @@ func TestMain(m *testing.M) {
 		log.Fatal(err)
 	}
 	defer os.RemoveAll(dir)
-	sharedTrees.dir, sharedTrees.once = dir, make([]sync.Once, len(situations))
+	sharedTrees.dir, sharedTrees.once = dir, make([]sync.Once, len(fakenode.Situations))
 	m.Run()
 }

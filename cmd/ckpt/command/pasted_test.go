@@ -6,11 +6,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 func TestPastedFile(t *testing.T) {
-	n := newMadeNode(t)
-	clean := string(n.files[cpuFile])
+	n := newFakeNode(t)
+	clean := string(n.Files[fakenode.CPUFile])
 	other, err := os.ReadFile("../../../testdata/kubelets/cpu/1.29/static-1pod-1ctr.json")
 	if err != nil {
 		t.Fatal(err)
@@ -46,8 +48,8 @@ func TestPastedFile(t *testing.T) {
 		}
 
 		root := t.TempDir()
-		n.files[cpuFile] = []byte(c.text)
-		n.plant(root)
+		n.Files[fakenode.CPUFile] = []byte(c.text)
+		n.Write(root)
 		code, got, _ := run(0, nil, "explain", "--root", root)
 		if code != exitBad || !strings.Contains(got, c.cause) || c.fixed == clean && !strings.Contains(got, "8,10,12") {
 			t.Errorf("on a node: exit %d\n%s", code, got)

@@ -10,10 +10,10 @@ import (
 
 // TestPicture draws what the README shows first: docs/answer.svg.
 func TestPicture(t *testing.T) {
-	n, dir := newMadeNode(t), t.TempDir()
-	n.runs()
-	n.memory[1] -= 4
-	n.plant(dir)
+	n, dir := newFakeNode(t), t.TempDir()
+	n.StartContainers()
+	n.MemoryKiB[1] -= 4
+	n.Write(dir)
 	var lines []string
 	for _, question := range []string{"verify", "fix --yes"} {
 		_, out, errs := run(0, nil, append(strings.Fields(question), "--root", dir)...)
@@ -27,10 +27,10 @@ func TestPicture(t *testing.T) {
 
 // TestPictureOfMap draws docs/map.svg.
 func TestPictureOfMap(t *testing.T) {
-	n, dir := newMadeNode(t), t.TempDir()
-	n.smt = true
-	n.runs()
-	n.plant(dir)
+	n, dir := newFakeNode(t), t.TempDir()
+	n.SMT = true
+	n.StartContainers()
+	n.Write(dir)
 	_, out, _ := run(0, nil, "explain", "--root", dir)
 	top, _, _ := strings.Cut(out, "\n\nPOD ") // the devices follow
 	golden(t, "../../../docs/map.svg", drawing(strings.Split("$ sudo ckpt explain\n"+top, "\n")))

@@ -4,6 +4,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // shell runs a script in a new working directory with the nodes all/a and all/b, which are
@@ -11,16 +13,16 @@ import (
 func shell(t *testing.T, script string) {
 	t.Helper()
 	dir := t.TempDir()
-	n := newMadeNode(t)
-	n.written("1.36", "1.29/static-3pods")
-	n.plant(dir + "/all/a")
-	n.plant(dir + "/all/b")
-	edited(n)
-	n.plant(dir + "/bad")
+	n := newFakeNode(t)
+	n.UseFilesOf("1.36", "1.29/static-3pods")
+	n.Write(dir + "/all/a")
+	n.Write(dir + "/all/b")
+	fakenode.EditCPUNumber(n)
+	n.Write(dir + "/bad")
 	t.Chdir(dir)
 	const unit = `unit() { mkdir -p all/a/{opt/d/e,usr/lib/systemd/system}; printf '%s\n' "[Service]" "$@" >all/a/usr/lib/systemd/system/kubelet.service; }; `
 	if out, err := exec.Command("bash", "-ec", unit+script).CombinedOutput(); err != nil || len(out) > 0 {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("want the set-up to succeed silently: %v: %s", err, out)
 	}
 }
 

@@ -26,7 +26,7 @@ func TestProgress(t *testing.T) {
 	p.clear()
 	lines := strings.Split(strings.ReplaceAll(out.String(), "\x1b[K", ""), "\r")
 	if len(lines) != 13 || lines[1] != "100 files, 100/s" || lines[11] != "300 files, 100/s, 7s left" {
-		t.Errorf("%q", lines)
+		t.Errorf("progress is %q, want 13 lines with a rate, and the time left at the end", lines)
 	}
 	var none *progress
 	none.step()

@@ -8,20 +8,13 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
-// planted makes the node in a new directory.
-func (s situation) planted(t *testing.T) string {
-	dir := t.TempDir()
-	s.plant(t, dir)
-	return dir
-}
+func runCkpt(args ...string) (code int, stdout, stderr string) { return run(0, nil, args...) }
 
-func (s situation) plant(t *testing.T, dir string) {
-	n := newMadeNode(t)
-	s.make(n)
-	n.plant(dir)
-}
+func newFakeNode(t *testing.T) *fakenode.Node { return fakenode.New(t, runCkpt) }
 
 // sharedTrees has one tree for each of the situations. TestMain sets and removes dir.
 var sharedTrees struct {
@@ -29,47 +22,36 @@ var sharedTrees struct {
 	once []sync.Once
 }
 
-// shared is planted for a test that only reads the node.
-func (s situation) shared(t *testing.T) string {
-	i := slices.IndexFunc(situations, func(other situation) bool { return other.title == s.title })
+// sharedTree returns the directory of a situation's node, for a test that only reads it.
+func sharedTree(t *testing.T, s fakenode.Situation) string {
+	i := slices.IndexFunc(fakenode.Situations, func(other fakenode.Situation) bool { return other.Title == s.Title })
 	if i < 0 {
-		return s.planted(t)
+		return s.Tree(t, runCkpt)
 	}
 	dir := filepath.Join(sharedTrees.dir, strconv.Itoa(i))
-	sharedTrees.once[i].Do(func() { s.plant(t, dir) })
+	sharedTrees.once[i].Do(func() { s.Write(t, runCkpt, dir) })
 	if _, err := os.Stat(dir); err != nil {
 		t.Fatal(err)
 	}
 	return dir
 }
 
-// command returns the arguments that ask the situation's question of the node in dir.
-func (s situation) command(dir string, words ...string) []string {
-	if s.args == "DIR" {
-		return append(words, dir)
-	}
-	return slices.Concat(words, strings.Fields(s.args), []string{"--root", dir})
-}
-
-// wholeNode reports whether the question is one that explain and fix take as well.
-func (s situation) wholeNode() bool { return s.args == "" || strings.HasPrefix(s.args, "--kubelet") }
-
 func TestTitlesAreUnique(t *testing.T) {
 	seen := map[string]bool{}
-	for _, s := range slices.Concat(situations, upgrades) {
-		if seen[s.title] {
-			t.Errorf("two situations would share the tree of %q", s.title)
+	for _, s := range slices.Concat(fakenode.Situations, upgrades) {
+		if seen[s.Title] {
+			t.Errorf("two situations would share the tree of %q", s.Title)
 		}
-		seen[s.title] = true
+		seen[s.Title] = true
 	}
 }
 
 // transcript runs a test on all situations in parallel, and joins what it returns in their order.
-func transcript(t *testing.T, test func(t *testing.T, s situation) string) string {
-	parts := make([]string, len(situations))
+func transcript(t *testing.T, test func(t *testing.T, s fakenode.Situation) string) string {
+	parts := make([]string, len(fakenode.Situations))
 	t.Run("all", func(t *testing.T) {
-		for i, s := range situations {
-			t.Run(s.title, func(t *testing.T) {
+		for i, s := range fakenode.Situations {
+			t.Run(s.Title, func(t *testing.T) {
 				t.Parallel()
 				parts[i] = test(t, s)
 			})

@@ -17,6 +17,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // packShuffled returns a tar archive of dir with its members in random order.
@@ -68,17 +69,17 @@ func TestArchiveGivesSameSnapshot(t *testing.T) {
 		cmp.Comparer(func(a, b []byte) bool { return reflect.DeepEqual(a, b) }), cmpopts.IgnoreTypes(node.Snapshot{}.Config), // derived from Source
 		cmp.Comparer(func(a, b error) bool { return a == nil == (b == nil) && (a == nil || a.Error() == b.Error()) }),
 		cmp.FilterPath(func(p cmp.Path) bool { return p.Last().String() == ".Opened" }, cmp.Ignore())} // a cache
-	for _, s := range effort.Sample(situations) {
-		dir := s.shared(t)
+	for _, s := range effort.Sample(fakenode.Situations) {
+		dir := sharedTree(t, s)
 		var got []*node.Snapshot
 		for w, err := range host.InArchive(host.Options{}, packShuffled(t, dir, random)) {
 			if err != nil {
-				t.Fatal(s.title, err)
+				t.Fatal(s.Title, err)
 			}
 			got = append(got, read(w))
 		}
 		if diff := cmp.Diff([]*node.Snapshot{read(host.Options{Root: dir})}, got, options); diff != "" {
-			t.Errorf("%s: -directory +archive\n%s", s.title, diff)
+			t.Errorf("%s: -directory +archive\n%s", s.Title, diff)
 		}
 	}
 }

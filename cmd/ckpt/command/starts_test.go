@@ -9,9 +9,9 @@ import (
 
 // Planning a fix for a healthy node simulates only a few starts.
 func TestStartsOfHealthyFix(t *testing.T) {
-	n, dir := newMadeNode(t), t.TempDir()
-	n.runs()
-	n.plant(dir)
+	n, dir := newFakeNode(t), t.TempDir()
+	n.StartContainers()
+	n.Write(dir)
 	snap, err := host.Read(t.Context(), host.Options{Root: dir, Whole: true})
 	if err != nil {
 		t.Fatal(err)

@@ -12,78 +12,79 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // reservesTwo has the kubelet choose two CPUs to reserve, on cores of two CPUs each.
-func reservesTwo(n *madeNode) {
-	delete(n.config, "reservedSystemCPUs")
-	n.smt = true
-	maps.Copy(n.config, map[string]any{"systemReserved": map[string]any{"cpu": "2"}, "cpuManagerPolicyOptions": map[string]any{"distribute-cpus-across-cores": "true"},
-		"featureGates": gatesOn("CPUManagerPolicyAlphaOptions")})
+func reservesTwo(n *fakenode.Node) {
+	delete(n.Config, "reservedSystemCPUs")
+	n.SMT = true
+	maps.Copy(n.Config, map[string]any{"systemReserved": map[string]any{"cpu": "2"}, "cpuManagerPolicyOptions": map[string]any{"distribute-cpus-across-cores": "true"},
+		"featureGates": fakenode.GatesOn("CPUManagerPolicyAlphaOptions")})
 }
 
 // shares has a kubelet 1.35 run a pod with pod-level resources: its containers ask for whole
 // CPUs, and share them.
-func shares(n *madeNode) {
-	n.written("1.36", "1.29/static-3pods")
-	n.release = "1.35"
-	n.files[memoryFile], n.files[allocatedFile] = n.recorded("memory/1.29/created-at-start-None"), n.allocated()
-	n.config["memoryManagerPolicy"] = "None"
-	delete(n.config, "reservedMemory")
-	n.runs()
+func shares(n *fakenode.Node) {
+	n.UseFilesOf("1.36", "1.29/static-3pods")
+	n.Release = "1.35"
+	n.Files[fakenode.MemoryFile], n.Files[fakenode.AllocatedFile] = n.Recorded("memory/1.29/created-at-start-None"), n.AllocatedState()
+	n.Config["memoryManagerPolicy"] = "None"
+	delete(n.Config, "reservedMemory")
+	n.StartContainers()
 	const pool = "0-4,9,11,13-15"
-	n.assign(func(st *kubelet.CPUState) {
-		delete(st.Entries, cache)
+	n.EditCPUState(func(st *kubelet.CPUState) {
+		delete(st.Entries, fakenode.CachePod)
 		st.DefaultCPUSet = pool
 	})
-	for name := range n.others {
-		if strings.Contains(name, strings.ReplaceAll(cache, "-", "_")) && strings.HasSuffix(name, "/cpuset.cpus") {
-			n.others[name] = pool
+	for name := range n.Others {
+		if strings.Contains(name, strings.ReplaceAll(fakenode.CachePod, "-", "_")) && strings.HasSuffix(name, "/cpuset.cpus") {
+			n.Others[name] = pool
 		}
 	}
 }
 
 // upgrades are what 1.38 brings about, and the way back; and an older trap.
-var upgrades = []situation{
-	{"An upgrade from 1.35 with pod-level resources", shares, "--kubelet 1.36"},
-	{"The same after the gate is turned off", func(n *madeNode) {
+var upgrades = []fakenode.Situation{
+	{Title: "An upgrade from 1.35 with pod-level resources", Make: shares, Args: "--kubelet 1.36"},
+	{Title: "The same after the gate is turned off", Make: func(n *fakenode.Node) {
 		shares(n)
-		n.config["featureGates"] = map[string]any{"InPlacePodLevelResourcesVerticalScaling": false}
-	}, "--kubelet 1.36"},
-	{"The same, to 1.38", shares, "--kubelet 1.38"},
-	{"An upgrade to 1.38", func(*madeNode) {}, "--kubelet 1.38"},
-	{"Feature gates that are gone, or always on", func(n *madeNode) {
-		n.config["featureGates"] = map[string]any{"NodeSwap": true, "KubeletTracing": true, "DynamicResourceAllocation": true, "HPAGeneration": false}
-	}, "--kubelet 1.38"},
-	{"A feature gate that another one needs now", func(n *madeNode) {
-		n.config["featureGates"] = map[string]any{"DRAConsumableCapacity": false}
-	}, "--kubelet 1.38"},
-	{"Feature gates that are planned to go", func(n *madeNode) {
-		n.config["featureGates"] = map[string]any{"ImageVolume": true, "NodeLogQuery": true, "DRAFractionalCapacityRange": false}
-	}, "--kubelet 1.38"},
-	{"Other CPUs are reserved, and a pod has one", reservesTwo, "--kubelet 1.38"},
-	{"All at once, in the order in which the kubelet meets it", func(n *madeNode) {
+		n.Config["featureGates"] = map[string]any{"InPlacePodLevelResourcesVerticalScaling": false}
+	}, Args: "--kubelet 1.36"},
+	{Title: "The same, to 1.38", Make: shares, Args: "--kubelet 1.38"},
+	{Title: "An upgrade to 1.38", Make: func(*fakenode.Node) {}, Args: "--kubelet 1.38"},
+	{Title: "Feature gates that are gone, or always on", Make: func(n *fakenode.Node) {
+		n.Config["featureGates"] = map[string]any{"NodeSwap": true, "KubeletTracing": true, "DynamicResourceAllocation": true, "HPAGeneration": false}
+	}, Args: "--kubelet 1.38"},
+	{Title: "A feature gate that another one needs now", Make: func(n *fakenode.Node) {
+		n.Config["featureGates"] = map[string]any{"DRAConsumableCapacity": false}
+	}, Args: "--kubelet 1.38"},
+	{Title: "Feature gates that are planned to go", Make: func(n *fakenode.Node) {
+		n.Config["featureGates"] = map[string]any{"ImageVolume": true, "NodeLogQuery": true, "DRAFractionalCapacityRange": false}
+	}, Args: "--kubelet 1.38"},
+	{Title: "Other CPUs are reserved, and a pod has one", Make: reservesTwo, Args: "--kubelet 1.38"},
+	{Title: "All at once, in the order in which the kubelet meets it", Make: func(n *fakenode.Node) {
 		reservesTwo(n)
-		n.config["featureGates"] = map[string]any{"CPUManagerPolicyAlphaOptions": true, "NodeSwap": true, "KubeletTracing": true, "HPAGeneration": false}
-	}, "--kubelet 1.38"},
-	{"Pod-level CPUs, which only 1.38 keeps at a start", func(n *madeNode) {
-		n.written("1.37", "1.37/static-pod-level+PLRM")
-		n.config["featureGates"], n.config["topologyManagerPolicy"], n.config["topologyManagerScope"] = gatesOn("PodLevelResourceManagers"), "best-effort", "pod"
-	}, "--kubelet current,next"},
-	{"A file of 1.37 that says that it is from 1.38", func(n *madeNode) { n.edit(allocatedFile, `{"data"`, `{"version":"v2","data"`) }, "--kubelet 1.38"},
-	{"The way back to 1.37", func(n *madeNode) { n.written38() }, "--kubelet 1.37"},
-	{"The way back with a feature gate and a field that came with 1.38", func(n *madeNode) {
-		n.written38()
-		n.config["featureGates"] = gatesOn("DynamicNodeLocalEphemeralVolumes")
-		n.config["serverCertificateKeyAlgorithm"] = "RSA-4096"
-	}, "--kubelet 1.37"},
+		n.Config["featureGates"] = map[string]any{"CPUManagerPolicyAlphaOptions": true, "NodeSwap": true, "KubeletTracing": true, "HPAGeneration": false}
+	}, Args: "--kubelet 1.38"},
+	{Title: "Pod-level CPUs, which only 1.38 keeps at a start", Make: func(n *fakenode.Node) {
+		n.UseFilesOf("1.37", "1.37/static-pod-level+PLRM")
+		n.Config["featureGates"], n.Config["topologyManagerPolicy"], n.Config["topologyManagerScope"] = fakenode.GatesOn("PodLevelResourceManagers"), "best-effort", "pod"
+	}, Args: "--kubelet current,next"},
+	{Title: "A file of 1.37 that says that it is from 1.38", Make: func(n *fakenode.Node) { n.ReplaceText(fakenode.AllocatedFile, `{"data"`, `{"version":"v2","data"`) }, Args: "--kubelet 1.38"},
+	{Title: "The way back to 1.37", Make: func(n *fakenode.Node) { useFilesOf38(n) }, Args: "--kubelet 1.37"},
+	{Title: "The way back with a feature gate and a field that came with 1.38", Make: func(n *fakenode.Node) {
+		useFilesOf38(n)
+		n.Config["featureGates"] = fakenode.GatesOn("DynamicNodeLocalEphemeralVolumes")
+		n.Config["serverCertificateKeyAlgorithm"] = "RSA-4096"
+	}, Args: "--kubelet 1.37"},
 }
 
-// written38 gives the node files of kubelet 1.38, which writes all but the allocated pods as
+// useFilesOf38 gives the node files of kubelet 1.38, which writes all but the allocated pods as
 // 1.37 does.
-func (n *madeNode) written38() {
-	n.release = "1.38"
-	n.files[allocatedFile] = n.allocated()
+func useFilesOf38(n *fakenode.Node) {
+	n.Release = "1.38"
+	n.Files[fakenode.AllocatedFile] = n.AllocatedState()
 }
 
 // TestUpgrades is TestAnswers for 1.38, which other goldens do not know.
@@ -92,7 +93,7 @@ func TestUpgrades(t *testing.T) {
 	defer release.KnowUpTo(37)
 	var all strings.Builder
 	for _, s := range upgrades {
-		answer := s.answer(t)
+		answer := answerTo(t, s)
 		all.WriteString(answer)
 	}
 	golden(t, "testdata/upgrades.txt", all.String())
@@ -157,7 +158,7 @@ func TestReleaseDetails(t *testing.T) {
 		{"--set reservedMemory=[{\"numaNode\":0,\"limits\":{\"memory\":\"2Gi\",\"hugepages-2Mi\":\"4Mi\"}}]", "has 4Mi of hugepages-2Mi in total, but must have 0"},
 	} {
 		root := t.TempDir()
-		newMadeNode(t).plant(root)
+		newFakeNode(t).Write(root)
 		if _, out, errs := run(0, nil, append([]string{"verify", "--root", root}, strings.Fields(c.args)...)...); !strings.Contains(out, c.want) {
 			t.Errorf("%s: %s%s, want %q", c.args, out, errs, c.want)
 		}

@@ -6,15 +6,17 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // The file is intact and only its node shows the fault, so judging it alone would be an all-clear.
 func TestFileOnNodeTakesFlagsLikeNode(t *testing.T) {
-	dir := situation{make: func(n *madeNode) {
-		n.written("1.36", "1.29/static-3pods")
-		n.memory[1] -= 4
-	}}.planted(t)
-	file, other := filepath.Join(dir, "var/lib/kubelet", memoryFile), filepath.Join(dir, "var/lib/kubelet", cpuFile)
+	dir := fakenode.Situation{Make: func(n *fakenode.Node) {
+		n.UseFilesOf("1.36", "1.29/static-3pods")
+		n.MemoryKiB[1] -= 4
+	}}.Tree(t, runCkpt)
+	file, other := filepath.Join(dir, "var/lib/kubelet", fakenode.MemoryFile), filepath.Join(dir, "var/lib/kubelet", fakenode.CPUFile)
 	for flags, want := range map[string]int{
 		"--set policy": exitUsage, "--set noSuchField=1": exitUsage, "--only disk": exitUsage,
 		"--machine missing": exitUndecided, "--pods missing": exitUndecided,
@@ -33,25 +35,25 @@ func TestFileOnNodeTakesFlagsLikeNode(t *testing.T) {
 }
 
 func TestLooseFileNamesUnusedFlags(t *testing.T) {
-	file := filepath.Join(t.TempDir(), cpuFile)
-	if err := os.WriteFile(file, newMadeNode(t).files[cpuFile], 0o600); err != nil {
+	file := filepath.Join(t.TempDir(), fakenode.CPUFile)
+	if err := os.WriteFile(file, newFakeNode(t).Files[fakenode.CPUFile], 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, _, errs := run(0, nil, "verify", "--set", "cpuManagerPolicy=none", file); !strings.HasSuffix(errs, "without their node: --set\n") {
 		t.Errorf("got %q", errs)
 	}
-	onNode := filepath.Join(situations[0].shared(t), "var/lib/kubelet", cpuFile)
+	onNode := filepath.Join(sharedTree(t, fakenode.Situations[0]), "var/lib/kubelet", fakenode.CPUFile)
 	if code, out, errs := run(0, nil, "verify", "--machine", "missing", file, onNode); code != exitUndecided {
 		t.Errorf("with a later file on a node: exit code %d: %s%s", code, out, errs)
 	}
 }
 
 func TestFileOnNodeReadsStdinOnce(t *testing.T) {
-	dir := situation{make: func(n *madeNode) { n.memory[1] -= 4 }}.planted(t)
+	dir := fakenode.Situation{Make: func(n *fakenode.Node) { n.MemoryKiB[1] -= 4 }}.Tree(t, runCkpt)
 	var out strings.Builder
-	pods := `{"kind":"List","items":[{"kind":"Pod","metadata":{"namespace":"piped","name":"in","uid":"` + upf + `"}}]}`
+	pods := `{"kind":"List","items":[{"kind":"Pod","metadata":{"namespace":"piped","name":"in","uid":"` + fakenode.UPFPod + `"}}]}`
 	env := Env{Stdin: strings.NewReader(pods), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }}
-	code := Run(env, []string{"explain", "--pods", "-", filepath.Join(dir, "var/lib/kubelet", memoryFile)})
+	code := Run(env, []string{"explain", "--pods", "-", filepath.Join(dir, "var/lib/kubelet", fakenode.MemoryFile)})
 	if code != exitBad || !strings.Contains(out.String(), "piped/in") {
 		t.Errorf("exit code %d: %s", code, &out)
 	}

@@ -1,0 +1,107 @@
+package assess_test
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/kubeckpt/ckpt/cmd/ckpt/command"
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/kubelet/release"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+var update = flag.Bool("update", false, "rewrite testdata/situations.txt")
+
+func TestMain(m *testing.M) {
+	release.KnowUpTo(37) // so that a new release changes no golden
+	effort.RelaxGC()
+	effort.UseTmpfs()
+	m.Run()
+}
+
+func runCkpt(args ...string) (code int, stdout, stderr string) {
+	var out, errs strings.Builder
+	env := command.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs, Getenv: func(string) string { return "" }, Patience: time.Minute}
+	code = command.Run(env, args)
+	return code, out.String(), errs.String()
+}
+
+// TestSituations holds the decisions about each situation, without their wording.
+func TestSituations(t *testing.T) {
+	const golden = "testdata/situations.txt"
+	decisions := make([]string, len(fakenode.Situations))
+	t.Run("all", func(t *testing.T) {
+		for i, s := range fakenode.Situations {
+			t.Run(s.Title, func(t *testing.T) {
+				t.Parallel()
+				decisions[i] = decide(t, s)
+			})
+		}
+	})
+	got := strings.Join(decisions, "")
+	if *update {
+		if err := os.WriteFile(golden, []byte(got), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want, err := os.ReadFile(golden)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(strings.Split(string(want), "\n"), strings.Split(got, "\n")); diff != "" {
+		t.Errorf("decisions differ from %s (-want +got):\n%s", golden, diff)
+	}
+}
+
+// decide assesses a situation, checks what has to hold for every result, and lists its decisions.
+func decide(t *testing.T, s fakenode.Situation) string {
+	where := host.Options{Root: s.Tree(t, runCkpt), Releases: s.FlagValues("--kubelet"), Settings: s.FlagValues("--set")}
+	snap, err := host.Read(t.Context(), where)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := assess.Node(t.Context(), snap, assess.Options{Settings: where.Settings, File: s.File()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := r.Main
+	if bad := r.Outcome == assess.Bad; bad != (len(a.Problems) > 0) || bad != (len(a.Actions) > 0) {
+		t.Errorf("outcome %s with %d problems and %d actions, want both exactly if it is bad", r.Outcome, len(a.Problems), len(a.Actions))
+	}
+	if r.Outcome != assess.Bad && (r.Outcome == assess.Unknown) != (a.Gap != nil) {
+		t.Errorf("outcome %s with gap %v, want a gap exactly if it is unknown", r.Outcome, a.Gap)
+	}
+	var codes, kinds []string
+	for _, p := range a.Problems {
+		codes = append(codes, p.Code)
+	}
+	for _, action := range a.Actions {
+		kinds = append(kinds, string(action.Kind))
+	}
+	text := fmt.Sprintf("%s\n  %s, stops: %t, problems: %v, actions: %v\n", s.Title, r.Outcome, a.Stops, codes, kinds)
+	if r.Outcome != assess.Bad || !s.IsWholeNode() {
+		return text
+	}
+	fix, err := assess.PlanFix(t.Context(), snap, assess.FixOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if fix.Plan.Lossy() && !fix.Refused {
+		t.Error("a plan with a loss is allowed, want it refused without AllowLoss")
+	}
+	var files []string
+	for _, c := range fix.Plan.Changes {
+		files = append(files, c.File)
+	}
+	slices.Sort(files)
+	return text + fmt.Sprintf("  fix changes %v, refused: %t, then %s\n", files, fix.Refused, fix.After.Outcome)
+}
