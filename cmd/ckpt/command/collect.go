@@ -42,8 +42,9 @@ Exit codes: 0 written; 2 wrong usage; 3 not written.`,
 			return o.run(cmd, env)
 		},
 	}
-	o.files.addFlags(cmd)
-	cmd.Flags().StringVar(&o.kubeletFlags, "kubelet-flags", "", "the kubelet's `FLAGS`, as one argument, if ckpt does not find them; verify then needs them too")
+	o.rootFlag.addFlags(cmd)
+	cmd.Flags().StringVar(&o.kubeletFlags, "kubelet-flags", "",
+		"the kubelet's `FLAGS`, as one argument, if ckpt does not find them; verify then needs them too")
 	return cmd
 }
 
@@ -52,30 +53,31 @@ func (o *collectOptions) run(cmd *cobra.Command, env Env) error {
 	if o.file == "-" && terminal {
 		return errors.New("an archive is not written to a terminal: name a file, or redirect the output")
 	}
-	w, err := o.where(cmd, nil)
+	w, err := o.hostOptions(cmd, nil)
 	if err != nil {
 		return err
 	}
 	c, err := host.Collect(cmd.Context(), w)
 	if err != nil {
-		return undecided(err)
+		return asUndecided(err)
 	}
 	for _, name := range c.Masked {
-		note(cmd, "possible secrets are masked in the copy of "+name)
+		printNote(cmd, "possible secrets are masked in the copy of "+name)
 	}
 	file := cmp.Or(o.file, "ckpt-"+c.Top+".tar.gz")
-	if o.file == "-" || o.file == "" && !terminal {
+	toStdout := o.file == "-" || (o.file == "" && !terminal)
+	if toStdout {
 		_, err = cmd.OutOrStdout().Write(c.Archive)
-	} else if err = createFile(file, c.Archive); err == nil {
-		_, err = fmt.Fprintf(cmd.OutOrStdout(), "wrote %s (%d KiB).\n", termtext.Sanitize(file), (len(c.Archive)+1023)>>10)
+		return asUndecided(err)
 	}
-	if err != nil {
-		return undecided(err)
+	if err := createFile(file, c.Archive); err != nil {
+		return asUndecided(err)
 	}
-	return nil
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "wrote %s (%d KiB).\n", termtext.Sanitize(file), (len(c.Archive)+1023)>>10)
+	return asUndecided(err)
 }
 
-// createFile writes a new file, whole or not at all, that only its owner can read.
+// createFile atomically creates a file that only its owner can read.
 func createFile(name string, content []byte) error {
 	if _, err := os.Lstat(name); err == nil {
 		return fmt.Errorf("%q exists, and is not replaced", name)

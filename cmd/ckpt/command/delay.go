@@ -6,11 +6,10 @@ import (
 	"time"
 )
 
-// delayed collects what is written to it, and writes it on when that is much or
-// has waited for a moment: a line for each of ten thousand files costs as much
-// to write as to check. What was written to it waits no longer than that, even
-// if the next file hangs.
-type delayed struct {
+// delayedWriter buffers output until there is much of it or a moment has passed: with ten
+// thousand files, a write for each line costs as much as the checks. The timer flushes
+// even if the next file hangs.
+type delayedWriter struct {
 	w     io.Writer
 	timer *time.Timer
 
@@ -24,13 +23,13 @@ const (
 	writeFrom  = 32 << 10 // bytes
 )
 
-func newDelayed(w io.Writer) *delayed {
-	d := &delayed{w: w, buf: make([]byte, 0, writeFrom+writeFrom/4)}
+func newDelayed(w io.Writer) *delayedWriter {
+	d := &delayedWriter{w: w, buf: make([]byte, 0, writeFrom+writeFrom/4)}
 	d.timer = time.AfterFunc(writeAfter, func() { d.flush() })
 	return d
 }
 
-func (d *delayed) Write(p []byte) (int, error) {
+func (d *delayedWriter) Write(p []byte) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if len(d.buf) == 0 {
@@ -38,28 +37,28 @@ func (d *delayed) Write(p []byte) (int, error) {
 	}
 	d.buf = append(d.buf, p...)
 	if len(d.buf) >= writeFrom {
-		d.write()
+		d.flushLocked()
 	}
 	return len(p), d.err
 }
 
-// flush writes what waits. Its error is that of any write so far.
-func (d *delayed) flush() error {
+// flush writes the buffer, and returns the first error of any write so far.
+func (d *delayedWriter) flush() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.write()
+	d.flushLocked()
 	return d.err
 }
 
-func (d *delayed) write() {
+func (d *delayedWriter) flushLocked() {
 	if d.err == nil && len(d.buf) > 0 {
 		_, d.err = d.w.Write(d.buf)
 	}
 	d.buf = d.buf[:0]
 }
 
-// close writes what waits and lets go of the timer.
-func (d *delayed) close() error {
+// close stops the timer and flushes.
+func (d *delayedWriter) close() error {
 	d.timer.Stop()
 	return d.flush()
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 )
 
-// deprecatedCommands are those of release c5f55ee, for its scripts. docs/upgrading.md lists
-// where they differ from it.
+// deprecatedCommands returns the hidden commands that keep existing scripts working.
+// docs/upgrading.md lists their successors and what differs.
 func deprecatedCommands(env Env) []*cobra.Command {
 	return []*cobra.Command{
 		deprecate(newDump(env), "ckpt debug dump"),
@@ -30,9 +30,12 @@ func deprecatedCommands(env Env) []*cobra.Command {
 	}
 }
 
-// deprecate does not use cobra's Deprecated, which would print into the JSON on standard output.
+// deprecate hides a command, and makes it name its successor on standard error. Cobra's own
+// Deprecated would print into the JSON on standard output.
 func deprecate(cmd *cobra.Command, successor string) *cobra.Command {
-	cmd.Hidden, cmd.Long, cmd.Example = true, cmd.Short+".\n\nDeprecated: use "+successor+".", ""
+	cmd.Hidden = true
+	cmd.Long = cmd.Short + ".\n\nDeprecated: use " + successor + "."
+	cmd.Example = ""
 	// Cobra checks flags and arguments before any PreRun, and a usage error needs the note too.
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		noteDeprecated(cmd, cmd.Name(), successor)
@@ -50,7 +53,7 @@ func deprecate(cmd *cobra.Command, successor string) *cobra.Command {
 }
 
 func noteDeprecated(cmd *cobra.Command, what, successor string) {
-	note(cmd, what+" is deprecated: use "+successor)
+	printNote(cmd, what+" is deprecated: use "+successor)
 }
 
 func hiddenBool(f *pflag.FlagSet, name string) *bool {
@@ -70,7 +73,7 @@ func newPreflight(env Env) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
 			case !slices.Contains(forms, o.output):
-				return unknown("--output", o.output, forms)
+				return unknownValueError("--output", o.output, forms)
 			case len(o.set) > 0 && !plan:
 				return errors.New("--set only asks what would happen: add --plan")
 			case o.output == "table":
@@ -117,7 +120,7 @@ func searchDeep(cmd *cobra.Command, o *kubelet.DiagnoseOptions) context.Context 
 	o.Deep, o.Progress = true, func(stage string) {
 		progressMu.Lock()
 		defer progressMu.Unlock()
-		note(cmd, name+": looking for "+stage)
+		printNote(cmd, name+": looking for "+stage)
 	}
 	return cmd.Context()
 }

@@ -1,10 +1,12 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"path"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -12,6 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -23,7 +26,7 @@ type adoptOptions struct {
 }
 
 func newAdopt(env Env) *cobra.Command {
-	o := adoptOptions{nodeFlags: nodeFlags{whole: true}}
+	o := adoptOptions{nodeFlags: nodeFlags{readAllFiles: true}}
 	cmd := &cobra.Command{
 		Use:   "adopt [flags] --kubelet RELEASE (--dry-run | --in-place)",
 		Short: "Adapt state files to a changed machine, if pods keep all that they hold",
@@ -43,10 +46,10 @@ func (o *adoptOptions) run(cmd *cobra.Command, env Env) error {
 	case len(o.releases) != 1:
 		return fmt.Errorf("give --kubelet once, got it %d times", len(o.releases))
 	}
-	if _, err := startReleases(o.releases); err != nil { // neither "current" nor "next"
+	if _, err := parseSimulatedReleases(o.releases); err != nil { // neither "current" nor "next"
 		return err
 	}
-	w, err := o.where(cmd, nil)
+	w, err := o.hostOptions(cmd, nil)
 	if err != nil {
 		return err
 	}
@@ -54,77 +57,95 @@ func (o *adoptOptions) run(cmd *cobra.Command, env Env) error {
 	if err != nil {
 		return err
 	}
-	q := snap.Input
-	before, err := startup.Start(q)
+	in := snap.Input
+	before, err := startup.Start(in)
 	if err != nil {
-		return undecided(err)
+		return asUndecided(err)
 	}
-	for _, g := range []*gap.Gap{before[0].Gap, q.Gaps.Find(gap.StateFile)} {
-		if g != nil {
-			return undecided(g.Err)
-		}
+	if g := cmp.Or(before[0].Gap, in.Gaps.Find(gap.StateFile)); g != nil {
+		return asUndecided(g.Err)
 	}
 
-	s := &adoptSummary{SchemaVersion: 1, Release: q.Releases[0], DryRun: o.dryRun}
+	s := &adoptSummary{SchemaVersion: 1, Release: in.Releases[0], DryRun: o.dryRun}
+	changes, err := s.planChanges(snap)
+	if err != nil {
+		return asUndecided(err)
+	}
 	code := exitGood
-	var changes []rewrite.File
-	var changed []*adoptedFile
+	var writeErr error
+	if slices.ContainsFunc(s.Files, func(f *adoptedFile) bool { return f.Refused }) {
+		code = exitBad
+	} else if o.inPlace {
+		writeErr = repair.Write(cmd.Context(), o.root, changes)
+		if writeErr != nil {
+			code = exitUndecided
+		}
+	}
+	in.Files = s.recordWrites(in.Files, changes, writeErr)
+	after, err := startup.Start(in)
+	if err != nil {
+		return asUndecided(errors.Join(writeErr, err))
+	}
+	for _, result := range after {
+		result.Steps = orEmpty(result.Steps)
+		if result.Gates == nil {
+			result.Gates = map[string]bool{}
+		}
+		s.Kubelets = append(s.Kubelets, adoptedStart{result, result.CPU, result.Memory})
+	}
+	return o.printSummary(cmd, env, s, code, writeErr)
+}
+
+// planChanges adds the CPU and the memory file to s, and returns a write for each that is adopted.
+func (s *adoptSummary) planChanges(snap *node.Snapshot) (changes []rewrite.File, err error) {
+	in := snap.Input
 	for _, name := range []string{startup.CPUManagerState, startup.MemoryManagerState} {
-		if q.Only != "" && kubelet.KindOfName(name) != q.Only {
+		if in.Only != "" && kubelet.KindOfName(name) != in.Only {
 			continue
 		}
-		if q.Directories[name] {
-			return undecided(fmt.Errorf("%q is a directory", path.Join(snap.HostDir, name)))
+		if in.Directories[name] {
+			return nil, fmt.Errorf("%q is a directory", path.Join(snap.HostDir, name))
 		}
-		a, err := remedy.Adopt(q, name)
+		a, err := remedy.Adopt(in, name)
+		if err != nil {
+			return nil, err
+		}
 		f := &adoptedFile{File: name, Changes: orEmpty(a.Changes)}
-		switch old, found := q.Files[name]; {
-		case err != nil:
-			return undecided(err)
+		switch old, found := in.Files[name]; {
 		case a.Refusal == "":
-			f.Adopted, f.Change, f.Before, f.After = true, a.Change, &a.Before, &a.After
+			f.Adopted, f.Change = true, a.Change
+			f.Before, f.After = &a.Before, &a.After
 			changes = append(changes, rewrite.File{Path: path.Join(snap.Dir, name), Old: old, New: a.Bytes, Why: "ckpt adopt", Basis: a.Change})
-			changed = append(changed, f)
 		case !found:
 			f.Reason = "there is no such file"
 		case a.Before.Starts:
 			f.Reason = "the kubelet accepts it as it is"
 		default:
-			f.Refused, f.Reason, code = true, a.Refusal, exitBad
+			f.Refused, f.Reason = true, a.Refusal
 		}
 		s.Files = append(s.Files, f)
 	}
+	return changes, nil
+}
 
-	var failure error
-	if o.inPlace && code == exitGood {
-		if failure = repair.Write(cmd.Context(), o.root, changes); failure != nil {
-			code = exitUndecided
-		}
-	}
-	q.Files = maps.Clone(q.Files)
+// recordWrites notes in s how each of the planned changes ended, and returns a copy of the
+// node's files with the changes that did not fail.
+func (s *adoptSummary) recordWrites(files map[string][]byte, changes []rewrite.File, writeErr error) map[string][]byte {
+	files = maps.Clone(files)
+	adopted := slices.DeleteFunc(slices.Clone(s.Files), func(f *adoptedFile) bool { return !f.Adopted })
 	for i, c := range changes {
-		f := changed[i]
+		f := adopted[i]
 		f.Backup, f.Restored = c.Backup, c.Restored
 		if c.Written && !c.Restored {
 			f.Out = c.Path
 		}
-		if failure == nil || f.Out != "" {
-			q.Files[f.File] = c.New
+		if writeErr == nil || f.Out != "" {
+			files[f.File] = c.New
 		} else if !c.Restored {
-			f.Error = failure.Error()
+			f.Error = writeErr.Error()
 		}
 	}
-	after, err := startup.Start(q)
-	if err != nil {
-		return undecided(errors.Join(failure, err))
-	}
-	for _, a := range after {
-		if a.Steps = orEmpty(a.Steps); a.Gates == nil {
-			a.Gates = map[string]bool{}
-		}
-		s.Kubelets = append(s.Kubelets, adoptedStart{a, a.CPU, a.Memory})
-	}
-	return o.finish(cmd, env, s, code, failure)
+	return files
 }
 
 type adoptSummary struct {
@@ -156,7 +177,7 @@ type adoptedStart struct {
 	MemoryState *kubelet.MemoryState `json:"memoryState,omitempty"`
 }
 
-func (s *adoptSummary) text(p *page.Page) {
+func (s *adoptSummary) writeText(p *page.Page) {
 	for _, f := range s.Files {
 		sentence := ": nothing to do, " + f.Reason
 		switch {

@@ -19,7 +19,7 @@ import (
 
 type migrateOptions struct {
 	destination
-	question
+	fileFlags
 	//lint:ignore SA1019 The deprecated command forwards to it.
 	to        kubelet.Target
 	allowLoss bool
@@ -37,7 +37,7 @@ func newMigrate(env Env) *cobra.Command {
 		RunE:  func(cmd *cobra.Command, args []string) error { return o.run(cmd, env, args[0]) },
 	}
 	o.addFileFlags(cmd)
-	o.question.addFlags(cmd)
+	o.fileFlags.addFlags(cmd)
 	f := cmd.Flags()
 	f.StringVar(&o.to.Release, "kubelet", "", "the `RELEASE` that should read the file, such as 1.35")
 	f.StringVar(&o.to.Format, "format", "", "the `FORMAT` to write, such as memory/v1")
@@ -45,8 +45,8 @@ func newMigrate(env Env) *cobra.Command {
 	return cmd
 }
 
-// parse checks the flags, and completes o.
-func (o *migrateOptions) parse(r *input.Reader, path string) error {
+// parseFlags checks the flags, and completes o.
+func (o *migrateOptions) parseFlags(r *input.Reader, path string) error {
 	var formats []string
 	for _, f := range kubelet.Formats() {
 		if len(f.Written) > 0 {
@@ -55,7 +55,7 @@ func (o *migrateOptions) parse(r *input.Reader, path string) error {
 	}
 	info, err := os.Stat(path)
 	o.isDir = err == nil && path != input.Stdin && info.IsDir()
-	switch err := o.check(path); {
+	switch err := o.checkDestination(path); {
 	case err != nil:
 		return err
 	case o.isDir && o.out != "":
@@ -65,57 +65,56 @@ func (o *migrateOptions) parse(r *input.Reader, path string) error {
 	case (o.to.Release == "") == (o.to.Format == ""):
 		return errors.New("want one of --kubelet RELEASE and --format FORMAT")
 	case o.to.Release != "":
-		if o.to.Release, err = parseRelease(o.to.Release); err != nil {
+		o.to.Release, err = parseRelease(o.to.Release)
+		if err != nil {
 			return err
 		}
 		o.releases = []string{o.to.Release}
 	case !slices.Contains(formats, o.to.Format):
-		return unknown("--format", o.to.Format, formats)
+		return unknownValueError("--format", o.to.Format, formats)
 	}
 	o.inPlace = o.inPlace || o.isDir
-	o.opts, err = o.question.options(r)
-	o.to.Gates, o.opts.Gates, o.opts.Releases = o.opts.Gates, nil, nil
+	o.opts, err = o.fileFlags.kubeletOptions(r)
+	// The gates and the release describe the target, not the file that is read.
+	o.to.Gates = o.opts.Gates
+	o.opts.Gates, o.opts.Releases = nil, nil
 	return err
 }
 
 func (o *migrateOptions) run(cmd *cobra.Command, env Env, path string) error {
-	r := new(files).reader(cmd)
-	if err := o.parse(r, path); err != nil {
+	r := new(rootFlag).newReader(cmd)
+	if err := o.parseFlags(r, path); err != nil {
 		return err
 	}
 	s := &migrateSummary{SchemaVersion: 1, DryRun: o.dryRun}
 	for item := range r.Expand([]string{path}) {
 		name, known := stateFileAt(item.Name)
 		if o.isDir && !known {
-			return undecided(fmt.Errorf("%q has none of the files that a kubelet keeps", path))
+			return asUndecided(fmt.Errorf("%q has none of the files that a kubelet keeps", path))
 		}
 		c, err := item.Load(nil)
-		f := o.convert(item.Name, c.Bytes, err)
+		f := o.convertFile(item.Name, c.Bytes, err)
 		if o.inPlace && known && err == nil {
 			o.followRename(r, f, name, s.Files)
 		}
 		s.Files = append(s.Files, f)
 	}
 
-	code, faults := exitGood, exitGood
+	code, faultsCode := exitGood, exitGood
 	var cause error
-	var changes []rewrite.File
-	var changed []*migratedFile
 	for _, f := range s.Files {
-		f.Gates, f.Losses, f.Gaps, f.Findings, f.Then = orEmpty(f.Gates), orEmpty(f.Losses), orEmpty(f.Gaps), orEmpty(f.Findings), orEmpty(f.Then)
+		f.Gates, f.Losses, f.Gaps = orEmpty(f.Gates), orEmpty(f.Losses), orEmpty(f.Gaps)
+		f.Findings, f.Then = orEmpty(f.Findings), orEmpty(f.Then)
 		f.Differences = o.maskChanges(f.Differences)
-		if code = worse(code, f.code); f.code != exitGood {
+		code = worse(code, f.code)
+		if f.code != exitGood {
 			continue
 		}
 		if len(f.Losses)+len(f.Gaps) > 0 && !o.allowLoss {
 			code, cause = exitBad, errors.New("something would be lost; --allow-loss writes all the same")
 		}
 		if slices.ContainsFunc(f.Then, func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityError }) {
-			faults = exitBad
-		}
-		if f.Unused == "" && (!f.Same || !o.inPlace || f.Out != f.File) {
-			changes = append(changes, rewrite.File{Path: f.Out, Old: f.old, New: f.new, Why: "ckpt migrate for kubelet " + f.Release})
-			changed = append(changed, f)
+			faultsCode = exitBad
 		}
 	}
 	switch {
@@ -125,21 +124,38 @@ func (o *migrateOptions) run(cmd *cobra.Command, env Env, path string) error {
 	case code != exitGood:
 		cause = errors.Join(cause, errors.New("nothing was written"))
 	default:
-		if cause = o.write(cmd, changes); cause != nil {
+		cause = o.writeMigrated(cmd, s.Files)
+		if cause != nil {
 			code = exitUndecided
 		}
-		for i, c := range changes {
-			f := changed[i]
-			if f.Written, f.Restored, f.Backup = c.Written, c.Restored, c.Backup; cause != nil && !c.Written {
-				f.Error = cause.Error()
-			}
-		}
 	}
-	return o.finish(cmd, env, s, cmp.Or(code, faults), cause)
+	return o.printSummary(cmd, env, s, cmp.Or(code, faultsCode), cause)
 }
 
-// convert migrates one file in memory.
-func (o *migrateOptions) convert(path string, blob []byte, readErr error) *migratedFile {
+// writeMigrated writes the converted files that need it, and records the outcome in each.
+func (o *migrateOptions) writeMigrated(cmd *cobra.Command, all []*migratedFile) error {
+	var changes []rewrite.File
+	var changed []*migratedFile
+	for _, f := range all {
+		upToDate := f.Same && o.inPlace && f.Out == f.File
+		if f.Unused == "" && !upToDate {
+			changes = append(changes, rewrite.File{Path: f.Out, Old: f.old, New: f.new, Why: "ckpt migrate for kubelet " + f.Release})
+			changed = append(changed, f)
+		}
+	}
+	err := o.writeFiles(cmd, changes)
+	for i, c := range changes {
+		f := changed[i]
+		f.Written, f.Restored, f.Backup = c.Written, c.Restored, c.Backup
+		if err != nil && !c.Written {
+			f.Error = err.Error()
+		}
+	}
+	return err
+}
+
+// convertFile migrates one file in memory.
+func (o *migrateOptions) convertFile(path string, blob []byte, readErr error) *migratedFile {
 	f := &migratedFile{File: path, Out: o.out, old: blob}
 	if o.inPlace {
 		f.Out = path
@@ -156,11 +172,13 @@ func (o *migrateOptions) convert(path string, blob []byte, readErr error) *migra
 		f.Error, f.code = err.Error(), exitUndecided
 		_, known := stateFileAt(path)
 		//lint:ignore SA1019 These are the errors of Migrate.
-		target, broken, refused, containers := new(*kubelet.TargetError), new(*kubelet.BrokenError), new(*kubelet.RefusedError), new(*kubelet.ContainersError)
+		target, broken := new(*kubelet.TargetError), new(*kubelet.BrokenError)
+		//lint:ignore SA1019 These are the errors of Migrate.
+		refused, containers := new(*kubelet.RefusedError), new(*kubelet.ContainersError)
 		switch noTarget := errors.As(err, target); {
 		case noTarget && known && o.inPlace && o.to.Format == "":
 			f.Kind = f.source.Kind
-			f.abandon(f.Error)
+			f.skipAsLost(f.Error)
 		case noTarget, errors.As(err, broken), errors.As(err, refused):
 			f.code = exitBad
 		case errors.As(err, containers) && o.containers == "":
@@ -168,7 +186,8 @@ func (o *migrateOptions) convert(path string, blob []byte, readErr error) *migra
 		}
 		return f
 	}
-	f.Kind, f.From, f.To, f.Release, f.Same, f.Verdict = m.Kind, m.From, m.To, m.Release, m.Same, m.Answer.Verdict
+	f.Kind, f.From, f.To, f.Release = m.Kind, m.From, m.To, m.Release
+	f.Same, f.Verdict = m.Same, m.Answer.Verdict
 	for _, loss := range m.Losses {
 		f.Losses = append(f.Losses, format.Loss(loss))
 	}
@@ -214,7 +233,7 @@ type migratedFile struct {
 	code     int
 }
 
-func (s *migrateSummary) text(p *page.Page) {
+func (s *migrateSummary) writeText(p *page.Page) {
 	for _, f := range s.Files {
 		sentence := fmt.Sprintf(": %s → %s, as kubelet %s writes it", f.From, f.To, f.Release)
 		switch {

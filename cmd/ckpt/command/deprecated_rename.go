@@ -20,9 +20,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// renamed are the two names of one state: 1.33 changed it, and no kubelet reads both.
-var renamed = map[string]string{startup.PodStatusManager: startup.AllocatedPods, startup.AllocatedPods: startup.PodStatusManager}
+// otherFileName maps each name of the pods' state file to the other: 1.33 renamed it, and no kubelet reads both.
+var otherFileName = map[string]string{startup.PodStatusManager: startup.AllocatedPods, startup.AllocatedPods: startup.PodStatusManager}
 
+// stateFileAt returns the kubelet's state file whose name path ends in.
 func stateFileAt(path string) (kubelet.File, bool) {
 	for _, f := range kubelet.Files() {
 		if strings.HasSuffix("/"+filepath.ToSlash(path), "/"+f.Name) {
@@ -39,41 +40,53 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, name kub
 	if release == "" || f.Unused != "" {
 		return
 	}
-	otherName, read := renamed[name.Name], name.Span.Has(release)
+	otherName, targetReadsIt := otherFileName[name.Name], name.Span.Has(release)
 	if otherName == "" {
-		if !read && f.code == exitGood {
-			f.abandon("kubelet " + release + " keeps no such file")
+		if !targetReadsIt && f.code == exitGood {
+			f.skipAsLost("kubelet " + release + " keeps no such file")
 			f.compareAllocated(earlier)
 		}
 		return
 	}
 	otherPath := strings.TrimSuffix(f.File, name.Name) + otherName
 	if _, err := os.Lstat(otherPath); errors.Is(err, fs.ErrNotExist) {
-		if !read && f.code == exitGood {
-			f.Out, f.old, f.Info = otherPath, nil, fmt.Sprintf("kubelet %s keeps this in %s; %s stays as it is", release, otherName, name.Name)
+		if !targetReadsIt && f.code == exitGood {
+			f.Out, f.old = otherPath, nil
+			f.Info = fmt.Sprintf("kubelet %s keeps this in %s; %s stays as it is", release, otherName, name.Name)
 		}
 		return
 	}
-	age, err := compareModTimes(f.File, otherPath)
-	if read {
-		// A new modification time would make the other file look stale.
-		if err == nil && age <= 0 && !o.isDir && !f.Same && f.code == exitGood {
-			f.Losses = append(f.Losses, format.Loss{Path: otherName, Reason: "it lies beside this file and is not older: migrate the directory, which compares them"})
-		}
+	if !targetReadsIt {
+		o.deferToOtherFile(r, f, otherPath, fmt.Sprintf("kubelet %s reads %s instead, which ", release, otherName))
 		return
 	}
+	// A new modification time would make the other file look stale.
+	order, err := compareModTimes(f.File, otherPath)
+	rewrittenAlone := !o.isDir && !f.Same && f.code == exitGood
+	if err == nil && order <= 0 && rewrittenAlone {
+		const reason = "it lies beside this file and is not older: migrate the directory, which compares them"
+		f.Losses = append(f.Losses, format.Loss{Path: otherName, Reason: reason})
+	}
+}
+
+// deferToOtherFile leaves f alone because the target reads the file at otherPath instead, and
+// records whether that loses anything. The recorded reason begins with prefix.
+func (o *migrateOptions) deferToOtherFile(r *input.Reader, f *migratedFile, otherPath, prefix string) {
+	order, err := compareModTimes(f.File, otherPath)
 	c, readErr := r.ReadFile(otherPath, nil)
-	other, instead := o.convert(otherPath, c.Bytes, readErr), fmt.Sprintf("kubelet %s reads %s instead, which ", release, otherName)
+	other := o.convertFile(otherPath, c.Bytes, readErr)
 	switch {
 	case err != nil:
 		f.Error, f.code = err.Error(), exitUndecided
 	case f.code == exitGood && bytes.Equal(f.new, other.new):
-		f.skip(instead + "says the same, as far as its format can")
-	case age < 0 && other.source.State == kubelet.StateOK:
-		f.skip(instead + "is newer: this one is stale")
+		f.skipWithoutLoss(prefix + "says the same, as far as its format can")
+	case order < 0 && other.source.State == kubelet.StateOK:
+		f.skipWithoutLoss(prefix + "is newer: this one is stale")
 	case f.code == exitGood:
-		if f.abandon(instead + "differs, and is broken or not newer"); len(f.Losses) > 0 {
-			f.Info = fmt.Sprintf("to keep this file's state, run `mv -n %s %s` and migrate again", termtext.ShellWord(otherPath), termtext.ShellWord(otherPath+".stale"))
+		f.skipAsLost(prefix + "differs, and is broken or not newer")
+		if len(f.Losses) > 0 {
+			f.Info = fmt.Sprintf("to keep this file's state, run `mv -n %s %s` and migrate again",
+				termtext.ShellWord(otherPath), termtext.ShellWord(otherPath+".stale"))
 		}
 	}
 }
@@ -87,15 +100,15 @@ func compareModTimes(a, b string) (int, error) {
 	return x.ModTime().Compare(y.ModTime()), nil
 }
 
-// skip leaves a file alone, and nothing is lost by that.
-func (f *migratedFile) skip(why string) {
+// skipWithoutLoss leaves a file alone, and nothing is lost by that.
+func (f *migratedFile) skipWithoutLoss(why string) {
 	f.Losses, f.Gaps, f.Then, f.Findings, f.Differences = nil, nil, nil, nil, nil
 	f.Unused, f.Error, f.code = why, "", exitGood
 }
 
-// abandon leaves a file alone, and all its content is lost to the target.
-func (f *migratedFile) abandon(why string) {
-	f.skip(why)
+// skipAsLost leaves a file alone, and all its content is lost to the target.
+func (f *migratedFile) skipAsLost(why string) {
+	f.skipWithoutLoss(why)
 	const reason = "the kubelet does not read this file"
 	var fields map[string]json.RawMessage
 	if blob, err := json.Marshal(f.source.Content); err != nil || json.Unmarshal(blob, &fields) != nil {

@@ -16,8 +16,8 @@ import (
 
 type repairOptions struct {
 	destination
-	question
-	diagnosis
+	fileFlags
+	diagnosisFlags
 	fix undo.Fix
 }
 
@@ -30,8 +30,8 @@ func newRepair(env Env) *cobra.Command {
 		RunE:  func(cmd *cobra.Command, args []string) error { return o.run(cmd, env, args[0]) },
 	}
 	o.addFileFlags(cmd)
-	o.question.addFlags(cmd)
-	o.diagnosis.addFlags(cmd)
+	o.fileFlags.addFlags(cmd)
+	o.diagnosisFlags.addFlags(cmd)
 	f := cmd.Flags()
 	f.StringSliceVar(&o.releases, "kubelet", nil, "`RELEASES` of which one must accept the result (default: all known)")
 	f.IntVar(&o.fix.Apply, "apply", 0, "undo explanation `N`, from 1 on (default: the only one, if it is certain)")
@@ -40,32 +40,38 @@ func newRepair(env Env) *cobra.Command {
 	return cmd
 }
 
-func (o *repairOptions) run(cmd *cobra.Command, env Env, path string) error {
+func (o *repairOptions) checkFlags(cmd *cobra.Command, path string) error {
 	switch {
 	case o.fix.Apply < 1 && cmd.Flags().Changed("apply"):
 		return errors.New("--apply: explanations are counted from 1 on")
 	case o.fix.Apply > 0 && o.fix.Reseal:
 		return errors.New("--apply and --reseal exclude each other")
 	}
-	if err := o.check(path); err != nil {
+	return o.checkDestination(path)
+}
+
+func (o *repairOptions) run(cmd *cobra.Command, env Env, path string) error {
+	if err := o.checkFlags(cmd, path); err != nil {
 		return err
 	}
-	var source files
-	opts, err := o.question.options(source.reader(cmd))
+	var source rootFlag
+	opts, err := o.fileFlags.kubeletOptions(source.newReader(cmd))
 	if err != nil {
 		return err
 	}
-	blob, err := source.read(cmd, path)
+	blob, err := source.readBytes(cmd, path)
 	if err != nil {
-		return undecided(err)
+		return asUndecided(err)
 	}
 	opts = optionsFor(path, blob, opts)
-	file := report.File{Name: path, Verdict: judge(path, blob, opts)}
-	if v := kubelet.Judge(blob, kubelet.Options{}); o.kind != "" && file.Verdict.State != kubelet.StateOK && v.State == kubelet.StateOK && v.Kind != opts.Kind {
-		return &exitError{exitBad, fmt.Errorf("%q is a good %s file, not a broken %s file", path, v.Kind, o.kind)}
+	file := report.File{Name: path, Verdict: judgeBytes(path, blob, opts)}
+	detected := kubelet.Judge(blob, kubelet.Options{})
+	goodAsOtherKind := detected.State == kubelet.StateOK && detected.Kind != opts.Kind
+	if o.kind != "" && file.Verdict.State != kubelet.StateOK && goodAsOtherKind {
+		return &exitError{exitBad, fmt.Errorf("%q is a good %s file, not a broken %s file", path, detected.Kind, o.kind)}
 	}
 	if !o.fix.Reseal {
-		diagnose, err := o.diagnoser(cmd, env, source.reader(cmd), opts)
+		diagnose, err := o.newDiagnoser(cmd, env, source.newReader(cmd), opts)
 		if err != nil {
 			return err
 		}
@@ -76,25 +82,25 @@ func (o *repairOptions) run(cmd *cobra.Command, env Env, path string) error {
 		return err
 	}
 
-	repaired, s := o.repair(path, blob, opts)
+	repaired, s := o.repairInMemory(path, blob, opts)
 	if s.Repaired && !o.dryRun {
 		change := []rewrite.File{{Path: path, Old: orEmpty(blob), New: repaired, Why: "ckpt repair"}}
 		if o.fix.Reseal {
 			change[0].Why += " --reseal"
 		}
-		if err := o.write(cmd, change); err != nil {
-			return undecided(err)
+		if err := o.writeFiles(cmd, change); err != nil {
+			return asUndecided(err)
 		}
 		s.Out, s.Backup = cmp.Or(o.out, change[0].Path), change[0].Backup
 	}
 	code := exitGood
 	switch {
 	case s.Reason == undo.Nothing && o.out == "": // with -o, a script waits for the result
-		code = codeOf(file, false)
+		code = fileExitCode(file, false)
 	case !s.Repaired || len(s.Faults) > 0:
 		code = exitBad
 	}
-	return o.finish(cmd, env, s, code, nil)
+	return o.printSummary(cmd, env, s, code, nil)
 }
 
 type repairSummary struct {
@@ -118,7 +124,7 @@ type repairSummary struct {
 	Backup        string                `json:"backup,omitempty"`
 }
 
-func (o *repairOptions) repair(path string, blob []byte, opts kubelet.Options) ([]byte, *repairSummary) {
+func (o *repairOptions) repairInMemory(path string, blob []byte, opts kubelet.Options) ([]byte, *repairSummary) {
 	//lint:ignore SA1019 The deprecated command forwards to it.
 	r, err := kubelet.Repair(blob, o.fix, opts)
 	s := &repairSummary{SchemaVersion: 1, File: path, Repaired: err == nil, Explanations: []kubelet.Explanation{},
@@ -135,12 +141,13 @@ func (o *repairOptions) repair(path string, blob []byte, opts kubelet.Options) (
 		s.Error = err.Error()
 	}
 	if refusal := (*undo.Error)(nil); errors.As(err, &refusal) {
-		s.Reason, s.Half, s.Faults, s.Gone = refusal.Reason, refusal.Reason == undo.Half, refusal.Faults, orEmpty(refusal.Gone)
+		s.Reason, s.Half = refusal.Reason, refusal.Reason == undo.Half
+		s.Faults, s.Gone = refusal.Faults, orEmpty(refusal.Gone)
 	}
 	return r.Bytes, s
 }
 
-func (s *repairSummary) text(p *page.Page) {
+func (s *repairSummary) writeText(p *page.Page) {
 	var rows summaryRows
 	sentence := " was repaired"
 	switch {

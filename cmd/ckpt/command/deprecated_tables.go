@@ -26,13 +26,13 @@ type fileTable struct {
 // alignedRows is how many rows are held back to align their columns.
 const alignedRows = 1000
 
-func (t fileTable) start(w io.Writer) *fileTable {
+func (t fileTable) withHeader(w io.Writer) *fileTable {
 	t.w = tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	t.row("STATE", "FORMAT", "POLICY", "FINDINGS", "CHECKSUMS", "FILE", "VERDICT")
+	t.writeRow("STATE", "FORMAT", "POLICY", "FINDINGS", "CHECKSUMS", "FILE", "VERDICT")
 	return &t
 }
 
-func (t *fileTable) row(cells ...string) {
+func (t *fileTable) writeRow(cells ...string) {
 	if !t.wide {
 		cells = slices.Delete(cells, 2, 5)
 	}
@@ -45,7 +45,7 @@ func (t *fileTable) row(cells ...string) {
 func (t *fileTable) File(f report.File) error {
 	v := f.Verdict
 	state := string(v.State)
-	if v.State == kubelet.StateOK && codeOf(f, false) == exitBad {
+	if v.State == kubelet.StateOK && fileExitCode(f, false) == exitBad {
 		state = "error"
 	}
 	counts := map[kubelet.Severity]int{}
@@ -72,8 +72,10 @@ func (t *fileTable) File(f report.File) error {
 	if f.OnNode != nil {
 		verdict = "the kubelet" + f.OnNode.Main.Sentence
 	}
-	t.row(state, v.Format, v.Policy, strings.Join(findings, " "), strings.Join(sums, " "), f.Name, strings.TrimLeft(strings.TrimPrefix(verdict, f.Name), ": "))
-	if t.rows++; t.rows%alignedRows == 0 {
+	verdict = strings.TrimLeft(strings.TrimPrefix(verdict, f.Name), ": ")
+	t.writeRow(state, v.Format, v.Policy, strings.Join(findings, " "), strings.Join(sums, " "), f.Name, verdict)
+	t.rows++
+	if t.rows%alignedRows == 0 {
 		return t.w.Flush()
 	}
 	return nil
@@ -112,5 +114,5 @@ func writeMatrix(cmd *cobra.Command) error {
 		}
 	}
 	_, err := p.WriteTo(cmd.OutOrStdout())
-	return undecided(err)
+	return asUndecided(err)
 }

@@ -22,7 +22,7 @@ import (
 
 // destination is where repair, migrate and adopt put their result, and how they report it.
 type destination struct {
-	display
+	displayFlags
 	out                   string
 	inPlace, dryRun, json bool
 }
@@ -42,9 +42,9 @@ func (o *destination) addFileFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVarP(&o.out, "output", "o", "", "write the result to `FILE`; - for standard output")
 }
 
-// check requires exactly one destination for what is made from the file at path.
-func (o *destination) check(path string) error {
-	switch name := descriptor(o.out); name {
+// checkDestination requires exactly one destination for what is made from the file at path.
+func (o *destination) checkDestination(path string) error {
+	switch name := fileDescriptorName(o.out); name {
 	case "":
 	case "/dev/stdout", "/dev/fd/1", "/proc/self/fd/1", "/proc/thread-self/fd/1", fmt.Sprintf("/proc/%d/fd/1", os.Getpid()):
 		o.out = input.Stdin
@@ -66,12 +66,13 @@ func (o *destination) check(path string) error {
 	return nil
 }
 
-// descriptor returns the name of a file descriptor, such as /dev/stdout, that path leads to;
+// fileDescriptorName returns the name of a file descriptor, such as /dev/stdout, that path leads to;
 // "": none. Replacing the file behind it would drop what others have written there.
-func descriptor(path string) string {
+func fileDescriptorName(path string) string {
 	names := regexp.MustCompile(`^/dev/std(in|out|err)$|^/(dev|proc/.+)/fd/\d+$`)
 	for range 40 { // as many links as Linux follows
-		if path = filepath.Clean(path); names.MatchString(path) {
+		path = filepath.Clean(path)
+		if names.MatchString(path) {
 			return path
 		}
 		to, err := os.Readlink(path)
@@ -86,8 +87,8 @@ func descriptor(path string) string {
 	return ""
 }
 
-// write replaces the files, or puts the only one where --output says, and records the outcome in them.
-func (o *destination) write(cmd *cobra.Command, files []rewrite.File) error {
+// writeFiles replaces the files, or puts the only one where --output says, and records the outcome in them.
+func (o *destination) writeFiles(cmd *cobra.Command, files []rewrite.File) error {
 	if o.inPlace || len(files) == 0 {
 		return repair.Write(cmd.Context(), "", files)
 	}
@@ -111,11 +112,11 @@ func (o *destination) write(cmd *cobra.Command, files []rewrite.File) error {
 	return rewrite.Output(f)
 }
 
-// summary is what one of these commands has done. Its JSON fields are those of c5f55ee.
-type summary interface{ text(*page.Page) }
+// summary is what one of these commands has done. Scripts depend on its JSON fields.
+type summary interface{ writeText(*page.Page) }
 
-// finish prints the summary, and ends with the exit code and its cause, if there is one.
-func (o *destination) finish(cmd *cobra.Command, env Env, s summary, code int, cause error) (err error) {
+// printSummary prints the summary, and ends with the exit code and its cause, if there is one.
+func (o *destination) printSummary(cmd *cobra.Command, env Env, s summary, code int, cause error) (err error) {
 	w := cmd.OutOrStdout()
 	if o.out == input.Stdin && !o.dryRun {
 		w = cmd.ErrOrStderr()
@@ -125,19 +126,20 @@ func (o *destination) finish(cmd *cobra.Command, env Env, s summary, code int, c
 		enc.SetIndent("", "  ")
 		err = enc.Encode(s)
 	} else {
-		p := page.New(env.Columns, o.display.options(env).Color)
-		if s.text(p); o.dryRun {
+		p := page.New(env.Columns, o.displayFlags.reportOptions(env).Color)
+		s.writeText(p)
+		if o.dryRun {
 			p.Prose("Nothing was written: this was a dry run.")
 		}
 		_, err = p.WriteTo(w)
 	}
 	switch {
 	case err != nil:
-		return undecided(errors.Join(cause, err))
+		return asUndecided(errors.Join(cause, err))
 	case cause != nil:
 		return &exitError{code, cause}
 	}
-	return exit(code)
+	return exitWith(code)
 }
 
 func (o *destination) maskChanges(changes []kubelet.Change) []kubelet.Change {
@@ -174,6 +176,7 @@ func (r *summaryRows) addFindings(label string, findings []kubelet.Finding) {
 	}
 }
 
+// orEmpty returns a copy of list that is not nil, so that JSON has [] instead of null.
 func orEmpty[T any](list []T) []T { return append([]T{}, list...) }
 
 // optionsFor completes the options for one file.
@@ -181,6 +184,6 @@ func optionsFor(path string, blob []byte, opts kubelet.Options) kubelet.Options 
 	if path != input.Stdin {
 		opts.FileName = path
 	}
-	opts.Policy = spelled(opts.Policy, judge(path, blob, opts).Kind)
+	opts.Policy = policyAsSpelledBy(opts.Policy, judgeBytes(path, blob, opts).Kind)
 	return opts
 }

@@ -12,23 +12,24 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
-// defaultPatience is Env.Patience for people who wait.
+// defaultPatience applies if Env.Patience is 0.
 const defaultPatience = assess.Patience
 
-// diagnosis is how a command looks for what happened to a broken file.
-type diagnosis struct {
+// diagnosisFlags say how a command looks for what happened to a broken file.
+type diagnosisFlags struct {
 	with string
 	deep bool // of the deprecated --deep
 }
 
-func (o *diagnosis) addFlags(cmd *cobra.Command) {
+func (o *diagnosisFlags) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.with, "with", "", "the kubelet's `DIR` of the node that the file is from; its other files name the pods")
 }
 
-// diagnoser returns what to do with each file and its bytes. Contents are those of other
-// files of the node.
-func (o *diagnosis) diagnoser(cmd *cobra.Command, env Env, r *input.Reader, opts kubelet.Options, contents ...any) (func(*report.File, []byte), error) {
-	hints, err := o.hints(r, opts, contents)
+// newDiagnoser returns a function that adds to a file the explanations of its damage. Contents are
+// the decoded other files of the node.
+func (o *diagnosisFlags) newDiagnoser(cmd *cobra.Command, env Env, r *input.Reader, opts kubelet.Options,
+	contents ...any) (func(*report.File, []byte), error) {
+	hints, err := o.readHints(r, opts, contents)
 	if err != nil {
 		return nil, err
 	}
@@ -46,15 +47,15 @@ func (o *diagnosis) diagnoser(cmd *cobra.Command, env Env, r *input.Reader, opts
 	}, nil
 }
 
-// hints reads the other files of the node.
-func (o *diagnosis) hints(r *input.Reader, opts kubelet.Options, contents []any) (kubelet.Hints, error) {
+// readHints collects what contents and the files of --with know about the node's pods.
+func (o *diagnosisFlags) readHints(r *input.Reader, opts kubelet.Options, contents []any) (kubelet.Hints, error) {
 	if o.with == "" {
 		return kubelet.HintsOf(contents...), nil
 	}
 	for item := range r.Expand([]string{o.with}) {
 		c, err := item.Load(nil)
 		if err != nil {
-			return kubelet.Hints{}, undecided(err)
+			return kubelet.Hints{}, asUndecided(err)
 		}
 		contents = append(contents, kubelet.Judge(c.Bytes, kubelet.Options{FileName: item.Name, Releases: opts.Releases}).Content)
 	}

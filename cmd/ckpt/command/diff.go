@@ -19,8 +19,8 @@ import (
 )
 
 type diffOptions struct {
-	files
-	display
+	rootFlag
+	displayFlags
 	kind   string
 	output string
 }
@@ -49,44 +49,45 @@ usage; 3 a file cannot be read.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error { return o.run(cmd, env, args[0], args[1]) },
 	}
-	o.files.addFlags(cmd)
-	o.display.addFlags(cmd)
+	o.rootFlag.addFlags(cmd)
+	o.displayFlags.addFlags(cmd)
 	cmd.Flags().StringVar(&o.kind, "kind", "", "`KIND` of the files (default: found by name and content)")
-	complete(cmd, "kind", kinds())
+	completeFlag(cmd, "kind", kindNames())
 	outputFlag(cmd, &o.output, textOrJSON...)
 	return cmd
 }
 
 func (o *diffOptions) run(cmd *cobra.Command, env Env, a, b string) error {
 	if !slices.Contains(textOrJSON, o.output) {
-		return unknown("--output", o.output, textOrJSON)
+		return unknownValueError("--output", o.output, textOrJSON)
 	}
-	question := question{kind: o.kind}
-	opts, err := question.options(o.reader(cmd))
+	question := fileFlags{kind: o.kind}
+	opts, err := question.kubeletOptions(o.newReader(cmd))
 	if err != nil {
 		return err
 	}
-	pairs, nodes, err := o.pairs(cmd, a, b)
+	pairs, nodes, err := o.readPairs(cmd, a, b)
 	if err != nil {
-		return undecided(err)
+		return asUndecided(err)
 	}
 	var all []report.Diff
 	code := exitGood
 	for _, pair := range pairs {
-		d, err := compare(cmd, pair, opts)
+		d, err := compareFiles(cmd, pair, opts)
 		if err != nil {
-			return undecided(err)
+			return asUndecided(err)
 		}
 		if !d.Same {
 			code = exitBad
 		}
 		all = append(all, d)
 	}
-	show := o.display.options(env)
+	show := o.displayFlags.reportOptions(env)
 	show.Pod = podNames(nodes...)
 	if nodes == nil {
-		if show.Pod, err = namesFor(cmd.Context(), host.Options{Root: o.root}, b); err != nil {
-			return undecided(err)
+		show.Pod, err = podNamesForFile(cmd.Context(), host.Options{Root: o.root}, b)
+		if err != nil {
+			return asUndecided(err)
 		}
 	}
 	if o.output == "json" {
@@ -95,19 +96,19 @@ func (o *diffOptions) run(cmd *cobra.Command, env Env, a, b string) error {
 		err = report.WriteDiffs(cmd.OutOrStdout(), all, show)
 	}
 	if err != nil {
-		return undecided(err)
+		return asUndecided(err)
 	}
-	return exit(code)
+	return exitWith(code)
 }
 
-// named is a file and its bytes; nil: there is no such file.
-type named struct {
+// namedBlob is a file and its bytes; nil: there is no such file.
+type namedBlob struct {
 	name string
 	blob []byte
 }
 
-// pairs returns what to compare: two files, or those of two nodes.
-func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, nodes []*node.Snapshot, err error) {
+// readPairs returns what to compare: two files, or those of two nodes.
+func (o *diffOptions) readPairs(cmd *cobra.Command, a, b string) (pairs [][2]namedBlob, nodes []*node.Snapshot, err error) {
 	atA, isA, errA := nodeAt(cmd, o.root, a)
 	atB, isB, errB := nodeAt(cmd, o.root, b)
 	if err := errors.Join(errA, errB); err != nil {
@@ -118,23 +119,27 @@ func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, 
 		if isB {
 			dir, file = b, a
 		}
-		if _, err := o.read(cmd, file); err != nil {
+		if _, err := o.readBytes(cmd, file); err != nil {
 			return nil, nil, err
 		}
 		return nil, nil, fmt.Errorf("%q is the directory of a node, and %q is a file", dir, file)
 	}
 	if !isA {
-		var pair [2]named
+		var pair [2]namedBlob
 		for i, path := range []string{a, b} {
-			blob, err := o.read(cmd, path)
+			blob, err := o.readBytes(cmd, path)
 			if err != nil {
 				return nil, nil, err
 			}
-			pair[i] = named{path, notNil(blob)}
+			pair[i] = namedBlob{path, orEmpty(blob)}
 		}
-		return [][2]named{pair}, nil, nil
+		return [][2]namedBlob{pair}, nil, nil
 	}
-	args, places := []string{a, b}, []host.Options{atA, atB}
+	return readNodePairs(cmd, [2]string{a, b}, [2]host.Options{atA, atB})
+}
+
+// readNodePairs reads two nodes, which the user gave as args, and pairs their state files by name.
+func readNodePairs(cmd *cobra.Command, args [2]string, places [2]host.Options) (pairs [][2]namedBlob, nodes []*node.Snapshot, err error) {
 	for i, where := range places {
 		n, err := host.Read(cmd.Context(), where)
 		if err != nil {
@@ -149,12 +154,12 @@ func (o *diffOptions) pairs(cmd *cobra.Command, a, b string) (pairs [][2]named, 
 		nodes = append(nodes, n)
 	}
 	if host.MaskAlike(cmd.Context(), nodes) {
-		note(cmd, "values that ckpt collect masks are not compared")
+		printNote(cmd, "values that ckpt collect masks are not compared")
 	}
 	for _, f := range kubelet.Files() {
-		var pair [2]named
+		var pair [2]namedBlob
 		for i, where := range places {
-			pair[i] = named{where.StatePath(nodes[i], f), nodes[i].Input.Files[path.Base(f.Name)]}
+			pair[i] = namedBlob{where.StatePath(nodes[i], f), nodes[i].Input.Files[path.Base(f.Name)]}
 			if where.Archive != nil {
 				pair[i].name = path.Join(args[i], pair[i].name)
 			}
@@ -180,42 +185,40 @@ func nodeAt(cmd *cobra.Command, root, dir string) (host.Options, bool, error) {
 	}), nil
 }
 
-func notNil(blob []byte) []byte { return append([]byte{}, blob...) }
-
-// compare compares two files.
-func compare(cmd *cobra.Command, pair [2]named, opts kubelet.Options) (report.Diff, error) {
+func compareFiles(cmd *cobra.Command, pair [2]namedBlob, opts kubelet.Options) (report.Diff, error) {
 	a, b := pair[0], pair[1]
 	if a.blob == nil || b.blob == nil {
 		return report.DiffOfMissing(a.name, b.name, a.blob == nil), nil
 	}
-	old, err := content(a, opts)
+	old, err := decodeForDiff(a, opts)
 	if err != nil {
 		return report.Diff{}, err
 	}
 	if opts.Kind == "" {
 		opts.Kind = old.Kind // both are meant to be of one kind
 	}
-	now, err := content(b, opts)
+	now, err := decodeForDiff(b, opts)
 	if err != nil {
 		return report.Diff{}, err
 	}
-	// What is compared is what the newest kubelet reads. An older one reads the
-	// other half of a file in two halves.
-	x, y := oddHalf(old), oddHalf(now)
+	// Some files store their state twice. The half that the newest kubelet reads is
+	// compared; older kubelets read the other.
+	oddA, oddB := legacyHalfDifferences(old), legacyHalfDifferences(now)
 	for _, f := range []struct {
 		name string
 		odd  []string
-	}{{a.name, x}, {b.name, y}} {
+	}{{a.name, oddA}, {b.name, oddB}} {
 		if len(f.odd) > 0 {
-			note(cmd, fmt.Sprintf("%q: the half for older kubelets, which is not compared, says something else (%s)", f.name, strings.Join(f.odd, ", ")))
+			printNote(cmd, fmt.Sprintf("%q: the half for older kubelets, which is not compared, says something else (%s)",
+				f.name, strings.Join(f.odd, ", ")))
 		}
 	}
-	return report.DiffOf(a.name, b.name, old, now, !slices.Equal(x, y)), nil
+	return report.DiffOf(a.name, b.name, old, now, !slices.Equal(oddA, oddB)), nil
 }
 
-// oddHalf returns in what the halves of a file differ: fields that say different
-// things and, if the half for older kubelets has a wrong sum, that one's name.
-func oddHalf(v kubelet.Verdict) (paths []string) {
+// legacyHalfDifferences returns the fields in which a file's half for older kubelets differs from the
+// other half, and the name of its checksum if that is wrong.
+func legacyHalfDifferences(v kubelet.Verdict) (paths []string) {
 	for _, f := range v.Findings {
 		if f.Code == finding.HalvesDiffer.Code || f.Code == finding.LegacyMismatch.Code {
 			paths = append(paths, f.Path)
@@ -224,15 +227,15 @@ func oddHalf(v kubelet.Verdict) (paths []string) {
 	return paths
 }
 
-// understood reports whether a file that no kubelet reads says something that is
-// known all the same: a matching checksum tells.
-func understood(v kubelet.Verdict) bool {
+// hasMatchingChecksum reports whether any checksum matches, which shows that the content was decoded
+// correctly even if no kubelet reads the file.
+func hasMatchingChecksum(v kubelet.Verdict) bool {
 	return slices.ContainsFunc(v.Checksums, func(c kubelet.Checksum) bool { return c.OK })
 }
 
-// content returns what a file says.
-func content(f named, opts kubelet.Options) (kubelet.Verdict, error) {
-	v := judge(f.name, f.blob, opts)
+// decodeForDiff judges a file, and fails if it has no content of the wanted kind to compare.
+func decodeForDiff(f namedBlob, opts kubelet.Options) (kubelet.Verdict, error) {
+	v := judgeBytes(f.name, f.blob, opts)
 	why := "nothing in it can be read"
 	if len(v.Findings) > 0 {
 		why = v.Findings[0].Message
@@ -240,7 +243,7 @@ func content(f named, opts kubelet.Options) (kubelet.Verdict, error) {
 	switch {
 	case v.Content == nil || v.Kind == kubelet.Unknown:
 		return v, fmt.Errorf("%q: %s", f.name, why)
-	case v.State == kubelet.StateOther && !understood(v):
+	case v.State == kubelet.StateOther && !hasMatchingChecksum(v):
 		return v, fmt.Errorf("%q cannot be read as a %s file: %s", f.name, v.Kind, why)
 	}
 	if opts.Kind != "" && v.Kind != opts.Kind {

@@ -17,7 +17,7 @@ import (
 )
 
 type dumpOptions struct {
-	files
+	rootFlag
 	kind    string
 	as      string
 	output  string
@@ -52,30 +52,30 @@ usage; 3 the file cannot be read.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error { return o.run(cmd, env, args[0]) },
 	}
-	o.files.addFlags(cmd)
-	cmd.Flags().StringVar(&o.kind, "kind", "", "`KIND` of the file: "+strings.Join(kinds(), ", ")+" (default: found by name and content)")
+	o.rootFlag.addFlags(cmd)
+	cmd.Flags().StringVar(&o.kind, "kind", "", "`KIND` of the file: "+strings.Join(kindNames(), ", ")+" (default: found by name and content)")
 	cmd.Flags().StringVar(&o.as, "as", "", "read the file as this `FORMAT`, such as cpu/v2 (default: its own)")
 	showSecretsFlag(cmd, &o.secrets)
 	outputFlag(cmd, &o.output, dumpForms...)
-	complete(cmd, "kind", kinds())
-	_ = cmd.RegisterFlagCompletionFunc("as", completeWith(formatIDs)) // as in complete
+	completeFlag(cmd, "kind", kindNames())
+	_ = cmd.RegisterFlagCompletionFunc("as", completeWith(formatIDs)) // as in completeFlag
 	return cmd
 }
 
 func (o *dumpOptions) run(cmd *cobra.Command, env Env, path string) error {
 	switch {
 	case o.as != "" && !slices.Contains(formatIDs(), o.as):
-		return unknown("--as", o.as, formatIDs())
-	case o.kind != "" && !slices.Contains(kinds(), o.kind):
-		return unknown("--kind", o.kind, kinds())
+		return unknownValueError("--as", o.as, formatIDs())
+	case o.kind != "" && !slices.Contains(kindNames(), o.kind):
+		return unknownValueError("--kind", o.kind, kindNames())
 	case !slices.Contains(dumpForms, o.output):
-		return unknown("--output", o.output, dumpForms)
+		return unknownValueError("--output", o.output, dumpForms)
 	case o.output == "raw" && env.Columns > 0:
 		return errors.New("--output raw is not for a terminal: the text may hold control characters")
 	}
-	blob, err := o.read(cmd, path)
+	blob, err := o.readBytes(cmd, path)
 	if err != nil {
-		return undecided(err)
+		return asUndecided(err)
 	}
 	opts := kubelet.Options{Kind: kubelet.Kind(o.kind)}
 	if path != input.Stdin {
@@ -83,15 +83,16 @@ func (o *dumpOptions) run(cmd *cobra.Command, env Env, path string) error {
 	}
 	texts, err := kubelet.Texts(blob, o.as, opts)
 	if err != nil {
-		return undecided(fmt.Errorf("%q: %w", path, err))
+		return asUndecided(fmt.Errorf("%q: %w", path, err))
 	}
 	for i := range texts {
-		if !o.secrets && strings.HasPrefix(texts[i].Format, string(kubelet.Allocated)) && strings.HasPrefix(texts[i].Text, "(string)") {
+		hasWholePods := strings.HasPrefix(texts[i].Format, string(kubelet.Allocated)) && strings.HasPrefix(texts[i].Text, "(string)")
+		if hasWholePods && !o.secrets {
 			texts[i].Text = report.HidePods(texts[i].Text)
 		}
 	}
-	if err := o.print(cmd.OutOrStdout(), texts); err != nil {
-		return undecided(err)
+	if err := o.printTexts(cmd.OutOrStdout(), texts); err != nil {
+		return asUndecided(err)
 	}
 	// The first text's field is the one that decides.
 	for _, t := range texts {
@@ -99,10 +100,10 @@ func (o *dumpOptions) run(cmd *cobra.Command, env Env, path string) error {
 			return nil
 		}
 	}
-	return exit(exitBad)
+	return exitWith(exitBad)
 }
 
-func (o *dumpOptions) print(w io.Writer, texts []kubelet.Text) error {
+func (o *dumpOptions) printTexts(w io.Writer, texts []kubelet.Text) error {
 	switch o.output {
 	case "raw":
 		_, err := io.WriteString(w, texts[0].Text)

@@ -10,7 +10,7 @@ const (
 	exitInterrupted = 130 // as a shell reports a process that SIGINT ended
 )
 
-// exitError makes Run return code. Its err is printed; nil: all was said.
+// exitError makes Run return code. Its err is printed, unless it is nil.
 type exitError struct {
 	code int
 	err  error
@@ -25,22 +25,21 @@ func (e *exitError) Error() string {
 
 func (e *exitError) Unwrap() error { return e.err }
 
-// worse returns the code that decides of two, in the order of the package
-// comment.
+// worse returns the one of two exit codes that takes precedence: 1, then 3, then 0.
 func worse(a, b int) int {
 	return int(assess.Worse(assess.Outcome(a), assess.Outcome(b)))
 }
 
-// exit turns the code of the worst file into what a command's function returns.
-func exit(code int) error {
+// exitWith returns the error that ends a command with code and no message; nil for exitGood.
+func exitWith(code int) error {
 	if code == exitGood {
 		return nil
 	}
 	return &exitError{code: code}
 }
 
-// undecided is for an error of ckpt's own input or output.
-func undecided(err error) error {
+// asUndecided gives an error of ckpt's own input or output the exit code 3. It keeps nil.
+func asUndecided(err error) error {
 	if err == nil {
 		return nil
 	}

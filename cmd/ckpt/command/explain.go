@@ -24,8 +24,8 @@ import (
 )
 
 type explainOptions struct {
-	verifyOptions // what it asks, explain shows what the answer rests on
-	diagnosis
+	verifyOptions // explain shows what verify's answer rests on
+	diagnosisFlags
 	who  report.Who
 	fits string
 }
@@ -48,14 +48,14 @@ PATH it shows this node. The exit code is that of verify.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return o.run(cmd, env, args) },
 	}
 	o.verifyOptions.addFlags(cmd)
-	o.diagnosis.addFlags(cmd)
+	o.diagnosisFlags.addFlags(cmd)
 	o.addDeprecatedFlags(cmd)
 	f := cmd.Flags()
 	f.IntVar(&o.who.CPU, "cpu", -1, "show only which pod has CPU `N`")
 	f.IntVar(&o.who.NUMA, "numa", -1, "show only NUMA node `N`")
 	f.StringVar(&o.who.Pod, "pod", "", "show only this `POD`: [NAMESPACE/]NAME or UID")
 	f.StringVar(&o.fits, "fits", "", "say whether the kubelet would admit `POD`: a manifest, or cpu=8,memory=16Gi")
-	f.Lookup("cpu").DefValue, f.Lookup("numa").DefValue = "0", "0" // for the help, which then tells of none
+	f.Lookup("cpu").DefValue, f.Lookup("numa").DefValue = "0", "0" // so that the help shows no default
 	outputFlag(cmd, &o.output, textOrJSON...)
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
 		if e := (*pflag.InvalidValueError)(nil); errors.As(err, &e) && e.GetFlag().Value.Type() == "int" {
@@ -68,72 +68,74 @@ PATH it shows this node. The exit code is that of verify.`,
 
 func (o *explainOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 	if !slices.Contains(textOrJSON, o.output) {
-		return unknown("--output", o.output, textOrJSON)
+		return unknownValueError("--output", o.output, textOrJSON)
 	}
-	if o.who.CPU >= 0 && o.who.NUMA >= 0 || o.who.Pod != "" && max(o.who.CPU, o.who.NUMA) >= 0 {
+	byCPU, byNUMA, byPod := o.who.CPU >= 0, o.who.NUMA >= 0, o.who.Pod != ""
+	if (byCPU && byNUMA) || (byPod && (byCPU || byNUMA)) {
 		return errors.New("--cpu, --numa and --pod are three questions: ask one")
 	}
 	if o.who.Asked() && o.output == "json" {
 		return errors.New("--cpu, --numa and --pod answer in text only; -o json has all of it")
 	}
 	if cmd.Flags().Changed("fits") {
-		return o.fit(cmd, env, paths)
+		return o.explainFit(cmd, env, paths)
 	}
 	switch len(paths) {
 	case 0:
-		return o.node(cmd, env, host.Options{Root: o.root})
+		return o.explainNode(cmd, env, host.Options{Root: o.root})
 	case 1:
 		if at, err := onlyNode(cmd, o.root, paths[0]); err != nil {
 			return err
 		} else if at != nil {
-			return o.node(cmd, env, *at)
+			return o.explainNode(cmd, env, *at)
 		}
 	}
-	return o.loose(cmd, env, paths)
+	return o.explainFiles(cmd, env, paths)
 }
 
-// node explains all files of a node together.
-func (o *explainOptions) node(cmd *cobra.Command, env Env, place host.Options) error {
-	w, err := o.nodeWhere(cmd)
+// explainNode explains all files of a node together.
+func (o *explainOptions) explainNode(cmd *cobra.Command, env Env, place host.Options) error {
+	w, err := o.nodeOptions(cmd)
 	if err != nil {
 		return err
 	}
-	w.Archive, w.Root, w.Bare, w.Whole = place.Archive, place.Root, place.Bare, true
-	show := o.display.options(env)
+	w.Archive, w.Root, w.Bare = place.Archive, place.Root, place.Bare
+	w.Whole = true
+	show := o.displayFlags.reportOptions(env)
 	show.Content = true
-	result, err := o.assess(cmd, env, w, false)
+	result, err := o.assessNode(cmd, env, w, false)
 	if err != nil {
 		return err
 	}
-	a := o.view(cmd, result)
+	a := o.nodeAnswer(cmd, result)
 	if o.who.Asked() && a.Denied == "" {
 		code := exitGood
 		if result.Outcome == assess.Bad { // what is asked for may be wrong or missing in a file
 			code = exitBad
 			if err := report.WriteNode(cmd.OutOrStdout(), report.Text, a, show); err != nil {
-				return undecided(err)
+				return asUndecided(err)
 			}
 			fmt.Fprintln(cmd.OutOrStdout())
 		}
-		if err := report.WriteWho(cmd.OutOrStdout(), o.who, holdings(a.Node, a.Answers).Observed(result), show); err != nil {
-			return undecided(err)
+		if err := report.WriteWho(cmd.OutOrStdout(), o.who, nodeHoldings(a.Node, a.Answers).Observed(result), show); err != nil {
+			return asUndecided(err)
 		}
-		return exit(code)
+		return exitWith(code)
 	}
 	write := report.ExplainNode
 	if o.output == "json" {
 		write = report.ExplainNodeJSON
 	}
-	e := report.Explained{NodeAnswer: a, Holdings: holdings(a.Node, a.Answers).Observed(result), Drivers: drivers(a.Node)}
+	e := report.Explained{NodeAnswer: a, Holdings: nodeHoldings(a.Node, a.Answers).Observed(result), Drivers: driverCheckpoints(a.Node)}
 	if err := write(cmd.OutOrStdout(), e, show); err != nil {
-		return undecided(err)
+		return asUndecided(err)
 	}
-	return exit(int(result.Outcome))
+	return exitWith(int(result.Outcome))
 }
 
-// holdings returns who holds what on a node. The last of the answers says which CPUs are
+// nodeHoldings returns who holds what on a node. The last of the answers says which CPUs are
 // reserved.
-func holdings(n *node.Snapshot, answers []startup.Result) report.Holdings {
+func nodeHoldings(n *node.Snapshot, answers []startup.Result) report.Holdings {
 	var machine *machine.Machine
 	reserved := ""
 	if !n.Gaps.Has(gap.Machine) && len(answers) > 0 {
@@ -142,9 +144,9 @@ func holdings(n *node.Snapshot, answers []startup.Result) report.Holdings {
 	var contents []any
 	for _, f := range kubelet.Files() {
 		if blob, ok := n.Input.Files[path.Base(f.Name)]; ok {
-			v := judge(f.Name, blob, kubelet.Options{})
+			v := judgeBytes(f.Name, blob, kubelet.Options{})
 			if files := pastedIn(v, blob); len(files) == 1 {
-				v = judge(f.Name, files[0], kubelet.Options{})
+				v = judgeBytes(f.Name, files[0], kubelet.Options{})
 			}
 			contents = append(contents, v.Content)
 		}
@@ -152,20 +154,19 @@ func holdings(n *node.Snapshot, answers []startup.Result) report.Holdings {
 	return report.HoldingsOf(contents, podNames(n), machine, reserved)
 }
 
-// loose explains single files.
-func (o *explainOptions) loose(cmd *cobra.Command, env Env, paths []string) error {
+func (o *explainOptions) explainFiles(cmd *cobra.Command, env Env, paths []string) error {
 	nodes := &fileNodes{o: &o.verifyOptions, cmd: cmd, env: env}
-	q, err := nodes.question(paths)
+	q, err := nodes.flagsForFiles(paths)
 	if err != nil {
 		return err
 	}
 	defer nodes.noteLimits()
-	r := o.reader(cmd)
-	opts, err := q.options(r)
+	r := o.newReader(cmd)
+	opts, err := q.kubeletOptions(r)
 	if err != nil {
 		return err
 	}
-	also, err := o.diagnoser(cmd, env, r, opts)
+	diagnose, err := o.newDiagnoser(cmd, env, r, opts)
 	if err != nil {
 		return err
 	}
@@ -173,27 +174,32 @@ func (o *explainOptions) loose(cmd *cobra.Command, env Env, paths []string) erro
 	show.Content = true
 	if nodes.snap != nil {
 		show.Pod = podNames(nodes.snap)
-	} else if show.Pod, err = namesFor(cmd.Context(), host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Containers: o.containers, Pods: o.pods}, paths[0]); err != nil {
-		return undecided(err)
+	} else {
+		sources := host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Containers: o.containers, Pods: o.pods}
+		show.Pod, err = podNamesForFile(cmd.Context(), sources, paths[0])
+		if err != nil {
+			return asUndecided(err)
+		}
 	}
-	how := judging{opts: opts, also: withPasted(also, opts), onNode: nodes.assess}
+	how := judgeOptions{opts: opts, diagnose: withPasted(diagnose, opts), onNode: nodes.assessFile}
 	out := cmd.OutOrStdout()
 	if o.who.Asked() {
 		how.onNode = nil // the question is about the content alone
 		return judgeAll(cmd, env, r, paths, &whoPrinter{w: out, who: o.who, show: show}, how)
 	}
-	var p printer = &pages{w: out, show: show}
+	var p printer = &pagePrinter{w: out, show: show}
 	if o.output == "json" {
-		if p, err = report.NewPrinter(out, report.JSON, show); err != nil {
+		p, err = report.NewPrinter(out, report.JSON, show)
+		if err != nil {
 			return err
 		}
 	}
 	return judgeAll(cmd, env, r, paths, p, how)
 }
 
-// namesFor returns what pods are called, if a file is in a kubelet's directory or w names
-// lists of pods.
-func namesFor(ctx context.Context, w host.Options, file string) (func(uid string) string, error) {
+// podNamesForFile returns a lookup of pod names by UID. It knows names only if file is in a
+// kubelet's directory, or w has lists of pods.
+func podNamesForFile(ctx context.Context, w host.Options, file string) (func(uid string) string, error) {
 	above, _, found := strings.Cut(file, node.StateDir+"/")
 	if !found && w.Pods+w.Containers == "" {
 		return podNames(), nil
@@ -206,7 +212,7 @@ func namesFor(ctx context.Context, w host.Options, file string) (func(uid string
 	return podNames(n), nil
 }
 
-// podNames returns what pods are called on nodes.
+// podNames returns a lookup of the names of the nodes' pods by UID.
 func podNames(nodes ...*node.Snapshot) func(uid string) string {
 	return func(uid string) string {
 		for _, n := range nodes {
@@ -218,8 +224,8 @@ func podNames(nodes ...*node.Snapshot) func(uid string) string {
 	}
 }
 
-// drivers returns what the DRA drivers of a node keep for themselves.
-func drivers(n *node.Snapshot) (all []report.Driver) {
+// driverCheckpoints returns the checkpoints of a node's DRA drivers, matched with the kubelet's claims.
+func driverCheckpoints(n *node.Snapshot) (all []report.Driver) {
 	var claims []kubelet.Claim
 	if s, _, _ := kubelet.ReadDRA(n.Input.Files["dra_manager_state"]); s != nil {
 		claims = s.List()
@@ -241,9 +247,9 @@ type whoPrinter struct {
 }
 
 func (p *whoPrinter) File(f report.File) error {
-	if codeOf(f, false) != exitGood {
+	if fileExitCode(f, false) != exitGood {
 		p.faulty = true
-		if err := p.verdict(f); err != nil {
+		if err := p.printVerdict(f); err != nil {
 			return err
 		}
 	}
@@ -254,7 +260,7 @@ func (p *whoPrinter) File(f report.File) error {
 		return p.File(f.Pasted[0])
 	}
 	for _, inner := range f.Pasted { // they may be of other nodes or times, so each answers alone
-		if err := errors.Join(p.verdict(inner), p.answer(inner.Verdict.Content)); err != nil {
+		if err := errors.Join(p.printVerdict(inner), p.printHolders(inner.Verdict.Content)); err != nil {
 			return err
 		}
 	}
@@ -265,10 +271,10 @@ func (p *whoPrinter) Close() error {
 	if p.faulty && len(p.contents) == 0 {
 		return nil
 	}
-	return p.answer(p.contents...)
+	return p.printHolders(p.contents...)
 }
 
-func (p *whoPrinter) verdict(f report.File) error {
+func (p *whoPrinter) printVerdict(f report.File) error {
 	text, err := report.NewPrinter(p.w, report.Text, p.show)
 	if err != nil {
 		return err
@@ -276,25 +282,25 @@ func (p *whoPrinter) verdict(f report.File) error {
 	return errors.Join(text.File(f), text.Close())
 }
 
-func (p *whoPrinter) answer(contents ...any) error {
+func (p *whoPrinter) printHolders(contents ...any) error {
 	return report.WriteWho(p.w, p.who, report.HoldingsOf(contents, p.show.Pod, nil, ""), p.show)
 }
 
-// pages writes one page a file with an empty line between them.
-type pages struct {
-	w    io.Writer
-	show report.Options
-	some bool
+// pagePrinter writes one page a file with an empty line between them.
+type pagePrinter struct {
+	w       io.Writer
+	show    report.Options
+	started bool
 }
 
-func (p *pages) File(f report.File) error {
-	if p.some {
+func (p *pagePrinter) File(f report.File) error {
+	if p.started {
 		if _, err := fmt.Fprintln(p.w); err != nil {
 			return err
 		}
 	}
-	p.some = true
+	p.started = true
 	return report.Explain(p.w, f, p.show)
 }
 
-func (p *pages) Close() error { return nil }
+func (p *pagePrinter) Close() error { return nil }

@@ -12,8 +12,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 )
 
-// fit answers --fits.
-func (o *explainOptions) fit(cmd *cobra.Command, env Env, paths []string) error {
+// explainFit answers --fits.
+func (o *explainOptions) explainFit(cmd *cobra.Command, env Env, paths []string) error {
 	if o.who.Asked() {
 		return errors.New("--fits cannot be combined with --cpu, --numa or --pod")
 	}
@@ -23,38 +23,40 @@ func (o *explainOptions) fit(cmd *cobra.Command, env Env, paths []string) error 
 	}
 	place := &host.Options{Root: o.root}
 	if len(paths) == 1 {
-		if place, err = onlyNode(cmd, o.root, paths[0]); err != nil {
+		place, err = onlyNode(cmd, o.root, paths[0])
+		if err != nil {
 			return err
 		}
 	}
 	if place == nil || len(paths) > 1 {
 		return errors.New("--fits needs one node: give its directory or archive, or no path for this node")
 	}
-	w, err := o.nodeWhere(cmd)
+	w, err := o.nodeOptions(cmd)
 	if err != nil {
 		return err
 	}
 	w.Archive, w.Root, w.Bare = place.Archive, place.Root, place.Bare
-	result, err := o.assess(cmd, env, w, false)
+	result, err := o.assessNode(cmd, env, w, false)
 	if err != nil {
 		return err
 	}
 	var located admission.DeviceNodes
 	if pod.NeedsDevices() {
-		if located, err = host.DeviceNodes(cmd.Context(), w, result.Snapshot); err != nil {
-			note(cmd, "the kubelet could not be asked for its devices: "+err.Error())
+		located, err = host.DeviceNodes(cmd.Context(), w, result.Snapshot)
+		if err != nil {
+			printNote(cmd, "the kubelet could not be asked for its devices: "+err.Error())
 		}
 	}
 	fit := result.Fits(pod, located)
-	if err := report.WriteFit(cmd.OutOrStdout(), report.Format(o.output), pod.Name, fit, o.display.options(env)); err != nil {
-		return undecided(err)
+	if err := report.WriteFit(cmd.OutOrStdout(), report.Format(o.output), pod.Name, fit, o.displayFlags.reportOptions(env)); err != nil {
+		return asUndecided(err)
 	}
-	return exit(int(fit.Outcome()))
+	return exitWith(int(fit.Outcome()))
 }
 
 // readPod takes a list of requests, or a manifest. That is the user's file, so --root does not apply.
 func readPod(cmd *cobra.Command, arg string) (*admission.Pod, error) {
-	text, err := new(files).read(cmd, arg)
+	text, err := new(rootFlag).readBytes(cmd, arg)
 	switch {
 	case err == nil:
 		return admission.ParseManifest(text)

@@ -17,22 +17,22 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 )
 
-// files is which files a command reads: its arguments and --root.
-type files struct {
+// rootFlag is --root, below which a command reads its paths.
+type rootFlag struct {
 	root string
 }
 
-func (o *files) addFlags(cmd *cobra.Command) {
+func (o *rootFlag) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.root, "root", "", "`DIR` with the node's files, such as /host")
 }
 
-func (o *files) reader(cmd *cobra.Command) *input.Reader {
+func (o *rootFlag) newReader(cmd *cobra.Command) *input.Reader {
 	return host.Reader(o.root, cmd.InOrStdin())
 }
 
-// read returns the bytes of one file.
-func (o *files) read(cmd *cobra.Command, path string) ([]byte, error) {
-	r := o.reader(cmd)
+// readBytes returns the bytes of one file.
+func (o *rootFlag) readBytes(cmd *cobra.Command, path string) ([]byte, error) {
+	r := o.newReader(cmd)
 	r.Known = nil
 	// Expand would take a directory apart.
 	if path == input.Stdin {
@@ -51,77 +51,79 @@ type printer interface {
 	Close() error
 }
 
-// judging is how files are judged.
-type judging struct {
+// judgeOptions say how files are judged.
+type judgeOptions struct {
 	opts   kubelet.Options
 	strict bool // warnings count
 	// onNode assesses a file as part of its node; nil: every file is judged alone.
 	onNode func(name string) (*assess.Result, error)
-	// also may add to what is printed; nil: nothing is added.
-	also func(*report.File, []byte)
+	// diagnose adds the explanations of a file's damage; it may be nil.
+	diagnose func(*report.File, []byte)
+}
+
+// judgeItem reads one file into the worker's buffer, and judges it.
+func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
+	c, err := item.Load(w.buf)
+	w.buf = c.Bytes
+	f := report.File{Name: item.Name}
+	if err == nil && how.onNode != nil {
+		f.OnNode, err = how.onNode(item.Name)
+	}
+	if err != nil {
+		f.Verdict, f.Failure = unreadableVerdict(item.Name, err, how.opts)
+		return f
+	}
+	f.Verdict = judgeBytes(item.Name, c.Bytes, how.opts)
+	if f.Verdict.Kind == kubelet.Unknown {
+		f.Driver = dradriver.Read(c.Bytes)
+		if f.Driver != nil {
+			f.Verdict.Findings = nil // a driver's checkpoint is not meant to be a file of the kubelet
+		}
+		f.CheckState(c.Bytes)
+	}
+	if how.diagnose != nil && f.StateFile == nil {
+		diagnosed := f // a copy, so that f stays off the heap if there is no diagnosis
+		how.diagnose(&diagnosed, c.Bytes)
+		return diagnosed
+	}
+	return f
 }
 
 // judgeAll judges the files that paths stand for and prints each as soon as it
 // is judged. Its error carries the exit code of the worst.
-func judgeAll(cmd *cobra.Command, env Env, r *input.Reader, paths []string, p printer, how judging) error {
-	one := func(w *worker, item input.Item) report.File {
-		c, err := item.Load(w.buf)
-		w.buf = c.Bytes
-		f := report.File{Name: item.Name}
-		if err == nil && how.onNode != nil {
-			f.OnNode, err = how.onNode(item.Name)
-		}
-		switch {
-		case err != nil:
-			f.Verdict, f.Failure = unread(item.Name, err, how.opts)
-		default:
-			f.Verdict = judge(item.Name, c.Bytes, how.opts)
-			if f.Verdict.Kind == kubelet.Unknown {
-				if f.Driver = dradriver.Read(c.Bytes); f.Driver != nil {
-					f.Verdict.Findings = nil // it is no file of the kubelet, and is none to be
-				}
-				f.CheckState(c.Bytes)
-			}
-			if how.also != nil && f.StateFile == nil {
-				more := f // a copy, so that f stays off the heap where there is no also
-				how.also(&more, c.Bytes)
-				f = more
-			}
-		}
-		return f
-	}
-	n := workers()
-	if how.also != nil {
-		n = 1 // it may tell what it does
+func judgeAll(cmd *cobra.Command, env Env, r *input.Reader, paths []string, p printer, how judgeOptions) error {
+	n := workerCount()
+	if how.diagnose != nil {
+		n = 1 // a diagnosis may print its progress
 	}
 	code := exitGood
-	shown := newProgress(cmd.ErrOrStderr(), env.Getenv, "files", partOf(r.Expand(paths)))
+	status := newProgress(cmd.ErrOrStderr(), env.Getenv, "files", fractionDone(r.Expand(paths)))
 	var interrupted error
-	for f, err := range inOrder(cmd.Context(), r.Expand(paths), n, one) {
+	for f, err := range inOrder(cmd.Context(), r.Expand(paths), n, how.judgeItem) {
 		if err != nil {
 			interrupted = err
 			break
 		}
-		code = worse(code, codeOf(f, how.strict))
-		shown.clear()
+		code = worse(code, fileExitCode(f, how.strict))
+		status.clearLine()
 		if err := p.File(f); err != nil {
-			return undecided(err)
+			return asUndecided(err)
 		}
-		shown.step()
+		status.advance()
 	}
-	shown.clear()
+	status.clearLine()
 	if err := p.Close(); err != nil {
-		return undecided(err)
+		return asUndecided(err)
 	}
 	if interrupted != nil {
 		return interrupted
 	}
-	return exit(code)
+	return exitWith(code)
 }
 
-// partOf says how much of all is done. They are counted meanwhile, once somebody asks,
-// since finding them takes long as well.
-func partOf(all iter.Seq[input.Item]) func(done int) float64 {
+// fractionDone returns a function that gives the fraction of all that is done, or 0 while the total
+// is unknown. Listing the files is slow too, so its first call starts a count in the background.
+func fractionDone(all iter.Seq[input.Item]) func(done int) float64 {
 	var total atomic.Int64
 	count := sync.OnceFunc(func() {
 		go func() {
@@ -141,8 +143,8 @@ func partOf(all iter.Seq[input.Item]) func(done int) float64 {
 	}
 }
 
-// unread is the verdict of a file whose bytes could not be had.
-func unread(name string, err error, opts kubelet.Options) (kubelet.Verdict, *report.Failure) {
+// unreadableVerdict returns the verdict of a file that could not be read, and the reason.
+func unreadableVerdict(name string, err error, opts kubelet.Options) (kubelet.Verdict, *report.Failure) {
 	v := kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateUnreadable}
 	fail := &report.Failure{Reason: string(input.IO), Message: err.Error()}
 	var e *input.Error
@@ -159,8 +161,8 @@ func unread(name string, err error, opts kubelet.Options) (kubelet.Verdict, *rep
 	return v, fail
 }
 
-// codeOf returns the exit code that one file asks for.
-func codeOf(f report.File, strict bool) int {
+// fileExitCode returns the exit code for one file.
+func fileExitCode(f report.File, strict bool) int {
 	if f.OnNode != nil {
 		return int(f.OnNode.Outcome)
 	}
@@ -173,30 +175,30 @@ func codeOf(f report.File, strict bool) int {
 		return exitUndecided
 	}
 	for _, finding := range f.Verdict.Findings {
-		if finding.Severity == kubelet.SeverityError || strict && finding.Severity == kubelet.SeverityWarning {
+		if finding.Severity == kubelet.SeverityError || (strict && finding.Severity == kubelet.SeverityWarning) {
 			return exitBad
 		}
 	}
 	return exitGood
 }
 
-// display is how a command prints: the flags of colour and secrets.
-type display struct {
+// displayFlags are --no-color and --show-secrets.
+type displayFlags struct {
 	noColor     bool
 	showSecrets bool
 }
 
-func (o *display) addFlags(cmd *cobra.Command) {
+func (o *displayFlags) addFlags(cmd *cobra.Command) {
 	o.addColorFlag(cmd)
 	showSecretsFlag(cmd, &o.showSecrets)
 }
 
 // addColorFlag is for a command that has no secrets to show.
-func (o *display) addColorFlag(cmd *cobra.Command) {
+func (o *displayFlags) addColorFlag(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&o.noColor, "no-color", false, "print no colours")
 }
 
-func (o *display) options(env Env) report.Options {
+func (o *displayFlags) reportOptions(env Env) report.Options {
 	return report.Options{
 		Width:       env.Columns,
 		Color:       env.Columns > 0 && !o.noColor && env.Getenv("NO_COLOR") == "" && env.Getenv("TERM") != "dumb",
@@ -210,7 +212,7 @@ var textOrJSON = []string{"text", "json"}
 // outputFlag defines -o with its forms, the first of which is the default.
 func outputFlag(cmd *cobra.Command, value *string, forms ...string) {
 	cmd.Flags().StringVarP(value, "output", "o", forms[0], "`FORM` of the output: "+strings.Join(forms, ", "))
-	complete(cmd, "output", forms)
+	completeFlag(cmd, "output", forms)
 }
 
 func showSecretsFlag(cmd *cobra.Command, show *bool) {

@@ -81,7 +81,7 @@ func TestVerifyOnItsNode(t *testing.T) {
 // All commands read a state file again that may be half of a change: who reads it
 // knows the CPUs of the node.
 func TestReaderKnowsHalfOfAChange(t *testing.T) {
-	r := (&files{root: smallNode(t, "")}).reader(&cobra.Command{})
+	r := (&rootFlag{root: smallNode(t, "")}).newReader(&cobra.Command{})
 	for content, want := range map[string]bool{
 		leftHalf: true,
 		`{"policyName":"static","defaultCpuSet":"0-1","checksum":123}`:   false,

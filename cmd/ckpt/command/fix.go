@@ -19,7 +19,7 @@ import (
 
 type fixOptions struct {
 	nodeFlags
-	display
+	displayFlags
 	yes, allowLoss, dryRun, undo, boot bool
 	output                             string
 }
@@ -69,7 +69,7 @@ With --undo, 0 means that the files are back.`,
 
 func (o *fixOptions) run(cmd *cobra.Command, env Env, args []string) error {
 	if !slices.Contains(textOrJSON, o.output) {
-		return unknown("--output", o.output, textOrJSON)
+		return unknownValueError("--output", o.output, textOrJSON)
 	}
 	if len(o.releases) > 1 {
 		return fmt.Errorf("one kubelet is to start: give --kubelet once, got it %d times", len(o.releases))
@@ -81,12 +81,14 @@ func (o *fixOptions) run(cmd *cobra.Command, env Env, args []string) error {
 		return fmt.Errorf("--undo takes one FILE, got %d", len(args))
 	}
 	if !o.boot {
-		return o.fix(cmd, env, args)
+		return o.planAndApply(cmd, env, args)
 	}
 	o.yes = true
-	err := repair.Within(bootLimit, func() error { return o.fix(cmd, env, nil) })
-	if exit := (*exitError)(nil); err != nil && !(errors.As(err, &exit) && exit.err == nil) {
-		note(cmd, err.Error())
+	err := repair.Within(bootLimit, func() error { return o.planAndApply(cmd, env, nil) })
+	exit, hasCode := errors.AsType[*exitError](err)
+	onlyCode := hasCode && exit.err == nil
+	if err != nil && !onlyCode {
+		printNote(cmd, err.Error())
 	}
 	return nil // the kubelet is never kept from starting
 }
@@ -94,28 +96,29 @@ func (o *fixOptions) run(cmd *cobra.Command, env Env, args []string) error {
 // bootLimit is how long a kubelet waits for ckpt fix --boot. Only a test changes it.
 var bootLimit = 30 * time.Second
 
-func (o *fixOptions) fix(cmd *cobra.Command, env Env, args []string) error {
-	o.whole = true
-	w, err := o.where(cmd, nil)
+func (o *fixOptions) planAndApply(cmd *cobra.Command, env Env, args []string) error {
+	o.readAllFiles = true
+	w, err := o.hostOptions(cmd, nil)
 	if err != nil {
 		return err
 	}
-	job := &repair.Job{Root: o.root, Boot: o.boot, Replan: o.planner(w), Progress: func(string) {}}
+	job := &repair.Job{Root: o.root, Boot: o.boot, Replan: o.newPlanner(w), Progress: func(string) {}}
 	switch {
 	case o.undo:
 		if len(args) > 0 && args[0] != input.Stdin {
 			if _, err := o.readFile(cmd, args[0]); isDirectory(err) { // other errors do not keep a backup from being put back
-				return undecided(err)
+				return asUndecided(err)
 			}
 		}
 		job.Plan, err = repair.Undo(w, cmd.Flags().Arg(0))
-		err = undecided(err)
+		err = asUndecided(err)
 	case len(args) > 0:
 		job.Plan, err = o.planFiles(cmd, args)
 	default:
-		if job.Plan, err = job.Replan(cmd.Context()); err == nil {
+		job.Plan, err = job.Replan(cmd.Context())
+		if err == nil {
 			for _, text := range job.Plan.Assessment.Before.Snapshot.Notes {
-				note(cmd, text)
+				printNote(cmd, text)
 			}
 		}
 	}
@@ -123,22 +126,23 @@ func (o *fixOptions) fix(cmd *cobra.Command, env Env, args []string) error {
 		return err
 	}
 	if err := job.FindService(cmd.Context()); err != nil {
-		return undecided(err)
+		return asUndecided(err)
 	}
 	if o.boot && !o.dryRun {
 		reverted, err := job.Revert(cmd.Context())
 		for _, f := range reverted {
-			note(cmd, "the machine has changed again since the boot: put back "+f.Path+" as it was then")
+			printNote(cmd, "the machine has changed again since the boot: put back "+f.Path+" as it was then")
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return o.carryOut(cmd, env, job)
+	return o.confirmAndApply(cmd, env, job)
 }
 
-// planner returns what reads the node and plans for it, as often as it is called.
-func (o *fixOptions) planner(w host.Options) func(context.Context) (repair.Plan, error) {
+// newPlanner returns a function that reads the node and plans its repair. It can be called
+// again: what it has read from standard input is replayed.
+func (o *fixOptions) newPlanner(w host.Options) func(context.Context) (repair.Plan, error) {
 	var seen bytes.Buffer
 	rest := io.TeeReader(w.Stdin, &seen)
 	return func(ctx context.Context) (repair.Plan, error) {
@@ -147,22 +151,23 @@ func (o *fixOptions) planner(w host.Options) func(context.Context) (repair.Plan,
 			ctx, cancel = context.WithTimeout(ctx, bootLimit/2)
 			defer cancel()
 		}
-		if w.Stdin = rest; seen.Len() > 0 {
+		w.Stdin = rest
+		if seen.Len() > 0 {
 			w.Stdin = bytes.NewReader(seen.Bytes())
 		}
 		snap, err := readNode(ctx, w)
 		if err != nil {
 			return repair.Plan{}, err
 		}
-		plan, err := repair.ForNode(ctx, o.root, snap, assess.FixOptions{Flags: o.again(), AllowLoss: o.allowLoss, Boot: o.boot})
-		return plan, undecided(err)
+		plan, err := repair.ForNode(ctx, o.root, snap, assess.FixOptions{Flags: o.sameNodeArgs(), AllowLoss: o.allowLoss, Boot: o.boot})
+		return plan, asUndecided(err)
 	}
 }
 
 // planFiles plans for files of which the node is not known.
 func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan, error) {
 	plan := repair.ForFiles()
-	releases, err := startReleases(o.releases)
+	releases, err := parseSimulatedReleases(o.releases)
 	if err != nil {
 		return plan, err
 	}
@@ -178,10 +183,10 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan,
 			err = plan.AddFile(cmd.Context(), o.root, path, blob, releases)
 		}
 		if err != nil {
-			return plan, undecided(err)
+			return plan, asUndecided(err)
 		}
 		if _, _, onNode := host.OfFile(host.Options{Root: o.root}, path); onNode && plan.Items[len(plan.Items)-1].Steps == nil {
-			note(cmd, path+" was checked alone; without FILE, fix also adapts it to its node")
+			printNote(cmd, path+" was checked alone; without FILE, fix also adapts it to its node")
 		}
 	}
 	return plan, nil
@@ -189,7 +194,7 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan,
 
 // readFile reads a FILE argument. Other commands take a node's directory in that place.
 func (o *fixOptions) readFile(cmd *cobra.Command, path string) ([]byte, error) {
-	blob, err := o.files.read(cmd, path)
+	blob, err := o.rootFlag.readBytes(cmd, path)
 	if isDirectory(err) {
 		err = fmt.Errorf("%w\nfor a whole node give no FILE, and name its root directory with --root", err)
 	}

@@ -19,72 +19,86 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// carryOut shows the plan, asks, has it applied, and shows the result.
-func (o *fixOptions) carryOut(cmd *cobra.Command, env Env, job *repair.Job) error {
-	ctx, out, show, text := cmd.Context(), cmd.OutOrStdout(), o.display.options(env), o.output == "text"
+// confirmAndApply shows the plan, asks, has it applied, and shows the result.
+func (o *fixOptions) confirmAndApply(cmd *cobra.Command, env Env, job *repair.Job) error {
+	ctx, out := cmd.Context(), cmd.OutOrStdout()
+	asText := o.output == "text"
+	show := o.displayFlags.reportOptions(env)
 	show.Asked.Release = strings.Join(o.releases, ",")
-	failed := job.Prepare(ctx)
-	if text {
-		if err := report.WritePlan(out, o.view(job, nil), show); err != nil {
-			return undecided(err)
+	jobErr := job.Prepare(ctx)
+	if asText {
+		if err := report.WritePlan(out, o.reportOfJob(job, nil), show); err != nil {
+			return asUndecided(err)
 		}
 	}
 	switch {
-	case failed != nil || !job.Needed() || o.dryRun || o.yes:
-	case !env.Interactive || !text:
-		if job.Plan.Refused = true; text {
-			fmt.Fprintln(out, "Nothing has been changed yet. To do it:", again(cmd))
-		}
+	case jobErr != nil || !job.Needed() || o.dryRun || o.yes: // nothing to ask
+	case !asText:
+		job.Plan.Refused = true
+	case !env.Interactive:
+		job.Plan.Refused = true
+		fmt.Fprintln(out, "Nothing has been changed yet. To do it:", commandWithYes(cmd))
 	default:
-		job.Plan.Refused = !confirmed(cmd)
+		job.Plan.Refused = !askToContinue(cmd)
 		if ctx.Err() != nil {
 			return &exitError{exitInterrupted, errors.New("interrupted; nothing was changed")}
 		}
 		if job.Plan.Refused {
 			fmt.Fprintln(out, "Nothing was changed.")
 		}
-		failed = job.Recheck(ctx)
+		jobErr = job.Recheck(ctx)
 	}
-	if failed == nil && job.Needed() && !o.dryRun {
+	if jobErr == nil && job.Needed() && !o.dryRun {
 		defer repair.HoldSignals()()
 		done := showWaiting(env, job)
-		if failed = job.Apply(ctx); job.Applied.Written || job.Applied.Begun {
-			toJournal(env, o.view(job, failed)) // first, since the terminal may be gone
+		jobErr = job.Apply(ctx)
+		if job.Applied.Written || job.Applied.Begun {
+			logToJournal(env, o.reportOfJob(job, jobErr)) // first, since the terminal may be gone
 		}
 		done()
 	}
+	return o.reportResult(cmd, job, jobErr, show)
+}
 
-	result, write := o.view(job, failed), report.WriteFixJSON
-	if text {
-		if write = report.WriteFixed; job.Applied.Replanned {
-			note(cmd, "the node has changed, and so has the plan")
+// reportResult prints how a job ended, and returns the error that carries the exit code.
+func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr error, show report.Options) error {
+	ctx, out := cmd.Context(), cmd.OutOrStdout()
+	asText := o.output == "text"
+	result := o.reportOfJob(job, jobErr)
+	write := report.WriteFixJSON
+	if asText {
+		write = report.WriteFixed
+		if job.Applied.Replanned {
+			printNote(cmd, "the node has changed, and so has the plan")
 			_ = report.WritePlan(out, result, show) // the next output fails as well
 		}
 	}
 	if err := write(out, result, show); err != nil {
-		return undecided(errors.Join(failed, err))
+		return asUndecided(errors.Join(jobErr, err))
 	}
-	var start *repair.StartError
+	startErr, isStartErr := errors.AsType[*repair.StartError](jobErr)
+	filesInPlace := result.Written || len(job.Plan.Files) == 0
+	kubeletFailed := isStartErr && !startErr.TimedOut && filesInPlace
 	switch {
-	case errors.Is(failed, context.Canceled) && ctx.Err() != nil:
+	case errors.Is(jobErr, context.Canceled) && ctx.Err() != nil:
 		return ctx.Err()
-	case failed != nil && o.dryRun, errors.As(failed, &start) && !start.TimedOut && (result.Written || len(job.Plan.Files) == 0):
-		return &exitError{exitBad, failed}
-	case failed != nil:
-		return undecided(failed)
-	case result.Undo && result.Written && cmd.Flags().NArg() == 0 && text:
+	case jobErr != nil && (o.dryRun || kubeletFailed):
+		return &exitError{exitBad, jobErr}
+	case jobErr != nil:
+		return asUndecided(jobErr)
+	case result.Undo && result.Written && cmd.Flags().NArg() == 0 && asText:
 		if now, err := job.Replan(ctx); err == nil { // it may well be broken again
-			return undecided(report.WriteNode(out, report.Text, report.AnswerOf(now.Assessment.Before), show))
+			return asUndecided(report.WriteNode(out, report.Text, report.AnswerOf(now.Assessment.Before), show))
 		}
 	}
-	return exit(int(result.Outcome()))
+	return exitWith(int(result.Outcome()))
 }
 
-// view is a job as package report prints it.
-func (o *fixOptions) view(job *repair.Job, failed error) report.Fix {
+// reportOfJob converts a job to the form that package report prints.
+func (o *fixOptions) reportOfJob(job *repair.Job, jobErr error) report.Fix {
 	plan, steps := job.Plan, job.Steps
 	f := report.Fix{Assessment: plan.Assessment, Undo: o.undo, DryRun: o.dryRun, Refused: plan.Refused, Unlogged: plan.Unlogged,
-		Stop: steps.Stop, Start: steps.Start, Down: steps.Down, Resume: steps.Resume, Written: job.Applied.Written, Err: failed,
+		Stop: steps.Stop, Start: steps.Start, Down: steps.Down, Resume: steps.Resume, Written: job.Applied.Written, Err: jobErr,
 		Active: job.Applied.Seen >= repair.Active, Running: job.Applied.Seen == repair.Running}
 	if job.Service != nil {
 		f.Services, f.StartCommand = append([]string{job.Service.Name()}, steps.Dependents...), job.StartCommand()
@@ -98,7 +112,7 @@ func (o *fixOptions) view(job *repair.Job, failed error) report.Fix {
 	return f
 }
 
-// showWaiting shows on a terminal what a job waits for. It writes from a goroutine of its own,
+// showWaiting shows on a terminal what a job waits for. It writes from a separate goroutine,
 // so that a stalled terminal does not keep the kubelet stopped.
 func showWaiting(env Env, job *repair.Job) (done func()) {
 	line := newProgress(env.Stderr, env.Getenv, "", nil)
@@ -110,7 +124,7 @@ func showWaiting(env Env, job *repair.Job) (done func()) {
 	var writer sync.WaitGroup
 	end := make(chan struct{})
 	writer.Go(func() {
-		defer line.clear()
+		defer line.clearLine()
 		for {
 			select {
 			case <-end:
@@ -126,8 +140,8 @@ func showWaiting(env Env, job *repair.Job) (done func()) {
 	return func() { close(end); writer.Wait() }
 }
 
-// toJournal records what was changed, on what evidence, and how it ended.
-func toJournal(env Env, f report.Fix) {
+// logToJournal records what was changed, on what evidence, and how it ended.
+func logToJournal(env Env, f report.Fix) {
 	if env.Journal == nil {
 		return
 	}
@@ -141,18 +155,18 @@ func toJournal(env Env, f report.Fix) {
 	}
 }
 
-// again is the command as it was given, with --yes.
-func again(cmd *cobra.Command) string {
-	return "sudo ckpt fix" + arguments(cmd, cmd.Flags().Args()) + " --yes"
+// commandWithYes returns the command as it was given, with --yes.
+func commandWithYes(cmd *cobra.Command) string {
+	return "sudo ckpt fix" + rerunArgs(cmd, cmd.Flags().Args()) + " --yes"
 }
 
-// withSudo is the command as it was given, for these paths and as root.
-func withSudo(cmd *cobra.Command, paths ...string) string {
-	return "sudo ckpt " + cmd.Name() + arguments(cmd, paths)
+// commandWithSudo returns the command as it was given, for these paths and as root.
+func commandWithSudo(cmd *cobra.Command, paths ...string) string {
+	return "sudo ckpt " + cmd.Name() + rerunArgs(cmd, paths)
 }
 
-// arguments are the flags that were given, except --yes, and paths, with a space before each.
-func arguments(cmd *cobra.Command, paths []string) string {
+// rerunArgs returns the flags that were given, except --yes, and paths, with a space before each.
+func rerunArgs(cmd *cobra.Command, paths []string) string {
 	words := []string{""}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		value := f.Value.String()
@@ -179,8 +193,8 @@ func arguments(cmd *cobra.Command, paths []string) string {
 	return strings.Join(words, " ")
 }
 
-// confirmed asks a person.
-func confirmed(cmd *cobra.Command) bool {
+// askToContinue asks whether to continue, and reports whether the answer is yes.
+func askToContinue(cmd *cobra.Command) bool {
 	fmt.Fprint(cmd.OutOrStdout(), "Continue? [y/N] ")
 	answer, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
 	if err != nil { // Ctrl-D leaves the cursor after the question

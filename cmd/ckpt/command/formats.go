@@ -37,7 +37,7 @@ and what the checksum covers.`,
 func (o *formatsOptions) run(w io.Writer, columns int, names []string) error {
 	for _, name := range names {
 		if !slices.Contains(formatNames(), name) {
-			return unknown("format", name, formatNames())
+			return unknownValueError("format", name, formatNames())
 		}
 	}
 	all := kubelet.Formats()
@@ -51,9 +51,9 @@ func (o *formatsOptions) run(w io.Writer, columns int, names []string) error {
 		e := json.NewEncoder(w)
 		e.SetEscapeHTML(false)
 		e.SetIndent("", "  ")
-		return undecided(e.Encode(all))
+		return asUndecided(e.Encode(all))
 	case o.output != "text":
-		return unknown("--output", o.output, textOrJSON)
+		return unknownValueError("--output", o.output, textOrJSON)
 	}
 	p := page.New(columns, false)
 	if len(names) == 0 {
@@ -62,12 +62,12 @@ func (o *formatsOptions) run(w io.Writer, columns int, names []string) error {
 		describeFormats(p, all)
 	}
 	_, err := p.WriteTo(w)
-	return undecided(err)
+	return asUndecided(err)
 }
 
 // formatNames returns what formats takes as arguments: kinds, then formats.
 func formatNames() []string {
-	return append(kinds(), formatIDs()...)
+	return append(kindNames(), formatIDs()...)
 }
 
 // listFormats writes one line a format.
@@ -75,7 +75,7 @@ func listFormats(p *page.Page, all []kubelet.FormatInfo) {
 	t := page.Table{Columns: "lll"}
 	t.Head("FORMAT", "WRITTEN BY", "WHAT IT HOLDS")
 	for _, f := range all {
-		written, _, _ := strings.Cut(list(f.Written), " with ") // describeFormats names gates
+		written, _, _ := strings.Cut(joinReleases(f.Written), " with ") // describeFormats names gates
 		t.Row(f.ID, written, f.Title)
 	}
 	p.Table(&t)
@@ -87,7 +87,11 @@ func describeFormats(p *page.Page, all []kubelet.FormatInfo) {
 		if i > 0 {
 			p.Line()
 		}
-		rows := []page.Row{{Label: "JSON", Text: f.Shape}, {Label: "written by", Text: list(f.Written)}, {Label: "read by", Text: list(f.Read)}}
+		rows := []page.Row{
+			{Label: "JSON", Text: f.Shape},
+			{Label: "written by", Text: joinReleases(f.Written)},
+			{Label: "read by", Text: joinReleases(f.Read)},
+		}
 		for _, s := range f.Sums {
 			name := "also"
 			if s.Authoritative {
@@ -95,7 +99,7 @@ func describeFormats(p *page.Page, all []kubelet.FormatInfo) {
 			}
 			text := fmt.Sprintf("%s: %s of %s", s.Field, s.Algorithm, strings.Join(s.TypeNames, " or "))
 			if s.ZeroPasses != nil {
-				text += "; 0 is not checked by " + list(s.ZeroPasses)
+				text += "; 0 is not checked by " + joinReleases(s.ZeroPasses)
 			}
 			rows = append(rows, page.Row{Label: name, Text: text})
 		}
@@ -106,7 +110,7 @@ func describeFormats(p *page.Page, all []kubelet.FormatInfo) {
 	}
 }
 
-func list(spans []string) string {
+func joinReleases(spans []string) string {
 	if len(spans) == 0 {
 		return "no release"
 	}

@@ -14,7 +14,7 @@ import (
 
 type machineOptions struct {
 	machineFlags
-	display
+	displayFlags
 	root   string
 	output string
 }
@@ -47,40 +47,40 @@ cannot be read.`,
 
 func (o *machineOptions) run(cmd *cobra.Command, env Env) error {
 	if o.output != "table" && o.output != "json" {
-		return unknown("--output", o.output, []string{"table", "json"})
+		return unknownValueError("--output", o.output, []string{"table", "json"})
 	}
-	if err := o.machineFlags.check(); err != nil {
+	if err := o.machineFlags.checkConflicts(); err != nil {
 		return err
 	}
 	read, err := host.ReadMachine(host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir})
 	if err != nil {
-		return undecided(err)
+		return asUndecided(err)
 	}
 	m := report.Machine{Machine: read.Machine, NoNUMA: read.NoNUMA, Notes: read.Notes}
 	if read.Lost != nil {
 		m.Lost = read.Lost.Error()
 	}
 	if err := cmp.Or(read.Unknown.Cores, read.Unknown.Memory); err != nil && !read.NoNUMA {
-		return undecided(err)
+		return asUndecided(err)
 	}
 	if o.output == "table" {
-		err = report.MachineTable(cmd.OutOrStdout(), m, o.display.options(env))
+		err = report.MachineTable(cmd.OutOrStdout(), m, o.displayFlags.reportOptions(env))
 	} else {
 		if m.Lost != "" {
-			note(cmd, "the topology is lost: "+m.Lost)
+			printNote(cmd, "the topology is lost: "+m.Lost)
 		}
 		for _, n := range m.Notes {
-			note(cmd, n)
+			printNote(cmd, n)
 		}
 		err = report.MachineJSON(cmd.OutOrStdout(), m)
 	}
 	if err == nil && (m.Lost != "" || m.CPUs == 0) {
-		return exit(exitBad)
+		return exitWith(exitBad)
 	}
-	return undecided(err)
+	return asUndecided(err)
 }
 
-// noPaths refuses arguments in a sentence of its own.
+// noPaths rejects any argument, with a clearer message than cobra.NoArgs.
 func noPaths(name string) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) > 0 {
@@ -103,15 +103,15 @@ func (o *machineFlags) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.procDir, "procfs", "", "`DIR` to read instead of /proc")
 }
 
-// check refuses flags that contradict each other.
-func (o *machineFlags) check() error {
+// checkConflicts refuses flags that contradict each other.
+func (o *machineFlags) checkConflicts() error {
 	if o.description != "" && o.sysDir+o.procDir != "" {
 		return errors.New("--machine takes the place of --sysfs and --procfs: give one or the other")
 	}
 	return nil
 }
 
-// note writes a line of commentary.
-func note(cmd *cobra.Command, text string) {
+// printNote writes a line of commentary to standard error.
+func printNote(cmd *cobra.Command, text string) {
 	fmt.Fprintf(cmd.ErrOrStderr(), "ckpt: %s\n", termtext.Sanitize(text))
 }

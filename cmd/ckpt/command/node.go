@@ -20,47 +20,50 @@ import (
 
 // nodeFlags say which node is asked about, and what stands in for what it has.
 type nodeFlags struct {
-	files
+	rootFlag
 	machineFlags
 	config, configDir string
 	kubeletFlags      string
 	releases, gates   []string
 	containers, pods  string
 	only              string
-	// whole: read all files also for one manager, as they tell of each other.
-	whole bool
+	// readAllFiles: read all files also for one manager, since each has evidence about the others.
+	readAllFiles bool
 	// noConfig and noFlags: the kubelet is said to have no configuration file, or no flags.
 	noConfig, noFlags bool
 }
 
 func (o *nodeFlags) addFlags(cmd *cobra.Command) {
-	o.files.addFlags(cmd)
+	o.rootFlag.addFlags(cmd)
 	f := cmd.Flags()
-	f.StringVar(&o.config, "config", "", "the kubelet's configuration `FILE`; \"\" for none (default: as in the kubelet's flags; if none are found, "+node.ConfigFile+")")
+	f.StringVar(&o.config, "config", "",
+		"the kubelet's configuration `FILE`; \"\" for none (default: as in the kubelet's flags; if none are found, "+node.ConfigFile+")")
 	f.StringVar(&o.configDir, "config-dir", "", "`DIR` with drop-in files for the configuration (default: as in the kubelet's flags)")
 	f.StringVar(&o.kubeletFlags, "kubelet-flags", "", "the kubelet's `FLAGS`, as one argument (default: those of its service)")
 	f.StringSliceVar(&o.releases, "kubelet", nil, "kubelet releases to answer for, such as 1.36,1.37 (default: all known)")
-	complete(cmd, "kubelet", startup.Releases())
+	completeFlag(cmd, "kubelet", startup.Releases())
 	f.StringSliceVar(&o.gates, "gates", nil, "feature `GATES` to change, as Name=true,…")
 	f.StringVar(&o.containers, "containers", "", "`FILE` with the output of \"crictl ps -a -o json\", for files of kubelet 1.17 and older")
 	f.StringVar(&o.only, "only", "", "check only one `MANAGER`, cpu or memory, and accept no unknown fields in the configuration")
-	complete(cmd, "only", []string{"cpu", "memory"})
+	completeFlag(cmd, "only", []string{"cpu", "memory"})
 	o.machineFlags.addFlags(cmd)
 }
 
-// where checks the flags.
-func (o *nodeFlags) where(cmd *cobra.Command, settings []string) (w host.Options, err error) {
+// hostOptions checks the flags, and returns the options for reading the node. Settings are those of --set.
+func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (w host.Options, err error) {
 	w = host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Config: o.config, ConfigDir: o.configDir, Settings: settings,
-		Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir, Containers: o.containers, Only: kubelet.Kind(o.only), Whole: o.whole}
-	if w.Releases, err = startReleases(o.releases, host.Current, host.Next); err != nil {
+		Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir, Containers: o.containers, Only: kubelet.Kind(o.only), Whole: o.readAllFiles}
+	w.Releases, err = parseSimulatedReleases(o.releases, host.Current, host.Next)
+	if err != nil {
 		return w, err
 	}
 	w.Versions = o.releases
-	if w.Gates, err = startGates(o.gates); err != nil {
+	w.Gates, err = parseNodeGates(o.gates)
+	if err != nil {
 		return w, err
 	}
 	if w.Only != "" && w.Only != kubelet.CPU && w.Only != kubelet.Memory {
-		return w, unknown("--only", o.only, []string{"cpu", "memory"})
+		return w, unknownValueError("--only", o.only, []string{"cpu", "memory"})
 	}
 	if o.kubeletFlags != "" || cmd.Flags().Changed("kubelet-flags") {
 		line, err := config.ParseLine(o.kubeletFlags)
@@ -71,7 +74,7 @@ func (o *nodeFlags) where(cmd *cobra.Command, settings []string) (w host.Options
 	}
 	o.noConfig = o.config == "" && cmd.Flags().Changed("config")
 	w.NoConfig = o.noConfig
-	return w, o.machineFlags.check()
+	return w, o.machineFlags.checkConflicts()
 }
 
 // readNode reads a node that has a kubelet.
@@ -80,12 +83,12 @@ func readNode(ctx context.Context, w host.Options) (*node.Snapshot, error) {
 	return snap, readError(err)
 }
 
-// readError gives an error from reading a node its exit code. Only a wrong setting is one of usage.
+// readError gives an error from reading a node its exit code. Only a wrong setting is a usage error.
 func readError(err error) error {
 	if setting := (*host.SettingError)(nil); errors.As(err, &setting) {
 		return err
 	}
-	return undecided(err)
+	return asUndecided(err)
 }
 
 // onlyNode returns the one node in a directory or an archive; nil if the path has single files.
@@ -99,32 +102,35 @@ func onlyNode(cmd *cobra.Command, root, at string) (*host.Options, error) {
 	case errors.Is(err, host.ErrSeveral):
 		return nil, fmt.Errorf("%s takes one node, and there are several in %s", cmd.Name(), at)
 	case err != nil:
-		return nil, undecided(err)
+		return nil, asUndecided(err)
 	}
 	return &only, nil
 }
 
-// again are the flags that another command needs to find the same node, with a
+// sameNodeArgs returns the flags that another command needs to find the same node, with a
 // space before each.
-func (o *nodeFlags) again() string {
+func (o *nodeFlags) sameNodeArgs() string {
 	var b strings.Builder
-	for _, f := range [][2]string{
-		{"root", o.root}, {"config", o.config}, {"config-dir", o.configDir}, {"kubelet-flags", o.kubeletFlags}, {"gates", strings.Join(o.gates, ",")},
-		{"containers", o.containers}, {"machine", o.description}, {"sysfs", o.sysDir}, {"procfs", o.procDir}, {"only", o.only},
+	givenEmpty := map[string]bool{"config": o.noConfig, "kubelet-flags": o.noFlags}
+	for _, f := range []struct{ name, value string }{
+		{"root", o.root}, {"config", o.config}, {"config-dir", o.configDir}, {"kubelet-flags", o.kubeletFlags},
+		{"gates", strings.Join(o.gates, ",")}, {"containers", o.containers},
+		{"machine", o.description}, {"sysfs", o.sysDir}, {"procfs", o.procDir}, {"only", o.only},
 	} {
-		if f[1] != "" || f[0] == "config" && o.noConfig || f[0] == "kubelet-flags" && o.noFlags {
-			b.WriteString(" --" + f[0] + " " + termtext.ShellWord(f[1]))
+		if f.value != "" || givenEmpty[f.name] {
+			b.WriteString(" --" + f.name + " " + termtext.ShellWord(f.value))
 		}
 	}
 	return b.String()
 }
 
-// startReleases checks the releases that a start is asked for. Words may stand for some.
-func startReleases(names []string, words ...string) (found []string, err error) {
+// parseSimulatedReleases parses the values of --kubelet as releases whose start can be simulated.
+// Words, such as "next", are accepted too.
+func parseSimulatedReleases(names []string, words ...string) (found []string, err error) {
 	for _, name := range names {
 		release, known := host.ParseRelease(name, words...)
 		if !known {
-			return nil, unknown("--kubelet", name, startup.Releases())
+			return nil, unknownValueError("--kubelet", name, startup.Releases())
 		}
 		if !slices.Contains(found, release) {
 			found = append(found, release)
@@ -133,9 +139,9 @@ func startReleases(names []string, words ...string) (found []string, err error) 
 	return found, nil
 }
 
-// startGates reads Name=true,…; some kubelet must have each. A release without the gate
+// parseNodeGates reads Name=true,…; some kubelet must have each. A release without the gate
 // reports that itself.
-func startGates(list []string) (map[string]bool, error) {
+func parseNodeGates(list []string) (map[string]bool, error) {
 	gates := make(map[string]bool)
 	for _, text := range list {
 		name, value, ok := strings.Cut(text, "=")

@@ -31,7 +31,7 @@ func withPasted(diagnose func(*report.File, []byte), opts kubelet.Options) func(
 		diagnose(f, blob)
 		files := pastedIn(f.Verdict, blob)
 		for i, file := range files {
-			inner := report.File{Name: "the file in it", Verdict: judge(input.Stdin, file, opts)}
+			inner := report.File{Name: "the file in it", Verdict: judgeBytes(input.Stdin, file, opts)}
 			if len(files) > 1 {
 				inner.Name = fmt.Sprintf("file %d of %d in it", i+1, len(files))
 			}

@@ -15,7 +15,7 @@ type worker struct {
 // printer, or for the disk.
 const maxWorkers = 4
 
-func workers() int { return min(runtime.GOMAXPROCS(0), maxWorkers) }
+func workerCount() int { return min(runtime.GOMAXPROCS(0), maxWorkers) }
 
 // inOrder judges items with n workers and yields the results in the order of the
 // items. When ctx ends before the items do, its error is yielded after what is
@@ -46,7 +46,7 @@ func inOrder[T, R any](ctx context.Context, items iter.Seq[T], n int, judge func
 					j = &job{result: make(chan R, 1)}
 				}
 				j.item = item
-				if !offer(working, order, j) || !offer(working, jobs, j) {
+				if !sendOrCancel(working, order, j) || !sendOrCancel(working, jobs, j) {
 					return
 				}
 			}
@@ -61,13 +61,13 @@ func inOrder[T, R any](ctx context.Context, items iter.Seq[T], n int, judge func
 			}()
 		}
 		for {
-			j, more, err := await(ctx, order)
+			j, more, err := receiveOrCancel(ctx, order)
 			if !more {
 				return
 			}
 			var f R
 			if err == nil {
-				f, _, err = await(ctx, j.result)
+				f, _, err = receiveOrCancel(ctx, j.result)
 			}
 			if !yield(f, err) || err != nil {
 				return
@@ -99,7 +99,7 @@ func oneByOne[T, R any](ctx context.Context, items iter.Seq[T], judge func(*work
 		}()
 		for {
 			begin <- struct{}{}
-			f, more, err := await(ctx, results)
+			f, more, err := receiveOrCancel(ctx, results)
 			if !more || !yield(f, err) || err != nil {
 				return
 			}
@@ -107,8 +107,8 @@ func oneByOne[T, R any](ctx context.Context, items iter.Seq[T], judge func(*work
 	}
 }
 
-// offer sends v unless ctx ends first.
-func offer[T any](ctx context.Context, c chan<- T, v T) bool {
+// sendOrCancel sends v unless ctx ends first, and reports whether it did.
+func sendOrCancel[T any](ctx context.Context, c chan<- T, v T) bool {
 	select {
 	case c <- v:
 		return true
@@ -117,10 +117,9 @@ func offer[T any](ctx context.Context, c chan<- T, v T) bool {
 	}
 }
 
-// await receives from c, and reports false if that is closed, which it may be
-// when ctx has ended too. What else comes when ctx has ended, comes with its
-// error: it may be about a read that was cut short.
-func await[T any](ctx context.Context, c <-chan T) (v T, more bool, err error) {
+// receiveOrCancel receives from c until ctx ends; more is false only if c is closed. A value that
+// arrives after ctx has ended comes with ctx's error, since its read may have been cut short.
+func receiveOrCancel[T any](ctx context.Context, c <-chan T) (v T, more bool, err error) {
 	select {
 	case v, more = <-c:
 	default:

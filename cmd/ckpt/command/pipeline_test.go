@@ -116,19 +116,19 @@ func TestAwait(t *testing.T) {
 	c := make(chan int, 2)
 	c <- 1
 	c <- 2
-	if v, more, err := await(ctx, c); v != 1 || !more || err != nil {
+	if v, more, err := receiveOrCancel(ctx, c); v != 1 || !more || err != nil {
 		t.Errorf("before: %d, %t, %v", v, more, err)
 	}
 	interrupt()
-	if _, more, err := await(ctx, c); !more || err != context.Canceled {
+	if _, more, err := receiveOrCancel(ctx, c); !more || err != context.Canceled {
 		t.Errorf("what comes after: %t, %v", more, err)
 	}
-	if _, more, err := await(ctx, c); !more || err != context.Canceled {
+	if _, more, err := receiveOrCancel(ctx, c); !more || err != context.Canceled {
 		t.Errorf("nothing comes: %t, %v", more, err)
 	}
 	close(c)
 	for range 100 {
-		if _, more, err := await(ctx, c); more || err != nil {
+		if _, more, err := receiveOrCancel(ctx, c); more || err != nil {
 			t.Fatalf("the end: %t, %v", more, err)
 		}
 	}

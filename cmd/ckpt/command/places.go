@@ -26,7 +26,8 @@ type place struct {
 	several bool
 }
 
-func here(nodes ...host.Options) iter.Seq[place] {
+// placesOf yields the given nodes, for a command without paths.
+func placesOf(nodes ...host.Options) iter.Seq[place] {
 	return func(yield func(place) bool) {
 		for _, w := range nodes {
 			if !yield(place{Options: w, path: w.Root}) {
@@ -52,22 +53,24 @@ func findNodes(cmd *cobra.Command, where host.Options, paths []string) *places {
 	}}
 }
 
-// part is how much of the archives was read.
-func (p *places) part(int) float64 {
+// fractionRead returns the fraction of the archives that was read.
+func (p *places) fractionRead(int) float64 {
 	if p.found == nil {
 		return 0
 	}
 	return p.found.Progress()
 }
 
-// counting marks nodes that are one of several.
-func counting(all iter.Seq[place]) iter.Seq[place] {
+// markMultiple sets several on each place if there is more than one node. To know that, it
+// holds the first node back until a second one comes or all ends.
+func markMultiple(all iter.Seq[place]) iter.Seq[place] {
 	return func(yield func(place) bool) {
 		several := false
 		var waiting []place // the first node, and errors after it
-		told := func() bool {
+		flush := func() bool {
 			for _, p := range waiting {
-				if p.several = several; !yield(p) {
+				p.several = several
+				if !yield(p) {
 					return false
 				}
 			}
@@ -75,11 +78,15 @@ func counting(all iter.Seq[place]) iter.Seq[place] {
 			return true
 		}
 		for p := range all {
-			several = several || p.err == nil && len(waiting) > 0
-			if waiting = append(waiting, p); (several || waiting[0].err != nil) && !told() {
+			if p.err == nil && len(waiting) > 0 {
+				several = true
+			}
+			waiting = append(waiting, p)
+			holdBack := !several && waiting[0].err == nil
+			if !holdBack && !flush() {
 				return
 			}
 		}
-		told()
+		flush()
 	}
 }

@@ -10,8 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 )
 
-// progress tells a person at a terminal how far a long run is. The nil progress
-// tells nothing.
+// progress shows on a terminal how far a long run is. A nil progress shows nothing.
 type progress struct {
 	w     io.Writer
 	now   func() time.Time
@@ -19,7 +18,7 @@ type progress struct {
 	last  time.Time
 	done  int
 	shown bool
-	what  string // is counted
+	what  string // the plural of what is counted
 	// part is how much is done of all, up to 1; 0: not known yet.
 	part func(done int) float64
 }
@@ -32,14 +31,14 @@ const (
 // newProgress returns nil unless w is a terminal.
 func newProgress(w io.Writer, getenv func(string) string, what string, part func(done int) float64) *progress {
 	f, ok := w.(*os.File)
-	if !ok || getenv("TERM") == "dumb" || columns(f, getenv) == 0 {
+	if !ok || getenv("TERM") == "dumb" || terminalColumns(f, getenv) == 0 {
 		return nil
 	}
 	return &progress{w: w, now: time.Now, start: time.Now(), what: what, part: part}
 }
 
-// step is called after each.
-func (p *progress) step() {
+// advance counts one finished item, and redraws the line if that is due.
+func (p *progress) advance() {
 	if p == nil {
 		return
 	}
@@ -58,8 +57,8 @@ func (p *progress) step() {
 	fmt.Fprintf(p.w, "\r%s, %.0f/s%s\x1b[K", count, float64(p.done)/spent.Seconds(), left)
 }
 
-// clear makes room for other output.
-func (p *progress) clear() {
+// clearLine makes room for other output.
+func (p *progress) clearLine() {
 	if p != nil && p.shown {
 		p.shown = false
 		fmt.Fprint(p.w, "\r\x1b[K")

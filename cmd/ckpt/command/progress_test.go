@@ -21,16 +21,16 @@ func TestProgress(t *testing.T) {
 		if p.done == 150 {
 			total = 1000
 		}
-		p.step()
+		p.advance()
 	}
-	p.clear()
+	p.clearLine()
 	lines := strings.Split(strings.ReplaceAll(out.String(), "\x1b[K", ""), "\r")
 	if len(lines) != 13 || lines[1] != "100 files, 100/s" || lines[11] != "300 files, 100/s, 7s left" {
 		t.Errorf("progress is %q, want 13 lines with a rate, and the time left at the end", lines)
 	}
 	var none *progress
-	none.step()
-	none.clear()
+	none.advance()
+	none.clearLine()
 	if newProgress(&out, func(string) string { return "" }, "files", nil) != nil {
 		t.Error("progress on what is no terminal")
 	}

@@ -12,10 +12,11 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// question is what is asked about each file.
-type question struct {
+// fileFlags holds the flags that say how a single file is judged.
+type fileFlags struct {
 	releases   []string
 	gates      []string
 	policy     string
@@ -23,15 +24,15 @@ type question struct {
 	containers string
 }
 
-func (q *question) addFlags(cmd *cobra.Command) {
+func (q *fileFlags) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringSliceVar(&q.gates, "gates", nil, "feature `GATES` to change, as Name=true,…")
 	f.StringVar(&q.policy, "policy", "", "the kubelet's `POLICY` (default: the file's)")
-	f.StringVar(&q.kind, "kind", "", "`KIND` of the file: "+strings.Join(kinds(), ", ")+" (default: found by name and content)")
+	f.StringVar(&q.kind, "kind", "", "`KIND` of the file: "+strings.Join(kindNames(), ", ")+" (default: found by name and content)")
 	f.StringVar(&q.containers, "containers", "", "`FILE` with the output of \"crictl ps -a -o json\", for files of kubelet 1.17 and older")
-	complete(cmd, "gates", gates())
-	complete(cmd, "policy", policies())
-	complete(cmd, "kind", kinds())
+	completeFlag(cmd, "gates", gateNames())
+	completeFlag(cmd, "policy", policyNames())
+	completeFlag(cmd, "kind", kindNames())
 }
 
 // completeWith offers words that take a while to list.
@@ -41,14 +42,14 @@ func completeWith(words func() []string) cobra.CompletionFunc {
 	}
 }
 
-// complete offers words to the shell for a flag that addFlags has defined.
-func complete(cmd *cobra.Command, flag string, words []string) {
+// completeFlag offers words to the shell for a flag that addFlags has defined.
+func completeFlag(cmd *cobra.Command, flag string, words []string) {
 	// The error says that there is no such flag; the completion test would see.
 	_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp))
 }
 
-// options checks the flags and reads the list of containers.
-func (q *question) options(r *input.Reader) (kubelet.Options, error) {
+// kubeletOptions checks the flags and reads the list of containers.
+func (q *fileFlags) kubeletOptions(r *input.Reader) (kubelet.Options, error) {
 	var opts kubelet.Options
 	for _, name := range q.releases {
 		release, err := parseRelease(name)
@@ -77,12 +78,12 @@ func (q *question) options(r *input.Reader) (kubelet.Options, error) {
 			return opts, fmt.Errorf("--gates: %w", err)
 		}
 	}
-	if q.policy != "" && !slices.ContainsFunc(policies(), func(p string) bool { return strings.EqualFold(p, q.policy) }) {
-		return opts, unknown("--policy", q.policy, policies())
+	if q.policy != "" && !slices.ContainsFunc(policyNames(), func(p string) bool { return strings.EqualFold(p, q.policy) }) {
+		return opts, unknownValueError("--policy", q.policy, policyNames())
 	}
 	opts.Policy = q.policy
-	if q.kind != "" && !slices.Contains(kinds(), q.kind) {
-		return opts, unknown("--kind", q.kind, kinds())
+	if q.kind != "" && !slices.Contains(kindNames(), q.kind) {
+		return opts, unknownValueError("--kind", q.kind, kindNames())
 	}
 	opts.Kind = kubelet.Kind(q.kind)
 	if q.containers == "" {
@@ -90,17 +91,17 @@ func (q *question) options(r *input.Reader) (kubelet.Options, error) {
 	}
 	c, err := r.ReadFile(q.containers, nil)
 	if err != nil {
-		return opts, undecided(err)
+		return opts, asUndecided(err)
 	}
 	opts.Containers, err = host.ParseContainers(c.Bytes, nil)
 	if err != nil {
-		return opts, undecided(fmt.Errorf("%q: %w", q.containers, err))
+		return opts, asUndecided(fmt.Errorf("%q: %w", q.containers, err))
 	}
 	return opts, nil
 }
 
-// judge answers for the bytes of one file.
-func judge(name string, blob []byte, opts kubelet.Options) kubelet.Verdict {
+// judgeBytes returns the verdict of one file. The policy in opts may be in either case.
+func judgeBytes(name string, blob []byte, opts kubelet.Options) kubelet.Verdict {
 	if name != input.Stdin {
 		opts.FileName = name
 	}
@@ -109,21 +110,21 @@ func judge(name string, blob []byte, opts kubelet.Options) kubelet.Verdict {
 	v := kubelet.Judge(blob, opts)
 	// The kinds spell their policies differently: static, Static. Which one is
 	// meant is known once the kind is.
-	if p := spelled(policy, v.Kind); p != "" {
+	if p := policyAsSpelledBy(policy, v.Kind); p != "" {
 		opts.Policy = p
 		v = kubelet.Judge(blob, opts)
 	}
-	recognise(&v, blob)
+	relabelForeignFile(&v, blob)
 	return v
 }
 
 var policiesOf = map[kubelet.Kind][]string{
-	kubelet.CPU:    {"none", "static"},
-	kubelet.Memory: {"None", "Static", "BestEffort"},
+	kubelet.CPU:    {config.CPUPolicyNone, config.CPUPolicyStatic},
+	kubelet.Memory: {config.MemoryPolicyNone, config.MemoryPolicyStatic, config.MemoryPolicyBestEffort},
 }
 
-// spelled returns policy as kind spells it, or "" if kind has no such policy.
-func spelled(policy string, kind kubelet.Kind) string {
+// policyAsSpelledBy returns policy as kind spells it, or "" if kind has no such policy.
+func policyAsSpelledBy(policy string, kind kubelet.Kind) string {
 	for _, p := range policiesOf[kind] {
 		if strings.EqualFold(p, policy) {
 			return p
@@ -132,10 +133,12 @@ func spelled(policy string, kind kubelet.Kind) string {
 	return ""
 }
 
-func policies() []string { return []string{"none", "static", "BestEffort"} }
+func policyNames() []string {
+	return []string{config.CPUPolicyNone, config.CPUPolicyStatic, config.MemoryPolicyBestEffort}
+}
 
-// kinds is computed once, as the help of most commands lists them.
-var kinds = sync.OnceValue(func() []string {
+// kindNames is computed once, as the help of most commands lists them.
+var kindNames = sync.OnceValue(func() []string {
 	var names []string
 	for _, f := range kubelet.Formats() {
 		names = append(names, string(f.Kind))
@@ -143,7 +146,7 @@ var kinds = sync.OnceValue(func() []string {
 	return slices.Clip(slices.Compact(names))
 })
 
-func releases() []string {
+func releaseNames() []string {
 	var names []string
 	for _, r := range kubelet.Releases() {
 		names = append(names, r.Name)
@@ -151,23 +154,23 @@ func releases() []string {
 	return names
 }
 
-func gates() []string {
+func gateNames() []string {
 	return []string{kubelet.GateExclusiveCPUResize, kubelet.GatePodLevelResourceManagers}
 }
 
-// parseRelease finds the minor release in 1.35, v1.35 or v1.35.4. Of a list, one
-// may have a blank before it.
+// parseRelease finds the minor release in 1.35, v1.35 or v1.35.4. It ignores spaces,
+// which may follow the commas of a list.
 func parseRelease(text string) (string, error) {
 	if r, ok := kubelet.ParseRelease(strings.TrimSpace(text)); ok {
 		return r.Name, nil
 	}
-	return "", unknown("--kubelet", text, releases())
+	return "", unknownValueError("--kubelet", text, releaseNames())
 }
 
 func parseGate(text string) (string, bool, error) {
 	name, value, _ := strings.Cut(text, "=")
-	if !slices.Contains(gates(), name) {
-		return "", false, unknown("--gates", name, gates())
+	if !slices.Contains(gateNames(), name) {
+		return "", false, unknownValueError("--gates", name, gateNames())
 	}
 	on, err := strconv.ParseBool(value)
 	if err != nil {
@@ -176,6 +179,6 @@ func parseGate(text string) (string, bool, error) {
 	return name, on, nil
 }
 
-func unknown(flag, value string, known []string) error {
+func unknownValueError(flag, value string, known []string) error {
 	return fmt.Errorf("%s: %q is not known; known are %s", flag, value, strings.Join(known, ", "))
 }

@@ -67,7 +67,7 @@ func TestSpelled(t *testing.T) {
 		{"", kubelet.CPU, ""},
 	}
 	for _, tt := range tests {
-		if got := spelled(tt.policy, tt.kind); got != tt.want {
+		if got := policyAsSpelledBy(tt.policy, tt.kind); got != tt.want {
 			t.Errorf("spelled(%q, %q) = %q, want %q", tt.policy, tt.kind, got, tt.want)
 		}
 	}

@@ -6,9 +6,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 )
 
-// recognise says in v what the bytes are if they are something else altogether:
+// relabelForeignFile corrects v if the bytes are of another file type altogether:
 // an archive that a person meant to unpack is not a damaged checkpoint.
-func recognise(v *kubelet.Verdict, blob []byte) {
+func relabelForeignFile(v *kubelet.Verdict, blob []byte) {
 	if v.Damage == nil {
 		return
 	}

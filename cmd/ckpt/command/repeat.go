@@ -16,20 +16,19 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// repeat says where an answer is written, and how often it is given.
-type repeat struct {
+// repeatFlags say where an answer is written, and how often it is given.
+type repeatFlags struct {
 	file  string
 	every time.Duration
 }
 
-func (r *repeat) addFlags(cmd *cobra.Command) {
+func (r *repeatFlags) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&r.file, "write", "", "write the answer to `FILE`, all at once, instead of printing it")
 	cmd.Flags().DurationVar(&r.every, "every", 0, "repeat the check at this `INTERVAL`, such as 5m, until interrupted")
 }
 
-// run calls answer once, or again and again. Then only what keeps it from answering at
-// all is an error: a bad answer is one.
-func (r *repeat) run(cmd *cobra.Command, paths []string, forPeople bool, answer func() error) error {
+// checkFlags rejects an --every that cannot work.
+func (r *repeatFlags) checkFlags(cmd *cobra.Command, paths []string) error {
 	stdin := slices.Contains(paths, input.Stdin)
 	for _, name := range []string{"config", "containers", "machine", "pods"} {
 		stdin = stdin || cmd.Flag(name).Value.String() == input.Stdin
@@ -39,6 +38,15 @@ func (r *repeat) run(cmd *cobra.Command, paths []string, forPeople bool, answer 
 		return errors.New("--every cannot be negative")
 	case r.every > 0 && stdin:
 		return errors.New("--every cannot be used with standard input, which can be read only once")
+	}
+	return nil
+}
+
+// run calls answer once, or at each interval of --every. When it repeats, a bad or unknown
+// answer does not end it: only a usage error or a failed write does.
+func (r *repeatFlags) run(cmd *cobra.Command, paths []string, forPeople bool, answer func() error) error {
+	if err := r.checkFlags(cmd, paths); err != nil {
+		return err
 	}
 	out := cmd.OutOrStdout()
 	for {
@@ -56,15 +64,15 @@ func (r *repeat) run(cmd *cobra.Command, paths []string, forPeople bool, answer 
 			fmt.Fprintf(&text, "No answer: %s\n", termtext.Sanitize(err.Error()))
 		}
 		if r.file != "" && text.Len() > 0 {
-			if err := replace(r.file, text.Bytes()); err != nil {
-				return undecided(err)
+			if err := replaceFile(r.file, text.Bytes()); err != nil {
+				return asUndecided(err)
 			}
 		}
 		if r.every == 0 {
 			return err
 		}
 		if code != nil && code.err != nil {
-			note(cmd, code.Error())
+			printNote(cmd, code.Error())
 		}
 		select {
 		case <-cmd.Context().Done():
@@ -74,9 +82,9 @@ func (r *repeat) run(cmd *cobra.Command, paths []string, forPeople bool, answer 
 	}
 }
 
-// replace writes a file that others read at any time, and that may be lost with the
-// power.
-func replace(name string, text []byte) error {
+// replaceFile replaces a file atomically, since others read it at any time. It does not sync:
+// the file may be lost in a power cut.
+func replaceFile(name string, text []byte) error {
 	if info, err := os.Lstat(name); err == nil && !info.Mode().IsRegular() {
 		return fmt.Errorf("--write: %q is not a regular file", name)
 	}

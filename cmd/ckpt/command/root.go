@@ -19,7 +19,7 @@ type Env struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 	Getenv         func(string) string
-	// Columns is the width of the terminal that Stdout is; 0: it is none.
+	// Columns is the width of the terminal that Stdout is; 0 if it is no terminal.
 	Columns int
 	// Interactive: a person reads Stdout and can answer on Stdin.
 	Interactive bool
@@ -77,7 +77,7 @@ func Run(env Env, args []string) int {
 
 // runUntil is Run until ctx ends.
 func runUntil(ctx context.Context, env Env, args []string) int {
-	env.Stdin = &stdin{ctx, env.Stdin}
+	env.Stdin = &cancellableReader{ctx, env.Stdin}
 	root := New(env)
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)

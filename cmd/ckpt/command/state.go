@@ -13,8 +13,8 @@ import (
 )
 
 type stateOptions struct {
-	files
-	question
+	rootFlag
+	fileFlags
 	as      string
 	secrets bool
 }
@@ -42,11 +42,11 @@ with 1.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error { return o.run(cmd, args[0]) },
 	}
-	o.files.addFlags(cmd)
+	o.rootFlag.addFlags(cmd)
 	cmd.Flags().StringVar(&o.as, "as", "", "`RELEASE` of the kubelet, such as 1.37")
-	o.question.addFlags(cmd)
+	o.fileFlags.addFlags(cmd)
 	showSecretsFlag(cmd, &o.secrets)
-	complete(cmd, "as", releases())
+	completeFlag(cmd, "as", releaseNames())
 	return cmd
 }
 
@@ -54,32 +54,32 @@ func (o *stateOptions) run(cmd *cobra.Command, path string) error {
 	if o.as == "" {
 		return errors.New("--as is missing: say which kubelet, such as --as 1.37")
 	}
-	o.question.releases = []string{o.as}
-	r := o.reader(cmd)
-	opts, err := o.question.options(r)
+	o.fileFlags.releases = []string{o.as}
+	r := o.newReader(cmd)
+	opts, err := o.fileFlags.kubeletOptions(r)
 	if err != nil {
 		return err
 	}
 	if opts.Gates == nil {
 		opts.Gates = map[string]bool{} // that release's defaults, and no other setting
 	}
-	blob, err := o.read(cmd, path)
+	blob, err := o.readBytes(cmd, path)
 	if err != nil {
-		return undecided(err)
+		return asUndecided(err)
 	}
-	v := judge(path, blob, opts)
+	v := judgeBytes(path, blob, opts)
 	if len(v.Kubelets) == 0 {
-		return undecided(fmt.Errorf("%q: kubelet %s has no %s file", path, o.as, v.Kind))
+		return asUndecided(fmt.Errorf("%q: kubelet %s has no %s file", path, o.as, v.Kind))
 	}
 	a := v.Kubelets[0]
 	if a.Verdict == kubelet.Refused {
 		return &exitError{exitBad, fmt.Errorf("%q: kubelet %s refuses it: %s", path, o.as, a.Error)}
 	}
-	return o.print(cmd, a.State())
+	return o.printSorted(cmd, a.State())
 }
 
-// print goes through a map, so that all keys are sorted.
-func (o *stateOptions) print(cmd *cobra.Command, state any) error {
+// printSorted goes through a map, so that all keys are sorted.
+func (o *stateOptions) printSorted(cmd *cobra.Command, state any) error {
 	if s, ok := state.(*kubelet.AllocatedState); ok {
 		hide := "********"
 		if o.secrets {
@@ -91,18 +91,18 @@ func (o *stateOptions) print(cmd *cobra.Command, state any) error {
 	}
 	b, err := json.Marshal(state)
 	if err != nil {
-		return undecided(err)
+		return asUndecided(err)
 	}
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.UseNumber()
 	var tree any
 	if err := d.Decode(&tree); err != nil {
-		return undecided(err)
+		return asUndecided(err)
 	}
 	enc := json.NewEncoder(termtext.JSONWriter(cmd.OutOrStdout()))
 	enc.SetIndent("", "  ")
 	if err := enc.Encode(tree); err != nil {
-		return undecided(err)
+		return asUndecided(err)
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func noSuchCommand(cmd *cobra.Command, args []string) error {
 		}
 	}
 	collect(cmd.Root())
-	return fmt.Errorf("there is no command %q%s", cmd.CommandPath()+" "+args[0], didYouMean(paths[nearest(args[0], names)]))
+	return fmt.Errorf("there is no command %q%s", cmd.CommandPath()+" "+args[0], didYouMean(paths[closestName(args[0], names)]))
 }
 
 // noSuchFlag adds to the error of a mistyped flag what may have been meant.
@@ -47,7 +47,7 @@ func noSuchFlag(cmd *cobra.Command, err error) error {
 			names = append(names, f.Name)
 		}
 	})
-	name := nearest(e.GetSpecifiedName(), names)
+	name := closestName(e.GetSpecifiedName(), names)
 	if name != "" {
 		name = "--" + name
 	}
@@ -61,8 +61,8 @@ func didYouMean(what string) string {
 	return fmt.Sprintf("; did you mean %q?", what)
 }
 
-// nearest returns the name that word was probably meant to be, or "".
-func nearest(word string, names []string) (found string) {
+// closestName returns the name that word was probably meant to be, or "".
+func closestName(word string, names []string) (found string) {
 	word = strings.ToLower(word)
 	best := 1 + min(len(word)/3+1, 3) // so many typing errors are too many
 	for _, name := range names {

@@ -10,7 +10,7 @@ import (
 // System returns the Env of this process.
 func System() Env {
 	in, err := os.Stdin.Stat()
-	screen := columns(os.Stdout, os.Getenv)
+	screen := terminalColumns(os.Stdout, os.Getenv)
 	return Env{
 		Interactive: screen > 0 && err == nil && in.Mode()&os.ModeCharDevice != 0,
 		Stdin:       os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr,
@@ -22,8 +22,8 @@ func System() Env {
 
 const fallbackColumns = 80 // of a terminal that does not tell its width
 
-// columns returns the width of f if it is a terminal, else 0.
-func columns(f *os.File, getenv func(string) string) int {
+// terminalColumns returns the width of f if it is a terminal, else 0.
+func terminalColumns(f *os.File, getenv func(string) string) int {
 	info, err := f.Stat()
 	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
 		return 0
@@ -41,14 +41,14 @@ func columns(f *os.File, getenv func(string) string) int {
 	return n
 }
 
-// stdin lets go of a blocked read when ctx ends, so that an interrupt works
+// cancellableReader abandons a blocked read when ctx ends, so that an interrupt works
 // at a terminal too.
-type stdin struct {
+type cancellableReader struct {
 	ctx context.Context
 	r   io.Reader
 }
 
-func (s *stdin) Read(p []byte) (int, error) {
+func (s *cancellableReader) Read(p []byte) (int, error) {
 	type result struct {
 		n   int
 		err error

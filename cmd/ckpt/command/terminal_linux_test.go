@@ -14,7 +14,7 @@ func TestColumns(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer null.Close()
-	if got := columns(null, none); got != 0 {
+	if got := terminalColumns(null, none); got != 0 {
 		t.Errorf("%s has %d columns, want 0: it is no terminal", os.DevNull, got)
 	}
 
@@ -23,18 +23,18 @@ func TestColumns(t *testing.T) {
 		t.Skip("no pseudo terminal to be had: ", err)
 	}
 	defer tty.Close()
-	if got := columns(tty, none); got != fallbackColumns {
+	if got := terminalColumns(tty, none); got != fallbackColumns {
 		t.Errorf("a terminal that does not tell its width has %d columns, want %d", got, fallbackColumns)
 	}
 	size := [4]uint16{24, 123}
 	if _, _, errno := syscall.Syscall(syscall.SYS_IOCTL, tty.Fd(), syscall.TIOCSWINSZ, uintptr(unsafe.Pointer(&size))); errno != 0 {
 		t.Fatal(errno)
 	}
-	if got := columns(tty, none); got != 123 {
+	if got := terminalColumns(tty, none); got != 123 {
 		t.Errorf("the terminal has %d columns, want 123", got)
 	}
 	for text, want := range map[string]int{"100": 100, "0": 123, "wide": 123} {
-		if got := columns(tty, func(string) string { return text }); got != want {
+		if got := terminalColumns(tty, func(string) string { return text }); got != want {
 			t.Errorf("with COLUMNS=%s the terminal has %d columns, want %d", text, got, want)
 		}
 	}

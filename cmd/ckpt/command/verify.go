@@ -12,8 +12,8 @@ import (
 
 type verifyOptions struct {
 	nodeFlags
-	display
-	repeat
+	displayFlags
+	repeatFlags
 	policy, kind string
 	set          []string
 	steps        bool
@@ -46,11 +46,11 @@ Exit codes: 0 yes; 1 no; 2 wrong usage; 3 unknown.`,
   ckpt verify nodes.tar.gz
   ckpt verify cpu_manager_state`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.repeat.run(cmd, args, o.output == string(report.Text), func() error { return o.run(cmd, env, args) })
+			return o.repeatFlags.run(cmd, args, o.output == string(report.Text), func() error { return o.run(cmd, env, args) })
 		},
 	}
 	o.addFlags(cmd)
-	o.repeat.addFlags(cmd)
+	o.repeatFlags.addFlags(cmd)
 	o.addDeprecatedFlags(cmd)
 	f := cmd.Flags()
 	f.StringArrayVar(&o.set, "set", nil, "ask what would happen with another `FIELD=VALUE` in the configuration")
@@ -67,15 +67,15 @@ Exit codes: 0 yes; 1 no; 2 wrong usage; 3 unknown.`,
 // addFlags defines those that explain has as well.
 func (o *verifyOptions) addFlags(cmd *cobra.Command) {
 	o.nodeFlags.addFlags(cmd)
-	o.display.addFlags(cmd)
+	o.displayFlags.addFlags(cmd)
 	f := cmd.Flags()
 	f.Lookup("kubelet").Usage = "`RELEASES` to ask about, such as next, or 1.36,1.37 (default: the node's; for single files, all)"
 	f.StringVar(&o.pods, "pods", "", "`FILE` with the output of \"kubectl get pods -A -o json\", for the names of pods (default: from /var/log/pods)")
 	f.StringVar(&o.policy, "policy", "", "for a single file: the kubelet's `POLICY` (default: the file's)")
-	f.StringVar(&o.kind, "kind", "", "for a single file: its `KIND`, "+strings.Join(kinds(), ", ")+" (default: found by name and content)")
-	complete(cmd, "policy", policies())
-	complete(cmd, "kind", kinds())
-	complete(cmd, "gates", gates())
+	f.StringVar(&o.kind, "kind", "", "for a single file: its `KIND`, "+strings.Join(kindNames(), ", ")+" (default: found by name and content)")
+	completeFlag(cmd, "policy", policyNames())
+	completeFlag(cmd, "kind", kindNames())
+	completeFlag(cmd, "gates", gateNames())
 }
 
 func (o *verifyOptions) run(cmd *cobra.Command, env Env, paths []string) error {
@@ -85,48 +85,47 @@ func (o *verifyOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 	}
 	where := host.Options{Root: o.root}
 	if len(paths) == 0 {
-		return o.nodes(cmd, env, &places{all: here(where)}, format)
+		return o.verifyNodes(cmd, env, &places{all: placesOf(where)}, format)
 	}
 	found := findNodes(cmd, where, paths)
 	if found == nil || o.kind+o.policy != "" {
-		return o.loose(cmd, env, paths, format)
+		return o.verifyFiles(cmd, env, paths, format)
 	}
-	return o.nodes(cmd, env, found, format)
+	return o.verifyNodes(cmd, env, found, format)
 }
 
-// loose judges single files.
-func (o *verifyOptions) loose(cmd *cobra.Command, env Env, paths []string, format report.Format) (err error) {
+func (o *verifyOptions) verifyFiles(cmd *cobra.Command, env Env, paths []string, format report.Format) (err error) {
 	nodes := &fileNodes{o: o, cmd: cmd, env: env}
-	q, err := nodes.question(paths)
+	q, err := nodes.flagsForFiles(paths)
 	if err != nil {
 		return err
 	}
 	defer nodes.noteLimits()
 	if len(paths) == 1 && format == report.Text && o.table == nil { // which needs no file name before it
-		result, err := nodes.assess(paths[0])
+		result, err := nodes.assessFile(paths[0])
 		if err != nil {
 			return err
 		}
 		if result != nil {
-			if err := report.WriteNode(cmd.OutOrStdout(), format, o.view(cmd, result), o.display.options(env)); err != nil {
-				return undecided(err)
+			if err := report.WriteNode(cmd.OutOrStdout(), format, o.nodeAnswer(cmd, result), o.displayFlags.reportOptions(env)); err != nil {
+				return asUndecided(err)
 			}
-			return exit(int(result.Outcome))
+			return exitWith(int(result.Outcome))
 		}
 	}
-	r := o.reader(cmd)
-	opts, err := q.options(r)
+	r := o.newReader(cmd)
+	opts, err := q.kubeletOptions(r)
 	if err != nil {
 		return err
 	}
 	show := o.fileOptions(cmd, env, opts.Releases)
 	show.Strict = o.strict
 	out := cmd.OutOrStdout()
-	if env.Columns == 0 { // nobody looks on
+	if env.Columns == 0 { // not a terminal
 		d := newDelayed(out)
 		defer func() {
 			if failed := d.close(); failed != nil {
-				err = undecided(failed)
+				err = asUndecided(failed)
 			}
 		}()
 		out = d
@@ -135,36 +134,38 @@ func (o *verifyOptions) loose(cmd *cobra.Command, env Env, paths []string, forma
 	if err != nil {
 		return err
 	}
-	how := judging{opts: opts, strict: o.strict, onNode: nodes.assess}
+	how := judgeOptions{opts: opts, strict: o.strict, onNode: nodes.assessFile}
 	if o.table != nil {
-		return judgeAll(cmd, env, r, paths, o.table.start(out), how)
+		return judgeAll(cmd, env, r, paths, o.table.withHeader(out), how)
 	}
-	if format == report.Text && few(r, paths) {
-		if how.also, err = new(diagnosis).diagnoser(cmd, env, r, opts); err != nil {
+	if format == report.Text && areFewFiles(r, paths) {
+		how.diagnose, err = new(diagnosisFlags).newDiagnoser(cmd, env, r, opts)
+		if err != nil {
 			return err
 		}
 	}
 	return judgeAll(cmd, env, r, paths, p, how)
 }
 
-// fileOptions say how to write about single files, with hints that ask the same question.
+// fileOptions returns the options for printing single files. Suggested commands repeat the user's flags.
 func (o *verifyOptions) fileOptions(cmd *cobra.Command, env Env, releases []string) report.Options {
-	show := o.display.options(env)
+	show := o.displayFlags.reportOptions(env)
 	flags := o.nodeFlags
 	show.Root, flags.root = o.root, ""
-	show.Asked.Sudo, show.Asked.Flags = withSudo(cmd), flags.again()
-	if known, _ := startReleases(releases); len(known) == 1 { // ckpt fix takes one, which it can simulate
+	show.Asked.Sudo, show.Asked.Flags = commandWithSudo(cmd), flags.sameNodeArgs()
+	if known, _ := parseSimulatedReleases(releases); len(known) == 1 { // ckpt fix takes one, which it can simulate
 		show.Asked.Release = known[0]
 	}
 	return show
 }
 
-// few reports whether paths are so few files that there is time to find out what
+// areFewFiles reports whether paths are so few files that there is time to find out what
 // happened to each.
-func few(r *input.Reader, paths []string) bool {
+func areFewFiles(r *input.Reader, paths []string) bool {
 	n := 0
 	for range r.Expand(paths) {
-		if n++; n > 10 {
+		n++
+		if n > 10 {
 			return false
 		}
 	}

@@ -37,33 +37,35 @@ func (o *verifyOptions) withoutNode() bool {
 	})
 }
 
-// read returns the snapshot of a file's node, or nil, and whether that says more about the file
+// readNodeOf returns the snapshot of a file's node, or nil, and whether that says more about the file
 // than its content does.
-func (n *fileNodes) read(name string) (snap *node.Snapshot, covers bool, err error) {
+func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, covers bool, err error) {
 	at, file, ok := host.OfFile(host.Options{Root: n.o.root}, name)
 	if !ok || n.o.withoutNode() {
 		n.detached = n.detached || ok
 		return nil, false, nil
 	}
 	if n.snap == nil {
-		if n.where, err = n.o.nodeWhere(n.cmd); err != nil {
+		n.where, err = n.o.nodeOptions(n.cmd)
+		if err != nil {
 			return nil, false, err
 		}
 	}
 	if n.snap == nil || n.where.Root != at.Root {
 		n.where.Root = at.Root
-		if n.snap, err = host.Read(n.cmd.Context(), n.where); err != nil {
+		n.snap, err = host.Read(n.cmd.Context(), n.where)
+		if err != nil {
 			return nil, false, readError(err)
 		}
 	}
 	return n.snap, assess.Covers(n.snap, path.Join(node.StateDir, file)), nil
 }
 
-// assess returns nil for a file that has to be judged alone. It is safe for concurrent use.
-func (n *fileNodes) assess(name string) (*assess.Result, error) {
+// assessFile returns nil for a file that has to be judged alone. It is safe for concurrent use.
+func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	snap, covers, err := n.read(name)
+	snap, covers, err := n.readNodeOf(name)
 	if !covers {
 		n.alone = n.alone || err == nil
 		return nil, err
@@ -73,12 +75,12 @@ func (n *fileNodes) assess(name string) (*assess.Result, error) {
 	return assessInTime(n.cmd, n.env, snap, how)
 }
 
-// question returns what is asked about the content of the files. If all lie on one node, that
+// flagsForFiles returns the flags by which the files are judged. If all lie on one node, that
 // node resolves releases such as "next" and answers for the gates that change no file.
-func (n *fileNodes) question(paths []string) (*question, error) {
+func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 	o := n.o
-	q := &question{releases: o.releases, gates: o.gates, policy: o.policy, kind: o.kind, containers: o.containers}
-	snap, covers, err := n.read(paths[0])
+	q := &fileFlags{releases: o.releases, gates: o.gates, policy: o.policy, kind: o.kind, containers: o.containers}
+	snap, covers, err := n.readNodeOf(paths[0])
 	elsewhere := func(name string) bool {
 		at, _, ok := host.OfFile(host.Options{Root: o.root}, name)
 		return !ok || at.Root != n.where.Root
@@ -94,16 +96,17 @@ func (n *fileNodes) question(paths []string) (*question, error) {
 	return q, nil
 }
 
-// noteLimits keeps a good file from passing for the answer to a question about its node.
+// noteLimits says so if files were checked without their node, so that a good file does not
+// pass for a good node.
 func (n *fileNodes) noteLimits() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.detached {
-		note(n.cmd, "with --kind, --policy or a release that is not simulated, files are not checked against their node")
+		printNote(n.cmd, "with --kind, --policy or a release that is not simulated, files are not checked against their node")
 	}
 	given := slices.DeleteFunc([]string{"set", "config", "config-dir", "kubelet-flags", "machine", "sysfs", "procfs"},
 		func(name string) bool { return !n.cmd.Flags().Changed(name) })
 	if n.alone && len(given) > 0 {
-		note(n.cmd, "ignored for files that are checked without their node: --"+strings.Join(given, ", --"))
+		printNote(n.cmd, "ignored for files that are checked without their node: --"+strings.Join(given, ", --"))
 	}
 }

@@ -18,90 +18,99 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
-// nodes answers for one node, or for several.
-func (o *verifyOptions) nodes(cmd *cobra.Command, env Env, found *places, format report.Format) error {
-	flags, err := o.nodeWhere(cmd)
+// nodeResult is the answer for one place.
+type nodeResult struct {
+	place
+	answer    report.NodeAnswer
+	code      int
+	assessErr error
+}
+
+// assessPlace assesses the node at p with the options w, unless p is only an error.
+func (o *verifyOptions) assessPlace(cmd *cobra.Command, env Env, w host.Options, p place) nodeResult {
+	if p.err != nil {
+		return nodeResult{place: p}
+	}
+	name := filepath.Base(p.path)
+	w.Archive, w.Root, w.Bare = p.Archive, p.Root, p.Bare
+	result, err := o.assessNode(cmd, env, w, p.several)
+	if err != nil {
+		return nodeResult{place: p, answer: report.NodeAnswer{Name: name}, code: exitUndecided, assessErr: err}
+	}
+	a := o.nodeAnswer(cmd, result)
+	a.Name = cmp.Or(a.Name, name)
+	return nodeResult{place: p, answer: a, code: int(result.Outcome)}
+}
+
+// verifyNodes answers for one node, or for several.
+func (o *verifyOptions) verifyNodes(cmd *cobra.Command, env Env, found *places, format report.Format) error {
+	flags, err := o.nodeOptions(cmd)
 	if err != nil {
 		return err
 	}
-	type answered struct {
-		place
-		answer report.NodeAnswer
-		code   int
-		err    error // of the answer
-	}
-	judge := func(_ *worker, p place) answered {
-		if p.err != nil {
-			return answered{place: p}
-		}
-		w, name := flags, filepath.Base(p.path)
-		w.Archive, w.Root, w.Bare = p.Archive, p.Root, p.Bare
-		result, err := o.assess(cmd, env, w, p.several)
-		if err != nil {
-			return answered{p, report.NodeAnswer{Name: name}, exitUndecided, err}
-		}
-		a := o.view(cmd, result)
-		a.Name = cmp.Or(a.Name, name)
-		return answered{p, a, int(result.Outcome), nil}
-	}
-	show := o.display.options(env)
-	several := report.NewNodes(cmd.OutOrStdout(), format, show)
-	code, many, some := exitGood, false, false
-	var unread error // about the last part of the input that could not be read
+	judge := func(_ *worker, p place) nodeResult { return o.assessPlace(cmd, env, flags, p) }
+	needsOneNode := o.steps || format == report.NPD || format == report.Prom
+	show := o.displayFlags.reportOptions(env)
+	table := report.NewNodes(cmd.OutOrStdout(), format, show)
+	code := exitGood
+	var anyNode, manyNodes bool
+	var readErr error // about the last part of the input that could not be read
 	var only report.NodeAnswer
-	shown := newProgress(cmd.ErrOrStderr(), env.Getenv, "nodes", found.part)
-	defer shown.clear()
-	for r, err := range inOrder(cmd.Context(), counting(found.all), workers(), judge) {
-		shown.clear()
+	status := newProgress(cmd.ErrOrStderr(), env.Getenv, "nodes", found.fractionRead)
+	defer status.clearLine()
+	for r, err := range inOrder(cmd.Context(), markMultiple(found.all), workerCount(), judge) {
+		status.clearLine()
 		var why *exitError
 		switch {
 		case err != nil:
 			return err
-		case r.place.err != nil:
-			if unread != nil {
-				note(cmd, unread.Error())
-			}
-			unread, code = r.place.err, worse(code, exitUndecided)
-			continue
-		case r.err != nil && (!r.several || !errors.As(r.err, &why)):
-			return o.tellUndecided(cmd, format, r.err)
 		case r.err != nil:
-			r.answer.Partial(r.err)
-		case r.several && (o.steps || format == report.NPD || format == report.Prom):
+			if readErr != nil {
+				printNote(cmd, readErr.Error())
+			}
+			readErr = r.err
+			code = worse(code, exitUndecided)
+			continue
+		case r.assessErr != nil && (!r.several || !errors.As(r.assessErr, &why)):
+			return o.reportUndecided(cmd, format, r.assessErr)
+		case r.assessErr != nil:
+			r.answer.Partial(r.assessErr)
+		case r.several && needsOneNode:
 			return errors.New("--steps, and the outputs npd and prom, are for one node; there are several")
 		}
-		code, some = worse(code, r.code), true
-		if many = r.several; many {
-			err = several.Add(r.answer, r.path)
+		code = worse(code, r.code)
+		anyNode, manyNodes = true, r.several
+		if manyNodes {
+			err = table.Add(r.answer, r.path)
 		} else {
 			only = r.answer
 		}
 		if err != nil {
-			return undecided(err)
+			return asUndecided(err)
 		}
-		shown.step()
+		status.advance()
 	}
-	if !some {
-		return o.tellUndecided(cmd, format, undecided(unread))
+	if !anyNode {
+		return o.reportUndecided(cmd, format, asUndecided(readErr))
 	}
-	shown.clear()
-	if many {
-		err = several.Close(unread)
+	status.clearLine()
+	if manyNodes {
+		err = table.Close(readErr)
 	} else {
-		only.Partial(unread)
+		only.Partial(readErr)
 		err = report.WriteNode(cmd.OutOrStdout(), format, only, show)
 	}
 	if err != nil {
-		return undecided(err)
+		return asUndecided(err)
 	}
-	if unread != nil {
-		return &exitError{code, unread}
+	if readErr != nil {
+		return &exitError{code, readErr}
 	}
-	return exit(code)
+	return exitWith(code)
 }
 
-// nodeWhere checks the flags that are about a node.
-func (o *verifyOptions) nodeWhere(cmd *cobra.Command) (w host.Options, err error) {
+// nodeOptions checks the flags that are about a node.
+func (o *verifyOptions) nodeOptions(cmd *cobra.Command) (w host.Options, err error) {
 	for _, s := range o.set {
 		if !strings.Contains(s, "=") {
 			return w, fmt.Errorf("--set: %q is not FIELD=VALUE", s)
@@ -110,20 +119,20 @@ func (o *verifyOptions) nodeWhere(cmd *cobra.Command) (w host.Options, err error
 	if o.kind+o.policy != "" {
 		return w, errors.New("--kind and --policy are for single files, not for a node")
 	}
-	w, err = o.where(cmd, o.set)
+	w, err = o.hostOptions(cmd, o.set)
 	w.Pods, w.PodCache = o.pods, new(host.PodCache)
 	return w, err
 }
 
-// assess reads and assesses one node, which may be one of several.
-func (o *verifyOptions) assess(cmd *cobra.Command, env Env, w host.Options, several bool) (*assess.Result, error) {
+// assessNode reads and assesses one node, which may be one of several.
+func (o *verifyOptions) assessNode(cmd *cobra.Command, env Env, w host.Options, several bool) (*assess.Result, error) {
 	snap, err := readNode(cmd.Context(), w)
 	if err != nil {
 		return nil, err
 	}
 	if o.steps {
 		for _, text := range snap.Notes {
-			note(cmd, text)
+			printNote(cmd, text)
 		}
 	}
 	return assessInTime(cmd, env, snap, o.assessOptions(w, snap, several))
@@ -133,7 +142,7 @@ func assessInTime(cmd *cobra.Command, env Env, snap *node.Snapshot, o assess.Opt
 	ctx, cancel := context.WithTimeout(cmd.Context(), cmp.Or(env.Patience, defaultPatience))
 	defer cancel()
 	result, err := assess.Node(ctx, snap, o)
-	return result, undecided(err)
+	return result, asUndecided(err)
 }
 
 // assessOptions translates the flags for the node at w.
@@ -143,16 +152,16 @@ func (o *verifyOptions) assessOptions(w host.Options, snap *node.Snapshot, sever
 	if !several && w.Archive == nil {
 		found := o.nodeFlags
 		found.root = w.Root
-		how.Flags = found.again()
+		how.Flags = found.sameNodeArgs()
 	}
 	return how
 }
 
-// view prepares a result for output.
-func (o *verifyOptions) view(cmd *cobra.Command, result *assess.Result) report.NodeAnswer {
+// nodeAnswer prepares a result for output.
+func (o *verifyOptions) nodeAnswer(cmd *cobra.Command, result *assess.Result) report.NodeAnswer {
 	a := report.AnswerOf(result)
 	if a.Denied != "" {
-		a.Denied = withSudo(cmd, cmd.Flags().Args()...)
+		a.Denied = commandWithSudo(cmd, cmd.Flags().Args()...)
 	}
 	a.Steps = o.steps
 	if g := result.Snapshot.Gaps.Find(gap.Machine); g != nil && o.asPreflight && result.Outcome == assess.Unknown {
@@ -160,23 +169,23 @@ func (o *verifyOptions) view(cmd *cobra.Command, result *assess.Result) report.N
 	}
 	if o.output == string(report.JSON) || o.output == string(report.JSONL) {
 		for _, name := range a.Files {
-			verdict := judge(name, result.Snapshot.Files[name], kubelet.Options{Releases: result.Releases})
+			verdict := judgeBytes(name, result.Snapshot.Files[name], kubelet.Options{Releases: result.Releases})
 			a.FileVerdicts = append(a.FileVerdicts, report.File{Name: name, Verdict: verdict})
 		}
 	}
 	return a
 }
 
-// tellUndecided gives a program that reads the output a form that says why there
-// is no answer. People are told on standard error.
-func (o *verifyOptions) tellUndecided(cmd *cobra.Command, form report.Format, why error) error {
+// reportUndecided prints, in a machine format, why there is no answer, and returns that error.
+// For text, the message on standard error is enough.
+func (o *verifyOptions) reportUndecided(cmd *cobra.Command, form report.Format, why error) error {
 	if code := (*exitError)(nil); form == report.Text || !errors.As(why, &code) || code.code != exitUndecided {
 		return why
 	}
 	var a report.NodeAnswer
 	a.Partial(why)
 	if err := report.WriteNode(cmd.OutOrStdout(), form, a, report.Options{}); err != nil {
-		return undecided(err)
+		return asUndecided(err)
 	}
 	return why
 }

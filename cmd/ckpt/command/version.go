@@ -18,13 +18,13 @@ func newVersion() *cobra.Command {
 }
 
 func printVersion(cmd *cobra.Command) error {
-	_, err := fmt.Fprintln(cmd.OutOrStdout(), version())
-	return undecided(err)
+	_, err := fmt.Fprintln(cmd.OutOrStdout(), versionLine())
+	return asUndecided(err)
 }
 
-// version tells what the Go tool recorded in this binary: a tag, or the commit
+// versionLine returns what the Go tool recorded in this binary: a tag, or the commit
 // and whether it was changed.
-func version() string {
+func versionLine() string {
 	v := "unknown"
 	if info, ok := debug.ReadBuildInfo(); ok {
 		v = info.Main.Version
