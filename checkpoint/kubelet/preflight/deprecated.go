@@ -194,7 +194,7 @@ type Question struct {
 	Only       kubelet.Kind                    // start only the CPU or the memory manager
 }
 
-func (q Question) forward() (to startup.Input) {
+func (q Question) startupInput() (to startup.Input) {
 	copyFields(&to, &q)
 	fill := func(c *config.Config) { copyFields(c, &q.Config) }
 	switch {
@@ -254,7 +254,7 @@ func (a Answer) Cause() string {
 //
 // Deprecated: Use [Verify].
 func Start(q Question) (answers []Answer, err error) {
-	starts, err := startup.Start(q.forward())
+	starts, err := startup.Start(q.startupInput())
 	for _, start := range starts {
 		answers = append(answers, answerOf(start, &q))
 	}
@@ -269,7 +269,7 @@ type Unknown struct {
 	Config string            // the configuration file that was not found
 }
 
-func (u Unknown) gaps() (gaps gap.List) {
+func (u Unknown) asGaps() (gaps gap.List) {
 	if u.Config != "" {
 		gaps.Add(gap.Config, u.Config, fmt.Errorf("%s does not exist", u.Config))
 		gaps[0].Next = "look for --config= on the kubelet's command line"
@@ -285,17 +285,17 @@ func (u Unknown) gaps() (gaps gap.List) {
 // Limit repeats the starts, and leaves those undecided that depend on what is unknown. An answer
 // that is not from [Start] cannot be repeated, and becomes undecided.
 func (u Unknown) Limit(answers []Answer) []Answer {
-	limited, gaps := slices.Clone(answers), u.gaps()
+	limited, gaps := slices.Clone(answers), u.asGaps()
 	if gaps == nil {
 		return limited
 	}
 	for i, a := range answers {
 		limited[i] = Answer{Release: a.Release, Gates: a.Gates, Stage: StageConfig, Undecided: gaps[0].Err.Error()}
 		if a.question != nil {
-			q := a.question.forward()
+			q := a.question.startupInput()
 			q.Releases, q.Gaps = []string{a.Release}, gaps
 			if starts, err := startup.Start(q); err == nil {
-				limited[i] = answerOf(starts[0], nil) // a repeat would forget these gaps
+				limited[i] = answerOf(starts[0], nil) // a repeat would lose these gaps
 			}
 		}
 	}
@@ -328,9 +328,11 @@ type Report struct {
 //
 // Deprecated: Use [Verify].
 func Explain(q Question, answers []Answer, c Circumstances) Report {
-	snap := &node.Snapshot{Input: q.forward(), NoDir: c.NoDir != "", Live: true}
+	snap := &node.Snapshot{Input: q.startupInput(), NoDir: c.NoDir != "", Live: true}
 	snap.Dir = cmp.Or(c.NoDir, c.Dir, node.StateDir)
-	snap.HostDir, snap.Gaps, snap.Machine.TopologyError = snap.Dir, c.Unknown.gaps(), c.Lost
+	snap.HostDir = snap.Dir
+	snap.Gaps = c.Unknown.asGaps()
+	snap.Machine.TopologyError = c.Lost
 	snap.Kubelet.Running = c.Planned // so the node can still be drained
 	if len(q.Releases) > 0 || len(answers) != len(Releases()) {
 		snap.Releases = nil
@@ -347,7 +349,8 @@ func Explain(q Question, answers []Answer, c Circumstances) Report {
 	r := Report{[]kubelet.Finding{}, []Advice{}}
 	ctx, cancel := context.WithTimeout(context.Background(), assess.Patience)
 	defer cancel()
-	if result, err := assess.Node(ctx, snap, assess.Options{LastResort: true, Flags: strings.TrimRight(" "+strings.TrimSpace(c.Flags), " ")}); err != nil {
+	flags := strings.TrimRight(" "+strings.TrimSpace(c.Flags), " ") // with a space before them, if there are any
+	if result, err := assess.Node(ctx, snap, assess.Options{LastResort: true, Flags: flags}); err != nil {
 		r.Findings = append(r.Findings, finding.Undecided.At("", strings.Join(snap.Releases, ", "), err))
 	} else if len(answers) > 0 {
 		r = Report{result.Findings, withoutLossyTools(result)}
@@ -415,7 +418,7 @@ func (e *NotAdoptedError) Error() string {
 // Deprecated: Run the command of [ActionRunFix].
 func Adopt(q Question, file string) (Adoption, error) {
 	q.Only = kubelet.KindOfName(file)
-	a, err := remedy.Adopt(q.forward(), file)
+	a, err := remedy.Adopt(q.startupInput(), file)
 	switch {
 	case err != nil:
 		return Adoption{}, err

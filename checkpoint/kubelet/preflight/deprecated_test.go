@@ -122,7 +122,7 @@ func TestAdopt(t *testing.T) {
 		c.change(&q)
 		a, err := Adopt(q, c.file)
 		if _, refused := errors.AsType[*NotAdoptedError](err); a.Change != c.want || refused != (c.want == "") {
-			t.Errorf("%s: %q, %v", name, a.Change, err)
+			t.Errorf("%s: got change %q and error %v; want change %q, and a refusal only if that is empty", name, a.Change, err, c.want)
 		}
 		if q.Files[c.file] = a.Bytes; err == nil && !start(t, q)[0].Starts {
 			t.Errorf("%s: the kubelet refuses %s", name, a.Bytes)

@@ -129,7 +129,8 @@ func resultOf(from *assess.Result) Result {
 	}
 	for _, do := range a.Actions {
 		if !do.Instead { // a caller that works through the list must not run an alternative too
-			r.Actions = append(r.Actions, Action{ActionKind(do.Kind), do.Text, do.File, do.Field, do.Value, append([]int(nil), do.CPUs.List()...), do.Command, do.AllowLoss})
+			r.Actions = append(r.Actions, Action{Kind: ActionKind(do.Kind), Text: do.Text, File: do.File, Field: do.Field, Value: do.Value,
+				CPUs: append([]int(nil), do.CPUs.List()...), Command: do.Command, Lossy: do.AllowLoss})
 		}
 	}
 	gaps := snap.Gaps

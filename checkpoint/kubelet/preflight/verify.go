@@ -62,11 +62,12 @@ func verify(ctx context.Context, path string, o Options) (Result, error) {
 			return Result{}, fmt.Errorf("the setting %q is not FIELD=VALUE", s)
 		}
 	}
-	w, err := find(ctx, path)
+	w, err := findNode(ctx, path)
 	if err != nil {
 		return Result{}, err
 	}
-	if w.Settings = o.Settings; known {
+	w.Settings = o.Settings
+	if known {
 		w.Releases, w.Versions = []string{release}, []string{o.Release}
 	}
 	snap, err := host.ReadKubelet(ctx, w)
@@ -86,7 +87,8 @@ func verify(ctx context.Context, path string, o Options) (Result, error) {
 	return resultOf(result), nil
 }
 
-func find(ctx context.Context, path string) (host.Options, error) {
+// findNode returns the options for reading the only node at path.
+func findNode(ctx context.Context, path string) (host.Options, error) {
 	if path == "" {
 		return host.Options{}, errors.New(`the path is empty; this machine is "/"`)
 	}

@@ -77,6 +77,6 @@ func TestPodsAndWarnings(t *testing.T) {
 	})
 	r, err := Verify(t.Context(), dir, Options{Release: "v1.37.2"})
 	if err != nil || r.Outcome != OutcomeNo || r.Causes[0].Pods[0] != pod || len(r.Warnings) != 1 || r.Warnings[0].Code != "config-field-twice" {
-		t.Errorf("%+v, %v", r, err)
+		t.Errorf("got %+v, %v; want no, caused by pod %v, and the one warning config-field-twice", r, err, pod)
 	}
 }

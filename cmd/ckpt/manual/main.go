@@ -18,13 +18,13 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: manual SHARE")
 		os.Exit(2)
 	}
-	if err := write(os.Args[1]); err != nil {
+	if err := writeFiles(os.Args[1]); err != nil {
 		fmt.Fprintln(os.Stderr, "manual:", err)
 		os.Exit(1)
 	}
 }
 
-func write(share string) error {
+func writeFiles(share string) error {
 	cobra.EnableCommandSorting = false // what matters most comes first
 	ckpt := command.New(command.Env{})
 	for name, write := range map[string]func(io.Writer) error{

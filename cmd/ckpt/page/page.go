@@ -25,7 +25,7 @@ type Page struct {
 	out     strings.Builder
 }
 
-// New returns an empty page. Columns is the width of the terminal; 0: it is none.
+// New returns an empty page. Columns is the width of the terminal; 0 if there is none.
 func New(columns int, color bool) *Page { return &Page{columns: columns, color: color} }
 
 // WriteTo writes what the page holds.
@@ -37,9 +37,9 @@ func (p *Page) WriteTo(w io.Writer) (int64, error) {
 // Row is a line below an answer, such as its cause.
 type Row struct{ Label, Text string }
 
-// whole reports whether people copy the text of a row: an instruction, or the words of
-// a log.
-func (r Row) whole() bool {
+// isCopyable reports whether people copy the text of a row, such as an instruction or a
+// line of a log. Such text is never wrapped.
+func (r Row) isCopyable() bool {
 	switch r.Label {
 	case "fix", "then", "next", "log", "file":
 		return true
@@ -55,7 +55,7 @@ func (r Row) whole() bool {
 //
 // The order of rows is cause, cost, fix, then, next, note.
 func (p *Page) Answer(s Style, sentence string, rows ...Row) {
-	p.prose(nil, s, sentence)
+	p.writeWrapped(nil, s, sentence)
 	p.Rows(rows...)
 }
 
@@ -68,19 +68,19 @@ func (p *Page) Rows(rows ...Row) {
 		}
 	}
 	for _, r := range rows {
-		head := []Span{{Text: "  "}, Faint.Say(pad(r.Label, label)), {Text: "  "}}
+		head := []Span{{Text: "  "}, Faint.Say(padRight(r.Label, label)), {Text: "  "}}
 		switch {
 		case r.Text == "":
-		case r.whole():
+		case r.isCopyable():
 			p.Line(append(head, Span{Text: r.Text})...)
 		default:
-			p.prose(head, Plain, r.Text)
+			p.writeWrapped(head, Plain, r.Text)
 		}
 	}
 }
 
 // Prose writes running text.
-func (p *Page) Prose(text string) { p.prose(nil, Plain, text) }
+func (p *Page) Prose(text string) { p.writeWrapped(nil, Plain, text) }
 
 // Heading opens a part of the page.
 func (p *Page) Heading(text string) {
@@ -101,8 +101,8 @@ func (p *Page) Line(spans ...Span) {
 	p.out.WriteString(strings.TrimRight(line.String(), " ") + "\n")
 }
 
-// prose writes text beside head, and its further lines below its beginning.
-func (p *Page) prose(head []Span, s Style, text string) {
+// writeWrapped writes text beside head, wrapped with a hanging indent.
+func (p *Page) writeWrapped(head []Span, s Style, text string) {
 	indent := 0
 	for _, h := range head {
 		indent += termtext.Width(termtext.Sanitize(h.Text))

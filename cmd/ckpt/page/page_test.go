@@ -44,7 +44,7 @@ changed from static to none.
 			"  \x1b[2mnote \x1b[0m  to change the policy, drain the node first: prod/a\\x1b[2J and\n         prod/dpdk-7x have exclusive CPUs\n"},
 	} {
 		if diff := cmp.Diff(tt.want, write(tt.columns, tt.color)); diff != "" {
-			t.Errorf("%s: %s", tt.name, diff)
+			t.Errorf("%s: output differs (-want +got):\n%s", tt.name, diff)
 		}
 	}
 }
@@ -65,7 +65,7 @@ func TestWrap(t *testing.T) {
 		{"wide letters", "検証検証検証 検証検証 検証検証", []string{"検証検証検証 検証検証", "検証検証"}},
 	} {
 		if diff := cmp.Diff(tt.want, New(24, false).wrap(tt.in, 0)); diff != "" {
-			t.Errorf("%s: %s", tt.name, diff)
+			t.Errorf("%s: output differs (-want +got):\n%s", tt.name, diff)
 		}
 	}
 }

@@ -72,11 +72,11 @@ func (p *Page) Table(t *Table) {
 		all = append([][]Span{t.head}, all...)
 	}
 	for _, row := range all {
-		p.row(t, widths, row)
+		p.writeTableRow(t, widths, row)
 	}
 }
 
-func (p *Page) row(t *Table, widths []int, cells []Span) {
+func (p *Page) writeTableRow(t *Table, widths []int, cells []Span) {
 	line := []Span{{Text: strings.Repeat(" ", t.Indent)}}
 	between := 0
 	for i, cell := range cells {
@@ -86,7 +86,7 @@ func (p *Page) row(t *Table, widths []int, cells []Span) {
 		line = append(line, Span{Text: strings.Repeat(" ", between)})
 		between = gap
 		if t.Columns[i] == 'p' {
-			p.prose(line, cell.Style, cell.Text)
+			p.writeWrapped(line, cell.Style, cell.Text)
 			return
 		}
 		fill := Span{Text: strings.Repeat(" ", widths[i]-termtext.Width(termtext.Sanitize(cell.Text)))}

@@ -6,27 +6,28 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// narrowest is the room that text needs to be wrapped. With less, that is left to the
+// minWrapWidth is the room that text needs to be wrapped. With less, that is left to the
 // terminal.
-const narrowest = 24
+const minWrapWidth = 24
 
 // wrap breaks text into lines that fit the terminal behind indent columns.
 func (p *Page) wrap(text string, indent int) []string {
 	text = termtext.Sanitize(text)
 	room := p.columns - indent
-	if room < narrowest {
+	if room < minWrapWidth {
 		return []string{text}
 	}
 	var lines []string
 	line, used := "", 0
-	list := words(text)
+	list := splitWords(text)
 	for i, word := range list {
 		n := termtext.Width(word)
 		need := used + 1 + n
-		if i+1 < len(list) && together(word, list[i+1]) {
+		if i+1 < len(list) && belongTogether(word, list[i+1]) {
 			need += 1 + termtext.Width(list[i+1])
 		}
-		if line != "" && need > room && !(i > 0 && together(list[i-1], word)) {
+		mayBreak := i == 0 || !belongTogether(list[i-1], word)
+		if line != "" && need > room && mayBreak {
 			lines = append(lines, line)
 			line, used = "", 0
 		}
@@ -38,8 +39,8 @@ func (p *Page) wrap(text string, indent int) []string {
 	return append(lines, line)
 }
 
-// together reports whether two words are read as one: "4 GiB", "NUMA 1".
-func together(a, b string) bool {
+// belongTogether reports whether two words are read as one: "4 GiB", "NUMA 1".
+func belongTogether(a, b string) bool {
 	switch strings.TrimRight(b, ",;.:)") {
 	case "B", "KiB", "MiB", "GiB", "TiB":
 		return true
@@ -47,8 +48,8 @@ func together(a, b string) bool {
 	return a == "NUMA" || a == "CPU" || a == "CPUs"
 }
 
-// words splits text at its spaces, but for those between quotes.
-func words(text string) (list []string) {
+// splitWords splits text at its spaces, except those between quotes.
+func splitWords(text string) (list []string) {
 	var open byte
 	from := 0
 	for i := 0; i < len(text); i++ {
@@ -72,6 +73,6 @@ func words(text string) (list []string) {
 	return list
 }
 
-func pad(s string, width int) string {
+func padRight(s string, width int) string {
 	return s + strings.Repeat(" ", max(width-termtext.Width(termtext.Sanitize(s)), 0))
 }

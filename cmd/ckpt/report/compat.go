@@ -29,32 +29,32 @@ type Start struct {
 	Flags           string
 }
 
-func (s *Start) options() assess.Options {
+func (s *Start) assessOptions() assess.Options {
 	return assess.Options{Settings: s.Settings, File: s.File, Copied: s.Copied, Several: s.Several, Flags: s.Flags}
 }
 
-func (s *Start) assess() *assess.Answer {
-	subject := assess.Scenario{Options: s.options(), Node: s.Node, Start: s.Answer, Plan: s.Plan, Find: s.Find, Planned: s.Planned}
+func (s *Start) assessStart() *assess.Answer {
+	subject := assess.Scenario{Options: s.assessOptions(), Node: s.Node, Start: s.Answer, Plan: s.Plan, Find: s.Find, Planned: s.Planned}
 	return new(subject.Assess())
 }
 
 // Tell answers in words.
-func (s *Start) Tell() Told { return told(s.assess()) }
+func (s *Start) Tell() Told { return rowsOf(s.assessStart()) }
 
 // Advised reports whether ckpt verify answers with ckpt fix, if only as an alternative.
-func (s *Start) Advised() bool { return s.assess().AdvisesFix() }
+func (s *Start) Advised() bool { return s.assessStart().AdvisesFix() }
 
 // RestartHarms reports whether a kubelet runs that would not come back with the new files, or
 // would take something from pods.
 func (f *Fix) RestartHarms() bool {
-	a := f.assessment()
+	a := f.nodeAssessment()
 	return a != nil && a.RestartHarms()
 }
 
-// assessment is f.Assessment, or the one of f.Node; nil if there is neither.
-func (f *Fix) assessment() *assess.Fix {
+// nodeAssessment is f.Assessment, or the one of f.Node; nil if there is neither.
+func (f *Fix) nodeAssessment() *assess.Fix {
 	if f.Assessment == nil && f.Node != nil {
-		if before, err := assess.Node(context.Background(), f.Node.Node, f.Node.options()); err == nil {
+		if before, err := assess.Node(context.Background(), f.Node.Node, f.Node.assessOptions()); err == nil {
 			f.Assessment, _ = assess.Review(before, f.Node.Plan) // it fails only where Node does
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
 )
 
-// shown hides secrets among the values of explanations.
-func shown(list []kubelet.Explanation, o Options) []kubelet.Explanation {
+// maskExplanations returns explanations with their secret values masked, unless o shows secrets.
+func maskExplanations(list []kubelet.Explanation, o Options) []kubelet.Explanation {
 	out := make([]kubelet.Explanation, 0, len(list))
 	for _, e := range list {
 		if !o.ShowSecrets {

@@ -18,8 +18,8 @@ type Diff struct {
 	Kind          kubelet.Kind     `json:"kind"`
 	Same          bool             `json:"same"`
 	Differences   []kubelet.Change `json:"differences"`
-	// HalvesDiffer: the half for older kubelets contradicts the other half, in
-	// one file or in both but otherwise.
+	// HalvesDiffer: the half for older kubelets contradicts the other half in
+	// only one file, or in both in different ways.
 	HalvesDiffer bool `json:"halvesDiffer,omitempty"`
 
 	old, now any // contents
@@ -29,8 +29,10 @@ type Diff struct {
 func DiffOf(a, b string, old, now kubelet.Verdict, halvesDiffer bool) Diff {
 	d := Diff{schemaVersion, a, b, old.Kind, false, notNil(kubelet.Changes(old.Content, now.Content)), halvesDiffer, old.Content, now.Content}
 	// The whole pods in a corrupt file are not compared, since they are not shown.
-	if len(d.Differences) == 0 && d.Kind == kubelet.Allocated && old.State != now.State && old.Format == now.Format &&
-		!slices.EqualFunc(old.Checksums, now.Checksums, func(x, y kubelet.Checksum) bool { return x.Computed == y.Computed }) {
+	sameSum := func(x, y kubelet.Checksum) bool { return x.Computed == y.Computed }
+	hiddenPodsDiffer := d.Kind == kubelet.Allocated && old.State != now.State && old.Format == now.Format &&
+		!slices.EqualFunc(old.Checksums, now.Checksums, sameSum)
+	if len(d.Differences) == 0 && hiddenPodsDiffer {
 		d.Differences = []kubelet.Change{{Path: "pods", Old: string(old.State), New: string(now.State)}}
 	}
 	d.Same = len(d.Differences) == 0 && !halvesDiffer
@@ -39,21 +41,22 @@ func DiffOf(a, b string, old, now kubelet.Verdict, halvesDiffer bool) Diff {
 
 // DiffOfMissing is about a file that only one of two nodes has.
 func DiffOfMissing(a, b string, missing bool) Diff {
-	c := kubelet.Change{Path: base(a), Old: "there", New: "missing"}
+	c := kubelet.Change{Path: baseName(a), Old: "there", New: "missing"}
 	if missing {
 		c.Old, c.New = c.New, c.Old
 	}
 	return Diff{SchemaVersion: schemaVersion, A: a, B: b, Kind: kubelet.KindOfName(a), Differences: []kubelet.Change{c}}
 }
 
-// WriteDiffs writes a line for each thing that a pod, or all of them, have otherwise, or
-// says that there is none. What that does not tell, it writes by path.
+// WriteDiffs writes a line for each assignment or total that differs, or says that nothing
+// does. If the difference is in none of those, it lists the changed fields by path.
 func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 	p := page.New(o.Width, o.Color)
 	var a, b []any
 	same, policies := true, []kubelet.Change{}
 	for _, d := range all {
-		a, b, same = append(a, d.old), append(b, d.now), same && d.Same
+		a, b = append(a, d.old), append(b, d.now)
+		same = same && d.Same
 		for _, c := range d.Differences {
 			if c.Path == "policyName" || d.old == nil {
 				policies = append(policies, c)
@@ -65,15 +68,15 @@ func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 		_, err := p.WriteTo(w)
 		return err
 	}
-	name := namesIn(slices.Concat(a, b), o.pod)
-	lines := differ(HoldingsOf(a, name, nil, "").facts(), HoldingsOf(b, name, nil, "").facts())
+	name := withNamesFromFiles(slices.Concat(a, b), o.podName)
+	lines := diffFacts(HoldingsOf(a, name, nil, "").comparableFacts(), HoldingsOf(b, name, nil, "").comparableFacts())
 	for _, c := range policies {
-		lines = append(lines, arrow(c.Path, c.Old, c.New))
+		lines = append(lines, formatChange(c.Path, c.Old, c.New))
 	}
 	if len(lines) == 0 {
 		for _, d := range all {
 			for _, c := range d.Differences {
-				lines = append(lines, arrow(c.Path, o.redact(c.Path, c.Old), o.redact(c.Path, c.New)))
+				lines = append(lines, formatChange(c.Path, o.redact(c.Path, c.Old), o.redact(c.Path, c.New)))
 			}
 		}
 	}
@@ -84,7 +87,7 @@ func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 	return err
 }
 
-func arrow(what, old, now string) string {
+func formatChange(what, old, now string) string {
 	return what + " " + cmp.Or(old, "none") + " → " + cmp.Or(now, "none")
 }
 
@@ -95,14 +98,14 @@ type fact struct {
 	bytes       uint64
 }
 
-func (h Holdings) facts() (all []fact) {
+func (h Holdings) comparableFacts() (all []fact) {
 	for _, c := range h.Holders {
 		who := c.Pod
 		if c.Container != "" {
 			who += ", container " + c.Container
 		}
-		all = append(all, fact{who + ": CPUs", c.CPUs, 0}, fact{who + ": memory", memory(c.Memory), 0}, fact{who + ": devices", devices(c.Devices), 0},
-			fact{who + ": requests", c.allocated(), 0})
+		all = append(all, fact{who + ": CPUs", c.CPUs, 0}, fact{who + ": memory", describeMemory(c.Memory), 0},
+			fact{who + ": devices", describeDevices(c.Devices), 0}, fact{who + ": requests", c.describeRequests(), 0})
 	}
 	all = append(all, fact{"all other pods: CPUs", h.Shared, 0})
 	for _, n := range h.NUMA {
@@ -122,22 +125,22 @@ func (h Holdings) facts() (all []fact) {
 	return slices.DeleteFunc(all, func(f fact) bool { return f.value == "" })
 }
 
-// differ returns a line for each fact that is not the same in both.
-func differ(a, b []fact) (lines []string) {
-	in := func(list []fact) map[string]fact {
+// diffFacts returns a line for each fact that is not the same in both.
+func diffFacts(a, b []fact) (lines []string) {
+	byWhat := func(list []fact) map[string]fact {
 		m := map[string]fact{}
 		for _, f := range list {
 			m[f.what] = f
 		}
 		return m
 	}
-	old, now := in(a), in(b)
+	old, now := byWhat(a), byWhat(b)
 	for _, f := range a {
 		n, found := now[f.what]
 		if n == f {
 			continue
 		}
-		line := arrow(f.what, f.value, n.value)
+		line := formatChange(f.what, f.value, n.value)
 		switch {
 		case !found:
 		case n.bytes > f.bytes:
@@ -149,7 +152,7 @@ func differ(a, b []fact) (lines []string) {
 	}
 	for _, f := range b {
 		if _, found := old[f.what]; !found {
-			lines = append(lines, arrow(f.what, "", f.value))
+			lines = append(lines, formatChange(f.what, "", f.value))
 		}
 	}
 	return lines

@@ -40,8 +40,7 @@ func DriverOf(file string, c dradriver.Checkpoint, claims []kubelet.Claim) Drive
 	return d
 }
 
-// write lists the claims of a driver.
-func (d Driver) write(p *page.Page) {
+func (d Driver) writeClaims(p *page.Page) {
 	t := page.Table{Columns: "lllll"}
 	t.Head("CLAIM", "DRIVER", "STATE", "DEVICES", "ONLY IN")
 	for _, c := range d.Claims {

@@ -12,26 +12,26 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
-// Explain writes what there is to say of one file: whether it is sound, what happened to
-// it, and who holds what by it.
+// Explain writes what there is to say of one file: whether it is good, what happened to
+// it, and what it assigns to each pod.
 func Explain(w io.Writer, f File, o Options) error {
 	p := page.New(o.Width, o.Color)
 	s, sentence := f.Sentence()
 	if f.Driver != nil || f.StateFile != nil {
-		p.Answer(s, sentence, f.StateFile.rows()...)
+		p.Answer(s, sentence, f.StateFile.versionRows()...)
 		if f.Driver != nil {
-			Driver{Checkpoint: *f.Driver}.write(p)
+			Driver{Checkpoint: *f.Driver}.writeClaims(p)
 		}
 		_, err := p.WriteTo(w)
 		return err
 	}
-	if f.OnNode != nil && f.OnNode.Outcome != assess.Good && f.count(kubelet.SeverityError) == 0 { // only the node shows it
+	if f.OnNode != nil && f.OnNode.Outcome != assess.Good && f.countFindings(kubelet.SeverityError) == 0 { // only the node shows it
 		f.writeOnNode(p)
 	} else {
-		p.Answer(s, sentence, f.rows(o)...)
+		p.Answer(s, sentence, f.explanationRows(o)...)
 	}
-	if !f.undecided() && f.Verdict.Content != nil {
-		HoldingsOf([]any{f.Verdict.Content}, o.pod, nil, "").write(p)
+	if !f.isUnreadable() && f.Verdict.Content != nil {
+		HoldingsOf([]any{f.Verdict.Content}, o.podName, nil, "").writeHoldings(p)
 	}
 	if _, err := p.WriteTo(w); err != nil {
 		return err
@@ -47,29 +47,30 @@ func Explain(w io.Writer, f File, o Options) error {
 	return nil
 }
 
-// pod returns the name of a pod, or its UID.
-func (o Options) pod(uid string) string {
+// podName returns the name of a pod, or its UID.
+func (o Options) podName(uid string) string {
 	if o.Pod != nil {
 		return cmp.Or(o.Pod(uid), uid)
 	}
 	return uid
 }
 
-func (f File) rows(o Options) (rows []page.Row) {
+// explanationRows returns the labelled rows that explain shows below a file's sentence.
+func (f File) explanationRows(o Options) (rows []page.Row) {
 	v := f.Verdict
 	add := func(label, text string) { rows = append(rows, page.Row{Label: label, Text: text}) }
 	if f.Failure != nil && f.Failure.Reason == "permission" {
-		add("next", o.asRoot("explain", f.Name))
+		add("next", o.sudoCommand("explain", f.Name))
 	}
-	known := f.causes(add, o)
-	add("fix", f.fix(o))
-	f.kubelets(add)
+	known := f.addCauses(add, o)
+	add("fix", f.fixCommand(o))
+	f.addKubeletReactions(add)
 	add("policy", v.Policy)
 	if len(v.Written) > 0 {
 		add("written", "by kubelet "+page.And(v.Written...)+" ("+v.Format+")")
 	}
-	if !known { // else they come from what happened
-		f.findings(add)
+	if !known { // otherwise they only follow from the cause
+		f.addFindings(add)
 	}
 	return rows
 }
@@ -77,10 +78,10 @@ func (f File) rows(o Options) (rows []page.Row) {
 // maxCauses bounds the explanations on a page, and maxAlike the findings of one code.
 const maxCauses, maxAlike = 3, 5
 
-// causes adds what happened to the file, and reports whether that is known.
-func (f File) causes(add func(label, text string), o Options) (known bool) {
+// addCauses adds what happened to the file, and reports whether that is known.
+func (f File) addCauses(add func(label, text string), o Options) (known bool) {
 	label := "cause"
-	for i, e := range shown(f.Explanations, o) {
+	for i, e := range maskExplanations(f.Explanations, o) {
 		if e.Kind == kubelet.KindUnknown && (i > 0 || f.Verdict.State != kubelet.StateCorrupt) {
 			break
 		}
@@ -88,7 +89,7 @@ func (f File) causes(add func(label, text string), o Options) (known bool) {
 			add(label, fmt.Sprintf("one of %d others, which -o json lists", len(f.Explanations)-i))
 			break
 		}
-		text := strings.Join(append([]string{Cause(e, f.Verdict.Kind, o.pod)}, e.Evidence...), "; ")
+		text := strings.Join(append([]string{Cause(e, f.Verdict.Kind, o.podName)}, e.Evidence...), "; ")
 		if e.Kind != kubelet.KindUnknown && e.Confidence != kubelet.Certain {
 			text = string(e.Confidence) + ": " + text
 		}
@@ -96,8 +97,8 @@ func (f File) causes(add func(label, text string), o Options) (known bool) {
 		add(label, text)
 		var whole []string
 		for _, path := range e.Whole {
-			if at := place(path); at != nil {
-				path = o.pod(at[1])
+			if at := splitPodPath(path); at != nil {
+				path = o.podName(at[1])
 			}
 			whole = append(whole, path)
 		}
@@ -107,9 +108,9 @@ func (f File) causes(add func(label, text string), o Options) (known bool) {
 	return known
 }
 
-// kubelets adds what the newest kubelet logs if none accepts the file, and what others
+// addKubeletReactions adds what the newest kubelet logs if none accepts the file, and what others
 // ignore of it.
-func (f File) kubelets(add func(label, text string)) {
+func (f File) addKubeletReactions(add func(label, text string)) {
 	r := readersOf(f.Verdict.Kubelets)
 	if len(r.accept) == 0 {
 		add("log", r.newest.Error)
@@ -119,19 +120,20 @@ func (f File) kubelets(add func(label, text string)) {
 	}
 	if f.Verdict.State != kubelet.StateCorrupt {
 		for _, name := range sortedKeys(r.ignore) {
-			add("note", who(r.ignore[name], 0, "ignore")+" "+name)
+			add("note", kubeletsClause(r.ignore[name], 0, "ignore")+" "+name)
 		}
 	}
 }
 
-// findings adds what is wrong with the file or odd, the worst first.
-func (f File) findings(add func(label, text string)) {
+// addFindings adds what is wrong with the file or odd, the worst first.
+func (f File) addFindings(add func(label, text string)) {
 	alike, hint := map[string]int{}, ""
 	for _, x := range bySeverity(f.Verdict.Findings) {
 		if x.Code == finding.Mismatch.Code { // the sentence says so
 			continue
 		}
-		if alike[x.Code]++; alike[x.Code] > maxAlike {
+		alike[x.Code]++
+		if alike[x.Code] > maxAlike {
 			continue
 		}
 		if x.Hint != hint {

@@ -18,32 +18,34 @@ type Explained struct {
 // ExplainNode writes the answer, with the words of the kubelet's log, and who holds what.
 func ExplainNode(w io.Writer, e Explained, o Options) error {
 	p := page.New(o.Width, o.Color)
-	if len(e.Answers) == 1 && e.Answers[0].Error != "" && (e.Node == nil || !e.Node.Gaps.Has(gap.Model)) { // each kubelet has its own words
+	// Each release words its errors differently, so the log is quoted only for one that is modelled.
+	modelled := e.Node == nil || !e.Node.Gaps.Has(gap.Model)
+	if len(e.Answers) == 1 && e.Answers[0].Error != "" && modelled {
 		rows := e.Told[0].Rows
 		notes := slices.IndexFunc(append(rows, page.Row{Label: "note"}), func(r page.Row) bool { return r.Label == "note" })
 		e.Told[0].Rows = slices.Insert(rows, notes, page.Row{Label: "log", Text: e.Answers[0].Prefix + e.Answers[0].Error})
 	}
-	e.NodeAnswer.write(p)
+	e.NodeAnswer.writeText(p)
 	if e.Denied == "" {
-		e.Holdings.write(p)
+		e.Holdings.writeHoldings(p)
 		for _, d := range e.Drivers {
-			d.write(p)
+			d.writeClaims(p)
 		}
 	}
 	_, err := p.WriteTo(w)
 	return err
 }
 
-// ExplainNodeJSON writes the object of verify, and the same beside it.
+// ExplainNodeJSON writes the object of verify, with the holdings and the drivers added.
 func ExplainNodeJSON(w io.Writer, e Explained, o Options) error {
 	out := struct {
 		nodeObject
 		Holdings
 		Drivers []Driver `json:"drivers"`
-	}{e.object(), e.Holdings, notNil(e.Drivers)}
-	out.FileVerdicts = []object{}
+	}{e.jsonObject(), e.Holdings, notNil(e.Drivers)}
+	out.FileVerdicts = []fileObject{}
 	for _, f := range e.FileVerdicts {
-		out.FileVerdicts = append(out.FileVerdicts, objectOf(f, o))
+		out.FileVerdicts = append(out.FileVerdicts, fileObjectOf(f, o))
 	}
 	return writeJSON(w, out, true)
 }

@@ -61,48 +61,49 @@ type Options struct {
 	Pod func(uid string) string
 }
 
-// content is what the file says, or the one state file that was pasted into it.
-func (f File) content() any {
+// decodedContent returns what the file says, or the one state file that was pasted into it.
+func (f File) decodedContent() any {
 	if len(f.Pasted) == 1 {
 		return f.Pasted[0].Verdict.Content
 	}
 	return f.Verdict.Content
 }
 
-// bad reports whether the file is bad for its node or, without one, has an error.
-func (f File) bad() bool {
+// isBad reports whether the file is bad for its node or, without one, has an error.
+func (f File) isBad() bool {
 	if f.OnNode != nil {
 		return f.OnNode.Outcome == assess.Bad
 	}
-	return f.count(kubelet.SeverityError) > 0
+	return f.countFindings(kubelet.SeverityError) > 0
 }
 
 // writeOnNode writes the answer for the file as part of its node.
 func (f File) writeOnNode(p *page.Page) {
 	a := AnswerOf(f.OnNode)
 	a.prefix = f.Name + ": "
-	a.write(p)
+	a.writeText(p)
 }
 
-// undecided reports whether there was nothing to judge.
-func (f File) undecided() bool {
+// isUnreadable reports whether there was nothing to judge.
+func (f File) isUnreadable() bool {
 	return f.Failure != nil || f.Verdict.State == kubelet.StateMissing || f.Verdict.State == kubelet.StateUnreadable
 }
 
-// allFindings are those that only the node shows, and the file's own.
+// allFindings returns the findings that only the node shows, and the file's own.
 func (f File) allFindings() []kubelet.Finding {
 	if f.OnNode == nil {
 		return f.Verdict.Findings
 	}
-	shown := func(x kubelet.Finding) bool {
-		return f.finding(x.Code) != nil || x.Code == finding.FileRefused.Code && f.count(kubelet.SeverityError) > 0
+	redundant := func(x kubelet.Finding) bool {
+		explainedByFile := x.Code == finding.FileRefused.Code && f.countFindings(kubelet.SeverityError) > 0
+		return f.findingByCode(x.Code) != nil || explainedByFile
 	}
-	return append(slices.DeleteFunc(slices.Clone(f.OnNode.Findings), shown), f.Verdict.Findings...)
+	return append(slices.DeleteFunc(slices.Clone(f.OnNode.Findings), redundant), f.Verdict.Findings...)
 }
 
-func (f File) count(s kubelet.Severity) int { return count(f.Verdict.Findings, s) }
+func (f File) countFindings(s kubelet.Severity) int { return countBySeverity(f.Verdict.Findings, s) }
 
-func count(findings []kubelet.Finding, s kubelet.Severity) (n int) {
+func countBySeverity(findings []kubelet.Finding, s kubelet.Severity) (n int) {
 	for _, finding := range findings {
 		if finding.Severity == s {
 			n++
@@ -111,8 +112,8 @@ func count(findings []kubelet.Finding, s kubelet.Severity) (n int) {
 	return n
 }
 
-// base returns what follows the last slash or backslash of a path.
-func base(path string) string {
+// baseName returns what follows the last slash or backslash of a path.
+func baseName(path string) string {
 	for i := len(path) - 1; i >= 0; i-- {
 		if (path[i] == '/' || path[i] == '\\') && i < len(path)-1 {
 			return path[i+1:]

@@ -24,13 +24,15 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 	var rows []page.Row
 	var nodes []int
 	for _, c := range f.Containers {
-		rows, nodes = append(rows, page.Row{Label: "gets", Text: placement(c, len(f.Containers) > 1)}), slices.Concat(nodes, c.CPUNodes, c.MemoryNodes)
+		rows = append(rows, page.Row{Label: "gets", Text: describePlacement(c, len(f.Containers) > 1)})
+		nodes = slices.Concat(nodes, c.CPUNodes, c.MemoryNodes)
 	}
 	for _, text := range f.Unchecked {
 		rows = append(rows, page.Row{Label: "note", Text: "not checked: " + text})
 	}
 	p := page.New(o.Width, o.Color)
-	kubelet, name := "kubelet "+strings.Join(startup.Ranges(f.Releases), ", "), cmp.Or(name, "the pod")
+	kubelet := "kubelet " + strings.Join(startup.Ranges(f.Releases), ", ")
+	name = cmp.Or(name, "the pod")
 	switch r := f.Rejection; f.Verdict {
 	case admission.Admitted:
 		p.Answer(page.Good, kubelet+" would admit "+name+onNUMA(nodes)+".", rows...)
@@ -47,7 +49,7 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 	return err
 }
 
-func placement(c admission.Placement, named bool) string {
+func describePlacement(c admission.Placement, named bool) string {
 	text := "shared CPUs"
 	switch {
 	case strings.ContainsAny(c.CPUs, ",-"):
@@ -63,7 +65,8 @@ func placement(c admission.Placement, named bool) string {
 }
 
 func onNUMA(nodes []int) string {
-	if nodes = slices.Compact(slices.Sorted(slices.Values(nodes))); len(nodes) == 0 {
+	nodes = slices.Compact(slices.Sorted(slices.Values(nodes)))
+	if len(nodes) == 0 {
 		return ""
 	}
 	return " on NUMA " + words.Plural(len(nodes), "node ", "nodes ") + cpuList(nodes)

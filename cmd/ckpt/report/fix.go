@@ -54,47 +54,43 @@ type Fixed struct {
 
 // Outcome says how things are once the plan is carried out.
 func (f *Fix) Outcome() Outcome {
+	blocked := f.Obstacle != "" && !f.Undo
+	wouldWrite := slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Path != "" })
+	leftBroken := slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Left != "" })
 	switch {
-	case f.Err != nil, f.Obstacle != "" && !f.Undo, f.DryRun && f.Start, len(f.Unlogged) > 0:
+	case f.Err != nil, blocked, f.Refused, leftBroken, len(f.Unlogged) > 0:
 		return Bad
-	case f.Refused, f.DryRun && slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Path != "" }), slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Left != "" }):
+	case f.DryRun && (f.Start || wouldWrite):
 		return Bad
-	case f.assessment() != nil:
+	case f.nodeAssessment() != nil:
 		return Outcome(f.Assessment.After.Outcome)
 	}
 	return Good
 }
 
-// headline is the answer that decides a result.
-func headline(r *assess.Result) joint {
+// decidingGroupOf returns the group of releases whose answer decides a result.
+func decidingGroupOf(r *assess.Result) releaseGroup {
 	a := AnswerOf(r)
-	return a.deciding(a.joined())
+	return a.decidingGroup(a.groupReleases())
 }
 
-func answerOn(p *page.Page, j joint, rows []page.Row) {
-	p.Answer(j.style(), j.subject+j.Sentence, rows...)
+func writeGroup(p *page.Page, j releaseGroup, rows []page.Row) {
+	p.Answer(j.outcomeStyle(), j.subject+j.Sentence, rows...)
 }
 
 // WritePlan shows what would be done, before a person is asked.
 func WritePlan(w io.Writer, f Fix, o Options) error {
+	node := f.nodeAssessment()
+	nothingToDo := len(f.Files) == 0 && !f.Start
+	if node != nil && (f.Refused || nothingToDo) {
+		return f.writeWithoutPlan(w, node, o)
+	}
 	p := page.New(o.Width, o.Color)
-	var t joint
+	var answer releaseGroup
 	var rows []page.Row
-	node := f.assessment()
 	if node != nil {
-		if f.Refused || len(f.Files) == 0 && !f.Start {
-			if f.Obstacle != "" && node.Before.Outcome == assess.Good {
-				f.blocked(p, nil)
-			} else if err := WriteNode(w, Text, AnswerOf(node.Before), o); err != nil {
-				return err
-			} else {
-				p.Rows(append(f.next(), labelled("note", node.WithoutCPUs()...)...)...)
-			}
-			_, err := p.WriteTo(w)
-			return err
-		}
-		t = headline(node.Before)
-		rows = labelled("cause", node.Before.Main.Causes...) // the other rows say how, which is said here
+		answer = decidingGroupOf(node.Before)
+		rows = labelledRows("cause", node.Before.Main.Causes...) // the plan replaces the answer's other rows
 	}
 	add := func(label, text string) { rows = append(rows, page.Row{Label: label, Text: text}) }
 	services := cmp.Or(strings.Join(f.Services, ", "), "kubelet.service")
@@ -106,6 +102,44 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 	if f.Stop {
 		add("stop", services)
 	}
+	f.describeFiles(p, add, node, o)
+	if node != nil {
+		rows = f.appendCosts(rows, node)
+	}
+	f.writeUndoProblems(p)
+	switch {
+	case f.Start:
+		add("start", services)
+	case f.Stop:
+		add("next", "install kubelet "+answer.Release+" and start it")
+	}
+	if node != nil {
+		writeGroup(p, answer, rows)
+	} else {
+		p.Rows(rows...)
+	}
+	_, err := p.WriteTo(w)
+	return err
+}
+
+// writeWithoutPlan answers for a node on which nothing will be done.
+func (f *Fix) writeWithoutPlan(w io.Writer, node *assess.Fix, o Options) error {
+	p := page.New(o.Width, o.Color)
+	if f.Obstacle != "" && node.Before.Outcome == assess.Good {
+		f.writeBlocked(p, nil)
+	} else {
+		if err := WriteNode(w, Text, AnswerOf(node.Before), o); err != nil {
+			return err
+		}
+		p.Rows(append(f.startHint(), labelledRows("note", node.WithoutCPUs()...)...)...)
+	}
+	_, err := p.WriteTo(w)
+	return err
+}
+
+// describeFiles says what happens to each file: with add for a node's plan or an undo, and
+// otherwise in a separate answer on p. Node may be nil.
+func (f *Fix) describeFiles(p *page.Page, add func(label, text string), node *assess.Fix, o Options) {
 	for _, c := range f.Files {
 		switch {
 		case c.Left != "":
@@ -119,65 +153,66 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 		case node == nil:
 			p.Answer(page.Good, c.File+" can be fixed.", page.Row{Label: "change", Text: c.What()}, page.Row{Label: "basis", Text: c.Basis()})
 		default:
-			add("change", c.File+": "+node.Before.Named(c.What()))
-			add("basis", node.Before.Named(c.Basis()))
-			if c.Lossy() {
-				for _, text := range node.Costs(&c.Change) {
-					add("cost", text)
-				}
-				continue
-			}
-			for _, h := range c.Loses {
-				if had := had(h); had != "" {
-					add("note", node.Before.Named(h.Pod)+" had "+had)
-				}
-			}
+			c.addChangeRows(add, node)
 		}
 	}
 	if f.Undo && len(f.Files) > 0 {
 		add("note", "whatever that fix repaired comes back, so the kubelet may not start")
 	}
-	if node != nil {
-		losses, prevention := node.Readmission()
-		for _, text := range append(node.Unsolved(), losses...) {
-			rows = slices.DeleteFunc(rows, func(r page.Row) bool { return r.Text == text }) // it is no cause of this plan
+}
+
+// addChangeRows adds the change to a node's file, its evidence, and the assignments that it drops.
+func (c *Fixed) addChangeRows(add func(label, text string), node *assess.Fix) {
+	add("change", c.File+": "+node.Before.Named(c.What()))
+	add("basis", node.Before.Named(c.Basis()))
+	if c.Lossy() {
+		for _, text := range node.Costs(&c.Change) {
 			add("cost", text)
 		}
-		if text := node.Before.Main.BeforeLoss(); text != "" && node.Plan.Lossy() {
-			add("note", text)
-		}
-		for _, text := range prevention {
-			add("note", "to prevent that, first "+text)
-		}
-		if after := node.After.Main; f.Start && after.Outcome == assess.Unknown {
-			add("note", "what a start does to running pods is unknown: "+after.Gap.Err.Error())
+		return
+	}
+	for _, h := range c.Loses {
+		if resources := describeAssignments(h); resources != "" {
+			add("note", node.Before.Named(h.Pod)+" had "+resources)
 		}
 	}
+}
+
+// appendCosts adds what the plan leaves unsolved, and what the next start does to running pods.
+func (f *Fix) appendCosts(rows []page.Row, node *assess.Fix) []page.Row {
+	add := func(label, text string) { rows = append(rows, page.Row{Label: label, Text: text}) }
+	losses, prevention := node.Readmission()
+	for _, text := range append(node.Unsolved(), losses...) {
+		rows = slices.DeleteFunc(rows, func(r page.Row) bool { return r.Text == text }) // it is no cause of this plan
+		add("cost", text)
+	}
+	if text := node.Before.Main.BeforeLoss(); text != "" && node.Plan.Lossy() {
+		add("note", text)
+	}
+	for _, text := range prevention {
+		add("note", "to prevent that, first "+text)
+	}
+	if after := node.After.Main; f.Start && after.Outcome == assess.Unknown {
+		add("note", "what a start does to running pods is unknown: "+after.Gap.Err.Error())
+	}
+	return rows
+}
+
+// writeUndoProblems says why an undo puts nothing back, if it does not.
+func (f *Fix) writeUndoProblems(p *page.Page) {
 	for _, path := range sortedKeys(f.Unlogged) {
+		paths := termtext.ShellWord(f.Unlogged[path]) + " " + termtext.ShellWord(path)
 		p.Answer(page.Bad, "Nothing was undone: "+path+" has a backup that ckpt-fix.log does not list.",
 			page.Row{Label: "note", Text: "the file may have changed since; compare them with ckpt diff"},
-			page.Row{Label: "next", Text: "with the kubelet stopped: sudo cp -p " + termtext.ShellWord(f.Unlogged[path]) + " " + termtext.ShellWord(path)})
+			page.Row{Label: "next", Text: "with the kubelet stopped: sudo cp -p " + paths})
 	}
 	if f.Undo && f.Files == nil && len(f.Unlogged) == 0 {
 		p.Answer(page.Plain, "There is nothing to undo.")
 	}
-	switch {
-	case f.Start:
-		add("start", services)
-	case f.Stop:
-		add("next", "install kubelet "+t.Release+" and start it")
-	}
-	if node != nil {
-		answerOn(p, t, rows)
-	} else {
-		p.Rows(rows...)
-	}
-	_, err := p.WriteTo(w)
-	return err
 }
 
-// had says what a pod had to itself.
-func had(h startup.Holder) string {
+// describeAssignments lists the exclusive CPUs and the memory of a pod.
+func describeAssignments(h startup.Holder) string {
 	var all []string
 	if own, _ := kubelet.ParseCPUs(h.CPUs); len(own) > 0 {
 		all = append(all, words.Plural(len(own), "CPU ", "CPUs ")+cpuList(own))
@@ -190,19 +225,26 @@ func had(h startup.Holder) string {
 
 func (f *Fix) startCommand() string { return cmp.Or(f.StartCommand, "sudo systemctl start kubelet") }
 
-// next says how to start a kubelet that stays stopped, if that is safe.
-func (f *Fix) next() []page.Row {
-	if node := f.assessment(); f.Down && f.Obstacle == "" && node != nil && !node.Planned && node.After.Outcome == assess.Good {
-		return labelled("next", f.startCommand())
-	} else if f.Written && f.Obstacle != "" && node != nil && node.After.Outcome != assess.Good { // which names the obstacle
-		return labelled("next", "once ckpt verify agrees: "+f.startCommand())
+// startHint says how to start a kubelet that stays stopped, if that is safe.
+func (f *Fix) startHint() []page.Row {
+	node := f.nodeAssessment()
+	if node == nil {
+		return nil
+	}
+	willStart := node.After.Outcome == assess.Good
+	switch {
+	case f.Down && f.Obstacle == "" && !node.Planned && willStart:
+		return labelledRows("next", f.startCommand())
+	case f.Written && f.Obstacle != "" && !willStart: // the answer names the obstacle
+		return labelledRows("next", "once ckpt verify agrees: "+f.startCommand())
 	}
 	return nil
 }
 
-// blocked answers for a unit that cannot be started.
-func (f *Fix) blocked(p *page.Page, rows []page.Row) {
-	p.Answer(page.Bad, "The kubelet was not started: "+f.Obstacle+".", slices.Concat(labelled("fix", f.Remedy), labelled("then", f.startCommand()), rows)...)
+// writeBlocked answers for a unit that cannot be started.
+func (f *Fix) writeBlocked(p *page.Page, rows []page.Row) {
+	rows = slices.Concat(labelledRows("fix", f.Remedy), labelledRows("then", f.startCommand()), rows)
+	p.Answer(page.Bad, "The kubelet was not started: "+f.Obstacle+".", rows...)
 }
 
 // WriteFixed says what was done.
@@ -211,11 +253,11 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 		return nil
 	}
 	p := page.New(o.Width, o.Color)
-	node, rows := f.assessment(), f.next()
+	node, rows := f.nodeAssessment(), f.startHint()
 	if f.Running {
-		rows = labelled("now", "the kubelet is running")
+		rows = labelledRows("now", "the kubelet is running")
 	} else if f.Active {
-		rows = labelled("now", "its service is active; the kubelet's own sockets were not found")
+		rows = labelledRows("now", "its service is active; the kubelet's own sockets were not found")
 	}
 	for _, c := range f.Files {
 		if c.Backup != "" {
@@ -226,12 +268,12 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 	case f.Err != nil:
 		p.Answer(page.Bad, "The change was written, but the kubelet is not up.", rows...)
 	case f.Obstacle != "" && (node == nil || node.After.Outcome == assess.Good):
-		f.blocked(p, rows)
+		f.writeBlocked(p, rows)
 	case node == nil, !f.Written:
 		p.Answer(page.Good, "Done.", rows...)
 	default:
-		t := headline(node.After)
-		answerOn(p, t, append(t.Rows, rows...))
+		t := decidingGroupOf(node.After)
+		writeGroup(p, t, append(t.Rows, rows...))
 	}
 	_, err := p.WriteTo(w)
 	return err
@@ -256,11 +298,12 @@ func WriteFixJSON(w io.Writer, f Fix, _ Options) error {
 		Files         []file            `json:"files"`
 		Before        *startup.Result   `json:"before,omitempty"`
 		After         *startup.Result   `json:"after,omitempty"`
-	}{SchemaVersion: schemaVersion, DryRun: f.DryRun, Written: f.Written, Running: f.Running, Error: f.Obstacle, Unlogged: f.Unlogged, Files: []file{}}
+	}{SchemaVersion: schemaVersion, DryRun: f.DryRun, Written: f.Written, Running: f.Running,
+		Error: f.Obstacle, Unlogged: f.Unlogged, Files: []file{}}
 	if f.Err != nil {
 		out.Error = f.Err.Error()
 	}
-	if node := f.assessment(); node != nil && !node.Before.AnyRelease {
+	if node := f.nodeAssessment(); node != nil && !node.Before.AnyRelease {
 		out.Release, out.Before, out.After = node.Before.Main.Release, &node.Before.Main.Start, &node.After.Main.Start
 	}
 	for _, c := range f.Files {

@@ -14,11 +14,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
-// Holdings is who holds what, by one state file or by all files of a node together.
+// Holdings is who holds what, according to one state file or all files of a node together.
 type Holdings struct {
 	Holders []*Holder `json:"holders"`
-	// Shared are the CPUs of all pods that have none to themselves. Some of them may be
-	// Reserved, which no pod ever gets for itself.
+	// Shared are the CPUs of all pods that have no exclusive ones. Some of them may be
+	// Reserved, which never become exclusive.
 	Shared   string     `json:"sharedCPUs"`
 	Reserved string     `json:"reservedCPUs"`
 	NUMA     []NUMANode `json:"numa"`
@@ -30,7 +30,7 @@ type Holdings struct {
 	observed    *assess.Result // nil: only the files are known
 }
 
-// Holder is a container, or a pod as a whole, and what it has to itself.
+// Holder is a container, or a pod as a whole, and its assignments.
 type Holder struct {
 	Pod       string            `json:"pod"` // namespace/name, or the UID if that is not known
 	UID       string            `json:"uid"`
@@ -53,7 +53,7 @@ type Devices struct {
 }
 
 // NUMANode is one NUMA node: its CPUs if the machine is known, its memory if the memory
-// manager keeps book of it.
+// manager tracks it.
 type NUMANode struct {
 	ID        int                                           `json:"id"`
 	CPUs      string                                        `json:"cpus"`
@@ -72,8 +72,8 @@ type Plugin struct {
 	Free int `json:"free"`
 }
 
-// namesIn adds the names of pods that files of kubelet 1.38 have.
-func namesIn(contents []any, name func(uid string) string) func(uid string) string {
+// withNamesFromFiles extends a lookup of pod names with those in the files of kubelet 1.38.
+func withNamesFromFiles(contents []any, name func(uid string) string) func(uid string) string {
 	own := map[string]string{}
 	for _, content := range contents {
 		if c, ok := content.(*kubelet.AllocatedState); ok {
@@ -92,7 +92,7 @@ func namesIn(contents []any, name func(uid string) string) func(uid string) stri
 // machine may be nil; reserved are the CPUs that its kubelet keeps for the system.
 func HoldingsOf(contents []any, name func(uid string) string, machine *machine.Machine, reserved string) Holdings {
 	h := Holdings{Holders: []*Holder{}, Reserved: reserved, NUMA: []NUMANode{}, Plugins: []Plugin{}, machine: machine}
-	name = namesIn(contents, name)
+	name = withNamesFromFiles(contents, name)
 	byName := map[[2]string]*Holder{}
 	holder := func(uid, container string) *Holder {
 		key := [2]string{uid, container}
@@ -131,7 +131,7 @@ func HoldingsOf(contents []any, name func(uid string) string, machine *machine.M
 		return cmp.Or(cmp.Compare(a.Pod, b.Pod), cmp.Compare(a.Container, b.Container))
 	})
 	if machine != nil {
-		h.cpus(machine, node)
+		h.classifyCPUs(machine, node)
 	}
 	for _, id := range slices.Sorted(maps.Keys(nodes)) {
 		h.NUMA = append(h.NUMA, *nodes[id])
@@ -153,11 +153,11 @@ func addEntry(h *Holder, e holdings.Entry) {
 	}
 	if e.Claim != nil {
 		for _, driver := range slices.Sorted(maps.Keys(e.Claim.DriverState)) {
-			h.Devices = append(h.Devices, claimed(*e.Claim, driver))
+			h.Devices = append(h.Devices, devicesOfClaim(*e.Claim, driver))
 		}
 	}
 	if e.Admitted != nil {
-		h.Requests, h.Limits = amounts(e.Admitted.Requests), amounts(e.Admitted.Limits)
+		h.Requests, h.Limits = formatQuantities(e.Admitted.Requests), formatQuantities(e.Admitted.Limits)
 	}
 }
 
@@ -181,7 +181,7 @@ func pluginsOf(s *kubelet.DeviceState) (plugins []Plugin) {
 	return plugins
 }
 
-func claimed(claim kubelet.Claim, driver string) Devices {
+func devicesOfClaim(claim kubelet.Claim, driver string) Devices {
 	d := Devices{Resource: driver, Claim: claim.Namespace + "/" + claim.ClaimName, IDs: []string{}}
 	for _, device := range claim.DriverState[driver].Devices {
 		if device.DeviceName == "" { // kubelets up to 1.30 wrote down no more
@@ -193,7 +193,7 @@ func claimed(claim kubelet.Claim, driver string) Devices {
 	return d
 }
 
-func amounts(list kubelet.ResourceList) map[string]string {
+func formatQuantities(list kubelet.ResourceList) map[string]string {
 	out := make(map[string]string, len(list))
 	for name, q := range list {
 		out[string(name)] = q.String()
@@ -201,8 +201,8 @@ func amounts(list kubelet.ResourceList) map[string]string {
 	return out
 }
 
-// cpus shares out the CPUs of each NUMA node.
-func (h *Holdings) cpus(machine *machine.Machine, node func(int) *NUMANode) {
+// classifyCPUs divides the CPUs of each NUMA node into exclusive, reserved and shared ones.
+func (h *Holdings) classifyCPUs(machine *machine.Machine, node func(int) *NUMANode) {
 	for _, m := range machine.Nodes {
 		var all, exclusive, reserved, shared []int
 		for _, core := range m.Cores {

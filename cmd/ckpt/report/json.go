@@ -9,9 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// object is the JSON of one file. Names and order of the fields are a contract;
+// fileObject is the JSON of one file. Names and order of the fields are a contract;
 // new ones go to the end. Lists and objects that every file has are never null.
-type object struct {
+type fileObject struct {
 	SchemaVersion int                `json:"schemaVersion"`
 	File          string             `json:"file"`
 	Kind          kubelet.Kind       `json:"kind"`
@@ -33,14 +33,14 @@ type object struct {
 
 	StateFile *StateFile `json:"stateFile,omitempty"`
 
-	Pasted []object `json:"pasted,omitempty"`
+	Pasted []fileObject `json:"pasted,omitempty"`
 }
 
 const schemaVersion = 1
 
-func objectOf(f File, o Options) object {
+func fileObjectOf(f File, o Options) fileObject {
 	v := f.Verdict
-	obj := object{
+	obj := fileObject{
 		SchemaVersion: schemaVersion, File: f.Name, Kind: cmp.Or(v.Kind, kubelet.Unknown), Format: v.Format, State: v.State, Policy: v.Policy,
 		Checksums: notNil(v.Checksums), Kubelets: make([]kubelet.Answer, 0, len(v.Kubelets)),
 		Findings: notNil(f.allFindings()), Written: notNil(v.Written), Damage: v.Damage, Failure: f.Failure,
@@ -61,10 +61,10 @@ func objectOf(f File, o Options) object {
 	if o.Content && f.Driver != nil {
 		obj.Content = f.Driver
 	} else if o.Content {
-		obj.Content = jsonContent(f.content(), o)
-		obj.Explanations = shown(f.Explanations, o)
+		obj.Content = jsonContent(f.decodedContent(), o)
+		obj.Explanations = maskExplanations(f.Explanations, o)
 		for _, inner := range f.Pasted {
-			obj.Pasted = append(obj.Pasted, objectOf(inner, o))
+			obj.Pasted = append(obj.Pasted, fileObjectOf(inner, o))
 		}
 	}
 	return obj
@@ -79,19 +79,19 @@ func notNil[T any](list []T) []T {
 
 // jsonArray writes one array, indented for people.
 type jsonArray struct {
-	w    io.Writer
-	o    Options
-	some bool
+	w       io.Writer
+	o       Options
+	started bool
 }
 
-func (a *jsonArray) add(f File) error { return a.write(objectOf(f, a.o)) }
+func (a *jsonArray) addFile(f File) error { return a.writeElement(fileObjectOf(f, a.o)) }
 
-func (a *jsonArray) write(value any) error {
+func (a *jsonArray) writeElement(value any) error {
 	lead := "[\n  "
-	if a.some {
+	if a.started {
 		lead = ",\n  "
 	}
-	a.some = true
+	a.started = true
 	j, err := json.MarshalIndent(value, "  ", "  ")
 	if err != nil {
 		return err
@@ -100,9 +100,9 @@ func (a *jsonArray) write(value any) error {
 	return err
 }
 
-func (a *jsonArray) end() error {
+func (a *jsonArray) close() error {
 	tail := "[]\n"
-	if a.some {
+	if a.started {
 		tail = "\n]\n"
 	}
 	_, err := io.WriteString(a.w, tail)
@@ -113,16 +113,16 @@ func (a *jsonArray) end() error {
 type jsonLines struct {
 	enc *json.Encoder
 	o   Options
-	obj object // kept, as there may be many
+	obj fileObject // kept, as there may be many
 }
 
 func newJSONLines(w io.Writer, o Options) *jsonLines {
 	return &jsonLines{enc: json.NewEncoder(termtext.JSONWriter(w)), o: o}
 }
 
-func (l *jsonLines) add(f File) error {
-	l.obj = objectOf(f, l.o)
+func (l *jsonLines) addFile(f File) error {
+	l.obj = fileObjectOf(f, l.o)
 	return l.enc.Encode(&l.obj)
 }
 
-func (l *jsonLines) end() error { return nil }
+func (l *jsonLines) close() error { return nil }

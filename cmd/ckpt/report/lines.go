@@ -9,27 +9,27 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 )
 
-// lines writes a sentence for each file and, if it was looked for, what happened to a
+// textPrinter writes a sentence for each file and, if it was looked for, what happened to a
 // broken one.
-type lines struct {
+type textPrinter struct {
 	w io.Writer
 	o Options
 }
 
-func (l lines) add(f File) error {
+func (l textPrinter) addFile(f File) error {
 	p := page.New(l.o.Width, l.o.Color)
 	if f.OnNode != nil {
 		f.writeOnNode(p)
 	} else {
 		s, sentence := f.Sentence()
-		p.Answer(s, sentence, l.rows(f, sentence)...)
+		p.Answer(s, sentence, l.detailRows(f, sentence)...)
 	}
 	_, err := p.WriteTo(l.w)
 	return err
 }
 
-// rows say what the sentence does not.
-func (l lines) rows(f File, sentence string) (rows []page.Row) {
+// detailRows returns the cause, fix and warnings of a file, except what the sentence already says.
+func (l textPrinter) detailRows(f File, sentence string) (rows []page.Row) {
 	add := func(label, text string) {
 		if !strings.Contains(sentence, text) {
 			rows = append(rows, page.Row{Label: label, Text: text})
@@ -38,15 +38,15 @@ func (l lines) rows(f File, sentence string) (rows []page.Row) {
 	corrupt := f.Verdict.State == kubelet.StateCorrupt
 	switch {
 	case f.Failure != nil && f.Failure.Reason == "permission":
-		add("next", l.o.asRoot("verify", f.Name))
+		add("next", l.o.sudoCommand("verify", f.Name))
 	case f.Verdict.Kind == kubelet.Unknown:
 	case len(f.Explanations) > 0 && f.Explanations[0].Kind != kubelet.KindUnknown:
-		add("cause", Cause(shown(f.Explanations[:1], l.o)[0], f.Verdict.Kind, l.o.pod))
-		if fix := f.fix(l.o); fix != "" {
+		add("cause", Cause(maskExplanations(f.Explanations[:1], l.o)[0], f.Verdict.Kind, l.o.podName))
+		if fix := f.fixCommand(l.o); fix != "" {
 			add("fix", fix)
 		}
 	case len(f.Explanations) > 0 && corrupt:
-		add("cause", Cause(shown(f.Explanations[:1], l.o)[0], f.Verdict.Kind, l.o.pod))
+		add("cause", Cause(maskExplanations(f.Explanations[:1], l.o)[0], f.Verdict.Kind, l.o.podName))
 		add("note", "pasted text is often edited: check the original file")
 	case !corrupt && f.Verdict.State != kubelet.StateDamaged:
 		for _, x := range bySeverity(f.Verdict.Findings) {
@@ -57,7 +57,7 @@ func (l lines) rows(f File, sentence string) (rows []page.Row) {
 			heldTwice := x.Code == finding.CPUHeldTwice.Code || x.Code == finding.DeviceHeldTwice.Code // on its node, the answer is no
 			if x.Severity == kubelet.SeverityWarning && (l.o.Strict || heldTwice) {
 				add("warning", x.Message)
-			} else if x.Severity == kubelet.SeverityWarning && x.Code == finding.CPUsUnassigned.Code { // what is left of a file may look so
+			} else if x.Severity == kubelet.SeverityWarning && x.Code == finding.CPUsUnassigned.Code { // a partial file may look like this
 				add("note", x.Message)
 			}
 		}
@@ -65,4 +65,4 @@ func (l lines) rows(f File, sentence string) (rows []page.Row) {
 	return rows
 }
 
-func (l lines) end() error { return nil }
+func (l textPrinter) close() error { return nil }

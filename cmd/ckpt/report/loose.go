@@ -34,67 +34,79 @@ func (f File) Sentence() (page.Style, string) {
 		}
 		return page.Good, name + ": claims of " + who + ", good."
 	case f.StateFile != nil:
-		return f.StateFile.sentence(name)
-	case f.finding(finding.WrongKind.Code) != nil:
-		return page.Bad, name + ": " + f.finding(finding.WrongKind.Code).Message + "."
+		return f.StateFile.summarySentence(name)
+	case f.findingByCode(finding.WrongKind.Code) != nil:
+		return page.Bad, name + ": " + f.findingByCode(finding.WrongKind.Code).Message + "."
 	case kind == "" && v.Damage != nil:
 		return page.Bad, fmt.Sprintf("%s: not valid JSON: %s (byte %d).", name, v.Damage.Error, v.Damage.Offset)
 	case kind == "":
 		return page.Caution, name + ": not a file of the kubelet."
 	}
-	s, is := page.Good, "good"
+	style, condition := f.describeCondition()
+	style, text := withAcceptance(v, style, condition)
+	return style, name + ": " + kind + ", " + text
+}
+
+// describeCondition describes a file of the kubelet in a word or three, such as "corrupt".
+func (f File) describeCondition() (page.Style, string) {
+	v := f.Verdict
+	style, text := page.Good, "good"
 	switch v.State {
 	case kubelet.StateCorrupt:
-		s, is = page.Bad, "corrupt"
+		return page.Bad, "corrupt"
 	case kubelet.StateDamaged:
-		s, is = page.Bad, damageWord(v.Damage)
+		return page.Bad, damageWord(v.Damage)
 	case kubelet.StateUnsigned:
-		s, is = page.Caution, "without a checksum"
+		style, text = page.Caution, "without a checksum"
 	case kubelet.StateOther:
-		s, is = page.Caution, "of another version"
 		if len(v.Checksums) > 0 && !v.Checksums[0].OK {
-			s, is = page.Bad, "corrupt"
+			return page.Bad, "corrupt"
 		}
+		style, text = page.Caution, "of another version"
 	}
-	if n := f.count(kubelet.SeverityError); n > 0 && s != page.Bad {
-		s, is = page.Bad, "inconsistent"
+	if f.countFindings(kubelet.SeverityError) > 0 {
+		return page.Bad, "inconsistent"
 	}
+	return style, text
+}
+
+// withAcceptance ends the sentence about a file's condition with the kubelets that accept it.
+func withAcceptance(v kubelet.Verdict, style page.Style, condition string) (page.Style, string) {
 	r := readersOf(v.Kubelets)
-	good, bad := r.accept, r.refuse
-	if len(good) == 0 {
-		good = r.gated
+	accepting := r.accept
+	if len(accepting) == 0 {
+		accepting = r.gated
 	}
 	accept, refuse := "accept", "refuse"
 	if v.Kind == kubelet.Device { // the device manager logs the error and starts empty
 		accept, refuse = "read", "ignore"
 	}
 	switch {
-	case len(good)+len(bad) == 0:
-		is += "."
-	case len(good) == 0:
-		s, is = page.Bad, is+": "+who(bad, len(v.Kubelets), refuse)+" it."
-	case s == page.Good && len(bad) == 0 && strings.Contains(strings.Join(good, ""), "–"):
-		is += ": all kubelets " + accept + " it."
-	case s == page.Good:
-		is += " for " + kubelets(good) + "."
-	default:
-		is += ": " + who(good, 0, accept) + " it."
+	case len(accepting)+len(r.refuse) == 0:
+		return style, condition + "."
+	case len(accepting) == 0:
+		return page.Bad, condition + ": " + kubeletsClause(r.refuse, len(v.Kubelets), refuse) + " it."
+	case style == page.Good && len(r.refuse) == 0 && strings.Contains(strings.Join(accepting, ""), "–"):
+		return style, condition + ": all kubelets " + accept + " it."
+	case style == page.Good:
+		return style, condition + " for " + nameKubelets(accepting) + "."
 	}
-	return s, name + ": " + kind + ", " + is
+	return style, condition + ": " + kubeletsClause(accepting, 0, accept) + " it."
 }
 
-// who is "kubelet 1.37 refuses" or, if that is all there are, "all kubelets refuse".
-func who(ranges []string, all int, verb string) string {
+// kubeletsClause returns a clause such as "kubelet 1.37 refuses". If all is not 0, several releases are
+// called "all kubelets".
+func kubeletsClause(ranges []string, all int, verb string) string {
 	switch {
 	case len(ranges) == 1 && !strings.Contains(ranges[0], "–"):
 		return "kubelet " + ranges[0] + " " + verb + "s"
 	case all > 0:
 		return "all kubelets " + verb
 	}
-	return kubelets(ranges) + " " + verb
+	return nameKubelets(ranges) + " " + verb
 }
 
-func kubelets(ranges []string) string {
+func nameKubelets(ranges []string) string {
 	if len(ranges) == 1 && !strings.Contains(ranges[0], "–") {
 		return "kubelet " + ranges[0]
 	}
@@ -121,14 +133,16 @@ func Cause(e kubelet.Explanation, kind kubelet.Kind, pod func(uid string) string
 	if e.Kind == kubelet.KindUnknown {
 		return "unknown: no single change explains the checksum"
 	}
-	at, old, now := place(e.Path), e.Old, e.New
+	at, old, now := splitPodPath(e.Path), e.Old, e.New
 	if at == nil {
 		if e.Kind == kubelet.KindValue && old != now { // the same: both are hidden
 			return strings.TrimPrefix(e.Path, "data.") + " " + cmp.Or(old, `""`) + " became " + cmp.Or(now, `""`)
 		}
 		return e.Text
 	}
-	who, container, what := cmp.Or(pod(at[1]), at[1]), "", strings.TrimPrefix(at[3], ".")
+	who := cmp.Or(pod(at[1]), at[1])
+	what := strings.TrimPrefix(at[3], ".")
+	container := ""
 	if at[2] != "" {
 		container = ", container " + at[2]
 	}
@@ -144,7 +158,7 @@ func Cause(e kubelet.Explanation, kind kubelet.Kind, pod func(uid string) string
 	case kind == kubelet.CPU:
 		what = "CPUs"
 	case strings.HasSuffix(what, ".size"):
-		what, old, now = "memory", sizeOr(old), sizeOr(now)
+		what, old, now = "memory", formatIfSize(old), formatIfSize(now)
 	}
 	if m := regexp.MustCompile(`^(request|limit)s\["(.+)"\]$`).FindStringSubmatch(what); m != nil {
 		what = m[2] + " " + m[1]
@@ -152,9 +166,9 @@ func Cause(e kubelet.Explanation, kind kubelet.Kind, pod func(uid string) string
 	return fmt.Sprintf("%s%s: %s %s became %s", who, container, what, old, now)
 }
 
-// fix is the command that undoes what happened to the file; "": it is not certain, or the
-// file is not there any more.
-func (f File) fix(o Options) string {
+// fixCommand returns the command that undoes the file's damage, or "" if the cause is not certain
+// or the file has no path.
+func (f File) fixCommand(o Options) string {
 	if len(f.Explanations) == 0 || f.Name == "-" || f.Explanations[0].Was == nil || f.Explanations[0].Confidence != kubelet.Certain {
 		return ""
 	}
@@ -190,26 +204,29 @@ func (o Options) rootFlag() string {
 
 func (o Options) fixFlags() string { return o.rootFlag() + o.Asked.Flags + o.kubeletFlag() }
 
-// asRoot asks the same question again about a file that only root may read.
-func (o Options) asRoot(command, file string) string {
+// sudoCommand returns the user's command with sudo, for a file that only root may read.
+func (o Options) sudoCommand(command, file string) string {
 	return cmp.Or(o.Asked.Sudo, "sudo ckpt "+command+o.rootFlag()) + " " + termtext.ShellPath(file)
 }
 
-// place finds in a path the pod, the container, and what comes after them; nil: it is not
-// about a pod.
-func place(path string) []string {
-	return regexp.MustCompile(`^(?:data\.)?(?:allocationE|podE|e)ntries\["([^"]+)"\](?:\.ContainerResources|\.PodLevelResources)?(?:\["([^"]+)"\])?(.*)$`).FindStringSubmatch(path)
+// splitPodPath splits the path of a field: [1] is the pod's UID, [2] the container, and [3] the
+// rest. It returns nil if the path is not about a pod.
+func splitPodPath(path string) []string {
+	const pod = `^(?:data\.)?(?:allocationE|podE|e)ntries\["([^"]+)"\]`
+	const container = `(?:\.ContainerResources|\.PodLevelResources)?(?:\["([^"]+)"\])?`
+	return regexp.MustCompile(pod + container + `(.*)$`).FindStringSubmatch(path)
 }
 
-func sizeOr(text string) string {
+// formatIfSize formats a number of bytes as a size, and returns other text unchanged.
+func formatIfSize(text string) string {
 	if n, err := strconv.ParseUint(text, 10, 64); err == nil {
 		return page.Size(n)
 	}
 	return text
 }
 
-// finding returns the first finding with this code, or nil.
-func (f File) finding(code string) *kubelet.Finding {
+// findingByCode returns the first finding with this code, or nil.
+func (f File) findingByCode(code string) *kubelet.Finding {
 	i := slices.IndexFunc(f.Verdict.Findings, func(x kubelet.Finding) bool { return x.Code == code })
 	if i < 0 {
 		return nil

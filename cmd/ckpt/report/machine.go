@@ -34,21 +34,21 @@ func MachineJSON(w io.Writer, m Machine) error {
 	return err
 }
 
-// MachineTable writes a line a node.
+// MachineTable writes a summary, and a line for each NUMA node.
 func MachineTable(w io.Writer, m Machine, o Options) error {
 	p := page.New(o.Width, o.Color)
-	cores, most := 0, 0
+	cores, maxThreads := 0, 0
 	nodes := page.Table{Columns: "llrlrl"}
 	nodes.Head("NUMA", "CPUS", "CORES", "SOCKETS", "MEMORY", "HUGEPAGES")
 	for _, n := range m.Nodes {
 		var threads, sockets []int
 		for _, c := range n.Cores {
 			threads, sockets = append(threads, c.Threads...), append(sockets, c.Socket)
-			most = max(most, len(c.Threads))
+			maxThreads = max(maxThreads, len(c.Threads))
 		}
 		cores += len(n.Cores)
 		nodes.Row(fmt.Sprint(n.ID), cmp.Or(cpuset.New(threads...).String(), "none"), fmt.Sprint(len(n.Cores)), cpuset.New(sockets...).String(),
-			page.Size(n.Memory), hugepages(n.Hugepages))
+			page.Size(n.Memory), describeHugepages(n.Hugepages))
 	}
 	summary := page.Count(m.CPUs, "CPU", "CPUs") + " on " + page.Count(m.Sockets, "socket", "sockets")
 	if m.NoNUMA {
@@ -59,8 +59,8 @@ func MachineTable(w io.Writer, m Machine, o Options) error {
 	if cores > 0 {
 		summary += ", " + page.Count(cores, "core", "cores")
 	}
-	if most > 1 {
-		summary += " of up to " + page.Count(most, "thread", "threads")
+	if maxThreads > 1 {
+		summary += " of up to " + page.Count(maxThreads, "thread", "threads")
 	}
 	rows := []page.Row{{Label: "offline", Text: cpuset.New(m.Offline...).String()}}
 	for _, note := range m.Notes {
@@ -75,8 +75,8 @@ func MachineTable(w io.Writer, m Machine, o Options) error {
 	return err
 }
 
-// hugepages names the sizes with pages first.
-func hugepages(all []machine.Hugepages) string {
+// describeHugepages lists the hugepages of a NUMA node, with the sizes that have none last.
+func describeHugepages(all []machine.Hugepages) string {
 	var some, none []string
 	for _, h := range all {
 		if h.NumPages > 0 {

@@ -44,7 +44,8 @@ func newNodeMap(h Holdings) *nodeMap {
 	m := &nodeMap{Holdings: h, marks: map[string]page.Span{}, used: map[page.Span]bool{}}
 	pinned := slices.DeleteFunc(slices.Clone(h.Holders), func(c *Holder) bool { return c.CPUs == "" })
 	for _, c := range slices.Concat(pinned, h.Holders) { // pods with CPUs get letters first
-		if _, done := m.marks[c.UID]; done || c.CPUs == "" && c.Memory == nil {
+		notOnMap := c.CPUs == "" && c.Memory == nil
+		if _, done := m.marks[c.UID]; done || notOnMap {
 			continue
 		}
 		mark := markMorePods
@@ -56,7 +57,7 @@ func newNodeMap(h Holdings) *nodeMap {
 	return m
 }
 
-func (m *nodeMap) write(p *page.Page) {
+func (m *nodeMap) drawNodes(p *page.Page) {
 	for _, n := range m.NUMA {
 		var cores []machine.Core
 		if i := slices.IndexFunc(m.machine.Nodes, func(at machine.Node) bool { return at.ID == n.ID }); i >= 0 {
@@ -67,14 +68,17 @@ func (m *nodeMap) write(p *page.Page) {
 			slices.SortFunc(cores, func(a, b machine.Core) int { return slices.Compare(a.Threads, b.Threads) })
 		}
 		p.Heading(fmt.Sprintf("NUMA node %d: %s", n.ID, words.Count(len(cores), "core", "cores")))
-		m.cores(p, cores)
-		m.memory(p, n)
+		m.drawCores(p, cores)
+		m.drawMemory(p, n)
 	}
 	legend := []page.Span{}
 	for _, key := range []struct {
 		mark  page.Span
 		means string
-	}{{markReserved, "reserved"}, {markFree, "shared or free"}, {markMemoryHeld, "held"}, {markUnassigned, "unknown"}, {markConflict, "two pods"}, {markMorePods, "more pods"}} {
+	}{
+		{markReserved, "reserved"}, {markFree, "shared or free"}, {markMemoryHeld, "held"},
+		{markUnassigned, "unknown"}, {markConflict, "two pods"}, {markMorePods, "more pods"},
+	} {
 		if m.used[key.mark] {
 			legend = append(legend, key.mark, page.Faint.Say(" "+key.means), page.Span{Text: "  "})
 		}
@@ -84,8 +88,8 @@ func (m *nodeMap) write(p *page.Page) {
 	p.Line(legend...)
 }
 
-// cores draws a column for each core, and a line for each of its threads.
-func (m *nodeMap) cores(p *page.Page, cores []machine.Core) {
+// drawCores draws a column for each core, and a line for each of its threads.
+func (m *nodeMap) drawCores(p *page.Page, cores []machine.Core) {
 	perNumber, perLine := 1, 8
 	if len(cores) > fewCores {
 		perNumber, perLine = 8, 32
@@ -102,7 +106,8 @@ func (m *nodeMap) cores(p *page.Page, cores []machine.Core) {
 				if i%perNumber == 0 {
 					line = append(line, page.Faint.Say(fmt.Sprintf("%5s ", number)))
 				}
-				line, m.used[mark] = append(line, mark), true
+				line = append(line, mark)
+				m.used[mark] = true
 			}
 			p.Line(line...)
 		}
@@ -130,19 +135,22 @@ func (m *nodeMap) cpuMark(cpu int) page.Span {
 	return markUnassigned
 }
 
-// memory draws a bar for each type of memory.
-func (m *nodeMap) memory(p *page.Page, n NUMANode) {
+// drawMemory draws a bar for each type of memory.
+func (m *nodeMap) drawMemory(p *page.Page, n NUMANode) {
 	for _, name := range memoryFirst(n.Memory) {
 		t := n.Memory[name]
 		if t == nil || t.TotalMemSize == 0 {
 			continue
 		}
 		line := []page.Span{page.Faint.Say(fmt.Sprintf("  %-13s  [", name))}
-		total, sum, drawn := float64(t.SystemReserved)+float64(t.Reserved)+float64(t.Free), 0.0, 0
+		total := float64(t.SystemReserved) + float64(t.Reserved) + float64(t.Free)
+		sum, drawn := 0.0, 0
 		draw := func(mark page.Span, bytes uint64) {
 			sum += float64(bytes)
 			if to := int(math.Ceil(min(sum/max(total, 1), 1) * barWidth)); to > drawn {
-				line, drawn, m.used[mark] = append(line, mark.Style.Say(strings.Repeat(mark.Text, to-drawn))), to, true
+				line = append(line, mark.Style.Say(strings.Repeat(mark.Text, to-drawn)))
+				drawn = to
+				m.used[mark] = true
 			}
 		}
 		draw(markReserved, t.SystemReserved)
@@ -167,7 +175,7 @@ func (h Holdings) withinPod(c *Holder) bool {
 	return c.Container != "" && len(h.memoryState.PodEntries[c.UID].MemoryBlocks) > 0
 }
 
-// writePools says which free memory can be combined: of all NUMA nodes, or of one.
+// writePools says which free memory can be combined: of the NUMA node only, or of all if that is -1.
 func (h Holdings) writePools(p *page.Page, only int) {
 	if h.memoryState == nil || len(h.memoryState.MachineState) < 2 {
 		return
@@ -179,17 +187,17 @@ func (h Holdings) writePools(p *page.Page, only int) {
 	if only < 0 && len(pools) > 1 {
 		largest := slices.MaxFunc(pools, func(a, b holdings.MemoryPool) int { return cmp.Compare(a.Free, b.Free) })
 		p.Prose("Free memory of a NUMA node or group in use cannot be combined with any other:")
-		p.Prose(fmt.Sprintf("a container can get at most %s, on NUMA %s.", words.Size(largest.Free), numbers(largest.Nodes)))
+		p.Prose(fmt.Sprintf("a container can get at most %s, on NUMA %s.", words.Size(largest.Free), joinNumbers(largest.Nodes)))
 	}
 	for _, pool := range pools {
 		if pool.InUse && len(pool.Nodes) > 1 && (only < 0 || slices.Contains(pool.Nodes, only)) {
-			p.Prose(fmt.Sprintf("NUMA nodes %s are a memory group with %s free:", numbers(pool.Nodes), words.Size(pool.Free)))
+			p.Prose(fmt.Sprintf("NUMA nodes %s are a memory group with %s free:", joinNumbers(pool.Nodes), words.Size(pool.Free)))
 			p.Prose("none of them serves a container alone until the group's pods have ended.")
 		}
 	}
 }
 
-func numbers(ids []int) string {
+func joinNumbers(ids []int) string {
 	var texts []string
 	for _, id := range ids {
 		texts = append(texts, fmt.Sprint(id))

@@ -11,7 +11,7 @@ import (
 func TestMapOrdersCPUsByNumber(t *testing.T) {
 	machine := &machine.Machine{Nodes: []machine.Node{{Cores: []machine.Core{{Threads: []int{10, 26}}, {Threads: []int{18, 2}}}}}}
 	p := page.New(0, false)
-	HoldingsOf(nil, func(string) string { return "" }, machine, "2").write(p)
+	HoldingsOf(nil, func(string) string { return "" }, machine, "2").writeHoldings(p)
 	var out strings.Builder
 	if _, err := p.WriteTo(&out); err != nil {
 		t.Fatal(err)

@@ -39,8 +39,8 @@ type nodeRow struct {
 	release, problem, fix string
 }
 
-// label tells a node from all others.
-func (n *Nodes) label(r nodeRow) string {
+// uniqueName returns the node's name, with as much of its path as makes it unique.
+func (n *Nodes) uniqueName(r nodeRow) string {
 	switch {
 	case n.names[r.name] == 1:
 		return r.name
@@ -52,7 +52,8 @@ func (n *Nodes) label(r nodeRow) string {
 
 // NewNodes returns a writer of a form that can have several nodes.
 func NewNodes(w io.Writer, form Format, o Options) *Nodes {
-	return &Nodes{w: w, form: form, o: o, json: jsonArray{w: w}, unknown: map[string][]nodeRow{}, names: map[string]int{}, paths: map[string]int{}}
+	return &Nodes{w: w, form: form, o: o, json: jsonArray{w: w},
+		unknown: map[string][]nodeRow{}, names: map[string]int{}, paths: map[string]int{}}
 }
 
 // Add is called for each node, with the path of its directory or archive.
@@ -60,17 +61,19 @@ func (n *Nodes) Add(a NodeAnswer, path string) error {
 	switch n.form {
 	case Text:
 	case JSON:
-		return n.json.write(a.object())
+		return n.json.writeElement(a.jsonObject())
 	default:
 		return WriteNode(n.w, n.form, a, n.o)
 	}
 	n.all++
-	n.sos = n.sos || a.result != nil && a.result.Uncollected()
-	t := a.main()
+	if a.result != nil && a.result.Uncollected() {
+		n.sos = true
+	}
+	t := a.mainAnswer()
 	if a.OwnUnknown {
 		t.Release = "?"
 	}
-	name, place := a.Name, base(path)
+	name, place := a.Name, baseName(path)
 	if !strings.Contains(strings.ToLower(place), strings.ToLower(name)) { // host names need not be unique
 		name += " (" + place + ")"
 	}
@@ -80,7 +83,7 @@ func (n *Nodes) Add(a NodeAnswer, path string) error {
 		release: t.Release, problem: cmp.Or(strings.Join(t.Problems, ", and "), a.Undecided), fix: strings.Join(t.Fix, "; then ")}
 	switch {
 	case a.onlyWarns(), t.Outcome == Good && a.result != nil && len(a.result.Mismatches) > 0:
-		row.problem, row.fix = strings.Join(a.warnings(), "; "), a.warningHint()
+		row.problem, row.fix = strings.Join(a.warningMessages(), "; "), a.warningHint()
 		n.warn = append(n.warn, row)
 	case t.Outcome == Good && len(a.Files) == 0:
 		n.stateless++
@@ -100,12 +103,13 @@ func (n *Nodes) Add(a NodeAnswer, path string) error {
 // maxEqualRows is how many nodes are listed that are unknown for the same reason. More are counted.
 const maxEqualRows = 3
 
-// unknowns returns the rows of nodes without an answer, a clause for each reason that is only
+// unknownNodes returns the rows of nodes without an answer, a clause for each reason that is only
 // counted, and the number of all these nodes.
-func (n *Nodes) unknowns() (rows []nodeRow, counted []string, total int) {
+func (n *Nodes) unknownNodes() (rows []nodeRow, counted []string, total int) {
 	for _, why := range sortedKeys(n.unknown) {
 		some := n.unknown[why]
-		if total += len(some); len(some) > maxEqualRows {
+		total += len(some)
+		if len(some) > maxEqualRows {
 			counted = append(counted, fmt.Sprintf("%d unknown: %s", len(some), why))
 		} else {
 			rows = append(rows, some...)
@@ -114,7 +118,7 @@ func (n *Nodes) unknowns() (rows []nodeRow, counted []string, total int) {
 	return rows, counted, total
 }
 
-const partial = "not all of the input could be read"
+const partialInput = "not all of the input could be read"
 
 // Partial adds to an answer that some of the input could not be read, unless why is nil.
 func (a *NodeAnswer) Partial(why error) {
@@ -122,10 +126,11 @@ func (a *NodeAnswer) Partial(why error) {
 		return
 	}
 	for i, t := range a.Told {
-		a.Told[i].Sentence = strings.TrimSuffix(t.Sentence, ".") + "; " + partial + "."
+		a.Told[i].Sentence = strings.TrimSuffix(t.Sentence, ".") + "; " + partialInput + "."
 	}
 	a.Undecided = why.Error()
-	a.Report.Findings = append(a.Report.Findings, kubelet.Finding{Code: finding.Undecided.Code, Severity: kubelet.SeverityWarning, Message: a.Undecided})
+	a.Report.Findings = append(a.Report.Findings,
+		kubelet.Finding{Code: finding.Undecided.Code, Severity: kubelet.SeverityWarning, Message: a.Undecided})
 }
 
 // Close writes what is left to say. Unread is why some nodes may be missing, or nil.
@@ -140,20 +145,20 @@ func (n *Nodes) Close(unread error) error {
 	switch n.form {
 	case Text:
 	case JSON:
-		return n.json.end()
+		return n.json.close()
 	default:
 		return nil
 	}
-	sentence := n.summary(unread == nil)
+	sentence := n.summarySentence(unread == nil)
 	p := page.New(n.o.Width, n.o.Color)
 	p.Prose(strings.ToUpper(sentence[:1]) + sentence[1:])
 	table := page.Table{Columns: "llll"}
 	table.Head("NODE", "KUBELET", "PROBLEM", "FIX")
-	unknown, _, _ := n.unknowns()
+	unknown, _, _ := n.unknownNodes()
 	for _, rows := range [][]nodeRow{n.stop, n.lose, n.warn, unknown} {
 		slices.SortStableFunc(rows, func(a, b nodeRow) int { return strings.Compare(a.name, b.name) })
 		for _, row := range rows {
-			table.Row(n.label(row), row.release, row.problem, row.fix)
+			table.Row(n.uniqueName(row), row.release, row.problem, row.fix)
 		}
 	}
 	if !table.Empty() {
@@ -163,8 +168,8 @@ func (n *Nodes) Close(unread error) error {
 	return err
 }
 
-// summary counts the nodes by their answers. Only of the whole input does it say "all".
-func (n *Nodes) summary(whole bool) string {
+// summarySentence counts the nodes by their answers. It says "all" only if the whole input was read.
+func (n *Nodes) summarySentence(whole bool) string {
 	var parts []string
 	add := func(n int, text string) {
 		if n > 0 {
@@ -180,7 +185,7 @@ func (n *Nodes) summary(whole bool) string {
 		}
 		return fmt.Sprintf("all %d kubelets", some)
 	}
-	listed, counted, unknown := n.unknowns()
+	listed, counted, unknown := n.unknownNodes()
 	switch good := n.all - len(n.stop) - len(n.lose) - len(n.warn) - unknown - n.unseen; {
 	case len(n.stop) > 0:
 		add(len(n.stop), fmt.Sprintf(" of %d kubelets will not start", n.all))
@@ -205,7 +210,7 @@ func (n *Nodes) summary(whole bool) string {
 		parts = append(parts, assess.UncollectedNote)
 	}
 	if !whole {
-		parts = append(parts, partial)
+		parts = append(parts, partialInput)
 	}
 	return strings.Join(parts, "; ") + "."
 }

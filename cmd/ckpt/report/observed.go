@@ -25,8 +25,8 @@ func (h Holdings) Observed(r *assess.Result) Holdings {
 	return h
 }
 
-// marked is the name of the container, with its status unless it runs.
-func (c *Holder) marked() string {
+// containerLabel returns the name of the container, with its status unless it runs.
+func (c *Holder) containerLabel() string {
 	mark := c.Status
 	switch holdings.Status(c.Status) {
 	case holdings.Running:
@@ -48,7 +48,7 @@ func (h Holdings) writeObserved(p *page.Page, q Who) {
 	if h.observed == nil {
 		return
 	}
-	if text := h.unused(q.CPU); text != "" {
+	if text := h.explainUnusedCPU(q.CPU); text != "" {
 		p.Prose(text)
 	}
 	asked := func(uid string) bool {
@@ -60,14 +60,16 @@ func (h Holdings) writeObserved(p *page.Page, q Who) {
 			id = q.CPU
 		}
 		misplaced := m.Kind == holdings.OtherCPUs || m.Kind == holdings.OtherNUMANodes
-		if asked(m.Pod) || slices.ContainsFunc(m.Victims, asked) || m.Recorded.Contains(id) || misplaced && m.Observed.Contains(id) {
+		aboutPod := asked(m.Pod) || slices.ContainsFunc(m.Victims, asked)
+		aboutID := m.Recorded.Contains(id) || (misplaced && m.Observed.Contains(id))
+		if aboutPod || aboutID {
 			p.Prose("warning: " + m.Finding.Message)
 		}
 	}
 }
 
-// unused explains an exclusive CPU whose holders are all gone or have ended.
-func (h Holdings) unused(cpu int) (text string) {
+// explainUnusedCPU explains an exclusive CPU whose holders are all gone or have ended.
+func (h Holdings) explainUnusedCPU(cpu int) (text string) {
 	for _, c := range h.Holders {
 		switch status := holdings.Status(c.Status); {
 		case !cpulist.Contains(c.CPUs, cpu):
@@ -82,8 +84,8 @@ func (h Holdings) unused(cpu int) (text string) {
 	return text
 }
 
-// onceEach lists devices, and counts those that are repeated.
-func onceEach(ids []string) (parts []string) {
+// countRepeats lists devices, and counts those that are repeated.
+func countRepeats(ids []string) (parts []string) {
 	count := map[string]int{}
 	for _, id := range ids {
 		count[id]++
@@ -102,11 +104,14 @@ func onceEach(ids []string) (parts []string) {
 
 // mismatchMetrics counts mismatches by code. A zero is written only if containers were observed.
 func (a *NodeAnswer) mismatchMetrics() string {
-	m, samples := family("ckpt_assignment_mismatches", "Differences between the kubelet's assignments and what containers really have, by finding code."), 0
+	m := newGaugeFamily("ckpt_assignment_mismatches",
+		"Differences between the kubelet's assignments and what containers really have, by finding code.")
+	observed := a.result != nil && a.Denied == "" && a.Node.Running != nil && a.Node.Only == ""
+	samples := 0
 	for _, row := range finding.Mismatches {
 		n := len(slices.DeleteFunc(slices.Clone(a.Report.Findings), func(f kubelet.Finding) bool { return f.Code != row.Code }))
-		if n > 0 || a.result != nil && a.Denied == "" && a.Node.Running != nil && a.Node.Only == "" {
-			m.number(n, "code", row.Code)
+		if n > 0 || observed {
+			m.addInt(n, "code", row.Code)
 			samples++
 		}
 	}

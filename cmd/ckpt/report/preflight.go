@@ -23,21 +23,21 @@ type Preflight struct {
 	Undecided string
 }
 
-// start is the JSON of one answer: names and order are a contract.
-type start struct {
+// startObject is the JSON of one answer: names and order are a contract.
+type startObject struct {
 	startup.Result
 	CPUState    *kubelet.CPUState    `json:"cpuState,omitempty"`
 	MemoryState *kubelet.MemoryState `json:"memoryState,omitempty"`
 }
 
-func startsOf(answers []startup.Result) []start {
-	all := []start{}
+func startsOf(answers []startup.Result) []startObject {
+	all := []startObject{}
 	for _, a := range answers {
 		if a.Gates == nil {
 			a.Gates = map[string]bool{}
 		}
 		a.Steps = notNil(a.Steps)
-		all = append(all, start{a, a.CPU, a.Memory})
+		all = append(all, startObject{a, a.CPU, a.Memory})
 	}
 	return all
 }
@@ -45,18 +45,20 @@ func startsOf(answers []startup.Result) []start {
 // preflightObject is the JSON of a start: names and order are a contract.
 type preflightObject struct {
 	SchemaVersion int                  `json:"schemaVersion"`
-	Kubelets      []start              `json:"kubelets"`
+	Kubelets      []startObject        `json:"kubelets"`
 	Findings      []kubelet.Finding    `json:"findings"`
 	Advice        []assess.Advice      `json:"advice"`
 	Plan          []string             `json:"plan,omitempty"`
-	Now           []start              `json:"now,omitempty"`
+	Now           []startObject        `json:"now,omitempty"`
 	Undecided     string               `json:"undecided,omitempty"`
 	Files         []string             `json:"files"`
 	Admission     []assess.Readmission `json:"admission,omitempty"`
 }
 
-func (p *Preflight) object() preflightObject {
-	obj := preflightObject{schemaVersion, startsOf(p.Answers), notNil(p.Report.Findings), notNil(p.Report.Advice), p.Plan, nil, p.Undecided, notNil(p.Files), p.Report.Admission}
+func (p *Preflight) jsonObject() preflightObject {
+	obj := preflightObject{SchemaVersion: schemaVersion, Kubelets: startsOf(p.Answers),
+		Findings: notNil(p.Report.Findings), Advice: notNil(p.Report.Advice), Admission: p.Report.Admission,
+		Plan: p.Plan, Undecided: p.Undecided, Files: notNil(p.Files)}
 	if p.Now != nil {
 		obj.Now = startsOf(p.Now)
 	}
@@ -64,15 +66,15 @@ func (p *Preflight) object() preflightObject {
 }
 
 func preflightProm(w io.Writer, p Preflight) error {
-	starts := family("ckpt_preflight_starts", "Whether the kubelet of a release would start (1) or not, or not for sure (0).")
-	info := family("ckpt_preflight_info", "The stage that the start reaches; always 1.")
-	random := family("ckpt_preflight_random", "Whether the same start may end in several ways.")
+	starts := newGaugeFamily("ckpt_preflight_starts", "Whether the kubelet of a release would start (1) or not, or not for sure (0).")
+	info := newGaugeFamily("ckpt_preflight_info", "The stage that the start reaches; always 1.")
+	random := newGaugeFamily("ckpt_preflight_random", "Whether the same start may end in several ways.")
 	for _, a := range p.Answers {
-		starts.sample(a.Starts, "release", a.Release)
-		info.number(1, "release", a.Release, "stage", a.Stage, "gates", gateLabel(a.Gates))
-		random.sample(a.Random, "release", a.Release)
+		starts.addBool(a.Starts, "release", a.Release)
+		info.addInt(1, "release", a.Release, "stage", a.Stage, "gates", gateLabel(a.Gates))
+		random.addBool(a.Random, "release", a.Release)
 	}
-	findings := family("ckpt_preflight_findings", "Findings by code and severity.")
+	findings := newGaugeFamily("ckpt_preflight_findings", "Findings by code and severity.")
 	count := map[[2]string]int{}
 	for _, f := range p.Report.Findings {
 		count[[2]string{f.Code, string(f.Severity)}]++
@@ -83,11 +85,11 @@ func preflightProm(w io.Writer, p Preflight) error {
 	}
 	sort.Slice(keys, func(i, j int) bool { return keys[i][0]+" "+keys[i][1] < keys[j][0]+" "+keys[j][1] })
 	for _, key := range keys {
-		findings.number(count[key], "code", key[0], "severity", key[1])
+		findings.addInt(count[key], "code", key[0], "severity", key[1])
 	}
-	unknown := family("ckpt_preflight_undecided", "Whether the node could not be read, so that nothing is answered (1), or could (0).")
-	unknown.sample(p.Undecided != "")
-	for _, f := range []*metrics{starts, info, random, findings, unknown} {
+	unknown := newGaugeFamily("ckpt_preflight_undecided", "Whether the node could not be read, so that nothing is answered (1), or could (0).")
+	unknown.addBool(p.Undecided != "")
+	for _, f := range []*metricFamily{starts, info, random, findings, unknown} {
 		if _, err := io.WriteString(w, f.out.String()); err != nil {
 			return err
 		}

@@ -11,38 +11,39 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// prom writes metrics for node_exporter's textfile collector: no timestamps, no
+// promPrinter writes metrics for node_exporter's textfile collector: no timestamps, no
 // series twice, and nothing of a pod in a label. A file that is not there has no
 // ckpt_file_valid, so that a node without the feature does not alert.
-type prom struct {
+type promPrinter struct {
 	w                               io.Writer
-	valid, info, findings, accepted *metrics // all samples of one must be together
-	versions                        *metrics // nil without a State's file
+	valid, info, findings, accepted *metricFamily // all samples of one must be together
+	versions                        *metricFamily // nil without a State's file
 	seen                            map[string]bool
 }
 
-func newProm(w io.Writer) *prom {
-	return &prom{w: w, seen: make(map[string]bool),
-		valid:    family("ckpt_file_valid", "Whether the file has no finding of severity error (1) or has, or cannot be read (0)."),
-		info:     family("ckpt_file_info", "What the file is; always 1."),
-		findings: family("ckpt_file_findings", "Findings in the file by severity."),
-		accepted: family("ckpt_file_accepted", "Whether the kubelet of a release accepts the file, with feature gates set as named."),
+func newPromPrinter(w io.Writer) *promPrinter {
+	return &promPrinter{w: w, seen: make(map[string]bool),
+		valid:    newGaugeFamily("ckpt_file_valid", "Whether the file has no finding of severity error (1) or has, or cannot be read (0)."),
+		info:     newGaugeFamily("ckpt_file_info", "What the file is; always 1."),
+		findings: newGaugeFamily("ckpt_file_findings", "Findings in the file by severity."),
+		accepted: newGaugeFamily("ckpt_file_accepted", "Whether the kubelet of a release accepts the file, with feature gates set as named."),
 	}
 }
 
-func (m *prom) add(f File) error {
-	name := label(f.Name)
+func (m *promPrinter) addFile(f File) error {
+	name := escapeLabel(f.Name)
 	if m.seen[name] {
 		return nil
 	}
 	m.seen[name] = true
 	v := f.Verdict
 	if v.State != kubelet.StateMissing && (f.OnNode == nil || f.OnNode.Outcome != assess.Unknown) {
-		m.valid.sample(!f.bad() && !f.undecided(), "file", f.Name)
+		m.valid.addBool(!f.isBad() && !f.isUnreadable(), "file", f.Name)
 	}
-	m.info.number(1, "file", f.Name, "kind", string(cmp.Or(v.Kind, kubelet.Unknown)), "format", v.Format, "state", string(v.State), "policy", v.Policy)
+	m.info.addInt(1, "file", f.Name, "kind", string(cmp.Or(v.Kind, kubelet.Unknown)),
+		"format", v.Format, "state", string(v.State), "policy", v.Policy)
 	for _, s := range severities {
-		m.findings.number(count(f.allFindings(), s), "file", f.Name, "severity", string(s))
+		m.findings.addInt(countBySeverity(f.allFindings(), s), "file", f.Name, "severity", string(s))
 	}
 	if f.StateFile != nil {
 		m.addVersions(f)
@@ -52,27 +53,27 @@ func (m *prom) add(f File) error {
 		key := [2]string{a.Release, gateLabel(a.Gates)}
 		if !seen[key] {
 			seen[key] = true
-			m.accepted.sample(a.Verdict != kubelet.Refused, "file", f.Name, "release", key[0], "gates", key[1])
+			m.accepted.addBool(a.Verdict != kubelet.Refused, "file", f.Name, "release", key[0], "gates", key[1])
 		}
 	}
 	return nil
 }
 
-func (m *prom) addVersions(f File) {
+func (m *promPrinter) addVersions(f File) {
 	if m.versions == nil {
-		m.versions = family("ckpt_file_version_valid", "Whether the checksum of a version in the file of a checkpoint.State matches.")
+		m.versions = newGaugeFamily("ckpt_file_version_valid", "Whether the checksum of a version in the file of a checkpoint.State matches.")
 	}
 	seen := map[string]bool{}
 	for _, v := range f.StateFile.Versions {
 		if !seen[v.Name] {
 			seen[v.Name] = true
-			m.versions.sample(v.OK, "file", f.Name, "version", v.Name)
+			m.versions.addBool(v.OK, "file", f.Name, "version", v.Name)
 		}
 	}
 }
 
-func (m *prom) end() error {
-	for _, f := range []*metrics{m.valid, m.info, m.findings, m.accepted, m.versions} {
+func (m *promPrinter) close() error {
+	for _, f := range []*metricFamily{m.valid, m.info, m.findings, m.accepted, m.versions} {
 		if f == nil {
 			continue
 		}
@@ -92,27 +93,27 @@ func gateLabel(gates map[string]bool) string {
 	return strings.Join(parts, ",")
 }
 
-// metrics is one family in the text exposition format.
-type metrics struct {
+// metricFamily is one family in the text exposition format.
+type metricFamily struct {
 	out  strings.Builder
 	name string
 }
 
-func family(name, help string) *metrics {
-	m := &metrics{name: name}
+func newGaugeFamily(name, help string) *metricFamily {
+	m := &metricFamily{name: name}
 	m.out.WriteString("# HELP " + name + " " + help + "\n# TYPE " + name + " gauge\n")
 	return m
 }
 
-func (m *metrics) sample(yes bool, labels ...string) {
+func (m *metricFamily) addBool(yes bool, labels ...string) {
 	n := 0
 	if yes {
 		n = 1
 	}
-	m.number(n, labels...)
+	m.addInt(n, labels...)
 }
 
-func (m *metrics) number(n int, labels ...string) {
+func (m *metricFamily) addInt(n int, labels ...string) {
 	m.out.WriteString(m.name)
 	if len(labels) == 0 {
 		m.out.WriteString(" " + strconv.Itoa(n) + "\n")
@@ -123,14 +124,14 @@ func (m *metrics) number(n int, labels ...string) {
 		if i == 0 {
 			open = "{"
 		}
-		m.out.WriteString(open + labels[i] + `="` + label(labels[i+1]) + `"`)
+		m.out.WriteString(open + labels[i] + `="` + escapeLabel(labels[i+1]) + `"`)
 	}
 	m.out.WriteString("} " + strconv.Itoa(n) + "\n")
 }
 
-// label cleans first, so that what is left to escape are the two characters that
-// the format knows besides the line feed.
-func label(s string) string {
+// escapeLabel makes s safe as the value of a label. Sanitize removes line feeds, so that only
+// backslashes and quotes are left to escape.
+func escapeLabel(s string) string {
 	return strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(termtext.Truncate(termtext.Sanitize(s), maxLabel))
 }
 

@@ -15,7 +15,7 @@ type readers struct {
 	accept, refuse []string
 	// gated accept it only with other gates: "1.37 with PodLevelResourceManagers".
 	gated []string
-	// ignore has the releases that leave out a part of the file, by its name.
+	// ignore has the releases that ignore a part of the file, by its name.
 	ignore map[string][]string
 	newest kubelet.Answer
 }

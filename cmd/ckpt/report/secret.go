@@ -6,7 +6,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
-// redact is value for JSON, where it stays a string of the same field.
+// redact masks value if it looks like a secret, unless o shows secrets.
 func (o Options) redact(key, value string) string {
 	if o.ShowSecrets {
 		return value
@@ -19,7 +19,7 @@ const hidden = secret.Hidden
 // HidePods hides the whole pods in the text of an allocated_pods_state, which hold
 // passwords in plain text. In a damaged file they may stand under any name, and in pieces.
 func HidePods(text string) string {
-	return secret.HideEncoded(pods.ReplaceAllString(text, `${1}"`+hidden+`"`), hidden)
+	return secret.HideEncoded(podListPattern.ReplaceAllString(text, `${1}"`+hidden+`"`), hidden)
 }
 
-var pods = regexp.MustCompile(`(?i)("podList"\s*:\s*)("[^"]*"?|\[[^\]]*\]?)`)
+var podListPattern = regexp.MustCompile(`(?i)("podList"\s*:\s*)("[^"]*"?|\[[^\]]*\]?)`)

@@ -31,7 +31,8 @@ type StateVersion struct {
 func (f *File) CheckState(blob []byte) {
 	file := statefile.Parse(blob)
 	// Other programs' JSON may have a member "checksums" too.
-	if file.Format == statefile.Foreign || file.Format == statefile.State2 && len(file.Versions) == 0 && !statefile.Signed(blob) {
+	lookalike := file.Format == statefile.State2 && len(file.Versions) == 0 && !statefile.Signed(blob)
+	if file.Format == statefile.Foreign || lookalike {
 		return
 	}
 	s := &StateFile{Format: fmt.Sprint("State ", file.Format), Versions: []StateVersion{}, problem: file.Check()}
@@ -39,12 +40,13 @@ func (f *File) CheckState(blob []byte) {
 		s.Versions = append(s.Versions, StateVersion{v.Name, len(v.JSON), v.Intact, i >= len(file.Versions)})
 	}
 	f.StateFile, f.Verdict.Findings = s, nil
-	if s.Corrupt = s.problem != nil; s.Corrupt {
+	s.Corrupt = s.problem != nil
+	if s.Corrupt {
 		f.Verdict.Findings = []kubelet.Finding{finding.StateCorrupt.At("", s.problem)}
 	}
 }
 
-func (s *StateFile) sentence(name string) (page.Style, string) {
+func (s *StateFile) summarySentence(name string) (page.Style, string) {
 	var current []string
 	for _, v := range s.Versions {
 		if !v.Stale {
@@ -61,7 +63,7 @@ func (s *StateFile) sentence(name string) (page.Style, string) {
 	return page.Good, text + ", good."
 }
 
-func (s *StateFile) rows() (rows []page.Row) {
+func (s *StateFile) versionRows() (rows []page.Row) {
 	if s == nil {
 		return nil
 	}

@@ -13,16 +13,16 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
-// write shows who holds what: on a map if the machine is known, and in tables.
-func (h Holdings) write(p *page.Page) {
-	// Without the cores, a map would show each CPU as one of its own.
+// writeHoldings shows who holds what: on a map if the machine is known, and in tables.
+func (h Holdings) writeHoldings(p *page.Page) {
+	// Without the cores, a map would show each CPU as a separate core.
 	if h.machine != nil && (h.observed == nil || !h.observed.Snapshot.Gaps.Has(gap.Cores)) {
 		m := newNodeMap(h)
-		m.write(p)
-		h.holders(p, m.marks)
+		m.drawNodes(p)
+		h.writeHolderTables(p, m.marks)
 	} else {
-		h.holders(p, nil)
-		h.memoryTable(p)
+		h.writeHolderTables(p, nil)
+		h.writeMemoryTable(p)
 	}
 	plugins := page.Table{Columns: "lrr"}
 	plugins.Head("DEVICES", "HELD", "FREE")
@@ -33,34 +33,39 @@ func (h Holdings) write(p *page.Page) {
 	h.writePools(p, -1)
 }
 
-func (h Holdings) memoryTable(p *page.Page) {
+func (h Holdings) writeMemoryTable(p *page.Page) {
 	table := page.Table{Columns: "llrrrr"}
 	table.Head("NUMA", "MEMORY", "TOTAL", "SYSTEM", "HELD", "FREE")
 	for _, n := range h.NUMA {
 		for _, name := range memoryFirst(n.Memory) {
 			if t := n.Memory[name]; t != nil && t.TotalMemSize > 0 {
-				table.Row(fmt.Sprint(n.ID), string(name), page.Size(t.TotalMemSize), page.Size(t.SystemReserved), page.Size(t.Reserved), page.Size(t.Free))
+				table.Row(fmt.Sprint(n.ID), string(name),
+					page.Size(t.TotalMemSize), page.Size(t.SystemReserved), page.Size(t.Reserved), page.Size(t.Free))
 			}
 		}
 	}
 	p.Section(&table)
 }
 
-// holders lists the containers, with the marks that their pods have on a map.
-func (h Holdings) holders(p *page.Page, marks map[string]page.Span) {
+// writeHolderTables lists the containers, with the marks that their pods have on a map.
+func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
 	pinned, devices := page.Table{Columns: "lllll"}, page.Table{Columns: "lllll"}
-	claims, asks := page.Table{Columns: "llll"}, page.Table{Columns: "llp"}
+	claims, requests := page.Table{Columns: "llll"}, page.Table{Columns: "llp"}
 	pinned.Head("", "POD", "CONTAINER", "CPUS", "MEMORY")
 	devices.Head("POD", "CONTAINER", "RESOURCE", "NUMA", "DEVICE")
 	claims.Head("POD", "CLAIM", "DRIVER", "DEVICE")
-	asks.Head("POD", "CONTAINER", "REQUESTS AND LIMITS")
+	requests.Head("POD", "CONTAINER", "REQUESTS AND LIMITS")
 	addPinned := func(mark page.Span, pod, container, cpus string, blocks []kubelet.Block) {
 		lists := []string{cpus}
 		if marks != nil {
 			lists = foldList(cpus)
 		}
 		blocks = slices.SortedStableFunc(slices.Values(blocks), func(a, b kubelet.Block) int { return cmp.Compare(b.Type, a.Type) })
-		for i := 0; cpus != "" && i < len(lists) || i < len(blocks); i++ {
+		height := len(blocks)
+		if cpus != "" {
+			height = max(height, len(lists))
+		}
+		for i := range height {
 			row := make([]page.Span, 5)
 			if i == 0 {
 				row[0], row[1].Text, row[2].Text = mark, pod, container
@@ -69,20 +74,20 @@ func (h Holdings) holders(p *page.Page, marks map[string]page.Span) {
 				row[3].Text = lists[i]
 			}
 			if i < len(blocks) {
-				row[4].Text = memory(blocks[i : i+1])
+				row[4].Text = describeMemory(blocks[i : i+1])
 			}
 			pinned.Add(row...)
 		}
 	}
 	for _, c := range h.Holders {
 		pod := cmp.Or(c.Pod, "(unknown)")
-		addPinned(marks[c.UID], pod, c.marked(), c.CPUs, c.Memory)
-		c.deviceRows(pod, &devices, &claims)
-		asks.Row(pod, c.marked(), c.allocated())
+		addPinned(marks[c.UID], pod, c.containerLabel(), c.CPUs, c.Memory)
+		c.addDeviceRows(pod, &devices, &claims)
+		requests.Row(pod, c.containerLabel(), c.describeRequests())
 	}
 	addPinned(page.Span{}, "all others", "", h.Shared, nil)
 	if pinned.Empty() && devices.Empty() && claims.Empty() { // none of the files assigns anything
-		pinned = asks
+		pinned = requests
 	}
 	for _, t := range []*page.Table{&pinned, &devices, &claims} {
 		p.Section(t)
@@ -102,10 +107,10 @@ func foldList(list string) (lines []string) {
 	return lines
 }
 
-// deviceRows adds a row for each device of a holder.
-func (c *Holder) deviceRows(pod string, devices, claims *page.Table) {
+// addDeviceRows adds a row for each device of a holder.
+func (c *Holder) addDeviceRows(pod string, devices, claims *page.Table) {
 	for _, d := range c.Devices {
-		ids, numa := onceEach(d.IDs), ""
+		ids, numa := countRepeats(d.IDs), ""
 		if ids == nil {
 			ids = []string{"no device"}
 		}
@@ -115,7 +120,7 @@ func (c *Holder) deviceRows(pod string, devices, claims *page.Table) {
 		for _, id := range ids {
 			switch {
 			case d.Claim == "":
-				devices.Row(pod, c.marked(), d.Resource, numa, id)
+				devices.Row(pod, c.containerLabel(), d.Resource, numa, id)
 			case holdings.Status(c.Status) == holdings.Gone:
 				claims.Row(pod+" (gone)", d.Claim, d.Resource, id)
 			default:
@@ -125,8 +130,8 @@ func (c *Holder) deviceRows(pod string, devices, claims *page.Table) {
 	}
 }
 
-// allocated are the requests, or what is limited without one: "cpu 2, memory 1Gi".
-func (c *Holder) allocated() string {
+// describeRequests lists the requests, with the limits where those differ: "cpu 2, memory 1Gi".
+func (c *Holder) describeRequests() string {
 	var parts []string
 	all := maps.Clone(c.Limits)
 	maps.Copy(all, c.Requests)
@@ -140,8 +145,8 @@ func (c *Holder) allocated() string {
 	return strings.Join(parts, ", ")
 }
 
-// memory says "4 GiB, 1 GiB of hugepages-1Gi on NUMA 0, 2 GiB on NUMA 0 and 1".
-func memory(blocks []kubelet.Block) string {
+// describeMemory says "4 GiB, 1 GiB of hugepages-1Gi on NUMA 0, 2 GiB on NUMA 0 and 1".
+func describeMemory(blocks []kubelet.Block) string {
 	blocks = slices.Clone(blocks)
 	slices.SortStableFunc(blocks, func(a, b kubelet.Block) int {
 		return cmp.Or(slices.Compare(a.NUMAAffinity, b.NUMAAffinity), cmp.Compare(b.Type, a.Type))
@@ -153,18 +158,18 @@ func memory(blocks []kubelet.Block) string {
 			text += " " + string(b.Type)
 		}
 		if i == len(blocks)-1 || !slices.Equal(b.NUMAAffinity, blocks[i+1].NUMAAffinity) {
-			text += " on NUMA " + numbers(b.NUMAAffinity)
+			text += " on NUMA " + joinNumbers(b.NUMAAffinity)
 		}
 		parts = append(parts, text)
 	}
 	return strings.Join(parts, ", ")
 }
 
-// devices says "nvidia.com/gpu GPU-0 GPU-1 on NUMA 0, GPU-4 on NUMA 1".
-func devices(all []Devices) string {
+// describeDevices says "nvidia.com/gpu GPU-0 GPU-1 on NUMA 0, GPU-4 on NUMA 1".
+func describeDevices(all []Devices) string {
 	var parts []string
 	for i, d := range all {
-		text := strings.Join(onceEach(d.IDs), " ")
+		text := strings.Join(countRepeats(d.IDs), " ")
 		if text == "" {
 			text = "no device"
 		}

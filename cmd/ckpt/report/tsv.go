@@ -26,33 +26,36 @@ func (r tsvRow) String() string {
 	if len(fix) > maxTSV/2 { // part of a command could do harm
 		fix = "sudo ckpt verify"
 	}
-	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%s\n", tsvField(r.name, 253), r.outcome, r.effect, tsvField(r.release, 32), tsvField(r.problem, 500), fix)
+	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%s\n",
+		tsvField(r.name, 253), r.outcome, r.effect, tsvField(r.release, 32), tsvField(r.problem, 500), fix)
 }
 
 func tsvField(text string, limit int) string {
-	if text = strings.ReplaceAll(termtext.Sanitize(text), "\t", " "); len(text) > limit {
+	text = strings.ReplaceAll(termtext.Sanitize(text), "\t", " ")
+	if len(text) > limit {
 		return strings.ToValidUTF8(text[:limit], "") + "..."
 	}
 	return text
 }
 
-// tsv returns the line of the answer that decides, and those of other releases as far as they fit.
-func (a *NodeAnswer) tsv() string {
+// tsvLines returns the line of the answer that decides, and those of other releases as far as they fit.
+func (a *NodeAnswer) tsvLines() string {
 	row := func(t Told) tsvRow {
 		r := tsvRow{name: a.Name, outcome: assess.Outcome(t.Outcome), release: t.Release,
 			problem: strings.Join(t.Problems, ", and "), fix: strings.Join(t.Fix, "; then ")}
 		if t.Outcome == Bad {
-			if r.effect = "loses"; t.Stops {
+			r.effect = "loses"
+			if t.Stops {
 				r.effect = "stops"
 			}
 		}
 		return r
 	}
-	main := a.main()
+	main := a.mainAnswer()
 	first := row(main)
-	first.outcome, first.problem = a.outcome(), cmp.Or(first.problem, a.Undecided)
+	first.outcome, first.problem = a.overallOutcome(), cmp.Or(first.problem, a.Undecided)
 	if a.onlyWarns() {
-		first.effect, first.problem = "warns", strings.Join(a.warnings(), "; ")
+		first.effect, first.problem = "warns", strings.Join(a.warningMessages(), "; ")
 	}
 	if a.OwnUnknown {
 		first.release = "?"
@@ -67,10 +70,10 @@ func (a *NodeAnswer) tsv() string {
 	return lines
 }
 
-// tsvFiles writes a line for each single file.
-type tsvFiles struct{ w io.Writer }
+// tsvPrinter writes a line for each single file.
+type tsvPrinter struct{ w io.Writer }
 
-func (t tsvFiles) add(f File) error {
+func (t tsvPrinter) addFile(f File) error {
 	row := tsvRow{name: f.Name}
 	_, row.problem = f.Sentence()
 	switch {
@@ -78,9 +81,9 @@ func (t tsvFiles) add(f File) error {
 		a := AnswerOf(f.OnNode)
 		a.Name = f.Name
 		return WriteNode(t.w, TSV, a, Options{})
-	case f.bad():
+	case f.isBad():
 		row.outcome = assess.Bad
-	case f.undecided():
+	case f.isUnreadable():
 		row.outcome = assess.Unknown
 	default:
 		row.problem = ""
@@ -89,4 +92,4 @@ func (t tsvFiles) add(f File) error {
 	return err
 }
 
-func (tsvFiles) end() error { return nil }
+func (tsvPrinter) close() error { return nil }

@@ -45,78 +45,80 @@ type NodeAnswer struct {
 func WriteNode(w io.Writer, form Format, a NodeAnswer, o Options) error {
 	switch form {
 	case JSON, JSONL:
-		return writeJSON(w, a.object(), form == JSON)
+		return writeJSON(w, a.jsonObject(), form == JSON)
 	case NPD:
-		_, err := io.WriteString(w, strings.TrimSpace(ascii(a.Line()))+"\n")
+		_, err := io.WriteString(w, strings.TrimSpace(toASCII(a.Line()))+"\n")
 		return err
 	case TSV:
-		_, err := io.WriteString(w, a.tsv())
+		_, err := io.WriteString(w, a.tsvLines())
 		return err
 	case Prom:
-		good := family("ckpt_kubelet_good", "Whether a kubelet will start and running pods keep what they hold. The installed release has current=true.")
+		good := newGaugeFamily("ckpt_kubelet_good",
+			"Whether a kubelet will start and running pods keep what they hold. The installed release has current=true.")
 		for _, t := range a.Told {
 			if t.Outcome != Unknown {
-				good.sample(t.Outcome == Good, "release", t.Release, "current", strconv.FormatBool(t.Release == a.Node.Kubelet.Release))
+				good.addBool(t.Outcome == Good, "release", t.Release, "current", strconv.FormatBool(t.Release == a.Node.Kubelet.Release))
 			}
 		}
-		outcome := family("ckpt_outcome", "The answer for the node, as in the exit code: good, bad or unknown; always 1.")
-		outcome.number(1, "outcome", a.outcome().String())
+		outcome := newGaugeFamily("ckpt_outcome", "The answer for the node, as in the exit code: good, bad or unknown; always 1.")
+		outcome.addInt(1, "outcome", a.overallOutcome().String())
 		if _, err := io.WriteString(w, good.out.String()+outcome.out.String()+a.mismatchMetrics()); err != nil {
 			return err
 		}
 		return preflightProm(w, a.Preflight)
 	}
 	p := page.New(o.Width, o.Color)
-	a.write(p)
+	a.writeText(p)
 	_, err := p.WriteTo(w)
 	return err
 }
 
-func (a *NodeAnswer) write(p *page.Page) {
+func (a *NodeAnswer) writeText(p *page.Page) {
 	if a.Denied != "" {
 		p.Answer(page.Caution, "The kubelet's files cannot be read: permission denied.", page.Row{Label: "next", Text: a.Denied})
 		return
 	}
-	once := append(labelled("warning", a.warnings()...), labelled("note", a.warningHint())...)
+	once := append(labelledRows("warning", a.warningMessages()...), labelledRows("note", a.warningHint())...)
 	for _, f := range a.Notes {
 		once = append(once, page.Row{Label: "note", Text: f.Message})
 	}
 	if a.result != nil {
-		once = append(once, labelled("note", a.result.Notes...)...)
+		once = append(once, labelledRows("note", a.result.Notes...)...)
 	}
-	for i, t := range a.joined() {
+	for i, t := range a.groupReleases() {
 		if i > 0 {
 			p.Line()
 			once = nil
 		}
-		p.Answer(t.style(), a.prefix+t.subject+t.Sentence, append(t.Rows, once...)...)
+		p.Answer(t.outcomeStyle(), a.prefix+t.subject+t.Sentence, append(t.Rows, once...)...)
 	}
 	if a.Steps {
-		a.steps(p)
+		a.writeSteps(p)
 	}
 }
 
-func (t Told) style() page.Style {
+func (t Told) outcomeStyle() page.Style {
 	return map[Outcome]page.Style{Good: page.Good, Bad: page.Bad, Unknown: page.Caution}[t.Outcome]
 }
 
-// joint is what there is to say of several releases.
-type joint struct {
+// releaseGroup is an answer that is the same for several releases.
+type releaseGroup struct {
 	Told
 	subject  string
 	releases []string
 }
 
-// joined says once what is true of several releases, of the newest first. If the node's release
+// groupReleases groups the releases that have the same answer, the newest first. If the node's release
 // is unknown, the answer that decides comes before them.
-func (a *NodeAnswer) joined() (all []joint) {
-	rows := func(t Told) string { // which ckpt fix is told the release
+func (a *NodeAnswer) groupReleases() (all []releaseGroup) {
+	rows := func(t Told) string { // without the release that ckpt fix is given
 		return strings.ReplaceAll(fmt.Sprint(t.Rows), " --kubelet "+t.Release, "")
 	}
 	for _, t := range slices.Backward(a.Told) {
-		i := slices.IndexFunc(all, func(j joint) bool { return j.Sentence == t.Sentence && rows(j.Told) == rows(t) })
+		i := slices.IndexFunc(all, func(j releaseGroup) bool { return j.Sentence == t.Sentence && rows(j.Told) == rows(t) })
 		if i < 0 {
-			i, all = len(all), append(all, joint{Told: t})
+			i = len(all)
+			all = append(all, releaseGroup{Told: t})
 		}
 		j := &all[i]
 		j.releases = slices.Insert(j.releases, 0, t.Release)
@@ -125,19 +127,19 @@ func (a *NodeAnswer) joined() (all []joint) {
 	if !a.OwnUnknown {
 		return all
 	}
-	first := a.deciding(all)
-	return append([]joint{first}, slices.DeleteFunc(all, func(j joint) bool { return j.Release == first.Release })...)
+	first := a.decidingGroup(all)
+	return append([]releaseGroup{first}, slices.DeleteFunc(all, func(j releaseGroup) bool { return j.Release == first.Release })...)
 }
 
-// deciding returns the group that has the main answer.
-func (a *NodeAnswer) deciding(all []joint) joint {
-	main := a.main()
+// decidingGroup returns the group that has the main answer.
+func (a *NodeAnswer) decidingGroup(all []releaseGroup) releaseGroup {
+	main := a.mainAnswer()
 	for _, j := range all {
 		if slices.Contains(j.releases, main.Release) {
 			return j
 		}
 	}
-	return joint{Told: main, subject: "this node"}
+	return releaseGroup{Told: main, subject: "this node"}
 }
 
 // Line is the answer in one line, the reason first.
@@ -148,33 +150,33 @@ func (a *NodeAnswer) Line() string {
 	if len(a.Told) == 0 {
 		return "the start of the kubelet cannot be judged: " + a.Undecided
 	}
-	j := a.deciding(a.joined())
+	j := a.decidingGroup(a.groupReleases())
 	if a.onlyWarns() {
-		j.Problems = a.warnings()[:1]
+		j.Problems = a.warningMessages()[:1]
 	}
-	does := " will start"
+	predicate := " will start"
 	switch {
 	case len(j.Problems) == 0:
 		return j.subject + strings.TrimSuffix(j.Sentence, ".")
 	case j.Outcome == Unknown:
-		does = " cannot be judged"
+		predicate = " cannot be judged"
 	case j.Stops:
-		does = " will not start"
+		predicate = " will not start"
 	case j.undecided:
-		does = " may start"
+		predicate = " may start"
 	}
-	return strings.Join(j.Problems, ", and ") + ": " + j.subject + does
+	return strings.Join(j.Problems, ", and ") + ": " + j.subject + predicate
 }
 
 // nodeObject is the JSON of a node: names and order are a contract; new fields go to
 // the end.
 type nodeObject struct {
 	preflightObject
-	Node         string      `json:"node"`
-	FileVerdicts []object    `json:"fileVerdicts"`
-	Answers      []spoken    `json:"answers"`
-	Outcome      string      `json:"outcome"`
-	Gaps         []gapObject `json:"gaps"`
+	Node         string       `json:"node"`
+	FileVerdicts []fileObject `json:"fileVerdicts"`
+	Answers      []answerJSON `json:"answers"`
+	Outcome      string       `json:"outcome"`
+	Gaps         []gapObject  `json:"gaps"`
 }
 
 // gapObject is the JSON of missing evidence.
@@ -184,8 +186,8 @@ type gapObject struct {
 	Reason string   `json:"reason"`
 }
 
-// spoken is an answer as people read it.
-type spoken struct {
+// answerJSON is the JSON of one release's answer in words.
+type answerJSON struct {
 	Release string          `json:"release"`
 	Good    bool            `json:"good"` // it starts, and pods keep what they hold
 	Answer  string          `json:"answer"`
@@ -194,19 +196,20 @@ type spoken struct {
 	Actions []assess.Action `json:"actions"`
 }
 
-func (a *NodeAnswer) object() nodeObject {
-	obj := nodeObject{preflightObject: a.Preflight.object(), Node: a.Name, FileVerdicts: []object{}, Answers: []spoken{},
-		Outcome: a.outcome().String(), Gaps: []gapObject{}}
+func (a *NodeAnswer) jsonObject() nodeObject {
+	obj := nodeObject{preflightObject: a.Preflight.jsonObject(), Node: a.Name, FileVerdicts: []fileObject{}, Answers: []answerJSON{},
+		Outcome: a.overallOutcome().String(), Gaps: []gapObject{}}
 	if a.Node != nil {
 		for _, g := range a.Node.Gaps {
 			obj.Gaps = append(obj.Gaps, gapObject{g.Part, g.Path, g.Err.Error()})
 		}
 	}
 	for _, f := range a.FileVerdicts {
-		obj.FileVerdicts = append(obj.FileVerdicts, objectOf(f, Options{}))
+		obj.FileVerdicts = append(obj.FileVerdicts, fileObjectOf(f, Options{}))
 	}
 	for i, t := range a.Told {
-		s := spoken{Release: t.Release, Good: t.Outcome == Good, Answer: "kubelet " + t.Release + t.Sentence, Causes: []string{}, Fix: notNil(t.Fix), Actions: []assess.Action{}}
+		s := answerJSON{Release: t.Release, Good: t.Outcome == Good, Answer: "kubelet " + t.Release + t.Sentence,
+			Causes: []string{}, Fix: notNil(t.Fix), Actions: []assess.Action{}}
 		if a.result != nil {
 			s.Actions = notNil(a.result.Answers[i].Actions)
 		}

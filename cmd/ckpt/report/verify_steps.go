@@ -11,8 +11,8 @@ import (
 // maxSteps are the steps of one stage that a page shows.
 const maxSteps = 3
 
-// stages say in words what a stage is.
-var stages = map[string]string{
+// stageDescriptions say in words what a stage is.
+var stageDescriptions = map[string]string{
 	startup.StageConfig:          "reads its configuration",
 	startup.StageValidation:      "validates it",
 	startup.StageReservation:     "reserves resources",
@@ -27,8 +27,8 @@ var stages = map[string]string{
 	startup.StageDevices:         "reads the device checkpoint",
 }
 
-// steps are the checks of each kubelet, with its own words.
-func (a *NodeAnswer) steps(p *page.Page) {
+// writeSteps lists the checks of each kubelet's start, with the errors that it logs.
+func (a *NodeAnswer) writeSteps(p *page.Page) {
 	for _, answer := range a.Answers {
 		title := "Kubelet " + answer.Release
 		if answer.ReservedCPUs != "" {
@@ -38,7 +38,7 @@ func (a *NodeAnswer) steps(p *page.Page) {
 		ofStage := map[string]int{}
 		for _, st := range answer.Steps {
 			ofStage[st.Stage]++
-			result, text := page.Good.Say("ok    "), stages[st.Stage]
+			result, text := page.Good.Say("ok    "), stageDescriptions[st.Stage]
 			switch {
 			case ofStage[st.Stage] == maxSteps+1:
 				result, text = page.Plain.Say("      "), "and more"

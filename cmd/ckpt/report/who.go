@@ -26,18 +26,18 @@ func WriteWho(w io.Writer, q Who, h Holdings, o Options) error {
 	p := page.New(o.Width, o.Color)
 	switch {
 	case q.CPU >= 0:
-		p.Prose(h.cpu(q.CPU))
+		p.Prose(h.describeCPU(q.CPU))
 	case q.NUMA >= 0:
-		h.node(p, q.NUMA)
+		h.writeNUMANode(p, q.NUMA)
 	default:
-		h.pod(p, q.Pod)
+		h.writePod(p, q.Pod)
 	}
 	h.writeObserved(p, q)
 	_, err := p.WriteTo(w)
 	return err
 }
 
-func (h Holdings) cpu(n int) string {
+func (h Holdings) describeCPU(n int) string {
 	where, online := fmt.Sprint("CPU ", n), true
 	if i := slices.IndexFunc(h.NUMA, func(node NUMANode) bool { return cpulist.Contains(node.CPUs, n) }); i >= 0 {
 		where += fmt.Sprintf(" (NUMA node %d)", h.NUMA[i].ID)
@@ -47,7 +47,7 @@ func (h Holdings) cpu(n int) string {
 	containers := map[string][]string{}
 	for _, c := range h.Holders {
 		if cpulist.Contains(c.CPUs, n) {
-			containers[c.Pod] = append(containers[c.Pod], c.marked())
+			containers[c.Pod] = append(containers[c.Pod], c.containerLabel())
 		}
 	}
 	var who []string
@@ -80,8 +80,8 @@ func (h Holdings) cpu(n int) string {
 	return where + ": the CPU manager does not know it"
 }
 
-// node lists who has something of a NUMA node.
-func (h Holdings) node(p *page.Page, id int) {
+// writeNUMANode lists who has something of a NUMA node.
+func (h Holdings) writeNUMANode(p *page.Page, id int) {
 	here := fmt.Sprint(id)
 	i := slices.IndexFunc(h.NUMA, func(n NUMANode) bool { return n.ID == id })
 	if i < 0 {
@@ -107,7 +107,7 @@ func (h Holdings) node(p *page.Page, id int) {
 	h.writePools(p, id)
 	only := Holdings{}
 	for _, c := range h.Holders {
-		part := Holder{Pod: c.Pod, Container: c.Container, Status: c.Status, CPUs: n.of(c.CPUs)}
+		part := Holder{Pod: c.Pod, Container: c.Container, Status: c.Status, CPUs: n.localCPUs(c.CPUs)}
 		for _, b := range c.Memory {
 			if slices.Contains(b.NUMAAffinity, id) {
 				part.Memory = append(part.Memory, b)
@@ -122,22 +122,24 @@ func (h Holdings) node(p *page.Page, id int) {
 			only.Holders = append(only.Holders, &part)
 		}
 	}
-	only.holders(p, nil)
+	only.writeHolderTables(p, nil)
 }
 
-// pod lists what one pod has and, on a node, why it has no more.
-func (h Holdings) pod(p *page.Page, name string) {
-	only, uids := Holdings{}, map[string]bool{}
-	is := func(uid, pod string) bool { return uid == name || strings.HasSuffix("/"+pod, "/"+name) }
+// writePod lists what one pod has and, on a node, why it has no more.
+func (h Holdings) writePod(p *page.Page, name string) {
+	var only Holdings
+	uids := map[string]bool{}
+	matches := func(uid, pod string) bool { return uid == name || strings.HasSuffix("/"+pod, "/"+name) }
 	for _, c := range h.Holders {
-		if is(c.UID, c.Pod) {
-			only.Holders, uids[c.UID] = append(only.Holders, c), true
+		if matches(c.UID, c.Pod) {
+			only.Holders = append(only.Holders, c)
+			uids[c.UID] = true
 		}
 	}
 	var lines []string
 	if h.observed != nil {
 		for uid, pod := range h.observed.Snapshot.Pods {
-			if is(uid, pod.String()) {
+			if matches(uid, pod.String()) {
 				uids[uid] = true
 			}
 		}
@@ -154,11 +156,11 @@ func (h Holdings) pod(p *page.Page, name string) {
 	for _, line := range lines {
 		p.Prose(line)
 	}
-	only.write(p)
+	only.writeHoldings(p)
 }
 
-// of returns which CPUs of a list are on the node.
-func (n NUMANode) of(list string) string {
+// localCPUs returns which CPUs of a list are on the node.
+func (n NUMANode) localCPUs(list string) string {
 	here, _ := kubelet.ParseCPUs(n.CPUs)
 	return cpuList(slices.DeleteFunc(here, func(cpu int) bool { return !cpulist.Contains(list, cpu) }))
 }

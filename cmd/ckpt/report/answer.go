@@ -9,7 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
-// Outcome is the answer to the one question.
+// Outcome says whether the kubelet will start and running pods keep what they hold.
 type Outcome int
 
 // The outcomes; a command ends with the same numbers.
@@ -34,16 +34,17 @@ type Told struct {
 	undecided bool // it is not known whether the kubelet starts
 }
 
-func told(a *assess.Answer) Told {
+func rowsOf(a *assess.Answer) Told {
 	t := Told{Outcome: Outcome(a.Outcome), Stops: a.Stops, Unseen: a.Gap != nil && a.Gap.Part == gap.Machine,
 		Release: a.Release, Problems: a.Clauses, Fix: a.Fix, Sentence: a.Sentence, undecided: a.Start.Undecided != ""}
 	first := min(len(a.Fix), 1)
-	t.Rows = slices.Concat(labelled("cause", a.Causes...), labelled("cost", a.Costs...), labelled("fix", a.Fix[:first]...),
-		labelled("then", a.Fix[first:]...), labelled("next", a.Next), labelled("note", a.Notes...))
+	t.Rows = slices.Concat(labelledRows("cause", a.Causes...), labelledRows("cost", a.Costs...), labelledRows("fix", a.Fix[:first]...),
+		labelledRows("then", a.Fix[first:]...), labelledRows("next", a.Next), labelledRows("note", a.Notes...))
 	return t
 }
 
-func labelled(label string, texts ...string) (rows []page.Row) {
+// labelledRows returns a row with this label for each text that is not empty.
+func labelledRows(label string, texts ...string) (rows []page.Row) {
 	for _, text := range texts {
 		if text != "" {
 			rows = append(rows, page.Row{Label: label, Text: text})
@@ -63,19 +64,21 @@ func AnswerOf(r *assess.Result) NodeAnswer {
 	a.OwnUnknown = r.AnyRelease
 	a.Preflight = Preflight{Report: r.Report, Plan: r.Options.Settings, Now: r.Unchanged, Files: sortedKeys(r.Snapshot.Files)}
 	for i := range r.Answers {
-		a.Answers, a.Told = append(a.Answers, r.Answers[i].Start), append(a.Told, told(&r.Answers[i]))
+		a.Answers = append(a.Answers, r.Answers[i].Start)
+		a.Told = append(a.Told, rowsOf(&r.Answers[i]))
 	}
 	return a
 }
 
-// warnings returns the messages of the warnings, a few for each code, with pods by name.
-func (a *NodeAnswer) warnings() (texts []string) {
+// warningMessages returns the messages of the warnings, a few for each code, with pods by name.
+func (a *NodeAnswer) warningMessages() (texts []string) {
 	if a.result == nil {
 		return nil
 	}
 	alike := map[string]int{}
 	for _, f := range a.result.Warnings {
-		if alike[f.Code]++; alike[f.Code] <= maxAlike {
+		alike[f.Code]++
+		if alike[f.Code] <= maxAlike {
 			texts = append(texts, a.result.Named(f.Message))
 		}
 	}
@@ -87,7 +90,7 @@ func (a *NodeAnswer) warnings() (texts []string) {
 	return texts
 }
 
-// warningHint says what to do about the first warning, unless the answer has a fix of its own.
+// warningHint says what to do about the first warning, unless the answer already has a fix.
 func (a *NodeAnswer) warningHint() string {
 	if a.result == nil || len(a.result.Warnings) == 0 || a.result.Main.Outcome != assess.Good {
 		return ""
@@ -95,10 +98,10 @@ func (a *NodeAnswer) warningHint() string {
 	return a.result.Warnings[0].Hint
 }
 
-// main is the answer that decides. Without a result, it is the worst of the newest release.
-func (a *NodeAnswer) main() Told {
+// mainAnswer returns the answer that decides. Without a result, it is the worst of the newest release.
+func (a *NodeAnswer) mainAnswer() Told {
 	if a.result != nil && a.Denied == "" {
-		return told(a.result.Main)
+		return rowsOf(a.result.Main)
 	}
 	worst := Told{Outcome: Unknown}
 	for i, t := range a.Told {
@@ -109,9 +112,9 @@ func (a *NodeAnswer) main() Told {
 	return worst
 }
 
-// outcome is that of the node, and of the input that it came in.
-func (a *NodeAnswer) outcome() assess.Outcome {
-	o := assess.Outcome(a.main().Outcome)
+// overallOutcome returns the node's outcome, which is at best unknown if part of the input was not read.
+func (a *NodeAnswer) overallOutcome() assess.Outcome {
+	o := assess.Outcome(a.mainAnswer().Outcome)
 	if a.result != nil {
 		o = a.result.Outcome
 	}
@@ -122,4 +125,6 @@ func (a *NodeAnswer) outcome() assess.Outcome {
 }
 
 // onlyWarns reports whether the outcome is bad only because warnings count.
-func (a *NodeAnswer) onlyWarns() bool { return a.outcome() == assess.Bad && a.main().Outcome != Bad }
+func (a *NodeAnswer) onlyWarns() bool {
+	return a.overallOutcome() == assess.Bad && a.mainAnswer().Outcome != Bad
+}
