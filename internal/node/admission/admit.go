@@ -17,15 +17,15 @@ type pool struct {
 	devices map[kubelet.ResourceName][]device
 }
 
-// held is what the containers of one pod are assigned, by name.
-type held struct {
+// assignments is what the containers of one pod are assigned, by name.
+type assignments struct {
 	cpus    map[string]cpuset.CPUSet
 	memory  map[string]blocks
 	devices map[string]map[kubelet.ResourceName][]device
 }
 
-// with returns a copy of m that has one more entry.
-func with[K comparable, V any](m map[K]V, key K, value V) map[K]V {
+// withEntry returns a copy of m in which key has the value.
+func withEntry[K comparable, V any](m map[K]V, key K, value V) map[K]V {
 	out := make(map[K]V, len(m)+1)
 	maps.Copy(out, m)
 	out[key] = value
@@ -38,11 +38,11 @@ type attempt struct {
 	*Kubelet
 	pod  *Pod
 	free pool
-	held held
+	held assignments
 	// noPlugins: the kubelet has just started, and no device plugin has registered yet.
 	noPlugins bool
 
-	took bool // something from the pool
+	took bool // it has taken something from the pool
 	// What init containers leave for the containers after them.
 	reusableCPUs    cpuset.CPUSet
 	reusableMemory  map[mask]amounts
@@ -58,7 +58,8 @@ func (a *attempt) admit() *Rejection {
 	var aligned alignment
 	var r *Rejection
 	if a.podScope {
-		if aligned, r = a.align((*attempt).podHints); r != nil {
+		aligned, r = a.alignTopology((*attempt).podHints)
+		if r != nil {
 			return r
 		}
 		if a.managesPodLevel() {
@@ -70,7 +71,7 @@ func (a *attempt) admit() *Rejection {
 	}
 	for _, c := range a.pod.containers {
 		if !a.podScope {
-			aligned, r = a.align(func(a *attempt) []hints { return a.containerHints(c) })
+			aligned, r = a.alignTopology(func(a *attempt) []hints { return a.containerHints(c) })
 		}
 		for _, assign := range []func(container, alignment) *Rejection{a.assignDevices, a.assignCPUs, a.assignMemory} {
 			if r == nil {
@@ -96,17 +97,19 @@ func (a *attempt) podHints() []hints {
 	return slices.Concat(a.podDeviceHints(), a.podCPUHints(), a.podMemoryHints())
 }
 
-// align asks the topology manager.
-func (a *attempt) align(gather func(*attempt) []hints) (alignment, *Rejection) {
+// alignTopology asks the topology manager for an affinity that suits the hints from gather.
+func (a *attempt) alignTopology(gather func(*attempt) []hints) (alignment, *Rejection) {
 	if a.policy == noPolicy {
 		return func() affinity { return affinity{} }, nil
 	}
 	var chosen affinity
 	merged := a.policy != bestEffort // which admits whatever the hints are
 	if merged {
-		all, admitted := gather(a), false
-		if chosen, admitted = a.merge(all); !admitted {
-			return nil, a.misaligned(all)
+		all := gather(a)
+		var admitted bool
+		chosen, admitted = a.mergeHints(all)
+		if !admitted {
+			return nil, a.rejectMisaligned(all)
 		}
 	}
 	before := *a // hints do not see the assignments that follow
@@ -115,7 +118,7 @@ func (a *attempt) align(gather func(*attempt) []hints) (alignment, *Rejection) {
 			a.giveUp(errors.New("the topology manager's option numa-allocation-strategy is not simulated"))
 		}
 		if !merged {
-			chosen, merged = a.merge(gather(&before))
+			chosen, merged = a.mergeHints(gather(&before))
 		}
 		return chosen
 	}, nil
@@ -123,22 +126,22 @@ func (a *attempt) align(gather func(*attempt) []hints) (alignment, *Rejection) {
 
 func (a *attempt) managesPodLevel() bool { return a.pod.podLevel != nil && a.podManagersGate }
 
-// managed reports whether the CPU and memory managers assign anything to the pod.
-func (a *attempt) managed() bool {
+// isManaged reports whether the CPU and memory managers assign anything to the pod.
+func (a *attempt) isManaged() bool {
 	return a.pod.guaranteed && (a.pod.podLevel == nil || a.podManagersGate || !a.skipsPodLevel)
 }
 
-// exclusive reports whether they assign something to this container alone.
-func (a *attempt) exclusive(c container) bool {
-	return a.managed() && (c.guaranteed || !a.managesPodLevel())
+// getsExclusive reports whether the CPU and memory managers assign exclusive resources to the container.
+func (a *attempt) getsExclusive(c container) bool {
+	return a.isManaged() && (c.guaranteed || !a.managesPodLevel())
 }
 
-// starvesShared reports whether the exclusive containers of a pod use up a pod-level
+// exhaustsSharedPool reports whether the exclusive containers of a pod use up a pod-level
 // resource, so that nothing is left for the others.
-func (a *attempt) starvesShared(total amounts, own func(container) amounts) bool {
+func (a *attempt) exhaustsSharedPool(total amounts, own func(container) amounts) bool {
 	used, shared := amounts{}, false
 	exhausted := func() bool {
-		return slices.ContainsFunc(total.names(), func(name kubelet.ResourceName) bool { return used[name] >= total[name] })
+		return slices.ContainsFunc(total.sortedNames(), func(name kubelet.ResourceName) bool { return used[name] >= total[name] })
 	}
 	for _, c := range a.pod.containers {
 		switch need := own(c); {

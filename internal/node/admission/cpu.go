@@ -51,7 +51,7 @@ func newLayout(m *machine.Machine, reserved cpuset.CPUSet) layout {
 	return l
 }
 
-func (l *layout) sockets(nodes mask) cpuset.CPUSet {
+func (l *layout) socketsOf(nodes mask) cpuset.CPUSet {
 	var all []int
 	for i := range nodes.each {
 		all = append(all, l.socketsByNode[i]...)
@@ -59,7 +59,7 @@ func (l *layout) sockets(nodes mask) cpuset.CPUSet {
 	return cpuset.New(all...)
 }
 
-// freeCPUs is a set of CPUs, counted.
+// freeCPUs is a set of unassigned CPUs, with their counts by NUMA node.
 type freeCPUs struct {
 	set    cpuset.CPUSet
 	nodes  mask
@@ -83,33 +83,33 @@ func (l *layout) countCPUs(set cpuset.CPUSet) freeCPUs {
 	return f
 }
 
-func (a *attempt) exclusiveCPUs(c container) int {
-	if !a.staticCPUs || !a.exclusive(c) {
+func (a *attempt) exclusiveCPUCount(c container) int {
+	if !a.staticCPUs || !a.getsExclusive(c) {
 		return 0
 	}
 	return c.requests.wholeCPUs()
 }
 
 func (a *attempt) cpuNeed(c container) amounts {
-	if n := a.exclusiveCPUs(c); n > 0 {
+	if n := a.exclusiveCPUCount(c); n > 0 {
 		return amounts{cpu: int64(n) * 1000}
 	}
 	return nil
 }
 
-func (a *attempt) podCPUs() int {
-	if a.staticCPUs && a.managed() && a.managesPodLevel() {
+func (a *attempt) podCPUCount() int {
+	if a.staticCPUs && a.isManaged() && a.managesPodLevel() {
 		return a.pod.podLevel.wholeCPUs()
 	}
-	return a.pod.peak(a.cpuNeed).wholeCPUs()
+	return a.pod.peakNeed(a.cpuNeed).wholeCPUs()
 }
 
-func (a *attempt) starvesSharedCPUs() bool {
-	return a.managesPodLevel() && a.starvesShared(amounts{cpu: a.pod.podLevel[cpu]}, a.cpuNeed)
+func (a *attempt) exhaustsSharedCPUs() bool {
+	return a.managesPodLevel() && a.exhaustsSharedPool(amounts{cpu: a.pod.podLevel[cpu]}, a.cpuNeed)
 }
 
 func (a *attempt) containerCPUHints(c container) []hints {
-	need := a.exclusiveCPUs(c)
+	need := a.exclusiveCPUCount(c)
 	if need == 0 {
 		return nil
 	}
@@ -120,21 +120,21 @@ func (a *attempt) containerCPUHints(c container) []hints {
 }
 
 func (a *attempt) podCPUHints() []hints {
-	need := a.podCPUs()
+	need := a.podCPUCount()
 	if need == 0 {
 		return nil
 	}
 	if own, assigned := a.held.cpus[holdings.WholePod]; assigned && a.restoresPodLevel && a.managesPodLevel() {
 		return a.assignedCPUHints(own, need)
 	}
-	if a.starvesSharedCPUs() {
+	if a.exhaustsSharedCPUs() {
 		return []hints{noHints(cpu)}
 	}
 	var all cpuset.CPUSet
 	for _, c := range a.pod.containers {
 		own, assigned := a.held.cpus[c.name]
-		if assigned && own.Size() != a.exclusiveCPUs(c) {
-			return a.assignedCPUHints(own, a.exclusiveCPUs(c))
+		if assigned && own.Size() != a.exclusiveCPUCount(c) {
+			return a.assignedCPUHints(own, a.exclusiveCPUCount(c))
 		}
 		all = all.Union(own)
 	}
@@ -154,7 +154,7 @@ func (a *attempt) assignedCPUHints(own cpuset.CPUSet, need int) []hints {
 // cpuHints are the sets of NUMA nodes that have all of the pod's own CPUs, and enough free ones for the rest.
 func (a *attempt) cpuHints(own cpuset.CPUSet, need int) []hints {
 	required, free := a.countCPUs(own).nodes, a.free.cpus.byNode
-	width := a.first(func(m mask) bool { return m.sum(a.cpusByNode) >= int64(need) }).count()
+	width := a.narrowestMatch(func(m mask) bool { return m.sum(a.cpusByNode) >= int64(need) }).count()
 	sockets := 0
 	if perSocket := a.cpuNodes.count() / max(1, a.machine.Sockets); perSocket > 0 && a.cpuOptions[optionBySocket] {
 		sockets = (width + perSocket - 1) / perSocket
@@ -164,7 +164,9 @@ func (a *attempt) cpuHints(own cpuset.CPUSet, need int) []hints {
 		possible: func(m mask) bool {
 			return a.cpuNodes.contains(m) && m.contains(required) && m.sum(free) >= int64(need-own.Size())
 		},
-		minimal: func(m mask) bool { return m.count() == width || sockets > 0 && a.sockets(m).Size() == sockets },
+		minimal: func(m mask) bool {
+			return m.count() == width || (sockets > 0 && a.socketsOf(m).Size() == sockets)
+		},
 	}}
 }
 
@@ -176,26 +178,30 @@ func (a *attempt) checkWholeCores(need int) *Rejection {
 	case need%a.threads != 0:
 		detail = fmt.Sprintf("%s needs a multiple of %d CPUs, not %d", OptionWholeCores, a.threads, need)
 	case need > a.free.cpus.physical:
-		detail = fmt.Sprintf("%s needs %s free on whole cores, and finds %d", OptionWholeCores, describe(cpu, int64(need)*1000), a.free.cpus.physical)
+		detail = fmt.Sprintf("%s needs %s free on whole cores, and finds %d",
+			OptionWholeCores, formatAmount(cpu, int64(need)*1000), a.free.cpus.physical)
 	default:
 		return nil
 	}
 	return &Rejection{Cause: WholeCores, Reason: "SMTAlignmentError", Detail: detail}
 }
 
-func (a *attempt) assignCPUs(c container, aligned alignment) (r *Rejection) {
-	need := a.exclusiveCPUs(c)
+// assignCPUs gives a container its exclusive CPUs, unless it has them already.
+func (a *attempt) assignCPUs(c container, aligned alignment) *Rejection {
+	need := a.exclusiveCPUCount(c)
 	if need == 0 {
 		return nil
 	}
 	own, assigned := a.held.cpus[c.name]
 	if !assigned || !a.keepsPartialCores {
-		if r = a.checkWholeCores(need); r != nil {
+		if r := a.checkWholeCores(need); r != nil {
 			return r
 		}
 	}
 	if !assigned {
-		if own, r = a.takeCPUs(c.name, need, aligned().nodes); r != nil {
+		var r *Rejection
+		own, r = a.takeCPUs(c.name, need, aligned().nodes)
+		if r != nil {
 			return r
 		}
 	}
@@ -209,7 +215,7 @@ func (a *attempt) assignCPUs(c container, aligned alignment) (r *Rejection) {
 
 // takeCPUs assigns CPUs of the given NUMA nodes, and of others if those have too few.
 func (a *attempt) takeCPUs(name string, need int, nodes mask) (cpuset.CPUSet, *Rejection) {
-	usable, sockets := a.free.cpus.set.Union(a.reusableCPUs), a.sockets(nodes)
+	usable, sockets := a.free.cpus.set.Union(a.reusableCPUs), a.socketsOf(nodes)
 	near := cpuset.New(slices.DeleteFunc(usable.UnsortedList(), func(id int) bool {
 		if a.cpuOptions[optionBySocket] {
 			return !sockets.Contains(a.places[id].socket)
@@ -219,15 +225,18 @@ func (a *attempt) takeCPUs(name string, need int, nodes mask) (cpuset.CPUSet, *R
 	own := a.selectCPUs(near, min(need, near.Size()), nodes)
 	own = own.Union(a.selectCPUs(usable.Difference(own), need-own.Size(), 0))
 	if own.Size() < need {
-		return own, a.shortage(cpu, fmt.Sprintf("it needs %s of its own, and finds %d free", describe(cpu, int64(need)*1000), usable.Size()))
+		detail := fmt.Sprintf("it needs %s of its own, and finds %d free", formatAmount(cpu, int64(need)*1000), usable.Size())
+		return own, a.rejectForShortage(cpu, detail)
 	}
-	a.free.cpus, a.took = a.countCPUs(a.free.cpus.set.Difference(own)), true
-	a.held.cpus = with(a.held.cpus, name, own)
+	a.free.cpus = a.countCPUs(a.free.cpus.set.Difference(own))
+	a.took = true
+	a.held.cpus = withEntry(a.held.cpus, name, own)
 	return own, nil
 }
 
+// selectCPUs picks count CPUs as the static policy does.
 func (k *Kubelet) selectCPUs(from cpuset.CPUSet, count int, hint mask) cpuset.CPUSet {
-	if count == 0 || !k.spend(16*len(k.places)) {
+	if count == 0 || !k.spendEffort(16*len(k.places)) {
 		return cpuset.New()
 	}
 	if !k.spreadsOverHint {
@@ -240,12 +249,13 @@ func (k *Kubelet) selectCPUs(from cpuset.CPUSet, count int, hint mask) cpuset.CP
 
 // assignPodCPUs assigns CPUs to the pod as a whole, and divides them among its containers.
 func (a *attempt) assignPodCPUs(aligned alignment) *Rejection {
-	need := a.podCPUs()
-	if _, assigned := a.held.cpus[holdings.WholePod]; need == 0 || assigned && a.restoresPodLevel {
+	need := a.podCPUCount()
+	_, assigned := a.held.cpus[holdings.WholePod]
+	if need == 0 || (assigned && a.restoresPodLevel) {
 		return nil
 	}
-	if a.starvesSharedCPUs() {
-		return emptySharedPool("CPUs")
+	if a.exhaustsSharedCPUs() {
+		return rejectEmptySharedPool("CPUs")
 	}
 	if r := a.checkWholeCores(need); r != nil {
 		return r
@@ -256,16 +266,17 @@ func (a *attempt) assignPodCPUs(aligned alignment) *Rejection {
 	}
 	for _, c := range a.pod.containers {
 		own := shared
-		if n := a.exclusiveCPUs(c); n > 0 {
-			if own = a.selectCPUs(shared, n, aligned().nodes); c.role != initContainer {
+		if n := a.exclusiveCPUCount(c); n > 0 {
+			own = a.selectCPUs(shared, n, aligned().nodes)
+			if c.role != initContainer {
 				shared = shared.Difference(own)
 			}
 		}
-		a.held.cpus = with(a.held.cpus, c.name, own)
+		a.held.cpus = withEntry(a.held.cpus, c.name, own)
 	}
 	for _, c := range a.pod.containers {
-		if c.role != initContainer && a.exclusiveCPUs(c) == 0 {
-			a.held.cpus = with(a.held.cpus, c.name, shared)
+		if c.role != initContainer && a.exclusiveCPUCount(c) == 0 {
+			a.held.cpus = withEntry(a.held.cpus, c.name, shared)
 		}
 	}
 	return nil

@@ -12,7 +12,7 @@ type device struct {
 	nodes mask // 0: it has no NUMA affinity, or none is known
 }
 
-func countOn(devices []device, nodes mask) (count int64) {
+func countDevicesOn(devices []device, nodes mask) (count int64) {
 	for _, d := range devices {
 		if d.nodes&nodes != 0 {
 			count++
@@ -28,7 +28,7 @@ func nodesOf(devices []device) (nodes mask) {
 	return nodes
 }
 
-func without(devices, these []device) []device {
+func devicesExcept(devices, these []device) []device {
 	drop := make(map[string]bool, len(these))
 	for _, d := range these {
 		drop[d.id] = true
@@ -51,12 +51,14 @@ func (a *attempt) podDeviceHints() []hints {
 	own := map[kubelet.ResourceName][]device{}
 	for _, byResource := range a.held.devices {
 		for name, devices := range byResource {
-			own[name] = append(without(own[name], devices), devices...)
+			own[name] = append(devicesExcept(own[name], devices), devices...)
 		}
 	}
-	return a.deviceHints(a.pod.requests(), own)
+	return a.deviceHints(a.pod.totalRequests(), own)
 }
 
+// deviceHints returns the hints for each requested kind of device that has NUMA affinity.
+// Own are the devices that are assigned already.
 func (a *attempt) deviceHints(requests amounts, own map[kubelet.ResourceName][]device) (all []hints) {
 	for _, name := range a.deviceNames(requests) {
 		need, within := requests[name], nodesOf(a.devices[name])
@@ -75,12 +77,13 @@ func (a *attempt) deviceHints(requests amounts, own map[kubelet.ResourceName][]d
 			}
 		}
 		steps := len(a.devices[name]) / 16
-		width := a.first(func(m mask) bool { return a.spend(steps) && countOn(a.devices[name], m) >= need }).count()
+		width := a.narrowestMatch(func(m mask) bool { return a.spendEffort(steps) && countDevicesOn(a.devices[name], m) >= need }).count()
 		all = append(all, hints{
 			resource: name,
 			possible: func(m mask) bool {
-				return within.contains(m) && a.spend(steps) &&
-					countOn(required, m) == countOn(required, within) && countOn(required, m)+countOn(free, m) >= need
+				return within.contains(m) && a.spendEffort(steps) &&
+					countDevicesOn(required, m) == countDevicesOn(required, within) &&
+					countDevicesOn(required, m)+countDevicesOn(free, m) >= need
 			},
 			minimal: func(m mask) bool { return m.count() == width },
 		})
@@ -88,31 +91,33 @@ func (a *attempt) deviceHints(requests amounts, own map[kubelet.ResourceName][]d
 	return all
 }
 
+// assignDevices gives a container the devices that it requests, unless it has them already.
 func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
 	for _, name := range a.deviceNames(c.requests) {
 		own := a.held.devices[c.name][name]
 		if a.noPlugins && c.ended {
-			return &Rejection{Cause: PluginLate, Reason: unexpected,
+			return &Rejection{Cause: PluginLate, Reason: reasonUnexpected,
 				Detail: fmt.Sprintf("it has ended, so it needs the plugin for %s to register before pods are admitted", name)}
 		}
 		if own == nil {
 			// Reusable devices come first, then aligned ones. Among equals a plugin or chance decides.
 			nodes, free := aligned().nodes, a.free.devices[name]
 			near := slices.DeleteFunc(slices.Clone(free), func(d device) bool { return d.nodes&nodes == 0 })
-			own = slices.Concat(a.reusableDevices[name], near, without(free, near))
+			own = slices.Concat(a.reusableDevices[name], near, devicesExcept(free, near))
 			if int64(len(own)) < c.requests[name] {
-				return &Rejection{Cause: Shortage, Reason: unexpected,
-					Detail: fmt.Sprintf("it needs %s, and finds %d free", describe(name, c.requests[name]), len(own))}
+				return &Rejection{Cause: Shortage, Reason: reasonUnexpected,
+					Detail: fmt.Sprintf("it needs %s, and finds %d free", formatAmount(name, c.requests[name]), len(own))}
 			}
 			own = own[:c.requests[name]]
-			a.free.devices, a.took = with(a.free.devices, name, without(free, own)), true
-			a.held.devices = with(a.held.devices, c.name, with(a.held.devices[c.name], name, own))
+			a.free.devices = withEntry(a.free.devices, name, devicesExcept(free, own))
+			a.took = true
+			a.held.devices = withEntry(a.held.devices, c.name, withEntry(a.held.devices[c.name], name, own))
 		}
-		left := without(a.reusableDevices[name], own)
+		left := devicesExcept(a.reusableDevices[name], own)
 		if c.role == initContainer {
 			left = append(left, own...)
 		}
-		a.reusableDevices = with(a.reusableDevices, name, left)
+		a.reusableDevices = withEntry(a.reusableDevices, name, left)
 	}
 	return nil
 }

@@ -48,49 +48,61 @@ type DeviceNodes map[string]map[string][]int
 // Fit offers a new pod to the running kubelet. Located may be nil.
 func (k *Kubelet) Fit(pod *Pod, located DeviceNodes) Fit {
 	k = new(*k)
-	k.begin()
-	free := k.vacate()
-	used, atMost := k.requested()
+	k.resetSimulation()
+	free := k.poolWithoutGonePods()
+	used, atMost := k.totalRequestBounds()
 	var unchecked []string
-	if !k.observed {
+	if !k.podsKnown {
 		unchecked = append(unchecked, "which pods still run; all in the state files are counted")
 	}
-	requests := pod.requests()
-	k.devices, free.devices = k.locate(k.devices, located), k.locate(free.devices, located)
-	for _, name := range requests.names() {
-		all, plugin := k.devices[name]
+	requests := pod.totalRequests()
+	k.devices, free.devices = k.withDeviceNodes(k.devices, located), k.withDeviceNodes(free.devices, located)
+	for _, name := range requests.sortedNames() {
+		_, plugin := k.devices[name]
 		switch {
 		case !plugin && isExtended(name):
 			k.giveUp(fmt.Errorf("no device plugin on this node has registered %s", name))
 		case !plugin && name != cpu && !isMemory(name):
 			unchecked = append(unchecked, "the request for "+string(name))
-		case plugin && located[string(name)] == nil && k.policy != noPolicy && len(k.machine.Nodes) > 1 &&
-			requests[name] > 0 && requests[name] <= int64(len(free.devices[name])) &&
-			(nodesOf(all) != 0 || len(all) == len(k.initial.devices[name])): // else the assigned ones show that they have none
+		case plugin && located[string(name)] == nil && k.deviceAffinityMatters(name, requests[name], free):
 			k.giveUp(fmt.Errorf("only the running kubelet knows the NUMA nodes of free %s devices", name))
 		}
 	}
-	fit := k.offer(pod, free, used)
+	fit := k.tryNewPod(pod, free, used)
 	if names := k.deviceNames(requests); names != nil {
+		// A plugin may choose any free device, so the opposite order must give the same answer.
 		for _, name := range names {
 			slices.Reverse(free.devices[name])
 		}
-		if other := k.offer(pod, free, used); other.Verdict != fit.Verdict || !reflect.DeepEqual(other.Containers, fit.Containers) {
+		other := k.tryNewPod(pod, free, used)
+		if other.Verdict != fit.Verdict || !reflect.DeepEqual(other.Containers, fit.Containers) {
 			k.giveUp(fmt.Errorf("it depends on which %s devices the plugin chooses", names[0]))
 		}
 	}
 	if k.err != nil {
 		return Fit{Verdict: Unknown, Why: k.err.Error()}
 	}
-	if fit.Verdict == Admitted && (slices.ContainsFunc(k.residents, k.hidesRequests) || k.offer(pod, free, atMost).Verdict != Admitted) {
-		fit.Verdict, fit.Why = Unknown, "the resource managers have room for it, but the node does not record what all other pods request"
+	if fit.Verdict == Admitted {
+		unrecorded := slices.ContainsFunc(k.residents, k.hasUnrecordedRequests)
+		if unrecorded || k.tryNewPod(pod, free, atMost).Verdict != Admitted {
+			fit.Verdict, fit.Why = Unknown, "the resource managers have room for it, but the node does not record what all other pods request"
+		}
 	}
 	fit.Unchecked = unchecked
 	return fit
 }
 
-// locate returns a copy of the devices with the NUMA nodes that are known.
-func (k *Kubelet) locate(devices map[kubelet.ResourceName][]device, located DeviceNodes) map[kubelet.ResourceName][]device {
+// deviceAffinityMatters reports whether a request for devices can depend on the NUMA nodes of the free ones.
+func (k *Kubelet) deviceAffinityMatters(name kubelet.ResourceName, request int64, free pool) bool {
+	aligns := k.policy != noPolicy && len(k.machine.Nodes) > 1
+	enoughFree := request > 0 && request <= int64(len(free.devices[name]))
+	// Assigned devices without NUMA affinity show that this kind of device has none.
+	noneAssigned := len(k.devices[name]) == len(k.initial.devices[name])
+	return aligns && enoughFree && (noneAssigned || nodesOf(k.devices[name]) != 0)
+}
+
+// withDeviceNodes returns a copy of the devices with the NUMA nodes that are known.
+func (k *Kubelet) withDeviceNodes(devices map[kubelet.ResourceName][]device, located DeviceNodes) map[kubelet.ResourceName][]device {
 	devices = maps.Clone(devices)
 	for name, all := range devices {
 		devices[name] = slices.Clone(all)
@@ -101,12 +113,12 @@ func (k *Kubelet) locate(devices map[kubelet.ResourceName][]device, located Devi
 	return devices
 }
 
-// vacate releases what pods that are gone still hold, as a running kubelet does before each
-// admission.
-func (k *Kubelet) vacate() pool {
+// poolWithoutGonePods returns what is free once the assignments of pods that are gone are
+// released, as a running kubelet does before each admission.
+func (k *Kubelet) poolWithoutGonePods() pool {
 	free := k.initial
 	for _, r := range k.residents {
-		if r.seen != nil || !k.observed {
+		if r.seen != nil || !k.podsKnown {
 			continue
 		}
 		free.cpus = k.countCPUs(free.cpus.set.Union(slices.Collect(maps.Values(r.held.cpus))...))
@@ -118,19 +130,19 @@ func (k *Kubelet) vacate() pool {
 		}
 		for _, container := range slices.Sorted(maps.Keys(r.held.devices)) {
 			for name, own := range r.held.devices[container] {
-				free.devices = with(free.devices, name, append(without(free.devices[name], own), own...))
+				free.devices = withEntry(free.devices, name, append(devicesExcept(free.devices[name], own), own...))
 			}
 		}
 	}
 	return free
 }
 
-// requested bounds what all pods request together, which depends on the roles and the order
+// totalRequestBounds bounds what all pods request together, which depends on the roles and the order
 // of their containers.
-func (k *Kubelet) requested() (least, most amounts) {
+func (k *Kubelet) totalRequestBounds() (least, most amounts) {
 	least, most = amounts{}, amounts{}
 	for _, r := range k.residents {
-		if k.observed && r.seen == nil {
+		if k.podsKnown && r.seen == nil {
 			continue
 		}
 		lowest, highest := *r.specs[0], amounts{}
@@ -141,23 +153,23 @@ func (k *Kubelet) requested() (least, most amounts) {
 			}
 		}
 		for _, spec := range r.specs {
-			for name, n := range spec.requests() {
+			for name, n := range spec.totalRequests() {
 				highest[name] = max(highest[name], n)
 			}
 		}
-		least.add(lowest.requests())
+		least.add(lowest.totalRequests())
 		most.add(highest)
 	}
 	return least, most
 }
 
-// hidesRequests reports whether a pod requests more than the files say. Pod-level requests
+// hasUnrecordedRequests reports whether a pod requests more than the files say. Pod-level requests
 // that are not recorded show in a pod that lacks the assignments or the QoS class that its
 // containers' requests would give it.
-func (k *Kubelet) hidesRequests(r *resident) bool {
+func (k *Kubelet) hasUnrecordedRequests(r *resident) bool {
 	pod := r.specs[0]
 	switch {
-	case k.observed && r.seen == nil:
+	case k.podsKnown && r.seen == nil:
 		return false
 	case r.allocated.ContainerResources == nil:
 		return true
@@ -166,21 +178,23 @@ func (k *Kubelet) hidesRequests(r *resident) bool {
 	case slices.ContainsFunc(pod.containers, func(c container) bool { return !c.guaranteed }):
 		return r.guaranteed
 	}
-	return k.staticMemory || k.staticCPUs && slices.ContainsFunc(pod.containers, func(c container) bool { return c.requests.wholeCPUs() > 0 })
+	asksWholeCPUs := slices.ContainsFunc(pod.containers, func(c container) bool { return c.requests.wholeCPUs() > 0 })
+	return k.staticMemory || (k.staticCPUs && asksWholeCPUs)
 }
 
-func (k *Kubelet) offer(pod *Pod, free pool, used amounts) Fit {
+// tryNewPod simulates the admission of a pod, given what is free and what the other pods request.
+func (k *Kubelet) tryNewPod(pod *Pod, free pool, used amounts) Fit {
 	a := attempt{Kubelet: k, pod: pod, free: free}
 	if r := a.admit(); r != nil {
 		return Fit{Verdict: Rejected, Rejection: r}
 	}
-	requests, total := pod.requests(), maps.Clone(used)
+	requests, total := pod.totalRequests(), maps.Clone(used)
 	total.add(requests)
-	for _, name := range k.exceeded(total) {
+	for _, name := range k.overcommittedResources(total) {
 		if requests[name] > 0 {
 			return Fit{Verdict: Rejected, Rejection: &Rejection{Cause: Overcommitted, Reason: "OutOf" + string(name),
 				Detail: fmt.Sprintf("it requests %s, and the node has %s left to allocate",
-					describe(name, requests[name]), describe(name, max(0, k.allocatable[name]-used[name])))}}
+					formatAmount(name, requests[name]), formatAmount(name, max(0, k.allocatable[name]-used[name])))}}
 		}
 	}
 	fit := Fit{Verdict: Admitted}

@@ -49,7 +49,7 @@ type hints struct {
 	minimal  func(mask) bool // a possible set is preferred if it is as small as on an empty machine
 }
 
-func (h hints) preferred(m mask) bool { return h.minimal(m) && h.possible(m) }
+func (h hints) isPreferred(m mask) bool { return h.minimal(m) && h.possible(m) }
 
 func noHints(resource kubelet.ResourceName) hints {
 	never := func(mask) bool { return false }
@@ -62,39 +62,40 @@ type affinity struct {
 	preferred bool
 }
 
-// masks returns all sets of NUMA nodes, the smallest and then the lowest first.
-func (k *Kubelet) masks() []mask {
+// allMasks returns all sets of NUMA nodes, the smallest and then the lowest first.
+func (k *Kubelet) allMasks() []mask {
 	if len(k.machine.Nodes) > MaxNUMANodes {
 		k.giveUp(errTooManyNodes)
 		return nil
 	}
-	if k.narrowest == nil {
+	if k.masksBySize == nil {
 		bySize := make([][]mask, len(k.machine.Nodes)+1)
 		for m := mask(1); m <= k.allNodes(); m++ {
 			bySize[m.count()] = append(bySize[m.count()], m)
 		}
-		k.narrowest = slices.Concat(bySize...)
+		k.masksBySize = slices.Concat(bySize...)
 	}
-	return k.narrowest
+	return k.masksBySize
 }
 
 func (k *Kubelet) allNodes() mask { return 1<<len(k.machine.Nodes) - 1 }
 
-// spend reports whether the simulation may go on for so many steps.
-func (k *Kubelet) spend(steps int) bool {
+// spendEffort counts steps against maxEffort, and reports whether the simulation may go on.
+func (k *Kubelet) spendEffort(steps int) bool {
 	if k.err != nil {
 		return false
 	}
-	if k.effort += steps; k.effort > maxEffort {
+	k.effort += steps
+	if k.effort > maxEffort {
 		k.giveUp(errTooManyHints)
 	}
 	return k.err == nil
 }
 
-// first returns the narrowest set that matches, or 0.
-func (k *Kubelet) first(matches func(mask) bool) mask {
-	for _, m := range k.masks() {
-		if !k.spend(1) {
+// narrowestMatch returns the narrowest set that matches, or 0.
+func (k *Kubelet) narrowestMatch(matches func(mask) bool) mask {
+	for _, m := range k.allMasks() {
+		if !k.spendEffort(1) {
 			break
 		}
 		if matches(m) {
@@ -104,14 +105,14 @@ func (k *Kubelet) first(matches func(mask) bool) mask {
 	return 0
 }
 
-// best is like first, but obeys prefer-closest-numa-nodes.
-func (k *Kubelet) best(matches func(mask) bool) mask {
-	best := k.first(matches)
+// bestMatch is like narrowestMatch, but obeys prefer-closest-numa-nodes.
+func (k *Kubelet) bestMatch(matches func(mask) bool) mask {
+	best := k.narrowestMatch(matches)
 	if !k.preferClosest || best.count() < 2 {
 		return best
 	}
-	k.first(func(m mask) bool {
-		if m.count() == best.count() && matches(m) && k.distance(m) < k.distance(best) {
+	k.narrowestMatch(func(m mask) bool {
+		if m.count() == best.count() && matches(m) && k.totalDistance(m) < k.totalDistance(best) {
 			best = m
 		}
 		return m.count() > best.count()
@@ -119,7 +120,7 @@ func (k *Kubelet) best(matches func(mask) bool) mask {
 	return best
 }
 
-func (k *Kubelet) distance(m mask) (total int) {
+func (k *Kubelet) totalDistance(m mask) (total int) {
 	for from := range m.each {
 		for to := range m.each {
 			distances, id := k.machine.Nodes[from].Distances, k.machine.Nodes[to].ID
@@ -133,13 +134,13 @@ func (k *Kubelet) distance(m mask) (total int) {
 	return total
 }
 
-// merge applies the topology manager's policy, and reports whether it admits.
-func (k *Kubelet) merge(all []hints) (affinity, bool) {
+// mergeHints applies the topology manager's policy, and reports whether it admits.
+func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
 	single := k.policy == singleNUMANode
 	nodes := k.allNodes()
 	if len(all) > 0 {
-		nodes = k.best(func(m mask) bool {
-			return (!single || m.count() == 1) && !slices.ContainsFunc(all, func(h hints) bool { return !h.preferred(m) })
+		nodes = k.bestMatch(func(m mask) bool {
+			return (!single || m.count() == 1) && !slices.ContainsFunc(all, func(h hints) bool { return !h.isPreferred(m) })
 		})
 	}
 	switch {
@@ -148,28 +149,28 @@ func (k *Kubelet) merge(all []hints) (affinity, bool) {
 	case nodes != 0:
 		return affinity{nodes, true}, true
 	case k.policy == bestEffort:
-		return affinity{nodes: k.compromise(all)}, true
+		return affinity{nodes: k.bestEffortAffinity(all)}, true
 	}
 	return affinity{}, false
 }
 
-// compromise is what best-effort takes if the resources share no preferred set: an
+// bestEffortAffinity is what best-effort takes if the resources share no preferred set: an
 // intersection of one hint of each, as close as possible to the size that the widest needs.
-func (k *Kubelet) compromise(all []hints) mask {
+func (k *Kubelet) bestEffortAffinity(all []hints) mask {
 	if k.err != nil {
 		return 0
 	}
 	reached, width := make([]bool, k.allNodes()+1), 0
 	reached[k.allNodes()] = true
 	for _, h := range all {
-		possible := slices.DeleteFunc(slices.Clone(k.masks()), func(m mask) bool { return !h.possible(m) })
-		if !k.spend(len(reached)) || len(possible) == 0 {
+		possible := slices.DeleteFunc(slices.Clone(k.allMasks()), func(m mask) bool { return !h.possible(m) })
+		if !k.spendEffort(len(reached)) || len(possible) == 0 {
 			continue
 		}
 		width = max(width, possible[0].count())
 		next := make([]bool, len(reached))
 		for m, ok := range reached {
-			if ok && k.spend(1+len(possible)/16) { // far cheaper than to examine a hint
+			if ok && k.spendEffort(1+len(possible)/16) { // far cheaper than to examine a hint
 				for _, other := range possible {
 					next[mask(m)&other] = true
 				}
@@ -178,9 +179,9 @@ func (k *Kubelet) compromise(all []hints) mask {
 		reached = next
 	}
 	for ; width > 0; width-- {
-		if m := k.best(func(m mask) bool { return reached[m] && m.count() == width }); m != 0 {
+		if m := k.bestMatch(func(m mask) bool { return reached[m] && m.count() == width }); m != 0 {
 			return m
 		}
 	}
-	return cmp.Or(k.best(func(m mask) bool { return reached[m] }), k.allNodes())
+	return cmp.Or(k.bestMatch(func(m mask) bool { return reached[m] }), k.allNodes())
 }

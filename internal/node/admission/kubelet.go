@@ -40,11 +40,11 @@ type Kubelet struct {
 	devices           map[kubelet.ResourceName][]device // free or not
 	initial           pool
 	residents         []*resident // by UID
-	observed          bool        // it is known which pods run
+	podsKnown         bool        // it is known which pods run
 
-	narrowest []mask // see masks
-	effort    int
-	err       error // why the simulation under way has no answer
+	masksBySize []mask // the cached result of allMasks
+	effort      int
+	err         error // why the simulation under way has no answer
 }
 
 type settings struct {
@@ -62,10 +62,10 @@ func settingsOf(q *startup.Input, release string) settings {
 	return settings{
 		staticCPUs:      c.StaticCPU(),
 		staticMemory:    c.StaticMemory(),
-		cpuOptions:      enabled(c.CPUManagerPolicyOptions),
+		cpuOptions:      enabledOptions(c.CPUManagerPolicyOptions),
 		policy:          topologyPolicy(c.TopologyManagerPolicy),
 		podScope:        c.PodScope(),
-		preferClosest:   enabled(c.TopologyManagerPolicyOptions)["prefer-closest-numa-nodes"],
+		preferClosest:   enabledOptions(c.TopologyManagerPolicyOptions)["prefer-closest-numa-nodes"],
 		scoresHints:     strategy != "" && strategy != "none",
 		podLevelGate:    c.GateOn(startup.GatePodLevel),
 		podManagersGate: c.GateOn(kubelet.GatePodLevelResourceManagers),
@@ -74,7 +74,7 @@ func settingsOf(q *startup.Input, release string) settings {
 	}
 }
 
-func enabled(options map[string]string) map[string]bool {
+func enabledOptions(options map[string]string) map[string]bool {
 	on := map[string]bool{}
 	for name, value := range options {
 		on[name], _ = strconv.ParseBool(value)
@@ -82,18 +82,25 @@ func enabled(options map[string]string) map[string]bool {
 	return on
 }
 
-// New returns the kubelet that start, an answer to q, leaves. A manager that has no state in
-// start takes no part.
+// New returns the kubelet as it is after start, the simulated start for q. A manager that has
+// no state in start takes no part.
 func New(q *startup.Input, start *startup.Result) *Kubelet {
 	reserved := cpulist.Set(start.ReservedCPUs)
-	k := &Kubelet{rules: rulesOf(start.Release), settings: settingsOf(q, start.Release), machine: &q.Machine, layout: newLayout(&q.Machine, reserved)}
+	k := &Kubelet{
+		rules:    rulesOf(start.Release),
+		settings: settingsOf(q, start.Release),
+		machine:  &q.Machine,
+		layout:   newLayout(&q.Machine, reserved),
+	}
 	k.selector = sync.OnceValue(func() cpualloc.Selector { return cpualloc.NewTopology(k.machine).Selector(start.Release, k.cpuOptions) })
 	k.readAllocatable(start.Reservation)
 	pods := residents{}
-	if k.staticCPUs = k.staticCPUs && start.CPU != nil; k.staticCPUs {
+	k.staticCPUs = k.staticCPUs && start.CPU != nil
+	if k.staticCPUs {
 		k.readCPUs(start.CPU, reserved, pods)
 	}
-	if k.staticMemory = k.staticMemory && start.Memory != nil; k.staticMemory {
+	k.staticMemory = k.staticMemory && start.Memory != nil
+	if k.staticMemory {
 		k.readMemory(start.Memory, pods)
 	}
 	if st, ok := q.Content(startup.DeviceCheckpoint).(*kubelet.DeviceState); ok {
@@ -110,9 +117,10 @@ func (k *Kubelet) giveUp(err error) {
 	}
 }
 
-// begin starts the work on one answer.
-func (k *Kubelet) begin() {
-	if k.effort, k.err = 0, nil; len(k.machine.Nodes) == 0 {
+// resetSimulation clears the effort and the error of the previous answer.
+func (k *Kubelet) resetSimulation() {
+	k.effort, k.err = 0, nil
+	if len(k.machine.Nodes) == 0 {
 		k.err = errors.New("the machine is not known")
 	}
 }
@@ -133,14 +141,14 @@ func (k *Kubelet) numaIDs(m mask) (ids []int) {
 	return ids
 }
 
-func bounded(bytes uint64) int64 { return int64(min(bytes, maxAmount)) }
+func clampAmount(bytes uint64) int64 { return int64(min(bytes, maxAmount)) }
 
 func (k *Kubelet) readAllocatable(reservation map[string]string) {
-	k.allocatable = amounts{cpu: int64(k.machine.CPUs) * 1000, memory: bounded(k.machine.MemoryCapacity)}
+	k.allocatable = amounts{cpu: int64(k.machine.CPUs) * 1000, memory: clampAmount(k.machine.MemoryCapacity)}
 	for _, n := range k.machine.Nodes {
 		for _, h := range n.Hugepages {
-			name := "hugepages-" + quantity.New(bounded(h.PageSizeKiB<<10), false, quantity.BinarySI).String()
-			bytes := bounded(h.PageSizeKiB << 10 * h.NumPages)
+			name := "hugepages-" + quantity.New(clampAmount(h.PageSizeKiB<<10), false, quantity.BinarySI).String()
+			bytes := clampAmount(h.PageSizeKiB << 10 * h.NumPages)
 			k.allocatable.add(amounts{kubelet.ResourceName(name): bytes, memory: -bytes})
 		}
 	}
@@ -156,14 +164,14 @@ func (k *Kubelet) readAllocatable(reservation map[string]string) {
 func (k *Kubelet) readCPUs(st *kubelet.CPUState, reserved cpuset.CPUSet, pods residents) {
 	k.initial.cpus = k.countCPUs(cpulist.Set(st.DefaultCPUSet).Difference(reserved))
 	for e := range holdings.Entries(st) {
-		if k.restores(e) {
-			pods.get(e.Pod).held.cpus[e.Container] = cpulist.Set(e.CPUs)
+		if k.restoresEntry(e) {
+			pods.getOrAdd(e.Pod).held.cpus[e.Container] = cpulist.Set(e.CPUs)
 		}
 	}
 }
 
-// restores reports whether the kubelet's CPU or memory manager takes an entry from its file.
-func (k *Kubelet) restores(e holdings.Entry) bool {
+// restoresEntry reports whether the kubelet's CPU or memory manager takes an entry from its file.
+func (k *Kubelet) restoresEntry(e holdings.Entry) bool {
 	return e.Pod != "" && (e.Container != holdings.WholePod || k.podManagersGate)
 }
 
@@ -181,20 +189,20 @@ func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods residents) {
 				free.bytes[name], k.allocatableMemory[name] = make([]int64, len(k.machine.Nodes)), make([]int64, len(k.machine.Nodes))
 			}
 			if t != nil {
-				free.bytes[name][i], k.allocatableMemory[name][i] = bounded(t.Free), bounded(t.Allocatable)
+				free.bytes[name][i], k.allocatableMemory[name][i] = clampAmount(t.Free), clampAmount(t.Allocatable)
 			}
 		}
 	}
 	convert := func(list []kubelet.Block) blocks {
 		own := blocks{sizes: amounts{}}
 		for _, b := range list {
-			own.nodes, own.sizes[b.Type] = k.maskOf(b.NUMAAffinity...), bounded(b.Size)
+			own.nodes, own.sizes[b.Type] = k.maskOf(b.NUMAAffinity...), clampAmount(b.Size)
 		}
 		return own
 	}
 	for e := range holdings.Entries(st) {
-		if k.restores(e) {
-			pods.get(e.Pod).held.memory[e.Container] = convert(e.Memory)
+		if k.restoresEntry(e) {
+			pods.getOrAdd(e.Pod).held.memory[e.Container] = convert(e.Memory)
 		}
 	}
 }
@@ -214,8 +222,8 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods residents) {
 				own[id] |= k.maskOf(int(node))
 			}
 		}
-		byContainer := pods.get(e.Pod).held.devices
-		byContainer[e.Container] = with(byContainer[e.Container], name, list(own))
+		byContainer := pods.getOrAdd(e.Pod).held.devices
+		byContainer[e.Container] = withEntry(byContainer[e.Container], name, list(own))
 		if assigned[name] == nil {
 			assigned[name] = map[string]mask{}
 		}
@@ -230,7 +238,7 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods residents) {
 		for _, id := range ids {
 			registered[id] = 0 // the file has the NUMA nodes of assigned devices only
 		}
-		k.initial.devices[name] = without(list(registered), k.devices[name])
+		k.initial.devices[name] = devicesExcept(list(registered), k.devices[name])
 		k.devices[name] = append(k.devices[name], k.initial.devices[name]...)
 	}
 }

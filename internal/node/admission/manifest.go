@@ -58,7 +58,7 @@ func ParseManifest(text []byte) (*Pod, error) {
 	if len(found) != 1 {
 		return nil, fmt.Errorf("expected one pod or pod template with containers, found %d", len(found))
 	}
-	return found[0].pod()
+	return found[0].toPod()
 }
 
 // ParseRequests makes a Guaranteed pod with one container of "cpu=8,memory=16Gi".
@@ -75,16 +75,16 @@ func ParseRequests(text string) (*Pod, error) {
 		}
 		limits[name] = q
 	}
-	pod, err := manifest{Spec: podSpec{Containers: []containerSpec{{Name: "app", Resources: kubelet.Requirements{Limits: limits}}}}}.pod()
+	pod, err := manifest{Spec: podSpec{Containers: []containerSpec{{Name: "app", Resources: kubelet.Requirements{Limits: limits}}}}}.toPod()
 	if err == nil && !pod.guaranteed {
 		return nil, errors.New("a Guaranteed pod needs both cpu and memory, such as cpu=8,memory=16Gi")
 	}
 	return pod, err
 }
 
-// pod applies the API server's defaults: a missing request is the limit or, at pod level,
+// toPod applies the API server's defaults: a missing request is the limit or, at pod level,
 // what the containers request.
-func (m manifest) pod() (*Pod, error) {
+func (m manifest) toPod() (*Pod, error) {
 	all := slices.Concat(m.Spec.InitContainers, m.Spec.Containers)
 	if len(all) > maxContainers {
 		return nil, fmt.Errorf("the pod has more than %d containers", maxContainers)
@@ -94,24 +94,25 @@ func (m manifest) pod() (*Pod, error) {
 		if spec.Name == "" || slices.ContainsFunc(all[:i], func(o containerSpec) bool { return o.Name == spec.Name }) {
 			return nil, fmt.Errorf("container %d needs a name of its own", i+1)
 		}
-		r, err := defaulted(spec.Resources)
+		r, err := withDefaultRequests(spec.Resources)
 		if err != nil {
 			return nil, err
 		}
 		_, whole := r.Requests[memory].Int64()
-		c := container{name: spec.Name, requests: amountsOf(r.Requests), guaranteed: guaranteed(r)}
-		c.fractional = !whole && c.requests[memory] < maxAmount
+		c := container{name: spec.Name, requests: amountsOf(r.Requests), guaranteed: isGuaranteed(r)}
+		c.fractionalMemory = !whole && c.requests[memory] < maxAmount
 		if i < len(m.Spec.InitContainers) {
 			c.role = initRole(spec.RestartPolicy)
 		}
-		pod.containers, pod.guaranteed = append(pod.containers, c), pod.guaranteed && c.guaranteed
+		pod.containers = append(pod.containers, c)
+		pod.guaranteed = pod.guaranteed && c.guaranteed
 	}
-	level, err := defaulted(m.Spec.Resources)
+	level, err := withDefaultRequests(m.Spec.Resources)
 	if err != nil || len(level.Requests) == 0 {
 		return pod, err
 	}
 	pod.podLevel = amountsOf(level.Requests)
-	for name, n := range pod.peak(func(c container) amounts { return c.requests }) {
+	for name, n := range pod.peakNeed(func(c container) amounts { return c.requests }) {
 		_, given := m.Spec.Resources.Requests[name]
 		switch set, limited := pod.podLevel[name]; {
 		case limited && n > set:
@@ -125,14 +126,16 @@ func (m manifest) pod() (*Pod, error) {
 	return pod, nil
 }
 
-// maxResources bounds the resources of one container; each has hints of its own.
+// maxResources bounds the resources of one container, since each has separate hints.
 const maxResources = 64
 
-func defaulted(r kubelet.Requirements) (kubelet.Requirements, error) {
+// withDefaultRequests validates requirements, and takes each missing request from its limit.
+func withDefaultRequests(r kubelet.Requirements) (kubelet.Requirements, error) {
 	requests := kubelet.ResourceList{}
 	maps.Copy(requests, r.Limits)
 	maps.Copy(requests, r.Requests)
-	if r.Requests = requests; len(requests) > maxResources {
+	r.Requests = requests
+	if len(requests) > maxResources {
 		return r, fmt.Errorf("more than %d resources are requested", maxResources)
 	}
 	for _, name := range slices.Sorted(maps.Keys(requests)) {

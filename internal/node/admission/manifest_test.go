@@ -34,8 +34,8 @@ func TestParseManifest(t *testing.T) {
 		switch pod, err := ParseManifest([]byte(m.text)); {
 		case (err != nil) != (m.fails != ""), err != nil && !strings.Contains(err.Error(), m.fails):
 			t.Errorf("%s: error %v, want %q", m.text, err, m.fails)
-		case err == nil && (!maps.Equal(pod.requests(), m.requests) || pod.guaranteed != m.guaranteed):
-			t.Errorf("%s: requests %v, guaranteed %v", m.text, pod.requests(), pod.guaranteed)
+		case err == nil && (!maps.Equal(pod.totalRequests(), m.requests) || pod.guaranteed != m.guaranteed):
+			t.Errorf("%s: requests %v, guaranteed %v", m.text, pod.totalRequests(), pod.guaranteed)
 		}
 	}
 }
@@ -54,7 +54,7 @@ func FuzzFit(f *testing.F) {
 				return
 			}
 		}
-		if fit := k.Fit(pod, nil); fit.Containers != nil && k.exceeded(pod.requests()) != nil {
+		if fit := k.Fit(pod, nil); fit.Containers != nil && k.overcommittedResources(pod.totalRequests()) != nil {
 			t.Errorf("a pod larger than the node is placed: %+v", fit)
 		}
 	})

@@ -17,7 +17,7 @@ type blocks struct {
 // memoryTable is bytes by type and NUMA node.
 type memoryTable map[kubelet.ResourceName][]int64
 
-// covers reports whether the nodes have what is needed, beside extra.
+// covers reports whether the NUMA nodes, together with extra, have the memory that is needed.
 func (t memoryTable) covers(nodes mask, need, extra amounts) bool {
 	for name, size := range need {
 		if nodes.sum(t[name])+extra[name] < size {
@@ -35,8 +35,8 @@ type freeMemory struct {
 	blocks [MaxNUMANodes]int32
 }
 
-// combinable reports whether the nodes are unused or are one group.
-func (f *freeMemory) combinable(nodes mask) bool {
+// canCombine reports whether the nodes are unused or are one group.
+func (f *freeMemory) canCombine(nodes mask) bool {
 	for i := range nodes.each {
 		if f.blocks[i] > 0 && f.groups[i] != nodes {
 			return false
@@ -58,7 +58,7 @@ func (f *freeMemory) reserve(b blocks, reused amounts) {
 				left[i], size = left[i]-n, size-n
 			}
 		}
-		f.bytes = with(f.bytes, name, left)
+		f.bytes = withEntry(f.bytes, name, left)
 	}
 }
 
@@ -72,22 +72,23 @@ func (f *freeMemory) release(b blocks, allocatable memoryTable) {
 				left[i], size = left[i]+n, size-n
 			}
 		}
-		f.bytes = with(f.bytes, name, left)
+		f.bytes = withEntry(f.bytes, name, left)
 	}
 }
 
 func (a *attempt) memoryNeed(c container) amounts {
-	if !a.staticMemory || !a.exclusive(c) {
+	if !a.staticMemory || !a.getsExclusive(c) {
 		return nil
 	}
-	return c.requests.memory()
+	return c.requests.memoryOnly()
 }
 
-func (a *attempt) podMemory() amounts {
-	if a.staticMemory && a.managed() && a.managesPodLevel() {
-		return a.pod.podLevel.memory()
+// podMemoryNeed returns the memory for which hints are computed in pod scope.
+func (a *attempt) podMemoryNeed() amounts {
+	if a.staticMemory && a.isManaged() && a.managesPodLevel() {
+		return a.pod.podLevel.memoryOnly()
 	}
-	need := a.pod.peak(a.memoryNeed)
+	need := a.pod.peakNeed(a.memoryNeed)
 	maps.DeleteFunc(need, func(name kubelet.ResourceName, _ int64) bool {
 		return !a.exactPodHints && !slices.ContainsFunc(a.pod.containers, func(c container) bool {
 			_, asks := c.requests[name]
@@ -99,19 +100,19 @@ func (a *attempt) podMemory() amounts {
 
 func (a *attempt) containerMemoryHints(c container) []hints {
 	if own, assigned := a.held.memory[c.name]; assigned {
-		return own.hints(a.memoryNeed(c))
+		return own.hintsFor(a.memoryNeed(c))
 	}
 	return a.memoryHints(a.memoryNeed(c))
 }
 
 func (a *attempt) podMemoryHints() []hints {
-	need := a.podMemory()
+	need := a.podMemoryNeed()
 	if a.managesPodLevel() {
-		if a.starvesShared(need, a.memoryNeed) {
+		if a.exhaustsSharedPool(need, a.memoryNeed) {
 			return []hints{noHints(memory)}
 		}
 		if own, assigned := a.held.memory[holdings.WholePod]; assigned && a.restoresPodLevel {
-			return own.hints(need)
+			return own.hintsFor(need)
 		}
 	}
 	for _, c := range a.pod.containers {
@@ -119,15 +120,15 @@ func (a *attempt) podMemoryHints() []hints {
 			if a.exactPodHints {
 				need = a.memoryNeed(c)
 			}
-			return own.hints(need)
+			return own.hintsFor(need)
 		}
 	}
 	return a.memoryHints(need)
 }
 
-// hints of assigned memory prefer its nodes, however many they are. Blocks that differ from
-// the request give no hint, which the topology manager takes for consent.
-func (b blocks) hints(need amounts) []hints {
+// hintsFor prefers the NUMA nodes of assigned memory, however many they are. Blocks that differ
+// from the request give no hint, which the topology manager treats as no preference.
+func (b blocks) hintsFor(need amounts) []hints {
 	if len(need) == 0 || !maps.Equal(b.sizes, need) {
 		return nil
 	}
@@ -141,15 +142,17 @@ func (a *attempt) memoryHints(need amounts) []hints {
 	if len(need) == 0 {
 		return nil
 	}
-	width := a.first(func(m mask) bool { return a.allocatableMemory.covers(m, need, nil) }).count()
+	width := a.narrowestMatch(func(m mask) bool { return a.allocatableMemory.covers(m, need, nil) }).count()
 	h := hints{
 		resource: memory,
 		possible: func(m mask) bool {
-			return a.free.memory.combinable(m) && a.free.memory.bytes.covers(m, need, a.reusableMemory[m]) && a.allocatableMemory.covers(m, need, nil)
+			return a.free.memory.canCombine(m) &&
+				a.free.memory.bytes.covers(m, need, a.reusableMemory[m]) &&
+				a.allocatableMemory.covers(m, need, nil)
 		},
 		minimal: func(m mask) bool { return m.count() == width },
 	}
-	if a.first(h.possible) == 0 {
+	if a.narrowestMatch(h.possible) == 0 {
 		return nil
 	}
 	return slices.Repeat([]hints{h}, len(need))
@@ -157,38 +160,41 @@ func (a *attempt) memoryHints(need amounts) []hints {
 
 // takeMemory assigns memory on the chosen NUMA nodes, or on the narrowest set around them that has enough.
 func (a *attempt) takeMemory(name string, need amounts, chosen affinity) *Rejection {
-	if a.masks() == nil {
+	if a.allMasks() == nil {
 		return nil // the answer is unknown
 	}
 	nodes := chosen.nodes
 	if nodes == 0 || !a.free.memory.bytes.covers(nodes, need, nil) {
 		all := a.memoryHints(need)
 		if all != nil {
-			nodes = a.first(func(m mask) bool { return m.contains(chosen.nodes) && all[0].possible(m) })
+			nodes = a.narrowestMatch(func(m mask) bool { return m.contains(chosen.nodes) && all[0].possible(m) })
 		}
-		if all == nil || nodes == 0 || chosen.preferred && !all[0].minimal(nodes) {
-			return a.memoryShortage(need, chosen.nodes)
+		if all == nil || nodes == 0 || (chosen.preferred && !all[0].minimal(nodes)) {
+			return a.rejectForMemory(need, chosen.nodes)
 		}
 	}
-	if a.checksGroups && nodes.count() > 1 && !a.free.memory.combinable(nodes) {
-		return a.memoryShortage(need, nodes)
+	if a.checksGroups && nodes.count() > 1 && !a.free.memory.canCombine(nodes) {
+		return a.rejectForMemory(need, nodes)
 	}
 	own := blocks{nodes, need}
 	a.free.memory.reserve(own, a.reusableMemory[nodes])
-	a.held.memory, a.took = with(a.held.memory, name, own), true
+	a.held.memory = withEntry(a.held.memory, name, own)
+	a.took = true
 	return nil
 }
 
+// assignMemory gives a container its memory blocks, unless it has them already.
 func (a *attempt) assignMemory(c container, aligned alignment) *Rejection {
-	if !a.staticMemory || !a.managed() || !a.exclusive(c) && a.skipsSharedMemory {
+	skipped := !a.getsExclusive(c) && a.skipsSharedMemory
+	if !a.staticMemory || !a.isManaged() || skipped {
 		return nil
 	}
 	if _, assigned := a.held.memory[c.name]; !assigned {
-		if c.requests[memory] == 0 && a.exclusive(c) { // it has a request, which is not known
+		if c.requests[memory] == 0 && a.getsExclusive(c) { // it has a request, which is not known
 			return nil
 		}
-		if c.fractional {
-			return &Rejection{Cause: BadRequest, Reason: unexpected, Detail: "its memory request is not a whole number of bytes"}
+		if c.fractionalMemory {
+			return &Rejection{Cause: BadRequest, Reason: reasonUnexpected, Detail: "its memory request is not a whole number of bytes"}
 		}
 		if r := a.takeMemory(c.name, a.memoryNeed(c), aligned()); r != nil {
 			return r
@@ -207,24 +213,25 @@ func (a *attempt) assignMemory(c container, aligned alignment) *Rejection {
 			left[name] = max(0, left[name]-size)
 		}
 	}
-	a.reusableMemory = with(a.reusableMemory, own.nodes, left)
+	a.reusableMemory = withEntry(a.reusableMemory, own.nodes, left)
 	return nil
 }
 
 // assignPodMemory assigns memory to the pod as a whole. All its containers use the same NUMA nodes.
 func (a *attempt) assignPodMemory(aligned alignment) *Rejection {
-	need := a.podMemory()
-	if _, assigned := a.held.memory[holdings.WholePod]; len(need) == 0 || assigned && a.restoresPodLevel {
+	need := a.podMemoryNeed()
+	_, assigned := a.held.memory[holdings.WholePod]
+	if len(need) == 0 || (assigned && a.restoresPodLevel) {
 		return nil
 	}
-	if a.starvesShared(need, a.memoryNeed) {
-		return emptySharedPool("memory")
+	if a.exhaustsSharedPool(need, a.memoryNeed) {
+		return rejectEmptySharedPool("memory")
 	}
 	if r := a.takeMemory(holdings.WholePod, need, aligned()); r != nil {
 		return r
 	}
 	for _, c := range a.pod.containers {
-		a.held.memory = with(a.held.memory, c.name, a.held.memory[holdings.WholePod])
+		a.held.memory = withEntry(a.held.memory, c.name, a.held.memory[holdings.WholePod])
 	}
 	return nil
 }

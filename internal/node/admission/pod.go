@@ -52,14 +52,14 @@ func (a amounts) wholeCPUs() int {
 	return int(min(a[cpu]/1000, 1<<20))
 }
 
-// memory returns the requests for memory and hugepages.
-func (a amounts) memory() amounts {
+// memoryOnly returns the requests for memory and hugepages.
+func (a amounts) memoryOnly() amounts {
 	only := maps.Clone(a)
 	maps.DeleteFunc(only, func(name kubelet.ResourceName, _ int64) bool { return !isMemory(name) })
 	return only
 }
 
-func (a amounts) names() []kubelet.ResourceName { return slices.Sorted(maps.Keys(a)) }
+func (a amounts) sortedNames() []kubelet.ResourceName { return slices.Sorted(maps.Keys(a)) }
 
 func isMemory(name kubelet.ResourceName) bool {
 	return name == memory || strings.HasPrefix(string(name), "hugepages-")
@@ -85,21 +85,21 @@ const (
 )
 
 type container struct {
-	name       string
-	role       role
-	requests   amounts
-	guaranteed bool // it has limits for CPU and memory, equal to its requests
-	fractional bool // its memory request is not a whole number of bytes
-	unsized    bool // its memory request is not known
-	ended      bool
+	name             string
+	role             role
+	requests         amounts
+	guaranteed       bool // it has limits for CPU and memory, equal to its requests
+	fractionalMemory bool // its memory request is not a whole number of bytes
+	memoryUnknown    bool // its memory request is not known
+	ended            bool
 }
 
-// guaranteed reports whether requirements are those of the QoS class Guaranteed.
-func guaranteed(r kubelet.Requirements) bool { return holdings.Burstable(r) == "" }
+// isGuaranteed reports whether requirements are those of the QoS class Guaranteed.
+func isGuaranteed(r kubelet.Requirements) bool { return holdings.Burstable(r) == "" }
 
-// peak is the most that the pod's containers need at one time. An init container runs
+// peakNeed is the most that the pod's containers need at one time. An init container runs
 // beside the sidecars before it.
-func (p *Pod) peak(need func(container) amounts) amounts {
+func (p *Pod) peakNeed(need func(container) amounts) amounts {
 	lasting, most := amounts{}, amounts{}
 	for _, c := range p.containers {
 		for name, n := range need(c) {
@@ -113,15 +113,17 @@ func (p *Pod) peak(need func(container) amounts) amounts {
 	return most
 }
 
-// requests is what the pod counts for against the node's allocatable resources.
-func (p *Pod) requests() amounts {
-	total := p.peak(func(c container) amounts { return c.requests })
+// totalRequests is what the pod counts for against the node's allocatable resources.
+func (p *Pod) totalRequests() amounts {
+	total := p.peakNeed(func(c container) amounts { return c.requests })
 	maps.Copy(total, p.podLevel)
 	total.add(p.overhead)
 	return total
 }
 
 // NeedsDevices reports whether the pod requests an extended resource.
-func (p *Pod) NeedsDevices() bool { return slices.ContainsFunc(p.requests().names(), isExtended) }
+func (p *Pod) NeedsDevices() bool {
+	return slices.ContainsFunc(p.totalRequests().sortedNames(), isExtended)
+}
 
 func isExtended(name kubelet.ResourceName) bool { return strings.Contains(string(name), "/") }

@@ -44,31 +44,32 @@ const (
 	BadRequest    Cause = "bad-request"   // the pod fits on no node with this configuration
 )
 
-const unexpected = "UnexpectedAdmissionError"
+const reasonUnexpected = "UnexpectedAdmissionError"
 
-func (k *Kubelet) shortage(name kubelet.ResourceName, detail string) *Rejection {
+func (k *Kubelet) rejectForShortage(name kubelet.ResourceName, detail string) *Rejection {
 	if k.namesResource {
 		return &Rejection{Cause: Shortage, Reason: "OutOf" + string(name), Detail: detail}
 	}
-	return &Rejection{Cause: Shortage, Reason: unexpected, Detail: detail}
+	return &Rejection{Cause: Shortage, Reason: reasonUnexpected, Detail: detail}
 }
 
-func emptySharedPool(what string) *Rejection {
-	return &Rejection{Cause: BadRequest, Reason: "EmptyPodSharedPoolError", Detail: "its exclusive containers leave no " + what + " for the others"}
+func rejectEmptySharedPool(what string) *Rejection {
+	return &Rejection{Cause: BadRequest, Reason: "EmptyPodSharedPoolError",
+		Detail: "its exclusive containers leave no " + what + " for the others"}
 }
 
-// misaligned says where each resource could be.
-func (a *attempt) misaligned(all []hints) *Rejection {
+// rejectMisaligned returns the topology manager's rejection, which says where each resource would fit.
+func (a *attempt) rejectMisaligned(all []hints) *Rejection {
 	var parts []string
 	for _, h := range all {
 		var sets []string
-		a.first(func(m mask) bool {
-			if h.preferred(m) {
+		a.narrowestMatch(func(m mask) bool {
+			if h.isPreferred(m) {
 				sets = append(sets, a.numaList(m))
 			}
 			return len(sets) == 8
 		})
-		switch narrowest := a.first(h.possible); {
+		switch narrowest := a.narrowestMatch(h.possible); {
 		case sets != nil:
 			parts = append(parts, fmt.Sprintf("%s fits NUMA %s", h.resource, strings.Join(sets, " or ")))
 		case narrowest != 0:
@@ -81,14 +82,14 @@ func (a *attempt) misaligned(all []hints) *Rejection {
 		Detail: fmt.Sprintf("policy %s finds no alignment: %s", a.policy, strings.Join(slices.Compact(parts), "; "))}
 }
 
-// memoryShortage says what each group of NUMA nodes has free.
-func (a *attempt) memoryShortage(need amounts, on mask) *Rejection {
+// rejectForMemory returns the memory manager's rejection, which says what each group of NUMA nodes has free.
+func (a *attempt) rejectForMemory(need amounts, on mask) *Rejection {
 	if len(need) == 0 {
-		return a.shortage(memory, "this release finds no NUMA nodes for a container that shares its pod's memory")
+		return a.rejectForShortage(memory, "this release finds no NUMA nodes for a container that shares its pod's memory")
 	}
 	var needs, groups []string
-	for _, name := range need.names() {
-		needs = append(needs, describe(name, need[name]))
+	for _, name := range need.sortedNames() {
+		needs = append(needs, formatAmount(name, need[name]))
 	}
 	free := &a.free.memory
 	for i := range a.machine.Nodes {
@@ -97,8 +98,8 @@ func (a *attempt) memoryShortage(need amounts, on mask) *Rejection {
 			group = free.groups[i]
 		}
 		var sizes []string
-		for _, name := range need.names() {
-			sizes = append(sizes, size(group.sum(free.bytes[name])))
+		for _, name := range need.sortedNames() {
+			sizes = append(sizes, formatBytes(group.sum(free.bytes[name])))
 		}
 		if text := strings.Join(sizes, " and ") + " on NUMA " + a.numaList(group); !slices.Contains(groups, text) {
 			groups = append(groups, text)
@@ -112,25 +113,25 @@ func (a *attempt) memoryShortage(need amounts, on mask) *Rejection {
 	if on.count() != 1 && free.bytes.covers(a.allNodes(), need, nil) {
 		detail += "; NUMA nodes that are in use cannot be combined"
 	}
-	return a.shortage(memory, detail)
+	return a.rejectForShortage(memory, detail)
 }
 
 func (k *Kubelet) numaList(m mask) string { return cpuset.New(k.numaIDs(m)...).String() }
 
-func describe(name kubelet.ResourceName, n int64) string {
+func formatAmount(name kubelet.ResourceName, n int64) string {
 	switch {
 	case name == cpu && n == 1000:
 		return "1 CPU"
 	case name == cpu:
 		return strconv.FormatFloat(float64(n)/1000, 'f', -1, 64) + " CPUs"
 	case isMemory(name):
-		return fmt.Sprintf("%s of %s", size(n), name)
+		return fmt.Sprintf("%s of %s", formatBytes(n), name)
 	}
 	return fmt.Sprintf("%d of %s", n, name)
 }
 
-// size rounds down, so that too little never reads as enough.
-func size(bytes int64) string {
+// formatBytes rounds down, so that too little never reads as enough.
+func formatBytes(bytes int64) string {
 	switch {
 	case bytes < 1<<20:
 		return fmt.Sprintf("%d bytes", bytes)

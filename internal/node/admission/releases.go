@@ -15,7 +15,7 @@ type rules struct {
 	narrowsDeviceHints bool
 	// keepsPartialCores: full-pcpus-only is not checked for a container that has its CPUs.
 	keepsPartialCores bool
-	// skipsSharedMemory: the memory manager passes over a container that gets no memory of its own.
+	// skipsSharedMemory: the memory manager skips a container that gets no exclusive memory.
 	skipsSharedMemory bool
 	// restoresPodLevel: a pod keeps its pod-level assignments, instead of getting new ones.
 	restoresPodLevel bool

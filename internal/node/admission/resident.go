@@ -20,12 +20,12 @@ import (
 // its spec, so that is put together from the files and the containers.
 type resident struct {
 	uid  string
-	held held
+	held assignments
 	// specs are those that agree with the evidence, the likeliest first. They differ in the
 	// order of containers.
 	specs []*Pod
-	// missing says what is not known of the spec.
-	missing string
+	// specUnknown says what is not known of the spec.
+	specUnknown string
 	// unrecorded are the ended containers whose memory request nothing shows.
 	unrecorded []string
 	// rolesUnknown: nothing tells its init containers from the others.
@@ -38,9 +38,13 @@ type resident struct {
 
 type residents map[string]*resident
 
-func (all residents) get(uid string) *resident {
+func (all residents) getOrAdd(uid string) *resident {
 	if all[uid] == nil {
-		all[uid] = &resident{uid: uid, held: held{map[string]cpuset.CPUSet{}, map[string]blocks{}, map[string]map[kubelet.ResourceName][]device{}}}
+		all[uid] = &resident{uid: uid, held: assignments{
+			cpus:    map[string]cpuset.CPUSet{},
+			memory:  map[string]blocks{},
+			devices: map[string]map[kubelet.ResourceName][]device{},
+		}}
 	}
 	return all[uid]
 }
@@ -53,16 +57,17 @@ const maxContainers = 100
 func (k *Kubelet) readPods(q *startup.Input, pods residents, fresh bool) {
 	if st, ok := q.Content(startup.AllocatedPods).(*kubelet.AllocatedState); ok {
 		for uid, pod := range st.ByPod() {
-			pods.get(uid).allocated = pod
+			pods.getOrAdd(uid).allocated = pod
 		}
 	}
-	if k.observed = q.Running.Complete(); k.observed {
+	k.podsKnown = q.Running.Complete()
+	if k.podsKnown {
 		for i, pod := range q.Running.Pods {
-			r := pods.get(pod.UID)
+			r := pods.getOrAdd(pod.UID)
 			r.seen, r.guaranteed = &q.Running.Pods[i], true
 		}
 		for i, pod := range q.Running.Shared {
-			pods.get(pod.UID).seen = &q.Running.Shared[i]
+			pods.getOrAdd(pod.UID).seen = &q.Running.Shared[i]
 		}
 	}
 	// Up to 1.35 only this file has init containers.
@@ -79,16 +84,16 @@ func (k *Kubelet) readPods(q *startup.Input, pods residents, fresh bool) {
 	}
 }
 
-// runs reports whether a container of the pod is seen to run.
-func (r *resident) runs() bool {
+// isRunning reports whether a container of the pod is seen to run.
+func (r *resident) isRunning() bool {
 	return r.seen != nil && slices.ContainsFunc(r.seen.Containers, func(c running.Container) bool { return c.Runs })
 }
 
 // onlyRunningSeen is true of running pods that are not Guaranteed: their ended containers are not read.
-func (r *resident) onlyRunningSeen() bool { return !r.guaranteed && r.runs() }
+func (r *resident) onlyRunningSeen() bool { return !r.guaranteed && r.isRunning() }
 
-// observed returns what the runtime shows of a container; its Name is empty if nothing.
-func (r *resident) observed(name string) running.Container {
+// observedContainer returns what the runtime shows of a container; its Name is empty if nothing.
+func (r *resident) observedContainer(name string) running.Container {
 	if r.seen != nil {
 		if i := slices.IndexFunc(r.seen.Containers, func(c running.Container) bool { return c.Name == name }); i >= 0 {
 			return r.seen.Containers[i]
@@ -112,57 +117,81 @@ func (r *resident) containerNames() []string {
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == holdings.WholePod })
 }
 
+// inferSpecs sets the specs that a pod may have, by the state files and its containers.
+// Fresh: a manager has started with an empty file.
 func (k *Kubelet) inferSpecs(r *resident, fresh bool) {
-	// A Guaranteed pod without any assignment may have pod-level resources that no file
-	// records. If it has lost its entries instead, that is a finding of its own.
-	pod := &Pod{guaranteed: len(r.held.cpus)+len(r.held.memory) > 0 || fresh && r.guaranteed}
+	pod := r.inferPodLevel(fresh)
 	r.specs = []*Pod{pod}
-	level := r.allocated.PodLevelResources
-	if r.allocated.ContainerResources == nil {
-		level = r.actuated.PodLevelResources
-	}
-	if level != nil && len(level.Requests)+len(level.Limits) > 0 {
-		pod.podLevel, pod.guaranteed = amountsOf(level.Requests), guaranteed(*level)
-	} else if assigned := r.assigned(holdings.WholePod); len(assigned) > 0 {
-		pod.podLevel = assigned
-	}
 	names := r.containerNames()
 	if len(names) > maxContainers {
-		r.missing = fmt.Sprintf("it has more than %d containers", maxContainers)
+		r.specUnknown = fmt.Sprintf("it has more than %d containers", maxContainers)
 		return
 	}
 	if spec := allocation.Spec(r.allocated); spec != nil {
 		r.readSpec(pod, spec)
 		return
 	}
+	k.inferContainers(r, pod, names)
+	if r.allocated.ContainerResources == nil && k.needsPodLevelRequests(r, pod) {
+		r.specUnknown = "its pod-level requests are not known, as " + startup.AllocatedPods + " does not list it"
+	}
+	r.rolesUnknown = k.recordsInit && !r.isRunning() && len(r.held.memory) == 0
+	r.findInitContainers(pod.containers)
+	r.orderContainers(pod)
+}
+
+// inferPodLevel returns a spec that has the pod's QoS class and pod-level requests, but no containers yet.
+func (r *resident) inferPodLevel(fresh bool) *Pod {
+	// A Guaranteed pod without any assignment may have pod-level resources that no file
+	// records. If it has lost its entries instead, that is a separate finding.
+	hasAssignments := len(r.held.cpus)+len(r.held.memory) > 0
+	pod := &Pod{guaranteed: hasAssignments || (fresh && r.guaranteed)}
+	level := r.allocated.PodLevelResources
+	if r.allocated.ContainerResources == nil {
+		level = r.actuated.PodLevelResources
+	}
+	if level != nil && len(level.Requests)+len(level.Limits) > 0 {
+		pod.podLevel, pod.guaranteed = amountsOf(level.Requests), isGuaranteed(*level)
+	} else if assigned := r.requestsFromAssignments(holdings.WholePod); len(assigned) > 0 {
+		pod.podLevel = assigned
+	}
+	return pod
+}
+
+// inferContainers adds the named containers to the spec, except debug containers, which are not admitted.
+func (k *Kubelet) inferContainers(r *resident, pod *Pod, names []string) {
+	needsMemoryBlocks := k.staticMemory && pod.guaranteed && pod.podLevel == nil
+	onlyPodLevelKnown := pod.podLevel != nil && r.allocated.ContainerResources == nil
 	for _, name := range names {
-		c := r.container(name)
-		unrecorded := c.unsized && c.ended && r.observed(name).Memory == nil && k.staticMemory && pod.guaranteed && pod.podLevel == nil
+		c := r.inferContainer(name)
+		unrecorded := needsMemoryBlocks && c.memoryUnknown && c.ended && r.observedContainer(name).Memory == nil
 		if unrecorded {
 			r.unrecorded = append(r.unrecorded, name)
 		}
-		// What is left out is a debug container, which is not admitted.
-		if _, listed := r.allocated.ContainerResources[name]; listed || pod.podLevel != nil && r.allocated.ContainerResources == nil || unrecorded || len(c.requests) > 0 {
+		_, listed := r.allocated.ContainerResources[name]
+		if listed || onlyPodLevelKnown || unrecorded || len(c.requests) > 0 {
 			pod.containers = append(pod.containers, c)
 		}
 	}
-	if k.podManagersGate && (k.podScope || !k.skipsSharedMemory) && (pod.guaranteed || r.guaranteed) && r.allocated.ContainerResources == nil && (pod.podLevel == nil || !k.restoresPodLevel) {
-		r.missing = "its pod-level requests are not known, as " + startup.AllocatedPods + " does not list it"
-	}
-	r.rolesUnknown = k.recordsInit && !r.runs() && len(r.held.memory) == 0
-	r.findInitContainers(pod.containers)
-	r.order(pod)
+}
+
+// needsPodLevelRequests reports whether the pod's admission may depend on pod-level requests
+// that its assignments do not settle.
+func (k *Kubelet) needsPodLevelRequests(r *resident, pod *Pod) bool {
+	managersUseThem := k.podManagersGate && (k.podScope || !k.skipsSharedMemory)
+	keepsAssignment := pod.podLevel != nil && k.restoresPodLevel
+	return managersUseThem && (pod.guaranteed || r.guaranteed) && !keepsAssignment
 }
 
 func (r *resident) readSpec(pod *Pod, spec *kubepod.Object) {
 	pod.overhead = amountsOf(spec.Amounts("Overhead"))
 	first := spec.List("InitContainers")
 	for i, object := range slices.Concat(first, spec.List("Containers")) {
-		c := r.container(object.Text("Name"))
+		c := r.inferContainer(object.Text("Name"))
 		if i < len(first) {
 			c.role = initRole(object.Text("RestartPolicy"))
 		}
-		c.ended = c.ended || r.seen == nil && c.role == initContainer
+		c.ended = c.ended || (r.seen == nil && c.role == initContainer)
 		pod.containers = append(pod.containers, c)
 	}
 }
@@ -174,8 +203,8 @@ func initRole(restartPolicy string) role {
 	return initContainer
 }
 
-// assigned is the request that a container's assignments stand for.
-func (r *resident) assigned(name string) amounts {
+// requestsFromAssignments is the request that a container's assignments stand for.
+func (r *resident) requestsFromAssignments(name string) amounts {
 	all := amounts{}
 	all.add(r.held.memory[name].sizes)
 	if set, ok := r.held.cpus[name]; ok {
@@ -187,15 +216,16 @@ func (r *resident) assigned(name string) amounts {
 	return all
 }
 
-// container takes the requests from the best source.
-func (r *resident) container(name string) (c container) {
-	seen := r.observed(name)
+// inferContainer takes a container's requests from the best source: the files that record
+// requests, or else its assignments and its runtime record.
+func (r *resident) inferContainer(name string) (c container) {
+	seen := r.observedContainer(name)
 	_, started := r.actuated.ContainerResources[name]
-	started = seen.Name != "" || started && r.onlyRunningSeen()
+	started = seen.Name != "" || (started && r.onlyRunningSeen())
 	c = container{name: name, ended: started && !seen.Runs && r.seen.Unknown == ""}
 	for _, file := range []kubelet.PodResources{r.allocated, r.actuated} {
 		if asked, listed := file.ContainerResources[name]; listed {
-			c.requests, c.guaranteed = amountsOf(asked.Requests), guaranteed(asked)
+			c.requests, c.guaranteed = amountsOf(asked.Requests), isGuaranteed(asked)
 			// A starting kubelet gives no devices to a running container that has lost its entry.
 			maps.DeleteFunc(c.requests, func(resource kubelet.ResourceName, _ int64) bool {
 				return resource != cpu && !isMemory(resource) && r.held.devices[name][resource] == nil
@@ -206,16 +236,16 @@ func (r *resident) container(name string) (c container) {
 	c.requests, c.guaranteed = amounts{}, true
 	for kind, limit := range seen.Memory {
 		if limit > 0 && r.guaranteed {
-			c.requests[kubelet.ResourceName(kind)] = bounded(limit)
+			c.requests[kubelet.ResourceName(kind)] = clampAmount(limit)
 		}
 	}
-	maps.Copy(c.requests, r.assigned(name))
+	maps.Copy(c.requests, r.requestsFromAssignments(name))
 	// After a resize in place, a container may request more or fewer CPUs than it is assigned.
 	if seen.Asked > 0 && (seen.Runs || c.requests[cpu] == 0) {
 		c.requests[cpu] = int64(seen.Asked) * 1000
 	}
 	_, sized := c.requests[memory]
-	c.unsized = !sized
+	c.memoryUnknown = !sized
 	return c
 }
 
@@ -223,31 +253,36 @@ func (r *resident) sharesCPUs(a, b container) bool {
 	return a.name != b.name && !r.held.cpus[a.name].Intersection(r.held.cpus[b.name]).IsEmpty()
 }
 
-// findInitContainers goes by what only they show: they have ended for good, their memory
-// was released, older kubelets do not list them, or other containers reuse their CPUs.
+// findInitContainers sets the role of the containers that show a sign of an init container.
 func (r *resident) findInitContainers(all []container) {
 	slices.SortStableFunc(all, func(a, b container) int { return cmp.Compare(b.requests[cpu], a.requests[cpu]) })
 	_, podCPUs := r.held.cpus[holdings.WholePod]
 	for i, c := range all {
-		seen := r.observed(c.name)
+		seen := r.observedContainer(c.name)
 		_, hasMemory := r.held.memory[c.name]
 		_, listed := r.allocated.ContainerResources[c.name]
-		if !seen.Runs && (c.ended && !seen.Crashes || r.onlyRunningSeen() ||
-			!hasMemory && len(r.held.memory) > 0 && c.guaranteed && !c.unsized ||
-			!listed && r.allocated.ContainerResources != nil && !c.unsized ||
-			!podCPUs && slices.ContainsFunc(all, func(o container) bool { return o.role != initContainer && r.sharesCPUs(c, o) })) {
+		if seen.Runs {
+			continue
+		}
+		completed := (c.ended && !seen.Crashes) || r.onlyRunningSeen()
+		memoryReleased := !hasMemory && len(r.held.memory) > 0 && c.guaranteed && !c.memoryUnknown
+		unlisted := !listed && r.allocated.ContainerResources != nil && !c.memoryUnknown // older kubelets do not list them
+		reusesItsCPUs := func(o container) bool { return o.role != initContainer && r.sharesCPUs(c, o) }
+		if completed || memoryReleased || unlisted || (!podCPUs && slices.ContainsFunc(all, reusesItsCPUs)) {
 			all[i].role, all[i].ended = initContainer, c.ended || r.seen == nil
 		}
 	}
 }
 
-// order sorts the containers as they were created. Without those times it adds the other
+// orderContainers sorts the containers as they were created. Without those times it adds the other
 // orders that can change an outcome.
-func (r *resident) order(pod *Pod) {
+func (r *resident) orderContainers(pod *Pod) {
 	all := pod.containers
 	isInit := func(c container) bool { return c.role == initContainer }
-	if !slices.ContainsFunc(all, func(c container) bool { return r.observed(c.name).Created.IsZero() }) {
-		slices.SortStableFunc(all, func(a, b container) int { return r.observed(a.name).Created.Compare(r.observed(b.name).Created) })
+	if !slices.ContainsFunc(all, func(c container) bool { return r.observedContainer(c.name).Created.IsZero() }) {
+		slices.SortStableFunc(all, func(a, b container) int {
+			return r.observedContainer(a.name).Created.Compare(r.observedContainer(b.name).Created)
+		})
 		for i, c := range all {
 			if !isInit(c) && slices.ContainsFunc(all[i:], isInit) {
 				all[i].role = sidecar
@@ -263,7 +298,8 @@ func (r *resident) order(pod *Pod) {
 		other.containers = slices.Concat(parts...)
 		r.specs = append(r.specs, &other)
 	}
-	if slices.Reverse(inits); len(inits) > 1 {
+	slices.Reverse(inits)
+	if len(inits) > 1 {
 		add(inits, others)
 	}
 	for i, c := range others {

@@ -14,7 +14,7 @@ import (
 // Outcome is what a restart does to the pods. All that it does not name keep their assignments.
 type Outcome struct {
 	Losses []Loss // by UID
-	// Unknown are the pods whose fate the evidence does not decide.
+	// Unknown are the pods for which the evidence does not decide the outcome.
 	Unknown []Doubt
 	// Placeholders are memory entries of zero bytes that prevent the losses with the cause
 	// InitMemory: a kubelet reserves nothing for a container that has an entry.
@@ -30,21 +30,21 @@ type Loss struct {
 	Certain bool `json:"certain"`
 }
 
-// Doubt says why a pod's fate is unknown. Without a Pod it is about all.
+// Doubt says why the outcome for a pod is unknown. Without a Pod it is about all.
 type Doubt struct{ Pod, Why string }
 
 // Restart admits all pods again, as a kubelet does at each start. Until it has seen them
 // all, it releases nothing: neither of pods that are gone nor of those that it rejects.
 func (k *Kubelet) Restart() (out Outcome) {
-	pods := slices.DeleteFunc(slices.Clone(k.residents), func(r *resident) bool { return k.observed && r.seen == nil })
+	pods := slices.DeleteFunc(slices.Clone(k.residents), func(r *resident) bool { return k.podsKnown && r.seen == nil })
 	if len(pods) == 0 {
 		return out
 	}
-	k.begin()
-	trials := k.readmit(pods)
+	k.resetSimulation()
+	trials := k.readmitAll(pods)
 	if k.err == nil {
-		out.Placeholders = k.blameInitMemory(pods, trials)
-		k.tryUnrecorded(pods, trials)
+		out.Placeholders = k.findMemoryPlaceholders(pods, trials)
+		k.checkUnrecordedMemory(pods, trials)
 	}
 	if k.err != nil {
 		return Outcome{Unknown: []Doubt{{Why: k.err.Error()}}}
@@ -52,13 +52,15 @@ func (k *Kubelet) Restart() (out Outcome) {
 	k.checkTotals(trials)
 	for _, t := range trials {
 		_, podCPUs := t.held.cpus[holdings.WholePod]
-		switch why := k.doubt(t); {
-		case why != "" && podCPUs && t.hurt() && !t.kept && !k.restoresPodLevel && k.podScope:
+		losesPodLevelCPUs := podCPUs && k.podScope && !k.restoresPodLevel && t.isRejectedOrMoved() && !t.kept
+		switch why := k.whyUnknown(t); {
+		case why != "" && losesPodLevelCPUs:
 			out.Losses = append(out.Losses, Loss{Pod: t.uid, Certain: true}) // the file alone shows that much
 		case why != "":
 			out.Unknown = append(out.Unknown, Doubt{t.uid, why})
-		case t.hurt() && t.runs():
-			out.Losses = append(out.Losses, Loss{t.uid, t.rejection, !t.kept && (t.rejection == nil || !t.moved)})
+		case t.isRejectedOrMoved() && t.isRunning():
+			certain := !t.kept && (t.rejection == nil || !t.moved) // all simulated restarts end alike
+			out.Losses = append(out.Losses, Loss{t.uid, t.rejection, certain})
 		}
 	}
 	return out
@@ -67,24 +69,26 @@ func (k *Kubelet) Restart() (out Outcome) {
 // trial collects what happens to one pod in all simulated restarts.
 type trial struct {
 	*resident
-	kept, moved bool
-	rejection   *Rejection
-	takes       bool // it needs new assignments, and so competes with other pods
-	specDecides bool
-	sizeDecides bool // that of an unrecorded container
+	kept, moved         bool
+	rejection           *Rejection
+	needsNewAssignments bool // and so competes with other pods
+	specDecides         bool // the outcome differs between its possible specs
+	sizeDecides         bool // the outcome depends on the memory request of an unrecorded container
 }
 
-func (t *trial) hurt() bool { return t.moved || t.rejection != nil }
+// isRejectedOrMoved reports whether any simulated restart costs the pod its assignments.
+func (t *trial) isRejectedOrMoved() bool { return t.moved || t.rejection != nil }
 
-func (k *Kubelet) doubt(t *trial) string {
+// whyUnknown says why the outcome of a trial cannot be relied on; "": it can.
+func (k *Kubelet) whyUnknown(t *trial) string {
 	switch {
-	case t.sizeDecides && !t.hurt():
+	case t.sizeDecides && !t.isRejectedOrMoved():
 		return "the memory request of the ended container " + t.unrecorded[0] + " is not known"
-	case !t.hurt(), t.missing != "" && t.specs[0].podLevel != nil:
-		return t.missing
+	case !t.isRejectedOrMoved(), t.specUnknown != "" && t.specs[0].podLevel != nil:
+		return t.specUnknown
 	case t.specDecides:
 		return "the order of its containers is not known"
-	case k.observed && (t.runs() || t.seen.Unknown == ""):
+	case k.podsKnown && (t.isRunning() || t.seen.Unknown == ""):
 		return ""
 	case t.rejection != nil:
 		return "if it still runs, it risks " + t.rejection.String()
@@ -92,9 +96,9 @@ func (k *Kubelet) doubt(t *trial) string {
 	return "if it still runs, it may get other CPUs or memory"
 }
 
-// try admits the pod with each of its specs, before and after its device plugins have
+// readmitPod admits the pod with each of its specs, before and after its device plugins have
 // registered. It returns what one of these cases, chosen by turn, leaves free.
-func (k *Kubelet) try(t *trial, free pool, turn int) pool {
+func (k *Kubelet) readmitPod(t *trial, free pool, turn int) pool {
 	left, cases := free, len(t.specs)
 	if len(t.held.devices) > 0 {
 		cases *= 2
@@ -103,17 +107,20 @@ func (k *Kubelet) try(t *trial, free pool, turn int) pool {
 	for i := range cases {
 		spec := i % len(t.specs)
 		a := attempt{Kubelet: k, pod: t.specs[spec], free: free, held: t.held, noPlugins: i >= len(t.specs)}
-		if !k.spend(64 * len(a.pod.containers)) {
+		if !k.spendEffort(64 * len(a.pod.containers)) {
 			break
 		}
 		rejection := a.admit()
-		moved := rejection == nil && a.took && a.moved(t.held)
+		moved := rejection == nil && a.took && a.movesContainers(t.held)
 		kept := rejection == nil && !moved
 		if spec == 0 {
 			firstKept = kept
 		}
-		t.rejection, t.moved, t.kept = cmp.Or(t.rejection, rejection), t.moved || moved, t.kept || kept
-		t.takes, t.specDecides = t.takes || a.took, t.specDecides || kept != firstKept
+		t.rejection = cmp.Or(t.rejection, rejection)
+		t.moved = t.moved || moved
+		t.kept = t.kept || kept
+		t.needsNewAssignments = t.needsNewAssignments || a.took
+		t.specDecides = t.specDecides || kept != firstKept
 		if i == turn%cases {
 			left = a.free
 		}
@@ -121,8 +128,8 @@ func (k *Kubelet) try(t *trial, free pool, turn int) pool {
 	return left
 }
 
-// moved reports whether a new pod-level assignment gives a container other CPUs or NUMA nodes.
-func (a *attempt) moved(before held) bool {
+// movesContainers reports whether a new pod-level assignment gives a container other CPUs or NUMA nodes.
+func (a *attempt) movesContainers(before assignments) bool {
 	return a.managesPodLevel() && a.podScope && slices.ContainsFunc(a.pod.containers, func(c container) bool {
 		return c.role != initContainer &&
 			(!a.held.cpus[c.name].Equals(before.cpus[c.name]) || a.held.memory[c.name].nodes != before.memory[c.name].nodes)
@@ -132,13 +139,14 @@ func (a *attempt) moved(before held) bool {
 // Up to allOrders competing pods are tried in every order, and more in sampledOrders.
 const allOrders, sampledOrders = 5, 32
 
-// readmit tries the pods in the orders that matter. The kubelet's order is by creation time
+// readmitAll tries the pods in the orders that matter. The kubelet's order is by creation time
 // for each source of pods, and random among static pods.
-func (k *Kubelet) readmit(pods []*resident) []*trial {
+func (k *Kubelet) readmitAll(pods []*resident) []*trial {
 	var trials, takers, others []*trial
 	for _, r := range pods {
 		t := &trial{resident: r}
-		if k.try(t, k.initial, 0); t.takes {
+		k.readmitPod(t, k.initial, 0)
+		if t.needsNewAssignments {
 			takers = append(takers, t)
 		} else {
 			others = append(others, t)
@@ -146,15 +154,16 @@ func (k *Kubelet) readmit(pods []*resident) []*trial {
 		trials = append(trials, t)
 	}
 	turn := 0
+	// play simulates one restart, and returns what is free after it.
 	play := func(order []*trial) pool {
 		free := k.initial
 		for _, t := range order {
-			free = k.try(t, free, turn)
+			free = k.readmitPod(t, free, turn)
 		}
 		for _, t := range others {
 			// Free CPUs are all that a pod with its assignments looks at.
-			if t.hurt() || free.cpus.set.Size() != k.initial.cpus.set.Size() {
-				k.try(t, free, turn)
+			if t.isRejectedOrMoved() || free.cpus.set.Size() != k.initial.cpus.set.Size() {
+				k.readmitPod(t, free, turn)
 			}
 		}
 		turn++
@@ -167,13 +176,13 @@ func (k *Kubelet) readmit(pods []*resident) []*trial {
 	end := play(takers)
 	tight := slices.DeleteFunc(slices.Clone(takers), func(t *trial) bool {
 		again := trial{resident: t.resident}
-		k.try(&again, end, 0)
-		return !again.hurt()
+		k.readmitPod(&again, end, 0)
+		return !again.isRejectedOrMoved()
 	})
 	switch {
-	case len(tight) == 0 && !slices.ContainsFunc(takers, (*trial).hurt):
+	case len(tight) == 0 && !slices.ContainsFunc(takers, (*trial).isRejectedOrMoved):
 	case len(takers) <= allOrders:
-		permute(takers, 0, func() { play(takers); play(takers) }) // in both turns of the plugins
+		forEachPermutation(takers, 0, func() { play(takers); play(takers) }) // in both turns of the plugins
 	default:
 		random := rand.New(rand.NewPCG(1, 1))
 		for range sampledOrders {
@@ -181,7 +190,7 @@ func (k *Kubelet) readmit(pods []*resident) []*trial {
 			play(takers)
 		}
 		for _, t := range tight {
-			if !t.hurt() {
+			if !t.isRejectedOrMoved() {
 				i, last := slices.Index(takers, t), len(takers)-1
 				takers[i], takers[last] = takers[last], t
 				play(takers)
@@ -191,34 +200,34 @@ func (k *Kubelet) readmit(pods []*resident) []*trial {
 	return trials
 }
 
-func permute(list []*trial, from int, visit func()) {
+func forEachPermutation(list []*trial, from int, visit func()) {
 	if from == len(list) {
 		visit()
 	}
 	for i := from; i < len(list); i++ {
 		list[from], list[i] = list[i], list[from]
-		permute(list, from+1, visit)
+		forEachPermutation(list, from+1, visit)
 		list[from], list[i] = list[i], list[from]
 	}
 }
 
-// blameInitMemory finds the rejections that placeholders prevent, and returns those.
-func (k *Kubelet) blameInitMemory(pods []*resident, trials []*trial) kubelet.ContainerMemory {
-	if !slices.ContainsFunc(trials, (*trial).hurt) {
+// findMemoryPlaceholders finds the rejections that placeholders prevent, and returns those.
+func (k *Kubelet) findMemoryPlaceholders(pods []*resident, trials []*trial) kubelet.ContainerMemory {
+	if !slices.ContainsFunc(trials, (*trial).isRejectedOrMoved) {
 		return nil
 	}
 	placeholders, patched := kubelet.ContainerMemory{}, slices.Clone(pods)
 	for i, r := range pods {
 		names := slices.Sorted(maps.Keys(r.held.memory))
-		if len(names) == 0 || names[0] == holdings.WholePod || !r.runs() {
+		if len(names) == 0 || names[0] == holdings.WholePod || !r.isRunning() {
 			continue
 		}
 		nodes := r.held.memory[names[0]].nodes
 		patched[i] = new(*r)
 		for _, c := range r.specs[0].containers {
 			if c.role == initContainer && nodes != 0 && !slices.Contains(names, c.name) {
-				patched[i].held.memory = with(patched[i].held.memory, c.name, blocks{nodes, amounts{memory: 0}})
-				placeholders[r.uid] = with(placeholders[r.uid], c.name, []kubelet.Block{{NUMAAffinity: k.numaIDs(nodes), Type: memory}})
+				patched[i].held.memory = withEntry(patched[i].held.memory, c.name, blocks{nodes, amounts{memory: 0}})
+				placeholders[r.uid] = withEntry(placeholders[r.uid], c.name, []kubelet.Block{{NUMAAffinity: k.numaIDs(nodes), Type: memory}})
 			}
 		}
 	}
@@ -226,9 +235,10 @@ func (k *Kubelet) blameInitMemory(pods []*resident, trials []*trial) kubelet.Con
 		return nil
 	}
 	helps := false
-	for i, t := range k.readmit(patched) {
-		if r := trials[i].rejection; r != nil && !t.hurt() {
-			r.Cause, helps = InitMemory, true
+	for i, t := range k.readmitAll(patched) {
+		if r := trials[i].rejection; r != nil && !t.isRejectedOrMoved() {
+			r.Cause = InitMemory
+			helps = true
 		}
 	}
 	if !helps {
@@ -237,9 +247,9 @@ func (k *Kubelet) blameInitMemory(pods []*resident, trials []*trial) kubelet.Con
 	return placeholders
 }
 
-// tryUnrecorded finds out whether unknown memory requests matter, by assuming that each fills
+// checkUnrecordedMemory finds out whether unknown memory requests matter, by assuming that each fills
 // the largest NUMA node, or the group that its pod is on.
-func (k *Kubelet) tryUnrecorded(pods []*resident, trials []*trial) {
+func (k *Kubelet) checkUnrecordedMemory(pods []*resident, trials []*trial) {
 	largest := slices.Clone(pods)
 	for i, r := range pods {
 		if r.unrecorded == nil {
@@ -253,13 +263,13 @@ func (k *Kubelet) tryUnrecorded(pods []*resident, trials []*trial) {
 		spec.containers = slices.Clone(spec.containers)
 		for j, c := range spec.containers {
 			if slices.Contains(r.unrecorded, c.name) {
-				spec.containers[j].requests = with(c.requests, memory, size)
+				spec.containers[j].requests = withEntry(c.requests, memory, size)
 			}
 		}
 		largest[i] = new(*r)
 		largest[i].specs = []*Pod{&spec}
 	}
-	if !slices.Equal(largest, pods) && slices.ContainsFunc(k.readmit(largest), (*trial).hurt) {
+	if !slices.Equal(largest, pods) && slices.ContainsFunc(k.readmitAll(largest), (*trial).isRejectedOrMoved) {
 		for _, t := range trials {
 			t.sizeDecides = t.unrecorded != nil
 		}
@@ -271,23 +281,24 @@ func (k *Kubelet) tryUnrecorded(pods []*resident, trials []*trial) {
 func (k *Kubelet) checkTotals(trials []*trial) {
 	total := amounts{}
 	for _, t := range trials {
-		if (t.kept || t.moved) && (!k.observed || t.runs()) {
-			total.add(t.specs[0].requests())
+		if (t.kept || t.moved) && (!k.podsKnown || t.isRunning()) {
+			total.add(t.specs[0].totalRequests())
 		}
 	}
-	for _, name := range k.exceeded(total) {
+	for _, name := range k.overcommittedResources(total) {
 		for _, t := range trials {
-			if t.rejection == nil && t.specs[0].requests()[name] > 0 {
+			if t.rejection == nil && t.specs[0].totalRequests()[name] > 0 {
 				t.rejection = &Rejection{Cause: Overcommitted, Reason: "OutOf" + string(name),
-					Detail: fmt.Sprintf("all pods request %s, and the node can allocate %s", describe(name, total[name]), describe(name, k.allocatable[name]))}
+					Detail: fmt.Sprintf("all pods request %s, and the node can allocate %s",
+						formatAmount(name, total[name]), formatAmount(name, k.allocatable[name]))}
 			}
 		}
 	}
 }
 
-// exceeded returns the resources of which the node cannot allocate so much, in the kubelet's order.
-func (k *Kubelet) exceeded(total amounts) (names []kubelet.ResourceName) {
-	for _, name := range append([]kubelet.ResourceName{cpu, memory}, total.memory().names()...) {
+// overcommittedResources returns the resources of which the node cannot allocate so much, in the kubelet's order.
+func (k *Kubelet) overcommittedResources(total amounts) (names []kubelet.ResourceName) {
+	for _, name := range append([]kubelet.ResourceName{cpu, memory}, total.memoryOnly().sortedNames()...) {
 		if total[name] > k.allocatable[name] && !slices.Contains(names, name) && (name == cpu || k.machine.MemoryCapacity > 0) {
 			names = append(names, name)
 		}

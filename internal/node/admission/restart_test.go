@@ -70,14 +70,14 @@ func TestOrders(t *testing.T) {
 		for _, r := range k.residents {
 			all = append(all, &trial{resident: r})
 		}
-		permute(all, 0, func() {
+		forEachPermutation(all, 0, func() {
 			free := k.initial
 			for _, one := range all {
-				free = k.try(one, free, 0)
+				free = k.readmitPod(one, free, 0)
 			}
 		})
-		want := slices.ContainsFunc(all, (*trial).hurt)
-		if got := slices.ContainsFunc(k.readmit(k.residents), (*trial).hurt); got != want || k.err != nil {
+		want := slices.ContainsFunc(all, (*trial).isRejectedOrMoved)
+		if got := slices.ContainsFunc(k.readmitAll(k.residents), (*trial).isRejectedOrMoved); got != want || k.err != nil {
 			t.Errorf("init containers of %v MiB: loss %v, but %v over all orders (%v)", sizes, got, want, k.err)
 		}
 		if want {
@@ -126,7 +126,7 @@ func TestNUMALimit(t *testing.T) {
 		for _, policy := range []string{"none", "best-effort", "restricted", "single-numa-node"} {
 			k = started(t, busyNode(t, numa, policy, []uint64{64}))
 			out, fit := k.Restart(), k.Fit(pod, nil)
-			if why := errTooManyNodes.Error(); !slices.Equal(out.Unknown, []Doubt{{Why: why}}) || fit.Why != why || k.narrowest != nil {
+			if why := errTooManyNodes.Error(); !slices.Equal(out.Unknown, []Doubt{{Why: why}}) || fit.Why != why || k.masksBySize != nil {
 				t.Errorf("%d NUMA nodes, %s: %+v, %+v", numa, policy, out, fit)
 			}
 		}
