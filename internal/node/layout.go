@@ -51,7 +51,7 @@ type Layout struct {
 	Copied map[string]string
 	// GatedDropIns is set if the node gives its kubelet drop-ins only from some release on.
 	GatedDropIns *GatedDropIns
-	// Generated are patterns for the files that the node writes anew, and GeneratedFrom is
+	// Generated are patterns for the files that the node regenerates, and GeneratedFrom is
 	// where an operator changes what they hold, such as "the machine configuration".
 	Generated     []string
 	GeneratedFrom string

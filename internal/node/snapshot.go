@@ -21,7 +21,7 @@ type Snapshot struct {
 	Name    string // as kubectl knows it; "": unknown
 	Kubelet Kubelet
 	Layout
-	// Question is the input of a simulated start: machine, configuration, state files,
+	// Input is what a simulated start needs: machine, configuration, state files,
 	// running pods, and the gaps in them.
 	startup.Input
 

@@ -39,7 +39,7 @@ type Claim struct {
 // they have begun.
 const Prepared = "PrepareCompleted"
 
-// Read returns what the file of a driver says; nil: it is none.
+// Read decodes the checkpoint of a DRA driver. It returns nil if blob is not one.
 func Read(blob []byte) *Checkpoint {
 	var versions map[string]json.RawMessage
 	if json.Unmarshal(blob, &versions) != nil {
@@ -67,18 +67,18 @@ func Read(blob []byte) *Checkpoint {
 	if state := statefile.Parse(blob); state.Format != statefile.Foreign {
 		c.Corrupt = state.Check() != nil
 	} else {
-		c.Corrupt = !sound(versions)
+		c.Corrupt = !checksumsMatch(versions)
 	}
 	for uid, raw := range claims {
-		c.Claims = append(c.Claims, c.claim(uid, raw))
+		c.Claims = append(c.Claims, c.readClaim(uid, raw))
 	}
 	slices.SortFunc(c.Claims, func(a, b Claim) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.UID, b.UID)) })
 	return c
 }
 
-// sound checks the sums that the file has: one over v1, and one within each later
-// version. A driver sums the JSON that it writes, with 0 in the place of the sum.
-func sound(versions map[string]json.RawMessage) bool {
+// checksumsMatch checks the checksums that the file has: one over v1, and one within each later
+// version. A driver computes each over the JSON that it writes, with 0 in its place.
+func checksumsMatch(versions map[string]json.RawMessage) bool {
 	matches := func(stored json.RawMessage, text string) bool {
 		var compact bytes.Buffer
 		if json.Compact(&compact, []byte(text)) != nil {
@@ -102,8 +102,8 @@ func sound(versions map[string]json.RawMessage) bool {
 	return true
 }
 
-// claim reads a claim, which is a list of devices in the simplest drivers.
-func (c *Checkpoint) claim(uid string, raw json.RawMessage) Claim {
+// readClaim reads a claim, which is a list of devices in the simplest drivers.
+func (c *Checkpoint) readClaim(uid string, raw json.RawMessage) Claim {
 	claim := Claim{UID: uid, State: Prepared, Devices: []string{}}
 	var named struct{ CheckpointState, Name, Namespace string }
 	if json.Unmarshal(raw, &named) == nil {
@@ -114,18 +114,18 @@ func (c *Checkpoint) claim(uid string, raw json.RawMessage) Claim {
 	}
 	var tree any
 	if json.Unmarshal(raw, &tree) == nil {
-		c.devices(tree, &claim)
+		c.collectDevices(tree, &claim)
 	}
 	slices.Sort(claim.Devices)
 	return claim
 }
 
-// devices finds the devices of a claim, wherever this driver has put them.
-func (c *Checkpoint) devices(tree any, claim *Claim) {
+// collectDevices finds the devices of a claim, wherever this driver has put them.
+func (c *Checkpoint) collectDevices(tree any, claim *Claim) {
 	switch t := tree.(type) {
 	case []any:
 		for _, value := range t {
-			c.devices(value, claim)
+			c.collectDevices(value, claim)
 		}
 	case map[string]any:
 		var pool, name string
@@ -149,7 +149,7 @@ func (c *Checkpoint) devices(tree any, claim *Claim) {
 			claim.Devices = append(claim.Devices, pool+name)
 		}
 		for _, value := range t {
-			c.devices(value, claim)
+			c.collectDevices(value, claim)
 		}
 	}
 }

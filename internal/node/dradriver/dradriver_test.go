@@ -43,7 +43,7 @@ func TestRead(t *testing.T) {
 		{"null", `null`, nil},
 	} {
 		if diff := cmp.Diff(tt.want, Read([]byte(tt.file))); diff != "" {
-			t.Errorf("%s: %s", tt.name, diff)
+			t.Errorf("%s (-want +got):\n%s", tt.name, diff)
 		}
 	}
 }

@@ -65,7 +65,7 @@ func (l *List) Add(part Part, path string, err error) {
 // Find returns the first gap of the first of the parts that has one, or nil.
 func (l List) Find(parts ...Part) *Gap {
 	for _, part := range parts {
-		if g := l.first(func(g Gap) bool { return g.Part == part }); g != nil {
+		if g := l.firstMatch(func(g Gap) bool { return g.Part == part }); g != nil {
 			return g
 		}
 	}
@@ -77,17 +77,17 @@ func (l List) Has(parts ...Part) bool { return l.Find(parts...) != nil }
 
 // File returns the gap of the state file with this base name, or nil.
 func (l List) File(name string) *Gap {
-	return l.first(func(g Gap) bool { return g.Part == StateFile && path.Base(g.Path) == name })
+	return l.firstMatch(func(g Gap) bool { return g.Part == StateFile && path.Base(g.Path) == name })
 }
 
 // Denied returns the first of the kubelet's own files that the user may not read, or nil.
 func (l List) Denied() *Gap {
-	return l.first(func(g Gap) bool {
+	return l.firstMatch(func(g Gap) bool {
 		return (g.Part == Config || g.Part == StateFile) && errors.Is(g.Err, fs.ErrPermission)
 	})
 }
 
-func (l List) first(match func(Gap) bool) *Gap {
+func (l List) firstMatch(match func(Gap) bool) *Gap {
 	if i := slices.IndexFunc(l, match); i >= 0 {
 		return &l[i]
 	}

@@ -43,14 +43,15 @@ func Compare(rec Recorded, o *Observed, online cpuset.CPUSet) []Mismatch {
 		return nil
 	}
 	c := comparison{Recorded: rec, Observed: o, online: online}
-	cpus, memory := rec.CPU != nil && rec.CPU.PolicyName == config.CPUPolicyStatic, rec.Memory != nil && rec.Memory.PolicyName == config.MemoryPolicyStatic
+	cpus := rec.CPU != nil && rec.CPU.PolicyName == config.CPUPolicyStatic
+	memory := rec.Memory != nil && rec.Memory.PolicyName == config.MemoryPolicyStatic
 	if cpus {
 		c.findOwners()
 	}
 	for i, pod := range slices.Concat(o.Pods, o.Shared) {
-		eligible := i < len(o.Pods) && !rec.RequestsUnknown && !rec.podLevel(pod.UID)
+		eligible := i < len(o.Pods) && !rec.RequestsUnknown && !rec.hasPodLevelResources(pod.UID)
 		for _, ctr := range pod.Containers {
-			if !ctr.Runs || o.starting(ctr.Created) {
+			if !ctr.Runs || o.isJustStarting(ctr.Created) {
 				continue
 			}
 			if cpus {
@@ -78,26 +79,30 @@ type owner struct {
 	pod, container string
 }
 
-// podLevel reports whether a Guaranteed pod has pod-level resources, so that its containers are
+// hasPodLevelResources reports whether a Guaranteed pod has pod-level resources, so that its containers are
 // not owed assignments of their size. Up to 1.35, only containers without limits show that.
-func (rec Recorded) podLevel(uid string) bool {
+func (rec Recorded) hasPodLevelResources(uid string) bool {
 	r := rec.Allocated[uid]
-	return r.PodLevelResources != nil || rec.CPU != nil && rec.CPU.PodEntries[uid] != "" || !Guaranteed(r)
+	hasPodCPUs := rec.CPU != nil && rec.CPU.PodEntries[uid] != ""
+	return r.PodLevelResources != nil || hasPodCPUs || !Guaranteed(r)
 }
 
-// cpus are the exclusive CPUs of a container; none: it has no entry.
-func (rec Recorded) cpus(pod, container string) cpuset.CPUSet {
+// exclusiveCPUs returns the CPUs in a container's entry; none: it has no entry.
+func (rec Recorded) exclusiveCPUs(pod, container string) cpuset.CPUSet {
 	set, _ := cpulist.ParseSet(rec.CPU.Entries[pod][container]) // the file's own check reports a bad list
 	return set
 }
 
-// findOwners notes the CPUs that all other containers should have left by now. On a node whose
-// state never settles, the age of the owner tells.
+// findOwners records the exclusive CPUs that all other containers should have left by now. On a
+// node whose state never settles, the age of the owner decides.
 func (c *comparison) findOwners() {
 	for _, pod := range c.Pods {
 		for _, ctr := range pod.Containers {
-			own := c.cpus(pod.UID, ctr.Name)
-			if ctr.Runs && (c.settled() || own.Equals(ctr.InitialCPUs) && c.reconciled(ctr.Created)) {
+			if !ctr.Runs {
+				continue
+			}
+			own := c.exclusiveCPUs(pod.UID, ctr.Name)
+			if c.isSettled() || (own.Equals(ctr.InitialCPUs) && c.hadTimeToReconcile(ctr.Created)) {
 				for _, cpu := range own.List() {
 					c.owners = append(c.owners, owner{cpu, pod.UID, ctr.Name})
 				}
@@ -117,30 +122,40 @@ func (c *comparison) actualCPUs(ctr running.Container) cpuset.CPUSet {
 	return c.online
 }
 
-func (c *comparison) add(kind Kind, m Mismatch) {
+func (c *comparison) addMismatch(kind Kind, m Mismatch) {
 	m.Kind = kind
 	c.found = append(c.found, m)
 }
 
+// unchangedSinceCreation reports whether a container was created with what its entry, own, says now.
+// The kubelet assigns CPUs before it creates a container, so recent changes of the state were then
+// about other pods.
+func (c *comparison) unchangedSinceCreation(ctr running.Container, own cpuset.CPUSet, asked int, eligible bool) bool {
+	if own.Equals(ctr.InitialCPUs) {
+		return true
+	}
+	createdExclusive := eligible && asked != 0 && ctr.InitialCPUs.Size() == asked
+	return own.IsEmpty() && !createdExclusive && c.hadTimeToReconcile(ctr.Created)
+}
+
 // compareCPUs checks a running container. Eligible: the static policies apply to its pod.
 func (c *comparison) compareCPUs(pod string, ctr running.Container, eligible bool) {
-	own, asked := c.cpus(pod, ctr.Name), ctr.Asked
+	own, asked := c.exclusiveCPUs(pod, ctr.Name), ctr.Asked
 	if r, listed := c.Allocated[pod].ContainerResources[ctr.Name]; listed { // a record does not follow resizes
 		asked = WholeCPUs(r, false)
 	}
-	m := Mismatch{Pod: pod, Container: ctr.Name, Recorded: own, Observed: c.actualCPUs(ctr), Requested: uint64(asked), Assigned: uint64(own.Size())}
-	// The kubelet assigns CPUs before it creates a container. If that still agrees with the entry,
-	// recent changes of the state were about other pods.
-	asCreated := own.Equals(ctr.InitialCPUs) || own.IsEmpty() && (!eligible || asked == 0 || ctr.InitialCPUs.Size() != asked) && c.reconciled(ctr.Created)
-	if !asCreated && !c.settled() {
+	m := Mismatch{Pod: pod, Container: ctr.Name, Recorded: own, Observed: c.actualCPUs(ctr),
+		Requested: uint64(asked), Assigned: uint64(own.Size())}
+	if !c.unchangedSinceCreation(ctr, own, asked, eligible) && !c.isSettled() {
 		return
 	}
 	if own.IsEmpty() {
-		if m.Recorded, m.Victims = c.intrusion(m); m.Victims != nil {
-			c.add(Intruder, m)
+		m.Recorded, m.Victims = c.findIntrusion(m)
+		if m.Victims != nil {
+			c.addMismatch(Intruder, m)
 		}
 		if eligible && asked > 0 {
-			c.add(NoCPUEntry, m)
+			c.addMismatch(NoCPUEntry, m)
 		}
 		return
 	}
@@ -149,19 +164,23 @@ func (c *comparison) compareCPUs(pod string, ctr running.Container, eligible boo
 	}
 	// An offline CPU keeps the kubelet from starting, and is reported as that.
 	if !m.Observed.IsEmpty() && !m.Observed.Equals(own) && (c.online.IsEmpty() || own.IsSubsetOf(c.online)) {
-		_, m.Victims = c.intrusion(m)
-		c.add(OtherCPUs, m)
+		_, m.Victims = c.findIntrusion(m)
+		c.addMismatch(OtherCPUs, m)
 	}
 	if eligible && asked != own.Size() {
-		c.add(OtherCPUCount, m)
+		c.addMismatch(OtherCPUCount, m)
 	}
 }
 
-// intrusion returns the exclusive CPUs of others on which a container runs, and their pods.
-func (c *comparison) intrusion(m Mismatch) (_ cpuset.CPUSet, pods []string) {
+// findIntrusion returns the exclusive CPUs of others on which a container runs, and their pods.
+func (c *comparison) findIntrusion(m Mismatch) (_ cpuset.CPUSet, pods []string) {
 	var cpus []int
 	for _, o := range c.owners {
-		if m.Observed.Contains(o.cpu) && (o.pod != m.Pod || o.container != m.Container && c.CPU.PodEntries[m.Pod] == "") {
+		if !m.Observed.Contains(o.cpu) {
+			continue
+		}
+		// Containers of one pod may share the pod-level CPUs.
+		if o.pod != m.Pod || (o.container != m.Container && c.CPU.PodEntries[m.Pod] == "") {
 			cpus, pods = append(cpus, o.cpu), append(pods, o.pod)
 		}
 	}
@@ -172,32 +191,34 @@ func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, eligi
 	entries := c.Memory.Entries[pod.UID]
 	m := Mismatch{Pod: pod.UID, Container: ctr.Name, Observed: ctr.EffectiveMems, Requested: ctr.Memory["memory"]}
 	if entries[ctr.Name] == nil {
-		// An ephemeral container requests nothing.
-		if eligible && m.Requested > 0 && (c.settled() || len(ctr.NUMANodes) == 0 && c.reconciled(ctr.Created)) {
-			c.add(NoMemoryEntry, m)
+		entryIsDue := c.isSettled() || (len(ctr.NUMANodes) == 0 && c.hadTimeToReconcile(ctr.Created))
+		if eligible && m.Requested > 0 && entryIsDue { // an ephemeral container requests nothing
+			c.addMismatch(NoMemoryEntry, m)
 		}
 		return
 	}
 	for _, b := range entries[ctr.Name] {
-		if m.Recorded = m.Recorded.Union(cpuset.New(b.NUMAAffinity...)); b.Type == "memory" {
+		m.Recorded = m.Recorded.Union(cpuset.New(b.NUMAAffinity...))
+		if b.Type == "memory" {
 			m.Assigned += b.Size
 		}
 	}
 	// The kubelet sets cpuset.mems only when it creates a container, so there is nothing to wait for.
 	if !m.Observed.IsEmpty() && !m.Observed.Equals(m.Recorded) {
-		c.add(OtherNUMANodes, m)
+		c.addMismatch(OtherNUMANodes, m)
 	}
 	if r, listed := c.Allocated[pod.UID].ContainerResources[ctr.Name]; listed && MemoryOf(r)["memory"] == m.Assigned {
 		return // both have followed a resize
 	}
-	if eligible && m.Requested > 0 && (m.Assigned > m.Requested || m.Assigned < m.Requested && !initializing(pod, entries)) {
-		c.add(OtherMemorySize, m)
+	tooLittle := m.Assigned < m.Requested && !mayBeInitializing(pod, entries)
+	if eligible && m.Requested > 0 && (m.Assigned > m.Requested || tooLittle) {
+		c.addMismatch(OtherMemorySize, m)
 	}
 }
 
-// initializing reports whether a pod may be running an init container. Its entry lacks the memory that
+// mayBeInitializing reports whether a pod may be running an init container. Its entry lacks the memory that
 // later containers reuse, and those are not running yet.
-func initializing(pod running.Pod, entries map[string][]kubelet.Block) bool {
+func mayBeInitializing(pod running.Pod, entries map[string][]kubelet.Block) bool {
 	for name := range entries {
 		if !slices.ContainsFunc(pod.Containers, func(c running.Container) bool { return c.Name == name && c.Runs }) {
 			return true

@@ -35,7 +35,7 @@ type Recorded struct {
 func (rec Recorded) Covers(uid string) bool {
 	requests, admitted := rec.Allocated[uid]
 	switch {
-	case admitted && rec.podLevel(uid):
+	case admitted && rec.hasPodLevelResources(uid):
 		return true
 	case rec.Memory != nil && rec.Memory.PolicyName == config.MemoryPolicyStatic:
 		return rec.Memory.Entries[uid] != nil
@@ -88,28 +88,28 @@ func (o *Observed) Idle() bool { return o != nil && !o.Alive }
 func (o *Observed) HasRunningPods() bool { return o != nil && o.Alive }
 
 // Complete reports whether a pod that is not listed has left. After a boot, any pod may come back.
-func (o *Observed) Complete() bool { return o.HasRunningPods() || o.Idle() && o.Kubelet }
+func (o *Observed) Complete() bool { return o.HasRunningPods() || (o.Idle() && o.Kubelet) }
 
 // OverridesFiles reports whether the containers count for more than the files.
 func (o *Observed) OverridesFiles() bool { return o.HasRunningPods() && !o.Kubelet }
 
 const (
 	defaultPeriod = 10 * time.Second
-	// startup is how long a runtime may take from writing a record to setting up the cgroup.
-	startup = 10 * time.Second
+	// cgroupSetupTime is how long a runtime may take from writing a record to setting up the cgroup.
+	cgroupSetupTime = 10 * time.Second
 )
 
-// reconciled reports whether the kubelet has had time to update cpusets after an event. That
+// hadTimeToReconcile reports whether the kubelet has had time to update cpusets after an event. That
 // can just miss a pass, and a pass over many containers takes its time too.
-func (o *Observed) reconciled(event time.Time) bool {
+func (o *Observed) hadTimeToReconcile(event time.Time) bool {
 	return event.IsZero() || o.At.Sub(event)/3 > max(o.ReconcilePeriod, defaultPeriod)
 }
 
-// settled reports whether all containers should agree with the state files by now.
-func (o *Observed) settled() bool { return o.reconciled(o.Changed) }
+// isSettled reports whether all containers should agree with the state files by now.
+func (o *Observed) isSettled() bool { return o.hadTimeToReconcile(o.Changed) }
 
-func (o *Observed) starting(created time.Time) bool {
-	return o.Kubelet && !created.IsZero() && o.At.Sub(created) < startup
+func (o *Observed) isJustStarting(created time.Time) bool {
+	return o.Kubelet && !created.IsZero() && o.At.Sub(created) < cgroupSetupTime
 }
 
 func sortedKeys[K int | string, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }

@@ -9,7 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// Inferred are the assignments that containers prove, whatever the state files say.
+// Inferred are the assignments that containers show, whatever the state files say.
 type Inferred struct {
 	// All has running containers before ended ones.
 	All []Assignment
@@ -20,10 +20,10 @@ type Inferred struct {
 	CPUs, Reserved cpuset.CPUSet
 
 	shared []cpuset.CPUSet // see findShared
-	pool   cpuset.CPUSet   // which is left for all others
+	pool   cpuset.CPUSet   // the CPUs that no container has exclusively
 }
 
-// Assignment is what one container has to itself.
+// Assignment is the exclusive CPUs and the memory blocks of one container.
 type Assignment struct {
 	Pod, Container string
 	Runs           bool // others have ended, but a kubelet keeps their entries
@@ -36,13 +36,13 @@ type Assignment struct {
 	By     string // what says so
 }
 
-// Ambiguity is about a container; "": its pod as a whole.
+// Ambiguity says why the assignment of a container is unknown. Without a Container it is about the whole pod.
 type Ambiguity struct {
 	Pod, Container, Why string
 	only                kubelet.Kind // of the file that it is about; "": both
 }
 
-// Concerns reports whether what a file says is in doubt.
+// Concerns reports whether the ambiguity is about this state file.
 func (d Ambiguity) Concerns(file string) bool {
 	return d.only == "" || d.only == kubelet.KindOfName(file)
 }
@@ -78,28 +78,29 @@ func (s Setup) infer(o *Observed) *Inferred {
 	}
 	for _, pod := range pods {
 		if pod.Unknown != "" {
-			c.doubt(pod.UID, "", pod.Unknown)
+			c.addAmbiguity(pod.UID, "", pod.Unknown)
 		}
 		if asked, listed := admitted[pod.UID]; s.WholePods && (asked.PodLevelResources != nil || !listed) {
-			c.doubt(pod.UID, "", "no cgroup shows what a pod has as a whole")
+			c.addAmbiguity(pod.UID, "", "no cgroup shows what a pod has as a whole")
 		}
 	}
 	// With entries for only the containers of such a pod, a kubelet would never free what they list.
 	pods = slices.DeleteFunc(slices.Clone(pods), func(p running.Pod) bool { return s.WholePods && admitted[p.UID].PodLevelResources != nil })
 	c.findShared(pods, o.Shared)
-	c.take(pods, func(pod string, ctr running.Container) bool {
+	c.addRunning(pods, func(pod string, ctr running.Container) bool {
 		// A pod that is deleted by force loses its entries before its containers end.
 		_, kept := admitted[pod]
-		return o.Kubelet && !o.settled() && (o.starting(ctr.Created) || s.Allocated != nil && !kept)
+		deleted := s.Allocated != nil && !kept
+		return o.Kubelet && !o.isSettled() && (o.isJustStarting(ctr.Created) || deleted)
 	})
-	c.ended(pods, admitted)
+	c.addEnded(pods, admitted)
 	if s.HugePages {
-		c.hugePages(pods, admitted)
+		c.addHugePages(pods, admitted)
 	}
 	return c
 }
 
-func (c *Inferred) doubt(pod, container, why string) {
+func (c *Inferred) addAmbiguity(pod, container, why string) {
 	if d := (Ambiguity{Pod: pod, Container: container, Why: why}); !slices.Contains(c.Ambiguities, d) {
 		c.Ambiguities = append(c.Ambiguities, d)
 	}
@@ -109,5 +110,5 @@ func (c *Inferred) doubt(pod, container, why string) {
 // may be changing them.
 func (o *Observed) InCPUState(st *kubelet.CPUState, a Assignment) bool {
 	_, listed := st.Entries[a.Pod][a.Container]
-	return listed && (!o.OverridesFiles() || !a.Runs || Recorded{CPU: st}.cpus(a.Pod, a.Container).Equals(a.CPUs))
+	return listed && (!o.OverridesFiles() || !a.Runs || Recorded{CPU: st}.exclusiveCPUs(a.Pod, a.Container).Equals(a.CPUs))
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// hugePages adds the hugepages of containers. By default, containerd keeps no
+// addHugePages adds the hugepages of containers. By default, containerd keeps no
 // record of them. From 1.33 on, the kubelet lists them for each container; before, only the
 // cgroup of the pod tells.
-func (c *Inferred) hugePages(pods []running.Pod, admitted map[string]kubelet.PodResources) {
+func (c *Inferred) addHugePages(pods []running.Pod, admitted map[string]kubelet.PodResources) {
 	for i := range c.All {
 		a := &c.All[i]
 		if a.Memory == nil {
@@ -22,17 +22,20 @@ func (c *Inferred) hugePages(pods []running.Pod, admitted map[string]kubelet.Pod
 			pages = MemoryOf(asked)
 		} else {
 			pod := pods[slices.IndexFunc(pods, func(p running.Pod) bool { return p.UID == a.Pod })]
-			if pages = pod.HugePages; pages == nil || len(pod.Containers) > 1 && !c.recorded(pod) {
+			pages = pod.HugePages
+			if pages == nil || (len(pod.Containers) > 1 && !c.hugePagesAddUp(pod)) {
 				if pages != nil { // it has some, so let the kubelet count them
 					a.Memory = nil
 				}
-				c.Ambiguities = append(c.Ambiguities, Ambiguity{Pod: a.Pod, Why: "nothing records how many hugepages each container has", only: kubelet.Memory})
+				const why = "nothing records how many hugepages each container has"
+				c.Ambiguities = append(c.Ambiguities, Ambiguity{Pod: a.Pod, Why: why, only: kubelet.Memory})
 				continue
 			}
 		}
 		for _, name := range sortedKeys(pages) {
 			if pages[name] > 0 && a.Amount(name) == 0 {
-				a.Memory = append(a.Memory, kubelet.Block{NUMAAffinity: a.Memory[0].NUMAAffinity, Type: kubelet.ResourceName(name), Size: pages[name]})
+				block := kubelet.Block{NUMAAffinity: a.Memory[0].NUMAAffinity, Type: kubelet.ResourceName(name), Size: pages[name]}
+				a.Memory = append(a.Memory, block)
 			}
 		}
 		slices.SortFunc(a.Memory, func(a, b kubelet.Block) int { return cmp.Compare(a.Type, b.Type) })
@@ -49,8 +52,8 @@ func Blocks(c running.Container) (all []kubelet.Block) {
 	return all
 }
 
-// recorded reports whether the containers of a pod have all hugepages that it has.
-func (c *Inferred) recorded(pod running.Pod) bool {
+// hugePagesAddUp reports whether the containers of a pod have all hugepages that it has.
+func (c *Inferred) hugePagesAddUp(pod running.Pod) bool {
 	for name, rest := range pod.HugePages {
 		for _, a := range c.All {
 			if a.Pod == pod.UID {

@@ -30,10 +30,12 @@ func MemoryPools(st *kubelet.MemoryState) (pools []MemoryPool) {
 			key = slices.Min(append([]int{id}, n.Cells...))
 		}
 		if _, known := index[key]; !known {
-			index[key], pools = len(pools), append(pools, MemoryPool{InUse: key != unused})
+			index[key] = len(pools)
+			pools = append(pools, MemoryPool{InUse: key != unused})
 		}
 		pool := &pools[index[key]]
-		pool.Nodes, pool.Free = append(pool.Nodes, id), pool.Free+n.MemoryMap["memory"].Free
+		pool.Nodes = append(pool.Nodes, id)
+		pool.Free += n.MemoryMap["memory"].Free
 	}
 	return pools
 }

@@ -31,12 +31,16 @@ func Burstable(r kubelet.Requirements) kubelet.ResourceName {
 	return ""
 }
 
-// WholeCPUs is how many CPUs are asked for as the static policy wants it: a whole
-// number, with the same limit.
-func WholeCPUs(r kubelet.Requirements, limits bool) int {
+// WholeCPUs returns the CPU request if it is a whole number and equals its limit, as the static
+// policy requires, or else 0. A request without a limit counts unless needsLimit is set.
+func WholeCPUs(r kubelet.Requirements, needsLimit bool) int {
 	request, asked := r.Requests["cpu"]
-	limit, bounded := r.Limits["cpu"]
-	if !asked || bounded && !request.Equal(limit) || !bounded && limits {
+	limit, limited := r.Limits["cpu"]
+	limitAgrees := !needsLimit
+	if limited {
+		limitAgrees = request.Equal(limit)
+	}
+	if !asked || !limitAgrees {
 		return 0
 	}
 	n, ok := request.Int64() // of 2000m too: a kubelet may count it either way

@@ -38,7 +38,7 @@ func Statuses(o *Observed) func(pod, container string) Status {
 		switch {
 		case uid == "": // files of old kubelets name only container IDs
 			return ""
-		case !exists && len(pods) > 0 && !o.starting(o.Changed): // admission comes before the cgroup
+		case !exists && len(pods) > 0 && !o.isJustStarting(o.Changed): // admission comes before the cgroup
 			return Gone
 		case !exists, p.Stopped:
 			return NotRunning

@@ -48,7 +48,8 @@ func Adopt(q startup.Input, file string) (a Adoption, err error) {
 	}
 	q.Only = kubelet.KindOfName(file)
 	a = Adoption{File: file, Release: q.Releases[0]}
-	if a.Before, err = start(q); err != nil {
+	a.Before, err = simulateStart(q)
+	if err != nil {
 		return a, err
 	}
 	if refusal := (&planner{q: q}).adopt(&a); refusal != nil {
@@ -57,9 +58,9 @@ func Adopt(q startup.Input, file string) (a Adoption, err error) {
 	return a, nil
 }
 
-func (p *planner) adopt(a *Adoption) (refusal error) {
-	old, found := p.q.Files[a.File]
-	v := p.judge(a.File, old)
+// checkAdoptable returns why the file, which has the verdict v, is no case for Adopt; nil: it is one.
+func (p *planner) checkAdoptable(a *Adoption, v *kubelet.Verdict) error {
+	_, found := p.q.Files[a.File]
 	fault := slices.IndexFunc(v.Findings, func(f kubelet.Finding) bool {
 		return f.Severity != kubelet.SeverityInfo && f.Code != finding.CPUsUnassigned.Code // which the machine decides
 	})
@@ -78,39 +79,54 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 		return fmt.Errorf("kubelet %s starts with it as it is", a.Release)
 	case slices.Contains(a.Before.Possible, ""):
 		return fmt.Errorf("kubelet %s sometimes starts with it: try again", a.Release)
-	case !fits(a.Before):
+	case !acceptsConfig(a.Before):
 		return fmt.Errorf("kubelet %s does not come to read it: %s", a.Release, a.Before.Error)
 	}
-	s := p.adapt(a.File)
+	return nil
+}
+
+// adopt fills in the new file and the kind of change, or returns why the file stays as it is.
+func (p *planner) adopt(a *Adoption) (refusal error) {
+	old := p.q.Files[a.File]
+	v := p.verdictOf(a.File, old)
+	if err := p.checkAdoptable(a, &v); err != nil {
+		return err
+	}
+	s := p.adaptToNode(a.File)
 	if strings.EqualFold(v.Policy, "none") {
-		s, a.Change = p.renew(a.File), AdoptPolicy
+		s, a.Change = p.replaceWithEmpty(a.File), AdoptPolicy
 	}
 	switch {
 	case s == nil:
 		return fmt.Errorf("no change that keeps all assignments helps: %s", a.Before.Error)
-	case s.unread || len(s.loses) > 0:
+	case s.lossUnknown || len(s.loses) > 0:
 		return errors.New(s.Basis)
 	}
 	files := maps.Clone(p.q.Files)
 	files[a.File] = s.blob
-	if a.After, refusal = p.simulate(files); refusal != nil || !a.After.Starts {
-		return cmp.Or(refusal, fmt.Errorf("kubelet %s would refuse the new file as well: %s", a.Release, cmp.Or(a.After.Error, a.After.Undecided)))
+	a.After, refusal = p.simulateWith(files)
+	if refusal != nil {
+		return refusal
+	}
+	if !a.After.Starts {
+		return fmt.Errorf("kubelet %s would refuse the new file as well: %s", a.Release, cmp.Or(a.After.Error, a.After.Undecided))
 	}
 	switch {
 	case a.Change != "":
 	case v.Kind == kubelet.CPU:
-		a.Change, refusal = p.cpuChange(v.Kubelets[0].State().(*kubelet.CPUState), cpulist.Set(a.After.CPU.DefaultCPUSet), cpulist.Set(a.After.ReservedCPUs))
+		shared, reserved := cpulist.Set(a.After.CPU.DefaultCPUSet), cpulist.Set(a.After.ReservedCPUs)
+		a.Change, refusal = p.classifyCPUChange(v.Kubelets[0].State().(*kubelet.CPUState), shared, reserved)
 	default:
-		a.Change, refusal = AdoptMemory, onlyDrift(v.Content.(*kubelet.MemoryState), a.After.Memory)
+		a.Change, refusal = AdoptMemory, checkOnlyTotalsDrifted(v.Content.(*kubelet.MemoryState), a.After.Memory)
 	}
 	if refusal == nil {
-		a.Bytes, a.Changes = s.blob, p.changes(a.File, old, s.blob)
+		a.Bytes, a.Changes = s.blob, p.diffContents(a.File, old, s.blob)
 	}
 	return refusal
 }
 
-// cpuChange names the change that gives a state another shared pool.
-func (p *planner) cpuChange(old *kubelet.CPUState, is, reserved cpuset.CPUSet) (string, error) {
+// classifyCPUChange returns the change of the node that explains why old needs a new shared pool, is.
+func (p *planner) classifyCPUChange(old *kubelet.CPUState, is, reserved cpuset.CPUSet) (string, error) {
 	was := cpulist.Set(old.DefaultCPUSet)
 	added, removed := is.Difference(was), was.Difference(is)
 	for _, n := range p.q.Machine.Nodes {
@@ -124,7 +140,7 @@ func (p *planner) cpuChange(old *kubelet.CPUState, is, reserved cpuset.CPUSet) (
 	switch {
 	case !removed.IsSubsetOf(reserved):
 		return "", fmt.Errorf("CPUs of the default set are no longer there: %s", removed.Difference(reserved))
-	case added.IsEmpty() && reserved.IsSubsetOf(was) || reserved.IsSubsetOf(added):
+	case added.IsEmpty() && reserved.IsSubsetOf(was), reserved.IsSubsetOf(added):
 		return "", errors.New("no CPUs were added; perhaps strict-cpu-reservation was turned on or off")
 	case !added.IsEmpty() && len(p.q.UnlistedPods(old).Pods) > 0: // an interrupted write is not among the four
 		return "", errors.New("other files of the node name pods that may have these CPUs")
@@ -134,15 +150,19 @@ func (p *planner) cpuChange(old *kubelet.CPUState, is, reserved cpuset.CPUSet) (
 	return AdoptReserved, nil
 }
 
-// onlyDrift returns an error if more has changed than totals of memory and of unassigned hugepages.
-func onlyDrift(was, is *kubelet.MemoryState) error {
+// checkOnlyTotalsDrifted returns an error if more has changed than totals of memory and of unassigned hugepages.
+func checkOnlyTotalsDrifted(was, is *kubelet.MemoryState) error {
 	drifted := func(a, b *kubelet.NUMANode) bool {
 		if a == nil || b == nil {
 			return false
 		}
 		for name, old := range a.MemoryMap {
 			now := cmp.Or(b.MemoryMap[name], new(kubelet.MemoryTable))
-			if old == nil || old.SystemReserved != now.SystemReserved || name != "memory" && old.Reserved > 0 && old.TotalMemSize != now.TotalMemSize {
+			if old == nil || old.SystemReserved != now.SystemReserved {
+				return false
+			}
+			assignedHugePages := name != "memory" && old.Reserved > 0
+			if assignedHugePages && old.TotalMemSize != now.TotalMemSize {
 				return false
 			}
 		}

@@ -14,9 +14,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// adapt changes a good file for the machine and the policy.
-func (p *planner) adapt(file string) *Step {
-	v := p.judge(file, p.q.Files[file])
+// adaptToNode changes an intact file to suit the machine and the policy.
+func (p *planner) adaptToNode(file string) *Step {
+	v := p.verdictOf(file, p.q.Files[file])
 	if v.State != kubelet.StateOK || len(v.Kubelets) != 1 {
 		return nil
 	}
@@ -34,13 +34,13 @@ func (p *planner) adapt(file string) *Step {
 	return nil
 }
 
-// adaptCPUs leaves pods their CPUs and gives all others to the shared pool. A pod
-// whose CPUs are gone or reserved now, or of whose CPUs this kubelet ignores some,
-// loses all of its own. Full is what the file says, and st what the kubelet makes of it.
+// adaptCPUs lets pods keep their CPUs and gives all others to the shared pool. A pod loses all
+// its exclusive CPUs if some are gone, are reserved now, or are ignored by this kubelet.
+// Full is what the file says, and st what the kubelet reads of it.
 func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strict bool) *Step {
 	q := p.q
 	q.Only = kubelet.CPU
-	a, err := start(q)
+	a, err := simulateStart(q)
 	if err != nil || a.ReservedCPUs == "" {
 		return nil
 	}
@@ -51,56 +51,61 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strict bool) *Step {
 		shared = machine.Difference(reserved)
 	}
 	s := &Step{Does: Adapt}
-	new := *st
-	new.Entries, new.PodEntries, new.Baselines = maps.Clone(st.Entries), maps.Clone(st.PodEntries), maps.Clone(st.Baselines)
+	adapted := *st
+	adapted.Entries, adapted.PodEntries, adapted.Baselines = maps.Clone(st.Entries), maps.Clone(st.PodEntries), maps.Clone(st.Baselines)
 	known := cpulist.Set(st.DefaultCPUSet)
-	for _, h := range p.holders(startup.CPUManagerState) {
+	for _, h := range p.holdersIn(startup.CPUManagerState) {
 		own := holdings.PodCPUs(full, h.Pod)
 		known = known.Union(own)
 		if !own.Equals(holdings.PodCPUs(st, h.Pod)) || !own.IsSubsetOf(shared) || !own.Intersection(reserved).IsEmpty() {
-			delete(new.Entries, h.Pod)
-			delete(new.PodEntries, h.Pod)
-			delete(new.Baselines, h.Pod)
+			delete(adapted.Entries, h.Pod)
+			delete(adapted.PodEntries, h.Pod)
+			delete(adapted.Baselines, h.Pod)
 			s.loses = append(s.loses, h)
 			continue
 		}
 		shared = shared.Difference(own)
 	}
-	new.DefaultCPUSet = shared.String()
+	adapted.DefaultCPUSet = shared.String()
 	given := shared.Difference(known)
-	switch s.Basis = "no pod has the CPUs that change"; {
+	s.Basis = "no pod has the CPUs that change"
+	switch {
 	case s.loses != nil:
 		s.Basis = "the file cannot be repaired without a loss"
-		if off := cpuset.New(p.q.Machine.Offline...); slices.ContainsFunc(s.loses, func(h startup.Holder) bool { return !cpulist.Set(h.CPUs).Intersection(off).IsEmpty() }) {
+		offline := cpuset.New(p.q.Machine.Offline...)
+		hasOfflineCPUs := func(h startup.Holder) bool { return !cpulist.Set(h.CPUs).Intersection(offline).IsEmpty() }
+		if slices.ContainsFunc(s.loses, hasOfflineCPUs) {
 			s.Basis = "the file cannot have CPUs that are offline; to turn them on again costs nothing"
 		}
 	case !given.IsEmpty():
-		// Of strictly reserved CPUs a file says nothing either.
+		// A file does not list strictly reserved CPUs either.
 		moved := strict && reserved.IsSubsetOf(cpulist.Set(st.DefaultCPUSet)) && given.Size() <= reserved.Size()
-		s.Basis, s.loses, s.unread = p.basis(st, given, known, moved)
+		s.Basis, s.loses, s.lossUnknown = p.assessUnlistedCPUs(st, given, known, moved)
 	}
-	s.blob, err = kubelet.Encode(&new, p.q.Releases[0], p.gates())
+	s.blob, err = kubelet.Encode(&adapted, p.q.Releases[0], p.formatGates())
 	if err != nil {
 		return nil
 	}
 	return s
 }
 
-// basis says why CPUs of which a file knows nothing may be given away. A file does
-// not tell new CPUs from those of a pod that was lost from it. Moved: as many others are
-// strictly reserved instead.
-func (p *planner) basis(st *kubelet.CPUState, given, known cpuset.CPUSet, moved bool) (why string, loses []startup.Holder, unread bool) {
+// assessUnlistedCPUs returns the basis for adding the given CPUs, which the file does not list, to the
+// shared pool, and which pods may lose by that. The file alone does not distinguish new CPUs from those of
+// a pod whose entry is missing. Moved: as many other CPUs are strictly reserved instead.
+func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, given, known cpuset.CPUSet, moved bool) (
+	why string, loses []startup.Holder, lossUnknown bool,
+) {
 	absent := p.q.UnlistedPods(st)
 	switch {
 	case absent.Unread:
 		return "other files of the node cannot be read, so a pod may have these CPUs", nil, true
-	case absent.HalfWritten(given.Size()) && !p.torn:
+	case absent.HalfWritten(given.Size()) && !p.truncated:
 		return "the kubelet was killed while it took the CPUs back", nil, false
 	case len(absent.Pods) > 0:
-		return "other files of the node name pods that may have these CPUs", listed(absent), false
+		return "other files of the node name pods that may have these CPUs", asHolders(absent), false
 	case absent.All:
 		return "no pod has these CPUs: the node's other files name them all", nil, false
-	case p.torn:
+	case p.truncated:
 		return "", nil, true
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.q.Backups)) {
@@ -126,7 +131,7 @@ func (p *planner) basis(st *kubelet.CPUState, given, known cpuset.CPUSet, moved 
 	return "the CPUs are new: they have higher numbers than all that the file knows", nil, false
 }
 
-func listed(a startup.UnlistedPods) (pods []startup.Holder) {
+func asHolders(a startup.UnlistedPods) (pods []startup.Holder) {
 	for _, pod := range slices.Sorted(maps.Keys(a.Pods)) {
 		pods = append(pods, startup.Holder{Pod: pod})
 	}

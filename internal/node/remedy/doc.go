@@ -2,7 +2,7 @@
 // kubelet starts.
 //
 // A remedy proposes new bytes for one file and says what they rest on.
-// [preflight.Start] has the last word: a proposal counts only if the kubelet accepts the
+// [startup.Start] has the last word: a proposal counts only if the kubelet accepts the
 // file, except that a restored or rebuilt file may still need adapting.
 //
 // The remedies come in this order, and each begins with what the

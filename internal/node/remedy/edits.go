@@ -29,7 +29,7 @@ func (s *Step) Edits() (edits []Edit) {
 		if both := c.Old + c.New; c.Old == c.New || strings.Contains(both, "{") || strings.Contains(both, secret.Hidden) {
 			return nil
 		}
-		edits = append(edits, Edit{subject(c.Path), cmp.Or(c.New, "none"), cmp.Or(c.Old, "none")})
+		edits = append(edits, Edit{subjectOfPath(c.Path), cmp.Or(c.New, "none"), cmp.Or(c.Old, "none")})
 	}
 	return edits
 }
@@ -51,7 +51,7 @@ func pathPattern(path string) *regexp.Regexp {
 	return regexp.MustCompile("^" + strings.ReplaceAll(path, "[*]", `\["([^"]+)"\]`) + "$")
 }
 
-func subject(path string) string {
+func subjectOfPath(path string) string {
 	for _, s := range subjects {
 		if s.path.MatchString(path) {
 			return s.path.ReplaceAllString(path, s.name)

@@ -73,13 +73,13 @@ func TestRebuildEvidence(t *testing.T) {
 			plan, err := remedy.Find(t.Context(), q)
 			c := plan.Change(tt.file)
 			if err != nil || c == nil || !plan.After.Starts || has(c.New, tt.file, "a", "app") == "" {
-				t.Fatalf("%v: %+v", err, plan)
+				t.Fatalf("got %+v, %v; want a plan with which the kubelet starts and a/app has an entry", plan, err)
 			}
 			if c.Lossy() != (tt.loses != "") || !strings.Contains(fmt.Sprint(c.Loses), tt.loses) {
 				t.Errorf("loses: %v", c.Loses)
 			}
 			if tt.b == nil && !strings.HasSuffix(c.Basis(), ": b") || tt.b != nil && has(c.New, tt.file, "b", tt.b[0].Name) != tt.entry {
-				t.Errorf("%s: %s", c.Basis(), c.New)
+				t.Errorf("got basis %q and file %s; want b named in the basis if it has no containers, or else its entry %q", c.Basis(), c.New, tt.entry)
 			}
 		})
 	}
@@ -106,7 +106,7 @@ func TestRebuildKeepsWaitingPods(t *testing.T) {
 	plan, err := remedy.Find(t.Context(), q)
 	c := plan.Change(memory)
 	if err != nil || c == nil || !strings.HasSuffix(c.Basis(), ": large") {
-		t.Fatalf("%v: %+v", err, c)
+		t.Fatalf("got %+v, %v; want a change whose basis ends with the pod large", c, err)
 	}
 	for pod, want := range map[string]bool{"a": true, "pulling": true, "rebooted": true, "deleted": false, "large": false} {
 		if kept := has(c.New, memory, pod, "app") != ""; kept != want {

@@ -8,8 +8,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// maxChance is how likely an explanation may be an accident that only this machine
-// speaks for as well.
+// maxChance is the highest accepted probability that an explanation matches by accident,
+// if it also fits the machine.
 const maxChance = 1e-3
 
 // restore undoes what happened to a file, if that is known for certain, or if of all
@@ -18,12 +18,15 @@ func (p *planner) restore(file string) *Step {
 	blob := p.q.Files[file]
 	found := p.q.Diagnose(p.ctx, file)
 	found = slices.DeleteFunc(found, func(x kubelet.Explanation) bool { return x.Was == nil })
-	if len(found) == 1 && found[0].Confidence == kubelet.Certain && !halved(file, blob, &found[0]) {
+	if len(found) == 1 && found[0].Confidence == kubelet.Certain && !mayLackNewerHalf(file, blob, &found[0]) {
 		return &Step{Does: Restore, Basis: "the checksum proves it", Undone: &found[0], blob: found[0].Was}
 	}
 	all := len(found)
-	found = slices.DeleteFunc(found, func(x kubelet.Explanation) bool { return x.Chance > maxChance || len(p.faults(file, x.Was)) > 0 })
-	if len(found) != 1 || (p.alone || p.restoreOnly) && !complete(file, found[0].Was) {
+	found = slices.DeleteFunc(found, func(x kubelet.Explanation) bool { return x.Chance > maxChance || len(p.faultsWith(file, x.Was)) > 0 })
+	if len(found) != 1 {
+		return nil
+	}
+	if (p.fileOnly || p.restoreOnly) && !accountsForEverything(file, found[0].Was) {
 		return nil
 	}
 	s := &Step{Does: Restore, Basis: "the checksum matches again, and nothing is missing", Undone: &found[0], blob: found[0].Was}
@@ -33,17 +36,18 @@ func (p *planner) restore(file string) *Step {
 	return s
 }
 
-// halved reports whether a file that says everything twice may have lost the half
-// that says more.
-func halved(file string, blob []byte, x *kubelet.Explanation) bool {
+// mayLackNewerHalf reports whether a file that stores its state in two formats may have lost
+// the newer one, which says more.
+func mayLackNewerHalf(file string, blob []byte, x *kubelet.Explanation) bool {
 	o := kubelet.Options{FileName: file}
 	was := kubelet.Judge(blob, o).Format
-	return x.Kind == kubelet.KindTruncated || was != "" && was != kubelet.Judge(x.Was, o).Format
+	return x.Kind == kubelet.KindTruncated || (was != "" && was != kubelet.Judge(x.Was, o).Format)
 }
 
-// complete reports whether a file says of all CPUs and memory who has them.
-func complete(file string, blob []byte) bool {
-	return !slices.ContainsFunc(kubelet.Judge(blob, kubelet.Options{FileName: file}).Findings, func(f kubelet.Finding) bool { return f.Severity != kubelet.SeverityInfo })
+// accountsForEverything reports whether a file says who has each CPU and all memory.
+func accountsForEverything(file string, blob []byte) bool {
+	findings := kubelet.Judge(blob, kubelet.Options{FileName: file}).Findings
+	return !slices.ContainsFunc(findings, func(f kubelet.Finding) bool { return f.Severity != kubelet.SeverityInfo })
 }
 
 // convert writes a file as this kubelet does.
@@ -51,26 +55,27 @@ func (p *planner) convert(file string) *Step {
 	if len(p.q.Releases) == 0 || p.restoreOnly {
 		return nil
 	}
-	blob, err := kubelet.Convert(p.q.Files[file], p.q.Releases[0], p.gates(), kubelet.Options{FileName: file, Containers: p.q.Containers})
+	blob, err := kubelet.Convert(p.q.Files[file], p.q.Releases[0], p.formatGates(), kubelet.Options{FileName: file, Containers: p.q.Containers})
 	if err != nil {
 		return nil
 	}
 	return &Step{Does: Convert, Basis: "the new file says the same", blob: blob}
 }
 
-// renew starts a file anew, as a kubelet does that finds none. That costs pods what
-// they hold by it.
-func (p *planner) renew(file string) *Step {
+// replaceWithEmpty proposes the file that a kubelet writes if it finds none. Pods lose the
+// assignments that the old file records.
+func (p *planner) replaceWithEmpty(file string) *Step {
 	q := p.q
 	q.Files, q.Backups, q.Only = nil, nil, kubelet.KindOfName(file)
 	var fresh any
 	switch q.Only {
 	case kubelet.CPU, kubelet.Memory:
-		a, err := start(q)
+		a, err := simulateStart(q)
 		if err != nil || !a.Starts {
 			return nil
 		}
-		if fresh = a.CPU; q.Only == kubelet.Memory {
+		fresh = a.CPU
+		if q.Only == kubelet.Memory {
 			fresh = a.Memory
 		}
 	case kubelet.DRA:
@@ -80,25 +85,26 @@ func (p *planner) renew(file string) *Step {
 	default:
 		return nil // the kubelet makes a new one by itself, which is what costs
 	}
-	blob, err := kubelet.Encode(fresh, q.Releases[0], p.gates())
+	blob, err := kubelet.Encode(fresh, q.Releases[0], p.formatGates())
 	if err != nil {
 		return nil
 	}
 	s := &Step{Does: Renew, Basis: "no pod holds anything by this file", blob: blob}
 	held, readable := p.q.Holders(file)
-	s.loses, s.unread = held, !readable
-	if absent := p.q.UnlistedPods(new(kubelet.CPUState)); q.Only == kubelet.CPU && !readable && held == nil && absent.All && !absent.Unread {
-		s.loses, s.unread = listed(absent), false // the other files name every pod
+	s.loses, s.lossUnknown = held, !readable
+	absent := p.q.UnlistedPods(new(kubelet.CPUState))
+	if q.Only == kubelet.CPU && !readable && held == nil && absent.All && !absent.Unread {
+		s.loses, s.lossUnknown = asHolders(absent), false // the other files name every pod
 		s.Basis = "by the node's other files no pod has CPUs of its own"
 	}
-	if len(s.loses) > 0 || s.unread {
+	if len(s.loses) > 0 || s.lossUnknown {
 		s.Basis = "the file cannot be repaired without a loss"
 	}
 	return s
 }
 
-// holders are the pods that a file names.
-func (p *planner) holders(file string) []startup.Holder {
+// holdersIn are the pods that a file names.
+func (p *planner) holdersIn(file string) []startup.Holder {
 	held, _ := p.q.Holders(file)
 	return held
 }

@@ -57,7 +57,7 @@ func TestFindAlone(t *testing.T) {
 	} {
 		old := written(t, tt.golden)
 		if c := remedy.FindAlone(t.Context(), "file", tt.damage(bytes.Clone(old)), nil); c == nil || !bytes.Equal(c.New, old) {
-			t.Errorf("%s: %+v", tt.name, c)
+			t.Errorf("%s: got %+v, want the original file back", tt.name, c)
 		}
 	}
 }
@@ -80,7 +80,7 @@ func TestFindAloneRefuses(t *testing.T) {
 		{"pod-level CPUs that 1.35 does not know", pods, bytes.Clone, []string{"1.35"}},
 	} {
 		if c := remedy.FindAlone(t.Context(), "cpu_manager_state", tt.damage(written(t, tt.golden)), tt.releases); c != nil {
-			t.Errorf("%s: %s", tt.name, c.What())
+			t.Errorf("%s: got %q, want no change", tt.name, c.What())
 		}
 	}
 }

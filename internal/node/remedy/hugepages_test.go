@@ -52,7 +52,7 @@ func TestRebuildHugePages(t *testing.T) {
 			}
 			c := plan.Change(memory)
 			if c == nil || len(c.Loses) > 0 != tt.named {
-				t.Fatalf("%+v", c)
+				t.Fatalf("got %+v, want a change with losses = %v", c, tt.named)
 			}
 			want := uint64(0)
 			if tt.admitted || tt.cgroup[pages] > 0 {
@@ -67,11 +67,11 @@ func TestRebuildHugePages(t *testing.T) {
 					}
 				}
 				if got != want {
-					t.Errorf("%+v", blocks)
+					t.Errorf("got %v, want %v, in the blocks %+v", got, want, blocks)
 				}
 			}
 			if !tt.named && len(st.Entries[app]) != tt.containers {
-				t.Errorf("%+v", st.Entries)
+				t.Errorf("got the entries %+v, want %d containers of the pod", st.Entries, tt.containers)
 			}
 		})
 	}

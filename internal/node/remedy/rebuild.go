@@ -27,8 +27,8 @@ type Evidence struct {
 // containers on the node have.
 func (p *planner) rebuild(file string) *Step {
 	switch {
-	case p.alone:
-	case file == startup.CPUManagerState && p.q.Settings().StaticCPU() && p.lacksPods():
+	case p.fileOnly:
+	case file == startup.CPUManagerState && p.q.Settings().StaticCPU() && p.cpuStateMayLackPods():
 		return p.rebuildCPUs()
 	case file == startup.MemoryManagerState && p.q.Settings().StaticMemory():
 		return p.rebuildMemory()
@@ -36,48 +36,49 @@ func (p *planner) rebuild(file string) *Step {
 	return nil
 }
 
-// good returns what a file says if it is as a kubelet wrote it.
-func (p *planner) good(file string) any {
-	if v := p.judge(file, p.q.Files[file]); v.State == kubelet.StateOK {
+// intactContent returns what a file says if it is as a kubelet wrote it.
+func (p *planner) intactContent(file string) any {
+	if v := p.verdictOf(file, p.q.Files[file]); v.State == kubelet.StateOK {
 		return v.Content
 	}
 	return nil
 }
 
-// lacksPods reports whether pods may be missing in the file of the CPU manager.
-func (p *planner) lacksPods() bool {
-	st, ok := p.good(startup.CPUManagerState).(*kubelet.CPUState)
+// cpuStateMayLackPods reports whether pods may be missing in the file of the CPU manager.
+func (p *planner) cpuStateMayLackPods() bool {
+	st, ok := p.intactContent(startup.CPUManagerState).(*kubelet.CPUState)
 	return !ok || p.q.Running.OverridesFiles() || len(p.q.UnlistedPods(st).Pods) > 0
 }
 
 func (p *planner) rebuildCPUs() *Step {
-	claims := p.q.InferAssignments()
-	if claims == nil {
+	inferred := p.q.InferAssignments()
+	if inferred == nil {
 		return nil
 	}
 	st := kubelet.CPUState{PolicyName: config.CPUPolicyStatic}
-	old, good := p.good(startup.CPUManagerState).(*kubelet.CPUState)
+	old, good := p.intactContent(startup.CPUManagerState).(*kubelet.CPUState)
 	if good && old.PolicyName == config.CPUPolicyStatic {
 		st = *old
-	} else if blob, _ := p.readable(startup.CPUManagerState); !good && blob != nil {
-		old, _ = p.content(startup.CPUManagerState, blob).(*kubelet.CPUState)
+	} else if blob, _ := p.encodeReadablePart(startup.CPUManagerState); !good && blob != nil {
+		old, _ = p.decodeFile(startup.CPUManagerState, blob).(*kubelet.CPUState)
 	}
 	s := &Step{Does: Rebuild}
 	st.Entries, s.Evidence = map[string]map[string]string{}, []Evidence{}
 	missing, taken := false, cpuset.New()
 	// Containers of one pod may have the same CPUs, after each other.
 	enter := func(pod, container string, cpus cpuset.CPUSet, by string) bool {
-		if cpus.IsEmpty() || !cpus.Intersection(taken).IsSubsetOf(of(st.Entries[pod])) {
+		if cpus.IsEmpty() || !cpus.Intersection(taken).IsSubsetOf(unionOfCPUs(st.Entries[pod])) {
 			return false
 		}
 		taken = taken.Union(cpus)
-		add(st.Entries, pod, container, cpus.String())
+		setEntry(st.Entries, pod, container, cpus.String())
 		s.Evidence = append(s.Evidence, Evidence{pod, container, by})
 		return true
 	}
-	for _, c := range claims.All {
+	for _, c := range inferred.All {
 		if !good || !p.q.Running.InCPUState(old, c) {
-			missing = enter(c.Pod, c.Container, c.CPUs, c.By) && needed(c, good) || missing
+			entered := enter(c.Pod, c.Container, c.CPUs, c.By)
+			missing = missing || (entered && requiresRebuild(c, good))
 		}
 	}
 	if !missing {
@@ -94,23 +95,25 @@ func (p *planner) rebuildCPUs() *Step {
 			}
 		}
 	}
-	st.DefaultCPUSet = claims.CPUs.Difference(taken.Union(of(st.PodEntries))).String()
-	return p.rebuilt(s, &st)
+	st.DefaultCPUSet = inferred.CPUs.Difference(taken.Union(unionOfCPUs(st.PodEntries))).String()
+	return p.finishRebuild(s, &st)
 }
 
-// needed reports whether a file has to be rebuilt if it lacks a claim. An intact file may lack
-// an ended container because its pod is being deleted.
-func needed(c holdings.Assignment, intact bool) bool { return c.Runs || c.Restarts && !intact }
+// requiresRebuild reports whether a file that lacks an assignment has to be rebuilt. An intact file
+// may lack an ended container because its pod is being deleted.
+func requiresRebuild(c holdings.Assignment, intact bool) bool {
+	return c.Runs || (c.Restarts && !intact)
+}
 
-func add[V any](entries map[string]map[string]V, pod, container string, has V) {
+func setEntry[V any](entries map[string]map[string]V, pod, container string, has V) {
 	if entries[pod] == nil {
 		entries[pod] = map[string]V{}
 	}
 	entries[pod][container] = has
 }
 
-// of are the CPUs of all entries.
-func of(entries map[string]string) cpuset.CPUSet {
+// unionOfCPUs returns the CPUs of all entries.
+func unionOfCPUs(entries map[string]string) cpuset.CPUSet {
 	all := cpuset.New()
 	for _, own := range entries {
 		all = all.Union(cpulist.Set(own))
@@ -119,9 +122,9 @@ func of(entries map[string]string) cpuset.CPUSet {
 }
 
 func (p *planner) rebuildMemory() *Step {
-	old, good := p.good(startup.MemoryManagerState).(*kubelet.MemoryState)
-	claims := p.q.InferAssignments()
-	if claims == nil {
+	old, good := p.intactContent(startup.MemoryManagerState).(*kubelet.MemoryState)
+	inferred := p.q.InferAssignments()
+	if inferred == nil {
 		return nil
 	}
 	st := kubelet.MemoryState{PolicyName: config.MemoryPolicyStatic}
@@ -129,75 +132,99 @@ func (p *planner) rebuildMemory() *Step {
 		st = *old
 	}
 	s := &Step{Does: Rebuild, Evidence: []Evidence{}}
-	was, entries, waiting := st.Entries, kubelet.ContainerMemory{}, []string{}
-	for _, pod := range p.q.Running.Pods { // an old copy also lists pods that are gone
-		if containers, listed := was[pod.UID]; listed && pod.Stopped {
-			waiting = append(waiting, pod.UID)
-		} else if listed {
-			entries[pod.UID] = maps.Clone(containers)
-		}
-	}
-	waiting = append(waiting, p.q.Running.Finished...) // or not started again since a reboot
-	st.Entries = entries
-	// enter reports whether the memory fits. That of running containers has to.
-	enter := func(pod, container string, memory []kubelet.Block, runs bool) bool {
-		if add(entries, pod, container, memory); runs {
-			return true
-		}
-		_, err := startup.RebuildMemoryState(p.q, &st)
-		if err != nil {
-			if delete(entries[pod], container); len(entries[pod]) == 0 {
-				delete(entries, pod)
-			}
-		}
-		return err == nil
-	}
+	oldEntries := st.Entries
+	var waiting []string
+	st.Entries, waiting = p.splitMemoryEntries(oldEntries)
 	missing := false
-	for _, c := range claims.All { // running containers come first
-		if c.Memory != nil && entries[c.Pod][c.Container] == nil && enter(c.Pod, c.Container, c.Memory, c.Runs) {
+	for _, c := range inferred.All { // running containers come first
+		if c.Memory == nil || st.Entries[c.Pod][c.Container] != nil {
+			continue
+		}
+		setEntry(st.Entries, c.Pod, c.Container, c.Memory)
+		if c.Runs || p.keepEntryIfItFits(&st, c.Pod, c.Container) { // a running container keeps its entry in any case
 			s.Evidence = append(s.Evidence, Evidence{c.Pod, c.Container, c.By})
-			missing = missing || needed(c, good)
+			missing = missing || requiresRebuild(c, good)
 		}
 	}
 	for _, pod := range waiting {
-		for _, name := range slices.Sorted(maps.Keys(was[pod])) {
-			if entries[pod][name] == nil {
-				enter(pod, name, was[pod][name], false)
+		for _, name := range slices.Sorted(maps.Keys(oldEntries[pod])) {
+			if st.Entries[pod][name] == nil {
+				setEntry(st.Entries, pod, name, oldEntries[pod][name])
+				p.keepEntryIfItFits(&st, pod, name)
 			}
 		}
 	}
-	booked, err := startup.RebuildMemoryState(p.q, &st)
+	placeholders, err := p.addMemoryPlaceholders(&st)
 	if err != nil {
 		return nil
 	}
-	// A kubelet reserves nothing more for a container that has an entry. It writes blocks of
-	// zero bytes itself, for init containers whose memory the pod reuses.
-	start, err := p.simulate(p.q.Files)
-	if err != nil {
+	s.Evidence = append(s.Evidence, placeholders...)
+	missing = missing || len(placeholders) > 0
+	rebuilt, err := startup.RebuildMemoryState(p.q, &st)
+	if err != nil || !missing {
 		return nil
 	}
-	start.Memory, start.MemoryWritten = booked, false
+	return p.finishRebuild(s, rebuilt)
+}
+
+// splitMemoryEntries returns a copy of the entries of the pods that run, and the pods that may
+// be waiting to run again. It drops the pods that are gone, which an old copy of a file also lists.
+func (p *planner) splitMemoryEntries(all kubelet.ContainerMemory) (kept kubelet.ContainerMemory, waiting []string) {
+	kept = kubelet.ContainerMemory{}
+	for _, pod := range p.q.Running.Pods {
+		if containers, listed := all[pod.UID]; listed && pod.Stopped {
+			waiting = append(waiting, pod.UID)
+		} else if listed {
+			kept[pod.UID] = maps.Clone(containers)
+		}
+	}
+	return kept, append(waiting, p.q.Running.Finished...) // these may not have started again since a reboot
+}
+
+// keepEntryIfItFits reports whether the machine has room for all entries. If not, it deletes that of the container.
+func (p *planner) keepEntryIfItFits(st *kubelet.MemoryState, pod, container string) bool {
+	if _, err := startup.RebuildMemoryState(p.q, st); err == nil {
+		return true
+	}
+	delete(st.Entries[pod], container)
+	if len(st.Entries[pod]) == 0 {
+		delete(st.Entries, pod)
+	}
+	return false
+}
+
+// addMemoryPlaceholders adds the entries of zero bytes without which pods would be rejected, and
+// returns their evidence. A kubelet reserves nothing more for a container that has an entry. It
+// writes such blocks itself, for init containers whose memory the pod reuses.
+func (p *planner) addMemoryPlaceholders(st *kubelet.MemoryState) (added []Evidence, err error) {
+	rebuilt, err := startup.RebuildMemoryState(p.q, st)
+	if err != nil {
+		return nil, err
+	}
+	start, err := p.simulateWith(p.q.Files)
+	if err != nil {
+		return nil, err
+	}
+	start.Memory, start.MemoryWritten = rebuilt, false
 	placeholders := admission.New(&p.q, &start).Restart().Placeholders
 	for _, pod := range slices.Sorted(maps.Keys(placeholders)) {
 		for _, name := range slices.Sorted(maps.Keys(placeholders[pod])) {
-			add(entries, pod, name, placeholders[pod][name])
-			s.Evidence, missing = append(s.Evidence, Evidence{pod, name, "container of the same pod"}), true
+			setEntry(st.Entries, pod, name, placeholders[pod][name])
+			added = append(added, Evidence{pod, name, "container of the same pod"})
 		}
 	}
-	if booked, err = startup.RebuildMemoryState(p.q, &st); err != nil || !missing {
-		return nil
-	}
-	return p.rebuilt(s, booked)
+	return added, nil
 }
 
-// sources are what entries may rest on, in the singular and the plural.
-var sources = [][2]string{{"cgroup", "cgroups"}, {"runtime record", "runtime records"},
+// evidenceSources are what entries may rest on, in the singular and the plural.
+var evidenceSources = [][2]string{{"cgroup", "cgroups"}, {"runtime record", "runtime records"},
 	{"old entry", "old entries"}, {"container of the same pod", "containers of the same pods"}}
 
-// rebuilt finishes a file with evidence for its entries.
-func (p *planner) rebuilt(s *Step, content any) (_ *Step) {
+// finishRebuild encodes the content into the step, and sums up its evidence as the basis.
+func (p *planner) finishRebuild(s *Step, content any) *Step {
 	var err error
-	if s.blob, err = kubelet.Encode(content, p.q.Releases[0], p.gates()); err != nil {
+	s.blob, err = kubelet.Encode(content, p.q.Releases[0], p.formatGates())
+	if err != nil {
 		return nil
 	}
 	by := map[string]int{}
@@ -205,7 +232,7 @@ func (p *planner) rebuilt(s *Step, content any) (_ *Step) {
 		by[e.By]++
 	}
 	var all []string
-	for _, name := range sources {
+	for _, name := range evidenceSources {
 		switch n := by[name[0]]; {
 		case n == 1:
 			all = append(all, "1 "+name[0])

@@ -65,12 +65,12 @@ func (c *Change) Rebuilds() bool {
 func (c *Change) OnlyRestores() bool { return len(c.Steps) == 1 && c.Steps[0].Does == Restore }
 
 // What says in words what changes, with the UIDs of pods.
-func (c *Change) What() string { return c.words(func(s Step) string { return s.What }) }
+func (c *Change) What() string { return c.joinSteps(func(s Step) string { return s.What }) }
 
 // Basis says what that rests on.
-func (c *Change) Basis() string { return c.words(func(s Step) string { return s.Basis }) }
+func (c *Change) Basis() string { return c.joinSteps(func(s Step) string { return s.Basis }) }
 
-func (c *Change) words(of func(Step) string) string {
+func (c *Change) joinSteps(of func(Step) string) string {
 	var all []string
 	for _, s := range c.Steps {
 		all = append(all, of(s))
@@ -90,9 +90,9 @@ type Step struct {
 	// Evidence is what each entry rests on; only of Rebuild.
 	Evidence []Evidence `json:"evidence,omitempty"`
 
-	blob   []byte
-	loses  []startup.Holder
-	unread bool
+	blob        []byte
+	loses       []startup.Holder
+	lossUnknown bool
 }
 
 // Lossy reports whether a running pod may lose something by any of the changes.
@@ -112,13 +112,13 @@ func (p *Plan) Change(file string) *Change {
 // Find plans for the one release in q.Releases. It fails where [startup.Start]
 // does. When ctx ends, less is found.
 func Find(ctx context.Context, q startup.Input) (Plan, error) {
-	return find(ctx, q, q.FilesOnly() != nil)
+	return findPlan(ctx, q, q.FilesOnly() != nil)
 }
 
 // FindRestores is Find that only undoes damage, which needs no release, configuration or machine.
-func FindRestores(ctx context.Context, q startup.Input) (Plan, error) { return find(ctx, q, true) }
+func FindRestores(ctx context.Context, q startup.Input) (Plan, error) { return findPlan(ctx, q, true) }
 
-func find(ctx context.Context, q startup.Input, restoreOnly bool) (Plan, error) {
+func findPlan(ctx context.Context, q startup.Input, restoreOnly bool) (Plan, error) {
 	if len(q.Releases) != 1 {
 		return Plan{}, fmt.Errorf("files are changed for one release, not for %d", len(q.Releases))
 	}
@@ -126,22 +126,23 @@ func find(ctx context.Context, q startup.Input, restoreOnly bool) (Plan, error) 
 	p.q.Files, p.restored = maps.Clone(q.Files), maps.Clone(q.Files)
 	plan := Plan{Release: q.Releases[0], Changes: []Change{}}
 	var err error
-	if plan.Before, err = p.simulate(p.q.Files); err != nil {
+	plan.Before, err = p.simulateWith(p.q.Files)
+	if err != nil {
 		return Plan{}, err
 	}
-	p.configured = fits(plan.Before) && !restoreOnly
+	p.mayAdapt = acceptsConfig(plan.Before) && !restoreOnly
 	for _, f := range startup.StateFiles {
 		if _, futile := q.Discarded[f.Name]; futile {
 			continue
 		}
-		if c := p.change(f.Name); c != nil {
+		if c := p.planChange(f.Name); c != nil {
 			plan.Changes = append(plan.Changes, *c)
 		}
 	}
 	plan.Question, plan.Restored = p.q, p.q
 	plan.Restored.Files = p.restored
-	after, err := p.simulate(p.q.Files)
-	plan.conclude(after)
+	after, err := p.simulateWith(p.q.Files)
+	plan.setOutcome(after)
 	return plan, err
 }
 
@@ -152,32 +153,34 @@ func (p *Plan) DropOptionalChanges(all bool) error {
 	before := len(p.Changes)
 	p.Question.Files = maps.Clone(p.Question.Files)
 	p.Changes = slices.DeleteFunc(slices.Clone(p.Changes), func(c Change) bool {
-		stops := slices.ContainsFunc(about(c.File, p.Before.Steps), func(st startup.Step) bool { return st.Error != "" })
-		if (all || c.Lossy() && !c.Rebuilds()) && !stops {
-			if p.Question.Files[c.File] = c.Old; c.Old == nil {
-				delete(p.Question.Files, c.File)
-			}
-			return true
+		stopsKubelet := slices.ContainsFunc(stepsForFile(c.File, p.Before.Steps), func(st startup.Step) bool { return st.Error != "" })
+		unwanted := all || (c.Lossy() && !c.Rebuilds())
+		if stopsKubelet || !unwanted {
+			return false
 		}
-		return false
+		p.Question.Files[c.File] = c.Old
+		if c.Old == nil {
+			delete(p.Question.Files, c.File)
+		}
+		return true
 	})
 	if len(p.Changes) == before {
 		return nil
 	}
-	after, err := start(p.Question)
-	p.conclude(after)
+	after, err := simulateStart(p.Question)
+	p.setOutcome(after)
 	return err
 }
 
-// conclude records how the kubelet starts with the changes.
-func (p *Plan) conclude(after startup.Result) {
-	p.After, p.Left = after, append([]startup.Step{}, wrong(after)...)
+// setOutcome records how the kubelet starts with the changes.
+func (p *Plan) setOutcome(after startup.Result) {
+	p.After, p.Left = after, append([]startup.Step{}, problemSteps(after)...)
 }
 
-// wrong are the steps that stop a kubelet or cost pods something.
-func wrong(a startup.Result) (some []startup.Step) {
+// problemSteps returns the steps that stop a kubelet or cost pods something.
+func problemSteps(a startup.Result) (some []startup.Step) {
 	for _, st := range a.Steps {
-		if st.Error != "" || st.Warning != "" && startup.ReadsFile(st.Stage) {
+		if st.Error != "" || (st.Warning != "" && startup.ReadsFile(st.Stage)) {
 			some = append(some, st)
 		}
 	}
@@ -188,41 +191,41 @@ func wrong(a startup.Result) (some []startup.Step) {
 // and the file is converted for the one release in releases, if there is one. It
 // returns nil if there is nothing to do, or nothing that is safe.
 func FindAlone(ctx context.Context, name string, blob []byte, releases []string) *Change {
-	p := planner{ctx: ctx, alone: true, q: startup.Input{Releases: releases, Files: startup.Files{name: blob}}}
-	return p.change(name)
+	p := planner{ctx: ctx, fileOnly: true, q: startup.Input{Releases: releases, Files: startup.Files{name: blob}}}
+	return p.planChange(name)
 }
 
-// lasting are the files that tell of more than containers that run: of resizes that are
-// granted, and of claims that drivers have prepared.
-var lasting = []string{startup.PodStatusManager, startup.AllocatedPods, startup.DRAManagerState}
+// mattersWhenIdle are the files that record more than running containers: resizes that are
+// granted, and claims that drivers have prepared.
+var mattersWhenIdle = []string{startup.PodStatusManager, startup.AllocatedPods, startup.DRAManagerState}
 
-// planner changes the files of its question one after the other.
+// planner changes the files of its input q one after the other.
 type planner struct {
 	ctx         context.Context
 	q           startup.Input
-	alone       bool // nothing is known but one file
+	fileOnly    bool // nothing is known but one file
 	restoreOnly bool
 	// last is the latest simulated start, and lastFiles are its files.
 	last      startup.Result
 	lastFiles startup.Files
 	// restored are the files without their damage.
 	restored startup.Files
-	// configured: the configuration is what it is meant to be, so that a file may
+	// mayAdapt: the configuration is what it is meant to be, so that a file may
 	// be adapted to it.
-	configured bool
-	// torn: the file at hand has lost its end.
-	torn bool
+	mayAdapt bool
+	// truncated: the file that is being salvaged has lost its end.
+	truncated bool
 }
 
-// fits reports whether the kubelet has nothing against its configuration. A feature
-// gate that it does not know changes nothing in the files.
-func fits(a startup.Result) bool {
+// acceptsConfig reports whether the kubelet accepts its configuration. An unknown feature
+// gate does not count, since it changes nothing in the files.
+func acceptsConfig(a startup.Result) bool {
 	return !slices.ContainsFunc(a.Steps, func(st startup.Step) bool {
 		return st.Error != "" && !strings.HasPrefix(st.Path, "featureGates.") && !startup.ReadsFile(st.Stage)
 	})
 }
 
-func start(q startup.Input) (startup.Result, error) {
+func simulateStart(q startup.Input) (startup.Result, error) {
 	answers, err := startup.Start(q)
 	if err != nil {
 		return startup.Result{}, err
@@ -230,102 +233,109 @@ func start(q startup.Input) (startup.Result, error) {
 	return answers[0], nil
 }
 
-// simulate starts the kubelet with these files, unless they are those of the last start.
-func (p *planner) simulate(files startup.Files) (startup.Result, error) {
+// simulateWith starts the kubelet with these files, unless they are those of the last start.
+func (p *planner) simulateWith(files startup.Files) (startup.Result, error) {
 	if p.lastFiles != nil && maps.EqualFunc(p.lastFiles, files, bytes.Equal) {
 		return p.last, nil
 	}
 	q := p.q
 	q.Files = files
-	a, err := start(q)
+	a, err := simulateStart(q)
 	if err == nil {
 		p.last, p.lastFiles = a, maps.Clone(files)
 	}
 	return a, err
 }
 
-// change tries the remedies on a file.
-func (p *planner) change(file string) *Change {
+// planChange tries the remedies on a file, in their order. It returns nil if none applies.
+func (p *planner) planChange(file string) *Change {
 	old, there := p.q.Files[file]
-	c := Change{File: file, Old: old, Loses: []startup.Holder{}, Idle: p.q.Running.Idle() && !slices.Contains(lasting, file)}
-	if there && p.restored != nil && len(p.faults(file, old)) > 0 {
-		if blob, _ := p.readable(file); blob != nil {
+	c := Change{File: file, Old: old, Loses: []startup.Holder{}, Idle: p.q.Running.Idle() && !slices.Contains(mattersWhenIdle, file)}
+	if there && p.restored != nil && len(p.faultsWith(file, old)) > 0 {
+		if blob, _ := p.encodeReadablePart(file); blob != nil {
 			p.restored[file] = blob
 		}
 	}
-	try := func(find func(string) *Step) {
-		s := find(file)
-		if s == nil || bytes.Equal(s.blob, p.q.Files[file]) {
-			return
-		}
-		// A file becomes what it was also if the kubelet stops at what it says then.
-		if after := p.faults(file, s.blob); len(after) > 0 && s.Does != Restore && s.Does != Rebuild {
-			return
-		}
-		s.Changes = p.changes(file, p.q.Files[file], s.blob)
-		p.mask(file, s)
-		if s.What = s.words(p.q.Releases); c.Idle && (s.unread || len(s.loses) > 0) {
-			s.Basis = "no pod runs, so none loses anything"
-		}
-		p.q.Files[file] = s.blob
-		c.Steps = append(c.Steps, *s)
-		c.Loses, c.Unread = append(c.Loses, s.loses...), c.Unread || s.unread
-		if p.restored != nil && (s.Does == Restore || s.Does == Rebuild) {
-			p.restored[file] = s.blob
-		}
-	}
-	mend := func(remedies ...func(string) *Step) {
-		for _, find := range remedies {
-			if now, there := p.q.Files[file]; there && len(p.faults(file, now)) > 0 {
-				try(find)
+	tryWhileFaulty := func(remedies ...func(string) *Step) {
+		for _, propose := range remedies {
+			if now, there := p.q.Files[file]; there && len(p.faultsWith(file, now)) > 0 {
+				p.acceptStep(&c, propose(file))
 			}
 		}
 	}
-	mend(p.restore, p.convert)
-	if p.configured {
-		try(p.rebuild) // a kubelet has nothing against a file in which a pod is missing
-		mend(p.adapt, p.salvage, p.renew)
+	tryWhileFaulty(p.restore, p.convert)
+	if p.mayAdapt {
+		p.acceptStep(&c, p.rebuild(file)) // a kubelet finds no fault with a file in which a pod is missing
+		tryWhileFaulty(p.adaptToNode, p.salvage, p.replaceWithEmpty)
 	}
 	if c.Steps == nil {
 		return nil
 	}
 	c.New = p.q.Files[file]
-	p.prove(&c)
+	p.computeLosses(&c)
 	return &c
 }
 
-// faults are what the kubelet has against a file with these bytes, losses included.
-func (p *planner) faults(file string, blob []byte) (some []startup.Step) {
-	if p.alone {
-		v := p.judge(file, blob)
-		if slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Severity == kubelet.SeverityError }) ||
-			len(p.q.Releases) > 0 && slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted }) {
+// acceptStep adds a proposed step to a change, unless it is nil, changes nothing or does not help.
+func (p *planner) acceptStep(c *Change, s *Step) {
+	file := c.File
+	if s == nil || bytes.Equal(s.blob, p.q.Files[file]) {
+		return
+	}
+	// Damage is undone even if the kubelet refuses the result: a later step may adapt it.
+	undoesDamage := s.Does == Restore || s.Does == Rebuild
+	if len(p.faultsWith(file, s.blob)) > 0 && !undoesDamage {
+		return
+	}
+	s.Changes = p.diffContents(file, p.q.Files[file], s.blob)
+	p.maskSecrets(file, s)
+	s.What = s.describe(p.q.Releases)
+	if c.Idle && (s.lossUnknown || len(s.loses) > 0) {
+		s.Basis = "no pod runs, so none loses anything"
+	}
+	p.q.Files[file] = s.blob
+	c.Steps = append(c.Steps, *s)
+	c.Loses = append(c.Loses, s.loses...)
+	c.Unread = c.Unread || s.lossUnknown
+	if p.restored != nil && undoesDamage {
+		p.restored[file] = s.blob
+	}
+}
+
+// faultsWith returns the steps at which the kubelet fails, or pods lose something, if a file has these bytes.
+func (p *planner) faultsWith(file string, blob []byte) (some []startup.Step) {
+	if p.fileOnly {
+		v := p.verdictOf(file, blob)
+		hasError := slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Severity == kubelet.SeverityError })
+		refused := slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted })
+		if hasError || (len(p.q.Releases) > 0 && refused) {
 			return []startup.Step{{Path: file}}
 		}
 		return nil
 	}
 	files := maps.Clone(p.q.Files)
 	files[file] = blob
-	a, err := p.simulate(files)
+	a, err := p.simulateWith(files)
 	if err != nil {
 		return nil
 	}
-	return about(file, wrong(a))
+	return stepsForFile(file, problemSteps(a))
 }
 
-// about returns the steps that a file is to blame for.
-func about(name string, steps []startup.Step) (some []startup.Step) {
+// stepsForFile returns the steps that a file is to blame for.
+func stepsForFile(name string, steps []startup.Step) (some []startup.Step) {
 	for _, st := range steps {
-		if slices.Contains(startup.StateFiles, startup.StateFile{Name: name, Stage: st.Stage}) && (st.Stage != startup.StageAllocated || st.Path == name) {
+		readsThisFile := slices.Contains(startup.StateFiles, startup.StateFile{Name: name, Stage: st.Stage})
+		if readsThisFile && (st.Stage != startup.StageAllocated || st.Path == name) {
 			some = append(some, st)
 		}
 	}
 	return some
 }
 
-// gates are those that change how files are read, as this kubelet has them.
-func (p *planner) gates() map[string]bool {
-	if p.alone {
+// formatGates are those that change how files are read, as this kubelet has them.
+func (p *planner) formatGates() map[string]bool {
+	if p.fileOnly {
 		return nil
 	}
 	settings := p.q.Settings()
@@ -336,32 +346,33 @@ func (p *planner) gates() map[string]bool {
 	return on
 }
 
-// judge asks what this kubelet makes of a file.
-func (p *planner) judge(file string, blob []byte) kubelet.Verdict {
-	return kubelet.Judge(blob, kubelet.Options{FileName: file, Releases: p.q.Releases, Gates: p.gates(), Containers: p.q.Containers})
+// verdictOf asks what this kubelet makes of a file.
+func (p *planner) verdictOf(file string, blob []byte) kubelet.Verdict {
+	return kubelet.Judge(blob, kubelet.Options{FileName: file, Releases: p.q.Releases, Gates: p.formatGates(), Containers: p.q.Containers})
 }
 
-// changes returns what two files mean differently; none if one cannot be read.
-func (p *planner) changes(file string, old, new []byte) []kubelet.Change {
-	a, b := p.content(file, old), p.content(file, new)
+// diffContents returns what two files mean differently; none if one cannot be read.
+func (p *planner) diffContents(file string, old, new []byte) []kubelet.Change {
+	a, b := p.decodeFile(file, old), p.decodeFile(file, new)
 	if a == nil || b == nil {
 		return []kubelet.Change{}
 	}
 	return append([]kubelet.Change{}, kubelet.Changes(a, b)...)
 }
 
-// mask hides secrets in a step on a file with data of plugins. Plans go to logs and the journal.
-func (p *planner) mask(file string, s *Step) {
-	switch p.content(file, s.blob).(type) {
+// maskSecrets hides secrets in a step on a file with data of plugins. Plans go to logs and the journal.
+func (p *planner) maskSecrets(file string, s *Step) {
+	switch p.decodeFile(file, s.blob).(type) {
 	case *kubelet.DeviceState, *kubelet.DRAState:
-		if s.Changes = diagnosis.MaskedChanges(s.Changes); s.Undone != nil {
+		s.Changes = diagnosis.MaskedChanges(s.Changes)
+		if s.Undone != nil {
 			s.Undone = new(diagnosis.Masked(*s.Undone))
 		}
 	}
 }
 
-// content is shared with the simulated starts, and must not be changed.
-func (p *planner) content(file string, blob []byte) any {
+// decodeFile returns the content of a file. It is shared with the simulated starts, and must not be changed.
+func (p *planner) decodeFile(file string, blob []byte) any {
 	q := p.q
 	q.Files = startup.Files{file: blob}
 	return q.Content(file)

@@ -257,7 +257,7 @@ func TestKilled(t *testing.T) {
 		before := held(q)
 		plan, err := remedy.Find(t.Context(), q)
 		if err != nil || len(plan.Changes) != 1 || !plan.After.Starts || plan.Lossy() {
-			t.Errorf("%s: %v %+v", node.Name, err, plan.Changes)
+			t.Errorf("%s: got %+v, %v; want one change without a loss, with which the kubelet starts", node.Name, plan.Changes, err)
 		}
 		if after := held(plan.Question); fmt.Sprint(after) != fmt.Sprint(before) {
 			t.Errorf("%s: pods had %v, and have %v", node.Name, before, after)
@@ -268,7 +268,7 @@ func TestKilled(t *testing.T) {
 	}
 }
 
-// Wherever a file of a node breaks off, and whichever of its bytes changes: a pod that
+// Wherever a file of a node is truncated, and whichever of its bytes changes: a pod that
 // is not said to lose anything keeps what it had, and the kubelet starts.
 func TestFindNeverWrong(t *testing.T) {
 	safe, all := 0, 0
@@ -287,7 +287,7 @@ func TestFindNeverWrong(t *testing.T) {
 			}
 			plan, err := remedy.Find(t.Context(), q)
 			if err != nil || !plan.After.Starts {
-				t.Errorf("%s: %v %s", damage, err, plan.After.Error)
+				t.Errorf("%s: got error %v and start error %q, want the kubelet to start", damage, err, plan.After.Error)
 				continue
 			}
 			all++

@@ -10,68 +10,71 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// salvage keeps what can still be read of a file that cannot be restored. Of a truncated
-// one that is true, and the node's other files may tell who else had CPUs. What a
-// checksum speaks against may be false.
+// salvage keeps what can still be read of a file that cannot be restored. What is left of a
+// truncated file is true, and the node's other files may show who else had CPUs. Content
+// with a wrong checksum may be false.
 func (p *planner) salvage(file string) *Step {
 	old := p.q.Files[file]
-	blob, torn := p.readable(file)
+	blob, truncated := p.encodeReadablePart(file)
 	if blob == nil {
 		return nil
 	}
-	if torn && bytes.HasPrefix(blob, old) && sumOnly.Match(old) {
+	if truncated && bytes.HasPrefix(blob, old) && endsInChecksum.Match(old) {
 		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", blob: blob}
 	}
-	p.q.Files[file], p.torn = blob, true
-	defer func() { p.q.Files[file], p.torn = old, false }()
+	p.q.Files[file], p.truncated = blob, true
+	defer func() { p.q.Files[file], p.truncated = old, false }()
 	s := &Step{blob: blob}
 	// An empty list of CPUs is good as well, and gives away all that pods had.
-	if torn && file == startup.CPUManagerState || len(p.faults(file, blob)) > 0 {
-		if s = p.adapt(file); s == nil {
+	truncatedCPUState := truncated && file == startup.CPUManagerState
+	if truncatedCPUState || len(p.faultsWith(file, blob)) > 0 {
+		s = p.adaptToNode(file)
+		if s == nil {
 			return nil
 		}
 	}
-	s.unread = s.unread || !torn || file != startup.CPUManagerState
-	if s.Does = Salvage; s.Basis == "" || s.unread {
+	s.Does = Salvage
+	s.lossUnknown = s.lossUnknown || !truncatedCPUState
+	if s.Basis == "" || s.lossUnknown {
 		s.Basis = "the file cannot be repaired without a loss"
 	}
 	return s
 }
 
-// readable is a good file that says what can still be read of this one; nil: nothing can.
-// Torn: the end is missing.
-func (p *planner) readable(file string) (blob []byte, torn bool) {
+// encodeReadablePart returns a valid file with what can still be read of this one; nil: nothing can.
+func (p *planner) encodeReadablePart(file string) (blob []byte, truncated bool) {
 	old := p.q.Files[file]
 	if t := paste.Find(old); t != nil && t.Ambiguous() {
 		return nil, false // keeping the first state would be a guess
 	} else if t != nil && t.Evident() {
 		old = t.Files[0]
 	}
-	said := p.content(file, old)
-	if torn = said == nil; torn {
-		said = p.content(file, whole(old))
+	content := p.decodeFile(file, old)
+	truncated = content == nil
+	if truncated {
+		content = p.decodeFile(file, closeTruncatedJSON(old))
 	}
-	if said == nil {
-		return nil, torn
+	if content == nil {
+		return nil, truncated
 	}
-	blob, err := kubelet.Encode(said, p.q.Releases[0], p.gates())
+	blob, err := kubelet.Encode(content, p.q.Releases[0], p.formatGates())
 	if err != nil {
-		return nil, torn
+		return nil, truncated
 	}
-	return blob, torn
+	return blob, truncated
 }
 
-// sumOnly matches a file that breaks off in its last member.
-var sumOnly = regexp.MustCompile(`hecksum":\d*$`)
+// endsInChecksum matches a file that is truncated in its last member.
+var endsInChecksum = regexp.MustCompile(`hecksum":\d*$`)
 
-// whole returns the JSON that a text begins with, without the value that breaks off.
-func whole(text []byte) []byte {
+// closeTruncatedJSON returns the valid JSON that a text begins with, without the truncated value.
+func closeTruncatedJSON(text []byte) []byte {
 	var open, then []byte // what has to be closed now, and at the cut
 	cut, quoted, escaped := 0, false, false
 	for i, c := range text {
 		switch {
 		case c < ' ': // blocks that were never written
-			return closed(text[:cut], then)
+			return appendClosingBrackets(text[:cut], then)
 		case escaped:
 			escaped = false
 		case quoted:
@@ -91,10 +94,10 @@ func whole(text []byte) []byte {
 			cut, then = i+1, slices.Clone(open)
 		}
 	}
-	return closed(text[:cut], then)
+	return appendClosingBrackets(text[:cut], then)
 }
 
-func closed(text, open []byte) []byte {
+func appendClosingBrackets(text, open []byte) []byte {
 	slices.Reverse(open)
 	return slices.Concat(text, open)
 }

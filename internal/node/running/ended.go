@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// logs has a directory NAMESPACE_NAME_UID for each pod, with one for each container.
-const logs = "/var/log/pods"
+// podLogsDir has a directory NAMESPACE_NAME_UID for each pod, with one for each container.
+const podLogsDir = "/var/log/pods"
 
 // addEnded adds the containers of Guaranteed pods that have ended. The kubelet keeps
 // their assignments.
@@ -18,9 +18,9 @@ func (r *reader) addEnded() {
 		return
 	}
 	logDirs := map[string]string{}
-	names, _ := r.names(logs) // only a second witness, and may be configured to be elsewhere
+	names, _ := r.listDir(podLogsDir) // only a second source, and may be configured to be elsewhere
 	for _, name := range names {
-		logDirs[name[strings.LastIndexByte(name, '_')+1:]] = path.Join(logs, name)
+		logDirs[name[strings.LastIndexByte(name, '_')+1:]] = path.Join(podLogsDir, name)
 	}
 	started := make([]int, len(r.Pods)) // containers beyond these are known only by their logs
 	for i := range r.Pods {
@@ -28,14 +28,14 @@ func (r *reader) addEnded() {
 		started[i] = len(r.Pods[i].Containers)
 		r.listLogged(&r.Pods[i], logDirs[r.Pods[i].UID])
 	}
-	if len(r.undescribed()) > 0 {
-		r.describe(r.crioRecords())
+	if len(r.podsLackingRecords()) > 0 {
+		r.applyRecords(r.crioRecords())
 	}
 	onlyCRIO := slices.Equal(r.stores, []store{crioStore})
-	if pods := r.undescribed(); len(pods) > 0 && !onlyCRIO {
+	if pods := r.podsLackingRecords(); len(pods) > 0 && !onlyCRIO {
 		records, err := r.Ask(pods)
-		r.noRecords(err)
-		r.describe(records)
+		r.markNoRecords(err)
+		r.applyRecords(records)
 	}
 	for i := range r.Pods {
 		p := &r.Pods[i]
@@ -43,22 +43,22 @@ func (r *reader) addEnded() {
 			confirmed := slices.DeleteFunc(p.Containers[started[i]:], func(c Container) bool { return c.Memory == nil })
 			p.Containers = p.Containers[:started[i]+len(confirmed)]
 		}
-		markLast(p.Containers)
+		markLastAsCrashed(p.Containers)
 	}
 }
 
-// listEnded adds the names. The kubelet makes a directory for each container, and in it a file
-// for each start.
+// listEnded adds the names of a pod's ended containers. The kubelet makes a directory for each
+// container, and in it a file for each start.
 func (r *reader) listEnded(p *Pod) {
 	dir := path.Join(r.StateDir, "pods", p.UID, "containers")
-	names, err := r.names(dir)
-	if err != nil || len(names) == 0 && len(p.Containers) > 0 {
-		p.doubt("its ended containers are unknown: %s is missing or unreadable", dir)
+	names, err := r.listDir(dir)
+	if err != nil || (len(names) == 0 && len(p.Containers) > 0) {
+		p.markUnknown("its ended containers are unknown: %s is missing or unreadable", dir)
 	}
 	starts := func(name string) int {
-		files, err := r.names(path.Join(dir, name))
+		files, err := r.listDir(path.Join(dir, name))
 		if err != nil {
-			p.doubt("%v", err)
+			p.markUnknown("%v", err)
 		}
 		return max(len(files), 1)
 	}
@@ -84,7 +84,7 @@ func (r *reader) listLogged(p *Pod, dir string) {
 	if dir == "" {
 		return
 	}
-	names, _ := r.names(dir)
+	names, _ := r.listDir(dir)
 	for _, name := range names {
 		if !strings.Contains(name, ".") && !slices.ContainsFunc(p.Containers, func(c Container) bool { return c.Name == name }) {
 			p.Containers = append(p.Containers, Container{Name: name})
@@ -92,9 +92,9 @@ func (r *reader) listLogged(p *Pod, dir string) {
 	}
 }
 
-// markLast marks the newest container of a pod in which none runs: the kubelet releases an
-// init container's memory only when the next container starts.
-func markLast(containers []Container) {
+// markLastAsCrashed marks the newest container of a pod in which none runs as due to run again:
+// the kubelet releases an init container's memory only when the next container starts.
+func markLastAsCrashed(containers []Container) {
 	var last *Container
 	for i, c := range containers {
 		if c.Runs {
@@ -109,8 +109,8 @@ func markLast(containers []Container) {
 	}
 }
 
-// undescribed are the pods with a container of which only the name is known.
-func (r *reader) undescribed() (uids []string) {
+// podsLackingRecords returns the pods with a container of which only the name is known.
+func (r *reader) podsLackingRecords() (uids []string) {
 	for _, p := range r.Pods {
 		if slices.ContainsFunc(p.Containers, func(c Container) bool { return c.Memory == nil }) {
 			uids = append(uids, p.UID)
@@ -119,11 +119,11 @@ func (r *reader) undescribed() (uids []string) {
 	return uids
 }
 
-// describe fills in each ended container from its newest record.
-func (r *reader) describe(records []Record) {
+// applyRecords fills in each ended container from its newest record.
+func (r *reader) applyRecords(records []Record) {
 	newest := map[[2]string]Container{}
 	for _, raw := range records {
-		rec, err := parse(raw.Spec)
+		rec, err := parseRecord(raw.Spec)
 		rec.Created = raw.Created
 		if key := [2]string{raw.Pod, rec.Name}; err == nil && !rec.sandbox && !rec.Created.Before(newest[key].Created) {
 			newest[key] = rec.Container
@@ -141,15 +141,15 @@ func (r *reader) describe(records []Record) {
 
 // crioRecords reads the records that CRI-O keeps on disk.
 func (r *reader) crioRecords() (all []Record) {
-	ids, err := r.names(crioStorage.dir)
-	r.noRecords(err)
+	ids, err := r.listDir(crioStorage.dir)
+	r.markNoRecords(err)
 	for _, id := range ids {
-		blob, _, err := r.Files.Read(crioStorage.file(id))
+		blob, _, err := r.Files.Read(crioStorage.recordPath(id))
 		if !errors.Is(err, ErrMissing) {
-			r.noRecords(err)
+			r.markNoRecords(err)
 		}
 		blob = Redact(blob)
-		if rec, err := parse(blob); err == nil {
+		if rec, err := parseRecord(blob); err == nil {
 			all = append(all, Record{Pod: rec.pod, Spec: blob, Created: rec.Created})
 		}
 	}

@@ -45,7 +45,7 @@ func TestIdle(t *testing.T) {
 			n.files[name] = strings.ReplaceAll(content, "_", " ")
 		}
 		if o := n.observe(); o.Busy != tt.busy || (o.Incomplete == "") != (tt.incomplete == "") || !strings.Contains(o.Incomplete, tt.incomplete) {
-			t.Errorf("%s: %+v", tt.name, o)
+			t.Errorf("%s: got %+v, want Busy %v and Incomplete with %q", tt.name, o, tt.busy, tt.incomplete)
 		}
 	}
 }

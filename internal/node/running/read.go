@@ -18,10 +18,10 @@ func Read(src Source) Observation {
 	// Tasks come first, so that a container that starts meanwhile is not a task without a cgroup.
 	tasks := r.listTasks()
 	r.readCgroups()
-	dirs, _ := r.names(path.Join(r.StateDir, "pods")) // addEnded reports the error where it matters
+	dirs, _ := r.listDir(path.Join(r.StateDir, "pods")) // addEnded reports the error where it matters
 	if !r.Busy {
 		r.Incomplete = cmp.Or(r.Incomplete, r.NoRecords)
-		if err := r.allVisible(); err != nil && r.Incomplete == "" {
+		if err := r.checkAllVisible(); err != nil && r.Incomplete == "" {
 			return Observation{Incomplete: err.Error(), NoTrace: len(tasks) == 0 && !slices.ContainsFunc(dirs, r.hadContainers)}
 		}
 	}
@@ -51,11 +51,11 @@ func Read(src Source) Observation {
 type reader struct {
 	Source
 	Observation
-	top      string // the cgroup hierarchy that has cpusets
-	stores   []store
-	sets     map[string]cpuset.CPUSet
-	pods     map[string]*pod
-	inCgroup map[string]bool // IDs of the containers whose cgroup was found
+	hierarchy string // the cgroup hierarchy that has cpusets
+	stores    []store
+	sets      map[string]cpuset.CPUSet
+	pods      map[string]*pod
+	inCgroup  map[string]bool // IDs of the containers whose cgroup was found
 }
 
 type pod struct {
@@ -63,19 +63,20 @@ type pod struct {
 	guaranteed, hasCgroup bool
 }
 
-func (r *reader) pod(uid string, guaranteed bool) *pod {
+func (r *reader) getOrAddPod(uid string, guaranteed bool) *pod {
 	if r.pods[uid] == nil {
 		r.pods[uid] = &pod{Pod: Pod{UID: uid, Stopped: true}, guaranteed: guaranteed}
 	}
 	return r.pods[uid]
 }
 
-func (p *Pod) doubt(format string, args ...any) {
+// markUnknown records the first reason why it is not known what the pod has.
+func (p *Pod) markUnknown(format string, args ...any) {
 	p.Unknown = cmp.Or(p.Unknown, fmt.Sprintf(format, args...))
 }
 
-func (r *reader) incomplete(err error) { keepFirst(&r.Incomplete, err) }
-func (r *reader) noRecords(err error)  { keepFirst(&r.NoRecords, err) }
+func (r *reader) markIncomplete(err error) { keepFirst(&r.Incomplete, err) }
+func (r *reader) markNoRecords(err error)  { keepFirst(&r.NoRecords, err) }
 
 func keepFirst(reason *string, err error) {
 	if *reason == "" && err != nil {
@@ -83,8 +84,8 @@ func keepFirst(reason *string, err error) {
 	}
 }
 
-// names lists a directory that need not exist.
-func (r *reader) names(dir string) ([]string, error) {
+// listDir lists a directory that need not exist.
+func (r *reader) listDir(dir string) ([]string, error) {
 	names, err := r.Files.Names(dir)
 	if errors.Is(err, ErrMissing) {
 		return nil, nil
@@ -92,7 +93,7 @@ func (r *reader) names(dir string) ([]string, error) {
 	return names, err
 }
 
-func (r *reader) text(file string) (string, error) {
+func (r *reader) readText(file string) (string, error) {
 	blob, _, err := r.Files.Read(file)
 	return strings.TrimSpace(string(blob)), err
 }
@@ -102,34 +103,35 @@ func (r *reader) text(file string) (string, error) {
 func (r *reader) checkTask(t task, dirs []string) {
 	status := ""
 	if t.store == crioStore { // which also lists ended containers
-		if status = r.crioStatus(t.id); status == "stopped" {
+		status = r.crioStatus(t.id)
+		if status == "stopped" {
 			return
 		}
 	}
-	rec, err := r.record(t.store.file(t.id))
+	rec, err := r.readRecord(t.store.recordPath(t.id))
 	p := r.pods[rec.pod]
 	irrelevant := rec.sandbox || errors.Is(err, errForeign) || errors.Is(err, ErrMissing)
 	switch {
 	case irrelevant && (r.Busy || t.store == crioStore):
 	case !r.Busy || rec.pod == "":
 		r.Transient = r.Transient || r.Incomplete == "" // runtimes do not write records atomically
-		r.incomplete(fmt.Errorf("the runtime has container %.12s, whose cgroup was not found", t.id))
+		r.markIncomplete(fmt.Errorf("the runtime has container %.12s, whose cgroup was not found", t.id))
 	case p == nil && len(dirs) > 0 && !slices.Contains(dirs, rec.pod): // leaked by a deleted pod
-	case p != nil && p.hasCgroup && t.store == crioStore && status == "" && r.exists(crioStorage.file(t.id)):
+	case p != nil && p.hasCgroup && t.store == crioStore && status == "" && r.isReadable(crioStorage.recordPath(t.id)):
 		// Nothing says that it runs, and addEnded will find its record.
 	default:
-		p = r.pod(rec.pod, rec.guaranteed)
+		p = r.getOrAddPod(rec.pod, rec.guaranteed)
 		p.Stopped = false
-		p.doubt("the runtime has container %s, but its cgroup was not found", rec.Name)
+		p.markUnknown("the runtime has container %s, but its cgroup was not found", rec.Name)
 	}
 }
 
 func (r *reader) hadContainers(uid string) bool {
-	names, _ := r.names(path.Join(r.StateDir, "pods", uid, "containers"))
+	names, _ := r.listDir(path.Join(r.StateDir, "pods", uid, "containers"))
 	return len(names) > 0
 }
 
-func (r *reader) exists(file string) bool {
+func (r *reader) isReadable(file string) bool {
 	_, _, err := r.Files.Read(file)
 	return err == nil
 }

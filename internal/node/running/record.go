@@ -15,7 +15,7 @@ import (
 // store is a directory in which a runtime has a subdirectory for each container.
 type store struct{ dir, config string }
 
-func (s store) file(id string) string { return path.Join(s.dir, id, s.config) }
+func (s store) recordPath(id string) string { return path.Join(s.dir, id, s.config) }
 
 // CRI-O writes each record twice. Only the second survives a reboot.
 var (
@@ -40,7 +40,7 @@ func (r *reader) listTasks() (tasks []task) {
 		if errors.Is(err, ErrMissing) {
 			continue
 		}
-		r.noRecords(err)
+		r.markNoRecords(err)
 		r.stores = append(r.stores, s)
 		for _, id := range ids {
 			tasks = append(tasks, task{s, id})
@@ -69,19 +69,19 @@ type record struct {
 // findRecord reads the record of a running container.
 func (r *reader) findRecord(id string) (record, error) {
 	for _, s := range r.stores {
-		if rec, err := r.record(s.file(id)); !errors.Is(err, ErrMissing) {
+		if rec, err := r.readRecord(s.recordPath(id)); !errors.Is(err, ErrMissing) {
 			return rec, err
 		}
 	}
 	return record{}, errors.New("no record of it can be read in /run")
 }
 
-func (r *reader) record(file string) (record, error) {
+func (r *reader) readRecord(file string) (record, error) {
 	blob, modified, err := r.Files.Read(file)
 	if err != nil {
 		return record{}, err
 	}
-	rec, err := parse(blob)
+	rec, err := parseRecord(blob)
 	if rec.Created.IsZero() {
 		rec.Created = modified
 	}
@@ -125,7 +125,7 @@ type labels struct {
 	Name string `json:"io.kubernetes.container.name"`
 }
 
-func decode(blob []byte) (s spec, l labels, err error) {
+func decodeSpec(blob []byte) (s spec, l labels, err error) {
 	if err = json.Unmarshal(blob, &s); err == nil && s.Annotations.CRIOLabels != "" {
 		err = json.Unmarshal([]byte(s.Annotations.CRIOLabels), &l)
 	}
@@ -136,7 +136,7 @@ func decode(blob []byte) (s spec, l labels, err error) {
 // drops commands, environments and mounts, which can hold secrets. It returns nil if blob
 // does not decode.
 func Redact(blob []byte) []byte {
-	s, l, err := decode(blob)
+	s, l, err := decodeSpec(blob)
 	if err != nil {
 		return nil
 	}
@@ -154,13 +154,15 @@ var errForeign = errors.New("its record has no name")
 // maxShares is the most that a container's cgroup may have, and stands for more.
 const maxShares = 262144
 
-func parse(blob []byte) (rec record, err error) {
-	s, l, err := decode(blob)
+// parseRecord reads a container's OCI configuration.
+func parseRecord(blob []byte) (rec record, err error) {
+	s, l, err := decodeSpec(blob)
 	if err != nil {
 		return rec, fmt.Errorf("its record cannot be read: %w", err)
 	}
 	notes, res := s.Annotations, s.Linux.Resources
-	rec.Name, rec.sandbox = cmp.Or(l.Name, notes.Name), cmp.Or(notes.CRIOType, notes.Type) == "sandbox"
+	rec.Name = cmp.Or(l.Name, notes.Name)
+	rec.sandbox = cmp.Or(notes.CRIOType, notes.Type) == "sandbox"
 	if rec.Name == "" && !rec.sandbox {
 		return rec, errForeign
 	}
@@ -168,13 +170,15 @@ func parse(blob []byte) (rec record, err error) {
 	if !systemd {
 		parent = path.Dir(parent)
 	}
-	rec.pod, rec.guaranteed = cmp.Or(l.Pod, notes.Pod, podUID(path.Base(parent))), isGuaranteed(parent)
+	rec.pod = cmp.Or(l.Pod, notes.Pod, podUID(path.Base(parent)))
+	rec.guaranteed = isGuaranteed(parent)
 	rec.Created, _ = time.Parse(time.RFC3339Nano, notes.CRIOCreated)
 	if shares := res.CPU.Shares; shares%1024 == 0 {
 		rec.Asked = int(min(shares/1024, cpulist.MaxID))
 	}
 	rec.NoQuota = res.CPU.Quota < 0
-	if rec.CPUs, err = cpulist.ParseSet(res.CPU.CPUs); err != nil {
+	rec.CPUs, err = cpulist.ParseSet(res.CPU.CPUs)
+	if err != nil {
 		return rec, err
 	}
 	mems, err := cpulist.ParseSet(res.CPU.Mems)

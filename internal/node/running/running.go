@@ -13,7 +13,7 @@ type Files interface {
 	Read(path string) (content []byte, modified time.Time, err error)
 }
 
-// ErrMissing tells a path that does not exist from one that cannot be read.
+// ErrMissing distinguishes a path that does not exist from one that cannot be read.
 var ErrMissing = errors.New("does not exist")
 
 // Source is where the evidence is.

@@ -183,10 +183,10 @@ func TestRead(t *testing.T) {
 		n := newNode(l)
 		o := n.observe()
 		if len(o.Pods) != 2 || len(o.Shared) != 1 || len(o.Shared[0].Containers) != 1 || o.NoRecords != "" || !slices.Equal(o.Finished, []string{"job"}) {
-			t.Fatalf("%+v: %+v", l, o)
+			t.Fatalf("%+v: got %+v, want 2 Guaranteed pods, 1 other with 1 container, all records, and job finished", l, o)
 		}
 		if diff := cmp.Diff(want, o.Pods[0], sets); diff != "" {
-			t.Errorf("%+v: %s", l, diff)
+			t.Errorf("%+v: first pod (-want +got):\n%s", l, diff)
 		}
 		if slices.Equal(n.asked, []string{db}) == l.crio {
 			t.Errorf("%+v: containerd was asked for %v", l, n.asked)
@@ -243,7 +243,7 @@ func TestHalfWrittenRecord(t *testing.T) {
 	n := newNode(layout{})
 	n.files[tasks+id(db, "new")+"/config.json"] = ""
 	if o := n.observe(); o.Incomplete == "" || !o.Transient {
-		t.Errorf("%+v", o)
+		t.Errorf("got %+v, want it Incomplete and Transient", o)
 	}
 }
 
@@ -270,7 +270,7 @@ func TestPodWithoutProcess(t *testing.T) {
 	n := newNode(layout{systemd: true, crio: true})
 	n.add("0", "app", "")
 	if p := n.observe().Pods[0]; !p.Stopped || p.Unknown != "" || len(p.Containers) != 1 || !p.Containers[0].Crashes || p.Containers[0].Asked != 2 {
-		t.Errorf("%+v", p)
+		t.Errorf("got %+v, want a known, stopped pod with one crashing container that asked for 2 CPUs", p)
 	}
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
-// words say what a remedy does.
-func (s *Step) words(releases []string) string {
+// describe says in words what the step does.
+func (s *Step) describe(releases []string) string {
 	switch s.Does {
 	case Restore:
 		var all []string
@@ -43,22 +43,22 @@ func (s *Step) words(releases []string) string {
 		var all []string
 		for _, h := range s.loses {
 			if own := cpulist.Set(h.CPUs); !own.IsEmpty() {
-				all = append(all, "take "+cpus(own)+" from "+h.Pod)
+				all = append(all, "take "+formatCPUs(own)+" from "+h.Pod)
 				is = is.Difference(own)
 			}
 		}
 		if more := is.Difference(was); !more.IsEmpty() {
-			all = append(all, "add "+cpus(more)+" to the shared pool")
+			all = append(all, "add "+formatCPUs(more)+" to the shared pool")
 		}
 		if less := was.Difference(is); !less.IsEmpty() {
-			all = append(all, "take "+cpus(less)+" out of the shared pool")
+			all = append(all, "take "+formatCPUs(less)+" out of the shared pool")
 		}
 		return strings.Join(all, ", ")
 	}
 	return "recalculate NUMA memory totals"
 }
 
-func cpus(set cpuset.CPUSet) string {
+func formatCPUs(set cpuset.CPUSet) string {
 	if set.Size() == 1 {
 		return "CPU " + set.String()
 	}
