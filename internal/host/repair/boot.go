@@ -9,7 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 )
 
-// Within runs work for which a kubelet waits. It returns in time even if that hangs or panics.
+// Within runs work for which a kubelet waits. It returns within the limit even if work hangs or panics.
 func Within(limit time.Duration, work func() error) error {
 	done := make(chan error, 1)
 	go func() {
@@ -26,9 +26,9 @@ func Within(limit time.Duration, work func() error) error {
 	}
 }
 
-// sinceBoot returns what takes back this boot's earlier changes to the files of the plan, or
-// why pods may have run since the boot, so that the plan needs an operator.
-func (j *Job) sinceBoot() (reverts []rewrite.File, late error) {
+// checkUntouchedSinceBoot returns an error if pods may have run since the boot, so that the plan needs
+// an operator. Otherwise it returns the writes that undo this boot's earlier fixes of the plan's files.
+func (j *Job) checkUntouchedSinceBoot() (reverts []rewrite.File, late error) {
 	for _, f := range j.Plan.Files {
 		if j.Plan.Busy != nil {
 			return nil, j.Plan.Busy
@@ -37,7 +37,7 @@ func (j *Job) sinceBoot() (reverts []rewrite.File, late error) {
 		if info, err := os.Stat(f.Path); err == nil && info.ModTime().Before(j.Plan.Booted) {
 			continue
 		}
-		healed, revert := j.dir().HealedAtBoot(f.Path, f.Old)
+		healed, revert := j.openDir().HealedAtBoot(f.Path, f.Old)
 		if !healed {
 			return nil, fmt.Errorf("%s was written after the last boot", f.Path)
 		}
@@ -52,7 +52,7 @@ func (j *Job) sinceBoot() (reverts []rewrite.File, late error) {
 // again. The machine was still being set up then, so the originals may have assignments that
 // were dropped without need.
 func (j *Job) Revert(ctx context.Context) ([]rewrite.File, error) {
-	reverts, _ := j.sinceBoot() // Prepare reports why there are none
+	reverts, _ := j.checkUntouchedSinceBoot() // Prepare reports why there are none
 	if len(reverts) == 0 || j.Plan.Refused {
 		return nil, nil
 	}

@@ -46,7 +46,7 @@ func newFakeNode(t *testing.T, phase Phase, content string) *fakeNode {
 	t.Cleanup(func() { replace = real })
 	// Package rewrite tests faults within a write.
 	replace = func(_ *rewrite.Dir, files []rewrite.File) error {
-		if !n.phase.quiet() && n.phase != Queued {
+		if !n.phase.isDown() && n.phase != Queued {
 			t.Error("a write beside a kubelet")
 		}
 		for i := range files {

@@ -24,31 +24,39 @@ var OwnRoot = "/"
 func (j *Job) FindService(ctx context.Context) error {
 	l := host.ReadLayout(host.Options{Root: cmp.Or(j.Root, strings.TrimSuffix(OwnRoot, "/"))})
 	j.manualStop = l.ManualStop
-	ours := j.Plan.Scope != NamedFiles && isOwn(l.Dir, j.Plan.Dir)
+	ours := j.Plan.Scope != NamedFiles && isOwnFile(l.Dir, j.Plan.Dir)
 	for _, state := range kubelet.Files() {
-		ours = ours || slices.ContainsFunc(j.Plan.Files, func(f rewrite.File) bool { return isOwn(state.Path(l.Dir), f.Path) })
+		ours = ours || slices.ContainsFunc(j.Plan.Files, func(f rewrite.File) bool { return isOwnFile(state.Path(l.Dir), f.Path) })
 	}
-	if !ours || l.Service == "" && l.ManualStop != "" {
+	onlyManualStop := l.Service == "" && l.ManualStop != ""
+	if !ours || onlyManualStop {
 		return nil
 	}
-	var p map[string]string
+	var properties map[string]string
 	unit := cmp.Or(l.Service, "kubelet.service")
-	err := retry(func() (err error) { p, err = show(ctx, unit, "LoadState,ActiveState"); return err })
-	if err != nil {
-		if first, _ := os.ReadFile(filepath.Join(OwnRoot, "proc/1/comm")); string(first) == "systemd\n" && len(j.Plan.Files) > 0 && !errors.Is(err, exec.ErrNotFound) {
-			return err
-		}
+	err := retry(func() (err error) {
+		properties, err = unitProperties(ctx, unit, "LoadState,ActiveState")
+		return err
+	})
+	if err != nil && bootedWithSystemd() && len(j.Plan.Files) > 0 && !errors.Is(err, exec.ErrNotFound) {
+		return err
 	}
-	if p["LoadState"] == "" || p["LoadState"] == "not-found" && p["ActiveState"] == "inactive" {
+	noSuchUnit := properties["LoadState"] == "not-found" && properties["ActiveState"] == "inactive"
+	if properties["LoadState"] == "" || noSuchUnit {
 		return nil // processes and sockets have to show whether a kubelet runs
 	}
-	j.stateDir, _ = resolve(j.Root, l.Dir) // or that of the plan
+	j.stateDir, _ = resolvePath(j.Root, l.Dir) // or that of the plan
 	j.Service = &systemd{unit: unit, kubelet: j.kubelet(), manual: l.ManualStop}
 	return nil
 }
 
-// isOwn reports whether a path on this machine and one for this process are the same file.
-func isOwn(onNode, path string) bool {
+func bootedWithSystemd() bool {
+	name, _ := os.ReadFile(filepath.Join(OwnRoot, "proc/1/comm"))
+	return string(name) == "systemd\n"
+}
+
+// isOwnFile reports whether a path on this machine and one for this process are the same file.
+func isOwnFile(onNode, path string) bool {
 	a, errA := os.Stat(filepath.Join(OwnRoot, onNode))
 	b, errB := os.Stat(path)
 	return errA == nil && errB == nil && os.SameFile(a, b)

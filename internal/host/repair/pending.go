@@ -10,7 +10,7 @@ import (
 )
 
 // pendingFile lies beside the state files from before the stop until the kubelet is up again.
-// It tells a kubelet that ckpt has stopped from one that an operator wants stopped.
+// It distinguishes a kubelet that ckpt has stopped from one that an operator wants stopped.
 const pendingFile = "ckpt-fix.pending"
 
 type pending struct {
@@ -23,7 +23,8 @@ type pending struct {
 // readPending returns the start that an earlier run still owes, or nil.
 func (j *Job) readPending() *pending {
 	var p pending
-	if file, err := (&input.Reader{Root: j.kubelet().Dir}).ReadFile(pendingFile, nil); err != nil || json.Unmarshal(file.Bytes, &p) != nil {
+	file, err := (&input.Reader{Root: j.kubelet().Dir}).ReadFile(pendingFile, nil)
+	if err != nil || json.Unmarshal(file.Bytes, &p) != nil {
 		return nil
 	}
 	if _, ready := j.kubelet().Ready(); !ready.IsZero() && !ready.Equal(p.LastReady) {
@@ -32,7 +33,7 @@ func (j *Job) readPending() *pending {
 	return &p
 }
 
-// writePending also proves that the disk takes a write, before anything is stopped.
+// writePending records that a start is owed. That also shows that the disk is writable, before anything is stopped.
 func (j *Job) writePending() error {
 	_, ready := j.kubelet().Ready()
 	blob, err := json.Marshal(pending{ready, j.Steps.Dependents})

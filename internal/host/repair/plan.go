@@ -73,14 +73,14 @@ type Container struct{ Pod, Name, CPUs string }
 
 var errUnchecked = errors.New("whether pods keep their assignments could not be checked")
 
-// same reports whether another plan does and costs what was agreed to. It may be less sure of
+// isConfirmedBy reports whether another plan does and costs what was agreed to. It may be less sure of
 // the result: a running kubelet is evidence, which the stop takes away.
-func (p *Plan) same(now Plan) bool {
+func (p *Plan) isConfirmedBy(now Plan) bool {
 	return !now.Refused && now.Outlook <= max(p.Outlook, Unsure) && slices.EqualFunc(now.Files, p.Files, func(a, b rewrite.File) bool {
 		return a.Path == b.Path && a.Why == b.Why && reflect.DeepEqual(a.Cost, b.Cost)
 	})
 }
 
-func (p *Plan) lossy() bool {
+func (p *Plan) isLossy() bool {
 	return slices.ContainsFunc(p.Files, func(f rewrite.File) bool { return f.Cost != nil })
 }

@@ -30,17 +30,27 @@ func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.Fix
 	case fix.Undecided() != nil:
 		return Plan{}, fix.Undecided()
 	}
-	p := Plan{Assessment: fix, Refused: fix.Refused, OtherRelease: fix.Planned, Outlook: outlook(fix.After),
-		Live: snap.Running.HasRunningPods(), NoRuntime: snap.Gaps.Has(gap.Runtime), Containers: containers(snap), Busy: busy(snap), Booted: snap.Booted}
+	p := Plan{
+		Assessment:   fix,
+		Refused:      fix.Refused,
+		OtherRelease: fix.Planned,
+		Outlook:      outlookOf(fix.After),
+		Live:         snap.Running.HasRunningPods(),
+		NoRuntime:    snap.Gaps.Has(gap.Runtime),
+		Containers:   guaranteedContainers(snap),
+		Busy:         checkNoPodsRun(snap),
+		Booted:       snap.Booted,
+	}
 	for _, f := range kubelet.Files() {
 		if c := fix.Plan.Change(filepath.Base(f.Name)); c != nil {
-			if err := p.add(root, f.Path(snap.RootDir), *c); err != nil {
+			if err := p.addChange(root, f.Path(snap.RootDir), *c); err != nil {
 				return Plan{}, err
 			}
 		}
 	}
 	writes := len(p.Files) > 0
-	if p.Dir, err = resolve(root, snap.Dir); err != nil && writes {
+	p.Dir, err = resolvePath(root, snap.Dir)
+	if err != nil && writes {
 		return Plan{}, err
 	}
 	if o.Boot && writes {
@@ -51,7 +61,8 @@ func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.Fix
 	if fix.Planned {
 		own := *snap
 		own.Releases = nil
-		if installed, err = assess.Node(ctx, &own, assess.Options{Brief: true}); err != nil {
+		installed, err = assess.Node(ctx, &own, assess.Options{Brief: true})
+		if err != nil {
 			return Plan{}, err
 		}
 	}
@@ -65,7 +76,7 @@ func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.Fix
 	return p, nil
 }
 
-func outlook(r *assess.Result) Outlook {
+func outlookOf(r *assess.Result) Outlook {
 	switch {
 	case r.Main.Stops:
 		return WillFail
@@ -77,7 +88,8 @@ func outlook(r *assess.Result) Outlook {
 	return Unsure
 }
 
-func busy(snap *node.Snapshot) error {
+// checkNoPodsRun returns an error unless it is known that no pod runs.
+func checkNoPodsRun(snap *node.Snapshot) error {
 	if g := snap.Gaps.Find(gap.Pods); g != nil {
 		return g.Err
 	}
@@ -90,7 +102,7 @@ func busy(snap *node.Snapshot) error {
 	return nil
 }
 
-func containers(snap *node.Snapshot) (all []Container) {
+func guaranteedContainers(snap *node.Snapshot) (all []Container) {
 	if !snap.Running.HasRunningPods() {
 		return nil
 	}
@@ -112,7 +124,7 @@ func ForFiles() Plan { return Plan{Scope: NamedFiles, Harm: errUnchecked} }
 func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, releases []string) error {
 	if c := remedy.FindAlone(ctx, filepath.Base(path), blob, releases); c != nil {
 		c.File = path
-		if err := p.add(root, path, *c); err != nil {
+		if err := p.addChange(root, path, *c); err != nil {
 			return err
 		}
 		p.Dir = filepath.Dir(p.Files[0].Path)
@@ -137,9 +149,9 @@ func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, rele
 func Undo(w host.Options, only string) (p Plan, err error) {
 	p = Plan{Scope: LastFix, Harm: errUnchecked}
 	if only == "" {
-		p.Dir, err = resolve(w.Root, host.ReadLayout(w).Dir)
+		p.Dir, err = resolvePath(w.Root, host.ReadLayout(w).Dir)
 	} else {
-		only, err = resolve(w.Root, only)
+		only, err = resolvePath(w.Root, only)
 		p.Dir = filepath.Dir(only)
 	}
 	if _, missing := os.Stat(p.Dir); err != nil || errors.Is(missing, os.ErrNotExist) {
@@ -147,7 +159,8 @@ func Undo(w host.Options, only string) (p Plan, err error) {
 	}
 	dir := rewrite.Open(p.Dir)
 	dir.Root = w.Root
-	if p.Files, err = dir.Last(only); err == nil && len(p.Files) == 0 {
+	p.Files, err = dir.Last(only)
+	if err == nil && len(p.Files) == 0 {
 		p.Unlogged, err = dir.Unlogged(only)
 	}
 	for _, f := range p.Files {
@@ -156,8 +169,9 @@ func Undo(w host.Options, only string) (p Plan, err error) {
 	return p, err
 }
 
-func (p *Plan) add(root, path string, c remedy.Change) error {
-	path, err := resolve(root, path)
+// addChange plans to write a change to a path on the node at root.
+func (p *Plan) addChange(root, path string, c remedy.Change) error {
+	path, err := resolvePath(root, path)
 	if err != nil {
 		return err
 	}
@@ -170,8 +184,9 @@ func (p *Plan) add(root, path string, c remedy.Change) error {
 			}
 		}
 	}
-	p.Files, p.Items = append(p.Files, file), append(p.Items, Item{Change: c, Path: path})
+	p.Files = append(p.Files, file)
+	p.Items = append(p.Items, Item{Change: c, Path: path})
 	return nil
 }
 
-func resolve(root, path string) (string, error) { return (&input.Reader{Root: root}).Resolve(path) }
+func resolvePath(root, path string) (string, error) { return (&input.Reader{Root: root}).Resolve(path) }

@@ -12,6 +12,6 @@ import (
 
 var fatalSignals = []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}
 
-func detach(*exec.Cmd) {}
+func detachFromTerminal(*exec.Cmd) {}
 
 func tryLock(*os.File) bool { return true }

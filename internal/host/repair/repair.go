@@ -37,7 +37,7 @@ type Job struct {
 	Service Service // nil: nothing that this process can control runs the kubelet
 	// Replan reads the node again and plans for all of it.
 	Replan func(context.Context) (Plan, error)
-	// Progress is told what the job waits for. It must not block.
+	// Progress is called with what the job waits for. It must not block.
 	Progress func(waitsFor string)
 	// Boot is set if the kubelet's start waits for this job, which then leaves the service alone.
 	Boot bool
@@ -78,53 +78,86 @@ func (j *Job) Needed() bool { return !j.Plan.Refused && (len(j.Plan.Files) > 0 |
 // Prepare decides the Steps, and changes nothing. It fails if they would not be safe.
 func (j *Job) Prepare(ctx context.Context) error {
 	j.Steps = Steps{}
-	p := &j.Plan
 	if j.Boot {
-		if _, late := j.sinceBoot(); late != nil {
-			p.Refused = true
+		if _, late := j.checkUntouchedSinceBoot(); late != nil {
+			j.Plan.Refused = true
 			return fmt.Errorf("nothing was changed: %w", late)
 		}
 		return nil
 	}
-	writes := len(p.Files) > 0
-	if j.Service == nil || j.writeOnly || p.Refused || !writes && (p.OtherRelease || p.Scope == NamedFiles) {
+	if !j.mayControlService() {
 		return nil
 	}
-	state, err := j.state(ctx)
+	state, err := j.serviceState(ctx)
 	if err != nil || state.Phase == Waiting {
 		return err
 	}
 	var c Constraints
-	if err := retry(func() (err error) { c, err = j.Service.Constraints(ctx); return err }); err != nil {
+	err = retry(func() (err error) {
+		c, err = j.Service.Constraints(ctx)
+		return err
+	})
+	if err != nil {
 		return err
 	}
-	owed, failing := j.readPending(), state.Phase == Failed || state.Phase == Restarting
-	s := Steps{Resume: owed != nil && state.Phase != Running, Dependents: c.Dependents}
+	s := j.chooseSteps(state.Phase, c.Dependents)
+	if err := j.checkStopIsSafe(s, state.Phase, c); err != nil {
+		return err
+	}
+	if c.NoStart != nil && state.Phase.isDown() && !j.Plan.OtherRelease {
+		s.Start, s.Obstacle = false, c.NoStart
+	}
+	s.Down = state.Phase.isDown() && !s.Start
+	j.Steps = s
+	return nil
+}
+
+// mayControlService reports whether the job may have to stop or start the service.
+func (j *Job) mayControlService() bool {
+	p := &j.Plan
+	if j.Service == nil || j.writeOnly || p.Refused {
+		return false
+	}
+	// With nothing to write, the installed kubelet may still need a start.
+	return len(p.Files) > 0 || (!p.OtherRelease && p.Scope != NamedFiles)
+}
+
+// chooseSteps decides whether the plan needs a stop and a start of a service in this phase,
+// whatever its constraints.
+func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
+	p, owed := &j.Plan, j.readPending()
+	failing := phase == Failed || phase == Restarting
+	s := Steps{Resume: owed != nil && phase != Running, Dependents: dependents}
 	if owed != nil {
-		s.Dependents = slices.Compact(slices.Sorted(slices.Values(append(owed.Dependents, c.Dependents...))))
+		s.Dependents = slices.Compact(slices.Sorted(slices.Values(append(owed.Dependents, dependents...))))
 	}
 	switch {
-	case writes:
-		s.Stop = !state.Phase.quiet()
+	case len(p.Files) > 0:
+		s.Stop = !phase.isDown()
 		s.Start = (s.Stop || failing || s.Resume) && !p.OtherRelease
 	case p.Scope == LastFix:
 		s.Start = s.Resume
 	default:
 		s.Start = p.Outlook != WillFail && p.Harm == nil && (failing || s.Resume)
-		s.Stop = s.Start && state.Phase == Restarting // an older systemd would sit out its delay
+		s.Stop = s.Start && phase == Restarting // an older systemd would sit out its delay
 	}
+	return s
+}
+
+// checkStopIsSafe returns an error if the steps stop a service that must not be stopped, or
+// that would not come back.
+func (j *Job) checkStopIsSafe(s Steps, phase Phase, c Constraints) error {
 	switch {
-	case s.Stop && s.Start && state.Phase == Running && p.Outlook == WillFail:
+	case !s.Stop:
+		return nil
+	case s.Start && phase == Running && j.Plan.Outlook == WillFail:
 		return errors.New("the kubelet runs, and would not come back even with these changes; nothing was changed: do what ckpt verify says first")
-	case c.NoStop != nil && s.Stop:
+	case c.NoStop != nil:
 		return c.NoStop
-	case c.NoStart != nil && s.Stop && s.Start:
-		return fmt.Errorf("the kubelet cannot be restarted safely: %s; nothing was changed\nrun %s, then ckpt fix again", c.NoStart.Reason, c.NoStart.Remedy)
-	case c.NoStart != nil && state.Phase.quiet() && !p.OtherRelease:
-		s.Start, s.Obstacle = false, c.NoStart
+	case s.Start && c.NoStart != nil:
+		return fmt.Errorf("the kubelet cannot be restarted safely: %s; nothing was changed\nrun %s, then ckpt fix again",
+			c.NoStart.Reason, c.NoStart.Remedy)
 	}
-	s.Down = state.Phase.quiet() && !s.Start
-	j.Steps = s
 	return nil
 }
 
@@ -134,7 +167,7 @@ func (j *Job) Recheck(ctx context.Context) error {
 		return nil
 	}
 	now, err := j.Replan(ctx)
-	if err == nil && !j.Plan.same(now) {
+	if err == nil && !j.Plan.isConfirmedBy(now) {
 		return ErrChanged
 	}
 	return err
@@ -169,7 +202,11 @@ func (j *Job) Apply(ctx context.Context) error {
 	case (j.Steps.Stop || j.Steps.Start) && agreed.Down:
 		return ErrChanged
 	}
+	return j.runSteps(ctx)
+}
 
+// runSteps stops the service, writes the files and starts the service, as far as the Steps say.
+func (j *Job) runSteps(ctx context.Context) (err error) {
 	if j.Steps.Start {
 		if err := j.writePending(); err != nil {
 			return err
@@ -177,78 +214,64 @@ func (j *Job) Apply(ctx context.Context) error {
 	} else if j.Service != nil && !j.writeOnly {
 		j.clearPending()
 	}
-	if j.Applied.Begun = j.Steps.Stop || j.Steps.Start; j.Applied.Begun {
+	j.Applied.Begun = j.Steps.Stop || j.Steps.Start
+	if j.Applied.Begun {
 		ctx = context.WithoutCancel(ctx)
 	}
 	if j.Steps.Stop {
 		var untouched bool
-		if untouched, err = j.stop(ctx); untouched {
+		untouched, err = j.stopService(ctx)
+		if untouched {
 			j.clearPending()
 			return err
 		}
 	}
 	if err == nil && len(j.Plan.Files) > 0 {
-		err = j.write(ctx)
+		err = j.writeFiles(ctx)
 	}
-	if j.Steps.Start || j.Steps.Stop && err != nil { // without converted files, the old release goes on
-		err = errors.Join(err, j.start(ctx))
+	abandoned := j.Steps.Stop && err != nil // without converted files, the old release goes on
+	if j.Steps.Start || abandoned {
+		err = errors.Join(err, j.startService(ctx))
 	}
 	return err
 }
 
-// stop goes by the service's state, since a stop takes its course even if the call fails.
-func (j *Job) stop(ctx context.Context) (untouched bool, err error) {
+// stopService stops the service. If the call fails, the service's state decides, since a stop takes
+// its course all the same. Untouched: the service is known not to have begun to stop.
+func (j *Job) stopService(ctx context.Context) (untouched bool, err error) {
 	j.Progress(j.Service.Name() + " to stop")
 	if err = retry(func() error { return j.Service.Stop(ctx) }); err == nil {
 		return false, nil
 	}
-	state, unknown := j.state(ctx)
-	if unknown == nil && state.Phase.quiet() {
+	state, stateErr := j.serviceState(ctx)
+	if stateErr == nil && state.Phase.isDown() {
 		return false, nil
 	}
-	return unknown == nil && state.Phase != Stopping, fmt.Errorf("%w; nothing was written", err)
+	return stateErr == nil && state.Phase != Stopping, fmt.Errorf("%w; nothing was written", err)
 }
 
-func (j *Job) write(ctx context.Context) error {
+// writeFiles writes the plan's files, once no kubelet can overwrite them and the plan still fits the node.
+func (j *Job) writeFiles(ctx context.Context) error {
 	if j.Service == nil {
-		for _, f := range j.Plan.Files {
-			if err := rewrite.Stopped(ctx, j.Root, f.Path, func() { j.Progress("any restart of the failed kubelet") }); err != nil {
-				if j.manualStop != "" {
-					err = fmt.Errorf("%w (%s)", err, j.manualStop)
-				}
-				return fmt.Errorf("%w; nothing was written", err)
-			}
+		if err := j.checkNoKubeletRuns(ctx); err != nil {
+			return fmt.Errorf("%w; nothing was written", err)
 		}
 	}
-	// Containers come and go until the kubelet has stopped. A different plan is good if it costs nothing.
 	if j.Plan.Live && !j.Boot {
-		now, err := j.replan(ctx)
-		switch {
-		case err != nil:
-			return fmt.Errorf("%w; nothing was written", err)
-		case now.NoRuntime && !j.Plan.NoRuntime && slices.Equal(now.Containers, j.Plan.Containers):
-			now = j.Plan // the runtime has stopped with the service, as in k3s, and what it said still holds
-		case j.Plan.same(now):
-		case now.Refused || now.lossy() || now.Dir != j.Plan.Dir || now.Outlook > j.Plan.Outlook:
-			return ErrChanged
-		default:
-			j.Applied.Replanned = true
+		if err := j.refreshPlan(ctx); err != nil {
+			return err
 		}
-		if j.Plan = now; len(now.Files) == 0 {
+		if len(j.Plan.Files) == 0 {
 			return nil
 		}
 	}
 	if j.Service != nil {
-		state, err := j.state(ctx)
-		if err != nil {
+		if err := j.checkServiceIsDown(ctx); err != nil {
 			return fmt.Errorf("%w; nothing was written", err)
-		}
-		if !state.Phase.quiet() && !(j.Boot && state.Phase == Queued) {
-			return fmt.Errorf("%s is %s, and its kubelet would overwrite the result: stop it and whatever starts it; nothing was written", j.Service.Name(), state.Detail)
 		}
 	}
 	j.Progress("the state files to be written")
-	if err := replace(j.dir(), j.Plan.Files); err != nil {
+	if err := replace(j.openDir(), j.Plan.Files); err != nil {
 		j.Plan.Harm = errUnchecked // the plan may describe files that are no longer there
 		return err
 	}
@@ -256,10 +279,58 @@ func (j *Job) write(ctx context.Context) error {
 	return nil
 }
 
+// checkNoKubeletRuns looks for a kubelet by its process and sockets, where there is no Service to ask.
+func (j *Job) checkNoKubeletRuns(ctx context.Context) error {
+	for _, f := range j.Plan.Files {
+		err := rewrite.Stopped(ctx, j.Root, f.Path, func() { j.Progress("any restart of the failed kubelet") })
+		if err == nil {
+			continue
+		}
+		if j.manualStop != "" {
+			return fmt.Errorf("%w (%s)", err, j.manualStop)
+		}
+		return err
+	}
+	return nil
+}
+
+// checkServiceIsDown returns an error if the service's kubelet may use the state files at any moment.
+func (j *Job) checkServiceIsDown(ctx context.Context) error {
+	state, err := j.serviceState(ctx)
+	if err != nil {
+		return err
+	}
+	waitsForThisJob := j.Boot && state.Phase == Queued
+	if state.Phase.isDown() || waitsForThisJob {
+		return nil
+	}
+	return fmt.Errorf("%s is %s, and its kubelet would overwrite the result: stop it and whatever starts it", j.Service.Name(), state.Detail)
+}
+
+// refreshPlan plans again, since containers come and go until the kubelet has stopped. It accepts
+// a different plan only if that costs nothing.
+func (j *Job) refreshPlan(ctx context.Context) error {
+	now, err := j.replanGuarded(ctx)
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w; nothing was written", err)
+	case now.NoRuntime && !j.Plan.NoRuntime && slices.Equal(now.Containers, j.Plan.Containers):
+		return nil // the runtime has stopped with the service, as in k3s, and what it said still holds
+	case j.Plan.isConfirmedBy(now):
+	case now.Refused || now.isLossy() || now.Dir != j.Plan.Dir || now.Outlook > j.Plan.Outlook:
+		return ErrChanged
+	default:
+		j.Applied.Replanned = true
+	}
+	j.Plan = now
+	return nil
+}
+
 // replanTimeout ends the search for what happened to a file, while the kubelet is down.
 const replanTimeout = time.Minute
 
-func (j *Job) replan(ctx context.Context) (p Plan, err error) {
+// replanGuarded calls Replan with a time limit instead of the caller's context, and survives a panic.
+func (j *Job) replanGuarded(ctx context.Context) (p Plan, err error) {
 	defer recoverTo(&err)
 	j.Progress("the node to be checked again")
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), replanTimeout)
@@ -274,17 +345,17 @@ func recoverTo(err *error) {
 	}
 }
 
-// start starts the kubelet, unless pods may then lose something that no plan has named.
-func (j *Job) start(ctx context.Context) (err error) {
+// startService starts the kubelet, unless pods may then lose something that no plan has named.
+func (j *Job) startService(ctx context.Context) (err error) {
 	if !j.Applied.Written || j.Plan.Scope != WholeNode {
 		harm := j.Plan.Harm
-		if now, err := j.replan(ctx); err == nil {
+		if now, err := j.replanGuarded(ctx); err == nil {
 			harm = now.Harm
 		} else if harm != nil {
 			harm = fmt.Errorf("%w (%v)", harm, err)
 		}
 		if harm != nil {
-			if state, err := j.state(ctx); err == nil && state.Phase >= Starting {
+			if state, err := j.serviceState(ctx); err == nil && state.Phase >= Starting {
 				return fmt.Errorf("something else has started %s: %w", j.Service.Name(), harm)
 			}
 			return fmt.Errorf("the kubelet was left stopped: %w\ndo what ckpt verify says, then: %s", harm, j.StartCommand())
@@ -294,7 +365,8 @@ func (j *Job) start(ctx context.Context) (err error) {
 	if err := retry(func() error { return j.Service.Start(ctx, j.Steps.Dependents) }); err != nil {
 		return fmt.Errorf("the kubelet could not be started: %w\nrun ckpt fix again, or: %s", err, j.StartCommand())
 	}
-	if j.Applied.Seen, err = j.watch(ctx); err == nil {
+	j.Applied.Seen, err = j.waitUntilUp(ctx)
+	if err == nil {
 		j.clearPending()
 	}
 	return err
@@ -318,7 +390,7 @@ func (j *Job) StartCommand() string {
 // replace is a variable so that a test can fail between two files.
 var replace = (*rewrite.Dir).Replace
 
-func (j *Job) dir() *rewrite.Dir {
+func (j *Job) openDir() *rewrite.Dir {
 	dir := rewrite.Open(j.Plan.Dir)
 	dir.Root, dir.Boot = j.Root, j.Boot
 	return dir

@@ -2,7 +2,7 @@ package repair
 
 import "context"
 
-// Service is what runs the kubelet. Each call ends within a time limit of its own.
+// Service is what runs the kubelet. Each call ends within its own time limit.
 type Service interface {
 	Name() string
 	State(context.Context) (State, error)
@@ -32,7 +32,8 @@ const (
 	Running  // the kubelet has loaded its state files
 )
 
-func (p Phase) quiet() bool { return p <= Waiting }
+// isDown reports whether no kubelet can use the state files in this phase.
+func (p Phase) isDown() bool { return p <= Waiting }
 
 // State is a service at one moment.
 type State struct {

@@ -40,7 +40,7 @@ func Systemctl(verb string, units ...string) string {
 func (s *systemd) Name() string { return s.unit }
 
 func (s *systemd) State(ctx context.Context) (State, error) {
-	p, err := show(ctx, s.unit, "ActiveState,SubState,InvocationID,Job,After")
+	p, err := unitProperties(ctx, s.unit, "ActiveState,SubState,InvocationID,Job,After")
 	if err != nil {
 		return State{}, err
 	}
@@ -50,7 +50,8 @@ func (s *systemd) State(ctx context.Context) (State, error) {
 	down := active == "inactive" || active == "failed"
 	switch {
 	case down && p["Job"] != "" && p["Job"] != "0", sub == "auto-restart-queued", sub == "condition", sub == "start-pre":
-		if state.Phase = Queued; waitsForUs(ctx, append(units(p["After"]), s.unit)) {
+		state.Phase = Queued
+		if waitsForUs(ctx, append(splitUnits(p["After"]), s.unit)) {
 			state.Phase = Waiting
 		}
 	case strings.HasSuffix(sub, "auto-restart"): // also failed-before-auto-restart
@@ -78,13 +79,13 @@ func waitsForUs(ctx context.Context, units []string) bool {
 		if !strings.HasSuffix(unit, ".service") {
 			return false
 		}
-		p, _ := show(ctx, unit, "ActiveState,InvocationID") // without an answer, it is not known to wait
+		p, _ := unitProperties(ctx, unit, "ActiveState,InvocationID") // without an answer, it is not known to wait
 		return p["InvocationID"] == id && p["ActiveState"] == "activating"
 	})
 }
 
 func (s *systemd) Constraints(ctx context.Context) (c Constraints, err error) {
-	p, err := show(ctx, s.unit, "LoadState,RefuseManualStart,NeedDaemonReload,UpheldBy")
+	p, err := unitProperties(ctx, s.unit, "LoadState,RefuseManualStart,NeedDaemonReload,UpheldBy")
 	if err != nil {
 		return c, err
 	}
@@ -98,7 +99,7 @@ func (s *systemd) Constraints(ctx context.Context) (c Constraints, err error) {
 	case p["NeedDaemonReload"] == "yes": // the plan is for the unit on disk, and systemd would start the old one
 		c.NoStart = &Obstacle{s.unit + " has changed since systemd loaded it", Systemctl("daemon-reload")}
 	}
-	upholders, err := activeOf(ctx, units(p["UpheldBy"]))
+	upholders, err := activeUnits(ctx, splitUnits(p["UpheldBy"]))
 	switch {
 	case err != nil:
 		return c, err
@@ -108,33 +109,33 @@ func (s *systemd) Constraints(ctx context.Context) (c Constraints, err error) {
 		c.NoStop = fmt.Errorf("systemd would restart %s at once, because of Upholds= in %s\nrun %s, then ckpt fix again, then %s",
 			s.unit, strings.Join(upholders, ", "), Systemctl("stop", upholders...), Systemctl("start", upholders...))
 	}
-	c.Dependents, err = dependents(ctx, s.unit)
+	c.Dependents, err = activeDependents(ctx, s.unit)
 	return c, err
 }
 
-// dependents returns the active units to which systemd propagates a stop.
-func dependents(ctx context.Context, unit string) ([]string, error) {
+// activeDependents returns the active units to which systemd propagates a stop.
+func activeDependents(ctx context.Context, unit string) ([]string, error) {
 	const relations = "RequiredBy,RequisiteOf,BoundBy,ConsistsOf,PropagatesStopTo"
 	all := []string{unit}
 	for i := 0; i < len(all); i++ {
-		p, err := show(ctx, all[i], relations)
+		p, err := unitProperties(ctx, all[i], relations)
 		if err != nil {
 			return nil, err
 		}
 		for relation := range strings.SplitSeq(relations, ",") {
-			for _, other := range units(p[relation]) {
+			for _, other := range splitUnits(p[relation]) {
 				if !slices.Contains(all, other) {
 					all = append(all, other)
 				}
 			}
 		}
 	}
-	return activeOf(ctx, all[1:])
+	return activeUnits(ctx, all[1:])
 }
 
-func activeOf(ctx context.Context, units []string) (active []string, err error) {
+func activeUnits(ctx context.Context, units []string) (active []string, err error) {
 	for _, unit := range units {
-		p, err := show(ctx, unit, "ActiveState")
+		p, err := unitProperties(ctx, unit, "ActiveState")
 		if err != nil {
 			return nil, err
 		}
@@ -146,22 +147,23 @@ func activeOf(ctx context.Context, units []string) (active []string, err error) 
 }
 
 func (s *systemd) Stop(ctx context.Context) error {
-	_, err := run(ctx, stopTimeout, "systemctl", "stop", s.unit)
+	_, err := runCommand(ctx, stopTimeout, "systemctl", "stop", s.unit)
 	return err
 }
 
 func (s *systemd) Start(ctx context.Context, dependents []string) error {
 	s.since = time.Now()
 	// This clears the count towards the start limit. It fails for a unit that is not in memory, and so has no count.
-	_, _ = run(ctx, queryTimeout, "systemctl", "reset-failed", s.unit)
-	_, err := run(ctx, queryTimeout, "systemctl", append([]string{"start", "--no-block", s.unit}, dependents...)...)
+	_, _ = runCommand(ctx, queryTimeout, "systemctl", "reset-failed", s.unit)
+	_, err := runCommand(ctx, queryTimeout, "systemctl", append([]string{"start", "--no-block", s.unit}, dependents...)...)
 	return err
 }
 
 func (s *systemd) LastError(ctx context.Context) string {
 	// Without a journal, the caller still has the unit's state to report.
-	_, _ = run(ctx, queryTimeout, "journalctl", "--sync")
-	log, _ := run(ctx, queryTimeout, "journalctl", "-u", s.unit, "-q", "-o", "cat", "-n", "2000", fmt.Sprintf("--since=@%d", s.since.Unix()))
+	_, _ = runCommand(ctx, queryTimeout, "journalctl", "--sync")
+	since := fmt.Sprintf("--since=@%d", s.since.Unix())
+	log, _ := runCommand(ctx, queryTimeout, "journalctl", "-u", s.unit, "-q", "-o", "cat", "-n", "2000", since)
 	return lastError(log)
 }
 
@@ -192,14 +194,14 @@ func lastError(log string) string {
 	return lines[len(lines)-1]
 }
 
-// units splits a list of names, in which systemctl quotes those with a backslash.
-func units(list string) []string {
+// splitUnits splits a list of names, in which systemctl quotes those with a backslash.
+func splitUnits(list string) []string {
 	return strings.Fields(strings.NewReplacer(`"`, "", `\\`, `\`).Replace(list))
 }
 
-// show returns properties of a unit. Those that this systemd does not have are empty.
-func show(ctx context.Context, unit, properties string) (map[string]string, error) {
-	out, err := run(ctx, queryTimeout, "systemctl", "show", "--property="+properties, unit)
+// unitProperties returns properties of a unit. Those that this systemd does not have are empty.
+func unitProperties(ctx context.Context, unit, properties string) (map[string]string, error) {
+	out, err := runCommand(ctx, queryTimeout, "systemctl", "show", "--property="+properties, unit)
 	values := map[string]string{}
 	for line := range strings.Lines(out) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
@@ -208,13 +210,13 @@ func show(ctx context.Context, unit, properties string) (map[string]string, erro
 	return values, err
 }
 
-func run(ctx context.Context, limit time.Duration, program string, args ...string) (string, error) {
+func runCommand(ctx context.Context, limit time.Duration, program string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var stderr strings.Builder
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Stderr, cmd.WaitDelay = &stderr, time.Second
-	detach(cmd)
+	detachFromTerminal(cmd)
 	out, err := cmd.Output()
 	if err == nil {
 		return string(out), nil

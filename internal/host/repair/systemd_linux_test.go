@@ -63,7 +63,7 @@ func TestSystemdConstraints(t *testing.T) {
 	} {
 		c, err := fakeSystemd(t, properties).Constraints(t.Context())
 		if got := fmt.Sprint(c.NoStop, c.NoStart, c.Dependents); err != nil || !strings.Contains(got, want) {
-			t.Errorf("%s: %s, %v", properties, got, err)
+			t.Errorf("%s: got %q, %v; want it to contain %q", properties, got, err, want)
 		}
 	}
 }

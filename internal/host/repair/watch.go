@@ -37,8 +37,8 @@ func (e *StartError) Error() string {
 	return text
 }
 
-// retry repeats a call that fails. systemctl does so while systemd re-executes itself, and
-// when the processes of a closed session are signalled.
+// retry makes a call up to three times until it succeeds. systemctl fails while systemd re-executes
+// itself, and when the processes of a closed session are signalled.
 func retry(call func() error) error {
 	err := call()
 	for i := 0; i < 2 && err != nil && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled); i++ {
@@ -48,7 +48,7 @@ func retry(call func() error) error {
 	return err
 }
 
-func (j *Job) state(ctx context.Context) (state State, err error) {
+func (j *Job) serviceState(ctx context.Context) (state State, err error) {
 	err = retry(func() error {
 		state, err = j.Service.State(ctx)
 		return err
@@ -56,12 +56,12 @@ func (j *Job) state(ctx context.Context) (state State, err error) {
 	return state, err
 }
 
-// watch waits until the kubelet is up, and returns Running or Active.
-func (j *Job) watch(ctx context.Context) (Phase, error) {
+// waitUntilUp waits until the kubelet is up, and returns Running or Active.
+func (j *Job) waitUntilUp(ctx context.Context) (Phase, error) {
 	var last State
 	begun := time.Now()
 	for since := begun; ; time.Sleep(pollInterval) {
-		now, err := j.state(ctx)
+		now, err := j.serviceState(ctx)
 		if err != nil {
 			return Stopped, fmt.Errorf("the kubelet was started, but whether it runs is unknown: %w", err)
 		}
@@ -70,7 +70,8 @@ func (j *Job) watch(ctx context.Context) (Phase, error) {
 		}
 		lasted := time.Since(since)
 		exited := last.Phase >= Starting && (now.Phase < Starting || now.Invocation != last.Invocation)
-		failed := exited || now.Phase == Restarting || now.Phase.quiet() && lasted >= settleTime
+		staysDown := now.Phase.isDown() && lasted >= settleTime
+		failed := exited || now.Phase == Restarting || staysDown
 		switch {
 		case failed, time.Since(begun) > startTimeout:
 			return Stopped, &StartError{j.Service.Name(), now, j.Service.LastError(ctx), !failed}

@@ -17,15 +17,18 @@ func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
 	}
 	// The directory is the one that the kubelet looks in, wherever a link there leads.
 	parent, name := filepath.Split(files[0].Path)
-	if parent, err = resolve(root, parent+"."); err != nil {
+	parent, err = resolvePath(root, parent+".")
+	if err != nil {
 		return err
 	}
 	for i := range files {
-		if files[i].Path, err = resolve(root, files[i].Path); err != nil {
+		files[i].Path, err = resolvePath(root, files[i].Path)
+		if err != nil {
 			return err
 		}
 	}
-	j := &Job{Root: root, Plan: Plan{Scope: NamedFiles, Dir: filepath.Dir(files[0].Path), Files: files}, Progress: func(string) {}, writeOnly: true}
+	plan := Plan{Scope: NamedFiles, Dir: filepath.Dir(files[0].Path), Files: files}
+	j := &Job{Root: root, Plan: plan, Progress: func(string) {}, writeOnly: true}
 	dir, ofKubelet := rewrite.KubeletDir(filepath.Join(parent, name))
 	if ofKubelet {
 		j.Plan.Scope, j.Plan.Dir = WholeNode, dir

@@ -22,7 +22,7 @@ func copyAttributes(from, to string) error {
 			return fmt.Errorf("cannot keep the owner %d:%d of %q: %w", want.Uid, want.Gid, from, err)
 		}
 	}
-	names, err := growing(func(buf []byte) (int, error) { return syscall.Listxattr(from, buf) })
+	names, err := readWithGrowingBuffer(func(buf []byte) (int, error) { return syscall.Listxattr(from, buf) })
 	if errors.Is(err, errors.ErrUnsupported) {
 		return nil
 	}
@@ -40,20 +40,22 @@ func copyAttributes(from, to string) error {
 
 func copyXattr(from, to, name string) error {
 	get := func(path string) ([]byte, error) {
-		return growing(func(buf []byte) (int, error) { return syscall.Getxattr(path, name, buf) })
+		return readWithGrowingBuffer(func(buf []byte) (int, error) { return syscall.Getxattr(path, name, buf) })
 	}
 	want, err := get(from)
 	if errors.Is(err, syscall.ENODATA) {
 		return nil // removed since
 	}
-	if have, herr := get(to); err != nil || herr == nil && bytes.Equal(have, want) {
+	have, haveErr := get(to)
+	alreadySet := haveErr == nil && bytes.Equal(have, want)
+	if err != nil || alreadySet {
 		return err
 	}
 	return syscall.Setxattr(to, name, want, 0)
 }
 
-// growing calls get with a larger buffer until the answer fits.
-func growing(get func([]byte) (int, error)) ([]byte, error) {
+// readWithGrowingBuffer calls get with a larger buffer until the answer fits.
+func readWithGrowingBuffer(get func([]byte) (int, error)) ([]byte, error) {
 	const most = 1 << 20 // the kernel's own limits are 64 KiB
 	for size := 256; ; size *= 4 {
 		buf := make([]byte, size)

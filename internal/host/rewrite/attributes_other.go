@@ -2,5 +2,5 @@
 
 package rewrite
 
-// copyAttributes does nothing: kubelets with state files to mend run on Linux.
+// copyAttributes does nothing: kubelets with state files to repair run on Linux.
 func copyAttributes(string, string) error { return nil }

@@ -13,7 +13,7 @@ import (
 // it differs from the file. The first release of ckpt kept no log. Only one file counts if its
 // path is given.
 func (d *Dir) Unlogged(only string) (map[string]string, error) {
-	entries, err := d.entries()
+	entries, err := d.readLog()
 	if err != nil {
 		return nil, err
 	}
@@ -24,7 +24,7 @@ func (d *Dir) Unlogged(only string) (map[string]string, error) {
 			paths = append(paths, filepath.Join(d.Path, f.Name))
 		}
 	}
-	s, err := d.store(backups(paths[0]), d.Path)
+	s, err := d.store(backupDir(paths[0]), d.Path)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (d *Dir) Unlogged(only string) (map[string]string, error) {
 			old, _ := s.Read(name) // one that cannot be read is still worth naming
 			now, _ := s.Read(filepath.Base(path))
 			logged := slices.ContainsFunc(entries, func(e Entry) bool {
-				return slices.ContainsFunc(e.Files, func(c Change) bool { return c.Was == sum(old) })
+				return slices.ContainsFunc(e.Files, func(c Change) bool { return c.Was == contentHash(old) })
 			})
 			if !logged && !bytes.Equal(old, now) {
 				found[path] = s.Path(name)
@@ -52,17 +52,17 @@ func (d *Dir) Unlogged(only string) (map[string]string, error) {
 // HealedAtBoot reports whether the last change of a file was made at boot and left it with
 // this content. If so, and unless that was an undo, revert takes the change back.
 func (d *Dir) HealedAtBoot(path string, now []byte) (healed bool, revert *File) {
-	entries, _ := d.entries() // without a log, nothing is known to be ours
+	entries, _ := d.readLog() // without a log, nothing is known to be ours
 	for _, e := range slices.Backward(entries) {
 		for _, c := range e.Files {
-			if filepath.Join(d.Path, c.File) != path || c.Was == sum(now) { // or it was logged, but never written
+			if filepath.Join(d.Path, c.File) != path || c.Was == contentHash(now) { // or it was logged, but never written
 				continue
 			}
-			if !e.Boot || c.Is != sum(now) {
+			if !e.Boot || c.Is != contentHash(now) {
 				return false, nil
 			}
-			if old, err := d.backup(path, c.Was); err == nil && c.Why != undo {
-				revert = &File{Path: path, Old: now, New: old, Why: undo}
+			if old, err := d.readBackup(path, c.Was); err == nil && c.Why != reasonUndo {
+				revert = &File{Path: path, Old: now, New: old, Why: reasonUndo}
 			}
 			return true, revert
 		}

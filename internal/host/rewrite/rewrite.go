@@ -38,8 +38,8 @@ import (
 // Log is the file beside the state files that lists what was replaced.
 const Log = "ckpt-fix.log"
 
-// undo is why a file in the log is as it was before.
-const undo = "undo"
+// reasonUndo is the Why of a change that takes an earlier one back.
+const reasonUndo = "undo"
 
 // BackupMark stands between the name of a file and the time in that of its backup.
 const BackupMark = ".ckpt-backup-"
@@ -54,8 +54,8 @@ const maxEntries = 100
 type File struct {
 	Path     string // without links
 	Old, New []byte // nil: there is no such file
-	Why      string // for the log, and
-	Basis    string // what that rests on
+	Why      string // what the change does, for the log
+	Basis    string // what it rests on
 	Cost     *Cost  // what pods may lose by it; nil: nothing
 	Backup   string // of Old, once the file is replaced
 	// Written is set once New is in place, or may be, and Restored if Old was then put back.
@@ -85,14 +85,14 @@ type Change struct {
 	Cost  *Cost  `json:"cost,omitempty"`
 }
 
-// CostOf returns what the change cost that made a file, which has a name in the log,
-// what it is now; nil: nothing, or it is not as ckpt fix left it.
+// CostOf returns the cost of the last logged change of the named file, whose content is now.
+// It returns nil if that cost nothing, or if the file is not as ckpt fix left it.
 func CostOf(log []byte, name string, now []byte) *Cost {
-	all, is := parse(log), sum(now)
+	all, is := parseLog(log), contentHash(now)
 	for _, e := range slices.Backward(all) {
 		for _, c := range e.Files {
 			if c.File == name {
-				if c.Is != is || c.Why == undo {
+				if c.Is != is || c.Why == reasonUndo {
 					return nil
 				}
 				return c.Cost
@@ -108,14 +108,14 @@ type Dir struct {
 	Root string // of its node; "": this machine
 	Boot bool   // marks changes in the log as made by ckpt fix --boot
 
-	// store returns the one of a directory whose files look like those in another.
+	// store opens the store in dir. Files written there get the attributes of their originals in like.
 	store func(dir, like string) (*filestore.Store, error)
 }
 
 // Open returns the directory in which the log is kept.
 func Open(path string) *Dir {
 	return &Dir{Path: path, store: func(dir, like string) (*filestore.Store, error) {
-		return filestore.Open(alike{dir: like}, dir)
+		return filestore.Open(preservingFS{dir: like}, dir)
 	}}
 }
 
@@ -127,18 +127,18 @@ func (d *Dir) Replace(files []File) error {
 		if err != nil {
 			return err
 		}
-		entry.Files = append(entry.Files, Change{name, f.Why, f.Basis, sum(f.Old), sum(f.New), f.Cost})
+		entry.Files = append(entry.Files, Change{name, f.Why, f.Basis, contentHash(f.Old), contentHash(f.New), f.Cost})
 	}
-	before, err := d.entries()
+	before, err := d.readLog()
 	if err == nil {
-		err = d.log(append(slices.Clip(before), entry)) // first, so that a crash hides nothing
+		err = d.writeLog(append(slices.Clip(before), entry)) // first, so that a crash hides nothing
 	}
 	if err != nil {
 		return err
 	}
 	for i := range files {
 		f := &files[i]
-		err := d.replace(f)
+		err := d.replaceFile(f)
 		if err == nil {
 			continue
 		}
@@ -146,25 +146,26 @@ func (d *Dir) Replace(files []File) error {
 		if errors.Is(err, filestore.ErrUncertain) {
 			written = files[:i+1]
 		}
-		err = errors.Join(named(f.Path, err), d.putBack(written))
-		d.log(before)
+		err = errors.Join(explainError(f.Path, err), d.rollBack(written))
+		d.writeLog(before)
 		return err
 	}
 	for _, f := range files {
-		now, err := d.read(f.Path)
+		now, err := d.readFile(f.Path)
 		if err != nil && !errors.Is(err, filestore.ErrKeyNotFound) {
 			return err
 		}
-		if sum(now) != sum(f.New) {
+		if contentHash(now) != contentHash(f.New) {
 			return fmt.Errorf("%q does not hold what was written: something else writes it too", f.Path)
 		}
 	}
 	return nil
 }
 
-func (d *Dir) replace(f *File) error {
+// replaceFile backs up one file and writes its new content, unless it has changed or its kubelet runs.
+func (d *Dir) replaceFile(f *File) error {
 	if dir, ok := KubeletDir(f.Path); ok {
-		if _, err := (Kubelet{d.Root, dir}).listening(); err != nil {
+		if _, err := (Kubelet{d.Root, dir}).checkNotRunning(); err != nil {
 			return err
 		}
 	}
@@ -178,7 +179,7 @@ func (d *Dir) replace(f *File) error {
 			return nil, errChanged
 		}
 		if now != nil {
-			f.Backup, err = d.backUp(f.Path, now)
+			f.Backup, err = d.writeBackup(f.Path, now)
 		}
 		return f.New, err
 	})
@@ -189,16 +190,17 @@ func (d *Dir) replace(f *File) error {
 // Output writes a file that a person has named for a result, and resolves its path. It keeps a
 // backup as Replace does, but no log.
 func Output(f *File) (err error) {
-	if f.Path, err = new(input.Reader).Resolve(f.Path); err != nil {
+	f.Path, err = new(input.Reader).Resolve(f.Path)
+	if err != nil {
 		return err
 	}
-	return named(f.Path, Open(filepath.Dir(f.Path)).replace(f))
+	return explainError(f.Path, Open(filepath.Dir(f.Path)).replaceFile(f))
 }
 
-// backUp writes what a file holds to one with a new name.
-func (d *Dir) backUp(path string, data []byte) (string, error) {
+// writeBackup saves data as a new backup of the file, returns its path, and prunes the oldest backups.
+func (d *Dir) writeBackup(path string, data []byte) (string, error) {
 	dir, name := filepath.Split(path)
-	s, err := d.store(backups(path), dir)
+	s, err := d.store(backupDir(path), dir)
 	if err != nil {
 		return "", err
 	}
@@ -221,7 +223,8 @@ func (d *Dir) backUp(path string, data []byte) (string, error) {
 	return s.Path(key), nil
 }
 
-func (d *Dir) putBack(files []File) (err error) {
+// rollBack gives files that were written their old content again.
+func (d *Dir) rollBack(files []File) (err error) {
 	for i, f := range files {
 		s, failed := d.store(filepath.Dir(f.Path), filepath.Dir(f.Path))
 		switch {
@@ -231,7 +234,8 @@ func (d *Dir) putBack(files []File) (err error) {
 		default:
 			failed = s.Write(filepath.Base(f.Path), f.Old)
 		}
-		if files[i].Restored = failed == nil; failed != nil {
+		files[i].Restored = failed == nil
+		if failed != nil {
 			err = errors.Join(err, fmt.Errorf("%q could not be put back: %w; what it held is in %q", f.Path, failed, f.Backup))
 		}
 	}
@@ -242,29 +246,31 @@ func (d *Dir) putBack(files []File) (err error) {
 // they were; none if there is no such change. It fails if one of them has changed since.
 // Only one file counts if its path is given.
 func (d *Dir) Last(only string) ([]File, error) {
-	entries, err := d.entries()
+	entries, err := d.readLog()
 	if err != nil {
 		return nil, err
 	}
 	for _, e := range slices.Backward(entries) {
 		var files []File
 		for _, c := range e.Files {
-			if c.Why == undo {
+			if c.Why == reasonUndo {
 				break
 			}
-			f := File{Path: filepath.Join(d.Path, c.File), Why: undo}
+			f := File{Path: filepath.Join(d.Path, c.File), Why: reasonUndo}
 			if only != "" && f.Path != only {
 				continue
 			}
-			if f.Path, err = confine(d.Root, f.Path); err != nil { // the log may be anyone's
+			f.Path, err = resolveWithinRoot(d.Root, f.Path) // the log may be anyone's
+			if err != nil {
 				return nil, err
 			}
-			if f.Old, err = d.read(f.Path); errors.Is(err, filestore.ErrKeyNotFound) && c.Was != "" {
+			f.Old, err = d.readFile(f.Path)
+			if errors.Is(err, filestore.ErrKeyNotFound) && c.Was != "" {
 				return nil, fmt.Errorf("%q was deleted after ckpt fix wrote it: nothing was undone", f.Path)
 			} else if err != nil && c.Was != "" {
 				return nil, err
 			}
-			switch sum(f.Old) {
+			switch contentHash(f.Old) {
 			case c.Was:
 				continue
 			case c.Is:
@@ -272,7 +278,7 @@ func (d *Dir) Last(only string) ([]File, error) {
 				return nil, fmt.Errorf("%q has changed since ckpt fix wrote it: nothing was undone", f.Path)
 			}
 			if c.Was != "" {
-				f.New, err = d.backup(f.Path, c.Was)
+				f.New, err = d.readBackup(f.Path, c.Was)
 			}
 			if err != nil {
 				return nil, err
@@ -286,9 +292,9 @@ func (d *Dir) Last(only string) ([]File, error) {
 	return nil, nil
 }
 
-// backup returns the backup of a file that has a sum.
-func (d *Dir) backup(path, want string) ([]byte, error) {
-	s, err := d.store(backups(path), filepath.Dir(path))
+// readBackup returns the content of the file's backup that has the hash want.
+func (d *Dir) readBackup(path, want string) ([]byte, error) {
+	s, err := d.store(backupDir(path), filepath.Dir(path))
 	if err != nil {
 		return nil, err
 	}
@@ -300,16 +306,16 @@ func (d *Dir) backup(path, want string) ([]byte, error) {
 		if !strings.HasPrefix(name, filepath.Base(path)+BackupMark) {
 			continue
 		}
-		if blob, err := s.Read(name); err == nil && sum(blob) == want {
+		if blob, err := s.Read(name); err == nil && contentHash(blob) == want {
 			return blob, nil
 		}
 	}
 	return nil, fmt.Errorf("the backup of %q is gone", path)
 }
 
-// backups is where those of a file are. A kubelet that starts removes all other files
-// from the directory device-plugins.
-func backups(path string) string {
+// backupDir returns the directory for the backups of a file. That is never device-plugins,
+// from which a starting kubelet removes all other files.
+func backupDir(path string) string {
 	dir := filepath.Dir(path)
 	if filepath.Base(dir) == "device-plugins" {
 		return filepath.Dir(dir)
@@ -317,25 +323,25 @@ func backups(path string) string {
 	return dir
 }
 
-func (d *Dir) read(path string) ([]byte, error) {
+func (d *Dir) readFile(path string) ([]byte, error) {
 	s, err := d.store(filepath.Dir(path), filepath.Dir(path))
 	if err != nil {
 		return nil, err
 	}
 	blob, err := s.Read(filepath.Base(path))
-	return blob, named(path, err)
+	return blob, explainError(path, err)
 }
 
-// entries are the lines of the log that can be read.
-func (d *Dir) entries() (all []Entry, err error) {
-	blob, err := d.read(filepath.Join(d.Path, Log))
+// readLog returns the entries of the log that can be decoded.
+func (d *Dir) readLog() (all []Entry, err error) {
+	blob, err := d.readFile(filepath.Join(d.Path, Log))
 	if errors.Is(err, filestore.ErrKeyNotFound) {
 		return nil, nil
 	}
-	return parse(blob), err
+	return parseLog(blob), err
 }
 
-func parse(log []byte) (all []Entry) {
+func parseLog(log []byte) (all []Entry) {
 	for line := range bytes.Lines(log) {
 		var e Entry
 		if json.Unmarshal(line, &e) == nil {
@@ -345,8 +351,8 @@ func parse(log []byte) (all []Entry) {
 	return all
 }
 
-// log writes the last entries.
-func (d *Dir) log(all []Entry) error {
+// writeLog replaces the log by the last maxEntries of the entries.
+func (d *Dir) writeLog(all []Entry) error {
 	var text []byte
 	for _, e := range all[max(0, len(all)-maxEntries):] {
 		line, err := json.Marshal(e)
@@ -360,11 +366,11 @@ func (d *Dir) log(all []Entry) error {
 	if err == nil {
 		err = s.Write(Log, text)
 	}
-	return named(path, err)
+	return explainError(path, err)
 }
 
-// sum names a content; "": there is no file.
-func sum(blob []byte) string {
+// contentHash returns the SHA-256 by which the log names a content; "": there is no file.
+func contentHash(blob []byte) string {
 	if blob == nil {
 		return ""
 	}
@@ -372,8 +378,8 @@ func sum(blob []byte) string {
 	return hex.EncodeToString(s[:])
 }
 
-// named adds the path, and what to do about it.
-func named(path string, err error) error {
+// explainError adds the path to an error, and what to do about it.
+func explainError(path string, err error) error {
 	switch {
 	case err == nil:
 		return nil

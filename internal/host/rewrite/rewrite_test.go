@@ -165,8 +165,8 @@ func todo(t *testing.T, d *Dir) (files []File) {
 	for _, name := range names {
 		f := File{Path: path.Join("/s", name), New: []byte("new")}
 		var err error
-		if f.Old, err = d.read(f.Path); err != nil || !slices.Contains([]string{"old", "new"}, string(f.Old)) {
-			t.Fatalf("%s: %q %v", name, f.Old, err)
+		if f.Old, err = d.readFile(f.Path); err != nil || !slices.Contains([]string{"old", "new"}, string(f.Old)) {
+			t.Fatalf("%s: got %q, %v; want the old or the new content", name, f.Old, err)
 		}
 		if string(f.Old) == "old" {
 			files = append(files, f)

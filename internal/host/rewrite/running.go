@@ -18,31 +18,31 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 )
 
-// restart is how soon a kubelet that failed listens again. systemd starts it after
+// restartDelay is how soon a kubelet that failed listens again. systemd starts it after
 // 10 seconds, as kubeadm installs it, and it needs a few more.
-var restart = 20 * time.Second
+var restartDelay = 20 * time.Second
 
-// Stopped returns an error if path is a state file of a kubelet that runs, or that is
-// about to be started again, and if that cannot be told. Where only time can tell, it
-// waits, and calls waits before.
+// Stopped returns an error if path is a state file of a kubelet that runs or is about to be
+// restarted, or if that cannot be determined. After a recent failure of the kubelet it waits to
+// see whether a restart follows, and calls waits meanwhile.
 func Stopped(ctx context.Context, root, path string, waits func()) error {
 	dir, ok := KubeletDir(path)
 	if !ok {
 		return nil
 	}
 	k := Kubelet{root, dir}
-	failed, err := k.listening()
+	failed, err := k.checkNotRunning()
 	if err != nil {
 		return err
 	}
-	for until := failed.Add(restart); time.Now().Before(until) && time.Until(until) <= restart; {
+	for until := failed.Add(restartDelay); time.Now().Before(until) && time.Until(until) <= restartDelay; {
 		waits()
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(restart / 100):
+		case <-time.After(restartDelay / 100):
 		}
-		switch again, err := k.listening(); {
+		switch again, err := k.checkNotRunning(); {
 		case err != nil:
 			return err
 		case again.After(failed):
@@ -66,10 +66,10 @@ func KubeletDir(path string) (dir string, ok bool) {
 	return "", false
 }
 
-// process returns the number of a process that is a kubelet with its files in dir; "":
+// findKubeletPID returns the ID of a process that is a kubelet with its files in dir; "":
 // there is none that can be seen. A kubelet listens only once it has come far, and a
 // mount of its directory alone may hide its sockets.
-func process(dir string) string {
+func findKubeletPID(dir string) string {
 	its, err := os.Stat(dir)
 	if err != nil {
 		return ""
@@ -81,12 +81,12 @@ func process(dir string) string {
 				continue
 			}
 			proc := filepath.Join(root, "proc", entry.Name())
-			if exe, _ := os.Readlink(filepath.Join(proc, "exe")); !executable.MatchString(exe) {
+			if exe, _ := os.Readlink(filepath.Join(proc, "exe")); !kubeletExecutable.MatchString(exe) {
 				continue
 			}
 			line, _ := os.ReadFile(filepath.Join(proc, "cmdline"))
 			own := defaultDir
-			if m := rootDir.FindSubmatch(line); m != nil {
+			if m := rootDirFlag.FindSubmatch(line); m != nil {
 				own = string(m[1])
 			}
 			// Not joined: root is a link, and what it leads to counts.
@@ -101,8 +101,8 @@ func process(dir string) string {
 }
 
 var (
-	executable = regexp.MustCompile(`/kubelet(-?v?\d[^/]*)?( \(deleted\))?$`)
-	rootDir    = regexp.MustCompile(`\x00--?root-dir[=\x00]([^\x00]*)`)
+	kubeletExecutable = regexp.MustCompile(`/kubelet(-?v?\d[^/]*)?( \(deleted\))?$`)
+	rootDirFlag       = regexp.MustCompile(`\x00--?root-dir[=\x00]([^\x00]*)`)
 )
 
 // Kubelet is the kubelet that keeps its files in Dir, a path for this process, on the node
@@ -117,8 +117,8 @@ var sockets = [...]string{podsSocket, devicesSocket}
 // defaultDir has the device manager's socket whatever --root-dir says.
 const defaultDir = "/var/lib/kubelet"
 
-// confine follows the links of a path for this process as the node at root would.
-func confine(root, path string) (string, error) {
+// resolveWithinRoot follows the links of a path as the node at root would, and fails if it is outside of root.
+func resolveWithinRoot(root, path string) (string, error) {
 	if root == "" {
 		return path, nil
 	}
@@ -134,9 +134,9 @@ func confine(root, path string) (string, error) {
 	return files.Resolve(inside)
 }
 
-// probe connects to a socket, and returns when it was made; zero: there is none.
-func (k Kubelet) probe(socket string) (made time.Time, err error) {
-	path, err := confine(k.Root, k.Dir+socket)
+// probeSocket connects to a socket, and returns when it was made; zero: there is none.
+func (k Kubelet) probeSocket(socket string) (made time.Time, err error) {
+	path, err := resolveWithinRoot(k.Root, k.Dir+socket)
 	if err != nil {
 		return made, err
 	}
@@ -153,7 +153,7 @@ func (k Kubelet) probe(socket string) (made time.Time, err error) {
 func Listens(root, dir string) bool {
 	dir, err := (&input.Reader{Root: root}).Resolve(dir)
 	return err == nil && slices.ContainsFunc(sockets[:], func(socket string) bool {
-		_, err := Kubelet{root, dir}.probe(socket)
+		_, err := Kubelet{root, dir}.probeSocket(socket)
 		return err == nil
 	})
 }
@@ -164,8 +164,9 @@ func Listens(root, dir string) bool {
 func (k Kubelet) Ready() (ready bool, since time.Time) {
 	usual, _ := (&input.Reader{Root: k.Root}).Resolve(defaultDir) // "" if there is none
 	for _, dir := range slices.Compact([]string{k.Dir, cmp.Or(usual, k.Dir)}) {
-		made, err := Kubelet{k.Root, dir}.probe(devicesSocket)
-		if ready = ready || err == nil; made.After(since) {
+		made, err := Kubelet{k.Root, dir}.probeSocket(devicesSocket)
+		ready = ready || err == nil
+		if made.After(since) {
 			since = made
 		}
 	}
@@ -174,25 +175,25 @@ func (k Kubelet) Ready() (ready bool, since time.Time) {
 
 // Visible reports whether there is a process or a socket by which to follow the kubelet's start.
 func (k Kubelet) Visible() bool {
-	made, _ := k.probe(podsSocket)
+	made, _ := k.probeSocket(podsSocket)
 	_, since := k.Ready()
-	return !made.IsZero() || !since.IsZero() || process(k.Dir) != ""
+	return !made.IsZero() || !since.IsZero() || findKubeletPID(k.Dir) != ""
 }
 
-// listening returns an error if a kubelet runs that is seen, or that listens at one of
-// its sockets, or if that cannot be told. A kubelet that ends leaves its sockets
-// behind, so they are connected to. One in another container is found as well.
+// checkNotRunning returns an error if the kubelet has a visible process or listens at one of
+// its sockets, or if that cannot be determined. A kubelet that ends leaves its sockets
+// behind, so they are connected to. That also finds one in another container.
 //
 // If the last kubelet did not get as far as its device manager, which listens last,
 // failed is when it was started. One that did has been stopped.
-func (k Kubelet) listening() (failed time.Time, err error) {
-	if pid := process(k.Dir); pid != "" {
+func (k Kubelet) checkNotRunning() (failed time.Time, err error) {
+	if pid := findKubeletPID(k.Dir); pid != "" {
 		return failed, fmt.Errorf("a kubelet runs (process %s), and would write over the result: stop it first", pid)
 	}
 	var since [len(sockets)]time.Time
 	for i, name := range sockets {
 		path := k.Dir + name
-		switch made, err := k.probe(name); {
+		switch made, err := k.probeSocket(name); {
 		case err == nil:
 			return failed, fmt.Errorf("a kubelet listens at %q, and would write over the result: stop it first", path)
 		case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):

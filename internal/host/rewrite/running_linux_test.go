@@ -99,18 +99,18 @@ func TestStopped(t *testing.T) {
 
 // TestStoppedWaits: a kubelet that ended moments ago is given its time, no more.
 func TestStoppedWaits(t *testing.T) {
-	defer func(d time.Duration) { restart = d }(restart)
-	restart = 200 * time.Millisecond
+	defer func(d time.Duration) { restartDelay = d }(restartDelay)
+	restartDelay = 200 * time.Millisecond
 	t.Chdir(t.TempDir())
 	listen(t, "pod-resources/kubelet.sock").Close()
 	socket, err := os.Stat("pod-resources/kubelet.sock")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := Stopped(t.Context(), "", "cpu_manager_state", func() {}); err != nil || time.Since(socket.ModTime()) < restart {
+	if err := Stopped(t.Context(), "", "cpu_manager_state", func() {}); err != nil || time.Since(socket.ModTime()) < restartDelay {
 		t.Errorf("%v after %v", err, time.Since(socket.ModTime()))
 	}
-	restart = time.Hour
+	restartDelay = time.Hour
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := Stopped(ctx, "", "cpu_manager_state", func() {}); err != context.Canceled {
@@ -152,7 +152,7 @@ func TestNothingBeside(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	if b, err := os.ReadFile("cpu_manager_state"); err != nil || string(b) != "old" {
-		t.Errorf("%q, %v", b, err)
+		t.Errorf("got %q, %v; want the old content", b, err)
 	}
 }
 
@@ -203,7 +203,7 @@ func TestProcessBelowRootWithPatternCharacters(t *testing.T) {
 	if err := errors.Join(os.MkdirAll(dir, 0o700), os.MkdirAll(proc, 0o700), os.Symlink("/usr/bin/kubelet", proc+"/exe"), os.Symlink(root, proc+"/root")); err != nil {
 		t.Fatal(err)
 	}
-	if pid := process(dir); pid != "7" {
+	if pid := findKubeletPID(dir); pid != "7" {
 		t.Errorf("found process %q, want 7", pid)
 	}
 }

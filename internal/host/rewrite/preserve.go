@@ -10,16 +10,16 @@ import (
 	"github.com/kubeckpt/ckpt/filestore"
 )
 
-// alike is a file system on which a new file gets the mode, owner and attributes of the
+// preservingFS is a file system on which a new file gets the mode, owner and attributes of the
 // one that it replaces, and a backup those of its original in dir.
-type alike struct {
+type preservingFS struct {
 	filestore.OS
 	dir string
 }
 
-func (a alike) Rename(from, to string) error {
+func (p preservingFS) Rename(from, to string) error {
 	name, _, _ := strings.Cut(filepath.Base(to), BackupMark)
-	like := filepath.Join(a.dir, name)
+	like := filepath.Join(p.dir, name)
 	info, err := os.Stat(like)
 	if errors.Is(err, fs.ErrNotExist) {
 		return os.Rename(from, to)
