@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// MaxLines bounds the spellings of one line that are listed.
+// MaxLines bounds how many variants of one error line are listed.
 const MaxLines = 120
 
-// Aggregate spells several errors as Kubernetes does: each once, in brackets.
+// Aggregate joins several errors as Kubernetes does: each once, in brackets.
 func Aggregate(texts []string) string {
 	var once []string
 	for _, t := range texts {

@@ -28,7 +28,9 @@ func SplitFlags(args []string) (flags []Flag) {
 		}
 		name, value, joined := strings.Cut(word, "=")
 		f := Flag{Name: strings.ReplaceAll(name, "_", "-"), Value: value, Start: i}
-		if row := f.row(); !joined && i+1 < len(args) && row.kind != "bool" && (row.name != "" || !strings.HasPrefix(args[i+1], "-")) {
+		row := f.tableRow()
+		hasNext := !joined && i+1 < len(args)
+		if hasNext && row.kind != "bool" && (row.name != "" || !strings.HasPrefix(args[i+1], "-")) {
 			i++
 			f.Value = args[i]
 		}
@@ -38,7 +40,8 @@ func SplitFlags(args []string) (flags []Flag) {
 	return flags
 }
 
-func (f Flag) row() flagRow {
+// tableRow returns the flag's row in flagTable; zero if no release has the flag.
+func (f Flag) tableRow() flagRow {
 	if i := slices.IndexFunc(flagTable(), func(row flagRow) bool { return row.name == f.Name }); i >= 0 {
 		return flagTable()[i]
 	}
@@ -46,10 +49,10 @@ func (f Flag) row() flagRow {
 }
 
 // Upstream reports whether any known release has the flag.
-func (f Flag) Upstream() bool { return f.row().name != "" }
+func (f Flag) Upstream() bool { return f.tableRow().name != "" }
 
 // Simulated reports whether the flag sets a field of [Config].
-func (f Flag) Simulated() bool { return f.row().field != "" }
+func (f Flag) Simulated() bool { return f.tableRow().field != "" }
 
 // FlagFor returns the flag that sets a field or one of its keys; "": there is none.
 func FlagFor(field string) string {
@@ -92,7 +95,7 @@ func FlagValue(flag, value string) string {
 
 // FlagPair is one key and its value in a flag that takes several.
 func FlagPair(flag, key, value string) string {
-	if (Flag{Name: strings.TrimPrefix(flag, "--")}).row().kind == "thresholds" {
+	if (Flag{Name: strings.TrimPrefix(flag, "--")}).tableRow().kind == "thresholds" {
 		return key + "<" + value
 	}
 	return key + "=" + value
@@ -130,7 +133,7 @@ func (s *Source) Files() []File {
 
 // Sets reports whether a flag or a file sets a top-level field.
 func (s *Source) Sets(field string) bool {
-	return s.Place(field).Flag != "" || slices.ContainsFunc(s.Files(), func(f File) bool { return f.sets(field, "") })
+	return s.Place(field).Flag != "" || slices.ContainsFunc(s.Files(), func(f File) bool { return f.setsField(field, "") })
 }
 
 // Fields returns the top-level fields of a YAML document, within this package's limits.

@@ -18,17 +18,42 @@ type change struct {
 	value any // nil removes
 }
 
-// Change adds field=value to what the source says: after all else for a field,
+// Change applies field=value on top of the source: after everything else for a field,
 // such as cpuManagerPolicy, or a key of one, such as systemReserved.cpu; or at the
 // end of the command line for a flag. Only a value in brackets, braces or quotes is
-// taken for JSON or YAML; null removes. A name that none of the releases has is an error;
-// no releases are all.
-func (s *Source) Change(setting string, releases []string) (err error) {
+// read as JSON or YAML; null removes. A name that none of the releases has is an error;
+// no releases means all.
+func (s *Source) Change(setting string, releases []string) error {
 	name, text, _ := strings.Cut(setting, "=")
 	if name == "" {
 		return errors.New("the field has no name")
 	}
-	known := map[string]string{} // the types of fields, and "" for flags
+	known := knownSettings(releases)
+	goType, whole := known[name]
+	if whole && goType == "" {
+		s.Line = s.Line.With("--" + setting)
+		return nil
+	}
+	path := strings.Split(name, ".")
+	if !whole {
+		elemType, isMap := strings.CutPrefix(known[path[0]], "map[string]")
+		if !isMap {
+			return unknownNameError(name, known)
+		}
+		path = strings.SplitN(name, ".", 2)
+		goType = elemType
+	}
+	value, err := parseValue(text, goType)
+	if err != nil {
+		return err
+	}
+	s.changes = append(slices.Clip(s.changes), change{path, value})
+	return nil
+}
+
+// knownSettings returns the Go type of each field that one of the releases has, and "" for each flag.
+func knownSettings(releases []string) map[string]string {
+	known := map[string]string{}
 	for _, f := range fieldTable() {
 		if len(releases) == 0 || slices.ContainsFunc(releases, f.span.Has) {
 			known[f.path] = f.goType
@@ -39,36 +64,30 @@ func (s *Source) Change(setting string, releases []string) (err error) {
 			known[f.name] = ""
 		}
 	}
-	goType, whole := known[name]
-	if whole && goType == "" {
-		s.Line = s.Line.With("--" + setting)
-		return nil
-	}
-	c := change{path: strings.Split(name, ".")}
-	if !whole {
-		if goType = known[c.path[0]]; !strings.HasPrefix(goType, "map[string]") {
-			return unknownName(name, known)
-		}
-		c.path = strings.SplitN(name, ".", 2)
-		goType = strings.TrimPrefix(goType, "map[string]")
-	}
+	return known
+}
+
+// parseValue reads the value of a change to a field of type goType; nil for null.
+func parseValue(text, goType string) (any, error) {
 	switch {
 	case text == "null":
+		return nil, nil
 	case text != "" && strings.Contains(`[{"`, text[:1]):
-		if doc, err := toJSON([]byte(text)); err != nil || json.Unmarshal(doc, &c.value) != nil {
-			return fmt.Errorf("%.64q is not JSON", text)
+		var value any
+		if doc, err := toJSON([]byte(text)); err != nil || json.Unmarshal(doc, &value) != nil {
+			return nil, fmt.Errorf("%.64q is not JSON", text)
 		}
+		return value, nil
 	case goType == "bool":
-		if c.value, err = strconv.ParseBool(text); err != nil {
-			return fmt.Errorf("%.64q is neither true nor false", text)
+		value, err := strconv.ParseBool(text)
+		if err != nil {
+			return nil, fmt.Errorf("%.64q is neither true nor false", text)
 		}
+		return value, nil
 	case strings.Contains(goType, "int") && json.Valid([]byte(text)):
-		c.value = json.RawMessage(text)
-	default:
-		c.value = text
+		return json.RawMessage(text), nil
 	}
-	s.changes = append(slices.Clip(s.changes), c)
-	return nil
+	return text, nil
 }
 
 // Literal returns a value as a line of the configuration has it: text that YAML takes
@@ -84,19 +103,19 @@ func (*Source) Literal(name, value string) string {
 	return value
 }
 
-// unknownName names what is nearest to a name that is not known, if anything is near.
-func unknownName(name string, known map[string]string) error {
+// unknownNameError returns the error for an unknown field or flag, with the nearest name if one is near.
+func unknownNameError(name string, known map[string]string) error {
 	if field, _, _ := strings.Cut(name, "."); known[field] == "" {
 		name = field
 	}
-	if near := nearest(name, slices.Sorted(maps.Keys(known))); near != "" {
+	if near := nearestName(name, slices.Sorted(maps.Keys(known))); near != "" {
 		return fmt.Errorf("the kubelet has no field or flag %.64q; the nearest is %s", name, near)
 	}
 	return fmt.Errorf("the kubelet has no field or flag %.64q", name)
 }
 
-// nearest returns which of the known names is probably meant; "": none is near.
-func nearest(name string, known []string) (near string) {
+// nearestName returns which of the known names is probably meant; "": none is near.
+func nearestName(name string, known []string) (near string) {
 	least := len(name)/3 + 1
 	for _, k := range known {
 		if len(name)-len(k) >= least {
@@ -109,9 +128,9 @@ func nearest(name string, known []string) (near string) {
 	return near
 }
 
-// override sets what flags say over what the files say.
-func (l *loader) override(flags map[string]any) error {
-	tree, err := l.c.tree()
+// applyFlags overrides the fields of the files with the values of flags.
+func (l *loader) applyFlags(flags map[string]any) error {
+	tree, err := l.config.jsonTree()
 	if err != nil {
 		return err
 	}
@@ -120,17 +139,17 @@ func (l *loader) override(flags map[string]any) error {
 		switch {
 		case !given || row.field == "":
 		case row.name == "feature-gates":
-			tree[row.field] = over(l.c.FeatureGates, l.gates)
+			tree[row.field] = mergeMaps(l.config.FeatureGates, l.gates)
 		default:
 			tree[row.field] = value
 		}
 	}
-	return l.hold(tree)
+	return l.decodeLayers(tree)
 }
 
-// change sets what is only thought of.
-func (l *loader) change(changes []change) error {
-	tree, err := l.c.tree()
+// applyChanges applies the settings that were given to [Source.Change].
+func (l *loader) applyChanges(changes []change) error {
+	tree, err := l.config.jsonTree()
 	if err != nil {
 		return err
 	}
@@ -145,7 +164,7 @@ func (l *loader) change(changes []change) error {
 		}
 		mergePatch(tree, patch.(map[string]any))
 	}
-	if err := l.hold(tree); err != nil {
+	if err := l.decodeLayers(tree); err != nil {
 		return err
 	}
 	if slices.ContainsFunc(changes, func(c change) bool { return c.value == nil }) {
@@ -154,13 +173,10 @@ func (l *loader) change(changes []change) error {
 	return nil
 }
 
-// over returns the entries of both, those of above where both have one.
-func over[V any](below, above map[string]V) map[string]V {
+// mergeMaps returns the entries of both maps; above wins where both have a key.
+func mergeMaps[V any](below, above map[string]V) map[string]V {
 	all := map[string]V{}
-	for _, m := range []map[string]V{below, above} {
-		for name, value := range m {
-			all[name] = value
-		}
-	}
+	maps.Copy(all, below)
+	maps.Copy(all, above)
 	return all
 }

@@ -89,14 +89,14 @@ type Fault struct {
 	Arg string
 }
 
-// In is what the kubelet of a release is configured with.
+// In returns what the kubelet of a release is configured with.
 func (c Config) In(release string) Config {
 	if c.read != nil {
 		return c.read(release)
 	}
-	l := loader{release: release, c: c}
-	l.complete()
-	return l.c
+	l := loader{release: release, config: c}
+	l.completeFields()
+	return l.config
 }
 
 // Feature gates of fields that have a default only while they are on.
@@ -105,7 +105,7 @@ const (
 	GateImagePull     = "KubeletEnsureSecretPulledImages"
 )
 
-// setDefaults fills in what a kubelet does in place of an empty text.
+// setDefaults fills in the kubelet's defaults for empty fields.
 func (c *Config) setDefaults(release string, gates map[string]bool) {
 	if period := &c.CrashLoopBackOff.MaxContainerRestartPeriod; *period == "" && GateOn(release, GateRestartPeriod, gates) {
 		*period = "5m0s"
@@ -116,7 +116,7 @@ func (c *Config) setDefaults(release string, gates map[string]bool) {
 	if c.FailCgroupV1 == nil {
 		c.FailCgroupV1 = new(refusesCgroupV1.Has(release))
 	}
-	for text, byDefault := range map[*string]string{&c.CPUManagerPolicy: "none", &c.MemoryManagerPolicy: "None",
+	for text, byDefault := range map[*string]string{&c.CPUManagerPolicy: CPUPolicyNone, &c.MemoryManagerPolicy: MemoryPolicyNone,
 		&c.TopologyManagerPolicy: "none", &c.TopologyManagerScope: "container"} {
 		if *text == "" {
 			*text = byDefault
@@ -125,11 +125,13 @@ func (c *Config) setDefaults(release string, gates map[string]bool) {
 }
 
 // defaultEviction are the thresholds of pkg/kubelet/eviction/defaults_linux.go.
-var defaultEviction = map[string]string{"memory.available": "100Mi", "nodefs.available": "10%", "nodefs.inodesFree": "5%", "imagefs.available": "15%", "imagefs.inodesFree": "5%"}
+var defaultEviction = map[string]string{
+	"memory.available": "100Mi", "nodefs.available": "10%", "nodefs.inodesFree": "5%", "imagefs.available": "15%", "imagefs.inodesFree": "5%",
+}
 
-// loaded fills in thresholds. A kubelet does that once, when it has loaded its
+// setEvictionDefaults fills in the default thresholds. A kubelet does that once, when it has loaded its
 // configuration file, and not after drop-in files and flags.
-func (c *Config) loaded(release string) {
+func (c *Config) setEvictionDefaults(release string) {
 	switch {
 	case c.EvictionHard == nil:
 		c.EvictionHard = defaultEviction

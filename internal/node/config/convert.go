@@ -17,8 +17,8 @@ const (
 	MaxExpanded = 8 << 20
 )
 
-// tooLarge is for the bounds of this package, which no kubelet has.
-func tooLarge(format string, args ...any) error {
+// tooLargeError is for the bounds of this package, which no kubelet has.
+func tooLargeError(format string, args ...any) error {
 	return ownError{fmt.Errorf("the document is too large to be judged here: "+format, args...)}
 }
 
@@ -28,7 +28,7 @@ func isJSON(doc []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(doc), []by
 // takes for JSON what begins with a brace.
 func toJSON(doc []byte) ([]byte, error) {
 	if len(doc) > MaxSize {
-		return nil, tooLarge("it has %d bytes, more than %d", len(doc), MaxSize)
+		return nil, tooLargeError("it has %d bytes, more than %d", len(doc), MaxSize)
 	}
 	if isJSON(doc) {
 		return doc, nil
@@ -39,14 +39,14 @@ func toJSON(doc []byte) ([]byte, error) {
 	if err := yaml2.Unmarshal(doc, &tree); err != nil {
 		return nil, err
 	}
-	if expanded(tree, 0) > MaxExpanded {
-		return nil, tooLarge("its aliases stand for more than %d bytes", MaxExpanded)
+	if addExpandedSize(tree, 0) > MaxExpanded {
+		return nil, tooLargeError("its aliases stand for more than %d bytes", MaxExpanded)
 	}
 	return yaml.YAMLToJSON(doc)
 }
 
-// readable refuses a file that is not there, or empty.
-func (f *File) readable(what string) error {
+// checkReadable refuses a file that is missing or empty.
+func (f *File) checkReadable(what string) error {
 	switch {
 	case f.Err != "":
 		return fmt.Errorf("failed to read %s config file %q, error: %w", what, f.Name, errors.New(f.Err))
@@ -56,8 +56,8 @@ func (f *File) readable(what string) error {
 	return nil
 }
 
-// twice says which keys a document of YAML has twice in one place.
-func (f *File) twice() []error {
+// duplicateKeyErrors returns the error for a YAML document with duplicate keys, if it has any.
+func (f *File) duplicateKeyErrors() []error {
 	if isJSON(f.Bytes) {
 		return nil
 	}
@@ -67,18 +67,20 @@ func (f *File) twice() []error {
 	return nil
 }
 
-// expanded adds up the bytes of a tree to sum until it is beyond MaxExpanded.
-func expanded(tree any, sum int) int {
+// addExpandedSize adds the bytes of a tree to sum. It stops once that exceeds MaxExpanded.
+func addExpandedSize(tree any, sum int) int {
 	switch t := tree.(type) {
 	case map[any]any:
 		for k, v := range t {
-			if sum = expanded(v, expanded(k, sum)); sum > MaxExpanded {
+			sum = addExpandedSize(v, addExpandedSize(k, sum))
+			if sum > MaxExpanded {
 				return sum
 			}
 		}
 	case []any:
 		for _, v := range t {
-			if sum = expanded(v, sum); sum > MaxExpanded {
+			sum = addExpandedSize(v, sum)
+			if sum > MaxExpanded {
 				return sum
 			}
 		}

@@ -18,10 +18,10 @@ func (l *loader) decode(doc []byte) error {
 	into := reflect.New(configType(l.release)).Interface()
 	strict, err := kjson.UnmarshalStrict(doc, into)
 	if err != nil {
-		return named(err)
+		return withKubeletTypeNames(err)
 	}
-	l.c.Strict = append(l.c.Strict, strict...)
-	return l.keep(into)
+	l.config.Strict = append(l.config.Strict, strict...)
+	return l.storeFields(into)
 }
 
 // StrictError is how Kubernetes words faults that only a strict decoder has.
@@ -33,9 +33,9 @@ func StrictError(faults []error) error {
 	return errors.New("strict decoding error: " + strings.Join(texts, ", "))
 }
 
-// hold reads layers one over the other, as a kubelet reads what it has merged:
-// names may be in any case.
-func (l *loader) hold(layers ...any) error {
+// decodeLayers replaces the configuration with layers, decoded one over the other as a kubelet
+// decodes what it has merged: names may be in any case.
+func (l *loader) decodeLayers(layers ...any) error {
 	into := reflect.New(configType(l.release)).Interface()
 	for _, layer := range layers {
 		blob, err := json.Marshal(layer)
@@ -43,26 +43,26 @@ func (l *loader) hold(layers ...any) error {
 			return err
 		}
 		if err := oldjson.Unmarshal(blob, into); err != nil {
-			return named(err)
+			return withKubeletTypeNames(err)
 		}
 	}
-	return l.keep(into)
+	return l.storeFields(into)
 }
 
-// keep takes over the fields that matter here.
-func (l *loader) keep(decoded any) error {
+// storeFields replaces the configuration with the fields of decoded that Config has.
+func (l *loader) storeFields(decoded any) error {
 	blob, err := json.Marshal(decoded)
 	if err != nil {
 		return err
 	}
-	next := Config{Refusals: l.c.Refusals, Strict: l.c.Strict, Kind: l.c.Kind, APIVersion: l.c.APIVersion}
+	next := Config{Refusals: l.config.Refusals, Strict: l.config.Strict, Kind: l.config.Kind, APIVersion: l.config.APIVersion}
 	err = oldjson.Unmarshal(blob, &next)
-	l.c = next
+	l.config = next
 	return err
 }
 
-// named names the Go types in a decoding error as they are named in a kubelet.
-func named(err error) error {
+// withKubeletTypeNames rewrites a decoding error to name the Go types as a kubelet does.
+func withKubeletTypeNames(err error) error {
 	te, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	if !ok {
 		return err
@@ -92,7 +92,7 @@ func named(err error) error {
 	return fmt.Errorf("json: cannot unmarshal %s into Go struct field %s.%s of type %s", te.Value, structType, te.Field, goType)
 }
 
-// typeMeta is what a document says to be. The struct is spelled as in
+// typeMeta is the kind and version that a document declares. The struct is spelled as in
 // k8s.io/apimachinery, since errors show it.
 type typeMeta = struct {
 	APIVersion string `json:"apiVersion,omitempty"`
@@ -111,15 +111,15 @@ func readKind(doc []byte) (is typeMeta, err error) {
 
 const apiVersion, kind = "kubelet.config.k8s.io/v1beta1", "KubeletConfiguration"
 
-// checkKind refuses what does not say to be a KubeletConfiguration.
+// checkKind refuses a document that does not declare itself a KubeletConfiguration.
 func (l *loader) checkKind(doc, original []byte) error {
 	switch is, err := readKind(doc); {
 	case err != nil:
 		return err
 	case is.Kind == "":
-		return missing("Kind", original)
+		return missingKindError("Kind", original)
 	case is.APIVersion == "":
-		return missing("apiVersion", original)
+		return missingKindError("apiVersion", original)
 	case is.Kind != kind || is.APIVersion != apiVersion:
 		for _, at := range kindLines {
 			if at.Has(l.release) {
@@ -130,16 +130,17 @@ func (l *loader) checkKind(doc, original []byte) error {
 	return nil
 }
 
-// missing quotes the document, as a kubelet does, but not all of a long one.
-func missing(what string, doc []byte) error {
+// missingKindError returns the error for a document without kind or apiVersion. It quotes the
+// document, as a kubelet does, but not all of a long one.
+func missingKindError(what string, doc []byte) error {
 	const most = 16 << 10
 	if len(doc) > most {
-		return ownError{noKind(fmt.Sprintf("Object '%s' is missing in '%s…'", what, doc[:most]))}
+		return ownError{noKindError(fmt.Sprintf("Object '%s' is missing in '%s…'", what, doc[:most]))}
 	}
-	return noKind(fmt.Sprintf("Object '%s' is missing in '%s'", what, doc))
+	return noKindError(fmt.Sprintf("Object '%s' is missing in '%s'", what, doc))
 }
 
-// noKind is for a document that does not say what it is.
-type noKind string
+// noKindError is for a document that does not declare its kind or version.
+type noKindError string
 
-func (e noKind) Error() string { return string(e) }
+func (e noKindError) Error() string { return string(e) }

@@ -9,18 +9,18 @@ import (
 	kjson "sigs.k8s.io/json"
 )
 
-// merge is mergeKubeletConfigurations of cmd/kubelet/app/server.go.
-func (l *loader) merge(dir *File, dropIns []File) error {
-	walk := func(err error) error {
+// mergeDropIns is mergeKubeletConfigurations of cmd/kubelet/app/server.go.
+func (l *loader) mergeDropIns(dir *File, dropIns []File) error {
+	walkError := func(err error) error {
 		return fmt.Errorf("failed to walk through kubelet dropin directory %q: %w", dir.Name, err)
 	}
 	if dir.Err != "" {
-		return walk(fileError{dir.Name, errors.New(dir.Err)})
+		return walkError(fileError{dir.Name, errors.New(dir.Err)})
 	}
 	byName := mergesByName.Has(l.release)
 	merged := map[string]any{}
 	if byName {
-		fields, err := l.c.tree()
+		fields, err := l.config.jsonTree()
 		if err != nil {
 			return err
 		}
@@ -31,19 +31,19 @@ func (l *loader) merge(dir *File, dropIns []File) error {
 		}
 	}
 	for _, f := range dropIns {
-		patch, err := f.patch(byName)
+		patch, err := f.readDropIn(byName)
 		if err != nil {
-			return walk(fmt.Errorf("failed to load kubelet dropin file, path: %s, %w", f.Name, fileError{f.Name, err}))
+			return walkError(fmt.Errorf("failed to load kubelet dropin file, path: %s, %w", f.Name, fileError{f.Name, err}))
 		}
 		mergePatch(merged, patch)
 	}
 	var err error
 	if byName {
-		err = l.hold(merged)
+		err = l.decodeLayers(merged)
 	} else {
-		err = l.hold(l.c, merged)
-		l.c.Kind, _ = merged["kind"].(string)
-		l.c.APIVersion, _ = merged["apiVersion"].(string)
+		err = l.decodeLayers(l.config, merged)
+		l.config.Kind, _ = merged["kind"].(string)
+		l.config.APIVersion, _ = merged["apiVersion"].(string)
 	}
 	if err != nil {
 		if !byName { // which names fields as they are named in Go
@@ -57,41 +57,41 @@ func (l *loader) merge(dir *File, dropIns []File) error {
 	return nil
 }
 
-// patch reads a drop-in file, whose fields may be there once only.
-func (f *File) patch(mustSayKind bool) (patch map[string]any, err error) {
-	if err := f.readable("drop-in kubelet"); err != nil {
+// readDropIn decodes a drop-in file as a merge patch, and refuses duplicate fields.
+func (f *File) readDropIn(mustSayKind bool) (patch map[string]any, err error) {
+	if err := f.checkReadable("drop-in kubelet"); err != nil {
 		return nil, fmt.Errorf("error: %w", err)
 	}
 	doc, err := toJSON(f.Bytes)
 	if err == nil {
 		_, err = readKind(doc)
 	}
-	var twice []error
+	var duplicates []error
 	if err == nil {
-		twice, err = kjson.UnmarshalStrict(doc, &patch)
+		duplicates, err = kjson.UnmarshalStrict(doc, &patch)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("error: %w", err)
 	}
-	is, _ := patch["kind"].(string)
+	fileKind, _ := patch["kind"].(string)
 	version, _ := patch["apiVersion"].(string)
-	twice = append(f.twice(), twice...)
+	duplicates = append(f.duplicateKeyErrors(), duplicates...)
 	switch {
-	case is == "":
-		return nil, fmt.Errorf("error: %w", missing("Kind", f.Bytes))
-	case len(twice) > 0:
-		return nil, fmt.Errorf("error: %w", StrictError(twice))
-	case mustSayKind && (is != kind || version != apiVersion):
+	case fileKind == "":
+		return nil, fmt.Errorf("error: %w", missingKindError("Kind", f.Bytes))
+	case len(duplicates) > 0:
+		return nil, fmt.Errorf("error: %w", StrictError(duplicates))
+	case mustSayKind && (fileKind != kind || version != apiVersion):
 		if !strings.Contains(version, "/") {
 			version = "/" + version
 		}
-		return nil, fmt.Errorf("unknown apiVersion/kind: %s, Kind=%s", version, is)
+		return nil, fmt.Errorf("unknown apiVersion/kind: %s, Kind=%s", version, fileKind)
 	}
 	return patch, nil
 }
 
-// tree is the configuration as JSON has it.
-func (c *Config) tree() (tree map[string]any, err error) {
+// jsonTree returns the configuration as generic JSON values.
+func (c *Config) jsonTree() (tree map[string]any, err error) {
 	blob, err := json.Marshal(c)
 	if err == nil {
 		err = json.Unmarshal(blob, &tree)

@@ -26,7 +26,7 @@ type field struct {
 }
 
 var fieldTable = sync.OnceValue(func() (table []field) {
-	for words := range rows(fieldText) {
+	for words := range tableRows(fieldText) {
 		f := field{path: words[0], goType: words[1]}
 		if len(words) > 2 {
 			f.span, _ = parseSpan(words[2])
@@ -37,17 +37,18 @@ var fieldTable = sync.OnceValue(func() (table []field) {
 })
 
 // UpstreamField reports whether any known release has a field, such as "logging.format", and
-// whether that has fields of its own.
+// whether that has subfields.
 func UpstreamField(path string) (known, nested bool) {
 	prefix := path + "."
 	for _, f := range fieldTable() {
-		known, nested = known || f.path == path, nested || strings.HasPrefix(f.path, prefix)
+		known = known || f.path == path
+		nested = nested || strings.HasPrefix(f.path, prefix)
 	}
 	return known, nested
 }
 
-// rows yields the words of each line that is no comment.
-func rows(text string) func(yield func([]string) bool) {
+// tableRows yields the words of each line that is no comment.
+func tableRows(text string) func(yield func([]string) bool) {
 	return func(yield func([]string) bool) {
 		for line := range strings.Lines(text) {
 			if words := strings.Fields(line); len(words) > 0 && words[0] != "#" && !yield(words) {
@@ -87,7 +88,9 @@ func (a *amount) UnmarshalJSON(b []byte) error {
 	if err := oldjson.Unmarshal(b, &q); err != nil {
 		return err
 	}
-	if *a = "0"; string(b) != "null" {
+	if string(b) == "null" {
+		*a = "0"
+	} else {
 		*a = amount(strings.TrimSpace(strings.Trim(string(b), `"`)))
 	}
 	return nil
@@ -127,11 +130,13 @@ func structOf(release, prefix string) reflect.Type {
 		basic, _, _ := strings.Cut(f.goType, ":")
 		t, known := goTypes[basic]
 		if !known {
-			if t = structOf(release, f.path+"."); strings.HasPrefix(f.goType, "[]") {
+			t = structOf(release, f.path+".")
+			if strings.HasPrefix(f.goType, "[]") {
 				t = reflect.SliceOf(t)
 			}
 		}
-		fields = append(fields, reflect.StructField{Name: strings.ToUpper(name[:1]) + strings.ReplaceAll(name[1:], "-", ""), Type: t, Tag: reflect.StructTag(`json:"` + name + `"`)})
+		goName := strings.ToUpper(name[:1]) + strings.ReplaceAll(name[1:], "-", "")
+		fields = append(fields, reflect.StructField{Name: goName, Type: t, Tag: reflect.StructTag(`json:"` + name + `"`)})
 	}
 	return reflect.StructOf(fields)
 }

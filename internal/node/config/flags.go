@@ -29,7 +29,7 @@ type flagRow struct {
 }
 
 var flagTable = sync.OnceValue(func() (table []flagRow) {
-	for words := range rows(flagText) {
+	for words := range tableRows(flagText) {
 		f := flagRow{name: words[0], kind: words[1]}
 		for _, word := range words[2:] {
 			if span, isSpan := parseSpan(word); isSpan {
@@ -69,7 +69,8 @@ func ParseLine(line string) (l Line, err error) {
 	if len(line) > maxLine {
 		return l, fmt.Errorf("the line has %d bytes, more than %d", len(line), maxLine)
 	}
-	if l.words, err = Words(line); err != nil {
+	l.words, err = Words(line)
+	if err != nil {
 		return l, err
 	}
 	if len(l.words) > 0 && !strings.HasPrefix(l.words[0], "-") {
@@ -101,9 +102,8 @@ func (l Line) With(word string) Line {
 	return l.withPaths()
 }
 
-// read returns the flags that are set as the kubelet of a release reads them, or
-// why it does not.
-func (l Line) read(release string) (values map[string]any, err error) {
+// parseFlags returns the values of the flags as the kubelet of a release parses them, or its error.
+func (l Line) parseFlags(release string) (values map[string]any, err error) {
 	values = map[string]any{}
 	set := pflag.NewFlagSet("kubelet", pflag.ContinueOnError)
 	set.SetOutput(io.Discard)
@@ -121,7 +121,7 @@ func (l Line) read(release string) (values map[string]any, err error) {
 		}
 	}
 	if err := set.Parse(l.words); err != nil {
-		return values, argError{l.refused(err), fmt.Errorf("failed to parse kubelet flag: %w", err)}
+		return values, argError{l.refusedArg(err), fmt.Errorf("failed to parse kubelet flag: %w", err)}
 	}
 	if set.NArg() > 0 {
 		return values, argError{set.Arg(0), fmt.Errorf("unknown command %s", set.Arg(0))}
@@ -137,8 +137,8 @@ type argError struct {
 
 func (e argError) Unwrap() error { return e.error }
 
-// refused returns the word that an error of pflag is about, as [Fault.Arg].
-func (l Line) refused(err error) string {
+// refusedArg returns the word that an error of pflag is about, as [Fault.Arg].
+func (l Line) refusedArg(err error) string {
 	switch e := err.(type) {
 	case *pflag.NotExistError:
 		if letters := e.GetSpecifiedShortnames(); letters != "" {
@@ -160,7 +160,8 @@ func (l Line) refused(err error) string {
 
 // MeantFlag returns the flag of a release that a name is a misspelling of, or "".
 func MeantFlag(release, name string) string {
-	if name = strings.TrimPrefix(name, "--"); (Flag{Name: name}).Upstream() { // another release has it
+	name = strings.TrimPrefix(name, "--")
+	if (Flag{Name: name}).Upstream() { // another release has it
 		return ""
 	}
 	var known []string
@@ -169,7 +170,7 @@ func MeantFlag(release, name string) string {
 			known = append(known, row.name)
 		}
 	}
-	if near := nearest(name, known); near != "" && words.Distance(name, near) <= 2 {
+	if near := nearestName(name, known); near != "" && words.Distance(name, near) <= 2 {
 		return "--" + near
 	}
 	return ""

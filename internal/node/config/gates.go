@@ -28,9 +28,9 @@ type gateFault struct {
 	last bool // no more is looked at
 }
 
-// refuseGates says how k8s.io/component-base/featuregate refuses gates, which it
-// walks in random order; ok is true if it does not. Lines begin with prefix.
-func refuseGates(release, prefix string, set map[string]bool) (r Refusal, ok bool) {
+// validateGates returns how k8s.io/component-base/featuregate refuses gates, which it
+// walks in random order; ok is true if it accepts them. Lines begin with prefix.
+func validateGates(release, prefix string, set map[string]bool) (r Refusal, ok bool) {
 	if len(set) == 0 {
 		return r, true // the defaults go together
 	}
@@ -50,12 +50,13 @@ func refuseGates(release, prefix string, set map[string]bool) (r Refusal, ok boo
 		faults = append(faults, f)
 	}
 	if faults == nil {
-		faults = lackingGates(release, set)
+		faults = dependencyFaults(release, set)
 	}
-	if r.Lines = gateLines(nil, prefix, nil, faults); r.Lines == nil {
+	r.Lines = appendGateLines(nil, prefix, nil, faults)
+	if r.Lines == nil {
 		return r, true
 	}
-	if len(r.Lines) == MaxLines { // in how many orders, nobody wants to read
+	if len(r.Lines) == MaxLines { // too many orders to list
 		r.Lines, r.Own = r.Lines[:1], true
 	}
 	for _, f := range faults {
@@ -65,8 +66,8 @@ func refuseGates(release, prefix string, set map[string]bool) (r Refusal, ok boo
 	return r, false
 }
 
-// lackingGates are the gates that are on while one that they need is off.
-func lackingGates(release string, set map[string]bool) (faults []gateFault) {
+// dependencyFaults returns a fault for each gate that is on while one that it needs is off.
+func dependencyFaults(release string, set map[string]bool) (faults []gateFault) {
 	for _, name := range slices.Sorted(maps.Keys(gateTable())) {
 		if !KnowsGate(release, name) || !GateOn(release, name, set) {
 			continue
@@ -79,8 +80,9 @@ func lackingGates(release string, set map[string]bool) (faults []gateFault) {
 	return faults
 }
 
-// gateLines adds the lines in which faults may be printed behind texts.
-func gateLines(lines []string, prefix string, texts []string, faults []gateFault) []string {
+// appendGateLines appends each line in which the kubelet may print faults, after it has
+// already collected texts.
+func appendGateLines(lines []string, prefix string, texts []string, faults []gateFault) []string {
 	for i, f := range faults {
 		if len(lines) == MaxLines {
 			break
@@ -89,7 +91,7 @@ func gateLines(lines []string, prefix string, texts []string, faults []gateFault
 		if rest := slices.Concat(faults[:i], faults[i+1:]); f.last || len(rest) == 0 {
 			lines = append(lines, prefix+Aggregate(all))
 		} else {
-			lines = gateLines(lines, prefix, all, rest)
+			lines = appendGateLines(lines, prefix, all, rest)
 		}
 	}
 	return lines

@@ -28,7 +28,7 @@ type gateState struct {
 // gateTable is gateText, by gate.
 var gateTable = sync.OnceValue(func() map[string][]gateState {
 	table := map[string][]gateState{}
-	for words := range rows(gateText) {
+	for words := range tableRows(gateText) {
 		for _, word := range words[1:] {
 			table[words[0]] = append(table[words[0]], parseGateState(word))
 		}
@@ -64,18 +64,20 @@ func parseGateState(word string) (s gateState) {
 func gateOf(release, gate string) (state gateState, has bool) {
 	for _, s := range gateTable()[gate] {
 		if (kubelet.Span{From: s.from}).Has(release) {
-			s.on = s.on || s.gone && state.on
+			if s.gone && state.on {
+				s.on = true
+			}
 			state, has = s, !s.gone
 		}
 	}
-	if earlierPatch(release, state.from) {
+	if isEarlierPatch(release, state.from) {
 		return gateState{from: state.from}, false
 	}
 	return state, has
 }
 
-// earlierPatch reports whether two versions are patches of one release, and a is the older.
-func earlierPatch(a, b string) bool {
+// isEarlierPatch reports whether two versions are patches of one release, and a is the older.
+func isEarlierPatch(a, b string) bool {
 	x, okA := release.PatchOf(a)
 	y, okB := release.PatchOf(b)
 	return okA && okB && x < y && sameRelease(a, b)

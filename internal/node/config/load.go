@@ -52,20 +52,20 @@ func (s Source) Config() Config {
 			return r.config
 		}
 	}
-	c := lazily(func(l *loader) error { return l.load(s) })
-	recent.all[recent.next] = loaded{s, c}
+	c := loadPerRelease(func(l *loader) error { return l.load(s) })
+	recent.all[recent.next] = cachedConfig{s, c}
 	recent.next = (recent.next + 1) % len(recent.all)
 	return c
 }
 
-// recent are a few that were loaded: most nodes of a cluster are configured alike.
+// recent caches the last few configurations: most nodes of a cluster are configured alike.
 var recent struct {
 	sync.Mutex
-	all  [8]loaded
+	all  [8]cachedConfig
 	next int
 }
 
-type loaded struct {
+type cachedConfig struct {
 	source Source
 	config Config
 }
@@ -76,12 +76,12 @@ func Parse(doc []byte) (Config, error) { return ParseEdited(doc, func(*Config) {
 
 // ParseEdited is Parse with an edit of what each release decodes, before defaults are filled in.
 func ParseEdited(doc []byte, edit func(*Config)) (Config, error) {
-	c := lazily(func(l *loader) error {
+	c := loadPerRelease(func(l *loader) error {
 		if err := l.decode(doc); err != nil {
 			return err
 		}
-		edit(&l.c)
-		l.complete()
+		edit(&l.config)
+		l.completeFields()
 		return nil
 	})
 	if c.Unreadable {
@@ -90,35 +90,21 @@ func ParseEdited(doc []byte, edit func(*Config)) (Config, error) {
 	return c, nil
 }
 
-// lazily returns a Config that load reads once for each release that is asked for.
-func lazily(load func(*loader) error) Config {
+// loadPerRelease returns a Config that calls load once for each release, when it is first needed.
+func loadPerRelease(load func(*loader) error) Config {
 	var mu sync.Mutex
 	known := map[string]Config{}
 	read := func(release string) Config {
 		mu.Lock()
 		defer mu.Unlock()
-		if _, is := known[release]; !is {
+		if _, loaded := known[release]; !loaded {
 			l := loader{release: release}
 			if err := load(&l); err != nil {
-				_, own := errors.AsType[ownError](err)
-				fault := Fault{Text: err.Error()}
-				if flag, is := errors.AsType[*pflag.NotExistError](err); is {
-					fault.Path = "--" + flag.GetSpecifiedName()
-				}
-				if arg, is := errors.AsType[argError](err); is {
-					fault.Arg = arg.word
-				}
-				if file, is := errors.AsType[fileError](err); is {
-					fault.File, fault.Reason = file.name, innermost(file).Error()
-				}
-				if _, is := errors.AsType[noKind](err); is {
-					fault.Path = "kind"
-				}
-				l.c.Refusals = append(l.c.Refusals, Refusal{Lines: []string{fault.Text}, Faults: []Fault{fault}, Own: own})
-				l.c.Unreadable = true
+				l.config.Refusals = append(l.config.Refusals, refusalOf(err))
+				l.config.Unreadable = true
 			}
-			l.c.Version = l.version
-			known[release] = l.c
+			l.config.Version = l.version
+			known[release] = l.config
 		}
 		return known[release]
 	}
@@ -126,6 +112,25 @@ func lazily(load func(*loader) error) Config {
 	c := read(releases[len(releases)-1].Name)
 	c.read = read
 	return c
+}
+
+// refusalOf returns the refusal for an error of the loader, with the flag or file that it is about.
+func refusalOf(err error) Refusal {
+	fault := Fault{Text: err.Error()}
+	if flag, ok := errors.AsType[*pflag.NotExistError](err); ok {
+		fault.Path = "--" + flag.GetSpecifiedName()
+	}
+	if arg, ok := errors.AsType[argError](err); ok {
+		fault.Arg = arg.word
+	}
+	if file, ok := errors.AsType[fileError](err); ok {
+		fault.File, fault.Reason = file.name, rootCause(file).Error()
+	}
+	if _, ok := errors.AsType[noKindError](err); ok {
+		fault.Path = "kind"
+	}
+	_, own := errors.AsType[ownError](err)
+	return Refusal{Lines: []string{fault.Text}, Faults: []Fault{fault}, Own: own}
 }
 
 // fileError is about one file.
@@ -136,8 +141,8 @@ type fileError struct {
 
 func (e fileError) Unwrap() error { return e.error }
 
-// innermost returns the first cause of err.
-func innermost(err error) error {
+// rootCause returns the innermost error that err wraps.
+func rootCause(err error) error {
 	for next := errors.Unwrap(err); next != nil; next = errors.Unwrap(err) {
 		err = next
 	}
@@ -155,10 +160,10 @@ type loader struct {
 	version string          // as Config.Version
 	gates   map[string]bool // of the command line
 	vendor  Vendor
-	c       Config
+	config  Config
 }
 
-// load goes the way of cmd/kubelet/app/server.go.
+// load follows cmd/kubelet/app/server.go: flags, the file, drop-ins, and the flags again.
 func (l *loader) load(s Source) error {
 	for _, v := range slices.Backward(s.Versions) {
 		if _, full := release.PatchOf(v); full && sameRelease(v, l.release) {
@@ -166,48 +171,50 @@ func (l *loader) load(s Source) error {
 		}
 	}
 	l.vendor = s.Vendor
-	defer func() { l.c.Reserved = s.Vendor.Reserved }()
-	flags, err := s.Vendor.upstreamLine(s.Line).read(l.release)
+	defer func() { l.config.Reserved = s.Vendor.Reserved }()
+	flags, err := s.Vendor.upstreamLine(s.Line).parseFlags(l.release)
 	if err != nil {
 		return err
 	}
 	l.gates, _ = flags["feature-gates"].(map[string]bool)
 	l.checkGates(badGates, l.gates)
-	l.c.setDefaults(l.release, nil) // the gates of the flags come later
+	l.config.setDefaults(l.release, nil) // the gates of the flags come later
 	if s.Main != nil {
 		if err := l.loadMain(s.Main, s.Part); err != nil {
-			return fmt.Errorf("failed to load kubelet config file, path: %s, error: failed to load Kubelet config file %s, error %w", s.Main.Name, s.Main.Name, fileError{s.Main.Name, err})
+			return fmt.Errorf("failed to load kubelet config file, path: %s, error: failed to load Kubelet config file %s, error %w",
+				s.Main.Name, s.Main.Name, fileError{s.Main.Name, err})
 		}
 	}
 	if s.Dir != nil {
-		if err := l.merge(s.Dir, s.DropIns); err != nil {
+		if err := l.mergeDropIns(s.Dir, s.DropIns); err != nil {
 			return fmt.Errorf("failed to merge kubelet configs: %w", err)
 		}
 	}
-	if err := l.override(flags); err != nil {
+	if err := l.applyFlags(flags); err != nil {
 		return err
 	}
 	if len(s.changes) > 0 {
-		if err := l.change(s.changes); err != nil {
+		if err := l.applyChanges(s.changes); err != nil {
 			return err
 		}
 		if slices.ContainsFunc(s.changes, func(c change) bool { return c.path[0] == "featureGates" }) {
-			l.c.Refusals = nil // those of the file may be gone
+			l.config.Refusals = nil // those of the file may be gone
 			l.checkGates(badGates, l.gates)
 		}
 	}
-	if l.c.EvictionHard == nil {
-		l.c.EvictionHard = map[string]string{} // the defaults were for the file alone
+	if l.config.EvictionHard == nil {
+		l.config.EvictionHard = map[string]string{} // the defaults were for the file alone
 	}
-	l.checkGates(badGates, l.c.FeatureGates)
+	l.checkGates(badGates, l.config.FeatureGates)
 	return nil
 }
 
-// complete is load for a configuration of which only the fields are known.
-func (l *loader) complete() {
-	l.c.setDefaults(l.release, l.c.FeatureGates)
-	l.c.loaded(l.release)
-	l.checkGates(badGates, l.c.FeatureGates)
+// completeFields replaces load for a configuration of which only the fields are known: it fills
+// in defaults and checks the gates.
+func (l *loader) completeFields() {
+	l.config.setDefaults(l.release, l.config.FeatureGates)
+	l.config.setEvictionDefaults(l.release)
+	l.checkGates(badGates, l.config.FeatureGates)
 }
 
 const (
@@ -215,34 +222,34 @@ const (
 	badGatesInFile = "failed to merge global and in-flight KubeletConfiguration while setting defaults, error: "
 )
 
-// checkGates notes why gates are refused, once: those that are bad in a file are
+// checkGates records why gates are refused, once: those that are bad in a file are
 // bad in all that comes of it.
 func (l *loader) checkGates(prefix string, set map[string]bool) {
-	if len(l.c.Refusals) > 0 {
+	if len(l.config.Refusals) > 0 {
 		return
 	}
-	if r, ok := refuseGates(cmp.Or(l.version, l.release), prefix, l.vendor.upstreamGates(l.release, set)); !ok {
+	if r, ok := validateGates(cmp.Or(l.version, l.release), prefix, l.vendor.upstreamGates(l.release, set)); !ok {
 		r.Panics = prefix == badGatesInFile
-		l.c.Refusals = append(l.c.Refusals, r)
+		l.config.Refusals = append(l.config.Refusals, r)
 	}
 }
 
-// setDefaults is what follows on the decoding of files.
+// setDefaults fills in defaults after files were decoded, under the gates of files and flags.
 func (l *loader) setDefaults() {
-	gates := over(l.gates, l.c.FeatureGates)
+	gates := mergeMaps(l.gates, l.config.FeatureGates)
 	for _, all := range []string{"AllAlpha", "AllBeta"} { // which change no gate that is set
 		if on, given := l.gates[all]; given {
 			gates[all] = on
 		}
 	}
-	if looksAtGates.Has(l.release) {
+	if checksGatesInDefaults.Has(l.release) {
 		l.checkGates(badGatesInFile, gates)
 	}
-	l.c.setDefaults(l.release, gates)
+	l.config.setDefaults(l.release, gates)
 }
 
 func (l *loader) loadMain(f *File, part bool) error {
-	if err := f.readable("kubelet"); err != nil {
+	if err := f.checkReadable("kubelet"); err != nil {
 		return err
 	}
 	doc, err := toJSON(f.Bytes)
@@ -250,13 +257,13 @@ func (l *loader) loadMain(f *File, part bool) error {
 		err = l.checkKind(doc, f.Bytes)
 	}
 	if err == nil {
-		l.c.Strict = f.twice()
+		l.config.Strict = f.duplicateKeyErrors()
 		err = l.decode(doc)
 	}
 	if err != nil {
 		return fmt.Errorf("failed to decode: %w", err)
 	}
 	l.setDefaults()
-	l.c.loaded(l.release)
+	l.config.setEvictionDefaults(l.release)
 	return nil
 }

@@ -20,12 +20,12 @@ func (s *Source) Place(field string) Place {
 	name, key, _ := strings.Cut(field, ".")
 	name, _, _ = strings.Cut(name, "[")
 	for _, row := range flagTable() {
-		if name != "" && row.field == name && s.Line.sets(row.name, key) {
+		if name != "" && row.field == name && s.Line.setsFlag(row.name, key) {
 			return Place{Flag: "--" + row.name}
 		}
 	}
 	for _, f := range slices.Backward(s.DropIns) {
-		if f.sets(name, key) {
+		if f.setsField(name, key) {
 			return Place{File: f.Name}
 		}
 	}
@@ -35,16 +35,16 @@ func (s *Source) Place(field string) Place {
 	return Place{}
 }
 
-// sets reports whether the line has a flag; of feature gates, whether it names one.
-func (l Line) sets(flag, key string) bool {
+// setsFlag reports whether the line has a flag; for feature-gates, whether it names the gate key.
+func (l Line) setsFlag(flag, key string) bool {
 	return slices.ContainsFunc(l.words, func(word string) bool {
 		name, value, _ := strings.Cut(word, "=")
 		return strings.ReplaceAll(name, "_", "-") == "--"+flag && (flag != "feature-gates" || strings.Contains(value, key+"="))
 	})
 }
 
-// sets reports whether a file has a field, and in it a key unless that is empty.
-func (f *File) sets(name, key string) bool {
+// setsField reports whether a file has a field, and in it a key unless that is empty.
+func (f *File) setsField(name, key string) bool {
 	doc, err := toJSON(f.Bytes)
 	var fields map[string]json.RawMessage
 	if err != nil || json.Unmarshal(doc, &fields) != nil || fields[name] == nil {
@@ -54,7 +54,7 @@ func (f *File) sets(name, key string) bool {
 	return key == "" || json.Unmarshal(fields[name], &keys) != nil || keys[key] != nil
 }
 
-// GateLife is what there is to say of a feature gate that a release does not have.
+// GateLife explains why a release does not accept a feature gate.
 type GateLife struct {
 	Nearest string // the gate that is probably meant, as no release has this one
 	From    string // the release that brings it
@@ -70,12 +70,12 @@ func LacksGates(release, gate string, set map[string]bool) []string {
 	return slices.DeleteFunc(slices.Clone(state.needs), func(need string) bool { return GateOn(release, need, set) })
 }
 
-// LifeOfGate tells of a gate that a release does not have.
+// LifeOfGate explains a gate that a release does not have: it is misspelt, removed, or newer.
 func LifeOfGate(release, gate string) (life GateLife) {
 	states := gateTable()[gate]
 	if states == nil {
 		near := slices.DeleteFunc(slices.Sorted(maps.Keys(gateTable())), func(name string) bool { return !KnowsGate(release, name) })
-		life.Nearest = nearest(gate, near)
+		life.Nearest = nearestName(gate, near)
 		return life
 	}
 	state, _ := gateOf(release, gate)

@@ -11,9 +11,9 @@ var refusesCgroupV1 = kubelet.Span{From: "1.35"}
 // mergesEviction are the releases with mergeDefaultEvictionSettings.
 var mergesEviction = kubelet.Span{From: "1.33"}
 
-// looksAtGates are the releases that look at feature gates already while they
+// checksGatesInDefaults are the releases that look at feature gates already while they
 // fill in defaults, and crash.
-var looksAtGates = kubelet.Span{From: "1.32"}
+var checksGatesInDefaults = kubelet.Span{From: "1.32"}
 
 // mergesByName are the releases that merge drop-in files into the fields of the
 // configuration. Before, each file was read over it: its maps and lists went into

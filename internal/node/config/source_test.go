@@ -28,7 +28,7 @@ func TestWords(t *testing.T) {
 	for line, want := range map[string]string{`a "b`: "a quote is not closed", `a\`: "a backslash is the last character",
 		strings.Repeat(" ", maxLine+1): "the line has 131073 bytes, more than 131072"} {
 		if _, err := ParseLine(line); err == nil || err.Error() != want {
-			t.Errorf("%.20q: %v", line, err)
+			t.Errorf("ParseLine(%.20q): got error %v, want %q", line, err, want)
 		}
 	}
 }
@@ -45,7 +45,7 @@ func TestPaths(t *testing.T) {
 	} {
 		got, err := ParseLine(line)
 		if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(Line{})); err != nil || diff != "" {
-			t.Errorf("%s: %v %s", line, err, diff)
+			t.Errorf("ParseLine(%s): error %v; line (-want +got):\n%s", line, err, diff)
 		}
 	}
 }
@@ -61,7 +61,7 @@ func TestChange(t *testing.T) {
 		"cpuManagerPolicyOptions.full-pcpus-only=true", `reservedMemory=[{"numaNode":1}]`, "kubeReserved=null", "memory-manager-policy=Static", "failCgroupV1=false",
 		"authentication.anonymous.enabled=false", "maxPods=7", "logging.verbosity=3"} {
 		if err := s.Change(setting, []string{"1.37"}); err != nil {
-			t.Errorf("%s: %v", setting, err)
+			t.Errorf("Change(%s): got %v, want no error", setting, err)
 		}
 	}
 	got, want := s.Config(), before.Config()
@@ -111,7 +111,7 @@ func TestBounds(t *testing.T) {
 	} {
 		c := Source{Main: &File{"c", []byte(text), ""}}.Config()
 		if r := c.Refusals; !c.Unreadable || len(r) != 1 || !strings.HasSuffix(r[0].Lines[0], want) || r[0].Own == strings.HasPrefix(want, "yaml") {
-			t.Errorf("%.20q: %+v", text, r)
+			t.Errorf("%.20q: got %+v, want one refusal that ends in %q", text, r, want)
 		}
 	}
 }
@@ -132,11 +132,11 @@ func FuzzConfig(f *testing.F) {
 			c := c.In(release)
 			for _, r := range c.Refusals {
 				if len(r.Lines) == 0 || len(r.Faults) == 0 || r.Lines[0] == "" {
-					t.Errorf("%s: %+v", release, r)
+					t.Errorf("%s: got %+v, want a refusal with a line and a fault", release, r)
 				}
 			}
-			if c.Unreadable && len(c.Refusals) == 0 || !c.Unreadable && c.EvictionHard == nil {
-				t.Errorf("%s: %+v", release, c)
+			if (c.Unreadable && len(c.Refusals) == 0) || (!c.Unreadable && c.EvictionHard == nil) {
+				t.Errorf("%s: got %+v, want a refusal if it is unreadable, and else eviction thresholds", release, c)
 			}
 		}
 	})

@@ -67,7 +67,7 @@ func TestFlagTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	releases := 0
-	for words := range rows(string(lists)) {
+	for words := range tableRows(string(lists)) {
 		releases++
 		var has []string
 		for _, f := range flagTable() {

@@ -8,16 +8,16 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
-// What keeps a distribution from having an answer.
+// Errors with which a distribution ends without CPUs.
 var (
 	ErrDivideByZero = errors.New("panic: runtime error: integer divide by zero")
 	errNeverEnd     = errors.New("this kubelet never ends choosing CPUs across these NUMA nodes")
 	errTooMany      = errors.New("there are too many combinations of NUMA nodes to choose the reserved CPUs from")
 )
 
-// maxChoices bounds the combinations of NUMA nodes that are weighed, each
+// maxChoices bounds the combinations of NUMA nodes that are evaluated, each
 // counted once for every node of the machine: a tenth of a second. A kubelet
-// weighs all, and with 40 nodes might not start in a lifetime. With eight, or
+// evaluates all, and with 40 nodes might not start in a lifetime. With eight, or
 // where two nodes have what is needed, there are a few thousand.
 const maxChoices = 1 << 25
 
@@ -25,25 +25,25 @@ const maxChoices = 1 << 25
 // takeByTopologyNUMADistributed does.
 type distributor struct {
 	*Topology
-	ids   []int // of the nodes, ascending; elsewhere nodes are indices of these
-	free  []int // CPUs by node
-	nodes []int // in the order of visits
-	twice bool  // which comes to a node twice
-	need  int
-	group int // CPUs are given in groups of so many
+	ids        []int // of the nodes, ascending; elsewhere nodes are indices of these
+	free       []int // CPUs by node
+	nodes      []int // in the order of visits
+	hasRepeats bool  // that order has a node twice
+	need       int
+	group      int // CPUs are given in groups of so many
 	distribution
 	inSocket []map[int]bool // the sockets of a node
-	effort   int            // left
+	budget   int            // what is left of maxChoices
 
-	left, after []int // what weighing puts down
+	left, after []int // scratch: free CPUs by node after the even shares, and after the remainder
 }
 
-// distribution is what changes it.
+// distribution is what the options and the release change in how CPUs are distributed.
 type distribution struct {
-	sockets bool // combinations within one socket are preferred
-	caps    bool // no node gives more than the poorest has
-	exact   bool // as in takeOptions
-	atLeast int  // so many nodes give CPUs, if that is possible
+	preferOneSocket bool // combinations within one socket are preferred
+	capShares       bool // no node gives more than the poorest has
+	exact           bool // as in takeOptions
+	minNodes        int  // so many nodes give CPUs, if that is possible
 }
 
 // choice is a combination of nodes, and those of them that give what is left
@@ -54,7 +54,8 @@ type choice struct {
 	oneSocket   bool
 }
 
-// takeDistributed takes need of the free CPUs.
+// takeDistributed takes need of the free CPUs, evenly from NUMA nodes in multiples of group. If
+// no combination of nodes fits, it packs them instead.
 func (t *Topology) takeDistributed(free []cpuPlace, need, group int, how distribution, o takeOptions) ([]int, error) {
 	if group == 0 {
 		return nil, ErrDivideByZero
@@ -67,37 +68,37 @@ func (t *Topology) takeDistributed(free []cpuPlace, need, group int, how distrib
 	if need < 1 || need > len(free) {
 		return nil, nil
 	}
-	a := t.newTaker(free, need, o)
+	a := t.newAccumulator(free, need, o)
 	d := t.newDistributor(a, group, how)
-	fewest, most := d.bounds()
-	if how.atLeast <= most {
-		fewest = max(fewest, how.atLeast)
+	fewest, most := d.nodeCountRange()
+	if how.minNodes <= most {
+		fewest = max(fewest, how.minNodes)
 	}
 	for k := fewest; k <= most; k++ {
-		best, err := d.best(k)
+		best, err := d.bestChoice(k)
 		if err != nil {
 			return nil, err
 		}
 		if best.nodes != nil {
-			return d.take(a, best, o)
+			return d.takeChoice(a, best, o)
 		}
 	}
 	cpus, _ := t.takePacked(free, need, o)
 	return cpus, nil
 }
 
-func (t *Topology) newDistributor(a *taker, group int, how distribution) distributor {
-	d := distributor{Topology: t, ids: sortedKeys(a.counts[byNode]), need: a.need, group: group, distribution: how, effort: maxChoices}
+func (t *Topology) newDistributor(a *accumulator, group int, how distribution) distributor {
+	d := distributor{Topology: t, ids: sortedKeys(a.counts[byNode]), need: a.need, group: group, distribution: how, budget: maxChoices}
 	index := map[int]int{}
 	for i, id := range d.ids {
 		index[id] = i
 		d.free = append(d.free, a.counts[byNode][id])
 		d.inSocket = append(d.inSocket, map[int]bool{})
 	}
-	for _, id := range a.order(byNode) {
+	for _, id := range a.visitOrder(byNode) {
 		d.nodes = append(d.nodes, index[id])
 	}
-	d.twice = len(d.nodes) > len(d.ids)
+	d.hasRepeats = len(d.nodes) > len(d.ids)
 	for _, p := range t.places {
 		if i, hasFree := index[p.group[byNode]]; hasFree {
 			d.inSocket[i][p.group[bySocket]] = true
@@ -107,23 +108,24 @@ func (t *Topology) newDistributor(a *taker, group int, how distribution) distrib
 	return d
 }
 
-// bounds is how many nodes at least and at most can give what is needed.
-func (d *distributor) bounds() (fewest, most int) {
-	up := func(n, by int) int { return (n-1)/by + 1 }
-	perNode := up(up(len(d.places), d.group), d.NumNodes)
-	groups := up(d.need, d.group)
-	return up(groups, perNode), min(groups, len(d.free))
+// nodeCountRange returns how many nodes at least and at most can give what is needed.
+func (d *distributor) nodeCountRange() (fewest, most int) {
+	ceilDiv := func(n, by int) int { return (n-1)/by + 1 }
+	perNode := ceilDiv(ceilDiv(len(d.places), d.group), d.NumNodes)
+	groups := ceilDiv(d.need, d.group)
+	return ceilDiv(groups, perNode), min(groups, len(d.free))
 }
 
-// best weighs all combinations of k nodes.
-func (d *distributor) best(k int) (choice, error) {
+// bestChoice returns the combination of k nodes that leaves the machine most even; one without
+// nodes if none fits.
+func (d *distributor) bestChoice(k int) (choice, error) {
 	best := choice{balance: math.MaxFloat64}
 	var failed error
-	d.combinations(d.nodes, k, func(nodes []int) bool {
-		if best.balance == 0 && (!d.sockets || best.oneSocket) {
+	d.forEachCombination(d.nodes, k, func(nodes []int) bool {
+		if best.balance == 0 && (!d.preferOneSocket || best.oneSocket) {
 			return false
 		}
-		c, ok, err := d.weigh(nodes)
+		c, ok, err := d.evaluateNodes(nodes)
 		if err != nil {
 			failed = err
 			return false
@@ -132,7 +134,7 @@ func (d *distributor) best(k int) (choice, error) {
 			return true
 		}
 		better := c.balance < best.balance
-		if d.sockets && c.oneSocket != best.oneSocket {
+		if d.preferOneSocket && c.oneSocket != best.oneSocket {
 			better = c.oneSocket
 		}
 		if better {
@@ -143,15 +145,21 @@ func (d *distributor) best(k int) (choice, error) {
 	return best, failed
 }
 
-// weigh says how even the machine would be if nodes gave the CPUs, and which of
-// them should give the rest.
-func (d *distributor) weigh(nodes []int) (choice, bool, error) {
-	if d.effort -= len(d.ids); d.effort < 0 {
+// spendBudget counts one combination against the budget, and reports false once that is used up.
+func (d *distributor) spendBudget() bool {
+	d.budget -= len(d.ids)
+	return d.budget >= 0
+}
+
+// evaluateNodes returns how even the machine would be if nodes gave the CPUs, and which of
+// them should give the remainder. It reports false if they have too few.
+func (d *distributor) evaluateNodes(nodes []int) (choice, bool, error) {
+	if !d.spendBudget() {
 		return choice{}, false, errTooMany
 	}
 	cpus, groups := 0, 0
 	for i, n := range nodes {
-		if !d.twice || !slices.Contains(nodes[:i], n) {
+		if !d.hasRepeats || !slices.Contains(nodes[:i], n) {
 			cpus += d.free[n]
 		}
 		groups += d.free[n] / d.group
@@ -159,7 +167,7 @@ func (d *distributor) weigh(nodes []int) (choice, bool, error) {
 	if cpus < d.need || groups*d.group < d.need {
 		return choice{}, false, nil
 	}
-	each := d.each(nodes, d.sockets)
+	each := d.sharePerNode(nodes, d.preferOneSocket)
 	left := d.left
 	copy(left, d.free)
 	for _, n := range nodes {
@@ -168,32 +176,32 @@ func (d *distributor) weigh(nodes []int) (choice, bool, error) {
 		}
 		left[n] -= each
 	}
-	var able []int // to give of the rest
+	var able []int // the nodes that can give some of the remainder
 	for _, n := range nodes {
 		if left[n] >= d.group {
 			able = append(able, n)
 		}
 	}
-	c := choice{nodes: nodes, balance: math.MaxFloat64, oneSocket: d.sockets && d.inOneSocket(nodes)}
+	c := choice{nodes: nodes, balance: math.MaxFloat64, oneSocket: d.preferOneSocket && d.inOneSocket(nodes)}
 	rest := d.need - each*len(nodes)
 	if rest == 0 {
-		c.balance = d.deviation(left)
+		c.balance = d.standardDeviation(left)
 		return c, true, nil
 	}
 	var failed error
 	for k := len(able); rest > 0 && k >= 1; k-- {
-		d.combinations(able, k, func(subset []int) bool {
-			if d.effort -= len(d.ids); d.effort < 0 {
+		d.forEachCombination(able, k, func(subset []int) bool {
+			if !d.spendBudget() {
 				failed = errTooMany
 				return false
 			}
-			ok, err := d.giveRest(subset, rest)
+			ok, err := d.takeRemainder(subset, rest)
 			if err != nil {
 				failed = err
 				return false
 			}
 			if ok {
-				if b := d.deviation(d.after); b < c.balance {
+				if b := d.standardDeviation(d.after); b < c.balance {
 					c.balance, c.rest = b, subset
 				}
 			}
@@ -206,9 +214,9 @@ func (d *distributor) weigh(nodes []int) (choice, bool, error) {
 	return c, true, nil
 }
 
-// each is how many CPUs every node gives. If capped, none gives more than the
+// sharePerNode returns how many CPUs every node gives. If capped, none gives more than the
 // poorest has.
-func (d *distributor) each(nodes []int, capped bool) int {
+func (d *distributor) sharePerNode(nodes []int, capped bool) int {
 	each := d.need / len(nodes) / d.group * d.group
 	if capped {
 		for _, n := range nodes {
@@ -218,11 +226,13 @@ func (d *distributor) each(nodes []int, capped bool) int {
 	return each
 }
 
-// giveRest takes the rest from a subset, a group at a time.
-func (d *distributor) giveRest(subset []int, rest int) (bool, error) {
+// takeRemainder takes rest from a subset of the nodes, a group at a time, and leaves what is then
+// free in d.after. It reports false if the subset has too few.
+func (d *distributor) takeRemainder(subset []int, rest int) (bool, error) {
 	sum := 0
 	for _, n := range subset {
-		if sum += d.left[n]; d.exact { // what is less than a group cannot be given
+		sum += d.left[n]
+		if d.exact { // what is less than a group cannot be given
 			sum -= d.left[n] % d.group
 		}
 	}
@@ -246,9 +256,9 @@ func (d *distributor) giveRest(subset []int, rest int) (bool, error) {
 	return true, nil
 }
 
-// deviation is the standard deviation of the free CPUs of all nodes, rounded
+// standardDeviation is the standard deviation of the free CPUs of all nodes, rounded
 // where the kubelet rounds.
-func (d *distributor) deviation(left []int) float64 {
+func (d *distributor) standardDeviation(left []int) float64 {
 	round := func(x float64) float64 { return math.Round(x*1000) / 1000 }
 	n, sum := float64(len(left)), 0.0
 	for _, free := range left {
@@ -272,9 +282,9 @@ func (d *distributor) inOneSocket(nodes []int) bool {
 	return len(sockets) <= 1
 }
 
-// take takes what the best choice says.
-func (d *distributor) take(a *taker, best choice, o takeOptions) ([]int, error) {
-	each := d.each(best.nodes, d.caps)
+// takeChoice takes the CPUs from the nodes of the best choice.
+func (d *distributor) takeChoice(a *accumulator, best choice, o takeOptions) ([]int, error) {
+	each := d.sharePerNode(best.nodes, d.capShares)
 	from := func(node, n int) {
 		var free []cpuPlace
 		for _, p := range a.free {
@@ -283,7 +293,7 @@ func (d *distributor) take(a *taker, best choice, o takeOptions) ([]int, error) 
 			}
 		}
 		if cpus, _ := d.takePacked(free, n, o); cpus != nil {
-			a.take(cpulist.New(cpus)) // here nothing counts twice
+			a.takeCPUs(cpulist.New(cpus)) // here nothing counts twice
 		}
 	}
 	for _, n := range best.nodes {
@@ -307,11 +317,11 @@ func (d *distributor) take(a *taker, best choice, o takeOptions) ([]int, error) 
 	return a.taken, nil
 }
 
-// combinations calls f with each combination of k of list, until it returns
+// forEachCombination calls f with each combination of k of list, until it returns
 // false. As in the kubelet, combinations of four and more may share their memory
 // unless it is exact: one that is kept changes when the next one is made, and then
 // the kubelet takes CPUs of other nodes than it has found best.
-func (d *distributor) combinations(list []int, k int, f func([]int) bool) {
+func (d *distributor) forEachCombination(list []int, k int, f func([]int) bool) {
 	if k < 1 {
 		return
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
-// taker takes CPUs out of those that are free, as cpuAccumulator in
+// accumulator takes CPUs out of those that are free, as cpuAccumulator in
 // pkg/kubelet/cm/cpumanager/cpu_assignment.go does.
-type taker struct {
+type accumulator struct {
 	*Topology
 	free   []cpuPlace
 	counts [levels]map[int]int // free CPUs by group
@@ -25,20 +25,20 @@ type taker struct {
 type takeOptions struct {
 	spread bool // single CPUs across cores, and no whole cores
 	uncore bool // whole uncore groups before cores
-	// roundsUp: a part of an uncore group is counted in cores that are begun.
+	// roundsUp: a partly used core counts as a whole one when part of an uncore group is taken.
 	roundsUp bool
-	// exact: a group is whole if all of its own CPUs are free, not as many as an
-	// average group has; and nothing is counted or changed by mistake.
+	// exact: a group is whole if all its CPUs are free, rather than as many as an average
+	// group has; and the counting mistakes of older releases are gone.
 	exact bool
 }
 
-func (t *Topology) newTaker(free []cpuPlace, need int, o takeOptions) *taker {
-	a := &taker{Topology: t, free: free, need: need, takeOptions: o}
-	a.count()
+func (t *Topology) newAccumulator(free []cpuPlace, need int, o takeOptions) *accumulator {
+	a := &accumulator{Topology: t, free: free, need: need, takeOptions: o}
+	a.countFreeCPUs()
 	return a
 }
 
-func (a *taker) count() {
+func (a *accumulator) countFreeCPUs() {
 	for i := range a.counts {
 		a.counts[i] = make(map[int]int, len(a.counts[i]))
 	}
@@ -49,20 +49,20 @@ func (a *taker) count() {
 	}
 }
 
-// take takes CPUs. What is taken twice counts twice: the kubelet's order names a
-// core twice if its socket is in two NUMA nodes that are visited, and then it
-// believes to have more than it has.
-func (a *taker) take(cpus []int) {
+// takeCPUs marks CPUs as taken. One that is taken twice counts twice: the kubelet's order names
+// a core twice if its socket is in two NUMA nodes that are visited, and then it
+// believes that it has more than it has.
+func (a *accumulator) takeCPUs(cpus []int) {
 	a.taken = append(a.taken, cpus...)
 	a.need -= len(cpus)
 	gone := cpulist.New(cpus)
 	a.free = slices.DeleteFunc(slices.Clone(a.free), func(p cpuPlace) bool { return gone.Has(p.cpu) })
-	a.count()
+	a.countFreeCPUs()
 }
 
 // groupsIn returns the groups of a level by the group that they are in: the
 // fullest last, and of equal ones in ascending order.
-func (a *taker) groupsIn(outer, inner int) map[int][]int {
+func (a *accumulator) groupsIn(outer, inner int) map[int][]int {
 	out := map[int][]int{}
 	type pair struct{ outer, inner int }
 	seen := make(map[pair]bool, len(a.counts[inner]))
@@ -74,57 +74,58 @@ func (a *taker) groupsIn(outer, inner int) map[int][]int {
 		}
 	}
 	for _, ids := range out {
-		a.sort(inner, ids)
+		a.sortByFreeCPUs(inner, ids)
 	}
 	return out
 }
 
-func (a *taker) sort(level int, ids []int) {
+// sortByFreeCPUs sorts the groups of a level: those with the fewest free CPUs first, then by ID.
+func (a *accumulator) sortByFreeCPUs(level int, ids []int) {
 	sort.Slice(ids, func(i, j int) bool {
 		x, y := ids[i], ids[j]
 		return cmp.Or(cmp.Compare(a.counts[level][x], a.counts[level][y]), cmp.Compare(x, y)) < 0
 	})
 }
 
-// outermost are the levels of nodes and sockets, the one that holds the other
-// first.
-func (a *taker) outermost() (first, second int) {
+// outerLevels returns the levels of NUMA nodes and sockets, the one that contains the other first.
+func (a *accumulator) outerLevels() (first, second int) {
 	if a.NumSockets >= a.NumNodes {
 		return byNode, bySocket
 	}
 	return bySocket, byNode
 }
 
-// order returns the free groups of a level in the order of visits.
-func (a *taker) order(level int) []int {
-	first, second := a.outermost()
+// visitOrder returns the groups of a level that have free CPUs, in the order in which the
+// kubelet visits them.
+func (a *accumulator) visitOrder(level int) []int {
+	first, second := a.outerLevels()
 	switch level {
 	case first:
 		ids := sortedKeys(a.counts[first])
-		a.sort(first, ids)
+		a.sortByFreeCPUs(first, ids)
 		return ids
 	case second:
-		return a.orderWithin(first, second)
+		return a.visitOrderWithin(first, second)
 	case byUncore:
-		ids := a.orderWithin(byNode, byUncore)
+		ids := a.visitOrderWithin(byNode, byUncore)
 		if a.exact { // a group in two nodes is visited once
-			ids = firsts(ids)
+			ids = withoutRepeats(ids)
 		}
 		return ids
 	}
-	return a.orderWithin(second, byCore)
+	return a.visitOrderWithin(second, byCore)
 }
 
-func (a *taker) orderWithin(outer, inner int) (ids []int) {
+func (a *accumulator) visitOrderWithin(outer, inner int) (ids []int) {
 	groups := a.groupsIn(outer, inner)
-	for _, id := range a.order(outer) {
+	for _, id := range a.visitOrder(outer) {
 		ids = append(ids, groups[id]...)
 	}
 	return ids
 }
 
-// firsts drops what was there before.
-func firsts(ids []int) (out []int) {
+// withoutRepeats keeps the first occurrence of each ID.
+func withoutRepeats(ids []int) (out []int) {
 	for _, id := range ids {
 		if !slices.Contains(out, id) {
 			out = append(out, id)
@@ -133,22 +134,22 @@ func firsts(ids []int) (out []int) {
 	return out
 }
 
-// takeWhole takes groups of which all is free, as long as as much is needed.
-func (a *taker) takeWhole(level int) {
+// takeWholeGroups takes groups that are entirely free, as long as that many CPUs are needed.
+func (a *accumulator) takeWholeGroups(level int) {
 	var cpus []int
-	for _, id := range a.order(level) {
+	for _, id := range a.visitOrder(level) {
 		group := a.members[level][id]
-		if a.counts[level][id] == a.size(level, id) && a.need-len(cpus) >= len(group) {
+		if a.counts[level][id] == a.groupSize(level, id) && a.need-len(cpus) >= len(group) {
 			cpus = append(cpus, group...)
 		}
 	}
 	if cpus != nil {
-		a.take(cpus)
+		a.takeCPUs(cpus)
 	}
 }
 
-// size is how many CPUs a group has for the kubelet.
-func (a *taker) size(level, id int) int {
+// groupSize returns how many CPUs the kubelet believes a group to have.
+func (a *accumulator) groupSize(level, id int) int {
 	switch {
 	case level == bySocket && !a.exact:
 		return a.cpusPerSocket()
@@ -159,28 +160,28 @@ func (a *taker) size(level, id int) int {
 }
 
 // takeUncore takes uncore groups, and then a part of one.
-func (a *taker) takeUncore() {
-	order := a.order(byUncore)
+func (a *accumulator) takeUncore() {
+	order := a.visitOrder(byUncore)
 	if a.exact {
-		a.takeWhole(byUncore)
+		a.takeWholeGroups(byUncore)
 	}
 	for _, id := range order {
 		if !a.exact && a.need >= a.cpusPerUncore() {
-			a.takeWhole(byUncore)
+			a.takeWholeGroups(byUncore)
 		}
 		if a.need < 1 {
 			return
 		}
-		a.takePart(id)
+		a.takePartOfUncore(id)
 		if a.need < 1 {
 			return
 		}
 	}
 }
 
-// takePart takes the lowest cores of an uncore group, if they have just the
+// takePartOfUncore takes the lowest cores of an uncore group, if they have just the
 // CPUs that are needed.
-func (a *taker) takePart(uncore int) {
+func (a *accumulator) takePartOfUncore(uncore int) {
 	perCore := a.cpusPerCore()
 	if perCore == 0 {
 		a.crash, a.need = true, 0
@@ -208,12 +209,12 @@ func (a *taker) takePart(uncore int) {
 		cpus = cpus[:len(cpus)-1]
 	}
 	if len(cpus) == a.need {
-		a.take(cpus)
+		a.takeCPUs(cpus)
 	}
 }
 
-// takeSingle takes CPU by CPU.
-func (a *taker) takeSingle() {
+// takeSingleCPUs takes what is still needed, one CPU at a time.
+func (a *accumulator) takeSingleCPUs() {
 	level := byCore
 	if a.spread {
 		level = bySocket
@@ -223,7 +224,7 @@ func (a *taker) takeSingle() {
 		groups[p.group[level]] = append(groups[p.group[level]], p.cpu)
 	}
 	var order []int
-	for _, id := range a.order(level) {
+	for _, id := range a.visitOrder(level) {
 		if a.spread && a.exact {
 			order = append(order, a.acrossCores(id)...)
 		} else {
@@ -231,13 +232,13 @@ func (a *taker) takeSingle() {
 		}
 	}
 	if n := max(0, min(a.need, len(order))); n > 0 {
-		a.take(order[:n])
+		a.takeCPUs(order[:n])
 	}
 }
 
 // acrossCores returns the free CPUs of a socket: one of each core, those with the fewest
 // first, then the next of each.
-func (a *taker) acrossCores(socket int) (cpus []int) {
+func (a *accumulator) acrossCores(socket int) (cpus []int) {
 	ofCore := map[int][]int{}
 	for _, p := range a.free {
 		if p.group[bySocket] == socket {
@@ -245,28 +246,30 @@ func (a *taker) acrossCores(socket int) (cpus []int) {
 		}
 	}
 	cores := sortedKeys(ofCore)
-	a.sort(byCore, cores)
+	a.sortByFreeCPUs(byCore, cores)
 	for i, more := 0, true; more; i++ {
 		more = false
 		for _, core := range cores {
 			if i < len(ofCore[core]) {
-				cpus, more = append(cpus, ofCore[core][i]), true
+				cpus = append(cpus, ofCore[core][i])
+				more = true
 			}
 		}
 	}
 	return cpus
 }
 
-// takePacked takes need CPUs close together, or none if it fails.
+// takePacked takes need CPUs close together, or none if it fails. crash is true where the
+// kubelet would divide by zero.
 func (t *Topology) takePacked(free []cpuPlace, need int, o takeOptions) (cpus []int, crash bool) {
-	a := t.newTaker(free, need, o)
+	a := t.newAccumulator(free, need, o)
 	if need > len(free) {
 		return nil, false
 	}
-	first, second := a.outermost()
+	first, second := a.outerLevels()
 	for _, step := range []func(){
-		func() { a.takeWhole(first) },
-		func() { a.takeWhole(second) },
+		func() { a.takeWholeGroups(first) },
+		func() { a.takeWholeGroups(second) },
 		func() {
 			if o.uncore {
 				a.takeUncore()
@@ -274,10 +277,10 @@ func (t *Topology) takePacked(free []cpuPlace, need int, o takeOptions) (cpus []
 		},
 		func() {
 			if !o.spread {
-				a.takeWhole(byCore)
+				a.takeWholeGroups(byCore)
 			}
 		},
-		a.takeSingle,
+		a.takeSingleCPUs,
 	} {
 		if a.need >= 1 {
 			step()

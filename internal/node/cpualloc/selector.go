@@ -21,11 +21,12 @@ type Selector struct {
 
 // Selector returns the selector of a release, given the policy options that are on.
 func (t *Topology) Selector(release string, on map[string]bool) Selector {
-	exact, counts := takesExactly.Has(release), socketsCount.Has(release)
+	exact, counts := takesExactly.Has(release), distributesBySocket.Has(release)
 	s := Selector{
 		topology: t, acrossNUMA: on[OptionAcrossNUMA], group: 1,
-		options: takeOptions{spread: on[OptionAcrossCores], uncore: on[OptionUncore], roundsUp: on[OptionUncore] && uncoreRoundsUp.Has(release), exact: exact},
-		how:     distribution{sockets: counts && on[OptionBySocket], caps: counts, exact: exact},
+		options: takeOptions{spread: on[OptionAcrossCores], uncore: on[OptionUncore],
+			roundsUp: on[OptionUncore] && uncoreRoundsUp.Has(release), exact: exact},
+		how: distribution{preferOneSocket: counts && on[OptionBySocket], capShares: counts, exact: exact},
 	}
 	if on[OptionFullCores] {
 		s.group = t.cpusPerCore()
@@ -37,17 +38,18 @@ func (t *Topology) Selector(release string, on map[string]bool) Selector {
 // distribute-cpus-across-numa it uses at least minNUMA nodes if it can. An error means that
 // the kubelet would crash or hang, or that the search is too large.
 func (s Selector) Select(free cpuset.CPUSet, count, minNUMA int) (cpuset.CPUSet, error) {
-	s.how.atLeast = minNUMA
-	cpus, err := s.take(slices.DeleteFunc(slices.Clone(s.topology.places), func(p cpuPlace) bool { return !free.Contains(p.cpu) }), count)
+	s.how.minNodes = minNUMA
+	places := slices.DeleteFunc(slices.Clone(s.topology.places), func(p cpuPlace) bool { return !free.Contains(p.cpu) })
+	cpus, err := s.selectFrom(places, count)
 	return cpuset.New(cpus...), err
 }
 
 // SelectReserved returns count of all the machine's CPUs, as the kubelet reserves them.
 func (s Selector) SelectReserved(count int) (cpulist.List, error) {
-	return s.take(s.topology.places, count)
+	return s.selectFrom(s.topology.places, count)
 }
 
-func (s Selector) take(free []cpuPlace, count int) (cpulist.List, error) {
+func (s Selector) selectFrom(free []cpuPlace, count int) (cpulist.List, error) {
 	if s.acrossNUMA {
 		cpus, err := s.topology.takeDistributed(free, count, s.group, s.how, s.options)
 		return cpulist.New(cpus), err

@@ -23,7 +23,7 @@ type Topology struct {
 	members [levels]map[int][]int
 }
 
-// level of a group of CPUs.
+// The levels at which CPUs are grouped.
 const (
 	byNode = iota
 	bySocket

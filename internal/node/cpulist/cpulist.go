@@ -34,7 +34,8 @@ func ParseRanges(text string) ([]Range, error) {
 		}
 		to := from
 		if isRange {
-			if to, err = strconv.Atoi(last); err != nil {
+			to, err = strconv.Atoi(last)
+			if err != nil {
 				return nil, err
 			}
 			if from > to {
@@ -46,7 +47,7 @@ func ParseRanges(text string) ([]Range, error) {
 	return out, nil
 }
 
-// Parse reads a CPU set. It reports false for one that is none, or that has
+// Parse reads a CPU set. It reports false for one that is malformed, or that has
 // more than limit CPUs.
 func Parse(text string, limit int) (List, bool) {
 	ranges, err := ParseRanges(text)

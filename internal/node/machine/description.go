@@ -26,11 +26,11 @@ const (
 type description struct {
 	NUMA []describedNode `json:"numa"`
 	regular
-	Offline        []int  `json:"offline"`        // these CPUs exist, but are off
+	Offline        []int  `json:"offline"`        // these CPUs exist, but are offline
 	OfflineSet     string `json:"offlineSet"`     // the same as a list: 8-15,20
 	MemoryCapacity uint64 `json:"memoryCapacity"` // 0: the sum of the nodes
 	NumSockets     int    `json:"numSockets"`     // 0: those of the listed cores
-	NumCores       *int   `json:"numCores"`       // absent: the CPUs that are on
+	NumCores       *int   `json:"numCores"`       // absent: the online CPUs
 	CgroupV1       bool   `json:"cgroupV1"`
 }
 
@@ -68,8 +68,8 @@ type describedCore struct {
 // cores before the second ones, "adjacent" the threads of a core one after the
 // other.
 //
-// Both forms may name CPUs that are off ("offline": [7], "offlineSet":
-// "8-15"), and say otherwise what follows from the nodes: "memoryCapacity",
+// Both forms may name offline CPUs ("offline": [7], "offlineSet":
+// "8-15"), and override what follows from the nodes: "memoryCapacity",
 // "numSockets", "numCores"; and that the system has cgroup v1: "cgroupV1": true.
 func Parse(blob []byte) (Machine, error) {
 	m, err := parseMachine(blob)
@@ -87,14 +87,14 @@ func parseMachine(blob []byte) (Machine, error) {
 	if err := checkKeys(blob); err != nil {
 		return Machine{}, err
 	}
-	if err := d.listsSome(blob); err != nil {
+	if err := d.checkNodeListNotEmpty(blob); err != nil {
 		return Machine{}, err
 	}
-	off, err := d.offline()
+	off, err := d.offlineCPUs()
 	if err != nil {
 		return Machine{}, err
 	}
-	nodes, err := d.nodes()
+	nodes, err := d.listNodes()
 	if err != nil {
 		return Machine{}, err
 	}
@@ -104,12 +104,12 @@ func parseMachine(blob []byte) (Machine, error) {
 	if err := d.checkOffline(nodes, off); err != nil {
 		return Machine{}, err
 	}
-	return d.machine(nodes, off)
+	return d.buildMachine(nodes, off)
 }
 
-// listsSome refuses a list of no nodes, in whose place those of the other form
-// would come. Only a machine whose topology could not be read has none.
-func (d description) listsSome(blob []byte) error {
+// checkNodeListNotEmpty refuses "numa": [], which would otherwise count as the regular form.
+// Only a machine whose topology could not be read has no nodes.
+func (d description) checkNodeListNotEmpty(blob []byte) error {
 	var said struct {
 		NUMA json.RawMessage `json:"numa"`
 	}
@@ -117,25 +117,30 @@ func (d description) listsSome(blob []byte) error {
 	if err := json.Unmarshal(blob, &said); err != nil || said.NUMA == nil || len(d.NUMA) > 0 {
 		return err
 	}
-	if d.regular.absent() && d.NumCores != nil && *d.NumCores == 0 {
+	if d.lacksTopology() {
 		return nil
 	}
 	return errors.New(`"numa" lists no node`)
 }
 
-// nodes returns the listed nodes, or those that the numbers describe.
-func (d description) nodes() ([]describedNode, error) {
+// lacksTopology reports whether this describes a machine whose topology could not be read.
+func (d description) lacksTopology() bool {
+	return d.regular.isZero() && d.NumCores != nil && *d.NumCores == 0
+}
+
+// listNodes returns the listed nodes, or those that the numbers describe.
+func (d description) listNodes() ([]describedNode, error) {
 	if len(d.NUMA) > 0 {
 		return d.NUMA, nil
 	}
-	if d.regular.absent() && d.NumCores != nil && *d.NumCores == 0 {
-		return nil, nil // a machine whose topology could not be read
+	if d.lacksTopology() {
+		return nil, nil
 	}
-	return d.regular.nodes()
+	return d.regular.expandNodes()
 }
 
-// offline returns the CPUs that are off.
-func (d description) offline() (map[int]bool, error) {
+// offlineCPUs returns the CPUs in "offline" and "offlineSet".
+func (d description) offlineCPUs() (map[int]bool, error) {
 	off := make(map[int]bool)
 	for _, cpu := range d.Offline {
 		off[cpu] = true
@@ -151,7 +156,7 @@ func (d description) offline() (map[int]bool, error) {
 		}
 		err := errors.Join(scanCPU(from, &first), scanCPU(to, &last))
 		if err != nil || last < first {
-			return nil, fmt.Errorf("offlineSet: %q in %q is not a CPU below %d or a range of them", part, clip(d.OfflineSet), MaxCPUs)
+			return nil, fmt.Errorf("offlineSet: %q in %q is not a CPU below %d or a range of them", part, shortenForError(d.OfflineSet), MaxCPUs)
 		}
 		for cpu := first; cpu <= last; cpu++ {
 			off[cpu] = true
@@ -168,7 +173,7 @@ func checkNodes(nodes []describedNode) error {
 	var memory uint64
 	seenNode, seenCPU := make(map[int]bool), make(map[int]bool)
 	for _, n := range nodes {
-		// Where a package stands in for a node, -1 is the one that is not told.
+		// Where a package stands in for a node, -1 is the package without an ID.
 		if n.ID < -1 || n.ID > math.MaxInt32 {
 			return fmt.Errorf("%d is no id of a NUMA node", n.ID)
 		}
@@ -176,7 +181,8 @@ func checkNodes(nodes []describedNode) error {
 			return fmt.Errorf("NUMA node %d is listed twice", n.ID)
 		}
 		seenNode[n.ID] = true
-		if memory += n.Memory; n.Memory > math.MaxInt64 || memory > math.MaxInt64 {
+		memory += n.Memory
+		if n.Memory > math.MaxInt64 || memory > math.MaxInt64 {
 			return fmt.Errorf("NUMA node %d has more memory than a kubelet can count", n.ID)
 		}
 		if err := checkHugepages(n.Hugepages); err != nil {
@@ -217,8 +223,8 @@ func checkHugepages(list []Hugepages) error {
 	return nil
 }
 
-// machine leaves out the CPUs that are off, as the kernel does.
-func (d description) machine(nodes []describedNode, off map[int]bool) (Machine, error) {
+// buildMachine returns the machine without its offline CPUs, as the kernel shows it.
+func (d description) buildMachine(nodes []describedNode, off map[int]bool) (Machine, error) {
 	m := Machine{MemoryCapacity: d.MemoryCapacity, Sockets: d.NumSockets, CgroupV1: d.CgroupV1}
 	sockets := make(map[int]bool)
 	for _, from := range nodes {
@@ -284,7 +290,8 @@ func decodeStrict(blob []byte, into any) error {
 		if mistyped.Field == "" {
 			return fmt.Errorf("found a JSON %s where an object was expected", mistyped.Value)
 		}
-		return fmt.Errorf("field %q is a JSON %s, not %s", strings.TrimPrefix(mistyped.Field, "regular."), mistyped.Value, jsonType(mistyped.Type.Kind()))
+		return fmt.Errorf("field %q is a JSON %s, not %s",
+			strings.TrimPrefix(mistyped.Field, "regular."), mistyped.Value, jsonType(mistyped.Type.Kind()))
 	case err != nil:
 		return errors.New(strings.TrimPrefix(err.Error(), "json: "))
 	}

@@ -43,7 +43,7 @@ func TestParseMachine(t *testing.T) {
 	} {
 		got, err := Parse([]byte(test.text))
 		if err != nil {
-			t.Errorf("%s: %v", test.name, err)
+			t.Errorf("%s: Parse returned %v, want no error", test.name, err)
 		}
 		if d := cmp.Diff(test.want, got); d != "" {
 			t.Errorf("%s: -want +got\n%s", test.name, d)
@@ -130,7 +130,7 @@ func TestDescribedCPUs(t *testing.T) {
 		}
 		m, err := Parse(c.Machine)
 		if err != nil {
-			t.Errorf("%s: %v", c.ID, err)
+			t.Errorf("%s: Parse returned %v, want no error", c.ID, err)
 			continue
 		}
 		if c.Kind != "cpu" || len(c.Files) > 0 || c.Config.CPUManagerPolicyOptions["strict-cpu-reservation"] != "" {
@@ -186,7 +186,7 @@ func FuzzParseMachine(f *testing.F) {
 		}
 		again, err := Parse(blob)
 		if err != nil {
-			t.Fatalf("%s: %v", blob, err)
+			t.Fatalf("parsing the encoded machine %s: got %v, want no error", blob, err)
 		}
 		twice, err := json.Marshal(again)
 		if err != nil {

@@ -10,13 +10,13 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// checkKeys refuses a description that says nothing, or something twice: Go
-// would take the last, and fill in the rest. It is JSON, of an object or null.
+// checkKeys refuses a description that is empty or has a duplicate key: Go would take the
+// last value, and fill in the rest. blob must be a JSON object or null.
 func checkKeys(blob []byte) error {
 	value := jsontext.Value(bytes.Clone(blob))
 	err := value.Compact(jsontext.AllowDuplicateNames(false))
 	if at, is := errors.AsType[*jsontext.SyntacticError](err); is && errors.Is(err, jsontext.ErrDuplicateName) {
-		return fmt.Errorf("it has %q twice in one object", clip(at.JSONPointer.LastToken()))
+		return fmt.Errorf("it has %q twice in one object", shortenForError(at.JSONPointer.LastToken()))
 	}
 	if string(value) == "{}" || string(value) == "null" {
 		return errors.New("it says nothing of a machine; ckpt debug machine -o json writes one")
@@ -24,8 +24,8 @@ func checkKeys(blob []byte) error {
 	return err
 }
 
-// checkOffline refuses CPUs that are off and that the machine cannot have. What
-// ckpt debug machine writes does not list those that are off among the threads.
+// checkOffline refuses offline CPUs that the machine cannot have. With listed nodes they need not
+// be among the threads, because ckpt debug machine leaves them out there.
 func (d description) checkOffline(nodes []describedNode, off map[int]bool) error {
 	has := map[int]bool{}
 	for _, n := range nodes {
@@ -36,7 +36,8 @@ func (d description) checkOffline(nodes []describedNode, off map[int]bool) error
 		}
 	}
 	for _, cpu := range slices.Sorted(maps.Keys(off)) {
-		if cpu < 0 || cpu >= MaxCPUs || len(d.NUMA) == 0 && !has[cpu] {
+		notInRegular := len(d.NUMA) == 0 && !has[cpu]
+		if cpu < 0 || cpu >= MaxCPUs || notInRegular {
 			return fmt.Errorf("CPU %d is said to be off, and is no CPU of the machine", cpu)
 		}
 	}

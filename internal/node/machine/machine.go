@@ -23,7 +23,7 @@ type Machine struct {
 	MemoryCapacity uint64 `json:"memoryCapacity"`
 	// CgroupV1: the system still has cgroup v1. It is false if that is not known.
 	CgroupV1 bool `json:"cgroupV1,omitempty"`
-	// Offline are the CPUs that are there, but off. A kubelet does not know of them.
+	// Offline are the CPUs that exist but are offline. A kubelet does not know of them.
 	Offline []int `json:"offline,omitempty"`
 	// NoSMT: the kernel keeps all but one thread of each core off.
 	NoSMT bool `json:"-"`
@@ -54,7 +54,7 @@ type Core struct {
 	Uncore  int   `json:"uncore"`  // id of the cache that its neighbours share
 }
 
-// Online are the CPUs that are on, in ascending order.
+// Online returns the online CPUs, in ascending order.
 func (m *Machine) Online() []int {
 	var all []int
 	for _, n := range m.Nodes {
@@ -65,8 +65,8 @@ func (m *Machine) Online() []int {
 	return cpulist.New(all)
 }
 
-// TurnOn returns the machine with CPUs on that are offline. The kernel does not tell
-// their cores: each is taken for one of its own, beside the CPU with the nearest number.
+// TurnOn returns the machine with these offline CPUs online. The kernel does not show their
+// cores, so each becomes a separate core beside the CPU with the nearest number.
 func (m Machine) TurnOn(cpus []int) Machine {
 	m.Nodes = slices.Clone(m.Nodes)
 	m.Offline = cpulist.List(m.Offline).Minus(cpus)

@@ -18,11 +18,11 @@ type regular struct {
 	CoresPerUncore int           `json:"coresPerUncore"`
 }
 
-func (r regular) absent() bool { return reflect.ValueOf(r).IsZero() }
+func (r regular) isZero() bool { return reflect.ValueOf(r).IsZero() }
 
-// nodes returns the nodes one by one.
-func (r regular) nodes() ([]describedNode, error) {
-	if err := r.check(); err != nil {
+// expandNodes returns the nodes one by one.
+func (r regular) expandNodes() ([]describedNode, error) {
+	if err := r.validate(); err != nil {
 		return nil, err
 	}
 	sockets, perSocket := max(r.Sockets, 1), max(r.NUMAPerSocket, 1)
@@ -30,7 +30,7 @@ func (r regular) nodes() ([]describedNode, error) {
 	total := sockets * perSocket * perNode // cores
 	var nodes []describedNode
 	for id := range sockets * perSocket {
-		n := describedNode{ID: id, Memory: nth(r.MemoryPerNUMA, id), Hugepages: nth(r.HugepagesOf, id)}
+		n := describedNode{ID: id, Memory: nthOrLast(r.MemoryPerNUMA, id), Hugepages: nthOrLast(r.HugepagesOf, id)}
 		for c := range perNode {
 			index := id*perNode + c // among all cores
 			core := describedCore{ID: index % (perSocket * perNode), Socket: id / perSocket}
@@ -52,7 +52,7 @@ func (r regular) nodes() ([]describedNode, error) {
 	return nodes, nil
 }
 
-func (r regular) check() error {
+func (r regular) validate() error {
 	cpus := 1
 	for _, f := range []struct {
 		name  string
@@ -65,7 +65,8 @@ func (r regular) check() error {
 			return fmt.Errorf("%s is negative: %d", f.name, f.value)
 		}
 		// Each factor is looked at by itself, for the product may overflow.
-		if cpus *= max(min(f.value, MaxCPUs+1), 1); cpus > MaxCPUs {
+		cpus *= max(min(f.value, MaxCPUs+1), 1)
+		if cpus > MaxCPUs {
 			return fmt.Errorf("the CPUs are more than the %d that Linux can have", MaxCPUs)
 		}
 	}
@@ -76,11 +77,11 @@ func (r regular) check() error {
 	case "", "linux", "adjacent":
 		return nil
 	}
-	return fmt.Errorf("numbering is %q, not \"linux\" or \"adjacent\"", clip(r.Numbering))
+	return fmt.Errorf("numbering is %q, not \"linux\" or \"adjacent\"", shortenForError(r.Numbering))
 }
 
-// nth returns the element of index i, or the last one if there are fewer.
-func nth[T any](list []T, i int) (v T) {
+// nthOrLast returns the element of index i, or the last one if there are fewer.
+func nthOrLast[T any](list []T, i int) (v T) {
 	if len(list) == 0 {
 		return v
 	}
@@ -118,8 +119,8 @@ func jsonType(kind reflect.Kind) string {
 	}
 }
 
-// clip shortens what an error quotes.
-func clip(text string) string {
+// shortenForError cuts a text to the length that an error may quote.
+func shortenForError(text string) string {
 	const most = 64
 	if len(text) <= most {
 		return text

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -16,30 +15,33 @@ type group struct {
 	steps []startup.Step // the first comes first in a start
 }
 
-// ownPath are the causes of which there is one for each path, a field or a file.
-var ownPath = []finding.Row{finding.ConfigRefused, finding.ConfigUnfit, finding.PolicyChanged, finding.FileRefused, finding.StateIgnored, finding.PodRejected}
+// perPathCauses are the causes that make a separate problem for each field or file.
+var perPathCauses = []finding.Row{
+	finding.ConfigRefused, finding.ConfigUnfit, finding.PolicyChanged, finding.FileRefused, finding.StateIgnored, finding.PodRejected,
+}
 
 // OwnPath is the problem's path if several problems can have its code, and otherwise empty.
 func (p *Problem) OwnPath() string {
-	if slices.ContainsFunc(ownPath, func(row finding.Row) bool { return row.Code == p.Code }) {
+	if slices.ContainsFunc(perPathCauses, func(row finding.Row) bool { return row.Code == p.Code }) {
 		return p.Path
 	}
 	return ""
 }
 
-func groups(a startup.Result) (all []*group) {
+// groupByCause groups the errors and warnings of a start, in the order of their first steps.
+func groupByCause(result startup.Result) (all []*group) {
 	type id struct {
 		cause finding.Row
 		path  string
 	}
 	known := map[id]*group{}
-	for _, st := range a.Steps {
+	for _, st := range result.Steps {
 		cause := startup.DetailsOf(st).Cause
 		if cause == (finding.Row{}) {
 			continue
 		}
 		key := id{cause: cause}
-		if slices.Contains(ownPath, cause) {
+		if slices.Contains(perPathCauses, cause) {
 			key.path = st.Path
 		}
 		g := known[key]
@@ -69,13 +71,4 @@ func (g *group) message() string {
 		text += fmt.Sprintf(" (and %d more)", n)
 	}
 	return text
-}
-
-// FileWarnings are the faults in files that the kubelets accept all the same; of one file only,
-// unless that is empty.
-func FileWarnings(q startup.Input, answers []startup.Result, only string) []kubelet.Finding {
-	if blob, found := q.Files[only]; found {
-		q.Files = startup.Files{only: blob}
-	}
-	return (&finder{q: &q, answers: answers}).inFiles()
 }

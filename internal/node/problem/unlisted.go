@@ -3,20 +3,19 @@ package problem
 import (
 	"maps"
 	"slices"
-	"strconv"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// unlisted tells of pods that hold something by the node's other files, but not by the
-// one that the kubelet goes by: it starts, and takes that for free.
-func (a *finder) unlisted() (all []Problem) {
-	if a.q.Only != "" {
+// unlistedProblems finds pods that hold something according to the node's other files, but not
+// according to the manager's own. The kubelet starts, and treats those resources as free.
+func (f *finder) unlistedProblems() (all []Problem) {
+	const cpuFile, memoryFile = startup.CPUManagerState, startup.MemoryManagerState
+	if f.input.Only != "" {
 		return nil
 	}
 	add := func(row finding.Row, file string, pods []startup.Holder) {
@@ -24,209 +23,129 @@ func (a *finder) unlisted() (all []Problem) {
 			all = append(all, Problem{Code: row.Code, Path: file, File: file, Pods: pods})
 		}
 	}
-	for _, file := range sortedKeys(a.q.Accepted) {
-		if a.acceptedCleanly(file) {
-			all = append(all, Problem{Code: finding.EntryMissing.Code, Cause: Accepted, Path: file, File: file, Pods: a.q.Accepted[file]})
+	for _, file := range sortedKeys(f.input.Accepted) {
+		if f.acceptedCleanly(file) {
+			all = append(all, Problem{Code: finding.EntryMissing.Code, Cause: Accepted, Path: file, File: file, Pods: f.input.Accepted[file]})
 		}
 	}
-	c := a.q.Settings()
+	c := f.input.Settings()
 	if c.StaticCPU() {
-		if a.gone(startup.CPUManagerState) {
-			add(finding.FileMissing, startup.CPUManagerState, a.podsLosingState(startup.CPUManagerState, func(c startup.Claim) bool { return !c.CPUs.IsEmpty() },
-				func() []startup.Holder { return a.withCPUs(&kubelet.CPUState{}) }))
-		} else if st, ok := a.judged(startup.CPUManagerState).(*kubelet.CPUState); ok && a.acceptedCleanly(startup.CPUManagerState) && a.q.Accepted[startup.CPUManagerState] == nil {
-			add(finding.EntryMissing, startup.CPUManagerState, a.withCPUs(st))
+		if f.isMissing(cpuFile) {
+			hasCPUs := func(c startup.Claim) bool { return !c.CPUs.IsEmpty() }
+			fromFiles := func() []startup.Holder { return f.podsMissingCPUs(&kubelet.CPUState{}) }
+			add(finding.FileMissing, cpuFile, f.podsLosingState(cpuFile, hasCPUs, fromFiles))
+		} else if st, ok := f.input.IntactContent(cpuFile).(*kubelet.CPUState); ok && f.acceptedCleanly(cpuFile) && f.input.Accepted[cpuFile] == nil {
+			add(finding.EntryMissing, cpuFile, f.podsMissingCPUs(st))
 		}
 	}
 	if c.StaticMemory() {
-		if a.gone(startup.MemoryManagerState) {
-			add(finding.FileMissing, startup.MemoryManagerState, a.podsLosingState(startup.MemoryManagerState, func(c startup.Claim) bool { return c.Memory != nil },
-				func() []startup.Holder {
-					return a.admitted(distinct(a.holders(startup.CPUManagerState)), holdings.Guaranteed)
-				}))
-		} else if a.q.Running.HasRunningPods() && a.acceptedCleanly(startup.MemoryManagerState) && a.q.Accepted[startup.MemoryManagerState] == nil {
-			if st, ok := a.judged(startup.MemoryManagerState).(*kubelet.MemoryState); ok {
-				add(finding.EntryMissing, startup.MemoryManagerState, a.proven(func(c startup.Claim) bool { return c.Memory != nil && st.Entries[c.Pod][c.Container] == nil }))
+		if f.isMissing(memoryFile) {
+			hasMemory := func(c startup.Claim) bool { return c.Memory != nil }
+			add(finding.FileMissing, memoryFile, f.podsLosingState(memoryFile, hasMemory, f.guaranteedPods))
+		} else if f.input.Running.HasRunningPods() && f.acceptedCleanly(memoryFile) && f.input.Accepted[memoryFile] == nil {
+			if st, ok := f.input.IntactContent(memoryFile).(*kubelet.MemoryState); ok {
+				lacksEntry := func(c startup.Claim) bool { return c.Memory != nil && st.Entries[c.Pod][c.Container] == nil }
+				add(finding.EntryMissing, memoryFile, f.runningPodsWith(lacksEntry))
 			}
 		}
 	}
-	if a.gone(startup.DRAManagerState) {
-		add(finding.FileMissing, startup.DRAManagerState, a.admitted(nil, claims))
-	}
-	return all
-}
-
-// doubleAssignments tells of pods to which a file assigns the same CPUs or devices.
-func (a *finder) doubleAssignments() (all []Problem) {
-	if a.q.Only != "" {
-		return nil
-	}
-	for _, f := range []struct {
-		file string
-		row  finding.Row
-	}{{startup.CPUManagerState, finding.CPUHeldTwice}, {startup.DeviceCheckpoint, finding.DeviceHeldTwice}} {
-		if !a.acceptedCleanly(f.file) {
-			continue
-		}
-		has := map[string][]string{} // pods, by what each should have alone
-		switch st := a.judged(f.file).(type) {
-		case *kubelet.CPUState:
-			for _, h := range a.holders(f.file) {
-				for _, cpu := range cpulist.Of(h.CPUs) {
-					has[strconv.Itoa(cpu)] = append(has[strconv.Itoa(cpu)], h.Pod)
-				}
-			}
-		case *kubelet.DeviceState:
-			for _, e := range st.PodDeviceEntries {
-				for _, ids := range e.DeviceIDs {
-					for _, id := range ids {
-						key := e.ResourceName + " " + id
-						if !slices.Contains(has[key], e.PodUID) {
-							has[key] = append(has[key], e.PodUID)
-						}
-					}
-				}
-			}
-		}
-		p := Problem{Code: f.row.Code, File: f.file}
-		for _, key := range sortedKeys(has) {
-			for _, pod := range has[key] {
-				if len(has[key]) > 1 && !slices.ContainsFunc(p.Pods, func(h startup.Holder) bool { return h.Pod == pod }) {
-					p.Pods = append(p.Pods, startup.Holder{Pod: pod})
-				}
-			}
-		}
-		if p.Pods != nil {
-			all = append(all, p)
-		}
+	if f.isMissing(startup.DRAManagerState) {
+		add(finding.FileMissing, startup.DRAManagerState, f.addAdmittedPods(nil, hasClaims))
 	}
 	return all
 }
 
-// inFiles are what is wrong in files that the kubelets take all the same. Of the CPUs
-// that a file does not list and of what a release ignores, the start knows more.
-func (a *finder) inFiles() (all []kubelet.Finding) {
-	for _, name := range sortedKeys(a.q.Files) {
-		if !a.acceptedCleanly(name) {
-			continue
-		}
-		for _, f := range a.q.Findings(name) {
-			switch f.Code {
-			case finding.CPUsUnassigned.Code, finding.Ignores.Code, finding.Refused.Code:
-				continue
-			}
-			if f.Severity != kubelet.SeverityInfo {
-				f.Severity, f.Message = kubelet.SeverityWarning, name+": "+f.Message
-				all = append(all, f)
-			}
-		}
-	}
-	return all
+func (f *finder) isMissing(file string) bool {
+	_, there := f.input.Files[file]
+	return !there && !f.input.Directories[file] && f.input.Gaps.File(file) == nil
 }
 
-// acceptedCleanly reports whether the kubelets come to a file, and there is nothing to say of how
-// they read it.
-func (a *finder) acceptedCleanly(file string) bool {
-	return !slices.ContainsFunc(a.answers, func(answer startup.Result) bool {
-		of := func(st startup.Step) bool {
-			return slices.Contains(startup.StateFiles, startup.StateFile{Name: file, Stage: st.Stage})
-		}
-		return !slices.ContainsFunc(answer.Steps, of) || slices.ContainsFunc(answer.Steps, func(st startup.Step) bool { return of(st) && (!st.OK || st.Warning != "") })
-	})
-}
-
-func (a *finder) gone(file string) bool {
-	_, there := a.q.Files[file]
-	return !there && !a.q.Directories[file] && a.q.Gaps.File(file) == nil
-}
-
-// withCPUs are the pods that st does not list with as many CPUs as they have. If it
-// does not list a pod at all, that may have ended: its CPUs are taken back then, while
-// the other files go on naming it. Only its containers tell.
-func (a *finder) withCPUs(st *kubelet.CPUState) (pods []startup.Holder) {
-	absent := a.q.UnlistedPods(st)
-	maps.DeleteFunc(absent.Pods, func(pod string, _ int) bool { return slices.Contains(absent.PodLevelOnly, pod) })
-	if (len(absent.Pods) > 0 || a.q.Running.OverridesFiles()) && a.q.InferAssignments() != nil {
-		pods = a.proven(func(c startup.Claim) bool { return !c.CPUs.IsEmpty() && !a.q.Running.InCPUState(st, c) })
+// podsMissingCPUs returns the pods that st lists with fewer CPUs than they have. A pod that st
+// does not list at all may have ended: its CPUs are then released, while the other files still
+// name it. Only its containers can tell.
+func (f *finder) podsMissingCPUs(st *kubelet.CPUState) (pods []startup.Holder) {
+	unlisted := f.input.UnlistedPods(st)
+	maps.DeleteFunc(unlisted.Pods, func(pod string, _ int) bool { return slices.Contains(unlisted.PodLevelOnly, pod) })
+	if (len(unlisted.Pods) > 0 || f.input.Running.OverridesFiles()) && f.input.InferAssignments() != nil {
+		pods = f.runningPodsWith(func(c startup.Claim) bool { return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(st, c) })
 		// Containers that have not started yet have nothing to lose.
-		maps.DeleteFunc(absent.Pods, func(pod string, _ int) bool {
-			return !slices.ContainsFunc(a.q.InferAssignments().Ambiguities, func(d holdings.Ambiguity) bool { return d.Pod == pod && d.Concerns(startup.CPUManagerState) })
+		maps.DeleteFunc(unlisted.Pods, func(pod string, _ int) bool {
+			return !slices.ContainsFunc(f.input.InferAssignments().Ambiguities, func(d holdings.Ambiguity) bool {
+				return d.Pod == pod && d.Concerns(startup.CPUManagerState)
+			})
 		})
 	}
-	for _, pod := range sortedKeys(absent.Pods) {
-		if may := absent.Pods[pod]; may >= 0 && st.PolicyName == "" || may > 0 && holdings.PodCPUs(st, pod).Size() > 0 {
-			pods = include(pods, pod)
+	for _, pod := range sortedKeys(unlisted.Pods) {
+		cpus := unlisted.Pods[pod]
+		lostWithFile := cpus >= 0 && st.PolicyName == "" // st stands for a missing file
+		partlyListed := cpus > 0 && holdings.PodCPUs(st, pod).Size() > 0
+		if lostWithFile || partlyListed {
+			pods = addPod(pods, pod)
 		}
 	}
 	return pods
 }
 
-// podsLosingState are the pods that had something by a file that is gone: by their containers, or
-// else by other files, which also name pods that do not run yet and have nothing to lose.
-func (a *finder) podsLosingState(file string, has func(startup.Claim) bool, otherwise func() []startup.Holder) []startup.Holder {
-	claims := a.q.InferAssignments()
+// podsLosingState returns the pods that had an assignment in a missing file. It goes by their
+// containers, or else by the other files, which also name pods that do not run yet and have
+// nothing to lose.
+func (f *finder) podsLosingState(file string, has func(startup.Claim) bool, otherwise func() []startup.Holder) []startup.Holder {
+	claims := f.input.InferAssignments()
 	if claims == nil {
 		return otherwise()
 	}
 	var pods []startup.Holder
 	for _, c := range claims.All {
 		if (c.Runs || c.Restarts) && has(c) {
-			pods = include(pods, c.Pod)
+			pods = addPod(pods, c.Pod)
 		}
 	}
 	for _, d := range claims.Ambiguities {
 		if d.Concerns(file) {
-			pods = include(pods, d.Pod)
+			pods = addPod(pods, d.Pod)
 		}
 	}
 	return pods
 }
 
-// proven are the pods with a container that runs and has what is asked about.
-func (a *finder) proven(has func(startup.Claim) bool) (pods []startup.Holder) {
-	if claims := a.q.InferAssignments(); claims != nil {
+// runningPodsWith returns the pods with a steadily running container whose assignment satisfies has.
+func (f *finder) runningPodsWith(has func(startup.Claim) bool) (pods []startup.Holder) {
+	if claims := f.input.InferAssignments(); claims != nil {
 		for _, c := range claims.All {
 			if c.Runs && !c.InFlux && has(c) {
-				pods = include(pods, c.Pod)
+				pods = addPod(pods, c.Pod)
 			}
 		}
 	}
 	return pods
 }
 
-// distinct leaves each pod in once.
-func distinct(held []startup.Holder) (pods []startup.Holder) {
-	for _, h := range held {
-		pods = include(pods, h.Pod)
+// guaranteedPods returns the pods that have exclusive CPUs or were admitted as Guaranteed.
+func (f *finder) guaranteedPods() (pods []startup.Holder) {
+	for _, h := range f.holdersIn(startup.CPUManagerState) {
+		pods = addPod(pods, h.Pod)
 	}
-	return pods
+	return f.addAdmittedPods(pods, holdings.Guaranteed)
 }
 
-func include(pods []startup.Holder, pod string) []startup.Holder {
-	if slices.ContainsFunc(pods, func(h startup.Holder) bool { return h.Pod == pod }) {
-		return pods
-	}
-	return append(pods, startup.Holder{Pod: pod})
-}
-
-// admitted adds to held the pods of which has is true.
-func (a *finder) admitted(held []startup.Holder, has func(kubelet.PodResources) bool) []startup.Holder {
+// addAdmittedPods adds to held the admitted pods whose resources satisfy has.
+func (f *finder) addAdmittedPods(held []startup.Holder, has func(kubelet.PodResources) bool) []startup.Holder {
 	for _, file := range []string{startup.PodStatusManager, startup.AllocatedPods} {
-		st, _ := a.judged(file).(*kubelet.AllocatedState)
+		st, _ := f.input.IntactContent(file).(*kubelet.AllocatedState)
 		if st == nil {
 			continue
 		}
 		pods := st.ByPod()
 		for _, pod := range sortedKeys(pods) {
-			if has(pods[pod]) && !slices.ContainsFunc(held, func(h startup.Holder) bool { return h.Pod == pod }) {
-				held = append(held, startup.Holder{Pod: pod})
+			if has(pods[pod]) {
+				held = addPod(held, pod)
 			}
 		}
 	}
 	return held
 }
 
-func claims(r kubelet.PodResources) bool {
+func hasClaims(r kubelet.PodResources) bool {
 	for _, c := range r.ContainerResources {
 		if len(c.Claims) > 0 {
 			return true
@@ -235,32 +154,21 @@ func claims(r kubelet.PodResources) bool {
 	return false
 }
 
-// finding words a problem of unlisted.
-func (p *Problem) finding() kubelet.Finding {
-	switch p.Code {
-	case finding.PodLevelIgnored.Code:
-		return finding.PodLevelIgnored.At(p.Path, p.File, undrainedPods(len(p.Pods), "may get other CPUs, or be stopped"))
-	case finding.EntryMissing.Code:
-		return finding.EntryMissing.At(p.Path, p.File, undrainedPods(len(p.Pods), lossByKind[kubelet.KindOfName(p.File)]))
-	}
-	return finding.FileMissing.At(p.Path, p.File, undrainedPods(len(p.Pods), lossByKind[kubelet.KindOfName(p.File)]))
-}
-
 // SuspectedPods returns the pods that may have assignments by the node's other files, for a CPU or
 // memory file of the static policy that lists none.
-func SuspectedPods(q *startup.Input, file string) (pods []startup.Holder) {
-	a := &finder{q: q}
-	switch st := q.Content(file).(type) {
+func SuspectedPods(in *startup.Input, file string) (pods []startup.Holder) {
+	f := &finder{input: in}
+	switch st := in.Content(file).(type) {
 	case *kubelet.CPUState:
-		absent := q.UnlistedPods(st).Pods
-		for _, pod := range sortedKeys(absent) {
-			if st.PolicyName == config.CPUPolicyStatic && absent[pod] >= 0 {
+		unlisted := in.UnlistedPods(st).Pods
+		for _, pod := range sortedKeys(unlisted) {
+			if st.PolicyName == config.CPUPolicyStatic && unlisted[pod] >= 0 {
 				pods = append(pods, startup.Holder{Pod: pod})
 			}
 		}
 	case *kubelet.MemoryState:
 		if st.PolicyName == config.MemoryPolicyStatic {
-			pods = a.admitted(distinct(a.holders(startup.CPUManagerState)), holdings.Guaranteed)
+			pods = f.guaranteedPods()
 		}
 	}
 	return pods

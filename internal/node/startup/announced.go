@@ -9,9 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// Announced is what the release after the newest is planned to refuse, though the newest
-// takes it. Of an older release there is nothing to say: it has other upgrades before it.
-func (q *Input) Announced(asked string) (all []kubelet.Finding) {
+// Announced returns what the newest release accepts but the next one is announced to refuse.
+// It returns nothing for an older release, which has other upgrades ahead of it.
+func (in *Input) Announced(asked string) (all []kubelet.Finding) {
 	known := Releases()
 	minor := 0
 	if _, err := fmt.Sscanf(asked, "1.%d", &minor); err != nil || asked != known[len(known)-1] {
@@ -19,7 +19,7 @@ func (q *Input) Announced(asked string) (all []kubelet.Finding) {
 	}
 	next := fmt.Sprintf("1.%d", minor+1)
 	var gone, locked []string
-	set := q.Config.In(asked).FeatureGates
+	set := in.Config.In(asked).FeatureGates
 	for _, gate := range sortedKeys(set) {
 		switch {
 		case !config.KnowsGate(asked, gate):
@@ -35,7 +35,7 @@ func (q *Input) Announced(asked string) (all []kubelet.Finding) {
 	if locked != nil {
 		all = append(all, finding.Announced.At("featureGates", next, "refuse a configuration that changes "+strings.Join(locked, " or ")))
 	}
-	if v := q.Verdict(AllocatedPods); v.State == kubelet.StateOK && v.Format != allocatedNow && refusesOldAllocated.Has(next) {
+	if v := in.Verdict(AllocatedPods); v.State == kubelet.StateOK && v.Format != currentAllocatedFormat && refusesOldAllocated.Has(next) {
 		all = append(all, finding.Announced.At(AllocatedPods, next, "refuse today's "+AllocatedPods+": do not skip "+asked))
 	}
 	return all

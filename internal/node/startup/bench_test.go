@@ -11,16 +11,16 @@ import (
 // BenchmarkStart judges the recorded starts for all releases at once, and the
 // largest machine beside them.
 func BenchmarkStart(b *testing.B) {
-	var questions []startup.Input
+	var inputs []startup.Input
 	for i, r := range readRecorded(b, filepath.Join(recordings, "cases.jsonl.gz")) {
-		q, err := r.question("1.37")
+		q, err := r.input("1.37")
 		if q.Releases = nil; err == nil && i%10 == 0 {
-			questions = append(questions, q)
+			inputs = append(inputs, q)
 		}
 	}
 	b.Run("recorded", func(b *testing.B) {
 		for i := range b.N {
-			if _, err := startup.Start(questions[i%len(questions)]); err != nil {
+			if _, err := startup.Start(inputs[i%len(inputs)]); err != nil {
 				b.Fatal(err)
 			}
 		}

@@ -126,6 +126,6 @@ func TestNeverEnds(t *testing.T) {
 	a := startOne(t, startup.Input{Releases: []string{"1.37"}, Machine: m, Only: kubelet.CPU,
 		Config: static(map[string]string{"full-pcpus-only": "true", "distribute-cpus-across-numa": "true"}, "28")})
 	if a.Starts || !strings.Contains(a.Undecided, "never ends") || a.Stage != startup.StageCPUNew {
-		t.Errorf("%s: %q %q", a.Stage, a.Undecided, a.Error)
+		t.Errorf("got stage %s, undecided %q, error %q; want an undecided start in cpu-new that never ends", a.Stage, a.Undecided, a.Error)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
-// Cache keeps decoded state files for a question and all its copies, so that a proposed
+// Cache keeps decoded state files for an Input and all its copies, so that a proposed
 // change to one file does not decode the others again.
 type Cache struct {
 	files map[string][]*openedFile // every content that a name has had
@@ -31,7 +31,7 @@ type openedFile struct {
 	diagnosed    bool
 }
 
-// judge answers, and keeps what counts for every question.
+// judge returns the verdict, and caches that of a good file, which does not depend on the options.
 func (f *openedFile) judge(o kubelet.Options) kubelet.Verdict {
 	v := f.Judge(o)
 	if v.State == kubelet.StateOK {
@@ -40,9 +40,9 @@ func (f *openedFile) judge(o kubelet.Options) kubelet.Verdict {
 	return v
 }
 
-// open returns a state file to judge.
-func (q *Input) open(name string) *openedFile {
-	c, blob := cmp.Or(q.Cache, new(Cache)), q.Files[name]
+// openFile returns a state file, decoded only once for each content.
+func (in *Input) openFile(name string) *openedFile {
+	c, blob := cmp.Or(in.Cache, new(Cache)), in.Files[name]
 	for _, f := range c.files[name] {
 		if bytes.Equal(f.blob, blob) {
 			return f
@@ -57,18 +57,27 @@ func (q *Input) open(name string) *openedFile {
 }
 
 // Content returns what a state file says, even if it is damaged; nil: it cannot be read.
-func (q *Input) Content(name string) any { return q.Verdict(name).Content }
+func (in *Input) Content(name string) any { return in.Verdict(name).Content }
 
-// Verdict says what a state file is; nothing of one that is missing. What kubelets do with
-// it is not asked here.
-func (q *Input) Verdict(name string) kubelet.Verdict {
-	if _, found := q.Files[name]; !found {
+// IntactContent returns what a state file says; nil if it is missing or damaged.
+func (in *Input) IntactContent(name string) any {
+	v := in.Verdict(name)
+	if v.State != kubelet.StateOK {
+		return nil
+	}
+	return v.Content
+}
+
+// Verdict returns the state of a file, regardless of the selected releases. It is zero for a
+// missing file.
+func (in *Input) Verdict(name string) kubelet.Verdict {
+	if _, found := in.Files[name]; !found {
 		return kubelet.Verdict{}
 	}
-	f := q.open(name)
-	o := kubelet.Options{Kind: kubelet.KindOfName(name), FileName: name, Containers: q.Containers}
+	f := in.openFile(name)
+	o := kubelet.Options{Kind: kubelet.KindOfName(name), FileName: name, Containers: in.Containers}
 	if f.verdict == nil { // one kubelet is enough for most
-		o.Releases = []string{q.newest()}
+		o.Releases = []string{in.newestSelected()}
 		f.judge(o)
 	}
 	if f.verdict == nil {
@@ -79,25 +88,26 @@ func (q *Input) Verdict(name string) kubelet.Verdict {
 	return *f.verdict
 }
 
-// Findings returns what is wrong in a state file for the kubelets that are asked about.
-func (q *Input) Findings(name string) []kubelet.Finding {
-	o := kubelet.Options{Kind: kubelet.KindOfName(name), FileName: name, Releases: q.Releases, Containers: q.Containers}
-	return q.open(name).Judge(o).Findings
+// Findings returns what is wrong in a state file for the selected releases.
+func (in *Input) Findings(name string) []kubelet.Finding {
+	o := kubelet.Options{Kind: kubelet.KindOfName(name), FileName: name, Releases: in.Releases, Containers: in.Containers}
+	return in.openFile(name).Judge(o).Findings
 }
 
 // Diagnose searches for what damaged a state file, with hints from the others. The search can
 // take seconds and does not depend on the release, so it runs once for each content.
-func (q *Input) Diagnose(ctx context.Context, name string) []kubelet.Explanation {
-	f := q.open(name)
+func (in *Input) Diagnose(ctx context.Context, name string) []kubelet.Explanation {
+	f := in.openFile(name)
 	if !f.diagnosed {
 		var others []any
 		for _, other := range StateFiles {
-			if content := q.Content(other.Name); content != nil && other.Name != name {
+			if content := in.Content(other.Name); content != nil && other.Name != name {
 				others = append(others, content)
 			}
 		}
-		o := kubelet.DiagnoseOptions{Options: kubelet.Options{FileName: name, Containers: q.Containers}, Hints: kubelet.HintsOf(others...)}
-		f.explanations, f.diagnosed = kubelet.Diagnose(ctx, f.blob, o), true
+		o := kubelet.DiagnoseOptions{Options: kubelet.Options{FileName: name, Containers: in.Containers}, Hints: kubelet.HintsOf(others...)}
+		f.explanations = kubelet.Diagnose(ctx, f.blob, o)
+		f.diagnosed = true
 	}
 	return slices.Clone(f.explanations)
 }
@@ -106,24 +116,25 @@ func (q *Input) Diagnose(ctx context.Context, name string) []kubelet.Explanation
 type freshStart struct {
 	config  Config
 	machine machine.Machine
-	answer  Result
+	result  Result
 }
 
-// freshCPUs simulates the CPU manager of the one release in q without its file, once for each
+// startCPUManagerWithoutFile simulates the CPU manager of the one selected release without its file, once for each
 // configuration and machine. Its CPU state is nil if the manager does not start.
-func (q *Input) freshCPUs() Result {
-	c, settings := cmp.Or(q.Cache, new(Cache)), q.Settings()
+func (in *Input) startCPUManagerWithoutFile() Result {
+	c := cmp.Or(in.Cache, new(Cache))
+	settings := in.Settings()
 	for _, f := range c.fresh {
-		if f.answer.Release == q.Releases[0] && reflect.DeepEqual(&f.config, &settings.Config) && reflect.DeepEqual(&f.machine, &q.Machine) {
-			return f.answer
+		if f.result.Release == in.Releases[0] && reflect.DeepEqual(&f.config, &settings.Config) && reflect.DeepEqual(&f.machine, &in.Machine) {
+			return f.result
 		}
 	}
-	fresh := *q
+	fresh := *in
 	fresh.Files, fresh.Backups, fresh.Only = nil, nil, kubelet.CPU
-	answers, err := Start(fresh)
+	results, err := Start(fresh)
 	if err != nil {
 		return Result{}
 	}
-	c.fresh = append(c.fresh, freshStart{settings.Config, q.Machine, answers[0]})
-	return answers[0]
+	c.fresh = append(c.fresh, freshStart{settings.Config, in.Machine, results[0]})
+	return results[0]
 }

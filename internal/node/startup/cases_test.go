@@ -108,8 +108,8 @@ func (r *recorded) content(release string) (content string, found bool) {
 	return content, found
 }
 
-// question is the start as one release is asked.
-func (r *recorded) question(release string) (startup.Input, error) {
+// input returns the recorded start as an input for one release.
+func (r *recorded) input(release string) (startup.Input, error) {
 	q := startup.Input{Releases: []string{release}, Gates: map[string]bool{}, Only: r.Kind, Files: startup.Files{}}
 	for gate := range strings.SplitSeq(r.Gates, ",") {
 		if name, value, ok := strings.Cut(gate, "="); ok {
@@ -145,9 +145,9 @@ type checker struct {
 
 func (c *checker) check(r recorded) {
 	for _, endings := range r.alike() {
-		q, err := r.question(endings[0].Version)
+		q, err := r.input(endings[0].Version)
 		if err != nil {
-			c.t.Errorf("%s: %v", r.ID, err)
+			c.t.Errorf("%s: building the input: got %v, want no error", r.ID, err)
 			continue
 		}
 		for _, want := range endings[1:] {

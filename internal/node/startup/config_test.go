@@ -31,7 +31,7 @@ func TestParseConfig(t *testing.T) {
 		change(&want)
 		got, err := config.Parse([]byte(doc))
 		if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(startup.Config{})); diff != "" {
-			t.Errorf("%s: %v %s", doc, err, diff)
+			t.Errorf("%s: error %v; configuration (-want +got):\n%s", doc, err, diff)
 		}
 	}
 }

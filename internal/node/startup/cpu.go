@@ -18,11 +18,11 @@ import (
 // newCPUManager is NewManager in pkg/kubelet/cm/cpumanager: all that fails
 // before the file is read.
 func (s *start) newCPUManager() {
-	defer s.passed(StageCPUNew)
+	defer s.markPassed(StageCPUNew)
 	policy := s.config.CPUManagerPolicy
 	discovers := discoversAlways.Has(s.release) || policy == config.CPUPolicyStatic
 	if discovers && s.topology.Err != "" {
-		s.fail(StageCPUNew, Step{cause: finding.NoCPUs, Error: s.topology.Err, Path: "numCores", Machine: fmt.Sprint(s.q.Machine.CPUs)})
+		s.fail(StageCPUNew, Step{cause: finding.NoCPUs, Error: s.topology.Err, Path: "numCores", Machine: fmt.Sprint(s.input.Machine.CPUs)})
 	}
 	switch policy {
 	case config.CPUPolicyNone:
@@ -37,96 +37,115 @@ func (s *start) newCPUManager() {
 	}
 }
 
+const staticPolicyPrefix = "new static policy error: "
+
+// newStaticPolicy is NewStaticPolicy: it checks the policy options and reserves CPUs.
 func (s *start) newStaticPolicy() {
 	if s.cpuKnown && s.resources.cpu == nil {
 		s.fail(StageCPUNew, Step{Path: "systemReserved.cpu",
 			Error: "[cpumanager] unable to determine reserved CPU resources for static policy"})
 	}
-	const prefix = "new static policy error: "
-	options, faults := s.readOptions()
+	options, faults := s.readCPUOptions()
 	for i := range faults {
-		faults[i].Error, faults[i].reason = prefix+faults[i].Error, faults[i].Error
+		faults[i].reason = faults[i].Error
+		faults[i].Error = staticPolicyPrefix + faults[i].Error
 	}
 	s.failOneOf(StageCPUNew, faults, false)
 	s.options = options
 	if options[cpualloc.OptionBySocket] {
-		switch t := s.topology; {
-		case s.config.TopologyManagerPolicy == topologySingleNode:
-			s.fail(StageCPUNew, Step{Path: "topologyManagerPolicy", File: topologySingleNode,
-				Error: prefix + "Topolgy manager single-numa-node policy is incompatible with CPUManager align-by-socket policy option"})
-		case t.Err == "" && t.NumSockets > t.NumNodes:
-			s.fail(StageCPUNew, Step{Path: "cpuManagerPolicyOptions." + cpualloc.OptionBySocket, Machine: fmt.Sprintf("%d sockets, %d NUMA nodes", t.NumSockets, t.NumNodes),
-				Error: prefix + "Align by socket is not compatible with hardware where number of sockets are more than number of NUMA"})
-		}
+		s.checkAlignBySocket()
 	}
-	if s.q.Gaps.Has(gap.Machine) && len(s.reserved) == 0 {
-		s.notReached(StageCPUNew)
+	if s.input.Gaps.Has(gap.Machine) && len(s.reserved) == 0 {
+		s.markNotReached(StageCPUNew)
 		return
 	}
-	if g := s.q.Gaps.Find(gap.Cores); g != nil {
-		s.lacks(StageCPUNew, g)
+	if g := s.input.Gaps.Find(gap.Cores); g != nil {
+		s.stopAtGap(StageCPUNew, g)
 		return
 	}
-	if options == nil || s.topology.Err != "" || !s.cpuKnown || s.resources.cpu == nil {
-		if !s.cpuKnown || options == nil {
-			s.notReached(StageCPUNew)
-		}
-		return
+	switch {
+	case options == nil || !s.cpuKnown:
+		s.markNotReached(StageCPUNew)
+	case s.topology.Err == "" && s.resources.cpu != nil:
+		s.reserveCPUs()
 	}
+}
+
+// checkAlignBySocket refuses the option with a topology policy or a machine that it does not suit.
+func (s *start) checkAlignBySocket() {
+	switch t := s.topology; {
+	case s.config.TopologyManagerPolicy == topologySingleNode:
+		s.fail(StageCPUNew, Step{Path: "topologyManagerPolicy", File: topologySingleNode,
+			Error: staticPolicyPrefix + "Topolgy manager single-numa-node policy is incompatible with CPUManager align-by-socket policy option"})
+	case t.Err == "" && t.NumSockets > t.NumNodes:
+		s.fail(StageCPUNew, Step{Path: "cpuManagerPolicyOptions." + cpualloc.OptionBySocket,
+			Machine: fmt.Sprintf("%d sockets, %d NUMA nodes", t.NumSockets, t.NumNodes),
+			Error:   staticPolicyPrefix + "Align by socket is not compatible with hardware where number of sockets are more than number of NUMA"})
+	}
+}
+
+// reserveCPUs settles which CPUs are reserved: reservedSystemCPUs, or else as many as the
+// reservation amounts to.
+func (s *start) reserveCPUs() {
 	milli, ok := s.resources.cpu.Scaled(resource.Milli)
 	if !ok {
-		s.undecided(StageCPUNew, fmt.Sprintf("%s reserved CPUs are more than a kubelet can count", s.resources.cpu))
+		s.stopUndecided(StageCPUNew, fmt.Sprintf("%s reserved CPUs are more than a kubelet can count", s.resources.cpu))
 		return
 	}
 	number := int(math.Ceil(float64(milli) / 1000))
-	reserved, err := s.reserved, error(nil)
+	reserved := s.reserved
+	var err error
 	if len(reserved) == 0 {
-		reserved, err = s.takeReserved(number)
+		reserved, err = s.selectReservedCPUs(number)
 	}
 	switch {
 	case err == cpualloc.ErrDivideByZero:
 		s.fail(StageCPUNew, Step{Error: err.Error(), Path: "systemReserved.cpu"})
 		return
 	case err != nil:
-		s.undecided(StageCPUNew, err.Error())
+		s.stopUndecided(StageCPUNew, err.Error())
 		return
 	case len(reserved) != number:
-		s.fail(StageCPUNew, Step{Path: "systemReserved.cpu", File: s.resources.cpu.String(), Machine: fmt.Sprintf("%d CPUs", len(s.topology.CPUs)),
-			Error: fmt.Sprintf("%s[cpumanager] unable to reserve the required amount of CPUs (size of %s did not equal %d)", prefix, reserved, number)})
+		s.fail(StageCPUNew, Step{Path: "systemReserved.cpu", File: s.resources.cpu.String(),
+			Machine: fmt.Sprintf("%d CPUs", len(s.topology.CPUs)),
+			Error: fmt.Sprintf("%s[cpumanager] unable to reserve the required amount of CPUs (size of %s did not equal %d)",
+				staticPolicyPrefix, reserved, number)})
 		return
 	}
 	s.reserved, s.reservedKnown = reserved, true
-	s.show(&s.answer.ReservedCPUs, reserved.String())
+	if !s.ended { // the kubelet gets this far
+		s.result.ReservedCPUs = reserved.String()
+	}
 }
 
-// takeReserved chooses the reserved CPUs where only their number is given.
-func (s *start) takeReserved(number int) (cpulist.List, error) {
-	key := distributedKey{number, s.topology.Selector(s.release, s.options)}
-	known, ok := s.distributed[key]
+// selectReservedCPUs chooses the reserved CPUs where only their number is given.
+func (s *start) selectReservedCPUs(number int) (cpulist.List, error) {
+	key := selectionKey{number, s.topology.Selector(s.release, s.options)}
+	known, ok := s.selections[key]
 	if !ok {
 		known.cpus, known.err = key.selector.SelectReserved(number)
-		s.distributed[key] = known
+		s.selections[key] = known
 	}
 	return known.cpus, known.err
 }
 
-// distributedKey is all that the choice depends on.
-type distributedKey struct {
+// selectionKey is all that the choice of reserved CPUs depends on.
+type selectionKey struct {
 	number   int
 	selector cpualloc.Selector
 }
 
-type distributedCPUs struct {
+type selection struct {
 	cpus cpulist.List
 	err  error
 }
 
 // startCPUManager restores the file and makes the policy's check of it.
 func (s *start) startCPUManager() {
-	defer s.passed(StageCPUStart)
+	defer s.markPassed(StageCPUStart)
 	policy := s.config.CPUManagerPolicy
 	if policy != config.CPUPolicyNone && policy != config.CPUPolicyStatic {
-		s.notReached(StageCPUStart)
+		s.markNotReached(StageCPUStart)
 		return
 	}
 	fresh := &kubelet.CPUState{PolicyName: policy, Entries: map[string]map[string]string{}}
@@ -135,23 +154,21 @@ func (s *start) startCPUManager() {
 		return
 	}
 	if policy == config.CPUPolicyNone {
-		s.answer.CPU = st
+		s.result.CPU = st
 		return
 	}
 	if !s.reservedKnown || s.topology.Err != "" {
 		s.checkCPUConsistency(st)
-		s.notReached(StageCPUStart)
+		s.markNotReached(StageCPUStart)
 		return
 	}
-	before := len(s.answer.Steps)
+	before := len(s.result.Steps)
 	after := s.checkCPUState(st)
-	for _, step := range s.answer.Steps[before:] {
-		if !step.OK {
-			return
-		}
+	if slices.ContainsFunc(s.result.Steps[before:], func(step Step) bool { return !step.OK }) {
+		return
 	}
-	s.answer.AllocatableCPUs = s.topology.CPUs.Minus(s.reserved).String()
-	s.answer.CPU = after
+	s.result.AllocatableCPUs = s.topology.CPUs.Minus(s.reserved).String()
+	s.result.CPU = after
 }
 
 // checkCPUConsistency makes the checks that depend neither on the machine nor on which CPUs
@@ -160,7 +177,7 @@ func (s *start) checkCPUConsistency(st *kubelet.CPUState) {
 	if len(cpulist.Of(st.DefaultCPUSet)) == 0 {
 		s.refuseEmptyDefaults(st, s.topology.CPUs)
 	}
-	s.failOneOf(StageCPUStart, overlaps(st), false)
+	s.failOneOf(StageCPUStart, overlapFaults(st), false)
 }
 
 // checkCPUState is validateState of the static policy: it returns the state
@@ -177,7 +194,7 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 		}
 		filled := *st
 		filled.DefaultCPUSet = all.String()
-		s.answer.CPUWritten = true
+		s.result.CPUWritten = true
 		return &filled
 	}
 	both := s.reserved.Intersect(defaults)
@@ -189,20 +206,21 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: s.reserved.String(),
 			Error: fmt.Sprintf("not all reserved cpus: %q are present in defaultCpuSet: %q", s.reserved, defaults)})
 	}
-	s.failOneOf(StageCPUStart, overlaps(st), false)
+	s.failOneOf(StageCPUStart, overlapFaults(st), false)
 	known := slices.Clone(defaults)
 	for _, containers := range st.Entries {
 		for _, set := range containers {
 			known = append(known, cpulist.Of(set)...)
 		}
 	}
-	if s.on(gatePodManagers) {
+	if s.gateOn(gatePodManagers) {
 		for _, set := range st.PodEntries {
 			known = append(known, cpulist.Of(set)...)
 		}
 	}
 	if s.config.Reserved == config.ReservedUnchecked {
-		all, known = s.topology.CPUs, append(known, s.reserved...)
+		all = s.topology.CPUs
+		known = append(known, s.reserved...)
 	}
 	if total := cpulist.New(known); total.String() != all.String() {
 		cause := finding.CPUsChanged
@@ -221,7 +239,7 @@ func (s *start) refuseEmptyDefaults(st *kubelet.CPUState, all cpulist.List) (ref
 	switch checks := checksBaselines.Has(s.release); {
 	case checks && len(st.Entries) > 0:
 		text += " when assignments exist"
-	case checks && len(st.Baselines) > 0 && s.on(gateCPUResize):
+	case checks && len(st.Baselines) > 0 && s.gateOn(gateCPUResize):
 		text += " when baselines exist and assignments don't exist"
 	case len(st.Entries) == 0:
 		return false
@@ -230,13 +248,14 @@ func (s *start) refuseEmptyDefaults(st *kubelet.CPUState, all cpulist.List) (ref
 	return true
 }
 
-// overlaps are the containers that hold CPUs of the default set.
-func overlaps(st *kubelet.CPUState) (faults []Step) {
+// overlapFaults returns a fault for each container that has CPUs of the default cpuset.
+func overlapFaults(st *kubelet.CPUState) (faults []Step) {
 	defaults := cpulist.Of(st.DefaultCPUSet)
 	for _, pod := range sortedKeys(st.Entries) {
 		for _, name := range sortedKeys(st.Entries[pod]) {
 			if set := cpulist.Of(st.Entries[pod][name]); len(set.Intersect(defaults)) > 0 {
-				faults = append(faults, Step{cause: finding.Overlap, Path: "entries." + pod + "." + name, File: st.Entries[pod][name], Machine: st.DefaultCPUSet,
+				faults = append(faults, Step{cause: finding.Overlap, Path: "entries." + pod + "." + name,
+					File: st.Entries[pod][name], Machine: st.DefaultCPUSet,
 					Error: fmt.Sprintf("pod: %s, container: %s cpuset: %q overlaps with default cpuset %q", pod, name, set, defaults)})
 			}
 		}

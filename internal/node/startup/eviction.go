@@ -12,9 +12,9 @@ import (
 
 const signalMemory = "memory.available"
 
-// evictionSignal reports whether pkg/kubelet/eviction knows a signal. All releases
+// isEvictionSignal reports whether pkg/kubelet/eviction knows a signal. All releases
 // from 1.29 on know the same.
-func evictionSignal(name string) bool {
+func isEvictionSignal(name string) bool {
 	switch name {
 	case signalMemory, "allocatableMemory.available", "nodefs.available", "nodefs.inodesFree", "imagefs.available",
 		"imagefs.inodesFree", "containerfs.available", "containerfs.inodesFree", "pid.available":
@@ -23,8 +23,8 @@ func evictionSignal(name string) bool {
 	return false
 }
 
-// checkEviction reads all thresholds of evictionHard, of which any that is bad may
-// be the one that is printed, and returns the memory that they keep.
+// checkEviction validates evictionHard and returns the memory that it reserves, if that is
+// known. Of several bad thresholds, the kubelet may print any.
 func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
 	c := &s.config
 	if c.IgnoreEvictionThreshold {
@@ -33,12 +33,12 @@ func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
 	ok = true
 	var faults []Step
 	for _, signal := range sortedKeys(c.EvictionHard) {
-		if s.q.Only != "" && signal != signalMemory {
+		if s.input.Only != "" && signal != signalMemory {
 			continue // a manager alone is given the memory, and no more
 		}
 		kept, err := s.evictionThreshold(signal, c.EvictionHard[signal])
-		if signal == signalMemory && err == nil && s.q.Gaps.Has(gap.Machine) && strings.HasSuffix(c.EvictionHard[signal], "%") {
-			ok = false // nobody knows of how much
+		if signal == signalMemory && err == nil && s.input.Gaps.Has(gap.Machine) && strings.HasSuffix(c.EvictionHard[signal], "%") {
+			ok = false // a percentage of an unknown capacity
 			continue
 		}
 		if err != nil {
@@ -57,7 +57,7 @@ func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
 // the machine has.
 func (s *start) evictionThreshold(signal, text string) (none quantity.Quantity, err error) {
 	switch {
-	case !evictionSignal(signal):
+	case !isEvictionSignal(signal):
 		return none, fmt.Errorf("unsupported eviction signal %s", signal)
 	case text == "0%" || text == "100%":
 		return none, nil
@@ -74,7 +74,7 @@ func (s *start) evictionThreshold(signal, text string) (none quantity.Quantity, 
 		case share != share: // "NaN%", of which amd64 makes this number
 			return quantity.New(math.MinInt64, false, quantity.BinarySI), nil
 		}
-		amount := float64(int64(s.q.Machine.MemoryCapacity)) * float64(share)
+		amount := float64(int64(s.input.Machine.MemoryCapacity)) * float64(share)
 		return quantity.New(int64(amount), false, quantity.BinarySI), nil
 	}
 	q, err := quantity.Parse(text)

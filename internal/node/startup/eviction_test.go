@@ -28,7 +28,7 @@ func TestEvictionHard(t *testing.T) {
 		{map[string]string{"memory.available": "-1%", "a": "1", "b": "1"}, []string{"unsupported eviction signal a", "unsupported eviction signal b",
 			"eviction percentage threshold memory.available must be >= 0%: -1%"}},
 	} {
-		q := newNode(t).question()
+		q := newNode(t).input()
 		q.Releases = nil
 		q.Config.EvictionHard = c.hard
 		answers, err := startup.Start(q)

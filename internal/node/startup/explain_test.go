@@ -17,7 +17,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
-// reportOf returns the findings and the advice for a question, without a search for damage.
+// reportOf returns the findings and the advice for an input, without a search for damage.
 func reportOf(t *testing.T, q startup.Input) assess.Report {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -32,7 +32,7 @@ func reportOf(t *testing.T, q startup.Input) assess.Report {
 
 func explain(t *testing.T, r recorded, release string) ([]startup.Result, assess.Report) {
 	t.Helper()
-	q, err := r.question(release)
+	q, err := r.input(release)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -178,7 +178,7 @@ func TestSeverity(t *testing.T) {
 		q.Releases = test.releases
 		f := reportOf(t, q).Findings[0]
 		if f.Severity != test.want || !strings.HasPrefix(f.Message, test.message) {
-			t.Errorf("%v: %+v", test.releases, f)
+			t.Errorf("%v: got %+v, want severity %v and a message that begins with %q", test.releases, f, test.want, test.message)
 		}
 	}
 }
@@ -192,7 +192,7 @@ func TestForgotten(t *testing.T) {
 	}
 	answers, err := startup.Start(q)
 	if err != nil || !answers[0].Starts {
-		t.Fatalf("%v %+v", err, answers)
+		t.Fatalf("got error %v and %+v, want a kubelet that starts", err, answers)
 	}
 	report := reportOf(t, q)
 	var codes []string
@@ -211,7 +211,7 @@ func TestEachFaultIsNamed(t *testing.T) {
 	n.config.EvictionHard["memory.available"] = "y"
 	n.files[startup.AllocatedPods] = []byte("{")
 	n.files[startup.DRAManagerState] = []byte("{")
-	q := n.question()
+	q := n.input()
 	report := reportOf(t, q)
 	var got []string
 	for i, f := range report.Findings {
@@ -234,7 +234,7 @@ func TestEachFaultIsNamed(t *testing.T) {
 func TestBecauseOfTheUnion(t *testing.T) {
 	n := newNode(t)
 	n.online("7")
-	for _, st := range startOne(t, n.question()).Steps {
+	for _, st := range startOne(t, n.input()).Steps {
 		if strings.HasPrefix(st.Error, "current set") && st.Because() != "all sets of the file together are 0-15, but 0-6,8-15 is expected" {
 			t.Error(st.Because())
 		}
@@ -261,20 +261,20 @@ func TestPriceOfAllocated(t *testing.T) {
 		n := newNode(t)
 		n.release = test.release
 		n.files[startup.AllocatedPods] = blob
-		q := n.question()
+		q := n.input()
 		report := reportOf(t, q)
 		if test.code == "" {
 			if len(report.Advice) > 0 {
-				t.Errorf("%+v", report)
+				t.Errorf("got %+v, want no advice", report)
 			}
 			continue
 		}
 		if len(report.Advice) != 1 {
-			t.Fatalf("%+v", report)
+			t.Fatalf("got %+v, want one piece of advice", report)
 		}
 		a := report.Advice[0]
 		if a.Code != test.code || !a.Drain || len(a.Lost) != 2 || strings.Contains(a.Deleting, "nothing") || a.Lost[1].Allocated["cpu"] == "" || !strings.Contains(a.Deleting, "2 pods") {
-			t.Errorf("%s: %+v", test.release, a)
+			t.Errorf("%s: got %+v, want advice %s to drain, with 2 lost pods and their allocations", test.release, a, test.code)
 		}
 	}
 }

@@ -22,8 +22,8 @@ type Files map[string][]byte
 // StateFile is a file that a kubelet reads in a stage of its start.
 type StateFile struct{ Name, Stage string }
 
-// StateFiles lists them all. One that tells of pods comes before those whose holders it
-// may tell.
+// StateFiles lists them all. A file that lists pods comes before the files whose pods it
+// may help to identify.
 var StateFiles = []StateFile{
 	{DRAManagerState, StageDRA},
 	{PodStatusManager, StageAllocated},

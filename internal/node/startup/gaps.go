@@ -11,15 +11,15 @@ import (
 
 // FilesOnly returns the gap because of which only the state files themselves can be checked,
 // or nil.
-func (q *Input) FilesOnly() *gap.Gap { return q.Gaps.Find(gap.Model, gap.Config) }
+func (in *Input) FilesOnly() *gap.Gap { return in.Gaps.Find(gap.Model, gap.Config) }
 
 // Broken reports whether a state file is one that every kubelet refuses, whatever its configuration
 // and machine. Of a file in two halves, the releases that write it count.
-func (q *Input) Broken(name string) bool {
-	if q.Directories[name] {
+func (in *Input) Broken(name string) bool {
+	if in.Directories[name] {
 		return true
 	}
-	v := q.Verdict(name)
+	v := in.Verdict(name)
 	has := func(row finding.Row) bool {
 		return slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Code == row.Code })
 	}
@@ -28,7 +28,7 @@ func (q *Input) Broken(name string) bool {
 		return true
 	case v.State == "" || v.State == kubelet.StateOK:
 		return false
-	case q.Gaps.Has(gap.Model) && (v.State == kubelet.StateOther || has(finding.UnknownField) || has(finding.WrongType)):
+	case in.Gaps.Has(gap.Model) && (v.State == kubelet.StateOther || has(finding.UnknownField) || has(finding.WrongType)):
 		return false // it may be in a format that only the unknown kubelet has
 	}
 	return v.State == kubelet.StateCorrupt || allRefuse(v)
@@ -44,33 +44,33 @@ func legacyHalfDamaged(v kubelet.Verdict) bool {
 }
 
 // Intact reports whether there are state files, and the checksums of all match.
-func (q *Input) Intact() bool {
-	for name := range q.Files {
-		if v := q.Verdict(name); v.State != kubelet.StateOK || legacyHalfDamaged(v) {
+func (in *Input) Intact() bool {
+	for name := range in.Files {
+		if v := in.Verdict(name); v.State != kubelet.StateOK || legacyHalfDamaged(v) {
 			return false
 		}
 	}
-	return len(q.Files) > 0
+	return len(in.Files) > 0
 }
 
 // runFilesOnly is the start of a kubelet whose configuration or behaviour is unknown. It fails
 // only for what no configuration can excuse, and is undecided otherwise.
 func (s *start) runFilesOnly(why *gap.Gap) Result {
-	s.answer.Gap = why
-	s.step(StageConfig, Step{Warning: why.Err.Error()})
+	s.result.Gap = why
+	s.addStep(StageConfig, Step{Warning: why.Err.Error()})
 	for _, stage := range stages[1:] {
-		s.checkStageAlone(stage)
+		s.checkStageWithoutConfig(stage)
 	}
 	if len(s.ends) == 0 {
-		s.answer.Undecided, s.answer.Stage = why.Err.Error(), StageConfig
+		s.result.Undecided, s.result.Stage = why.Err.Error(), StageConfig
 	}
-	return s.finish(StageStarted)
+	return s.buildResult(StageStarted)
 }
 
-// checkAlone checks a file without a configuration.
-func (s *start) checkAlone(f StateFile) {
-	v := s.q.Verdict(f.Name)
-	switch broken := s.q.Broken(f.Name) || legacyHalfDamaged(v); {
+// checkFileWithoutConfig reports what is wrong with a file under any configuration.
+func (s *start) checkFileWithoutConfig(f StateFile) {
+	v := s.input.Verdict(f.Name)
+	switch broken := s.input.Broken(f.Name) || legacyHalfDamaged(v); {
 	case broken && f.Stage == StageDevices:
 		s.checkDevices()
 	case broken:
@@ -87,7 +87,7 @@ func (s *start) checkAlone(f StateFile) {
 // checkMemoryConsistency checks a memory file against the machine, with the reservation that
 // the file records. Pod-level entries count only with a feature gate, which is not known.
 func (s *start) checkMemoryConsistency(st *kubelet.MemoryState) {
-	if len(st.PodEntries) > 0 || len(st.MachineState) == 0 || s.q.Gaps.Has(gap.Model) {
+	if len(st.PodEntries) > 0 || len(st.MachineState) == 0 || s.input.Gaps.Has(gap.Model) {
 		return
 	}
 	s.systemReserved = map[int]map[string]uint64{}
@@ -105,47 +105,50 @@ func (s *start) checkMemoryConsistency(st *kubelet.MemoryState) {
 	s.checkMemoryState(st)
 }
 
-// unreadable ends the start undecided if a state file could not be read. A kubelet that fails
-// before it comes to that file still fails.
-func (s *start) unreadable(stage, name string) bool {
-	g := s.q.Gaps.File(name)
+// stopIfUnreadable reports whether a state file could not be read, and if so ends the start
+// undecided. A kubelet that fails before it reads that file still fails.
+func (s *start) stopIfUnreadable(stage, name string) bool {
+	g := s.input.Gaps.File(name)
 	if g != nil {
-		s.lacks(stage, g)
-		s.answer.Steps[len(s.answer.Steps)-1].Path = name
+		s.stopAtGap(stage, g)
+		s.result.Steps[len(s.result.Steps)-1].Path = name
 	}
 	return g != nil
 }
 
-// lacks ends the start undecided for a gap.
-func (s *start) lacks(stage string, g *gap.Gap) {
-	if s.answer.Gap == nil {
-		s.answer.Gap = g
+// stopAtGap ends the start undecided, for lack of evidence.
+func (s *start) stopAtGap(stage string, g *gap.Gap) {
+	if s.result.Gap == nil {
+		s.result.Gap = g
 	}
-	s.undecided(stage, g.Err.Error())
+	s.stopUndecided(stage, g.Err.Error())
 }
 
 // machineGap returns the gap in the machine that matters to this kubelet, or nil.
 func (s *start) machineGap() *gap.Gap {
-	if s.config.StaticMemory() && s.q.Only != kubelet.CPU {
-		return s.q.Gaps.Find(gap.Machine, gap.Memory)
+	if s.config.StaticMemory() && s.input.Only != kubelet.CPU {
+		return s.input.Gaps.Find(gap.Machine, gap.Memory)
 	}
-	return s.q.Gaps.Find(gap.Machine)
+	return s.input.Gaps.Find(gap.Machine)
 }
 
-// checkStageAlone reports what is wrong with the files of a stage under any configuration.
-func (s *start) checkStageAlone(stage string) {
-	before := len(s.answer.Steps)
+// checkStageWithoutConfig reports what is wrong with the files of a stage under any configuration.
+func (s *start) checkStageWithoutConfig(stage string) {
+	before := len(s.result.Steps)
 	for _, f := range StateFiles {
-		if f.Stage == stage && usesFile(s.release, f.Name) && (s.q.Only == "" || s.q.Only == kubelet.KindOfName(f.Name)) {
-			s.checkAlone(f)
+		selected := s.input.Only == "" || s.input.Only == kubelet.KindOfName(f.Name)
+		if f.Stage == stage && usesFile(s.release, f.Name) && selected {
+			s.checkFileWithoutConfig(f)
 		}
 	}
-	if len(s.answer.Steps) == before {
-		s.notReached(stage)
+	if len(s.result.Steps) == before {
+		s.markNotReached(stage)
 	}
 }
 
 // Reads reports whether the release and its feature gates make this kubelet read a state file.
-func (a *Result) Reads(file string) bool {
-	return usesFile(a.Release, file) && slices.ContainsFunc(a.Steps, func(st Step) bool { return slices.Contains(StateFiles, StateFile{file, st.Stage}) })
+func (r *Result) Reads(file string) bool {
+	return usesFile(r.Release, file) && slices.ContainsFunc(r.Steps, func(st Step) bool {
+		return slices.Contains(StateFiles, StateFile{file, st.Stage})
+	})
 }

@@ -26,7 +26,7 @@ func TestUnreadFile(t *testing.T) {
 	} {
 		n := newNode(t)
 		test.prepare(n)
-		q := n.question()
+		q := n.input()
 		delete(q.Files, test.file)
 		q.Gaps.Add(gap.StateFile, test.file, errors.New("it is a named pipe"))
 		a := startOne(t, q)
@@ -39,7 +39,7 @@ func TestUnreadFile(t *testing.T) {
 		}
 		unread := slices.ContainsFunc(a.Steps, func(st startup.Step) bool { return st.Warning == "it is a named pipe" && !st.OK })
 		if unread != (got != "started") {
-			t.Errorf("%s: %+v", test.name, a.Steps)
+			t.Errorf("%s: got steps %+v, want one for the unread file exactly if the kubelet does not start", test.name, a.Steps)
 		}
 		report := reportOf(t, q)
 		for _, f := range report.Findings {
@@ -54,24 +54,24 @@ func TestUnreadFile(t *testing.T) {
 func TestUnknownConfig(t *testing.T) {
 	n := newNode(t)
 	n.config = startup.Config{}
-	q := n.question()
+	q := n.input()
 	q.Gaps.Add(gap.Config, "/c.yaml", errors.New("there is no /c.yaml"))
 	a := startOne(t, q)
 	if a.Starts || a.Error != "" || a.Undecided != "there is no /c.yaml" {
-		t.Errorf("%+v", a)
+		t.Errorf("got %+v, want an undecided start for the missing configuration", a)
 	}
 	for _, st := range a.Steps[1:] {
 		if st.Reached || st.Error != "" {
-			t.Errorf("%+v", st)
+			t.Errorf("got %+v, want a step that is not reached and has no error", st)
 		}
 	}
 	report := reportOf(t, q)
 	if f := report.Findings; len(f) != 1 || f[0].Code != "start-undecided" || f[0].Hint == "" || len(report.Advice) != 0 {
-		t.Errorf("%+v", report)
+		t.Errorf("got %+v, want only start-undecided, with a hint and without advice", report)
 	}
 	q.Files[startup.MemoryManagerState] = nil
 	if a := startOne(t, q); a.Stage != startup.StageMemoryStart || a.Error == "" || a.Undecided != "" {
-		t.Errorf("%+v", a)
+		t.Errorf("got %+v, want a certain failure in memory-start", a)
 	}
 }
 
@@ -79,7 +79,7 @@ func TestUnknownConfig(t *testing.T) {
 func TestMissingFile(t *testing.T) {
 	for file, other := range map[string]string{startup.CPUManagerState: startup.MemoryManagerState, startup.MemoryManagerState: startup.CPUManagerState} {
 		n := newNode(t)
-		q := n.question()
+		q := n.input()
 		delete(q.Files, file)
 		codes := func() (all []string) {
 			for _, f := range reportOf(t, q).Findings {

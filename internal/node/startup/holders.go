@@ -24,13 +24,13 @@ type Holder struct {
 	Why string `json:"why,omitempty"`
 }
 
-// Holders reads who holds what from a file. readable is false for a file that
-// does not tell, or may not have told all: one that is broken.
-func (q *Input) Holders(name string) (held []Holder, readable bool) {
-	if _, found := q.Files[name]; !found {
+// Holders returns what each pod holds according to a file. readable is false for a broken
+// file, whose list may be incomplete.
+func (in *Input) Holders(name string) (held []Holder, readable bool) {
+	if _, found := in.Files[name]; !found {
 		return nil, true
 	}
-	v := q.Verdict(name)
+	v := in.Verdict(name)
 	if v.Content == nil {
 		return nil, false
 	}
@@ -42,7 +42,7 @@ func holdersOf(content any) (held []Holder) {
 	if allocated, ok := content.(*kubelet.AllocatedState); ok {
 		pods := allocated.ByPod()
 		for _, uid := range sortedKeys(pods) {
-			held = append(held, Holder{Pod: uid, Allocated: amounts(pods[uid])})
+			held = append(held, Holder{Pod: uid, Allocated: sumRequests(pods[uid])})
 		}
 		return held
 	}
@@ -64,6 +64,7 @@ func holdersOf(content any) (held []Holder) {
 // holderID is the pod of an entry, or its container's ID if the file is too old to name pods.
 func holderID(e holdings.Entry) string { return cmp.Or(e.Pod, e.Container) }
 
+// withEntry returns h with the resources of an entry added.
 func withEntry(h Holder, e holdings.Entry) Holder {
 	h.Pod = holderID(e)
 	if e.CPUs != "" {
@@ -86,8 +87,8 @@ func withEntry(h Holder, e holdings.Entry) Holder {
 
 // AssignedPods returns the pods that have an entry in a file, in no order and perhaps
 // repeated. It is several times faster than Holders.
-func (q *Input) AssignedPods(name string) (pods []string) {
-	for e := range holdings.Entries(q.Content(name)) {
+func (in *Input) AssignedPods(name string) (pods []string) {
+	for e := range holdings.Entries(in.Content(name)) {
 		if e.Admitted == nil {
 			pods = append(pods, holderID(e))
 		}
@@ -95,8 +96,8 @@ func (q *Input) AssignedPods(name string) (pods []string) {
 	return pods
 }
 
-// amounts adds up what is asked for, in the notation of the first container.
-func amounts(pod kubelet.PodResources) map[string]string {
+// sumRequests adds up the requests of a pod, in the notation of its first container.
+func sumRequests(pod kubelet.PodResources) map[string]string {
 	sums := map[kubelet.ResourceName]quantity.Quantity{}
 	for _, container := range sortedKeys(pod.ContainerResources) {
 		for name, q := range pod.ContainerResources[container].Requests {

@@ -12,10 +12,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
-// IsMidUpdate reports whether a state file of a node may have been read between two
-// writes of its kubelet that belong together: who gets CPUs or memory of its own is
-// written after what is free then. Online returns the CPUs of the machine that are on,
-// in the list format.
+// IsMidUpdate reports whether a state file may have been read between two writes that belong
+// together: the kubelet first writes what remains free, and then the exclusive assignment.
+// online returns the machine's online CPUs, in the list format.
 func IsMidUpdate(file string, blob []byte, online func() string) bool {
 	name := path.Base(file)
 	if name != CPUManagerState && name != MemoryManagerState {
@@ -29,7 +28,7 @@ func IsMidUpdate(file string, blob []byte, online func() string) bool {
 	return slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Code == finding.Interrupted.Code })
 }
 
-// knownCPUs are those that are in any set.
+// knownCPUs returns the CPUs in the default cpuset or in any assignment.
 func knownCPUs(st *kubelet.CPUState) cpulist.List {
 	cpus := cpulist.Of(st.DefaultCPUSet)
 	for e := range holdings.Entries(st) {

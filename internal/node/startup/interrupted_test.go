@@ -51,7 +51,7 @@ func TestHalfway(t *testing.T) {
 			}
 		}
 		if count[true] < 10 || count[false] < 40 {
-			t.Errorf("%s: %v", file, count)
+			t.Errorf("%s: got counts %v, want at least 10 true and 40 false", file, count)
 		}
 	}
 }
@@ -106,10 +106,10 @@ func TestKilledBetweenWrites(t *testing.T) {
 		report := reportOf(t, q)
 		file, _, _ := strings.Cut(node.Name, ",")
 		if len(report.Findings) != 1 || report.Findings[0].Code != "interrupted-change" || !strings.HasPrefix(report.Findings[0].Message, "the kubelet was killed between two writes of "+file) {
-			t.Errorf("%s: %+v", node.Name, report.Findings)
+			t.Errorf("%s: got %+v, want only interrupted-change, about %s", node.Name, report.Findings, file)
 		}
 		if p := problem.Problems(q, answer); len(p) != 1 || p[0].File != file || p[0].Cause != problem.HalfWritten {
-			t.Errorf("%s: %+v", node.Name, p)
+			t.Errorf("%s: got %+v, want one problem: a half-written %s", node.Name, p, file)
 		}
 	}
 	if nodes < 4 {

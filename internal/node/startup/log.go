@@ -4,7 +4,7 @@ import (
 	"strings"
 )
 
-// logPrefix is what the log of a kubelet has before the error of a step.
+// logPrefix returns what the kubelet logs before the error of a step.
 func logPrefix(release string, st Step) string {
 	const run = "failed to run Kubelet: "
 	if strings.HasPrefix(st.Error, "panic: ") {

@@ -11,7 +11,7 @@ import (
 
 // newMemoryManager is NewManager in pkg/kubelet/cm/memorymanager.
 func (s *start) newMemoryManager() {
-	defer s.passed(StageMemoryNew)
+	defer s.markPassed(StageMemoryNew)
 	switch policy := s.config.MemoryManagerPolicy; {
 	case policy == config.MemoryPolicyNone:
 	case policy == config.MemoryPolicyStatic:
@@ -31,20 +31,21 @@ func (s *start) newMemoryManager() {
 // differ, the file is judged by what reservedMemory says.
 func (s *start) checkReservedMemory() {
 	nodes := map[int]bool{}
-	for _, n := range s.q.Machine.Nodes {
+	for _, n := range s.input.Machine.Nodes {
 		nodes[n.ID] = true
 	}
 	totals := map[string]*quantity.Quantity{}
 	for i, r := range s.config.ReservedMemory {
 		if !nodes[int(r.NUMANode)] {
-			s.fail(StageMemoryNew, Step{Path: fmt.Sprintf("reservedMemory[%d].numaNode", i), File: fmt.Sprint(r.NUMANode), Machine: fmt.Sprintf("%d NUMA nodes", len(nodes)),
+			s.fail(StageMemoryNew, Step{Path: fmt.Sprintf("reservedMemory[%d].numaNode", i),
+				File: fmt.Sprint(r.NUMANode), Machine: fmt.Sprintf("%d NUMA nodes", len(nodes)),
 				Error: fmt.Sprintf("the reserved memory configuration references a NUMA node %d that does not exist on this machine", r.NUMANode)})
 			return
 		}
 		for name, text := range r.Limits {
 			q, err := quantity.Parse(text)
 			if err != nil {
-				s.undecided(StageMemoryNew, fmt.Sprintf("reservedMemory[%d].limits.%s: %v", i, name, err))
+				s.stopUndecided(StageMemoryNew, fmt.Sprintf("reservedMemory[%d].limits.%s: %v", i, name, err))
 				return
 			}
 			var sum *quantity.Quantity // in the notation of the last
@@ -62,7 +63,7 @@ func (s *start) checkReservedMemory() {
 		}
 	}
 	if !s.memoryKnown {
-		s.notReached(StageMemoryNew)
+		s.markNotReached(StageMemoryNew)
 		delete(totals, resourceMemory)
 	}
 	var faults []Step
@@ -73,8 +74,10 @@ func (s *start) checkReservedMemory() {
 			total = *totals[name]
 		}
 		if !total.Equal(want) {
-			faults = append(faults, Step{cause: finding.ReservedSum, resource: name, Path: "reservedMemory", File: total.String(), Machine: want.String(),
-				Error: fmt.Sprintf("the total amount %q of type %q is not equal to the value %q determined by Node Allocatable feature", total, name, want)})
+			faults = append(faults, Step{cause: finding.ReservedSum, resource: name, Path: "reservedMemory",
+				File: total.String(), Machine: want.String(),
+				Error: fmt.Sprintf("the total amount %q of type %q is not equal to the value %q determined by Node Allocatable feature",
+					total, name, want)})
 		}
 	}
 	s.failOneOf(StageMemoryNew, faults, false)
@@ -114,20 +117,20 @@ func (s *start) convertReserved() (map[int]map[string]uint64, *Step) {
 	return reserved, nil
 }
 
-// freshNodes is the machine before anything is taken from it. Sums wrap around,
+// freshNodes returns the NUMA nodes without any assignment. Sums wrap around,
 // as a kubelet's do: a reservation beyond its node is not refused.
 func (sh *shared) freshNodes(reserved map[int]map[string]uint64) kubelet.NUMANodes {
 	nodes := kubelet.NUMANodes{}
-	for _, n := range sh.q.Machine.Nodes {
+	for _, n := range sh.input.Machine.Nodes {
 		tables := map[kubelet.ResourceName]*kubelet.MemoryTable{}
 		var huge uint64
 		for _, h := range n.Hugepages {
 			name := pageName(h.PageSizeKiB)
-			t := table(h.NumPages*h.PageSizeKiB*1024, reserved[n.ID][name], 0)
+			t := newMemoryTable(h.NumPages*h.PageSizeKiB*1024, reserved[n.ID][name], 0)
 			tables[kubelet.ResourceName(name)] = t
 			huge += t.TotalMemSize
 		}
-		tables[resourceMemory] = table(n.Memory, reserved[n.ID][resourceMemory], huge)
+		tables[resourceMemory] = newMemoryTable(n.Memory, reserved[n.ID][resourceMemory], huge)
 		nodes[n.ID] = &kubelet.NUMANode{MemoryMap: tables, Cells: []int{n.ID}}
 	}
 	return nodes
@@ -135,73 +138,75 @@ func (sh *shared) freshNodes(reserved map[int]map[string]uint64) kubelet.NUMANod
 
 // pageName is what a kubelet calls hugepages of a size.
 func pageName(kib uint64) string {
-	return hugepages + quantity.New(int64(kib)*1024, false, quantity.BinarySI).String()
+	return hugepagesPrefix + quantity.New(int64(kib)*1024, false, quantity.BinarySI).String()
 }
 
-func table(total, reserved, huge uint64) *kubelet.MemoryTable {
+func newMemoryTable(total, reserved, huge uint64) *kubelet.MemoryTable {
 	left := total - reserved - huge
 	return &kubelet.MemoryTable{TotalMemSize: total, SystemReserved: reserved, Allocatable: left, Free: left}
 }
 
 // startMemoryManager restores the file and makes the policy's check of it.
 func (s *start) startMemoryManager() {
-	defer s.passed(StageMemoryStart)
+	defer s.markPassed(StageMemoryStart)
 	policy := s.config.MemoryManagerPolicy
 	if policy != config.MemoryPolicyNone && policy != config.MemoryPolicyStatic {
-		s.notReached(StageMemoryStart)
+		s.markNotReached(StageMemoryStart)
 		return
 	}
-	came := s.came(StageMemoryNew)
+	created := s.stageSucceeded(StageMemoryNew)
 	fresh := &kubelet.MemoryState{PolicyName: policy, MachineState: kubelet.NUMANodes{}, Entries: kubelet.ContainerMemory{}}
 	st, _ := s.restoreFile(StageMemoryStart, MemoryManagerState, policy, fresh).(*kubelet.MemoryState)
 	switch {
 	case st == nil:
 		return
 	case policy == config.MemoryPolicyNone:
-		s.answer.Memory = st
-		s.answer.AllocatableMemory = []kubelet.Block{}
+		s.result.Memory = st
+		s.result.AllocatableMemory = []kubelet.Block{}
 		return
 	case s.systemReserved == nil:
-		s.notReached(StageMemoryStart)
+		s.markNotReached(StageMemoryStart)
 		return
 	}
 	if len(st.MachineState) == 0 {
 		if len(st.Entries) > 0 {
-			s.fail(StageMemoryStart, Step{cause: finding.SumsDiffer, Path: "machineState", Error: "[memorymanager] machine state can not be empty when it has memory assignments"})
+			s.fail(StageMemoryStart, Step{cause: finding.SumsDiffer, Path: "machineState",
+				Error: "[memorymanager] machine state can not be empty when it has memory assignments"})
 			return
 		}
 		filled := *st
 		filled.MachineState = s.freshNodes(s.systemReserved)
 		st = &filled
-		s.answer.MemoryWritten = came
+		s.result.MemoryWritten = created
 	} else if !s.checkMemoryState(st) {
 		return
 	}
-	if !came {
+	if !created {
 		return
 	}
-	s.answer.Memory = st
-	s.answer.AllocatableMemory = allocatable(st.MachineState)
+	s.result.Memory = st
+	s.result.AllocatableMemory = allocatableBlocks(st.MachineState)
 }
 
-// checkMemoryState books what the file says has been taken, and compares. It
-// reports whether the kubelet may accept the state.
+// checkMemoryState replays the file's assignments on an empty machine and compares the
+// outcome with the file. It reports whether the kubelet may accept the state.
 func (s *start) checkMemoryState(st *kubelet.MemoryState) bool {
-	b := s.book(st, s.on(gatePodManagers))
-	if len(b.faults) > 0 {
-		s.failOneOf(StageMemoryStart, b.faults, false)
+	replay := s.replayMemory(st, s.gateOn(gatePodManagers))
+	if len(replay.faults) > 0 {
+		s.failOneOf(StageMemoryStart, replay.faults, false)
 		return false
 	}
-	verdict := b.compare(st.MachineState, sumsGroups.Has(s.release))
-	if b.cut {
-		s.step(StageMemoryStart, Step{OK: true, Warning: "the kubelet books containers in random order, and only some of the orders are judged here"})
+	verdict := replay.compareWithFile(st.MachineState, sumsGroups.Has(s.release))
+	if replay.incomplete {
+		s.addStep(StageMemoryStart, Step{OK: true,
+			Warning: "the kubelet books containers in random order, and only some of the orders are judged here"})
 	}
-	blameOne(verdict.faults)
+	unifyCause(verdict.faults)
 	s.failOneOf(StageMemoryStart, verdict.faults, verdict.equal)
 	return verdict.equal
 }
 
-func allocatable(nodes kubelet.NUMANodes) []kubelet.Block {
+func allocatableBlocks(nodes kubelet.NUMANodes) []kubelet.Block {
 	out := []kubelet.Block{}
 	for _, id := range sortedKeys(nodes) {
 		for _, name := range sortedKeys(nodes[id].MemoryMap) {

@@ -14,50 +14,52 @@ const (
 	textNil       = "panic: runtime error: invalid memory address or nil pointer dereference"
 )
 
-// maxDifferences bounds the differences that are told one by one.
+// maxDifferences bounds the differences that are reported one by one.
 const maxDifferences = 64
 
-// verdict is how the comparison may end.
-type verdict struct {
+// compareResult is how the comparison may end.
+type compareResult struct {
 	faults []Step
 	equal  bool // it may find no difference
 }
 
-// compare compares the state of a file with all that the booking may lead to,
-// as areMachineStatesEqual does. It stops at the first difference, and walks
-// maps; so of the places where it could stop any may be the first.
-func (b *booked) compare(file kubelet.NUMANodes, sums bool) verdict {
-	if len(file) != len(b.ids) {
-		return verdict{faults: []Step{{cause: finding.MemoryChanged, Error: textDifferent, Path: "machineState", File: nodeIDs(sortedKeys(file)), Machine: nodeIDs(b.ids)}}}
+// compareWithFile compares the state of a file with every outcome of the replay. The kubelet's
+// areMachineStatesEqual stops at the first difference but iterates over maps, so any
+// difference may be the first.
+func (replay *memoryReplay) compareWithFile(file kubelet.NUMANodes, sums bool) compareResult {
+	if len(file) != len(replay.ids) {
+		return compareResult{faults: []Step{{cause: finding.MemoryChanged, Error: textDifferent, Path: "machineState",
+			File: nodeIDs(sortedKeys(file)), Machine: nodeIDs(replay.ids)}}}
 	}
-	v := verdict{equal: true}
+	v := compareResult{equal: true}
 	for _, id := range sortedKeys(file) {
-		if _, exists := b.index[id]; !exists {
+		if _, exists := replay.index[id]; !exists {
 			v.equal = false
-			v.faults = append(v.faults, Step{cause: finding.MemoryChanged, Error: textDifferent, Path: nodePath(id), File: "a NUMA node", Machine: nodeIDs(b.ids)})
+			v.faults = append(v.faults, Step{cause: finding.MemoryChanged, Error: textDifferent, Path: nodePath(id),
+				File: "a NUMA node", Machine: nodeIDs(replay.ids)})
 		}
 	}
-	roundEqual := make([]bool, b.rounds) // so far, if it may
+	roundEqual := make([]bool, replay.rounds) // whether all parts so far may match the file in that round
 	for r := range roundEqual {
 		roundEqual[r] = v.equal
 	}
-	for i := range b.parts {
-		p := &b.parts[i]
+	for i := range replay.parts {
+		p := &replay.parts[i]
 		var faults []Step
 		judged := map[string]bool{} // outcome → equal
-		for r, ends := range p.ends {
+		for r, outcomes := range p.outcomes {
 			mayEqual := false
-			for _, end := range ends {
-				key := end.key()
+			for _, outcome := range outcomes {
+				key := outcome.key()
 				equal, known := judged[key]
 				if !known {
-					c := comparison{booked: b, part: p, end: end, file: file, sums: sums}
+					c := comparison{memoryReplay: replay, part: p, outcome: outcome, file: file, sums: sums}
 					for j := range p.nodes {
-						c.node(j)
+						c.compareNode(j)
 					}
 					equal = len(c.faults) == 0
 					judged[key] = equal
-					faults = merge(faults, c.faults)
+					faults = mergeFaults(faults, c.faults)
 				}
 				mayEqual = mayEqual || equal
 			}
@@ -66,13 +68,13 @@ func (b *booked) compare(file kubelet.NUMANodes, sums bool) verdict {
 		v.faults = append(v.faults, faults...)
 	}
 	v.equal = slices.Contains(roundEqual, true)
-	v.faults = capped(v.faults)
+	v.faults = limitFaults(v.faults)
 	return v
 }
 
-// merge adds the differences of another outcome. Those of one are enough to
-// tell, but another may end in another way.
-func merge(faults, more []Step) []Step {
+// mergeFaults adds the differences of another outcome. Those of one outcome explain enough,
+// so it adds only those with which the kubelet would print another error.
+func mergeFaults(faults, more []Step) []Step {
 	if len(faults) == 0 {
 		return more
 	}
@@ -84,8 +86,8 @@ func merge(faults, more []Step) []Step {
 	return faults
 }
 
-// capped keeps the first faults, and the first of each text.
-func capped(faults []Step) []Step {
+// limitFaults keeps the first maxDifferences faults, and the first with each error text.
+func limitFaults(faults []Step) []Step {
 	seen := map[string]bool{}
 	n := 0
 	return slices.DeleteFunc(faults, func(f Step) bool {
@@ -96,9 +98,9 @@ func capped(faults []Step) []Step {
 	})
 }
 
-// blameOne gives all differences the cause from which the others follow: if a node has
+// unifyCause gives all differences the cause from which the others follow: if a node has
 // changed, so have its sums.
-func blameOne(faults []Step) {
+func unifyCause(faults []Step) {
 	for _, cause := range []finding.Row{finding.MemoryChanged, finding.ReservedMemory} {
 		if !slices.ContainsFunc(faults, func(f Step) bool { return f.cause == cause }) {
 			continue
@@ -112,85 +114,86 @@ func blameOne(faults []Step) {
 	}
 }
 
-// comparison is of one outcome.
+// comparison collects the differences between the file and one outcome of a part.
 type comparison struct {
-	*booked
-	part   *part
-	end    nodesState
-	file   kubelet.NUMANodes
-	sums   bool
-	faults []Step
+	*memoryReplay
+	part    *part
+	outcome nodesState
+	file    kubelet.NUMANodes
+	sums    bool
+	faults  []Step
 }
 
-func (c *comparison) differ(cause finding.Row, path string, file, machine any) {
+func (c *comparison) addDifference(cause finding.Row, path string, file, machine any) {
 	c.faults = append(c.faults, Step{cause: cause, Error: textDifferent, Path: path, File: fmt.Sprint(file), Machine: fmt.Sprint(machine)})
 }
 
-func (c *comparison) crash(path string) {
+func (c *comparison) addCrash(path string) {
 	c.faults = append(c.faults, Step{cause: finding.StartCrash, Error: textNil, Path: path})
 }
 
-// node compares a node in the order of the kubelet's checks.
-func (c *comparison) node(j int) {
+// compareNode compares the part's node j in the order of the kubelet's checks.
+func (c *comparison) compareNode(j int) {
 	n := c.part.nodes[j]
 	id := c.ids[n]
 	path := nodePath(id)
 	node, listed := c.file[id]
-	switch group := c.group(j); {
+	switch group := c.groupOf(j); {
 	case !listed:
 		return
 	case node == nil:
-		c.crash(path)
+		c.addCrash(path)
 	case node.NumberOfAssignments != c.count[n]:
-		c.differ(finding.SumsDiffer, path+".numberOfAssignments", node.NumberOfAssignments, c.count[n])
+		c.addDifference(finding.SumsDiffer, path+".numberOfAssignments", node.NumberOfAssignments, c.count[n])
 	case !slices.Equal(slices.Sorted(slices.Values(node.Cells)), group):
-		c.differ(finding.SumsDiffer, path+".cells", nodeIDs(node.Cells), nodeIDs(group))
+		c.addDifference(finding.SumsDiffer, path+".cells", nodeIDs(node.Cells), nodeIDs(group))
 	case len(node.MemoryMap) != len(c.fresh[id].MemoryMap):
-		c.differ(finding.MemoryChanged, path+".memoryMap", joinedNames(node.MemoryMap), joinedNames(c.fresh[id].MemoryMap))
+		c.addDifference(finding.MemoryChanged, path+".memoryMap", joinedNames(node.MemoryMap), joinedNames(c.fresh[id].MemoryMap))
 	default:
 		for _, name := range sortedKeys(node.MemoryMap) {
-			c.table(path, j, node, name)
+			c.compareTable(path, j, node, name)
 		}
 	}
 }
 
-// group is the set of nodes that a node is in, ascending.
-func (c *comparison) group(j int) []int {
-	if g := c.end.group[j]; g >= 0 {
+// groupOf returns the IDs of the nodes that are grouped with the part's node j, ascending.
+func (c *comparison) groupOf(j int) []int {
+	if g := c.outcome.group[j]; g >= 0 {
 		return c.groups[int(g)]
 	}
 	return []int{c.ids[c.part.nodes[j]]}
 }
 
-// table compares one kind of memory of one node.
-func (c *comparison) table(path string, j int, node *kubelet.NUMANode, name kubelet.ResourceName) {
+// compareTable compares one kind of memory of one node.
+func (c *comparison) compareTable(path string, j int, node *kubelet.NUMANode, name kubelet.ResourceName) {
 	path += ".memoryMap." + string(name)
 	id := c.ids[c.part.nodes[j]]
 	got, want := node.MemoryMap[name], c.fresh[id].MemoryMap[name]
 	switch {
 	case want == nil:
-		c.differ(finding.MemoryChanged, path, "listed", joinedNames(c.fresh[id].MemoryMap))
+		c.addDifference(finding.MemoryChanged, path, "listed", joinedNames(c.fresh[id].MemoryMap))
 		return
 	case got == nil:
-		c.crash(path)
+		c.addCrash(path)
 		return
 	}
 	before := len(c.faults)
-	number := func(cause finding.Row, field string, got, want uint64) {
+	compareField := func(cause finding.Row, field string, got, want uint64) {
 		if got != want {
-			c.differ(cause, path+"."+field, got, want)
+			c.addDifference(cause, path+"."+field, got, want)
 			if cause != finding.SumsDiffer {
-				c.faults[len(c.faults)-1].memory = MemoryChange{Node: id, Type: string(name), Was: got, Is: want, IsReservation: cause == finding.ReservedMemory}
+				c.faults[len(c.faults)-1].memory = MemoryChange{Node: id, Type: string(name), Was: got, Is: want,
+					IsReservation: cause == finding.ReservedMemory}
 			}
 		}
 	}
-	number(finding.MemoryChanged, "total", got.TotalMemSize, want.TotalMemSize)
-	number(finding.ReservedMemory, "systemReserved", got.SystemReserved, want.SystemReserved)
-	number(finding.SumsDiffer, "allocatable", got.Allocatable, want.Allocatable)
+	compareField(finding.MemoryChanged, "total", got.TotalMemSize, want.TotalMemSize)
+	compareField(finding.ReservedMemory, "systemReserved", got.SystemReserved, want.SystemReserved)
+	compareField(finding.SumsDiffer, "allocatable", got.Allocatable, want.Allocatable)
 	if !c.sums {
-		free := c.end.free[j*len(c.kinds)+c.kindOf[name]]
-		number(finding.SumsDiffer, "free", got.Free, free)
-		number(finding.SumsDiffer, "reserved", got.Reserved, want.Free-free)
+		free := c.outcome.free[j*len(c.kinds)+c.kindOf[name]]
+		compareField(finding.SumsDiffer, "free", got.Free, free)
+		compareField(finding.SumsDiffer, "reserved", got.Reserved, want.Free-free)
 		return
 	}
 	if len(c.faults) > before {
@@ -201,28 +204,27 @@ func (c *comparison) table(path string, j int, node *kubelet.NUMANode, name kube
 		n, exists := c.index[id]
 		other := c.file[id]
 		if !exists || other == nil || other.MemoryMap[name] == nil || c.fresh[id].MemoryMap[name] == nil {
-			c.crash(fmt.Sprintf("%s.memoryMap.%s", nodePath(id), name))
+			c.addCrash(fmt.Sprintf("%s.memoryMap.%s", nodePath(id), name))
 			return
 		}
-		free := c.end.free[c.local[n]*len(c.kinds)+c.kindOf[name]]
+		free := c.outcome.free[c.local[n]*len(c.kinds)+c.kindOf[name]]
 		gotFree += other.MemoryMap[name].Free
 		gotReserved += other.MemoryMap[name].Reserved
 		wantFree += free
 		wantReserved += c.fresh[id].MemoryMap[name].Free - free
 	}
-	number(finding.SumsDiffer, "free", gotFree, wantFree)
-	number(finding.SumsDiffer, "reserved", gotReserved, wantReserved)
+	compareField(finding.SumsDiffer, "free", gotFree, wantFree)
+	compareField(finding.SumsDiffer, "reserved", gotReserved, wantReserved)
 }
 
 func nodePath(id int) string { return fmt.Sprintf("machineState.%d", id) }
 
-func nodeIDs(ids []int) string { return strings.Join(texts(ids), ", ") }
-
-func texts(ids []int) (out []string) {
+func nodeIDs(ids []int) string {
+	var texts []string
 	for _, id := range ids {
-		out = append(out, fmt.Sprint(id))
+		texts = append(texts, fmt.Sprint(id))
 	}
-	return out
+	return strings.Join(texts, ", ")
 }
 
 func joinedNames(tables map[kubelet.ResourceName]*kubelet.MemoryTable) string {

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// A kubelet that restarts books the blocks of all containers anew, pod by pod
+// A kubelet that restarts replays the blocks of all containers, pod by pod
 // in the random order of a map and container by container in the same way, and
 // compares the outcome with the file. A block is taken from its nodes in turn,
 // as much as each has free; so where groups of nodes overlap, the outcome
@@ -25,59 +25,59 @@ import (
 //     so if a kubelet wrote the file, sorted, only the beginning is random. That
 //     makes eight rounds, in each of which all parts end together, and at most
 //     eight ways for the containers of a pod.
-//   - Otherwise the pods that can still be booked and the memory that is free
+//   - Otherwise the pods that remain and the memory that is free
 //     determine all that follows. The walk goes pod by pod and keeps one of
 //     those that agree in both; pods with the same blocks count as the same.
 //
-// The walk can still take exponential time. So it stops after maxBookings, and then
+// The walk can still take exponential time. So it stops after maxReplaySteps, and then
 // some orders are tried: the outcomes are true, but may not be all.
 const (
-	maxBookings = 1 << 19 // nodes visited
-	sampled     = 64
+	maxReplaySteps = 1 << 19 // nodes visited
+	sampledOrders  = 64
 )
 
-// nodesState is how a part's nodes are: free by node and kind, and the group
-// that each is in, -1 for none.
+// nodesState is the state of a part's nodes: free memory by node and type, and the group
+// that each node is in, -1 for none.
 type nodesState struct {
 	free  []uint64
 	group []int32
 }
 
-// begin is a part with nothing taken.
-func (b *booked) begin(p *part) nodesState {
-	st := nodesState{free: make([]uint64, len(p.nodes)*len(b.kinds)), group: make([]int32, len(p.nodes))}
+// initialState returns the state of a part without any assignment.
+func (replay *memoryReplay) initialState(p *part) nodesState {
+	st := nodesState{free: make([]uint64, len(p.nodes)*len(replay.kinds)), group: make([]int32, len(p.nodes))}
 	for i, n := range p.nodes {
 		st.group[i] = -1
-		for k, name := range b.kinds {
-			if t := b.fresh[b.ids[n]].MemoryMap[name]; t != nil {
-				st.free[i*len(b.kinds)+k] = t.Free
+		for k, name := range replay.kinds {
+			if t := replay.fresh[replay.ids[n]].MemoryMap[name]; t != nil {
+				st.free[i*len(replay.kinds)+k] = t.Free
 			}
 		}
 	}
 	return st
 }
 
-// take books a unit.
-func (b *booked) take(st *nodesState, u unit) {
+// allocate takes the blocks of an assignment from their nodes, as much as each has free.
+func (replay *memoryReplay) allocate(st *nodesState, u assignment) {
 	for _, bl := range u {
 		want := bl.size
 		for _, n := range bl.nodes {
-			i := b.local[n]
+			i := replay.local[n]
 			st.group[i] = int32(bl.group)
-			free := &st.free[i*len(b.kinds)+bl.kind]
+			free := &st.free[i*len(replay.kinds)+bl.kind]
 			got := min(want, *free)
 			*free -= got
 			want -= got
 		}
-		b.effort -= len(bl.nodes)
+		replay.budget -= len(bl.nodes)
 	}
 }
 
-// orderless reports whether every order gives the same.
-func (p *part) orderless() bool {
+// isOrderIndependent reports whether every order of the pods gives the same outcome.
+func (p *part) isOrderIndependent() bool {
 	seq := map[int]int{}
 	for _, pd := range p.pods {
-		for _, u := range pd.units {
+		for _, u := range pd.assignments {
 			for _, bl := range u {
 				for _, n := range bl.nodes {
 					if s, known := seq[n]; known && s != bl.seq {
@@ -91,41 +91,41 @@ func (p *part) orderless() bool {
 	return true
 }
 
-// walk finds the ends of a part.
-func (b *booked) walk(p *part) {
-	st := b.begin(p)
-	p.ends = make([][]nodesState, b.rounds)
-	if p.orderless() {
-		b.takeAll(&st, p.pods)
-		for r := range p.ends {
-			p.ends[r] = []nodesState{st}
+// findOutcomes fills in the outcomes of a part for each round.
+func (replay *memoryReplay) findOutcomes(p *part) {
+	st := replay.initialState(p)
+	p.outcomes = make([][]nodesState, replay.rounds)
+	if p.isOrderIndependent() {
+		replay.allocateAll(&st, p.pods)
+		for r := range p.outcomes {
+			p.outcomes[r] = []nodesState{st}
 		}
 		return
 	}
-	for r := range p.ends {
-		ends, ok := b.walkRound(p, st, r)
+	for r := range p.outcomes {
+		outcomes, ok := replay.walkRound(p, st, r)
 		if !ok {
-			b.cut = true
-			ends = b.sample(p, st, r)
+			replay.incomplete = true
+			outcomes = replay.sampleOrders(p, st, r)
 		}
-		p.ends[r] = ends
+		p.outcomes[r] = outcomes
 	}
 }
 
-func (b *booked) takeAll(st *nodesState, pods []pod) {
+func (replay *memoryReplay) allocateAll(st *nodesState, pods []pod) {
 	for _, pd := range pods {
-		for _, u := range pd.units {
-			b.take(st, u)
+		for _, u := range pd.assignments {
+			replay.allocate(st, u)
 		}
 	}
 }
 
-// single returns the only way in which a part can end, if there is one.
-func (p *part) single() (nodesState, bool) {
-	first := p.ends[0][0]
-	for _, ends := range p.ends {
-		for _, end := range ends {
-			if end.key() != first.key() {
+// onlyOutcome returns the outcome of a part, and false if there are several.
+func (p *part) onlyOutcome() (nodesState, bool) {
+	first := p.outcomes[0][0]
+	for _, outcomes := range p.outcomes {
+		for _, outcome := range outcomes {
+			if outcome.key() != first.key() {
 				return nodesState{}, false
 			}
 		}
@@ -133,56 +133,57 @@ func (p *part) single() (nodesState, bool) {
 	return first, true
 }
 
-// walkRound returns the ends of a round, if it is not too long.
-func (b *booked) walkRound(p *part, st nodesState, round int) ([]nodesState, bool) {
-	if !b.turns {
-		return b.walkAll(p, st)
+// walkRound returns the outcomes of a round, and false if the budget runs out.
+func (replay *memoryReplay) walkRound(p *part, st nodesState, round int) ([]nodesState, bool) {
+	if !replay.rotates {
+		return replay.walkAllOrders(p, st)
 	}
 	front := map[string]nodesState{"": st}
-	for _, pd := range inTurn(p.pods, round) {
+	for _, pd := range rotatedPods(p.pods, round) {
 		next := map[string]nodesState{}
 		for _, at := range front {
-			for key, end := range b.bookPod(at, pd) {
-				next[key] = end
+			for key, outcome := range replay.replayPod(at, pd) {
+				next[key] = outcome
 			}
-			if b.effort < 0 {
+			if replay.budget < 0 {
 				return nil, false
 			}
 		}
 		front = next
 	}
-	return states(front), true
+	return sortedStates(front), true
 }
 
-// inTurn returns the pods of a part in the order of a round, which begins with
+// rotatedPods returns the pods of a part in the order of a round, which begins with
 // the pod at that place.
-func inTurn(pods []pod, round int) []pod {
-	from := slices.IndexFunc(pods, func(p pod) bool { return p.at >= round })
+func rotatedPods(pods []pod, round int) []pod {
+	from := slices.IndexFunc(pods, func(p pod) bool { return p.position >= round })
 	if from < 0 {
 		return pods
 	}
 	return slices.Concat(pods[from:], pods[:from])
 }
 
-func states(front map[string]nodesState) (out []nodesState) {
+func sortedStates(front map[string]nodesState) (out []nodesState) {
 	for _, key := range sortedKeys(front) {
 		out = append(out, front[key])
 	}
 	return out
 }
 
-// point is a walk under way: the pods left, by kind of pod, and the nodes.
-type point struct {
+// partialWalk is a walk under way: how many pods of each shape are left, and the nodes.
+type partialWalk struct {
 	left []int
 	st   nodesState
 }
 
-// walkAll keeps, after each pod, one walk of those that cannot differ any more.
-func (b *booked) walkAll(p *part, st nodesState) ([]nodesState, bool) {
+// walkAllOrders returns the outcomes of all orders of the pods, and false if the budget runs
+// out. After each pod it keeps only one of the walks that can no longer differ.
+func (replay *memoryReplay) walkAllOrders(p *part, st nodesState) ([]nodesState, bool) {
 	var kinds []pod
 	var left []int
 	for _, pd := range p.pods {
-		i := slices.IndexFunc(kinds, func(k pod) bool { return k.same == pd.same })
+		i := slices.IndexFunc(kinds, func(k pod) bool { return k.shape == pd.shape })
 		if i < 0 {
 			i = len(kinds)
 			kinds = append(kinds, pd)
@@ -190,9 +191,9 @@ func (b *booked) walkAll(p *part, st nodesState) ([]nodesState, bool) {
 		}
 		left[i]++
 	}
-	front := map[string]point{"": {left, st}}
+	front := map[string]partialWalk{"": {left, st}}
 	for range p.pods {
-		next := map[string]point{}
+		next := map[string]partialWalk{}
 		for _, at := range front {
 			for i, n := range at.left {
 				if n == 0 {
@@ -200,49 +201,49 @@ func (b *booked) walkAll(p *part, st nodesState) ([]nodesState, bool) {
 				}
 				rest := slices.Clone(at.left)
 				rest[i]--
-				for _, end := range b.bookPod(at.st, kinds[i]) {
-					if b.effort < 0 {
+				for _, outcome := range replay.replayPod(at.st, kinds[i]) {
+					if replay.budget < 0 {
 						return nil, false
 					}
-					b.effort -= len(rest)
-					next[end.key(rest...)] = point{rest, end}
+					replay.budget -= len(rest)
+					next[outcome.key(rest...)] = partialWalk{rest, outcome}
 				}
 			}
 		}
 		front = next
 	}
-	ends := map[string]nodesState{}
+	outcomes := map[string]nodesState{}
 	for _, at := range front {
-		ends[at.st.key()] = at.st
+		outcomes[at.st.key()] = at.st
 	}
-	return states(ends), true
+	return sortedStates(outcomes), true
 }
 
-// bookPod returns how the nodes may be after a pod's containers are booked.
-func (b *booked) bookPod(st nodesState, pd pod) map[string]nodesState {
-	if !pd.turns {
-		return b.bookAnyhow(st, pd.units)
+// replayPod returns the states that the nodes may be in after a pod's containers, by key.
+func (replay *memoryReplay) replayPod(st nodesState, pd pod) map[string]nodesState {
+	if !pd.rotates {
+		return replay.replayInAnyOrder(st, pd.assignments)
 	}
 	out := map[string]nodesState{}
-	for from := range pd.units {
-		end := st.clone()
-		b.effort -= len(end.free) + len(end.group)
-		for i := range pd.units {
-			b.take(&end, pd.units[(from+i)%len(pd.units)])
+	for from := range pd.assignments {
+		outcome := st.clone()
+		replay.budget -= len(outcome.free) + len(outcome.group)
+		for i := range pd.assignments {
+			replay.allocate(&outcome, pd.assignments[(from+i)%len(pd.assignments)])
 		}
-		out[end.key()] = end
+		out[outcome.key()] = outcome
 	}
 	return out
 }
 
-// bookAnyhow is bookPod for containers in any order.
-func (b *booked) bookAnyhow(st nodesState, units []unit) map[string]nodesState {
+// replayInAnyOrder is replayPod for containers that may come in any order.
+func (replay *memoryReplay) replayInAnyOrder(st nodesState, units []assignment) map[string]nodesState {
 	type step struct {
 		done int
 		st   nodesState
 	}
 	if len(units) > 20 {
-		b.effort = -1 // more orders than the walk has steps
+		replay.budget = -1 // more orders than the walk has steps
 		return nil
 	}
 	front := map[string]step{"": {0, st}}
@@ -253,13 +254,14 @@ func (b *booked) bookAnyhow(st nodesState, units []unit) map[string]nodesState {
 				if at.done&(1<<i) != 0 {
 					continue
 				}
-				end := at.st.clone()
-				b.effort -= len(end.free) + len(end.group)
-				if b.take(&end, u); b.effort < 0 {
-					return map[string]nodesState{"": end}
+				outcome := at.st.clone()
+				replay.budget -= len(outcome.free) + len(outcome.group)
+				replay.allocate(&outcome, u)
+				if replay.budget < 0 {
+					return map[string]nodesState{"": outcome}
 				}
 				done := at.done | 1<<i
-				next[end.key(done)] = step{done, end}
+				next[outcome.key(done)] = step{done, outcome}
 			}
 		}
 		front = next
@@ -271,42 +273,44 @@ func (b *booked) bookAnyhow(st nodesState, units []unit) map[string]nodesState {
 	return out
 }
 
-// sample books some orders: in turn, or as listed, backwards and shuffled.
-func (b *booked) sample(p *part, st nodesState, round int) []nodesState {
-	ends := map[string]nodesState{}
+// sampleOrders returns the outcomes of some orders: the round's, and unless that is the only
+// one, its reverse and some shuffles.
+func (replay *memoryReplay) sampleOrders(p *part, st nodesState, round int) []nodesState {
+	outcomes := map[string]nodesState{}
 	try := func(pods []pod) {
-		end := st.clone()
-		b.takeAll(&end, pods)
-		ends[end.key()] = end
+		outcome := st.clone()
+		replay.allocateAll(&outcome, pods)
+		outcomes[outcome.key()] = outcome
 	}
-	pods := inTurn(p.pods, round)
-	if try(pods); b.turns {
-		return states(ends)
+	pods := rotatedPods(p.pods, round)
+	try(pods)
+	if replay.rotates {
+		return sortedStates(outcomes)
 	}
 	pods = slices.Clone(pods)
 	slices.Reverse(pods)
 	try(pods)
 	random := rand.New(rand.NewPCG(1, 2))
 	for i := range pods {
-		pods[i].units = slices.Clone(pods[i].units)
+		pods[i].assignments = slices.Clone(pods[i].assignments)
 	}
-	for range sampled {
+	for range sampledOrders {
 		random.Shuffle(len(pods), func(i, j int) { pods[i], pods[j] = pods[j], pods[i] })
 		for _, pd := range pods {
-			if !pd.turns {
-				random.Shuffle(len(pd.units), func(i, j int) { pd.units[i], pd.units[j] = pd.units[j], pd.units[i] })
+			if !pd.rotates {
+				random.Shuffle(len(pd.assignments), func(i, j int) { pd.assignments[i], pd.assignments[j] = pd.assignments[j], pd.assignments[i] })
 			}
 		}
 		try(pods)
 	}
-	return states(ends)
+	return sortedStates(outcomes)
 }
 
 func (st nodesState) clone() nodesState {
 	return nodesState{slices.Clone(st.free), slices.Clone(st.group)}
 }
 
-// key tells states apart, and what is left to do in them.
+// key identifies the state, together with the work that is left in it.
 func (st nodesState) key(left ...int) string {
 	var out []byte
 	for _, n := range left {

@@ -54,7 +54,7 @@ func newNode(t *testing.T) *node {
 	}
 }
 
-func (n *node) question() startup.Input {
+func (n *node) input() startup.Input {
 	n.t.Helper()
 	m, err := machine.Parse([]byte(n.machine))
 	if err != nil {

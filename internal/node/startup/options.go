@@ -2,7 +2,6 @@ package startup
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -10,28 +9,38 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 )
 
-// level is how far an option has come. All but stable ones need a gate.
-type level string
+// maturity is the stage of a policy option. All but stable ones need a feature gate.
+type maturity string
 
 const (
-	alpha  level = "Alpha"
-	beta   level = "Beta"
-	stable level = "stable"
+	alpha  maturity = "Alpha"
+	beta   maturity = "Beta"
+	stable maturity = "stable"
 )
 
-var levelGates = map[level]string{alpha: gateCPUAlpha, beta: gateCPUBeta}
+var levelGates = map[maturity]string{alpha: gateCPUAlpha, beta: gateCPUBeta}
 
 // optionLevel is the level of an option in some releases. In a release without
 // a row the option is unknown.
 type optionLevel struct {
 	option string
 	span   kubelet.Span
-	level  level
+	level  maturity
 }
 
-// excluding are the options that cannot be on together, in the order in which
+// findLevel returns the level of an option in a release, and false if the release lacks it.
+func findLevel(table []optionLevel, option, release string) (maturity, bool) {
+	for _, row := range table {
+		if row.option == option && row.span.Has(release) {
+			return row.level, true
+		}
+	}
+	return "", false
+}
+
+// conflictingOptions are the options that cannot be on together, in the order in which
 // they are looked at. A release that lacks one of them has no such rule.
-var excluding = [][2]string{
+var conflictingOptions = [][2]string{
 	{cpualloc.OptionFullCores, cpualloc.OptionAcrossCores},
 	{cpualloc.OptionAcrossNUMA, cpualloc.OptionAcrossCores},
 	{cpualloc.OptionUncore, cpualloc.OptionAcrossCores},
@@ -41,9 +50,9 @@ var excluding = [][2]string{
 // cpuOptions are the options that are on.
 type cpuOptions map[string]bool
 
-// readOptions returns the options of the static policy, or what is wrong with
+// readCPUOptions returns the options of the static policy, or what is wrong with
 // them. Of several faults with single options any may come first.
-func (s *start) readOptions() (cpuOptions, []Step) {
+func (s *start) readCPUOptions() (cpuOptions, []Step) {
 	given := s.config.CPUManagerPolicyOptions
 	on := cpuOptions{}
 	var faults []Step
@@ -51,13 +60,12 @@ func (s *start) readOptions() (cpuOptions, []Step) {
 		add := func(format string, args ...any) {
 			faults = append(faults, Step{Path: "cpuManagerPolicyOptions." + name, File: given[name], Error: fmt.Sprintf(format, args...)})
 		}
-		row := slices.IndexFunc(optionLevels, func(l optionLevel) bool { return l.option == name && l.span.Has(s.release) })
-		if row < 0 {
+		l, known := findLevel(optionLevels, name, s.release)
+		if !known {
 			add("unknown CPU Manager Policy option: %q", name)
 			continue
 		}
-		l := optionLevels[row].level
-		if gate := levelGates[l]; gate != "" && !s.on(gate) {
+		if gate := levelGates[l]; gate != "" && !s.gateOn(gate) {
 			add("CPU Manager Policy %s-level Options not enabled, but option %q provided", l, name)
 			continue
 		}
@@ -70,7 +78,7 @@ func (s *start) readOptions() (cpuOptions, []Step) {
 	if faults != nil {
 		return nil, faults
 	}
-	for _, pair := range excluding {
+	for _, pair := range conflictingOptions {
 		if on[pair[0]] && on[pair[1]] {
 			return nil, []Step{{Path: "cpuManagerPolicyOptions", File: pair[0] + ", " + pair[1],
 				Error: fmt.Sprintf("static policy options %s and %s can not be used at the same time", pair[0], pair[1])}}
@@ -85,13 +93,11 @@ func OptionGate(release, field string) string {
 	levels, gates := optionLevels, levelGates
 	option, isOption := strings.CutPrefix(field, "cpuManagerPolicyOptions.")
 	if !isOption {
-		levels, gates = topologyLevels, map[level]string{alpha: gateTopologyAlpha, beta: gateTopologyBeta}
+		levels, gates = topologyLevels, map[maturity]string{alpha: gateTopologyAlpha, beta: gateTopologyBeta}
 		option, isOption = strings.CutPrefix(field, "topologyManagerPolicyOptions.")
 	}
-	for _, l := range levels {
-		if isOption && l.option == option && l.span.Has(release) {
-			return gates[l.level]
-		}
+	if l, known := findLevel(levels, option, release); isOption && known {
+		return gates[l]
 	}
 	return ""
 }

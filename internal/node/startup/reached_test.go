@@ -52,9 +52,9 @@ func TestReached(t *testing.T) {
 	} {
 		n := newNode(t)
 		c.prepare(n)
-		a := startOne(t, n.question())
+		a := startOne(t, n.input())
 		if diff := cmp.Diff(c.open, notReached(a)); diff != "" {
-			t.Errorf("%s: %s", c.name, diff)
+			t.Errorf("%s: stages not reached (-want +got):\n%s", c.name, diff)
 		}
 		var failed []string
 		for _, s := range a.Steps {
@@ -63,25 +63,25 @@ func TestReached(t *testing.T) {
 			}
 		}
 		if diff := cmp.Diff(c.failing, slices.Compact(failed)); diff != "" {
-			t.Errorf("%s: %s", c.name, diff)
+			t.Errorf("%s: failing stages (-want +got):\n%s", c.name, diff)
 		}
 	}
 }
 
 // With a configuration that no kubelet reads, only files that are broken under any other are judged.
 func TestBrokenConfigJudgesOnlyBrokenFiles(t *testing.T) {
-	q := newNode(t).question()
+	q := newNode(t).input()
 	q.Files[startup.DeviceCheckpoint] = []byte("no")
 	for name, doc := range map[string]string{"empty": "", "a number": `{"systemReserved":{"memory":0.5}}`} {
 		q.Config, _ = config.Parse([]byte(doc))
 		a := startOne(t, q)
 		if a.Starts || a.Stage != startup.StageConfig || len(a.Steps) != 12 || len(notReached(a)) != 10 {
-			t.Errorf("%s: %+v", name, a)
+			t.Errorf("%s: got %+v, want a failure in config, with 10 of 12 steps not reached", name, a)
 		}
 		report := reportOf(t, q)
 		if len(report.Advice) != 2 || report.Findings[0].Code != "config-refused" || report.Advice[1].File != startup.DeviceCheckpoint ||
 			strings.Contains(report.Advice[0].Do, "delete") {
-			t.Errorf("%s: %+v", name, report)
+			t.Errorf("%s: got %+v, want config-refused without advice to delete, then advice for the device file", name, report)
 		}
 	}
 }

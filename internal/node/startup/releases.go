@@ -1,14 +1,17 @@
 package startup
 
 import (
+	"strconv"
+	"strings"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 )
 
 // All that differs between the starts of the known releases is here.
 
-// oldest is the first release whose start is known.
-const oldest = "1.29"
+// oldestRelease is the first release whose start is known.
+const oldestRelease = "1.29"
 
 // dropsCgroupV1 are the releases that call cgroup v1 unsupported.
 var dropsCgroupV1 = kubelet.Span{From: "1.35"}
@@ -37,8 +40,8 @@ var reservesHugepages = kubelet.Span{From: "1.38"}
 // checksBaselines are the releases that refuse resize baselines beside an empty default cpuset.
 var checksBaselines = kubelet.Span{From: "1.38"}
 
-// lowerCase are the releases that spell the refusal of an option in lower case.
-var lowerCase = kubelet.Span{From: "1.33"}
+// lowerCaseOptionErrors are the releases that spell the refusal of an option in lower case.
+var lowerCaseOptionErrors = kubelet.Span{From: "1.33"}
 
 // optionLevels are those of pkg/kubelet/cm/cpumanager/policy_options.go.
 var optionLevels = []optionLevel{
@@ -70,7 +73,7 @@ var sumsGroups = kubelet.Span{From: "1.32"}
 // the one before them writes them.
 var refusesOldAllocated = kubelet.Span{From: "1.39"}
 
-const allocatedNow = "allocated/v4"
+const currentAllocatedFormat = "allocated/v4"
 
 // WritesEnv are the releases that write whole pods to allocated_pods_state, with their
 // environment variables.
@@ -82,3 +85,34 @@ var (
 	// namesClaims are the releases that speak of a ResourceClaim cache.
 	namesClaims = kubelet.Span{From: "1.34"}
 )
+
+// Ranges joins neighbouring releases: 1.29–1.31, 1.34.
+func Ranges(releases []string) (out []string) {
+	minor := func(name string) int {
+		n, _ := strconv.Atoi(strings.TrimPrefix(name, "1."))
+		return n
+	}
+	for i := 0; i < len(releases); {
+		j := i
+		for j+1 < len(releases) && minor(releases[j+1]) == minor(releases[j])+1 {
+			j++
+		}
+		if i == j {
+			out = append(out, releases[i])
+		} else {
+			out = append(out, releases[i]+"–"+releases[j])
+		}
+		i = j + 1
+	}
+	return out
+}
+
+// Releases returns the releases whose start can be simulated, the oldest first.
+func Releases() (names []string) {
+	for _, r := range kubelet.Releases() {
+		if (kubelet.Span{From: oldestRelease}).Has(r.Name) {
+			names = append(names, r.Name)
+		}
+	}
+	return names
+}

@@ -58,10 +58,11 @@ func (s *start) checkReservation() {
 	cpuKnown := true
 	if c.ReservedSystemCPUs != "" {
 		set, ok := s.reservedSystemCPUs()
-		if cpuKnown = ok; ok && len(set) > 0 {
+		cpuKnown = ok
+		if ok && len(set) > 0 {
 			s.reserved = set
-			kube = without(kube, resourceCPU)
-			system = without(system, resourceCPU)
+			kube = withoutKey(kube, resourceCPU)
+			system = withoutKey(system, resourceCPU)
 			system[resourceCPU] = strconv.Itoa(len(set))
 		}
 	}
@@ -73,30 +74,30 @@ func (s *start) checkReservation() {
 		addTo(&sum.cpu, amounts[resourceCPU])
 		addTo(&sum.memory, amounts[resourceMemory])
 		for name, q := range amounts {
-			if !strings.HasPrefix(name, hugepages) || bad[name] || q.Sign() == 0 {
+			if !strings.HasPrefix(name, hugepagesPrefix) || bad[name] || q.Sign() == 0 {
 				continue
 			}
 			// The kubelet ignores a page size that the machine does not have.
-			if _, has := capacityOf(&s.q.Machine)[name]; has {
+			if _, has := capacityOf(&s.input.Machine)[name]; has {
 				sum.hugepages[name] = sum.hugepages[name].Add(q)
 			}
 		}
 	}
-	kubeAmounts, kubeBad := s.amounts("kube", kube)
-	systemAmounts, systemBad := s.amounts("system", system)
+	kubeAmounts, kubeBad := s.parseReserved("kube", kube)
+	systemAmounts, systemBad := s.parseReserved("system", system)
 	eviction, evictionOK := s.checkEviction()
 	add(systemAmounts, systemBad) // the sum keeps the format of its first part
 	add(kubeAmounts, kubeBad)
 	add(map[string]quantity.Quantity{resourceMemory: eviction}, map[string]bool{resourceMemory: !evictionOK})
 	s.checkOptionGates()
-	s.passed(StageReservation)
+	s.markPassed(StageReservation)
 	s.resources, s.cpuKnown, s.memoryKnown = sum, cpuKnown, memoryKnown
 	if s.ended || !cpuKnown || !memoryKnown {
 		return
 	}
-	s.answer.Reservation = map[string]string{}
+	s.result.Reservation = map[string]string{}
 	for name, q := range sum.byName() {
-		s.answer.Reservation[name] = q.String()
+		s.result.Reservation[name] = q.String()
 	}
 }
 
@@ -119,7 +120,8 @@ func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
 	for _, r := range ranges {
 		// A kubelet lists them before it compares.
 		if uint64(r.To)-uint64(r.From) >= maxListed {
-			s.undecided(StageReservation, fmt.Sprintf("reservedSystemCPUs %s has more CPUs than the %d that are judged here; a kubelet lists them one by one, and no machine has them", text, maxListed))
+			s.stopUndecided(StageReservation, fmt.Sprintf("reservedSystemCPUs %s has more CPUs than the %d that are judged here; "+
+				"a kubelet lists them one by one, and no machine has them", text, maxListed))
 			return nil, false
 		}
 	}
@@ -133,9 +135,9 @@ func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
 	return set, true
 }
 
-// amounts reads kubeReserved or systemReserved, and says which of them it could
-// not. Any of several faults may be the one that is printed.
-func (s *start) amounts(flag string, texts map[string]string) (out map[string]quantity.Quantity, bad map[string]bool) {
+// parseReserved parses kubeReserved or systemReserved, and marks the resources that it could not
+// parse as bad. Of several faults, the kubelet may print any.
+func (s *start) parseReserved(flag string, texts map[string]string) (out map[string]quantity.Quantity, bad map[string]bool) {
 	out, bad = map[string]quantity.Quantity{}, map[string]bool{}
 	var faults []Step
 	for _, name := range sortedKeys(texts) {
@@ -144,7 +146,7 @@ func (s *start) amounts(flag string, texts map[string]string) (out map[string]qu
 			faults = append(faults, Step{Path: flag + "Reserved." + name, File: texts[name],
 				Error: "--" + flag + "-reserved value failed to parse: " + fmt.Sprintf(format, args...)})
 		}
-		pageSize, isPages := strings.CutPrefix(name, hugepages)
+		pageSize, isPages := strings.CutPrefix(name, hugepagesPrefix)
 		isPages = isPages && reservesHugepages.Has(s.release)
 		if !isPages && !slices.Contains([]string{resourceCPU, resourceMemory, "ephemeral-storage", "pid"}, name) {
 			add("cannot reserve %q resource", name)
@@ -164,7 +166,7 @@ func (s *start) amounts(flag string, texts map[string]string) (out map[string]qu
 			case err != nil:
 				add("invalid hugepage resource name %q: %v", name, err)
 			case !pageFits || !bytesFit:
-				s.undecided(StageReservation, fmt.Sprintf("%s of %s is more than a kubelet can count", texts[name], name))
+				s.stopUndecided(StageReservation, fmt.Sprintf("%s of %s is more than a kubelet can count", texts[name], name))
 				bad[name] = true
 			case page <= 0 || bytes%page != 0:
 				add("resource quantity for %q must be a positive integer multiple of page size %s", name, size)
@@ -172,7 +174,7 @@ func (s *start) amounts(flag string, texts map[string]string) (out map[string]qu
 		case name == resourceCPU && roundsCPU.Has(s.release):
 			micro, ok := q.Scaled(resource.Micro)
 			if !ok || micro > math.MaxInt64-500 {
-				s.undecided(StageReservation, fmt.Sprintf("%s CPUs are more than a kubelet can count", texts[name]))
+				s.stopUndecided(StageReservation, fmt.Sprintf("%s CPUs are more than a kubelet can count", texts[name]))
 				bad[name] = true
 				continue
 			}
@@ -184,52 +186,57 @@ func (s *start) amounts(flag string, texts map[string]string) (out map[string]qu
 	return out, bad
 }
 
-// checkOptionGates: options whose gate is off.
+// checkOptionGates refuses policy options whose feature gate is off.
 func (s *start) checkOptionGates() {
 	c := &s.config
-	if c.CPUManagerPolicyOptions != nil && !s.on(gateCPUOptions) {
+	if c.CPUManagerPolicyOptions != nil && !s.gateOn(gateCPUOptions) {
 		s.fail(StageReservation, Step{Path: "cpuManagerPolicyOptions",
-			Error: fmt.Sprintf("CPU Manager policy options %v require feature gates %q, %q enabled", c.CPUManagerPolicyOptions, "CPUManager", gateCPUOptions)})
+			Error: fmt.Sprintf("CPU Manager policy options %v require feature gates %q, %q enabled",
+				c.CPUManagerPolicyOptions, "CPUManager", gateCPUOptions)})
 	}
-	if c.TopologyManagerPolicyOptions != nil && !s.on(gateTopologyOptions) {
+	if c.TopologyManagerPolicyOptions != nil && !s.gateOn(gateTopologyOptions) {
 		s.fail(StageReservation, Step{Path: "topologyManagerPolicyOptions",
-			Error: fmt.Sprintf("topology manager policy options %v require feature gates %q enabled", c.TopologyManagerPolicyOptions, gateTopologyOptions)})
+			Error: fmt.Sprintf("topology manager policy options %v require feature gates %q enabled",
+				c.TopologyManagerPolicyOptions, gateTopologyOptions)})
 	}
 }
 
 // checkNodeAllocatable compares the reservation with what the machine has.
 func (s *start) checkNodeAllocatable() {
-	reserved, capacity := s.resources.byName(), capacityOf(&s.q.Machine)
+	reserved, capacity := s.resources.byName(), capacityOf(&s.input.Machine)
 	var texts []string
 	var faults []Step
 	for _, name := range sortedKeys(reserved) {
 		kept, has := reserved[name], capacity[name]
-		if name == resourceCPU && !s.cpuKnown || name == resourceMemory && !s.memoryKnown || kept.Cmp(has) <= 0 {
+		unknown := (name == resourceCPU && !s.cpuKnown) || (name == resourceMemory && !s.memoryKnown)
+		if unknown || kept.Cmp(has) <= 0 {
 			continue
 		}
-		text := fmt.Sprintf("Resource %q has a reservation of %v but capacity of %v. Expected capacity >= reservation.", name, s.bare(kept), s.bare(has))
+		text := fmt.Sprintf("Resource %q has a reservation of %v but capacity of %v. Expected capacity >= reservation.",
+			name, s.formatAsStruct(kept), s.formatAsStruct(has))
 		texts = append(texts, text)
-		faults = append(faults, Step{Error: notAllocatable + text, Path: name, File: kept.String(), Machine: has.String(), Own: !strings.Contains(text, "of {{")})
+		faults = append(faults, Step{Error: notAllocatable + text, Path: name, File: kept.String(), Machine: has.String(),
+			Own: !strings.Contains(text, "of {{")})
 	}
 	var lines []string
-	permute(texts, func(order []string) bool {
+	forEachPermutation(texts, func(order []string) bool {
 		lines = append(lines, notAllocatable+strings.Join(order, " "))
 		return len(lines) < config.MaxLines
 	})
 	if len(faults) > 0 {
-		s.failAs(StageNodeAllocatable, faults, lines)
+		s.failTogether(StageNodeAllocatable, faults, lines)
 	}
 	if !s.cpuKnown || !s.memoryKnown {
-		s.notReached(StageNodeAllocatable)
+		s.markNotReached(StageNodeAllocatable)
 	}
-	s.passed(StageNodeAllocatable)
+	s.markPassed(StageNodeAllocatable)
 }
 
 const notAllocatable = "invalid Node Allocatable configuration. "
 
-// bare spells an amount as a kubelet does here, as a Go struct; but one that this
-// struct only points to as an amount.
-func (s *start) bare(q quantity.Quantity) string {
+// formatAsStruct prints a quantity as the kubelet does in this error: as a Go struct. One whose
+// struct would show a pointer is printed as a plain quantity.
+func (s *start) formatAsStruct(q quantity.Quantity) string {
 	text := quantity.Fields(q)
 	switch {
 	case strings.Contains(text, "0x"):
@@ -252,7 +259,7 @@ func addTo(sum **quantity.Quantity, q quantity.Quantity) {
 	*sum = new(before.Add(q))
 }
 
-func without(m map[string]string, key string) map[string]string {
+func withoutKey(m map[string]string, key string) map[string]string {
 	out := make(map[string]string, len(m)+1)
 	for k, v := range m {
 		if k != key {

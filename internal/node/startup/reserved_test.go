@@ -16,7 +16,7 @@ func TestReservedElsewhere(t *testing.T) {
 	for _, r := range readRecorded(t, filepath.Join(recordings, "reserved.jsonl.gz")) {
 		old := r.Kubelets[0]
 		for _, want := range r.Kubelets {
-			q, err := r.question(want.Version)
+			q, err := r.input(want.Version)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -47,7 +47,7 @@ func TestReservedElsewhere(t *testing.T) {
 	}
 }
 
-// The reserved-hugepages scenarios of tools/live ask a real kubelet the same questions.
+// The reserved-hugepages scenarios of tools/live run the same starts on a real kubelet.
 func TestReservedHugepages(t *testing.T) {
 	for _, c := range []struct{ release, name, amount, onNode0, want string }{
 		{"1.37", "hugepages-2Mi", "4Mi", "4Mi", `cannot reserve "hugepages-2Mi" resource`},
@@ -64,7 +64,7 @@ func TestReservedHugepages(t *testing.T) {
 		if c.onNode0 != "" {
 			n.config.ReservedMemory[0].Limits[c.name] = c.onNode0
 		}
-		q := n.question()
+		q := n.input()
 		q.Files = nil
 		if a := startOne(t, q); a.Starts != (c.want == "") || !strings.Contains(a.Error, c.want) {
 			t.Errorf("%+v: starts %t, %q", c, a.Starts, a.Error)

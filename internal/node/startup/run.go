@@ -3,6 +3,7 @@ package startup
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -15,56 +16,54 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
-// Start says how kubelets would start. It fails for a machine beyond what
-// Linux can be built for, and for a release that is not known.
-func Start(q Input) ([]Result, error) {
+// Start simulates the start of each selected release. It fails for an unknown release, and for
+// a machine that is larger than Linux supports.
+func Start(in Input) ([]Result, error) {
 	switch {
-	case q.Gaps.Has(gap.Machine):
-		q.Machine = q.assumedMachine()
-	case q.Gaps.Has(gap.Memory):
-		q.Machine = q.assumedMemory()
+	case in.Gaps.Has(gap.Machine):
+		in.Machine = in.assumedMachine()
+	case in.Gaps.Has(gap.Memory):
+		in.Machine = in.withAssumedMemory()
 	}
-	if q.Cache != nil {
-		q.Cache.Starts++
+	if in.Cache != nil {
+		in.Cache.Starts++
 	}
-	if err := q.check(); err != nil {
+	if err := in.validate(); err != nil {
 		return nil, err
 	}
-	sh := shared{q: &q, topology: cpualloc.NewTopology(&q.Machine), restored: map[string]restored{}, booked: map[bookedKey]*booked{},
-		distributed: map[distributedKey]distributedCPUs{}}
-	var answers []Result
-	for _, r := range kubelet.Releases() {
-		if !(kubelet.Span{From: oldest}).Has(r.Name) || len(q.Releases) > 0 && !slices.Contains(q.Releases, r.Name) {
-			continue
+	sh := shared{input: &in, topology: cpualloc.NewTopology(&in.Machine), judgedFiles: map[string]fileAnswers{},
+		replays: map[replayKey]*memoryReplay{}, selections: map[selectionKey]selection{}}
+	var results []Result
+	for _, release := range Releases() {
+		if in.selects(release) {
+			results = append(results, newStart(&sh, release).run())
 		}
-		s := newStart(&sh, r.Name)
-		answers = append(answers, s.run())
 	}
-	return answers, nil
+	return results, nil
 }
 
-func (q *Input) check() error {
-	for _, r := range q.Releases {
-		if known := (kubelet.Release{Name: r}); !slices.ContainsFunc(kubelet.Releases(), func(k kubelet.Release) bool {
-			return k.Name == known.Name && (kubelet.Span{From: oldest}).Has(r)
-		}) {
+func (in *Input) validate() error {
+	known := Releases()
+	for _, r := range in.Releases {
+		if !slices.Contains(known, r) {
 			return fmt.Errorf("how kubelet %q starts is not known", r)
 		}
 	}
-	if q.Only != "" && q.Only != kubelet.CPU && q.Only != kubelet.Memory {
-		return fmt.Errorf("there is no manager %q that starts alone, only \"cpu\" and \"memory\"", q.Only)
+	if in.Only != "" && in.Only != kubelet.CPU && in.Only != kubelet.Memory {
+		return fmt.Errorf("there is no manager %q that starts alone, only \"cpu\" and \"memory\"", in.Only)
 	}
-	if n := len(q.Machine.Nodes); n > machine.MaxNodes {
+	if n := len(in.Machine.Nodes); n > machine.MaxNodes {
 		return fmt.Errorf("the machine has %d NUMA nodes, more than the %d that Linux can have", n, machine.MaxNodes)
 	}
 	cpus, pages := 0, 0
-	for _, n := range q.Machine.Nodes {
+	for _, n := range in.Machine.Nodes {
 		pages += len(n.Hugepages)
 		for _, c := range n.Cores {
 			cpus += max(1, len(c.Threads))
 		}
 	}
-	if cpus = max(cpus, q.Machine.CPUs, q.Machine.Sockets); cpus > machine.MaxCPUs {
+	cpus = max(cpus, in.Machine.CPUs, in.Machine.Sockets)
+	if cpus > machine.MaxCPUs {
 		return fmt.Errorf("the machine has %d CPUs, more than the %d that Linux can have", cpus, machine.MaxCPUs)
 	}
 	if pages > maxPageSizes {
@@ -77,25 +76,25 @@ func (q *Input) check() error {
 // any architecture.
 const maxPageSizes = 16 * machine.MaxNodes
 
-// shared is what the releases have in common.
+// shared is the input, and the results that the starts of several releases reuse.
 type shared struct {
-	q        *Input
-	topology *cpualloc.Topology
-	restored map[string]restored
-	booked   map[bookedKey]*booked
+	input       *Input
+	topology    *cpualloc.Topology
+	judgedFiles map[string]fileAnswers
+	replays     map[replayKey]*memoryReplay
 
-	distributed map[distributedKey]distributedCPUs
+	selections map[selectionKey]selection
 }
 
-// start is one kubelet on its way.
+// start is the simulated start of one release, while it runs.
 type start struct {
 	*shared
 	release string
 	config  config.Effective
-	answer  Result
+	result  Result
 
-	// ends are those met so far, in order; no more are added once the start has
-	// certainly ended.
+	// ends are the errors with which the start may have ended so far, in order. No more are
+	// added once it has certainly ended.
 	ends  []Step
 	ended bool
 
@@ -108,37 +107,43 @@ type start struct {
 	systemReserved map[int]map[string]uint64 // nil if not known
 }
 
+func newStart(sh *shared, release string) *start {
+	return &start{shared: sh, release: release, config: sh.input.SettingsIn(release), result: Result{Release: release, Steps: []Step{}}}
+}
+
+// run goes through the stages in the kubelet's order.
 func (s *start) run() Result {
-	if why := s.q.FilesOnly(); why != nil {
+	if why := s.input.FilesOnly(); why != nil {
 		return s.runFilesOnly(why)
 	}
-	cpu := s.q.Only != kubelet.Memory
-	memory := s.q.Only != kubelet.CPU
-	all := s.q.Only == ""
+	cpu := s.input.Only != kubelet.Memory
+	memory := s.input.Only != kubelet.CPU
+	all := s.input.Only == ""
 	s.checkConfig()
-	// Of a configuration that cannot be read, nothing follows: the defaults would
-	// blame the files. Nor does an assumed machine have a capacity.
-	check := func(stage string, make func()) {
-		if s.config.Unreadable || stage == StageNodeAllocatable && s.q.Gaps.Has(gap.Machine) {
-			s.checkStageAlone(stage)
+	// Nothing follows from an unreadable configuration: its defaults would blame the files.
+	// Nor does an assumed machine have a capacity.
+	check := func(stage string, simulate func()) {
+		needsCapacity := stage == StageNodeAllocatable
+		if s.config.Unreadable || (needsCapacity && s.input.Gaps.Has(gap.Machine)) {
+			s.checkStageWithoutConfig(stage)
 		} else {
-			make()
+			simulate()
 		}
 	}
 	check(StageValidation, s.checkValidation)
 	check(StageReservation, s.checkReservation)
 	check(StageTopology, s.checkTopologyManager)
-	if all && s.on(GateDRA) {
+	if all && s.gateOn(GateDRA) {
 		check(StageDRA, func() { s.checkFile(StageDRA, DRAManagerState) })
 	}
 	if cpu {
 		check(StageCPUNew, s.newCPUManager)
 	}
-	disabled := memory && !s.on(GateMemoryManager)
+	disabled := memory && !s.gateOn(GateMemoryManager)
 	if memory && !disabled {
 		check(StageMemoryNew, s.newMemoryManager)
 	}
-	if all && s.on(gateInPlaceResize) {
+	if all && s.gateOn(gateInPlaceResize) {
 		check(StageAllocated, s.checkAllocated)
 	}
 	if cpu {
@@ -155,105 +160,117 @@ func (s *start) run() Result {
 	if disabled && !all {
 		last = StageDisabled
 	}
-	return s.finish(last)
+	return s.buildResult(last)
 }
 
-// step notes a check that stops nothing.
-func (s *start) step(stage string, st Step) {
+// addStep records a check without ending the start.
+func (s *start) addStep(stage string, st Step) {
 	st.Stage, st.Reached = stage, true
-	s.answer.Steps = append(s.answer.Steps, st)
+	s.result.Steps = append(s.result.Steps, st)
 }
 
-// passed records success for a stage with no other step.
-func (s *start) passed(stage string) {
-	for _, st := range s.answer.Steps {
+// markPassed records success for a stage with no other step.
+func (s *start) markPassed(stage string) {
+	for _, st := range s.result.Steps {
 		if st.Stage == stage {
 			return
 		}
 	}
-	s.step(stage, Step{OK: true})
+	s.addStep(stage, Step{OK: true})
 }
 
-// notReached notes that a stage, or what is left of it, is not judged.
-func (s *start) notReached(stage string) {
-	s.answer.Steps = append(s.answer.Steps, Step{Stage: stage})
+// markNotReached records that a stage, or the rest of it, is not checked.
+func (s *start) markNotReached(stage string) {
+	s.result.Steps = append(s.result.Steps, Step{Stage: stage})
 }
 
-// came reports whether a stage was judged and found good.
-func (s *start) came(stage string) bool {
-	return !slices.ContainsFunc(s.answer.Steps, func(st Step) bool { return st.Stage == stage && !st.OK })
+// stageSucceeded reports whether all steps of a stage were reached and passed.
+func (s *start) stageSucceeded(stage string) bool {
+	return !slices.ContainsFunc(s.result.Steps, func(st Step) bool { return st.Stage == stage && !st.OK })
 }
 
-// fail notes a fault that ends the start.
+// fail records a fault that ends the start.
 func (s *start) fail(stage string, st Step) { s.failOneOf(stage, []Step{st}, false) }
 
-// failOneOf notes faults of which any may be the first, or, if mayPass, none. One without
-// a cause is a fault of the configuration.
+// failOneOf records faults of which the kubelet may meet any first or, if mayPass, none. A fault
+// without a cause is blamed on the configuration.
 func (s *start) failOneOf(stage string, faults []Step, mayPass bool) {
 	for _, st := range faults {
 		st.OK, st.Stage = false, stage
 		if st.cause == (finding.Row{}) {
-			if st.cause = finding.ConfigRefused; st.Machine != "" {
+			st.cause = finding.ConfigRefused
+			if st.Machine != "" {
 				st.cause = finding.ConfigUnfit
 			}
 		}
 		st.Prefix = cmp.Or(st.Prefix, logPrefix(s.release, st))
-		s.step(stage, st)
-		s.meet(st)
+		s.addStep(stage, st)
+		s.addPossibleEnd(st)
 	}
-	s.ended = s.ended || !mayPass && len(faults) > 0
+	if len(faults) > 0 && !mayPass {
+		s.ended = true
+	}
 }
 
-// meet notes an end, once.
-func (s *start) meet(end Step) {
+// failTogether records faults that the kubelet prints together, as any one of lines.
+func (s *start) failTogether(stage string, faults []Step, lines []string) {
+	if !s.ended {
+		for _, line := range lines {
+			s.addPossibleEnd(Step{Stage: stage, Error: line, Prefix: faults[0].Prefix})
+		}
+	}
+	s.ended = true // so that no fault counts as an end by itself
+	s.failOneOf(stage, faults, false)
+}
+
+// addPossibleEnd records an error with which the start may end, unless it has already ended.
+func (s *start) addPossibleEnd(end Step) {
 	if !s.ended && !slices.ContainsFunc(s.ends, func(e Step) bool { return e.Error == end.Error }) {
 		s.ends = append(s.ends, end)
 	}
 }
 
-// undecided ends the start with a question that has no answer here.
-func (s *start) undecided(stage, text string) {
+// stopUndecided ends the start without an outcome, for the reason in text.
+func (s *start) stopUndecided(stage, text string) {
 	if !s.ended {
-		s.answer.Undecided = text
-		s.answer.Stage = stage
+		s.result.Undecided = text
+		s.result.Stage = stage
 		s.ended = true
 	}
-	s.step(stage, Step{Warning: text})
+	s.addStep(stage, Step{Warning: text})
 }
 
-// show puts a value into the answer, if the kubelet comes so far.
-func (s *start) show(field *string, value string) {
-	if !s.ended {
-		*field = value
+// buildResult completes the result. last is the stage of a start that succeeds.
+func (s *start) buildResult(last string) Result {
+	r := &s.result
+	r.Gates = s.nonDefaultGates()
+	r.Gap = cmp.Or(r.Gap, s.machineGap())
+	if r.Undecided != "" && len(s.ends) > 0 {
+		r.Undecided, r.Stage = "", "" // an earlier end is known to be possible
+	} else if r.Undecided != "" {
+		return *r
 	}
-}
-
-func (s *start) finish(last string) Result {
-	a := &s.answer
-	a.Gates, a.Gap = s.askedGates(), cmp.Or(a.Gap, s.machineGap())
-	if a.Undecided != "" && len(s.ends) > 0 {
-		a.Undecided, a.Stage = "", "" // an earlier end is known to be possible
-	} else if a.Undecided != "" {
-		return *a
+	r.Starts = len(s.ends) == 0
+	r.Stage = last
+	if r.Starts && r.Gap != nil {
+		r.Starts, r.Undecided = false, r.Gap.Err.Error()
+		return *r
 	}
-	a.Starts = len(s.ends) == 0
-	a.Stage = last
-	if a.Starts && a.Gap != nil {
-		a.Starts, a.Undecided = false, a.Gap.Err.Error()
-		return *a
-	}
-	if !a.Starts {
+	if !r.Starts {
 		first := s.ends[0]
-		a.Error, a.Prefix, a.Stage = first.Error, first.Prefix, first.Stage
-		a.Panics = strings.HasPrefix(a.Prefix+a.Error, "panic: ")
+		r.Error, r.Prefix, r.Stage = first.Error, first.Prefix, first.Stage
+		r.Panics = strings.HasPrefix(r.Prefix+r.Error, "panic: ")
 	}
 	if !s.ended && len(s.ends) > 0 {
 		s.ends = append(s.ends, Step{}) // or it succeeds
 	}
-	if a.Random = len(s.ends) > 1; a.Random {
+	r.Random = len(s.ends) > 1
+	if r.Random {
 		for _, end := range s.ends {
-			a.Possible = append(a.Possible, end.Error)
+			r.Possible = append(r.Possible, end.Error)
 		}
 	}
-	return *a
+	return *r
 }
+
+func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }

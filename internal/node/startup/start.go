@@ -9,10 +9,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
-// Input is a start to be judged. The zero Question is a kubelet with the
+// Input is what a start is simulated from. The zero Input is a kubelet with the
 // default configuration and no state files, on a machine without CPUs.
 type Input struct {
-	// Releases to answer for ("1.37"); empty: all that are known. Each must be
+	// Releases to simulate ("1.37"); empty: all that are known. Each must be
 	// known.
 	Releases []string
 	// Gates are set on the command line, over the configuration's featureGates
@@ -22,7 +22,7 @@ type Input struct {
 	Machine machine.Machine
 	Config  Config
 	Files   Files
-	// Gaps are the parts of this question that are not known. A start that depends on one is
+	// Gaps are the parts of this input that are not known. A start that depends on one is
 	// undecided.
 	Gaps gap.List
 	// Cache may be nil.
@@ -96,7 +96,7 @@ type Result struct {
 	Stage string `json:"stage"`
 	// Panics: the kubelet does not print Error but crashes with it.
 	Panics bool `json:"panics,omitempty"`
-	// Undecided says why the answer is not known; then nothing after the step
+	// Undecided says why the outcome is not known; then nothing after the step
 	// it names is judged, and Starts is false.
 	Undecided string `json:"undecided,omitempty"`
 	// Gap is the first gap that limited the simulation, also of a start that fails; nil: none.
@@ -125,8 +125,8 @@ type Result struct {
 }
 
 // Checked reports whether the start came to the check of a state file, or needs none.
-func (a *Result) Checked(file string) bool {
-	return !slices.ContainsFunc(a.Steps, func(st Step) bool { return !st.Reached && slices.Contains(StateFiles, StateFile{file, st.Stage}) })
+func (r *Result) Checked(file string) bool {
+	return !slices.ContainsFunc(r.Steps, func(st Step) bool { return !st.Reached && slices.Contains(StateFiles, StateFile{file, st.Stage}) })
 }
 
 // Step is one check of a start. A stage with several faults has several.

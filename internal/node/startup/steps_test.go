@@ -44,7 +44,7 @@ func TestEveryFailingStep(t *testing.T) {
 	n.config.KubeReserved = map[string]string{"cpu": "100"}
 	n.config.ReservedSystemCPUs = "0"
 	n.files[startup.AllocatedPods] = []byte("{")
-	q := n.question()
+	q := n.input()
 	q.Files[startup.DeviceCheckpoint] = []byte("no")
 	a := startOne(t, q)
 	want := []string{
@@ -71,7 +71,7 @@ func TestEveryFailingStep(t *testing.T) {
 	want = []string{"cpu-start cpu_manager_state:  | ",
 		"memory-start machineState.0.memoryMap.memory.total: 8589934592 | 8589930496",
 		"memory-start machineState.0.memoryMap.memory.allocatable: 6442450944 | 6442446848"}
-	if diff := cmp.Diff(want, failing(startOne(t, n.question()))); diff != "" {
+	if diff := cmp.Diff(want, failing(startOne(t, n.input()))); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -79,7 +79,7 @@ func TestEveryFailingStep(t *testing.T) {
 // TestMissingIsNotEmpty: a kubelet makes a file that is not there, and refuses
 // one of no bytes.
 func TestMissingIsNotEmpty(t *testing.T) {
-	q := newNode(t).question()
+	q := newNode(t).input()
 	q.Files = nil
 	if a := startOne(t, q); !a.Starts || !a.CPUWritten || !a.MemoryWritten || a.CPU.DefaultCPUSet != "0-15" || len(a.Memory.MachineState) != 2 {
 		t.Errorf("without files: %+v", a)
@@ -133,7 +133,7 @@ func TestRandomRestore(t *testing.T) {
 	n := newNode(t)
 	n.release = "1.36"
 	n.files[startup.CPUManagerState] = badSets(t)
-	a := startOne(t, n.question())
+	a := startOne(t, n.input())
 	if !a.Random || len(a.Possible) != 2 {
 		t.Errorf("random %t: %q", a.Random, a.Possible)
 	}
@@ -198,7 +198,7 @@ func TestTopologyManager(t *testing.T) {
 func TestManyReserved(t *testing.T) {
 	n := newNode(t)
 	n.config.ReservedSystemCPUs = "0-99999999999"
-	a := startOne(t, n.question())
+	a := startOne(t, n.input())
 	if a.Starts || a.Error != "" || !strings.Contains(a.Undecided, "are judged here") || a.Stage != startup.StageReservation {
 		t.Errorf("%q, undecided %q at %s", a.Error, a.Undecided, a.Stage)
 	}

@@ -23,28 +23,30 @@ func (s *start) checkTopologyManager() {
 	c := &s.config
 	policy := c.TopologyManagerPolicy
 	if policy == topologyNone {
-		s.passed(StageTopology)
+		s.markPassed(StageTopology)
 		return
 	}
 	limit, faults := s.readTopologyOptions()
 	s.failOneOf(StageTopology, faults, false)
 	closest, _ := strconv.ParseBool(c.TopologyManagerPolicyOptions[optClosest])
 	if faults == nil && closest {
-		for _, n := range s.q.Machine.Nodes {
+		for _, n := range s.input.Machine.Nodes {
 			if n.Distances == nil {
-				s.step(StageTopology, Step{OK: true, Warning: fmt.Sprintf("NUMA node %d has no distances here; a kubelet that finds none does not start: "+
-					"cannot discover NUMA topology: error getting NUMA distances from cadvisor", n.ID)})
+				s.addStep(StageTopology, Step{OK: true, Warning: fmt.Sprintf("NUMA node %d has no distances here; "+
+					"a kubelet that finds none does not start: cannot discover NUMA topology: "+
+					"error getting NUMA distances from cadvisor", n.ID)})
 				break
 			}
 		}
 	}
-	if n := len(s.q.Machine.Nodes); faults == nil && n > limit {
+	if n := len(s.input.Machine.Nodes); faults == nil && n > limit {
 		s.fail(StageTopology, Step{Path: "topologyManagerPolicy", File: policy, Machine: strconv.Itoa(n) + " NUMA nodes",
 			Error: fmt.Sprintf("unsupported on machines with more than %v NUMA Nodes", limit)})
 	}
-	s.passed(StageTopology)
+	s.markPassed(StageTopology)
 }
 
+// readTopologyOptions returns how many NUMA nodes the options allow, and what is wrong with them.
 func (s *start) readTopologyOptions() (maxNodes int, faults []Step) {
 	given := s.config.TopologyManagerPolicyOptions
 	maxNodes = defaultMaxNodes
@@ -52,20 +54,15 @@ func (s *start) readTopologyOptions() (maxNodes int, faults []Step) {
 		add := func(format string, args ...any) {
 			faults = append(faults, Step{Path: "topologyManagerPolicyOptions." + name, File: given[name], Error: fmt.Sprintf(format, args...)})
 		}
-		l, known := level(""), false
-		for _, row := range topologyLevels {
-			if row.option == name && row.span.Has(s.release) {
-				l, known = row.level, true
-			}
-		}
+		l, known := findLevel(topologyLevels, name, s.release)
 		switch {
 		case !known:
 			add("unknown Topology Manager Policy option: %q", name)
-		case l == alpha && !s.on(gateTopologyAlpha):
+		case l == alpha && !s.gateOn(gateTopologyAlpha):
 			add("topology manager policy alpha-level options not enabled, but option %q provided", name)
-		case l == beta && !s.on(gateTopologyBeta) && lowerCase.Has(s.release):
+		case l == beta && !s.gateOn(gateTopologyBeta) && lowerCaseOptionErrors.Has(s.release):
 			add("topology manager policy beta-level options not enabled, but option %q provided", name)
-		case l == beta && !s.on(gateTopologyBeta):
+		case l == beta && !s.gateOn(gateTopologyBeta):
 			add("Topology Manager Policy Beta-level Options not enabled, but option %q provided", name)
 		case name == optClosest:
 			if _, err := strconv.ParseBool(given[name]); err != nil {

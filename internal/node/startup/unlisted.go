@@ -8,11 +8,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
-// UnlistedPods are pods that may have CPUs of their own by the other files of a node, while
-// cpu_manager_state does not list as many.
+// UnlistedPods are pods that may have exclusive CPUs according to the node's other files, while
+// cpu_manager_state lists fewer or none for them.
 type UnlistedPods struct {
-	// Pods are how many CPUs each may have: 0 if all that is known is that it has memory
-	// of its own, -1 if it may have none.
+	// Pods are how many CPUs each may have: 0 if it is only known to have guaranteed memory,
+	// -1 if it may have none.
 	Pods map[string]int
 	// All: the files name every pod that was admitted.
 	All bool
@@ -20,34 +20,34 @@ type UnlistedPods struct {
 	Unread bool
 	// PodLevelOnly are the pods that lack only pod-level CPUs on which no container runs.
 	PodLevelOnly []string
-	// containers are the CPUs of each container that is not listed; 0: unknown.
+	// containers are the CPU counts of the unlisted containers; 0: unknown.
 	containers []int
 }
 
-// HalfWritten reports whether n CPUs that nobody has are those of one container. So a
-// kubelet leaves them that is killed while it starts the container, or after it ended.
+// HalfWritten reports whether n unassigned CPUs are those of one container. A kubelet leaves
+// them behind if it is killed while it starts that container, or after the container ended.
 // It never leaves those of two.
-func (a UnlistedPods) HalfWritten(n int) bool {
-	return len(a.Pods) == 1 && !a.Unread && (slices.Contains(a.containers, n) || slices.Equal(a.containers, []int{0}))
+func (u UnlistedPods) HalfWritten(n int) bool {
+	return len(u.Pods) == 1 && !u.Unread && (slices.Contains(u.containers, n) || slices.Equal(u.containers, []int{0}))
 }
 
-// PodsUnlistedInMemory returns the pods that were admitted with memory of their own and have
-// none by st. It returns none if st is just half-written: what st reserves beyond its
+// PodsUnlistedInMemory returns the pods that were admitted with guaranteed memory but have no
+// entry in st. It returns none if st is just half-written: what st reserves beyond its
 // entries is the memory of one container.
-func (q *Input) PodsUnlistedInMemory(st *kubelet.MemoryState) (pods []Holder) {
-	allocated, ok := new(UnlistedPods).read(q, AllocatedPods).(*kubelet.AllocatedState)
-	var more int64
+func (in *Input) PodsUnlistedInMemory(st *kubelet.MemoryState) (pods []Holder) {
+	allocated, ok := in.IntactContent(AllocatedPods).(*kubelet.AllocatedState)
+	var surplus int64
 	for _, n := range st.MachineState {
 		if n != nil && n.MemoryMap[resourceMemory] != nil {
-			more += int64(n.MemoryMap[resourceMemory].Reserved)
+			surplus += int64(n.MemoryMap[resourceMemory].Reserved)
 		}
 	}
 	listed := map[string]bool{}
 	for _, h := range holdersOf(st) {
 		listed[h.Pod] = true
-		more -= int64(h.Memory[string(resourceMemory)])
+		surplus -= int64(h.Memory[string(resourceMemory)])
 	}
-	if !ok || more <= 0 {
+	if !ok || surplus <= 0 {
 		return nil
 	}
 	all := allocated.ByPod()
@@ -56,7 +56,7 @@ func (q *Input) PodsUnlistedInMemory(st *kubelet.MemoryState) (pods []Holder) {
 			continue
 		}
 		for _, c := range all[pod].ContainerResources {
-			if size, _ := c.Requests[resourceMemory].Int64(); size == more {
+			if size, _ := c.Requests[resourceMemory].Int64(); size == surplus {
 				return nil
 			}
 		}
@@ -66,71 +66,89 @@ func (q *Input) PodsUnlistedInMemory(st *kubelet.MemoryState) (pods []Holder) {
 }
 
 // UnlistedPods compares st with the node's other files.
-func (q *Input) UnlistedPods(st *kubelet.CPUState) UnlistedPods {
-	a := UnlistedPods{Pods: map[string]int{}}
-	told := map[string]bool{}
+func (in *Input) UnlistedPods(st *kubelet.CPUState) UnlistedPods {
+	u := UnlistedPods{Pods: map[string]int{}}
+	admitted := map[string]bool{}
 	for _, file := range []string{PodStatusManager, AllocatedPods, ActuatedPods} {
-		allocated, ok := a.read(q, file).(*kubelet.AllocatedState)
+		allocated, ok := u.readFile(in, file).(*kubelet.AllocatedState)
 		if !ok {
 			continue
 		}
-		a.All = a.All || file == AllocatedPods && q.keepsAllocated()
+		if file == AllocatedPods && in.recordsAllAllocations() {
+			u.All = true
+		}
+		hasLimits := allocated.Lists == nil // up to 1.31, only requests are listed
 		for pod, r := range allocated.ByPod() {
-			told[pod] = true
-			may, limits := 0, allocated.Lists == nil // up to 1.31, only requests are listed
-			if limits && !holdings.Guaranteed(r) {
+			admitted[pod] = true
+			if hasLimits && !holdings.Guaranteed(r) {
 				continue
 			}
-			for name, c := range r.ContainerResources {
-				if n := holdings.WholeCPUs(c, limits); n > len(cpulist.Of(st.Entries[pod][name])) && st.PodEntries[pod] == "" {
-					may += n
-					a.containers = append(a.containers, n)
-				}
-			}
-			if r.PodLevelResources != nil && q.Settings().AssignsToPods() {
-				if n := holdings.WholeCPUs(*r.PodLevelResources, limits); n > holdings.PodCPUs(st, pod).Size() {
-					if listed := len(st.Entries[pod]); may == 0 && listed > 0 && listed == len(r.ContainerResources) && file == AllocatedPods {
-						a.PodLevelOnly = append(a.PodLevelOnly, pod)
+			cpus := u.addContainers(st, pod, r, hasLimits)
+			if r.PodLevelResources != nil && in.Settings().AssignsToPods() {
+				if n := holdings.WholeCPUs(*r.PodLevelResources, hasLimits); n > holdings.PodCPUs(st, pod).Size() {
+					listed := len(st.Entries[pod])
+					containersComplete := cpus == 0 && listed > 0 && listed == len(r.ContainerResources)
+					if containersComplete && file == AllocatedPods {
+						u.PodLevelOnly = append(u.PodLevelOnly, pod)
 					}
-					may = n
-					a.containers = append(a.containers, n)
+					cpus = n
+					u.containers = append(u.containers, n)
 				}
 			}
-			if may > 0 {
-				a.Pods[pod] = may
+			if cpus > 0 {
+				u.Pods[pod] = cpus
 			}
 		}
 	}
-	for _, file := range []string{MemoryManagerState, DeviceCheckpoint, DRAManagerState} {
-		memory, _ := a.read(q, file).(*kubelet.MemoryState)
-		for _, pod := range q.AssignedPods(file) {
-			if _, known := a.Pods[pod]; known || told[pod] || holdings.PodCPUs(st, pod).Size() > 0 {
-				continue
-			}
-			if a.Pods[pod] = -1; memory != nil {
-				a.Pods[pod] = 0
-				a.containers = append(a.containers, make([]int, len(memory.Entries[pod]))...)
-			}
-		}
-	}
-	return a
+	u.addOtherHolders(in, st, admitted)
+	return u
 }
 
-// read returns what a file says; nil if the file is missing or damaged.
-func (a *UnlistedPods) read(q *Input, file string) any {
-	if _, found := q.Files[file]; !found {
-		a.Unread = a.Unread || q.Gaps.File(file) != nil
+// addContainers records the containers of a pod that request more whole CPUs than st lists for
+// them, and returns the sum of their requests.
+func (u *UnlistedPods) addContainers(st *kubelet.CPUState, pod string, r kubelet.PodResources, hasLimits bool) (cpus int) {
+	for name, c := range r.ContainerResources {
+		if n := holdings.WholeCPUs(c, hasLimits); n > len(cpulist.Of(st.Entries[pod][name])) && st.PodEntries[pod] == "" {
+			cpus += n
+			u.containers = append(u.containers, n)
+		}
+	}
+	return cpus
+}
+
+// addOtherHolders records the pods that hold memory, devices or claims, but have no CPUs in st
+// and no recorded requests.
+func (u *UnlistedPods) addOtherHolders(in *Input, st *kubelet.CPUState, admitted map[string]bool) {
+	for _, file := range []string{MemoryManagerState, DeviceCheckpoint, DRAManagerState} {
+		memory, _ := u.readFile(in, file).(*kubelet.MemoryState)
+		for _, pod := range in.AssignedPods(file) {
+			if _, known := u.Pods[pod]; known || admitted[pod] || holdings.PodCPUs(st, pod).Size() > 0 {
+				continue
+			}
+			u.Pods[pod] = -1
+			if memory != nil {
+				u.Pods[pod] = 0
+				u.containers = append(u.containers, make([]int, len(memory.Entries[pod]))...)
+			}
+		}
+	}
+}
+
+// readFile returns the content of an intact file, or nil. It sets Unread for a damaged or unreadable one.
+func (u *UnlistedPods) readFile(in *Input, file string) any {
+	if _, found := in.Files[file]; !found {
+		u.Unread = u.Unread || in.Gaps.File(file) != nil
 		return nil
 	}
-	v := q.Verdict(file)
+	v := in.Verdict(file)
 	if v.State != kubelet.StateOK {
-		a.Unread = true
+		u.Unread = true
 		return nil
 	}
 	return v.Content
 }
 
-// keepsAllocated reports whether the kubelet writes down what every pod is given.
-func (q *Input) keepsAllocated() bool {
-	return q.Settings().GateOn(gateInPlaceResize)
+// recordsAllAllocations reports whether the kubelet lists every pod in allocated_pods_state.
+func (in *Input) recordsAllAllocations() bool {
+	return in.Settings().GateOn(gateInPlaceResize)
 }

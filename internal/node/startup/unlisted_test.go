@@ -11,14 +11,14 @@ import (
 func TestSharedCPUs(t *testing.T) {
 	n := newNode(t)
 	n.cpu.Entries["p2"] = map[string]string{"a": "9"}
-	q := n.question()
+	q := n.input()
 	a := startOne(t, q)
 	report := reportOf(t, q)
 	if f := report.Findings; !a.Starts || len(f) != 1 || f[0].Code != "cpu-held-twice" || f[0].Severity != kubelet.SeverityWarning {
-		t.Errorf("%t %+v", a.Starts, f)
+		t.Errorf("got starts=%t and %+v, want a start with only the warning cpu-held-twice", a.Starts, f)
 	}
 	p := problem.Problems(q, a)
 	if len(p) != 1 || p[0].Stops || len(p[0].Pods) != 2 {
-		t.Errorf("%+v", p)
+		t.Errorf("got %+v, want one problem of 2 pods that does not stop the kubelet", p)
 	}
 }

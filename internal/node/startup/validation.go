@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	resourceCPU    = "cpu"
-	resourceMemory = "memory"
-	hugepages      = "hugepages-"
+	resourceCPU     = "cpu"
+	resourceMemory  = "memory"
+	hugepagesPrefix = "hugepages-"
 )
 
 // checkValidation is the part of ValidateKubeletConfiguration
@@ -23,74 +23,87 @@ const (
 func (s *start) checkValidation() {
 	c := &s.config
 	var faults []Step
-	add := func(path, value, format string, args ...any) {
+	var add addFault = func(path, value, format string, args ...any) {
 		text := fmt.Sprintf(format, args...)
 		faults = append(faults, Step{Path: path, File: value, Error: "invalid configuration: " + text, reason: text})
 	}
-	if s.q.Only == "" { // a manager alone is not asked about these
-		s.checkKeys(add)
+	if s.input.Only == "" { // a manager alone does not check these
+		s.checkKeyAlgorithms(add)
 	}
 	policies := []string{topologyNone, topologyBestEffort, topologyRestricted, topologySingleNode}
 	if p := c.TopologyManagerPolicy; !slices.Contains(policies, p) {
 		add("topologyManagerPolicy", p, "topologyManagerPolicy (--topology-manager-policy) %q must be one of: %q", p, policies)
 	}
 	if p := c.TopologyManagerScope; p != scopeContainer && p != scopePod {
-		add("topologyManagerScope", p, "topologyManagerScope (--topology-manager-scope) %q must be one of: %q, or %q", p, scopeContainer, scopePod)
+		add("topologyManagerScope", p, "topologyManagerScope (--topology-manager-scope) %q must be one of: %q, or %q",
+			p, scopeContainer, scopePod)
 	}
-	if s.q.Only == "" {
+	if s.input.Only == "" {
 		s.checkGatedFields(add)
 	}
 	if set := c.ReservedSystemCPUs; set != "" {
 		if c.SystemReservedCgroup != "" || c.KubeReservedCgroup != "" {
-			add("reservedSystemCPUs", set, "can't use reservedSystemCPUs (--reserved-cpus) with systemReservedCgroup (--system-reserved-cgroup) or kubeReservedCgroup (--kube-reserved-cgroup)")
+			add("reservedSystemCPUs", set, "can't use reservedSystemCPUs (--reserved-cpus) with "+
+				"systemReservedCgroup (--system-reserved-cgroup) or kubeReservedCgroup (--kube-reserved-cgroup)")
 		}
 		if _, err := cpulist.ParseRanges(set); err != nil {
 			add("reservedSystemCPUs", set, "unable to parse reservedSystemCPUs (--reserved-cpus) %v, error: %v", set, err)
 		}
 	}
-	const prefix = "failed to validate kubelet configuration, error: "
-	suffix := ""
-	if s.q.Only == "" { // else there is no log
-		suffix = fmt.Sprintf(", path: &TypeMeta{Kind:%s,APIVersion:%s,}", c.Kind, c.APIVersion)
-	}
-	var lines []string
-	var all []Step
 	groups := validateReservedMemory(c.ReservedMemory)
-	if s.q.Machine.CgroupV1 && c.FailCgroupV1 != nil && *c.FailCgroupV1 {
-		text := "kubelet is configured to not run on a host using cgroup v1. cgroup v1 support is in maintenance mode"
+	if s.input.Machine.CgroupV1 && c.FailCgroupV1 != nil && *c.FailCgroupV1 {
+		text := "kubelet is configured to not run on a host using cgroup v1. cgroup v1 support is "
 		if dropsCgroupV1.Has(s.release) {
-			text = "kubelet is configured to not run on a host using cgroup v1. cgroup v1 support is unsupported and will be removed in a future release"
+			text += "unsupported and will be removed in a future release"
+		} else {
+			text += "in maintenance mode"
 		}
 		groups = append(groups, [][]Step{{{Path: "failCgroupV1", Machine: "cgroup v1", Error: text}}})
 	}
-	for i, order := range orders(faults, groups, config.MaxLines) {
+	s.recordValidation(faults, groups)
+}
+
+// addFault records that a field has an invalid value.
+type addFault func(field, value, format string, args ...any)
+
+// recordValidation passes the stage, or fails it with every line in which the kubelet may print
+// the faults. The arguments are those of possibleOrders.
+func (s *start) recordValidation(faults []Step, groups [][][]Step) {
+	const prefix = "failed to validate kubelet configuration, error: "
+	suffix := ""
+	if s.input.Only == "" { // else there is no log
+		suffix = fmt.Sprintf(", path: &TypeMeta{Kind:%s,APIVersion:%s,}", s.config.Kind, s.config.APIVersion)
+	}
+	var lines []string
+	var all []Step
+	for i, order := range possibleOrders(faults, groups, config.MaxLines) {
 		if len(order) == 0 {
-			s.passed(StageValidation)
+			s.markPassed(StageValidation)
 			return
 		}
 		texts := make([]string, len(order))
 		for j := range order {
 			texts[j] = order[j].Error
 		}
-		if lines = append(lines, prefix+config.Aggregate(texts)+suffix); i == 0 {
+		lines = append(lines, prefix+config.Aggregate(texts)+suffix)
+		if i == 0 {
 			all = order
 		}
 	}
 	for i := range all {
 		all[i].Error = prefix + all[i].Error + suffix
 	}
-	s.failAs(StageValidation, all, lines)
+	s.failTogether(StageValidation, all, lines)
 }
 
-// orders returns the orders in which faults are printed: the fixed ones first,
-// then the groups one after the other, each with its parts in any order. Of
-// more orders than limit there are the first ones.
-func orders(fixed []Step, groups [][][]Step, limit int) [][]Step {
+// possibleOrders returns up to limit orders in which faults may be printed: the fixed ones
+// first, then the groups one after the other, each with its parts in any order.
+func possibleOrders(fixed []Step, groups [][][]Step, limit int) [][]Step {
 	out := [][]Step{slices.Clone(fixed)}
 	for _, parts := range groups {
 		var longer [][]Step
 		for _, head := range out {
-			permute(parts, func(order [][]Step) bool {
+			forEachPermutation(parts, func(order [][]Step) bool {
 				longer = append(longer, slices.Concat(append([][]Step{head}, order...)...))
 				return len(longer) < limit
 			})
@@ -103,9 +116,9 @@ func orders(fixed []Step, groups [][][]Step, limit int) [][]Step {
 	return out
 }
 
-// permute calls f with each order of list, which f must not keep, until it
+// forEachPermutation calls f with each order of list, which f must not keep, until it
 // returns false.
-func permute[T any](list []T, f func([]T) bool) bool {
+func forEachPermutation[T any](list []T, f func([]T) bool) bool {
 	list = slices.Clone(list)
 	var place func(at int) bool
 	place = func(at int) bool {
@@ -122,20 +135,6 @@ func permute[T any](list []T, f func([]T) bool) bool {
 		return true
 	}
 	return place(0)
-}
-
-// failAs notes faults that are printed together, in one of several lines.
-func (s *start) failAs(stage string, faults []Step, lines []string) {
-	ended := s.ended
-	s.ended = true // the faults do not stand alone
-	s.failOneOf(stage, faults, false)
-	if s.ended = ended; ended {
-		return
-	}
-	for _, line := range lines {
-		s.meet(Step{Stage: stage, Error: line, Prefix: faults[0].Prefix})
-	}
-	s.ended = true
 }
 
 // validateReservedMemory returns the faults by NUMA node and, within it, by
@@ -155,7 +154,7 @@ func validateReservedMemory(list []MemoryReservation) (faults [][][]Step) {
 				ofKind = append(ofKind, Step{Path: fmt.Sprintf("reservedMemory[%d].limits.%s", i, name), File: r.Limits[name],
 					Error: "invalid configuration: " + text, reason: text})
 			}
-			if name != resourceMemory && !strings.HasPrefix(name, hugepages) {
+			if name != resourceMemory && !strings.HasPrefix(name, hugepagesPrefix) {
 				add("the limit type %q for NUMA node %d is not supported, only [memory hugepages-<HugePageSize>] is accepted", name, r.NUMANode)
 			}
 			if q, err := quantity.Parse(r.Limits[name]); err == nil && q.Sign() == 0 {
@@ -176,8 +175,8 @@ func validateReservedMemory(list []MemoryReservation) (faults [][][]Step) {
 	return faults
 }
 
-// checkKeys looks at the algorithms of the kubelet's keys, which 1.38 and newer have.
-func (s *start) checkKeys(add func(field, value, format string, args ...any)) {
+// checkKeyAlgorithms validates the algorithms of the kubelet's keys, which 1.38 and newer have.
+func (s *start) checkKeyAlgorithms(add addFault) {
 	c := &s.config
 	known := []string{"ECDSA-P256", "ECDSA-P384", "RSA-2048", "RSA-3072", "RSA-4096", "ML-DSA-44", "ML-DSA-65", "ML-DSA-87"}
 	check := func(field string, key *string) {
@@ -189,30 +188,34 @@ func (s *start) checkKeys(add func(field, value, format string, args ...any)) {
 	check("serverCertificateKeyAlgorithm", c.ServerKey)
 	old := []string{"", "VersionTLS10", "VersionTLS11", "VersionTLS12"}
 	if key := c.ServerKey; key != nil && slices.Contains(known[5:], *key) && slices.Contains(old, c.TLSMinVersion) {
-		add("tlsMinVersion", c.TLSMinVersion, "tlsMinVersion %q is incompatible with serverCertificateKeyAlgorithm %q, ML-DSA requires VersionTLS13", c.TLSMinVersion, *key)
+		add("tlsMinVersion", c.TLSMinVersion,
+			"tlsMinVersion %q is incompatible with serverCertificateKeyAlgorithm %q, ML-DSA requires VersionTLS13", c.TLSMinVersion, *key)
 	}
 }
 
 // checkGatedFields looks at the fields that may only be set while a feature gate
 // is on.
-func (s *start) checkGatedFields(add func(field, value, format string, args ...any)) {
+func (s *start) checkGatedFields(add addFault) {
 	c := &s.config
 	period := c.CrashLoopBackOff.MaxContainerRestartPeriod
 	length, _ := time.ParseDuration(period)
-	switch on := s.on(config.GateRestartPeriod); {
+	switch on := s.gateOn(config.GateRestartPeriod); {
 	case on && period == "":
 		add("crashLoopBackOff", "", "FeatureGate KubeletCrashLoopBackOffMax is enabled, CrashLoopBackOff.MaxContainerRestartPeriod must be set")
 	case on && (length < time.Second || length.Milliseconds() > 300_000):
-		add("crashLoopBackOff", period, "CrashLoopBackOff.MaxContainerRestartPeriod (got: %v seconds) must be set between 1s and 300s", length.Seconds())
+		add("crashLoopBackOff", period,
+			"CrashLoopBackOff.MaxContainerRestartPeriod (got: %v seconds) must be set between 1s and 300s", length.Seconds())
 	case !on && period != "":
-		add("crashLoopBackOff", period, "FeatureGate KubeletCrashLoopBackOffMax not enabled, CrashLoopBackOff.MaxContainerRestartPeriod must not be set")
+		add("crashLoopBackOff", period,
+			"FeatureGate KubeletCrashLoopBackOffMax not enabled, CrashLoopBackOff.MaxContainerRestartPeriod must not be set")
 	}
+	const pullField = "imagePullCredentialsVerificationPolicy"
 	pulls := []string{"NeverVerify", "NeverVerifyPreloadedImages", "NeverVerifyAllowlistedImages", "AlwaysVerify"}
-	switch on := s.on(config.GateImagePull); {
+	switch on := s.gateOn(config.GateImagePull); {
 	case on && !slices.Contains(pulls, c.ImagePullPolicy):
-		add("imagePullCredentialsVerificationPolicy", c.ImagePullPolicy, "option %q specified for imagePullCredentialsVerificationPolicy. Valid options are %q, %q, %q or %q",
+		add(pullField, c.ImagePullPolicy, "option %q specified for "+pullField+". Valid options are %q, %q, %q or %q",
 			c.ImagePullPolicy, pulls[0], pulls[1], pulls[2], pulls[3])
 	case !on && c.ImagePullPolicy != "":
-		add("imagePullCredentialsVerificationPolicy", c.ImagePullPolicy, "`imagePullCredentialsVerificationPolicy` must not be set if KubeletEnsureSecretPulledImages feature gate is not enabled")
+		add(pullField, c.ImagePullPolicy, "`"+pullField+"` must not be set if KubeletEnsureSecretPulledImages feature gate is not enabled")
 	}
 }

@@ -25,8 +25,9 @@ func checkScoreWeights(list string) error {
 			return fmt.Errorf("empty resource name in weight entry %q", entry)
 		case strings.HasPrefix(name, quotaPrefix):
 			return fmt.Errorf(badName, name, entry, `must not use the "requests." prefix (reserved for quota notation)`)
-		case name != resourceCPU && name != resourceMemory && !strings.HasPrefix(name, hugepages) && !isExtendedResource(name):
-			return fmt.Errorf(badName, name, entry, "must be a known native resource (cpu, memory, hugepages-<size>) or a valid extended resource (e.g., nvidia.com/gpu)")
+		case name != resourceCPU && name != resourceMemory && !strings.HasPrefix(name, hugepagesPrefix) && !isExtendedResource(name):
+			return fmt.Errorf(badName, name, entry,
+				"must be a known native resource (cpu, memory, hugepages-<size>) or a valid extended resource (e.g., nvidia.com/gpu)")
 		case err != nil:
 			return fmt.Errorf("invalid weight value for %q: %w", name, err)
 		case weight < 0 || weight > 100:

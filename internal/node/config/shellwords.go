@@ -5,8 +5,11 @@ import (
 	"strings"
 )
 
+// escapedInQuotes are the characters that a backslash escapes within double quotes.
+const escapedInQuotes = "\"\\$`"
+
 // Words splits a line as a shell does: at white space, but not within quotes
-// or behind a backslash. Nothing is expanded.
+// or after a backslash. Nothing is expanded.
 func Words(line string) ([]string, error) {
 	var all []string
 	var word strings.Builder
@@ -16,7 +19,7 @@ func Words(line string) ([]string, error) {
 	for _, c := range line {
 		switch {
 		case escaped:
-			if quote == '"' && c != '"' && c != '\\' && c != '$' && c != '`' {
+			if quote == '"' && !strings.ContainsRune(escapedInQuotes, c) {
 				word.WriteByte('\\')
 			}
 			word.WriteRune(c)

@@ -9,12 +9,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
-// assumedMachine has what the state files and the configuration count on, for a node
-// whose machine is not known: what a kubelet refuses there, it refuses everywhere.
-func (q *Input) assumedMachine() machine.Machine {
+// assumedMachine returns a machine with everything that the state files and the configuration
+// need. It stands in for an unknown machine: what a kubelet refuses there, it refuses everywhere.
+func (in *Input) assumedMachine() machine.Machine {
 	const plenty = 1 << 50
 	nodes := map[int]*machine.Node{}
-	if st, ok := q.Verdict(MemoryManagerState).Content.(*kubelet.MemoryState); ok {
+	if st, ok := in.Verdict(MemoryManagerState).Content.(*kubelet.MemoryState); ok {
 		for id, node := range st.MachineState {
 			n := &machine.Node{ID: id}
 			if node == nil {
@@ -30,7 +30,8 @@ func (q *Input) assumedMachine() machine.Machine {
 			nodes[id] = n
 		}
 	}
-	settings, fromState := q.Settings(), len(nodes) > 0
+	settings := in.Settings()
+	fromState := len(nodes) > 0
 	for _, r := range settings.ReservedMemory {
 		if id := int(r.NUMANode); nodes[id] == nil {
 			nodes[id] = &machine.Node{ID: id, Memory: plenty}
@@ -46,7 +47,7 @@ func (q *Input) assumedMachine() machine.Machine {
 		nodes[0] = &machine.Node{Memory: plenty}
 	}
 	cpus, _ := cpulist.Parse(settings.ReservedSystemCPUs, machine.MaxCPUs)
-	if st, ok := q.Verdict(CPUManagerState).Content.(*kubelet.CPUState); ok {
+	if st, ok := in.Verdict(CPUManagerState).Content.(*kubelet.CPUState); ok {
 		cpus = cpulist.New(slices.Concat(cpus, knownCPUs(st)))
 	}
 	if len(cpus) == 0 {
@@ -63,11 +64,11 @@ func (q *Input) assumedMachine() machine.Machine {
 	return m
 }
 
-// assumedMemory is the machine with its own CPUs, and the memory that the files count on.
-func (q *Input) assumedMemory() machine.Machine {
-	m := q.Machine
+// withAssumedMemory returns the machine with its real CPUs and the memory of assumedMachine.
+func (in *Input) withAssumedMemory() machine.Machine {
+	m := in.Machine
 	m.Nodes = slices.Clone(m.Nodes)
-	for _, assumed := range q.assumedMachine().Nodes {
+	for _, assumed := range in.assumedMachine().Nodes {
 		i, found := slices.BinarySearchFunc(m.Nodes, assumed.ID, func(n machine.Node, id int) int { return cmp.Compare(n.ID, id) })
 		if !found { // a NUMA node without CPUs
 			m.Nodes = slices.Insert(m.Nodes, i, machine.Node{ID: assumed.ID})

@@ -12,16 +12,16 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// restored is what each release makes of a file.
-type restored struct {
+// fileAnswers is what each release does with a state file.
+type fileAnswers struct {
 	missing bool
 	answers map[string]kubelet.Answer
-	why     string // there are no answers
+	why     string // why there are no answers
 }
 
-// restore asks what the kubelets make of a file. All releases whose gates are
-// set alike are answered for at once, as most of the work is the same.
-func (s *start) restore(name, policy string) restored {
+// judgeForReleases returns what the kubelets do with a file. All releases with the same
+// gates are judged at once, as most of the work is the same.
+func (s *start) judgeForReleases(name, policy string) fileAnswers {
 	gates := map[string]bool{}
 	key := name
 	for _, gate := range []string{gatePodManagers, gateCPUResize} {
@@ -32,16 +32,18 @@ func (s *start) restore(name, policy string) restored {
 		gates[gate] = s.config.GateOnIn(like, gate)
 		key += " " + strconv.FormatBool(gates[gate])
 	}
-	if r, known := s.restored[key]; known {
+	if r, known := s.judgedFiles[key]; known {
 		return r
 	}
-	r := restored{answers: map[string]kubelet.Answer{}}
-	_, found := s.q.Files[name]
-	if r.missing = !found && !s.q.Directories[name]; !r.missing {
-		opts := kubelet.Options{Kind: kubelet.KindOfName(name), FileName: name, Releases: s.q.Releases, RootDir: s.q.RootDir, Gates: gates, Policy: policy, Containers: s.q.Containers}
+	r := fileAnswers{answers: map[string]kubelet.Answer{}}
+	_, found := s.input.Files[name]
+	r.missing = !found && !s.input.Directories[name]
+	if !r.missing {
+		opts := kubelet.Options{Kind: kubelet.KindOfName(name), FileName: name, Releases: s.input.Releases,
+			RootDir: s.input.RootDir, Gates: gates, Policy: policy, Containers: s.input.Containers}
 		var v kubelet.Verdict
 		if found {
-			v = s.q.open(name).judge(opts)
+			v = s.input.openFile(name).judge(opts)
 		} else {
 			v = kubelet.JudgeDirectory(opts)
 		}
@@ -52,7 +54,7 @@ func (s *start) restore(name, policy string) restored {
 			r.why = fmt.Sprintf("%s: %s", name, v.Damage.Error)
 		}
 	}
-	s.restored[key] = r
+	s.judgedFiles[key] = r
 	return r
 }
 
@@ -61,11 +63,11 @@ func newestRelease() string {
 	return releases[len(releases)-1].Name
 }
 
-// restoreFile returns what this kubelet holds after it restored a file: nil,
-// and a step, if it refuses. fresh is what it holds without a file.
+// restoreFile returns the state that this kubelet restores from a file, or fresh if there is
+// no file. If the kubelet refuses the file, it records the failure and returns nil.
 func (s *start) restoreFile(stage, name, policy string, fresh any) any {
-	r := s.restore(name, policy)
-	if s.unreadable(stage, name) && r.missing {
+	r := s.judgeForReleases(name, policy)
+	if s.stopIfUnreadable(stage, name) && r.missing {
 		return nil
 	}
 	if r.missing {
@@ -74,7 +76,7 @@ func (s *start) restoreFile(stage, name, policy string, fresh any) any {
 	a, known := r.answers[s.release]
 	switch {
 	case !known:
-		s.undecided(stage, cmp.Or(r.why, fmt.Sprintf("what this kubelet makes of the %s is not known", name)))
+		s.stopUndecided(stage, cmp.Or(r.why, fmt.Sprintf("what this kubelet makes of the %s is not known", name)))
 		return nil
 	case a.Verdict == kubelet.Refused:
 		cause := finding.FileRefused
@@ -91,13 +93,13 @@ func (s *start) restoreFile(stage, name, policy string, fresh any) any {
 		s.failOneOf(stage, faults, false)
 		return nil
 	case a.Verdict == kubelet.Lossy:
-		s.step(stage, lossy(finding.StateIgnored, name, a.Lost))
+		s.addStep(stage, ignoredPathsStep(finding.StateIgnored, name, a.Lost))
 	}
 	return a.State()
 }
 
-// lossy is the reading of a file of which the kubelet ignores some paths.
-func lossy(cause finding.Row, file string, lost []string) Step {
+// ignoredPathsStep returns the warning for a file of which the kubelet ignores some paths.
+func ignoredPathsStep(cause finding.Row, file string, lost []string) Step {
 	const limit = 5
 	ignored := strings.Join(lost[:min(limit, len(lost))], ", ")
 	if n := len(lost) - limit; n > 0 {
@@ -106,10 +108,10 @@ func lossy(cause finding.Row, file string, lost []string) Step {
 	return Step{OK: true, cause: cause, Path: file, Warning: "the kubelet forgets " + ignored, ignored: ignored}
 }
 
-// checkFile is the reading of a file whose content is not looked at any further.
+// checkFile restores a file whose content needs no further check.
 func (s *start) checkFile(stage, name string) {
 	s.restoreFile(stage, name, "", nil)
-	s.passed(stage)
+	s.markPassed(stage)
 }
 
 // checkAllocated reads the files of allocated pods that the release has.
@@ -123,23 +125,27 @@ func (s *start) checkAllocated() {
 
 // checkDevices reads the device manager's file, which stops no kubelet.
 func (s *start) checkDevices() {
-	if s.unreadable(StageDevices, DeviceCheckpoint) {
+	if s.stopIfUnreadable(StageDevices, DeviceCheckpoint) {
 		return
 	}
-	r := s.restore(DeviceCheckpoint, "")
+	r := s.judgeForReleases(DeviceCheckpoint, "")
 	a, known := r.answers[s.release]
+	warn := func(text string) {
+		s.addStep(StageDevices, Step{OK: true, cause: finding.DevicesIgnored, Path: DeviceCheckpoint, Warning: text})
+	}
 	switch {
-	case r.missing || known && a.Verdict == kubelet.Accepted:
-		s.passed(StageDevices)
-	case known && a.Verdict == kubelet.Lossy:
-		s.step(StageDevices, lossy(finding.DevicesIgnored, DeviceCheckpoint, a.Lost))
-	case known && s.q.Directories[DeviceCheckpoint]:
-		s.step(StageDevices, Step{OK: true, cause: finding.DevicesIgnored, Path: DeviceCheckpoint, Warning: "the kubelet starts, but rejects each pod that asks for devices: " + a.Error})
-	case known:
-		s.step(StageDevices, Step{OK: true, cause: finding.DevicesIgnored, Path: DeviceCheckpoint,
-			Warning: "the kubelet starts without knowing which devices are in use: " + a.Error})
+	case r.missing:
+		s.markPassed(StageDevices)
+	case !known:
+		warn(cmp.Or(r.why, "what this kubelet makes of the file is not known"))
+	case a.Verdict == kubelet.Accepted:
+		s.markPassed(StageDevices)
+	case a.Verdict == kubelet.Lossy:
+		s.addStep(StageDevices, ignoredPathsStep(finding.DevicesIgnored, DeviceCheckpoint, a.Lost))
+	case s.input.Directories[DeviceCheckpoint]:
+		warn("the kubelet starts, but rejects each pod that asks for devices: " + a.Error)
 	default:
-		s.step(StageDevices, Step{OK: true, cause: finding.DevicesIgnored, Path: DeviceCheckpoint, Warning: cmp.Or(r.why, "what this kubelet makes of the file is not known")})
+		warn("the kubelet starts without knowing which devices are in use: " + a.Error)
 	}
 }
 

@@ -1,0 +1,92 @@
+package problem
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+)
+
+// FileWarnings returns the faults in files that the kubelets accept all the same; of one file,
+// unless only is empty. Unassigned CPUs and what a release ignores are left to [Problems], which
+// knows more about them.
+func FileWarnings(in startup.Input, results []startup.Result, only string) (all []kubelet.Finding) {
+	if blob, found := in.Files[only]; found {
+		in.Files = startup.Files{only: blob}
+	}
+	f := &finder{input: &in, results: results}
+	for _, name := range sortedKeys(in.Files) {
+		if !f.acceptedCleanly(name) {
+			continue
+		}
+		for _, fault := range in.Findings(name) {
+			switch fault.Code {
+			case finding.CPUsUnassigned.Code, finding.Ignores.Code, finding.Refused.Code:
+				continue
+			}
+			if fault.Severity != kubelet.SeverityInfo {
+				fault.Severity = kubelet.SeverityWarning
+				fault.Message = name + ": " + fault.Message
+				all = append(all, fault)
+			}
+		}
+	}
+	return all
+}
+
+// doubleAssignments finds pods to which an accepted file assigns the same CPUs or devices.
+func (f *finder) doubleAssignments() (all []Problem) {
+	if f.input.Only != "" {
+		return nil
+	}
+	for _, check := range []struct {
+		file string
+		row  finding.Row
+	}{{startup.CPUManagerState, finding.CPUHeldTwice}, {startup.DeviceCheckpoint, finding.DeviceHeldTwice}} {
+		if !f.acceptedCleanly(check.file) {
+			continue
+		}
+		p := Problem{Code: check.row.Code, File: check.file}
+		owners := f.podsByResource(check.file)
+		for _, key := range sortedKeys(owners) {
+			if len(owners[key]) > 1 {
+				for _, pod := range owners[key] {
+					p.Pods = addPod(p.Pods, pod)
+				}
+			}
+		}
+		if p.Pods != nil {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// podsByResource returns the pods to which an intact file assigns each CPU or device.
+func (f *finder) podsByResource(file string) map[string][]string {
+	owners := map[string][]string{}
+	switch st := f.input.IntactContent(file).(type) {
+	case *kubelet.CPUState:
+		for _, h := range f.holdersIn(file) {
+			for _, cpu := range cpulist.Of(h.CPUs) {
+				key := strconv.Itoa(cpu)
+				owners[key] = append(owners[key], h.Pod)
+			}
+		}
+	case *kubelet.DeviceState:
+		for _, e := range st.PodDeviceEntries {
+			for _, ids := range e.DeviceIDs {
+				for _, id := range ids {
+					key := e.ResourceName + " " + id
+					if !slices.Contains(owners[key], e.PodUID) {
+						owners[key] = append(owners[key], e.PodUID)
+					}
+				}
+			}
+		}
+	}
+	return owners
+}

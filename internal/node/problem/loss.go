@@ -1,0 +1,47 @@
+package problem
+
+import (
+	"fmt"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+)
+
+// lossByKind is what happens to pods that keep running while a file is deleted and the
+// kubelet restarts. It admits them again as if they had nothing, and moves containers
+// to other CPUs, but not to other memory.
+var lossByKind = map[kubelet.Kind]string{
+	kubelet.CPU:       "may get other CPUs, or be stopped if none fit",
+	kubelet.Memory:    "may have to share memory with other pods",
+	kubelet.Device:    "may lose their devices to others",
+	kubelet.DRA:       "may lose their devices to others",
+	kubelet.Allocated: "may be resized again",
+}
+
+// Loss says what happens to pods that lose their entries in a state file.
+func Loss(file string) string { return lossByKind[kubelet.KindOfName(file)] }
+
+// LossOf is Loss as a whole clause about a number of pods; 0: the number is not known.
+func LossOf(pods int, file string) string { return describeLoss(pods, Loss(file)) }
+
+// describeLoss says what happens to n pods unless they are drained.
+func describeLoss(n int, what string) string {
+	if n == 0 {
+		return "pods, if they go on running, " + what
+	}
+	if n == 1 {
+		return "1 pod, if it goes on running, " + what
+	}
+	return fmt.Sprintf("%d pods, if they go on running, %s", n, what)
+}
+
+// lossFinding returns the finding for a missing file, a missing entry or ignored pod-level resources.
+func (p *Problem) lossFinding() kubelet.Finding {
+	switch p.Code {
+	case finding.PodLevelIgnored.Code:
+		return finding.PodLevelIgnored.At(p.Path, p.File, describeLoss(len(p.Pods), "may get other CPUs, or be stopped"))
+	case finding.EntryMissing.Code:
+		return finding.EntryMissing.At(p.Path, p.File, LossOf(len(p.Pods), p.File))
+	}
+	return finding.FileMissing.At(p.Path, p.File, LossOf(len(p.Pods), p.File))
+}

@@ -1,0 +1,235 @@
+package startup
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+)
+
+// block is a memory block with its NUMA nodes and its type of memory as indices.
+type block struct {
+	nodes []int // indices
+	kind  int
+	size  uint64
+	group int // interned nodes, as a set
+	seq   int // interned nodes, in order
+}
+
+// assignment is the blocks of one container, or of a pod that is counted as a whole.
+type assignment []block
+
+// pod is the assignments that the kubelet replays without another pod's in between.
+type pod struct {
+	position    int // its place among the pods that hold something
+	assignments []assignment
+	rotates     bool // the assignments come in order, beginning at any of them
+	shape       int  // equal for pods with the same blocks
+}
+
+type replayKey struct {
+	state *kubelet.MemoryState
+	pods  bool // pods are counted as a whole
+}
+
+// memoryReplay holds the outcomes of replaying a state's assignments on an empty machine.
+type memoryReplay struct {
+	faults     []Step // blocks that cannot be replayed; any may be the first
+	incomplete bool   // there may be more outcomes
+	fresh      kubelet.NUMANodes
+	ids        []int                  // nodes, ascending
+	kinds      []kubelet.ResourceName // ascending
+	groups     map[int][]int          // node ids, by number of the set
+	count      []int                  // assignments by node
+	parts      []part
+	local      []int // index of a node in its part
+	rotates    bool  // the pods come in order, beginning at any of them
+	rounds     int   // how many beginnings there are, or 1
+
+	// Working state:
+	parent []int // union-find forest of the nodes
+	index  map[int]int
+	kindOf map[kubelet.ResourceName]int
+	intern map[string]int
+	budget int
+}
+
+// part is NUMA nodes that pods connect, with those pods and the possible outcomes by round.
+type part struct {
+	nodes    []int
+	pods     []pod
+	outcomes [][]nodesState
+}
+
+// replayMemory returns the states that the machine may be in after the assignments of st.
+func (s *start) replayMemory(st *kubelet.MemoryState, podLevel bool) *memoryReplay {
+	key := replayKey{st, podLevel}
+	if replay := s.replays[key]; replay != nil {
+		return replay
+	}
+	replay := &memoryReplay{fresh: s.freshNodes(s.systemReserved), groups: map[int][]int{}, index: map[int]int{},
+		kindOf: map[kubelet.ResourceName]int{}, intern: map[string]int{}, budget: maxReplaySteps}
+	s.replays[key] = replay
+	kinds := map[kubelet.ResourceName]bool{}
+	for i, id := range sortedKeys(replay.fresh) {
+		replay.ids = append(replay.ids, id)
+		replay.index[id] = i
+		replay.parent = append(replay.parent, i)
+		for name := range replay.fresh[id].MemoryMap {
+			kinds[name] = true
+		}
+	}
+	for i, name := range sortedKeys(kinds) {
+		replay.kinds = append(replay.kinds, name)
+		replay.kindOf[name] = i
+	}
+	replay.count = make([]int, len(replay.ids))
+	sorted := kubelet.AsWritten(s.input.Files[MemoryManagerState], kubelet.Memory)
+	pods := replay.readPods(st, podLevel, sorted)
+	replay.rounds = 1
+	if replay.rotates {
+		replay.rounds = max(1, len(pods))
+	}
+	if len(replay.faults) == 0 {
+		replay.splitIntoParts(pods)
+		for i := range replay.parts {
+			replay.findOutcomes(&replay.parts[i])
+		}
+	}
+	return replay
+}
+
+// smallMap is the size up to which a Go map is iterated in order, from a random entry on.
+const smallMap = 8
+
+// readPods converts the blocks of all pods and counts the assignments of each node. If the
+// file is sorted, so are the kubelet's maps, as long as they are small.
+func (replay *memoryReplay) readPods(st *kubelet.MemoryState, podLevel, sorted bool) (pods []pod) {
+	replay.rotates = sorted && len(st.Entries) <= smallMap
+	for _, uid := range sortedKeys(st.Entries) {
+		p := pod{position: len(pods), rotates: sorted && len(st.Entries[uid]) <= smallMap}
+		if held := st.PodEntries[uid].MemoryBlocks; podLevel && len(held) > 0 {
+			p.assignments = []assignment{replay.readAssignment(uid, "", held)}
+		} else {
+			for _, name := range sortedKeys(st.Entries[uid]) {
+				p.assignments = append(p.assignments, replay.readAssignment(uid, name, st.Entries[uid][name]))
+			}
+		}
+		p.assignments = slices.DeleteFunc(p.assignments, func(u assignment) bool { return len(u) == 0 })
+		if len(p.assignments) > 0 {
+			p.shape = replay.internID(p.key())
+			pods = append(pods, p)
+		}
+	}
+	return pods
+}
+
+// readAssignment converts the blocks of a container, or of the whole pod if name is empty. It
+// records a fault for a block on a NUMA node, or of a type, that the machine lacks.
+func (replay *memoryReplay) readAssignment(uid, name string, blocks []kubelet.Block) assignment {
+	var u assignment
+	for i, from := range blocks {
+		at := fmt.Sprintf("entries.%s.%s[%d]", uid, name, i)
+		if name == "" {
+			at = fmt.Sprintf("podEntries.%s[%d]", uid, i)
+		}
+		to := block{size: from.Size, kind: -1}
+		for _, id := range from.NUMAAffinity {
+			n, exists := replay.index[id]
+			if !exists {
+				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: at,
+					File: fmt.Sprint(id), Machine: fmt.Sprint(replay.ids),
+					Error: fmt.Sprintf("[memorymanager] (pod: %s, container: %s) the memory assignment uses the NUMA that does not exist",
+						uid, name)})
+				return nil
+			}
+			if replay.fresh[id].MemoryMap[from.Type] == nil {
+				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: at,
+					File: string(from.Type), Machine: fmt.Sprint(replay.kinds),
+					Error: fmt.Sprintf("[memorymanager] (pod: %s, container: %s) the memory assignment uses memory resource that does not exist",
+						uid, name)})
+				return nil
+			}
+			to.kind = replay.kindOf[from.Type]
+			to.nodes = append(to.nodes, n)
+		}
+		if len(to.nodes) == 0 {
+			continue // it takes no memory
+		}
+		for _, n := range to.nodes {
+			replay.count[n]++
+			replay.connectNodes(n, to.nodes[0])
+		}
+		to.seq = replay.internID(fmt.Sprint("sequence", to.nodes))
+		sorted := slices.Sorted(slices.Values(from.NUMAAffinity))
+		to.group = replay.internID(fmt.Sprint("group", sorted))
+		replay.groups[to.group] = sorted
+		u = append(u, to)
+	}
+	return u
+}
+
+// internID returns the same number for the same text.
+func (replay *memoryReplay) internID(text string) int {
+	n, known := replay.intern[text]
+	if !known {
+		n = len(replay.intern)
+		replay.intern[text] = n
+	}
+	return n
+}
+
+func (u assignment) key() string { return fmt.Sprint([]block(u)) }
+
+func (p pod) key() string {
+	keys := make([]string, len(p.assignments))
+	for i, u := range p.assignments {
+		keys[i] = u.key()
+	}
+	slices.Sort(keys)
+	return fmt.Sprintf("pod%q", keys)
+}
+
+// findRoot returns the node that represents all nodes connected to n.
+func (replay *memoryReplay) findRoot(n int) int {
+	for replay.parent[n] != n {
+		replay.parent[n] = replay.parent[replay.parent[n]]
+		n = replay.parent[n]
+	}
+	return n
+}
+
+func (replay *memoryReplay) connectNodes(n, m int) {
+	replay.parent[replay.findRoot(n)] = replay.findRoot(m)
+}
+
+// splitIntoParts divides the nodes and pods into independent parts. Each pod belongs to one
+// part, as its containers are replayed together.
+func (replay *memoryReplay) splitIntoParts(pods []pod) {
+	for _, p := range pods {
+		for _, u := range p.assignments {
+			replay.connectNodes(u[0].nodes[0], p.assignments[0][0].nodes[0])
+			for _, bl := range u {
+				replay.connectNodes(bl.nodes[0], u[0].nodes[0])
+			}
+		}
+	}
+	at := map[int]int{}
+	replay.local = make([]int, len(replay.ids))
+	for n := range replay.ids {
+		r := replay.findRoot(n)
+		i, known := at[r]
+		if !known {
+			i = len(replay.parts)
+			at[r] = i
+			replay.parts = append(replay.parts, part{})
+		}
+		replay.local[n] = len(replay.parts[i].nodes)
+		replay.parts[i].nodes = append(replay.parts[i].nodes, n)
+	}
+	for _, p := range pods {
+		i := at[replay.findRoot(p.assignments[0][0].nodes[0])]
+		replay.parts[i].pods = append(replay.parts[i].pods, p)
+	}
+}

@@ -1,0 +1,80 @@
+package startup
+
+import (
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+)
+
+// Config is what a kubelet is configured with.
+type Config = config.Config
+
+// MemoryReservation keeps memory of one NUMA node for the system.
+type MemoryReservation = config.MemoryReservation
+
+// Names of policies, as a kubelet spells them.
+const (
+	topologyNone       = "none"
+	topologyBestEffort = "best-effort"
+	topologyRestricted = "restricted"
+	topologySingleNode = "single-numa-node"
+
+	scopeContainer = "container"
+	scopePod       = "pod"
+)
+
+// Feature gates that change how a kubelet starts.
+const (
+	gateCPUOptions      = "CPUManagerPolicyOptions"
+	gateCPUAlpha        = "CPUManagerPolicyAlphaOptions"
+	gateCPUBeta         = "CPUManagerPolicyBetaOptions"
+	GateMemoryManager   = "MemoryManager"
+	gateTopologyOptions = "TopologyManagerPolicyOptions"
+	gateTopologyAlpha   = "TopologyManagerPolicyAlphaOptions"
+	gateTopologyBeta    = "TopologyManagerPolicyBetaOptions"
+	gatePodManagers     = kubelet.GatePodLevelResourceManagers
+	gateCPUResize       = kubelet.GateExclusiveCPUResize
+	gateInPlaceResize   = "InPlacePodVerticalScaling"
+	GateDRA             = "DynamicResourceAllocation"
+	GatePodLevel        = "PodLevelResources"
+	GatePodLevelResize  = "InPlacePodLevelResourcesVerticalScaling"
+)
+
+// gateOn reports whether a feature gate is on.
+func (s *start) gateOn(gate string) bool { return s.config.GateOn(gate) }
+
+// nonDefaultGates returns the gates that affect the start and differ from the release's defaults.
+func (s *start) nonDefaultGates() map[string]bool {
+	out := map[string]bool{}
+	for _, gate := range []string{gateCPUOptions, gateCPUAlpha, gateCPUBeta, GateMemoryManager, gateTopologyOptions, gateTopologyAlpha,
+		gateTopologyBeta, gatePodManagers, gateCPUResize, gateInPlaceResize, GateDRA} {
+		if on := s.gateOn(gate); on != config.GateOn(s.release, gate, nil) {
+			out[gate] = on
+		}
+	}
+	return out
+}
+
+// newestSelected returns the newest of the selected releases.
+func (in *Input) newestSelected() (release string) {
+	for _, name := range Releases() {
+		if in.selects(name) {
+			release = name
+		}
+	}
+	return release
+}
+
+// selects reports whether a release is one of those to simulate.
+func (in *Input) selects(release string) bool {
+	return len(in.Releases) == 0 || slices.Contains(in.Releases, release)
+}
+
+// SettingsIn returns what the kubelet of a release runs with.
+func (in *Input) SettingsIn(release string) config.Effective {
+	return config.Resolve(in.Config, release, in.Gates)
+}
+
+// Settings returns what the kubelet of the newest selected release runs with.
+func (in *Input) Settings() config.Effective { return in.SettingsIn(in.newestSelected()) }
