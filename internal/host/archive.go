@@ -33,13 +33,13 @@ const (
 // InArchive yields the nodes whose files are in an archive, or in several that follow
 // each other, each node in a directory of its own. Memory does not grow with their number.
 // An error is about a part of the archive that could not be read.
-func InArchive(w Options, src io.Reader) iter.Seq2[Options, error] {
+func InArchive(opts Options, src io.Reader) iter.Seq2[Options, error] {
 	return func(yield func(Options, error) bool) {
 		members, err := unpack.NewReader(src)
 		for ; err == nil; err = members.NextArchive() {
-			w.Root, w.Archive = "", input.NewArchive()
-			a := &archive{Archive: w.Archive, search: newSearch(w), yield: yield}
-			if !a.read(members) {
+			opts.Root, opts.Archive = "", input.NewArchive()
+			a := &archive{Archive: opts.Archive, search: newSearch(opts), yield: yield}
+			if !a.yieldNodes(members) {
 				return
 			}
 		}
@@ -49,117 +49,125 @@ func InArchive(w Options, src io.Reader) iter.Seq2[Options, error] {
 	}
 }
 
-// archive is one while it is read.
+// archive is the state of reading one archive.
 type archive struct {
 	*input.Archive
 	*search
-	yield   func(Options, error) bool
-	current string   // the last member
-	waiting []string // directories that are probably nodes, or in one; the oldest first
-	trimmed int      // bytes that were held after the last trim
-	nested  bool     // it has other archives in it
-	lost    error    // of the first file that could not be taken into account
+	yield        func(Options, error) bool
+	current      string   // the last member
+	waiting      []string // directories that are probably nodes, or in one; the oldest first
+	trimmed      int      // bytes that were held after the last trim
+	nested       bool     // it has other archives in it
+	firstIgnored error    // of the first file that could not be taken into account
 }
 
-// read reports whether to go on behind the archive.
-func (a *archive) read(members unpack.Reader) bool {
+// yieldNodes yields the nodes of one archive, and reports whether to continue with the next.
+func (a *archive) yieldNodes(members unpack.Reader) bool {
 	for {
 		h, err := members.Next()
 		if err == io.EOF {
 			a.current = ""
-			return a.release(0) && (a.lost == nil || a.yield(Options{}, a.lost)) && a.leftOver()
+			return a.yieldWaiting(0) && (a.firstIgnored == nil || a.yield(Options{}, a.firstIgnored)) && a.yieldRemaining()
 		}
 		if err == nil {
-			err = a.add(h, members)
+			err = a.addMember(h, members)
 		}
 		if err != nil {
-			if a.release(0) {
+			if a.yieldWaiting(0) {
 				a.yield(Options{}, err)
 			}
 			return false
 		}
 		window := maxWaiting
-		if len(a.above) > 0 {
+		if len(a.nodeParents) > 0 {
 			window = maxStreaming
 		}
-		if !a.release(window) || !a.makeRoom() {
+		if !a.yieldWaiting(window) || !a.makeRoom() {
 			return false
 		}
 	}
 }
 
-// add takes a file into account. After an error, the archive cannot be read any further.
-func (a *archive) add(h *tar.Header, src io.Reader) error {
-	if h.Name = path.Clean("/" + h.Name); len(h.Name) > maxPath || within(h.Name, "/"+finderMetadata) {
+// addMember stores a member. After an error, the archive cannot be read any further.
+func (a *archive) addMember(h *tar.Header, src io.Reader) error {
+	h.Name = path.Clean("/" + h.Name)
+	if len(h.Name) > maxPath || isWithin(h.Name, "/"+finderMetadata) {
 		return nil
 	}
 	a.current = h.Name
 	a.nested = a.nested || IsArchive(h.Name)
-	content, err := hold(h, src)
+	content, err := contentToHold(h, src)
 	if err != nil {
 		return err
 	}
 	switch err := a.Add(h, content); {
 	case err == nil:
-		a.notice(h.Name)
-	case a.lost != nil:
+		a.queueIfNode(h.Name)
+	case a.firstIgnored != nil:
 	case !errors.Is(err, input.ErrTaken):
-		a.lost = fmt.Errorf("%q %w", h.Name, err)
+		a.firstIgnored = fmt.Errorf("%q %opts", h.Name, err)
 	default:
-		a.lost = fmt.Errorf("%q comes long after other files of its node, and was ignored: pack the files of each node together", h.Name)
+		a.firstIgnored = fmt.Errorf("%q comes long after other files of its node, and was ignored: pack the files of each node together", h.Name)
 	}
 	return nil
 }
 
-// notice queues the directory that a member suggests to be a node. This only lets nodes go
-// early and in their order: leftOver finds any others.
-func (a *archive) notice(name string) {
+// queueIfNode queues the directory of a member if that looks like a node. The queue only serves to
+// yield nodes early and in order: yieldRemaining finds any others.
+func (a *archive) queueIfNode(name string) {
 	dir, _, found := strings.Cut(name+"/", node.StateDir+"/")
-	if found {
+	switch {
+	case found:
 		dir = path.Clean("/" + dir)
-	} else if dir = path.Dir(name); !isStateName(path.Base(name)) && !strings.HasSuffix(name, manifestFile) {
+	case isStateName(path.Base(name)) || strings.HasSuffix(name, manifestFile):
+		dir = path.Dir(name)
+	default:
 		return
 	}
 	n := len(a.waiting)
-	if n == 0 || a.waiting[n-1] != dir && n <= 2*maxBehind && !slices.Contains(a.waiting, dir) {
+	if n > 0 && a.waiting[n-1] == dir { // the usual case, which needs no search
+		return
+	}
+	if n <= 2*maxBehind && !slices.Contains(a.waiting, dir) {
 		a.waiting = append(a.waiting, dir)
 	}
 }
 
-func within(name, dir string) bool {
+func isWithin(name, dir string) bool {
 	return name == dir || strings.HasPrefix(name, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// release yields nodes, but not that of the current member, until no more than so many
-// bytes, and maxBehind nodes, are held.
-func (a *archive) release(most int) bool {
-	for i := 0; i < len(a.waiting) && (most == 0 || a.Held() > most || len(a.waiting) > maxBehind); {
-		if within(a.current, a.waiting[i]) {
+// yieldWaiting yields nodes, but not that of the current member, until at most maxBytes and
+// maxBehind nodes are held. Like the other methods that yield, it reports whether to continue.
+func (a *archive) yieldWaiting(maxBytes int) bool {
+	for i := 0; i < len(a.waiting) && (maxBytes == 0 || a.Held() > maxBytes || len(a.waiting) > maxBehind); {
+		if isWithin(a.current, a.waiting[i]) {
 			i++
 			continue
 		}
-		one, ok := a.around(a.waiting[i])
-		if ok && within(a.current, one.Root) && !slices.Contains(a.waiting[:i], one.Root) {
+		one, ok := a.enclosingNode(a.waiting[i])
+		if ok && isWithin(a.current, one.Root) && !slices.Contains(a.waiting[:i], one.Root) {
 			a.waiting[i] = one.Root
 			continue
 		}
 		a.waiting = slices.Delete(a.waiting, i, i+1)
-		if ok && !within(a.current, one.Root) && !a.take(one) {
+		if ok && !isWithin(a.current, one.Root) && !a.takeAndYield(one) {
 			return false
 		}
 	}
 	return true
 }
 
-func (a *archive) take(one Options) bool {
+// takeAndYield moves a node's files out of the archive, and yields the node.
+func (a *archive) takeAndYield(one Options) bool {
 	one.Archive = a.Take(one.Root)
-	for dir := path.Dir(one.Root); !a.above[dir]; dir = path.Dir(dir) {
-		a.above[dir] = true
+	for dir := path.Dir(one.Root); !a.nodeParents[dir]; dir = path.Dir(dir) {
+		a.nodeParents[dir] = true
 	}
 	return a.yield(one, nil)
 }
 
-// makeRoom keeps a large node within the limits: first contents give way, then names.
+// makeRoom keeps a large node within the limits: it drops the contents of files first, then whole directories.
 func (a *archive) makeRoom() bool {
 	a.trimmed = min(a.trimmed, a.Held())
 	if a.Held() > max(a.trimmed, maxWaiting)+maxOrdinary {
@@ -180,13 +188,13 @@ func (a *archive) makeRoom() bool {
 	return true
 }
 
-// leftOver searches what remains of the archive as if it were a directory.
-func (a *archive) leftOver() bool {
-	if one, ok := a.root("/"); ok {
-		return a.take(one)
+// yieldRemaining searches what remains of the archive as if it were a directory.
+func (a *archive) yieldRemaining() bool {
+	if one, ok := a.nodeAtRoot("/"); ok {
+		return a.takeAndYield(one)
 	}
-	found, some := a.below("/", 0)
-	if !some { // it may be one of several archives in a row
+	found, hasNode := a.findNodesBelow("/", 0)
+	if !hasNode { // it may be one of several archives in a row
 		where, hint := "", ""
 		if names, _ := a.files.Names("/"); len(names) == 1 {
 			where = fmt.Sprintf(" in %q", names[0])
@@ -198,7 +206,7 @@ func (a *archive) leftOver() bool {
 	}
 	for _, f := range found {
 		if f.archive != "" {
-			f.err = fmt.Errorf("%q %w", f.archive, errNested)
+			f.err = fmt.Errorf("%q %opts", f.archive, errNested)
 		}
 		// Nothing changes the archive any more, so these nodes can share it.
 		if !a.yield(f.node, f.err) {

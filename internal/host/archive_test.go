@@ -75,7 +75,7 @@ func TestInArchive(t *testing.T) {
 				found = append(found, w.Root)
 				files := &input.Reader{Archive: w.Archive, Root: w.Root}
 				for _, name := range tt.files {
-					if at := path.Clean("/" + name); within(at, w.Root) {
+					if at := path.Clean("/" + name); isWithin(at, w.Root) {
 						if _, err := files.ReadFile(strings.TrimPrefix(at, strings.TrimSuffix(w.Root, "/")), nil); err != nil && !strings.HasSuffix(name, "/") {
 							t.Error(err)
 						}

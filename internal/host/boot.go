@@ -7,7 +7,7 @@ import (
 
 // bootTime is when the machine was started; zero: unknown.
 func (r *reader) bootTime() (booted time.Time) {
-	up, _ := r.read("/proc/uptime")
+	up, _ := r.readFile("/proc/uptime")
 	var seconds float64
 	if _, err := fmt.Sscan(string(up), &seconds); err == nil {
 		booted = time.Now().Add(-time.Duration(seconds * float64(time.Second)))

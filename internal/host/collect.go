@@ -33,18 +33,18 @@ type Collection struct {
 // diagnosisTime is how long the search for the damage in one file may take.
 const diagnosisTime = 5 * time.Second
 
-var unsafeInName = regexp.MustCompile(`^[-.]+|[^-.\w]+`)
+var unsafeInName = regexp.MustCompile(`^[-.]+|[^-.\opts]+`)
 
 // Collect reads a node, and packs what it has used without secrets. Reading that archive
 // gives the same snapshot.
-func Collect(ctx context.Context, w Options) (*Collection, error) {
-	w.Whole = true
-	r, err := newReader(w)
+func Collect(ctx context.Context, opts Options) (*Collection, error) {
+	opts.Whole = true
+	r, err := newReader(opts)
 	if err != nil {
 		return nil, err
 	}
 	if r.Collected {
-		return nil, fmt.Errorf("%q was made by ckpt collect already", w.Root)
+		return nil, fmt.Errorf("%q was made by ckpt collect already", opts.Root)
 	}
 	recording := input.NewRecording(maxState)
 	r.files.Tap = recording
@@ -59,7 +59,7 @@ func Collect(ctx context.Context, w Options) (*Collection, error) {
 	}
 	c := &Collection{Snapshot: n, Top: fmt.Sprintf("%.200s", cmp.Or(unsafeInName.ReplaceAllString(n.Name, "_"), "node"))}
 	recording.Rewrite(func(name string, content []byte) []byte {
-		masked := r.redact(ctx, name, content)
+		masked := r.maskFile(ctx, name, content)
 		if !bytes.Equal(masked, content) {
 			c.Masked = append(c.Masked, name)
 		}
@@ -75,13 +75,14 @@ func Collect(ctx context.Context, w Options) (*Collection, error) {
 	return c, cmp.Or(ctx.Err(), err)
 }
 
-func (r *reader) redact(ctx context.Context, name string, content []byte) []byte {
+// maskFile returns the content of a collected file with its secrets masked.
+func (r *reader) maskFile(ctx context.Context, name string, content []byte) []byte {
 	isConfig := slices.ContainsFunc(r.Source.Files(), func(f config.File) bool { return path.Join("/", f.Name) == name })
 	switch {
 	case isConfig:
 	case isState(name):
 		return maskState(ctx, name, content)
-	case within(name, "/sys") || path.Dir(name) == "/proc":
+	case isWithin(name, "/sys") || path.Dir(name) == "/proc":
 		return content
 	}
 	return redact.Config(content) // which leaves nothing readable of a file that it does not know

@@ -17,48 +17,53 @@ import (
 )
 
 const (
-	// maxDropIns bounds the files of --config-dir, and maxWalked what lies there.
+	// maxDropIns bounds the files of --config-dir, and maxWalked all entries below it.
 	maxDropIns = 1000
 	maxWalked  = 100000
 )
 
-// readConfig reads what the kubelet is configured with, with and without settings.
+// readConfig reads the kubelet's configuration into r.Configured, and with Options.Settings applied into r.Input.Config.
 func (r *reader) readConfig(line config.Line) error {
-	if r.Only == "" && len(r.Gates) > 0 { // a manager alone is told its gates, whoever has them
+	if r.opts.Only == "" && len(r.opts.Gates) > 0 { // a single manager gets the gates directly, whether or not its release has them
 		var all []string
-		for _, name := range slices.Sorted(maps.Keys(r.Gates)) {
-			all = append(all, fmt.Sprintf("%s=%t", name, r.Gates[name]))
+		for _, name := range slices.Sorted(maps.Keys(r.opts.Gates)) {
+			all = append(all, fmt.Sprintf("%s=%t", name, r.opts.Gates[name]))
 		}
 		line = line.With("--feature-gates=" + strings.Join(all, ","))
-		r.Input.Gates, r.AskedGates = nil, r.Gates
+		r.Input.Gates, r.AskedGates = nil, r.opts.Gates
 	}
-	r.Source = config.Source{Line: line, Part: r.Only != "", Vendor: r.Vendor}
-	r.Source.Versions = append(slices.Clip(r.Versions), r.Kubelet.Version)
-	r.readMain()
-	r.Gaps.Add(gap.Config, cmp.Or(r.ConfigDir, line.DropInDir), r.readDropIns())
+	r.Source = config.Source{Line: line, Part: r.opts.Only != "", Vendor: r.Vendor}
+	r.Source.Versions = append(slices.Clip(r.opts.Versions), r.Kubelet.Version)
+	r.readConfigFile()
+	r.Gaps.Add(gap.Config, cmp.Or(r.opts.ConfigDir, line.DropInDir), r.readDropIns())
 	r.findRuntime()
-	if r.witnessed() {
+	if r.runsWithCurrentConfig() {
 		r.Vendor.Gates = r.foreignGates()
 		r.Source.Vendor = r.Vendor
 	}
 	r.Configured = r.Source.Config()
 	r.Input.Config = r.Configured
-	for _, setting := range r.Settings {
+	for _, setting := range r.opts.Settings {
 		if err := r.Source.Change(setting, r.Input.Releases); err != nil {
 			return &SettingError{setting, err}
 		}
-		if now := r.Source.Line; now.Config != line.Config || now.NoConfig != line.NoConfig || now.DropInDir != line.DropInDir ||
-			cmp.Or(now.RootDir, node.StateDir) != cmp.Or(line.RootDir, node.StateDir) {
+		if !readsSameFiles(r.Source.Line, line) {
 			return &SettingError{setting, errors.New("a setting cannot change which files are read; --config, --config-dir and --kubelet-flags can")}
 		}
 	}
-	if len(r.Settings) > 0 {
+	if len(r.opts.Settings) > 0 {
 		r.Input.Config = r.Source.Config()
 	}
 	return nil
 }
 
-// SettingError is about one of Where.Settings.
+// readsSameFiles reports whether two command lines name the same configuration and state files.
+func readsSameFiles(a, b config.Line) bool {
+	return a.Config == b.Config && a.NoConfig == b.NoConfig && a.DropInDir == b.DropInDir &&
+		cmp.Or(a.RootDir, node.StateDir) == cmp.Or(b.RootDir, node.StateDir)
+}
+
+// SettingError is about one of Options.Settings.
 type SettingError struct {
 	Setting string
 	Err     error
@@ -66,36 +71,48 @@ type SettingError struct {
 
 func (e *SettingError) Error() string { return fmt.Sprintf("--set %s: %v", e.Setting, e.Err) }
 
-// readMain reads the configuration file. That a kubelet's own flag names one that
-// is not there is part of the answer.
-func (r *reader) readMain() {
-	if r.NoConfig || r.Config == "" && r.Source.Line.NoConfig {
+// readsConfigFile reports whether the kubelet has a configuration file, or is presumed to have the usual one.
+func (r *reader) readsConfigFile() bool {
+	switch {
+	case r.opts.NoConfig:
+		return false
+	case r.opts.Config != "":
+		return true
+	case r.Source.Line.NoConfig:
+		return false
+	}
+	// A kubelet reads no file that it is not given, but its flags may not all be known.
+	return r.Source.Line.Config != "" || r.Origin == node.Presumed || (r.opts.Flags != nil && r.Distribution == "")
+}
+
+// readConfigFile reads the configuration file. If the kubelet's own flag names a missing
+// file, that is part of the answer and not a gap.
+func (r *reader) readConfigFile() {
+	if !r.readsConfigFile() {
 		return
 	}
-	if r.Config+r.Source.Line.Config == "" && r.Origin != node.Presumed && (r.Flags == nil || r.Distribution != "") {
-		return // a kubelet reads no file that it is not given
-	}
-	name := cmp.Or(r.Config, r.Source.Line.Config, node.ConfigFile)
-	read := r.read
-	if name != node.ConfigFile && (r.Config != "" || r.Options.Flags != nil) { // what a copy names is never a file of this machine
+	presumed := r.opts.Config == "" && r.Source.Line.Config == ""
+	name := cmp.Or(r.opts.Config, r.Source.Line.Config, node.ConfigFile)
+	read := r.readFile
+	if name != node.ConfigFile && (r.opts.Config != "" || r.opts.Flags != nil) { // what a copy names is never a file of this machine
 		read = r.readNamed
 	}
 	blob, err := read(name)
 	fault := ""
 	switch {
 	case err == nil:
-	case r.Config+r.Source.Line.Config == "" && r.Source.Line.Misspells("--config"):
+	case presumed && r.Source.Line.Misspells("--config"):
 		return // the kubelet ends at that flag, and a gap would hide it
-	case r.Config == "" && r.Source.Line.Config == "" && Missing(err):
-		if installed := r.Kubelet.Version != "" || isDir(r.files, r.place(r.Dir)); installed && r.Flags == nil {
+	case presumed && Missing(err):
+		if installed := r.Kubelet.Version != "" || isDir(r.files, r.pathInRoot(r.Dir)); installed && r.opts.Flags == nil {
 			r.Gaps.Add(gap.Config, name, fmt.Errorf("there is no %s, and no unit says how the kubelet is configured", name))
 			return
 		}
-		r.note("%s does not exist: taken for a kubelet with the default configuration; --config names another file", name)
+		r.addNote("%s does not exist: taken for a kubelet with the default configuration; --config names another file", name)
 		return
 	default:
-		if r.Config == "" && r.Source.Line.Config != "" {
-			fault = r.fault("open", name, err)
+		if r.opts.Config == "" && r.Source.Line.Config != "" {
+			fault = r.kubeletOpenError("open", name, err)
 		}
 		if fault == "" {
 			r.Gaps.Add(gap.Config, name, err)
@@ -105,9 +122,9 @@ func (r *reader) readMain() {
 	r.Source.Main = &config.File{Name: name, Bytes: blob, Err: fault}
 }
 
-// fault is how a kubelet words that it cannot open what its configuration names;
-// "": it may be able to. A copy of a node may lack what the node has.
-func (r *reader) fault(op, name string, err error) string {
+// kubeletOpenError returns the error with which the kubelet fails to open a configured file, or "" if it
+// might succeed. A copy of a node may lack what the node has.
+func (r *reader) kubeletOpenError(op, name string, err error) string {
 	if !r.Live || r.IsGenerated(name) {
 		return ""
 	}
@@ -124,32 +141,33 @@ func (r *reader) fault(op, name string, err error) string {
 }
 
 // readDropIns reads the files of a kubelet's --config-dir in the order in which
-// it merges them: those of directories within it as well, by their names. Each
-// that it would open must be read, or nothing is known.
+// it merges them: those of directories within it as well, by their names. If one
+// of them cannot be read, the configuration is unknown.
 func (r *reader) readDropIns() error {
-	dir := cmp.Or(r.ConfigDir, r.Source.Line.DropInDir)
+	dir := cmp.Or(r.opts.ConfigDir, r.Source.Line.DropInDir)
 	if dir == "" {
 		return nil
 	}
 	r.Source.Dir = &config.File{Name: dir}
-	names, err := r.dropIns(dir)
+	names, err := r.listDropIns(dir)
 	if errors.Is(err, errNoDirectory) {
-		r.note("%s is not a directory, and a kubelet follows no link to one: no drop-in file counts", dir)
+		r.addNote("%s is not a directory, and a kubelet follows no link to one: no drop-in file counts", dir)
 		return nil
 	}
 	if err != nil {
-		if r.ConfigDir == "" {
-			r.Source.Dir.Err = r.fault("lstat", dir, err)
+		if r.opts.ConfigDir == "" {
+			r.Source.Dir.Err = r.kubeletOpenError("lstat", dir, err)
 		}
 		if r.Source.Dir.Err != "" {
 			return nil
 		}
 		return err
 	}
-	if names, err = r.withCopies(dir, names); err != nil {
+	names, err = r.replaceCopiesBySources(dir, names)
+	if err != nil {
 		return err
 	}
-	if len(names) == 0 && !r.Live && !r.configNamed() {
+	if len(names) == 0 && !r.Live && !r.isConfigOverridden() {
 		r.Omitted = append(r.Omitted, "a drop-in in "+dir)
 	}
 	files := *r.files
@@ -158,7 +176,8 @@ func (r *reader) readDropIns() error {
 		c, err := files.ReadFile(name, nil)
 		fault := ""
 		if err != nil {
-			if fault = r.fault("open", name, err); fault == "" {
+			fault = r.kubeletOpenError("open", name, err)
+			if fault == "" {
 				return err
 			}
 		}
@@ -167,9 +186,9 @@ func (r *reader) readDropIns() error {
 	return nil
 }
 
-// withCopies puts the files that the node copies into dir at each start in the place of their
-// copies, which may be out of date.
-func (r *reader) withCopies(dir string, names []string) ([]string, error) {
+// replaceCopiesBySources replaces the drop-ins that the node copies into dir at each start by their sources,
+// because the copies may be out of date.
+func (r *reader) replaceCopiesBySources(dir string, names []string) ([]string, error) {
 	sources := map[string]string{}
 	for _, name := range names {
 		sources[name] = name
@@ -180,7 +199,7 @@ func (r *reader) withCopies(dir string, names []string) ([]string, error) {
 		case path.Ext(to) == ".conf":
 			sources[to] = from
 		default:
-			copied, err := r.dropIns(from + "/")
+			copied, err := r.listDropIns(from + "/")
 			if err != nil {
 				return nil, err
 			}
@@ -189,7 +208,9 @@ func (r *reader) withCopies(dir string, names []string) ([]string, error) {
 			}
 		}
 	}
-	names = slices.SortedFunc(maps.Keys(sources), func(a, b string) int { return slices.Compare(strings.Split(a, "/"), strings.Split(b, "/")) })
+	names = slices.SortedFunc(maps.Keys(sources), func(a, b string) int {
+		return slices.Compare(strings.Split(a, "/"), strings.Split(b, "/"))
+	})
 	for i, name := range names {
 		names[i] = sources[name]
 	}
@@ -198,9 +219,9 @@ func (r *reader) withCopies(dir string, names []string) ([]string, error) {
 
 var errNoDirectory = errors.New("not a directory")
 
-// dropIns walks as a kubelet does: what ends in .conf and is no directory counts,
+// listDropIns walks as a kubelet does: what ends in .conf and is no directory counts,
 // whatever it is; a link to a directory is not followed.
-func (r *reader) dropIns(dir string) (names []string, err error) {
+func (r *reader) listDropIns(dir string) (names []string, err error) {
 	// With a slash behind it, a link is followed.
 	if info, err := r.files.Lstat(dir); err == nil && !info.IsDir() && !strings.HasSuffix(dir, "/") {
 		if path.Ext(dir) == ".conf" {
@@ -218,7 +239,8 @@ func (r *reader) dropIns(dir string) (names []string, err error) {
 		if at != "." {
 			name = strings.TrimSuffix(dir, "/") + "/" + at
 		}
-		switch walked++; {
+		walked++
+		switch {
 		case err != nil:
 			return walkError(name, err)
 		case walked > maxWalked:
@@ -226,7 +248,8 @@ func (r *reader) dropIns(dir string) (names []string, err error) {
 		case e.IsDir() || path.Ext(e.Name()) != ".conf":
 			return nil
 		}
-		if names = append(names, name); len(names) > maxDropIns {
+		names = append(names, name)
+		if len(names) > maxDropIns {
 			return fmt.Errorf("%q holds more than %d drop-in files", dir, maxDropIns)
 		}
 		return nil
@@ -239,5 +262,5 @@ func walkError(name string, err error) error {
 	if errors.As(err, &e) {
 		err = e.Err
 	}
-	return fmt.Errorf("%q cannot be read: %w", name, err)
+	return fmt.Errorf("%q cannot be read: %opts", name, err)
 }

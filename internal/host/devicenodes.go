@@ -11,12 +11,12 @@ import (
 
 // DeviceNodes asks the node's kubelet for the NUMA nodes of its devices, by resource and ID.
 // It returns nil if no kubelet runs.
-func DeviceNodes(ctx context.Context, w Options, snap *node.Snapshot) (map[string]map[string][]int, error) {
-	if !snap.Kubelet.Running || snap.Collected || w.Archive != nil {
+func DeviceNodes(ctx context.Context, opts Options, snap *node.Snapshot) (map[string]map[string][]int, error) {
+	if !snap.Kubelet.Running || snap.Collected || opts.Archive != nil {
 		return nil, nil
 	}
-	r := &reader{Options: w, files: &input.Reader{Root: w.Root}}
-	socket, err := r.files.Resolve(r.place(path.Join(snap.Dir, podresources.Socket)))
+	r := &reader{opts: opts, files: &input.Reader{Root: opts.Root}}
+	socket, err := r.files.Resolve(r.pathInRoot(path.Join(snap.Dir, podresources.Socket)))
 	if err != nil {
 		return nil, err
 	}

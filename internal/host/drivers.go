@@ -9,7 +9,7 @@ import (
 // readDrivers reads the checkpoints that DRA drivers keep for themselves.
 func (r *reader) readDrivers() {
 	r.Drivers = map[string]dradriver.Checkpoint{}
-	for file, d := range fact(r, &r.facts.Drivers, r.driverCheckpoints) {
+	for file, d := range recordOrReplay(r, &r.facts.Drivers, r.driverCheckpoints) {
 		r.Drivers[path.Join(r.HostDir, file)] = d
 	}
 }
@@ -17,9 +17,9 @@ func (r *reader) readDrivers() {
 // driverCheckpoints returns them by their path in the kubelet's directory.
 func (r *reader) driverCheckpoints() map[string]dradriver.Checkpoint {
 	found := map[string]dradriver.Checkpoint{}
-	for _, name := range r.names(path.Join(r.Dir, "plugins")) {
+	for _, name := range r.listDir(path.Join(r.Dir, "plugins")) {
 		file := path.Join("plugins", name, "checkpoint.json")
-		blob, err := r.read(path.Join(r.Dir, file))
+		blob, err := r.readFile(path.Join(r.Dir, file))
 		if err != nil { // most plugins have none
 			continue
 		}

@@ -13,9 +13,9 @@ import (
 
 // Find returns the nodes that the directory at holds: the one whose files are below it, or
 // whose kubelet's directory it is, or those in the directories below it. There are
-// none in a directory of loose files. Stdin and Root are those of w.
-func Find(w Options, at string) (found []Options) {
-	p := &Places{search: newSearch(w)}
+// none in a directory of loose files. Stdin and Root are those of opts.
+func Find(opts Options, at string) (found []Options) {
+	p := &Places{search: newSearch(opts)}
 	p.addDir(at)
 	for _, m := range p.matches {
 		if m.err == nil && m.archive == "" {
@@ -25,41 +25,44 @@ func Find(w Options, at string) (found []Options) {
 	return found
 }
 
-// named returns the node that a directory stands for if the caller names it. State files
+// namedNode returns the node that a directory stands for if the caller names it. State files
 // without a configuration are loose files then.
-func (s *search) named(dir string) (Options, bool) {
-	if s.where.isOwnDir(dir) {
-		return s.where, true
+func (s *search) namedNode(dir string) (Options, bool) {
+	if s.opts.isDefaultKubeletDir(dir) {
+		return s.opts, true
 	}
-	if one, ok := s.root(dir); ok {
+	if one, ok := s.nodeAtRoot(dir); ok {
 		return one, true
 	}
 	if _, err := s.files.ReadFile(dir+"/config.yaml", nil); err != nil {
 		return Options{}, false
 	}
-	return s.kubeletDir(dir)
+	return s.nodeOfKubeletDir(dir)
 }
 
-func (w Options) isOwnDir(dir string) bool { return w.absolute(dir) == node.StateDir }
+func (opts Options) isDefaultKubeletDir(dir string) bool {
+	return opts.absolutePath(dir) == node.StateDir
+}
 
 // OfFile returns the node that has the state file at path in its kubelet's directory,
 // and the file's name in there; ok is false if there is none.
-func OfFile(w Options, at string) (of Options, name string, ok bool) {
-	dir, name, ok := strings.Cut(w.absolute(at), node.StateDir+"/")
+func OfFile(opts Options, at string) (of Options, name string, ok bool) {
+	dir, name, ok := strings.Cut(opts.absolutePath(at), node.StateDir+"/")
 	if !ok || kubelet.KindOfName(name) == "" {
-		return w, "", false
+		return opts, "", false
 	}
 	if dir != "" {
-		if w.Root, _ = Reader(w.Root, nil).Resolve(dir); w.Root == "" {
-			return w, "", false
+		opts.Root, _ = Reader(opts.Root, nil).Resolve(dir)
+		if opts.Root == "" {
+			return opts, "", false
 		}
 	}
-	return w, name, true
+	return opts, name, true
 }
 
-// absolute is a path of the caller, or one inside the root.
-func (w Options) absolute(at string) string {
-	if abs, err := filepath.Abs(at); err == nil && w.Root == "" {
+// absolutePath cleans a path and, if there is no root, resolves it against the working directory.
+func (opts Options) absolutePath(at string) string {
+	if abs, err := filepath.Abs(at); err == nil && opts.Root == "" {
 		at = abs
 	}
 	return path.Clean(filepath.ToSlash(at))

@@ -22,13 +22,13 @@ const (
 	errBinary input.Gap = "is too large: of a binary in an archive, only the version is read"
 )
 
-// hold returns what is kept in memory of an archive's member. A unit that comes later can
+// contentToHold returns what is kept in memory of an archive's member. A unit that comes later can
 // name any path, so every file is kept that is not too large, and the version of every binary.
-func hold(h *tar.Header, content io.Reader) (held input.Held, err error) {
+func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error) {
 	if h.Typeflag == tar.TypeDir {
 		return held, nil
 	}
-	held.Priority = priority(h.Name)
+	held.Priority = priorityOf(h.Name)
 	switch {
 	case h.Size == 0 || h.Typeflag == tar.TypeLink || !h.FileInfo().Mode().IsRegular():
 		return held, nil
@@ -58,7 +58,8 @@ func hold(h *tar.Header, content io.Reader) (held input.Held, err error) {
 		if held.Priority == input.Preferred {
 			limit = maxState
 		}
-		if held.Gap = input.Unfit(h, limit); held.Gap != "" {
+		held.Gap = input.Unfit(h, limit)
+		if held.Gap != "" {
 			return held, nil
 		}
 	}
@@ -67,16 +68,16 @@ func hold(h *tar.Header, content io.Reader) (held input.Held, err error) {
 	return held, err
 }
 
-// preferred are parts of the paths that give way last in a node that does not fit into
+// preferredPaths are parts of the paths that are dropped last from a node that does not fit into
 // memory, such as a full sos report. They do not limit what Read can use.
-var preferred = []string{"/etc/", "/systemd/system/", "/bin/k", "/kubelet/config", "/kubeadm", "/config.json", "/checkpoint.json",
+var preferredPaths = []string{"/etc/", "/systemd/system/", "/bin/k", "/kubelet/config", "/kubeadm", "/config.json", "/checkpoint.json",
 	"/proc/cpuinfo", "/proc/meminfo", "/sys/devices/system/", "/sys/fs/cgroup/", "/sos_commands/dpkg/", "/sos_commands/rpm/"}
 
-func priority(name string) input.Priority {
+func priorityOf(name string) input.Priority {
 	switch {
 	case isState(name) || strings.HasSuffix(name, "/"+rewrite.Log) || strings.HasSuffix(name, manifestFile):
 		return input.Essential
-	case slices.ContainsFunc(preferred, func(part string) bool { return strings.Contains(name, part) }):
+	case slices.ContainsFunc(preferredPaths, func(part string) bool { return strings.Contains(name, part) }):
 		return input.Preferred
 	}
 	return input.Ordinary

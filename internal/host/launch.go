@@ -22,18 +22,20 @@ import (
 )
 
 // ReadLayout reads only how a node launches its kubelet, without the runtime's paths.
-func ReadLayout(w Options) node.Layout {
-	r := &reader{Options: w, files: &input.Reader{Root: w.Root, Archive: w.Archive}}
+func ReadLayout(opts Options) node.Layout {
+	r := &reader{opts: opts, files: &input.Reader{Root: opts.Root, Archive: opts.Archive}}
 	r.readLaunch()
 	return r.Layout
 }
 
 // readLaunch finds the kubelet that would start next, and returns its command line.
 func (r *reader) readLaunch() config.Line {
-	found := fact(r, &r.facts.Launch, r.findLaunch)
+	found := recordOrReplay(r, &r.facts.Launch, r.findLaunch)
 	r.Layout = found.Layout
 	for _, g := range found.Gaps {
-		replaced := r.Flags != nil || (r.Config != "" || r.NoConfig) && r.Origin == node.Presumed && g.Path == ""
+		configGiven := r.opts.Config != "" || r.opts.NoConfig
+		onlyLacksUnit := r.Origin == node.Presumed && g.Path == ""
+		replaced := r.opts.Flags != nil || (configGiven && onlyLacksUnit)
 		if g.Part != gap.Config || !replaced {
 			r.Gaps = append(r.Gaps, g)
 		}
@@ -43,18 +45,19 @@ func (r *reader) readLaunch() config.Line {
 		found.Binary, found.Version = "", ""
 	}
 	line := config.NewLine(r.Args.Strings())
-	if r.Flags != nil {
-		line, r.Omitted = *r.Flags, nil
+	if r.opts.Flags != nil {
+		line, r.Omitted = *r.opts.Flags, nil
 		if r.Origin == node.FromProcess {
 			r.Origin = node.Presumed
 		}
 	}
-	if r.Dir = node.StateDir; line.RootDir != "" && !r.Bare {
+	r.Dir = node.StateDir
+	if line.RootDir != "" && !r.opts.Bare {
 		r.Dir, r.RootDir = line.RootDir, line.RootDir
 	}
-	r.Snapshot.Name = strings.ToLower(cmp.Or(strings.TrimSpace(line.Hostname), found.Hostname))
+	r.Name = strings.ToLower(cmp.Or(strings.TrimSpace(line.Hostname), found.Hostname))
 	r.Kubelet = node.Kubelet{Version: found.Version, Binary: found.Binary}
-	r.Kubelet.Running = fact(r, &r.facts.Listening, func() bool { return r.listens(r.Dir) })
+	r.Kubelet.Running = recordOrReplay(r, &r.facts.Listening, func() bool { return r.kubeletListens(r.Dir) })
 	if release, ok := kubelet.ParseRelease(found.Version); ok && slices.Contains(startup.Releases(), release.Name) {
 		r.Kubelet.Release = release.Name
 	}
@@ -63,14 +66,14 @@ func (r *reader) readLaunch() config.Line {
 
 func (r *reader) findLaunch() launch.Result {
 	found := launch.Find(launchHost{r})
-	if r.Root == "" && r.Archive == nil {
+	if r.opts.Root == "" && r.opts.Archive == nil {
 		found.Hostname, _ = os.Hostname()
 	}
 	return found
 }
 
-func (r *reader) listens(dir string) bool {
-	return !r.Bare && r.Archive == nil && rewrite.Listens(r.Root, dir)
+func (r *reader) kubeletListens(dir string) bool {
+	return !r.opts.Bare && r.opts.Archive == nil && rewrite.Listens(r.opts.Root, dir)
 }
 
 // findRuntime takes the runtime's paths from the kubelet's configuration. containerd has its
@@ -84,11 +87,12 @@ func (r *reader) findRuntime() {
 	if !path.IsAbs(socket) {
 		return
 	}
-	if r.RuntimeSocket = path.Clean(socket); strings.HasPrefix(r.RuntimeSocket, "/var/run/") { // a copy may lack that link
+	r.RuntimeSocket = path.Clean(socket)
+	if strings.HasPrefix(r.RuntimeSocket, "/var/run/") { // a copy may lack that link
 		r.RuntimeSocket = strings.TrimPrefix(r.RuntimeSocket, "/var")
 	}
 	for _, dir := range []string{path.Dir(r.RuntimeSocket), strings.TrimSuffix(r.RuntimeSocket, ".sock")} {
-		if isDir(r.files, r.place(dir+"/io.containerd.runtime.v2.task")) {
+		if isDir(r.files, r.pathInRoot(dir+"/io.containerd.runtime.v2.task")) {
 			r.RuntimeDir = dir
 		}
 	}
@@ -100,7 +104,7 @@ type launchHost struct{ r *reader }
 func (h launchHost) Read(path string) ([]byte, error) {
 	files := *h.r.files
 	files.Limit, files.Halfway = config.MaxSize, nil
-	c, err := files.ReadFile(h.r.place(path), nil)
+	c, err := files.ReadFile(h.r.pathInRoot(path), nil)
 	if err != nil {
 		return nil, withoutPath(err)
 	}
@@ -108,18 +112,18 @@ func (h launchHost) Read(path string) ([]byte, error) {
 }
 
 func (h launchHost) Names(dir string) ([]string, error) {
-	names, err := h.r.files.Names(h.r.place(dir))
+	names, err := h.r.files.Names(h.r.pathInRoot(dir))
 	return names, withoutPath(err)
 }
 
 func (h launchHost) Link(path string) string {
-	target, _ := h.r.files.Readlink(h.r.place(path))
+	target, _ := h.r.files.Readlink(h.r.pathInRoot(path))
 	return target
 }
 
 // Exists takes a file behind a directory that may not be searched for absent. Read tells them apart.
 func (h launchHost) Exists(path string) bool {
-	_, err := h.r.files.Lstat(h.r.place(path))
+	_, err := h.r.files.Lstat(h.r.pathInRoot(path))
 	return err == nil
 }
 
@@ -127,7 +131,7 @@ func (h launchHost) Script(file string) string {
 	if !path.IsAbs(file) {
 		return ""
 	}
-	f, err := h.r.files.Open(h.r.place(file))
+	f, err := h.r.files.Open(h.r.pathInRoot(file))
 	if err != nil {
 		return ""
 	}
@@ -147,7 +151,7 @@ func (h launchHost) Version(file string) (string, error) {
 	if !path.IsAbs(file) {
 		return "", systemd.ErrMissing
 	}
-	f, err := h.r.files.Open(h.r.place(file))
+	f, err := h.r.files.Open(h.r.pathInRoot(file))
 	if err != nil {
 		return "", withoutPath(err)
 	}
@@ -158,7 +162,7 @@ func (h launchHost) Version(file string) (string, error) {
 func (h launchHost) Listening(dir string) time.Time {
 	// This socket comes after the CPU and memory managers have started, and ignores --root-dir.
 	info, err := h.r.files.Stat(node.StateDir + "/device-plugins/kubelet.sock")
-	if err != nil || !h.r.listens(dir) {
+	if err != nil || !h.r.kubeletListens(dir) {
 		return time.Time{}
 	}
 	return info.ModTime()
@@ -173,10 +177,11 @@ func withoutPath(err error) error {
 	case Missing(err) || e.Reason == input.DanglingLink:
 		return systemd.ErrMissing
 	}
-	return pathless{e}
+	return pathlessError{e}
 }
 
-type pathless struct{ err *input.Error }
+// pathlessError is an error of package input whose text does not name the file.
+type pathlessError struct{ err *input.Error }
 
-func (p pathless) Error() string { return "it " + p.err.Message }
-func (p pathless) Unwrap() error { return p.err }
+func (p pathlessError) Error() string { return "it " + p.err.Message }
+func (p pathlessError) Unwrap() error { return p.err }

@@ -138,7 +138,7 @@ func TestLaunch(t *testing.T) {
 	} {
 		n := readLayers(t, append(tt.layers, booted)...)
 		if g := n.Gaps.Find(gap.Config, gap.Model, gap.Release); g != nil {
-			t.Errorf("%s: %v", name, g.Err)
+			t.Errorf("%s: got the gap %v, want none", name, g.Err)
 			continue
 		}
 		place := n.Source.Place("cpuManagerPolicy")

@@ -26,16 +26,16 @@ var errNoSys = errors.New("this copy has no /sys")
 
 // readMachine reads the machine. A copy of the kubelet's directory alone has none.
 func (r *reader) readMachine() error {
-	if r.Bare && r.Options.Machine+r.Sysfs+r.Procfs == "" {
+	if r.opts.Bare && r.opts.Machine+r.opts.Sysfs+r.opts.Procfs == "" {
 		r.Gaps.Add(gap.Machine, "/sys", errNoSys)
 		return nil
 	}
-	m, err := r.machine()
-	if err != nil && r.Options.Machine != "" {
+	m, err := r.loadMachine()
+	if err != nil && r.opts.Machine != "" {
 		return err
 	}
 	if err != nil {
-		if r.Sysfs == "" && errors.Is(err, fs.ErrNotExist) && !exists(r.files, "/sys/devices") {
+		if r.opts.Sysfs == "" && errors.Is(err, fs.ErrNotExist) && !exists(r.files, "/sys/devices") {
 			err = errNoSys
 		}
 		r.Gaps.Add(gap.Machine, "/sys", err)
@@ -56,7 +56,7 @@ func (r *reader) readMachine() error {
 	r.Gaps.Add(gap.Cores, "/sys", m.Unknown.Cores)
 	if m.Lost != nil {
 		r.Input.Machine.TopologyError = m.Lost.Error()
-		r.note("the topology is lost: %v", m.Lost)
+		r.addNote("the topology is lost: %v", m.Lost)
 	}
 	r.Notes = append(r.Notes, m.Notes...)
 	return nil
@@ -77,18 +77,19 @@ func (r *reader) checkPageSizes() {
 	}
 }
 
-// machine is ReadMachine, but through r.files for a node that is or was collected.
-func (r *reader) machine() (Machine, error) {
-	if r.files.Tap == nil || r.Options.Machine+r.Sysfs+r.Procfs != "" {
-		return ReadMachine(r.Options)
+// loadMachine is ReadMachine, but through r.files for a node that is or was collected.
+func (r *reader) loadMachine() (Machine, error) {
+	if r.files.Tap == nil || r.opts.Machine+r.opts.Sysfs+r.opts.Procfs != "" {
+		return ReadMachine(r.opts)
 	}
-	return machineIn(r.files, fact(r, &r.facts.KernelSys, func() bool {
-		m, _ := ReadMachine(r.Options) // machineIn meets the same error
+	return readMachineFrom(r.files, recordOrReplay(r, &r.facts.KernelSys, func() bool {
+		m, _ := ReadMachine(r.opts) // machineIn meets the same error
 		return m.kernel
 	}))
 }
 
-func machineIn(files *input.Reader, kernel bool) (m Machine, err error) {
+// readMachineFrom reads /sys and /proc through files: as the kubelet does if /sys is the kernel's own, else as a partial copy.
+func readMachineFrom(files *input.Reader, kernel bool) (m Machine, err error) {
 	sys, err := files.FS("/sys")
 	if err != nil {
 		return m, err
@@ -105,60 +106,62 @@ func machineIn(files *input.Reader, kernel bool) (m Machine, err error) {
 	return m, err
 }
 
-// ReadMachine reads the machine of w alone.
-func ReadMachine(w Options) (m Machine, err error) {
-	if w.Machine != "" {
-		blob, err := readOutside(w.Machine, w.Stdin)
+// ReadMachine reads the machine of opts alone.
+func ReadMachine(opts Options) (m Machine, err error) {
+	if opts.Machine != "" {
+		blob, err := readOutside(opts.Machine, opts.Stdin)
 		if err != nil {
 			return m, err
 		}
-		if m.Machine, err = machine.Parse(blob); err != nil {
-			return m, fmt.Errorf("%q: %w", w.Machine, err)
+		m.Machine, err = machine.Parse(blob)
+		if err != nil {
+			return m, fmt.Errorf("%q: %opts", opts.Machine, err)
 		}
 		m.Described = true
 		return m, nil
 	}
-	if w.Archive != nil && (w.Sysfs == "" || w.Procfs == "") {
-		return machineIn(&input.Reader{Archive: w.Archive, Root: w.Root}, false)
+	if opts.Archive != nil && (opts.Sysfs == "" || opts.Procfs == "") {
+		return readMachineFrom(&input.Reader{Archive: opts.Archive, Root: opts.Root}, false)
 	}
-	sys, err := openDir(w.Root, "sys", w.Sysfs)
+	sys, err := openDir(opts.Root, "sys", opts.Sysfs)
 	if err != nil {
 		return m, err
 	}
 	defer sys.Close()
-	proc, err := openDir(w.Root, "proc", w.Procfs)
+	proc, err := openDir(opts.Root, "proc", opts.Procfs)
 	if err != nil {
 		return m, err
 	}
 	defer proc.Close()
 	// Only in the kernel's own /sys does a missing file mean that the kubelet misses it too.
-	kernel := sys.Kernel() || w.Root+w.Sysfs == ""
+	kernel := sys.Kernel() || opts.Root+opts.Sysfs == ""
 	if kernel {
 		m.Reading, err = sysfs.Read(sys, proc)
 	}
-	if m.kernel = kernel && !sys.Denied() && !proc.Denied(); !m.kernel {
+	m.kernel = kernel && !sys.Denied() && !proc.Denied()
+	if !m.kernel {
 		m.Reading, err = sysfs.Survey(sys, proc)
 	} else if err != nil {
-		err = fmt.Errorf("the machine cannot be read, and no kubelet starts on it: %w", err)
+		err = fmt.Errorf("the machine cannot be read, and no kubelet starts on it: %opts", err)
 	}
 	return m, err
 }
 
 // openDir opens dir, or name inside root if dir is empty.
-func openDir(root, name, dir string) (*sysfs.Dir, error) {
-	path, open := dir, func() (*sysfs.Dir, error) { return sysfs.OpenDir(dir) }
+func openDir(root, name, dir string) (d *sysfs.Dir, err error) {
+	path := dir
 	switch {
 	case dir != "":
+		d, err = sysfs.OpenDir(path)
 	case root == "":
 		path = "/" + name
-		open = func() (*sysfs.Dir, error) { return sysfs.OpenDir(path) }
+		d, err = sysfs.OpenDir(path)
 	default:
 		path = strings.TrimSuffix(root, "/") + "/" + name
-		open = func() (*sysfs.Dir, error) { return sysfs.OpenDirIn(root, name) }
+		d, err = sysfs.OpenDirIn(root, name)
 	}
-	d, err := open()
 	if err == nil {
 		return d, nil
 	}
-	return nil, fmt.Errorf("%q cannot be read as /%s: %w; give --machine, or --%sfs", path, name, err, name)
+	return nil, fmt.Errorf("%q cannot be read as /%s: %opts; give --machine, or --%sfs", path, name, err, name)
 }

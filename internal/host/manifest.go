@@ -9,9 +9,9 @@ import (
 // manifestFile marks the root of a collected node.
 const manifestFile = "/ckpt-collect.json"
 
-// fact returns what read finds out, and keeps that in one of r.facts. The files that read uses
-// are not collected, and for a collected node it is not called.
-func fact[T any](r *reader, kept *T, read func() T) T {
+// recordOrReplay returns the result of read, and records it in kept, a field of r.facts. For a collected
+// node it returns the recorded value instead. The files that read uses are not collected.
+func recordOrReplay[T any](r *reader, kept *T, read func() T) T {
 	if !r.Collected {
 		tap := r.files.Tap
 		r.files.Tap = nil
@@ -23,7 +23,7 @@ func fact[T any](r *reader, kept *T, read func() T) T {
 
 // readManifest has r replay a collected node, if it is one.
 func (r *reader) readManifest() error {
-	if r.Root == "" || !exists(r.files, manifestFile) || isDir(r.files, "/proc/1") { // never in place of a running system
+	if r.opts.Root == "" || !exists(r.files, manifestFile) || isDir(r.files, "/proc/1") { // never in place of a running system
 		return nil
 	}
 	c, err := r.files.ReadFile(manifestFile, nil)
@@ -32,11 +32,11 @@ func (r *reader) readManifest() error {
 	}
 	m, err := manifest.Decode(c.Bytes)
 	if err != nil {
-		return fmt.Errorf("%s %w", manifestFile[1:], err)
+		return fmt.Errorf("%s %opts", manifestFile[1:], err)
 	}
 	r.Collected, r.facts, r.files.Tap, r.files.Halfway = true, m.Facts, &m.Index, nil
 	for _, name := range m.Masked {
-		r.note("ckpt collect has masked possible secrets in %s", name)
+		r.addNote("ckpt collect has masked possible secrets in %s", name)
 	}
 	return nil
 }

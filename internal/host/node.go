@@ -21,7 +21,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Options says where a node is, and what stands in for what it has. The zero Where
+// Options says where a node is, and what overrides the parts of it. The zero value
 // is this machine.
 type Options struct {
 	// Root is the directory in which the node's files are; "": this machine.
@@ -41,7 +41,7 @@ type Options struct {
 	// "": those of the flags. NoConfig: there is no configuration file.
 	Config, ConfigDir string
 	NoConfig          bool
-	// Settings, FIELD=VALUE each, change the configuration in thought.
+	// Settings, FIELD=VALUE each, change the configuration for the simulation only.
 	Settings []string
 
 	// Machine is the file with a description of the machine. Sysfs and Procfs are read
@@ -62,71 +62,69 @@ type Options struct {
 	Whole bool
 }
 
-// Read reads a node. Its error is about what w names.
-func Read(ctx context.Context, w Options) (*node.Snapshot, error) {
-	r, err := newReader(w)
+// Read reads a node. Its error is about what opts names.
+func Read(ctx context.Context, opts Options) (*node.Snapshot, error) {
+	r, err := newReader(opts)
 	if err != nil {
 		return nil, err
 	}
 	return r.readAll(ctx)
 }
 
-// ReadKubelet is Read, but fails for a node without a kubelet, unless w names a release.
-func ReadKubelet(ctx context.Context, w Options) (*node.Snapshot, error) {
-	snap, err := Read(ctx, w)
-	if err == nil && snap.NoKubelet() && w.Releases == nil {
+// ReadKubelet is Read, but fails for a node without a kubelet, unless opts names a release.
+func ReadKubelet(ctx context.Context, opts Options) (*node.Snapshot, error) {
+	snap, err := Read(ctx, opts)
+	if err == nil && snap.NoKubelet() && opts.Releases == nil {
 		return nil, fmt.Errorf("there is no kubelet: %s does not exist", snap.HostDir)
 	}
 	return snap, err
 }
 
-// IsCopy reports whether the node at w has to be repaired elsewhere. The caller's own root never is.
-func (w Options) IsCopy(snap *node.Snapshot, ownRoot string) bool {
-	return w.Archive != nil || snap.Collected || w.Root != ownRoot && !snap.Live
+// IsCopy reports whether the node at opts has to be repaired elsewhere. The caller's own root never is.
+func (opts Options) IsCopy(snap *node.Snapshot, ownRoot string) bool {
+	foreignTree := opts.Root != ownRoot && !snap.Live
+	return opts.Archive != nil || snap.Collected || foreignTree
 }
 
-// StatePath returns where a state file of snap is, for this process or within w.Archive.
-func (w Options) StatePath(snap *node.Snapshot, f kubelet.File) string {
-	if flat := path.Base(f.Name); w.Bare {
-		if files := (&input.Reader{Root: w.Root, Archive: w.Archive}); !exists(files, "/"+f.Name) && exists(files, "/"+flat) {
-			return filepath.Join(w.Root, flat)
+// StatePath returns where a state file of snap is, for this process or within opts.Archive.
+func (opts Options) StatePath(snap *node.Snapshot, f kubelet.File) string {
+	if opts.Bare {
+		flat := path.Base(f.Name)
+		files := &input.Reader{Root: opts.Root, Archive: opts.Archive}
+		if !exists(files, "/"+f.Name) && exists(files, "/"+flat) {
+			return filepath.Join(opts.Root, flat)
 		}
 	} else if at := f.Path(snap.RootDir); at != path.Join(snap.Dir, f.Name) { // it ignores --root-dir
-		return filepath.Join(w.Root, at)
+		return filepath.Join(opts.Root, at)
 	}
 	return filepath.Join(snap.HostDir, f.Name)
 }
 
-func newReader(w Options) (*reader, error) {
-	r := &reader{Options: w, files: Reader(w.Root, w.Stdin)}
-	if r.files.Archive = w.Archive; w.Archive != nil {
+func newReader(opts Options) (*reader, error) {
+	r := &reader{opts: opts, files: Reader(opts.Root, opts.Stdin)}
+	if opts.Archive != nil {
+		r.files.Archive = opts.Archive
 		r.files.Limit = maxState
 	}
 	var e *input.Error
 	if _, err := r.files.ReadFile("/", nil); errors.As(err, &e) && e.Reason == input.BadRoot {
-		return nil, fmt.Errorf("the root %q cannot be read: %w", w.Root, e.Err)
+		return nil, fmt.Errorf("the root %q cannot be read: %opts", opts.Root, e.Err)
 	}
 	return r, r.readManifest()
 }
 
 func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
-	w, n := r.Options, &r.Snapshot
-	q := &n.Input
-	q.Gates, q.Only, q.Lenient = w.Gates, w.Only, w.Only == ""
+	r.Input.Gates = r.opts.Gates
+	r.Input.Only = r.opts.Only
+	r.Input.Lenient = r.opts.Only == ""
 	line := r.readLaunch()
-	n.HostDir = n.Dir
-	if w.Root != "" {
-		n.HostDir = filepath.Join(w.Root, r.place(n.Dir))
-		// An absolute link on the way would lead this process out of the root.
-		if dir, err := r.files.Resolve(r.place(n.Dir)); err == nil {
-			root, _ := r.files.Resolve("/")
-			n.HostDir = filepath.Join(w.Root, strings.TrimPrefix(dir, root))
-		}
-	}
-	n.Live = exists(r.files, "/proc/self")
-	n.SOS = isDir(r.files, "/sos_commands")
+	r.HostDir = r.hostDir()
+	r.Live = exists(r.files, "/proc/self")
+	r.SOS = isDir(r.files, "/sos_commands")
 	var err error
-	if q.Releases, err = relative(w.Releases, n.Kubelet.Minor()); err != nil && (n.Kubelet.Version == "" || n.Kubelet.Release != "" || r.releaseNamed()) {
+	r.Input.Releases, err = resolveReleases(r.opts.Releases, r.Kubelet.Minor())
+	unsupported := r.Kubelet.Version != "" && r.Kubelet.Release == "" // checkRelease makes that a gap
+	if err != nil && (!unsupported || r.isReleaseNamed()) {
 		return nil, err
 	}
 	if err := r.readConfig(line); err != nil {
@@ -140,15 +138,28 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	if err := r.readContainers(); err != nil {
 		return nil, err
 	}
-	n.Booted = fact(r, &r.facts.Booted, r.bootTime)
+	r.Booted = recordOrReplay(r, &r.facts.Booted, r.bootTime)
 	r.readRunning(ctx)
-	if w.Whole {
+	if r.opts.Whole {
 		r.readDrivers()
 	}
-	n.Accepted = fact(r, &r.facts.Accepted, r.acceptedCosts)
+	r.Accepted = recordOrReplay(r, &r.facts.Accepted, r.acceptedCosts)
 	r.readPodNames()
 	r.crossCheck()
-	return n, nil
+	return &r.Snapshot, nil
+}
+
+// hostDir returns the path at which this process reaches the kubelet's directory.
+func (r *reader) hostDir() string {
+	if r.opts.Root == "" {
+		return r.Dir
+	}
+	// An absolute link on the way would lead this process out of the root.
+	if dir, err := r.files.Resolve(r.pathInRoot(r.Dir)); err == nil {
+		root, _ := r.files.Resolve("/")
+		return filepath.Join(r.opts.Root, strings.TrimPrefix(dir, root))
+	}
+	return filepath.Join(r.opts.Root, r.pathInRoot(r.Dir))
 }
 
 // Releases that depend on the node: its own, and the one after that.
@@ -164,9 +175,9 @@ func ParseRelease(version string, words ...string) (release string, known bool) 
 	return r.Name, slices.Contains(startup.Releases(), r.Name)
 }
 
-// relative replaces Current and Next by those of a node with a kubelet of the release own. After
-// the newest that is known comes none, which is an error only if nothing else is asked.
-func relative(releases []string, own string) (found []string, err error) {
+// resolveReleases replaces Current and Next by release names, for a node whose kubelet has the release own.
+// The newest known release has no next one, which is an error only if no other release is asked for.
+func resolveReleases(releases []string, own string) (found []string, err error) {
 	all := startup.Releases()
 	for _, name := range releases {
 		if name == Current || name == Next {
@@ -194,10 +205,10 @@ func relative(releases []string, own string) (found []string, err error) {
 	return found, err
 }
 
-// reader is a node while it is read.
+// reader fills in the snapshot of one node.
 type reader struct {
-	Options
 	node.Snapshot
+	opts  Options
 	files *input.Reader
 	facts manifest.Facts
 	// pageSizesUnsure is set if the machine may have more sizes of hugepages than it shows.
@@ -220,13 +231,13 @@ func Reader(root string, stdin io.Reader) *input.Reader {
 	return r
 }
 
-func (r *reader) note(format string, args ...any) {
+func (r *reader) addNote(format string, args ...any) {
 	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
 }
 
-// place is where path, one on the node, is inside the root.
-func (r *reader) place(path string) string {
-	if !r.Bare {
+// pathInRoot maps a path on the node to one inside the root. They differ only in a bare copy.
+func (r *reader) pathInRoot(path string) string {
+	if !r.opts.Bare {
 		return path
 	}
 	if rest, ok := strings.CutPrefix(path, node.StateDir); ok {
@@ -235,9 +246,9 @@ func (r *reader) place(path string) string {
 	return "/nowhere" + path
 }
 
-// read returns the bytes of a file of the node.
-func (r *reader) read(path string) ([]byte, error) {
-	c, err := r.files.ReadFile(r.place(path), nil)
+// readFile returns the bytes of a file of the node.
+func (r *reader) readFile(path string) ([]byte, error) {
+	c, err := r.files.ReadFile(r.pathInRoot(path), nil)
 	return c.Bytes, err
 }
 
@@ -245,17 +256,18 @@ func (r *reader) read(path string) ([]byte, error) {
 // there, outside.
 func (r *reader) readNamed(path string) ([]byte, error) {
 	if path == input.Stdin {
-		return readOutside(path, r.Stdin)
+		return readOutside(path, r.opts.Stdin)
 	}
 	c, err := r.files.ReadFile(path, nil)
-	if r.Root == "" || !Missing(err) && !(r.Collected && input.IsGap(err)) {
+	notInside := Missing(err) || (r.Collected && input.IsGap(err))
+	if r.opts.Root == "" || !notInside {
 		return c.Bytes, err
 	}
-	blob, err2 := readOutside(path, r.Stdin)
-	if err2 != nil {
+	blob, outsideErr := readOutside(path, r.opts.Stdin)
+	if outsideErr != nil {
 		return nil, err
 	}
-	r.note("%s is not inside %s: read outside of it", path, r.Root)
+	r.addNote("%s is not inside %s: read outside of it", path, r.opts.Root)
 	return blob, nil
 }
 

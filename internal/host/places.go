@@ -40,13 +40,13 @@ type Places struct {
 	stopped atomic.Bool
 }
 
-// FindPlaces returns the nodes in directories and archives within w.Root. It returns nil if
+// FindPlaces returns the nodes in directories and archives within opts.Root. It returns nil if
 // there are none, or if paths have single state files; stdin is then still at its start.
-func FindPlaces(w Options, stdin *bufio.Reader, paths []string) *Places {
-	p := &Places{search: newSearch(w), stdin: stdin}
+func FindPlaces(opts Options, stdin *bufio.Reader, paths []string) *Places {
+	p := &Places{search: newSearch(opts), stdin: stdin}
 	for _, at := range paths {
 		add := p.addFile
-		if at != input.Stdin && (isDir(p.files, at) || w.isOwnDir(at)) {
+		if at != input.Stdin && (isDir(p.files, at) || opts.isDefaultKubeletDir(at)) {
 			add = p.addDir
 		}
 		if !add(at) {
@@ -59,9 +59,9 @@ func FindPlaces(w Options, stdin *bufio.Reader, paths []string) *Places {
 	return p
 }
 
-// addDir reports false for a directory of single state files.
+// addDir adds the nodes in dir. It reports false for a directory of single state files.
 func (p *Places) addDir(dir string) bool {
-	if one, ok := p.named(dir); ok {
+	if one, ok := p.namedNode(dir); ok {
 		p.matches = append(p.matches, match{node: one})
 		return true
 	}
@@ -72,13 +72,13 @@ func (p *Places) addDir(dir string) bool {
 	if (hasState(p.files, dir) || has(p.isCheckpoint)) && !p.hasRoots(dir, 1) {
 		return false
 	}
-	found, some := p.below(dir, 0)
+	found, hasNode := p.findNodesBelow(dir, 0)
 	switch {
-	case some:
+	case hasNode:
 	case has(p.mayBeCheckpoint):
 		return false
 	case !has(IsArchive):
-		found = []match{{err: notChecked(dir)}}
+		found = []match{{err: notCheckedError(dir)}}
 	}
 	for _, m := range found {
 		if m.archive != "" {
@@ -90,9 +90,9 @@ func (p *Places) addDir(dir string) bool {
 	return true
 }
 
-// addFile reports false for a single state file.
+// addFile adds an archive. It reports false for a single state file.
 func (p *Places) addFile(at string) bool {
-	head, err := p.head(at)
+	head, err := p.peekHead(at)
 	switch {
 	case err != nil:
 	case unpack.Recognize(head) && !isStateName(filepath.Base(at)):
@@ -102,14 +102,14 @@ func (p *Places) addFile(at string) bool {
 	case p.mayBeCheckpoint(at):
 		return false
 	default:
-		err = fmt.Errorf("%s is not a tar archive", called(at))
+		err = fmt.Errorf("%s is not a tar archive", displayName(at))
 	}
 	p.matches = append(p.matches, match{archive: at, err: err})
 	return true
 }
 
 func (p *Places) mayBeCheckpoint(at string) bool {
-	head, _ := p.head(at)
+	head, _ := p.peekHead(at)
 	return !IsArchive(at) && (sniff.Guess(head) == sniff.JSON || isState(at))
 }
 
@@ -122,8 +122,8 @@ func (p *Places) isCheckpoint(at string) bool {
 	return err == nil && (isState(at) || kubelet.Judge(c.Bytes, kubelet.Options{}).State != kubelet.StateOther)
 }
 
-// head returns the first bytes of a file. An error in them is left to whoever reads it all.
-func (p *Places) head(at string) ([]byte, error) {
+// peekHead returns the first bytes of a file. An error in them is left to whoever reads it all.
+func (p *Places) peekHead(at string) ([]byte, error) {
 	in := p.stdin
 	if at != input.Stdin {
 		f, err := p.files.Open(at)
@@ -137,8 +137,8 @@ func (p *Places) head(at string) ([]byte, error) {
 	return head, nil
 }
 
-// called is a path in a message.
-func called(at string) string {
+// displayName returns a path as messages show it.
+func displayName(at string) string {
 	if at == input.Stdin {
 		return "standard input"
 	}
@@ -149,21 +149,21 @@ func called(at string) string {
 func (p *Places) All(yield func(Place) bool) {
 	for _, m := range p.matches {
 		if m.err != nil || m.archive == "" {
-			if !yield(Place{m.node, cmp.Or(m.node.dir(), "/"), m.err}) {
+			if !yield(Place{m.node, cmp.Or(m.node.nodeDir(), "/"), m.err}) {
 				return
 			}
 			continue
 		}
-		for w, err := range p.inFile(m.archive) {
-			switch name := called(m.archive); {
+		for opts, err := range p.nodesInArchive(m.archive) {
+			switch name := displayName(m.archive); {
 			case errors.Is(err, io.ErrUnexpectedEOF):
 				err = fmt.Errorf("%s is truncated: there may have been more nodes", name)
 			case errors.Is(err, unpack.ErrChecksum):
-				err = fmt.Errorf("%s is damaged, so its answers may be wrong: %w", name, err)
+				err = fmt.Errorf("%s is damaged, so its answers may be wrong: %opts", name, err)
 			case err != nil:
-				err = fmt.Errorf("%s: %w", name, err)
+				err = fmt.Errorf("%s: %opts", name, err)
 			}
-			if !yield(Place{w, path.Join(m.archive, w.dir()), err}) {
+			if !yield(Place{opts, path.Join(m.archive, opts.nodeDir()), err}) {
 				return
 			}
 		}
@@ -189,18 +189,18 @@ func (p *Places) Only(ctx context.Context) (only Options, err error) {
 	return only, err
 }
 
-// dir is the directory that stands for a node. One that is just called kubelet does not.
-func (w Options) dir() string {
-	dir := filepath.ToSlash(w.Root)
-	if w.Bare {
+// nodeDir is the directory after which a node is named. For a bare copy called kubelet, that is its parent.
+func (opts Options) nodeDir() string {
+	dir := filepath.ToSlash(opts.Root)
+	if opts.Bare {
 		dir = strings.TrimSuffix(dir, "/kubelet")
 	}
 	return dir
 }
 
-func (p *Places) inFile(at string) iter.Seq2[Options, error] {
+func (p *Places) nodesInArchive(at string) iter.Seq2[Options, error] {
 	if at == input.Stdin {
-		return InArchive(p.where, p.stdin)
+		return InArchive(p.opts, p.stdin)
 	}
 	return func(yield func(Options, error) bool) {
 		info, err := p.files.Stat(at)
@@ -213,17 +213,17 @@ func (p *Places) inFile(at string) iter.Seq2[Options, error] {
 			return
 		}
 		defer f.Close()
-		InArchive(p.where, io.NewSectionReader(counted{f, p}, 0, info.Size()))(yield)
+		InArchive(p.opts, io.NewSectionReader(countingReader{f, p}, 0, info.Size()))(yield)
 	}
 }
 
-// counted counts the bytes that are read.
-type counted struct {
+// countingReader counts the bytes that are read for [Places.Progress], and fails once reading was stopped.
+type countingReader struct {
 	io.ReaderAt
 	of *Places
 }
 
-func (c counted) ReadAt(p []byte, offset int64) (int, error) {
+func (c countingReader) ReadAt(p []byte, offset int64) (int, error) {
 	if c.of.stopped.Load() {
 		return 0, context.Canceled
 	}

@@ -20,30 +20,30 @@ const (
 	podNameCost = 100      // beside the text
 )
 
-// PodCache lets many nodes share one reading of Where.Pods.
+// PodCache lets many nodes share one reading of Options.Pods.
 type PodCache struct {
 	once  sync.Once
 	names map[string]node.Pod
 	err   error
 }
 
-// readPodList reads the names in Where.Pods, a file inside the root or else outside.
+// readPodList reads the names in Options.Pods, a file inside the root or else outside.
 func (r *reader) readPodList() error {
-	if r.Options.Pods != input.Stdin && exists(r.files, r.Options.Pods) {
-		return r.streamPods(r.files, r.Snapshot.Pods)
+	if r.opts.Pods != input.Stdin && exists(r.files, r.opts.Pods) {
+		return r.streamPods(r.files, r.Pods)
 	}
-	c := cmp.Or(r.PodCache, new(PodCache))
+	c := cmp.Or(r.opts.PodCache, new(PodCache))
 	c.once.Do(func() {
 		c.names = map[string]node.Pod{}
 		c.err = r.streamPods(new(input.Reader), c.names)
 	})
-	maps.Copy(r.Snapshot.Pods, c.names)
+	maps.Copy(r.Pods, c.names)
 	return c.err
 }
 
 // streamPods never holds the list whole: that of a large cluster has gigabytes.
 func (r *reader) streamPods(files *input.Reader, pods map[string]node.Pod) error {
-	name, src := r.Options.Pods, cmp.Or[io.Reader](r.Stdin, os.Stdin)
+	name, src := r.opts.Pods, cmp.Or[io.Reader](r.opts.Stdin, os.Stdin)
 	if name != input.Stdin {
 		f, err := files.Open(name)
 		if err != nil {
@@ -53,7 +53,7 @@ func (r *reader) streamPods(files *input.Reader, pods map[string]node.Pod) error
 		src = f
 	}
 	if err := parsePods(src, pods); err != nil {
-		return fmt.Errorf("%q: %w", name, err)
+		return fmt.Errorf("%q: %opts", name, err)
 	}
 	return nil
 }
@@ -62,13 +62,13 @@ func (r *reader) streamPods(files *input.Reader, pods map[string]node.Pod) error
 func parsePods(src io.Reader, pods map[string]node.Pod) error {
 	p := &podParser{src: io.LimitedReader{R: src, N: maxPodSize}, pods: pods}
 	p.Decoder = json.NewDecoder(&p.src)
-	switch err := p.document(); {
+	switch err := p.parseDocument(); {
 	case err == nil || err == errTooManyPods:
 		return err
 	case p.src.N == 0:
 		return fmt.Errorf("a pod is too large: the limit is %d MiB", maxPodSize>>20)
 	default:
-		return fmt.Errorf("not the output of kubectl get pods -o json: %w", err)
+		return fmt.Errorf("not the output of kubectl get pods -o json: %opts", err)
 	}
 }
 
@@ -89,8 +89,8 @@ type podMetadata struct {
 	}
 }
 
-func (p *podParser) document() error {
-	if err := p.each('{', p.member); err != nil {
+func (p *podParser) parseDocument() error {
+	if err := p.forEachChild('{', p.parseMember); err != nil {
 		return err
 	}
 	if _, err := p.Token(); err != io.EOF {
@@ -99,8 +99,8 @@ func (p *podParser) document() error {
 	return nil
 }
 
-// each calls read for the members of an object, or the elements of an array.
-func (p *podParser) each(open json.Delim, read func() error) error {
+// forEachChild calls read for the members of an object, or the elements of an array.
+func (p *podParser) forEachChild(open json.Delim, read func() error) error {
 	token, err := p.Token()
 	if err != nil || token == nil {
 		return err
@@ -117,36 +117,38 @@ func (p *podParser) each(open json.Delim, read func() error) error {
 	return err
 }
 
-func (p *podParser) member() error {
+func (p *podParser) parseMember() error {
 	switch key, err := p.Token(); {
 	case err != nil:
 		return err
 	case key == "items":
-		return p.each('[', p.item)
+		return p.forEachChild('[', p.parseItem)
 	case key == "metadata":
 		var m podMetadata
 		if err := p.Decode(&m); err != nil {
 			return err
 		}
-		return p.add(m)
+		return p.addPod(m)
 	}
 	return p.Decode(new(json.RawMessage))
 }
 
-func (p *podParser) item() error {
+func (p *podParser) parseItem() error {
 	var pod struct{ Metadata podMetadata }
 	if err := p.Decode(&pod); err != nil {
 		return err
 	}
-	return p.add(pod.Metadata)
+	return p.addPod(pod.Metadata)
 }
 
-func (p *podParser) add(m podMetadata) error {
+func (p *podParser) addPod(m podMetadata) error {
 	uid := cmp.Or(m.Annotations.Hash, m.UID)
-	if p.held += podNameCost + len(uid) + len(m.Namespace) + len(m.Name); p.held > maxPodNames {
+	p.held += podNameCost + len(uid) + len(m.Namespace) + len(m.Name)
+	if p.held > maxPodNames {
 		return errTooManyPods
 	}
-	if p.src.N = maxPodSize; uid != "" {
+	p.src.N = maxPodSize
+	if uid != "" {
 		p.pods[uid] = node.Pod{Namespace: m.Namespace, Name: m.Name}
 	}
 	return nil

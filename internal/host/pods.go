@@ -12,33 +12,34 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// names returns the names in a directory of the node; none if there is no such
+// listDir returns the names in a directory of the node; none if there is no such
 // directory.
-func (r *reader) names(dir string) []string {
-	all, _ := r.files.Names(r.place(dir))
+func (r *reader) listDir(dir string) []string {
+	all, _ := r.files.Names(r.pathInRoot(dir))
 	return all
 }
 
 // readContainers reads which containers run, and what the pods are called.
 func (r *reader) readContainers() error {
-	r.Snapshot.Pods = map[string]node.Pod{}
+	r.Pods = map[string]node.Pod{}
 	// The kubelet keeps the logs of a pod in a directory NAMESPACE_NAME_UID.
-	for _, dir := range r.names("/var/log/pods") {
+	for _, dir := range r.listDir("/var/log/pods") {
 		if parts := strings.Split(dir, "_"); len(parts) == 3 {
-			r.Snapshot.Pods[parts[2]] = node.Pod{Namespace: parts[0], Name: parts[1]}
+			r.Pods[parts[2]] = node.Pod{Namespace: parts[0], Name: parts[1]}
 		}
 	}
-	r.Snapshot.HadPods = len(r.Snapshot.Pods) > 0
-	if r.Containers != "" {
-		blob, err := r.readNamed(r.Containers)
+	r.HadPods = len(r.Pods) > 0
+	if r.opts.Containers != "" {
+		blob, err := r.readNamed(r.opts.Containers)
 		if err != nil {
 			return err
 		}
-		if r.Input.Containers, err = ParseContainers(blob, r.Snapshot.Pods); err != nil {
-			return fmt.Errorf("%q: %w", r.Containers, err)
+		r.Input.Containers, err = ParseContainers(blob, r.Pods)
+		if err != nil {
+			return fmt.Errorf("%q: %opts", r.opts.Containers, err)
 		}
 	}
-	if r.Options.Pods != "" {
+	if r.opts.Pods != "" {
 		return r.readPodList()
 	}
 	return nil
@@ -50,21 +51,21 @@ func (r *reader) readPodNames() {
 	for _, name := range []string{startup.ActuatedPods, startup.AllocatedPods} {
 		s, _ := r.Input.Content(name).(*kubelet.AllocatedState)
 		file := path.Join(r.Dir, name)
-		if s == nil && r.Only != "" { // it was not read
-			blob, _ := r.read(file)
+		if s == nil && r.opts.Only != "" { // it was not read
+			blob, _ := r.readFile(file)
 			s, _, _ = kubelet.ReadAllocated(blob)
 		}
 		if s == nil {
 			continue
 		}
-		c, _ := r.files.ReadFile(r.place(file), nil)
+		c, _ := r.files.ReadFile(r.pathInRoot(file), nil)
 		for uid, pod := range s.Pods {
 			if namespace, name := pod.Name(); name != "" {
-				r.Snapshot.Pods[uid] = node.Pod{Namespace: namespace, Name: name}
+				r.Pods[uid] = node.Pod{Namespace: namespace, Name: name}
 			}
 			for range pod.Env {
 				if c.Public {
-					r.Snapshot.Exposed = file
+					r.Exposed = file
 				}
 			}
 		}
@@ -82,7 +83,7 @@ func ParseContainers(blob []byte, pods map[string]node.Pod) (map[string]kubelet.
 		} `json:"containers"`
 	}
 	if err := json.Unmarshal(blob, &list); err != nil {
-		return nil, fmt.Errorf("not the output of crictl ps -o json: %w", err)
+		return nil, fmt.Errorf("not the output of crictl ps -o json: %opts", err)
 	}
 	if list.Containers == nil {
 		return nil, errors.New(`not the output of crictl ps -o json: no list "containers"`)

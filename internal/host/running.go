@@ -13,7 +13,6 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/containerd"
-	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/running"
@@ -24,7 +23,7 @@ import (
 type nodeFiles struct{ *reader }
 
 func (n nodeFiles) Names(dir string) ([]string, error) {
-	names, err := n.files.Names(n.place(dir))
+	names, err := n.files.Names(n.pathInRoot(dir))
 	if Missing(err) {
 		err = running.ErrMissing
 	}
@@ -32,30 +31,34 @@ func (n nodeFiles) Names(dir string) ([]string, error) {
 }
 
 func (n nodeFiles) Read(file string) ([]byte, time.Time, error) {
-	c, err := n.files.ReadFile(n.place(file), nil)
+	c, err := n.files.ReadFile(n.pathInRoot(file), nil)
 	if Missing(err) {
-		err = fmt.Errorf("%s %w", path.Base(file), running.ErrMissing)
+		err = fmt.Errorf("%s %opts", path.Base(file), running.ErrMissing)
 	}
 	return c.Bytes, c.Written, err
 }
 
-// observeSettled is observe, repeated while containers are seen to change.
-func (r *reader) observeSettled(ctx context.Context) running.Observation {
-	o := r.observe(ctx)
+// observeSettledPods repeats observePods while containers are seen to change.
+func (r *reader) observeSettledPods(ctx context.Context) running.Observation {
+	o := r.observePods(ctx)
 	// A container that starts or ends has a record without a cgroup for a moment.
 	transient := func() bool {
-		return r.Kubelet.Running && r.pins() && (o.Transient || o.Incomplete == "" && o.NoRecords == "" && r.gapsOf(o).Has(gap.Pods))
+		if !r.Kubelet.Running || !r.mayUseStaticPolicy() {
+			return false
+		}
+		allRead := o.Incomplete == "" && o.NoRecords == ""
+		return o.Transient || (allRead && r.gapsOf(o).Has(gap.Pods))
 	}
 	for retry := 0; retry < 3 && transient() && ctx.Err() == nil; retry++ {
 		time.Sleep(100 * time.Millisecond << retry)
-		o = r.observe(ctx)
+		o = r.observePods(ctx)
 	}
 	return o
 }
 
 // readRunning reads the pods that run.
 func (r *reader) readRunning(ctx context.Context) {
-	o := fact(r, &r.facts.Pods, func() running.Observation { return r.observeSettled(ctx) })
+	o := recordOrReplay(r, &r.facts.Pods, func() running.Observation { return r.observeSettledPods(ctx) })
 	r.Gaps = append(r.Gaps, r.gapsOf(o)...)
 	if o.Incomplete == "" {
 		r.Running = &startup.Running{Alive: o.Busy, Pods: o.Pods, Shared: o.Shared, Finished: o.Finished, Kubelet: r.Kubelet.Running,
@@ -64,12 +67,11 @@ func (r *reader) readRunning(ctx context.Context) {
 	}
 }
 
-// pins reports whether a static policy may be in use, or is asked about.
-func (r *reader) pins() bool {
-	cpu, _ := r.Content(startup.CPUManagerState).(*kubelet.CPUState)
+// mayUseStaticPolicy reports whether a static policy may be in use, or is asked about.
+func (r *reader) mayUseStaticPolicy() bool {
 	c := &r.Input.Config
 	return c.StaticCPU() || c.StaticMemory() || r.Configured.StaticMemory() ||
-		cpu != nil && cpu.PolicyName == config.CPUPolicyStatic || c.Unreadable || r.Gaps.Has(gap.Config)
+		r.staticCPUState() != nil || c.Unreadable || r.Gaps.Has(gap.Config)
 }
 
 // containerdDirs are the state directories of containerd: the kubelet's, or else all usual ones.
@@ -80,17 +82,18 @@ func (r *reader) containerdDirs() []string {
 	return []string{"/run/containerd", "/run/k3s/containerd", "/run/k0s/containerd", "/var/snap/microk8s/common/run/containerd"}
 }
 
-// observe reads cgroups and the records of the runtime.
-func (r *reader) observe(ctx context.Context) running.Observation {
+// observePods reads cgroups and the records of the runtime.
+func (r *reader) observePods(ctx context.Context) running.Observation {
 	at := time.Now()
 	o := running.Read(running.Source{Files: nodeFiles{r}, StateDir: r.Dir, Containerd: r.containerdDirs(),
 		Ask: func(pods []string) ([]running.Record, error) { return r.askContainerd(ctx, pods) }})
-	if o.At = at; !o.Busy {
+	o.At = at
+	if !o.Busy {
 		return o
 	}
 	// Looking last catches a write since the state files were read.
 	for _, name := range []string{startup.CPUManagerState, startup.MemoryManagerState} {
-		if info, err := r.files.Stat(r.place(path.Join(r.Dir, name))); err == nil && info.ModTime().After(o.Changed) {
+		if info, err := r.files.Stat(r.pathInRoot(path.Join(r.Dir, name))); err == nil && info.ModTime().After(o.Changed) {
 			o.Changed = info.ModTime()
 		}
 	}
@@ -105,10 +108,10 @@ func (r *reader) missingDevices() (missing []string) {
 	if st == nil {
 		return nil
 	}
-	_, noDev := r.files.Stat(r.place("/dev/null"))
+	_, noDev := r.files.Stat(r.pathInRoot("/dev/null"))
 	for _, e := range st.PodDeviceEntries {
 		for _, file := range holdings.DeviceFiles(e.AllocResp) {
-			if _, err := r.files.Lstat(r.place(file)); Missing(err) && noDev == nil && (r.Live || len(r.names(path.Dir(file))) > 0) {
+			if _, err := r.files.Lstat(r.pathInRoot(file)); Missing(err) && noDev == nil && (r.Live || len(r.listDir(path.Dir(file))) > 0) {
 				missing = append(missing, file)
 			}
 		}
@@ -117,10 +120,11 @@ func (r *reader) missingDevices() (missing []string) {
 	return slices.Compact(missing)
 }
 
+// gapsOf returns what an observation leaves unknown about the running pods.
 func (r *reader) gapsOf(o running.Observation) (gaps gap.List) {
 	switch {
 	case o.Incomplete == "":
-	case o.NoTrace || r.Bare:
+	case o.NoTrace || r.opts.Bare:
 		gaps.Add(gap.Cgroups, "", errors.New(o.Incomplete))
 	case o.Busy:
 		gaps.Add(gap.Pods, "", errors.New("pods are running, but "+o.Incomplete))
@@ -151,13 +155,14 @@ const runtimeTimeout = 5 * time.Second
 
 // askContainerd returns containerd's records of some pods.
 func (r *reader) askContainerd(ctx context.Context, pods []string) ([]running.Record, error) {
-	if !r.pins() { // no answer depends on what ended containers had
+	if !r.mayUseStaticPolicy() { // no answer depends on what ended containers had
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, runtimeTimeout)
 	defer cancel()
 	var sockets []string
-	if strings.Contains(r.RuntimeSocket, "containerd") || r.RuntimeDir != "" && r.RuntimeSocket != "" {
+	isContainerd := strings.Contains(r.RuntimeSocket, "containerd") || r.RuntimeDir != ""
+	if r.RuntimeSocket != "" && isContainerd {
 		sockets = []string{r.RuntimeSocket}
 	} else { // none is configured, or that of a proxy
 		for _, dir := range r.containerdDirs() {
@@ -165,16 +170,16 @@ func (r *reader) askContainerd(ctx context.Context, pods []string) ([]running.Re
 		}
 	}
 	for _, socket := range sockets {
-		if _, err := r.files.Stat(r.place(socket)); Missing(err) || r.Archive != nil {
+		if _, err := r.files.Stat(r.pathInRoot(socket)); Missing(err) || r.opts.Archive != nil {
 			continue
 		}
 		var records []running.Record
-		resolved, err := r.files.Resolve(r.place(socket))
+		resolved, err := r.files.Resolve(r.pathInRoot(socket))
 		if err == nil {
 			records, err = containerd.List(ctx, resolved, pods)
 		}
 		if err != nil {
-			err = fmt.Errorf("containerd could not be asked at %s: %w", socket, err)
+			err = fmt.Errorf("containerd could not be asked at %s: %opts", socket, err)
 		}
 		return records, err
 	}

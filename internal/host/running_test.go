@@ -81,7 +81,7 @@ func TestReconcilePeriod(t *testing.T) {
 		"etc/kubelet.yaml":    kubeadm["etc/kubelet.yaml"] + "cpuManagerReconcilePeriod: 2m\n",
 	} {
 		if got := snapshotAt(t, plant(t, withPod(map[string]string{file: text}))).Running.ReconcilePeriod; got != 2*time.Minute {
-			t.Errorf("%s: %v", file, got)
+			t.Errorf("%s: the reconcile period is %v, want 2m", file, got)
 		}
 	}
 }

@@ -17,47 +17,48 @@ import (
 // readState reads the state files that are there, and the backups of that of the
 // CPU manager.
 func (r *reader) readState() {
-	q := &r.Input
-	q.Files, q.Directories, q.Backups = startup.Files{}, map[string]bool{}, startup.Files{}
-	q.Cache = new(startup.Cache)
+	in := &r.Input
+	in.Files, in.Directories, in.Backups = startup.Files{}, map[string]bool{}, startup.Files{}
+	in.Cache = new(startup.Cache)
 	for _, f := range kubelet.Files() {
-		if r.Only != "" && f.Kind != r.Only && !r.Whole {
+		if r.opts.Only != "" && f.Kind != r.opts.Only && !r.opts.Whole {
 			continue
 		}
-		blob, err := r.read(f.Path(q.RootDir))
-		if r.Bare && Missing(err) { // copied without its directory
-			blob, err = r.read(node.StateDir + "/" + path.Base(f.Name))
+		blob, err := r.readFile(f.Path(in.RootDir))
+		if r.opts.Bare && Missing(err) { // copied without its directory
+			blob, err = r.readFile(node.StateDir + "/" + path.Base(f.Name))
 		}
 		var e *input.Error
 		switch name := path.Base(f.Name); {
 		case err == nil:
-			if q.Files[name] = blob; blob == nil { // an empty file is not a missing one
-				q.Files[name] = []byte{}
+			if blob == nil { // an empty file is not a missing one
+				blob = []byte{}
 			}
+			in.Files[name] = blob
 		case errors.As(err, &e) && e.Reason == input.Directory:
-			q.Directories[name] = true
-		case Missing(err) || e != nil && e.Reason == input.DanglingLink:
+			in.Directories[name] = true
+		case Missing(err), e != nil && e.Reason == input.DanglingLink:
 		default:
-			r.Gaps.Add(gap.StateFile, f.Path(q.RootDir), err)
+			r.Gaps.Add(gap.StateFile, f.Path(in.RootDir), err)
 		}
 	}
 	all := *r.files
 	all.Known, all.BackupMark = nil, ""
-	for item := range all.Expand([]string{r.place(r.Dir)}) {
+	for item := range all.Expand([]string{r.pathInRoot(r.Dir)}) {
 		if name := path.Base(item.Name); strings.HasPrefix(name, startup.CPUManagerState+rewrite.BackupMark) {
 			if c, err := item.Load(nil); err == nil {
-				q.Backups[name] = c.Bytes
+				in.Backups[name] = c.Bytes
 			}
 		}
 	}
-	r.checkDir()
+	r.checkKubeletDir()
 }
 
 // acceptedCosts finds out what pods lose when a kubelet starts with files that ckpt fix has
-// made. One that runs has started with them.
+// made. A kubelet that runs has already started with them, so nothing more is lost.
 func (r *reader) acceptedCosts() map[string][]startup.Holder {
-	log, _ := r.read(path.Join(r.Dir, rewrite.Log))
-	if len(log) == 0 || r.Snapshot.Kubelet.Running {
+	log, _ := r.readFile(path.Join(r.Dir, rewrite.Log))
+	if len(log) == 0 || r.Kubelet.Running {
 		return nil
 	}
 	accepted := map[string][]startup.Holder{}
@@ -69,7 +70,7 @@ func (r *reader) acceptedCosts() map[string][]startup.Holder {
 		}
 		held := []startup.Holder{}
 		for _, pod := range cost.Pods {
-			if _, known := r.Snapshot.Pods[pod]; known || len(r.Snapshot.Pods) == 0 { // others are gone
+			if _, known := r.Pods[pod]; known || len(r.Pods) == 0 { // others are gone
 				held = append(held, startup.Holder{Pod: pod})
 			}
 		}
@@ -80,10 +81,10 @@ func (r *reader) acceptedCosts() map[string][]startup.Holder {
 	return accepted
 }
 
-// checkDir looks for what keeps a kubelet from having a directory at all.
-func (r *reader) checkDir() {
-	q := &r.Input
-	_, err := r.read(r.Dir)
+// checkKubeletDir looks for what keeps a kubelet from having a directory at all.
+func (r *reader) checkKubeletDir() {
+	in := &r.Input
+	_, err := r.readFile(r.Dir)
 	var e *input.Error
 	unfit := "" // where such a kubelet ends depends on what it finds before, but its managers never start
 	switch {
@@ -91,7 +92,7 @@ func (r *reader) checkDir() {
 		unfit = "--root-dir is not an absolute path"
 	case err == nil, errors.As(err, &e) && e.Reason == input.NotDirectory:
 		unfit = fmt.Sprintf("%q is not a directory", r.Dir)
-	case Missing(err) && len(q.Files)+len(q.Directories) == 0 && !r.Gaps.Has(gap.StateFile):
+	case Missing(err) && len(in.Files)+len(in.Directories) == 0 && !r.Gaps.Has(gap.StateFile):
 		r.NoDir = true
 	}
 	if unfit != "" {

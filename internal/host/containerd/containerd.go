@@ -35,10 +35,12 @@ func List(ctx context.Context, socket string, pods []string) (all []running.Reco
 		filters = protowire.AppendString(filters, fmt.Sprintf("labels.%q==%q", podLabel, uid))
 	}
 	kept := 0
-	err = unixgrpc.Call(ctx, socket, "/containerd.services.containers.v1.Containers/ListStream", namespace, filters, func(message []byte) error {
-		c, err := parse(message)
+	const method = "/containerd.services.containers.v1.Containers/ListStream"
+	err = unixgrpc.Call(ctx, socket, method, namespace, filters, func(message []byte) error {
+		c, err := parseContainer(message)
 		c.Spec = running.Redact(c.Spec)
-		if kept += 100 + len(c.Pod) + len(c.Spec); kept > maxKept {
+		kept += 100 + len(c.Pod) + len(c.Spec)
+		if kept > maxKept {
 			return fmt.Errorf("more than %d MiB of records", maxKept>>20)
 		}
 		all = append(all, c)
@@ -50,16 +52,23 @@ func List(ctx context.Context, socket string, pods []string) (all []running.Reco
 	return all, nil
 }
 
-// parse reads a ListContainerMessage.
-func parse(message []byte) (c running.Record, err error) {
+// Fields of a ListContainerMessage, of its Container, and of the Any that holds the spec.
+const (
+	fieldContainer                         = 1
+	fieldLabels, fieldSpec, fieldCreatedAt = 2, 5, 8
+	fieldAnyValue                          = 2
+)
+
+// parseContainer reads a ListContainerMessage.
+func parseContainer(message []byte) (c running.Record, err error) {
 	err = unixgrpc.Fields(message, func(number protowire.Number, value []byte, _ uint64) error {
-		if number != 1 {
+		if number != fieldContainer {
 			return nil
 		}
 		return unixgrpc.Fields(value, func(number protowire.Number, value []byte, _ uint64) error {
 			switch number {
-			case 2:
-				var pair [3]string
+			case fieldLabels:
+				var pair [3]string // by field number: key, value
 				err := unixgrpc.Fields(value, func(number protowire.Number, value []byte, _ uint64) error {
 					if number < 3 {
 						pair[number] = string(value)
@@ -70,15 +79,15 @@ func parse(message []byte) (c running.Record, err error) {
 					c.Pod = pair[2]
 				}
 				return err
-			case 5:
+			case fieldSpec:
 				return unixgrpc.Fields(value, func(number protowire.Number, value []byte, _ uint64) error {
-					if number == 2 {
+					if number == fieldAnyValue {
 						c.Spec = value
 					}
 					return nil
 				})
-			case 8:
-				var at [3]int64
+			case fieldCreatedAt:
+				var at [3]int64 // by field number: seconds, nanoseconds
 				err := unixgrpc.Fields(value, func(number protowire.Number, _ []byte, n uint64) error {
 					if number < 3 {
 						at[number] = int64(n)

@@ -102,7 +102,7 @@ func FuzzResponse(f *testing.F) {
 		read := 0
 		err := unixgrpc.Messages(bytes.NewReader(body), func(message []byte) error {
 			read += 5 + len(message)
-			_, err := parse(message)
+			_, err := parseContainer(message)
 			return err
 		})
 		if err == nil && read != len(body) {

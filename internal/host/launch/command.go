@@ -16,24 +16,25 @@ import (
 type command struct {
 	argv        []word // not empty
 	env         map[string]word
-	by          string // the setting that runs it, such as "ExecStartPre"
+	setting     string // the setting that runs it, such as "ExecStartPre"
 	conditional bool
 	scripted    bool // a shell runs it
 }
 
-func (c command) program() string { return c.argv[0].Text }
-func (c command) name() string    { return path.Base(c.program()) }
+func (c command) program() string  { return c.argv[0].Text }
+func (c command) baseName() string { return path.Base(c.program()) }
 
-func (c command) has(arg string) bool {
+func (c command) hasArg(arg string) bool {
 	return slices.ContainsFunc(c.argv[1:], func(w word) bool { return w.Text == arg })
 }
 
-func (c command) known() bool {
+// isFullyKnown reports whether no argument depends on a value that only running a script would show.
+func (c command) isFullyKnown() bool {
 	return !slices.ContainsFunc(c.argv, func(w word) bool { return strings.Contains(w.Text, shell.Unknown) })
 }
 
-// values returns the values of a flag that has one, in order, under any of its names.
-func (c command) values(names ...string) (all []word) {
+// flagValues returns, in order, all values of the flag with any of these names.
+func (c command) flagValues(names ...string) (all []word) {
 	for i, w := range c.argv {
 		name, value, joined := strings.Cut(w.Text, "=")
 		switch {
@@ -47,7 +48,7 @@ func (c command) values(names ...string) (all []word) {
 	return all
 }
 
-func last(words []word) word {
+func lastWord(words []word) word {
 	if len(words) == 0 {
 		return word{}
 	}
@@ -77,36 +78,41 @@ func launcherOf(c command) *launcher {
 
 var kubeletName = regexp.MustCompile(`^\.?kubelet([-_.]?v?\d.*|[-_.](bin|orig|real|wrapped))?$`)
 
-func startsKubelet(c command) bool { return kubeletName.MatchString(c.name()) && !c.has("--version") }
+func startsKubelet(c command) bool {
+	return kubeletName.MatchString(c.baseName()) && !c.hasArg("--version")
+}
 
 func (l *launch) readKubelet(c command) {
 	l.setArgs(c.argv[1:])
 	l.readVersion(l.lookPath(c))
 }
 
-// start works out the kubelet that a service's main command leads to.
-func (l *launch) start(main command) {
-	commands := l.unwrap(main)
+// followMainCommand works out the kubelet that a service's main command leads to.
+func (l *launch) followMainCommand(main command) {
+	commands := l.unwrapCommand(main)
 	starts := slices.DeleteFunc(slices.Clone(commands), func(c command) bool { return launcherOf(c) == nil })
 	// The branches of a script must agree.
-	if len(starts) == 0 || slices.ContainsFunc(starts, func(c command) bool { return !c.known() || !slices.Equal(c.argv, starts[0].argv) }) || l.steps > maxSteps {
-		l.notUnderstood(main.argv[0].File, errNotUnderstood(main.argv[0].File, strings.ReplaceAll(main.program(), shell.Unknown, "a variable")))
+	differs := func(c command) bool { return !c.isFullyKnown() || !slices.Equal(c.argv, starts[0].argv) }
+	if len(starts) == 0 || slices.ContainsFunc(starts, differs) || l.steps > maxSteps {
+		file := main.argv[0].File
+		l.addNotUnderstoodGap(file, errNotUnderstood(file, strings.ReplaceAll(main.program(), shell.Unknown, "a variable")))
 		l.opaque = true
 		// What looks like the kubelet still tells where the state files are.
-		if inner, ok := innerCommand(main, func(c command) bool { return launcherOf(c) != nil }); ok && inner.known() {
+		if inner, ok := innerCommand(main, func(c command) bool { return launcherOf(c) != nil }); ok && inner.isFullyKnown() {
 			l.setArgs(inner.argv[1:])
 		}
 		return
 	}
-	l.found = true
+	l.startsKubelet = true
 	launcherOf(starts[0]).read(l, starts[0])
 	l.findDeletions(commands)
 }
 
-// innerCommand returns the first tail of c that matches.
+// innerCommand drops leading words of c until the rest, taken as a command, matches.
 func innerCommand(c command, matches func(command) bool) (command, bool) {
 	for range min(len(c.argv)-1, 200) {
-		if c.argv = c.argv[1:]; matches(c) {
+		c.argv = c.argv[1:]
+		if matches(c) {
 			return c, true
 		}
 	}
@@ -115,46 +121,54 @@ func innerCommand(c command, matches func(command) bool) (command, bool) {
 
 var (
 	shells = []string{"sh", "ash", "bash", "dash"}
-	// transparent programs execute the rest of their arguments, with the same files.
-	transparent = []string{"cgexec", "chrt", "env", "hyperkube", "ionice", "kubensenter", "nice", "nohup", "numactl", "prlimit", "setsid",
+	// transparentWrappers programs execute the rest of their arguments, with the same files.
+	transparentWrappers = []string{"cgexec", "chrt", "env", "hyperkube", "ionice", "kubensenter", "nice", "nohup", "numactl", "prlimit", "setsid",
 		"stdbuf", "sudo", "systemd-cat", "taskset", "timeout"}
 )
 
 // maxSteps bounds the wrappers and scripts of one service.
 const maxSteps = 32
 
-// unwrap returns the commands that c runs through wrappers and shell scripts.
-func (l *launch) unwrap(c command) []command {
+// unwrapCommand returns the commands that c runs through wrappers and shell scripts.
+func (l *launch) unwrapCommand(c command) []command {
 	if l.steps > maxSteps {
 		return []command{c}
 	}
-	if slices.Contains(transparent, c.name()) {
-		inner, ok := innerCommand(c, func(c command) bool {
-			return path.IsAbs(c.program()) || c.name() == "rm" || slices.Contains(shells, c.name()) ||
-				!strings.Contains(c.program(), "=") && launcherOf(c) != nil && (len(c.argv) == 1 || !path.IsAbs(c.argv[1].Text))
-		})
+	if slices.Contains(transparentWrappers, c.baseName()) {
+		inner, ok := innerCommand(c, isWrappedCommand)
 		if !ok {
 			return []command{c}
 		}
 		l.steps++
 		inner.env = withAssignments(c.env, c.argv[:len(c.argv)-len(inner.argv)])
-		return l.unwrap(inner)
+		return l.unwrapCommand(inner)
 	}
-	script, args := l.script(c)
+	script, args := l.scriptOf(c)
 	if script.Text == "" {
 		return []command{c}
 	}
 	l.steps++
-	sh := shell.New(c.env, args, l.source)
+	sh := shell.New(c.env, args, l.readSourcedFile)
 	sh.Run(script.Text, script.File)
 	var all []command
 	env := sh.Vars()
 	for _, inner := range sh.Commands {
-		all = append(all, l.unwrap(command{inner.Argv, env, c.by, c.conditional || inner.Conditional, true})...)
+		all = append(all, l.unwrapCommand(command{inner.Argv, env, c.setting, c.conditional || inner.Conditional, true})...)
 	}
 	return all
 }
 
+// isWrappedCommand tells the command that a wrapper runs from the wrapper's own options.
+func isWrappedCommand(c command) bool {
+	if path.IsAbs(c.program()) || c.baseName() == "rm" || slices.Contains(shells, c.baseName()) {
+		return true
+	}
+	// A bare "kubelet" before a path is an option's value, as in systemd-cat -t kubelet /usr/bin/kubelet.
+	beforePath := len(c.argv) > 1 && path.IsAbs(c.argv[1].Text)
+	return !strings.Contains(c.program(), "=") && launcherOf(c) != nil && !beforePath
+}
+
+// withAssignments returns a copy of env with the NAME=VALUE among words applied.
 func withAssignments(env map[string]word, words []word) map[string]word {
 	all := map[string]word{}
 	maps.Copy(all, env)
@@ -166,11 +180,11 @@ func withAssignments(env map[string]word, words []word) map[string]word {
 	return all
 }
 
-// script returns the shell script that c runs, and its arguments; none: it runs no script.
-func (l *launch) script(c command) (script word, args []word) {
-	if !slices.Contains(shells, c.name()) {
+// scriptOf returns the shell script that c runs, and its arguments; none: it runs no script.
+func (l *launch) scriptOf(c command) (script word, args []word) {
+	if !slices.Contains(shells, c.baseName()) {
 		file := l.lookPath(c)
-		if text := l.host.Script(file); slices.Contains(shells, interpreter(text)) {
+		if text := l.host.Script(file); slices.Contains(shells, interpreterOf(text)) {
 			return word{Text: text, File: file}, c.argv[1:]
 		}
 		return word{}, nil
@@ -180,21 +194,22 @@ func (l *launch) script(c command) (script word, args []word) {
 		switch w := c.argv[i]; {
 		case strings.HasPrefix(w.Text, "--"):
 		case strings.HasPrefix(w.Text, "-"):
-			if inline = inline || strings.Contains(w.Text, "c"); strings.HasSuffix(w.Text, "o") {
+			inline = inline || strings.Contains(w.Text, "c")
+			if strings.HasSuffix(w.Text, "o") { // -o takes a value
 				i++
 			}
 		case inline:
 			return w, c.argv[min(i+2, len(c.argv)):]
 		default:
-			text, _ := l.host.Read(l.absolute(w.Text))
-			return word{Text: string(text), File: l.absolute(w.Text)}, c.argv[i+1:]
+			text, _ := l.host.Read(l.absolutePath(w.Text))
+			return word{Text: string(text), File: l.absolutePath(w.Text)}, c.argv[i+1:]
 		}
 	}
 	return word{}, nil
 }
 
-// interpreter returns the name of the program in a script's "#!" line.
-func interpreter(script string) string {
+// interpreterOf returns the name of the program in a script's "#!" line.
+func interpreterOf(script string) string {
 	line, _, _ := strings.Cut(script, "\n")
 	for program := range strings.FieldsSeq(strings.TrimPrefix(line, "#!")) {
 		if name := path.Base(program); name != "env" {
@@ -204,10 +219,10 @@ func interpreter(script string) string {
 	return ""
 }
 
-// source reads a file that a script includes. One that the node lacks sets nothing.
-func (l *launch) source(file string) (string, bool) {
+// readSourcedFile reads a file that a script includes. One that the node lacks sets nothing.
+func (l *launch) readSourcedFile(file string) (string, bool) {
 	blob, err := l.host.Read(file)
-	if errors.Is(err, systemd.ErrMissing) && !l.partial {
+	if errors.Is(err, systemd.ErrMissing) && !l.partialCopy {
 		return "", true
 	}
 	return string(blob), err == nil
@@ -219,7 +234,7 @@ const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 // lookPath returns the file that c executes, or its bare name if there is none.
 func (l *launch) lookPath(c command) string {
 	if strings.Contains(c.program(), "/") {
-		return l.absolute(c.program())
+		return l.absolutePath(c.program())
 	}
 	for _, dir := range strings.SplitN(c.env["PATH"].Text+":"+systemPath, ":", 64) {
 		if file := dir + "/" + c.program(); path.IsAbs(dir) && l.host.Exists(file) {

@@ -13,26 +13,26 @@ import (
 
 // findDeletions records the state files that commands delete.
 func (l *launch) findDeletions(commands []command) {
-	dir := cmp.Or(l.flag("root-dir"), node.StateDir)
+	dir := cmp.Or(l.kubeletFlag("root-dir"), node.StateDir)
 	for _, c := range commands {
 		for _, f := range kubelet.Files() {
-			if when := l.deletes(c, path.Clean(f.Path(dir))); when != "" {
-				l.Deleted = append(l.Deleted, node.Deletion{Name: path.Base(f.Name), By: c.by, File: c.argv[0].File, When: when})
+			if when := l.whenDeletes(c, path.Clean(f.Path(dir))); when != "" {
+				l.Deleted = append(l.Deleted, node.Deletion{Name: path.Base(f.Name), By: c.setting, File: c.argv[0].File, When: when})
 			}
 		}
 	}
 }
 
-// deletes returns when c deletes file; "": never.
-func (l *launch) deletes(c command, file string) node.When {
+// whenDeletes returns when c deletes file; "": never.
+func (l *launch) whenDeletes(c command, file string) node.When {
 	operands := c.argv[1:]
-	switch c.name() {
+	switch c.baseName() {
 	case "rm", "unlink":
 	case "mv":
 		operands = operands[:max(len(operands)-1, 0)]
 	case "find":
-		below := len(operands) > 0 && strings.HasPrefix(file, l.absolute(operands[0].Text)+"/")
-		if below && (c.has("-delete") || c.has("rm")) && matches(last(c.values("name")).Text, path.Base(file)) {
+		below := len(operands) > 0 && strings.HasPrefix(file, l.absolutePath(operands[0].Text)+"/")
+		if below && (c.hasArg("-delete") || c.hasArg("rm")) && matchesGlob(lastWord(c.flagValues("name")).Text, path.Base(file)) {
 			return node.Maybe
 		}
 		return ""
@@ -43,12 +43,13 @@ func (l *launch) deletes(c command, file string) node.When {
 	for _, w := range operands {
 		// systemd passes wildcards on as they are; only a shell expands them.
 		names := func(file string) bool {
-			return l.absolute(w.Text) == file || c.scripted && matches(l.absolute(w.Text), file)
+			return l.absolutePath(w.Text) == file || (c.scripted && matchesGlob(l.absolutePath(w.Text), file))
 		}
-		switch hit := names(file) || recursive && names(path.Dir(file)); {
+		hit := names(file) || (recursive && names(path.Dir(file)))
+		switch {
 		case hit && !c.conditional:
 			return node.Always
-		case hit, !c.known() && matches(path.Base(w.Text), path.Base(file)) && !strings.HasSuffix(w.Text, "*"):
+		case hit, !c.isFullyKnown() && matchesGlob(path.Base(w.Text), path.Base(file)) && !strings.HasSuffix(w.Text, "*"):
 			return node.Maybe
 		}
 	}
@@ -57,8 +58,8 @@ func (l *launch) deletes(c command, file string) node.When {
 
 var recursiveFlag = regexp.MustCompile(`^(-[a-z]*[rR][a-z]*|--recursive)$`)
 
-// matches is path.Match with one level of braces, as in {cpu,memory}_manager_state.
-func matches(pattern, name string) bool {
+// matchesGlob is path.Match with one level of braces, as in {cpu,memory}_manager_state.
+func matchesGlob(pattern, name string) bool {
 	before, rest, _ := strings.Cut(pattern, "{")
 	choices, after, _ := strings.Cut(rest, "}")
 	return slices.ContainsFunc(strings.SplitN(choices, ",", 32), func(choice string) bool {

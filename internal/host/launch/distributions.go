@@ -19,24 +19,28 @@ type distribution struct {
 	// generated and from are Generated and GeneratedFrom of the layout.
 	generated []string
 	from      string
-	more      func(*launch)
+	// readExtras reads what the other fields cannot express; it may be nil.
+	readExtras func(*launch)
 }
 
 const workloadPinning = "/etc/kubernetes/openshift-workload-pinning"
 
 var distributions = []distribution{
-	{name: "OpenShift", ids: []string{"rhcos", "scos"}, files: []string{"/etc/machine-config-daemon", "/usr/local/bin/kubenswrapper", workloadPinning},
-		vendor: config.Vendor{AnyGate: true}, more: (*launch).readOpenShift,
+	{name: "OpenShift", ids: []string{"rhcos", "scos"},
+		files:  []string{"/etc/machine-config-daemon", "/usr/local/bin/kubenswrapper", workloadPinning},
+		vendor: config.Vendor{AnyGate: true}, readExtras: (*launch).readOpenShift,
 		generated: []string{"/etc/kubernetes/kubelet.conf", "/etc/node-sizing.env"}, from: "the pool's KubeletConfig or PerformanceProfile"},
 	{name: "StarlingX", files: []string{"/etc/platform/platform.conf"}, vendor: config.Vendor{Reserved: config.ReservedUnchecked}},
 	{name: "GKE", files: []string{"/home/kubernetes/kubelet-config.yaml"}, vendor: config.Vendor{Flags: []string{"pod-sysctls"}},
 		generated: []string{"/home/kubernetes/kubelet-config.yaml", "/etc/default/kubelet"}, from: "the node pool's system configuration"},
 	{name: "EKS", files: []string{"/etc/eks/kubelet/environment"},
-		generated: []string{"/etc/eks/kubelet/environment", "/etc/kubernetes/kubelet/config.json", "/etc/kubernetes/kubelet/config.json.d/*-nodeadm.conf"},
-		from:      "spec.kubelet of the NodeConfig in the user data"},
+		generated: []string{"/etc/eks/kubelet/environment", "/etc/kubernetes/kubelet/config.json",
+			"/etc/kubernetes/kubelet/config.json.d/*-nodeadm.conf"},
+		from: "spec.kubelet of the NodeConfig in the user data"},
 	{name: "Bottlerocket", ids: []string{"bottlerocket"},
-		generated: []string{"/etc/kubernetes/kubelet/*", "/etc/systemd/system/kubelet.service.d/*"}, from: "settings.kubernetes (with apiclient, by Bottlerocket's name for it)"},
-	{name: "Talos", ids: []string{"talos"}, more: (*launch).readTalos,
+		generated: []string{"/etc/kubernetes/kubelet/*", "/etc/systemd/system/kubelet.service.d/*"},
+		from:      "settings.kubernetes (with apiclient, by Bottlerocket's name for it)"},
+	{name: "Talos", ids: []string{"talos"}, readExtras: (*launch).readTalos,
 		generated: []string{talosConfig}, from: "machine.kubelet of the machine configuration"},
 }
 
@@ -52,9 +56,10 @@ func (l *launch) applyDistribution() {
 	os, _ := systemd.ParseEnvFile(string(blob))
 	for _, d := range distributions {
 		if slices.Contains(d.ids, os["ID"]) || slices.ContainsFunc(d.files, l.host.Exists) {
-			l.Distribution, l.Vendor, l.Generated, l.GeneratedFrom = d.name, d.vendor, d.generated, d.from
-			if d.more != nil {
-				d.more(l)
+			l.Distribution, l.Vendor = d.name, d.vendor
+			l.Generated, l.GeneratedFrom = d.generated, d.from
+			if d.readExtras != nil {
+				d.readExtras(l)
 			}
 			return
 		}
@@ -75,16 +80,17 @@ const (
 // readTalos reads the kubelet's container. While that does not run, neither its image nor the
 // extra arguments of the machine configuration can be seen.
 func (l *launch) readTalos() {
-	l.Origin, l.found = node.FromService, true
+	l.Origin, l.startsKubelet = node.FromService, true
 	l.ManualStop = "Talos cannot stop its kubelet: repair the file while the kubelet is failing, or drain and reboot the node"
 	l.Deleted = []node.Deletion{{Name: "cpu_manager_state", By: "Talos", When: node.OnPolicyChange}}
 	var spec struct{ Process struct{ Args []string } }
 	blob, err := l.host.Read(talosTask + "/config.json")
 	if err != nil || json.Unmarshal(blob, &spec) != nil || len(spec.Process.Args) == 0 {
 		l.setArgs([]word{{Text: "--config=" + talosConfig}})
-		l.Omitted, l.versionErr = []string{"the kubelet's container"}, errors.New("the kubelet's container was not found")
+		l.Omitted = []string{"the kubelet's container"}
+		l.versionErr = errors.New("the kubelet's container was not found")
 		return
 	}
-	l.setArgs((&process{argv: spec.Process.Args}).args())
+	l.setArgs((&process{argv: spec.Process.Args}).kubeletArgs())
 	l.readVersion(talosTask + "/rootfs" + spec.Process.Args[0])
 }

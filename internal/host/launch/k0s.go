@@ -10,27 +10,28 @@ import (
 )
 
 func startsK0s(c command) bool {
-	worker := slices.ContainsFunc([]string{"--enable-worker", "--enable-worker=true", "--single", "--single=true"}, c.has)
-	return c.name() == "k0s" && (c.has("worker") || c.has("controller") && worker)
+	worker := slices.ContainsFunc([]string{"--enable-worker", "--enable-worker=true", "--single", "--single=true"}, c.hasArg)
+	return c.baseName() == "k0s" && (c.hasArg("worker") || (c.hasArg("controller") && worker))
 }
 
 // k0sConfigInData are the releases that write the kubelet's configuration to the data directory.
 var k0sConfigInData = kubelet.Span{To: "1.31"}
 
 func (l *launch) readK0s(c command) {
-	data := l.absolute(cmp.Or(last(c.values("data-dir")).Text, "/var/lib/k0s"))
+	data := l.absolutePath(cmp.Or(lastWord(c.flagValues("data-dir")).Text, "/var/lib/k0s"))
 	l.readBundledVersion(l.lookPath(c), data+"/bin/kubelet")
 	file := "/run/k0s/kubelet/config.yaml"
 	if k0sConfigInData.Has(l.Version) && !l.host.Exists(file) {
 		file = data + "/kubelet-config.yaml"
 	}
-	l.Distribution, l.Generated, l.GeneratedFrom = "k0s", []string{file}, "spec.workerProfiles of the k0s configuration"
+	l.Distribution = "k0s"
+	l.Generated, l.GeneratedFrom = []string{file}, "spec.workerProfiles of the k0s configuration"
 	flags := map[string]word{
-		"--root-dir": {Text: l.absolute(cmp.Or(last(c.values("kubelet-root-dir")).Text, data+"/kubelet"))},
+		"--root-dir": {Text: l.absolutePath(cmp.Or(lastWord(c.flagValues("kubelet-root-dir")).Text, data+"/kubelet"))},
 		"--config":   {Text: file},
 	}
 	// k0s knows no quotes here, and keeps only the last value of a flag.
-	extra := last(c.values("kubelet-extra-args"))
+	extra := lastWord(c.flagValues("kubelet-extra-args"))
 	for arg := range strings.FieldsSeq(extra.Text) {
 		name, value, _ := strings.Cut(arg, "=")
 		flags[name] = word{Text: value, File: extra.File}

@@ -60,69 +60,69 @@ type Result struct {
 // word is an argument and the file in which it is written.
 type word = systemd.Word
 
-// launch is one way in which the node may start a kubelet, while it is worked out.
+// launch is the state of analysing one way in which the node may start a kubelet.
 type launch struct {
 	Result
 	host Host
-	// partial is set for a copy without /proc, where a missing file may have been left out.
-	partial bool
+	// partialCopy is set for a copy without /proc, where a missing file may have been left out.
+	partialCopy bool
 
-	env        map[string]word
-	workDir    string
-	found      bool  // a command starts a kubelet
-	opaque     bool  // a command that is not understood may start any kubelet
-	steps      int   // commands that were unwrapped
-	versionErr error // why Version is empty
+	env           map[string]word
+	workDir       string
+	startsKubelet bool  // a command starts a kubelet
+	opaque        bool  // a command that is not understood may start any kubelet
+	steps         int   // commands that were unwrapped
+	versionErr    error // why Version is empty
 }
 
 // Find works out how the node launches its kubelet.
 func Find(h Host) Result {
-	base := launch{host: h, partial: !h.Exists("/proc/self")}
-	base.Hostname = hostname(h)
-	running := processes(h)
-	l, p := base.choose(running)
+	base := launch{host: h, partialCopy: !h.Exists("/proc/self")}
+	base.Hostname = readHostname(h)
+	running := findKubeletProcesses(h)
+	l, p := base.chooseService(running)
 	l.applyDistribution()
 	switch {
 	case l.Origin != node.Presumed:
 	case p != nil:
 		l.fromProcess(p)
 	default:
-		l.presume()
+		l.presumeKubeadm()
 	}
-	if p != nil && !l.found { // good enough to find the state files
-		l.setArgs(p.args())
+	if p != nil && !l.startsKubelet { // good enough to find the state files
+		l.setArgs(p.kubeletArgs())
 	}
-	l.Dir = cmp.Or(l.flag("root-dir"), node.StateDir)
+	l.Dir = cmp.Or(l.kubeletFlag("root-dir"), node.StateDir)
 	l.findVersion(p)
-	l.compare(p)
+	l.compareWithProcess(p)
 	return l.Result
 }
 
-// unknown records why the command line is not known.
-func (l *launch) unknown(file string, err error) {
+// addGap records why the kubelet's command line is not known.
+func (l *launch) addGap(file string, err error) {
 	l.Gaps = append(l.Gaps, gap.Gap{Part: gap.Config, Path: file, Err: err})
 }
 
-// notUnderstood is unknown for a cause that more files or permissions would not remove.
-func (l *launch) notUnderstood(file string, err error) {
+// addNotUnderstoodGap is addGap for a cause that more files or permissions would not remove.
+func (l *launch) addNotUnderstoodGap(file string, err error) {
 	l.Gaps = append(l.Gaps, gap.Gap{Part: gap.Config, Path: file, Err: err, Next: "give the kubelet's flags with --kubelet-flags"})
 }
 
-// require reads a file without which the command line is not known.
-func (l *launch) require(file string) string {
+// readRequired reads a file without which the command line is not known.
+func (l *launch) readRequired(file string) string {
 	blob, err := l.host.Read(file)
 	if err != nil {
-		l.unknown(file, &systemd.Error{File: file, Err: err})
+		l.addGap(file, &systemd.Error{File: file, Err: err})
 	}
 	return string(blob)
 }
 
-// optional reads a file that the node may rightly lack.
-func (l *launch) optional(file string) string {
+// readOptional reads a file that the node need not have.
+func (l *launch) readOptional(file string) string {
 	if _, err := l.host.Read(file); !errors.Is(err, systemd.ErrMissing) || l.host.Exists(file) {
-		return l.require(file)
+		return l.readRequired(file)
 	}
-	if l.partial {
+	if l.partialCopy {
 		l.Omitted = append(l.Omitted, file)
 	}
 	return ""
@@ -133,7 +133,7 @@ func (l *launch) setArgs(words []word) {
 	l.Args = nil
 	for _, w := range words {
 		if strings.Contains(w.Text, shell.Unknown) {
-			l.notUnderstood(w.File, fmt.Errorf("the kubelet's arguments in %s are not understood", w.File))
+			l.addNotUnderstoodGap(w.File, fmt.Errorf("the kubelet's arguments in %s are not understood", w.File))
 			break
 		}
 		l.Args = append(l.Args, node.Arg(w))
@@ -141,20 +141,21 @@ func (l *launch) setArgs(words []word) {
 	for _, f := range config.SplitFlags(l.Args.Strings()) {
 		if (f.Name == "config" || f.Name == "config-dir") && f.Value != "" && !path.IsAbs(f.Value) {
 			arg := &l.Args[f.End-1]
-			arg.Text = strings.TrimSuffix(arg.Text, f.Value) + l.absolute(f.Value)
+			arg.Text = strings.TrimSuffix(arg.Text, f.Value) + l.absolutePath(f.Value)
 		}
 	}
 }
 
-func (l *launch) absolute(file string) string {
+// absolutePath resolves a path against the service's working directory.
+func (l *launch) absolutePath(file string) string {
 	if path.IsAbs(file) {
 		return path.Clean(file)
 	}
 	return path.Join("/", l.workDir, file)
 }
 
-// flag returns the value of one of the kubelet's flags.
-func (l *launch) flag(name string) string { return flagValue(l.Args.Strings(), name) }
+// kubeletFlag returns the value of one of the kubelet's flags.
+func (l *launch) kubeletFlag(name string) string { return flagValue(l.Args.Strings(), name) }
 
 func flagValue(args []string, name string) string {
 	for _, f := range slices.Backward(config.SplitFlags(args)) {
@@ -170,8 +171,8 @@ const kubeadmFlags = node.StateDir + "/kubeadm-flags.env"
 // errNoService is the gap of a node that must have a service for its kubelet, and shows none.
 var errNoService = errors.New("no service that starts a kubelet was found")
 
-// presume describes a copy without any service by kubeadm's conventions.
-func (l *launch) presume() {
+// presumeKubeadm describes a copy without any service by kubeadm's conventions.
+func (l *launch) presumeKubeadm() {
 	var args []word
 	hasFlags := false
 	for _, file := range []string{kubeadmFlags, "/etc/default/kubelet", "/etc/sysconfig/kubelet"} {
@@ -179,9 +180,9 @@ func (l *launch) presume() {
 			continue
 		}
 		hasFlags = true
-		vars, err := systemd.ParseEnvFile(l.require(file))
+		vars, err := systemd.ParseEnvFile(l.readRequired(file))
 		if err != nil {
-			l.unknown(file, &systemd.Error{File: file, Err: err})
+			l.addGap(file, &systemd.Error{File: file, Err: err})
 		}
 		args = append(args, word{Text: vars["KUBELET_KUBEADM_ARGS"] + " " + vars["KUBELET_EXTRA_ARGS"], File: file}.Fields()...)
 	}
@@ -190,19 +191,21 @@ func (l *launch) presume() {
 		l.Omitted = append(l.Omitted, kubeletService)
 	}
 	// An sos report and a copy of the kubelet's directory alone are not expected to have units.
-	expected := l.host.Exists("/proc/1") || hasFlags && !l.host.Exists("/sos_commands") && (l.host.Exists("/etc") || l.host.Exists("/usr"))
-	if expected && l.host.Exists(node.StateDir) {
-		l.notUnderstood("", errNoService)
+	copiedSystem := hasFlags && !l.host.Exists("/sos_commands") && (l.host.Exists("/etc") || l.host.Exists("/usr"))
+	expectsUnit := l.host.Exists("/proc/1") || copiedSystem
+	if expectsUnit && l.host.Exists(node.StateDir) {
+		l.addNotUnderstoodGap("", errNoService)
 	}
 }
 
-// hostname returns the name that the kernel has, or will have after a boot.
-func hostname(h Host) string {
+// readHostname returns the name that the kernel has, or will have after a boot.
+func readHostname(h Host) string {
 	// Through a mount, /proc/sys shows the name of the container that reads it.
 	for _, file := range []string{"/etc/hostname", "/proc/sys/kernel/hostname"} {
 		blob, _ := h.Read(file)
 		for line := range strings.Lines(string(blob)) {
-			if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			line = strings.TrimSpace(line)
+			if line != "" && line[0] != '#' {
 				return line[:min(len(line), 255)]
 			}
 		}

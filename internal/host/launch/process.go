@@ -21,10 +21,10 @@ type process struct {
 	exe     string
 	argv    []string
 	service string // "": it is in none
-	// hidden is set if the arguments are not those of a kubelet.
-	hidden bool
-	// contained is set if its paths may not be those of the host.
-	contained bool
+	// embedded is set if the arguments are not those of a kubelet.
+	embedded bool
+	// inContainer is set if its paths may not be those of the host.
+	inContainer bool
 }
 
 var (
@@ -32,15 +32,15 @@ var (
 	cgroupService = regexp.MustCompile(`(?m)^\d+:(?:name=systemd)?:(?:/[^/\n]+\.slice)*/([^/\n]+\.service)$`)
 )
 
-// processes returns the kubelets of this node, without those of nodes in its containers.
-func processes(h Host) (all []process) {
+// findKubeletProcesses returns the kubelets of this node, without those of nodes in its containers.
+func findKubeletProcesses(h Host) (all []process) {
 	pids, _ := h.Names("/proc")
 	for _, pid := range pids {
 		if pid[0] < '1' || pid[0] > '9' || len(all) == maxServices {
 			continue
 		}
 		dir := "/proc/" + pid
-		apart := func(namespace string) bool {
+		inOtherNamespace := func(namespace string) bool {
 			own, init := h.Link(dir+"/ns/"+namespace), h.Link("/proc/1/ns/"+namespace)
 			return own != "" && init != "" && own != init
 		}
@@ -51,19 +51,20 @@ func processes(h Host) (all []process) {
 			name = path.Base(h.Link(dir + "/exe"))
 		}
 		hidden := embedsKubelet.MatchString(name)
-		if !hidden && !kubeletName.MatchString(name) || apart("pid") {
+		hasKubelet := hidden || kubeletName.MatchString(name)
+		if !hasKubelet || inOtherNamespace("pid") {
 			continue
 		}
 		line, _ := h.Read(dir + "/cmdline")
 		if len(line) == 0 { // it has ended
 			continue
 		}
-		p := process{dir: dir, exe: h.Link(dir + "/exe"), argv: strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00"), hidden: hidden}
+		p := process{dir: dir, exe: h.Link(dir + "/exe"), argv: strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00"), embedded: hidden}
 		cgroup, _ := h.Read(dir + "/cgroup")
 		if m := cgroupService.FindSubmatch(cgroup); m != nil {
 			p.service = string(m[1])
 		}
-		p.contained = apart("mnt") || p.hasOwnRoot(h)
+		p.inContainer = inOtherNamespace("mnt") || p.hasOwnRoot(h)
 		all = append(all, p)
 	}
 	return all
@@ -71,8 +72,8 @@ func processes(h Host) (all []process) {
 
 func (p *process) hasOwnRoot(h Host) bool { return strings.Trim(h.Link(p.dir+"/root"), "./") != "" }
 
-func (p *process) args() (words []word) {
-	if p.hidden {
+func (p *process) kubeletArgs() (words []word) {
+	if p.embedded {
 		return nil
 	}
 	for _, arg := range p.argv[1:] {
@@ -85,34 +86,39 @@ func (p *process) args() (words []word) {
 // start. It stands for the next only if all that matters is in files, which are read as they
 // are now: a flag may have been changed in a place that is not known.
 func (l *launch) fromProcess(p *process) {
-	l.Origin, l.ManualStop, l.workDir = node.FromProcess, manualStop, l.host.Link(p.dir+"/cwd")
-	l.setArgs(p.args())
+	l.Origin = node.FromProcess
+	l.ManualStop = manualStop
+	l.workDir = l.host.Link(p.dir + "/cwd")
+	l.setArgs(p.kubeletArgs())
 	switch {
-	case p.hidden:
-		l.notUnderstood("", errors.New("the kubelet runs inside another program, and what starts that was not found"))
-	case p.contained:
-		l.notUnderstood("", errors.New("the kubelet runs in a container, and what starts that was not found"))
-	case l.flag("config")+l.flag("config-dir") == "" || slices.ContainsFunc(config.SplitFlags(p.argv), config.Flag.Simulated):
-		l.notUnderstood("", fmt.Errorf("%w: %s/cmdline shows only the flags of its last start", errNoService, p.dir))
+	case p.embedded:
+		l.addNotUnderstoodGap("", errors.New("the kubelet runs inside another program, and what starts that was not found"))
+	case p.inContainer:
+		l.addNotUnderstoodGap("", errors.New("the kubelet runs in a container, and what starts that was not found"))
+	case l.kubeletFlag("config")+l.kubeletFlag("config-dir") == "" || slices.ContainsFunc(config.SplitFlags(p.argv), config.Flag.Simulated):
+		l.addNotUnderstoodGap("", fmt.Errorf("%w: %s/cmdline shows only the flags of its last start", errNoService, p.dir))
 	}
 }
 
-// compare holds the running kubelet against the one that starts next.
-func (l *launch) compare(p *process) {
-	if p == nil || p.hidden {
+// compareWithProcess records whether the running kubelet has the binary and flags of the one that starts next.
+func (l *launch) compareWithProcess(p *process) {
+	if p == nil || p.embedded {
 		return
 	}
-	if l.found && p.service != l.Service {
+	if l.startsKubelet && p.service != l.Service {
 		for _, name := range []string{"config", "root-dir"} {
-			if flagValue(p.argv, name) != l.flag(name) {
-				l.notUnderstood("", fmt.Errorf("the kubelet that runs (%s) has another --%s than %s gives it", p.dir, name, l.Service))
+			if flagValue(p.argv, name) != l.kubeletFlag(name) {
+				l.addNotUnderstoodGap("", fmt.Errorf("the kubelet that runs (%s) has another --%s than %s gives it", p.dir, name, l.Service))
 				l.ManualStop = manualStop
 				return
 			}
 		}
 	}
 	l.Process = &node.Process{}
-	if !l.readTimes(p) || l.Version == "" || p.exe != l.Binary && l.runningVersion(p) != l.Version {
+	if !l.readTimes(p) || l.Version == "" {
+		return
+	}
+	if p.exe != l.Binary && l.runningVersion(p) != l.Version {
 		return
 	}
 	// k0s and RKE2 add flags of their own, but their kubelets are not patched.
@@ -125,7 +131,7 @@ func (l *launch) compare(p *process) {
 }
 
 func (l *launch) runningVersion(p *process) string {
-	if p.contained && !p.hasOwnRoot(l.host) && !l.found {
+	if p.inContainer && !p.hasOwnRoot(l.host) && !l.startsKubelet {
 		return "" // the host may have another binary at that path
 	}
 	file := p.exe
@@ -138,7 +144,7 @@ func (l *launch) runningVersion(p *process) string {
 
 var bootTime = regexp.MustCompile(`(?m)^btime (\d+)$`)
 
-// readTimes finds out when a kubelet was started, and reports whether it has outlived its start.
+// readTimes finds out when a kubelet was started, and reports whether it got past its startup.
 // One that refuses its flags is in /proc too, for a moment of each restart.
 func (l *launch) readTimes(p *process) bool {
 	ready := l.host.Listening(l.Dir)
@@ -155,12 +161,14 @@ func (l *launch) readTimes(p *process) bool {
 	system, _ := l.host.Read("/proc/stat")
 	if m := bootTime.FindSubmatch(system); m != nil && settled {
 		boot, _ := strconv.ParseInt(string(m[1]), 10, 64)
-		if l.Process.Started = time.Unix(boot, 0).Add(afterBoot); ready.Before(l.Process.Started) {
+		l.Process.Started = time.Unix(boot, 0).Add(afterBoot)
+		if ready.Before(l.Process.Started) {
 			l.Process.Ready = time.Time{} // the socket is that of an earlier kubelet
 		}
 	}
 	var uptime float64
 	text, _ := l.host.Read("/proc/uptime")
 	_, err := fmt.Sscan(string(text), &uptime)
-	return settled || err == nil && uptime > (afterBoot+time.Minute).Seconds()
+	ranForAMinute := err == nil && uptime > (afterBoot+time.Minute).Seconds()
+	return settled || ranForAMinute
 }

@@ -19,7 +19,7 @@ import (
 // k3s and RKE2 share the code that starts the kubelet.
 
 func startsRancher(c command) bool {
-	return (c.name() == "k3s" || c.name() == "rke2") && (c.has("server") || c.has("agent"))
+	return (c.baseName() == "k3s" || c.baseName() == "rke2") && (c.hasArg("server") || c.hasArg("agent"))
 }
 
 // rancherDropIns are the releases in which they write their defaults to a drop-in, instead
@@ -33,49 +33,53 @@ func rancherDefaults(program string) string { return "00-" + program + "-default
 
 // RancherWrites reports whether k3s or RKE2 itself writes an entry of its directory of drop-ins.
 func RancherWrites(name string) bool {
-	return slices.Contains([]string{rancherDefaults("k3s"), rancherDefaults("rke2"), rancherCopies["config"], rancherCopies["config-dir"]}, name)
+	written := []string{rancherDefaults("k3s"), rancherDefaults("rke2"), rancherCopies["config"], rancherCopies["config-dir"]}
+	return slices.Contains(written, name)
 }
 
 func (l *launch) readRancher(c command) {
-	name := c.name()
+	name := c.baseName()
 	env := func(key string) string {
 		value := c.env[strings.ToUpper(name)+"_"+key]
 		if strings.Contains(value.Text, shell.Unknown) {
-			l.notUnderstood(value.File, fmt.Errorf("the variables in %s are not understood", value.File))
+			l.addNotUnderstoodGap(value.File, fmt.Errorf("the variables in %s are not understood", value.File))
 			return ""
 		}
 		return value.Text
 	}
-	file, read := cmp.Or(env("CONFIG_FILE"), last(c.values("config", "c")).Text), l.require
+	file, read := cmp.Or(env("CONFIG_FILE"), lastWord(c.flagValues("config", "c")).Text), l.readRequired
 	if file == "" {
-		file, read = "/etc/rancher/"+name+"/config.yaml", l.optional
+		file, read = "/etc/rancher/"+name+"/config.yaml", l.readOptional
 	}
-	file = l.absolute(file)
+	file = l.absolutePath(file)
 	settings := l.rancherSettings(file, read(file))
-	values := func(names ...string) []word { return append(settings[names[0]], c.values(names...)...) }
+	values := func(names ...string) []word { return append(settings[names[0]], c.flagValues(names...)...) }
 
-	data := l.absolute(cmp.Or(last(values("data-dir", "d")).Text, env("DATA_DIR"), "/var/lib/rancher/"+name))
+	data := l.absolutePath(cmp.Or(lastWord(values("data-dir", "d")).Text, env("DATA_DIR"), "/var/lib/rancher/"+name))
 	unpacked := data + "/data/current/bin/k3s"
-	if l.Distribution = "k3s"; name == "rke2" {
+	l.Distribution = "k3s"
+	if name == "rke2" {
 		l.Distribution, unpacked = "RKE2", data+"/bin/kubelet"
 	}
 	l.FlagList = "kubelet-arg"
 	l.readBundledVersion(l.lookPath(c), unpacked)
 
-	own := []word{{Text: "--container-runtime-endpoint=" + cmp.Or(last(values("container-runtime-endpoint")).Text, "/run/k3s/containerd/containerd.sock")}}
-	if hostname := cmp.Or(last(values("node-name")).Text, env("NODE_NAME")); hostname != "" {
+	endpoint := cmp.Or(lastWord(values("container-runtime-endpoint")).Text, "/run/k3s/containerd/containerd.sock")
+	own := []word{{Text: "--container-runtime-endpoint=" + endpoint}}
+	if hostname := cmp.Or(lastWord(values("node-name")).Text, env("NODE_NAME")); hostname != "" {
 		own = append(own, word{Text: "--hostname-override=" + hostname})
 	}
 	dir := data + "/agent/etc/kubelet.conf.d"
 	l.GatedDropIns = &node.GatedDropIns{Dir: dir, From: rancherDropIns.From}
 	defaults := dir + "/" + rancherDefaults(name)
 	l.Generated, l.GeneratedFrom = []string{defaults}, "a drop-in of your own in "+dir+" (a *.conf file with apiVersion and kind)"
-	if rancherDropIns.Has(l.Version) || l.Version == "" && l.host.Exists(defaults) {
-		l.require(defaults)
+	if rancherDropIns.Has(l.Version) || (l.Version == "" && l.host.Exists(defaults)) {
+		l.readRequired(defaults)
 		own = append(own, word{Text: "--config-dir=" + dir})
 	} else {
 		own = append(own, word{Text: "--eviction-hard=imagefs.available<5%,nodefs.available<5%"})
-		l.Generated, l.GeneratedFrom, dir = nil, "kubelet-arg in "+file, ""
+		l.Generated, l.GeneratedFrom = nil, "kubelet-arg in "+file
+		dir = ""
 	}
 	l.setArgs(l.rancherArgs(own, values("kubelet-arg"), dir))
 }
@@ -92,12 +96,13 @@ func (l *launch) rancherArgs(own, extra []word, dir string) []word {
 		}
 		if to := rancherCopies[key]; to != "" && dir != "" {
 			if !strings.HasPrefix(value, dir) {
-				l.Copied[dir+"/"+to] = l.absolute(value)
+				l.Copied[dir+"/"+to] = l.absolutePath(value)
 			}
 			continue
 		}
 		flag := "--" + strings.TrimRight(key, "+-") + "="
-		switch w.Text = flag + value; {
+		w.Text = flag + value
+		switch {
 		case strings.HasSuffix(key, "-"):
 			before = append(before, w)
 		case !strings.HasSuffix(key, "+"):
@@ -118,7 +123,7 @@ func (l *launch) rancherSettings(file, text string) map[string][]word {
 	merge := func(file, text string) {
 		fields, err := config.Fields([]byte(text))
 		if err != nil { // its message may quote the cluster's token
-			l.unknown(file, fmt.Errorf("%s is not a YAML mapping", file))
+			l.addGap(file, fmt.Errorf("%s is not a YAML mapping", file))
 		}
 		for _, key := range []string{"kubelet-arg", "data-dir", "node-name", "container-runtime-endpoint"} {
 			if fields[key] != nil {
@@ -127,7 +132,7 @@ func (l *launch) rancherSettings(file, text string) map[string][]word {
 			for _, raw := range []json.RawMessage{fields[key], fields[key+"+"]} {
 				list := []string{""}
 				if raw != nil && json.Unmarshal(raw, &list[0]) != nil && json.Unmarshal(raw, &list) != nil {
-					l.notUnderstood(file, fmt.Errorf("%s in %s is neither a string nor a list of strings", key, file))
+					l.addNotUnderstoodGap(file, fmt.Errorf("%s in %s is neither a string nor a list of strings", key, file))
 				}
 				for _, value := range list {
 					if value != "" {
@@ -141,11 +146,11 @@ func (l *launch) rancherSettings(file, text string) map[string][]word {
 	dir := file + ".d"
 	names, err := l.host.Names(dir)
 	if err != nil && !errors.Is(err, systemd.ErrMissing) {
-		l.unknown(dir, &systemd.Error{File: dir, Err: err})
+		l.addGap(dir, &systemd.Error{File: dir, Err: err})
 	}
 	for _, name := range names {
 		if ext := strings.ToLower(path.Ext(name)); ext == ".yaml" || ext == ".yml" {
-			merge(dir+"/"+name, l.require(dir+"/"+name))
+			merge(dir+"/"+name, l.readRequired(dir+"/"+name))
 		}
 	}
 	return settings

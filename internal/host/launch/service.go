@@ -41,12 +41,12 @@ type candidate struct {
 	rank rank
 }
 
-// choose returns the service that starts the kubelet, and its process. Without one, the launch
+// chooseService returns the service that starts the kubelet, and its process. Without one, the launch
 // has no Origin.
-func (l launch) choose(running []process) (*launch, *process) {
+func (l launch) chooseService(running []process) (*launch, *process) {
 	units := systemd.Index(l.host, l.Hostname)
 	for _, err := range units.Errors {
-		l.unknown(err.File, err)
+		l.addGap(err.File, err)
 	}
 	l.Gaps = slices.Clip(l.Gaps) // each candidate appends to its own
 	all := l.systemdServices(units, running, mayLaunch.MatchString)
@@ -62,7 +62,7 @@ func (l launch) choose(running []process) (*launch, *process) {
 		best = all[0].launch
 	}
 	if len(all) > 1 && all[0].rank == all[1].rank {
-		best.notUnderstood("", fmt.Errorf("both %s and %s start a kubelet", all[0].name, all[1].name))
+		best.addNotUnderstoodGap("", fmt.Errorf("both %s and %s start a kubelet", all[0].name, all[1].name))
 		best.ManualStop = fmt.Sprintf("stop %s and %s", all[0].name, all[1].name)
 	}
 	if len(running) == 0 {
@@ -72,6 +72,7 @@ func (l launch) choose(running []process) (*launch, *process) {
 	return best, &running[max(own, 0)]
 }
 
+// systemdServices ranks the wanted services that start a kubelet, and those in which one runs.
 func (l launch) systemdServices(units *systemd.Units, running []process, wanted func(name string) bool) (all []candidate) {
 	names := slices.DeleteFunc(units.Services(), func(name string) bool { return !wanted(name) })
 	names = names[:min(len(names), maxServices)]
@@ -88,10 +89,10 @@ func (l launch) systemdServices(units *systemd.Units, running []process, wanted 
 		switch {
 		case slices.ContainsFunc(running, func(p process) bool { return p.service == name }):
 			c.rank = active
-			if !c.found && !mustLaunch.MatchString(name) { // it may be sshd, or the container runtime
+			if !c.startsKubelet && !mustLaunch.MatchString(name) { // it may be sshd, or the container runtime
 				c.Service, c.ManualStop = "", manualStop
 			}
-		case !c.found && !mustLaunch.MatchString(name):
+		case !c.startsKubelet && !mustLaunch.MatchString(name):
 			continue
 		case c.Mask != "":
 			c.rank = masked
@@ -107,44 +108,51 @@ var standardTool = regexp.MustCompile(`^(/usr)?/s?bin/[^/.]+$`)
 
 const manualStop = "stop the kubelet and whatever restarts it, but not the container runtime"
 
+// fromUnit returns a copy of l that describes a systemd service.
 func (l launch) fromUnit(s *systemd.Service) *launch {
-	l.Origin, l.Service, l.Mask, l.env, l.workDir = node.FromService, s.Name, s.Mask, s.Env, s.WorkingDirectory
+	l.Origin = node.FromService
+	l.Service, l.Mask = s.Name, s.Mask
+	l.env, l.workDir = s.Env, s.WorkingDirectory
 	for name, err := range s.Uncertain {
 		l.env[name] = word{Text: shell.Unknown, File: err.File}
 	}
 	for _, err := range s.Errors {
-		l.unknown(err.File, err)
+		l.addGap(err.File, err)
 	}
 	switch {
 	case s.File == "" && s.Mask != "":
-		l.unknown(s.Mask, fmt.Errorf("%s is masked by %s", s.Name, s.Mask))
+		l.addGap(s.Mask, fmt.Errorf("%s is masked by %s", s.Name, s.Mask))
 	case s.File == "":
-		l.unknown("", fmt.Errorf("the unit file of %s is missing", s.Name))
+		l.addGap("", fmt.Errorf("the unit file of %s is missing", s.Name))
 	case len(s.Start) != 1 && len(s.Errors) == 0:
-		l.unknown(s.File, fmt.Errorf("%s has %d ExecStart commands, and systemd needs exactly one", s.Name, len(s.Start)))
+		l.addGap(s.File, fmt.Errorf("%s has %d ExecStart commands, and systemd needs exactly one", s.Name, len(s.Start)))
 	}
 	if len(s.Start) == 0 {
 		return &l
 	}
 	start := s.Start[len(s.Start)-1]
-	l.start(l.unitCommand(start))
+	l.followMainCommand(l.unitCommand(start))
 	l.checkEnvFiles(s, start)
 	for _, hook := range s.Hooks {
-		commands := l.unwrap(l.unitCommand(hook))
+		commands := l.unwrapCommand(l.unitCommand(hook))
 		l.findDeletions(commands)
 		// A copy has no standard tools, but a script of the site may delete state files.
-		if l.partial && path.IsAbs(hook.Program) && !standardTool.MatchString(hook.Program) && !l.host.Exists(hook.Program) {
+		if l.partialCopy && path.IsAbs(hook.Program) && !standardTool.MatchString(hook.Program) && !l.host.Exists(hook.Program) {
 			l.Omitted = append(l.Omitted, hook.Program)
 		}
-		if len(start.Unset) > 0 && slices.ContainsFunc(commands, func(c command) bool { return c.name() == "systemctl" && c.has("set-environment") }) {
-			l.notUnderstood(hook.File, fmt.Errorf("%s in %s sets variables at each start", hook.Setting, hook.File))
+		if len(start.Unset) > 0 && slices.ContainsFunc(commands, setsManagerEnvironment) {
+			l.addNotUnderstoodGap(hook.File, fmt.Errorf("%s in %s sets variables at each start", hook.Setting, hook.File))
 		}
 	}
 	return &l
 }
 
+func setsManagerEnvironment(c command) bool {
+	return c.baseName() == "systemctl" && c.hasArg("set-environment")
+}
+
 func (l *launch) unitCommand(c systemd.Command) command {
-	return command{argv: append([]word{{Text: c.Program, File: c.File}}, c.Args...), env: l.env, by: c.Setting}
+	return command{argv: append([]word{{Text: c.Program, File: c.File}}, c.Args...), env: l.env, setting: c.Setting}
 }
 
 // checkEnvFiles decides what absent files mean. Most nodes lack some optional one, such as
@@ -152,18 +160,18 @@ func (l *launch) unitCommand(c systemd.Command) command {
 func (l *launch) checkEnvFiles(s *systemd.Service, start systemd.Command) {
 	for _, f := range s.Absent {
 		switch {
-		case !f.Optional, f.Path == kubeadmFlags && l.partial:
-			l.unknown(f.Path, fmt.Errorf("%s is missing, and %s takes variables from it", f.Path, s.Name))
-		case f.Path == kubeadmFlags, l.partial && len(start.Unset) > 0:
+		case !f.Optional, f.Path == kubeadmFlags && l.partialCopy:
+			l.addGap(f.Path, fmt.Errorf("%s is missing, and %s takes variables from it", f.Path, s.Name))
+		case f.Path == kubeadmFlags, l.partialCopy && len(start.Unset) > 0:
 			l.Omitted = append(l.Omitted, f.Path)
 		}
 	}
 	switch {
-	case !l.found || l.Distribution != "" || l.flag("config") != "":
-	case len(l.Args) == 0 && (len(start.Unset) > 0 || l.partial || l.ignoresPolicy()):
+	case !l.startsKubelet || l.Distribution != "" || l.kubeletFlag("config") != "":
+	case len(l.Args) == 0 && (len(start.Unset) > 0 || l.partialCopy || l.ignoresPolicy()):
 		// Such a kubelet joins no cluster. This is kubeadm's unit without its drop-in.
-		l.unknown(start.File, fmt.Errorf("%s gives the kubelet no flags: a drop-in or an environment file seems to be missing", s.Name))
-	case l.partial && len(start.Unset) > 0 && len(l.Omitted) == 0:
+		l.addGap(start.File, fmt.Errorf("%s gives the kubelet no flags: a drop-in or an environment file seems to be missing", s.Name))
+	case l.partialCopy && len(start.Unset) > 0 && len(l.Omitted) == 0:
 		l.Omitted = append(l.Omitted, "a drop-in of "+s.Name)
 	}
 }
@@ -183,38 +191,39 @@ func (l launch) openRCServices() (all []candidate) {
 		if l.host.Exists("/etc/runlevels/default/" + name) {
 			c.rank = enabled
 		}
-		if c.found || mustLaunch.MatchString(name) {
+		if c.startsKubelet || mustLaunch.MatchString(name) {
 			all = append(all, c)
 		}
 	}
 	return all
 }
 
-var ownStart = regexp.MustCompile(`(?m)^\s*start\s*\(\)`)
+var customStartFunction = regexp.MustCompile(`(?m)^\s*start\s*\(\)`)
 
+// fromOpenRC returns a copy of l that describes an OpenRC service.
 func (l launch) fromOpenRC(name string) *launch {
 	file, settings := "/etc/init.d/"+name, "/etc/conf.d/"+name
 	l.Origin, l.ManualStop = node.FromService, manualStop
-	script := l.require(file)
-	if interpreter(script) != "openrc-run" || ownStart.MatchString(script) {
-		l.notUnderstood(file, fmt.Errorf("how %s starts a kubelet is not understood", file))
+	script := l.readRequired(file)
+	if interpreterOf(script) != "openrc-run" || customStartFunction.MatchString(script) {
+		l.addNotUnderstoodGap(file, fmt.Errorf("how %s starts a kubelet is not understood", file))
 		return &l
 	}
 	l.ManualStop = "stop the service " + name + " with rc-service"
-	sh := shell.New(map[string]word{"RC_SVCNAME": {Text: name}, "SVCNAME": {Text: name}}, nil, l.source)
-	sh.Run(l.optional(settings), settings)
+	sh := shell.New(map[string]word{"RC_SVCNAME": {Text: name}, "SVCNAME": {Text: name}}, nil, l.readSourcedFile)
+	sh.Run(l.readOptional(settings), settings)
 	sh.Run(script, file)
 	l.workDir = sh.Var("directory").Text
 	hooks, args := len(sh.Commands), sh.Var("command_args")
 	// OpenRC evaluates the arguments once more, as one line.
 	sh.Run(`"$command" `+strings.ReplaceAll(args.Text, "\n", " "), cmp.Or(args.File, file))
 	if len(sh.Commands) != hooks+1 {
-		l.notUnderstood(file, fmt.Errorf("command_args in %s is not understood", file))
+		l.addNotUnderstoodGap(file, fmt.Errorf("command_args in %s is not understood", file))
 		return &l
 	}
-	l.start(command{argv: sh.Commands[hooks].Argv, env: sh.Vars()})
+	l.followMainCommand(command{argv: sh.Commands[hooks].Argv, env: sh.Vars()})
 	for _, c := range sh.Commands[:hooks] {
-		l.findDeletions([]command{{argv: c.Argv, conditional: c.Conditional, scripted: true, by: "the init script"}})
+		l.findDeletions([]command{{argv: c.Argv, conditional: c.Conditional, scripted: true, setting: "the init script"}})
 	}
 	return &l
 }

@@ -22,7 +22,7 @@ var snaps = map[string]*snap{
 }
 
 func startsSnap(c command) bool {
-	return c.name() == "snap" && len(c.argv) == 3 && c.has("run") && snaps[c.argv[2].Text] != nil
+	return c.baseName() == "snap" && len(c.argv) == 3 && c.hasArg("run") && snaps[c.argv[2].Text] != nil
 }
 
 var snapVersion = regexp.MustCompile(`(?m)^version: *["']?(v1\.\d+\.\d+)`)
@@ -36,18 +36,21 @@ func (l *launch) readSnap(c command) {
 	}
 	l.Distribution = s.distribution
 	meta, _ := l.host.Read(mount + "/meta/snap.yaml")
-	if l.readVersion(mount + "/" + s.binary); l.Version == "" {
+	l.readVersion(mount + "/" + s.binary)
+	if l.Version == "" {
 		if m := snapVersion.FindSubmatch(meta); m != nil {
 			l.Version = string(m[1])
 		}
 	}
 	file := data + "/" + s.args
-	text := l.require(file)
+	text := l.readRequired(file)
 	if s.dropsQuotes { // no shell is involved, so nothing is an operator
 		text = strings.NewReplacer(`"`, "", "'", "", "<", `\<`, ">", `\>`, ";", `\;`).Replace(text)
 	}
-	env := withAssignments(c.env, []word{{Text: "SNAP=" + mount}, {Text: "SNAP_DATA=" + data + "/current"}, {Text: "SNAP_COMMON=" + data + "/common"}})
-	sh := shell.New(env, nil, l.source)
+	env := withAssignments(c.env, []word{
+		{Text: "SNAP=" + mount}, {Text: "SNAP_DATA=" + data + "/current"}, {Text: "SNAP_COMMON=" + data + "/common"},
+	})
+	sh := shell.New(env, nil, l.readSourcedFile)
 	sh.Run(text, file)
 	var args []word
 	for _, line := range sh.Commands {

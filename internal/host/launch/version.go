@@ -44,7 +44,8 @@ func ScanVersion(binary io.Reader) (first string) {
 			if next < 0 {
 				break
 			}
-			if at += next; part[at-1] != 0 {
+			at += next
+			if part[at-1] != 0 {
 				continue
 			}
 			if m := linkedVersion.FindSubmatch(part[at-1 : min(len(part), at-1+overlap)]); m != nil {
@@ -81,7 +82,8 @@ func (l *launch) readVersion(file string) {
 // readBundledVersion is readVersion for a program that unpacks its kubelet at each start. After
 // an upgrade, only the program itself has the next version.
 func (l *launch) readBundledVersion(program, unpacked string) {
-	if l.readVersion(program); !bundledVersion.MatchString(l.Version) {
+	l.readVersion(program)
+	if !bundledVersion.MatchString(l.Version) {
 		l.Binary, l.Version = "", ""
 		l.readVersion(unpacked)
 	}
@@ -97,7 +99,7 @@ var packagedKubelet = regexp.MustCompile(`(?m)^(?:[ih]i  kubelet(?::\w+)? +|kube
 // findVersion falls back on other evidence if no service names a binary with a version.
 func (l *launch) findVersion(p *process) {
 	switch {
-	case l.found:
+	case l.startsKubelet:
 	case p != nil:
 		l.Version = l.runningVersion(p)
 	case !l.opaque:

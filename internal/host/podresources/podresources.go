@@ -21,7 +21,7 @@ const maxPairs = 1 << 16
 // DeviceNodes returns the NUMA nodes of the healthy devices, by resource and ID.
 func DeviceNodes(ctx context.Context, socket string) (all map[string]map[string][]int, err error) {
 	err = unixgrpc.Call(ctx, socket, "/v1.PodResourcesLister/GetAllocatableResources", nil, nil, func(message []byte) (err error) {
-		all, err = parse(message)
+		all, err = parseAllocatable(message)
 		return err
 	})
 	if err != nil {
@@ -30,22 +30,30 @@ func DeviceNodes(ctx context.Context, socket string) (all map[string]map[string]
 	return all, nil
 }
 
-// parse reads an AllocatableResourcesResponse. It lists a device once for each of its NUMA nodes.
-func parse(message []byte) (map[string]map[string][]int, error) {
+// Fields of an AllocatableResourcesResponse, and of the messages in it.
+const (
+	fieldDevices                                     = 1
+	fieldResourceName, fieldDeviceIDs, fieldTopology = 1, 2, 3
+	fieldNodes, fieldNodeID                          = 1, 1
+)
+
+// parseAllocatable reads an AllocatableResourcesResponse. It lists a device once for each of its NUMA nodes.
+func parseAllocatable(message []byte) (map[string]map[string][]int, error) {
 	all, pairs := map[string]map[string][]int{}, 0
-	return all, each(message, 1, func(devices []byte, _ uint64) error {
+	return all, forEachValue(message, fieldDevices, func(devices []byte, _ uint64) error {
 		var resource string
 		var nodes []int
 		err := errors.Join(
-			each(devices, 1, func(name []byte, _ uint64) error { resource = string(name); return nil }),
-			each(devices, 3, func(topology []byte, _ uint64) error {
-				return each(topology, 1, func(node []byte, _ uint64) error {
+			forEachValue(devices, fieldResourceName, func(name []byte, _ uint64) error { resource = string(name); return nil }),
+			forEachValue(devices, fieldTopology, func(topology []byte, _ uint64) error {
+				return forEachValue(topology, fieldNodes, func(node []byte, _ uint64) error {
 					nodes = append(nodes, 0) // which protobuf leaves out
-					return each(node, 1, func(_ []byte, id uint64) error { nodes[len(nodes)-1] = int(id); return nil })
+					return forEachValue(node, fieldNodeID, func(_ []byte, id uint64) error { nodes[len(nodes)-1] = int(id); return nil })
 				})
 			}))
-		return errors.Join(err, each(devices, 2, func(id []byte, _ uint64) error {
-			if pairs += max(1, len(nodes)); pairs > maxPairs {
+		return errors.Join(err, forEachValue(devices, fieldDeviceIDs, func(id []byte, _ uint64) error {
+			pairs += max(1, len(nodes))
+			if pairs > maxPairs {
 				return errors.New("too many devices")
 			}
 			if all[resource] == nil {
@@ -57,8 +65,8 @@ func parse(message []byte) (map[string]map[string][]int, error) {
 	})
 }
 
-// each calls do with every value of one field.
-func each(message []byte, field protowire.Number, do func(value []byte, n uint64) error) error {
+// forEachValue calls do with every value of one field.
+func forEachValue(message []byte, field protowire.Number, do func(value []byte, n uint64) error) error {
 	return unixgrpc.Fields(message, func(number protowire.Number, value []byte, n uint64) error {
 		if number != field {
 			return nil

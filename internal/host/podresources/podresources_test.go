@@ -10,11 +10,11 @@ const response = "\x0a\x0c\x0a\x03x/y\x12\x01a\x1a\x02\x0a\x00" + "\x0a\x0e\x0a\
 	"\x0a\x08\x0a\x03x/y\x12\x01b" + "\x12\x02\x01\x02"
 
 func TestParse(t *testing.T) {
-	got, err := parse([]byte(response))
+	got, err := parseAllocatable([]byte(response))
 	if want := map[string]map[string][]int{"x/y": {"a": {0, 1}, "b": nil}}; err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
-	if _, err := parse([]byte(response[:20])); err == nil {
+	if _, err := parseAllocatable([]byte(response[:20])); err == nil {
 		t.Error("a truncated response is accepted")
 	}
 }
@@ -22,7 +22,7 @@ func TestParse(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add([]byte(response))
 	f.Fuzz(func(t *testing.T, message []byte) {
-		all, _ := parse(message)
+		all, _ := parseAllocatable(message)
 		for resource, devices := range all {
 			if len(devices) == 0 || len(devices) > len(message) {
 				t.Errorf("%q has %d devices", resource, len(devices))

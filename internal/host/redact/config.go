@@ -34,7 +34,7 @@ func wordsOf(text []byte) words {
 	return all
 }
 
-// maskOthers keeps the syntax of text: a number stays one, and so does an escape such as \n.
+// maskOthers masks all words that are not public. It keeps the syntax of text: a number stays one, and so does an escape such as \n.
 func (public words) maskOthers(text []byte) []byte {
 	return word.ReplaceAllFunc(text, func(w []byte) []byte {
 		switch {
@@ -112,7 +112,7 @@ func Args(args []string) []string {
 		if name, value, joined := strings.Cut(args[f.Start], "="); joined {
 			masked[f.Start] = name + "=" + mask(value)
 		}
-		for i := f.Start + 1; i < f.End || i < len(args) && !strings.HasPrefix(args[i], "-"); i++ {
+		for i := f.Start + 1; i < f.End || (i < len(args) && !strings.HasPrefix(args[i], "-")); i++ {
 			masked[i] = mask(args[i])
 		}
 	}

@@ -71,7 +71,7 @@ func TestRecordedFilesKeepTheirVerdicts(t *testing.T) {
 				for _, pod := range state.Pods {
 					for variable, value := range pod.Env {
 						if strings.Trim(value, "*") != "" {
-							t.Errorf("%s: %s=%s", file, variable, value)
+							t.Errorf("%s: got %s=%s, want only asterisks", file, variable, value)
 						}
 					}
 				}

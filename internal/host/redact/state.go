@@ -72,20 +72,21 @@ func StateFile(ctx context.Context, name string, blob []byte) []byte {
 	return signed
 }
 
+// maskEmbedded masks the base64 messages in a state file and, unless it is intact, all that may be a piece of one.
 func maskEmbedded(blob []byte, public words, intact bool) []byte {
 	masked := slices.Clone(blob)
 	for _, at := range embedded.FindAllSubmatchIndex(blob, -1) {
 		if at[2] < 0 {
 			// Unlike base64, IDs and hashes have letters of one case.
 			if run := masked[at[0]:at[1]]; !intact && !bytes.Equal(run, bytes.ToLower(run)) && !bytes.Equal(run, bytes.ToUpper(run)) {
-				blank(run)
+				maskBase64(run)
 			}
 			continue
 		}
 		text := masked[at[4]:at[5]]
 		message, err := base64.StdEncoding.Strict().AppendDecode(nil, text)
 		if err != nil || base64.StdEncoding.EncodedLen(len(message)) != len(text) {
-			blank(text)
+			maskBase64(text)
 			continue
 		}
 		if bytes.EqualFold(blob[at[2]:at[3]], []byte("podList")) {
@@ -98,12 +99,13 @@ func maskEmbedded(blob []byte, public words, intact bool) []byte {
 	return masked
 }
 
-func blank(text []byte) { copy(text, base64Char.ReplaceAllLiteral(text, []byte("A"))) }
+func maskBase64(text []byte) { copy(text, base64Char.ReplaceAllLiteral(text, []byte("A"))) }
 
 // Fields of a ContainerAllocateResponse, and of an entry of its maps.
 const fieldMounts, fieldDevices, fieldCDIDevices, fieldKey = 2, 3, 5, 1
 
-// maskResponse keeps values that only repeat the rest of the file, as lists of device IDs do.
+// maskResponse masks a ContainerAllocateResponse in place. It keeps values that only repeat the rest of
+// the file, as lists of device IDs do.
 func maskResponse(message []byte, public words) {
 	eachField(message, func(number protowire.Number, entry []byte) {
 		if number == fieldMounts || number == fieldDevices || number == fieldCDIDevices {
@@ -113,9 +115,9 @@ func maskResponse(message []byte, public words) {
 			switch {
 			case number == fieldKey:
 			case !utf8.Valid(value): // for which newer kubelets drop the entry
-				fill(value, 0xff)
+				fillWith(value, 0xff)
 			case !bytes.Equal(public.maskOthers(value), value):
-				fill(value, '*')
+				fillWith(value, '*')
 			}
 		})
 	})
@@ -127,7 +129,7 @@ func eachField(message []byte, visit func(protowire.Number, []byte)) {
 	for len(message) > 0 {
 		number, kind, size := protowire.ConsumeField(message)
 		if size < 0 {
-			fill(message, 0xff)
+			fillWith(message, 0xff)
 			return
 		}
 		if _, _, tag := protowire.ConsumeTag(message); kind == protowire.BytesType {
@@ -138,7 +140,7 @@ func eachField(message []byte, visit func(protowire.Number, []byte)) {
 	}
 }
 
-func fill(b []byte, c byte) {
+func fillWith(b []byte, c byte) {
 	for i := range b {
 		b[i] = c
 	}

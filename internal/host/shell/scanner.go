@@ -11,11 +11,11 @@ type scanner struct {
 	*Shell
 	rest, file string
 
-	argv    []Word
-	word    []byte
-	from    string // the file of the last variable in word
-	started bool   // there is a word, though it may be empty
-	target  bool   // the word is the target of a redirection
+	argv             []Word
+	word             []byte
+	from             string // the file of the last variable in word
+	inWord           bool   // there is a word, though it may be empty
+	isRedirectTarget bool   // the word is the target of a redirection
 }
 
 var (
@@ -24,53 +24,75 @@ var (
 	variable    = regexp.MustCompile(`^\$(?:([A-Za-z_]\w*|[@1-9])|\{([A-Za-z_]\w*|[@1-9])(?::-([\w/.=, -]*))?\})`)
 )
 
-// statement reads up to the next control operator.
-func (s *scanner) statement() (argv []Word, end string) {
+// scanStatement reads up to the next control operator.
+func (s *scanner) scanStatement() (argv []Word, end string) {
 	s.argv = nil
 	quoted := false
 	for s.rest != "" && end == "" && s.budget >= 0 {
 		switch c := s.rest[0]; {
 		case c == '\\' && len(s.rest) > 1:
-			if pair := s.take(2); quoted && !strings.Contains("\"\\$`\n", pair[1:]) {
-				s.add(pair)
-			} else if pair[1] != '\n' {
-				s.add(pair[1:])
-			}
-		case !quoted && !s.started && len(s.args) == 0 && !s.lost && (strings.HasPrefix(s.rest, `"$@"`) || strings.HasPrefix(s.rest, `"${@}"`)):
-			s.enclosed(`"`) // no word at all, not an empty one
+			s.scanEscape(quoted)
+		case !quoted && s.atEmptyArgs():
+			s.takeEnclosed(`"`) // no word at all, not an empty one
 		case c == '"':
 			s.take(1)
-			quoted, s.started = !quoted, true
+			quoted = !quoted
+			s.inWord = true
 		case c == '`':
-			s.enclosed("`")
-			s.add(Unknown)
+			s.takeEnclosed("`")
+			s.appendToWord(Unknown)
 		case c == '$':
-			s.expand(quoted || s.assigning())
+			s.expandDollar(quoted || s.inAssignment())
 		case quoted:
-			s.add(s.take(1))
-		case c == '\'':
-			s.add(s.enclosed("'"))
-		case c == '#' && !s.started:
-			_, s.rest, _ = strings.Cut(s.rest, "\n")
-			end = "\n"
-		case c == ' ' || c == '\t':
-			s.take(1)
-			s.flush()
-		case (!s.started || c == '<' || c == '>') && redirection.MatchString(s.rest):
-			s.flush()
-			hereDocument := strings.Contains(s.take(len(redirection.FindString(s.rest))), "<<")
-			s.target, s.lost = true, s.lost || hereDocument
-		case strings.HasPrefix(s.rest, "()") && !s.assigning(): // the body of a function is a group
-			end, s.argv, s.word, s.started = s.take(2), nil, nil, false
-		case operator.MatchString(s.rest):
-			end = s.take(len(operator.FindString(s.rest)))
+			s.appendToWord(s.take(1))
 		default:
-			s.add(s.take(1))
+			end = s.scanUnquoted()
 		}
 	}
-	s.flush()
-	s.lost = s.lost || quoted || end == "(" || end == ")"
+	s.endWord()
+	s.unsupported = s.unsupported || quoted || end == "(" || end == ")"
 	return s.argv, end
+}
+
+// scanEscape takes a backslash and the byte after it.
+func (s *scanner) scanEscape(quoted bool) {
+	if pair := s.take(2); quoted && !strings.Contains("\"\\$`\n", pair[1:]) {
+		s.appendToWord(pair)
+	} else if pair[1] != '\n' {
+		s.appendToWord(pair[1:])
+	}
+}
+
+// atEmptyArgs reports whether the next word starts with "$@", and there are no arguments.
+func (s *scanner) atEmptyArgs() bool {
+	return !s.inWord && len(s.args) == 0 && !s.unsupported && (strings.HasPrefix(s.rest, `"$@"`) || strings.HasPrefix(s.rest, `"${@}"`))
+}
+
+// scanUnquoted takes one token outside double quotes. It returns the operator, if that ends the statement.
+func (s *scanner) scanUnquoted() (end string) {
+	switch c := s.rest[0]; {
+	case c == '\'':
+		s.appendToWord(s.takeEnclosed("'"))
+	case c == '#' && !s.inWord:
+		_, s.rest, _ = strings.Cut(s.rest, "\n")
+		return "\n"
+	case c == ' ' || c == '\t':
+		s.take(1)
+		s.endWord()
+	case (!s.inWord || c == '<' || c == '>') && redirection.MatchString(s.rest):
+		s.endWord()
+		hereDocument := strings.Contains(s.take(len(redirection.FindString(s.rest))), "<<")
+		s.isRedirectTarget = true
+		s.unsupported = s.unsupported || hereDocument
+	case strings.HasPrefix(s.rest, "()") && !s.inAssignment(): // the body of a function is a group
+		s.argv, s.word, s.inWord = nil, nil, false
+		return s.take(2)
+	case operator.MatchString(s.rest):
+		return s.take(len(operator.FindString(s.rest)))
+	default:
+		s.appendToWord(s.take(1))
+	}
+	return ""
 }
 
 func (s *scanner) take(n int) (text string) {
@@ -78,41 +100,44 @@ func (s *scanner) take(n int) (text string) {
 	return text
 }
 
-// enclosed takes the opening byte and everything up to the closing one.
-func (s *scanner) enclosed(closing string) (text string) {
+// takeEnclosed takes the opening byte and everything up to the closing one.
+func (s *scanner) takeEnclosed(closing string) (text string) {
 	var closed bool
 	text, s.rest, closed = strings.Cut(s.rest[1:], closing)
-	s.lost = s.lost || !closed
+	s.unsupported = s.unsupported || !closed
 	return text
 }
 
-func (s *scanner) add(text string) { s.word, s.started = append(s.word, text...), true }
+func (s *scanner) appendToWord(text string) { s.word, s.inWord = append(s.word, text...), true }
 
-func (s *scanner) flush() {
-	if s.started && !s.target && s.spend(0) {
+// endWord adds the current word to the statement, unless it is the target of a redirection.
+func (s *scanner) endWord() {
+	if s.inWord && !s.isRedirectTarget && s.spendBudget(0) {
 		s.argv = append(s.argv, Word{Text: string(s.word), File: cmp.Or(s.from, s.file)})
 	}
-	s.target = s.target && !s.started
-	s.word, s.from, s.started = s.word[:0], "", false
+	s.isRedirectTarget = s.isRedirectTarget && !s.inWord
+	s.word, s.from, s.inWord = s.word[:0], "", false
 }
 
-// assigning reports whether the word is an assignment, whose value is not split.
-func (s *scanner) assigning() bool {
-	return assignment.Match(s.word[:min(len(s.word), 256)]) && (len(s.argv) == 0 || s.argv[0].Text == "export" || s.argv[0].Text == "readonly")
+// inAssignment reports whether the word is an assignment, whose value is not split.
+func (s *scanner) inAssignment() bool {
+	mayAssign := len(s.argv) == 0 || s.argv[0].Text == "export" || s.argv[0].Text == "readonly"
+	return mayAssign && assignment.Match(s.word[:min(len(s.word), 256)])
 }
 
-// expand takes what starts with a dollar sign.
-func (s *scanner) expand(quoted bool) {
+// expandDollar takes what starts with a dollar sign.
+func (s *scanner) expandDollar(quoted bool) {
 	m := variable.FindStringSubmatch(s.rest)
 	if m == nil {
 		s.take(1)
-		switch s.add(Unknown); {
+		s.appendToWord(Unknown)
+		switch {
 		case strings.HasPrefix(s.rest, "("):
-			nested := strings.Contains(s.enclosed(")"), "(")
-			s.lost = s.lost || nested
+			nested := strings.Contains(s.takeEnclosed(")"), "(")
+			s.unsupported = s.unsupported || nested
 		case strings.HasPrefix(s.rest, "{"):
-			assigns := strings.ContainsAny(s.enclosed("}"), "={")
-			s.lost = s.lost || assigns
+			assigns := strings.ContainsAny(s.takeEnclosed("}"), "={")
+			s.unsupported = s.unsupported || assigns
 		}
 		return
 	}
@@ -120,28 +145,28 @@ func (s *scanner) expand(quoted bool) {
 	name := m[1] + m[2]
 	values := []Word{s.Var(name)}
 	switch position := int(name[0] - '0'); {
-	case s.lost:
+	case s.unsupported:
 	case name == "@":
 		values = s.args
-		s.lost = s.assigning()
+		s.unsupported = s.inAssignment()
 	case position <= 9 && position <= len(s.args):
 		values = s.args[position-1 : position]
 	}
 	for i, value := range values {
 		if i > 0 {
-			s.flush()
+			s.endWord()
 		}
 		text := cmp.Or(value.Text, m[3])
-		if !s.spend(len(text)) {
+		if !s.spendBudget(len(text)) {
 			return
 		}
-		s.started = s.started || quoted
+		s.inWord = s.inWord || quoted
 		for j := range len(text) {
 			if !quoted && strings.IndexByte(" \t\n", text[j]) >= 0 {
-				s.flush()
+				s.endWord()
 				continue
 			}
-			s.add(text[j : j+1])
+			s.appendToWord(text[j : j+1])
 			s.from = value.File
 		}
 	}

@@ -39,13 +39,13 @@ type Shell struct {
 	// Commands are those seen so far, apart from the builtins that Run evaluates.
 	Commands []Command
 
-	env    map[string]Word
-	args   []Word
-	source func(path string) (text string, ok bool)
-	depth  int  // of open conditions, loops and groups
-	mayEnd bool // an exit was passed
-	lost   bool // an unsupported construct was passed
-	budget int  // bytes that may still be read or produced
+	env         map[string]Word
+	args        []Word
+	source      func(path string) (text string, ok bool)
+	depth       int  // of open conditions, loops and groups
+	mayEnd      bool // an exit was passed
+	unsupported bool // an unsupported construct was passed
+	budget      int  // bytes that may still be read or produced
 }
 
 // New returns a shell with these variables and positional arguments. Source reads a file
@@ -59,7 +59,8 @@ func New(env map[string]Word, args []Word, source func(path string) (text string
 // Var returns the value of a variable.
 func (s *Shell) Var(name string) Word {
 	value, set := s.env[name]
-	if s.lost || !set && (name == "HOSTNAME" || name == "PWD" || name == "HOME") {
+	setByShell := !set && (name == "HOSTNAME" || name == "PWD" || name == "HOME")
+	if s.unsupported || setByShell {
 		value.Text = Unknown
 	}
 	return value
@@ -68,27 +69,29 @@ func (s *Shell) Var(name string) Word {
 // Vars returns all variables, whether they are exported or not.
 func (s *Shell) Vars() map[string]Word { return s.env }
 
-// spend counts bytes against the budget. The minimum bounds recursion and empty words.
-func (s *Shell) spend(size int) bool {
+// spendBudget counts bytes against the budget. The minimum bounds recursion and empty words.
+func (s *Shell) spendBudget(size int) bool {
 	s.budget = max(s.budget-max(size, 64), -1)
-	s.lost = s.lost || s.budget < 0
+	s.unsupported = s.unsupported || s.budget < 0
 	return s.budget >= 0
 }
 
 // Run evaluates a script, which is in file.
 func (s *Shell) Run(script, file string) {
 	sc := &scanner{Shell: s, rest: script, file: file}
-	s.spend(len(script) + 4096)
+	s.spendBudget(len(script) + 4096)
 	for chained := false; sc.rest != "" && s.budget >= 0; {
-		argv, operator := sc.statement()
-		s.evaluate(argv, chained)
-		chained = operator == "&&" || operator == "||" || operator == "|" || chained && len(argv) == 0
+		argv, operator := sc.scanStatement()
+		s.evaluateStatement(argv, chained)
+		stillOpen := chained && len(argv) == 0 // a line break after the operator
+		chained = operator == "&&" || operator == "||" || operator == "|" || stillOpen
 	}
 }
 
 var assignment = regexp.MustCompile(`^[A-Za-z_]\w*\+?=`)
 
-func (s *Shell) evaluate(argv []Word, chained bool) {
+// evaluateStatement interprets one statement. Chained is set if it follows &&, || or |.
+func (s *Shell) evaluateStatement(argv []Word, chained bool) {
 	for i, word := range argv {
 		conditional := chained || s.depth != 0
 		switch rest := argv[i+1:]; word.Text {
@@ -102,39 +105,54 @@ func (s *Shell) evaluate(argv []Word, chained bool) {
 			return
 		case "export", "readonly":
 			for _, w := range rest {
-				s.assign(w, conditional)
+				s.tryAssign(w, conditional)
 			}
 			return
 		case "set":
-			for j, w := range rest { // options are harmless, new arguments are not
-				option := strings.HasPrefix(w.Text, "-") || strings.HasPrefix(w.Text, "+") || j > 0 && strings.HasSuffix(rest[j-1].Text, "o")
-				s.lost = s.lost || !option || w.Text == "--"
-			}
+			s.unsupported = s.unsupported || setsArguments(rest)
 			return
 		case ".", "source":
-			s.include(rest, chained)
+			s.sourceFile(rest, chained)
 			return
-		case "case", "cd", "declare", "eval", "for", "function", "getopts", "local", "mapfile", "read", "readarray", "shift", "typeset", "unset":
-			s.lost = true
+		case "case", "cd", "declare", "eval", "for", "function", "getopts", "local",
+			"mapfile", "read", "readarray", "shift", "typeset", "unset":
+			s.unsupported = true
 			return
 		default:
 			// Before a command, an assignment is for that command alone.
-			if !s.assign(word, conditional || !assignment.MatchString(argv[len(argv)-1].Text)) {
-				if s.lost {
-					argv = append(argv, Word{Text: Unknown, File: word.File})
-				}
-				s.Commands = append(s.Commands, Command{argv[i:], conditional || s.mayEnd || s.lost})
-				s.mayEnd = s.mayEnd || i > 0 && argv[i-1].Text == "exec"
+			if !s.tryAssign(word, conditional || !assignment.MatchString(argv[len(argv)-1].Text)) {
+				s.addCommand(argv[i:], conditional)
+				replacesShell := i > 0 && argv[i-1].Text == "exec"
+				s.mayEnd = s.mayEnd || replacesShell
 				return
 			}
 		}
 	}
 }
 
-// assign evaluates NAME=VALUE, and reports whether the word has that form.
-func (s *Shell) assign(w Word, conditional bool) bool {
+// setsArguments reports whether the operands of "set" replace the positional arguments. Options are harmless.
+func setsArguments(operands []Word) bool {
+	for i, w := range operands {
+		optionName := i > 0 && strings.HasSuffix(operands[i-1].Text, "o")
+		option := strings.HasPrefix(w.Text, "-") || strings.HasPrefix(w.Text, "+") || optionName
+		if !option || w.Text == "--" {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *Shell) addCommand(argv []Word, conditional bool) {
+	if s.unsupported {
+		argv = append(argv, Word{Text: Unknown, File: argv[0].File})
+	}
+	s.Commands = append(s.Commands, Command{argv, conditional || s.mayEnd || s.unsupported})
+}
+
+// tryAssign evaluates NAME=VALUE, and reports whether the word has that form.
+func (s *Shell) tryAssign(w Word, conditional bool) bool {
 	if !assignment.MatchString(w.Text) {
-		s.lost = s.lost || strings.HasPrefix(w.Text, Unknown)
+		s.unsupported = s.unsupported || strings.HasPrefix(w.Text, Unknown)
 		return false
 	}
 	name, value, _ := strings.Cut(w.Text, "=")
@@ -142,21 +160,22 @@ func (s *Shell) assign(w Word, conditional bool) bool {
 	if appends {
 		value = s.Var(name).Text + value
 	}
-	if conditional || !s.spend(len(value)) {
+	if conditional || !s.spendBudget(len(value)) {
 		value = Unknown
 	}
 	s.env[name] = Word{Text: value, File: w.File}
-	s.lost = s.lost || name == "IFS"
+	s.unsupported = s.unsupported || name == "IFS"
 	return true
 }
 
-func (s *Shell) include(args []Word, chained bool) {
+// sourceFile evaluates the "." builtin.
+func (s *Shell) sourceFile(args []Word, chained bool) {
 	text, ok := "", false
 	if len(args) == 1 && strings.HasPrefix(args[0].Text, "/") {
 		text, ok = s.source(args[0].Text)
 	}
 	if !ok {
-		s.lost = true
+		s.unsupported = true
 		return
 	}
 	if chained {

@@ -33,33 +33,35 @@ const maxCommand = 2 << 20
 
 var errTooLong = errors.New("the command line is longer than 2 MiB")
 
-// commands parses an Exec setting. A lone semicolon separates commands.
-func (l *loader) commands(s setting) (all []Command, _ *Error) {
+// parseCommands parses an Exec setting. A lone semicolon separates commands.
+func (l *loader) parseCommands(s setting) (all []Command, _ *Error) {
 	for rest := s.value; rest != ""; {
 		var words []string
 		var err error
-		if words, rest, err = l.cutCommand(rest); err != nil {
-			return all, s.fail(err)
+		words, rest, err = l.cutCommand(rest)
+		if err != nil {
+			return all, s.wrapError(err)
 		}
 		if len(words) == 0 {
 			continue
 		}
 		program := strings.TrimLeft(words[0], "-@:+!")
 		prefixes := strings.TrimSuffix(words[0], program)
-		if program == "" || strings.ContainsAny(program, `|$"'\`) || strings.Contains(program, "/") && !path.IsAbs(program) {
-			return all, s.fail(errors.New("the program is neither a name nor an absolute path"))
+		relative := strings.Contains(program, "/") && !path.IsAbs(program)
+		if program == "" || strings.ContainsAny(program, `|$"'\`) || relative {
+			return all, s.wrapError(errors.New("the program is neither a name nor an absolute path"))
 		}
 		c := Command{Setting: s.key, File: s.file, Program: path.Clean(program)}
 		for _, word := range words[1:] {
 			if strings.Contains(prefixes, ":") {
 				c.Args = append(c.Args, Word{word, s.file})
-			} else if err := l.substitute(&c, word); err != nil {
+			} else if err := l.appendExpandedWord(&c, word); err != nil {
 				return all, err
 			}
 		}
 		if strings.Contains(prefixes, "@") {
 			if len(c.Args) == 0 {
-				return all, s.fail(errors.New("the prefix @ needs a name for the process"))
+				return all, s.wrapError(errors.New("the prefix @ needs a name for the process"))
 			}
 			c.Args = c.Args[1:]
 		}
@@ -68,10 +70,12 @@ func (l *loader) commands(s setting) (all []Command, _ *Error) {
 	return all, nil
 }
 
+// cutCommand returns the words of the first command in text, with specifiers expanded.
 func (l *loader) cutCommand(text string) (words []string, rest string, err error) {
 	for ; text != ""; text = rest {
 		var word string
-		if word, rest, err = cutWord(text, inCommand); err != nil {
+		word, rest, err = cutWord(text, inCommand)
+		if err != nil {
 			return nil, "", err
 		}
 		switch strings.TrimRight(text[:len(text)-len(rest)], space) {
@@ -80,10 +84,12 @@ func (l *loader) cutCommand(text string) (words []string, rest string, err error
 		case `\;`:
 			word = ";"
 		}
-		if word, err = l.specifiers.expand(word); err != nil {
+		word, err = l.specifiers.expand(word)
+		if err != nil {
 			return nil, "", err
 		}
-		if l.expanded += len(word); l.expanded > maxCommand {
+		l.expanded += len(word)
+		if l.expanded > maxCommand {
 			return nil, "", errTooLong
 		}
 		words = append(words, word)
@@ -91,11 +97,11 @@ func (l *loader) cutCommand(text string) (words []string, rest string, err error
 	return words, "", nil
 }
 
-// substitute adds a word to c. A word that is $X becomes the words of X, even if it was
+// appendExpandedWord adds a word to c. A word that is $X becomes the words of X, even if it was
 // quoted. Within a word only ${X} and $$ are replaced, and the result is not split.
-func (l *loader) substitute(c *Command, word string) *Error {
+func (l *loader) appendExpandedWord(c *Command, word string) *Error {
 	if name, ok := strings.CutPrefix(word, "$"); ok && !strings.HasPrefix(name, "{") && !strings.HasPrefix(name, "$") {
-		value, err := l.lookup(c, name)
+		value, err := l.lookupVariable(c, name)
 		c.Args = append(c.Args, value.Fields()...)
 		return err
 	}
@@ -103,7 +109,8 @@ func (l *loader) substitute(c *Command, word string) *Error {
 	file := c.File
 	for {
 		before, rest, found := strings.Cut(word, "$")
-		if out.WriteString(before); !found {
+		out.WriteString(before)
+		if !found {
 			break
 		}
 		if !strings.HasPrefix(rest, "{") {
@@ -115,15 +122,17 @@ func (l *loader) substitute(c *Command, word string) *Error {
 		if end < 0 {
 			end = len(rest) - 1
 		}
-		if word = rest[end+1:]; rest[end] != '}' { // ${X:-default} is for shells
+		word = rest[end+1:]
+		if rest[end] != '}' { // ${X:-default} is for shells
 			out.WriteString("$" + rest[:end+1])
 			continue
 		}
-		value, err := l.lookup(c, rest[1:end])
+		value, err := l.lookupVariable(c, rest[1:end])
 		if err != nil {
 			return err
 		}
-		if out.WriteString(value.Text); value.Text != "" {
+		out.WriteString(value.Text)
+		if value.Text != "" {
 			file = value.File
 		}
 	}
@@ -131,7 +140,8 @@ func (l *loader) substitute(c *Command, word string) *Error {
 	return nil
 }
 
-func (l *loader) lookup(c *Command, name string) (Word, *Error) {
+// lookupVariable returns the value of a variable that c uses, and records in c if it is unset.
+func (l *loader) lookupVariable(c *Command, name string) (Word, *Error) {
 	if err := l.Uncertain[name]; err != nil {
 		return Word{}, err
 	}
@@ -139,7 +149,8 @@ func (l *loader) lookup(c *Command, name string) (Word, *Error) {
 	if !set {
 		c.Unset = append(c.Unset, name)
 	}
-	if l.expanded += len(value.Text); l.expanded > maxCommand {
+	l.expanded += len(value.Text)
+	if l.expanded > maxCommand {
 		return Word{}, &Error{File: c.File, Err: errTooLong}
 	}
 	return value, nil

@@ -14,7 +14,8 @@ func parseEnvFile(text string, continueComments bool) (map[string]string, error)
 	}
 	vars := map[string]string{}
 	for {
-		if text = strings.TrimLeft(text, space); text == "" {
+		text = strings.TrimLeft(text, space)
+		if text == "" {
 			return vars, nil
 		}
 		if isComment(text) {
@@ -31,7 +32,8 @@ func parseEnvFile(text string, continueComments bool) (map[string]string, error)
 		}
 		name := strings.TrimRight(text[:end], space)
 		var value string
-		if value, text = cutValue(text[end+1:]); !isText(name) || !isText(value) {
+		value, text = cutValue(text[end+1:])
+		if !isText(name) || !isText(value) {
 			return nil, errNotText
 		}
 		if isName(name) { // "export X" is not
@@ -62,7 +64,8 @@ func cutValue(text string) (value, rest string) {
 	var out strings.Builder
 	for {
 		var part string
-		switch text = strings.TrimLeft(text, " \t"); {
+		text = strings.TrimLeft(text, " \t")
+		switch {
 		case strings.HasPrefix(text, "'"):
 			part, text, _ = strings.Cut(text[1:], "'")
 		case strings.HasPrefix(text, `"`):
@@ -82,7 +85,8 @@ func cutDoubleQuoted(text string) (value, rest string) {
 		case '"':
 			return string(out), text[i+1:]
 		case '\\':
-			if i++; i == len(text) || text[i] == '\n' {
+			i++
+			if i == len(text) || text[i] == '\n' {
 				continue
 			}
 			if strings.IndexByte("\"\\`$", text[i]) < 0 {
@@ -102,12 +106,14 @@ func cutBare(text string) (value, rest string) {
 		case isNewline(c):
 			return string(out[:keep]), text[i:]
 		case c == '\\':
-			if i++; i < len(text) && !isNewline(text[i]) {
+			i++
+			if i < len(text) && !isNewline(text[i]) {
 				out = append(out, text[i])
 			}
 			keep = len(out)
 		default:
-			if out = append(out, c); !isSpace(c) {
+			out = append(out, c)
+			if !isSpace(c) {
 				keep = len(out)
 			}
 		}

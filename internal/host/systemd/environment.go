@@ -13,11 +13,11 @@ type EnvFile struct {
 	Optional bool   // it has the prefix "-"
 }
 
-// environment works out the variables. Files win over Environment=, whatever the order.
-func (l *loader) environment() {
+// loadEnvironment works out the variables. Files win over Environment=, whatever the order.
+func (l *loader) loadEnvironment() {
 	l.Env, l.Uncertain = map[string]Word{}, map[string]*Error{}
 	for _, s := range l.settings["Environment"] {
-		l.assign(s)
+		l.applyEnvironment(s)
 	}
 	for _, s := range l.settings["EnvironmentFile"] {
 		l.readEnvFiles(s)
@@ -35,12 +35,13 @@ func (l *loader) environment() {
 
 var assignment = regexp.MustCompile(`\w+=`)
 
-func (l *loader) assign(s setting) {
+// applyEnvironment sets the variables of one Environment= line.
+func (l *loader) applyEnvironment(s setting) {
 	for text := s.value; text != ""; {
 		word, rest, err := cutWord(text, inEnvironment)
 		if err != nil {
 			for _, name := range assignment.FindAllString(text, -1) {
-				l.Uncertain[strings.TrimSuffix(name, "=")] = s.fail(err)
+				l.Uncertain[strings.TrimSuffix(name, "=")] = s.wrapError(err)
 			}
 			return
 		}
@@ -49,19 +50,21 @@ func (l *loader) assign(s setting) {
 		if !ok || !isName(name) {
 			continue
 		}
-		if value, err = l.specifiers.expand(value); err != nil {
-			l.Uncertain[name] = s.fail(err)
+		value, err = l.specifiers.expand(value)
+		if err != nil {
+			l.Uncertain[name] = s.wrapError(err)
 			continue
 		}
-		if l.expanded += len(value); l.expanded > maxCommand {
-			l.fail(s.fail(errTooLong))
+		l.expanded += len(value)
+		if l.expanded > maxCommand {
+			l.addError(s.wrapError(errTooLong))
 			return
 		}
-		l.set(name, Word{value, s.file})
+		l.setVariable(name, Word{value, s.file})
 	}
 }
 
-func (l *loader) set(name string, value Word) {
+func (l *loader) setVariable(name string, value Word) {
 	l.Env[name] = value
 	delete(l.Uncertain, name)
 }
@@ -71,7 +74,7 @@ var errContinuedComment = errors.New("a comment ends with a backslash, which hid
 func (l *loader) readEnvFiles(s setting) {
 	pattern, err := l.specifiers.expand(s.value)
 	if err != nil {
-		l.fail(s.fail(err))
+		l.addError(s.wrapError(err))
 		return
 	}
 	pattern, optional := strings.CutPrefix(pattern, "-")
@@ -79,16 +82,16 @@ func (l *loader) readEnvFiles(s setting) {
 		return
 	}
 	found := false
-	for _, file := range l.glob(path.Clean(pattern)) {
-		text, exists := l.read(file)
+	for _, file := range l.expandGlob(path.Clean(pattern)) {
+		text, exists := l.readFile(file)
 		found = found || exists
 		vars, err := ParseEnvFile(text)
 		if err != nil {
-			l.fail(&Error{File: file, Err: err})
+			l.addError(&Error{File: file, Err: err})
 		}
 		old, _ := parseEnvFile(text, true)
 		for name, value := range vars {
-			l.set(name, Word{value, file})
+			l.setVariable(name, Word{value, file})
 			if before, set := old[name]; !set || before != value {
 				l.Uncertain[name] = &Error{File: file, Err: errContinuedComment}
 			}
@@ -99,19 +102,19 @@ func (l *loader) readEnvFiles(s setting) {
 	}
 }
 
-// glob returns the paths that may match, in order. They need not exist.
-func (l *loader) glob(pattern string) (paths []string) {
+// expandGlob returns the paths that may match, in order. They need not exist.
+func (l *loader) expandGlob(pattern string) (paths []string) {
 	const wildcards = "*?["
-	if !strings.ContainsAny(pattern, wildcards) || !l.spend(pattern, 0) {
+	if !strings.ContainsAny(pattern, wildcards) || !l.countFile(pattern, 0) {
 		return []string{pattern}
 	}
 	base := strings.ReplaceAll(path.Base(pattern), "[!", "[^")
-	for _, dir := range l.glob(path.Dir(pattern)) {
+	for _, dir := range l.expandGlob(path.Dir(pattern)) {
 		if !strings.ContainsAny(base, wildcards) {
 			paths = append(paths, path.Join(dir, base))
 			continue
 		}
-		for _, name := range l.names(dir) {
+		for _, name := range l.listDir(dir) {
 			if ok, _ := path.Match(base, name); ok {
 				paths = append(paths, path.Join(dir, name))
 			}

@@ -56,7 +56,8 @@ func Index(files Files, hostname string) *Units {
 // Services returns the names of the services that have a unit file or drop-ins, sorted.
 func (u *Units) Services() (names []string) {
 	for name := range u.paths {
-		if name = strings.TrimSuffix(name, ".d"); strings.HasSuffix(name, ".service") && !strings.HasSuffix(name, "@.service") {
+		name = strings.TrimSuffix(name, ".d")
+		if strings.HasSuffix(name, ".service") && !strings.HasSuffix(name, "@.service") {
 			names = append(names, name)
 		}
 	}
@@ -117,29 +118,29 @@ type loader struct {
 // Load reads a service, such as "kubelet.service".
 func (u *Units) Load(name string) *Service {
 	l := &loader{Service: Service{Name: name}, files: u.files, specifiers: newSpecifiers(name, u.hostname), settings: map[string][]setting{}}
-	for _, file := range slices.Concat(u.paths[name], u.paths[template(name)]) {
-		text, exists := l.read(file)
+	for _, file := range slices.Concat(u.paths[name], u.paths[templateOf(name)]) {
+		text, exists := l.readFile(file)
 		if exists && text == "" && len(l.Errors) == 0 {
 			l.Mask = file
 			continue
 		}
 		if !exists {
-			l.fail(&Error{File: file, Err: errors.New("it links to a file that does not exist")})
+			l.addError(&Error{File: file, Err: errors.New("it links to a file that does not exist")})
 		}
 		l.File = file
-		l.apply(file, text)
+		l.applyFile(file, text)
 		break
 	}
 	l.readDropIns(u)
-	l.environment()
+	l.loadEnvironment()
 	for _, s := range l.settings["ExecStart"] {
-		commands, err := l.commands(s)
+		commands, err := l.parseCommands(s)
 		l.Start = append(l.Start, commands...)
-		l.fail(err)
+		l.addError(err)
 	}
 	for _, key := range []string{"ExecStop", "ExecStopPost", "ExecCondition", "ExecStartPre"} {
 		for _, s := range l.settings[key] {
-			commands, _ := l.commands(s)
+			commands, _ := l.parseCommands(s)
 			l.Hooks = append(l.Hooks, commands...)
 		}
 	}
@@ -147,13 +148,13 @@ func (u *Units) Load(name string) *Service {
 		l.WorkingDirectory, _ = l.specifiers.expand(strings.TrimPrefix(s.value, "-"))
 	}
 	for _, s := range slices.Concat(l.settings["RootDirectory"], l.settings["RootImage"]) {
-		l.fail(s.fail(fmt.Errorf("%s gives the service other files than the host has", s.key)))
+		l.addError(s.wrapError(fmt.Errorf("%s gives the service other files than the host has", s.key)))
 	}
 	return &l.Service
 }
 
-// template returns a@.service for a@b.service, and "" for a service that is no instance.
-func template(name string) string {
+// templateOf returns a@.service for a@b.service, and "" for a service that is no instance.
+func templateOf(name string) string {
 	if prefix, _, ok := strings.Cut(name, "@"); ok {
 		return prefix + "@.service"
 	}
@@ -163,7 +164,7 @@ func template(name string) string {
 // readDropIns applies drop-ins in the order of their names. Of several with one name,
 // that in the first unit directory counts, and there the most specific; service.d is last.
 func (l *loader) readDropIns(u *Units) {
-	owners := []string{l.Name, template(l.Name)}
+	owners := []string{l.Name, templateOf(l.Name)}
 	for i := len(l.Name) - 1; i > 0; i-- {
 		if l.Name[i] == '-' {
 			owners = append(owners, l.Name[:i+1]+".service")
@@ -179,7 +180,7 @@ func (l *loader) readDropIns(u *Units) {
 	}
 	byName := map[string]string{}
 	for _, dir := range append(dirs, u.paths["service.d"]...) {
-		for _, name := range l.names(dir) {
+		for _, name := range l.listDir(dir) {
 			if byName[name] == "" && strings.HasSuffix(name, ".conf") {
 				byName[name] = dir + "/" + name
 			}
@@ -187,70 +188,74 @@ func (l *loader) readDropIns(u *Units) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		file := byName[name]
-		text, exists := l.read(file)
+		text, exists := l.readFile(file)
 		if !exists {
-			l.fail(&Error{File: file, Err: errors.New("it links to a file that does not exist")})
+			l.addError(&Error{File: file, Err: errors.New("it links to a file that does not exist")})
 		}
 		l.DropIns = append(l.DropIns, file)
-		l.apply(file, text)
+		l.applyFile(file, text)
 	}
 }
 
-// apply adds the settings of a file. An empty value resets all earlier ones of its key.
-func (l *loader) apply(file, text string) {
+// applyFile adds the settings of a file. An empty value resets all earlier ones of its key.
+func (l *loader) applyFile(file, text string) {
 	settings, err := parseUnit(file, text)
-	l.fail(err)
+	l.addError(err)
 	for _, s := range settings {
-		if l.settings[s.key] = append(l.settings[s.key], s); s.value == "" {
+		l.settings[s.key] = append(l.settings[s.key], s)
+		if s.value == "" {
 			delete(l.settings, s.key)
 		}
 	}
 }
 
-func (l *loader) fail(err *Error) {
+func (l *loader) addError(err *Error) {
 	if err != nil {
 		l.Errors = append(l.Errors, err)
 	}
 }
 
-// spend counts a file against the limits, and reports whether they still hold.
-func (l *loader) spend(file string, size int) bool {
-	if l.exhausted() {
+// countFile counts a file against the limits, and reports whether they still hold.
+func (l *loader) countFile(file string, size int) bool {
+	if l.overLimits() {
 		return false
 	}
-	if l.opened, l.size = l.opened+1, l.size+size; l.exhausted() {
-		l.fail(&Error{File: file, Err: fmt.Errorf("the service has more than %d files or %d MiB", maxFiles, maxBytes>>20)})
+	l.opened++
+	l.size += size
+	if l.overLimits() {
+		l.addError(&Error{File: file, Err: fmt.Errorf("the service has more than %d files or %d MiB", maxFiles, maxBytes>>20)})
 	}
-	return !l.exhausted()
+	return !l.overLimits()
 }
 
-func (l *loader) exhausted() bool { return l.opened > maxFiles || l.size > maxBytes }
+func (l *loader) overLimits() bool { return l.opened > maxFiles || l.size > maxBytes }
 
-func (l *loader) read(file string) (text string, exists bool) {
-	if l.exhausted() {
+// readFile returns a file's text. A file that cannot be read counts as empty, and the error is recorded.
+func (l *loader) readFile(file string) (text string, exists bool) {
+	if l.overLimits() {
 		return "", true
 	}
 	blob, err := l.files.Read(file)
 	switch {
-	case !l.spend(file, len(blob)):
+	case !l.countFile(file, len(blob)):
 	case err == nil:
 		return string(blob), true
 	case strings.HasSuffix(l.files.Link(file), "/dev/null"):
 	case errors.Is(err, ErrMissing):
 		return "", false
 	default:
-		l.fail(&Error{File: file, Err: err})
+		l.addError(&Error{File: file, Err: err})
 	}
 	return "", true
 }
 
-func (l *loader) names(dir string) []string {
-	if !l.spend(dir, 0) {
+func (l *loader) listDir(dir string) []string {
+	if !l.countFile(dir, 0) {
 		return nil
 	}
 	names, err := l.files.Names(dir)
 	if err != nil && !errors.Is(err, ErrMissing) {
-		l.fail(&Error{File: dir, Err: err})
+		l.addError(&Error{File: dir, Err: err})
 	}
 	return names
 }

@@ -28,7 +28,7 @@ type setting struct {
 	line             int
 }
 
-func (s setting) fail(err error) *Error { return &Error{s.file, s.line, err} }
+func (s setting) wrapError(err error) *Error { return &Error{s.file, s.line, err} }
 
 var newlines = strings.NewReplacer("\r\n", "\n", "\n\r", "\n", "\r", "\n")
 
@@ -50,14 +50,16 @@ func parseUnit(file, text string) (settings []setting, _ *Error) {
 			joined[len(joined)-1] = ' '
 			continue
 		}
-		line, joined = strings.Trim(string(joined), space), joined[:0]
+		line = strings.Trim(string(joined), space)
+		joined = joined[:0]
 		switch key, value, assigns := strings.Cut(line, "="); {
 		case !isText(line):
 			return settings, &Error{file, first, errNotText}
 		case strings.HasPrefix(line, ".include "):
 			return settings, &Error{file, first, errors.New("only old versions of systemd follow .include")}
 		case strings.HasPrefix(line, "["):
-			if section = line; !strings.HasSuffix(line, "]") {
+			section = line
+			if !strings.HasSuffix(line, "]") {
 				return settings, &Error{file, first, errors.New("the section header is not valid")}
 			}
 		case assigns && section == "[Service]":
@@ -86,14 +88,17 @@ func (s specifiers) expand(text string) (string, error) {
 	var out []byte
 	for i := 0; i < len(text); i++ {
 		// "<5%,nodefs" and a final "%" are no specifiers.
-		if text[i] != '%' || i+1 == len(text) || text[i+1] != '%' && !isAlphanumeric(text[i+1]) {
+		isSpecifier := text[i] == '%' && i+1 < len(text) && (text[i+1] == '%' || isAlphanumeric(text[i+1]))
+		if !isSpecifier {
 			out = append(out, text[i])
 			continue
 		}
-		if i++; s[text[i]] == "" && text[i] != 'i' {
+		i++
+		if s[text[i]] == "" && text[i] != 'i' {
 			return "", fmt.Errorf("the value of specifier %%%c is not known", text[i])
 		}
-		if out = append(out, s[text[i]]...); len(out) > maxCommand {
+		out = append(out, s[text[i]]...)
+		if len(out) > maxCommand {
 			return "", errTooLong
 		}
 	}

@@ -31,7 +31,7 @@ func cutWord(text string, d dialect) (word, rest string, err error) {
 		switch c := text[i]; {
 		case c == '\\':
 			next := text[i+1 : min(i+2, len(text))]
-			value, size := unescape(text[i+1:])
+			value, size := decodeEscape(text[i+1:])
 			switch {
 			case d == inVariable:
 				value, size = next, len(next)
@@ -60,8 +60,8 @@ func cutWord(text string, d dialect) (word, rest string, err error) {
 
 func isSpace(c byte) bool { return strings.IndexByte(space, c) >= 0 }
 
-// unescape decodes what follows a backslash. Size is 0 if that is no escape sequence.
-func unescape(text string) (value string, size int) {
+// decodeEscape decodes what follows a backslash. Size is 0 if that is no escape sequence.
+func decodeEscape(text string) (value string, size int) {
 	if text == "" {
 		return "", 0
 	}
@@ -71,7 +71,8 @@ func unescape(text string) (value string, size int) {
 	// The other sequences are those of Go, except that NUL cannot be written.
 	text = text[:min(len(text), len("U0010FFFF"))]
 	r, multibyte, tail, err := strconv.UnquoteChar(`\`+text, 0)
-	switch size = len(text) - len(tail); {
+	size = len(text) - len(tail)
+	switch {
 	case err != nil || r == 0:
 		return "", 0
 	case multibyte:
@@ -83,14 +84,19 @@ func unescape(text string) (value string, size int) {
 // isName reports whether a variable may have this name.
 func isName(name string) bool {
 	for i := range len(name) {
-		if c := name[i]; c != '_' && !isAlphanumeric(c) || i == 0 && c <= '9' {
+		c := name[i]
+		allowed := c == '_' || isAlphanumeric(c)
+		leadingDigit := i == 0 && c <= '9'
+		if !allowed || leadingDigit {
 			return false
 		}
 	}
 	return name != ""
 }
 
-func isAlphanumeric(c byte) bool { return '0' <= c && c <= '9' || 'a' <= c|0x20 && c|0x20 <= 'z' }
+func isAlphanumeric(c byte) bool {
+	return ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
+}
 
 var errNotText = errors.New("it is not UTF-8 text")
 

@@ -62,7 +62,7 @@ func Call(ctx context.Context, socket, method string, metadata map[string]string
 	if err := Messages(resp.Body, receive); err != nil {
 		return err
 	}
-	return status(resp)
+	return statusError(resp)
 }
 
 // Messages splits a gRPC body. A message is valid only during the call of receive.
@@ -92,8 +92,8 @@ func Messages(body io.Reader, receive func(message []byte) error) error {
 	}
 }
 
-// status is the result of a call. A response without messages has it in its headers.
-func status(resp *http.Response) error {
+// statusError is the result of a call. A response without messages has it in its headers.
+func statusError(resp *http.Response) error {
 	field := func(name string) string { return cmp.Or(resp.Trailer.Get(name), resp.Header.Get(name)) }
 	code, err := strconv.Atoi(field("Grpc-Status"))
 	if err != nil || code < 0 || code >= len(codes) {

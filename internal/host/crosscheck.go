@@ -41,14 +41,14 @@ func (r *reader) crossCheck() {
 	}
 }
 
-// releaseNamed reports whether the caller has said which kubelet to simulate.
-func (r *reader) releaseNamed() bool {
-	return slices.ContainsFunc(r.Releases, func(name string) bool { return name != Current && name != Next })
+// isReleaseNamed reports whether the caller has said which kubelet to simulate.
+func (r *reader) isReleaseNamed() bool {
+	return slices.ContainsFunc(r.opts.Releases, func(name string) bool { return name != Current && name != Next })
 }
 
-// configNamed reports whether the caller has replaced a part of the node's configuration.
-func (r *reader) configNamed() bool {
-	return r.Flags != nil || r.Config != "" || r.NoConfig || r.ConfigDir != "" || len(r.Gates) > 0
+// isConfigOverridden reports whether the caller has replaced a part of the node's configuration.
+func (r *reader) isConfigOverridden() bool {
+	return r.opts.Flags != nil || r.opts.Config != "" || r.opts.NoConfig || r.opts.ConfigDir != "" || len(r.opts.Gates) > 0
 }
 
 func (r *reader) checkRelease() {
@@ -64,7 +64,7 @@ func (r *reader) checkRelease() {
 
 // checkWindows looks for the one memory policy that no kubelet on Linux writes.
 func (r *reader) checkWindows() {
-	const policy = "BestEffort"
+	const policy = config.MemoryPolicyBestEffort
 	if r.Configured.MemoryManagerPolicy == policy && r.recordedMemoryPolicy() == policy {
 		r.Gaps.Add(gap.Model, "", errWindows)
 	}
@@ -77,8 +77,8 @@ func (r *reader) recordedMemoryPolicy() string {
 	return ""
 }
 
-// staticCPUs returns the CPU manager's state if it is valid and for the static policy.
-func (r *reader) staticCPUs() *kubelet.CPUState {
+// staticCPUState returns the CPU manager's state if it is valid and for the static policy.
+func (r *reader) staticCPUState() *kubelet.CPUState {
 	if st, _ := r.Content(startup.CPUManagerState).(*kubelet.CPUState); st != nil && st.PolicyName == config.CPUPolicyStatic {
 		return st
 	}
@@ -88,13 +88,20 @@ func (r *reader) staticCPUs() *kubelet.CPUState {
 // checkOmitted decides whether optional files are absent or were left out. They count as left
 // out if the state files need a setting that nothing else has.
 func (r *reader) checkOmitted() {
-	if len(r.Omitted) == 0 || r.configNamed() {
+	if len(r.Omitted) == 0 || r.isConfigOverridden() {
 		return
 	}
-	c, lacks := r.Configured, ""
+	if setting := r.missingSetting(); setting != "" {
+		r.Gaps.Add(gap.Config, "", fmt.Errorf("%s may be set in %s, which was not found", setting, strings.Join(r.Omitted, " or ")))
+	}
+}
+
+// missingSetting names what the flags or state files need and the configuration lacks; "": nothing.
+func (r *reader) missingSetting() string {
 	// A damaged file may have had any policy.
-	cpus := r.staticCPUs() != nil || r.Broken(startup.CPUManagerState)
+	cpus := r.staticCPUState() != nil || r.Broken(startup.CPUManagerState)
 	memory := r.recordedMemoryPolicy() == config.MemoryPolicyStatic || r.Broken(startup.MemoryManagerState)
+	c := r.Configured
 	if r.Kubelet.Release != "" {
 		c = c.In(r.Kubelet.Release)
 	}
@@ -102,29 +109,26 @@ func (r *reader) checkOmitted() {
 	case c.Unreadable:
 		// An unset variable leaves a flag such as --v=${LEVEL} without its value.
 		empty := slices.ContainsFunc(r.Source.Line.Flags(), func(f config.Flag) bool { return f.Value == "" })
-		if fault := c.Refusals[0].Faults[0]; !empty || fault.File+fault.Path != "" {
-			return
+		if fault := c.Refusals[0].Faults[0]; empty && fault.File+fault.Path == "" {
+			return "the value of a flag"
 		}
-		lacks = "the value of a flag"
-	case cpus && c.CPUManagerPolicy == "none" && !r.Source.Sets("cpuManagerPolicy"):
-		lacks = "cpuManagerPolicy"
+	case cpus && c.CPUManagerPolicy == config.CPUPolicyNone && !r.Source.Sets("cpuManagerPolicy"):
+		return "cpuManagerPolicy"
 	case cpus && c.StaticCPU() && c.ReservedSystemCPUs+c.KubeReserved["cpu"]+c.SystemReserved["cpu"] == "":
-		lacks = "the reserved CPUs"
-	case memory && c.MemoryManagerPolicy == "None" && !r.Source.Sets("memoryManagerPolicy"):
-		lacks = "memoryManagerPolicy"
+		return "the reserved CPUs"
+	case memory && c.MemoryManagerPolicy == config.MemoryPolicyNone && !r.Source.Sets("memoryManagerPolicy"):
+		return "memoryManagerPolicy"
 	case memory && c.StaticMemory() && len(c.ReservedMemory) == 0:
-		lacks = "reservedMemory"
-	default:
-		return
+		return "reservedMemory"
 	}
-	r.Gaps.Add(gap.Config, "", fmt.Errorf("%s may be set in %s, which was not found", lacks, strings.Join(r.Omitted, " or ")))
+	return ""
 }
 
-// checkGatedDropIns withholds judgement on a release for which the node would not apply the
+// checkGatedDropIns adds a gap for a release for which the node would not apply the
 // same drop-ins as it does now.
 func (r *reader) checkGatedDropIns() {
 	gated := r.GatedDropIns
-	if gated == nil || r.configNamed() {
+	if gated == nil || r.isConfigOverridden() {
 		return
 	}
 	applied, span := r.Source.Dir != nil, kubelet.Span{From: gated.From}
@@ -132,11 +136,11 @@ func (r *reader) checkGatedDropIns() {
 	if applied && !differs { // readDropIns has listed them
 		return
 	}
-	names, err := r.dropIns(gated.Dir) // also if no release needs them, so that a collection has them
+	names, err := r.listDropIns(gated.Dir) // also if no release needs them, so that a collection has them
 	if !differs {
 		return
 	}
-	if input.IsGap(err) || err != nil && isDir(r.files, gated.Dir) {
+	if input.IsGap(err) || (err != nil && isDir(r.files, gated.Dir)) {
 		r.Gaps.Add(gap.Config, gated.Dir, err)
 	}
 	for _, name := range names {
@@ -156,7 +160,7 @@ func (r *reader) checkMovedDir() {
 	}
 	hasPods := func(dir string) bool {
 		return slices.ContainsFunc(slices.Concat(r.Running.Pods, r.Running.Shared), func(p running.Pod) bool {
-			return isDir(r.files, r.place(path.Join(dir, "pods", p.UID)))
+			return isDir(r.files, r.pathInRoot(path.Join(dir, "pods", p.UID)))
 		})
 	}
 	switch {
@@ -169,10 +173,10 @@ func (r *reader) checkMovedDir() {
 	}
 }
 
-// witnessed reports whether a kubelet runs with the binary, flags and configuration files that
+// runsWithCurrentConfig reports whether a kubelet runs with the binary, flags and configuration files that
 // the next start will have.
-func (r *reader) witnessed() bool {
-	if r.Process == nil || !r.Process.Current || r.Process.Ready.IsZero() || r.Kubelet.Release == "" || r.configNamed() {
+func (r *reader) runsWithCurrentConfig() bool {
+	if r.Process == nil || !r.Process.Current || r.Process.Ready.IsZero() || r.Kubelet.Release == "" || r.isConfigOverridden() {
 		return false
 	}
 	files := r.Source.Files()
@@ -193,9 +197,9 @@ func (r *reader) foreignGates() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(gates)), config.UpstreamGate)
 }
 
-// checkVendorSettings withholds judgement on a flag or gate that a vendor may have added.
+// checkVendorSettings adds a gap for a flag or gate that a vendor may have added.
 func (r *reader) checkVendorSettings() {
-	if !launch.Patched(r.Kubelet.Version) || r.releaseNamed() {
+	if !launch.Patched(r.Kubelet.Version) || r.isReleaseNamed() {
 		return
 	}
 	var foreign []string
@@ -210,11 +214,11 @@ func (r *reader) checkVendorSettings() {
 		}
 	}
 	if len(foreign) > 0 {
-		r.maybePatched(fmt.Errorf("the upstream kubelet has no %s, but the build %s may", foreign[0], r.Kubelet.Version))
+		r.addMaybePatchedGap(fmt.Errorf("the upstream kubelet has no %s, but the build %s may", foreign[0], r.Kubelet.Version))
 	}
 }
 
-func (r *reader) maybePatched(err error) {
+func (r *reader) addMaybePatchedGap(err error) {
 	asked := cmp.Or(strings.Join(r.Input.Releases, ","), r.Kubelet.Release)
 	r.Gaps = append(r.Gaps, gap.Gap{Part: gap.Model, Err: err, Next: "if this kubelet is not patched, add --kubelet " + asked})
 }
@@ -222,48 +226,62 @@ func (r *reader) maybePatched(err error) {
 // strictReservation are the releases that can keep reserved CPUs out of the shared pool.
 var strictReservation = kubelet.Span{From: "1.32"}
 
-// checkModel doubts the simulation where it refuses what the real kubelet has accepted or
+// mayBePatched reports whether the node's kubelet may keep reserved CPUs out of the shared pool by a vendor's patch.
+func (r *reader) mayBePatched() bool {
+	if r.Kubelet.Release == "" || r.isReleaseNamed() || r.Origin == node.Presumed {
+		return false
+	}
+	return launch.Patched(r.Kubelet.Version) || r.Vendor.AnyGate || !strictReservation.Has(r.Kubelet.Release)
+}
+
+// checkModel adds a gap where the simulation refuses what the real kubelet has accepted or
 // written, and no change since explains that. A repair would then break a healthy node.
 func (r *reader) checkModel() {
-	witnessed := r.witnessed()
-	suspect := r.Kubelet.Release != "" && !r.releaseNamed() && r.Origin != node.Presumed &&
-		(launch.Patched(r.Kubelet.Version) || r.Vendor.AnyGate || !strictReservation.Has(r.Kubelet.Release))
-	if !witnessed && !suspect {
+	accepted := r.runsWithCurrentConfig()
+	if !accepted && !r.mayBePatched() {
 		return
 	}
-	absent := r.unmentionedCPUs()
-	if !witnessed && absent.IsEmpty() {
+	unassigned := r.unassignedCPUs()
+	if !accepted && unassigned.IsEmpty() {
 		return
 	}
-	q := r.Input
-	q.Releases, q.Config = []string{r.Kubelet.Release}, r.Configured
-	answers, err := startup.Start(q)
-	if err != nil || answers[0].Error == "" || len(q.Machine.Offline) > 0 {
+	in := r.Input
+	in.Releases = []string{r.Kubelet.Release}
+	in.Config = r.Configured
+	results, err := startup.Start(in)
+	if err != nil || results[0].Error == "" || len(in.Machine.Offline) > 0 {
 		return
 	}
-	doubt := func(what string) {
-		r.Gaps = append(r.Gaps, gap.Gap{Part: gap.Model, Next: "leave the state files as they are",
-			Err: fmt.Errorf("it runs with %s that the upstream kubelet refuses (%s), so it may be patched", what, answers[0].Error)})
-	}
-	switch reserved := cpulist.Set(answers[0].ReservedCPUs); answers[0].Stage {
+	result := results[0]
+	switch result.Stage {
 	case startup.StageConfig, startup.StageValidation, startup.StageTopology, startup.StageCPUNew:
-		if witnessed {
-			doubt("a configuration")
+		if accepted {
+			r.addRunsAnywayGap("a configuration", result.Error)
 		}
 	case startup.StageCPUStart:
-		switch c := r.Configured.In(r.Kubelet.Release); {
-		case absent.IsEmpty() || !c.StaticCPU() || !c.SharesReserved() && absent.IsSubsetOf(reserved):
-		case witnessed && r.withheld(absent.Difference(reserved)):
-			doubt("a " + startup.CPUManagerState)
-		case suspect && absent.Equals(reserved):
-			r.maybePatched(fmt.Errorf("%s leaves out exactly the reserved CPUs %s, as some vendors' kubelets do", startup.CPUManagerState, reserved))
+		c := r.Configured.In(r.Kubelet.Release)
+		reserved := cpulist.Set(result.ReservedCPUs)
+		strictlyReserved := !c.SharesReserved() && unassigned.IsSubsetOf(reserved)
+		switch {
+		case unassigned.IsEmpty() || !c.StaticCPU() || strictlyReserved:
+		case accepted && r.omittedByKubelet(unassigned.Difference(reserved)):
+			r.addRunsAnywayGap("a "+startup.CPUManagerState, result.Error)
+		case r.mayBePatched() && unassigned.Equals(reserved):
+			r.addMaybePatchedGap(fmt.Errorf("%s leaves out exactly the reserved CPUs %s, as some vendors' kubelets do",
+				startup.CPUManagerState, reserved))
 		}
 	}
 }
 
-// unmentionedCPUs are the online CPUs that a valid file of the static policy does not have.
-func (r *reader) unmentionedCPUs() cpuset.CPUSet {
-	st := r.staticCPUs()
+// addRunsAnywayGap records that the kubelet runs with something that the simulation refuses.
+func (r *reader) addRunsAnywayGap(what, refusal string) {
+	r.Gaps = append(r.Gaps, gap.Gap{Part: gap.Model, Next: "leave the state files as they are",
+		Err: fmt.Errorf("it runs with %s that the upstream kubelet refuses (%s), so it may be patched", what, refusal)})
+}
+
+// unassignedCPUs are the online CPUs that a valid file of the static policy does not have.
+func (r *reader) unassignedCPUs() cpuset.CPUSet {
+	st := r.staticCPUState()
 	if st == nil {
 		return cpuset.New()
 	}
@@ -279,10 +297,13 @@ func (r *reader) unmentionedCPUs() cpuset.CPUSet {
 	return cpuset.New(r.Input.Machine.Online()...).Difference(cpuset.New().Union(known...))
 }
 
-// withheld reports whether the running kubelet leaves these CPUs out by its own choice: they were
+// omittedByKubelet reports whether the running kubelet leaves these CPUs out by its own choice: they were
 // online at its start, and no pod has lost its entry.
-func (r *reader) withheld(set cpuset.CPUSet) bool {
-	return set.IsEmpty() || len(r.UnlistedPods(r.staticCPUs()).Pods) == 0 && !slices.ContainsFunc(set.List(), func(cpu int) bool {
+func (r *reader) omittedByKubelet(set cpuset.CPUSet) bool {
+	if set.IsEmpty() {
+		return true
+	}
+	return len(r.UnlistedPods(r.staticCPUState()).Pods) == 0 && !slices.ContainsFunc(set.List(), func(cpu int) bool {
 		// The kernel creates this directory when a CPU comes online.
 		return r.changedAfter(fmt.Sprintf("/sys/devices/system/cpu/cpu%d/topology", cpu), r.Process.Ready)
 	})
