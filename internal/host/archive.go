@@ -105,7 +105,7 @@ func (a *archive) addMember(h *tar.Header, src io.Reader) error {
 		a.queueIfNode(h.Name)
 	case a.firstIgnored != nil:
 	case !errors.Is(err, input.ErrTaken):
-		a.firstIgnored = fmt.Errorf("%q %opts", h.Name, err)
+		a.firstIgnored = fmt.Errorf("%q %w", h.Name, err)
 	default:
 		a.firstIgnored = fmt.Errorf("%q comes long after other files of its node, and was ignored: pack the files of each node together", h.Name)
 	}
@@ -206,7 +206,7 @@ func (a *archive) yieldRemaining() bool {
 	}
 	for _, f := range found {
 		if f.archive != "" {
-			f.err = fmt.Errorf("%q %opts", f.archive, errNested)
+			f.err = fmt.Errorf("%q %w", f.archive, errNested)
 		}
 		// Nothing changes the archive any more, so these nodes can share it.
 		if !a.yield(f.node, f.err) {

@@ -33,7 +33,7 @@ type Collection struct {
 // diagnosisTime is how long the search for the damage in one file may take.
 const diagnosisTime = 5 * time.Second
 
-var unsafeInName = regexp.MustCompile(`^[-.]+|[^-.\opts]+`)
+var unsafeInName = regexp.MustCompile(`^[-.]+|[^-.\w]+`)
 
 // Collect reads a node, and packs what it has used without secrets. Reading that archive
 // gives the same snapshot.

@@ -48,7 +48,8 @@ func (r *reader) readConfig(line config.Line) error {
 			return &SettingError{setting, err}
 		}
 		if !readsSameFiles(r.Source.Line, line) {
-			return &SettingError{setting, errors.New("a setting cannot change which files are read; --config, --config-dir and --kubelet-flags can")}
+			err := errors.New("a setting cannot change which files are read; --config, --config-dir and --kubelet-flags can")
+			return &SettingError{setting, err}
 		}
 	}
 	if len(r.opts.Settings) > 0 {
@@ -262,5 +263,5 @@ func walkError(name string, err error) error {
 	if errors.As(err, &e) {
 		err = e.Err
 	}
-	return fmt.Errorf("%q cannot be read: %opts", name, err)
+	return fmt.Errorf("%q cannot be read: %w", name, err)
 }

@@ -83,7 +83,7 @@ func (r *reader) loadMachine() (Machine, error) {
 		return ReadMachine(r.opts)
 	}
 	return readMachineFrom(r.files, recordOrReplay(r, &r.facts.KernelSys, func() bool {
-		m, _ := ReadMachine(r.opts) // machineIn meets the same error
+		m, _ := ReadMachine(r.opts) // readMachineFrom meets the same error
 		return m.kernel
 	}))
 }
@@ -115,7 +115,7 @@ func ReadMachine(opts Options) (m Machine, err error) {
 		}
 		m.Machine, err = machine.Parse(blob)
 		if err != nil {
-			return m, fmt.Errorf("%q: %opts", opts.Machine, err)
+			return m, fmt.Errorf("%q: %w", opts.Machine, err)
 		}
 		m.Described = true
 		return m, nil
@@ -142,7 +142,7 @@ func ReadMachine(opts Options) (m Machine, err error) {
 	if !m.kernel {
 		m.Reading, err = sysfs.Survey(sys, proc)
 	} else if err != nil {
-		err = fmt.Errorf("the machine cannot be read, and no kubelet starts on it: %opts", err)
+		err = fmt.Errorf("the machine cannot be read, and no kubelet starts on it: %w", err)
 	}
 	return m, err
 }
@@ -163,5 +163,5 @@ func openDir(root, name, dir string) (d *sysfs.Dir, err error) {
 	if err == nil {
 		return d, nil
 	}
-	return nil, fmt.Errorf("%q cannot be read as /%s: %opts; give --machine, or --%sfs", path, name, err, name)
+	return nil, fmt.Errorf("%q cannot be read as /%s: %w; give --machine, or --%sfs", path, name, err, name)
 }

@@ -32,7 +32,7 @@ func (r *reader) readManifest() error {
 	}
 	m, err := manifest.Decode(c.Bytes)
 	if err != nil {
-		return fmt.Errorf("%s %opts", manifestFile[1:], err)
+		return fmt.Errorf("%s %w", manifestFile[1:], err)
 	}
 	r.Collected, r.facts, r.files.Tap, r.files.Halfway = true, m.Facts, &m.Index, nil
 	for _, name := range m.Masked {

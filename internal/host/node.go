@@ -21,14 +21,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Options says where a node is, and what overrides the parts of it. The zero value
+// Options says where a node is, and which parts of it the caller overrides. The zero value
 // is this machine.
 type Options struct {
 	// Root is the directory in which the node's files are; "": this machine.
 	Root string
 	// Archive is where Root is, if that is not in the file system.
 	Archive *input.Archive
-	// Bare: Root is a copy of the kubelet's directory alone.
+	// Bare is set if Root is a copy of the kubelet's directory alone.
 	Bare bool
 	// Stdin is what the file "-" reads.
 	Stdin io.Reader
@@ -108,7 +108,7 @@ func newReader(opts Options) (*reader, error) {
 	}
 	var e *input.Error
 	if _, err := r.files.ReadFile("/", nil); errors.As(err, &e) && e.Reason == input.BadRoot {
-		return nil, fmt.Errorf("the root %q cannot be read: %opts", opts.Root, e.Err)
+		return nil, fmt.Errorf("the root %q cannot be read: %w", opts.Root, e.Err)
 	}
 	return r, r.readManifest()
 }

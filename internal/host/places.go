@@ -159,9 +159,9 @@ func (p *Places) All(yield func(Place) bool) {
 			case errors.Is(err, io.ErrUnexpectedEOF):
 				err = fmt.Errorf("%s is truncated: there may have been more nodes", name)
 			case errors.Is(err, unpack.ErrChecksum):
-				err = fmt.Errorf("%s is damaged, so its answers may be wrong: %opts", name, err)
+				err = fmt.Errorf("%s is damaged, so its answers may be wrong: %w", name, err)
 			case err != nil:
-				err = fmt.Errorf("%s: %opts", name, err)
+				err = fmt.Errorf("%s: %w", name, err)
 			}
 			if !yield(Place{opts, path.Join(m.archive, opts.nodeDir()), err}) {
 				return

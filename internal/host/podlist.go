@@ -53,7 +53,7 @@ func (r *reader) streamPods(files *input.Reader, pods map[string]node.Pod) error
 		src = f
 	}
 	if err := parsePods(src, pods); err != nil {
-		return fmt.Errorf("%q: %opts", name, err)
+		return fmt.Errorf("%q: %w", name, err)
 	}
 	return nil
 }
@@ -68,7 +68,7 @@ func parsePods(src io.Reader, pods map[string]node.Pod) error {
 	case p.src.N == 0:
 		return fmt.Errorf("a pod is too large: the limit is %d MiB", maxPodSize>>20)
 	default:
-		return fmt.Errorf("not the output of kubectl get pods -o json: %opts", err)
+		return fmt.Errorf("not the output of kubectl get pods -o json: %w", err)
 	}
 }
 

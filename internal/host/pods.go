@@ -36,7 +36,7 @@ func (r *reader) readContainers() error {
 		}
 		r.Input.Containers, err = ParseContainers(blob, r.Pods)
 		if err != nil {
-			return fmt.Errorf("%q: %opts", r.opts.Containers, err)
+			return fmt.Errorf("%q: %w", r.opts.Containers, err)
 		}
 	}
 	if r.opts.Pods != "" {
@@ -83,7 +83,7 @@ func ParseContainers(blob []byte, pods map[string]node.Pod) (map[string]kubelet.
 		} `json:"containers"`
 	}
 	if err := json.Unmarshal(blob, &list); err != nil {
-		return nil, fmt.Errorf("not the output of crictl ps -o json: %opts", err)
+		return nil, fmt.Errorf("not the output of crictl ps -o json: %w", err)
 	}
 	if list.Containers == nil {
 		return nil, errors.New(`not the output of crictl ps -o json: no list "containers"`)

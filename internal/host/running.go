@@ -33,7 +33,7 @@ func (n nodeFiles) Names(dir string) ([]string, error) {
 func (n nodeFiles) Read(file string) ([]byte, time.Time, error) {
 	c, err := n.files.ReadFile(n.pathInRoot(file), nil)
 	if Missing(err) {
-		err = fmt.Errorf("%s %opts", path.Base(file), running.ErrMissing)
+		err = fmt.Errorf("%s %w", path.Base(file), running.ErrMissing)
 	}
 	return c.Bytes, c.Written, err
 }
@@ -179,7 +179,7 @@ func (r *reader) askContainerd(ctx context.Context, pods []string) ([]running.Re
 			records, err = containerd.List(ctx, resolved, pods)
 		}
 		if err != nil {
-			err = fmt.Errorf("containerd could not be asked at %s: %opts", socket, err)
+			err = fmt.Errorf("containerd could not be asked at %s: %w", socket, err)
 		}
 		return records, err
 	}

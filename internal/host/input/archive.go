@@ -17,7 +17,7 @@ type Archive struct {
 	held int
 }
 
-// NewArchive returns an empty one.
+// NewArchive returns an empty archive.
 func NewArchive() *Archive { return &Archive{top: newDirectory()} }
 
 func newDirectory() *archived { return &archived{kind: fs.ModeDir, files: map[string]*archived{}} }
@@ -53,7 +53,7 @@ type Gap string
 
 func (g Gap) Error() string { return string(g) }
 
-// IsGap reports whether err is about one.
+// IsGap reports whether err is or wraps a [Gap].
 func IsGap(err error) bool {
 	_, is := errors.AsType[Gap](err)
 	return is
@@ -71,16 +71,17 @@ var ErrTaken = errors.New("comes too late")
 
 var errBlocked = errors.New("cannot be unpacked: something else has its place")
 
-// Held is how many bytes of memory it takes.
+// Held returns how many bytes of memory the archive takes.
 func (a *Archive) Held() int { return a.held }
 
 // Add adds what h describes, with what is kept of its content. Of two
 // files with one name, the last one counts, as if they were unpacked.
 func (a *Archive) Add(h *tar.Header, content Held) error {
-	entry := &archived{kind: h.FileInfo().Mode().Type(), written: h.ModTime.UnixNano(), size: h.Size, public: h.Mode&0o004 != 0, Held: content}
+	entry := &archived{kind: h.FileInfo().Mode().Type(), written: h.ModTime.UnixNano(), size: h.Size,
+		public: h.Mode&0o004 != 0, Held: content}
 	switch h.Typeflag {
 	case tar.TypeDir:
-		dir, err := a.directory(h.Name)
+		dir, err := a.ensureDirectory(h.Name)
 		if err == nil {
 			dir.written = entry.written
 		}
@@ -89,13 +90,13 @@ func (a *Archive) Add(h *tar.Header, content Held) error {
 		entry.link = strings.Clone(h.Linkname)
 	case tar.TypeLink: // another name for a file, or for a symbolic link
 		entry.Gap = errHardLink
-		if first := a.member(h.Linkname); first != nil && first.files == nil && !first.taken {
+		if first := a.findMember(h.Linkname); first != nil && first.files == nil && !first.taken {
 			*entry = *first
 			entry.Priority = content.Priority
 		}
 	}
-	in, name := path.Split(clean(h.Name))
-	dir, err := a.directory(in)
+	in, name := path.Split(relativeToTop(h.Name))
+	dir, err := a.ensureDirectory(in)
 	if dir == nil || name == "" {
 		return err
 	}
@@ -106,10 +107,10 @@ func (a *Archive) Add(h *tar.Header, content Held) error {
 	case old.files != nil:
 		return errBlocked
 	default:
-		a.held -= old.cost(name)
+		a.held -= old.totalCost(name)
 	}
 	dir.files[strings.Clone(name)] = entry
-	a.held += entry.cost(name)
+	a.held += entry.totalCost(name)
 	return nil
 }
 
@@ -125,18 +126,18 @@ func Unfit(h *tar.Header, limit int64) Gap {
 	return ""
 }
 
-// clean makes a path relative to the top, which it cannot leave.
-func clean(name string) string {
+// relativeToTop makes a path relative to the top, which it cannot leave.
+func relativeToTop(name string) string {
 	if !path.IsAbs(name) {
 		name = "/" + name
 	}
 	return path.Clean(name)[1:]
 }
 
-// directory finds or makes one.
-func (a *Archive) directory(name string) (*archived, error) {
+// ensureDirectory returns the directory with that path, and creates it and its parents if necessary.
+func (a *Archive) ensureDirectory(name string) (*archived, error) {
 	dir := a.top
-	for part, rest := "", clean(name); rest != ""; {
+	for part, rest := "", relativeToTop(name); rest != ""; {
 		part, rest, _ = strings.Cut(rest, "/")
 		next := dir.files[part]
 		switch {
@@ -144,7 +145,7 @@ func (a *Archive) directory(name string) (*archived, error) {
 			next = newDirectory()
 			next.partial = dir.partial // it may have been shed
 			dir.files[strings.Clone(part)] = next
-			a.held += next.cost(part)
+			a.held += next.totalCost(part)
 		case next.taken:
 			return nil, ErrTaken
 		case next.files == nil:
@@ -155,21 +156,23 @@ func (a *Archive) directory(name string) (*archived, error) {
 	return dir, nil
 }
 
-// member looks a name up without following links; nil: there is none.
-func (a *Archive) member(name string) *archived {
+// findMember looks a name up without following links; nil: there is none.
+func (a *Archive) findMember(name string) *archived {
 	at := a.top
-	for part, rest := "", clean(name); rest != ""; {
+	for part, rest := "", relativeToTop(name); rest != ""; {
 		part, rest, _ = strings.Cut(rest, "/")
-		if at = at.files[part]; at == nil {
+		at = at.files[part]
+		if at == nil {
 			break
 		}
 	}
 	return at
 }
 
-func (a *archived) cost(name string) (bytes int) {
+// totalCost returns the bytes of memory that an entry takes, with all that is below it.
+func (a *archived) totalCost(name string) (bytes int) {
 	for name, entry := range a.files {
-		bytes += entry.cost(name)
+		bytes += entry.totalCost(name)
 	}
 	return bytes + a.ownCost(name)
 }
@@ -181,7 +184,7 @@ func (a *archived) ownCost(name string) int {
 	return entryCost + len(name) + len(a.Bytes) + len(a.link)
 }
 
-// Take takes a directory out, into an archive of its own where it has the same path.
+// Take moves a directory into a new archive, where it has the same path.
 // Nothing can be added to it any more.
 func (a *Archive) Take(name string) *Archive {
 	dir, taken := a.top, NewArchive()
@@ -191,23 +194,24 @@ func (a *Archive) Take(name string) *Archive {
 			*taken, *a = *a, *taken
 			return taken
 		}
-		dir, to.files[part] = dir.files[part], newDirectory()
+		dir = dir.files[part]
+		to.files[part] = newDirectory()
 		to = to.files[part]
 	}
-	taken.held = dir.cost("")
+	taken.held = dir.totalCost("")
 	a.held -= taken.held - entryCost
 	*to, *dir = *dir, archived{taken: true, Held: Held{Priority: Essential}}
 	return taken
 }
 
-// find walks to path as if the directory root of the archive were "/".
-func (a *Archive) find(root, name string) (*walk, error) {
-	top := a.member(root)
+// walkTo walks to path as if the directory root of the archive were "/".
+func (a *Archive) walkTo(root, name string) (*walk, error) {
+	top := a.findMember(root)
 	if top == nil || top.files == nil {
 		return nil, &rootError{root, syscall.ENOENT}
 	}
-	w := &walk{way: []step{top}}
-	return w, w.follow(name)
+	w := &walk{steps: []step{top}}
+	return w, w.followPath(name)
 }
 
 func (a *archived) mode() fs.FileMode { return a.kind }
@@ -216,7 +220,7 @@ func (a *archived) stat() (status, error) {
 	return status{mode: a.kind, size: a.size, public: a.public, written: time.Unix(0, a.written)}, nil
 }
 
-func (a *archived) child(name string) (step, error) {
+func (a *archived) lookUpChild(name string) (step, error) {
 	if c := a.files[name]; c != nil {
 		return c, nil
 	}
@@ -226,7 +230,7 @@ func (a *archived) child(name string) (step, error) {
 	return nil, syscall.ENOENT
 }
 
-func (a *archived) target() (string, error) { return a.link, nil }
+func (a *archived) linkTarget() (string, error) { return a.link, nil }
 
 func (a *archived) open() (file, error) {
 	if a.Gap != "" && a.Bytes == nil {
@@ -237,24 +241,25 @@ func (a *archived) open() (file, error) {
 
 func (a *archived) close() {}
 
-// archivedFile is an open one.
+// archivedFile is an open file or directory of an archive.
 type archivedFile struct {
 	*bytes.Reader
-	of *archived
+	member *archived
 }
 
 func (f *archivedFile) Close() error { return nil }
 
-func (f *archivedFile) stat() (status, error) { return f.of.stat() }
+func (f *archivedFile) stat() (status, error) { return f.member.stat() }
 
-func (f *archivedFile) list(limit int) (entries []entry, more bool, err error) {
-	if f.of.partial {
+func (f *archivedFile) readEntries(limit int) (entries []entry, more bool, err error) {
+	if f.member.partial {
 		return nil, false, errShed
 	}
-	for name, e := range f.of.files {
-		entries = append(entries, entry{name: name, regular: e.kind.IsRegular(), dir: e.kind.IsDir(), special: e.kind&^(fs.ModeDir|fs.ModeSymlink) != 0})
+	for name, e := range f.member.files {
+		special := e.kind&^(fs.ModeDir|fs.ModeSymlink) != 0
+		entries = append(entries, entry{name: name, regular: e.kind.IsRegular(), dir: e.kind.IsDir(), special: special})
 	}
-	return entries, len(f.of.files) > limit, nil
+	return entries, len(f.member.files) > limit, nil
 }
 
-func (f *archivedFile) child(string) (file, error) { return nil, errors.ErrUnsupported }
+func (f *archivedFile) openChild(string) (file, error) { return nil, errors.ErrUnsupported }

@@ -74,14 +74,14 @@ func TestArchive(t *testing.T) {
 		}
 	}
 	if names, err := r.Names("/etc"); err != nil || strings.Join(names, " ") != "a link" {
-		t.Errorf("%q, %v", names, err)
+		t.Errorf("got the names %q, %v; want a and link", names, err)
 	}
 	sys, err := r.FS("/etc")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if blob, err := fs.ReadFile(sys, "link"); err != nil || string(blob) != "one" {
-		t.Errorf("%q, %v", blob, err)
+		t.Errorf("read %q, %v through the link; want one", blob, err)
 	}
 	if _, err := fs.Stat(sys, "none"); !errors.Is(err, fs.ErrNotExist) {
 		t.Error(err)
@@ -105,7 +105,7 @@ func TestTake(t *testing.T) {
 		want bool
 	}{{one, "/all/one/a", true}, {one, "/all/two/a", false}, {a, "/all/one/a", false}, {a, "/all/two/a", true}} {
 		if _, err := (&Reader{Archive: tt.a}).ReadFile(tt.path, nil); err == nil != tt.want {
-			t.Errorf("%s: %v", tt.path, err)
+			t.Errorf("%s: got the error %v, want readable = %t", tt.path, err, tt.want)
 		}
 	}
 	if err := a.Add(&tar.Header{Name: "all/one/b", Typeflag: tar.TypeReg}, Held{}); !errors.Is(err, ErrTaken) {

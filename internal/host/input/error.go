@@ -72,7 +72,7 @@ func kindError(path string, mode fs.FileMode) *Error {
 	return e
 }
 
-// systemError puts the system's answer into words.
+// systemError turns an error of the system into an *Error with a reason and a message.
 func systemError(path string, err error) *Error {
 	var pe *fs.PathError
 	if errors.As(err, &pe) {
@@ -109,7 +109,7 @@ func systemError(path string, err error) *Error {
 	return e
 }
 
-// readError words the failure of a read: EINVAL is no longer about the path.
+// readError is systemError for a failed read, where EINVAL is not about the path.
 func readError(path string, err error) *Error {
 	e := systemError(path, err)
 	if e.Reason == BadPath {

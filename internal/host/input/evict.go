@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Priority says which files of an archive give way first when memory is short.
+// Priority says which files of an archive are dropped first when memory is short.
 type Priority uint8
 
 // The priorities, lowest first.
@@ -22,7 +22,8 @@ func (a *Archive) Trim(p Priority, limit int) {
 	var visit func(*archived)
 	visit = func(e *archived) {
 		if e.Priority == p && len(e.Bytes) > 0 {
-			files, total = append(files, e), total+len(e.Bytes)
+			files = append(files, e)
+			total += len(e.Bytes)
 		}
 		for _, child := range e.files {
 			visit(child)
@@ -36,49 +37,55 @@ func (a *Archive) Trim(p Priority, limit int) {
 			break
 		}
 		last = len(f.Bytes)
-		total, a.held = total-last, a.held-last
+		total -= last
+		a.held -= last
 		f.Bytes, f.Gap = nil, errTrimmed
 	}
 }
 
-// Shed forgets even the names of files up to a priority, in the innermost directory where
+// Shed drops even the names of files up to a priority, in the innermost directory where
 // they take at least so many bytes. Listing that directory, or looking up a name that it
 // does not have, is a gap from then on. It returns its path; "" if there is none.
 func (a *Archive) Shed(p Priority, least int) string {
-	bytes, _, name := a.top.heaviest(p, least)
+	bytes, _, name := a.top.findHeaviest(p, least)
 	if bytes < least {
 		return ""
 	}
-	a.held -= a.member(name).prune(p)
+	a.held -= a.findMember(name).pruneEntries(p)
 	return cmp.Or(name, "/")
 }
 
-// heaviest returns what prune would free, whether it would leave anything, and the path
+// findHeaviest returns what pruneEntries would free, whether it would leave anything, and the path
 // along the heaviest directories that still free least bytes.
-func (a *archived) heaviest(p Priority, least int) (bytes int, keep bool, path string) {
+func (a *archived) findHeaviest(p Priority, least int) (bytes int, keep bool, path string) {
 	most := least
 	for name, e := range a.files {
-		below, kept, inner := e.heaviest(p, least)
-		if below > most || below == most && "/"+name+inner > path {
+		below, kept, inner := e.findHeaviest(p, least)
+		if below > most || (below == most && "/"+name+inner > path) { // the name breaks ties
 			most, path = below, "/"+name+inner
 		}
-		if bytes, keep = bytes+below, keep || kept; !kept {
+		bytes += below
+		keep = keep || kept
+		if !kept {
 			bytes += e.ownCost(name)
 		}
 	}
 	return bytes, keep || a.Priority > p, path
 }
 
-func (a *archived) prune(p Priority) (freed int) {
+// pruneEntries removes the entries up to a priority below a, and returns the bytes that this frees.
+func (a *archived) pruneEntries(p Priority) (freed int) {
 	if a.files == nil {
 		return 0
 	}
 	kept := map[string]*archived{} // a map does not shrink
 	for name, e := range a.files {
-		if freed += e.prune(p); e.Priority > p || len(e.files) > 0 {
+		freed += e.pruneEntries(p)
+		if e.Priority > p || len(e.files) > 0 {
 			kept[name] = e
 		} else {
-			freed, a.partial = freed+e.ownCost(name), true
+			freed += e.ownCost(name)
+			a.partial = true
 		}
 	}
 	a.files = kept

@@ -28,7 +28,7 @@ func TestEviction(t *testing.T) {
 		if dir := a.Shed(Priority(round%2), 9000); dir != "" && a.Held() > before-9000 {
 			t.Errorf("shedding %s freed %d bytes", dir, before-a.Held())
 		}
-		if want := a.top.cost("") - a.top.ownCost(""); a.Held() != want {
+		if want := a.top.totalCost("") - a.top.ownCost(""); a.Held() != want {
 			t.Fatalf("%d bytes are counted, %d are held", a.Held(), want)
 		}
 		for name, want := range files {

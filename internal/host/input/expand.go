@@ -25,8 +25,8 @@ type Item struct {
 
 	reader *Reader
 	err    error
-	dir    *folder // that was listed with the file; nil: the name is looked up
-	base   string  // its name there
+	dir    *sharedDir // that was listed with the file; nil: the name is looked up
+	base   string     // its name there
 }
 
 // Load reads the item into buf; what ReadFile says of buf and errors holds.
@@ -37,7 +37,7 @@ func (i Item) Load(buf []byte) (Contents, error) {
 	case i.Name == Stdin:
 		return i.reader.readStdin(buf)
 	case i.dir != nil && i.reader.Tap == nil:
-		if c, ok, err := i.reader.readIn(i.dir, i.base, i.Name, buf); ok {
+		if c, ok, err := i.reader.readListed(i.dir, i.base, i.Name, buf); ok {
 			return c, err
 		}
 	}
@@ -64,10 +64,11 @@ func (r *Reader) Expand(paths []string) iter.Seq[Item] {
 			case path != Stdin:
 				items = r.expandPath(path)
 			case stdin:
-				items = one(r.failed(path, &Error{Path: path, Reason: StdinTwice, Message: "is standard input, which is read only once"}))
+				err := &Error{Path: path, Reason: StdinTwice, Message: "is standard input, which is read only once"}
+				items = singleItem(r.errorItem(path, err))
 			default:
 				stdin = true
-				items = one(Item{Name: path, reader: r})
+				items = singleItem(Item{Name: path, reader: r})
 			}
 			for item := range items {
 				if !yield(item) {
@@ -79,37 +80,37 @@ func (r *Reader) Expand(paths []string) iter.Seq[Item] {
 }
 
 func (r *Reader) expandPath(path string) iter.Seq[Item] {
-	p, err := r.find(path)
+	p, err := r.findPlace(path)
 	if err != nil {
-		return one(r.failed(path, err))
+		return singleItem(r.errorItem(path, err))
 	}
 	defer p.close()
 	if !p.mode().IsDir() {
-		return one(Item{Name: path, reader: r})
+		return singleItem(Item{Name: path, reader: r})
 	}
-	known, err := r.known(path)
+	known, err := r.knownFilesIn(path)
 	if err != nil {
-		return one(r.failed(path, err))
+		return singleItem(r.errorItem(path, err))
 	}
 	if len(known) > 0 {
 		return slices.Values(known)
 	}
 	f, err := p.open()
 	if err != nil {
-		return one(r.failed(path, systemError(path, err)))
+		return singleItem(r.errorItem(path, systemError(path, err)))
 	}
-	entries, err := list(path, f, maxEntries)
+	entries, err := listVisible(path, f, maxEntries)
 	if err != nil {
 		f.Close()
-		return one(r.failed(path, err))
+		return singleItem(r.errorItem(path, err))
 	}
 	entries = slices.DeleteFunc(entries, func(e entry) bool { return e.dir })
-	return r.regular(path, newFolder(f), r.withoutBackups(entries))
+	return r.regularFilesIn(path, newSharedDir(f), r.withoutBackups(entries))
 }
 
 // Names returns the names in a directory, sorted, without hidden ones.
 func (r *Reader) Names(dir string) ([]string, error) {
-	p, err := r.find(dir)
+	p, err := r.findPlace(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +123,7 @@ func (r *Reader) Names(dir string) ([]string, error) {
 		return nil, systemError(dir, err)
 	}
 	defer f.Close()
-	entries, err := list(dir, f, maxEntries)
+	entries, err := listVisible(dir, f, maxEntries)
 	names := make([]string, len(entries))
 	for i, e := range entries {
 		names[i] = e.name
@@ -143,41 +144,43 @@ func (r *Reader) withoutBackups(entries []entry) []entry {
 	return slices.DeleteFunc(entries, backup)
 }
 
-func (r *Reader) failed(path string, err error) Item { return Item{Name: path, reader: r, err: err} }
+func (r *Reader) errorItem(path string, err error) Item { return Item{Name: path, reader: r, err: err} }
 
-// known gives the well-known files that dir has, of whatever type: a pipe in
-// the place of cpu_manager_state is news.
-func (r *Reader) known(dir string) ([]Item, error) {
+// knownFilesIn gives the well-known files that dir has, of whatever type: a pipe in
+// the place of cpu_manager_state must be reported.
+func (r *Reader) knownFilesIn(dir string) ([]Item, error) {
 	var found []Item
 	var denied []error
 	for _, name := range r.Known {
-		item := Item{Name: join(dir, name), reader: r}
-		p, err := r.find(item.Name)
-		if err == nil {
+		item := Item{Name: joinUncleaned(dir, name), reader: r}
+		p, err := r.findPlace(item.Name)
+		switch {
+		case err == nil:
 			p.close()
-		} else if item.err = err; errors.Is(err, fs.ErrPermission) {
+		case errors.Is(err, fs.ErrPermission):
 			denied = append(denied, err)
-		} else if reason := err.(*Error).Reason; reason == Missing || reason == NotDirectory {
+		case err.(*Error).Reason == Missing, err.(*Error).Reason == NotDirectory:
 			continue
 		}
+		item.err = err
 		found = append(found, item)
 	}
 	if len(denied) > 0 && len(denied) == len(r.Known) {
-		// The directory itself may not be searched: that is said once.
+		// The directory itself may not be searched: report that once.
 		return nil, systemError(dir, errors.Unwrap(denied[0]))
 	}
 	return found, nil
 }
 
-// list is listAll without hidden names, pipes, sockets and devices.
-func list(path string, f file, limit int) ([]entry, error) {
+// listVisible is listAll without hidden names, pipes, sockets and devices.
+func listVisible(path string, f file, limit int) ([]entry, error) {
 	entries, err := listAll(path, f, limit)
-	return slices.DeleteFunc(entries, func(e entry) bool { return e.special || hidden(e.name) }), err
+	return slices.DeleteFunc(entries, func(e entry) bool { return e.special || isHidden(e.name) }), err
 }
 
 // listAll reads what is in a directory, sorted by name.
 func listAll(path string, f file, limit int) ([]entry, error) {
-	entries, more, err := f.list(limit)
+	entries, more, err := f.readEntries(limit)
 	if err != nil {
 		return nil, systemError(path, err)
 	}
@@ -189,18 +192,18 @@ func listAll(path string, f file, limit int) ([]entry, error) {
 	return entries, nil
 }
 
-// regular gives those entries of path that are regular files or cannot be looked
+// regularFilesIn gives those entries of path that are regular files or cannot be looked
 // up, and closes dir. A directory that has none is an error: silence would look
 // like success.
-func (r *Reader) regular(path string, dir *folder, entries []entry) iter.Seq[Item] {
+func (r *Reader) regularFilesIn(path string, dir *sharedDir, entries []entry) iter.Seq[Item] {
 	return func(yield func(Item) bool) {
-		defer dir.leave()
+		defer dir.releaseRef()
 		some := false
 		for _, e := range entries {
-			item := Item{Name: join(path, e.name), reader: r}
+			item := Item{Name: joinUncleaned(path, e.name), reader: r}
 			if e.regular {
 				item.dir, item.base = dir, e.name
-			} else if p, err := r.find(item.Name); err != nil {
+			} else if p, err := r.findPlace(item.Name); err != nil {
 				item.err = err
 			} else {
 				skip := !p.mode().IsRegular()
@@ -215,20 +218,20 @@ func (r *Reader) regular(path string, dir *folder, entries []entry) iter.Seq[Ite
 			}
 		}
 		if !some {
-			yield(r.failed(path, &Error{Path: path, Reason: NoFiles, Err: fs.ErrNotExist,
+			yield(r.errorItem(path, &Error{Path: path, Reason: NoFiles, Err: fs.ErrNotExist,
 				Message: "is a directory without a file to read"}))
 		}
 	}
 }
 
-// join keeps dir as it was given: to clean "link/.." would change its meaning.
-func join(dir, name string) string {
+// joinUncleaned keeps dir as it was given: to clean "link/.." would change its meaning.
+func joinUncleaned(dir, name string) string {
 	if os.IsPathSeparator(dir[len(dir)-1]) {
 		return dir + name
 	}
 	return dir + "/" + name
 }
 
-func one(item Item) iter.Seq[Item] {
+func singleItem(item Item) iter.Seq[Item] {
 	return func(yield func(Item) bool) { yield(item) }
 }

@@ -13,13 +13,13 @@ type file interface {
 	io.ReadCloser
 	io.ReaderAt
 	stat() (status, error)
-	// list returns what is in a directory, unless it has more than limit entries.
-	list(limit int) (entries []entry, more bool, err error)
-	// child opens the regular file of that name in a directory.
-	child(name string) (file, error)
+	// readEntries returns what is in a directory, unless it has more than limit entries.
+	readEntries(limit int) (entries []entry, more bool, err error)
+	// openChild opens the regular file of that name in a directory.
+	openChild(name string) (file, error)
 }
 
-// status is what an open file says of itself.
+// status is the part of a file's metadata that this package uses.
 type status struct {
 	mode    fs.FileMode // type bits only
 	size    int64
@@ -39,29 +39,29 @@ type entry struct {
 	dir     bool // surely a directory; if none of these, it must be looked up
 }
 
-func hidden(name string) bool { return strings.HasPrefix(name, ".") }
+func isHidden(name string) bool { return strings.HasPrefix(name, ".") }
 
-// trusted is how long after a directory was listed it is believed that a regular
-// file in it still is one, and opened without another look.
-const trusted = 3 * time.Second
+// listingLifetime is for how long after a listing its regular files are opened without
+// checking their type again.
+const listingLifetime = 3 * time.Second
 
-// folder is a directory that is kept open for the files in it. Who uses it does
-// so between enter and leave; it is closed when all have left.
-type folder struct {
+// sharedDir is a directory that is kept open for the files in it. It counts
+// references, and is closed when the last is released.
+type sharedDir struct {
 	file
 	listed time.Time
 	users  atomic.Int32
 }
 
-func newFolder(f file) *folder {
-	d := &folder{file: f, listed: time.Now()}
+func newSharedDir(f file) *sharedDir {
+	d := &sharedDir{file: f, listed: time.Now()}
 	d.users.Store(1)
 	return d
 }
 
-// enter reports false if the folder is closed, or was listed too long ago.
-func (d *folder) enter() bool {
-	if time.Since(d.listed) > trusted {
+// tryAcquire takes a reference. It reports false if the folder is closed, or was listed too long ago.
+func (d *sharedDir) tryAcquire() bool {
+	if time.Since(d.listed) > listingLifetime {
 		return false
 	}
 	for {
@@ -75,7 +75,7 @@ func (d *folder) enter() bool {
 	}
 }
 
-func (d *folder) leave() {
+func (d *sharedDir) releaseRef() {
 	if d.users.Add(-1) == 0 {
 		d.Close()
 	}

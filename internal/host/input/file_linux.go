@@ -16,7 +16,7 @@ import (
 type descriptor int
 
 func openFile(path string) (file, error) {
-	fd, err := retry(func() (int, error) { return syscall.Open(path, syscall.O_RDONLY|syscall.O_CLOEXEC|openFlags, 0) })
+	fd, err := retryOnEINTR(func() (int, error) { return syscall.Open(path, syscall.O_RDONLY|syscall.O_CLOEXEC|openFlags, 0) })
 	if err != nil {
 		return nil, err
 	}
@@ -25,7 +25,7 @@ func openFile(path string) (file, error) {
 
 // openAt opens name in the directory dir. It does not follow a link.
 func openAt(dir int, name string) (file, error) {
-	fd, err := retry(func() (int, error) {
+	fd, err := retryOnEINTR(func() (int, error) {
 		return syscall.Openat(dir, name, syscall.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_CLOEXEC|openFlags, 0)
 	})
 	if err == syscall.ELOOP {
@@ -37,12 +37,12 @@ func openAt(dir int, name string) (file, error) {
 	return descriptor(fd), nil
 }
 
-func (d descriptor) child(name string) (file, error) { return openAt(int(d), name) }
+func (d descriptor) openChild(name string) (file, error) { return openAt(int(d), name) }
 
 func (d descriptor) Close() error { return syscall.Close(int(d)) }
 
 func (d descriptor) Read(p []byte) (int, error) {
-	n, err := retry(func() (int, error) { return syscall.Read(int(d), p) })
+	n, err := retryOnEINTR(func() (int, error) { return syscall.Read(int(d), p) })
 	switch {
 	case err != nil:
 		return 0, err
@@ -54,7 +54,7 @@ func (d descriptor) Read(p []byte) (int, error) {
 
 func (d descriptor) ReadAt(p []byte, offset int64) (read int, err error) {
 	for read < len(p) {
-		n, err := retry(func() (int, error) { return syscall.Pread(int(d), p[read:], offset+int64(read)) })
+		n, err := retryOnEINTR(func() (int, error) { return syscall.Pread(int(d), p[read:], offset+int64(read)) })
 		if n <= 0 {
 			return read, cmp.Or(err, io.EOF)
 		}
@@ -65,7 +65,7 @@ func (d descriptor) ReadAt(p []byte, offset int64) (read int, err error) {
 
 func (d descriptor) stat() (status, error) {
 	var st syscall.Stat_t
-	_, err := retry(func() (int, error) { return 0, syscall.Fstat(int(d), &st) })
+	_, err := retryOnEINTR(func() (int, error) { return 0, syscall.Fstat(int(d), &st) })
 	return status{kindOf(st.Mode), st.Size, time.Unix(st.Mtim.Unix()), st.Mode&0o004 != 0}, err
 }
 
@@ -77,10 +77,10 @@ const (
 	recordName   = 19
 )
 
-func (d descriptor) list(limit int) (entries []entry, more bool, err error) {
+func (d descriptor) readEntries(limit int) (entries []entry, more bool, err error) {
 	buf := make([]byte, 16<<10)
 	for seen := 0; ; {
-		n, err := retry(func() (int, error) { return syscall.ReadDirent(int(d), buf) })
+		n, err := retryOnEINTR(func() (int, error) { return syscall.ReadDirent(int(d), buf) })
 		if err != nil || n <= 0 {
 			return entries, false, err
 		}
@@ -96,7 +96,8 @@ func (d descriptor) list(limit int) (entries []entry, more bool, err error) {
 			if binary.NativeEndian.Uint64(record) == 0 || name == "." || name == ".." {
 				continue
 			}
-			if seen++; seen > limit {
+			seen++
+			if seen > limit {
 				return nil, true, nil
 			}
 			if len(entries) == cap(entries) { // append alone would leave five times as much behind

@@ -17,7 +17,7 @@ func newOSFile(f *os.File, err error) (file, error) {
 	if err != nil {
 		return nil, err
 	}
-	src, err := newImpatient(f)
+	src, err := newNonblockingReader(f)
 	if err != nil {
 		f.Close()
 		return nil, err
@@ -35,7 +35,7 @@ func (f osFile) stat() (status, error) {
 	return statusOf(info), nil
 }
 
-func (f osFile) list(limit int) (entries []entry, more bool, err error) {
+func (f osFile) readEntries(limit int) (entries []entry, more bool, err error) {
 	// Only names: their types would be looked up by path, past the root.
 	names, err := f.Readdirnames(limit + 1)
 	if err != nil && err != io.EOF {
@@ -47,4 +47,4 @@ func (f osFile) list(limit int) (entries []entry, more bool, err error) {
 	return entries, len(names) > limit, nil
 }
 
-func (osFile) child(string) (file, error) { return nil, errors.ErrUnsupported }
+func (osFile) openChild(string) (file, error) { return nil, errors.ErrUnsupported }

@@ -108,12 +108,12 @@ func TestOldList(t *testing.T) {
 			t.Skip("lists have no types here")
 		}
 		item.dir.listed = time.Now().Add(time.Hour) // however long this takes
-		if !item.dir.enter() {
+		if !item.dir.tryAcquire() {
 			t.Error("a new list is not believed")
 		}
-		item.dir.leave()
-		item.dir.listed = time.Now().Add(-2 * trusted)
-		if item.dir.enter() {
+		item.dir.releaseRef()
+		item.dir.listed = time.Now().Add(-2 * listingLifetime)
+		if item.dir.tryAcquire() {
 			t.Error("an old list is believed")
 		}
 		if got := texts(t, []Item{item}); got != "1" {
@@ -125,16 +125,16 @@ func TestOldList(t *testing.T) {
 // A folder is closed when all have left, and stays so.
 func TestFolderCloses(t *testing.T) {
 	f := &closing{}
-	d := newFolder(f)
-	if !d.enter() {
+	d := newSharedDir(f)
+	if !d.tryAcquire() {
 		t.Fatal("cannot be entered")
 	}
-	d.leave()
+	d.releaseRef()
 	if f.closed != 0 {
 		t.Error("closed while in use")
 	}
-	d.leave()
-	if f.closed != 1 || d.enter() {
+	d.releaseRef()
+	if f.closed != 1 || d.tryAcquire() {
 		t.Errorf("closed %d times, or can be entered after that", f.closed)
 	}
 }
@@ -158,7 +158,7 @@ func (c *counting) Read(p []byte) (int, error) { c.reads++; return c.Reader.Read
 func TestReads(t *testing.T) {
 	for size, reads := range map[int64]int{0: 2, 3: 2, 5: 1, 9: 2} {
 		src := &counting{Reader: strings.NewReader("12345")}
-		b, err := (&Reader{}).fill("f", nil, src, size)
+		b, err := (&Reader{}).readLimited("f", nil, src, size)
 		if err != nil || string(b) != "12345" || src.reads != reads {
 			t.Errorf("size %d: got %q, %v in %d reads, want %d", size, b, err, src.reads, reads)
 		}

@@ -23,7 +23,7 @@ type FS struct {
 
 // Open implements fs.FS for regular files and directories.
 func (d *FS) Open(name string) (fs.File, error) {
-	path := join(d.dir, name)
+	path := joinUncleaned(d.dir, name)
 	f, err := d.open(path)
 	if err != nil {
 		if cause := errors.Unwrap(err); cause != nil {
@@ -35,7 +35,7 @@ func (d *FS) Open(name string) (fs.File, error) {
 }
 
 func (d *FS) open(path string) (file, error) {
-	p, err := d.r.find(path)
+	p, err := d.r.findPlace(path)
 	if err != nil {
 		return nil, err
 	}
@@ -44,8 +44,8 @@ func (d *FS) open(path string) (file, error) {
 		return nil, kindError(path, p.mode())
 	}
 	f, err := p.open()
-	if held, ok := f.(*archivedFile); ok && held.of.Gap != "" {
-		err = held.of.Gap
+	if held, ok := f.(*archivedFile); ok && held.member.Gap != "" {
+		err = held.member.Gap
 	}
 	if err != nil {
 		return nil, systemError(path, err)
@@ -54,7 +54,7 @@ func (d *FS) open(path string) (file, error) {
 }
 
 // Lstat describes a file, or a link itself.
-func (d *FS) Lstat(name string) (fs.FileInfo, error) { return d.r.Lstat(join(d.dir, name)) }
+func (d *FS) Lstat(name string) (fs.FileInfo, error) { return d.r.Lstat(joinUncleaned(d.dir, name)) }
 
 // fsFile implements fs.ReadDirFile.
 type fsFile struct {
@@ -73,7 +73,8 @@ func (f *fsFile) Stat() (fs.FileInfo, error) {
 // Readdirnames lists a directory as *os.File does.
 func (f *fsFile) Readdirnames(n int) (names []string, err error) {
 	if !f.listed {
-		if f.left, err = listAll(f.path, f.file, maxEntries); err != nil {
+		f.left, err = listAll(f.path, f.file, maxEntries)
+		if err != nil {
 			return nil, err
 		}
 		f.listed = true
@@ -90,7 +91,7 @@ func (f *fsFile) Readdirnames(n int) (names []string, err error) {
 func (f *fsFile) ReadDir(n int) (entries []fs.DirEntry, err error) {
 	names, err := f.Readdirnames(n)
 	for _, name := range names {
-		switch info, err := f.r.Lstat(join(f.path, name)); {
+		switch info, err := f.r.Lstat(joinUncleaned(f.path, name)); {
 		case err == nil:
 			entries = append(entries, fs.FileInfoToDirEntry(info))
 		case !errors.Is(err, fs.ErrNotExist): // else removed since it was listed

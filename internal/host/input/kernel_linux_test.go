@@ -54,9 +54,9 @@ func differsFromKernel(open func(string) (step, error), root, path string) error
 	if err != nil {
 		return err
 	}
-	w := &walk{way: []step{top}}
+	w := &walk{steps: []step{top}}
 	defer w.close()
-	got := w.follow(path)
+	got := w.followPath(path)
 	if want != nil || got != nil {
 		if !errors.Is(got, want) || want == nil {
 			return fmt.Errorf("error is %v, the kernel says %v", got, want)

@@ -9,4 +9,4 @@ import (
 
 const openFlags = 0
 
-func newImpatient(f *os.File) (io.Reader, error) { return f, nil }
+func newNonblockingReader(f *os.File) (io.Reader, error) { return f, nil }

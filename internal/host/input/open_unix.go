@@ -12,18 +12,18 @@ import (
 // terminal ours, should one be swapped in after the check.
 const openFlags = syscall.O_NONBLOCK | syscall.O_NOCTTY
 
-// impatient reads what is there and never waits. os.File would wait in the
+// nonblockingReader reads what is there and never waits. os.File would wait in the
 // poller for the regular files of /proc that can be polled.
-type impatient struct {
+type nonblockingReader struct {
 	conn syscall.RawConn
 }
 
-func newImpatient(f *os.File) (io.Reader, error) {
+func newNonblockingReader(f *os.File) (io.Reader, error) {
 	conn, err := f.SyscallConn()
-	return impatient{conn}, err
+	return nonblockingReader{conn}, err
 }
 
-func (r impatient) Read(p []byte) (n int, err error) {
+func (r nonblockingReader) Read(p []byte) (n int, err error) {
 	cerr := r.conn.Read(func(fd uintptr) bool {
 		for {
 			n, err = syscall.Read(int(fd), p)

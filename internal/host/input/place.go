@@ -15,20 +15,20 @@ type place interface {
 }
 
 // step is a place inside a root, from which a walk can go on.
-// Neither child nor open ever follows a symbolic link out of the root.
+// Neither lookUpChild nor open ever follows a symbolic link out of the root.
 type step interface {
 	place
-	child(name string) (step, error) // name is one component, never "." or ".."
-	target() (string, error)         // of a symbolic link
+	lookUpChild(name string) (step, error) // name is one component, never "." or ".."
+	linkTarget() (string, error)           // of a symbolic link
 }
 
-// plain is a place outside of any root, where links mean what the system says.
-type plain struct {
+// unrootedPlace is a place outside of any root, where links mean what the system says.
+type unrootedPlace struct {
 	path string
 	info fs.FileInfo
 }
 
-func findPlain(path string) (place, error) {
+func findUnrooted(path string) (place, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		if target, lerr := os.Readlink(path); lerr == nil && os.IsNotExist(err) {
@@ -36,13 +36,13 @@ func findPlain(path string) (place, error) {
 		}
 		return nil, err
 	}
-	return plain{path, info}, nil
+	return unrootedPlace{path, info}, nil
 }
 
-func (p plain) mode() fs.FileMode { return p.info.Mode().Type() }
+func (p unrootedPlace) mode() fs.FileMode { return p.info.Mode().Type() }
 
-func (p plain) stat() (status, error) { return statusOf(p.info), nil }
+func (p unrootedPlace) stat() (status, error) { return statusOf(p.info), nil }
 
-func (p plain) open() (file, error) { return openFile(p.path) }
+func (p unrootedPlace) open() (file, error) { return openFile(p.path) }
 
-func (p plain) close() {}
+func (p unrootedPlace) close() {}

@@ -38,7 +38,7 @@ type Reader struct {
 
 	// Halfway reports whether content may have been read between two writes that belong
 	// together. The file is then read again until that is over, or until the content is
-	// half a second old: then it was left so. Nil: no file is written in steps.
+	// half a second old: then its writer has stopped. Nil: no file is written in steps.
 	Halfway func(path string, content []byte) bool
 
 	// Tap records what is read, or replays such a recording; nil: neither.
@@ -49,16 +49,16 @@ type Reader struct {
 
 // Between its two writes a kubelet needs a millisecond, or 90 on a very busy machine.
 const (
-	pause    = 50 * time.Millisecond
-	leftSo   = 500 * time.Millisecond
-	maxReads = 10 // of a file that is written all the time
+	rereadDelay  = 50 * time.Millisecond
+	maxUpdateAge = 500 * time.Millisecond
+	maxReads     = 10 // of a file that is written all the time
 )
 
 // Contents is what a file held.
 type Contents struct {
 	Bytes []byte
-	Size  int64 // that the open file said to have; 0 for standard input
-	// Written is when it said to have been written last.
+	Size  int64 // according to stat; 0 for standard input
+	// Written is the modification time.
 	Written time.Time
 	Public  bool // every user may read it
 }
@@ -71,25 +71,29 @@ type Contents struct {
 // but for TooLarge, where it is the first HeadSize bytes.
 func (r *Reader) ReadFile(path string, buf []byte) (Contents, error) {
 	c, err := r.readFile(path, buf)
-	for n := 1; n < maxReads && err == nil && r.Halfway != nil && r.Archive == nil && r.fresh(c) && r.Halfway(path, c.Bytes); n++ {
-		time.Sleep(pause)
+	for n := 1; n < maxReads && err == nil && r.isMidUpdate(path, c); n++ {
+		time.Sleep(rereadDelay)
 		c, err = r.readFile(path, c.Bytes)
 	}
 	return c, err
 }
 
-// fresh reports whether a file was written so recently that its writer may not be done.
-func (r *Reader) fresh(c Contents) bool {
+func (r *Reader) isMidUpdate(path string, c Contents) bool {
+	return r.Halfway != nil && r.Archive == nil && r.isRecentlyWritten(c) && r.Halfway(path, c.Bytes)
+}
+
+// isRecentlyWritten reports whether a file was written so recently that its writer may not be done.
+func (r *Reader) isRecentlyWritten(c Contents) bool {
 	now := time.Now
 	if r.now != nil {
 		now = r.now
 	}
 	age := now().Sub(c.Written)
-	return age >= 0 && age < leftSo
+	return age >= 0 && age < maxUpdateAge
 }
 
 func (r *Reader) readFile(path string, buf []byte) (Contents, error) {
-	f, err := r.open(path)
+	f, err := r.openRegular(path)
 	if err != nil {
 		return Contents{Bytes: buf[:0]}, err
 	}
@@ -109,24 +113,24 @@ func (r *Reader) readOpen(path string, f file, buf []byte) (Contents, error) {
 		return c, err
 	}
 	c.Size, c.Written, c.Public = st.size, st.written, st.public
-	if held, ok := f.(*archivedFile); ok && held.of.Gap != "" {
-		return c, systemError(path, held.of.Gap)
-	} else if ok && buf == nil && st.size > 0 && st.size <= r.limit() {
-		c.Bytes = slices.Clip(held.of.Bytes) // which nobody changes
+	if held, ok := f.(*archivedFile); ok && held.member.Gap != "" {
+		return c, systemError(path, held.member.Gap)
+	} else if ok && buf == nil && st.size > 0 && st.size <= r.sizeLimit() {
+		c.Bytes = slices.Clip(held.member.Bytes) // which nobody changes
 		return c, nil
 	}
-	c.Bytes, err = r.fill(path, c.Bytes, f, st.size)
+	c.Bytes, err = r.readLimited(path, c.Bytes, f, st.size)
 	return c, err
 }
 
-// readIn is ReadFile for a file that d was listed with. It reports false if
-// that is not to be relied on, whatever the reason.
-func (r *Reader) readIn(d *folder, name, path string, buf []byte) (c Contents, ok bool, err error) {
-	if !d.enter() {
+// readListed is ReadFile for a file in the listing of d. It reports false if
+// the caller has to look the path up instead.
+func (r *Reader) readListed(d *sharedDir, name, path string, buf []byte) (c Contents, ok bool, err error) {
+	if !d.tryAcquire() {
 		return c, false, nil
 	}
-	defer d.leave()
-	f, err := d.child(name)
+	defer d.releaseRef()
+	f, err := d.openChild(name)
 	if err != nil {
 		return c, false, nil
 	}
@@ -144,16 +148,16 @@ type File interface {
 // Open opens the regular file at path, whatever its size. Reading it never waits for
 // data.
 func (r *Reader) Open(path string) (File, error) {
-	f, err := r.open(path)
+	f, err := r.openRegular(path)
 	if err != nil {
 		return nil, err
 	}
 	return f, nil
 }
 
-// open opens the regular file at path. A link that takes the file's place
+// openRegular opens the regular file at path. A link that takes the file's place
 // between the look and the open is followed on the next try, within the root.
-func (r *Reader) open(path string) (file, error) {
+func (r *Reader) openRegular(path string) (file, error) {
 	for tries := 0; ; tries++ {
 		f, err := r.tryOpen(path)
 		if !errors.Is(err, errSwapped) || tries == maxLinks {
@@ -163,7 +167,7 @@ func (r *Reader) open(path string) (file, error) {
 }
 
 func (r *Reader) tryOpen(path string) (file, error) {
-	p, err := r.find(path)
+	p, err := r.findPlace(path)
 	if err != nil {
 		return nil, err
 	}
@@ -184,12 +188,12 @@ func (r *Reader) readStdin(buf []byte) (Contents, error) {
 	if src == nil {
 		src = os.Stdin
 	}
-	b, err := r.fill(Stdin, buf[:0], src, 0)
+	b, err := r.readLimited(Stdin, buf[:0], src, 0)
 	return Contents{Bytes: b}, err
 }
 
-// find looks path up without opening it.
-func (r *Reader) find(path string) (place, error) {
+// findPlace looks path up without opening it.
+func (r *Reader) findPlace(path string) (place, error) {
 	p, err := r.lookUp(path)
 	if r.Tap != nil {
 		return r.Tap.lookedUp(path, p, err)
@@ -199,32 +203,32 @@ func (r *Reader) find(path string) (place, error) {
 
 func (r *Reader) lookUp(path string) (place, error) {
 	if r.Archive == nil && r.Root == "" {
-		p, err := findPlain(path)
+		p, err := findUnrooted(path)
 		if err != nil {
 			return nil, systemError(path, err)
 		}
 		return p, nil
 	}
-	w, err := r.walk(path)
+	w, err := r.walkInRoot(path)
 	if err != nil {
 		return nil, inRootError(path, err)
 	}
 	return w, nil
 }
 
-// walk is find within a root or an archive.
-func (r *Reader) walk(path string) (*walk, error) {
+// walkInRoot looks path up within a root or an archive.
+func (r *Reader) walkInRoot(path string) (*walk, error) {
 	if r.Archive != nil {
-		return r.Archive.find(r.Root, path)
+		return r.Archive.walkTo(r.Root, path)
 	}
 	return findInRoot(r.Root, path)
 }
 
-// fill reads all of src into buf, which is empty, if size and limit agree. It
+// readLimited reads all of src into buf, which is empty, unless it exceeds the limit. It
 // asks for one byte more than size, so that a file of that size is read, and its
 // end seen, at once.
-func (r *Reader) fill(path string, buf []byte, src io.Reader, size int64) ([]byte, error) {
-	limit := r.limit()
+func (r *Reader) readLimited(path string, buf []byte, src io.Reader, size int64) ([]byte, error) {
+	limit := r.sizeLimit()
 	want := limit + 1 // the byte beyond tells a file that is too large
 	if size > limit {
 		want = min(HeadSize, limit)
@@ -240,7 +244,8 @@ func (r *Reader) fill(path string, buf []byte, src io.Reader, size int64) ([]byt
 		room := buf[len(buf):min(int64(cap(buf)), want)]
 		n, err := src.Read(room)
 		buf = buf[:len(buf)+n]
-		if err == io.EOF || err == nil && n > 0 && n < len(room) && int64(len(buf)) == size {
+		shortReadAtSize := err == nil && n > 0 && n < len(room) && int64(len(buf)) == size
+		if err == io.EOF || shortReadAtSize {
 			break
 		}
 		if err != nil {
@@ -265,7 +270,7 @@ func tooLarge(limit int64) string {
 	return fmt.Sprintf("is too large: the limit is %d bytes", limit)
 }
 
-func (r *Reader) limit() int64 {
+func (r *Reader) sizeLimit() int64 {
 	if r.Limit > 0 {
 		return min(r.Limit, math.MaxInt-1)
 	}

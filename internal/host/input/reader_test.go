@@ -182,7 +182,7 @@ func TestGrowingFile(t *testing.T) {
 	const limit = 1 << 20
 	for _, size := range []int64{0, 10, limit} {
 		src := &endless{}
-		b, err := (&Reader{Limit: limit}).fill("f", nil, src, size)
+		b, err := (&Reader{Limit: limit}).readLimited("f", nil, src, size)
 		wantError(t, err, "f", TooLarge, "the limit is 1 MiB")
 		if src.given != limit+1 || len(b) != HeadSize {
 			t.Errorf("size %d: %d bytes were read and %d kept, want %d and %d", size, src.given, len(b), limit+1, HeadSize)
@@ -194,7 +194,7 @@ func TestGrowingFile(t *testing.T) {
 }
 
 func TestShrinkingFile(t *testing.T) {
-	b, err := (&Reader{}).fill("f", nil, strings.NewReader("short"), 1000)
+	b, err := (&Reader{}).readLimited("f", nil, strings.NewReader("short"), 1000)
 	if err != nil || string(b) != "short" {
 		t.Errorf("got %q, %v", b, err)
 	}
@@ -205,7 +205,7 @@ type stuck struct{}
 func (stuck) Read([]byte) (int, error) { return 0, nil }
 
 func TestReaderThatGivesNothing(t *testing.T) {
-	_, err := (&Reader{}).fill("f", nil, stuck{}, 10)
+	_, err := (&Reader{}).readLimited("f", nil, stuck{}, 10)
 	wantError(t, err, "f", IO, io.ErrNoProgress.Error())
 }
 
@@ -215,7 +215,7 @@ func (f failing) Read(p []byte) (int, error) { return copy(p, "part"), f.err }
 
 func TestFailingRead(t *testing.T) {
 	for _, errno := range []error{syscall.EIO, syscall.EINVAL} {
-		b, err := (&Reader{}).fill("f", nil, failing{&fs.PathError{Op: "read", Path: "x", Err: errno}}, 10)
+		b, err := (&Reader{}).readLimited("f", nil, failing{&fs.PathError{Op: "read", Path: "x", Err: errno}}, 10)
 		wantError(t, err, "f", IO, "cannot be read: "+errno.Error())
 		if !errors.Is(err, errno) || len(b) != 0 {
 			t.Errorf("got %q, %v", b, err)

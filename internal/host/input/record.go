@@ -29,7 +29,7 @@ type Index struct {
 const errNotRecorded Gap = "was not collected"
 
 func (x *Index) lookedUp(name string, p place, err error) (place, error) {
-	key := clean(name)
+	key := relativeToTop(name)
 	_, missing := slices.BinarySearch(x.Missing, key)
 	_, whole := slices.BinarySearch(x.Whole, key)
 	gap, unreadable := x.Unreadable[key]
@@ -37,7 +37,7 @@ func (x *Index) lookedUp(name string, p place, err error) (place, error) {
 		gap = errNotRecorded
 	}
 	switch {
-	case err != nil && !missing && absent(err):
+	case err != nil && !missing && isAbsent(err):
 		return nil, systemError(name, gap)
 	case err != nil || whole:
 		return p, err
@@ -45,21 +45,21 @@ func (x *Index) lookedUp(name string, p place, err error) (place, error) {
 	if st, err := p.stat(); err == nil && st.mode.IsRegular() && st.size > 0 {
 		return p, nil
 	}
-	return reopened{p, func() (file, error) { return nil, gap }}, nil
+	return placeWithOpener{p, func() (file, error) { return nil, gap }}, nil
 }
 
-func absent(err error) bool {
+func isAbsent(err error) bool {
 	e, ok := errors.AsType[*Error](err)
 	return ok && (e.Reason == Missing || e.Reason == DanglingLink || e.Reason == NotDirectory)
 }
 
-// reopened is a place that is opened in another way.
-type reopened struct {
+// placeWithOpener is a place that is opened in another way.
+type placeWithOpener struct {
 	place
 	opener func() (file, error)
 }
 
-func (r reopened) open() (file, error) { return r.opener() }
+func (r placeWithOpener) open() (file, error) { return r.opener() }
 
 // Recording is a Tap that keeps what a Reader has seen, under the paths that were asked
 // for: what a link leads to takes the place of the link. It is for one goroutine.
@@ -80,8 +80,8 @@ func NewRecording(limit int64) *Recording {
 	return &Recording{limit: limit, entries: map[string]*recorded{}}
 }
 
-func (r *Recording) entry(name string) *recorded {
-	key := clean(name)
+func (r *Recording) entryFor(name string) *recorded {
+	key := relativeToTop(name)
 	if r.entries[key] == nil {
 		r.entries[key] = new(recorded)
 	}
@@ -89,57 +89,64 @@ func (r *Recording) entry(name string) *recorded {
 }
 
 func (r *Recording) lookedUp(name string, p place, err error) (place, error) {
-	e := r.entry(name)
+	e := r.entryFor(name)
 	if err != nil {
-		if e.missing = absent(err); !e.missing {
+		e.missing = isAbsent(err)
+		if !e.missing {
 			e.unreadable = Gap(err.(*Error).Message)
 		}
 		return nil, err
 	}
 	for i, c := range name {
 		if c == '/' {
-			dir := r.entry(name[:i])
+			dir := r.entryFor(name[:i])
 			dir.exists, dir.mode = true, fs.ModeDir
 		}
 	}
 	isLink := p.mode()&fs.ModeSymlink != 0
-	if !isLink || !e.whole && !e.mode.IsDir() {
+	targetRecorded := e.whole || e.mode.IsDir()
+	if !isLink || !targetRecorded {
 		e.status, _ = p.stat() // if that fails, so does the read
 	}
-	if e.exists = true; !isLink {
-		if e.missing = false; p.mode()&^fs.ModeDir != 0 {
+	e.exists = true
+	if !isLink {
+		e.missing = false
+		if p.mode()&^fs.ModeDir != 0 {
 			e.unreadable = Gap(kindError(name, p.mode()).Message)
 		}
 	}
-	return reopened{p, func() (file, error) {
-		f, err := r.open(name, p)
-		if e.whole = err == nil; err != nil {
+	return placeWithOpener{p, func() (file, error) {
+		f, err := r.openAndRecord(name, p)
+		e.whole = err == nil
+		if err != nil {
 			e.content, e.unreadable = nil, Gap(readError(name, err).Message)
 		}
 		return f, err
 	}}, nil
 }
 
-// open reads a file or a directory at once, so that the Reader gets just what is recorded.
-func (r *Recording) open(name string, p place) (file, error) {
+// openAndRecord reads a file or a directory at once, so that the Reader gets just what is recorded.
+func (r *Recording) openAndRecord(name string, p place) (file, error) {
 	f, err := p.open()
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	e := r.entry(name)
-	if e.status, err = f.stat(); err != nil {
+	e := r.entryFor(name)
+	e.status, err = f.stat()
+	if err != nil {
 		return nil, err
 	}
 	held := &archived{kind: e.mode, written: e.written.UnixNano(), public: e.public}
 	switch {
 	case e.mode.IsRegular():
-		if e.content, err = io.ReadAll(io.LimitReader(f, r.limit+1)); int64(len(e.content)) > r.limit {
+		e.content, err = io.ReadAll(io.LimitReader(f, r.limit+1))
+		if int64(len(e.content)) > r.limit {
 			err = Gap(tooLarge(r.limit))
 		}
 		held.Bytes, held.size = e.content, int64(len(e.content))
 	case e.mode.IsDir():
-		held.files, err = r.list(name, f)
+		held.files, err = r.recordListing(name, f)
 	}
 	if err != nil {
 		return nil, err
@@ -147,17 +154,20 @@ func (r *Recording) open(name string, p place) (file, error) {
 	return held.open()
 }
 
-func (r *Recording) list(dir string, f file) (map[string]*archived, error) {
+// recordListing records the entries of a directory, and returns them as an archive holds them.
+func (r *Recording) recordListing(dir string, f file) (map[string]*archived, error) {
 	entries, err := listAll(dir, f, maxEntries)
 	files := map[string]*archived{}
 	for _, listed := range entries {
 		kind := fs.ModeSymlink // has the Reader look it up
 		if listed.special {
 			kind = fs.ModeIrregular
-		} else if e := r.entry(path.Join(dir, listed.name)); listed.dir {
-			e.exists, e.mode, kind = true, fs.ModeDir, fs.ModeDir
 		} else {
+			e := r.entryFor(path.Join(dir, listed.name))
 			e.exists = true
+			if listed.dir {
+				e.mode, kind = fs.ModeDir, fs.ModeDir
+			}
 		}
 		files[listed.name] = &archived{kind: kind}
 	}
@@ -204,7 +214,8 @@ func (r *Recording) WriteTree(w *tar.Writer, top string) error {
 		case e.missing || e.mode&fs.ModeSymlink != 0:
 			h.Typeflag, h.Linkname = tar.TypeSymlink, "not-collected"
 		default:
-			if h.Typeflag, h.Size = tar.TypeReg, int64(len(e.content)); e.public {
+			h.Typeflag, h.Size = tar.TypeReg, int64(len(e.content))
+			if e.public {
 				h.Mode = 0o644
 			}
 		}

@@ -18,26 +18,26 @@ func (r *Reader) Resolve(path string) (string, error) {
 	if r.Archive != nil {
 		return "", systemError(path, Gap("is in an archive"))
 	}
-	resolved, err := resolve(r.Root, path)
+	resolved, err := resolveInRoot(r.Root, path)
 	if err != nil {
 		return "", inRootError(path, err)
 	}
 	return resolved, nil
 }
 
-func resolve(root, path string) (string, error) {
+func resolveInRoot(root, path string) (string, error) {
 	if root == "" {
 		if path != "" && !filepath.IsAbs(path) {
 			dir, err := os.Getwd()
 			if err != nil {
 				return "", err
 			}
-			path = join(dir, path)
+			path = joinUncleaned(dir, path)
 		}
 		volume := filepath.VolumeName(path)
 		root, path = volume+"/", path[len(volume):]
 	} else {
-		resolved, err := resolve("", root)
+		resolved, err := resolveInRoot("", root)
 		if err != nil {
 			return "", &rootError{root, err}
 		}
@@ -48,11 +48,11 @@ func resolve(root, path string) (string, error) {
 		return "", &rootError{root, err}
 	}
 	var missing string
-	w := &walk{way: []step{located{top, filepath.Clean(root), &missing}}}
+	w := &walk{steps: []step{stepWithPath{top, filepath.Clean(root), &missing}}}
 	defer w.close()
-	switch err := w.follow(filepath.ToSlash(path)); {
+	switch err := w.followPath(filepath.ToSlash(path)); {
 	case err == nil:
-		return w.here().(located).path, nil
+		return w.currentStep().(stepWithPath).path, nil
 	case missing != "":
 		return "", syscall.ENOENT // the path continues behind the missing name
 	default:
@@ -60,18 +60,19 @@ func resolve(root, path string) (string, error) {
 	}
 }
 
-// located is a step that knows its path. It takes a missing name for an empty file.
-type located struct {
+// stepWithPath is a step that knows its path. It takes a missing name for an empty file.
+type stepWithPath struct {
 	step
 	path    string
 	missing *string // the path of that file
 }
 
-func (l located) child(name string) (step, error) {
+func (l stepWithPath) lookUpChild(name string) (step, error) {
 	path := filepath.Join(l.path, name)
-	next, err := l.step.child(name)
+	next, err := l.step.lookUpChild(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		next, err, *l.missing = &archived{}, nil, path
+		*l.missing = path
+		next, err = &archived{}, nil
 	}
-	return located{next, path, l.missing}, err
+	return stepWithPath{next, path, l.missing}, err
 }

@@ -21,9 +21,9 @@ func readVia(open func(string) (step, error), root, path string) (string, error)
 	if err != nil {
 		return "", err
 	}
-	w := &walk{way: []step{top}}
+	w := &walk{steps: []step{top}}
 	defer w.close()
-	if err := w.follow(path); err != nil {
+	if err := w.followPath(path); err != nil {
 		return "", err
 	}
 	if err := kindError(path, w.mode()); err != nil {

@@ -39,7 +39,7 @@ func TestFIFOWithoutWriter(t *testing.T) {
 		wantError(t, err, path, FIFO, "is a named pipe, not a regular file")
 	})
 	// Also when the look came too early and the pipe is opened after all.
-	f, err := plain{path: path}.open()
+	f, err := unrootedPlace{path: path}.open()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,12 +12,12 @@ import (
 // Stat describes what path leads to, without opening it. Of the permissions, it reports
 // only whether every user may read. The error is an *Error.
 func (r *Reader) Stat(path string) (fs.FileInfo, error) {
-	p, err := r.find(path)
+	p, err := r.findPlace(path)
 	if err != nil {
 		return nil, err
 	}
 	defer p.close()
-	return describe(path, p)
+	return fileInfoOf(path, p)
 }
 
 // Lstat is Stat, but describes a symbolic link itself.
@@ -26,7 +26,7 @@ func (r *Reader) Lstat(path string) (info fs.FileInfo, err error) {
 		if r.Tap != nil {
 			r.Tap.lookedUp(path, l, nil)
 		}
-		info, err = describe(path, l)
+		info, err = fileInfoOf(path, l)
 		return err
 	})
 	if err != nil && r.Tap != nil {
@@ -44,7 +44,8 @@ func (r *Reader) Readlink(path string) (target string, err error) {
 		if l.mode()&fs.ModeSymlink == 0 {
 			return &Error{Path: path, Reason: IO, Message: "is not a symbolic link", Err: syscall.EINVAL}
 		}
-		if target, err = l.target(); err != nil {
+		target, err = l.linkTarget()
+		if err != nil {
 			return systemError(path, err)
 		}
 		return nil
@@ -55,33 +56,33 @@ func (r *Reader) Readlink(path string) (target string, err error) {
 // link is a place that may be a symbolic link.
 type link interface {
 	place
-	target() (string, error)
+	linkTarget() (string, error)
 }
 
-func (p plain) target() (string, error) { return os.Readlink(p.path) }
+func (p unrootedPlace) linkTarget() (string, error) { return os.Readlink(p.path) }
 
 // visitLast looks path up without following its last name.
 func (r *Reader) visitLast(path string, visit func(link) error) error {
-	if r.Archive == nil && r.Root == "" || path == "" {
+	if (r.Archive == nil && r.Root == "") || path == "" {
 		info, err := os.Lstat(path)
 		if err != nil {
 			return systemError(path, err)
 		}
-		return visit(plain{path, info})
+		return visit(unrootedPlace{path, info})
 	}
 	dir, name := filepath.Split(path)
 	if name == "." || name == ".." {
 		dir, name = path, ""
 	}
-	w, err := r.walk(cmp.Or(dir, "."))
+	w, err := r.walkInRoot(cmp.Or(dir, "."))
 	if err != nil {
 		return inRootError(path, err)
 	}
 	defer w.close()
 	if name == "" {
-		return visit(w.here())
+		return visit(w.currentStep())
 	}
-	last, err := w.here().child(name)
+	last, err := w.currentStep().lookUpChild(name)
 	if err != nil {
 		return systemError(path, err)
 	}
@@ -89,7 +90,7 @@ func (r *Reader) visitLast(path string, visit func(link) error) error {
 	return visit(last)
 }
 
-func describe(path string, p place) (fs.FileInfo, error) {
+func fileInfoOf(path string, p place) (fs.FileInfo, error) {
 	st, err := p.stat()
 	if err != nil {
 		return nil, systemError(path, err)

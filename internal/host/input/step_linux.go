@@ -23,7 +23,7 @@ type pathStep struct {
 }
 
 func openPathStep(dir string) (step, error) {
-	fd, err := retry(func() (int, error) {
+	fd, err := retryOnEINTR(func() (int, error) {
 		return syscall.Open(dir, oPath|syscall.O_DIRECTORY|syscall.O_CLOEXEC, 0)
 	})
 	if err != nil {
@@ -36,8 +36,8 @@ func (s *pathStep) mode() fs.FileMode { return s.kind }
 
 func (s *pathStep) stat() (status, error) { return descriptor(s.fd).stat() }
 
-func (s *pathStep) child(name string) (step, error) {
-	fd, err := retry(func() (int, error) {
+func (s *pathStep) lookUpChild(name string) (step, error) {
+	fd, err := retryOnEINTR(func() (int, error) {
 		return syscall.Openat(s.fd, name, oPath|syscall.O_NOFOLLOW|syscall.O_CLOEXEC, 0)
 	})
 	if err != nil {
@@ -51,8 +51,8 @@ func (s *pathStep) child(name string) (step, error) {
 	return &pathStep{fd: fd, parent: s.fd, name: name, kind: kindOf(st.Mode)}, nil
 }
 
-// target asks the descriptor, so the text is that of the very link found.
-func (s *pathStep) target() (string, error) {
+// linkTarget asks the descriptor, so the text is that of the very link found.
+func (s *pathStep) linkTarget() (string, error) {
 	var buf [4096]byte // PATH_MAX, which bounds the text of a link
 	var empty byte
 	n, _, errno := syscall.Syscall6(syscall.SYS_READLINKAT, uintptr(s.fd),
@@ -92,8 +92,8 @@ func kindOf(mode uint32) fs.FileMode {
 	return fs.ModeIrregular
 }
 
-// retry repeats a call that a signal interrupted: FUSE and NFS do that.
-func retry(call func() (int, error)) (int, error) {
+// retryOnEINTR repeats a call that a signal interrupted: FUSE and NFS do that.
+func retryOnEINTR(call func() (int, error)) (int, error) {
 	for {
 		n, err := call()
 		if err != syscall.EINTR {

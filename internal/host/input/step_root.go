@@ -7,8 +7,8 @@ import (
 )
 
 // rootStep walks by os.Root, which every system has. It holds no descriptor of
-// its own: each question goes down again from the root, and os.Root answers
-// none that leads outside.
+// its own: each lookup starts again at the root, and os.Root refuses
+// any that leads outside.
 type rootStep struct {
 	root *os.Root
 	name string // from the root, free of links when it was looked up
@@ -33,7 +33,7 @@ func (s *rootStep) stat() (status, error) {
 	return statusOf(info), nil
 }
 
-func (s *rootStep) child(name string) (step, error) {
+func (s *rootStep) lookUpChild(name string) (step, error) {
 	full := path.Join(s.name, name)
 	info, err := s.root.Lstat(full)
 	if err != nil {
@@ -42,7 +42,7 @@ func (s *rootStep) child(name string) (step, error) {
 	return &rootStep{s.root, full, info.Mode().Type()}, nil
 }
 
-func (s *rootStep) target() (string, error) { return s.root.Readlink(s.name) }
+func (s *rootStep) linkTarget() (string, error) { return s.root.Readlink(s.name) }
 
 func (s *rootStep) open() (file, error) {
 	return newOSFile(s.root.OpenFile(s.name, os.O_RDONLY|openFlags, 0))

@@ -50,18 +50,18 @@ func (s *swap) ask() {
 	}
 }
 
-func (s swapper) child(name string) (step, error) {
+func (s swapper) lookUpChild(name string) (step, error) {
 	s.ask()
-	next, err := s.step.child(name)
+	next, err := s.step.lookUpChild(name)
 	if err != nil {
 		return nil, err
 	}
 	return swapper{next, s.swap}, nil
 }
 
-func (s swapper) target() (string, error) {
+func (s swapper) linkTarget() (string, error) {
 	s.ask()
-	return s.step.target()
+	return s.step.linkTarget()
 }
 
 func (s swapper) open() (file, error) {
@@ -124,7 +124,7 @@ func TestSwapBeforeOpen(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer top.close()
-			file, err := top.child("state")
+			file, err := top.lookUpChild("state")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -162,7 +162,7 @@ func TestSwapBeforeChild(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer top.close()
-		sub, err := top.child("dir")
+		sub, err := top.lookUpChild("dir")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -173,7 +173,7 @@ func TestSwapBeforeChild(t *testing.T) {
 		if err := os.Symlink("../out", filepath.Join(dir, "host/dir")); err != nil {
 			t.Fatal(err)
 		}
-		file, err := sub.child("state")
+		file, err := sub.lookUpChild("state")
 		if err != nil {
 			continue
 		}

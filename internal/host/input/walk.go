@@ -13,12 +13,11 @@ const (
 	maxDepth = 255 // directories the walk keeps open; real paths have a dozen
 )
 
-// walk is the way from a root down to where the walk stands. Each step was
-// looked up by name in the one before it, so ".." is a step back on the way we
-// came and never a question to the file system, which somebody could answer
-// with a directory outside.
+// walk is the chain of directories from a root to the current place. Each step was
+// looked up by name in the one before it. ".." drops the last step and never asks the
+// file system, where a concurrent rename could make it lead outside the root.
 type walk struct {
-	way []step // way[0] is the root
+	steps []step // way[0] is the root
 }
 
 // findInRoot walks to path as if root were "/".
@@ -27,16 +26,16 @@ func findInRoot(root, path string) (*walk, error) {
 	if err != nil {
 		return nil, &rootError{root, err}
 	}
-	w := &walk{way: []step{top}}
-	if err := w.follow(filepath.ToSlash(path)); err != nil {
+	w := &walk{steps: []step{top}}
+	if err := w.followPath(filepath.ToSlash(path)); err != nil {
 		w.close()
 		return nil, err
 	}
 	return w, nil
 }
 
-// follow goes along path, replacing each link by its text.
-func (w *walk) follow(path string) error {
+// followPath goes along path, replacing each link by its text.
+func (w *walk) followPath(path string) error {
 	if path == "" {
 		return syscall.ENOENT
 	}
@@ -52,14 +51,14 @@ func (w *walk) follow(path string) error {
 			continue
 		}
 		if name == ".." {
-			w.back()
+			w.stepUp()
 			rest = after
 			continue
 		}
-		if len(w.way) > maxDepth {
+		if len(w.steps) > maxDepth {
 			return syscall.ENAMETOOLONG
 		}
-		next, err := w.here().child(name)
+		next, err := w.currentStep().lookUpChild(name)
 		if err != nil {
 			if !ours && errors.Is(err, fs.ErrNotExist) {
 				return &danglingError{target}
@@ -71,16 +70,17 @@ func (w *walk) follow(path string) error {
 				next.close()
 				return syscall.ENOTDIR
 			}
-			w.way = append(w.way, next)
+			w.steps = append(w.steps, next)
 			rest = after
 			continue
 		}
-		text, err := next.target()
+		text, err := next.linkTarget()
 		next.close()
 		if err != nil {
 			return err
 		}
-		if links++; links > maxLinks {
+		links++
+		if links > maxLinks {
 			return syscall.ELOOP
 		}
 		if text == "" {
@@ -101,23 +101,23 @@ func (w *walk) follow(path string) error {
 	return nil
 }
 
-func (w *walk) here() step { return w.way[len(w.way)-1] }
+func (w *walk) currentStep() step { return w.steps[len(w.steps)-1] }
 
-// back goes up one directory; above the root there is only the root.
-func (w *walk) back() { w.backTo(max(1, len(w.way)-1)) }
+// stepUp goes up one directory; above the root there is only the root.
+func (w *walk) stepUp() { w.backTo(max(1, len(w.steps)-1)) }
 
 func (w *walk) backTo(n int) {
-	for _, s := range w.way[n:] {
+	for _, s := range w.steps[n:] {
 		s.close()
 	}
-	w.way = w.way[:n]
+	w.steps = w.steps[:n]
 }
 
-func (w *walk) mode() fs.FileMode { return w.here().mode() }
+func (w *walk) mode() fs.FileMode { return w.currentStep().mode() }
 
-func (w *walk) stat() (status, error) { return w.here().stat() }
+func (w *walk) stat() (status, error) { return w.currentStep().stat() }
 
-func (w *walk) open() (file, error) { return w.here().open() }
+func (w *walk) open() (file, error) { return w.currentStep().open() }
 
 func (w *walk) close() { w.backTo(0) }
 

@@ -90,7 +90,8 @@ func (l *launch) readBundledVersion(program, unpacked string) {
 }
 
 // usualBinaries are where a kubelet is if nothing names it.
-var usualBinaries = []string{"/usr/bin/kubelet", "/usr/local/bin/kubelet", "/opt/bin/kubelet", "/usr/sbin/kubelet", "/home/kubernetes/bin/kubelet"}
+var usualBinaries = []string{"/usr/bin/kubelet", "/usr/local/bin/kubelet", "/opt/bin/kubelet", "/usr/sbin/kubelet",
+	"/home/kubernetes/bin/kubelet"}
 
 // packagedKubelet is a line of dpkg -l or rpm -qa. kubeadm has people hold the package,
 // hence the h.

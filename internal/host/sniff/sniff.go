@@ -115,7 +115,7 @@ func Guess(b []byte) Kind {
 		return Bzip2
 	}
 	if isTar(b) {
-		if holdsContainer(b) {
+		if isContainerCheckpoint(b) {
 			return ContainerCheckpoint
 		}
 		return Tar
@@ -129,8 +129,8 @@ func Guess(b []byte) Kind {
 	return guessText(b[:min(len(b), 4096)])
 }
 
-// guessText judges by the start alone: that a NUL or a broken character comes
-// later in the file is the decoder's to say, with the offset.
+// guessText judges by the start alone. A NUL or an invalid character later in
+// the file is left to the decoder, which reports its offset.
 func guessText(b []byte) Kind {
 	text := bytes.TrimLeft(b, " \t\r\n")
 	if len(text) == 0 {
@@ -145,7 +145,7 @@ func guessText(b []byte) Kind {
 	switch {
 	case text[0] == '<':
 		return guessMarkup(text)
-	case looksYAML(text):
+	case looksLikeYAML(text):
 		return YAML
 	}
 	return Text
@@ -170,15 +170,15 @@ func guessMarkup(text []byte) Kind {
 	switch {
 	case bytes.HasPrefix(head, []byte("<!doctype html")), bytes.Contains(head, []byte("<html")):
 		return HTML
-	case len(head) > 1 && (head[1] == '?' || head[1] == '!' || 'a' <= head[1] && head[1] <= 'z'):
+	case len(head) > 1 && (head[1] == '?' || head[1] == '!' || ('a' <= head[1] && head[1] <= 'z')):
 		return XML
 	}
 	return Text
 }
 
-// looksYAML wants the first line that is no comment to be "---", a key, or
+// looksLikeYAML reports whether the first line that is no comment is "---", a key, or
 // "- key:".
-func looksYAML(text []byte) bool {
+func looksLikeYAML(text []byte) bool {
 	for line := range bytes.Lines(text) {
 		line = bytes.TrimSpace(line)
 		if len(line) == 0 || line[0] == '#' {

@@ -27,7 +27,7 @@ func hasTarChecksum(b []byte) bool {
 		}
 		sum += int64(c)
 	}
-	return sum == octal(b[148:156])
+	return sum == parseOctal(b[148:156])
 }
 
 // containerFiles are what container engines put into the archive that the
@@ -35,17 +35,17 @@ func hasTarChecksum(b []byte) bool {
 // are those of the metadata package of checkpoint-restore/checkpointctl.
 var containerFiles = []string{"config.dump", "spec.dump", "checkpointed.pods", "pod.options", "checkpoint/"}
 
-// holdsContainer walks the headers that b reaches.
-func holdsContainer(b []byte) bool {
+// isContainerCheckpoint reports whether a header within b names one of containerFiles.
+func isContainerCheckpoint(b []byte) bool {
 	for isTar(b) {
 		name, _, _ := bytes.Cut(b[:100], []byte{0})
 		entry := strings.TrimPrefix(string(name), "./")
 		for _, want := range containerFiles {
-			if entry == want || strings.HasSuffix(want, "/") && strings.HasPrefix(entry, want) {
+			if entry == want || (strings.HasSuffix(want, "/") && strings.HasPrefix(entry, want)) {
 				return true
 			}
 		}
-		skip := tarBlock + (octal(b[124:136])+tarBlock-1)/tarBlock*tarBlock
+		skip := tarBlock + (parseOctal(b[124:136])+tarBlock-1)/tarBlock*tarBlock
 		if skip >= int64(len(b)) {
 			return false
 		}
@@ -54,9 +54,9 @@ func holdsContainer(b []byte) bool {
 	return false
 }
 
-// octal reads a size field. A size past eleven digits is kept in another form,
+// parseOctal reads a size field. A size past eleven digits is kept in another form,
 // which starts with a byte above 0x7f; such an entry is longer than b anyway.
-func octal(field []byte) int64 {
+func parseOctal(field []byte) int64 {
 	n := int64(0)
 	for _, c := range field {
 		switch {

@@ -15,12 +15,12 @@ type cache struct {
 	cpus      int // that share it
 }
 
-// uncore gives each core the id of the first cache beyond level 2 that it
-// shares with some of its node only. Many virtual machines do not tell; the
-// cores from the first that does not on keep the id of their socket.
-func (r *reader) uncore(cores []machine.Core) {
+// assignUncoreCaches gives each core the id of its first cache beyond level 2 that is not shared by
+// the whole node. Many virtual machines describe no caches: from the first core without
+// a description on, cores keep the id of their socket.
+func (r *reader) assignUncoreCaches(cores []machine.Core) {
 	for i := range cores {
-		caches, err := r.caches(cores[i].Threads[0])
+		caches, err := r.readCaches(cores[i].Threads[0])
 		if err != nil {
 			return
 		}
@@ -34,10 +34,10 @@ func (r *reader) uncore(cores []machine.Core) {
 	}
 }
 
-func (r *reader) caches(cpu int) ([]cache, error) {
+func (r *reader) readCaches(cpu int) ([]cache, error) {
 	dir := fmt.Sprintf("%s/cpu%d/cache", cpuDir, cpu)
-	in := r.enter(dir)
-	defer in.leave()
+	in := r.openAttributes(dir)
+	defer in.close()
 	if in.err != nil {
 		return nil, in.err
 	}
@@ -47,7 +47,7 @@ func (r *reader) caches(cpu int) ([]cache, error) {
 	}
 	var all []cache
 	for _, name := range names {
-		c, err := r.cache(dir + "/" + name)
+		c, err := r.readCache(dir + "/" + name)
 		if err != nil {
 			return nil, err
 		}
@@ -56,26 +56,28 @@ func (r *reader) caches(cpu int) ([]cache, error) {
 	return all, nil
 }
 
-// cache insists on files whose content does not matter, for without them
-// cadvisor knows no cache.
-func (r *reader) cache(dir string) (c cache, err error) {
-	index := r.enter(dir)
-	defer index.leave()
+// readCache reads one cache index. It also requires files whose content does not matter,
+// because cadvisor does.
+func (r *reader) readCache(dir string) (c cache, err error) {
+	index := r.openAttributes(dir)
+	defer index.close()
 	if !r.s390 {
-		if c.id, err = index.scanSigned("id"); err != nil {
+		c.id, err = index.readLeadingInt("id")
+		if err != nil {
 			return c, err
 		}
 	}
-	if _, err := index.scan("size", "K"); err != nil {
+	if _, err := index.readLeadingUint("size", "K"); err != nil {
 		return c, err
 	}
-	if c.level, err = index.scanSigned("level"); err != nil {
+	c.level, err = index.readLeadingInt("level")
+	if err != nil {
 		return c, err
 	}
-	if _, err := index.text("type"); err != nil {
+	if _, err := index.readText("type"); err != nil {
 		return c, err
 	}
-	shared, err := index.text("shared_cpu_map")
+	shared, err := index.readText("shared_cpu_map")
 	if err != nil {
 		return c, err
 	}

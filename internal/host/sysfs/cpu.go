@@ -12,14 +12,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
-// physical is what tells one core from another.
-type physical struct {
+// coreID identifies a physical core.
+type coreID struct {
 	core, pkg    int
 	book, drawer string
 }
 
-// cores groups the CPUs at paths that are on by the core they are threads of.
-func (r *reader) cores(paths []string) ([]machine.Core, error) {
+// readCores groups the online CPUs among paths by their physical core.
+func (r *reader) readCores(paths []string) ([]machine.Core, error) {
 	var cores coreList
 	for _, p := range paths {
 		cpu, err := leadingNumber(path.Base(p), "cpu")
@@ -32,9 +32,9 @@ func (r *reader) cores(paths []string) ([]machine.Core, error) {
 		if !r.online.has(cpu) {
 			continue
 		}
-		id, err := r.physical(p)
+		id, err := r.readCoreID(p)
 		if errors.Is(err, fs.ErrNotExist) {
-			r.note("%v: the CPU is left out", err)
+			r.addNote("%v: the CPU is left out", err)
 			continue
 		}
 		if err != nil {
@@ -48,40 +48,44 @@ func (r *reader) cores(paths []string) ([]machine.Core, error) {
 // coreList groups CPUs by core, in the order in which they are added.
 type coreList struct {
 	all []machine.Core
-	ids []physical
+	ids []coreID
 }
 
-func (l *coreList) add(id physical, cpu int) {
+func (l *coreList) add(id coreID, cpu int) {
 	i := slices.Index(l.ids, id)
 	if i < 0 {
 		i = len(l.all)
-		l.ids, l.all = append(l.ids, id), append(l.all, machine.Core{ID: id.core, Socket: id.pkg, Uncore: id.pkg})
+		l.ids = append(l.ids, id)
+		l.all = append(l.all, machine.Core{ID: id.core, Socket: id.pkg, Uncore: id.pkg})
 	}
 	l.all[i].Threads = append(l.all[i].Threads, cpu)
 }
 
-func (r *reader) physical(cpu string) (id physical, err error) {
-	topology := r.enter(cpu + "/topology")
-	defer topology.leave()
-	if id.core, err = topology.number("core_id"); err != nil {
+func (r *reader) readCoreID(cpu string) (id coreID, err error) {
+	topology := r.openAttributes(cpu + "/topology")
+	defer topology.close()
+	id.core, err = topology.readInt("core_id")
+	if err != nil {
 		return id, err
 	}
-	if id.pkg, err = topology.number("physical_package_id"); err != nil || !r.s390 {
+	id.pkg, err = topology.readInt("physical_package_id")
+	if err != nil || !r.s390 {
 		return id, err
 	}
-	if id.book, err = topology.text("book_id"); err != nil {
+	id.book, err = topology.readText("book_id")
+	if err != nil {
 		return id, err
 	}
-	id.drawer, err = topology.text("drawer_id")
+	id.drawer, err = topology.readText("drawer_id")
 	return id, err
 }
 
-// online is the list of the CPUs that are on. Its zero value has all of them,
+// online is the list of online CPUs. Its zero value has all of them,
 // as a kernel that cannot turn CPUs off has no list.
 type online struct {
 	listed bool
 	list   string
-	bad    bool // none is known to be on
+	bad    bool // the list is unreadable or empty: no CPU counts as online
 }
 
 func (r *reader) readOnline() online {
@@ -90,24 +94,25 @@ func (r *reader) readOnline() online {
 	case errors.Is(err, fs.ErrNotExist):
 		return online{}
 	case err != nil:
-		r.note("/sys/%s/online: %v: all CPUs are taken to be off", cpuDir, reason(err))
+		r.addNote("/sys/%s/online: %v: all CPUs are taken to be off", cpuDir, withoutPath(err))
 		return online{listed: true, bad: true}
 	case len(blob) == 0:
-		r.note("/sys/%s/online: empty: all CPUs are taken to be off", cpuDir)
+		r.addNote("/sys/%s/online: empty: all CPUs are taken to be off", cpuDir)
 		return online{listed: true, bad: true}
 	}
 	o := online{listed: true, list: strings.TrimSpace(string(blob))}
 	for part := range strings.SplitSeq(o.list, ",") {
-		if _, _, ok := span(part); !ok {
-			r.note("/sys/%s/online: %q is no range of CPUs: from there on all are taken to be off", cpuDir, clip(part))
+		if _, _, ok := parseRange(part); !ok {
+			r.addNote("/sys/%s/online: %q is no range of CPUs: from there on all are taken to be off", cpuDir, clipForMessage(part))
 			break
 		}
 	}
 	return o
 }
 
-// span reads 3 or 3-5.
-func span(part string) (first, last uint64, ok bool) {
+// parseRange reads 3 or 3-5 as cadvisor does. Package cpulist would also accept "+3" and numbers
+// beyond 16 bits, and would refuse a whole list for one invalid range.
+func parseRange(part string) (first, last uint64, ok bool) {
 	from, to, isRange := strings.Cut(part, "-")
 	if !isRange {
 		to = from
@@ -117,8 +122,8 @@ func span(part string) (first, last uint64, ok bool) {
 	return first, last, err == nil && err2 == nil && first <= last
 }
 
-// has goes through the list until cpu is found. What cannot be read before
-// that hides the rest.
+// has reports whether a CPU is online. As in cadvisor, an invalid range hides
+// all that follow it.
 func (o online) has(cpu int) bool {
 	if !o.listed {
 		return true
@@ -127,7 +132,7 @@ func (o online) has(cpu int) bool {
 		return false
 	}
 	for part := range strings.SplitSeq(o.list, ",") {
-		first, last, ok := span(part)
+		first, last, ok := parseRange(part)
 		if !ok {
 			return false
 		}
@@ -138,9 +143,8 @@ func (o online) has(cpu int) bool {
 	return false
 }
 
-// off lists the CPUs that are not on.
-func (r *reader) off() (cpus []int, err error) {
-	names, err := r.list(cpuDir, maxCPUs, numbered("cpu"))
+func (r *reader) offlineCPUs() (cpus []int, err error) {
+	names, err := r.listDir(cpuDir, maxCPUs, matchNumbered("cpu"))
 	for _, name := range names {
 		if cpu, err := leadingNumber(name, "cpu"); err == nil && !r.online.has(cpu) {
 			cpus = append(cpus, cpu)
@@ -150,13 +154,12 @@ func (r *reader) off() (cpus []int, err error) {
 	return cpus, err
 }
 
-// sockets counts the packages that cpuinfo names, or else those of the CPUs
-// that are on.
-func (r *reader) sockets(cpuinfo []byte) (int, error) {
-	if n := physicalIDs(cpuinfo); n > 0 {
+// countSockets counts the packages that cpuinfo names, or else those of the online CPUs.
+func (r *reader) countSockets(cpuinfo []byte) (int, error) {
+	if n := countPhysicalIDs(cpuinfo); n > 0 {
 		return n, nil
 	}
-	names, err := r.list(cpuDir, maxCPUs, numbered("cpu"))
+	names, err := r.listDir(cpuDir, maxCPUs, matchNumbered("cpu"))
 	if err != nil {
 		return 0, err
 	}
@@ -169,9 +172,9 @@ func (r *reader) sockets(cpuinfo []byte) (int, error) {
 		if !r.online.has(cpu) {
 			continue
 		}
-		topology := r.enter(cpuDir + "/" + name + "/topology")
-		id, err := topology.text("physical_package_id")
-		topology.leave()
+		topology := r.openAttributes(cpuDir + "/" + name + "/topology")
+		id, err := topology.readText("physical_package_id")
+		topology.close()
 		if err != nil {
 			id = "0"
 		}
@@ -180,8 +183,8 @@ func (r *reader) sockets(cpuinfo []byte) (int, error) {
 	return len(distinct), nil
 }
 
-// physicalIDs counts the different lines "physical id : N".
-func physicalIDs(cpuinfo []byte) int {
+// countPhysicalIDs counts the different lines "physical id : N".
+func countPhysicalIDs(cpuinfo []byte) int {
 	distinct := make(map[string]bool)
 	for line := range strings.Lines(string(cpuinfo)) {
 		rest, ok := strings.CutPrefix(strings.TrimSuffix(line, "\n"), "physical id")

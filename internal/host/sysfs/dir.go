@@ -26,7 +26,7 @@ type Dir struct {
 // and may then see more than Read did.
 func (d *Dir) Denied() bool { return *d.denied }
 
-func (d *Dir) failed(err error) error {
+func (d *Dir) recordDenial(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		*d.denied = true
 	}
@@ -36,7 +36,7 @@ func (d *Dir) failed(err error) error {
 // OpenDir opens the directory that path names.
 func OpenDir(path string) (*Dir, error) {
 	r, err := os.OpenRoot(path)
-	return dir(r, err)
+	return newDir(r, err)
 }
 
 // OpenDirIn opens the directory path inside the directory root. Links cannot
@@ -44,20 +44,20 @@ func OpenDir(path string) (*Dir, error) {
 func OpenDirIn(root, path string) (*Dir, error) {
 	outer, err := os.OpenRoot(root)
 	if err != nil {
-		return nil, reason(err)
+		return nil, withoutPath(err)
 	}
 	defer outer.Close()
-	return dir(outer.OpenRoot(path))
+	return newDir(outer.OpenRoot(path))
 }
 
-func dir(r *os.Root, err error) (*Dir, error) {
+func newDir(r *os.Root, err error) (*Dir, error) {
 	if err != nil {
-		return nil, reason(err)
+		return nil, withoutPath(err)
 	}
 	return &Dir{r, new(bool)}, nil
 }
 
-// Close lets go of the directory.
+// Close closes the directory.
 func (d *Dir) Close() error { return d.root.Close() }
 
 // Open implements fs.FS. It does not wait for the other end of a named pipe.
@@ -67,7 +67,7 @@ func (d *Dir) Open(name string) (fs.File, error) {
 	}
 	f, err := d.root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
-		return nil, d.failed(err)
+		return nil, d.recordDenial(err)
 	}
 	return f, nil
 }
@@ -96,7 +96,7 @@ func readFile(fsys fs.FS, name string, limit int64) ([]byte, error) {
 	return blob, nil
 }
 
-// readNames returns the names in a directory that keep, at most limit of them,
+// readNames returns the names in a directory that keep accepts, at most limit of them,
 // sorted.
 func readNames(fsys fs.FS, name string, limit int, keep func(string) bool) ([]string, error) {
 	f, err := fsys.Open(name)
@@ -108,5 +108,5 @@ func readNames(fsys fs.FS, name string, limit int, keep func(string) bool) ([]st
 	if !ok {
 		return nil, &fs.PathError{Op: "readdir", Path: name, Err: errors.New("not a directory")}
 	}
-	return collect(d, name, limit, keep)
+	return collectNames(d, name, limit, keep)
 }

@@ -48,7 +48,7 @@ func FuzzRead(f *testing.F) {
 			t.Fatal(err)
 		}
 		if _, err := machine.Parse(blob); err != nil {
-			t.Errorf("%s: %v", blob, err)
+			t.Errorf("parsing %s: got %v, want a valid machine", blob, err)
 		}
 	})
 }

@@ -14,7 +14,7 @@ import (
 
 var memTotalLine = regexp.MustCompile(`MemTotal:\s*([0-9]+) kB`)
 
-// memTotal returns the bytes of the first such line.
+// memTotal returns the first MemTotal of a meminfo file, in bytes.
 func memTotal(meminfo []byte) (uint64, error) {
 	m := memTotalLine.FindSubmatch(meminfo)
 	if m == nil {
@@ -22,7 +22,7 @@ func memTotal(meminfo []byte) (uint64, error) {
 	}
 	kib, err := strconv.ParseUint(string(m[1]), 10, 64)
 	if err != nil || kib > math.MaxInt64/1024 {
-		return 0, fmt.Errorf("MemTotal of %s kB is more than a kubelet can count", clip(string(m[1])))
+		return 0, fmt.Errorf("MemTotal of %s kB is more than a kubelet can count", clipForMessage(string(m[1])))
 	}
 	return kib * 1024, nil
 }
@@ -31,7 +31,7 @@ func memTotal(meminfo []byte) (uint64, error) {
 func (r *reader) nodeMemory(dir string) (uint64, error) {
 	blob, err := readFile(r.sys, dir+"/meminfo", attributeLimit)
 	if err != nil {
-		r.note("/sys/%s/meminfo: %v: the node counts as one without memory", dir, reason(err))
+		r.addNote("/sys/%s/meminfo: %v: the node counts as one without memory", dir, withoutPath(err))
 		return 0, nil
 	}
 	total, err := memTotal(blob)
@@ -41,9 +41,9 @@ func (r *reader) nodeMemory(dir string) (uint64, error) {
 	return total, nil
 }
 
-// hugepages returns the sizes that a node lists, also those with no page set
+// readHugepages returns the sizes that a node lists, also those with no page set
 // aside; nil if the kernel has no hugepages.
-func (r *reader) hugepages(dir string) ([]machine.Hugepages, error) {
+func (r *reader) readHugepages(dir string) ([]machine.Hugepages, error) {
 	names, err := readNames(r.sys, dir, 64, func(string) bool { return true })
 	if err != nil {
 		return nil, nil
@@ -53,31 +53,32 @@ func (r *reader) hugepages(dir string) ([]machine.Hugepages, error) {
 		_, kib, ok := strings.Cut(name, "-")
 		kib, _, _ = strings.Cut(kib, "kB")
 		h := machine.Hugepages{}
-		if h.PageSizeKiB, err = strconv.ParseUint(kib, 10, 53); !ok || err != nil {
-			return nil, fmt.Errorf("/sys/%s: %q is not hugepages-NkB", dir, clip(name))
+		h.PageSizeKiB, err = strconv.ParseUint(kib, 10, 53)
+		if !ok || err != nil {
+			return nil, fmt.Errorf("/sys/%s: %q is not hugepages-NkB", dir, clipForMessage(name))
 		}
-		size := r.enter(dir + "/" + name)
-		h.NumPages, err = size.scan("nr_hugepages", "")
-		size.leave()
+		size := r.openAttributes(dir + "/" + name)
+		h.NumPages, err = size.readLeadingUint("nr_hugepages", "")
+		size.close()
 		if err != nil {
 			return nil, err
 		}
 		if h.PageSizeKiB == 0 || h.NumPages > math.MaxInt64/1024/h.PageSizeKiB {
-			return nil, fmt.Errorf("/sys/%s/%s: %d pages are more than a kubelet can count", dir, clip(name), h.NumPages)
+			return nil, fmt.Errorf("/sys/%s/%s: %d pages are more than a kubelet can count", dir, clipForMessage(name), h.NumPages)
 		}
 		all = append(all, h)
 	}
 	return all, nil
 }
 
-// distances returns nil for a node that does not tell them.
-func (r *reader) distances(dir string) ([]int, error) {
-	node := r.enter(dir)
-	defer node.leave()
-	text, err := node.text("distance")
+// readDistances returns nil for a node whose distance file cannot be read.
+func (r *reader) readDistances(dir string) ([]int, error) {
+	node := r.openAttributes(dir)
+	defer node.close()
+	text, err := node.readText("distance")
 	if err != nil {
 		if !errors.Is(err, fs.ErrNotExist) {
-			r.note("%v: passed over", err)
+			r.addNote("%v: passed over", err)
 		}
 		return nil, nil
 	}
@@ -85,7 +86,7 @@ func (r *reader) distances(dir string) ([]int, error) {
 	for field := range strings.SplitSeq(text, " ") {
 		d, err := strconv.ParseUint(field, 10, 31)
 		if err != nil {
-			return nil, fmt.Errorf("/sys/%s/distance: %q is no number", dir, clip(field))
+			return nil, fmt.Errorf("/sys/%s/distance: %q is no number", dir, clipForMessage(field))
 		}
 		all = append(all, int(d))
 	}

@@ -9,16 +9,18 @@ import (
 	"strings"
 )
 
-func collect(d fs.ReadDirFile, dir string, limit int, keep func(string) bool) ([]string, error) {
+// collectNames is readNames for an open directory.
+func collectNames(d fs.ReadDirFile, dir string, limit int, keep func(string) bool) ([]string, error) {
 	var names []string
 	for seen := 0; ; {
-		entries, err := some(d, 1024)
+		entries, err := nextNames(d, 1024)
 		for _, name := range entries {
 			if keep(name) {
 				names = append(names, name)
 			}
 		}
-		if seen += len(entries); seen > entryLimit || len(names) > limit {
+		seen += len(entries)
+		if seen > entryLimit || len(names) > limit {
 			return nil, &TooManyError{Dir: dir, Limit: min(limit, entryLimit)}
 		}
 		if err == io.EOF {
@@ -31,9 +33,9 @@ func collect(d fs.ReadDirFile, dir string, limit int, keep func(string) bool) ([
 	}
 }
 
-// some returns the next names. A file of the system is not asked what they are,
-// which would cost a call for each.
-func some(d fs.ReadDirFile, n int) (names []string, err error) {
+// nextNames returns up to n more names. It prefers Readdirnames, because ReadDir may cost
+// a system call for each entry.
+func nextNames(d fs.ReadDirFile, n int) (names []string, err error) {
 	if f, ok := d.(interface{ Readdirnames(n int) ([]string, error) }); ok {
 		return f.Readdirnames(n)
 	}
@@ -44,7 +46,7 @@ func some(d fs.ReadDirFile, n int) (names []string, err error) {
 	return names, err
 }
 
-// TooManyError is more in a directory than Linux can put there.
+// TooManyError reports more CPUs, nodes or entries than Linux can have.
 type TooManyError struct {
 	Dir   string
 	Limit int
@@ -59,8 +61,8 @@ func (e *TooManyError) Error() string {
 	return fmt.Sprintf("%s: more than %d entries", e.Dir, e.Limit)
 }
 
-// numbered is the shell's prefix*[0-9]: node0, but node_extra2 too.
-func numbered(prefix string) func(string) bool {
+// matchNumbered returns a matcher for the glob prefix*[0-9]: node0, but node_extra2 too.
+func matchNumbered(prefix string) func(string) bool {
 	return func(name string) bool {
 		rest, ok := strings.CutPrefix(name, prefix)
 		return ok && rest != "" && isDigit(rest[len(rest)-1])

@@ -10,143 +10,144 @@ import (
 	"strings"
 )
 
-// place is a directory of sys whose files are read one after the other. It is
-// opened once, for in a large machine the way to each file is most of the work.
-type place struct {
+// attributeDir is a directory of sys whose files are read one after the other. It is
+// opened once, because on a large machine resolving each file's path is most of the work.
+type attributeDir struct {
 	path string // below sys
 	fsys fs.FS
 	err  error // why it cannot be entered
 }
 
-func (r *reader) enter(path string) place {
+func (r *reader) openAttributes(path string) attributeDir {
 	d, ok := r.sys.(*Dir)
 	if !ok {
 		inner, err := fs.Sub(r.sys, path)
-		return place{path: path, fsys: inner, err: err}
+		return attributeDir{path: path, fsys: inner, err: err}
 	}
-	if base, rest, ok := r.shortcut(d, path); ok {
+	if base, rest, ok := r.cpuDirShortcut(d, path); ok {
 		inner, err := base.OpenRoot(rest)
 		if err == nil {
-			return place{path: path, fsys: &Dir{inner, d.denied}}
+			return attributeDir{path: path, fsys: &Dir{inner, d.denied}}
 		}
 		if errors.Is(err, fs.ErrNotExist) {
-			return place{path: path, err: err}
+			return attributeDir{path: path, err: err}
 		}
-		// Whatever it is, the whole way has the last word.
+		// For any other error, the full path decides.
 	}
 	inner, err := d.root.OpenRoot(path)
 	if err != nil {
-		return place{path: path, err: d.failed(err)}
+		return attributeDir{path: path, err: d.recordDenial(err)}
 	}
-	return place{path: path, fsys: &Dir{inner, d.denied}}
+	return attributeDir{path: path, fsys: &Dir{inner, d.denied}}
 }
 
-// shortcut finds the directory of a CPU from one that is open already: the way
+// cpuDirShortcut finds the directory of a CPU from one that is open already: the path
 // from the top, and by the kernel's link from a node to its CPU, has a dozen steps.
-func (r *reader) shortcut(d *Dir, path string) (base *os.Root, rest string, ok bool) {
-	if rest, ok = strings.CutPrefix(path, cpuDir+"/"); ok {
-		base = r.base(d, cpuDir)
+func (r *reader) cpuDirShortcut(d *Dir, path string) (base *os.Root, rest string, ok bool) {
+	rest, ok = strings.CutPrefix(path, cpuDir+"/")
+	if ok {
+		base = r.cachedRoot(d, cpuDir)
 		return base, rest, base != nil
 	}
 	node, rest, ok := strings.Cut(strings.TrimPrefix(path, nodeDir+"/"), "/")
-	if !ok || !strings.HasPrefix(path, nodeDir+"/") || !strings.HasPrefix(rest, "cpu") || !r.plain(d, nodeDir+"/"+node) {
+	if !ok || !strings.HasPrefix(path, nodeDir+"/") || !strings.HasPrefix(rest, "cpu") || !r.isLinkFree(d, nodeDir+"/"+node) {
 		return nil, "", false
 	}
 	cpu, _, _ := strings.Cut(rest, "/")
-	dir := r.base(d, nodeDir+"/"+node)
+	dir := r.cachedRoot(d, nodeDir+"/"+node)
 	if dir == nil {
 		return nil, "", false
 	}
 	if to, err := dir.Readlink(cpu); err != nil || to != "../../cpu/"+cpu {
 		return nil, "", false
 	}
-	base = r.base(d, cpuDir)
+	base = r.cachedRoot(d, cpuDir)
 	return base, rest, base != nil
 }
 
-// base opens a directory once, until r is closed; nil if it cannot be.
-func (r *reader) base(d *Dir, path string) *os.Root {
-	root, known := r.bases[path]
+// cachedRoot opens a directory once, until r is closed; nil if it cannot be.
+func (r *reader) cachedRoot(d *Dir, path string) *os.Root {
+	root, known := r.openRoots[path]
 	if !known {
 		root, _ = d.root.OpenRoot(path)
-		r.bases[path] = root
+		r.openRoots[path] = root
 	}
 	return root
 }
 
-// plain reports whether no part of path is a link, so that ".." leads to its
+// isLinkFree reports whether no part of path is a link, so that ".." leads to its
 // parent.
-func (r *reader) plain(d *Dir, path string) bool {
-	is, known := r.plains[path]
+func (r *reader) isLinkFree(d *Dir, path string) bool {
+	is, known := r.linkFree[path]
 	if !known {
 		is = true
 		for at := path; is && at != "."; at = pathpkg.Dir(at) {
 			info, err := d.root.Lstat(at)
 			is = err == nil && info.IsDir()
 		}
-		r.plains[path] = is
+		r.linkFree[path] = is
 	}
 	return is
 }
 
 func (r *reader) close() {
-	for _, root := range r.bases {
+	for _, root := range r.openRoots {
 		if root != nil {
 			root.Close()
 		}
 	}
 }
 
-func (p place) leave() {
+func (p attributeDir) close() {
 	if d, ok := p.fsys.(*Dir); ok {
 		d.Close()
 	}
 }
 
-// text reads a file without the white space around what it says. Its error is
+// readText reads a file and trims white space. Its error is
 // fs.ErrNotExist if there is no such file.
-func (p place) text(name string) (string, error) {
+func (p attributeDir) readText(name string) (string, error) {
 	blob, err := []byte(nil), p.err
 	if err == nil {
 		blob, err = readFile(p.fsys, name, attributeLimit)
 	}
 	if err != nil {
-		return "", fmt.Errorf("/sys/%s/%s: %w", p.path, name, reason(err))
+		return "", fmt.Errorf("/sys/%s/%s: %w", p.path, name, withoutPath(err))
 	}
 	return strings.TrimSpace(string(blob)), nil
 }
 
-// number reads a file that holds one.
-func (p place) number(name string) (int, error) {
-	text, err := p.text(name)
+// readInt reads a file that holds only an integer.
+func (p attributeDir) readInt(name string) (int, error) {
+	text, err := p.readText(name)
 	if err != nil {
 		return 0, err
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil {
-		return 0, fmt.Errorf("/sys/%s/%s: %q is no number", p.path, name, clip(text))
+		return 0, fmt.Errorf("/sys/%s/%s: %q is no number", p.path, name, clipForMessage(text))
 	}
 	return n, nil
 }
 
-// scan reads the number at the beginning of a file that says more. The unit
-// must follow it.
-func (p place) scan(name, unit string) (uint64, error) {
-	text, err := p.text(name)
+// readLeadingUint reads the number at the beginning of a file. The unit must follow it,
+// and the rest is ignored.
+func (p attributeDir) readLeadingUint(name, unit string) (uint64, error) {
+	text, err := p.readText(name)
 	if err != nil {
 		return 0, err
 	}
-	end := digits(text)
+	end := countLeadingDigits(text)
 	n, err := strconv.ParseUint(text[:end], 10, 63)
 	if err != nil || !strings.HasPrefix(text[end:], unit) {
-		return 0, fmt.Errorf("/sys/%s/%s: %q is no number", p.path, name, clip(text))
+		return 0, fmt.Errorf("/sys/%s/%s: %q is no number", p.path, name, clipForMessage(text))
 	}
 	return n, nil
 }
 
-// scanSigned is scan for a number without a unit that may have a sign.
-func (p place) scanSigned(name string) (int, error) {
-	text, err := p.text(name)
+// readLeadingInt is readLeadingUint for a number without a unit that may have a sign.
+func (p attributeDir) readLeadingInt(name string) (int, error) {
+	text, err := p.readText(name)
 	if err != nil {
 		return 0, err
 	}
@@ -154,15 +155,15 @@ func (p place) scanSigned(name string) (int, error) {
 	if strings.HasPrefix(text, "-") || strings.HasPrefix(text, "+") {
 		sign = 1
 	}
-	n, err := strconv.Atoi(text[:sign+digits(text[sign:])])
+	n, err := strconv.Atoi(text[:sign+countLeadingDigits(text[sign:])])
 	if err != nil {
-		return 0, fmt.Errorf("/sys/%s/%s: %q is no number", p.path, name, clip(text))
+		return 0, fmt.Errorf("/sys/%s/%s: %q is no number", p.path, name, clipForMessage(text))
 	}
 	return n, nil
 }
 
-// digits is how many digits text begins with.
-func digits(text string) int {
+// countLeadingDigits is how many digits text begins with.
+func countLeadingDigits(text string) int {
 	n := 0
 	for n < len(text) && '0' <= text[n] && text[n] <= '9' {
 		n++
@@ -170,8 +171,8 @@ func digits(text string) int {
 	return n
 }
 
-// clip shortens what a message quotes.
-func clip(text string) string {
+// clipForMessage shortens what a message quotes.
+func clipForMessage(text string) string {
 	const most = 64
 	if len(text) <= most {
 		return text

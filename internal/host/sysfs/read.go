@@ -42,20 +42,22 @@ type reader struct {
 	cpuinfo, meminfo []byte
 	capacity         uint64
 
-	bases  map[string]*os.Root // directories that stay open
-	plains map[string]bool     // whether a path has no link in it
+	openRoots map[string]*os.Root // directories that stay open
+	linkFree  map[string]bool     // whether a path has no link in it
 }
 
 func newReader(sys, proc fs.FS) (r *reader, err error) {
-	r = &reader{sys: sys, bases: map[string]*os.Root{}, plains: map[string]bool{}}
-	if r.cpuinfo, err = readFile(proc, "cpuinfo", listLimit); err != nil {
-		return nil, fmt.Errorf("/proc/cpuinfo: %w", reason(err))
+	r = &reader{sys: sys, openRoots: map[string]*os.Root{}, linkFree: map[string]bool{}}
+	r.cpuinfo, err = readFile(proc, "cpuinfo", listLimit)
+	if err != nil {
+		return nil, fmt.Errorf("/proc/cpuinfo: %w", withoutPath(err))
 	}
-	if r.meminfo, err = readFile(proc, "meminfo", attributeLimit); err == nil {
+	r.meminfo, err = readFile(proc, "meminfo", attributeLimit)
+	if err == nil {
 		r.capacity, err = memTotal(r.meminfo)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("/proc/meminfo: %w", reason(err))
+		return nil, fmt.Errorf("/proc/meminfo: %w", withoutPath(err))
 	}
 	r.s390 = bytes.Contains(r.cpuinfo, []byte("IBM/S390"))
 	return r, nil
@@ -71,7 +73,7 @@ func Read(sys, proc fs.FS) (Reading, error) {
 	defer r.close()
 	r.online = r.readOnline()
 	got := Reading{}
-	got.Machine.Nodes, got.Machine.CPUs, got.NoNUMA, got.Lost = r.topology()
+	got.Machine.Nodes, got.Machine.CPUs, got.NoNUMA, got.Lost = r.readTopology()
 	var many *TooManyError
 	if errors.As(got.Lost, &many) {
 		return Reading{}, many
@@ -81,20 +83,22 @@ func Read(sys, proc fs.FS) (Reading, error) {
 	}
 	nodes := got.Machine.Nodes
 	sort.SliceStable(nodes, func(i, j int) bool { return nodes[i].ID < nodes[j].ID })
-	if err := r.finish(&got); err != nil {
+	if err := r.addMachineFacts(&got); err != nil {
 		return Reading{}, err
 	}
 	return got, nil
 }
 
-// finish adds all but the topology.
-func (r *reader) finish(got *Reading) (err error) {
+// addMachineFacts adds all but the topology.
+func (r *reader) addMachineFacts(got *Reading) (err error) {
 	got.Machine.MemoryCapacity = r.capacity
-	if got.Machine.Sockets, err = r.sockets(r.cpuinfo); err != nil {
+	got.Machine.Sockets, err = r.countSockets(r.cpuinfo)
+	if err != nil {
 		return err
 	}
 	if got.Lost == nil { // else there are no CPUs that could be off
-		if got.Machine.Offline, err = r.off(); err != nil {
+		got.Machine.Offline, err = r.offlineCPUs()
+		if err != nil {
 			return err
 		}
 	}
@@ -111,8 +115,8 @@ func (r *reader) finish(got *Reading) (err error) {
 	return nil
 }
 
-// note tells of something that was passed over.
-func (r *reader) note(format string, args ...any) {
+// addNote records something that was skipped.
+func (r *reader) addNote(format string, args ...any) {
 	const most = 100
 	if len(r.notes) < most {
 		r.notes = append(r.notes, fmt.Sprintf(format, args...))
@@ -122,8 +126,8 @@ func (r *reader) note(format string, args ...any) {
 // errEscapes is for a link that leads out of the directory that is read.
 var errEscapes = errors.New("a link leads out of the directory that is read")
 
-// reason strips from an error the path, which its user says in full.
-func reason(err error) error {
+// withoutPath strips the path from an error, so that the caller can give it in full.
+func withoutPath(err error) error {
 	var e *fs.PathError
 	if errors.As(err, &e) {
 		err = e.Err

@@ -173,7 +173,7 @@ proc/meminfo = MemTotal: 1000 kB
 proc/cpuinfo = processor : 0`)
 	got, err := read(t, dir)
 	if err != nil || !got.NoNUMA || len(got.Machine.Nodes) != 1 || got.Machine.Nodes[0].ID != -1 || got.Machine.CPUs != 2 {
-		t.Fatalf("%+v, %v", got, err)
+		t.Fatalf("got %+v, %v; want no NUMA, and one node -1 with 2 CPUs", got, err)
 	}
 	blob, err := json.Marshal(got.Machine)
 	must(t, err)

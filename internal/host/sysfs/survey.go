@@ -40,27 +40,28 @@ func Survey(sys, proc fs.FS) (Reading, error) {
 		return Reading{}, err
 	}
 	s.Machine.CPUs = len(cpus)
-	members := s.members(cpus)
+	members := s.cpusByNode(cpus)
 	if len(members) > maxNodes {
 		return Reading{}, &TooManyError{Dir: nodeDir, Limit: maxNodes}
 	}
 	for _, id := range slices.Sorted(maps.Keys(members)) {
-		s.Machine.Nodes = append(s.Machine.Nodes, s.node(id, members[id]))
+		s.Machine.Nodes = append(s.Machine.Nodes, s.surveyNode(id, members[id]))
 	}
 	if s.garbled {
 		return Read(sys, proc)
 	}
-	if s.untold > 0 {
-		s.Unknown.Cores = fmt.Errorf("this copy of /sys has the topology of %d of %d CPUs only (sos keeps 64, unless told otherwise by -k processor.max_cpu_dirs=N)",
-			len(cpus)-s.untold, len(cpus))
+	if s.withoutTopology > 0 {
+		s.Unknown.Cores = fmt.Errorf("this copy of /sys has the topology of %d of %d CPUs only "+
+			"(sos keeps 64, unless told otherwise by -k processor.max_cpu_dirs=N)",
+			len(cpus)-s.withoutTopology, len(cpus))
 	}
 	s.checkNodes()
 	s.checkHugepages()
 	s.checkCaches()
-	if err := r.finish(&s.Reading); err != nil {
+	if err := r.addMachineFacts(&s.Reading); err != nil {
 		return Reading{}, err
 	}
-	offline := append(s.Machine.Offline, slices.DeleteFunc(s.set(cpuDir+"/present"), r.online.has)...)
+	offline := append(s.Machine.Offline, slices.DeleteFunc(s.readIDList(cpuDir+"/present"), r.online.has)...)
 	slices.Sort(offline)
 	s.Machine.Offline = slices.Compact(offline)
 	return s.Reading, nil
@@ -69,27 +70,28 @@ func Survey(sys, proc fs.FS) (Reading, error) {
 type survey struct {
 	*reader
 	Reading
-	untold int // CPUs without a topology
+	withoutTopology int // CPUs without a topology
 	// garbled: the online CPUs or a node's memory were copied, but make no sense. That is
 	// evidence, not a lack of it, and counts as it does for the kubelet.
 	garbled bool
 }
 
-// copied tells content from what tar makes of a kernel's file: nothing, or padding with NULs.
-func copied(blob []byte) bool { return len(blob) > 0 && !slices.Contains(blob, 0) }
+// hasRealContent tells content from what tar makes of a kernel's file: nothing, or padding with NULs.
+func hasRealContent(blob []byte) bool { return len(blob) > 0 && !slices.Contains(blob, 0) }
 
-// first keeps the first reason why something is unknown.
-func first(reason *error, err error) { *reason = cmp.Or(*reason, err) }
+// keepFirstError keeps the first reason why something is unknown.
+func keepFirstError(reason *error, err error) { *reason = cmp.Or(*reason, err) }
 
-// set reads a list such as 0-3,8; nil if it cannot.
-func (s *survey) set(path string) []int {
+// readIDList reads a list such as 0-3,8; nil if it cannot.
+func (s *survey) readIDList(path string) []int {
 	blob, _ := readFile(s.sys, path, attributeLimit)
-	return parseSet(strings.TrimSpace(string(blob)))
+	return parseIDList(strings.TrimSpace(string(blob)))
 }
 
-func parseSet(list string) (ids []int) {
+// parseIDList accepts the same ranges as [Read] does. It returns nil for an invalid list.
+func parseIDList(list string) (ids []int) {
 	for part := range strings.SplitSeq(list, ",") {
-		from, to, ok := span(part)
+		from, to, ok := parseRange(part)
 		if !ok || to >= maxCPUs || len(ids) >= maxCPUs {
 			return nil
 		}
@@ -101,9 +103,9 @@ func parseSet(list string) (ids []int) {
 	return slices.Compact(ids)
 }
 
-// ids returns N for each entry of dir that is named prefixN.
-func (s *survey) ids(dir, prefix string) (ids []int) {
-	names, _ := readNames(s.sys, dir, maxCPUs, numbered(prefix))
+// numberedEntries returns N for each entry of dir that is named prefixN.
+func (s *survey) numberedEntries(dir, prefix string) (ids []int) {
+	names, _ := readNames(s.sys, dir, maxCPUs, matchNumbered(prefix))
 	for _, name := range names {
 		if id, err := strconv.ParseUint(name[len(prefix):], 10, 16); err == nil {
 			ids = append(ids, int(id))
@@ -114,18 +116,20 @@ func (s *survey) ids(dir, prefix string) (ids []int) {
 
 var processorLine = regexp.MustCompile(`(?m)^processor\s*:? (\d+)`)
 
+// onlineCPUs reads the online CPUs from /sys, or else from /proc/cpuinfo.
 func (s *survey) onlineCPUs() ([]int, error) {
 	blob, err := readFile(s.sys, cpuDir+"/online", attributeLimit)
 	list := strings.TrimSpace(string(blob))
-	if parseSet(list) == nil {
+	if parseIDList(list) == nil {
 		var ids []string
 		for _, m := range processorLine.FindAllSubmatch(s.cpuinfo, maxCPUs+1) {
 			ids = append(ids, string(m[1]))
 		}
 		list = strings.Join(ids, ",")
-		s.garbled = copied(blob) || err == nil && len(blob)+len(ids) == 0 // both files name no CPU
+		namesNoCPU := err == nil && len(blob)+len(ids) == 0 // neither file does
+		s.garbled = hasRealContent(blob) || namesNoCPU
 	}
-	cpus := parseSet(list)
+	cpus := parseIDList(list)
 	if cpus == nil {
 		return nil, fmt.Errorf("/sys/%s/online is missing or unreadable", cpuDir)
 	}
@@ -136,17 +140,17 @@ func (s *survey) onlineCPUs() ([]int, error) {
 func nodePath(id int) string { return fmt.Sprintf("%s/node%d", nodeDir, id) }
 func cpuPath(id int) string  { return fmt.Sprintf("%s/cpu%d", cpuDir, id) }
 
-// members returns the online CPUs of each NUMA node. The kernel says that three times: by
+// cpusByNode returns the online CPUs of each NUMA node. The kernel says that three times: by
 // links from nodes to CPUs, in cpulist, and by links from CPUs to nodes.
-func (s *survey) members(cpus []int) map[int][]int {
+func (s *survey) cpusByNode(cpus []int) map[int][]int {
 	members, nodeOf := map[int][]int{}, map[int]int{}
-	for _, id := range append(s.ids(nodeDir, "node"), s.set(nodeDir+"/online")...) {
+	for _, id := range append(s.numberedEntries(nodeDir, "node"), s.readIDList(nodeDir+"/online")...) {
 		members[id] = nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(members)) {
-		linked, listed := s.ids(nodePath(id), "cpu"), s.set(nodePath(id)+"/cpulist")
+		linked, listed := s.numberedEntries(nodePath(id), "cpu"), s.readIDList(nodePath(id)+"/cpulist")
 		if linked == nil && listed != nil && s.notes == nil {
-			s.note("/sys is a copy without the kernel's links from NUMA nodes to CPUs: these are taken from the nodes' cpulist")
+			s.addNote("/sys is a copy without the kernel's links from NUMA nodes to CPUs: these are taken from the nodes' cpulist")
 		}
 		for _, cpu := range append(linked, listed...) {
 			nodeOf[cpu] = id
@@ -156,7 +160,7 @@ func (s *survey) members(cpus []int) map[int][]int {
 	for _, cpu := range cpus {
 		if id, ok := nodeOf[cpu]; ok {
 			members[id] = append(members[id], cpu)
-		} else if ids := s.ids(cpuPath(cpu), "node"); len(ids) == 1 {
+		} else if ids := s.numberedEntries(cpuPath(cpu), "node"); len(ids) == 1 {
 			members[ids[0]] = append(members[ids[0]], cpu)
 		} else {
 			unplaced = append(unplaced, cpu)
@@ -166,66 +170,70 @@ func (s *survey) members(cpus []int) map[int][]int {
 		return members
 	}
 	err := fmt.Errorf("/sys does not show the NUMA node of CPU %d", unplaced[0])
-	if s.NoNUMA = len(members) == 0; s.NoNUMA {
+	s.NoNUMA = len(members) == 0
+	if s.NoNUMA {
 		err = errors.New("/sys shows no NUMA nodes")
 	}
 	s.Unknown.Cores, s.Unknown.Memory = err, err
 	for _, cpu := range unplaced { // its package stands in, as on a kernel without NUMA
-		id, _ := s.physical(cpuPath(cpu))
+		id, _ := s.readCoreID(cpuPath(cpu))
 		members[id.pkg] = append(members[id.pkg], cpu)
 	}
 	return members
 }
 
-func (s *survey) node(id int, cpus []int) machine.Node {
+// surveyNode reads what the copy has of a NUMA node, and records in s.Unknown what it lacks.
+func (s *survey) surveyNode(id int, cpus []int) machine.Node {
 	n, dir := machine.Node{ID: id}, nodePath(id)
 	slices.SortFunc(cpus, func(a, b int) int { return strings.Compare(strconv.Itoa(a), strconv.Itoa(b)) }) // as their links are listed
 	var cores coreList
 	for _, cpu := range cpus {
-		core, err := s.physical(cpuPath(cpu))
+		core, err := s.readCoreID(cpuPath(cpu))
 		if errors.Is(err, fs.ErrNotExist) {
-			s.untold++
+			s.withoutTopology++
 		}
 		if err != nil {
-			first(&s.Unknown.Cores, err)
-			core = physical{core: cpu, book: "unknown"} // a core of its own
+			keepFirstError(&s.Unknown.Cores, err)
+			core = coreID{core: cpu, book: "unknown"} // shares no core
 		}
 		cores.add(core, cpu)
 	}
 	n.Cores = cores.all
-	s.uncore(n.Cores)
+	s.assignUncoreCaches(n.Cores)
 	meminfo, err := readFile(s.sys, dir+"/meminfo", attributeLimit)
 	if err == nil {
 		n.Memory, err = memTotal(meminfo)
-		s.garbled = s.garbled || err != nil && copied(meminfo)
+		s.garbled = s.garbled || (err != nil && hasRealContent(meminfo))
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		first(&s.Unknown.Memory, fmt.Errorf("this copy of /sys lacks the memory of NUMA node %d", id))
+		keepFirstError(&s.Unknown.Memory, fmt.Errorf("this copy of /sys lacks the memory of NUMA node %d", id))
 	} else if err != nil {
-		first(&s.Unknown.Memory, fmt.Errorf("/sys/%s/meminfo: %w", dir, reason(err)))
+		keepFirstError(&s.Unknown.Memory, fmt.Errorf("/sys/%s/meminfo: %w", dir, withoutPath(err)))
 	}
-	n.Hugepages, err = s.hugepages(dir + "/hugepages")
-	first(&s.Unknown.Memory, err)
-	n.Distances, _ = s.distances(dir) // nil stands for unknown
+	n.Hugepages, err = s.readHugepages(dir + "/hugepages")
+	keepFirstError(&s.Unknown.Memory, err)
+	n.Distances, _ = s.readDistances(dir) // nil stands for unknown
 	return n
 }
 
-// checkNodes looks for a missing NUMA node that has no CPU to give it away.
+// checkNodes looks for a missing NUMA node that no CPU refers to.
 func (s *survey) checkNodes() {
-	count, memory := len(s.set(nodeDir+"/online")), uint64(0)
+	count, memory := len(s.readIDList(nodeDir+"/online")), uint64(0)
 	for _, n := range s.Machine.Nodes {
-		count, memory = max(count, len(n.Distances)), memory+n.Memory
+		count = max(count, len(n.Distances))
+		memory += n.Memory
 	}
-	if count > len(s.Machine.Nodes) || count == 0 && memory < s.capacity-s.capacity/100 {
-		first(&s.Unknown.Memory, errors.New("/sys does not show all NUMA nodes"))
+	lacksMemory := memory < s.capacity-s.capacity/100
+	if count > len(s.Machine.Nodes) || (count == 0 && lacksMemory) {
+		keepFirstError(&s.Unknown.Memory, errors.New("/sys does not show all NUMA nodes"))
 	}
 }
 
 var defaultPageLine = regexp.MustCompile(`Hugepagesize:\s*(\d+) kB`)
 
-// checkHugepages relies on the kernel listing every size for every node that has memory.
+// checkHugepages looks for page sizes that the copy lacks: the kernel lists every size for every node that has memory.
 func (s *survey) checkHugepages() {
-	all, _ := s.hugepages("kernel/mm/hugepages")
+	all, _ := s.readHugepages("kernel/mm/hugepages")
 	s.Unknown.PageSizes = all == nil
 	if m := defaultPageLine.FindSubmatch(s.meminfo); m != nil {
 		size, _ := strconv.ParseUint(string(m[1]), 10, 64)
@@ -240,23 +248,24 @@ func (s *survey) checkHugepages() {
 	}
 	for _, n := range s.Machine.Nodes {
 		if len(n.Hugepages) < len(sizes) && (n.Memory > 0 || len(n.Hugepages) > 0) {
-			first(&s.Unknown.Memory, fmt.Errorf("/sys does not show all hugepages of NUMA node %d", n.ID))
+			keepFirstError(&s.Unknown.Memory, fmt.Errorf("/sys does not show all hugepages of NUMA node %d", n.ID))
 		}
 	}
 }
 
-// checkCaches accepts a machine that describes no cache at all, as many virtual ones do.
+// checkCaches looks for a copy with the caches of only some cores. Many virtual machines describe none at all.
 func (s *survey) checkCaches() {
 	described, cores := 0, 0
 	for _, n := range s.Machine.Nodes {
 		for _, core := range n.Cores {
-			caches, _ := s.caches(core.Threads[0])
-			if cores++; slices.ContainsFunc(caches, func(c cache) bool { return c.level > 2 }) {
+			caches, _ := s.readCaches(core.Threads[0])
+			cores++
+			if slices.ContainsFunc(caches, func(c cache) bool { return c.level > 2 }) {
 				described++
 			}
 		}
 	}
 	if 0 < described && described < cores {
-		first(&s.Unknown.Cores, fmt.Errorf("/sys shows the shared cache of %d of %d cores only", described, cores))
+		keepFirstError(&s.Unknown.Cores, fmt.Errorf("/sys shows the shared cache of %d of %d cores only", described, cores))
 	}
 }

@@ -15,18 +15,18 @@ const (
 	cpuDir  = "devices/system/cpu"
 )
 
-// topology returns the nodes and how many CPUs the kubelet counts.
-func (r *reader) topology() (nodes []machine.Node, cpus int, noNUMA bool, err error) {
-	names, err := r.list(nodeDir, maxNodes, numbered("node"))
+// readTopology returns the nodes and how many CPUs the kubelet counts.
+func (r *reader) readTopology() (nodes []machine.Node, cpus int, noNUMA bool, err error) {
+	names, err := r.listDir(nodeDir, maxNodes, matchNumbered("node"))
 	if err != nil {
 		return nil, 0, false, err
 	}
 	if len(names) == 0 {
-		nodes, cpus, err = r.packages()
+		nodes, cpus, err = r.nodesFromPackages()
 		return nodes, cpus, true, err
 	}
 	for _, name := range names {
-		n, err := r.node(name)
+		n, err := r.readNode(name)
 		if err != nil {
 			return nil, 0, false, err
 		}
@@ -38,28 +38,29 @@ func (r *reader) topology() (nodes []machine.Node, cpus int, noNUMA bool, err er
 	return nodes, cpus, false, nil
 }
 
-// list is a glob: what cannot be read has no entries.
-func (r *reader) list(dir string, limit int, keep func(string) bool) ([]string, error) {
+// listDir returns the matching names in dir. As with cadvisor's glob, an unreadable directory is empty.
+func (r *reader) listDir(dir string, limit int, keep func(string) bool) ([]string, error) {
 	names, err := readNames(r.sys, dir, limit, keep)
 	var many *TooManyError
 	if errors.As(err, &many) {
 		return nil, err
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		r.note("/sys/%s: %v: taken for empty", dir, reason(err))
+		r.addNote("/sys/%s: %v: taken for empty", dir, withoutPath(err))
 	}
 	return names, nil
 }
 
-func (r *reader) node(name string) (n machine.Node, err error) {
+func (r *reader) readNode(name string) (n machine.Node, err error) {
 	dir := nodeDir + "/" + name
-	if n.ID, err = leadingNumber(name, "node"); err != nil {
+	n.ID, err = leadingNumber(name, "node")
+	if err != nil {
 		return n, fmt.Errorf("/sys/%s: no number of a node", dir)
 	}
 	if n.ID > math.MaxInt32 {
 		return n, &TooManyError{Dir: "/sys/" + dir, Limit: maxNodes, number: true}
 	}
-	paths, err := r.list(dir, maxCPUs, numbered("cpu"))
+	paths, err := r.listDir(dir, maxCPUs, matchNumbered("cpu"))
 	if err != nil {
 		return n, err
 	}
@@ -67,25 +68,28 @@ func (r *reader) node(name string) (n machine.Node, err error) {
 		paths[i] = dir + "/" + cpu
 	}
 	if len(paths) > 0 {
-		if n.Cores, err = r.cores(paths); err != nil {
+		n.Cores, err = r.readCores(paths)
+		if err != nil {
 			return n, err
 		}
 	}
-	r.uncore(n.Cores)
-	if n.Memory, err = r.nodeMemory(dir); err != nil {
+	r.assignUncoreCaches(n.Cores)
+	n.Memory, err = r.nodeMemory(dir)
+	if err != nil {
 		return n, err
 	}
-	if n.Hugepages, err = r.hugepages(dir + "/hugepages"); err != nil {
+	n.Hugepages, err = r.readHugepages(dir + "/hugepages")
+	if err != nil {
 		return n, err
 	}
-	n.Distances, err = r.distances(dir)
+	n.Distances, err = r.readDistances(dir)
 	return n, err
 }
 
-// packages makes a node of each processor package. All CPUs are counted here,
-// also those that are off.
-func (r *reader) packages() ([]machine.Node, int, error) {
-	names, err := r.list(cpuDir, maxCPUs, numbered("cpu"))
+// nodesFromPackages makes a node of each processor package. All CPUs are counted here,
+// also those that are offline.
+func (r *reader) nodesFromPackages() ([]machine.Node, int, error) {
+	names, err := r.listDir(cpuDir, maxCPUs, matchNumbered("cpu"))
 	if err != nil {
 		return nil, 0, err
 	}
@@ -96,11 +100,11 @@ func (r *reader) packages() ([]machine.Node, int, error) {
 	var ids []int
 	for _, name := range names {
 		path := cpuDir + "/" + name
-		topology := r.enter(path + "/topology")
-		id, err := topology.number("physical_package_id")
-		topology.leave()
+		topology := r.openAttributes(path + "/topology")
+		id, err := topology.readInt("physical_package_id")
+		topology.close()
 		if errors.Is(err, fs.ErrNotExist) {
-			r.note("/sys/%s: no physical_package_id: left out", path)
+			r.addNote("/sys/%s: no physical_package_id: left out", path)
 			continue
 		}
 		if err != nil {
@@ -115,10 +119,11 @@ func (r *reader) packages() ([]machine.Node, int, error) {
 	slices.Sort(ids)
 	for _, id := range ids {
 		n := machine.Node{ID: id}
-		if n.Cores, err = r.cores(of[id]); err != nil {
+		n.Cores, err = r.readCores(of[id])
+		if err != nil {
 			return nil, 0, err
 		}
-		r.uncore(n.Cores)
+		r.assignUncoreCaches(n.Cores)
 		nodes = append(nodes, n)
 	}
 	return nodes, len(names), nil

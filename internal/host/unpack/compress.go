@@ -18,7 +18,8 @@ import (
 // MaxWindow bounds the history that a decompressor keeps. It is that of xz -9.
 const MaxWindow = 64 << 20
 
-var errWindow = fmt.Errorf("decompressing it needs more than the limit of %d MiB: decompress it into a pipe, and name - in its place", MaxWindow>>20)
+var errWindow = fmt.Errorf("decompressing it needs more than the limit of %d MiB: "+
+	"decompress it into a pipe, and name - in its place", MaxWindow>>20)
 
 func decompress(in *bufio.Reader, kind sniff.Kind) (plain io.Reader, err error) {
 	switch kind {
@@ -95,7 +96,8 @@ func (g *gzipReader) Read(p []byte) (n int, err error) {
 		g.z.Multistream(false)
 	}
 	if g.err == nil {
-		if n, g.err = g.z.Read(p); g.err == io.EOF {
+		n, g.err = g.z.Read(p)
+		if g.err == io.EOF {
 			return n, nil
 		}
 	}

@@ -110,7 +110,7 @@ func (t *tarReader) NextArchive() error {
 		block, err := t.in.Peek(512)
 		switch {
 		case sniff.Guess(block) == sniff.Tar:
-			t.Reader = tar.NewReader(unended{t.in})
+			t.Reader = tar.NewReader(noEOFReader{t.in})
 			return nil
 		case len(bytes.Trim(block, "\x00")) > 0:
 			return ErrTrailing
@@ -121,11 +121,11 @@ func (t *tarReader) NextArchive() error {
 	}
 }
 
-// unended makes the end of the input an error. Package tar does not insist on the marker
+// noEOFReader makes the end of the input an error. Package tar does not insist on the marker
 // at the end of an archive, but nothing else shows that one was cut between two files.
-type unended struct{ io.Reader }
+type noEOFReader struct{ io.Reader }
 
-func (u unended) Read(p []byte) (int, error) {
+func (u noEOFReader) Read(p []byte) (int, error) {
 	n, err := u.Reader.Read(p)
 	if err == io.EOF {
 		err = io.ErrUnexpectedEOF

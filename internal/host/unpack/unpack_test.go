@@ -76,7 +76,7 @@ func TestFormats(t *testing.T) {
 func TestJoined(t *testing.T) {
 	for name, blob := range samples(t, "*.tar.*") {
 		if got, err := list(section(slices.Concat(blob, blob))); got != members+members || err != nil {
-			t.Errorf("%s: %q, %v", name, got, err)
+			t.Errorf("%s: got %q, %v; want its members twice", name, got, err)
 		}
 		if got, err := list(section(append(blob, "and something else"...))); got != members || err == nil {
 			t.Errorf("%s with trailing text: %q, %v", name, got, err)
@@ -87,7 +87,7 @@ func TestJoined(t *testing.T) {
 func TestWindowLimit(t *testing.T) {
 	for name, blob := range samples(t, "window/*") {
 		if _, err := list(section(blob)); err != errWindow {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, errWindow)
 		}
 	}
 }

@@ -31,6 +31,7 @@ type zipReader struct {
 	content io.ReadCloser // of current; opened by the first Read
 }
 
+// bufferZip reads a zip archive from a stream, which cannot seek to the index.
 func bufferZip(src io.Reader) (Reader, error) {
 	blob, err := io.ReadAll(io.LimitReader(src, maxPipedZip+1))
 	if err != nil {
@@ -80,7 +81,8 @@ type indexReader struct {
 func (r *indexReader) ReadAt(p []byte, offset int64) (int, error) {
 	n, err := r.ReaderAt.ReadAt(p, offset)
 	if !r.done {
-		if r.cost += n + indexCost*bytes.Count(p[:n], []byte("PK\x01\x02")); r.cost > MaxZipIndex {
+		r.cost += n + indexCost*bytes.Count(p[:n], []byte("PK\x01\x02"))
+		if r.cost > MaxZipIndex {
 			return 0, errZipIndex
 		}
 	}
@@ -92,7 +94,8 @@ func (z *zipReader) Next() (*tar.Header, error) {
 		// The checksum is verified by the read that meets the end.
 		_, err := z.Read(make([]byte, 1))
 		z.content.Close()
-		if z.content = nil; err != nil && err != io.EOF {
+		z.content = nil
+		if err != nil && err != io.EOF {
 			return nil, err
 		}
 	}
@@ -100,7 +103,8 @@ func (z *zipReader) Next() (*tar.Header, error) {
 		return nil, io.EOF
 	}
 	f := z.left[0]
-	z.current, z.left[0] = f, nil
+	z.current = f
+	z.left[0] = nil // frees its part of the index
 	z.left = z.left[1:]
 	h := &tar.Header{Name: f.Name, Mode: int64(f.Mode().Perm()), ModTime: f.Modified}
 	switch mode := f.Mode(); {
@@ -120,7 +124,8 @@ func (z *zipReader) Next() (*tar.Header, error) {
 
 func (z *zipReader) Read(p []byte) (n int, err error) {
 	if z.content == nil {
-		if z.content, err = z.current.Open(); err != nil {
+		z.content, err = z.current.Open()
+		if err != nil {
 			return 0, fmt.Errorf("%q: %w", z.current.Name, err)
 		}
 	}
