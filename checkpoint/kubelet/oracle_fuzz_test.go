@@ -20,11 +20,11 @@ func FuzzKubelets(f *testing.F) {
 	if dir == "" {
 		f.Skip("CKPT_ORACLES is not set")
 	}
-	court, err := oracle.Open(dir)
+	kubelets, err := oracle.Open(dir)
 	if err != nil {
 		f.Fatal(err)
 	}
-	f.Cleanup(func() { court.Close() })
+	f.Cleanup(func() { kubelets.Close() })
 	var pool [][]byte
 	add := func(j judged) {
 		if blob := j.Blob(); len(blob) > 0 && len(blob) < 4<<10 {
@@ -62,7 +62,7 @@ func FuzzKubelets(f *testing.F) {
 		if v.Damage != nil && v.Damage.Reason == DamageCPUs {
 			return // a kubelet fills its memory with them
 		}
-		answers, deaths, err := court.Restore([]oracle.Case{{Kind: kind, Policy: j.Policy, Blob: blob}})
+		answers, deaths, err := kubelets.Restore([]oracle.Case{{Kind: kind, Policy: j.Policy, Blob: blob}})
 		if err != nil || len(deaths) > 0 {
 			t.Fatal(err, deaths)
 		}
@@ -210,11 +210,11 @@ func TestRecord(t *testing.T) {
 	if dir == "" {
 		t.Skip("CKPT_ORACLES is not set")
 	}
-	court, err := oracle.Open(dir)
+	kubelets, err := oracle.Open(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer court.Close()
+	defer kubelets.Close()
 	index := goldensByWriter(t)
 	files, _ := filepath.Glob(filepath.Join(testdata, "mutations", "*.jsonl.gz"))
 	for _, file := range files {
@@ -231,7 +231,7 @@ func TestRecord(t *testing.T) {
 			}
 			cases = append(cases, c, was)
 		}
-		answers, deaths, err := court.Restore(cases)
+		answers, deaths, err := kubelets.Restore(cases)
 		if err != nil || len(deaths) > 0 {
 			t.Fatal(err, deaths)
 		}

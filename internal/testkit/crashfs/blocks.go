@@ -20,9 +20,9 @@ type content struct {
 	mode fs.FileMode
 }
 
-// contents lists what a file may hold: what it held at its last sync, after any
+// possibleContents lists what a file may hold: what it held at its last sync, after any
 // write since, or a mixture.
-func (o Outcomes) contents(synced *node, p *pending) []content {
+func (o Outcomes) possibleContents(synced *node, p *pending) []content {
 	all := []content{{synced.data, synced.mode}}
 	for i, v := range p.versions {
 		all = append(all, content{v, p.modes[i]})

@@ -25,9 +25,9 @@ type FS struct {
 var _ afero.Fs = (*FS)(nil)
 
 // New returns an empty file system.
-func New() *FS { return at(newTree(), rootIno) }
+func New() *FS { return newFromTree(newTree(), rootIno) }
 
-func at(t tree, last int) *FS {
+func newFromTree(t tree, last int) *FS {
 	return &FS{base: t, live: maps.Clone(t), next: last}
 }
 

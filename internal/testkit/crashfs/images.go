@@ -39,13 +39,13 @@ func (f *FS) Images(m Model, o Outcomes) iter.Seq[Image] {
 		var acked []any
 		for i := 0; ; i++ {
 			seen := map[string]bool{}
-			for t := range d.states(m, o) {
+			for t := range d.possibleStates(m, o) {
 				key := t.key()
 				if seen[key] {
 					continue
 				}
 				seen[key] = true
-				if !yield(Image{i, at(t, f.next), slices.Clip(acked)}) {
+				if !yield(Image{i, newFromTree(t, f.next), slices.Clip(acked)}) {
 					return
 				}
 			}
@@ -61,16 +61,16 @@ func (f *FS) Images(m Model, o Outcomes) iter.Seq[Image] {
 	}
 }
 
-// states lists what the disk may hold now, with repetitions.
-func (d *disk) states(m Model, o Outcomes) iter.Seq[tree] {
+// possibleStates lists what the disk may hold now, with repetitions.
+func (d *disk) possibleStates(m Model, o Outcomes) iter.Seq[tree] {
 	switch m {
 	case Synced:
 		return func(yield func(tree) bool) { yield(maps.Clone(d.durable)) }
 	case Prefix:
-		return d.prefixes
+		return d.yieldPrefixes
 	}
 	return func(yield func(tree) bool) {
-		inos := d.dirty()
+		inos := d.dirtyInodes()
 		for keep := range 1 << len(d.entries) {
 			t := maps.Clone(d.durable)
 			for i, c := range d.entries {
@@ -83,31 +83,31 @@ func (d *disk) states(m Model, o Outcomes) iter.Seq[tree] {
 				reach := t.reachable()
 				here = slices.DeleteFunc(slices.Clone(inos), func(ino int) bool { return !reach[ino] })
 			}
-			if !d.mix(t, here, o, yield) {
+			if !d.yieldMixtures(t, here, o, yield) {
 				return
 			}
 		}
 	}
 }
 
-// mix goes through all combinations of contents of the files that are dirty.
-func (d *disk) mix(t tree, inos []int, o Outcomes, yield func(tree) bool) bool {
+// yieldMixtures goes through all combinations of contents of the files that are dirty.
+func (d *disk) yieldMixtures(t tree, inos []int, o Outcomes, yield func(tree) bool) bool {
 	if len(inos) == 0 {
 		return yield(maps.Clone(t))
 	}
 	ino := inos[0]
-	for _, c := range o.contents(d.durable[ino], d.files[ino]) {
+	for _, c := range o.possibleContents(d.durable[ino], d.files[ino]) {
 		n := t.edit(ino)
 		n.data, n.mode = c.data, c.mode
-		if !d.mix(t, inos[1:], o, yield) {
+		if !d.yieldMixtures(t, inos[1:], o, yield) {
 			return false
 		}
 	}
 	return true
 }
 
-// prefixes keeps everything up to some step, and what is durable anyway.
-func (d *disk) prefixes(yield func(tree) bool) {
+// yieldPrefixes keeps everything up to some step, and what is durable anyway.
+func (d *disk) yieldPrefixes(yield func(tree) bool) {
 	for step := range d.step + 1 {
 		t := maps.Clone(d.durable)
 		for _, c := range d.entries {
@@ -129,7 +129,7 @@ func (d *disk) prefixes(yield func(tree) bool) {
 	}
 }
 
-func (d *disk) dirty() []int {
+func (d *disk) dirtyInodes() []int {
 	inos := make([]int, 0, len(d.files))
 	for ino := range d.files {
 		inos = append(inos, ino)

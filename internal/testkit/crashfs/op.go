@@ -61,10 +61,10 @@ func (o Op) apply(t tree) {
 		t.edit(o.Dir).kids[o.Name] = o.Ino
 	case Write:
 		n := t.edit(o.Ino)
-		n.data = written(n.data, o.Off, o.Data)
+		n.data = afterWrite(n.data, o.Off, o.Data)
 	case Truncate:
 		n := t.edit(o.Ino)
-		n.data = resized(n.data, o.Off)
+		n.data = afterResize(n.data, o.Off)
 	case Chmod:
 		t.edit(o.Ino).mode = o.Mode
 	case Rename:
@@ -75,7 +75,7 @@ func (o Op) apply(t tree) {
 	}
 }
 
-func written(old []byte, off int64, data []byte) []byte {
+func afterWrite(old []byte, off int64, data []byte) []byte {
 	size := max(int64(len(old)), off+int64(len(data)))
 	b := make([]byte, size)
 	copy(b, old)
@@ -83,7 +83,7 @@ func written(old []byte, off int64, data []byte) []byte {
 	return b
 }
 
-func resized(old []byte, size int64) []byte {
+func afterResize(old []byte, size int64) []byte {
 	b := make([]byte, size)
 	copy(b, old)
 	return b

@@ -89,7 +89,7 @@ func build(t *testing.T, texts map[string]string) string {
 	cmd := exec.Command("go", args...)
 	cmd.Dir = root
 	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("the Go blocks must build, but got %v\n%s", err, out)
 	}
 	return bin
 }
@@ -109,7 +109,7 @@ func runGo(t *testing.T, bin string, b block) {
 	cmd.Dir = root
 	out, err := cmd.Output()
 	if err != nil {
-		t.Errorf("%s: %v\n%s", b, err, out)
+		t.Errorf("%s: got %v, want exit code 0\n%s", b, err, out)
 	}
 	if got := splitLines(string(out)); !slices.Equal(got, want) {
 		t.Errorf("%s prints\n%s\nthe document says\n%s", b, strings.Join(got, "\n"), strings.Join(want, "\n"))

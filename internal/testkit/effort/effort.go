@@ -34,7 +34,8 @@ func Sample[T any](all []T) (some []T) {
 // RelaxGC trades memory for time. Tests allocate much and keep little, so by default the
 // collector runs after every few megabytes. Call it from TestMain; benchmarks keep the default.
 func RelaxGC() {
-	if flag.Parse(); flag.Lookup("test.bench").Value.String() != "" {
+	flag.Parse()
+	if flag.Lookup("test.bench").Value.String() != "" {
 		return
 	}
 	debug.SetGCPercent(1000)

@@ -106,8 +106,8 @@ func (f *FS) Fired() int {
 	return f.fired
 }
 
-// meet notes a call and returns the rule that it falls under, or nil.
-func (f *FS) meet(call Call, name string) *Rule {
+// recordAndMatch notes a call and returns the rule that it falls under, or nil.
+func (f *FS) recordAndMatch(call Call, name string) *Rule {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.calls = append(f.calls, Seen{call, name})
@@ -118,7 +118,7 @@ func (f *FS) meet(call Call, name string) *Rule {
 		}
 		f.count[i]++
 		from := max(r.From, 1)
-		if n := f.count[i]; n == from || n > from && (r.To < 0 || n <= r.To) {
+		if n := f.count[i]; n == from || (n > from && (r.To < 0 || n <= r.To)) {
 			f.fired++
 			return r
 		}
@@ -131,13 +131,13 @@ func (r *Rule) matches(call Call, name string) bool {
 		return false
 	}
 	ok, err := path.Match(r.Path, filepath.Base(name))
-	return r.Path == "" || ok && err == nil
+	return r.Path == "" || (ok && err == nil)
 }
 
-// around makes a call, or fails in its place. wrap gives a bare errno the form
+// intercept makes a call, or fails in its place. wrap gives a bare errno the form
 // in which the real call reports it.
-func (f *FS) around(call Call, name string, wrap func(error) error, do func() error) error {
-	r := f.meet(call, name)
+func (f *FS) intercept(call Call, name string, wrap func(error) error, do func() error) error {
+	r := f.recordAndMatch(call, name)
 	switch {
 	case r == nil:
 		return do()

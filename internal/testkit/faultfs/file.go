@@ -21,8 +21,8 @@ type openFile struct {
 
 type descriptor interface{ Fd() uintptr }
 
-// either picks the name of a call on this file.
-func (h *file) either(file, dir Call) Call {
+// callName picks the name of a call on this file.
+func (h *file) callName(file, dir Call) Call {
 	if h.dir {
 		return dir
 	}
@@ -30,15 +30,15 @@ func (h *file) either(file, dir Call) Call {
 }
 
 func (h *file) do(call Call, do func() error) error {
-	return h.fs.around(call, h.Name(), pathError(string(call), h.Name()), do)
+	return h.fs.intercept(call, h.Name(), pathError(string(call), h.Name()), do)
 }
 
-func (h *file) Sync() error { return h.do(h.either(Sync, SyncDir), h.File.Sync) }
+func (h *file) Sync() error { return h.do(h.callName(Sync, SyncDir), h.File.Sync) }
 
 // Close closes the file even if it reports a failure, as close(2) does.
 func (h *file) Close() error {
-	call := h.either(Close, CloseDir)
-	r := h.fs.meet(call, h.Name())
+	call := h.callName(Close, CloseDir)
+	r := h.fs.recordAndMatch(call, h.Name())
 	if r != nil && r.Do != nil && !r.After {
 		r.Do()
 	}
@@ -74,13 +74,13 @@ func (h *file) Readdir(count int) (infos []fs.FileInfo, err error) {
 
 // Read may fail, or with Short read half of what was asked for, or with Short
 // and an error both.
-func (h *file) Read(p []byte) (int, error) { return h.move(Read, p, h.File.Read) }
+func (h *file) Read(p []byte) (int, error) { return h.transfer(Read, p, h.File.Read) }
 
 // Write may do the same.
-func (h *file) Write(p []byte) (int, error) { return h.move(Write, p, h.File.Write) }
+func (h *file) Write(p []byte) (int, error) { return h.transfer(Write, p, h.File.Write) }
 
-func (h *file) move(call Call, p []byte, do func([]byte) (int, error)) (int, error) {
-	r := h.fs.meet(call, h.Name())
+func (h *file) transfer(call Call, p []byte, do func([]byte) (int, error)) (int, error) {
+	r := h.fs.recordAndMatch(call, h.Name())
 	if r == nil {
 		return do(p)
 	}

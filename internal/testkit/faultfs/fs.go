@@ -34,7 +34,7 @@ func (f *FS) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, erro
 		call = OpenDir
 	}
 	var inner afero.File
-	err := f.around(call, name, pathError("open", name), func() (err error) {
+	err := f.intercept(call, name, pathError("open", name), func() (err error) {
 		inner, err = f.inner.OpenFile(name, flag, perm)
 		return err
 	})
@@ -53,32 +53,32 @@ func (f *FS) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, erro
 
 // Mkdir may fail.
 func (f *FS) Mkdir(name string, perm fs.FileMode) error {
-	return f.around(Mkdir, name, pathError("mkdir", name), func() error { return f.inner.Mkdir(name, perm) })
+	return f.intercept(Mkdir, name, pathError("mkdir", name), func() error { return f.inner.Mkdir(name, perm) })
 }
 
 // MkdirAll may fail before it makes anything.
 func (f *FS) MkdirAll(name string, perm fs.FileMode) error {
-	return f.around(Mkdir, name, pathError("mkdir", name), func() error { return f.inner.MkdirAll(name, perm) })
+	return f.intercept(Mkdir, name, pathError("mkdir", name), func() error { return f.inner.MkdirAll(name, perm) })
 }
 
 // Remove may fail.
 func (f *FS) Remove(name string) error {
-	return f.around(Remove, name, pathError("remove", name), func() error { return f.inner.Remove(name) })
+	return f.intercept(Remove, name, pathError("remove", name), func() error { return f.inner.Remove(name) })
 }
 
 // RemoveAll may fail before it removes anything.
 func (f *FS) RemoveAll(name string) error {
-	return f.around(Remove, name, pathError("remove", name), func() error { return f.inner.RemoveAll(name) })
+	return f.intercept(Remove, name, pathError("remove", name), func() error { return f.inner.RemoveAll(name) })
 }
 
 // Rename may fail.
 func (f *FS) Rename(from, to string) error {
-	return f.around(Rename, from, linkError("rename", from, to), func() error { return f.inner.Rename(from, to) })
+	return f.intercept(Rename, from, linkError("rename", from, to), func() error { return f.inner.Rename(from, to) })
 }
 
 // Stat may fail.
 func (f *FS) Stat(name string) (info fs.FileInfo, err error) {
-	err = f.around(Stat, name, pathError("stat", name), func() error {
+	err = f.intercept(Stat, name, pathError("stat", name), func() error {
 		info, err = f.inner.Stat(name)
 		return err
 	})
@@ -87,7 +87,7 @@ func (f *FS) Stat(name string) (info fs.FileInfo, err error) {
 
 // LstatIfPossible may fail.
 func (f *FS) LstatIfPossible(name string) (info fs.FileInfo, ok bool, err error) {
-	err = f.around(Stat, name, pathError("lstat", name), func() error {
+	err = f.intercept(Stat, name, pathError("lstat", name), func() error {
 		if l, is := f.inner.(afero.Lstater); is {
 			info, ok, err = l.LstatIfPossible(name)
 		} else {
@@ -100,12 +100,12 @@ func (f *FS) LstatIfPossible(name string) (info fs.FileInfo, ok bool, err error)
 
 // Chmod may fail.
 func (f *FS) Chmod(name string, mode fs.FileMode) error {
-	return f.around(Chmod, name, pathError("chmod", name), func() error { return f.inner.Chmod(name, mode) })
+	return f.intercept(Chmod, name, pathError("chmod", name), func() error { return f.inner.Chmod(name, mode) })
 }
 
 // Chown may fail.
 func (f *FS) Chown(name string, uid, gid int) error {
-	return f.around(Chown, name, pathError("chown", name), func() error { return f.inner.Chown(name, uid, gid) })
+	return f.intercept(Chown, name, pathError("chown", name), func() error { return f.inner.Chown(name, uid, gid) })
 }
 
 // Chtimes never fails of itself.

@@ -87,7 +87,8 @@ func (p *Program) start() error {
 	p.cmd.Stderr = os.Stderr
 	p.cmd.Env = append(os.Environ(), "GOGC=400")
 	var err error
-	if p.in, err = p.cmd.StdinPipe(); err != nil {
+	p.in, err = p.cmd.StdinPipe()
+	if err != nil {
 		return err
 	}
 	out, err := p.cmd.StdoutPipe()

@@ -22,8 +22,8 @@ var kinds = []interface {
 	Gates() release.Gates
 }{cpumanager.Kind{}, memorymanager.Kind{}, devicemanager.Kind{}, dra.Kind{}, allocation.Kind{}}
 
-// releases returns those whose oracle is in dir, oldest first.
-func releases(dir string) (found []release.Minor) {
+// releasesIn returns those whose oracle is in dir, oldest first.
+func releasesIn(dir string) (found []release.Minor) {
 	for _, r := range release.All() {
 		if _, err := os.Stat(filepath.Join(dir, "oracle-"+r.String())); err == nil {
 			found = append(found, r.Minor)
@@ -32,9 +32,9 @@ func releases(dir string) (found []release.Minor) {
 	return found
 }
 
-// settings returns the kubelet of a release with each setting of the gates under
+// gateVariants returns the kubelet of a release with each setting of the gates under
 // which it may read a file of this kind in another way; none if it has no such file.
-func settings(m release.Minor, kind string) []release.Kubelet {
+func gateVariants(m release.Minor, kind string) []release.Kubelet {
 	for _, k := range kinds {
 		if k.Name() == kind && k.Files()[0].Span.From <= m {
 			return release.Settings(m, k.Gates())

@@ -45,7 +45,8 @@ func New(dir, fsType, options string) (*Disk, error) {
 	if _, err := run("mkfs."+fsType, "-q", image); err != nil {
 		return nil, err
 	}
-	if d.loop, err = run("losetup", "--find", "--show", image); err != nil {
+	d.loop, err = run("losetup", "--find", "--show", image)
+	if err != nil {
 		return nil, err
 	}
 	if err := d.remount(); err != nil {

@@ -19,7 +19,7 @@ func Command(role string, values ...string) (*exec.Cmd, error) {
 	cmd := exec.Command(self)
 	cmd.Env = append(os.Environ(), role+"="+strconv.Itoa(len(values)))
 	for i, value := range values {
-		cmd.Env = append(cmd.Env, variable(role, i)+"="+value)
+		cmd.Env = append(cmd.Env, envName(role, i)+"="+value)
 	}
 	return cmd, nil
 }
@@ -32,9 +32,9 @@ func Values(role string) (values []string, ok bool) {
 		return nil, false
 	}
 	for i := range n {
-		values = append(values, os.Getenv(variable(role, i)))
+		values = append(values, os.Getenv(envName(role, i)))
 	}
 	return values, true
 }
 
-func variable(role string, i int) string { return role + "_" + strconv.Itoa(i) }
+func envName(role string, i int) string { return role + "_" + strconv.Itoa(i) }

@@ -56,13 +56,13 @@ func play(t *testing.T, releases ...string) (dir string) {
 	return dir
 }
 
-func TestCourt(t *testing.T) {
+func TestPool(t *testing.T) {
 	c, err := Open(play(t, "1.32", "1.37"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	answers, deaths, err := c.Restore([]Case{
+	answers, crashes, err := c.Restore([]Case{
 		{Kind: "cpu", Blob: []byte("a")},
 		{Kind: "allocated", Blob: []byte("deadly")},
 		{Kind: "allocated", Blob: nil},
@@ -70,8 +70,8 @@ func TestCourt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(deaths) != 2 || !errors.Is(deaths[0], ErrDied) {
-		t.Errorf("deaths %v, want one of each release", deaths)
+	if len(crashes) != 2 || !errors.Is(crashes[0], ErrDied) {
+		t.Errorf("crashes %v, want one of each release", crashes)
 	}
 	got := make([]map[string]string, len(answers))
 	for i := range answers {
