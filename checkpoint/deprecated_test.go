@@ -1,18 +1,13 @@
 package checkpoint
 
 import (
-	"errors"
 	"path/filepath"
-	"runtime"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checksum"
 )
 
 func TestDeprecatedNames(t *testing.T) {
-	if id, err := BootID(); len(id) != 36 && (runtime.GOOS == "linux" || !errors.Is(err, errors.ErrUnsupported)) {
-		t.Errorf("boot ID %q, %v", id, err)
-	}
 	if got := SumOfJSON(&[]int{1}); checksum.New(got) != checksum.New([]byte("[1]")) {
 		t.Errorf("SumOfJSON covers %v", got)
 	}

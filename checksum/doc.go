@@ -1,5 +1,8 @@
 // Package checksum computes the sums that guard a kubelet's checkpoint files.
 //
+// Most programs need only [New] and [Checksum.Verify]. They are the kubelet's functions, and
+// take any value. Add [Names] when you rename or move a type that a stored sum covers.
+//
 // The kubelet does not sum the bytes of a file. It prints the decoded Go value as text and
 // sums that:
 //
@@ -9,8 +12,6 @@
 // different values can have one text; and 32 bits detect accidents, not intent. Newer
 // formats sum one string (see [OfString]), those of dynamic resource allocation bytes (see
 // [CRC32]).
-//
-// [New] and [Checksum.Verify] are the kubelet's functions, and take any value.
 //
 // [Dump] and [Sum] print types under other names if need be (see [Names]). For a value
 // whose text is endless or can differ between processes, such as one with an open channel or

@@ -1,10 +1,12 @@
 // Package kubelet reads the checkpoint files in which a kubelet keeps the CPUs, memory,
 // devices, claims and resources of its pods, and says what each release makes of them.
 //
+// Most programs need only one of [ReadCPU], [ReadMemory], [ReadDevices], [ReadDRA] and
+// [ReadAllocated], which return what a file of any version says.
+//
 // [Judge] answers for a file: which version it is, whether its checksum matches, what
-// the kubelet of each release does with it, and what is wrong in it. [ReadCPU] and its like
-// return what a file says, [Diagnose] what may have happened to a damaged one, and [Encode]
-// writes one.
+// the kubelet of each release does with it, and what is wrong in it. [Diagnose] says what
+// may have happened to a damaged one, and [Encode] writes one.
 //
 // The functions do no I/O and accept any bytes. The same bytes and options give the same
 // answer, unless a context ends a search early. Tests compare the answers with real kubelets.

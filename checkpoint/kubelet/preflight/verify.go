@@ -2,6 +2,9 @@
 // their CPUs, memory and devices. [Verify] is the command ckpt verify as a call, for upgrade
 // controllers and node agents.
 //
+// A program needs only [Verify], its [Options] and its [Result]. The many deprecated names are
+// kept for older programs.
+//
 // It changes nothing on the node. Missing evidence makes an answer unknown where it matters, but
 // a copy without any trace of containers is judged by its state files; see [Result.Gaps]. A problem
 // that is certain without that evidence is still reported. It checks what the kubelet's state
