@@ -13,7 +13,7 @@ import (
 type Reading struct {
 	Format string // "device/v1"
 	// State is StateOK, StateUnsigned (no sum protects the file, as in some that
-	// kubelets accept) or StateCorrupt; then the error says so, too.
+	// kubelets accept), or that of the error.
 	State State
 	// Findings are what Judge has to say of the file: good bytes can say what is
 	// impossible, such as a CPU that two containers have.
@@ -25,7 +25,7 @@ type Reading struct {
 type ReadError struct {
 	Kind    Kind   // what was asked for
 	Format  string // what it is, if that is known
-	State   State  // StateCorrupt, StateDamaged or StateOther
+	State   State  // StateCorrupt, StateUnverifiable, StateDamaged or StateOther
 	Damage  *Damage
 	Problem string // the sentence, without the kind
 }
@@ -39,7 +39,7 @@ func (e *ReadError) Error() string {
 }
 
 // Is matches the corruption errors of packages checksum and checkpoint if the
-// file's sum does not fit.
+// file is corrupt.
 func (e *ReadError) Is(target error) bool {
 	return e.State == StateCorrupt && checksum.CorruptCheckpointError{}.Is(target)
 }
@@ -57,8 +57,9 @@ func (e *ReadError) Is(target error) bool {
 // left" looks at Reading.State.
 //
 // A field that no known kubelet writes is not in what is returned; it is named in
-// Reading.Findings, as "unknown-field", and not an error. It is no sign of damage if
-// the sum fits: then a kubelet that came later, or another program, has added it.
+// Reading.Findings, as "unknown-field". If the sum fits, that is no error. If the sum
+// may cover the field, it cannot be checked: the state is returned together with a
+// *ReadError whose State is [StateUnverifiable], and which is no corruption error.
 //
 // They are pure functions of the bytes, like Judge, and accept any input. A
 // kubelet may be about to replace the file that was read; it replaces it as a
@@ -94,6 +95,11 @@ func read[T any](k Kind, blob []byte) (*T, Reading, error) {
 	if v.wrongKind() {
 		r.Format = ""
 	}
+	if i := v.indexOf(finding.Unverifiable); i >= 0 && v.State == StateCorrupt {
+		r.State = StateUnverifiable
+		why := fmt.Sprintf("its checksum cannot be verified, as it may cover the unknown field %.200q", v.Findings[i].Path)
+		return st, r, &ReadError{Kind: k, Format: r.Format, State: r.State, Problem: why}
+	}
 	e := &ReadError{Kind: k, Format: r.Format, State: v.State, Damage: v.Damage, Problem: problem(&v)}
 	if v.State != StateCorrupt {
 		st = nil
@@ -125,6 +131,9 @@ func problem(v *Verdict) string {
 }
 
 // wrongKind reports whether the file is a good one of another kind.
-func (v *Verdict) wrongKind() bool {
-	return slices.ContainsFunc(v.Findings, func(f Finding) bool { return f.Code == finding.WrongKind.Code })
+func (v *Verdict) wrongKind() bool { return v.indexOf(finding.WrongKind) >= 0 }
+
+// indexOf returns the index of the first finding with the code of row, or -1.
+func (v *Verdict) indexOf(row finding.Row) int {
+	return slices.IndexFunc(v.Findings, func(f Finding) bool { return f.Code == row.Code })
 }

@@ -57,6 +57,11 @@ const (
 	StateUnreadable = State("unreadable") // the file could not be read; set by the program that reads files
 )
 
+// StateUnverifiable is what [ReadCPU] and its like report in place of StateCorrupt if the checksum
+// may cover a field that no known kubelet writes. The file may be intact or not. A [Verdict]
+// never has this state: it answers for known kubelets, to which the file is corrupt.
+const StateUnverifiable = State("unverifiable")
+
 // Severities of findings.
 const (
 	SeverityError   = finding.Error

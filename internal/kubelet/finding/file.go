@@ -57,6 +57,13 @@ var (
 	HalvesDiffer     = Row{"halves-differ", Warning, "the legacy half and the data half say different things", legacy}
 )
 
+// A checksum that does not match, in a file with a field that no known kubelet writes.
+var (
+	MismatchWithNewField = Mismatch.Hinting("a newer or patched kubelet may have written the file: use that kubelet, or a newer ckpt; otherwise " + Fix)
+	Unverifiable         = Row{"checksum-unverifiable", Warning, "the checksum cannot be verified, as it may cover this unknown field",
+		"the file may be intact, but known kubelets take it for corrupted"}
+)
+
 // KubeletsFault is the row for a file that the kubelets of some releases write and do not read.
 func KubeletsFault(releases string) Row {
 	return Row{"written-unreadable", Error, "the file is just as the kubelet wrote it, and yet no kubelet reads it: %s",

@@ -66,11 +66,43 @@ func (j *judging[S]) findInSums() {
 		j.report(finding.NoChecksum.At(c.Field, c.Computed))
 	case j.is.err == nil && j.kubeletsFault(c):
 	default:
-		j.report(finding.Mismatch.At(c.Field, c.Stored, c.Computed))
+		j.findMismatch(c)
 	}
 	if len(j.Checksums) > 1 && j.is.err == nil {
 		j.findInHalves(j.Checksums[1])
 	}
+}
+
+// findMismatch reports a checksum that does not match, and whether that proves nothing.
+func (j *judging[S]) findMismatch(c Checksum) {
+	path := j.newFieldInChecksum()
+	if path == "" {
+		j.report(finding.Mismatch.At(c.Field, c.Stored, c.Computed))
+		return
+	}
+	j.report(finding.MismatchWithNewField.At(c.Field, c.Stored, c.Computed))
+	j.report(finding.Unverifiable.At(path))
+}
+
+// newFieldInChecksum returns the path of an unknown field that its writer would have included
+// in the checksum, or "". Such a sum covers the field's Go name and type, which the file does not
+// tell. A sum over a text can be checked whatever the text holds.
+func (j *judging[S]) newFieldInChecksum() string {
+	sum := &j.Version.Sums[0]
+	coversText := len(sum.Names) == 0
+	if coversText || j.is.err != nil || j.is == j.exact {
+		return ""
+	}
+	file := j.oddities(j.is)[0]
+	if file.misspelled {
+		return ""
+	}
+	for _, path := range file.newFields {
+		if sum.Member == "" || strings.HasPrefix(path, sum.Member+".") {
+			return path
+		}
+	}
+	return ""
 }
 
 // kubeletsFault recognises a file that is just as a kubelet wrote it, though no

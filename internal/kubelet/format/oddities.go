@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // walker reads a JSON text token by token beside the Go type it decodes to,
@@ -18,8 +19,10 @@ type walker struct {
 	pos         int
 	transparent map[reflect.Type]bool // types whose methods do what their tags say
 	found       []finding.Finding
-	total       int // findings, also those past the limit
-	unknown     int // members that no field takes
+	total       int      // findings, also those past the limit
+	unknown     int      // members that no field takes
+	newFields   []string // the paths of the first of them
+	misspelled  bool     // one of them is a known field with a damaged name
 }
 
 // maxOddities bounds the findings of one file.
@@ -104,11 +107,13 @@ func (w *walker) comma() {
 
 func (w *walker) object(t reflect.Type, path string) {
 	seen := map[string]bool{}
+	var unknown []string
 	w.pos++
 	for {
 		w.space()
 		if w.pos >= len(w.src) || w.src[w.pos] != '"' {
 			w.pos++
+			w.noteUnknown(t, path, unknown, seen)
 			return
 		}
 		key := w.key(path)
@@ -119,7 +124,7 @@ func (w *walker) object(t reflect.Type, path string) {
 		case reflect.Struct:
 			switch m := memberOf(t, key); {
 			case m == nil:
-				w.unknown++
+				unknown = append(unknown, key)
 				w.report(finding.UnknownField.At(at, key))
 			default:
 				if m.name != key {
@@ -137,6 +142,26 @@ func (w *walker) object(t reflect.Type, path string) {
 		w.value(elem, at)
 		w.comma()
 	}
+}
+
+// noteUnknown records the members of an object that no field of t takes. One whose name is
+// close to that of an absent field is more likely damaged than new.
+func (w *walker) noteUnknown(t reflect.Type, path string, keys []string, present map[string]bool) {
+	w.unknown += len(keys)
+	for _, key := range keys[:min(len(keys), maxOddities-len(w.newFields))] {
+		w.newFields = append(w.newFields, Join(path, key))
+		for _, m := range membersOf(t) {
+			if !present[m.name] && isMisspelling(key, m.name) {
+				w.misspelled = true
+			}
+		}
+	}
+}
+
+// isMisspelling reports whether damage to a character or two can have made key of name.
+func isMisspelling(key, name string) bool {
+	const maxEdits = 3 // an invalid byte is decoded as three
+	return len(key) <= len(name)+maxEdits && words.Distance(key, name) <= maxEdits
 }
 
 // quoted passes a string and returns it as it stands.
