@@ -24,13 +24,14 @@ func (d *dumper) sortKeys(m reflect.Value, keys []reflect.Value) (why Reason) {
 	switch {
 	case why != "" || len(keys) == 0:
 		return why
-	case !m.CanInterface() && (byText || kind == reflect.Array && len(keys) > 1):
+	case !m.CanInterface() && (byText || (kind == reflect.Array && len(keys) > 1)):
 		return UnexportedKeys // go-spew panics
 	}
 	type sorted struct{ key, by reflect.Value }
 	all := make([]sorted, len(keys))
 	for i, key := range keys {
-		if all[i] = (sorted{key, key}); !byText {
+		all[i] = sorted{key, key}
+		if !byText {
 			continue
 		}
 		text := spew.Sprintf("%#v", key.Interface())
@@ -44,7 +45,8 @@ func (d *dumper) sortKeys(m reflect.Value, keys []reflect.Value) (why Reason) {
 	}
 	slices.SortFunc(all, func(a, b sorted) int { return compareKeys(a.by, b.by) })
 	for i := range all {
-		if keys[i] = all[i].key; i > 0 && compareKeys(all[i-1].by, all[i].by) == 0 {
+		keys[i] = all[i].key
+		if i > 0 && compareKeys(all[i-1].by, all[i].by) == 0 {
 			return UnorderedKeys
 		}
 	}

@@ -24,7 +24,7 @@ func ValidateKey(key string) error {
 }
 
 func alphanumeric(c byte) bool {
-	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
+	return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9')
 }
 
 // backupSuffix ends the names of the copies that a checkpoint.State and ckpt fix keep.

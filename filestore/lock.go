@@ -71,7 +71,8 @@ func (s *Store) lockInTurn(ctx context.Context, path, nextPath string) (f File, 
 	err = s.poll(ctx, path, func() (locked bool, err error) {
 		if next == nil {
 			// An error here costs only fairness.
-			if next, err = s.tryLock(nextPath); next == nil && err == nil && time.Since(start) < courtesy {
+			next, err = s.tryLock(nextPath)
+			if next == nil && err == nil && time.Since(start) < courtesy {
 				return false, nil
 			}
 		}
@@ -105,7 +106,8 @@ func (s *Store) tryLock(path string) (File, error) {
 	f, err := s.fs.OpenFile(path, os.O_RDONLY|os.O_CREATE, 0o644)
 	if errors.Is(err, fs.ErrNotExist) { // somebody has removed the directory
 		var d File
-		if d, err = s.openDir(); err == nil {
+		d, err = s.openDir()
+		if err == nil {
 			closeQuietly(d)
 			f, err = s.fs.OpenFile(path, os.O_RDONLY|os.O_CREATE, 0o644)
 		}
@@ -181,7 +183,8 @@ func enter(ctx context.Context, p place) (leave func(), err error) {
 	forget := func() {
 		turnsMu.Lock()
 		defer turnsMu.Unlock()
-		if t.users--; t.users == 0 {
+		t.users--
+		if t.users == 0 {
 			delete(turns, p)
 		}
 	}

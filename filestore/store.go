@@ -87,7 +87,8 @@ func Open[F File](fsys FS[F], dir string) (*Store, error) {
 	if !info.IsDir() {
 		return nil, fmt.Errorf("%q is not a directory", dir)
 	}
-	if _, s.shared = fileDescriptor(d); s.shared {
+	_, s.shared = fileDescriptor(d)
+	if s.shared {
 		s.dir, err = filepath.Abs(s.dir)
 	} else if os.SameFile(info, info) { // true only of the operating system's
 		err = fmt.Errorf("file system %T hides the descriptors of its files, which locks need: use filestore.OS and the full path", fsys)

@@ -146,7 +146,7 @@ func nothing(v reflect.Value) bool {
 }
 
 // empty reports whether v says nothing at all, like a pod without containers.
-func empty(v reflect.Value) bool { return !v.IsValid() || v.Kind() != reflect.Struct && nothing(v) }
+func empty(v reflect.Value) bool { return !v.IsValid() || (v.Kind() != reflect.Struct && nothing(v)) }
 
 func sameCPUs(x, y string) bool {
 	const long = 1 << 16

@@ -104,7 +104,8 @@ func (k typed[S]) convert(v *Verdict, goal conversionGoal, o *Options) (c conver
 	if err != nil {
 		return c, err
 	}
-	if back, err = relayout(says, to, from); err != nil {
+	back, err = relayout(says, to, from)
+	if err != nil {
 		return c, err
 	}
 	lost = slices.Concat(lost, k.Lost(k.Canonical(content), says), a.Lost)
@@ -121,7 +122,8 @@ func convertTo(v *Verdict, id string, goal conversionGoal, o *Options) (c conver
 	}
 	k := kindNamed(v.Kind)
 	if goal.release != "" {
-		if c, err = k.convert(v, goal, o); err == nil && id != "" && id != c.format {
+		c, err = k.convert(v, goal, o)
+		if err == nil && id != "" && id != c.format {
 			err = errors.New("this kubelet writes " + c.format)
 		}
 		return c, err
@@ -131,14 +133,17 @@ func convertTo(v *Verdict, id string, goal conversionGoal, o *Options) (c conver
 	}
 	err = errors.New("no release writes it")
 	for _, w := range slices.Backward(k.kubelets()) { // within a release, the default gates come last
-		if writes, _, _ := k.example(w); writes != id || goal.release != "" && goal.release != w.Release.String() {
+		otherRelease := goal.release != "" && goal.release != w.Release.String()
+		if writes, _, _ := k.example(w); writes != id || otherRelease {
 			continue
 		}
-		if goal.release = w.Release.String(); goal.gates != nil {
+		goal.release = w.Release.String()
+		if goal.gates != nil {
 			return convertTo(v, id, goal, o)
 		}
 		next, failed := k.convert(v, conversionGoal{goal.release, w.Changed(), goal.approximate}, o)
-		if err != nil || failed == nil && len(next.lost) <= len(c.lost) {
+		losesNoMore := failed == nil && len(next.lost) <= len(c.lost)
+		if err != nil || losesNoMore {
 			c, err = next, failed
 		}
 	}

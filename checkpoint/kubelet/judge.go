@@ -48,7 +48,8 @@ func (f *Opened) Judge(o Options) Verdict {
 func (f *Opened) judge(o Options) Verdict {
 	k := kindNamed(o.kind())
 	if k == nil {
-		if k = kindOfContent(f.blob); k == nil {
+		k = kindOfContent(f.blob)
+		if k == nil {
 			return unknown(f.blob)
 		}
 		return f.in(k).judge(&o, "")

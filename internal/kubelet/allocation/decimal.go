@@ -44,7 +44,8 @@ func divided(number string, binary bool) (string, bool) {
 		digits = strings.Repeat("0", missing) + digits
 	}
 	point := len(digits) - places
-	if fraction = strings.TrimRight(digits[point:], "0"); fraction != "" {
+	fraction = strings.TrimRight(digits[point:], "0")
+	if fraction != "" {
 		fraction = "." + fraction
 	}
 	return sign + digits[:point] + fraction, true

@@ -57,7 +57,8 @@ func (d *v1) Others(yield func(any, string) bool) {
 		}
 		i := 0
 		for ; i < len(texts); i++ {
-			if choice[i]++; choice[i] < len(spellings[texts[i]]) {
+			choice[i]++
+			if choice[i] < len(spellings[texts[i]]) {
 				break
 			}
 			choice[i] = 0

@@ -105,7 +105,8 @@ func (d *decoder) gogoEntry(r reader, end int, m *message, rec *record) error {
 		if err != nil {
 			return err
 		}
-		if d.spare -= textEnd - r.pos; d.spare < 0 {
+		d.spare -= textEnd - r.pos
+		if d.spare < 0 {
 			return ErrTooLarge
 		}
 		rec.texts[number-1] = r.data[r.pos:textEnd]
@@ -189,7 +190,8 @@ func (r *reader) gogoSkip(end int) error {
 			return in.fail(fmt.Sprintf("proto: illegal wireType %d", wire))
 		}
 		if depth == 0 {
-			switch n += int64(r.pos); {
+			n += int64(r.pos)
+			switch {
 			case n < 0:
 				return in.fail(gogoLength)
 			case n > int64(end):

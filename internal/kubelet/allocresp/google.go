@@ -95,7 +95,8 @@ func (r *reader) googleSkip(tag uint64) bool {
 		if len(open) == 0 {
 			return true
 		}
-		if tag, ok = r.googleVarint(); !ok || tag>>3 < 1 || tag>>3 > math.MaxInt32 {
+		tag, ok = r.googleVarint()
+		if !ok || tag>>3 < 1 || tag>>3 > math.MaxInt32 {
 			return false
 		}
 	}

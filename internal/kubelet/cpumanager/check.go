@@ -54,7 +54,8 @@ func (s *State) tidy() bool {
 		})
 		return free && spelled
 	}
-	if !take(s.DefaultCPUSet, everybody) || s.DefaultCPUSet == "" && len(s.Entries) > 0 || len(s.Containers) > 0 {
+	noSharedCPUs := s.DefaultCPUSet == "" && len(s.Entries) > 0
+	if !take(s.DefaultCPUSet, everybody) || noSharedCPUs || len(s.Containers) > 0 {
 		return false
 	}
 	if len(s.Baselines) > 0 && !areCanonical(s.Baselines) {
@@ -62,7 +63,8 @@ func (s *State) tidy() bool {
 	}
 	who := uint16(everybody)
 	for pod, containers := range s.Entries {
-		if who++; who == 0 || !take(s.PodEntries[pod], who) {
+		who++
+		if who == 0 || !take(s.PodEntries[pod], who) {
 			return false
 		}
 		for _, list := range containers {

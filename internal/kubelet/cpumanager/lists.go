@@ -41,7 +41,8 @@ func eachRange[T string | []byte](text T, yield func(from, to int)) bool {
 		from, end := smallNumber(text, i)
 		to := from
 		if end > 0 && end < len(text) && text[end] == '-' {
-			if to, end = smallNumber(text, end+1); to <= from {
+			to, end = smallNumber(text, end+1)
+			if to <= from {
 				return false
 			}
 		}
@@ -50,7 +51,8 @@ func eachRange[T string | []byte](text T, yield func(from, to int)) bool {
 		}
 		yield(from, to)
 		next = to + 2 // adjacent ranges are one
-		if i = end; i == len(text) {
+		i = end
+		if i == len(text) {
 			return true
 		}
 		if text[i] != ',' {
@@ -66,7 +68,8 @@ func smallNumber[T string | []byte](text T, i int) (n, end int) {
 		n = n*10 + int(text[i]-'0')
 		i++
 	}
-	if i == start || i-start > 7 || text[start] == '0' && i-start > 1 {
+	leadingZero := i-start > 1 && text[start] == '0'
+	if i == start || i-start > 7 || leadingZero {
 		return 0, -1
 	}
 	return n, i
@@ -147,7 +150,8 @@ func length(list string) (total int) {
 		if b-a >= maxCPUs || b-a < 0 || b == math.MaxInt {
 			return maxCPUs + 1 // the parser's loop does not end at MaxInt
 		}
-		if total += b - a + 1; total > maxCPUs {
+		total += b - a + 1
+		if total > maxCPUs {
 			return total
 		}
 	}

@@ -29,12 +29,14 @@ func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.No
 	baselines := s.Baselines
 	if !canonical {
 		var err error
-		if baselines, err = held.parse(s, k); err != nil {
+		baselines, err = held.parse(s, k)
+		if err != nil {
 			return nil, err
 		}
 	}
 	if k.On(release.InPlacePodVerticalScalingExclusiveCPUs) {
-		if held.Baselines = baselines; len(baselines) == 0 {
+		held.Baselines = baselines
+		if len(baselines) == 0 {
 			held.Baselines = held.Entries // no release without the gate could have resized anything
 		}
 	}
@@ -59,7 +61,8 @@ func (held *State) parse(s *State, k release.Kubelet) (baselines sets, err error
 		return nil, fmt.Errorf("could not parse default %s set %q: %v", cpus, s.DefaultCPUSet, err)
 	}
 	held.DefaultCPUSet = set.String()
-	if held.Entries, err = reparsed(s.Entries, parse, inPod("cpuset")); err != nil {
+	held.Entries, err = reparsed(s.Entries, parse, inPod("cpuset"))
+	if err != nil {
 		return nil, err
 	}
 	if s.Containers != nil {

@@ -81,12 +81,15 @@ func (s *search) oneCharacter(p *place) {
 		old := string(s.doc.Text[p.from:from]) + by + string(s.doc.Text[to:p.to])
 		if !s.doc.isDump && p.Kind == '"' {
 			var ok bool
-			if old, ok = jsontree.Decode([]byte(old)); !ok {
+			old, ok = jsontree.Decode([]byte(old))
+			if !ok {
 				return
 			}
 		}
 		if p.isName && s.doc.isDump {
-			if i, there := s.doc.rank(p.Up, old); there || i != p.Index && i != p.Index+1 {
+			i, there := s.doc.rank(p.Up, old)
+			keepsItsPlace := i == p.Index || i == p.Index+1
+			if there || !keepsItsPlace {
 				return // under this name it stood elsewhere
 			}
 		}
@@ -127,11 +130,17 @@ func edited(value string, end int, letters string, yield func(string) bool) {
 		_, size := utf8.DecodeRuneInString(after)
 		rest := after[size:]
 		for l := range len(letters) {
-			if !yield(before+letters[l:l+1]+after) || after != "" && !yield(before+letters[l:l+1]+rest) {
+			if !yield(before + letters[l:l+1] + after) {
+				return
+			}
+			if after != "" && !yield(before+letters[l:l+1]+rest) {
 				return
 			}
 		}
-		if after != "" && !yield(before+rest) || rest != "" && !yield(before+rest[:1]+after[:size]+rest[1:]) {
+		if after != "" && !yield(before+rest) {
+			return
+		}
+		if rest != "" && !yield(before+rest[:1]+after[:size]+rest[1:]) {
 			return
 		}
 	}

@@ -157,7 +157,8 @@ func (c *cpuSets) pieces(set *big.Int) (list []*big.Int) {
 				twins.SetBit(twins, cpu+half, 1)
 			}
 		}
-		if list = append(list, piece); !isEmpty(twins) && step == 1 {
+		list = append(list, piece)
+		if !isEmpty(twins) && step == 1 {
 			list = append(list, or(piece, twins))
 		}
 	}
@@ -192,7 +193,8 @@ func (s *search) otherCPUs() {
 	budget := most
 	for i, p := range c.places {
 		for _, set := range c.sets {
-			if budget -= 2; budget < 0 || s.stopped() {
+			budget -= 2
+			if budget < 0 || s.stopped() {
 				break
 			}
 			s.wasSet(p, or(c.sets[i], set))

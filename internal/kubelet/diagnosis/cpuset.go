@@ -55,7 +55,8 @@ func formatCPUs(set *big.Int) string {
 		if out != nil {
 			out = append(out, ',')
 		}
-		if out = strconv.AppendInt(out, int64(from), 10); to > from {
+		out = strconv.AppendInt(out, int64(from), 10)
+		if to > from {
 			out = strconv.AppendInt(append(out, '-'), int64(to), 10)
 		}
 	}

@@ -181,7 +181,8 @@ func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options
 		e.halvesDiffer(versions, true)
 	case decides && versions[0].Sums[1].Stored == 0: // the legacy half has none
 	case decides:
-		if e.halves(versions); !e.done() {
+		e.halves(versions)
+		if !e.done() {
 			e.search(versions[0], 1)
 		}
 		if !e.done() {
@@ -278,7 +279,8 @@ func (e *explainer) search(v Version, i int) {
 		if s.stopped() {
 			break
 		}
-		if rule(s); len(s.found)+len(s.odd) > 0 && e.take(s, v) {
+		rule(s)
+		if len(s.found)+len(s.odd) > 0 && e.take(s, v) {
 			break
 		}
 	}
@@ -306,7 +308,8 @@ func (e *explainer) take(s *search, v Version) bool {
 	stopped := e.stopped()
 	for i := range e.found {
 		x := &e.found[i]
-		if x.Tried = tried; len(e.found) > 1 {
+		x.Tried = tried
+		if len(e.found) > 1 {
 			x.Confidence = Possible
 		}
 		if stopped {

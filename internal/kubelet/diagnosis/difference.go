@@ -29,7 +29,8 @@ func (c *comparison) compare(was, now *node) {
 	case was.Raw == now.Raw:
 	case c.v.Data != "" && was.Path() == c.v.Data && was.Kind == '"' && now.Kind == '"':
 		x, y := within(c.v, was.Value), within(c.v, now.Value)
-		if c.broken = !x.Complete() || !y.Complete(); !c.broken {
+		c.broken = !x.Complete() || !y.Complete()
+		if !c.broken {
 			c.compare(x.Top(), y.Top())
 		}
 	case was.Kind == '{' && now.Kind == '{' && (sameKind || keyed(was) || keyed(now)):
@@ -121,7 +122,7 @@ func (c *comparison) entries() (list []difference) {
 	}
 	for _, d := range c.list {
 		n := cmp.Or(d.was, d.now)
-		if d.was != nil && d.now != nil || n.Key || n.Element || len(n.Parts) == 0 || !n.Parts[0].Key {
+		if (d.was != nil && d.now != nil) || n.Key || n.Element || len(n.Parts) == 0 || !n.Parts[0].Key {
 			list = append(list, d)
 			continue
 		}
@@ -216,7 +217,8 @@ func (x *Explanation) describe(list []difference) (skip int) {
 		x.Kind = KindValue
 	default: // what a container has is told before what is left for others
 		slices.Reverse(list)
-		if first = list[0]; first.was == nil {
+		first = list[0]
+		if first.was == nil {
 			x.Kind = KindAdded
 		}
 	}
@@ -315,7 +317,7 @@ func (x *Explanation) pinpoint(was, now []byte, v Version) {
 		case first > from || to > last || last-first > size:
 		case !isName && n.Name == v.Data && n.Up != nil && n.Up.Up == nil:
 			x.Path = v.Data
-		case isName || len(n.Parts) == 0 && n.Kind != '{' && n.Kind != '[':
+		case isName || (len(n.Parts) == 0 && n.Kind != '{' && n.Kind != '['):
 			x.Kind, x.Path, size, a, b, secret = KindValue, n.Path(), last-first, first, last, !isName && isSecret(n)
 			if isName {
 				x.Kind = KindKey

@@ -56,7 +56,8 @@ func (d *document) add(n *node, part *checksum.Part) {
 		n.Type = n.Type.Elem()
 	}
 	n.Raw, n.Kind = d.text[n.From:n.To], '0'
-	if n.Value = n.Raw; !v.CanInterface() {
+	n.Value = n.Raw
+	if !v.CanInterface() {
 		return // not in a file
 	}
 	switch i := slices.Index(dumpedNothing, n.Value); {
@@ -143,7 +144,7 @@ func valueOf(v reflect.Value) (string, bool) {
 }
 
 // plain reports whether the value of n stands in the text as it is.
-func (d *document) plain(n *node) bool { return !d.isDump || !isBase64Group(n) && !d.own[n.Type] }
+func (d *document) plain(n *node) bool { return !d.isDump || (!isBase64Group(n) && !d.own[n.Type]) }
 
 // spell returns how a value, a string decoded, stands in the text in place of n.
 func (d *document) spell(n *node, value string) (string, bool) {

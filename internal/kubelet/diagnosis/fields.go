@@ -62,7 +62,8 @@ func kindsOf(n *node) (name, value *Kind) {
 	}
 	f := fields[at.Name]
 	if n.Key {
-		if name = text; level <= len(f.names) {
+		name = text
+		if level <= len(f.names) {
 			name = f.names[level-1]
 		}
 	}

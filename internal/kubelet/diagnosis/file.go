@@ -92,7 +92,8 @@ func (e *explainer) fieldNames(versions []Version) {
 					if n.Up.Part(f.Name) != nil {
 						continue
 					}
-					if left--; left < 0 || e.stopped() || e.propose(p.file(replaced(p.Text, n.Start, n.NameEnd, jsontree.Quote(f.Name))), "",
+					left--
+					if left < 0 || e.stopped() || e.propose(p.file(replaced(p.Text, n.Start, n.NameEnd, jsontree.Quote(f.Name))), "",
 						fmt.Sprintf("no kubelet knows a field %q here", n.Name)) {
 						return
 					}

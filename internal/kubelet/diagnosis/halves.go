@@ -108,8 +108,10 @@ func (e *explainer) halves(versions []Version) {
 		}
 		legacy := h
 		legacy.members = h.whole
-		if h.isData && (legacy.sum != "" && e.whole(legacy.file(), byData) ||
-			h.members == h.whole && e.sealed(h, 1, "the data half, whose checksum is right, says the same as this half")) {
+		if h.isData && legacy.sum != "" && e.whole(legacy.file(), byData) {
+			return
+		}
+		if h.isData && h.members == h.whole && e.sealed(h, 1, "the data half, whose checksum is right, says the same as this half") {
 			return
 		}
 	}
@@ -124,7 +126,8 @@ func (e *explainer) halvesDiffer(versions []Version, all bool) {
 	}
 	for _, v := range versions {
 		h, ok := halvesOf(e.blob, v)
-		if h.members = h.whole; !ok || !h.isData || !e.sealed(h, 1, because) {
+		h.members = h.whole
+		if !ok || !h.isData || !e.sealed(h, 1, because) {
 			continue
 		}
 		x := &e.found[0]

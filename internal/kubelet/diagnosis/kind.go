@@ -59,7 +59,7 @@ func matches(pattern string) func(string) bool {
 func isUID(s string) bool {
 	for i := range len(s) {
 		hyphen := len(s) == 36 && (i == 8 || i == 13 || i == 18 || i == 23)
-		if hyphen != (s[i] == '-') || !hyphen && strings.IndexByte(digits+"abcdef", s[i]) < 0 {
+		if hyphen != (s[i] == '-') || (!hyphen && strings.IndexByte(digits+"abcdef", s[i]) < 0) {
 			return false
 		}
 	}
@@ -82,7 +82,7 @@ func isPrintable(s string) bool {
 
 func isNumber(s string) bool {
 	_, err := strconv.ParseUint(s, 10, 64)
-	return err == nil && (s == "0" || s[0] != '0' && s[0] != '+')
+	return err == nil && (s == "0" || (s[0] != '0' && s[0] != '+'))
 }
 
 func isQuantity(s string) bool {

@@ -91,7 +91,8 @@ func (s *search) prepare() {
 		}
 		if value != nil && n.Whole {
 			p := place{node: n, kind: value}
-			if p.plain = s.doc.plain(n); p.plain {
+			p.plain = s.doc.plain(n)
+			if p.plain {
 				p.from, p.to = n.From, n.To
 				if n.Kind == '"' {
 					p.from, p.to = n.From+quotes, n.To-quotes
@@ -122,7 +123,8 @@ func (s *search) try(changes ...change) {
 	s.buffer = s.buffer[:0]
 	for _, c := range changes {
 		var ok bool
-		if s.buffer, ok = s.doc.edits(s.buffer, c); !ok {
+		s.buffer, ok = s.doc.edits(s.buffer, c)
+		if !ok {
 			return
 		}
 	}
@@ -142,7 +144,8 @@ func (s *search) with(others ...change) func(change) {
 	var edits []sumsearch.Edit
 	for _, c := range others {
 		var ok bool
-		if edits, ok = s.doc.edits(edits, c); !ok {
+		edits, ok = s.doc.edits(edits, c)
+		if !ok {
 			return func(change) {}
 		}
 	}
@@ -151,7 +154,8 @@ func (s *search) with(others ...change) func(change) {
 	return func(c change) {
 		s.tried++
 		var ok bool
-		if s.buffer, ok = s.doc.edits(s.buffer[:0], c); ok && beginning.Fits(s.buffer...) {
+		s.buffer, ok = s.doc.edits(s.buffer[:0], c)
+		if ok && beginning.Fits(s.buffer...) {
 			s.take(true, append(others[:len(others):len(others)], c)...)
 		}
 	}
@@ -184,7 +188,8 @@ func (s *search) was(p *place, old string) {
 		}
 	} else {
 		var ok bool
-		if s.buffer, ok = s.doc.rename(s.buffer[:0], p.node, old); !ok || !s.text.Fits(s.buffer...) {
+		s.buffer, ok = s.doc.rename(s.buffer[:0], p.node, old)
+		if !ok || !s.text.Fits(s.buffer...) {
 			return
 		}
 	}

@@ -14,12 +14,14 @@ func (e *explainer) newSearch(v Version, sum Sum) *search {
 	algorithm, head := sumsearch.FNV1a, ""
 	if text, ok := sum.Covers.(string); ok {
 		s.doc = within(v, text)
-		if head = "(string)"; sum.CRC {
+		head = "(string)"
+		if sum.CRC {
 			algorithm, head = sumsearch.CRC32, ""
 		}
 	} else {
 		var err error
-		if s.doc, err = dumped(sum.Covers, sum.Names, sum.Under); err != nil {
+		s.doc, err = dumped(sum.Covers, sum.Names, sum.Under)
+		if err != nil {
 			return nil
 		}
 	}
@@ -52,7 +54,8 @@ func (s *search) undo(v Version, changes []change) []byte {
 	var edits []sumsearch.Edit
 	for _, c := range changes {
 		var ok bool
-		if edits, ok = file.inFile(edits, c); !ok {
+		edits, ok = file.inFile(edits, c)
+		if !ok {
 			return nil
 		}
 	}
@@ -75,7 +78,8 @@ func (d *document) inFile(list []sumsearch.Edit, c change) ([]sumsearch.Edit, bo
 	case c.what == value:
 		c.what, c.old = asJSON, c.json()
 	}
-	if c.at = there; c.with != nil {
+	c.at = there
+	if c.with != nil {
 		c.with = d.Find(c.with)
 		if c.with == nil {
 			return list, false
@@ -124,7 +128,8 @@ func (d *document) undo(changes []change) []byte {
 	var edits []sumsearch.Edit
 	for _, c := range changes {
 		var ok bool
-		if edits, ok = d.edits(edits, c); !ok {
+		edits, ok = d.edits(edits, c)
+		if !ok {
 			return nil
 		}
 	}

@@ -23,7 +23,8 @@ func (e *explainer) unknown(versions []Version) {
 	x := Explanation{Kind: KindUnknown, Confidence: Possible, Tried: e.tried, Offset: -1, Text: "no single change explains the checksum"}
 	switch fault := jsonfault.Find(e.blob); {
 	case fault != nil:
-		if e.truncated(versions, fault); len(e.found) > 0 {
+		e.truncated(versions, fault)
+		if len(e.found) > 0 {
 			return
 		}
 		x.Offset, x.Text = fault.Offset, "could not reconstruct a valid file"
@@ -92,8 +93,11 @@ var fileEnd = regexp.MustCompile(`"(dataC|c|C)hecksum"\s*:\s*[0-9]+\s*}\s*$`)
 // truncated lists what a file has that ends, or breaks, before its end.
 func (e *explainer) truncated(versions []Version, fault *jsonfault.Fault) {
 	v, t := closest(e.blob, versions)
-	if t == nil || fault.Reason == jsonfault.Empty || len(t.Nodes) == 0 ||
-		fault.Reason != jsonfault.NUL && len(t.Nodes) == 1 && (t.Top().Kind != '{' || t.End < len(e.blob)) {
+	if t == nil || fault.Reason == jsonfault.Empty || len(t.Nodes) == 0 {
+		return
+	}
+	endsInObject := t.Top().Kind == '{' && t.End >= len(e.blob)
+	if fault.Reason != jsonfault.NUL && len(t.Nodes) == 1 && !endsInObject {
 		return // nothing of it is of a kubelet's file
 	}
 	x := Explanation{Kind: KindTruncated, Confidence: Certain, Offset: int64(t.End), Length: int64(len(e.blob) - t.End), Whole: entriesOf(t.Top())}

@@ -30,7 +30,8 @@ func (e *explainer) unreadable(versions []Version) {
 				return
 			}
 			try := func(from, to int, by string, isName bool) {
-				if left -= 10; left >= 0 && !e.done() {
+				left -= 10
+				if left >= 0 && !e.done() {
 					e.standIn(replaced(e.blob, from, to, by), n, isName)
 				}
 			}
@@ -161,7 +162,10 @@ func (e *explainer) syntax([]Version) {
 	}
 	follows := func(i int) bool { return i < len(e.blob) && strings.IndexByte(",:}] \t\r\n", e.blob[i]) >= 0 }
 	for i := from; i < min(end, from+places) && !e.stopped(); i++ {
-		if follows(i+1) && try(i, i+1, `"`) || follows(i) && try(i, i, `"`) {
+		if follows(i+1) && try(i, i+1, `"`) {
+			return
+		}
+		if follows(i) && try(i, i, `"`) {
 			return
 		}
 	}

@@ -38,12 +38,14 @@ func (s *search) nothing() {
 			var sort []change
 			for _, n := range list {
 				c := change{what: asJSON, at: n, old: old}
-				if s.try(c); s.stopped() {
+				s.try(c)
+				if s.stopped() {
 					return
 				}
 				sort = append(sort, c)
 			}
-			if all = append(all, sort...); len(sort) > 1 {
+			all = append(all, sort...)
+			if len(sort) > 1 {
 				s.try(sort...)
 			}
 		}
@@ -58,7 +60,8 @@ func (s *search) added() {
 	const longest = 64
 	for _, up := range s.doc.Nodes {
 		for i, first := range up.Parts {
-			if s.stopped() || !first.Key && !first.Element || isBase64Group(first) {
+			isField := !first.Key && !first.Element
+			if s.stopped() || isField || isBase64Group(first) {
 				break
 			}
 			for _, last := range up.Parts[i:min(i+longest, len(up.Parts))] {
@@ -122,7 +125,8 @@ func (s *search) exchanged() {
 	const most = 4_000_000 // pairs
 	left := most
 	for _, list := range s.sorts(func(n *node) bool { return !isNothing(n) }) {
-		if left -= len(list) * len(list) / 2; left < 0 {
+		left -= len(list) * len(list) / 2
+		if left < 0 {
 			return
 		}
 		for i, x := range list {

@@ -122,8 +122,9 @@ func (c *Claim) mostRepeated() (device string, times int) {
 			if d.ShareID != nil {
 				u.share = *d.ShareID
 			}
-			if count[u]++; count[u] > 1 {
-				if name := u.pool + "/" + u.name; count[u] > times || count[u] == times && name < device {
+			count[u]++
+			if count[u] > 1 {
+				if name := u.pool + "/" + u.name; count[u] > times || (count[u] == times && name < device) {
 					device, times = name, count[u]
 				}
 			}

@@ -144,8 +144,9 @@ func (d *v3[D]) Write(s *State) error {
 func (s *State) isKnownTo(k release.Kubelet) bool {
 	for _, c := range s.ClaimInfoStateList {
 		for _, d := range c.DriverState {
-			if k.Release < 37 && d.SkipNodeOperations != nil || k.Release < 35 &&
-				slices.ContainsFunc(d.Devices, func(d Device) bool { return d.ShareID != nil }) {
+			losesSkip := k.Release < 37 && d.SkipNodeOperations != nil
+			losesShare := k.Release < 35 && slices.ContainsFunc(d.Devices, func(d Device) bool { return d.ShareID != nil })
+			if losesSkip || losesShare {
 				return false
 			}
 		}

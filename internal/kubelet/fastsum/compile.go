@@ -198,7 +198,7 @@ func (c *compiler) object(t reflect.Type, pre string) *node {
 	if !ok {
 		return &node{}
 	}
-	n := &node{kind: object, closing: '}', late: len(fields) == 0 || c.text && fields[0].optional}
+	n := &node{kind: object, closing: '}', late: len(fields) == 0 || (c.text && fields[0].optional)}
 	lead := pre + "{"
 	if n.late {
 		n.pre, lead = c.fragment(lead), ""
@@ -219,7 +219,8 @@ func (c *compiler) object(t reflect.Type, pre string) *node {
 			}
 		}
 		n.fields = append(n.fields, m)
-		if lead = c.separator(); n.late {
+		lead = c.separator()
+		if n.late {
 			lead = "" // the comma depends on what precedes
 		}
 	}

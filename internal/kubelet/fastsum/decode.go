@@ -145,7 +145,8 @@ func (d *decoder) object(f *form, v reflect.Value) {
 
 func (d *decoder) list(f *form, v reflect.Value) {
 	d.pos++
-	if v.Set(reflect.MakeSlice(v.Type(), 0, 0)); d.src[d.pos] == ']' {
+	v.Set(reflect.MakeSlice(v.Type(), 0, 0))
+	if d.src[d.pos] == ']' {
 		d.pos++
 		return
 	}
@@ -180,7 +181,8 @@ func (d *decoder) mapping(f *form, v reflect.Value) {
 				return
 			}
 			inner := map[string]string{}
-			if d.pos++; d.src[d.pos] != '}' {
+			d.pos++
+			if d.src[d.pos] != '}' {
 				d.entries(func(name string) { inner[name] = d.str() })
 			} else {
 				d.pos++

@@ -32,7 +32,8 @@ func flatten(t reflect.Type) (fields []jsonField, ok bool) {
 		var found []jsonField
 		switch {
 		case f.Anonymous && name == "" && f.Type.Kind() == reflect.Struct:
-			if found, ok = flatten(f.Type); !ok {
+			found, ok = flatten(f.Type)
+			if !ok {
 				return nil, false
 			}
 			for j := range found {

@@ -53,8 +53,11 @@ func (s *Scanner) plain(i int, h sums) (int, sums) {
 		h = h.byte(c)
 		i++
 	}
-	if s.weigh != nil && i > start && (marks&listed != 0 || marks&lettered == 0 && src[start]-'0' < 10 && src[i-1]-'0' < 10) {
-		s.room -= s.weigh(src[start:i])
+	if s.weigh != nil && i > start {
+		looksNumeric := marks&lettered == 0 && src[start]-'0' < 10 && src[i-1]-'0' < 10
+		if marks&listed != 0 || looksNumeric {
+			s.room -= s.weigh(src[start:i])
+		}
 	}
 	return i, h
 }
@@ -67,7 +70,8 @@ func (h sums) bytes(b []byte) sums {
 }
 
 func (s *Scanner) str(n *node, i int, h sums) (int, sums) {
-	if i = s.quote(i); i < 0 {
+	i = s.quote(i)
+	if i < 0 {
 		return -1, h
 	}
 	i, h = s.plain(i, n.pre.add(h))
@@ -91,7 +95,8 @@ func (s *Scanner) integer(i int, signed bool, h sums) (int, sums) {
 		h = h.byte(src[i])
 		i++
 	}
-	if i == start || i-start > maxDigits || src[start] == '0' && i-start > 1 {
+	leadingZero := i-start > 1 && src[start] == '0'
+	if i == start || i-start > maxDigits || leadingZero {
 		return -1, h
 	}
 	return i, h
@@ -116,7 +121,8 @@ func (s *Scanner) number(i int) (n int64, end int) {
 
 // leaf sums a string that a type decodes itself.
 func (s *Scanner) leaf(n *node, i int, h sums) (int, sums) {
-	if i = s.quote(i); i < 0 {
+	i = s.quote(i)
+	if i < 0 {
 		return -1, h
 	}
 	start := i
@@ -127,7 +133,8 @@ func (s *Scanner) leaf(n *node, i int, h sums) (int, sums) {
 	if s.weigh != nil {
 		s.room -= s.weigh(text)
 	}
-	if i = s.quote(i); i < 0 {
+	i = s.quote(i)
+	if i < 0 {
 		return -1, h
 	}
 	h = n.pre.add(h)
@@ -141,7 +148,8 @@ func (s *Scanner) leaf(n *node, i int, h sums) (int, sums) {
 		return i, h.text(known)
 	}
 	out, ok := n.leaf.Dump(s.buf[:0], text)
-	if s.leaves -= len(out); !ok || s.leaves < 0 {
+	s.leaves -= len(out)
+	if !ok || s.leaves < 0 {
 		return -1, h
 	}
 	s.buf = out

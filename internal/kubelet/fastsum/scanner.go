@@ -96,7 +96,8 @@ func (s *Scanner) document(prog *program) bool {
 			h = m.absent.add(h)
 		default:
 			first = false
-			if i, h = s.member(m, j+len(m.name), h); i < 0 {
+			i, h = s.member(m, j+len(m.name), h)
+			if i < 0 {
 				return false
 			}
 		}
@@ -146,7 +147,8 @@ func (s *Scanner) stored(i int) (n uint64, end int) {
 		n = n*10 + uint64(c-'0')
 		i++
 	}
-	if i == start || i-start > maxDigits || s.src[start] == '0' && i-start > 1 {
+	leadingZero := i-start > 1 && s.src[start] == '0'
+	if i == start || i-start > maxDigits || leadingZero {
 		return 0, -1
 	}
 	return n, i
@@ -162,7 +164,8 @@ func (s *Scanner) string(m *member, i int) (end int) {
 	end = -1
 	var h sums
 	for _, n := range m.inner {
-		if end, h = s.value(n, i, m.seed); end >= 0 {
+		end, h = s.value(n, i, m.seed)
+		if end >= 0 {
 			break
 		}
 	}

@@ -86,7 +86,8 @@ func (s *Scanner) object(n *node, i int, h sums) (int, sums) {
 		if f.optional && s.blank(i) {
 			return -1, h
 		}
-		if i, h = s.value(f.node, i, h); i < 0 {
+		i, h = s.value(f.node, i, h)
+		if i < 0 {
 			return -1, h
 		}
 	}
@@ -109,7 +110,8 @@ func (s *Scanner) list(n *node, i int, h sums) (int, sums) {
 		return i + 1, n.empty.add(h)
 	}
 	for e := n.elem; ; e = n.rest {
-		if i, h = s.value(e, i, h); i < 0 {
+		i, h = s.value(e, i, h)
+		if i < 0 {
 			return -1, h
 		}
 		switch s.at(i) {
@@ -139,13 +141,15 @@ func (s *Scanner) mapping(n *node, i int, h sums) (int, sums) {
 	var last []byte
 	var lastNumber int64
 	for first := true; ; first = false {
-		if i = s.quote(i); i < 0 {
+		i = s.quote(i)
+		if i < 0 {
 			return -1, h
 		}
 		start := i
 		var number int64
 		if n.numeric {
-			if number, i = s.number(i); i < 0 {
+			number, i = s.number(i)
+			if i < 0 {
 				return -1, h
 			}
 			h = h.bytes(s.src[start:i])
@@ -164,10 +168,12 @@ func (s *Scanner) mapping(n *node, i int, h sums) (int, sums) {
 		if n.post != 0 {
 			h = h.byte(n.post)
 		}
-		if i = s.quote(i); i < 0 || s.at(i) != ':' {
+		i = s.quote(i)
+		if i < 0 || s.at(i) != ':' {
 			return -1, h
 		}
-		if i, h = s.value(n.elem, i+1, h); i < 0 {
+		i, h = s.value(n.elem, i+1, h)
+		if i < 0 {
 			return -1, h
 		}
 		switch s.at(i) {

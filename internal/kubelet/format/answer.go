@@ -101,10 +101,12 @@ func Unreadable[S any](kind Kind[S], q *Question, err func(path string) error) (
 // restore fills in what the code of a generation makes of the file.
 func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, full *S, a *Restored[S]) {
 	held, err := j.attempt(g, k, a)
-	if a.end(j.kind, held, err, k, &j.Node); held == nil || full == nil {
+	a.end(j.kind, held, err, k, &j.Node)
+	if held == nil || full == nil {
 		return
 	}
-	if a.Lost = j.kind.Lost(full, held); len(a.Lost) == 0 {
+	a.Lost = j.kind.Lost(full, held)
+	if len(a.Lost) == 0 {
 		a.Stops = stops(j.kind, j.faults)
 		return
 	}
@@ -115,7 +117,8 @@ func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, full *S, a *Re
 // after says what follows for a kubelet that holds less than the file says: see
 // Restored.Stops and Restored.Frees.
 func after[S any](kind Kind[S], content, held *S) (whatStops, frees string) {
-	if whatStops = stops(kind, Faults(kind, held)); whatStops != "" {
+	whatStops = stops(kind, Faults(kind, held))
+	if whatStops != "" {
 		return whatStops, ""
 	}
 	return kind.Without(content, held)
@@ -209,7 +212,8 @@ func (j *judging[S]) pass(g *Generation[S], try *Attempt[S], k release.Kubelet, 
 	node.Policy = cmp.Or(node.Policy, j.kind.Policy(content)) // of the half that this kubelet reads
 	if try.Migrate != nil {
 		left, _ := j.as(g.Attempts[0].Version).meaning()
-		if content, err = try.Migrate(content, left, &node); err != nil {
+		content, err = try.Migrate(content, left, &node)
+		if err != nil {
 			return nil, err
 		}
 	}

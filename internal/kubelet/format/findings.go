@@ -37,7 +37,8 @@ func Faults[S any](kind Kind[S], content *S) (found []finding.Finding) {
 		if count == nil {
 			count = map[string]int{}
 		}
-		if count[f.Code]++; count[f.Code] <= limit {
+		count[f.Code]++
+		if count[f.Code] <= limit {
 			found = append(found, f)
 		}
 	})
@@ -115,7 +116,8 @@ func (j *judging[S]) kubeletsFault(c Checksum) (found bool) {
 	s := &j.Version.Sums[0]
 	doc.Others(func(other any, why string) bool {
 		text, err := j.Version.text(0, other.(Document[S]), s.Names[0])
-		if found = err == nil && s.hash(text) == c.Stored; found {
+		found = err == nil && s.hash(text) == c.Stored
+		if found {
 			j.report(finding.KubeletsFault(strings.Join(Writers(j.kind, j.Version), ", ")).At(c.Field, why))
 		}
 		return !found
@@ -205,7 +207,12 @@ func (j *judging[S]) findIgnored() {
 	var a *Answer[S]
 	for i := range j.Kubelets {
 		next := &j.Kubelets[i]
-		if next.Outcome == Lossy && (len(next.Changed()) == 0 || j.Gates != nil) && (a == nil || a.harmless() && !next.harmless()) {
+		if next.Outcome != Lossy {
+			continue
+		}
+		askedFor := len(next.Changed()) == 0 || j.Gates != nil
+		worse := a == nil || (a.harmless() && !next.harmless())
+		if askedFor && worse {
 			a = next
 		}
 	}
@@ -273,7 +280,8 @@ func (j *judging[S]) findRefusals() {
 			}
 		}
 	}
-	if refused == 0 || refused < len(j.Kubelets) && len(j.Releases) == 0 {
+	someAccept := refused < len(j.Kubelets)
+	if refused == 0 || (someAccept && len(j.Releases) == 0) {
 		return
 	}
 	row := finding.Refused

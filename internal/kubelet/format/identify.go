@@ -66,14 +66,20 @@ func (f *File[S]) search() identity[S] {
 	for _, v := range f.kind.Versions() {
 		// The older half of a file may by itself be a good file of an older
 		// version. It is still what it claims to be.
-		if r := f.as(v); r.sure() && (best == nil || !best.version.tells && f.unknown(r) < f.unknown(best)) {
+		r := f.as(v)
+		if !r.sure() {
+			continue
+		}
+		fitsBetter := best == nil || (!best.version.tells && f.unknown(r) < f.unknown(best))
+		if fitsBetter {
 			return identity[S]{is: r, name: v.Sums[0].AllNames()[0]}
 		}
 	}
 	if best != nil {
 		return identity[S]{best, best.goodName(), true}
 	}
-	if best = f.closest(decoding); best == nil {
+	best = f.closest(decoding)
+	if best == nil {
 		return identity[S]{}
 	}
 	return identity[S]{is: best, name: best.version.Sums[0].AllNames()[0]}

@@ -46,7 +46,8 @@ func (v *Version[S]) failure(blob []byte, decode func([]byte, any) error) error 
 	}
 	err := decode(blob, doc)
 	if in, ok := doc.(InString[S]); ok && err == nil {
-		if words = v.words; v.legacy != nil {
+		words = v.words
+		if v.legacy != nil {
 			words += " data: "
 		}
 		text, into := in.Inner()

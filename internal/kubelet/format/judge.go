@@ -87,7 +87,8 @@ func (f *File[S]) Judge(q Question) Verdict[S] {
 	if j.Damage == nil || j.Damage.Reason != DamageTooLarge {
 		j.answer()
 	}
-	if j.State = j.state(); j.State != OK && j.Content != nil {
+	j.State = j.state()
+	if j.State != OK && j.Content != nil {
 		if c, ok := any(j.Content).(careful[S]); ok {
 			j.Content = c.Careful()
 		}
@@ -102,13 +103,15 @@ type careful[S any] interface{ Careful() *S }
 
 // findVersion fills in which version the file is, and what it says.
 func (j *judging[S]) findVersion() {
-	if j.identity = *j.identify(); j.is == nil {
+	j.identity = *j.identify()
+	if j.is == nil {
 		j.Damage = j.as(j.kind.Versions()[0]).typeDamage()
 		return
 	}
 	j.Version = j.is.version
 	if j.is.err == nil {
-		if j.Content, _ = j.is.meaning(); j.Content != nil {
+		j.Content, _ = j.is.meaning()
+		if j.Content != nil {
 			j.Policy = j.kind.Policy(j.Content)
 		}
 	}
@@ -133,7 +136,7 @@ func (j *judging[S]) state() State {
 			half = half || try.Version == j.Version.legacy
 		}
 		passed = passed || a.Read != nil
-		unsigned = unsigned || a.Read != nil && a.unsigned
+		unsigned = unsigned || (a.Read != nil && a.unsigned)
 	}
 	switch {
 	case j.good && (own || passed):

@@ -203,7 +203,8 @@ func (p *parser) parts(up *Node, end byte, depth int) bool {
 	for {
 		n := &Node{Up: up, Element: end == ']'}
 		if !n.Element {
-			if p.space(); p.End >= len(p.Text) || p.Text[p.End] != '"' {
+			p.space()
+			if p.End >= len(p.Text) || p.Text[p.End] != '"' {
 				return false
 			}
 			n.Start = p.End
@@ -269,7 +270,7 @@ func (p *parser) member(n *Node, name string) {
 func Fields(t reflect.Type) (list []reflect.StructField) {
 	for _, f := range reflect.VisibleFields(t) {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if f.Anonymous && name == "" || !f.IsExported() || name == "-" {
+		if (f.Anonymous && name == "") || !f.IsExported() || name == "-" {
 			continue
 		}
 		if name != "" {

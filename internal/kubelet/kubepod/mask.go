@@ -29,7 +29,7 @@ func (f *field) mask(value []byte) {
 	switch {
 	case f != nil && f.of != nil:
 		f.of.mask(value)
-	case f == nil || !f.isNumber() && f.typ != "amount" && !slices.Contains(identifying, f.name):
+	case f == nil || f.mayBeSecret():
 		fill(value, '*')
 	case !f.isNumber() && slices.ContainsFunc(value, func(c byte) bool { return c < ' ' }):
 		fill(value, '*') // a damaged length has made other fields a part of it
@@ -63,4 +63,9 @@ func fill(b []byte, c byte) {
 	for i := range b {
 		b[i] = c
 	}
+}
+
+// mayBeSecret reports whether a field is text other than an amount or what identifies a pod.
+func (f *field) mayBeSecret() bool {
+	return !f.isNumber() && f.typ != "amount" && !slices.Contains(identifying, f.name)
 }

@@ -73,7 +73,8 @@ func (o *Object) member(f *field) *member {
 }
 
 func (o *Object) readField(f *field, wire int, r *reader) error {
-	if *r.room--; *r.room < 0 {
+	*r.room--
+	if *r.room < 0 {
 		return ErrTooLarge
 	}
 	want := wireBytes
@@ -119,7 +120,8 @@ func (m *member) set(value any) {
 }
 
 func (m *member) readNumber(r *reader) error {
-	if *r.room--; *r.room < 0 {
+	*r.room--
+	if *r.room < 0 {
 		return ErrTooLarge
 	}
 	n, err := r.varint()
@@ -167,7 +169,8 @@ func (m *member) readEntry(r *reader, end int) error {
 		var b []byte
 		switch number := int32(tag >> 3); number {
 		case 1, 2:
-			if b, err = r.bytes(); err != nil {
+			b, err = r.bytes()
+			if err != nil {
 				return err
 			}
 			if number == 1 {

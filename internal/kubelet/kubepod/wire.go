@@ -87,7 +87,8 @@ func (r *reader) skip() error {
 		case wire64:
 			length = 8
 		case wireBytes:
-			if length, err = r.varint(); err == nil && int64(length) < 0 {
+			length, err = r.varint()
+			if err == nil && int64(length) < 0 {
 				err = errNegative
 			}
 		case wireGroup:
@@ -105,7 +106,8 @@ func (r *reader) skip() error {
 		if err != nil {
 			return err
 		}
-		if at = int64(r.at) + int64(length); at < 0 {
+		at = int64(r.at) + int64(length)
+		if at < 0 {
 			return errNegative
 		}
 		if depth == 0 {

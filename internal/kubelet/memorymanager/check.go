@@ -108,7 +108,8 @@ func (s *State) tidy() bool {
 				return false
 			}
 			g := group{b.NUMAAffinity[0], b.Type}
-			if reserved[g] += b.Size; reserved[g] < b.Size {
+			reserved[g] += b.Size
+			if reserved[g] < b.Size {
 				return false // more than can be counted
 			}
 		}
@@ -128,8 +129,11 @@ func (s *State) tidy() bool {
 		}
 	}
 	for id, node := range s.MachineState {
-		if node == nil || node.NumberOfAssignments != assignments[id] || len(node.Cells) == 0 || !isRising(node.Cells) ||
-			assignments[id] == 0 && (len(node.Cells) != 1 || node.Cells[0] != id) {
+		if node == nil || node.NumberOfAssignments != assignments[id] || len(node.Cells) == 0 || !isRising(node.Cells) {
+			return false
+		}
+		standsAlone := len(node.Cells) == 1 && node.Cells[0] == id
+		if assignments[id] == 0 && !standsAlone {
 			return false
 		}
 		for name, t := range node.MemoryMap {

@@ -73,7 +73,8 @@ func Find(blob []byte) *Text {
 			at, budget = start+1, budget-len(text[start:])
 			continue
 		}
-		if at = start + length; hasChecksum(object) {
+		at = start + length
+		if hasChecksum(object) {
 			t.Files, around, end = append(t.Files, object), append(around, text[end:start]), at
 			t.edits.add(made)
 		}
@@ -147,7 +148,7 @@ func utf16Order(b []byte) binary.ByteOrder {
 	}
 	ascii := func(unit uint16) bool { return 0 < unit && unit < 0x80 }
 	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
-		if first := order.Uint16(b); first == 0xfeff || ascii(first) && ascii(order.Uint16(b[2:])) {
+		if first := order.Uint16(b); first == 0xfeff || (ascii(first) && ascii(order.Uint16(b[2:]))) {
 			return order
 		}
 	}

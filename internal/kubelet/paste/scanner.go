@@ -78,7 +78,8 @@ func (s *scanner) object() bool {
 				s.edits[comma]++
 			}
 			s.out = append(s.out, byte(r))
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return true
 			}
 		case strings.ContainsRune(`"'`+curlyQuotes, r):
@@ -88,7 +89,7 @@ func (s *scanner) object() bool {
 			if len(s.rest) > 0 && strings.IndexByte(literals, s.rest[0]) >= 0 && strings.IndexByte(literals, s.out[len(s.out)-1]) >= 0 {
 				s.edits[wrapped]++
 			}
-		case r == '#' || r == '/' && s.skip("/"):
+		case r == '#' || (r == '/' && s.skip("/")):
 			line, _, _ := bytes.Cut(s.rest, []byte("\n"))
 			s.rest = s.rest[len(line):]
 			s.edits[commented]++
@@ -120,7 +121,8 @@ func (s *scanner) quoted(open rune) {
 			s.edits[wrapped]++
 			continue
 		case r == open || strings.ContainsRune(`"`+curlyQuotes, r):
-			if s.quote(r); !escaped {
+			s.quote(r)
+			if !escaped {
 				return
 			}
 		default:
@@ -141,7 +143,8 @@ func (s *scanner) quote(r rune) {
 func (s *scanner) joinLines() (blanks string) {
 	s.rest = bytes.TrimLeft(s.rest, "\r\n")
 	if rest, found := bytes.CutPrefix(s.rest, s.margin); found {
-		if s.rest = rest; len(bytes.Trim(s.margin, " \t")) > 0 {
+		s.rest = rest
+		if len(bytes.Trim(s.margin, " \t")) > 0 {
 			s.edits[prefixed]++
 		}
 	}

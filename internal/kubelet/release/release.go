@@ -28,7 +28,8 @@ func Parse(version string) (m Minor, ok bool) {
 // PatchOf returns the patch number of a version: 4 for v1.35.4-eks-1 and 1.35.4+k3s1.
 func PatchOf(version string) (patch int, ok bool) {
 	_, rest, _ := strings.Cut(version, ".")
-	if _, rest, ok = strings.Cut(rest, "."); !ok {
+	_, rest, ok = strings.Cut(rest, ".")
+	if !ok {
 		return 0, false
 	}
 	patch, err := strconv.Atoi(strings.TrimSuffix(rest, strings.TrimLeft(rest, "0123456789")))

@@ -159,7 +159,10 @@ func Repair(blob []byte, how Fix, files Files) (Result, error) {
 		!slices.ContainsFunc(r.After.Findings, func(f finding.Finding) bool {
 			return f.Severity != finding.Info && (f.Code == finding.CPUsUnassigned.Code || f.Code == finding.MachineState.Code)
 		})
-	r.LegacyToo, r.Half = x.BothHalves, r.After.Halves && len(sums) == 1 && (x.Kind == diagnosis.KindTruncated && !whole || len(before.Checksums) > 1)
+	truncated := x.Kind == diagnosis.KindTruncated && !whole
+	hadTwoHalves := len(before.Checksums) > 1
+	r.LegacyToo = x.BothHalves
+	r.Half = r.After.Halves && len(sums) == 1 && (truncated || hadTwoHalves)
 	if r.Half {
 		r.Gone = append(r.Gone, "what only the lost half held, such as pod-level assignments")
 	}
@@ -183,7 +186,9 @@ func (how Fix) choose() (*diagnosis.Explanation, error) {
 	no := &Error{}
 	for i := range how.Explanations {
 		if x := &how.Explanations[i]; x.Kind != diagnosis.KindUnknown && (how.Apply == 0 || how.Apply == i+1) {
-			if no.Chosen, no.Of = cmp.Or(no.Chosen, x), no.Of+1; x.Was == nil {
+			no.Chosen = cmp.Or(no.Chosen, x)
+			no.Of++
+			if x.Was == nil {
 				no.Lost = append(no.Lost, i+1)
 			}
 		}
@@ -248,7 +253,8 @@ func reseal(blob []byte, before Verdict, files Files) (Result, error) {
 		}
 		for _, t := range sums {
 			r, err := repaired(before, withChecksum(sealed, t), nil, files)
-			if refused = cmp.Or(refused, err); r.After.sealed() && len(r.Changes) == 0 {
+			refused = cmp.Or(refused, err)
+			if r.After.sealed() && len(r.Changes) == 0 {
 				r.Certified = slices.DeleteFunc(slices.Clone(r.After.Checksums), func(c format.Checksum) bool { return slices.Contains(before.Checksums, c) })
 				return r, nil
 			}

@@ -79,9 +79,9 @@ func (r *respeller) value(t reflect.Type) error {
 
 // opens reports whether the decoder itself reads the members of such a value.
 func opens(kind jsontext.Kind, t reflect.Type) bool {
-	fits := kind == '{' && (t.Kind() == reflect.Struct || t.Kind() == reflect.Map) ||
-		kind == '[' && (t.Kind() == reflect.Slice || t.Kind() == reflect.Array)
-	return fits && !reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]())
+	isObject := kind == '{' && (t.Kind() == reflect.Struct || t.Kind() == reflect.Map)
+	isArray := kind == '[' && (t.Kind() == reflect.Slice || t.Kind() == reflect.Array)
+	return (isObject || isArray) && !reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]())
 }
 
 // name reads the name of a member of the struct t, and returns the type of its field.

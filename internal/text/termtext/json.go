@@ -37,7 +37,7 @@ func JSON(text []byte) []byte {
 	return out
 }
 
-func plainASCII(c byte) bool { return ' ' <= c && c < 0x7f || c == '\n' || c == '\t' }
+func plainASCII(c byte) bool { return (' ' <= c && c < 0x7f) || c == '\n' || c == '\t' }
 
 // JSONWriter passes on what is written to it through JSON. Each Write must be
 // whole characters, as those of a json.Encoder are.
