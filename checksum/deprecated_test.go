@@ -27,11 +27,11 @@ func TestDeprecatedReasons(t *testing.T) {
 	for _, v := range []any{map[any]int{Checksum(1): 1}, (chan Checksum)(nil)} {
 		_, err := Sum(v, Name[Checksum]("other.Sum"))
 		if e, ok := errors.AsType[*UnsoundError](err); !ok || e.Reason != RenamedInside {
-			t.Errorf("%T: %v", v, err)
+			t.Errorf("%T: %v, want an UnsoundError for RenamedInside", v, err)
 		}
 	}
 	_, err := Dump(struct{ Entries map[string][]any }{map[string][]any{"a": {1, map[int]uintptr{7: 1}}}}, nil)
 	if e, ok := errors.AsType[*UnsoundError](err); !ok || e.Path != `.Entries["a"][1][7]` || e.Type != "uintptr" {
-		t.Errorf("%#v", err)
+		t.Errorf("got %#v, want an UnsoundError with the path of the uintptr", err)
 	}
 }

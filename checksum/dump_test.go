@@ -149,7 +149,7 @@ func TestRefused(t *testing.T) {
 		loop, func() {}, []any{make(chan int)}, map[*int]int{nil: 1}, errors.New, struct{ P uintptr }{1},
 	} {
 		if text, err := checksum.Dump(v, nil); err == nil || text != "" {
-			t.Errorf("%T: %q, %v", v, text, err)
+			t.Errorf("%T: %q, %v; want an error and no text", v, text, err)
 		}
 		if sum, err := checksum.Sum(v, nil); err == nil || sum != 0 {
 			t.Errorf("%T: sum %d, %v", v, sum, err)

@@ -58,7 +58,7 @@ func explore(t *testing.T, ws []workload, open opener, m crashfs.Model) (sum cra
 	for _, w := range ws {
 		disk, err := w.run(open)
 		if err != nil {
-			t.Fatalf("%s: %v", w.name, err)
+			t.Fatalf("%s: %v, want the workload to run without a crash", w.name, err)
 		}
 		sum.Add(crashfs.Explore(disk, m, crashfs.Outcomes{}, w.invariant))
 	}

@@ -64,7 +64,7 @@ func TestDeprecatedNames(t *testing.T) {
 		t.Errorf("the lock is held by %q", owner)
 	}
 	if e := errorAs[*OpError](t, err); e.Op != "delete" || e.Key != "locked" {
-		t.Errorf("%#v", e)
+		t.Errorf("got %#v, want the operation delete and the key locked", e)
 	}
 	own := fmt.Errorf("the caller's: %w", syscall.EIO)
 	if err := s.Update(t.Context(), "a", func([]byte) ([]byte, error) { return nil, own }); err != own {

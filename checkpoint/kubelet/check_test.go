@@ -19,7 +19,7 @@ func TestCPUInNoSet(t *testing.T) {
 	}
 	for _, g := range goldens(t) {
 		if f := find(g.read(t), g.options()); f != nil {
-			t.Errorf("%s: %+v", g.File, *f)
+			t.Errorf("%s: %+v, want no such finding in a kubelet's file", g.File, *f)
 		}
 	}
 	half := []byte(`{"policyName":"static","defaultCpuSet":"0-1,12-15","entries":{"34d71b70-25aa-5fc4-b806-a44c2e0ddc49":{"main":"8-9"},` +
@@ -39,7 +39,7 @@ func TestNoPolicy(t *testing.T) {
 		for _, text := range []string{"{}", "null"} {
 			v := Judge([]byte(text), Options{Kind: kind, Releases: []string{"1.37"}})
 			if len(v.Findings) == 0 || v.Findings[0].Code != "policy-missing" || v.Findings[0].Severity != SeverityError || v.Kubelets[0].Stops == "" {
-				t.Errorf("%s %s: %+v", kind, text, v)
+				t.Errorf("%s %s: %+v, want the error policy-missing, which stops the kubelet", kind, text, v)
 			}
 		}
 	}

@@ -29,7 +29,7 @@ func TestDeprecatedMigrate(t *testing.T) {
 	for _, to := range []Target{{Release: "v1.29.3"}, {Format: "cpu/v2"}} {
 		m, err := Migrate(newer, to, Options{})
 		if err != nil || !bytes.Equal(m.Bytes, old) || m.From != "cpu/v4" || m.To != "cpu/v2" || len(m.Losses)+len(m.Changes()) > 0 {
-			t.Errorf("%s: %+v, %v", to, m, err)
+			t.Errorf("%s: %+v, %v; want the kubelet's cpu/v2 file, without losses or changes", to, m, err)
 		}
 	}
 	podLevel, err := Encode(&CPUState{PolicyName: "static", DefaultCPUSet: "0", PodEntries: map[string]string{"p": "1-2"}}, "1.37", map[string]bool{GatePodLevelResourceManagers: true})
@@ -105,7 +105,7 @@ func TestDeprecatedVerifier(t *testing.T) {
 	var v Verifier
 	good := kubeletFile(t, "cpu/1.37/static-3pods")
 	if q, ok := v.Verify("", good); !ok || q.Format.String() != "cpu/v4" || string(q.Policy) != "static" || len(q.Checksums) != 2 {
-		t.Errorf("%+v, %v", q, ok)
+		t.Errorf("got %+v, %v; want a good cpu/v4 file of policy static with two checksums", q, ok)
 	}
 	if _, ok := v.Verify(CPU, bytes.Replace(good, []byte("8,10,12"), []byte("8,10,13"), 1)); ok {
 		t.Error("a damaged legacy half passes")
@@ -163,7 +163,7 @@ func TestMigrateNoClaims(t *testing.T) {
 	}
 	m, err := Migrate(blob, Target{Release: "1.31"}, Options{})
 	if err != nil || len(m.Gaps)+len(m.Losses) > 0 || !bytes.Equal(m.Bytes, kubeletFile(t, "dra/1.31/empty-list")) {
-		t.Errorf("%s, %v, %v, %v", m.Bytes, m.Gaps, m.Losses, err)
+		t.Errorf("got %s, gaps %v, losses %v, %v; want the empty file of 1.31, and nothing lost", m.Bytes, m.Gaps, m.Losses, err)
 	}
 }
 

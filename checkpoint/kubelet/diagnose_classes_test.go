@@ -155,11 +155,11 @@ func TestDiagnoseBrackets(t *testing.T) {
 	blob = bytes.Replace(blob, []byte(`"entries":{`), []byte(`"entries":{"p":{"c":[{"entries":{`), 1)
 	got := Diagnose(context.Background(), blob, DiagnoseOptions{Options: Options{Kind: Memory}})
 	if len(got) != 1 || got[0].Kind != KindByte || got[0].Confidence != Possible {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want one possible change of a byte", got)
 	}
 	for _, text := range []string{"hello world\n", "{policyName:static}"} {
 		if got := Diagnose(context.Background(), []byte(text), DiagnoseOptions{Options: Options{Kind: CPU}}); len(got) != 1 || got[0].Kind != KindUnknown {
-			t.Errorf("%q: %+v", text, got)
+			t.Errorf("%q: %+v, want one explanation of kind unknown", text, got)
 		}
 	}
 }

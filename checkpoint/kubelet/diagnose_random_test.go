@@ -57,7 +57,7 @@ func TestDiagnoseAnything(t *testing.T) {
 		}
 		for _, x := range list {
 			if x.Text == "" || x.Kind == "" {
-				t.Errorf("%s: %.500q: %+v", g.File, blob, x)
+				t.Errorf("%s: %.500q: %+v, want a text and a kind", g.File, blob, x)
 			}
 			if x.Was == nil {
 				continue

@@ -38,7 +38,7 @@ func TestDiagnoseExchangedPods(t *testing.T) {
 		o := kubelet.Options{Kind: kind}
 		found := kubelet.Diagnose(t.Context(), bad, kubelet.DiagnoseOptions{Options: o})
 		if len(found) == 0 || found[0].Kind != kubelet.KindSwapped || !strings.Contains(found[0].Text, x) || !strings.Contains(found[0].Text, y) {
-			t.Errorf("%s: %+v", file, found)
+			t.Errorf("%s: %+v, want a swap of %s and %s first", file, found, x, y)
 			continue
 		}
 		if strings.Contains(file, "/1.37/") {

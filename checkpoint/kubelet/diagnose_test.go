@@ -50,7 +50,7 @@ func TestDiagnoseGood(t *testing.T) {
 			continue
 		}
 		if got := Diagnose(context.Background(), blob, DiagnoseOptions{Options: g.options()}); len(got) > 0 && !strings.Contains(g.File, "odd") {
-			t.Errorf("%s: %+v", g.File, got)
+			t.Errorf("%s: %+v, want nothing to explain in a good file", g.File, got)
 		}
 	}
 }

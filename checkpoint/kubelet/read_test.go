@@ -85,7 +85,7 @@ func TestReadDamage(t *testing.T) {
 				continue
 			}
 			if !errors.As(err, &re) || strings.ContainsAny(err.Error(), "\n\x00") || len(err.Error()) > 400 || re.State == StateDamaged && (st != nil || re.Damage == nil) {
-				t.Errorf("%s: %.20q: %v, %+v", k, blob, err, st)
+				t.Errorf("%s: %.20q: %v, %+v; want a ReadError of one short line and, if damaged, its Damage and no state", k, blob, err, st)
 			}
 		}
 	}
@@ -104,7 +104,7 @@ func TestReadCorrupt(t *testing.T) {
 	st, r, err := ReadCPU(blob)
 	want := "cannot read the cpu/v2 file: the stored checksum is 1602937883, but the content gives 3130448951"
 	if err == nil || err.Error() != want || st == nil || st.Entries["5d0c7e42-91ab-4c36-8f10-6b2e9a7d3c58"]["proxy"] != "4" || r.State != StateCorrupt {
-		t.Errorf("%v\n%+v, %+v", err, st, r)
+		t.Errorf("got %v\n%+v, %+v\nwant the corrupt content and %s", err, st, r, want)
 	}
 }
 
@@ -116,7 +116,7 @@ func TestOneShape(t *testing.T) {
 	} {
 		st, r, err := ReadDevices(goldenFile(t, file))
 		if err != nil || r.Format != want || len(st.PodDeviceEntries) == 0 {
-			t.Fatalf("%s: %+v, %v", file, r, err)
+			t.Fatalf("%s: %+v, %v; want entries in format %s", file, r, err, want)
 		}
 		for _, e := range st.PodDeviceEntries {
 			if ids := e.IDs(); len(ids) == 0 || slices.Contains(ids, "") {
@@ -137,7 +137,7 @@ func TestOneShape(t *testing.T) {
 			}
 			for i, c := range claims {
 				if c.ClaimUID == "" || i < len(st.Claims) && len(c.DriverState) != len(st.Claims[i].CDIDevices) {
-					t.Errorf("%s: %+v", g.File, c)
+					t.Errorf("%s: %+v, want a UID and the state of each driver", g.File, c)
 				}
 			}
 		case Allocated:
@@ -152,7 +152,7 @@ func TestOneShape(t *testing.T) {
 			for uid, containers := range st.Lists {
 				for name, list := range containers {
 					if !reflect.DeepEqual(pods[uid].ContainerResources[name].Requests, list) {
-						t.Errorf("%s: %s/%s", g.File, uid, name)
+						t.Errorf("%s: %s/%s requests %v, want %v", g.File, uid, name, pods[uid].ContainerResources[name].Requests, list)
 					}
 				}
 			}
@@ -164,12 +164,12 @@ func TestOneShape(t *testing.T) {
 func TestReadEmptyAndUnknown(t *testing.T) {
 	for _, blob := range []string{"{}", "null"} {
 		if st, r, err := ReadCPU([]byte(blob)); err != nil || st == nil || r.State != StateUnsigned || len(st.Entries) != 0 {
-			t.Errorf("%s: %+v, %+v, %v", blob, st, r, err)
+			t.Errorf("%s: %+v, %+v, %v; want an empty, unsigned state", blob, st, r, err)
 		}
 	}
 	_, r, err := ReadCPU([]byte(`{"policyName":"none","defaultCpuSet":"","checksum":1353318690,"later":1}`))
 	if err != nil || r.State != StateOK || len(r.Findings) != 1 || r.Findings[0].Code != "unknown-field" || r.Findings[0].Path != "later" {
-		t.Errorf("%+v, %v", r, err)
+		t.Errorf("got %+v, %v; want state ok, and the unknown field as the only finding", r, err)
 	}
 	const want = "cannot read the memory file: this is a good cpu file"
 	st, r, err := ReadMemory([]byte(`{"policyName":"none","defaultCpuSet":"","checksum":1353318690}`))
@@ -196,7 +196,7 @@ func TestParseCPUs(t *testing.T) {
 	}
 	for _, bad := range []string{"x", "3-1", "0-999999999", "0-9223372036854775807"} {
 		if got, err := ParseCPUs(bad); err == nil || strings.Contains(err.Error(), "\n") {
-			t.Errorf("%q: %v", bad, got)
+			t.Errorf("%q: %v, %v; want an error of one line", bad, got, err)
 		}
 	}
 }

@@ -78,7 +78,7 @@ func (k typed[S]) checkRows(t *testing.T) {
 		}
 		blob, err := v.Encode(k.Example(k.kubelets()[0]))
 		if err != nil {
-			t.Errorf("%s: %v", id, err)
+			t.Errorf("%s: %v, want its example to be encoded", id, err)
 		}
 		document, within := v.Types()
 		for i, c := range format.Open(k.Kind, blob).Covered(v) {

@@ -27,7 +27,7 @@ func TestEncodeReadBack(t *testing.T) {
 				continue
 			}
 			if err != nil {
-				t.Errorf("%s: %v", r.Name, err)
+				t.Errorf("%s: %v, want no error", r.Name, err)
 				continue
 			}
 			v := Judge(blob, Options{Kind: kind, Releases: []string{r.Name}, Gates: off})

@@ -65,7 +65,7 @@ func TestDecode(t *testing.T) {
 			var e *Error
 			switch {
 			case refusal == "" && err != nil:
-				t.Errorf("%s, %v: %v", test.name, dialect, err)
+				t.Errorf("%s, %v: %v, want it accepted", test.name, dialect, err)
 			case refusal == "" && !reflect.DeepEqual(*got, test.want):
 				t.Errorf("%s, %v: got\n%+v, want\n%+v", test.name, dialect, *got, test.want)
 			case refusal != "" && (!errors.As(err, &e) || e.Text != refusal):

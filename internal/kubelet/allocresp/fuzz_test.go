@@ -24,7 +24,7 @@ func FuzzDecode(f *testing.F) {
 			if err != nil {
 				var e *Error
 				if r != nil || !errors.As(err, &e) || e.Offset < 0 || e.Offset > len(b) {
-					t.Fatalf("%x, %v: %+v, %#v", b, dialect, r, err)
+					t.Fatalf("%x, %v: %+v, %#v; want no response, and an Error with an offset within the input", b, dialect, r, err)
 				}
 				continue
 			}

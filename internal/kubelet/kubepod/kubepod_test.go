@@ -80,7 +80,7 @@ func FuzzPods(f *testing.F) {
 		}
 		for i := range pods {
 			if a, b := pods[i].JSON(""), again[i].JSON(""); !bytes.Equal(a, b) || !json.Valid(a) {
-				t.Errorf("%s\n%s", a, b)
+				t.Errorf("got\n%s\nwant the same valid JSON as before:\n%s", b, a)
 			}
 		}
 	})

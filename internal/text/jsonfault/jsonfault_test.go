@@ -42,7 +42,7 @@ func TestFind(t *testing.T) {
 	}
 	for _, text := range []string{`{}`, ` {"a":[1,"b",null,true]} `, `1`, `null`} {
 		if f := jsonfault.Find([]byte(text)); f != nil {
-			t.Errorf("%q: %+v", text, f)
+			t.Errorf("%q: %+v, want no fault", text, f)
 		}
 	}
 }
@@ -55,7 +55,7 @@ func TestTruncatedAnywhere(t *testing.T) {
 	}
 	for n := 1; n < len(text); n++ {
 		if f := jsonfault.Find([]byte(text[:n])); f == nil || f.Reason != jsonfault.Truncated || f.Offset != int64(n) {
-			t.Errorf("%q: %+v", text[:n], f)
+			t.Errorf("%q: %+v, want it truncated at byte %d", text[:n], f, n)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func FuzzFind(f *testing.F) {
 	f.Fuzz(func(t *testing.T, blob []byte) {
 		fault := jsonfault.Find(blob)
 		if (fault == nil) != json.Valid(blob) {
-			t.Fatalf("%q: %+v", blob, fault)
+			t.Fatalf("%q: %+v, want a fault only if json.Valid refuses it", blob, fault)
 		}
 		if fault == nil {
 			return
