@@ -22,7 +22,7 @@ func New(v any) Checksum {
 	if b, ok := v.([]byte); ok && b != nil {
 		return ofBytes(b)
 	}
-	return Checksum(fnv(fnvBasis, dump.ForHash(v)))
+	return Checksum(continueFNV(fnvBasis, dump.ForHash(v)))
 }
 
 // Verify compares cs with the sum of v and returns a [*CorruptCheckpointError] if they
@@ -37,7 +37,7 @@ func (cs Checksum) Verify(v any) error {
 // OfString returns New(s). Formats that keep their document as a JSON string in a member
 // called data sum that string in this way.
 func OfString(s string) Checksum {
-	return Checksum(fnv(fnv(fnvBasis, "(string)"), s))
+	return Checksum(continueFNV(continueFNV(fnvBasis, "(string)"), s))
 }
 
 // CRC32 returns the IEEE CRC-32 of b, which the kubelet's state of dynamic resource
@@ -47,16 +47,16 @@ func CRC32(b []byte) uint32 { return crc32.ChecksumIEEE(b) }
 // ofBytes is New(b), the sum of a text such as "([]uint8)[123 34 125]". Most programs that
 // keep checkpoints sum their JSON so.
 func ofBytes(b []byte) Checksum {
-	h := fnv(fnvBasis, "([]uint8)[")
+	h := continueFNV(fnvBasis, "([]uint8)[")
 	if len(b) > 0 {
-		h = fnv(h, strconv.Itoa(int(b[0])))
+		h = continueFNV(h, strconv.Itoa(int(b[0])))
 		steps, low := byteSteps(), uint8(h%64)
 		for _, c := range b[1:] {
 			step := &steps[c]
 			h, low = h*step.factor+step.addend[low], step.low[low]
 		}
 	}
-	return Checksum(fnv(h, "]"))
+	return Checksum(continueFNV(h, "]"))
 }
 
 // decimals has each byte as it is printed after another.
@@ -79,9 +79,9 @@ var byteSteps = sync.OnceValue(func() *[256]byteStep {
 	var steps [256]byteStep
 	for c := range steps {
 		step, text := &steps[c], decimals[c]
-		step.factor = fnv(1, make([]byte, len(text)))
+		step.factor = continueFNV(1, make([]byte, len(text)))
 		for low := range uint32(64) {
-			h := fnv(low, text)
+			h := continueFNV(low, text)
 			step.addend[low], step.low[low] = h-low*step.factor, uint8(h%64)
 		}
 	}
@@ -90,9 +90,9 @@ var byteSteps = sync.OnceValue(func() *[256]byteStep {
 
 const fnvBasis uint32 = 2166136261
 
-// fnv goes on with an FNV-1a of 32 bits. hash/fnv computes the same, but takes no strings
+// continueFNV goes on with an FNV-1a of 32 bits. hash/fnv computes the same, but takes no strings
 // and costs an allocation for each sum.
-func fnv[T string | []byte](h uint32, s T) uint32 {
+func continueFNV[T string | []byte](h uint32, s T) uint32 {
 	for i := range len(s) {
 		h = (h ^ uint32(s[i])) * 16777619
 	}

@@ -64,12 +64,12 @@ func (e *UnsoundError) Error() string {
 	}[e.Reason])
 }
 
-func unsound(v reflect.Value, why Reason) error {
+func unsoundError(v reflect.Value, why Reason) error {
 	return &UnsoundError{Type: v.Type().String(), Reason: why}
 }
 
-// within adds the step from v towards the cause of err.
-func within(err error, v reflect.Value, step string) error {
+// addPathStep adds the step from v towards the cause of err.
+func addPathStep(err error, v reflect.Value, step string) error {
 	if e, ok := err.(*UnsoundError); ok {
 		e.steps = append(e.steps, pathStep{v, step})
 	}

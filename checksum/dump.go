@@ -32,7 +32,7 @@ func Sum(v any, names Names) (Checksum, error) {
 	if err := d.dump(v); err != nil {
 		return 0, err
 	}
-	return Checksum(fnv(d.sum, d.out)), nil
+	return Checksum(continueFNV(d.sum, d.out)), nil
 }
 
 // A Part is one value in a dump: a field, an element, or an entry of a map.
@@ -86,13 +86,13 @@ type seenPointer struct {
 
 func (d *dumper) dump(v any) error {
 	if v == nil {
-		d.text("(interface {})<nil>")
+		d.writeString("(interface {})<nil>")
 		return nil
 	}
 	return withPath(d.value(reflect.ValueOf(v)))
 }
 
-func (d *dumper) text(s string) { d.out = append(d.out, s...) }
+func (d *dumper) writeString(s string) { d.out = append(d.out, s...) }
 
 func (d *dumper) typeName(t reflect.Type) string {
 	name, ok := d.types[t]
@@ -108,25 +108,25 @@ func (d *dumper) typeName(t reflect.Type) string {
 
 func (d *dumper) value(v reflect.Value) error {
 	if d.summing && len(d.out) >= chunk {
-		d.sum, d.out = fnv(d.sum, d.out), d.out[:0]
+		d.sum, d.out = continueFNV(d.sum, d.out), d.out[:0]
 	}
 	switch v.Kind() {
 	case reflect.Pointer:
 		return d.pointer(v)
 	case reflect.Slice, reflect.Array, reflect.Map, reflect.Struct:
 		if d.level == maxDepth {
-			return unsound(v, TooDeep)
+			return unsoundError(v, TooDeep)
 		}
 		d.level++
 		defer func() { d.level-- }()
 	}
 	if !d.untyped {
-		d.text("(")
-		d.text(d.typeName(v.Type()))
-		d.text(")")
+		d.writeString("(")
+		d.writeString(d.typeName(v.Type()))
+		d.writeString(")")
 	}
 	d.untyped = false
-	d.begins()
+	d.markValueStart()
 	switch v.Kind() {
 	case reflect.Bool:
 		d.out = strconv.AppendBool(d.out, v.Bool())
@@ -141,12 +141,12 @@ func (d *dumper) value(v reflect.Value) error {
 		if imag(c) >= 0 { // also before "+Inf" and "-0"
 			sign = "+"
 		}
-		d.text("(" + strconv.FormatFloat(real(c), 'g', -1, bits) + sign + strconv.FormatFloat(imag(c), 'g', -1, bits) + "i)")
+		d.writeString("(" + strconv.FormatFloat(real(c), 'g', -1, bits) + sign + strconv.FormatFloat(imag(c), 'g', -1, bits) + "i)")
 	case reflect.String:
-		d.text(v.String())
+		d.writeString(v.String())
 	case reflect.Slice:
 		if v.IsNil() {
-			d.text("<nil>")
+			d.writeString("<nil>")
 			return nil
 		}
 		return d.elements(v)
@@ -156,16 +156,16 @@ func (d *dumper) value(v reflect.Value) error {
 		return d.mapping(v)
 	case reflect.Struct:
 		return d.structure(v)
-	case reflect.Interface: // a nil one, see inside
-		d.text("<nil>")
+	case reflect.Interface: // a nil one, see nestedValue
+		d.writeString("<nil>")
 	default: // a channel, function, unsafe.Pointer or uintptr
 		if !v.IsZero() {
-			return unsound(v, Address)
+			return unsoundError(v, Address)
 		}
 		if d.names.hiddenIn(v.Type()) {
-			return unsound(v, RenamedInside)
+			return unsoundError(v, RenamedInside)
 		}
-		d.text("<nil>")
+		d.writeString("<nil>")
 	}
 	return nil
 }
@@ -173,7 +173,7 @@ func (d *dumper) value(v reflect.Value) error {
 // pointer prints what v points to, through further pointers and the interfaces between them.
 func (d *dumper) pointer(v reflect.Value) error {
 	if v.IsNil() && d.untyped {
-		d.text("<nil>")
+		d.writeString("<nil>")
 		return nil
 	}
 	for len(d.seen) > 0 && d.seen[len(d.seen)-1].level >= d.level {
@@ -187,7 +187,7 @@ func (d *dumper) pointer(v reflect.Value) error {
 		case target.Kind() == reflect.Interface:
 			target = target.Elem()
 		case stars == maxDepth:
-			return unsound(v, EndlessPointer)
+			return unsoundError(v, EndlessPointer)
 		case slices.ContainsFunc(above, func(p seenPointer) bool { return p.address == target.Pointer() }):
 			end = "<shown>"
 		default:
@@ -199,15 +199,15 @@ func (d *dumper) pointer(v reflect.Value) error {
 		if end != "" {
 			stars += strings.Count(d.typeName(target.Type()), "*")
 		}
-		d.text("<" + strings.Repeat("*", stars) + ">")
+		d.writeString("<" + strings.Repeat("*", stars) + ">")
 	} else {
-		d.text("(" + strings.Repeat("*", stars))
-		d.text(d.typeName(target.Type()))
-		d.text(")")
-		d.begins()
+		d.writeString("(" + strings.Repeat("*", stars))
+		d.writeString(d.typeName(target.Type()))
+		d.writeString(")")
+		d.markValueStart()
 	}
 	if end != "" {
-		d.text(end)
+		d.writeString(end)
 		return nil
 	}
 	d.untyped = true
@@ -215,51 +215,51 @@ func (d *dumper) pointer(v reflect.Value) error {
 }
 
 func (d *dumper) elements(v reflect.Value) error {
-	d.text("[")
+	d.writeString("[")
 	if v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8 {
 		for i, c := range v.Bytes() {
 			text := decimals[c]
 			if i == 0 {
 				text = text[1:]
 			}
-			d.text(text)
+			d.writeString(text)
 		}
-		d.text("]")
+		d.writeString("]")
 		return nil
 	}
 	for i := range v.Len() {
 		if i > 0 {
-			d.text(" ")
+			d.writeString(" ")
 		}
 		d.untyped = true
-		if err := d.inside(len(d.out), v.Index(i)); err != nil {
-			return within(err, v, "["+strconv.Itoa(i)+"]")
+		if err := d.nestedValue(len(d.out), v.Index(i)); err != nil {
+			return addPathStep(err, v, "["+strconv.Itoa(i)+"]")
 		}
 	}
-	d.text("]")
+	d.writeString("]")
 	return nil
 }
 
 func (d *dumper) structure(v reflect.Value) error {
-	d.text("{")
+	d.writeString("{")
 	for i := range v.NumField() {
 		if i > 0 {
-			d.text(" ")
+			d.writeString(" ")
 		}
 		start := len(d.out)
-		d.text(v.Type().Field(i).Name)
-		d.text(":")
-		if err := d.inside(start, v.Field(i)); err != nil {
-			return within(err, v, "."+v.Type().Field(i).Name)
+		d.writeString(v.Type().Field(i).Name)
+		d.writeString(":")
+		if err := d.nestedValue(start, v.Field(i)); err != nil {
+			return addPathStep(err, v, "."+v.Type().Field(i).Name)
 		}
 	}
-	d.text("}")
+	d.writeString("}")
 	return nil
 }
 
 func (d *dumper) mapping(v reflect.Value) error {
 	if v.IsNil() {
-		d.text("<nil>")
+		d.writeString("<nil>")
 		return nil
 	}
 	keys := v.MapKeys()
@@ -272,31 +272,31 @@ func (d *dumper) mapping(v reflect.Value) error {
 		slices.SortFunc(keys, func(a, b reflect.Value) int { return cmp.Compare(a.Uint(), b.Uint()) })
 	default:
 		if why := d.sortKeys(v, keys); why != "" {
-			return unsound(v, why)
+			return unsoundError(v, why)
 		}
 	}
-	d.text("map[")
+	d.writeString("map[")
 	for i, key := range keys {
 		if i > 0 {
-			d.text(" ")
+			d.writeString(" ")
 		}
 		start, part := len(d.out), d.part
 		d.untyped, d.part = true, nil
-		if err := d.inside(start, key); err != nil {
+		if err := d.nestedValue(start, key); err != nil {
 			return err
 		}
-		d.text(":")
+		d.writeString(":")
 		d.untyped, d.part = true, part
-		if err := d.inside(start, v.MapIndex(key)); err != nil {
-			return within(err, v, keyStep(key))
+		if err := d.nestedValue(start, v.MapIndex(key)); err != nil {
+			return addPathStep(err, v, keyStep(key))
 		}
 	}
-	d.text("]")
+	d.writeString("]")
 	return nil
 }
 
-// inside prints a value that is part of another, and whose name begins at start.
-func (d *dumper) inside(start int, v reflect.Value) error {
+// nestedValue prints a value that is part of another, and whose name begins at start.
+func (d *dumper) nestedValue(start int, v reflect.Value) error {
 	if v.Kind() == reflect.Interface {
 		d.untyped = false // what is in one always carries its type
 		if !v.IsNil() {
@@ -319,8 +319,8 @@ func (d *dumper) inside(start int, v reflect.Value) error {
 	return err
 }
 
-// begins notes that the value itself follows.
-func (d *dumper) begins() {
+// markValueStart notes that the value itself follows.
+func (d *dumper) markValueStart() {
 	if d.part != nil {
 		d.part.From = len(d.out)
 	}

@@ -38,7 +38,7 @@ func (d *dumper) sortKeys(m reflect.Value, keys []reflect.Value) (why Reason) {
 		if strings.Contains(text, "(PANIC=") {
 			return UnorderedKeys
 		}
-		if d.renames(key) {
+		if d.hasRenamedType(key) {
 			return RenamedInside
 		}
 		all[i].by = reflect.ValueOf(text)
@@ -53,11 +53,11 @@ func (d *dumper) sortKeys(m reflect.Value, keys []reflect.Value) (why Reason) {
 	return ""
 }
 
-// renames reports whether the text of a key has a renamed type. go-spew would sort it by the
+// hasRenamedType reports whether the text of a key has a renamed type. go-spew would sort it by the
 // wrong name.
-func (d *dumper) renames(key reflect.Value) bool {
+func (d *dumper) hasRenamedType(key reflect.Value) bool {
 	with, without := dumper{names: d.names, untyped: true}, dumper{untyped: true}
-	return len(d.names) > 0 && with.inside(0, key) == nil && without.inside(0, key) == nil && !bytes.Equal(with.out, without.out)
+	return len(d.names) > 0 && with.nestedValue(0, key) == nil && without.nestedValue(0, key) == nil && !bytes.Equal(with.out, without.out)
 }
 
 func badKey(key reflect.Value, level int) (why Reason) {

@@ -21,19 +21,19 @@ import (
 // are the same. A value that is only in one of them is "" in the other.
 func Changes(old, new any) []Change {
 	var list []Change
-	changes("", reflect.ValueOf(old), reflect.ValueOf(new), &list)
+	collectChanges("", reflect.ValueOf(old), reflect.ValueOf(new), &list)
 	a, _ := old.(*AllocatedState)
 	b, _ := new.(*AllocatedState)
 	return append(list, podChanges(a, b)...)
 }
 
-func changes(path string, a, b reflect.Value, list *[]Change) {
+func collectChanges(path string, a, b reflect.Value, list *[]Change) {
 	a, b = pointee(a), pointee(b)
-	if nothing(a) && nothing(b) {
+	if isNullOrEmpty(a) && isNullOrEmpty(b) {
 		return
 	}
-	if !a.IsValid() || !b.IsValid() || a.Type() != b.Type() || nothing(a) || nothing(b) {
-		if empty(a) && empty(b) && a.IsValid() == b.IsValid() {
+	if !a.IsValid() || !b.IsValid() || a.Type() != b.Type() || isNullOrEmpty(a) || isNullOrEmpty(b) {
+		if hasNoContent(a) && hasNoContent(b) && a.IsValid() == b.IsValid() {
 			return
 		}
 		*list = append(*list, Change{Path: path, Old: jsonText(a), New: jsonText(b)})
@@ -60,7 +60,7 @@ func changes(path string, a, b reflect.Value, list *[]Change) {
 	case reflect.Struct:
 		for i := range a.NumField() {
 			if f := a.Type().Field(i); f.IsExported() {
-				changes(format.Join(path, jsonName(f)), a.Field(i), b.Field(i), list)
+				collectChanges(format.Join(path, jsonName(f)), a.Field(i), b.Field(i), list)
 			}
 		}
 	case reflect.Map:
@@ -69,7 +69,7 @@ func changes(path string, a, b reflect.Value, list *[]Change) {
 			keys[fmt.Sprint(k.Interface())] = k
 		}
 		for _, name := range slices.Sorted(maps.Keys(keys)) {
-			changes(path+"["+strconv.Quote(name)+"]", a.MapIndex(keys[name]), b.MapIndex(keys[name]), list)
+			collectChanges(path+"["+strconv.Quote(name)+"]", a.MapIndex(keys[name]), b.MapIndex(keys[name]), list)
 		}
 	case reflect.Slice:
 		changedList(path, a, b, list)
@@ -86,13 +86,13 @@ func changes(path string, a, b reflect.Value, list *[]Change) {
 func changedList(path string, a, b reflect.Value, list *[]Change) {
 	elem := a.Type().Elem().Kind()
 	if elem != reflect.Struct {
-		x, y := texts(a), texts(b)
+		x, y := jsonTexts(a), jsonTexts(b)
 		if !slices.Equal(x, y) {
 			*list = append(*list, Change{Path: path, Old: jsonText(a), New: jsonText(b)})
 		}
 		return
 	}
-	x, y := named(a), named(b)
+	x, y := elementsByID(a), elementsByID(b)
 	all := map[string]bool{}
 	for k := range x {
 		all[k] = true
@@ -101,11 +101,11 @@ func changedList(path string, a, b reflect.Value, list *[]Change) {
 		all[k] = true
 	}
 	for _, k := range slices.Sorted(maps.Keys(all)) {
-		changes(path+"["+k+"]", x[k], y[k], list)
+		collectChanges(path+"["+k+"]", x[k], y[k], list)
 	}
 }
 
-func texts(v reflect.Value) (list []string) {
+func jsonTexts(v reflect.Value) (list []string) {
 	for i := range v.Len() {
 		list = append(list, fmt.Sprint(v.Index(i).Interface()))
 	}
@@ -113,9 +113,9 @@ func texts(v reflect.Value) (list []string) {
 	return list
 }
 
-// named returns the elements of a list of structs by what tells them apart, or by
+// elementsByID returns the elements of a list of structs by what tells them apart, or by
 // their places.
-func named(v reflect.Value) map[string]reflect.Value {
+func elementsByID(v reflect.Value) map[string]reflect.Value {
 	out := map[string]reflect.Value{}
 	for i := range v.Len() {
 		key := strconv.Itoa(i)
@@ -137,16 +137,18 @@ func pointee(v reflect.Value) reflect.Value {
 	return v
 }
 
-// nothing reports whether v is absent, null or an empty list or map.
-func nothing(v reflect.Value) bool {
+// isNullOrEmpty reports whether v is absent, null or an empty list or map.
+func isNullOrEmpty(v reflect.Value) bool {
 	if !v.IsValid() {
 		return true
 	}
 	return (v.Kind() == reflect.Map || v.Kind() == reflect.Slice) && v.Len() == 0
 }
 
-// empty reports whether v says nothing at all, like a pod without containers.
-func empty(v reflect.Value) bool { return !v.IsValid() || (v.Kind() != reflect.Struct && nothing(v)) }
+// hasNoContent reports whether v says nothing at all, like a pod without containers.
+func hasNoContent(v reflect.Value) bool {
+	return !v.IsValid() || (v.Kind() != reflect.Struct && isNullOrEmpty(v))
+}
 
 func sameCPUs(x, y string) bool {
 	const long = 1 << 16

@@ -20,7 +20,7 @@ func podChanges(old, new *AllocatedState) (list []Change) {
 		now := podTree(new, hide)
 		for uid, was := range podTree(old, hide) {
 			if now[uid] != nil {
-				changes("pods["+strconv.Quote(uid)+"]", reflect.ValueOf(was), reflect.ValueOf(now[uid]), &found)
+				collectChanges("pods["+strconv.Quote(uid)+"]", reflect.ValueOf(was), reflect.ValueOf(now[uid]), &found)
 			}
 		}
 		slices.SortFunc(found, func(a, b Change) int { return strings.Compare(a.Path, b.Path) })

@@ -19,7 +19,7 @@ func Convert(blob []byte, version string, gates map[string]bool, o Options) ([]b
 	o.Releases, o.Gates = nil, nil
 	v := Judge(blob, o)
 	switch {
-	case v.has(finding.UnknownField.Code):
+	case v.hasFinding(finding.UnknownField.Code):
 		return nil, errors.New("the file has fields that no known release writes")
 	case !v.intact():
 		return nil, fmt.Errorf("the file is %s", v.State)
@@ -31,13 +31,13 @@ func Convert(blob []byte, version string, gates map[string]bool, o Options) ([]b
 	return c.blob, err
 }
 
-func (v *Verdict) has(code string) bool {
+func (v *Verdict) hasFinding(code string) bool {
 	return slices.ContainsFunc(v.Findings, func(f Finding) bool { return f.Code == code })
 }
 
 // intact reports whether the content is what a kubelet wrote.
 func (v *Verdict) intact() bool {
-	return !v.has(finding.WrongKind.Code) && v.Content != nil && (v.State != StateCorrupt || v.has(finding.KubeletsFault("").Code))
+	return !v.hasFinding(finding.WrongKind.Code) && v.Content != nil && (v.State != StateCorrupt || v.hasFinding(finding.KubeletsFault("").Code))
 }
 
 // conversionGoal is the kubelet that a file is converted for.
@@ -89,7 +89,7 @@ func (k typed[S]) convert(v *Verdict, goal conversionGoal, o *Options) (c conver
 	lost := k.Lost(said, back)
 	held := format.Restore(k.Kind, content, r, &node)
 	if held.Outcome == format.Refused {
-		c.answer = answer(k.Name(), format.Answer[S]{Kubelet: r, Restored: held})
+		c.answer = answerOf(k.Name(), format.Answer[S]{Kubelet: r, Restored: held})
 		return c, fmt.Errorf("kubelet %s would refuse it: %s", r.Release, c.answer.Error)
 	}
 	blob, err := to.Encode(k.ToWrite(content, held.Held))
@@ -150,9 +150,9 @@ func convertTo(v *Verdict, id string, goal conversionGoal, o *Options) (c conver
 	return c, err
 }
 
-// contradictions lists where the legacy half of a file differs in meaning from the data half,
+// differencesOfHalves lists where the legacy half of a file differs in meaning from the data half,
 // which is the one that is converted.
-func (k typed[S]) contradictions(blob []byte, v *Verdict) (losses []format.Loss, err error) {
+func (k typed[S]) differencesOfHalves(blob []byte, v *Verdict) (losses []format.Loss, err error) {
 	legacy, data, err := k.version(v.Format).BothHalves(blob, v.Content.(*S))
 	if legacy == nil || err != nil {
 		return nil, err

@@ -133,7 +133,7 @@ func Migrate(blob []byte, to Target, o Options) (Migration, error) {
 	}
 	m := Migration{Kind: v.Kind, From: v.Format, To: c.format, Release: c.answer.Release, Gates: c.answer.Gates, Bytes: c.blob,
 		Same: bytes.Equal(c.blob, blob), Losses: []migrate.Loss{}, Gaps: []migrate.Loss{}, Source: v, Answer: c.answer, Content: c.content, back: c.back}
-	halves, err := kindNamed(v.Kind).contradictions(blob, &v)
+	halves, err := kindNamed(v.Kind).differencesOfHalves(blob, &v)
 	if err != nil {
 		return Migration{}, &LayoutError{Kind: v.Kind, Detail: err.Error()}
 	}
@@ -276,14 +276,14 @@ type CompatibilityRow struct {
 //
 // Deprecated: Use [Formats], or [Judge] on the file in question.
 func Compatibilities() []Compatibility {
-	return matrices(func(blob []byte, o Options) []Answer { return Judge(blob, o).Kubelets })
+	return compatibilityMatrices(func(blob []byte, o Options) []Answer { return Judge(blob, o).Kubelets })
 }
 
 // Migrations is [Compatibilities] for files that [Migrate] has converted for each reader.
 //
 // Deprecated: Use [Convert] on the file in question.
 func Migrations() []Compatibility {
-	return matrices(func(blob []byte, o Options) (answers []Answer) {
+	return compatibilityMatrices(func(blob []byte, o Options) (answers []Answer) {
 		v, k := Judge(blob, o), kindNamed(o.Kind)
 		for _, r := range k.kubelets() {
 			a := Answer{Release: r.Release.String(), Gates: r.Changed(), Verdict: Accepted}
@@ -302,7 +302,7 @@ func Migrations() []Compatibility {
 	})
 }
 
-func matrices(read func([]byte, Options) []Answer) (all []Compatibility) {
+func compatibilityMatrices(read func([]byte, Options) []Answer) (all []Compatibility) {
 	alike := func(a, b Answer) bool {
 		return a.Verdict == b.Verdict && a.Error == b.Error && slices.Equal(a.Lost, b.Lost)
 	}
@@ -411,7 +411,7 @@ func (undoFiles) Changes(before, after any) []Change { return Changes(before, af
 func (u undoFiles) Judge(blob []byte) undo.Verdict {
 	v := Judge(blob, u.o)
 	out := undo.Verdict{Content: v.Content, Checksums: v.Checksums, Findings: v.Findings, Damaged: v.Damage != nil,
-		WrongKind: v.has(finding.WrongKind.Code), Halves: v.Kind == CPU || v.Kind == Memory}
+		WrongKind: v.hasFinding(finding.WrongKind.Code), Halves: v.Kind == CPU || v.Kind == Memory}
 	for _, a := range v.Kubelets {
 		out.Accepted, out.Release, out.Refusal = out.Accepted || a.Verdict != Refused, a.Release, a.Error
 	}

@@ -98,7 +98,7 @@ const (
 // It is as pure as [Judge]. When ctx ends it stops and says what it has.
 func Diagnose(ctx context.Context, blob []byte, o DiagnoseOptions) []Explanation {
 	v := Judge(blob, o.Options)
-	if x, sound := v.sound(); sound {
+	if x, sound := v.explainIntact(); sound {
 		return x
 	}
 	all := knownFiles(kinds)
@@ -115,9 +115,9 @@ func Diagnose(ctx context.Context, blob []byte, o DiagnoseOptions) []Explanation
 	return found
 }
 
-// sound explains a file in which nothing was changed, though not every kubelet
+// explainIntact explains a file in which nothing was changed, though not every kubelet
 // takes it.
-func (v *Verdict) sound() ([]Explanation, bool) {
+func (v *Verdict) explainIntact() ([]Explanation, bool) {
 	x := Explanation{Kind: KindVersion, Offset: -1, Confidence: Certain}
 	for _, f := range v.Findings {
 		switch f.Code {

@@ -30,7 +30,7 @@ func (k typed[S]) withDirectory(o *Options) []Answer {
 	q := o.question("")
 	all := []Answer{}
 	for _, a := range format.Unreadable(k.Kind, &q, func(path string) error { return fmt.Errorf("read %s: is a directory", path) }) {
-		all = append(all, answer(k.Name(), a))
+		all = append(all, answerOf(k.Name(), a))
 	}
 	return all
 }

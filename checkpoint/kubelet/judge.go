@@ -50,20 +50,20 @@ func (f *Opened) judge(o Options) Verdict {
 	if k == nil {
 		k = kindOfContent(f.blob)
 		if k == nil {
-			return unknown(f.blob)
+			return notACheckpoint(f.blob)
 		}
-		return f.in(k).judge(&o, "")
+		return f.asKind(k).judge(&o, "")
 	}
-	if !f.in(k).Good() {
-		if found := kindOfContent(f.blob); found != nil && found != k && f.in(found).Good() {
-			return f.in(k).judge(&o, found.Name())
+	if !f.asKind(k).Good() {
+		if found := kindOfContent(f.blob); found != nil && found != k && f.asKind(found).Good() {
+			return f.asKind(k).judge(&o, found.Name())
 		}
 	}
-	return f.in(k).judge(&o, "")
+	return f.asKind(k).judge(&o, "")
 }
 
-// in returns the file as one of a kind.
-func (f *Opened) in(k kind) file {
+// asKind returns the file as one of a kind.
+func (f *Opened) asKind(k kind) file {
 	if f.as[k] == nil {
 		f.as[k] = k.open(f.blob)
 	}
@@ -77,8 +77,8 @@ func AsWritten(blob []byte, kind Kind) bool {
 	return k != nil && k.open(blob).AsWritten()
 }
 
-// unknown is the verdict on what is no checkpoint file.
-func unknown(blob []byte) Verdict {
+// notACheckpoint is the verdict on what is no checkpoint file.
+func notACheckpoint(blob []byte) Verdict {
 	v := Verdict{Kind: Unknown, State: StateOther, Checksums: []Checksum{}, Kubelets: []Answer{}}
 	found := finding.NotACheckpoint.At("")
 	if d := format.SyntaxDamage(blob); d != nil {
@@ -102,12 +102,12 @@ func (f typedFile[S]) judge(o *Options, other string) Verdict {
 		v.Content = got.Content
 	}
 	for _, k := range got.Kubelets {
-		v.Kubelets = append(v.Kubelets, answer(f.kind.Name(), k))
+		v.Kubelets = append(v.Kubelets, answerOf(f.kind.Name(), k))
 	}
 	return v
 }
 
-func answer[S any](kind string, k format.Answer[S]) Answer {
+func answerOf[S any](kind string, k format.Answer[S]) Answer {
 	a := Answer{Release: k.Release.String(), Gates: k.Changed(), Verdict: k.Outcome, Error: k.Error, Lost: k.Lost,
 		Panics: k.Crashes, Random: len(k.Others) > 0, Stops: k.Stops, Frees: k.Frees, Measured: true, others: k.Others, otherPolicy: k.OtherPolicy}
 	if k.Read != nil {

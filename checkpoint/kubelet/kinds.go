@@ -82,7 +82,7 @@ type kind interface {
 	encode(content any, version string, gates map[string]bool) (blob []byte, err error, is bool)
 	withDirectory(o *Options) []Answer
 	convert(v *Verdict, goal conversionGoal, o *Options) (conversion, error)
-	contradictions(blob []byte, v *Verdict) ([]format.Loss, error)
+	differencesOfHalves(blob []byte, v *Verdict) ([]format.Loss, error)
 	kubelets() []release.Kubelet
 	example(by release.Kubelet) (id string, blob []byte, err error)
 }
@@ -135,12 +135,12 @@ func kindOfContent(blob []byte) kind {
 			return k
 		}
 	}
-	outer, inner := members(blob)
+	outer, inner := memberNames(blob)
 	for _, several := range []bool{false, true} {
 		for _, in := range []names{outer, inner} {
 			for _, k := range kinds {
 				for _, mark := range k.Marks() {
-					if len(mark) > 1 == several && in.have(mark) {
+					if len(mark) > 1 == several && in.hasAll(mark) {
 						return k
 					}
 				}
@@ -158,18 +158,18 @@ func kindOfContent(blob []byte) kind {
 // names are those of the members of an object, as they are and in lower case.
 type names map[string]bool
 
-// have reports whether there are members of all names; of a single one, whatever
+// hasAll reports whether there are members of all names; of a single one, whatever
 // its case.
-func (n names) have(mark []string) bool {
+func (n names) hasAll(mark []string) bool {
 	if len(mark) == 1 {
 		return n[strings.ToLower(mark[0])]
 	}
 	return !slices.ContainsFunc(mark, func(name string) bool { return !n[name] })
 }
 
-// members returns the names in an object, and in the document that it may have in
+// memberNames returns the names in an object, and in the document that it may have in
 // its member data.
-func members(blob []byte) (outer, inner names) {
+func memberNames(blob []byte) (outer, inner names) {
 	var top map[string]json.RawMessage
 	json.Unmarshal(blob, &top)
 	outer, inner = names{}, names{}

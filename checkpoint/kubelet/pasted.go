@@ -40,7 +40,7 @@ func (f *Opened) judgePasted(v Verdict, o Options) Verdict {
 		return v
 	}
 	if v.Kind == Unknown {
-		v = f.in(f.pasted.kind).judge(&o, "")
+		v = f.asKind(f.pasted.kind).judge(&o, "")
 	}
 	// The first finding is the damage. Its own hint would blame a power cut or an older file.
 	v.Findings[0].Hint = f.pasted.finding.Hint

@@ -100,16 +100,16 @@ func read[T any](k Kind, blob []byte) (*T, Reading, error) {
 		why := fmt.Sprintf("its checksum cannot be verified, as it may cover the unknown field %.200q", v.Findings[i].Path)
 		return st, r, &ReadError{Kind: k, Format: r.Format, State: r.State, Problem: why}
 	}
-	e := &ReadError{Kind: k, Format: r.Format, State: v.State, Damage: v.Damage, Problem: problem(&v)}
+	e := &ReadError{Kind: k, Format: r.Format, State: v.State, Damage: v.Damage, Problem: firstProblem(&v)}
 	if v.State != StateCorrupt {
 		st = nil
 	}
 	return st, r, e
 }
 
-// problem is the first error that was found, and that of the sum or the bytes
+// firstProblem is the first error that was found, and that of the sum or the bytes
 // before those of the content.
-func problem(v *Verdict) string {
+func firstProblem(v *Verdict) string {
 	first := ""
 	for _, f := range v.Findings {
 		switch {

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// divided divides a decimal number by 1000, or by 1024 if binary, and writes the
+// divideByUnit divides a decimal number by 1000, or by 1024 if binary, and writes the
 // result without an exponent or needless zeros. It does what big.Rat would do
 // with much less code: a division by 1024 is one by 10¹⁰ after times 5¹⁰.
-func divided(number string, binary bool) (string, bool) {
+func divideByUnit(number string, binary bool) (string, bool) {
 	number = strings.ToLower(number)
 	number, power, scientific := strings.Cut(number, "e")
 	whole, fraction, _ := strings.Cut(number, ".")

@@ -29,13 +29,13 @@ func TestDivided(t *testing.T) {
 			}
 			digits, exact := n.Quo(n, big.NewRat(factor, 1)).FloatPrec()
 			want := n.FloatString(digits)
-			if got, ok := divided(number, factor == 1024); !ok || !exact || got != want {
+			if got, ok := divideByUnit(number, factor == 1024); !ok || !exact || got != want {
 				t.Errorf("%s / %d = %q, %v; want %q", number, factor, got, ok, want)
 			}
 		}
 	}
 	for _, number := range []string{"", "x", "1.2.3", "e", "1e", "1e99999", "--1", "1_0"} {
-		if got, ok := divided(number, false); ok {
+		if got, ok := divideByUnit(number, false); ok {
 			t.Errorf("%q is %q", number, got)
 		}
 	}

@@ -105,15 +105,15 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 	held.whole = k.Release >= 38
 	switch {
 	case k.Release < 32:
-		held.Lists = made(s.Lists)
+		held.Lists = withoutNils(s.Lists)
 	case k.Release < 33:
-		held.Containers = made(s.Containers)
+		held.Containers = withoutNils(s.Containers)
 	}
 	if s.whole && held.whole { // it reads nothing but the list of whole pods
 		held.Pods = maps.Clone(s.Pods)
 		maps.DeleteFunc(held.Pods, func(_ string, p Pod) bool { return p.object == nil })
 	}
-	held.Pods = changed(held.Pods, func(p Pod) (Pod, bool) {
+	held.Pods = mapPods(held.Pods, func(p Pod) (Pod, bool) {
 		known := Pod{ContainerResources: format.Made(p.ContainerResources)}
 		if k.Release >= 35 {
 			known.PodLevelResources = p.PodLevelResources
@@ -131,16 +131,16 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 	return &held, nil
 }
 
-// made returns pods without anything nil.
-func made[V any](pods map[string]map[string]V) map[string]map[string]V {
-	return format.Made(changed(pods, func(containers map[string]V) (map[string]V, bool) {
+// withoutNils returns pods without anything nil.
+func withoutNils[V any](pods map[string]map[string]V) map[string]map[string]V {
+	return format.Made(mapPods(pods, func(containers map[string]V) (map[string]V, bool) {
 		return format.Made(containers), containers == nil
 	}))
 }
 
-// changed returns pods with what change changes: pods itself, that may be large,
+// mapPods returns pods with what change changes: pods itself, that may be large,
 // if it changes nothing.
-func changed[V any](pods map[string]V, change func(V) (V, bool)) map[string]V {
+func mapPods[V any](pods map[string]V, change func(V) (V, bool)) map[string]V {
 	var out map[string]V
 	for pod, v := range pods {
 		if to, differs := change(v); differs {

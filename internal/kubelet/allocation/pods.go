@@ -13,7 +13,7 @@ import (
 func podOf(object *kubepod.Object) Pod {
 	p := Pod{ContainerResources: map[string]Requirements{}, object: object}
 	spec := object.Object("Spec")
-	for _, c := range containers(spec) {
+	for _, c := range containersOf(spec) {
 		p.ContainerResources[c.Text("Name")] = requirementsOf(c.Object("Resources"))
 	}
 	if r := spec.Object("Resources"); r != nil {
@@ -34,7 +34,7 @@ func podOf(object *kubepod.Object) Pod {
 	return p
 }
 
-func containers(spec *kubepod.Object) []*kubepod.Object {
+func containersOf(spec *kubepod.Object) []*kubepod.Object {
 	all := slices.Concat(spec.List("InitContainers"), spec.List("Containers"))
 	for _, c := range spec.List("EphemeralContainers") {
 		all = append(all, c.Object("EphemeralContainerCommon"))
@@ -52,9 +52,9 @@ func requirementsOf(r *kubepod.Object) (all Requirements) {
 	return all
 }
 
-// whole returns the pod of v4. Of one that an older kubelet has written, it is what 1.38
+// toV4 returns the pod of v4. Of one that an older kubelet has written, it is what 1.38
 // makes of it (migrateV1ToV2): its name is not known.
-func (p Pod) whole(uid string) *kubepod.Object {
+func (p Pod) toV4(uid string) *kubepod.Object {
 	if p.object != nil {
 		return p.object
 	}
@@ -101,7 +101,7 @@ func (p Pod) Name() (namespace, name string) {
 // Env yields the environment variables whose values are written in the pod: not those from
 // a Secret. They are known from 1.38 on.
 func (p Pod) Env(yield func(name, value string) bool) {
-	for _, c := range containers(p.object.Object("Spec")) {
+	for _, c := range containersOf(p.object.Object("Spec")) {
 		for _, v := range c.List("Env") {
 			if value := v.Text("Value"); value != "" && !yield(v.Text("Name"), value) {
 				return
@@ -119,7 +119,7 @@ func (s *State) Objects(hide string) (pods []json.RawMessage) {
 	}
 	pods = []json.RawMessage{}
 	for _, uid := range slices.Sorted(maps.Keys(s.Pods)) {
-		pods = append(pods, s.Pods[uid].whole(uid).JSON(hide))
+		pods = append(pods, s.Pods[uid].toV4(uid).JSON(hide))
 	}
 	return pods
 }

@@ -44,14 +44,14 @@ func (d *v1) Others(yield func(any, string) bool) {
 		for _, empties := range []bool{false, true}[:1+nulls] {
 			c := *d
 			c.AllocationEntries = respell(d.AllocationEntries, spellings, texts, choice, empties)
-			if !yield(&c, whyInMemory(texts, choice)) {
+			if !yield(&c, explainSpellings(texts, choice)) {
 				return
 			}
 			if len(d.ResizeStatusEntries) > 0 {
 				continue
 			}
 			c.ResizeStatusEntries = nil
-			if !yield(&c, whyInMemory(texts, choice)) {
+			if !yield(&c, explainSpellings(texts, choice)) {
 				return
 			}
 		}
@@ -69,7 +69,7 @@ func (d *v1) Others(yield func(any, string) bool) {
 	}
 }
 
-func whyInMemory(texts []string, choice []int) string {
+func explainSpellings(texts []string, choice []int) string {
 	for i, c := range choice {
 		if c > 0 {
 			return "a pod spelled the quantity " + texts[i] + " in another way (" + spelledAs(texts[i], c) +
@@ -135,7 +135,7 @@ func spelledAs(text string, i int) string {
 		if u.small != unit || i < 1 {
 			continue
 		}
-		n, ok := divided(number, strings.HasSuffix(u.large, "i"))
+		n, ok := divideByUnit(number, strings.HasSuffix(u.large, "i"))
 		switch {
 		case !ok:
 			return ""

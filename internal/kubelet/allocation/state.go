@@ -60,12 +60,12 @@ func (s State) ByPod() map[string]Pod {
 		pods[uid] = Pod{ContainerResources: maps.Clone(containers)}
 	}
 	for uid, containers := range s.Lists {
-		pods[uid] = Pod{ContainerResources: format.Made(format.Each(containers, requested))}
+		pods[uid] = Pod{ContainerResources: format.Made(format.Each(containers, requestsOnly))}
 	}
 	return pods
 }
 
-func requested(list List) Requirements { return Requirements{Requests: list} }
+func requestsOnly(list List) Requirements { return Requirements{Requests: list} }
 
 // Pod is what is allocated to one pod.
 type Pod struct {

@@ -40,7 +40,7 @@ var versionV4 = format.Within(format.About{
 	func() format.InString[State] { return &v4{} })
 
 func (d *v4) Inner() (*string, any) { return &d.Data, &d.info }
-func (d *v4) Foreign() error        { return d.foreign(tagV4) }
+func (d *v4) Foreign() error        { return d.versionTagError(tagV4) }
 
 func (d *v4) Content() *State {
 	pods, err := kubepod.Pods(d.info.PodList)
@@ -67,7 +67,7 @@ func (d *v4) Write(s *State) error {
 	for _, uid := range slices.Sorted(maps.Keys(s.Pods)) {
 		pod := s.Pods[uid]
 		if pod.object == nil {
-			pod = podOf(pod.whole(uid))
+			pod = podOf(pod.toV4(uid))
 		}
 		pods = append(pods, pod.object)
 		d.info.Entries[uid] = pod
@@ -76,8 +76,8 @@ func (d *v4) Write(s *State) error {
 	return nil
 }
 
-// foreign returns why a kubelet refuses a document that names another version than tag.
-func (d *tagged) foreign(tag string) error {
+// versionTagError returns why a kubelet refuses a document that names another version than tag.
+func (d *tagged) versionTagError(tag string) error {
 	if d.Version == tag {
 		return nil
 	}
@@ -94,7 +94,7 @@ var versionV3Of138 = format.Within(aboutV3, types, format.Sum{Field: "checksum",
 	wordsV3+"failed to migrate legacy V1 checkpoint: ", func() format.InString[State] { return &untagged{} })
 
 func (d *untagged) Inner() (*string, any) { return &d.Data, &d.info }
-func (d *untagged) Foreign() error        { return d.foreign("") }
+func (d *untagged) Foreign() error        { return d.versionTagError("") }
 func (d *untagged) Content() *State       { return &State{Pods: d.info.Entries} }
 
 func (d *untagged) Write(s *State) error {

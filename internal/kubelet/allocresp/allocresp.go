@@ -113,12 +113,12 @@ func Decode(b []byte, dialect Dialect) (*Response, error) {
 	var err error
 	switch dialect {
 	case Google:
-		err = d.google(r, &responseMessage, nil)
+		err = d.decodeGoogle(r, &responseMessage, nil)
 	case Gogo:
-		err = d.gogo(r, &responseMessage, nil)
+		err = d.decodeGogo(r, &responseMessage, nil)
 	case GogoNoCDI:
 		early := message{name: responseMessage.name, fields: responseMessage.fields[:cdiDevices-1]}
-		err = d.gogo(r, &early, nil)
+		err = d.decodeGogo(r, &early, nil)
 	default:
 		err = fmt.Errorf("unknown dialect %d", int(dialect))
 	}

@@ -47,8 +47,8 @@ func put(m *map[string]string, key, value string) {
 	(*m)[key] = value
 }
 
-// skipped notes a field that has no place in the response.
-func (d *decoder) skipped(m *message, number int32, wire uint64) {
+// noteUnknownField notes a field that has no place in the response.
+func (d *decoder) noteUnknownField(m *message, number int32, wire uint64) {
 	f := Field{m.name, number, int(wire & 7)}
 	if !d.seen[f] {
 		d.seen[f] = true
@@ -63,8 +63,8 @@ type reader struct {
 	base int // offset of data in the outermost message
 }
 
-// sub returns a reader of the bytes from here to end.
-func (r *reader) sub(end int) reader {
+// upTo returns a reader of the bytes from here to end.
+func (r *reader) upTo(end int) reader {
 	return reader{data: r.data[r.pos:end], base: r.base + r.pos}
 }
 

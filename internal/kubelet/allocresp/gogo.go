@@ -10,8 +10,8 @@ const (
 	gogoEndGroup = "proto: unexpected end of group"
 )
 
-// gogo reads r as a message m, with its strings and bool into rec.
-func (d *decoder) gogo(r reader, m *message, rec *record) error {
+// decodeGogo reads r as a message m, with its strings and bool into rec.
+func (d *decoder) decodeGogo(r reader, m *message, rec *record) error {
 	for r.more() {
 		start := r.pos
 		tag, err := r.gogoVarint()
@@ -27,7 +27,7 @@ func (d *decoder) gogo(r reader, m *message, rec *record) error {
 		}
 		f := m.field(number)
 		if f == nil {
-			d.skipped(m, number, tag)
+			d.noteUnknownField(m, number, tag)
 			r.pos = start
 			if err := r.gogoSkip(len(r.data)); err != nil {
 				return err
@@ -73,7 +73,7 @@ func (d *decoder) gogoNested(r reader, end int, number int32, m *message) error 
 	if m.entry {
 		err = d.gogoEntry(r, end, m, &rec)
 	} else {
-		err = d.gogo(r.sub(end), m, &rec)
+		err = d.decodeGogo(r.upTo(end), m, &rec)
 	}
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func (d *decoder) gogoEntry(r reader, end int, m *message, rec *record) error {
 		}
 		number := int32(tag >> 3)
 		if m.field(number) == nil {
-			d.skipped(m, number, tag)
+			d.noteUnknownField(m, number, tag)
 			r.pos = start
 			if err := r.gogoSkip(end); err != nil {
 				return err
@@ -151,7 +151,7 @@ func (r *reader) gogoEnd() (int, error) {
 // gogoSkip skips a field with its tag, and fails if it goes beyond end. Groups may
 // be nested to any depth, and their ends need not have the numbers of their starts.
 func (r *reader) gogoSkip(end int) error {
-	in := r.sub(len(r.data))
+	in := r.upTo(len(r.data))
 	n := int64(0) // how far in; may be beyond the data
 	for depth := 0; n < int64(len(in.data)); {
 		in.pos = int(n)

@@ -16,8 +16,8 @@ const (
 	googleMaxDepth  = 10001     // of groups in groups
 )
 
-// google reads r as a message or map entry m, with its strings and bool into rec.
-func (d *decoder) google(r reader, m *message, rec *record) error {
+// decodeGoogle reads r as a message or map entry m, with its strings and bool into rec.
+func (d *decoder) decodeGoogle(r reader, m *message, rec *record) error {
 	for r.more() {
 		tag, ok := r.googleVarint()
 		number := tag >> 3
@@ -26,7 +26,7 @@ func (d *decoder) google(r reader, m *message, rec *record) error {
 		}
 		f := m.field(int32(number))
 		if f == nil || int(tag&7) != wireType(f.kind) {
-			d.skipped(m, int32(number), tag)
+			d.noteUnknownField(m, int32(number), tag)
 			if !r.googleSkip(tag) {
 				return r.fail(googleDecode)
 			}
@@ -53,7 +53,7 @@ func (d *decoder) google(r reader, m *message, rec *record) error {
 		}
 		var inner record
 		at := r.base + r.pos - len(s)
-		if err := d.google(reader{data: s, base: at}, f.of, &inner); err != nil {
+		if err := d.decodeGoogle(reader{data: s, base: at}, f.of, &inner); err != nil {
 			return err
 		}
 		d.add(int32(number), inner)

@@ -20,16 +20,16 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 	if s.PolicyName == "" {
 		report(finding.NoPolicy.At("policyName"))
 	}
-	if !s.tidy() {
+	if !s.isConsistent() {
 		c := checker{report: report, policy: s.PolicyName, whole: true}
 		c.check(s)
 	}
 }
 
-// tidy reports whether each CPU up to the highest one belongs to one pod or to the
+// isConsistent reports whether each CPU up to the highest one belongs to one pod or to the
 // default set, in sets that are written as the kubelet writes them. Then there is
 // nothing to find, and it took one pass over the CPUs.
-func (s *State) tidy() bool {
+func (s *State) isConsistent() bool {
 	const everybody = 1 // the owner of the default set
 	var owner [8192]uint16
 	owned, highest := 0, -1
@@ -129,9 +129,9 @@ func (c *checker) check(s *State) {
 	if ok && defaults.IsEmpty() && len(s.Entries)+len(s.Containers) > 0 && s.PolicyName == "static" {
 		c.report(finding.DefaultEmpty.At("defaultCpuSet"))
 	}
-	c.overlaps(defaults)
+	c.reportOverlaps(defaults)
 	if c.whole && !defaults.IsEmpty() && s.PolicyName != "none" {
-		c.unassigned(defaults)
+		c.reportUnassigned(defaults)
 	}
 }
 
@@ -147,9 +147,9 @@ func (c *checker) parse(list, path string) (cpuset.CPUSet, bool) {
 	return set, true
 }
 
-// overlaps reports each holder that shares CPUs with the default set or with
+// reportOverlaps reports each holder that shares CPUs with the default set or with
 // another pod. It walks the CPUs once, however many holders there are.
-func (c *checker) overlaps(defaults cpuset.CPUSet) {
+func (c *checker) reportOverlaps(defaults cpuset.CPUSet) {
 	owner := map[int]int{} // CPU → index of the first holder
 	for i, h := range c.held {
 		if both := h.set.Intersection(defaults); !both.IsEmpty() {
@@ -169,10 +169,10 @@ func (c *checker) overlaps(defaults cpuset.CPUSet) {
 	}
 }
 
-// unassigned reports the CPUs below the highest one that nobody has. A file alone
+// reportUnassigned reports the CPUs below the highest one that nobody has. A file alone
 // does not tell reserved CPUs, which strict-cpu-reservation keeps out of the
 // default set, or those that are offline, from CPUs whose entry is missing.
-func (c *checker) unassigned(defaults cpuset.CPUSet) {
+func (c *checker) reportUnassigned(defaults cpuset.CPUSet) {
 	known := map[int]bool{}
 	for _, cpu := range defaults.UnsortedList() {
 		known[cpu] = true
@@ -214,7 +214,7 @@ func (Kind) Strict() bool { return true }
 // it finds each CPU of the machine; but with nothing at all in its state, it takes
 // all of them for free.
 func (Kind) Without(full, held *State) (stops, frees string) {
-	gone := full.cpus().Difference(held.cpus())
+	gone := full.allCPUs().Difference(held.allCPUs())
 	which := "CPUs " + gone.String()
 	if gone.Size() == 1 {
 		which = "CPU " + gone.String()
@@ -228,8 +228,8 @@ func (Kind) Without(full, held *State) (stops, frees string) {
 	return which + " would be unassigned", ""
 }
 
-// cpus are all CPUs that the state knows, as far as its sets parse.
-func (s *State) cpus() cpuset.CPUSet {
+// allCPUs are all CPUs that the state knows, as far as its sets parse.
+func (s *State) allCPUs() cpuset.CPUSet {
 	all := []string{s.DefaultCPUSet}
 	for _, containers := range s.Entries {
 		all = slices.AppendSeq(all, maps.Values(containers))

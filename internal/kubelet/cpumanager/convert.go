@@ -43,7 +43,7 @@ func (Kind) Convert(s *State, from, to *format.Version[State], node *format.Node
 			}
 			taken[c] = true
 		}
-		return lookUp("")(s, nil, node)
+		return resolveContainerIDs("")(s, nil, node)
 	case to != versionV1:
 		return s, nil
 	}

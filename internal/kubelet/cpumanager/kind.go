@@ -62,19 +62,19 @@ var generations = []format.Generation[State]{
 	}},
 	{Since: 18, Writes: versionV2, Attempts: attempts{
 		{Version: versionV1, Type: asV1, Sums: []string{plain}, ZeroPasses: true,
-			Migrate: lookUp("error migrating v1 checkpoint state to v2 checkpoint state: ")},
+			Migrate: resolveContainerIDs("error migrating v1 checkpoint state to v2 checkpoint state: ")},
 		{Version: versionV2, Type: plain, Sums: []string{plain}, ZeroPasses: true},
 	}},
 	{Since: 36, Writes: versionV2, Attempts: attempts{
 		{Version: versionV2, Type: asV2, Sums: []string{asV2, plain}, ZeroPasses: true},
 		{Version: versionV1, Type: asV1, Sums: []string{plain}, ZeroPasses: true,
-			Migrate: lookUp("failed to migrate checkpoint from v1 to v2: ")},
+			Migrate: resolveContainerIDs("failed to migrate checkpoint from v1 to v2: ")},
 	}},
 	{Since: 36, Gate: release.PodLevelResourceManagers, Writes: versionV3, Attempts: attempts{
 		{Version: versionV3, Type: plain, Sums: []string{plain}},
 		{Version: versionV2, Type: asV2, Sums: []string{plain}, ZeroPasses: true, Migrate: keepPods},
 		{Version: versionV1, Type: asV1, Sums: []string{plain}, ZeroPasses: true,
-			Migrate: then(lookUp("failed to migrate checkpoint from v1 to v2: "), keepPods)},
+			Migrate: chainMigrations(resolveContainerIDs("failed to migrate checkpoint from v1 to v2: "), keepPods)},
 	}},
 	{Since: 37, Writes: versionV4, Attempts: attempts{
 		{Version: versionV4, Type: plain},
@@ -100,7 +100,7 @@ var types = &format.Types{
 	),
 	Leaves:      map[reflect.Type]fastsum.Leaf{reflect.TypeFor[cpuset.CPUSet](): {Valid: isCanonical, Dump: dumpSet}},
 	Transparent: map[reflect.Type]bool{reflect.TypeFor[podSet](): true, reflect.TypeFor[v4Draft](): true},
-	Weigh:       weigh,
+	Weigh:       estimateCPUs,
 	MaxWeight:   maxCPUs,
 }
 

@@ -18,7 +18,7 @@ const maxCPUs = 1 << 20
 
 // ParseList returns the CPUs of a list, in order.
 func ParseList(list string) ([]int, error) {
-	if length(list) > maxCPUs {
+	if countCPUs(list) > maxCPUs {
 		return nil, fmt.Errorf("the CPU set %.40q names more than %d CPUs", list, maxCPUs)
 	}
 	set, err := cpuset.Parse(list)
@@ -95,14 +95,14 @@ func dumpSet(dst, text []byte) ([]byte, bool) {
 // TooLarge looks at every string that could be a list, also in a document within
 // a string.
 func (Kind) TooLarge(blob []byte) string {
-	if count(blob, true) <= maxCPUs {
+	if countCPUsInJSON(blob, true) <= maxCPUs {
 		return ""
 	}
 	return fmt.Sprintf("the CPU sets name more than %d CPUs in all", maxCPUs)
 }
 
-// count returns the CPUs in the strings of a JSON text.
-func count(blob []byte, inner bool) (total int) {
+// countCPUsInJSON returns the CPUs in the strings of a JSON text.
+func countCPUsInJSON(blob []byte, inner bool) (total int) {
 	for total <= maxCPUs {
 		start := bytes.IndexByte(blob, '"')
 		if start < 0 {
@@ -125,17 +125,17 @@ func count(blob []byte, inner bool) (total int) {
 		}
 		if strings.ContainsAny(text, `"{`) {
 			if inner {
-				total += count([]byte(text), false)
+				total += countCPUsInJSON([]byte(text), false)
 			}
 			continue
 		}
-		total += length(text)
+		total += countCPUs(text)
 	}
 	return total
 }
 
-// length counts the CPUs of a list such as "0-3,8", whatever else is in it.
-func length(list string) (total int) {
+// countCPUs counts the CPUs of a list such as "0-3,8", whatever else is in it.
+func countCPUs(list string) (total int) {
 	for r := range strings.SplitSeq(list, ",") {
 		from, to, isRange := strings.Cut(r, "-")
 		if !isRange {
@@ -158,14 +158,14 @@ func length(list string) (total int) {
 	return total
 }
 
-// weigh returns no less than length, and more than maxCPUs where it is in doubt.
+// estimateCPUs returns no less than countCPUs, and more than maxCPUs where it is in doubt.
 // Most of what it sees are UIDs, which it leaves at the first letter.
-func weigh(text []byte) (total int) {
+func estimateCPUs(text []byte) (total int) {
 	for {
 		total++
-		low, i := digits(text, 0)
+		low, i := readNumber(text, 0)
 		if i > 0 && i < len(text) && text[i] == '-' {
-			high, n := digits(text, i+1)
+			high, n := readNumber(text, i+1)
 			switch {
 			case n < len(text) && text[n] == '+':
 				return maxCPUs + 1
@@ -187,8 +187,8 @@ func weigh(text []byte) (total int) {
 	}
 }
 
-// digits reads a number from i on. One of many digits comes out as huge.
-func digits(text []byte, i int) (n, end int) {
+// readNumber reads a number from i on. One of many digits comes out as huge.
+func readNumber(text []byte, i int) (n, end int) {
 	start := i
 	for i < len(text) && text[i]-'0' < 10 {
 		n = n*10 + int(text[i]-'0')

@@ -12,7 +12,7 @@ func FuzzCPUList(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, list string) {
-		n := length(list)
+		n := countCPUs(list)
 		if n > maxCPUs {
 			return
 		}

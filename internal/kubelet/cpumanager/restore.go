@@ -61,19 +61,19 @@ func (held *State) parse(s *State, k release.Kubelet) (baselines sets, err error
 		return nil, fmt.Errorf("could not parse default %s set %q: %v", cpus, s.DefaultCPUSet, err)
 	}
 	held.DefaultCPUSet = set.String()
-	held.Entries, err = reparsed(s.Entries, parse, inPod("cpuset"))
+	held.Entries, err = canonicalSets(s.Entries, parse, inPod("cpuset"))
 	if err != nil {
 		return nil, err
 	}
 	if s.Containers != nil {
-		byID, err := reparsed(sets{"": s.Containers}, parse, withID)
+		byID, err := canonicalSets(sets{"": s.Containers}, parse, withID)
 		if err != nil {
 			return nil, err
 		}
 		held.Containers = byID[""]
 	}
 	if len(s.Baselines) > 0 && k.On(release.InPlacePodVerticalScalingExclusiveCPUs) {
-		return reparsed(s.Baselines, parse, inPod("Baseline cpuset"))
+		return canonicalSets(s.Baselines, parse, inPod("Baseline cpuset"))
 	}
 	return nil, nil
 }
@@ -94,9 +94,9 @@ func withID(list, id, _ string, err error) error {
 	return fmt.Errorf("could not parse cpuset %q for container id %q: %v", list, id, err)
 }
 
-// reparsed returns pods as a kubelet writes them that has parsed them: pods
+// canonicalSets returns pods as a kubelet writes them that has parsed them: pods
 // itself, if it would write that.
-func reparsed(pods sets, parse func(string) (cpuset.CPUSet, error), fault fault) (sets, error) {
+func canonicalSets(pods sets, parse func(string) (cpuset.CPUSet, error), fault fault) (sets, error) {
 	if areCanonical(pods) {
 		return pods, nil
 	}
@@ -138,10 +138,10 @@ func (Kind) Canonical(s *State) *State {
 	}
 	c := *s
 	c.Containers = nil
-	if sets, err := reparsed(s.Entries, cpuset.Parse, withID); err == nil {
+	if sets, err := canonicalSets(s.Entries, cpuset.Parse, withID); err == nil {
 		c.Entries = sets
 	}
-	if sets, err := reparsed(s.Baselines, cpuset.Parse, withID); err == nil {
+	if sets, err := canonicalSets(s.Baselines, cpuset.Parse, withID); err == nil {
 		c.Baselines = sets
 	}
 	if set, err := cpuset.Parse(s.DefaultCPUSet); err == nil {
@@ -152,9 +152,9 @@ func (Kind) Canonical(s *State) *State {
 
 type migration = func(read, left *State, node *format.Node) (*State, error)
 
-// lookUp replaces container IDs by pods and names. Words begin the error if one
+// resolveContainerIDs replaces container IDs by pods and names. Words begin the error if one
 // is not known.
-func lookUp(words string) migration {
+func resolveContainerIDs(words string) migration {
 	return func(read, _ *State, node *format.Node) (*State, error) {
 		if read.Containers == nil {
 			return read, nil
@@ -188,7 +188,7 @@ func keepPods(read, left *State, _ *format.Node) (*State, error) {
 	return &out, nil
 }
 
-func then(first, second migration) migration {
+func chainMigrations(first, second migration) migration {
 	return func(read, left *State, node *format.Node) (*State, error) {
 		read, err := first(read, left, node)
 		if err != nil {

@@ -55,7 +55,7 @@ func (e *Entry) holder() string {
 
 // Without counts the devices of entries that were dropped, which stops no kubelet.
 func (Kind) Without(full, held *State) (stops, frees string) {
-	n := full.devices() - held.devices()
+	n := full.countDevices() - held.countDevices()
 	switch n {
 	case 0:
 		return "", ""
@@ -65,7 +65,7 @@ func (Kind) Without(full, held *State) (stops, frees string) {
 	return "", fmt.Sprintf("%d devices", n)
 }
 
-func (s *State) devices() (n int) {
+func (s *State) countDevices() (n int) {
 	for i := range s.PodDeviceEntries {
 		n += len(s.PodDeviceEntries[i].IDs())
 	}

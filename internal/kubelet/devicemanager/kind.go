@@ -57,8 +57,8 @@ var generations = []format.Generation[State]{
 	{Since: 34, Writes: versionV2, Attempts: attempts{asV2}},
 }
 
-// dialect is how a kubelet decodes an AllocResp.
-func dialect(k release.Kubelet) allocresp.Dialect {
+// dialectOf is how a kubelet decodes an AllocResp.
+func dialectOf(k release.Kubelet) allocresp.Dialect {
 	switch {
 	case k.Release < 28:
 		return allocresp.GogoNoCDI
@@ -88,7 +88,7 @@ func (Kind) Dispensable() bool { return true }
 func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State, error) {
 	held := &State{RegisteredDevices: s.RegisteredDevices}
 	for i, e := range s.PodDeviceEntries {
-		_, err := allocresp.Decode(e.AllocResp, dialect(k))
+		_, err := allocresp.Decode(e.AllocResp, dialectOf(k))
 		switch {
 		case err != nil:
 		case len(held.PodDeviceEntries) == i: // nothing was dropped so far
@@ -113,7 +113,7 @@ func (Kind) Lost(full, held *State) (paths []string) {
 		}
 		kept := held.PodDeviceEntries
 		for i, e := range full.PodDeviceEntries {
-			if len(kept) > 0 && e.is(kept[0]) {
+			if len(kept) > 0 && e.isSameEntry(kept[0]) {
 				kept = kept[1:]
 				continue
 			}
@@ -123,7 +123,7 @@ func (Kind) Lost(full, held *State) (paths []string) {
 	return paths
 }
 
-func (e Entry) is(other Entry) bool {
+func (e Entry) isSameEntry(other Entry) bool {
 	return e.PodUID == other.PodUID && e.ContainerName == other.ContainerName && e.ResourceName == other.ResourceName &&
 		bytes.Equal(e.AllocResp, other.AllocResp) && len(e.DeviceIDs) == len(other.DeviceIDs)
 }

@@ -15,7 +15,7 @@ func (s *search) oneOfBase64(p *place) {
 			s.tried++
 			n, err := base64.StdEncoding.Decode(b[:], now)
 			if err == nil && now[i] != c && s.text.ReplaceBytes(p.From, p.To, appendNumbers(text[:0], b[:n])) {
-				s.hit(p, string(now))
+				s.recordOldValue(p, string(now))
 			}
 		}
 		now[i] = c

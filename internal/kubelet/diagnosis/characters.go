@@ -7,11 +7,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
 )
 
-// characters tries one character everywhere. Between the values, only a document
+// tryCharacters tries one character everywhere. Between the values, only a document
 // in JSON can have changed: a dump's own words are not in the file.
-func (s *search) characters() {
-	s.each(s.oneCharacter)
-	s.each(s.moved)
+func (s *search) tryCharacters() {
+	s.eachPlace(s.oneCharacter)
+	s.eachPlace(s.tryMovedNames)
 	if s.doc.isDump || s.stopped() {
 		return
 	}
@@ -24,7 +24,7 @@ func (s *search) characters() {
 	gap := func(to int) {
 		for i := end; i <= to && !s.stopped(); i++ {
 			s.oneByte(i, len(s.doc.Text), func(from, to int, by string) {
-				s.take(broken, change{what: piece, at: &node{From: from, To: to}, old: by})
+				s.recordMatch(broken, change{what: piece, at: &node{From: from, To: to}, old: by})
 			})
 		}
 	}
@@ -64,14 +64,14 @@ func (s *search) oneCharacter(p *place) {
 		s.oneOfBase64(p)
 		return
 	}
-	n := uint64(len(p.now()))
+	n := uint64(len(p.currentValue()))
 	s.tried += (2*n+1)*uint64(len(p.kind.letters)) + 2*n
 	s.all += 256 * 2 * n
 	if !p.plain {
 		const long = 1000 // its text is hashed for each
-		if len(p.now()) < long {
-			edited(p.now(), len(p.now()), p.kind.letters, func(old string) bool {
-				s.was(p, old)
+		if len(p.currentValue()) < long {
+			singleEdits(p.currentValue(), len(p.currentValue()), p.kind.letters, func(old string) bool {
+				s.tryOldValue(p, old)
 				return !s.stopped()
 			})
 		}
@@ -87,32 +87,32 @@ func (s *search) oneCharacter(p *place) {
 			}
 		}
 		if p.isName && s.doc.isDump {
-			i, there := s.doc.rank(p.Up, old)
+			i, there := s.doc.sortedPosition(p.Up, old)
 			keepsItsPlace := i == p.Index || i == p.Index+1
 			if there || !keepsItsPlace {
 				return // under this name it stood elsewhere
 			}
 		}
-		s.hit(p, old)
+		s.recordOldValue(p, old)
 	}
 	for i := p.from; i <= p.to && !s.stopped(); i++ {
 		s.oneByte(i, p.to, hit)
 	}
 }
 
-// moved tries other names, under which the entry stood elsewhere.
-func (s *search) moved(p *place) {
+// tryMovedNames tries other names, under which the entry stood elsewhere.
+func (s *search) tryMovedNames(p *place) {
 	if p.isName && p.Key {
-		edited(p.Name, s.deciding(p), p.kind.letters, func(old string) bool {
-			s.was(p, old)
+		singleEdits(p.Name, s.sortPrefixLength(p), p.kind.letters, func(old string) bool {
+			s.tryOldValue(p, old)
 			return !s.stopped()
 		})
 	}
 }
 
-// deciding is how much of a name decides where its entry stands: what it has in
+// sortPrefixLength is how much of a name decides where its entry stands: what it has in
 // common with its neighbours, and one character more.
-func (s *search) deciding(p *place) (end int) {
+func (s *search) sortPrefixLength(p *place) (end int) {
 	all := p.Up.Parts
 	for _, i := range []int{p.Index - 1, p.Index + 1} {
 		if i >= 0 && i < len(all) {
@@ -122,9 +122,9 @@ func (s *search) deciding(p *place) (end int) {
 	return min(end, len(p.Name))
 }
 
-// edited yields value with one character before end put in, changed, lost, or
+// singleEdits yields value with one character before end put in, changed, lost, or
 // exchanged with the next.
-func edited(value string, end int, letters string, yield func(string) bool) {
+func singleEdits(value string, end int, letters string, yield func(string) bool) {
 	for i := 0; i <= end; i++ {
 		before, after := value[:i], value[i:]
 		_, size := utf8.DecodeRuneInString(after)

@@ -17,7 +17,7 @@ type cpuSets struct {
 
 func (s *search) cpuSets() *cpuSets {
 	c := &cpuSets{pool: -1, once: new(big.Int), twice: new(big.Int)}
-	s.each(func(p *place) {
+	s.eachPlace(func(p *place) {
 		if p.Name == "baseline" {
 			return
 		}
@@ -26,14 +26,14 @@ func (s *search) cpuSets() *cpuSets {
 		}
 		set, _ := parseCPUs(p.Value)
 		c.places, c.sets = append(c.places, p), append(c.sets, set)
-		c.twice = or(c.twice, and(c.once, set))
-		c.once = or(c.once, set)
+		c.twice = union(c.twice, intersection(c.once, set))
+		c.once = union(c.once, set)
 	}, cpus)
 	return c
 }
 
-// machines returns how many CPUs the machine may have, the likeliest first.
-func (c *cpuSets) machines() []int {
+// likelyCPUCounts returns how many CPUs the machine may have, the likeliest first.
+func (c *cpuSets) likelyCPUCounts() []int {
 	top := max(c.once.BitLen(), 1)
 	list := []int{top}
 	for i := range c.sets[:min(len(c.sets), 40)] { // a set that was changed may reach beyond it
@@ -57,7 +57,7 @@ func (c *cpuSets) machines() []int {
 	return list
 }
 
-func (s *search) wasSet(p *place, old *big.Int) { s.was(p, formatCPUs(old)) }
+func (s *search) tryOldSet(p *place, old *big.Int) { s.tryOldValue(p, formatCPUs(old)) }
 
 // cpuSums uses that each CPU of a machine is in one set: what is in none, or in
 // two, is where the file was changed.
@@ -66,23 +66,23 @@ func (s *search) cpuSums() {
 	if len(c.places) == 0 {
 		return
 	}
-	for _, n := range c.machines() {
+	for _, n := range c.likelyCPUCounts() {
 		all := cpuRange(0, n-1)
-		missing := without(all, c.once)
+		missing := subtract(all, c.once)
 		for i, p := range c.places {
-			alone := without(and(c.sets[i], all), c.twice)
-			s.wasSet(p, or(missing, alone))
-			s.wasSet(p, alone)
+			alone := subtract(intersection(c.sets[i], all), c.twice)
+			s.tryOldSet(p, union(missing, alone))
+			s.tryOldSet(p, alone)
 			if !isEmpty(missing) {
-				s.wasSet(p, missing)
-				s.wasSet(p, or(c.sets[i], missing))
+				s.tryOldSet(p, missing)
+				s.tryOldSet(p, union(c.sets[i], missing))
 			}
 			if s.stopped() {
 				return
 			}
 		}
 		if c.pool >= 0 {
-			s.wasSet(c.places[c.pool], all)
+			s.tryOldSet(c.places[c.pool], all)
 		}
 	}
 	s.addedFromPool(c)
@@ -100,7 +100,7 @@ func (s *search) addedFromPool(c *cpuSets) {
 			for j := i; j < len(c.places) && c.places[j].From < n.To; j++ {
 				held.Or(held, c.sets[j])
 			}
-			s.try(change{what: added, at: n}, change{what: value, at: pool.node, old: formatCPUs(or(c.sets[c.pool], held))})
+			s.try(change{what: added, at: n}, change{what: value, at: pool.node, old: formatCPUs(union(c.sets[c.pool], held))})
 		}
 	}
 }
@@ -113,29 +113,29 @@ func (s *search) cpusMoved() {
 	}
 	pool := c.sets[c.pool]
 	with := func(old *big.Int) func(i int, old *big.Int) {
-		try := s.with(change{what: value, at: c.places[c.pool].node, old: formatCPUs(old)})
+		try := s.tryWith(change{what: value, at: c.places[c.pool].node, old: formatCPUs(old)})
 		return func(i int, old *big.Int) {
 			if i != c.pool && !s.stopped() {
 				try(change{what: value, at: c.places[i].node, old: formatCPUs(old)})
 			}
 		}
 	}
-	for _, x := range c.pieces(pool) {
-		try := with(without(pool, x))
+	for _, x := range c.likelySubsets(pool) {
+		try := with(subtract(pool, x))
 		for i := range c.places {
-			try(i, or(c.sets[i], x))
+			try(i, union(c.sets[i], x))
 		}
 	}
 	for i, own := range c.sets {
-		for _, x := range c.pieces(own) {
-			with(or(pool, x))(i, without(own, x))
+		for _, x := range c.likelySubsets(own) {
+			with(union(pool, x))(i, subtract(own, x))
 		}
 	}
 }
 
-// pieces returns parts of a set that are given out together: all of it, and up to
+// likelySubsets returns parts of a set that are given out together: all of it, and up to
 // 16 neighbours, every other CPU, or both threads of cores.
-func (c *cpuSets) pieces(set *big.Int) (list []*big.Int) {
+func (c *cpuSets) likelySubsets(set *big.Int) (list []*big.Int) {
 	const (
 		longest = 16
 		small   = 96 // CPUs; of larger sets, only the ends of runs are taken
@@ -159,7 +159,7 @@ func (c *cpuSets) pieces(set *big.Int) (list []*big.Int) {
 		}
 		list = append(list, piece)
 		if !isEmpty(twins) && step == 1 {
-			list = append(list, or(piece, twins))
+			list = append(list, union(piece, twins))
 		}
 	}
 	for from, to := range runsOf(set) {
@@ -197,16 +197,16 @@ func (s *search) otherCPUs() {
 			if budget < 0 || s.stopped() {
 				break
 			}
-			s.wasSet(p, or(c.sets[i], set))
-			s.wasSet(p, without(c.sets[i], set))
+			s.tryOldSet(p, union(c.sets[i], set))
+			s.tryOldSet(p, subtract(c.sets[i], set))
 		}
 		for cpu := 0; cpu <= top && !s.stopped(); cpu++ {
-			s.wasSet(p, new(big.Int).SetBit(c.sets[i], cpu, c.sets[i].Bit(cpu)^1))
+			s.tryOldSet(p, new(big.Int).SetBit(c.sets[i], cpu, c.sets[i].Bit(cpu)^1))
 		}
 	}
-	s.each(func(p *place) { s.oneNumber(p, top) }, cpus)
+	s.eachPlace(func(p *place) { s.oneNumber(p, top) }, cpus)
 	if small := 2_000_000; s.deep || top*top/2*len(c.places) < small {
-		s.ranges(top)
+		s.tryRanges(top)
 	}
 }
 
@@ -219,20 +219,20 @@ func (s *search) oneNumber(p *place, top int) {
 			b++
 		}
 		for n := 0; n <= top+1 && a < b && !s.stopped(); n++ {
-			s.was(p, p.Value[:a]+strconv.Itoa(n)+p.Value[b:])
+			s.tryOldValue(p, p.Value[:a]+strconv.Itoa(n)+p.Value[b:])
 		}
 		a = b
 	}
 }
 
-// ranges tries every range of n CPUs in each place.
-func (s *search) ranges(n int) {
-	s.each(func(p *place) {
+// tryRanges tries every range of n CPUs in each place.
+func (s *search) tryRanges(n int) {
+	s.eachPlace(func(p *place) {
 		for from := 0; from < n && !s.stopped(); from++ {
 			first := strconv.Itoa(from)
-			s.was(p, first)
+			s.tryOldValue(p, first)
 			for to := from + 1; to < n; to++ {
-				s.was(p, first+"-"+strconv.Itoa(to))
+				s.tryOldValue(p, first+"-"+strconv.Itoa(to))
 			}
 		}
 	}, cpus)

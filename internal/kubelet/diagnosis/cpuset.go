@@ -98,7 +98,7 @@ func nextBit(set *big.Int, i int, in uint) int {
 	return -1
 }
 
-func or(a, b *big.Int) *big.Int      { return new(big.Int).Or(a, b) }
-func and(a, b *big.Int) *big.Int     { return new(big.Int).And(a, b) }
-func without(a, b *big.Int) *big.Int { return new(big.Int).AndNot(a, b) }
-func isEmpty(a *big.Int) bool        { return a.Sign() == 0 }
+func union(a, b *big.Int) *big.Int        { return new(big.Int).Or(a, b) }
+func intersection(a, b *big.Int) *big.Int { return new(big.Int).And(a, b) }
+func subtract(a, b *big.Int) *big.Int     { return new(big.Int).AndNot(a, b) }
+func isEmpty(a *big.Int) bool             { return a.Sign() == 0 }

@@ -151,7 +151,7 @@ type Options struct {
 	Progress func(stage string)
 }
 
-func (e *explainer) begin(stage string) {
+func (e *explainer) beginStage(stage string) {
 	if e.options.Progress != nil {
 		e.options.Progress(stage)
 	}
@@ -181,7 +181,7 @@ func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options
 		e.halvesDiffer(versions, true)
 	case decides && versions[0].Sums[1].Stored == 0: // the legacy half has none
 	case decides:
-		e.halves(versions)
+		e.explainByOtherHalf(versions)
 		if !e.done() {
 			e.search(versions[0], 1)
 		}
@@ -189,7 +189,7 @@ func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options
 			e.halvesDiffer(versions, false)
 		}
 		if len(e.found) == 0 {
-			e.unknown(versions)
+			e.explainUnknown(versions)
 		}
 	default:
 		e.explain(versions)
@@ -204,7 +204,7 @@ func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options
 }
 
 func (e *explainer) explain(versions []Version) {
-	e.begin("the whole file")
+	e.beginStage("the whole file")
 	for _, rule := range fileRules {
 		if e.done() {
 			break
@@ -218,7 +218,7 @@ func (e *explainer) explain(versions []Version) {
 		e.search(v, 0)
 	}
 	if len(e.found) == 0 {
-		e.unknown(versions)
+		e.explainUnknown(versions)
 	}
 }
 
@@ -253,7 +253,7 @@ func (e *explainer) propose(was []byte, words, because string) bool {
 	if !decides {
 		return false
 	}
-	x := e.differing(was, words)
+	x := e.explainDifferences(was, words)
 	if !all {
 		was, x.BothHalves = e.bothHalves(was)
 	}
@@ -274,22 +274,22 @@ func (e *explainer) search(v Version, i int) {
 	if s == nil {
 		return
 	}
-	e.begin("single values")
+	e.beginStage("single values")
 	for _, rule := range rules {
 		if s.stopped() {
 			break
 		}
 		rule(s)
-		if len(s.found)+len(s.odd) > 0 && e.take(s, v) {
+		if len(s.found)+len(s.odd) > 0 && e.confirmMatches(s, v) {
 			break
 		}
 	}
 	e.tried = s.tried
 }
 
-// take undoes in the file what was found in the text, and reports whether that
+// confirmMatches undoes in the file what was found in the text, and reports whether that
 // gives files whose checksums match.
-func (e *explainer) take(s *search, v Version) bool {
+func (e *explainer) confirmMatches(s *search, v Version) bool {
 	list, tried := s.found, s.tried
 	if len(list) == 0 {
 		list, tried = s.odd, s.tried+s.all

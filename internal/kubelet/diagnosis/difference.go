@@ -20,30 +20,30 @@ type comparison struct {
 	list   []difference
 }
 
-func (c *comparison) differ(was, now *node) { c.list = append(c.list, difference{was, now}) }
+func (c *comparison) addDifference(was, now *node) { c.list = append(c.list, difference{was, now}) }
 
 // compare adds where two values differ in meaning.
 func (c *comparison) compare(was, now *node) {
-	sameKind := was.Kind == now.Kind && isNothing(was) == isNothing(now)
+	sameKind := was.Kind == now.Kind && isNullOrEmpty(was) == isNullOrEmpty(now)
 	switch {
 	case was.Raw == now.Raw:
 	case c.v.Data != "" && was.Path() == c.v.Data && was.Kind == '"' && now.Kind == '"':
-		x, y := within(c.v, was.Value), within(c.v, now.Value)
+		x, y := innerDocument(c.v, was.Value), innerDocument(c.v, now.Value)
 		c.broken = !x.Complete() || !y.Complete()
 		if !c.broken {
 			c.compare(x.Top(), y.Top())
 		}
-	case was.Kind == '{' && now.Kind == '{' && (sameKind || keyed(was) || keyed(now)):
+	case was.Kind == '{' && now.Kind == '{' && (sameKind || hasOneEntry(was) || hasOneEntry(now)):
 		c.members(was, now)
 	case was.Kind == '[' && sameKind:
 		c.elements(was, now)
 	case !sameKind || was.Value != now.Value:
-		c.differ(was, now)
+		c.addDifference(was, now)
 	}
 }
 
-// keyed reports whether n has one entry, which may be what was added or is missing.
-func keyed(n *node) bool { return len(n.Parts) == 1 && n.Parts[0].Key }
+// hasOneEntry reports whether n has one entry, which may be what was added or is missing.
+func hasOneEntry(n *node) bool { return len(n.Parts) == 1 && n.Parts[0].Key }
 
 func (c *comparison) members(was, now *node) {
 	names := map[string]*node{}
@@ -56,20 +56,20 @@ func (c *comparison) members(was, now *node) {
 			both = append(both, difference{n, other})
 			delete(names, n.Written)
 		} else {
-			c.differ(n, nil)
+			c.addDifference(n, nil)
 		}
 	}
-	c.pairs(both)
+	c.comparePairs(both)
 	for _, n := range now.Parts {
 		if names[n.Written] == n {
-			c.differ(nil, n)
+			c.addDifference(nil, n)
 		}
 	}
 }
 
-// pairs compares values that stand in the same places. Two that have what the other
+// comparePairs compares values that stand in the same places. Two that have what the other
 // had are not looked into.
-func (c *comparison) pairs(list []difference) {
+func (c *comparison) comparePairs(list []difference) {
 	different := slices.DeleteFunc(list, func(d difference) bool { return d.was.Raw == d.now.Raw })
 	if len(different) == 2 && different[0].isExchanged(different[1]) {
 		c.list = append(c.list, different...)
@@ -93,7 +93,7 @@ func (c *comparison) elements(was, now *node) {
 		for i := range x {
 			list = append(list, difference{x[i], y[i]})
 		}
-		c.pairs(list)
+		c.comparePairs(list)
 		return
 	}
 	for len(x) > 0 && len(y) > 0 && x[0].Raw == y[0].Raw {
@@ -103,14 +103,14 @@ func (c *comparison) elements(was, now *node) {
 		x, y = x[:len(x)-1], y[:len(y)-1]
 	}
 	if len(x) > 0 && len(y) > 0 {
-		c.differ(was, now)
+		c.addDifference(was, now)
 		return
 	}
 	for _, n := range x {
-		c.differ(n, nil)
+		c.addDifference(n, nil)
 	}
 	for _, n := range y {
-		c.differ(nil, n)
+		c.addDifference(nil, n)
 	}
 }
 
@@ -158,16 +158,16 @@ func (d difference) change() Change {
 	return Change{cmp.Or(d.was, d.now).Path(), textOf(d.was), textOf(d.now)}
 }
 
-// differing says how the file differs from what it was. If nothing differs in
+// explainDifferences says how the file differs from what it was. If nothing differs in
 // meaning, it is how it is written, which words say.
-func (e *explainer) differing(was []byte, words string) Explanation {
+func (e *explainer) explainDifferences(was []byte, words string) Explanation {
 	x := Explanation{Offset: -1, Text: words}
 	versions := e.core.Read(was)
 	if len(versions) == 0 {
 		return x
 	}
 	v := versions[0]
-	first, _, _ := stretch(was, e.blob)
+	first, _, _ := differingRange(was, e.blob)
 	old, now := jsontree.Parse(was, v.Type), e.tree(v.Type)
 	c := &comparison{v: v, broken: !now.Complete()}
 	if words == "" && !c.broken {
@@ -201,7 +201,7 @@ func (x *Explanation) describe(list []difference) (skip int) {
 		x.Kind = KindSwapped
 	case !slices.ContainsFunc(list, func(d difference) bool { return d.was != nil }):
 		x.Kind = KindAdded
-		if n := first.now; len(list) == 1 && !n.Key && !n.Element && isNothing(n) {
+		if n := first.now; len(list) == 1 && !n.Key && !n.Element && isNullOrEmpty(n) {
 			x.Kind = KindNull
 		}
 	case !slices.ContainsFunc(list, func(d difference) bool { return d.now != nil }):
@@ -210,7 +210,7 @@ func (x *Explanation) describe(list []difference) (skip int) {
 			x.Kind = KindNull
 		}
 	case !slices.ContainsFunc(list, func(d difference) bool {
-		return d.was == nil || d.now == nil || !isNothing(d.was) || !isNothing(d.now)
+		return d.was == nil || d.now == nil || !isNullOrEmpty(d.was) || !isNullOrEmpty(d.now)
 	}):
 		x.Kind = KindNull
 	case len(list) == 1:
@@ -235,7 +235,7 @@ func (x *Explanation) describe(list []difference) (skip int) {
 		x.Also = append(x.Also, c)
 	}
 	if isSecret(cmp.Or(first.was, first.now)) && len(list) == 1 {
-		from, to, end := stretch([]byte(x.Old), []byte(x.New))
+		from, to, end := differingRange([]byte(x.Old), []byte(x.New))
 		x.Kind, x.Old, x.New = KindByte, x.Old[from:to], x.New[from:end]
 		if len(x.Old)+len(x.New) > 8 {
 			x.Old, x.New = "", ""
@@ -245,8 +245,8 @@ func (x *Explanation) describe(list []difference) (skip int) {
 	return 0
 }
 
-// stretch returns where two texts differ: bytes from to to of a, and from to end of b.
-func stretch(a, b []byte) (from, to, end int) {
+// differingRange returns where two texts differ: bytes from to to of a, and from to end of b.
+func differingRange(a, b []byte) (from, to, end int) {
 	for from < len(a) && from < len(b) && a[from] == b[from] {
 		from++
 	}
@@ -276,7 +276,7 @@ func eachPlace(blob []byte, v Version, yield func(n *node, isName bool, from, to
 	each(file, func(i int) int { return i })
 	if data := file.Top().Part(v.Data); v.Data != "" && data != nil && data.Kind == '"' && data.Whole {
 		at := quotedOffsets(data.Value)
-		each(within(v, data.Value).Tree, func(i int) int { return data.From + 1 + at[i] })
+		each(innerDocument(v, data.Value).Tree, func(i int) int { return data.From + 1 + at[i] })
 	}
 }
 
@@ -308,7 +308,7 @@ func (x *Explanation) locate(blob []byte, v Version, skip int) {
 // pinpoint explains a file that does not decode by the one stretch of bytes that is
 // not as it was.
 func (x *Explanation) pinpoint(was, now []byte, v Version) {
-	from, to, end := stretch(was, now)
+	from, to, end := differingRange(was, now)
 	x.Offset, x.Length = int64(from), int64(end-from)
 	size, secret := len(was), false
 	a, b := 0, 0

@@ -29,9 +29,9 @@ type document struct {
 	dumps  map[dumpKey]string    // of values that were asked for
 }
 
-// dumped is the text that the checksum of v is taken over. In the file, v is the
+// dumpDocument is the text that the checksum of v is taken over. In the file, v is the
 // member under; the file itself if that is empty.
-func dumped(v any, names checksum.Names, under string) (*document, error) {
+func dumpDocument(v any, names checksum.Names, under string) (*document, error) {
 	text, root, err := checksum.DumpParts(v, names)
 	d := &document{Tree: &jsontree.Tree{Text: []byte(text)}, isDump: true, text: text, names: names,
 		own: map[reflect.Type]bool{}, dumps: map[dumpKey]string{}}
@@ -101,7 +101,7 @@ func (d *document) addGroups(n *node, b []byte) {
 	for i := 0; i < len(b); i += 3 {
 		some := b[i:min(i+3, len(b))]
 		m := &node{Element: true, Whole: true, Value: base64.StdEncoding.EncodeToString(some), Start: at, NameEnd: at, From: at}
-		at += len(numbers(some))
+		at += len(dumpBytes(some))
 		m.To = at
 		at++
 		n.Add(m)
@@ -111,8 +111,8 @@ func (d *document) addGroups(n *node, b []byte) {
 
 func isBase64Group(n *node) bool { return n.Element && n.Up.Type == reflect.TypeFor[[]byte]() }
 
-// numbers are bytes as a dump has them.
-func numbers(b []byte) string { return string(appendNumbers(nil, b)) }
+// dumpBytes are bytes as a dump has them.
+func dumpBytes(b []byte) string { return string(appendNumbers(nil, b)) }
 
 func appendNumbers(out, b []byte) []byte {
 	for i, c := range b {
@@ -143,15 +143,17 @@ func valueOf(v reflect.Value) (string, bool) {
 	return "", false
 }
 
-// plain reports whether the value of n stands in the text as it is.
-func (d *document) plain(n *node) bool { return !d.isDump || (!isBase64Group(n) && !d.own[n.Type]) }
+// isVerbatim reports whether the value of n stands in the text as it is.
+func (d *document) isVerbatim(n *node) bool {
+	return !d.isDump || (!isBase64Group(n) && !d.own[n.Type])
+}
 
 // spell returns how a value, a string decoded, stands in the text in place of n.
 func (d *document) spell(n *node, value string) (string, bool) {
 	switch {
 	case d.isDump && isBase64Group(n):
 		b, err := base64.StdEncoding.DecodeString(value)
-		return numbers(b), err == nil && len(b) > 0
+		return dumpBytes(b), err == nil && len(b) > 0
 	case d.own[n.Type]:
 		return d.dump(dumpKey{n.Type, value, true})
 	case !d.isDump && n.Kind == '"':
@@ -232,8 +234,8 @@ const (
 	piece                    // old stood in place of the bytes from at.From to at.To
 )
 
-// edits appends what undoes a change, and reports false if nothing can.
-func (d *document) edits(list []sumsearch.Edit, c change) ([]sumsearch.Edit, bool) {
+// appendUndoEdits appends what undoes a change, and reports false if nothing can.
+func (d *document) appendUndoEdits(list []sumsearch.Edit, c change) ([]sumsearch.Edit, bool) {
 	n := c.at
 	switch c.what {
 	case piece:
@@ -273,7 +275,7 @@ func (d *document) rename(list []sumsearch.Edit, n *node, old string) ([]sumsear
 		return append(list, here), true
 	}
 	i := n.Index
-	j, there := d.rank(n.Up, old)
+	j, there := d.sortedPosition(n.Up, old)
 	ordered := (i == 0 || d.compare(n.Up, all[i-1].Name, n.Name) < 0) && (i+1 == len(all) || d.compare(n.Up, n.Name, all[i+1].Name) < 0)
 	switch {
 	case there:
@@ -296,7 +298,7 @@ func (d *document) rename(list []sumsearch.Edit, n *node, old string) ([]sumsear
 func (d *document) insert(list []sumsearch.Edit, c change) ([]sumsearch.Edit, bool) {
 	n := c.at
 	text, ok := d.spellJSON(n.Type.Elem(), c.old)
-	i, there := d.rank(n, c.name)
+	i, there := d.sortedPosition(n, c.name)
 	if !ok || there {
 		return list, false
 	}
@@ -323,8 +325,8 @@ func (d *document) separator() string {
 	return ","
 }
 
-// rank returns where an entry belongs in a map, and whether it is there.
-func (d *document) rank(n *node, name string) (int, bool) {
+// sortedPosition returns where an entry belongs in a map, and whether it is there.
+func (d *document) sortedPosition(n *node, name string) (int, bool) {
 	return slices.BinarySearchFunc(n.Parts, name, func(p *node, name string) int { return d.compare(n, p.Name, name) })
 }
 

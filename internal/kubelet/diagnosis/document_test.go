@@ -68,7 +68,7 @@ func TestUndo(t *testing.T) {
 		if err := json.Unmarshal([]byte(text), &v); err != nil {
 			t.Fatal(err)
 		}
-		d, err := dumped(v, nil, "")
+		d, err := dumpDocument(v, nil, "")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -68,7 +68,7 @@ func kindsOf(n *node) (name, value *Kind) {
 		}
 	}
 	switch {
-	case len(n.Parts) > 0 || isNothing(n) || n.Up == nil || n.Unknown:
+	case len(n.Parts) > 0 || isNullOrEmpty(n) || n.Up == nil || n.Unknown:
 	case f.value != nil:
 		value = f.value
 	case n.Type == nil || n.Type.Kind() == reflect.String:
@@ -79,7 +79,7 @@ func kindsOf(n *node) (name, value *Kind) {
 	return name, value
 }
 
-// isNothing reports whether n is null, or an empty list or map.
-func isNothing(n *node) bool {
+// isNullOrEmpty reports whether n is null, or an empty list or map.
+func isNullOrEmpty(n *node) bool {
 	return len(n.Parts) == 0 && (n.Kind == 'n' || n.Kind == '[' || n.Kind == '{')
 }

@@ -18,18 +18,18 @@ import (
 // NOTE: new damage to a whole file is a rule here or, if it is about characters that
 // no kubelet writes, an edit in package paste.
 var fileRules = []func(*explainer, []Version){
-	(*explainer).pasted, // before tail, which would take the first of two files
-	(*explainer).tail,
+	(*explainer).explainPasted, // before explainTrailingData, which would take the first of two files
+	(*explainer).explainTrailingData,
 	(*explainer).fieldNames,
-	(*explainer).halves,
-	(*explainer).checksums,
-	(*explainer).respelled,
-	(*explainer).unreadable,
-	(*explainer).syntax,
+	(*explainer).explainByOtherHalf,
+	(*explainer).explainChecksumDigit,
+	(*explainer).explainRespelling,
+	(*explainer).explainUndecodable,
+	(*explainer).explainSyntaxError,
 }
 
-// tail looks for a whole file in front of the end.
-func (e *explainer) tail([]Version) {
+// explainTrailingData looks for a whole file in front of the end.
+func (e *explainer) explainTrailingData([]Version) {
 	n := int(jsonfault.FirstObject(e.blob))
 	if len(e.blob) > paste.MaxSize && jsonfault.FirstObject(e.blob[n:]) > 0 {
 		return // perhaps a second file, which pasted has not looked for
@@ -49,8 +49,8 @@ func (e *explainer) tail([]Version) {
 	}
 }
 
-// readings is how often a file of this size may be read anew.
-func (e *explainer) readings() int { return 30_000_000 / (len(e.blob) + 1000) }
+// decodeBudget is how often a file of this size may be read anew.
+func (e *explainer) decodeBudget() int { return 30_000_000 / (len(e.blob) + 1000) }
 
 // part is a file, or the document within it, and what puts the whole together.
 type part struct {
@@ -61,7 +61,7 @@ type part struct {
 func (e *explainer) parts(v Version) []part {
 	list := []part{{e.tree(v.Type), func(text []byte) []byte { return text }}}
 	if data := list[0].Top().Part(v.Data); v.Data != "" && data != nil && data.Kind == '"' {
-		list = append(list, part{within(v, data.Value).Tree, func(text []byte) []byte {
+		list = append(list, part{innerDocument(v, data.Value).Tree, func(text []byte) []byte {
 			return replaced(e.blob, data.From, data.To, jsontree.Quote(string(text)))
 		}})
 	}
@@ -71,7 +71,7 @@ func (e *explainer) parts(v Version) []part {
 // fieldNames tries the names of fields that are not there in place of those that
 // nobody knows: what stands under them is not covered by the checksum.
 func (e *explainer) fieldNames(versions []Version) {
-	left := e.readings()
+	left := e.decodeBudget()
 	known := map[string]bool{} // by another version
 	for _, v := range versions {
 		for _, t := range append([]reflect.Type{v.Type}, v.Within...) {
@@ -87,7 +87,9 @@ func (e *explainer) fieldNames(versions []Version) {
 					continue
 				}
 				names := jsontree.Fields(n.Up.Type)
-				slices.SortStableFunc(names, func(a, b reflect.StructField) int { return alike(b.Name, n.Name) - alike(a.Name, n.Name) })
+				slices.SortStableFunc(names, func(a, b reflect.StructField) int {
+					return commonEndsLength(b.Name, n.Name) - commonEndsLength(a.Name, n.Name)
+				})
 				for _, f := range names {
 					if n.Up.Part(f.Name) != nil {
 						continue
@@ -103,28 +105,28 @@ func (e *explainer) fieldNames(versions []Version) {
 	}
 }
 
-// alike counts the letters that two names have in common at their ends.
-func alike(a, b string) int {
-	from, to, _ := stretch([]byte(a), []byte(b))
+// commonEndsLength counts the letters that two names have in common at their ends.
+func commonEndsLength(a, b string) int {
+	from, to, _ := differingRange([]byte(a), []byte(b))
 	return from + len(a) - to
 }
 
-// checksums looks whether the content is right, and one digit of the stored
+// explainChecksumDigit looks whether the content is right, and one digit of the stored
 // checksum is not.
-func (e *explainer) checksums(versions []Version) {
+func (e *explainer) explainChecksumDigit(versions []Version) {
 	for _, v := range versions {
 		n := e.tree(v.Type).Top().Part(v.Fields[0])
 		if n == nil || n.Value == "0" {
 			continue
 		}
-		if _, ok := readable(n); !ok {
+		if _, ok := isDecodable(n); !ok {
 			v = e.core.Read(replaced(e.blob, n.From, n.To, "0"))[0]
 		}
 		if len(v.Sums) == 0 {
 			continue
 		}
 		old := strconv.FormatUint(v.Sums[0].Computed, 10)
-		from, to, end := stretch([]byte(old), []byte(n.Value))
+		from, to, end := differingRange([]byte(old), []byte(n.Value))
 		e.tried += 300
 		if to-from <= 1 && end-from <= 1 && e.propose(replaced(e.blob, n.From, n.To, old), "",
 			"the stored checksum is that of the content, but for one digit") {
@@ -133,8 +135,8 @@ func (e *explainer) checksums(versions []Version) {
 	}
 }
 
-// respelled writes a document within a string as kubelets write it.
-func (e *explainer) respelled(versions []Version) {
+// explainRespelling writes a document within a string as kubelets write it.
+func (e *explainer) explainRespelling(versions []Version) {
 	for _, v := range versions {
 		for _, p := range e.parts(v)[1:] {
 			for _, t := range v.Within {

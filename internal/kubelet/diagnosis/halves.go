@@ -37,10 +37,10 @@ func halvesOf(blob []byte, v Version) (h twoHalves, ok bool) {
 	}
 	h.v = v
 	t := jsontree.Parse(blob, v.Type)
-	h.take(t)
+	h.readMembers(t)
 	if !t.Complete() { // the second half alone may be whole
 		if i := bytes.LastIndex(blob, []byte(`,"`+v.Data+`":"`)); i >= 0 {
-			h.take(jsontree.Parse(slices.Concat([]byte{'{'}, blob[i+1:]), v.Type))
+			h.readMembers(jsontree.Parse(slices.Concat([]byte{'{'}, blob[i+1:]), v.Type))
 		}
 		if m := behindSum.FindSubmatch(blob); m != nil {
 			h.sum = string(m[1])
@@ -62,7 +62,7 @@ func halvesOf(blob []byte, v Version) (h twoHalves, ok bool) {
 	return h, true
 }
 
-func (h *twoHalves) take(t *jsontree.Tree) {
+func (h *twoHalves) readMembers(t *jsontree.Tree) {
 	var members []string
 	for _, n := range t.Top().Parts {
 		switch {
@@ -87,9 +87,9 @@ func (h *twoHalves) file() []byte {
 	return []byte("{" + h.members + `,"` + h.v.Fields[1] + `":` + h.sum + `,"` + h.v.Data + `":` + jsontree.Quote(h.data) + `,"` + h.v.Fields[0] + `":` + h.dataSum + "}")
 }
 
-// halves writes one half anew from the other, if the checksums say that this is
+// explainByOtherHalf writes one half anew from the other, if the checksums say that this is
 // what it was.
-func (e *explainer) halves(versions []Version) {
+func (e *explainer) explainByOtherHalf(versions []Version) {
 	for _, v := range versions {
 		h, ok := halvesOf(e.blob, v)
 		if !ok {
@@ -97,21 +97,21 @@ func (e *explainer) halves(versions []Version) {
 		}
 		const byLegacy, byData = "the legacy half, whose checksum is right, still says so", "the data half, whose checksum is right, still says so"
 		data := h
-		for _, text := range []string{joined(h.members, h.extras), h.members} {
+		for _, text := range []string{joinMembers(h.members, h.extras), h.members} {
 			data.data = "{" + text + "}"
-			if data.dataSum != "" && e.whole(data.file(), byLegacy) {
+			if data.dataSum != "" && e.proposeIfAllSumsMatch(data.file(), byLegacy) {
 				return
 			}
 		}
-		if h.data == data.data && e.sealed(h, 0, "the legacy half says the same as this half") {
+		if h.data == data.data && e.proposeResealed(h, 0, "the legacy half says the same as this half") {
 			return
 		}
 		legacy := h
 		legacy.members = h.whole
-		if h.isData && legacy.sum != "" && e.whole(legacy.file(), byData) {
+		if h.isData && legacy.sum != "" && e.proposeIfAllSumsMatch(legacy.file(), byData) {
 			return
 		}
-		if h.isData && h.members == h.whole && e.sealed(h, 1, "the data half, whose checksum is right, says the same as this half") {
+		if h.isData && h.members == h.whole && e.proposeResealed(h, 1, "the data half, whose checksum is right, says the same as this half") {
 			return
 		}
 	}
@@ -127,7 +127,7 @@ func (e *explainer) halvesDiffer(versions []Version, all bool) {
 	for _, v := range versions {
 		h, ok := halvesOf(e.blob, v)
 		h.members = h.whole
-		if !ok || !h.isData || !e.sealed(h, 1, because) {
+		if !ok || !h.isData || !e.proposeResealed(h, 1, because) {
 			continue
 		}
 		x := &e.found[0]
@@ -141,12 +141,12 @@ func (e *explainer) halvesDiffer(versions []Version, all bool) {
 	}
 }
 
-func joined(parts ...string) string {
+func joinMembers(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ",")
 }
 
-// whole is propose for what must have all checksums right.
-func (e *explainer) whole(was []byte, because string) bool {
+// proposeIfAllSumsMatch is propose for what must have all checksums right.
+func (e *explainer) proposeIfAllSumsMatch(was []byte, because string) bool {
 	if _, all := e.core.Good(was); !all {
 		e.tried++
 		return false
@@ -154,8 +154,8 @@ func (e *explainer) whole(was []byte, because string) bool {
 	return e.propose(was, "", because)
 }
 
-// sealed tries the checksum that one half should have.
-func (e *explainer) sealed(h twoHalves, i int, because string) bool {
+// proposeResealed tries the checksum that one half should have.
+func (e *explainer) proposeResealed(h twoHalves, i int, because string) bool {
 	for _, v := range e.core.Read(h.file()) {
 		if v.Type != h.v.Type || i >= len(v.Sums) {
 			continue
@@ -166,7 +166,7 @@ func (e *explainer) sealed(h twoHalves, i int, because string) bool {
 		} else {
 			h.sum = sum
 		}
-		return e.whole(h.file(), because)
+		return e.proposeIfAllSumsMatch(h.file(), because)
 	}
 	return false
 }

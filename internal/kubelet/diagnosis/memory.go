@@ -44,11 +44,11 @@ func number(n *node) uint64 {
 	return x
 }
 
-func (b *block) in(t *table) bool {
+func (b *block) belongsTo(t *table) bool {
 	return b.resource == t.resource && len(b.nodes) == 1 && b.nodes[0].Value == t.node
 }
 
-func was(n *node, old uint64) change {
+func numberChange(n *node, old uint64) change {
 	return change{what: value, at: n, old: strconv.FormatUint(old, 10)}
 }
 
@@ -65,7 +65,7 @@ func (s *search) memorySums() {
 			}
 		}
 		for _, b := range blocks {
-			if b.in(t) {
+			if b.belongsTo(t) {
 				held += number(b.size)
 			}
 			for _, n := range b.nodes {
@@ -74,12 +74,12 @@ func (s *search) memorySums() {
 				}
 			}
 		}
-		list := []change{was(t.total, allocatable+system+huge), was(t.system, total-allocatable-huge), was(t.allocatable, total-system-huge),
-			was(t.allocatable, free+reserved), was(t.free, allocatable-reserved), was(t.reserved, allocatable-free), was(t.reserved, held),
-			was(t.assignments, count)}
+		list := []change{numberChange(t.total, allocatable+system+huge), numberChange(t.system, total-allocatable-huge), numberChange(t.allocatable, total-system-huge),
+			numberChange(t.allocatable, free+reserved), numberChange(t.free, allocatable-reserved), numberChange(t.reserved, allocatable-free), numberChange(t.reserved, held),
+			numberChange(t.assignments, count)}
 		for _, b := range blocks {
-			if b.in(t) {
-				list = append(list, was(b.size, reserved-held+number(b.size)), was(b.size, allocatable-free-held+number(b.size)))
+			if b.belongsTo(t) {
+				list = append(list, numberChange(b.size, reserved-held+number(b.size)), numberChange(b.size, allocatable-free-held+number(b.size)))
 			}
 		}
 		for _, c := range list {
@@ -88,7 +88,7 @@ func (s *search) memorySums() {
 			}
 		}
 		if held != reserved {
-			s.try(was(t.reserved, held), was(t.free, allocatable-held))
+			s.try(numberChange(t.reserved, held), numberChange(t.free, allocatable-held))
 		}
 		if s.stopped() {
 			return
@@ -103,7 +103,7 @@ func (s *search) memoryMoved() {
 		t := &tables[i]
 		alike := map[string][]*node{} // blocks by their size
 		for _, b := range blocks {
-			if b.in(t) && b.size.From > t.free.To && b.size.From > t.reserved.To {
+			if b.belongsTo(t) && b.size.From > t.free.To && b.size.From > t.reserved.To {
 				alike[b.size.Value] = append(alike[b.size.Value], b.size)
 			}
 		}
@@ -117,7 +117,7 @@ func (s *search) memoryMoved() {
 				if err != nil || old == size || held > reserved+free || left > reserved+free || s.stopped() {
 					return
 				}
-				try := s.with(was(t.reserved, held), was(t.free, left))
+				try := s.tryWith(numberChange(t.reserved, held), numberChange(t.free, left))
 				for _, n := range list {
 					try(change{what: value, at: n, old: text})
 				}
@@ -175,16 +175,16 @@ func nearAmount(value string, yield func(string)) {
 	}
 }
 
-// multiples tries those of a MiB and of a million bytes.
-func (s *search) multiples() {
+// tryMultiples tries those of a MiB and of a million bytes.
+func (s *search) tryMultiples() {
 	const most = 1 << 16
-	s.each(func(p *place) {
+	s.eachPlace(func(p *place) {
 		for i := uint64(0); i < most && !s.stopped(); i++ {
 			for _, unit := range [...]uint64{mib, 1e6} {
 				var buf [20]byte
 				s.tried++
 				if text := strconv.AppendUint(buf[:0], i*unit, 10); s.text.ReplaceBytes(p.from, p.to, text) {
-					s.hit(p, string(text))
+					s.recordOldValue(p, string(text))
 				}
 			}
 		}

@@ -27,9 +27,9 @@ func (h *Hints) of(k *Kind) []string {
 	return nil
 }
 
-// missing puts pods that the hints name where they would stand, with what nobody
+// tryMissingPods puts pods that the hints name where they would stand, with what nobody
 // holds though somebody should.
-func (s *search) missing() {
+func (s *search) tryMissingPods() {
 	if len(s.hints.PodUIDs) == 0 {
 		return
 	}
@@ -62,7 +62,7 @@ func podOf(names, held []string) string {
 }
 
 // leftOver returns the CPUs that nobody holds, up to the highest one.
-func (c *cpuSets) leftOver() *big.Int { return without(cpuRange(0, c.once.BitLen()-1), c.once) }
+func (c *cpuSets) leftOver() *big.Int { return subtract(cpuRange(0, c.once.BitLen()-1), c.once) }
 
 // lostCPUs returns pods that hold, in up to four containers, the CPUs that nobody
 // else does.
@@ -110,16 +110,16 @@ func (s *search) lostCPUs() (pods []string) {
 // amounts of memory, by NUMA node and type.
 type amounts map[[2]string]uint64
 
-// take subtracts what a container holds, if all of it is there. How blocks of
+// subtract subtracts what a container holds, if all of it is there. How blocks of
 // several nodes are shared is not in the file.
-func (a amounts) take(blocks []block) bool {
+func (a amounts) subtract(blocks []block) bool {
 	for i, b := range blocks {
 		if len(b.nodes) != 1 {
 			continue
 		}
 		key := [2]string{b.nodes[0].Value, b.resource}
 		if a[key] < number(b.size) {
-			a.give(blocks[:i])
+			a.add(blocks[:i])
 			return false
 		}
 		a[key] -= number(b.size)
@@ -127,7 +127,7 @@ func (a amounts) take(blocks []block) bool {
 	return true
 }
 
-func (a amounts) give(blocks []block) {
+func (a amounts) add(blocks []block) {
 	for _, b := range blocks {
 		if len(b.nodes) == 1 {
 			a[[2]string{b.nodes[0].Value, b.resource}] += number(b.size)
@@ -143,7 +143,7 @@ func leftOver(tables []table, blocks []block) amounts {
 		rest[[2]string{t.node, t.resource}] = number(t.reserved)
 	}
 	for _, b := range blocks {
-		rest.take([]block{b})
+		rest.subtract([]block{b})
 		for _, n := range b.nodes {
 			if len(b.nodes) > 1 {
 				delete(rest, [2]string{n.Value, b.resource})
@@ -202,11 +202,11 @@ func (s *search) lostMemory(tables []table) (pods []string) {
 				if len(pods) >= most || s.stopped() {
 					return
 				}
-				if rest.take(lists[doc]) {
+				if rest.subtract(lists[doc]) {
 					names, texts = append(names, containers[i]), append(texts, doc)
 					add(i + 1)
 					names, texts = names[:len(names)-1], texts[:len(texts)-1]
-					rest.give(lists[doc])
+					rest.add(lists[doc])
 				}
 			}
 		}

@@ -5,9 +5,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 )
 
-// pasted explains a file that went through a terminal, a web page or an editor. It says what
+// explainPasted explains a file that went through a terminal, a web page or an editor. It says what
 // the file was only if there is one state in it, and its checksum matches.
-func (e *explainer) pasted([]Version) {
+func (e *explainer) explainPasted([]Version) {
 	t := paste.Find(e.blob)
 	if t == nil {
 		return

@@ -37,7 +37,7 @@ type place struct {
 	from, to int
 }
 
-func (p *place) now() string {
+func (p *place) currentValue() string {
 	if p.isName {
 		return p.Name
 	}
@@ -49,19 +49,19 @@ func (p *place) now() string {
 //
 // NOTE: new damage is a rule here or, if it is about one value, a row in kind.go.
 var rules = []func(*search){
-	(*search).suspicious,
-	(*search).nothing,
-	(*search).added,
-	(*search).missing,
+	(*search).trySuspicious,
+	(*search).tryNullAndEmpty,
+	(*search).tryWithoutEntries,
+	(*search).tryMissingPods,
 	(*search).cpuSums,
 	(*search).memorySums,
-	(*search).characters,
-	(*search).usual,
-	(*search).exchanged,
+	(*search).tryCharacters,
+	(*search).tryCommonValues,
+	(*search).trySwaps,
 	(*search).cpusMoved,
 	(*search).memoryMoved,
 	(*search).otherCPUs,
-	(*search).amounts,
+	(*search).tryCommonAmounts,
 }
 
 // prepare finds the places in the document.
@@ -75,7 +75,7 @@ func (s *search) prepare() {
 	add := func(p place) {
 		s.places = append(s.places, p)
 		const most = 500
-		if v := (valueOf{p.kind, p.now()}); !seen[v] && len(s.values[p.kind]) < most && p.kind != blob {
+		if v := (valueOf{p.kind, p.currentValue()}); !seen[v] && len(s.values[p.kind]) < most && p.kind != blob {
 			seen[v] = true
 			s.values[p.kind] = append(s.values[p.kind], v.now)
 		}
@@ -91,7 +91,7 @@ func (s *search) prepare() {
 		}
 		if value != nil && n.Whole {
 			p := place{node: n, kind: value}
-			p.plain = s.doc.plain(n)
+			p.plain = s.doc.isVerbatim(n)
 			if p.plain {
 				p.from, p.to = n.From, n.To
 				if n.Kind == '"' {
@@ -105,8 +105,8 @@ func (s *search) prepare() {
 
 func (s *search) stopped() bool { return s.ctx.Err() != nil }
 
-// each calls f for all places of these kinds; without any, for all.
-func (s *search) each(f func(p *place), kinds ...*Kind) {
+// eachPlace calls f for all places of these kinds; without any, for all.
+func (s *search) eachPlace(f func(p *place), kinds ...*Kind) {
 	for i := range s.places {
 		if s.stopped() {
 			return
@@ -123,7 +123,7 @@ func (s *search) try(changes ...change) {
 	s.buffer = s.buffer[:0]
 	for _, c := range changes {
 		var ok bool
-		s.buffer, ok = s.doc.edits(s.buffer, c)
+		s.buffer, ok = s.doc.appendUndoEdits(s.buffer, c)
 		if !ok {
 			return
 		}
@@ -134,17 +134,17 @@ func (s *search) try(changes ...change) {
 		}
 	}
 	if s.text.Fits(s.buffer...) {
-		s.take(true, changes...)
+		s.recordMatch(true, changes...)
 	}
 }
 
-// with returns try for many changes, each of them together with the same others,
+// tryWith returns try for many changes, each of them together with the same others,
 // which stand in front of it.
-func (s *search) with(others ...change) func(change) {
+func (s *search) tryWith(others ...change) func(change) {
 	var edits []sumsearch.Edit
 	for _, c := range others {
 		var ok bool
-		edits, ok = s.doc.edits(edits, c)
+		edits, ok = s.doc.appendUndoEdits(edits, c)
 		if !ok {
 			return func(change) {}
 		}
@@ -154,14 +154,14 @@ func (s *search) with(others ...change) func(change) {
 	return func(c change) {
 		s.tried++
 		var ok bool
-		s.buffer, ok = s.doc.edits(s.buffer[:0], c)
+		s.buffer, ok = s.doc.appendUndoEdits(s.buffer[:0], c)
 		if ok && beginning.Fits(s.buffer...) {
-			s.take(true, append(others[:len(others):len(others)], c)...)
+			s.recordMatch(true, append(others[:len(others):len(others)], c)...)
 		}
 	}
 }
 
-func (s *search) take(likely bool, changes ...change) {
+func (s *search) recordMatch(likely bool, changes ...change) {
 	const enough = 50
 	list := &s.odd
 	if likely {
@@ -172,9 +172,9 @@ func (s *search) take(likely bool, changes ...change) {
 	}
 }
 
-// was tries that something else stood in a place.
-func (s *search) was(p *place, old string) {
-	if p.plain && old == p.now() { // an amount has several forms
+// tryOldValue tries that something else stood in a place.
+func (s *search) tryOldValue(p *place, old string) {
+	if p.plain && old == p.currentValue() { // an amount has several forms
 		return
 	}
 	s.tried++
@@ -193,16 +193,16 @@ func (s *search) was(p *place, old string) {
 			return
 		}
 	}
-	s.hit(p, old)
+	s.recordOldValue(p, old)
 }
 
-// hit takes an old value that gives the checksum.
-func (s *search) hit(p *place, old string) {
+// recordOldValue takes an old value that gives the checksum.
+func (s *search) recordOldValue(p *place, old string) {
 	c := change{what: value, at: p.node, old: old}
 	if p.isName {
 		c.what = name
 	}
-	s.take(p.kind.fits(old), c)
+	s.recordMatch(p.kind.fits(old), c)
 }
 
 // isPlain reports whether JSON has s as it is.
@@ -215,8 +215,8 @@ func isPlain(s string) bool {
 	return true
 }
 
-// sorts returns the values that ask says yes to, by what they are for.
-func (s *search) sorts(ask func(*node) bool) (list [][]*node) {
+// groupBySchema returns the values that ask says yes to, by what they are for.
+func (s *search) groupBySchema(ask func(*node) bool) (list [][]*node) {
 	number := map[string]int{}
 	for _, n := range s.doc.Nodes {
 		if n.Up == nil || isBase64Group(n) || !ask(n) {

@@ -13,14 +13,14 @@ func (e *explainer) newSearch(v Version, sum Sum) *search {
 	s := &search{ctx: e.ctx, hints: e.hints, deep: e.options.Deep, tried: e.tried, file: e.tree(v.Type)}
 	algorithm, head := sumsearch.FNV1a, ""
 	if text, ok := sum.Covers.(string); ok {
-		s.doc = within(v, text)
+		s.doc = innerDocument(v, text)
 		head = "(string)"
 		if sum.CRC {
 			algorithm, head = sumsearch.CRC32, ""
 		}
 	} else {
 		var err error
-		s.doc, err = dumped(sum.Covers, sum.Names, sum.Under)
+		s.doc, err = dumpDocument(sum.Covers, sum.Names, sum.Under)
 		if err != nil {
 			return nil
 		}
@@ -33,8 +33,8 @@ func (e *explainer) newSearch(v Version, sum Sum) *search {
 	return s
 }
 
-// within is the document in the string of a file.
-func within(v Version, text string) *document {
+// innerDocument is the document in the string of a file.
+func innerDocument(v Version, text string) *document {
 	d := &document{Tree: jsontree.Parse([]byte(text), v.Within[0])}
 	d.Top().Name = v.Data
 	return d
@@ -62,7 +62,7 @@ func (s *search) undo(v Version, changes []change) []byte {
 	return file.apply(edits)
 }
 
-// inFile is edits for a change that was found in a dump.
+// inFile is appendUndoEdits for a change that was found in a dump.
 func (d *document) inFile(list []sumsearch.Edit, c change) ([]sumsearch.Edit, bool) {
 	at := c.at
 	if isBase64Group(at) {
@@ -88,7 +88,7 @@ func (d *document) inFile(list []sumsearch.Edit, c change) ([]sumsearch.Edit, bo
 			c.at, c.with = c.with, there
 		}
 	}
-	return d.edits(list, c)
+	return d.appendUndoEdits(list, c)
 }
 
 // json is the old value as JSON.
@@ -128,7 +128,7 @@ func (d *document) undo(changes []change) []byte {
 	var edits []sumsearch.Edit
 	for _, c := range changes {
 		var ok bool
-		edits, ok = d.edits(edits, c)
+		edits, ok = d.appendUndoEdits(edits, c)
 		if !ok {
 			return nil
 		}

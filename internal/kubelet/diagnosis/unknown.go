@@ -18,12 +18,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
-// unknown says what can be said of a file that nothing explains.
-func (e *explainer) unknown(versions []Version) {
+// explainUnknown says what can be said of a file that nothing explains.
+func (e *explainer) explainUnknown(versions []Version) {
 	x := Explanation{Kind: KindUnknown, Confidence: Possible, Tried: e.tried, Offset: -1, Text: "no single change explains the checksum"}
 	switch fault := jsonfault.Find(e.blob); {
 	case fault != nil:
-		e.truncated(versions, fault)
+		e.explainTruncation(versions, fault)
 		if len(e.found) > 0 {
 			return
 		}
@@ -90,9 +90,9 @@ func (e *explainer) entryMissing(v Version) {
 // fileEnd is how kubelets' files end, whatever is wrong before.
 var fileEnd = regexp.MustCompile(`"(dataC|c|C)hecksum"\s*:\s*[0-9]+\s*}\s*$`)
 
-// truncated lists what a file has that ends, or breaks, before its end.
-func (e *explainer) truncated(versions []Version, fault *jsonfault.Fault) {
-	v, t := closest(e.blob, versions)
+// explainTruncation lists what a file has that ends, or breaks, before its end.
+func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault) {
+	v, t := closestVersion(e.blob, versions)
 	if t == nil || fault.Reason == jsonfault.Empty || len(t.Nodes) == 0 {
 		return
 	}
@@ -102,7 +102,7 @@ func (e *explainer) truncated(versions []Version, fault *jsonfault.Fault) {
 	}
 	x := Explanation{Kind: KindTruncated, Confidence: Certain, Offset: int64(t.End), Length: int64(len(e.blob) - t.End), Whole: entriesOf(t.Top())}
 	if data := t.Top().Part(v.Data); data != nil && data.Kind == '"' {
-		x.Whole = append(x.Whole, entriesOf(within(v, legible(e.blob[data.From+1:data.To])).Top())...)
+		x.Whole = append(x.Whole, entriesOf(innerDocument(v, decodePrefix(e.blob[data.From+1:data.To])).Top())...)
 	}
 	entries := fmt.Sprintf("%d entries are", len(x.Whole))
 	if n := len(x.Whole); n < 2 {
@@ -135,15 +135,15 @@ func (e *explainer) truncated(versions []Version, fault *jsonfault.Fault) {
 	e.found = append(e.found, x)
 }
 
-// closest reads a broken file as the version that knows the most of it; nil if it
+// closestVersion reads a broken file as the version that knows the most of it; nil if it
 // knows nothing, or several kinds know as much.
-func closest(blob []byte, versions []Version) (best Version, tree *jsontree.Tree) {
+func closestVersion(blob []byte, versions []Version) (best Version, tree *jsontree.Tree) {
 	most := -1 << 30
 	for _, v := range versions {
 		t := jsontree.Parse(blob, v.Type)
 		score := 0
 		for _, n := range t.Nodes {
-			_, ok := readable(n)
+			_, ok := isDecodable(n)
 			switch {
 			case n.Unknown, n.Whole && !ok:
 				score -= 10
@@ -174,8 +174,8 @@ func entriesOf(top *node) (paths []string) {
 	return paths
 }
 
-// legible decodes a string that breaks off, up to where it does.
-func legible(raw []byte) string {
+// decodePrefix decodes a string that breaks off, up to where it does.
+func decodePrefix(raw []byte) string {
 	if i := bytes.IndexByte(raw, 0); i >= 0 {
 		raw = raw[:i]
 	}

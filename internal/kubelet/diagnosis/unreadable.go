@@ -16,13 +16,13 @@ import (
 
 // What cannot be read has no checksum to search with. Here it is made readable first.
 
-// unreadable puts something that can be read in place of a value or name that
+// explainUndecodable puts something that can be read in place of a value or name that
 // cannot, and then looks for what it was in that place alone.
-func (e *explainer) unreadable(versions []Version) {
+func (e *explainer) explainUndecodable(versions []Version) {
 	if !json.Valid(e.blob) {
 		return
 	}
-	left := e.readings()
+	left := e.decodeBudget()
 	for _, v := range versions {
 		t := e.tree(v.Type)
 		for _, n := range t.Nodes {
@@ -32,11 +32,11 @@ func (e *explainer) unreadable(versions []Version) {
 			try := func(from, to int, by string, isName bool) {
 				left -= 10
 				if left >= 0 && !e.done() {
-					e.standIn(replaced(e.blob, from, to, by), n, isName)
+					e.searchWithPlaceholder(replaced(e.blob, from, to, by), n, isName)
 				}
 			}
 			if len(v.Sums) == 0 {
-				if by, ok := readable(n); !ok {
+				if by, ok := isDecodable(n); !ok {
 					try(n.From, n.To, by, false)
 				}
 			}
@@ -47,8 +47,8 @@ func (e *explainer) unreadable(versions []Version) {
 	}
 }
 
-// readable reports whether a value can be decoded into its type, or else what can.
-func readable(n *node) (standIn string, ok bool) {
+// isDecodable reports whether a value can be decoded into its type, or else what can.
+func isDecodable(n *node) (standIn string, ok bool) {
 	if n.Type == nil || len(n.Parts) > 0 || n.Kind == 'n' || n.Unknown {
 		return "", true
 	}
@@ -70,9 +70,9 @@ func readable(n *node) (standIn string, ok bool) {
 	return "", true
 }
 
-// standIn looks for what one value was, or a name, in a file in which something
+// searchWithPlaceholder looks for what one value was, or a name, in a file in which something
 // readable stands in its place.
-func (e *explainer) standIn(blob []byte, n *node, isName bool) {
+func (e *explainer) searchWithPlaceholder(blob []byte, n *node, isName bool) {
 	v := e.core.Read(blob)[0]
 	if len(v.Sums) == 0 {
 		return
@@ -102,7 +102,7 @@ func (e *explainer) standIn(blob []byte, n *node, isName bool) {
 			if isName {
 				now = n.Name
 			}
-			s.near(p, now)
+			s.trySingleEdits(p, now)
 		}
 	}
 	e.tried = s.tried
@@ -113,21 +113,21 @@ func (e *explainer) standIn(blob []byte, n *node, isName bool) {
 	}
 }
 
-// near tries in a place what is one character from now.
-func (s *search) near(p *place, now string) {
+// trySingleEdits tries in a place what is one character from now.
+func (s *search) trySingleEdits(p *place, now string) {
 	const long = 2000
 	if len(now) < long {
-		edited(now, len(now), p.kind.letters, func(old string) bool {
-			s.was(p, old)
+		singleEdits(now, len(now), p.kind.letters, func(old string) bool {
+			s.tryOldValue(p, old)
 			return !s.stopped()
 		})
 	}
-	s.was(p, now)
-	s.usualFor(p)
+	s.tryOldValue(p, now)
+	s.tryCommonValuesAt(p)
 }
 
-// syntax tries other bytes where the JSON breaks off, and in the string before.
-func (e *explainer) syntax([]Version) {
+// explainSyntaxError tries other bytes where the JSON breaks off, and in the string before.
+func (e *explainer) explainSyntaxError([]Version) {
 	const (
 		letters = `{}[],:"\0123456789abcdefghijklmnopqrstuvwxyz`
 		large   = 4 << 20

@@ -4,37 +4,37 @@ import (
 	"strings"
 )
 
-// everything tries all that can have stood in one place.
-func (s *search) everything(p *place) {
+// tryAllValues tries all that can have stood in one place.
+func (s *search) tryAllValues(p *place) {
 	s.oneCharacter(p)
-	s.moved(p)
-	s.usualFor(p)
+	s.tryMovedNames(p)
+	s.tryCommonValuesAt(p)
 	if p.kind.usual != nil {
-		p.kind.usual(p.now(), func(old string) { s.was(p, old) })
+		p.kind.usual(p.currentValue(), func(old string) { s.tryOldValue(p, old) })
 	}
 }
 
-// suspicious looks alone at what no kubelet can have written, and at policies,
+// trySuspicious looks alone at what no kubelet can have written, and at policies,
 // which are few and often changed.
-func (s *search) suspicious() {
+func (s *search) trySuspicious() {
 	const most = 40
 	n := 0
-	s.each(func(p *place) {
+	s.eachPlace(func(p *place) {
 		switch {
 		case p.kind == policy:
-			s.usualFor(p)
-		case !p.kind.free && n < most && !p.kind.fits(p.now()):
+			s.tryCommonValuesAt(p)
+		case !p.kind.free && n < most && !p.kind.fits(p.currentValue()):
 			n++
-			s.everything(p)
+			s.tryAllValues(p)
 		}
 	})
 }
 
-// nothing tries null, [] and {} in place of each other: one, all of a sort, all.
-func (s *search) nothing() {
+// tryNullAndEmpty tries null, [] and {} in place of each other: one, all of a sort, all.
+func (s *search) tryNullAndEmpty() {
 	for _, old := range jsonNothing {
 		var all []change
-		for _, list := range s.sorts(func(n *node) bool { return isNothing(n) && n.Value != old }) {
+		for _, list := range s.groupBySchema(func(n *node) bool { return isNullOrEmpty(n) && n.Value != old }) {
 			var sort []change
 			for _, n := range list {
 				c := change{what: asJSON, at: n, old: old}
@@ -55,8 +55,8 @@ func (s *search) nothing() {
 	}
 }
 
-// added tries the document without one entry, and without several in a row.
-func (s *search) added() {
+// tryWithoutEntries tries the document without one entry, and without several in a row.
+func (s *search) tryWithoutEntries() {
 	const longest = 64
 	for _, up := range s.doc.Nodes {
 		for i, first := range up.Parts {
@@ -71,18 +71,18 @@ func (s *search) added() {
 					for _, n := range up.Parts[i : last.Index+1] {
 						list = append(list, change{what: added, at: n})
 					}
-					s.take(true, list...)
+					s.recordMatch(true, list...)
 				}
 			}
 		}
 	}
 }
 
-// usual tries in each place the words of its kind, what other places have, and
+// tryCommonValues tries in each place the words of its kind, what other places have, and
 // other letters.
-func (s *search) usual() {
-	s.each(s.usualFor)
-	s.each(func(p *place) { p.kind.usual(p.now(), func(old string) { s.was(p, old) }) }, count, numa)
+func (s *search) tryCommonValues() {
+	s.eachPlace(s.tryCommonValuesAt)
+	s.eachPlace(func(p *place) { p.kind.usual(p.currentValue(), func(old string) { s.tryOldValue(p, old) }) }, count, numa)
 	for _, n := range s.doc.Nodes { // lists of NUMA nodes are short
 		for set := 1; set < 1<<8 && !s.stopped() && (n.Name == "cells" || n.Name == "numaAffinity"); set++ {
 			var list []string
@@ -96,42 +96,42 @@ func (s *search) usual() {
 	}
 }
 
-func (s *search) usualFor(p *place) {
+func (s *search) tryCommonValuesAt(p *place) {
 	for _, list := range [][]string{p.kind.words, s.values[p.kind], s.hints.of(p.kind)} {
 		for _, old := range list {
-			s.was(p, old)
+			s.tryOldValue(p, old)
 		}
 	}
-	for _, old := range []string{strings.ToLower(p.now()), strings.ToUpper(p.now()), strings.TrimSpace(p.now())} {
-		s.was(p, old)
+	for _, old := range []string{strings.ToLower(p.currentValue()), strings.ToUpper(p.currentValue()), strings.TrimSpace(p.currentValue())} {
+		s.tryOldValue(p, old)
 	}
 }
 
-// amounts tries those that people ask for, and what a slip makes of one.
-func (s *search) amounts() {
+// tryCommonAmounts tries those that people ask for, and what a slip makes of one.
+func (s *search) tryCommonAmounts() {
 	n := 0
-	s.each(func(p *place) {
-		p.kind.usual(p.now(), func(old string) { s.was(p, old) })
+	s.eachPlace(func(p *place) {
+		p.kind.usual(p.currentValue(), func(old string) { s.tryOldValue(p, old) })
 		n++
 	}, amount)
 	if few := 60; (s.deep || n <= few) && len(s.found) == 0 {
-		s.multiples()
+		s.tryMultiples()
 	}
 }
 
-// exchanged tries each two values of a sort in each other's place, be it all that
+// trySwaps tries each two values of a sort in each other's place, be it all that
 // two pods hold, and each two names.
-func (s *search) exchanged() {
+func (s *search) trySwaps() {
 	const most = 4_000_000 // pairs
 	left := most
-	for _, list := range s.sorts(func(n *node) bool { return !isNothing(n) }) {
+	for _, list := range s.groupBySchema(func(n *node) bool { return !isNullOrEmpty(n) }) {
 		left -= len(list) * len(list) / 2
 		if left < 0 {
 			return
 		}
 		for i, x := range list {
 			for _, y := range list[i+1:] {
-				s.exchange(x, y)
+				s.trySwap(x, y)
 			}
 			if s.stopped() {
 				return
@@ -140,7 +140,7 @@ func (s *search) exchanged() {
 	}
 }
 
-func (s *search) exchange(x, y *node) {
+func (s *search) trySwap(x, y *node) {
 	if x.To <= y.From && x.Raw != y.Raw {
 		s.try(change{what: swapped, at: x, with: y})
 	}

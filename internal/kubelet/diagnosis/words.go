@@ -14,9 +14,9 @@ func (x *Explanation) sentence() string {
 			return fmt.Sprintf("the stored checksum itself was changed from %s to %s; the content is as it was", x.Old, x.New)
 		}
 		if x.Old == "" {
-			return fmt.Sprintf("%s was empty and is now %s", x.Path, quoted(x.New))
+			return fmt.Sprintf("%s was empty and is now %s", x.Path, displayValue(x.New))
 		}
-		return fmt.Sprintf("%s was changed from %s to %s", x.Path, quoted(x.Old), quoted(x.New))
+		return fmt.Sprintf("%s was changed from %s to %s", x.Path, displayValue(x.Old), displayValue(x.New))
 	case KindByte:
 		where := fmt.Sprintf(" at byte %d", x.Offset)
 		if x.Offset < 0 {
@@ -26,24 +26,24 @@ func (x *Explanation) sentence() string {
 		case strings.HasSuffix(x.Path, "AllocResp"), strings.HasSuffix(x.Path, "podList"):
 			return fmt.Sprintf("one byte of %s was changed", x.Path)
 		case x.Old == "":
-			return quoted(x.New) + " was put in" + where
+			return displayValue(x.New) + " was put in" + where
 		case x.New == "":
-			return quoted(x.Old) + " was lost" + where
+			return displayValue(x.Old) + " was lost" + where
 		}
-		return quoted(x.New) + " stands in place of " + quoted(x.Old) + where
+		return displayValue(x.New) + " stands in place of " + displayValue(x.Old) + where
 	case KindKey:
 		up := strings.TrimSuffix(strings.TrimSuffix(x.Path, fmt.Sprintf("[%q]", x.New)), "."+x.New)
 		if up == x.Path || up == "" {
-			return fmt.Sprintf("the name %s was %s when the checksum was made", quoted(x.New), quoted(x.Old))
+			return fmt.Sprintf("the name %s was %s when the checksum was made", displayValue(x.New), displayValue(x.Old))
 		}
-		return fmt.Sprintf("the name %s in %s was %s when the checksum was made", quoted(x.New), up, quoted(x.Old))
+		return fmt.Sprintf("the name %s in %s was %s when the checksum was made", displayValue(x.New), up, displayValue(x.Old))
 	case KindAdded:
 		switch {
 		case len(x.Also) > 0 && x.Also[0].Old == "":
 			return fmt.Sprintf("%s and %d more entries were added after the checksum was made", x.Path, len(x.Also))
 		case len(x.Also) > 0:
 			return fmt.Sprintf("%s was added after the checksum was made, and %s was changed from %s to %s",
-				x.Path, x.Also[0].Path, quoted(x.Also[0].Old), quoted(x.Also[0].New))
+				x.Path, x.Also[0].Path, displayValue(x.Also[0].Old), displayValue(x.Also[0].New))
 		}
 		return x.Path + " was added after the checksum was made"
 	case KindMissing:
@@ -53,9 +53,9 @@ func (x *Explanation) sentence() string {
 	case KindPair:
 		var parts []string
 		for _, c := range x.Also {
-			parts = append(parts, fmt.Sprintf("%s from %s to %s", c.Path, quoted(c.Old), quoted(c.New)))
+			parts = append(parts, fmt.Sprintf("%s from %s to %s", c.Path, displayValue(c.Old), displayValue(c.New)))
 		}
-		return fmt.Sprintf("%s was changed from %s to %s, and %s", x.Path, quoted(x.Old), quoted(x.New), strings.Join(parts, ", and "))
+		return fmt.Sprintf("%s was changed from %s to %s, and %s", x.Path, displayValue(x.Old), displayValue(x.New), strings.Join(parts, ", and "))
 	case KindNull:
 		now, old := cmp.Or(x.New, "left out"), cmp.Or(x.Old, "left out")
 		if len(x.Also) > 0 {
@@ -64,15 +64,15 @@ func (x *Explanation) sentence() string {
 		return fmt.Sprintf("%s is %s, but was %s when the checksum was made", x.Path, now, old)
 	case KindHalves:
 		if len(x.Also) == 0 {
-			return fmt.Sprintf("the halves of the file differ in %s: %s against %s", x.Path, quoted(x.Old), quoted(x.New))
+			return fmt.Sprintf("the halves of the file differ in %s: %s against %s", x.Path, displayValue(x.Old), displayValue(x.New))
 		}
 		return fmt.Sprintf("the halves of the file differ in %d places, the first of them %s", len(x.Also)+1, x.Path)
 	}
 	return "it is not known what happened"
 }
 
-// quoted shortens long values and marks empty ones.
-func quoted(s string) string {
+// displayValue shortens long values and marks empty ones.
+func displayValue(s string) string {
 	const long = 80
 	if len(s) > long {
 		s = strings.ToValidUTF8(s[:long], "") + "…"

@@ -28,14 +28,14 @@ func (Kind) Approximate(s *State, from, to *format.Version[State]) (_ *State, ga
 	case (from.Name == versionV3.Name) == (to.Name == versionV3.Name):
 		return nil, nil
 	case from.Name == versionV3.Name:
-		return &State{Claims: format.List(s.ClaimInfoStateList, Claim.classic)}, nil
+		return &State{Claims: format.List(s.ClaimInfoStateList, Claim.toClassic)}, nil
 	case len(s.Claims) > 0:
 		gaps = []format.Loss{{Path: "Devices", Reason: "dra/" + from.Name + " names the CDI devices of claims but not the pools, devices and requests behind them"}}
 	}
-	return &State{ClaimInfoStateList: format.List(s.Claims, ClassicClaim.modern)}, gaps
+	return &State{ClaimInfoStateList: format.List(s.Claims, ClassicClaim.toClaim)}, gaps
 }
 
-func (c ClassicClaim) modern() Claim {
+func (c ClassicClaim) toClaim() Claim {
 	drivers := map[string]DriverState{c.DriverName: {}}
 	for _, h := range c.ResourceHandles {
 		drivers[h.DriverName] = DriverState{}
@@ -53,7 +53,7 @@ func (c ClassicClaim) modern() Claim {
 	return Claim{c.ClaimUID, c.ClaimName, c.Namespace, c.PodUIDs, drivers}
 }
 
-func (c Claim) classic() ClassicClaim {
+func (c Claim) toClassic() ClassicClaim {
 	out := ClassicClaim{ClaimUID: c.ClaimUID, ClaimName: c.ClaimName, Namespace: c.Namespace, PodUIDs: c.PodUIDs}
 	for i, driver := range slices.Sorted(maps.Keys(c.DriverState)) {
 		if i == 0 {

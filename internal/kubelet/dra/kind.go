@@ -82,7 +82,7 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 	if s.isKnownTo(k) {
 		return s, nil
 	}
-	return s.limited(k), nil
+	return s.asKnownTo(k), nil
 }
 
 // Check looks for claims that are listed twice or held by nobody.

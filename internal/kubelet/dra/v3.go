@@ -154,8 +154,8 @@ func (s *State) isKnownTo(k release.Kubelet) bool {
 	return true
 }
 
-// limited returns s with what k knows of each device.
-func (s *State) limited(k release.Kubelet) *State {
+// asKnownTo returns s with what k knows of each device.
+func (s *State) asKnownTo(k release.Kubelet) *State {
 	out := &State{s.Claims, slices.Clone(s.ClaimInfoStateList)}
 	for i, c := range out.ClaimInfoStateList {
 		out.ClaimInfoStateList[i].DriverState = format.Each(c.DriverState, func(d DriverState) DriverState {

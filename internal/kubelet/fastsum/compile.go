@@ -122,8 +122,8 @@ func (c *compiler) value(t reflect.Type, pre string) *node {
 	return &node{}
 }
 
-// typed compiles the value of a struct field, which a dump shows with its type.
-func (c *compiler) typed(t reflect.Type, pre string) *node {
+// fieldValue compiles the value of a struct field, which a dump shows with its type.
+func (c *compiler) fieldValue(t reflect.Type, pre string) *node {
 	if c.text {
 		return c.value(t, pre)
 	}
@@ -209,9 +209,9 @@ func (c *compiler) object(t reflect.Type, pre string) *node {
 			m.node = c.value(f.typ, lead+`"`+f.name+`":`)
 		} else {
 			lead += f.goName + ":"
-			m.node = c.typed(f.typ, lead)
+			m.node = c.fieldValue(f.typ, lead)
 			if f.optional {
-				zero, ok := c.zero(reflect.Zero(f.typ))
+				zero, ok := c.zeroDump(reflect.Zero(f.typ))
 				if !ok {
 					return &node{}
 				}
@@ -235,8 +235,8 @@ func (c *compiler) name(name string) string {
 	return `"` + name + `":`
 }
 
-// zero returns the dump of a value that an absent member leaves, with its type.
-func (c *compiler) zero(v reflect.Value) (string, bool) {
+// zeroDump returns the dump of a value that an absent member leaves, with its type.
+func (c *compiler) zeroDump(v reflect.Value) (string, bool) {
 	typ := "(" + c.doc.Names.TypeString(v.Type()) + ")"
 	if l, ok := c.doc.Leaves[v.Type()]; ok {
 		if l.Dump == nil {

@@ -60,7 +60,7 @@ func formOf(t reflect.Type) *form {
 
 func (d *decoder) value(f *form, v reflect.Value) {
 	if f.custom {
-		d.custom(v)
+		d.callUnmarshaler(v)
 		return
 	}
 	switch f.kind {
@@ -216,8 +216,8 @@ func (d *decoder) entries(value func(key string)) {
 	}
 }
 
-// custom lets a type decode itself.
-func (d *decoder) custom(v reflect.Value) {
+// callUnmarshaler lets a type decode itself.
+func (d *decoder) callUnmarshaler(v reflect.Value) {
 	start := d.pos
 	for depth := 0; ; d.pos++ {
 		switch d.src[d.pos] {

@@ -24,8 +24,8 @@ const plain = "" +
 
 func isPlain(c byte) bool { return plain[c] != 0 }
 
-// quote passes a quote.
-func (s *Scanner) quote(i int) int {
+// skipQuote passes a quote.
+func (s *Scanner) skipQuote(i int) int {
 	if s.escaped {
 		if s.at(i) != '\\' {
 			return -1
@@ -38,9 +38,9 @@ func (s *Scanner) quote(i int) int {
 	return i + 1
 }
 
-// plain sums the plain bytes from i on, which are a string or a key, and weighs
+// sumPlainBytes sums the plain bytes from i on, which are a string or a key, and weighs
 // them.
-func (s *Scanner) plain(i int, h sums) (int, sums) {
+func (s *Scanner) sumPlainBytes(i int, h sums) (int, sums) {
 	src, start := s.src, i
 	var marks byte
 	for uint(i) < uint(len(src)) {
@@ -70,15 +70,15 @@ func (h sums) bytes(b []byte) sums {
 }
 
 func (s *Scanner) str(n *node, i int, h sums) (int, sums) {
-	i = s.quote(i)
+	i = s.skipQuote(i)
 	if i < 0 {
 		return -1, h
 	}
-	i, h = s.plain(i, n.pre.add(h))
+	i, h = s.sumPlainBytes(i, n.pre.add(h))
 	if n.post != 0 {
 		h = h.byte(n.post)
 	}
-	return s.quote(i), h
+	return s.skipQuote(i), h
 }
 
 // integer sums a number, whose text is the same in JSON and in a dump.
@@ -108,7 +108,7 @@ func (s *Scanner) number(i int) (n int64, end int) {
 	if negative {
 		i++
 	}
-	u, end := s.stored(i)
+	u, end := s.readStoredSum(i)
 	n = int64(u)
 	if negative {
 		if n == 0 {
@@ -121,7 +121,7 @@ func (s *Scanner) number(i int) (n int64, end int) {
 
 // leaf sums a string that a type decodes itself.
 func (s *Scanner) leaf(n *node, i int, h sums) (int, sums) {
-	i = s.quote(i)
+	i = s.skipQuote(i)
 	if i < 0 {
 		return -1, h
 	}
@@ -133,7 +133,7 @@ func (s *Scanner) leaf(n *node, i int, h sums) (int, sums) {
 	if s.weigh != nil {
 		s.room -= s.weigh(text)
 	}
-	i = s.quote(i)
+	i = s.skipQuote(i)
 	if i < 0 {
 		return -1, h
 	}

@@ -20,7 +20,7 @@ func (c *compiler) member(m *member, f jsonField, all []jsonField, fresh reflect
 			}
 		case s.Of == f.typ: // by value
 			used = true
-			c.begin(m, i, s)
+			c.beginSum(m, i, s)
 			m.ends = i
 			m.node = c.value(f.typ, "")
 		case s.Of == f.owner:
@@ -32,7 +32,7 @@ func (c *compiler) member(m *member, f jsonField, all []jsonField, fresh reflect
 			lead = " "
 			if first.name == f.name {
 				lead = "{"
-				c.begin(m, i, s)
+				c.beginSum(m, i, s)
 			}
 			lead += f.goName + ":"
 			if f.last {
@@ -42,9 +42,9 @@ func (c *compiler) member(m *member, f jsonField, all []jsonField, fresh reflect
 				m.zero = c.fragment(lead + "(" + c.doc.Names.TypeString(f.typ) + ")0")
 				break
 			}
-			m.node = c.typed(f.typ, lead)
+			m.node = c.fieldValue(f.typ, lead)
 			if f.optional {
-				zero, ok := c.zero(fresh)
+				zero, ok := c.zeroDump(fresh)
 				if !ok {
 					return fmt.Errorf("fastsum: what an absent %q leaves is not known", f.name)
 				}
@@ -73,7 +73,7 @@ func (c *compiler) member(m *member, f jsonField, all []jsonField, fresh reflect
 	return nil
 }
 
-func (c *compiler) begin(m *member, i int, s Sum) {
+func (c *compiler) beginSum(m *member, i int, s Sum) {
 	m.begins = i
 	m.seed.a = fnvText(basis, "("+s.Heads[0]+")")
 	m.seed.b = m.seed.a

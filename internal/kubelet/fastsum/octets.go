@@ -12,7 +12,7 @@ var digit64 = [256]uint8{
 // octets sums a list of bytes: base64 in JSON, decimal numbers in a dump.
 func (s *Scanner) octets(n *node, i int, h sums) (int, sums) {
 	if s.at(i) == 'n' {
-		return s.nothing(n, i, h)
+		return s.sumNull(n, i, h)
 	}
 	if s.at(i) != '"' {
 		return -1, h
@@ -25,17 +25,17 @@ func (s *Scanner) octets(n *node, i int, h sums) (int, sums) {
 	if n.bytes != nil && s.single {
 		// Whole groups but the first, whose first number has no space before it.
 		if j := i + 4; j <= len(s.src) && s.src[i+2] != '=' && s.src[i+3] != '=' {
-			if h, ok := n.bytes.first(s.src[i:j], h); ok {
-				i, h = n.bytes.groups(s.src, j, h)
-				return s.tail(n, i, h, false)
+			if h, ok := n.bytes.sumFirstGroup(s.src[i:j], h); ok {
+				i, h = n.bytes.sumGroups(s.src, j, h)
+				return s.sumRemainingBytes(n, i, h, false)
 			}
 		}
 	}
-	return s.tail(n, i, h, true)
+	return s.sumRemainingBytes(n, i, h, true)
 }
 
-// tail sums the rest of a list of bytes.
-func (s *Scanner) tail(n *node, i int, h sums, first bool) (int, sums) {
+// sumRemainingBytes sums the rest of a list of bytes.
+func (s *Scanner) sumRemainingBytes(n *node, i int, h sums, first bool) (int, sums) {
 	src := s.src
 	for ; i+4 <= len(src); first = false {
 		q := src[i : i+4 : i+4]
@@ -80,8 +80,8 @@ func (s *Scanner) tail(n *node, i int, h sums, first bool) (int, sums) {
 	return i + 1, h.byte(n.closing)
 }
 
-// first sums the first three numbers.
-func (t *byteTables) first(q []byte, h sums) (sums, bool) {
+// sumFirstGroup sums the first three numbers.
+func (t *byteTables) sumFirstGroup(q []byte, h sums) (sums, bool) {
 	a, b, c, d := digit64[q[0]], digit64[q[1]], digit64[q[2]], digit64[q[3]]
 	if a == 0 || b == 0 || c == 0 || d == 0 {
 		return h, false
@@ -91,9 +91,9 @@ func (t *byteTables) first(q []byte, h sums) (sums, bool) {
 	return t.add(t.add(h, byte(bits>>8), true), byte(bits), true), true
 }
 
-// groups sums whole groups of three bytes while there are any. The next step
+// sumGroups sums whole groups of three bytes while there are any. The next step
 // waits for the low bits alone, which come from a small table.
-func (t *byteTables) groups(src []byte, i int, h sums) (int, sums) {
+func (t *byteTables) sumGroups(src []byte, i int, h sums) (int, sums) {
 	sum, low := h.a, uint8(h.a)
 	for i+4 <= len(src) {
 		q := src[i : i+4 : i+4]

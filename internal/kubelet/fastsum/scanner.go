@@ -65,7 +65,7 @@ func (s *Scanner) at(i int) byte {
 	return 0
 }
 
-func (s *Scanner) has(i int, text string) bool {
+func (s *Scanner) hasTextAt(i int, text string) bool {
 	return len(s.src)-i >= len(text) && string(s.src[i:i+len(text)]) == text
 }
 
@@ -89,7 +89,7 @@ func (s *Scanner) document(prog *program) bool {
 			h = m.seed
 		}
 		switch {
-		case !s.has(j, m.name):
+		case !s.hasTextAt(j, m.name):
 			if !m.optional {
 				return false
 			}
@@ -124,10 +124,10 @@ func (s *Scanner) endsIn(name string) bool {
 // member sums the value of one member.
 func (s *Scanner) member(m *member, i int, h sums) (int, sums) {
 	switch {
-	case m.optional && s.blank(i):
+	case m.optional && s.isOmittable(i):
 		return -1, h
 	case m.stored >= 0:
-		n, end := s.stored(i)
+		n, end := s.readStoredSum(i)
 		if n > m.limit {
 			return -1, h
 		}
@@ -135,13 +135,13 @@ func (s *Scanner) member(m *member, i int, h sums) (int, sums) {
 		found.Stored, found.At, found.End = n, i, end
 		return end, m.zero.add(h)
 	case m.text >= 0:
-		return s.string(m, i), h
+		return s.innerDocument(m, i), h
 	}
 	return s.value(m.node, i, h)
 }
 
-// stored reads the number of a sum.
-func (s *Scanner) stored(i int) (n uint64, end int) {
+// readStoredSum reads the number of a sum.
+func (s *Scanner) readStoredSum(i int) (n uint64, end int) {
 	start := i
 	for c := s.at(i); c-'0' < 10; c = s.at(i) {
 		n = n*10 + uint64(c-'0')
@@ -154,8 +154,8 @@ func (s *Scanner) stored(i int) (n uint64, end int) {
 	return n, i
 }
 
-// string sums a document within a string.
-func (s *Scanner) string(m *member, i int) (end int) {
+// innerDocument sums a document within a string.
+func (s *Scanner) innerDocument(m *member, i int) (end int) {
 	if s.at(i) != '"' {
 		return -1
 	}

@@ -18,7 +18,7 @@ func (s *Scanner) value(n *node, i int, h sums) (int, sums) {
 		return s.mapping(n, i, h)
 	case pointer:
 		if s.at(i) == 'n' {
-			return s.nothing(n, i, h)
+			return s.sumNull(n, i, h)
 		}
 		return s.value(n.elem, i, h)
 	case octets:
@@ -29,15 +29,15 @@ func (s *Scanner) value(n *node, i int, h sums) (int, sums) {
 	return -1, h
 }
 
-func (s *Scanner) nothing(n *node, i int, h sums) (int, sums) {
-	if !n.nullable || !s.has(i, "null") {
+func (s *Scanner) sumNull(n *node, i int, h sums) (int, sums) {
+	if !n.nullable || !s.hasTextAt(i, "null") {
 		return -1, h
 	}
 	return i + len("null"), n.null.add(h)
 }
 
-// blank reports whether the value at i is one that omitempty leaves out.
-func (s *Scanner) blank(i int) bool {
+// isOmittable reports whether the value at i is one that omitempty leaves out.
+func (s *Scanner) isOmittable(i int) bool {
 	switch s.at(i) {
 	case '{':
 		return s.at(i+1) == '}'
@@ -72,7 +72,7 @@ func (s *Scanner) object(n *node, i int, h sums) (int, sums) {
 				j++
 			}
 		}
-		if !s.has(j, f.name) {
+		if !s.hasTextAt(j, f.name) {
 			if !f.optional {
 				return -1, h
 			}
@@ -83,7 +83,7 @@ func (s *Scanner) object(n *node, i int, h sums) (int, sums) {
 			h = h.byte(',')
 		}
 		i, first = j+len(f.name), false
-		if f.optional && s.blank(i) {
+		if f.optional && s.isOmittable(i) {
 			return -1, h
 		}
 		i, h = s.value(f.node, i, h)
@@ -101,7 +101,7 @@ func (s *Scanner) list(n *node, i int, h sums) (int, sums) {
 	switch s.at(i) {
 	case '[':
 	case 'n':
-		return s.nothing(n, i, h)
+		return s.sumNull(n, i, h)
 	default:
 		return -1, h
 	}
@@ -129,7 +129,7 @@ func (s *Scanner) mapping(n *node, i int, h sums) (int, sums) {
 	switch s.at(i) {
 	case '{':
 	case 'n':
-		return s.nothing(n, i, h)
+		return s.sumNull(n, i, h)
 	default:
 		return -1, h
 	}
@@ -141,7 +141,7 @@ func (s *Scanner) mapping(n *node, i int, h sums) (int, sums) {
 	var last []byte
 	var lastNumber int64
 	for first := true; ; first = false {
-		i = s.quote(i)
+		i = s.skipQuote(i)
 		if i < 0 {
 			return -1, h
 		}
@@ -154,7 +154,7 @@ func (s *Scanner) mapping(n *node, i int, h sums) (int, sums) {
 			}
 			h = h.bytes(s.src[start:i])
 		} else {
-			i, h = s.plain(i, h)
+			i, h = s.sumPlainBytes(i, h)
 		}
 		// Sorted and without a second of the same key, as encoding/json writes
 		// them and as a dump shows them. Only integers sort differently there.
@@ -168,7 +168,7 @@ func (s *Scanner) mapping(n *node, i int, h sums) (int, sums) {
 		if n.post != 0 {
 			h = h.byte(n.post)
 		}
-		i = s.quote(i)
+		i = s.skipQuote(i)
 		if i < 0 || s.at(i) != ':' {
 			return -1, h
 		}

@@ -58,8 +58,8 @@ func (j *judging[S]) answer() {
 		return known[c]
 	}
 	generations := j.kind.Generations()
-	for _, k := range kubelets(j.kind, j.Question) {
-		g := generation(generations, k)
+	for _, k := range kubeletsAskedFor(j.kind, j.Question) {
+		g := generationOf(generations, k)
 		if g == nil {
 			continue
 		}
@@ -71,8 +71,8 @@ func (j *judging[S]) answer() {
 	}
 }
 
-// kubelets returns those that q asks for, the oldest release first.
-func kubelets[S any](kind Kind[S], q *Question) (all []release.Kubelet) {
+// kubeletsAskedFor returns those that q asks for, the oldest release first.
+func kubeletsAskedFor[S any](kind Kind[S], q *Question) (all []release.Kubelet) {
 	for _, r := range release.All() {
 		switch {
 		case len(q.Releases) > 0 && !slices.Contains(q.Releases, r.Minor):
@@ -88,10 +88,10 @@ func kubelets[S any](kind Kind[S], q *Question) (all []release.Kubelet) {
 // Unreadable returns what each kubelet does that cannot read the file: it ends with
 // the error, of the path where it looks for it.
 func Unreadable[S any](kind Kind[S], q *Question, err func(path string) error) (all []Answer[S]) {
-	for _, k := range kubelets(kind, q) {
-		if generation(kind.Generations(), k) != nil {
+	for _, k := range kubeletsAskedFor(kind, q) {
+		if generationOf(kind.Generations(), k) != nil {
 			a := &Restored[S]{}
-			a.end(kind, nil, err(path(kind, k, &q.Node)), k, &q.Node)
+			a.setOutcome(kind, nil, err(path(kind, k, &q.Node)), k, &q.Node)
 			all = append(all, Answer[S]{k, a})
 		}
 	}
@@ -100,33 +100,33 @@ func Unreadable[S any](kind Kind[S], q *Question, err func(path string) error) (
 
 // restore fills in what the code of a generation makes of the file.
 func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, full *S, a *Restored[S]) {
-	held, err := j.attempt(g, k, a)
-	a.end(j.kind, held, err, k, &j.Node)
+	held, err := j.runAttempts(g, k, a)
+	a.setOutcome(j.kind, held, err, k, &j.Node)
 	if held == nil || full == nil {
 		return
 	}
 	a.Lost = j.kind.Lost(full, held)
 	if len(a.Lost) == 0 {
-		a.Stops = stops(j.kind, j.faults)
+		a.Stops = whatStopsKubelet(j.kind, j.faults)
 		return
 	}
 	a.Outcome = Lossy
-	a.Stops, a.Frees = after(j.kind, j.Content, held)
+	a.Stops, a.Frees = consequencesOfLoss(j.kind, j.Content, held)
 }
 
-// after says what follows for a kubelet that holds less than the file says: see
+// consequencesOfLoss says what follows for a kubelet that holds less than the file says: see
 // Restored.Stops and Restored.Frees.
-func after[S any](kind Kind[S], content, held *S) (whatStops, frees string) {
-	whatStops = stops(kind, Faults(kind, held))
+func consequencesOfLoss[S any](kind Kind[S], content, held *S) (whatStops, frees string) {
+	whatStops = whatStopsKubelet(kind, Faults(kind, held))
 	if whatStops != "" {
 		return whatStops, ""
 	}
 	return kind.Without(content, held)
 }
 
-// stops says what keeps a kubelet from starting with content that has these
+// whatStopsKubelet says what keeps a kubelet from starting with content that has these
 // faults; "" if nothing does.
-func stops[S any](kind Kind[S], faults []finding.Finding) string {
+func whatStopsKubelet[S any](kind Kind[S], faults []finding.Finding) string {
 	i := slices.IndexFunc(faults, func(f finding.Finding) bool { return f.Severity == finding.Error })
 	if i < 0 || !kind.Strict() {
 		return ""
@@ -138,12 +138,12 @@ func stops[S any](kind Kind[S], faults []finding.Finding) string {
 func Restore[S any](kind Kind[S], content *S, k release.Kubelet, node *Node) *Restored[S] {
 	held, err := kind.Restore(content, false, k, node)
 	a := &Restored[S]{}
-	a.end(kind, held, err, k, node)
+	a.setOutcome(kind, held, err, k, node)
 	return a
 }
 
-// end fills in how a start ends that restores held, or stops over err.
-func (a *Restored[S]) end(kind Kind[S], held *S, err error, k release.Kubelet, node *Node) {
+// setOutcome fills in how a start ends that restores held, or stops over err.
+func (a *Restored[S]) setOutcome(kind Kind[S], held *S, err error, k release.Kubelet, node *Node) {
 	if err == nil {
 		a.Outcome, a.Held = Accepted, held
 		return
@@ -167,30 +167,30 @@ func (a *Restored[S]) end(kind Kind[S], held *S, err error, k release.Kubelet, n
 	}
 }
 
-// attempt runs the attempts of a generation.
-func (j *judging[S]) attempt(g *Generation[S], k release.Kubelet, a *Restored[S]) (*S, error) {
+// runAttempts runs the attempts of a generation.
+func (j *judging[S]) runAttempts(g *Generation[S], k release.Kubelet, a *Restored[S]) (*S, error) {
 	var err error
 	for i := range g.Attempts {
 		try := &g.Attempts[i]
-		r := j.as(try.Version)
+		r := j.asVersion(try.Version)
 		names := try.Sums
 		if names == nil {
 			names = textNames
 		}
 		unchecked := r.err == nil && r.stored == 0 && try.ZeroPasses
-		if _, ok := r.matching(names); ok || unchecked {
-			if err = r.foreign(); err != nil {
+		if _, ok := r.matchingTypeName(names); ok || unchecked {
+			if err = r.versionTagError(); err != nil {
 				continue
 			}
 			a.unsigned = unchecked || r.blank
-			return j.pass(g, try, k, r, a)
+			return j.restoreAttempt(g, try, k, r, a)
 		}
 		failed := error(checksum.ErrCorruptCheckpoint)
 		if r.err != nil {
 			a.worded = true
-			failed = errors.New(wordsOf(r.errorOf(k), try.names()))
+			failed = errors.New(kubeletErrorText(r.errorOf(k), try.names()))
 		}
-		if r.version.legacy != nil && r.sure() {
+		if r.version.legacy != nil && r.isCertain() {
 			return nil, fmt.Errorf("could not load %s checkpoint: %w", r.version.Name, failed)
 		}
 		if i == 0 || !g.FirstError {
@@ -200,18 +200,18 @@ func (j *judging[S]) attempt(g *Generation[S], k release.Kubelet, a *Restored[S]
 	return nil, err
 }
 
-// pass restores what an attempt has read.
-func (j *judging[S]) pass(g *Generation[S], try *Attempt[S], k release.Kubelet, r *reading[S], a *Restored[S]) (*S, error) {
+// restoreAttempt restores what an attempt has read.
+func (j *judging[S]) restoreAttempt(g *Generation[S], try *Attempt[S], k release.Kubelet, r *reading[S], a *Restored[S]) (*S, error) {
 	a.Read = try.Version
-	content, err := r.meaning()
+	content, err := r.decodedContent()
 	if err != nil {
 		a.worded = true
-		return nil, &InnerError{wordsOf(r.errorOf(k), try.names())}
+		return nil, &InnerError{kubeletErrorText(r.errorOf(k), try.names())}
 	}
 	canonical, node := r.asWritten() == content, j.Node
 	node.Policy = cmp.Or(node.Policy, j.kind.Policy(content)) // of the half that this kubelet reads
 	if try.Migrate != nil {
-		left, _ := j.as(g.Attempts[0].Version).meaning()
+		left, _ := j.asVersion(g.Attempts[0].Version).decodedContent()
 		content, err = try.Migrate(content, left, &node)
 		if err != nil {
 			return nil, err

@@ -38,7 +38,7 @@ func SyntaxDamage(blob []byte) *Damage {
 
 // typeDamage is the damage of JSON that r's version does not fit.
 func (r *reading[S]) typeDamage() *Damage {
-	d := &Damage{Reason: DamageType, Error: wordsOf(r.err, r.names())}
+	d := &Damage{Reason: DamageType, Error: kubeletErrorText(r.err, r.typeNames())}
 	var te *json.UnmarshalTypeError
 	if errors.As(r.err, &te) {
 		d.Offset = te.Offset

@@ -45,7 +45,7 @@ func OpenPlainly[S any](k Kind[S], blob []byte) *File[S] {
 // the letter, under a good checksum.
 func (f *File[S]) AsWritten() bool {
 	if f.compared {
-		return f.exact != nil && f.exact.protected()
+		return f.exact != nil && f.exact.hasValidChecksum()
 	}
 	f.compared = true
 	for _, v := range f.kind.Versions() {
@@ -53,10 +53,10 @@ func (f *File[S]) AsWritten() bool {
 		if r == nil {
 			continue
 		}
-		if f.exact == nil || r.protected() {
+		if f.exact == nil || r.hasValidChecksum() {
 			f.exact = r
 		}
-		if r.protected() {
+		if r.hasValidChecksum() {
 			break
 		}
 	}
@@ -64,7 +64,7 @@ func (f *File[S]) AsWritten() bool {
 		f.repeated = string(f.blob[:r.legacy.at-len(`,"checksum":`)])
 		f.older = append(bytes.Clone(f.blob[:r.legacy.end]), '}') // the rest is unknown to older versions
 	}
-	return f.exact != nil && f.exact.protected()
+	return f.exact != nil && f.exact.hasValidChecksum()
 }
 
 // scan returns the file as v if it is spelled so to the letter, or nil.
@@ -75,7 +75,7 @@ func (f *File[S]) scan(v *Version[S]) *reading[S] {
 	found := &f.scanner.Sums
 	r := f.reading(v)
 	r.stored, r.spelled = found[0].Stored, true
-	for i, name := range v.Sums[0].scanned() {
+	for i, name := range v.Sums[0].scannedNames() {
 		r.sums[name] = uint64(found[0].Computed[i])
 	}
 	if v.legacy != nil {
@@ -90,8 +90,8 @@ func (f *File[S]) reading(v *Version[S]) *reading[S] {
 	return r
 }
 
-// as returns the file as v reads it.
-func (f *File[S]) as(v *Version[S]) *reading[S] {
+// asVersion returns the file as v reads it.
+func (f *File[S]) asVersion(v *Version[S]) *reading[S] {
 	r := f.readings[v]
 	if r != nil {
 		return r
@@ -106,7 +106,7 @@ func (f *File[S]) as(v *Version[S]) *reading[S] {
 		// What is right in it for a release is right for those before, too.
 		for _, newer := range f.kind.Versions() {
 			if slices.Contains(newer.older, v) {
-				if r := f.as(newer); r.err == nil && r.exactWithin() != nil {
+				if r := f.asVersion(newer); r.err == nil && r.exactWithin() != nil {
 					return r
 				}
 			}
@@ -114,6 +114,6 @@ func (f *File[S]) as(v *Version[S]) *reading[S] {
 	}
 	r = f.reading(v)
 	r.decode()
-	r.stored = v.stored(r.document)
+	r.stored = v.storedChecksum(r.document)
 	return r
 }

@@ -12,8 +12,8 @@ import (
 
 func (j *judging[S]) report(f finding.Finding) { j.Findings = append(j.Findings, f) }
 
-// find fills in the findings, the worst first.
-func (j *judging[S]) find() {
+// collectFindings fills in the findings, the worst first.
+func (j *judging[S]) collectFindings() {
 	if j.OtherKind != "" {
 		j.report(finding.WrongKind.At("", j.OtherKind, j.kind.Name()))
 	}
@@ -52,12 +52,12 @@ func Faults[S any](kind Kind[S], content *S) (found []finding.Finding) {
 
 // findInSums says what is wrong with the stored checksums.
 func (j *judging[S]) findInSums() {
-	names := j.is.names()
+	names := j.is.typeNames()
 	if j.is.badInner != nil {
-		j.report(finding.Inner.At(j.Version.Sums[0].Member, wordsOf(j.is.badInner, names)))
+		j.report(finding.Inner.At(j.Version.Sums[0].Member, kubeletErrorText(j.is.badInner, names)))
 	}
 	if j.is.err != nil {
-		j.report(finding.InnerOfAll.At("", wordsOf(j.is.err, names)))
+		j.report(finding.InnerOfAll.At("", kubeletErrorText(j.is.err, names)))
 	}
 	switch c := j.Checksums[0]; {
 	case j.State == Unsigned:
@@ -65,7 +65,7 @@ func (j *judging[S]) findInSums() {
 	case j.State == Other || c.OK:
 	case c.Stored == 0:
 		j.report(finding.NoChecksum.At(c.Field, c.Computed))
-	case j.is.err == nil && j.kubeletsFault(c):
+	case j.is.err == nil && j.reportKubeletBug(c):
 	default:
 		j.findMismatch(c)
 	}
@@ -106,16 +106,16 @@ func (j *judging[S]) newFieldInChecksum() string {
 	return ""
 }
 
-// kubeletsFault recognises a file that is just as a kubelet wrote it, though no
+// reportKubeletBug recognises a file that is just as a kubelet wrote it, though no
 // kubelet can read it back.
-func (j *judging[S]) kubeletsFault(c Checksum) (found bool) {
+func (j *judging[S]) reportKubeletBug(c Checksum) (found bool) {
 	doc, ok := j.is.document.(Rewritten)
 	if !ok {
 		return false
 	}
 	s := &j.Version.Sums[0]
 	doc.Others(func(other any, why string) bool {
-		text, err := j.Version.text(0, other.(Document[S]), s.Names[0])
+		text, err := j.Version.hashedText(0, other.(Document[S]), s.Names[0])
 		found = err == nil && s.hash(text) == c.Stored
 		if found {
 			j.report(finding.KubeletsFault(strings.Join(Writers(j.kind, j.Version), ", ")).At(c.Field, why))
@@ -151,7 +151,7 @@ func (j *judging[S]) halvesDiffer() (paths []string) {
 			continue // its checksum
 		}
 		a, b := old.Field(i), whole.FieldByIndex(to.index)
-		if len(lost(a, b)) > 0 || len(lost(b, a)) > 0 {
+		if len(lostPaths(a, b)) > 0 || len(lostPaths(b, a)) > 0 {
 			paths = append(paths, m.name)
 		}
 	}
@@ -176,7 +176,7 @@ func (j *judging[S]) findOddities() {
 // findInAnswers says what the kubelets' answers mean for the operator.
 func (j *judging[S]) findInAnswers() {
 	whole := false // good bytes, which the kubelets could read
-	switch writes := j.Version != nil && j.written(j.Version); {
+	switch writes := j.Version != nil && j.hasWriter(j.Version); {
 	case j.Damage == nil && j.State == Corrupt && len(j.Checksums) > 1 && j.Checksums[0].OK:
 		j.findRefusals() // a damaged legacy half is only a warning, but these kubelets read it
 	case j.Damage != nil || j.State == Corrupt:
@@ -223,7 +223,7 @@ func (j *judging[S]) findIgnored() {
 	if more := len(a.Lost) - 3; more > 0 {
 		ignored += fmt.Sprintf(" and %d more", more)
 	}
-	if a.harmless() || stops(j.kind, j.faults) != "" { // what stops all is said once
+	if a.harmless() || whatStopsKubelet(j.kind, j.faults) != "" { // what stops all is said once
 		j.report(finding.Ignores.At(a.Lost[0], a.Release, ignored))
 		return
 	}

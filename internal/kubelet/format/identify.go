@@ -39,38 +39,38 @@ type identity[S any] struct {
 // the file.
 func (f *File[S]) identify() *identity[S] {
 	if f.identity == nil {
-		id := f.search()
+		id := f.searchIdentity()
 		f.identity = &id
 	}
 	return f.identity
 }
 
-func (f *File[S]) search() identity[S] {
+func (f *File[S]) searchIdentity() identity[S] {
 	if f.AsWritten() {
 		return identity[S]{f.exact, f.exact.goodName(), true}
 	}
 	var protected, decoding []*reading[S]
 	for _, v := range f.kind.Versions() {
-		r := f.as(v)
+		r := f.asVersion(v)
 		if r.err != nil {
 			continue
 		}
-		if f.written(v) {
+		if f.hasWriter(v) {
 			decoding = append(decoding, r)
 		}
-		if r.protected() {
+		if r.hasValidChecksum() {
 			protected = append(protected, r)
 		}
 	}
-	best := f.closest(protected)
+	best := f.bestFit(protected)
 	for _, v := range f.kind.Versions() {
 		// The older half of a file may by itself be a good file of an older
 		// version. It is still what it claims to be.
-		r := f.as(v)
-		if !r.sure() {
+		r := f.asVersion(v)
+		if !r.isCertain() {
 			continue
 		}
-		fitsBetter := best == nil || (!best.version.tells && f.unknown(r) < f.unknown(best))
+		fitsBetter := best == nil || (!best.version.tells && f.countUnknown(r) < f.countUnknown(best))
 		if fitsBetter {
 			return identity[S]{is: r, name: v.Sums[0].AllNames()[0]}
 		}
@@ -78,19 +78,19 @@ func (f *File[S]) search() identity[S] {
 	if best != nil {
 		return identity[S]{best, best.goodName(), true}
 	}
-	best = f.closest(decoding)
+	best = f.bestFit(decoding)
 	if best == nil {
 		return identity[S]{}
 	}
 	return identity[S]{is: best, name: best.version.Sums[0].AllNames()[0]}
 }
 
-// closest returns the first of the readings that know the most of the file.
-func (f *File[S]) closest(all []*reading[S]) (best *reading[S]) {
+// bestFit returns the first of the readings that know the most of the file.
+func (f *File[S]) bestFit(all []*reading[S]) (best *reading[S]) {
 	if len(all) < 2 {
 		return append(all, nil)[0]
 	}
-	return slices.MinFunc(all, func(a, b *reading[S]) int { return cmp.Compare(f.unknown(a), f.unknown(b)) })
+	return slices.MinFunc(all, func(a, b *reading[S]) int { return cmp.Compare(f.countUnknown(a), f.countUnknown(b)) })
 }
 
 // checksums returns the checksums of the file as r, the first under a name.

@@ -28,7 +28,7 @@ func unmarshalNew(blob []byte, into any) error {
 // errorOf returns why k cannot decode the file as r's version.
 func (r *reading[S]) errorOf(k release.Kubelet) error {
 	if k.Release >= newWords {
-		if err := r.version.failure(r.file.blob, unmarshalNew); err != nil {
+		if err := r.version.decodeError(r.file.blob, unmarshalNew); err != nil {
 			return err
 		}
 	}
@@ -38,8 +38,8 @@ func (r *reading[S]) errorOf(k release.Kubelet) error {
 	return r.badInner
 }
 
-// failure returns why decode cannot read a file as v.
-func (v *Version[S]) failure(blob []byte, decode func([]byte, any) error) error {
+// decodeError returns why decode cannot read a file as v.
+func (v *Version[S]) decodeError(blob []byte, decode func([]byte, any) error) error {
 	doc, words := v.New(), ""
 	if v.legacy != nil {
 		words = v.words + ": "

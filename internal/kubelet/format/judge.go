@@ -93,7 +93,7 @@ func (f *File[S]) Judge(q Question) Verdict[S] {
 			j.Content = c.Careful()
 		}
 	}
-	j.find()
+	j.collectFindings()
 	return j.Verdict
 }
 
@@ -105,12 +105,12 @@ type careful[S any] interface{ Careful() *S }
 func (j *judging[S]) findVersion() {
 	j.identity = *j.identify()
 	if j.is == nil {
-		j.Damage = j.as(j.kind.Versions()[0]).typeDamage()
+		j.Damage = j.asVersion(j.kind.Versions()[0]).typeDamage()
 		return
 	}
 	j.Version = j.is.version
 	if j.is.err == nil {
-		j.Content, _ = j.is.meaning()
+		j.Content, _ = j.is.decodedContent()
 		if j.Content != nil {
 			j.Policy = j.kind.Policy(j.Content)
 		}
@@ -131,7 +131,7 @@ func (j *judging[S]) state() State {
 	own, half, passed, unsigned := len(j.Kubelets) == 0, false, false, false
 	generations := j.kind.Generations()
 	for _, a := range j.Kubelets {
-		for _, try := range generation(generations, a.Kubelet).Attempts {
+		for _, try := range generationOf(generations, a.Kubelet).Attempts {
 			own = own || try.Version.Name == j.Version.Name
 			half = half || try.Version == j.Version.legacy
 		}

@@ -24,11 +24,11 @@ func Lost[S any](full, held *S) []string {
 
 var missing = []string{""}
 
-// lost returns paths that begin with the separator of their first part.
-func lost(full, held reflect.Value) []string {
+// lostPaths returns paths that begin with the separator of their first part.
+func lostPaths(full, held reflect.Value) []string {
 	full, held = resolve(full), resolve(held)
 	switch {
-	case !says(full):
+	case !hasContent(full):
 		return nil
 	case !held.IsValid() || full.Type() != held.Type():
 		return missing
@@ -60,7 +60,7 @@ func lost(full, held reflect.Value) []string {
 func lostMembers(full, held reflect.Value) (all []string) {
 	for _, m := range membersOf(full.Type()) {
 		if !m.omits(full) {
-			all = under("."+m.name, lost(full.FieldByIndex(m.index), held.FieldByIndex(m.index)), all)
+			all = appendSubpaths("."+m.name, lostPaths(full.FieldByIndex(m.index), held.FieldByIndex(m.index)), all)
 		}
 	}
 	return all
@@ -79,14 +79,14 @@ func lostEntries(full, held reflect.Value) []string {
 	}
 	var parts []part
 	for it := full.MapRange(); it.Next(); {
-		if lost := lost(it.Value(), held.MapIndex(it.Key())); lost != nil {
+		if lost := lostPaths(it.Value(), held.MapIndex(it.Key())); lost != nil {
 			parts = append(parts, part{fmt.Sprint(it.Key()), lost})
 		}
 	}
 	slices.SortFunc(parts, func(a, b part) int { return strings.Compare(a.key, b.key) })
 	var all []string
 	for _, p := range parts {
-		all = under("."+p.key, p.lost, all)
+		all = appendSubpaths("."+p.key, p.lost, all)
 	}
 	return all
 }
@@ -99,21 +99,21 @@ func lostElements(full, held reflect.Value) (all []string) {
 		return nil
 	}
 	for i := range full.Len() {
-		all = under("["+strconv.Itoa(i)+"]", lost(full.Index(i), held.Index(i)), all)
+		all = appendSubpaths("["+strconv.Itoa(i)+"]", lostPaths(full.Index(i), held.Index(i)), all)
 	}
 	return all
 }
 
-// under appends the paths of a part to all.
-func under(part string, lost, all []string) []string {
+// appendSubpaths appends the paths of a part to all.
+func appendSubpaths(part string, lost, all []string) []string {
 	for _, path := range lost {
 		all = append(all, part+path)
 	}
 	return all
 }
 
-// says reports whether a resolved value says anything.
-func says(v reflect.Value) bool {
+// hasContent reports whether a resolved value says anything.
+func hasContent(v reflect.Value) bool {
 	if !v.IsValid() {
 		return false
 	}
@@ -122,14 +122,14 @@ func says(v reflect.Value) bool {
 		return v.Len() > 0 || isBytes(v)
 	case reflect.Map:
 		for it := v.MapRange(); it.Next(); {
-			if says(resolve(it.Value())) {
+			if hasContent(resolve(it.Value())) {
 				return true
 			}
 		}
 		return false
 	case reflect.Struct:
 		return isMarshaler(v.Type()) || slices.ContainsFunc(membersOf(v.Type()), func(m member) bool {
-			return !m.omits(v) && says(resolve(v.FieldByIndex(m.index)))
+			return !m.omits(v) && hasContent(resolve(v.FieldByIndex(m.index)))
 		})
 	}
 	return true

@@ -55,10 +55,10 @@ func memberAt(t reflect.Type, i int) member {
 	return all[slices.IndexFunc(all, func(m member) bool { return slices.Equal(m.index, []int{i}) })]
 }
 
-// takeOver sets the members of the struct into to what the struct from says. What
+// copyMembers sets the members of the struct into to what the struct from says. What
 // from does not say stays as it is. Of a member that has another type there,
 // it calls differs.
-func takeOver(into, from reflect.Value, differs func(name string, said reflect.Value)) {
+func copyMembers(into, from reflect.Value, differs func(name string, said reflect.Value)) {
 	for _, m := range membersOf(from.Type()) {
 		to := memberOf(into.Type(), m.name)
 		if to == nil {
@@ -76,15 +76,15 @@ func takeOver(into, from reflect.Value, differs func(name string, said reflect.V
 	}
 }
 
-// sample returns v with no more than the first entry of each list and map in it.
-func sample(v reflect.Value) reflect.Value {
+// firstEntriesOnly returns v with no more than the first entry of each list and map in it.
+func firstEntriesOnly(v reflect.Value) reflect.Value {
 	switch {
 	case v.Kind() == reflect.Slice && v.Len() > 0 && !isBytes(v):
 		return v.Slice(0, 1)
 	case v.Kind() == reflect.Map && v.Len() > 0 && v.Type().Key().Kind() == reflect.String:
 		var first reflect.Value
 		for it := v.MapRange(); it.Next(); {
-			if key := it.Key(); (!first.IsValid() || key.String() < first.String()) && says(it.Value()) {
+			if key := it.Key(); (!first.IsValid() || key.String() < first.String()) && hasContent(it.Value()) {
 				first = key
 			}
 		}
@@ -96,7 +96,7 @@ func sample(v reflect.Value) reflect.Value {
 	case v.Kind() == reflect.Struct && !isMarshaler(v.Type()):
 		c := reflect.New(v.Type()).Elem()
 		for _, m := range membersOf(v.Type()) {
-			c.FieldByIndex(m.index).Set(sample(v.FieldByIndex(m.index)))
+			c.FieldByIndex(m.index).Set(firstEntriesOnly(v.FieldByIndex(m.index)))
 		}
 		return c
 	}

@@ -35,7 +35,7 @@ func (w *walker) report(f finding.Finding) {
 	}
 }
 
-func (w *walker) space() {
+func (w *walker) skipSpace() {
 	for w.pos < len(w.src) && strings.IndexByte(" \t\r\n", w.src[w.pos]) >= 0 {
 		w.pos++
 	}
@@ -43,8 +43,8 @@ func (w *walker) space() {
 
 // value reads one value.
 func (w *walker) value(t reflect.Type, path string) {
-	w.space()
-	t = w.structure(t)
+	w.skipSpace()
+	t = w.structuralType(t)
 	switch {
 	case w.pos >= len(w.src):
 	case t != nil && w.src[w.pos] == '{':
@@ -52,13 +52,13 @@ func (w *walker) value(t reflect.Type, path string) {
 	case t != nil && t.Kind() == reflect.Slice && w.src[w.pos] == '[':
 		w.pos++
 		for i := 0; ; i++ {
-			w.space()
+			w.skipSpace()
 			if w.pos >= len(w.src) || w.src[w.pos] == ']' {
 				w.pos++
 				return
 			}
 			w.value(t.Elem(), fmt.Sprintf("%s[%d]", path, i))
-			w.comma()
+			w.skipComma()
 		}
 	default:
 		w.skip(path)
@@ -72,7 +72,7 @@ func (w *walker) skip(path string) {
 	for depth := 0; w.pos < len(w.src); {
 		switch c := w.src[w.pos]; c {
 		case '"':
-			w.quoted()
+			w.readString()
 		case '{', '[':
 			depth++
 			w.pos++
@@ -98,8 +98,8 @@ func (w *walker) checkUTF8(raw []byte, path string) {
 	}
 }
 
-func (w *walker) comma() {
-	w.space()
+func (w *walker) skipComma() {
+	w.skipSpace()
 	if w.pos < len(w.src) && w.src[w.pos] == ',' {
 		w.pos++
 	}
@@ -110,7 +110,7 @@ func (w *walker) object(t reflect.Type, path string) {
 	var unknown []string
 	w.pos++
 	for {
-		w.space()
+		w.skipSpace()
 		if w.pos >= len(w.src) || w.src[w.pos] != '"' {
 			w.pos++
 			w.noteUnknown(t, path, unknown, seen)
@@ -137,10 +137,10 @@ func (w *walker) object(t reflect.Type, path string) {
 			w.report(finding.DuplicateKey.At(at, slot))
 		}
 		seen[slot] = true
-		w.space()
+		w.skipSpace()
 		w.pos++ // the colon
 		w.value(elem, at)
-		w.comma()
+		w.skipComma()
 	}
 }
 
@@ -164,8 +164,8 @@ func isMisspelling(key, name string) bool {
 	return len(key) <= len(name)+maxEdits && words.Distance(key, name) <= maxEdits
 }
 
-// quoted passes a string and returns it as it stands.
-func (w *walker) quoted() []byte {
+// readString passes a string and returns it as it stands.
+func (w *walker) readString() []byte {
 	start := w.pos
 	for w.pos++; w.pos < len(w.src) && w.src[w.pos] != '"'; w.pos++ {
 		if w.src[w.pos] == '\\' {
@@ -178,7 +178,7 @@ func (w *walker) quoted() []byte {
 
 // key passes a string and returns it decoded.
 func (w *walker) key(path string) string {
-	raw := w.quoted()
+	raw := w.readString()
 	w.checkUTF8(raw, path)
 	var s string
 	if json.Unmarshal(raw, &s) != nil {
@@ -189,8 +189,8 @@ func (w *walker) key(path string) string {
 
 var unmarshalerType = reflect.TypeFor[json.Unmarshaler]()
 
-// structure follows pointers, and gives up where a type decodes itself.
-func (w *walker) structure(t reflect.Type) reflect.Type {
+// structuralType follows pointers, and gives up where a type decodes itself.
+func (w *walker) structuralType(t reflect.Type) reflect.Type {
 	for t != nil {
 		switch {
 		case w.transparent[t]:
@@ -221,8 +221,8 @@ func (f *File[S]) oddities(r *reading[S]) (all []*walker) {
 	return all
 }
 
-// unknown counts the members that no field of r's document takes.
-func (f *File[S]) unknown(r *reading[S]) (n int) {
+// countUnknown counts the members that no field of r's document takes.
+func (f *File[S]) countUnknown(r *reading[S]) (n int) {
 	for _, w := range f.oddities(r) {
 		n += w.unknown
 	}

@@ -45,7 +45,7 @@ func (r *reading[S]) decode() {
 	switch {
 	case f.exact == r:
 		r.err = fastsum.Decode(string(f.blob), r.document)
-	case f.exact != nil && r.reread(f.exact):
+	case f.exact != nil && r.copyFromExact(f.exact):
 	case r.spelled:
 		r.err = fastsum.Decode(string(f.older), r.document)
 	default:
@@ -53,7 +53,7 @@ func (r *reading[S]) decode() {
 	}
 	if r.err == nil && v.Prefilled && f.exact == nil {
 		bare := reflect.New(v.typ).Interface().(Document[S])
-		r.blank = oldjson.Unmarshal(f.blob, bare) == nil && v.stored(bare) == 0
+		r.blank = oldjson.Unmarshal(f.blob, bare) == nil && v.storedChecksum(bare) == 0
 	}
 	halves, ok := r.document.(Halves[S])
 	switch {
@@ -78,19 +78,19 @@ func (r *reading[S]) decodeInner(doc Halves[S]) error {
 	if !ok {
 		return fastsum.Decode(*text, into)
 	}
-	takeOver(reflect.ValueOf(into).Elem(), reflect.ValueOf(doc.Legacy()).Elem(), nil)
+	copyMembers(reflect.ValueOf(into).Elem(), reflect.ValueOf(doc.Legacy()).Elem(), nil)
 	return fastsum.Decode("{"+strings.TrimPrefix(rest, ","), into)
 }
 
-// reread fills r.document with what another reading of the same file says, which
+// copyFromExact fills r.document with what another reading of the same file says, which
 // is exact, so that it need not be decoded again. It reports false if only
 // decoding tells.
-func (r *reading[S]) reread(exact *reading[S]) bool {
+func (r *reading[S]) copyFromExact(exact *reading[S]) bool {
 	exact.decode()
 	known := true
-	takeOver(reflect.ValueOf(r.document).Elem(), reflect.ValueOf(exact.document).Elem(), func(name string, said reflect.Value) {
+	copyMembers(reflect.ValueOf(r.document).Elem(), reflect.ValueOf(exact.document).Elem(), func(name string, said reflect.Value) {
 		// All entries have one type, and an error names no entry.
-		text, err := json.Marshal(map[string]any{name: sample(said).Interface()})
+		text, err := json.Marshal(map[string]any{name: firstEntriesOnly(said).Interface()})
 		if err == nil && r.err == nil {
 			r.err = oldjson.Unmarshal(text, r.version.New())
 		}
@@ -102,9 +102,9 @@ func (r *reading[S]) reread(exact *reading[S]) bool {
 	return known
 }
 
-// meaning returns what the file says as r's version, of a half-filled document
+// decodedContent returns what the file says as r's version, of a half-filled document
 // what there is of it.
-func (r *reading[S]) meaning() (*S, error) {
+func (r *reading[S]) decodedContent() (*S, error) {
 	if r.content != nil || r.badInner != nil {
 		return r.content, r.badInner
 	}
@@ -127,7 +127,7 @@ func (r *reading[S]) decodeWithin(doc InString[S]) error {
 	}
 	if said := r.exactWithin(); said != nil {
 		known := true
-		takeOver(reflect.ValueOf(into).Elem(), reflect.ValueOf(said).Elem(), func(string, reflect.Value) { known = false })
+		copyMembers(reflect.ValueOf(into).Elem(), reflect.ValueOf(said).Elem(), func(string, reflect.Value) { known = false })
 		if known {
 			return nil
 		}
@@ -143,7 +143,7 @@ func (r *reading[S]) exactWithin() any {
 	if !ok || exact == nil || r.version.legacy != nil || exact.version.legacy != nil {
 		return nil
 	}
-	exact.meaning()
+	exact.decodedContent()
 	if same, ok := exact.document.(InString[S]); ok {
 		text, _ := doc.Inner()
 		if whole, into := same.Inner(); *text == *whole {
@@ -161,8 +161,8 @@ func (r *reading[S]) asWritten() *S {
 	return r.canonical
 }
 
-// foreign returns why the file is not of r's version by what it says of itself.
-func (r *reading[S]) foreign() error {
+// versionTagError returns why the file is not of r's version by what it says of itself.
+func (r *reading[S]) versionTagError() error {
 	if !r.version.tagged {
 		return nil
 	}
@@ -170,9 +170,9 @@ func (r *reading[S]) foreign() error {
 	return r.document.(Tagged).Foreign()
 }
 
-// names returns the names of Go types in the errors of the newest kubelet that
+// typeNames returns the names of Go types in the errors of the newest kubelet that
 // reads the version.
-func (r *reading[S]) names() checksum.Names {
+func (r *reading[S]) typeNames() checksum.Names {
 	names := r.version.types.Names
 	for _, g := range r.file.kind.Generations() {
 		for i := range g.Attempts {
@@ -184,9 +184,9 @@ func (r *reading[S]) names() checksum.Names {
 	return names
 }
 
-// matching returns the first of the names under which the checksum that decides
+// matchingTypeName returns the first of the names under which the checksum that decides
 // matches.
-func (r *reading[S]) matching(names []string) (string, bool) {
+func (r *reading[S]) matchingTypeName(names []string) (string, bool) {
 	if r.err != nil {
 		return "", false
 	}
@@ -206,7 +206,7 @@ func (r *reading[S]) sum(name string) uint64 {
 		if r.exactWithin() != nil && r.version.Sums[0].CRC == r.file.exact.version.Sums[0].CRC {
 			return r.file.exact.sum(name) // of the same text
 		}
-		text, err := r.version.text(0, r.document, name)
+		text, err := r.version.hashedText(0, r.document, name)
 		if err != nil {
 			panic(err) // decoded JSON has no part that could not be hashed
 		}
@@ -222,30 +222,30 @@ func (r *reading[S]) sumOfLegacy() *legacySum {
 		r.decode()
 		old, name := r.version.legacy, r.version.Sums[1].Names[0]
 		doc := r.document.(Halves[S]).Legacy()
-		text, _ := old.text(0, doc, name)
-		r.legacy = &legacySum{stored: old.stored(doc), computed: old.Sums[0].hash(text)}
+		text, _ := old.hashedText(0, doc, name)
+		r.legacy = &legacySum{stored: old.storedChecksum(doc), computed: old.Sums[0].hash(text)}
 	}
 	return r.legacy
 }
 
 // goodName returns the name under which the checksum matches.
 func (r *reading[S]) goodName() string {
-	name, _ := r.matching(r.version.Sums[0].AllNames())
+	name, _ := r.matchingTypeName(r.version.Sums[0].AllNames())
 	return name
 }
 
-// protected reports whether the file has a good checksum. A stored 0 is none:
+// hasValidChecksum reports whether the file has a good checksum. A stored 0 is none:
 // some kubelets take it for "no checksum".
-func (r *reading[S]) protected() bool {
+func (r *reading[S]) hasValidChecksum() bool {
 	if r.stored == 0 || r.blank {
 		return false
 	}
-	_, ok := r.matching(r.version.Sums[0].AllNames())
+	_, ok := r.matchingTypeName(r.version.Sums[0].AllNames())
 	return ok
 }
 
-// sure reports whether the file is certainly of r's version, right or wrong.
-func (r *reading[S]) sure() bool {
+// isCertain reports whether the file is certainly of r's version, right or wrong.
+func (r *reading[S]) isCertain() bool {
 	if r.document == nil {
 		return r.version.legacy != nil // it is spelled so
 	}

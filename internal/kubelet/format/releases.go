@@ -6,8 +6,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
-// generation returns the code that k runs, or nil if it does not know the file.
-func generation[S any](all []Generation[S], k release.Kubelet) (found *Generation[S]) {
+// generationOf returns the code that k runs, or nil if it does not know the file.
+func generationOf[S any](all []Generation[S], k release.Kubelet) (found *Generation[S]) {
 	for i := range all {
 		if g := &all[i]; g.Since <= k.Release && (g.Gate == 0 || k.On(g.Gate)) {
 			found = g
@@ -19,14 +19,14 @@ func generation[S any](all []Generation[S], k release.Kubelet) (found *Generatio
 // writes reports whether kubelets of g write v.
 func (g *Generation[S]) writes(v *Version[S]) bool { return g.Writes.Name == v.Name }
 
-// written reports whether any release writes v.
-func (f *File[S]) written(v *Version[S]) bool {
+// hasWriter reports whether any release writes v.
+func (f *File[S]) hasWriter(v *Version[S]) bool {
 	return slices.ContainsFunc(f.kind.Generations(), func(g Generation[S]) bool { return g.writes(v) })
 }
 
 // WrittenBy returns the version that a kubelet writes, or nil.
 func WrittenBy[S any](kind Kind[S], k release.Kubelet) *Version[S] {
-	if g := generation(kind.Generations(), k); g != nil {
+	if g := generationOf(kind.Generations(), k); g != nil {
 		return g.Writes
 	}
 	return nil
@@ -38,19 +38,19 @@ func Readers[S any](k Kind[S], v *Version[S]) (all, unchecked []string) {
 	tries := func(g *Generation[S], ok func(*Attempt[S]) bool) bool {
 		return slices.ContainsFunc(g.Attempts, func(a Attempt[S]) bool { return a.Version.Name == v.Name && ok(&a) })
 	}
-	all = inWords(k.Generations(), true, func(g *Generation[S]) bool { return tries(g, func(*Attempt[S]) bool { return true }) })
-	unchecked = inWords(k.Generations(), true, func(g *Generation[S]) bool { return tries(g, func(a *Attempt[S]) bool { return a.ZeroPasses }) })
+	all = describeGenerations(k.Generations(), true, func(g *Generation[S]) bool { return tries(g, func(*Attempt[S]) bool { return true }) })
+	unchecked = describeGenerations(k.Generations(), true, func(g *Generation[S]) bool { return tries(g, func(a *Attempt[S]) bool { return a.ZeroPasses }) })
 	return all, unchecked
 }
 
 // Writers words the releases that write v: "1.18–1.36".
 func Writers[S any](k Kind[S], v *Version[S]) []string {
-	return inWords(k.Generations(), false, func(g *Generation[S]) bool { return g.writes(v) })
+	return describeGenerations(k.Generations(), false, func(g *Generation[S]) bool { return g.writes(v) })
 }
 
-// inWords names the generations that do something, adjacent ones as one. Strictly,
+// describeGenerations names the generations that do something, adjacent ones as one. Strictly,
 // a release that does it only without a gate is named so.
-func inWords[S any](all []Generation[S], strictly bool, does func(*Generation[S]) bool) []string {
+func describeGenerations[S any](all []Generation[S], strictly bool, does func(*Generation[S]) bool) []string {
 	words := []string{}
 	var open *release.Span
 	flush := func() {

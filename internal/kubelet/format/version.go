@@ -102,13 +102,13 @@ type Version[S any] struct {
 	older  []*Version[S] // what earlier releases know of the document in the string
 	words  string        // before an error in that document
 	plan   func() *fastsum.Plan
-	names  sync.Map // see printed
+	names  sync.Map // see dumpNames
 }
 
 // Plain returns a version whose document is the JSON of the file.
 func Plain[S any](a About, t *Types, s Sum, fresh func() Document[S]) *Version[S] {
 	v := &Version[S]{About: a, New: fresh, Sums: []Sum{s}, types: t}
-	return v.described()
+	return v.initialized()
 }
 
 // Within returns a version that has its content in a string, which a kubelet
@@ -117,7 +117,7 @@ func Plain[S any](a About, t *Types, s Sum, fresh func() Document[S]) *Version[S
 func Within[S any](a About, t *Types, s Sum, words string, fresh func() InString[S], older ...*Version[S]) *Version[S] {
 	v := &Version[S]{About: a, Sums: []Sum{s}, types: t, words: words, older: older}
 	v.New = func() Document[S] { return fresh() }
-	return v.described()
+	return v.initialized()
 }
 
 // InHalves returns a version in two halves, the older of which is legacy.
@@ -128,13 +128,13 @@ func InHalves[S any](a About, legacy *Version[S], manager string, fresh func() H
 	v := &Version[S]{About: a, types: legacy.types, legacy: legacy, words: "failed to deserialize " + manager + " checkpoint",
 		Sums: []Sum{{Field: "dataChecksum", Member: "data"}, old}}
 	v.New = func() Document[S] { return fresh() }
-	return v.described()
+	return v.initialized()
 }
 
-func (v *Version[S]) described() *Version[S] {
+func (v *Version[S]) initialized() *Version[S] {
 	empty := v.New()
 	v.typ = reflect.TypeOf(empty).Elem()
-	v.Prefilled = v.stored(empty) != 0
+	v.Prefilled = v.storedChecksum(empty) != 0
 	_, sure := empty.(Sure)
 	_, v.tagged = empty.(Tagged)
 	v.tells = sure || v.legacy != nil
@@ -187,8 +187,10 @@ func (v *Version[S]) field(doc Document[S], name string) reflect.Value {
 	return reflect.ValueOf(doc).Elem().FieldByIndex(memberOf(v.typ, name).index)
 }
 
-// stored returns the checksum of a document that decides.
-func (v *Version[S]) stored(doc Document[S]) uint64 { return v.field(doc, v.Sums[0].Field).Uint() }
+// storedChecksum returns the checksum of a document that decides.
+func (v *Version[S]) storedChecksum(doc Document[S]) uint64 {
+	return v.field(doc, v.Sums[0].Field).Uint()
+}
 
 // Covers returns what a checksum of a document covers.
 func (v *Version[S]) Covers(i int, doc Document[S]) any {
@@ -205,8 +207,8 @@ func (v *Version[S]) Covers(i int, doc Document[S]) any {
 	return without
 }
 
-// text returns the text that is hashed for a checksum, under the name of a type.
-func (v *Version[S]) text(i int, doc Document[S], name string) (string, error) {
+// hashedText returns the text that is hashed for a checksum, under the name of a type.
+func (v *Version[S]) hashedText(i int, doc Document[S], name string) (string, error) {
 	s := v.Sums[i]
 	if name != "" && name == s.Own {
 		return doc.(Dumper).OwnDump()
@@ -215,12 +217,12 @@ func (v *Version[S]) text(i int, doc Document[S], name string) (string, error) {
 	if text, ok := covers.(string); ok && s.CRC {
 		return text, nil
 	}
-	return checksum.Dump(covers, v.printed(covers, name))
+	return checksum.Dump(covers, v.dumpNames(covers, name))
 }
 
-// printed returns the names of Go types in the dump of what a checksum covers, whose
+// dumpNames returns the names of Go types in the dump of what a checksum covers, whose
 // own type has this name.
-func (v *Version[S]) printed(covers any, name string) checksum.Names {
+func (v *Version[S]) dumpNames(covers any, name string) checksum.Names {
 	t := reflect.TypeOf(covers)
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -242,7 +244,7 @@ func (v *Version[S]) seal(doc Document[S]) error {
 	var sums []uint64
 	for i := range v.Sums {
 		s := &v.Sums[i]
-		text, err := v.text(i, doc, s.AllNames()[0])
+		text, err := v.hashedText(i, doc, s.AllNames()[0])
 		if err != nil {
 			return err
 		}
@@ -277,11 +279,11 @@ func (s *Sum) AllNames() []string {
 	if s.Own != "" {
 		return append(slices.Clip(s.Names), s.Own)
 	}
-	return s.scanned()
+	return s.scannedNames()
 }
 
-// scanned are those of which a scan of the file yields the checksum.
-func (s *Sum) scanned() []string {
+// scannedNames are those of which a scan of the file yields the checksum.
+func (s *Sum) scannedNames() []string {
 	if s.Names == nil {
 		return textNames
 	}

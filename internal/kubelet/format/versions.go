@@ -20,8 +20,8 @@ func (f *File[S]) Candidates() (likely, others []*Version[S]) {
 	for _, v := range f.kind.Versions() {
 		if is == nil {
 			others = append(others, v)
-		} else if r := f.as(v); r == is {
-		} else if r.err == nil && f.written(v) && !is.version.tells && !v.tells && f.unknown(r) == f.unknown(is) {
+		} else if r := f.asVersion(v); r == is {
+		} else if r.err == nil && f.hasWriter(v) && !is.version.tells && !v.tells && f.countUnknown(r) == f.countUnknown(is) {
 			likely = append(likely, v)
 		} else {
 			others = append(others, v)
@@ -67,7 +67,7 @@ type Covered struct {
 
 // Covered returns what the checksums of the file as v cover, if it decodes so.
 func (f *File[S]) Covered(v *Version[S]) (all []Covered) {
-	r := f.as(v)
+	r := f.asVersion(v)
 	r.decode()
 	if _, ok := r.document.(InString[S]); r.err != nil && !ok {
 		return nil
@@ -76,11 +76,11 @@ func (f *File[S]) Covered(v *Version[S]) (all []Covered) {
 		s := &v.Sums[i]
 		c := Covered{Stored: v.field(r.document, s.Field).Uint(), Covers: v.Covers(i, r.document)}
 		name := s.AllNames()[0]
-		text, _ := v.text(i, r.document, name)
-		if i == 0 && c.Stored == v.stored(v.New()) {
+		text, _ := v.hashedText(i, r.document, name)
+		if i == 0 && c.Stored == v.storedChecksum(v.New()) {
 			c.Stored = 0 // the file has none
 		}
-		c.Computed, c.Names = s.hash(text), v.printed(c.Covers, name)
+		c.Computed, c.Names = s.hash(text), v.dumpNames(c.Covers, name)
 		all = append(all, c)
 	}
 	return all
@@ -88,11 +88,11 @@ func (f *File[S]) Covered(v *Version[S]) (all []Covered) {
 
 // As returns what the file says as v.
 func (f *File[S]) As(v *Version[S]) (*S, error) {
-	r := f.as(v)
+	r := f.asVersion(v)
 	if r.err != nil {
 		return nil, r.err
 	}
-	return r.meaning()
+	return r.decodedContent()
 }
 
 // A Text is what a checksum covers, under the name of a type.
@@ -110,16 +110,16 @@ func (f *File[S]) Texts(v *Version[S]) (*Version[S], []Text, error) {
 		}
 		v = r.version
 	}
-	r := f.as(v)
+	r := f.asVersion(v)
 	r.decode()
 	if r.err != nil {
-		return v, nil, fmt.Errorf("does not decode as %s/%s: %s", f.kind.Name(), v.Name, wordsOf(r.err, r.names()))
+		return v, nil, fmt.Errorf("does not decode as %s/%s: %s", f.kind.Name(), v.Name, kubeletErrorText(r.err, r.typeNames()))
 	}
 	var all []Text
 	for i := range v.Sums {
 		s := &v.Sums[i]
 		for _, name := range s.AllNames() {
-			text, err := v.text(i, r.document, name)
+			text, err := v.hashedText(i, r.document, name)
 			if err != nil {
 				return v, nil, err
 			}

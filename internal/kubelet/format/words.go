@@ -47,11 +47,11 @@ type staged struct {
 func (e *staged) Error() string { return e.words + e.err.Error() }
 func (e *staged) Unwrap() error { return e.err }
 
-// wordsOf returns the text of a JSON error as a kubelet prints it, whose Go types
+// kubeletErrorText returns the text of a JSON error as a kubelet prints it, whose Go types
 // have other names than ours.
-func wordsOf(err error, names checksum.Names) string {
+func kubeletErrorText(err error, names checksum.Names) string {
 	if s, ok := err.(*staged); ok {
-		return s.words + wordsOf(s.err, names)
+		return s.words + kubeletErrorText(s.err, names)
 	}
 	short := func(part string) string { // a type without its package
 		for t, printed := range names {

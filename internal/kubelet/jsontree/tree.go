@@ -52,7 +52,7 @@ func Parse(text []byte, t reflect.Type) *Tree {
 	p := &parser{Tree: &Tree{Text: text}, text: string(text), fields: map[reflect.Type]map[string]field{}}
 	top := &Node{Type: t}
 	top.Whole = p.value(top, 0)
-	p.space()
+	p.skipSpace()
 	return p.Tree
 }
 
@@ -136,15 +136,15 @@ type field struct {
 	typ  reflect.Type
 }
 
-func (p *parser) space() {
+func (p *parser) skipSpace() {
 	for p.End < len(p.Text) && strings.IndexByte(" \t\r\n", p.Text[p.End]) >= 0 {
 		p.End++
 	}
 }
 
-// next reports whether c follows, and passes it.
-func (p *parser) next(c byte) bool {
-	p.space()
+// accept reports whether c follows, and passes it.
+func (p *parser) accept(c byte) bool {
+	p.skipSpace()
 	if p.End < len(p.Text) && p.Text[p.End] == c {
 		p.End++
 		return true
@@ -154,7 +154,7 @@ func (p *parser) next(c byte) bool {
 
 // value reads n, and reports whether it is whole.
 func (p *parser) value(n *Node, depth int) bool {
-	p.space()
+	p.skipSpace()
 	if p.End >= len(p.Text) || strings.IndexByte(",]}:", p.Text[p.End]) >= 0 || depth > maxDepth || len(p.Nodes) > maxNodes {
 		return false
 	}
@@ -169,11 +169,11 @@ func (p *parser) value(n *Node, depth int) bool {
 	n.Kind = p.Text[p.End]
 	switch n.Kind {
 	case '{':
-		n.Whole = p.parts(n, '}', depth)
+		n.Whole = p.readChildren(n, '}', depth)
 	case '[':
-		n.Whole = p.parts(n, ']', depth)
+		n.Whole = p.readChildren(n, ']', depth)
 	case '"':
-		n.Whole = p.quoted()
+		n.Whole = p.skipString()
 	default:
 		for p.End < len(p.Text) && strings.IndexByte(" \t\r\n,]}:\"", p.Text[p.End]) < 0 {
 			p.End++
@@ -194,26 +194,26 @@ func (p *parser) value(n *Node, depth int) bool {
 	return n.Whole
 }
 
-// parts reads the members of an object, or the elements of a list.
-func (p *parser) parts(up *Node, end byte, depth int) bool {
+// readChildren reads the members of an object, or the elements of a list.
+func (p *parser) readChildren(up *Node, end byte, depth int) bool {
 	p.End++
-	if p.next(end) {
+	if p.accept(end) {
 		return true
 	}
 	for {
 		n := &Node{Up: up, Element: end == ']'}
 		if !n.Element {
-			p.space()
+			p.skipSpace()
 			if p.End >= len(p.Text) || p.Text[p.End] != '"' {
 				return false
 			}
 			n.Start = p.End
-			if !p.quoted() {
+			if !p.skipString() {
 				return false
 			}
 			n.NameEnd = p.End
-			p.member(n, Unquote(p.Text[n.Start+1:n.NameEnd-1]))
-			if !p.next(':') {
+			p.resolveMember(n, Unquote(p.Text[n.Start+1:n.NameEnd-1]))
+			if !p.accept(':') {
 				return false
 			}
 		} else if up.Type != nil && up.Type.Kind() == reflect.Slice {
@@ -227,16 +227,16 @@ func (p *parser) parts(up *Node, end byte, depth int) bool {
 		switch {
 		case !whole:
 			return false
-		case p.next(end):
+		case p.accept(end):
 			return true
-		case !p.next(','):
+		case !p.accept(','):
 			return false
 		}
 	}
 }
 
-// member finds out what a name means in its object.
-func (p *parser) member(n *Node, name string) {
+// resolveMember finds out what a name means in its object.
+func (p *parser) resolveMember(n *Node, name string) {
 	n.Name, n.Written = name, name
 	t := n.Up.Type
 	switch {
@@ -281,8 +281,8 @@ func Fields(t reflect.Type) (list []reflect.StructField) {
 	return list
 }
 
-// quoted passes a string, and reports whether it ends.
-func (p *parser) quoted() bool {
+// skipString passes a string, and reports whether it ends.
+func (p *parser) skipString() bool {
 	for p.End++; p.End < len(p.Text); p.End++ {
 		switch p.Text[p.End] {
 		case '\\':

@@ -76,14 +76,14 @@ func (f *field) encode(dst []byte, value any) []byte {
 	return appendBytes(dst, f.number, nil)
 }
 
-// key begins a field: it says which, and how its value is written.
-func key(field int32, wire uint64) uint64 { return uint64(field)<<3 | wire }
+// appendTag begins a field: it says which, and how its value is written.
+func appendTag(field int32, wire uint64) uint64 { return uint64(field)<<3 | wire }
 
 func appendNumber(dst []byte, field int32, n uint64) []byte {
-	return binary.AppendUvarint(binary.AppendUvarint(dst, key(field, wireVarint)), n)
+	return binary.AppendUvarint(binary.AppendUvarint(dst, appendTag(field, wireVarint)), n)
 }
 
 func appendBytes(dst []byte, field int32, b []byte) []byte {
-	dst = binary.AppendUvarint(dst, key(field, wireBytes))
+	dst = binary.AppendUvarint(dst, appendTag(field, wireBytes))
 	return append(binary.AppendUvarint(dst, uint64(len(b))), b...)
 }

@@ -49,7 +49,7 @@ func (o *Object) Amount() quantity.Quantity { q, _ := o.get("String_").(quantity
 // NewPod returns a pod that says nothing.
 func NewPod() *Object { return (&Object{of: podList()}).Append("Items") }
 
-// fieldNamed returns the member of a field, which it adds if there is none yet. The field
+// memberNamed returns the member of a field, which it adds if there is none yet. The field
 // exists: no name comes from outside.
 func (o *Object) memberNamed(name string) *member {
 	for i := range o.of.fields {

@@ -88,7 +88,7 @@ func (o *Object) readField(f *field, wire int, r *reader) error {
 	if wire == wireVarint {
 		return m.readNumber(r)
 	}
-	end, err := r.end()
+	end, err := r.readEnd()
 	if err != nil {
 		return err
 	}

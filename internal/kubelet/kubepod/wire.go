@@ -44,8 +44,8 @@ func (r *reader) varint() (n uint64, err error) {
 	return 0, errOverflow
 }
 
-// end reads a length, and returns where what has it ends.
-func (r *reader) end() (int, error) {
+// readEnd reads a length, and returns where what has it ends.
+func (r *reader) readEnd() (int, error) {
 	n, err := r.varint()
 	switch end := int64(n) + int64(r.at); {
 	case err != nil:
@@ -61,7 +61,7 @@ func (r *reader) end() (int, error) {
 
 // bytes reads what has a length.
 func (r *reader) bytes() ([]byte, error) {
-	end, err := r.end()
+	end, err := r.readEnd()
 	if err != nil {
 		return nil, err
 	}

@@ -46,7 +46,7 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 		report(finding.ManyNodes.At("machineState", len(s.MachineState), maxNodes))
 		return
 	}
-	if !s.tidy() {
+	if !s.isConsistent() {
 		s.checkAssignments(report)
 	}
 }
@@ -88,10 +88,10 @@ type group struct {
 	name quantity.Resource
 }
 
-// tidy reports whether each block lies on all nodes of one group, and the blocks
+// isConsistent reports whether each block lies on all nodes of one group, and the blocks
 // of each group come to what the machine state says. Then there is nothing to
 // find, in whatever order the blocks were taken.
-func (s *State) tidy() bool {
+func (s *State) isConsistent() bool {
 	assignments := make(map[int]int, len(s.MachineState))
 	reserved := make(map[group]uint64, 2*len(s.MachineState))
 	fits := func(blocks []Block) bool {
@@ -181,11 +181,11 @@ func (s *State) checkAssignments(report func(finding.Finding)) {
 	whole := true
 	for _, pod := range slices.Sorted(maps.Keys(s.Entries)) {
 		if held := s.PodEntries[pod].MemoryBlocks; len(held) > 0 {
-			whole = fresh.take(held, format.Join("podEntries", pod), report) && whole
+			whole = fresh.assignBlocks(held, format.Join("podEntries", pod), report) && whole
 			continue // the containers' blocks are parts of the pod's
 		}
 		for _, name := range slices.Sorted(maps.Keys(s.Entries[pod])) {
-			whole = fresh.take(s.Entries[pod][name], format.Join(format.Join("entries", pod), name), report) && whole
+			whole = fresh.assignBlocks(s.Entries[pod][name], format.Join(format.Join("entries", pod), name), report) && whole
 		}
 	}
 	if !whole {
@@ -193,7 +193,7 @@ func (s *State) checkAssignments(report func(finding.Finding)) {
 	}
 	var differences []finding.Finding
 	s.MachineState.compare(fresh, func(f finding.Finding) { differences = append(differences, f) })
-	if differences != nil && s.interrupted(fresh) {
+	if differences != nil && s.isBetweenWrites(fresh) {
 		differences = []finding.Finding{finding.Interrupted.At("machineState")}
 	}
 	for _, f := range differences {
@@ -201,8 +201,8 @@ func (s *State) checkAssignments(report func(finding.Finding)) {
 	}
 }
 
-// take assigns blocks, each from the nodes of its affinity in turn.
-func (nodes Nodes) take(blocks []Block, path string, report func(finding.Finding)) bool {
+// assignBlocks assigns blocks, each from the nodes of its affinity in turn.
+func (nodes Nodes) assignBlocks(blocks []Block, path string, report func(finding.Finding)) bool {
 	for i, b := range blocks {
 		at := fmt.Sprintf("%s[%d]", path, i)
 		if len(b.NUMAAffinity) > maxNodes {

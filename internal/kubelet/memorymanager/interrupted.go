@@ -21,9 +21,9 @@ type imbalance struct {
 	reserved    map[quantity.Resource]int64
 }
 
-// interrupted reports whether the machine state differs from booked, which the blocks
+// isBetweenWrites reports whether the machine state differs from booked, which the blocks
 // of all pods lead to, as it does between two writes.
-func (s *State) interrupted(booked Nodes) bool {
+func (s *State) isBetweenWrites(booked Nodes) bool {
 	by, ok := s.imbalance(booked)
 	switch {
 	case !ok:
@@ -39,22 +39,22 @@ func (s *State) interrupted(booked Nodes) bool {
 			(!reuses || booked[by.node].NumberOfAssignments > 0)
 	case by.assignments == 0: // of an init container, whose memory the next one takes over
 		for _, containers := range s.Entries {
-			if len(containers) > 1 && by.within(slices.Concat(slices.Collect(maps.Values(containers))...), 2) {
+			if len(containers) > 1 && by.isCoveredBy(slices.Concat(slices.Collect(maps.Values(containers))...), 2) {
 				return true
 			}
 		}
 		return false
 	}
 	for pod, held := range s.PodEntries { // of a pod, which is listed first
-		if len(s.Entries[pod]) > 0 && len(held.MemoryBlocks) == -by.assignments && by.within(held.MemoryBlocks, 1) {
+		if len(s.Entries[pod]) > 0 && len(held.MemoryBlocks) == -by.assignments && by.isCoveredBy(held.MemoryBlocks, 1) {
 			return true
 		}
 	}
 	return false
 }
 
-// within reports whether blocks are at least so many times what is not counted.
-func (by *imbalance) within(blocks []Block, times int64) bool {
+// isCoveredBy reports whether blocks are at least so many times what is not counted.
+func (by *imbalance) isCoveredBy(blocks []Block, times int64) bool {
 	held := map[quantity.Resource]int64{}
 	for _, b := range blocks {
 		if slices.Equal(slices.Sorted(slices.Values(b.NUMAAffinity)), by.group) {

@@ -59,8 +59,8 @@ var generations = []format.Generation[State]{
 	}},
 	{Since: 37, Writes: versionV3, Attempts: attempts{
 		{Version: versionV3, Type: plain},
-		{Version: versionV2, Type: asV2, Sums: []string{plain}, Migrate: copied},
-		{Version: versionV1, Type: asV1, Sums: []string{plain}, ZeroPasses: true, Migrate: copied},
+		{Version: versionV2, Type: asV2, Sums: []string{plain}, Migrate: afterKubeletCopy},
+		{Version: versionV1, Type: asV1, Sums: []string{plain}, ZeroPasses: true, Migrate: afterKubeletCopy},
 	}},
 }
 

@@ -17,12 +17,12 @@ func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.No
 	if s.PolicyName != node.Policy {
 		return nil, format.OtherPolicy(fmt.Sprintf("[memorymanager] configured policy %q differs from state checkpoint policy %q", node.Policy, s.PolicyName))
 	}
-	if _, err := copied(s, nil, nil); err != nil {
+	if _, err := afterKubeletCopy(s, nil, nil); err != nil {
 		return nil, err
 	}
 	held := *s
 	if !canonical {
-		held = *s.filled()
+		held = *s.withoutNils()
 	}
 	if !k.On(release.PodLevelResourceManagers) {
 		held.PodEntries = nil
@@ -30,9 +30,9 @@ func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.No
 	return &held, nil
 }
 
-// copied returns s after a copy that the kubelet makes, which crashes over a null
+// afterKubeletCopy returns s after a copy that the kubelet makes, which crashes over a null
 // table.
-func copied(s, _ *State, _ *format.Node) (*State, error) {
+func afterKubeletCopy(s, _ *State, _ *format.Node) (*State, error) {
 	if s.hasNullTable() {
 		return nil, format.Crash("panic: runtime error: invalid memory address or nil pointer dereference")
 	}
@@ -60,18 +60,18 @@ func keepPods(read, left *State, _ *format.Node) (*State, error) {
 	if left != nil {
 		out.PodEntries = left.PodEntries
 	}
-	return copied(&out, nil, nil)
+	return afterKubeletCopy(&out, nil, nil)
 }
 
 // Canonical returns s without anything nil, as the kubelet's cache holds it.
 func (Kind) Canonical(s *State) *State {
-	if s.isFilled() {
+	if s.hasNoNils() {
 		return s
 	}
-	return s.filled()
+	return s.withoutNils()
 }
 
-func (s *State) isFilled() bool {
+func (s *State) hasNoNils() bool {
 	if s.MachineState == nil || s.Entries == nil {
 		return false
 	}
@@ -98,7 +98,7 @@ func (s *State) isFilled() bool {
 	return true
 }
 
-func (s *State) filled() *State {
+func (s *State) withoutNils() *State {
 	out := &State{PolicyName: s.PolicyName, MachineState: make(Nodes, len(s.MachineState)), Entries: make(Containers, len(s.Entries))}
 	for id, node := range s.MachineState {
 		if node != nil {

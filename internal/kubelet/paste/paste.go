@@ -83,7 +83,7 @@ func Find(blob []byte) *Text {
 		return nil
 	}
 	tail := bytes.TrimSpace(text[end:])
-	t.surround(append(around, text[end:]))
+	t.classifySurroundings(append(around, text[end:]))
 	if t.Appended() && len(t.Files) == 1 && !t.Incomplete && (isBinary(tail) || olderEnd.Match(tail)) {
 		return nil
 	}
@@ -155,8 +155,8 @@ func utf16Order(b []byte) binary.ByteOrder {
 	return nil
 }
 
-// surround classifies the text before each file, and after the last.
-func (t *Text) surround(around [][]byte) {
+// classifySurroundings classifies the text before each file, and after the last.
+func (t *Text) classifySurroundings(around [][]byte) {
 	for i, text := range around {
 		t.fenced = t.fenced || fence.Match(text)
 		switch {

@@ -83,7 +83,7 @@ func (s *scanner) object() bool {
 				return true
 			}
 		case strings.ContainsRune(`"'`+curlyQuotes, r):
-			s.quoted(r)
+			s.copyString(r)
 		case r == '\r' || r == '\n':
 			s.joinLines()
 			if len(s.rest) > 0 && strings.IndexByte(literals, s.rest[0]) >= 0 && strings.IndexByte(literals, s.out[len(s.out)-1]) >= 0 {
@@ -107,9 +107,9 @@ func (s *scanner) object() bool {
 	return false
 }
 
-// quoted copies the string that open has started.
-func (s *scanner) quoted(open rune) {
-	s.quote(open)
+// copyString copies the string that open has started.
+func (s *scanner) copyString(open rune) {
+	s.writeQuote(open)
 	for escaped := false; len(s.rest) > 0; {
 		r := s.next()
 		switch {
@@ -121,7 +121,7 @@ func (s *scanner) quoted(open rune) {
 			s.edits[wrapped]++
 			continue
 		case r == open || strings.ContainsRune(`"`+curlyQuotes, r):
-			s.quote(r)
+			s.writeQuote(r)
 			if !escaped {
 				return
 			}
@@ -132,7 +132,7 @@ func (s *scanner) quoted(open rune) {
 	}
 }
 
-func (s *scanner) quote(r rune) {
+func (s *scanner) writeQuote(r rune) {
 	if r != '"' {
 		s.edits[requoted]++
 	}

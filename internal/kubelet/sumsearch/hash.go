@@ -28,16 +28,16 @@ var crcTable, crcByTop = func() (table [256]uint32, byTop [256]uint8) {
 	return table, byTop
 }()
 
-// start returns the state before the first byte.
-func (a Algorithm) start() uint32 {
+// initialState returns the state before the first byte.
+func (a Algorithm) initialState() uint32 {
 	if a == CRC32 {
 		return ^uint32(0)
 	}
 	return fnvOffset
 }
 
-// final turns a sum into the state after the last byte, and back.
-func (a Algorithm) final(sum uint32) uint32 {
+// finalize turns a sum into the state after the last byte, and back.
+func (a Algorithm) finalize(sum uint32) uint32 {
 	if a == CRC32 {
 		return ^sum
 	}
@@ -51,7 +51,7 @@ func (a Algorithm) step(h uint32, c byte) uint32 {
 	return (h ^ uint32(c)) * fnvPrime
 }
 
-func (a Algorithm) back(h uint32, c byte) uint32 {
+func (a Algorithm) stepBack(h uint32, c byte) uint32 {
 	if a == CRC32 {
 		i := crcByTop[h>>24]
 		return (h^crcTable[i])<<8 | uint32(i^c)

@@ -27,23 +27,23 @@ const (
 func (t *Text) Pass(a, b int, h uint32) uint32 {
 	if t.alg == CRC32 {
 		if b-a <= shortCRC {
-			return run(t.alg, h, t.Bytes[a:b])
+			return hashFrom(t.alg, h, t.Bytes[a:b])
 		}
 		return crcShift(h^t.fwd[a], b-a) ^ t.fwd[b]
 	}
 	if b-a < 3*leastSpan || len(t.Bytes) > longest {
-		return run(t.alg, h, t.Bytes[a:b])
+		return hashFrom(t.alg, h, t.Bytes[a:b])
 	}
 	if t.jumps == nil {
 		t.prepare()
 	}
 	first, last := (a+t.span-1)/t.span, b/t.span
 	if first >= last {
-		return run(t.alg, h, t.Bytes[a:b])
+		return hashFrom(t.alg, h, t.Bytes[a:b])
 	}
-	h = run(t.alg, h, t.Bytes[a:first*t.span])
+	h = hashFrom(t.alg, h, t.Bytes[a:first*t.span])
 	h = t.jumps[last].do(t.jumps[first].undo(h))
-	return run(t.alg, h, t.Bytes[last*t.span:b])
+	return hashFrom(t.alg, h, t.Bytes[last*t.span:b])
 }
 
 func (t *Text) prepare() {

@@ -24,16 +24,16 @@ type Edit struct {
 // bytes of memory a byte.
 func New(alg Algorithm, head string, text []byte, sum uint32) *Text {
 	t := &Text{Bytes: text, alg: alg, fwd: make([]uint32, len(text)+1), need: make([]uint32, len(text)+1)}
-	h := run(alg, alg.start(), head)
+	h := hashFrom(alg, alg.initialState(), head)
 	for i, c := range text {
 		t.fwd[i] = h
 		h = alg.step(h, c)
 	}
 	t.fwd[len(text)] = h
-	h = alg.final(sum)
+	h = alg.finalize(sum)
 	for i := len(text) - 1; i >= 0; i-- {
 		t.need[i+1] = h
-		h = alg.back(h, text[i])
+		h = alg.stepBack(h, text[i])
 	}
 	t.need[0] = h
 	return t
@@ -68,7 +68,7 @@ func (t *Text) With(edits ...Edit) Beginning {
 func (b *Beginning) add(edits []Edit) {
 	for i := range edits {
 		e := &edits[i]
-		b.state = run(b.t.alg, b.t.Pass(b.end, e.From, b.state), e.New)
+		b.state = hashFrom(b.t.alg, b.t.Pass(b.end, e.From, b.state), e.New)
 		if e.Copy[0] < e.Copy[1] {
 			b.state = b.t.Pass(e.Copy[0], e.Copy[1], b.state)
 		}
@@ -83,10 +83,12 @@ func (b Beginning) Fits(edits ...Edit) bool {
 }
 
 // Replace reports whether the text has the sum with s in place of bytes a to b.
-func (t *Text) Replace(a, b int, s string) bool { return run(t.alg, t.fwd[a], s) == t.need[b] }
+func (t *Text) Replace(a, b int, s string) bool { return hashFrom(t.alg, t.fwd[a], s) == t.need[b] }
 
 // ReplaceBytes is Replace for bytes.
-func (t *Text) ReplaceBytes(a, b int, s []byte) bool { return run(t.alg, t.fwd[a], s) == t.need[b] }
+func (t *Text) ReplaceBytes(a, b int, s []byte) bool {
+	return hashFrom(t.alg, t.fwd[a], s) == t.need[b]
+}
 
 // Without reports whether the text has the sum without bytes a to b.
 func (t *Text) Without(a, b int) bool { return t.fwd[a] == t.need[b] }
@@ -95,7 +97,7 @@ func (t *Text) Without(a, b int) bool { return t.fwd[a] == t.need[b] }
 // b == a+1 it is a byte that was changed, with b == a one that was lost.
 func (t *Text) OneByte(a, b int) (byte, bool) { return t.alg.solve(t.fwd[a], t.need[b]) }
 
-func run[T ~string | ~[]byte](alg Algorithm, h uint32, s T) uint32 {
+func hashFrom[T ~string | ~[]byte](alg Algorithm, h uint32, s T) uint32 {
 	if alg == FNV1a {
 		for i := range len(s) {
 			h = (h ^ uint32(s[i])) * fnvPrime

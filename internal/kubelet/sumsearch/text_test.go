@@ -78,7 +78,7 @@ func TestPass(t *testing.T) {
 			for range 2000 {
 				a := r.IntN(1001)
 				b, h := a+r.IntN(1001-a), r.Uint32()
-				got, want := text.Pass(a, b, h), run(alg, h, text.Bytes[a:b])
+				got, want := text.Pass(a, b, h), hashFrom(alg, h, text.Bytes[a:b])
 				if got != want {
 					t.Fatalf("%d to %d: state %#x, want %#x", a, b, got, want)
 				}

@@ -142,10 +142,10 @@ func Repair(blob []byte, how Fix, files Files) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	if before.sealed() && how.Apply == 0 {
+	if before.checksumsMatch() && how.Apply == 0 {
 		return Result{}, &Error{Reason: Which, Chosen: x}
 	}
-	r, err := repaired(before, x.Was, x, files)
+	r, err := checkRepair(before, x.Was, x, files)
 	if err != nil {
 		return Result{}, err
 	}
@@ -214,13 +214,13 @@ func (how Fix) choose() (*diagnosis.Explanation, error) {
 	return nil, no
 }
 
-// sealed reports whether the file has checksums, and all match.
-func (v *Verdict) sealed() bool {
+// checksumsMatch reports whether the file has checksums, and all match.
+func (v *Verdict) checksumsMatch() bool {
 	return !v.Damaged && len(v.Checksums) > 0 && !slices.ContainsFunc(v.Checksums, func(c format.Checksum) bool { return !c.OK })
 }
 
-// repaired compares a result with the file, and refuses one that no kubelet accepts.
-func repaired(before Verdict, blob []byte, x *diagnosis.Explanation, files Files) (Result, error) {
+// checkRepair compares a result with the file, and refuses one that no kubelet accepts.
+func checkRepair(before Verdict, blob []byte, x *diagnosis.Explanation, files Files) (Result, error) {
 	r := Result{Bytes: blob, Undone: x, After: files.Judge(blob)}
 	if !r.After.Accepted {
 		return Result{}, &Error{Reason: Refused, Chosen: x, Release: r.After.Release, Refusal: r.After.Refusal}
@@ -240,7 +240,7 @@ func repaired(before Verdict, blob []byte, x *diagnosis.Explanation, files Files
 // names that are hashed.
 func reseal(blob []byte, before Verdict, files Files) (Result, error) {
 	switch {
-	case before.sealed():
+	case before.checksumsMatch():
 		return Result{}, &Error{Reason: Nothing}
 	case before.Damaged:
 		return Result{}, &Error{Reason: Undecodable}
@@ -252,9 +252,9 @@ func reseal(blob []byte, before Verdict, files Files) (Result, error) {
 			sealed = withChecksum(sealed, t)
 		}
 		for _, t := range sums {
-			r, err := repaired(before, withChecksum(sealed, t), nil, files)
+			r, err := checkRepair(before, withChecksum(sealed, t), nil, files)
 			refused = cmp.Or(refused, err)
-			if r.After.sealed() && len(r.Changes) == 0 {
+			if r.After.checksumsMatch() && len(r.Changes) == 0 {
 				r.Certified = slices.DeleteFunc(slices.Clone(r.After.Checksums), func(c format.Checksum) bool { return slices.Contains(before.Checksums, c) })
 				return r, nil
 			}

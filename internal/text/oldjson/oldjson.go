@@ -53,7 +53,7 @@ func (r *respeller) value(t reflect.Type) error {
 	for t != nil && t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	if t == nil || !opens(r.in.PeekKind(), t) {
+	if t == nil || !decodesMembers(r.in.PeekKind(), t) {
 		return r.in.SkipValue()
 	}
 	_, err := r.in.ReadToken()
@@ -77,8 +77,8 @@ func (r *respeller) value(t reflect.Type) error {
 	return err
 }
 
-// opens reports whether the decoder itself reads the members of such a value.
-func opens(kind jsontext.Kind, t reflect.Type) bool {
+// decodesMembers reports whether the decoder itself reads the members of such a value.
+func decodesMembers(kind jsontext.Kind, t reflect.Type) bool {
 	isObject := kind == '{' && (t.Kind() == reflect.Struct || t.Kind() == reflect.Map)
 	isArray := kind == '[' && (t.Kind() == reflect.Slice || t.Kind() == reflect.Array)
 	return (isObject || isArray) && !reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]())

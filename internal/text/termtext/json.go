@@ -23,7 +23,7 @@ func JSON(text []byte) []byte {
 	for i < len(text) {
 		r, n := utf8.DecodeRune(text[i:])
 		switch {
-		case visible(r), r == '\n', r == '\t':
+		case isVisible(r), r == '\n', r == '\t':
 			out = append(out, text[i:i+n]...)
 		case r <= 0xffff:
 			out = appendHex(append(out, `\u`...), uint32(r), 4)

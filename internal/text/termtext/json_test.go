@@ -18,7 +18,7 @@ func TestJSON(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, r := range b.String() {
-		if !visible(r) && r != '\n' && r != '\t' {
+		if !isVisible(r) && r != '\n' && r != '\t' {
 			t.Errorf("%U is left in %s", r, b.String())
 		}
 	}

@@ -36,7 +36,7 @@ func SanitizeLines(s string) string { return sanitize(s, "\n\t") }
 
 func sanitize(s, keep string) string {
 	for _, r := range s {
-		if !visible(r) || r == utf8.RuneError {
+		if !isVisible(r) || r == utf8.RuneError {
 			return string(appendVisible(make([]byte, 0, len(s)+16), s, keep))
 		}
 	}
@@ -49,7 +49,7 @@ func appendVisible(dst []byte, s, keep string) []byte {
 		switch {
 		case r == utf8.RuneError && n == 1:
 			dst = appendHex(append(dst, `\x`...), uint32(s[i]), 2)
-		case visible(r), strings.ContainsRune(keep, r):
+		case isVisible(r), strings.ContainsRune(keep, r):
 			dst = append(dst, s[i:i+n]...)
 		case r < utf8.RuneSelf:
 			dst = appendHex(append(dst, `\x`...), uint32(r), 2)
@@ -63,7 +63,7 @@ func appendVisible(dst []byte, s, keep string) []byte {
 	return dst
 }
 
-func visible(r rune) bool {
+func isVisible(r rune) bool {
 	if r < utf8.RuneSelf {
 		return ' ' <= r && r < 0x7f
 	}
