@@ -55,12 +55,12 @@ func build(tree, goos, arch string) (commit, error) {
 	return from, err
 }
 
-// golang runs the Go tool in the main module. What a machine sets for itself must not
-// change the bytes.
+// golang runs the Go tool in the main module, with the versions of releaseModfile. What a
+// machine sets for itself must not change the bytes.
 func golang(env []string, args ...string) (string, error) {
 	cmd := exec.Command("go", args...)
 	cmd.Dir = root
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=", "GOWORK=off", "GOEXPERIMENT=", "GOAMD64=", "GOARM64=")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-modfile="+releaseModfile, "GOWORK=off", "GOEXPERIMENT=", "GOAMD64=", "GOARM64=")
 	cmd.Env = append(cmd.Env, env...)
 	var errors strings.Builder
 	cmd.Stderr = &errors

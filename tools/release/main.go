@@ -3,6 +3,7 @@
 //	go run -C tools/release .
 //
 // They are in dist then. The same commit and the same Go give the same bytes.
+// The dependencies have the versions of release.mod, not those of go.mod.
 //
 // To try a change in a cluster, make them for one platform only and load the image
 // on a node. It is called ghcr.io/kubeckpt/ckpt:dev unless the commit has a tag.
@@ -22,8 +23,10 @@ import (
 )
 
 const (
-	root     = "../.." // of the main module
-	homepage = "https://github.com/kubeckpt/ckpt"
+	root = "../.." // of the main module
+	// releaseModfile stands in for the main module's go.mod, which has only minimum versions.
+	releaseModfile = "release.mod"
+	homepage       = "https://github.com/kubeckpt/ckpt"
 )
 
 func main() {

@@ -49,6 +49,7 @@ func TestRelease(t *testing.T) {
 		name, _, _ := strings.Cut(strings.TrimPrefix(commands, "# "), "\n")
 		t.Run(name, func(t *testing.T) { install(t, commands, dist) })
 	}
+	t.Run("versions", func(t *testing.T) { testVersions(t, filepath.Join(dist, "ckpt_linux_amd64.tar.gz")) })
 	t.Run("image", func(t *testing.T) { testImage(t, filepath.Join(dist, "ckpt_image.tar")) })
 }
 
