@@ -5,7 +5,11 @@ permissions:
   contents: write # the release and its files
   packages: write # the image
 jobs:
+  vulnerabilities:
+    permissions: {contents: read}
+    uses: ./.github/workflows/vulnerabilities.yml
   release:
+    needs: vulnerabilities
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v7

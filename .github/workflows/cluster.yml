@@ -1,0 +1,18 @@
+name: cluster
+on:
+  schedule: [{cron: "43 3 * * 6"}]
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  cluster:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with: {go-version-file: tools/release/go.mod}
+      # containerd and runc come with the runner's Docker, with which Ubuntu's packages conflict.
+      - run: sudo apt-get update && sudo apt-get install -y containernetworking-plugins busybox-static
+      # The newest kubelet may need a newer Go than ckpt does.
+      - run: sudo env "PATH=$PATH" GOTOOLCHAIN=auto go run -C tools ./cluster
