@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -127,8 +126,8 @@ func describeMemoryTotals(p problem.Problem) Problem {
 		}
 		phrase := fmt.Sprintf("%s %s memory than before", words.Size(difference), direction)
 		if name, huge := strings.CutPrefix(m.Type, "hugepages-"); huge {
-			size, _ := resource.ParseQuantity(name)
-			pageSize := uint64(max(size.Value(), 1))
+			size, _ := bytesOf(name)
+			pageSize := uint64(max(size, 1))
 			phrase = fmt.Sprintf("%d hugepages of %s, not %d as before", m.Is/pageSize, name, m.Was/pageSize)
 			fewerHugepages = fewerHugepages || m.Is < m.Was
 		}

@@ -7,21 +7,21 @@ import (
 	"strconv"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/quantity"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // describeReservedSum words reservedMemory that does not add up to what is reserved.
 func (s *Scenario) describeReservedSum(p problem.Problem) Problem {
-	total, _ := resource.ParseQuantity(p.Was)
-	must, _ := resource.ParseQuantity(p.Is)
-	is, want := formatAmount(uint64(total.Value())), formatAmount(uint64(must.Value()))
+	total, _ := bytesOf(p.Was)
+	must, _ := bytesOf(p.Is)
+	is, want := formatAmount(uint64(total)), formatAmount(uint64(must))
 	if is == want { // they differ by less than a byte
 		is, want = p.Was, p.Is
 	}
@@ -34,24 +34,29 @@ func (s *Scenario) describeReservedSum(p problem.Problem) Problem {
 		field, amount = "systemReserved.memory", cmp.Or(system, "0")
 	}
 	asked := slices.ContainsFunc(s.Settings, func(setting string) bool { return setsField(setting, field) })
-	other, err := resource.ParseQuantity(amount)
-	onlyOthersChanged := !asked && before > 0 && before == total.Value()
+	other, valid := bytesOf(amount)
+	onlyOthersChanged := !asked && before > 0 && before == total
 	switch {
-	case before == must.Value():
+	case before == must:
 		d.Actions = []Action{s.setAction("reservedMemory", value)}
-	case onlyOthersChanged && err == nil && other.Value()+total.Value() >= must.Value():
-		other.Sub(must)
-		other.Add(total)
-		d.Actions = []Action{s.setAction(field, s.Node.Source.Literal(field, formatAmount(uint64(other.Value()))))}
+	case onlyOthersChanged && valid && other+total >= must:
+		d.Actions = []Action{s.setAction(field, s.Node.Source.Literal(field, formatAmount(uint64(other+total-must))))}
 	default:
-		d.Actions = []Action{s.setAction("reservedMemory", fmt.Sprintf("[{numaNode: 0, limits: {memory: %s}}]", formatAmount(uint64(must.Value()))))}
+		d.Actions = []Action{s.setAction("reservedMemory", fmt.Sprintf("[{numaNode: 0, limits: {memory: %s}}]", formatAmount(uint64(must))))}
 	}
 	return d
 }
 
+// bytesOf reads an amount of memory, rounded up to whole bytes.
+func bytesOf(amount string) (bytes int64, valid bool) {
+	q, err := quantity.Parse(amount)
+	bytes, fits := q.Scaled(0)
+	return bytes, err == nil && fits
+}
+
 // formatAmount writes bytes as a configuration does, such as "1Gi".
 func formatAmount(bytes uint64) string {
-	return resource.NewQuantity(int64(bytes), resource.BinarySI).String()
+	return quantity.New(int64(bytes), false, quantity.BinarySI).String()
 }
 
 // recordedReservation is reservedMemory as it was when the file was written, and how much
