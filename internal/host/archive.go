@@ -30,10 +30,10 @@ const (
 	maxPath = 4096 // as Linux has it
 )
 
-// InArchive yields the nodes whose files are in an archive, or in several that follow
+// NodesInArchive yields the nodes whose files are in an archive, or in several that follow
 // each other, each node in a directory of its own. Memory does not grow with their number.
 // An error is about a part of the archive that could not be read.
-func InArchive(opts Options, src io.Reader) iter.Seq2[Options, error] {
+func NodesInArchive(opts Options, src io.Reader) iter.Seq2[Options, error] {
 	return func(yield func(Options, error) bool) {
 		members, err := unpack.NewReader(src)
 		for ; err == nil; err = members.NextArchive() {

@@ -67,7 +67,7 @@ func TestInArchive(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var found []string
-			for w, err := range InArchive(Options{}, bytes.NewReader(pack(t, tt.files...))) {
+			for w, err := range NodesInArchive(Options{}, bytes.NewReader(pack(t, tt.files...))) {
 				if err != nil {
 					found = append(found, "error")
 					continue
@@ -93,7 +93,7 @@ func TestInArchive(t *testing.T) {
 func TestArchivesInARow(t *testing.T) {
 	one := pack(t, "a"+state)
 	n := 0
-	for _, err := range InArchive(Options{}, bytes.NewReader(slices.Concat(one, make([]byte, 10<<9), one))) {
+	for _, err := range NodesInArchive(Options{}, bytes.NewReader(slices.Concat(one, make([]byte, 10<<9), one))) {
 		if n++; err != nil {
 			t.Error(err)
 		}
@@ -134,7 +134,7 @@ func TestBadArchive(t *testing.T) {
 		{"blocked", `/a "/a/var/lib/kubelet/cpu_manager_state/x/config.yaml" cannot be unpacked`, pack(t, "a"+state, "a"+state+"/x/config.yaml")},
 	} {
 		var got []string
-		for w, err := range InArchive(Options{}, bytes.NewReader(tt.blob)) {
+		for w, err := range NodesInArchive(Options{}, bytes.NewReader(tt.blob)) {
 			if err != nil {
 				got = append(got, err.Error())
 			} else {
@@ -155,7 +155,7 @@ func TestHugeFile(t *testing.T) {
 	if err := w.WriteHeader(&tar.Header{Name: "a" + state, Size: size, Typeflag: tar.TypeReg}); err != nil {
 		t.Fatal(err)
 	}
-	for one, err := range InArchive(Options{}, io.MultiReader(&head, io.LimitReader(zeros{}, size+511+1024))) {
+	for one, err := range NodesInArchive(Options{}, io.MultiReader(&head, io.LimitReader(zeros{}, size+511+1024))) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -207,7 +207,7 @@ func TestHugeNode(t *testing.T) {
 	}
 	parts = append(parts, bytes.NewReader(pack(t, "all/a"+state, "all/b"+state)))
 	got := ""
-	for w, err := range InArchive(Options{}, io.MultiReader(parts...)) {
+	for w, err := range NodesInArchive(Options{}, io.MultiReader(parts...)) {
 		got += fmt.Sprintln(w.Root, err)
 	}
 	if got != " \"/all/a/etc/x\" was skipped: the limit for a node is 64 MiB\n/all/a <nil>\n/all/b <nil>\n" {
@@ -227,7 +227,7 @@ func TestBulkyNode(t *testing.T) {
 		parts = append(parts, &head, io.LimitReader(zeros{}, 1<<20))
 	}
 	var found []string
-	for w, err := range InArchive(Options{}, io.MultiReader(append(parts, bytes.NewReader(pack(t, "a"+state)))...)) {
+	for w, err := range NodesInArchive(Options{}, io.MultiReader(append(parts, bytes.NewReader(pack(t, "a"+state)))...)) {
 		if found = append(found, w.Root); err != nil {
 			t.Fatal(err)
 		}

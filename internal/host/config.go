@@ -104,7 +104,7 @@ func (r *reader) readConfigFile() {
 	case err == nil:
 	case presumed && r.Source.Line.Misspells("--config"):
 		return // the kubelet ends at that flag, and a gap would hide it
-	case presumed && Missing(err):
+	case presumed && IsMissing(err):
 		if installed := r.Kubelet.Version != "" || isDir(r.files, r.pathInRoot(r.Dir)); installed && r.opts.Flags == nil {
 			r.Gaps.Add(gap.Config, name, fmt.Errorf("there is no %s, and no unit says how the kubelet is configured", name))
 			return

@@ -35,7 +35,7 @@ func (r *reader) crossCheck() {
 		}
 	}
 	for _, check := range []func(){r.checkOmitted, r.checkGatedDropIns, r.checkMovedDir, r.checkVendorSettings, r.checkModel} {
-		if r.FilesOnly() == nil {
+		if r.FilesOnlyGap() == nil {
 			check()
 		}
 	}
@@ -99,8 +99,8 @@ func (r *reader) checkOmitted() {
 // missingSetting names what the flags or state files need and the configuration lacks; "": nothing.
 func (r *reader) missingSetting() string {
 	// A damaged file may have had any policy.
-	cpus := r.staticCPUState() != nil || r.Broken(startup.CPUManagerState)
-	memory := r.recordedMemoryPolicy() == config.MemoryPolicyStatic || r.Broken(startup.MemoryManagerState)
+	cpus := r.staticCPUState() != nil || r.IsBroken(startup.CPUManagerState)
+	memory := r.recordedMemoryPolicy() == config.MemoryPolicyStatic || r.IsBroken(startup.MemoryManagerState)
 	c := r.Configured
 	if r.Kubelet.Release != "" {
 		c = c.In(r.Kubelet.Release)
@@ -199,7 +199,7 @@ func (r *reader) foreignGates() []string {
 
 // checkVendorSettings adds a gap for a flag or gate that a vendor may have added.
 func (r *reader) checkVendorSettings() {
-	if !launch.Patched(r.Kubelet.Version) || r.isReleaseNamed() {
+	if !launch.IsVendorBuild(r.Kubelet.Version) || r.isReleaseNamed() {
 		return
 	}
 	var foreign []string
@@ -231,7 +231,7 @@ func (r *reader) mayBePatched() bool {
 	if r.Kubelet.Release == "" || r.isReleaseNamed() || r.Origin == node.Presumed {
 		return false
 	}
-	return launch.Patched(r.Kubelet.Version) || r.Vendor.AnyGate || !strictReservation.Has(r.Kubelet.Release)
+	return launch.IsVendorBuild(r.Kubelet.Version) || r.Vendor.AnyGate || !strictReservation.Has(r.Kubelet.Release)
 }
 
 // checkModel adds a gap where the simulation refuses what the real kubelet has accepted or

@@ -44,15 +44,15 @@ func (opts Options) isDefaultKubeletDir(dir string) bool {
 	return opts.absolutePath(dir) == node.StateDir
 }
 
-// OfFile returns the node that has the state file at path in its kubelet's directory,
+// NodeOfFile returns the node that has the state file at path in its kubelet's directory,
 // and the file's name in there; ok is false if there is none.
-func OfFile(opts Options, at string) (of Options, name string, ok bool) {
+func NodeOfFile(opts Options, at string) (of Options, name string, ok bool) {
 	dir, name, ok := strings.Cut(opts.absolutePath(at), node.StateDir+"/")
 	if !ok || kubelet.KindOfName(name) == "" {
 		return opts, "", false
 	}
 	if dir != "" {
-		opts.Root, _ = Reader(opts.Root, nil).Resolve(dir)
+		opts.Root, _ = NewFileReader(opts.Root, nil).Resolve(dir)
 		if opts.Root == "" {
 			return opts, "", false
 		}

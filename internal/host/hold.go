@@ -37,9 +37,9 @@ func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error
 	case strings.Contains(h.Name, "/var/log/pods/"):
 		held.Gap = errLog
 	case held.Priority == input.Essential:
-		held.Gap = input.Unfit(h, maxState)
+		held.Gap = input.GapIfUnreadable(h, maxState)
 	default:
-		held.Gap = input.Unfit(h, launch.MaxBinary)
+		held.Gap = input.GapIfUnreadable(h, launch.MaxBinary)
 	}
 	if held.Gap != "" {
 		return held, nil
@@ -58,7 +58,7 @@ func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error
 		if held.Priority == input.Preferred {
 			limit = maxState
 		}
-		held.Gap = input.Unfit(h, limit)
+		held.Gap = input.GapIfUnreadable(h, limit)
 		if held.Gap != "" {
 			return held, nil
 		}

@@ -103,7 +103,7 @@ type launchHost struct{ r *reader }
 
 func (h launchHost) Read(path string) ([]byte, error) {
 	files := *h.r.files
-	files.Limit, files.Halfway = config.MaxSize, nil
+	files.Limit, files.IsMidUpdate = config.MaxSize, nil
 	c, err := files.ReadFile(h.r.pathInRoot(path), nil)
 	if err != nil {
 		return nil, withoutPath(err)
@@ -174,7 +174,7 @@ func withoutPath(err error) error {
 	switch {
 	case !ok:
 		return err
-	case Missing(err) || e.Reason == input.DanglingLink:
+	case IsMissing(err) || e.Reason == input.DanglingLink:
 		return systemd.ErrMissing
 	}
 	return pathlessError{e}

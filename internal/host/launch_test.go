@@ -197,7 +197,7 @@ func TestLaunchGaps(t *testing.T) {
 			t.Errorf("%s: gaps %v, want one of the %s with %q", name, n.Gaps, tt.part, tt.says)
 		}
 	}
-	if g := readLayers(t, kubeadm).FilesOnly(); g != nil {
+	if g := readLayers(t, kubeadm).FilesOnlyGap(); g != nil {
 		t.Errorf("a copy that rightly lacks /etc/default/kubelet: %v", g.Err)
 	}
 }
@@ -220,7 +220,7 @@ func TestDeletedAtStart(t *testing.T) {
 		for _, d := range n.Deleted {
 			got = append(got, fmt.Sprint(strings.TrimSuffix(d.Name, "_manager_state"), " ", d.When))
 		}
-		if strings.Join(got, " ") != want || n.FilesOnly() != nil {
+		if strings.Join(got, " ") != want || n.FilesOnlyGap() != nil {
 			t.Errorf("%s deletes %q, want %q; gaps %v", hook, got, want, n.Gaps)
 		}
 	}

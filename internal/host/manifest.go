@@ -34,7 +34,7 @@ func (r *reader) readManifest() error {
 	if err != nil {
 		return fmt.Errorf("%s %w", manifestFile[1:], err)
 	}
-	r.Collected, r.facts, r.files.Tap, r.files.Halfway = true, m.Facts, &m.Index, nil
+	r.Collected, r.facts, r.files.Tap, r.files.IsMidUpdate = true, m.Facts, &m.Index, nil
 	for _, name := range m.Masked {
 		r.addNote("ckpt collect has masked possible secrets in %s", name)
 	}

@@ -101,7 +101,7 @@ func (opts Options) StatePath(snap *node.Snapshot, f kubelet.File) string {
 }
 
 func newReader(opts Options) (*reader, error) {
-	r := &reader{opts: opts, files: Reader(opts.Root, opts.Stdin)}
+	r := &reader{opts: opts, files: NewFileReader(opts.Root, opts.Stdin)}
 	if opts.Archive != nil {
 		r.files.Archive = opts.Archive
 		r.files.Limit = maxState
@@ -215,14 +215,14 @@ type reader struct {
 	pageSizesUnsure bool
 }
 
-// Reader reads files inside root as they are read of a node: a state file that is
+// NewFileReader reads files inside root as they are read of a node: a state file that is
 // between two writes is read again.
-func Reader(root string, stdin io.Reader) *input.Reader {
+func NewFileReader(root string, stdin io.Reader) *input.Reader {
 	r := &input.Reader{Root: root, Stdin: stdin, BackupMark: rewrite.BackupMark, BackupLog: rewrite.Log}
 	for _, f := range kubelet.Files() {
 		r.Known = append(r.Known, f.Name)
 	}
-	r.Halfway = func(path string, content []byte) bool {
+	r.IsMidUpdate = func(path string, content []byte) bool {
 		return startup.IsMidUpdate(path, content, func() string {
 			c, _ := r.ReadFile("/sys/devices/system/cpu/online", nil)
 			return strings.TrimSpace(string(c.Bytes))
@@ -259,7 +259,7 @@ func (r *reader) readNamed(path string) ([]byte, error) {
 		return readOutside(path, r.opts.Stdin)
 	}
 	c, err := r.files.ReadFile(path, nil)
-	notInside := Missing(err) || (r.Collected && input.IsGap(err))
+	notInside := IsMissing(err) || (r.Collected && input.IsGap(err))
 	if r.opts.Root == "" || !notInside {
 		return c.Bytes, err
 	}
@@ -285,8 +285,8 @@ func readOutside(path string, stdin io.Reader) ([]byte, error) {
 	return nil, nil
 }
 
-// Missing reports whether err says that there is no such file.
-func Missing(err error) bool {
+// IsMissing reports whether err says that there is no such file.
+func IsMissing(err error) bool {
 	var e *input.Error
 	return errors.As(err, &e) && (e.Reason == input.Missing || e.Reason == input.NotDirectory)
 }

@@ -200,7 +200,7 @@ func (opts Options) nodeDir() string {
 
 func (p *Places) nodesInArchive(at string) iter.Seq2[Options, error] {
 	if at == input.Stdin {
-		return InArchive(p.opts, p.stdin)
+		return NodesInArchive(p.opts, p.stdin)
 	}
 	return func(yield func(Options, error) bool) {
 		info, err := p.files.Stat(at)
@@ -213,7 +213,7 @@ func (p *Places) nodesInArchive(at string) iter.Seq2[Options, error] {
 			return
 		}
 		defer f.Close()
-		InArchive(p.opts, io.NewSectionReader(countingReader{f, p}, 0, info.Size()))(yield)
+		NodesInArchive(p.opts, io.NewSectionReader(countingReader{f, p}, 0, info.Size()))(yield)
 	}
 }
 

@@ -24,7 +24,7 @@ type nodeFiles struct{ *reader }
 
 func (n nodeFiles) Names(dir string) ([]string, error) {
 	names, err := n.files.Names(n.pathInRoot(dir))
-	if Missing(err) {
+	if IsMissing(err) {
 		err = running.ErrMissing
 	}
 	return names, err
@@ -32,7 +32,7 @@ func (n nodeFiles) Names(dir string) ([]string, error) {
 
 func (n nodeFiles) Read(file string) ([]byte, time.Time, error) {
 	c, err := n.files.ReadFile(n.pathInRoot(file), nil)
-	if Missing(err) {
+	if IsMissing(err) {
 		err = fmt.Errorf("%s %w", path.Base(file), running.ErrMissing)
 	}
 	return c.Bytes, c.Written, err
@@ -61,7 +61,7 @@ func (r *reader) readRunning(ctx context.Context) {
 	o := recordOrReplay(r, &r.facts.Pods, func() running.Observation { return r.observeSettledPods(ctx) })
 	r.Gaps = append(r.Gaps, r.gapsOf(o)...)
 	if o.Incomplete == "" {
-		r.Running = &startup.Running{Alive: o.Busy, Pods: o.Pods, Shared: o.Shared, Finished: o.Finished, Kubelet: r.Kubelet.Running,
+		r.Running = &startup.Running{Alive: o.Busy, Pods: o.Pods, Shared: o.Shared, Finished: o.Finished, KubeletRuns: r.Kubelet.Running,
 			MissingDevices: o.MissingDevices, At: o.At, Changed: o.Changed}
 		r.Running.ReconcilePeriod, _ = time.ParseDuration(r.Configured.CPUManagerReconcilePeriod) // else the default
 	}
@@ -86,7 +86,7 @@ func (r *reader) containerdDirs() []string {
 func (r *reader) observePods(ctx context.Context) running.Observation {
 	at := time.Now()
 	o := running.Read(running.Source{Files: nodeFiles{r}, StateDir: r.Dir, Containerd: r.containerdDirs(),
-		Ask: func(pods []string) ([]running.Record, error) { return r.askContainerd(ctx, pods) }})
+		QueryRuntime: func(pods []string) ([]running.Record, error) { return r.askContainerd(ctx, pods) }})
 	o.At = at
 	if !o.Busy {
 		return o
@@ -111,7 +111,7 @@ func (r *reader) missingDevices() (missing []string) {
 	_, noDev := r.files.Stat(r.pathInRoot("/dev/null"))
 	for _, e := range st.PodDeviceEntries {
 		for _, file := range holdings.DeviceFiles(e.AllocResp) {
-			if _, err := r.files.Lstat(r.pathInRoot(file)); Missing(err) && noDev == nil && (r.Live || len(r.listDir(path.Dir(file))) > 0) {
+			if _, err := r.files.Lstat(r.pathInRoot(file)); IsMissing(err) && noDev == nil && (r.Live || len(r.listDir(path.Dir(file))) > 0) {
 				missing = append(missing, file)
 			}
 		}
@@ -134,7 +134,7 @@ func (r *reader) gapsOf(o running.Observation) (gaps gap.List) {
 	if o.NoRecords != "" {
 		gaps.Add(gap.Runtime, "", errors.New(o.NoRecords))
 	}
-	recorded := sync.OnceValue(r.Recorded)
+	recorded := sync.OnceValue(r.RecordedAssignments)
 	for _, pod := range o.Pods {
 		if pod.Unknown == "" {
 			continue
@@ -170,7 +170,7 @@ func (r *reader) askContainerd(ctx context.Context, pods []string) ([]running.Re
 		}
 	}
 	for _, socket := range sockets {
-		if _, err := r.files.Stat(r.pathInRoot(socket)); Missing(err) || r.opts.Archive != nil {
+		if _, err := r.files.Stat(r.pathInRoot(socket)); IsMissing(err) || r.opts.Archive != nil {
 			continue
 		}
 		var records []running.Record

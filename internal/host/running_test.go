@@ -102,7 +102,7 @@ func TestMissingDeviceFile(t *testing.T) {
 		}
 		var got []string
 		n := snapshotAt(t, plant(t, files))
-		for _, m := range holdings.Compare(n.Recorded(), n.Running, cpuset.New()) {
+		for _, m := range holdings.Compare(n.RecordedAssignments(), n.Running, cpuset.New()) {
 			got = append(got, m.Pod+" "+m.DeviceFile)
 		}
 		if !slices.Equal(got, want) {

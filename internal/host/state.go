@@ -25,7 +25,7 @@ func (r *reader) readState() {
 			continue
 		}
 		blob, err := r.readFile(f.Path(in.RootDir))
-		if r.opts.Bare && Missing(err) { // copied without its directory
+		if r.opts.Bare && IsMissing(err) { // copied without its directory
 			blob, err = r.readFile(node.StateDir + "/" + path.Base(f.Name))
 		}
 		var e *input.Error
@@ -37,7 +37,7 @@ func (r *reader) readState() {
 			in.Files[name] = blob
 		case errors.As(err, &e) && e.Reason == input.Directory:
 			in.Directories[name] = true
-		case Missing(err), e != nil && e.Reason == input.DanglingLink:
+		case IsMissing(err), e != nil && e.Reason == input.DanglingLink:
 		default:
 			r.Gaps.Add(gap.StateFile, f.Path(in.RootDir), err)
 		}
@@ -92,7 +92,7 @@ func (r *reader) checkKubeletDir() {
 		unfit = "--root-dir is not an absolute path"
 	case err == nil, errors.As(err, &e) && e.Reason == input.NotDirectory:
 		unfit = fmt.Sprintf("%q is not a directory", r.Dir)
-	case Missing(err) && len(in.Files)+len(in.Directories) == 0 && !r.Gaps.Has(gap.StateFile):
+	case IsMissing(err) && len(in.Files)+len(in.Directories) == 0 && !r.Gaps.Has(gap.StateFile):
 		r.NoDir = true
 	}
 	if unfit != "" {

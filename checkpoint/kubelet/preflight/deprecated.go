@@ -117,7 +117,7 @@ func KnowsGate(release, name string) bool { return config.KnowsGate(release, nam
 // Ranges joins adjacent releases: 1.29–1.31, 1.34.
 //
 // Deprecated: A [Result] is about one release.
-func Ranges(releases []string) []string { return startup.Ranges(releases) }
+func Ranges(releases []string) []string { return startup.ReleaseRanges(releases) }
 
 // ShellWord quotes text as one word for a shell.
 //

@@ -58,7 +58,7 @@ func Verify(ctx context.Context, path string, o Options) (Result, error) {
 func verify(ctx context.Context, path string, o Options) (Result, error) {
 	release, known := host.ParseRelease(o.Release, host.Current, host.Next)
 	if o.Release != "" && !known {
-		return Result{}, fmt.Errorf("kubelet %q is not known, only %s", o.Release, strings.Join(startup.Ranges(Releases()), ", "))
+		return Result{}, fmt.Errorf("kubelet %q is not known, only %s", o.Release, strings.Join(startup.ReleaseRanges(Releases()), ", "))
 	}
 	for _, s := range o.Settings {
 		if !strings.Contains(s, "=") {
@@ -102,7 +102,7 @@ func findNode(ctx context.Context, path string) (host.Options, error) {
 	if found := host.FindPlaces(host.Options{}, nil, []string{path}); found != nil {
 		return found.Only(ctx)
 	}
-	f, err := host.Reader("", nil).Stat(path)
+	f, err := host.NewFileReader("", nil).Stat(path)
 	switch {
 	case err != nil:
 		return host.Options{}, err

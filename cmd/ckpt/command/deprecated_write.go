@@ -109,7 +109,7 @@ func (o *destination) writeFiles(cmd *cobra.Command, files []rewrite.File) error
 	if _, state := rewrite.KubeletDir(o.out); state {
 		return repair.Write(cmd.Context(), "", files)
 	}
-	return rewrite.Output(f)
+	return rewrite.WriteOutput(f)
 }
 
 // summary is what one of these commands has done. Scripts depend on its JSON fields.

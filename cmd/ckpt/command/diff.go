@@ -178,7 +178,7 @@ func nodeAt(cmd *cobra.Command, root, dir string) (host.Options, bool, error) {
 	} else if at != nil {
 		return *at, true, nil
 	}
-	r := host.Reader(root, nil)
+	r := host.NewFileReader(root, nil)
 	return host.Options{Root: path.Join(root, dir), Bare: true}, slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool {
 		_, err := r.ReadFile(path.Join(dir, f.Name), nil)
 		return err == nil

@@ -27,7 +27,7 @@ func (o *rootFlag) addFlags(cmd *cobra.Command) {
 }
 
 func (o *rootFlag) newReader(cmd *cobra.Command) *input.Reader {
-	return host.Reader(o.root, cmd.InOrStdin())
+	return host.NewFileReader(o.root, cmd.InOrStdin())
 }
 
 // readBytes returns the bytes of one file.

@@ -87,7 +87,7 @@ func TestReaderKnowsHalfOfAChange(t *testing.T) {
 		`{"policyName":"static","defaultCpuSet":"0-1","checksum":123}`:   false,
 		`{"policyName":"none","defaultCpuSet":"","checksum":1353318690}`: false,
 	} {
-		if got := r.Halfway("/var/lib/kubelet/cpu_manager_state", []byte(content)); got != want {
+		if got := r.IsMidUpdate("/var/lib/kubelet/cpu_manager_state", []byte(content)); got != want {
 			t.Errorf("%s: %t, want %t", content, got, want)
 		}
 	}

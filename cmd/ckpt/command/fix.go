@@ -84,7 +84,7 @@ func (o *fixOptions) run(cmd *cobra.Command, env Env, args []string) error {
 		return o.planAndApply(cmd, env, args)
 	}
 	o.yes = true
-	err := repair.Within(bootLimit, func() error { return o.planAndApply(cmd, env, nil) })
+	err := repair.RunWithTimeout(bootLimit, func() error { return o.planAndApply(cmd, env, nil) })
 	exit, hasCode := errors.AsType[*exitError](err)
 	onlyCode := hasCode && exit.err == nil
 	if err != nil && !onlyCode {
@@ -185,7 +185,7 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan,
 		if err != nil {
 			return plan, asUndecided(err)
 		}
-		if _, _, onNode := host.OfFile(host.Options{Root: o.root}, path); onNode && plan.Items[len(plan.Items)-1].Steps == nil {
+		if _, _, onNode := host.NodeOfFile(host.Options{Root: o.root}, path); onNode && plan.Items[len(plan.Items)-1].Steps == nil {
 			printNote(cmd, path+" was checked alone; without FILE, fix also adapts it to its node")
 		}
 	}

@@ -150,7 +150,7 @@ func parseNodeGates(list []string) (map[string]bool, error) {
 			return nil, fmt.Errorf("--gates: %q is not Name=true or Name=false", text)
 		}
 		if all := startup.Releases(); !slices.ContainsFunc(all, func(r string) bool { return config.KnowsGate(r, name) }) {
-			return nil, fmt.Errorf("--gates: no kubelet of %s has a gate %q", strings.Join(startup.Ranges(all), ", "), name)
+			return nil, fmt.Errorf("--gates: no kubelet of %s has a gate %q", strings.Join(startup.ReleaseRanges(all), ", "), name)
 		}
 		gates[name] = on
 	}

@@ -72,7 +72,7 @@ func TestArchiveGivesSameSnapshot(t *testing.T) {
 	for _, s := range effort.Sample(fakenode.Situations) {
 		dir := sharedTree(t, s)
 		var got []*node.Snapshot
-		for w, err := range host.InArchive(host.Options{}, packShuffled(t, dir, random)) {
+		for w, err := range host.NodesInArchive(host.Options{}, packShuffled(t, dir, random)) {
 			if err != nil {
 				t.Fatal(s.Title, err)
 			}

@@ -40,7 +40,7 @@ func (o *verifyOptions) withoutNode() bool {
 // readNodeOf returns the snapshot of a file's node, or nil, and whether that says more about the file
 // than its content does.
 func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, covers bool, err error) {
-	at, file, ok := host.OfFile(host.Options{Root: n.o.root}, name)
+	at, file, ok := host.NodeOfFile(host.Options{Root: n.o.root}, name)
 	if !ok || n.o.withoutNode() {
 		n.detached = n.detached || ok
 		return nil, false, nil
@@ -82,7 +82,7 @@ func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 	q := &fileFlags{releases: o.releases, gates: o.gates, policy: o.policy, kind: o.kind, containers: o.containers}
 	snap, covers, err := n.readNodeOf(paths[0])
 	elsewhere := func(name string) bool {
-		at, _, ok := host.OfFile(host.Options{Root: o.root}, name)
+		at, _, ok := host.NodeOfFile(host.Options{Root: o.root}, name)
 		return !ok || at.Root != n.where.Root
 	}
 	if !covers || slices.ContainsFunc(paths, elsewhere) {

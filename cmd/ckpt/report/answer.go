@@ -79,7 +79,7 @@ func (a *NodeAnswer) warningMessages() (texts []string) {
 	for _, f := range a.result.Warnings {
 		alike[f.Code]++
 		if alike[f.Code] <= maxAlike {
-			texts = append(texts, a.result.Named(f.Message))
+			texts = append(texts, a.result.WithPodNames(f.Message))
 		}
 	}
 	for _, code := range sortedKeys(alike) {

@@ -62,4 +62,6 @@ func (f *Fix) nodeAssessment() *assess.Fix {
 }
 
 // PlainEnv says that a node's file holds the environment variables of pods, and who can read it.
-func PlainEnv(n *node.Snapshot, copied bool) []kubelet.Finding { return assess.PlainEnv(n, copied) }
+func PlainEnv(n *node.Snapshot, copied bool) []kubelet.Finding {
+	return assess.PlainEnvFindings(n, copied)
+}

@@ -31,7 +31,7 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 		rows = append(rows, page.Row{Label: "note", Text: "not checked: " + text})
 	}
 	p := page.New(o.Width, o.Color)
-	kubelet := "kubelet " + strings.Join(startup.Ranges(f.Releases), ", ")
+	kubelet := "kubelet " + strings.Join(startup.ReleaseRanges(f.Releases), ", ")
 	name = cmp.Or(name, "the pod")
 	switch r := f.Rejection; f.Verdict {
 	case admission.Admitted:

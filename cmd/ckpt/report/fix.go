@@ -131,7 +131,7 @@ func (f *Fix) writeWithoutPlan(w io.Writer, node *assess.Fix, o Options) error {
 		if err := WriteNode(w, Text, AnswerOf(node.Before), o); err != nil {
 			return err
 		}
-		p.Rows(append(f.startHint(), labelledRows("note", node.WithoutCPUs()...)...)...)
+		p.Rows(append(f.startHint(), labelledRows("note", node.OfflineCPUNotes()...)...)...)
 	}
 	_, err := p.WriteTo(w)
 	return err
@@ -163,8 +163,8 @@ func (f *Fix) describeFiles(p *page.Page, add func(label, text string), node *as
 
 // addChangeRows adds the change to a node's file, its evidence, and the assignments that it drops.
 func (c *Fixed) addChangeRows(add func(label, text string), node *assess.Fix) {
-	add("change", c.File+": "+node.Before.Named(c.What()))
-	add("basis", node.Before.Named(c.Basis()))
+	add("change", c.File+": "+node.Before.WithPodNames(c.What()))
+	add("basis", node.Before.WithPodNames(c.Basis()))
 	if c.Lossy() {
 		for _, text := range node.Costs(&c.Change) {
 			add("cost", text)
@@ -173,7 +173,7 @@ func (c *Fixed) addChangeRows(add func(label, text string), node *assess.Fix) {
 	}
 	for _, h := range c.Loses {
 		if resources := describeAssignments(h); resources != "" {
-			add("note", node.Before.Named(h.Pod)+" had "+resources)
+			add("note", node.Before.WithPodNames(h.Pod)+" had "+resources)
 		}
 	}
 }
@@ -182,11 +182,11 @@ func (c *Fixed) addChangeRows(add func(label, text string), node *assess.Fix) {
 func (f *Fix) appendCosts(rows []page.Row, node *assess.Fix) []page.Row {
 	add := func(label, text string) { rows = append(rows, page.Row{Label: label, Text: text}) }
 	losses, prevention := node.Readmission()
-	for _, text := range append(node.Unsolved(), losses...) {
+	for _, text := range append(node.UnsolvedLosses(), losses...) {
 		rows = slices.DeleteFunc(rows, func(r page.Row) bool { return r.Text == text }) // it is no cause of this plan
 		add("cost", text)
 	}
-	if text := node.Before.Main.BeforeLoss(); text != "" && node.Plan.Lossy() {
+	if text := node.Before.Main.NoteBeforeLoss(); text != "" && node.Plan.Lossy() {
 		add("note", text)
 	}
 	for _, text := range prevention {

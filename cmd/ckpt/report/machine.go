@@ -23,7 +23,7 @@ type Machine struct {
 	Notes  []string // what was passed over
 }
 
-// MachineJSON writes the description that machine.ParseMachine reads.
+// MachineJSON writes the description that machine.Parse reads.
 func MachineJSON(w io.Writer, m Machine) error {
 	m.Nodes = notNil(m.Nodes)
 	b, err := json.MarshalIndent(m.Machine, "", "  ")

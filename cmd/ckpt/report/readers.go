@@ -48,14 +48,14 @@ func readersOf(answers []kubelet.Answer) readers {
 		}
 	}
 	for _, gates := range sortedKeys(gated) {
-		for _, releases := range startup.Ranges(gated[gates]) {
+		for _, releases := range startup.ReleaseRanges(gated[gates]) {
 			r.gated = append(r.gated, releases+" with "+gates)
 		}
 	}
 	for name, releases := range r.ignore {
-		r.ignore[name] = startup.Ranges(releases)
+		r.ignore[name] = startup.ReleaseRanges(releases)
 	}
-	r.accept, r.refuse = startup.Ranges(r.accept), startup.Ranges(r.refuse)
+	r.accept, r.refuse = startup.ReleaseRanges(r.accept), startup.ReleaseRanges(r.refuse)
 	return r
 }
 

@@ -122,7 +122,7 @@ func (a *NodeAnswer) groupReleases() (all []releaseGroup) {
 		}
 		j := &all[i]
 		j.releases = slices.Insert(j.releases, 0, t.Release)
-		j.subject = words.Plural(len(j.releases), "kubelet ", "kubelets ") + words.And(startup.Ranges(j.releases)...)
+		j.subject = words.Plural(len(j.releases), "kubelet ", "kubelets ") + words.And(startup.ReleaseRanges(j.releases)...)
 	}
 	if !a.OwnUnknown {
 		return all

@@ -61,15 +61,15 @@ const (
 
 // parseContainer reads a ListContainerMessage.
 func parseContainer(message []byte) (c running.Record, err error) {
-	err = unixgrpc.Fields(message, func(number protowire.Number, value []byte, _ uint64) error {
+	err = unixgrpc.ForEachField(message, func(number protowire.Number, value []byte, _ uint64) error {
 		if number != fieldContainer {
 			return nil
 		}
-		return unixgrpc.Fields(value, func(number protowire.Number, value []byte, _ uint64) error {
+		return unixgrpc.ForEachField(value, func(number protowire.Number, value []byte, _ uint64) error {
 			switch number {
 			case fieldLabels:
 				var pair [3]string // by field number: key, value
-				err := unixgrpc.Fields(value, func(number protowire.Number, value []byte, _ uint64) error {
+				err := unixgrpc.ForEachField(value, func(number protowire.Number, value []byte, _ uint64) error {
 					if number < 3 {
 						pair[number] = string(value)
 					}
@@ -80,7 +80,7 @@ func parseContainer(message []byte) (c running.Record, err error) {
 				}
 				return err
 			case fieldSpec:
-				return unixgrpc.Fields(value, func(number protowire.Number, value []byte, _ uint64) error {
+				return unixgrpc.ForEachField(value, func(number protowire.Number, value []byte, _ uint64) error {
 					if number == fieldAnyValue {
 						c.Spec = value
 					}
@@ -88,7 +88,7 @@ func parseContainer(message []byte) (c running.Record, err error) {
 				})
 			case fieldCreatedAt:
 				var at [3]int64 // by field number: seconds, nanoseconds
-				err := unixgrpc.Fields(value, func(number protowire.Number, _ []byte, n uint64) error {
+				err := unixgrpc.ForEachField(value, func(number protowire.Number, _ []byte, n uint64) error {
 					if number < 3 {
 						at[number] = int64(n)
 					}

@@ -100,7 +100,7 @@ func FuzzResponse(f *testing.F) {
 	f.Add(recorded(f))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		read := 0
-		err := unixgrpc.Messages(bytes.NewReader(body), func(message []byte) error {
+		err := unixgrpc.ForEachMessage(bytes.NewReader(body), func(message []byte) error {
 			read += 5 + len(message)
 			_, err := parseContainer(message)
 			return err

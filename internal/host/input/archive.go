@@ -114,9 +114,9 @@ func (a *Archive) Add(h *tar.Header, content Held) error {
 	return nil
 }
 
-// Unfit says why the content of a file should not be read; "": it may be. A few bytes of
+// GapIfUnreadable says why the content of a file should not be read; "": it may be. A few bytes of
 // an archive can stand for terabytes of sparse files.
-func Unfit(h *tar.Header, limit int64) Gap {
+func GapIfUnreadable(h *tar.Header, limit int64) Gap {
 	switch {
 	case h.Size > limit:
 		return Gap(tooLarge(limit))

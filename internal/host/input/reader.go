@@ -36,10 +36,10 @@ type Reader struct {
 	// BackupLog is the name of the file that lists the backups, and is treated as one of them.
 	BackupLog string
 
-	// Halfway reports whether content may have been read between two writes that belong
+	// IsMidUpdate reports whether content may have been read between two writes that belong
 	// together. The file is then read again until that is over, or until the content is
 	// half a second old: then its writer has stopped. Nil: no file is written in steps.
-	Halfway func(path string, content []byte) bool
+	IsMidUpdate func(path string, content []byte) bool
 
 	// Tap records what is read, or replays such a recording; nil: neither.
 	Tap Tap
@@ -79,7 +79,7 @@ func (r *Reader) ReadFile(path string, buf []byte) (Contents, error) {
 }
 
 func (r *Reader) isMidUpdate(path string, c Contents) bool {
-	return r.Halfway != nil && r.Archive == nil && r.isRecentlyWritten(c) && r.Halfway(path, c.Bytes)
+	return r.IsMidUpdate != nil && r.Archive == nil && r.isRecentlyWritten(c) && r.IsMidUpdate(path, c.Bytes)
 }
 
 // isRecentlyWritten reports whether a file was written so recently that its writer may not be done.

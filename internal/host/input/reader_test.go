@@ -271,7 +271,7 @@ func TestHalfway(t *testing.T) {
 			write(test.text)
 			asked := 0
 			r := &Reader{
-				Halfway: func(_ string, content []byte) bool {
+				IsMidUpdate: func(_ string, content []byte) bool {
 					if asked < len(test.later) {
 						write(test.later[asked])
 					}

@@ -24,9 +24,9 @@ var (
 	plainVersion   = regexp.MustCompile(`^v[\d.]+(-(alpha|beta|rc)\.\d+)?$`)
 )
 
-// Patched reports whether a version is that of a vendor's build, which may have flags and
+// IsVendorBuild reports whether a version is that of a vendor's build, which may have flags and
 // feature gates of its own.
-func Patched(version string) bool {
+func IsVendorBuild(version string) bool {
 	return version != "" && !plainVersion.MatchString(version) && !bundledVersion.MatchString(version)
 }
 

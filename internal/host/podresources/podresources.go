@@ -67,7 +67,7 @@ func parseAllocatable(message []byte) (map[string]map[string][]int, error) {
 
 // forEachValue calls do with every value of one field.
 func forEachValue(message []byte, field protowire.Number, do func(value []byte, n uint64) error) error {
-	return unixgrpc.Fields(message, func(number protowire.Number, value []byte, n uint64) error {
+	return unixgrpc.ForEachField(message, func(number protowire.Number, value []byte, n uint64) error {
 		if number != field {
 			return nil
 		}

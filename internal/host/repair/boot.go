@@ -9,8 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 )
 
-// Within runs work for which a kubelet waits. It returns within the limit even if work hangs or panics.
-func Within(limit time.Duration, work func() error) error {
+// RunWithTimeout runs work for which a kubelet waits. It returns within the limit even if work hangs or panics.
+func RunWithTimeout(limit time.Duration, work func() error) error {
 	done := make(chan error, 1)
 	go func() {
 		var err error

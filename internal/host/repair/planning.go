@@ -122,7 +122,7 @@ func ForFiles() Plan { return Plan{Scope: NamedFiles, Harm: errUnchecked} }
 
 // AddFile plans to undo the damage in a file, and to convert it for the release, if one is given.
 func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, releases []string) error {
-	if c := remedy.FindAlone(ctx, filepath.Base(path), blob, releases); c != nil {
+	if c := remedy.FindForFile(ctx, filepath.Base(path), blob, releases); c != nil {
 		c.File = path
 		if err := p.addChange(root, path, *c); err != nil {
 			return err
@@ -159,9 +159,9 @@ func Undo(w host.Options, only string) (p Plan, err error) {
 	}
 	dir := rewrite.Open(p.Dir)
 	dir.Root = w.Root
-	p.Files, err = dir.Last(only)
+	p.Files, err = dir.PlanUndo(only)
 	if err == nil && len(p.Files) == 0 {
-		p.Unlogged, err = dir.Unlogged(only)
+		p.Unlogged, err = dir.UnloggedBackups(only)
 	}
 	for _, f := range p.Files {
 		p.Items = append(p.Items, Item{Change: remedy.Change{File: filepath.Base(f.Path), New: f.New}, Path: f.Path})

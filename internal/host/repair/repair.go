@@ -282,7 +282,7 @@ func (j *Job) writeFiles(ctx context.Context) error {
 // checkNoKubeletRuns looks for a kubelet by its process and sockets, where there is no Service to ask.
 func (j *Job) checkNoKubeletRuns(ctx context.Context) error {
 	for _, f := range j.Plan.Files {
-		err := rewrite.Stopped(ctx, j.Root, f.Path, func() { j.Progress("any restart of the failed kubelet") })
+		err := rewrite.CheckStopped(ctx, j.Root, f.Path, func() { j.Progress("any restart of the failed kubelet") })
 		if err == nil {
 			continue
 		}

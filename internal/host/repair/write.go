@@ -37,7 +37,7 @@ func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
 		return err
 	}
 	if ofKubelet && j.Service == nil {
-		if err := rewrite.Stopped(ctx, root, filepath.Join(dir, startup.CPUManagerState), func() {}); err != nil {
+		if err := rewrite.CheckStopped(ctx, root, filepath.Join(dir, startup.CPUManagerState), func() {}); err != nil {
 			return fmt.Errorf("%w; nothing was written", err)
 		}
 	}

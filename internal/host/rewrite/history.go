@@ -9,10 +9,10 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
-// Unlogged returns the newest backup, by the path of its file, if the log does not list it and
+// UnloggedBackups returns the newest backup, by the path of its file, if the log does not list it and
 // it differs from the file. The first release of ckpt kept no log. Only one file counts if its
 // path is given.
-func (d *Dir) Unlogged(only string) (map[string]string, error) {
+func (d *Dir) UnloggedBackups(only string) (map[string]string, error) {
 	entries, err := d.readLog()
 	if err != nil {
 		return nil, err

@@ -187,9 +187,9 @@ func (d *Dir) replaceFile(f *File) error {
 	return err
 }
 
-// Output writes a file that a person has named for a result, and resolves its path. It keeps a
+// WriteOutput writes a file that a person has named for a result, and resolves its path. It keeps a
 // backup as Replace does, but no log.
-func Output(f *File) (err error) {
+func WriteOutput(f *File) (err error) {
 	f.Path, err = new(input.Reader).Resolve(f.Path)
 	if err != nil {
 		return err
@@ -242,10 +242,10 @@ func (d *Dir) rollBack(files []File) (err error) {
 	return err
 }
 
-// Last returns the files of the last change that is not undone, as they are now and as
+// PlanUndo returns the files of the last change that is not undone, as they are now and as
 // they were; none if there is no such change. It fails if one of them has changed since.
 // Only one file counts if its path is given.
-func (d *Dir) Last(only string) ([]File, error) {
+func (d *Dir) PlanUndo(only string) ([]File, error) {
 	entries, err := d.readLog()
 	if err != nil {
 		return nil, err

@@ -54,7 +54,7 @@ func TestReplaceAndUndo(t *testing.T) {
 			t.Errorf("backup %s", f.Backup)
 		}
 	}
-	last, err := d.Last("")
+	last, err := d.PlanUndo("")
 	if err != nil || len(last) != 2 {
 		t.Fatal(last, err)
 	}
@@ -103,7 +103,7 @@ func TestMakeAndUndo(t *testing.T) {
 	if got, err := os.ReadFile(lost.Path); string(got) != "new" {
 		t.Error(string(got), err)
 	}
-	last, err := d.Last("")
+	last, err := d.PlanUndo("")
 	if err == nil {
 		err = d.Replace(last)
 	}
@@ -111,7 +111,7 @@ func TestMakeAndUndo(t *testing.T) {
 		t.Error("not undone", err)
 	}
 	check(t, files[0].Path, "old")
-	if last, err := d.Last(""); last != nil || err != nil {
+	if last, err := d.PlanUndo(""); last != nil || err != nil {
 		t.Error(last, err)
 	}
 }
@@ -125,14 +125,14 @@ func TestChangedSince(t *testing.T) {
 	}
 	check(t, files[0].Path, "old")
 	check(t, files[1].Path, "old")
-	if last, err := d.Last(""); last != nil || err != nil {
+	if last, err := d.PlanUndo(""); last != nil || err != nil {
 		t.Error("undoes what was not done", last, err)
 	}
 	files[1].Old = []byte("old")
 	if err := errors.Join(d.Replace(files), os.WriteFile(files[0].Path, []byte("newer"), 0o640)); err != nil {
 		t.Fatal(err)
 	}
-	if last, err := d.Last(""); err == nil || !strings.Contains(err.Error(), "nothing was undone") {
+	if last, err := d.PlanUndo(""); err == nil || !strings.Contains(err.Error(), "nothing was undone") {
 		t.Error(last, err)
 	}
 }
@@ -197,7 +197,7 @@ func TestCrashAnywhere(t *testing.T) {
 			t.Fatal("not completed")
 		}
 		for range 2 {
-			last, err := d.Last("")
+			last, err := d.PlanUndo("")
 			if err == nil {
 				err = d.Replace(last)
 			}

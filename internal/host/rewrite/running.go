@@ -22,10 +22,10 @@ import (
 // 10 seconds, as kubeadm installs it, and it needs a few more.
 var restartDelay = 20 * time.Second
 
-// Stopped returns an error if path is a state file of a kubelet that runs or is about to be
+// CheckStopped returns an error if path is a state file of a kubelet that runs or is about to be
 // restarted, or if that cannot be determined. After a recent failure of the kubelet it waits to
 // see whether a restart follows, and calls waits meanwhile.
-func Stopped(ctx context.Context, root, path string, waits func()) error {
+func CheckStopped(ctx context.Context, root, path string, waits func()) error {
 	dir, ok := KubeletDir(path)
 	if !ok {
 		return nil

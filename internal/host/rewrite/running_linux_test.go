@@ -88,7 +88,7 @@ func TestStopped(t *testing.T) {
 						do(t)
 					}
 				})
-				err := Stopped(waited{t.Context(), once}, "", filepath.Join(dir, test.file), func() {})
+				err := CheckStopped(waited{t.Context(), once}, "", filepath.Join(dir, test.file), func() {})
 				if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
 					t.Errorf("got %v, want %q", err, test.want)
 				}
@@ -107,13 +107,13 @@ func TestStoppedWaits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := Stopped(t.Context(), "", "cpu_manager_state", func() {}); err != nil || time.Since(socket.ModTime()) < restartDelay {
+	if err := CheckStopped(t.Context(), "", "cpu_manager_state", func() {}); err != nil || time.Since(socket.ModTime()) < restartDelay {
 		t.Errorf("%v after %v", err, time.Since(socket.ModTime()))
 	}
 	restartDelay = time.Hour
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := Stopped(ctx, "", "cpu_manager_state", func() {}); err != context.Canceled {
+	if err := CheckStopped(ctx, "", "cpu_manager_state", func() {}); err != context.Canceled {
 		t.Errorf("interrupted: %v", err)
 	}
 }
@@ -132,7 +132,7 @@ func TestSocketsStayInRoot(t *testing.T) {
 			listen(t, "kubelet.sock")
 		}
 		ready, _ := Kubelet{root, root + "/k"}.Ready()
-		err := Stopped(t.Context(), root, root+"/k/cpu_manager_state", func() {})
+		err := CheckStopped(t.Context(), root, root+"/k/cpu_manager_state", func() {})
 		if ready != want || Listens(root, "/k") != want || (err != nil) != want {
 			t.Errorf("socket in the root: %v; ready: %v, %v", want, ready, err)
 		}
@@ -184,15 +184,15 @@ func TestProcess(t *testing.T) {
 	if _, err := out.Read(make([]byte, 1)); err != nil { // it runs
 		t.Fatal(err)
 	}
-	if err := Stopped(t.Context(), "", filepath.Join(dir, "cpu_manager_state"), func() {}); err == nil || !strings.Contains(err.Error(), "a kubelet runs (process ") {
+	if err := CheckStopped(t.Context(), "", filepath.Join(dir, "cpu_manager_state"), func() {}); err == nil || !strings.Contains(err.Error(), "a kubelet runs (process ") {
 		t.Errorf("got %v", err)
 	}
-	if err := Stopped(t.Context(), "", filepath.Join(other, "cpu_manager_state"), func() {}); err != nil {
+	if err := CheckStopped(t.Context(), "", filepath.Join(other, "cpu_manager_state"), func() {}); err != nil {
 		t.Errorf("of another directory: %v", err)
 	}
 	end.Close()
 	_ = run.Wait() // read has found the end
-	if err := Stopped(t.Context(), "", filepath.Join(dir, "cpu_manager_state"), func() {}); err != nil {
+	if err := CheckStopped(t.Context(), "", filepath.Join(dir, "cpu_manager_state"), func() {}); err != nil {
 		t.Errorf("after it: %v", err)
 	}
 }

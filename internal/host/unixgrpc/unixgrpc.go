@@ -59,14 +59,14 @@ func Call(ctx context.Context, socket, method string, metadata map[string]string
 	if resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("HTTP status %d", resp.StatusCode)
 	}
-	if err := Messages(resp.Body, receive); err != nil {
+	if err := ForEachMessage(resp.Body, receive); err != nil {
 		return err
 	}
 	return statusError(resp)
 }
 
-// Messages splits a gRPC body. A message is valid only during the call of receive.
-func Messages(body io.Reader, receive func(message []byte) error) error {
+// ForEachMessage splits a gRPC body. A message is valid only during the call of receive.
+func ForEachMessage(body io.Reader, receive func(message []byte) error) error {
 	var head [5]byte
 	var message bytes.Buffer
 	for {
@@ -109,9 +109,9 @@ func statusError(resp *http.Response) error {
 	return fmt.Errorf("status %s: %.200q", codes[code], text)
 }
 
-// Fields calls do with the fields of a message: those with a length as bytes, and
+// ForEachField calls do with the fields of a message: those with a length as bytes, and
 // numbers as such.
-func Fields(message []byte, do func(number protowire.Number, value []byte, n uint64) error) error {
+func ForEachField(message []byte, do func(number protowire.Number, value []byte, n uint64) error) error {
 	for len(message) > 0 {
 		number, kind, size := protowire.ConsumeTag(message)
 		if size < 0 {

@@ -95,7 +95,7 @@ type container struct {
 }
 
 // isGuaranteed reports whether requirements are those of the QoS class Guaranteed.
-func isGuaranteed(r kubelet.Requirements) bool { return holdings.Burstable(r) == "" }
+func isGuaranteed(r kubelet.Requirements) bool { return holdings.FirstNonGuaranteedResource(r) == "" }
 
 // peakNeed is the most that the pod's containers need at one time. An init container runs
 // beside the sidecars before it.

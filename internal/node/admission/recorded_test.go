@@ -153,7 +153,7 @@ func (r *recording) check(t *testing.T, out Outcome, evidence string) {
 	for _, c := range r.Containers {
 		hurt := r.reason(c.Pod) != "" || slices.Contains(r.Moved, c.Pod)
 		i := slices.IndexFunc(out.Losses, func(l Loss) bool { return l.Pod == c.Pod })
-		unknown := slices.ContainsFunc(out.Unknown, func(d Doubt) bool { return cmp.Or(d.Pod, c.Pod) == c.Pod })
+		unknown := slices.ContainsFunc(out.Unknown, func(d UnknownOutcome) bool { return cmp.Or(d.Pod, c.Pod) == c.Pod })
 		if hurt && i < 0 && !unknown {
 			t.Errorf("%s, %s: false all-clear for %s: %v", r.Name, evidence, c.Pod, r.Rejected[c.Pod])
 		} else if !hurt && i >= 0 && out.Losses[i].Certain {

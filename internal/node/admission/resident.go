@@ -60,7 +60,7 @@ func (k *Kubelet) readPods(q *startup.Input, pods residents, fresh bool) {
 			pods.getOrAdd(uid).allocated = pod
 		}
 	}
-	k.podsKnown = q.Running.Complete()
+	k.podsKnown = q.Running.ListsAllPods()
 	if k.podsKnown {
 		for i, pod := range q.Running.Pods {
 			r := pods.getOrAdd(pod.UID)

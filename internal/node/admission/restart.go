@@ -15,7 +15,7 @@ import (
 type Outcome struct {
 	Losses []Loss // by UID
 	// Unknown are the pods for which the evidence does not decide the outcome.
-	Unknown []Doubt
+	Unknown []UnknownOutcome
 	// Placeholders are memory entries of zero bytes that prevent the losses with the cause
 	// InitMemory: a kubelet reserves nothing for a container that has an entry.
 	Placeholders kubelet.ContainerMemory
@@ -30,8 +30,8 @@ type Loss struct {
 	Certain bool `json:"certain"`
 }
 
-// Doubt says why the outcome for a pod is unknown. Without a Pod it is about all.
-type Doubt struct{ Pod, Why string }
+// UnknownOutcome says why the outcome for a pod is unknown. Without a Pod it is about all.
+type UnknownOutcome struct{ Pod, Why string }
 
 // Restart admits all pods again, as a kubelet does at each start. Until it has seen them
 // all, it releases nothing: neither of pods that are gone nor of those that it rejects.
@@ -47,7 +47,7 @@ func (k *Kubelet) Restart() (out Outcome) {
 		k.checkUnrecordedMemory(pods, trials)
 	}
 	if k.err != nil {
-		return Outcome{Unknown: []Doubt{{Why: k.err.Error()}}}
+		return Outcome{Unknown: []UnknownOutcome{{Why: k.err.Error()}}}
 	}
 	k.checkTotals(trials)
 	for _, t := range trials {
@@ -57,7 +57,7 @@ func (k *Kubelet) Restart() (out Outcome) {
 		case why != "" && losesPodLevelCPUs:
 			out.Losses = append(out.Losses, Loss{Pod: t.uid, Certain: true}) // the file alone shows that much
 		case why != "":
-			out.Unknown = append(out.Unknown, Doubt{t.uid, why})
+			out.Unknown = append(out.Unknown, UnknownOutcome{t.uid, why})
 		case t.isRejectedOrMoved() && t.isRunning():
 			certain := !t.kept && (t.rejection == nil || !t.moved) // all simulated restarts end alike
 			out.Losses = append(out.Losses, Loss{t.uid, t.rejection, certain})

@@ -137,7 +137,7 @@ func (s *Scenario) fixAction(p problem.Problem) Action {
 	case own == "" && !s.Planned && s.Copied && s.lacksLiveEvidence(): // a copy may lack the kubelet, which the node has
 	case len(s.Node.Releases) > 0 && s.Start.Release != own:
 		flags = " --kubelet " + s.Start.Release
-	case own == "" && !(restores && s.Node.Broken(p.File)):
+	case own == "" && !(restores && s.Node.IsBroken(p.File)):
 		flags = " --kubelet RELEASE"
 	}
 	where := ""

@@ -35,11 +35,11 @@ type Advice struct {
 
 // adviceFor says what to do about a problem, by the newest release that has it.
 func (r *Result) adviceFor(o *occurrence) Advice {
-	ad := Advice{Code: o.Code, Path: o.OwnPath(), Releases: o.releaseNames(), Instead: []string{}, Lost: []startup.Holder{}}
+	ad := Advice{Code: o.Code, Path: o.DistinguishingPath(), Releases: o.releaseNames(), Instead: []string{}, Lost: []startup.Holder{}}
 	a := o.answers[len(o.answers)-1]
 	actions := a.Actions // which also solve a problem that follows from another
 	for _, p := range a.Problems {
-		if p.Code == o.Code && p.File == o.File && p.OwnPath() == ad.Path {
+		if p.Code == o.Code && p.File == o.File && p.DistinguishingPath() == ad.Path {
 			actions = p.Actions
 			if p.note != "" {
 				ad.Instead = []string{p.note}

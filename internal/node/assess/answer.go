@@ -70,7 +70,7 @@ func (p *Problem) Affected() (uids []string) {
 // checks find the problems and warnings of a simulated start. A new problem also needs a case
 // in describe; a warning needs only its finding.
 var checks = []func(*Scenario) []problem.Problem{
-	func(s *Scenario) []problem.Problem { return problem.Problems(s.Node.Input, s.Start) },
+	func(s *Scenario) []problem.Problem { return problem.Find(s.Node.Input, s.Start) },
 	(*Scenario).findRejectedPods,
 	(*Scenario).findDisabledManagers,
 	(*Scenario).findUnsupportedPodLevel,
@@ -91,7 +91,7 @@ func (s *Scenario) findProblems() (found []problem.Problem) {
 		return found
 	}
 	return slices.DeleteFunc(slices.Clone(found), func(p problem.Problem) bool {
-		followsFromP := func(own problem.Problem) bool { return own.File == s.File && own.Follows(p) }
+		followsFromP := func(own problem.Problem) bool { return own.File == s.File && own.FollowsFrom(p) }
 		return p.File != s.File && !slices.ContainsFunc(found, followsFromP)
 	})
 }
@@ -180,9 +180,9 @@ func (a *Answer) AdvisesFix() bool {
 	return slices.ContainsFunc(a.Actions, func(do Action) bool { return do.Kind == RunFix })
 }
 
-// BeforeLoss says what to rule out before a loss is accepted, or is empty. A misspelt policy
+// NoteBeforeLoss says what to rule out before a loss is accepted, or is empty. A misspelt policy
 // field turns its manager off, and assignments can then be neither kept nor rebuilt.
-func (a *Answer) BeforeLoss() string {
+func (a *Answer) NoteBeforeLoss() string {
 	if slices.ContainsFunc(a.found, func(p problem.Problem) bool { return p.Code == finding.FieldsIgnored.Code }) {
 		return "the configuration has unknown fields: if one is misspelt, correct it first, which may avoid this loss"
 	}

@@ -154,7 +154,7 @@ func (s *Scenario) describeArgument(p problem.Problem) Problem {
 	where, file := s.persistentLocation(config.Place{Flag: cmp.Or(p.Arg, p.Field)})
 	if p.Arg != "" {
 		d, do = Problem{headline: "its command line is not valid", cause: p.Text}, "correct or remove that argument"
-	} else if meant := config.MeantFlag(s.Start.Release, p.Field); meant != "" {
+	} else if meant := config.SuggestFlag(s.Start.Release, p.Field); meant != "" {
 		do = "change " + p.Field + " to " + meant
 	}
 	d.Actions = []Action{{Kind: CorrectConfig, File: file, Text: "in " + where + " " + do}}

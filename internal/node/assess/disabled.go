@@ -73,7 +73,7 @@ func (s *Scenario) disabledGap(found []problem.Problem) *gap.Gap {
 func (s *Scenario) mayRun(h startup.Holder) bool {
 	r := s.Node.Running
 	is := func(p running.Pod) bool { return p.UID == h.Pod }
-	return !r.Complete() || slices.ContainsFunc(r.Pods, is) || slices.ContainsFunc(r.Shared, is)
+	return !r.ListsAllPods() || slices.ContainsFunc(r.Pods, is) || slices.ContainsFunc(r.Shared, is)
 }
 
 func (s *Scenario) describeDisabled(p problem.Problem) Problem {

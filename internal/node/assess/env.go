@@ -12,10 +12,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// PlainEnv says that a node's file holds the environment variables of pods, and who can read
+// PlainEnvFindings says that a node's file holds the environment variables of pods, and who can read
 // it; nothing if it holds none. The mode of a copy says nothing about the node, unless
 // ckpt collect has made it.
-func PlainEnv(n *node.Snapshot, copied bool) []kubelet.Finding {
+func PlainEnvFindings(n *node.Snapshot, copied bool) []kubelet.Finding {
 	const file = startup.AllocatedPods
 	state, _ := n.Input.Content(file).(*kubelet.AllocatedState)
 	if state == nil {

@@ -37,7 +37,7 @@ func (r *Result) mergeProblems() (all []*occurrence) {
 	for i := range r.Answers {
 		a, seen := &r.Answers[i], map[[3]string]int{}
 		for _, p := range a.found {
-			key := [3]string{p.Code, p.File, p.OwnPath()}
+			key := [3]string{p.Code, p.File, p.DistinguishingPath()}
 			seen[key]++
 			if seen[key] > len(byKey[key]) {
 				all = append(all, &occurrence{Problem: p})
@@ -80,8 +80,8 @@ func (r *Result) buildReport(q startup.Input, starts []startup.Result) {
 	for _, f := range problem.FileWarnings(q, starts, r.Options.File) {
 		r.addFinding(f, !slices.ContainsFunc(r.Main.Problems, func(p Problem) bool { return p.Code == f.Code }))
 	}
-	if len(starts) == 1 && q.FilesOnly() == nil {
-		r.Findings = append(r.Findings, q.Announced(starts[0].Release)...)
+	if len(starts) == 1 && q.FilesOnlyGap() == nil {
+		r.Findings = append(r.Findings, q.AnnouncedRefusals(starts[0].Release)...)
 	}
 	r.reportMismatches()
 	for _, a := range r.Answers {
@@ -133,7 +133,7 @@ func (r *Result) reportSnapshot() {
 	if snap.StrayPods {
 		r.addFinding(finding.StrayPods.At(snap.Dir, snap.Dir), true)
 	}
-	for _, f := range PlainEnv(snap, r.Options.Copied) {
+	for _, f := range PlainEnvFindings(snap, r.Options.Copied) {
 		r.addFinding(f, true)
 		if f.Severity == kubelet.SeverityInfo {
 			r.Notes = append(r.Notes, f.Message)
@@ -157,4 +157,6 @@ func (r *Result) Uncollected() bool {
 // UncollectedNote is the note for such a report.
 const UncollectedNote = "the files for devices and pod resources were not checked: sos does not collect them"
 
-func releaseRanges(releases []string) string { return strings.Join(startup.Ranges(releases), ", ") }
+func releaseRanges(releases []string) string {
+	return strings.Join(startup.ReleaseRanges(releases), ", ")
+}

@@ -71,13 +71,13 @@ func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	if len(plan.Changes) == 0 {
 		return f, nil
 	}
-	after, err := evaluate(s.withFiles(plan.Question.Files, plan.After).Node, before.Options, s.Find)
+	after, err := evaluate(s.withFiles(plan.Input.Files, plan.After).Node, before.Options, s.Find)
 	if err != nil {
 		return nil, err
 	}
 	f.After = after
 	a := after.Main
-	onlyAcceptedLosses := plan.Lossy() && !a.Stops && a.Start.Starts && f.Unsolved() == nil
+	onlyAcceptedLosses := plan.Lossy() && !a.Stops && a.Start.Starts && f.UnsolvedLosses() == nil
 	if onlyAcceptedLosses {
 		*a = Answer{Release: a.Release, Start: a.Start, Wording: Wording{Sentence: " will start."}, scenario: a.scenario}
 		f.After.Outcome, f.After.Warnings = Good, nil
@@ -85,8 +85,8 @@ func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	return f, nil
 }
 
-// Unsolved says what the start takes from pods apart from [Fix.Costs] and [Fix.Readmission].
-func (f *Fix) Unsolved() (losses []string) {
+// UnsolvedLosses says what the start takes from pods apart from [Fix.Costs] and [Fix.Readmission].
+func (f *Fix) UnsolvedLosses() (losses []string) {
 	if f.After.Main.Stops {
 		return nil
 	}
@@ -131,9 +131,9 @@ func (f *Fix) Undecided() error {
 // Costs says what a change takes from running pods.
 func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainScenario().costsOf(c) }
 
-// WithoutCPUs returns the way out, and its costs, if the advice is to bring CPUs of pods online
+// OfflineCPUNotes returns the way out, and its costs, if the advice is to bring CPUs of pods online
 // and that may be impossible.
-func (f *Fix) WithoutCPUs() (notes []string) {
+func (f *Fix) OfflineCPUNotes() (notes []string) {
 	offline := slices.ContainsFunc(f.Before.Main.Actions, func(a Action) bool { return a.Kind == OnlineCPUs })
 	c := f.Plan.Change(startup.CPUManagerState)
 	if c == nil || !c.Lossy() || !f.Plan.After.Starts || !offline {
@@ -149,8 +149,8 @@ func (f *Fix) WithoutCPUs() (notes []string) {
 	return append(notes, "to accept that: "+f.Before.mainScenario().fixAction(problem.Problem{}).allowingLoss().Text)
 }
 
-// Named replaces the UIDs of pods in a text with their names, except where it quotes a file.
-func (r *Result) Named(text string) string { return withPodNames(r.Snapshot, text) }
+// WithPodNames replaces the UIDs of pods in a text with their names, except where it quotes a file.
+func (r *Result) WithPodNames(text string) string { return withPodNames(r.Snapshot, text) }
 
 func withPodNames(snap *node.Snapshot, text string) string {
 	var pairs []string

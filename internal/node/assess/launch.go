@@ -33,7 +33,7 @@ func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 			}
 			delete(then.Files, d.Name)
 		// Such scripts exist to delete a file that no longer fits.
-		case d.When == node.Maybe && !snap.Broken(d.Name) && refusalCode(snap, d.Name) != "":
+		case d.When == node.Maybe && !snap.IsBroken(d.Name) && refusalCode(snap, d.Name) != "":
 			why := fmt.Errorf("it would refuse %s (%s), but %s may delete that first", d.Name, refusalCode(snap, d.Name), deletedBy(d))
 			then.Gaps.Add(gap.StateFile, d.Name, why)
 			delete(then.Files, d.Name)
@@ -48,7 +48,7 @@ func refusalCode(snap *node.Snapshot, file string) string {
 	q.Releases = releasesToSimulate(snap)
 	starts, _ := startup.Start(q) // evaluate reports the error
 	for _, start := range slices.Backward(starts) {
-		for _, p := range problem.Problems(q, start) {
+		for _, p := range problem.Find(q, start) {
 			if p.Stops && p.File == file {
 				return p.Code
 			}
@@ -105,7 +105,7 @@ func (s *Scenario) addDeletion(found []problem.Problem, file string) []problem.P
 		}
 	}
 	p.Finding = finding.FileDeleted.At(file, deletedBy(deletion), verb, file)
-	mayHidePods := certain && s.filesBeforeDeletion().Broken(file) && !s.Node.Running.HasRunningPods() && s.mayAssignIn(file)
+	mayHidePods := certain && s.filesBeforeDeletion().IsBroken(file) && !s.Node.Running.HasRunningPods() && s.mayAssignIn(file)
 	hurtsPods := len(p.Pods) > 0 || mayHidePods
 	p.Warning = !hurtsPods || s.Node.Running.Idle()
 	canHurtLater := s.mayAssignIn(file) && deletion.When != node.OnPolicyChange
@@ -139,7 +139,7 @@ func (s *Scenario) filesBeforeDeletion() *startup.Input {
 // mayAssignIn reports whether this kubelet may record assignments in a file.
 func (s *Scenario) mayAssignIn(file string) bool {
 	_, hasPolicy := pinningPolicies[file]
-	return s.Node.FilesOnly() != nil || !hasPolicy || s.isStatic(file)
+	return s.Node.FilesOnlyGap() != nil || !hasPolicy || s.isStatic(file)
 }
 
 func (s *Scenario) describeDeleted(p problem.Problem) Problem {
@@ -158,7 +158,7 @@ func (s *Scenario) describeDeleted(p problem.Problem) Problem {
 		text += ", and run sudo systemctl daemon-reload"
 	}
 	d.Actions = []Action{{Kind: Manual, File: deletion.File, Text: text}}
-	if s.Node.Discarded[p.File] == nil || s.filesBeforeDeletion().Broken(p.File) {
+	if s.Node.Discarded[p.File] == nil || s.filesBeforeDeletion().IsBroken(p.File) {
 		d.Actions = append(d.Actions, s.fixAction(p))
 	}
 	return d
@@ -179,7 +179,7 @@ func (s *Scenario) describeMasked() Problem {
 // launchNotes say what is assumed about the kubelet's command line.
 func launchNotes(snap *node.Snapshot) []string {
 	switch {
-	case snap.FilesOnly() != nil:
+	case snap.FilesOnlyGap() != nil:
 	case snap.Origin == node.FromProcess:
 		return []string{"the flags are those of the running kubelet: no service that starts it was found"}
 	case len(snap.Omitted) > 0:

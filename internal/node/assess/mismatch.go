@@ -32,8 +32,8 @@ func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 	if !snap.Gaps.Has(gap.Machine) {
 		online = cpuset.New(snap.Machine.Online()...)
 	}
-	recorded := snap.Recorded()
-	recorded.RequestsUnknown = snap.Gaps.File(startup.AllocatedPods) != nil || snap.Broken(startup.AllocatedPods)
+	recorded := snap.RecordedAssignments()
+	recorded.RequestsUnknown = snap.Gaps.File(startup.AllocatedPods) != nil || snap.IsBroken(startup.AllocatedPods)
 	s := Scenario{Node: snap}
 	for _, m := range holdings.Compare(recorded, snap.Running, online) {
 		if worded := s.wordMismatch(m); file == "" || worded.File == file {

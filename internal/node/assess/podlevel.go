@@ -32,11 +32,11 @@ func (s *Scenario) findUnsupportedPodLevel() []problem.Problem {
 		r, pod := requests[uid], startup.Holder{Pod: uid}
 		recorded := r.PodLevelResources != nil && len(r.PodLevelResources.Requests)+len(r.PodLevelResources.Limits) > 0
 		// Up to 1.35 they are not recorded, and show only if they alone make a pod Guaranteed.
-		inferred := !recorded && !holdings.Guaranteed(r) && s.runsAsGuaranteed(uid)
+		inferred := !recorded && !holdings.IsGuaranteed(r) && s.runsAsGuaranteed(uid)
 		switch {
 		case !recorded && !inferred, !s.mayRun(pod):
 		case recorded && s.Start.Reads(file): // the file's check or admission reports it
-		case !enabled, memory.Entries[uid] == nil && (inferred || holdings.Guaranteed(r)) && lacksMemoryRequest(r):
+		case !enabled, memory.Entries[uid] == nil && (inferred || holdings.IsGuaranteed(r)) && lacksMemoryRequest(r):
 			pods = append(pods, pod)
 		}
 	}

@@ -40,7 +40,7 @@ func (s *Scenario) isStatic(file string) bool {
 func (s *Scenario) isPolicyUnrecorded(file string) bool {
 	n := s.Node
 	_, discarded := n.Discarded[file] // what that file says is checked with the launch
-	return s.policyOf(file, &n.Config) == pinningPolicies[file].off && n.Only == "" && n.FilesOnly() == nil && !discarded &&
+	return s.policyOf(file, &n.Config) == pinningPolicies[file].off && n.Only == "" && n.FilesOnlyGap() == nil && !discarded &&
 		s.Start.Reads(file) && n.Gaps.File(file) == nil && n.Content(file) == nil
 }
 
@@ -68,7 +68,7 @@ func (s *Scenario) pinnedPods(file string) (pods []startup.Holder) {
 		return nil
 	}
 	all := cpuset.New(q.Machine.Online()...) // which an unpinned container inherits with cgroup v1
-	for _, c := range inferred.All {
+	for _, c := range inferred.Assignments {
 		has := !c.CPUs.IsEmpty() && !c.CPUs.Equals(all)
 		if file == startup.MemoryManagerState {
 			has = c.Memory != nil

@@ -174,7 +174,7 @@ func (r *Result) chooseMainAnswer() {
 	if r.AnyRelease && !alike {
 		r.Main = dependsOnRelease(r.Main)
 		for i, a := range r.Answers {
-			if slices.ContainsFunc(a.Problems, func(p Problem) bool { return p.File != "" && r.Snapshot.Broken(p.File) }) {
+			if slices.ContainsFunc(a.Problems, func(p Problem) bool { return p.File != "" && r.Snapshot.IsBroken(p.File) }) {
 				r.Main = &r.Answers[i]
 			}
 		}

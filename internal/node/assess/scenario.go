@@ -45,7 +45,7 @@ func (s *Scenario) afterFix() *Scenario {
 		return s
 	}
 	if s.afterPlan == nil {
-		s.afterPlan = s.withFiles(s.Plan.Question.Files, s.Plan.After)
+		s.afterPlan = s.withFiles(s.Plan.Input.Files, s.Plan.After)
 	}
 	return s.afterPlan
 }

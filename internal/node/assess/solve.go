@@ -96,7 +96,7 @@ func (v *solver) addProblemsBehindActions() {
 // where it would mislead.
 func (v *solver) addHidden(at *Scenario, p problem.Problem) {
 	d := at.describe(p)
-	causedByActions := p.File == "" || slices.ContainsFunc(v.found, p.Follows)
+	causedByActions := p.File == "" || slices.ContainsFunc(v.found, p.FollowsFrom)
 	switch {
 	case !p.Stops && v.stops: // revise turns it into a note if it can wait
 	case !p.Stops:

@@ -15,13 +15,15 @@ import (
 func (r *Result) WhyShared(uid string) (reasons []string) {
 	snap := r.Snapshot
 	cpus, _ := snap.Content(startup.CPUManagerState).(*kubelet.CPUState)
-	if cpus == nil || snap.Broken(startup.CPUManagerState) {
-		return []string{"Which CPUs " + r.Named(uid) + " has is not certain without a good " + startup.CPUManagerState + "."}
+	if cpus == nil || snap.IsBroken(startup.CPUManagerState) {
+		return []string{"Which CPUs " + r.WithPodNames(uid) + " has is not certain without a good " + startup.CPUManagerState + "."}
 	}
 	if cpus.PodEntries[uid] != "" {
 		return nil
 	}
-	pod := func(why string) []string { return []string{r.Named(uid) + " has no exclusive CPUs: " + why + "."} }
+	pod := func(why string) []string {
+		return []string{r.WithPodNames(uid) + " has no exclusive CPUs: " + why + "."}
+	}
 	var asked kubelet.PodResources
 	if st, ok := snap.Content(startup.AllocatedPods).(*kubelet.AllocatedState); ok && st.Lists == nil {
 		asked = st.Pods[uid]
@@ -31,7 +33,7 @@ func (r *Result) WhyShared(uid string) (reasons []string) {
 	case len(cpus.Entries[uid]) > 0:
 	case cpus.PolicyName != config.CPUPolicyStatic:
 		return pod("cpuManagerPolicy is " + cpus.PolicyName + ", not static")
-	case !holdings.Guaranteed(asked):
+	case !holdings.IsGuaranteed(asked):
 		return pod("it is not Guaranteed, because " + whyNotGuaranteed(asked))
 	case snap.Running.HasRunningPods() && slices.ContainsFunc(snap.Running.Shared, is):
 		return pod("it is not Guaranteed; all its containers, init containers too, need CPU and memory limits equal to their requests")
@@ -82,7 +84,7 @@ func whyNotGuaranteed(pod kubelet.PodResources) string {
 		all = map[string]kubelet.Requirements{"the pod": *pod.PodLevelResources}
 	}
 	for _, who := range sortedKeys(all) {
-		name := holdings.Burstable(all[who])
+		name := holdings.FirstNonGuaranteedResource(all[who])
 		switch request, limit := all[who].Requests[name], all[who].Limits[name]; {
 		case name == "":
 		case limit.Sign() == 0:

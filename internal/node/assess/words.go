@@ -71,7 +71,7 @@ func (s *Scenario) wordBad(a *Answer, with string) Wording {
 		w.Costs, w.Notes = addOnce(w.Costs, p.cost...), addOnce(w.Notes, p.note)
 	}
 	if slices.ContainsFunc(a.Actions, func(do Action) bool { return do.AllowLoss }) {
-		w.Notes = addOnce(w.Notes, a.BeforeLoss())
+		w.Notes = addOnce(w.Notes, a.NoteBeforeLoss())
 	}
 	w.Clauses = addOnce(slices.Clone(stop), lose...)
 	switch {
@@ -118,7 +118,7 @@ func (s *Scenario) wordUnknown(g *gap.Gap, with string) Wording {
 			w.Next = s.verifyCommand() + " --config FILE"
 		}
 	}
-	if s.Node.FilesOnly() != nil && s.Node.Intact() {
+	if s.Node.FilesOnlyGap() != nil && s.Node.AllFilesIntact() {
 		w.Notes = []string{"the state files that were found are intact"}
 	}
 	w.Next = cmp.Or(g.Next, w.Next)
@@ -144,7 +144,7 @@ func (s *Scenario) wordGood(with string) (w Wording) {
 		}
 	}
 	if release := s.Start.Release; s.Planned {
-		for _, f := range s.Node.Announced(release) {
+		for _, f := range s.Node.AnnouncedRefusals(release) {
 			w.Notes = append(w.Notes, f.Message)
 		}
 		if own := s.Node.Kubelet.Release; own != "" && !startup.WritesEnv.Has(own) && startup.WritesEnv.Has(release) {

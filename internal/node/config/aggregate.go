@@ -8,8 +8,8 @@ import (
 // MaxLines bounds how many variants of one error line are listed.
 const MaxLines = 120
 
-// Aggregate joins several errors as Kubernetes does: each once, in brackets.
-func Aggregate(texts []string) string {
+// AggregateErrors joins several errors as Kubernetes does: each once, in brackets.
+func AggregateErrors(texts []string) string {
 	var once []string
 	for _, t := range texts {
 		if !slices.Contains(once, t) {

@@ -69,7 +69,7 @@ func ParseLine(line string) (l Line, err error) {
 	if len(line) > maxLine {
 		return l, fmt.Errorf("the line has %d bytes, more than %d", len(line), maxLine)
 	}
-	l.words, err = Words(line)
+	l.words, err = SplitShellWords(line)
 	if err != nil {
 		return l, err
 	}
@@ -158,8 +158,8 @@ func (l Line) refusedArg(err error) string {
 	return ""
 }
 
-// MeantFlag returns the flag of a release that a name is a misspelling of, or "".
-func MeantFlag(release, name string) string {
+// SuggestFlag returns the flag of a release that a name is a misspelling of, or "".
+func SuggestFlag(release, name string) string {
 	name = strings.TrimPrefix(name, "--")
 	if (Flag{Name: name}).Upstream() { // another release has it
 		return ""
@@ -179,5 +179,5 @@ func MeantFlag(release, name string) string {
 // Misspells reports whether the line has an unknown flag that is probably meant as flag.
 func (l Line) Misspells(flag string) bool {
 	releases := kubelet.Releases()
-	return slices.ContainsFunc(l.Flags(), func(f Flag) bool { return MeantFlag(releases[len(releases)-1].Name, f.Name) == flag })
+	return slices.ContainsFunc(l.Flags(), func(f Flag) bool { return SuggestFlag(releases[len(releases)-1].Name, f.Name) == flag })
 }

@@ -72,7 +72,7 @@ func dependencyFaults(release string, set map[string]bool) (faults []gateFault) 
 		if !KnowsGate(release, name) || !GateOn(release, name, set) {
 			continue
 		}
-		if off := LacksGates(release, name, set); len(off) > 0 {
+		if off := MissingGateDependencies(release, name, set); len(off) > 0 {
 			faults = append(faults, gateFault{Fault: Fault{Path: "featureGates." + name,
 				Text: fmt.Sprintf("%s is enabled, but depends on features that are disabled: %v", name, off)}})
 		}
@@ -89,7 +89,7 @@ func appendGateLines(lines []string, prefix string, texts []string, faults []gat
 		}
 		all := append(slices.Clone(texts), f.Text)
 		if rest := slices.Concat(faults[:i], faults[i+1:]); f.last || len(rest) == 0 {
-			lines = append(lines, prefix+Aggregate(all))
+			lines = append(lines, prefix+AggregateErrors(all))
 		} else {
 			lines = appendGateLines(lines, prefix, all, rest)
 		}

@@ -54,8 +54,8 @@ func (f *File) setsField(name, key string) bool {
 	return key == "" || json.Unmarshal(fields[name], &keys) != nil || keys[key] != nil
 }
 
-// GateLife explains why a release does not accept a feature gate.
-type GateLife struct {
+// GateStatus explains why a release does not accept a feature gate.
+type GateStatus struct {
 	Nearest string // the gate that is probably meant, as no release has this one
 	From    string // the release that brings it
 	Always  bool   // it is gone, and what it was for is always on
@@ -64,14 +64,14 @@ type GateLife struct {
 	Needs []string
 }
 
-// LacksGates returns the gates that are off, and without which one that is on cannot be.
-func LacksGates(release, gate string, set map[string]bool) []string {
+// MissingGateDependencies returns the gates that are off, and without which one that is on cannot be.
+func MissingGateDependencies(release, gate string, set map[string]bool) []string {
 	state, _ := gateOf(release, gate)
 	return slices.DeleteFunc(slices.Clone(state.needs), func(need string) bool { return GateOn(release, need, set) })
 }
 
-// LifeOfGate explains a gate that a release does not have: it is misspelt, removed, or newer.
-func LifeOfGate(release, gate string) (life GateLife) {
+// StatusOfGate explains a gate that a release does not have: it is misspelt, removed, or newer.
+func StatusOfGate(release, gate string) (life GateStatus) {
 	states := gateTable()[gate]
 	if states == nil {
 		near := slices.DeleteFunc(slices.Sorted(maps.Keys(gateTable())), func(name string) bool { return !KnowsGate(release, name) })

@@ -8,9 +8,9 @@ import (
 // escapedInQuotes are the characters that a backslash escapes within double quotes.
 const escapedInQuotes = "\"\\$`"
 
-// Words splits a line as a shell does: at white space, but not within quotes
+// SplitShellWords splits a line as a shell does: at white space, but not within quotes
 // or after a backslash. Nothing is expanded.
-func Words(line string) ([]string, error) {
+func SplitShellWords(line string) ([]string, error) {
 	var all []string
 	var word strings.Builder
 	inWord := false

@@ -20,7 +20,7 @@ func TestWords(t *testing.T) {
 		`--a=$HOME --b="$(ls)"`:  {"--a=$HOME", "--b=$(ls)"},
 		"Zürich --größe='1 Mi' ": {"Zürich", "--größe=1 Mi"},
 	} {
-		got, err := Words(line)
+		got, err := SplitShellWords(line)
 		if err != nil || !slices.Equal(got, want) {
 			t.Errorf("%q: %q %v, want %q", line, got, err, want)
 		}

@@ -108,7 +108,7 @@ func TestBackportedGate(t *testing.T) {
 		got := Source{Line: line, Versions: strings.Fields(c.versions)}.Config().In(c.release)
 		comesWith := ""
 		if len(got.Refusals) > 0 {
-			comesWith = LifeOfGate(got.Version, gate).From
+			comesWith = StatusOfGate(got.Version, gate).From
 		}
 		if comesWith != c.comesWith {
 			t.Errorf("%+v: refused until %q", c, comesWith)

@@ -84,7 +84,7 @@ type owner struct {
 func (rec Recorded) hasPodLevelResources(uid string) bool {
 	r := rec.Allocated[uid]
 	hasPodCPUs := rec.CPU != nil && rec.CPU.PodEntries[uid] != ""
-	return r.PodLevelResources != nil || hasPodCPUs || !Guaranteed(r)
+	return r.PodLevelResources != nil || hasPodCPUs || !IsGuaranteed(r)
 }
 
 // exclusiveCPUs returns the CPUs in a container's entry; none: it has no entry.

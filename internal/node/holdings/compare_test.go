@@ -32,7 +32,7 @@ func (n *node) pin(uid string, cpus cpuset.CPUSet) {
 }
 
 func newNode() *node {
-	n := &node{Observed: holdings.Observed{Alive: true, Kubelet: true, At: time.Unix(1e9, 0),
+	n := &node{Observed: holdings.Observed{Alive: true, KubeletRuns: true, At: time.Unix(1e9, 0),
 		Shared: []running.Pod{{UID: "web", Containers: []running.Container{{Name: "app", Runs: true, Asked: 1, CPUs: cpuset.New(0, 5, 6, 7)}}}}}}
 	n.CPU = &kubelet.CPUState{PolicyName: "static", Entries: map[string]map[string]string{}}
 	n.Memory = &kubelet.MemoryState{PolicyName: "Static", Entries: kubelet.ContainerMemory{}}

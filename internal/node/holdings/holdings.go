@@ -70,8 +70,8 @@ type Observed struct {
 	Finished     []string
 	// MissingDevices are device files that an assignment names and the node lacks, sorted.
 	MissingDevices []string
-	// Kubelet is set if one runs as well. It knows better than the files what pods have.
-	Kubelet bool
+	// KubeletRuns is set if one runs as well. It knows better than the files what pods have.
+	KubeletRuns bool
 	// At is when the node was observed, and Changed when its CPU or memory state was last
 	// written. Zero times count as long ago.
 	At, Changed time.Time
@@ -87,11 +87,11 @@ func (o *Observed) Idle() bool { return o != nil && !o.Alive }
 // HasRunningPods reports whether pods run, and it is known which.
 func (o *Observed) HasRunningPods() bool { return o != nil && o.Alive }
 
-// Complete reports whether a pod that is not listed has left. After a boot, any pod may come back.
-func (o *Observed) Complete() bool { return o.HasRunningPods() || (o.Idle() && o.Kubelet) }
+// ListsAllPods reports whether a pod that is not listed has left. After a boot, any pod may come back.
+func (o *Observed) ListsAllPods() bool { return o.HasRunningPods() || (o.Idle() && o.KubeletRuns) }
 
 // OverridesFiles reports whether the containers count for more than the files.
-func (o *Observed) OverridesFiles() bool { return o.HasRunningPods() && !o.Kubelet }
+func (o *Observed) OverridesFiles() bool { return o.HasRunningPods() && !o.KubeletRuns }
 
 const (
 	defaultPeriod = 10 * time.Second
@@ -109,7 +109,7 @@ func (o *Observed) hadTimeToReconcile(event time.Time) bool {
 func (o *Observed) isSettled() bool { return o.hadTimeToReconcile(o.Changed) }
 
 func (o *Observed) isJustStarting(created time.Time) bool {
-	return o.Kubelet && !created.IsZero() && o.At.Sub(created) < cgroupSetupTime
+	return o.KubeletRuns && !created.IsZero() && o.At.Sub(created) < cgroupSetupTime
 }
 
 func sortedKeys[K int | string, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }

@@ -11,8 +11,8 @@ import (
 
 // Inferred are the assignments that containers show, whatever the state files say.
 type Inferred struct {
-	// All has running containers before ended ones.
-	All []Assignment
+	// Assignments has running containers before ended ones.
+	Assignments []Assignment
 	// Ambiguities are the containers of which it is not known what they have, and why.
 	Ambiguities []Ambiguity
 	// CPUs are those that a file with no pods has in the shared pool, and Reserved those
@@ -33,7 +33,7 @@ type Assignment struct {
 	// InFlux: a running kubelet has just started it, or is removing its pod, so that the files
 	// need not list it.
 	InFlux bool
-	By     string // what says so
+	Source string // what says so
 }
 
 // Ambiguity says why the assignment of a container is unknown. Without a Container it is about the whole pod.
@@ -91,7 +91,7 @@ func (s Setup) infer(o *Observed) *Inferred {
 		// A pod that is deleted by force loses its entries before its containers end.
 		_, kept := admitted[pod]
 		deleted := s.Allocated != nil && !kept
-		return o.Kubelet && !o.isSettled() && (o.isJustStarting(ctr.Created) || deleted)
+		return o.KubeletRuns && !o.isSettled() && (o.isJustStarting(ctr.Created) || deleted)
 	})
 	c.addEnded(pods, admitted)
 	if s.HugePages {

@@ -42,11 +42,11 @@ func (c *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr ru
 			if !ctr.Runs {
 				continue
 			}
-			a := Assignment{Pod: pod.UID, Container: ctr.Name, Runs: true, Memory: Blocks(ctr), InFlux: inFlux(pod.UID, ctr), By: "cgroup"}
+			a := Assignment{Pod: pod.UID, Container: ctr.Name, Runs: true, Memory: Blocks(ctr), InFlux: inFlux(pod.UID, ctr), Source: "cgroup"}
 			switch {
 			case ctr.Asked == 0:
 			case !c.isAssignable(ctr.CPUs, ctr.Asked):
-				unclear[len(c.All)] = ctr
+				unclear[len(c.Assignments)] = ctr
 			case strict && !ctr.NoQuota && c.isShared(ctr.CPUs):
 				c.addCPUAmbiguity(a, mayBePool, ctr.CPUs)
 			default:
@@ -60,14 +60,14 @@ func (c *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr ru
 				}
 				owner[cpu] = a
 			}
-			c.All = append(c.All, a)
+			c.Assignments = append(c.Assignments, a)
 		}
 	}
 	c.pool = c.pool.Difference(cpuset.New(sortedKeys(owner)...))
 	for _, i := range sortedKeys(unclear) {
-		c.resolveUnassignable(&c.All[i], unclear[i])
+		c.resolveUnassignable(&c.Assignments[i], unclear[i])
 	}
-	c.All = slices.DeleteFunc(c.All, func(a Assignment) bool {
+	c.Assignments = slices.DeleteFunc(c.Assignments, func(a Assignment) bool {
 		return slices.ContainsFunc(c.Ambiguities, func(d Ambiguity) bool { return d.only == "" && d.Pod == a.Pod && d.Container == a.Container })
 	})
 }
@@ -120,7 +120,7 @@ func (c *Inferred) certainlyShared() (cpus cpuset.CPUSet) {
 // there are none.
 func (c *Inferred) addEnded(pods []running.Pod, admitted map[string]kubelet.PodResources) {
 	inUse, ofPod := c.certainlyShared(), map[string]cpuset.CPUSet{}
-	for _, a := range c.All {
+	for _, a := range c.Assignments {
 		ofPod[a.Pod] = ofPod[a.Pod].Union(a.CPUs)
 	}
 	for _, pod := range pods {
@@ -141,7 +141,7 @@ func (c *Inferred) addEnded(pods []running.Pod, admitted map[string]kubelet.PodR
 				c.pool, own = c.pool.Difference(a.CPUs), own.Union(a.CPUs)
 			}
 			if !a.CPUs.IsEmpty() || a.Memory != nil {
-				c.All = append(c.All, a)
+				c.Assignments = append(c.Assignments, a)
 			}
 		}
 	}
@@ -153,7 +153,7 @@ func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted k
 	asked, listed := admitted.ContainerResources[ctr.Name]
 	isInit := admitted.ContainerResources != nil && !listed // up to 1.35, they are not listed
 	initCompleted := isInit && slices.ContainsFunc(pod.Containers, func(c running.Container) bool { return c.Runs })
-	a := Assignment{Pod: pod.UID, Container: ctr.Name, By: "runtime record", Restarts: ctr.Crashes && !initCompleted}
+	a := Assignment{Pod: pod.UID, Container: ctr.Name, Source: "runtime record", Restarts: ctr.Crashes && !initCompleted}
 	switch {
 	case ctr.Memory != nil: // its runtime knows it
 		if ctr.CPUs.Size() == ctr.Asked && ctr.CPUs.Intersection(c.Reserved).IsEmpty() {
@@ -169,7 +169,7 @@ func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted k
 		return a, false
 	case isInit, !own.IsEmpty() && WholeCPUs(asked, true) > c.pool.Difference(c.Reserved).Size():
 		// Any but an init container would have left its CPUs free.
-		a.CPUs, a.By = own, "container of the same pod" // any CPUs will do
+		a.CPUs, a.Source = own, "container of the same pod" // any CPUs will do
 	default:
 		c.addCPUAmbiguity(a, "has ended, and its runtime does not say which CPUs it had")
 		return a, false
@@ -195,6 +195,6 @@ func (c *Inferred) placeEndedCPUs(a *Assignment, own, inUse cpuset.CPUSet) (why 
 		return "its CPUs are in the shared pool now"
 	}
 	// The topology manager wants an entry of the requested size.
-	a.CPUs, a.By = cpuset.New(own.List()[:a.CPUs.Size()]...), "container of the same pod"
+	a.CPUs, a.Source = cpuset.New(own.List()[:a.CPUs.Size()]...), "container of the same pod"
 	return ""
 }

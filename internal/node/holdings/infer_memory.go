@@ -12,8 +12,8 @@ import (
 // record of them. From 1.33 on, the kubelet lists them for each container; before, only the
 // cgroup of the pod tells.
 func (c *Inferred) addHugePages(pods []running.Pod, admitted map[string]kubelet.PodResources) {
-	for i := range c.All {
-		a := &c.All[i]
+	for i := range c.Assignments {
+		a := &c.Assignments[i]
 		if a.Memory == nil {
 			continue
 		}
@@ -55,7 +55,7 @@ func Blocks(c running.Container) (all []kubelet.Block) {
 // hugePagesAddUp reports whether the containers of a pod have all hugepages that it has.
 func (c *Inferred) hugePagesAddUp(pod running.Pod) bool {
 	for name, rest := range pod.HugePages {
-		for _, a := range c.All {
+		for _, a := range c.Assignments {
 			if a.Pod == pod.UID {
 				rest -= a.Amount(name)
 			}

@@ -11,18 +11,18 @@ import (
 // maxCPUs is the most that Linux supports.
 const maxCPUs = 8192
 
-// Guaranteed reports whether a pod is in the class to which alone the static policies
+// IsGuaranteed reports whether a pod is in the class to which alone the static policies
 // give CPUs and memory. Init containers are not listed.
-func Guaranteed(r kubelet.PodResources) bool {
+func IsGuaranteed(r kubelet.PodResources) bool {
 	all := slices.Collect(maps.Values(r.ContainerResources))
 	if r.PodLevelResources != nil {
 		all = []kubelet.Requirements{*r.PodLevelResources}
 	}
-	return !slices.ContainsFunc(all, func(c kubelet.Requirements) bool { return Burstable(c) != "" })
+	return !slices.ContainsFunc(all, func(c kubelet.Requirements) bool { return FirstNonGuaranteedResource(c) != "" })
 }
 
-// Burstable returns the first resource that keeps requirements out of the QoS class Guaranteed, or "".
-func Burstable(r kubelet.Requirements) kubelet.ResourceName {
+// FirstNonGuaranteedResource returns the first resource that keeps requirements out of the QoS class Guaranteed, or "".
+func FirstNonGuaranteedResource(r kubelet.Requirements) kubelet.ResourceName {
 	for _, name := range []kubelet.ResourceName{"cpu", "memory"} {
 		if request := r.Requests[name]; request.Sign() <= 0 || !request.Equal(r.Limits[name]) {
 			return name

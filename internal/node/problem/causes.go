@@ -88,11 +88,11 @@ func (f *finder) addConfigDetails(p *Problem, release string) {
 	case fault.File != "":
 		p.Cause, p.File, p.Text = FileCorrupt, fault.File, fault.Reason
 	case isGate && !config.KnowsGate(version, gate):
-		p.Cause, p.Gate = GateUnknown, config.LifeOfGate(version, gate)
+		p.Cause, p.Gate = GateUnknown, config.StatusOfGate(version, gate)
 	case isGate && p.Was != "":
 		p.Cause = GateLocked
 	case isGate:
-		p.Cause, p.Gate.Needs = GateLacks, config.LacksGates(release, gate, c.FeatureGates)
+		p.Cause, p.Gate.Needs = GateLacks, config.MissingGateDependencies(release, gate, c.FeatureGates)
 	case p.Field == "reservedSystemCPUs" && p.Is != "":
 		asked, _ := cpulist.Parse(p.Was, machine.MaxCPUs) // nothing, if it has more
 		online := cpulist.Of(p.Is)

@@ -20,8 +20,8 @@ var perPathCauses = []finding.Row{
 	finding.ConfigRefused, finding.ConfigUnfit, finding.PolicyChanged, finding.FileRefused, finding.StateIgnored, finding.PodRejected,
 }
 
-// OwnPath is the problem's path if several problems can have its code, and otherwise empty.
-func (p *Problem) OwnPath() string {
+// DistinguishingPath is the problem's path if several problems can have its code, and otherwise empty.
+func (p *Problem) DistinguishingPath() string {
 	if slices.ContainsFunc(perPathCauses, func(row finding.Row) bool { return row.Code == p.Code }) {
 		return p.Path
 	}

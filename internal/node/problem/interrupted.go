@@ -29,7 +29,7 @@ func (f *finder) wasInterrupted(g *group) bool {
 		if len(unlisted.Pods) == 0 { // the container had not started yet; but a CPU behind all others may be new
 			return unlisted.All && added[0] < inFile[len(inFile)-1]
 		}
-		return unlisted.HalfWritten(len(added))
+		return unlisted.IsHalfWritten(len(added))
 	}
 	return false
 }

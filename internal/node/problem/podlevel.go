@@ -34,15 +34,15 @@ func (f *finder) podLevelIgnored(s config.Effective, st *kubelet.CPUState) []Pro
 	if allocated == nil || !hasStaticPolicy || f.input.InferAssignments() == nil {
 		return nil
 	}
-	exclusive := f.runningPodsWith(func(c startup.Claim) bool { return !c.CPUs.IsEmpty() || c.Memory != nil })
+	exclusive := f.runningPodsWith(func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() || c.Memory != nil })
 	// All claims are of Guaranteed pods, so only pod-level resources explain that one has nothing.
-	pods := f.runningPodsWith(func(c startup.Claim) bool {
+	pods := f.runningPodsWith(func(c startup.Assignment) bool {
 		r, listed := allocated.Pods[c.Pod]
 		if !listed || r.PodLevelResources != nil || holdings.PodCPUs(st, c.Pod).Size() > 0 || hasPod(exclusive, c.Pod) {
 			return false
 		}
 		getsExclusiveCPUs := s.StaticCPU() && holdings.WholeCPUs(r.ContainerResources[c.Container], false) > 0
-		lacksMemoryRequest := s.StaticMemory() && !holdings.Guaranteed(r)
+		lacksMemoryRequest := s.StaticMemory() && !holdings.IsGuaranteed(r)
 		return getsExclusiveCPUs || lacksMemoryRequest
 	})
 	if len(pods) == 0 {

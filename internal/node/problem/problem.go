@@ -41,7 +41,7 @@ type Problem struct {
 	Pods []startup.Holder
 	// Memory is what differs by NUMA node and type.
 	Memory []startup.MemoryChange
-	Gate   config.GateLife
+	Gate   config.GateStatus
 	// Resource is the type of memory whose reservations do not add up.
 	Resource string
 	// Ignored is what this kubelet ignores of the file.
@@ -78,8 +78,8 @@ const (
 	Overcommitted Cause = "overcommitted" // more is reserved than there is
 )
 
-// Problems returns the causes behind one result, in the order in which the kubelet meets them.
-func Problems(in startup.Input, result startup.Result) (all []Problem) {
+// Find returns the causes behind one result, in the order in which the kubelet meets them.
+func Find(in startup.Input, result startup.Result) (all []Problem) {
 	in.Releases = []string{result.Release}
 	f := &finder{input: &in, results: []startup.Result{result}}
 	for _, g := range groupByCause(result) {
@@ -94,7 +94,7 @@ func Problems(in startup.Input, result startup.Result) (all []Problem) {
 		}
 		all = append(all, p)
 	}
-	if in.FilesOnly() == nil {
+	if in.FilesOnlyGap() == nil {
 		for _, p := range slices.Concat(f.unlistedProblems(), f.podLevelProblems(result.Release)) {
 			p.Finding = p.lossFinding()
 			all = append(all, p)
@@ -106,13 +106,13 @@ func Problems(in startup.Input, result startup.Result) (all []Problem) {
 		if in.Running.Idle() && !p.Stops { // no pod has anything to lose
 			p.Warning = true
 		}
-		p.Consequence = slices.ContainsFunc(all, p.Follows)
+		p.Consequence = slices.ContainsFunc(all, p.FollowsFrom)
 	}
 	return all
 }
 
-// Follows reports whether p is there only because of another problem.
-func (p *Problem) Follows(of Problem) bool {
+// FollowsFrom reports whether p is there only because of another problem.
+func (p *Problem) FollowsFrom(of Problem) bool {
 	if of.Code == finding.NoCPUs.Code && p.Field == "reservedSystemCPUs" {
 		return true
 	}

@@ -31,7 +31,7 @@ func (f *finder) unlistedProblems() (all []Problem) {
 	c := f.input.Settings()
 	if c.StaticCPU() {
 		if f.isMissing(cpuFile) {
-			hasCPUs := func(c startup.Claim) bool { return !c.CPUs.IsEmpty() }
+			hasCPUs := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() }
 			fromFiles := func() []startup.Holder { return f.podsMissingCPUs(&kubelet.CPUState{}) }
 			add(finding.FileMissing, cpuFile, f.podsLosingState(cpuFile, hasCPUs, fromFiles))
 		} else if st, ok := f.input.IntactContent(cpuFile).(*kubelet.CPUState); ok && f.acceptedCleanly(cpuFile) && f.input.Accepted[cpuFile] == nil {
@@ -40,11 +40,11 @@ func (f *finder) unlistedProblems() (all []Problem) {
 	}
 	if c.StaticMemory() {
 		if f.isMissing(memoryFile) {
-			hasMemory := func(c startup.Claim) bool { return c.Memory != nil }
+			hasMemory := func(c startup.Assignment) bool { return c.Memory != nil }
 			add(finding.FileMissing, memoryFile, f.podsLosingState(memoryFile, hasMemory, f.guaranteedPods))
 		} else if f.input.Running.HasRunningPods() && f.acceptedCleanly(memoryFile) && f.input.Accepted[memoryFile] == nil {
 			if st, ok := f.input.IntactContent(memoryFile).(*kubelet.MemoryState); ok {
-				lacksEntry := func(c startup.Claim) bool { return c.Memory != nil && st.Entries[c.Pod][c.Container] == nil }
+				lacksEntry := func(c startup.Assignment) bool { return c.Memory != nil && st.Entries[c.Pod][c.Container] == nil }
 				add(finding.EntryMissing, memoryFile, f.runningPodsWith(lacksEntry))
 			}
 		}
@@ -67,7 +67,7 @@ func (f *finder) podsMissingCPUs(st *kubelet.CPUState) (pods []startup.Holder) {
 	unlisted := f.input.UnlistedPods(st)
 	maps.DeleteFunc(unlisted.Pods, func(pod string, _ int) bool { return slices.Contains(unlisted.PodLevelOnly, pod) })
 	if (len(unlisted.Pods) > 0 || f.input.Running.OverridesFiles()) && f.input.InferAssignments() != nil {
-		pods = f.runningPodsWith(func(c startup.Claim) bool { return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(st, c) })
+		pods = f.runningPodsWith(func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(st, c) })
 		// Containers that have not started yet have nothing to lose.
 		maps.DeleteFunc(unlisted.Pods, func(pod string, _ int) bool {
 			return !slices.ContainsFunc(f.input.InferAssignments().Ambiguities, func(d holdings.Ambiguity) bool {
@@ -89,13 +89,13 @@ func (f *finder) podsMissingCPUs(st *kubelet.CPUState) (pods []startup.Holder) {
 // podsLosingState returns the pods that had an assignment in a missing file. It goes by their
 // containers, or else by the other files, which also name pods that do not run yet and have
 // nothing to lose.
-func (f *finder) podsLosingState(file string, has func(startup.Claim) bool, otherwise func() []startup.Holder) []startup.Holder {
+func (f *finder) podsLosingState(file string, has func(startup.Assignment) bool, otherwise func() []startup.Holder) []startup.Holder {
 	claims := f.input.InferAssignments()
 	if claims == nil {
 		return otherwise()
 	}
 	var pods []startup.Holder
-	for _, c := range claims.All {
+	for _, c := range claims.Assignments {
 		if (c.Runs || c.Restarts) && has(c) {
 			pods = addPod(pods, c.Pod)
 		}
@@ -109,9 +109,9 @@ func (f *finder) podsLosingState(file string, has func(startup.Claim) bool, othe
 }
 
 // runningPodsWith returns the pods with a steadily running container whose assignment satisfies has.
-func (f *finder) runningPodsWith(has func(startup.Claim) bool) (pods []startup.Holder) {
+func (f *finder) runningPodsWith(has func(startup.Assignment) bool) (pods []startup.Holder) {
 	if claims := f.input.InferAssignments(); claims != nil {
-		for _, c := range claims.All {
+		for _, c := range claims.Assignments {
 			if c.Runs && !c.InFlux && has(c) {
 				pods = addPod(pods, c.Pod)
 			}
@@ -125,7 +125,7 @@ func (f *finder) guaranteedPods() (pods []startup.Holder) {
 	for _, h := range f.holdersIn(startup.CPUManagerState) {
 		pods = addPod(pods, h.Pod)
 	}
-	return f.addAdmittedPods(pods, holdings.Guaranteed)
+	return f.addAdmittedPods(pods, holdings.IsGuaranteed)
 }
 
 // addAdmittedPods adds to held the admitted pods whose resources satisfy has.

@@ -99,7 +99,7 @@ func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, given, known cpuset.C
 	switch {
 	case absent.Unread:
 		return "other files of the node cannot be read, so a pod may have these CPUs", nil, true
-	case absent.HalfWritten(given.Size()) && !p.truncated:
+	case absent.IsHalfWritten(given.Size()) && !p.truncated:
 		return "the kubelet was killed while it took the CPUs back", nil, false
 	case len(absent.Pods) > 0:
 		return "other files of the node name pods that may have these CPUs", asHolders(absent), false

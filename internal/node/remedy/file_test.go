@@ -56,7 +56,7 @@ func TestFindAlone(t *testing.T) {
 		{"last bracket", "cpu/1.29/static-3pods.json", func(b []byte) []byte { return b[:len(b)-1] }},
 	} {
 		old := written(t, tt.golden)
-		if c := remedy.FindAlone(t.Context(), "file", tt.damage(bytes.Clone(old)), nil); c == nil || !bytes.Equal(c.New, old) {
+		if c := remedy.FindForFile(t.Context(), "file", tt.damage(bytes.Clone(old)), nil); c == nil || !bytes.Equal(c.New, old) {
 			t.Errorf("%s: got %+v, want the original file back", tt.name, c)
 		}
 	}
@@ -79,7 +79,7 @@ func TestFindAloneRefuses(t *testing.T) {
 		{"the half with pod-level CPUs truncated", pods, func(b []byte) []byte { return b[:490] }, nil},
 		{"pod-level CPUs that 1.35 does not know", pods, bytes.Clone, []string{"1.35"}},
 	} {
-		if c := remedy.FindAlone(t.Context(), "cpu_manager_state", tt.damage(written(t, tt.golden)), tt.releases); c != nil {
+		if c := remedy.FindForFile(t.Context(), "cpu_manager_state", tt.damage(written(t, tt.golden)), tt.releases); c != nil {
 			t.Errorf("%s: got %q, want no change", tt.name, c.What())
 		}
 	}
@@ -103,7 +103,7 @@ func TestNeverWrong(t *testing.T) {
 				continue
 			}
 			all++
-			c := remedy.FindAlone(t.Context(), filepath.Base(file), blob, nil)
+			c := remedy.FindForFile(t.Context(), filepath.Base(file), blob, nil)
 			if c == nil {
 				continue
 			}

@@ -46,7 +46,7 @@ func podsLosingAssignments(inferred *holdings.Inferred, file string, before *kub
 	losers := map[string]string{}
 	cpus, _ := after.(*kubelet.CPUState)
 	memory, _ := after.(*kubelet.MemoryState)
-	for _, a := range inferred.All {
+	for _, a := range inferred.Assignments {
 		if losesCPUs(a, cpus) || losesMemory(a, memory) {
 			losers[a.Pod] = ""
 		}

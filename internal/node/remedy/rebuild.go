@@ -75,9 +75,9 @@ func (p *planner) rebuildCPUs() *Step {
 		s.Evidence = append(s.Evidence, Evidence{pod, container, by})
 		return true
 	}
-	for _, c := range inferred.All {
+	for _, c := range inferred.Assignments {
 		if !good || !p.q.Running.InCPUState(old, c) {
-			entered := enter(c.Pod, c.Container, c.CPUs, c.By)
+			entered := enter(c.Pod, c.Container, c.CPUs, c.Source)
 			missing = missing || (entered && requiresRebuild(c, good))
 		}
 	}
@@ -136,13 +136,13 @@ func (p *planner) rebuildMemory() *Step {
 	var waiting []string
 	st.Entries, waiting = p.splitMemoryEntries(oldEntries)
 	missing := false
-	for _, c := range inferred.All { // running containers come first
+	for _, c := range inferred.Assignments { // running containers come first
 		if c.Memory == nil || st.Entries[c.Pod][c.Container] != nil {
 			continue
 		}
 		setEntry(st.Entries, c.Pod, c.Container, c.Memory)
 		if c.Runs || p.keepEntryIfItFits(&st, c.Pod, c.Container) { // a running container keeps its entry in any case
-			s.Evidence = append(s.Evidence, Evidence{c.Pod, c.Container, c.By})
+			s.Evidence = append(s.Evidence, Evidence{c.Pod, c.Container, c.Source})
 			missing = missing || requiresRebuild(c, good)
 		}
 	}

@@ -110,7 +110,7 @@ func TestRebuild(t *testing.T) {
 					continue
 				}
 				for _, ctr := range pod.Containers {
-					had, has := has(was[file], file, pod.UID, ctr.Name), has(plan.Question.Files[file], file, pod.UID, ctr.Name)
+					had, has := has(was[file], file, pod.UID, ctr.Name), has(plan.Input.Files[file], file, pod.UID, ctr.Name)
 					if ctr.Runs && had != has {
 						t.Errorf("seed %d: %s, container %s had %s in %s, and has %s", seed, pod.UID, ctr.Name, had, file, has)
 					}

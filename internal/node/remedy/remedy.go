@@ -34,9 +34,9 @@ type Plan struct {
 	// Left is what the kubelet has against the node even then, or what it takes from
 	// pods; none: it starts, and all pods keep what they hold.
 	Left []startup.Step `json:"left"`
-	// Question is the node after the changes, and Restored the node with its damage
+	// Input is the node after the changes, and Restored the node with its damage
 	// undone as far as it can be, and nothing else changed. What is wrong there was hidden.
-	Question startup.Input `json:"-"`
+	Input    startup.Input `json:"-"`
 	Restored startup.Input `json:"-"`
 }
 
@@ -112,7 +112,7 @@ func (p *Plan) Change(file string) *Change {
 // Find plans for the one release in q.Releases. It fails where [startup.Start]
 // does. When ctx ends, less is found.
 func Find(ctx context.Context, q startup.Input) (Plan, error) {
-	return findPlan(ctx, q, q.FilesOnly() != nil)
+	return findPlan(ctx, q, q.FilesOnlyGap() != nil)
 }
 
 // FindRestores is Find that only undoes damage, which needs no release, configuration or machine.
@@ -139,7 +139,7 @@ func findPlan(ctx context.Context, q startup.Input, restoreOnly bool) (Plan, err
 			plan.Changes = append(plan.Changes, *c)
 		}
 	}
-	plan.Question, plan.Restored = p.q, p.q
+	plan.Input, plan.Restored = p.q, p.q
 	plan.Restored.Files = p.restored
 	after, err := p.simulateWith(p.q.Files)
 	plan.setOutcome(after)
@@ -151,23 +151,23 @@ func findPlan(ctx context.Context, q startup.Input, restoreOnly bool) (Plan, err
 // Copies of the plan stay as they are.
 func (p *Plan) DropOptionalChanges(all bool) error {
 	before := len(p.Changes)
-	p.Question.Files = maps.Clone(p.Question.Files)
+	p.Input.Files = maps.Clone(p.Input.Files)
 	p.Changes = slices.DeleteFunc(slices.Clone(p.Changes), func(c Change) bool {
 		stopsKubelet := slices.ContainsFunc(stepsForFile(c.File, p.Before.Steps), func(st startup.Step) bool { return st.Error != "" })
 		unwanted := all || (c.Lossy() && !c.Rebuilds())
 		if stopsKubelet || !unwanted {
 			return false
 		}
-		p.Question.Files[c.File] = c.Old
+		p.Input.Files[c.File] = c.Old
 		if c.Old == nil {
-			delete(p.Question.Files, c.File)
+			delete(p.Input.Files, c.File)
 		}
 		return true
 	})
 	if len(p.Changes) == before {
 		return nil
 	}
-	after, err := simulateStart(p.Question)
+	after, err := simulateStart(p.Input)
 	p.setOutcome(after)
 	return err
 }
@@ -187,10 +187,10 @@ func problemSteps(a startup.Result) (some []startup.Step) {
 	return some
 }
 
-// FindAlone is Find for a file of which the node is not known: only damage is undone,
+// FindForFile is Find for a file of which the node is not known: only damage is undone,
 // and the file is converted for the one release in releases, if there is one. It
 // returns nil if there is nothing to do, or nothing that is safe.
-func FindAlone(ctx context.Context, name string, blob []byte, releases []string) *Change {
+func FindForFile(ctx context.Context, name string, blob []byte, releases []string) *Change {
 	p := planner{ctx: ctx, fileOnly: true, q: startup.Input{Releases: releases, Files: startup.Files{name: blob}}}
 	return p.planChange(name)
 }

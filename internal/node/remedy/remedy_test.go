@@ -207,7 +207,7 @@ func TestFind(t *testing.T) {
 			if q.Files == nil || loses["?"] {
 				return
 			}
-			after := held(plan.Question)
+			after := held(plan.Input)
 			for pod, has := range before {
 				if !loses[pod] && after[pod] != has {
 					t.Errorf("%s had %s, and has %s", pod, has, after[pod])
@@ -259,7 +259,7 @@ func TestKilled(t *testing.T) {
 		if err != nil || len(plan.Changes) != 1 || !plan.After.Starts || plan.Lossy() {
 			t.Errorf("%s: got %+v, %v; want one change without a loss, with which the kubelet starts", node.Name, plan.Changes, err)
 		}
-		if after := held(plan.Question); fmt.Sprint(after) != fmt.Sprint(before) {
+		if after := held(plan.Input); fmt.Sprint(after) != fmt.Sprint(before) {
 			t.Errorf("%s: pods had %v, and have %v", node.Name, before, after)
 		}
 	}
@@ -298,7 +298,7 @@ func TestFindNeverWrong(t *testing.T) {
 			if c == nil || !c.Lossy() {
 				safe++
 			}
-			after := held(plan.Question)
+			after := held(plan.Input)
 			for pod, has := range before {
 				if after[pod] != has && (c == nil || !slices.ContainsFunc(c.Loses, func(h startup.Holder) bool { return h.Pod == pod })) {
 					t.Errorf("%s: %s had %s, and has %s", damage, pod, has, after[pod])

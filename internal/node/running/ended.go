@@ -33,7 +33,7 @@ func (r *reader) addEnded() {
 	}
 	onlyCRIO := slices.Equal(r.stores, []store{crioStore})
 	if pods := r.podsLackingRecords(); len(pods) > 0 && !onlyCRIO {
-		records, err := r.Ask(pods)
+		records, err := r.QueryRuntime(pods)
 		r.markNoRecords(err)
 		r.applyRecords(records)
 	}

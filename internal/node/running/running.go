@@ -23,9 +23,9 @@ type Source struct {
 	// containerd, such as /run/containerd.
 	StateDir   string
 	Containerd []string
-	// Ask returns containerd's records of some pods. It is called at most once, for the
+	// QueryRuntime returns containerd's records of some pods. It is called at most once, for the
 	// Guaranteed pods with an ended container that no file describes.
-	Ask func(pods []string) ([]Record, error)
+	QueryRuntime func(pods []string) ([]Record, error)
 }
 
 // Observation is what runs on a node. It holds no secrets.

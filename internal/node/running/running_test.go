@@ -78,7 +78,7 @@ func (n *node) Names(dir string) (names []string, _ error) {
 
 func (n *node) observe() running.Observation {
 	return running.Read(running.Source{Files: n, StateDir: "/k", Containerd: []string{"/run/containerd"},
-		Ask: func(pods []string) ([]running.Record, error) {
+		QueryRuntime: func(pods []string) ([]running.Record, error) {
 			n.asked = pods
 			return n.records, n.down
 		}})

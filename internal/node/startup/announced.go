@@ -9,9 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// Announced returns what the newest release accepts but the next one is announced to refuse.
+// AnnouncedRefusals returns what the newest release accepts but the next one is announced to refuse.
 // It returns nothing for an older release, which has other upgrades ahead of it.
-func (in *Input) Announced(asked string) (all []kubelet.Finding) {
+func (in *Input) AnnouncedRefusals(asked string) (all []kubelet.Finding) {
 	known := Releases()
 	minor := 0
 	if _, err := fmt.Sscanf(asked, "1.%d", &minor); err != nil || asked != known[len(known)-1] {

@@ -67,7 +67,7 @@ func FuzzStart(f *testing.F) {
 		}
 		answers, err := startup.Start(q)
 		if err != nil {
-			t.Fatal(err) // what ParseMachine takes is not too large
+			t.Fatal(err) // what machine.Parse takes is not too large
 		}
 		for _, a := range answers {
 			sound(t, a)

@@ -9,13 +9,13 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
-// FilesOnly returns the gap because of which only the state files themselves can be checked,
+// FilesOnlyGap returns the gap because of which only the state files themselves can be checked,
 // or nil.
-func (in *Input) FilesOnly() *gap.Gap { return in.Gaps.Find(gap.Model, gap.Config) }
+func (in *Input) FilesOnlyGap() *gap.Gap { return in.Gaps.Find(gap.Model, gap.Config) }
 
-// Broken reports whether a state file is one that every kubelet refuses, whatever its configuration
+// IsBroken reports whether a state file is one that every kubelet refuses, whatever its configuration
 // and machine. Of a file in two halves, the releases that write it count.
-func (in *Input) Broken(name string) bool {
+func (in *Input) IsBroken(name string) bool {
 	if in.Directories[name] {
 		return true
 	}
@@ -43,8 +43,8 @@ func legacyHalfDamaged(v kubelet.Verdict) bool {
 	return v.State == kubelet.StateOK && slices.ContainsFunc(v.Checksums, func(c kubelet.Checksum) bool { return !c.OK })
 }
 
-// Intact reports whether there are state files, and the checksums of all match.
-func (in *Input) Intact() bool {
+// AllFilesIntact reports whether there are state files, and the checksums of all match.
+func (in *Input) AllFilesIntact() bool {
 	for name := range in.Files {
 		if v := in.Verdict(name); v.State != kubelet.StateOK || legacyHalfDamaged(v) {
 			return false
@@ -70,7 +70,7 @@ func (s *start) runFilesOnly(why *gap.Gap) Result {
 // checkFileWithoutConfig reports what is wrong with a file under any configuration.
 func (s *start) checkFileWithoutConfig(f StateFile) {
 	v := s.input.Verdict(f.Name)
-	switch broken := s.input.Broken(f.Name) || legacyHalfDamaged(v); {
+	switch broken := s.input.IsBroken(f.Name) || legacyHalfDamaged(v); {
 	case broken && f.Stage == StageDevices:
 		s.checkDevices()
 	case broken:

@@ -12,8 +12,8 @@ import (
 // Running is what runs on a node.
 type Running = holdings.Observed
 
-// Claim is what one container has exclusively.
-type Claim = holdings.Assignment
+// Assignment is what one container has exclusively.
+type Assignment = holdings.Assignment
 
 // InferAssignments derives the assignments from the running containers; nil if it cannot.
 func (in *Input) InferAssignments() *holdings.Inferred {
@@ -32,8 +32,8 @@ func (in *Input) InferAssignments() *holdings.Inferred {
 	return holdings.Infer(in.Running, s)
 }
 
-// Recorded returns what the intact state files assign.
-func (in *Input) Recorded() (rec holdings.Recorded) {
+// RecordedAssignments returns what the intact state files assign.
+func (in *Input) RecordedAssignments() (rec holdings.Recorded) {
 	rec.CPU, _ = in.IntactContent(CPUManagerState).(*kubelet.CPUState)
 	rec.Memory, _ = in.IntactContent(MemoryManagerState).(*kubelet.MemoryState)
 	rec.Devices, _ = in.IntactContent(DeviceCheckpoint).(*kubelet.DeviceState)

@@ -86,8 +86,8 @@ var (
 	namesClaims = kubelet.Span{From: "1.34"}
 )
 
-// Ranges joins neighbouring releases: 1.29–1.31, 1.34.
-func Ranges(releases []string) (out []string) {
+// ReleaseRanges joins neighbouring releases: 1.29–1.31, 1.34.
+func ReleaseRanges(releases []string) (out []string) {
 	minor := func(name string) int {
 		n, _ := strconv.Atoi(strings.TrimPrefix(name, "1."))
 		return n

@@ -28,7 +28,7 @@ func TestReservedElsewhere(t *testing.T) {
 				continue
 			}
 			refused++
-			p := problem.Problems(q, a)
+			p := problem.Find(q, a)
 			if len(p) != 1 || p[0].Better != old.ReservedCPUs {
 				t.Errorf("%s on %s: %+v, want those of %s: %s", r.ID, want.Version, p, old.Version, old.ReservedCPUs)
 				continue

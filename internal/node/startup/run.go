@@ -113,7 +113,7 @@ func newStart(sh *shared, release string) *start {
 
 // run goes through the stages in the kubelet's order.
 func (s *start) run() Result {
-	if why := s.input.FilesOnly(); why != nil {
+	if why := s.input.FilesOnlyGap(); why != nil {
 		return s.runFilesOnly(why)
 	}
 	cpu := s.input.Only != kubelet.Memory

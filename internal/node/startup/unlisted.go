@@ -24,10 +24,10 @@ type UnlistedPods struct {
 	containers []int
 }
 
-// HalfWritten reports whether n unassigned CPUs are those of one container. A kubelet leaves
+// IsHalfWritten reports whether n unassigned CPUs are those of one container. A kubelet leaves
 // them behind if it is killed while it starts that container, or after the container ended.
 // It never leaves those of two.
-func (u UnlistedPods) HalfWritten(n int) bool {
+func (u UnlistedPods) IsHalfWritten(n int) bool {
 	return len(u.Pods) == 1 && !u.Unread && (slices.Contains(u.containers, n) || slices.Equal(u.containers, []int{0}))
 }
 
@@ -52,7 +52,7 @@ func (in *Input) PodsUnlistedInMemory(st *kubelet.MemoryState) (pods []Holder) {
 	}
 	all := allocated.ByPod()
 	for _, pod := range sortedKeys(all) {
-		if !holdings.Guaranteed(all[pod]) || listed[pod] {
+		if !holdings.IsGuaranteed(all[pod]) || listed[pod] {
 			continue
 		}
 		for _, c := range all[pod].ContainerResources {
@@ -80,7 +80,7 @@ func (in *Input) UnlistedPods(st *kubelet.CPUState) UnlistedPods {
 		hasLimits := allocated.Lists == nil // up to 1.31, only requests are listed
 		for pod, r := range allocated.ByPod() {
 			admitted[pod] = true
-			if hasLimits && !holdings.Guaranteed(r) {
+			if hasLimits && !holdings.IsGuaranteed(r) {
 				continue
 			}
 			cpus := u.addContainers(st, pod, r, hasLimits)

@@ -17,7 +17,7 @@ func TestSharedCPUs(t *testing.T) {
 	if f := report.Findings; !a.Starts || len(f) != 1 || f[0].Code != "cpu-held-twice" || f[0].Severity != kubelet.SeverityWarning {
 		t.Errorf("got starts=%t and %+v, want a start with only the warning cpu-held-twice", a.Starts, f)
 	}
-	p := problem.Problems(q, a)
+	p := problem.Find(q, a)
 	if len(p) != 1 || p[0].Stops || len(p[0].Pods) != 2 {
 		t.Errorf("got %+v, want one problem of 2 pods that does not stop the kubelet", p)
 	}

@@ -85,7 +85,7 @@ func (s *start) recordValidation(faults []Step, groups [][][]Step) {
 		for j := range order {
 			texts[j] = order[j].Error
 		}
-		lines = append(lines, prefix+config.Aggregate(texts)+suffix)
+		lines = append(lines, prefix+config.AggregateErrors(texts)+suffix)
 		if i == 0 {
 			all = order
 		}
