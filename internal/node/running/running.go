@@ -62,6 +62,11 @@ type Pod struct {
 	// HugePages are how many bytes of each type its containers may have in all; nil: its
 	// cgroup does not tell.
 	HugePages map[string]uint64
+	// EndedListed is set if Containers has those that have ended too, as it always has for a Guaranteed pod.
+	EndedListed bool
+	// MinMilliCPU and MaxMilliCPU bound the pod's CPU request with its overhead, by the weight of
+	// its cgroup. Both are 0 if that is unknown.
+	MinMilliCPU, MaxMilliCPU int64
 	// Unknown says why it is not known what the pod has; "": it is.
 	Unknown string
 }
@@ -74,6 +79,8 @@ type Container struct {
 	Runs bool
 	// Crashes: it has ended and seems due to run again, unlike a completed init container.
 	Crashes bool
+	// Starts is how often it has been started at least; 0: unknown.
+	Starts int
 	// CPUs are those that it may use; none: all. Asked is how many it asked for; 0: not a
 	// whole number.
 	CPUs  cpuset.CPUSet

@@ -6,6 +6,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
@@ -42,6 +43,8 @@ type Input struct {
 	Containers map[string]kubelet.ContainerRef
 	// Running are the pods that run; nil: nothing is known of them.
 	Running *Running
+	// Specs are those of the pods, as far as manifests or a list of pods give them.
+	Specs inventory.Specs
 	// Accepted are, by file, the pods whose loss was accepted with ckpt fix since the kubelet
 	// last started; an empty list: it is not known which.
 	Accepted map[string][]Holder

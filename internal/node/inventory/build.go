@@ -1,0 +1,172 @@
+package inventory
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// Sources are the evidence of pods. Any may be missing.
+type Sources struct {
+	// Allocated and Actuated are the contents of these two state files, by UID.
+	Allocated, Actuated map[string]kubelet.PodResources
+	// Assigned names the containers to which the managers' files assign anything, by UID.
+	Assigned map[string][]string
+	// Guaranteed and Others are the pods that have a cgroup, and Finished those with only a directory.
+	Guaranteed, Others []running.Pod
+	Finished           []string
+	// CgroupsComplete is set if a pod that has no cgroup is not going to run again.
+	CgroupsComplete bool
+	Specs           Specs
+}
+
+// Build joins the sources.
+func Build(src Sources) *Inventory {
+	pods := map[string]*Pod{}
+	pod := func(uid string) *Pod {
+		if pods[uid] == nil {
+			pods[uid] = &Pod{UID: uid, Allocated: src.Allocated[uid], Actuated: src.Actuated[uid], Spec: src.Specs.ByUID[uid]}
+		}
+		return pods[uid]
+	}
+	for uid := range src.Allocated {
+		pod(uid)
+	}
+	for uid := range src.Assigned {
+		pod(uid)
+	}
+	for uid := range src.Specs.ByUID {
+		pod(uid)
+	}
+	for _, uid := range src.Finished {
+		pod(uid).Presence = Finished
+	}
+	for i, observed := range src.Guaranteed {
+		p := pod(observed.UID)
+		p.Observed, p.Guaranteed = &src.Guaranteed[i], true
+	}
+	for i, observed := range src.Others {
+		pod(observed.UID).Observed = &src.Others[i]
+	}
+	inv := &Inventory{Complete: src.CgroupsComplete}
+	for _, uid := range slices.Sorted(maps.Keys(pods)) {
+		p := pods[uid]
+		p.Presence = src.presenceOf(p)
+		p.PodLevel = podLevelOf(p)
+		for _, name := range containerNames(p, src.Assigned[uid]) {
+			p.Containers = append(p.Containers, containerOf(p, name))
+		}
+		inv.Pods = append(inv.Pods, p)
+	}
+	return inv
+}
+
+func (src *Sources) presenceOf(p *Pod) Presence {
+	switch {
+	case p.Spec != nil && p.Spec.Finished:
+		return Finished
+	case p.Observed != nil:
+		return Exists
+	case p.Spec != nil && src.Specs.Listed && !p.Spec.Static: // it may be waiting for a volume
+		return Exists
+	case !src.CgroupsComplete:
+		return PresenceUnknown
+	case p.Presence == Finished:
+		return Finished
+	}
+	return Gone
+}
+
+func podLevelOf(p *Pod) *kubelet.Requirements {
+	candidates := []*kubelet.Requirements{p.Allocated.PodLevelResources}
+	if p.Spec != nil {
+		candidates = append(candidates, p.Spec.Resources)
+	}
+	if p.Allocated.ContainerResources == nil {
+		candidates = append(candidates, p.Actuated.PodLevelResources)
+	}
+	for _, r := range candidates {
+		if r != nil && len(r.Requests)+len(r.Limits) > 0 {
+			return r
+		}
+	}
+	return nil
+}
+
+// containerNames returns those of the spec, which lacks debug containers, or else all that any source names.
+func containerNames(p *Pod, assigned []string) (names []string) {
+	if p.Spec != nil {
+		for _, c := range p.Spec.Containers {
+			names = append(names, c.Name)
+		}
+		return names
+	}
+	names = slices.Clone(assigned)
+	names = slices.AppendSeq(names, maps.Keys(p.Allocated.ContainerResources))
+	names = slices.AppendSeq(names, maps.Keys(p.Actuated.ContainerResources))
+	if p.Observed != nil {
+		for _, c := range p.Observed.Containers {
+			names = append(names, c.Name)
+		}
+	}
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" })
+}
+
+func containerOf(p *Pod, name string) Container {
+	c := Container{Name: name}
+	var spec *ContainerSpec
+	if p.Spec != nil {
+		spec = &p.Spec.Containers[slices.IndexFunc(p.Spec.Containers, func(s ContainerSpec) bool { return s.Name == name })]
+		c.Role = spec.Role
+	}
+	if p.Observed != nil {
+		if i := slices.IndexFunc(p.Observed.Containers, func(o running.Container) bool { return o.Name == name }); i >= 0 {
+			c.Observed = p.Observed.Containers[i]
+			c.Starts = max(1, c.Observed.Starts)
+		}
+	}
+	if spec != nil && spec.Restarts > 0 {
+		c.Starts = max(c.Starts, spec.Restarts+1)
+	}
+	c.State = stateOf(p, c.Observed, spec)
+	allocated, isAllocated := p.Allocated.ContainerResources[name]
+	actuated, isActuated := p.Actuated.ContainerResources[name]
+	switch {
+	case isAllocated:
+		c.Resources = &allocated
+	case spec != nil:
+		c.Resources = &spec.Resources
+	case isActuated:
+		c.Resources = &actuated
+	}
+	return c
+}
+
+// stateOf trusts the cgroups on whether a container runs, since a status may be out of date, and
+// the status on why it does not.
+func stateOf(p *Pod, observed running.Container, spec *ContainerSpec) State {
+	byStatus := StateUnknown
+	if spec != nil {
+		byStatus = spec.State
+	}
+	switch {
+	case observed.Runs:
+		return Running
+	case p.Observed == nil || p.Observed.Unknown != "":
+		return byStatus
+	case observed.Name != "" && (byStatus == Completed || byStatus == BetweenRestarts):
+		return byStatus
+	case observed.Crashes:
+		return BetweenRestarts
+	case observed.Name != "":
+		return Completed
+	case byStatus.IsStopped():
+		return byStatus
+	case p.Guaranteed || p.Observed.EndedListed:
+		return NotStarted
+	}
+	return NotRunning
+}

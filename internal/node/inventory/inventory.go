@@ -1,0 +1,130 @@
+// Package inventory lists the pods of a node as its kubelet sees them: every pod that exists,
+// whether or not its containers run, with the state and the requests of each container.
+//
+// No single source has all that. [Build] joins the state files, the cgroups and runtime records,
+// and the specs that are known. What none of them shows is marked unknown, never assumed.
+package inventory
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// Inventory is all pods that any source names.
+type Inventory struct {
+	Pods []*Pod // by UID
+	// Complete is set if every pod that exists is in Pods, with that presence.
+	Complete bool
+}
+
+// Pod returns the pod with a UID, or nil.
+func (inv *Inventory) Pod(uid string) *Pod {
+	i, found := slices.BinarySearchFunc(inv.Pods, uid, func(p *Pod, uid string) int { return strings.Compare(p.UID, uid) })
+	if !found {
+		return nil
+	}
+	return inv.Pods[i]
+}
+
+// Presence says whether a starting kubelet admits a pod.
+type Presence int
+
+// The presences.
+const (
+	// PresenceUnknown is that of a pod that only files name, on a node whose cgroups are not known.
+	PresenceUnknown Presence = iota
+	// Exists is that of a pod that is admitted again at a start, even if no container of it runs.
+	Exists
+	// Finished is that of a pod that has succeeded or failed, or has not started since a boot.
+	Finished
+	// Gone is that of a pod that files name, and that has left the node.
+	Gone
+)
+
+// Pod is what is known of one pod.
+type Pod struct {
+	UID      string
+	Presence Presence
+	// Containers are in the order of the spec if that is known, and otherwise by name.
+	Containers []Container
+	// PodLevel are the pod-level resources with which it was admitted; nil: none are known.
+	PodLevel *kubelet.Requirements
+
+	// Spec is nil if no source has the pod's spec. Containers may then lack one that has not started.
+	Spec *Spec
+	// Observed is what cgroups and the runtime show; nil: the pod has no cgroup, or none is known.
+	Observed *running.Pod
+	// Guaranteed is set if the pod's cgroup is in that QoS class.
+	Guaranteed bool
+	// Allocated and Actuated are its entries in these two files, and empty if it has none.
+	Allocated, Actuated kubelet.PodResources
+}
+
+// Container returns the container with a name, or nil.
+func (p *Pod) Container(name string) *Container {
+	i := slices.IndexFunc(p.Containers, func(c Container) bool { return c.Name == name })
+	if i < 0 {
+		return nil
+	}
+	return &p.Containers[i]
+}
+
+// HasRunningContainer reports whether any container of the pod is known to run.
+func (p *Pod) HasRunningContainer() bool {
+	return slices.ContainsFunc(p.Containers, func(c Container) bool { return c.State == Running })
+}
+
+// IsStatic reports whether the pod comes from a manifest on the node. The UID of such a pod is a
+// hash, which has no dashes.
+func (p *Pod) IsStatic() bool {
+	if p.Spec != nil {
+		return p.Spec.Static
+	}
+	return len(p.UID) == 32 && !strings.Contains(p.UID, "-")
+}
+
+// State is where a container is in its life.
+type State int
+
+// The states.
+const (
+	// StateUnknown is that of a container which may or may not run.
+	StateUnknown State = iota
+	// NotRunning is that of a container in one of the three states below; which, is not known.
+	NotRunning
+	NotStarted
+	BetweenRestarts
+	Completed
+	Running
+)
+
+// IsStopped reports whether the container is known not to run.
+func (s State) IsStopped() bool { return s != StateUnknown && s != Running }
+
+// Role is the list of the spec that a container is in.
+type Role int
+
+// The roles.
+const (
+	RoleUnknown Role = iota
+	App
+	Init
+	Sidecar
+)
+
+// Container is what is known of one container.
+type Container struct {
+	Name  string
+	Role  Role
+	State State
+	// Resources are those with which a kubelet admits it: as allocated, or else as in the spec, or
+	// else as actuated; nil: none of these has it.
+	Resources *kubelet.Requirements
+	// Starts is how often it has been started at least.
+	Starts int
+	// Observed is what the runtime shows of it; its Name is empty if nothing.
+	Observed running.Container
+}
