@@ -79,7 +79,7 @@ func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	a := after.Main
 	onlyAcceptedLosses := plan.Lossy() && !a.Stops && a.Start.Starts && f.UnsolvedLosses() == nil
 	if onlyAcceptedLosses {
-		*a = Answer{Release: a.Release, Start: a.Start, Wording: Wording{Sentence: " will start."}, scenario: a.scenario}
+		*a = Answer{Release: a.Release, Start: a.Start, Wording: Wording{Sentence: " will " + s.startVerb() + "."}, scenario: a.scenario}
 		f.After.Outcome, f.After.Warnings = Good, nil
 	}
 	return f, nil

@@ -78,14 +78,25 @@ func (s *Scenario) wordBad(a *Answer, with string) Wording {
 	case a.Stops:
 		w.Sentence = " will not start" + with + ": " + strings.Join(stop, ", and ") + "."
 	case a.Start.Undecided != "":
-		w.Sentence = " may start" + with + ", but " + strings.Join(lose, ", and ") + "."
+		w.Sentence = " may " + s.startVerb() + with + ", but " + strings.Join(lose, ", and ") + "."
 	default:
-		w.Sentence = " will start" + with + ", but " + strings.Join(lose, ", and ") + "."
+		w.Sentence = " will " + s.startVerb() + with + ", but " + strings.Join(lose, ", and ") + "."
 	}
 	if a.Gap != nil {
 		w.Notes = append(w.Notes, uncheckedNote(a.Gap))
 	}
 	return w
+}
+
+// startVerb is "start", and names the manager if only one was simulated.
+func (s *Scenario) startVerb() string {
+	switch s.Node.Only {
+	case kubelet.CPU:
+		return "start its CPU manager"
+	case kubelet.Memory:
+		return "start its memory manager"
+	}
+	return "start"
 }
 
 // uncheckedNote says what an answer does not cover.
@@ -112,7 +123,7 @@ func (s *Scenario) wordUnknown(g *gap.Gap, with string) Wording {
 	case gap.Machine, gap.Memory:
 		w.Sentence = " will accept these files" + with + "; whether they fit the machine is unknown: " + why + "."
 	case gap.Pods, gap.Runtime, gap.Admission:
-		w.Sentence = " will start" + with + "; whether pods keep what they hold is unknown: " + why + "."
+		w.Sentence = " will " + s.startVerb() + with + "; whether pods keep what they hold is unknown: " + why + "."
 	case gap.Config:
 		if g.Path == node.ConfigFile && !s.Copied {
 			w.Next = s.verifyCommand() + " --config FILE"
@@ -131,6 +142,8 @@ func (s *Scenario) wordGood(with string) (w Wording) {
 		w.Sentence = " does not read " + s.File + with + "."
 	case s.File != "":
 		w.Sentence = " will accept " + s.File + with + "."
+	case n.Only != "":
+		w.Sentence = " will " + s.startVerb() + with + "; nothing else was checked."
 	case len(n.Files) == 0 && !n.HadPods && !n.Running.Idle():
 		w.Sentence = " will start" + with + "; there is no state yet."
 	case n.Running.Idle() || !s.hasAssignments() || s.mismatched:
