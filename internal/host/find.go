@@ -45,10 +45,13 @@ func (opts Options) isDefaultKubeletDir(dir string) bool {
 }
 
 // NodeOfFile returns the node that has the state file at path in its kubelet's directory,
-// and the file's name in there; ok is false if there is none.
-func NodeOfFile(opts Options, at string) (of Options, name string, ok bool) {
-	dir, name, ok := strings.Cut(opts.absolutePath(at), node.StateDir+"/")
-	if !ok || kubelet.KindOfName(name) == "" {
+// and the file's path on that node; ok is false if there is none.
+func NodeOfFile(opts Options, at string) (of Options, onNode string, ok bool) {
+	dir, name, inDefaultDir := strings.Cut(opts.absolutePath(at), node.StateDir+"/")
+	if !inDefaultDir {
+		return nodeWithCustomRootDir(opts, path.Join("/", opts.absolutePath(at)))
+	}
+	if kubelet.KindOfName(name) == "" {
 		return opts, "", false
 	}
 	if dir != "" {
@@ -57,7 +60,34 @@ func NodeOfFile(opts Options, at string) (of Options, name string, ok bool) {
 			return opts, "", false
 		}
 	}
-	return opts, name, true
+	return opts, path.Join(node.StateDir, name), true
+}
+
+// nodeWithCustomRootDir is NodeOfFile for a file that only --root-dir can make a kubelet's.
+func nodeWithCustomRootDir(opts Options, file string) (of Options, onNode string, ok bool) {
+	if !isStateName(path.Base(file)) {
+		return opts, "", false
+	}
+	s, dir := newSearch(opts), path.Dir(file)
+	for root := path.Dir(dir); root != "/"; root = path.Dir(root) {
+		if copied, isNode := s.nodeAtRoot(root); isNode {
+			onNode = strings.TrimPrefix(file, root)
+			return copied, onNode, path.Dir(onNode) == kubeletDir(copied)
+		}
+	}
+	// Most such files are loose ones, for which this machine's services need not be read.
+	mayBeOnNode := opts.Root != "" || isDir(s.files, dir+"/pods")
+	return opts, file, mayBeOnNode && dir == kubeletDir(opts)
+}
+
+// kubeletDir returns the directory of a node's kubelet, also of a collected node; "": unknown.
+func kubeletDir(opts Options) string {
+	r, err := newReader(opts)
+	if err != nil {
+		return ""
+	}
+	r.readLaunch()
+	return path.Clean(r.Dir)
 }
 
 // absolutePath cleans a path and, if there is no root, resolves it against the working directory.

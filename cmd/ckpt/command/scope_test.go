@@ -15,3 +15,22 @@ func TestOnlyOneManagerIsSaid(t *testing.T) {
 		t.Errorf("exit code %d: %s%s, want 0: %s", code, out, errs, want)
 	}
 }
+
+// The file is intact, and only its node shows the fault.
+func TestFileInCustomRootDir(t *testing.T) {
+	dir := fakenode.Situation{Make: func(n *fakenode.Node) {
+		n.MemoryKiB[1] -= 4
+		n.LaunchWithFlags("--root-dir=/data/kubelet", "")
+		n.Others["data/kubelet/"+fakenode.MemoryFile] = string(n.Files[fakenode.MemoryFile])
+		n.Others["data/other/"+fakenode.MemoryFile] = string(n.Files[fakenode.MemoryFile])
+		n.Files = nil
+	}}.Tree(t, runCkpt)
+	for sub, want := range map[string]int{"/data/kubelet/": exitBad, "/data/other/": exitGood} {
+		file := sub + fakenode.MemoryFile
+		for _, args := range [][]string{{"verify", "--root", dir, file}, {"verify", dir + file}, {"explain", "--root", dir, file}} {
+			if code, out, errs := runCkpt(args...); code != want {
+				t.Errorf("%q: exit code %d, want %d: %.300s%s", args, code, want, out, errs)
+			}
+		}
+	}
+}

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -58,7 +57,7 @@ func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, covers bool, e
 			return nil, false, readError(err)
 		}
 	}
-	return n.snap, assess.Covers(n.snap, path.Join(node.StateDir, file)), nil
+	return n.snap, assess.Covers(n.snap, file), nil
 }
 
 // assessFile returns nil for a file that has to be judged alone. It is safe for concurrent use.
