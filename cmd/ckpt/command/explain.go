@@ -109,9 +109,7 @@ func (o *explainOptions) explainNode(cmd *cobra.Command, env Env, place host.Opt
 	}
 	a := o.nodeAnswer(cmd, result)
 	if o.who.Asked() && a.Denied == "" {
-		code := exitGood
-		if result.Outcome == assess.Bad { // what is asked for may be wrong or missing in a file
-			code = exitBad
+		if result.Outcome != assess.Good { // what is asked for may be wrong or missing in a file
 			if err := report.WriteNode(cmd.OutOrStdout(), report.Text, a, show); err != nil {
 				return asUndecided(err)
 			}
@@ -120,7 +118,7 @@ func (o *explainOptions) explainNode(cmd *cobra.Command, env Env, place host.Opt
 		if err := report.WriteWho(cmd.OutOrStdout(), o.who, nodeHoldings(a.Node, a.Answers).Observed(result), show); err != nil {
 			return asUndecided(err)
 		}
-		return exitWith(code)
+		return exitWith(int(result.Outcome))
 	}
 	write := report.ExplainNode
 	if o.output == "json" {

@@ -34,3 +34,12 @@ func TestFileInCustomRootDir(t *testing.T) {
 		}
 	}
 }
+
+func TestNarrowExplainExitsAsVerify(t *testing.T) {
+	dir := fakenode.Situation{Make: func(n *fakenode.Node) { n.NoSys = true }}.Tree(t, runCkpt)
+	for _, question := range [][]string{{"verify"}, {"explain", "--cpu", "5"}, {"explain", "--numa", "0"}, {"explain", "--pod", "upf-0"}} {
+		if code, out, errs := runCkpt(append(question, "--root", dir)...); code != exitUndecided || !strings.Contains(out, "is unknown") {
+			t.Errorf("%q: exit code %d: %s%s, want 3 and what is unknown", question, code, out, errs)
+		}
+	}
+}
