@@ -173,6 +173,14 @@ func TestRefusedSettingIsCorrectedInTheQuestion(t *testing.T) {
 			t.Errorf("%s: exit code %d: %s%s", setting, code, out, errs)
 		}
 	}
+	// A value that would do is suggested for the question too, since the node may have it already.
+	for setting, value := range map[string]string{"reservedSystemCPUs=99": "reservedSystemCPUs=0", "reservedSystemCPUs=null": "reservedSystemCPUs=0",
+		"cpuManagerPolicy=Static": "cpuManagerPolicy=static"} {
+		want := "\n  fix    correct or leave out --set " + setting + "\n  note   try --set " + value + "\n"
+		if code, out, errs := run(0, nil, "verify", "--root", dir, "--set", setting); code != exitBad || !strings.HasSuffix(out, want) {
+			t.Errorf("%s: exit code %d: %s%s, want 1 and %q", setting, code, out, errs, want)
+		}
+	}
 	// The node's own fault is not blamed on a good setting.
 	dir = fakenode.Situation{Make: func(n *fakenode.Node) { n.Config["featureGates"] = fakenode.GatesOn("Foo") }}.Tree(t, runCkpt)
 	if _, out, _ := run(0, nil, "verify", "--root", dir, "--set", "featureGates.NodeSwap=true"); !strings.Contains(out, "under featureGates remove Foo\n") {

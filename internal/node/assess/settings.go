@@ -32,20 +32,41 @@ func (s *Scenario) settingActions(others []Action) (actions []Action) {
 }
 
 // blameSettings replaces an edit of the node's configuration with one of the question, if the
-// value to correct or remove is only being asked about. No file on the node has that value.
+// value to change is only being asked about. No file on the node has that value.
 func (s *Scenario) blameSettings(d *Problem, p problem.Problem) {
-	if !slices.ContainsFunc(d.Actions, func(a Action) bool { return a.Kind == CorrectConfig || a.Kind == RemoveConfig }) {
-		return
-	}
-	release := s.Start.Release
-	undecodable := s.Node.Config.In(release).Unreadable && !s.Node.Configured.In(release).Unreadable
-	blamed := slices.DeleteFunc(slices.Clone(s.Settings), func(setting string) bool { return !isCause(setting, p) })
-	if len(blamed) == 0 && undecodable {
-		blamed = s.Settings
+	var blamed []string
+	suggestion := ""
+	for _, a := range d.Actions {
+		switch a.Kind {
+		case CorrectConfig, RemoveConfig:
+			blamed = addOnce(blamed, s.settingsBehind(p)...)
+		case SetConfig:
+			overridden := slices.DeleteFunc(slices.Clone(s.Settings), func(setting string) bool {
+				return !setsField(setting, a.Field) && !strings.HasPrefix(setting, a.Field+"=")
+			})
+			if len(overridden) > 0 {
+				blamed = addOnce(blamed, overridden...)
+				suggestion += setFlags([]string{a.Field + "=" + a.Value})
+			}
+		}
 	}
 	if len(blamed) > 0 {
 		d.Actions = []Action{{Kind: CorrectConfig, Field: p.Field, Text: "correct or leave out" + setFlags(blamed), inQuestion: true}}
 	}
+	if suggestion != "" {
+		d.note = "try" + suggestion
+	}
+}
+
+// settingsBehind returns the settings that are asked about and cause a problem.
+func (s *Scenario) settingsBehind(p problem.Problem) []string {
+	causes := slices.DeleteFunc(slices.Clone(s.Settings), func(setting string) bool { return !isCause(setting, p) })
+	release := s.Start.Release
+	onlySettingsFailToDecode := s.Node.Config.In(release).Unreadable && !s.Node.Configured.In(release).Unreadable
+	if len(causes) == 0 && onlySettingsFailToDecode {
+		return s.Settings
+	}
+	return causes
 }
 
 // isCause reports whether a setting gives the value that a problem is about.
