@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -58,7 +57,7 @@ func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (w host.O
 		return w, err
 	}
 	w.Versions = o.releases
-	w.Gates, err = parseNodeGates(o.gates)
+	w.Gates, err = parseGates(o.gates, checkNodeGate)
 	if err != nil {
 		return w, err
 	}
@@ -139,20 +138,11 @@ func parseSimulatedReleases(names []string, words ...string) (found []string, er
 	return found, nil
 }
 
-// parseNodeGates reads Name=true,…; some kubelet must have each. A release without the gate
-// reports that itself.
-func parseNodeGates(list []string) (map[string]bool, error) {
-	gates := make(map[string]bool)
-	for _, text := range list {
-		name, value, ok := strings.Cut(text, "=")
-		on, err := strconv.ParseBool(value)
-		if !ok || name == "" || err != nil {
-			return nil, fmt.Errorf("--gates: %q is not Name=true or Name=false", text)
-		}
-		if all := startup.Releases(); !slices.ContainsFunc(all, func(r string) bool { return config.KnowsGate(r, name) }) {
-			return nil, fmt.Errorf("--gates: no kubelet of %s has a gate %q", strings.Join(startup.ReleaseRanges(all), ", "), name)
-		}
-		gates[name] = on
+// checkNodeGate refuses a gate that no kubelet has. A release without the gate reports that itself.
+func checkNodeGate(name string) error {
+	all := startup.Releases()
+	if !slices.ContainsFunc(all, func(release string) bool { return config.KnowsGate(release, name) }) {
+		return fmt.Errorf("--gates: no kubelet of %s has a gate %q", strings.Join(startup.ReleaseRanges(all), ", "), name)
 	}
-	return gates, nil
+	return nil
 }

@@ -60,19 +60,11 @@ func (q *fileFlags) kubeletOptions(r *input.Reader) (kubelet.Options, error) {
 			opts.Releases = append(opts.Releases, release)
 		}
 	}
-	for _, text := range q.gates {
-		name, on, err := parseGate(text)
-		if err != nil {
-			return opts, err
-		}
-		if opts.Gates == nil {
-			opts.Gates = make(map[string]bool)
-		}
-		if was, set := opts.Gates[name]; set && was != on {
-			return opts, fmt.Errorf("--gates: %s is both true and false", name)
-		}
-		opts.Gates[name] = on
+	gates, err := parseGates(q.gates, checkFileGate)
+	if err != nil {
+		return opts, err
 	}
+	opts.Gates = gates
 	for _, release := range opts.Releases {
 		if err := kubelet.CheckGates(release, opts.Gates); err != nil {
 			return opts, fmt.Errorf("--gates: %w", err)
@@ -167,16 +159,34 @@ func parseRelease(text string) (string, error) {
 	return "", unknownValueError("--kubelet", text, releaseNames())
 }
 
-func parseGate(text string) (string, bool, error) {
-	name, value, _ := strings.Cut(text, "=")
+// parseGates reads the values of --gates, Name=true each; nil if there are none.
+func parseGates(list []string, checkName func(name string) error) (gates map[string]bool, err error) {
+	for _, text := range list {
+		name, value, _ := strings.Cut(text, "=")
+		if err := checkName(name); err != nil {
+			return nil, err
+		}
+		on, err := strconv.ParseBool(value)
+		if err != nil {
+			return nil, fmt.Errorf("--gates: %q is not Name=true or Name=false", text)
+		}
+		if was, set := gates[name]; set && was != on {
+			return nil, fmt.Errorf("--gates: %s is both true and false", name)
+		}
+		if gates == nil {
+			gates = map[string]bool{}
+		}
+		gates[name] = on
+	}
+	return gates, nil
+}
+
+// checkFileGate refuses a gate that changes no state file.
+func checkFileGate(name string) error {
 	if !slices.Contains(gateNames(), name) {
-		return "", false, unknownValueError("--gates", name, gateNames())
+		return unknownValueError("--gates", name, gateNames())
 	}
-	on, err := strconv.ParseBool(value)
-	if err != nil {
-		return "", false, fmt.Errorf("--gates: %q is not Name=true or Name=false", text)
-	}
-	return name, on, nil
+	return nil
 }
 
 func unknownValueError(flag, value string, known []string) error {

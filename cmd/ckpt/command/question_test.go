@@ -1,6 +1,9 @@
 package command
 
 import (
+	"maps"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -44,9 +47,11 @@ func TestParseGate(t *testing.T) {
 		{"=true", "", false, false},
 	}
 	for _, tt := range tests {
-		name, on, err := parseGate(tt.text)
+		gates, err := parseGates([]string{tt.text}, checkFileGate)
+		name := strings.Join(slices.Collect(maps.Keys(gates)), ",")
+		on := gates[name]
 		if name != tt.name || on != tt.on || (err == nil) != tt.ok {
-			t.Errorf("parseGate(%q) = %q, %t, %v, want %q, %t", tt.text, name, on, err, tt.name, tt.on)
+			t.Errorf("parseGates(%q) = %q, %t, %v, want %q, %t", tt.text, name, on, err, tt.name, tt.on)
 		}
 	}
 }

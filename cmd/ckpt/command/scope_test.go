@@ -43,3 +43,12 @@ func TestNarrowExplainExitsAsVerify(t *testing.T) {
 		}
 	}
 }
+
+func TestContradictoryGates(t *testing.T) {
+	for _, target := range []string{sharedTree(t, fakenode.Situations[0]), goodFile} {
+		code, _, errs := runCkpt("verify", target, "--gates", "PodLevelResourceManagers=true,PodLevelResourceManagers=false")
+		if code != exitUsage || !strings.Contains(errs, "is both true and false") {
+			t.Errorf("%s: exit code %d: %s, want a usage error", target, code, errs)
+		}
+	}
+}

@@ -89,8 +89,8 @@ func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 	}
 	q.releases = snap.Releases
 	q.gates = slices.DeleteFunc(slices.Clone(o.gates), func(gate string) bool {
-		_, _, err := parseGate(gate)
-		return err != nil
+		name, _, _ := strings.Cut(gate, "=")
+		return checkFileGate(name) != nil
 	})
 	return q, nil
 }
