@@ -73,7 +73,7 @@ func TestAdvice(t *testing.T) {
 			n.Config["evictionHard"] = map[string]string{"nodefs.available": "5%"}
 		}}, exitBad, "1Gi}}]\n  then   in /var/lib/kubelet/config.yaml under systemReserved set memory: 2Gi\n"},
 		{fakenode.Situation{Title: "setting under a flag", Make: withExtraArgs("--reserved-cpus=99"), Args: "--set reservedSystemCPUs=0-1"}, exitGood, "in /etc/default/kubelet set --reserved-cpus=0-1"},
-		{fakenode.Situation{Title: "wrong flag as a setting", Make: withExtraArgs("--reserved-cpus=0"), Args: "--set reserved-cpus=99"}, exitBad, "fix    in /etc/default/kubelet set --reserved-cpus=0"},
+		{fakenode.Situation{Title: "wrong flag as a setting", Make: withExtraArgs("--reserved-cpus=0"), Args: "--set reserved-cpus=99"}, exitBad, "fix    correct or leave out --set reserved-cpus=99\n  note   try --set reservedSystemCPUs=0"},
 		{fakenode.Situation{Title: "setting another config", Make: withExtraArgs(""), Args: "--set config=/other"}, exitUsage, ""},
 		{fakenode.Situation{Title: "setting other drop-ins", Make: withExtraArgs(""), Args: "--set config-dir=/other"}, exitUsage, ""},
 		{fakenode.Situation{Title: "setting another root", Make: withExtraArgs(""), Args: "--set root-dir=/other"}, exitUsage, ""},
