@@ -209,21 +209,29 @@ func loadObservation(s storedObservation) running.Observation {
 
 func storePod(v running.Pod) storedPod {
 	return storedPod{
-		UID:        v.UID,
-		Containers: convertSlice(v.Containers, storeContainer),
-		Stopped:    v.Stopped,
-		HugePages:  v.HugePages,
-		Unknown:    v.Unknown,
+		UID:         v.UID,
+		Containers:  convertSlice(v.Containers, storeContainer),
+		Stopped:     v.Stopped,
+		HugePages:   v.HugePages,
+		Unknown:     v.Unknown,
+		EndedListed: v.EndedListed,
+		MinMilliCPU: v.MinMilliCPU,
+		MaxMilliCPU: v.MaxMilliCPU,
+		Memory:      v.Memory,
 	}
 }
 
 func loadPod(s storedPod) running.Pod {
 	return running.Pod{
-		UID:        s.UID,
-		Containers: convertSlice(s.Containers, loadContainer),
-		Stopped:    s.Stopped,
-		HugePages:  s.HugePages,
-		Unknown:    s.Unknown,
+		UID:         s.UID,
+		Containers:  convertSlice(s.Containers, loadContainer),
+		Stopped:     s.Stopped,
+		HugePages:   s.HugePages,
+		Unknown:     s.Unknown,
+		EndedListed: s.EndedListed,
+		MinMilliCPU: s.MinMilliCPU,
+		MaxMilliCPU: s.MaxMilliCPU,
+		Memory:      s.Memory,
 	}
 }
 
@@ -233,6 +241,7 @@ func storeContainer(v running.Container) storedContainer {
 		Created:       v.Created,
 		Runs:          v.Runs,
 		Crashes:       v.Crashes,
+		Starts:        v.Starts,
 		Asked:         v.Asked,
 		NoQuota:       v.NoQuota,
 		NUMANodes:     v.NUMANodes,
@@ -250,6 +259,7 @@ func loadContainer(s storedContainer) running.Container {
 		Created:       s.Created,
 		Runs:          s.Runs,
 		Crashes:       s.Crashes,
+		Starts:        s.Starts,
 		Asked:         s.Asked,
 		NoQuota:       s.NoQuota,
 		NUMANodes:     s.NUMANodes,

@@ -1,7 +1,7 @@
 // Package manifest reads and writes ckpt-collect.json, the part of a collected node that is not
 // a copy of a file.
 //
-// Users keep their archives, so the stored form has types of its own, in format1.go, and the
+// Users keep their archives, so the stored form has types of its own, in stored.go, and the
 // types that it is converted from are free to change. To store another fact, add it to those
 // types and to both conversions, with omitzero: older archives then read as before, and an older
 // ckpt refuses only an archive that has the fact. If a stored field changes its meaning, or the
@@ -23,7 +23,8 @@ import (
 )
 
 const (
-	currentFormat = 1
+	// currentFormat adds to format 1 only facts whose zero value means "unknown".
+	currentFormat = 2
 	// maxValues bounds memory: an empty object of three bytes decodes into hundreds.
 	maxValues = 400_000
 	// maxCPUs does so for cpusets, where a range of six bytes stands for thousands.
@@ -62,8 +63,8 @@ func Decode(text []byte) (Manifest, error) {
 	switch err := json.Unmarshal(text, &head); {
 	case err != nil:
 		return Manifest{}, fmt.Errorf("is damaged: %w", err)
-	case head.Format != currentFormat:
-		return Manifest{}, fmt.Errorf("has format %d, and this ckpt reads format %d: use the ckpt that collected it, or a newer one", head.Format, currentFormat)
+	case head.Format < 1 || head.Format > currentFormat:
+		return Manifest{}, fmt.Errorf("has format %d, and this ckpt reads formats 1 to %d: use the ckpt that collected it, or a newer one", head.Format, currentFormat)
 	case bytes.Count(text, []byte(",")) > maxValues:
 		return Manifest{}, fmt.Errorf("is too large: the limit is %d values", maxValues)
 	case countCPUs(text) > maxCPUs:

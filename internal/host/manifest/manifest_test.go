@@ -137,7 +137,7 @@ func TestDecodeRefuses(t *testing.T) {
 
 // What is read of a manifest survives being written again.
 func FuzzManifest(f *testing.F) {
-	frozen, err := os.ReadFile(format1File)
+	frozen, err := os.ReadFile(format2File)
 	if err != nil {
 		f.Fatal(err)
 	}

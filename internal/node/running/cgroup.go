@@ -150,7 +150,9 @@ func (r *reader) readPod(p *pod, dir string) {
 		p.Stopped = false
 		p.markUnknown("%v", err)
 	}
+	p.MinMilliCPU, p.MaxMilliCPU = r.readCPURequest(dir)
 	if p.guaranteed {
+		p.Memory = r.readMemoryLimit(dir)
 		p.HugePages = r.readHugePageLimits(dir)
 	}
 }

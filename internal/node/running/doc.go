@@ -13,7 +13,7 @@
 //
 // # What is not
 //
-//   - Ended containers are read only for Guaranteed pods. The static policies assign
-//     nothing to others.
+//   - The records of ended containers are read only for Guaranteed pods. The static policies
+//     assign nothing to others.
 //   - CPUs and memory that a pod has as a whole are in no cgroup of a container.
 package running

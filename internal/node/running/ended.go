@@ -1,32 +1,51 @@
 package running
 
 import (
+	"cmp"
 	"errors"
-	"math"
+	"fmt"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 )
 
 // podLogsDir has a directory NAMESPACE_NAME_UID for each pod, with one for each container.
 const podLogsDir = "/var/log/pods"
 
-// addEnded adds the containers of Guaranteed pods that have ended. The kubelet keeps
-// their assignments.
+// addEnded adds the containers that have ended, and counts the starts of all.
 func (r *reader) addEnded() {
-	if len(r.Pods) == 0 {
-		return
-	}
 	logDirs := map[string]string{}
 	names, _ := r.listDir(podLogsDir) // only a second source, and may be configured to be elsewhere
 	for _, name := range names {
 		logDirs[name[strings.LastIndexByte(name, '_')+1:]] = path.Join(podLogsDir, name)
 	}
+	for i := range r.Shared {
+		p := &r.Shared[i]
+		p.EndedListed = r.listEnded(p, logDirs[p.UID]) == nil
+		for _, c := range r.listLogged(p, logDirs[p.UID]) {
+			if c.Starts > 0 {
+				p.Containers = append(p.Containers, c)
+			}
+		}
+		markLastAsCrashed(p.Containers)
+	}
+	r.addEndedWithRecords(logDirs)
+}
+
+// addEndedWithRecords adds the ended containers of Guaranteed pods, with what they had. The kubelet
+// keeps their assignments.
+func (r *reader) addEndedWithRecords(logDirs map[string]string) {
 	started := make([]int, len(r.Pods)) // containers beyond these are known only by their logs
 	for i := range r.Pods {
-		r.listEnded(&r.Pods[i])
-		started[i] = len(r.Pods[i].Containers)
-		r.listLogged(&r.Pods[i], logDirs[r.Pods[i].UID])
+		p := &r.Pods[i]
+		err := r.listEnded(p, logDirs[p.UID])
+		if err != nil {
+			p.markUnknown("%v", err)
+		}
+		p.EndedListed = err == nil
+		started[i] = len(p.Containers)
+		p.Containers = append(p.Containers, r.listLogged(p, logDirs[p.UID])...)
 	}
 	if len(r.podsLackingRecords()) > 0 {
 		r.applyRecords(r.crioRecords())
@@ -47,49 +66,76 @@ func (r *reader) addEnded() {
 	}
 }
 
-// listEnded adds the names of a pod's ended containers. The kubelet makes a directory for each
-// container, and in it a file for each start.
-func (r *reader) listEnded(p *Pod) {
+// listEnded adds the names of a pod's ended containers, and sets the starts of all. The kubelet makes
+// a directory for each container, and in it a file for each attempt to create it.
+func (r *reader) listEnded(p *Pod, logDir string) error {
 	dir := path.Join(r.StateDir, "pods", p.UID, "containers")
 	names, err := r.listDir(dir)
 	if err != nil || (len(names) == 0 && len(p.Containers) > 0) {
-		p.markUnknown("its ended containers are unknown: %s is missing or unreadable", dir)
+		return fmt.Errorf("its ended containers are unknown: %s is missing or unreadable", dir)
 	}
-	starts := func(name string) int {
+	var unreadable error
+	attempts := map[string]int{}
+	for _, name := range names {
 		files, err := r.listDir(path.Join(dir, name))
-		if err != nil {
-			p.markUnknown("%v", err)
+		unreadable = cmp.Or(unreadable, err)
+		attempts[name] = len(files)
+	}
+	// A new sandbox, as after a reboot, starts init containers again along with all others.
+	sandboxes := 1
+	for i, c := range p.Containers {
+		if i == 0 || attempts[c.Name] < sandboxes {
+			sandboxes = max(attempts[c.Name], 1)
 		}
-		return max(len(files), 1)
 	}
 	running := p.Containers
 	for _, name := range names {
-		if slices.ContainsFunc(p.Containers, func(c Container) bool { return c.Name == name }) {
-			continue
+		if !hasContainer(running, name) {
+			p.Containers = append(p.Containers, Container{Name: name, Crashes: attempts[name] > sandboxes})
 		}
-		// A new sandbox, as after a reboot, starts init containers again along with all others.
-		sandboxes := 1
-		if len(running) > 0 {
-			sandboxes = math.MaxInt
-		}
-		for _, c := range running {
-			sandboxes = min(sandboxes, starts(c.Name))
-		}
-		p.Containers = append(p.Containers, Container{Name: name, Crashes: starts(name) > sandboxes})
 	}
+	for i := range p.Containers {
+		c := &p.Containers[i]
+		c.Starts = attempts[c.Name]
+		if c.Starts != 1 { // attempts may have failed, or a copy may lack them
+			c.Starts = cmp.Or(r.loggedStarts(logDir, c.Name), c.Starts)
+		}
+	}
+	return unreadable
 }
 
-// listLogged adds containers that have logs, in case a copy lacks their directory.
-func (r *reader) listLogged(p *Pod, dir string) {
-	if dir == "" {
-		return
+func hasContainer(containers []Container, name string) bool {
+	return slices.ContainsFunc(containers, func(c Container) bool { return c.Name == name })
+}
+
+// loggedStarts returns how often a container was started; 0: it has no logs. These are named
+// after the number of restarts: 2.log, or 2.log.TIME when rotated.
+func (r *reader) loggedStarts(logDir, container string) (starts int) {
+	if logDir == "" {
+		return 0
 	}
-	names, _ := r.listDir(dir)
-	for _, name := range names {
-		if !strings.Contains(name, ".") && !slices.ContainsFunc(p.Containers, func(c Container) bool { return c.Name == name }) {
-			p.Containers = append(p.Containers, Container{Name: name})
+	files, _ := r.listDir(path.Join(logDir, container))
+	for _, file := range files {
+		number, _, _ := strings.Cut(file, ".log")
+		if restarts, err := strconv.ParseUint(number, 10, 30); err == nil {
+			starts = max(starts, int(restarts)+1)
 		}
 	}
+	return starts
+}
+
+// listLogged returns the containers that have only a directory for logs, in case a copy lacks their other one.
+func (r *reader) listLogged(p *Pod, logDir string) (logged []Container) {
+	if logDir == "" {
+		return nil
+	}
+	names, _ := r.listDir(logDir)
+	for _, name := range names {
+		if !strings.Contains(name, ".") && !hasContainer(p.Containers, name) {
+			logged = append(logged, Container{Name: name, Starts: r.loggedStarts(logDir, name)})
+		}
+	}
+	return logged
 }
 
 // markLastAsCrashed marks the newest container of a pod in which none runs as due to run again:
@@ -100,7 +146,8 @@ func markLastAsCrashed(containers []Container) {
 		if c.Runs {
 			return
 		}
-		if last == nil || c.Created.After(last.Created) {
+		// Without records, the number of starts has to tell.
+		if last == nil || cmp.Or(c.Created.Compare(last.Created), cmp.Compare(c.Starts, last.Starts)) > 0 {
 			last = &containers[i]
 		}
 	}
@@ -132,7 +179,7 @@ func (r *reader) applyRecords(records []Record) {
 	for _, p := range r.Pods {
 		for i, c := range p.Containers {
 			if found, ok := newest[[2]string{p.UID, c.Name}]; ok && !c.Runs {
-				found.Crashes = c.Crashes
+				found.Crashes, found.Starts = c.Crashes, c.Starts
 				p.Containers[i] = found
 			}
 		}

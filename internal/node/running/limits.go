@@ -2,6 +2,7 @@ package running
 
 import (
 	"errors"
+	"math"
 	"path"
 	"regexp"
 	"strconv"
@@ -66,6 +67,82 @@ func (r *reader) readCpuset(c *Container, dir string, guaranteed bool) (err erro
 	return nil
 }
 
+// inHierarchy returns where a cgroup has the files of a controller. Version 1 has a tree for each.
+func inHierarchy(controller, dir string) string {
+	if rest, ok := strings.CutPrefix(dir, cpusetV1); ok {
+		return cgroupMount + "/" + controller + rest
+	}
+	return dir
+}
+
+// readNumber also fails for "no limit", which is "max" in version 2 and nearly 1<<63 in version 1.
+func (r *reader) readNumber(file string) (n uint64, ok bool) {
+	text, err := r.readText(file)
+	if err != nil {
+		return 0, false
+	}
+	n, err = strconv.ParseUint(text, 10, 62)
+	if err != nil {
+		return 0, false
+	}
+	return n, true
+}
+
+// The kernel's ranges of cpu.shares and cpu.weight. The highest value stands for more, too.
+const (
+	minShares, maxShares = 2, 262144
+	minWeight, maxWeight = 1, 10000
+)
+
+// readCPURequest returns the range of requests, in millicores, for which a kubelet gives a pod's
+// cgroup the weight that it has; zeros: unknown.
+func (r *reader) readCPURequest(dir string) (least, most int64) {
+	if r.hierarchy == cpusetV1 {
+		shares, _ := r.readNumber(inHierarchy("cpu", dir) + "/cpu.shares")
+		return milliCPURange(int64(shares), int64(shares))
+	}
+	weight, _ := r.readNumber(dir + "/cpu.weight")
+	if weight < minWeight || weight > maxWeight {
+		return 0, 0
+	}
+	// The kubelet maps shares to weights linearly. The logarithmic mapping of newer runc and crun
+	// applies only to the cgroups of containers.
+	leastShares := func(weight int64) int64 {
+		return minShares + divideUp((weight-minWeight)*(maxShares-minShares), maxWeight-minWeight)
+	}
+	return milliCPURange(leastShares(int64(weight)), min(leastShares(int64(weight)+1)-1, maxShares))
+}
+
+// milliCPURange inverts the kubelet's MilliCPUToShares for a range of shares; zeros: no request gives them.
+func milliCPURange(leastShares, mostShares int64) (least, most int64) {
+	if leastShares < minShares || mostShares > maxShares {
+		return 0, 0
+	}
+	least, most = divideUp(leastShares*1000, 1024), divideUp((mostShares+1)*1000, 1024)-1
+	if leastShares == minShares {
+		least = 0
+	}
+	if mostShares == maxShares {
+		most = math.MaxInt32
+	}
+	if least > most {
+		return 0, 0
+	}
+	return least, most
+}
+
+func divideUp(a, b int64) int64 { return (a + b - 1) / b }
+
+// readMemoryLimit returns how many bytes a cgroup may use; 0: unknown, or no limit.
+func (r *reader) readMemoryLimit(dir string) uint64 {
+	file := "/memory.max"
+	if r.hierarchy == cpusetV1 {
+		file = "/memory.limit_in_bytes"
+	}
+	limit, _ := r.readNumber(inHierarchy("memory", dir) + file)
+	return limit
+}
+
 // hugePageLimitFile matches the file with how many bytes of hugepages of a size a cgroup may use.
 var hugePageLimitFile = regexp.MustCompile(`^hugetlb\.(\d+[KMG]B)\.(max|limit_in_bytes)$`)
 
@@ -75,9 +152,7 @@ func pageType(size string) string { return "hugepages-" + strings.TrimSuffix(siz
 // readHugePageLimits returns how many bytes of hugepages a pod may have, by type; nil: unknown.
 // A kubelet sets a limit for each page size, even if it is zero.
 func (r *reader) readHugePageLimits(dir string) (all map[string]uint64) {
-	if rest, ok := strings.CutPrefix(dir, cpusetV1); ok {
-		dir = cgroupMount + "/hugetlb" + rest
-	}
+	dir = inHierarchy("hugetlb", dir)
 	names, err := r.listDir(dir)
 	if err != nil {
 		return nil
@@ -87,9 +162,8 @@ func (r *reader) readHugePageLimits(dir string) (all map[string]uint64) {
 		if m == nil {
 			continue
 		}
-		text, err := r.readText(path.Join(dir, name))
-		n, parseErr := strconv.ParseUint(text, 10, 62)
-		if err != nil || parseErr != nil { // version 2 says "max" for no limit, and version 1 nearly 1<<63
+		n, ok := r.readNumber(path.Join(dir, name))
+		if !ok {
 			return nil
 		}
 		if all == nil {

@@ -151,9 +151,6 @@ func Redact(blob []byte) []byte {
 // errForeign marks a container that no kubelet asked for, such as one of podman or ctr.
 var errForeign = errors.New("its record has no name")
 
-// maxShares is the most that a container's cgroup may have, and stands for more.
-const maxShares = 262144
-
 // parseRecord reads a container's OCI configuration.
 func parseRecord(blob []byte) (rec record, err error) {
 	s, l, err := decodeSpec(blob)

@@ -62,11 +62,14 @@ type Pod struct {
 	// HugePages are how many bytes of each type its containers may have in all; nil: its
 	// cgroup does not tell.
 	HugePages map[string]uint64
-	// EndedListed is set if Containers has those that have ended too, as it always has for a Guaranteed pod.
+	// EndedListed is set if Containers has those that have ended too. Those of a Guaranteed pod
+	// are there even without it, unless Unknown is set. Of others, only the names and starts are known.
 	EndedListed bool
 	// MinMilliCPU and MaxMilliCPU bound the pod's CPU request with its overhead, by the weight of
-	// its cgroup. Both are 0 if that is unknown.
+	// its cgroup. Both are 0 if that is unknown. A BestEffort pod's weight leaves out its overhead.
 	MinMilliCPU, MaxMilliCPU int64
+	// Memory is a Guaranteed pod's memory request with its overhead, rounded down to whole pages; 0: unknown.
+	Memory uint64
 	// Unknown says why it is not known what the pod has; "": it is.
 	Unknown string
 }
@@ -79,7 +82,8 @@ type Container struct {
 	Runs bool
 	// Crashes: it has ended and seems due to run again, unlike a completed init container.
 	Crashes bool
-	// Starts is how often it has been started at least; 0: unknown.
+	// Starts is how often it has been started, also before a reboot; 0: unknown. Without its logs,
+	// failed attempts to create it count too.
 	Starts int
 	// CPUs are those that it may use; none: all. Asked is how many it asked for; 0: not a
 	// whole number.

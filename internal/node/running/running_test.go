@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"math"
 	"path"
 	"slices"
 	"strings"
@@ -175,9 +176,9 @@ func newNode(l layout) *node {
 
 func TestRead(t *testing.T) {
 	memory := map[string]uint64{"memory": 1024, "hugepages-2Mi": 4 << 20}
-	want := running.Pod{UID: db, HugePages: map[string]uint64{"hugepages-2Mi": 4 << 20}, Containers: []running.Container{
-		{Name: "app", Runs: true, CPUs: cpuset.New(4, 5), InitialCPUs: cpuset.New(2, 3), EffectiveMems: cpuset.New(1), Asked: 2, NUMANodes: []int{0}, Memory: memory},
-		{Name: "init", CPUs: cpuset.New(2, 3), Asked: 2, NUMANodes: []int{0}, Memory: memory},
+	want := running.Pod{UID: db, EndedListed: true, HugePages: map[string]uint64{"hugepages-2Mi": 4 << 20}, Containers: []running.Container{
+		{Name: "app", Runs: true, Starts: 1, CPUs: cpuset.New(4, 5), InitialCPUs: cpuset.New(2, 3), EffectiveMems: cpuset.New(1), Asked: 2, NUMANodes: []int{0}, Memory: memory},
+		{Name: "init", Starts: 1, CPUs: cpuset.New(2, 3), Asked: 2, NUMANodes: []int{0}, Memory: memory},
 	}}
 	for _, l := range layouts {
 		n := newNode(l)
@@ -263,6 +264,84 @@ func TestEnded(t *testing.T) {
 	}
 	if n.records, n.down = nil, errors.New("refused"); n.observe().NoRecords != "refused" || ended().Memory != nil {
 		t.Errorf("containerd is down: %+v", n.observe())
+	}
+}
+
+func TestEndedOfSharedPod(t *testing.T) {
+	n := newNode(layout{})
+	n.add(web, "init", "")
+	n.add(web, "loop", "")
+	n.files["/k/pods/"+web+"/containers/loop/1"], n.files["/var/log/pods/a_b_"+web+"/loop/1.log"] = "", ""
+	p := n.observe().Shared[0]
+	want := []running.Container{{Name: "init", Starts: 1}, {Name: "loop", Starts: 2, Crashes: true}}
+	if diff := cmp.Diff(want, p.Containers[1:], sets); diff != "" || !p.EndedListed {
+		t.Errorf("EndedListed is %t, want true; ended containers (-want +got):\n%s", p.EndedListed, diff)
+	}
+	if !slices.Equal(n.asked, []string{db}) {
+		t.Errorf("containerd was asked for %v, want only the Guaranteed pod", n.asked)
+	}
+	n.denied = "/k/pods/" + web
+	if p := n.observe().Shared[0]; p.EndedListed || p.Unknown != "" {
+		t.Errorf("without its directory: got %+v, want neither EndedListed nor Unknown", p)
+	}
+}
+
+func TestStarts(t *testing.T) {
+	for _, tt := range []struct {
+		name, attempts, logs string
+		want                 int
+	}{
+		{"once", "a", "0.log", 1},
+		{"restarted, with old logs removed", "a b c d", "2.log 3.log 3.log.20260304-050607.gz", 4},
+		{"creation failed twice", "a b c", "0.log", 1},
+		{"logs are elsewhere", "a b", "", 2},
+		{"only logs", "", "9.log 10.log", 11},
+	} {
+		n := newNode(layout{})
+		n.add(web, "init", "")
+		attempts, logs := "/k/pods/"+web+"/containers/app/", "/var/log/pods/a_b_"+web+"/app/"
+		delete(n.files, attempts+"0")
+		delete(n.files, logs+"0.log")
+		for dir, names := range map[string]string{attempts: tt.attempts, logs: tt.logs} {
+			for name := range strings.FieldsSeq(names) {
+				n.files[dir+name] = ""
+			}
+		}
+		if got := n.observe().Shared[0].Containers[0].Starts; got != tt.want {
+			t.Errorf("%s: got %d starts, want %d", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestPodRequests(t *testing.T) {
+	for _, tt := range []struct {
+		file, content string
+		least, most   int64
+		memory        uint64
+	}{
+		{"cpu/cpu.shares", "2", 0, 2, 0},
+		{"cpu/cpu.shares", "102", 100, 100, 0},
+		{"cpu/cpu.shares", "2304", 2250, 2250, 0},
+		{"cpu/cpu.shares", "42", 0, 0, 0}, // 41m gives 41, and 42m gives 43
+		{"cpu/cpu.shares", "262144", 256000, math.MaxInt32, 0},
+		{"cpu.weight", "1", 0, 28, 0},
+		{"cpu.weight", "4", 80, 104, 0},
+		{"cpu.weight", "39", 976, 1000, 0},
+		{"cpu.weight", "10000", 256000, math.MaxInt32, 0},
+		{"cpu.weight", "0", 0, 0, 0},
+		{"cpu.weight", "", 0, 0, 0},
+		{"memory.max", "4096", 0, 0, 4096},
+		{"memory.max", "max", 0, 0, 0},
+		{"memory/memory.limit_in_bytes", "4096", 0, 0, 4096},
+		{"memory/memory.limit_in_bytes", "9223372036854771712", 0, 0, 0},
+	} {
+		hierarchy, file := path.Split(tt.file)
+		n := newNode(layout{v1: hierarchy != ""})
+		n.files[path.Join("/sys/fs/cgroup", hierarchy, "kubelet/kubepods/pod"+db, file)] = tt.content + "\n"
+		if p := n.observe().Pods[0]; p.MinMilliCPU != tt.least || p.MaxMilliCPU != tt.most || p.Memory != tt.memory {
+			t.Errorf("%s is %q: got %dm to %dm and %d bytes, want %dm to %dm and %d bytes",
+				tt.file, tt.content, p.MinMilliCPU, p.MaxMilliCPU, p.Memory, tt.least, tt.most, tt.memory)
+		}
 	}
 }
 

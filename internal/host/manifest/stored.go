@@ -8,7 +8,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
-// These types are format 1. Their tags are released, and never change.
+// These types are formats 1 and 2. Their tags are released, and never change.
 
 type storedManifest struct {
 	Format int         `json:"format"`
@@ -119,6 +119,11 @@ type storedPod struct {
 	Stopped    bool              `json:"Stopped"`
 	HugePages  map[string]uint64 `json:"HugePages"`
 	Unknown    string            `json:"Unknown"`
+	// From format 2 on.
+	EndedListed bool   `json:"EndedListed,omitzero"`
+	MinMilliCPU int64  `json:"MinMilliCPU,omitzero"`
+	MaxMilliCPU int64  `json:"MaxMilliCPU,omitzero"`
+	Memory      uint64 `json:"Memory,omitzero"`
 }
 
 type storedContainer struct {
@@ -134,6 +139,8 @@ type storedContainer struct {
 	InitialCPUs   storedSet         `json:"InitialCPUs,omitzero"`
 	EffectiveCPUs storedSet         `json:"EffectiveCPUs,omitzero"`
 	EffectiveMems storedSet         `json:"EffectiveMems,omitzero"`
+	// From format 2 on.
+	Starts int `json:"Starts,omitzero"`
 }
 
 type storedDriver struct {

@@ -118,24 +118,45 @@ func format1Content() Manifest {
 	}
 }
 
-func TestFormat1OpensWhole(t *testing.T) {
-	frozen, err := os.ReadFile(format1File)
+// format2File has every field of format 2. Once that is released, never write it again.
+const format2File = "testdata/format-2.json"
+
+// format2Content is what format2File means.
+func format2Content() Manifest {
+	m := format1Content()
+	pod := &m.Facts.Pods.Pods[0]
+	pod.EndedListed, pod.MinMilliCPU, pod.MaxMilliCPU, pod.Memory = true, 976, 1000, 1<<30
+	pod.Containers[0].Starts = 3
+	return m
+}
+
+func TestFormatsOpenWhole(t *testing.T) {
+	for file, want := range map[string]Manifest{format1File: format1Content(), format2File: format2Content()} {
+		frozen, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		m, err := Decode(frozen)
+		if err != nil {
+			t.Fatalf("%s %v", file, err)
+		}
+		if diff := cmp.Diff(want, m, byMeaning); diff != "" {
+			t.Errorf("%s is read differently (-want +got):\n%s", file, diff)
+		}
+	}
+}
+
+func TestEncodeWritesFormat2(t *testing.T) {
+	frozen, err := os.ReadFile(format2File)
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := Decode(frozen)
-	if err != nil {
-		t.Fatalf("%s %v", format1File, err)
-	}
-	if diff := cmp.Diff(format1Content(), m, byMeaning); diff != "" {
-		t.Errorf("%s is read differently (-want +got):\n%s", format1File, diff)
-	}
-	written, err := Encode(m)
+	written, err := Encode(format2Content())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(string(frozen), string(written)); diff != "" {
-		t.Errorf("%s is written differently (-want +got):\n%s", format1File, diff)
+		t.Errorf("%s is written differently (-want +got):\n%s", format2File, diff)
 	}
 }
 
