@@ -13,7 +13,7 @@ import (
 // Write sets the value of key, even if the old one cannot be read. Like Delete, it waits a
 // minute at most for other changes of the key.
 func (s *Store) Write(key string, data []byte) (err error) {
-	defer annotate(&err, "write", key)
+	defer wrapInOpError(&err, "write", key)
 	unlock, err := s.lockKey(context.Background(), key)
 	if err != nil {
 		return err
@@ -31,9 +31,9 @@ func (s *Store) Write(key string, data []byte) (err error) {
 func (s *Store) Delete(key string) error { return s.delete(context.Background(), key) }
 
 func (s *Store) delete(ctx context.Context, key string) (err error) {
-	defer annotate(&err, "delete", key)
+	defer wrapInOpError(&err, "delete", key)
 	unlock, err := s.lockKey(ctx, key)
-	if cannotCreate(err) && s.isMissing(s.beside(key, "lck")) {
+	if cannotCreate(err) && s.isMissing(s.helperPath(key, "lck")) {
 		return s.deleteWithoutLockFile(ctx, key)
 	}
 	if err != nil {
@@ -57,7 +57,7 @@ func (s *Store) deleteWithoutLockFile(ctx context.Context, key string) error {
 	if err := s.removeIfRegular(key); err != nil {
 		return err
 	}
-	if !s.isMissing(s.beside(key, "lck")) || !s.isMissing(s.Path(key)) { // in this order
+	if !s.isMissing(s.helperPath(key, "lck")) || !s.isMissing(s.Path(key)) { // in this order
 		return &UncertainError{s.Path(key), fmt.Errorf("another call changed %q at the same time", s.Path(key))}
 	}
 	return nil
@@ -72,7 +72,7 @@ func (s *Store) Update(ctx context.Context, key string, change func(old []byte) 
 	var refused error
 	defer func() {
 		if refused == nil {
-			annotate(&err, "update", key)
+			wrapInOpError(&err, "update", key)
 		}
 	}()
 	unlock, err := s.lockKey(ctx, key)
@@ -82,7 +82,7 @@ func (s *Store) Update(ctx context.Context, key string, change func(old []byte) 
 	defer unlock()
 	old, like, err := s.read(s.Path(key))
 	if err == ErrKeyNotFound {
-		like, err = s.original(key), nil
+		like, err = s.attributesOfOriginal(key), nil
 	}
 	if err != nil {
 		return err
@@ -118,7 +118,7 @@ func (s *Store) lockKey(ctx context.Context, key string) (unlock func(), err err
 func (s *Store) attributesToKeep(key string) (fs.FileInfo, error) {
 	info, err := s.statRegular(s.Path(key))
 	if isUnreachable(err) {
-		return s.original(key), nil
+		return s.attributesOfOriginal(key), nil
 	}
 	if err != nil {
 		return nil, err
@@ -138,9 +138,9 @@ func (s *Store) mayRead(path string) bool {
 	return !errors.Is(err, fs.ErrPermission)
 }
 
-// original returns the attributes of the file that key is a backup of, or nil. A backup
+// attributesOfOriginal returns the attributes of the file that key is a backup of, or nil. A backup
 // that root makes has to be of use to the owner of the original.
-func (s *Store) original(key string) fs.FileInfo {
+func (s *Store) attributesOfOriginal(key string) fs.FileInfo {
 	at := backupSuffix.FindStringIndex(key)
 	if at == nil {
 		return nil
@@ -171,7 +171,7 @@ func (s *Store) replace(key string, data []byte, like fs.FileInfo) error {
 	if len(data) > maxSize {
 		return fmt.Errorf("%q would have %w", s.Path(key), &TooLargeError{int64(len(data)), maxSize})
 	}
-	return s.durably(key, func(path, tmp string) error { return s.put(path, tmp, data, like) })
+	return s.durably(key, func(path, tmp string) error { return s.replaceFile(path, tmp, data, like) })
 }
 
 func (s *Store) removeIfRegular(key string) error {
@@ -189,7 +189,7 @@ func (s *Store) durably(key string, change func(path, tmp string) error) error {
 		return err
 	}
 	defer closeQuietly(dir)
-	if err := change(s.Path(key), s.beside(key, "tmp")); err != nil {
+	if err := change(s.Path(key), s.helperPath(key, "tmp")); err != nil {
 		return err
 	}
 	if err := syncDir(dir, s.Path(key)); err != nil {
@@ -199,16 +199,16 @@ func (s *Store) durably(key string, change func(path, tmp string) error) error {
 	return nil
 }
 
-// put replaces a file. The order of its steps is what the promise rests on.
-func (s *Store) put(path, tmp string, data []byte, like fs.FileInfo) error {
-	if err := s.fill(tmp, data, like); err != nil {
-		return errors.Join(err, s.discard(tmp))
+// replaceFile replaces a file. The order of its steps is what the promise rests on.
+func (s *Store) replaceFile(path, tmp string, data []byte, like fs.FileInfo) error {
+	if err := s.writeSynced(tmp, data, like); err != nil {
+		return errors.Join(err, s.removeIfExists(tmp))
 	}
 	if err := s.fs.Rename(tmp, path); err != nil {
 		if errors.Is(err, syscall.EBUSY) {
 			err = &MountPointError{path, err}
 		}
-		return errors.Join(s.failed(path, tmp, err), s.discard(tmp))
+		return errors.Join(s.failed(path, tmp, err), s.removeIfExists(tmp))
 	}
 	return nil
 }
@@ -226,9 +226,9 @@ func (s *Store) createTemp(path string) (File, error) {
 	return s.fs.OpenFile(path, create, newMode)
 }
 
-// fill makes a new file and makes its bytes durable. After a failed fsync the file is
+// writeSynced makes a new file and makes its bytes durable. After a failed fsync the file is
 // given up: the kernel may have dropped its pages, and a second fsync proves nothing.
-func (s *Store) fill(path string, data []byte, like fs.FileInfo) error {
+func (s *Store) writeSynced(path string, data []byte, like fs.FileInfo) error {
 	f, err := s.createTemp(path)
 	if err != nil {
 		return err
@@ -270,7 +270,7 @@ func (s *Store) remove(path, tmp string) error {
 	if err == nil {
 		err = f.Close()
 	}
-	if err := errors.Join(err, s.discard(tmp)); err != nil {
+	if err := errors.Join(err, s.removeIfExists(tmp)); err != nil {
 		return &NotDurableError{path, err}
 	}
 	return nil
@@ -285,8 +285,8 @@ func (s *Store) failed(path, gone string, err error) error {
 	return err
 }
 
-// discard removes a file that need not be there.
-func (s *Store) discard(path string) error {
+// removeIfExists removes a file that need not be there.
+func (s *Store) removeIfExists(path string) error {
 	if err := s.fs.Remove(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

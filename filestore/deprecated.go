@@ -48,7 +48,7 @@ func (s *Store) DeleteContext(ctx context.Context, key string) error {
 //
 // Deprecated: Write and delete a key.
 func (s *Store) Probe() (err error) {
-	defer annotate(&err, "probe", "")
+	defer wrapInOpError(&err, "probe", "")
 	unlock, err := s.Lock(context.Background(), "probe")
 	if err != nil {
 		return err
@@ -59,8 +59,8 @@ func (s *Store) Probe() (err error) {
 		return err
 	}
 	defer closeQuietly(dir)
-	tmp := s.beside("probe", "tmp")
-	return errors.Join(s.fill(tmp, []byte("probe\n"), nil), s.discard(tmp), syncDir(dir, s.dir))
+	tmp := s.helperPath("probe", "tmp")
+	return errors.Join(s.writeSynced(tmp, []byte("probe\n"), nil), s.removeIfExists(tmp), syncDir(dir, s.dir))
 }
 
 // OpError says which operation on which key failed. It does not wrap [ErrKeyNotFound], an
@@ -78,7 +78,7 @@ type OpError struct {
 func (e *OpError) Error() string { return e.Err.Error() }
 func (e *OpError) Unwrap() error { return e.Err }
 
-func annotate(err *error, op, key string) {
+func wrapInOpError(err *error, op, key string) {
 	switch (*err).(type) {
 	case *fs.PathError:
 	case *NotRegularError, interface{ Unwrap() error }, interface{ Unwrap() []error }:

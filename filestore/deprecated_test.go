@@ -111,7 +111,7 @@ func TestProbeFails(t *testing.T) {
 		t.Errorf("with an unreadable directory: %v", err)
 	}
 	if s, err = Open(OS{}, t.TempDir()); err == nil {
-		err = os.Mkdir(s.beside("probe", "lck"), 0o700)
+		err = os.Mkdir(s.helperPath("probe", "lck"), 0o700)
 	}
 	if err != nil {
 		t.Fatal(err)

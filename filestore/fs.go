@@ -68,14 +68,14 @@ func (OS) Chmod(name string, mode fs.FileMode) error { return os.Chmod(name, mod
 // anyFile forgets the type of the files.
 type anyFile[F File] struct{ FS[F] }
 
-func (a anyFile[F]) Open(name string) (File, error) { return forget(a.FS.Open(name)) }
+func (a anyFile[F]) Open(name string) (File, error) { return asFile(a.FS.Open(name)) }
 
 func (a anyFile[F]) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
-	return forget(a.FS.OpenFile(name, flag, perm))
+	return asFile(a.FS.OpenFile(name, flag, perm))
 }
 
-// forget keeps a failure's nil file from becoming an interface that is not nil.
-func forget[F File](f F, err error) (File, error) {
+// asFile keeps a failure's nil file from becoming an interface that is not nil.
+func asFile[F File](f F, err error) (File, error) {
 	if err != nil {
 		return nil, err
 	}

@@ -13,9 +13,9 @@ const maxKey = 250
 // ValidateKey returns an error if a string cannot be a key. The rule is that of the
 // kubelet's store, and keeps every key within the directory.
 func ValidateKey(key string) error {
-	ok := key != "" && len(key) <= maxKey && alphanumeric(key[0]) && alphanumeric(key[len(key)-1])
+	ok := key != "" && len(key) <= maxKey && isAlphanumeric(key[0]) && isAlphanumeric(key[len(key)-1])
 	for i := 0; ok && i < len(key); i++ {
-		ok = alphanumeric(key[i]) || key[i] == '-' || key[i] == '_' || key[i] == '.'
+		ok = isAlphanumeric(key[i]) || key[i] == '-' || key[i] == '_' || key[i] == '.'
 	}
 	if !ok {
 		return &InvalidKeyError{key}
@@ -23,7 +23,7 @@ func ValidateKey(key string) error {
 	return nil
 }
 
-func alphanumeric(c byte) bool {
+func isAlphanumeric(c byte) bool {
 	return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9')
 }
 

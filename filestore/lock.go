@@ -40,16 +40,16 @@ func (s *Store) Lock(ctx context.Context, name string) (unlock func(), err error
 	}
 	ctx, cancel := withPatience(ctx)
 	defer cancel()
-	path := s.beside(name, "lck")
+	path := s.helperPath(name, "lck")
 	start := time.Now()
-	leave, err := enter(ctx, place{s.id, path})
+	leave, err := lockInProcess(ctx, place{s.id, path})
 	if err != nil {
 		return nil, &LockedError{Path: path, Owner: s.lockOwner(path), Waited: time.Since(start), cause: err}
 	}
 	if !s.shared {
 		return leave, nil
 	}
-	f, err := s.lockInTurn(ctx, path, s.beside(name, "nxt"))
+	f, err := s.lockInTurn(ctx, path, s.helperPath(name, "nxt"))
 	if err != nil {
 		leave()
 		return nil, err
@@ -170,8 +170,8 @@ var (
 	turns   = map[place]*turn{}
 )
 
-// enter waits for the turn of a place within this process, where waiting costs nothing.
-func enter(ctx context.Context, p place) (leave func(), err error) {
+// lockInProcess waits for the turn of a place within this process, where waiting costs nothing.
+func lockInProcess(ctx context.Context, p place) (leave func(), err error) {
 	turnsMu.Lock()
 	t := turns[p]
 	if t == nil {

@@ -105,7 +105,7 @@ func (s *Store) Read(key string) ([]byte, error) {
 		return nil, err
 	}
 	data, _, err := s.read(s.Path(key))
-	annotate(&err, "read", key)
+	wrapInOpError(&err, "read", key)
 	return data, err
 }
 
@@ -176,7 +176,7 @@ func (s *Store) list(backups bool) ([]string, error) {
 	return keysOf(infos, backups), nil
 }
 
-// beside returns the name of a file that a change of key needs.
-func (s *Store) beside(key, what string) string {
+// helperPath returns the name of a file that a change of key needs.
+func (s *Store) helperPath(key, what string) string {
 	return filepath.Join(s.dir, "."+key+"."+what)
 }
