@@ -145,6 +145,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	}
 	r.Accepted = recordOrReplay(r, &r.facts.Accepted, r.acceptedCosts)
 	r.readPodNames()
+	r.readSpecs()
 	r.crossCheck()
 	return &r.Snapshot, nil
 }
@@ -211,6 +212,9 @@ type reader struct {
 	opts  Options
 	files *input.Reader
 	facts manifest.Facts
+	// loggedPods are the pods in /var/log/pods, by UID. podList is Options.Pods, if that is set.
+	loggedPods map[string]node.Pod
+	podList    *podList
 	// pageSizesUnsure is set if the machine may have more sizes of hugepages than it shows.
 	pageSizesUnsure bool
 }

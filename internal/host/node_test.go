@@ -178,15 +178,15 @@ func TestParsePods(t *testing.T) {
 	const list = `{"kind":"List","items":[
 		{"metadata":{"namespace":"kube-system","name":"proxy-x","uid":"u1"}},
 		{"metadata":{"namespace":"kube-system","name":"etcd-n","uid":"u2","annotations":{"kubernetes.io/config.hash":"h2"}}}]}`
-	got := map[string]node.Pod{}
-	if err := parsePods(strings.NewReader(list), got); err != nil {
+	got, err := parsePods(strings.NewReader(list), maxPodSpecs)
+	if err != nil {
 		t.Fatal(err)
 	}
 	want := map[string]node.Pod{"u1": {Namespace: "kube-system", Name: "proxy-x"}, "h2": {Namespace: "kube-system", Name: "etcd-n"}}
-	if d := cmp.Diff(want, got); d != "" {
+	if d := cmp.Diff(want, got.names); d != "" {
 		t.Error(d)
 	}
-	if parsePods(strings.NewReader("x"), got) == nil {
+	if _, err := parsePods(strings.NewReader("x"), maxPodSpecs); err == nil {
 		t.Error("took x for pods")
 	}
 }

@@ -8,85 +8,131 @@ import (
 	"io"
 	"maps"
 	"os"
+	"slices"
 	"sync"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 )
 
 const (
 	maxPodSize  = 16 << 20 // several times what the API server accepts
 	maxPodNames = 48 << 20 // some 250,000 pods; Kubernetes supports 150,000
-	podNameCost = 100      // beside the text
+	maxPodSpecs = 64 << 20 // some 100,000 pods with two containers
 )
+
+// What is kept takes about this many bytes, beside its text.
+const (
+	podNameCost   = 100
+	podSpecCost   = 300
+	containerCost = 120
+	resourceCost  = 400
+)
+
+var (
+	errTooManyPods  = fmt.Errorf("too many pods: the limit for their names is %d MiB", maxPodNames>>20)
+	errTooManySpecs = fmt.Errorf("only its names were read, as the limit for specs is %d MiB", maxPodSpecs>>20)
+)
+
+// podList is what is kept of a list of pods. It does not change once it is read.
+type podList struct {
+	names  map[string]node.Pod // by UID
+	specs  map[string]*inventory.Spec
+	byNode map[string][]*inventory.Spec
+	// specsDropped is set if the specs exceeded their limit.
+	specsDropped bool
+}
+
+// specsOfNode returns the pods of a node that knows some UIDs. These identify it better than its
+// host name, which a cloud provider may override and another cluster may have too.
+func (l *podList) specsOfNode(hostName string, known map[string]bool) (specs []*inventory.Spec) {
+	if len(known) == 0 {
+		return l.byNode[hostName]
+	}
+	names := map[string]bool{}
+	for uid := range known {
+		if spec := l.specs[uid]; spec != nil && spec.Node == "" {
+			specs = append(specs, spec)
+		} else if spec != nil {
+			names[spec.Node] = true
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		specs = append(specs, l.byNode[name]...)
+	}
+	return specs
+}
 
 // PodCache lets many nodes share one reading of Options.Pods.
 type PodCache struct {
-	once  sync.Once
-	names map[string]node.Pod
-	err   error
+	once sync.Once
+	list *podList
+	err  error
 }
 
-// readPodList reads the names in Options.Pods, a file inside the root or else outside.
-func (r *reader) readPodList() error {
-	if r.opts.Pods != input.Stdin && exists(r.files, r.opts.Pods) {
-		return r.streamPods(r.files, r.Pods)
+// readPodList reads Options.Pods, a file inside the root or else outside.
+func (r *reader) readPodList() (err error) {
+	files := *r.files
+	files.Tap = nil // a list has secrets, and is never collected
+	if r.opts.Pods != input.Stdin && exists(&files, r.opts.Pods) {
+		r.podList, err = r.streamPods(&files)
+	} else {
+		c := cmp.Or(r.opts.PodCache, new(PodCache))
+		c.once.Do(func() { c.list, c.err = r.streamPods(new(input.Reader)) })
+		r.podList, err = c.list, c.err
 	}
-	c := cmp.Or(r.opts.PodCache, new(PodCache))
-	c.once.Do(func() {
-		c.names = map[string]node.Pod{}
-		c.err = r.streamPods(new(input.Reader), c.names)
-	})
-	maps.Copy(r.Pods, c.names)
-	return c.err
+	if err == nil {
+		maps.Copy(r.Pods, r.podList.names)
+	}
+	return err
 }
 
 // streamPods never holds the list whole: that of a large cluster has gigabytes.
-func (r *reader) streamPods(files *input.Reader, pods map[string]node.Pod) error {
+func (r *reader) streamPods(files *input.Reader) (*podList, error) {
 	name, src := r.opts.Pods, cmp.Or[io.Reader](r.opts.Stdin, os.Stdin)
 	if name != input.Stdin {
 		f, err := files.Open(name)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		defer f.Close()
 		src = f
 	}
-	if err := parsePods(src, pods); err != nil {
-		return fmt.Errorf("%q: %w", name, err)
+	list, err := parsePods(src, maxPodSpecs)
+	if err != nil {
+		return nil, fmt.Errorf("%q: %w", name, err)
 	}
-	return nil
+	return list, nil
 }
 
-// parsePods reads what kubectl get pods -o json prints: a list, or one pod.
-func parsePods(src io.Reader, pods map[string]node.Pod) error {
-	p := &podParser{src: io.LimitedReader{R: src, N: maxPodSize}, pods: pods}
+// parsePods reads what kubectl get pods -o json prints: a list, or one pod. It keeps no specs if
+// they take more than specLimit bytes.
+func parsePods(src io.Reader, specLimit int) (*podList, error) {
+	list := &podList{names: map[string]node.Pod{}, specs: map[string]*inventory.Spec{}, byNode: map[string][]*inventory.Spec{}}
+	p := &podParser{src: io.LimitedReader{R: src, N: maxPodSize}, list: list, roomForSpecs: specLimit,
+		members: map[string]json.RawMessage{}, resources: map[string]kubelet.ResourceList{}}
 	p.Decoder = json.NewDecoder(&p.src)
 	switch err := p.parseDocument(); {
 	case err == nil || err == errTooManyPods:
-		return err
+		return list, err
 	case p.src.N == 0:
-		return fmt.Errorf("a pod is too large: the limit is %d MiB", maxPodSize>>20)
+		return nil, fmt.Errorf("a pod is too large: the limit is %d MiB", maxPodSize>>20)
 	default:
-		return fmt.Errorf("not the output of kubectl get pods -o json: %w", err)
+		return nil, fmt.Errorf("not the output of kubectl get pods -o json: %w", err)
 	}
 }
-
-var errTooManyPods = fmt.Errorf("too many pods: the limit for their names is %d MiB", maxPodNames>>20)
 
 type podParser struct {
 	*json.Decoder
 	src  io.LimitedReader // refilled after each pod
-	pods map[string]node.Pod
-	held int
-}
-
-type podMetadata struct {
-	Namespace, Name, UID string
-	Annotations          struct {
-		// The kubelet knows a static pod by the hash of its file.
-		Hash string `json:"kubernetes.io/config.hash"`
-	}
+	list *podList
+	// members are those of the document, in case it is a single pod.
+	members map[string]json.RawMessage
+	// resources are the distinct lists of resources. Replicas share one.
+	resources               map[string]kubelet.ResourceList
+	nameBytes, roomForSpecs int
 }
 
 func (p *podParser) parseDocument() error {
@@ -96,7 +142,11 @@ func (p *podParser) parseDocument() error {
 	if _, err := p.Token(); err != io.EOF {
 		return errors.New("text follows the list")
 	}
-	return nil
+	pod, err := json.Marshal(p.members)
+	if err != nil {
+		return err
+	}
+	return p.addPod(pod)
 }
 
 // forEachChild calls read for the members of an object, or the elements of an array.
@@ -118,38 +168,91 @@ func (p *podParser) forEachChild(open json.Delim, read func() error) error {
 }
 
 func (p *podParser) parseMember() error {
-	switch key, err := p.Token(); {
-	case err != nil:
+	key, err := p.Token()
+	if err != nil {
 		return err
-	case key == "items":
-		return p.forEachChild('[', p.parseItem)
-	case key == "metadata":
-		var m podMetadata
-		if err := p.Decode(&m); err != nil {
-			return err
-		}
-		return p.addPod(m)
 	}
-	return p.Decode(new(json.RawMessage))
+	if key == "items" {
+		return p.forEachChild('[', p.parseItem)
+	}
+	var value json.RawMessage
+	err = p.Decode(&value)
+	if name, _ := key.(string); name == "metadata" || name == "spec" || name == "status" {
+		p.members[name] = value
+	}
+	return err
 }
 
 func (p *podParser) parseItem() error {
-	var pod struct{ Metadata podMetadata }
+	var pod json.RawMessage
 	if err := p.Decode(&pod); err != nil {
 		return err
 	}
-	return p.addPod(pod.Metadata)
+	p.src.N = maxPodSize
+	return p.addPod(pod)
 }
 
-func (p *podParser) addPod(m podMetadata) error {
-	uid := cmp.Or(m.Annotations.Hash, m.UID)
-	p.held += podNameCost + len(uid) + len(m.Namespace) + len(m.Name)
-	if p.held > maxPodNames {
+// addPod keeps a pod's name, and its spec if that can be read and there is room.
+func (p *podParser) addPod(text []byte) error {
+	if !p.list.specsDropped {
+		if spec, err := inventory.ParsePod(text); err == nil {
+			p.addSpec(spec)
+			return p.addName(spec.UID, node.Pod{Namespace: spec.Namespace, Name: spec.Name})
+		}
+	}
+	var pod struct{ Metadata inventory.Metadata }
+	if err := json.Unmarshal(text, &pod); err != nil {
+		return err
+	}
+	return p.addName(pod.Metadata.KubeletUID(), node.Pod{Namespace: pod.Metadata.Namespace, Name: pod.Metadata.Name})
+}
+
+func (p *podParser) addName(uid string, name node.Pod) error {
+	p.nameBytes += podNameCost + len(uid) + len(name.Namespace) + len(name.Name)
+	if p.nameBytes > maxPodNames {
 		return errTooManyPods
 	}
-	p.src.N = maxPodSize
 	if uid != "" {
-		p.pods[uid] = node.Pod{Namespace: m.Namespace, Name: m.Name}
+		p.list.names[uid] = name
 	}
 	return nil
+}
+
+func (p *podParser) addSpec(spec *inventory.Spec) {
+	if spec.UID == "" || p.list.specs[spec.UID] != nil {
+		return
+	}
+	p.roomForSpecs -= podSpecCost + len(spec.Node)
+	p.share(&spec.Overhead)
+	if spec.Resources != nil {
+		p.share(&spec.Resources.Requests, &spec.Resources.Limits)
+	}
+	for i := range spec.Containers {
+		c := &spec.Containers[i]
+		p.roomForSpecs -= containerCost + len(c.Name)
+		p.share(&c.Resources.Requests, &c.Resources.Limits)
+	}
+	p.list.specs[spec.UID] = spec
+	if spec.Node != "" {
+		p.list.byNode[spec.Node] = append(p.list.byNode[spec.Node], spec)
+	}
+	if p.roomForSpecs < 0 {
+		p.list.specs, p.list.byNode, p.resources, p.list.specsDropped = nil, nil, nil, true
+	}
+}
+
+// share replaces each list by an equal one that is kept already, or else keeps it.
+func (p *podParser) share(lists ...*kubelet.ResourceList) {
+	for _, list := range lists {
+		if len(*list) == 0 {
+			*list = nil
+			continue
+		}
+		key := fmt.Sprintf("%q", *list)
+		if p.resources[key] == nil {
+			p.resources[key] = *list
+			p.roomForSpecs -= resourceCost*(1+len(*list)) + 2*len(key)
+		}
+		*list = p.resources[key]
+	}
 }

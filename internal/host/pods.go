@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"strings"
 
@@ -28,6 +29,7 @@ func (r *reader) readContainers() error {
 			r.Pods[parts[2]] = node.Pod{Namespace: parts[0], Name: parts[1]}
 		}
 	}
+	r.loggedPods = maps.Clone(r.Pods)
 	r.HadPods = len(r.Pods) > 0
 	if r.opts.Containers != "" {
 		blob, err := r.readNamed(r.opts.Containers)

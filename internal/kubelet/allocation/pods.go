@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/kubepod"
 	"github.com/kubeckpt/ckpt/internal/quantity"
@@ -131,4 +132,9 @@ func Spec(p Pod) *kubepod.Object {
 		return nil
 	}
 	return p.object.Object("Spec")
+}
+
+// Created returns when a pod was created, which is known from 1.38 on.
+func Created(p Pod) time.Time {
+	return p.object.Object("ObjectMeta").Object("CreationTimestamp").Time()
 }

@@ -1,6 +1,10 @@
 package kubepod
 
-import "github.com/kubeckpt/ckpt/internal/quantity"
+import (
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/quantity"
+)
 
 // get returns the value of a member by the name of its field in Go; nil: none.
 func (o *Object) get(name string) any {
@@ -45,6 +49,15 @@ func (o *Object) Amounts(name string) map[quantity.Resource]quantity.Quantity {
 
 // Amount returns the amount that a Quantity is.
 func (o *Object) Amount() quantity.Quantity { q, _ := o.get("String_").(quantity.Quantity); return q }
+
+// Time returns the time that a Timestamp is, in whole seconds; zero: none.
+func (o *Object) Time() time.Time {
+	seconds, ok := o.get("Seconds").(int64)
+	if !ok {
+		return time.Time{}
+	}
+	return time.Unix(seconds, 0).UTC()
+}
 
 // NewPod returns a pod that says nothing.
 func NewPod() *Object { return (&Object{of: podList()}).Append("Items") }

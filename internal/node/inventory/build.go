@@ -28,6 +28,9 @@ func Build(src Sources) *Inventory {
 	pod := func(uid string) *Pod {
 		if pods[uid] == nil {
 			pods[uid] = &Pod{UID: uid, Allocated: src.Allocated[uid], Actuated: src.Actuated[uid], Spec: src.Specs.ByUID[uid]}
+			if pods[uid].Spec == nil {
+				pods[uid].Spec = RecordedSpec(uid, src.Allocated[uid])
+			}
 		}
 		return pods[uid]
 	}

@@ -83,7 +83,7 @@ func (p *Pod) IsStatic() bool {
 	if p.Spec != nil {
 		return p.Spec.Static
 	}
-	return len(p.UID) == 32 && !strings.Contains(p.UID, "-")
+	return IsStaticUID(p.UID)
 }
 
 // State is where a container is in its life.

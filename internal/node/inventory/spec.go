@@ -1,16 +1,26 @@
 package inventory
 
 import (
+	"slices"
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
 // Spec is what admission reads of a pod object, with the API server's defaults applied. It holds
-// names and numbers only, so it has no secrets.
+// names and numbers only, so it has no secrets. Specs share their lists of resources, so nothing
+// may change those.
+//
+// The specs of a node's pods are in [Pod.Spec]. One for a pod that is only asked about comes from
+// [ParseManifest] or [ParseRequests].
 type Spec struct {
 	// UID is the one that the kubelet uses, which for a static pod is not that of its mirror pod.
 	UID string
+	// Namespace and Name are as in the object. Node is set only for the API server's pods.
+	Namespace, Name, Node string
+	// AsAllocated is set if the resources are those that the kubelet has allocated, so that a
+	// pending resize does not show.
+	AsAllocated bool
 	// Static is set for a pod from a manifest on the node.
 	Static bool
 	// Created orders the admission of the API server's pods; zero: unknown.
@@ -24,13 +34,23 @@ type Spec struct {
 	Overhead  kubelet.ResourceList
 }
 
+// Container returns the container with a name, or nil.
+func (s *Spec) Container(name string) *ContainerSpec {
+	i := slices.IndexFunc(s.Containers, func(c ContainerSpec) bool { return c.Name == name })
+	if i < 0 {
+		return nil
+	}
+	return &s.Containers[i]
+}
+
 // ContainerSpec is one container of a Spec.
 type ContainerSpec struct {
 	Name string
 	Role Role
 	// Resources are those that are desired, which differ from the allocated ones during a resize.
 	Resources kubelet.Requirements
-	// State and Restarts are by the pod's status, and zero if there is none.
+	// State and Restarts are by the pod's status, and zero if there is none. State is also zero
+	// if the cgroups do not confirm the status.
 	State    State
 	Restarts int
 }
@@ -40,4 +60,6 @@ type Specs struct {
 	ByUID map[string]*Spec
 	// Listed is set if they include all pods that the API server has for the node.
 	Listed bool
+	// ListFault says why a list of pods was given, and Listed is not set.
+	ListFault string
 }

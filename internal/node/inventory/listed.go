@@ -1,0 +1,121 @@
+package inventory
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// Evidence is what a node shows of its pods. A list of pods was made at another time, perhaps of
+// another cluster, so it counts only as far as it agrees with this.
+type Evidence struct {
+	// Known has the UIDs that the node's files and directories name.
+	Known map[string]bool
+	// Cgroups are the pods that have one, by UID; nil: they are not known.
+	Cgroups map[string]*running.Pod
+}
+
+// AddListed adds the pods that the API server has for the node. It does not change them.
+// Specs of manifests have to be there already: a mirror pod only adds its status to them, as
+// admission plugins may have changed the rest.
+func (s *Specs) AddListed(listed []*Spec, node Evidence) {
+	if s.ByUID == nil {
+		s.ByUID = map[string]*Spec{}
+	}
+	s.ListFault = node.faultOf(listed)
+	s.Listed = s.ListFault == ""
+	for _, spec := range listed {
+		observed := node.Cgroups[spec.UID]
+		isNew := s.Listed && !spec.Static && !spec.Finished && !spec.Terminating && !spec.hasStarted()
+		isHere := observed != nil || (node.Known[spec.UID] && !node.hasEndedSince(spec))
+		if !isHere && !isNew {
+			continue
+		}
+		if manifest := s.ByUID[spec.UID]; manifest != nil && spec.Static {
+			spec = withStatusOf(manifest, spec)
+		}
+		s.ByUID[spec.UID] = withoutStaleStatus(spec, observed)
+	}
+}
+
+// faultOf says why a list may lack pods of the node; "": it is whole.
+func (node Evidence) faultOf(listed []*Spec) string {
+	if node.Cgroups == nil {
+		return "it cannot be compared with the node's cgroups"
+	}
+	inList := map[string]bool{}
+	ended := 0
+	for _, spec := range listed {
+		inList[spec.UID] = true
+		if node.hasEndedSince(spec) && !spec.Terminating && !spec.Static {
+			ended++
+		}
+	}
+	missing := 0
+	for uid := range node.Cgroups {
+		if !inList[uid] && !IsStaticUID(uid) { // a static pod need not have a mirror pod
+			missing++
+		}
+	}
+	switch {
+	case len(listed) == 0:
+		return "it has no pod of this node"
+	case missing > 0:
+		return fmt.Sprintf("it lacks %d of the node's pods", missing)
+	case ended > 0:
+		return fmt.Sprintf("%d of its pods no longer ran when the node was read", ended)
+	}
+	return ""
+}
+
+// hasEndedSince reports whether a pod was under way when it was listed, and has no cgroup now.
+func (node Evidence) hasEndedSince(spec *Spec) bool {
+	hasNoCgroup := node.Cgroups != nil && node.Cgroups[spec.UID] == nil
+	return hasNoCgroup && !spec.Finished && spec.hasStarted()
+}
+
+func (s *Spec) hasStarted() bool {
+	return slices.ContainsFunc(s.Containers, func(c ContainerSpec) bool { return c.State != StateUnknown && c.State != NotStarted })
+}
+
+func (s *Spec) clone() *Spec {
+	c := *s
+	c.Containers = slices.Clone(s.Containers)
+	return &c
+}
+
+func withStatusOf(manifest, mirror *Spec) *Spec {
+	spec := manifest.clone()
+	for i, c := range spec.Containers {
+		if status := mirror.Container(c.Name); status != nil {
+			spec.Containers[i].State, spec.Containers[i].Restarts = status.State, status.Restarts
+		}
+	}
+	return spec
+}
+
+// withoutStaleStatus keeps the states of a pod's containers only if its cgroups confirm which of
+// them run. The status of a finished pod is final, unless it is newer than the cgroups.
+func withoutStaleStatus(spec *Spec, observed *running.Pod) *Spec {
+	runs := map[string]bool{}
+	if observed != nil {
+		for _, c := range observed.Containers {
+			runs[c.Name] = c.Runs
+		}
+	}
+	disagrees := slices.ContainsFunc(spec.Containers, func(c ContainerSpec) bool {
+		isRunning, hasStarted := runs[c.Name]
+		return isRunning != (c.State == Running) || (hasStarted && c.State == NotStarted)
+	})
+	isConfirmed := observed != nil && observed.Unknown == ""
+	if !disagrees && (isConfirmed || spec.Finished) {
+		return spec
+	}
+	spec = spec.clone()
+	for i, c := range spec.Containers {
+		spec.Containers[i].State = StateUnknown
+		spec.Finished = spec.Finished && !runs[c.Name]
+	}
+	return spec
+}

@@ -1,0 +1,312 @@
+package inventory
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+)
+
+const (
+	// MaxManifest is the size in bytes of the largest manifest that is read.
+	MaxManifest = 2 << 20
+	// MaxContainers bounds the work on one pod, which is quadratic.
+	MaxContainers = 100
+	// maxResources bounds the resources of one container, since each has separate hints.
+	maxResources = 64
+	// maxValues bounds memory: an empty object of three bytes decodes into a hundred.
+	maxValues = 100_000
+)
+
+// podObject is the part of a pod, or of a workload, that is read.
+type podObject struct {
+	Kind     string
+	Metadata Metadata
+	Spec     podSpec
+	Status   struct {
+		Phase                                    string
+		InitContainerStatuses, ContainerStatuses []containerStatus
+	}
+}
+
+// Metadata is that of a pod object.
+type Metadata struct {
+	Namespace, Name, UID                 string
+	CreationTimestamp, DeletionTimestamp time.Time
+	Annotations                          struct {
+		// Hash is the UID of the static pod that a mirror pod stands for.
+		Hash string `json:"kubernetes.io/config.hash"`
+	}
+}
+
+// KubeletUID is the UID by which the kubelet knows the pod.
+func (m Metadata) KubeletUID() string { return cmp.Or(m.Annotations.Hash, m.UID) }
+
+type podSpec struct {
+	NodeName, RestartPolicy    string
+	InitContainers, Containers []containerObject
+	Resources                  kubelet.Requirements
+	Overhead                   kubelet.ResourceList
+	Template, JobTemplate      *podObject // of a workload
+}
+
+type containerObject struct {
+	Name, RestartPolicy string
+	Resources           kubelet.Requirements
+}
+
+// ParsePod reads one item of "kubectl get pods -o json", with its status.
+func ParsePod(text []byte) (*Spec, error) {
+	if bytes.Count(text, []byte(",")) > maxValues {
+		return nil, fmt.Errorf("the pod has more than %d values", maxValues)
+	}
+	var object podObject
+	if err := json.Unmarshal(text, &object); err != nil {
+		return nil, err
+	}
+	spec, err := object.toSpec()
+	if err != nil {
+		return nil, err
+	}
+	meta := object.Metadata
+	spec.UID, spec.Node, spec.Static = meta.KubeletUID(), object.Spec.NodeName, meta.Annotations.Hash != ""
+	if !spec.Static { // a static pod outlives its mirror pod, and can run again with the same UID
+		spec.Created, spec.Terminating = meta.CreationTimestamp, !meta.DeletionTimestamp.IsZero()
+		spec.Finished = object.Status.Phase == "Succeeded" || object.Status.Phase == "Failed"
+	}
+	object.addStatus(spec)
+	return spec, nil
+}
+
+var documentStart = regexp.MustCompile(`(?m)^---(\s|$)`)
+
+// ParseManifest reads YAML or JSON with one pod, or one workload that has a pod template.
+// Other documents in the file are skipped. It refuses resources that the API server would refuse.
+//
+// The Spec has no UID and no status. Like one from any other source, it has a request for each
+// limit of a resource that can be requested, and pod-level requests for all that its containers request of CPU, memory and hugepages.
+func ParseManifest(text []byte) (*Spec, error) {
+	object, err := findPod(text)
+	if err != nil {
+		return nil, err
+	}
+	for cmp.Or(object.Spec.Template, object.Spec.JobTemplate) != nil {
+		object.Spec = cmp.Or(object.Spec.Template, object.Spec.JobTemplate).Spec
+	}
+	return object.toValidSpec()
+}
+
+// ParseStaticPod reads a file of the kubelet's staticPodPath. The Spec has a UID only if the file sets one.
+func ParseStaticPod(text []byte) (*Spec, error) {
+	object, err := findPod(text)
+	if err != nil {
+		return nil, err
+	}
+	if object.Kind != "Pod" {
+		return nil, fmt.Errorf("expected a Pod, found kind %q", object.Kind)
+	}
+	spec, err := object.toValidSpec()
+	if err != nil {
+		return nil, err
+	}
+	spec.UID, spec.Static, spec.Namespace = object.Metadata.UID, true, cmp.Or(spec.Namespace, "default")
+	return spec, nil
+}
+
+// ParseRequests makes a Guaranteed pod with one container of "cpu=8,memory=16Gi".
+func ParseRequests(text string) (*Spec, error) {
+	limits := kubelet.ResourceList{}
+	for part := range strings.SplitSeq(text, ",") {
+		key, value, _ := strings.Cut(strings.TrimSpace(part), "=")
+		name := kubelet.ResourceName(key)
+		if _, twice := limits[name]; twice {
+			return nil, fmt.Errorf("%q is given twice", name)
+		}
+		amount, err := kubelet.ParseQuantity(value)
+		if err != nil {
+			return nil, fmt.Errorf("%q is not RESOURCE=AMOUNT, such as memory=16Gi", part)
+		}
+		limits[name] = amount
+	}
+	object := podObject{Spec: podSpec{Containers: []containerObject{{Name: "app", Resources: kubelet.Requirements{Limits: limits}}}}}
+	spec, err := object.toValidSpec()
+	if err == nil && (limits["cpu"].Sign() == 0 || limits["memory"].Sign() == 0) {
+		return nil, errors.New("a Guaranteed pod needs both cpu and memory, such as cpu=8,memory=16Gi")
+	}
+	return spec, err
+}
+
+// findPod returns the one document that has containers, itself or in a template.
+func findPod(text []byte) (*podObject, error) {
+	if len(text) > MaxManifest {
+		return nil, fmt.Errorf("a manifest may have at most %d MiB", MaxManifest>>20)
+	}
+	var found *podObject
+	count := 0
+	for _, document := range documentStart.Split(string(text), -1) {
+		object := new(podObject)
+		if err := yaml.Unmarshal([]byte(document), object); err != nil {
+			return nil, fmt.Errorf("not a manifest: %w", err)
+		}
+		if object.hasContainers() {
+			found = object
+			count++
+		}
+	}
+	if count != 1 {
+		return nil, fmt.Errorf("expected one pod or pod template with containers, found %d", count)
+	}
+	return found, nil
+}
+
+func (o *podObject) hasContainers() bool {
+	if template := cmp.Or(o.Spec.Template, o.Spec.JobTemplate); template != nil {
+		return template.hasContainers()
+	}
+	return len(o.Spec.Containers) > 0
+}
+
+// toSpec applies the API server's defaults, and checks only what users of a Spec rely on.
+func (o *podObject) toSpec() (*Spec, error) {
+	all := slices.Concat(o.Spec.InitContainers, o.Spec.Containers)
+	switch {
+	case len(o.Spec.Containers) == 0:
+		return nil, errors.New("the pod has no containers")
+	case len(all) > MaxContainers:
+		return nil, fmt.Errorf("the pod has more than %d containers", MaxContainers)
+	}
+	spec := &Spec{Namespace: o.Metadata.Namespace, Name: o.Metadata.Name, Overhead: o.Spec.Overhead, Containers: make([]ContainerSpec, 0, len(all))}
+	for i, c := range all {
+		if c.Name == "" || spec.Container(c.Name) != nil {
+			return nil, fmt.Errorf("container %d needs a name of its own", i+1)
+		}
+		role := App
+		if i < len(o.Spec.InitContainers) {
+			role = initRole(c.RestartPolicy)
+		}
+		spec.Containers = append(spec.Containers, ContainerSpec{Name: c.Name, Role: role, Resources: withDefaultRequests(c.Resources, nil)})
+	}
+	if level := o.Spec.Resources; len(level.Requests)+len(level.Limits) > 0 {
+		spec.Resources = new(withDefaultRequests(level, spec.podLevelDefaults(level.Limits)))
+	}
+	for _, r := range spec.requirements() {
+		if len(r.Requests) > maxResources {
+			return nil, fmt.Errorf("more than %d resources are requested", maxResources)
+		}
+	}
+	return spec, nil
+}
+
+func initRole(restartPolicy string) Role {
+	if restartPolicy == "Always" {
+		return Sidecar
+	}
+	return Init
+}
+
+// withDefaultRequests takes each missing request from defaults, or else from its limit.
+func withDefaultRequests(r kubelet.Requirements, defaults kubelet.ResourceList) kubelet.Requirements {
+	requests := kubelet.ResourceList{}
+	maps.Copy(requests, r.Limits)
+	delete(requests, "swap") // these two have only limits
+	delete(requests, "pids")
+	maps.Copy(requests, defaults)
+	maps.Copy(requests, r.Requests)
+	return kubelet.Requirements{Limits: r.Limits, Requests: requests}
+}
+
+// podLevelDefaults are the containers' requests that stand in for missing ones of the pod.
+// Hugepages cannot be overcommitted, so a limit of the pod comes first for them.
+func (s *Spec) podLevelDefaults(limits kubelet.ResourceList) kubelet.ResourceList {
+	defaults := kubelet.ResourceList{}
+	for name, amount := range s.peakRequests() {
+		_, limited := limits[name]
+		if name == "cpu" || name == "memory" || (isHugePages(name) && !limited) {
+			defaults[name] = amount
+		}
+	}
+	return defaults
+}
+
+// peakRequests is the most that the containers request at one time. An init container runs
+// beside the sidecars before it.
+func (s *Spec) peakRequests() kubelet.ResourceList {
+	lasting, peak := kubelet.ResourceList{}, kubelet.ResourceList{}
+	for _, c := range s.Containers {
+		for name, amount := range c.Resources.Requests {
+			sum := amount.Add(lasting[name])
+			if sum.Cmp(peak[name]) >= 0 {
+				peak[name] = sum
+			}
+			if c.Role != Init {
+				lasting[name] = sum
+			}
+		}
+	}
+	return peak
+}
+
+func isHugePages(name kubelet.ResourceName) bool {
+	return strings.HasPrefix(string(name), "hugepages-")
+}
+
+// requirements returns those of each container, and of the pod if it has any.
+func (s *Spec) requirements() (all []kubelet.Requirements) {
+	for _, c := range s.Containers {
+		all = append(all, c.Resources)
+	}
+	if s.Resources != nil {
+		all = append(all, *s.Resources)
+	}
+	return all
+}
+
+// toValidSpec is toSpec for a pod that no API server has validated.
+func (o *podObject) toValidSpec() (*Spec, error) {
+	spec, err := o.toSpec()
+	if err != nil {
+		return nil, err
+	}
+	if spec.Resources != nil {
+		peak := spec.peakRequests()
+		for _, name := range slices.Sorted(maps.Keys(peak)) {
+			request, requested := spec.Resources.Requests[name]
+			limit, limited := spec.Resources.Limits[name]
+			if (requested && peak[name].Cmp(request) > 0) || (limited && peak[name].Cmp(limit) > 0) {
+				return nil, fmt.Errorf("the containers request more %s than the pod", name)
+			}
+		}
+	}
+	for _, r := range spec.requirements() {
+		if err := validate(r); err != nil {
+			return nil, err
+		}
+	}
+	return spec, nil
+}
+
+func validate(r kubelet.Requirements) error {
+	for _, name := range slices.Sorted(maps.Keys(r.Requests)) {
+		isStandard := name == "cpu" || name == "memory" || name == "ephemeral-storage" || isHugePages(name)
+		limit, limited := r.Limits[name]
+		switch {
+		case !isStandard && !strings.Contains(string(name), "/"):
+			return fmt.Errorf("unknown resource %q: expected cpu, memory, hugepages-SIZE or VENDOR/DEVICE", name)
+		case r.Requests[name].Sign() < 0:
+			return fmt.Errorf("the request for %q is negative", name)
+		case limited && r.Requests[name].Cmp(limit) > 0:
+			return fmt.Errorf("the request for %q exceeds its limit", name)
+		}
+	}
+	return nil
+}
