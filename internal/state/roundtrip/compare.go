@@ -14,7 +14,7 @@ type comparer struct {
 	private bool // within a struct that has nothing but unexported fields
 }
 
-func differs() *loss {
+func changedByJSON() *loss {
 	return &loss{reason: `JSON omits or changes it; look for two fields of one name and for a MarshalJSON, also of an embedded type, or tag it json:"-"`}
 }
 
@@ -27,20 +27,22 @@ func (c comparer) compare(p *plan, was, is reflect.Value) *loss {
 		return c.compareFields(p, was, is)
 	case reflect.Pointer:
 		switch {
-		case was.IsNil() && is.IsNil(), c.seen.again(was, is):
+		case was.IsNil() && is.IsNil(), c.seen.revisits(was, is):
 			return nil
 		case !was.IsNil() && !is.IsNil():
 			return c.compare(p.elem, was.Elem(), is.Elem())
-		case is.IsNil() && p.elem.marshals && was.Elem().IsZero() && was.CanInterface() && encoded(was) == "null": // an unset metav1.Time
+		case is.IsNil() && p.elem.marshals && was.Elem().IsZero() && was.CanInterface() && jsonOf(was) == "null": // an unset metav1.Time
+			return nil
+		case is.IsNil() && p.elem.typ == rawMessage && isNullMessage(was.Elem()):
 			return nil
 		}
 	case reflect.Interface:
 		return c.compareDynamic(was, is)
 	case reflect.Slice, reflect.Array, reflect.Map:
 		if was.Len() != is.Len() {
-			return differs()
+			return changedByJSON()
 		}
-		if (!p.exact || c.private) && c.seen.again(was, is) {
+		if (!p.exact || c.private) && c.seen.revisits(was, is) {
 			return nil
 		}
 		if was.Kind() == reflect.Map {
@@ -55,16 +57,19 @@ func (c comparer) compare(p *plan, was, is reflect.Value) *loss {
 	case reflect.Func, reflect.Chan: // no data
 		return nil
 	default:
-		if was.Equal(is) || p.typ == number && was.String() == "" {
+		if was.Equal(is) || (p.typ == number && was.String() == "") {
 			return nil
 		}
 	}
-	return differs()
+	return changedByJSON()
 }
 
 // compareFields takes unexported fields beside stored ones for caches. Without stored ones they
 // are the data, as in a cpuset.CPUSet.
 func (c comparer) compareFields(p *plan, was, is reflect.Value) *loss {
+	if p.lostMethods && hasHiddenData(p, was) && !hasHiddenData(p, is) {
+		return &loss{reason: fmt.Sprintf("%v lacks the JSON methods of the type that it is defined from; use that type, or embed it", p.typ)}
+	}
 	opaque := !p.hasData && !p.marshals
 	c.private = c.private || opaque
 	for i, f := range p.fields {
@@ -78,10 +83,22 @@ func (c comparer) compareFields(p *plan, was, is reflect.Value) *loss {
 		if l := c.compare(f.plan, a, b); l != nil && opaque {
 			return &loss{reason: fmt.Sprintf("%v has no exported field and no MarshalJSON", p.typ)}
 		} else if l != nil {
-			return l.in("." + f.goName)
+			return l.under("." + f.goName)
 		}
 	}
 	return nil
+}
+
+// hasHiddenData reports whether a field of a struct that JSON skips is set.
+func hasHiddenData(p *plan, v reflect.Value) bool {
+	for i, f := range p.fields {
+		hidden := v.Field(i)
+		isEmptyMap := hidden.Kind() == reflect.Map && hidden.Len() == 0
+		if (f.role == private || f.role == excluded) && !hidden.IsZero() && !isEmptyMap {
+			return true
+		}
+	}
+	return false
 }
 
 func (c comparer) compareEntries(p *plan, was, is reflect.Value) *loss {
@@ -89,18 +106,18 @@ func (c comparer) compareEntries(p *plan, was, is reflect.Value) *loss {
 	byText := map[string]reflect.Value{}
 	if !isScalar(p.key.typ.Kind()) && is.CanInterface() {
 		for _, key := range is.MapKeys() {
-			byText[encoded(key)] = key
+			byText[jsonOf(key)] = key
 		}
 	}
 	for it := was.MapRange(); it.Next(); {
 		element := is.MapIndex(it.Key())
 		if !element.IsValid() && len(byText) > 0 {
-			if key, ok := byText[encoded(it.Key())]; ok && c.compare(p.key, it.Key(), key) == nil {
+			if key, ok := byText[jsonOf(it.Key())]; ok && c.compare(p.key, it.Key(), key) == nil {
 				element = is.MapIndex(key)
 			}
 		}
 		if !element.IsValid() {
-			return differs().atKey(it.Key())
+			return changedByJSON().atKey(it.Key())
 		}
 		if l := c.compare(p.elem, it.Value(), element); l != nil {
 			return l.atKey(it.Key())
@@ -120,10 +137,10 @@ func (c comparer) compareDynamic(was, is reflect.Value) *loss {
 	}
 	kind := was.Kind()
 	switch {
-	case !is.IsValid() && (!was.IsValid() || (kind == reflect.Pointer || kind == reflect.Slice || kind == reflect.Map) && was.IsNil()):
+	case !is.IsValid() && isNull(was):
 		return nil
 	case !was.IsValid() || !is.IsValid():
-		return differs()
+		return changedByJSON()
 	case was.Type() == is.Type():
 		return c.compare(planOf(was.Type()), was, is)
 	case kind == reflect.Pointer:
@@ -148,11 +165,20 @@ func (c comparer) compareDynamic(was, is reflect.Value) *loss {
 	return &loss{reason: fmt.Sprintf("in an interface, this %v becomes a different %v; use a concrete type or json.RawMessage", was.Type(), is.Type())}
 }
 
+// isNull reports whether JSON writes the content of an interface as null.
+func isNull(v reflect.Value) bool {
+	switch v.Kind() {
+	case reflect.Pointer, reflect.Slice, reflect.Map:
+		return v.IsNil()
+	}
+	return !v.IsValid()
+}
+
 func sameNumber(was, is reflect.Value) bool {
 	if was.Kind() == reflect.Float32 && is.CanFloat() {
 		return float32(was.Float()) == float32(is.Float())
 	}
-	a, b := decimal(was), decimal(is)
+	a, b := decimalOf(was), decimalOf(is)
 	if a == nil || b == nil || a.Cmp(b) != 0 {
 		return false
 	}
@@ -160,8 +186,8 @@ func sameNumber(was, is reflect.Value) bool {
 	return !isInteger(was.Kind()) || !is.CanFloat() || new(big.Rat).SetFloat64(is.Float()).Cmp(a) == 0
 }
 
-// decimal returns the number that JSON writes for v, or nil.
-func decimal(v reflect.Value) (n *big.Rat) {
+// decimalOf returns the number that JSON writes for v, or nil.
+func decimalOf(v reflect.Value) (n *big.Rat) {
 	switch {
 	case v.CanInt():
 		n = new(big.Rat).SetInt64(v.Int())

@@ -24,15 +24,21 @@ func copyStored(dst, src reflect.Value) error {
 // copyValue copies what JSON stores of src to dst, with empty maps for nil ones. Unless all types
 // on the way are exact, dst shares the rest with src, as methods such as IsZero may need it.
 func copyValue(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
-	if depth++; depth > maxDepth {
+	depth++
+	if depth > maxDepth {
 		return &loss{reason: tooDeep}
 	}
 	kind := src.Kind()
-	if exact = exact && p.exact; !exact {
+	exact = exact && p.exact
+	if !exact {
+		if p.typ == rawMessage && src.Len() == 0 {
+			dst.SetZero() // encoding/json writes a nil one as null, and rejects an empty one
+			return nil
+		}
 		if dst.CanSet() {
 			dst.Set(src)
 		}
-		if p.marshals && (kind != reflect.Map || !src.IsNil()) || kind == reflect.Pointer && (p.elem.marshals || !dst.CanSet()) {
+		if staysShared(p, dst, src) {
 			return nil
 		}
 	}
@@ -75,6 +81,17 @@ func copyValue(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
 	return nil
 }
 
+// staysShared reports whether copyValue leaves the inside of a value alone: it encodes itself, or is out of reach.
+func staysShared(p *plan, dst, src reflect.Value) bool {
+	switch src.Kind() {
+	case reflect.Map:
+		return p.marshals && !src.IsNil()
+	case reflect.Pointer:
+		return (p.elem.marshals && p.elem.typ != rawMessage) || !dst.CanSet()
+	}
+	return p.marshals
+}
+
 // copyTime goes through the text, which drops the monotonic clock and the name of the zone.
 func copyTime(dst, src reflect.Value) *loss {
 	to, from := dst.Addr().Interface().(*time.Time), src.Addr().Interface().(*time.Time)
@@ -94,7 +111,7 @@ func copyFields(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
 		case f.role != stored, f.omitZero && from.IsZero(), f.omitEmpty && from.Kind() == reflect.Slice && from.Len() == 0:
 		default:
 			if l := copyValue(f.plan, dst.Field(i), from, depth, exact); l != nil {
-				return l.in("." + f.goName)
+				return l.under("." + f.goName)
 			}
 		}
 	}

@@ -3,7 +3,8 @@ package roundtrip
 import "reflect"
 
 // Fill makes the nil maps in a decoded value, and the value itself if it is a nil pointer, so
-// that a program can write to them. Other pointers may be nil on purpose.
+// that a program can write to them. Other pointers may be nil on purpose. It also empties each
+// json.RawMessage that is null, as that is how an empty one is written.
 func Fill[T any](value *T) {
 	v := reflect.ValueOf(value).Elem()
 	allocate(v)
@@ -21,7 +22,11 @@ func fill(p *plan, v reflect.Value, seen visits) (changed bool) {
 	if v.Kind() == reflect.Map && v.IsNil() {
 		return fillOwn(p, v)
 	}
-	if !p.hasMaps || !p.exact && seen.again(v, v) {
+	if p.typ == rawMessage && v.CanSet() && v.Len() > 0 && isNullMessage(v) {
+		v.SetZero()
+		return true
+	}
+	if !p.needsFill || p.typ == rawMessage || (!p.exact && seen.revisits(v, v)) {
 		return false
 	}
 	switch v.Kind() {
@@ -31,8 +36,10 @@ func fill(p *plan, v reflect.Value, seen visits) (changed bool) {
 		}
 	case reflect.Struct:
 		for i, f := range p.fields {
-			if f.role == stored && fill(f.plan, v.Field(i), seen) || f.role != stored && fillOwn(f.plan, v.Field(i)) {
-				changed = true
+			if f.role == stored {
+				changed = fill(f.plan, v.Field(i), seen) || changed
+			} else {
+				changed = fillOwn(f.plan, v.Field(i)) || changed
 			}
 		}
 	case reflect.Slice, reflect.Array:
@@ -42,7 +49,7 @@ func fill(p *plan, v reflect.Value, seen visits) (changed bool) {
 			}
 		}
 	case reflect.Map:
-		for it := v.MapRange(); p.elem.hasMaps && it.Next(); {
+		for it := v.MapRange(); p.elem.needsFill && it.Next(); {
 			if element := addressable(it.Value()); fill(p.elem, element, seen) {
 				v.SetMapIndex(it.Key(), element)
 			}
@@ -62,6 +69,8 @@ func fillOwn(p *plan, v reflect.Value) (changed bool) {
 	}
 	return changed
 }
+
+func isNullMessage(raw reflect.Value) bool { return raw.Len() == 0 || string(raw.Bytes()) == "null" }
 
 func addressable(v reflect.Value) reflect.Value {
 	if v.CanAddr() {

@@ -38,7 +38,7 @@ func locate(p *plan, v reflect.Value, err error, depth int) *loss {
 				continue
 			}
 			if l := try(f.plan, v.Field(i)); l != nil {
-				return l.in("." + f.goName)
+				return l.under("." + f.goName)
 			}
 		}
 	case kind == reflect.Slice || kind == reflect.Array:

@@ -19,7 +19,7 @@ func (c comparer) compareMarshalers(p *plan, was, is reflect.Value) *loss {
 	if reflect.DeepEqual(was.Addr().Interface(), is.Addr().Interface()) {
 		return nil
 	}
-	before, after := encoded(was), encoded(is)
+	before, after := jsonOf(was), jsonOf(is)
 	replaced := strings.Contains(before, `\ufffd`) || strings.Contains(before, "\ufffd")
 	if replaced && hasInvalidText(was, visits{}) && !hasInvalidText(is, visits{}) {
 		return &loss{reason: notUTF8}
@@ -28,19 +28,21 @@ func (c comparer) compareMarshalers(p *plan, was, is reflect.Value) *loss {
 	if equal && strings.HasPrefix(before, `"`) && strings.HasPrefix(after, `"`) {
 		return nil // the notation may differ: a resource.Quantity of "100000000" comes back as "100M"
 	}
-	if before == "" || before != after && (len(before) != len(after) || !varies(was, before)) {
+	sameEncoding := before == after || (len(before) == len(after) && encodingVaries(was, before))
+	if before == "" || !sameEncoding {
 		return notRestored(p)
 	}
 	if len(p.fields) == 1 && p.fields[0].inline && p.fields[0].typ == timeType {
 		return nil // such a type, like metav1.Time, exists to choose a precision
 	}
-	if hasEqual && !reformatted(was) {
+	if hasEqual && !isReformatted(was) {
 		if equal {
 			return nil
 		}
 		return notRestored(p)
 	}
-	if kind := was.Kind(); (kind == reflect.Map || kind == reflect.Slice && p.elem.typ.Kind() != reflect.Uint8) && was.Len() != is.Len() {
+	isList := was.Kind() == reflect.Slice && p.elem.typ.Kind() != reflect.Uint8
+	if (isList || was.Kind() == reflect.Map) && was.Len() != is.Len() {
 		return notRestored(p)
 	}
 	return c.compareFields(p, was, is)
@@ -64,8 +66,8 @@ func notRestored(p *plan) *loss {
 	return &loss{reason: fmt.Sprintf("the JSON methods of %v do not restore it; in a map, a type with methods on its pointer must be held by pointer", p.typ)}
 }
 
-// encoded returns the JSON of v, or "" if it has none.
-func encoded(v reflect.Value) string {
+// jsonOf returns the JSON of v, or "" if it has none.
+func jsonOf(v reflect.Value) string {
 	data, err := json.Marshal(addressable(v).Addr().Interface())
 	if err != nil {
 		return ""
@@ -73,22 +75,22 @@ func encoded(v reflect.Value) string {
 	return string(data)
 }
 
-// reformatted reports whether encoding/json changes the spacing or escapes of what v writes. A
+// isReformatted reports whether encoding/json changes the spacing or escapes of what v writes. A
 // holder of raw JSON, such as metav1.FieldsV1, is then no longer Equal, though nothing is lost.
-func reformatted(v reflect.Value) bool {
+func isReformatted(v reflect.Value) bool {
 	m, ok := v.Addr().Interface().(json.Marshaler)
 	if !ok {
 		return false
 	}
 	raw, err := m.MarshalJSON()
-	return err == nil && string(raw) != encoded(reflect.ValueOf(json.RawMessage(raw)))
+	return err == nil && string(raw) != jsonOf(reflect.ValueOf(json.RawMessage(raw)))
 }
 
-// varies reports whether v has several encodings, as a set has that is written in map order.
+// encodingVaries reports whether v has several encodings, as a set has that is written in map order.
 // Two entries change places in only one iteration of eight.
-func varies(v reflect.Value, first string) bool {
+func encodingVaries(v reflect.Value, first string) bool {
 	for range 200 {
-		if encoded(v) != first {
+		if jsonOf(v) != first {
 			return true
 		}
 	}
@@ -96,7 +98,7 @@ func varies(v reflect.Value, first string) bool {
 }
 
 func hasInvalidText(v reflect.Value, seen visits) (found bool) {
-	if !v.IsValid() || seen.again(v, v) {
+	if !v.IsValid() || seen.revisits(v, v) {
 		return false
 	}
 	switch v.Kind() {

@@ -21,12 +21,12 @@ func Dropped[T any](root string, data []byte) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return differ{}.texts(planOf(reflect.TypeFor[T]()), root, data, again), nil
+	return differ{}.diffTexts(planOf(reflect.TypeFor[T]()), root, data, again), nil
 }
 
 // Lost returns the members of one JSON text that another lacks or has with a different value.
 func Lost(root string, before, after []byte) []string {
-	return differ{changes: true}.texts(nil, root, before, after)
+	return differ{changes: true}.diffTexts(nil, root, before, after)
 }
 
 // HasMember reports whether the struct T has a field for a member of its object.
@@ -79,7 +79,7 @@ func (p *plan) member(name string) *plan {
 
 type differ struct{ changes bool }
 
-func (d differ) texts(p *plan, path string, before, after []byte) []string {
+func (d differ) diffTexts(p *plan, path string, before, after []byte) []string {
 	if bytes.Equal(before, after) {
 		return nil
 	}
@@ -91,10 +91,10 @@ func (d differ) texts(p *plan, path string, before, after []byte) []string {
 			return []string{path}
 		}
 	}
-	return d.trees(p, path, trees[0], trees[1])
+	return d.diffTrees(p, path, trees[0], trees[1])
 }
 
-func (d differ) trees(p *plan, path string, was, is any) (lost []string) {
+func (d differ) diffTrees(p *plan, path string, was, is any) (lost []string) {
 	switch was := was.(type) {
 	case map[string]any:
 		is, _ := is.(map[string]any)
@@ -109,7 +109,7 @@ func (d differ) trees(p *plan, path string, was, is any) (lost []string) {
 			}
 			// A known field may omit its zero. In an unknown one it can be data, such as NUMA node 0.
 			if member := p.member(name); ok {
-				lost = append(lost, d.trees(member, path+"."+name, was[name], now)...)
+				lost = append(lost, d.diffTrees(member, path+"."+name, was[name], now)...)
 			} else if was[name] != nil && (member == nil || !isZero(was[name])) {
 				lost = append(lost, path+"."+name)
 			}
@@ -124,19 +124,19 @@ func (d differ) trees(p *plan, path string, was, is any) (lost []string) {
 			if i >= len(list) {
 				return append(lost, at)
 			}
-			lost = append(lost, d.trees(p.member(""), at, was[i], list[i])...)
+			lost = append(lost, d.diffTrees(p.member(""), at, was[i], list[i])...)
 		}
 	case nil:
 	default:
-		if was != is && (d.changes || rounded(was, is)) {
+		if was != is && (d.changes || wasRounded(was, is)) {
 			return []string{path}
 		}
 	}
 	return lost
 }
 
-// rounded reports whether an integer has become another number, as a large one does in a float64.
-func rounded(was, is any) bool {
+// wasRounded reports whether an integer has become another number, as a large one does in a float64.
+func wasRounded(was, is any) bool {
 	before, ok := was.(json.Number)
 	after, still := is.(json.Number)
 	return ok && still && !strings.ContainsAny(string(before), ".eE") && !sameNumber(reflect.ValueOf(before), reflect.ValueOf(after))

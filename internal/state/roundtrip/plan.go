@@ -18,10 +18,14 @@ type plan struct {
 	key, elem *plan
 	fields    []field
 
-	marshals bool // by a method of its own
-	exact    bool // copyValue gives what encoding and decoding would; in doubt false
-	hasMaps  bool // in doubt true
-	hasData  bool // a struct with a field that is meant to be stored
+	marshals   bool // by a method of its own
+	unmarshals bool // likewise
+	exact      bool // copyValue gives what encoding and decoding would; in doubt false
+	needsFill  bool // it may have maps or raw messages; in doubt true
+	hasData    bool // a struct with a field that is meant to be stored
+	// lostMethods marks a struct that is defined from another package's type, and so lacks the JSON
+	// methods that stored its hidden fields: type Memory resource.Quantity.
+	lostMethods bool
 }
 
 type field struct {
@@ -42,11 +46,12 @@ const (
 )
 
 var (
-	plans     sync.Map // of reflect.Type to *plan
-	simpleTag = regexp.MustCompile(`^(\w[\w-]*)?(,omitempty)?$`)
-	number    = reflect.TypeFor[json.Number]()
-	timeType  = reflect.TypeFor[time.Time]()
-	locks     = []reflect.Type{reflect.TypeFor[sync.Mutex](), reflect.TypeFor[sync.RWMutex](), reflect.TypeFor[sync.Once](), reflect.TypeFor[sync.WaitGroup]()}
+	plans      sync.Map // of reflect.Type to *plan
+	simpleTag  = regexp.MustCompile(`^(\w[\w-]*)?(,omitempty)?$`)
+	number     = reflect.TypeFor[json.Number]()
+	timeType   = reflect.TypeFor[time.Time]()
+	rawMessage = reflect.TypeFor[json.RawMessage]()
+	locks      = []reflect.Type{reflect.TypeFor[sync.Mutex](), reflect.TypeFor[sync.RWMutex](), reflect.TypeFor[sync.Once](), reflect.TypeFor[sync.WaitGroup]()}
 )
 
 func planOf(t reflect.Type) *plan {
@@ -63,14 +68,14 @@ func (known planner) plan(t reflect.Type) *plan {
 	if p := known[t]; p != nil {
 		return p
 	}
-	p := &plan{typ: t, hasMaps: true, hasData: true}
+	p := &plan{typ: t, needsFill: true, hasData: true}
 	known[t] = p // what a recursive type sees of itself
 	methods := reflect.PointerTo(t)
 	// MarshalJSONTo, AppendText and UnmarshalJSONFrom count since Go 1.27.
 	_, to := methods.MethodByName("MarshalJSONTo")
 	_, from := methods.MethodByName("UnmarshalJSONFrom")
 	p.marshals = to || implements[json.Marshaler](methods) || implements[encoding.TextMarshaler](methods) || implements[encoding.TextAppender](methods)
-	unmarshals := from || implements[json.Unmarshaler](methods) || implements[encoding.TextUnmarshaler](methods)
+	p.unmarshals = from || implements[json.Unmarshaler](methods) || implements[encoding.TextUnmarshaler](methods)
 
 	var exact bool
 	switch kind := t.Kind(); kind {
@@ -81,50 +86,34 @@ func (known planner) plan(t reflect.Type) *plan {
 		exact = p.key.exact && p.elem.exact && (t.Key().Kind() == reflect.String || isInteger(t.Key().Kind()))
 	case reflect.Slice, reflect.Array:
 		p.elem = known.plan(t.Elem())
-		exact, p.hasMaps = p.elem.exact, p.elem.hasMaps
+		exact, p.needsFill = p.elem.exact, p.elem.needsFill
 	case reflect.Pointer:
 		p.elem = known.plan(t.Elem())
 		// A pointer to nil is written as null, and comes back as no pointer.
 		exact = p.elem.exact && t.Elem().Kind() != reflect.Pointer && t.Elem().Kind() != reflect.Slice
-		p.hasMaps = p.elem.hasMaps
+		p.needsFill = p.elem.needsFill
 	default:
-		exact, p.hasMaps = isScalar(kind) && t != number, false
+		exact, p.needsFill = isScalar(kind) && t != number, false
 	}
-	p.exact = exact && !p.marshals && !unmarshals || t == timeType
+	p.exact = (exact && !p.marshals && !p.unmarshals) || t == timeType
+	p.needsFill = p.needsFill || t == rawMessage
 	return p
 }
 
 func (known planner) planFields(p *plan) (exact bool) {
 	exact = true
-	var hasMaps, hasData, hasPrivate bool
-	for i := range p.typ.NumField() {
-		sf := p.typ.Field(i)
-		tag := sf.Tag.Get("json")
-		parts := strings.Split(tag, ",")
-		f := field{plan: known.plan(sf.Type), goName: sf.Name, name: cmp.Or(parts[0], sf.Name),
-			omitEmpty: slices.Contains(parts[1:], "omitempty"), omitZero: slices.Contains(parts[1:], "omitzero")}
-		target := sf.Type
-		if target.Kind() == reflect.Pointer {
-			target = target.Elem()
-		}
-		embedded := sf.Anonymous && target.Kind() == reflect.Struct
-		f.inline = embedded && parts[0] == ""
-		switch {
-		case tag == "-":
-			f.role = excluded
-		case slices.Contains(locks, target):
-			f.role, exact = lock, exact && !sf.IsExported()
-		case !sf.IsExported() && (!embedded || !known.plan(target).hasData):
-			f.role, hasPrivate, exact = private, true, exact && !embedded
-		default:
-			hasData = true
-			exact = exact && f.exact && simpleTag.MatchString(tag) && (!embedded || sf.Type == target && !f.marshals)
-		}
-		hasMaps = hasMaps || f.hasMaps && (sf.IsExported() || embedded)
+	var needsFill, hasData, hasPrivate bool
+	for sf := range p.typ.Fields() {
+		f, fieldIsExact := known.planField(sf)
+		exact = exact && fieldIsExact
+		hasData = hasData || f.role == stored
+		hasPrivate = hasPrivate || f.role == private
+		needsFill = needsFill || (f.needsFill && (sf.IsExported() || isEmbeddedStruct(sf)))
 		p.fields = append(p.fields, f)
 	}
-	p.hasMaps, p.hasData = hasMaps, hasData
-	if !exact || hasPrivate && !hasData {
+	p.needsFill, p.hasData = needsFill, hasData
+	p.lostMethods = !p.marshals && hidesForeignData(p.typ)
+	if !exact || p.lostMethods || (hasPrivate && !hasData) {
 		return false
 	}
 	names := map[string]bool{}
@@ -135,6 +124,56 @@ func (known planner) planFields(p *plan) (exact bool) {
 		names[strings.ToLower(f.name)] = true
 	}
 	return true
+}
+
+func (known planner) planField(sf reflect.StructField) (f field, exact bool) {
+	tag := sf.Tag.Get("json")
+	parts := strings.Split(tag, ",")
+	target, embedded := pointedTo(sf.Type), isEmbeddedStruct(sf)
+	f = field{
+		plan: known.plan(sf.Type), goName: sf.Name, name: cmp.Or(parts[0], sf.Name), inline: embedded && parts[0] == "",
+		omitEmpty: slices.Contains(parts[1:], "omitempty"), omitZero: slices.Contains(parts[1:], "omitzero"),
+	}
+	switch {
+	case tag == "-":
+		f.role, exact = excluded, true
+	case slices.Contains(locks, target):
+		f.role, exact = lock, !sf.IsExported()
+	case !sf.IsExported() && (!embedded || !known.plan(target).hasData):
+		f.role, exact = private, !embedded
+	default:
+		plainEmbedding := sf.Type == target && !f.marshals
+		exact = f.exact && simpleTag.MatchString(tag) && (!embedded || plainEmbedding)
+	}
+	return f, exact
+}
+
+func pointedTo(t reflect.Type) reflect.Type {
+	if t.Kind() == reflect.Pointer {
+		return t.Elem()
+	}
+	return t
+}
+
+func isEmbeddedStruct(sf reflect.StructField) bool {
+	return sf.Anonymous && pointedTo(sf.Type).Kind() == reflect.Struct
+}
+
+// hidesForeignData reports whether a struct has a field that JSON skips, although the author of the
+// struct never chose that: an unexported field of another package, or the Raw of a runtime.RawExtension,
+// which is tagged "-" but has a protobuf tag.
+func hidesForeignData(t reflect.Type) bool {
+	if _, isMessage := t.FieldByName("sizeCache"); isMessage { // generated by protoc, with caches only
+		return false
+	}
+	for sf := range t.Fields() {
+		foreign := !sf.IsExported() && t.PkgPath() != "" && sf.PkgPath != t.PkgPath()
+		raw := sf.Name == "Raw" && sf.Tag.Get("json") == "-" && sf.Tag.Get("protobuf") != ""
+		if foreign || raw {
+			return true
+		}
+	}
+	return false
 }
 
 // members returns the fields that may be members of a struct's object, the outermost first.
@@ -161,5 +200,5 @@ func implements[I any](t reflect.Type) bool { return t.Implements(reflect.TypeFo
 func isInteger(k reflect.Kind) bool { return reflect.Int <= k && k <= reflect.Uintptr }
 
 func isScalar(k reflect.Kind) bool {
-	return reflect.Bool <= k && k <= reflect.Float64 || k == reflect.String
+	return (reflect.Bool <= k && k <= reflect.Float64) || k == reflect.String
 }

@@ -6,11 +6,18 @@ import (
 	"math"
 	"math/rand/v2"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
@@ -28,6 +35,39 @@ type cached struct {
 	cache int
 }
 
+// These lack the methods of the types that they are defined from.
+type (
+	definedQuantity    resource.Quantity
+	definedTime        metav1.Time
+	definedDuration    metav1.Duration
+	definedIntOrString intstr.IntOrString
+	definedExtension   runtime.RawExtension
+	definedCPUSet      cpuset.CPUSet
+)
+
+// sameMeaning compares values as their users would.
+var sameMeaning = cmp.Options{
+	cmp.FilterPath(func(p cmp.Path) bool { return p.Last().Type() != rawMessage }, cmpopts.EquateEmpty()),
+	cmp.FilterPath(func(p cmp.Path) bool { return p.Last().Type() == rawMessage }, cmp.Comparer(func(a, b json.RawMessage) bool {
+		return strings.TrimPrefix(string(a), "null") == strings.TrimPrefix(string(b), "null")
+	})),
+	cmp.FilterPath(func(p cmp.Path) bool { a, b := p.Last().Values(); return isUnset(a) && isUnset(b) }, cmp.Ignore()),
+	cmp.Exporter(func(reflect.Type) bool { return true }),
+	cmp.Comparer(func(a, b cached) bool { return a.N == b.N }),
+}
+
+// isUnset reports whether v is a pointer to a type that writes its zero as null, and is nil or points to that zero.
+func isUnset(v reflect.Value) bool {
+	if !v.IsValid() || v.Kind() != reflect.Pointer {
+		return false
+	}
+	switch reflect.Zero(v.Type()).Interface().(type) {
+	case *metav1.Time, *metav1.MicroTime, *metav1.FieldsV1, *runtime.RawExtension, *json.RawMessage:
+		return v.IsNil() || v.Elem().IsZero()
+	}
+	return false
+}
+
 // leaves has values of one type in each row.
 var leaves = [][]any{
 	{"", "a", "b", "<é\x00>", `\ufffd`, "\ufffd", "\xff"},
@@ -41,6 +81,23 @@ var leaves = [][]any{
 	{opaque{}, opaque{1}},
 	{onPointer{}, onPointer{1}},
 	{cached{}, cached{1, map[string]int{"a": 1}, 1}},
+	{json.RawMessage(nil), json.RawMessage(`{"a":[1]}`)},
+	{resource.Quantity{}, resource.MustParse("4Gi"), resource.MustParse("1.5Gi"), resource.MustParse("123456789012345678901234m")},
+	{metav1.Time{}, metav1.Unix(1766645012, 0)},
+	{metav1.MicroTime{}, metav1.NewMicroTime(time.UnixMicro(1766645012345678))},
+	{metav1.Duration{}, metav1.Duration{Duration: time.Minute}},
+	{intstr.IntOrString{}, intstr.FromInt32(80), intstr.FromString("http")},
+	{runtime.RawExtension{}, runtime.RawExtension{Raw: []byte(`{"a":1}`)}},
+	{metav1.FieldsV1{}, metav1.FieldsV1{Raw: []byte(`{"f:a":{}}`)}},
+	{metav1.Condition{}, metav1.Condition{Type: "Ready", LastTransitionTime: metav1.Unix(1766645012, 0)}},
+	{types.UID(""), types.UID("a")},
+	{cpuset.CPUSet{}, cpuset.New(1, 2)},
+	{definedQuantity{}, definedQuantity(resource.MustParse("4Gi"))},
+	{definedTime{}, definedTime(metav1.Unix(1766645012, 0))},
+	{definedDuration{}, definedDuration{time.Minute}},
+	{definedIntOrString{}, definedIntOrString(intstr.FromString("http"))},
+	{definedExtension{}, definedExtension{Raw: []byte(`{"a":1}`)}, definedExtension{Object: &metav1.Status{}}},
+	{definedCPUSet{}, definedCPUSet(cpuset.New(1, 2))},
 }
 
 func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
@@ -63,6 +120,10 @@ func randomType(r *rand.Rand, depth int) reflect.Type {
 	case 3:
 		return reflect.MapOf(reflect.TypeOf(pick(r, leaves[:3]...)[0]), inner())
 	}
+	return randomStruct(r, inner)
+}
+
+func randomStruct(r *rand.Rand, inner func() reflect.Type) reflect.Type {
 	var fields []reflect.StructField
 	for _, i := range r.Perm(5)[:1+r.IntN(3)] {
 		f := reflect.StructField{Name: []string{"A", "B", "Ab", "AB", "C"}[i], Type: inner()}
@@ -111,7 +172,6 @@ func randomValue(r *rand.Rand, t reflect.Type, filled bool) reflect.Value {
 // A value is accepted exactly if encoding/json brings it back, as go-cmp judges it. And what
 // stands in for the decoded value is the decoded value, down to nil and empty.
 func TestGeneratedTypes(t *testing.T) {
-	same := cmp.Options{cmpopts.EquateEmpty(), cmp.AllowUnexported(opaque{}), cmp.Comparer(func(a, b cached) bool { return a.N == b.N })}
 	var refused, copied, decoded int
 	runs := effort.Times(5000)
 	for seed := range uint64(runs) {
@@ -119,11 +179,12 @@ func TestGeneratedTypes(t *testing.T) {
 		generate := func(filled bool) reflect.Value { return randomValue(rand.New(rand.NewPCG(seed, 1)), typ, filled) }
 		value, back, read := generate(false), reflect.New(typ).Elem(), reflect.New(typ)
 		text, err := json.Marshal(generate(true).Addr().Interface())
-		survives := err == nil && json.Unmarshal(text, read.Interface()) == nil && cmp.Equal(value.Interface(), read.Elem().Interface(), same)
+		survives := err == nil && json.Unmarshal(text, read.Interface()) == nil && cmp.Equal(value.Interface(), read.Elem().Interface(), sameMeaning)
 
 		data, err := marshal(value, back)
 		if survives != (err == nil) {
-			t.Fatalf("seed %d: %#v is written as %s; survives: %v, error: %v", seed, value, text, survives, err)
+			t.Errorf("seed %d: %#v is written as %s; survives: %v, error: %v", seed, value, text, survives, err)
+			continue
 		}
 		if !reflect.DeepEqual(value.Interface(), generate(false).Interface()) {
 			t.Fatalf("seed %d: the value was changed to %#v", seed, value)
@@ -140,7 +201,7 @@ func TestGeneratedTypes(t *testing.T) {
 		read = reflect.New(typ)
 		err = json.Unmarshal(data, read.Interface())
 		fill(planOf(typ), read.Elem(), visits{})
-		if err != nil || !reflect.DeepEqual(back.Interface(), read.Elem().Interface()) || !cmp.Equal(value.Interface(), back.Interface(), same) {
+		if err != nil || !reflect.DeepEqual(back.Interface(), read.Elem().Interface()) || !cmp.Equal(value.Interface(), back.Interface(), sameMeaning) {
 			t.Fatalf("seed %d: %s is decoded to %#v, %v; got %#v", seed, data, read.Elem(), err, back)
 		}
 	}

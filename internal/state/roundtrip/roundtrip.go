@@ -77,19 +77,20 @@ const (
 
 func (l *loss) Error() string { return "value" + l.path + " would not come back: " + l.reason }
 
-// in prepends a step to the path, which is thus built only after a failure.
-func (l *loss) in(step string) *loss {
+// under prepends a step to the path, which is thus built only after a failure.
+func (l *loss) under(step string) *loss {
 	const longest = 300
-	if l.path = step + l.path; len(l.path) > longest {
+	l.path = step + l.path
+	if len(l.path) > longest {
 		l.path = fmt.Sprintf("%.*s…", longest, l.path)
 	}
 	return l
 }
 
-func (l *loss) atIndex(i int) *loss { return l.in(fmt.Sprintf("[%d]", i)) }
+func (l *loss) atIndex(i int) *loss { return l.under(fmt.Sprintf("[%d]", i)) }
 
 func (l *loss) atKey(key reflect.Value) *loss {
-	return l.in(fmt.Sprintf("[%q]", fmt.Sprint(key)))
+	return l.under(fmt.Sprintf("[%q]", fmt.Sprint(key)))
 }
 
 // visits keeps a walk from following a cycle.
@@ -101,8 +102,8 @@ type visit struct {
 	length int
 }
 
-// again records a pair of values of one type, and reports whether it was recorded before.
-func (seen visits) again(a, b reflect.Value) bool {
+// revisits records a pair of values of one type, and reports whether it was recorded before.
+func (seen visits) revisits(a, b reflect.Value) bool {
 	at := visit{typ: a.Type()}
 	switch a.Kind() {
 	case reflect.Slice:
