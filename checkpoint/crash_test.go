@@ -63,6 +63,7 @@ var scenarios = []struct {
 }{
 	{"first update", nothing, addNew, empty, one, nil},
 	{"update", putOld, addNew, was, is, nil},
+	{"unchanged", putOld, putOld, was, was, nil},
 	{"upgrade", func(disk afero.Fs) error {
 		s, err := openOn(disk, checkpoint.Options[claimsV1]{})
 		if err == nil {

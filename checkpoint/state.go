@@ -159,6 +159,7 @@ func (s *State[T]) Load() (T, error) {
 // one would wait for itself until ctx ends, or a minute.
 //
 // Update fails, and names the field, if the new value would not come back from the file.
+// An unchanged value is made durable without being written again.
 //
 // After an error the old value is in the file, unless the error matches
 // filestore.ErrUncertain: then call again, with a change that does no harm when made
@@ -213,14 +214,18 @@ func (s *State[T]) write(ctx context.Context, change func(old []byte) (content, 
 	var before []byte
 	err := s.store.Update(ctx, s.key, func(old []byte) ([]byte, error) {
 		now, err := change(old)
-		if err == nil {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			s.begun++
-			s.pending++
-			turn, before, s.last = s.begun, old, now
+		if err != nil {
+			return nil, err
 		}
-		return now.file, err
+		s.mu.Lock()
+		s.begun++
+		s.pending++
+		turn, before, s.last = s.begun, old, now
+		s.mu.Unlock()
+		if now.file != nil && bytes.Equal(now.file, old) {
+			return nil, filestore.ErrUnchanged
+		}
+		return now.file, nil
 	})
 	if turn == 0 {
 		return err

@@ -64,7 +64,7 @@ func (s *Store) deleteWithoutLockFile(ctx context.Context, key string) error {
 }
 
 // Update sets the value of key to what change makes of the old one. Nil stands for no
-// value, before and after. If change returns an error, nothing is written.
+// value, before and after. If change returns an error, nothing is written; see also [ErrUnchanged].
 //
 // The function may use other keys. A change of the same key would wait for itself,
 // until ctx ends, or a minute if ctx has no deadline.
@@ -88,6 +88,10 @@ func (s *Store) Update(ctx context.Context, key string, change func(old []byte) 
 		return err
 	}
 	data, refused := change(old)
+	if refused == ErrUnchanged {
+		refused = nil
+		return s.keep(key)
+	}
 	if refused != nil {
 		return refused
 	}
@@ -255,14 +259,22 @@ func (s *Store) writeSynced(path string, data []byte, like fs.FileInfo) error {
 // remove removes a file that may be gone already.
 func (s *Store) remove(path, tmp string) error {
 	err := s.fs.Remove(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return s.failed(path, path, err)
+	}
+	if err := s.checkGone(path); err != nil {
+		return err
+	}
 	if err == nil {
 		return nil
 	}
-	if !errors.Is(err, fs.ErrNotExist) {
-		return s.failed(path, path, err)
-	}
-	// The process that removed it may have died before its fsync, or the fsync failed. After
-	// a failure, another fsync proves nothing unless the directory has changed again.
+	return s.touchDir(path, tmp)
+}
+
+// touchDir changes the directory, for a call that finds path as it should be. The process that
+// made it so may have died before its fsync, or the fsync failed. After a failure, another fsync
+// proves nothing unless the directory has changed again.
+func (s *Store) touchDir(path, tmp string) error {
 	f, err := s.createTemp(tmp)
 	if cannotCreate(err) && !s.syncFailed.Load() {
 		return nil

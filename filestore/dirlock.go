@@ -27,7 +27,10 @@ func (s *Store) lockDirectory(ctx context.Context) (unlock func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	fd, _ := fileDescriptor(f)
+	fd, ok := fileDescriptor(f)
+	if !ok { // in an overlay, which that release does not see
+		return func() { closeQuietly(f) }, nil
+	}
 	err = s.poll(ctx, path, func() (bool, error) {
 		locked, err := shareDirectoryLock(fd)
 		if err != nil {

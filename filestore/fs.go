@@ -106,7 +106,7 @@ func (s *Store) makeDir(dir string) error {
 			err = s.fs.Mkdir(dir, 0o755)
 		}
 	}
-	existed := errors.Is(err, fs.ErrExist)
+	existed := errors.Is(err, fs.ErrExist) || (errors.Is(err, fs.ErrPermission) && s.exists(dir)) // afero.ReadOnlyFs refuses without looking
 	if err != nil && !existed {
 		return err
 	}

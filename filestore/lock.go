@@ -116,8 +116,11 @@ func (s *Store) tryLock(path string) (File, error) {
 		return nil, err
 	}
 	_ = s.fs.Chmod(path, 0o644) // despite the umask; only the owner can do this, and need
-	fd, _ := fileDescriptor(f)
-	ok, err := flock(fd)
+	fd, ok := fileDescriptor(f)
+	if !ok {
+		return s.lockInMemory(f)
+	}
+	ok, err = flock(fd)
 	if ok && s.isAt(f, path) {
 		return f, nil
 	}

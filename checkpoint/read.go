@@ -1,0 +1,44 @@
+package checkpoint
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+
+	"github.com/kubeckpt/ckpt/filestore"
+)
+
+// Read returns the value in the file at path, for a program that only looks at another's state.
+// It creates nothing and needs no write access. Unlike with [State.Load], a missing file is an
+// error, which matches fs.ErrNotExist: the path may be wrong.
+func Read[T any](path string, options *Options[T]) (value T, err error) {
+	dir, key := filepath.Split(path)
+	store, err := filestore.Open(existingDirs{}, dir)
+	if err != nil {
+		return value, fmt.Errorf("read state %q: %w", path, err)
+	}
+	s, err := OpenIn(store, key, options)
+	if err != nil {
+		return value, err
+	}
+	file, err := store.Read(key)
+	if errors.Is(err, filestore.ErrKeyNotFound) {
+		err = fs.ErrNotExist
+	}
+	if err != nil {
+		return value, s.wrapError("read", err)
+	}
+	r, err := s.decode(file)
+	if err != nil {
+		return value, s.wrapError("read", err)
+	}
+	s.report(content{events: r.events})
+	return r.value, nil
+}
+
+// existingDirs keeps a store from creating its directory.
+type existingDirs struct{ filestore.OS }
+
+// Mkdir claims that the directory is there. If it is not, opening it fails.
+func (existingDirs) Mkdir(string, fs.FileMode) error { return fs.ErrExist }

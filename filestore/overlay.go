@@ -1,0 +1,36 @@
+package filestore
+
+import (
+	"fmt"
+	"os"
+)
+
+// An overlay, such as afero.CopyOnWriteFs, shows a directory of the operating system, but keeps
+// new files elsewhere and cannot remove the files below them.
+
+// lockInMemory is tryLock for a lock file without a descriptor. If the file is in memory, no other
+// process sees it or the values, so the lock within this process is enough.
+func (s *Store) lockInMemory(f File) (File, error) {
+	info, err := f.Stat()
+	if err == nil && os.SameFile(info, info) { // true only of the operating system's
+		err = fmt.Errorf("file system %T hides the descriptors of its files, which locks need", s.id)
+	}
+	if err != nil {
+		closeQuietly(f)
+		return nil, err
+	}
+	return f, nil
+}
+
+// checkGone returns an error if a file is still there after its removal.
+func (s *Store) checkGone(path string) error {
+	if _, plain := s.id.(OS); plain || !s.exists(path) {
+		return nil
+	}
+	return &UncertainError{path, fmt.Errorf("%q is still there after its removal, as in the base of an overlay", path)}
+}
+
+func (s *Store) exists(path string) bool {
+	_, err := s.fs.Stat(path)
+	return err == nil
+}

@@ -1,0 +1,33 @@
+package filestore
+
+import (
+	"errors"
+	"io/fs"
+)
+
+// ErrUnchanged is for the function of [Store.Update] to return. Update then makes the old value
+// durable without writing it again, and returns nil. That also works on a full disk.
+var ErrUnchanged = errors.New("the value is unchanged")
+
+// keep makes the value of key durable as it is. Whoever wrote it may not have synced it.
+func (s *Store) keep(key string) error {
+	path := s.Path(key)
+	if err := s.syncFile(path); err == nil || errors.Is(err, fs.ErrNotExist) {
+		return s.durably(key, s.touchDir)
+	}
+	// A second fsync would prove nothing, and Windows syncs no file that is open for reading.
+	data, like, err := s.read(path)
+	if err != nil {
+		return err
+	}
+	return s.replace(key, data, like)
+}
+
+func (s *Store) syncFile(path string) error {
+	f, err := s.fs.Open(path)
+	if err != nil {
+		return err
+	}
+	defer closeQuietly(f)
+	return f.Sync()
+}
