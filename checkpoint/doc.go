@@ -12,6 +12,9 @@
 //	})
 //	c, err := claims.Load()
 //
+// Most programs need only [Open], [State.Update] and [State.Load], and [Options] once the type
+// changes. [Read] is for a program that only looks.
+//
 // [NewCheckpointManager] is the kubelet's checkpoint manager, for programs that have used
 // k8s.io/kubernetes/pkg/kubelet/checkpointmanager: change the import path, keep the files.
 //

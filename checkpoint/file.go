@@ -160,13 +160,17 @@ func checkStorable(t reflect.Type) error {
 
 // encode returns the file that holds a value, or an error if the value would not come back.
 func (s *State[T]) encode(value *T, guards []string) (content, error) {
-	docs, back, err := s.version.Encode(value)
+	copies := 1 // for the next Update
+	if s.options.Export != nil {
+		copies++
+	}
+	docs, backs, err := s.version.Encode(value, s.caches, copies)
 	if err != nil {
 		return content{}, err
 	}
-	now := content{known: true, payload: docs[0].JSON}
+	now := content{known: true}
 	if s.options.Export != nil {
-		now.file, err = s.encodeWithExport(docs, &back)
+		now.file, err = s.encodeWithExport(docs, backs[1])
 	} else {
 		now.guards = s.withLikelyMembers(guards)
 		now.file = statefile.EncodeWithGuards(docs, now.guards)
@@ -174,6 +178,7 @@ func (s *State[T]) encode(value *T, guards []string) (content, error) {
 	if err != nil {
 		return content{}, err
 	}
-	s.spare.Store(&decoded[T]{now.file, back, now.guards})
+	now.payload = statefile.Newest(now.file, docs)
+	s.spare.Store(&decoded[T]{now.file, backs[0], now.guards})
 	return now, nil
 }

@@ -42,12 +42,8 @@ func meansDamage(err error) bool {
 	return !slices.ContainsFunc(others, func(other error) bool { return errors.Is(err, other) })
 }
 
-func (s *State[T]) encodeWithExport(docs []chain.Document, back *T) ([]byte, error) {
-	clone, err := roundtrip.Clone(docs[0].JSON, back)
-	if err != nil {
-		return nil, err
-	}
-	file, err := s.options.Export(*clone)
+func (s *State[T]) encodeWithExport(docs []chain.Document, value T) ([]byte, error) {
+	file, err := s.options.Export(value)
 	if err == nil {
 		file, err = statefile.EncodeWithExport(docs, file)
 	}

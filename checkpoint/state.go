@@ -64,6 +64,7 @@ type State[T any] struct {
 	store   *filestore.Store
 	key     string
 	version chain.Version[T]
+	caches  chain.Caches // guarded by the store's lock of key
 	spare   atomic.Pointer[decoded[T]]
 
 	mu      sync.Mutex
@@ -105,7 +106,7 @@ func Open[T any](path string, options *Options[T]) (*State[T], error) {
 // OpenIn returns the state that a store has under a key. It is for stores on other file
 // systems, such as one in memory in tests.
 func OpenIn[T any](store *filestore.Store, key string, options *Options[T]) (*State[T], error) {
-	s := &State[T]{store: store, key: key}
+	s := &State[T]{store: store, key: key, caches: chain.NewCaches()}
 	if options != nil {
 		s.options = *options
 	}

@@ -52,6 +52,8 @@ func TestPowerCutsBeforeRollback(t *testing.T) {
 		must(t, os.Mkdir(node.root, 0o755))
 		must(t, a.old.update(node, add("old")))
 		cut := make(chan error, 1)
+		must(t, a.port.update(node, add("first")))
+		confirmed["first"] = true
 		time.AfterFunc(rand.N(20*time.Millisecond), func() { cut <- disk.Cut() })
 		uid := "0"
 		for a.port.update(node, add(uid)) == nil {

@@ -105,7 +105,7 @@ func (v Version[T]) Decode(d Document) (value T, err error) {
 // before it, for the program that is rolled back to. It fails, and names the field, if a
 // document would not decode to its value.
 func (v Version[T]) Encode(value T) ([]Document, error) {
-	encoded, _, err := v.chain().Encode(&value)
+	encoded, _, err := v.chain().Encode(&value, chain.Caches{}, 0)
 	docs := make([]Document, len(encoded))
 	for i, d := range encoded {
 		docs[i] = Document(d)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/state/roundtrip"
@@ -31,7 +32,7 @@ type Version[T any] struct {
 type older[T any] struct {
 	links  []Link
 	decode func(Document) (T, error)
-	encode func(T) (Document, error)
+	encode func(T, *roundtrip.Cache) (Document, error)
 }
 
 // A Link is what can be asked of one version without knowing its type.
@@ -73,9 +74,9 @@ func Next[Old, New any](before Version[Old], name string, up func(Old) (New, err
 		return value, err
 	}
 	if down != nil {
-		o.encode = func(value New) (Document, error) {
+		o.encode = func(value New, cache *roundtrip.Cache) (Document, error) {
 			old := down(value)
-			d, _, err := before.marshal(&old)
+			d, _, err := before.marshal(&old, cache, 0)
 			return d, err
 		}
 	}
@@ -148,36 +149,47 @@ func (v Version[T]) unmarshal(data []byte) (value T, err error) {
 	return value, v.wrapError(err)
 }
 
-// Encode returns the documents of a value, the newest first, and what decoding that one gives.
-func (v Version[T]) Encode(value *T) (docs []Document, back T, err error) {
-	newest, back, err := v.marshal(value)
-	if err != nil || v.older == nil || v.older.encode == nil {
-		return []Document{newest}, back, err
+// Caches speed up the next Encode of a similar value.
+type Caches struct{ newest, older *roundtrip.Cache }
+
+// NewCaches returns empty caches. The zero Caches remember nothing.
+func NewCaches() Caches { return Caches{&roundtrip.Cache{}, &roundtrip.Cache{}} }
+
+// Encode returns the documents of a value, the newest first, and the given number of copies of what
+// that one decodes to. The documents are valid until the caches are used again.
+func (v Version[T]) Encode(value *T, caches Caches, copies int) (docs []Document, backs []T, err error) {
+	if v.older == nil || v.older.encode == nil {
+		newest, backs, err := v.marshal(value, caches.newest, copies)
+		return []Document{newest}, backs, err
 	}
-	clone, err := roundtrip.Clone(newest.JSON, &back) // down may edit its argument
+	newest, backs, err := v.marshal(value, caches.newest, copies+1) // down may edit its argument
 	if err != nil {
-		return nil, back, v.wrapError(err)
+		return []Document{newest}, nil, err
 	}
-	before, err := v.older.encode(*clone)
-	return []Document{newest, before}, back, err
+	before, err := v.older.encode(backs[copies], caches.older)
+	return []Document{newest, before}, slices.Clone(backs[:copies]), err
 }
 
-func (v Version[T]) marshal(value *T) (d Document, back T, err error) {
+func (v Version[T]) marshal(value *T, cache *roundtrip.Cache, copies int) (d Document, backs []T, err error) {
 	d.Version = v.Name()
 	if v.verify == nil {
-		d.JSON, back, err = roundtrip.Marshal(value)
+		d.JSON, backs, err = roundtrip.MarshalCached(cache, value, copies)
 		if err == nil && v.checksummed {
 			d.JSON, err = setOwnChecksum(d.JSON)
 		}
-		return d, back, v.wrapError(err)
+		return d, backs, v.wrapError(err)
 	}
 	// Nil maps have to stay nil, and the checksum shows that the value comes back.
 	d.JSON, err = json.Marshal(value)
 	if err != nil {
-		return d, back, v.wrapError(err)
+		return d, nil, v.wrapError(err)
 	}
-	back, err = v.Decode(d)
-	return d, back, err
+	backs = make([]T, max(copies, 1))
+	for i := 0; err == nil && i < len(backs); i++ {
+		backs[i], err = v.Decode(d)
+		roundtrip.Fill(&backs[i])
+	}
+	return d, backs[:copies], err
 }
 
 func (v Version[T]) wrapError(err error) error {

@@ -22,6 +22,7 @@ type plan struct {
 	unmarshals bool // likewise
 	exact      bool // copyValue gives what encoding and decoding would; in doubt false
 	needsFill  bool // it may have maps or raw messages; in doubt true
+	flat       bool // an assignment copies it: it refers to nothing that can change
 	hasData    bool // a struct with a field that is meant to be stored
 	// lostMethods marks a struct that is defined from another package's type, and so lacks the JSON
 	// methods that stored its hidden fields: type Memory resource.Quantity.
@@ -34,6 +35,7 @@ type field struct {
 	role                role
 	inline              bool // its fields are members of the outer object
 	omitEmpty, omitZero bool
+	simpleTag           bool // it is stored, and its tag has at most a plain name and omitempty
 }
 
 type role int
@@ -97,7 +99,25 @@ func (known planner) plan(t reflect.Type) *plan {
 	}
 	p.exact = (exact && !p.marshals && !p.unmarshals) || t == timeType
 	p.needsFill = p.needsFill || t == rawMessage
+	p.flat = isFlat(t)
 	return p
+}
+
+func isFlat(t reflect.Type) bool {
+	switch t.Kind() {
+	case reflect.Struct:
+		for sf := range t.Fields() {
+			if !isFlat(sf.Type) {
+				return t == timeType // its zone never changes
+			}
+		}
+		return true
+	case reflect.Array:
+		return isFlat(t.Elem())
+	case reflect.Complex64, reflect.Complex128:
+		return true
+	}
+	return isScalar(t.Kind())
 }
 
 func (known planner) planFields(p *plan) (exact bool) {
@@ -143,7 +163,8 @@ func (known planner) planField(sf reflect.StructField) (f field, exact bool) {
 		f.role, exact = private, !embedded
 	default:
 		plainEmbedding := sf.Type == target && !f.marshals
-		exact = f.exact && simpleTag.MatchString(tag) && (!embedded || plainEmbedding)
+		f.simpleTag = simpleTag.MatchString(tag)
+		exact = f.exact && f.simpleTag && (!embedded || plainEmbedding)
 	}
 	return f, exact
 }

@@ -1,7 +1,8 @@
 // Package roundtrip encodes Go values as JSON and checks that they come back.
 //
 // Decoding costs twice as much as encoding. So a value of an exact type, one whose decoding
-// follows from the type alone, is copied instead. Any other is decoded and compared.
+// follows from the type alone, is copied instead. Any other is decoded and compared. With a
+// [Cache], that is done only for the entries of maps that have changed.
 package roundtrip
 
 import (
@@ -49,17 +50,6 @@ func readBack(data []byte, into reflect.Value) error {
 		return fmt.Errorf("it could not be read again: %w", err)
 	}
 	return nil
-}
-
-// Clone takes the results of Marshal, and returns a second value that shares nothing with back.
-func Clone[T any](data []byte, back *T) (*T, error) {
-	clone := new(T)
-	if planOf(reflect.TypeFor[T]()).exact {
-		return clone, copyStored(reflect.ValueOf(clone).Elem(), reflect.ValueOf(back).Elem())
-	}
-	err := json.Unmarshal(data, clone)
-	Fill(clone)
-	return clone, err
 }
 
 // A loss is a part of a value that would not come back.

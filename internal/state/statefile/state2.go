@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/state/chain"
@@ -154,8 +155,26 @@ func encodeState2(docs []chain.Document, withSumMember bool, tail []byte) []byte
 	return bytes.Join(append(parts, tail, []byte("}")), nil)
 }
 
+// Newest returns the part of a file that is the JSON of the first of the documents it was encoded from.
+func Newest(file []byte, docs []chain.Document) []byte {
+	end := bytes.IndexByte(file, ']') + 1 // of the checksums
+	for _, d := range docs {
+		end += len(`,"":`) + len(d.Version) + len(d.JSON)
+	}
+	return file[end-len(docs[0].JSON) : end]
+}
+
+// buffers saves sumOf from allocating the size of the file.
+var buffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
 // sumOf is the checksum that programs of the kubelet's package give a file with this
 // version only: that of its JSON, in which the checksum is 0.
 func sumOf(d chain.Document) checksum.Checksum {
-	return checksum.New(bytes.Join([][]byte{[]byte(`{"` + sumMember + `":0,"` + d.Version + `":`), d.JSON, []byte("}")}, nil))
+	text := buffers.Get().(*bytes.Buffer)
+	defer buffers.Put(text)
+	text.Reset()
+	text.WriteString(`{"` + sumMember + `":0,"` + d.Version + `":`)
+	text.Write(d.JSON)
+	text.WriteByte('}')
+	return checksum.New(text.Bytes())
 }

@@ -31,7 +31,15 @@ func FuzzParse(f *testing.F) {
 		}
 		f.Add(text)
 	}
+	docs := []chain.Document{{Version: "v2", JSON: []byte(`{"checksum":0}`)}}
+	exported, err := EncodeWithExport(docs, []byte(`{"checksum":1,"v1":{}}`))
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(exported)
+	f.Add(EncodeWithGuards(docs, []string{"kind"}))
 	f.Fuzz(func(t *testing.T, text []byte) {
+		Parse(text, "v2")
 		if file := Parse(text); file.Format != Foreign && file.Check() == nil && (len(file.Intact()) == 0 || !json.Valid(text)) {
 			t.Errorf("intact: %q, fault: %v", file.Intact(), file.Fault)
 		}
@@ -42,6 +50,12 @@ func FuzzParse(f *testing.F) {
 		file := Parse(Encode([]chain.Document{{Version: "v2", JSON: text}, {Version: "v1", JSON: text}}))
 		if file.Format != State2 || len(file.Intact()) != 2 || !bytes.Equal(file.Version("v2").JSON, text) {
 			t.Errorf("read back as %+v", file)
+		}
+		if exported, err := EncodeWithExport(docs, text); err == nil {
+			file := Parse(exported)
+			if file.Format != State2 || file.Check() != nil || !bytes.Equal(Newest(exported, docs), docs[0].JSON) {
+				t.Errorf("as an export it is read back as %+v, want a good file", file)
+			}
 		}
 	})
 }

@@ -1,0 +1,279 @@
+package roundtrip
+
+import (
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+const (
+	minCachedEntries = 4 // one entry of a cached map is encoded twice
+	maxCachedDepth   = 4 // structs and pointers above a cached map
+)
+
+// A Cache remembers the entries of a value's outermost maps, so that only those that have changed are
+// encoded and checked again. It serves one type and one goroutine at a time. Its zero value is empty.
+//
+// An entry is a piece of JSON and a private copy of what that decodes to. An element that is identical
+// to the copy therefore comes back from that JSON, whichever file or Update it is from.
+type Cache struct {
+	maps    map[string]*entries // by the names of the members that lead to the map
+	useless bool                // most elements cannot be copied
+}
+
+// MarshalCached is [Marshal] with a cache, which may be nil. It returns the given number of decoded
+// values, which share nothing. The JSON is valid until the next call with that cache.
+func MarshalCached[T any](c *Cache, value *T, copies int) (data []byte, backs []T, err error) {
+	backs = make([]T, max(copies, 1))
+	targets := make([]reflect.Value, len(backs))
+	for i := range backs {
+		targets[i] = reflect.ValueOf(&backs[i]).Elem()
+	}
+	if c != nil && !c.useless {
+		data, err = c.marshal(reflect.ValueOf(value).Elem(), targets[:copies])
+		if err == nil {
+			return data, backs[:copies], nil
+		}
+		clear(backs) // without the cache, the error has the whole path of the field
+	}
+	data, err = marshalCopies(reflect.ValueOf(value).Elem(), targets)
+	return data, backs[:copies], err
+}
+
+// marshalCopies is marshal for any number of decoded values.
+func marshalCopies(value reflect.Value, backs []reflect.Value) ([]byte, error) {
+	if len(backs) == 0 {
+		return marshal(value, reflect.New(value.Type()).Elem())
+	}
+	data, err := marshal(value, backs[0])
+	for i := 1; err == nil && i < len(backs); i++ {
+		err = cloneOrDecode(backs[i], backs[0], data)
+	}
+	return data, err
+}
+
+// A largeMap is a map that is encoded entry by entry.
+type largeMap struct {
+	plan    *plan
+	value   reflect.Value
+	fields  []int    // the way to it in the Go value
+	members []string // and in the JSON
+}
+
+// marshal encodes a skeleton of the value, in which each large map has a single entry. That shows that
+// the rest comes back, the maps themselves too, and where they are in the JSON. Then it puts them in.
+func (c *Cache) marshal(value reflect.Value, backs []reflect.Value) ([]byte, error) {
+	known, next := c.maps, map[string]*entries{}
+	c.maps = nil // an error or a panic can leave the entries half updated
+	skeleton := reflect.New(value.Type()).Elem()
+	skeleton.Set(value)
+	large := cutLargeMaps(planOf(value.Type()), skeleton, 0)
+	data, err := marshalCopies(skeleton, backs)
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range large {
+		name := strings.Join(m.members, ".")
+		e := known[name]
+		if e == nil {
+			e = &entries{byKey: make(map[string]*entry, m.value.Len())}
+		}
+		next[name] = e
+		decoded := make([]reflect.Value, len(backs))
+		for i, back := range backs {
+			decoded[i] = reflect.MakeMapWithSize(m.plan.typ, m.value.Len())
+			fieldAt(back, m.fields).Set(decoded[i])
+		}
+		if err := e.update(m.plan, m.value, decoded); err != nil {
+			return nil, err
+		}
+		c.useless = c.useless || 2*e.uncopied > len(e.sorted)
+		start, end := nestedSpan(data, m.members)
+		if start == end {
+			return nil, errors.New("the map is not where it was expected")
+		}
+		data = e.join(data[:start], data[end:])
+	}
+	if !c.useless {
+		c.maps = next
+	}
+	return data, nil
+}
+
+// cutLargeMaps reduces the large maps in v, a shallow copy, to one entry each, and returns them.
+func cutLargeMaps(p *plan, v reflect.Value, depth int) (found []largeMap) {
+	if p.marshals || p.unmarshals || depth > maxCachedDepth {
+		return nil
+	}
+	switch v.Kind() {
+	case reflect.Map:
+		if v.Len() < minCachedEntries || !p.key.exact || p.key.typ.Kind() != reflect.String {
+			return nil
+		}
+		found = []largeMap{{plan: p, value: reflect.ValueOf(v.Interface())}}
+		it := found[0].value.MapRange()
+		it.Next()
+		v.Set(singleEntry(p, it.Key(), it.Value()))
+	case reflect.Pointer:
+		if !v.IsNil() {
+			target := reflect.New(p.elem.typ)
+			target.Elem().Set(v.Elem())
+			found = cutLargeMaps(p.elem, target.Elem(), depth+1)
+			if len(found) > 0 {
+				v.Set(target)
+			}
+		}
+	case reflect.Struct:
+		for i, f := range p.fields {
+			if !f.simpleTag || f.inline || !v.Field(i).CanSet() || !p.isOnlyMember(f.name) {
+				continue
+			}
+			for _, m := range cutLargeMaps(f.plan, v.Field(i), depth+1) {
+				m.fields, m.members = slices.Insert(m.fields, 0, i), slices.Insert(m.members, 0, f.name)
+				found = append(found, m)
+			}
+		}
+	}
+	return found
+}
+
+// isOnlyMember reports whether just one field of a struct can have a member of that name, in any case.
+func (p *plan) isOnlyMember(name string) bool {
+	rivals := slices.DeleteFunc(p.members(), func(f field) bool {
+		return !strings.EqualFold(f.name, name) && (f.simpleTag || !strings.EqualFold(f.goName, name))
+	})
+	return len(rivals) == 1
+}
+
+func singleEntry(p *plan, key, element reflect.Value) reflect.Value {
+	m := reflect.MakeMapWithSize(p.typ, 1)
+	m.SetMapIndex(key, element)
+	return m
+}
+
+func fieldAt(v reflect.Value, fields []int) reflect.Value {
+	for v.Kind() == reflect.Pointer {
+		v = v.Elem()
+	}
+	if len(fields) == 0 {
+		return v
+	}
+	return fieldAt(v.Field(fields[0]), fields[1:])
+}
+
+func nestedSpan(data []byte, members []string) (start, end int) {
+	end = len(data)
+	for _, name := range members {
+		from, to := MemberSpan(data[start:end], name)
+		start, end = start+from, start+to
+	}
+	return start, end
+}
+
+// entries is what a Cache knows of one map.
+type entries struct {
+	byKey    map[string]*entry
+	sorted   []*entry // as encoding/json writes them
+	round    int      // counts the updates
+	buffer   []byte   // of join
+	uncopied int      // entries without a decoded value
+}
+
+type entry struct {
+	key     string
+	json    []byte        // "key":element
+	decoded reflect.Value // invalid if it cannot be copied
+	round   int           // the last in which the map had the key
+}
+
+// update makes the entries those of the map m. It puts their decoded values into each map of decoded.
+func (e *entries) update(p *plan, m reflect.Value, decoded []reflect.Value) error {
+	e.round++
+	e.uncopied = 0
+	var added []*entry
+	key, element, clone := reflect.New(p.key.typ).Elem(), reflect.New(p.elem.typ).Elem(), reflect.New(p.elem.typ).Elem()
+	for it := m.MapRange(); it.Next(); {
+		key.SetIterKey(it)
+		element.SetIterValue(it)
+		current := e.byKey[key.String()]
+		if current == nil {
+			current = &entry{key: key.String()}
+			e.byKey[current.key], added = current, append(added, current)
+		}
+		current.round = e.round
+		if !current.decoded.IsValid() || !identical(p.elem, element, current.decoded, p.exact) {
+			if err := current.encode(p, key, element, decoded); err != nil {
+				return err
+			}
+			if !current.decoded.IsValid() {
+				e.uncopied++
+			}
+			continue
+		}
+		for _, into := range decoded {
+			cloneDecoded(p.elem, clone, current.decoded) // it has been copied before
+			into.SetMapIndex(key, clone)
+		}
+	}
+	if len(e.byKey) > m.Len() {
+		e.dropRemoved()
+	}
+	e.insertSorted(added)
+	return nil
+}
+
+// encode makes the entry that of an element, and puts its decoded value into each map of decoded. It
+// encodes a whole map, as encoding/json treats an element of a map differently from a variable.
+func (e *entry) encode(p *plan, key, element reflect.Value, decoded []reflect.Value) error {
+	backs := make([]reflect.Value, max(len(decoded), 1))
+	for i := range backs {
+		backs[i] = reflect.New(p.typ).Elem()
+	}
+	data, err := marshalCopies(singleEntry(p, key, element), backs)
+	if err != nil {
+		return err
+	}
+	for i, into := range decoded {
+		into.SetMapIndex(key, backs[i].MapIndex(key))
+	}
+	e.json, e.decoded = data[1:len(data)-1], reflect.New(p.elem.typ).Elem()
+	if !cloneDecoded(p.elem, e.decoded, backs[0].MapIndex(key)) {
+		e.decoded = reflect.Value{}
+	}
+	return nil
+}
+
+func (e *entries) dropRemoved() {
+	e.sorted = slices.DeleteFunc(e.sorted, func(old *entry) bool {
+		if old.round != e.round {
+			delete(e.byKey, old.key)
+		}
+		return old.round != e.round
+	})
+}
+
+func (e *entries) insertSorted(added []*entry) {
+	if len(added) == 0 {
+		return
+	}
+	byKey := func(a, b *entry) int { return strings.Compare(a.key, b.key) }
+	slices.SortFunc(added, byKey)
+	merged, rest := make([]*entry, 0, len(e.byKey)), e.sorted
+	for _, next := range added {
+		at, _ := slices.BinarySearchFunc(rest, next, byKey)
+		merged, rest = append(append(merged, rest[:at]...), next), rest[at:]
+	}
+	e.sorted = append(merged, rest...)
+}
+
+// join returns the JSON of the map between two texts.
+func (e *entries) join(before, after []byte) []byte {
+	data := append(append(e.buffer[:0], before...), '{')
+	for _, next := range e.sorted {
+		data = append(append(data, next.json...), ',')
+	}
+	data[len(data)-1] = '}'
+	e.buffer = append(data, after...)
+	return e.buffer
+}

@@ -1,0 +1,188 @@
+package roundtrip
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+)
+
+// randomHolder returns a type with maps of strings to element, at several depths and under all kinds of names.
+func randomHolder(r *rand.Rand, element reflect.Type, depth int) reflect.Type {
+	switch {
+	case depth == 0:
+		return reflect.MapOf(reflect.TypeFor[string](), element)
+	case r.IntN(4) == 0:
+		return reflect.PointerTo(randomHolder(r, element, r.IntN(depth)))
+	}
+	return randomStruct(r, func() reflect.Type { return randomHolder(r, element, r.IntN(depth)) })
+}
+
+// mutate changes the maps of a holder: it adds, replaces and removes elements, and edits them in place.
+func mutate(r *rand.Rand, v reflect.Value, newElement func() reflect.Value) {
+	switch v.Kind() {
+	case reflect.Pointer:
+		if v.IsNil() {
+			v.Set(reflect.New(v.Type().Elem()))
+		}
+		mutate(r, v.Elem(), newElement)
+	case reflect.Struct:
+		for _, field := range v.Fields() {
+			mutate(r, field, newElement)
+		}
+	case reflect.Map:
+		if v.IsNil() {
+			v.Set(reflect.MakeMap(v.Type()))
+		}
+		for range max(2, 8-v.Len()) {
+			key := reflect.ValueOf(pick(r, "", "a", "A", "b", "ab", "<", "é", "\"", "\U0001F600", "\uFB00"))
+			switch old := v.MapIndex(key); r.IntN(6) {
+			case 0:
+				v.SetMapIndex(key, reflect.Value{})
+			case 1, 2:
+				scribble(old)
+			default:
+				v.SetMapIndex(key, newElement())
+			}
+		}
+	}
+}
+
+// scribble changes what v refers to, as far as its exported fields reach.
+func scribble(v reflect.Value) {
+	switch v.Kind() {
+	case reflect.Pointer, reflect.Interface:
+		scribble(v.Elem())
+	case reflect.Struct:
+		for sf, field := range v.Fields() {
+			if sf.IsExported() {
+				scribble(field)
+			}
+		}
+	case reflect.Slice, reflect.Array:
+		for i := range v.Len() {
+			scribble(v.Index(i))
+		}
+	case reflect.Map:
+		for _, element := range v.Seq2() {
+			scribble(element)
+		}
+		v.Clear()
+	case reflect.Uint8:
+		if v.CanSet() && v.Uint() == 'a' { // raw JSON stays valid
+			v.SetUint('b')
+		}
+	default:
+		if v.CanSet() {
+			v.SetZero()
+		}
+	}
+}
+
+// Whatever is changed, the cache accepts what Marshal accepts, and its results are those of decoding.
+func TestCacheOnGeneratedTypes(t *testing.T) {
+	var reused, refused int
+	runs := effort.Times(400)
+	for seed := range uint64(runs) {
+		r := rand.New(rand.NewPCG(seed, 2))
+		element := randomType(r, r.IntN(3))
+		typ := randomHolder(r, element, r.IntN(4))
+		newElement := func() reflect.Value { // through JSON if possible, so that it shares nothing with the leaves
+			v, back := randomValue(r, element, false), reflect.New(element).Elem()
+			if _, err := marshal(v, back); err != nil {
+				return reflect.Zero(element)
+			}
+			return back
+		}
+		cache, value := &Cache{}, reflect.New(typ).Elem()
+		for range 5 {
+			mutate(r, value, newElement)
+			hadEntries := len(cache.maps) > 0
+			back, second, wantBack := reflect.New(typ).Elem(), reflect.New(typ).Elem(), reflect.New(typ).Elem()
+			want, wantErr := marshal(value, wantBack)
+			data, err := cache.marshal(value, []reflect.Value{back, second})
+			if (err == nil) != (wantErr == nil) {
+				t.Fatalf("seed %d: %#v: got the error %v, want %v", seed, value, err, wantErr)
+			}
+			if err != nil {
+				refused++
+				break
+			}
+			if !reflect.DeepEqual(second.Interface(), back.Interface()) {
+				t.Fatalf("seed %d: the second copy is %#v, want %#v", seed, second, back)
+			}
+			scribble(second)
+			scribble(value) // the program may still have it
+			read := reflect.New(typ)
+			err = json.Unmarshal(data, read.Interface())
+			fill(planOf(typ), read.Elem(), visits{})
+			if err != nil || !reflect.DeepEqual(back.Interface(), read.Elem().Interface()) {
+				t.Fatalf("seed %d: got %#v, want what %s decodes to: %#v, %v", seed, back, data, read.Elem(), err)
+			}
+			// With omitzero, an entry stays as it was first written, with or without an empty map.
+			sameText := bytes.Equal(data, want) || strings.Contains(element.String(), "omitzero")
+			if !sameText || !cmp.Equal(back.Interface(), wantBack.Interface(), sameMeaning) {
+				t.Fatalf("seed %d: got %s, want %s", seed, data, want)
+			}
+			if hadEntries {
+				reused++
+			}
+			value = back
+		}
+	}
+	t.Logf("%d values with a filled cache, %d refused", reused, refused)
+	if reused < runs || refused == 0 {
+		t.Error("the generator neglects a path")
+	}
+}
+
+// counted counts its encodings.
+type counted int
+
+var encodings int
+
+func (c counted) MarshalJSON() ([]byte, error) { encodings++; return json.Marshal(int(c)) }
+
+func TestCacheEncodesOnlyChanges(t *testing.T) {
+	type claims struct{ ByUID map[string][]counted }
+	cache, value := &Cache{}, claims{map[string][]counted{}}
+	for i := range 100 {
+		value.ByUID[fmt.Sprint(i)] = []counted{0}
+	}
+	_, backs, err := MarshalCached(cache, &value, 1)
+	value = backs[0]
+	value.ByUID["7"][0]++
+	encodings = 0
+	if _, _, err2 := MarshalCached(cache, &value, 0); err != nil || err2 != nil || encodings != 2 {
+		t.Errorf("got %d encodings and the errors %v and %v, want 2: the skeleton's entry and the changed one", encodings, err, err2)
+	}
+	value.ByUID["\xff"] = nil
+	if _, _, err := MarshalCached(cache, &value, 0); err == nil || !strings.Contains(err.Error(), `value.ByUID["\xff"]`) {
+		t.Errorf("got %v, want an error with the path of the key", err)
+	}
+}
+
+// interned decodes to a pointer whose identity matters.
+type interned struct{ Pool *string }
+
+var thePool = "gpu"
+
+func (i *interned) UnmarshalJSON([]byte) error { i.Pool = &thePool; return nil }
+
+func TestCacheDecodesWhatItCannotCopy(t *testing.T) {
+	cache, value := &Cache{}, map[string]*interned{"a": {&thePool}, "b": nil, "c": nil, "d": nil}
+	for range 3 {
+		_, backs, err := MarshalCached(cache, &value, 2)
+		if err != nil || backs[0]["a"].Pool != &thePool || backs[1]["a"].Pool != &thePool {
+			t.Fatalf("want the pointer that UnmarshalJSON sets, got a copy or the error %v", err)
+		}
+		value = backs[0]
+	}
+}

@@ -1,0 +1,184 @@
+package roundtrip
+
+import (
+	"math"
+	"reflect"
+	"slices"
+)
+
+var stringSlice = reflect.TypeFor[[]string]() // so common that it is worth avoiding reflection for
+
+// cloneOrDecode takes the results of marshal, and makes dst a second value that shares nothing with back.
+func cloneOrDecode(dst, back reflect.Value, data []byte) error {
+	p := planOf(back.Type())
+	if cloneDecoded(p, dst, back) {
+		return nil
+	}
+	dst.SetZero()
+	err := readBack(data, dst.Addr())
+	allocate(dst)
+	fill(p, dst, visits{})
+	return err
+}
+
+// cloneDecoded copies a decoded value, so that dst is what decoding it again would give. It reports
+// false if only decoding can tell: an UnmarshalJSON has left a reference that may be shared on purpose.
+func cloneDecoded(p *plan, dst, src reflect.Value) bool {
+	dst.Set(src)
+	return p.flat || unshare(p, dst, src, false)
+}
+
+// unshare replaces the references in dst, a shallow copy of src. Within a type that decodes itself,
+// which is custom, it replaces only bytes and empty maps.
+func unshare(p *plan, dst, src reflect.Value, custom bool) bool {
+	custom = custom || p.unmarshals
+	switch src.Kind() {
+	case reflect.Struct:
+		for i := range p.fields {
+			if f := p.fields[i].plan; !f.flat && !unshare(f, dst.Field(i), src.Field(i), custom) {
+				return false
+			}
+		}
+		return true
+	case reflect.Array:
+		return unshareElements(p, dst, src, custom)
+	}
+	return src.IsNil() || (dst.CanSet() && unshareReference(p, dst, src, custom))
+}
+
+func unshareReference(p *plan, dst, src reflect.Value, custom bool) bool {
+	switch src.Kind() {
+	case reflect.Slice:
+		if custom && p.elem.typ.Kind() != reflect.Uint8 {
+			return false
+		}
+		if p.typ == stringSlice {
+			list, _ := reflect.TypeAssert[*[]string](dst.Addr())
+			*list = append(make([]string, 0, len(*list)), *list...)
+			return true
+		}
+		dst.SetZero()
+		dst.Grow(max(src.Len(), 1)) // one allocation, where MakeSlice takes two
+		dst.SetLen(src.Len())
+		reflect.Copy(dst, src)
+		return p.elem.flat || unshareElements(p, dst, src, custom)
+	case reflect.Map:
+		return (!custom || src.Len() == 0) && unshareEntries(p, dst, src)
+	case reflect.Pointer:
+		dst.Set(reflect.New(p.elem.typ))
+		return !custom && cloneDecoded(p.elem, dst.Elem(), src.Elem())
+	case reflect.Interface:
+		content := src.Elem()
+		if isScalar(content.Kind()) {
+			return true
+		}
+		clone := reflect.New(content.Type()).Elem()
+		ok := !custom && cloneDecoded(planOf(content.Type()), clone, content)
+		dst.Set(clone)
+		return ok
+	}
+	return false
+}
+
+func unshareElements(p *plan, dst, src reflect.Value, custom bool) bool {
+	for i := range src.Len() {
+		if !unshare(p.elem, dst.Index(i), src.Index(i), custom) {
+			return false
+		}
+	}
+	return true
+}
+
+func unshareEntries(p *plan, dst, src reflect.Value) bool {
+	dst.Set(reflect.MakeMapWithSize(p.typ, src.Len()))
+	if src.Len() == 0 {
+		return true
+	}
+	if !isScalar(p.key.typ.Kind()) {
+		return false
+	}
+	key, from, to := reflect.New(p.key.typ).Elem(), reflect.New(p.elem.typ).Elem(), reflect.New(p.elem.typ).Elem()
+	for it := src.MapRange(); it.Next(); {
+		key.SetIterKey(it)
+		from.SetIterValue(it)
+		if !cloneDecoded(p.elem, to, from) {
+			return false
+		}
+		dst.SetMapIndex(key, to)
+	}
+	return true
+}
+
+// identical reports whether v is the same as a result of cloneDecoded, which has no cycle. Only nil
+// and empty maps may differ, and with storedOnly the fields that JSON skips.
+func identical(p *plan, v, clone reflect.Value, storedOnly bool) bool {
+	switch v.Kind() {
+	case reflect.String:
+		return v.String() == clone.String()
+	case reflect.Int, reflect.Int32, reflect.Int64:
+		return v.Int() == clone.Int()
+	case reflect.Float32, reflect.Float64:
+		return math.Float64bits(v.Float()) == math.Float64bits(clone.Float())
+	case reflect.Struct:
+		if p.typ == timeType {
+			return v.Equal(clone)
+		}
+		for i := range p.fields {
+			f := &p.fields[i]
+			if (f.role == stored || !storedOnly) && !identical(f.plan, v.Field(i), clone.Field(i), storedOnly) {
+				return false
+			}
+		}
+		return true
+	case reflect.Slice:
+		return v.IsNil() == clone.IsNil() && identicalElements(p, v, clone, storedOnly)
+	case reflect.Array:
+		return identicalElements(p, v, clone, storedOnly)
+	case reflect.Map:
+		return identicalEntries(p, v, clone, storedOnly)
+	case reflect.Pointer, reflect.Interface, reflect.Func:
+		if v.IsNil() || clone.IsNil() {
+			return v.IsNil() == clone.IsNil()
+		}
+		v, clone = v.Elem(), clone.Elem()
+		content := p.elem // nil for an interface; a scalar needs none
+		if content == nil && !isScalar(clone.Kind()) {
+			content = planOf(clone.Type())
+		}
+		return v.Type() == clone.Type() && identical(content, v, clone, storedOnly)
+	}
+	return v.Equal(clone)
+}
+
+func identicalElements(p *plan, v, clone reflect.Value, storedOnly bool) bool {
+	if v.Len() != clone.Len() {
+		return false
+	}
+	if p.typ == stringSlice && v.CanInterface() {
+		a, _ := reflect.TypeAssert[[]string](v)
+		b, _ := reflect.TypeAssert[[]string](clone)
+		return slices.Equal(a, b)
+	}
+	if v.Kind() == reflect.Slice && p.elem.typ.Kind() == reflect.Uint8 {
+		return string(v.Bytes()) == string(clone.Bytes())
+	}
+	for i := range v.Len() {
+		if !identical(p.elem, v.Index(i), clone.Index(i), storedOnly) {
+			return false
+		}
+	}
+	return true
+}
+
+func identicalEntries(p *plan, v, clone reflect.Value, storedOnly bool) bool {
+	if v.Len() != clone.Len() {
+		return false
+	}
+	for it := clone.MapRange(); it.Next(); {
+		element := v.MapIndex(it.Key())
+		if !element.IsValid() || !identical(p.elem, element, it.Value(), storedOnly) {
+			return false
+		}
+	}
+	return true
+}
