@@ -77,7 +77,7 @@ func (r *reader) recordedMemoryPolicy() string {
 	return ""
 }
 
-// staticCPUState returns the CPU manager's state if it is valid and for the static policy.
+// staticCPUState returns the CPU manager's state if it is for the static policy. Its checksum may be wrong.
 func (r *reader) staticCPUState() *kubelet.CPUState {
 	if st, _ := r.Content(startup.CPUManagerState).(*kubelet.CPUState); st != nil && st.PolicyName == config.CPUPolicyStatic {
 		return st
@@ -282,7 +282,7 @@ func (r *reader) addRunsAnywayGap(what, refusal string) {
 // unassignedCPUs are the online CPUs that a valid file of the static policy does not have.
 func (r *reader) unassignedCPUs() cpuset.CPUSet {
 	st := r.staticCPUState()
-	if st == nil {
+	if st == nil || r.IsBroken(startup.CPUManagerState) { // no kubelet wrote that
 		return cpuset.New()
 	}
 	known := []cpuset.CPUSet{cpulist.Set(st.DefaultCPUSet)}

@@ -127,6 +127,11 @@ func (h launchHost) Exists(path string) bool {
 	return err == nil
 }
 
+func (h launchHost) LocalPath(path string) string {
+	resolved, _ := h.r.files.Resolve(h.r.pathInRoot(path))
+	return resolved
+}
+
 func (h launchHost) Script(file string) string {
 	if !path.IsAbs(file) {
 		return ""

@@ -37,6 +37,8 @@ type Host interface {
 	systemd.Files
 	// Exists reports whether there is a file, directory or link at path.
 	Exists(path string) bool
+	// LocalPath returns where a path of the node is for this process, with links resolved; "": nowhere.
+	LocalPath(path string) string
 	// Script returns the text of a file that starts with "#!"; "": it is no script.
 	Script(path string) string
 	// Version is [ScanVersion] of a file.

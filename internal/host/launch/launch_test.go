@@ -55,6 +55,7 @@ func (u uniform) Script(path string) string {
 }
 
 func (uniform) Link(string) string               { return "" }
+func (uniform) LocalPath(string) string          { return "" }
 func (uniform) Exists(string) bool               { return false }
 func (uniform) Listening(string) time.Time       { return time.Time{} }
 func (u uniform) Version(string) (string, error) { return ScanVersion(strings.NewReader(u.text)), nil }

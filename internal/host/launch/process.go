@@ -40,10 +40,6 @@ func findKubeletProcesses(h Host) (all []process) {
 			continue
 		}
 		dir := "/proc/" + pid
-		inOtherNamespace := func(namespace string) bool {
-			own, init := h.Link(dir+"/ns/"+namespace), h.Link("/proc/1/ns/"+namespace)
-			return own != "" && init != "" && own != init
-		}
 		// Unlike cmdline, comm can be read of a process that hangs.
 		comm, err := h.Read(dir + "/comm")
 		name := strings.TrimSpace(string(comm))
@@ -52,7 +48,7 @@ func findKubeletProcesses(h Host) (all []process) {
 		}
 		hidden := embedsKubelet.MatchString(name)
 		hasKubelet := hidden || kubeletName.MatchString(name)
-		if !hasKubelet || inOtherNamespace("pid") {
+		if !hasKubelet {
 			continue
 		}
 		line, _ := h.Read(dir + "/cmdline")
@@ -60,11 +56,14 @@ func findKubeletProcesses(h Host) (all []process) {
 			continue
 		}
 		p := process{dir: dir, exe: h.Link(dir + "/exe"), argv: strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00"), embedded: hidden}
+		if p.belongsToOtherNode(h) {
+			continue
+		}
 		cgroup, _ := h.Read(dir + "/cgroup")
 		if m := cgroupService.FindSubmatch(cgroup); m != nil {
 			p.service = string(m[1])
 		}
-		p.inContainer = inOtherNamespace("mnt") || p.hasOwnRoot(h)
+		p.inContainer = p.inOtherNamespace(h, "mnt") || p.hasOwnRoot(h)
 		all = append(all, p)
 	}
 	return all

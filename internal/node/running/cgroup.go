@@ -65,17 +65,32 @@ func (r *reader) readCgroups() {
 		}
 	}
 	r.Busy = r.Busy || len(r.pods) > 0
-	for _, p := range r.pods {
-		if !p.Stopped {
-			return
-		}
-	}
-	// tar stores the files of a cgroup as empty, which in version 1 looks like no process.
 	if r.hierarchy == cpusetV1 {
-		if procs, err := r.readText(r.hierarchy + "/cgroup.procs"); procs == "" && (r.Busy || !errors.Is(err, ErrMissing)) {
-			r.markIncomplete(errors.New("the cgroups list no process at all"))
+		r.markIncomplete(r.checkProcessesVisible())
+	}
+}
+
+// checkProcessesVisible returns an error if a cgroup of version 1 may only seem empty. Its list of
+// processes leaves out those of other PID namespaces, and tar stores it as an empty file. Either
+// way the list of the topmost cgroup is empty too.
+func (r *reader) checkProcessesVisible() error {
+	procs, err := r.readText(r.hierarchy + "/cgroup.procs")
+	if procs != "" {
+		return nil
+	}
+	for _, p := range r.pods {
+		switch {
+		case p.Stopped:
+		case err == nil && r.emptyByListAlone:
+			return errors.New("cgroup v1 hides the processes of other PID namespaces, and the pids controller does not count them: use hostPID")
+		default:
+			return nil
 		}
 	}
+	if !r.Busy && errors.Is(err, ErrMissing) { // checkAllVisible reports that
+		return nil
+	}
+	return errors.New("the cgroups list no process at all")
 }
 
 // searchForPods reads the pods below dir, and returns the cgroups of containers outside any pod.
@@ -168,7 +183,7 @@ func (r *reader) readContainer(p *pod, dir, id string) {
 	var rec record
 	if err == nil {
 		rec, err = r.findRecord(id)
-		if rec.sandbox {
+		if rec.sandbox || r.isAbandoned(id, rec) {
 			return
 		}
 	}
@@ -176,6 +191,9 @@ func (r *reader) readContainer(p *pod, dir, id string) {
 		err = r.readCpuset(&rec.Container, dir, p.guaranteed)
 	}
 	if err == nil {
+		if p.guaranteed {
+			rec.dropSharedCPUs()
+		}
 		rec.Runs = true
 		p.Containers = append(p.Containers, rec.Container)
 	} else if !r.isRemoved(dir) {
@@ -204,6 +222,11 @@ func (r *reader) isPopulated(dir string) (bool, error) {
 			return false, nil
 		}
 	}
+	// Unlike cgroup.procs, the pids controller includes the processes of other PID namespaces.
+	tasks, counted := r.readNumber(inHierarchy("pids", dir) + "/pids.current")
+	if tasks > 0 {
+		return true, nil
+	}
 	var unknown error
 	for i, queue := 0, []string{dir}; i < len(queue); i++ {
 		if i == maxVisits {
@@ -220,6 +243,9 @@ func (r *reader) isPopulated(dir string) (bool, error) {
 		for _, name := range names[:min(len(names), maxVisits+1-len(queue))] {
 			queue = append(queue, path.Join(queue[i], name))
 		}
+	}
+	if !counted && !r.isRemoved(dir) {
+		r.emptyByListAlone = true
 	}
 	return false, unknown
 }

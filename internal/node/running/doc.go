@@ -8,6 +8,7 @@
 //     requests.
 //   - A node is idle only if all its cgroups are visible, none belongs to a pod, and no
 //     runtime has a task.
+//   - The answer is the same from another PID namespace, or else incomplete.
 //   - Evidence that is unreadable, or missing although other evidence refers to it, is
 //     reported: by the pod that it concerns, or else for the node.
 //

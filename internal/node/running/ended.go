@@ -54,7 +54,7 @@ func (r *reader) addEndedWithRecords(logDirs map[string]string) {
 	if pods := r.podsLackingRecords(); len(pods) > 0 && !onlyCRIO {
 		records, err := r.QueryRuntime(pods)
 		r.markNoRecords(err)
-		r.applyRecords(records)
+		r.applyRecords(newestRecords(records))
 	}
 	for i := range r.Pods {
 		p := &r.Pods[i]
@@ -166,19 +166,27 @@ func (r *reader) podsLackingRecords() (uids []string) {
 	return uids
 }
 
-// applyRecords fills in each ended container from its newest record.
-func (r *reader) applyRecords(records []Record) {
-	newest := map[[2]string]Container{}
+// containerKey is the same for all starts of a container.
+type containerKey struct{ pod, name string }
+
+// newestRecords returns each container as its newest record describes it.
+func newestRecords(records []Record) map[containerKey]Container {
+	newest := map[containerKey]Container{}
 	for _, raw := range records {
 		rec, err := parseRecord(raw.Spec)
 		rec.Created = raw.Created
-		if key := [2]string{raw.Pod, rec.Name}; err == nil && !rec.sandbox && !rec.Created.Before(newest[key].Created) {
+		if key := (containerKey{raw.Pod, rec.Name}); err == nil && !rec.sandbox && !rec.Created.Before(newest[key].Created) {
 			newest[key] = rec.Container
 		}
 	}
+	return newest
+}
+
+// applyRecords fills in each ended container from its newest record.
+func (r *reader) applyRecords(newest map[containerKey]Container) {
 	for _, p := range r.Pods {
 		for i, c := range p.Containers {
-			if found, ok := newest[[2]string{p.UID, c.Name}]; ok && !c.Runs {
+			if found, ok := newest[containerKey{p.UID, c.Name}]; ok && !c.Runs {
 				found.Crashes, found.Starts = c.Crashes, c.Starts
 				p.Containers[i] = found
 			}
@@ -186,8 +194,8 @@ func (r *reader) applyRecords(records []Record) {
 	}
 }
 
-// crioRecords reads the records that CRI-O keeps on disk.
-func (r *reader) crioRecords() (all []Record) {
+// readCRIORecords reads the records that CRI-O keeps on disk.
+func (r *reader) readCRIORecords() (all []Record) {
 	ids, err := r.listDir(crioStorage.dir)
 	r.markNoRecords(err)
 	for _, id := range ids {

@@ -1,9 +1,41 @@
 package running_test
 
 import (
+	"maps"
+	"path"
+	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 )
+
+// In a pod, cgroup v1 lists only the pod's own processes.
+func TestOtherPIDNamespace(t *testing.T) {
+	for _, l := range []layout{{v1: true}, {v1: true, systemd: true, beside: "/"}} {
+		n := newNode(l)
+		want, counts := n.observe(), map[string]string{}
+		for file, procs := range n.files {
+			if path.Base(file) != "cgroup.procs" {
+				continue
+			}
+			for dir := path.Dir(file); dir != n.top(); dir = path.Dir(dir) {
+				count := strings.Replace(dir, "cpuset", "pids", 1) + "/pids.current"
+				counts[count] = max(counts[count], strconv.Itoa(min(len(procs), 1)))
+			}
+			if !strings.Contains(file, id(web, "app")) {
+				n.files[file] = ""
+			}
+		}
+		if o := n.observe(); !o.Busy || !strings.Contains(o.Incomplete, "hostPID") {
+			t.Errorf("%+v without the pids controller: got %+v, want it Busy and Incomplete with hostPID", l, o)
+		}
+		maps.Copy(n.files, counts)
+		if diff := cmp.Diff(want, n.observe(), sets); diff != "" {
+			t.Errorf("%+v (-on the node +in a pod):\n%s", l, diff)
+		}
+	}
+}
 
 // A node is idle only with proof.
 func TestIdle(t *testing.T) {

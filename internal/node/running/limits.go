@@ -34,11 +34,17 @@ func (r *reader) readCpuset(c *Container, dir string, guaranteed bool) (err erro
 	if err != nil {
 		return err
 	}
-	if inner := dir + "/container"; c.CPUs.IsEmpty() && !r.isRemoved(inner) { // crun keeps the limits there
-		dir = inner
-		c.CPUs, err = r.readSet(dir + "/cpuset.cpus")
-		if err != nil {
+	// crun keeps the processes in an inner cgroup. Either level may have a cpuset, and the inner one wins.
+	if inner := dir + "/container"; !r.isRemoved(inner) {
+		cpus, err := r.readSet(inner + "/cpuset.cpus")
+		switch {
+		case errors.Is(err, ErrMissing) && !c.CPUs.IsEmpty(): // the controller ends at the outer level
+		case err != nil:
 			return err
+		case cpus.IsEmpty():
+			dir = inner
+		default:
+			dir, c.CPUs = inner, cpus
 		}
 	}
 	if c.CPUs.IsEmpty() && !c.InitialCPUs.IsEmpty() {

@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"k8s.io/utils/cpuset"
 )
@@ -15,6 +16,7 @@ import (
 // Read observes a node.
 func Read(src Source) Observation {
 	r := &reader{Source: src, pods: map[string]*pod{}, inCgroup: map[string]bool{}, sets: map[string]cpuset.CPUSet{}}
+	r.crioRecords = sync.OnceValue(func() map[containerKey]Container { return newestRecords(r.readCRIORecords()) })
 	// Tasks come first, so that a container that starts meanwhile is not a task without a cgroup.
 	tasks := r.listTasks()
 	r.readCgroups()
@@ -56,6 +58,10 @@ type reader struct {
 	sets      map[string]cpuset.CPUSet
 	pods      map[string]*pod
 	inCgroup  map[string]bool // IDs of the containers whose cgroup was found
+	// emptyByListAlone is set once a cgroup was taken for empty only because it lists no process.
+	emptyByListAlone bool
+	// crioRecords returns the newest record that CRI-O has of each container.
+	crioRecords func() map[containerKey]Container
 }
 
 type pod struct {

@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"time"
+
+	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
@@ -59,11 +62,31 @@ func (r *reader) crioStatus(id string) string {
 	return state.Status
 }
 
+// isAbandoned reports whether CRI-O created a container, and the kubelet made another attempt in
+// place of starting it. It has a process all the same, which waits for the start.
+func (r *reader) isAbandoned(id string, rec record) bool {
+	if !slices.Contains(r.stores, crioStore) || r.crioStatus(id) != "created" {
+		return false
+	}
+	return r.crioRecords()[containerKey{rec.pod, rec.Name}].Created.After(rec.Created)
+}
+
 // record is what a runtime wrote down when it created a container.
 type record struct {
 	Container
 	pod                 string // "": unknown
 	sandbox, guaranteed bool
+	// sharedCPUs are those that CRI-O adds to the kubelet's assignment, for cpu-shared.crio.io.
+	sharedCPUs cpuset.CPUSet
+}
+
+// dropSharedCPUs reduces the CPUs of a running container to those that the kubelet is responsible for.
+func (rec *record) dropSharedCPUs() {
+	added := rec.sharedCPUs.Difference(rec.InitialCPUs)
+	if added.IsEmpty() || rec.CPUs.IsSubsetOf(added) {
+		return
+	}
+	rec.CPUs, rec.EffectiveCPUs = rec.CPUs.Difference(added), rec.EffectiveCPUs.Difference(added)
 }
 
 // findRecord reads the record of a running container.
@@ -99,6 +122,9 @@ type spec struct {
 		CRIOType    string `json:"io.kubernetes.cri-o.ContainerType,omitzero"`
 		CRIOCreated string `json:"io.kubernetes.cri-o.Created,omitzero"`
 	} `json:"annotations,omitzero"`
+	Process struct {
+		Env []string `json:"env,omitempty"`
+	} `json:"process,omitzero"`
 	Linux struct {
 		CgroupsPath string `json:"cgroupsPath,omitzero"`
 		Resources   struct {
@@ -125,15 +151,23 @@ type labels struct {
 	Name string `json:"io.kubernetes.container.name"`
 }
 
+// sharedCPUsVariable is where CRI-O notes the shared CPUs of a container. It adds the CPUs in
+// the last such variable to each cpuset that the kubelet sets.
+const sharedCPUsVariable = "OPENSHIFT_SHARED_CPUS="
+
+// decodeSpec drops all variables but sharedCPUsVariable.
 func decodeSpec(blob []byte) (s spec, l labels, err error) {
-	if err = json.Unmarshal(blob, &s); err == nil && s.Annotations.CRIOLabels != "" {
+	err = json.Unmarshal(blob, &s)
+	byCRIO := s.Annotations.CRIOLabels != ""
+	s.Process.Env = slices.DeleteFunc(s.Process.Env, func(v string) bool { return !byCRIO || !strings.HasPrefix(v, sharedCPUsVariable) })
+	if err == nil && byCRIO {
 		err = json.Unmarshal([]byte(s.Annotations.CRIOLabels), &l)
 	}
 	return s, l, err
 }
 
 // Redact reduces a runtime's config.json or state.json to what this package reads. That
-// drops commands, environments and mounts, which can hold secrets. It returns nil if blob
+// drops commands, mounts and all other variables, which can hold secrets. It returns nil if blob
 // does not decode.
 func Redact(blob []byte) []byte {
 	s, l, err := decodeSpec(blob)
@@ -172,6 +206,10 @@ func parseRecord(blob []byte) (rec record, err error) {
 	rec.Created, _ = time.Parse(time.RFC3339Nano, notes.CRIOCreated)
 	if shares := res.CPU.Shares; shares%1024 == 0 {
 		rec.Asked = int(min(shares/1024, cpulist.MaxID))
+	}
+	for _, variable := range s.Process.Env {
+		// If it is no list, all CPUs count as the kubelet's.
+		rec.sharedCPUs, _ = cpulist.ParseSet(strings.TrimPrefix(variable, sharedCPUsVariable))
 	}
 	rec.NoQuota = res.CPU.Quota < 0
 	rec.CPUs, err = cpulist.ParseSet(res.CPU.CPUs)

@@ -85,8 +85,8 @@ type Container struct {
 	// Starts is how often it has been started, also before a reboot; 0: unknown. Without its logs,
 	// failed attempts to create it count too.
 	Starts int
-	// CPUs are those that it may use; none: all. Asked is how many it asked for; 0: not a
-	// whole number.
+	// CPUs are those that it may use, without the shared ones that CRI-O adds; none: all. Asked
+	// is how many it asked for; 0: not a whole number.
 	CPUs  cpuset.CPUSet
 	Asked int
 	// InitialCPUs are those that a running container was created with.

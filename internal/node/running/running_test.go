@@ -240,6 +240,13 @@ func TestBadRecord(t *testing.T) {
 	}
 }
 
+func TestRedactDropsVariables(t *testing.T) {
+	record := `{"process":{"env":["TOKEN=secret","OPENSHIFT_SHARED_CPUS=0"]},"annotations":{"io.kubernetes.cri-o.Labels":"{}"}}`
+	if got := string(running.Redact([]byte(record))); !strings.Contains(got, `"env":["OPENSHIFT_SHARED_CPUS=0"]`) {
+		t.Errorf("got %s, want only the variable with the shared CPUs", got)
+	}
+}
+
 func TestHalfWrittenRecord(t *testing.T) {
 	n := newNode(layout{})
 	n.files[tasks+id(db, "new")+"/config.json"] = ""

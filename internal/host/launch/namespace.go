@@ -1,0 +1,97 @@
+package launch
+
+import (
+	"cmp"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node"
+)
+
+// This file tells the node's kubelet from those of nodes in its containers, as under kind. Only
+// root may read the links in /proc/PID/ns, so it relies on files that every user may read.
+
+// nestedPID matches the status of a process that has an ID in a second PID namespace.
+var nestedPID = regexp.MustCompile(`(?m)^NSpid:\s+\d+[ \t]+\d+`)
+
+// inOtherNamespace reports whether p is known to be in another namespace than the first process.
+func (p *process) inOtherNamespace(h Host, kind string) bool {
+	own, init := h.Link(p.dir+"/ns/"+kind), h.Link("/proc/1/ns/"+kind)
+	return own != "" && init != "" && own != init
+}
+
+// belongsToOtherNode reports whether p is known not to be the kubelet of this node. Another mount
+// namespace alone does not show that: Talos and OpenShift give their kubelets one.
+func (p *process) belongsToOtherNode(h Host) bool {
+	status, _ := h.Read(p.dir + "/status")
+	if nestedPID.Match(status) || p.inOtherNamespace(h, "pid") {
+		return true
+	}
+	if p.embedded { // its directory is not known
+		return false
+	}
+	return p.hasOtherDirectory(h, cmp.Or(flagValue(p.argv, "root-dir"), node.StateDir))
+}
+
+// hasOtherDirectory reports whether dir is known to be another directory for p than it is on the node.
+func (p *process) hasOtherDirectory(h Host, dir string) bool {
+	namespace := h.Link(p.dir + "/ns/mnt")
+	sharesOurMounts := namespace != "" && namespace == h.Link("/proc/self/ns/mnt")
+	if sharesOurMounts || !path.IsAbs(dir) {
+		return false
+	}
+	ours := readMounts(h, "/proc/self")
+	if ours.locate(h.LocalPath("/proc")).fileSystem != "proc" { // the mounts in a copy say nothing about its files
+		return false
+	}
+	its := readMounts(h, p.dir).locate(path.Clean(dir))
+	// If dir is a link, the process may have either the link or, mounted in its place, the target.
+	candidates := []location{ours.locate(path.Join(h.LocalPath("/"), dir)), ours.locate(h.LocalPath(dir))}
+	return its != location{} && !slices.Contains(candidates, its)
+}
+
+// location identifies a directory in all mount namespaces; zero: unknown.
+type location struct {
+	fileSystem, device string
+	path               string // within the file system
+}
+
+// mounts are what is mounted, by mount point.
+type mounts map[string]location
+
+var unescapeMount = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
+
+// readMounts reads the mountinfo of a process. It has none if that cannot be read.
+func readMounts(h Host, processDir string) mounts {
+	text, _ := h.Read(processDir + "/mountinfo")
+	return parseMounts(string(text))
+}
+
+// parseMounts reads lines of the form "ID PARENT DEVICE ROOT POINT OPTIONS… - TYPE SOURCE OPTIONS".
+func parseMounts(text string) mounts {
+	all := mounts{}
+	for line := range strings.Lines(text) {
+		before, after, _ := strings.Cut(line, " - ")
+		fileSystem, _, _ := strings.Cut(after, " ")
+		if fields := strings.Fields(before); len(fields) >= 5 {
+			all[unescapeMount.Replace(fields[4])] = location{fileSystem, fields[2], unescapeMount.Replace(fields[3])}
+		}
+	}
+	return all
+}
+
+// locate returns the location of a clean path that has no links.
+func (m mounts) locate(dir string) location {
+	for point := dir; path.IsAbs(point); point = path.Dir(point) {
+		if at, mounted := m[point]; mounted {
+			at.path = path.Join(at.path, strings.TrimPrefix(dir, point))
+			return at
+		}
+		if point == "/" {
+			break
+		}
+	}
+	return location{}
+}
