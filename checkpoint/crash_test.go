@@ -124,7 +124,7 @@ func TestCrashes(t *testing.T) {
 		})
 		t.Logf("%-14s %4d disks", c.name, n)
 		if err != nil {
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: want the old or the new state after every crash, got %v", c.name, err)
 		}
 	}
 }
@@ -142,7 +142,7 @@ func TestFaults(t *testing.T) {
 		})
 		t.Logf("%-14s %4d faults", c.name, n)
 		if err != nil {
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: want the state that the error implies after every fault, got %v", c.name, err)
 		}
 	}
 }

@@ -31,9 +31,10 @@ func (s *State[T]) decode(text []byte) (reading[T], error) {
 	f := statefile.Parse(text, checksummed...)
 	if f.Legacy != nil {
 		// If that part is valid, it is not damaged: the old program wrote last.
-		if r, err := s.decodeFile(statefile.Parse(f.Legacy, checksummed...), f.Legacy); err == nil {
+		r, err := s.decodeFile(statefile.Parse(f.Legacy, checksummed...), f.Legacy)
+		if err == nil || errors.Is(err, errImportFailed) {
 			r.payload, r.events = nil, append(r.events, Event{Kind: Dropped, Lost: []string{statefile.EnvelopeMember}})
-			return r, nil
+			return r, err
 		}
 	}
 	r, err := s.decodeFile(f, text)

@@ -30,7 +30,7 @@ func TestDroppedMembers(t *testing.T) {
 	for _, version := range []migrate.Version[known]{first, migrate.Next(migrate.Next(first, "v2", same, nil), "v3", same, nil)} {
 		_, told, err := loadText(t, text, checkpoint.Options[known]{Version: version})
 		if err != nil || len(told) != 1 || !slices.Equal(told[0].Lost, []string{"v1.NUMA", "v1.Shared", "v1.Size"}) {
-			t.Errorf("%s: %v, %v", version.Name(), told, err)
+			t.Errorf("%s: got %v and the error %v, want one event that names NUMA, Shared and Size", version.Name(), told, err)
 		}
 	}
 }

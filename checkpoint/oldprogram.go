@@ -18,6 +18,9 @@ import (
 // maxImportedGuards bounds the guards for an old file whose members are data, such as the UIDs of claims.
 const maxImportedGuards = 16
 
+// errImportFailed marks an error of Import that says nothing about damage.
+var errImportFailed = errors.New("the file is left alone, as Options.Import failed")
+
 func (s *State[T]) importFile(text []byte) (T, error) {
 	value, err := s.options.Import(text)
 	switch {
@@ -26,7 +29,7 @@ func (s *State[T]) importFile(text []byte) (T, error) {
 	case meansDamage(err):
 		err = fmt.Errorf("%w: Options.Import: %w", ErrDamaged, err)
 	default:
-		err = fmt.Errorf("the file is left alone: Options.Import: %w", err)
+		err = fmt.Errorf("%w: %w", errImportFailed, err)
 	}
 	return value, err
 }

@@ -124,7 +124,7 @@ func TestStoresOfAllReleases(t *testing.T) {
 			must(t, err)
 		}
 		if !reflect.DeepEqual(got, map[string][]byte{"empty": {}, "binary": {0, 255, '\n', 128}, "A.b_c-9": []byte("text")}) {
-			t.Errorf("%s: %q", dir, got)
+			t.Errorf("%s: got %q, want the three values that were stored", dir, got)
 		}
 	}
 }
@@ -162,11 +162,11 @@ func TestDamagedState1(t *testing.T) {
 				got, told, err := loadText(t, flipped, o)
 				fellBack := !o.NoFallBack && slices.Contains(told.kinds(), checkpoint.FellBack) && len(got.Claims) == len(want.Claims)
 				if !errors.Is(err, checkpoint.ErrDamaged) && !reflect.DeepEqual(got, want) && !fellBack {
-					t.Fatalf("%s: %v, %v, %v", flipped, got, told, err)
+					t.Fatalf("%s: got %v, %v and the error %v, want the value, a fallback or ErrDamaged", flipped, got, told, err)
 				}
 			}
 			if got, _, err := loadText(t, text[:i], o); err == nil {
-				t.Fatalf("%s: %v", text[:i], got)
+				t.Fatalf("%s: got %v, want an error for a truncated file", text[:i], got)
 			}
 		}
 	}
@@ -190,6 +190,6 @@ func TestLegacyPartWrittenLast(t *testing.T) {
 	text = fmt.Appendf(nil, `{"checksum":%d,%s,%s`, checksum.New([]byte(`{"checksum":0,`+v1+`}`)), v1, text[bytes.Index(text, []byte(`"ckpt"`)):])
 	got, told, err := loadText(t, text, checkpoint.Options[stored[[]string]]{Version: stored2})
 	if err != nil || fmt.Sprint(got.Claims) != "map[c:[gpu-3]]" || !slices.Contains(told.kinds(), checkpoint.Dropped) {
-		t.Errorf("%v, %v, %v", got, told, err)
+		t.Errorf("got %v, %v and the error %v, want claim c and a Dropped event", got, told, err)
 	}
 }

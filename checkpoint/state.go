@@ -120,7 +120,8 @@ func OpenIn[T any](store *filestore.Store, key string, options *Options[T]) (*St
 	if s.options.Observe == nil {
 		s.options.Observe = logEvent
 	}
-	if err := cmp.Or(s.options.Version.Check(), filestore.ValidateKey(key), filestore.ValidateKey(s.copyKey(0)), checkStorable(reflect.TypeFor[T]())); err != nil {
+	err := cmp.Or(s.options.Version.Check(), filestore.ValidateKey(key), filestore.ValidateKey(s.copyKey(0)), checkStorable(reflect.TypeFor[T]()))
+	if err != nil {
 		return nil, s.wrapError("open", err)
 	}
 	return s, nil

@@ -380,7 +380,7 @@ func TestImportIsNotForOwnFiles(t *testing.T) {
 		changed[i] ^= 1
 		must(t, store.Write("claims", changed))
 		if c, err := s.Load(); c.Claims["a"] != "gpu-0" && !errors.Is(err, checkpoint.ErrDamaged) {
-			t.Errorf("%s: %v, %v", changed, c, err)
+			t.Errorf("%s: got %v and the error %v, want claim a or ErrDamaged", changed, c, err)
 		}
 	}
 }

@@ -5,6 +5,8 @@
 //	v2 := migrate.Next(v1, "v2", up, down)
 //	claims, err := v2.Decode(migrate.Document{Version: "v1", JSON: data}) // a ClaimsV2
 //
+// With a checkpoint.State, a program needs only [First] and [Next].
+//
 // A chain of versions is typed, so the compiler checks every step. Versions have the
 // names of Kubernetes' API versions, such as v1beta1, in any order.
 //

@@ -63,7 +63,7 @@ func TestDecode(t *testing.T) {
 	for _, d := range []migrate.Document{{"v1beta1", []byte(`{}`)}, {"v1", []byte(`{"Claims":null}`)}, {"v2", []byte("null")}} {
 		got, err := v2.Decode(d)
 		if err != nil || got.Claims == nil {
-			t.Errorf("%s: %v, %v", d.JSON, got, err)
+			t.Errorf("%s: got %v and the error %v, want a map that is not nil", d.JSON, got, err)
 		}
 	}
 }
@@ -98,7 +98,7 @@ func TestCheck(t *testing.T) {
 	for _, name := range []string{"v1", "v12", "v1alpha1", "v2beta3", "", "1", "v0", "v01", "v1rc1", "v1beta", "v1beta0", "V1", "v1 ", "checksum"} {
 		valid := slices.Contains([]string{"v1", "v12", "v1alpha1", "v2beta3", ""}, name)
 		if err := migrate.First[int](name).Check(); (err == nil) != valid {
-			t.Errorf("%q: %v", name, err)
+			t.Errorf("%q: got the error %v, want valid: %v", name, err, valid)
 		}
 		if valid && migrate.Next(migrate.First[first](name), migrate.First[int](name).Name(), same, nil).Check() == nil {
 			t.Errorf("%q is taken twice", name)

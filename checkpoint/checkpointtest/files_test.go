@@ -44,7 +44,7 @@ func TestFiles(t *testing.T) {
 	add := func(c *claimsV2) { c.Claims["a"] = []string{"gpu-0"} }
 	for i, err := range []error{one("gpu-0"), one("gpu-0"), checkpointtest.Files(dir, two, add), checkpointtest.Files(dir, two, add)} {
 		if err != nil {
-			t.Errorf("%d: %v", i, err)
+			t.Errorf("step %d: got %v, want no error", i, err)
 		}
 	}
 	if err := one("gpu-1"); err == nil || !strings.Contains(err.Error(), "v1.json is in use") || !strings.Contains(err.Error(), "v2.json: ") {

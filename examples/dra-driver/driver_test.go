@@ -106,7 +106,7 @@ func TestCrashes(t *testing.T) {
 		})
 		t.Logf("%s: %d crashes", test.name, n)
 		if err != nil {
-			t.Errorf("%s: %v", test.name, err)
+			t.Errorf("%s: want no error, got %v", test.name, err)
 		}
 	}
 }
@@ -137,7 +137,7 @@ func TestStateFile(t *testing.T) {
 			err = held(d, test.held)
 		}
 		if err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: want no error, got %v", name, err)
 		}
 	}
 }
