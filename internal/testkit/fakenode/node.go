@@ -122,7 +122,7 @@ func (n *Node) Recorded(name string) []byte {
 	return blob
 }
 
-// MakeIdle makes it a node on which no pod holds anything, and no policy is on.
+// MakeIdle gives the node the files of a kubelet without pods or policies. Config stays as it is.
 func (n *Node) MakeIdle() {
 	n.Files = map[string][]byte{CPUFile: n.Recorded("cpu/1.37/created-at-start-none"), MemoryFile: n.Recorded("memory/1.37/created-at-start-None"),
 		DeviceFile: n.Recorded("device/1.13/v1-fresh"), "dra_manager_state": n.Recorded("dra/1.31/created-at-start"), AllocatedFile: n.Recorded("allocated/1.32/empty")}
