@@ -74,6 +74,7 @@ func (k Kubelet) Minor() string {
 // Pod is the name of a pod.
 type Pod struct{ Namespace, Name string }
 
+// String returns "namespace/name".
 func (p Pod) String() string { return p.Namespace + "/" + p.Name }
 
 // PodName returns "namespace/name" for a UID, or "" if the name is not known.
@@ -84,7 +85,7 @@ func (s *Snapshot) PodName(uid string) string {
 	return ""
 }
 
-// NoKubelet reports whether there is no trace of a kubelet.
+// NoKubelet reports whether the node shows no sign of a kubelet: no state directory, configuration or version.
 func (s *Snapshot) NoKubelet() bool {
 	return s.NoDir && s.Source.Main == nil && s.Kubelet.Version == "" && !s.Gaps.Has(gap.Config)
 }

@@ -87,6 +87,7 @@ func (t *Topology) takeDistributed(free []cpuPlace, need, group int, how distrib
 	return cpus, nil
 }
 
+// newDistributor prepares to distribute the CPUs that a still needs, in multiples of group. It takes none yet.
 func (t *Topology) newDistributor(a *accumulator, group int, how distribution) distributor {
 	d := distributor{Topology: t, ids: sortedKeys(a.counts[byNode]), need: a.need, group: group, distribution: how, budget: maxChoices}
 	index := map[int]int{}
@@ -116,8 +117,8 @@ func (d *distributor) nodeCountRange() (fewest, most int) {
 	return ceilDiv(groups, perNode), min(groups, len(d.free))
 }
 
-// bestChoice returns the combination of k nodes that leaves the machine most even; one without
-// nodes if none fits.
+// bestChoice returns the combination of k NUMA nodes that leaves the free CPUs most even, or a choice without
+// nodes if none fits. With preferOneSocket, a combination within one socket beats all others.
 func (d *distributor) bestChoice(k int) (choice, error) {
 	best := choice{balance: math.MaxFloat64}
 	var failed error
@@ -195,7 +196,7 @@ func (d *distributor) evaluateNodes(nodes []int) (choice, bool, error) {
 				failed = errTooMany
 				return false
 			}
-			ok, err := d.takeRemainder(subset, rest)
+			ok, err := d.tryRemainder(subset, rest)
 			if err != nil {
 				failed = err
 				return false
@@ -214,8 +215,8 @@ func (d *distributor) evaluateNodes(nodes []int) (choice, bool, error) {
 	return c, true, nil
 }
 
-// sharePerNode returns how many CPUs every node gives. If capped, none gives more than the
-// poorest has.
+// sharePerNode returns the equal share of the needed CPUs that each of nodes gives, rounded down to whole groups.
+// If capped, it is at most what the node with the fewest free CPUs has.
 func (d *distributor) sharePerNode(nodes []int, capped bool) int {
 	each := d.need / len(nodes) / d.group * d.group
 	if capped {
@@ -226,9 +227,9 @@ func (d *distributor) sharePerNode(nodes []int, capped bool) int {
 	return each
 }
 
-// takeRemainder takes rest from a subset of the nodes, a group at a time, and leaves what is then
-// free in d.after. It reports false if the subset has too few.
-func (d *distributor) takeRemainder(subset []int, rest int) (bool, error) {
+// tryRemainder simulates taking rest CPUs from a subset of the nodes, a group from each in turn, and stores the
+// free counts that result in d.after. It reports false if the subset has too few.
+func (d *distributor) tryRemainder(subset []int, rest int) (bool, error) {
 	sum := 0
 	for _, n := range subset {
 		sum += d.left[n]
@@ -272,6 +273,7 @@ func (d *distributor) standardDeviation(left []int) float64 {
 	return round(math.Sqrt(squares / n))
 }
 
+// inOneSocket reports whether all CPUs of these NUMA nodes are in the same socket.
 func (d *distributor) inOneSocket(nodes []int) bool {
 	sockets := map[int]bool{}
 	for _, n := range nodes {
@@ -282,7 +284,8 @@ func (d *distributor) inOneSocket(nodes []int) bool {
 	return len(sockets) <= 1
 }
 
-// takeChoice takes the CPUs from the nodes of the best choice.
+// takeChoice takes an equal share from each node of best, then the remainder from best.rest, and returns all that
+// a has taken; nil if that is not exactly what was needed.
 func (d *distributor) takeChoice(a *accumulator, best choice, o takeOptions) ([]int, error) {
 	each := d.sharePerNode(best.nodes, d.capShares)
 	from := func(node, n int) {

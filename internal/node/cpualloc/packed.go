@@ -38,6 +38,7 @@ func (t *Topology) newAccumulator(free []cpuPlace, need int, o takeOptions) *acc
 	return a
 }
 
+// countFreeCPUs recomputes a.counts, the number of free CPUs in each group, from a.free.
 func (a *accumulator) countFreeCPUs() {
 	for i := range a.counts {
 		a.counts[i] = make(map[int]int, len(a.counts[i]))
@@ -60,8 +61,8 @@ func (a *accumulator) takeCPUs(cpus []int) {
 	a.countFreeCPUs()
 }
 
-// groupsIn returns the groups of a level by the group that they are in: the
-// fullest last, and of equal ones in ascending order.
+// groupsIn maps each group of level outer to its groups of level inner that have free CPUs, such as each socket to
+// its cores. Those with the fewest free CPUs come first, then the lowest ID.
 func (a *accumulator) groupsIn(outer, inner int) map[int][]int {
 	out := map[int][]int{}
 	type pair struct{ outer, inner int }
@@ -116,6 +117,8 @@ func (a *accumulator) visitOrder(level int) []int {
 	return a.visitOrderWithin(second, byCore)
 }
 
+// visitOrderWithin returns the groups of level inner that have free CPUs, outer group by outer group in visit
+// order.
 func (a *accumulator) visitOrderWithin(outer, inner int) (ids []int) {
 	groups := a.groupsIn(outer, inner)
 	for _, id := range a.visitOrder(outer) {
@@ -134,7 +137,8 @@ func withoutRepeats(ids []int) (out []int) {
 	return out
 }
 
-// takeWholeGroups takes groups that are entirely free, as long as that many CPUs are needed.
+// takeWholeGroups takes each entirely free group of a level, such as a socket or a core, that is no larger than
+// the remaining need.
 func (a *accumulator) takeWholeGroups(level int) {
 	var cpus []int
 	for _, id := range a.visitOrder(level) {
@@ -159,7 +163,7 @@ func (a *accumulator) groupSize(level, id int) int {
 	return len(a.members[level][id])
 }
 
-// takeUncore takes uncore groups, and then a part of one.
+// takeUncore takes whole uncore cache groups, then the rest from the first group that can supply exactly that.
 func (a *accumulator) takeUncore() {
 	order := a.visitOrder(byUncore)
 	if a.exact {
@@ -179,8 +183,8 @@ func (a *accumulator) takeUncore() {
 	}
 }
 
-// takePartOfUncore takes the lowest cores of an uncore group, if they have just the
-// CPUs that are needed.
+// takePartOfUncore takes the lowest-numbered free cores of an uncore cache group, but only if they supply exactly
+// the CPUs still needed. It sets a.crash where the kubelet would divide by zero.
 func (a *accumulator) takePartOfUncore(uncore int) {
 	perCore := a.cpusPerCore()
 	if perCore == 0 {
@@ -226,7 +230,7 @@ func (a *accumulator) takeSingleCPUs() {
 	var order []int
 	for _, id := range a.visitOrder(level) {
 		if a.spread && a.exact {
-			order = append(order, a.acrossCores(id)...)
+			order = append(order, a.freeCPUsAcrossCores(id)...)
 		} else {
 			order = append(order, groups[id]...)
 		}
@@ -236,9 +240,9 @@ func (a *accumulator) takeSingleCPUs() {
 	}
 }
 
-// acrossCores returns the free CPUs of a socket: one of each core, those with the fewest
+// freeCPUsAcrossCores returns the free CPUs of a socket: one of each core, those with the fewest
 // first, then the next of each.
-func (a *accumulator) acrossCores(socket int) (cpus []int) {
+func (a *accumulator) freeCPUsAcrossCores(socket int) (cpus []int) {
 	ofCore := map[int][]int{}
 	for _, p := range a.free {
 		if p.group[bySocket] == socket {

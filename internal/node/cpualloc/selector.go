@@ -20,15 +20,15 @@ type Selector struct {
 }
 
 // Selector returns the selector of a release, given the policy options that are on.
-func (t *Topology) Selector(release string, on map[string]bool) Selector {
+func (t *Topology) Selector(release string, options map[string]bool) Selector {
 	exact, counts := takesExactly.Has(release), distributesBySocket.Has(release)
 	s := Selector{
-		topology: t, acrossNUMA: on[OptionAcrossNUMA], group: 1,
-		options: takeOptions{spread: on[OptionAcrossCores], uncore: on[OptionUncore],
-			roundsUp: on[OptionUncore] && uncoreRoundsUp.Has(release), exact: exact},
-		how: distribution{preferOneSocket: counts && on[OptionBySocket], capShares: counts, exact: exact},
+		topology: t, acrossNUMA: options[OptionAcrossNUMA], group: 1,
+		options: takeOptions{spread: options[OptionAcrossCores], uncore: options[OptionUncore],
+			roundsUp: options[OptionUncore] && uncoreRoundsUp.Has(release), exact: exact},
+		how: distribution{preferOneSocket: counts && options[OptionBySocket], capShares: counts, exact: exact},
 	}
-	if on[OptionFullCores] {
+	if options[OptionFullCores] {
 		s.group = t.cpusPerCore()
 	}
 	return s
@@ -49,6 +49,8 @@ func (s Selector) SelectReserved(count int) (cpulist.List, error) {
 	return s.selectFrom(s.topology.places, count)
 }
 
+// selectFrom chooses count of the free CPUs: spread over NUMA nodes with distribute-cpus-across-numa, otherwise
+// packed.
 func (s Selector) selectFrom(free []cpuPlace, count int) (cpulist.List, error) {
 	if s.acrossNUMA {
 		cpus, err := s.topology.takeDistributed(free, count, s.group, s.how, s.options)

@@ -38,7 +38,8 @@ type cpuPlace struct {
 	group [levels]int
 }
 
-// NewTopology discovers the topology of a machine.
+// NewTopology groups a machine's CPUs by NUMA node, socket, uncore cache and core. If a kubelet would refuse the
+// machine, Err of the result says why.
 func NewTopology(m *machine.Machine) *Topology {
 	t := &Topology{numCPUs: m.CPUs, NumSockets: m.Sockets}
 	if m.CPUs == 0 {
@@ -78,12 +79,13 @@ func NewTopology(m *machine.Machine) *Topology {
 	return t
 }
 
-// The averages by which a kubelet tells whole groups. Integers: with one thread
+// cpusPerCore and the next two are the averages by which a kubelet recognises whole groups. They round down: with one thread
 // offline, 15 CPUs on 8 cores are 1 a core.
 func (t *Topology) cpusPerCore() int   { return average(t.numCPUs, t.numCores) }
 func (t *Topology) cpusPerSocket() int { return average(t.numCPUs, t.NumSockets) }
 func (t *Topology) cpusPerUncore() int { return average(t.numCPUs, t.numUncores) }
 
+// average returns n/groups rounded down, or 0 if there are no groups.
 func average(n, groups int) int {
 	if groups == 0 {
 		return 0

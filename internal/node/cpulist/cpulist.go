@@ -20,7 +20,7 @@ type List []int
 // Range is From and To, both included.
 type Range struct{ From, To int }
 
-// ParseRanges reads a CPU set without listing its CPUs.
+// ParseRanges splits a list such as "0-3,8" into its ranges, in the order written and without expanding them.
 func ParseRanges(text string) ([]Range, error) {
 	if text == "" {
 		return nil, nil
@@ -77,7 +77,7 @@ func Parse(text string, limit int) (List, bool) {
 // maxInFile is the most CPUs that a state file may name; see kubelet.ParseCPUs.
 const maxInFile = 1 << 20
 
-// Of reads a set that has been checked elsewhere. One that does not parse is empty.
+// Of parses a list such as "0-3,8" that was validated elsewhere. A malformed one gives the empty set.
 func Of(text string) List {
 	list, _ := Parse(text, maxInFile)
 	return list
@@ -105,13 +105,14 @@ func ParseSet(text string) (cpuset.CPUSet, error) {
 	return Set(text), nil
 }
 
-// Contains reports whether a CPU is in a set, of any size.
+// Contains reports whether a list such as "0-3,8" includes cpu, without expanding its ranges. A malformed list has
+// no CPUs.
 func Contains(text string, cpu int) bool {
 	ranges, _ := ParseRanges(text)
 	return slices.ContainsFunc(ranges, func(r Range) bool { return r.From <= cpu && cpu <= r.To })
 }
 
-// New returns the set of some CPUs.
+// New returns a sorted copy of cpus without duplicates.
 func New(cpus []int) List {
 	out := slices.Clone(cpus)
 	slices.Sort(out)

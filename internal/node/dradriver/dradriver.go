@@ -102,7 +102,8 @@ func checksumsMatch(versions map[string]json.RawMessage) bool {
 	return true
 }
 
-// readClaim reads a claim, which is a list of devices in the simplest drivers.
+// readClaim decodes a claim's name, state and devices; the simplest drivers store only a list of devices. It also
+// sets c.Driver if a device reveals it.
 func (c *Checkpoint) readClaim(uid string, raw json.RawMessage) Claim {
 	claim := Claim{UID: uid, State: Prepared, Devices: []string{}}
 	var named struct{ CheckpointState, Name, Namespace string }
@@ -120,7 +121,8 @@ func (c *Checkpoint) readClaim(uid string, raw json.RawMessage) Claim {
 	return claim
 }
 
-// collectDevices finds the devices of a claim, wherever this driver has put them.
+// collectDevices appends each device found anywhere in a JSON tree to claim.Devices, and sets c.Driver from the
+// first CDI device ID.
 func (c *Checkpoint) collectDevices(tree any, claim *Claim) {
 	switch t := tree.(type) {
 	case []any:

@@ -80,7 +80,7 @@ func (l List) File(name string) *Gap {
 	return l.firstMatch(func(g Gap) bool { return g.Part == StateFile && path.Base(g.Path) == name })
 }
 
-// Denied returns the first of the kubelet's own files that the user may not read, or nil.
+// Denied returns the first gap that is a permission error on the kubelet's configuration or a state file, or nil.
 func (l List) Denied() *Gap {
 	return l.firstMatch(func(g Gap) bool {
 		return (g.Part == Config || g.Part == StateFile) && errors.Is(g.Err, fs.ErrPermission)

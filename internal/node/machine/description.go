@@ -79,6 +79,7 @@ func Parse(blob []byte) (Machine, error) {
 	return m, nil
 }
 
+// parseMachine is [Parse] without the prefix on its errors.
 func parseMachine(blob []byte) (Machine, error) {
 	var d description
 	if err := decodeStrict(blob, &d); err != nil {
@@ -165,7 +166,8 @@ func (d description) offlineCPUs() (map[int]bool, error) {
 	return off, nil
 }
 
-// checkNodes refuses what no machine can be.
+// checkNodes returns an error for NUMA nodes that no machine can have: duplicate or out-of-range IDs and CPUs, a
+// core without threads, or more memory than an int64 holds.
 func checkNodes(nodes []describedNode) error {
 	if len(nodes) > MaxNodes {
 		return fmt.Errorf("%d NUMA nodes are more than the %d that Linux can have", len(nodes), MaxNodes)
@@ -206,6 +208,8 @@ func checkNodes(nodes []describedNode) error {
 	return nil
 }
 
+// checkHugepages returns an error for a page size that is zero or listed twice, or for more bytes than an int64
+// holds.
 func checkHugepages(list []Hugepages) error {
 	seen := make(map[uint64]bool)
 	for _, h := range list {
@@ -269,8 +273,8 @@ func (d description) buildMachine(nodes []describedNode, off map[int]bool) (Mach
 	return m, nil
 }
 
-// decodeStrict decodes the one JSON object that blob is, and says in a
-// sentence why it cannot.
+// decodeStrict decodes a single JSON object. Unknown fields and trailing data are errors, and errors are reworded
+// for users.
 func decodeStrict(blob []byte, into any) error {
 	if len(bytes.TrimSpace(blob)) == 0 {
 		return errors.New("it is empty")

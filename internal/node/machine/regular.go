@@ -20,7 +20,8 @@ type regular struct {
 
 func (r regular) isZero() bool { return reflect.ValueOf(r).IsZero() }
 
-// expandNodes returns the nodes one by one.
+// expandNodes validates the counts and generates the NUMA nodes that they describe, with numbered cores and
+// threads.
 func (r regular) expandNodes() ([]describedNode, error) {
 	if err := r.validate(); err != nil {
 		return nil, err
@@ -52,6 +53,7 @@ func (r regular) expandNodes() ([]describedNode, error) {
 	return nodes, nil
 }
 
+// validate returns an error for a negative count, more CPUs than Linux supports, or an unknown numbering.
 func (r regular) validate() error {
 	cpus := 1
 	for _, f := range []struct {
@@ -88,7 +90,7 @@ func nthOrLast[T any](list []T, i int) (v T) {
 	return list[min(i, len(list)-1)]
 }
 
-// scanCPU reads the number of a CPU.
+// scanCPU parses a decimal CPU number below MaxCPUs and stores it in into.
 func scanCPU(text string, into *int) error {
 	n, err := strconv.ParseUint(text, 10, 32)
 	if err != nil {
