@@ -65,7 +65,8 @@ func FlagFor(field string) string {
 	return ""
 }
 
-// FlagValue rewrites the value of a field, which is in YAML, as its flag takes it.
+// FlagValue converts a field's YAML value to the syntax of its flag: key=value pairs for a map, NODE:pairs;… for
+// reserved memory. Other values are returned unchanged.
 func FlagValue(flag, value string) string {
 	pairs := func(m map[string]json.RawMessage) string {
 		var all []string
@@ -93,7 +94,7 @@ func FlagValue(flag, value string) string {
 	return value
 }
 
-// FlagPair is one key and its value in a flag that takes several.
+// FlagPair returns "key=value", or "key<value" for a flag that takes eviction thresholds.
 func FlagPair(flag, key, value string) string {
 	if (Flag{Name: strings.TrimPrefix(flag, "--")}).tableRow().kind == "thresholds" {
 		return key + "<" + value

@@ -90,8 +90,8 @@ func parseValue(text, goType string) (any, error) {
 	return text, nil
 }
 
-// Literal returns a value as a line of the configuration has it: text that YAML takes
-// for a number or the like is in quotes.
+// Literal returns value as it must be written in YAML for the named field: in quotes if the field is a string and
+// YAML would read a number or the like.
 func (*Source) Literal(name, value string) string {
 	group, _, _ := strings.Cut(name, ".")
 	isText := slices.ContainsFunc(fieldTable(), func(f field) bool {
@@ -114,7 +114,8 @@ func unknownNameError(name string, known map[string]string) error {
 	return fmt.Errorf("the kubelet has no field or flag %.64q", name)
 }
 
-// nearestName returns which of the known names is probably meant; "": none is near.
+// nearestName returns the known name with the smallest edit distance to name, ignoring case; "" if that exceeds a
+// third of its length.
 func nearestName(name string, known []string) (near string) {
 	least := len(name)/3 + 1
 	for _, k := range known {

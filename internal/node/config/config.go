@@ -105,7 +105,8 @@ const (
 	GateImagePull     = "KubeletEnsureSecretPulledImages"
 )
 
-// setDefaults fills in the kubelet's defaults for empty fields.
+// setDefaults fills empty fields with the defaults of a release. Fields behind a feature gate get one only if the
+// gate is on.
 func (c *Config) setDefaults(release string, gates map[string]bool) {
 	if period := &c.CrashLoopBackOff.MaxContainerRestartPeriod; *period == "" && GateOn(release, GateRestartPeriod, gates) {
 		*period = "5m0s"

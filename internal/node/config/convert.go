@@ -17,11 +17,13 @@ const (
 	MaxExpanded = 8 << 20
 )
 
-// tooLargeError is for the bounds of this package, which no kubelet has.
+// tooLargeError returns the error for a document that exceeds this package's size limits, which a kubelet does not
+// have.
 func tooLargeError(format string, args ...any) error {
 	return ownError{fmt.Errorf("the document is too large to be judged here: "+format, args...)}
 }
 
+// isJSON reports whether a document starts with "{", which is how a kubelet tells JSON from YAML.
 func isJSON(doc []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(doc), []byte("{")) }
 
 // toJSON returns the JSON of a document in JSON or YAML. Like a kubelet, it
@@ -45,7 +47,8 @@ func toJSON(doc []byte) ([]byte, error) {
 	return yaml.YAMLToJSON(doc)
 }
 
-// checkReadable refuses a file that is missing or empty.
+// checkReadable returns the kubelet's error for a file that could not be read or is empty. what names the kind of
+// file in the message.
 func (f *File) checkReadable(what string) error {
 	switch {
 	case f.Err != "":

@@ -12,8 +12,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
-// decode reads a KubeletConfiguration as a kubelet reads its file: names are
-// case-sensitive, and fields that it does not know are dropped.
+// decode replaces l.config with a KubeletConfiguration in JSON, read as a kubelet reads its file: names are
+// case-sensitive, and unknown or duplicate fields are only recorded in Strict.
 func (l *loader) decode(doc []byte) error {
 	into := reflect.New(configType(l.release)).Interface()
 	strict, err := kjson.UnmarshalStrict(doc, into)
@@ -24,7 +24,7 @@ func (l *loader) decode(doc []byte) error {
 	return l.storeFields(into)
 }
 
-// StrictError is how Kubernetes words faults that only a strict decoder has.
+// StrictError joins faults, such as unknown or duplicate fields, into Kubernetes' "strict decoding error".
 func StrictError(faults []error) error {
 	texts := make([]string, len(faults))
 	for i, fault := range faults {
@@ -99,6 +99,8 @@ type typeMeta = struct {
 	Kind       string `json:"kind,omitempty"`
 }
 
+// readKind returns the kind and apiVersion that a JSON document declares. An apiVersion with more than one slash
+// is an error.
 func readKind(doc []byte) (is typeMeta, err error) {
 	if err := oldjson.Unmarshal(doc, &is); err != nil {
 		return is, fmt.Errorf("couldn't get version/kind; json parse error: %w", err)

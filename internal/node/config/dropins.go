@@ -9,7 +9,8 @@ import (
 	kjson "sigs.k8s.io/json"
 )
 
-// mergeDropIns is mergeKubeletConfigurations of cmd/kubelet/app/server.go.
+// mergeDropIns merges the drop-in files of dir into l.config in order, as mergeKubeletConfigurations in
+// cmd/kubelet/app/server.go does.
 func (l *loader) mergeDropIns(dir *File, dropIns []File) error {
 	walkError := func(err error) error {
 		return fmt.Errorf("failed to walk through kubelet dropin directory %q: %w", dir.Name, err)
@@ -57,7 +58,8 @@ func (l *loader) mergeDropIns(dir *File, dropIns []File) error {
 	return nil
 }
 
-// readDropIn decodes a drop-in file as a merge patch, and refuses duplicate fields.
+// readDropIn decodes a drop-in file as a merge patch. It refuses duplicate fields and a missing kind; with
+// mustSayKind, also any kind or apiVersion but that of a KubeletConfiguration.
 func (f *File) readDropIn(mustSayKind bool) (patch map[string]any, err error) {
 	if err := f.checkReadable("drop-in kubelet"); err != nil {
 		return nil, fmt.Errorf("error: %w", err)
@@ -99,7 +101,8 @@ func (c *Config) jsonTree() (tree map[string]any, err error) {
 	return tree, err
 }
 
-// mergePatch merges as RFC 7386 does.
+// mergePatch applies a JSON merge patch (RFC 7386) to doc in place: objects merge, null deletes, all else
+// replaces.
 func mergePatch(doc, patch map[string]any) {
 	for name, value := range patch {
 		inner, isObject := value.(map[string]any)

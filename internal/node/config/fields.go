@@ -83,6 +83,7 @@ var goTypes = map[string]reflect.Type{
 // memory manager.
 type amount string
 
+// UnmarshalJSON validates a quantity and keeps its spelling. null becomes "0".
 func (a *amount) UnmarshalJSON(b []byte) error {
 	var q quantity.Quantity
 	if err := oldjson.Unmarshal(b, &q); err != nil {
@@ -99,6 +100,7 @@ func (a *amount) UnmarshalJSON(b []byte) error {
 // duration is text such as 10s.
 type duration string
 
+// UnmarshalJSON validates a duration and keeps its spelling.
 func (d *duration) UnmarshalJSON(b []byte) error {
 	if err := oldjson.Unmarshal(b, (*string)(d)); err != nil {
 		return err
@@ -107,7 +109,7 @@ func (d *duration) UnmarshalJSON(b []byte) error {
 	return err
 }
 
-// configType returns the KubeletConfiguration of a release.
+// configType returns a struct type with the KubeletConfiguration fields of a release. It is built once and cached.
 func configType(release string) reflect.Type {
 	if t, known := configTypes.Load(release); known {
 		return t.(reflect.Type)

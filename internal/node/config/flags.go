@@ -43,7 +43,7 @@ var flagTable = sync.OnceValue(func() (table []flagRow) {
 	return table
 })
 
-// parseSpan reads 1.33-, -1.36 or 1.33-1.36.
+// parseSpan parses a range of releases: 1.33-, -1.36 or 1.33-1.36. isSpan is false for any other word.
 func parseSpan(word string) (s kubelet.Span, isSpan bool) {
 	from, to, isSpan := strings.Cut(word, "-")
 	return kubelet.Span{From: from, To: to}, isSpan && strings.TrimLeft(from, ".0123456789") == ""
@@ -79,7 +79,8 @@ func ParseLine(line string) (l Line, err error) {
 	return l.withPaths(), nil
 }
 
-// withPaths reads the paths, even of a line that no known release takes.
+// withPaths returns the line with Config, DropInDir, RootDir and Hostname filled in from its flags, even if no
+// known release accepts it.
 func (l Line) withPaths() Line {
 	for _, f := range l.Flags() {
 		switch f.Name {

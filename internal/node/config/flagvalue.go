@@ -18,11 +18,12 @@ type flagValue struct {
 	values  map[string]any
 }
 
+// String is empty: pflag requires the method, but no default value is ever shown.
 func (v *flagValue) String() string { return "" }
 func (v *flagValue) Type() string   { return v.kind }
 
-// Set reads text as the kubelet does. A flag that comes several times adds to its
-// map or list, or counts last.
+// Set parses text as the kubelet does and stores it in v.values. A repeated flag adds to its map or list;
+// otherwise the last one wins.
 func (v *flagValue) Set(text string) (err error) {
 	var value any
 	switch v.kind {
@@ -71,7 +72,8 @@ func (v *flagValue) Set(text string) (err error) {
 	return err
 }
 
-// addPairs adds key and value around separator to the map of a flag.
+// addPairs splits each item of list at separator, parses its value and adds it to the flag's map. kind names the
+// value's type in errors.
 func addPairs[T any](v *flagValue, list []string, separator, kind string, parse func(key, value string) (T, error)) error {
 	all, _ := v.values[v.name].(map[string]T)
 	if all == nil {
@@ -96,7 +98,8 @@ func addPairs[T any](v *flagValue, list []string, separator, kind string, parse 
 	return nil
 }
 
-// reserveMemory reads 0:memory=1Gi,hugepages-2Mi=2Gi;1:memory=1Gi.
+// reserveMemory parses a --reserved-memory value, such as 0:memory=1Gi,hugepages-2Mi=2Gi;1:memory=1Gi, and appends
+// it to the flag's reservations.
 func (v *flagValue) reserveMemory(text string) error {
 	if text == "" {
 		return nil // the kubelet keeps what its file says

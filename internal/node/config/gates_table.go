@@ -36,7 +36,8 @@ var gateTable = sync.OnceValue(func() map[string][]gateState {
 	return table
 })
 
-// parseGateState reads 1.36=beta,on,locked,needs:GATE+GATE or 1.37=gone.
+// parseGateState parses one entry of the feature gate table, such as 1.36=beta,on,locked,needs:GATE+GATE or
+// 1.37=gone.
 func parseGateState(word string) (s gateState) {
 	from, facts, _ := strings.Cut(word, "=")
 	s.from = from
@@ -58,9 +59,9 @@ func parseGateState(word string) (s gateState) {
 	return s
 }
 
-// gateOf returns what a gate is in a release that has it. Of a gate that is gone
-// the default stays: its feature is there for good, or never came. The release may be a
-// full version; without a patch number it stands for its newest patch.
+// gateOf returns the state of a feature gate in a release, and whether the release has the gate. A removed gate
+// keeps its last default. The release may be a full version; without a patch number it stands for its newest
+// patch.
 func gateOf(release, gate string) (state gateState, has bool) {
 	for _, s := range gateTable()[gate] {
 		if (kubelet.Span{From: s.from}).Has(release) {
@@ -83,6 +84,7 @@ func isEarlierPatch(a, b string) bool {
 	return okA && okB && x < y && sameRelease(a, b)
 }
 
+// sameRelease reports whether two versions have the same major and minor number.
 func sameRelease(a, b string) bool { return kubelet.Span{From: b, To: b}.Has(a) }
 
 // KnowsGate reports whether the kubelet of a release has a feature gate.

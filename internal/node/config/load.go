@@ -42,8 +42,8 @@ type File struct {
 	Err string
 }
 
-// Config is what kubelets are configured with. Its own fields are those of the
-// newest release.
+// Config loads the flags, file and drop-ins, or returns a cached result. The fields are those of the newest
+// release; [Config.In] gives another's.
 func (s Source) Config() Config {
 	recent.Lock()
 	defer recent.Unlock()
@@ -163,7 +163,8 @@ type loader struct {
 	config  Config
 }
 
-// load follows cmd/kubelet/app/server.go: flags, the file, drop-ins, and the flags again.
+// load builds l.config from a source in the order of cmd/kubelet/app/server.go: flags, the file, drop-ins, the
+// flags again. Settings given to [Source.Change] come last.
 func (l *loader) load(s Source) error {
 	for _, v := range slices.Backward(s.Versions) {
 		if _, full := release.PatchOf(v); full && sameRelease(v, l.release) {
@@ -222,8 +223,8 @@ const (
 	badGatesInFile = "failed to merge global and in-flight KubeletConfiguration while setting defaults, error: "
 )
 
-// checkGates records why gates are refused, once: those that are bad in a file are
-// bad in all that comes of it.
+// checkGates adds a refusal that starts with prefix if the kubelet rejects these feature gates. It adds none after
+// an earlier refusal, which it would only repeat.
 func (l *loader) checkGates(prefix string, set map[string]bool) {
 	if len(l.config.Refusals) > 0 {
 		return
@@ -234,7 +235,8 @@ func (l *loader) checkGates(prefix string, set map[string]bool) {
 	}
 }
 
-// setDefaults fills in defaults after files were decoded, under the gates of files and flags.
+// setDefaults fills in defaults after files were decoded, under the gates of files and flags. It also records a
+// refusal in releases that check the gates at this point.
 func (l *loader) setDefaults() {
 	gates := mergeMaps(l.gates, l.config.FeatureGates)
 	for _, all := range []string{"AllAlpha", "AllBeta"} { // which change no gate that is set
@@ -248,6 +250,8 @@ func (l *loader) setDefaults() {
 	l.config.setDefaults(l.release, gates)
 }
 
+// loadMain decodes the main configuration file into l.config and fills in defaults. If part is set, the file need
+// not declare its kind.
 func (l *loader) loadMain(f *File, part bool) error {
 	if err := f.checkReadable("kubelet"); err != nil {
 		return err

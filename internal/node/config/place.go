@@ -64,7 +64,7 @@ type GateStatus struct {
 	Needs []string
 }
 
-// MissingGateDependencies returns the gates that are off, and without which one that is on cannot be.
+// MissingGateDependencies returns the feature gates that gate depends on and that are off, given the gates in set.
 func MissingGateDependencies(release, gate string, set map[string]bool) []string {
 	state, _ := gateOf(release, gate)
 	return slices.DeleteFunc(slices.Clone(state.needs), func(need string) bool { return GateOn(release, need, set) })

@@ -25,7 +25,8 @@ var (
 	runtimeService = regexp.MustCompile(`(containerd|k3s|rke2|k0s).*\.service$`)
 )
 
-// podUID is "" for a cgroup that is not a pod's. The systemd driver writes dashes as underscores.
+// podUID returns the pod UID in a cgroup's name, or "" if it is not a pod's. The systemd driver writes dashes as
+// underscores.
 func podUID(name string) string {
 	if m := podCgroup.FindStringSubmatch(name); m != nil {
 		return strings.ReplaceAll(m[1], "_", "-")
@@ -33,6 +34,8 @@ func podUID(name string) string {
 	return ""
 }
 
+// isGuaranteed reports whether a cgroup's name or path mentions neither the Burstable nor the BestEffort QoS
+// class.
 func isGuaranteed(cgroup string) bool {
 	return !strings.Contains(cgroup, "burstable") && !strings.Contains(cgroup, "besteffort")
 }
@@ -51,7 +54,8 @@ func (r *reader) childCgroups(dir string) ([]string, error) {
 	}), err
 }
 
-// readCgroups finds all pods, and their running containers.
+// readCgroups picks the hierarchy that has cpusets, and adds all its pods and their running containers to r.pods.
+// Failures go to r.Incomplete.
 func (r *reader) readCgroups() {
 	hierarchies, err := r.listDir(cgroupMount)
 	r.markIncomplete(err)
@@ -146,6 +150,8 @@ func (r *reader) expectEmpty(dir string) {
 	r.markIncomplete(err)
 }
 
+// readPod fills in p from its cgroup: running containers, CPU request and, if it is Guaranteed, memory and
+// hugepage limits. Unreadable containers mark it unknown.
 func (r *reader) readPod(p *pod, dir string) {
 	p.hasCgroup = true
 	names, err := r.childCgroups(dir)
@@ -172,7 +178,8 @@ func (r *reader) readPod(p *pod, dir string) {
 	}
 }
 
-// readContainer adds a container to its pod, if it runs.
+// readContainer adds the container in cgroup dir to p if it has processes, unless it is the sandbox or was
+// abandoned. If it cannot be read, the pod is marked unknown.
 func (r *reader) readContainer(p *pod, dir, id string) {
 	r.inCgroup[id] = true
 	populated, err := r.isPopulated(dir)
@@ -201,7 +208,8 @@ func (r *reader) readContainer(p *pod, dir, id string) {
 	}
 }
 
-// isRemoved distinguishes a cgroup that ended while it was read from one that lacks files.
+// isRemoved reports whether a cgroup's directory does not exist, as when its container ended while it was being
+// read.
 func (r *reader) isRemoved(dir string) bool {
 	_, err := r.Files.Names(dir)
 	return errors.Is(err, ErrMissing)
@@ -211,6 +219,7 @@ func (r *reader) isRemoved(dir string) bool {
 const maxVisits = 4096
 
 // isPopulated reports whether a process lives in a cgroup or below it.
+// It sets r.emptyByListAlone if only empty process lists support a "no".
 func (r *reader) isPopulated(dir string) (bool, error) {
 	if r.hierarchy != cpusetV1 {
 		switch events, _ := r.readText(dir + "/cgroup.events"); {

@@ -13,7 +13,7 @@ import (
 // podLogsDir has a directory NAMESPACE_NAME_UID for each pod, with one for each container.
 const podLogsDir = "/var/log/pods"
 
-// addEnded adds the containers that have ended, and counts the starts of all.
+// addEnded adds each pod's ended containers to the observation, and counts the starts of all containers.
 func (r *reader) addEnded() {
 	logDirs := map[string]string{}
 	names, _ := r.listDir(podLogsDir) // only a second source, and may be configured to be elsewhere
@@ -66,8 +66,8 @@ func (r *reader) addEndedWithRecords(logDirs map[string]string) {
 	}
 }
 
-// listEnded adds the names of a pod's ended containers, and sets the starts of all. The kubelet makes
-// a directory for each container, and in it a file for each attempt to create it.
+// listEnded appends a pod's ended containers to p.Containers, by name only, and sets Starts of all. The kubelet
+// makes a directory for each container, and in it a file for each attempt to create it.
 func (r *reader) listEnded(p *Pod, logDir string) error {
 	dir := path.Join(r.StateDir, "pods", p.UID, "containers")
 	names, err := r.listDir(dir)
@@ -124,7 +124,8 @@ func (r *reader) loggedStarts(logDir, container string) (starts int) {
 	return starts
 }
 
-// listLogged returns the containers that have only a directory for logs, in case a copy lacks their other one.
+// listLogged returns the containers that have a directory in logDir but are not yet in p.Containers, as in a copy
+// without the pod's directory.
 func (r *reader) listLogged(p *Pod, logDir string) (logged []Container) {
 	if logDir == "" {
 		return nil

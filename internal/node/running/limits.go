@@ -27,7 +27,8 @@ func (r *reader) readSet(file string) (cpuset.CPUSet, error) {
 	return set, err
 }
 
-// readCpuset replaces the CPUs of a container's record with those of its cgroup.
+// readCpuset sets c's current and effective CPUs from its cgroup, and keeps those of its record as InitialCPUs.
+// For a Guaranteed pod it also reads the effective NUMA nodes.
 func (r *reader) readCpuset(c *Container, dir string, guaranteed bool) (err error) {
 	c.InitialCPUs = c.CPUs
 	c.CPUs, err = r.readSet(dir + "/cpuset.cpus")
@@ -81,7 +82,8 @@ func inHierarchy(controller, dir string) string {
 	return dir
 }
 
-// readNumber also fails for "no limit", which is "max" in version 2 and nearly 1<<63 in version 1.
+// readNumber returns the number in a cgroup file. ok is false if it is unreadable or means "no limit": "max" in
+// version 2, nearly 1<<63 in version 1.
 func (r *reader) readNumber(file string) (n uint64, ok bool) {
 	text, err := r.readText(file)
 	if err != nil {

@@ -13,7 +13,8 @@ import (
 	"k8s.io/utils/cpuset"
 )
 
-// Read observes a node.
+// Read returns the pods and containers of a node, from its cgroups and the runtime's records. What it cannot read
+// is noted in the result.
 func Read(src Source) Observation {
 	r := &reader{Source: src, pods: map[string]*pod{}, inCgroup: map[string]bool{}, sets: map[string]cpuset.CPUSet{}}
 	r.crioRecords = sync.OnceValue(func() map[containerKey]Container { return newestRecords(r.readCRIORecords()) })
@@ -69,6 +70,7 @@ type pod struct {
 	guaranteed, hasCgroup bool
 }
 
+// getOrAddPod returns the pod with this UID. A new one counts as stopped until a process of it is found.
 func (r *reader) getOrAddPod(uid string, guaranteed bool) *pod {
 	if r.pods[uid] == nil {
 		r.pods[uid] = &pod{Pod: Pod{UID: uid, Stopped: true}, guaranteed: guaranteed}
@@ -81,16 +83,21 @@ func (p *Pod) markUnknown(format string, args ...any) {
 	p.Unknown = cmp.Or(p.Unknown, fmt.Sprintf(format, args...))
 }
 
+// markIncomplete records err as the reason why pods may be missing, unless it is nil or there already is one.
 func (r *reader) markIncomplete(err error) { keepFirst(&r.Incomplete, err) }
+
+// markNoRecords records err as the reason why the runtime's records are unavailable, unless it is nil or there
+// already is one.
 func (r *reader) markNoRecords(err error)  { keepFirst(&r.NoRecords, err) }
 
+// keepFirst stores err's text in reason, unless err is nil or reason is already set.
 func keepFirst(reason *string, err error) {
 	if *reason == "" && err != nil {
 		*reason = err.Error()
 	}
 }
 
-// listDir lists a directory that need not exist.
+// listDir returns the names in a directory. One that does not exist is empty, not an error.
 func (r *reader) listDir(dir string) ([]string, error) {
 	names, err := r.Files.Names(dir)
 	if errors.Is(err, ErrMissing) {
@@ -99,13 +106,15 @@ func (r *reader) listDir(dir string) ([]string, error) {
 	return names, err
 }
 
+// readText returns a file's content without surrounding white space.
 func (r *reader) readText(file string) (string, error) {
 	blob, _, err := r.Files.Read(file)
 	return strings.TrimSpace(string(blob)), err
 }
 
-// checkTask accounts for a container that the runtime lists although no cgroup of it was
-// found. Dirs are the UIDs of the pods that have a directory.
+// checkTask handles a container that the runtime lists but whose cgroup was not found: it marks the pod unknown or
+// the observation incomplete, unless the container is a harmless leftover. dirs are the UIDs of the pods that have
+// a directory.
 func (r *reader) checkTask(t task, dirs []string) {
 	status := ""
 	if t.store == crioStore { // which also lists ended containers
@@ -132,6 +141,7 @@ func (r *reader) checkTask(t task, dirs []string) {
 	}
 }
 
+// hadContainers reports whether a pod's directory shows that the kubelet ever created a container for it.
 func (r *reader) hadContainers(uid string) bool {
 	names, _ := r.listDir(path.Join(r.StateDir, "pods", uid, "containers"))
 	return len(names) > 0

@@ -32,7 +32,8 @@ type task struct {
 	id    string
 }
 
-// listTasks also finds out which stores the node has.
+// listTasks returns the containers that containerd and CRI-O have state for, and records in r.stores which of
+// their directories exist.
 func (r *reader) listTasks() (tasks []task) {
 	var stores []store
 	for _, dir := range r.Containerd {
@@ -52,7 +53,7 @@ func (r *reader) listTasks() (tasks []task) {
 	return tasks
 }
 
-// crioStatus is "created", "running" or "stopped"; "": unknown.
+// crioStatus returns a container's status in CRI-O's state.json: "created", "running" or "stopped"; "" if unknown.
 func (r *reader) crioStatus(id string) string {
 	var state spec
 	blob, _, err := r.Files.Read(path.Join(crioStorage.dir, id, "userdata/state.json"))
@@ -80,7 +81,8 @@ type record struct {
 	sharedCPUs cpuset.CPUSet
 }
 
-// dropSharedCPUs reduces the CPUs of a running container to those that the kubelet is responsible for.
+// dropSharedCPUs removes from a running container's CPUs the shared ones that CRI-O added to the kubelet's
+// assignment, unless none would be left.
 func (rec *record) dropSharedCPUs() {
 	added := rec.sharedCPUs.Difference(rec.InitialCPUs)
 	if added.IsEmpty() || rec.CPUs.IsSubsetOf(added) {
@@ -99,6 +101,8 @@ func (r *reader) findRecord(id string) (record, error) {
 	return record{}, errors.New("no record of it can be read in /run")
 }
 
+// readRecord parses a container's OCI configuration file. If that has no creation time, the file's modification
+// time is used.
 func (r *reader) readRecord(file string) (record, error) {
 	blob, modified, err := r.Files.Read(file)
 	if err != nil {
@@ -155,7 +159,8 @@ type labels struct {
 // the last such variable to each cpuset that the kubelet sets.
 const sharedCPUsVariable = "OPENSHIFT_SHARED_CPUS="
 
-// decodeSpec drops all variables but sharedCPUsVariable.
+// decodeSpec decodes a container's OCI configuration or state, and the kubelet's labels if CRI-O wrote it. It
+// drops all environment variables but sharedCPUsVariable.
 func decodeSpec(blob []byte) (s spec, l labels, err error) {
 	err = json.Unmarshal(blob, &s)
 	byCRIO := s.Annotations.CRIOLabels != ""
