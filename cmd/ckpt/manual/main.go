@@ -24,6 +24,7 @@ func main() {
 	}
 }
 
+// writeFiles writes the man page and the completions for bash, fish and zsh below the directory share.
 func writeFiles(share string) error {
 	cobra.EnableCommandSorting = false // what matters most comes first
 	ckpt := command.New(command.Env{})

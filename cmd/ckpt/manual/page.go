@@ -21,6 +21,8 @@ func writePage(w io.Writer, ckpt *cobra.Command) error {
 	return err
 }
 
+// writeCommands appends a man page subsection for each visible command and its subcommands: usage, description,
+// examples and flags.
 func writeCommands(page *strings.Builder, commands []*cobra.Command) {
 	for _, c := range commands {
 		if c.Hidden {

@@ -59,7 +59,8 @@ func (p *Page) Answer(s Style, sentence string, rows ...Row) {
 	p.Rows(rows...)
 }
 
-// Rows writes labelled rows whose texts are aligned.
+// Rows writes labelled rows whose texts are aligned. It skips rows without text, and wraps those that people do not
+// copy.
 func (p *Page) Rows(rows ...Row) {
 	label := len("cause")
 	for _, r := range rows {
@@ -79,10 +80,10 @@ func (p *Page) Rows(rows ...Row) {
 	}
 }
 
-// Prose writes running text.
+// Prose writes running text, wrapped at the terminal's width.
 func (p *Page) Prose(text string) { p.writeWrapped(nil, Plain, text) }
 
-// Heading opens a part of the page.
+// Heading writes an empty line, and then text in bold.
 func (p *Page) Heading(text string) {
 	p.Line()
 	p.Line(Strong.Say(text))

@@ -44,7 +44,7 @@ func (t *Table) Add(cells ...Span) { t.rows = append(t.rows, cells) }
 // Empty reports whether the table has no rows.
 func (t *Table) Empty() bool { return len(t.rows) == 0 }
 
-// Section writes a table, after an empty line if there is something above it.
+// Section writes a table, after an empty line if there is something above it. An empty table writes nothing.
 func (p *Page) Section(t *Table) {
 	if !t.Empty() {
 		if p.out.Len() > 0 {
@@ -54,7 +54,8 @@ func (p *Page) Section(t *Table) {
 	}
 }
 
-// Table writes a table.
+// Table writes the rows of t in aligned columns, below its head. It leaves out empty columns, and writes nothing if t
+// has no rows.
 func (p *Page) Table(t *Table) {
 	widths := make([]int, len(t.Columns))
 	for _, row := range t.rows {
@@ -76,6 +77,7 @@ func (p *Page) Table(t *Table) {
 	}
 }
 
+// writeTableRow writes one row, with each cell padded to the width of its column. Columns of width 0 are skipped.
 func (p *Page) writeTableRow(t *Table, widths []int, cells []Span) {
 	line := []Span{{Text: strings.Repeat(" ", t.Indent)}}
 	between := 0

@@ -114,8 +114,8 @@ func (a *Archive) Add(h *tar.Header, content Held) error {
 	return nil
 }
 
-// GapIfUnreadable says why the content of a file should not be read; "": it may be. A few bytes of
-// an archive can stand for terabytes of sparse files.
+// GapIfUnreadable returns a Gap for a member that is larger than limit or sparse, and "" for one that may be read. A
+// few bytes of an archive can stand for terabytes of sparse files.
 func GapIfUnreadable(h *tar.Header, limit int64) Gap {
 	switch {
 	case h.Size > limit:
@@ -177,6 +177,7 @@ func (a *archived) totalCost(name string) (bytes int) {
 	return bytes + a.ownCost(name)
 }
 
+// ownCost returns the bytes of memory that an entry takes, without what is below it.
 func (a *archived) ownCost(name string) int {
 	if a.files != nil {
 		return entryCost + directoryCost + len(name)
@@ -204,7 +205,7 @@ func (a *Archive) Take(name string) *Archive {
 	return taken
 }
 
-// walkTo walks to path as if the directory root of the archive were "/".
+// walkTo looks up the path name as if the directory root of the archive were "/".
 func (a *Archive) walkTo(root, name string) (*walk, error) {
 	top := a.findMember(root)
 	if top == nil || top.files == nil {
@@ -220,6 +221,8 @@ func (a *archived) stat() (status, error) {
 	return status{mode: a.kind, size: a.size, public: a.public, written: time.Unix(0, a.written)}, nil
 }
 
+// lookUpChild returns an entry of a directory. An absent name is ENOENT, or a Gap if entries of the directory were
+// shed.
 func (a *archived) lookUpChild(name string) (step, error) {
 	if c := a.files[name]; c != nil {
 		return c, nil
@@ -232,6 +235,7 @@ func (a *archived) lookUpChild(name string) (step, error) {
 
 func (a *archived) linkTarget() (string, error) { return a.link, nil }
 
+// open returns a reader of the bytes held in memory, or the entry's Gap if none were kept.
 func (a *archived) open() (file, error) {
 	if a.Gap != "" && a.Bytes == nil {
 		return nil, a.Gap
@@ -239,6 +243,7 @@ func (a *archived) open() (file, error) {
 	return &archivedFile{bytes.NewReader(a.Bytes), a}, nil
 }
 
+// close does nothing: an entry in memory has nothing to release.
 func (a *archived) close() {}
 
 // archivedFile is an open file or directory of an archive.
@@ -247,10 +252,13 @@ type archivedFile struct {
 	member *archived
 }
 
+// Close does nothing: the content is in memory.
 func (f *archivedFile) Close() error { return nil }
 
 func (f *archivedFile) stat() (status, error) { return f.member.stat() }
 
+// readEntries lists the directory, unsorted, and reports whether it has more than limit entries. It fails if some
+// were shed.
 func (f *archivedFile) readEntries(limit int) (entries []entry, more bool, err error) {
 	if f.member.partial {
 		return nil, false, errShed
@@ -262,4 +270,5 @@ func (f *archivedFile) readEntries(limit int) (entries []entry, more bool, err e
 	return entries, len(f.member.files) > limit, nil
 }
 
+// openChild always returns errors.ErrUnsupported, so that the caller looks the whole path up.
 func (f *archivedFile) openChild(string) (file, error) { return nil, errors.ErrUnsupported }

@@ -47,7 +47,7 @@ func (e *Error) Error() string { return strconv.Quote(e.Path) + " " + e.Message 
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// kindError names what is not a regular file; it is nil for one that is.
+// kindError returns the error "is a directory, not a regular file", or its like for mode; nil for a regular file.
 func kindError(path string, mode fs.FileMode) *Error {
 	if mode.IsRegular() {
 		return nil
@@ -118,7 +118,7 @@ func readError(path string, err error) *Error {
 	return e
 }
 
-// inRootError tells the failures of the root from those of the path in it.
+// inRootError is systemError for a lookup inside a root. If the root itself cannot be opened, the reason is BadRoot.
 func inRootError(path string, err error) *Error {
 	e := systemError(path, err)
 	var re *rootError

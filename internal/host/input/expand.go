@@ -79,6 +79,8 @@ func (r *Reader) Expand(paths []string) iter.Seq[Item] {
 	}
 }
 
+// expandPath returns the items for one path other than "-", by the rules of Expand. A failure becomes an item that
+// carries the error.
 func (r *Reader) expandPath(path string) iter.Seq[Item] {
 	p, err := r.findPlace(path)
 	if err != nil {
@@ -131,8 +133,7 @@ func (r *Reader) Names(dir string) ([]string, error) {
 	return names, err
 }
 
-// withoutBackups leaves out what is a copy of another file, unless there is
-// nothing else.
+// withoutBackups removes backups and the backup log from entries, unless nothing else would be left.
 func (r *Reader) withoutBackups(entries []entry) []entry {
 	if r.BackupMark == "" {
 		return entries
@@ -144,6 +145,7 @@ func (r *Reader) withoutBackups(entries []entry) []entry {
 	return slices.DeleteFunc(entries, backup)
 }
 
+// errorItem returns an item whose Load fails with err.
 func (r *Reader) errorItem(path string, err error) Item { return Item{Name: path, reader: r, err: err} }
 
 // knownFilesIn gives the well-known files that dir has, of whatever type: a pipe in
@@ -224,7 +226,7 @@ func (r *Reader) regularFilesIn(path string, dir *sharedDir, entries []entry) it
 	}
 }
 
-// joinUncleaned keeps dir as it was given: to clean "link/.." would change its meaning.
+// joinUncleaned joins dir and name without cleaning the result: to clean "link/.." would change its meaning.
 func joinUncleaned(dir, name string) string {
 	if os.IsPathSeparator(dir[len(dir)-1]) {
 		return dir + name

@@ -53,13 +53,14 @@ type sharedDir struct {
 	users  atomic.Int32
 }
 
+// newSharedDir wraps a directory that was just listed. The caller holds the first reference.
 func newSharedDir(f file) *sharedDir {
 	d := &sharedDir{file: f, listed: time.Now()}
 	d.users.Store(1)
 	return d
 }
 
-// tryAcquire takes a reference. It reports false if the folder is closed, or was listed too long ago.
+// tryAcquire takes a reference. It reports false if the directory is closed, or was listed too long ago.
 func (d *sharedDir) tryAcquire() bool {
 	if time.Since(d.listed) > listingLifetime {
 		return false
@@ -75,6 +76,7 @@ func (d *sharedDir) tryAcquire() bool {
 	}
 }
 
+// releaseRef drops a reference, and closes the directory with the last one.
 func (d *sharedDir) releaseRef() {
 	if d.users.Add(-1) == 0 {
 		d.Close()

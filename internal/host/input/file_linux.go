@@ -15,6 +15,7 @@ import (
 // that, with its finalizer, costs as much as to read a small file.
 type descriptor int
 
+// openFile opens path for reading, without waiting for the writer of a pipe.
 func openFile(path string) (file, error) {
 	fd, err := retryOnEINTR(func() (int, error) { return syscall.Open(path, syscall.O_RDONLY|syscall.O_CLOEXEC|openFlags, 0) })
 	if err != nil {
@@ -37,10 +38,12 @@ func openAt(dir int, name string) (file, error) {
 	return descriptor(fd), nil
 }
 
+// openChild opens name in the directory d, without following a link.
 func (d descriptor) openChild(name string) (file, error) { return openAt(int(d), name) }
 
 func (d descriptor) Close() error { return syscall.Close(int(d)) }
 
+// Read makes one read system call, retried on EINTR. It returns io.EOF at the end of the file.
 func (d descriptor) Read(p []byte) (int, error) {
 	n, err := retryOnEINTR(func() (int, error) { return syscall.Read(int(d), p) })
 	switch {
@@ -52,6 +55,7 @@ func (d descriptor) Read(p []byte) (int, error) {
 	return n, nil
 }
 
+// ReadAt fills p from offset on. It returns io.EOF if the file ends first.
 func (d descriptor) ReadAt(p []byte, offset int64) (read int, err error) {
 	for read < len(p) {
 		n, err := retryOnEINTR(func() (int, error) { return syscall.Pread(int(d), p[read:], offset+int64(read)) })
@@ -77,6 +81,8 @@ const (
 	recordName   = 19
 )
 
+// readEntries lists the directory with the types that the kernel reports, unsorted and without "." and "..". Beyond
+// limit entries it returns none, and sets more.
 func (d descriptor) readEntries(limit int) (entries []entry, more bool, err error) {
 	buf := make([]byte, 16<<10)
 	for seen := 0; ; {

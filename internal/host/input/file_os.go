@@ -12,7 +12,8 @@ type osFile struct {
 	src io.Reader // of its bytes
 }
 
-// newOSFile takes what an open returned.
+// newOSFile wraps the results of an open call as a file whose reads never wait. It passes err on, and closes f if it
+// fails itself.
 func newOSFile(f *os.File, err error) (file, error) {
 	if err != nil {
 		return nil, err
@@ -25,6 +26,7 @@ func newOSFile(f *os.File, err error) (file, error) {
 	return osFile{f, src}, nil
 }
 
+// Read reads what is available, without waiting for data.
 func (f osFile) Read(p []byte) (int, error) { return f.src.Read(p) }
 
 func (f osFile) stat() (status, error) {
@@ -35,6 +37,7 @@ func (f osFile) stat() (status, error) {
 	return statusOf(info), nil
 }
 
+// readEntries lists the names in the directory, without their types, and reports whether there are more than limit.
 func (f osFile) readEntries(limit int) (entries []entry, more bool, err error) {
 	// Only names: their types would be looked up by path, past the root.
 	names, err := f.Readdirnames(limit + 1)
@@ -47,4 +50,5 @@ func (f osFile) readEntries(limit int) (entries []entry, more bool, err error) {
 	return entries, len(names) > limit, nil
 }
 
+// openChild always returns errors.ErrUnsupported, so that the caller looks the whole path up.
 func (osFile) openChild(string) (file, error) { return nil, errors.ErrUnsupported }

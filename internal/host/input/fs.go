@@ -34,6 +34,8 @@ func (d *FS) Open(name string) (fs.File, error) {
 	return &fsFile{file: f, r: d.r, path: path}, nil
 }
 
+// open opens a regular file or a directory by its full path. It refuses special files, and archive members that were
+// not kept whole.
 func (d *FS) open(path string) (file, error) {
 	p, err := d.r.findPlace(path)
 	if err != nil {
@@ -88,6 +90,7 @@ func (f *fsFile) Readdirnames(n int) (names []string, err error) {
 	return names, nil
 }
 
+// ReadDir returns the next n entries, or all if n <= 0. It skips those that were removed since the listing.
 func (f *fsFile) ReadDir(n int) (entries []fs.DirEntry, err error) {
 	names, err := f.Readdirnames(n)
 	for _, name := range names {

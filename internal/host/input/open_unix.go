@@ -23,6 +23,7 @@ func newNonblockingReader(f *os.File) (io.Reader, error) {
 	return nonblockingReader{conn}, err
 }
 
+// Read makes one read system call, retried on EINTR. Where it would have to wait, it returns EAGAIN.
 func (r nonblockingReader) Read(p []byte) (n int, err error) {
 	cerr := r.conn.Read(func(fd uintptr) bool {
 		for {

@@ -28,6 +28,7 @@ type unrootedPlace struct {
 	info fs.FileInfo
 }
 
+// findUnrooted looks path up with os.Stat, following links. A link to nothing gives a *danglingError.
 func findUnrooted(path string) (place, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -45,4 +46,5 @@ func (p unrootedPlace) stat() (status, error) { return statusOf(p.info), nil }
 
 func (p unrootedPlace) open() (file, error) { return openFile(p.path) }
 
+// close does nothing: the lookup opened nothing.
 func (p unrootedPlace) close() {}

@@ -78,6 +78,8 @@ func (r *Reader) ReadFile(path string, buf []byte) (Contents, error) {
 	return c, err
 }
 
+// isMidUpdate reports whether a file should be read again: it was just written, and r.IsMidUpdate finds it half
+// updated. It is false in an archive.
 func (r *Reader) isMidUpdate(path string, c Contents) bool {
 	return r.IsMidUpdate != nil && r.Archive == nil && r.isRecentlyWritten(c) && r.IsMidUpdate(path, c.Bytes)
 }
@@ -92,6 +94,7 @@ func (r *Reader) isRecentlyWritten(c Contents) bool {
 	return age >= 0 && age < maxUpdateAge
 }
 
+// readFile opens and reads the file once, without the retries of ReadFile.
 func (r *Reader) readFile(path string, buf []byte) (Contents, error) {
 	f, err := r.openRegular(path)
 	if err != nil {
@@ -166,6 +169,7 @@ func (r *Reader) openRegular(path string) (file, error) {
 	}
 }
 
+// tryOpen makes one attempt to open path. It refuses anything but a regular file before opening it.
 func (r *Reader) tryOpen(path string) (file, error) {
 	p, err := r.findPlace(path)
 	if err != nil {
@@ -192,7 +196,8 @@ func (r *Reader) readStdin(buf []byte) (Contents, error) {
 	return Contents{Bytes: b}, err
 }
 
-// findPlace looks path up without opening it.
+// findPlace looks path up without opening it, and passes the result through r.Tap, if there is one. The caller closes
+// the place.
 func (r *Reader) findPlace(path string) (place, error) {
 	p, err := r.lookUp(path)
 	if r.Tap != nil {
@@ -201,6 +206,7 @@ func (r *Reader) findPlace(path string) (place, error) {
 	return p, err
 }
 
+// lookUp finds path in the archive, the root or the plain file system, whichever r reads. It bypasses r.Tap.
 func (r *Reader) lookUp(path string) (place, error) {
 	if r.Archive == nil && r.Root == "" {
 		p, err := findUnrooted(path)
@@ -263,6 +269,7 @@ func (r *Reader) readLimited(path string, buf []byte, src io.Reader, size int64)
 	return buf[:min(len(buf), HeadSize)], e
 }
 
+// tooLarge returns the message for a file of more than limit bytes.
 func tooLarge(limit int64) string {
 	if limit%(1<<20) == 0 {
 		return fmt.Sprintf("is too large: the limit is %d MiB", limit>>20)
@@ -270,6 +277,7 @@ func tooLarge(limit int64) string {
 	return fmt.Sprintf("is too large: the limit is %d bytes", limit)
 }
 
+// sizeLimit returns r.Limit, or MaxSize if that is not set.
 func (r *Reader) sizeLimit() int64 {
 	if r.Limit > 0 {
 		return min(r.Limit, math.MaxInt-1)

@@ -28,6 +28,8 @@ type Index struct {
 
 const errNotRecorded Gap = "was not collected"
 
+// lookedUp passes on the result of a lookup if the recording has it. Otherwise the lookup, or opening its result,
+// fails with a Gap.
 func (x *Index) lookedUp(name string, p place, err error) (place, error) {
 	key := relativeToTop(name)
 	_, missing := slices.BinarySearch(x.Missing, key)
@@ -48,6 +50,8 @@ func (x *Index) lookedUp(name string, p place, err error) (place, error) {
 	return placeWithOpener{p, func() (file, error) { return nil, gap }}, nil
 }
 
+// isAbsent reports whether err is an *Error for a path that leads to nothing: missing, a dangling link, or behind a
+// file.
 func isAbsent(err error) bool {
 	e, ok := errors.AsType[*Error](err)
 	return ok && (e.Reason == Missing || e.Reason == DanglingLink || e.Reason == NotDirectory)
@@ -75,11 +79,12 @@ type recorded struct {
 	unreadable             Gap
 }
 
-// NewRecording returns one for which a file of more than limit bytes is unreadable.
+// NewRecording returns an empty Recording, in which a file of more than limit bytes counts as unreadable.
 func NewRecording(limit int64) *Recording {
 	return &Recording{limit: limit, entries: map[string]*recorded{}}
 }
 
+// entryFor returns the record of a path, and creates it if there is none.
 func (r *Recording) entryFor(name string) *recorded {
 	key := relativeToTop(name)
 	if r.entries[key] == nil {
@@ -88,6 +93,8 @@ func (r *Recording) entryFor(name string) *recorded {
 	return r.entries[key]
 }
 
+// lookedUp records the result of a lookup and the parent directories. The place that it returns records its content
+// when opened.
 func (r *Recording) lookedUp(name string, p place, err error) (place, error) {
 	e := r.entryFor(name)
 	if err != nil {
@@ -183,7 +190,8 @@ func (r *Recording) Rewrite(change func(name string, content []byte) []byte) {
 	}
 }
 
-// Index returns what belongs to the tree of WriteTree.
+// Index returns what the tree of WriteTree cannot express: the missing paths, those that are listed or really empty,
+// and the unreadable ones.
 func (r *Recording) Index() Index {
 	x := Index{Unreadable: map[string]Gap{}}
 	for _, name := range slices.Sorted(maps.Keys(r.entries)) {

@@ -25,6 +25,8 @@ func (r *Reader) Resolve(path string) (string, error) {
 	return resolved, nil
 }
 
+// resolveInRoot implements Resolve: it returns the absolute, link-free path of path inside root; "" is the whole file
+// system.
 func resolveInRoot(root, path string) (string, error) {
 	if root == "" {
 		if path != "" && !filepath.IsAbs(path) {
@@ -67,6 +69,8 @@ type stepWithPath struct {
 	missing *string // the path of that file
 }
 
+// lookUpChild looks name up and extends the path. For a missing name it sets *l.missing, and returns an empty file in
+// place of the error.
 func (l stepWithPath) lookUpChild(name string) (step, error) {
 	path := filepath.Join(l.path, name)
 	next, err := l.step.lookUpChild(name)

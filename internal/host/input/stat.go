@@ -61,7 +61,7 @@ type link interface {
 
 func (p unrootedPlace) linkTarget() (string, error) { return os.Readlink(p.path) }
 
-// visitLast looks path up without following its last name.
+// visitLast looks path up without following a link in its last component, and calls visit with what it found.
 func (r *Reader) visitLast(path string, visit func(link) error) error {
 	if (r.Archive == nil && r.Root == "") || path == "" {
 		info, err := os.Lstat(path)
@@ -110,6 +110,8 @@ func (i fileInfo) ModTime() time.Time { return i.written }
 func (i fileInfo) IsDir() bool        { return i.mode.IsDir() }
 func (i fileInfo) Sys() any           { return nil }
 
+// Mode returns the type bits, with 0444 if every user may read the file and else 0400. The real permissions are not
+// kept.
 func (i fileInfo) Mode() fs.FileMode {
 	if i.public {
 		return i.mode | 0o444

@@ -10,6 +10,7 @@ import (
 // Linux has one value for all that Go runs on.
 const oPath = 0x200000
 
+// openTop opens the directory root as the first step of a walk.
 func openTop(root string) (step, error) { return openPathStep(root) }
 
 // pathStep walks by descriptors opened with O_PATH|O_NOFOLLOW: they pin what
@@ -22,6 +23,7 @@ type pathStep struct {
 	kind   fs.FileMode
 }
 
+// openPathStep opens dir with O_PATH, as the first step of a walk.
 func openPathStep(dir string) (step, error) {
 	fd, err := retryOnEINTR(func() (int, error) {
 		return syscall.Open(dir, oPath|syscall.O_DIRECTORY|syscall.O_CLOEXEC, 0)
@@ -36,6 +38,7 @@ func (s *pathStep) mode() fs.FileMode { return s.kind }
 
 func (s *pathStep) stat() (status, error) { return descriptor(s.fd).stat() }
 
+// lookUpChild opens name in this directory with O_PATH, without following a link. The caller closes the result.
 func (s *pathStep) lookUpChild(name string) (step, error) {
 	fd, err := retryOnEINTR(func() (int, error) {
 		return syscall.Openat(s.fd, name, oPath|syscall.O_NOFOLLOW|syscall.O_CLOEXEC, 0)
@@ -51,7 +54,8 @@ func (s *pathStep) lookUpChild(name string) (step, error) {
 	return &pathStep{fd: fd, parent: s.fd, name: name, kind: kindOf(st.Mode)}, nil
 }
 
-// linkTarget asks the descriptor, so the text is that of the very link found.
+// linkTarget returns the text of the symbolic link. It asks the descriptor, so the text is that of the very link
+// found.
 func (s *pathStep) linkTarget() (string, error) {
 	var buf [4096]byte // PATH_MAX, which bounds the text of a link
 	var empty byte
@@ -63,6 +67,7 @@ func (s *pathStep) linkTarget() (string, error) {
 	return string(buf[:n]), nil
 }
 
+// open opens the file or directory for reading. A file is opened by name again, and refused if it has become a link.
 func (s *pathStep) open() (file, error) {
 	if s.kind.IsDir() {
 		return openAt(s.fd, ".")
@@ -72,6 +77,7 @@ func (s *pathStep) open() (file, error) {
 
 func (s *pathStep) close() { syscall.Close(s.fd) }
 
+// kindOf converts the file type in a stat mode to the type bits of fs.FileMode.
 func kindOf(mode uint32) fs.FileMode {
 	switch mode & syscall.S_IFMT {
 	case syscall.S_IFREG:

@@ -2,4 +2,5 @@
 
 package input
 
+// openTop opens the directory root as the first step of a walk.
 func openTop(root string) (step, error) { return openRootStep(root) }

@@ -15,6 +15,7 @@ type rootStep struct {
 	kind fs.FileMode
 }
 
+// openRootStep opens dir as an os.Root, as the first step of a walk.
 func openRootStep(dir string) (step, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -33,6 +34,7 @@ func (s *rootStep) stat() (status, error) {
 	return statusOf(info), nil
 }
 
+// lookUpChild finds name in this directory with Lstat, so without following a link.
 func (s *rootStep) lookUpChild(name string) (step, error) {
 	full := path.Join(s.name, name)
 	info, err := s.root.Lstat(full)
@@ -48,6 +50,7 @@ func (s *rootStep) open() (file, error) {
 	return newOSFile(s.root.OpenFile(s.name, os.O_RDONLY|openFlags, 0))
 }
 
+// close closes the os.Root if s is the first step, which owns it. For other steps it does nothing.
 func (s *rootStep) close() {
 	if s.name == "." {
 		s.root.Close()

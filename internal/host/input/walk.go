@@ -17,7 +17,7 @@ const (
 // looked up by name in the one before it. ".." drops the last step and never asks the
 // file system, where a concurrent rename could make it lead outside the root.
 type walk struct {
-	steps []step // way[0] is the root
+	steps []step // steps[0] is the root
 }
 
 // findInRoot walks to path as if root were "/".
@@ -34,7 +34,7 @@ func findInRoot(root, path string) (*walk, error) {
 	return w, nil
 }
 
-// followPath goes along path, replacing each link by its text.
+// followPath advances the walk along path, following symbolic links without leaving the root.
 func (w *walk) followPath(path string) error {
 	if path == "" {
 		return syscall.ENOENT
@@ -106,6 +106,7 @@ func (w *walk) currentStep() step { return w.steps[len(w.steps)-1] }
 // stepUp goes up one directory; above the root there is only the root.
 func (w *walk) stepUp() { w.backTo(max(1, len(w.steps)-1)) }
 
+// backTo keeps the first n steps, and closes the others.
 func (w *walk) backTo(n int) {
 	for _, s := range w.steps[n:] {
 		s.close()
@@ -119,6 +120,7 @@ func (w *walk) stat() (status, error) { return w.currentStep().stat() }
 
 func (w *walk) open() (file, error) { return w.currentStep().open() }
 
+// close closes all steps, including the root.
 func (w *walk) close() { w.backTo(0) }
 
 // rootError says that it is the root that fails, not the path.

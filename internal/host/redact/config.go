@@ -26,6 +26,7 @@ var (
 // words are those that may be shown.
 type words map[string]bool
 
+// wordsOf returns the set of words in text, with true, false and null.
 func wordsOf(text []byte) words {
 	all := words{"true": true, "false": true, "null": true}
 	for _, w := range word.FindAll(text, -1) {
@@ -91,6 +92,7 @@ func publicFields(prefix string, object json.RawMessage) json.RawMessage {
 	return object
 }
 
+// maskStrings replaces each non-empty string in a JSON value with asterisks. Keys stay.
 func maskStrings(value json.RawMessage) json.RawMessage {
 	return jsonString.ReplaceAllFunc(value, func(s []byte) []byte {
 		if s[len(s)-1] == ':' || len(s) == len(`""`) {

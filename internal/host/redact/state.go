@@ -99,6 +99,7 @@ func maskEmbedded(blob []byte, public words, intact bool) []byte {
 	return masked
 }
 
+// maskBase64 overwrites each base64 character of text with "A", in place.
 func maskBase64(text []byte) { copy(text, base64Char.ReplaceAllLiteral(text, []byte("A"))) }
 
 // Fields of a ContainerAllocateResponse, and of an entry of its maps.
@@ -123,8 +124,8 @@ func maskResponse(message []byte, public words) {
 	})
 }
 
-// eachField visits the fields that have a length. It overwrites all from a fault on, so that
-// the message stays invalid.
+// eachField calls visit with each length-delimited field of a protobuf message. It overwrites a malformed field and
+// all that follows with 0xff, so that the message stays invalid.
 func eachField(message []byte, visit func(protowire.Number, []byte)) {
 	for len(message) > 0 {
 		number, kind, size := protowire.ConsumeField(message)

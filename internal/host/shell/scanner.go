@@ -24,7 +24,8 @@ var (
 	variable    = regexp.MustCompile(`^\$(?:([A-Za-z_]\w*|[@1-9])|\{([A-Za-z_]\w*|[@1-9])(?::-([\w/.=, -]*))?\})`)
 )
 
-// scanStatement reads up to the next control operator.
+// scanStatement consumes the script up to the next control operator, and returns the expanded words and that
+// operator.
 func (s *scanner) scanStatement() (argv []Word, end string) {
 	s.argv = nil
 	quoted := false
@@ -54,7 +55,7 @@ func (s *scanner) scanStatement() (argv []Word, end string) {
 	return s.argv, end
 }
 
-// scanEscape takes a backslash and the byte after it.
+// scanEscape consumes a backslash and the byte after it, and appends what they stand for to the current word.
 func (s *scanner) scanEscape(quoted bool) {
 	if pair := s.take(2); quoted && !strings.Contains("\"\\$`\n", pair[1:]) {
 		s.appendToWord(pair)
@@ -95,12 +96,14 @@ func (s *scanner) scanUnquoted() (end string) {
 	return ""
 }
 
+// take consumes and returns the next n bytes of the script.
 func (s *scanner) take(n int) (text string) {
 	text, s.rest = s.rest[:n], s.rest[n:]
 	return text
 }
 
-// takeEnclosed takes the opening byte and everything up to the closing one.
+// takeEnclosed consumes the opening byte and everything through closing, and returns the text between them. Without
+// closing, the script is marked unsupported.
 func (s *scanner) takeEnclosed(closing string) (text string) {
 	var closed bool
 	text, s.rest, closed = strings.Cut(s.rest[1:], closing)
@@ -125,7 +128,8 @@ func (s *scanner) inAssignment() bool {
 	return mayAssign && assignment.Match(s.word[:min(len(s.word), 256)])
 }
 
-// expandDollar takes what starts with a dollar sign.
+// expandDollar consumes a $ expansion and appends its value to the current word, split at spaces unless quoted. What
+// it cannot evaluate, such as $(...), becomes Unknown.
 func (s *scanner) expandDollar(quoted bool) {
 	m := variable.FindStringSubmatch(s.rest)
 	if m == nil {

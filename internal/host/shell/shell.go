@@ -56,7 +56,8 @@ func New(env map[string]Word, args []Word, source func(path string) (text string
 	return s
 }
 
-// Var returns the value of a variable.
+// Var returns the value of a variable. It is Unknown after an unsupported construct, and for an unset HOSTNAME, PWD
+// or HOME.
 func (s *Shell) Var(name string) Word {
 	value, set := s.env[name]
 	setByShell := !set && (name == "HOSTNAME" || name == "PWD" || name == "HOME")
@@ -69,14 +70,16 @@ func (s *Shell) Var(name string) Word {
 // Vars returns all variables, whether they are exported or not.
 func (s *Shell) Vars() map[string]Word { return s.env }
 
-// spendBudget counts bytes against the budget. The minimum bounds recursion and empty words.
+// spendBudget charges size bytes, and reports whether the budget holds; if not, the script is marked unsupported. The
+// minimum charge bounds recursion and empty words.
 func (s *Shell) spendBudget(size int) bool {
 	s.budget = max(s.budget-max(size, 64), -1)
 	s.unsupported = s.unsupported || s.budget < 0
 	return s.budget >= 0
 }
 
-// Run evaluates a script, which is in file.
+// Run evaluates a script without executing anything: it sets variables and appends to s.Commands. File is where the
+// script is from.
 func (s *Shell) Run(script, file string) {
 	sc := &scanner{Shell: s, rest: script, file: file}
 	s.spendBudget(len(script) + 4096)
@@ -142,6 +145,8 @@ func setsArguments(operands []Word) bool {
 	return false
 }
 
+// addCommand appends a command to s.Commands. It is conditional after a possible exit; after an unsupported construct
+// it also gets an Unknown argument.
 func (s *Shell) addCommand(argv []Word, conditional bool) {
 	if s.unsupported {
 		argv = append(argv, Word{Text: Unknown, File: argv[0].File})
@@ -149,7 +154,8 @@ func (s *Shell) addCommand(argv []Word, conditional bool) {
 	s.Commands = append(s.Commands, Command{argv, conditional || s.mayEnd || s.unsupported})
 }
 
-// tryAssign evaluates NAME=VALUE, and reports whether the word has that form.
+// tryAssign evaluates NAME=VALUE, and reports whether the word has that form. A conditional assignment sets the
+// variable to Unknown.
 func (s *Shell) tryAssign(w Word, conditional bool) bool {
 	if !assignment.MatchString(w.Text) {
 		s.unsupported = s.unsupported || strings.HasPrefix(w.Text, Unknown)
@@ -168,7 +174,8 @@ func (s *Shell) tryAssign(w Word, conditional bool) bool {
 	return true
 }
 
-// sourceFile evaluates the "." builtin.
+// sourceFile evaluates the "." builtin. Anything but one absolute path of a readable file marks the script
+// unsupported.
 func (s *Shell) sourceFile(args []Word, chained bool) {
 	text, ok := "", false
 	if len(args) == 1 && strings.HasPrefix(args[0].Text, "/") {

@@ -129,8 +129,8 @@ func Guess(b []byte) Kind {
 	return guessText(b[:min(len(b), 4096)])
 }
 
-// guessText judges by the start alone. A NUL or an invalid character later in
-// the file is left to the decoder, which reports its offset.
+// guessText tells JSON, YAML, markup, other text and binary data apart by the start of a file. A NUL or an invalid
+// character later in the file is left to the decoder, which reports its offset.
 func guessText(b []byte) Kind {
 	text := bytes.TrimLeft(b, " \t\r\n")
 	if len(text) == 0 {
@@ -151,6 +151,8 @@ func guessText(b []byte) Kind {
 	return Text
 }
 
+// isText reports whether b is UTF-8 without control characters other than white space and escape. Its last character
+// may be cut off.
 func isText(b []byte) bool {
 	for i := 0; i < len(b); {
 		r, n := utf8.DecodeRune(b[i:])
@@ -165,6 +167,7 @@ func isText(b []byte) bool {
 	return true
 }
 
+// guessMarkup returns HTML, XML or Text for text that starts with "<".
 func guessMarkup(text []byte) Kind {
 	head := bytes.ToLower(text[:min(len(text), 512)])
 	switch {
@@ -195,6 +198,7 @@ func looksLikeYAML(text []byte) bool {
 	return false
 }
 
+// isKey reports whether b looks like a YAML key: not empty, and only letters, digits, double quotes and _-./ in it.
 func isKey(b []byte) bool {
 	for _, c := range b {
 		switch {

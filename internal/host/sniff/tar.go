@@ -7,10 +7,9 @@ import (
 
 const tarBlock = 512
 
-// A tar archive is a chain of blocks:
-//
-//	header  name [0:100)  size in octal [124:136)  checksum [148:156)  "ustar" [257:262)
-//	data    size rounded up to whole blocks
+// isTar reports whether b starts with a tar header, by its magic or its checksum. A header has the name at [0:100),
+// the size in octal at [124:136), the checksum at [148:156) and "ustar" at [257:262). The data follows in whole
+// blocks.
 func isTar(b []byte) bool {
 	return len(b) > 262 && b[0] != 0 && (string(b[257:262]) == "ustar" || hasTarChecksum(b))
 }

@@ -34,6 +34,7 @@ func (r *reader) assignUncoreCaches(cores []machine.Core) {
 	}
 }
 
+// readCaches reads all caches of a CPU from its cache/index* directories. One unreadable cache fails the whole.
 func (r *reader) readCaches(cpu int) ([]cache, error) {
 	dir := fmt.Sprintf("%s/cpu%d/cache", cpuDir, cpu)
 	in := r.openAttributes(dir)

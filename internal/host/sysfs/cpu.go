@@ -51,6 +51,7 @@ type coreList struct {
 	ids []coreID
 }
 
+// add appends cpu to the threads of core id. A new core is created with its package as socket and uncore cache.
 func (l *coreList) add(id coreID, cpu int) {
 	i := slices.Index(l.ids, id)
 	if i < 0 {
@@ -61,6 +62,7 @@ func (l *coreList) add(id coreID, cpu int) {
 	l.all[i].Threads = append(l.all[i].Threads, cpu)
 }
 
+// readCoreID reads the core and package ids below a CPU's directory, and on s390 also book and drawer.
 func (r *reader) readCoreID(cpu string) (id coreID, err error) {
 	topology := r.openAttributes(cpu + "/topology")
 	defer topology.close()
@@ -88,6 +90,8 @@ type online struct {
 	bad    bool // the list is unreadable or empty: no CPU counts as online
 }
 
+// readOnline reads the list of online CPUs. Without the file all are online; if it is empty or unreadable none is,
+// and a note says so.
 func (r *reader) readOnline() online {
 	blob, err := readFile(r.sys, cpuDir+"/online", attributeLimit)
 	switch {
@@ -143,6 +147,7 @@ func (o online) has(cpu int) bool {
 	return false
 }
 
+// offlineCPUs returns the CPUs that have a directory in /sys but are not online, sorted.
 func (r *reader) offlineCPUs() (cpus []int, err error) {
 	names, err := r.listDir(cpuDir, maxCPUs, matchNumbered("cpu"))
 	for _, name := range names {

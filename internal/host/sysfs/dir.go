@@ -26,6 +26,7 @@ type Dir struct {
 // and may then see more than Read did.
 func (d *Dir) Denied() bool { return *d.denied }
 
+// recordDenial returns err unchanged. If it is a permission error, Denied reports true from then on.
 func (d *Dir) recordDenial(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		*d.denied = true
@@ -50,6 +51,7 @@ func OpenDirIn(root, path string) (*Dir, error) {
 	return newDir(outer.OpenRoot(path))
 }
 
+// newDir wraps the results of an OpenRoot call. An error is returned without its path.
 func newDir(r *os.Root, err error) (*Dir, error) {
 	if err != nil {
 		return nil, withoutPath(err)

@@ -27,7 +27,8 @@ func memTotal(meminfo []byte) (uint64, error) {
 	return kib * 1024, nil
 }
 
-// nodeMemory returns 0 for a node that has no meminfo.
+// nodeMemory returns the MemTotal of a NUMA node in bytes. If its meminfo is unreadable, it adds a note and returns
+// 0.
 func (r *reader) nodeMemory(dir string) (uint64, error) {
 	blob, err := readFile(r.sys, dir+"/meminfo", attributeLimit)
 	if err != nil {
@@ -71,7 +72,7 @@ func (r *reader) readHugepages(dir string) ([]machine.Hugepages, error) {
 	return all, nil
 }
 
-// readDistances returns nil for a node whose distance file cannot be read.
+// readDistances returns a NUMA node's distances to all nodes; nil if its distance file cannot be read.
 func (r *reader) readDistances(dir string) ([]int, error) {
 	node := r.openAttributes(dir)
 	defer node.close()

@@ -18,6 +18,8 @@ type attributeDir struct {
 	err  error // why it cannot be entered
 }
 
+// openAttributes opens a directory below /sys to read its files. If that fails, each read returns the error. The
+// caller closes the result.
 func (r *reader) openAttributes(path string) attributeDir {
 	d, ok := r.sys.(*Dir)
 	if !ok {
@@ -41,8 +43,8 @@ func (r *reader) openAttributes(path string) attributeDir {
 	return attributeDir{path: path, fsys: &Dir{inner, d.denied}}
 }
 
-// cpuDirShortcut finds the directory of a CPU from one that is open already: the path
-// from the top, and by the kernel's link from a node to its CPU, has a dozen steps.
+// cpuDirShortcut splits a path within a CPU's directory into the cached devices/system/cpu and the rest; ok is false
+// for other paths. It saves the dozen steps from the top, through the kernel's link from a node to its CPU.
 func (r *reader) cpuDirShortcut(d *Dir, path string) (base *os.Root, rest string, ok bool) {
 	rest, ok = strings.CutPrefix(path, cpuDir+"/")
 	if ok {
@@ -90,6 +92,7 @@ func (r *reader) isLinkFree(d *Dir, path string) bool {
 	return is
 }
 
+// close closes the directories that cachedRoot keeps open.
 func (r *reader) close() {
 	for _, root := range r.openRoots {
 		if root != nil {
@@ -98,6 +101,7 @@ func (r *reader) close() {
 	}
 }
 
+// close closes the directory if openAttributes opened a handle for it.
 func (p attributeDir) close() {
 	if d, ok := p.fsys.(*Dir); ok {
 		d.Close()
@@ -171,7 +175,7 @@ func countLeadingDigits(text string) int {
 	return n
 }
 
-// clipForMessage shortens what a message quotes.
+// clipForMessage cuts text to 64 bytes and an ellipsis, for quoting in a message.
 func clipForMessage(text string) string {
 	const most = 64
 	if len(text) <= most {

@@ -46,6 +46,7 @@ type reader struct {
 	linkFree  map[string]bool     // whether a path has no link in it
 }
 
+// newReader reads /proc/cpuinfo and /proc/meminfo, which must both be there, and returns a reader of sys.
 func newReader(sys, proc fs.FS) (r *reader, err error) {
 	r = &reader{sys: sys, openRoots: map[string]*os.Root{}, linkFree: map[string]bool{}}
 	r.cpuinfo, err = readFile(proc, "cpuinfo", listLimit)
@@ -89,7 +90,8 @@ func Read(sys, proc fs.FS) (Reading, error) {
 	return got, nil
 }
 
-// addMachineFacts adds all but the topology.
+// addMachineFacts fills in all of got but the topology: memory capacity, sockets, offline CPUs, cgroup version, SMT,
+// and the notes.
 func (r *reader) addMachineFacts(got *Reading) (err error) {
 	got.Machine.MemoryCapacity = r.capacity
 	got.Machine.Sockets, err = r.countSockets(r.cpuinfo)
@@ -115,7 +117,7 @@ func (r *reader) addMachineFacts(got *Reading) (err error) {
 	return nil
 }
 
-// addNote records something that was skipped.
+// addNote records a sentence about something that was skipped. Notes beyond the first 100 are dropped.
 func (r *reader) addNote(format string, args ...any) {
 	const most = 100
 	if len(r.notes) < most {

@@ -76,10 +76,11 @@ type survey struct {
 	garbled bool
 }
 
-// hasRealContent tells content from what tar makes of a kernel's file: nothing, or padding with NULs.
+// hasRealContent reports whether blob is not empty and has no NUL. Of a kernel's file, tar copies nothing, or pads it
+// with NULs.
 func hasRealContent(blob []byte) bool { return len(blob) > 0 && !slices.Contains(blob, 0) }
 
-// keepFirstError keeps the first reason why something is unknown.
+// keepFirstError sets *reason to err, unless it is set already.
 func keepFirstError(reason *error, err error) { *reason = cmp.Or(*reason, err) }
 
 // readIDList reads a list such as 0-3,8; nil if it cannot.
@@ -116,7 +117,8 @@ func (s *survey) numberedEntries(dir, prefix string) (ids []int) {
 
 var processorLine = regexp.MustCompile(`(?m)^processor\s*:? (\d+)`)
 
-// onlineCPUs reads the online CPUs from /sys, or else from /proc/cpuinfo.
+// onlineCPUs returns the online CPUs from /sys, or else from /proc/cpuinfo, and sets s.online. It sets s.garbled if
+// the list in /sys was copied but is invalid.
 func (s *survey) onlineCPUs() ([]int, error) {
 	blob, err := readFile(s.sys, cpuDir+"/online", attributeLimit)
 	list := strings.TrimSpace(string(blob))
@@ -140,8 +142,9 @@ func (s *survey) onlineCPUs() ([]int, error) {
 func nodePath(id int) string { return fmt.Sprintf("%s/node%d", nodeDir, id) }
 func cpuPath(id int) string  { return fmt.Sprintf("%s/cpu%d", cpuDir, id) }
 
-// cpusByNode returns the online CPUs of each NUMA node. The kernel says that three times: by
-// links from nodes to CPUs, in cpulist, and by links from CPUs to nodes.
+// cpusByNode returns the online CPUs of each NUMA node. The kernel says that three times: by links from nodes to
+// CPUs, in cpulist, and by links from CPUs to nodes. A CPU without a node is grouped by its package, and makes cores
+// and memory unknown.
 func (s *survey) cpusByNode(cpus []int) map[int][]int {
 	members, nodeOf := map[int][]int{}, map[int]int{}
 	for _, id := range append(s.numberedEntries(nodeDir, "node"), s.readIDList(nodeDir+"/online")...) {
@@ -216,7 +219,8 @@ func (s *survey) surveyNode(id int, cpus []int) machine.Node {
 	return n
 }
 
-// checkNodes looks for a missing NUMA node that no CPU refers to.
+// checkNodes marks memory as unknown if the copy lacks a NUMA node, as the online list, the distances or the total
+// memory show.
 func (s *survey) checkNodes() {
 	count, memory := len(s.readIDList(nodeDir+"/online")), uint64(0)
 	for _, n := range s.Machine.Nodes {
@@ -231,7 +235,8 @@ func (s *survey) checkNodes() {
 
 var defaultPageLine = regexp.MustCompile(`Hugepagesize:\s*(\d+) kB`)
 
-// checkHugepages looks for page sizes that the copy lacks: the kernel lists every size for every node that has memory.
+// checkHugepages marks memory as unknown if a node lacks a page size that appears elsewhere: the kernel lists every
+// size for every node that has memory. It also sets s.Unknown.PageSizes.
 func (s *survey) checkHugepages() {
 	all, _ := s.readHugepages("kernel/mm/hugepages")
 	s.Unknown.PageSizes = all == nil
@@ -253,7 +258,8 @@ func (s *survey) checkHugepages() {
 	}
 }
 
-// checkCaches looks for a copy with the caches of only some cores. Many virtual machines describe none at all.
+// checkCaches marks the cores as unknown if the copy has the shared cache of only some of them. Many virtual machines
+// describe none at all.
 func (s *survey) checkCaches() {
 	described, cores := 0, 0
 	for _, n := range s.Machine.Nodes {

@@ -15,7 +15,8 @@ const (
 	cpuDir  = "devices/system/cpu"
 )
 
-// readTopology returns the nodes and how many CPUs the kubelet counts.
+// readTopology returns the NUMA nodes and how many CPUs the kubelet counts. If the kernel lists no node, packages
+// stand in and noNUMA is set.
 func (r *reader) readTopology() (nodes []machine.Node, cpus int, noNUMA bool, err error) {
 	names, err := r.listDir(nodeDir, maxNodes, matchNumbered("node"))
 	if err != nil {
@@ -51,6 +52,7 @@ func (r *reader) listDir(dir string, limit int, keep func(string) bool) ([]strin
 	return names, nil
 }
 
+// readNode reads the cores, caches, memory, hugepages and distances of the NUMA node with a name such as "node0".
 func (r *reader) readNode(name string) (n machine.Node, err error) {
 	dir := nodeDir + "/" + name
 	n.ID, err = leadingNumber(name, "node")

@@ -140,7 +140,8 @@ func (l *loader) appendExpandedWord(c *Command, word string) *Error {
 	return nil
 }
 
-// lookupVariable returns the value of a variable that c uses, and records in c if it is unset.
+// lookupVariable returns the value of a variable that c uses, and records in c if it is unset. It fails if the value
+// is uncertain, or the command grows too long.
 func (l *loader) lookupVariable(c *Command, name string) (Word, *Error) {
 	if err := l.Uncertain[name]; err != nil {
 		return Word{}, err

@@ -6,8 +6,8 @@ import "strings"
 // read them. os-release(5) has the same grammar.
 func ParseEnvFile(text string) (map[string]string, error) { return parseEnvFile(text, false) }
 
-// parseEnvFile with continueComments reads as systemd did before 254, where a
-// backslash at the end of a comment made the next line a part of it.
+// parseEnvFile returns the variables of an EnvironmentFile. With continueComments it reads as systemd did before 254,
+// where a backslash at the end of a comment made the next line a part of it.
 func parseEnvFile(text string, continueComments bool) (map[string]string, error) {
 	if strings.Contains(text, "\x00") {
 		return nil, errNotText
@@ -42,10 +42,13 @@ func parseEnvFile(text string, continueComments bool) (map[string]string, error)
 	}
 }
 
+// isComment reports whether line starts with "#" or ";".
 func isComment(line string) bool { return line != "" && (line[0] == '#' || line[0] == ';') }
 
 func isNewline(c byte) bool { return c == '\n' || c == '\r' }
 
+// skipComment returns text from the end of its first line on. If continued is set, a backslash before the line break
+// extends the comment.
 func skipComment(text string, continued bool) string {
 	for i := 0; i < len(text); i++ {
 		if isNewline(text[i]) {
@@ -78,6 +81,8 @@ func cutValue(text string) (value, rest string) {
 	}
 }
 
+// cutDoubleQuoted unescapes text up to the closing double quote, and returns what follows as rest. The opening quote
+// is already removed.
 func cutDoubleQuoted(text string) (value, rest string) {
 	var out []byte
 	for i := 0; i < len(text); i++ {
@@ -98,6 +103,8 @@ func cutDoubleQuoted(text string) (value, rest string) {
 	return string(out), ""
 }
 
+// cutBare unescapes an unquoted value up to the end of its line, without trailing space. A backslash continues the
+// line.
 func cutBare(text string) (value, rest string) {
 	var out []byte
 	keep := 0 // trailing space is dropped, unless a backslash follows or quotes it

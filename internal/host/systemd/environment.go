@@ -13,7 +13,8 @@ type EnvFile struct {
 	Optional bool   // it has the prefix "-"
 }
 
-// loadEnvironment works out the variables. Files win over Environment=, whatever the order.
+// loadEnvironment fills l.Env and l.Uncertain from Environment=, EnvironmentFile= and UnsetEnvironment=. Files win
+// over Environment=, whatever the order.
 func (l *loader) loadEnvironment() {
 	l.Env, l.Uncertain = map[string]Word{}, map[string]*Error{}
 	for _, s := range l.settings["Environment"] {
@@ -64,6 +65,7 @@ func (l *loader) applyEnvironment(s setting) {
 	}
 }
 
+// setVariable sets a variable, which is then no longer uncertain.
 func (l *loader) setVariable(name string, value Word) {
 	l.Env[name] = value
 	delete(l.Uncertain, name)
@@ -71,6 +73,8 @@ func (l *loader) setVariable(name string, value Word) {
 
 var errContinuedComment = errors.New("a comment ends with a backslash, which hides the next line from systemd before version 254")
 
+// readEnvFiles sets the variables from all files that one EnvironmentFile= setting matches, or adds it to l.Absent. A
+// variable that systemd before 254 reads differently is marked uncertain.
 func (l *loader) readEnvFiles(s setting) {
 	pattern, err := l.specifiers.expand(s.value)
 	if err != nil {
@@ -102,7 +106,8 @@ func (l *loader) readEnvFiles(s setting) {
 	}
 }
 
-// expandGlob returns the paths that may match, in order. They need not exist.
+// expandGlob expands the wildcards of pattern, in order. Components without wildcards are not looked up, so the paths
+// need not exist.
 func (l *loader) expandGlob(pattern string) (paths []string) {
 	const wildcards = "*?["
 	if !strings.ContainsAny(pattern, wildcards) || !l.countFile(pattern, 0) {

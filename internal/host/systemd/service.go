@@ -209,6 +209,7 @@ func (l *loader) applyFile(file, text string) {
 	}
 }
 
+// addError records err, unless it is nil.
 func (l *loader) addError(err *Error) {
 	if err != nil {
 		l.Errors = append(l.Errors, err)
@@ -228,6 +229,7 @@ func (l *loader) countFile(file string, size int) bool {
 	return !l.overLimits()
 }
 
+// overLimits reports whether the service has used more than maxFiles files or maxBytes bytes.
 func (l *loader) overLimits() bool { return l.opened > maxFiles || l.size > maxBytes }
 
 // readFile returns a file's text. A file that cannot be read counts as empty, and the error is recorded.
@@ -249,6 +251,7 @@ func (l *loader) readFile(file string) (text string, exists bool) {
 	return "", true
 }
 
+// listDir returns the names in dir, and counts it against the limits. It records any error but that dir is missing.
 func (l *loader) listDir(dir string) []string {
 	if !l.countFile(dir, 0) {
 		return nil

@@ -28,11 +28,12 @@ type setting struct {
 	line             int
 }
 
+// wrapError returns err with the file and line of the setting.
 func (s setting) wrapError(err error) *Error { return &Error{s.file, s.line, err} }
 
 var newlines = strings.NewReplacer("\r\n", "\n", "\n\r", "\n", "\r", "\n")
 
-// parseUnit returns the settings of a unit file or drop-in, up to the first error.
+// parseUnit returns the [Service] settings of a unit file or drop-in, up to the first error.
 func parseUnit(file, text string) (settings []setting, _ *Error) {
 	var joined []byte
 	section, number, first := "", 0, 0
@@ -72,6 +73,7 @@ func parseUnit(file, text string) (settings []setting, _ *Error) {
 // specifiers are the values of %n and its like. Those that are absent or empty are unknown.
 type specifiers map[byte]string
 
+// newSpecifiers returns the values of %n, %H and the other specifiers for a system service that runs as root.
 func newSpecifiers(unit, hostname string) specifiers {
 	name := strings.TrimSuffix(unit, ".service")
 	prefix, instance, _ := strings.Cut(name, "@")
@@ -84,6 +86,8 @@ func newSpecifiers(unit, hostname string) specifiers {
 	}
 }
 
+// expand replaces the specifiers in text, such as %n. It fails for one whose value is unknown, or if the result is
+// too long.
 func (s specifiers) expand(text string) (string, error) {
 	var out []byte
 	for i := 0; i < len(text); i++ {

@@ -81,7 +81,8 @@ func decodeEscape(text string) (value string, size int) {
 	return string([]byte{byte(r)}), size
 }
 
-// isName reports whether a variable may have this name.
+// isName reports whether name is valid for an environment variable: letters, digits and underscores, and no digit
+// first.
 func isName(name string) bool {
 	for i := range len(name) {
 		c := name[i]
@@ -100,4 +101,5 @@ func isAlphanumeric(c byte) bool {
 
 var errNotText = errors.New("it is not UTF-8 text")
 
+// isText reports whether s is valid UTF-8 without NUL.
 func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }

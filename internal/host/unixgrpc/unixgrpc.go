@@ -28,7 +28,8 @@ var codes = []string{"OK", "Canceled", "Unknown", "InvalidArgument", "DeadlineEx
 	"PermissionDenied", "ResourceExhausted", "FailedPrecondition", "Aborted", "OutOfRange", "Unimplemented", "Internal",
 	"Unavailable", "DataLoss", "Unauthenticated"}
 
-// Call calls a unary or server-streaming method.
+// Call calls a unary or server-streaming gRPC method at a Unix socket, and passes each message of the response to
+// receive.
 func Call(ctx context.Context, socket, method string, metadata map[string]string, request []byte, receive func(message []byte) error) error {
 	// The connection is closed here, as a transport keeps one that a failed call has left busy.
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", socket)
@@ -92,7 +93,8 @@ func ForEachMessage(body io.Reader, receive func(message []byte) error) error {
 	}
 }
 
-// statusError is the result of a call. A response without messages has it in its headers.
+// statusError returns the gRPC status of a response as an error; nil for OK. A response without messages has it in
+// its headers.
 func statusError(resp *http.Response) error {
 	field := func(name string) string { return cmp.Or(resp.Trailer.Get(name), resp.Header.Get(name)) }
 	code, err := strconv.Atoi(field("Grpc-Status"))
@@ -109,8 +111,8 @@ func statusError(resp *http.Response) error {
 	return fmt.Errorf("status %s: %.200q", codes[code], text)
 }
 
-// ForEachField calls do with the fields of a message: those with a length as bytes, and
-// numbers as such.
+// ForEachField calls do with each field of a protobuf message: a length-delimited one in value, a varint in n. It
+// stops at the first error.
 func ForEachField(message []byte, do func(number protowire.Number, value []byte, n uint64) error) error {
 	for len(message) > 0 {
 		number, kind, size := protowire.ConsumeTag(message)

@@ -21,6 +21,7 @@ const MaxWindow = 64 << 20
 var errWindow = fmt.Errorf("decompressing it needs more than the limit of %d MiB: "+
 	"decompress it into a pipe, and name - in its place", MaxWindow>>20)
 
+// decompress returns a reader of the decompressed content of in, or in itself if kind is no compression format.
 func decompress(in *bufio.Reader, kind sniff.Kind) (plain io.Reader, err error) {
 	switch kind {
 	case sniff.Gzip:
@@ -46,6 +47,8 @@ type decompressor struct {
 	err error
 }
 
+// Read returns decompressed bytes. It translates errors with commonError, and repeats the first one on every later
+// call.
 func (d *decompressor) Read(p []byte) (n int, err error) {
 	if d.err == nil {
 		n, err = d.src.Read(p)
@@ -54,7 +57,8 @@ func (d *decompressor) Read(p []byte) (n int, err error) {
 	return n, d.err
 }
 
-// commonError gives one cause the same error in all formats.
+// commonError translates the errors of the decompressors into this package's, so that one cause has the same error in
+// all formats.
 func commonError(err error) error {
 	switch err {
 	case xz.ErrBuf:
@@ -82,6 +86,7 @@ type gzipReader struct {
 
 func newGzipReader(in *bufio.Reader) *gzipReader { return &gzipReader{in: in, err: io.EOF} }
 
+// Read decompresses the current gzip stream. At its end it skips zero padding, and goes on with the next stream.
 func (g *gzipReader) Read(p []byte) (n int, err error) {
 	for g.err == io.EOF {
 		next, err := g.in.Peek(1)

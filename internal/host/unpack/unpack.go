@@ -89,6 +89,8 @@ type tarReader struct {
 // Members that GNU tar writes with -g and -V.
 const typeDumpDir, typeVolume = 'D', 'V'
 
+// Next advances to the next member, skipping volume labels and global headers. It accepts insecure paths, and reports
+// a GNU dump directory as a directory.
 func (t *tarReader) Next() (*tar.Header, error) {
 	for {
 		h, err := t.Reader.Next()
@@ -105,6 +107,8 @@ func (t *tarReader) Next() (*tar.Header, error) {
 	}
 }
 
+// NextArchive skips zero padding and starts the next tar archive. It returns io.EOF at the end of the input, and
+// ErrTrailing for other data.
 func (t *tarReader) NextArchive() error {
 	for {
 		block, err := t.in.Peek(512)
@@ -125,6 +129,7 @@ func (t *tarReader) NextArchive() error {
 // at the end of an archive, but nothing else shows that one was cut between two files.
 type noEOFReader struct{ io.Reader }
 
+// Read reads from the wrapped reader, but turns io.EOF into io.ErrUnexpectedEOF.
 func (u noEOFReader) Read(p []byte) (int, error) {
 	n, err := u.Reader.Read(p)
 	if err == io.EOF {

@@ -31,7 +31,7 @@ type zipReader struct {
 	content io.ReadCloser // of current; opened by the first Read
 }
 
-// bufferZip reads a zip archive from a stream, which cannot seek to the index.
+// bufferZip reads a zip archive of up to maxPipedZip bytes into memory, because a stream cannot seek to the index.
 func bufferZip(src io.Reader) (Reader, error) {
 	blob, err := io.ReadAll(io.LimitReader(src, maxPipedZip+1))
 	if err != nil {
@@ -43,6 +43,8 @@ func bufferZip(src io.Reader) (Reader, error) {
 	return newZipReader(bytes.NewReader(blob), int64(len(blob)))
 }
 
+// newZipReader reads the index of a zip archive, and sorts its members by name. It refuses encryption, overlapping
+// members and a huge index.
 func newZipReader(src io.ReaderAt, size int64) (Reader, error) {
 	index := &indexReader{ReaderAt: src}
 	z, err := zip.NewReader(index, size)
@@ -78,6 +80,8 @@ type indexReader struct {
 	done bool
 }
 
+// ReadAt reads from the archive. Until r.done is set, it estimates the memory for the index, and fails beyond
+// MaxZipIndex.
 func (r *indexReader) ReadAt(p []byte, offset int64) (int, error) {
 	n, err := r.ReaderAt.ReadAt(p, offset)
 	if !r.done {
@@ -89,6 +93,8 @@ func (r *indexReader) ReadAt(p []byte, offset int64) (int, error) {
 	return n, err
 }
 
+// Next closes the current member, and returns the next one as a tar header; io.EOF after the last. A member that was
+// read to its end has its checksum verified.
 func (z *zipReader) Next() (*tar.Header, error) {
 	if z.content != nil {
 		// The checksum is verified by the read that meets the end.
@@ -122,6 +128,7 @@ func (z *zipReader) Next() (*tar.Header, error) {
 	return h, nil
 }
 
+// Read reads the content of the current member, which the first call opens.
 func (z *zipReader) Read(p []byte) (n int, err error) {
 	if z.content == nil {
 		z.content, err = z.current.Open()
@@ -133,4 +140,5 @@ func (z *zipReader) Read(p []byte) (n int, err error) {
 	return n, commonError(err)
 }
 
+// NextArchive always returns io.EOF: nothing follows a zip archive.
 func (z *zipReader) NextArchive() error { return io.EOF }
