@@ -146,9 +146,11 @@ func (d *Dir) Replace(files []File) error {
 		if errors.Is(err, filestore.ErrUncertain) {
 			written = files[:i+1]
 		}
-		err = errors.Join(explainError(f.Path, err), d.rollBack(written))
-		d.writeLog(before)
-		return err
+		rollbackErr := d.rollBack(written)
+		if rollbackErr == nil { // otherwise PlanUndo needs the entry
+			_ = d.writeLog(before) // an entry for unchanged files does no harm
+		}
+		return errors.Join(explainError(f.Path, err), rollbackErr)
 	}
 	for _, f := range files {
 		now, err := d.readFile(f.Path)
@@ -265,9 +267,10 @@ func (d *Dir) PlanUndo(only string) ([]File, error) {
 				return nil, err
 			}
 			f.Old, err = d.readFile(f.Path)
-			if errors.Is(err, filestore.ErrKeyNotFound) && c.Was != "" {
+			switch missing := errors.Is(err, filestore.ErrKeyNotFound); {
+			case missing && c.Was != "":
 				return nil, fmt.Errorf("%q was deleted after ckpt fix wrote it: nothing was undone", f.Path)
-			} else if err != nil && c.Was != "" {
+			case err != nil && !missing:
 				return nil, err
 			}
 			switch contentHash(f.Old) {
