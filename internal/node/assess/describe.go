@@ -147,21 +147,24 @@ func (s *Scenario) lossClause(file string, pods []startup.Holder) string {
 	return cmp.Or(s.podsPhrase(pods), holderKinds[kubelet.KindOfName(file)]) + " " + problem.Loss(file)
 }
 
-// costsOf says what a change takes from running pods, and why where that is not plain.
+// costsOf says what a change takes from pods, and why where that is not plain.
 func (s *Scenario) costsOf(c *remedy.Change) (costs []string) {
 	if c.Unread || len(c.Loses) == 0 {
 		return []string{s.lossClause(c.File, nil)}
 	}
-	because := map[string][]startup.Holder{}
+	byCost := map[string][]startup.Holder{}
 	for _, h := range c.Loses {
-		because[h.Why] = append(because[h.Why], h)
-	}
-	for _, why := range sortedKeys(because) {
-		text := words.And(s.podNames(because[why])...) + " " + problem.Loss(c.File)
-		if why != "" {
-			text += ": " + why
+		cost := problem.Loss(c.File)
+		if slices.Contains(c.Waiting, h.Pod) {
+			cost = problem.WaitingLoss
 		}
-		costs = append(costs, text)
+		if h.Why != "" {
+			cost += ": " + h.Why
+		}
+		byCost[cost] = append(byCost[cost], h)
+	}
+	for _, cost := range sortedKeys(byCost) {
+		costs = append(costs, words.And(s.podNames(byCost[cost])...)+" "+cost)
 	}
 	return costs
 }

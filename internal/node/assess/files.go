@@ -12,6 +12,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
+// harmToWaitingPods is what a kubelet does if a file lacks containers that have not started.
+var harmToWaitingPods = map[string]string{
+	startup.CPUManagerState:    "start waiting containers without their exclusive CPUs",
+	startup.MemoryManagerState: "reject pods that are still starting",
+}
+
 // describeUnlisted words what becomes of pods that a file does not list.
 func (s *Scenario) describeUnlisted(p problem.Problem) Problem {
 	if p.Cause == problem.Accepted {
@@ -26,6 +32,13 @@ func (s *Scenario) describeUnlisted(p problem.Problem) Problem {
 		d.headline, have = "may hand out memory that is in use", "guaranteed memory"
 	case startup.DRAManagerState:
 		d.headline, have = "may give devices of pods to others", "resource claims"
+	}
+	switch harm := harmToWaitingPods[p.File]; {
+	case len(p.Waiting) == 0:
+	case len(p.Waiting) == len(p.Pods):
+		d.headline = "may " + harm
+	default:
+		d.headline += " and " + harm
 	}
 	if s.Node.Kubelet.Running && p.Code == finding.FileMissing.Code && p.File != startup.DRAManagerState {
 		d.note = "nothing is lost yet: the running kubelet writes the file again when a pod with " + have + " starts"

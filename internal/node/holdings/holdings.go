@@ -108,6 +108,9 @@ func (o *Observed) hadTimeToReconcile(event time.Time) bool {
 // isSettled reports whether all containers should agree with the state files by now.
 func (o *Observed) isSettled() bool { return o.hadTimeToReconcile(o.Changed) }
 
+// MayBeChanging reports whether a running kubelet may be in the middle of admitting or removing a pod.
+func (o *Observed) MayBeChanging() bool { return o.KubeletRuns && !o.isSettled() }
+
 func (o *Observed) isJustStarting(created time.Time) bool {
 	return o.KubeletRuns && !created.IsZero() && o.At.Sub(created) < cgroupSetupTime
 }

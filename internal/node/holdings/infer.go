@@ -91,7 +91,7 @@ func (s Setup) infer(o *Observed) *Inferred {
 		// A pod that is deleted by force loses its entries before its containers end.
 		_, kept := admitted[pod]
 		deleted := s.Allocated != nil && !kept
-		return o.KubeletRuns && !o.isSettled() && (o.isJustStarting(ctr.Created) || deleted)
+		return o.MayBeChanging() && (o.isJustStarting(ctr.Created) || deleted)
 	})
 	c.addEnded(pods, admitted)
 	if s.HugePages {

@@ -115,6 +115,15 @@ func (c *Inferred) certainlyShared() (cpus cpuset.CPUSet) {
 	return cpus
 }
 
+// Stranded returns the CPUs that are not in the shared pool, although no known container has them.
+func (c *Inferred) Stranded() cpuset.CPUSet {
+	shared := c.certainlyShared()
+	if shared.IsEmpty() {
+		return shared
+	}
+	return c.pool.Difference(shared).Difference(c.Reserved)
+}
+
 // addEnded gives containers that have ended the CPUs that they had, and their memory if they
 // will run again. Without an entry a kubelet would take others for them, and stop the pod if
 // there are none.

@@ -18,6 +18,9 @@ var lossByKind = map[kubelet.Kind]string{
 	kubelet.Allocated: "may be resized again",
 }
 
+// WaitingLoss is what happens to a pod that lacks an entry for a container that does not run.
+const WaitingLoss = "may be stopped or rejected, or start without assignments"
+
 // Loss says what happens to pods that lose their entries in a state file.
 func Loss(file string) string { return lossByKind[kubelet.KindOfName(file)] }
 

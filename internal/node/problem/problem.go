@@ -39,6 +39,8 @@ type Problem struct {
 	Better string
 	// Pods hold what the problem is about; of CPUs, those of CPUs alone.
 	Pods []startup.Holder
+	// Waiting are the UIDs among Pods that lack only entries for containers that have not started.
+	Waiting []string
 	// Memory is what differs by NUMA node and type.
 	Memory []startup.MemoryChange
 	Gate   config.GateStatus

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -18,9 +19,18 @@ func (f *finder) unlistedProblems() (all []Problem) {
 	if f.input.Only != "" {
 		return nil
 	}
+	waiting := f.waitingPods()
 	add := func(row finding.Row, file string, pods []startup.Holder) {
-		if len(pods) > 0 {
-			all = append(all, Problem{Code: row.Code, Path: file, File: file, Pods: pods})
+		p := Problem{Code: row.Code, Path: file, File: file, Pods: pods}
+		content := f.contentOrEmpty(file)
+		for _, pod := range waiting {
+			if pod.Lacks(content) != "" && !hasPod(pods, pod.UID) {
+				p.Pods = append(p.Pods, startup.Holder{Pod: pod.UID})
+				p.Waiting = append(p.Waiting, pod.UID)
+			}
+		}
+		if len(p.Pods) > 0 {
+			all = append(all, p)
 		}
 	}
 	for _, file := range sortedKeys(f.input.Accepted) {
@@ -55,6 +65,29 @@ func (f *finder) unlistedProblems() (all []Problem) {
 	return all
 }
 
+// waitingPods returns the pods that this kubelet hurts if a container that has not started lacks
+// an entry. Other releases admit it as a new one, which package admission simulates.
+func (f *finder) waitingPods() []admission.WaitingPod {
+	c := f.input.Settings()
+	if (!c.StaticCPU() && !c.StaticMemory()) || !admission.ReadsUnstartedAsZero(f.input) {
+		return nil
+	}
+	return admission.WaitingPods(f.input)
+}
+
+// contentOrEmpty returns what a file says. A missing CPU or memory file has no entries.
+func (f *finder) contentOrEmpty(file string) any {
+	switch content := f.input.IntactContent(file); {
+	case content != nil:
+		return content
+	case file == startup.CPUManagerState:
+		return new(kubelet.CPUState)
+	case file == startup.MemoryManagerState:
+		return new(kubelet.MemoryState)
+	}
+	return nil
+}
+
 func (f *finder) isMissing(file string) bool {
 	_, there := f.input.Files[file]
 	return !there && !f.input.Directories[file] && f.input.Gaps.File(file) == nil
@@ -68,7 +101,7 @@ func (f *finder) podsMissingCPUs(st *kubelet.CPUState) (pods []startup.Holder) {
 	maps.DeleteFunc(unlisted.Pods, func(pod string, _ int) bool { return slices.Contains(unlisted.PodLevelOnly, pod) })
 	if (len(unlisted.Pods) > 0 || f.input.Running.OverridesFiles()) && f.input.InferAssignments() != nil {
 		pods = f.runningPodsWith(func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(st, c) })
-		// Containers that have not started yet have nothing to lose.
+		// Containers that have not started yet are left to waitingPods.
 		maps.DeleteFunc(unlisted.Pods, func(pod string, _ int) bool {
 			return !slices.ContainsFunc(f.input.InferAssignments().Ambiguities, func(d holdings.Ambiguity) bool {
 				return d.Pod == pod && d.Concerns(startup.CPUManagerState)
@@ -87,8 +120,7 @@ func (f *finder) podsMissingCPUs(st *kubelet.CPUState) (pods []startup.Holder) {
 }
 
 // podsLosingState returns the pods that had an assignment in a missing file. It goes by their
-// containers, or else by the other files, which also name pods that do not run yet and have
-// nothing to lose.
+// started containers, or else by the other files.
 func (f *finder) podsLosingState(file string, has func(startup.Assignment) bool, otherwise func() []startup.Holder) []startup.Holder {
 	claims := f.input.InferAssignments()
 	if claims == nil {

@@ -30,6 +30,8 @@ func (s *Step) describe(releases []string) string {
 		return "write it as kubelet " + releases[0] + " does"
 	case Rebuild:
 		return "rebuild it from the running containers"
+	case Assign:
+		return "add entries for containers that do not run"
 	case Salvage:
 		return "keep what can still be read"
 	case Renew:

@@ -8,13 +8,14 @@
 // The remedies come in this order, and each begins with what the
 // one before has left: undo damage, convert for the release, rebuild from running
 // containers, adapt to the machine and the policy, keep what can still be read, replace
-// the file with an empty one.
+// the file with an empty one. Last, containers that do not run get the entries that a kubelet
+// would have made for them.
 //
 // # What is promised
 //
 // [Find] does no I/O, but finds less if its context ends.
 //
-// A change without Loses takes nothing from a running pod: no CPU,
+// A change without Loses takes nothing from a pod, started or not: no CPU,
 // no memory, no claim. Where the files do not prove that, the change says what it
 // may cost, and it is for a person to accept that.
 //

@@ -57,7 +57,7 @@ func TestRebuildEvidence(t *testing.T) {
 		{name: "between two starts", file: cpu, b: containers{crashing(container("app", 2, "4-5", ""), 1)}, entry: "4-5"},
 		{name: "the same without a record", file: memory, b: containers{{Name: "app", Crashes: true}}, loses: "no runtime record"},
 		{name: "an init container that ran twice", file: memory, b: containers{app, crashing(container("init", 2, "4-5", ""), 1000)}, entry: "[{[0] memory 1073741824}]"},
-		{name: "not started yet", file: cpu},
+		{name: "not started yet", file: cpu, loses: "nothing lists them"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			q := healthy(t)
@@ -78,8 +78,8 @@ func TestRebuildEvidence(t *testing.T) {
 			if c.Lossy() != (tt.loses != "") || !strings.Contains(fmt.Sprint(c.Loses), tt.loses) {
 				t.Errorf("loses: %v", c.Loses)
 			}
-			if tt.b == nil && !strings.HasSuffix(c.Basis(), ": b") || tt.b != nil && has(c.New, tt.file, "b", tt.b[0].Name) != tt.entry {
-				t.Errorf("got basis %q and file %s; want b named in the basis if it has no containers, or else its entry %q", c.Basis(), c.New, tt.entry)
+			if tt.b != nil && has(c.New, tt.file, "b", tt.b[0].Name) != tt.entry {
+				t.Errorf("got the file %s; want the entry %q for b", c.New, tt.entry)
 			}
 		})
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -17,8 +16,8 @@ import (
 // containers on the node show, if they are known.
 func (p *planner) computeLosses(c *Change) {
 	cpuOrMemory := c.File == startup.CPUManagerState || c.File == startup.MemoryManagerState
-	mayLose := c.Lossy() || c.Rebuilds()
-	if p.fileOnly || c.Idle || !cpuOrMemory || !mayLose {
+	changesContent := slices.ContainsFunc(c.Steps, func(s Step) bool { return !s.keepsContent() })
+	if c.Idle || !cpuOrMemory || !changesContent {
 		return
 	}
 	inferred := p.q.InferAssignments()
@@ -26,17 +25,33 @@ func (p *planner) computeLosses(c *Change) {
 		return
 	}
 	after, before := p.decodeFile(c.File, c.New), p.verdictOf(c.File, c.Old)
-	losers := podsLosingAssignments(inferred, c.File, &before, after)
+	losers, mayLose := map[string]string{}, c.Lossy() || c.Rebuilds()
+	if mayLose {
+		losers = podsLosingAssignments(inferred, c.File, &before, after)
+	}
+	for pod, why := range p.waitingPodsAtRisk(c.File, after) {
+		if _, named := losers[pod]; !named {
+			losers[pod] = why
+			c.Waiting = append(c.Waiting, pod)
+		}
+	}
+	slices.Sort(c.Waiting)
 	c.Loses, c.Unread = []startup.Holder{}, false
 	for _, pod := range slices.Sorted(maps.Keys(losers)) {
 		c.Loses = append(c.Loses, startup.Holder{Pod: pod, Why: losers[pod]})
 	}
+	if !mayLose {
+		return
+	}
 	last := &c.Steps[len(c.Steps)-1]
-	if !c.Lossy() && last.Does != Rebuild {
+	if last.Does == Assign && len(c.Steps) > 1 {
+		last = &c.Steps[len(c.Steps)-2]
+	}
+	if len(c.Loses) == len(c.Waiting) && last.Evidence == nil {
 		last.Basis = "no container that runs loses anything"
 	}
-	if omitted := p.omittedIdlePods(before.Content, after, losers); omitted != nil {
-		last.Basis += "; not running, and left for the kubelet to admit again: " + strings.Join(omitted, ", ")
+	if omitted := p.omittedFinishedPods(before.Content, after); omitted != nil {
+		last.Basis += "; left out, as they have no cgroup: " + strings.Join(omitted, ", ")
 	}
 }
 
@@ -83,26 +98,12 @@ func losesMemory(a holdings.Assignment, st *kubelet.MemoryState) bool {
 	return (a.Restarts && !holdsMemory(entries)) || (a.Runs && entries[a.Container] == nil)
 }
 
-// omittedIdlePods returns the pods that do not run and get no entry in the new file, although they
-// had one or may be due one. They have nothing to lose, but the plan still names them.
-func (p *planner) omittedIdlePods(before, after any, losers map[string]string) (omitted []string) {
-	omit := func(uid string, due bool) {
-		pod := holdings.Ambiguity{Pod: uid}
-		if _, named := losers[uid]; !named && !hasEntryFor(after, pod) && (due || hasEntryFor(before, pod)) {
+// omittedFinishedPods returns the pods without a cgroup whose entries the new file drops.
+func (p *planner) omittedFinishedPods(before, after any) (omitted []string) {
+	for _, uid := range p.q.Running.Finished {
+		if pod := (holdings.Ambiguity{Pod: uid}); hasEntryFor(before, pod) && !hasEntryFor(after, pod) {
 			omitted = append(omitted, uid)
 		}
-	}
-	cpus, _ := after.(*kubelet.CPUState)
-	memory, _ := after.(*kubelet.MemoryState)
-	staticCPU := cpus != nil && cpus.PolicyName == config.CPUPolicyStatic
-	staticMemory := memory != nil && memory.PolicyName == config.MemoryPolicyStatic
-	for _, pod := range p.q.Running.Pods {
-		if pod.Stopped || len(pod.Containers) == 0 {
-			omit(pod.UID, (staticCPU || staticMemory) && len(pod.Containers) == 0)
-		}
-	}
-	for _, uid := range p.q.Running.Finished {
-		omit(uid, false)
 	}
 	return omitted
 }

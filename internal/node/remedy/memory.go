@@ -2,6 +2,7 @@ package remedy
 
 import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -20,7 +21,7 @@ func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
 	s := &Step{Does: Adapt, Basis: "all that pods hold fits", blob: blob}
 	for _, f := range p.verdictOf(startup.MemoryManagerState, p.q.Files[startup.MemoryManagerState]).Findings {
 		switch {
-		case f.Code == "interrupted-change":
+		case f.Code == finding.Interrupted.Code:
 			s.loses = p.q.PodsUnlistedInMemory(st)
 			if s.loses != nil {
 				s.Basis = "other files of the node name pods that may have this memory"

@@ -59,7 +59,7 @@ func (p *planner) rebuildCPUs() *Step {
 	old, good := p.intactContent(startup.CPUManagerState).(*kubelet.CPUState)
 	if good && old.PolicyName == config.CPUPolicyStatic {
 		st = *old
-	} else if blob, _ := p.encodeReadablePart(startup.CPUManagerState); !good && blob != nil {
+	} else if blob, _ := p.encodeReadablePart(startup.CPUManagerState, p.q.Files[startup.CPUManagerState]); !good && blob != nil {
 		old, _ = p.decodeFile(startup.CPUManagerState, blob).(*kubelet.CPUState)
 	}
 	s := &Step{Does: Rebuild}
@@ -90,7 +90,7 @@ func (p *planner) rebuildCPUs() *Step {
 		for _, pod := range slices.Sorted(maps.Keys(old.Entries)) {
 			for _, name := range slices.Sorted(maps.Keys(old.Entries[pod])) {
 				if own := cpulist.Set(old.Entries[pod][name]); st.Entries[pod][name] == "" && own.IsSubsetOf(there) {
-					enter(pod, name, own, "old entry")
+					enter(pod, name, own, byOldEntry)
 				}
 			}
 		}
@@ -216,9 +216,12 @@ func (p *planner) addMemoryPlaceholders(st *kubelet.MemoryState) (added []Eviden
 	return added, nil
 }
 
+// What entries rest on, apart from what package holdings infers.
+const byOldEntry, byAdmission = "old entry", "simulated admission"
+
 // evidenceSources are what entries may rest on, in the singular and the plural.
 var evidenceSources = [][2]string{{"cgroup", "cgroups"}, {"runtime record", "runtime records"},
-	{"old entry", "old entries"}, {"container of the same pod", "containers of the same pods"}}
+	{byOldEntry, "old entries"}, {"container of the same pod", "containers of the same pods"}, {byAdmission, "simulated admissions"}}
 
 // finishRebuild encodes the content into the step, and sums up its evidence as the basis.
 func (p *planner) finishRebuild(s *Step, content any) *Step {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -21,6 +22,7 @@ const (
 	Adapt   = "adapt"   // to the machine, the policy, or what a killed kubelet left half-made
 	Salvage = "salvage" // keep what can still be read
 	Renew   = "renew"   // write a valid file without assignments
+	Assign  = "assign"  // choose CPUs and memory for containers that do not run
 )
 
 // Plan is what has to change.
@@ -51,6 +53,8 @@ type Change struct {
 	Loses  []startup.Holder `json:"loses"`
 	Unread bool             `json:"unread"`
 	Idle   bool             `json:"idle,omitempty"`
+	// Waiting are the UIDs among Loses that lack an entry for a container that does not run.
+	Waiting []string `json:"-"`
 }
 
 // Lossy reports whether a running pod may lose something.
@@ -58,7 +62,8 @@ func (c *Change) Lossy() bool { return !c.Idle && (c.Unread || len(c.Loses) > 0)
 
 // Rebuilds reports whether the file is made of what containers have.
 func (c *Change) Rebuilds() bool {
-	return slices.ContainsFunc(c.Steps, func(s Step) bool { return s.Does == Rebuild })
+	onlyAssigns := len(c.Steps) == 1 && c.Steps[0].Does == Assign
+	return onlyAssigns || slices.ContainsFunc(c.Steps, func(s Step) bool { return s.Does == Rebuild })
 }
 
 // OnlyRestores reports whether the file becomes what it was, and no more.
@@ -87,7 +92,7 @@ type Step struct {
 	Changes []kubelet.Change `json:"changes"`
 	// Undone is what had happened to the file; only of Restore.
 	Undone *kubelet.Explanation `json:"undone,omitempty"`
-	// Evidence is what each entry rests on; only of Rebuild.
+	// Evidence is what each entry rests on; only of Rebuild and Assign.
 	Evidence []Evidence `json:"evidence,omitempty"`
 
 	blob        []byte
@@ -123,7 +128,8 @@ func findPlan(ctx context.Context, q startup.Input, restoreOnly bool) (Plan, err
 		return Plan{}, fmt.Errorf("files are changed for one release, not for %d", len(q.Releases))
 	}
 	p := planner{ctx: ctx, q: q, restoreOnly: restoreOnly}
-	p.q.Files, p.restored = maps.Clone(q.Files), maps.Clone(q.Files)
+	p.q.Files, p.restored = startup.Files{}, maps.Clone(q.Files)
+	maps.Copy(p.q.Files, q.Files)
 	plan := Plan{Release: q.Releases[0], Changes: []Change{}}
 	var err error
 	plan.Before, err = p.simulateWith(p.q.Files)
@@ -131,11 +137,20 @@ func findPlan(ctx context.Context, q startup.Input, restoreOnly bool) (Plan, err
 		return Plan{}, err
 	}
 	p.mayAdapt = acceptsConfig(plan.Before) && !restoreOnly
+	changes := map[string]*Change{}
 	for _, f := range startup.StateFiles {
-		if _, futile := q.Discarded[f.Name]; futile {
-			continue
+		if _, futile := q.Discarded[f.Name]; !futile {
+			changes[f.Name] = p.planChange(f.Name)
 		}
-		if c := p.planChange(f.Name); c != nil {
+	}
+	if p.mayAdapt {
+		if err := p.assignWaiting(changes); err != nil {
+			return Plan{}, err
+		}
+	}
+	for _, f := range startup.StateFiles {
+		if c := changes[f.Name]; c != nil && c.Steps != nil {
+			p.computeLosses(c)
 			plan.Changes = append(plan.Changes, *c)
 		}
 	}
@@ -192,7 +207,10 @@ func problemSteps(a startup.Result) (some []startup.Step) {
 // returns nil if there is nothing to do, or nothing that is safe.
 func FindForFile(ctx context.Context, name string, blob []byte, releases []string) *Change {
 	p := planner{ctx: ctx, fileOnly: true, q: startup.Input{Releases: releases, Files: startup.Files{name: blob}}}
-	return p.planChange(name)
+	if c := p.planChange(name); c.Steps != nil {
+		return c
+	}
+	return nil
 }
 
 // mattersWhenIdle are the files that record more than running containers: resizes that are
@@ -215,6 +233,9 @@ type planner struct {
 	mayAdapt bool
 	// truncated: the file that is being salvaged has lost its end.
 	truncated bool
+	// waiting are the pods with containers that need entries and do not run, and assigned is what they get.
+	waiting  []admission.WaitingPod
+	assigned admission.NewEntries
 }
 
 // acceptsConfig reports whether the kubelet accepts its configuration. An unknown feature
@@ -247,12 +268,12 @@ func (p *planner) simulateWith(files startup.Files) (startup.Result, error) {
 	return a, err
 }
 
-// planChange tries the remedies on a file, in their order. It returns nil if none applies.
+// planChange tries the remedies on a file, in their order. The change has no steps if none applies.
 func (p *planner) planChange(file string) *Change {
 	old, there := p.q.Files[file]
 	c := Change{File: file, Old: old, Loses: []startup.Holder{}, Idle: p.q.Running.Idle() && !slices.Contains(mattersWhenIdle, file)}
 	if there && p.restored != nil && len(p.faultsWith(file, old)) > 0 {
-		if blob, _ := p.encodeReadablePart(file); blob != nil {
+		if blob, _ := p.encodeReadablePart(file, old); blob != nil {
 			p.restored[file] = blob
 		}
 	}
@@ -268,11 +289,6 @@ func (p *planner) planChange(file string) *Change {
 		p.acceptStep(&c, p.rebuild(file)) // a kubelet finds no fault with a file in which a pod is missing
 		tryWhileFaulty(p.adaptToNode, p.salvage, p.replaceWithEmpty)
 	}
-	if c.Steps == nil {
-		return nil
-	}
-	c.New = p.q.Files[file]
-	p.computeLosses(&c)
 	return &c
 }
 
@@ -293,7 +309,7 @@ func (p *planner) acceptStep(c *Change, s *Step) {
 	if c.Idle && (s.lossUnknown || len(s.loses) > 0) {
 		s.Basis = "no pod runs, so none loses anything"
 	}
-	p.q.Files[file] = s.blob
+	p.q.Files[file], c.New = s.blob, s.blob
 	c.Steps = append(c.Steps, *s)
 	c.Loses = append(c.Loses, s.loses...)
 	c.Unread = c.Unread || s.lossUnknown
@@ -316,8 +332,8 @@ func (p *planner) faultsWith(file string, blob []byte) (some []startup.Step) {
 	files := maps.Clone(p.q.Files)
 	files[file] = blob
 	a, err := p.simulateWith(files)
-	if err != nil {
-		return nil
+	if err != nil { // what cannot be simulated is not known to be good
+		return []startup.Step{{Path: file, Error: err.Error()}}
 	}
 	return stepsForFile(file, problemSteps(a))
 }

@@ -15,7 +15,7 @@ import (
 // with a wrong checksum may be false.
 func (p *planner) salvage(file string) *Step {
 	old := p.q.Files[file]
-	blob, truncated := p.encodeReadablePart(file)
+	blob, truncated := p.encodeReadablePart(file, old)
 	if blob == nil {
 		return nil
 	}
@@ -41,9 +41,8 @@ func (p *planner) salvage(file string) *Step {
 	return s
 }
 
-// encodeReadablePart returns a valid file with what can still be read of this one; nil: nothing can.
-func (p *planner) encodeReadablePart(file string) (blob []byte, truncated bool) {
-	old := p.q.Files[file]
+// encodeReadablePart returns a valid file with what can still be read of old; nil: nothing can.
+func (p *planner) encodeReadablePart(file string, old []byte) (blob []byte, truncated bool) {
 	if t := paste.Find(old); t != nil && t.Ambiguous() {
 		return nil, false // keeping the first state would be a guess
 	} else if t != nil && t.Evident() {

@@ -74,7 +74,7 @@ func (in *Input) UnlistedPods(st *kubelet.CPUState) UnlistedPods {
 		if !ok {
 			continue
 		}
-		if file == AllocatedPods && in.recordsAllAllocations() {
+		if file == AllocatedPods && in.RecordsAllocations() {
 			u.All = true
 		}
 		hasLimits := allocated.Lists == nil // up to 1.31, only requests are listed
@@ -148,7 +148,7 @@ func (u *UnlistedPods) readFile(in *Input, file string) any {
 	return v.Content
 }
 
-// recordsAllAllocations reports whether the kubelet lists every pod in allocated_pods_state.
-func (in *Input) recordsAllAllocations() bool {
+// RecordsAllocations reports whether the kubelet lists every pod in allocated_pods_state.
+func (in *Input) RecordsAllocations() bool {
 	return in.Settings().GateOn(gateInPlaceResize)
 }

@@ -1,0 +1,234 @@
+package admission
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+)
+
+// NewEntries are the entries that a kubelet would make for waiting pods.
+type NewEntries struct {
+	// CPUs and Memory are by pod and container. Memory includes the entries of init containers
+	// that shrink, because a later container reuses their memory.
+	CPUs   map[string]map[string]cpuset.CPUSet
+	Memory kubelet.ContainerMemory
+	// Failed says why a pod gets none.
+	Failed map[string]string
+	// Cramped are the pods for whose unlisted init containers no room is left, by the kind of file.
+	Cramped map[kubelet.Kind][]string
+}
+
+// assignRounds bounds how often the pods are tried in another order.
+const assignRounds = 8
+
+// AssignWaiting chooses CPUs and memory for the containers of the pods that lack them. All fitted
+// once, but in an order that is not known: it begins with the largest, and then with those that failed.
+func (k *Kubelet) AssignWaiting(pods []WaitingPod) NewEntries {
+	held := map[string]assignments{}
+	for _, r := range k.residents {
+		held[r.uid] = r.held
+	}
+	order := slices.Clone(pods)
+	slices.SortStableFunc(order, func(a, b WaitingPod) int {
+		x, y := a.peakRequests(), b.peakRequests()
+		return cmp.Or(cmp.Compare(y[cpu], x[cpu]), cmp.Compare(y[memory], x[memory]))
+	})
+	best := k.assignInOrder(order, held)
+	last := best
+	for round := 1; round < assignRounds && len(best.Failed) > 0; round++ {
+		failed := func(w WaitingPod) bool { return last.Failed[w.UID] != "" }
+		first := slices.DeleteFunc(slices.Clone(order), func(w WaitingPod) bool { return !failed(w) })
+		order = append(first, slices.DeleteFunc(order, failed)...)
+		last = k.assignInOrder(order, held)
+		if len(last.Failed) < len(best.Failed) {
+			best = last
+		}
+	}
+	return best
+}
+
+func (k *Kubelet) assignInOrder(pods []WaitingPod, held map[string]assignments) NewEntries {
+	out := NewEntries{CPUs: map[string]map[string]cpuset.CPUSet{}, Memory: kubelet.ContainerMemory{},
+		Failed: map[string]string{}, Cramped: map[kubelet.Kind][]string{}}
+	k.resetSimulation()
+	free := k.initial
+	for _, w := range pods {
+		before := held[w.UID]
+		a := attempt{Kubelet: k, pod: w.spec(before), free: free, held: before}
+		switch r := a.assignMissing(&w); {
+		case k.err != nil:
+			out.Failed[w.UID] = k.err.Error()
+		case r != nil:
+			out.Failed[w.UID] = "no room is left for its containers that do not run"
+		default:
+			free = a.free
+			a.recordChanges(&out, w.UID, before)
+		}
+	}
+	// The kubelet will assign to an unlisted init container by itself, without reusing anything.
+	// Nothing records its size, so it counts as large as the pod.
+	for _, w := range pods {
+		peak := w.peakRequests()
+		tryInit := func(kind kubelet.Kind, requests amounts) {
+			unlisted := container{role: initContainer, requests: requests, guaranteed: true}
+			a := attempt{Kubelet: k, pod: &Pod{guaranteed: true, containers: []container{unlisted}}, free: free}
+			if a.admit() != nil || k.err != nil {
+				out.Cramped[kind] = append(out.Cramped[kind], w.UID)
+			}
+			free = a.free
+		}
+		if w.mayHaveInit && w.lostCPUs {
+			tryInit(kubelet.CPU, amounts{cpu: max(peak[cpu], w.minMilliCPU/1000*1000)})
+		}
+		if w.mayHaveInit && w.lostMemory {
+			tryInit(kubelet.Memory, peak.memoryOnly())
+		}
+	}
+	return out
+}
+
+// spec returns the pod with what its containers request of CPUs, memory and the devices that they hold.
+func (w *WaitingPod) spec(held assignments) *Pod {
+	pod := &Pod{guaranteed: true}
+	for _, c := range w.containers {
+		next := container{name: c.name, guaranteed: true, requests: withEntry(c.memory, cpu, int64(c.cpus)*1000)}
+		if c.init {
+			next.role = initContainer
+		}
+		for resource, devices := range held.devices[c.name] {
+			next.requests[resource] = int64(len(devices))
+		}
+		pod.containers = append(pod.containers, next)
+	}
+	return pod
+}
+
+func (w *WaitingPod) peakRequests() amounts { return w.spec(assignments{}).totalRequests() }
+
+// assignMissing is admission for only those containers that lack an entry, and whose request is known.
+func (a *attempt) assignMissing(w *WaitingPod) *Rejection {
+	var aligned alignment
+	for i, c := range a.pod.containers {
+		_, hasCPUs := a.held.cpus[c.name]
+		_, hasMemory := a.held.memory[c.name]
+		takesCPUs := a.staticCPUs && w.containers[i].needsCPUs && !hasCPUs && c.requests[cpu] > 0
+		takesMemory := a.staticMemory && w.containers[i].needsMemory && !hasMemory && c.requests[memory] > 0
+		if !takesCPUs && !takesMemory {
+			continue
+		}
+		a.findReusable(i)
+		var r *Rejection
+		if aligned == nil || !a.podScope {
+			aligned, r = a.alignTopology(func(a *attempt) []hints { return a.hintsNearMemory(w, i) })
+		}
+		if r == nil && takesCPUs {
+			r = a.assignCPUs(c, aligned)
+		}
+		if r == nil && takesMemory {
+			r = a.takeMemory(c.name, a.memoryNeed(c), aligned())
+			a.shrinkInitContainers(i)
+		}
+		if r != nil {
+			return r
+		}
+	}
+	a.addInitPlaceholders(w)
+	return nil
+}
+
+// hintsNearMemory returns the hints for container i, or for its pod, and keeps them to the NUMA
+// nodes on which that has memory. A kubelet's own hints ignore blocks that differ from the request.
+func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
+	all, scope := a.containerHints(a.pod.containers[i]), w.containers[i:i+1]
+	if a.podScope {
+		all, scope = a.podHints(), w.containers
+	}
+	var nodes mask
+	for _, c := range scope {
+		nodes |= cmp.Or(a.held.memory[c.name].nodes, a.maskOf(c.numaNodes...))
+	}
+	if nodes == 0 {
+		return all
+	}
+	return append(all, hints{resource: memory, possible: nodes.contains, minimal: nodes.contains})
+}
+
+// findReusable sets what the init containers before container i leave to it. A later container
+// may have started first, and then has its share already.
+func (a *attempt) findReusable(i int) {
+	a.reusableCPUs, a.reusableMemory = cpuset.New(), map[mask]amounts{}
+	for _, c := range a.pod.containers[:i] {
+		if c.role != initContainer {
+			continue
+		}
+		own := a.held.memory[c.name]
+		left := amounts{}
+		left.add(a.reusableMemory[own.nodes])
+		left.add(own.sizes)
+		a.reusableCPUs, a.reusableMemory[own.nodes] = a.reusableCPUs.Union(a.held.cpus[c.name]), left
+	}
+	for _, c := range a.pod.containers {
+		if c.role != initContainer {
+			a.reusableCPUs = a.reusableCPUs.Difference(a.held.cpus[c.name])
+		}
+	}
+}
+
+// shrinkInitContainers takes the memory that container i reuses out of the entries of the init
+// containers before it, so that the file counts it once.
+func (a *attempt) shrinkInitContainers(i int) {
+	own := a.held.memory[a.pod.containers[i].name]
+	need := maps.Clone(own.sizes)
+	for _, c := range a.pod.containers[:i] {
+		earlier, assigned := a.held.memory[c.name]
+		if c.role != initContainer || !assigned || earlier.nodes != own.nodes {
+			continue
+		}
+		left := maps.Clone(earlier.sizes)
+		for name := range left {
+			if reused := min(left[name], need[name]); reused > 0 {
+				left[name] -= reused
+				need[name] -= reused
+			}
+		}
+		a.held.memory = withEntry(a.held.memory, c.name, blocks{earlier.nodes, left})
+	}
+}
+
+// addInitPlaceholders gives entries of zero bytes to the init containers of a pod that is still
+// starting, if they have none. A kubelet would reserve memory for them beside that of the others.
+func (a *attempt) addInitPlaceholders(w *WaitingPod) {
+	i := slices.IndexFunc(w.containers, func(c waitingContainer) bool { return !c.started && a.held.memory[c.name].nodes != 0 })
+	if i < 0 || !w.lostMemory {
+		return
+	}
+	placeholder := blocks{a.held.memory[w.containers[i].name].nodes, amounts{memory: 0}}
+	for _, c := range w.containers {
+		if _, assigned := a.held.memory[c.name]; c.init && !assigned {
+			a.held.memory = withEntry(a.held.memory, c.name, placeholder)
+		}
+	}
+}
+
+// recordChanges adds the entries that differ from those before.
+func (a *attempt) recordChanges(out *NewEntries, uid string, before assignments) {
+	for name, own := range a.held.cpus {
+		if _, had := before.cpus[name]; !had {
+			out.CPUs[uid] = withEntry(out.CPUs[uid], name, own)
+		}
+	}
+	for name, own := range a.held.memory {
+		if maps.Equal(own.sizes, before.memory[name].sizes) {
+			continue
+		}
+		var entry []kubelet.Block
+		for _, kind := range own.sizes.sortedNames() {
+			entry = append(entry, kubelet.Block{NUMAAffinity: a.numaIDs(own.nodes), Type: kind, Size: uint64(own.sizes[kind])})
+		}
+		out.Memory[uid] = withEntry(out.Memory[uid], name, entry)
+	}
+}
