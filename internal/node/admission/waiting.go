@@ -104,7 +104,8 @@ func (f *waitingFinder) describePod(p *inventory.Pod) WaitingPod {
 		lostCPUs: f.staticCPUs && !f.hasCPUFile, lostMemory: f.staticMemory && !f.hasMemoryFile}
 	for _, c := range p.Containers {
 		isDebug := c.Resources != nil && len(c.Resources.Requests) == 0
-		if !isDebug {
+		listsAll := f.recordsInit && p.Allocated.ContainerResources != nil
+		if !isDebug && (c.Resources != nil || !listsAll || !isUnstarted(c)) {
 			w.containers = append(w.containers, f.describeContainer(p, c))
 		}
 	}
