@@ -78,7 +78,7 @@ func (in *Input) withAssumedMemory() machine.Machine {
 	return m
 }
 
-// pageKiB reads the size in hugepages-2Mi; 0: it is no such name.
+// pageKiB returns the page size in KiB for a resource name such as hugepages-2Mi, or 0 for any other name.
 func pageKiB(name string) uint64 {
 	for kib := uint64(4); kib <= 16<<20; kib *= 2 {
 		if name == pageName(kib) {

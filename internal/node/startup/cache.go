@@ -56,7 +56,8 @@ func (in *Input) openFile(name string) *openedFile {
 	return f
 }
 
-// Content returns what a state file says, even if it is damaged; nil: it cannot be read.
+// Content returns the decoded content of a state file, even if its checksum is wrong; nil if it is missing or does
+// not decode.
 func (in *Input) Content(name string) any { return in.Verdict(name).Content }
 
 // IntactContent returns what a state file says; nil if it is missing or damaged.

@@ -15,8 +15,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
-// newCPUManager is NewManager in pkg/kubelet/cm/cpumanager: all that fails
-// before the file is read.
+// newCPUManager simulates NewManager in pkg/kubelet/cm/cpumanager: it records a failure for a bad policy, options
+// or reservation. The state file is not read yet.
 func (s *start) newCPUManager() {
 	defer s.markPassed(StageCPUNew)
 	policy := s.config.CPUManagerPolicy
@@ -39,7 +39,8 @@ func (s *start) newCPUManager() {
 
 const staticPolicyPrefix = "new static policy error: "
 
-// newStaticPolicy is NewStaticPolicy: it checks the policy options and reserves CPUs.
+// newStaticPolicy simulates the kubelet's NewStaticPolicy: it checks and stores the policy options, then reserves
+// CPUs. Failures are recorded as steps.
 func (s *start) newStaticPolicy() {
 	if s.cpuKnown && s.resources.cpu == nil {
 		s.fail(StageCPUNew, Step{Path: "systemReserved.cpu",
@@ -71,7 +72,8 @@ func (s *start) newStaticPolicy() {
 	}
 }
 
-// checkAlignBySocket refuses the option with a topology policy or a machine that it does not suit.
+// checkAlignBySocket fails the start if align-by-socket meets the single-numa-node policy, or a machine with more
+// sockets than NUMA nodes.
 func (s *start) checkAlignBySocket() {
 	switch t := s.topology; {
 	case s.config.TopologyManagerPolicy == topologySingleNode:
@@ -84,8 +86,8 @@ func (s *start) checkAlignBySocket() {
 	}
 }
 
-// reserveCPUs settles which CPUs are reserved: reservedSystemCPUs, or else as many as the
-// reservation amounts to.
+// reserveCPUs sets s.reserved to reservedSystemCPUs, or else selects as many CPUs as the reservation rounds up to.
+// It fails the start if there are too few.
 func (s *start) reserveCPUs() {
 	milli, ok := s.resources.cpu.Scaled(resource.Milli)
 	if !ok {
@@ -140,7 +142,8 @@ type selection struct {
 	err  error
 }
 
-// startCPUManager restores the file and makes the policy's check of it.
+// startCPUManager simulates the CPU manager loading and validating cpu_manager_state. It records failures as
+// steps, and an accepted state in s.result.CPU.
 func (s *start) startCPUManager() {
 	defer s.markPassed(StageCPUStart)
 	policy := s.config.CPUManagerPolicy
@@ -171,8 +174,8 @@ func (s *start) startCPUManager() {
 	s.result.CPU = after
 }
 
-// checkCPUConsistency makes the checks that depend neither on the machine nor on which CPUs
-// are reserved.
+// checkCPUConsistency fails the start for what is wrong on any machine and with any reservation: an empty default
+// cpuset beside assignments, or assignments that overlap it.
 func (s *start) checkCPUConsistency(st *kubelet.CPUState) {
 	if len(cpulist.Of(st.DefaultCPUSet)) == 0 {
 		s.refuseEmptyDefaults(st, s.topology.CPUs)
@@ -180,8 +183,9 @@ func (s *start) checkCPUConsistency(st *kubelet.CPUState) {
 	s.failOneOf(StageCPUStart, overlapFaults(st), false)
 }
 
-// checkCPUState is validateState of the static policy: it returns the state
-// that it leaves.
+// checkCPUState simulates the static policy's validateState: it records a failure for each conflict between st,
+// the reserved CPUs and the machine. It returns st, with an empty default cpuset filled in, or nil if that is
+// refused.
 func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 	all := s.topology.CPUs
 	if !s.config.SharesReserved() {

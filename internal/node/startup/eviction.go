@@ -53,8 +53,8 @@ func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
 	return memory, ok && (isSet || faults == nil)
 }
 
-// evictionThreshold reads one threshold: an amount, or a share of the memory that
-// the machine has.
+// evictionThreshold parses one hard eviction threshold, a quantity or a percentage of the machine's memory, and
+// returns the amount or the kubelet's error. 0% and 100% disable it.
 func (s *start) evictionThreshold(signal, text string) (none quantity.Quantity, err error) {
 	switch {
 	case !isEvictionSignal(signal):

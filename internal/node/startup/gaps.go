@@ -34,6 +34,7 @@ func (in *Input) IsBroken(name string) bool {
 	return v.State == kubelet.StateCorrupt || allRefuse(v)
 }
 
+// allRefuse reports whether a verdict has answers, and every release in it refuses the file.
 func allRefuse(v kubelet.Verdict) bool {
 	return len(v.Kubelets) > 0 && !slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Refused })
 }
@@ -67,7 +68,8 @@ func (s *start) runFilesOnly(why *gap.Gap) Result {
 	return s.buildResult(StageStarted)
 }
 
-// checkFileWithoutConfig reports what is wrong with a file under any configuration.
+// checkFileWithoutConfig records the failures that a state file causes under any configuration: damage, or
+// contradictions within it.
 func (s *start) checkFileWithoutConfig(f StateFile) {
 	v := s.input.Verdict(f.Name)
 	switch broken := s.input.IsBroken(f.Name) || legacyHalfDamaged(v); {
@@ -132,7 +134,8 @@ func (s *start) machineGap() *gap.Gap {
 	return s.input.Gaps.Find(gap.Machine)
 }
 
-// checkStageWithoutConfig reports what is wrong with the files of a stage under any configuration.
+// checkStageWithoutConfig runs checkFileWithoutConfig on the files of a stage. If that records nothing, the stage
+// is marked as not reached.
 func (s *start) checkStageWithoutConfig(stage string) {
 	before := len(s.result.Steps)
 	for _, f := range StateFiles {

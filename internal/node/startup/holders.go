@@ -64,7 +64,7 @@ func holdersOf(content any) (held []Holder) {
 // holderID is the pod of an entry, or its container's ID if the file is too old to name pods.
 func holderID(e holdings.Entry) string { return cmp.Or(e.Pod, e.Container) }
 
-// withEntry returns h with the resources of an entry added.
+// withEntry returns h with an entry's CPUs, memory and devices added. It updates h's maps in place.
 func withEntry(h Holder, e holdings.Entry) Holder {
 	h.Pod = holderID(e)
 	if e.CPUs != "" {
@@ -96,7 +96,8 @@ func (in *Input) AssignedPods(name string) (pods []string) {
 	return pods
 }
 
-// sumRequests adds up the requests of a pod, in the notation of its first container.
+// sumRequests adds up the requests of a pod's containers by resource, in the notation of the first. Pod-level
+// requests replace those sums.
 func sumRequests(pod kubelet.PodResources) map[string]string {
 	sums := map[kubelet.ResourceName]quantity.Quantity{}
 	for _, container := range sortedKeys(pod.ContainerResources) {

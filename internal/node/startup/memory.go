@@ -9,7 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// newMemoryManager is NewManager in pkg/kubelet/cm/memorymanager.
+// newMemoryManager simulates NewManager in pkg/kubelet/cm/memorymanager: it records a failure for an unknown
+// policy or, with Static, for a bad reservedMemory.
 func (s *start) newMemoryManager() {
 	defer s.markPassed(StageMemoryNew)
 	switch policy := s.config.MemoryManagerPolicy; {
@@ -27,8 +28,9 @@ func (s *start) newMemoryManager() {
 	}
 }
 
-// checkReservedMemory compares reservedMemory with the reservation. Where they
-// differ, the file is judged by what reservedMemory says.
+// checkReservedMemory fails the start if reservedMemory names an absent NUMA node, or does not add up to the
+// node's total reservation. It sets s.systemReserved even if the sums differ, so that the file can still be
+// checked.
 func (s *start) checkReservedMemory() {
 	nodes := map[int]bool{}
 	for _, n := range s.input.Machine.Nodes {
@@ -89,7 +91,8 @@ func (s *start) checkReservedMemory() {
 	}
 }
 
-// convertReserved returns how much of each node is reserved, in bytes.
+// convertReserved returns reservedMemory in bytes, by NUMA node and type. It returns a fault instead if an amount
+// does not convert or no ordinary memory is reserved.
 func (s *start) convertReserved() (map[int]map[string]uint64, *Step) {
 	reserved := map[int]map[string]uint64{}
 	var memory uint64
@@ -136,17 +139,20 @@ func (sh *shared) freshNodes(reserved map[int]map[string]uint64) kubelet.NUMANod
 	return nodes
 }
 
-// pageName is what a kubelet calls hugepages of a size.
+// pageName returns the resource name for a page size in KiB, such as hugepages-2Mi for 2048.
 func pageName(kib uint64) string {
 	return hugepagesPrefix + quantity.New(int64(kib)*1024, false, quantity.BinarySI).String()
 }
 
+// newMemoryTable returns a table without assignments: all that is neither reserved nor in hugepages is allocatable
+// and free.
 func newMemoryTable(total, reserved, huge uint64) *kubelet.MemoryTable {
 	left := total - reserved - huge
 	return &kubelet.MemoryTable{TotalMemSize: total, SystemReserved: reserved, Allocatable: left, Free: left}
 }
 
-// startMemoryManager restores the file and makes the policy's check of it.
+// startMemoryManager simulates the memory manager loading and validating memory_manager_state. It records failures
+// as steps, and an accepted state in s.result.Memory.
 func (s *start) startMemoryManager() {
 	defer s.markPassed(StageMemoryStart)
 	policy := s.config.MemoryManagerPolicy
@@ -206,6 +212,8 @@ func (s *start) checkMemoryState(st *kubelet.MemoryState) bool {
 	return verdict.equal
 }
 
+// allocatableBlocks returns a block for each NUMA node and type of memory that has any allocatable, sorted by node
+// and type.
 func allocatableBlocks(nodes kubelet.NUMANodes) []kubelet.Block {
 	out := []kubelet.Block{}
 	for _, id := range sortedKeys(nodes) {

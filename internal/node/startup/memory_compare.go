@@ -26,6 +26,7 @@ type compareResult struct {
 // compareWithFile compares the state of a file with every outcome of the replay. The kubelet's
 // areMachineStatesEqual stops at the first difference but iterates over maps, so any
 // difference may be the first.
+// With sums, free and reserved memory are compared by group of nodes, not by node.
 func (replay *memoryReplay) compareWithFile(file kubelet.NUMANodes, sums bool) compareResult {
 	if len(file) != len(replay.ids) {
 		return compareResult{faults: []Step{{cause: finding.MemoryChanged, Error: textDifferent, Path: "machineState",
@@ -98,8 +99,8 @@ func limitFaults(faults []Step) []Step {
 	})
 }
 
-// unifyCause gives all differences the cause from which the others follow: if a node has
-// changed, so have its sums.
+// unifyCause overwrites the cause of all faults but crashes with the root cause among them: changed memory, or
+// else a changed reservation.
 func unifyCause(faults []Step) {
 	for _, cause := range []finding.Row{finding.MemoryChanged, finding.ReservedMemory} {
 		if !slices.ContainsFunc(faults, func(f Step) bool { return f.cause == cause }) {
@@ -124,15 +125,18 @@ type comparison struct {
 	faults  []Step
 }
 
+// addDifference records a fault for a value at path that differs between the file and what the kubelet expects.
 func (c *comparison) addDifference(cause finding.Row, path string, file, machine any) {
 	c.faults = append(c.faults, Step{cause: cause, Error: textDifferent, Path: path, File: fmt.Sprint(file), Machine: fmt.Sprint(machine)})
 }
 
+// addCrash records that the kubelet would panic on a nil entry at path.
 func (c *comparison) addCrash(path string) {
 	c.faults = append(c.faults, Step{cause: finding.StartCrash, Error: textNil, Path: path})
 }
 
-// compareNode compares the part's node j in the order of the kubelet's checks.
+// compareNode records faults where the file differs from the expected state of the part's node j, in the order of
+// the kubelet's checks.
 func (c *comparison) compareNode(j int) {
 	n := c.part.nodes[j]
 	id := c.ids[n]
@@ -164,7 +168,8 @@ func (c *comparison) groupOf(j int) []int {
 	return []int{c.ids[c.part.nodes[j]]}
 }
 
-// compareTable compares one kind of memory of one node.
+// compareTable records a fault for each field in which the file's table for one type of memory on the part's node
+// j differs from the expected one.
 func (c *comparison) compareTable(path string, j int, node *kubelet.NUMANode, name kubelet.ResourceName) {
 	path += ".memoryMap." + string(name)
 	id := c.ids[c.part.nodes[j]]
@@ -217,8 +222,10 @@ func (c *comparison) compareTable(path string, j int, node *kubelet.NUMANode, na
 	compareField(finding.SumsDiffer, "reserved", gotReserved, wantReserved)
 }
 
+// nodePath returns where memory_manager_state has a NUMA node, such as "machineState.0".
 func nodePath(id int) string { return fmt.Sprintf("machineState.%d", id) }
 
+// nodeIDs formats NUMA node IDs as "0, 1".
 func nodeIDs(ids []int) string {
 	var texts []string
 	for _, id := range ids {
@@ -227,6 +234,7 @@ func nodeIDs(ids []int) string {
 	return strings.Join(texts, ", ")
 }
 
+// joinedNames lists the types of memory in tables, sorted and separated by commas.
 func joinedNames(tables map[kubelet.ResourceName]*kubelet.MemoryTable) string {
 	var names []string
 	for _, name := range sortedKeys(tables) {

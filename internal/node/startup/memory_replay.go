@@ -103,8 +103,9 @@ func (s *start) replayMemory(st *kubelet.MemoryState, podLevel bool) *memoryRepl
 // smallMap is the size up to which a Go map is iterated in order, from a random entry on.
 const smallMap = 8
 
-// readPods converts the blocks of all pods and counts the assignments of each node. If the
-// file is sorted, so are the kubelet's maps, as long as they are small.
+// readPods converts the assignments in st to the replay's form, leaving out pods without memory, and counts those
+// of each node. podLevel makes pod-level blocks replace those of containers. sorted says that the file is as a
+// kubelet wrote it, which limits the orders of small maps.
 func (replay *memoryReplay) readPods(st *kubelet.MemoryState, podLevel, sorted bool) (pods []pod) {
 	replay.rotates = sorted && len(st.Entries) <= smallMap
 	for _, uid := range sortedKeys(st.Entries) {
@@ -180,8 +181,10 @@ func (replay *memoryReplay) internID(text string) int {
 	return n
 }
 
+// key returns a text that is equal for assignments with the same blocks in the same order.
 func (u assignment) key() string { return fmt.Sprint([]block(u)) }
 
+// key returns a text that is equal for pods with the same assignments, in any order.
 func (p pod) key() string {
 	keys := make([]string, len(p.assignments))
 	for i, u := range p.assignments {
@@ -200,6 +203,7 @@ func (replay *memoryReplay) findRoot(n int) int {
 	return n
 }
 
+// connectNodes merges the union-find sets of two NUMA nodes, so that they end up in the same part.
 func (replay *memoryReplay) connectNodes(n, m int) {
 	replay.parent[replay.findRoot(n)] = replay.findRoot(m)
 }

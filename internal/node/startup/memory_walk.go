@@ -57,7 +57,8 @@ func (replay *memoryReplay) initialState(p *part) nodesState {
 	return st
 }
 
-// allocate takes the blocks of an assignment from their nodes, as much as each has free.
+// allocate takes the blocks of an assignment out of st, from each node in turn as much as it has free, and charges
+// the budget.
 func (replay *memoryReplay) allocate(st *nodesState, u assignment) {
 	for _, bl := range u {
 		want := bl.size
@@ -91,7 +92,8 @@ func (p *part) isOrderIndependent() bool {
 	return true
 }
 
-// findOutcomes fills in the outcomes of a part for each round.
+// findOutcomes sets p.outcomes to the states that the orders of its pods can lead to, for each round (choice of
+// the first pod). If the budget runs out, it samples orders and marks the replay incomplete.
 func (replay *memoryReplay) findOutcomes(p *part) {
 	st := replay.initialState(p)
 	p.outcomes = make([][]nodesState, replay.rounds)
@@ -112,6 +114,7 @@ func (replay *memoryReplay) findOutcomes(p *part) {
 	}
 }
 
+// allocateAll takes all assignments of pods out of st, in the given order.
 func (replay *memoryReplay) allocateAll(st *nodesState, pods []pod) {
 	for _, pd := range pods {
 		for _, u := range pd.assignments {
@@ -133,7 +136,8 @@ func (p *part) onlyOutcome() (nodesState, bool) {
 	return first, true
 }
 
-// walkRound returns the outcomes of a round, and false if the budget runs out.
+// walkRound returns the states that a part can reach from st when the kubelet begins with the pod at position
+// round, or in any order if its order is not a rotation. It reports false if the budget runs out.
 func (replay *memoryReplay) walkRound(p *part, st nodesState, round int) ([]nodesState, bool) {
 	if !replay.rotates {
 		return replay.walkAllOrders(p, st)
@@ -164,6 +168,7 @@ func rotatedPods(pods []pod, round int) []pod {
 	return slices.Concat(pods[from:], pods[:from])
 }
 
+// sortedStates returns a map's states in the order of their keys.
 func sortedStates(front map[string]nodesState) (out []nodesState) {
 	for _, key := range sortedKeys(front) {
 		out = append(out, front[key])

@@ -50,8 +50,8 @@ var conflictingOptions = [][2]string{
 // cpuOptions are the options that are on.
 type cpuOptions map[string]bool
 
-// readCPUOptions returns the options of the static policy, or what is wrong with
-// them. Of several faults with single options any may come first.
+// readCPUOptions parses cpuManagerPolicyOptions. It returns nil and faults for options that are unknown, gated
+// off, malformed or in conflict; the kubelet may print any of them.
 func (s *start) readCPUOptions() (cpuOptions, []Step) {
 	given := s.config.CPUManagerPolicyOptions
 	on := cpuOptions{}

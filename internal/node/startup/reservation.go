@@ -50,8 +50,8 @@ func capacityOf(m *machine.Machine) map[string]quantity.Quantity {
 	return all
 }
 
-// checkReservation is what cmd/kubelet/app/server.go makes of the reservations,
-// and the sum of them that the managers get.
+// checkReservation validates the reserved CPUs, kubeReserved, systemReserved and evictionHard as
+// cmd/kubelet/app/server.go does, and stores their sum in s.resources.
 func (s *start) checkReservation() {
 	c := &s.config
 	kube, system := c.KubeReserved, c.SystemReserved
@@ -105,8 +105,8 @@ func (s *start) checkReservation() {
 // can hold it in memory.
 const maxListed = 1 << 24
 
-// reservedSystemCPUs returns the configured set if it lies within the CPUs that
-// are online.
+// reservedSystemCPUs parses the configured set. It reports false if that is malformed, and also ends the start if
+// its CPUs are not all online.
 func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
 	text := s.config.ReservedSystemCPUs
 	if s.topology.Err != "" {
@@ -135,8 +135,8 @@ func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
 	return set, true
 }
 
-// parseReserved parses kubeReserved or systemReserved, and marks the resources that it could not
-// parse as bad. Of several faults, the kubelet may print any.
+// parseReserved parses kubeReserved or systemReserved; flag is "kube" or "system". Invalid entries fail the start
+// and are returned in bad. Of several faults, the kubelet may print any.
 func (s *start) parseReserved(flag string, texts map[string]string) (out map[string]quantity.Quantity, bad map[string]bool) {
 	out, bad = map[string]quantity.Quantity{}, map[string]bool{}
 	var faults []Step
@@ -201,7 +201,7 @@ func (s *start) checkOptionGates() {
 	}
 }
 
-// checkNodeAllocatable compares the reservation with what the machine has.
+// checkNodeAllocatable fails the start if more of any resource is reserved than the machine has.
 func (s *start) checkNodeAllocatable() {
 	reserved, capacity := s.resources.byName(), capacityOf(&s.input.Machine)
 	var texts []string
@@ -259,6 +259,7 @@ func addTo(sum **quantity.Quantity, q quantity.Quantity) {
 	*sum = new(before.Add(q))
 }
 
+// withoutKey returns a copy of m, never nil, that lacks key.
 func withoutKey(m map[string]string, key string) map[string]string {
 	out := make(map[string]string, len(m)+1)
 	for k, v := range m {

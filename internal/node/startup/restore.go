@@ -108,13 +108,14 @@ func ignoredPathsStep(cause finding.Row, file string, lost []string) Step {
 	return Step{OK: true, cause: cause, Path: file, Warning: "the kubelet forgets " + ignored, ignored: ignored}
 }
 
-// checkFile restores a file whose content needs no further check.
+// checkFile fails the start if the kubelet refuses a state file, and otherwise passes the stage. The content is
+// not examined.
 func (s *start) checkFile(stage, name string) {
 	s.restoreFile(stage, name, "", nil)
 	s.markPassed(stage)
 }
 
-// checkAllocated reads the files of allocated pods that the release has.
+// checkAllocated runs checkFile on each file of pod resource allocations that this release reads.
 func (s *start) checkAllocated() {
 	for _, name := range []string{PodStatusManager, AllocatedPods, ActuatedPods} {
 		if usesFile(s.release, name) {
@@ -123,7 +124,8 @@ func (s *start) checkAllocated() {
 	}
 }
 
-// checkDevices reads the device manager's file, which stops no kubelet.
+// checkDevices records a warning if the kubelet ignores some or all of the device checkpoint. A bad one never
+// stops a kubelet.
 func (s *start) checkDevices() {
 	if s.stopIfUnreadable(StageDevices, DeviceCheckpoint) {
 		return

@@ -42,6 +42,7 @@ func Start(in Input) ([]Result, error) {
 	return results, nil
 }
 
+// validate returns an error for an unknown release or manager, or a machine that is larger than Linux supports.
 func (in *Input) validate() error {
 	known := Releases()
 	for _, r := range in.Releases {
@@ -111,7 +112,8 @@ func newStart(sh *shared, release string) *start {
 	return &start{shared: sh, release: release, config: sh.input.SettingsIn(release), result: Result{Release: release, Steps: []Step{}}}
 }
 
-// run goes through the stages in the kubelet's order.
+// run simulates all stages of the start in the kubelet's order, and returns the result. It goes on after a
+// failure, to find later faults too.
 func (s *start) run() Result {
 	if why := s.input.FilesOnlyGap(); why != nil {
 		return s.runFilesOnly(why)
@@ -240,7 +242,8 @@ func (s *start) stopUndecided(stage, text string) {
 	s.addStep(stage, Step{Warning: text})
 }
 
-// buildResult completes the result. last is the stage of a start that succeeds.
+// buildResult derives from the recorded steps whether the kubelet starts, fails, is undecided or depends on
+// chance. last is the stage of a start that succeeds.
 func (s *start) buildResult(last string) Result {
 	r := &s.result
 	r.Gates = s.nonDefaultGates()

@@ -127,7 +127,8 @@ type Result struct {
 	MemoryWritten bool `json:"-"`
 }
 
-// Checked reports whether the start came to the check of a state file, or needs none.
+// Checked reports whether the start made all checks of the stage that reads a state file. It is also true if no
+// stage reads it.
 func (r *Result) Checked(file string) bool {
 	return !slices.ContainsFunc(r.Steps, func(st Step) bool { return !st.Reached && slices.Contains(StateFiles, StateFile{file, st.Stage}) })
 }

@@ -17,8 +17,8 @@ const (
 // defaultMaxNodes is how many NUMA nodes the policies allow by default.
 const defaultMaxNodes = 8
 
-// checkTopologyManager is what NewManager in pkg/kubelet/cm/topologymanager
-// looks at. The policy none looks at nothing.
+// checkTopologyManager simulates NewManager in pkg/kubelet/cm/topologymanager: it fails the start for bad options
+// or too many NUMA nodes. The policy none always passes.
 func (s *start) checkTopologyManager() {
 	c := &s.config
 	policy := c.TopologyManagerPolicy

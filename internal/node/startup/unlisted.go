@@ -65,7 +65,8 @@ func (in *Input) PodsUnlistedInMemory(st *kubelet.MemoryState) (pods []Holder) {
 	return pods
 }
 
-// UnlistedPods compares st with the node's other files.
+// UnlistedPods returns the pods that may have exclusive CPUs according to the node's other state files, but have
+// fewer or none in st.
 func (in *Input) UnlistedPods(st *kubelet.CPUState) UnlistedPods {
 	u := UnlistedPods{Pods: map[string]int{}}
 	admitted := map[string]bool{}

@@ -17,9 +17,8 @@ const (
 	hugepagesPrefix = "hugepages-"
 )
 
-// checkValidation is the part of ValidateKubeletConfiguration
-// (pkg/kubelet/apis/config/validation) that looks at our fields. All releases
-// have the same rules.
+// checkValidation simulates ValidateKubeletConfiguration (pkg/kubelet/apis/config/validation) for the fields of
+// Config, and fails the start with all faults found.
 func (s *start) checkValidation() {
 	c := &s.config
 	var faults []Step
@@ -193,8 +192,8 @@ func (s *start) checkKeyAlgorithms(add addFault) {
 	}
 }
 
-// checkGatedFields looks at the fields that may only be set while a feature gate
-// is on.
+// checkGatedFields passes to add the faults of the restart period and the image pull policy: each must be valid
+// while its feature gate is on, and unset while it is off.
 func (s *start) checkGatedFields(add addFault) {
 	c := &s.config
 	period := c.CrashLoopBackOff.MaxContainerRestartPeriod
