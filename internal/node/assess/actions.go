@@ -74,23 +74,26 @@ func (a Action) overriddenBy(later Action) bool {
 	return a.Kind == SetConfig && later.Kind == SetConfig && !a.Instead && !later.Instead && a.Field == later.Field && a.Value != later.Value
 }
 
+// asAlternative returns a copy of the action marked as an optional alternative to the others.
 func (a Action) asAlternative() Action {
 	a.Instead = true
 	return a
 }
 
+// onlineAction returns the action that brings CPUs online with chcpu.
 func onlineAction(cpus []int) Action {
 	set := cpuset.New(cpus...)
 	return Action{Kind: OnlineCPUs, CPUs: set, Text: "sudo chcpu -e " + set.String()}
 }
 
+// drainAction returns the kubectl drain command for this node, with NODE if its name is unknown.
 func (s *Scenario) drainAction() Action {
 	name := termtext.ShellWord(cmp.Or(s.Node.Name, "NODE"))
 	return Action{Kind: Drain, Text: "kubectl drain " + name + " --ignore-daemonsets --delete-emptydir-data"}
 }
 
-// evictionActions move away the pods that the kubelet will take something from. Only a running kubelet can
-// end them.
+// evictionActions returns the actions that get pods off the node: a drain if one may be possible, and otherwise
+// starting the kubelet and then restarting the pods.
 func (s *Scenario) evictionActions(pods []startup.Holder) []Action {
 	if s.canDrain() || s.lacksLiveEvidence() { // a copy does not show whether the kubelet runs
 		return []Action{s.drainAction()}
@@ -102,23 +105,29 @@ func (s *Scenario) evictionActions(pods []startup.Holder) []Action {
 	return []Action{{Kind: StartService, Text: "start the kubelet"}, restart}
 }
 
-// canDrain reports whether the node can be drained before a kubelet starts with its files.
+// canDrain reports whether a kubelet is there to drain the node: one runs now, or the release or settings in
+// question are only planned.
 func (s *Scenario) canDrain() bool { return s.Planned || s.Node.Kubelet.Running }
 
-// isCopy reports whether the actions are for a node of which this is a copy.
+// isCopy reports whether ckpt reads a copy of the node's files, or one of several nodes, so that commands must be
+// run elsewhere.
 func (s *Scenario) isCopy() bool { return s.Copied || s.Several }
 
 // lacksLiveEvidence reports whether ckpt would see more on the node than it does in this copy.
 func (s *Scenario) lacksLiveEvidence() bool { return s.isCopy() && !(s.Node.Collected && s.Node.Live) }
 
-// verifyCommand is the command that asks the scenario's question about its whole node.
+// verifyCommand returns the ckpt verify command line that checks this whole node with the same releases and
+// settings.
 func (s *Scenario) verifyCommand() string { return "sudo ckpt verify" + s.Flags + s.questionFlags() }
 
-// verifyCommandOnNode asks the same where all evidence is.
+// verifyCommandOnNode is verifyCommand to be run on the node itself: prefixed with "on the node:", and without the
+// flags that locate a copy.
 func (s *Scenario) verifyCommandOnNode() string {
 	return onNode + "sudo ckpt verify" + s.questionFlags()
 }
 
+// questionFlags returns the --kubelet and --set flags that select this scenario's releases and settings, with a
+// space before each.
 func (s *Scenario) questionFlags() (flags string) {
 	if len(s.Node.Releases) > 0 {
 		flags = " --kubelet " + strings.Join(s.Node.Releases, ",")
@@ -151,6 +160,7 @@ func (s *Scenario) fixAction(p problem.Problem) Action {
 	return Action{Kind: RunFix, Command: "ckpt fix" + flags, Text: where + "sudo ckpt fix" + flags}
 }
 
+// allowingLoss returns a copy of a ckpt fix action with --allow-loss added.
 func (a Action) allowingLoss() Action {
 	const flag = " --allow-loss"
 	a.AllowLoss, a.Command, a.Text = true, a.Command+flag, a.Text+flag
@@ -194,6 +204,8 @@ func (s *Scenario) removeAction(field string) Action {
 	return a
 }
 
+// isDrain reports whether an action is a drain that is required, not just an alternative.
 func isDrain(a Action) bool { return a.Kind == Drain && !a.Instead }
 
+// acceptsLoss reports whether an action is ckpt fix --allow-loss, and required rather than an alternative.
 func acceptsLoss(a Action) bool { return a.AllowLoss && !a.Instead }

@@ -86,12 +86,13 @@ func (s *Scenario) findRejectedPods() (all []problem.Problem) {
 	return all
 }
 
+// isReadmission reports whether a problem is that the restarted kubelet rejects or moves a running pod.
 func isReadmission(p problem.Problem) bool {
 	return p.Code == finding.PodRejected.Code || p.Code == finding.InitMemory.Code || p.Code == finding.PodLevelMoved.Code
 }
 
-// lacksEntries reports whether the kubelet starts without some assignments. What admission
-// makes of that is a consequence.
+// lacksEntries reports whether a problem is that the kubelet starts without some CPU or memory assignments.
+// Rejections at admission are then only a consequence.
 func lacksEntries(p problem.Problem) bool {
 	switch p.Code {
 	case finding.FileMissing.Code, finding.FileDeleted.Code, finding.EntryMissing.Code, finding.StateIgnored.Code:
@@ -124,8 +125,8 @@ func (s *Scenario) rejectionMessages(p problem.Problem) (lines []string) {
 	return lines
 }
 
-// describeReadmission words a problem of admission. Pods can leave only while a kubelet runs;
-// otherwise the way out is to relax the setting that rejects them.
+// describeReadmission returns the text and actions for pods that are rejected or moved at admission: a drain while
+// a kubelet runs, or else relaxing the setting that rejects them.
 func (s *Scenario) describeReadmission(p problem.Problem) Problem {
 	var stopped []startup.Holder // for any cause, so that the first line has one clause
 	for _, loss := range s.simulateAdmission().Losses {

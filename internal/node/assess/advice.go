@@ -33,7 +33,8 @@ type Advice struct {
 	Tool string `json:"tool,omitempty"`
 }
 
-// adviceFor says what to do about a problem, by the newest release that has it.
+// adviceFor builds the JSON advice for a problem from the newest release that has it: the instruction,
+// alternatives, and the cost of deleting its file.
 func (r *Result) adviceFor(o *occurrence) Advice {
 	ad := Advice{Code: o.Code, Path: o.DistinguishingPath(), Releases: o.releaseNames(), Instead: []string{}, Lost: []startup.Holder{}}
 	a := o.answers[len(o.answers)-1]
@@ -63,7 +64,7 @@ func (r *Result) adviceFor(o *occurrence) Advice {
 	return ad
 }
 
-// lastResort is the instruction to delete the file, at the cost that Deleting names.
+// lastResort returns the instruction to back up and delete the state file, after a drain if pods depend on it.
 func (ad *Advice) lastResort() string {
 	way := "stop the kubelet, keep a copy of " + ad.File + ", delete it and start the kubelet"
 	if ad.Drain {
@@ -72,7 +73,8 @@ func (ad *Advice) lastResort() string {
 	return way
 }
 
-// addCostOfDeleting adds what it costs to delete the state file that a problem is about.
+// addCostOfDeleting sets ad's File, Lost, Drain and Deleting to what pods would lose if the problem's state file
+// were deleted.
 func (r *Result) addCostOfDeleting(ad *Advice, o *occurrence) {
 	held, readable := r.Snapshot.Holders(o.File)
 	if len(held) == 0 && readable { // the file is missing, or lacks these pods

@@ -77,8 +77,8 @@ var checks = []func(*Scenario) []problem.Problem{
 	(*Scenario).findPinnedWithoutPolicy,
 }
 
-// findProblems runs the checks. If one file is asked about, it keeps only that file's problems
-// and their causes.
+// findProblems returns the problems and warnings of all checks. If s.File is set, it keeps only that file's
+// problems and their causes.
 func (s *Scenario) findProblems() (found []problem.Problem) {
 	for _, check := range checks {
 		found = append(found, check(s)...)
@@ -96,12 +96,14 @@ func (s *Scenario) findProblems() (found []problem.Problem) {
 	})
 }
 
-// decisiveProblems returns the problems that an answer names.
+// decisiveProblems returns the problems that make an outcome bad: all but warnings and consequences of other
+// problems.
 func decisiveProblems(found []problem.Problem) []problem.Problem {
 	return slices.DeleteFunc(slices.Clone(found), func(p problem.Problem) bool { return p.Warning || p.Consequence })
 }
 
-// Assess finds the problems of the scenario, and the actions that solve them.
+// Assess returns the answer for this release: its outcome, problems, actions and wording. If there are problems,
+// it computes s.Plan.
 func (s *Scenario) Assess() Answer {
 	a := Answer{Release: s.Start.Release, Start: s.Start, Gap: s.missingEvidence(), scenario: s, found: s.findProblems()}
 	if a.Gap == nil && !slices.ContainsFunc(a.found, lacksEntries) {

@@ -24,7 +24,8 @@ var fieldValues = map[string][]string{
 	"topologyManagerScope":  {"container", "pod"},
 }
 
-// describeConfig words a field that the kubelet refuses, or that does not fit.
+// describeConfig returns the text and actions for a configuration that the kubelet refuses, or that does not fit
+// the machine.
 func (s *Scenario) describeConfig(p problem.Problem) Problem {
 	switch {
 	case p.Cause == problem.GateUnknown || p.Cause == problem.GateLocked || p.Cause == problem.GateLacks:
@@ -47,7 +48,8 @@ func (s *Scenario) describeConfig(p problem.Problem) Problem {
 	return s.describeField(p)
 }
 
-// describeField words a refused field, with the value that corrects it where that is known.
+// describeField returns the text and actions for a refused field, with the value that corrects it where that is
+// known.
 func (s *Scenario) describeField(p problem.Problem) Problem {
 	switch {
 	case p.Field == "systemReserved.cpu" && p.Was == "":
@@ -93,6 +95,7 @@ func (s *Scenario) correctionOf(field string) []Action {
 	return []Action{{Kind: CorrectConfig, Text: text, Field: field}}
 }
 
+// enableGates returns an action for each feature gate that sets it to true.
 func (s *Scenario) enableGates(gates []string) (actions []Action) {
 	for _, gate := range gates {
 		actions = append(actions, s.setAction("featureGates."+gate, "true"))
@@ -100,7 +103,8 @@ func (s *Scenario) enableGates(gates []string) (actions []Action) {
 	return actions
 }
 
-// reserveOneCPU returns the setting that gives the static policy its reserved CPU.
+// reserveOneCPU returns the action that reserves one CPU for the static policy: the first unassigned one, or
+// kubeReserved.cpu where a list of CPUs is not allowed.
 func (s *Scenario) reserveOneCPU() Action {
 	c := s.Node.Config.In(s.Start.Release)
 	if c.KubeReservedCgroup != "" || c.SystemReservedCgroup != "" { // the kubelet refuses a list of CPUs beside these

@@ -13,13 +13,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// describe words a problem as an operator would, and finds its way out.
+// describe turns a problem into the text that an operator reads (headline and cause) and the actions that solve
+// it.
 func (s *Scenario) describe(p problem.Problem) Problem {
 	var d Problem
 	switch p.Code {
 	case finding.ConfigRefused.Code, finding.ConfigUnfit.Code, finding.NoConfigKind.Code, finding.NoCPUs.Code, finding.ReservedSum.Code:
 		d = s.describeConfig(p)
-		s.blameSettings(&d, p)
+		s.redirectActionsToSetFlags(&d, p)
 	case finding.FileRefused.Code, finding.DevicesIgnored.Code, finding.StateIgnored.Code:
 		d = s.describeBadFile(p)
 	case finding.PolicyChanged.Code:
@@ -67,7 +68,8 @@ func (s *Scenario) describe(p problem.Problem) Problem {
 	return d
 }
 
-// addFileActions gives a problem of a state file its way out: ckpt fix, a drain, or deleting the file.
+// addFileActions sets d's actions and their cost for a problem of a state file. It prefers a lossless ckpt fix,
+// then a drain, then ckpt fix --allow-loss, and last deleting the file.
 func (s *Scenario) addFileActions(d *Problem, p problem.Problem) {
 	c, g := s.plannedChange(p), s.blockingGap()
 	needsEvidence := g != nil && g.Part != gap.Model && (c == nil || !c.OnlyRestores())
@@ -114,7 +116,8 @@ func (s *Scenario) fixesWithoutLoss(p problem.Problem) bool {
 	return c != nil && !c.Lossy()
 }
 
-// plannedChange is what ckpt fix does about a problem; nil: it has no remedy.
+// plannedChange returns the planned change to a problem's file, or nil if there is none or the problem would
+// remain after it.
 func (s *Scenario) plannedChange(p problem.Problem) *remedy.Change {
 	if s.Plan == nil || s.Plan.Change(p.File) == nil {
 		return nil
@@ -126,7 +129,8 @@ func (s *Scenario) plannedChange(p problem.Problem) *remedy.Change {
 	return s.Plan.Change(p.File)
 }
 
-// hasConfigError reports whether the configuration has to be corrected first.
+// hasConfigError reports whether the start fails in a stage that reads no state file, so that the configuration
+// has to be corrected first.
 func (s *Scenario) hasConfigError() bool {
 	return slices.ContainsFunc(s.Start.Steps, func(st startup.Step) bool {
 		return st.Error != "" && !startup.ReadsFile(st.Stage)
@@ -147,7 +151,7 @@ func (s *Scenario) lossClause(file string, pods []startup.Holder) string {
 	return cmp.Or(s.podsPhrase(pods), holderKinds[kubelet.KindOfName(file)]) + " " + problem.Loss(file)
 }
 
-// costsOf says what a change takes from pods, and why where that is not plain.
+// costsOf returns sentences that name the pods a change takes something from, one for each reason.
 func (s *Scenario) costsOf(c *remedy.Change) (costs []string) {
 	if c.Unread || len(c.Loses) == 0 {
 		return []string{s.lossClause(c.File, nil)}

@@ -40,7 +40,8 @@ func (s *Scenario) findDisabledManagers() (found []problem.Problem) {
 	return found
 }
 
-// knowsGates reports whether the question is about a whole kubelet of a known release and configuration.
+// knowsGates reports whether the kubelet's feature gates can be determined: its release is known, its
+// configuration is readable, and more than one manager is simulated.
 func (s *Scenario) knowsGates() bool {
 	n := s.Node
 	return n.Only == "" && (n.Kubelet.Minor() != "" || len(n.Releases) > 0) && !n.Config.In(s.Start.Release).Unreadable
@@ -69,13 +70,15 @@ func (s *Scenario) disabledGap(found []problem.Problem) *gap.Gap {
 	return nil
 }
 
-// mayRun is false if the cgroups show that a pod has left.
+// mayRun reports whether a pod may still be running: true unless the cgroups list all pods and lack this one.
 func (s *Scenario) mayRun(h startup.Holder) bool {
 	r := s.Node.Running
 	is := func(p running.Pod) bool { return p.UID == h.Pod }
 	return !r.ListsAllPods() || slices.ContainsFunc(r.Pods, is) || slices.ContainsFunc(r.Shared, is)
 }
 
+// describeDisabled returns the text and actions for pods whose manager is off by a feature gate: turn the gate on
+// if that works, or else evict them.
 func (s *Scenario) describeDisabled(p problem.Problem) Problem {
 	m := gatedManagers[p.File]
 	d := Problem{headline: "ignores the " + m.holds + " of " + s.podsPhrase(p.Pods), Actions: s.evictionActions(p.Pods),

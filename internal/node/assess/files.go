@@ -18,7 +18,8 @@ var harmToWaitingPods = map[string]string{
 	startup.MemoryManagerState: "reject pods that are still starting",
 }
 
-// describeUnlisted words what becomes of pods that a file does not list.
+// describeUnlisted returns the text and actions for pods whose assignments are missing from a state file, or whose
+// file is missing.
 func (s *Scenario) describeUnlisted(p problem.Problem) Problem {
 	if p.Cause == problem.Accepted {
 		restart := Action{Kind: RestartPods, Text: "once the kubelet runs, restart these pods"}
@@ -141,7 +142,8 @@ func (s *Scenario) hasPodEntries(file string) bool {
 	return false
 }
 
-// whyRefused says why a whole file is refused.
+// whyRefused returns the headline for a refused file that is not plainly corrupt: it is of another kind, its
+// legacy part is damaged, or another release wrote it.
 func (s *Scenario) whyRefused(file string) string {
 	blob := s.Node.Files[file]
 	if kind := kubelet.Judge(blob, kubelet.Options{}).Kind; kind != "" && kind != kubelet.KindOfName(file) {
@@ -198,6 +200,8 @@ func (s *Scenario) damageCause(p problem.Problem) string {
 	return unknown
 }
 
+// describeDoubleAssignment returns the text for CPUs or devices that are assigned twice. It advises evicting the
+// pods unless ckpt fix can correct the file without loss.
 func (s *Scenario) describeDoubleAssignment(p problem.Problem) Problem {
 	what := "CPUs"
 	if p.File != startup.CPUManagerState {

@@ -31,7 +31,8 @@ func (o *occurrence) releaseNames() (names []string) {
 	return names
 }
 
-// mergeProblems merges the problems of all answers.
+// mergeProblems groups the problems of all releases by code, file and path, and lists with each the answers that
+// have it.
 func (r *Result) mergeProblems() (all []*occurrence) {
 	byKey := map[[3]string][]*occurrence{}
 	for i := range r.Answers {
@@ -124,7 +125,8 @@ func (r *Result) reportUncertainty(stops kubelet.Severity) {
 	}
 }
 
-// reportSnapshot adds what is true of the node whichever kubelet starts.
+// reportSnapshot adds the findings and notes that do not depend on the release, such as a missing directory or
+// exposed environment variables.
 func (r *Result) reportSnapshot() {
 	snap := r.Snapshot
 	if snap.NoDir {

@@ -20,7 +20,8 @@ func (f Fit) Outcome() Outcome {
 	return map[admission.Verdict]Outcome{admission.Admitted: Good, admission.Rejected: Bad, admission.Unknown: Unknown}[f.Verdict]
 }
 
-// Fits offers a pod to the node. Of several releases, only what holds for all is an answer.
+// Fits simulates the admission of a new pod on the node. The verdict is unknown if the simulated releases
+// disagree.
 func (r *Result) Fits(pod *admission.Pod, located admission.DeviceNodes) (f Fit) {
 	agree := true
 	for i, a := range r.Answers {
@@ -36,6 +37,8 @@ func (r *Result) Fits(pod *admission.Pod, located admission.DeviceNodes) (f Fit)
 	return f
 }
 
+// simulateNewPod returns whether this release would admit a new pod. The verdict is unknown if the kubelet does
+// not start, a state file has a problem, or evidence is missing.
 func (a *Answer) simulateNewPod(pod *admission.Pod, located admission.DeviceNodes) admission.Fit {
 	why := ""
 	switch {

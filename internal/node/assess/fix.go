@@ -64,7 +64,8 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 	return f, err
 }
 
-// Review assesses a node as it will be with the changes of a plan.
+// Review reassesses a node with the changes of a plan applied. If only the losses that the plan accepts remain,
+// the outcome afterwards is good.
 func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	s := before.mainScenario()
 	f := &Fix{Before: before, After: before, Plan: plan, Planned: s.Planned && s.Node.Kubelet.Version != ""}
@@ -120,7 +121,8 @@ func (f *Fix) RestartHarms() bool {
 	return f.Before.Snapshot.Kubelet.Running && !f.Planned && f.After.Outcome == Bad
 }
 
-// Undecided returns why nothing can be planned, or nil.
+// Undecided returns an error that names the missing evidence if the start cannot be simulated, so that no fix can
+// be planned; otherwise nil.
 func (f *Fix) Undecided() error {
 	if f.Before.Outcome != Unknown || f.Before.Main.Start.Undecided == "" {
 		return nil

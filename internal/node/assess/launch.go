@@ -57,6 +57,7 @@ func refusalCode(snap *node.Snapshot, file string) string {
 	return ""
 }
 
+// deletedBy names what deletes a state file, such as "ExecStartPre in FILE".
 func deletedBy(d node.Deletion) string {
 	if d.File == "" {
 		return d.By
@@ -74,7 +75,8 @@ func (s *Scenario) deletionOf(file string) (found node.Deletion) {
 	return found
 }
 
-// addLaunchProblems adds the problems of how the node launches its kubelet.
+// addLaunchProblems returns found with the problems of the kubelet's service added: a masked unit, and state files
+// that are deleted before the start.
 func (s *Scenario) addLaunchProblems(found []problem.Problem) []problem.Problem {
 	if n := s.Node; n.Mask != "" {
 		masked := finding.ServiceMasked
@@ -142,6 +144,8 @@ func (s *Scenario) mayAssignIn(file string) bool {
 	return s.Node.FilesOnlyGap() != nil || !hasPolicy || s.isStatic(file)
 }
 
+// describeDeleted returns the text and actions for a state file that the node deletes at each start: remove the
+// deleting command, or avoid the policy change that triggers it.
 func (s *Scenario) describeDeleted(p problem.Problem) Problem {
 	deletion := s.deletionOf(p.File)
 	d := Problem{headline: s.lossClause(p.File, p.Pods), cause: p.Finding.Message}
@@ -164,6 +168,7 @@ func (s *Scenario) describeDeleted(p problem.Problem) Problem {
 	return d
 }
 
+// describeMasked returns the text for a masked kubelet service, with the systemctl command that unmasks it.
 func (s *Scenario) describeMasked() Problem {
 	unmask := "sudo systemctl unmask "
 	if strings.HasPrefix(s.Node.Mask, "/run/") {

@@ -16,7 +16,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// describeCPUs words a machine that has other CPUs than the file.
+// describeCPUs returns the text and actions for CPUs that differ between the file and the machine: new, offline,
+// gone or unassigned.
 func (s *Scenario) describeCPUs(p problem.Problem) Problem {
 	list := cpuset.New(p.CPUs...).String()
 	are := words.Plural(len(p.CPUs), "CPU "+list+" is ", "CPUs "+list+" are ")
@@ -80,13 +81,13 @@ func (s *Scenario) describeIgnoredPodCPUs(p problem.Problem) Problem {
 	return d
 }
 
-// gateTurnedOff reports whether a feature gate that the files need is off in the node's own
-// configuration, and this kubelet has it.
+// gateTurnedOff reports whether this release has a feature gate and it is off. It is always false if there are
+// --set changes, which may be the reason.
 func (s *Scenario) gateTurnedOff(gate string) bool {
 	return len(s.Settings) == 0 && config.KnowsGate(s.Start.Release, gate) && !s.gateOn(gate)
 }
 
-// describeMemory words NUMA nodes that are not as the file says.
+// describeMemory returns the text and actions for NUMA nodes whose memory or reservation differs from the file.
 func (s *Scenario) describeMemory(p problem.Problem) Problem {
 	if p.Cause == problem.HalfWritten {
 		return s.describeHalfWritten(p)

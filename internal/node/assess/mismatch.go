@@ -43,6 +43,8 @@ func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 	return all
 }
 
+// wordMismatch attaches to a mismatch between a container and its assignment the state file concerned and a
+// finding that describes it.
 func (s *Scenario) wordMismatch(m holdings.Mismatch) Mismatch {
 	const cpu, memory = startup.CPUManagerState, startup.MemoryManagerState
 	who := fmt.Sprintf("container %s of %s", m.Container, cmp.Or(s.Node.PodName(m.Pod), m.Pod))
@@ -80,6 +82,7 @@ func numaNodesPhrase(set cpuset.CPUSet) string {
 	return words.Plural(set.Size(), "NUMA node ", "NUMA nodes ") + set.String()
 }
 
+// cpuCountPhrase returns "1 CPU" or "3 CPUs"; 0 stands for "a fractional number of CPUs".
 func cpuCountPhrase(n uint64) string {
 	if n == 0 {
 		return "a fractional number of CPUs"
@@ -87,8 +90,8 @@ func cpuCountPhrase(n uint64) string {
 	return words.Count(int(n), "CPU", "CPUs")
 }
 
-// reportMismatches adds their findings. One is no separate warning if the answer already says
-// that the file lacks what the pod has.
+// reportMismatches adds a finding for each mismatch. It counts as a separate warning unless a problem of the main
+// answer already explains it.
 func (r *Result) reportMismatches() {
 	for _, m := range r.Mismatches {
 		r.addFinding(m.Finding, !slices.ContainsFunc(r.Main.Problems, func(p Problem) bool {

@@ -47,11 +47,13 @@ func (s *Scenario) findUnsupportedPodLevel() []problem.Problem {
 		Warning: s.mayBeStale(gate), Finding: finding.PodLevelUnsupported.At(file, s.podsPhrase(pods))}}
 }
 
+// runsAsGuaranteed reports whether the cgroups show a pod in the Guaranteed QoS class.
 func (s *Scenario) runsAsGuaranteed(uid string) bool {
 	r := s.Node.Running
 	return r.HasRunningPods() && slices.ContainsFunc(r.Pods, func(p running.Pod) bool { return p.UID == uid })
 }
 
+// lacksMemoryRequest reports whether any container of a pod requests neither memory nor hugepages.
 func lacksMemoryRequest(pod kubelet.PodResources) bool {
 	for _, c := range pod.ContainerResources {
 		if len(holdings.MemoryOf(c)) == 0 {
@@ -61,6 +63,8 @@ func lacksMemoryRequest(pod kubelet.PodResources) bool {
 	return false
 }
 
+// describeUnsupportedPodLevel returns the text for pods whose pod-level resources this kubelet does not support,
+// and advises evicting them.
 func (s *Scenario) describeUnsupportedPodLevel(p problem.Problem) Problem {
 	d := Problem{headline: "ignores the pod-level resources of " + s.podsPhrase(p.Pods), Actions: s.evictionActions(p.Pods),
 		cause: "feature gate " + startup.GatePodLevel + " is off, so such pods lose their limits, or are rejected"}
@@ -70,6 +74,8 @@ func (s *Scenario) describeUnsupportedPodLevel(p problem.Problem) Problem {
 	return d
 }
 
+// describeIgnoredPodLevel returns the text for pod-level resources that an older kubelet did not record, and
+// advises turning off the feature gate in p.Field.
 func (s *Scenario) describeIgnoredPodLevel(p problem.Problem) Problem {
 	return Problem{
 		headline: "ignores the pod-level resources of " + s.podsPhrase(p.Pods),

@@ -80,6 +80,8 @@ func (s *Scenario) pinnedPods(file string) (pods []startup.Holder) {
 	return pods
 }
 
+// describePolicyTurnedOff returns the text and actions for pinned containers whose manager is now off: turn it on
+// again, or drain if turning it off is only planned.
 func (s *Scenario) describePolicyTurnedOff(p problem.Problem) Problem {
 	d := Problem{headline: "ignores the " + pinningPolicies[p.File].holds + " of " + s.podsPhrase(p.Pods), cause: p.Finding.Message}
 	_, damaged := s.Node.Files[p.File]

@@ -86,7 +86,8 @@ func (s *Scenario) recordedReservation() (total int64, value string) {
 	return total, "[" + strings.Join(nodes, ", ") + "]"
 }
 
-// describeReservedCPUs words CPUs that are to be reserved and are not free.
+// describeReservedCPUs returns the text and actions for reserved CPUs that conflict with cpu_manager_state. Unless
+// ckpt fix solves that without loss, it advises reserving other CPUs.
 func (s *Scenario) describeReservedCPUs(p problem.Problem) Problem {
 	d := Problem{headline: s.reservedCPUsHeadline(p)}
 	reserved, shared := cpulist.Set(p.Is), cpulist.Set(p.Was)
@@ -117,6 +118,7 @@ func picksOtherCPUs(p problem.Problem) bool { return p.Better != "" && len(p.Pod
 // isNewlyStrict reports whether the reserved CPUs are in the shared pool, and may no longer be.
 func isNewlyStrict(p problem.Problem) bool { return len(p.CPUs) == 0 && !picksOtherCPUs(p) }
 
+// reservedCPUsHeadline says in one clause how the reserved CPUs conflict with cpu_manager_state.
 func (s *Scenario) reservedCPUsHeadline(p problem.Problem) string {
 	n := cpulist.Set(p.Is).Size()
 	reserved, blocked := words.Plural(n, "CPU ", "CPUs ")+p.Is, cpusPhrase(p.CPUs)
@@ -133,7 +135,8 @@ func (s *Scenario) reservedCPUsHeadline(p problem.Problem) string {
 	return fmt.Sprintf("it reserves %s, which %s %s", blocked, s.podsPhrase(p.Pods), words.Plural(len(p.Pods), "uses", "use"))
 }
 
-// reserveFreeCPUs returns the setting that reserves only CPUs of the shared pool.
+// reserveFreeCPUs returns the action that sets reservedSystemCPUs to CPUs of the shared pool. If that would take
+// the whole pool, the operator is asked to choose.
 func (s *Scenario) reserveFreeCPUs(p problem.Problem) Action {
 	reserved, shared := cpulist.Set(p.Is), cpulist.Set(p.Was)
 	choice := reserved.Intersection(shared)

@@ -106,6 +106,8 @@ func Node(ctx context.Context, snap *node.Snapshot, o Options) (*Result, error) 
 	})
 }
 
+// evaluate simulates the start of each selected release on a snapshot, and assembles the answers into a result.
+// find plans the repair of a start that has problems.
 func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.Plan) (*Result, error) {
 	started := withoutDeletedFiles(snap)
 	q := started.Input
@@ -185,6 +187,8 @@ func (r *Result) chooseMainAnswer() {
 	}
 }
 
+// outranksMain reports whether a should replace the main answer: its outcome is worse, or the same while the main
+// answer is not that of the node's own release.
 func (r *Result) outranksMain(a *Answer) bool {
 	if a.Outcome == r.Main.Outcome {
 		return r.Main.Release != r.Snapshot.Kubelet.Release
@@ -192,8 +196,8 @@ func (r *Result) outranksMain(a *Answer) bool {
 	return Worse(r.Main.Outcome, a.Outcome) == a.Outcome
 }
 
-// Covers reports whether the snapshot has the state file at a path on the node, and enough
-// else to say more about it than the file does alone.
+// Covers reports whether a file can be judged in the context of its node: the snapshot has it, the kubelet uses
+// this very path, and the configuration or the release is known.
 func Covers(snap *node.Snapshot, file string) bool {
 	_, found := snap.Files[path.Base(file)]
 	used := slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool { return f.Path(snap.RootDir) == file })

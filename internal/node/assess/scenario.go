@@ -82,7 +82,8 @@ func (s *Scenario) afterActions(actions []Action) *Scenario {
 	return then
 }
 
-// simulateStart starts the scenario's kubelet again, and returns the scenario; nil if that fails.
+// simulateStart simulates the start again and stores it in s.Start. It returns s, or nil if the input cannot be
+// simulated.
 func (s *Scenario) simulateStart() *Scenario {
 	starts, err := startup.Start(s.startInput())
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// settingActions returns the actions that apply the settings being asked about, except those that
-// other actions give another value.
+// settingActions returns the actions that put the --set changes into the node's configuration, except for fields
+// that one of others already changes.
 func (s *Scenario) settingActions(others []Action) (actions []Action) {
 	for _, setting := range s.Settings {
 		field, value, _ := strings.Cut(setting, "=")
@@ -31,9 +31,9 @@ func (s *Scenario) settingActions(others []Action) (actions []Action) {
 	return actions
 }
 
-// blameSettings replaces an edit of the node's configuration with one of the question, if the
-// value to change is only being asked about. No file on the node has that value.
-func (s *Scenario) blameSettings(d *Problem, p problem.Problem) {
+// redirectActionsToSetFlags replaces d's actions with "correct or leave out --set …" if the value to change comes
+// from --set, so that no file on the node has it. A value known to work goes into d.note.
+func (s *Scenario) redirectActionsToSetFlags(d *Problem, p problem.Problem) {
 	var blamed []string
 	suggestion := ""
 	for _, a := range d.Actions {
@@ -58,7 +58,8 @@ func (s *Scenario) blameSettings(d *Problem, p problem.Problem) {
 	}
 }
 
-// settingsBehind returns the settings that are asked about and cause a problem.
+// settingsBehind returns the --set changes that cause a problem; all of them if only they make the configuration
+// unreadable.
 func (s *Scenario) settingsBehind(p problem.Problem) []string {
 	causes := slices.DeleteFunc(slices.Clone(s.Settings), func(setting string) bool { return !isCause(setting, p) })
 	release := s.Start.Release
@@ -69,7 +70,7 @@ func (s *Scenario) settingsBehind(p problem.Problem) []string {
 	return causes
 }
 
-// isCause reports whether a setting gives the value that a problem is about.
+// isCause reports whether a --set change, field=value, gives the value that a problem is about.
 func isCause(setting string, p problem.Problem) bool {
 	if p.Cause == problem.Overcommitted { // its field is a resource
 		fields := []string{"systemReserved." + p.Field, "kubeReserved." + p.Field, "evictionHard." + p.Field + ".available"}
@@ -79,7 +80,8 @@ func isCause(setting string, p problem.Problem) bool {
 	return isRefusedArg || setsField(setting, p.Field)
 }
 
-// setsField reports whether a setting gives a field its value.
+// setsField reports whether a --set change gives field a value: directly, through its parent or flag, or by one of
+// its keys. A removal does not.
 func setsField(setting, field string) bool {
 	name, value, _ := strings.Cut(setting, "=")
 	group, key, _ := strings.Cut(field, ".")
@@ -89,12 +91,13 @@ func setsField(setting, field string) bool {
 	return !isRemoval(setting) && (name == field || setsKeyInGroup || setsPartOfField)
 }
 
+// isRemoval reports whether a --set change is field=null, which removes the field.
 func isRemoval(setting string) bool {
 	_, value, _ := strings.Cut(setting, "=")
 	return value == "null"
 }
 
-// setFlags are the flags that ask about settings, with a space before each.
+// setFlags formats settings as " --set field=value" each, quoted for a shell.
 func setFlags(settings []string) (flags string) {
 	for _, setting := range settings {
 		flags += " --set " + termtext.ShellWord(setting)

@@ -47,6 +47,7 @@ type solver struct {
 	pending   []Action  // not applied to current yet
 }
 
+// add records a problem with its description, and queues its actions to be simulated.
 func (v *solver) add(p problem.Problem, d Problem) {
 	v.found = append(v.found, p)
 	v.described = append(v.described, d)
@@ -92,8 +93,8 @@ func (v *solver) addProblemsBehindActions() {
 	}
 }
 
-// addHidden adds a problem that the node does not show yet, and so keeps it out of the first line
-// where it would mislead.
+// addHidden records a problem that appears only in scenario at, after other repairs. It drops the headline where
+// that would mislead in the answer's first line.
 func (v *solver) addHidden(at *Scenario, p problem.Problem) {
 	d := at.describe(p)
 	causedByActions := p.File == "" || slices.ContainsFunc(v.found, p.FollowsFrom)
@@ -129,7 +130,8 @@ func (v *solver) advisesDrain() bool {
 	return slices.ContainsFunc(v.described, func(p Problem) bool { return slices.ContainsFunc(p.Actions, isDrain) })
 }
 
-// revise fits the actions of one problem to the node as the other actions leave it.
+// revise recomputes the actions and cost of problem i for the node as the other actions leave it. If they need a
+// kubelet and none runs, they are replaced by a note.
 func (v *solver) revise(i int) {
 	p := &v.described[i]
 	if v.current != v.original && !slices.ContainsFunc(p.Actions, Action.isSimulated) {
@@ -144,7 +146,8 @@ func (v *solver) revise(i int) {
 	}
 }
 
-// orderActions sorts actions by phase, together with those that apply the settings asked about.
+// orderActions sorts actions by phase, after adding those that apply the --set changes. If a --set flag itself
+// must be corrected, only those corrections are returned.
 func (s *Scenario) orderActions(actions []Action) []Action {
 	onQuestion := slices.DeleteFunc(slices.Clone(actions), func(a Action) bool { return !a.inQuestion })
 	if len(onQuestion) > 0 { // what to do on the node is known only once the kubelet accepts the settings

@@ -29,6 +29,7 @@ type Wording struct {
 	Notes []string
 }
 
+// wordAnswer returns the English text of an answer, with notes on containers that could not be checked.
 func (s *Scenario) wordAnswer(a *Answer) Wording {
 	with := ""
 	if len(s.Settings) > 0 {
@@ -54,6 +55,8 @@ func (s *Scenario) wordAnswer(a *Answer) Wording {
 	return w
 }
 
+// wordBad returns the text of a bad outcome: first line, causes, costs and instructions. with is " with SETTINGS",
+// or empty.
 func (s *Scenario) wordBad(a *Answer, with string) Wording {
 	w := Wording{Fix: instructionTexts(a.Actions)}
 	var stop, lose []string
@@ -112,6 +115,8 @@ func uncheckedNote(g *gap.Gap) string {
 	return "not checked any further: " + g.Err.Error()
 }
 
+// wordUnknown returns the text of an unknown outcome: what is certain, what is missing, and how to get it. with is
+// as in wordBad.
 func (s *Scenario) wordUnknown(g *gap.Gap, with string) Wording {
 	why := g.Err.Error()
 	w := Wording{Clauses: []string{why}, Sentence: " cannot be judged" + with + ": " + why + "."}
@@ -136,6 +141,8 @@ func (s *Scenario) wordUnknown(g *gap.Gap, with string) Wording {
 	return w
 }
 
+// wordGood returns the text of a good outcome, with notes on overriding flags and on what a planned release
+// changes. with is as in wordBad.
 func (s *Scenario) wordGood(with string) (w Wording) {
 	switch n := s.Node; {
 	case s.File != "" && n.Only == "" && !s.Start.Reads(s.File):
@@ -176,7 +183,8 @@ func dependsOnRelease(worst *Answer) *Answer {
 		Wording: Wording{Sentence: " cannot be judged: " + why + ".", Clauses: []string{example}}}
 }
 
-// mergeGateProblems says once what is true of several feature gates. A release can drop dozens.
+// mergeGateProblems merges problems that say the same of different feature gates into one that names them all. A
+// release can drop dozens.
 func mergeGateProblems(all []Problem) (some []Problem) {
 	several := strings.NewReplacer("its feature is", "their features are", "it came", "they came")
 	for _, p := range all {
@@ -232,6 +240,7 @@ func (s *Scenario) podsPhrase(held []startup.Holder) string {
 	return words.And(s.podNames(held)...)
 }
 
+// podNames returns the pods' names, sorted, with the UID where no name is known.
 func (s *Scenario) podNames(held []startup.Holder) (names []string) {
 	for _, h := range held {
 		names = append(names, cmp.Or(s.Node.PodName(h.Pod), h.Pod))
@@ -240,7 +249,7 @@ func (s *Scenario) podNames(held []startup.Holder) (names []string) {
 	return names
 }
 
-// podsHave is "A has …" or "A and B have …".
+// podsHave returns "A has WHAT" or "A and B have WHAT"; "" without pods.
 func (s *Scenario) podsHave(held []startup.Holder, what string) string {
 	if len(held) == 0 {
 		return ""
