@@ -48,6 +48,7 @@ Exit codes: 0 written; 2 wrong usage; 3 not written.`,
 	return cmd
 }
 
+// run runs ckpt collect: it packs the node's evidence, and writes the archive to a new file or to standard output.
 func (o *collectOptions) run(cmd *cobra.Command, env Env) error {
 	terminal := env.Columns > 0
 	if o.file == "-" && terminal {
@@ -77,7 +78,7 @@ func (o *collectOptions) run(cmd *cobra.Command, env Env) error {
 	return asUndecided(err)
 }
 
-// createFile atomically creates a file that only its owner can read.
+// createFile atomically creates a file that only its owner can read. It fails if the name exists.
 func createFile(name string, content []byte) error {
 	if _, err := os.Lstat(name); err == nil {
 		return fmt.Errorf("%q exists, and is not replaced", name)

@@ -23,12 +23,14 @@ const (
 	writeFrom  = 32 << 10 // bytes
 )
 
+// newDelayed returns a delayedWriter to w, with its flush timer running. The caller closes it.
 func newDelayed(w io.Writer) *delayedWriter {
 	d := &delayedWriter{w: w, buf: make([]byte, 0, writeFrom+writeFrom/4)}
 	d.timer = time.AfterFunc(writeAfter, func() { d.flush() })
 	return d
 }
 
+// Write buffers p, and flushes if the buffer is full. It returns the first error of any write so far.
 func (d *delayedWriter) Write(p []byte) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -50,6 +52,7 @@ func (d *delayedWriter) flush() error {
 	return d.err
 }
 
+// flushLocked writes and empties the buffer; after a failed write it only empties it. The caller holds d.mu.
 func (d *delayedWriter) flushLocked() {
 	if d.err == nil && len(d.buf) > 0 {
 		_, d.err = d.w.Write(d.buf)

@@ -56,12 +56,15 @@ func noteDeprecated(cmd *cobra.Command, what, successor string) {
 	printNote(cmd, what+" is deprecated: use "+successor)
 }
 
+// hiddenBool defines a deprecated boolean flag that the help does not show.
 func hiddenBool(f *pflag.FlagSet, name string) *bool {
 	value := f.Bool(name, false, "deprecated")
 	f.Lookup(name).Hidden = true
 	return value
 }
 
+// newPreflight returns the deprecated preflight command, which runs verify on this node with the older flags and
+// output forms.
 func newPreflight(env Env) *cobra.Command {
 	o := verifyOptions{asPreflight: true}
 	var plan bool
@@ -92,6 +95,7 @@ func newPreflight(env Env) *cobra.Command {
 	return cmd
 }
 
+// addDeprecatedFlags keeps --quick, -o table and -o wide working for verify, each with a deprecation note.
 func (o *verifyOptions) addDeprecatedFlags(cmd *cobra.Command) {
 	quick := hiddenBool(cmd.Flags(), "quick")
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
@@ -113,7 +117,8 @@ func (o *verifyOptions) addDeprecatedFlags(cmd *cobra.Command) {
 // progressMu guards standard error while several files are searched at once.
 var progressMu sync.Mutex
 
-// searchDeep widens a search, and returns a context without a time limit.
+// searchDeep sets o for the wide search of --deep, with progress on standard error, and returns the command's
+// context, which has no time limit.
 func searchDeep(cmd *cobra.Command, o *kubelet.DiagnoseOptions) context.Context {
 	name := cmp.Or(o.FileName, "-")
 	//lint:ignore SA1019 The deprecated flag forwards to it.
@@ -125,6 +130,7 @@ func searchDeep(cmd *cobra.Command, o *kubelet.DiagnoseOptions) context.Context 
 	return cmd.Context()
 }
 
+// addDeprecatedFlags adds the hidden --deep and --matrix to explain, and wraps cmd.RunE to handle them.
 func (o *explainOptions) addDeprecatedFlags(cmd *cobra.Command) {
 	deep, matrix := hiddenBool(cmd.Flags(), "deep"), hiddenBool(cmd.Flags(), "matrix")
 	run := cmd.RunE
@@ -143,6 +149,7 @@ func (o *explainOptions) addDeprecatedFlags(cmd *cobra.Command) {
 	}
 }
 
+// onePath is a cobra argument check that requires exactly one PATH.
 func onePath(cmd *cobra.Command, args []string) error {
 	if len(args) != 1 {
 		return fmt.Errorf("%s takes one PATH, got %d", cmd.Name(), len(args))

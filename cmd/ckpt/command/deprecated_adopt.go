@@ -39,6 +39,8 @@ func newAdopt(env Env) *cobra.Command {
 	return cmd
 }
 
+// run runs the deprecated adopt: it adapts the CPU and memory files to the machine, writes them with --in-place
+// unless one is refused, and prints a summary.
 func (o *adoptOptions) run(cmd *cobra.Command, env Env) error {
 	switch {
 	case o.inPlace == o.dryRun:

@@ -45,7 +45,8 @@ func newMigrate(env Env) *cobra.Command {
 	return cmd
 }
 
-// parseFlags checks the flags, and completes o.
+// parseFlags validates the flags for path, and sets o.isDir, the target and o.opts from them. A directory implies
+// --in-place.
 func (o *migrateOptions) parseFlags(r *input.Reader, path string) error {
 	var formats []string
 	for _, f := range kubelet.Formats() {
@@ -81,6 +82,8 @@ func (o *migrateOptions) parseFlags(r *input.Reader, path string) error {
 	return err
 }
 
+// run runs the deprecated migrate: it converts a file, or a directory's state files, and prints a summary. It writes
+// nothing in a dry run, if a file fails, or on a loss without --allow-loss.
 func (o *migrateOptions) run(cmd *cobra.Command, env Env, path string) error {
 	r := new(rootFlag).newReader(cmd)
 	if err := o.parseFlags(r, path); err != nil {
@@ -154,7 +157,8 @@ func (o *migrateOptions) writeMigrated(cmd *cobra.Command, all []*migratedFile) 
 	return err
 }
 
-// convertFile migrates one file in memory.
+// convertFile converts one file in memory. A failure, including readErr, is recorded in the result with its exit
+// code.
 func (o *migrateOptions) convertFile(path string, blob []byte, readErr error) *migratedFile {
 	f := &migratedFile{File: path, Out: o.out, old: blob}
 	if o.inPlace {

@@ -33,8 +33,8 @@ func stateFileAt(path string) (kubelet.File, bool) {
 	return kubelet.File{}, false
 }
 
-// followRename decides about a file that ckpt migrate replaces in place. It goes to the
-// target's name if that is free. If both names exist, the older file is stale.
+// followRename updates f, which is migrated in place, for a target release that reads it under another name or not at
+// all. It goes to the target's name if that is free. If both names exist, the older file is stale.
 func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, name kubelet.File, earlier []*migratedFile) {
 	release := cmp.Or(o.to.Release, f.Release)
 	if release == "" || f.Unused != "" {
@@ -100,13 +100,13 @@ func compareModTimes(a, b string) (int, error) {
 	return x.ModTime().Compare(y.ModTime()), nil
 }
 
-// skipWithoutLoss leaves a file alone, and nothing is lost by that.
+// skipWithoutLoss marks f as not to be written, for the reason why, and clears its losses, findings and error.
 func (f *migratedFile) skipWithoutLoss(why string) {
 	f.Losses, f.Gaps, f.Then, f.Findings, f.Differences = nil, nil, nil, nil, nil
 	f.Unused, f.Error, f.code = why, "", exitGood
 }
 
-// skipAsLost leaves a file alone, and all its content is lost to the target.
+// skipAsLost marks f as not to be written, for the reason why, and records each of its non-empty fields as a loss.
 func (f *migratedFile) skipAsLost(why string) {
 	f.skipWithoutLoss(why)
 	const reason = "the kubelet does not read this file"
@@ -121,7 +121,8 @@ func (f *migratedFile) skipAsLost(why string) {
 	}
 }
 
-// compareAllocated narrows the losses of actuated_pods_state to the resizes that are under way.
+// compareAllocated replaces the losses of actuated_pods_state with its differences from the allocated_pods_state
+// among earlier: the resizes that are under way.
 func (f *migratedFile) compareAllocated(earlier []*migratedFile) {
 	for _, other := range earlier {
 		if len(f.Losses) > 0 && other.Kind == f.Kind && other.code == exitGood && filepath.Base(other.File) == startup.AllocatedPods {

@@ -50,6 +50,8 @@ func (o *repairOptions) checkFlags(cmd *cobra.Command, path string) error {
 	return o.checkDestination(path)
 }
 
+// run runs the deprecated repair: it diagnoses one file, undoes the damage or reseals it, writes the result unless
+// this is a dry run, and prints a summary.
 func (o *repairOptions) run(cmd *cobra.Command, env Env, path string) error {
 	if err := o.checkFlags(cmd, path); err != nil {
 		return err
@@ -124,6 +126,8 @@ type repairSummary struct {
 	Backup        string                `json:"backup,omitempty"`
 }
 
+// repairInMemory applies o.fix to blob, and returns the repaired bytes and a summary, which holds any error. It
+// writes nothing.
 func (o *repairOptions) repairInMemory(path string, blob []byte, opts kubelet.Options) ([]byte, *repairSummary) {
 	//lint:ignore SA1019 The deprecated command forwards to it.
 	r, err := kubelet.Repair(blob, o.fix, opts)

@@ -26,12 +26,14 @@ type fileTable struct {
 // alignedRows is how many rows are held back to align their columns.
 const alignedRows = 1000
 
+// withHeader returns a copy of t that writes to w, with the header row added.
 func (t fileTable) withHeader(w io.Writer) *fileTable {
 	t.w = tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	t.writeRow("STATE", "FORMAT", "POLICY", "FINDINGS", "CHECKSUMS", "FILE", "VERDICT")
 	return &t
 }
 
+// writeRow buffers a row, with "-" for empty cells. Unless t is wide, it drops the policy, findings and checksums.
 func (t *fileTable) writeRow(cells ...string) {
 	if !t.wide {
 		cells = slices.Delete(cells, 2, 5)
@@ -42,6 +44,7 @@ func (t *fileTable) writeRow(cells ...string) {
 	fmt.Fprintln(t.w, strings.Join(cells, "\t")) // only Flush writes
 }
 
+// File adds the row of a file, and flushes after every alignedRows rows.
 func (t *fileTable) File(f report.File) error {
 	v := f.Verdict
 	state := string(v.State)
@@ -81,6 +84,7 @@ func (t *fileTable) File(f report.File) error {
 	return nil
 }
 
+// Close writes the rows that are still buffered.
 func (t *fileTable) Close() error { return t.w.Flush() }
 
 // writeMatrix prints a table for each kind: what each kubelet does with the files of the others.

@@ -42,7 +42,8 @@ func (o *destination) addFileFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVarP(&o.out, "output", "o", "", "write the result to `FILE`; - for standard output")
 }
 
-// checkDestination requires exactly one destination for what is made from the file at path.
+// checkDestination requires exactly one destination for what is made from the file at path. It turns an --output such
+// as /dev/stdout into "-".
 func (o *destination) checkDestination(path string) error {
 	switch name := fileDescriptorName(o.out); name {
 	case "":
@@ -142,6 +143,7 @@ func (o *destination) printSummary(cmd *cobra.Command, env Env, s summary, code 
 	return exitWith(code)
 }
 
+// maskChanges returns a copy of changes with secret values masked, unless --show-secrets is given.
 func (o *destination) maskChanges(changes []kubelet.Change) []kubelet.Change {
 	if o.showSecrets {
 		return orEmpty(changes)
@@ -149,6 +151,7 @@ func (o *destination) maskChanges(changes []kubelet.Change) []kubelet.Change {
 	return damage.MaskedChanges(changes)
 }
 
+// maskExplanation returns e with secret values masked, unless --show-secrets is given.
 func (o *destination) maskExplanation(e kubelet.Explanation) kubelet.Explanation {
 	if o.showSecrets {
 		return e
@@ -158,6 +161,7 @@ func (o *destination) maskExplanation(e kubelet.Explanation) kubelet.Explanation
 
 type summaryRows []page.Row
 
+// add appends a row with this label for each text.
 func (r *summaryRows) add(label string, texts ...string) {
 	for _, text := range texts {
 		*r = append(*r, page.Row{Label: label, Text: text})
@@ -179,7 +183,7 @@ func (r *summaryRows) addFindings(label string, findings []kubelet.Finding) {
 // orEmpty returns a copy of list that is not nil, so that JSON has [] instead of null.
 func orEmpty[T any](list []T) []T { return append([]T{}, list...) }
 
-// optionsFor completes the options for one file.
+// optionsFor returns opts with the file's name set, and the policy spelled as the file's kind spells it.
 func optionsFor(path string, blob []byte, opts kubelet.Options) kubelet.Options {
 	if path != input.Stdin {
 		opts.FileName = path

@@ -57,6 +57,8 @@ usage; 3 a file cannot be read.`,
 	return cmd
 }
 
+// run runs ckpt diff: it compares two files or two nodes, prints the differences, and ends with exit code 1 if there
+// are any.
 func (o *diffOptions) run(cmd *cobra.Command, env Env, a, b string) error {
 	if !slices.Contains(textOrJSON, o.output) {
 		return unknownValueError("--output", o.output, textOrJSON)
@@ -185,6 +187,8 @@ func nodeAt(cmd *cobra.Command, root, dir string) (host.Options, bool, error) {
 	}), nil
 }
 
+// compareFiles decodes a pair of files and returns their differences; one may be missing. It prints a note if a
+// file's half for older kubelets contradicts its other half.
 func compareFiles(cmd *cobra.Command, pair [2]namedBlob, opts kubelet.Options) (report.Diff, error) {
 	a, b := pair[0], pair[1]
 	if a.blob == nil || b.blob == nil {

@@ -62,6 +62,8 @@ usage; 3 the file cannot be read.`,
 	return cmd
 }
 
+// run runs ckpt debug dump: it prints the texts that a file's checksum covers, and ends with exit code 1 if none
+// matches the stored checksum.
 func (o *dumpOptions) run(cmd *cobra.Command, env Env, path string) error {
 	switch {
 	case o.as != "" && !slices.Contains(formatIDs(), o.as):
@@ -103,6 +105,8 @@ func (o *dumpOptions) run(cmd *cobra.Command, env Env, path string) error {
 	return exitWith(exitBad)
 }
 
+// printTexts writes the hashed texts with their checksums, as text or JSON. With -o raw it writes only the first
+// text, unescaped.
 func (o *dumpOptions) printTexts(w io.Writer, texts []kubelet.Text) error {
 	switch o.output {
 	case "raw":

@@ -66,6 +66,7 @@ PATH it shows this node. The exit code is that of verify.`,
 	return cmd
 }
 
+// run runs ckpt explain: it checks the flags, and then answers --fits, or explains one node or single files.
 func (o *explainOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 	if !slices.Contains(textOrJSON, o.output) {
 		return unknownValueError("--output", o.output, textOrJSON)
@@ -152,6 +153,8 @@ func nodeHoldings(n *node.Snapshot, answers []startup.Result) report.Holdings {
 	return report.HoldingsOf(contents, podNames(n), machine, reserved)
 }
 
+// explainFiles explains the single files that paths stand for: a page or JSON object each, or one answer to --cpu,
+// --numa or --pod.
 func (o *explainOptions) explainFiles(cmd *cobra.Command, env Env, paths []string) error {
 	nodes := &fileNodes{o: &o.verifyOptions, cmd: cmd, env: env}
 	q, err := nodes.flagsForFiles(paths)
@@ -244,6 +247,8 @@ type whoPrinter struct {
 	faulty   bool
 }
 
+// File keeps the file's content for Close, and prints its verdict if it is not good. If several files were pasted
+// into it, each is answered at once.
 func (p *whoPrinter) File(f report.File) error {
 	if fileExitCode(f, false) != exitGood {
 		p.faulty = true
@@ -265,6 +270,7 @@ func (p *whoPrinter) File(f report.File) error {
 	return nil
 }
 
+// Close prints the answer from all kept contents, unless a file was bad and there are none.
 func (p *whoPrinter) Close() error {
 	if p.faulty && len(p.contents) == 0 {
 		return nil
@@ -280,6 +286,7 @@ func (p *whoPrinter) printVerdict(f report.File) error {
 	return errors.Join(text.File(f), text.Close())
 }
 
+// printHolders prints the answer to --cpu, --numa or --pod from the given decoded files.
 func (p *whoPrinter) printHolders(contents ...any) error {
 	return report.WriteWho(p.w, p.who, report.HoldingsOf(contents, p.show.Pod, nil, ""), p.show)
 }
@@ -291,6 +298,7 @@ type pagePrinter struct {
 	started bool
 }
 
+// File writes the explanation of a file, after an empty line unless it is the first.
 func (p *pagePrinter) File(f report.File) error {
 	if p.started {
 		if _, err := fmt.Fprintln(p.w); err != nil {
@@ -301,4 +309,5 @@ func (p *pagePrinter) File(f report.File) error {
 	return report.Explain(p.w, f, p.show)
 }
 
+// Close does nothing: each page is written at once.
 func (p *pagePrinter) Close() error { return nil }

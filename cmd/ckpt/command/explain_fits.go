@@ -12,7 +12,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 )
 
-// explainFit answers --fits.
+// explainFit prints whether one node's kubelet would admit the pod of --fits, and returns the exit code as an error.
+// For a pod with devices it asks the running kubelet where they are.
 func (o *explainOptions) explainFit(cmd *cobra.Command, env Env, paths []string) error {
 	if o.who.Asked() {
 		return errors.New("--fits cannot be combined with --cpu, --numa or --pod")
@@ -54,7 +55,8 @@ func (o *explainOptions) explainFit(cmd *cobra.Command, env Env, paths []string)
 	return exitWith(int(fit.Outcome()))
 }
 
-// readPod takes a list of requests, or a manifest. That is the user's file, so --root does not apply.
+// readPod returns the pod of --fits: from the manifest file arg or, if that cannot be read, from a list such as
+// cpu=8,memory=16Gi. The file is the user's, so --root does not apply.
 func readPod(cmd *cobra.Command, arg string) (*admission.Pod, error) {
 	text, err := new(rootFlag).readBytes(cmd, arg)
 	switch {

@@ -26,11 +26,12 @@ func (o *rootFlag) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.root, "root", "", "`DIR` with the node's files, such as /host")
 }
 
+// newReader returns a reader of state files below --root, for which "-" is the command's standard input.
 func (o *rootFlag) newReader(cmd *cobra.Command) *input.Reader {
 	return host.NewFileReader(o.root, cmd.InOrStdin())
 }
 
-// readBytes returns the bytes of one file.
+// readBytes returns the bytes of one file below --root, or of standard input for "-".
 func (o *rootFlag) readBytes(cmd *cobra.Command, path string) ([]byte, error) {
 	r := o.newReader(cmd)
 	r.Known = nil
@@ -198,6 +199,8 @@ func (o *displayFlags) addColorFlag(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&o.noColor, "no-color", false, "print no colours")
 }
 
+// reportOptions returns the width, colour and secret settings for output. Colour needs a terminal, and is off with
+// --no-color, NO_COLOR or TERM=dumb.
 func (o *displayFlags) reportOptions(env Env) report.Options {
 	return report.Options{
 		Width:       env.Columns,

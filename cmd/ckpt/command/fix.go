@@ -67,6 +67,8 @@ With --undo, 0 means that the files are back.`,
 	return cmd
 }
 
+// run runs ckpt fix after checking its flags. With --boot it does not ask, has a time limit, and only prints errors,
+// so that the kubelet always starts.
 func (o *fixOptions) run(cmd *cobra.Command, env Env, args []string) error {
 	if !slices.Contains(textOrJSON, o.output) {
 		return unknownValueError("--output", o.output, textOrJSON)
@@ -96,6 +98,8 @@ func (o *fixOptions) run(cmd *cobra.Command, env Env, args []string) error {
 // bootLimit is how long a kubelet waits for ckpt fix --boot. Only a test changes it.
 var bootLimit = 30 * time.Second
 
+// planAndApply plans an undo, a fix of the files in args or a fix of the whole node, and passes it to
+// confirmAndApply. With --boot it first reverts changes that the machine has outdated since.
 func (o *fixOptions) planAndApply(cmd *cobra.Command, env Env, args []string) error {
 	o.readAllFiles = true
 	w, err := o.hostOptions(cmd, nil)
@@ -164,7 +168,8 @@ func (o *fixOptions) newPlanner(w host.Options) func(context.Context) (repair.Pl
 	}
 }
 
-// planFiles plans for files of which the node is not known.
+// planFiles plans the repair of single files without their node, and their conversion if --kubelet is given. It
+// refuses archives and standard input.
 func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan, error) {
 	plan := repair.ForFiles()
 	releases, err := parseSimulatedReleases(o.releases)
@@ -192,7 +197,7 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan,
 	return plan, nil
 }
 
-// readFile reads a FILE argument. Other commands take a node's directory in that place.
+// readFile reads a FILE argument. For a directory, which other commands take for a node, the error points to --root.
 func (o *fixOptions) readFile(cmd *cobra.Command, path string) ([]byte, error) {
 	blob, err := o.rootFlag.readBytes(cmd, path)
 	if isDirectory(err) {
@@ -201,6 +206,7 @@ func (o *fixOptions) readFile(cmd *cobra.Command, path string) ([]byte, error) {
 	return blob, err
 }
 
+// isDirectory reports whether err says that a file to be read is a directory.
 func isDirectory(err error) bool {
 	e, ok := errors.AsType[*input.Error](err)
 	return ok && e.Reason == input.Directory

@@ -34,6 +34,7 @@ and what the checksum covers.`,
 	return cmd
 }
 
+// run runs ckpt debug formats: it lists all formats, or describes the named formats and kinds.
 func (o *formatsOptions) run(w io.Writer, columns int, names []string) error {
 	for _, name := range names {
 		if !slices.Contains(formatNames(), name) {
@@ -110,6 +111,7 @@ func describeFormats(p *page.Page, all []kubelet.FormatInfo) {
 	}
 }
 
+// joinReleases joins release ranges with commas, or returns "no release".
 func joinReleases(spans []string) string {
 	if len(spans) == 0 {
 		return "no release"

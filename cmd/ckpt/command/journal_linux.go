@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// journal writes a line to the journal, or whatever else collects the machine's logs. If stdout
-// is the journal, it says so already.
+// journal writes a line to syslog, and ignores failures. It does nothing if standard output goes to the journal
+// already.
 func journal(line string) {
 	var out syscall.Stat_t
 	if err := syscall.Fstat(int(os.Stdout.Fd()), &out); err == nil && fmt.Sprintf("%d:%d", out.Dev, out.Ino) == os.Getenv("JOURNAL_STREAM") {

@@ -45,6 +45,8 @@ cannot be read.`,
 	return cmd
 }
 
+// run runs ckpt debug machine: it prints the machine as a table or JSON, and ends with exit code 1 if a kubelet would
+// find no CPU.
 func (o *machineOptions) run(cmd *cobra.Command, env Env) error {
 	if o.output != "table" && o.output != "json" {
 		return unknownValueError("--output", o.output, []string{"table", "json"})

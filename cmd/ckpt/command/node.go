@@ -76,7 +76,7 @@ func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (w host.O
 	return w, o.machineFlags.checkConflicts()
 }
 
-// readNode reads a node that has a kubelet.
+// readNode reads the snapshot of a node, and fails if it has no kubelet. The error carries its exit code.
 func readNode(ctx context.Context, w host.Options) (*node.Snapshot, error) {
 	snap, err := host.ReadKubelet(ctx, w)
 	return snap, readError(err)

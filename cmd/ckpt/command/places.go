@@ -53,7 +53,8 @@ func findNodes(cmd *cobra.Command, where host.Options, paths []string) *places {
 	}}
 }
 
-// fractionRead returns the fraction of the archives that was read.
+// fractionRead returns the fraction of the archives that was read; 0 without any. It ignores the count that a
+// progress line passes.
 func (p *places) fractionRead(int) float64 {
 	if p.found == nil {
 		return 0

@@ -28,7 +28,8 @@ const (
 	progressEvery = 200 * time.Millisecond
 )
 
-// newProgress returns nil unless w is a terminal.
+// newProgress returns a progress line on w that counts what, a plural; nil unless w is a terminal. Part gives the
+// fraction that is done.
 func newProgress(w io.Writer, getenv func(string) string, what string, part func(done int) float64) *progress {
 	f, ok := w.(*os.File)
 	if !ok || getenv("TERM") == "dumb" || terminalColumns(f, getenv) == 0 {
@@ -57,7 +58,7 @@ func (p *progress) advance() {
 	fmt.Fprintf(p.w, "\r%s, %.0f/s%s\x1b[K", count, float64(p.done)/spent.Seconds(), left)
 }
 
-// clearLine makes room for other output.
+// clearLine erases the progress line from the terminal, if one is shown.
 func (p *progress) clearLine() {
 	if p != nil && p.shown {
 		p.shown = false

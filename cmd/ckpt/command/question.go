@@ -35,7 +35,7 @@ func (q *fileFlags) addFlags(cmd *cobra.Command) {
 	completeFlag(cmd, "kind", kindNames())
 }
 
-// completeWith offers words that take a while to list.
+// completeWith returns a shell completion that calls words only when it is used.
 func completeWith(words func() []string) cobra.CompletionFunc {
 	return func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		return words(), cobra.ShellCompDirectiveNoFileComp
@@ -48,7 +48,8 @@ func completeFlag(cmd *cobra.Command, flag string, words []string) {
 	_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp))
 }
 
-// kubeletOptions checks the flags and reads the list of containers.
+// kubeletOptions validates the flags, and returns them as options for judging a file. It reads the file of
+// --containers with r.
 func (q *fileFlags) kubeletOptions(r *input.Reader) (kubelet.Options, error) {
 	var opts kubelet.Options
 	for _, name := range q.releases {
@@ -125,6 +126,7 @@ func policyAsSpelledBy(policy string, kind kubelet.Kind) string {
 	return ""
 }
 
+// policyNames returns the values of --policy.
 func policyNames() []string {
 	return []string{config.CPUPolicyNone, config.CPUPolicyStatic, config.MemoryPolicyBestEffort}
 }
@@ -146,6 +148,7 @@ func releaseNames() []string {
 	return names
 }
 
+// gateNames returns the feature gates that change a state file.
 func gateNames() []string {
 	return []string{kubelet.GateExclusiveCPUResize, kubelet.GatePodLevelResourceManagers}
 }

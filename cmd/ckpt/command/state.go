@@ -50,6 +50,8 @@ with 1.`,
 	return cmd
 }
 
+// run runs ckpt debug state: it prints as JSON what the kubelet of --as reads from a file, or ends with exit code 1
+// if that refuses it.
 func (o *stateOptions) run(cmd *cobra.Command, path string) error {
 	if o.as == "" {
 		return errors.New("--as is missing: say which kubelet, such as --as 1.37")
@@ -78,7 +80,8 @@ func (o *stateOptions) run(cmd *cobra.Command, path string) error {
 	return o.printSorted(cmd, a.State())
 }
 
-// printSorted goes through a map, so that all keys are sorted.
+// printSorted prints state as indented JSON with sorted keys. Secrets in whole pods are masked, unless --show-secrets
+// is given.
 func (o *stateOptions) printSorted(cmd *cobra.Command, state any) error {
 	if s, ok := state.(*kubelet.AllocatedState); ok {
 		hide := "********"

@@ -11,7 +11,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// noSuchCommand refuses the arguments of a command that only has others below it.
+// noSuchCommand is the cobra argument check of a command that only has subcommands: any argument is an error, which
+// suggests the closest command.
 func noSuchCommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -54,6 +55,7 @@ func noSuchFlag(cmd *cobra.Command, err error) error {
 	return fmt.Errorf("%w%s", err, didYouMean(name))
 }
 
+// didYouMean returns the suffix `; did you mean "what"?` for an error, or "" if what is empty.
 func didYouMean(what string) string {
 	if what == "" {
 		return ""

@@ -48,6 +48,8 @@ type cancellableReader struct {
 	r   io.Reader
 }
 
+// Read reads in another goroutine, and returns the context's error as soon as that ends. What the abandoned read gets
+// is lost.
 func (s *cancellableReader) Read(p []byte) (int, error) {
 	type result struct {
 		n   int

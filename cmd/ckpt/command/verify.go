@@ -64,7 +64,7 @@ Exit codes: 0 yes; 1 no; 2 wrong usage; 3 unknown.`,
 	return cmd
 }
 
-// addFlags defines those that explain has as well.
+// addFlags defines the flags that verify shares with explain.
 func (o *verifyOptions) addFlags(cmd *cobra.Command) {
 	o.nodeFlags.addFlags(cmd)
 	o.displayFlags.addFlags(cmd)
@@ -78,6 +78,7 @@ func (o *verifyOptions) addFlags(cmd *cobra.Command) {
 	completeFlag(cmd, "gates", gateNames())
 }
 
+// run runs ckpt verify once: for this node without paths, else for the nodes or single files that paths stand for.
 func (o *verifyOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 	format, err := report.ParseFormat(o.output)
 	if err != nil {
@@ -94,6 +95,8 @@ func (o *verifyOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 	return o.verifyNodes(cmd, env, found, format)
 }
 
+// verifyFiles prints a verdict for each single file, as part of its node where it lies in one. Its error carries the
+// worst exit code.
 func (o *verifyOptions) verifyFiles(cmd *cobra.Command, env Env, paths []string, format report.Format) (err error) {
 	nodes := &fileNodes{o: o, cmd: cmd, env: env}
 	q, err := nodes.flagsForFiles(paths)
@@ -159,8 +162,7 @@ func (o *verifyOptions) fileOptions(cmd *cobra.Command, env Env, releases []stri
 	return show
 }
 
-// areFewFiles reports whether paths are so few files that there is time to find out what
-// happened to each.
+// areFewFiles reports whether paths stand for at most ten files, so that there is time to diagnose each.
 func areFewFiles(r *input.Reader, paths []string) bool {
 	n := 0
 	for range r.Expand(paths) {

@@ -28,7 +28,8 @@ type fileNodes struct {
 	alone, detached bool
 }
 
-// withoutNode reports whether the flags ask what only a file alone can answer.
+// withoutNode reports whether files must be judged without their node: with --kind, --policy, or a release whose
+// start is not simulated.
 func (o *verifyOptions) withoutNode() bool {
 	return o.kind+o.policy != "" || slices.ContainsFunc(o.releases, func(name string) bool {
 		release, err := parseRelease(name)
@@ -36,8 +37,8 @@ func (o *verifyOptions) withoutNode() bool {
 	})
 }
 
-// readNodeOf returns the snapshot of a file's node, or nil, and whether that says more about the file
-// than its content does.
+// readNodeOf returns the snapshot of a file's node, or nil, and whether that says more about the file than its
+// content does. It keeps the last node in n, and sets n.detached if the flags rule out the file's node.
 func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, covers bool, err error) {
 	at, file, ok := host.NodeOfFile(host.Options{Root: n.o.root}, name)
 	if !ok || n.o.withoutNode() {
@@ -60,7 +61,8 @@ func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, covers bool, e
 	return n.snap, assess.Covers(n.snap, file), nil
 }
 
-// assessFile returns nil for a file that has to be judged alone. It is safe for concurrent use.
+// assessFile assesses a state file as part of the node that it lies in. It returns nil for a file that has to be
+// judged alone, and is safe for concurrent use.
 func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -95,8 +97,8 @@ func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 	return q, nil
 }
 
-// noteLimits says so if files were checked without their node, so that a good file does not
-// pass for a good node.
+// noteLimits prints a note if flags kept files from being checked against their node, or were ignored for lack of
+// one, so that a good file does not pass for a good node.
 func (n *fileNodes) noteLimits() {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -42,7 +42,8 @@ func (o *verifyOptions) assessPlace(cmd *cobra.Command, env Env, w host.Options,
 	return nodeResult{place: p, answer: a, code: int(result.Outcome)}
 }
 
-// verifyNodes answers for one node, or for several.
+// verifyNodes assesses the found nodes in parallel, and prints the answer for one or a summary of several. Its error
+// carries the worst exit code.
 func (o *verifyOptions) verifyNodes(cmd *cobra.Command, env Env, found *places, format report.Format) error {
 	flags, err := o.nodeOptions(cmd)
 	if err != nil {
@@ -109,7 +110,7 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, env Env, found *places, 
 	return exitWith(code)
 }
 
-// nodeOptions checks the flags that are about a node.
+// nodeOptions validates the flags that are about a node, and returns the options for reading it.
 func (o *verifyOptions) nodeOptions(cmd *cobra.Command) (w host.Options, err error) {
 	for _, s := range o.set {
 		if !strings.Contains(s, "=") {
@@ -138,6 +139,8 @@ func (o *verifyOptions) assessNode(cmd *cobra.Command, env Env, w host.Options, 
 	return assessInTime(cmd, env, snap, o.assessOptions(w, snap, several))
 }
 
+// assessInTime assesses a snapshot, and limits the search for the damage of its files to env.Patience. An error has
+// exit code 3.
 func assessInTime(cmd *cobra.Command, env Env, snap *node.Snapshot, o assess.Options) (*assess.Result, error) {
 	ctx, cancel := context.WithTimeout(cmd.Context(), cmp.Or(env.Patience, defaultPatience))
 	defer cancel()
@@ -157,7 +160,8 @@ func (o *verifyOptions) assessOptions(w host.Options, snap *node.Snapshot, sever
 	return how
 }
 
-// nodeAnswer prepares a result for output.
+// nodeAnswer converts a result for output. It adds the sudo command if access was denied and, for JSON, each file's
+// own verdict.
 func (o *verifyOptions) nodeAnswer(cmd *cobra.Command, result *assess.Result) report.NodeAnswer {
 	a := report.AnswerOf(result)
 	if a.Denied != "" {

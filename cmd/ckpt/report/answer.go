@@ -34,6 +34,7 @@ type Told struct {
 	undecided bool // it is not known whether the kubelet starts
 }
 
+// rowsOf converts the answer for one release to a Told, with its cause, cost, fix, then, next and note rows.
 func rowsOf(a *assess.Answer) Told {
 	t := Told{Outcome: Outcome(a.Outcome), Stops: a.Stops, Unseen: a.Gap != nil && a.Gap.Part == gap.Machine,
 		Release: a.Release, Problems: a.Clauses, Fix: a.Fix, Sentence: a.Sentence, undecided: a.Start.Undecided != ""}
@@ -98,7 +99,8 @@ func (a *NodeAnswer) warningHint() string {
 	return a.result.Warnings[0].Hint
 }
 
-// mainAnswer returns the answer that decides. Without a result, it is the worst of the newest release.
+// mainAnswer returns the answer that decides the node's outcome. Without a result, it is the worst answer; of
+// several, the newest release's.
 func (a *NodeAnswer) mainAnswer() Told {
 	if a.result != nil && a.Denied == "" {
 		return rowsOf(a.result.Main)

@@ -33,12 +33,13 @@ func (s *Start) assessOptions() assess.Options {
 	return assess.Options{Settings: s.Settings, File: s.File, Copied: s.Copied, Several: s.Several, Flags: s.Flags}
 }
 
+// assessStart assesses the start with package assess, and returns its answer.
 func (s *Start) assessStart() *assess.Answer {
 	subject := assess.Scenario{Options: s.assessOptions(), Node: s.Node, Start: s.Answer, Plan: s.Plan, Find: s.Find, Planned: s.Planned}
 	return new(subject.Assess())
 }
 
-// Tell answers in words.
+// Tell assesses the start, and returns the answer as a sentence with labelled rows.
 func (s *Start) Tell() Told { return rowsOf(s.assessStart()) }
 
 // Advised reports whether ckpt verify answers with ckpt fix, if only as an alternative.
@@ -51,7 +52,8 @@ func (f *Fix) RestartHarms() bool {
 	return a != nil && a.RestartHarms()
 }
 
-// nodeAssessment is f.Assessment, or the one of f.Node; nil if there is neither.
+// nodeAssessment returns f.Assessment. If only f.Node is set, it first computes and stores it. It is nil without a
+// node, or if that fails.
 func (f *Fix) nodeAssessment() *assess.Fix {
 	if f.Assessment == nil && f.Node != nil {
 		if before, err := assess.Node(context.Background(), f.Node.Node, f.Node.assessOptions()); err == nil {

@@ -39,7 +39,7 @@ func DiffOf(a, b string, old, now kubelet.Verdict, halvesDiffer bool) Diff {
 	return d
 }
 
-// DiffOfMissing is about a file that only one of two nodes has.
+// DiffOfMissing returns the Diff for a file that only one of two nodes has: b if missing is set, else a.
 func DiffOfMissing(a, b string, missing bool) Diff {
 	c := kubelet.Change{Path: baseName(a), Old: "there", New: "missing"}
 	if missing {
@@ -87,6 +87,7 @@ func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 	return err
 }
 
+// formatChange returns "what old → now", with "none" for an empty value.
 func formatChange(what, old, now string) string {
 	return what + " " + cmp.Or(old, "none") + " → " + cmp.Or(now, "none")
 }
@@ -98,6 +99,8 @@ type fact struct {
 	bytes       uint64
 }
 
+// comparableFacts flattens the holdings into labelled values for a diff: each holder's resources, the shared CPUs,
+// each NUMA node's memory and the registered devices. Empty values are left out.
 func (h Holdings) comparableFacts() (all []fact) {
 	for _, c := range h.Holders {
 		who := c.Pod
@@ -158,7 +161,8 @@ func diffFacts(a, b []fact) (lines []string) {
 	return lines
 }
 
-// WriteDiffsJSON writes the same as one object or, of several files, an array.
+// WriteDiffsJSON writes the diffs as a JSON array if several is set, else the first as an object. It masks secret
+// values, in all as well.
 func WriteDiffsJSON(w io.Writer, all []Diff, several bool, o Options) error {
 	for _, d := range all {
 		for i, c := range d.Differences {

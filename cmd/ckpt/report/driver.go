@@ -40,6 +40,7 @@ func DriverOf(file string, c dradriver.Checkpoint, claims []kubelet.Claim) Drive
 	return d
 }
 
+// writeClaims writes a table of the driver's claims, and marks those that only the driver or only the kubelet has.
 func (d Driver) writeClaims(p *page.Page) {
 	t := page.Table{Columns: "lllll"}
 	t.Head("CLAIM", "DRIVER", "STATE", "DEVICES", "ONLY IN")

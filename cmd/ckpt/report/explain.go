@@ -78,7 +78,8 @@ func (f File) explanationRows(o Options) (rows []page.Row) {
 // maxCauses bounds the explanations on a page, and maxAlike the findings of one code.
 const maxCauses, maxAlike = 3, 5
 
-// addCauses adds what happened to the file, and reports whether that is known.
+// addCauses adds rows for the best explanations of the file's damage, and reports whether one of them is more than
+// merely possible.
 func (f File) addCauses(add func(label, text string), o Options) (known bool) {
 	label := "cause"
 	for i, e := range maskExplanations(f.Explanations, o) {

@@ -77,7 +77,7 @@ func (f File) isBad() bool {
 	return f.countFindings(kubelet.SeverityError) > 0
 }
 
-// writeOnNode writes the answer for the file as part of its node.
+// writeOnNode writes the answer of the file's node, f.OnNode, with the file's name before it.
 func (f File) writeOnNode(p *page.Page) {
 	a := AnswerOf(f.OnNode)
 	a.prefix = f.Name + ": "
@@ -101,6 +101,7 @@ func (f File) allFindings() []kubelet.Finding {
 	return append(slices.DeleteFunc(slices.Clone(f.OnNode.Findings), redundant), f.Verdict.Findings...)
 }
 
+// countFindings counts the file's own findings of a severity, without those that only its node shows.
 func (f File) countFindings(s kubelet.Severity) int { return countBySeverity(f.Verdict.Findings, s) }
 
 func countBySeverity(findings []kubelet.Finding, s kubelet.Severity) (n int) {

@@ -49,6 +49,8 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 	return err
 }
 
+// describePlacement says which CPUs and memory a container would get, and on which NUMA nodes. With named, its name
+// comes first.
 func describePlacement(c admission.Placement, named bool) string {
 	text := "shared CPUs"
 	switch {
@@ -64,6 +66,7 @@ func describePlacement(c admission.Placement, named bool) string {
 	return text
 }
 
+// onNUMA returns a suffix such as " on NUMA nodes 0-1"; "" for no nodes.
 func onNUMA(nodes []int) string {
 	nodes = slices.Compact(slices.Sorted(slices.Values(nodes)))
 	if len(nodes) == 0 {

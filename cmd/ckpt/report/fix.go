@@ -52,7 +52,8 @@ type Fixed struct {
 	Left   string // what is wrong with it, if nothing can be done
 }
 
-// Outcome says how things are once the plan is carried out.
+// Outcome returns the outcome of the fix. It is Bad if the fix failed, was refused or blocked, left a file broken, or
+// is a dry run with work to do. Otherwise it is the node's outcome after the plan, or Good for files alone.
 func (f *Fix) Outcome() Outcome {
 	blocked := f.Obstacle != "" && !f.Undo
 	wouldWrite := slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Path != "" })
@@ -74,6 +75,7 @@ func decidingGroupOf(r *assess.Result) releaseGroup {
 	return a.decidingGroup(a.groupReleases())
 }
 
+// writeGroup writes the sentence of a group of releases, with rows in place of the group's own.
 func writeGroup(p *page.Page, j releaseGroup, rows []page.Row) {
 	p.Answer(j.outcomeStyle(), j.subject+j.Sentence, rows...)
 }
@@ -122,7 +124,8 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 	return err
 }
 
-// writeWithoutPlan answers for a node on which nothing will be done.
+// writeWithoutPlan writes what verify says of a node on which nothing will be done, or else why its unit cannot be
+// started.
 func (f *Fix) writeWithoutPlan(w io.Writer, node *assess.Fix, o Options) error {
 	p := page.New(o.Width, o.Color)
 	if f.Obstacle != "" && node.Before.Outcome == assess.Good {
@@ -223,6 +226,7 @@ func describeAssignments(h startup.Holder) string {
 	return page.And(all...)
 }
 
+// startCommand returns f.StartCommand, or by default the systemctl command that starts the kubelet.
 func (f *Fix) startCommand() string { return cmp.Or(f.StartCommand, "sudo systemctl start kubelet") }
 
 // startHint says how to start a kubelet that stays stopped, if that is safe.
@@ -241,13 +245,15 @@ func (f *Fix) startHint() []page.Row {
 	return nil
 }
 
-// writeBlocked answers for a unit that cannot be started.
+// writeBlocked writes that the kubelet was not started because of f.Obstacle, with the remedy, the start command, and
+// then rows.
 func (f *Fix) writeBlocked(p *page.Page, rows []page.Row) {
 	rows = slices.Concat(labelledRows("fix", f.Remedy), labelledRows("then", f.startCommand()), rows)
 	p.Answer(page.Bad, "The kubelet was not started: "+f.Obstacle+".", rows...)
 }
 
-// WriteFixed says what was done.
+// WriteFixed writes how a fix ended, and names the backups. It writes nothing if no file was written and no unit came
+// up.
 func WriteFixed(w io.Writer, f Fix, o Options) error {
 	if !f.Written && (!f.Active || f.Err != nil) {
 		return nil
@@ -279,7 +285,7 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 	return err
 }
 
-// WriteFixJSON writes the same as one object.
+// WriteFixJSON writes the plan and the result of a fix as one JSON object.
 func WriteFixJSON(w io.Writer, f Fix, _ Options) error {
 	type file struct {
 		remedy.Change

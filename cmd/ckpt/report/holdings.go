@@ -139,6 +139,7 @@ func HoldingsOf(contents []any, name func(uid string) string, machine *machine.M
 	return h
 }
 
+// addEntry merges the CPUs, memory, devices, claim and requests of a state file's entry into its holder.
 func addEntry(h *Holder, e holdings.Entry) {
 	h.CPUs = cmp.Or(e.CPUs, h.CPUs)
 	if e.Memory != nil {
@@ -161,6 +162,7 @@ func addEntry(h *Holder, e holdings.Entry) {
 	}
 }
 
+// pluginsOf counts the registered, held and free devices of each registered resource, sorted by name.
 func pluginsOf(s *kubelet.DeviceState) (plugins []Plugin) {
 	held := map[string]map[string]bool{}
 	for e := range holdings.Entries(s) {
@@ -181,6 +183,7 @@ func pluginsOf(s *kubelet.DeviceState) (plugins []Plugin) {
 	return plugins
 }
 
+// devicesOfClaim returns the devices that a claim has from one driver, as pool/device or, from old files, as CDI IDs.
 func devicesOfClaim(claim kubelet.Claim, driver string) Devices {
 	d := Devices{Resource: driver, Claim: claim.Namespace + "/" + claim.ClaimName, IDs: []string{}}
 	for _, device := range claim.DriverState[driver].Devices {
@@ -223,4 +226,5 @@ func (h *Holdings) classifyCPUs(machine *machine.Machine, node func(int) *NUMANo
 	}
 }
 
+// cpuList formats numbers as a cpuset list, such as "0-3,8".
 func cpuList(cpus []int) string { return cpuset.New(cpus...).String() }

@@ -38,6 +38,8 @@ type fileObject struct {
 
 const schemaVersion = 1
 
+// fileObjectOf converts a file to its JSON form. The content, explanations and pasted files are included only with
+// o.Content.
 func fileObjectOf(f File, o Options) fileObject {
 	v := f.Verdict
 	obj := fileObject{
@@ -70,6 +72,7 @@ func fileObjectOf(f File, o Options) fileObject {
 	return obj
 }
 
+// notNil returns list, or an empty slice for nil, so that JSON has [] instead of null.
 func notNil[T any](list []T) []T {
 	if list == nil {
 		return []T{}
@@ -84,8 +87,10 @@ type jsonArray struct {
 	started bool
 }
 
+// addFile writes the file's object as the next element of the array.
 func (a *jsonArray) addFile(f File) error { return a.writeElement(fileObjectOf(f, a.o)) }
 
+// writeElement writes value as the next indented element. The first call opens the array.
 func (a *jsonArray) writeElement(value any) error {
 	lead := "[\n  "
 	if a.started {
@@ -100,6 +105,7 @@ func (a *jsonArray) writeElement(value any) error {
 	return err
 }
 
+// close writes the closing bracket, or "[]" if there was no element.
 func (a *jsonArray) close() error {
 	tail := "[]\n"
 	if a.started {
@@ -120,9 +126,11 @@ func newJSONLines(w io.Writer, o Options) *jsonLines {
 	return &jsonLines{enc: json.NewEncoder(termtext.JSONWriter(w)), o: o}
 }
 
+// addFile writes the file's object as one line.
 func (l *jsonLines) addFile(f File) error {
 	l.obj = fileObjectOf(f, l.o)
 	return l.enc.Encode(&l.obj)
 }
 
+// close does nothing: each line is written at once.
 func (l *jsonLines) close() error { return nil }

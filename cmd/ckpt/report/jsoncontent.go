@@ -40,6 +40,8 @@ type jsonAllocResp struct {
 	CDIDevices  []string           `json:"cdiDevices"`
 }
 
+// deviceContent converts a device checkpoint for JSON, with each AllocResp decoded. Unless o shows secrets, they are
+// masked and the raw bytes left out.
 func deviceContent(s *kubelet.DeviceState, o Options) jsonDevices {
 	out := jsonDevices{make([]jsonDeviceEntry, 0, len(s.PodDeviceEntries)), s.RegisteredDevices}
 	if out.RegisteredDevices == nil {
@@ -64,6 +66,7 @@ func deviceContent(s *kubelet.DeviceState, o Options) jsonDevices {
 	return out
 }
 
+// redactAll returns a copy of m with the values that look like secrets masked, unless o shows secrets.
 func redactAll(m map[string]string, o Options) map[string]string {
 	out := make(map[string]string, len(m))
 	for key, value := range m {
@@ -72,6 +75,8 @@ func redactAll(m map[string]string, o Options) map[string]string {
 	return out
 }
 
+// draContent returns a copy of s in which the data of resource handles is masked if it looks secret, unless o shows
+// secrets.
 func draContent(s *kubelet.DRAState, o Options) *kubelet.DRAState {
 	out := *s
 	out.Claims = nil

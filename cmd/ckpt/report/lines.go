@@ -16,6 +16,7 @@ type textPrinter struct {
 	o Options
 }
 
+// addFile writes the file's sentence with its cause and fix, or its node's answer if it was checked on a node.
 func (l textPrinter) addFile(f File) error {
 	p := page.New(l.o.Width, l.o.Color)
 	if f.OnNode != nil {
@@ -65,4 +66,5 @@ func (l textPrinter) detailRows(f File, sentence string) (rows []page.Row) {
 	return rows
 }
 
+// close does nothing: each file is written at once.
 func (l textPrinter) close() error { return nil }

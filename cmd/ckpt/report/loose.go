@@ -15,7 +15,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// Sentence answers for a file alone, whichever kubelet is to read it.
+// Sentence returns the one-line verdict of a file without its node, and its style: name, kind, condition, and which
+// kubelets accept it.
 func (f File) Sentence() (page.Style, string) {
 	v, name := f.Verdict, f.Name
 	if name == "-" {
@@ -106,6 +107,7 @@ func kubeletsClause(ranges []string, all int, verb string) string {
 	return nameKubelets(ranges) + " " + verb
 }
 
+// nameKubelets returns "kubelet 1.37" for one release, and "kubelets 1.30–1.33 and 1.37" for ranges or several.
 func nameKubelets(ranges []string) string {
 	if len(ranges) == 1 && !strings.Contains(ranges[0], "–") {
 		return "kubelet " + ranges[0]
@@ -113,7 +115,7 @@ func nameKubelets(ranges []string) string {
 	return "kubelets " + page.And(ranges...)
 }
 
-// damageWord says why a file does not decode.
+// damageWord returns "empty", "truncated" or "damaged" for a file that does not decode.
 func damageWord(d *kubelet.Damage) string {
 	if d == nil {
 		return "damaged"
@@ -188,6 +190,7 @@ type asked struct {
 	Release string
 }
 
+// kubeletFlag returns " --kubelet RELEASE" for a suggested command; "" if no release was asked about.
 func (o Options) kubeletFlag() string {
 	if o.Asked.Release == "" {
 		return ""
@@ -195,6 +198,7 @@ func (o Options) kubeletFlag() string {
 	return " --kubelet " + termtext.ShellWord(o.Asked.Release)
 }
 
+// rootFlag returns " --root DIR" for a suggested command; "" without a root.
 func (o Options) rootFlag() string {
 	if o.Root == "" {
 		return ""
@@ -202,6 +206,7 @@ func (o Options) rootFlag() string {
 	return " --root " + termtext.ShellWord(o.Root)
 }
 
+// fixFlags returns the flags that a suggested ckpt fix needs for the same node and release, with a space before each.
 func (o Options) fixFlags() string { return o.rootFlag() + o.Asked.Flags + o.kubeletFlag() }
 
 // sudoCommand returns the user's command with sudo, for a file that only root may read.

@@ -40,6 +40,8 @@ type nodeMap struct {
 	used  map[page.Span]bool   // for the legend
 }
 
+// newNodeMap returns a map of h in which each pod with exclusive CPUs or memory has a coloured letter, or "*" once
+// the letters run out.
 func newNodeMap(h Holdings) *nodeMap {
 	m := &nodeMap{Holdings: h, marks: map[string]page.Span{}, used: map[page.Span]bool{}}
 	pinned := slices.DeleteFunc(slices.Clone(h.Holders), func(c *Holder) bool { return c.CPUs == "" })
@@ -57,6 +59,7 @@ func newNodeMap(h Holdings) *nodeMap {
 	return m
 }
 
+// drawNodes draws the cores and memory of each NUMA node, and then a legend of the marks that were used.
 func (m *nodeMap) drawNodes(p *page.Page) {
 	for _, n := range m.NUMA {
 		var cores []machine.Core
@@ -114,6 +117,8 @@ func (m *nodeMap) drawCores(p *page.Page, cores []machine.Core) {
 	}
 }
 
+// cpuMark returns a CPU's mark on the map: its pod's letter, or the sign for two pods, reserved, shared or
+// unassigned.
 func (m *nodeMap) cpuMark(cpu int) page.Span {
 	var holder *Holder
 	for _, c := range m.Holders {
@@ -175,7 +180,8 @@ func (h Holdings) withinPod(c *Holder) bool {
 	return c.Container != "" && len(h.memoryState.PodEntries[c.UID].MemoryBlocks) > 0
 }
 
-// writePools says which free memory can be combined: of the NUMA node only, or of all if that is -1.
+// writePools explains which NUMA nodes form memory groups, and the most memory that a container can get. If only is
+// not -1, it writes just the group of that NUMA node.
 func (h Holdings) writePools(p *page.Page, only int) {
 	if h.memoryState == nil || len(h.memoryState.MachineState) < 2 {
 		return
@@ -197,6 +203,7 @@ func (h Holdings) writePools(p *page.Page, only int) {
 	}
 }
 
+// joinNumbers joins numbers as a sentence does: "0, 1 and 3".
 func joinNumbers(ids []int) string {
 	var texts []string
 	for _, id := range ids {
@@ -205,7 +212,7 @@ func joinNumbers(ids []int) string {
 	return words.And(texts...)
 }
 
-// memoryFirst puts ordinary memory before hugepages.
+// memoryFirst returns the resource names in tables, sorted, with ordinary memory before hugepages.
 func memoryFirst(tables map[kubelet.ResourceName]*kubelet.MemoryTable) []kubelet.ResourceName {
 	names := sortedKeys(tables)
 	if i := slices.Index(names, "memory"); i > 0 {

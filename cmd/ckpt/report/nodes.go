@@ -56,7 +56,8 @@ func NewNodes(w io.Writer, form Format, o Options) *Nodes {
 		unknown: map[string][]nodeRow{}, names: map[string]int{}, paths: map[string]int{}}
 }
 
-// Add is called for each node, with the path of its directory or archive.
+// Add takes the answer for one node, and the path of its directory or archive. Machine forms are written at once; for
+// text the node is counted, and Close lists it if it needs attention.
 func (n *Nodes) Add(a NodeAnswer, path string) error {
 	switch n.form {
 	case Text:
@@ -133,7 +134,8 @@ func (a *NodeAnswer) Partial(why error) {
 		kubelet.Finding{Code: finding.Undecided.Code, Severity: kubelet.SeverityWarning, Message: a.Undecided})
 }
 
-// Close writes what is left to say. Unread is why some nodes may be missing, or nil.
+// Close ends the output: for text, it writes the summary and the table of nodes. Unread is why some nodes may be
+// missing, or nil.
 func (n *Nodes) Close(unread error) error {
 	if unread != nil && n.form != Text {
 		var rest NodeAnswer

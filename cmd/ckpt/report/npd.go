@@ -20,6 +20,7 @@ type npdPrinter struct {
 	states bool // some are not the kubelet's
 }
 
+// addFile counts the file, and keeps it if it is the most urgent so far. It writes nothing.
 func (n *npdPrinter) addFile(f File) error {
 	if n.files == 0 || urgencyRank(f) < urgencyRank(n.worst) {
 		n.worst = f
@@ -32,11 +33,14 @@ func (n *npdPrinter) addFile(f File) error {
 	return nil
 }
 
+// close writes the one summary line, in ASCII.
 func (n *npdPrinter) close() error {
 	_, err := io.WriteString(n.w, strings.TrimSpace(toASCII(n.summaryLine()))+"\n")
 	return err
 }
 
+// summaryLine returns the sentence of the most urgent file with the number of other bad ones, or says that all files
+// are good.
 func (n *npdPrinter) summaryLine() string {
 	switch {
 	case n.files == 0:

@@ -43,7 +43,8 @@ func (c *Holder) containerLabel() string {
 	return c.Container + " (" + mark + ")"
 }
 
-// writeObserved adds what containers show of the CPU, NUMA node or pod that is asked about.
+// writeObserved writes a warning for each container that differs from its assignment and concerns the CPU, NUMA node
+// or pod in q, and says why an assigned CPU is unused.
 func (h Holdings) writeObserved(p *page.Page, q Who) {
 	if h.observed == nil {
 		return
@@ -68,7 +69,8 @@ func (h Holdings) writeObserved(p *page.Page, q Who) {
 	}
 }
 
-// explainUnusedCPU explains an exclusive CPU whose holders are all gone or have ended.
+// explainUnusedCPU returns a sentence about an exclusive CPU whose holders are all gone or have ended; "" for any
+// other CPU.
 func (h Holdings) explainUnusedCPU(cpu int) (text string) {
 	for _, c := range h.Holders {
 		switch status := holdings.Status(c.Status); {
@@ -84,7 +86,7 @@ func (h Holdings) explainUnusedCPU(cpu int) (text string) {
 	return text
 }
 
-// countRepeats lists devices, and counts those that are repeated.
+// countRepeats returns each ID once, in order. A repeated one gets "(listed N times)".
 func countRepeats(ids []string) (parts []string) {
 	count := map[string]int{}
 	for _, id := range ids {
@@ -102,7 +104,8 @@ func countRepeats(ids []string) (parts []string) {
 	return parts
 }
 
-// mismatchMetrics counts mismatches by code. A zero is written only if containers were observed.
+// mismatchMetrics returns the Prometheus gauge that counts mismatches by code. It has zeros only if containers were
+// observed.
 func (a *NodeAnswer) mismatchMetrics() string {
 	m := newGaugeFamily("ckpt_assignment_mismatches",
 		"Differences between the kubelet's assignments and what containers really have, by finding code.")

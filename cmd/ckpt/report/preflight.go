@@ -30,6 +30,7 @@ type startObject struct {
 	MemoryState *kubelet.MemoryState `json:"memoryState,omitempty"`
 }
 
+// startsOf converts simulated starts to their JSON form, with empty gates and steps in place of nil.
 func startsOf(answers []startup.Result) []startObject {
 	all := []startObject{}
 	for _, a := range answers {
@@ -65,6 +66,7 @@ func (p *Preflight) jsonObject() preflightObject {
 	return obj
 }
 
+// preflightProm writes the ckpt_preflight_* gauges in Prometheus' text format.
 func preflightProm(w io.Writer, p Preflight) error {
 	starts := newGaugeFamily("ckpt_preflight_starts", "Whether the kubelet of a release would start (1) or not, or not for sure (0).")
 	info := newGaugeFamily("ckpt_preflight_info", "The stage that the start reaches; always 1.")

@@ -30,6 +30,7 @@ func newPromPrinter(w io.Writer) *promPrinter {
 	}
 }
 
+// addFile adds the file's samples to the metrics that close writes. A file name that was seen before is skipped.
 func (m *promPrinter) addFile(f File) error {
 	name := escapeLabel(f.Name)
 	if m.seen[name] {
@@ -59,6 +60,7 @@ func (m *promPrinter) addFile(f File) error {
 	return nil
 }
 
+// addVersions adds a sample for each version in the file of a checkpoint.State: whether its checksum matches.
 func (m *promPrinter) addVersions(f File) {
 	if m.versions == nil {
 		m.versions = newGaugeFamily("ckpt_file_version_valid", "Whether the checksum of a version in the file of a checkpoint.State matches.")
@@ -72,6 +74,7 @@ func (m *promPrinter) addVersions(f File) {
 	}
 }
 
+// close writes all collected metrics, one family after the other.
 func (m *promPrinter) close() error {
 	for _, f := range []*metricFamily{m.valid, m.info, m.findings, m.accepted, m.versions} {
 		if f == nil {
@@ -105,6 +108,7 @@ func newGaugeFamily(name, help string) *metricFamily {
 	return m
 }
 
+// addBool appends a sample of 1 or 0. Labels are names and values in turn.
 func (m *metricFamily) addBool(yes bool, labels ...string) {
 	n := 0
 	if yes {
@@ -113,6 +117,7 @@ func (m *metricFamily) addBool(yes bool, labels ...string) {
 	m.addInt(n, labels...)
 }
 
+// addInt appends a sample with the value n. Labels are names and values in turn.
 func (m *metricFamily) addInt(n int, labels ...string) {
 	m.out.WriteString(m.name)
 	if len(labels) == 0 {

@@ -20,6 +20,8 @@ type readers struct {
 	newest kubelet.Answer
 }
 
+// readersOf sorts the kubelets' answers for a file into release ranges: those that accept it, refuse it, accept it
+// only with other feature gates, or ignore a part.
 func readersOf(answers []kubelet.Answer) readers {
 	r := readers{ignore: map[string][]string{}}
 	accepts := func(a kubelet.Answer) bool { return a.Verdict != kubelet.Refused && a.Stops == "" }
@@ -72,7 +74,7 @@ func gateNames(gates map[string]bool) string {
 	return strings.Join(names, " and ")
 }
 
-// lostNames names what is lost by the field that newer formats added.
+// lostNames returns the lostName of each path, without duplicates.
 func lostNames(paths []string) (names []string) {
 	for _, path := range paths {
 		name := lostName(path)
@@ -83,6 +85,8 @@ func lostNames(paths []string) (names []string) {
 	return names
 }
 
+// lostName returns a short name for the path of a field that a kubelet ignores: a known newer field in it, "all
+// entries" or "part of it".
 func lostName(path string) string {
 	fields := strings.FieldsFunc(path, func(r rune) bool { return r == '.' || r == '[' })
 	for _, field := range fields {

@@ -46,6 +46,8 @@ func (f *File) CheckState(blob []byte) {
 	}
 }
 
+// summarySentence returns the one-line verdict of the file called name, and its style: format, current versions, and
+// good or corrupt.
 func (s *StateFile) summarySentence(name string) (page.Style, string) {
 	var current []string
 	for _, v := range s.Versions {
@@ -63,6 +65,7 @@ func (s *StateFile) summarySentence(name string) (page.Style, string) {
 	return page.Good, text + ", good."
 }
 
+// versionRows returns a row for each stored version, with its size and whether its checksum matches; nil if s is nil.
 func (s *StateFile) versionRows() (rows []page.Row) {
 	if s == nil {
 		return nil

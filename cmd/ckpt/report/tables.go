@@ -47,7 +47,8 @@ func (h Holdings) writeMemoryTable(p *page.Page) {
 	p.Section(&table)
 }
 
-// writeHolderTables lists the containers, with the marks that their pods have on a map.
+// writeHolderTables writes the tables of CPUs and memory, devices and claims by container; if all are empty, one of
+// requests. Marks are the pods' letters on a map, or nil.
 func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
 	pinned, devices := page.Table{Columns: "lllll"}, page.Table{Columns: "lllll"}
 	claims, requests := page.Table{Columns: "llll"}, page.Table{Columns: "llp"}

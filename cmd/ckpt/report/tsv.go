@@ -21,6 +21,8 @@ type tsvRow struct {
 	effect, release, problem, fix string
 }
 
+// String returns the row as a line of tab-separated, truncated fields. A fix that is too long becomes "sudo ckpt
+// verify".
 func (r tsvRow) String() string {
 	fix := tsvField(r.fix, maxTSV)
 	if len(fix) > maxTSV/2 { // part of a command could do harm
@@ -30,6 +32,7 @@ func (r tsvRow) String() string {
 		tsvField(r.name, 253), r.outcome, r.effect, tsvField(r.release, 32), tsvField(r.problem, 500), fix)
 }
 
+// tsvField sanitizes text, replaces its tabs, and cuts it after limit bytes with "...".
 func tsvField(text string, limit int) string {
 	text = strings.ReplaceAll(termtext.Sanitize(text), "\t", " ")
 	if len(text) > limit {
@@ -73,6 +76,7 @@ func (a *NodeAnswer) tsvLines() string {
 // tsvPrinter writes a line for each single file.
 type tsvPrinter struct{ w io.Writer }
 
+// addFile writes the file's line, or its node's answer under the file's name if it was checked on a node.
 func (t tsvPrinter) addFile(f File) error {
 	row := tsvRow{name: f.Name}
 	_, row.problem = f.Sentence()
@@ -92,4 +96,5 @@ func (t tsvPrinter) addFile(f File) error {
 	return err
 }
 
+// close does nothing: each line is written at once.
 func (tsvPrinter) close() error { return nil }

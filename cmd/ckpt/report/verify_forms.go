@@ -73,6 +73,8 @@ func WriteNode(w io.Writer, form Format, a NodeAnswer, o Options) error {
 	return err
 }
 
+// writeText writes the answer for people: one for each group of releases, warnings and notes below the first, and the
+// steps if a.Steps is set.
 func (a *NodeAnswer) writeText(p *page.Page) {
 	if a.Denied != "" {
 		p.Answer(page.Caution, "The kubelet's files cannot be read: permission denied.", page.Row{Label: "next", Text: a.Denied})
@@ -223,6 +225,7 @@ func (a *NodeAnswer) jsonObject() nodeObject {
 	return obj
 }
 
+// writeJSON writes value as JSON and a newline, with characters escaped that could harm a terminal.
 func writeJSON(w io.Writer, value any, indent bool) error {
 	enc := json.NewEncoder(termtext.JSONWriter(w))
 	if indent {

@@ -21,7 +21,8 @@ type Who struct {
 // Asked reports whether anything is asked for.
 func (q Who) Asked() bool { return q.CPU >= 0 || q.NUMA >= 0 || q.Pod != "" }
 
-// WriteWho answers in a line or two.
+// WriteWho writes who holds the CPU, or what the NUMA node or pod has, that q asks about, with warnings from the
+// running containers.
 func WriteWho(w io.Writer, q Who, h Holdings, o Options) error {
 	p := page.New(o.Width, o.Color)
 	switch {
@@ -37,6 +38,8 @@ func WriteWho(w io.Writer, q Who, h Holdings, o Options) error {
 	return err
 }
 
+// describeCPU returns a line that says which containers hold CPU n, or that it is reserved, shared, offline or
+// unknown.
 func (h Holdings) describeCPU(n int) string {
 	where, online := fmt.Sprint("CPU ", n), true
 	if i := slices.IndexFunc(h.NUMA, func(node NUMANode) bool { return cpulist.Contains(node.CPUs, n) }); i >= 0 {
@@ -80,7 +83,8 @@ func (h Holdings) describeCPU(n int) string {
 	return where + ": the CPU manager does not know it"
 }
 
-// writeNUMANode lists who has something of a NUMA node.
+// writeNUMANode writes a NUMA node's total and free CPUs and memory, and the containers that hold any of its
+// resources.
 func (h Holdings) writeNUMANode(p *page.Page, id int) {
 	here := fmt.Sprint(id)
 	i := slices.IndexFunc(h.NUMA, func(n NUMANode) bool { return n.ID == id })
