@@ -36,8 +36,8 @@ type Mismatch struct {
 	DeviceFile          string
 }
 
-// Compare returns the mismatches, those of Guaranteed pods first. Online are the machine's
-// CPUs; none: unknown.
+// Compare returns the differences between the state files and the running containers, those of Guaranteed pods
+// first. online are the machine's CPUs; none: unknown.
 func Compare(rec Recorded, o *Observed, online cpuset.CPUSet) []Mismatch {
 	if !o.HasRunningPods() {
 		return nil
@@ -111,7 +111,8 @@ func (c *comparison) findOwners() {
 	}
 }
 
-// actualCPUs is where a container can run; none: unknown.
+// actualCPUs returns where a container can run: its effective cpuset, or else its configured one, or else all
+// online CPUs. Empty means unknown.
 func (c *comparison) actualCPUs(ctr running.Container) cpuset.CPUSet {
 	switch {
 	case !ctr.EffectiveCPUs.IsEmpty():
@@ -138,7 +139,8 @@ func (c *comparison) unchangedSinceCreation(ctr running.Container, own cpuset.CP
 	return own.IsEmpty() && !createdExclusive && c.hadTimeToReconcile(ctr.Created)
 }
 
-// compareCPUs checks a running container. Eligible: the static policies apply to its pod.
+// compareCPUs records a mismatch for each way in which a running container's CPUs differ from cpu_manager_state,
+// unless the kubelet may still be reconciling. eligible says that the static policies apply to its pod.
 func (c *comparison) compareCPUs(pod string, ctr running.Container, eligible bool) {
 	own, asked := c.exclusiveCPUs(pod, ctr.Name), ctr.Asked
 	if r, listed := c.Allocated[pod].ContainerResources[ctr.Name]; listed { // a record does not follow resizes
@@ -187,6 +189,8 @@ func (c *comparison) findIntrusion(m Mismatch) (_ cpuset.CPUSet, pods []string) 
 	return cpuset.New(cpus...), slices.Compact(pods)
 }
 
+// compareMemory records a mismatch if a running container lacks its entry in memory_manager_state, or has other
+// NUMA nodes or another size. eligible is as in compareCPUs.
 func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, eligible bool) {
 	entries := c.Memory.Entries[pod.UID]
 	m := Mismatch{Pod: pod.UID, Container: ctr.Name, Observed: ctr.EffectiveMems, Requested: ctr.Memory["memory"]}

@@ -25,7 +25,8 @@ func DeviceFiles(response []byte) (files []string) {
 	return slices.Compact(files)
 }
 
-// missingDevices skips pods without a cgroup, whose entries stay until the next allocation.
+// missingDevices returns a mismatch for each assigned device file that the node lacks. It skips pods without a
+// cgroup, whose entries stay until the next allocation.
 func missingDevices(st *kubelet.DeviceState, o *Observed) (found []Mismatch) {
 	if st == nil || len(o.MissingDevices) == 0 {
 		return nil

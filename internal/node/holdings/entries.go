@@ -43,6 +43,8 @@ func Entries(content any) iter.Seq[Entry] {
 	return func(func(Entry) bool) {}
 }
 
+// cpuEntries yields the CPU assignments of containers and of whole pods, and those by container ID from before
+// 1.18.
 func cpuEntries(st *kubelet.CPUState) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		for pod, containers := range st.Entries {
@@ -65,6 +67,7 @@ func cpuEntries(st *kubelet.CPUState) iter.Seq[Entry] {
 	}
 }
 
+// memoryEntries yields the memory blocks of each container and of each whole pod.
 func memoryEntries(st *kubelet.MemoryState) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		for pod, containers := range st.Entries {
@@ -92,6 +95,7 @@ func deviceEntries(st *kubelet.DeviceState) iter.Seq[Entry] {
 	}
 }
 
+// claimEntries yields an entry for each resource claim and each pod that uses it.
 func claimEntries(st *kubelet.DRAState) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		for _, claim := range st.List() {
@@ -104,6 +108,8 @@ func claimEntries(st *kubelet.DRAState) iter.Seq[Entry] {
 	}
 }
 
+// allocatedEntries yields the admitted resources of each container, and the pod-level ones of each pod that has
+// any.
 func allocatedEntries(st *kubelet.AllocatedState) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		for pod, resources := range st.ByPod() {

@@ -111,6 +111,8 @@ func (o *Observed) isSettled() bool { return o.hadTimeToReconcile(o.Changed) }
 // MayBeChanging reports whether a running kubelet may be in the middle of admitting or removing a pod.
 func (o *Observed) MayBeChanging() bool { return o.KubeletRuns && !o.isSettled() }
 
+// isJustStarting reports whether a running kubelet created something so recently that its cgroup may not be set up
+// yet.
 func (o *Observed) isJustStarting(created time.Time) bool {
 	return o.KubeletRuns && !created.IsZero() && o.At.Sub(created) < cgroupSetupTime
 }

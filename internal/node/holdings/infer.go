@@ -56,7 +56,8 @@ type Setup struct {
 	Allocated      *kubelet.AllocatedState
 }
 
-// Infer derives the assignments. It keeps the result for each setup in o.
+// Infer derives the CPU and memory assignments from what the containers have, without the managers' files. It
+// caches the result in o.
 func Infer(o *Observed, s Setup) *Inferred {
 	if o.inferred == nil {
 		o.inferred = map[Setup]*Inferred{}
@@ -67,6 +68,7 @@ func Infer(o *Observed, s Setup) *Inferred {
 	return o.inferred[s]
 }
 
+// infer is [Infer] without the cache.
 func (s Setup) infer(o *Observed) *Inferred {
 	c, pods := &Inferred{}, o.Pods
 	c.CPUs, _ = cpuset.Parse(s.CPUs)
@@ -100,6 +102,8 @@ func (s Setup) infer(o *Observed) *Inferred {
 	return c
 }
 
+// addAmbiguity records, once, why both the CPUs and the memory of a container are unknown; without a container, of
+// the whole pod.
 func (c *Inferred) addAmbiguity(pod, container, why string) {
 	if d := (Ambiguity{Pod: pod, Container: container, Why: why}); !slices.Contains(c.Ambiguities, d) {
 		c.Ambiguities = append(c.Ambiguities, d)

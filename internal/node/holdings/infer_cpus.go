@@ -22,6 +22,7 @@ func (c *Inferred) findShared(guaranteed, others []running.Pod) {
 	}
 }
 
+// isShared reports whether cpus equals the cpuset of a container that is known to run in the shared pool.
 func (c *Inferred) isShared(cpus cpuset.CPUSet) bool {
 	return slices.ContainsFunc(c.shared, cpus.Equals)
 }
@@ -74,8 +75,8 @@ func (c *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr ru
 
 const mayBePool = "runs on CPUs %s, which may be its own or the shared pool"
 
-// resolveUnassignable decides about a container that asks for whole CPUs, but whose cpuset no kubelet
-// would assign to it now.
+// resolveUnassignable handles a container that asks for whole CPUs, but whose cpuset no kubelet would assign to it
+// now. It sets a.CPUs if they are still its own, leaves them empty if they are shared, or records an ambiguity.
 func (c *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 	const otherSize = "runs on CPUs %s, but asked for %d"
 	sized := ctr.CPUs.Size() == ctr.Asked
@@ -95,6 +96,7 @@ func (c *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 	}
 }
 
+// addCPUAmbiguity records why a container's CPUs are unknown. Its memory is not affected.
 func (c *Inferred) addCPUAmbiguity(of Assignment, format string, args ...any) {
 	why := "container " + of.Container + " " + fmt.Sprintf(format, args...)
 	c.Ambiguities = append(c.Ambiguities, Ambiguity{of.Pod, of.Container, why, kubelet.CPU})

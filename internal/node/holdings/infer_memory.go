@@ -42,7 +42,8 @@ func (c *Inferred) addHugePages(pods []running.Pod, admitted map[string]kubelet.
 	}
 }
 
-// Blocks are the memory that a container is bound to.
+// Blocks returns a memory block for each type of memory that a container has a limit for; none if it is not bound
+// to NUMA nodes.
 func Blocks(c running.Container) (all []kubelet.Block) {
 	for _, kind := range sortedKeys(c.Memory) {
 		if len(c.NUMANodes) > 0 && c.Memory[kind] > 0 {

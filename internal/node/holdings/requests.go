@@ -11,8 +11,8 @@ import (
 // maxCPUs is the most that Linux supports.
 const maxCPUs = 8192
 
-// IsGuaranteed reports whether a pod is in the class to which alone the static policies
-// give CPUs and memory. Init containers are not listed.
+// IsGuaranteed reports whether a pod's recorded resources are those of the QoS class Guaranteed. Pod-level
+// resources decide if it has any. Init containers are not listed.
 func IsGuaranteed(r kubelet.PodResources) bool {
 	all := slices.Collect(maps.Values(r.ContainerResources))
 	if r.PodLevelResources != nil {

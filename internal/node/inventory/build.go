@@ -22,7 +22,7 @@ type Sources struct {
 	Specs           Specs
 }
 
-// Build joins the sources.
+// Build merges the sources into one list of pods, sorted by UID, each with its presence and its containers.
 func Build(src Sources) *Inventory {
 	pods := map[string]*Pod{}
 	pod := func(uid string) *Pod {
@@ -66,6 +66,8 @@ func Build(src Sources) *Inventory {
 	return inv
 }
 
+// presenceOf decides whether a pod exists, has finished or is gone, by its status and its cgroup. A missing cgroup
+// counts only if all cgroups are known.
 func (src *Sources) presenceOf(p *Pod) Presence {
 	switch {
 	case p.Spec != nil && p.Spec.Finished:
@@ -82,6 +84,8 @@ func (src *Sources) presenceOf(p *Pod) Presence {
 	return Gone
 }
 
+// podLevelOf returns a pod's pod-level resources: as allocated, or else as in its spec, or else as actuated if it
+// has no allocation. It is nil if there are none.
 func podLevelOf(p *Pod) *kubelet.Requirements {
 	candidates := []*kubelet.Requirements{p.Allocated.PodLevelResources}
 	if p.Spec != nil {
@@ -118,6 +122,8 @@ func containerNames(p *Pod, assigned []string) (names []string) {
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" })
 }
 
+// containerOf merges what the spec, the runtime and the state files say of one container. Allocated resources win
+// over those of the spec, and these over actuated ones.
 func containerOf(p *Pod, name string) Container {
 	c := Container{Name: name}
 	var spec *ContainerSpec
@@ -148,8 +154,8 @@ func containerOf(p *Pod, name string) Container {
 	return c
 }
 
-// stateOf trusts the cgroups on whether a container runs, since a status may be out of date, and
-// the status on why it does not.
+// stateOf returns a container's state. The cgroups decide whether it runs, since a status may be out of date, and
+// the pod's status why it does not.
 func stateOf(p *Pod, observed running.Container, spec *ContainerSpec) State {
 	byStatus := StateUnknown
 	if spec != nil {

@@ -16,9 +16,9 @@ type Evidence struct {
 	Cgroups map[string]*running.Pod
 }
 
-// AddListed adds the pods that the API server has for the node. It does not change them.
-// Specs of manifests have to be there already: a mirror pod only adds its status to them, as
-// admission plugins may have changed the rest.
+// AddListed adds the specs of the API server's pods that the node has or is about to start, and sets Listed or
+// ListFault. It does not change listed. Specs of manifests have to be there already: a mirror pod only adds its
+// status to them, as admission plugins may have changed the rest.
 func (s *Specs) AddListed(listed []*Spec, node Evidence) {
 	if s.ByUID == nil {
 		s.ByUID = map[string]*Spec{}
@@ -75,6 +75,7 @@ func (node Evidence) hasEndedSince(spec *Spec) bool {
 	return hasNoCgroup && !spec.Finished && spec.hasStarted()
 }
 
+// hasStarted reports whether the pod's status shows that any container has ever started.
 func (s *Spec) hasStarted() bool {
 	return slices.ContainsFunc(s.Containers, func(c ContainerSpec) bool { return c.State != StateUnknown && c.State != NotStarted })
 }
@@ -85,6 +86,8 @@ func (s *Spec) clone() *Spec {
 	return &c
 }
 
+// withStatusOf returns a copy of a static pod's spec with the container states and restart counts of its mirror
+// pod.
 func withStatusOf(manifest, mirror *Spec) *Spec {
 	spec := manifest.clone()
 	for i, c := range spec.Containers {

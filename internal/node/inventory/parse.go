@@ -169,6 +169,7 @@ func findPod(text []byte) (*podObject, error) {
 	return found, nil
 }
 
+// hasContainers reports whether the object, or the pod template nested in it, lists any container.
 func (o *podObject) hasContainers() bool {
 	if template := cmp.Or(o.Spec.Template, o.Spec.JobTemplate); template != nil {
 		return template.hasContainers()
@@ -176,7 +177,8 @@ func (o *podObject) hasContainers() bool {
 	return len(o.Spec.Containers) > 0
 }
 
-// toSpec applies the API server's defaults, and checks only what users of a Spec rely on.
+// toSpec converts the object to a Spec with the API server's default requests. It checks only the number and names
+// of containers, and the number of resources.
 func (o *podObject) toSpec() (*Spec, error) {
 	all := slices.Concat(o.Spec.InitContainers, o.Spec.Containers)
 	switch {
@@ -207,6 +209,7 @@ func (o *podObject) toSpec() (*Spec, error) {
 	return spec, nil
 }
 
+// initRole returns the role of an init container: Sidecar if its restartPolicy is Always, and otherwise Init.
 func initRole(restartPolicy string) Role {
 	if restartPolicy == "Always" {
 		return Sidecar
@@ -295,6 +298,7 @@ func (o *podObject) toValidSpec() (*Spec, error) {
 	return spec, nil
 }
 
+// validate returns an error for a request that is negative, exceeds its limit, or names an unknown resource.
 func validate(r kubelet.Requirements) error {
 	for _, name := range slices.Sorted(maps.Keys(r.Requests)) {
 		isStandard := name == "cpu" || name == "memory" || name == "ephemeral-storage" || isHugePages(name)

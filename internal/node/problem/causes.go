@@ -113,7 +113,8 @@ func (f *finder) allOffline(cpus cpulist.List) bool {
 	return len(cpus.Minus(cpulist.New(f.input.Machine.Offline))) == 0
 }
 
-// addCPUDetails fills in why the file has other CPUs than the machine.
+// addCPUDetails sets p's cause, CPUs and pods by how the CPUs in the file differ from those online: new, lost,
+// gone, offline, reserved or ignored. interrupted says that the file was only half written.
 func (f *finder) addCPUDetails(p *Problem, file, online cpulist.List, interrupted bool) {
 	gone, added := file.Minus(online), online.Minus(file)
 	held := f.holdersIn(startup.CPUManagerState)

@@ -14,6 +14,7 @@ type finder struct {
 	held    map[string][]startup.Holder
 }
 
+// holdersIn returns what each pod holds according to a state file, and caches that.
 func (f *finder) holdersIn(name string) []startup.Holder {
 	if f.held == nil {
 		f.held = map[string][]startup.Holder{}

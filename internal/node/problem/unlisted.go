@@ -88,6 +88,7 @@ func (f *finder) contentOrEmpty(file string) any {
 	return nil
 }
 
+// isMissing reports whether a state file is known not to exist, as opposed to being unreadable or a directory.
 func (f *finder) isMissing(file string) bool {
 	_, there := f.input.Files[file]
 	return !there && !f.input.Directories[file] && f.input.Gaps.File(file) == nil
@@ -119,8 +120,9 @@ func (f *finder) podsMissingCPUs(st *kubelet.CPUState) (pods []startup.Holder) {
 	return pods
 }
 
-// podsLosingState returns the pods that had an assignment in a missing file. It goes by their
-// started containers, or else by the other files.
+// podsLosingState returns the pods that had an assignment in a missing file: those with a container that satisfies
+// has, or is ambiguous. If the containers are unknown it returns otherwise(), which may also name pods that do not
+// run yet.
 func (f *finder) podsLosingState(file string, has func(startup.Assignment) bool, otherwise func() []startup.Holder) []startup.Holder {
 	claims := f.input.InferAssignments()
 	if claims == nil {
@@ -177,6 +179,7 @@ func (f *finder) addAdmittedPods(held []startup.Holder, has func(kubelet.PodReso
 	return held
 }
 
+// hasClaims reports whether any container of a pod uses a DRA resource claim.
 func hasClaims(r kubelet.PodResources) bool {
 	for _, c := range r.ContainerResources {
 		if len(c.Claims) > 0 {

@@ -37,8 +37,8 @@ type Adoption struct {
 	Refusal string `json:"-"`
 }
 
-// Adopt is [Find] narrowed to what its deprecated callers promise: one intact CPU or memory file,
-// four kinds of change, and no loss.
+// Adopt rewrites an intact CPU or memory file for a changed node, or says in Refusal why not. It is [Find]
+// narrowed to what its deprecated callers promise: four kinds of change, and no loss.
 func Adopt(q startup.Input, file string) (a Adoption, err error) {
 	if len(q.Releases) != 1 {
 		return a, fmt.Errorf("a file is adopted for one release, not for %d", len(q.Releases))
@@ -125,7 +125,8 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 	return refusal
 }
 
-// classifyCPUChange returns the change of the node that explains why old needs a new shared pool, is.
+// classifyCPUChange returns AdoptCPUs or AdoptReserved, whichever explains why the shared pool of old has to
+// become is. Any other change is an error.
 func (p *planner) classifyCPUChange(old *kubelet.CPUState, is, reserved cpuset.CPUSet) (string, error) {
 	was := cpulist.Set(old.DefaultCPUSet)
 	added, removed := is.Difference(was), was.Difference(is)

@@ -14,7 +14,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// adaptToNode changes an intact file to suit the machine and the policy.
+// adaptToNode proposes an intact CPU or memory file adapted to the current machine and reservation. It returns nil
+// unless both the file and the configuration have the static policy.
 func (p *planner) adaptToNode(file string) *Step {
 	v := p.verdictOf(file, p.q.Files[file])
 	if v.State != kubelet.StateOK || len(v.Kubelets) != 1 {
@@ -34,10 +35,10 @@ func (p *planner) adaptToNode(file string) *Step {
 	return nil
 }
 
-// adaptCPUs lets pods keep their CPUs and gives all others to the shared pool. A pod loses all
-// its exclusive CPUs if some are gone, are reserved now, or are ignored by this kubelet.
-// Full is what the file says, and st what the kubelet reads of it.
-func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strict bool) *Step {
+// adaptCPUs proposes a CPU state in which pods keep their CPUs and all others are shared. A pod loses all its
+// exclusive CPUs if some are gone, are reserved now, or are ignored by this kubelet. full is what the file says,
+// and st what the kubelet reads of it; strictReservation keeps reserved CPUs out of the shared pool.
+func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) *Step {
 	q := p.q
 	q.Only = kubelet.CPU
 	a, err := simulateStart(q)
@@ -47,7 +48,7 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strict bool) *Step {
 	reserved := cpulist.Set(a.ReservedCPUs)
 	machine := cpuset.New(q.Machine.Online()...)
 	shared := machine
-	if strict {
+	if strictReservation {
 		shared = machine.Difference(reserved)
 	}
 	s := &Step{Does: Adapt}
@@ -79,7 +80,7 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strict bool) *Step {
 		}
 	case !given.IsEmpty():
 		// A file does not list strictly reserved CPUs either.
-		moved := strict && reserved.IsSubsetOf(cpulist.Set(st.DefaultCPUSet)) && given.Size() <= reserved.Size()
+		moved := strictReservation && reserved.IsSubsetOf(cpulist.Set(st.DefaultCPUSet)) && given.Size() <= reserved.Size()
 		s.Basis, s.loses, s.lossUnknown = p.assessUnlistedCPUs(st, given, known, moved)
 	}
 	s.blob, err = kubelet.Encode(&adapted, p.q.Releases[0], p.formatGates())
@@ -131,6 +132,7 @@ func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, given, known cpuset.C
 	return "the CPUs are new: they have higher numbers than all that the file knows", nil, false
 }
 
+// asHolders returns a Holder with only the UID for each unlisted pod, sorted.
 func asHolders(a startup.UnlistedPods) (pods []startup.Holder) {
 	for _, pod := range slices.Sorted(maps.Keys(a.Pods)) {
 		pods = append(pods, startup.Holder{Pod: pod})

@@ -9,7 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
-// describe says in words what the step does.
+// describe returns the step's line in the plan, such as "add CPUs 4-7 to the shared pool". releases[0] is the
+// target of a conversion.
 func (s *Step) describe(releases []string) string {
 	switch s.Does {
 	case Restore:

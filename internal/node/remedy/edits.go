@@ -47,10 +47,13 @@ var subjects = []struct {
 	{pathPattern(`\w+[*](?:\.ContainerResources)?[*]\.(limit|request)s[*]`), "$1, container $2: $4 $3"},
 }
 
+// pathPattern compiles a regular expression for a whole path, in which each [*] captures a quoted key.
 func pathPattern(path string) *regexp.Regexp {
 	return regexp.MustCompile("^" + strings.ReplaceAll(path, "[*]", `\["([^"]+)"\]`) + "$")
 }
 
+// subjectOfPath names the value at a path in a state file for people, such as "UID, container app: CPUs". An
+// unknown path is returned unchanged.
 func subjectOfPath(path string) string {
 	for _, s := range subjects {
 		if s.path.MatchString(path) {

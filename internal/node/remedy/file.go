@@ -12,8 +12,8 @@ import (
 // if it also fits the machine.
 const maxChance = 1e-3
 
-// restore undoes what happened to a file, if that is known for certain, or if of all
-// that may have happened only one leaves a file that fits the machine.
+// restore proposes the file as it was before the damage, if that is known for certain, or if only one of the
+// candidates fits the machine; otherwise nil.
 func (p *planner) restore(file string) *Step {
 	blob := p.q.Files[file]
 	found := p.q.Diagnose(p.ctx, file)
@@ -50,7 +50,8 @@ func accountsForEverything(file string, blob []byte) bool {
 	return !slices.ContainsFunc(findings, func(f kubelet.Finding) bool { return f.Severity != kubelet.SeverityInfo })
 }
 
-// convert writes a file as this kubelet does.
+// convert proposes the same state in the format of the selected release; nil if there is no release or the
+// conversion fails.
 func (p *planner) convert(file string) *Step {
 	if len(p.q.Releases) == 0 || p.restoreOnly {
 		return nil

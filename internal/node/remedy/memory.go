@@ -6,9 +6,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// adaptMemory recomputes the NUMA tables for the pods' blocks on the machine as it is now.
-// The file's own totals show that pods hold no more than it lists, unless the kubelet was
-// killed: it writes the free memory before it writes the assignments.
+// adaptMemory proposes a memory state whose NUMA tables are recomputed for the pods' blocks on the machine as it
+// is now; nil if they do not fit. The file's own totals show that pods hold no more than it lists, unless the
+// kubelet was killed: it writes the free memory before it writes the assignments.
 func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
 	rebuilt, err := startup.RebuildMemoryState(p.q, st)
 	if err != nil {

@@ -23,8 +23,8 @@ type Evidence struct {
 	By        string `json:"by"`
 }
 
-// rebuild writes a file that is lost, or in which pods are missing, from what the
-// containers on the node have.
+// rebuild proposes a CPU or memory file made from what the running containers have, where the file is lost or
+// lacks pods; otherwise nil.
 func (p *planner) rebuild(file string) *Step {
 	switch {
 	case p.fileOnly:
@@ -50,6 +50,8 @@ func (p *planner) cpuStateMayLackPods() bool {
 	return !ok || p.q.Running.OverridesFiles() || len(p.q.UnlistedPods(st).Pods) > 0
 }
 
+// rebuildCPUs proposes a cpu_manager_state with the CPUs that containers have, plus the old entries that do not
+// conflict. It returns nil if the containers are unknown, or the file lacks nothing that they need.
 func (p *planner) rebuildCPUs() *Step {
 	inferred := p.q.InferAssignments()
 	if inferred == nil {
@@ -121,6 +123,9 @@ func unionOfCPUs(entries map[string]string) cpuset.CPUSet {
 	return all
 }
 
+// rebuildMemory proposes a memory_manager_state with the old entries of existing pods, plus the memory of
+// containers that it lacks. It returns nil if the containers are unknown, nothing is missing, or the entries do
+// not fit.
 func (p *planner) rebuildMemory() *Step {
 	old, good := p.intactContent(startup.MemoryManagerState).(*kubelet.MemoryState)
 	inferred := p.q.InferAssignments()

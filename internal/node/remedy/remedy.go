@@ -75,6 +75,7 @@ func (c *Change) What() string { return c.joinSteps(func(s Step) string { return
 // Basis says what that rests on.
 func (c *Change) Basis() string { return c.joinSteps(func(s Step) string { return s.Basis }) }
 
+// joinSteps joins one text of each step with semicolons.
 func (c *Change) joinSteps(of func(Step) string) string {
 	var all []string
 	for _, s := range c.Steps {
@@ -114,8 +115,8 @@ func (p *Plan) Change(file string) *Change {
 	return &p.Changes[i]
 }
 
-// Find plans for the one release in q.Releases. It fails where [startup.Start]
-// does. When ctx ends, less is found.
+// Find plans the least change of the state files with which the one release in q.Releases starts. It fails where
+// [startup.Start] does. When ctx ends, less is found.
 func Find(ctx context.Context, q startup.Input) (Plan, error) {
 	return findPlan(ctx, q, q.FilesOnlyGap() != nil)
 }
@@ -123,6 +124,8 @@ func Find(ctx context.Context, q startup.Input) (Plan, error) {
 // FindRestores is Find that only undoes damage, which needs no release, configuration or machine.
 func FindRestores(ctx context.Context, q startup.Input) (Plan, error) { return findPlan(ctx, q, true) }
 
+// findPlan plans the change of each state file in turn, and simulates the start before and after. With restoreOnly
+// it only undoes damage.
 func findPlan(ctx context.Context, q startup.Input, restoreOnly bool) (Plan, error) {
 	if len(q.Releases) != 1 {
 		return Plan{}, fmt.Errorf("files are changed for one release, not for %d", len(q.Releases))
@@ -246,6 +249,7 @@ func acceptsConfig(a startup.Result) bool {
 	})
 }
 
+// simulateStart returns the simulated start of the first selected release.
 func simulateStart(q startup.Input) (startup.Result, error) {
 	answers, err := startup.Start(q)
 	if err != nil {
@@ -268,7 +272,8 @@ func (p *planner) simulateWith(files startup.Files) (startup.Result, error) {
 	return a, err
 }
 
-// planChange tries the remedies on a file, in their order. The change has no steps if none applies.
+// planChange tries the remedies on a file in their order, and leaves the new content in p.q.Files. It returns nil
+// if none applies.
 func (p *planner) planChange(file string) *Change {
 	old, there := p.q.Files[file]
 	c := Change{File: file, Old: old, Loses: []startup.Holder{}, Idle: p.q.Running.Idle() && !slices.Contains(mattersWhenIdle, file)}
@@ -292,7 +297,8 @@ func (p *planner) planChange(file string) *Change {
 	return &c
 }
 
-// acceptStep adds a proposed step to a change, unless it is nil, changes nothing or does not help.
+// acceptStep adds a proposed step to c and applies it to p.q.Files. It drops a step that is nil, changes nothing
+// or leaves faults; but a restore or rebuild is kept even if faults remain.
 func (p *planner) acceptStep(c *Change, s *Step) {
 	file := c.File
 	if s == nil || bytes.Equal(s.blob, p.q.Files[file]) {
@@ -338,7 +344,7 @@ func (p *planner) faultsWith(file string, blob []byte) (some []startup.Step) {
 	return stepsForFile(file, problemSteps(a))
 }
 
-// stepsForFile returns the steps that a file is to blame for.
+// stepsForFile returns those of the steps that belong to the kubelet's reading of one state file.
 func stepsForFile(name string, steps []startup.Step) (some []startup.Step) {
 	for _, st := range steps {
 		readsThisFile := slices.Contains(startup.StateFiles, startup.StateFile{Name: name, Stage: st.Stage})
@@ -349,7 +355,8 @@ func stepsForFile(name string, steps []startup.Step) (some []startup.Step) {
 	return some
 }
 
-// formatGates are those that change how files are read, as this kubelet has them.
+// formatGates returns the values of the feature gates that change the format of state files; nil if only a file is
+// known.
 func (p *planner) formatGates() map[string]bool {
 	if p.fileOnly {
 		return nil

@@ -10,9 +10,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// salvage keeps what can still be read of a file that cannot be restored. What is left of a
-// truncated file is true, and the node's other files may show who else had CPUs. Content
-// with a wrong checksum may be false.
+// salvage proposes a file with what can still be read of one that cannot be restored; nil if nothing can. What is
+// left of a truncated file is true, and the node's other files may show who else had CPUs. Content with a wrong
+// checksum may be false.
 func (p *planner) salvage(file string) *Step {
 	old := p.q.Files[file]
 	blob, truncated := p.encodeReadablePart(file, old)
@@ -96,6 +96,7 @@ func closeTruncatedJSON(text []byte) []byte {
 	return appendClosingBrackets(text[:cut], then)
 }
 
+// appendClosingBrackets returns text followed by the brackets in open, innermost first. It reverses open in place.
 func appendClosingBrackets(text, open []byte) []byte {
 	slices.Reverse(open)
 	return slices.Concat(text, open)

@@ -88,7 +88,7 @@ func (r *reader) markIncomplete(err error) { keepFirst(&r.Incomplete, err) }
 
 // markNoRecords records err as the reason why the runtime's records are unavailable, unless it is nil or there
 // already is one.
-func (r *reader) markNoRecords(err error)  { keepFirst(&r.NoRecords, err) }
+func (r *reader) markNoRecords(err error) { keepFirst(&r.NoRecords, err) }
 
 // keepFirst stores err's text in reason, unless err is nil or reason is already set.
 func keepFirst(reason *string, err error) {
