@@ -53,7 +53,8 @@ type attempt struct {
 // most pods need none after a restart.
 type alignment func() affinity
 
-// admit returns nil if the resource managers admit the pod.
+// admit runs the topology, device, CPU and memory managers on the pod, moving what they assign from a.free to
+// a.held. It returns the first rejection, or nil.
 func (a *attempt) admit() *Rejection {
 	var aligned alignment
 	var r *Rejection
@@ -89,15 +90,18 @@ func (a *attempt) admit() *Rejection {
 	return nil
 }
 
+// containerHints returns the topology hints of the device, CPU and memory managers for one container.
 func (a *attempt) containerHints(c container) []hints {
 	return slices.Concat(a.deviceHints(c.requests, a.held.devices[c.name]), a.containerCPUHints(c), a.containerMemoryHints(c))
 }
 
+// podHints returns the topology hints of the device, CPU and memory managers for the pod as a whole.
 func (a *attempt) podHints() []hints {
 	return slices.Concat(a.podDeviceHints(), a.podCPUHints(), a.podMemoryHints())
 }
 
-// alignTopology asks the topology manager for an affinity that suits the hints from gather.
+// alignTopology simulates the topology manager on the hints from gather. It returns a function that yields the
+// chosen NUMA affinity, or a rejection if the policy finds none.
 func (a *attempt) alignTopology(gather func(*attempt) []hints) (alignment, *Rejection) {
 	if a.policy == noPolicy {
 		return func() affinity { return affinity{} }, nil
@@ -124,6 +128,8 @@ func (a *attempt) alignTopology(gather func(*attempt) []hints) (alignment, *Reje
 	}, nil
 }
 
+// managesPodLevel reports whether the pod has pod-level resources, and feature gate PodLevelResourceManagers is
+// on.
 func (a *attempt) managesPodLevel() bool { return a.pod.podLevel != nil && a.podManagersGate }
 
 // isManaged reports whether the CPU and memory managers assign anything to the pod.

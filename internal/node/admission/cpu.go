@@ -30,6 +30,7 @@ type place struct {
 	reservedCore bool // a thread of its core is reserved
 }
 
+// newLayout indexes a machine's CPUs by NUMA node and socket, and notes which share a core with a reserved CPU.
 func newLayout(m *machine.Machine, reserved cpuset.CPUSet) layout {
 	l := layout{places: make(map[int]place, m.CPUs), cpusByNode: make([]int64, len(m.Nodes)), socketsByNode: make([][]int, len(m.Nodes))}
 	cores := 0
@@ -69,6 +70,8 @@ type freeCPUs struct {
 	physical int
 }
 
+// countCPUs returns set together with its counts by NUMA node and on cores without a reserved thread. Offline CPUs
+// are not counted.
 func (l *layout) countCPUs(set cpuset.CPUSet) freeCPUs {
 	f := freeCPUs{set: set, byNode: make([]int64, len(l.cpusByNode))}
 	for _, id := range set.UnsortedList() {
@@ -83,6 +86,8 @@ func (l *layout) countCPUs(set cpuset.CPUSet) freeCPUs {
 	return f
 }
 
+// exclusiveCPUCount returns how many exclusive CPUs the static policy gives a container; 0 if it runs on shared
+// CPUs.
 func (a *attempt) exclusiveCPUCount(c container) int {
 	if !a.staticCPUs || !a.getsExclusive(c) {
 		return 0
@@ -90,6 +95,7 @@ func (a *attempt) exclusiveCPUCount(c container) int {
 	return c.requests.wholeCPUs()
 }
 
+// cpuNeed returns exclusiveCPUCount as a request in millicores; nil if that is 0.
 func (a *attempt) cpuNeed(c container) amounts {
 	if n := a.exclusiveCPUCount(c); n > 0 {
 		return amounts{cpu: int64(n) * 1000}
@@ -97,6 +103,8 @@ func (a *attempt) cpuNeed(c container) amounts {
 	return nil
 }
 
+// podCPUCount returns how many exclusive CPUs the pod needs: its pod-level request where that is managed, or else
+// its containers' peak need.
 func (a *attempt) podCPUCount() int {
 	if a.staticCPUs && a.isManaged() && a.managesPodLevel() {
 		return a.pod.podLevel.wholeCPUs()
@@ -104,10 +112,14 @@ func (a *attempt) podCPUCount() int {
 	return a.pod.peakNeed(a.cpuNeed).wholeCPUs()
 }
 
+// exhaustsSharedCPUs reports whether exclusive containers use up the pod-level CPUs, and leave none for the pod's
+// other containers.
 func (a *attempt) exhaustsSharedCPUs() bool {
 	return a.managesPodLevel() && a.exhaustsSharedPool(amounts{cpu: a.pod.podLevel[cpu]}, a.cpuNeed)
 }
 
+// containerCPUHints returns the CPU manager's topology hints for a container, bound to its CPUs if it has some
+// already; nil if it needs no exclusive CPUs.
 func (a *attempt) containerCPUHints(c container) []hints {
 	need := a.exclusiveCPUCount(c)
 	if need == 0 {
@@ -119,6 +131,8 @@ func (a *attempt) containerCPUHints(c container) []hints {
 	return a.cpuHints(a.reusableCPUs, need)
 }
 
+// podCPUHints returns the CPU manager's topology hints for the whole pod, bound to the CPUs that it has already;
+// nil if it needs no exclusive CPUs.
 func (a *attempt) podCPUHints() []hints {
 	need := a.podCPUCount()
 	if need == 0 {
@@ -141,6 +155,8 @@ func (a *attempt) podCPUHints() []hints {
 	return a.cpuHints(all, need)
 }
 
+// assignedCPUHints returns hints around the CPUs that are already assigned. If their number is not need, nothing
+// fits; with the resize gate on, the answer becomes unknown.
 func (a *attempt) assignedCPUHints(own cpuset.CPUSet, need int) []hints {
 	if own.Size() == need {
 		return a.cpuHints(own, need)
@@ -170,6 +186,8 @@ func (a *attempt) cpuHints(own cpuset.CPUSet, need int) []hints {
 	}}
 }
 
+// checkWholeCores returns the SMTAlignmentError of full-pcpus-only if need is no multiple of a core's threads, or
+// too few CPUs are free on whole cores; otherwise nil.
 func (a *attempt) checkWholeCores(need int) *Rejection {
 	detail := ""
 	switch {
@@ -213,7 +231,8 @@ func (a *attempt) assignCPUs(c container, aligned alignment) *Rejection {
 	return nil
 }
 
-// takeCPUs assigns CPUs of the given NUMA nodes, and of others if those have too few.
+// takeCPUs assigns need free or reusable CPUs to the container name, from the given NUMA nodes first. It returns
+// them, and a rejection if there are too few.
 func (a *attempt) takeCPUs(name string, need int, nodes mask) (cpuset.CPUSet, *Rejection) {
 	usable, sockets := a.free.cpus.set.Union(a.reusableCPUs), a.socketsOf(nodes)
 	near := cpuset.New(slices.DeleteFunc(usable.UnsortedList(), func(id int) bool {
@@ -234,7 +253,8 @@ func (a *attempt) takeCPUs(name string, need int, nodes mask) (cpuset.CPUSet, *R
 	return own, nil
 }
 
-// selectCPUs picks count CPUs as the static policy does.
+// selectCPUs picks count CPUs out of from as the static policy does, without assigning them. It returns none if
+// there are too few or the simulation gives up.
 func (k *Kubelet) selectCPUs(from cpuset.CPUSet, count int, hint mask) cpuset.CPUSet {
 	if count == 0 || !k.spendEffort(16*len(k.places)) {
 		return cpuset.New()

@@ -12,6 +12,7 @@ type device struct {
 	nodes mask // 0: it has no NUMA affinity, or none is known
 }
 
+// countDevicesOn counts the devices that are attached to any of the NUMA nodes.
 func countDevicesOn(devices []device, nodes mask) (count int64) {
 	for _, d := range devices {
 		if d.nodes&nodes != 0 {
@@ -47,6 +48,8 @@ func (k *Kubelet) deviceNames(requests amounts) (names []kubelet.ResourceName) {
 	return names
 }
 
+// podDeviceHints returns the device manager's topology hints for the pod's total requests, given the devices that
+// its containers have already.
 func (a *attempt) podDeviceHints() []hints {
 	own := map[kubelet.ResourceName][]device{}
 	for _, byResource := range a.held.devices {

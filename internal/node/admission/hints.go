@@ -34,6 +34,7 @@ func (m mask) each(yield func(int) bool) {
 	}
 }
 
+// sum adds up the values in byNode of the NUMA nodes in m; 0 if byNode is nil.
 func (m mask) sum(byNode []int64) (total int64) {
 	for ; m != 0 && byNode != nil; m &= m - 1 {
 		total += byNode[bits.TrailingZeros32(uint32(m))]
@@ -51,6 +52,7 @@ type hints struct {
 
 func (h hints) isPreferred(m mask) bool { return h.minimal(m) && h.possible(m) }
 
+// noHints returns hints that no set of NUMA nodes satisfies, so that the resource cannot be aligned.
 func noHints(resource kubelet.ResourceName) hints {
 	never := func(mask) bool { return false }
 	return hints{resource, never, never}
@@ -92,7 +94,8 @@ func (k *Kubelet) spendEffort(steps int) bool {
 	return k.err == nil
 }
 
-// narrowestMatch returns the narrowest set that matches, or 0.
+// narrowestMatch returns the first set of NUMA nodes that matches, trying smaller sets first; 0 if none does or
+// the effort is used up.
 func (k *Kubelet) narrowestMatch(matches func(mask) bool) mask {
 	for _, m := range k.allMasks() {
 		if !k.spendEffort(1) {
@@ -120,6 +123,8 @@ func (k *Kubelet) bestMatch(matches func(mask) bool) mask {
 	return best
 }
 
+// totalDistance adds up the distances between all pairs of NUMA nodes in m. If one is not known, the simulation
+// gives up.
 func (k *Kubelet) totalDistance(m mask) (total int) {
 	for from := range m.each {
 		for to := range m.each {
@@ -134,7 +139,8 @@ func (k *Kubelet) totalDistance(m mask) (total int) {
 	return total
 }
 
-// mergeHints applies the topology manager's policy, and reports whether it admits.
+// mergeHints returns the NUMA affinity that the topology manager's policy picks from the hints of all resources,
+// and whether the policy admits the pod.
 func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
 	single := k.policy == singleNUMANode
 	nodes := k.allNodes()

@@ -74,6 +74,7 @@ func settingsOf(q *startup.Input, release string) settings {
 	}
 }
 
+// enabledOptions parses each policy option as a boolean. One that is none counts as off.
 func enabledOptions(options map[string]string) map[string]bool {
 	on := map[string]bool{}
 	for name, value := range options {
@@ -110,7 +111,7 @@ func New(q *startup.Input, start *startup.Result) *Kubelet {
 	return k
 }
 
-// giveUp makes the answer unknown, unless err is nil.
+// giveUp records err as the reason why the answer is unknown, unless it is nil or there already is one.
 func (k *Kubelet) giveUp(err error) {
 	if k.err == nil {
 		k.err = err
@@ -125,6 +126,7 @@ func (k *Kubelet) resetSimulation() {
 	}
 }
 
+// maskOf converts NUMA node IDs to a mask. IDs that the machine lacks are ignored.
 func (k *Kubelet) maskOf(ids ...int) (m mask) {
 	for i, n := range k.machine.Nodes[:min(len(k.machine.Nodes), MaxNUMANodes)] {
 		if slices.Contains(ids, n.ID) {
@@ -141,8 +143,10 @@ func (k *Kubelet) numaIDs(m mask) (ids []int) {
 	return ids
 }
 
+// clampAmount converts bytes to an int64 of at most maxAmount.
 func clampAmount(bytes uint64) int64 { return int64(min(bytes, maxAmount)) }
 
+// readAllocatable sets k.allocatable to the machine's CPUs, memory and hugepages, less the reservation.
 func (k *Kubelet) readAllocatable(reservation map[string]string) {
 	k.allocatable = amounts{cpu: int64(k.machine.CPUs) * 1000, memory: clampAmount(k.machine.MemoryCapacity)}
 	for _, n := range k.machine.Nodes {
@@ -161,6 +165,8 @@ func (k *Kubelet) readAllocatable(reservation map[string]string) {
 	}
 }
 
+// readCPUs loads a CPU state: the unreserved shared CPUs become k.initial.cpus, and each entry goes to its pod in
+// pods.
 func (k *Kubelet) readCPUs(st *kubelet.CPUState, reserved cpuset.CPUSet, pods residents) {
 	k.initial.cpus = k.countCPUs(cpulist.Set(st.DefaultCPUSet).Difference(reserved))
 	for e := range holdings.Entries(st) {
@@ -175,6 +181,8 @@ func (k *Kubelet) restoresEntry(e holdings.Entry) bool {
 	return e.Pod != "" && (e.Container != holdings.WholePod || k.podManagersGate)
 }
 
+// readMemory loads a memory state: free and allocatable memory by NUMA node go to k, and each entry to its pod in
+// pods.
 func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods residents) {
 	free := &k.initial.memory
 	free.bytes, k.allocatableMemory = memoryTable{}, memoryTable{}
@@ -207,6 +215,8 @@ func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods residents) {
 	}
 }
 
+// readDevices loads the device checkpoint: all devices and the free ones go to k, and each assignment to its pod
+// in pods.
 func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods residents) {
 	assigned := map[kubelet.ResourceName]map[string]mask{}
 	list := func(nodes map[string]mask) (all []device) {

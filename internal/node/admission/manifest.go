@@ -82,8 +82,8 @@ func ParseRequests(text string) (*Pod, error) {
 	return pod, err
 }
 
-// toPod applies the API server's defaults: a missing request is the limit or, at pod level,
-// what the containers request.
+// toPod validates a manifest and converts it to a Pod, with the API server's defaults: a missing request is the
+// limit or, at pod level, what the containers request.
 func (m manifest) toPod() (*Pod, error) {
 	all := slices.Concat(m.Spec.InitContainers, m.Spec.Containers)
 	if len(all) > maxContainers {

@@ -45,7 +45,8 @@ func (f *freeMemory) canCombine(nodes mask) bool {
 	return true
 }
 
-// reserve takes memory, from the lowest node first.
+// reserve subtracts b's sizes, less what is reused from init containers, from its NUMA nodes, the lowest first. It
+// also ties those nodes into a group.
 func (f *freeMemory) reserve(b blocks, reused amounts) {
 	for name, size := range b.sizes {
 		size = max(0, size-reused[name])
@@ -62,6 +63,7 @@ func (f *freeMemory) reserve(b blocks, reused amounts) {
 	}
 }
 
+// release returns b's memory to its NUMA nodes, the lowest first and each up to its allocatable amount.
 func (f *freeMemory) release(b blocks, allocatable memoryTable) {
 	for name, size := range b.sizes {
 		left := slices.Clone(f.bytes[name])
@@ -76,6 +78,8 @@ func (f *freeMemory) release(b blocks, allocatable memoryTable) {
 	}
 }
 
+// memoryNeed returns the memory and hugepages that the Static policy reserves for a container; nil if it gets no
+// guaranteed memory.
 func (a *attempt) memoryNeed(c container) amounts {
 	if !a.staticMemory || !a.getsExclusive(c) {
 		return nil
@@ -98,6 +102,8 @@ func (a *attempt) podMemoryNeed() amounts {
 	return need
 }
 
+// containerMemoryHints returns the memory manager's topology hints for a container: its assigned NUMA nodes if it
+// has any, or else those with room.
 func (a *attempt) containerMemoryHints(c container) []hints {
 	if own, assigned := a.held.memory[c.name]; assigned {
 		return own.hintsFor(a.memoryNeed(c))
@@ -105,6 +111,8 @@ func (a *attempt) containerMemoryHints(c container) []hints {
 	return a.memoryHints(a.memoryNeed(c))
 }
 
+// podMemoryHints returns the memory manager's topology hints for the whole pod: the NUMA nodes of an existing
+// assignment, or else those with room.
 func (a *attempt) podMemoryHints() []hints {
 	need := a.podMemoryNeed()
 	if a.managesPodLevel() {
@@ -136,8 +144,8 @@ func (b blocks) hintsFor(need amounts) []hints {
 	return []hints{{memory, same, same}}
 }
 
-// memoryHints has the same hints for each type of memory. If nothing fits there are none,
-// so it is the memory manager that rejects the pod, not the topology manager.
+// memoryHints returns hints for the sets of NUMA nodes that have room for need, repeated for each type of memory.
+// If nothing fits there are none, so it is the memory manager that rejects the pod, not the topology manager.
 func (a *attempt) memoryHints(need amounts) []hints {
 	if len(need) == 0 {
 		return nil

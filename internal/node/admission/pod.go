@@ -22,6 +22,7 @@ type amounts map[kubelet.ResourceName]int64
 // maxAmount is far beyond any machine. Amounts and their sums stop there, so none overflows.
 const maxAmount = 1 << 52
 
+// amountsOf converts quantities to integers, CPU in millicores, each limited to between 0 and maxAmount.
 func amountsOf(list kubelet.ResourceList) amounts {
 	all := make(amounts, len(list))
 	for name, q := range list {
@@ -38,6 +39,7 @@ func amountsOf(list kubelet.ResourceList) amounts {
 	return all
 }
 
+// add adds b to a in place. Sums stop at maxAmount.
 func (a amounts) add(b amounts) {
 	for name, n := range b {
 		a[name] = min(a[name]+n, maxAmount)
@@ -61,6 +63,7 @@ func (a amounts) memoryOnly() amounts {
 
 func (a amounts) sortedNames() []kubelet.ResourceName { return slices.Sorted(maps.Keys(a)) }
 
+// isMemory reports whether a resource is memory or hugepages.
 func isMemory(name kubelet.ResourceName) bool {
 	return name == memory || strings.HasPrefix(string(name), "hugepages-")
 }
@@ -126,4 +129,5 @@ func (p *Pod) NeedsDevices() bool {
 	return slices.ContainsFunc(p.totalRequests().sortedNames(), isExtended)
 }
 
+// isExtended reports whether a resource has a vendor prefix, such as nvidia.com/gpu.
 func isExtended(name kubelet.ResourceName) bool { return strings.Contains(string(name), "/") }

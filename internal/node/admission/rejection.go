@@ -46,6 +46,8 @@ const (
 
 const reasonUnexpected = "UnexpectedAdmissionError"
 
+// rejectForShortage returns the rejection for too little of a resource, with the reason that this release gives:
+// OutOf… or UnexpectedAdmissionError.
 func (k *Kubelet) rejectForShortage(name kubelet.ResourceName, detail string) *Rejection {
 	if k.namesResource {
 		return &Rejection{Cause: Shortage, Reason: "OutOf" + string(name), Detail: detail}
@@ -53,6 +55,8 @@ func (k *Kubelet) rejectForShortage(name kubelet.ResourceName, detail string) *R
 	return &Rejection{Cause: Shortage, Reason: reasonUnexpected, Detail: detail}
 }
 
+// rejectEmptySharedPool returns the rejection of a pod whose exclusive containers use up its pod-level CPUs or
+// memory, as what names.
 func rejectEmptySharedPool(what string) *Rejection {
 	return &Rejection{Cause: BadRequest, Reason: "EmptyPodSharedPoolError",
 		Detail: "its exclusive containers leave no " + what + " for the others"}
@@ -116,8 +120,11 @@ func (a *attempt) rejectForMemory(need amounts, on mask) *Rejection {
 	return a.rejectForShortage(memory, detail)
 }
 
+// numaList formats the IDs of the NUMA nodes in m as a list, such as "0-1".
 func (k *Kubelet) numaList(m mask) string { return cpuset.New(k.numaIDs(m)...).String() }
 
+// formatAmount formats an amount for people: "1.5 CPUs" from millicores, "2 GiB of memory", or "3 of
+// nvidia.com/gpu".
 func formatAmount(name kubelet.ResourceName, n int64) string {
 	switch {
 	case name == cpu && n == 1000:

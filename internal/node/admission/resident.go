@@ -52,8 +52,8 @@ func (all residents) getOrAdd(uid string) *resident {
 // maxContainers bounds the work on one pod, which is quadratic.
 const maxContainers = 100
 
-// readPods completes the pods that have assignments, and adds the others. If a manager has
-// begun a fresh file, pods without assignments are about to get them.
+// readPods fills k.residents with the pods that have assignments, allocations or cgroups, and infers their specs.
+// fresh says that a manager has begun an empty file, so that pods without assignments are about to get them.
 func (k *Kubelet) readPods(q *startup.Input, pods residents, fresh bool) {
 	if st, ok := q.Content(startup.AllocatedPods).(*kubelet.AllocatedState); ok {
 		for uid, pod := range st.ByPod() {
@@ -89,7 +89,8 @@ func (r *resident) isRunning() bool {
 	return r.seen != nil && slices.ContainsFunc(r.seen.Containers, func(c running.Container) bool { return c.Runs })
 }
 
-// onlyRunningSeen is true of running pods that are not Guaranteed: their ended containers are not read.
+// onlyRunningSeen reports whether a pod runs and is not Guaranteed, so that only its running containers are known
+// in full.
 func (r *resident) onlyRunningSeen() bool { return !r.guaranteed && r.isRunning() }
 
 // observedContainer returns what the runtime shows of a container; its Name is empty if nothing.
@@ -102,6 +103,7 @@ func (r *resident) observedContainer(name string) running.Container {
 	return running.Container{}
 }
 
+// containerNames returns the sorted names of the pod's containers in all state files and cgroups.
 func (r *resident) containerNames() []string {
 	names := slices.Collect(maps.Keys(r.allocated.ContainerResources))
 	names = slices.AppendSeq(names, maps.Keys(r.actuated.ContainerResources))
@@ -183,6 +185,8 @@ func (k *Kubelet) needsPodLevelRequests(r *resident, pod *Pod) bool {
 	return managersUseThem && (pod.guaranteed || r.guaranteed) && !keepsAssignment
 }
 
+// readSpec fills in pod's overhead and containers, with their order and roles, from the spec that
+// allocated_pods_state records.
 func (r *resident) readSpec(pod *Pod, spec *kubepod.Object) {
 	pod.overhead = amountsOf(spec.Amounts("Overhead"))
 	first := spec.List("InitContainers")
@@ -196,6 +200,7 @@ func (r *resident) readSpec(pod *Pod, spec *kubepod.Object) {
 	}
 }
 
+// initRole returns the role of an init container: sidecar if its restartPolicy is Always.
 func initRole(restartPolicy string) role {
 	if restartPolicy == "Always" {
 		return sidecar
@@ -249,11 +254,13 @@ func (r *resident) inferContainer(name string) (c container) {
 	return c
 }
 
+// sharesCPUs reports whether two different containers of the pod are assigned overlapping CPUs.
 func (r *resident) sharesCPUs(a, b container) bool {
 	return a.name != b.name && !r.held.cpus[a.name].Intersection(r.held.cpus[b.name]).IsEmpty()
 }
 
-// findInitContainers sets the role of the containers that show a sign of an init container.
+// findInitContainers marks as init containers those that do not run and have completed, lost their memory entry,
+// are unlisted, or share CPUs with another. It also sorts all by CPU request, the largest first.
 func (r *resident) findInitContainers(all []container) {
 	slices.SortStableFunc(all, func(a, b container) int { return cmp.Compare(b.requests[cpu], a.requests[cpu]) })
 	_, podCPUs := r.held.cpus[holdings.WholePod]

@@ -98,6 +98,7 @@ func (k *Kubelet) whyUnknown(t *trial) string {
 
 // readmitPod admits the pod with each of its specs, before and after its device plugins have
 // registered. It returns what one of these cases, chosen by turn, leaves free.
+// It records the outcomes in t.
 func (k *Kubelet) readmitPod(t *trial, free pool, turn int) pool {
 	left, cases := free, len(t.specs)
 	if len(t.held.devices) > 0 {
@@ -139,8 +140,8 @@ func (a *attempt) movesContainers(before assignments) bool {
 // Up to allOrders competing pods are tried in every order, and more in sampledOrders.
 const allOrders, sampledOrders = 5, 32
 
-// readmitAll tries the pods in the orders that matter. The kubelet's order is by creation time
-// for each source of pods, and random among static pods.
+// readmitAll simulates the restart in the orders of pods that matter, and returns a trial for each pod. The
+// kubelet's order is by creation time for each source of pods, and random among static pods.
 func (k *Kubelet) readmitAll(pods []*resident) []*trial {
 	var trials, takers, others []*trial
 	for _, r := range pods {
@@ -200,6 +201,7 @@ func (k *Kubelet) readmitAll(pods []*resident) []*trial {
 	return trials
 }
 
+// forEachPermutation permutes list[from:] in place, calls visit for each order, and restores the original one.
 func forEachPermutation(list []*trial, from int, visit func()) {
 	if from == len(list) {
 		visit()
@@ -211,7 +213,8 @@ func forEachPermutation(list []*trial, from int, visit func()) {
 	}
 }
 
-// findMemoryPlaceholders finds the rejections that placeholders prevent, and returns those.
+// findMemoryPlaceholders returns memory entries of zero bytes for completed init containers if these prevent a
+// rejection; otherwise nil. It changes the cause of those rejections to InitMemory.
 func (k *Kubelet) findMemoryPlaceholders(pods []*resident, trials []*trial) kubelet.ContainerMemory {
 	if !slices.ContainsFunc(trials, (*trial).isRejectedOrMoved) {
 		return nil
@@ -247,8 +250,8 @@ func (k *Kubelet) findMemoryPlaceholders(pods []*resident, trials []*trial) kube
 	return placeholders
 }
 
-// checkUnrecordedMemory finds out whether unknown memory requests matter, by assuming that each fills
-// the largest NUMA node, or the group that its pod is on.
+// checkUnrecordedMemory sets sizeDecides in the trials of pods with an unknown memory request, if any pod would
+// lose something should each such request fill the largest NUMA node, or its pod's group.
 func (k *Kubelet) checkUnrecordedMemory(pods []*resident, trials []*trial) {
 	largest := slices.Clone(pods)
 	for i, r := range pods {
@@ -276,8 +279,8 @@ func (k *Kubelet) checkUnrecordedMemory(pods []*resident, trials []*trial) {
 	}
 }
 
-// checkTotals notes that any pod may be the one too many if together they request more than
-// the node can allocate, as after a larger reservation.
+// checkTotals adds a rejection to each trial whose pod requests a resource of which all pods together request more
+// than is allocatable, as after a larger reservation. Any of them may be the one too many.
 func (k *Kubelet) checkTotals(trials []*trial) {
 	total := amounts{}
 	for _, t := range trials {
