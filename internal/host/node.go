@@ -118,6 +118,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.Input.Only = r.opts.Only
 	r.Input.Lenient = r.opts.Only == ""
 	line := r.readLaunch()
+	r.Input.Previous = r.Kubelet.Minor()
 	r.HostDir = r.hostDir()
 	r.Live = exists(r.files, "/proc/self")
 	r.SOS = isDir(r.files, "/sos_commands")

@@ -10,6 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 )
 
 // explainFit prints whether one node's kubelet would admit the pod of --fits, and returns the exit code as an error.
@@ -58,12 +59,16 @@ func (o *explainOptions) explainFit(cmd *cobra.Command, env Env, paths []string)
 // readPod returns the pod of --fits: from the manifest file arg or, if that cannot be read, from a list such as
 // cpu=8,memory=16Gi. The file is the user's, so --root does not apply.
 func readPod(cmd *cobra.Command, arg string) (*admission.Pod, error) {
+	var spec *inventory.Spec
 	text, err := new(rootFlag).readBytes(cmd, arg)
 	switch {
 	case err == nil:
-		return admission.ParseManifest(text)
+		spec, err = inventory.ParseManifest(text)
 	case arg == "" || strings.Contains(arg, "="):
-		return admission.ParseRequests(arg)
+		spec, err = inventory.ParseRequests(arg)
 	}
-	return nil, err
+	if err != nil {
+		return nil, err
+	}
+	return admission.NewPod(spec), nil
 }

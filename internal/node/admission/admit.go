@@ -61,6 +61,10 @@ func (a *attempt) admit() *Rejection {
 	if a.podScope {
 		aligned, r = a.alignTopology((*attempt).podHints)
 		if r != nil {
+			if i := slices.IndexFunc(a.pod.containers, a.contradictsStatus); i >= 0 {
+				r.Cause = EmptyStatus
+				r.Detail = "this release reads the request of container " + a.pod.containers[i].name + " as zero, which contradicts its CPUs"
+			}
 			return r
 		}
 		if a.managesPodLevel() {
@@ -88,6 +92,21 @@ func (a *attempt) admit() *Rejection {
 		return &Rejection{Cause: PodLevelOff, Reason: "PodLevelResourcesNotSupported", Detail: "feature gate PodLevelResources is off"}
 	}
 	return nil
+}
+
+// contradictsStatus reports whether a container has CPUs although its request reads as zero.
+func (a *attempt) contradictsStatus(c container) bool {
+	return c.readsAsZero && !a.held.cpus[c.name].IsEmpty() && a.podCPUCount() > 0
+}
+
+// leavesUnpinned reports whether an admitted container lacks the exclusive CPUs or the memory that
+// it requests, because its request reads as zero.
+func (a *attempt) leavesUnpinned(c container) bool {
+	if !c.readsAsZero || !a.getsExclusive(c) {
+		return false
+	}
+	lacksCPUs := a.staticCPUs && c.requests.wholeCPUs() > 0 && a.held.cpus[c.name].IsEmpty()
+	return lacksCPUs || (a.staticMemory && len(a.held.memory[c.name].sizes) == 0)
 }
 
 // containerHints returns the topology hints of the device, CPU and memory managers for one container.

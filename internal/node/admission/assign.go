@@ -30,7 +30,7 @@ const assignRounds = 8
 func (k *Kubelet) AssignWaiting(pods []WaitingPod) NewEntries {
 	held := map[string]assignments{}
 	for _, r := range k.residents {
-		held[r.uid] = r.held
+		held[r.UID] = r.held
 	}
 	order := slices.Clone(pods)
 	slices.SortStableFunc(order, func(a, b WaitingPod) int {

@@ -89,7 +89,7 @@ func (l *layout) countCPUs(set cpuset.CPUSet) freeCPUs {
 // exclusiveCPUCount returns how many exclusive CPUs the static policy gives a container; 0 if it runs on shared
 // CPUs.
 func (a *attempt) exclusiveCPUCount(c container) int {
-	if !a.staticCPUs || !a.getsExclusive(c) {
+	if !a.staticCPUs || !a.getsExclusive(c) || c.readsAsZero {
 		return 0
 	}
 	return c.requests.wholeCPUs()

@@ -98,9 +98,9 @@ func (a *attempt) deviceHints(requests amounts, own map[kubelet.ResourceName][]d
 func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
 	for _, name := range a.deviceNames(c.requests) {
 		own := a.held.devices[c.name][name]
-		if a.noPlugins && c.ended {
+		if a.noPlugins && c.stopped {
 			return &Rejection{Cause: PluginLate, Reason: reasonUnexpected,
-				Detail: fmt.Sprintf("it has ended, so it needs the plugin for %s to register before pods are admitted", name)}
+				Detail: fmt.Sprintf("it does not run, so it needs the plugin for %s to register before pods are admitted", name)}
 		}
 		if own == nil {
 			// Reusable devices come first, then aligned ones. Among equals a plugin or chance decides.

@@ -50,7 +50,8 @@ func (k *Kubelet) Fit(pod *Pod, located DeviceNodes) Fit {
 	k = new(*k)
 	k.resetSimulation()
 	free := k.poolWithoutGonePods()
-	used, atMost := k.totalRequestBounds()
+	total := k.totalRequestBounds()
+	used := total.least
 	var unchecked []string
 	if !k.podsKnown {
 		unchecked = append(unchecked, "which pods still run; all in the state files are counted")
@@ -62,7 +63,7 @@ func (k *Kubelet) Fit(pod *Pod, located DeviceNodes) Fit {
 		switch {
 		case !plugin && isExtended(name):
 			k.giveUp(fmt.Errorf("no device plugin on this node has registered %s", name))
-		case !plugin && name != cpu && !isMemory(name):
+		case !plugin && name != cpu && name != podCount && !isMemory(name):
 			unchecked = append(unchecked, "the request for "+string(name))
 		case plugin && located[string(name)] == nil && k.deviceAffinityMatters(name, requests[name], free):
 			k.giveUp(fmt.Errorf("only the running kubelet knows the NUMA nodes of free %s devices", name))
@@ -82,11 +83,8 @@ func (k *Kubelet) Fit(pod *Pod, located DeviceNodes) Fit {
 	if k.err != nil {
 		return Fit{Verdict: Unknown, Why: k.err.Error()}
 	}
-	if fit.Verdict == Admitted {
-		unrecorded := slices.ContainsFunc(k.residents, k.hasUnrecordedRequests)
-		if unrecorded || k.tryNewPod(pod, free, atMost).Verdict != Admitted {
-			fit.Verdict, fit.Why = Unknown, "the resource managers have room for it, but the node does not record what all other pods request"
-		}
+	if fit.Verdict == Admitted && k.tryNewPod(pod, free, total.most).Verdict != Admitted {
+		fit.Verdict, fit.Why = Unknown, "the resource managers have room for it, but the node does not record what all other pods request"
 	}
 	fit.Unchecked = unchecked
 	return fit
@@ -118,7 +116,7 @@ func (k *Kubelet) withDeviceNodes(devices map[kubelet.ResourceName][]device, loc
 func (k *Kubelet) poolWithoutGonePods() pool {
 	free := k.initial
 	for _, r := range k.residents {
-		if r.seen != nil || !k.podsKnown {
+		if r.mayExist() {
 			continue
 		}
 		free.cpus = k.countCPUs(free.cpus.set.Union(slices.Collect(maps.Values(r.held.cpus))...))
@@ -137,51 +135,6 @@ func (k *Kubelet) poolWithoutGonePods() pool {
 	return free
 }
 
-// totalRequestBounds bounds what all pods request together, which depends on the roles and the order
-// of their containers.
-func (k *Kubelet) totalRequestBounds() (least, most amounts) {
-	least, most = amounts{}, amounts{}
-	for _, r := range k.residents {
-		if k.podsKnown && r.seen == nil {
-			continue
-		}
-		lowest, highest := *r.specs[0], amounts{}
-		if r.rolesUnknown {
-			lowest.containers = slices.Clone(lowest.containers)
-			for i := range lowest.containers {
-				lowest.containers[i].role = initContainer
-			}
-		}
-		for _, spec := range r.specs {
-			for name, n := range spec.totalRequests() {
-				highest[name] = max(highest[name], n)
-			}
-		}
-		least.add(lowest.totalRequests())
-		most.add(highest)
-	}
-	return least, most
-}
-
-// hasUnrecordedRequests reports whether a pod requests more than the files say. Pod-level requests
-// that are not recorded show in a pod that lacks the assignments or the QoS class that its
-// containers' requests would give it.
-func (k *Kubelet) hasUnrecordedRequests(r *resident) bool {
-	pod := r.specs[0]
-	switch {
-	case k.podsKnown && r.seen == nil:
-		return false
-	case r.allocated.ContainerResources == nil:
-		return true
-	case k.recordsPodLevel || !k.podLevelGate || pod.guaranteed || pod.podLevel != nil:
-		return false
-	case slices.ContainsFunc(pod.containers, func(c container) bool { return !c.guaranteed }):
-		return r.guaranteed
-	}
-	asksWholeCPUs := slices.ContainsFunc(pod.containers, func(c container) bool { return c.requests.wholeCPUs() > 0 })
-	return k.staticMemory || (k.staticCPUs && asksWholeCPUs)
-}
-
 // tryNewPod simulates the admission of a pod, given what is free and what the other pods request.
 func (k *Kubelet) tryNewPod(pod *Pod, free pool, used amounts) Fit {
 	a := attempt{Kubelet: k, pod: pod, free: free}
@@ -191,10 +144,13 @@ func (k *Kubelet) tryNewPod(pod *Pod, free pool, used amounts) Fit {
 	requests, total := pod.totalRequests(), maps.Clone(used)
 	total.add(requests)
 	for _, name := range k.overcommittedResources(total) {
+		if name == podCount {
+			return Fit{Verdict: Rejected, Rejection: k.rejectForTotal(name, used[name])}
+		}
 		if requests[name] > 0 {
 			return Fit{Verdict: Rejected, Rejection: &Rejection{Cause: Overcommitted, Reason: "OutOf" + string(name),
 				Detail: fmt.Sprintf("it requests %s, and the node has %s left to allocate",
-					formatAmount(name, requests[name]), formatAmount(name, max(0, k.allocatable[name]-used[name])))}}
+					formatAmount(name, requests[name]), formatAmount(name, max(0, k.room.allocatable[name]-used[name])))}}
 		}
 	}
 	fit := Fit{Verdict: Admitted}

@@ -13,9 +13,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
-	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
 type topologyPolicy string
@@ -35,12 +35,15 @@ type Kubelet struct {
 	machine  *machine.Machine
 	selector func() cpualloc.Selector
 
-	allocatable       amounts
+	room              Room
 	allocatableMemory memoryTable
 	devices           map[kubelet.ResourceName][]device // free or not
 	initial           pool
 	residents         []*resident // by UID
-	podsKnown         bool        // it is known which pods run
+	podsKnown         bool        // it is known which pods exist
+	initListed        bool        // allocated_pods_state lists init containers like all others
+	otherRelease      bool        // the start is an upgrade or a rollback
+	statusesEmpty     bool        // the previous kubelet has written no requests into the statuses of pods
 
 	masksBySize []mask // the cached result of allMasks
 	effort      int
@@ -53,6 +56,7 @@ type settings struct {
 	policy                                    topologyPolicy
 	podScope, preferClosest, scoresHints      bool
 	podLevelGate, podManagersGate, resizeGate bool
+	inPlaceGate                               bool
 	recordsPodLevel                           bool // allocated_pods_state has pod-level requests
 }
 
@@ -70,6 +74,7 @@ func settingsOf(q *startup.Input, release string) settings {
 		podLevelGate:    c.GateOn(startup.GatePodLevel),
 		podManagersGate: c.GateOn(kubelet.GatePodLevelResourceManagers),
 		recordsPodLevel: c.GateOn(startup.GatePodLevelResize),
+		inPlaceGate:     c.GateOn(startup.GateInPlaceResize),
 		resizeGate:      c.GateOn(kubelet.GateExclusiveCPUResize),
 	}
 }
@@ -88,14 +93,18 @@ func enabledOptions(options map[string]string) map[string]bool {
 func New(q *startup.Input, start *startup.Result) *Kubelet {
 	reserved := cpulist.Set(start.ReservedCPUs)
 	k := &Kubelet{
-		rules:    rulesOf(start.Release),
+		rules:    rulesOf(start.Release, q.SettingsIn(start.Release).Version),
+		room:     RoomOf(q, start),
 		settings: settingsOf(q, start.Release),
 		machine:  &q.Machine,
 		layout:   newLayout(&q.Machine, reserved),
 	}
 	k.selector = sync.OnceValue(func() cpualloc.Selector { return cpualloc.NewTopology(k.machine).Selector(start.Release, k.cpuOptions) })
-	k.readAllocatable(start.Reservation)
-	pods := residents{}
+	if q.Previous != "" && q.Previous != start.Release {
+		k.otherRelease = true
+		k.statusesEmpty = !q.SettingsIn(q.Previous).GateOn(startup.GateInPlaceResize) && !writesStatus.Has(q.Previous)
+	}
+	pods := heldByPod{}
 	k.staticCPUs = k.staticCPUs && start.CPU != nil
 	if k.staticCPUs {
 		k.readCPUs(start.CPU, reserved, pods)
@@ -143,35 +152,13 @@ func (k *Kubelet) numaIDs(m mask) (ids []int) {
 	return ids
 }
 
-// clampAmount converts bytes to an int64 of at most maxAmount.
-func clampAmount(bytes uint64) int64 { return int64(min(bytes, maxAmount)) }
-
-// readAllocatable sets k.allocatable to the machine's CPUs, memory and hugepages, less the reservation.
-func (k *Kubelet) readAllocatable(reservation map[string]string) {
-	k.allocatable = amounts{cpu: int64(k.machine.CPUs) * 1000, memory: clampAmount(k.machine.MemoryCapacity)}
-	for _, n := range k.machine.Nodes {
-		for _, h := range n.Hugepages {
-			name := "hugepages-" + quantity.New(clampAmount(h.PageSizeKiB<<10), false, quantity.BinarySI).String()
-			bytes := clampAmount(h.PageSizeKiB << 10 * h.NumPages)
-			k.allocatable.add(amounts{kubelet.ResourceName(name): bytes, memory: -bytes})
-		}
-	}
-	reserved := kubelet.ResourceList{}
-	for name, text := range reservation {
-		reserved[kubelet.ResourceName(name)], _ = kubelet.ParseQuantity(text)
-	}
-	for name, n := range amountsOf(reserved) {
-		k.allocatable[name] = max(0, k.allocatable[name]-n)
-	}
-}
-
 // readCPUs loads a CPU state: the unreserved shared CPUs become k.initial.cpus, and each entry goes to its pod in
 // pods.
-func (k *Kubelet) readCPUs(st *kubelet.CPUState, reserved cpuset.CPUSet, pods residents) {
+func (k *Kubelet) readCPUs(st *kubelet.CPUState, reserved cpuset.CPUSet, pods heldByPod) {
 	k.initial.cpus = k.countCPUs(cpulist.Set(st.DefaultCPUSet).Difference(reserved))
 	for e := range holdings.Entries(st) {
 		if k.restoresEntry(e) {
-			pods.getOrAdd(e.Pod).held.cpus[e.Container] = cpulist.Set(e.CPUs)
+			pods.getOrAdd(e.Pod).cpus[e.Container] = cpulist.Set(e.CPUs)
 		}
 	}
 }
@@ -183,7 +170,7 @@ func (k *Kubelet) restoresEntry(e holdings.Entry) bool {
 
 // readMemory loads a memory state: free and allocatable memory by NUMA node go to k, and each entry to its pod in
 // pods.
-func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods residents) {
+func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods heldByPod) {
 	free := &k.initial.memory
 	free.bytes, k.allocatableMemory = memoryTable{}, memoryTable{}
 	for i, n := range k.machine.Nodes {
@@ -197,27 +184,27 @@ func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods residents) {
 				free.bytes[name], k.allocatableMemory[name] = make([]int64, len(k.machine.Nodes)), make([]int64, len(k.machine.Nodes))
 			}
 			if t != nil {
-				free.bytes[name][i], k.allocatableMemory[name][i] = clampAmount(t.Free), clampAmount(t.Allocatable)
+				free.bytes[name][i], k.allocatableMemory[name][i] = inventory.ClampAmount(t.Free), inventory.ClampAmount(t.Allocatable)
 			}
 		}
 	}
 	convert := func(list []kubelet.Block) blocks {
 		own := blocks{sizes: amounts{}}
 		for _, b := range list {
-			own.nodes, own.sizes[b.Type] = k.maskOf(b.NUMAAffinity...), clampAmount(b.Size)
+			own.nodes, own.sizes[b.Type] = k.maskOf(b.NUMAAffinity...), inventory.ClampAmount(b.Size)
 		}
 		return own
 	}
 	for e := range holdings.Entries(st) {
 		if k.restoresEntry(e) {
-			pods.getOrAdd(e.Pod).held.memory[e.Container] = convert(e.Memory)
+			pods.getOrAdd(e.Pod).memory[e.Container] = convert(e.Memory)
 		}
 	}
 }
 
 // readDevices loads the device checkpoint: all devices and the free ones go to k, and each assignment to its pod
 // in pods.
-func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods residents) {
+func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 	assigned := map[kubelet.ResourceName]map[string]mask{}
 	list := func(nodes map[string]mask) (all []device) {
 		for _, id := range slices.Sorted(maps.Keys(nodes)) {
@@ -232,7 +219,7 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods residents) {
 				own[id] |= k.maskOf(int(node))
 			}
 		}
-		byContainer := pods.getOrAdd(e.Pod).held.devices
+		byContainer := pods.getOrAdd(e.Pod).devices
 		byContainer[e.Container] = withEntry(byContainer[e.Container], name, list(own))
 		if assigned[name] == nil {
 			assigned[name] = map[string]mask{}

@@ -81,7 +81,7 @@ func (f *freeMemory) release(b blocks, allocatable memoryTable) {
 // memoryNeed returns the memory and hugepages that the Static policy reserves for a container; nil if it gets no
 // guaranteed memory.
 func (a *attempt) memoryNeed(c container) amounts {
-	if !a.staticMemory || !a.getsExclusive(c) {
+	if !a.staticMemory || !a.getsExclusive(c) || c.readsAsZero {
 		return nil
 	}
 	return c.requests.memoryOnly()
@@ -96,7 +96,7 @@ func (a *attempt) podMemoryNeed() amounts {
 	maps.DeleteFunc(need, func(name kubelet.ResourceName, _ int64) bool {
 		return !a.exactPodHints && !slices.ContainsFunc(a.pod.containers, func(c container) bool {
 			_, asks := c.requests[name]
-			return asks && c.role == appContainer
+			return asks && c.role == appContainer && !c.readsAsZero
 		})
 	})
 	return need
@@ -205,6 +205,9 @@ func (a *attempt) assignMemory(c container, aligned alignment) *Rejection {
 			return &Rejection{Cause: BadRequest, Reason: reasonUnexpected, Detail: "its memory request is not a whole number of bytes"}
 		}
 		if r := a.takeMemory(c.name, a.memoryNeed(c), aligned()); r != nil {
+			if c.readsAsZero {
+				r.Cause, r.Detail = EmptyStatus, "it has no memory assigned, and this release reads its request as zero"
+			}
 			return r
 		}
 	}

@@ -9,18 +9,20 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 )
 
 const (
-	cpu    kubelet.ResourceName = "cpu"
-	memory kubelet.ResourceName = "memory"
+	cpu      kubelet.ResourceName = "cpu"
+	memory   kubelet.ResourceName = "memory"
+	storage  kubelet.ResourceName = "ephemeral-storage"
+	podCount kubelet.ResourceName = "pods"
 )
 
-// amounts are requests by resource: CPU in thousandths, memory in bytes, devices by number.
-type amounts map[kubelet.ResourceName]int64
+// amounts are requests by resource.
+type amounts inventory.Amounts
 
-// maxAmount is far beyond any machine. Amounts and their sums stop there, so none overflows.
-const maxAmount = 1 << 52
+const maxAmount = inventory.MaxAmount
 
 // amountsOf converts quantities to integers, CPU in millicores, each limited to between 0 and maxAmount.
 func amountsOf(list kubelet.ResourceList) amounts {
@@ -93,8 +95,39 @@ type container struct {
 	requests         amounts
 	guaranteed       bool // it has limits for CPU and memory, equal to its requests
 	fractionalMemory bool // its memory request is not a whole number of bytes
-	memoryUnknown    bool // its memory request is not known
-	ended            bool
+	stopped          bool // it does not run, so its devices need their plugin
+	readsAsZero      bool // the CPU and memory managers take its requests from a status that has none
+}
+
+func roleOf(r inventory.Role) role {
+	switch r {
+	case inventory.Init:
+		return initContainer
+	case inventory.Sidecar:
+		return sidecar
+	}
+	return appContainer
+}
+
+// NewPod returns a pod that is not on the node yet.
+func NewPod(spec *inventory.Spec) *Pod {
+	pod := &Pod{Name: spec.Name, overhead: amountsOf(spec.Overhead)}
+	for _, known := range spec.Containers {
+		r := known.Resources
+		c := container{name: known.Name, role: roleOf(known.Role), requests: amountsOf(r.Requests), guaranteed: isGuaranteed(r)}
+		_, whole := r.Requests[memory].Int64()
+		c.fractionalMemory = !whole && c.requests[memory] < maxAmount
+		pod.containers = append(pod.containers, c)
+	}
+	pod.guaranteed = pod.hasOnlyGuaranteedContainers()
+	if spec.Resources != nil {
+		pod.podLevel, pod.guaranteed = amountsOf(spec.Resources.Requests), isGuaranteed(*spec.Resources)
+	}
+	return pod
+}
+
+func (p *Pod) hasOnlyGuaranteedContainers() bool {
+	return !slices.ContainsFunc(p.containers, func(c container) bool { return !c.guaranteed })
 }
 
 // isGuaranteed reports whether requirements are those of the QoS class Guaranteed.
@@ -121,6 +154,7 @@ func (p *Pod) totalRequests() amounts {
 	total := p.peakNeed(func(c container) amounts { return c.requests })
 	maps.Copy(total, p.podLevel)
 	total.add(p.overhead)
+	total[podCount] = 1
 	return total
 }
 

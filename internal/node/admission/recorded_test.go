@@ -16,6 +16,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -240,7 +241,7 @@ var pluginDevices = DeviceNodes{"example.com/device": {"device-0": {0}, "device-
 func TestRecordedOffers(t *testing.T) {
 	count := map[string]int{}
 	for _, r := range readRecordings(t, true) {
-		pod, err := ParseManifest(fmt.Appendf(nil, `{"spec": %s}`, r.Offered))
+		spec, err := inventory.ParseManifest(fmt.Appendf(nil, `{"spec": %s}`, r.Offered))
 		if err != nil {
 			t.Fatal(r.Name, err)
 		}
@@ -249,7 +250,7 @@ func TestRecordedOffers(t *testing.T) {
 			count["no start"]++
 			continue
 		}
-		want, got := "", ""
+		pod, want, got := NewPod(spec), "", ""
 		for uid := range r.Rejected {
 			want = r.reason(uid)
 		}

@@ -42,6 +42,7 @@ const (
 	InitMemory    Cause = "init-memory"   // completed init containers get memory again; see [Outcome.Placeholders]
 	PodLevelOff   Cause = "pod-level-off" // feature gate PodLevelResources
 	BadRequest    Cause = "bad-request"   // the pod fits on no node with this configuration
+	EmptyStatus   Cause = "empty-status"  // a request is read from a status that has none
 )
 
 const reasonUnexpected = "UnexpectedAdmissionError"

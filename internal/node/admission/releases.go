@@ -1,6 +1,9 @@
 package admission
 
-import "github.com/kubeckpt/ckpt/checkpoint/kubelet"
+import (
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/release"
+)
 
 // rules are all that differs between releases in admission.
 type rules struct {
@@ -9,8 +12,13 @@ type rules struct {
 	// skipsPodLevel: without PodLevelResourceManagers, a pod with pod-level resources gets
 	// no exclusive CPUs or memory.
 	skipsPodLevel bool
-	// recordsInit: allocated_pods_state lists init containers like all others.
-	recordsInit bool
+	// readsStatus: with InPlacePodVerticalScaling, the CPU and memory managers take the requests of
+	// an app container from the pod's status, which has none until the container is created.
+	// readsSidecarStatus: those of a sidecar too.
+	readsStatus, readsSidecarStatus bool
+	// findsRunningAttempt: to see whether a container runs, the device manager looks at all its
+	// attempts, not at a random one.
+	findsRunningAttempt bool
 	// narrowsDeviceHints: hints name only NUMA nodes that have such devices.
 	narrowsDeviceHints bool
 	// keepsPartialCores: full-pcpus-only is not checked for a container that has its CPUs.
@@ -28,24 +36,35 @@ type rules struct {
 	namesResource bool
 }
 
-func rulesOf(release string) rules {
-	from := func(first string) bool { return kubelet.Span{From: first}.Has(release) }
+// writesStatus are the releases that by default write requests into the status of a container.
+var writesStatus = kubelet.Span{From: "1.33"}
+
+// runningAttemptBackports are the first patch releases that have findsRunningAttempt.
+var runningAttemptBackports = map[string]int{"1.34": 7, "1.35": 4}
+
+// rulesOf returns the rules of a minor release. Without the full version, no backport counts.
+func rulesOf(minor, version string) rules {
+	from := func(first string) bool { return kubelet.Span{From: first}.Has(minor) }
+	patch, _ := release.PatchOf(version)
+	firstPatch, backported := runningAttemptBackports[minor]
 	return rules{
-		checksGroups:       from("1.32"),
-		skipsPodLevel:      from("1.34"),
-		recordsInit:        from("1.36"),
-		narrowsDeviceHints: from("1.36"),
-		keepsPartialCores:  from("1.37"),
-		skipsSharedMemory:  from("1.37"),
-		restoresPodLevel:   from("1.38"),
-		exactPodHints:      from("1.38"),
-		spreadsOverHint:    from("1.38"),
-		namesResource:      from("1.38"),
+		checksGroups:        from("1.32"),
+		skipsPodLevel:       from("1.34"),
+		readsStatus:         !from("1.35"),
+		readsSidecarStatus:  from("1.33"),
+		findsRunningAttempt: from("1.36") || (backported && patch >= firstPatch),
+		narrowsDeviceHints:  from("1.36"),
+		keepsPartialCores:   from("1.37"),
+		skipsSharedMemory:   from("1.37"),
+		restoresPodLevel:    from("1.38"),
+		exactPodHints:       from("1.38"),
+		spreadsOverHint:     from("1.38"),
+		namesResource:       from("1.38"),
 	}
 }
 
 // KeepsPartialCores reports whether a release exempts containers that have their CPUs from full-pcpus-only.
-func KeepsPartialCores(release string) bool { return rulesOf(release).keepsPartialCores }
+func KeepsPartialCores(minor string) bool { return rulesOf(minor, "").keepsPartialCores }
 
 // SkipsPodLevel reports whether the CPU and memory managers of a release know of pod-level resources.
-func SkipsPodLevel(release string) bool { return rulesOf(release).skipsPodLevel }
+func SkipsPodLevel(minor string) bool { return rulesOf(minor, "").skipsPodLevel }

@@ -2,13 +2,13 @@ package admission
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 )
 
 // Outcome is what a restart does to the pods. All that it does not name keep their assignments.
@@ -19,15 +19,24 @@ type Outcome struct {
 	// Placeholders are memory entries of zero bytes that prevent the losses with the cause
 	// InitMemory: a kubelet reserves nothing for a container that has an entry.
 	Placeholders kubelet.ContainerMemory
+	// Replaced are the static pods that restart under a new UID, and lose nothing else.
+	Replaced []string
+	// RestartedWithDevices are the pods with a running container that has devices and an earlier
+	// attempt, which this kubelet may take for the current one. It then needs their plugin.
+	RestartedWithDevices []string
 }
 
 // Loss is a pod that is stopped or moved.
 type Loss struct {
 	Pod string `json:"pod"` // UID
-	// Rejection is nil if the pod goes on with other pod-level CPUs or memory.
+	// Rejection is nil if the pod goes on with other CPUs, memory or devices.
 	Rejection *Rejection `json:"rejection,omitempty"`
 	// Certain is false if the order of pods or a device plugin decides.
 	Certain bool `json:"certain"`
+	// Unpinned is set if a container that has yet to start gets no exclusive CPUs or memory at all.
+	Unpinned bool `json:"unpinned,omitempty"`
+	// Replaced is set for a static pod that is admitted as a new one, under another UID.
+	Replaced bool `json:"replaced,omitempty"`
 }
 
 // UnknownOutcome says why the outcome for a pod is unknown. Without a Pod it is about all.
@@ -36,7 +45,7 @@ type UnknownOutcome struct{ Pod, Why string }
 // Restart admits all pods again, as a kubelet does at each start. Until it has seen them
 // all, it releases nothing: neither of pods that are gone nor of those that it rejects.
 func (k *Kubelet) Restart() (out Outcome) {
-	pods := slices.DeleteFunc(slices.Clone(k.residents), func(r *resident) bool { return k.podsKnown && r.seen == nil })
+	pods := k.podsToAdmit()
 	if len(pods) == 0 {
 		return out
 	}
@@ -45,6 +54,7 @@ func (k *Kubelet) Restart() (out Outcome) {
 	if k.err == nil {
 		out.Placeholders = k.findMemoryPlaceholders(pods, trials)
 		k.checkUnrecordedMemory(pods, trials)
+		k.checkEmptyStatuses(pods, trials)
 	}
 	if k.err != nil {
 		return Outcome{Unknown: []UnknownOutcome{{Why: k.err.Error()}}}
@@ -55,21 +65,65 @@ func (k *Kubelet) Restart() (out Outcome) {
 		losesPodLevelCPUs := podCPUs && k.podScope && !k.restoresPodLevel && t.isRejectedOrMoved() && !t.kept
 		switch why := k.whyUnknown(t); {
 		case why != "" && losesPodLevelCPUs:
-			out.Losses = append(out.Losses, Loss{Pod: t.uid, Certain: true}) // the file alone shows that much
+			out.Losses = append(out.Losses, Loss{Pod: t.UID, Certain: true}) // the file alone shows that much
 		case why != "":
-			out.Unknown = append(out.Unknown, UnknownOutcome{t.uid, why})
-		case t.isRejectedOrMoved() && t.isRunning():
+			out.Unknown = append(out.Unknown, UnknownOutcome{t.UID, why})
+		case t.isRejectedOrMoved():
 			certain := !t.kept && (t.rejection == nil || !t.moved) // all simulated restarts end alike
-			out.Losses = append(out.Losses, Loss{t.uid, t.rejection, certain})
+			out.Losses = append(out.Losses, Loss{Pod: t.UID, Rejection: t.rejection, Certain: certain,
+				Unpinned: t.unpinned && t.rejection == nil, Replaced: t.replaced})
+		case t.replaced:
+			out.Replaced = append(out.Replaced, t.UID)
+		case !k.findsRunningAttempt && slices.ContainsFunc(t.Containers, hasRestartedWithDevices):
+			out.RestartedWithDevices = append(out.RestartedWithDevices, t.UID)
 		}
 	}
 	return out
+}
+
+func hasRestartedWithDevices(c inventory.Container) bool {
+	return c.State == inventory.Running && c.Starts > 1 && len(c.Assigned.Devices) > 0
+}
+
+// podsToAdmit returns the pods that the starting kubelet gets. The UID of a static pod is a hash of
+// the kubelet's own structure for pods, which changes with each minor release.
+func (k *Kubelet) podsToAdmit() (pods []*resident) {
+	for _, r := range k.residents {
+		switch {
+		case !r.mayExist():
+		case k.otherRelease && inventory.IsStaticUID(r.UID):
+			pods = append(pods, r.asReplaced())
+		default:
+			pods = append(pods, r)
+		}
+	}
+	return pods
+}
+
+// checkEmptyStatuses adds the first start after an upgrade from a kubelet that wrote no requests into
+// statuses. It may hurt other pods than the later starts do.
+func (k *Kubelet) checkEmptyStatuses(pods []*resident, trials []*trial) {
+	if !k.statusesEmpty || !k.readsStatus {
+		return
+	}
+	var atFirst []*resident
+	for _, r := range pods {
+		atFirst = append(atFirst, r.withContainers(func(c *container) { c.readsAsZero = k.readsStatusOf(r, *c) }))
+	}
+	for i, first := range k.readmitAll(atFirst) {
+		if first.isRejectedOrMoved() {
+			*trials[i] = *first
+		} else {
+			trials[i].kept = true
+		}
+	}
 }
 
 // trial collects what happens to one pod in all simulated restarts.
 type trial struct {
 	*resident
 	kept, moved         bool
+	unpinned            bool // it is moved to the shared pool
 	rejection           *Rejection
 	needsNewAssignments bool // and so competes with other pods
 	specDecides         bool // the outcome differs between its possible specs
@@ -88,7 +142,7 @@ func (k *Kubelet) whyUnknown(t *trial) string {
 		return t.specUnknown
 	case t.specDecides:
 		return "the order of its containers is not known"
-	case k.podsKnown && (t.isRunning() || t.seen.Unknown == ""):
+	case t.Presence == inventory.Exists && (t.HasRunningContainer() || t.Spec != nil || t.Observed.Unknown == ""):
 		return ""
 	case t.rejection != nil:
 		return "if it still runs, it risks " + t.rejection.String()
@@ -101,7 +155,7 @@ func (k *Kubelet) whyUnknown(t *trial) string {
 // It records the outcomes in t.
 func (k *Kubelet) readmitPod(t *trial, free pool, turn int) pool {
 	left, cases := free, len(t.specs)
-	if len(t.held.devices) > 0 {
+	if len(t.held.devices) > 0 || (len(k.devices) > 0 && t.specs[0].NeedsDevices()) {
 		cases *= 2
 	}
 	firstKept := false
@@ -112,7 +166,10 @@ func (k *Kubelet) readmitPod(t *trial, free pool, turn int) pool {
 			break
 		}
 		rejection := a.admit()
-		moved := rejection == nil && a.took && a.movesContainers(t.held)
+		unpinned := rejection == nil && slices.ContainsFunc(a.pod.containers, a.leavesUnpinned)
+		reassigned := t.lostAssignments || (a.took && a.movesContainers(t.held))
+		moved := unpinned || (rejection == nil && reassigned)
+		t.unpinned = t.unpinned || unpinned
 		kept := rejection == nil && !moved
 		if spec == 0 {
 			firstKept = kept
@@ -222,15 +279,17 @@ func (k *Kubelet) findMemoryPlaceholders(pods []*resident, trials []*trial) kube
 	placeholders, patched := kubelet.ContainerMemory{}, slices.Clone(pods)
 	for i, r := range pods {
 		names := slices.Sorted(maps.Keys(r.held.memory))
-		if len(names) == 0 || names[0] == holdings.WholePod || !r.isRunning() {
+		if len(names) == 0 || names[0] == holdings.WholePod || r.Presence != inventory.Exists {
 			continue
 		}
 		nodes := r.held.memory[names[0]].nodes
 		patched[i] = new(*r)
 		for _, c := range r.specs[0].containers {
-			if c.role == initContainer && nodes != 0 && !slices.Contains(names, c.name) {
+			state := r.Container(c.name).State
+			isDone := c.role == initContainer && state != inventory.NotStarted && state != inventory.Running
+			if isDone && nodes != 0 && !slices.Contains(names, c.name) {
 				patched[i].held.memory = withEntry(patched[i].held.memory, c.name, blocks{nodes, amounts{memory: 0}})
-				placeholders[r.uid] = withEntry(placeholders[r.uid], c.name, []kubelet.Block{{NUMAAffinity: k.numaIDs(nodes), Type: memory}})
+				placeholders[r.UID] = withEntry(placeholders[r.UID], c.name, []kubelet.Block{{NUMAAffinity: k.numaIDs(nodes), Type: memory}})
 			}
 		}
 	}
@@ -262,49 +321,16 @@ func (k *Kubelet) checkUnrecordedMemory(pods []*resident, trials []*trial) {
 		for _, own := range r.held.memory {
 			size = max(size, own.nodes.sum(k.allocatableMemory[memory]))
 		}
-		spec := *r.specs[0]
-		spec.containers = slices.Clone(spec.containers)
-		for j, c := range spec.containers {
+		largest[i] = r.withContainers(func(c *container) {
 			if slices.Contains(r.unrecorded, c.name) {
-				spec.containers[j].requests = withEntry(c.requests, memory, size)
+				c.requests = withEntry(c.requests, memory, size)
 			}
-		}
-		largest[i] = new(*r)
-		largest[i].specs = []*Pod{&spec}
+		})
+		largest[i].specs = largest[i].specs[:1]
 	}
 	if !slices.Equal(largest, pods) && slices.ContainsFunc(k.readmitAll(largest), (*trial).isRejectedOrMoved) {
 		for _, t := range trials {
 			t.sizeDecides = t.unrecorded != nil
 		}
 	}
-}
-
-// checkTotals adds a rejection to each trial whose pod requests a resource of which all pods together request more
-// than is allocatable, as after a larger reservation. Any of them may be the one too many.
-func (k *Kubelet) checkTotals(trials []*trial) {
-	total := amounts{}
-	for _, t := range trials {
-		if (t.kept || t.moved) && (!k.podsKnown || t.isRunning()) {
-			total.add(t.specs[0].totalRequests())
-		}
-	}
-	for _, name := range k.overcommittedResources(total) {
-		for _, t := range trials {
-			if t.rejection == nil && t.specs[0].totalRequests()[name] > 0 {
-				t.rejection = &Rejection{Cause: Overcommitted, Reason: "OutOf" + string(name),
-					Detail: fmt.Sprintf("all pods request %s, and the node can allocate %s",
-						formatAmount(name, total[name]), formatAmount(name, k.allocatable[name]))}
-			}
-		}
-	}
-}
-
-// overcommittedResources returns the resources of which the node cannot allocate so much, in the kubelet's order.
-func (k *Kubelet) overcommittedResources(total amounts) (names []kubelet.ResourceName) {
-	for _, name := range append([]kubelet.ResourceName{cpu, memory}, total.memoryOnly().sortedNames()...) {
-		if total[name] > k.allocatable[name] && !slices.Contains(names, name) && (name == cpu || k.machine.MemoryCapacity > 0) {
-			names = append(names, name)
-		}
-	}
-	return names
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -25,6 +26,7 @@ func busyNode(t testing.TB, numa int, policy string, initMiB []uint64) *startup.
 		Config: config.Config{
 			CPUManagerPolicy: "static", ReservedSystemCPUs: "0", MemoryManagerPolicy: "Static", SystemReserved: map[string]string{"memory": "924Mi"},
 			ReservedMemory:        []config.MemoryReservation{{Limits: map[string]string{"memory": "1Gi"}}},
+			MaxPods:               5000,
 			TopologyManagerPolicy: policy, TopologyManagerPolicyOptions: map[string]string{"max-allowable-numa-nodes": "64"},
 		},
 	}
@@ -114,10 +116,11 @@ func TestUnknownRequests(t *testing.T) {
 }
 
 func TestNUMALimit(t *testing.T) {
-	pod, err := ParseRequests("cpu=100,memory=100Gi")
+	spec, err := inventory.ParseRequests("cpu=100,memory=100Gi")
 	if err != nil {
 		t.Fatal(err)
 	}
+	pod := NewPod(spec)
 	k := started(t, busyNode(t, MaxNUMANodes, "restricted", []uint64{64}))
 	if out, fit := k.Restart(), k.Fit(pod, nil); out.Unknown != nil || fit.Containers == nil {
 		t.Errorf("at the limit: %+v, %+v", out, fit)

@@ -43,7 +43,7 @@ type waitingContainer struct {
 // from its status, which has none before the container starts. Without an entry, that container
 // gets no exclusive CPUs, and the memory manager rejects its pod.
 func ReadsUnstartedAsZero(q *startup.Input) bool {
-	return kubelet.Span{To: "1.34"}.Has(q.Releases[0]) && q.RecordsAllocations()
+	return rulesOf(q.Releases[0], "").readsStatus && q.RecordsAllocations()
 }
 
 // WaitingPods returns the waiting pods by the intact files of q, for its one release.
@@ -54,14 +54,16 @@ func WaitingPods(q *startup.Input) (pods []WaitingPod) {
 	intact := *q
 	intact.Files = maps.Clone(q.Files)
 	maps.DeleteFunc(intact.Files, func(name string, _ []byte) bool { return q.IntactContent(name) == nil })
-	f := waitingFinder{rules: rulesOf(q.Releases[0]), settings: settingsOf(q, q.Releases[0]), input: &intact, readsZero: ReadsUnstartedAsZero(q)}
+	f := waitingFinder{rules: rulesOf(q.Releases[0], ""), settings: settingsOf(q, q.Releases[0]), input: &intact, readsZero: ReadsUnstartedAsZero(q)}
 	if st, ok := intact.Content(startup.CPUManagerState).(*kubelet.CPUState); ok && st.PolicyName == config.CPUPolicyStatic {
 		f.cpuEntries, f.hasCPUFile = st.Entries, true
 	}
 	if st, ok := intact.Content(startup.MemoryManagerState).(*kubelet.MemoryState); ok && st.PolicyName == config.MemoryPolicyStatic {
 		f.memoryEntries, f.hasMemoryFile = st.Entries, true
 	}
-	for _, p := range intact.Inventory().Pods {
+	inv := intact.Inventory()
+	f.recordsInit = !inv.InitUnlisted
+	for _, p := range inv.Pods {
 		if !f.getsContainerEntries(p) {
 			continue
 		}
@@ -77,8 +79,9 @@ func WaitingPods(q *startup.Input) (pods []WaitingPod) {
 type waitingFinder struct {
 	rules
 	settings
-	input     *startup.Input
-	readsZero bool
+	input       *startup.Input
+	readsZero   bool
+	recordsInit bool // allocated_pods_state lists init containers like all others
 	// The entries are those of intact files of the static policies.
 	hasCPUFile, hasMemoryFile bool
 	cpuEntries                map[string]map[string]string
@@ -157,7 +160,7 @@ func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Containe
 			memoryEntry = holdings.Blocks(c.Observed)
 		}
 		for _, b := range memoryEntry {
-			w.memory[b.Type] = clampAmount(b.Size)
+			w.memory[b.Type] = inventory.ClampAmount(b.Size)
 		}
 	}
 	// A kubelet releases the memory of init containers only.
@@ -185,7 +188,7 @@ func (f *waitingFinder) mustBeListed(p *inventory.Pod) bool {
 func (f *waitingFinder) inferRole(p *inventory.Pod, c inventory.Container) inventory.Role {
 	_, listed := p.Allocated.ContainerResources[c.Name]
 	switch {
-	case c.Role != inventory.RoleUnknown:
+	case p.Spec != nil:
 		return c.Role
 	case !listed && p.Allocated.ContainerResources != nil:
 		return inventory.Init
@@ -276,7 +279,7 @@ func (w *WaitingPod) Lacks(content any) (why string) {
 func (w *WaitingPod) Accepts(container string, blocks []kubelet.Block) bool {
 	sizes := amounts{}
 	for _, b := range blocks {
-		sizes[b.Type] = clampAmount(b.Size)
+		sizes[b.Type] = inventory.ClampAmount(b.Size)
 	}
 	return sizes[memory] > 0 && slices.ContainsFunc(w.containers, func(c waitingContainer) bool {
 		return c.name == container && c.needsMemory && (len(c.memory) == 0 || maps.Equal(c.memory, sizes))

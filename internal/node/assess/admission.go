@@ -26,10 +26,29 @@ func (s *Scenario) simulateAdmission() *admission.Outcome {
 	if s.readmitted == nil {
 		s.readmitted = new(admission.Outcome)
 		if s.Start.Starts && s.Node.Only == "" {
-			*s.readmitted = admission.New(&s.Node.Input, &s.Start).Restart()
+			q := s.startInput()
+			k := admission.New(&q, &s.Start)
+			*s.readmitted = k.Restart()
+			if why := s.unknownAfterShrinking(k); why != "" {
+				s.readmitted.Unknown = append(s.readmitted.Unknown, admission.UnknownOutcome{Why: why})
+			}
 		}
 	}
 	return s.readmitted
+}
+
+// unknownAfterShrinking says why pods may not fit the room that the settings being asked about leave, or is empty.
+func (s *Scenario) unknownAfterShrinking(k *admission.Kubelet) string {
+	if len(s.Settings) == 0 {
+		return ""
+	}
+	unchanged := s.startInput()
+	unchanged.Config, unchanged.Files, unchanged.Backups = s.Node.Configured, nil, nil
+	starts, err := startup.Start(unchanged)
+	if err != nil {
+		return ""
+	}
+	return k.UnknownAfterShrinking(admission.RoomOf(&unchanged, &starts[0]))
 }
 
 // admissionGap says why it is unknown whether all pods are admitted again, or is nil.
@@ -55,6 +74,13 @@ var admissionFields = map[admission.Cause]string{
 	admission.PodLevelOff: "featureGates." + startup.GatePodLevel,
 }
 
+// The causes of losses that no rejection's cause describes.
+const (
+	unpinned            = "unpinned"
+	replacedAndMoved    = "replaced-and-moved"
+	replacedAndRejected = "replaced-and-rejected"
+)
+
 // findRejectedPods returns the pods that admission stops or moves, as one problem for each
 // cause and certainty.
 func (s *Scenario) findRejectedPods() (all []problem.Problem) {
@@ -62,9 +88,17 @@ func (s *Scenario) findRejectedPods() (all []problem.Problem) {
 	for _, loss := range s.simulateAdmission().Losses {
 		p := problem.Problem{Uncertain: !loss.Certain, Warning: s.Node.Running.Idle()}
 		row, pod := finding.PodRejected, startup.Holder{Pod: loss.Pod}
-		if r := loss.Rejection; r == nil {
+		switch r := loss.Rejection; {
+		case loss.Replaced:
+			row, p.Cause = finding.StaticPodReplaced, replacedAndMoved
+			if r != nil {
+				pod.Why, p.Cause = r.String(), replacedAndRejected
+			}
+		case loss.Unpinned:
+			row, p.Cause = finding.PodUnpinned, unpinned
+		case r == nil:
 			row, p.File = finding.PodLevelMoved, startup.CPUManagerState
-		} else {
+		default:
 			pod.Why = r.String()
 			p.Cause, p.Field = problem.Cause(r.Cause), admissionFields[r.Cause]
 			if r.Cause == admission.InitMemory {
@@ -88,7 +122,38 @@ func (s *Scenario) findRejectedPods() (all []problem.Problem) {
 
 // isReadmission reports whether a problem is that the restarted kubelet rejects or moves a running pod.
 func isReadmission(p problem.Problem) bool {
-	return p.Code == finding.PodRejected.Code || p.Code == finding.InitMemory.Code || p.Code == finding.PodLevelMoved.Code
+	switch p.Code {
+	case finding.PodRejected.Code, finding.InitMemory.Code, finding.PodLevelMoved.Code, finding.PodUnpinned.Code, finding.StaticPodReplaced.Code:
+		return true
+	}
+	return false
+}
+
+func holdersOf(uids []string) (pods []startup.Holder) {
+	for _, uid := range uids {
+		pods = append(pods, startup.Holder{Pod: uid})
+	}
+	return pods
+}
+
+// findRestartedDevicePods warns of pods that this kubelet may take for stopped. Its source allows
+// that, but no recording shows it, so it is no loss.
+func (s *Scenario) findRestartedDevicePods() []problem.Problem {
+	pods := holdersOf(s.simulateAdmission().RestartedWithDevices)
+	if len(pods) == 0 {
+		return nil
+	}
+	row := finding.DevicePodRestarted
+	return []problem.Problem{{Code: row.Code, Warning: true, Uncertain: true, Pods: pods, Finding: row.At("", words.And(s.podNames(pods)...))}}
+}
+
+// replacedPodsNote names the static pods that another release restarts without a loss, or is empty.
+func (s *Scenario) replacedPodsNote() string {
+	pods := holdersOf(s.simulateAdmission().Replaced)
+	if len(pods) == 0 || s.File != "" {
+		return ""
+	}
+	return "static pods get a new UID with each release, so it restarts " + words.And(s.podNames(pods)...)
 }
 
 // lacksEntries reports whether a problem is that the kubelet starts without some CPU or memory assignments.
@@ -116,7 +181,12 @@ func (s *Scenario) rejectionMessages(p problem.Problem) (lines []string) {
 	}
 	for why, pods := range byReason {
 		outcome := " be rejected with " + why
-		if why == "" {
+		switch {
+		case p.Cause == unpinned:
+			outcome = " start a container without its exclusive CPUs or memory"
+		case p.Cause == replacedAndMoved:
+			outcome = " be restarted with other CPUs, memory or devices"
+		case why == "":
 			outcome = " get other CPUs or memory"
 		}
 		lines = append(lines, words.And(s.podNames(pods)...)+" "+willOrMay(p)+outcome)
@@ -124,6 +194,14 @@ func (s *Scenario) rejectionMessages(p problem.Problem) (lines []string) {
 	slices.Sort(lines)
 	return lines
 }
+
+const (
+	emptyStatusCause = "up to 1.34, a kubelet reads requests from the pod's status, which lacks them before a container starts, or if 1.32 wrote it"
+	replacedCause    = "static pods get a new UID with each release, and are admitted while their old assignments still count"
+)
+
+// moveManifests frees the assignments of static pods, which a drain leaves running.
+var moveManifests = Action{Kind: Manual, Text: "move the manifests of these static pods away before the kubelet changes, and back afterwards"}
 
 // describeReadmission returns the text and actions for pods that are rejected or moved at admission: a drain while
 // a kubelet runs, or else relaxing the setting that rejects them.
@@ -146,6 +224,16 @@ func (s *Scenario) describeReadmission(p problem.Problem) Problem {
 		if len(p.Pods) <= 3 { // the first line names them
 			d.details = nil
 		}
+	case unpinned:
+		d.headline = willOrMay(p) + " leave " + s.podsPhrase(p.Pods) + " unpinned"
+		d.cause = emptyStatusCause
+	case admission.EmptyStatus:
+		d.cause = emptyStatusCause
+	case replacedAndMoved:
+		d.headline = willOrMay(p) + " restart " + s.podsPhrase(p.Pods) + " with new assignments"
+		d.cause, d.Actions = replacedCause, []Action{moveManifests}
+	case replacedAndRejected:
+		d.cause, d.Actions = replacedCause, []Action{moveManifests}
 	case admission.InitMemory:
 		d.cause, d.Actions = "it reserves memory for completed init containers again, and too little is free", nil
 	case admission.WholeCores:
@@ -158,6 +246,12 @@ func (s *Scenario) describeReadmission(p problem.Problem) Problem {
 	case admission.PodLevelOff:
 		relax = s.setAction(p.Field, "true")
 	}
+	s.offerRelaxing(&d, p, relax)
+	return d
+}
+
+// offerRelaxing adds the change of a setting to a problem's way out, if that saves a pod.
+func (s *Scenario) offerRelaxing(d *Problem, p problem.Problem, relax Action) {
 	asked := slices.ContainsFunc(s.Settings, func(setting string) bool { return strings.HasPrefix(setting, p.Field+"=") })
 	switch {
 	case relax.Kind == "" || asked || !s.savesAnyPod(relax, p.Pods):
@@ -166,7 +260,6 @@ func (s *Scenario) describeReadmission(p problem.Problem) Problem {
 	default:
 		d.Actions = []Action{relax}
 	}
-	return d
 }
 
 // savesAnyPod reports whether, after a change of the configuration, one of the pods is admitted or

@@ -72,6 +72,7 @@ func (p *Problem) Affected() (uids []string) {
 var checks = []func(*Scenario) []problem.Problem{
 	func(s *Scenario) []problem.Problem { return problem.Find(s.Node.Input, s.Start) },
 	(*Scenario).findRejectedPods,
+	(*Scenario).findRestartedDevicePods,
 	(*Scenario).findDisabledManagers,
 	(*Scenario).findUnsupportedPodLevel,
 	(*Scenario).findPinnedWithoutPolicy,

@@ -49,7 +49,7 @@ func (s *Scenario) describe(p problem.Problem) Problem {
 		d = s.describePolicyTurnedOff(p)
 	case finding.PodLevelIgnored.Code:
 		d = s.describeIgnoredPodLevel(p)
-	case finding.PodRejected.Code, finding.PodLevelMoved.Code, finding.InitMemory.Code:
+	case finding.PodRejected.Code, finding.PodLevelMoved.Code, finding.InitMemory.Code, finding.PodUnpinned.Code, finding.StaticPodReplaced.Code:
 		d = s.describeReadmission(p)
 	case finding.CPUHeldTwice.Code, finding.DeviceHeldTwice.Code:
 		d = s.describeDoubleAssignment(p)

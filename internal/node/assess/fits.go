@@ -49,7 +49,8 @@ func (a *Answer) simulateNewPod(pod *admission.Pod, located admission.DeviceNode
 	case a.Gap != nil && a.Gap.Part != gap.Admission:
 		why = a.Gap.Err.Error()
 	default:
-		return admission.New(&a.scenario.Node.Input, &a.scenario.Start).Fit(pod, located)
+		q := a.scenario.startInput()
+		return admission.New(&q, &a.scenario.Start).Fit(pod, located)
 	}
 	return admission.Fit{Verdict: admission.Unknown, Why: why}
 }

@@ -44,6 +44,7 @@ func (s *Scenario) wordAnswer(a *Answer) Wording {
 	default:
 		w = s.wordGood(with)
 	}
+	w.Notes = addOnce(w.Notes, s.replacedPodsNote())
 	containersMatter := s.File == "" && s.hasStaticPolicy()
 	speaksOfPods := a.Gap == nil && !a.Stops
 	if g := s.Node.Gaps.Find(gap.Cgroups); g != nil && containersMatter && speaksOfPods && (s.Node.HadPods || s.hasAssignments()) {

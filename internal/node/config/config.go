@@ -22,6 +22,9 @@ type Config struct {
 	EvictionHard                 map[string]string `json:"evictionHard"`
 	MergeDefaultEvictionSettings bool              `json:"mergeDefaultEvictionSettings"`
 	FeatureGates                 map[string]bool   `json:"featureGates"`
+	// MaxPods 0 stands for the default. PodsPerCore lowers that limit, unless it is 0.
+	MaxPods     int32 `json:"maxPods,omitempty"`
+	PodsPerCore int32 `json:"podsPerCore,omitempty"`
 	// FailCgroupV1 keeps a kubelet from starting on a node with cgroup v1; nil stands
 	// for what its release does.
 	FailCgroupV1 *bool `json:"failCgroupV1"`

@@ -74,6 +74,7 @@ func TestChange(t *testing.T) {
 		}
 	}
 	want.FeatureGates, want.CPUManagerPolicyOptions = map[string]bool{"AllAlpha": false}, map[string]string{"full-pcpus-only": "true"}
+	want.MaxPods = 7
 	want.ReservedMemory, want.FailCgroupV1 = []MemoryReservation{{NUMANode: 1}}, new(false)
 	if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(Config{})); diff != "" {
 		t.Error(diff)

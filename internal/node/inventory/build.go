@@ -12,8 +12,10 @@ import (
 type Sources struct {
 	// Allocated and Actuated are the contents of these two state files, by UID.
 	Allocated, Actuated map[string]kubelet.PodResources
-	// Assigned names the containers to which the managers' files assign anything, by UID.
-	Assigned map[string][]string
+	// InitUnlisted is set if Allocated is from a release that leaves out init containers.
+	InitUnlisted bool
+	// Assigned is what the managers' files assign, by UID and container.
+	Assigned map[string]map[string]Assignment
 	// Guaranteed and Others are the pods that have a cgroup, and Finished those with only a directory.
 	Guaranteed, Others []running.Pod
 	Finished           []string
@@ -53,13 +55,16 @@ func Build(src Sources) *Inventory {
 	for i, observed := range src.Others {
 		pod(observed.UID).Observed = &src.Others[i]
 	}
-	inv := &Inventory{Complete: src.CgroupsComplete}
+	inv := &Inventory{Complete: src.CgroupsComplete, InitUnlisted: src.InitUnlisted}
 	for _, uid := range slices.Sorted(maps.Keys(pods)) {
 		p := pods[uid]
 		p.Presence = src.presenceOf(p)
 		p.PodLevel = podLevelOf(p)
 		for _, name := range containerNames(p, src.Assigned[uid]) {
-			p.Containers = append(p.Containers, containerOf(p, name))
+			p.Containers = append(p.Containers, containerOf(p, name, src.Assigned[uid][name]))
+		}
+		if p.Spec == nil && len(p.Containers) <= MaxContainers {
+			src.inferRoles(p)
 		}
 		inv.Pods = append(inv.Pods, p)
 	}
@@ -103,14 +108,14 @@ func podLevelOf(p *Pod) *kubelet.Requirements {
 }
 
 // containerNames returns those of the spec, which lacks debug containers, or else all that any source names.
-func containerNames(p *Pod, assigned []string) (names []string) {
+func containerNames(p *Pod, assigned map[string]Assignment) (names []string) {
 	if p.Spec != nil {
 		for _, c := range p.Spec.Containers {
 			names = append(names, c.Name)
 		}
 		return names
 	}
-	names = slices.Clone(assigned)
+	names = slices.Collect(maps.Keys(assigned))
 	names = slices.AppendSeq(names, maps.Keys(p.Allocated.ContainerResources))
 	names = slices.AppendSeq(names, maps.Keys(p.Actuated.ContainerResources))
 	if p.Observed != nil {
@@ -119,13 +124,13 @@ func containerNames(p *Pod, assigned []string) (names []string) {
 		}
 	}
 	slices.Sort(names)
-	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" })
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == wholePod })
 }
 
 // containerOf merges what the spec, the runtime and the state files say of one container. Allocated resources win
 // over those of the spec, and these over actuated ones.
-func containerOf(p *Pod, name string) Container {
-	c := Container{Name: name}
+func containerOf(p *Pod, name string, assigned Assignment) Container {
+	c := Container{Name: name, Assigned: assigned}
 	var spec *ContainerSpec
 	if p.Spec != nil {
 		spec = &p.Spec.Containers[slices.IndexFunc(p.Spec.Containers, func(s ContainerSpec) bool { return s.Name == name })]
@@ -150,6 +155,8 @@ func containerOf(p *Pod, name string) Container {
 		c.Resources = &spec.Resources
 	case isActuated:
 		c.Resources = &actuated
+	default:
+		c.Inferred = inferRequests(p, &c)
 	}
 	return c
 }

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/utils/cpuset"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
@@ -18,6 +20,8 @@ type Inventory struct {
 	Pods []*Pod // by UID
 	// Complete is set if every pod that exists is in Pods, with that presence.
 	Complete bool
+	// InitUnlisted is set if allocated_pods_state leaves out init containers.
+	InitUnlisted bool
 }
 
 // Pod returns the pod with a UID, or nil.
@@ -117,14 +121,34 @@ const (
 
 // Container is what is known of one container.
 type Container struct {
-	Name  string
+	Name string
+	// Role is that of the spec. Without one it is Init if there is a sign of that, or else unknown.
 	Role  Role
 	State State
 	// Resources are those with which a kubelet admits it: as allocated, or else as in the spec, or
 	// else as actuated; nil: none of these has it.
 	Resources *kubelet.Requirements
+	// Inferred are the requests that its assignments and its runtime record show, if Resources is nil.
+	Inferred Amounts
+	// Assigned is what the managers' files assign to it, unless they are broken.
+	Assigned Assignment
 	// Starts is how often it has been started at least.
 	Starts int
 	// Observed is what the runtime shows of it; its Name is empty if nothing.
 	Observed running.Container
 }
+
+// Assignment is what the CPU, memory and device managers have given to a container.
+type Assignment struct {
+	CPUs            cpuset.CPUSet
+	Memory, Devices Amounts
+}
+
+// Amounts are by resource: CPU in thousandths, memory in bytes, devices by number.
+type Amounts map[kubelet.ResourceName]int64
+
+// MaxAmount is far beyond any machine. Amounts and their sums stop there, so none overflows.
+const MaxAmount = 1 << 52
+
+// ClampAmount returns a number of bytes as an amount.
+func ClampAmount(bytes uint64) int64 { return int64(min(bytes, MaxAmount)) }

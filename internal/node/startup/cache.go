@@ -14,8 +14,9 @@ import (
 // Cache keeps decoded state files for an Input and all its copies, so that a proposed
 // change to one file does not decode the others again.
 type Cache struct {
-	files map[string][]*openedFile // every content that a name has had
-	fresh []freshStart
+	files       map[string][]*openedFile // every content that a name has had
+	fresh       []freshStart
+	inventories []cachedInventory
 	// Starts counts the simulated starts.
 	Starts int
 }

@@ -145,7 +145,7 @@ func (s *start) run() Result {
 	if memory && !disabled {
 		check(StageMemoryNew, s.newMemoryManager)
 	}
-	if all && s.gateOn(gateInPlaceResize) {
+	if all && s.gateOn(GateInPlaceResize) {
 		check(StageAllocated, s.checkAllocated)
 	}
 	if cpu {

@@ -35,7 +35,7 @@ const (
 	gateTopologyBeta    = "TopologyManagerPolicyBetaOptions"
 	gatePodManagers     = kubelet.GatePodLevelResourceManagers
 	gateCPUResize       = kubelet.GateExclusiveCPUResize
-	gateInPlaceResize   = "InPlacePodVerticalScaling"
+	GateInPlaceResize   = "InPlacePodVerticalScaling"
 	GateDRA             = "DynamicResourceAllocation"
 	GatePodLevel        = "PodLevelResources"
 	GatePodLevelResize  = "InPlacePodLevelResourcesVerticalScaling"
@@ -48,7 +48,7 @@ func (s *start) gateOn(gate string) bool { return s.config.GateOn(gate) }
 func (s *start) nonDefaultGates() map[string]bool {
 	out := map[string]bool{}
 	for _, gate := range []string{gateCPUOptions, gateCPUAlpha, gateCPUBeta, GateMemoryManager, gateTopologyOptions, gateTopologyAlpha,
-		gateTopologyBeta, gatePodManagers, gateCPUResize, gateInPlaceResize, GateDRA} {
+		gateTopologyBeta, gatePodManagers, gateCPUResize, GateInPlaceResize, GateDRA} {
 		if on := s.gateOn(gate); on != config.GateOn(s.release, gate, nil) {
 			out[gate] = on
 		}

@@ -16,6 +16,8 @@ type Input struct {
 	// Releases to simulate ("1.37"); empty: all that are known. Each must be
 	// known.
 	Releases []string
+	// Previous is the release of the kubelet that has run the pods so far; "": unknown.
+	Previous string
 	// Gates are set on the command line, over the configuration's featureGates
 	// and the release's defaults. A gate that a release does not have is not
 	// looked at there.

@@ -151,5 +151,5 @@ func (u *UnlistedPods) readFile(in *Input, file string) any {
 
 // RecordsAllocations reports whether the kubelet lists every pod in allocated_pods_state.
 func (in *Input) RecordsAllocations() bool {
-	return in.Settings().GateOn(gateInPlaceResize)
+	return in.Settings().GateOn(GateInPlaceResize)
 }
