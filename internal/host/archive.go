@@ -88,7 +88,8 @@ func (a *archive) yieldNodes(members unpack.Reader) bool {
 	}
 }
 
-// addMember stores a member. After an error, the archive cannot be read any further.
+// addMember adds a member to the archive in memory, and queues its node. It skips overlong names and macOS metadata,
+// and records the first member that cannot be placed. After an error, the archive cannot be read any further.
 func (a *archive) addMember(h *tar.Header, src io.Reader) error {
 	h.Name = path.Clean("/" + h.Name)
 	if len(h.Name) > maxPath || isWithin(h.Name, "/"+finderMetadata) {
@@ -133,6 +134,7 @@ func (a *archive) queueIfNode(name string) {
 	}
 }
 
+// isWithin reports whether the path name is dir or below it.
 func isWithin(name, dir string) bool {
 	return name == dir || strings.HasPrefix(name, strings.TrimSuffix(dir, "/")+"/")
 }
@@ -167,7 +169,8 @@ func (a *archive) takeAndYield(one Options) bool {
 	return a.yield(one, nil)
 }
 
-// makeRoom keeps a large node within the limits: it drops the contents of files first, then whole directories.
+// makeRoom keeps a large node within the limits: it drops the contents of files first, then whole directories. It
+// yields an error for a directory whose state files go, and reports whether to continue.
 func (a *archive) makeRoom() bool {
 	a.trimmed = min(a.trimmed, a.Held())
 	if a.Held() > max(a.trimmed, maxWaiting)+maxOrdinary {
@@ -188,7 +191,8 @@ func (a *archive) makeRoom() bool {
 	return true
 }
 
-// yieldRemaining searches what remains of the archive as if it were a directory.
+// yieldRemaining yields the nodes in what remains of the archive, searched like a directory, or an error if there are
+// none. It reports whether to continue.
 func (a *archive) yieldRemaining() bool {
 	if one, ok := a.nodeAtRoot("/"); ok {
 		return a.takeAndYield(one)

@@ -88,6 +88,7 @@ func (r *reader) maskFile(ctx context.Context, name string, content []byte) []by
 	return redact.Config(content) // which leaves nothing readable of a file that it does not know
 }
 
+// maskState returns a state file with its secrets masked. The search for its damage may take up to diagnosisTime.
 func maskState(ctx context.Context, name string, content []byte) []byte {
 	ctx, cancel := context.WithTimeout(ctx, diagnosisTime)
 	defer cancel()
@@ -108,6 +109,7 @@ func MaskAlike(ctx context.Context, nodes []*node.Snapshot) bool {
 	return some
 }
 
+// packArchive returns a gzipped tar archive with the manifest and the recorded files below the directory top.
 func packArchive(m manifest.Manifest, top string, recording *input.Recording) ([]byte, error) {
 	text, err := manifest.Encode(m)
 	if err != nil {

@@ -86,8 +86,8 @@ func (r *reader) readsConfigFile() bool {
 	return r.Source.Line.Config != "" || r.Origin == node.Presumed || (r.opts.Flags != nil && r.Distribution == "")
 }
 
-// readConfigFile reads the configuration file. If the kubelet's own flag names a missing
-// file, that is part of the answer and not a gap.
+// readConfigFile reads the kubelet's configuration file into r.Source.Main, or adds a gap or a note. If the kubelet's
+// own flag names a missing file, that is part of the answer and not a gap.
 func (r *reader) readConfigFile() {
 	if !r.readsConfigFile() {
 		return
@@ -220,8 +220,8 @@ func (r *reader) replaceCopiesBySources(dir string, names []string) ([]string, e
 
 var errNoDirectory = errors.New("not a directory")
 
-// listDropIns walks as a kubelet does: what ends in .conf and is no directory counts,
-// whatever it is; a link to a directory is not followed.
+// listDropIns returns the paths below dir that a kubelet takes for drop-ins, in its order: all that ends in .conf and
+// is no directory. A link to a directory is not followed.
 func (r *reader) listDropIns(dir string) (names []string, err error) {
 	// With a slash behind it, a link is followed.
 	if info, err := r.files.Lstat(dir); err == nil && !info.IsDir() && !strings.HasSuffix(dir, "/") {

@@ -28,6 +28,8 @@ import (
 
 var errWindows = errors.New("it runs on Windows, and ckpt simulates only kubelets on Linux")
 
+// crossCheck adds the gaps that show only when the parts of the node are compared. Once there is a gap of their kind,
+// further checks are skipped.
 func (r *reader) crossCheck() {
 	for _, check := range []func(){r.checkRelease, r.checkWindows} {
 		if !r.Gaps.Has(gap.Model) {
@@ -51,6 +53,8 @@ func (r *reader) isConfigOverridden() bool {
 	return r.opts.Flags != nil || r.opts.Config != "" || r.opts.NoConfig || r.opts.ConfigDir != "" || len(r.opts.Gates) > 0
 }
 
+// checkRelease adds a gap if the node's kubelet is older or newer than the simulated releases, and no release is
+// asked about.
 func (r *reader) checkRelease() {
 	if r.Kubelet.Version == "" || r.Kubelet.Release != "" || len(r.Input.Releases) > 0 {
 		return
@@ -62,7 +66,8 @@ func (r *reader) checkRelease() {
 	r.Gaps.Add(gap.Model, r.Kubelet.Binary, fmt.Errorf("it is %s than this ckpt knows (%s to %s)", age, all[0], all[len(all)-1]))
 }
 
-// checkWindows looks for the one memory policy that no kubelet on Linux writes.
+// checkWindows adds a gap if both the configuration and the state file have the memory policy BestEffort, which only
+// Windows has.
 func (r *reader) checkWindows() {
 	const policy = config.MemoryPolicyBestEffort
 	if r.Configured.MemoryManagerPolicy == policy && r.recordedMemoryPolicy() == policy {
@@ -70,6 +75,7 @@ func (r *reader) checkWindows() {
 	}
 }
 
+// recordedMemoryPolicy returns the policy in memory_manager_state; "" if that is missing or cannot be decoded.
 func (r *reader) recordedMemoryPolicy() string {
 	if st, _ := r.Content(startup.MemoryManagerState).(*kubelet.MemoryState); st != nil {
 		return st.PolicyName
@@ -85,8 +91,8 @@ func (r *reader) staticCPUState() *kubelet.CPUState {
 	return nil
 }
 
-// checkOmitted decides whether optional files are absent or were left out. They count as left
-// out if the state files need a setting that nothing else has.
+// checkOmitted adds a gap if optional files were not found, and the state files need a setting that nothing else has:
+// the copy has then left them out.
 func (r *reader) checkOmitted() {
 	if len(r.Omitted) == 0 || r.isConfigOverridden() {
 		return
@@ -152,8 +158,8 @@ func (r *reader) checkGatedDropIns() {
 	}
 }
 
-// checkMovedDir notices a --root-dir that was changed under running pods. Their state is still
-// where they were started, so the files in the new directory say nothing about them.
+// checkMovedDir adds a gap if --root-dir was changed while pods run that have their state in the default directory.
+// If Guaranteed pods of a live node have it in neither, it sets r.StrayPods.
 func (r *reader) checkMovedDir() {
 	if !r.Running.HasRunningPods() {
 		return
@@ -186,6 +192,7 @@ func (r *reader) runsWithCurrentConfig() bool {
 	return !slices.ContainsFunc(files, func(f config.File) bool { return r.changedAfter(f.Name, r.Process.Started) })
 }
 
+// changedAfter reports whether file was modified after t, or cannot be examined.
 func (r *reader) changedAfter(file string, t time.Time) bool {
 	info, err := r.files.Stat(file)
 	return err != nil || info.ModTime().After(t)
@@ -218,6 +225,8 @@ func (r *reader) checkVendorSettings() {
 	}
 }
 
+// addMaybePatchedGap adds a gap for a kubelet that a vendor may have patched, with the hint to name a release if it
+// is not.
 func (r *reader) addMaybePatchedGap(err error) {
 	asked := cmp.Or(strings.Join(r.Input.Releases, ","), r.Kubelet.Release)
 	r.Gaps = append(r.Gaps, gap.Gap{Part: gap.Model, Err: err, Next: "if this kubelet is not patched, add --kubelet " + asked})

@@ -6,7 +6,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 )
 
-// readDrivers reads the checkpoints that DRA drivers keep for themselves.
+// readDrivers fills r.Drivers with the checkpoints that DRA drivers keep for themselves, by their path for this
+// process.
 func (r *reader) readDrivers() {
 	r.Drivers = map[string]dradriver.Checkpoint{}
 	for file, d := range recordOrReplay(r, &r.facts.Drivers, r.driverCheckpoints) {
@@ -14,7 +15,8 @@ func (r *reader) readDrivers() {
 	}
 }
 
-// driverCheckpoints returns them by their path in the kubelet's directory.
+// driverCheckpoints reads each plugins/*/checkpoint.json that is a DRA driver's, and returns them by their path in
+// the kubelet's directory.
 func (r *reader) driverCheckpoints() map[string]dradriver.Checkpoint {
 	found := map[string]dradriver.Checkpoint{}
 	for _, name := range r.listDir(path.Join(r.Dir, "plugins")) {

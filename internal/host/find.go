@@ -103,6 +103,7 @@ func isDir(files *input.Reader, name string) bool {
 	return err == nil && info.IsDir()
 }
 
+// exists reports whether there is anything at name, even a dangling link.
 func exists(files *input.Reader, name string) bool {
 	_, err := files.Lstat(name)
 	return err == nil

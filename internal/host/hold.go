@@ -73,6 +73,8 @@ func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error
 var preferredPaths = []string{"/etc/", "/systemd/system/", "/bin/k", "/kubelet/config", "/kubeadm", "/config.json", "/checkpoint.json",
 	"/proc/cpuinfo", "/proc/meminfo", "/sys/devices/system/", "/sys/fs/cgroup/", "/sos_commands/dpkg/", "/sos_commands/rpm/"}
 
+// priorityOf says how long an archive's member is kept when memory is short: state files, the fix log and the
+// manifest are essential, and preferredPaths come next.
 func priorityOf(name string) input.Priority {
 	switch {
 	case isState(name) || strings.HasSuffix(name, "/"+rewrite.Log) || strings.HasSuffix(name, manifestFile):

@@ -28,7 +28,8 @@ func ReadLayout(opts Options) node.Layout {
 	return r.Layout
 }
 
-// readLaunch finds the kubelet that would start next, and returns its command line.
+// readLaunch finds the kubelet that would start next, sets the snapshot's layout, directory, name and kubelet, and
+// returns its command line. The caller's flags replace the node's.
 func (r *reader) readLaunch() config.Line {
 	found := recordOrReplay(r, &r.facts.Launch, r.findLaunch)
 	r.Layout = found.Layout
@@ -64,6 +65,7 @@ func (r *reader) readLaunch() config.Line {
 	return line
 }
 
+// findLaunch runs launch.Find on the node. For this machine, the host name is the kernel's current one.
 func (r *reader) findLaunch() launch.Result {
 	found := launch.Find(launchHost{r})
 	if r.opts.Root == "" && r.opts.Archive == nil {
@@ -72,12 +74,13 @@ func (r *reader) findLaunch() launch.Result {
 	return found
 }
 
+// kubeletListens reports whether a kubelet answers at a socket in dir. It is false for an archive or a bare copy.
 func (r *reader) kubeletListens(dir string) bool {
 	return !r.opts.Bare && r.opts.Archive == nil && rewrite.Listens(r.opts.Root, dir)
 }
 
-// findRuntime takes the runtime's paths from the kubelet's configuration. containerd has its
-// socket in its state directory, or beside it with the same name.
+// findRuntime sets r.RuntimeSocket and r.RuntimeDir from the kubelet's runtime endpoint; a Windows pipe adds a gap.
+// containerd has its socket in its state directory, or beside it with the same name.
 func (r *reader) findRuntime() {
 	endpoint := r.Source.RuntimeEndpoint()
 	if strings.HasPrefix(endpoint, "npipe:") {
@@ -101,6 +104,7 @@ func (r *reader) findRuntime() {
 // launchHost is a node as package launch reads it.
 type launchHost struct{ r *reader }
 
+// Read returns a file of the node, up to config.MaxSize bytes. A missing one gives systemd.ErrMissing.
 func (h launchHost) Read(path string) ([]byte, error) {
 	files := *h.r.files
 	files.Limit, files.IsMidUpdate = config.MaxSize, nil
@@ -111,27 +115,32 @@ func (h launchHost) Read(path string) ([]byte, error) {
 	return c.Bytes, nil
 }
 
+// Names lists a directory of the node, sorted and without hidden names. A missing one gives systemd.ErrMissing.
 func (h launchHost) Names(dir string) ([]string, error) {
 	names, err := h.r.files.Names(h.r.pathInRoot(dir))
 	return names, withoutPath(err)
 }
 
+// Link returns the target of a symbolic link on the node; "" if path is none or cannot be read.
 func (h launchHost) Link(path string) string {
 	target, _ := h.r.files.Readlink(h.r.pathInRoot(path))
 	return target
 }
 
-// Exists takes a file behind a directory that may not be searched for absent. Read tells them apart.
+// Exists reports whether there is anything at path. It is false behind a directory that may not be searched; Read
+// tells these apart.
 func (h launchHost) Exists(path string) bool {
 	_, err := h.r.files.Lstat(h.r.pathInRoot(path))
 	return err == nil
 }
 
+// LocalPath returns where a path of the node is for this process, with links resolved; "" if it cannot be resolved.
 func (h launchHost) LocalPath(path string) string {
 	resolved, _ := h.r.files.Resolve(h.r.pathInRoot(path))
 	return resolved
 }
 
+// Script returns the text of the file at an absolute path if it starts with "#!" and has no NUL; else "".
 func (h launchHost) Script(file string) string {
 	if !path.IsAbs(file) {
 		return ""
@@ -152,6 +161,7 @@ func (h launchHost) Script(file string) string {
 	return string(text)
 }
 
+// Version scans the binary at an absolute path for its Kubernetes version, without running it; "" if it has none.
 func (h launchHost) Version(file string) (string, error) {
 	if !path.IsAbs(file) {
 		return "", systemd.ErrMissing
@@ -164,6 +174,7 @@ func (h launchHost) Version(file string) (string, error) {
 	return launch.ScanVersion(f), nil
 }
 
+// Listening returns when the device manager's socket was made, if a kubelet listens in dir; else zero.
 func (h launchHost) Listening(dir string) time.Time {
 	// This socket comes after the CPU and memory managers have started, and ignores --root-dir.
 	info, err := h.r.files.Stat(node.StateDir + "/device-plugins/kubelet.sock")

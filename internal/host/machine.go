@@ -24,7 +24,8 @@ type Machine struct {
 
 var errNoSys = errors.New("this copy has no /sys")
 
-// readMachine reads the machine. A copy of the kubelet's directory alone has none.
+// readMachine sets r.Input.Machine, and adds gaps and notes for what is unknown of it. A copy of the kubelet's
+// directory alone has none. It fails only for an unusable Options.Machine.
 func (r *reader) readMachine() error {
 	if r.opts.Bare && r.opts.Machine+r.opts.Sysfs+r.opts.Procfs == "" {
 		r.Gaps.Add(gap.Machine, "/sys", errNoSys)
@@ -62,8 +63,8 @@ func (r *reader) readMachine() error {
 	return nil
 }
 
-// checkPageSizes takes the memory manager's file as evidence of hugepages that a copy
-// lacks: a kernel lists every size that it supports, also without any pages.
+// checkPageSizes adds a gap if the memory manager's file has more sizes of hugepages than a copy of /sys shows: a
+// kernel lists every size that it supports, also without any pages.
 func (r *reader) checkPageSizes() {
 	if !r.pageSizesUnsure || r.Gaps.Has(gap.Memory) {
 		return
@@ -106,7 +107,8 @@ func readMachineFrom(files *input.Reader, kernel bool) (m Machine, err error) {
 	return m, err
 }
 
-// ReadMachine reads the machine of opts alone.
+// ReadMachine reads only a node's CPUs and memory: from the description opts.Machine, or else from its /sys and
+// /proc.
 func ReadMachine(opts Options) (m Machine, err error) {
 	if opts.Machine != "" {
 		blob, err := readOutside(opts.Machine, opts.Stdin)

@@ -21,7 +21,8 @@ func recordOrReplay[T any](r *reader, kept *T, read func() T) T {
 	return *kept
 }
 
-// readManifest has r replay a collected node, if it is one.
+// readManifest loads ckpt-collect.json if the root has one, and switches r to replaying the collected node. It does
+// nothing on a running system.
 func (r *reader) readManifest() error {
 	if r.opts.Root == "" || !exists(r.files, manifestFile) || isDir(r.files, "/proc/1") { // never in place of a running system
 		return nil

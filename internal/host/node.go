@@ -100,6 +100,8 @@ func (opts Options) StatePath(snap *node.Snapshot, f kubelet.File) string {
 	return filepath.Join(snap.HostDir, f.Name)
 }
 
+// newReader returns a reader of the node at opts, with its manifest loaded if it was collected. It fails if the root
+// cannot be read.
 func newReader(opts Options) (*reader, error) {
 	r := &reader{opts: opts, files: NewFileReader(opts.Root, opts.Stdin)}
 	if opts.Archive != nil {
@@ -113,6 +115,8 @@ func newReader(opts Options) (*reader, error) {
 	return r, r.readManifest()
 }
 
+// readAll reads all parts of the node, and returns its snapshot. What cannot be read is a gap; errors are about what
+// the options name.
 func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.Input.Gates = r.opts.Gates
 	r.Input.Only = r.opts.Only

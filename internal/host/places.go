@@ -90,7 +90,8 @@ func (p *Places) addDir(dir string) bool {
 	return true
 }
 
-// addFile adds an archive. It reports false for a single state file.
+// addFile adds an archive to the matches, or an error for a file that is unreadable or no archive. It adds nothing
+// and reports false for what may be a single state file.
 func (p *Places) addFile(at string) bool {
 	head, err := p.peekHead(at)
 	switch {
@@ -108,12 +109,15 @@ func (p *Places) addFile(at string) bool {
 	return true
 }
 
+// mayBeCheckpoint reports whether a file starts like JSON or is named like a state file, and is not named like an
+// archive.
 func (p *Places) mayBeCheckpoint(at string) bool {
 	head, _ := p.peekHead(at)
 	return !IsArchive(at) && (sniff.Guess(head) == sniff.JSON || isState(at))
 }
 
-// isCheckpoint tells a state file from other JSON, such as a list of pods beside the nodes.
+// isCheckpoint reports whether a readable file is a state file by name or content, unlike other JSON, such as a list
+// of pods.
 func (p *Places) isCheckpoint(at string) bool {
 	if !p.mayBeCheckpoint(at) {
 		return false
@@ -198,6 +202,8 @@ func (opts Options) nodeDir() string {
 	return dir
 }
 
+// nodesInArchive yields the nodes in the archive file at, or on standard input. What it reads of a file counts for
+// Progress.
 func (p *Places) nodesInArchive(at string) iter.Seq2[Options, error] {
 	if at == input.Stdin {
 		return NodesInArchive(p.opts, p.stdin)
@@ -223,6 +229,7 @@ type countingReader struct {
 	of *Places
 }
 
+// ReadAt reads, and adds the bytes to the progress. It returns context.Canceled once reading was stopped.
 func (c countingReader) ReadAt(p []byte, offset int64) (int, error) {
 	if c.of.stopped.Load() {
 		return 0, context.Canceled

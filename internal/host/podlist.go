@@ -72,7 +72,8 @@ type PodCache struct {
 	err  error
 }
 
-// readPodList reads Options.Pods, a file inside the root or else outside.
+// readPodList reads Options.Pods, a file inside the root or else outside, into r.podList, and adds its names to
+// r.Pods. One outside is read only once for each PodCache.
 func (r *reader) readPodList() (err error) {
 	files := *r.files
 	files.Tap = nil // a list has secrets, and is never collected
@@ -89,7 +90,7 @@ func (r *reader) readPodList() (err error) {
 	return err
 }
 
-// streamPods never holds the list whole: that of a large cluster has gigabytes.
+// streamPods parses the file Options.Pods, or standard input, pod by pod: the list of a large cluster has gigabytes.
 func (r *reader) streamPods(files *input.Reader) (*podList, error) {
 	name, src := r.opts.Pods, cmp.Or[io.Reader](r.opts.Stdin, os.Stdin)
 	if name != input.Stdin {
@@ -135,6 +136,8 @@ type podParser struct {
 	nameBytes, roomForSpecs int
 }
 
+// parseDocument reads the whole JSON document, and adds its items, or itself if it is a single pod. Text after it is
+// an error.
 func (p *podParser) parseDocument() error {
 	if err := p.forEachChild('{', p.parseMember); err != nil {
 		return err
@@ -167,6 +170,8 @@ func (p *podParser) forEachChild(open json.Delim, read func() error) error {
 	return err
 }
 
+// parseMember reads one top-level member. It adds the pods of "items", keeps metadata, spec and status for a single
+// pod, and skips the rest.
 func (p *podParser) parseMember() error {
 	key, err := p.Token()
 	if err != nil {
@@ -183,6 +188,7 @@ func (p *podParser) parseMember() error {
 	return err
 }
 
+// parseItem reads and adds the next pod of the list, and renews the size limit for the one after it.
 func (p *podParser) parseItem() error {
 	var pod json.RawMessage
 	if err := p.Decode(&pod); err != nil {
@@ -207,6 +213,7 @@ func (p *podParser) addPod(text []byte) error {
 	return p.addName(pod.Metadata.KubeletUID(), node.Pod{Namespace: pod.Metadata.Namespace, Name: pod.Metadata.Name})
 }
 
+// addName records a pod's name, unless uid is empty. It fails once all names together exceed maxPodNames.
 func (p *podParser) addName(uid string, name node.Pod) error {
 	p.nameBytes += podNameCost + len(uid) + len(name.Namespace) + len(name.Name)
 	if p.nameBytes > maxPodNames {
@@ -218,6 +225,8 @@ func (p *podParser) addName(uid string, name node.Pod) error {
 	return nil
 }
 
+// addSpec indexes a pod's spec by UID and node, unless it has no UID or is known. Once the room for specs is used up,
+// it drops all of them.
 func (p *podParser) addSpec(spec *inventory.Spec) {
 	if spec.UID == "" || p.list.specs[spec.UID] != nil {
 		return

@@ -20,7 +20,8 @@ func (r *reader) listDir(dir string) []string {
 	return all
 }
 
-// readContainers reads which containers run, and what the pods are called.
+// readContainers fills r.Pods with the pod names in /var/log/pods. It then reads the files Options.Containers and
+// Options.Pods, if given, for container IDs, more names and specs.
 func (r *reader) readContainers() error {
 	r.Pods = map[string]node.Pod{}
 	// The kubelet keeps the logs of a pod in a directory NAMESPACE_NAME_UID.
@@ -47,8 +48,8 @@ func (r *reader) readContainers() error {
 	return nil
 }
 
-// readPodNames reads what the kubelet itself calls the pods in its files, from 1.38 on. The
-// files may have pods that are gone.
+// readPodNames adds to r.Pods the names in the files of allocated pods, from 1.38 on; some may be gone. It sets
+// r.Exposed if such a file has environment variables and every user may read it.
 func (r *reader) readPodNames() {
 	for _, name := range []string{startup.ActuatedPods, startup.AllocatedPods} {
 		s, _ := r.Input.Content(name).(*kubelet.AllocatedState)

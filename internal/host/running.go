@@ -22,6 +22,7 @@ import (
 // nodeFiles is a node as package running reads it.
 type nodeFiles struct{ *reader }
 
+// Names lists a directory of the node. A missing one gives running.ErrMissing.
 func (n nodeFiles) Names(dir string) ([]string, error) {
 	names, err := n.files.Names(n.pathInRoot(dir))
 	if IsMissing(err) {
@@ -30,6 +31,8 @@ func (n nodeFiles) Names(dir string) ([]string, error) {
 	return names, err
 }
 
+// Read returns the content and modification time of a file of the node. The error for a missing one wraps
+// running.ErrMissing.
 func (n nodeFiles) Read(file string) ([]byte, time.Time, error) {
 	c, err := n.files.ReadFile(n.pathInRoot(file), nil)
 	if IsMissing(err) {
@@ -38,7 +41,8 @@ func (n nodeFiles) Read(file string) ([]byte, time.Time, error) {
 	return c.Bytes, c.Written, err
 }
 
-// observeSettledPods repeats observePods while containers are seen to change.
+// observeSettledPods calls observePods, and again up to three times, after short waits, while containers seem to be
+// starting or ending.
 func (r *reader) observeSettledPods(ctx context.Context) running.Observation {
 	o := r.observePods(ctx)
 	// A container that starts or ends has a record without a cgroup for a moment.
@@ -56,7 +60,8 @@ func (r *reader) observeSettledPods(ctx context.Context) running.Observation {
 	return o
 }
 
-// readRunning reads the pods that run.
+// readRunning observes the running pods, or replays a collected observation, and adds its gaps. It sets r.Running
+// only if the observation is complete.
 func (r *reader) readRunning(ctx context.Context) {
 	o := recordOrReplay(r, &r.facts.Pods, func() running.Observation { return r.observeSettledPods(ctx) })
 	r.Gaps = append(r.Gaps, r.gapsOf(o)...)
@@ -82,7 +87,8 @@ func (r *reader) containerdDirs() []string {
 	return []string{"/run/containerd", "/run/k3s/containerd", "/run/k0s/containerd", "/var/snap/microk8s/common/run/containerd"}
 }
 
-// observePods reads cgroups and the records of the runtime.
+// observePods reads the running pods from cgroups and the runtime's records. If any run, it adds the last write of
+// the CPU and memory files, and the missing devices.
 func (r *reader) observePods(ctx context.Context) running.Observation {
 	at := time.Now()
 	o := running.Read(running.Source{Files: nodeFiles{r}, StateDir: r.Dir, Containerd: r.containerdDirs(),
@@ -153,7 +159,8 @@ func (r *reader) gapsOf(o running.Observation) (gaps gap.List) {
 // runtimeTimeout is how long containerd may take.
 const runtimeTimeout = 5 * time.Second
 
-// askContainerd returns containerd's records of some pods.
+// askContainerd asks containerd for its records of the pods with these UIDs, at the configured socket or the first
+// usual one. It asks nothing if no static policy may be in use.
 func (r *reader) askContainerd(ctx context.Context, pods []string) ([]running.Record, error) {
 	if !r.mayUseStaticPolicy() { // no answer depends on what ended containers had
 		return nil, nil

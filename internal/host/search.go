@@ -58,12 +58,12 @@ func (s *search) nodeAtRoot(dir string) (Options, bool) {
 	if isDir(files, node.StateDir) || exists(files, manifestFile) {
 		return opts, true
 	}
-	return opts, s.countSystemDirs(dir) > 1 && hasCustomRootDir(files, ReadLayout(opts))
+	return opts, s.countSystemDirs(dir) > 1 && hasKubeletDir(files, ReadLayout(opts))
 }
 
-// hasCustomRootDir reports whether --root-dir leads to the kubelet's directory, or would if it were
-// not misspelt.
-func hasCustomRootDir(files *input.Reader, l node.Layout) bool {
+// hasKubeletDir reports whether the kubelet's directory of the layout exists, or its flags misspell --root-dir, which
+// may hide it.
+func hasKubeletDir(files *input.Reader, l node.Layout) bool {
 	return isDir(files, l.Dir) || config.NewLine(l.Args.Strings()).Misspells("--root-dir")
 }
 

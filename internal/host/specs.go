@@ -10,7 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// readSpecs gives the node the specs of its pods.
+// readSpecs adds to r.Specs those pods of the list Options.Pods that belong to this node. Without a list it does
+// nothing.
 func (r *reader) readSpecs() {
 	if r.podList == nil {
 		return
@@ -23,7 +24,8 @@ func (r *reader) readSpecs() {
 	r.Specs.AddListed(r.podList.specsOfNode(r.Name, evidence.Known), evidence)
 }
 
-// podEvidence returns what the node itself shows of its pods.
+// podEvidence returns the UIDs of the pods that the node's logs, state files and cgroups show, and their cgroups if
+// all were listed.
 func (r *reader) podEvidence() inventory.Evidence {
 	evidence := inventory.Evidence{Known: map[string]bool{}}
 	for uid := range r.loggedPods {
@@ -51,6 +53,8 @@ func (r *reader) podEvidence() inventory.Evidence {
 	return evidence
 }
 
+// allocatedPods returns the resources in allocated_pods_state by pod UID; nil if that is missing or cannot be
+// decoded.
 func (r *reader) allocatedPods() map[string]kubelet.PodResources {
 	if state, ok := r.Content(startup.AllocatedPods).(*kubelet.AllocatedState); ok {
 		return state.ByPod()

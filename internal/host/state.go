@@ -14,8 +14,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// readState reads the state files that are there, and the backups of that of the
-// CPU manager.
+// readState reads the state files that are there, and the backups of cpu_manager_state, into r.Input. An unreadable
+// file, or an unusable kubelet directory, adds a gap.
 func (r *reader) readState() {
 	in := &r.Input
 	in.Files, in.Directories, in.Backups = startup.Files{}, map[string]bool{}, startup.Files{}
@@ -81,7 +81,8 @@ func (r *reader) acceptedCosts() map[string][]startup.Holder {
 	return accepted
 }
 
-// checkKubeletDir looks for what keeps a kubelet from having a directory at all.
+// checkKubeletDir adds a gap if --root-dir is relative or no directory, and sets r.NoDir if it is missing and no
+// state file was found.
 func (r *reader) checkKubeletDir() {
 	in := &r.Input
 	_, err := r.readFile(r.Dir)

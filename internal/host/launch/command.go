@@ -48,6 +48,7 @@ func (c command) flagValues(names ...string) (all []word) {
 	return all
 }
 
+// lastWord returns the last of words, or the zero word if there is none.
 func lastWord(words []word) word {
 	if len(words) == 0 {
 		return word{}
@@ -69,6 +70,7 @@ var launchers = []launcher{
 	{startsSnap, (*launch).readSnap},
 }
 
+// launcherOf returns the launcher that recognises c as starting a kubelet, or nil.
 func launcherOf(c command) *launcher {
 	if i := slices.IndexFunc(launchers, func(l launcher) bool { return l.starts(c) }); i >= 0 {
 		return &launchers[i]
@@ -78,16 +80,19 @@ func launcherOf(c command) *launcher {
 
 var kubeletName = regexp.MustCompile(`^\.?kubelet([-_.]?v?\d.*|[-_.](bin|orig|real|wrapped))?$`)
 
+// startsKubelet reports whether c runs a program named like a kubelet binary, other than with --version.
 func startsKubelet(c command) bool {
 	return kubeletName.MatchString(c.baseName()) && !c.hasArg("--version")
 }
 
+// readKubelet takes the kubelet's arguments from c, and its version from the binary that c runs.
 func (l *launch) readKubelet(c command) {
 	l.setArgs(c.argv[1:])
 	l.readVersion(l.lookPath(c))
 }
 
-// followMainCommand works out the kubelet that a service's main command leads to.
+// followMainCommand follows a service's main command through wrappers and scripts, and sets the kubelet's arguments,
+// version and deleted files. It adds a gap unless that leads to one fully known command line.
 func (l *launch) followMainCommand(main command) {
 	commands := l.unwrapCommand(main)
 	starts := slices.DeleteFunc(slices.Clone(commands), func(c command) bool { return launcherOf(c) == nil })
@@ -158,7 +163,8 @@ func (l *launch) unwrapCommand(c command) []command {
 	return all
 }
 
-// isWrappedCommand tells the command that a wrapper runs from the wrapper's own options.
+// isWrappedCommand reports whether c looks like the command that a wrapper runs, and not like the wrapper's own
+// options.
 func isWrappedCommand(c command) bool {
 	if path.IsAbs(c.program()) || c.baseName() == "rm" || slices.Contains(shells, c.baseName()) {
 		return true
@@ -219,7 +225,8 @@ func interpreterOf(script string) string {
 	return ""
 }
 
-// readSourcedFile reads a file that a script includes. One that the node lacks sets nothing.
+// readSourcedFile reads a file that a script sources, and reports whether its content is known. A missing file counts
+// as empty, except in a partial copy.
 func (l *launch) readSourcedFile(file string) (string, bool) {
 	blob, err := l.host.Read(file)
 	if errors.Is(err, systemd.ErrMissing) && !l.partialCopy {

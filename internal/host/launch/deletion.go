@@ -11,7 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 )
 
-// findDeletions records the state files that commands delete.
+// findDeletions appends to l.Deleted each state file that one of the commands deletes or may delete.
 func (l *launch) findDeletions(commands []command) {
 	dir := cmp.Or(l.kubeletFlag("root-dir"), node.StateDir)
 	for _, c := range commands {
@@ -23,7 +23,7 @@ func (l *launch) findDeletions(commands []command) {
 	}
 }
 
-// whenDeletes returns when c deletes file; "": never.
+// whenDeletes returns whether c (rm, unlink, mv or find) removes file Always or Maybe; "": never.
 func (l *launch) whenDeletes(c command, file string) node.When {
 	operands := c.argv[1:]
 	switch c.baseName() {

@@ -44,7 +44,8 @@ var distributions = []distribution{
 		generated: []string{talosConfig}, from: "machine.kubelet of the machine configuration"},
 }
 
-// applyDistribution adds what the table knows, unless a launcher has brought its own kubelet.
+// applyDistribution recognises the node's distribution by os-release or a marker file, and copies its row of
+// distributions into l. It does nothing if a launcher has set the distribution.
 func (l *launch) applyDistribution() {
 	if l.Distribution != "" {
 		return
@@ -66,6 +67,7 @@ func (l *launch) applyDistribution() {
 	}
 }
 
+// readOpenShift records that reserved CPUs are kept out of the shared pool, if the node has workload pinning.
 func (l *launch) readOpenShift() {
 	if l.host.Exists(workloadPinning) {
 		l.Vendor.Reserved = config.ReservedExcluded
@@ -77,8 +79,8 @@ const (
 	talosTask   = "/run/containerd/io.containerd.runtime.v2.task/system/kubelet"
 )
 
-// readTalos reads the kubelet's container. While that does not run, neither its image nor the
-// extra arguments of the machine configuration can be seen.
+// readTalos sets the kubelet's arguments and version from its container, and what Talos deletes. While that does not
+// run, neither its image nor the extra arguments of the machine configuration can be seen.
 func (l *launch) readTalos() {
 	l.Origin, l.startsKubelet = node.FromService, true
 	l.ManualStop = "Talos cannot stop its kubelet: repair the file while the kubelet is failing, or drain and reboot the node"

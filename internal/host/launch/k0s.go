@@ -9,6 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
+// startsK0s reports whether c runs k0s as a worker, or as a controller that is a worker too.
 func startsK0s(c command) bool {
 	worker := slices.ContainsFunc([]string{"--enable-worker", "--enable-worker=true", "--single", "--single=true"}, c.hasArg)
 	return c.baseName() == "k0s" && (c.hasArg("worker") || (c.hasArg("controller") && worker))
@@ -17,6 +18,8 @@ func startsK0s(c command) bool {
 // k0sConfigInData are the releases that write the kubelet's configuration to the data directory.
 var k0sConfigInData = kubelet.Span{To: "1.31"}
 
+// readK0s sets the kubelet's version, its generated configuration file, and the arguments that the k0s command c
+// gives it.
 func (l *launch) readK0s(c command) {
 	data := l.absolutePath(cmp.Or(lastWord(c.flagValues("data-dir")).Text, "/var/lib/k0s"))
 	l.readBundledVersion(l.lookPath(c), data+"/bin/kubelet")

@@ -110,7 +110,8 @@ func (l *launch) addNotUnderstoodGap(file string, err error) {
 	l.Gaps = append(l.Gaps, gap.Gap{Part: gap.Config, Path: file, Err: err, Next: "give the kubelet's flags with --kubelet-flags"})
 }
 
-// readRequired reads a file without which the command line is not known.
+// readRequired returns the text of a file that the command line depends on. If it cannot be read, it adds a gap and
+// returns "".
 func (l *launch) readRequired(file string) string {
 	blob, err := l.host.Read(file)
 	if err != nil {
@@ -119,7 +120,7 @@ func (l *launch) readRequired(file string) string {
 	return string(blob)
 }
 
-// readOptional reads a file that the node need not have.
+// readOptional is readRequired, but a missing file is no gap. In a partial copy, it is added to l.Omitted.
 func (l *launch) readOptional(file string) string {
 	if _, err := l.host.Read(file); !errors.Is(err, systemd.ErrMissing) || l.host.Exists(file) {
 		return l.readRequired(file)
@@ -159,6 +160,7 @@ func (l *launch) absolutePath(file string) string {
 // kubeletFlag returns the value of one of the kubelet's flags.
 func (l *launch) kubeletFlag(name string) string { return flagValue(l.Args.Strings(), name) }
 
+// flagValue returns the last value of the named flag in a kubelet's arguments; "" if it is not there.
 func flagValue(args []string, name string) string {
 	for _, f := range slices.Backward(config.SplitFlags(args)) {
 		if f.Name == name {
@@ -173,7 +175,8 @@ const kubeadmFlags = node.StateDir + "/kubeadm-flags.env"
 // errNoService is the gap of a node that must have a service for its kubelet, and shows none.
 var errNoService = errors.New("no service that starts a kubelet was found")
 
-// presumeKubeadm describes a copy without any service by kubeadm's conventions.
+// presumeKubeadm takes the kubelet's arguments from kubeadm's environment files, where no service or process was
+// found. It adds a gap if the node should have had a unit.
 func (l *launch) presumeKubeadm() {
 	var args []word
 	hasFlags := false
@@ -200,7 +203,7 @@ func (l *launch) presumeKubeadm() {
 	}
 }
 
-// readHostname returns the name that the kernel has, or will have after a boot.
+// readHostname returns the name in /etc/hostname, or else the kernel's; "" if neither can be read.
 func readHostname(h Host) string {
 	// Through a mount, /proc/sys shows the name of the container that reads it.
 	for _, file := range []string{"/etc/hostname", "/proc/sys/kernel/hostname"} {

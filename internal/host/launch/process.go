@@ -69,8 +69,10 @@ func findKubeletProcesses(h Host) (all []process) {
 	return all
 }
 
+// hasOwnRoot reports whether the process has another root directory than "/".
 func (p *process) hasOwnRoot(h Host) bool { return strings.Trim(h.Link(p.dir+"/root"), "./") != "" }
 
+// kubeletArgs returns the process's arguments without the program; nil if the kubelet is embedded in another program.
 func (p *process) kubeletArgs() (words []word) {
 	if p.embedded {
 		return nil
@@ -99,7 +101,9 @@ func (l *launch) fromProcess(p *process) {
 	}
 }
 
-// compareWithProcess records whether the running kubelet has the binary and flags of the one that starts next.
+// compareWithProcess sets l.Process: when the running kubelet p started, and whether it has the binary and flags of
+// the next start. Its non-upstream flags count as the vendor's. One outside the service with another --config or
+// --root-dir is a gap.
 func (l *launch) compareWithProcess(p *process) {
 	if p == nil || p.embedded {
 		return
@@ -129,6 +133,8 @@ func (l *launch) compareWithProcess(p *process) {
 	}
 }
 
+// runningVersion returns the version in the binary of process p; "" if that cannot be read, or may be another file in
+// a container.
 func (l *launch) runningVersion(p *process) string {
 	if p.inContainer && !p.hasOwnRoot(l.host) && !l.startsKubelet {
 		return "" // the host may have another binary at that path
@@ -143,8 +149,9 @@ func (l *launch) runningVersion(p *process) string {
 
 var bootTime = regexp.MustCompile(`(?m)^btime (\d+)$`)
 
-// readTimes finds out when a kubelet was started, and reports whether it got past its startup.
-// One that refuses its flags is in /proc too, for a moment of each restart.
+// readTimes sets the times at which p started and became ready in l.Process, and reports whether it got past its
+// startup: it listens, or has run for a minute. One that refuses its flags is in /proc too, for a moment of each
+// restart.
 func (l *launch) readTimes(p *process) bool {
 	ready := l.host.Listening(l.Dir)
 	l.Process.Started, l.Process.Ready = ready, ready

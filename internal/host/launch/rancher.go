@@ -18,6 +18,7 @@ import (
 
 // k3s and RKE2 share the code that starts the kubelet.
 
+// startsRancher reports whether c runs a server or agent of k3s or RKE2.
 func startsRancher(c command) bool {
 	return (c.baseName() == "k3s" || c.baseName() == "rke2") && (c.hasArg("server") || c.hasArg("agent"))
 }
@@ -29,6 +30,7 @@ var rancherDropIns = kubelet.Span{From: "1.32"}
 // rancherCopies are the drop-ins to which they copy what these flags name.
 var rancherCopies = map[string]string{"config": "10-cli-config.conf", "config-dir": "20-cli-config-dir"}
 
+// rancherDefaults returns the name of the drop-in to which program, k3s or rke2, writes its defaults.
 func rancherDefaults(program string) string { return "00-" + program + "-defaults.conf" }
 
 // RancherWrites reports whether k3s or RKE2 itself writes an entry of its directory of drop-ins.
@@ -37,6 +39,8 @@ func RancherWrites(name string) bool {
 	return slices.Contains(written, name)
 }
 
+// readRancher sets the kubelet's version, arguments and drop-in directory from the flags, variables and configuration
+// files of the k3s or RKE2 command c.
 func (l *launch) readRancher(c command) {
 	name := c.baseName()
 	env := func(key string) string {
@@ -84,8 +88,9 @@ func (l *launch) readRancher(c command) {
 	l.setArgs(l.rancherArgs(own, values("kubelet-arg"), dir))
 }
 
-// rancherArgs merges kubelet-arg into the program's own flags. NAME=VALUE replaces its own flag;
-// NAME+=VALUE goes after it and NAME-=VALUE before. Dir is its directory of drop-ins, if any.
+// rancherArgs merges kubelet-arg into the program's own flags. NAME=VALUE replaces its own flag; NAME+=VALUE goes
+// after it and NAME-=VALUE before. Dir is its directory of drop-ins, if any. A config or config-dir then goes to
+// l.Copied instead.
 func (l *launch) rancherArgs(own, extra []word, dir string) []word {
 	var before, after []word
 	l.Copied = map[string]string{}

@@ -41,8 +41,8 @@ type candidate struct {
 	rank rank
 }
 
-// chooseService returns the service that starts the kubelet, and its process. Without one, the launch
-// has no Origin.
+// chooseService returns the launch of the service that starts the kubelet, and its process or nil. It prefers a
+// running service, then an enabled one; a tie is a gap. Without a service, the launch has no Origin.
 func (l launch) chooseService(running []process) (*launch, *process) {
 	units := systemd.Index(l.host, l.Hostname)
 	for _, err := range units.Errors {
@@ -151,12 +151,13 @@ func setsManagerEnvironment(c command) bool {
 	return c.baseName() == "systemctl" && c.hasArg("set-environment")
 }
 
+// unitCommand converts a unit's Exec command to a command with the service's environment.
 func (l *launch) unitCommand(c systemd.Command) command {
 	return command{argv: append([]word{{Text: c.Program, File: c.File}}, c.Args...), env: l.env, setting: c.Setting}
 }
 
-// checkEnvFiles decides what absent files mean. Most nodes lack some optional one, such as
-// /etc/default/kubelet, but kubeadm always writes its own.
+// checkEnvFiles adds a gap, or an entry of l.Omitted, for environment files and drop-ins that the service seems to
+// lack. Most nodes lack some optional one, such as /etc/default/kubelet, but kubeadm always writes its own.
 func (l *launch) checkEnvFiles(s *systemd.Service, start systemd.Command) {
 	for _, f := range s.Absent {
 		switch {
@@ -176,13 +177,15 @@ func (l *launch) checkEnvFiles(s *systemd.Service, start systemd.Command) {
 	}
 }
 
-// ignoresPolicy reports whether kubeadm's configuration file, which no flag names, has a policy.
+// ignoresPolicy reports whether kubeadm's configuration file mentions a manager's policy, which a kubelet without
+// flags would ignore.
 func (l *launch) ignoresPolicy() bool {
 	blob, _ := l.host.Read(node.ConfigFile)
 	return strings.Contains(string(blob), "ManagerPolicy")
 }
 
-// openRCServices reads the scripts that declare their command in variables.
+// openRCServices returns the services in /etc/init.d that start a kubelet or are named like one, ranked as enabled or
+// installed.
 func (l launch) openRCServices() (all []candidate) {
 	names, _ := l.host.Names("/etc/init.d")
 	names = slices.DeleteFunc(names, func(name string) bool { return !mayLaunch.MatchString(name) })

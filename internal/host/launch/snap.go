@@ -21,12 +21,15 @@ var snaps = map[string]*snap{
 	"k8s.kubelet":              {"Canonical Kubernetes", "bin/kubelet", "common/args/kubelet", false},
 }
 
+// startsSnap reports whether c is "snap run" of a known application that starts a kubelet.
 func startsSnap(c command) bool {
 	return c.baseName() == "snap" && len(c.argv) == 3 && c.hasArg("run") && snaps[c.argv[2].Text] != nil
 }
 
 var snapVersion = regexp.MustCompile(`(?m)^version: *["']?(v1\.\d+\.\d+)`)
 
+// readSnap sets the distribution, and reads the kubelet's version and its file of arguments from the snap that c
+// runs.
 func (l *launch) readSnap(c command) {
 	s := snaps[c.argv[2].Text]
 	name, _, _ := strings.Cut(c.argv[2].Text, ".")

@@ -62,7 +62,8 @@ func ScanVersion(binary io.Reader) (first string) {
 	}
 }
 
-// readVersion takes the version from a binary, unless it is known already.
+// readVersion sets l.Binary and l.Version from a binary, unless the version is known already. A failure goes to
+// l.versionErr.
 func (l *launch) readVersion(file string) {
 	if l.Version != "" {
 		return
@@ -97,7 +98,8 @@ var usualBinaries = []string{"/usr/bin/kubelet", "/usr/local/bin/kubelet", "/opt
 // hence the h.
 var packagedKubelet = regexp.MustCompile(`(?m)^(?:[ih]i  kubelet(?::\w+)? +|kubelet-)(1\.\d+\.\d+)`)
 
-// findVersion falls back on other evidence if no service names a binary with a version.
+// findVersion completes l.Version from the running process, a binary in a usual place, or sos's package lists, if no
+// service gave it. It adds a gap if the version stays unknown.
 func (l *launch) findVersion(p *process) {
 	switch {
 	case l.startsKubelet:
@@ -125,6 +127,8 @@ func (l *launch) findVersion(p *process) {
 	}
 }
 
+// findUsualBinary sets l.Binary and l.Version from usualBinaries. If two of them differ in version, it leaves both
+// empty and sets l.versionErr.
 func (l *launch) findUsualBinary() {
 	for _, file := range usualBinaries {
 		switch version, _ := l.host.Version(file); {

@@ -13,10 +13,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
+// storeManifest converts a manifest to its stored form, in the current format.
 func storeManifest(v Manifest) storedManifest {
 	return storedManifest{Format: currentFormat, Masked: v.Masked, Facts: storeFacts(v.Facts), Index: storeIndex(v.Index)}
 }
 
+// loadManifest converts the stored form of a manifest back.
 func loadManifest(s storedManifest) Manifest {
 	return Manifest{Masked: s.Masked, Facts: loadFacts(s.Facts), Index: loadIndex(s.Index)}
 }
@@ -169,10 +171,12 @@ func loadGatedDropIns(s storedGatedDropIns) node.GatedDropIns {
 	return node.GatedDropIns{Dir: s.Dir, From: s.From}
 }
 
+// storeGap converts a gap to its stored form, which keeps only the text of its error.
 func storeGap(v gap.Gap) storedGap {
 	return storedGap{Part: string(v.Part), Path: v.Path, Reason: v.Err.Error(), Next: v.Next}
 }
 
+// loadGap converts a stored gap back. Its error is a new one with the stored text.
 func loadGap(s storedGap) gap.Gap {
 	return gap.Gap{Part: gap.Part(s.Part), Path: s.Path, Err: errors.New(s.Reason), Next: s.Next}
 }
@@ -318,7 +322,7 @@ func storeHolders(v []startup.Holder) []storedHolder { return convertSlice(v, st
 
 func loadHolders(s []storedHolder) []startup.Holder { return convertSlice(s, loadHolder) }
 
-// convertSlice keeps nil apart from empty, as convertMap does: nil often means "unknown".
+// convertSlice converts each element. It keeps nil apart from empty: nil often means "unknown".
 func convertSlice[From, To any](from []From, convert func(From) To) []To {
 	if from == nil {
 		return nil
@@ -330,6 +334,7 @@ func convertSlice[From, To any](from []From, convert func(From) To) []To {
 	return to
 }
 
+// convertMap converts each value. It keeps nil apart from empty.
 func convertMap[From, To any](from map[string]From, convert func(From) To) map[string]To {
 	if from == nil {
 		return nil
@@ -341,6 +346,7 @@ func convertMap[From, To any](from map[string]From, convert func(From) To) map[s
 	return to
 }
 
+// convertPointer returns a pointer to the converted value; nil for nil.
 func convertPointer[From, To any](from *From, convert func(From) To) *To {
 	if from == nil {
 		return nil

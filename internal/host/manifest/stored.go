@@ -178,5 +178,5 @@ func (s *storedSet) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// load turns an absent set into cpuset.New(), which Equals tells from the zero CPUSet.
+// load returns a copy of the set. An absent one becomes cpuset.New(), which Equals tells from the zero CPUSet.
 func (s storedSet) load() cpuset.CPUSet { return s.set.Clone() }

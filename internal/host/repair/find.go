@@ -50,6 +50,7 @@ func (j *Job) FindService(ctx context.Context) error {
 	return nil
 }
 
+// bootedWithSystemd reports whether this machine's process 1 is systemd.
 func bootedWithSystemd() bool {
 	name, _ := os.ReadFile(filepath.Join(OwnRoot, "proc/1/comm"))
 	return string(name) == "systemd\n"

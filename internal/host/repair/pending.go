@@ -50,6 +50,7 @@ func (j *Job) writePending() error {
 	return nil
 }
 
+// clearPending deletes the record that a start is owed, and ignores failures.
 func (j *Job) clearPending() {
 	if store, err := filestore.Open(filestore.OS{}, j.kubelet().Dir); err == nil {
 		_ = store.Delete(pendingFile) // one that stays is outdated by the kubelet's next start

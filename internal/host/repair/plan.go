@@ -81,6 +81,7 @@ func (p *Plan) isConfirmedBy(now Plan) bool {
 	})
 }
 
+// isLossy reports whether pods may lose something by any of the planned files.
 func (p *Plan) isLossy() bool {
 	return slices.ContainsFunc(p.Files, func(f rewrite.File) bool { return f.Cost != nil })
 }

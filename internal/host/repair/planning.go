@@ -19,7 +19,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 )
 
-// ForNode plans for a snapshot of the node at root.
+// ForNode plans the fix of a whole node from its snapshot: the files to write below root, the outlook, and the harm
+// of a start without them. It writes nothing.
 func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.FixOptions) (Plan, error) {
 	fix, err := assess.PlanFix(ctx, snap, o)
 	switch {
@@ -76,6 +77,7 @@ func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.Fix
 	return p, nil
 }
 
+// outlookOf maps an assessment to what the kubelet will do: fail, run, harm pods, or unsure.
 func outlookOf(r *assess.Result) Outlook {
 	switch {
 	case r.Main.Stops:
@@ -102,6 +104,8 @@ func checkNoPodsRun(snap *node.Snapshot) error {
 	return nil
 }
 
+// guaranteedContainers lists each running Guaranteed pod, followed by its running containers with their CPUs; nil if
+// no pod runs.
 func guaranteedContainers(snap *node.Snapshot) (all []Container) {
 	if !snap.Running.HasRunningPods() {
 		return nil
@@ -120,7 +124,8 @@ func guaranteedContainers(snap *node.Snapshot) (all []Container) {
 // ForFiles returns an empty plan for files whose node is not known; see AddFile.
 func ForFiles() Plan { return Plan{Scope: NamedFiles, Harm: errUnchecked} }
 
-// AddFile plans to undo the damage in a file, and to convert it for the release, if one is given.
+// AddFile plans to undo the damage in a file, and to convert it for the release, if one is given. A file without a
+// change is still listed in p.Items, with what remains wrong.
 func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, releases []string) error {
 	if c := remedy.FindForFile(ctx, filepath.Base(path), blob, releases); c != nil {
 		c.File = path

@@ -12,6 +12,8 @@ import (
 
 var fatalSignals = []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}
 
+// detachFromTerminal does nothing outside Linux.
 func detachFromTerminal(*exec.Cmd) {}
 
+// tryLock takes no lock outside Linux, and always succeeds.
 func tryLock(*os.File) bool { return true }

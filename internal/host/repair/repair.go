@@ -180,7 +180,8 @@ func HoldSignals() (release func()) {
 	return func() { signal.Stop(held) }
 }
 
-// Apply carries out a prepared job. The caller holds signals until it has reported the result.
+// Apply carries out a prepared job: it locks the directory, prepares again, and then stops the service, writes and
+// starts it. The caller holds signals until it has reported the result.
 func (j *Job) Apply(ctx context.Context) error {
 	if !j.Needed() {
 		return nil
@@ -345,7 +346,8 @@ func recoverTo(err *error) {
 	}
 }
 
-// startService starts the kubelet, unless pods may then lose something that no plan has named.
+// startService starts the kubelet and waits until it is up, unless pods may then lose something that no plan has
+// named. Success clears the pending record.
 func (j *Job) startService(ctx context.Context) (err error) {
 	if !j.Applied.Written || j.Plan.Scope != WholeNode {
 		harm := j.Plan.Harm
@@ -390,12 +392,14 @@ func (j *Job) StartCommand() string {
 // replace is a variable so that a test can fail between two files.
 var replace = (*rewrite.Dir).Replace
 
+// openDir returns the plan's directory as a rewrite.Dir, with the job's root and boot mode.
 func (j *Job) openDir() *rewrite.Dir {
 	dir := rewrite.Open(j.Plan.Dir)
 	dir.Root, dir.Boot = j.Root, j.Boot
 	return dir
 }
 
+// kubelet returns the kubelet whose sockets the job probes: in the service's directory, or else the plan's.
 func (j *Job) kubelet() rewrite.Kubelet {
 	return rewrite.Kubelet{Root: j.Root, Dir: cmp.Or(j.stateDir, j.Plan.Dir)}
 }

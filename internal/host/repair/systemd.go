@@ -39,6 +39,8 @@ func Systemctl(verb string, units ...string) string {
 
 func (s *systemd) Name() string { return s.unit }
 
+// State asks systemctl for the unit's state, and maps it to a Phase. The kubelet's sockets tell Starting, Active and
+// Running apart.
 func (s *systemd) State(ctx context.Context) (State, error) {
 	p, err := unitProperties(ctx, s.unit, "ActiveState,SubState,InvocationID,Job,After")
 	if err != nil {
@@ -84,6 +86,8 @@ func waitsForUs(ctx context.Context, units []string) bool {
 	})
 }
 
+// Constraints asks systemctl what would keep the unit from being stopped or started, and which active units stop with
+// it.
 func (s *systemd) Constraints(ctx context.Context) (c Constraints, err error) {
 	p, err := unitProperties(ctx, s.unit, "LoadState,RefuseManualStart,NeedDaemonReload,UpheldBy")
 	if err != nil {
@@ -133,6 +137,7 @@ func activeDependents(ctx context.Context, unit string) ([]string, error) {
 	return activeUnits(ctx, all[1:])
 }
 
+// activeUnits returns those of units that systemctl reports as neither inactive nor failed.
 func activeUnits(ctx context.Context, units []string) (active []string, err error) {
 	for _, unit := range units {
 		p, err := unitProperties(ctx, unit, "ActiveState")
@@ -146,11 +151,14 @@ func activeUnits(ctx context.Context, units []string) (active []string, err erro
 	return active, nil
 }
 
+// Stop runs systemctl stop, and waits for it up to stopTimeout.
 func (s *systemd) Stop(ctx context.Context) error {
 	_, err := runCommand(ctx, stopTimeout, "systemctl", "stop", s.unit)
 	return err
 }
 
+// Start resets the unit's failed state, and asks systemd to start it and dependents, without waiting. It notes the
+// time for LastError.
 func (s *systemd) Start(ctx context.Context, dependents []string) error {
 	s.since = time.Now()
 	// This clears the count towards the start limit. It fails for a unit that is not in memory, and so has no count.
@@ -159,6 +167,7 @@ func (s *systemd) Start(ctx context.Context, dependents []string) error {
 	return err
 }
 
+// LastError returns the line of the unit's journal since Start that best explains a failure; "" without a journal.
 func (s *systemd) LastError(ctx context.Context) string {
 	// Without a journal, the caller still has the unit's state to report.
 	_, _ = runCommand(ctx, queryTimeout, "journalctl", "--sync")
@@ -210,6 +219,8 @@ func unitProperties(ctx context.Context, unit, properties string) (map[string]st
 	return values, err
 }
 
+// runCommand runs a program with a time limit, detached from the terminal, and returns its standard output. An error
+// has the command line and its standard error.
 func runCommand(ctx context.Context, limit time.Duration, program string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

@@ -48,6 +48,7 @@ func retry(call func() error) error {
 	return err
 }
 
+// serviceState returns the service's state, trying up to three times.
 func (j *Job) serviceState(ctx context.Context) (state State, err error) {
 	err = retry(func() error {
 		state, err = j.Service.State(ctx)
@@ -56,7 +57,8 @@ func (j *Job) serviceState(ctx context.Context) (state State, err error) {
 	return state, err
 }
 
-// waitUntilUp waits until the kubelet is up, and returns Running or Active.
+// waitUntilUp polls the service until it has been Running or Active for some seconds, and returns that phase. It
+// returns a *StartError if the kubelet exits, stays down or times out.
 func (j *Job) waitUntilUp(ctx context.Context) (Phase, error) {
 	var last State
 	begun := time.Now()

@@ -38,6 +38,8 @@ func copyAttributes(from, to string) error {
 	return nil
 }
 
+// copyXattr copies one extended attribute between files, unless the target has that value already or the source has
+// lost it.
 func copyXattr(from, to, name string) error {
 	get := func(path string) ([]byte, error) {
 		return readWithGrowingBuffer(func(buf []byte) (int, error) { return syscall.Getxattr(path, name, buf) })

@@ -4,4 +4,5 @@ package rewrite
 
 import "io/fs"
 
+// connect always reports that the socket does not exist: kubelet sockets are probed only on Unix.
 func connect(string) error { return fs.ErrNotExist }

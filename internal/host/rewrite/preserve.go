@@ -17,6 +17,8 @@ type preservingFS struct {
 	dir string
 }
 
+// Rename renames from to to. If to replaces or backs up a file in p.dir, from first gets that file's mode, owner and
+// extended attributes, and is synced.
 func (p preservingFS) Rename(from, to string) error {
 	name, _, _ := strings.Cut(filepath.Base(to), BackupMark)
 	like := filepath.Join(p.dir, name)

@@ -112,14 +112,15 @@ type Dir struct {
 	store func(dir, like string) (*filestore.Store, error)
 }
 
-// Open returns the directory in which the log is kept.
+// Open returns a Dir that keeps its log in the directory path. It does not touch the disk.
 func Open(path string) *Dir {
 	return &Dir{Path: path, store: func(dir, like string) (*filestore.Store, error) {
 		return filestore.Open(preservingFS{dir: like}, dir)
 	}}
 }
 
-// Replace replaces all files or, if that fails, none. It fills in their backups.
+// Replace logs the change, and then replaces all files or, if that fails, none. It fills in their backups, and reads
+// them back to check them.
 func (d *Dir) Replace(files []File) error {
 	entry := Entry{Time: time.Now().UTC().Truncate(time.Second), Boot: d.Boot}
 	for _, f := range files {
@@ -225,7 +226,8 @@ func (d *Dir) writeBackup(path string, data []byte) (string, error) {
 	return s.Path(key), nil
 }
 
-// rollBack gives files that were written their old content again.
+// rollBack gives written files their old content again, or deletes those that were new, and sets Restored. It goes on
+// after a failure.
 func (d *Dir) rollBack(files []File) (err error) {
 	for i, f := range files {
 		s, failed := d.store(filepath.Dir(f.Path), filepath.Dir(f.Path))
@@ -326,6 +328,7 @@ func backupDir(path string) string {
 	return dir
 }
 
+// readFile reads a file through the store of its directory. A missing one gives filestore.ErrKeyNotFound.
 func (d *Dir) readFile(path string) ([]byte, error) {
 	s, err := d.store(filepath.Dir(path), filepath.Dir(path))
 	if err != nil {
@@ -344,6 +347,7 @@ func (d *Dir) readLog() (all []Entry, err error) {
 	return parseLog(blob), err
 }
 
+// parseLog decodes the log's lines of JSON, and skips those that are invalid.
 func parseLog(log []byte) (all []Entry) {
 	for line := range bytes.Lines(log) {
 		var e Entry

@@ -134,7 +134,8 @@ func resolveWithinRoot(root, path string) (string, error) {
 	return files.Resolve(inside)
 }
 
-// probeSocket connects to a socket, and returns when it was made; zero: there is none.
+// probeSocket connects to a socket below k.Dir, and returns its modification time; zero: there is none. The error is
+// nil if something listens.
 func (k Kubelet) probeSocket(socket string) (made time.Time, err error) {
 	path, err := resolveWithinRoot(k.Root, k.Dir+socket)
 	if err != nil {
