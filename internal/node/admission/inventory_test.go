@@ -134,6 +134,11 @@ func TestEmptyStatusAfterUpgrade(t *testing.T) {
 	n.expect()
 	n.Previous = "1.32"
 	n.expect("will db TopologyAffinityError")
+	// Without reuse of its CPUs, the container that has completed may be an app container.
+	n.assignCPUs("db", "0,4-7", map[string]string{"init": "3", "main": "1-2"})
+	n.expect("may db TopologyAffinityError")
+	n.addSpec("db", "containers: ["+limited("init", 1)+", "+limited("main", 2)+"]")
+	n.expect()
 }
 
 func TestStoppedContainerNeedsPlugin(t *testing.T) {

@@ -112,6 +112,15 @@ func (r *resident) waitsAsGuaranteed() bool {
 	return r.hasUnstartedContainer() && r.Allocated.ContainerResources != nil && holdings.IsGuaranteed(r.Allocated)
 }
 
+// mayHaveCompletedApp reports whether a container with exclusive CPUs counts as an init container
+// only because it has completed, as one of a Job's app containers may have.
+func (r *resident) mayHaveCompletedApp() bool {
+	return r.Spec == nil && slices.ContainsFunc(r.Containers, func(c inventory.Container) bool {
+		reused := slices.ContainsFunc(r.Containers, func(other inventory.Container) bool { return c.SharesCPUs(&other) })
+		return c.Role == inventory.Init && !c.Assigned.CPUs.IsEmpty() && !reused
+	})
+}
+
 func (r *resident) hasUnstartedContainer() bool {
 	return slices.ContainsFunc(r.Containers, func(c inventory.Container) bool { return c.State == inventory.NotStarted })
 }

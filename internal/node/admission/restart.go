@@ -113,6 +113,7 @@ func (k *Kubelet) checkEmptyStatuses(pods []*resident, trials []*trial) {
 	for i, first := range k.readmitAll(atFirst) {
 		if first.isRejectedOrMoved() {
 			*trials[i] = *first
+			trials[i].kept = first.kept || first.mayHaveCompletedApp()
 		} else {
 			trials[i].kept = true
 		}
