@@ -126,6 +126,8 @@ var sameConfig = cmp.Options{
 	cmpopts.EquateEmpty(),
 	cmpopts.IgnoreUnexported(startup.Config{}),
 	cmpopts.IgnoreFields(startup.Config{}, "Strict", "MergeDefaultEvictionSettings", "Kind", "APIVersion"),
+	// The recordings do not have these.
+	cmpopts.IgnoreFields(startup.Config{}, "MaxPods", "PodsPerCore"),
 	// This threshold decides nothing, and 1.29 has no default for it.
 	cmpopts.IgnoreMapEntries(func(signal, _ string) bool { return signal == "imagefs.inodesFree" }),
 	// 1.30 does not have the field.
