@@ -149,6 +149,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 		r.readDrivers()
 	}
 	r.Accepted = recordOrReplay(r, &r.facts.Accepted, r.acceptedCosts)
+	r.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, r.findPluginSockets)
 	r.readPodNames()
 	r.readSpecs()
 	r.crossCheck()

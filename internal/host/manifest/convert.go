@@ -32,6 +32,8 @@ func storeFacts(v Facts) storedFacts {
 		Pods:      storeObservation(v.Pods),
 		Drivers:   convertMap(v.Drivers, storeDriver),
 		Accepted:  convertMap(v.Accepted, storeHolders),
+
+		PluginSockets: string(v.PluginSockets),
 	}
 }
 
@@ -44,6 +46,8 @@ func loadFacts(s storedFacts) Facts {
 		Pods:      loadObservation(s.Pods),
 		Drivers:   convertMap(s.Drivers, loadDriver),
 		Accepted:  convertMap(s.Accepted, loadHolders),
+
+		PluginSockets: startup.PluginSockets(s.PluginSockets),
 	}
 }
 

@@ -48,6 +48,8 @@ type Facts struct {
 	Pods      running.Observation
 	Drivers   map[string]dradriver.Checkpoint
 	Accepted  map[string][]startup.Holder
+
+	PluginSockets startup.PluginSockets
 }
 
 // Encode returns m in the current format.

@@ -25,6 +25,8 @@ type storedFacts struct {
 	Pods      storedObservation         `json:"pods"`
 	Drivers   map[string]storedDriver   `json:"drivers"`
 	Accepted  map[string][]storedHolder `json:"accepted"`
+
+	PluginSockets string `json:"pluginSockets,omitzero"`
 }
 
 type storedIndex struct {

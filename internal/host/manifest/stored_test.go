@@ -127,6 +127,7 @@ func format2Content() Manifest {
 	pod := &m.Facts.Pods.Pods[0]
 	pod.EndedListed, pod.MinMilliCPU, pod.MaxMilliCPU, pod.Memory = true, 976, 1000, 1<<30
 	pod.Containers[0].Starts = 3
+	m.Facts.PluginSockets = startup.SocketsFound
 	return m
 }
 

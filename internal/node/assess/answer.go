@@ -73,6 +73,7 @@ var checks = []func(*Scenario) []problem.Problem{
 	func(s *Scenario) []problem.Problem { return problem.Find(s.Node.Input, s.Start) },
 	(*Scenario).findRejectedPods,
 	(*Scenario).findRestartedDevicePods,
+	(*Scenario).findLostAllocations,
 	(*Scenario).findDisabledManagers,
 	(*Scenario).findUnsupportedPodLevel,
 	(*Scenario).findPinnedWithoutPolicy,
@@ -144,7 +145,10 @@ func (s *Scenario) missingEvidence() *gap.Gap {
 	case !aboutPinning || s.Node.Running.Idle():
 		return nil
 	}
-	return s.missingPodEvidence()
+	if s.File != "" {
+		return s.missingPodEvidence()
+	}
+	return cmp.Or(s.missingPodEvidence(), s.deviceFileGap())
 }
 
 func isMachineGap(g *gap.Gap) bool {

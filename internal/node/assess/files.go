@@ -33,6 +33,10 @@ func (s *Scenario) describeUnlisted(p problem.Problem) Problem {
 		d.headline, have = "may hand out memory that is in use", "guaranteed memory"
 	case startup.DRAManagerState:
 		d.headline, have = "may give devices of pods to others", "resource claims"
+	case startup.DeviceCheckpoint:
+		d.headline, have = "may give devices that are in use to other pods", "devices"
+	case startup.AllocatedPods:
+		d.headline, have = "may reject pods if a resize is pending", "allocated resources"
 	}
 	switch harm := harmToWaitingPods[p.File]; {
 	case len(p.Waiting) == 0:

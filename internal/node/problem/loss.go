@@ -5,6 +5,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // lossByKind is what happens to pods that keep running while a file is deleted and the
@@ -15,14 +16,19 @@ var lossByKind = map[kubelet.Kind]string{
 	kubelet.Memory:    "may have to share memory with other pods",
 	kubelet.Device:    "may lose their devices to others",
 	kubelet.DRA:       "may lose their devices to others",
-	kubelet.Allocated: "may be resized again",
+	kubelet.Allocated: "may be resized without a check for room, and then any pod may be rejected",
 }
 
 // WaitingLoss is what happens to a pod that lacks an entry for a container that does not run.
 const WaitingLoss = "may be stopped or rejected, or start without assignments"
 
 // Loss says what happens to pods that lose their entries in a state file.
-func Loss(file string) string { return lossByKind[kubelet.KindOfName(file)] }
+func Loss(file string) string {
+	if file == startup.ActuatedPods { // admission does not read it
+		return "may be resized again"
+	}
+	return lossByKind[kubelet.KindOfName(file)]
+}
 
 // LossOf is Loss as a whole clause about a number of pods; 0: the number is not known.
 func LossOf(pods int, file string) string { return describeLoss(pods, Loss(file)) }

@@ -40,7 +40,7 @@ func (f *finder) unlistedProblems() (all []Problem) {
 	}
 	c := f.input.Settings()
 	if c.StaticCPU() {
-		if f.isMissing(cpuFile) {
+		if f.input.IsMissing(cpuFile) {
 			hasCPUs := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() }
 			fromFiles := func() []startup.Holder { return f.podsMissingCPUs(&kubelet.CPUState{}) }
 			add(finding.FileMissing, cpuFile, f.podsLosingState(cpuFile, hasCPUs, fromFiles))
@@ -49,7 +49,7 @@ func (f *finder) unlistedProblems() (all []Problem) {
 		}
 	}
 	if c.StaticMemory() {
-		if f.isMissing(memoryFile) {
+		if f.input.IsMissing(memoryFile) {
 			hasMemory := func(c startup.Assignment) bool { return c.Memory != nil }
 			add(finding.FileMissing, memoryFile, f.podsLosingState(memoryFile, hasMemory, f.guaranteedPods))
 		} else if f.input.Running.HasRunningPods() && f.acceptedCleanly(memoryFile) && f.input.Accepted[memoryFile] == nil {
@@ -59,8 +59,16 @@ func (f *finder) unlistedProblems() (all []Problem) {
 			}
 		}
 	}
-	if f.isMissing(startup.DRAManagerState) {
+	if f.input.IsMissing(startup.DRAManagerState) {
 		add(finding.FileMissing, startup.DRAManagerState, f.addAdmittedPods(nil, hasClaims))
+	}
+	if f.input.IsMissing(startup.DeviceCheckpoint) && f.input.PluginSockets == startup.SocketsFound {
+		pods, _ := f.input.PodsRequestingDevices()
+		add(finding.FileMissing, startup.DeviceCheckpoint, pods)
+	}
+	// Only a kubelet that has written the one file writes the other.
+	if f.input.IsMissing(startup.AllocatedPods) && f.input.UsesAllocatedPods() && len(f.holdersIn(startup.ActuatedPods)) > 0 {
+		add(finding.FileMissing, startup.AllocatedPods, f.input.PodsAwaitingResize())
 	}
 	return all
 }
@@ -86,12 +94,6 @@ func (f *finder) contentOrEmpty(file string) any {
 		return new(kubelet.MemoryState)
 	}
 	return nil
-}
-
-// isMissing reports whether a state file is known not to exist, as opposed to being unreadable or a directory.
-func (f *finder) isMissing(file string) bool {
-	_, there := f.input.Files[file]
-	return !there && !f.input.Directories[file] && f.input.Gaps.File(file) == nil
 }
 
 // podsMissingCPUs returns the pods that st lists with fewer CPUs than they have. A pod that st

@@ -32,6 +32,8 @@ func (p *planner) rebuild(file string) *Step {
 		return p.rebuildCPUs()
 	case file == startup.MemoryManagerState && p.q.Settings().StaticMemory():
 		return p.rebuildMemory()
+	case file == startup.AllocatedPods:
+		return p.rebuildAllocated()
 	}
 	return nil
 }
@@ -222,11 +224,12 @@ func (p *planner) addMemoryPlaceholders(st *kubelet.MemoryState) (added []Eviden
 }
 
 // What entries rest on, apart from what package holdings infers.
-const byOldEntry, byAdmission = "old entry", "simulated admission"
+const byOldEntry, byAdmission, byActuated = "old entry", "simulated admission", "entry of " + startup.ActuatedPods
 
 // evidenceSources are what entries may rest on, in the singular and the plural.
 var evidenceSources = [][2]string{{"cgroup", "cgroups"}, {"runtime record", "runtime records"},
-	{byOldEntry, "old entries"}, {"container of the same pod", "containers of the same pods"}, {byAdmission, "simulated admissions"}}
+	{byOldEntry, "old entries"}, {"container of the same pod", "containers of the same pods"},
+	{byAdmission, "simulated admissions"}, {byActuated, "entries of " + startup.ActuatedPods}}
 
 // finishRebuild encodes the content into the step, and sums up its evidence as the basis.
 func (p *planner) finishRebuild(s *Step, content any) *Step {

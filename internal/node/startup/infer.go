@@ -25,11 +25,16 @@ func (in *Input) InferAssignments() *holdings.Inferred {
 		return nil
 	}
 	s := holdings.Setup{CPUs: fresh.CPU.DefaultCPUSet, Reserved: fresh.ReservedCPUs, WholePods: in.Settings().AssignsToPods()}
-	for _, n := range in.Machine.Nodes {
-		s.HugePages = s.HugePages || slices.ContainsFunc(n.Hugepages, func(h machine.Hugepages) bool { return h.NumPages > 0 })
-	}
+	s.HugePages = in.HasHugePages()
 	s.Allocated, _ = in.IntactContent(AllocatedPods).(*kubelet.AllocatedState)
 	return holdings.Infer(in.Running, s)
+}
+
+// HasHugePages reports whether the machine has any.
+func (in *Input) HasHugePages() bool {
+	return slices.ContainsFunc(in.Machine.Nodes, func(n machine.Node) bool {
+		return slices.ContainsFunc(n.Hugepages, func(h machine.Hugepages) bool { return h.NumPages > 0 })
+	})
 }
 
 // RecordedAssignments returns what the intact state files assign.

@@ -47,6 +47,8 @@ type Input struct {
 	Running *Running
 	// Specs are those of the pods, as far as manifests or a list of pods give them.
 	Specs inventory.Specs
+	// PluginSockets tells a lost file of the device manager from one that was never needed.
+	PluginSockets PluginSockets
 	// Accepted are, by file, the pods whose loss was accepted with ckpt fix since the kubelet
 	// last started; an empty list: it is not known which.
 	Accepted map[string][]Holder
