@@ -138,7 +138,8 @@ func structOf(release, prefix string) reflect.Type {
 			}
 		}
 		goName := strings.ToUpper(name[:1]) + strings.ReplaceAll(name[1:], "-", "")
-		fields = append(fields, reflect.StructField{Name: goName, Type: t, Tag: reflect.StructTag(`json:"` + name + `"`)})
+		tag := reflect.StructTag(`json:"` + name + `,omitzero"`) // storeFields need not copy hundreds of nulls
+		fields = append(fields, reflect.StructField{Name: goName, Type: t, Tag: tag})
 	}
 	return reflect.StructOf(fields)
 }

@@ -68,7 +68,7 @@ func validateGates(release, prefix string, set map[string]bool) (r Refusal, ok b
 
 // dependencyFaults returns a fault for each gate that is on while one that it needs is off.
 func dependencyFaults(release string, set map[string]bool) (faults []gateFault) {
-	for _, name := range slices.Sorted(maps.Keys(gateTable())) {
+	for _, name := range dependentGates() {
 		if !KnowsGate(release, name) || !GateOn(release, name, set) {
 			continue
 		}

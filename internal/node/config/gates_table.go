@@ -2,6 +2,7 @@ package config
 
 import (
 	_ "embed"
+	"slices"
 	"strings"
 	"sync"
 
@@ -34,6 +35,17 @@ var gateTable = sync.OnceValue(func() map[string][]gateState {
 		}
 	}
 	return table
+})
+
+// dependentGates are the gates that need others in some release, sorted.
+var dependentGates = sync.OnceValue(func() (names []string) {
+	for name, states := range gateTable() {
+		if slices.ContainsFunc(states, func(s gateState) bool { return len(s.needs) > 0 }) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 })
 
 // parseGateState parses one entry of the feature gate table, such as 1.36=beta,on,locked,needs:GATE+GATE or
