@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -91,12 +92,19 @@ func TestRecordedOptions(t *testing.T) {
 	}
 }
 
+var decodedRecordings sync.Map // file name → []recorded
+
+// readRecorded decodes a file once for all tests, so none may change what it returns.
 func readRecorded(t testing.TB, name string) []recorded {
 	t.Helper()
+	if all, ok := decodedRecordings.Load(name); ok {
+		return all.([]recorded)
+	}
 	all, err := oracle.ReadLines[recorded](name)
 	if err != nil {
 		t.Fatal(err)
 	}
+	decodedRecordings.Store(name, all)
 	return all
 }
 
@@ -207,7 +215,7 @@ func compare(kind kubelet.Kind, got startup.Result, want ending) (faults []strin
 	differ("reserved CPUs", got.ReservedCPUs, want.ReservedCPUs)
 	if len(want.Varies) > 0 || got.Random {
 		differ("random", got.Random, true)
-		for _, seen := range append(want.Varies, struct {
+		for _, seen := range append(slices.Clip(want.Varies), struct {
 			Accepted bool   `json:"accepted"`
 			Error    string `json:"error"`
 		}{want.Accepted, want.Error}) {

@@ -18,15 +18,15 @@ func TestErrorsAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var listed []*regexp.Regexp
+	var listed []errorPattern
 	for _, m := range regexp.MustCompile("(?m)^[|-] `([^`]+)`").FindAllStringSubmatch(string(doc), -1) {
-		listed = append(listed, regexp.MustCompile("(?is)"+strings.ReplaceAll(regexp.QuoteMeta(m[1]), "…", ".*")))
+		listed = append(listed, errorPattern(strings.ToLower(m[1])))
 	}
 	used := make([]bool, len(listed))
 	for text := range recordedErrors(t) {
-		found := false
+		found, lower := false, strings.ToLower(text)
 		for i, r := range listed {
-			if r.MatchString(text) {
+			if r.occursIn(lower) {
 				used[i], found = true, true
 			}
 		}
@@ -39,6 +39,20 @@ func TestErrorsAreDocumented(t *testing.T) {
 			t.Errorf("no kubelet says %s", r)
 		}
 	}
+}
+
+// errorPattern is a text in which "…" stands for anything.
+type errorPattern string
+
+func (p errorPattern) occursIn(text string) bool {
+	for part := range strings.SplitSeq(string(p), "…") {
+		_, rest, found := strings.Cut(text, part)
+		if !found {
+			return false
+		}
+		text = rest
+	}
+	return true
 }
 
 // recordedErrors returns what real kubelets said of starts and of damaged files. The
