@@ -1,10 +1,12 @@
 package style
 
 import (
+	"bytes"
 	"go/ast"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -129,7 +131,10 @@ func checkSpec(t *testing.T, f *file, d *ast.GenDecl, spec ast.Spec) {
 	}
 }
 
-var unfinished = regexp.MustCompile(`\b(TO` + `DO|FIX` + `ME|HA` + `CK)\b`)
+var (
+	unfinishedMarks = []string{"TO" + "DO", "FIX" + "ME", "HA" + "CK"}
+	unfinished      = regexp.MustCompile(`\b(` + strings.Join(unfinishedMarks, "|") + `)\b`)
+)
 
 // What is not done is an issue or a sentence, not a mark in the code.
 func TestNothingUnfinished(t *testing.T) {
@@ -142,6 +147,10 @@ func TestNothingUnfinished(t *testing.T) {
 		text, err := os.ReadFile(filepath.Join(root, name))
 		if err != nil {
 			t.Fatal(err)
+		}
+		hasMark := func(mark string) bool { return bytes.Contains(text, []byte(mark)) }
+		if !slices.ContainsFunc(unfinishedMarks, hasMark) { // much faster than the regular expression
+			return
 		}
 		for i, line := range strings.Split(string(text), "\n") {
 			if m := unfinished.FindString(line); m != "" {

@@ -47,10 +47,16 @@ func (f *file) imports() []string {
 	return paths
 }
 
+// parsed is what sources has returned. The tests run in turn, and only read it.
+var parsed []*file
+
 // sources parses every Go file of this module. Modules below it have rules of
 // their own.
 func sources(t *testing.T) []*file {
 	t.Helper()
+	if parsed != nil {
+		return parsed
+	}
 	var files []*file
 	walk(t, func(name string) {
 		if !strings.HasSuffix(name, ".go") {
@@ -73,6 +79,7 @@ func sources(t *testing.T) []*file {
 	if len(files) < 20 {
 		t.Fatalf("found only %d Go files", len(files))
 	}
+	parsed = files
 	return files
 }
 
