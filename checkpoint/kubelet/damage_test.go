@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // Wherever a file breaks off, within an escape or a literal too, that is what is
@@ -15,7 +16,7 @@ func TestTruncatedAnywhere(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for n := 1; n < len(blob)-1; n++ {
+		for n := 1; n < len(blob)-1; n += effort.Every(4) {
 			v := kubelet.Judge(blob[:n], kubelet.Options{Kind: kubelet.CPU})
 			if v.Damage == nil || v.Damage.Reason != kubelet.DamageTruncated || v.Damage.Offset != int64(n) {
 				t.Fatalf("%s, cut at %d behind %q: %+v", name, n, blob[n-1], v.Damage)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // What is lost is what a comparison of the JSON gives.
@@ -20,7 +21,7 @@ func TestLost(t *testing.T) {
 			continue // it names the entries that are dropped
 		}
 		for _, r := range k.(tested).kubelets() {
-			for seed := range uint64(60) {
+			for seed := range uint64(effort.Times(15)) {
 				full, state := newRandom(seed).content(Kind(k.Name()), r.Release.String()), newRandom(seed).content(Kind(k.Name()), r.Release.String())
 				forget(newRandom(seed+1), reflect.ValueOf(state).Elem())
 				for _, pair := range [][2]any{{full, state}, {state, full}} {

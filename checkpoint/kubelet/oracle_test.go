@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
@@ -88,14 +89,19 @@ func (g golden) options() Options {
 	return (&judged{oracle.Row{Policy: g.Policy, Containers: g.Containers}, g.Kind}).options()
 }
 
+var readGoldenIndex = sync.OnceValues(func() (all []golden, err error) {
+	b, err := os.ReadFile(filepath.Join(testdata, "kubelets", "index.json"))
+	if err == nil {
+		err = json.Unmarshal(b, &all)
+	}
+	return all, err
+})
+
+// goldens returns the index of the files of real kubelets, which all tests share and none changes.
 func goldens(t testing.TB) []golden {
 	t.Helper()
-	b, err := os.ReadFile(filepath.Join(testdata, "kubelets", "index.json"))
+	all, err := readGoldenIndex()
 	if err != nil {
-		t.Fatal(err)
-	}
-	var all []golden
-	if err := json.Unmarshal(b, &all); err != nil {
 		t.Fatal(err)
 	}
 	return all

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // withOtherSum changes the checksum that decides, as a field that it covers would.
@@ -57,8 +58,8 @@ func TestReadWithANewField(t *testing.T) {
 func TestDamagedByteIsNotANewField(t *testing.T) {
 	for file, kind := range map[string]Kind{"device/1.29/2resources-numa.json": Device, "memory/1.29/static-1numa-1pod.json": Memory} {
 		golden := goldenFile(t, file)
-		for i, b := range golden {
-			for _, damaged := range []byte{b ^ 1, 0xff} {
+		for i := 0; i < len(golden); i += effort.Every(4) {
+			for _, damaged := range []byte{golden[i] ^ 1, 0xff} {
 				blob := bytes.Clone(golden)
 				blob[i] = damaged
 				if _, reading, _ := readAny(kind, blob); reading.State == StateUnverifiable {
