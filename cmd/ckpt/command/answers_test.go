@@ -53,14 +53,18 @@ func TestAnswers(t *testing.T) {
 
 // answerTo makes the node, and asks.
 func answerTo(t *testing.T, s fakenode.Situation) string {
-	dir := sharedTree(t, s)
-	return ask(s.Title, dir, s.Args, s.CommandLine(dir)...)
+	return verifyShared(t, s).session(s.Title, s.Args)
 }
 
 func ask(title, dir, question string, args ...string) string {
 	code, out, errs := run(0, nil, append([]string{"verify"}, args...)...)
-	out = strings.ReplaceAll(strings.ReplaceAll(out+errs, " --root "+dir, ""), dir, "DIR")
-	return fmt.Sprintf("# %s: exit code %d\n$ ckpt %s\n%s\n", title, code, strings.TrimSpace("verify "+question), out)
+	return verified{dir: dir, code: code, stdout: out, stderr: errs}.session(title, question)
+}
+
+// session shows the question and the answer as a terminal would.
+func (v verified) session(title, question string) string {
+	out := strings.ReplaceAll(strings.ReplaceAll(v.stdout+v.stderr, " --root "+v.dir, ""), v.dir, "DIR")
+	return fmt.Sprintf("# %s: exit code %d\n$ ckpt %s\n%s\n", title, v.code, strings.TrimSpace("verify "+question), out)
 }
 
 var update = flag.Bool("update", false, "write the expected output anew")

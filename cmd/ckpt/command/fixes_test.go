@@ -31,12 +31,13 @@ func TestFixesHelp(t *testing.T) {
 	for _, s := range nodes {
 		t.Run(s.Title, func(t *testing.T) {
 			t.Parallel()
-			n, dir := newFakeNode(t), sharedTree(t, s)
-			s.Make(n)
-			code, out, _ := run(0, nil, "verify", "--root", dir)
-			if code == exitGood || strings.Contains(out, "ckpt debug") {
+			v := verifyShared(t, s)
+			dir, out := v.dir, v.stdout
+			if v.code == exitGood || strings.Contains(out, "ckpt debug") {
 				return // nothing to follow, or it leads to a person
 			}
+			n := newFakeNode(t)
+			s.Make(n)
 			for _, m := range regexp.MustCompile(`(?m)^  (?:fix|then) +(.*)$`).FindAllStringSubmatch(out, -1) {
 				followInstruction(n, strings.ReplaceAll(strings.ReplaceAll(m[1], " --root "+dir, ""), dir, ""))
 			}

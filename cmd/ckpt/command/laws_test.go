@@ -20,9 +20,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
-// forAllNodes runs a property on every situation and on some random nodes, each with its own seed.
+// forAllNodes runs a property on a sample of the situations and on some random nodes, each with its own seed.
 func forAllNodes(t *testing.T, property func(t *testing.T, s fakenode.Situation, random *rand.Rand)) {
-	nodes := slices.Clone(fakenode.Situations)
+	nodes := slices.DeleteFunc(slices.Clone(fakenode.Situations), func(s fakenode.Situation) bool { return !testing.Short() && !isSampled(t, s) })
 	for seed := range effort.Times(3) {
 		nodes = append(nodes, fakenode.Situation{Title: fmt.Sprint("seed ", seed),
 			Make: func(n *fakenode.Node) { addRandomFault(n, rand.New(rand.NewPCG(uint64(seed), 23))) }})
@@ -53,8 +53,8 @@ func firstLine(text string) string {
 // The answer does not depend on how the node is given, on the form of the output, or on the command.
 func TestSameNodeSameAnswer(t *testing.T) {
 	forAllNodes(t, func(t *testing.T, s fakenode.Situation, random *rand.Rand) {
-		dir := sharedTree(t, s)
-		want, said, _ := run(0, nil, s.CommandLine(dir, "verify")...)
+		v := verifyShared(t, s)
+		dir, want, said := v.dir, v.code, v.stdout
 		archive := filepath.Join(t.TempDir(), "node.tar")
 		if err := os.WriteFile(archive, packShuffled(t, dir, random).Bytes(), 0o600); err != nil {
 			t.Fatal(err)

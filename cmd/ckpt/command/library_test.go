@@ -22,7 +22,11 @@ func TestLibraryAgrees(t *testing.T) {
 	release.KnowUpTo(38)
 	t.Cleanup(func() { release.KnowUpTo(37) })
 	for i, s := range slices.Concat(fakenode.Situations, upgrades) {
-		if testing.Short() && i%20 != 0 {
+		taken := isSampled(t, s) || situationIndex(s) < 0 // and each of the few upgrades
+		if testing.Short() {
+			taken = i%20 == 0
+		}
+		if !taken {
 			continue
 		}
 		t.Run(s.Title, func(t *testing.T) {

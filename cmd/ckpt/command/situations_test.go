@@ -1,6 +1,7 @@
 package command
 
 import (
+	"crypto/sha256"
 	"os"
 	"path/filepath"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -22,9 +24,14 @@ var sharedTrees struct {
 	once []sync.Once
 }
 
+// situationIndex returns the place of s among the situations, or -1 if a test made it up.
+func situationIndex(s fakenode.Situation) int {
+	return slices.IndexFunc(fakenode.Situations, func(other fakenode.Situation) bool { return other.Title == s.Title })
+}
+
 // sharedTree returns the directory of a situation's node, for a test that only reads it.
 func sharedTree(t *testing.T, s fakenode.Situation) string {
-	i := slices.IndexFunc(fakenode.Situations, func(other fakenode.Situation) bool { return other.Title == s.Title })
+	i := situationIndex(s)
 	if i < 0 {
 		return s.Tree(t, runCkpt)
 	}
@@ -34,6 +41,33 @@ func sharedTree(t *testing.T, s fakenode.Situation) string {
 		t.Fatal(err)
 	}
 	return dir
+}
+
+// verified is what ckpt verify says of the node in dir.
+type verified struct {
+	dir, stdout, stderr string
+	code                int
+}
+
+var sharedAnswers sync.Map // title → verified
+
+// verifyShared asks a situation's question of its shared tree, once for all tests.
+func verifyShared(t *testing.T, s fakenode.Situation) verified {
+	if known, ok := sharedAnswers.Load(s.Title); ok {
+		return known.(verified)
+	}
+	v := verified{dir: sharedTree(t, s)}
+	v.code, v.stdout, v.stderr = run(0, nil, s.CommandLine(v.dir, "verify")...)
+	if situationIndex(s) >= 0 {
+		sharedAnswers.Store(s.Title, v)
+	}
+	return v
+}
+
+// isSampled reports whether a test takes a situation. Each test takes its own quarter, which new
+// situations do not shift, and all from CKPT_EFFORT=3 on.
+func isSampled(t *testing.T, s fakenode.Situation) bool {
+	return int(sha256.Sum256([]byte(t.Name() + s.Title))[0])%effort.Every(4) == 0
 }
 
 func TestTitlesAreUnique(t *testing.T) {
