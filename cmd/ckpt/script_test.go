@@ -50,6 +50,7 @@ func TestMain(m *testing.M) {
 // and the environment variables TESTDATA and, in it, KUBELETS and EDITED, the directories of files
 // written by real kubelets and of edited ones.
 func TestScripts(t *testing.T) {
+	t.Parallel()
 	testdata, err := filepath.Abs("../../testdata")
 	if err != nil {
 		t.Fatal(err)

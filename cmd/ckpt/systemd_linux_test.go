@@ -21,8 +21,9 @@ func TestSystemd(t *testing.T) {
 	if out, err := exec.Command("unshare", "--mount", "--cgroup", "--pid", "--fork", "true").CombinedOutput(); err != nil {
 		t.Skipf("needs namespaces of its own: %v: %s", err, out)
 	}
+	t.Parallel() // it mostly waits
 	bin := t.TempDir() + "/ckpt"
-	if out, err := exec.Command("go", "build", "-o", bin, ".").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", bin, ".").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
