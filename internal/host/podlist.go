@@ -31,10 +31,7 @@ const (
 	resourceCost  = 400
 )
 
-var (
-	errTooManyPods  = fmt.Errorf("too many pods: the limit for their names is %d MiB", maxPodNames>>20)
-	errTooManySpecs = fmt.Errorf("only its names were read, as the limit for specs is %d MiB", maxPodSpecs>>20)
-)
+var errTooManyPods = fmt.Errorf("too many pods: the limit for their names is %d MiB", maxPodNames>>20)
 
 // podList is what is kept of a list of pods. It does not change once it is read.
 type podList struct {
@@ -52,7 +49,7 @@ func (l *podList) specsOfNode(hostName string, known map[string]bool) (specs []*
 		return l.byNode[hostName]
 	}
 	names := map[string]bool{}
-	for uid := range known {
+	for _, uid := range slices.Sorted(maps.Keys(known)) {
 		if spec := l.specs[uid]; spec != nil && spec.Node == "" {
 			specs = append(specs, spec)
 		} else if spec != nil {

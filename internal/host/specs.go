@@ -4,24 +4,47 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// readSpecs adds to r.Specs those pods of the list Options.Pods that belong to this node. Without a list it does
-// nothing.
+// readSpecs sets r.Specs from the manifests of static pods and this node's part of a list of pods. A list in
+// Options.Pods replaces one that was collected.
 func (r *reader) readSpecs() {
-	if r.podList == nil {
-		return
-	}
-	if r.podList.specsDropped {
-		r.Specs.ListFault = errTooManySpecs.Error()
-		return
-	}
 	evidence := r.podEvidence()
-	r.Specs.AddListed(r.podList.specsOfNode(r.Name, evidence.Known), evidence)
+	r.Specs.ByUID = map[string]*inventory.Spec{}
+	static := recordOrReplay(r, &r.facts.StaticPods, func() []inventory.Spec { return r.readStaticPods(evidence) })
+	for _, spec := range usableSpecs(static) {
+		r.Specs.ByUID[spec.UID] = spec
+	}
+	if r.podList != nil {
+		r.facts.ListedPods = []inventory.Spec{}
+		for _, spec := range r.podList.specsOfNode(r.Name, evidence.Known) {
+			r.facts.ListedPods = append(r.facts.ListedPods, *spec)
+		}
+		r.Specs.NamesOnly = r.podList.specsDropped
+	}
+	if r.facts.ListedPods == nil {
+		return
+	}
+	listed := usableSpecs(r.facts.ListedPods)
+	r.Specs.AddListed(listed, evidence)
+	for _, spec := range listed {
+		r.Pods[spec.UID] = node.Pod{Namespace: spec.Namespace, Name: spec.Name}
+	}
+}
+
+// usableSpecs leaves out those that no parser makes, which only an edited archive has.
+func usableSpecs(all []inventory.Spec) (usable []*inventory.Spec) {
+	for i := range all {
+		if all[i].Check() == nil {
+			usable = append(usable, &all[i])
+		}
+	}
+	return usable
 }
 
 // podEvidence returns the UIDs of the pods that the node's logs, state files and cgroups show, and their cgroups if

@@ -43,6 +43,7 @@ Exit codes: 0 written; 2 wrong usage; 3 not written.`,
 		},
 	}
 	o.rootFlag.addFlags(cmd)
+	o.addPodsFlag(cmd)
 	cmd.Flags().StringVar(&o.kubeletFlags, "kubelet-flags", "",
 		"the kubelet's `FLAGS`, as one argument, if ckpt does not find them; verify then needs them too")
 	return cmd
@@ -64,6 +65,9 @@ func (o *collectOptions) run(cmd *cobra.Command, env Env) error {
 	}
 	for _, name := range c.Masked {
 		printNote(cmd, "possible secrets are masked in the copy of "+name)
+	}
+	if c.Specs.NamesOnly {
+		return asUndecided(errors.New("the list of pods is too large: list only this node's, with --field-selector spec.nodeName=NODE"))
 	}
 	file := cmp.Or(o.file, "ckpt-"+c.Top+".tar.gz")
 	toStdout := o.file == "-" || (o.file == "" && !terminal)

@@ -53,6 +53,7 @@ With --undo, 0 means that the files are back.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return o.run(cmd, env, args) },
 	}
 	o.nodeFlags.addFlags(cmd)
+	o.addPodsFlag(cmd)
 	f := cmd.Flags()
 	f.Lookup("kubelet").Usage = "the `RELEASE` that should start, such as 1.37 (default: the node's)"
 	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask")
@@ -148,7 +149,10 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command, env Env, args []string) er
 // again: what it has read from standard input is replayed.
 func (o *fixOptions) newPlanner(w host.Options) func(context.Context) (repair.Plan, error) {
 	var seen bytes.Buffer
-	rest := io.TeeReader(w.Stdin, &seen)
+	rest := w.Stdin
+	if w.Pods != input.Stdin { // a list of pods may be large, and w.PodCache has what is needed of it
+		rest = io.TeeReader(w.Stdin, &seen)
+	}
 	return func(ctx context.Context) (repair.Plan, error) {
 		if o.boot { // leaves time for another remedy if the search for a file's damage finds nothing
 			var cancel context.CancelFunc

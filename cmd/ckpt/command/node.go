@@ -48,10 +48,15 @@ func (o *nodeFlags) addFlags(cmd *cobra.Command) {
 	o.machineFlags.addFlags(cmd)
 }
 
+func (o *nodeFlags) addPodsFlag(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&o.pods, "pods", "", "`FILE` with the output of \"kubectl get pods -A -o json\", for the names, specs and statuses of pods")
+}
+
 // hostOptions checks the flags, and returns the options for reading the node. Settings are those of --set.
 func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (w host.Options, err error) {
 	w = host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Config: o.config, ConfigDir: o.configDir, Settings: settings,
 		Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir, Containers: o.containers, Only: kubelet.Kind(o.only), Whole: o.readAllFiles}
+	w.Pods, w.PodCache = o.pods, new(host.PodCache)
 	w.Releases, err = parseSimulatedReleases(o.releases, host.Current, host.Next)
 	if err != nil {
 		return w, err
@@ -113,7 +118,7 @@ func (o *nodeFlags) sameNodeArgs() string {
 	givenEmpty := map[string]bool{"config": o.noConfig, "kubelet-flags": o.noFlags}
 	for _, f := range []struct{ name, value string }{
 		{"root", o.root}, {"config", o.config}, {"config-dir", o.configDir}, {"kubelet-flags", o.kubeletFlags},
-		{"gates", strings.Join(o.gates, ",")}, {"containers", o.containers},
+		{"gates", strings.Join(o.gates, ",")}, {"containers", o.containers}, {"pods", o.pods},
 		{"machine", o.description}, {"sysfs", o.sysDir}, {"procfs", o.procDir}, {"only", o.only},
 	} {
 		if f.value != "" || givenEmpty[f.name] {

@@ -36,7 +36,8 @@ Without PATH it checks this node. PATH is a directory or an archive with the fil
 one node or many, a single state file, or - for standard input.
 
 Use --kubelet before an upgrade or a roll-back, and --set before you change the
-configuration.
+configuration. If an answer depends on the specs of pods, verify says how to give them
+with --pods.
 
 Exit codes: 0 yes; 1 no; 2 wrong usage; 3 unknown.`,
 		Example: `  sudo ckpt verify
@@ -70,7 +71,7 @@ func (o *verifyOptions) addFlags(cmd *cobra.Command) {
 	o.displayFlags.addFlags(cmd)
 	f := cmd.Flags()
 	f.Lookup("kubelet").Usage = "`RELEASES` to ask about, such as next, or 1.36,1.37 (default: the node's; for single files, all)"
-	f.StringVar(&o.pods, "pods", "", "`FILE` with the output of \"kubectl get pods -A -o json\", for the names of pods (default: from /var/log/pods)")
+	o.addPodsFlag(cmd)
 	f.StringVar(&o.policy, "policy", "", "for a single file: the kubelet's `POLICY` (default: the file's)")
 	f.StringVar(&o.kind, "kind", "", "for a single file: its `KIND`, "+strings.Join(kindNames(), ", ")+" (default: found by name and content)")
 	completeFlag(cmd, "policy", policyNames())

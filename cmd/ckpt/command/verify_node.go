@@ -120,9 +120,7 @@ func (o *verifyOptions) nodeOptions(cmd *cobra.Command) (w host.Options, err err
 	if o.kind+o.policy != "" {
 		return w, errors.New("--kind and --policy are for single files, not for a node")
 	}
-	w, err = o.hostOptions(cmd, o.set)
-	w.Pods, w.PodCache = o.pods, new(host.PodCache)
-	return w, err
+	return o.hostOptions(cmd, o.set)
 }
 
 // assessNode reads and assesses one node, which may be one of several.
@@ -136,7 +134,14 @@ func (o *verifyOptions) assessNode(cmd *cobra.Command, env Env, w host.Options, 
 			printNote(cmd, text)
 		}
 	}
-	return assessInTime(cmd, env, snap, o.assessOptions(w, snap, several))
+	how := o.assessOptions(w, snap, several)
+	if cmd.Flag("pods") != nil { // which deprecated commands lack
+		how.Question = commandWithSudo(cmd, cmd.Flags().Args()...)
+		if how.Copied || several {
+			how.Question = "ckpt " + cmd.Name() + rerunArgs(cmd, cmd.Flags().Args())
+		}
+	}
+	return assessInTime(cmd, env, snap, how)
 }
 
 // assessInTime assesses a snapshot, and limits the search for the damage of its files to env.Patience. An error has

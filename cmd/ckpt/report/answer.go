@@ -31,17 +31,26 @@ type Told struct {
 	Sentence string
 	Rows     []page.Row
 
+	withSpecs []string
 	undecided bool // it is not known whether the kubelet starts
 }
 
 // rowsOf converts the answer for one release to a Told, with its cause, cost, fix, then, next and note rows.
 func rowsOf(a *assess.Answer) Told {
 	t := Told{Outcome: Outcome(a.Outcome), Stops: a.Stops, Unseen: a.Gap != nil && a.Gap.Part == gap.Machine,
-		Release: a.Release, Problems: a.Clauses, Fix: a.Fix, Sentence: a.Sentence, undecided: a.Start.Undecided != ""}
+		Release: a.Release, Problems: a.Clauses, Fix: a.Fix, Sentence: a.Sentence, withSpecs: a.WithSpecs, undecided: a.Start.Undecided != ""}
 	first := min(len(a.Fix), 1)
 	t.Rows = slices.Concat(labelledRows("cause", a.Causes...), labelledRows("cost", a.Costs...), labelledRows("fix", a.Fix[:first]...),
-		labelledRows("then", a.Fix[first:]...), labelledRows("next", a.Next), labelledRows("note", a.Notes...))
+		labelledRows("then", a.Fix[first:]...), labelledRows("next", a.Next), specRows(a.WithSpecs), labelledRows("note", a.Notes...))
 	return t
+}
+
+// specRows lays out the two commands that ask again with the specs of pods, if there are any.
+func specRows(commands []string) []page.Row {
+	if len(commands) == 0 {
+		return nil
+	}
+	return slices.Concat(labelledRows("next", commands[0]), labelledRows("then", commands[1:]...))
 }
 
 // labelledRows returns a row with this label for each text that is not empty.

@@ -42,6 +42,8 @@ type Holder struct {
 	Limits    map[string]string `json:"limits,omitempty"`
 	// Status is "running", "ended", "not running" or "gone"; "": unknown.
 	Status string `json:"status,omitempty"`
+	// NotStarted is set for a container that is known never to have run.
+	NotStarted bool `json:"notStarted,omitempty"`
 }
 
 // Devices are those of one resource, or of one driver for a claim.

@@ -17,9 +17,9 @@ import (
 // Observed adds what runs on the node of a result: the status of each holder, and the
 // containers that differ from their assignments.
 func (h Holdings) Observed(r *assess.Result) Holdings {
-	status := holdings.Statuses(r.Snapshot.Running)
+	pods := r.Snapshot.Inventory()
 	for _, c := range h.Holders {
-		c.Status = string(status(c.UID, c.Container))
+		c.setStatus(pods, r.Snapshot.Running)
 	}
 	h.observed = r
 	return h
@@ -28,10 +28,12 @@ func (h Holdings) Observed(r *assess.Result) Holdings {
 // containerLabel returns the name of the container, with its status unless it runs.
 func (c *Holder) containerLabel() string {
 	mark := c.Status
-	switch holdings.Status(c.Status) {
-	case holdings.Running:
+	switch {
+	case c.NotStarted:
+		mark = "not started"
+	case c.Status == statusRunning:
 		mark = ""
-	case holdings.Gone:
+	case c.Status == statusGone:
 		mark = "pod is gone"
 	}
 	switch {
@@ -73,11 +75,11 @@ func (h Holdings) writeObserved(p *page.Page, q Who) {
 // other CPU.
 func (h Holdings) explainUnusedCPU(cpu int) (text string) {
 	for _, c := range h.Holders {
-		switch status := holdings.Status(c.Status); {
+		switch {
 		case !cpulist.Contains(c.CPUs, cpu):
-		case status == holdings.Gone:
+		case c.Status == statusGone:
 			text = "The kubelet frees it at the latest when it admits the next pod."
-		case status == holdings.Ended:
+		case c.Status == statusEnded:
 			text = "Its pod does not use it, but keeps it for as long as the pod exists."
 		default:
 			return ""

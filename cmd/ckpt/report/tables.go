@@ -10,7 +10,6 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
 // writeHoldings shows who holds what: on a map if the machine is known, and in tables.
@@ -122,7 +121,7 @@ func (c *Holder) addDeviceRows(pod string, devices, claims *page.Table) {
 			switch {
 			case d.Claim == "":
 				devices.Row(pod, c.containerLabel(), d.Resource, numa, id)
-			case holdings.Status(c.Status) == holdings.Gone:
+			case c.Status == statusGone:
 				claims.Row(pod+" (gone)", d.Claim, d.Resource, id)
 			default:
 				claims.Row(pod, d.Claim, d.Resource, id)

@@ -111,7 +111,7 @@ func (h Holdings) writeNUMANode(p *page.Page, id int) {
 	h.writePools(p, id)
 	only := Holdings{}
 	for _, c := range h.Holders {
-		part := Holder{Pod: c.Pod, Container: c.Container, Status: c.Status, CPUs: n.localCPUs(c.CPUs)}
+		part := Holder{Pod: c.Pod, Container: c.Container, Status: c.Status, NotStarted: c.NotStarted, CPUs: n.localCPUs(c.CPUs)}
 		for _, b := range c.Memory {
 			if slices.Contains(b.NUMAAffinity, id) {
 				part.Memory = append(part.Memory, b)

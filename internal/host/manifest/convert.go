@@ -34,6 +34,8 @@ func storeFacts(v Facts) storedFacts {
 		Accepted:  convertMap(v.Accepted, storeHolders),
 
 		PluginSockets: string(v.PluginSockets),
+		StaticPods:    convertSlice(v.StaticPods, storeSpec),
+		ListedPods:    convertSlice(v.ListedPods, storeSpec),
 	}
 }
 
@@ -48,6 +50,8 @@ func loadFacts(s storedFacts) Facts {
 		Accepted:  convertMap(s.Accepted, loadHolders),
 
 		PluginSockets: startup.PluginSockets(s.PluginSockets),
+		StaticPods:    convertSlice(s.StaticPods, loadSpec),
+		ListedPods:    convertSlice(s.ListedPods, loadSpec),
 	}
 }
 

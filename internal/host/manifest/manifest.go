@@ -18,6 +18,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -50,6 +51,8 @@ type Facts struct {
 	Accepted  map[string][]startup.Holder
 
 	PluginSockets startup.PluginSockets
+	// StaticPods are from manifests. ListedPods are the node's part of a list of pods; nil: none was given.
+	StaticPods, ListedPods []inventory.Spec
 }
 
 // Encode returns m in the current format.

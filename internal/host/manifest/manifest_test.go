@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"k8s.io/utils/cpuset"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
@@ -24,6 +25,16 @@ var byMeaning = cmp.Options{
 // notStored are the fields that an archive does without, each with the reason.
 var notStored = map[string]string{
 	"Manifest.Facts.Pods.Transient": "it only asks for a second look at a live node",
+}
+
+func init() {
+	for _, specs := range []string{"Manifest.Facts.StaticPods", "Manifest.Facts.ListedPods"} {
+		notStored[specs+".AsAllocated"] = "such specs come from a state file"
+		for _, field := range []string{".Resources.Claims.Name", ".Resources.Claims.Request"} {
+			notStored[specs+field] = "a spec has no claims"
+			notStored[specs+".Containers"+field] = "a spec has no claims"
+		}
+	}
 }
 
 // A field that the format does not carry would give an archive another answer than its node.
@@ -102,6 +113,9 @@ func sampleOf(typ reflect.Type) reflect.Value {
 		return reflect.ValueOf(time.Unix(1, 2))
 	case typ == reflect.TypeFor[cpuset.CPUSet]():
 		return reflect.ValueOf(cpuset.New(1, 2))
+	case typ == reflect.TypeFor[kubelet.Quantity]():
+		amount, _ := kubelet.ParseQuantity("500m")
+		return reflect.ValueOf(amount)
 	case typ == reflect.TypeFor[error]():
 		return reflect.ValueOf(errors.New("reason"))
 	case typ.Kind() == reflect.String:

@@ -26,7 +26,9 @@ type storedFacts struct {
 	Drivers   map[string]storedDriver   `json:"drivers"`
 	Accepted  map[string][]storedHolder `json:"accepted"`
 
-	PluginSockets string `json:"pluginSockets,omitzero"`
+	PluginSockets string       `json:"pluginSockets,omitzero"`
+	StaticPods    []storedSpec `json:"staticPods,omitzero"`
+	ListedPods    []storedSpec `json:"listedPods,omitzero"`
 }
 
 type storedIndex struct {

@@ -165,7 +165,8 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 	var found []finding.Finding
 	one := func(r *Requirements, path ...string) {
 		for name, request := range r.Requests {
-			if limit, ok := r.Limits[name]; ok && request.Cmp(limit) > 0 {
+			// After a resize, a kubelet records "no limit" as 0.
+			if limit := r.Limits[name]; limit.Sign() != 0 && request.Cmp(limit) > 0 {
 				at := strings.Join(path, ".") + ".requests." + string(name)
 				found = append(found, finding.AboveLimit.At(at, request.String(), limit.String()))
 			}

@@ -9,8 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 )
 
-// Check looks for devices that are given out twice or unknown, and for entries
-// that a kubelet would drop.
+// Check looks for devices that are given to two pods or unknown, and for entries that a kubelet
+// would drop. Within a pod a device may recur: a container reuses those of an init container, and
+// one on several NUMA nodes is listed under each.
 func (Kind) Check(s *State, report func(finding.Finding)) {
 	type device struct{ resource, id string }
 	registered := map[device]bool{}
@@ -26,7 +27,7 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 		for _, node := range slices.Sorted(maps.Keys(e.DeviceIDs)) {
 			for _, id := range e.DeviceIDs[node] {
 				d := device{e.ResourceName, id}
-				if other := holder[d]; other > 0 {
+				if other := holder[d]; other > 0 && s.PodDeviceEntries[other-1].PodUID != e.PodUID {
 					report(finding.DeviceHeldTwice.At(at("DeviceIDs"), id, e.ResourceName, s.PodDeviceEntries[other-1].holder(), e.holder()))
 				}
 				holder[d] = i + 1

@@ -48,7 +48,7 @@ var (
 	DeviceHeldTwice = Row{"device-held-twice", Error, "device %q of %s is held by %s and by %s",
 		"two containers believe that the device is theirs; restart one of the pods"}
 	DeviceNotRegistered = Row{"device-not-registered", Warning, "device %q is held by %s, but %s has no such device registered",
-		"the device is gone or its plugin names it otherwise since a reboot; restart the pod"}
+		"the device is unhealthy or gone, or its plugin has renamed it since a reboot; restart the pod"}
 	AllocResp       = Row{"allocresp-invalid", Error, "the plugin's answer for %s is no ContainerAllocateResponse: %v", dropsEntry}
 	AllocRespLater  = Row{"allocresp-invalid", Warning, "kubelets from 1.34 on drop the entry of %s: %v", dropsEntry}
 	AllocRespBefore = Row{"allocresp-invalid", Warning, "kubelets up to 1.33 drop the entry of %s: %v", dropsEntry}

@@ -36,6 +36,11 @@ func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 	recorded.RequestsUnknown = snap.Gaps.File(startup.AllocatedPods) != nil || snap.IsBroken(startup.AllocatedPods)
 	s := Scenario{Node: snap}
 	for _, m := range holdings.Compare(recorded, snap.Running, online) {
+		spec := snap.Specs.ByUID[m.Pod]
+		lacksEntry := m.Kind == holdings.NoCPUEntry || m.Kind == holdings.NoMemoryEntry
+		if lacksEntry && spec != nil && spec.Resources != nil { // 1.34 and 1.35 record pod-level resources in no file
+			continue
+		}
 		if worded := s.wordMismatch(m); file == "" || worded.File == file {
 			all = append(all, worded)
 		}

@@ -62,6 +62,8 @@ type Options struct {
 	LastResort bool
 	// Flags make another command find this node, with a space before each.
 	Flags string
+	// Question is the command that was run; "": ckpt verify with Flags.
+	Question string
 }
 
 // Result is the assessment of a node.

@@ -25,8 +25,10 @@ type Wording struct {
 	// Fix has the instructions in order, and Costs what they take from running pods.
 	Causes, Costs, Fix []string
 	// Next is how to get the evidence that is missing.
-	Next  string
-	Notes []string
+	Next string
+	// WithSpecs are two commands: one lists the pods, and the other asks again with that list.
+	WithSpecs []string
+	Notes     []string
 }
 
 // wordAnswer returns the English text of an answer, with notes on containers that could not be checked.
@@ -45,6 +47,7 @@ func (s *Scenario) wordAnswer(a *Answer) Wording {
 		w = s.wordGood(with)
 	}
 	w.Notes = addOnce(w.Notes, s.replacedPodsNote())
+	s.adviseOnSpecs(&w, a)
 	containersMatter := s.File == "" && s.hasStaticPolicy()
 	speaksOfPods := a.Gap == nil && !a.Stops
 	if g := s.Node.Gaps.Find(gap.Cgroups); g != nil && containersMatter && speaksOfPods && (s.Node.HadPods || s.hasAssignments()) {

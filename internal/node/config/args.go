@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 )
@@ -107,21 +108,35 @@ func (l Line) Flags() []Flag { return SplitFlags(l.words) }
 
 // RuntimeEndpoint is the container runtime's endpoint; "": it is not configured.
 func (s *Source) RuntimeEndpoint() string {
+	endpoint, _ := s.textSetting("container-runtime-endpoint", "containerRuntimeEndpoint")
+	return endpoint
+}
+
+// StaticPodPath is the file or directory with the manifests of static pods; "": it is not configured.
+func (s *Source) StaticPodPath() string {
+	at, fromFile := s.textSetting("pod-manifest-path", "staticPodPath")
+	if fromFile && !path.IsAbs(at) && s.Main != nil {
+		return path.Join(path.Dir(s.Main.Name), at)
+	}
+	return at
+}
+
+// textSetting returns the last value of a flag, or else of its field.
+func (s *Source) textSetting(flag, field string) (value string, fromFile bool) {
 	for _, f := range slices.Backward(s.Line.Flags()) {
-		if f.Name == "container-runtime-endpoint" {
-			return f.Value
+		if f.Name == flag {
+			return f.Value, false
 		}
 	}
 	for _, f := range slices.Backward(s.Files()) {
-		if !strings.Contains(string(f.Bytes), "containerRuntimeEndpoint") {
+		if !strings.Contains(string(f.Bytes), field) {
 			continue
 		}
-		var endpoint string
-		if fields, _ := Fields(f.Bytes); json.Unmarshal(fields["containerRuntimeEndpoint"], &endpoint) == nil && endpoint != "" {
-			return endpoint
+		if fields, _ := Fields(f.Bytes); json.Unmarshal(fields[field], &value) == nil && value != "" {
+			return value, true
 		}
 	}
-	return ""
+	return "", false
 }
 
 // Files returns the configuration file and the drop-ins, in the order in which they apply.

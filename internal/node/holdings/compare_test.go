@@ -124,23 +124,6 @@ func TestBusyNode(t *testing.T) {
 	}
 }
 
-func TestStatuses(t *testing.T) {
-	n := newNode()
-	n.Pods[0].Containers = append(n.Pods[0].Containers, running.Container{Name: "init"}, running.Container{Name: "loop", Crashes: true})
-	n.Pods[1].Unknown, n.Finished = "unreadable", []string{"job"}
-	for of, want := range map[[2]string]holdings.Status{
-		{"a", "app"}: holdings.Running, {"web", ""}: holdings.Running, {"a", "init"}: holdings.Ended, {"a", "loop"}: holdings.NotRunning,
-		{"a", "later"}: holdings.NotRunning, {"job", "app"}: holdings.NotRunning, {"deleted", "app"}: holdings.Gone, {"b", "init"}: "",
-	} {
-		if got := holdings.Statuses(&n.Observed)(of[0], of[1]); got != want {
-			t.Errorf("%v: %q, want %q", of, got, want)
-		}
-	}
-	if n.Changed = n.At; holdings.Statuses(&n.Observed)("just admitted", "") == holdings.Gone || holdings.Statuses(nil)("a", "") != "" {
-		t.Error("a status without evidence")
-	}
-}
-
 func TestCovers(t *testing.T) {
 	n := newNode()
 	n.Memory, n.Allocated = nil, map[string]kubelet.PodResources{}

@@ -1,7 +1,7 @@
 // Package holdings compares what the kubelet has recorded with what containers really have.
 //
-// [Compare] lists the differences, [Statuses] tells which holders still run, and [Infer]
-// derives assignments from containers alone, for a state file that is lost.
+// [Compare] lists the differences, and [Infer] derives assignments from containers alone, for a
+// state file that is lost.
 //
 // # What is promised
 //
@@ -110,6 +110,9 @@ func (o *Observed) isSettled() bool { return o.hadTimeToReconcile(o.Changed) }
 
 // MayBeChanging reports whether a running kubelet may be in the middle of admitting or removing a pod.
 func (o *Observed) MayBeChanging() bool { return o.KubeletRuns && !o.isSettled() }
+
+// MayBeAdmitting reports whether a pod may have its assignments already, and not yet its cgroup.
+func (o *Observed) MayBeAdmitting() bool { return o.isJustStarting(o.Changed) }
 
 // isJustStarting reports whether a running kubelet created something so recently that its cgroup may not be set up
 // yet.

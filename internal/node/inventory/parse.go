@@ -177,21 +177,11 @@ func (o *podObject) hasContainers() bool {
 	return len(o.Spec.Containers) > 0
 }
 
-// toSpec converts the object to a Spec with the API server's default requests. It checks only the number and names
-// of containers, and the number of resources.
+// toSpec converts the object to a Spec with the API server's default requests. Its errors are those of [Spec.Check].
 func (o *podObject) toSpec() (*Spec, error) {
 	all := slices.Concat(o.Spec.InitContainers, o.Spec.Containers)
-	switch {
-	case len(o.Spec.Containers) == 0:
-		return nil, errors.New("the pod has no containers")
-	case len(all) > MaxContainers:
-		return nil, fmt.Errorf("the pod has more than %d containers", MaxContainers)
-	}
 	spec := &Spec{Namespace: o.Metadata.Namespace, Name: o.Metadata.Name, Overhead: o.Spec.Overhead, Containers: make([]ContainerSpec, 0, len(all))}
 	for i, c := range all {
-		if c.Name == "" || spec.Container(c.Name) != nil {
-			return nil, fmt.Errorf("container %d needs a name of its own", i+1)
-		}
 		role := App
 		if i < len(o.Spec.InitContainers) {
 			role = initRole(c.RestartPolicy)
@@ -201,12 +191,28 @@ func (o *podObject) toSpec() (*Spec, error) {
 	if level := o.Spec.Resources; len(level.Requests)+len(level.Limits) > 0 {
 		spec.Resources = new(withDefaultRequests(level, spec.podLevelDefaults(level.Limits)))
 	}
-	for _, r := range spec.requirements() {
-		if len(r.Requests) > maxResources {
-			return nil, fmt.Errorf("more than %d resources are requested", maxResources)
+	return spec, spec.Check()
+}
+
+// Check returns an error for a spec that lacks what its users rely on, or exceeds their limits.
+func (s *Spec) Check() error {
+	switch {
+	case !slices.ContainsFunc(s.Containers, func(c ContainerSpec) bool { return c.Role == App }):
+		return errors.New("the pod has no containers")
+	case len(s.Containers) > MaxContainers:
+		return fmt.Errorf("the pod has more than %d containers", MaxContainers)
+	}
+	for i, c := range s.Containers {
+		if c.Name == "" || s.Container(c.Name) != &s.Containers[i] {
+			return fmt.Errorf("container %d needs a name of its own", i+1)
 		}
 	}
-	return spec, nil
+	for _, r := range s.requirements() {
+		if len(r.Requests) > maxResources {
+			return fmt.Errorf("more than %d resources are requested", maxResources)
+		}
+	}
+	return nil
 }
 
 // initRole returns the role of an init container: Sidecar if its restartPolicy is Always, and otherwise Init.

@@ -62,4 +62,6 @@ type Specs struct {
 	Listed bool
 	// ListFault says why a list of pods was given, and Listed is not set.
 	ListFault string
+	// NamesOnly is set if that list was too large for its specs to be kept.
+	NamesOnly bool
 }

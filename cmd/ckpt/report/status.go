@@ -1,0 +1,53 @@
+package report
+
+import (
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
+)
+
+// The values of Holder.Status. JSON output uses them.
+const (
+	statusRunning = "running"
+	// statusEnded is a container that has exited in a pod that still exists, which keeps the assignment.
+	statusEnded = "ended"
+	// statusNotRunning is a holder that has not started, is between two starts, or has finished.
+	statusNotRunning = "not running"
+	// statusGone is a pod that has left the node.
+	statusGone = "gone"
+)
+
+// setStatus says whether the holder runs, as far as that is known.
+func (c *Holder) setStatus(pods *inventory.Inventory, observed *holdings.Observed) {
+	if c.UID == "" || observed == nil { // files of old kubelets name only container IDs
+		return
+	}
+	pod := pods.Pod(c.UID)
+	if pod == nil || pod.Observed == nil {
+		hasLeft := pod == nil || pod.Presence == inventory.Gone
+		c.Status = statusNotRunning
+		if hasLeft && observed.ListsAllPods() && !observed.MayBeAdmitting() {
+			c.Status = statusGone
+		}
+		return
+	}
+	state := inventory.StateUnknown
+	if container := pod.Container(c.Container); container != nil {
+		state = container.State
+	} else if pod.Spec == nil { // only a damaged file names it; a spec would also lack a debug container
+		state = inventory.NotRunning
+	}
+	c.NotStarted = state == inventory.NotStarted
+	switch {
+	case pod.Observed.Stopped:
+		c.Status = statusNotRunning
+	case state == inventory.Running:
+		c.Status = statusRunning
+	case pod.Observed.Unknown != "":
+	case c.Container == "":
+		c.Status = statusRunning
+	case state == inventory.Completed:
+		c.Status = statusEnded
+	case state.IsStopped():
+		c.Status = statusNotRunning
+	}
+}

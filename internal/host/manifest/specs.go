@@ -1,0 +1,115 @@
+package manifest
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
+)
+
+// storedSpec is a pod's spec. Format 1 has none.
+type storedSpec struct {
+	UID         string                `json:"uid"`
+	Namespace   string                `json:"namespace,omitzero"`
+	Name        string                `json:"name,omitzero"`
+	Node        string                `json:"node,omitzero"`
+	Static      bool                  `json:"static,omitzero"`
+	Created     time.Time             `json:"created,omitzero"`
+	Finished    bool                  `json:"finished,omitzero"`
+	Terminating bool                  `json:"terminating,omitzero"`
+	Containers  []storedContainerSpec `json:"containers"`
+	Resources   *storedResources      `json:"resources,omitzero"`
+	Overhead    kubelet.ResourceList  `json:"overhead,omitzero"`
+}
+
+type storedContainerSpec struct {
+	Name      string          `json:"name"`
+	Role      storedRole      `json:"role,omitzero"`
+	Resources storedResources `json:"resources,omitzero"`
+	State     storedState     `json:"state,omitzero"`
+	Restarts  int             `json:"restarts,omitzero"`
+}
+
+type storedResources struct {
+	Requests kubelet.ResourceList `json:"requests,omitzero"`
+	Limits   kubelet.ResourceList `json:"limits,omitzero"`
+}
+
+// Roles and states are stored by name, so that their numbers are free to change.
+type (
+	storedRole  inventory.Role
+	storedState inventory.State
+)
+
+var (
+	roleNames  = []string{inventory.App: "app", inventory.Init: "init", inventory.Sidecar: "sidecar"}
+	stateNames = []string{inventory.NotRunning: "not running", inventory.NotStarted: "not started",
+		inventory.BetweenRestarts: "between restarts", inventory.Completed: "completed", inventory.Running: "running"}
+)
+
+func (r storedRole) MarshalText() ([]byte, error)  { return []byte(roleNames[r]), nil }
+func (s storedState) MarshalText() ([]byte, error) { return []byte(stateNames[s]), nil }
+
+func (r *storedRole) UnmarshalText(text []byte) error  { return setByName(r, roleNames, text) }
+func (s *storedState) UnmarshalText(text []byte) error { return setByName(s, stateNames, text) }
+
+func setByName[T ~int](value *T, names []string, name []byte) error {
+	i := slices.Index(names, string(name))
+	if i < 0 {
+		return fmt.Errorf("unknown value %q", name)
+	}
+	*value = T(i)
+	return nil
+}
+
+func storeSpec(v inventory.Spec) storedSpec {
+	return storedSpec{
+		UID:         v.UID,
+		Namespace:   v.Namespace,
+		Name:        v.Name,
+		Node:        v.Node,
+		Static:      v.Static,
+		Created:     v.Created,
+		Finished:    v.Finished,
+		Terminating: v.Terminating,
+		Containers:  convertSlice(v.Containers, storeContainerSpec),
+		Resources:   convertPointer(v.Resources, storeResources),
+		Overhead:    v.Overhead,
+	}
+}
+
+func loadSpec(s storedSpec) inventory.Spec {
+	return inventory.Spec{
+		UID:         s.UID,
+		Namespace:   s.Namespace,
+		Name:        s.Name,
+		Node:        s.Node,
+		Static:      s.Static,
+		Created:     s.Created,
+		Finished:    s.Finished,
+		Terminating: s.Terminating,
+		Containers:  convertSlice(s.Containers, loadContainerSpec),
+		Resources:   convertPointer(s.Resources, loadResources),
+		Overhead:    s.Overhead,
+	}
+}
+
+func storeContainerSpec(v inventory.ContainerSpec) storedContainerSpec {
+	return storedContainerSpec{Name: v.Name, Role: storedRole(v.Role), Resources: storeResources(v.Resources),
+		State: storedState(v.State), Restarts: v.Restarts}
+}
+
+func loadContainerSpec(s storedContainerSpec) inventory.ContainerSpec {
+	return inventory.ContainerSpec{Name: s.Name, Role: inventory.Role(s.Role), Resources: loadResources(s.Resources),
+		State: inventory.State(s.State), Restarts: s.Restarts}
+}
+
+func storeResources(v kubelet.Requirements) storedResources {
+	return storedResources{Requests: v.Requests, Limits: v.Limits}
+}
+
+func loadResources(s storedResources) kubelet.Requirements {
+	return kubelet.Requirements{Requests: s.Requests, Limits: s.Limits}
+}

@@ -1,0 +1,38 @@
+package assess
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
+)
+
+func TestAdviceOnSpecs(t *testing.T) {
+	const again = " > pods.json; sudo ckpt verify --root /host --pods pods.json"
+	for name, c := range map[string]struct {
+		specs   inventory.Specs
+		part    gap.Part
+		several bool
+		want    string
+	}{
+		"no list":     {part: gap.Admission, want: "kubectl get pods -A -o json --field-selector spec.nodeName=n1" + again},
+		"many nodes":  {part: gap.Admission, several: true, want: "kubectl get pods -A -o json" + again},
+		"another gap": {part: gap.Machine},
+		"whole list":  {part: gap.Admission, specs: inventory.Specs{Listed: true}},
+		"stale list":  {part: gap.Admission, specs: inventory.Specs{ListFault: "why"}, want: "the list of pods counts only in part: why"},
+		"huge list":   {part: gap.Machine, specs: inventory.Specs{NamesOnly: true}, want: NamesOnlyNote},
+	} {
+		s := Scenario{Node: &node.Snapshot{Name: "n1"}}
+		s.Node.Specs, s.Node.Running = c.specs, &holdings.Observed{Alive: true}
+		s.Flags, s.Several = " --root /host", c.several
+		var w Wording
+		s.adviseOnSpecs(&w, &Answer{Outcome: Unknown, Gap: &gap.Gap{Part: c.part}})
+		if got := strings.Join(slices.Concat(w.WithSpecs, w.Notes), "; "); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
