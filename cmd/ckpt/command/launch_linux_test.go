@@ -136,3 +136,18 @@ func TestRunningKubeletIsRight(t *testing.T) {
 		})
 	}
 }
+
+// A running kubelet never reads its file again, so it has not accepted one with a wrong checksum.
+func TestEditedFileShowsNoPatch(t *testing.T) {
+	n := launched(t, map[string]string{"proc/7/comm": "kubelet\n", "proc/7/cmdline": "kubelet\x00--config=/var/lib/kubelet/config.yaml\x00"})
+	n.Files[fakenode.CPUFile] = []byte(strings.ReplaceAll(string(n.Files[fakenode.CPUFile]), "8,10,12", "8,10,13"))
+	t.Chdir(t.TempDir())
+	n.Write(".")
+	if err := os.Symlink("/usr/bin/kubelet", "proc/7/exe"); err != nil {
+		t.Fatal(err)
+	}
+	listenAsKubelet(t, "var/lib/kubelet")
+	if code, out, _ := run(0, nil, "verify", "--root", ".", "-o", "json"); code != exitBad || strings.Contains(out, "may be patched") {
+		t.Errorf("exit code %d, want %d and no word of a patch:\n%s", code, exitBad, out)
+	}
+}

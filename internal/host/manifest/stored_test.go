@@ -139,7 +139,7 @@ func TestFormatsOpenWhole(t *testing.T) {
 		}
 		m, err := Decode(frozen)
 		if err != nil {
-			t.Fatalf("%s %v", file, err)
+			t.Fatalf("%s %v, want it to open", file, err)
 		}
 		if diff := cmp.Diff(want, m, byMeaning); diff != "" {
 			t.Errorf("%s is read differently (-want +got):\n%s", file, diff)

@@ -23,10 +23,9 @@ func (r *reader) addEnded() {
 	for i := range r.Shared {
 		p := &r.Shared[i]
 		p.EndedListed = r.listEnded(p, logDirs[p.UID]) == nil
-		for _, c := range r.listLogged(p, logDirs[p.UID]) {
-			if c.Starts > 0 {
-				p.Containers = append(p.Containers, c)
-			}
+		if !p.EndedListed {
+			neverStarted := func(c Container) bool { return c.Starts == 0 }
+			p.Containers = append(p.Containers, slices.DeleteFunc(r.listLogged(p, logDirs[p.UID]), neverStarted)...)
 		}
 		markLastAsCrashed(p.Containers)
 	}

@@ -1,6 +1,7 @@
 package running
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -66,7 +67,7 @@ func (r *reader) crioStatus(id string) string {
 // isAbandoned reports whether CRI-O created a container, and the kubelet made another attempt in
 // place of starting it. It has a process all the same, which waits for the start.
 func (r *reader) isAbandoned(id string, rec record) bool {
-	if !slices.Contains(r.stores, crioStore) || r.crioStatus(id) != "created" {
+	if !rec.byCRIO || r.crioStatus(id) != "created" {
 		return false
 	}
 	return r.crioRecords()[containerKey{rec.pod, rec.Name}].Created.After(rec.Created)
@@ -77,6 +78,7 @@ type record struct {
 	Container
 	pod                 string // "": unknown
 	sandbox, guaranteed bool
+	byCRIO              bool
 	// sharedCPUs are those that CRI-O adds to the kubelet's assignment, for cpu-shared.crio.io.
 	sharedCPUs cpuset.CPUSet
 }
@@ -85,7 +87,7 @@ type record struct {
 // assignment, unless none would be left.
 func (rec *record) dropSharedCPUs() {
 	added := rec.sharedCPUs.Difference(rec.InitialCPUs)
-	if added.IsEmpty() || rec.CPUs.IsSubsetOf(added) {
+	if !rec.byCRIO || added.IsEmpty() || rec.CPUs.IsSubsetOf(added) {
 		return
 	}
 	rec.CPUs, rec.EffectiveCPUs = rec.CPUs.Difference(added), rec.EffectiveCPUs.Difference(added)
@@ -127,7 +129,7 @@ type spec struct {
 		CRIOCreated string `json:"io.kubernetes.cri-o.Created,omitzero"`
 	} `json:"annotations,omitzero"`
 	Process struct {
-		Env []string `json:"env,omitempty"`
+		Env sharedCPUsEnv `json:"env,omitempty"`
 	} `json:"process,omitzero"`
 	Linux struct {
 		CgroupsPath string `json:"cgroupsPath,omitzero"`
@@ -159,13 +161,24 @@ type labels struct {
 // the last such variable to each cpuset that the kubelet sets.
 const sharedCPUsVariable = "OPENSHIFT_SHARED_CPUS="
 
+// sharedCPUsEnv is an environment of which only sharedCPUsVariable is decoded.
+type sharedCPUsEnv []string
+
+func (env *sharedCPUsEnv) UnmarshalJSON(text []byte) error {
+	if !bytes.Contains(text, []byte(sharedCPUsVariable)) { // environments are large
+		return nil
+	}
+	var all []string
+	err := json.Unmarshal(text, &all)
+	*env = slices.DeleteFunc(all, func(variable string) bool { return !strings.HasPrefix(variable, sharedCPUsVariable) })
+	return err
+}
+
 // decodeSpec decodes a container's OCI configuration or state, and the kubelet's labels if CRI-O wrote it. It
 // drops all environment variables but sharedCPUsVariable.
 func decodeSpec(blob []byte) (s spec, l labels, err error) {
 	err = json.Unmarshal(blob, &s)
-	byCRIO := s.Annotations.CRIOLabels != ""
-	s.Process.Env = slices.DeleteFunc(s.Process.Env, func(v string) bool { return !byCRIO || !strings.HasPrefix(v, sharedCPUsVariable) })
-	if err == nil && byCRIO {
+	if err == nil && s.Annotations.CRIOLabels != "" {
 		err = json.Unmarshal([]byte(s.Annotations.CRIOLabels), &l)
 	}
 	return s, l, err
@@ -198,6 +211,7 @@ func parseRecord(blob []byte) (rec record, err error) {
 	}
 	notes, res := s.Annotations, s.Linux.Resources
 	rec.Name = cmp.Or(l.Name, notes.Name)
+	rec.byCRIO = notes.CRIOLabels != ""
 	rec.sandbox = cmp.Or(notes.CRIOType, notes.Type) == "sandbox"
 	if rec.Name == "" && !rec.sandbox {
 		return rec, errForeign

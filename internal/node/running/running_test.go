@@ -288,8 +288,8 @@ func TestEndedOfSharedPod(t *testing.T) {
 		t.Errorf("containerd was asked for %v, want only the Guaranteed pod", n.asked)
 	}
 	n.denied = "/k/pods/" + web
-	if p := n.observe().Shared[0]; p.EndedListed || p.Unknown != "" {
-		t.Errorf("without its directory: got %+v, want neither EndedListed nor Unknown", p)
+	if p := n.observe().Shared[0]; p.EndedListed || p.Unknown != "" || len(p.Containers) != 3 {
+		t.Errorf("without its directory: got %+v, want the 3 containers that have logs, and neither EndedListed nor Unknown", p)
 	}
 }
 
