@@ -269,6 +269,7 @@ var Situations = []Situation{
 		n.Files[MemoryFile] = n.Recorded("memory/1.29/created-at-start-None")
 		maps.Copy(n.Config, map[string]any{"cpuManagerPolicy": "none", "reservedSystemCPUs": "", "memoryManagerPolicy": "None", "reservedMemory": nil})
 		n.CPUs, n.Pods = [][]int{CPURange(0, 384), CPURange(384, 768)}, nil
+		n.Config["maxPods"] = 250 // the other files name three more pods
 	}, ""},
 	{"A policy turned off by a flag, CPUs of a pod reserved by a drop-in file", func(n *Node) {
 		n.LaunchWithFlags("--memory-manager-policy=None", "reservedSystemCPUs: 0-3")

@@ -46,7 +46,7 @@ var restricted = map[string][]string{
 	"/internal/testkit/testchild": {"internal/testkit"},
 
 	// A kind of file knows no other.
-	"/internal/kubelet/allocation":    {"checkpoint/kubelet", "internal/node/admission", "internal/testkit"},
+	"/internal/kubelet/allocation":    {"checkpoint/kubelet", "internal/node/inventory", "internal/testkit"},
 	"/internal/kubelet/cpumanager":    {"checkpoint/kubelet", "internal/testkit"},
 	"/internal/kubelet/devicemanager": {"checkpoint/kubelet", "internal/testkit"},
 	"/internal/kubelet/dra":           {"checkpoint/kubelet", "internal/testkit"},
