@@ -166,12 +166,12 @@ func parseRelease(text string) (string, error) {
 func parseGates(list []string, checkName func(name string) error) (gates map[string]bool, err error) {
 	for _, text := range list {
 		name, value, _ := strings.Cut(text, "=")
-		if err := checkName(name); err != nil {
-			return nil, err
-		}
 		on, err := strconv.ParseBool(value)
 		if err != nil {
 			return nil, fmt.Errorf("--gates: %q is not Name=true or Name=false", text)
+		}
+		if err := checkName(name); err != nil {
+			return nil, err
 		}
 		if was, set := gates[name]; set && was != on {
 			return nil, fmt.Errorf("--gates: %s is both true and false", name)
