@@ -87,7 +87,7 @@ func TestDeleteOnAFullDisk(t *testing.T) {
 	must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	//lint:ignore SA1019 Delete would wait for a minute.
+	// Delete would wait for a minute.
 	if err := s.DeleteContext(ctx, "k"); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("Delete returned %v, want it to wait for the lock", err)
 	}
