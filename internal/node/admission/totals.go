@@ -72,7 +72,8 @@ type bounds struct{ least, most amounts }
 // requestBounds bounds what a pod counts for against the node's room.
 func (k *Kubelet) requestBounds(r *resident) bounds {
 	lowest := r
-	if k.hasUnknownRoles(r) {
+	// Without cgroups a rejection only makes the outcome unknown, so assume that all containers run.
+	if r.Presence != inventory.PresenceUnknown && k.hasUnknownRoles(r) {
 		lowest = r.withContainers(func(c *container) { c.role = initContainer })
 	}
 	b := bounds{lowest.specs[0].totalRequests(), amounts{}}
