@@ -88,7 +88,7 @@ var leaves = [][]any{
 	{metav1.Duration{}, metav1.Duration{Duration: time.Minute}},
 	{intstr.IntOrString{}, intstr.FromInt32(80), intstr.FromString("http")},
 	{runtime.RawExtension{}, runtime.RawExtension{Raw: []byte(`{"a":1}`)}},
-	{metav1.FieldsV1{}, metav1.FieldsV1{Raw: []byte(`{"f:a":{}}`)}},
+	{metav1.FieldsV1{}, fieldsV1(`{"f:a":{}}`)},
 	{metav1.Condition{}, metav1.Condition{Type: "Ready", LastTransitionTime: metav1.Unix(1766645012, 0)}},
 	{types.UID(""), types.UID("a")},
 	{cpuset.CPUSet{}, cpuset.New(1, 2)},
@@ -209,4 +209,12 @@ func TestGeneratedTypes(t *testing.T) {
 	if min(refused, copied, decoded) < runs/10 {
 		t.Error("the generator neglects a path")
 	}
+}
+
+// fieldsV1 decodes a value, since newer versions of apimachinery do not export its field.
+func fieldsV1(text string) (fields metav1.FieldsV1) {
+	if err := fields.UnmarshalJSON([]byte(text)); err != nil {
+		panic(err)
+	}
+	return fields
 }
