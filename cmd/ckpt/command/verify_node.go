@@ -120,6 +120,7 @@ func (o *verifyOptions) nodeOptions(cmd *cobra.Command) (w host.Options, err err
 	if o.kind+o.policy != "" {
 		return w, errors.New("--kind and --policy are for single files, not for a node")
 	}
+	o.commandLine = "ckpt " + cmd.Name() + rerunArgs(cmd, cmd.Flags().Args())
 	return o.hostOptions(cmd, o.set)
 }
 
@@ -136,9 +137,9 @@ func (o *verifyOptions) assessNode(cmd *cobra.Command, env Env, w host.Options, 
 	}
 	how := o.assessOptions(w, snap, several)
 	if cmd.Flag("pods") != nil { // which deprecated commands lack
-		how.Question = commandWithSudo(cmd, cmd.Flags().Args()...)
-		if how.Copied || several {
-			how.Question = "ckpt " + cmd.Name() + rerunArgs(cmd, cmd.Flags().Args())
+		how.Question = o.commandLine
+		if !how.Copied && !several {
+			how.Question = "sudo " + o.commandLine
 		}
 	}
 	return assessInTime(cmd, env, snap, how)
