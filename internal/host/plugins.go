@@ -15,9 +15,11 @@ func (r *reader) findPluginSockets() startup.PluginSockets {
 	const dir, kubeletSocket = node.StateDir + "/device-plugins", "kubelet.sock"
 	names := r.listDir(dir)
 	isPlugin := func(name string) bool {
+		if strings.HasSuffix(name, ".sock") {
+			return name != kubeletSocket
+		}
 		info, err := r.files.Stat(r.pathInRoot(path.Join(dir, name)))
-		isSocket := strings.HasSuffix(name, ".sock") || (err == nil && info.Mode()&fs.ModeSocket != 0)
-		return isSocket && name != kubeletSocket
+		return err == nil && info.Mode()&fs.ModeSocket != 0
 	}
 	switch {
 	case slices.ContainsFunc(names, isPlugin):

@@ -29,7 +29,6 @@ var notStored = map[string]string{
 
 func init() {
 	for _, specs := range []string{"Manifest.Facts.StaticPods", "Manifest.Facts.ListedPods"} {
-		notStored[specs+".AsAllocated"] = "such specs come from a state file"
 		for _, field := range []string{".Resources.Claims.Name", ".Resources.Claims.Request"} {
 			notStored[specs+field] = "a spec has no claims"
 			notStored[specs+".Containers"+field] = "a spec has no claims"

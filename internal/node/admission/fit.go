@@ -10,6 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 )
 
 // Verdict is what a kubelet does with a new pod.
@@ -61,7 +62,7 @@ func (k *Kubelet) Fit(pod *Pod, located DeviceNodes) Fit {
 	for _, name := range requests.sortedNames() {
 		_, plugin := k.devices[name]
 		switch {
-		case !plugin && isExtended(name):
+		case !plugin && inventory.IsExtended(name):
 			k.giveUp(fmt.Errorf("no device plugin on this node has registered %s", name))
 		case !plugin && name != cpu && name != podCount && !isMemory(name):
 			unchecked = append(unchecked, "the request for "+string(name))

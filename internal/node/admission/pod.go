@@ -3,7 +3,6 @@ package admission
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/api/resource"
 
@@ -67,7 +66,7 @@ func (a amounts) sortedNames() []kubelet.ResourceName { return slices.Sorted(map
 
 // isMemory reports whether a resource is memory or hugepages.
 func isMemory(name kubelet.ResourceName) bool {
-	return name == memory || strings.HasPrefix(string(name), "hugepages-")
+	return name == memory || inventory.IsHugePages(name)
 }
 
 // Pod is what admission reads of a pod.
@@ -160,8 +159,5 @@ func (p *Pod) totalRequests() amounts {
 
 // NeedsDevices reports whether the pod requests an extended resource.
 func (p *Pod) NeedsDevices() bool {
-	return slices.ContainsFunc(p.totalRequests().sortedNames(), isExtended)
+	return slices.ContainsFunc(p.totalRequests().sortedNames(), inventory.IsExtended)
 }
-
-// isExtended reports whether a resource has a vendor prefix, such as nvidia.com/gpu.
-func isExtended(name kubelet.ResourceName) bool { return strings.Contains(string(name), "/") }

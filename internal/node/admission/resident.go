@@ -161,7 +161,7 @@ func (k *Kubelet) containerOf(r *resident, known *inventory.Container) container
 		maps.Copy(c.requests, known.Assigned.Devices)
 		// A starting kubelet gives no devices to a running container that has lost its entry.
 		maps.DeleteFunc(c.requests, func(name kubelet.ResourceName, _ int64) bool {
-			return isExtended(name) && !c.stopped && r.held.devices[c.name][name] == nil
+			return inventory.IsExtended(name) && !c.stopped && r.held.devices[c.name][name] == nil
 		})
 	}
 	return c

@@ -2,6 +2,8 @@ package holdings
 
 import (
 	"iter"
+	"maps"
+	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
@@ -23,6 +25,13 @@ type Entry struct {
 	Claim     *kubelet.Claim
 	// Admitted are the requests and limits with which the kubelet admitted it.
 	Admitted *kubelet.Requirements
+}
+
+// DeviceCount returns how many devices the entry has. One on several NUMA nodes is listed for each, and counts once.
+func (e Entry) DeviceCount() int {
+	ids := slices.Concat(slices.Collect(maps.Values(e.DeviceIDs))...)
+	slices.Sort(ids)
+	return len(slices.Compact(ids))
 }
 
 // Entries yields who holds what by the content of a state file (see kubelet.Verdict), in no

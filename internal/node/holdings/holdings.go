@@ -18,6 +18,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
@@ -52,10 +53,9 @@ func (rec Recorded) Covers(uid string) bool {
 
 // PodCPUs are the CPUs that a file assigns to a pod and its containers.
 func PodCPUs(st *kubelet.CPUState, pod string) cpuset.CPUSet {
-	all, _ := kubelet.ParseCPUs(st.PodEntries[pod]) // the file's own check reports a bad list
+	all := cpulist.Of(st.PodEntries[pod]) // the file's own check reports a bad list
 	for _, list := range st.Entries[pod] {
-		own, _ := kubelet.ParseCPUs(list)
-		all = append(all, own...)
+		all = append(all, cpulist.Of(list)...)
 	}
 	return cpuset.New(all...)
 }

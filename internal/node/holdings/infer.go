@@ -6,6 +6,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
@@ -71,8 +72,8 @@ func Infer(o *Observed, s Setup) *Inferred {
 // infer is [Infer] without the cache.
 func (s Setup) infer(o *Observed) *Inferred {
 	c, pods := &Inferred{}, o.Pods
-	c.CPUs, _ = cpuset.Parse(s.CPUs)
-	c.Reserved, _ = cpuset.Parse(s.Reserved)
+	c.CPUs = cpulist.Set(s.CPUs)
+	c.Reserved = cpulist.Set(s.Reserved)
 	c.pool = c.CPUs
 	admitted := map[string]kubelet.PodResources{}
 	if s.Allocated != nil {

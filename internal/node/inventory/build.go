@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
@@ -124,7 +125,7 @@ func containerNames(p *Pod, assigned map[string]Assignment) (names []string) {
 		}
 	}
 	slices.Sort(names)
-	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == wholePod })
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == holdings.WholePod })
 }
 
 // containerOf merges what the spec, the runtime and the state files say of one container. Allocated resources win
@@ -133,7 +134,7 @@ func containerOf(p *Pod, name string, assigned Assignment) Container {
 	c := Container{Name: name, Assigned: assigned}
 	var spec *ContainerSpec
 	if p.Spec != nil {
-		spec = &p.Spec.Containers[slices.IndexFunc(p.Spec.Containers, func(s ContainerSpec) bool { return s.Name == name })]
+		spec = p.Spec.Container(name)
 		c.Role = spec.Role
 	}
 	if p.Observed != nil {

@@ -152,3 +152,11 @@ const MaxAmount = 1 << 52
 
 // ClampAmount returns a number of bytes as an amount.
 func ClampAmount(bytes uint64) int64 { return int64(min(bytes, MaxAmount)) }
+
+// IsHugePages reports whether a resource is hugepages of some size.
+func IsHugePages(name kubelet.ResourceName) bool {
+	return strings.HasPrefix(string(name), "hugepages-")
+}
+
+// IsExtended reports whether a resource has a vendor prefix, such as nvidia.com/gpu.
+func IsExtended(name kubelet.ResourceName) bool { return strings.Contains(string(name), "/") }

@@ -240,7 +240,7 @@ func (s *Spec) podLevelDefaults(limits kubelet.ResourceList) kubelet.ResourceLis
 	defaults := kubelet.ResourceList{}
 	for name, amount := range s.peakRequests() {
 		_, limited := limits[name]
-		if name == "cpu" || name == "memory" || (isHugePages(name) && !limited) {
+		if name == "cpu" || name == "memory" || (IsHugePages(name) && !limited) {
 			defaults[name] = amount
 		}
 	}
@@ -263,10 +263,6 @@ func (s *Spec) peakRequests() kubelet.ResourceList {
 		}
 	}
 	return peak
-}
-
-func isHugePages(name kubelet.ResourceName) bool {
-	return strings.HasPrefix(string(name), "hugepages-")
 }
 
 // requirements returns those of each container, and of the pod if it has any.
@@ -307,10 +303,10 @@ func (o *podObject) toValidSpec() (*Spec, error) {
 // validate returns an error for a request that is negative, exceeds its limit, or names an unknown resource.
 func validate(r kubelet.Requirements) error {
 	for _, name := range slices.Sorted(maps.Keys(r.Requests)) {
-		isStandard := name == "cpu" || name == "memory" || name == "ephemeral-storage" || isHugePages(name)
+		isStandard := name == "cpu" || name == "memory" || name == "ephemeral-storage" || IsHugePages(name)
 		limit, limited := r.Limits[name]
 		switch {
-		case !isStandard && !strings.Contains(string(name), "/"):
+		case !isStandard && !IsExtended(name):
 			return fmt.Errorf("unknown resource %q: expected cpu, memory, hugepages-SIZE or VENDOR/DEVICE", name)
 		case r.Requests[name].Sign() < 0:
 			return fmt.Errorf("the request for %q is negative", name)

@@ -35,7 +35,7 @@ func RecordedSpec(uid string, pod kubelet.PodResources) *Spec {
 	if err != nil {
 		return nil
 	}
-	spec.UID, spec.Static, spec.AsAllocated = uid, IsStaticUID(uid), true
+	spec.UID, spec.Static = uid, IsStaticUID(uid)
 	spec.Created = allocation.Created(pod)
 	return spec
 }

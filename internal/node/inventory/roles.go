@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
 // inferRoles sets the role of each container that shows a sign of an init container, in a pod
@@ -35,7 +36,7 @@ func (src *Sources) inferRoles(p *Pod) {
 func (src *Sources) showsInit(p *Pod, c *Container) bool {
 	_, listed := p.Allocated.ContainerResources[c.Name]
 	unlisted := !listed && p.Allocated.ContainerResources != nil && c.MemoryKnown()
-	_, hasPodCPUs := src.Assigned[p.UID][wholePod]
+	_, hasPodCPUs := src.Assigned[p.UID][holdings.WholePod]
 	reusesItsCPUs := func(o Container) bool {
 		comesLater := c.State != Running || o.State == NotStarted
 		return !hasPodCPUs && comesLater && o.Role != Init && c.SharesCPUs(&o)
@@ -55,9 +56,6 @@ func (src *Sources) showsInit(p *Pod, c *Container) bool {
 	outlived := c.State == NotRunning && p.HasRunningContainer()
 	return c.State == Completed || outlived || memoryReleased
 }
-
-// wholePod is the name under which pod-level assignments are listed.
-const wholePod = ""
 
 func (p *Pod) hasContainer(match func(Container) bool) bool {
 	return slices.ContainsFunc(p.Containers, match)

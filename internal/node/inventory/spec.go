@@ -18,9 +18,6 @@ type Spec struct {
 	UID string
 	// Namespace and Name are as in the object. Node is set only for the API server's pods.
 	Namespace, Name, Node string
-	// AsAllocated is set if the resources are those that the kubelet has allocated, so that a
-	// pending resize does not show.
-	AsAllocated bool
 	// Static is set for a pod from a manifest on the node.
 	Static bool
 	// Created orders the admission of the API server's pods; zero: unknown.

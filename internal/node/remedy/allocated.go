@@ -111,13 +111,11 @@ type containerKey struct{ pod, name string }
 func devicesByContainer(content any) map[containerKey]kubelet.ResourceList {
 	all := map[containerKey]kubelet.ResourceList{}
 	for e := range holdings.Entries(content) {
-		ids := slices.Concat(slices.Collect(maps.Values(e.DeviceIDs))...)
-		slices.Sort(ids) // a device on several NUMA nodes is listed for each
 		key := containerKey{e.Pod, e.Container}
 		if all[key] == nil {
 			all[key] = kubelet.ResourceList{}
 		}
-		all[key][kubelet.ResourceName(e.Resource)] = quantity.New(int64(len(slices.Compact(ids))), false, quantity.DecimalSI)
+		all[key][kubelet.ResourceName(e.Resource)] = quantity.New(int64(e.DeviceCount()), false, quantity.DecimalSI)
 	}
 	return all
 }

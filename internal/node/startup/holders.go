@@ -34,7 +34,11 @@ func (in *Input) Holders(name string) (held []Holder, readable bool) {
 	if v.Content == nil {
 		return nil, false
 	}
-	return holdersOf(v.Content), v.State != kubelet.StateCorrupt && v.State != kubelet.StateDamaged
+	return holdersOf(v.Content), !isCorruptOrDamaged(v)
+}
+
+func isCorruptOrDamaged(v kubelet.Verdict) bool {
+	return v.State == kubelet.StateCorrupt || v.State == kubelet.StateDamaged
 }
 
 // holdersOf adds up the entries of a file by pod, in the order of their UIDs.

@@ -64,7 +64,6 @@ func (in *Input) assignmentsByPod() map[string]map[string]inventory.Assignment {
 	all := map[string]map[string]inventory.Assignment{}
 	for _, file := range []string{CPUManagerState, MemoryManagerState, DeviceCheckpoint} {
 		v := in.Verdict(file)
-		broken := v.State == kubelet.StateCorrupt || v.State == kubelet.StateDamaged
 		for e := range holdings.Entries(v.Content) {
 			if e.Pod == "" {
 				continue
@@ -73,7 +72,7 @@ func (in *Input) assignmentsByPod() map[string]map[string]inventory.Assignment {
 				all[e.Pod] = map[string]inventory.Assignment{}
 			}
 			own := all[e.Pod][e.Container]
-			if !broken {
+			if !isCorruptOrDamaged(v) {
 				addAssignment(&own, e)
 			}
 			all[e.Pod][e.Container] = own
@@ -93,15 +92,9 @@ func addAssignment(own *inventory.Assignment, e holdings.Entry) {
 		}
 	}
 	if e.Resource != "" {
-		ids := map[string]bool{} // a device on several NUMA nodes is listed for each
-		for _, list := range e.DeviceIDs {
-			for _, id := range list {
-				ids[id] = true
-			}
-		}
 		if own.Devices == nil {
 			own.Devices = inventory.Amounts{}
 		}
-		own.Devices[kubelet.ResourceName(e.Resource)] = int64(len(ids))
+		own.Devices[kubelet.ResourceName(e.Resource)] = int64(e.DeviceCount())
 	}
 }

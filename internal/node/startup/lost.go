@@ -2,7 +2,6 @@ package startup
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
@@ -44,7 +43,7 @@ func (in *Input) PodsRequestingDevices() (pods []Holder, allKnown bool) {
 func requestsExtendedResource(c inventory.Container) bool {
 	if c.Resources != nil {
 		for name, amount := range c.Resources.Requests {
-			if strings.Contains(string(name), "/") && amount.Sign() > 0 {
+			if inventory.IsExtended(name) && amount.Sign() > 0 {
 				return true
 			}
 		}
