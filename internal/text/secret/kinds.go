@@ -1,0 +1,49 @@
+package secret
+
+import (
+	"regexp"
+	"strings"
+)
+
+const (
+	// maxName is the longest name that Kubernetes allows, with a prefix such as "example.com/".
+	maxName = 253 + 1 + 63
+	// maxPath is PATH_MAX.
+	maxPath = 4096
+)
+
+var (
+	// amount is a number that fits 64 bits, with any units of quantities and durations: 110, 1Gi, 1h30m, 1e3.
+	amount      = regexp.MustCompile(`^\d{1,20}(?i:[kmgtpe]i?b?|[nuµm]?s|[nuh]|e\d\d?)?(\d{1,4}(m|[nuµm]?s)){0,3}$`)
+	numberChars = regexp.MustCompile(`^[-+.,:%\s\w]*$`)
+	// nameWord is made of letters as people write them, in camel case or not, and may end with a small number.
+	nameWord  = regexp.MustCompile(`^[A-Za-z]{0,48}\d{0,4}$`)
+	nameChars = regexp.MustCompile(`^[-./\w]*$`)
+	idChars   = regexp.MustCompile(`^[-./:=,+\w]*$`)
+	pathChars = regexp.MustCompile(`^[-./+~*@\pL\pN_]*$`)
+)
+
+func isAmount(word string) bool { return amount.MatchString(word) }
+
+// IsNumbers reports whether text has only numbers and their units, as a cpuset, a quantity or a duration has.
+func IsNumbers(text string) bool { return numberChars.MatchString(text) && allWords(text, isAmount) }
+
+// IsName reports whether text reads as a name that a person has chosen, such as that of a flag, a field or a policy.
+// Generated passwords and tokens do not: they mix digits and letters.
+func IsName(text string) bool {
+	return len(text) <= maxName && nameChars.MatchString(text) && allWords(text, func(word string) bool {
+		return nameWord.MatchString(word) || isAmount(word)
+	})
+}
+
+// IsID reports whether text reads as the name or ID of a node, pod, container or device. Unlike in a name, letters
+// and digits may mix, but then in one case.
+func IsID(text string) bool {
+	return len(text) <= maxName && idChars.MatchString(text) && !strings.Contains(text, "://") && allWords(text, func(word string) bool {
+		return nameWord.MatchString(word) || isAmount(word) || word == strings.ToLower(word) || word == strings.ToUpper(word)
+	})
+}
+
+// IsPath reports whether text is only a path: no quote has failed, so that an assignment, a URL or more words became
+// part of it.
+func IsPath(text string) bool { return len(text) <= maxPath && pathChars.MatchString(text) }
