@@ -67,43 +67,6 @@ func (p *Problem) Affected() (uids []string) {
 	return slices.Compact(uids)
 }
 
-// checks find the problems and warnings of a simulated start. A new problem also needs a case
-// in describe; a warning needs only its finding.
-var checks = []func(*Scenario) []problem.Problem{
-	func(s *Scenario) []problem.Problem { return problem.Find(s.Node.Input, s.Start) },
-	(*Scenario).findRejectedPods,
-	(*Scenario).findRestartedDevicePods,
-	(*Scenario).findLostAllocations,
-	(*Scenario).findDisabledManagers,
-	(*Scenario).findUnsupportedPodLevel,
-	(*Scenario).findPinnedWithoutPolicy,
-}
-
-// findProblems returns the problems and warnings of all checks. If s.File is set, it keeps only that file's
-// problems and their causes.
-func (s *Scenario) findProblems() (found []problem.Problem) {
-	for _, check := range checks {
-		found = append(found, check(s)...)
-	}
-	found = s.addLaunchProblems(found)
-	if slices.ContainsFunc(found, lacksEntries) {
-		found = slices.DeleteFunc(found, isReadmission)
-	}
-	if s.File == "" {
-		return found
-	}
-	return slices.DeleteFunc(slices.Clone(found), func(p problem.Problem) bool {
-		followsFromP := func(own problem.Problem) bool { return own.File == s.File && own.FollowsFrom(p) }
-		return p.File != s.File && !slices.ContainsFunc(found, followsFromP)
-	})
-}
-
-// decisiveProblems returns the problems that make an outcome bad: all but warnings and consequences of other
-// problems.
-func decisiveProblems(found []problem.Problem) []problem.Problem {
-	return slices.DeleteFunc(slices.Clone(found), func(p problem.Problem) bool { return p.Warning || p.Consequence })
-}
-
 // Assess returns the answer for this release: its outcome, problems, actions and wording. If there are problems,
 // it computes s.Plan.
 func (s *Scenario) Assess() Answer {

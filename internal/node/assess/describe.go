@@ -13,61 +13,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// describe turns a problem into the text that an operator reads (headline and cause) and the actions that solve
-// it.
-func (s *Scenario) describe(p problem.Problem) Problem {
-	var d Problem
-	switch p.Code {
-	case finding.ConfigRefused.Code, finding.ConfigUnfit.Code, finding.NoConfigKind.Code, finding.NoCPUs.Code, finding.ReservedSum.Code:
-		d = s.describeConfig(p)
-		s.redirectActionsToSetFlags(&d, p)
-	case finding.FileRefused.Code, finding.DevicesIgnored.Code, finding.StateIgnored.Code:
-		d = s.describeBadFile(p)
-	case finding.PolicyChanged.Code:
-		d = s.describePolicyChange(p)
-	case finding.CPUsChanged.Code, finding.Interrupted.Code:
-		d = s.describeCPUs(p)
-	case finding.ReservedCPUs.Code:
-		d = s.describeReservedCPUs(p)
-	case finding.MemoryChanged.Code, finding.ReservedMemory.Code, finding.SumsDiffer.Code:
-		d = s.describeMemory(p)
-	case finding.SharedEmpty.Code:
-		d = Problem{headline: p.File + " contradicts itself", cause: "no CPU is left in the shared pool"}
-	case finding.Overlap.Code:
-		d = Problem{headline: p.File + " contradicts itself", cause: "CPUs of " + s.podsPhrase(p.Pods) + " are in the shared pool as well"}
-	case finding.FileMissing.Code, finding.EntryMissing.Code:
-		d = s.describeUnlisted(p)
-	case finding.FileDeleted.Code:
-		d = s.describeDeleted(p)
-	case finding.ServiceMasked.Code:
-		d = s.describeMasked()
-	case finding.ManagerDisabled.Code:
-		d = s.describeDisabled(p)
-	case finding.PodLevelUnsupported.Code:
-		d = s.describeUnsupportedPodLevel(p)
-	case finding.PolicyTurnedOff.Code:
-		d = s.describePolicyTurnedOff(p)
-	case finding.PodLevelIgnored.Code:
-		d = s.describeIgnoredPodLevel(p)
-	case finding.PodRejected.Code, finding.PodLevelMoved.Code, finding.InitMemory.Code, finding.PodUnpinned.Code, finding.StaticPodReplaced.Code:
-		d = s.describeReadmission(p)
-	case finding.CPUHeldTwice.Code, finding.DeviceHeldTwice.Code:
-		d = s.describeDoubleAssignment(p)
-	default:
-		d = Problem{headline: p.File + " contradicts itself", cause: p.Text}
-	}
-	if d.Actions == nil {
-		s.addFileActions(&d, p)
-	}
-	d.Problem = p
-	if slices.ContainsFunc(d.Actions, acceptsLoss) {
-		if c := s.plannedChange(p); c != nil {
-			d.losers = c.Loses
-		}
-	}
-	return d
-}
-
 // addFileActions sets d's actions and their cost for a problem of a state file. It prefers a lossless ckpt fix,
 // then a drain, then ckpt fix --allow-loss, and last deleting the file.
 func (s *Scenario) addFileActions(d *Problem, p problem.Problem) {

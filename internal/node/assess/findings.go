@@ -6,6 +6,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -161,4 +162,16 @@ const UncollectedNote = "the files for devices and pod resources were not checke
 
 func releaseRanges(releases []string) string {
 	return strings.Join(startup.ReleaseRanges(releases), ", ")
+}
+
+// launchNotes say what is assumed about the kubelet's command line.
+func launchNotes(snap *node.Snapshot) []string {
+	switch {
+	case snap.FilesOnlyGap() != nil:
+	case snap.Origin == node.FromProcess:
+		return []string{"the flags are those of the running kubelet: no service that starts it was found"}
+	case len(snap.Omitted) > 0:
+		return []string{"not checked against settings in " + strings.Join(snap.Omitted, " or ") + ", which was not found"}
+	}
+	return nil
 }

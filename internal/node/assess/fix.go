@@ -78,7 +78,7 @@ func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	}
 	f.After = after
 	a := after.Main
-	onlyAcceptedLosses := plan.Lossy() && !a.Stops && a.Start.Starts && f.UnsolvedLosses() == nil
+	onlyAcceptedLosses := plan.Lossy() && !a.Stops && a.Start.Starts && len(f.unsolvedProblems()) == 0
 	if onlyAcceptedLosses {
 		*a = Answer{Release: a.Release, Start: a.Start, Wording: Wording{Sentence: " will " + s.startVerb() + "."}, scenario: a.scenario}
 		f.After.Outcome, f.After.Warnings = Good, nil
@@ -88,15 +88,24 @@ func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 
 // UnsolvedLosses says what the start takes from pods apart from [Fix.Costs] and [Fix.Readmission].
 func (f *Fix) UnsolvedLosses() (losses []string) {
+	for _, p := range f.unsolvedProblems() {
+		d := f.After.mainScenario().describe(p)
+		losses = addOnce(losses, d.lossOnceStarted())
+	}
+	return losses
+}
+
+// unsolvedProblems returns what a kubelet that starts with the planned files takes from pods, apart from
+// rejections and from the losses that the plan accepts.
+func (f *Fix) unsolvedProblems() []problem.Problem {
 	if f.After.Main.Stops {
 		return nil
 	}
-	for _, p := range f.After.Main.Problems {
-		if c := f.Plan.Change(p.File); p.headline != "" && !isReadmission(p.Problem) && (c == nil || !c.Lossy()) {
-			losses = addOnce(losses, p.lossOnceStarted())
-		}
-	}
-	return losses
+	return slices.DeleteFunc(decisiveProblems(f.After.Main.found), func(p problem.Problem) bool {
+		c := f.Plan.Change(p.File)
+		accepted := c != nil && c.Lossy()
+		return accepted || isReadmission(p)
+	})
 }
 
 // mainScenario is the scenario of the main answer, or else of the newest release.

@@ -3,6 +3,7 @@ package assess
 import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -19,6 +20,7 @@ type Scenario struct {
 	Planned bool
 
 	mismatched bool               // some containers do not have what the files say
+	ofStart    *[]problem.Problem // caches startProblems
 	readmitted *admission.Outcome // caches simulateAdmission
 	afterPlan  *Scenario          // caches afterFix
 }
@@ -35,7 +37,7 @@ func (s *Scenario) withFiles(files startup.Files, start startup.Result) *Scenari
 	then, snap := *s, *s.Node
 	snap.Files = files
 	then.Node, then.Start = &snap, start
-	then.readmitted, then.afterPlan = nil, nil
+	then.ofStart, then.readmitted, then.afterPlan = nil, nil, nil
 	return &then
 }
 
@@ -89,6 +91,6 @@ func (s *Scenario) simulateStart() *Scenario {
 	if err != nil {
 		return nil
 	}
-	s.Start, s.readmitted = starts[0], nil
+	s.Start, s.ofStart, s.readmitted = starts[0], nil, nil
 	return s
 }

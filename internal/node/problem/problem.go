@@ -70,6 +70,7 @@ const (
 	FileEmpty     Cause = "empty"
 	FileForeign   Cause = "foreign" // good, but of another release
 	FileDirectory Cause = "directory"
+	FileDeleted   Cause = "deleted" // by the node, before each start
 
 	GateUnknown Cause = "gate-unknown"
 	GateLocked  Cause = "gate-locked"

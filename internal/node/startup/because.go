@@ -3,7 +3,6 @@ package startup
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
@@ -24,8 +23,8 @@ func (st Step) Because() string {
 		return fmt.Sprintf("%s is empty in the file, and pods are listed", what)
 	case st.cause == finding.CPUsChanged:
 		return fmt.Sprintf("all sets of the file together are %s, but %s is expected", st.File, st.Machine)
-	case st.File != "" && (strings.HasSuffix(st.Machine, " NUMA nodes") || strings.HasSuffix(st.Machine, " CPUs")):
-		return fmt.Sprintf("%s is %s in %s, and the machine has %s", what, st.File, written, singularIfOne(st.Machine))
+	case st.capacity != "":
+		return fmt.Sprintf("%s is %s in %s, and the machine has %s", what, st.File, written, st.capacity)
 	case st.File != "" && st.Machine != "":
 		return fmt.Sprintf("%s is %s in %s, but %s is expected", what, st.File, written, st.Machine)
 	case st.File != "":
@@ -39,12 +38,4 @@ func (st Step) Because() string {
 // cpusAsSubject returns "CPU 3 is" or "CPUs 3-4 are".
 func cpusAsSubject(l cpulist.List) string {
 	return words.Plural(len(l), "CPU ", "CPUs ") + l.String() + words.Plural(len(l), " is", " are")
-}
-
-// singularIfOne corrects the plural in a count of one NUMA node.
-func singularIfOne(count string) string {
-	if count == "1 NUMA nodes" {
-		return "1 NUMA node"
-	}
-	return count
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // newCPUManager simulates NewManager in pkg/kubelet/cm/cpumanager: it records a failure for a bad policy, options
@@ -109,7 +110,7 @@ func (s *start) reserveCPUs() {
 		return
 	case len(reserved) != number:
 		s.fail(StageCPUNew, Step{Path: "systemReserved.cpu", File: s.resources.cpu.String(),
-			Machine: fmt.Sprintf("%d CPUs", len(s.topology.CPUs)),
+			Machine: fmt.Sprintf("%d CPUs", len(s.topology.CPUs)), capacity: words.Count(len(s.topology.CPUs), "CPU", "CPUs"),
 			Error: fmt.Sprintf("%s[cpumanager] unable to reserve the required amount of CPUs (size of %s did not equal %d)",
 				staticPolicyPrefix, reserved, number)})
 		return

@@ -7,6 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/quantity"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // newMemoryManager simulates NewManager in pkg/kubelet/cm/memorymanager: it records a failure for an unknown
@@ -40,7 +41,7 @@ func (s *start) checkReservedMemory() {
 	for i, r := range s.config.ReservedMemory {
 		if !nodes[int(r.NUMANode)] {
 			s.fail(StageMemoryNew, Step{Path: fmt.Sprintf("reservedMemory[%d].numaNode", i),
-				File: fmt.Sprint(r.NUMANode), Machine: fmt.Sprintf("%d NUMA nodes", len(nodes)),
+				File: fmt.Sprint(r.NUMANode), Machine: fmt.Sprintf("%d NUMA nodes", len(nodes)), capacity: words.Count(len(nodes), "NUMA node", "NUMA nodes"),
 				Error: fmt.Sprintf("the reserved memory configuration references a NUMA node %d that does not exist on this machine", r.NUMANode)})
 			return
 		}

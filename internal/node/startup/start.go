@@ -167,6 +167,8 @@ type Step struct {
 	cause finding.Row
 	// resource is the type of memory whose reservations do not add up.
 	resource string
+	// capacity is what the machine has, such as "1 NUMA node", if a value exceeds that.
+	capacity string
 	// ignored is what this kubelet ignores of a file.
 	ignored string
 	// memory is the total or the reservation of a NUMA node that differs; zero: neither.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // Options of the topology manager.
@@ -41,7 +43,8 @@ func (s *start) checkTopologyManager() {
 	}
 	if n := len(s.input.Machine.Nodes); faults == nil && n > limit {
 		s.fail(StageTopology, Step{Path: "topologyManagerPolicy", File: policy, Machine: strconv.Itoa(n) + " NUMA nodes",
-			Error: fmt.Sprintf("unsupported on machines with more than %v NUMA Nodes", limit)})
+			capacity: words.Count(n, "NUMA node", "NUMA nodes"),
+			Error:    fmt.Sprintf("unsupported on machines with more than %v NUMA Nodes", limit)})
 	}
 	s.markPassed(StageTopology)
 }

@@ -1,21 +1,27 @@
 package assess
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
-	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
+
+// deletedCheck is about state files that the node deletes before its kubelet starts.
+func deletedCheck() check {
+	return check{
+		findings: []finding.Row{finding.FileDeleted},
+		find:     (*Scenario).findDeletions,
+		describe: (*Scenario).describeDeleted,
+		hides:    hidesMissingFile,
+	}
+}
 
 // withoutDeletedFiles returns the node as its kubelet will find it, without the files that are deleted first.
 func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
@@ -75,35 +81,38 @@ func (s *Scenario) deletionOf(file string) (found node.Deletion) {
 	return found
 }
 
-// addLaunchProblems returns found with the problems of the kubelet's service added: a masked unit, and state files
-// that are deleted before the start.
-func (s *Scenario) addLaunchProblems(found []problem.Problem) []problem.Problem {
-	if n := s.Node; n.Mask != "" {
-		masked := finding.ServiceMasked
-		found = append(found, problem.Problem{Code: masked.Code, Path: n.Mask, Stops: true, Finding: masked.At(n.Mask, n.Service)})
-	}
+// findDeletions returns a problem for each file whose deletion hurts pods, and a warning if it can do so later.
+func (s *Scenario) findDeletions() (found []problem.Problem) {
 	for _, f := range startup.StateFiles {
-		found = s.addDeletion(found, f.Name)
+		if p, matters := s.deletionProblem(f.Name); matters {
+			found = append(found, p)
+		}
 	}
 	return found
 }
 
-// addDeletion adds a problem if the node deletes a file before the kubelet starts. That takes the
-// place of the problem that the file is missing.
-func (s *Scenario) addDeletion(found []problem.Problem, file string) []problem.Problem {
+// hidesMissingFile reports whether other only follows from the deletion own.
+func hidesMissingFile(own, other problem.Problem) bool {
+	isMissing := own.Cause == problem.FileDeleted && other.Code == finding.FileMissing.Code && other.File == own.File
+	return isMissing || hidesReadmission(own, other)
+}
+
+// deletionProblem returns the problem that the node deletes a file, and whether that matters.
+func (s *Scenario) deletionProblem(file string) (p problem.Problem, matters bool) {
 	deletion := s.deletionOf(file)
 	_, certain := s.Node.Discarded[file]
 	if !certain && deletion.When != node.Maybe {
-		return found
+		return p, false
 	}
-	p := problem.Problem{Code: finding.FileDeleted.Code, Path: file, File: file}
-	verb := "may delete"
+	p = problem.Problem{Code: finding.FileDeleted.Code, Path: file, File: file}
+	verb, isMissed := "may delete", false
 	if certain {
-		verb = "deletes"
+		verb, p.Cause = "deletes", problem.FileDeleted
 		p.Pods, _ = s.filesBeforeDeletion().Holders(file)
-		if i := slices.IndexFunc(found, func(o problem.Problem) bool { return o.Code == finding.FileMissing.Code && o.File == file }); i >= 0 {
-			p.Pods = found[i].Pods
-			found = slices.Delete(found, i, i+1)
+		for _, missing := range s.startProblems() {
+			if missing.Code == finding.FileMissing.Code && missing.File == file {
+				p.Pods, isMissed = missing.Pods, true
+			}
 		}
 	}
 	p.Finding = finding.FileDeleted.At(file, deletedBy(deletion), verb, file)
@@ -111,10 +120,7 @@ func (s *Scenario) addDeletion(found []problem.Problem, file string) []problem.P
 	hurtsPods := len(p.Pods) > 0 || mayHidePods
 	p.Warning = !hurtsPods || s.Node.Running.Idle()
 	canHurtLater := s.mayAssignIn(file) && deletion.When != node.OnPolicyChange
-	if !p.Warning || canHurtLater {
-		found = append(found, p)
-	}
-	return found
+	return p, !p.Warning || canHurtLater || isMissed
 }
 
 // possibleDeletion returns a gap if a script may delete a file in which pods have entries.
@@ -166,62 +172,4 @@ func (s *Scenario) describeDeleted(p problem.Problem) Problem {
 		d.Actions = append(d.Actions, s.fixAction(p))
 	}
 	return d
-}
-
-// describeMasked returns the text for a masked kubelet service, with the systemctl command that unmasks it.
-func (s *Scenario) describeMasked() Problem {
-	unmask := "sudo systemctl unmask "
-	if strings.HasPrefix(s.Node.Mask, "/run/") {
-		unmask += "--runtime "
-	}
-	kind := StartService
-	if s.Node.Kubelet.Running { // this comes first then: ckpt fix does not stop what it cannot start
-		kind = Manual
-	}
-	return Problem{headline: s.Node.Service + " is masked", Actions: []Action{{Kind: kind, Text: unmask + termtext.ShellWord(s.Node.Service)}}}
-}
-
-// launchNotes say what is assumed about the kubelet's command line.
-func launchNotes(snap *node.Snapshot) []string {
-	switch {
-	case snap.FilesOnlyGap() != nil:
-	case snap.Origin == node.FromProcess:
-		return []string{"the flags are those of the running kubelet: no service that starts it was found"}
-	case len(snap.Omitted) > 0:
-		return []string{"not checked against settings in " + strings.Join(snap.Omitted, " or ") + ", which was not found"}
-	}
-	return nil
-}
-
-// placeOf is where a field is set, or belongs. A kubelet without configuration files takes a flag.
-func (s *Scenario) placeOf(field string) config.Place {
-	place := s.Node.Source.Place(field)
-	if place == (config.Place{}) && s.Node.Origin != node.Presumed && s.Node.Source.Dir == nil {
-		place.Flag = config.FlagFor(field)
-	}
-	return place
-}
-
-// persistentLocation returns where an operator changes a setting so that the node does not undo it, and the
-// same as a path if that is a file on the node.
-func (s *Scenario) persistentLocation(place config.Place) (where, file string) {
-	n := s.Node
-	file = place.File
-	switch {
-	case place.Flag != "":
-		file = n.FlagFile(place.Flag)
-	case n.Origin == node.Presumed:
-		file = cmp.Or(file, node.ConfigFile)
-	}
-	switch {
-	case file != "" && !n.IsGenerated(file):
-		return file, file
-	case n.GeneratedFrom != "":
-		return n.GeneratedFrom, ""
-	case place.Flag != "":
-		return "the kubelet's command line", ""
-	case n.Source.Dir != nil:
-		return "a drop-in in " + n.Source.Dir.Name, ""
-	}
-	return "a configuration file that --config names", ""
 }

@@ -9,6 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
+// lostAllocationsCheck only warns.
+func lostAllocationsCheck() check { return check{find: (*Scenario).findLostAllocations} }
+
 // deviceFileGap returns a gap if the device manager's file is missing, and it cannot be told
 // whether pods have devices. Extended resources need not come from a plugin.
 func (s *Scenario) deviceFileGap() *gap.Gap {

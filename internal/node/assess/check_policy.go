@@ -12,6 +12,23 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
+// policyChangeCheck is about a file that was written under another policy.
+func policyChangeCheck() check {
+	return check{
+		findings: []finding.Row{finding.PolicyChanged},
+		describe: (*Scenario).describePolicyChange,
+	}
+}
+
+// policyTurnedOffCheck is about containers that are pinned although their policy is off.
+func policyTurnedOffCheck() check {
+	return check{
+		findings: []finding.Row{finding.PolicyTurnedOff},
+		find:     (*Scenario).findPinnedWithoutPolicy,
+		describe: (*Scenario).describePolicyTurnedOff,
+	}
+}
+
 // pinningPolicy is the setting with which a manager pins containers.
 type pinningPolicy struct{ field, off, on, holds string }
 

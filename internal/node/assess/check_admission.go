@@ -14,6 +14,18 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
+// readmissionCheck is about running pods that a starting kubelet rejects or moves.
+func readmissionCheck() check {
+	return check{
+		findings: []finding.Row{finding.PodRejected, finding.PodLevelMoved, finding.InitMemory, finding.PodUnpinned, finding.StaticPodReplaced},
+		find:     (*Scenario).findRejectedPods,
+		describe: (*Scenario).describeReadmission,
+	}
+}
+
+// restartedDevicePodsCheck only warns.
+func restartedDevicePodsCheck() check { return check{find: (*Scenario).findRestartedDevicePods} }
+
 // Readmission is a running pod that the start of a kubelet stops or moves.
 type Readmission struct {
 	Release string `json:"release"`
@@ -154,16 +166,6 @@ func (s *Scenario) replacedPodsNote() string {
 		return ""
 	}
 	return "static pods get a new UID with each release, so it restarts " + words.And(s.podNames(pods)...)
-}
-
-// lacksEntries reports whether a problem is that the kubelet starts without some CPU or memory assignments.
-// Rejections at admission are then only a consequence.
-func lacksEntries(p problem.Problem) bool {
-	switch p.Code {
-	case finding.FileMissing.Code, finding.FileDeleted.Code, finding.EntryMissing.Code, finding.StateIgnored.Code:
-		return !p.Warning && (p.File == startup.CPUManagerState || p.File == startup.MemoryManagerState)
-	}
-	return false
 }
 
 func willOrMay(p problem.Problem) string {

@@ -16,6 +16,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
+// configCheck is about a configuration that the kubelet refuses, or that does not fit the machine.
+func configCheck() check {
+	return check{
+		findings: []finding.Row{finding.ConfigRefused, finding.ConfigUnfit, finding.NoConfigKind, finding.NoCPUs},
+		describe: (*Scenario).describeAskedConfig,
+	}
+}
+
 // fieldValues are the valid values of the fields that have only a few.
 var fieldValues = map[string][]string{
 	"cpuManagerPolicy":      {config.CPUPolicyNone, config.CPUPolicyStatic},
@@ -83,24 +91,10 @@ func (s *Scenario) describeField(p problem.Problem) Problem {
 	return s.describeInvalidValue(p)
 }
 
-// locationOf names the place where an operator changes a field.
-func (s *Scenario) locationOf(field string) string {
-	where, _ := s.persistentLocation(s.placeOf(field))
-	return where
-}
-
 // correctionOf asks the operator to correct a field whose right value is not known.
 func (s *Scenario) correctionOf(field string) []Action {
 	text := "in " + s.locationOf(field) + " correct " + cmp.Or(field, "what the kubelet refuses")
 	return []Action{{Kind: CorrectConfig, Text: text, Field: field}}
-}
-
-// enableGates returns an action for each feature gate that sets it to true.
-func (s *Scenario) enableGates(gates []string) (actions []Action) {
-	for _, gate := range gates {
-		actions = append(actions, s.setAction("featureGates."+gate, "true"))
-	}
-	return actions
 }
 
 // reserveOneCPU returns the action that reserves one CPU for the static policy: the first unassigned one, or
@@ -183,26 +177,8 @@ func (s *Scenario) firstUnassignedCPU() string {
 	return "0"
 }
 
-// describeGate words a feature gate that the kubelet refuses.
-func (s *Scenario) describeGate(p problem.Problem) Problem {
-	name := strings.TrimPrefix(p.Field, "featureGates.")
-	d := Problem{gates: []string{name}, gateState: " is unknown", Actions: []Action{s.removeAction(p.Field)}, general: true}
-	switch {
-	case p.Cause == problem.GateLocked:
-		d.gateState = " cannot be turned " + map[string]string{"true": "on", "false": "off"}[p.Was]
-	case p.Cause == problem.GateLacks:
-		d.gateState = " needs " + words.And(p.Gate.Needs...)
-		d.Actions = s.enableGates(p.Gate.Needs)
-		if _, isSet := s.Node.Config.In(s.Start.Release).FeatureGates[name]; !isSet { // it is on by default
-			d.Actions = []Action{s.setAction(p.Field, "false")}
-		}
-	case p.Gate.Nearest != "":
-		d.cause = "misspelt, and probably meant as " + p.Gate.Nearest
-	case p.Gate.Always:
-		d.cause = "its feature is now always on"
-	case p.Gate.From != "":
-		d.cause = "it came with kubelet " + p.Gate.From
-	}
-	d.headline = "feature gate " + name + d.gateState
+func (s *Scenario) describeAskedConfig(p problem.Problem) Problem {
+	d := s.describeConfig(p)
+	s.redirectActionsToSetFlags(&d, p)
 	return d
 }

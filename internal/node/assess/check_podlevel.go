@@ -12,6 +12,23 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
+// ignoredPodLevelCheck is about pod-level resources that an older kubelet did not record.
+func ignoredPodLevelCheck() check {
+	return check{
+		findings: []finding.Row{finding.PodLevelIgnored},
+		describe: (*Scenario).describeIgnoredPodLevel,
+	}
+}
+
+// unsupportedPodLevelCheck is about pod-level resources that this kubelet does not support.
+func unsupportedPodLevelCheck() check {
+	return check{
+		findings: []finding.Row{finding.PodLevelUnsupported},
+		find:     (*Scenario).findUnsupportedPodLevel,
+		describe: (*Scenario).describeUnsupportedPodLevel,
+	}
+}
+
 // findUnsupportedPodLevel finds pods with pod-level resources that this kubelet cannot run as they are.
 func (s *Scenario) findUnsupportedPodLevel() []problem.Problem {
 	const file, gate = startup.AllocatedPods, startup.GatePodLevel

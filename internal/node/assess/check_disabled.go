@@ -13,6 +13,15 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
+// disabledManagerCheck is about pods whose manager is turned off by a feature gate.
+func disabledManagerCheck() check {
+	return check{
+		findings: []finding.Row{finding.ManagerDisabled},
+		find:     (*Scenario).findDisabledManagers,
+		describe: (*Scenario).describeDisabled,
+	}
+}
+
 // gatedManagers are the managers that a kubelet does not create without a feature gate, by their file.
 var gatedManagers = map[string]struct{ gate, holds, needed string }{
 	startup.DRAManagerState:    {startup.GateDRA, "resource claims", "devices"},

@@ -1,0 +1,60 @@
+package assess
+
+import (
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+)
+
+// contradictionCheck is about a file whose parts do not fit together.
+func contradictionCheck() check {
+	return check{
+		findings: []finding.Row{finding.Interrupted, finding.SharedEmpty, finding.Overlap},
+		describe: (*Scenario).describeContradiction,
+	}
+}
+
+// doubleAssignmentCheck is about CPUs or devices that are assigned to two pods.
+func doubleAssignmentCheck() check {
+	return check{
+		findings: []finding.Row{finding.CPUHeldTwice, finding.DeviceHeldTwice},
+		describe: (*Scenario).describeDoubleAssignment,
+	}
+}
+
+// describeDoubleAssignment returns the text for CPUs or devices that are assigned twice. It advises evicting the
+// pods unless ckpt fix can correct the file without loss.
+func (s *Scenario) describeDoubleAssignment(p problem.Problem) Problem {
+	what := "CPUs"
+	if p.File != startup.CPUManagerState {
+		what = "devices"
+	}
+	d := Problem{headline: s.podsPhrase(p.Pods) + " share " + what + " that each should have alone", cause: p.File + " assigns them twice"}
+	if !s.fixesWithoutLoss(p) { // otherwise only the file is wrong, not the containers
+		d.Actions = s.evictionActions(p.Pods)
+	}
+	return d
+}
+
+// describeContradiction words a file whose parts do not fit together.
+func (s *Scenario) describeContradiction(p problem.Problem) Problem {
+	d := Problem{headline: p.File + " contradicts itself", cause: p.Text}
+	switch p.Code {
+	case finding.Interrupted.Code:
+		return s.describeHalfWritten(p)
+	case finding.SharedEmpty.Code:
+		d.cause = "no CPU is left in the shared pool"
+	case finding.Overlap.Code:
+		d.cause = "CPUs of " + s.podsPhrase(p.Pods) + " are in the shared pool as well"
+	}
+	return d
+}
+
+// describeHalfWritten words a file whose kubelet was killed between two writes.
+func (s *Scenario) describeHalfWritten(p problem.Problem) Problem {
+	d := Problem{headline: p.File + " is incomplete", cause: "the kubelet was killed while it wrote the file"}
+	if len(p.Pods) > 0 {
+		d.cause = "the kubelet was killed while it started or removed " + s.podsPhrase(p.Pods)
+	}
+	return d
+}
