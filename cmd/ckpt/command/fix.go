@@ -57,7 +57,7 @@ With --undo, 0 means that the files are back.`,
 	f := cmd.Flags()
 	f.Lookup("kubelet").Usage = "the `RELEASE` that should start, such as 1.37 (default: the node's)"
 	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask")
-	f.BoolVar(&o.allowLoss, "allow-loss", false, "allow changes that take something from running pods")
+	f.BoolVar(&o.allowLoss, "allow-loss", false, "allow changes and restarts that may take something from running pods")
 	f.BoolVar(&o.dryRun, "dry-run", false, "only show the plan")
 	f.BoolVar(&o.undo, "undo", false, "put back the files that the last fix changed")
 	f.BoolVar(&o.boot, "boot", false, "to run before each start of the kubelet: only fix files after a boot, before any pod runs")
@@ -107,7 +107,7 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command, env Env, args []string) er
 	if err != nil {
 		return err
 	}
-	job := &repair.Job{Root: o.root, Boot: o.boot, Replan: o.newPlanner(w), Progress: func(string) {}}
+	job := &repair.Job{Root: o.root, Boot: o.boot, AllowLoss: o.allowLoss, DryRun: o.dryRun, Replan: o.newPlanner(w), Progress: func(string) {}}
 	switch {
 	case o.undo:
 		if len(args) > 0 && args[0] != input.Stdin {

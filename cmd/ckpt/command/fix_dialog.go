@@ -34,16 +34,17 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, env Env, job *repair.Jo
 	switch {
 	case jobErr != nil || !job.Needed() || o.dryRun || o.yes: // nothing to ask
 	case !asText:
-		job.Plan.Refused = true
+		job.Plan.Refusal = repair.NotConfirmed
 	case !env.Interactive:
-		job.Plan.Refused = true
+		job.Plan.Refusal = repair.NotConfirmed
 		fmt.Fprintln(out, "Nothing has been changed yet. To do it:", commandWithYes(cmd))
 	default:
-		job.Plan.Refused = !askToContinue(cmd)
+		confirmed := askToContinue(cmd)
 		if ctx.Err() != nil {
 			return &exitError{exitInterrupted, errors.New("interrupted; nothing was changed")}
 		}
-		if job.Plan.Refused {
+		if !confirmed {
+			job.Plan.Refusal = repair.NotConfirmed
 			fmt.Fprintln(out, "Nothing was changed.")
 		}
 		jobErr = job.Recheck(ctx)
@@ -52,7 +53,7 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, env Env, job *repair.Jo
 		defer repair.HoldSignals()()
 		done := showWaiting(env, job)
 		jobErr = job.Apply(ctx)
-		if job.Applied.Written || job.Applied.Begun {
+		if job.OwnNode && (job.Applied.Written || job.Applied.Begun) {
 			logToJournal(env, o.reportOfJob(job, jobErr)) // first, since the terminal may be gone
 		}
 		done()
@@ -76,28 +77,24 @@ func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr er
 	if err := write(out, result, show); err != nil {
 		return asUndecided(errors.Join(jobErr, err))
 	}
-	startErr, isStartErr := errors.AsType[*repair.StartError](jobErr)
-	filesInPlace := result.Written || len(job.Plan.Files) == 0
-	kubeletFailed := isStartErr && !startErr.TimedOut && filesInPlace
 	switch {
 	case errors.Is(jobErr, context.Canceled) && ctx.Err() != nil:
 		return ctx.Err()
-	case jobErr != nil && (o.dryRun || kubeletFailed):
-		return &exitError{exitBad, jobErr}
 	case jobErr != nil:
-		return asUndecided(jobErr)
+		return &exitError{int(job.Outcome(jobErr)), jobErr}
 	case result.Undo && result.Written && cmd.Flags().NArg() == 0 && asText:
 		if now, err := job.Replan(ctx); err == nil { // it may well be broken again
 			return asUndecided(report.WriteNode(out, report.Text, report.AnswerOf(now.Assessment.Before), show))
 		}
 	}
-	return exitWith(int(result.Outcome()))
+	return exitWith(int(job.Outcome(nil)))
 }
 
 // reportOfJob converts a job to the form that package report prints.
 func (o *fixOptions) reportOfJob(job *repair.Job, jobErr error) report.Fix {
 	plan, steps := job.Plan, job.Steps
-	f := report.Fix{Assessment: plan.Assessment, Undo: o.undo, DryRun: o.dryRun, Refused: plan.Refused, Unlogged: plan.Unlogged,
+	refused := plan.Refused() && plan.Refusal != repair.RiskyRestart // for which the plan is shown, and jobErr says what to do
+	f := report.Fix{Assessment: plan.Assessment, Undo: o.undo, DryRun: o.dryRun, Refused: refused, Unlogged: plan.Unlogged,
 		Stop: steps.Stop, Start: steps.Start, Down: steps.Down, Resume: steps.Resume, Written: job.Applied.Written, Err: jobErr,
 		Active: job.Applied.Seen >= repair.Active, Running: job.Applied.Seen == repair.Running}
 	if job.Service != nil {

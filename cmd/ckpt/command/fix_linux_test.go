@@ -139,6 +139,7 @@ func TestFixAsks(t *testing.T) {
 // The journal has what was changed and why, whatever the output is.
 func TestFixJournal(t *testing.T) {
 	brokenNode(t)
+	fakeUnit(t, "inactive dead")
 	var lines []string
 	env := Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(string) string { return "" },
 		Journal: func(line string) { lines = append(lines, line) }}
@@ -152,6 +153,23 @@ func TestFixJournal(t *testing.T) {
 		if code != exitGood || !strings.Contains(said, want) {
 			t.Errorf("code %d, and the journal lacks %q: %s", code, want, said)
 		}
+	}
+}
+
+func TestFixOfCopyIsNotInJournal(t *testing.T) {
+	brokenNode(t)
+	env := Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(string) string { return "" },
+		Journal: func(line string) { t.Errorf("the journal has %q, want nothing about a copy", line) }}
+	if code := Run(env, []string{"fix", "--root", "host", "--machine", "machine", "--kubelet", "1.36", "--yes"}); code != exitGood {
+		t.Errorf("code %d, want the copy repaired", code)
+	}
+}
+
+func TestDryRunSaysWhatFollows(t *testing.T) {
+	good := brokenNode(t)
+	const want = "\nAfter that, kubelet 1.36 will start; all pods keep what they hold.\n"
+	if code, said, now := fixNode(t, "--dry-run"); code != exitBad || now == good || !strings.Contains(said, want) {
+		t.Errorf("code %d, want 1, no change and %q: %s", code, want, said)
 	}
 }
 

@@ -46,6 +46,33 @@ func TestFixReportsFailedStart(t *testing.T) {
 	}
 }
 
+// Without a description of the machine, nothing says what a restart does.
+func TestFixDoesNotRestartIntoTheUnknown(t *testing.T) {
+	for scope, args := range map[string][]string{"node": nil, "file": {"/var/lib/kubelet/" + fakenode.CPUFile}} {
+		t.Run(scope, func(t *testing.T) {
+			good := brokenNode(t)
+			fakeUnit(t, "active running")
+			args = append(args, "--machine=")
+			code, said, now := fixNode(t, args...)
+			if log, _ := os.ReadFile("log"); code != exitBad || now == good || len(log) > 0 || !strings.Contains(said, "add --allow-loss") {
+				t.Errorf("code %d, systemctl was told %q; want a refusal that names --allow-loss: %s", code, log, said)
+			}
+			_, said, now = fixNode(t, append(args, "--allow-loss")...)
+			if log, _ := os.ReadFile("log"); now != good || !strings.HasPrefix(string(log), "stop") {
+				t.Errorf("with --allow-loss, systemctl was told %q; want a stop and a repair: %s", log, said)
+			}
+		})
+	}
+}
+
+func TestFixOfNamedFileRestartsIfThatIsSafe(t *testing.T) {
+	good := brokenNode(t)
+	fakeUnit(t, "active running")
+	if code, said, now := fixNode(t, "/var/lib/kubelet/"+fakenode.CPUFile); code != exitGood || now != good {
+		t.Errorf("code %d, want the file repaired: %s", code, said)
+	}
+}
+
 func TestFixMaskedUnit(t *testing.T) {
 	good := brokenNode(t)
 	fakeUnit(t, "inactive dead\nLoadState=masked")

@@ -2,6 +2,7 @@ package report
 
 import (
 	"context"
+	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -44,6 +45,24 @@ func (s *Start) Tell() Told { return rowsOf(s.assessStart()) }
 
 // Advised reports whether ckpt verify answers with ckpt fix, if only as an alternative.
 func (s *Start) Advised() bool { return s.assessStart().AdvisesFix() }
+
+// Outcome returns the outcome of the fix. It is Bad if the fix failed, was refused or blocked, left a file broken, or
+// is a dry run with work to do. Otherwise it is the node's outcome after the plan, or Good for files alone.
+// The command takes its exit code from the repair itself.
+func (f *Fix) Outcome() Outcome {
+	blocked := f.Obstacle != "" && !f.Undo
+	wouldWrite := slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Path != "" })
+	leftBroken := slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Left != "" })
+	switch {
+	case f.Err != nil, blocked, f.Refused, leftBroken, len(f.Unlogged) > 0:
+		return Bad
+	case f.DryRun && (f.Start || wouldWrite):
+		return Bad
+	case f.nodeAssessment() != nil:
+		return Outcome(f.Assessment.After.Outcome)
+	}
+	return Good
+}
 
 // RestartHarms reports whether a kubelet runs that would not come back with the new files, or
 // would take something from pods.

@@ -52,23 +52,6 @@ type Fixed struct {
 	Left   string // what is wrong with it, if nothing can be done
 }
 
-// Outcome returns the outcome of the fix. It is Bad if the fix failed, was refused or blocked, left a file broken, or
-// is a dry run with work to do. Otherwise it is the node's outcome after the plan, or Good for files alone.
-func (f *Fix) Outcome() Outcome {
-	blocked := f.Obstacle != "" && !f.Undo
-	wouldWrite := slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Path != "" })
-	leftBroken := slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Left != "" })
-	switch {
-	case f.Err != nil, blocked, f.Refused, leftBroken, len(f.Unlogged) > 0:
-		return Bad
-	case f.DryRun && (f.Start || wouldWrite):
-		return Bad
-	case f.nodeAssessment() != nil:
-		return Outcome(f.Assessment.After.Outcome)
-	}
-	return Good
-}
-
 // decidingGroupOf returns the group of releases whose answer decides a result.
 func decidingGroupOf(r *assess.Result) releaseGroup {
 	a := AnswerOf(r)
@@ -252,9 +235,26 @@ func (f *Fix) writeBlocked(p *page.Page, rows []page.Row) {
 	p.Answer(page.Bad, "The kubelet was not started: "+f.Obstacle+".", rows...)
 }
 
-// WriteFixed writes how a fix ended, and names the backups. It writes nothing if no file was written and no unit came
-// up.
+// writeForecast writes the answer that a node would get after the plan of a dry run.
+func (f *Fix) writeForecast(w io.Writer, o Options) error {
+	node := f.nodeAssessment()
+	if node == nil || len(f.Files) == 0 || f.Refused || f.Err != nil {
+		return nil
+	}
+	p := page.New(o.Width, o.Color)
+	after := decidingGroupOf(node.After)
+	after.subject = "After that, " + after.subject
+	writeGroup(p, after, after.Rows)
+	_, err := p.WriteTo(w)
+	return err
+}
+
+// WriteFixed writes how a fix ended, and names the backups; for a dry run, how it would end. Otherwise it writes
+// nothing if no file was written and no unit came up.
 func WriteFixed(w io.Writer, f Fix, o Options) error {
+	if f.DryRun {
+		return f.writeForecast(w, o)
+	}
 	if !f.Written && (!f.Active || f.Err != nil) {
 		return nil
 	}

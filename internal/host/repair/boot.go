@@ -53,7 +53,7 @@ func (j *Job) checkUntouchedSinceBoot() (reverts []rewrite.File, late error) {
 // were dropped without need.
 func (j *Job) Revert(ctx context.Context) ([]rewrite.File, error) {
 	reverts, _ := j.checkUntouchedSinceBoot() // Prepare reports why there are none
-	if len(reverts) == 0 || j.Plan.Refused {
+	if len(reverts) == 0 || j.Plan.Refused() {
 		return nil, nil
 	}
 	undo := *j

@@ -28,6 +28,7 @@ func (j *Job) FindService(ctx context.Context) error {
 	for _, state := range kubelet.Files() {
 		ours = ours || slices.ContainsFunc(j.Plan.Files, func(f rewrite.File) bool { return isOwnFile(state.Path(l.Dir), f.Path) })
 	}
+	j.OwnNode = ours
 	onlyManualStop := l.Service == "" && l.ManualStop != ""
 	if !ours || onlyManualStop {
 		return nil

@@ -33,7 +33,7 @@ func (j *Job) readPending() *pending {
 	return &p
 }
 
-// writePending records that a start is owed. That also shows that the disk is writable, before anything is stopped.
+// writePending records that a start is owed.
 func (j *Job) writePending() error {
 	_, ready := j.kubelet().Ready()
 	blob, err := json.Marshal(pending{ready, j.Steps.Dependents})

@@ -37,8 +37,8 @@ type Plan struct {
 	Scope Scope
 	Dir   string // of the log, for this process
 	Files []rewrite.File
-	// Refused is set if the files may not be written.
-	Refused bool
+	// Refusal says why the files may not be written.
+	Refusal Refusal
 	// Harm says what pods may lose if the kubelet starts with the files as they are; nil:
 	// nothing, or nothing that the operator has not accepted.
 	Harm    error
@@ -73,10 +73,13 @@ type Container struct{ Pod, Name, CPUs string }
 
 var errUnchecked = errors.New("whether pods keep their assignments could not be checked")
 
+// Refused reports whether the files may not be written.
+func (p *Plan) Refused() bool { return p.Refusal != NotRefused }
+
 // isConfirmedBy reports whether another plan does and costs what was agreed to. It may be less sure of
 // the result: a running kubelet is evidence, which the stop takes away.
 func (p *Plan) isConfirmedBy(now Plan) bool {
-	return !now.Refused && now.Outlook <= max(p.Outlook, Unsure) && slices.EqualFunc(now.Files, p.Files, func(a, b rewrite.File) bool {
+	return !now.Refused() && now.Outlook <= max(p.Outlook, Unsure) && slices.EqualFunc(now.Files, p.Files, func(a, b rewrite.File) bool {
 		return a.Path == b.Path && a.Why == b.Why && reflect.DeepEqual(a.Cost, b.Cost)
 	})
 }

@@ -33,7 +33,7 @@ func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.Fix
 	}
 	p := Plan{
 		Assessment:   fix,
-		Refused:      fix.Refused,
+		Refusal:      refusalOf(fix, o),
 		OtherRelease: fix.Planned,
 		Outlook:      outlookOf(fix.After),
 		Live:         snap.Running.HasRunningPods(),
@@ -53,9 +53,6 @@ func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.Fix
 	p.Dir, err = resolvePath(root, snap.Dir)
 	if err != nil && writes {
 		return Plan{}, err
-	}
-	if o.Boot && writes {
-		p.Refused = fix.Plan.Lossy() || !fix.Plan.After.Starts
 	}
 
 	installed := fix.Before

@@ -3,8 +3,10 @@
 //
 // # What is promised
 //
-//   - A kubelet is stopped for a restart only if its service can be started again and the disk
-//     takes a write. After a conversion for another release, it stays stopped on purpose.
+//   - A kubelet is stopped only after a rehearsal of all writes, and for a restart only if its service
+//     can be started again. After a conversion for another release, it stays stopped on purpose.
+//   - A running kubelet is restarted only if that is known to cost its pods nothing, unless the operator
+//     allows a loss or asks for an undo.
 //   - From the stop on, the end of a context does not end the procedure. The caller keeps
 //     signals from doing so with [HoldSignals].
 //   - Whatever fails, the kubelet is started again, unless pods would then lose something that
@@ -41,6 +43,12 @@ type Job struct {
 	Progress func(waitsFor string)
 	// Boot is set if the kubelet's start waits for this job, which then leaves the service alone.
 	Boot bool
+	// AllowLoss lets the job restart a running kubelet whatever that does to its pods.
+	AllowLoss bool
+	// DryRun is set if the job is only prepared.
+	DryRun bool
+	// OwnNode is set by FindService if the plan is about the files of this machine's kubelet.
+	OwnNode bool
 
 	Steps   Steps
 	Applied Applied
@@ -73,17 +81,21 @@ type Applied struct {
 var ErrChanged = errors.New("the node has changed since the plan was made; nothing was written: run ckpt fix again")
 
 // Needed reports whether a prepared job has anything to do.
-func (j *Job) Needed() bool { return !j.Plan.Refused && (len(j.Plan.Files) > 0 || j.Steps.Start) }
+func (j *Job) Needed() bool { return !j.Plan.Refused() && (len(j.Plan.Files) > 0 || j.Steps.Start) }
 
 // Prepare decides the Steps, and changes nothing. It fails if they would not be safe.
 func (j *Job) Prepare(ctx context.Context) error {
 	j.Steps = Steps{}
 	if j.Boot {
 		if _, late := j.checkUntouchedSinceBoot(); late != nil {
-			j.Plan.Refused = true
+			j.Plan.Refusal = AfterBoot
 			return fmt.Errorf("nothing was changed: %w", late)
 		}
-		return nil
+	}
+	if j.Needed() {
+		if err := j.openDir().CheckAttributes(j.Plan.Files); err != nil {
+			return fmt.Errorf("nothing was changed: %w", err)
+		}
 	}
 	if !j.mayControlService() {
 		return nil
@@ -101,8 +113,13 @@ func (j *Job) Prepare(ctx context.Context) error {
 		return err
 	}
 	s := j.chooseSteps(state.Phase, c.Dependents)
-	if err := j.checkStopIsSafe(s, state.Phase, c); err != nil {
+	if err := checkConstraints(s, c); err != nil {
 		return err
+	}
+	if s.Stop && s.Start && state.Phase.isUp() {
+		if err := j.checkRestartIsHarmless(ctx); err != nil {
+			return err
+		}
 	}
 	if c.NoStart != nil && state.Phase.isDown() && !j.Plan.OtherRelease {
 		s.Start, s.Obstacle = false, c.NoStart
@@ -115,7 +132,7 @@ func (j *Job) Prepare(ctx context.Context) error {
 // mayControlService reports whether the job may have to stop or start the service.
 func (j *Job) mayControlService() bool {
 	p := &j.Plan
-	if j.Service == nil || j.writeOnly || p.Refused {
+	if j.Service == nil || j.Boot || j.writeOnly || p.Refused() {
 		return false
 	}
 	// With nothing to write, the installed kubelet may still need a start.
@@ -144,14 +161,12 @@ func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
 	return s
 }
 
-// checkStopIsSafe returns an error if the steps stop a service that must not be stopped, or
+// checkConstraints returns an error if the steps stop a service that must not be stopped, or
 // that would not come back.
-func (j *Job) checkStopIsSafe(s Steps, phase Phase, c Constraints) error {
+func checkConstraints(s Steps, c Constraints) error {
 	switch {
 	case !s.Stop:
 		return nil
-	case s.Start && phase == Running && j.Plan.Outlook == WillFail:
-		return errors.New("the kubelet runs, and would not come back even with these changes; nothing was changed: do what ckpt verify says first")
 	case c.NoStop != nil:
 		return c.NoStop
 	case s.Start && c.NoStart != nil:
@@ -163,7 +178,7 @@ func (j *Job) checkStopIsSafe(s Steps, phase Phase, c Constraints) error {
 
 // Recheck fails if the node has changed since the plan was made, as it may while a person is asked.
 func (j *Job) Recheck(ctx context.Context) error {
-	if j.Plan.Scope != WholeNode || j.Plan.Refused {
+	if j.Plan.Scope != WholeNode || j.Plan.Refused() {
 		return nil
 	}
 	now, err := j.Replan(ctx)
@@ -202,6 +217,11 @@ func (j *Job) Apply(ctx context.Context) error {
 		return err
 	case (j.Steps.Stop || j.Steps.Start) && agreed.Down:
 		return ErrChanged
+	}
+	if j.Steps.Stop && len(j.Plan.Files) > 0 {
+		if err := j.openDir().Rehearse(j.Plan.Files); err != nil {
+			return fmt.Errorf("nothing was changed: %w", err)
+		}
 	}
 	return j.runSteps(ctx)
 }
@@ -318,7 +338,7 @@ func (j *Job) refreshPlan(ctx context.Context) error {
 	case now.NoRuntime && !j.Plan.NoRuntime && slices.Equal(now.Containers, j.Plan.Containers):
 		return nil // the runtime has stopped with the service, as in k3s, and what it said still holds
 	case j.Plan.isConfirmedBy(now):
-	case now.Refused || now.isLossy() || now.Dir != j.Plan.Dir || now.Outlook > j.Plan.Outlook:
+	case now.Refused() || now.isLossy() || now.Dir != j.Plan.Dir || now.Outlook > j.Plan.Outlook:
 		return ErrChanged
 	default:
 		j.Applied.Replanned = true

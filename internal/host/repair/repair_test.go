@@ -112,6 +112,14 @@ func TestOutcomes(t *testing.T) {
 			}
 		}
 	}
+	unsure := func(_ *fakeNode, j *Job) { j.Plan.Outlook = Unsure }
+	blocked := func(name string) func(*fakeNode, *Job) {
+		return func(n *fakeNode, _ *Job) {
+			if err := os.Mkdir(n.dir+"/"+name, 0o700); err != nil {
+				n.t.Fatal(err)
+			}
+		}
+	}
 	boot := func(_ *fakeNode, j *Job) { j.Boot, j.Plan.Booted = true, time.Now().AddDate(200, 0, 0) }
 	for _, c := range []struct {
 		name     string
@@ -137,16 +145,18 @@ func TestOutcomes(t *testing.T) {
 		{"a new plan", Running, Running, "bad", replans(func(p *Plan) { p.Files[0].Why = "else" }), true, ""},
 		{"a new plan with a cost", Running, Stopped, "missing", replans(func(p *Plan) { p.Files[0].Cost = &rewrite.Cost{} }), false, "left stopped: pods would move"},
 		{"a new plan with a worse result", Running, Stopped, "missing", replans(func(p *Plan) { p.Outlook = WillHarm }), false, "has changed"},
-		{"the runtime stops too", Running, Running, "missing", replans(func(p *Plan) { p.NoRuntime, p.Refused = true, true }), true, ""},
-		{"and a pod is new", Running, Stopped, "missing", replans(func(p *Plan) { p.NoRuntime, p.Refused, p.Containers = true, true, []Container{{Pod: "new"}} }), false, "has changed"},
+		{"the runtime stops too", Running, Running, "missing", replans(func(p *Plan) { p.NoRuntime, p.Refusal = true, Loss }), true, ""},
+		{"and a pod is new", Running, Stopped, "missing", replans(func(p *Plan) { p.NoRuntime, p.Refusal, p.Containers = true, Loss, []Container{{Pod: "new"}} }), false, "has changed"},
 		{"the same plan with less evidence", Running, Running, "missing", replans(func(p *Plan) { p.Outlook = Unsure }), true, ""},
 		{"would not come back", Running, Running, "bad", func(_ *fakeNode, j *Job) { j.Plan.Outlook = WillFail }, false, "would not come back"},
+		{"an unknown result", Running, Running, "bad", unsure, false, "--allow-loss"},
+		{"an unknown result without sockets", Active, Active, "bad", unsure, false, "--allow-loss"},
+		{"an unknown result that is allowed", Running, Running, "bad", func(_ *fakeNode, j *Job) { j.Plan.Outlook, j.AllowLoss = Unsure, true }, true, ""},
+		{"an unknown result in a crash loop", Restarting, Running, "bad", unsure, true, ""},
+		{"a file cannot be replaced", Running, Running, "missing", blocked(stateFiles[1]), false, "nothing was changed"},
+		{"the log cannot be replaced", Running, Running, "bad", blocked(rewrite.Log), false, "nothing was changed"},
 		{"a panic", Running, Restarting, "bad", replans(func(*Plan) { panic("oops") }), false, "a bug in ckpt"},
-		{"the disk takes no write", Running, Running, "bad", func(n *fakeNode, _ *Job) {
-			if err := os.Mkdir(n.dir+"/"+pendingFile, 0o700); err != nil {
-				n.t.Fatal(err)
-			}
-		}, false, "nothing was changed"},
+		{"the disk takes no write", Running, Running, "bad", blocked(pendingFile), false, "nothing was changed"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -35,6 +35,9 @@ const (
 // isDown reports whether no kubelet can use the state files in this phase.
 func (p Phase) isDown() bool { return p <= Waiting }
 
+// isUp reports whether the kubelet has got past its start, as far as that can be seen.
+func (p Phase) isUp() bool { return p >= Active }
+
 // State is a service at one moment.
 type State struct {
 	Phase      Phase

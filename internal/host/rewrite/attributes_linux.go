@@ -7,7 +7,33 @@ import (
 	"os"
 	"strings"
 	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
+
+// checkNotProtected returns an error, with the command against it, if the kernel forbids a rename over a file or
+// within a directory.
+func checkNotProtected(path string) error {
+	var stat unix.Statx_t
+	if err := unix.Statx(unix.AT_FDCWD, path, unix.AT_SYMLINK_NOFOLLOW, unix.STATX_TYPE, &stat); err != nil {
+		return nil // a missing file has no attributes, and a write reports any other fault
+	}
+	has := func(attribute uint64) bool { return stat.Attributes&attribute != 0 }
+	var state, command string
+	switch isDir := stat.Mode&unix.S_IFMT == unix.S_IFDIR; {
+	case has(unix.STATX_ATTR_IMMUTABLE):
+		state, command = "immutable", "chattr -i"
+	case has(unix.STATX_ATTR_APPEND):
+		state, command = "append-only", "chattr -a"
+	case has(unix.STATX_ATTR_MOUNT_ROOT) && !isDir:
+		state, command = "a mount point", "umount"
+	default:
+		return nil
+	}
+	return fmt.Errorf("%q is %s: first run sudo %s %s", path, state, command, termtext.ShellPath(path))
+}
 
 // copyAttributes gives a file the owner and the extended attributes of another: the
 // SELinux label, ACLs, and the user's own. What is there already is not set again, as

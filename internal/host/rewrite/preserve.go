@@ -21,19 +21,26 @@ type preservingFS struct {
 // extended attributes, and is synced.
 func (p preservingFS) Rename(from, to string) error {
 	name, _, _ := strings.Cut(filepath.Base(to), BackupMark)
-	like := filepath.Join(p.dir, name)
-	info, err := os.Stat(like)
+	if err := preserve(filepath.Join(p.dir, name), from); err != nil {
+		return err
+	}
+	return os.Rename(from, to)
+}
+
+// preserve gives a file the mode, owner and extended attributes of original, if that exists, and syncs it.
+func preserve(original, path string) error {
+	info, err := os.Stat(original)
 	if errors.Is(err, fs.ErrNotExist) {
-		return os.Rename(from, to)
+		return nil
 	}
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(from, os.O_RDWR, 0)
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return err
 	}
-	err = copyAttributes(like, from)
+	err = copyAttributes(original, path)
 	if err == nil {
 		err = f.Chmod(info.Mode()) // after the owner, which resets it
 	}
@@ -43,8 +50,5 @@ func (p preservingFS) Rename(from, to string) error {
 	if cerr := f.Close(); err == nil {
 		err = cerr
 	}
-	if err != nil {
-		return err
-	}
-	return os.Rename(from, to)
+	return err
 }

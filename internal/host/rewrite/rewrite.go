@@ -122,13 +122,9 @@ func Open(path string) *Dir {
 // Replace logs the change, and then replaces all files or, if that fails, none. It fills in their backups, and reads
 // them back to check them.
 func (d *Dir) Replace(files []File) error {
-	entry := Entry{Time: time.Now().UTC().Truncate(time.Second), Boot: d.Boot}
-	for _, f := range files {
-		name, err := filepath.Rel(d.Path, f.Path)
-		if err != nil {
-			return err
-		}
-		entry.Files = append(entry.Files, Change{name, f.Why, f.Basis, contentHash(f.Old), contentHash(f.New), f.Cost})
+	entry, err := d.newEntry(files)
+	if err != nil {
+		return err
 	}
 	before, err := d.readLog()
 	if err == nil {
@@ -163,6 +159,19 @@ func (d *Dir) Replace(files []File) error {
 		}
 	}
 	return nil
+}
+
+// newEntry returns the line of the log for a change of these files.
+func (d *Dir) newEntry(files []File) (Entry, error) {
+	entry := Entry{Time: time.Now().UTC().Truncate(time.Second), Boot: d.Boot}
+	for _, f := range files {
+		name, err := filepath.Rel(d.Path, f.Path)
+		if err != nil {
+			return Entry{}, err
+		}
+		entry.Files = append(entry.Files, Change{name, f.Why, f.Basis, contentHash(f.Old), contentHash(f.New), f.Cost})
+	}
+	return entry, nil
 }
 
 // replaceFile backs up one file and writes its new content, unless it has changed or its kubelet runs.
@@ -358,15 +367,23 @@ func parseLog(log []byte) (all []Entry) {
 	return all
 }
 
-// writeLog replaces the log by the last maxEntries of the entries.
-func (d *Dir) writeLog(all []Entry) error {
-	var text []byte
+// encodeLog returns the last maxEntries of the entries, as lines of JSON.
+func encodeLog(all []Entry) (text []byte, err error) {
 	for _, e := range all[max(0, len(all)-maxEntries):] {
 		line, err := json.Marshal(e)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		text = append(append(text, line...), '\n')
+	}
+	return text, nil
+}
+
+// writeLog replaces the log.
+func (d *Dir) writeLog(all []Entry) error {
+	text, err := encodeLog(all)
+	if err != nil {
+		return err
 	}
 	path := filepath.Join(d.Path, Log)
 	s, err := d.store(d.Path, d.Path)

@@ -28,9 +28,6 @@ type Fix struct {
 	Plan          *remedy.Plan
 	// Planned is set if the changes are for another release than the node has.
 	Planned bool
-	// Refused is set if the changes must not be written without AllowLoss: pods would lose
-	// something, or the answer names another way out.
-	Refused bool
 }
 
 // PlanFix plans the changes to a node's state files. If evidence is missing, they only undo
@@ -57,11 +54,7 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 	if err != nil {
 		return nil, err
 	}
-	f, err := Review(before, &plan)
-	if err == nil {
-		f.Refused = len(plan.Changes) > 0 && !o.AllowLoss && (plan.Lossy() || !before.Main.AdvisesFix() || f.RestartHarms())
-	}
-	return f, err
+	return Review(before, &plan)
 }
 
 // Review reassesses a node with the changes of a plan applied. If only the losses that the plan accepts remain,

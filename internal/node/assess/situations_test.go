@@ -13,6 +13,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/command"
 	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
@@ -91,11 +92,12 @@ func decide(t *testing.T, s fakenode.Situation) string {
 	if r.Outcome != assess.Bad || !s.IsWholeNode() {
 		return text
 	}
-	fix, err := assess.PlanFix(t.Context(), snap, assess.FixOptions{})
+	plan, err := repair.ForNode(t.Context(), where.Root, snap, assess.FixOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if fix.Plan.Lossy() && !fix.Refused {
+	fix := plan.Assessment
+	if fix.Plan.Lossy() && !plan.Refused() {
 		t.Error("a plan with a loss is allowed, want it refused without AllowLoss")
 	}
 	var files []string
@@ -103,5 +105,5 @@ func decide(t *testing.T, s fakenode.Situation) string {
 		files = append(files, c.File)
 	}
 	slices.Sort(files)
-	return text + fmt.Sprintf("  fix changes %v, refused: %t, then %s\n", files, fix.Refused, fix.After.Outcome)
+	return text + fmt.Sprintf("  fix changes %v, refused: %t, then %s\n", files, plan.Refused(), fix.After.Outcome)
 }

@@ -30,6 +30,11 @@ check 'the kubelet fails for another reason' '
 	drop_in [Service] Environment=KUBELET_EXTRA_ARGS=--kubeconfig=/missing
 	: >$CPU; exits 1 ckpt fix --yes; says "/missing"
 	drop_in; fixes'
+check 'an immutable state file' '
+	: >$CPU; chattr +i $CPU; pid=$(unit MainPID)
+	exits 3 ckpt fix --yes; says "chattr -i $CPU"; [[ $(unit MainPID) = $pid ]]; is running
+	chattr -i $CPU; fixes'
+chattr -i $CPU
 check 'masked' '
 	systemctl mask kubelet; : >$CPU; pid=$(unit MainPID)
 	exits 1 ckpt fix --yes; says "fix +sudo systemctl unmask"; [[ $(unit MainPID) = $pid ]]

@@ -1,0 +1,126 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+)
+
+// Refusal says why a plan is not carried out.
+type Refusal int
+
+// The refusals. Allowing a loss lifts Loss, OtherAdvice and RiskyRestart.
+const (
+	NotRefused   Refusal = iota
+	Loss                 // pods would lose something
+	OtherAdvice          // ckpt verify names another way out
+	RiskyRestart         // the kubelet runs, and its pods are not known to be safe from a restart
+	AfterBoot            // the plan is for a boot, but pods may have run since
+	NotConfirmed         // nobody has agreed to it
+)
+
+// refusalOf returns what speaks against the plan for a whole node, whatever its service does.
+func refusalOf(fix *assess.Fix, o assess.FixOptions) Refusal {
+	switch {
+	case len(fix.Plan.Changes) == 0, o.AllowLoss:
+		return NotRefused
+	case fix.Plan.Lossy():
+		return Loss
+	case o.Boot && fix.Plan.After.Starts:
+		return NotRefused // no pod runs, so a start is all there is to ask for
+	case o.Boot, !fix.Before.Main.AdvisesFix():
+		return OtherAdvice
+	case fix.RestartHarms():
+		return Loss
+	}
+	return NotRefused
+}
+
+// checkRestartIsHarmless returns an error unless a running kubelet is known to come back with the planned files, and
+// its pods to keep what they hold. As long as it runs, nothing is lost.
+func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
+	outlook, after := j.Plan.Outlook, (*assess.Result)(nil)
+	switch {
+	case j.Plan.Scope == LastFix:
+		return nil // an undo is meant to bring the fault back
+	case j.Plan.Scope == NamedFiles:
+		after, outlook = j.assessNamedFiles(ctx)
+	case j.Plan.Assessment != nil:
+		after = j.Plan.Assessment.After
+	}
+	switch {
+	case outlook == WillFail:
+		return errors.New("the kubelet runs, and would not come back even with these changes; nothing was changed: do what ckpt verify says first")
+	case outlook == WillRun, j.AllowLoss:
+		return nil
+	}
+	j.Plan.Refusal = RiskyRestart
+	return riskyRestartError(after)
+}
+
+// assessNamedFiles assesses the node as its installed kubelet would find it with the planned files. The result is nil
+// if the node cannot be assessed.
+func (j *Job) assessNamedFiles(ctx context.Context) (*assess.Result, Outlook) {
+	whole, err := j.Replan(ctx)
+	if err != nil {
+		return nil, Unsure
+	}
+	snap := *whole.Assessment.Before.Snapshot
+	snap.Files = maps.Clone(snap.Files)
+	if whole.OtherRelease {
+		snap.Releases = nil
+	}
+	for _, item := range j.Plan.Items {
+		if item.Path != "" {
+			snap.Files[filepath.Base(item.File)] = item.New
+		}
+	}
+	after, err := assess.Node(ctx, &snap, assess.Options{Brief: true})
+	if err != nil {
+		return nil, Unsure
+	}
+	return after, outlookOf(after)
+}
+
+// riskyRestartError says what is known of a restart, and how to go on. after may be nil.
+func riskyRestartError(after *assess.Result) error {
+	why, next := "", "to find out more, run ckpt verify"
+	if after != nil {
+		answer := after.Main
+		why = ": " + strings.Join(answer.Clauses, ", and ")
+		if len(answer.WithSpecs) > 0 {
+			next = "to settle that, run " + answer.WithSpecs[0] + ", and add --pods pods.json"
+		}
+	}
+	return fmt.Errorf("nothing was changed: the kubelet runs, and a restart is not known to be safe for its pods%s\n%s\n"+
+		"to restart it all the same, add --allow-loss", why, next)
+}
+
+// Outcome returns how the job has ended, given the error of its last call. It is Bad if the kubelet is known to be
+// down, or if work was left undone; Unknown after any other error; and otherwise that of the node with the planned
+// files, or Good for files alone.
+func (j *Job) Outcome(err error) assess.Outcome {
+	p := &j.Plan
+	startErr, isStartErr := errors.AsType[*StartError](err)
+	filesInPlace := j.Applied.Written || len(p.Files) == 0
+	kubeletFailed := isStartErr && !startErr.TimedOut && filesInPlace
+	blocked := j.Steps.Obstacle != nil && p.Scope != LastFix
+	leftBroken := slices.ContainsFunc(p.Items, func(item Item) bool { return item.Left != "" })
+	switch {
+	case p.Refused(), kubeletFailed, j.DryRun && (err != nil || j.Needed()):
+		return assess.Bad
+	case err != nil:
+		return assess.Unknown
+	case blocked, leftBroken, len(p.Unlogged) > 0:
+		return assess.Bad
+	case p.Assessment != nil:
+		return p.Assessment.After.Outcome
+	}
+	return assess.Good
+}
