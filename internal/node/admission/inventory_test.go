@@ -154,6 +154,18 @@ func TestStoppedContainerNeedsPlugin(t *testing.T) {
 	}
 }
 
+// Up to 1.35 a container that the allocation lacks may be an init container; later it is not in the pod.
+func TestDeviceEntryOfUnlistedContainer(t *testing.T) {
+	for release, want := range map[string][]string{"1.35": {"may gpu UnexpectedAdmissionError"}, "1.36": nil} {
+		n := newTestNode(t, release)
+		n.assignDevice("gpu", "unlisted")
+		n.write(startup.AllocatedPods, &kubelet.AllocatedState{Pods: map[string]kubelet.PodResources{
+			"gpu": {ContainerResources: map[string]kubelet.Requirements{"app": {}}}}})
+		n.Running.Shared = []running.Pod{{UID: "gpu", Containers: []running.Container{{Name: "app", Runs: true}}}}
+		n.expect(want...)
+	}
+}
+
 func TestRestartedContainerByPatch(t *testing.T) {
 	for version, affected := range map[string]bool{"1.33.13": true, "1.34": true, "1.34.6": true, "1.34.7": false, "1.35.3": true, "1.35.4": false, "1.36": false} {
 		n := newTestNode(t, version[:4])

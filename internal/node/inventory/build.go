@@ -61,7 +61,7 @@ func Build(src Sources) *Inventory {
 		p := pods[uid]
 		p.Presence = src.presenceOf(p)
 		p.PodLevel = podLevelOf(p)
-		for _, name := range containerNames(p, src.Assigned[uid]) {
+		for _, name := range src.containerNames(p) {
 			p.Containers = append(p.Containers, containerOf(p, name, src.Assigned[uid][name]))
 		}
 		if p.Spec == nil && len(p.Containers) <= MaxContainers {
@@ -109,15 +109,18 @@ func podLevelOf(p *Pod) *kubelet.Requirements {
 }
 
 // containerNames returns those of the spec, which lacks debug containers, or else all that any source names.
-func containerNames(p *Pod, assigned map[string]Assignment) (names []string) {
+// A manager's entry alone is no sign of a container that a complete allocation does not list.
+func (src *Sources) containerNames(p *Pod) (names []string) {
 	if p.Spec != nil {
 		for _, c := range p.Spec.Containers {
 			names = append(names, c.Name)
 		}
 		return names
 	}
-	names = slices.Collect(maps.Keys(assigned))
-	names = slices.AppendSeq(names, maps.Keys(p.Allocated.ContainerResources))
+	names = slices.Collect(maps.Keys(p.Allocated.ContainerResources))
+	if len(names) == 0 || src.InitUnlisted {
+		names = slices.AppendSeq(names, maps.Keys(src.Assigned[p.UID]))
+	}
 	names = slices.AppendSeq(names, maps.Keys(p.Actuated.ContainerResources))
 	if p.Observed != nil {
 		for _, c := range p.Observed.Containers {

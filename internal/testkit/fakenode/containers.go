@@ -20,7 +20,6 @@ func (n *Node) StartContainers() {
 	if !ok {
 		n.T.Fatal("the memory file cannot be read")
 	}
-	n.giveDevicesToStartedContainers()
 	n.Others = map[string]string{"sys/fs/cgroup/cgroup.controllers": "cpuset cpu memory", "sys/fs/cgroup/kubepods.slice/cgroup.events": "populated 1\n"}
 	for pod, containers := range n.CPUState().Entries {
 		slice := "sys/fs/cgroup/kubepods.slice/kubepods-pod" + strings.ReplaceAll(pod, "-", "_") + ".slice"
@@ -38,22 +37,6 @@ func (n *Node) StartContainers() {
 			n.Others[records+"/containers/storage/overlay-containers/"+id+"/userdata/config.json"] = n.RuntimeRecord(pod, name, cpus, memory.Entries[pod][name])
 		}
 	}
-}
-
-// giveDevicesToStartedContainers moves the devices of the recorded container "net", which no other
-// file has. A container with devices that does not run would put its pod at risk.
-func (n *Node) giveDevicesToStartedContainers() {
-	v := kubelet.Judge(n.Files[DeviceFile], kubelet.Options{FileName: DeviceFile})
-	devices, ok := v.Content.(*kubelet.DeviceState)
-	if !ok || v.State != kubelet.StateOK {
-		return
-	}
-	for i, e := range devices.PodDeviceEntries {
-		if e.ContainerName == "net" {
-			devices.PodDeviceEntries[i].ContainerName = "main"
-		}
-	}
-	n.Encode(DeviceFile, devices)
 }
 
 // RuntimeRecord is what CRI-O writes down of a container.
