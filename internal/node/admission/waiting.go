@@ -62,7 +62,7 @@ func WaitingPods(q *startup.Input) (pods []WaitingPod) {
 		f.memoryEntries, f.hasMemoryFile = st.Entries, true
 	}
 	inv := intact.Inventory()
-	f.recordsInit = !inv.InitUnlisted
+	f.recordsInit, f.listLost = !inv.InitUnlisted, hasLostContainerList(q)
 	for _, p := range inv.Pods {
 		if !f.getsContainerEntries(p) {
 			continue
@@ -76,12 +76,19 @@ func WaitingPods(q *startup.Input) (pods []WaitingPod) {
 	return pods
 }
 
+// hasLostContainerList reports whether there is a sign that the node has had an allocated_pods_state:
+// the file itself, its companion, or another file that was deleted. A node that comes from 1.32 has had none.
+func hasLostContainerList(q *startup.Input) bool {
+	return !q.IsMissing(startup.AllocatedPods) || !q.IsMissing(startup.ActuatedPods) || q.IsMissing(startup.CPUManagerState)
+}
+
 type waitingFinder struct {
 	rules
 	settings
 	input       *startup.Input
 	readsZero   bool
 	recordsInit bool // allocated_pods_state lists init containers like all others
+	listLost    bool // a pod that allocated_pods_state does not list was once in it
 	// The entries are those of intact files of the static policies.
 	hasCPUFile, hasMemoryFile bool
 	cpuEntries                map[string]map[string]string
@@ -130,7 +137,7 @@ func (f *waitingFinder) describePod(p *inventory.Pod) WaitingPod {
 	case p.Allocated.ContainerResources != nil:
 		w.mayHaveInit = !f.recordsInit && slices.ContainsFunc(p.Containers, isUnstarted)
 	default:
-		w.mayHaveOthers = f.readsZero || f.showsUnlistedContainers(p)
+		w.mayHaveOthers = (f.readsZero && f.listLost) || f.showsUnlistedContainers(p)
 	}
 	return w
 }

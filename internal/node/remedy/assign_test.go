@@ -91,6 +91,9 @@ func TestAssignWaiting(t *testing.T) {
 			q.Specs.ByUID = map[string]*inventory.Spec{"b": {UID: "b", Containers: []inventory.ContainerSpec{
 				{Name: "init", Role: inventory.Init, Resources: guaranteed(2, 1)}, {Name: "app", Role: inventory.App, Resources: guaranteed(2, 1)}}}}
 		}, want: "init 8-9 " + on(1, 0) + "; app 8-9 " + on(1, 1)},
+		{name: "never had an allocation file", release: "1.34", b: inInit, want: "init 8-9 " + on(1, 1)},
+		{name: "lost its allocation file", release: "1.34", b: inInit, want: "init 8-9 " + on(1, 1), loses: "nothing lists them",
+			change: func(t *testing.T, q *startup.Input) { encode(t, q, startup.ActuatedPods, &kubelet.AllocatedState{}) }},
 		{name: "no requests", release: "1.32", loses: "nothing lists them"},
 		{name: "more weight than its containers", release: "1.32", b: weighed, want: "init 8-9 " + on(1, 1), loses: "nothing lists them"},
 		{name: "no room", release: "1.37", admitted: requests{"app": guaranteed(9, 1)}, loses: "no room is left for its containers"},
