@@ -98,7 +98,7 @@ func (n *nodePlan) choosePolicies(d dice) {
 }
 
 func (n *nodePlan) randomVisitors(d dice, t trialPlan, free int) (visitors []workload) {
-	shapes := []shape{plain, withInit, slowInit, slowInit, noImage, crashLoop, halfDone, allDone, terminating}
+	shapes := []shape{plain, withInit, slowInit, slowInit, noImage, crashLoop, restarted, halfDone, allDone, terminating}
 	if t.Release >= "1.33" {
 		shapes = append(shapes, resized, deferred)
 	}

@@ -9,8 +9,9 @@ import (
 
 // Containers with these names do not simply run.
 const (
-	gatedContainer     = "gated"    // runs until its gate opens
-	crashingContainer  = "crashing" // fails until its gate opens
+	gatedContainer     = "gated"     // runs until its gate opens
+	crashingContainer  = "crashing"  // fails until its gate opens
+	restartedContainer = "restarted" // fails once
 	imagelessContainer = "imageless"
 	finishedContainer  = "finished"
 )
@@ -40,6 +41,7 @@ const (
 	slowInit    shape = "slow-init"
 	noImage     shape = "no-image"
 	crashLoop   shape = "crash-loop"
+	restarted   shape = "restarted"
 	halfDone    shape = "half-done"
 	allDone     shape = "done"
 	terminating shape = "terminating"
@@ -149,6 +151,9 @@ func (n *nodePlan) randomWorkload(d dice, s shape, trial int) workload {
 		containers = append(containers, c)
 	case crashLoop:
 		containers = append(containers, m.script(spec, crashingContainer, "[ -e "+crashGate.file(trial)+" ] && exec sleep inf"))
+	case restarted:
+		marker := fmt.Sprint(crashGate.file(trial), "-once-", d.Uint32())
+		containers = append(containers, m.script(spec, restartedContainer, "[ -e "+marker+" ] && exec sleep inf; ! touch "+marker))
 	case halfDone, allDone:
 		w.kind, spec["restartPolicy"] = "Job", pick(d, "Never", "OnFailure")
 		containers = append(containers, m.container(finishedContainer, "true"))
@@ -192,6 +197,8 @@ func (p pod) inPlace() bool {
 			return c.State.Running != nil
 		case crashingContainer:
 			reached = c.RestartCount > 0 && c.State.Running == nil
+		case restartedContainer:
+			reached = c.RestartCount > 0 && c.State.Running != nil
 		case imagelessContainer:
 			reached = c.State.Waiting != nil && c.State.Waiting.Reason == "ErrImageNeverPull"
 		case finishedContainer:
