@@ -109,7 +109,6 @@ func podLevelOf(p *Pod) *kubelet.Requirements {
 }
 
 // containerNames returns those of the spec, which lacks debug containers, or else all that any source names.
-// A manager's entry alone is no sign of a container that a complete allocation does not list.
 func (src *Sources) containerNames(p *Pod) (names []string) {
 	if p.Spec != nil {
 		for _, c := range p.Spec.Containers {
@@ -118,8 +117,12 @@ func (src *Sources) containerNames(p *Pod) (names []string) {
 		return names
 	}
 	names = slices.Collect(maps.Keys(p.Allocated.ContainerResources))
-	if len(names) == 0 || src.InitUnlisted {
-		names = slices.AppendSeq(names, maps.Keys(src.Assigned[p.UID]))
+	allListed := src.listsAllContainers(p)
+	for name, assigned := range src.Assigned[p.UID] {
+		hasOnlyDevices := assigned.Devices != nil && assigned.Memory == nil && assigned.CPUs.IsEmpty()
+		if !allListed || !hasOnlyDevices {
+			names = append(names, name)
+		}
 	}
 	names = slices.AppendSeq(names, maps.Keys(p.Actuated.ContainerResources))
 	if p.Observed != nil {
@@ -129,6 +132,22 @@ func (src *Sources) containerNames(p *Pod) (names []string) {
 	}
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == holdings.WholePod })
+}
+
+// listsAllContainers reports whether the allocation or the memory file names every container of a pod that has yet
+// to start. A device entry of another name then belongs to no container.
+func (src *Sources) listsAllContainers(p *Pod) bool {
+	byAllocation := p.Allocated.ContainerResources != nil && !src.InitUnlisted
+	return byAllocation || src.hasMemoryByContainer(p)
+}
+
+// hasMemoryByContainer reports whether the memory manager has assigned to the pod's containers, as it does to all or none.
+func (src *Sources) hasMemoryByContainer(p *Pod) bool {
+	assigned := src.Assigned[p.UID]
+	if _, hasPodEntry := assigned[holdings.WholePod]; hasPodEntry || p.PodLevel != nil {
+		return false
+	}
+	return slices.ContainsFunc(slices.Collect(maps.Values(assigned)), func(a Assignment) bool { return a.Memory != nil })
 }
 
 // containerOf merges what the spec, the runtime and the state files say of one container. Allocated resources win
