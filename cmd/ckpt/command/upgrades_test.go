@@ -31,6 +31,7 @@ func shares(n *fakenode.Node) {
 	n.Files[fakenode.MemoryFile], n.Files[fakenode.AllocatedFile] = n.Recorded("memory/1.29/created-at-start-None"), n.AllocatedState()
 	n.Config["memoryManagerPolicy"] = "None"
 	delete(n.Config, "reservedMemory")
+	delete(n.Files, fakenode.DeviceFile) // it names a container that these pods do not run
 	n.StartContainers()
 	const pool = "0-4,9,11,13-15"
 	n.EditCPUState(func(st *kubelet.CPUState) {

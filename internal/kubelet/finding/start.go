@@ -42,13 +42,11 @@ var (
 	PodLevelMoved       = Row{"pod-level-cpus-moved", Warning, "the kubelet assigns pod-level CPUs again at each start: %s", "drain the node before the kubelet is restarted, or upgrade to 1.38"}
 	PodUnpinned         = Row{"pod-unpinned", Warning, "the kubelet reads the request of a waiting container as zero: %s", "recreate these pods"}
 	StaticPodReplaced   = Row{"static-pod-replaced", Warning, "static pods get a new UID with each release: %s", "move their manifests away before the kubelet changes, and back afterwards"}
-	DevicePodRestarted  = Row{"device-pod-restarted", Warning, "a container with devices has restarted in %s; a starting kubelet may take it for stopped, and reject the pod if the device plugin is late",
-		"recreate these pods before the kubelet is restarted, or upgrade to 1.34.7, 1.35.4 or later"}
-	InitMemory  = Row{"init-memory-taken", Warning, "the kubelet reserves memory for completed init containers again, and too little is free: %s", "run ckpt fix"}
-	Announced   = Row{"change-announced", Info, "kubelet %s is planned to %s", ""}
-	PlainEnv    = Row{"env-in-plain-text", Info, "%s holds %s in plain text; %s", ""}
-	ExposedEnv  = Row{"env-exposed", Warning, "%s holds %s in plain text, and every user can read it: sudo chmod 600 %s*", ""}
-	NoDirectory = Row{"no-state-directory", Warning, "%s does not exist: nothing was found of what a kubelet leaves behind",
+	InitMemory          = Row{"init-memory-taken", Warning, "the kubelet reserves memory for completed init containers again, and too little is free: %s", "run ckpt fix"}
+	Announced           = Row{"change-announced", Info, "kubelet %s is planned to %s", ""}
+	PlainEnv            = Row{"env-in-plain-text", Info, "%s holds %s in plain text; %s", ""}
+	ExposedEnv          = Row{"env-exposed", Warning, "%s holds %s in plain text, and every user can read it: sudo chmod 600 %s*", ""}
+	NoDirectory         = Row{"no-state-directory", Warning, "%s does not exist: nothing was found of what a kubelet leaves behind",
 		"see that this is the node's root, and that --root-dir of --kubelet-flags is the kubelet's; before its first start there is nothing"}
 	StrayPods = Row{"pod-directories-missing", Warning, "no running pod has a directory in %s: if --root-dir was changed, change it back first", "check the kubelet's --root-dir"}
 )

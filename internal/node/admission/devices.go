@@ -98,9 +98,8 @@ func (a *attempt) deviceHints(requests amounts, own map[kubelet.ResourceName][]d
 func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
 	for _, name := range a.deviceNames(c.requests) {
 		own := a.held.devices[c.name][name]
-		if a.noPlugins && c.stopped {
-			return &Rejection{Cause: PluginLate, Reason: reasonUnexpected,
-				Detail: fmt.Sprintf("it does not run, so it needs the plugin for %s to register before pods are admitted", name)}
+		if a.noPlugins && (c.stopped || c.mayLookStopped) {
+			return rejectForLatePlugin(c, name)
 		}
 		if own == nil {
 			// Reusable devices come first, then aligned ones. Among equals a plugin or chance decides.
@@ -123,4 +122,13 @@ func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
 		a.reusableDevices = withEntry(a.reusableDevices, name, left)
 	}
 	return nil
+}
+
+func rejectForLatePlugin(c container, name kubelet.ResourceName) *Rejection {
+	why := "it does not run"
+	if !c.stopped {
+		why = "it has been restarted, which this kubelet can mistake for not running"
+	}
+	return &Rejection{Cause: PluginLate, Reason: reasonUnexpected,
+		Detail: fmt.Sprintf("%s, so it needs the plugin for %s to register before pods are admitted", why, name)}
 }

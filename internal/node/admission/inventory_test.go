@@ -92,9 +92,6 @@ func (n testNode) expect(want ...string) {
 	for _, uid := range out.Replaced {
 		got = append(got, "replaced "+uid)
 	}
-	for _, uid := range out.RestartedWithDevices {
-		got = append(got, "restarted "+uid)
-	}
 	if !slices.Equal(got, want) {
 		n.Errorf("%s to %s %s: got %q, want %q", n.Previous, n.Releases[0], n.Config.Version, got, want)
 	}
@@ -173,7 +170,7 @@ func TestRestartedContainerByPatch(t *testing.T) {
 		n.assignDevice("gpu", "app")
 		n.Running.Shared = []running.Pod{{UID: "gpu", Containers: []running.Container{{Name: "app", Runs: true, Starts: 2}}}}
 		if affected {
-			n.expect("restarted gpu")
+			n.expect("may gpu UnexpectedAdmissionError")
 		} else {
 			n.expect()
 		}

@@ -95,6 +95,7 @@ type container struct {
 	guaranteed       bool // it has limits for CPU and memory, equal to its requests
 	fractionalMemory bool // its memory request is not a whole number of bytes
 	stopped          bool // it does not run, so its devices need their plugin
+	mayLookStopped   bool // it runs, but the device manager may look at an earlier attempt
 	readsAsZero      bool // the CPU and memory managers take its requests from a status that has none
 }
 

@@ -155,6 +155,7 @@ func (k *Kubelet) needsPodLevelRequests(r *resident, pod *Pod) bool {
 func (k *Kubelet) containerOf(r *resident, known *inventory.Container) container {
 	c := container{name: known.Name, role: roleOf(known.Role), requests: amounts(known.Inferred), guaranteed: true}
 	c.stopped = known.State.IsStopped() || (known.State == inventory.StateUnknown && c.role == initContainer)
+	c.mayLookStopped = known.Starts > 1 && !k.findsRunningAttempt
 	c.readsAsZero = known.State == inventory.NotStarted && k.readsStatusOf(r, c)
 	if known.Resources != nil {
 		c.requests, c.guaranteed = amountsOf(known.Resources.Requests), isGuaranteed(*known.Resources)

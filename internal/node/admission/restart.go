@@ -21,9 +21,6 @@ type Outcome struct {
 	Placeholders kubelet.ContainerMemory
 	// Replaced are the static pods that restart under a new UID, and lose nothing else.
 	Replaced []string
-	// RestartedWithDevices are the pods with a running container that has devices and an earlier
-	// attempt, which this kubelet may take for the current one. It then needs their plugin.
-	RestartedWithDevices []string
 }
 
 // Loss is a pod that is stopped or moved.
@@ -74,15 +71,9 @@ func (k *Kubelet) Restart() (out Outcome) {
 				Unpinned: t.unpinned && t.rejection == nil, Replaced: t.replaced})
 		case t.replaced:
 			out.Replaced = append(out.Replaced, t.UID)
-		case !k.findsRunningAttempt && slices.ContainsFunc(t.Containers, hasRestartedWithDevices):
-			out.RestartedWithDevices = append(out.RestartedWithDevices, t.UID)
 		}
 	}
 	return out
-}
-
-func hasRestartedWithDevices(c inventory.Container) bool {
-	return c.State == inventory.Running && c.Starts > 1 && len(c.Assigned.Devices) > 0
 }
 
 // podsToAdmit returns the pods that the starting kubelet gets. The UID of a static pod is a hash of

@@ -23,9 +23,6 @@ func readmissionCheck() check {
 	}
 }
 
-// restartedDevicePodsCheck only warns.
-func restartedDevicePodsCheck() check { return check{find: (*Scenario).findRestartedDevicePods} }
-
 // Readmission is a running pod that the start of a kubelet stops or moves.
 type Readmission struct {
 	Release string `json:"release"`
@@ -146,17 +143,6 @@ func holdersOf(uids []string) (pods []startup.Holder) {
 		pods = append(pods, startup.Holder{Pod: uid})
 	}
 	return pods
-}
-
-// findRestartedDevicePods warns of pods that this kubelet may take for stopped. Its source allows
-// that, but no recording shows it, so it is no loss.
-func (s *Scenario) findRestartedDevicePods() []problem.Problem {
-	pods := holdersOf(s.simulateAdmission().RestartedWithDevices)
-	if len(pods) == 0 {
-		return nil
-	}
-	row := finding.DevicePodRestarted
-	return []problem.Problem{{Code: row.Code, Warning: true, Uncertain: true, Pods: pods, Finding: row.At("", words.And(s.podNames(pods)...))}}
 }
 
 // replacedPodsNote names the static pods that another release restarts without a loss, or is empty.

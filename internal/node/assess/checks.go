@@ -46,7 +46,6 @@ func checks() []check {
 		unlistedCheck(),
 		ignoredPodLevelCheck(),
 		readmissionCheck(),
-		restartedDevicePodsCheck(),
 		lostAllocationsCheck(),
 		disabledManagerCheck(),
 		unsupportedPodLevelCheck(),
