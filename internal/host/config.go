@@ -32,7 +32,7 @@ func (r *reader) readConfig(line config.Line) error {
 		line = line.With("--feature-gates=" + strings.Join(all, ","))
 		r.Input.Gates, r.AskedGates = nil, r.opts.Gates
 	}
-	r.Source = config.Source{Line: line, Part: r.opts.Only != "", Vendor: r.Vendor}
+	r.Source = config.Source{Line: line, Part: r.opts.Only != "", Vendor: r.Vendor, Installed: r.Kubelet.Version}
 	r.Source.Versions = append(slices.Clip(r.opts.Versions), r.Kubelet.Version)
 	r.readConfigFile()
 	r.Gaps.Add(gap.Config, cmp.Or(r.opts.ConfigDir, line.DropInDir), r.readDropIns())

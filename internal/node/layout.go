@@ -109,6 +109,8 @@ type When string
 const (
 	Always         When = "always"
 	OnPolicyChange When = "policy-change"
+	// IfUnfit: it does not decode, or does not fit the configuration file or the machine.
+	IfUnfit When = "unfit"
 	// Maybe: a script decides.
 	Maybe When = "maybe"
 )

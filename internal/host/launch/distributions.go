@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/version"
+
 	"github.com/kubeckpt/ckpt/internal/host/systemd"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -28,7 +30,7 @@ const workloadPinning = "/etc/kubernetes/openshift-workload-pinning"
 var distributions = []distribution{
 	{name: "OpenShift", ids: []string{"rhcos", "scos"},
 		files:  []string{"/etc/machine-config-daemon", "/usr/local/bin/kubenswrapper", workloadPinning},
-		vendor: config.Vendor{AnyGate: true}, readExtras: (*launch).readOpenShift,
+		vendor: config.Vendor{AnyGate: true, Reserved: config.ReservedCounted}, readExtras: (*launch).readOpenShift,
 		generated: []string{"/etc/kubernetes/kubelet.conf", "/etc/node-sizing.env"}, from: "the pool's KubeletConfig or PerformanceProfile"},
 	{name: "StarlingX", files: []string{"/etc/platform/platform.conf"}, vendor: config.Vendor{Reserved: config.ReservedUnchecked}},
 	{name: "GKE", files: []string{"/home/kubernetes/kubelet-config.yaml"}, vendor: config.Vendor{Flags: []string{"pod-sysctls"}},
@@ -50,11 +52,7 @@ func (l *launch) applyDistribution() {
 	if l.Distribution != "" {
 		return
 	}
-	blob, err := l.host.Read("/etc/os-release")
-	if err != nil {
-		blob, _ = l.host.Read("/usr/lib/os-release")
-	}
-	os, _ := systemd.ParseEnvFile(string(blob))
+	os := l.readOSRelease()
 	for _, d := range distributions {
 		if slices.Contains(d.ids, os["ID"]) || slices.ContainsFunc(d.files, l.host.Exists) {
 			l.Distribution, l.Vendor = d.name, d.vendor
@@ -67,8 +65,19 @@ func (l *launch) applyDistribution() {
 	}
 }
 
-// readOpenShift records that reserved CPUs are kept out of the shared pool, if the node has workload pinning.
+// readOSRelease returns the variables of os-release; none if it cannot be read.
+func (l *launch) readOSRelease() map[string]string {
+	blob, err := l.host.Read("/etc/os-release")
+	if err != nil {
+		blob, _ = l.host.Read("/usr/lib/os-release")
+	}
+	vars, _ := systemd.ParseEnvFile(string(blob))
+	return vars
+}
+
+// readOpenShift records the patches that OpenShift turns on with a file.
 func (l *launch) readOpenShift() {
+	l.Vendor.UngatedUncore = l.host.Exists("/etc/kubernetes/openshift-llc-alignment")
 	if l.host.Exists(workloadPinning) {
 		l.Vendor.Reserved = config.ReservedExcluded
 	}
@@ -84,7 +93,7 @@ const (
 func (l *launch) readTalos() {
 	l.Origin, l.startsKubelet = node.FromService, true
 	l.ManualStop = "Talos cannot stop its kubelet: repair the file while the kubelet is failing, or drain and reboot the node"
-	l.Deleted = []node.Deletion{{Name: "cpu_manager_state", By: "Talos", When: node.OnPolicyChange}}
+	l.Deleted = talosDeletions(l.readOSRelease()["VERSION_ID"])
 	var spec struct{ Process struct{ Args []string } }
 	blob, err := l.host.Read(talosTask + "/config.json")
 	if err != nil || json.Unmarshal(blob, &spec) != nil || len(spec.Process.Args) == 0 {
@@ -95,4 +104,19 @@ func (l *launch) readTalos() {
 	}
 	l.setArgs((&process{argv: spec.Process.Args}).kubeletArgs())
 	l.readVersion(talosTask + "/rootfs" + spec.Process.Args[0])
+}
+
+// talosValidates is the first release of Talos that validates the state files. The first preview of 1.15 is older.
+var talosValidates = version.MustParseSemantic("v1.14.2")
+
+// talosDeletions returns what a release of Talos deletes before it starts the kubelet.
+func talosDeletions(release string) []node.Deletion {
+	v, err := version.ParseSemantic(release)
+	if err != nil || v.LessThan(talosValidates) || release == "v1.15.0-alpha.0" {
+		return []node.Deletion{{Name: "cpu_manager_state", By: "Talos", When: node.OnPolicyChange}}
+	}
+	return []node.Deletion{
+		{Name: "cpu_manager_state", By: "Talos", When: node.IfUnfit},
+		{Name: "memory_manager_state", By: "Talos", When: node.IfUnfit},
+	}
 }

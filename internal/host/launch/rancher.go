@@ -85,7 +85,35 @@ func (l *launch) readRancher(c command) {
 		l.Generated, l.GeneratedFrom = nil, "kubelet-arg in "+file
 		dir = ""
 	}
-	l.setArgs(l.rancherArgs(own, values("kubelet-arg"), dir))
+	extra := values("kubelet-arg")
+	if dir != "" {
+		l.checkBareArgs(extra)
+	}
+	if name == "rke2" {
+		extra = slices.DeleteFunc(extra, isKlogFlag)
+	}
+	l.setArgs(l.rancherArgs(own, extra, dir))
+}
+
+// checkBareArgs adds a gap if an item of kubelet-arg has no "=", and another follows. With drop-ins, some releases take
+// that one for its value, and then drop it.
+func (l *launch) checkBareArgs(items []word) {
+	i := slices.IndexFunc(items, func(w word) bool { return !strings.Contains(w.Text, "=") })
+	if i >= 0 && i < len(items)-1 {
+		file := items[i].File
+		err := fmt.Errorf("item %d of kubelet-arg, in %s, is not NAME=VALUE, so %s may drop the next one", i+1, file, l.Distribution)
+		l.addNotUnderstoodGap(file, err)
+	}
+}
+
+// klogFlags are the logging flags that RKE2 takes for itself, and does not pass to the kubelet.
+var klogFlags = []string{"add-dir-header", "alsologtostderr", "alsologtostderrthreshold", "legacy-stderr-threshold-behavior",
+	"log-backtrace-at", "log-dir", "log-file", "log-file-max-size", "logtostderr", "one-output", "skip-headers", "skip-log-headers",
+	"stderrthreshold"}
+
+func isKlogFlag(w word) bool {
+	name, _, _ := strings.Cut(strings.TrimPrefix(w.Text, "--"), "=")
+	return slices.Contains(klogFlags, strings.ReplaceAll(name, "_", "-"))
 }
 
 // rancherArgs merges kubelet-arg into the program's own flags. NAME=VALUE replaces its own flag; NAME+=VALUE goes

@@ -148,11 +148,12 @@ func loadArg(s storedArg) node.Arg {
 }
 
 func storeVendor(v config.Vendor) storedVendor {
-	return storedVendor{Flags: v.Flags, Gates: v.Gates, AnyGate: v.AnyGate, Reserved: string(v.Reserved)}
+	return storedVendor{Flags: v.Flags, Gates: v.Gates, AnyGate: v.AnyGate, Reserved: string(v.Reserved), UngatedUncore: v.UngatedUncore}
 }
 
 func loadVendor(s storedVendor) config.Vendor {
-	return config.Vendor{Flags: s.Flags, Gates: s.Gates, AnyGate: s.AnyGate, Reserved: config.ReservedCPUs(s.Reserved)}
+	return config.Vendor{Flags: s.Flags, Gates: s.Gates, AnyGate: s.AnyGate, Reserved: config.ReservedCPUs(s.Reserved),
+		UngatedUncore: s.UngatedUncore}
 }
 
 func storeProcess(v node.Process) storedProcess {

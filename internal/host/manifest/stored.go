@@ -77,6 +77,8 @@ type storedVendor struct {
 	Gates    []string `json:"Gates"`
 	AnyGate  bool     `json:"AnyGate"`
 	Reserved string   `json:"Reserved"`
+	// From format 2 on.
+	UngatedUncore bool `json:"UngatedUncore,omitzero"`
 }
 
 type storedProcess struct {

@@ -27,8 +27,8 @@
 //   - Survey cannot miss what no other file refers to: the caches of all CPUs,
 //     smt/control, all of cgroup v1, or the hugepages of a node without memory.
 //   - On s390x, cores are told apart by book and drawer, as cadvisor does since
-//     0.51. The kubelets before 1.32 take two cores with the same core and
-//     package id for one even if they are in different books.
+//     0.51. The kubelets before 1.32 read no topology there, which the
+//     simulated start takes into account.
 //   - The clock speed, which a kubelet also insists on, is not looked at.
 //   - A machine that changes while it is read may come out torn.
 package sysfs

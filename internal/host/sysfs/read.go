@@ -93,7 +93,7 @@ func Read(sys, proc fs.FS) (Reading, error) {
 // addMachineFacts fills in all of got but the topology: memory capacity, sockets, offline CPUs, cgroup version, SMT,
 // and the notes.
 func (r *reader) addMachineFacts(got *Reading) (err error) {
-	got.Machine.MemoryCapacity = r.capacity
+	got.Machine.MemoryCapacity, got.Machine.SystemZ = r.capacity, r.s390
 	got.Machine.Sockets, err = r.countSockets(r.cpuinfo)
 	if err != nil {
 		return err

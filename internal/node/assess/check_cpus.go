@@ -23,6 +23,9 @@ func cpusCheck() check {
 // describeCPUs returns the text and actions for CPUs that differ between the file and the machine: new, offline,
 // gone or unassigned.
 func (s *Scenario) describeCPUs(p problem.Problem) Problem {
+	if s.refusesOwnFile(p) {
+		return s.describeOwnFile(p)
+	}
 	list := cpuset.New(p.CPUs...).String()
 	are := words.Plural(len(p.CPUs), "CPU "+list+" is ", "CPUs "+list+" are ")
 	unlisted := Problem{headline: p.File + " does not mention " + cpusPhrase(p.CPUs)}

@@ -31,8 +31,9 @@ func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 	then := *snap
 	then.Files, then.Discarded, then.Gaps = maps.Clone(snap.Files), startup.Files{}, slices.Clone(snap.Gaps)
 	for _, d := range snap.Deleted {
+		unfit := d.When == node.IfUnfit && findMisfit(snap, &snap.Input, d.Name) != ""
 		switch {
-		case d.When == node.Always, d.When == node.OnPolicyChange && refusalCode(snap, d.Name) == finding.PolicyChanged.Code:
+		case unfit, d.When == node.Always, d.When == node.OnPolicyChange && refusalCode(snap, d.Name) == finding.PolicyChanged.Code:
 			then.Discarded[d.Name] = nil
 			if blob, exists := snap.Files[d.Name]; exists {
 				then.Discarded[d.Name] = append([]byte{}, blob...)
@@ -119,7 +120,7 @@ func (s *Scenario) deletionProblem(file string) (p problem.Problem, matters bool
 	mayHidePods := certain && s.filesBeforeDeletion().IsBroken(file) && !s.Node.Running.HasRunningPods() && s.mayAssignIn(file)
 	hurtsPods := len(p.Pods) > 0 || mayHidePods
 	p.Warning = !hurtsPods || s.Node.Running.Idle()
-	canHurtLater := s.mayAssignIn(file) && deletion.When != node.OnPolicyChange
+	canHurtLater := s.mayAssignIn(file) && deletion.When != node.OnPolicyChange && deletion.When != node.IfUnfit
 	return p, !p.Warning || canHurtLater || isMissed
 }
 
@@ -155,6 +156,9 @@ func (s *Scenario) mayAssignIn(file string) bool {
 func (s *Scenario) describeDeleted(p problem.Problem) Problem {
 	deletion := s.deletionOf(p.File)
 	d := Problem{headline: s.lossClause(p.File, p.Pods), cause: p.Finding.Message}
+	if deletion.When == node.IfUnfit {
+		return s.describeMisfit(d, p)
+	}
 	if st, _ := s.filesBeforeDeletion().Content(p.File).(*kubelet.CPUState); st != nil && deletion.When == node.OnPolicyChange {
 		d.cause += ", because the CPU policy has changed"
 		d.Actions = []Action{s.setAction("cpuManagerPolicy", st.PolicyName)}

@@ -40,8 +40,9 @@ type Config struct {
 	// --experimental-allocatable-ignore-eviction.
 	IgnoreEvictionThreshold bool `json:"x-ignoreEvictionThreshold"`
 
-	// Reserved is not configured, but built into the kubelet.
-	Reserved ReservedCPUs `json:"-"`
+	// These are not configured, but built into the kubelet: see [Vendor].
+	Reserved      ReservedCPUs `json:"-"`
+	UngatedUncore bool         `json:"-"`
 
 	// Refusals are what ends a kubelet before it has a configuration, the first
 	// first. If it is Unreadable, nothing is known of the fields.

@@ -28,6 +28,9 @@ type flagRow struct {
 	span  kubelet.Span
 }
 
+// valueIsOptional reports whether the flag stands alone, so that the next argument is never its value.
+func (row flagRow) valueIsOptional() bool { return row.kind == "bool" || row.kind == "version" }
+
 var flagTable = sync.OnceValue(func() (table []flagRow) {
 	for words := range tableRows(flagText) {
 		f := flagRow{name: words[0], kind: words[1]}
@@ -103,8 +106,9 @@ func (l Line) With(word string) Line {
 	return l.withPaths()
 }
 
-// parseFlags returns the values of the flags as the kubelet of a release parses them, or its error.
-func (l Line) parseFlags(release string) (values map[string]any, err error) {
+// parseFlags returns the values of the flags as the kubelet of a release parses them, or its error. built is the
+// version of its binary; "": any of that release.
+func (l Line) parseFlags(release, built string) (values map[string]any, err error) {
 	values = map[string]any{}
 	set := pflag.NewFlagSet("kubelet", pflag.ContinueOnError)
 	set.SetOutput(io.Discard)
@@ -116,8 +120,8 @@ func (l Line) parseFlags(release string) (values map[string]any, err error) {
 			continue
 		}
 		short := map[string]string{"v": "v", "help": "h"}[row.name]
-		f := set.VarPF(&flagValue{row, release, values}, row.name, short, "")
-		if row.kind == "bool" {
+		f := set.VarPF(&flagValue{row, release, built, values}, row.name, short, "")
+		if row.valueIsOptional() {
 			f.NoOptDefVal = "true"
 		}
 	}
@@ -126,6 +130,11 @@ func (l Line) parseFlags(release string) (values map[string]any, err error) {
 	}
 	if set.NArg() > 0 {
 		return values, argError{set.Arg(0), fmt.Errorf("unknown command %s", set.Arg(0))}
+	}
+	for _, f := range slices.Backward(l.Flags()) {
+		if (f.Name == "help" || f.Name == "version") && values[f.Name] == true {
+			return values, ownError{argError{l.words[f.Start], fmt.Errorf("with --%s, the kubelet only prints that and exits", f.Name)}}
+		}
 	}
 	return values, nil
 }

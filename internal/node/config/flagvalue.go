@@ -3,7 +3,6 @@ package config
 import (
 	"errors"
 	"fmt"
-	"net/netip"
 	"strconv"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 type flagValue struct {
 	flagRow
 	release string
+	built   string // as for parseFlags
 	values  map[string]any
 }
 
@@ -41,9 +41,21 @@ func (v *flagValue) Set(text string) (err error) {
 		value = text // as a configuration file has it
 		_, err = time.ParseDuration(text)
 	case "ip":
-		if _, err := netip.ParseAddr(text); err != nil && text != "" {
+		if !isIP(text) && text != "" {
 			return fmt.Errorf("%q is not a valid IP address", text)
 		}
+	case "version":
+		value, err = parseVersionFlag(text, v.built)
+	case "int", "go-duration":
+		return checkCAdvisorValue(v.kind, text)
+	case "list":
+		value, err = text, checkList(text)
+	case "headers":
+		return checkHeaders(text)
+	case "taints":
+		return checkTaints(text)
+	case "vmodule":
+		return checkVModule(text)
 	case "gates":
 		return addPairs(v, strings.Split(text, ","), "=", "bool", func(name, on string) (bool, error) {
 			b, err := strconv.ParseBool(on)

@@ -29,6 +29,8 @@ type Source struct {
 	// Versions are the full versions of kubelets, such as v1.32.2, as far as they are known:
 	// some feature gates exist only from a patch release on. The first of a release counts.
 	Versions []string
+	// Installed is the version of the kubelet that the command line was written for; "": unknown.
+	Installed string
 
 	changes []change
 }
@@ -172,8 +174,12 @@ func (l *loader) load(s Source) error {
 		}
 	}
 	l.vendor = s.Vendor
-	defer func() { l.config.Reserved = s.Vendor.Reserved }()
-	flags, err := s.Vendor.upstreamLine(s.Line).parseFlags(l.release)
+	defer s.Vendor.applyPatches(&l.config, l.release)
+	built := "" // whoever installs another kubelet also changes its --version
+	if l.version == s.Installed {
+		built = s.Installed
+	}
+	flags, err := s.Vendor.upstreamLine(s.Line).parseFlags(l.release, built)
 	if err != nil {
 		return err
 	}

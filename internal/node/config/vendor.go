@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
 // Vendor is how a vendor's kubelet differs from upstream. The zero Vendor is upstream.
@@ -13,6 +15,23 @@ type Vendor struct {
 	// AnyGate is set if an unknown feature gate is only logged.
 	AnyGate  bool
 	Reserved ReservedCPUs
+	// UngatedUncore is set if the option prefer-align-cpus-by-uncorecache needs no feature gate.
+	UngatedUncore bool
+}
+
+// The releases in which OpenShift's kubelet has these patches.
+var (
+	countsReserved = kubelet.Span{From: "1.32", To: "1.36"}
+	ungatesUncore  = kubelet.Span{From: "1.31", To: "1.33"}
+)
+
+// applyPatches sets the fields of c that are built into the vendor's kubelet of a release.
+func (v Vendor) applyPatches(c *Config, release string) {
+	c.Reserved = v.Reserved
+	if v.Reserved == ReservedCounted && !countsReserved.Has(release) {
+		c.Reserved = ReservedShared
+	}
+	c.UngatedUncore = v.UngatedUncore && ungatesUncore.Has(release)
 }
 
 // ReservedCPUs is what the static policy does with reserved CPUs, without the option
@@ -24,15 +43,22 @@ const (
 	ReservedShared ReservedCPUs = ""
 	// ReservedExcluded keeps them out of the shared pool, and refuses a file that has them.
 	ReservedExcluded ReservedCPUs = "excluded"
-	// ReservedUnchecked keeps them out of the shared pool, but accepts a file either way.
+	// ReservedUnchecked keeps them out of the shared pool, but accepts a file either way. Any number of
+	// platform pods have them as their entry.
 	ReservedUnchecked ReservedCPUs = "unchecked"
+	// ReservedCounted is ReservedShared, but misses them in the file even with strict-cpu-reservation.
+	// With that option, the kubelet refuses the file that it has written.
+	ReservedCounted ReservedCPUs = "counted"
 )
 
 // SharesReserved reports whether the static policy puts reserved CPUs in the shared pool.
 func (c Config) SharesReserved() bool {
 	strict, _ := strconv.ParseBool(c.CPUManagerPolicyOptions["strict-cpu-reservation"])
-	return !strict && c.Reserved == ReservedShared
+	return !strict && (c.Reserved == ReservedShared || c.Reserved == ReservedCounted)
 }
+
+// RefusesOwnFile reports whether the kubelet leaves reserved CPUs out of its file, and misses them at its next start.
+func (c Config) RefusesOwnFile() bool { return c.Reserved == ReservedCounted && !c.SharesReserved() }
 
 // UpstreamGate reports whether any release in the table has or had a feature gate.
 func UpstreamGate(name string) bool { return gateTable()[name] != nil }

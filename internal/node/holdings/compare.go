@@ -101,7 +101,7 @@ func (c *comparison) findOwners() {
 			if !ctr.Runs {
 				continue
 			}
-			own := c.exclusiveCPUs(pod.UID, ctr.Name)
+			own := c.exclusiveCPUs(pod.UID, ctr.Name).Difference(c.PlatformCPUs)
 			if c.isSettled() || (own.Equals(ctr.InitialCPUs) && c.hadTimeToReconcile(ctr.Created)) {
 				for _, cpu := range own.List() {
 					c.owners = append(c.owners, owner{cpu, pod.UID, ctr.Name})
@@ -169,7 +169,7 @@ func (c *comparison) compareCPUs(pod string, ctr running.Container, eligible boo
 		_, m.Victims = c.findIntrusion(m)
 		c.addMismatch(OtherCPUs, m)
 	}
-	if eligible && asked != own.Size() {
+	if eligible && asked != own.Size() && !own.IsSubsetOf(c.PlatformCPUs) {
 		c.addMismatch(OtherCPUCount, m)
 	}
 }

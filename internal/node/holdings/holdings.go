@@ -30,6 +30,8 @@ type Recorded struct {
 	Allocated map[string]kubelet.PodResources
 	// RequestsUnknown: the file for Allocated exists, but cannot be used.
 	RequestsUnknown bool
+	// PlatformCPUs are exclusive to no pod, even if they are its entry.
+	PlatformCPUs cpuset.CPUSet
 }
 
 // Covers reports whether the files have entries for a Guaranteed pod, or show that it is owed none.

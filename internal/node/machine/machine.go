@@ -27,6 +27,8 @@ type Machine struct {
 	Offline []int `json:"offline,omitempty"`
 	// NoSMT: the kernel keeps all but one thread of each core off.
 	NoSMT bool `json:"-"`
+	// SystemZ is set for an IBM mainframe (s390x).
+	SystemZ bool `json:"-"`
 	// TopologyError is why a kubelet finds no topology on this machine; "": it finds one.
 	TopologyError string `json:"-"`
 }

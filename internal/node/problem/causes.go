@@ -42,7 +42,8 @@ func (f *finder) problemOf(g *group, release string) Problem {
 		p.Cause = f.damageOf(p.File)
 	case finding.CPUsChanged.Code:
 		p.File = startup.CPUManagerState
-		f.addCPUDetails(&p, cpulist.Of(st.File), cpulist.Of(st.Machine), f.wasInterrupted(g))
+		interrupted := f.wasInterrupted(g) && !f.input.SettingsIn(release).RefusesOwnFile()
+		f.addCPUDetails(&p, cpulist.Of(st.File), cpulist.Of(st.Machine), interrupted)
 	case finding.ReservedCPUs.Code:
 		p.File = startup.CPUManagerState
 		if f.input.Settings().ReservedSystemCPUs != "" {

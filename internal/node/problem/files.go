@@ -27,7 +27,9 @@ func FileWarnings(in startup.Input, results []startup.Result, only string) (all 
 			case finding.CPUsUnassigned.Code, finding.Ignores.Code, finding.Refused.Code:
 				continue
 			}
-			if fault.Severity != kubelet.SeverityInfo {
+			// The file alone does not tell platform pods from others; doubleAssignments does.
+			mayBePlatformPods := fault.Code == finding.CPUHeldTwice.Code && !in.PlatformCPUs().IsEmpty()
+			if fault.Severity != kubelet.SeverityInfo && !mayBePlatformPods {
 				fault.Severity = kubelet.SeverityWarning
 				fault.Message = name + ": " + fault.Message
 				all = append(all, fault)

@@ -32,6 +32,7 @@ func (s *start) newCPUManager() {
 				Error: fmt.Sprintf("new none policy error: None policy: received unsupported options=%v", given)})
 		}
 	case config.CPUPolicyStatic:
+		s.checkSystemZ(StageCPUNew, "cpuManagerPolicy", policy)
 		s.newStaticPolicy()
 	default:
 		s.fail(StageCPUNew, Step{Path: "cpuManagerPolicy", File: policy, Error: fmt.Sprintf("unknown policy: \"%s\"", policy)})
@@ -223,9 +224,12 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 			known = append(known, cpulist.Of(set)...)
 		}
 	}
-	if s.config.Reserved == config.ReservedUnchecked {
+	switch s.config.Reserved {
+	case config.ReservedUnchecked:
 		all = s.topology.CPUs
 		known = append(known, s.reserved...)
+	case config.ReservedCounted:
+		all = s.topology.CPUs
 	}
 	if total := cpulist.New(known); total.String() != all.String() {
 		cause := finding.CPUsChanged

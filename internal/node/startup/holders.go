@@ -34,7 +34,11 @@ func (in *Input) Holders(name string) (held []Holder, readable bool) {
 	if v.Content == nil {
 		return nil, false
 	}
-	return holdersOf(v.Content), !isCorruptOrDamaged(v)
+	held = holdersOf(v.Content)
+	if platform := in.PlatformCPUs(); !platform.IsEmpty() && name == CPUManagerState {
+		held = slices.DeleteFunc(held, func(h Holder) bool { return cpulist.Set(h.CPUs).IsSubsetOf(platform) })
+	}
+	return held, !isCorruptOrDamaged(v)
 }
 
 func isCorruptOrDamaged(v kubelet.Verdict) bool {

@@ -40,6 +40,7 @@ func (in *Input) HasHugePages() bool {
 // RecordedAssignments returns what the intact state files assign.
 func (in *Input) RecordedAssignments() (rec holdings.Recorded) {
 	rec.CPU, _ = in.IntactContent(CPUManagerState).(*kubelet.CPUState)
+	rec.PlatformCPUs = in.PlatformCPUs()
 	rec.Memory, _ = in.IntactContent(MemoryManagerState).(*kubelet.MemoryState)
 	rec.Devices, _ = in.IntactContent(DeviceCheckpoint).(*kubelet.DeviceState)
 	if st, ok := in.IntactContent(AllocatedPods).(*kubelet.AllocatedState); ok {

@@ -17,6 +17,7 @@ func (s *start) newMemoryManager() {
 	switch policy := s.config.MemoryManagerPolicy; {
 	case policy == config.MemoryPolicyNone:
 	case policy == config.MemoryPolicyStatic:
+		s.checkSystemZ(StageMemoryNew, "memoryManagerPolicy", policy)
 		s.checkReservedMemory()
 	case policy == config.MemoryPolicyBestEffort && knowsBestEffort.Has(s.release):
 		s.fail(StageMemoryNew, Step{Path: "memoryManagerPolicy", File: policy, Error: `policy "BestEffort" is not available for platform "linux"`})

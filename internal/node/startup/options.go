@@ -61,6 +61,9 @@ func (s *start) readCPUOptions() (cpuOptions, []Step) {
 			faults = append(faults, Step{Path: "cpuManagerPolicyOptions." + name, File: given[name], Error: fmt.Sprintf(format, args...)})
 		}
 		l, known := findLevel(optionLevels, name, s.release)
+		if name == cpualloc.OptionUncore && s.config.UngatedUncore {
+			l, known = stable, true
+		}
 		if !known {
 			add("unknown CPU Manager Policy option: %q", name)
 			continue

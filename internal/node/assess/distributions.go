@@ -1,0 +1,134 @@
+package assess
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/quantity"
+)
+
+// misfit is why Talos deletes a state file, as a clause; "": it keeps the file.
+type misfit string
+
+const (
+	undecodable      misfit = "it does not decode"
+	contradictory    misfit = "it contradicts itself"
+	otherPolicy      misfit = "its policy is not that of the configuration file"
+	otherReservation misfit = "it does not fit the reservation in the configuration file"
+	otherMachine     misfit = "it does not fit the machine"
+)
+
+// findMisfit checks a file as Talos does. Unlike the kubelet, Talos ignores flags, checksums and the sizes of NUMA nodes.
+func findMisfit(snap *node.Snapshot, files *startup.Input, file string) misfit {
+	if _, exists := files.Files[file]; !exists || snap.FilesOnlyGap() != nil {
+		return ""
+	}
+	source := snap.Source
+	source.Line = config.Line{}
+	c := source.Config()
+	if c.Unreadable {
+		return ""
+	}
+	switch st := files.Content(file).(type) {
+	case *kubelet.CPUState:
+		return cpuMisfit(snap, c, st)
+	case *kubelet.MemoryState:
+		return memoryMisfit(snap, c, st)
+	}
+	return undecodable
+}
+
+func cpuMisfit(snap *node.Snapshot, c config.Config, st *kubelet.CPUState) misfit {
+	if st.PolicyName != c.CPUManagerPolicy {
+		return otherPolicy
+	}
+	var assigned cpulist.List
+	for _, containers := range st.Entries {
+		for _, cpus := range containers {
+			assigned = append(assigned, cpulist.Of(cpus)...)
+		}
+	}
+	shared, reserved := cpulist.Of(st.DefaultCPUSet), cpulist.Of(c.ReservedSystemCPUs)
+	known, online := cpulist.New(slices.Concat(shared, assigned)), cpulist.List(snap.Machine.Online())
+	unlisted, strict := online.Minus(known), !c.SharesReserved()
+	switch {
+	case !c.StaticCPU() || len(known) == 0:
+	case len(shared) == 0 || len(shared.Intersect(cpulist.New(assigned))) > 0:
+		return contradictory
+	case strict && len(reserved.Intersect(shared)) > 0, !strict && len(reserved.Minus(shared)) > 0:
+		return otherReservation
+	case snap.Gaps.Has(gap.Machine):
+	case len(known.Minus(online)) > 0, !strict && len(unlisted) > 0:
+		return otherMachine
+	case strict && len(reserved) > 0 && !slices.Equal(unlisted, reserved), strict && len(reserved) == 0 && len(unlisted) != reservedCount(c):
+		return otherReservation
+	}
+	return ""
+}
+
+// reservedCount is the number of CPUs that kubeReserved and systemReserved add up to.
+func reservedCount(c config.Config) int {
+	kube, _ := quantity.Parse(c.KubeReserved["cpu"]) // zero if it is not set
+	system, _ := quantity.Parse(c.SystemReserved["cpu"])
+	count, _ := kube.Add(system).Scaled(0)
+	return int(count)
+}
+
+func memoryMisfit(snap *node.Snapshot, c config.Config, st *kubelet.MemoryState) misfit {
+	switch {
+	case st.PolicyName != c.MemoryManagerPolicy:
+		return otherPolicy
+	case !c.StaticMemory() || len(st.MachineState)+len(st.Entries) == 0:
+		return ""
+	}
+	var ids []int
+	for _, n := range snap.Machine.Nodes {
+		ids = append(ids, n.ID)
+	}
+	if !snap.Gaps.Has(gap.Machine, gap.Memory) && !slices.Equal(ids, slices.Sorted(maps.Keys(st.MachineState))) {
+		return otherMachine
+	}
+	limits := map[int]map[string]string{}
+	for _, r := range c.ReservedMemory {
+		limits[int(r.NUMANode)] = r.Limits
+	}
+	for id, n := range st.MachineState {
+		if n == nil {
+			continue
+		}
+		for resource, table := range n.MemoryMap {
+			if want, _ := bytesOf(limits[id][string(resource)]); table != nil && table.SystemReserved != uint64(want) {
+				return otherReservation
+			}
+		}
+	}
+	return ""
+}
+
+// describeMisfit completes d for a file that Talos deletes because it does not fit.
+func (s *Scenario) describeMisfit(d Problem, p problem.Problem) Problem {
+	if why := findMisfit(s.Node, s.filesBeforeDeletion(), p.File); why != "" {
+		d.cause += ", because " + string(why)
+	}
+	d.Actions = s.evictionActions(p.Pods)
+	return d
+}
+
+// refusesOwnFile reports whether a problem is that of OpenShift's kubelet, which misses strictly reserved CPUs in its file.
+func (s *Scenario) refusesOwnFile(p problem.Problem) bool {
+	return s.Node.Config.In(s.Start.Release).RefusesOwnFile() && slices.Equal(p.CPUs, cpulist.Of(s.Start.ReservedCPUs))
+}
+
+func (s *Scenario) describeOwnFile(p problem.Problem) Problem {
+	return Problem{headline: "with strict-cpu-reservation, OpenShift's kubelet refuses its own " + p.File,
+		cause:   "it leaves the reserved " + cpusPhrase(p.CPUs) + " out of the file, and then misses them",
+		Actions: []Action{s.removeAction("cpuManagerPolicyOptions.strict-cpu-reservation")},
+		note:    "with the option, it starts only without the file, as after a boot"}
+}

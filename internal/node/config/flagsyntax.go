@@ -1,0 +1,133 @@
+package config
+
+import (
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/apimachinery/pkg/util/version"
+)
+
+// This file checks the values of flags that have a syntax of their own, and that matter only if the kubelet refuses them.
+
+// parseVersionFlag reports whether --version makes the kubelet exit. A value such as v1.34.0-gke.1 does not: it sets the
+// reported version, which must be that of the binary, built, up to the patch number.
+func parseVersionFlag(text, built string) (exits bool, err error) {
+	if text == "raw" {
+		return true, nil
+	}
+	if !strings.HasPrefix(text, "v") {
+		return strconv.ParseBool(text)
+	}
+	reported, err := version.ParseSemantic(text)
+	if err != nil {
+		return false, err
+	}
+	own, err := version.ParseSemantic(built)
+	if err == nil && !slices.Equal(own.Components(), reported.Components()) {
+		return false, fmt.Errorf("version %q must match major/minor/patch of default version %q", text, built)
+	}
+	return false, nil
+}
+
+var leadingZeros = regexp.MustCompile(`\b0+(\d)`)
+
+// isIP reports whether the kubelet takes text for an IP address. It allows leading zeros, but no zone.
+func isIP(text string) bool {
+	address, err := netip.ParseAddr(leadingZeros.ReplaceAllString(text, "$1"))
+	return err == nil && address.Zone() == ""
+}
+
+// checkCAdvisorValue checks the value of a flag of cadvisor, which uses Go's package flag and has its errors.
+func checkCAdvisorValue(kind, text string) (err error) {
+	if kind == "int" {
+		_, err = strconv.ParseInt(text, 0, 64)
+	} else {
+		_, err = time.ParseDuration(text)
+	}
+	switch {
+	case errors.Is(err, strconv.ErrRange):
+		return errors.New("value out of range")
+	case err != nil:
+		return errors.New("parse error")
+	}
+	return nil
+}
+
+// checkList checks a list of strings, which pflag reads as a line of CSV.
+func checkList(text string) error {
+	if text == "" {
+		return nil
+	}
+	_, err := csv.NewReader(strings.NewReader(text)).Read()
+	return err
+}
+
+// checkHeaders checks a list of NAME:VALUE.
+func checkHeaders(text string) error {
+	for pair := range strings.SplitSeq(text, ",") {
+		if pair != "" && !strings.Contains(pair, ":") {
+			return errors.New("malformed pair, expect string:string")
+		}
+	}
+	return nil
+}
+
+// checkVModule checks a list of PATTERN=LEVEL.
+func checkVModule(text string) error {
+	for item := range strings.SplitSeq(text, ",") {
+		if item == "" {
+			continue
+		}
+		pattern, level, _ := strings.Cut(item, "=")
+		if pattern == "" || level == "" || strings.Contains(level, "=") {
+			return fmt.Errorf("%q does not have the pattern=N format", item)
+		}
+		if _, err := strconv.ParseUint(level, 10, 31); err != nil {
+			return fmt.Errorf("parsing verbosity in %q: %w", item, err)
+		}
+	}
+	return nil
+}
+
+var taintEffects = []string{"NoSchedule", "PreferNoSchedule", "NoExecute"}
+
+// checkTaints checks a list of KEY=VALUE:EFFECT. The value is optional, and so is the effect before a final dash.
+func checkTaints(text string) error {
+	if text == "" {
+		return nil
+	}
+	seen := map[string]bool{}
+	for spec := range strings.SplitSeq(text, ",") {
+		taint, removes := strings.CutSuffix(spec, "-")
+		key, effect, hasEffect := strings.Cut(taint, ":")
+		value := ""
+		if hasEffect {
+			key, value, _ = strings.Cut(key, "=")
+		}
+		faults := slices.Concat(validation.IsValidLabelValue(value), validation.IsQualifiedName(key))
+		switch {
+		case strings.Contains(effect, ":"):
+			return fmt.Errorf("invalid taint spec: %v", taint)
+		case hasEffect && !slices.Contains(taintEffects, effect):
+			return fmt.Errorf("invalid taint effect: %v, unsupported taint effect", effect)
+		case len(faults) > 0: // their words depend on the version of the library
+			return ownError{fmt.Errorf("invalid taint spec: %v", taint)}
+		case removes:
+			continue
+		case !hasEffect:
+			return fmt.Errorf("invalid taint spec: %v", taint)
+		case seen[key+":"+effect]:
+			return ownError{fmt.Errorf("duplicated taints with the same key and effect: %v", taint)}
+		}
+		seen[key+":"+effect] = true
+	}
+	return nil
+}
