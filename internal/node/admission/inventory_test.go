@@ -247,6 +247,19 @@ func TestShrinkingRoom(t *testing.T) {
 	}
 }
 
+// The weight of a BestEffort pod leaves out its overhead, which admission counts.
+func TestBestEffortPodMayHaveOverhead(t *testing.T) {
+	n := weighted(t, 6, 0)
+	n.Running.Shared[1].MaxMilliCPU = 2
+	before := started(t, n.Input).room
+	n.Config.ReservedSystemCPUs = "0-1"
+	if got := started(t, n.Input).UnknownAfterShrinking(before); got == "" {
+		t.Error("no CPU is left for overhead: got a certain answer, want an unknown one")
+	}
+	n.Config.ReservedSystemCPUs = "0-2"
+	n.expect("may a OutOfcpu", "may b OutOfcpu")
+}
+
 func TestStaticPodGetsNewUID(t *testing.T) {
 	n := newTestNode(t, "1.36")
 	n.Running.Pods = []running.Pod{{UID: staticUID, Containers: []running.Container{{Name: "app", Runs: true}}}}

@@ -144,6 +144,7 @@ func (k *Kubelet) totalRequestBounds() bounds {
 // room than before; "": it has not, or that is known. Pods that fitted before fit an unchanged node.
 func (k *Kubelet) UnknownAfterShrinking(before Room) string {
 	total := k.totalRequestBounds()
+	total.most.add(k.unseenOverhead())
 	if k.room.mayBeSmaller(storage, before) && total.most[storage] > 0 {
 		return "pods may get less ephemeral storage, which is not simulated"
 	}
@@ -155,6 +156,31 @@ func (k *Kubelet) UnknownAfterShrinking(before Room) string {
 	return ""
 }
 
+// usualOverhead is what the RuntimeClass of a sandboxed runtime such as Kata adds to the requests of a pod.
+var usualOverhead = amounts{cpu: 250, memory: 160 << 20}
+
+// maxSandboxedPods is for how many pods unseenOverhead leaves room. Most nodes have no sandboxed
+// pod, so room for all would make too many answers unknown.
+const maxSandboxedPods = 4
+
+// mayHideOverhead reports whether neither a spec nor a cgroup's weight would show a pod's overhead.
+// That is so for a BestEffort pod, and in an archive of format 1.
+func (r *resident) mayHideOverhead() bool {
+	return r.Spec == nil && r.Observed != nil && r.Observed.MinMilliCPU == 0
+}
+
+// unseenOverhead is the room to leave for overhead that nothing shows.
+func (k *Kubelet) unseenOverhead() amounts {
+	total, count := amounts{}, 0
+	for _, r := range k.residents {
+		if r.mayHideOverhead() && count < maxSandboxedPods {
+			total.add(usualOverhead)
+			count++
+		}
+	}
+	return total
+}
+
 // checkTotals rejects the pods for which the node has no room left, as after a larger reservation.
 // A kubelet admits pods one by one, and goes on after one that it rejects. It may still use the
 // room that the API server has on record, so these pods can also survive until the next start.
@@ -163,6 +189,9 @@ func (k *Kubelet) checkTotals(trials []*trial) {
 	requests, total := make(map[*trial]amounts, len(admitted)), amounts{}
 	for _, t := range admitted {
 		own := k.requestBounds(t.resident)
+		if t.mayHideOverhead() {
+			own.most.add(usualOverhead)
+		}
 		requests[t] = own.most
 		total.add(own.least)
 	}
