@@ -15,6 +15,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/text/charset"
 )
 
 const (
@@ -109,7 +110,7 @@ func (r *reader) streamPods(files *input.Reader) (*podList, error) {
 // they take more than specLimit bytes.
 func parsePods(src io.Reader, specLimit int) (*podList, error) {
 	list := &podList{names: map[string]node.Pod{}, specs: map[string]*inventory.Spec{}, byNode: map[string][]*inventory.Spec{}}
-	p := &podParser{src: io.LimitedReader{R: src, N: maxPodSize}, list: list, roomForSpecs: specLimit,
+	p := &podParser{src: io.LimitedReader{R: charset.NewReader(src), N: maxPodSize}, list: list, roomForSpecs: specLimit,
 		members: map[string]json.RawMessage{}, resources: map[string]kubelet.ResourceList{}}
 	p.Decoder = json.NewDecoder(&p.src)
 	switch err := p.parseDocument(); {

@@ -11,6 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/charset"
 )
 
 // listDir returns the names in a directory of the node; none if there is no such
@@ -85,7 +86,7 @@ func ParseContainers(blob []byte, pods map[string]node.Pod) (map[string]kubelet.
 			Labels map[string]string `json:"labels"`
 		} `json:"containers"`
 	}
-	if err := json.Unmarshal(blob, &list); err != nil {
+	if err := json.Unmarshal(charset.Decode(blob), &list); err != nil {
 		return nil, fmt.Errorf("not the output of crictl ps -o json: %w", err)
 	}
 	if list.Containers == nil {

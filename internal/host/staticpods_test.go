@@ -11,7 +11,7 @@ import (
 
 const (
 	etcdUID      = "0123456789abcdef0123456789abcdef"
-	etcdManifest = `{kind: Pod, metadata: {name: etcd}, spec: {containers: [{name: c, env: [{name: A, value: hunter2}], resources: {limits: {cpu: 2}}}]}}`
+	etcdManifest = "kind: Pod\nmetadata: {name: etcd}\nspec: {containers: [{name: c, env: [{name: A, value: hunter2}], resources: {limits: {cpu: 2}}}]}"
 )
 
 var withStaticPod = layer{
@@ -35,6 +35,7 @@ func TestStaticPodSpecs(t *testing.T) {
 		"equal copy":           {[]layer{{"etc/m/etcd.bak": etcdManifest}}, "2"},
 		"copy that differs":    {[]layer{{"etc/m/etcd.bak": edited}}, ""},
 		"two pods of its name": {[]layer{{"var/log/pods/default_etcd-n1_" + strings.Repeat("f", 32) + "/c/0.log": ""}}, ""},
+		"second document":      {[]layer{{"etc/m/etcd.yaml": etcdManifest + "\n---\n" + edited}}, "2"},
 		"damaged":              {[]layer{{"etc/m/etcd.yaml": etcdManifest[:40]}}, ""},
 	} {
 		got := ""

@@ -7,19 +7,15 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	"sigs.k8s.io/yaml"
-
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
 const (
-	// MaxManifest is the size in bytes of the largest manifest that is read.
-	MaxManifest = 2 << 20
 	// MaxContainers bounds the work on one pod, which is quadratic.
 	MaxContainers = 100
 	// maxResources bounds the resources of one container, since each has separate hints.
@@ -28,7 +24,7 @@ const (
 	maxValues = 100_000
 )
 
-// podObject is the part of a pod, or of a workload, that is read.
+// podObject is the part of a pod that is read.
 type podObject struct {
 	Kind     string
 	Metadata Metadata
@@ -57,7 +53,6 @@ type podSpec struct {
 	InitContainers, Containers []containerObject
 	Resources                  kubelet.Requirements
 	Overhead                   kubelet.ResourceList
-	Template, JobTemplate      *podObject // of a workload
 }
 
 type containerObject struct {
@@ -88,53 +83,21 @@ func ParsePod(text []byte) (*Spec, error) {
 	return spec, nil
 }
 
-var documentStart = regexp.MustCompile(`(?m)^---(\s|$)`)
-
-// ParseManifest reads YAML or JSON with one pod, or one workload that has a pod template.
-// Other documents in the file are skipped. It refuses resources that the API server would refuse.
-//
-// The Spec has no UID and no status. Like one from any other source, it has a request for each
-// limit of a resource that can be requested, and pod-level requests for all that its containers request of CPU, memory and hugepages.
-func ParseManifest(text []byte) (*Spec, error) {
-	object, err := findPod(text)
-	if err != nil {
-		return nil, err
-	}
-	for cmp.Or(object.Spec.Template, object.Spec.JobTemplate) != nil {
-		object.Spec = cmp.Or(object.Spec.Template, object.Spec.JobTemplate).Spec
-	}
-	return object.toValidSpec()
-}
-
-// ParseStaticPod reads a file of the kubelet's staticPodPath. The Spec has a UID only if the file sets one.
-func ParseStaticPod(text []byte) (*Spec, error) {
-	object, err := findPod(text)
-	if err != nil {
-		return nil, err
-	}
-	if object.Kind != "Pod" {
-		return nil, fmt.Errorf("expected a Pod, found kind %q", object.Kind)
-	}
-	spec, err := object.toValidSpec()
-	if err != nil {
-		return nil, err
-	}
-	spec.UID, spec.Static, spec.Namespace = object.Metadata.UID, true, cmp.Or(spec.Namespace, "default")
-	return spec, nil
-}
-
 // ParseRequests makes a Guaranteed pod with one container of "cpu=8,memory=16Gi".
 func ParseRequests(text string) (*Spec, error) {
 	limits := kubelet.ResourceList{}
 	for part := range strings.SplitSeq(text, ",") {
-		key, value, _ := strings.Cut(strings.TrimSpace(part), "=")
+		key, value, isPair := strings.Cut(strings.TrimSpace(part), "=")
+		if !isPair {
+			return nil, fmt.Errorf("%q is not RESOURCE=AMOUNT, such as memory=16Gi", part)
+		}
 		name := kubelet.ResourceName(key)
 		if _, twice := limits[name]; twice {
 			return nil, fmt.Errorf("%q is given twice", name)
 		}
-		amount, err := kubelet.ParseQuantity(value)
+		amount, err := quantity.ParseTyped(value)
 		if err != nil {
-			return nil, fmt.Errorf("%q is not RESOURCE=AMOUNT, such as memory=16Gi", part)
+			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		limits[name] = amount
 	}
@@ -144,37 +107,6 @@ func ParseRequests(text string) (*Spec, error) {
 		return nil, errors.New("a Guaranteed pod needs both cpu and memory, such as cpu=8,memory=16Gi")
 	}
 	return spec, err
-}
-
-// findPod returns the one document that has containers, itself or in a template.
-func findPod(text []byte) (*podObject, error) {
-	if len(text) > MaxManifest {
-		return nil, fmt.Errorf("a manifest may have at most %d MiB", MaxManifest>>20)
-	}
-	var found *podObject
-	count := 0
-	for _, document := range documentStart.Split(string(text), -1) {
-		object := new(podObject)
-		if err := yaml.Unmarshal([]byte(document), object); err != nil {
-			return nil, fmt.Errorf("not a manifest: %w", err)
-		}
-		if object.hasContainers() {
-			found = object
-			count++
-		}
-	}
-	if count != 1 {
-		return nil, fmt.Errorf("expected one pod or pod template with containers, found %d", count)
-	}
-	return found, nil
-}
-
-// hasContainers reports whether the object, or the pod template nested in it, lists any container.
-func (o *podObject) hasContainers() bool {
-	if template := cmp.Or(o.Spec.Template, o.Spec.JobTemplate); template != nil {
-		return template.hasContainers()
-	}
-	return len(o.Spec.Containers) > 0
 }
 
 // toSpec converts the object to a Spec with the API server's default requests. Its errors are those of [Spec.Check].

@@ -10,7 +10,7 @@ import (
 
 const oneContainer = `containers: [{name: c, resources: {limits: {cpu: 2, memory: 1Gi}}}]`
 
-// Want is the pod's requests, or the end of the error.
+// Want is the pod's requests, or a part of the error.
 var manifests = []struct{ text, want string }{
 	{`spec: {` + oneContainer + `}`, "map[cpu:2 memory:1Gi]"},
 	{"kind: Service\n---\nspec: {jobTemplate: {spec: {template: {spec: {" + oneContainer + "}}}}}", "map[cpu:2 memory:1Gi]"},
@@ -21,7 +21,25 @@ var manifests = []struct{ text, want string }{
 	{`spec: {resources: {limits: {cpu: 1}}, ` + oneContainer + `}`, "more cpu than the pod"},
 	{`spec: {containers: [{name: c}, {name: c}]}`, "a name of its own"},
 	{`spec: {containers: [{name: c, resources: {limits: {cpu: 1}, requests: {cpu: 2}}}]}`, "exceeds its limit"},
-	{`spec: {containers: [{name: c, resources: {limits: {cpu: many}}}]}`, "not a manifest"},
+	{`spec: {containers: [{name: c, resources: {limits: {cpu: many}}}]}`, `spec.containers[0].resources.limits.cpu: "many" is not an amount`},
+	{`spec: {containers: [{name: c, resources: {limits: {memory: 1GB}}}]}`, `"1GB" is not an amount: did you mean 1Gi?`},
+	{`spec: {containers: [{name: c, resources: {limits: {cpu: }}}]}`, "limits.cpu has no amount"},
+	{`spec: {containers: [{name: c, resources: , limits: {cpu: 40}}]}`, "unknown field spec.containers[0].limits"},
+	{`spec: {containers: [{name: c, resources: {Limits: {cpu: 40}}}]}`, "did you mean limits?"},
+	{`spec: {initcontainer: [], ` + oneContainer + `}`, "did you mean initContainers?"},
+	{`spec: {containers: [{name: c, securityContext: {resources: {}}}]}`, "unknown field spec.containers[0].securityContext.resources"},
+	{`spec: {nodeSelector: {resources: {limits: {}}}, ` + oneContainer + `}`, "spec.nodeSelector.resources must be a single value"},
+	{`spec: {containers: [{name: c, resources: {limits: {cpu: 40}}, name: d}]}`, "duplicate field spec.containers[0].name"},
+	{strings.Repeat("kind: Pod\nspec: {"+oneContainer+"}\n", 2), "duplicate field spec"},
+	{`spec: {containers: [{name: 1}]}`, "cannot be a number"},
+	{`{kind: Job, spec: {resources: {}, template: {spec: {` + oneContainer + `}}}}`, "unknown field spec.resources"},
+	{"{kind: Job, metadata: {name: j}, spec: {}}\n---\nspec: {" + oneContainer + "}", `Job "j" has no spec.template`},
+	{`{kind: List, items: [{kind: Service}, {kind: Pod, spec: {` + oneContainer + `}}]}`, "map[cpu:2 memory:1Gi]"},
+	{"items: [{kind: Pod, metadata: {name: a}, spec: {}}]\n---\n{kind: Pod, spec: {" + oneContainer + "}}", `found 2: Pod "a", Pod ""`},
+	{"{kind: Backup, spec: {resources: [pods], of: {kind: Job}}}\n---\nspec: {" + oneContainer + "}", "map[cpu:2 memory:1Gi]"},
+	{"{kind: Training, spec: {workers: [{pod: {" + oneContainer + "}}]}}", "map[cpu:2 memory:1Gi]"},
+	{"metadata: {labels: {a: b, a: c}, managedFields: [{fieldsV1: {'f:spec': {}}}]}\nkind: Pod\nspec: {" + oneContainer + "}", "map[cpu:2 memory:1Gi]"},
+	{"Error from server\n---\nspec: {" + oneContainer + "}", "document 1 is plain text"},
 	{strings.Repeat("---\nspec: {"+oneContainer+"}\n", 2), "found 2"},
 	{"", "found 0"},
 }

@@ -12,6 +12,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/text/charset"
 	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
@@ -72,7 +73,7 @@ type describedCore struct {
 // "8-15"), and override what follows from the nodes: "memoryCapacity",
 // "numSockets", "numCores"; and that the system has cgroup v1: "cgroupV1": true.
 func Parse(blob []byte) (Machine, error) {
-	m, err := parseMachine(blob)
+	m, err := parseMachine(charset.Decode(blob))
 	if err != nil {
 		return Machine{}, fmt.Errorf("machine description: %w", err)
 	}

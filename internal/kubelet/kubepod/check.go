@@ -1,0 +1,115 @@
+package kubepod
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/quantity"
+	"github.com/kubeckpt/ckpt/internal/text/words"
+	"github.com/kubeckpt/ckpt/internal/text/yamldoc"
+)
+
+// CheckSpec returns an error for the first field in the spec of a pod that no known release has, that is nested in
+// the wrong way, or that is not the amount it should be. The spec is a value of a [yamldoc.Document].
+func CheckSpec(spec any, at *yamldoc.Path) error { return podField("spec").checkValue(spec, at) }
+
+// CheckMetadata is [CheckSpec] for the metadata of an object.
+func CheckMetadata(metadata any, at *yamldoc.Path) error {
+	return podField("metadata").checkValue(metadata, at)
+}
+
+func podField(name string) *field { return podList().jsonFields()["items"].of.jsonFields()[name] }
+
+// jsonFields returns the fields by their names in JSON, with those of embedded messages.
+func (m *message) jsonFields() map[string]*field {
+	fields := map[string]*field{}
+	for i := range m.fields {
+		f := &m.fields[i]
+		if f.json != "-" {
+			fields[f.json] = f
+		} else if f.of != nil {
+			maps.Copy(fields, f.of.jsonFields())
+		}
+	}
+	return fields
+}
+
+// checkValue checks all that a field holds: one element, a list or a map of them.
+func (f *field) checkValue(value any, at *yamldoc.Path) error {
+	list, isList := value.([]any)
+	members, isMap := value.(map[string]any)
+	switch {
+	case value == nil:
+		return nil
+	case f.shape == repeated && !isList:
+		return fmt.Errorf("%s must be a list", at)
+	case f.shape == repeated:
+		for i, element := range list {
+			if err := f.checkElement(element, at.Index(i)); err != nil {
+				return err
+			}
+		}
+		return nil
+	case f.shape == mapping && !isMap:
+		return fmt.Errorf("%s must be a mapping", at)
+	case f.shape == mapping:
+		for _, key := range slices.Sorted(maps.Keys(members)) {
+			if err := f.checkElement(members[key], at.Key(key)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	return f.checkElement(value, at)
+}
+
+// checkElement checks one value of the field's type.
+func (f *field) checkElement(value any, at *yamldoc.Path) error {
+	_, isList := value.([]any)
+	members, isMap := value.(map[string]any)
+	wantsScalar := f.of == nil || slices.Contains([]string{"Quantity", "Timestamp", "IntOrString"}, f.typ)
+	switch {
+	case f.typ == "FieldsV1": // any JSON
+		return nil
+	case wantsScalar && (isList || isMap):
+		return fmt.Errorf("%s must be a single value: check the indentation", at)
+	case f.typ == "Quantity" && value == nil:
+		return fmt.Errorf("%s has no amount", at)
+	case f.typ == "Quantity":
+		if _, err := quantity.ParseTyped(fmt.Sprint(value)); err != nil {
+			return fmt.Errorf("%s: %w", at, err)
+		}
+		return nil
+	case wantsScalar || value == nil:
+		return nil
+	case !isMap:
+		return fmt.Errorf("%s must be a mapping", at)
+	}
+	return f.of.checkMembers(members, at)
+}
+
+func (m *message) checkMembers(members map[string]any, at *yamldoc.Path) error {
+	fields := m.jsonFields()
+	for _, name := range slices.Sorted(maps.Keys(members)) {
+		f := fields[name]
+		if f == nil {
+			return fmt.Errorf("unknown field %s: %s", at.Key(name), hintForUnknown(name, fields))
+		}
+		if err := f.checkValue(members[name], at.Key(name)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// hintForUnknown says what may have been meant by a name that is not among fields.
+func hintForUnknown(name string, fields map[string]*field) string {
+	const longestName, mostTypos = 64, 2
+	for _, known := range slices.Sorted(maps.Keys(fields)) {
+		if len(name) <= longestName && words.Distance(name, known) <= min(mostTypos, len(name)/3) {
+			return "did you mean " + known + "?"
+		}
+	}
+	return "check its spelling and indentation"
+}

@@ -1,0 +1,223 @@
+package inventory
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/kubelet/kubepod"
+	"github.com/kubeckpt/ckpt/internal/text/yamldoc"
+)
+
+// MaxManifest is the size in bytes of the largest manifest that is read.
+const MaxManifest = 2 << 20
+
+var errManifestSize = fmt.Errorf("a manifest may have at most %d MiB", MaxManifest>>20)
+
+// ParseManifest reads YAML or JSON with one pod, or one object that has a pod template. It searches all documents
+// and Lists, and skips other objects. It refuses unknown and duplicate fields of the pod, and resources that the API
+// server would refuse.
+//
+// The Spec has no UID and no status. Like one from any other source, it has a request for each
+// limit of a resource that can be requested, and pod-level requests for all that its containers request of CPU, memory and hugepages.
+func ParseManifest(text []byte) (*Spec, error) {
+	if len(text) > MaxManifest {
+		return nil, errManifestSize
+	}
+	documents, err := yamldoc.ReadAll(text)
+	if err != nil {
+		return nil, fmt.Errorf("not a manifest: %w", err)
+	}
+	var search podSearch
+	for i, d := range documents {
+		switch d.Value.(type) {
+		case map[string]any, []any:
+		default:
+			return nil, fmt.Errorf("not a manifest: document %d is plain text", i+1)
+		}
+		search.duplicates = d.Duplicates
+		if err := search.visit(d.Value, nil, nil); err != nil {
+			return nil, err
+		}
+	}
+	pod, err := search.only()
+	if err != nil {
+		return nil, err
+	}
+	object, err := pod.decode()
+	if err != nil {
+		return nil, err
+	}
+	return object.toValidSpec()
+}
+
+// ParseStaticPod reads a file of the kubelet's staticPodPath as the kubelet does: only the first document counts, and
+// unknown fields do not. The Spec has a UID only if the file sets one.
+func ParseStaticPod(text []byte) (*Spec, error) {
+	if len(text) > MaxManifest {
+		return nil, errManifestSize
+	}
+	var object podObject
+	doc, err := yamldoc.ToJSON(text)
+	if err == nil {
+		err = json.Unmarshal(doc, &object)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("not a manifest: %w", err)
+	}
+	if object.Kind != "Pod" {
+		return nil, fmt.Errorf("expected a Pod, found kind %q", object.Kind)
+	}
+	spec, err := object.toValidSpec()
+	if err != nil {
+		return nil, err
+	}
+	spec.UID, spec.Static, spec.Namespace = object.Metadata.UID, true, cmp.Or(spec.Namespace, "default")
+	return spec, nil
+}
+
+// mapping is an object of a manifest, or a part of one.
+type mapping = map[string]any
+
+// podSpecPaths say where the built-in kinds have the spec of their pods.
+var podSpecPaths = map[string]string{
+	"Pod":                   "spec",
+	"PodTemplate":           "template.spec",
+	"DaemonSet":             "spec.template.spec",
+	"Deployment":            "spec.template.spec",
+	"Job":                   "spec.template.spec",
+	"ReplicaSet":            "spec.template.spec",
+	"ReplicationController": "spec.template.spec",
+	"StatefulSet":           "spec.template.spec",
+	"CronJob":               "spec.jobTemplate.spec.template.spec",
+}
+
+// resourceFields decide what a pod requests. Around the spec of a pod, they can only be indented too little.
+var resourceFields = []string{"containers", "initContainers", "overhead", "resourceClaims", "resources", "limits", "requests", "cpu", "memory"}
+
+// foundPod is the spec of a pod in a manifest.
+type foundPod struct {
+	owner      mapping // the pod or workload
+	spec       mapping
+	at         *yamldoc.Path
+	duplicates []string // in its document
+}
+
+// podSearch finds the specs of pods in a manifest.
+type podSearch struct {
+	found      []foundPod
+	duplicates []string // in the current document
+}
+
+// visit searches a value at any depth, since Lists and custom resources can have pods anywhere. Owner is the innermost
+// object around it that has a kind, or else the document.
+func (s *podSearch) visit(value any, at *yamldoc.Path, owner mapping) error {
+	list, _ := value.([]any)
+	for i, element := range list {
+		if err := s.visit(element, at.Index(i), owner); err != nil {
+			return err
+		}
+	}
+	object, _ := value.(mapping)
+	kind, _ := object["kind"].(string)
+	isReference := object["metadata"] == nil && object["spec"] == nil // such as the target of an autoscaler
+	if owner == nil || (kind != "" && !isReference) {
+		owner = object
+		if path, isBuiltIn := podSpecPaths[kind]; isBuiltIn {
+			return s.addBuiltIn(object, at, strings.Split(path, "."))
+		}
+	}
+	if containers, _ := object["containers"].([]any); slices.ContainsFunc(containers, isMapping) {
+		s.found = append(s.found, foundPod{owner, object, at, s.duplicates})
+		return nil
+	}
+	for _, key := range slices.Sorted(maps.Keys(object)) {
+		if key == "status" {
+			continue
+		}
+		if err := s.visit(object[key], at.Key(key), owner); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func isMapping(value any) bool {
+	_, is := value.(mapping)
+	return is
+}
+
+// addBuiltIn adds the spec that path leads to, and checks what is on the way.
+func (s *podSearch) addBuiltIn(owner mapping, at *yamldoc.Path, path []string) error {
+	object := owner
+	for _, key := range path {
+		for _, name := range resourceFields {
+			if _, misplaced := object[name]; misplaced {
+				return fmt.Errorf("unknown field %s: check its indentation", at.Key(name))
+			}
+		}
+		if err := kubepod.CheckMetadata(object["metadata"], at.Key("metadata")); err != nil {
+			return err
+		}
+		at = at.Key(key)
+		object, _ = object[key].(mapping)
+		if object == nil {
+			return fmt.Errorf("%s has no %s", describe(owner), at)
+		}
+	}
+	s.found = append(s.found, foundPod{owner, object, at, s.duplicates})
+	return nil
+}
+
+// only returns the one pod that was found.
+func (s *podSearch) only() (foundPod, error) {
+	if len(s.found) == 1 {
+		return s.found[0], nil
+	}
+	const mostNames = 3
+	names, separator := "", ": "
+	for _, pod := range s.found[:min(len(s.found), mostNames)] {
+		names, separator = names+separator+describe(pod.owner), ", "
+	}
+	if len(s.found) > mostNames {
+		names += ", …"
+	}
+	return foundPod{}, fmt.Errorf("expected one pod or pod template with containers, found %d%s", len(s.found), names)
+}
+
+// describe names an object in a message, such as Deployment "upf".
+func describe(object mapping) string {
+	kind, _ := object["kind"].(string)
+	metadata, _ := object["metadata"].(mapping)
+	name, _ := metadata["name"].(string)
+	return fmt.Sprintf("%.64s %.253q", cmp.Or(kind, "object"), name)
+}
+
+// decode checks the fields of the pod, and returns it with the metadata of its owner.
+func (p foundPod) decode() (*podObject, error) {
+	specPath := p.at.String()
+	for _, duplicate := range p.duplicates {
+		// A second "spec" or "kind" is what remains of another document without "---" before it.
+		isAround := strings.HasPrefix(specPath+".", duplicate+".") || strings.HasPrefix(specPath, duplicate+"[")
+		if isAround || strings.HasPrefix(duplicate, specPath) {
+			return nil, fmt.Errorf("duplicate field %s: is a \"-\" or \"---\" missing?", duplicate)
+		}
+	}
+	if err := kubepod.CheckSpec(p.spec, p.at); err != nil {
+		return nil, err
+	}
+	text, err := json.Marshal(mapping{"metadata": p.owner["metadata"], "spec": p.spec})
+	if err != nil {
+		return nil, fmt.Errorf("not a manifest: %w", err)
+	}
+	object := new(podObject)
+	err = json.Unmarshal(text, object)
+	if wrong, is := errors.AsType[*json.UnmarshalTypeError](err); is {
+		return nil, fmt.Errorf("%s cannot be a %s: put it in quotes", wrong.Field, wrong.Value)
+	}
+	return object, err
+}
