@@ -32,6 +32,8 @@ type Options struct {
 	Bare bool
 	// Stdin is what the file "-" reads.
 	Stdin io.Reader
+	// AskService returns the status of a unit of the node at root, or nil if that is unknown. It may be nil itself.
+	AskService func(ctx context.Context, root, unit string) *ServiceStatus
 
 	// Flags are the kubelet's command line; nil: that of its unit.
 	Flags *config.Line
@@ -152,6 +154,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, r.findPluginSockets)
 	r.readPodNames()
 	r.readSpecs()
+	r.readOutage(ctx)
 	r.crossCheck()
 	return &r.Snapshot, nil
 }

@@ -61,7 +61,21 @@ type Kubelet struct {
 	Binary  string // on the node
 	// Running is set if a kubelet answers at its socket. It may be of another release.
 	Running bool
+	Outage  Outage
 }
+
+// Outage is evidence that a kubelet should run and does not. One that is being started, or that its service manager
+// was told to stop, has none.
+type Outage string
+
+// The kinds of evidence. ckpt collect stores these values.
+const (
+	NoOutage Outage = ""
+	// Failed: systemd says that its last start has failed, and none of its files has changed since.
+	Failed Outage = "failed"
+	// Absent: pods run and no kubelet does, but systemd cannot be asked why.
+	Absent Outage = "absent"
+)
 
 // Minor is the release of Version, such as "1.39", whether or not it can be simulated.
 func (k Kubelet) Minor() string {

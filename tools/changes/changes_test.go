@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"maps"
 	"os"
+	"slices"
 	"testing"
 )
 
@@ -48,6 +49,51 @@ func TestGates(t *testing.T) {
 	want = map[string]string{"Moves": "1.38=ga,on,locked", "Comes": "1.38=beta,off,needs:Moves+Stays", "Goes": "1.38=gone"}
 	if got := tables[0].changes(was, is, "1.37", "1.38"); !maps.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
+	}
+}
+
+func TestNewRowsAreUnclassified(t *testing.T) {
+	changes := map[string]string{"comes": "bool 1.39-", "goes": "-1.38"}
+	want := []string{"comes ? bool 1.39-", "goes modelled int32 1.30-1.38", "stays unrelated string"}
+	rows := []string{"goes modelled int32 1.30-", "stays unrelated string"}
+	for run := 1; run <= 2; run++ {
+		rows = withChanges(rows, changes, "1.39")
+		if !slices.Equal(rows, want) {
+			t.Errorf("run %d: rows are %q, want %q", run, rows, want)
+		}
+	}
+}
+
+const admission = `package cm
+
+import other "k8s.io/kubernetes/pkg/kubelet/names"
+
+const Local = other.Imported
+
+func (e someError) Type() string { return "OfManager" }
+
+func (h handler) Admit() PodAdmitResult {
+	reason, message := "Assigned", "not this"
+	kl.rejectPod(ctx, pod, "Direct", "not this")
+	_ = &PredicateFailureError{"OfPredicate", "not this"}
+	_ = Event{Reason: "not this"}
+	_ = lifecycle.PodAdmitResult{Reason: Local, Message: "not this"}
+	return PodAdmitResult{Reason: reason}
+}
+`
+
+func TestRejections(t *testing.T) {
+	c := &code{dirs: map[string]string{}, known: map[string][]*ast.File{}}
+	for path, source := range map[string]string{"cm": admission, "names": `package names; const Imported = "Resolved"`} {
+		dir := t.TempDir()
+		c.dirs["k8s.io/kubernetes/pkg/kubelet/"+path] = dir
+		if err := os.WriteFile(dir+"/source.go", []byte(source), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want := []string{"Assigned", "Direct", "OfManager", "OfPredicate", "Resolved"}
+	if got := slices.Sorted(maps.Keys(c.rejections())); !slices.Equal(got, want) {
+		t.Errorf("reasons are %q, want %q", got, want)
 	}
 }
 

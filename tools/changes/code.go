@@ -70,7 +70,9 @@ func name(e ast.Expr) string {
 	case *ast.SelectorExpr:
 		return e.Sel.Name
 	case *ast.CallExpr:
-		return name(e.Args[0])
+		if len(e.Args) > 0 {
+			return name(e.Args[0])
+		}
 	}
 	return ""
 }

@@ -156,11 +156,8 @@ func (c *code) typeOf(e ast.Expr, path string, file *ast.File) (text, in, name s
 		value, _, _ := c.typeOf(t.Value, path, file)
 		return "map[" + key + "]" + value, "", ""
 	case *ast.SelectorExpr:
-		for _, i := range file.Imports {
-			imported, _ := strconv.Unquote(i.Path.Value)
-			if alias := i.Name; alias != nil && alias.Name == t.X.(*ast.Ident).Name || alias == nil && lastOf(imported) == t.X.(*ast.Ident).Name {
-				return c.typeOf(t.Sel, imported, file)
-			}
+		if imported := importPath(file, t.X.(*ast.Ident).Name); imported != "" {
+			return c.typeOf(t.Sel, imported, file)
 		}
 	case *ast.Ident:
 		text = t.Name
@@ -173,6 +170,21 @@ func (c *code) typeOf(e ast.Expr, path string, file *ast.File) (text, in, name s
 		return text, path, t.Name
 	}
 	return "?", "", ""
+}
+
+// importPath returns the package that a file imports under a name; "": none.
+func importPath(file *ast.File, name string) string {
+	for _, i := range file.Imports {
+		path, _ := strconv.Unquote(i.Path.Value)
+		alias := lastOf(path)
+		if i.Name != nil {
+			alias = i.Name.Name
+		}
+		if alias == name {
+			return path
+		}
+	}
+	return ""
 }
 
 func lastOf(path string) string { return path[strings.LastIndexByte(path, '/')+1:] }

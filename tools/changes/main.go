@@ -1,7 +1,7 @@
 // Command changes lists what a release of Kubernetes changes in what ckpt knows of the
-// kubelet: feature gates, flags, fields of the configuration, and the source that ckpt
-// follows. Whoever adds a release begins with this list. With -w, it also writes which fields
-// a pod has in protobuf.
+// kubelet: feature gates, flags, fields of the configuration, reasons to reject a pod, and the
+// source that ckpt follows. Whoever adds a release begins with this list. With -w, it also writes
+// which fields a pod has in protobuf.
 //
 //	go run -C tools ./changes 1.37.2 1.38.0        list them
 //	go run -C tools ./changes -w 1.37.2 1.38.0     and write them into the tables of ckpt

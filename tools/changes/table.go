@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// table is one of ckpt's, with a row for each name.
+// table is one of ckpt's, with a row for each name. The second word of a row is its class, which a person chooses.
 type table struct {
 	what, file string
 	facts      func(*code) map[string]string
@@ -22,9 +22,10 @@ var tables = []table{
 		func(_, new string) string { return new + "=gone" }},
 	{"flag", "flags.txt", (*code).flags, nil, newRow, lastIn},
 	{"field", "fields.txt", (*code).fields, nil, newRow, lastIn},
+	{"rejection", "rejections.txt", (*code).rejections, nil, newRow, lastIn},
 }
 
-func newRow(new, is string) string { return is + " " + new + "-" }
+func newRow(new, is string) string { return strings.TrimSpace(is + " " + new + "-") }
 func lastIn(old, _ string) string  { return "-" + old }
 
 // changes are the words that rows get, by name.
@@ -56,13 +57,21 @@ func (t *table) rows() (head string, rows []string, err error) {
 
 const tableDir = "../internal/node/config/"
 
-// write adds the changes to the table, which stays sorted. What was announced of the new
-// release goes.
+// unclassified is the class of a new row. The tests of the tables fail until a person has replaced it.
+const unclassified = "?"
+
+// write adds the changes to the table.
 func (t *table) write(changes map[string]string, release string) error {
 	head, rows, err := t.rows()
 	if err != nil {
 		return err
 	}
+	rows = withChanges(rows, changes, release)
+	return os.WriteFile(tableDir+t.file, []byte(head+"\n\n"+strings.Join(rows, "\n")+"\n"), 0o644)
+}
+
+// withChanges returns the rows, sorted, with the changes of a release in place of what was announced of it.
+func withChanges(rows []string, changes map[string]string, release string) []string {
 	for i := range rows {
 		rows[i], _, _ = strings.Cut(rows[i], " "+release+"=")
 	}
@@ -70,8 +79,8 @@ func (t *table) write(changes map[string]string, release string) error {
 		i := slices.IndexFunc(rows, func(row string) bool { return strings.HasPrefix(row+" ", name+" ") })
 		switch {
 		case i < 0 && !strings.HasSuffix(words, "gone"):
-			rows = append(rows, name+" "+words)
-		case i < 0 || rows[i] == name+" "+words: // or it is there from a run before
+			rows = append(rows, name+" "+unclassified+" "+words)
+		case i < 0 || strings.HasSuffix(rows[i], words): // or it is there from a run before
 		case strings.HasSuffix(rows[i], "-"): // from a release on, and now to one
 			rows[i] += strings.TrimPrefix(words, "-")
 		default:
@@ -83,5 +92,5 @@ func (t *table) write(changes map[string]string, release string) error {
 		b, _, _ = strings.Cut(b, " ")
 		return strings.Compare(a, b)
 	})
-	return os.WriteFile(tableDir+t.file, []byte(head+"\n\n"+strings.Join(rows, "\n")+"\n"), 0o644)
+	return rows
 }

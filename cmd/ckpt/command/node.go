@@ -11,6 +11,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -56,6 +57,7 @@ func (o *nodeFlags) addPodsFlag(cmd *cobra.Command) {
 func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (w host.Options, err error) {
 	w = host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Config: o.config, ConfigDir: o.configDir, Settings: settings,
 		Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir, Containers: o.containers, Only: kubelet.Kind(o.only), Whole: o.readAllFiles}
+	w.AskService = repair.AskService
 	w.Pods, w.PodCache = o.pods, new(host.PodCache)
 	w.Releases, err = parseSimulatedReleases(o.releases, host.Current, host.Next)
 	if err != nil {

@@ -81,7 +81,7 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 	services := cmp.Or(strings.Join(f.Services, ", "), "kubelet.service")
 	if f.Resume {
 		add("note", "an earlier ckpt fix did not get the kubelet running")
-	} else if f.Start && len(f.Files) == 0 {
+	} else if f.Start && len(f.Files) == 0 && (node == nil || node.Before.Snapshot.Kubelet.Outage == "") { // or the answer says so
 		add("note", "its last start failed")
 	}
 	if f.Stop {
@@ -244,7 +244,11 @@ func (f *Fix) writeForecast(w io.Writer, o Options) error {
 	p := page.New(o.Width, o.Color)
 	after := decidingGroupOf(node.After)
 	after.subject = "After that, " + after.subject
-	writeGroup(p, after, after.Rows)
+	var rows []page.Row // the plan has the costs
+	if after.Outcome == Good {
+		rows = after.Rows
+	}
+	writeGroup(p, after, rows)
 	_, err := p.WriteTo(w)
 	return err
 }

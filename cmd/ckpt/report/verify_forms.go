@@ -179,6 +179,8 @@ type nodeObject struct {
 	Answers      []answerJSON `json:"answers"`
 	Outcome      string       `json:"outcome"`
 	Gaps         []gapObject  `json:"gaps"`
+	// UncheckedRejections are the reasons to reject a pod that no answer rules out.
+	UncheckedRejections []string `json:"uncheckedRejections,omitempty"`
 }
 
 // gapObject is the JSON of missing evidence.
@@ -196,6 +198,8 @@ type answerJSON struct {
 	Causes  []string        `json:"causes"`
 	Fix     []string        `json:"fix"` // in order
 	Actions []assess.Action `json:"actions"`
+	// UncheckedSettings are those of --set and --gates that were not simulated.
+	UncheckedSettings []string `json:"uncheckedSettings,omitempty"`
 }
 
 func (a *NodeAnswer) jsonObject() nodeObject {
@@ -206,6 +210,9 @@ func (a *NodeAnswer) jsonObject() nodeObject {
 			obj.Gaps = append(obj.Gaps, gapObject{g.Part, g.Path, g.Err.Error()})
 		}
 	}
+	if a.result != nil {
+		obj.UncheckedRejections = a.result.UncheckedRejections()
+	}
 	for _, f := range a.FileVerdicts {
 		obj.FileVerdicts = append(obj.FileVerdicts, fileObjectOf(f, Options{}))
 	}
@@ -214,6 +221,7 @@ func (a *NodeAnswer) jsonObject() nodeObject {
 			Causes: []string{}, Fix: notNil(t.Fix), Actions: []assess.Action{}}
 		if a.result != nil {
 			s.Actions = notNil(a.result.Answers[i].Actions)
+			s.UncheckedSettings = a.result.Answers[i].UncheckedSettings
 		}
 		for _, r := range t.Rows {
 			if r.Label == "cause" {

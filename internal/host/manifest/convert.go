@@ -27,6 +27,7 @@ func storeFacts(v Facts) storedFacts {
 	return storedFacts{
 		Launch:    storeLaunch(v.Launch),
 		Listening: v.Listening,
+		Outage:    string(v.Outage),
 		KernelSys: v.KernelSys,
 		Booted:    v.Booted,
 		Pods:      storeObservation(v.Pods),
@@ -43,6 +44,7 @@ func loadFacts(s storedFacts) Facts {
 	return Facts{
 		Launch:    loadLaunch(s.Launch),
 		Listening: s.Listening,
+		Outage:    node.Outage(s.Outage),
 		KernelSys: s.KernelSys,
 		Booted:    s.Booted,
 		Pods:      loadObservation(s.Pods),

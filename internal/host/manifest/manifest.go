@@ -16,6 +16,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/launch"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
@@ -44,6 +45,7 @@ type Manifest struct {
 type Facts struct {
 	Launch    launch.Result
 	Listening bool
+	Outage    node.Outage
 	KernelSys bool
 	Booted    time.Time
 	Pods      running.Observation

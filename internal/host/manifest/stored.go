@@ -20,6 +20,7 @@ type storedManifest struct {
 type storedFacts struct {
 	Launch    storedLaunch              `json:"launch"`
 	Listening bool                      `json:"listening"`
+	Outage    string                    `json:"outage,omitzero"`
 	KernelSys bool                      `json:"kernelSys"`
 	Booted    time.Time                 `json:"booted"`
 	Pods      storedObservation         `json:"pods"`

@@ -9,10 +9,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node"
 )
 
 // OwnRoot is the root of the node whose services systemctl controls. Only tests change it.
@@ -49,6 +51,24 @@ func (j *Job) FindService(ctx context.Context) error {
 	j.stateDir, _ = resolvePath(j.Root, l.Dir) // or that of the plan
 	j.Service = &systemd{unit: unit, kubelet: j.kubelet(), manual: l.ManualStop}
 	return nil
+}
+
+// statusTimeout keeps a check of the node from waiting for a systemd that hangs.
+const statusTimeout = 5 * time.Second
+
+// AskService is for [host.Options]. Systemd is asked only about this machine's own units.
+func AskService(ctx context.Context, root, unit string) *host.ServiceStatus {
+	if !isOwnFile("/", cmp.Or(root, "/")) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	service := &systemd{unit: unit, kubelet: rewrite.Kubelet{Root: root, Dir: filepath.Join(root, node.StateDir)}}
+	state, err := service.State(ctx)
+	if err != nil {
+		return nil
+	}
+	return &host.ServiceStatus{Failed: state.Phase.hasFailed(), Since: state.Since}
 }
 
 // bootedWithSystemd reports whether this machine's process 1 is systemd.

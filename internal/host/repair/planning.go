@@ -22,6 +22,18 @@ import (
 // ForNode plans the fix of a whole node from its snapshot: the files to write below root, the outlook, and the harm
 // of a start without them. It writes nothing.
 func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.FixOptions) (Plan, error) {
+	// A failed start is no reason against another one, which shows whether the kubelet still fails, and why.
+	restarted := *snap
+	restarted.Kubelet.Outage = node.NoOutage
+	p, err := planForNode(ctx, root, &restarted, o)
+	if err == nil && len(p.Files) == 0 && snap.Kubelet.Outage != node.NoOutage {
+		p.Assessment.Before, err = assess.Node(ctx, snap, p.Assessment.Before.Options) // as ckpt verify answers
+	}
+	return p, err
+}
+
+// planForNode is ForNode for a snapshot without an outage.
+func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.FixOptions) (Plan, error) {
 	fix, err := assess.PlanFix(ctx, snap, o)
 	switch {
 	case err != nil:

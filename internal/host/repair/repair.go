@@ -143,7 +143,7 @@ func (j *Job) mayControlService() bool {
 // whatever its constraints.
 func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
 	p, owed := &j.Plan, j.readPending()
-	failing := phase == Failed || phase == Restarting
+	failing := phase.hasFailed()
 	s := Steps{Resume: owed != nil && phase != Running, Dependents: dependents}
 	if owed != nil {
 		s.Dependents = slices.Compact(slices.Sorted(slices.Values(append(owed.Dependents, dependents...))))

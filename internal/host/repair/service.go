@@ -1,6 +1,9 @@
 package repair
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // Service is what runs the kubelet. Each call ends within its own time limit.
 type Service interface {
@@ -35,14 +38,18 @@ const (
 // isDown reports whether no kubelet can use the state files in this phase.
 func (p Phase) isDown() bool { return p <= Waiting }
 
+// hasFailed reports whether the last start has failed, and no other has begun.
+func (p Phase) hasFailed() bool { return p == Failed || p == Restarting }
+
 // isUp reports whether the kubelet has got past its start, as far as that can be seen.
 func (p Phase) isUp() bool { return p >= Active }
 
 // State is a service at one moment.
 type State struct {
 	Phase      Phase
-	Invocation string // differs from one start to the next
-	Detail     string // the phase in the service manager's words
+	Invocation string        // differs from one start to the next
+	Detail     string        // the phase in the service manager's words
+	Since      time.Duration // from the boot until the phase began; zero: unknown
 }
 
 // Constraints are what makes a restart more than a stop and a start.

@@ -42,12 +42,13 @@ func (s *systemd) Name() string { return s.unit }
 // State asks systemctl for the unit's state, and maps it to a Phase. The kubelet's sockets tell Starting, Active and
 // Running apart.
 func (s *systemd) State(ctx context.Context) (State, error) {
-	p, err := unitProperties(ctx, s.unit, "ActiveState,SubState,InvocationID,Job,After")
+	p, err := unitProperties(ctx, s.unit, "ActiveState,SubState,InvocationID,Job,After,StateChangeTimestampMonotonic")
 	if err != nil {
 		return State{}, err
 	}
 	active, sub := p["ActiveState"], p["SubState"]
 	state := State{Invocation: p["InvocationID"], Detail: active + " (" + sub + ")"}
+	state.Since, _ = time.ParseDuration(p["StateChangeTimestampMonotonic"] + "us") // or unknown
 	ready, _ := s.kubelet.Ready()
 	down := active == "inactive" || active == "failed"
 	switch {

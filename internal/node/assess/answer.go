@@ -24,6 +24,8 @@ type Answer struct {
 	Actions []Action
 	// Gap is the missing evidence that makes the outcome unknown, or that may hide more problems.
 	Gap *gap.Gap
+	// UncheckedSettings name the changes that the question is about, and that were not simulated.
+	UncheckedSettings []string
 	Wording
 
 	scenario *Scenario

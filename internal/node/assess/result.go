@@ -123,7 +123,10 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 	for _, start := range starts {
 		planned := len(o.Settings) > 0 || isOtherRelease(snap, start.Release)
 		s := &Scenario{Node: started, Start: start, Find: find, Options: o, Planned: planned, mismatched: len(r.Mismatches) > 0}
-		r.Answers = append(r.Answers, s.Assess())
+		a := s.Assess()
+		s.qualifyBySettings(&a)
+		s.qualifyByOutage(&a)
+		r.Answers = append(r.Answers, a)
 	}
 	r.chooseMainAnswer()
 	if len(o.Settings) > 0 {

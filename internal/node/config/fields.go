@@ -22,14 +22,15 @@ var fieldText string
 // field is one of a KubeletConfiguration.
 type field struct {
 	path, goType string
+	class        Class
 	span         kubelet.Span
 }
 
 var fieldTable = sync.OnceValue(func() (table []field) {
 	for words := range tableRows(fieldText) {
-		f := field{path: words[0], goType: words[1]}
-		if len(words) > 2 {
-			f.span, _ = parseSpan(words[2])
+		f := field{path: words[0], class: Class(words[1]), goType: words[2]}
+		if len(words) > 3 {
+			f.span, _ = parseSpan(words[3])
 		}
 		table = append(table, f)
 	}

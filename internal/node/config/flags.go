@@ -23,6 +23,7 @@ var flagText string
 // flagRow is a flag of the kubelet.
 type flagRow struct {
 	name  string
+	class Class
 	kind  string // of its value
 	field string // of the configuration that it sets; empty: none that matters here
 	span  kubelet.Span
@@ -33,8 +34,8 @@ func (row flagRow) valueIsOptional() bool { return row.kind == "bool" || row.kin
 
 var flagTable = sync.OnceValue(func() (table []flagRow) {
 	for words := range tableRows(flagText) {
-		f := flagRow{name: words[0], kind: words[1]}
-		for _, word := range words[2:] {
+		f := flagRow{name: words[0], class: Class(words[1]), kind: words[2]}
+		for _, word := range words[3:] {
 			if span, isSpan := parseSpan(word); isSpan {
 				f.span = span
 			} else {

@@ -30,7 +30,7 @@ type gateState struct {
 var gateTable = sync.OnceValue(func() map[string][]gateState {
 	table := map[string][]gateState{}
 	for words := range tableRows(gateText) {
-		for _, word := range words[1:] {
+		for _, word := range words[2:] {
 			table[words[0]] = append(table[words[0]], parseGateState(word))
 		}
 	}

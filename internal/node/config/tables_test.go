@@ -16,7 +16,7 @@ import (
 // TestGateTable: whoever adds a release finds each line in its form, sorted,
 // and no gate that needs one that is not there.
 func TestGateTable(t *testing.T) {
-	form := regexp.MustCompile(`^[A-Z]\w+( 1\.\d\d(\.\d+)?=((alpha|beta|ga|deprecated),(on|off)(,locked)?(,needs:[A-Z]\w+(\+[A-Z]\w+)*)?|gone))+$`)
+	form := regexp.MustCompile(`^[A-Z]\w+ \S+( 1\.\d\d(\.\d+)?=((alpha|beta|ga|deprecated),(on|off)(,locked)?(,needs:[A-Z]\w+(\+[A-Z]\w+)*)?|gone))+$`)
 	var names, needed []string
 	for line := range strings.Lines(gateText) {
 		line = strings.TrimSpace(line)

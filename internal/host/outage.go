@@ -1,0 +1,70 @@
+package host
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node"
+)
+
+// ServiceStatus is what a service manager says of the kubelet's unit.
+type ServiceStatus struct {
+	// Failed is set if its last start has failed, and no other has begun.
+	Failed bool
+	// Since is the time from the boot until then; zero: unknown.
+	Since time.Duration
+}
+
+// readOutage sets r.Kubelet.Outage, unless the question is about another configuration or machine than the node has.
+func (r *reader) readOutage(ctx context.Context) {
+	otherMachine := r.opts.Machine != "" || r.opts.Sysfs != "" || r.opts.Procfs != ""
+	if !r.isConfigOverridden() && !otherMachine {
+		r.Kubelet.Outage = recordOrReplay(r, &r.facts.Outage, func() node.Outage { return r.findOutage(ctx) })
+	}
+}
+
+// findOutage returns the evidence that the kubelet of a running system should run and does not.
+func (r *reader) findOutage(ctx context.Context) node.Outage {
+	if !r.Live || r.opts.Archive != nil || r.Service == "" || r.Kubelet.Running {
+		return node.NoOutage
+	}
+	var status *ServiceStatus
+	if r.opts.AskService != nil {
+		status = r.opts.AskService(ctx, r.opts.Root, r.Service)
+	}
+	seesProcesses := exists(r.files, "/proc/1/comm")
+	switch {
+	case status != nil && status.Failed && !r.changedSinceFailure(status.Since):
+		return node.Failed
+	case status == nil && seesProcesses && r.Process == nil && r.Running.HasRunningPods():
+		return node.Absent
+	}
+	return node.NoOutage
+}
+
+// changedSinceFailure reports whether a file that decides the kubelet's start is newer than a failure, which then says
+// nothing about the next start.
+func (r *reader) changedSinceFailure(sinceBoot time.Duration) bool {
+	if sinceBoot == 0 || r.Booted.IsZero() {
+		return false
+	}
+	paths := []string{r.Kubelet.Binary, r.Dir} // a directory shows that a file was deleted
+	for _, f := range kubelet.Files() {
+		paths = append(paths, f.Path(r.RootDir))
+	}
+	for _, f := range r.Source.Files() {
+		paths = append(paths, f.Name)
+	}
+	if r.Source.Dir != nil {
+		paths = append(paths, r.Source.Dir.Name)
+	}
+	for _, arg := range r.Args {
+		paths = append(paths, arg.File)
+	}
+	return slices.ContainsFunc(paths, func(path string) bool {
+		info, err := r.files.Stat(path)
+		return path != "" && err == nil && info.ModTime().After(r.Booted.Add(sinceBoot))
+	})
+}

@@ -1,0 +1,82 @@
+package assess
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/text/words"
+)
+
+// qualifyBySettings makes an answer say which of the changes that it is about were not simulated. One that can stop
+// the kubelet or pods rules out an all-clear.
+func (s *Scenario) qualifyBySettings(a *Answer) {
+	// An answer about one file or manager claims nothing that such a setting could undo.
+	wholeKubelet := s.File == "" && s.Node.Only == ""
+	byRisk := map[string][]string{}
+	var others []string
+	for _, u := range s.uncheckedSettings() {
+		a.UncheckedSettings = addOnce(a.UncheckedSettings, u.Name)
+		if risk := u.Class.Risk(); risk != "" && wholeKubelet {
+			byRisk[risk] = addOnce(byRisk[risk], u.Name)
+		} else {
+			others = addOnce(others, u.Name)
+		}
+	}
+	var clauses []string
+	for _, risk := range sortedKeys(byRisk) {
+		clauses = append(clauses, strings.Join(byRisk[risk], " or ")+", which can "+risk)
+	}
+	if len(clauses) > 0 {
+		s.withdrawAllClear(a, "ckpt does not simulate "+strings.Join(clauses, ", nor "))
+	}
+	if len(others) > 0 {
+		a.Notes = append(a.Notes, words.Plural(len(others), "the value of ", "the values of ")+words.And(others...)+
+			words.Plural(len(others), " was", " were")+" not checked")
+	}
+}
+
+// uncheckedSettings returns the changed settings and feature gates that the simulation leaves out. There are none if
+// the kubelet does not even load its configuration.
+func (s *Scenario) uncheckedSettings() []config.Unchecked {
+	n, release := s.Node, s.Start.Release
+	if len(s.Settings) == 0 && len(n.AskedGates) == 0 {
+		return nil
+	}
+	after := n.SettingsIn(release)
+	if len(after.Refusals) > 0 {
+		return nil
+	}
+	before := config.Resolve(n.Configured, release, nil)
+	return slices.Concat(config.UncheckedChanges(s.Settings, before, after), config.UncheckedGates(release, n.AskedGates))
+}
+
+// withdrawAllClear rewords an answer for a start that may fail for a reason outside the simulation. What is known to
+// be bad stays so.
+func (s *Scenario) withdrawAllClear(a *Answer, why string) {
+	was := *a
+	a.Gap = &gap.Gap{Part: gap.Model, Err: errors.New(why)}
+	a.Outcome = Worse(a.Outcome, Unknown)
+	if !a.Stops {
+		a.Start.Starts, a.Start.Undecided = false, why
+	}
+	a.Wording = s.wordAnswer(a)
+	if was.Gap != nil {
+		a.Notes = addOnce(a.Notes, uncheckedNote(was.Gap))
+	}
+	if was.Outcome == Good {
+		a.Notes = addOnce(a.Notes, "all that ckpt checks is in order")
+	}
+}
+
+// UncheckedRejections returns the reasons for which the kubelets of the answers may reject a pod, and that no answer
+// rules out.
+func (r *Result) UncheckedRejections() []string {
+	var releases []string
+	for _, a := range r.Answers {
+		releases = append(releases, a.Release)
+	}
+	return config.UncheckedRejections(releases)
+}

@@ -1,0 +1,141 @@
+package config
+
+import (
+	_ "embed"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+)
+
+// Class says how much ckpt knows of what a setting does, or of a reason to reject a pod. It is the second word of
+// each row in this package's tables.
+type Class string
+
+// The classes without a risk.
+const (
+	// Modelled: the simulation does what the kubelet does.
+	Modelled Class = "modelled"
+	// Unrelated: no valid value concerns state files or stops a pod. Only the type of a value is checked.
+	Unrelated Class = "unrelated"
+)
+
+const riskEviction Class = "risk:eviction"
+
+// risks are the other classes: a valid value can stop the kubelet or pods, and that is not simulated.
+var risks = map[Class]string{
+	"risk:start":       "keep the kubelet from starting on this node",
+	"risk:runtime":     "cut the kubelet off from the container runtime",
+	"risk:cgroups":     "change the cgroups that the kubelet and its pods need",
+	"risk:cluster":     "cut the node off from its cluster",
+	"risk:static-pods": "stop static pods",
+	"risk:admission":   "make the kubelet reject running pods",
+	riskEviction:       "make the kubelet evict pods",
+	"risk:pods":        "change how the kubelet runs pods",
+}
+
+// Risk says what a setting of this class can do, such as "stop static pods"; "" for Modelled and Unrelated.
+func (c Class) Risk() string { return risks[c] }
+
+// Unchecked is a changed setting that is not Modelled.
+type Unchecked struct {
+	Name  string // as [Source.Change] takes it
+	Class Class
+}
+
+// UncheckedChanges returns what the simulation leaves out of some settings, FIELD=VALUE each, that have turned the
+// configuration before into after.
+func UncheckedChanges(settings []string, before, after Effective) (all []Unchecked) {
+	for _, setting := range settings {
+		name, _, _ := strings.Cut(setting, "=")
+		field, class := lookUpSetting(name)
+		var found []Unchecked
+		switch field {
+		case "featureGates":
+			found = switchedGates(before, after)
+		case "evictionHard":
+			found = changedThresholds(before, after)
+		default:
+			found = []Unchecked{{name, class}}
+		}
+		for _, u := range found {
+			if u.Class != Modelled && !slices.Contains(all, u) {
+				all = append(all, u)
+			}
+		}
+	}
+	return all
+}
+
+// UncheckedGates returns those of some feature gates that are not Modelled, and that a release lets anyone switch.
+func UncheckedGates(release string, gates map[string]bool) (all []Unchecked) {
+	for _, gate := range slices.Sorted(maps.Keys(gates)) {
+		state, has := gateOf(release, gate)
+		if class := gateClasses()[gate]; has && !state.locked && class != Modelled {
+			all = append(all, Unchecked{"featureGates." + gate, class})
+		}
+	}
+	return all
+}
+
+// lookUpSetting returns the class of a flag, a field or a key of one, and the field that it sets, if that is known.
+func lookUpSetting(name string) (field string, class Class) {
+	if row := (Flag{Name: name}).tableRow(); row.name != "" {
+		return row.field, row.class
+	}
+	parent, _, _ := strings.Cut(name, ".")
+	for _, f := range fieldTable() {
+		if f.path == name || f.path == parent { // sorted, so that a parent comes first
+			field, class = f.path, f.class
+		}
+	}
+	return field, class
+}
+
+// switchedGates returns the feature gates that are on in only one of two configurations, unless they are Modelled.
+func switchedGates(before, after Effective) []Unchecked {
+	gates := mergeMaps(before.gates, after.gates)
+	maps.DeleteFunc(gates, func(gate string, _ bool) bool { return before.GateOn(gate) == after.GateOn(gate) })
+	return UncheckedGates(after.Release, gates)
+}
+
+// changedThresholds returns the new hard eviction thresholds, except the two that count against what pods may request.
+func changedThresholds(before, after Effective) (all []Unchecked) {
+	for _, signal := range slices.Sorted(maps.Keys(after.EvictionHard)) {
+		modelled := signal == "memory.available" || signal == "nodefs.available"
+		if !modelled && after.EvictionHard[signal] != before.EvictionHard[signal] {
+			all = append(all, Unchecked{"evictionHard." + signal, riskEviction})
+		}
+	}
+	return all
+}
+
+var gateClasses = sync.OnceValue(func() map[string]Class {
+	classes := map[string]Class{}
+	for words := range tableRows(gateText) {
+		classes[words[0]] = Class(words[1])
+	}
+	return classes
+})
+
+// rejectionText has a line for each reason for which a kubelet rejects a pod.
+//
+//go:embed rejections.txt
+var rejectionText string
+
+// UncheckedRejections returns the reasons for which a kubelet of one of the releases may reject a running pod, and
+// which are not simulated.
+func UncheckedRejections(releases []string) (reasons []string) {
+	for words := range tableRows(rejectionText) {
+		var span kubelet.Span
+		if len(words) > 2 {
+			span, _ = parseSpan(words[2])
+		}
+		if Class(words[1]).Risk() != "" && slices.ContainsFunc(releases, span.Has) {
+			reasons = append(reasons, words[0])
+		}
+	}
+	return reasons
+}

@@ -1,0 +1,98 @@
+package config
+
+import (
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestEveryRowHasAClass(t *testing.T) {
+	tables := map[string]string{"flags.txt": flagText, "fields.txt": fieldText, "feature_gates.txt": gateText, "rejections.txt": rejectionText}
+	for file, text := range tables {
+		for words := range tableRows(text) {
+			if class := Class(words[1]); class != Modelled && class != Unrelated && class.Risk() == "" {
+				t.Errorf("%s: %s has the class %q, want one of those in classes.go", file, words[0], class)
+			}
+		}
+	}
+}
+
+func TestClassesAgree(t *testing.T) {
+	plain := strings.NewReplacer("-", "", ".", "")
+	var decoded []string
+	for f := range reflect.TypeFor[Config]().Fields() {
+		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		decoded = append(decoded, name)
+	}
+	for _, f := range fieldTable() {
+		top, _, _ := strings.Cut(f.path, ".")
+		if f.class == Modelled && !slices.Contains(decoded, top) {
+			t.Errorf("%s is called modelled, want Config to have it", f.path)
+		}
+		for _, parent := range fieldTable() {
+			if strings.HasPrefix(f.path, parent.path+".") && f.class.Risk() != "" && parent.class.Risk() == "" {
+				t.Errorf("%s is %s, want a risk like %s, which it can set", parent.path, parent.class, f.path)
+			}
+		}
+		for _, flag := range flagTable() {
+			sameName := strings.EqualFold(plain.Replace(flag.name), plain.Replace(f.path))
+			if (flag.field == f.path || sameName) && flag.class != f.class {
+				t.Errorf("--%s is %s, want %s like its field", flag.name, flag.class, f.class)
+			}
+			if sameName && f.class == Modelled && flag.field != f.path {
+				t.Errorf("--%s is called modelled, want it to set %s", flag.name, f.path)
+			}
+		}
+	}
+}
+
+func TestUncheckedRejectionsAreDocumented(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/cli.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, limits, _ := strings.Cut(string(page), "## Limits of admission")
+	for words := range tableRows(rejectionText) {
+		if Class(words[1]).Risk() != "" && !strings.Contains(limits, "`"+words[0]+"`") {
+			t.Errorf("%s is not simulated, want it under Limits of admission in docs/cli.md", words[0])
+		}
+	}
+}
+
+func TestUncheckedChanges(t *testing.T) {
+	const release = "1.34"
+	file := `{"featureGates": {"MemoryQoS": true}, "evictionHard": {"memory.available": "1Gi", "pid.available": "5%"}}`
+	for setting, want := range map[string][]Unchecked{
+		"cpuManagerPolicy=static":               nil,
+		"systemReserved.cpu=2":                  nil,
+		"reserved-cpus=0":                       nil,
+		"staticPodPath=/nope":                   {{"staticPodPath", "risk:static-pods"}},
+		"staticPodPath=null":                    {{"staticPodPath", "risk:static-pods"}},
+		"pod-manifest-path=/nope":               {{"pod-manifest-path", "risk:static-pods"}},
+		"evictionSoft.memory.available=1Gi":     {{"evictionSoft.memory.available", riskEviction}},
+		"logging.verbosity=4":                   {{"logging.verbosity", Unrelated}},
+		"evictionHard.memory.available=2Gi":     nil,
+		"evictionHard.pid.available=null":       nil,
+		"evictionHard.pid.available=99%":        {{"evictionHard.pid.available", riskEviction}},
+		"eviction-hard=imagefs.available<99%":   {{"evictionHard.imagefs.available", riskEviction}},
+		"featureGates.PodLevelResources=false":  nil,
+		"featureGates.MemoryQoS=true":           nil,
+		"featureGates.MemoryQoS=null":           {{"featureGates.MemoryQoS", "risk:pods"}},
+		"featureGates={}":                       {{"featureGates.MemoryQoS", "risk:pods"}},
+		"featureGates.NodeSwap=true":            nil, // it is locked
+		"featureGates.HPAScaleToZero=true":      {{"featureGates.HPAScaleToZero", Unrelated}},
+		"feature-gates=AllAlpha=true":           {{"featureGates.AllAlpha", "risk:pods"}},
+	} {
+		source := Source{Main: &File{Bytes: []byte(file)}, Part: true}
+		before := Resolve(source.Config(), release, nil)
+		if err := source.Change(setting, nil); err != nil {
+			t.Fatal(err)
+		}
+		after := Resolve(source.Config(), release, nil)
+		if got := UncheckedChanges([]string{setting}, before, after); !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", setting, got, want)
+		}
+	}
+}
