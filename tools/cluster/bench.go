@@ -8,10 +8,8 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/tools/machine"
 )
@@ -146,14 +144,10 @@ func (b *bench) try(t trialPlan, r *recording) (said answers, err error) {
 // trial of fix, it also lets ckpt repair the files.
 func (b *bench) ask(r *recording) (said answers, err error) {
 	q := &r.Question
-	if q.NextRelease != "" {
-		version, err := output(exec.Command(b.binary(q.NextRelease), "--version"))
-		if err != nil {
-			return said, err
-		}
-		q.NextVersion = strings.TrimPrefix(strings.TrimSpace(version), "Kubernetes v")
+	if err := b.resolveNextVersion(q); err != nil {
+		return said, err
 	}
-	ckpt := program(func(args ...string) *exec.Cmd { return b.on(b.node, append([]string{"ckpt"}, args...)...) })
+	ckpt := b.ckptOnNode()
 	pods, err := b.podList()
 	if err != nil {
 		return said, err

@@ -20,6 +20,7 @@ type judge struct {
 	*cluster
 	recordings, logs string
 	only             int
+	follow           bool // do what ckpt advises
 
 	lock      sync.Mutex
 	remaining int // trials that no node has begun
@@ -116,6 +117,10 @@ func (j *judge) claimTrial() bool {
 
 // tryNode runs the trials of a node for as long as it stays healthy.
 func (j *judge) tryNode(b *bench) error {
+	if j.follow {
+		j.followNode(b)
+		return nil
+	}
 	for i, t := range b.plan.trials {
 		if i > 0 && !j.claimTrial() {
 			return nil

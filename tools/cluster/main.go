@@ -45,6 +45,11 @@
 // collect" packed: node.tar.gz, and intact.tar.gz from before a damage that fix repairs.
 // A replay needs neither a cluster nor root.
 //
+// With -follow, each node has one trial that gets it into trouble, and then does what "ckpt
+// verify" advises, step by step: it drains, edits the named file, and runs the printed
+// "ckpt fix". That is right if the kubelet starts and only pods that a step names lose
+// something; a step that fails counts as a harmful fix. Nothing is recorded.
+//
 // # By hand
 //
 // It also starts a cluster to look at:
@@ -82,6 +87,7 @@ func main() {
 	flag.StringVar(&j.recordings, "record", "", "for judge: the directory to record trials in")
 	flag.StringVar(&j.logs, "logs", "", "for judge: the directory to keep the kubelets' logs in")
 	flag.IntVar(&j.only, "only", 0, "for judge: try only the node with this number")
+	flag.BoolVar(&j.follow, "follow", false, "for judge: do what ckpt verify advises, in one trial on each node")
 	flag.StringVar(&c.dir, "dir", filepath.Join(os.TempDir(), "ckpt-nodes"), "where the cluster is")
 	flag.StringVar(&c.cache, "cache", "", "where programs are built and found (default: ckpt-live in the user's cache directory)")
 	flag.StringVar(&c.kubelets, "kubelet", "1.35", "releases of the kubelets, such as 1.32,1.38")

@@ -33,6 +33,8 @@ type recording struct {
 	Outcome outcome  `json:"outcome"`
 	// Unsettled says why there is no outcome. Such a trial is not written.
 	Unsettled string `json:"-"`
+	// Followed is the verdict of a trial that followed advice. Such a trial is not written either.
+	Followed *verdict `json:"-"`
 
 	files map[string]string
 }

@@ -42,6 +42,8 @@ func (r *recording) verdicts(said answers) (alone, withPods verdict) {
 	switch {
 	case r.Unsettled != "":
 		alone = verdict{unsettled, r.Unsettled}
+	case r.Followed != nil:
+		alone = *r.Followed
 	case r.Question.Kind == fixTrial:
 		alone = r.judgeRepair(said.repair, said.intact)
 	default:
