@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/message"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -29,13 +30,13 @@ func (s *start) newCPUManager() {
 	case config.CPUPolicyNone:
 		if given := s.config.CPUManagerPolicyOptions; len(given) > 0 {
 			s.fail(StageCPUNew, Step{Path: "cpuManagerPolicyOptions",
-				Error: fmt.Sprintf("new none policy error: None policy: received unsupported options=%v", given)})
+				Error: "new none policy error: " + message.OptionsWithoutPolicy.With(given)})
 		}
 	case config.CPUPolicyStatic:
 		s.checkSystemZ(StageCPUNew, "cpuManagerPolicy", policy)
 		s.newStaticPolicy()
 	default:
-		s.fail(StageCPUNew, Step{Path: "cpuManagerPolicy", File: policy, Error: fmt.Sprintf("unknown policy: \"%s\"", policy)})
+		s.fail(StageCPUNew, Step{Path: "cpuManagerPolicy", File: policy, Error: message.UnknownPolicy.With(message.Verbatim(policy))})
 	}
 }
 
@@ -46,7 +47,7 @@ const staticPolicyPrefix = "new static policy error: "
 func (s *start) newStaticPolicy() {
 	if s.cpuKnown && s.resources.cpu == nil {
 		s.fail(StageCPUNew, Step{Path: "systemReserved.cpu",
-			Error: "[cpumanager] unable to determine reserved CPU resources for static policy"})
+			Error: message.NoCPUReserved.With()})
 	}
 	options, faults := s.readCPUOptions()
 	for i := range faults {
@@ -80,11 +81,11 @@ func (s *start) checkAlignBySocket() {
 	switch t := s.topology; {
 	case s.config.TopologyManagerPolicy == topologySingleNode:
 		s.fail(StageCPUNew, Step{Path: "topologyManagerPolicy", File: topologySingleNode,
-			Error: staticPolicyPrefix + "Topolgy manager single-numa-node policy is incompatible with CPUManager align-by-socket policy option"})
+			Error: staticPolicyPrefix + message.SocketsAndSingleNode.With()})
 	case t.Err == "" && t.NumSockets > t.NumNodes:
 		s.fail(StageCPUNew, Step{Path: "cpuManagerPolicyOptions." + cpualloc.OptionBySocket,
 			Machine: fmt.Sprintf("%d sockets, %d NUMA nodes", t.NumSockets, t.NumNodes),
-			Error:   staticPolicyPrefix + "Align by socket is not compatible with hardware where number of sockets are more than number of NUMA"})
+			Error:   staticPolicyPrefix + message.MoreSocketsThanNodes.With()})
 	}
 }
 
@@ -112,8 +113,7 @@ func (s *start) reserveCPUs() {
 	case len(reserved) != number:
 		s.fail(StageCPUNew, Step{Path: "systemReserved.cpu", File: s.resources.cpu.String(),
 			Machine: fmt.Sprintf("%d CPUs", len(s.topology.CPUs)), capacity: words.Count(len(s.topology.CPUs), "CPU", "CPUs"),
-			Error: fmt.Sprintf("%s[cpumanager] unable to reserve the required amount of CPUs (size of %s did not equal %d)",
-				staticPolicyPrefix, reserved, number)})
+			Error: staticPolicyPrefix + message.TooManyCPUsReserved.With(reserved, number)})
 		return
 	}
 	s.reserved, s.reservedKnown = reserved, true
@@ -207,10 +207,10 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 	switch {
 	case s.options[cpualloc.OptionStrictReservation] && len(both) > 0:
 		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: s.reserved.String(),
-			Error: fmt.Sprintf("some of strictly reserved cpus: %q are present in defaultCpuSet: %q", both, defaults)})
+			Error: message.ReservedStillShared.With(both, defaults)})
 	case s.config.SharesReserved() && len(both) < len(s.reserved):
 		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: s.reserved.String(),
-			Error: fmt.Sprintf("not all reserved cpus: %q are present in defaultCpuSet: %q", s.reserved, defaults)})
+			Error: message.ReservedNotShared.With(s.reserved, defaults)})
 	}
 	s.failOneOf(StageCPUStart, overlapFaults(st), false)
 	known := slices.Clone(defaults)
@@ -237,14 +237,14 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 			cause = finding.ReservedCPUs
 		}
 		s.fail(StageCPUStart, Step{cause: cause, Path: "defaultCpuSet", File: total.String(), Machine: all.String(),
-			Error: fmt.Sprintf("current set of available CPUs %q doesn't match with CPUs in state %q", all, total)})
+			Error: message.CPUsDiffer.With(all, total)})
 	}
 	return st
 }
 
 // refuseEmptyDefaults fails the start if a file with an empty default cpuset lists pods.
 func (s *start) refuseEmptyDefaults(st *kubelet.CPUState, all cpulist.List) (refused bool) {
-	text := "default cpuset cannot be empty"
+	text := message.SharedPoolEmpty.With()
 	switch checks := checksBaselines.Has(s.release); {
 	case checks && len(st.Entries) > 0:
 		text += " when assignments exist"
@@ -265,7 +265,7 @@ func overlapFaults(st *kubelet.CPUState) (faults []Step) {
 			if set := cpulist.Of(st.Entries[pod][name]); len(set.Intersect(defaults)) > 0 {
 				faults = append(faults, Step{cause: finding.Overlap, Path: "entries." + pod + "." + name,
 					File: st.Entries[pod][name], Machine: st.DefaultCPUSet,
-					Error: fmt.Sprintf("pod: %s, container: %s cpuset: %q overlaps with default cpuset %q", pod, name, set, defaults)})
+					Error: message.AssignmentOverlaps.With(pod, name, set, defaults)})
 			}
 		}
 	}

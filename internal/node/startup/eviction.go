@@ -1,12 +1,13 @@
 package startup
 
 import (
-	"fmt"
+	"errors"
 	"math"
 	"strconv"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/message"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
@@ -58,7 +59,7 @@ func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
 func (s *start) evictionThreshold(signal, text string) (none quantity.Quantity, err error) {
 	switch {
 	case !isEvictionSignal(signal):
-		return none, fmt.Errorf("unsupported eviction signal %s", signal)
+		return none, errors.New(message.UnknownEvictionSignal.With(signal))
 	case text == "0%" || text == "100%":
 		return none, nil
 	case strings.HasSuffix(text, "%"):
@@ -68,9 +69,9 @@ func (s *start) evictionThreshold(signal, text string) (none quantity.Quantity, 
 		case err != nil:
 			return none, err
 		case share < 0:
-			return none, fmt.Errorf("eviction percentage threshold %s must be >= 0%%: %s", signal, text)
+			return none, errors.New(message.EvictionShareOutside.With(signal, ">= 0%", text))
 		case share > 1:
-			return none, fmt.Errorf("eviction percentage threshold %s must be <= 100%%: %s", signal, text)
+			return none, errors.New(message.EvictionShareOutside.With(signal, "<= 100%", text))
 		case share != share: // "NaN%", of which amd64 makes this number
 			return quantity.New(math.MinInt64, false, quantity.BinarySI), nil
 		}
@@ -82,7 +83,7 @@ func (s *start) evictionThreshold(signal, text string) (none quantity.Quantity, 
 	case err != nil:
 		return none, err
 	case q.Sign() <= 0:
-		return none, fmt.Errorf("eviction threshold %s must be positive: %s", signal, q)
+		return none, errors.New(message.EvictionAmountNegative.With(signal, q))
 	}
 	return q, nil
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/message"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -20,11 +21,11 @@ func (s *start) newMemoryManager() {
 		s.checkSystemZ(StageMemoryNew, "memoryManagerPolicy", policy)
 		s.checkReservedMemory()
 	case policy == config.MemoryPolicyBestEffort && knowsBestEffort.Has(s.release):
-		s.fail(StageMemoryNew, Step{Path: "memoryManagerPolicy", File: policy, Error: `policy "BestEffort" is not available for platform "linux"`})
+		s.fail(StageMemoryNew, Step{Path: "memoryManagerPolicy", File: policy, Error: message.PolicyForWindows.With()})
 	default:
-		text := fmt.Sprintf("unknown policy: %q", policy)
+		text := message.UnknownPolicy.With(policy)
 		if !knowsBestEffort.Has(s.release) {
-			text = fmt.Sprintf("unknown policy: \"%s\"", policy) // which escapes nothing
+			text = message.UnknownPolicy.With(message.Verbatim(policy))
 		}
 		s.fail(StageMemoryNew, Step{Path: "memoryManagerPolicy", File: policy, Error: text})
 	}
@@ -43,7 +44,7 @@ func (s *start) checkReservedMemory() {
 		if !nodes[int(r.NUMANode)] {
 			s.fail(StageMemoryNew, Step{Path: fmt.Sprintf("reservedMemory[%d].numaNode", i),
 				File: fmt.Sprint(r.NUMANode), Machine: fmt.Sprintf("%d NUMA nodes", len(nodes)), capacity: words.Count(len(nodes), "NUMA node", "NUMA nodes"),
-				Error: fmt.Sprintf("the reserved memory configuration references a NUMA node %d that does not exist on this machine", r.NUMANode)})
+				Error: message.ReservedNUMANodeGone.With(r.NUMANode)})
 			return
 		}
 		for name, text := range r.Limits {
@@ -80,7 +81,7 @@ func (s *start) checkReservedMemory() {
 		if !total.Equal(want) {
 			faults = append(faults, Step{cause: finding.ReservedSum, resource: name, Path: "reservedMemory",
 				File: total.String(), Machine: want.String(),
-				Error: fmt.Sprintf("the total amount %q of type %q is not equal to the value %q determined by Node Allocatable feature",
+				Error: message.ReservedMemorySum.With(
 					total, name, want)})
 		}
 	}
@@ -104,7 +105,7 @@ func (s *start) convertReserved() (map[int]map[string]uint64, *Step) {
 			n, ok := q.Plain()
 			if !ok {
 				return nil, &Step{Path: fmt.Sprintf("reservedMemory[%d].limits.%s", i, name), File: r.Limits[name],
-					Error: "could not covert a variable of type Quantity to int64"}
+					Error: message.ReservedMemoryInexact.With()}
 			}
 			node := int(r.NUMANode)
 			if reserved[node] == nil {
@@ -117,7 +118,7 @@ func (s *start) convertReserved() (map[int]map[string]uint64, *Step) {
 		memory += amounts[resourceMemory]
 	}
 	if memory == 0 {
-		return nil, &Step{Path: "reservedMemory", Error: "[memorymanager] you should specify the system reserved memory"}
+		return nil, &Step{Path: "reservedMemory", Error: message.NoMemoryReserved.With()}
 	}
 	return reserved, nil
 }
@@ -179,7 +180,7 @@ func (s *start) startMemoryManager() {
 	if len(st.MachineState) == 0 {
 		if len(st.Entries) > 0 {
 			s.fail(StageMemoryStart, Step{cause: finding.SumsDiffer, Path: "machineState",
-				Error: "[memorymanager] machine state can not be empty when it has memory assignments"})
+				Error: message.MachineStateEmpty.With()})
 			return
 		}
 		filled := *st

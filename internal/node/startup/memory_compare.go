@@ -7,10 +7,11 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/message"
 )
 
 const (
-	textDifferent = "[memorymanager] the expected machine state is different from the real one"
+	textDifferent = string(message.MemoryDiffers)
 	textNil       = "panic: runtime error: invalid memory address or nil pointer dereference"
 )
 

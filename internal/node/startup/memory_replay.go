@@ -6,6 +6,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/message"
 )
 
 // block is a memory block with its NUMA nodes and its type of memory as indices.
@@ -141,14 +142,14 @@ func (replay *memoryReplay) readAssignment(uid, name string, blocks []kubelet.Bl
 			if !exists {
 				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: at,
 					File: fmt.Sprint(id), Machine: fmt.Sprint(replay.ids),
-					Error: fmt.Sprintf("[memorymanager] (pod: %s, container: %s) the memory assignment uses the NUMA that does not exist",
+					Error: message.AssignedNUMANodeGone.With(
 						uid, name)})
 				return nil
 			}
 			if replay.fresh[id].MemoryMap[from.Type] == nil {
 				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: at,
 					File: string(from.Type), Machine: fmt.Sprint(replay.kinds),
-					Error: fmt.Sprintf("[memorymanager] (pod: %s, container: %s) the memory assignment uses memory resource that does not exist",
+					Error: message.AssignedMemoryGone.With(
 						uid, name)})
 				return nil
 			}

@@ -1,12 +1,12 @@
 package startup
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
+	"github.com/kubeckpt/ckpt/internal/node/message"
 )
 
 // maturity is the stage of a policy option. All but stable ones need a feature gate.
@@ -57,24 +57,24 @@ func (s *start) readCPUOptions() (cpuOptions, []Step) {
 	on := cpuOptions{}
 	var faults []Step
 	for _, name := range sortedKeys(given) {
-		add := func(format string, args ...any) {
-			faults = append(faults, Step{Path: "cpuManagerPolicyOptions." + name, File: given[name], Error: fmt.Sprintf(format, args...)})
+		add := func(text message.Text, values ...any) {
+			faults = append(faults, Step{Path: "cpuManagerPolicyOptions." + name, File: given[name], Error: text.With(values...)})
 		}
 		l, known := findLevel(optionLevels, name, s.release)
 		if name == cpualloc.OptionUncore && s.config.UngatedUncore {
 			l, known = stable, true
 		}
 		if !known {
-			add("unknown CPU Manager Policy option: %q", name)
+			add(message.UnknownCPUOption, name)
 			continue
 		}
 		if gate := levelGates[l]; gate != "" && !s.gateOn(gate) {
-			add("CPU Manager Policy %s-level Options not enabled, but option %q provided", l, name)
+			add(message.CPUOptionGated, l, name)
 			continue
 		}
 		value, err := strconv.ParseBool(given[name])
 		if err != nil {
-			add("bad value for option %q: %v", name, err)
+			add(message.BadOptionValue, name, err)
 		}
 		on[name] = value
 	}
@@ -84,7 +84,7 @@ func (s *start) readCPUOptions() (cpuOptions, []Step) {
 	for _, pair := range conflictingOptions {
 		if on[pair[0]] && on[pair[1]] {
 			return nil, []Step{{Path: "cpuManagerPolicyOptions", File: pair[0] + ", " + pair[1],
-				Error: fmt.Sprintf("static policy options %s and %s can not be used at the same time", pair[0], pair[1])}}
+				Error: message.OptionsConflict.With(pair[0], pair[1])}}
 		}
 	}
 	return on, nil

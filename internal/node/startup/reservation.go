@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
+	"github.com/kubeckpt/ckpt/internal/node/message"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
@@ -129,7 +130,7 @@ func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
 	set, ok := cpulist.Parse(text, machine.MaxCPUs)
 	if !ok || len(set.Minus(online)) > 0 {
 		s.fail(StageReservation, Step{Path: "reservedSystemCPUs", File: text, Machine: online.String(),
-			Error: fmt.Sprintf("reserved-cpus: %s is not a subset of online-cpus: %s", text, online)})
+			Error: message.ReservedOffline.With(text, online)})
 		return nil, false
 	}
 	return set, true
@@ -144,7 +145,7 @@ func (s *start) parseReserved(flag string, texts map[string]string) (out map[str
 		add := func(format string, args ...any) {
 			bad[name] = true
 			faults = append(faults, Step{Path: flag + "Reserved." + name, File: texts[name],
-				Error: "--" + flag + "-reserved value failed to parse: " + fmt.Sprintf(format, args...)})
+				Error: message.BadReservation.With(flag, fmt.Sprintf(format, args...))})
 		}
 		pageSize, isPages := strings.CutPrefix(name, hugepagesPrefix)
 		isPages = isPages && reservesHugepages.Has(s.release)
@@ -191,12 +192,12 @@ func (s *start) checkOptionGates() {
 	c := &s.config
 	if c.CPUManagerPolicyOptions != nil && !s.gateOn(gateCPUOptions) {
 		s.fail(StageReservation, Step{Path: "cpuManagerPolicyOptions",
-			Error: fmt.Sprintf("CPU Manager policy options %v require feature gates %q, %q enabled",
+			Error: message.CPUOptionsGated.With(
 				c.CPUManagerPolicyOptions, "CPUManager", gateCPUOptions)})
 	}
 	if c.TopologyManagerPolicyOptions != nil && !s.gateOn(gateTopologyOptions) {
 		s.fail(StageReservation, Step{Path: "topologyManagerPolicyOptions",
-			Error: fmt.Sprintf("topology manager policy options %v require feature gates %q enabled",
+			Error: message.TopologyOptionsGated.With(
 				c.TopologyManagerPolicyOptions, gateTopologyOptions)})
 	}
 }

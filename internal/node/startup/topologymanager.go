@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kubeckpt/ckpt/internal/node/message"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -44,7 +45,7 @@ func (s *start) checkTopologyManager() {
 	if n := len(s.input.Machine.Nodes); faults == nil && n > limit {
 		s.fail(StageTopology, Step{Path: "topologyManagerPolicy", File: policy, Machine: strconv.Itoa(n) + " NUMA nodes",
 			capacity: words.Count(n, "NUMA node", "NUMA nodes"),
-			Error:    fmt.Sprintf("unsupported on machines with more than %v NUMA Nodes", limit)})
+			Error:    message.TooManyNUMANodes.With(limit)})
 	}
 	s.markPassed(StageTopology)
 }
@@ -54,37 +55,37 @@ func (s *start) readTopologyOptions() (maxNodes int, faults []Step) {
 	given := s.config.TopologyManagerPolicyOptions
 	maxNodes = defaultMaxNodes
 	for _, name := range sortedKeys(given) {
-		add := func(format string, args ...any) {
-			faults = append(faults, Step{Path: "topologyManagerPolicyOptions." + name, File: given[name], Error: fmt.Sprintf(format, args...)})
+		add := func(text message.Text, values ...any) {
+			faults = append(faults, Step{Path: "topologyManagerPolicyOptions." + name, File: given[name], Error: text.With(values...)})
 		}
 		l, known := findLevel(topologyLevels, name, s.release)
 		switch {
 		case !known:
-			add("unknown Topology Manager Policy option: %q", name)
+			add(message.UnknownTopologyOption, name)
 		case l == alpha && !s.gateOn(gateTopologyAlpha):
-			add("topology manager policy alpha-level options not enabled, but option %q provided", name)
+			add(message.TopologyOptionGated, "alpha", name)
 		case l == beta && !s.gateOn(gateTopologyBeta) && lowerCaseOptionErrors.Has(s.release):
-			add("topology manager policy beta-level options not enabled, but option %q provided", name)
+			add(message.TopologyOptionGated, "beta", name)
 		case l == beta && !s.gateOn(gateTopologyBeta):
-			add("Topology Manager Policy Beta-level Options not enabled, but option %q provided", name)
+			add(message.TopologyOptionGatedOld, "Beta", name)
 		case name == optClosest:
 			if _, err := strconv.ParseBool(given[name]); err != nil {
-				add("bad value for option %q: %v", name, err)
+				add(message.BadOptionValue, name, err)
 			}
 		case name == optStrategy:
 			if all := []string{"least-allocated", "most-allocated", "none"}; !slices.Contains(all, given[name]) {
-				add("bad value for option %q: %q must be one of %q", name, given[name], all)
+				add(message.BadOptionValue, name, fmt.Sprintf("%q must be one of %q", given[name], all))
 			}
 		case name == optWeights:
 			if err := checkScoreWeights(given[name]); err != nil {
-				add("bad value for option %q: %v", name, err)
+				add(message.BadOptionValue, name, err)
 			}
 		case name == optMaxNodes:
 			n, err := strconv.Atoi(given[name])
 			if err != nil {
-				add("unable to convert policy option to integer %q: %v", name, err)
+				add(message.OptionNotANumber, name, err)
 			} else if n < defaultMaxNodes {
-				add("the minimum value of %q should not be less than %v", name, defaultMaxNodes)
+				add(message.OptionTooSmall, name, defaultMaxNodes)
 			} else {
 				maxNodes = n
 			}

@@ -1,0 +1,94 @@
+package logscan
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/node/message"
+)
+
+// conclude puts the findings in order, once the end of the text has shown which way it runs.
+func (s *scanner) conclude() {
+	all := slices.Collect(maps.Values(s.findings))
+	started := Place{Line: s.starts.newest(s.isBackwards())}
+	for _, f := range all {
+		f.Newest = s.newestOf(f)
+		f.Resolved = f.Effect == message.Stops && started.Line > 0 && s.compareAge(started, f.Newest) < 0
+		if !slices.ContainsFunc(all, f.isExplainedBy) {
+			s.report.Findings = append(s.report.Findings, f)
+		}
+	}
+	slices.SortFunc(s.report.Findings, func(a, b *Finding) int {
+		return cmp.Or(s.compareAge(a.Newest, b.Newest), cmp.Compare(a.Entry.ID, b.Entry.ID),
+			cmp.Compare(a.Entry.Say(a.Values), b.Entry.Say(b.Values)))
+	})
+	unknown := s.unknown.newest(s.isBackwards())
+	if unknown == nil || (started.Line > 0 && s.compareAge(started, unknown.Place) < 0) {
+		return
+	}
+	supersedes := func(f *Finding) bool {
+		isNewer := s.compareAge(f.Newest, unknown.Place) < 0
+		isSameFailure := unknown.guessed || areNear(f.Newest.Line, unknown.Line)
+		return f.Effect == message.Stops && !f.Resolved && (isNewer || isSameFailure)
+	}
+	if !slices.ContainsFunc(s.report.Findings, supersedes) {
+		s.report.Unknown = unknown
+		s.report.IsLog = s.report.IsLog || unknown.OfKubelet
+	}
+}
+
+// isBackwards reports whether the newest lines come first, as with journalctl -r.
+func (s *scanner) isBackwards() bool { return s.forwards < 0 }
+
+func (s *scanner) newestOf(f *Finding) Place {
+	if s.isBackwards() {
+		return f.first
+	}
+	return f.last
+}
+
+// compareAge puts the newer place first. Events say how old they are, and kubectl does not sort them.
+func (s *scanner) compareAge(a, b Place) int {
+	if s.isBackwards() {
+		a.Line, b.Line = b.Line, a.Line
+	}
+	return cmp.Or(cmp.Compare(a.age, b.age), cmp.Compare(b.Line, a.Line))
+}
+
+// areNear reports whether two lines may belong to one failure, which is logged on several levels in a row.
+func areNear(a, b int) bool {
+	const maxDistance = 10
+	return max(a, b)-min(a, b) <= maxDistance
+}
+
+// isExplainedBy reports whether f is vague, and another finding says more about the same failure.
+func (f *Finding) isExplainedBy(other *Finding) bool {
+	if !f.vague || f == other || f.Effect != other.Effect || other.precision() <= f.precision() {
+		return false
+	}
+	if len(f.Pods) == 0 {
+		return f.Effect != message.Stops || areNear(f.last.Line, other.last.Line)
+	}
+	if len(other.Pods) == 0 {
+		return areNear(f.last.Line, other.last.Line)
+	}
+	lacksPod := func(pod string) bool { return !slices.Contains(other.Pods, pod) }
+	return !slices.ContainsFunc(f.Pods, lacksPod)
+}
+
+// precision is higher the more a finding tells: a whole cause, a part of one, a wrapper with or without an error in it.
+func (f *Finding) precision() int {
+	_, hasError := f.Values[message.FreeText]
+	switch {
+	case !f.vague:
+		return 4
+	case f.Entry.Rank != message.Wrapper:
+		return 3
+	case f.Entry.Codes != nil && !isOneWord(f.Text):
+		return 2
+	case hasError:
+		return 1
+	}
+	return 0
+}

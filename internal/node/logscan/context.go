@@ -1,0 +1,128 @@
+package logscan
+
+import (
+	"bytes"
+	"cmp"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// This file reads what a record says around a message: the pod, the state file and the time.
+
+const dnsName = `[a-z0-9][a-z0-9.-]{0,252}`
+
+// podForms are the ways in which a record names its pod.
+var podForms = []*regexp.Regexp{
+	regexp.MustCompile(`\b(?:pod|object)="(?P<namespace>` + dnsName + `)/(?P<name>` + dnsName + `)"`),                        // klog
+	regexp.MustCompile(`"(?:pod|object)":\{"name":"(?P<name>` + dnsName + `)","namespace":"(?P<namespace>` + dnsName + `)"`), // JSON
+	regexp.MustCompile(`\b(?P<name>` + dnsName + `)_(?P<namespace>` + dnsName + `)\([0-9a-f-]{32,36}\)`),                     // before 1.21
+	regexp.MustCompile(`^(?P<namespace>[a-z][a-z0-9-]*) .* [pP]od/(?P<name>` + dnsName + `)`),                                // kubectl get events -A
+	regexp.MustCompile(`\s[pP]od/(?P<name>` + dnsName + `)`),                                                                 // kubectl get events
+	regexp.MustCompile(`^(?:(?P<namespace>` + dnsName + `) +)?(?P<name>` + dnsName + `) +\d+/\d+ `),                          // kubectl get pods
+}
+
+// pod returns the pod that a record names, as namespace/name or as a name alone; "" if there is none.
+func (r *record) pod() string {
+	for _, form := range podForms {
+		m := form.FindSubmatch(r.text)
+		if m == nil {
+			continue
+		}
+		name := string(m[form.SubexpIndex("name")])
+		if i := form.SubexpIndex("namespace"); i >= 0 && len(m[i]) > 0 {
+			return string(m[i]) + "/" + name
+		}
+		return name
+	}
+	return ""
+}
+
+// A subject follows which pod the output of kubectl describe, or of kubectl get -o yaml or json, is about.
+type subject struct {
+	pod string
+	// name is the value of the last field called name. It is the pod's if a namespace comes next.
+	name string
+}
+
+// eventSuffix is what the name of an event adds to that of its pod.
+var eventSuffix = regexp.MustCompile(`\.[0-9a-f]{16}$`)
+
+var nameField = regexp.MustCompile(`^(\s*)"?((?i)name|namespace)"?: +"?(` + dnsName + `)`)
+
+func (s *subject) follow(r *record) {
+	m := nameField.FindSubmatch(r.text)
+	previous := s.name
+	s.name = ""
+	switch {
+	case m == nil:
+	case string(m[2]) == "Name" && len(m[1]) == 0: // the first line of kubectl describe
+		s.name, s.pod = string(m[3]), string(m[3])
+	case bytes.EqualFold(m[2], []byte("name")):
+		s.name = string(m[3])
+	case previous != "":
+		s.pod = string(m[3]) + "/" + eventSuffix.ReplaceAllString(previous, "")
+	}
+}
+
+// fileSigns are the skeletons by which a record shows which state file it is about, the surest first.
+var fileSigns = []struct{ sign, file string }{
+	{"cpumanagerstate", "cpu_manager_state"},
+	{"memorymanagerstate", "memory_manager_state"},
+	{"dramanagerstate", "dra_manager_state"},
+	{"allocatedpodsstate", "allocated_pods_state"},
+	{"actuatedpodsstate", "actuated_pods_state"},
+	{"podstatusmanagerstate", "pod_status_manager_state"},
+	{"cpumanager", "cpu_manager_state"},
+	{"memorymanager", "memory_manager_state"},
+	{"getorcreateoncheckpoint", "dra_manager_state"},
+}
+
+// stateFile returns the state file that a record is about, or "".
+func (s *skeleton) stateFile() string {
+	for _, f := range fileSigns {
+		if bytes.Contains(s.letters, []byte(f.sign)) {
+			return f.file
+		}
+	}
+	return ""
+}
+
+var (
+	anyTime  = regexp.MustCompile(timePattern)
+	jsonTime = regexp.MustCompile(`"ts":(\d{10})`) // seconds, or the first digits of milliseconds
+	// eventAge finds the age of an event, which kubectl get puts before its type, and kubectl describe after its reason.
+	eventAge = regexp.MustCompile(`(?:^|\s)((?:\d+[dhms])+)(?: \(x\d+ over \w+\))? +(?:Warning|Normal) |(?:Warning|Normal) +\S+ +((?:\d+[dhms])+) `)
+	agePart  = regexp.MustCompile(`(\d{1,6})([dhms])`)
+)
+
+// when returns the time of a record in the log's own words, and the age of an event.
+func (r *record) when() (text string, age time.Duration) {
+	head := r.text[:min(len(r.text), maxPrefix)]
+	if found := anyTime.Find(r.prefix); found != nil {
+		return string(found), 0
+	}
+	if t, err := time.Parse("0102 15:04:05", string(r.stamp)); err == nil {
+		return t.Format("Jan 02 15:04:05"), 0
+	}
+	if m := jsonTime.FindSubmatch(head); m != nil {
+		seconds, _ := strconv.ParseInt(string(m[1]), 10, 64)
+		return time.Unix(seconds, 0).UTC().Format(time.RFC3339), 0
+	}
+	if m := eventAge.FindStringSubmatch(string(head)); m != nil {
+		text := cmp.Or(m[1], m[2])
+		return text + " ago", parseAge(text)
+	}
+	return string(anyTime.Find(head)), 0
+}
+
+// parseAge reads an age as kubectl prints it, such as 2d3h.
+func parseAge(text string) (age time.Duration) {
+	units := []time.Duration{24 * time.Hour, time.Hour, time.Minute, time.Second}
+	for _, part := range agePart.FindAllStringSubmatch(text, -1) {
+		n, _ := strconv.Atoi(part[1])
+		age += time.Duration(n) * units[strings.Index("dhms", part[2])]
+	}
+	return age
+}

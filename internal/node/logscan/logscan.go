@@ -1,0 +1,222 @@
+// Package logscan finds the messages of the catalogue in what people have at hand: the log of a kubelet or a DRA
+// driver, a pasted line, or what kubectl prints of pods and events.
+//
+// It reads klog, JSON and logrus behind any prefix, with any depth of quoting, and lines that are wrapped or cut
+// short. It reads a stream in bounded memory, and in time in proportion to its length. All text that it returns
+// comes from the input, so it is untrusted and may have secrets.
+package logscan
+
+import (
+	"bytes"
+	"cmp"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/node/message"
+)
+
+// Report is what a text says.
+type Report struct {
+	Lines int
+	// IsLog is set if the text has a known message, or lines as a log or kubectl prints them.
+	IsLog bool
+	// Findings are the known messages, the newest first and each once.
+	Findings []*Finding
+	// Dropped is set if there were too many, so that older ones are missing.
+	Dropped bool
+	// Unknown is the last fatal error, if it is not in the catalogue and no kubelet has started since.
+	Unknown *UnknownError
+}
+
+// Finding is a message of the catalogue that a text has once or more.
+type Finding struct {
+	Entry  *message.Entry
+	Effect message.Effect
+	// Text is the wording that was found, and Values are the CPUs, amounts and names in it.
+	Text   message.Text
+	Values message.Values
+	// Pods are those that it is about, as namespace/name or by name alone. MorePods is set if there are more than these.
+	Pods     []string
+	MorePods bool
+	Count    int
+	Newest   Place
+	// Resolved is set if the message stopped a kubelet, and the log shows a successful start after it.
+	Resolved bool
+
+	first, last Place
+	// vague is set if no line had both the cause and all values.
+	vague bool
+}
+
+// UnknownError is a fatal error that the catalogue does not have.
+type UnknownError struct {
+	Text string
+	// OfKubelet is set if the line shows that it is from a kubelet.
+	OfKubelet bool
+	Place
+
+	// guessed is set if only systemd says that the kubelet has failed.
+	guessed bool
+}
+
+// Place is where a text has a message.
+type Place struct {
+	Line int
+	// Time is in the words of the log; "" if the line has none.
+	Time string
+
+	age time.Duration // of an event
+}
+
+// Limits of a report.
+const maxFindings, maxPods = 100, 10
+
+// Read scans a text to its end. Beside an error it returns what it has found so far.
+func Read(in io.Reader) (*Report, error) {
+	s := scanner{findings: map[findingKey]*Finding{}}
+	lines, err := readRecords(in, s.add)
+	s.report.Lines = lines
+	s.conclude()
+	return &s.report, err
+}
+
+// A scanner holds what the records so far have shown.
+type scanner struct {
+	report   Report
+	matcher  matcher
+	subject  subject
+	findings map[findingKey]*Finding
+
+	// The first and the last of each are kept, because only the end shows whether the log runs backwards.
+	starts  firstAndLast[int] // the lines at which a kubelet has started all its managers
+	unknown firstAndLast[*UnknownError]
+	// lastError is the last error since a start, fatal or not; its line is 0 if there is none.
+	lastError record
+
+	// forwards is how many more records are later than their predecessor than are earlier.
+	forwards      int
+	previousStamp []byte
+}
+
+// findingKey is the same for messages that mean the same.
+type findingKey struct{ id, says string }
+
+type firstAndLast[T comparable] struct{ first, last T }
+
+func (f *firstAndLast[T]) add(value T) {
+	f.first, f.last = cmp.Or(f.first, value), value
+}
+
+func (f *firstAndLast[T]) newest(backwards bool) T {
+	if backwards {
+		return f.first
+	}
+	return f.last
+}
+
+// managersStarted is the first thing that a kubelet logs once its managers have accepted their files. "Started
+// kubelet" comes before they read them.
+var managersStarted = []byte("Starting Kubelet Plugin Manager")
+
+// kubectlOutput matches the headings of kubectl's events and pods.
+var kubectlOutput = regexp.MustCompile(`(?m)^\s*(Events:|LAST SEEN +TYPE|NAME +READY +STATUS|QoS Class:)|\b(Warning|Normal) +[A-Z]\w+ +(\d+[smhd]|\w+/)`)
+
+func (s *scanner) add(r *record) {
+	s.followDirection(r)
+	if r.level == 0 {
+		s.subject.follow(r)
+	}
+	if !s.report.IsLog {
+		s.report.IsLog = r.level != 0 || len(r.prefix) > 0 || kubectlOutput.Match(r.text)
+	}
+	matches := s.matcher.messagesIn(r)
+	for _, m := range matches {
+		s.addFinding(r, m)
+	}
+	switch {
+	case len(matches) > 0:
+		s.report.IsLog = true
+		s.lastError.line = 0
+	case bytes.Contains(r.text, managersStarted):
+		s.starts.add(r.line)
+		s.lastError.line = 0
+	default:
+		s.followFailures(r)
+	}
+}
+
+func (s *scanner) followDirection(r *record) {
+	if len(r.stamp) == 0 {
+		return
+	}
+	if len(s.previousStamp) > 0 {
+		s.forwards += bytes.Compare(r.stamp, s.previousStamp)
+	}
+	s.previousStamp = append(s.previousStamp[:0], r.stamp...)
+}
+
+func placeOf(r *record) Place {
+	text, age := r.when()
+	return Place{Line: r.line, Time: text, age: age}
+}
+
+// addFinding counts a match as a finding, or as one more time of an earlier one.
+func (s *scanner) addFinding(r *record, m match) {
+	values := s.matcher.valuesOf(m)
+	if strings.Contains(string(m.entry.Says), "{file}") {
+		if file := s.matcher.stateFile(); file != "" {
+			values["file"] = file
+		}
+	}
+	place := placeOf(r)
+	key := findingKey{m.entry.ID, m.entry.Say(values)}
+	f := s.findings[key]
+	if f == nil {
+		s.makeRoom()
+		f = &Finding{Entry: m.entry, Effect: m.effect, first: place, vague: true}
+		s.findings[key] = f
+	}
+	if f.vague || m.isSpecific() {
+		f.Text, f.Values, f.vague = m.text, values, !m.isSpecific()
+	}
+	if f.Count == 0 || place.age <= f.last.age {
+		f.last = place
+	}
+	f.Count++
+	if m.effect == message.Rejects || m.effect == message.Blocks {
+		f.addPod(cmp.Or(r.pod(), s.subject.pod))
+	}
+}
+
+func (f *Finding) addPod(pod string) {
+	switch {
+	case pod == "" || slices.Contains(f.Pods, pod):
+	case len(f.Pods) == maxPods:
+		f.MorePods = true
+	default:
+		f.Pods = append(f.Pods, pod)
+	}
+}
+
+// makeRoom drops the oldest finding if there are too many. One that stops the kubelet goes last.
+func (s *scanner) makeRoom() {
+	if len(s.findings) < maxFindings {
+		return
+	}
+	oldest := slices.MaxFunc(slices.Collect(maps.Keys(s.findings)), func(x, y findingKey) int {
+		a, b := s.findings[x], s.findings[y]
+		if (a.Effect == message.Stops) != (b.Effect == message.Stops) {
+			if a.Effect == message.Stops {
+				return -1
+			}
+			return 1
+		}
+		return cmp.Or(s.compareAge(s.newestOf(a), s.newestOf(b)), cmp.Compare(x.id+x.says, y.id+y.says))
+	})
+	delete(s.findings, oldest)
+	s.report.Dropped = true
+}

@@ -1,0 +1,192 @@
+package message
+
+import "github.com/kubeckpt/ckpt/internal/kubelet/finding"
+
+const verify = "sudo ckpt verify"
+
+// What kubelets put before the error of a state file, and before that of the DRA manager's file.
+const (
+	restoring  = "could not restore state from checkpoint: "
+	gettingDRA = "failed to get checkpoint dra_manager_state: "
+)
+
+func damagedFile() Topic {
+	return Topic{Title: "A state file is damaged", Effect: Stops, Next: verify, Codes: codes(finding.FileRefused), Entries: []Entry{{
+		ID:    "file-corrupt",
+		Texts: []Text{restoring + "checkpoint is corrupted", gettingDRA + "checkpoint is corrupted"},
+		Says:  "the checksum of {file} does not match",
+		Cause: "the file was changed by hand, by a script or by a failing disk, or another release wrote it",
+	}, {
+		ID:    "file-truncated",
+		Texts: []Text{restoring + "unexpected end of JSON input", gettingDRA + "unexpected end of JSON input"},
+		Says:  "{file} is empty or truncated",
+		Cause: "this happens after a power cut, or on a full disk",
+	}, {
+		ID:    "file-not-json",
+		Texts: []Text{restoring + "invalid character {}", restoring + "exceeded max depth", gettingDRA + "invalid character {}"},
+		Says:  "{file} is not valid JSON",
+		Cause: "it was edited, or a power cut left zeros or old data in it",
+	}, {
+		ID: "file-bad-cpuset",
+		Texts: []Text{restoring + `could not parse default cpu set "{cpus}"`,
+			restoring + `could not parse {} "{}" for container "{container}" in pod "{uid}"`},
+		Says:  "cpu_manager_state has a list of CPUs that is not valid",
+		Cause: "somebody edited the file",
+	}, {
+		ID:     "assignment-overlap",
+		Texts:  []Text{AssignmentOverlaps},
+		Says:   "CPUs {both} are assigned to container {container} of pod {uid}, and in the shared pool too",
+		Cause:  "the kubelet was killed between two writes of cpu_manager_state, or somebody edited the file",
+		Codes:  codes(finding.Overlap, finding.Interrupted),
+		Derive: deriveOverlap,
+	}, {
+		ID:    "machine-state-empty",
+		Texts: []Text{MachineStateEmpty},
+		Says:  "memory_manager_state has assignments, but no NUMA nodes",
+		Cause: "somebody edited the file",
+		Codes: codes(finding.SumsDiffer),
+	}, {
+		ID:    "memory-manager-crash",
+		Texts: []Text{"panic: runtime error: invalid memory address or nil pointer dereference {} cm/memorymanager"},
+		Says:  "the memory manager crashes",
+		Cause: "memory_manager_state lacks a NUMA node or a kind of memory that it refers to",
+		Codes: codes(finding.StartCrash, finding.FileRefused),
+	}, {
+		ID:    "file-unreadable",
+		Texts: []Text{restoring + "open {error}", restoring + "read {error}", gettingDRA + "open {error}"},
+		Says:  "{file} cannot be read or written",
+		Cause: "check the file's owner and type, and that its disk is writable and not full",
+	}, {
+		ID: "file-refused",
+		Texts: []Text{restoring + "{error}", gettingDRA + "{error}", "GetOrCreate() on checkpoint state: {error}",
+			"Could not initialize checkpoint manager", "Could not initialize pod allocation checkpoint manager",
+			"Failed to initialize allocation checkpoint manager", "checkpoint file {} before restarting Kubelet"},
+		Says:  "it cannot restore {file}",
+		Cause: "the file is damaged, or does not fit this release or configuration",
+		Rank:  Wrapper,
+	}}}
+}
+
+func changedMachine() Topic {
+	memoryCodes := codes(finding.MemoryChanged, finding.ReservedMemory, finding.SumsDiffer, finding.Interrupted)
+	return Topic{Title: "The machine has changed", Effect: Stops, Next: verify, Entries: []Entry{{
+		ID:    "cpus-changed",
+		Texts: []Text{CPUsDiffer},
+		Says:  "cpu_manager_state does not fit the machine{difference}",
+		Cause: "CPUs were added, removed or turned off, strict-cpu-reservation was changed, or the file lost an assignment",
+		Codes: codes(finding.CPUsChanged, finding.ReservedCPUs, finding.Interrupted), Derive: deriveCPUDifference,
+	}, {
+		ID: "memory-amounts-changed",
+		Texts: []Text{`"Memory states for the NUMA node and resource are different" node={node} resource="{resource}" {} ` +
+			`memoryState1={TotalMemSize:{was} SystemReserved:{wasReserved} Allocatable:{} memoryState2={TotalMemSize:{is} SystemReserved:{isReserved} Allocatable:{}`,
+			`"Memory states for the NUMA node and resource are different" node={node} resource="{resource}" {} ` +
+				`memoryState1={"total":{was},"systemReserved":{wasReserved},"allocatable":{} memoryState2={"total":{is},"systemReserved":{isReserved},"allocatable":{}`},
+		Says:  "NUMA node {node} {difference}",
+		Cause: "a reboot can change memory slightly, and the kubelet accepts no difference; or hugepages or reservedMemory were changed",
+		Codes: memoryCodes, Derive: deriveMemoryDifference,
+	}, {
+		ID:    "memory-changed",
+		Texts: []Text{MemoryDiffers},
+		Says:  "memory_manager_state does not fit the machine's memory",
+		Cause: "a NUMA node has more or less memory or hugepages than before, for which a reboot is enough; or reservedMemory was changed",
+		Codes: memoryCodes, Rank: Wrapper,
+	}, {
+		ID:    "numa-node-gone",
+		Texts: []Text{AssignedNUMANodeGone},
+		Says:  "container {container} of pod {uid} has memory on a NUMA node that is gone",
+		Cause: "the machine has fewer NUMA nodes than before",
+		Codes: codes(finding.MemoryChanged),
+	}, {
+		ID:    "hugepage-size-gone",
+		Texts: []Text{AssignedMemoryGone},
+		Says:  "container {container} of pod {uid} has hugepages of a size that the machine no longer has",
+		Cause: "the kernel or its command line has changed",
+		Codes: codes(finding.MemoryChanged),
+	}, {
+		ID:    "reserved-cpus-offline",
+		Texts: []Text{ReservedOffline},
+		Says:  "reserved CPUs {offline} are offline or do not exist",
+		Cause: "reservedSystemCPUs may name only CPUs that are online",
+		Codes: codes(finding.ConfigUnfit), Derive: deriveOfflineReserved,
+	}, {
+		ID:    "no-cpus",
+		Texts: []Text{"could not detect number of cpus"},
+		Says:  "it finds no CPUs",
+		Cause: "the kubelet cannot read the topology from /sys",
+		Codes: codes(finding.NoCPUs, finding.ConfigRefused),
+	}, {
+		ID: "manager-refuses-state",
+		Texts: []Text{"start cpu manager error: {error}", "start memory manager error: {error}", "Policy start error",
+			"invalid state, please drain node and remove policy state file"},
+		Says:  "{file} does not fit the node",
+		Cause: "the machine or the configuration has changed, or the file is damaged",
+		Rank:  Wrapper,
+	}}}
+}
+
+func otherRelease() Topic {
+	return Topic{Title: "The file is from another release", Effect: Stops, Next: verify, Codes: codes(finding.FileRefused), Entries: []Entry{{
+		ID: "file-format",
+		Texts: []Text{restoring + "json: cannot unmarshal {error}", gettingDRA + "json: cannot unmarshal {error}",
+			restoring + "could not load {version} checkpoint: {error}", `unsupported checkpoint version "{version}": this kubelet reads`},
+		Says:  "it cannot read the format of {file}",
+		Cause: "another release wrote the file, or the part that this kubelet reads is damaged",
+	}, {
+		ID:    "old-containers-gone",
+		Texts: []Text{"containerID '{container}' not found in initial containers list"},
+		Says:  "cpu_manager_state names container {container}, which no longer runs",
+		Cause: "the file is from kubelet 1.17 or older",
+	}}}
+}
+
+func changedConfig() Topic {
+	const differs = `configured policy "{policy}" differs from state checkpoint policy "{recorded}"`
+	return Topic{Title: "The configuration has changed", Effect: Stops, Next: verify, Entries: []Entry{{
+		ID:    "cpu-policy-changed",
+		Texts: []Text{differs},
+		Says:  "cpu_manager_state is for policy {recorded}, but the policy is {policy}",
+		Cause: "cpuManagerPolicy was changed",
+		Codes: codes(finding.PolicyChanged),
+	}, {
+		ID:    "memory-policy-changed",
+		Texts: []Text{"[memorymanager] " + differs},
+		Says:  "memory_manager_state is for policy {recorded}, but the policy is {policy}",
+		Cause: "memoryManagerPolicy was changed",
+		Codes: codes(finding.PolicyChanged),
+	}, {
+		ID:    "reserved-cpus-not-shared",
+		Texts: []Text{ReservedNotShared},
+		Says:  "reserved CPUs {outside} are not in the shared pool",
+		Cause: "the reservation now includes exclusive CPUs of a pod, strict-cpu-reservation was turned off, " +
+			"or the kubelet picks other CPUs to reserve, as when one is offline or after an upgrade to 1.38",
+		Codes: codes(finding.ReservedCPUs), Derive: deriveUnsharedReserved,
+	}, {
+		ID:    "reserved-cpus-still-shared",
+		Texts: []Text{ReservedStillShared},
+		Says:  "strictly reserved CPUs {reserved} are still in the shared pool",
+		Cause: "strict-cpu-reservation was turned on, or reservedSystemCPUs was changed",
+		Codes: codes(finding.ReservedCPUs),
+	}, {
+		ID:    "shared-pool-empty",
+		Texts: []Text{SharedPoolEmpty},
+		Says:  "the shared pool in cpu_manager_state is empty",
+		Cause: "pods have exclusive use of all CPUs that are not reserved",
+		Codes: codes(finding.SharedEmpty),
+	}}}
+}
+
+func ignoredInput() Topic {
+	return Topic{Title: "The kubelet starts, but ignores something", Effect: Ignores, Next: verify, Entries: []Entry{{
+		ID:    "device-file-ignored",
+		Texts: []Text{"Continue after failing to read checkpoint file. Device allocation info may NOT be up-to-date"},
+		Says:  "it cannot read kubelet_internal_checkpoint, and ignores which pod has which devices",
+		Cause: "the file is damaged or from another release; other pods may get devices that are in use",
+		Codes: codes(finding.DevicesIgnored),
+	}, {
+		ID:    "config-field-ignored",
+		Texts: []Text{`strict decoding error: unknown field "{field}"`},
+		Says:  "it ignores field {field} of its configuration",
+		Cause: "the name is misspelled or wrongly indented, or this release does not have the field",
+		Codes: codes(finding.FieldsIgnored, finding.ConfigRefused),
+	}}}
+}
