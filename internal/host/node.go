@@ -73,11 +73,14 @@ func Read(ctx context.Context, opts Options) (*node.Snapshot, error) {
 	return r.readAll(ctx)
 }
 
+// ErrNoKubelet is the error of [ReadKubelet] for a machine that is no node.
+var ErrNoKubelet = errors.New("there is no kubelet")
+
 // ReadKubelet is Read, but fails for a node without a kubelet, unless opts names a release.
 func ReadKubelet(ctx context.Context, opts Options) (*node.Snapshot, error) {
 	snap, err := Read(ctx, opts)
 	if err == nil && snap.NoKubelet() && opts.Releases == nil {
-		return nil, fmt.Errorf("there is no kubelet: %s does not exist", snap.HostDir)
+		return nil, fmt.Errorf("%w: %s does not exist", ErrNoKubelet, snap.HostDir)
 	}
 	return snap, err
 }

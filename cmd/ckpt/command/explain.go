@@ -34,13 +34,17 @@ func newExplain(env Env) *cobra.Command {
 	var o explainOptions
 	cmd := &cobra.Command{
 		Use:   "explain [flags] [PATH ...]",
-		Short: "Show which pod has which CPUs, memory and devices, or what happened to a broken file",
+		Short: "Show which pod has which CPUs, memory and devices, or explain a broken file or a log",
 		Long: `explain shows which pod has which CPUs, memory, devices and claims, and what is free on
-each NUMA node. For a broken file it says what was changed.
+each NUMA node. For a broken file it says what was changed. In a log, or in what kubectl
+prints of pods and events, it finds the messages that it knows and says what they mean.
 
-PATH is a node's directory or archive, a single file, or - for standard input. Without
-PATH it shows this node. The exit code is that of verify.`,
+PATH is a node's directory or archive, a single file, a log, or - for standard input.
+Without PATH it shows this node. The exit code is that of verify; for a log it is 1 if
+that shows a fault, and never 0 without a node.`,
 		Example: `  ckpt explain
+  journalctl -u kubelet | sudo ckpt explain -
+  kubectl describe pod dpdk-7x | ckpt explain -
   ckpt explain --cpu 5
   ckpt explain --pod dpdk-7x
   ckpt explain --fits cpu=8,memory=16Gi
@@ -81,6 +85,9 @@ func (o *explainOptions) run(cmd *cobra.Command, env Env, paths []string) error 
 	if cmd.Flags().Changed("fits") {
 		return o.explainFit(cmd, env, paths)
 	}
+	if isLog, err := o.explainIfLog(cmd, env, paths); isLog {
+		return err
+	}
 	switch len(paths) {
 	case 0:
 		return o.explainNode(cmd, env, host.Options{Root: o.root})
@@ -94,42 +101,51 @@ func (o *explainOptions) run(cmd *cobra.Command, env Env, paths []string) error 
 	return o.explainFiles(cmd, env, paths)
 }
 
-// explainNode explains all files of a node together.
-func (o *explainOptions) explainNode(cmd *cobra.Command, env Env, place host.Options) error {
+// readExplained reads and assesses the node at place, with all that explain shows of it.
+func (o *explainOptions) readExplained(cmd *cobra.Command, env Env, place host.Options) (report.Explained, assess.Outcome, error) {
 	w, err := o.nodeOptions(cmd)
 	if err != nil {
-		return err
+		return report.Explained{}, assess.Unknown, err
 	}
 	w.Archive, w.Root, w.Bare = place.Archive, place.Root, place.Bare
 	w.Whole = true
-	show := o.displayFlags.reportOptions(env)
-	show.Content = true
 	result, err := o.assessNode(cmd, env, w, false)
+	if err != nil {
+		return report.Explained{}, assess.Unknown, err
+	}
+	a := o.nodeAnswer(cmd, result)
+	e := report.Explained{NodeAnswer: a, Holdings: nodeHoldings(a.Node, a.Answers).Observed(result), Drivers: driverCheckpoints(a.Node)}
+	return e, result.Outcome, nil
+}
+
+// explainNode explains all files of a node together.
+func (o *explainOptions) explainNode(cmd *cobra.Command, env Env, place host.Options) error {
+	e, outcome, err := o.readExplained(cmd, env, place)
 	if err != nil {
 		return err
 	}
-	a := o.nodeAnswer(cmd, result)
-	if o.who.Asked() && a.Denied == "" {
-		if result.Outcome != assess.Good { // what is asked for may be wrong or missing in a file
-			if err := report.WriteNode(cmd.OutOrStdout(), report.Text, a, show); err != nil {
+	show := o.displayFlags.reportOptions(env)
+	show.Content = true
+	if o.who.Asked() && e.Denied == "" {
+		if outcome != assess.Good { // what is asked for may be wrong or missing in a file
+			if err := report.WriteNode(cmd.OutOrStdout(), report.Text, e.NodeAnswer, show); err != nil {
 				return asUndecided(err)
 			}
 			fmt.Fprintln(cmd.OutOrStdout())
 		}
-		if err := report.WriteWho(cmd.OutOrStdout(), o.who, nodeHoldings(a.Node, a.Answers).Observed(result), show); err != nil {
+		if err := report.WriteWho(cmd.OutOrStdout(), o.who, e.Holdings, show); err != nil {
 			return asUndecided(err)
 		}
-		return exitWith(int(result.Outcome))
+		return exitWith(int(outcome))
 	}
 	write := report.ExplainNode
 	if o.output == "json" {
 		write = report.ExplainNodeJSON
 	}
-	e := report.Explained{NodeAnswer: a, Holdings: nodeHoldings(a.Node, a.Answers).Observed(result), Drivers: driverCheckpoints(a.Node)}
 	if err := write(cmd.OutOrStdout(), e, show); err != nil {
 		return asUndecided(err)
 	}
-	return exitWith(int(result.Outcome))
+	return exitWith(int(outcome))
 }
 
 // nodeHoldings returns who holds what on a node. The last of the answers says which CPUs are
@@ -188,14 +204,20 @@ func (o *explainOptions) explainFiles(cmd *cobra.Command, env Env, paths []strin
 		how.onNode = nil // the question is about the content alone
 		return judgeAll(cmd, env, r, paths, &whoPrinter{w: out, who: o.who, show: show}, how)
 	}
-	var p printer = &pagePrinter{w: out, show: show}
-	if o.output == "json" {
-		p, err = report.NewPrinter(out, report.JSON, show)
-		if err != nil {
-			return err
-		}
+	p, err := o.newPrinter(out, show)
+	if err != nil {
+		return err
 	}
+	how.logsCount = true
 	return judgeAll(cmd, env, r, paths, p, how)
+}
+
+// newPrinter returns a printer of a page or a JSON object for each file.
+func (o *explainOptions) newPrinter(out io.Writer, show report.Options) (printer, error) {
+	if o.output == "json" {
+		return report.NewPrinter(out, report.JSON, show)
+	}
+	return &pagePrinter{w: out, show: show}, nil
 }
 
 // podNamesForFile returns a lookup of pod names by UID. It knows names only if file is in a

@@ -56,6 +56,8 @@ type printer interface {
 type judgeOptions struct {
 	opts   kubelet.Options
 	strict bool // warnings count
+	// logsCount makes a log that shows a fault bad. Otherwise it is only not a state file.
+	logsCount bool
 	// onNode assesses a file as part of its node; nil: every file is judged alone.
 	onNode func(name string) (*assess.Result, error)
 	// diagnose adds the explanations of a file's damage; it may be nil.
@@ -72,6 +74,9 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 	}
 	if err != nil {
 		f.Verdict, f.Failure = unreadableVerdict(item.Name, err, how.opts)
+		if !how.logsCount { // of a file that is too large, there is the start
+			f.Log = scanLog(c.Bytes)
+		}
 		return f
 	}
 	f.Verdict = judgeBytes(item.Name, c.Bytes, how.opts)
@@ -82,12 +87,26 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 		}
 		f.CheckState(c.Bytes)
 	}
+	if f.Verdict.Kind == kubelet.Unknown && f.Driver == nil && f.StateFile == nil {
+		how.addLog(&f, c.Bytes)
+	}
 	if how.diagnose != nil && f.StateFile == nil {
 		diagnosed := f // a copy, so that f stays off the heap if there is no diagnosis
 		how.diagnose(&diagnosed, c.Bytes)
 		return diagnosed
 	}
 	return f
+}
+
+// addLog notes if a file of no known kind is a log. Unless its messages count, its start is enough to tell.
+func (how judgeOptions) addLog(f *report.File, blob []byte) {
+	if !how.logsCount {
+		blob = blob[:min(len(blob), input.HeadSize)]
+	}
+	f.Log = scanLog(blob)
+	if f.Log != nil && len(f.Verdict.Findings) > 0 {
+		f.Verdict.Findings[0].Hint = "it is a log or events: run ckpt explain"
+	}
 }
 
 // judgeAll judges the files that paths stand for and prints each as soon as it
@@ -106,6 +125,9 @@ func judgeAll(cmd *cobra.Command, env Env, r *input.Reader, paths []string, p pr
 			break
 		}
 		code = worse(code, fileExitCode(f, how.strict))
+		if how.logsCount && f.Log != nil && report.LogOutcome(f.Log) == assess.Bad {
+			code = exitBad
+		}
 		status.clearLine()
 		if err := p.File(f); err != nil {
 			return asUndecided(err)

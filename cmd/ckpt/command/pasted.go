@@ -24,12 +24,30 @@ func pastedIn(v kubelet.Verdict, blob []byte) [][]byte {
 	return t.Files
 }
 
-// withPasted extends diagnose to the state files within a pasted file.
+// readablePart returns the verdict on what is left of a state file that lacks its end; nil if blob has none.
+func readablePart(blob []byte) *kubelet.Verdict {
+	part := paste.Readable(blob)
+	if part == nil {
+		return nil
+	}
+	if v := kubelet.Judge(part, kubelet.Options{}); v.Content != nil {
+		return &v
+	}
+	return nil
+}
+
+// withPasted extends diagnose to what a paste has in it: state files, a part of one, and lines of a log.
 func withPasted(diagnose func(*report.File, []byte), opts kubelet.Options) func(*report.File, []byte) {
 	const maxDiagnosed = 5 // each search may take seconds
 	return func(f *report.File, blob []byte) {
 		diagnose(f, blob)
 		files := pastedIn(f.Verdict, blob)
+		if files == nil && f.Verdict.Content == nil {
+			f.Readable = readablePart(blob)
+		}
+		if f.Log == nil && (files != nil || f.Readable != nil) {
+			f.Log = scanLog(blob)
+		}
 		for i, file := range files {
 			inner := report.File{Name: "the file in it", Verdict: judgeBytes(input.Stdin, file, opts)}
 			if len(files) > 1 {

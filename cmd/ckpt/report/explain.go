@@ -16,6 +16,15 @@ import (
 // it, and what it assigns to each pod.
 func Explain(w io.Writer, f File, o Options) error {
 	p := page.New(o.Width, o.Color)
+	if f.isOnlyALog() {
+		f.writeLog(p, o)
+		_, err := p.WriteTo(w)
+		return err
+	}
+	if f.Log != nil && len(f.Log.Findings) > 0 { // they were pasted together
+		f.writeLog(p, o)
+		p.Line()
+	}
 	s, sentence := f.Sentence()
 	if f.Driver != nil || f.StateFile != nil {
 		p.Answer(s, sentence, f.StateFile.versionRows()...)
@@ -32,6 +41,9 @@ func Explain(w io.Writer, f File, o Options) error {
 	}
 	if !f.isUnreadable() && f.Verdict.Content != nil {
 		HoldingsOf([]any{f.Verdict.Content}, o.podName, nil, "").writeHoldings(p)
+	}
+	if f.Readable != nil {
+		f.writeReadablePart(p, o)
 	}
 	if _, err := p.WriteTo(w); err != nil {
 		return err
@@ -61,6 +73,9 @@ func (f File) explanationRows(o Options) (rows []page.Row) {
 	add := func(label, text string) { rows = append(rows, page.Row{Label: label, Text: text}) }
 	if f.Failure != nil && f.Failure.Reason == "permission" {
 		add("next", o.sudoCommand("explain", f.Name))
+	}
+	if v.Kind == kubelet.Unknown && f.Readable != nil { // the findings would be about the text around it
+		return rows
 	}
 	known := f.addCauses(add, o)
 	add("fix", f.fixCommand(o))

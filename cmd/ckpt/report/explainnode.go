@@ -18,6 +18,12 @@ type Explained struct {
 // ExplainNode writes the answer, with the words of the kubelet's log, and who holds what.
 func ExplainNode(w io.Writer, e Explained, o Options) error {
 	p := page.New(o.Width, o.Color)
+	e.write(p)
+	_, err := p.WriteTo(w)
+	return err
+}
+
+func (e Explained) write(p *page.Page) {
 	// Each release words its errors differently, so the log is quoted only for one that is modelled.
 	modelled := e.Node == nil || !e.Node.Gaps.Has(gap.Model)
 	if len(e.Answers) == 1 && e.Answers[0].Error != "" && modelled {
@@ -32,20 +38,24 @@ func ExplainNode(w io.Writer, e Explained, o Options) error {
 			d.writeClaims(p)
 		}
 	}
-	_, err := p.WriteTo(w)
-	return err
 }
 
 // ExplainNodeJSON writes the object of verify, with the holdings and the drivers added.
 func ExplainNodeJSON(w io.Writer, e Explained, o Options) error {
-	out := struct {
-		nodeObject
-		Holdings
-		Drivers []Driver `json:"drivers"`
-	}{e.jsonObject(), e.Holdings, notNil(e.Drivers)}
+	return writeJSON(w, e.object(o), true)
+}
+
+type explainedObject struct {
+	nodeObject
+	Holdings
+	Drivers []Driver `json:"drivers"`
+}
+
+func (e Explained) object(o Options) *explainedObject {
+	out := &explainedObject{e.jsonObject(), e.Holdings, notNil(e.Drivers)}
 	out.FileVerdicts = []fileObject{}
 	for _, f := range e.FileVerdicts {
 		out.FileVerdicts = append(out.FileVerdicts, fileObjectOf(f, o))
 	}
-	return writeJSON(w, out, true)
+	return out
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
+	"github.com/kubeckpt/ckpt/internal/node/logscan"
 )
 
 // File is one file that was judged, or that could not be.
@@ -29,6 +30,11 @@ type File struct {
 	Explanations []kubelet.Explanation
 	// Pasted are the state files within a file that was pasted or re-saved.
 	Pasted []File
+	// Readable is the verdict on what is left of a truncated file; nil: nothing is, or it is not truncated.
+	Readable *kubelet.Verdict
+	// Log is what the file says as a log or as events; nil if it is neither. LogNode is its node, if that is at hand.
+	Log     *logscan.Report
+	LogNode *Explained
 	// OnNode is the result for the file as part of its node, which then decides; nil: there is none.
 	OnNode *assess.Result
 }
@@ -67,6 +73,19 @@ func (f File) decodedContent() any {
 		return f.Pasted[0].Verdict.Content
 	}
 	return f.Verdict.Content
+}
+
+// isOnlyALog reports whether the file is a log without a state file in it.
+func (f File) isOnlyALog() bool {
+	return f.Log != nil && f.Verdict.Kind == kubelet.Unknown && f.Readable == nil
+}
+
+// DisplayName returns a path as sentences show it.
+func DisplayName(path string) string {
+	if path == "-" {
+		return "standard input"
+	}
+	return path
 }
 
 // isBad reports whether the file is bad for its node or, without one, has an error.

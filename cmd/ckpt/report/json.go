@@ -34,6 +34,11 @@ type fileObject struct {
 	StateFile *StateFile `json:"stateFile,omitempty"`
 
 	Pasted []fileObject `json:"pasted,omitempty"`
+
+	Readable any `json:"readable,omitempty"` // the content that is left of a truncated file
+
+	Log     *logObject       `json:"log,omitempty"`
+	LogNode *explainedObject `json:"node,omitempty"`
 }
 
 const schemaVersion = 1
@@ -67,6 +72,15 @@ func fileObjectOf(f File, o Options) fileObject {
 		obj.Explanations = maskExplanations(f.Explanations, o)
 		for _, inner := range f.Pasted {
 			obj.Pasted = append(obj.Pasted, fileObjectOf(inner, o))
+		}
+		if f.Readable != nil {
+			obj.Readable = jsonContent(f.Readable.Content, o)
+		}
+		if f.Log != nil {
+			obj.Log = logObjectOf(f.Log, o)
+		}
+		if f.LogNode != nil {
+			obj.LogNode = f.LogNode.object(o)
 		}
 	}
 	return obj

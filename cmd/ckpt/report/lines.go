@@ -7,6 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // textPrinter writes a sentence for each file and, if it was looked for, what happened to a
@@ -40,6 +41,8 @@ func (l textPrinter) detailRows(f File, sentence string) (rows []page.Row) {
 	switch {
 	case f.Failure != nil && f.Failure.Reason == "permission":
 		add("next", l.o.sudoCommand("verify", f.Name))
+	case f.isOnlyALog():
+		add("next", "ckpt explain"+l.o.rootFlag()+" "+termtext.ShellPath(f.Name))
 	case f.Verdict.Kind == kubelet.Unknown:
 	case len(f.Explanations) > 0 && f.Explanations[0].Kind != kubelet.KindUnknown:
 		add("cause", Cause(maskExplanations(f.Explanations[:1], l.o)[0], f.Verdict.Kind, l.o.podName))

@@ -18,14 +18,15 @@ import (
 // Sentence returns the one-line verdict of a file without its node, and its style: name, kind, condition, and which
 // kubelets accept it.
 func (f File) Sentence() (page.Style, string) {
-	v, name := f.Verdict, f.Name
-	if name == "-" {
-		name = "standard input"
-	}
+	v, name := f.Verdict, DisplayName(f.Name)
 	kind := assess.KindName(v.Kind)
 	switch {
 	case v.State == kubelet.StateMissing:
 		return page.Bad, name + " does not exist."
+	case f.isOnlyALog():
+		return page.Caution, name + ": a log or events, not a state file."
+	case kind == "" && f.Readable != nil:
+		return page.Bad, name + ": " + assess.KindName(f.Readable.Kind) + ", truncated."
 	case f.Failure != nil:
 		return page.Bad, name + ": " + f.Failure.Message + "."
 	case f.Driver != nil:

@@ -28,6 +28,9 @@ func WriteWho(w io.Writer, q Who, h Holdings, o Options) error {
 	switch {
 	case q.CPU >= 0:
 		p.Prose(h.describeCPU(q.CPU))
+		if cpulist.Contains(h.Reserved, q.CPU) && cpulist.Contains(h.Shared, q.CPU) {
+			p.Rows(page.Row{Label: "note", Text: "the CPU manager's option strict-cpu-reservation keeps pods off reserved CPUs, from kubelet 1.32 on"})
+		}
 	case q.NUMA >= 0:
 		h.writeNUMANode(p, q.NUMA)
 	default:

@@ -3,11 +3,11 @@ package remedy
 import (
 	"bytes"
 	"regexp"
-	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 )
 
 // salvage proposes a file with what can still be read of one that cannot be restored; nil if nothing can. What is
@@ -51,7 +51,7 @@ func (p *planner) encodeReadablePart(file string, old []byte) (blob []byte, trun
 	content := p.decodeFile(file, old)
 	truncated = content == nil
 	if truncated {
-		content = p.decodeFile(file, closeTruncatedJSON(old))
+		content = p.decodeFile(file, jsonfault.CloseTruncated(old))
 	}
 	if content == nil {
 		return nil, truncated
@@ -65,39 +65,3 @@ func (p *planner) encodeReadablePart(file string, old []byte) (blob []byte, trun
 
 // endsInChecksum matches a file that is truncated in its last member.
 var endsInChecksum = regexp.MustCompile(`hecksum":\d*$`)
-
-// closeTruncatedJSON returns the valid JSON that a text begins with, without the truncated value.
-func closeTruncatedJSON(text []byte) []byte {
-	var open, then []byte // what has to be closed now, and at the cut
-	cut, quoted, escaped := 0, false, false
-	for i, c := range text {
-		switch {
-		case c < ' ': // blocks that were never written
-			return appendClosingBrackets(text[:cut], then)
-		case escaped:
-			escaped = false
-		case quoted:
-			escaped, quoted = c == '\\', c != '"'
-		case c == '"':
-			quoted = true
-		case c == ',':
-			cut, then = i, slices.Clone(open)
-		case c == '{', c == '[':
-			open = append(open, c+2) // the closing bracket
-			cut, then = i+1, slices.Clone(open)
-		case c == '}', c == ']':
-			if len(open) == 0 || open[len(open)-1] != c {
-				return nil
-			}
-			open = open[:len(open)-1]
-			cut, then = i+1, slices.Clone(open)
-		}
-	}
-	return appendClosingBrackets(text[:cut], then)
-}
-
-// appendClosingBrackets returns text followed by the brackets in open, innermost first. It reverses open in place.
-func appendClosingBrackets(text, open []byte) []byte {
-	slices.Reverse(open)
-	return slices.Concat(text, open)
-}

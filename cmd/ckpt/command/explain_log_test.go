@@ -1,0 +1,114 @@
+package command
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"unicode/utf16"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+const (
+	logHeader  = `Mar 03 09:00:00 node-07 kubelet[900]: E0303 09:00:00.000000     900 kubelet.go:1704] `
+	emptyState = logHeader + `"Failed to start ContainerManager" err="start cpu manager error: could not restore state from checkpoint: ` +
+		`unexpected end of JSON input, please drain this node and delete the CPU manager checkpoint file \"/var/lib/kubelet/cpu_manager_state\""` + "\n"
+	otherFailure = logHeader + `"command failed" err="failed to run Kubelet: invalid kubeconfig: token=hunter2Xq9 ` + "\x07\u202e\"\n"
+	harmlessLine = logHeader + `"Skipping pod synchronization"` + "\n"
+	rejection    = "10s  Warning  SMTAlignmentError  pod/db-0  SMT Alignment Error: requested 3 cpus not multiple cpus per core = 2\n"
+)
+
+// runWithInput runs a command with text on standard input, and returns both of its outputs together.
+func runWithInput(text string, args ...string) (code int, output string) {
+	var out strings.Builder
+	code = Run(Env{Stdin: strings.NewReader(text), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }}, args)
+	return code, out.String()
+}
+
+func toUTF16(text string) string {
+	out := []byte{0xff, 0xfe}
+	for _, unit := range utf16.Encode([]rune(text)) {
+		out = append(out, byte(unit), byte(unit>>8))
+	}
+	return string(out)
+}
+
+func TestExplainLog(t *testing.T) {
+	noNode, healthy, broken := t.TempDir(), t.TempDir(), t.TempDir()
+	n := newFakeNode(t)
+	state := string(n.Files[fakenode.CPUFile])
+	n.Write(healthy)
+	n.Files[fakenode.CPUFile] = []byte{}
+	n.Write(broken)
+	truncated, _, _ := strings.Cut(state, `,"checksum"`)
+	saved := filepath.Join(t.TempDir(), "kubelet.log")
+	if err := os.WriteFile(saved, []byte(emptyState), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	const says = "the kubelet does not start: cpu_manager_state is empty or truncated."
+	for name, c := range map[string]struct {
+		text, args  string
+		code        int
+		want, never []string
+	}{
+		"alone":           {emptyState, "explain - --root " + noNode, exitBad, []string{says, "sudo ckpt verify", "was not checked"}, nil},
+		"UTF-16":          {toUTF16(emptyState), "explain - --root " + noNode, exitBad, []string{says}, nil},
+		"on its node":     {emptyState, "explain - --root " + broken, exitBad, []string{says, "will not start", "ckpt fix"}, []string{"ckpt verify", "mended"}},
+		"beside its node": {"", "explain " + saved + " " + broken, exitBad, []string{says, "ckpt fix"}, nil},
+		"outside --root":  {"", "explain " + saved + " --root " + broken, exitBad, []string{says, "ckpt fix"}, nil},
+		"two logs":        {"", "explain " + saved + " " + saved, exitBad, []string{says}, nil},
+		"mended":          {emptyState, "explain - --root " + healthy, exitBad, []string{says, "will start", "mended"}, nil},
+		"a rejection":     {rejection, "explain - --root " + healthy, exitBad, []string{"pod db-0", "--fits POD.yaml --root " + healthy, "8,10,12"}, nil},
+		"harmless":        {harmlessLine, "explain - --root " + noNode, exitUndecided, []string{"no known message"}, nil},
+		"harmless, node":  {harmlessLine, "explain - --root " + healthy, exitGood, []string{"no known message", "will start"}, nil},
+		"another reason": {otherFailure, "explain - --root " + healthy, exitUndecided,
+			[]string{"outside ckpt's field", "failed to run Kubelet"}, []string{"hunter2", "\x07", "\u202e"}},
+		"as JSON":             {otherFailure, "explain - -o json --root " + noNode, exitUndecided, []string{"unknownError"}, []string{"hunter2", "\x07", "\u202e"}},
+		"secrets":             {otherFailure, "explain - --show-secrets --root " + noNode, exitUndecided, []string{"hunter2"}, []string{"\x07", "\u202e"}},
+		"a secret as a value": {"unknown flag: --token=hunter2Xq9\n", "explain - --root " + noNode, exitBad, []string{"does not know the flag"}, []string{"hunter2"}},
+		"verify":              {emptyState, "verify -", exitUndecided, []string{"a log or events", "ckpt explain -"}, nil},
+		"--cpu":               {emptyState, "explain - --cpu 1", exitUsage, []string{"not a log"}, nil},
+
+		"with a state file":   {emptyState + "$ cat cpu_manager_state\n" + state, "explain -", exitBad, []string{says, "8,10,12"}, nil},
+		"truncated":           {truncated, "explain -", exitUndecided, []string{"truncated", "can be read", "8,10,12"}, nil},
+		"truncated, prompted": {"$ cat cpu_manager_state\n" + truncated + "\n$ ", "explain -", exitUndecided, []string{"CPU manager state, truncated", "8,10,12"}, nil},
+		"truncated, as JSON":  {truncated, "explain - -o json", exitUndecided, []string{`"readable"`, "8,10,12"}, nil},
+		"a reserved CPU":      {"", "explain --cpu 0 --root " + healthy, exitGood, []string{"strict-cpu-reservation"}, nil},
+	} {
+		code, got := runWithInput(c.text, strings.Fields(c.args)...)
+		if code != c.code {
+			t.Errorf("%s: exit %d, want %d\n%s", name, code, c.code, got)
+		}
+		for _, want := range c.want {
+			if !strings.Contains(got, want) {
+				t.Errorf("%s: want %q in\n%s", name, want, got)
+			}
+		}
+		for _, never := range c.never {
+			if strings.Contains(got, never) {
+				t.Errorf("%s: want no %q in\n%s", name, never, got)
+			}
+		}
+	}
+
+	_, text := runWithInput(emptyState+emptyState, "explain", "-", "-o", "json", "--root", broken)
+	var got []struct {
+		Log struct {
+			Messages []struct {
+				ID, Effect  string
+				Count, Line int
+				Values      map[string]string
+			}
+		}
+		Node struct{ Outcome string }
+	}
+	if err := json.Unmarshal([]byte(text), &got); err != nil || len(got) != 1 || len(got[0].Log.Messages) != 1 {
+		t.Fatalf("got %v, want one file with one message in\n%s", err, text)
+	}
+	m := got[0].Log.Messages[0]
+	if m.ID != "file-truncated" || m.Effect != "stops" || m.Count != 2 || m.Line != 2 || m.Values["file"] != "cpu_manager_state" || got[0].Node.Outcome != "bad" {
+		t.Errorf("got %+v, want file-truncated twice, on a bad node", got)
+	}
+}

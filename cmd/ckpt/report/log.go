@@ -1,0 +1,272 @@
+package report
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/logscan"
+	"github.com/kubeckpt/ckpt/internal/node/message"
+	"github.com/kubeckpt/ckpt/internal/text/secret"
+	"github.com/kubeckpt/ckpt/internal/text/words"
+)
+
+// LogOutcome is bad if a log shows a fault that may still hold. Otherwise it is unknown: no log shows that all is well.
+func LogOutcome(log *logscan.Report) assess.Outcome {
+	if slices.ContainsFunc(log.Findings, isFault) {
+		return assess.Bad
+	}
+	return assess.Unknown
+}
+
+// LogOutcomeOn returns the outcome of a log together with that of its node, which decides if the log shows no failure.
+func LogOutcomeOn(log *logscan.Report, node assess.Outcome) assess.Outcome {
+	if log.Unknown == nil && !slices.ContainsFunc(log.Findings, isFault) {
+		return node
+	}
+	return assess.Worse(LogOutcome(log), node)
+}
+
+func isFault(f *logscan.Finding) bool { return !f.Resolved && f.Effect != message.Ignores }
+
+func isAboutPods(f *logscan.Finding) bool {
+	return f.Effect == message.Rejects || f.Effect == message.Blocks
+}
+
+// logObject is the JSON of a log, and what its page is written from. All text in it is masked.
+type logObject struct {
+	Lines    int             `json:"lines"`
+	Messages []messageObject `json:"messages"`
+	// Dropped is set if older messages are missing.
+	Dropped      bool         `json:"dropped,omitempty"`
+	UnknownError *errorObject `json:"unknownError,omitempty"`
+}
+
+type messageObject struct {
+	ID       string         `json:"id"`
+	Effect   message.Effect `json:"effect"`
+	Answer   string         `json:"answer"`
+	Cause    string         `json:"cause"`
+	Next     string         `json:"next,omitempty"`
+	Text     string         `json:"text"`
+	Values   message.Values `json:"values"`
+	Pods     []string       `json:"pods"`
+	Codes    []string       `json:"codes"`
+	Count    int            `json:"count"`
+	Line     int            `json:"line"`
+	Time     string         `json:"time,omitempty"`
+	Resolved bool           `json:"resolved"`
+}
+
+type errorObject struct {
+	Text string `json:"text"`
+	Line int    `json:"line"`
+	Time string `json:"time,omitempty"`
+}
+
+func logObjectOf(log *logscan.Report, o Options) *logObject {
+	obj := &logObject{Lines: log.Lines, Messages: []messageObject{}, Dropped: log.Dropped}
+	for _, f := range log.Findings {
+		obj.Messages = append(obj.Messages, messageObjectOf(f, o))
+	}
+	if e := log.Unknown; e != nil {
+		obj.UnknownError = &errorObject{Text: o.maskText(e.Text), Line: e.Line, Time: e.Time}
+	}
+	return obj
+}
+
+func messageObjectOf(f *logscan.Finding, o Options) messageObject {
+	values := o.maskValues(f)
+	m := messageObject{ID: f.Entry.ID, Effect: f.Effect, Cause: f.Entry.Cause, Text: f.Text.Fill(values), Values: values,
+		Pods: notNil(f.Pods), Codes: []string{}, Count: f.Count, Line: f.Newest.Line, Time: f.Newest.Time, Resolved: f.Resolved}
+	m.Answer = subjectOf(f) + f.Entry.Say(values)
+	if !strings.HasSuffix(m.Answer, ".") {
+		m.Answer += "."
+	}
+	if !f.Resolved {
+		m.Next = nextCommand(f)
+	}
+	for _, row := range f.Entry.Codes {
+		m.Codes = append(m.Codes, row.Code)
+	}
+	return m
+}
+
+// maskText masks the words of free text that are not known to be harmless.
+func (o Options) maskText(text string, known ...string) string {
+	if o.ShowSecrets {
+		return text
+	}
+	return secret.Text(text, secret.WordsOf(known...))
+}
+
+// maskValues returns the values of a message. Names, amounts and paths stay if they look like what they should be.
+func (o Options) maskValues(f *logscan.Finding) message.Values {
+	values := maps.Clone(f.Values)
+	for name, value := range values {
+		isPlain := secret.IsNumbers(value) || secret.IsName(value) || (secret.IsID(value) && !secret.Likely("", value))
+		if name == message.FreeText || !isPlain {
+			values[name] = o.maskText(value, f.Pods...)
+		}
+	}
+	return values
+}
+
+// subjectOf returns how the sentence about a message begins.
+func subjectOf(f *logscan.Finding) string {
+	pods := "a pod"
+	if len(f.Pods) > 0 {
+		pods = words.Plural(len(f.Pods), "pod ", "pods ") + listPods(f)
+	}
+	switch {
+	case f.Resolved:
+		return "the kubelet did not start, but has started since: "
+	case f.Effect == message.Stops:
+		return "the kubelet does not start: "
+	case f.Effect == message.Ignores:
+		return "the kubelet starts, but "
+	case f.Effect == message.Rejects:
+		return "the kubelet did not admit " + pods + ": "
+	case len(f.Pods) > 0:
+		return pods + words.Plural(len(f.Pods), " is", " are") + " stuck: "
+	}
+	return ""
+}
+
+func listPods(f *logscan.Finding) string {
+	const maxNamed = 3
+	if len(f.Pods) <= maxNamed {
+		return words.And(f.Pods...)
+	}
+	return strings.Join(f.Pods[:maxNamed], ", ") + " and others"
+}
+
+// nextCommand returns the command for a message. The names of pods need no quotes.
+func nextCommand(f *logscan.Finding) string {
+	pod := "POD"
+	if len(f.Pods) > 0 {
+		pod = f.Pods[len(f.Pods)-1]
+	}
+	if namespace, name, found := strings.Cut(pod, "/"); found {
+		pod = name + " -n " + namespace
+	}
+	return f.Entry.Next.Fill(message.Values{"pod": pod})
+}
+
+// maxMessages bounds the messages on a page.
+const maxMessages = 8
+
+// writeLog writes what a log says and, if it is known, what its node says.
+func (f File) writeLog(p *page.Page, o Options) {
+	log := logObjectOf(f.Log, o)
+	if log.UnknownError != nil {
+		f.writeUnknownError(p, log)
+	} else if len(log.Messages) == 0 {
+		f.writeNoMessage(p)
+	}
+	for i, m := range log.Messages[:min(len(log.Messages), maxMessages)] {
+		if i > 0 || log.UnknownError != nil {
+			p.Line()
+		}
+		style := page.Caution
+		if isFault(f.Log.Findings[i]) {
+			style = page.Bad
+		}
+		p.Answer(style, m.Answer, page.Row{Label: "cause", Text: m.Cause}, page.Row{Label: "next", Text: f.nextOnNode(m.Next, o)},
+			page.Row{Label: "log", Text: m.Text}, seenRow(log, m.Count, m.Line, m.Time))
+	}
+	if more := len(log.Messages) - maxMessages; more > 0 {
+		p.Line()
+		p.Prose(words.Count(more, "older message is", "older messages are") + " left out; -o json lists up to 100.")
+	}
+	if f.LogNode != nil {
+		f.writeNodeOfLog(p)
+	}
+}
+
+// ownCommand matches the start of a command of ckpt in the catalogue.
+var ownCommand = regexp.MustCompile(`^sudo ckpt \w+`)
+
+// nextOnNode adapts a command to the node that is given. It drops one whose answer follows anyway.
+func (f File) nextOnNode(command string, o Options) string {
+	start := ownCommand.FindString(command)
+	switch {
+	case start == "":
+		return command
+	case f.LogNode == nil:
+		return command + "    # on the node"
+	case start == command:
+		return ""
+	}
+	return command + o.rootFlag() + o.Asked.Flags
+}
+
+func (f File) writeUnknownError(p *page.Page, log *logObject) {
+	e := log.UnknownError
+	sentence := "the log has a fatal error outside ckpt's field."
+	if f.Log.Unknown.OfKubelet {
+		sentence = "the kubelet fails for a reason outside ckpt's field."
+	}
+	rows := []page.Row{{Label: "log", Text: e.Text}, seenRow(log, 1, e.Line, e.Time),
+		{Label: "note", Text: "ckpt knows the errors about state files, CPUs, memory, devices and claims; this is not one of them"}}
+	if strings.Contains(e.Text, secret.Hidden) {
+		rows = append(rows, page.Row{Label: "note", Text: "words that may be secret are masked; --show-secrets shows them"})
+	}
+	p.Answer(page.Caution, sentence, rows...)
+}
+
+func (f File) writeNoMessage(p *page.Page) {
+	sentence := fmt.Sprintf("%s: no known message about state files, CPUs, memory, devices or claims in %s.",
+		DisplayName(f.Name), words.Count(f.Log.Lines, "line", "lines"))
+	p.Answer(page.Caution, sentence, page.Row{Label: "next", Text: f.nextOnNode("sudo ckpt verify", Options{})})
+}
+
+// seenRow says how often and where a log has a message; nothing for a single line.
+func seenRow(log *logObject, count, line int, time string) page.Row {
+	if log.Lines == 1 {
+		return page.Row{}
+	}
+	text := fmt.Sprint("in line ", line)
+	if time != "" {
+		text += ", " + time
+	}
+	if count > 1 {
+		text = words.Count(count, "time", "times") + ", last " + text
+	}
+	return page.Row{Label: "seen", Text: text}
+}
+
+// writeNodeOfLog writes the node's answer, with who holds what if the log is about pods.
+func (f File) writeNodeOfLog(p *page.Page) {
+	node := f.LogNode
+	p.Heading(strings.TrimSpace("On node "+node.Name) + ", now:")
+	if slices.ContainsFunc(f.Log.Findings, isAboutPods) {
+		node.write(p)
+	} else {
+		node.NodeAnswer.writeText(p)
+	}
+	if f.stopsOnlyInLog() {
+		const note = "ckpt does not find the log's fault here: it has been mended, the log is from another node, or ckpt does not check that setting"
+		p.Rows(page.Row{Label: "note", Text: note})
+	}
+}
+
+// stopsOnlyInLog reports whether the newest message that stops the kubelet is not borne out by the node.
+func (f File) stopsOnlyInLog() bool {
+	result := f.LogNode.result
+	i := slices.IndexFunc(f.Log.Findings, func(m *logscan.Finding) bool { return m.Effect == message.Stops && !m.Resolved })
+	if i < 0 || result.Outcome == assess.Unknown {
+		return false
+	}
+	if codes := f.Log.Findings[i].Entry.Codes; codes != nil && result.Main.Stops {
+		return !slices.ContainsFunc(result.Main.Problems, func(p assess.Problem) bool {
+			return slices.ContainsFunc(codes, func(row finding.Row) bool { return row.Code == p.Code })
+		})
+	}
+	return !result.Main.Stops
+}

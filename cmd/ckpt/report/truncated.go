@@ -1,0 +1,24 @@
+package report
+
+import (
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+)
+
+// writeReadablePart writes the entries that are left of a truncated file. It gives no totals, which would count what
+// is missing as free.
+func (f File) writeReadablePart(p *page.Page, o Options) {
+	h := HoldingsOf([]any{f.Readable.Content}, o.podName, nil, "")
+	for _, holder := range h.Holders {
+		isCutShort := func(b kubelet.Block) bool { return b.Size == 0 }
+		holder.Memory = slices.DeleteFunc(slices.Clone(holder.Memory), isCutShort)
+	}
+	if len(h.Holders) == 0 && h.Shared == "" {
+		return
+	}
+	p.Line()
+	p.Prose("This much can be read. Entries may be missing or incomplete, and no checksum confirms it.")
+	h.writeHolderTables(p, nil)
+}

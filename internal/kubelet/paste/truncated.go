@@ -1,0 +1,61 @@
+package paste
+
+import (
+	"bytes"
+	"encoding/json"
+	"regexp"
+
+	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
+)
+
+// fileStart matches how the files of all kinds begin, which tells them from other JSON in a paste.
+var fileStart = regexp.MustCompile(`\{[\s>]*["“](?:policyName|[dD]ata|version|allocationEntries)["”]\s*:`)
+
+// dataString matches the start of a file whose content is a JSON document within a string.
+var dataString = regexp.MustCompile(`^\{\s*"([dD]ata)"\s*:\s*"`)
+
+// Readable returns what there is of a state file that lacks its end, as valid JSON without the value that is cut
+// short. It returns nil if blob has no such file. No checksum vouches for the result.
+func Readable(blob []byte) []byte {
+	if len(blob) > MaxSize {
+		return nil
+	}
+	text := new(Text).decode(blob)
+	at := fileStart.FindIndex(text)
+	if at == nil {
+		return nil
+	}
+	s := scanner{rest: text[at[0]:], margin: text[bytes.LastIndexByte(text[:at[0]], '\n')+1 : at[0]]}
+	isClosed := s.object()
+	fault := jsonfault.Find(s.out)
+	if fault == nil {
+		return nil
+	}
+	if fault.Reason != jsonfault.Truncated {
+		s.out, s.rest = s.out[:fault.Offset], s.out[fault.Offset:]
+	}
+	isElided := bytes.HasPrefix(s.rest, []byte("..."))
+	hasEnd := isClosed || bytes.Contains(s.rest, []byte(`hecksum"`))
+	if hasEnd && !isElided { // it is damaged in another way
+		return nil
+	}
+	if m := dataString.FindSubmatch(s.out); m != nil {
+		var inner string
+		if json.Unmarshal(append(bytes.TrimRight(s.out[len(m[0])-1:], `\`), '"'), &inner) == nil {
+			whole, _ := json.Marshal(map[string]string{string(m[1]): string(closeAfterValue([]byte(inner)))}) // which cannot fail
+			return whole
+		}
+	}
+	return closeAfterValue(s.out)
+}
+
+// closeAfterValue closes truncated JSON, and keeps a string that is whole although nothing follows it.
+func closeAfterValue(text []byte) []byte {
+	text = bytes.TrimSpace(text)
+	if bytes.HasSuffix(text, []byte(`"`)) {
+		if closed := jsonfault.CloseTruncated(append(bytes.Clone(text), ',')); json.Valid(closed) {
+			return closed
+		}
+	}
+	return jsonfault.CloseTruncated(text)
+}

@@ -1,0 +1,39 @@
+package jsonfault
+
+import "slices"
+
+// CloseTruncated returns the valid JSON that a text begins with, without the truncated value.
+func CloseTruncated(text []byte) []byte {
+	var open, then []byte // what has to be closed now, and at the cut
+	cut, quoted, escaped := 0, false, false
+	for i, c := range text {
+		switch {
+		case c < ' ': // blocks that were never written
+			return appendClosingBrackets(text[:cut], then)
+		case escaped:
+			escaped = false
+		case quoted:
+			escaped, quoted = c == '\\', c != '"'
+		case c == '"':
+			quoted = true
+		case c == ',':
+			cut, then = i, slices.Clone(open)
+		case c == '{', c == '[':
+			open = append(open, c+2) // the closing bracket
+			cut, then = i+1, slices.Clone(open)
+		case c == '}', c == ']':
+			if len(open) == 0 || open[len(open)-1] != c {
+				return nil
+			}
+			open = open[:len(open)-1]
+			cut, then = i+1, slices.Clone(open)
+		}
+	}
+	return appendClosingBrackets(text[:cut], then)
+}
+
+// appendClosingBrackets returns text followed by the brackets in open, innermost first. It reverses open in place.
+func appendClosingBrackets(text, open []byte) []byte {
+	slices.Reverse(open)
+	return slices.Concat(text, open)
+}
