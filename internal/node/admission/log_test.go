@@ -8,6 +8,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/logscan"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // causeOfMessage is what the simulation calls the rejections of the catalogue.
