@@ -41,7 +41,7 @@ func (r *reader) readConfig(line config.Line) error {
 		r.Vendor.Gates = r.foreignGates()
 		r.Source.Vendor = r.Vendor
 	}
-	r.Configured = r.Source.Config()
+	r.OwnSource, r.Configured = r.Source, r.Source.Config()
 	r.Input.Config = r.Configured
 	for _, setting := range r.opts.Settings {
 		if err := r.Source.Change(setting, r.Input.Releases); err != nil {

@@ -25,10 +25,10 @@ type Snapshot struct {
 	// running pods, and the gaps in them.
 	startup.Input
 
-	// Source is where Config comes from. Configured is Config without the changes that are
-	// only being asked about.
-	Source     config.Source
-	Configured config.Config
+	// Source is where Config comes from. OwnSource and Configured are these two without the changes
+	// that are only being asked about.
+	Source, OwnSource config.Source
+	Configured        config.Config
 	// AskedGates are those in Configured that the caller gave, not the node.
 	AskedGates map[string]bool
 

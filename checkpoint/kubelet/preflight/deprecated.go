@@ -330,7 +330,7 @@ type Report struct {
 func Explain(q Question, answers []Answer, c Circumstances) Report {
 	snap := &node.Snapshot{Input: q.startupInput(), NoDir: c.NoDir != "", Live: true}
 	snap.Dir = cmp.Or(c.NoDir, c.Dir, node.StateDir)
-	snap.HostDir = snap.Dir
+	snap.HostDir, snap.Source = snap.Dir, config.SourceOf(snap.Config)
 	snap.Gaps = c.Unknown.asGaps()
 	snap.Machine.TopologyError = c.Lost
 	snap.Kubelet.Running = c.Planned // so the node can still be drained

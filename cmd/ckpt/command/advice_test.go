@@ -104,11 +104,11 @@ func TestAdvice(t *testing.T) {
 		}}, exitBad, "move the directory away\n  then   sudo ckpt fix --root"},
 		{fakenode.Situation{Title: "old claims of running pods", Make: withOldClaims(false), Args: "--kubelet 1.31"}, exitBad, "fix    kubectl drain"},
 		{fakenode.Situation{Title: "old claims after a drain", Make: withOldClaims(true), Args: "--kubelet 1.31"}, exitBad, "--kubelet 1.31 --allow-loss\n"},
-		{fakenode.Situation{Title: "more CPUs reserved than there are", Make: func(n *fakenode.Node) { n.Config["reservedSystemCPUs"] = "0-99" }}, exitBad, "correct reservedSystemCPUs\n"},
-		{fakenode.Situation{Title: "all CPUs reserved", Make: func(n *fakenode.Node) { n.Config["reservedSystemCPUs"] = "0-15" }}, exitBad, "reserve only some of the shared CPUs"},
+		{fakenode.Situation{Title: "more CPUs reserved than there are", Make: func(n *fakenode.Node) { n.Config["reservedSystemCPUs"] = "0-99" }}, exitBad, `set reservedSystemCPUs: "0"`},
+		{fakenode.Situation{Title: "all CPUs reserved", Make: func(n *fakenode.Node) { n.Config["reservedSystemCPUs"] = "0-15" }}, exitBad, `set reservedSystemCPUs: "0"`},
 		{fakenode.Situation{Title: "shared pool strictly reserved", Make: func(n *fakenode.Node) {
 			n.Config["reservedSystemCPUs"], n.Config["cpuManagerPolicyOptions"] = "0-1,9,11,13-15", map[string]string{"strict-cpu-reservation": "true"}
-		}}, exitBad, "reserve only some of the shared CPUs"},
+		}}, exitBad, `set reservedSystemCPUs: "0"`},
 		{fakenode.Situation{Title: "strict reservation after a drain", Make: func(*fakenode.Node) {}, Args: "--set reservedSystemCPUs=0-3 --set cpuManagerPolicyOptions.strict-cpu-reservation=true"},
 			exitBad, "\n  then   sudo ckpt fix --root"},
 		{fakenode.Situation{Title: "more memory for the kubelet", Make: func(*fakenode.Node) {}, Args: "--set kubeReserved.memory=3Gi"}, exitBad, "under kubeReserved set memory: 3Gi\n"},
@@ -169,7 +169,7 @@ func TestRefusedSettingIsCorrectedInTheQuestion(t *testing.T) {
 	for _, setting := range []string{"cpuManagerPolicy=foo", "cpu-manager-policy=foo", "reservedSystemCPUs=x", "featureGates.Foo=true", "feature-gates=Foo=true",
 		"kubeReserved.memory=x", "systemReserved.memory=999Gi", "cpuManagerPolicyOptions.foo=true", "max-pods=x", "maxPods=x"} {
 		code, out, errs := run(0, nil, "verify", "--root", dir, "--set", setting)
-		if code != exitBad || !strings.HasSuffix(out, "\n  fix    correct or leave out --set "+setting+"\n") {
+		if code != exitBad || !strings.Contains(out, "\n  fix    correct or leave out --set "+setting+"\n") {
 			t.Errorf("%s: exit code %d: %s%s", setting, code, out, errs)
 		}
 	}

@@ -49,7 +49,7 @@ func TestFixDoesWhatVerifySays(t *testing.T) {
 		dir := s.Tree(t, runCkpt)
 		_, said, _ := run(0, nil, "verify", "--root", dir)
 		steps := advice.FindAllStringSubmatch(said, -1)
-		own := len(steps) > 0 && strings.HasPrefix(steps[len(steps)-1][1], "sudo ckpt fix") || strings.Contains(said, "offline: sudo ckpt fix")
+		own := slices.ContainsFunc(steps, func(step []string) bool { return strings.HasPrefix(step[1], "sudo ckpt fix") }) || strings.Contains(said, "offline: sudo ckpt fix")
 		before := contents(t, dir)
 		args := []string{"fix", "--root", dir, "--yes"}
 		if strings.Contains(said, "--allow-loss") {
@@ -80,11 +80,7 @@ func TestFixDoesWhatVerifySays(t *testing.T) {
 		if now != code || len(steps) == 1 && now != exitGood && !strings.Contains(said, "once it starts, it ") {
 			t.Errorf("%s: exit code %d, then verify ends with %d: %s", s.Title, code, now, out)
 		}
-		want := exitGood
-		if contents(t, dir) == before && strings.Contains(said, ".ckpt-backup-") { // which no log lists
-			want = exitBad
-		}
-		if code, _, errs := run(0, nil, "fix", "--root", dir, "--undo", "--yes"); code != want || contents(t, dir) != before {
+		if code, _, errs := run(0, nil, "fix", "--root", dir, "--undo", "--yes"); code != exitGood || contents(t, dir) != before {
 			t.Errorf("%s: undone with exit code %d: %s", s.Title, code, errs)
 		}
 		return session

@@ -130,6 +130,12 @@ func (o *nodeFlags) sameNodeArgs() string {
 	return b.String()
 }
 
+// portableArgs returns those of sameNodeArgs that name no file, and so mean the same on another machine.
+func (o *nodeFlags) portableArgs() string {
+	portable := nodeFlags{kubeletFlags: o.kubeletFlags, noFlags: o.noFlags, gates: o.gates, only: o.only}
+	return portable.sameNodeArgs()
+}
+
 // parseSimulatedReleases parses the values of --kubelet as releases whose start can be simulated.
 // Words, such as "next", are accepted too.
 func parseSimulatedReleases(names []string, words ...string) (found []string, err error) {

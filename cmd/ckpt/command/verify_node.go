@@ -157,7 +157,7 @@ func assessInTime(cmd *cobra.Command, env Env, snap *node.Snapshot, o assess.Opt
 // assessOptions translates the flags for the node at w.
 func (o *verifyOptions) assessOptions(w host.Options, snap *node.Snapshot, several bool) assess.Options {
 	how := assess.Options{Settings: o.set, Strict: o.strict, Several: several, Brief: several && o.output == string(report.Text),
-		Copied: w.IsCopy(snap, o.root), LastResort: o.asPreflight}
+		Copied: w.IsCopy(snap, o.root), LastResort: o.asPreflight, PortableFlags: o.portableArgs(), Versions: o.releases}
 	if !several && w.Archive == nil {
 		found := o.nodeFlags
 		found.root = w.Root

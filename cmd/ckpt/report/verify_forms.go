@@ -198,6 +198,9 @@ type answerJSON struct {
 	Causes  []string        `json:"causes"`
 	Fix     []string        `json:"fix"` // in order
 	Actions []assess.Action `json:"actions"`
+	Costs   []string        `json:"costs,omitempty"` // of the actions, for running pods
+	// Simulated is set if a simulation has shown that the actions end well.
+	Simulated bool `json:"simulated,omitempty"`
 	// UncheckedSettings are those of --set and --gates that were not simulated.
 	UncheckedSettings []string `json:"uncheckedSettings,omitempty"`
 }
@@ -220,8 +223,9 @@ func (a *NodeAnswer) jsonObject() nodeObject {
 		s := answerJSON{Release: t.Release, Good: t.Outcome == Good, Answer: "kubelet " + t.Release + t.Sentence,
 			Causes: []string{}, Fix: notNil(t.Fix), Actions: []assess.Action{}}
 		if a.result != nil {
-			s.Actions = notNil(a.result.Answers[i].Actions)
-			s.UncheckedSettings = a.result.Answers[i].UncheckedSettings
+			answer := &a.result.Answers[i]
+			s.Actions, s.Costs, s.Simulated = notNil(answer.Actions), answer.Costs, answer.Simulated
+			s.UncheckedSettings = answer.UncheckedSettings
 		}
 		for _, r := range t.Rows {
 			if r.Label == "cause" {

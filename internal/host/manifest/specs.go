@@ -16,6 +16,7 @@ type storedSpec struct {
 	Name        string                `json:"name,omitzero"`
 	Node        string                `json:"node,omitzero"`
 	Static      bool                  `json:"static,omitzero"`
+	Controller  string                `json:"controller,omitzero"`
 	Created     time.Time             `json:"created,omitzero"`
 	Finished    bool                  `json:"finished,omitzero"`
 	Terminating bool                  `json:"terminating,omitzero"`
@@ -71,6 +72,7 @@ func storeSpec(v inventory.Spec) storedSpec {
 		Name:        v.Name,
 		Node:        v.Node,
 		Static:      v.Static,
+		Controller:  v.Controller,
 		Created:     v.Created,
 		Finished:    v.Finished,
 		Terminating: v.Terminating,
@@ -87,6 +89,7 @@ func loadSpec(s storedSpec) inventory.Spec {
 		Name:        s.Name,
 		Node:        s.Node,
 		Static:      s.Static,
+		Controller:  s.Controller,
 		Created:     s.Created,
 		Finished:    s.Finished,
 		Terminating: s.Terminating,

@@ -41,7 +41,9 @@ func (r *Result) adviceFor(o *occurrence) Advice {
 	actions := a.Actions // which also solve a problem that follows from another
 	for _, p := range a.Problems {
 		if p.Code == o.Code && p.File == o.File && p.DistinguishingPath() == ad.Path {
-			actions = p.Actions
+			if len(p.Actions) > 0 {
+				actions = p.Actions
+			}
 			if p.note != "" {
 				ad.Instead = []string{p.note}
 			}

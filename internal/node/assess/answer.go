@@ -22,6 +22,8 @@ type Answer struct {
 	Problems []Problem
 	// Actions solve them, in this order.
 	Actions []Action
+	// Simulated is set if a simulation has shown that the actions end well, at the costs that are named.
+	Simulated bool
 	// Gap is the missing evidence that makes the outcome unknown, or that may hide more problems.
 	Gap *gap.Gap
 	// UncheckedSettings name the changes that the question is about, and that were not simulated.
@@ -30,9 +32,11 @@ type Answer struct {
 
 	scenario *Scenario
 	found    []problem.Problem // all that the checks found, warnings and consequences included
+	// costs and notes are those of the actions.
+	costs, notes []string
 }
 
-// Problem is a cause of a bad outcome, with its way out.
+// Problem is a cause of a bad outcome, with those of the answer's actions that are meant for it.
 type Problem struct {
 	problem.Problem
 	Actions []Action
@@ -40,9 +44,10 @@ type Problem struct {
 	headline string   // a clause for the first line
 	cause    string   // only if it says more than the headline
 	details  []string // more causes, a line each
+	// aboutPods is set if pods are the subject of the headline, not the kubelet.
+	aboutPods bool
 	// general is set for a cause that is true of many nodes, and said only if there is one problem.
 	general bool
-	cost    []string         // what the actions take from running pods
 	losers  []startup.Holder // the pods that ckpt fix takes something from
 	// gates are the feature gates that the headline is about, and gateState is what it says of them.
 	gates     []string
@@ -57,7 +62,11 @@ func (p *Problem) Message() string {
 
 // lossOnceStarted describes a loss while something else keeps the kubelet from starting.
 func (p *Problem) lossOnceStarted() string {
-	return "once it starts, it " + p.headline + ": " + strings.Join(addOnce(addOnce(nil, p.cause), p.details...), "; ")
+	loss := "once it starts, it " + p.headline
+	if p.aboutPods {
+		loss = "once it starts, " + p.headline
+	}
+	return loss + ": " + strings.Join(addOnce(addOnce(nil, p.cause), p.details...), "; ")
 }
 
 // Affected returns the UIDs of the pods that the problem or its repair is about, sorted.
@@ -69,29 +78,32 @@ func (p *Problem) Affected() (uids []string) {
 	return slices.Compact(uids)
 }
 
-// Assess returns the answer for this release: its outcome, problems, actions and wording. If there are problems,
-// it computes s.Plan.
+// Assess returns the answer for this release: its outcome, problems, actions and wording.
 func (s *Scenario) Assess() Answer {
-	a := Answer{Release: s.Start.Release, Start: s.Start, Gap: s.missingEvidence(), scenario: s, found: s.findProblems()}
-	if a.Gap == nil && !slices.ContainsFunc(a.found, lacksEntries) {
-		a.Gap = cmp.Or(s.admissionGap(), s.disabledGap(a.found))
-	}
+	a := Answer{Release: s.Start.Release, Start: s.Start, Gap: s.gap(), scenario: s, found: s.problems()}
 	if own := s.Node.Kubelet.Minor(); own != "" && len(s.Node.Releases) == 0 { // another release may have stood in
 		a.Release, a.Start.Release = own, own
 	}
-	switch problems := decisiveProblems(a.found); {
-	case len(problems) > 0:
-		if s.Plan == nil && s.Find != nil {
-			s.Plan = s.Find(s.startInput())
-		}
-		a.Outcome = Bad
-		a.Problems, a.Actions = s.solve(problems)
-		a.Stops = slices.ContainsFunc(a.Problems, func(p Problem) bool { return p.Stops })
+	switch {
+	case len(decisiveProblems(a.found)) > 0:
+		advice := s.solve()
+		a.Outcome, a.Stops = Bad, s.stops()
+		a.Problems, a.Actions, a.Simulated = advice.problems, advice.actions, advice.simulated
+		a.costs, a.notes = advice.costs, advice.notes
 	case a.Gap != nil:
 		a.Outcome = Unknown
 	}
 	a.Wording = s.wordAnswer(&a)
 	return a
+}
+
+// gap returns the missing evidence that makes the outcome unknown, or that may hide more problems; nil: none.
+func (s *Scenario) gap() *gap.Gap {
+	g := s.missingEvidence()
+	if g == nil && !slices.ContainsFunc(s.problems(), lacksEntries) {
+		return cmp.Or(s.admissionGap(), s.disabledGap(s.problems()))
+	}
+	return g
 }
 
 // missingEvidence returns the gap that rules out an all-clear, or nil.

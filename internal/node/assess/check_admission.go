@@ -17,9 +17,10 @@ import (
 // readmissionCheck is about running pods that a starting kubelet rejects or moves.
 func readmissionCheck() check {
 	return check{
-		findings: []finding.Row{finding.PodRejected, finding.PodLevelMoved, finding.InitMemory, finding.PodUnpinned, finding.StaticPodReplaced},
-		find:     (*Scenario).findRejectedPods,
-		describe: (*Scenario).describeReadmission,
+		findings:   []finding.Row{finding.PodRejected, finding.PodLevelMoved, finding.InitMemory, finding.PodUnpinned, finding.StaticPodReplaced},
+		find:       (*Scenario).findRejectedPods,
+		describe:   (*Scenario).describeReadmission,
+		candidates: (*Scenario).readmissionCandidates,
 	}
 }
 
@@ -32,18 +33,18 @@ type Readmission struct {
 
 // simulateAdmission admits the running pods again after the start. The result is cached.
 func (s *Scenario) simulateAdmission() *admission.Outcome {
-	if s.readmitted == nil {
-		s.readmitted = new(admission.Outcome)
+	if s.cache.admission == nil {
+		s.cache.admission = new(admission.Outcome)
 		if s.Start.Starts && s.Node.Only == "" {
 			q := s.startInput()
 			k := admission.New(&q, &s.Start)
-			*s.readmitted = k.Restart()
+			*s.cache.admission = k.Restart()
 			if why := s.unknownAfterShrinking(k); why != "" {
-				s.readmitted.Unknown = append(s.readmitted.Unknown, admission.UnknownOutcome{Why: why})
+				s.cache.admission.Unknown = append(s.cache.admission.Unknown, admission.UnknownOutcome{Why: why})
 			}
 		}
 	}
-	return s.readmitted
+	return s.cache.admission
 }
 
 // unknownAfterShrinking says why pods may not fit the room that the settings being asked about leave, or is empty.
@@ -188,11 +189,7 @@ const (
 	replacedCause    = "static pods get a new UID with each release, and are admitted while their old assignments still count"
 )
 
-// moveManifests frees the assignments of static pods, which a drain leaves running.
-var moveManifests = Action{Kind: Manual, Text: "move the manifests of these static pods away before the kubelet changes, and back afterwards"}
-
-// describeReadmission returns the text and actions for pods that are rejected or moved at admission: a drain while
-// a kubelet runs, or else relaxing the setting that rejects them.
+// describeReadmission words pods that are rejected or moved at admission.
 func (s *Scenario) describeReadmission(p problem.Problem) Problem {
 	var stopped []startup.Holder // for any cause, so that the first line has one clause
 	for _, loss := range s.simulateAdmission().Losses {
@@ -200,8 +197,7 @@ func (s *Scenario) describeReadmission(p problem.Problem) Problem {
 			stopped = append(stopped, startup.Holder{Pod: loss.Pod})
 		}
 	}
-	d := Problem{headline: willOrMay(p) + " stop " + s.podsPhrase(stopped), details: s.rejectionMessages(p), Actions: s.evictionActions(p.Pods)}
-	var relax Action
+	d := Problem{headline: willOrMay(p) + " stop " + s.podsPhrase(stopped), details: s.rejectionMessages(p)}
 	switch admission.Cause(p.Cause) {
 	case "":
 		d.headline = willOrMay(p) + " move " + s.podsPhrase(p.Pods) + " to other CPUs"
@@ -219,50 +215,37 @@ func (s *Scenario) describeReadmission(p problem.Problem) Problem {
 		d.cause = emptyStatusCause
 	case replacedAndMoved:
 		d.headline = willOrMay(p) + " restart " + s.podsPhrase(p.Pods) + " with new assignments"
-		d.cause, d.Actions = replacedCause, []Action{moveManifests}
+		d.cause = replacedCause
 	case replacedAndRejected:
-		d.cause, d.Actions = replacedCause, []Action{moveManifests}
+		d.cause = replacedCause
 	case admission.InitMemory:
-		d.cause, d.Actions = "it reserves memory for completed init containers again, and too little is free", nil
+		d.cause = "it reserves memory for completed init containers again, and too little is free"
 	case admission.WholeCores:
-		d.cause, relax = "up to 1.36, a starting kubelet checks running pods as if they had no CPUs yet", s.removeAction(p.Field)
+		d.cause = "up to 1.36, a starting kubelet checks running pods as if they had no CPUs yet"
 		if admission.KeepsPartialCores(s.Start.Release) {
 			d.cause = ""
 		}
-	case admission.Misaligned:
-		relax = s.setAction(p.Field, "best-effort")
-	case admission.PodLevelOff:
-		relax = s.setAction(p.Field, "true")
 	}
-	s.offerRelaxing(&d, p, relax)
 	return d
 }
 
-// offerRelaxing adds the change of a setting to a problem's way out, if that saves a pod.
-func (s *Scenario) offerRelaxing(d *Problem, p problem.Problem, relax Action) {
-	asked := slices.ContainsFunc(s.Settings, func(setting string) bool { return strings.HasPrefix(setting, p.Field+"=") })
-	switch {
-	case relax.Kind == "" || asked || !s.savesAnyPod(relax, p.Pods):
-	case s.canDrain():
-		d.Actions, d.note = append(d.Actions, relax.asAlternative()), "or, without a drain: "+relax.Text
+// readmissionCandidates are the usual ones, and relaxing the setting that rejects the pods.
+func (s *Scenario) readmissionCandidates(p problem.Problem) []candidate {
+	var relax candidate
+	switch admission.Cause(p.Cause) {
+	case replacedAndMoved, replacedAndRejected: // their manifests can be moved while no kubelet runs
+		return append([]candidate{changing(s.stopActions(p.Pods)...)}, s.lossCandidates(p)...)
+	case admission.WholeCores:
+		relax = givingUp(s.removeAction(p.Field))
+	case admission.Misaligned:
+		relax = givingUp(s.setAction(p.Field, "best-effort"))
+	case admission.PodLevelOff:
+		relax = givingUp(s.setAction(p.Field, "true"))
 	default:
-		d.Actions = []Action{relax}
+		return s.repairs(p)
 	}
-}
-
-// savesAnyPod reports whether, after a change of the configuration, one of the pods is admitted or
-// needs only another such change or ckpt fix.
-func (s *Scenario) savesAnyPod(change Action, pods []startup.Holder) bool {
-	trial := *s
-	trial.Find = nil
-	then := trial.afterActions([]Action{change})
-	return then != nil && slices.ContainsFunc(pods, func(pod startup.Holder) bool {
-		return !slices.ContainsFunc(then.simulateAdmission().Losses, func(l admission.Loss) bool {
-			r := l.Rejection
-			noRemedy := r != nil && admissionFields[r.Cause] == "" && r.Cause != admission.InitMemory
-			return l.Pod == pod.Pod && l.Certain && noRemedy
-		})
-	})
+	relax.offer = "or, without a drain: "
+	return slices.Concat(s.evictionCandidates(p.Pods), []candidate{relax}, s.lossCandidates(p))
 }
 
 // Readmission says which pods the kubelet stops or moves when it starts with the planned
@@ -270,10 +253,13 @@ func (s *Scenario) savesAnyPod(change Action, pods []startup.Holder) bool {
 func (f *Fix) Readmission() (losses, prevention []string) {
 	s := f.After.mainScenario()
 	for _, p := range decisiveProblems(s.findRejectedPods()) {
-		d := s.describeReadmission(p)
 		losses = append(losses, s.rejectionMessages(p)...)
-		if i := slices.IndexFunc(d.Actions, func(a Action) bool { return a.Field != "" }); i >= 0 {
-			prevention = addOnce(prevention, d.Actions[i].Text)
+	}
+	if losses != nil {
+		for _, a := range s.solve().actions {
+			if a.edit != nil {
+				prevention = addOnce(prevention, a.Text)
+			}
 		}
 	}
 	if g := s.admissionGap(); g != nil {

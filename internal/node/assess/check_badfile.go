@@ -1,20 +1,24 @@
 package assess
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // badFileCheck is about a file that is damaged, or that this kubelet does not read whole.
 func badFileCheck() check {
 	return check{
-		findings: []finding.Row{finding.FileRefused, finding.DevicesIgnored, finding.StateIgnored},
-		describe: (*Scenario).describeBadFile,
-		hides:    hidesReadmission,
+		findings:   []finding.Row{finding.FileRefused, finding.DevicesIgnored, finding.StateIgnored},
+		describe:   (*Scenario).describeBadFile,
+		hides:      hidesReadmission,
+		candidates: (*Scenario).badFileCandidates,
 	}
 }
 
@@ -22,28 +26,18 @@ func badFileCheck() check {
 // read whole.
 func (s *Scenario) describeBadFile(p problem.Problem) Problem {
 	d := Problem{}
-	switch p.Cause {
-	case problem.FileForeign:
-		d.headline = s.whyRefused(p.File)
-		if p.Code != finding.FileRefused.Code {
-			d.headline = "ignores " + p.Ignored + " in " + p.File
-			const gate = kubelet.GatePodLevelResourceManagers
-			if s.hasPodEntries(p.File) && s.gateTurnedOff(gate) {
-				d.cause = "feature gate " + gate + " was turned off"
-				d.Actions = []Action{s.setAction("featureGates."+gate, "true")}
-			}
-		}
-	case problem.FileDirectory:
+	switch {
+	case p.Cause == problem.FileDirectory:
 		d.headline = p.File + " is a directory"
-		d.Actions = []Action{{Kind: Manual, Text: "stop the kubelet, move the directory away and start the kubelet"}}
-		if _, rebuildable := pinningPolicies[p.File]; rebuildable && s.isStatic(p.File) && s.Node.Running.HasRunningPods() {
-			d.Actions = []Action{{Kind: Manual, Text: "stop the kubelet and move the directory away"}, s.fixAction(p)}
-		} else if problem.Loss(p.File) != "" {
-			d.cost = s.costsOf(&remedy.Change{File: p.File})
-		}
+	case p.Cause != problem.FileForeign:
+		d.headline, d.cause = p.File+" is "+string(p.Cause), s.damageCause(p)
+	case p.Code == finding.FileRefused.Code:
+		d.headline = s.whyRefused(p.File)
 	default:
-		d.headline = p.File + " is " + string(p.Cause)
-		d.cause = s.damageCause(p)
+		d.headline = "ignores " + p.Ignored + " in " + p.File
+		if s.lacksPodLevelGate(p) {
+			d.cause = "feature gate " + kubelet.GatePodLevelResourceManagers + " was turned off"
+		}
 	}
 	switch {
 	case p.Code != finding.DevicesIgnored.Code:
@@ -52,10 +46,35 @@ func (s *Scenario) describeBadFile(p problem.Problem) Problem {
 	default:
 		d.headline, d.cause = "may give devices that are in use to other pods", d.headline
 	}
-	if !p.Stops && d.Actions == nil && !s.fixesWithoutLoss(p) {
-		d.Actions = s.evictionActions(p.Pods)
-	}
 	return d
+}
+
+func (s *Scenario) badFileCandidates(p problem.Problem) []candidate {
+	switch {
+	case p.Cause == problem.FileDirectory:
+		return []candidate{changing(s.moveDirectoryAction(p.File))}
+	case s.lacksPodLevelGate(p):
+		return append([]candidate{changing(s.enableGates(kubelet.GatePodLevelResourceManagers)...)}, s.repairs(p)...)
+	}
+	return s.repairs(p)
+}
+
+// moveDirectoryAction returns the action that moves a directory out of a state file's place.
+func (s *Scenario) moveDirectoryAction(file string) Action {
+	at := s.statePath(file)
+	return Action{Kind: Manual, File: file, Text: "stop the kubelet and move the directory away", Run: "sudo mv " + at + " " + at + ".old",
+		effect: func(n *node.Snapshot) {
+			n.Directories = maps.Clone(n.Directories)
+			delete(n.Directories, file)
+			delete(n.Files, file)
+			n.Cache = new(startup.Cache) // which has starts that failed at the directory
+		}}
+}
+
+// lacksPodLevelGate reports whether the kubelet ignores entries of pods because their feature gate was turned off.
+func (s *Scenario) lacksPodLevelGate(p problem.Problem) bool {
+	ignoresPart := p.Cause == problem.FileForeign && p.Code != finding.FileRefused.Code
+	return ignoresPart && s.hasPodEntries(p.File) && s.gateTurnedOff(kubelet.GatePodLevelResourceManagers)
 }
 
 // hasPodEntries reports whether a file assigns anything to pods as a whole.
@@ -94,7 +113,7 @@ func (s *Scenario) damageCause(p problem.Problem) string {
 	if p.Cause == problem.FileCorrupt {
 		unknown = "unknown: no single change explains the checksum"
 	}
-	if s.Plan == nil || s.Plan.Change(p.File) == nil {
+	if s.fixPlan() == nil || s.Plan.Change(p.File) == nil {
 		return unknown
 	}
 	for _, step := range s.Plan.Change(p.File).Steps {

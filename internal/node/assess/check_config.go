@@ -3,182 +3,118 @@ package assess
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
-	"k8s.io/utils/cpuset"
-
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
-	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // configCheck is about a configuration that the kubelet refuses, or that does not fit the machine.
 func configCheck() check {
 	return check{
-		findings: []finding.Row{finding.ConfigRefused, finding.ConfigUnfit, finding.NoConfigKind, finding.NoCPUs},
-		describe: (*Scenario).describeAskedConfig,
+		findings:   []finding.Row{finding.ConfigRefused, finding.ConfigUnfit, finding.NoConfigKind, finding.NoCPUs},
+		describe:   func(s *Scenario, p problem.Problem) Problem { return s.configFault(p).Problem },
+		candidates: func(s *Scenario, p problem.Problem) []candidate { return s.configFault(p).corrections },
 	}
 }
 
-// fieldValues are the valid values of the fields that have only a few.
-var fieldValues = map[string][]string{
-	"cpuManagerPolicy":      {config.CPUPolicyNone, config.CPUPolicyStatic},
-	"memoryManagerPolicy":   {config.MemoryPolicyNone, config.MemoryPolicyStatic},
-	"topologyManagerPolicy": {"none", "best-effort", "restricted", "single-numa-node"},
-	"topologyManagerScope":  {"container", "pod"},
+// isConfigProblem reports whether the kubelet refuses its configuration, whatever the state files say.
+func isConfigProblem(p problem.Problem) bool {
+	switch p.Code {
+	case finding.ConfigRefused.Code, finding.ConfigUnfit.Code, finding.NoConfigKind.Code, finding.NoCPUs.Code, finding.ReservedSum.Code:
+		return true
+	}
+	return false
 }
 
-// describeConfig returns the text and actions for a configuration that the kubelet refuses, or that does not fit
-// the machine.
-func (s *Scenario) describeConfig(p problem.Problem) Problem {
+// A configFault is the wording of a problem of the configuration, and the corrections to try.
+type configFault struct {
+	Problem
+	corrections []candidate
+}
+
+func fault(headline, cause string, corrections ...candidate) configFault {
+	return configFault{Problem{headline: headline, cause: cause}, corrections}
+}
+
+// configFault tells the faults of a configuration apart.
+func (s *Scenario) configFault(p problem.Problem) configFault {
+	c := s.settings()
 	switch {
-	case p.Cause == problem.GateUnknown || p.Cause == problem.GateLocked || p.Cause == problem.GateLacks:
-		return s.describeGate(p)
-	case p.Arg != "", strings.HasPrefix(p.Field, "--"):
-		return s.describeArgument(p)
 	case p.Code == finding.NoConfigKind.Code:
 		file := cmp.Or(p.File, s.locationOf(p.Field))
 		add := "in " + file + " add the lines apiVersion: kubelet.config.k8s.io/v1beta1 and kind: KubeletConfiguration"
-		return Problem{headline: file + " does not say that it is a KubeletConfiguration", Actions: []Action{{Kind: CorrectConfig, Text: add}}}
+		return fault(file+" does not say that it is a KubeletConfiguration", "", changing(Action{Kind: CorrectConfig, File: p.File, Text: add}))
 	case p.Code == finding.NoCPUs.Code:
-		return Problem{headline: "no CPUs are found in /sys", cause: s.Node.Machine.TopologyError,
-			Actions: []Action{{Kind: Manual, Text: "ckpt debug machine"}}}
-	case p.Code == finding.ReservedSum.Code && p.Resource != "memory":
-		return Problem{headline: fmt.Sprintf("reservedMemory has %s of %s in total, but must have %s", p.Was, p.Resource, p.Is),
-			cause: "it must equal kubeReserved + systemReserved, which take hugepages from kubelet 1.38 on", Actions: s.correctionOf(p.Field)}
-	case p.Code == finding.ReservedSum.Code:
-		return s.describeReservedSum(p)
-	}
-	return s.describeField(p)
-}
-
-// describeField returns the text and actions for a refused field, with the value that corrects it where that is
-// known.
-func (s *Scenario) describeField(p problem.Problem) Problem {
-	switch {
-	case p.Field == "systemReserved.cpu" && p.Was == "":
-		return Problem{headline: "cpuManagerPolicy static needs at least one reserved CPU", Actions: []Action{s.reserveOneCPU()}}
-	case p.Field == "failCgroupV1":
-		return Problem{headline: "the node has cgroup v1", Actions: []Action{s.setAction(p.Field, "false")}, note: "or boot the node with cgroup v2"}
-	case p.Cause == problem.Overcommitted:
-		what := strings.Replace(p.Field+" is", "cpu is", "CPUs are", 1)
-		reserveLess := fmt.Sprintf("in %s reserve less %s in systemReserved, kubeReserved or evictionHard", s.locationOf(p.Field), p.Field)
-		return Problem{headline: fmt.Sprintf("more %s reserved (%s) than the machine has (%s)", what, p.Was, p.Is),
-			Actions: []Action{{Kind: CorrectConfig, Text: reserveLess}}}
-	case len(p.Gate.Needs) > 0:
-		return Problem{headline: p.Field + " needs feature gate " + words.And(p.Gate.Needs...), Actions: s.enableGates(p.Gate.Needs)}
-	case p.Field == "cpuManagerPolicyOptions" && p.Was == "":
-		return Problem{headline: "cpuManagerPolicy none has no options", Actions: []Action{s.removeAction(p.Field)}}
-	case p.Field == "topologyManagerPolicy" && p.Code == finding.ConfigUnfit.Code:
-		nodes := strconv.Quote(strconv.Itoa(len(s.Node.Machine.Nodes)))
-		return Problem{headline: fmt.Sprintf("topologyManagerPolicy %s does not allow %s", p.Was, p.Is),
-			Actions: []Action{s.setAction("topologyManagerPolicyOptions.max-allowable-numa-nodes", nodes)},
-			note:    "kubelets before 1.31 need topologyManagerPolicy: none"}
+		return fault("no CPUs are found in /sys", s.Node.Machine.TopologyError, changing(Action{Kind: Manual, Text: "ckpt debug machine"}))
 	case p.Field == "" && p.File != "":
-		return Problem{headline: p.File + " cannot be read", cause: p.Text, Actions: []Action{{Kind: CorrectConfig, Text: "correct " + p.File}}}
+		return fault(p.File+" cannot be read", p.Text)
 	case p.Field == "":
-		return Problem{headline: "the configuration is not valid", cause: p.Text, Actions: s.correctionOf(p.Field)}
-	case len(p.CPUs) > 0:
-		return s.describeAbsentCPUs(p)
+		return fault("the configuration is not valid", p.Text)
+	case p.Field == "failCgroupV1":
+		return fault("the node has cgroup v1", "", changing(s.setAction(p.Field, "false")).noting("or boot the node with cgroup v2"))
+	case p.Field == "systemReserved.cpu" && p.Was == "":
+		return fault("cpuManagerPolicy static needs at least one reserved CPU", "", s.firstReservations()...)
+	case p.Cause == problem.Overcommitted:
+		return s.overcommitment(p.Field, p.Was, p.Is)
+	case p.Field == "systemReserved.cpu" && p.Code == finding.ConfigUnfit.Code: // the field stands for the sum
+		return s.overcommitment("cpu", p.Was, strconv.Itoa(s.Node.Machine.CPUs))
+	case p.Field == "reservedSystemCPUs" && len(p.CPUs) > 0:
+		return s.absentReservedCPUs(p)
+	case p.Field == "reservedSystemCPUs" && s.hasReservedCgroup():
+		return s.reservedCPUsWithCgroup(p)
+	case len(p.Gate.Needs) > 0:
+		return fault(p.Field+" needs feature gate "+words.And(p.Gate.Needs...), "",
+			changing(s.enableGates(p.Gate.Needs...)...), givingUp(s.removeAction(p.Field)))
+	case p.Field == "cpuManagerPolicyOptions" && p.Was == "" && !c.StaticCPU():
+		return fault("cpuManagerPolicy none has no options", "", append(s.recordedPolicyEdits("cpuManagerPolicy"), givingUp(s.removeAction(p.Field)))...)
+	case p.Field == "cpuManagerPolicyOptions" && p.Was != "":
+		return fault("two of the cpuManagerPolicyOptions exclude each other", p.Text, s.optionRemovals()...)
+	case p.Field == "topologyManagerPolicy" && p.Code == finding.ConfigUnfit.Code:
+		return fault(fmt.Sprintf("topologyManagerPolicy %s does not allow %s", p.Was, p.Is), "",
+			changing(s.setTextAction(numaLimitField, s.numaLimit())), givingUp(s.setAction(p.Field, "none")))
+	case p.Field == "topologyManagerPolicy" && slices.Contains(fieldValues[p.Field], p.Was):
+		return fault("topologyManagerPolicy "+p.Was+" excludes option "+cpualloc.OptionBySocket, "",
+			givingUp(s.removeAction("cpuManagerPolicyOptions."+cpualloc.OptionBySocket)))
 	case p.Is != "":
-		setting := strings.TrimSpace(p.Field + " " + p.Was)
-		return Problem{headline: setting + " does not fit the machine, which has " + p.Is, Actions: s.correctionOf(p.Field)}
+		return fault(strings.TrimSpace(p.Field+" "+p.Was)+" does not fit the machine, which has "+p.Is, "", s.otherValues(p)...)
 	}
-	return s.describeInvalidValue(p)
+	return s.invalidValue(p)
 }
 
-// correctionOf asks the operator to correct a field whose right value is not known.
-func (s *Scenario) correctionOf(field string) []Action {
-	text := "in " + s.locationOf(field) + " correct " + cmp.Or(field, "what the kubelet refuses")
-	return []Action{{Kind: CorrectConfig, Text: text, Field: field}}
-}
-
-// reserveOneCPU returns the action that reserves one CPU for the static policy: the first unassigned one, or
-// kubeReserved.cpu where a list of CPUs is not allowed.
-func (s *Scenario) reserveOneCPU() Action {
-	c := s.Node.Config.In(s.Start.Release)
-	if c.KubeReservedCgroup != "" || c.SystemReservedCgroup != "" { // the kubelet refuses a list of CPUs beside these
-		return s.setAction("kubeReserved.cpu", `"1"`)
-	}
-	return s.setAction("reservedSystemCPUs", strconv.Quote(s.firstUnassignedCPU()))
-}
-
-// describeAbsentCPUs words a field that names CPUs which are offline, or not in the machine.
-func (s *Scenario) describeAbsentCPUs(p problem.Problem) Problem {
-	includes := fmt.Sprintf("%s %s includes %s, which %s", p.Field, p.Was, cpusPhrase(p.CPUs), words.Plural(len(p.CPUs), "is", "are"))
-	if p.Cause == problem.CPUsOffline {
-		return Problem{headline: includes + " offline", Actions: []Action{onlineAction(p.CPUs)}}
-	}
-	d := Problem{headline: includes + " not there"}
-	leavesNoneForPods := p.Better != "" && s.unassignedCPUs().IsSubsetOf(cpulist.Set(p.Better))
-	if leavesNoneForPods {
-		d.cause, d.Actions = "the machine has CPUs "+p.Is, s.correctionOf(p.Field)
-	} else {
-		d.Actions = []Action{s.setAction(p.Field, strconv.Quote(cmp.Or(p.Better, s.firstUnassignedCPU())))}
-	}
-	return d
-}
-
-// describeInvalidValue words a value that the kubelet refuses on any machine.
-func (s *Scenario) describeInvalidValue(p problem.Problem) Problem {
-	d := Problem{headline: p.Field + " is not valid", cause: p.Text, Actions: s.correctionOf(p.Field)}
+// invalidValue is the fault of a value that the kubelet refuses on any machine.
+func (s *Scenario) invalidValue(p problem.Problem) configFault {
+	f := fault(p.Field+" is not valid", p.Text, s.otherValues(p)...)
 	if p.Was != "" {
-		d.headline = fmt.Sprintf("%s %q is not valid", p.Field, p.Was)
-	}
-	if p.Field == "reservedMemory" {
-		if total, before := s.recordedReservation(); total > 0 {
-			d.Actions = []Action{s.setAction(p.Field, before)}
-		}
+		f.headline = fmt.Sprintf("%s %q is not valid", p.Field, p.Was)
 	}
 	valid := fieldValues[p.Field]
-	if valid != nil {
-		d.cause = "it is one of " + strings.Join(valid, ", ")
+	switch {
+	case slices.ContainsFunc(valid, func(value string) bool { return strings.EqualFold(value, p.Was) }):
+		f.cause = ""
+	case valid != nil:
+		f.cause = "it is one of " + strings.Join(valid, ", ")
 	}
-	for _, value := range valid {
-		if strings.EqualFold(value, p.Was) {
-			d.cause, d.Actions = "", []Action{s.setAction(p.Field, value)}
-		}
-	}
-	return d
+	return f
 }
 
-// describeArgument words an argument that the kubelet refuses.
-func (s *Scenario) describeArgument(p problem.Problem) Problem {
-	d, do := Problem{headline: "flag " + p.Field + " is unknown"}, "remove "+p.Field
-	where, file := s.persistentLocation(config.Place{Flag: cmp.Or(p.Arg, p.Field)})
-	if p.Arg != "" {
-		d, do = Problem{headline: "its command line is not valid", cause: p.Text}, "correct or remove that argument"
-	} else if meant := config.SuggestFlag(s.Start.Release, p.Field); meant != "" {
-		do = "change " + p.Field + " to " + meant
+// optionRemovals returns a candidate for each option of the CPU policy that does without it.
+func (s *Scenario) optionRemovals() (all []candidate) {
+	for _, option := range sortedKeys(s.settings().CPUManagerPolicyOptions) {
+		all = append(all, givingUp(s.removeAction("cpuManagerPolicyOptions."+option)))
 	}
-	d.Actions = []Action{{Kind: CorrectConfig, File: file, Text: "in " + where + " " + do}}
-	return d
+	return all
 }
 
-// unassignedCPUs are those of the machine that no pod has.
-func (s *Scenario) unassignedCPUs() cpuset.CPUSet {
-	free := cpuset.New(s.Node.Machine.Online()...)
-	held, _ := s.Node.Holders(startup.CPUManagerState)
-	for _, h := range held {
-		free = free.Difference(cpulist.Set(h.CPUs))
+// correctionOf asks the operator to correct what has no known right value.
+func (s *Scenario) correctionOf(p problem.Problem) Action {
+	if p.Field == "" && p.File != "" {
+		return Action{Kind: CorrectConfig, File: p.File, Text: "correct " + p.File}
 	}
-	return free
-}
-
-// firstUnassignedCPU is the lowest CPU that no pod has, or else 0.
-func (s *Scenario) firstUnassignedCPU() string {
-	if free := s.unassignedCPUs(); !free.IsEmpty() {
-		return strconv.Itoa(free.List()[0])
-	}
-	return "0"
-}
-
-func (s *Scenario) describeAskedConfig(p problem.Problem) Problem {
-	d := s.describeConfig(p)
-	s.redirectActionsToSetFlags(&d, p)
-	return d
+	where, file := s.persistentLocation(s.placeOf(p.Field))
+	return Action{Kind: CorrectConfig, File: file, Field: p.Field, Text: "in " + where + " correct " + cmp.Or(p.Field, "what the kubelet refuses")}
 }

@@ -22,18 +22,14 @@ func doubleAssignmentCheck() check {
 	}
 }
 
-// describeDoubleAssignment returns the text for CPUs or devices that are assigned twice. It advises evicting the
-// pods unless ckpt fix can correct the file without loss.
+// describeDoubleAssignment words CPUs or devices that are assigned twice.
 func (s *Scenario) describeDoubleAssignment(p problem.Problem) Problem {
 	what := "CPUs"
 	if p.File != startup.CPUManagerState {
 		what = "devices"
 	}
-	d := Problem{headline: s.podsPhrase(p.Pods) + " share " + what + " that each should have alone", cause: p.File + " assigns them twice"}
-	if !s.fixesWithoutLoss(p) { // otherwise only the file is wrong, not the containers
-		d.Actions = s.evictionActions(p.Pods)
-	}
-	return d
+	return Problem{headline: s.podsPhrase(p.Pods) + " share " + what + " that each should have alone", aboutPods: true,
+		cause: p.File + " assigns them twice"}
 }
 
 // describeContradiction words a file whose parts do not fit together.

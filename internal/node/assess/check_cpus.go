@@ -5,7 +5,6 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
@@ -15,12 +14,13 @@ import (
 // cpusCheck is about CPUs that differ between cpu_manager_state and the machine.
 func cpusCheck() check {
 	return check{
-		findings: []finding.Row{finding.CPUsChanged},
-		describe: (*Scenario).describeCPUs,
+		findings:   []finding.Row{finding.CPUsChanged},
+		describe:   (*Scenario).describeCPUs,
+		candidates: (*Scenario).cpusCandidates,
 	}
 }
 
-// describeCPUs returns the text and actions for CPUs that differ between the file and the machine: new, offline,
+// describeCPUs words CPUs that differ between the file and the machine: new, offline,
 // gone or unassigned.
 func (s *Scenario) describeCPUs(p problem.Problem) Problem {
 	if s.refusesOwnFile(p) {
@@ -39,15 +39,9 @@ func (s *Scenario) describeCPUs(p problem.Problem) Problem {
 		}
 		return Problem{headline: "the machine has new CPUs (" + list + ")"}
 	case problem.CPUsOffline:
-		d := Problem{headline: are + "offline", Actions: []Action{onlineAction(p.CPUs)}}
-		if s.fixesWithoutLoss(p) {
-			fix := s.fixAction(p).asAlternative()
-			d.Actions = append(d.Actions, fix)
-			d.note = "if " + words.Plural(len(p.CPUs), "it stays", "they stay") + " offline: " + fix.Text
-		}
+		d := Problem{headline: are + "offline"}
 		if s.Node.Machine.NoSMT {
 			d.cause = "the kernel keeps the second threads of cores off"
-			d.Actions[0].Text = "echo on | sudo tee /sys/devices/system/cpu/smt/control"
 		}
 		return d
 	case problem.CPUsLost:
@@ -71,14 +65,22 @@ func (s *Scenario) describeIgnoredPodCPUs(p problem.Problem) Problem {
 	d := Problem{headline: "pod-level CPUs are ignored", cause: s.podsHave(p.Pods, "pod-level CPUs")}
 	if s.gateTurnedOff(gate) {
 		d.headline = "feature gate " + gate + " was turned off"
-		d.Actions = []Action{s.setAction("featureGates."+gate, "true")}
-		d.note = "to turn it off, drain the node first"
 	}
 	return d
 }
 
-// gateTurnedOff reports whether this release has a feature gate and it is off. It is always false if there are
-// --set changes, which may be the reason.
-func (s *Scenario) gateTurnedOff(gate string) bool {
-	return len(s.Settings) == 0 && config.KnowsGate(s.Start.Release, gate) && !s.gateOn(gate)
+// cpusCandidates prefer getting the CPUs back to adapting the file.
+func (s *Scenario) cpusCandidates(p problem.Problem) []candidate {
+	const gate = kubelet.GatePodLevelResourceManagers
+	usual := s.repairs(p)
+	switch {
+	case s.refusesOwnFile(p):
+		return append([]candidate{changing(s.removeAction("cpuManagerPolicyOptions.strict-cpu-reservation"))}, usual...)
+	case p.Cause == problem.CPUsOffline:
+		usual[0].offer = "if " + words.Plural(len(p.CPUs), "it stays", "they stay") + " offline: "
+		return append([]candidate{changing(s.onlineAction(p.CPUs))}, usual...)
+	case p.Cause == problem.CPUsIgnored && s.gateTurnedOff(gate):
+		return append([]candidate{changing(s.enableGates(gate)...).noting("to turn it off, drain the node first")}, usual...)
+	}
+	return usual
 }

@@ -1,11 +1,11 @@
 package assess
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -16,10 +16,11 @@ import (
 // deletedCheck is about state files that the node deletes before its kubelet starts.
 func deletedCheck() check {
 	return check{
-		findings: []finding.Row{finding.FileDeleted},
-		find:     (*Scenario).findDeletions,
-		describe: (*Scenario).describeDeleted,
-		hides:    hidesMissingFile,
+		findings:   []finding.Row{finding.FileDeleted},
+		find:       (*Scenario).findDeletions,
+		describe:   (*Scenario).describeDeleted,
+		hides:      hidesMissingFile,
+		candidates: (*Scenario).deletedCandidates,
 	}
 }
 
@@ -151,29 +152,53 @@ func (s *Scenario) mayAssignIn(file string) bool {
 	return s.Node.FilesOnlyGap() != nil || !hasPolicy || s.isStatic(file)
 }
 
-// describeDeleted returns the text and actions for a state file that the node deletes at each start: remove the
-// deleting command, or avoid the policy change that triggers it.
+// describeDeleted words a state file that the node deletes at each start.
 func (s *Scenario) describeDeleted(p problem.Problem) Problem {
-	deletion := s.deletionOf(p.File)
-	d := Problem{headline: s.lossClause(p.File, p.Pods), cause: p.Finding.Message}
-	if deletion.When == node.IfUnfit {
-		return s.describeMisfit(d, p)
-	}
-	if st, _ := s.filesBeforeDeletion().Content(p.File).(*kubelet.CPUState); st != nil && deletion.When == node.OnPolicyChange {
+	d := Problem{headline: s.lossClause(p.File, p.Pods), aboutPods: true, cause: p.Finding.Message}
+	switch s.deletionOf(p.File).When {
+	case node.OnPolicyChange:
 		d.cause += ", because the CPU policy has changed"
-		d.Actions = []Action{s.setAction("cpuManagerPolicy", st.PolicyName)}
-		if s.Planned {
-			d.Actions = []Action{s.drainAction()}
+	case node.IfUnfit:
+		if why := findMisfit(s.Node, s.filesBeforeDeletion(), p.File); why != "" {
+			d.cause += ", because " + string(why)
 		}
-		return d
-	}
-	text := fmt.Sprintf("in %s remove the command that deletes %s", deletion.File, p.File)
-	if s.Node.Service != "" {
-		text += ", and run sudo systemctl daemon-reload"
-	}
-	d.Actions = []Action{{Kind: Manual, File: deletion.File, Text: text}}
-	if s.Node.Discarded[p.File] == nil || s.filesBeforeDeletion().IsBroken(p.File) {
-		d.Actions = append(d.Actions, s.fixAction(p))
 	}
 	return d
+}
+
+// deletedCandidates keep the file: by taking back the change for which the node deletes it, or by removing the
+// command that does.
+func (s *Scenario) deletedCandidates(p problem.Problem) (all []candidate) {
+	deletion := s.deletionOf(p.File)
+	if deletion.When == node.OnPolicyChange || deletion.When == node.IfUnfit {
+		all = s.changesThatFit(p.File)
+	}
+	if deletion.File != "" {
+		remove := Action{Kind: Manual, File: deletion.File, Text: fmt.Sprintf("in %s remove the command that deletes %s", deletion.File, p.File)}
+		if s.Node.Service != "" {
+			remove.Text += ", and run sudo systemctl daemon-reload"
+		}
+		remove.effect = func(n *node.Snapshot) {
+			n.Deleted = slices.DeleteFunc(slices.Clone(n.Deleted), func(d node.Deletion) bool { return d == deletion })
+		}
+		all = append(all, changing(remove))
+	}
+	return slices.Concat(all, s.evictionCandidates(p.Pods), s.lossCandidates(p))
+}
+
+// changesThatFit returns the candidates with which the kubelet might accept a file that the node deletes instead.
+func (s *Scenario) changesThatFit(file string) (all []candidate) {
+	snap := *cmp.Or(s.undeleted, s.Node)
+	snap.Source, snap.Config, snap.Machine = s.Node.Source, s.Node.Config, s.Node.Machine
+	kept := s.derived(&snap, s.Start).restarted()
+	if kept == nil {
+		return nil
+	}
+	kept.Plan = nil
+	for _, p := range decisiveProblems(kept.startProblems()) {
+		if p.File == file {
+			all = append(all, kept.candidatesFor(p)...)
+		}
+	}
+	return slices.DeleteFunc(all, func(c candidate) bool { return c.proof() != byChange || c.loses })
 }

@@ -4,21 +4,20 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
-	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // disabledManagerCheck is about pods whose manager is turned off by a feature gate.
 func disabledManagerCheck() check {
 	return check{
-		findings: []finding.Row{finding.ManagerDisabled},
-		find:     (*Scenario).findDisabledManagers,
-		describe: (*Scenario).describeDisabled,
+		findings:   []finding.Row{finding.ManagerDisabled},
+		find:       (*Scenario).findDisabledManagers,
+		describe:   (*Scenario).describeDisabled,
+		candidates: (*Scenario).disabledCandidates,
 	}
 }
 
@@ -57,7 +56,7 @@ func (s *Scenario) knowsGates() bool {
 }
 
 func (s *Scenario) gateOn(gate string) bool {
-	return s.Node.SettingsIn(s.Start.Release).GateOn(gate)
+	return s.settings().GateOn(gate)
 }
 
 // mayBeStale reports whether the users of a gate that a file lists may be long gone: the node's
@@ -79,22 +78,17 @@ func (s *Scenario) disabledGap(found []problem.Problem) *gap.Gap {
 	return nil
 }
 
-// mayRun reports whether a pod may still be running: true unless the cgroups list all pods and lack this one.
-func (s *Scenario) mayRun(h startup.Holder) bool {
-	r := s.Node.Running
-	is := func(p running.Pod) bool { return p.UID == h.Pod }
-	return !r.ListsAllPods() || slices.ContainsFunc(r.Pods, is) || slices.ContainsFunc(r.Shared, is)
-}
-
-// describeDisabled returns the text and actions for pods whose manager is off by a feature gate: turn the gate on
-// if that works, or else evict them.
+// describeDisabled words pods whose manager is off by a feature gate.
 func (s *Scenario) describeDisabled(p problem.Problem) Problem {
 	m := gatedManagers[p.File]
-	d := Problem{headline: "ignores the " + m.holds + " of " + s.podsPhrase(p.Pods), Actions: s.evictionActions(p.Pods),
+	return Problem{headline: "ignores the " + m.holds + " of " + s.podsPhrase(p.Pods),
 		cause: "feature gate " + m.gate + " is off, so containers restart without their " + m.needed}
-	v := kubelet.Judge(s.Node.Files[p.File], kubelet.Options{FileName: p.File, Releases: []string{s.Start.Release}})
-	if s.gateTurnedOff(m.gate) && slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict == kubelet.Accepted }) {
-		d.Actions = []Action{s.setAction(p.Field, "true")}
+}
+
+// disabledCandidates are the usual ones, and turning the gate on.
+func (s *Scenario) disabledCandidates(p problem.Problem) []candidate {
+	if gate := gatedManagers[p.File].gate; s.gateTurnedOff(gate) {
+		return s.repairs(p, changing(s.enableGates(gate)...))
 	}
-	return d
+	return s.repairs(p)
 }

@@ -3,23 +3,42 @@ package assess
 import (
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
+// gateCheck is about a feature gate that the kubelet refuses.
+func gateCheck() check {
+	return check{
+		findings:   []finding.Row{finding.ConfigRefused},
+		causes:     []problem.Cause{problem.GateUnknown, problem.GateLocked, problem.GateLacks},
+		describe:   (*Scenario).describeGate,
+		candidates: (*Scenario).gateCandidates,
+	}
+}
+
+func (s *Scenario) gateCandidates(p problem.Problem) []candidate {
+	if p.Cause != problem.GateLacks {
+		return []candidate{changing(s.removeAction(p.Field))}
+	}
+	turnOff := s.setAction(p.Field, "false")
+	if _, isSet := s.settings().FeatureGates[strings.TrimPrefix(p.Field, "featureGates.")]; !isSet { // it is on by default
+		return []candidate{changing(turnOff), givingUp(s.enableGates(p.Gate.Needs...)...)}
+	}
+	return []candidate{changing(s.enableGates(p.Gate.Needs...)...), givingUp(turnOff)}
+}
+
 // describeGate words a feature gate that the kubelet refuses.
 func (s *Scenario) describeGate(p problem.Problem) Problem {
 	name := strings.TrimPrefix(p.Field, "featureGates.")
-	d := Problem{gates: []string{name}, gateState: " is unknown", Actions: []Action{s.removeAction(p.Field)}, general: true}
+	d := Problem{gates: []string{name}, gateState: " is unknown", general: true}
 	switch {
 	case p.Cause == problem.GateLocked:
 		d.gateState = " cannot be turned " + map[string]string{"true": "on", "false": "off"}[p.Was]
 	case p.Cause == problem.GateLacks:
 		d.gateState = " needs " + words.And(p.Gate.Needs...)
-		d.Actions = s.enableGates(p.Gate.Needs)
-		if _, isSet := s.Node.Config.In(s.Start.Release).FeatureGates[name]; !isSet { // it is on by default
-			d.Actions = []Action{s.setAction(p.Field, "false")}
-		}
 	case p.Gate.Nearest != "":
 		d.cause = "misspelt, and probably meant as " + p.Gate.Nearest
 	case p.Gate.Always:
@@ -32,9 +51,15 @@ func (s *Scenario) describeGate(p problem.Problem) Problem {
 }
 
 // enableGates returns an action for each feature gate that sets it to true.
-func (s *Scenario) enableGates(gates []string) (actions []Action) {
+func (s *Scenario) enableGates(gates ...string) (actions []Action) {
 	for _, gate := range gates {
 		actions = append(actions, s.setAction("featureGates."+gate, "true"))
 	}
 	return actions
+}
+
+// gateTurnedOff reports whether this release has a feature gate and it is off. It is false if --set is
+// the reason.
+func (s *Scenario) gateTurnedOff(gate string) bool {
+	return !s.asksAbout("featureGates."+gate) && config.KnowsGate(s.Start.Release, gate) && !s.gateOn(gate)
 }

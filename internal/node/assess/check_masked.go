@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
@@ -35,9 +36,9 @@ func (s *Scenario) maskCandidates(problem.Problem) []candidate {
 	if strings.HasPrefix(s.Node.Mask, "/run/") {
 		command += "--runtime "
 	}
-	unmask := Action{Kind: StartService, Text: command + termtext.ShellWord(s.Node.Service)}
+	unmask := commandAction(StartService, command+termtext.ShellWord(s.Node.Service), func(n *node.Snapshot) { n.Mask = "" })
 	if s.Node.Kubelet.Running { // this comes first then: ckpt fix does not stop what it cannot start
 		unmask.Kind = Manual
 	}
-	return []candidate{{actions: []Action{unmask}}}
+	return []candidate{changing(unmask)}
 }

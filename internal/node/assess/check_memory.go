@@ -13,12 +13,13 @@ import (
 // memoryCheck is about memory that differs between memory_manager_state and the node.
 func memoryCheck() check {
 	return check{
-		findings: []finding.Row{finding.MemoryChanged, finding.ReservedMemory, finding.SumsDiffer},
-		describe: (*Scenario).describeMemory,
+		findings:   []finding.Row{finding.MemoryChanged, finding.ReservedMemory, finding.SumsDiffer},
+		describe:   (*Scenario).describeMemory,
+		candidates: (*Scenario).memoryCandidates,
 	}
 }
 
-// describeMemory returns the text and actions for NUMA nodes whose memory or reservation differs from the file.
+// describeMemory words NUMA nodes whose memory or reservation differs from the file.
 func (s *Scenario) describeMemory(p problem.Problem) Problem {
 	if len(p.Memory) == 0 {
 		if p.Code == finding.MemoryChanged.Code {
@@ -28,13 +29,7 @@ func (s *Scenario) describeMemory(p problem.Problem) Problem {
 	}
 	if p.Code == finding.ReservedMemory.Code {
 		m := p.Memory[0]
-		d := Problem{headline: fmt.Sprintf("reservedMemory of NUMA node %d changed from %s to %s", m.Node, formatAmount(m.Was), formatAmount(m.Is))}
-		if !s.fixesWithoutLoss(p) {
-			_, before := s.recordedReservation()
-			d.Actions = []Action{s.setAction("reservedMemory", before)}
-			d.note = "to change reservedMemory, drain the node first"
-		}
-		return d
+		return Problem{headline: fmt.Sprintf("reservedMemory of NUMA node %d changed from %s to %s", m.Node, formatAmount(m.Was), formatAmount(m.Is))}
 	}
 	return describeMemoryTotals(p)
 }
@@ -56,7 +51,7 @@ func describeMemoryTotals(p problem.Problem) Problem {
 		phrase := fmt.Sprintf("%s %s memory than before", words.Size(difference), direction)
 		if name, huge := strings.CutPrefix(m.Type, "hugepages-"); huge {
 			size, _ := bytesOf(name)
-			pageSize := uint64(max(size, 1))
+			pageSize := max(size, 1)
 			phrase = fmt.Sprintf("%d hugepages of %s, not %d as before", m.Is/pageSize, name, m.Was/pageSize)
 			fewerHugepages = fewerHugepages || m.Is < m.Was
 		}
@@ -78,4 +73,13 @@ func describeMemoryTotals(p problem.Problem) Problem {
 		d.note = "if the node gets these hugepages back, no pod loses anything"
 	}
 	return d
+}
+
+// memoryCandidates are the usual ones, and taking back a change of reservedMemory.
+func (s *Scenario) memoryCandidates(p problem.Problem) []candidate {
+	before := s.recordedReservations()
+	if p.Code != finding.ReservedMemory.Code || len(before) == 0 {
+		return s.repairs(p)
+	}
+	return s.repairs(p, changing(s.setAction("reservedMemory", before.yaml())).noting("to change reservedMemory, drain the node first"))
 }

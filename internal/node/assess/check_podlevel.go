@@ -1,22 +1,20 @@
 package assess
 
 import (
-	"slices"
-
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
-	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // ignoredPodLevelCheck is about pod-level resources that an older kubelet did not record.
 func ignoredPodLevelCheck() check {
 	return check{
-		findings: []finding.Row{finding.PodLevelIgnored},
-		describe: (*Scenario).describeIgnoredPodLevel,
+		findings:   []finding.Row{finding.PodLevelIgnored},
+		describe:   (*Scenario).describeIgnoredPodLevel,
+		candidates: (*Scenario).ignoredPodLevelCandidates,
 	}
 }
 
@@ -66,8 +64,8 @@ func (s *Scenario) findUnsupportedPodLevel() []problem.Problem {
 
 // runsAsGuaranteed reports whether the cgroups show a pod in the Guaranteed QoS class.
 func (s *Scenario) runsAsGuaranteed(uid string) bool {
-	r := s.Node.Running
-	return r.HasRunningPods() && slices.ContainsFunc(r.Pods, func(p running.Pod) bool { return p.UID == uid })
+	pod := s.pods().Pod(uid)
+	return pod != nil && pod.Guaranteed
 }
 
 // lacksMemoryRequest reports whether any container of a pod requests neither memory nor hugepages.
@@ -80,10 +78,9 @@ func lacksMemoryRequest(pod kubelet.PodResources) bool {
 	return false
 }
 
-// describeUnsupportedPodLevel returns the text for pods whose pod-level resources this kubelet does not support,
-// and advises evicting them.
+// describeUnsupportedPodLevel words pods whose pod-level resources this kubelet does not support.
 func (s *Scenario) describeUnsupportedPodLevel(p problem.Problem) Problem {
-	d := Problem{headline: "ignores the pod-level resources of " + s.podsPhrase(p.Pods), Actions: s.evictionActions(p.Pods),
+	d := Problem{headline: "ignores the pod-level resources of " + s.podsPhrase(p.Pods),
 		cause: "feature gate " + startup.GatePodLevel + " is off, so such pods lose their limits, or are rejected"}
 	if s.gateOn(startup.GatePodLevel) {
 		d.cause = "before 1.34, the memory manager rejects a Guaranteed container that requests no memory itself"
@@ -91,12 +88,15 @@ func (s *Scenario) describeUnsupportedPodLevel(p problem.Problem) Problem {
 	return d
 }
 
-// describeIgnoredPodLevel returns the text for pod-level resources that an older kubelet did not record, and
-// advises turning off the feature gate in p.Field.
+// describeIgnoredPodLevel words pod-level resources that an older kubelet did not record.
 func (s *Scenario) describeIgnoredPodLevel(p problem.Problem) Problem {
 	return Problem{
 		headline: "ignores the pod-level resources of " + s.podsPhrase(p.Pods),
 		cause:    "an older kubelet did not record these resources; such a pod may get other CPUs, or be stopped",
-		Actions:  []Action{s.setAction(p.Field, "false")},
 	}
+}
+
+// ignoredPodLevelCandidates are the usual ones, and turning off the feature gate in p.Field.
+func (s *Scenario) ignoredPodLevelCandidates(p problem.Problem) []candidate {
+	return s.repairs(p, changing(s.setAction(p.Field, "false")))
 }

@@ -15,17 +15,19 @@ import (
 // policyChangeCheck is about a file that was written under another policy.
 func policyChangeCheck() check {
 	return check{
-		findings: []finding.Row{finding.PolicyChanged},
-		describe: (*Scenario).describePolicyChange,
+		findings:   []finding.Row{finding.PolicyChanged},
+		describe:   (*Scenario).describePolicyChange,
+		candidates: (*Scenario).policyChangeCandidates,
 	}
 }
 
 // policyTurnedOffCheck is about containers that are pinned although their policy is off.
 func policyTurnedOffCheck() check {
 	return check{
-		findings: []finding.Row{finding.PolicyTurnedOff},
-		find:     (*Scenario).findPinnedWithoutPolicy,
-		describe: (*Scenario).describePolicyTurnedOff,
+		findings:   []finding.Row{finding.PolicyTurnedOff},
+		find:       (*Scenario).findPinnedWithoutPolicy,
+		describe:   (*Scenario).describePolicyTurnedOff,
+		candidates: (*Scenario).policyTurnedOffCandidates,
 	}
 }
 
@@ -97,23 +99,22 @@ func (s *Scenario) pinnedPods(file string) (pods []startup.Holder) {
 	return pods
 }
 
-// describePolicyTurnedOff returns the text and actions for pinned containers whose manager is now off: turn it on
-// again, or drain if turning it off is only planned.
+// describePolicyTurnedOff words pinned containers whose manager is now off.
 func (s *Scenario) describePolicyTurnedOff(p problem.Problem) Problem {
 	d := Problem{headline: "ignores the " + pinningPolicies[p.File].holds + " of " + s.podsPhrase(p.Pods), cause: p.Finding.Message}
-	_, damaged := s.Node.Files[p.File]
-	if !damaged {
+	if _, damaged := s.Node.Files[p.File]; !damaged {
 		d.cause = p.Field + " is " + p.Is
 	}
-	if s.policyOf(p.File, &s.Node.Configured) == p.Was { // turning it off is only being asked about
-		d.Actions = []Action{s.drainAction()}
-		return d
-	}
-	d.Actions, d.note = []Action{s.setAction(p.Field, p.Was)}, "to change the policy, drain the node first"
-	if damaged {
-		d.note = "to keep the policy off, as where another program pins containers: " + s.fixAction(p).allowingLoss().Text
-	}
 	return d
+}
+
+// policyTurnedOffCandidates turn the policy on again, or take the pods off the node.
+func (s *Scenario) policyTurnedOffCandidates(p problem.Problem) []candidate {
+	turnOn := changing(s.setAction(p.Field, p.Was)).noting("to change the policy, drain the node first")
+	if _, damaged := s.Node.Files[p.File]; damaged {
+		turnOn.note = "to keep the policy off, as where another program pins containers: " + s.fixAction(p).allowingLoss().Text
+	}
+	return slices.Concat([]candidate{turnOn}, s.evictionCandidates(p.Pods), s.lossCandidates(p))
 }
 
 // describePolicyChange words a file that was written under another policy.
@@ -125,20 +126,31 @@ func (s *Scenario) describePolicyChange(p problem.Problem) Problem {
 		}
 		return Problem{headline: fmt.Sprintf("%s is for policy %q", p.File, p.Was)}
 	}
-	if len(s.Settings) > 0 {
+	if s.asksAbout(p.Field) {
 		return Problem{headline: fmt.Sprintf("%s is for policy %s", p.File, p.Was), cause: s.podsHave(p.Pods, what)}
 	}
-	d := Problem{headline: fmt.Sprintf("%s changed from %s to %s", p.Field, p.Was, p.Is)}
-	costsPods := len(p.Pods) > 0
-	if c := s.plannedChange(p); c != nil {
-		costsPods = c.Lossy()
+	return Problem{headline: fmt.Sprintf("%s changed from %s to %s", p.Field, p.Was, p.Is)}
+}
+
+// policyChangeCandidates are the usual ones, and taking the change back if that may spare pods.
+func (s *Scenario) policyChangeCandidates(p problem.Problem) []candidate {
+	mayCostPods := len(p.Pods) > 0 || s.plannedChange(p) != nil
+	if !mayCostPods || !slices.Contains(fieldValues[p.Field], p.Was) {
+		return s.repairs(p)
 	}
-	if costsPods {
-		d.Actions = []Action{s.setAction(p.Field, p.Was)}
-		d.note = "to change the policy, drain the node first"
-		if len(p.Pods) > 0 {
-			d.note += ": " + s.podsHave(p.Pods, what)
+	note := "to change the policy, drain the node first"
+	if len(p.Pods) > 0 {
+		note += ": " + s.podsHave(p.Pods, pinningPolicies[p.File].holds)
+	}
+	return s.repairs(p, changing(s.setAction(p.Field, p.Was)).noting(note))
+}
+
+// recordedPolicyEdits returns the edit that gives a field the static policy, if its file was written under that.
+func (s *Scenario) recordedPolicyEdits(field string) []candidate {
+	for file, policy := range pinningPolicies {
+		if policy.field == field && s.Node.Verdict(file).Policy == policy.on {
+			return []candidate{changing(s.setAction(field, policy.on))}
 		}
 	}
-	return d
+	return nil
 }

@@ -2,7 +2,6 @@ package assess
 
 import (
 	"fmt"
-	"strconv"
 
 	"k8s.io/utils/cpuset"
 
@@ -15,35 +14,45 @@ import (
 // reservedCPUsCheck is about reserved CPUs that conflict with cpu_manager_state.
 func reservedCPUsCheck() check {
 	return check{
-		findings: []finding.Row{finding.ReservedCPUs},
-		describe: (*Scenario).describeReservedCPUs,
+		findings:   []finding.Row{finding.ReservedCPUs},
+		describe:   (*Scenario).describeReservedCPUs,
+		candidates: (*Scenario).reservedCPUsCandidates,
 	}
 }
 
-// describeReservedCPUs returns the text and actions for reserved CPUs that conflict with cpu_manager_state. Unless
-// ckpt fix solves that without loss, it advises reserving other CPUs.
+// describeReservedCPUs words reserved CPUs that conflict with cpu_manager_state.
 func (s *Scenario) describeReservedCPUs(p problem.Problem) Problem {
 	d := Problem{headline: s.reservedCPUsHeadline(p)}
-	reserved, shared := cpulist.Set(p.Is), cpulist.Set(p.Was)
-	blocked := cpusPhrase(p.CPUs)
-	if isNewlyStrict(p) {
-		if !shared.IsSubsetOf(reserved) || p.Field == "" {
-			return d
-		}
-		blocked = "the whole shared pool"
-	}
-	onlyAskedAbout := s.Planned && len(s.Settings) > 0
-	if s.fixesWithoutLoss(p) || onlyAskedAbout {
-		return d
-	}
-	d.Actions = []Action{s.reserveFreeCPUs(p)}
-	if p.Field != "" {
-		d.note = "to reserve " + blocked + ", drain the node first"
-	} else if p.Better != "" && len(p.Pods) > 0 {
+	if p.Better != "" && len(p.Pods) > 0 {
 		d.cause = "without reservedSystemCPUs the kubelet picks the CPUs itself, and it picked " + p.Better + " before"
 		d.general = true
 	}
 	return d
+}
+
+// reservedCPUsCandidates are the usual ones, and reserving other CPUs unless these are being asked for.
+func (s *Scenario) reservedCPUsCandidates(p problem.Problem) []candidate {
+	if s.asksAbout("reservedSystemCPUs", "kubeReserved.cpu", "systemReserved.cpu") {
+		return s.repairs(p)
+	}
+	reserved := cpulist.Set(p.Is)
+	var others []candidate
+	switch {
+	case s.hasReservedCgroup():
+		others = s.smallerReservations(len(p.CPUs))
+	case p.Better != "":
+		others = s.reservationsOf(cpulist.Set(p.Better), reserved.Size())
+	case p.Field == "": // the kubelet picks them, so only their number is wanted
+		others = s.reservationsOf(cpuset.New(), reserved.Size())
+	default:
+		others = s.reservationsOf(reserved, reserved.Size())
+	}
+	for i := range others {
+		if p.Field != "" && len(p.CPUs) > 0 {
+			others[i].note = "to reserve " + cpusPhrase(p.CPUs) + ", drain the node first"
+		}
+	}
+	return s.repairs(p, others...)
 }
 
 // picksOtherCPUs reports whether only the kubelet's choice of reserved CPUs has changed.
@@ -67,23 +76,4 @@ func (s *Scenario) reservedCPUsHeadline(p problem.Problem) string {
 		return fmt.Sprintf("%s %s includes %s of %s", p.Field, p.Is, blocked, s.podsPhrase(p.Pods))
 	}
 	return fmt.Sprintf("it reserves %s, which %s %s", blocked, s.podsPhrase(p.Pods), words.Plural(len(p.Pods), "uses", "use"))
-}
-
-// reserveFreeCPUs returns the action that sets reservedSystemCPUs to CPUs of the shared pool. If that would take
-// the whole pool, the operator is asked to choose.
-func (s *Scenario) reserveFreeCPUs(p problem.Problem) Action {
-	reserved, shared := cpulist.Set(p.Is), cpulist.Set(p.Was)
-	choice := reserved.Intersection(shared)
-	switch {
-	case p.Better != "":
-		choice = cpulist.Set(p.Better)
-	case choice.IsEmpty() || p.Field == "":
-		choice = cpuset.New(shared.List()[:min(reserved.Size(), shared.Size())]...)
-	}
-	starvesSharedPods := p.Field != "" && choice.Equals(shared) && shared.Size() > 1
-	if starvesSharedPods {
-		where, file := s.persistentLocation(s.placeOf(p.Field))
-		return Action{Kind: CorrectConfig, File: file, Field: p.Field, Text: "in " + where + " reserve only some of the shared CPUs " + p.Was}
-	}
-	return s.setAction("reservedSystemCPUs", strconv.Quote(choice.String()))
 }

@@ -3,11 +3,14 @@ package assess
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/quantity"
@@ -16,46 +19,81 @@ import (
 // reservedSumCheck is about reservedMemory that does not add up to what is reserved.
 func reservedSumCheck() check {
 	return check{
-		findings: []finding.Row{finding.ReservedSum},
-		describe: (*Scenario).describeAskedConfig,
+		findings:   []finding.Row{finding.ReservedSum},
+		describe:   (*Scenario).describeReservedSum,
+		candidates: (*Scenario).reservedSumCandidates,
 	}
 }
 
-// describeReservedSum words reservedMemory that does not add up to what is reserved.
 func (s *Scenario) describeReservedSum(p problem.Problem) Problem {
+	if p.Resource != "memory" {
+		return Problem{headline: fmt.Sprintf("reservedMemory has %s of %s in total, but must have %s", p.Was, p.Resource, p.Is),
+			cause: "it must equal kubeReserved + systemReserved, which take hugepages from kubelet 1.38 on"}
+	}
 	total, _ := bytesOf(p.Was)
 	must, _ := bytesOf(p.Is)
-	is, want := formatAmount(uint64(total)), formatAmount(uint64(must))
+	is, want := formatAmount(total), formatAmount(must)
 	if is == want { // they differ by less than a byte
 		is, want = p.Was, p.Is
 	}
-	d := Problem{headline: fmt.Sprintf("reservedMemory is %s in total, but must be %s", is, want),
+	return Problem{headline: fmt.Sprintf("reservedMemory is %s in total, but must be %s", is, want),
 		cause: "it must equal kubeReserved + systemReserved + evictionHard", general: true}
-	before, value := s.recordedReservation()
-	c := s.Node.Config.In(s.Start.Release)
-	field, amount := "kubeReserved.memory", c.KubeReserved["memory"]
-	if system := c.SystemReserved["memory"]; amount == "" && len(s.Settings) == 0 {
-		field, amount = "systemReserved.memory", cmp.Or(system, "0")
+}
+
+// reservedSumCandidates change one side of the sum. They prefer the side that has changed since
+// memory_manager_state was written.
+func (s *Scenario) reservedSumCandidates(p problem.Problem) (all []candidate) {
+	total, _ := bytesOf(p.Was)
+	must, _ := bytesOf(p.Is)
+	recorded := s.recordedReservations()
+	before := recorded.total(p.Resource)
+	if before == must && len(recorded) > 0 {
+		all = append(all, changing(s.setAction("reservedMemory", recorded.yaml())))
 	}
-	asked := slices.ContainsFunc(s.Settings, func(setting string) bool { return setsField(setting, field) })
-	other, valid := bytesOf(amount)
-	onlyOthersChanged := !asked && before > 0 && before == total
-	switch {
-	case before == must:
-		d.Actions = []Action{s.setAction("reservedMemory", value)}
-	case onlyOthersChanged && valid && other+total >= must:
-		d.Actions = []Action{s.setAction(field, s.Node.Source.Literal(field, formatAmount(uint64(other+total-must))))}
-	default:
-		d.Actions = []Action{s.setAction("reservedMemory", fmt.Sprintf("[{numaNode: 0, limits: {memory: %s}}]", formatAmount(uint64(must))))}
+	var byNode, bySum []candidate
+	if adjusted := s.usableReservations().withTotal(p.Resource, must, s.firstNUMANode()); len(adjusted) > 0 {
+		byNode = append(byNode, changing(s.setAction("reservedMemory", adjusted.yaml())))
 	}
-	return d
+	field, amount := "kubeReserved."+p.Resource, s.settings().KubeReserved[p.Resource]
+	if amount == "" && !s.asksAbout(field) {
+		field, amount = "systemReserved."+p.Resource, cmp.Or(s.settings().SystemReserved[p.Resource], "0")
+	}
+	if part, valid := bytesOf(amount); valid && total > 0 && part+total >= must {
+		bySum = append(bySum, changing(s.setTextAction(field, formatAmount(part+total-must))))
+	}
+	if before == total {
+		return slices.Concat(all, bySum, byNode)
+	}
+	return slices.Concat(all, byNode, bySum)
+}
+
+// validMemoryReservations returns the corrections for a reservedMemory with an entry that the kubelet refuses, or
+// with none. Whether they add up shows next.
+func (s *Scenario) validMemoryReservations() (all []candidate) {
+	usable := s.usableReservations()
+	if usable.total("memory") == 0 {
+		usable = usable.withTotal("memory", 1<<30, s.firstNUMANode())
+	}
+	for _, r := range []reservations{s.recordedReservations(), usable} {
+		if len(r) > 0 {
+			all = append(all, changing(s.setAction("reservedMemory", r.yaml())))
+		}
+	}
+	return all
+}
+
+func (s *Scenario) firstNUMANode() int {
+	if nodes := s.Node.Machine.Nodes; len(nodes) > 0 {
+		return nodes[0].ID
+	}
+	return 0
 }
 
 // bytesOf reads an amount of memory, rounded up to whole bytes.
-func bytesOf(amount string) (bytes int64, valid bool) {
+func bytesOf(amount string) (bytes uint64, valid bool) {
 	q, err := quantity.Parse(amount)
-	bytes, fits := q.Scaled(0)
-	return bytes, err == nil && fits
+	n, fits := q.Scaled(0)
+	return uint64(max(n, 0)), err == nil && fits
 }
 
 // formatAmount writes bytes as a configuration does, such as "1Gi".
@@ -63,29 +101,84 @@ func formatAmount(bytes uint64) string {
 	return quantity.New(int64(bytes), false, quantity.BinarySI).String()
 }
 
-// recordedReservation is reservedMemory as it was when the file was written, and how much
-// memory that is; 0: unknown.
-func (s *Scenario) recordedReservation() (total int64, value string) {
-	st, _, err := kubelet.ReadMemory(s.Node.Files[startup.MemoryManagerState])
-	if err != nil {
-		return 0, ""
+// reservations are the bytes of reservedMemory.
+type reservations map[reservationKey]uint64
+
+type reservationKey struct {
+	node     int
+	resource string
+}
+
+// recordedReservations returns reservedMemory as it was when memory_manager_state was written.
+func (s *Scenario) recordedReservations() reservations {
+	all := reservations{}
+	st, _ := s.Node.Content(startup.MemoryManagerState).(*kubelet.MemoryState)
+	if st == nil {
+		return all
 	}
-	var nodes []string
 	for id, n := range st.MachineState {
-		var limits []string
-		for kind, table := range n.MemoryMap {
-			if table != nil && table.SystemReserved > 0 {
-				limits = append(limits, string(kind)+": "+formatAmount(table.SystemReserved))
-				if kind == "memory" {
-					total += int64(table.SystemReserved)
-				}
+		for resource, table := range n.MemoryMap {
+			if table != nil && table.SystemReserved > 0 && s.mayHaveNUMANode(id) {
+				all[reservationKey{id, string(resource)}] = table.SystemReserved
 			}
 		}
-		slices.Sort(limits)
-		if limits != nil {
-			nodes = append(nodes, fmt.Sprintf("{numaNode: %d, limits: {%s}}", id, strings.Join(limits, ", ")))
+	}
+	return all
+}
+
+// usableReservations returns the entries of reservedMemory that the kubelet accepts by themselves.
+func (s *Scenario) usableReservations() reservations {
+	all := reservations{}
+	for _, r := range s.settings().ReservedMemory {
+		for resource, amount := range r.Limits {
+			bytes, valid := bytesOf(amount)
+			isMemory := resource == "memory" || inventory.IsHugePages(kubelet.ResourceName(resource))
+			if valid && bytes > 0 && isMemory && s.mayHaveNUMANode(int(r.NUMANode)) {
+				all[reservationKey{int(r.NUMANode), resource}] = bytes
+			}
 		}
 	}
-	slices.Sort(nodes)
-	return total, "[" + strings.Join(nodes, ", ") + "]"
+	return all
+}
+
+func (s *Scenario) mayHaveNUMANode(id int) bool {
+	nodes := s.Node.Machine.Nodes
+	return len(nodes) == 0 || slices.ContainsFunc(nodes, func(n machine.Node) bool { return n.ID == id })
+}
+
+func (r reservations) total(resource string) (sum uint64) {
+	for key, bytes := range r {
+		if key.resource == resource {
+			sum += bytes
+		}
+	}
+	return sum
+}
+
+// withTotal returns reservations with another total of a resource. One NUMA node takes the difference, or
+// all of it if the others have too much.
+func (r reservations) withTotal(resource string, total uint64, node int) reservations {
+	changed, key := maps.Clone(r), reservationKey{node, resource}
+	delete(changed, key)
+	if changed.total(resource) > total {
+		maps.DeleteFunc(changed, func(other reservationKey, _ uint64) bool { return other.resource == resource })
+	}
+	if rest := total - changed.total(resource); rest > 0 {
+		changed[key] = rest
+	}
+	return changed
+}
+
+// yaml returns the reservations as a value of reservedMemory.
+func (r reservations) yaml() string {
+	limits := map[int][]string{}
+	for key, bytes := range r {
+		limits[key.node] = append(limits[key.node], key.resource+": "+formatAmount(bytes))
+	}
+	var nodes []string
+	for _, id := range slices.Sorted(maps.Keys(limits)) {
+		slices.Sort(limits[id])
+		nodes = append(nodes, fmt.Sprintf("{numaNode: %d, limits: {%s}}", id, strings.Join(limits[id], ", ")))
+	}
+	return "[" + strings.Join(nodes, ", ") + "]"
 }

@@ -5,17 +5,18 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
-	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // unlistedCheck is about pods whose assignments are missing from a file, or whose file is missing.
 func unlistedCheck() check {
 	return check{
-		findings: []finding.Row{finding.FileMissing, finding.EntryMissing},
-		describe: (*Scenario).describeUnlisted,
-		hides:    hidesReadmission,
+		findings:   []finding.Row{finding.FileMissing, finding.EntryMissing},
+		describe:   (*Scenario).describeUnlisted,
+		hides:      hidesReadmission,
+		candidates: (*Scenario).unlistedCandidates,
 	}
 }
 
@@ -25,13 +26,11 @@ var harmToWaitingPods = map[string]string{
 	startup.MemoryManagerState: "reject pods that are still starting",
 }
 
-// describeUnlisted returns the text and actions for pods whose assignments are missing from a state file, or whose
+// describeUnlisted words pods whose assignments are missing from a state file, or whose
 // file is missing.
 func (s *Scenario) describeUnlisted(p problem.Problem) Problem {
 	if p.Cause == problem.Accepted {
-		restart := Action{Kind: RestartPods, Text: "once the kubelet runs, restart these pods"}
-		return Problem{headline: s.lossClause(p.File, p.Pods), cause: "this was accepted with ckpt fix --allow-loss",
-			Actions: []Action{restart.asAlternative()}, note: restart.Text}
+		return Problem{headline: s.lossClause(p.File, p.Pods), aboutPods: true, cause: "this was accepted with ckpt fix --allow-loss"}
 	}
 	d := Problem{headline: "may move pods to other CPUs"}
 	have := "exclusive CPUs"
@@ -56,41 +55,46 @@ func (s *Scenario) describeUnlisted(p problem.Problem) Problem {
 		d.note = "nothing is lost yet: the running kubelet writes the file again when a pod with " + have + " starts"
 	}
 	have = s.podsHave(p.Pods, have)
-	if c := s.plannedChange(p); c != nil && (!c.Lossy() || c.Rebuilds()) { // the file can be rebuilt from the containers
+	switch {
+	case p.Code == finding.EntryMissing.Code:
 		d.cause = have + " that " + p.File + " does not list"
-		if p.Code == finding.FileMissing.Code {
-			d.cause = p.File + " is missing"
-		}
-		return d
+	case s.canRebuild(p):
+		d.cause = p.File + " is missing"
+	default:
+		d.cause = p.File + " is missing, and " + have
 	}
-	if p.Code == finding.EntryMissing.Code {
-		d.cause, d.Actions = have+" that "+p.File+" does not list", s.evictionActions(p.Pods)
-		return d
-	}
-	d.cause = p.File + " is missing, and " + have
-	if backup := s.newestCompleteBackup(p); backup != "" {
-		d.Actions = []Action{s.restoreAction(backup, p.File), s.fixAction(p)}
-		return d
-	}
-	d.Actions = []Action{{Kind: RestoreFile, File: p.File, Text: "put " + p.File + " back, if there is a copy"}}
-	if d.note != "" {
-		d.note += "; "
-	}
-	d.note += "without a copy, " + s.adviceWithoutBackup()
 	return d
+}
+
+// canRebuild reports whether ckpt fix makes the entries that are missing from what the containers have.
+func (s *Scenario) canRebuild(p problem.Problem) bool {
+	c := s.plannedChange(p)
+	return c != nil && (!c.Lossy() || c.Rebuilds())
+}
+
+// unlistedCandidates are the usual ones, and putting back a copy of a file that is missing.
+func (s *Scenario) unlistedCandidates(p problem.Problem) []candidate {
+	if p.Code != finding.FileMissing.Code {
+		return s.repairs(p)
+	}
+	if backup := s.newestCompleteBackup(p); backup != "" {
+		return s.repairs(p, changing(s.restoreAction(backup, p.File)))
+	}
+	if s.canRebuild(p) || s.Planned || s.evicted {
+		return s.repairs(p)
+	}
+	otherwise := s.restartActions(p.Pods)
+	if s.Node.Kubelet.Running {
+		otherwise = []Action{s.drainAction()}
+	}
+	putBack := Action{Kind: RestoreFile, File: p.File, Text: "put " + p.File + " back, if there is a copy"}
+	return []candidate{{actions: append([]Action{putBack}, asAlternatives(otherwise...)...), note: "without a copy, " + s.adviceWithoutBackup()}}
 }
 
 // restoreAction returns the command that copies a backup to a state file.
 func (s *Scenario) restoreAction(backup, file string) Action {
-	where, dir := "", s.Node.HostDir
-	if s.isCopy() {
-		dir = s.Node.Dir
-	}
-	if s.Copied && !s.Several {
-		where = onNode
-	}
-	from, to := termtext.ShellWord(dir+"/"+backup), termtext.ShellWord(dir+"/"+file)
-	return Action{Kind: RestoreFile, File: file, Text: where + "sudo cp -p " + from + " " + to}
+	command := "sudo cp -p " + s.statePath(backup) + " " + s.statePath(file)
+	return s.fileAction(RestoreFile, file, command, func(n *node.Snapshot) { n.Files[file] = n.Backups[backup] })
 }
 
 // adviceWithoutBackup is what to do about pods if a file that is missing stays so. Only a kubelet

@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -13,6 +12,8 @@ import (
 type check struct {
 	// findings are those whose problems the check describes. One that only warns needs none.
 	findings []finding.Row
+	// causes narrow that down, if they are given. The first check that fits a problem has it.
+	causes []problem.Cause
 	// find returns its problems and warnings. It is nil if package problem derives them from the
 	// simulated start.
 	find func(*Scenario) []problem.Problem
@@ -20,20 +21,16 @@ type check struct {
 	hides func(own, other problem.Problem) bool
 	// describe words a problem. It is not called for a warning.
 	describe func(*Scenario, problem.Problem) Problem
-	// candidates returns the ways that may solve a problem, the preferred one first.
+	// candidates returns the ways that may solve a problem, the preferred one first. If it is nil,
+	// they are the usual ones of [Scenario.repairs].
 	candidates func(*Scenario, problem.Problem) []candidate
-}
-
-// A candidate is one way that may solve a problem.
-type candidate struct {
-	actions []Action
-	// note is printed if the candidate is advised.
-	note string
 }
 
 // checks are in the order in which their problems are reported, after those of the simulated start.
 func checks() []check {
 	return []check{
+		gateCheck(),
+		argumentCheck(),
 		configCheck(),
 		reservedSumCheck(),
 		badFileCheck(),
@@ -66,18 +63,27 @@ func checkOf(p problem.Problem) check {
 }
 
 func (c check) describes(p problem.Problem) bool {
-	return slices.ContainsFunc(c.findings, func(row finding.Row) bool { return row.Code == p.Code })
+	hasCode := slices.ContainsFunc(c.findings, func(row finding.Row) bool { return row.Code == p.Code })
+	return hasCode && (c.causes == nil || slices.Contains(c.causes, p.Cause))
 }
 
 // startProblems returns the problems that the simulated start shows. The result is cached.
 func (s *Scenario) startProblems() []problem.Problem {
-	if s.ofStart == nil {
-		s.ofStart = new(problem.Find(s.Node.Input, s.Start))
+	if s.cache.startProblems == nil {
+		s.cache.startProblems = new(problem.Find(s.Node.Input, s.Start))
 	}
-	return *s.ofStart
+	return *s.cache.startProblems
 }
 
-// findProblems returns the problems and warnings of all checks. If s.File is set, it keeps only that file's
+// problems returns the problems and warnings of all checks. The result is cached.
+func (s *Scenario) problems() []problem.Problem {
+	if s.cache.problems == nil {
+		s.cache.problems = new(s.findProblems())
+	}
+	return *s.cache.problems
+}
+
+// findProblems runs all checks. If s.File is set, it keeps only that file's
 // problems and their causes.
 func (s *Scenario) findProblems() []problem.Problem {
 	found := slices.Clone(s.startProblems())
@@ -112,24 +118,9 @@ func decisiveProblems(found []problem.Problem) []problem.Problem {
 	return slices.DeleteFunc(slices.Clone(found), func(p problem.Problem) bool { return p.Warning || p.Consequence })
 }
 
-// describe turns a problem into the text that an operator reads (headline and cause) and the actions that solve
-// it.
+// describe words a problem.
 func (s *Scenario) describe(p problem.Problem) Problem {
-	c := checkOf(p)
-	d := c.describe(s, p)
-	if c.candidates != nil {
-		if all := c.candidates(s, p); len(all) > 0 {
-			d.Actions, d.note = all[0].actions, cmp.Or(all[0].note, d.note)
-		}
-	}
-	if d.Actions == nil {
-		s.addFileActions(&d, p)
-	}
+	d := checkOf(p).describe(s, p)
 	d.Problem = p
-	if slices.ContainsFunc(d.Actions, acceptsLoss) {
-		if c := s.plannedChange(p); c != nil {
-			d.losers = c.Loses
-		}
-	}
 	return d
 }

@@ -104,21 +104,12 @@ func memoryMisfit(snap *node.Snapshot, c config.Config, st *kubelet.MemoryState)
 			continue
 		}
 		for resource, table := range n.MemoryMap {
-			if want, _ := bytesOf(limits[id][string(resource)]); table != nil && table.SystemReserved != uint64(want) {
+			if want, _ := bytesOf(limits[id][string(resource)]); table != nil && table.SystemReserved != want {
 				return otherReservation
 			}
 		}
 	}
 	return ""
-}
-
-// describeMisfit completes d for a file that Talos deletes because it does not fit.
-func (s *Scenario) describeMisfit(d Problem, p problem.Problem) Problem {
-	if why := findMisfit(s.Node, s.filesBeforeDeletion(), p.File); why != "" {
-		d.cause += ", because " + string(why)
-	}
-	d.Actions = s.evictionActions(p.Pods)
-	return d
 }
 
 // refusesOwnFile reports whether a problem is that of OpenShift's kubelet, which misses strictly reserved CPUs in its file.
@@ -128,7 +119,6 @@ func (s *Scenario) refusesOwnFile(p problem.Problem) bool {
 
 func (s *Scenario) describeOwnFile(p problem.Problem) Problem {
 	return Problem{headline: "with strict-cpu-reservation, OpenShift's kubelet refuses its own " + p.File,
-		cause:   "it leaves the reserved " + cpusPhrase(p.CPUs) + " out of the file, and then misses them",
-		Actions: []Action{s.removeAction("cpuManagerPolicyOptions.strict-cpu-reservation")},
-		note:    "with the option, it starts only without the file, as after a boot"}
+		cause: "it leaves the reserved " + cpusPhrase(p.CPUs) + " out of the file, and then misses them",
+		note:  "with the option, it starts only without the file, as after a boot"}
 }

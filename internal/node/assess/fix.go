@@ -95,9 +95,7 @@ func (f *Fix) unsolvedProblems() []problem.Problem {
 		return nil
 	}
 	return slices.DeleteFunc(decisiveProblems(f.After.Main.found), func(p problem.Problem) bool {
-		c := f.Plan.Change(p.File)
-		accepted := c != nil && c.Lossy()
-		return accepted || isReadmission(p)
+		return isAcceptedLoss(p, f.Plan) || isReadmission(p)
 	})
 }
 

@@ -54,7 +54,7 @@ func TestEveryFailureHasAFix(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := (&Scenario{Node: &node.Snapshot{Input: q}, Start: answers[0]}).Assess()
+		got := (&Scenario{Node: &node.Snapshot{Input: q, Source: config.SourceOf(q.Config)}, Start: answers[0]}).Assess()
 		if answers[0].Starts || answers[0].Random || answers[0].Undecided != "" {
 			continue
 		}

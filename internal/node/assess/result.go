@@ -60,8 +60,11 @@ type Options struct {
 	Copied, Several bool
 	// LastResort ends [Advice.Instead] with deleting a refused file, as deprecated callers expect.
 	LastResort bool
-	// Flags make another command find this node, with a space before each.
-	Flags string
+	// Flags make another command find this node, with a space before each. PortableFlags are those
+	// of them that mean the same on the node itself.
+	Flags, PortableFlags string
+	// Versions are the kubelets that are asked about, as they were given.
+	Versions []string
 	// Question is the command that was run; "": ckpt verify with Flags.
 	Question string
 }
@@ -122,7 +125,8 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 	r.Mismatches = findMismatches(snap, o.File)
 	for _, start := range starts {
 		planned := len(o.Settings) > 0 || isOtherRelease(snap, start.Release)
-		s := &Scenario{Node: started, Start: start, Find: find, Options: o, Planned: planned, mismatched: len(r.Mismatches) > 0}
+		s := &Scenario{Node: started, Start: start, Find: find, Options: o, Planned: planned,
+			undeleted: snap, mismatched: len(r.Mismatches) > 0}
 		a := s.Assess()
 		s.qualifyBySettings(&a)
 		s.qualifyByOutage(&a)

@@ -1,29 +1,51 @@
 package assess
 
 import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Scenario is the kubelet of one release on its node.
+// Scenario is the kubelet of one release on its node, as that is or as some actions would leave it.
 type Scenario struct {
 	Options
 	Node  *node.Snapshot
 	Start startup.Result // its simulated start
-	// Plan is what ckpt fix would do. If it is nil and there is a problem, Find makes it.
+	// Plan is what ckpt fix would do. If it is nil, Find makes it when it is needed.
 	Plan *remedy.Plan
 	Find func(startup.Input) *remedy.Plan
 	// Planned is set if another release or configuration is asked about than the node has.
 	Planned bool
 
-	mismatched bool               // some containers do not have what the files say
-	ofStart    *[]problem.Problem // caches startProblems
-	readmitted *admission.Outcome // caches simulateAdmission
-	afterPlan  *Scenario          // caches afterFix
+	mismatched bool           // some containers do not have what the files say
+	undeleted  *node.Snapshot // Node with the files that it deletes before a start; nil: the same
+	origin     *Scenario      // the one before all actions; nil: this one
+	evicted    bool           // pods have been taken off the node
+	drained    bool           // by a drain
+	cache      scenarioCache
 }
+
+// scenarioCache holds what is computed once for a scenario; nil: not yet.
+type scenarioCache struct {
+	startProblems, problems *[]problem.Problem
+	obstacles               *[]obstacle
+	admission               *admission.Outcome
+	pods                    *inventory.Inventory
+	afterPlan               *Scenario
+	drainAccess             *drainAccess
+}
+
+// original returns the scenario before all actions.
+func (s *Scenario) original() *Scenario { return cmp.Or(s.origin, s) }
 
 // startInput is the input of a simulated start of this release alone.
 func (s *Scenario) startInput() startup.Input {
@@ -32,65 +54,100 @@ func (s *Scenario) startInput() startup.Input {
 	return q
 }
 
-// withFiles returns the scenario with other state files, and the start with them.
-func (s *Scenario) withFiles(files startup.Files, start startup.Result) *Scenario {
-	then, snap := *s, *s.Node
-	snap.Files = files
-	then.Node, then.Start = &snap, start
-	then.ofStart, then.readmitted, then.afterPlan = nil, nil, nil
+// settings are those that this kubelet runs with.
+func (s *Scenario) settings() config.Effective { return s.Node.SettingsIn(s.Start.Release) }
+
+// pods lists the node's pods.
+func (s *Scenario) pods() *inventory.Inventory {
+	if s.cache.pods == nil {
+		q := s.startInput()
+		s.cache.pods = q.Inventory()
+	}
+	return s.cache.pods
+}
+
+// mayRun reports whether a pod may still be on the node.
+func (s *Scenario) mayRun(h startup.Holder) bool { return s.pods().MayRun(h.Pod) }
+
+// fixPlan returns what ckpt fix would do if it may take something from pods; nil if that is not known.
+func (s *Scenario) fixPlan() *remedy.Plan {
+	if s.Plan == nil && s.Find != nil {
+		s.Plan = s.Find(s.startInput())
+	}
+	return s.Plan
+}
+
+// derived returns a scenario of the same question for another snapshot, and the start with it.
+func (s *Scenario) derived(snap *node.Snapshot, start startup.Result) *Scenario {
+	then := *s
+	then.Node, then.Start = snap, start
+	then.origin, then.cache = s.original(), scenarioCache{}
 	return &then
 }
 
-// afterFix returns the scenario with the files of its plan.
-func (s *Scenario) afterFix() *Scenario {
-	if s.Plan == nil || len(s.Plan.Changes) == 0 {
+// withFiles returns the scenario with other state files, and the start with them.
+func (s *Scenario) withFiles(files startup.Files, start startup.Result) *Scenario {
+	snap := *s.Node
+	snap.Files = files
+	return s.derived(&snap, start)
+}
+
+// afterFix returns the scenario with the files of a plan, which is s.Plan or a part of it.
+func (s *Scenario) afterFix(plan *remedy.Plan) *Scenario {
+	switch {
+	case plan == nil || len(plan.Changes) == 0:
 		return s
+	case len(plan.Changes) < len(s.Plan.Changes):
+		return s.withFiles(plan.Input.Files, plan.After)
+	case s.cache.afterPlan == nil:
+		s.cache.afterPlan = s.withFiles(plan.Input.Files, plan.After)
 	}
-	if s.afterPlan == nil {
-		s.afterPlan = s.withFiles(s.Plan.Input.Files, s.Plan.After)
-	}
-	return s.afterPlan
+	return s.cache.afterPlan
 }
 
-// afterRestore returns the scenario once the damage to its files is undone; nil without a plan.
+// afterRestore returns the scenario once the damage to its files is undone; nil if there is none to undo.
 func (s *Scenario) afterRestore() *Scenario {
-	if s.Plan == nil {
+	plan := s.fixPlan()
+	switch {
+	case plan == nil || maps.EqualFunc(plan.Restored.Files, s.Node.Files, bytes.Equal):
 		return nil
+	case maps.EqualFunc(plan.Restored.Files, plan.Input.Files, bytes.Equal):
+		return s.afterFix(plan)
 	}
-	return s.withFiles(s.Plan.Restored.Files, s.Start).simulateStart()
+	return s.withFiles(plan.Restored.Files, s.Start).restarted()
 }
 
-// afterActions returns the scenario after the actions on its configuration and CPUs; nil if they
-// change neither.
+// afterActions returns the scenario after the actions that can be simulated, apart from the last ckpt fix.
+// It is nil if the node is then beyond the simulation.
 func (s *Scenario) afterActions(actions []Action) *Scenario {
-	then := s.withFiles(s.Node.Files, s.Start)
-	snap, changed := then.Node, false
+	snap := *cmp.Or(s.undeleted, s.Node)
+	snap.Files = startup.Files{}
+	maps.Copy(snap.Files, cmp.Or(s.undeleted, s.Node).Files)
+	var edits []config.Edit
 	for _, a := range actions {
-		switch {
-		case !a.isSimulated():
-		case a.Kind == OnlineCPUs:
-			snap.Machine, changed = snap.Machine.TurnOn(a.CPUs.List()), true
-		case snap.Source.Change(a.Field+"="+a.Value, []string{s.Start.Release}) == nil:
-			snap.Config, changed = snap.Source.Config(), true
+		if a.edit != nil {
+			edits = append(edits, *a.edit)
+		} else if a.effect != nil {
+			a.effect(&snap)
 		}
 	}
-	if !changed || then.simulateStart() == nil {
-		return nil
+	if edits != nil {
+		snap.Source = snap.Source.Edited(edits, []string{s.Start.Release})
+		snap.Config = snap.Source.Config()
 	}
+	then := s.derived(withoutDeletedFiles(&snap), s.Start)
 	then.Plan = nil
-	if s.Find != nil {
-		then.Plan = s.Find(then.startInput())
-	}
-	return then
+	then.evicted = slices.ContainsFunc(actions, Action.evicts)
+	then.drained = slices.ContainsFunc(actions, func(a Action) bool { return a.Kind == Drain })
+	return then.restarted()
 }
 
-// simulateStart simulates the start again and stores it in s.Start. It returns s, or nil if the input cannot be
-// simulated.
-func (s *Scenario) simulateStart() *Scenario {
+// restarted simulates the start of a scenario that was just derived. It returns s, or nil if that fails.
+func (s *Scenario) restarted() *Scenario {
 	starts, err := startup.Start(s.startInput())
 	if err != nil {
 		return nil
 	}
-	s.Start, s.ofStart, s.readmitted = starts[0], nil, nil
+	s.Start = starts[0]
 	return s
 }

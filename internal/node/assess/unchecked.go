@@ -58,7 +58,7 @@ func (s *Scenario) uncheckedSettings() []config.Unchecked {
 func (s *Scenario) withdrawAllClear(a *Answer, why string) {
 	was := *a
 	a.Gap = &gap.Gap{Part: gap.Model, Err: errors.New(why)}
-	a.Outcome = Worse(a.Outcome, Unknown)
+	a.Outcome, a.Simulated = Worse(a.Outcome, Unknown), false
 	if !a.Stops {
 		a.Start.Starts, a.Start.Undecided = false, why
 	}

@@ -62,7 +62,7 @@ func (s *Scenario) wordAnswer(a *Answer) Wording {
 // wordBad returns the text of a bad outcome: first line, causes, costs and instructions. with is " with SETTINGS",
 // or empty.
 func (s *Scenario) wordBad(a *Answer, with string) Wording {
-	w := Wording{Fix: instructionTexts(a.Actions)}
+	w := Wording{Fix: instructionTexts(a.Actions), Costs: a.costs}
 	var stop, lose []string
 	all := mergeGateProblems(a.Problems)
 	for _, p := range all {
@@ -75,8 +75,9 @@ func (s *Scenario) wordBad(a *Answer, with string) Wording {
 			w.Causes = addOnce(w.Causes, p.cause)
 		}
 		w.Causes = addOnce(w.Causes, p.details...)
-		w.Costs, w.Notes = addOnce(w.Costs, p.cost...), addOnce(w.Notes, p.note)
+		w.Notes = addOnce(w.Notes, p.note)
 	}
+	w.Notes = addOnce(w.Notes, a.notes...)
 	if slices.ContainsFunc(a.Actions, func(do Action) bool { return do.AllowLoss }) {
 		w.Notes = addOnce(w.Notes, a.NoteBeforeLoss())
 	}
@@ -208,20 +209,24 @@ func mergeGateProblems(all []Problem) (some []Problem) {
 	return some
 }
 
-// instructionTexts are actions as people read them: each once, and one line for all keys that are
-// removed from one field.
+// instructionTexts are actions as people read them, with one line for all keys that are removed from one field.
 func instructionTexts(actions []Action) (texts []string) {
-	lead := func(a Action) string { return strings.TrimSuffix(a.Text, a.key) }
+	keys, lines := map[string][]string{}, map[string]int{} // by the text before the keys
 	for _, a := range actions {
-		var keys []string
-		for _, other := range actions {
-			if a.key != "" && lead(other) == lead(a) {
-				keys = addOnce(keys, other.key)
-			}
+		lead := strings.TrimSuffix(a.Text, a.key)
+		switch {
+		case a.Instead:
+		case a.key == "":
+			texts = append(texts, a.Text)
+		case keys[lead] == nil:
+			keys[lead], lines[lead] = []string{a.key}, len(texts)
+			texts = append(texts, lead)
+		default:
+			keys[lead] = append(keys[lead], a.key)
 		}
-		if !a.Instead {
-			texts = addOnce(texts, lead(a)+words.And(keys...))
-		}
+	}
+	for lead, line := range lines {
+		texts[line] += words.And(keys[lead]...)
 	}
 	return texts
 }

@@ -29,26 +29,39 @@ func (s *Source) Change(setting string, releases []string) error {
 		return errors.New("the field has no name")
 	}
 	known := knownSettings(releases)
-	goType, whole := known[name]
-	if whole && goType == "" {
+	if goType, exists := known[name]; exists && goType == "" {
 		s.Line = s.Line.With("--" + setting)
 		return nil
 	}
-	path := strings.Split(name, ".")
-	if !whole {
-		elemType, isMap := strings.CutPrefix(known[path[0]], "map[string]")
-		if !isMap {
-			return unknownNameError(name, known)
-		}
-		path = strings.SplitN(name, ".", 2)
-		goType = elemType
-	}
-	value, err := parseValue(text, goType)
+	c, err := parseChange(name, text, known)
 	if err != nil {
 		return err
 	}
-	s.changes = append(slices.Clip(s.changes), change{path, value})
+	s.changes = append(slices.Clip(s.changes), c)
 	return nil
+}
+
+// parseChange reads the change of a field, or of a key in one. known is from knownSettings.
+func parseChange(name, text string, known map[string]string) (change, error) {
+	path, goType := strings.Split(name, "."), known[name]
+	if goType == "" {
+		elemType, isMap := strings.CutPrefix(known[path[0]], "map[string]")
+		if !isMap {
+			return change{}, unknownNameError(name, known)
+		}
+		path, goType = strings.SplitN(name, ".", 2), elemType
+	}
+	value, err := parseValue(text, goType)
+	return change{path, value}, err
+}
+
+// asPatch returns the change as a JSON merge patch.
+func (c change) asPatch() map[string]any {
+	patch := c.value
+	for _, key := range slices.Backward(c.path) {
+		patch = map[string]any{key: patch}
+	}
+	return patch.(map[string]any)
 }
 
 // knownSettings returns the Go type of each field that one of the releases has, and "" for each flag.
@@ -108,15 +121,15 @@ func unknownNameError(name string, known map[string]string) error {
 	if field, _, _ := strings.Cut(name, "."); known[field] == "" {
 		name = field
 	}
-	if near := nearestName(name, slices.Sorted(maps.Keys(known))); near != "" {
+	if near := NearestName(name, slices.Sorted(maps.Keys(known))); near != "" {
 		return fmt.Errorf("the kubelet has no field or flag %.64q; the nearest is %s", name, near)
 	}
 	return fmt.Errorf("the kubelet has no field or flag %.64q", name)
 }
 
-// nearestName returns the known name with the smallest edit distance to name, ignoring case; "" if that exceeds a
+// NearestName returns the known name with the smallest edit distance to name, ignoring case; "" if that exceeds a
 // third of its length.
-func nearestName(name string, known []string) (near string) {
+func NearestName(name string, known []string) (near string) {
 	least := len(name)/3 + 1
 	for _, k := range known {
 		if len(name)-len(k) >= least {
@@ -159,11 +172,7 @@ func (l *loader) applyChanges(changes []change) error {
 			tree[c.path[0]] = c.value
 			continue
 		}
-		patch := c.value
-		for _, key := range slices.Backward(c.path) {
-			patch = map[string]any{key: patch}
-		}
-		mergePatch(tree, patch.(map[string]any))
+		mergePatch(tree, c.asPatch())
 	}
 	if err := l.decodeLayers(tree); err != nil {
 		return err

@@ -56,3 +56,12 @@ func (c Config) PodScope() bool {
 func (e Effective) AssignsToPods() bool {
 	return e.GateOn(kubelet.GatePodLevelResourceManagers) && e.PodScope()
 }
+
+// FormatGates returns the values of the feature gates that change the format of state files.
+func (e Effective) FormatGates() map[string]bool {
+	on := map[string]bool{}
+	for _, gate := range []string{kubelet.GatePodLevelResourceManagers, kubelet.GateExclusiveCPUResize} {
+		on[gate] = e.GateOn(gate)
+	}
+	return on
+}

@@ -181,7 +181,7 @@ func SuggestFlag(release, name string) string {
 			known = append(known, row.name)
 		}
 	}
-	if near := nearestName(name, known); near != "" && words.Distance(name, near) <= 2 {
+	if near := NearestName(name, known); near != "" && words.Distance(name, near) <= 2 {
 		return "--" + near
 	}
 	return ""

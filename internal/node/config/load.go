@@ -32,6 +32,8 @@ type Source struct {
 	// Installed is the version of the kubelet that the command line was written for; "": unknown.
 	Installed string
 
+	// fields stands in for the files and flags; see [SourceOf].
+	fields  *Config
 	changes []change
 }
 
@@ -186,6 +188,9 @@ func (l *loader) load(s Source) error {
 	l.gates, _ = flags["feature-gates"].(map[string]bool)
 	l.checkGates(badGates, l.gates)
 	l.config.setDefaults(l.release, nil) // the gates of the flags come later
+	if s.fields != nil {
+		l.config = s.fields.In(l.release)
+	}
 	if s.Main != nil {
 		if err := l.loadMain(s.Main, s.Part); err != nil {
 			return fmt.Errorf("failed to load kubelet config file, path: %s, error: failed to load Kubelet config file %s, error %w",

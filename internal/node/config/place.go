@@ -75,7 +75,7 @@ func StatusOfGate(release, gate string) (life GateStatus) {
 	states := gateTable()[gate]
 	if states == nil {
 		near := slices.DeleteFunc(slices.Sorted(maps.Keys(gateTable())), func(name string) bool { return !KnowsGate(release, name) })
-		life.Nearest = nearestName(gate, near)
+		life.Nearest = NearestName(gate, near)
 		return life
 	}
 	state, _ := gateOf(release, gate)

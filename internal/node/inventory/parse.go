@@ -39,7 +39,11 @@ type podObject struct {
 type Metadata struct {
 	Namespace, Name, UID                 string
 	CreationTimestamp, DeletionTimestamp time.Time
-	Annotations                          struct {
+	OwnerReferences                      []struct {
+		Kind       string
+		Controller bool
+	}
+	Annotations struct {
 		// Hash is the UID of the static pod that a mirror pod stands for.
 		Hash string `json:"kubernetes.io/config.hash"`
 	}
@@ -76,6 +80,7 @@ func ParsePod(text []byte) (*Spec, error) {
 	meta := object.Metadata
 	spec.UID, spec.Node, spec.Static = meta.KubeletUID(), object.Spec.NodeName, meta.Annotations.Hash != ""
 	if !spec.Static { // a static pod outlives its mirror pod, and can run again with the same UID
+		spec.Controller = meta.controller()
 		spec.Created, spec.Terminating = meta.CreationTimestamp, !meta.DeletionTimestamp.IsZero()
 		spec.Finished = object.Status.Phase == "Succeeded" || object.Status.Phase == "Failed"
 	}

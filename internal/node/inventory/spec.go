@@ -20,6 +20,8 @@ type Spec struct {
 	Namespace, Name, Node string
 	// Static is set for a pod from a manifest on the node.
 	Static bool
+	// Controller is the kind of the object that manages the pod, such as "DaemonSet"; "": unknown.
+	Controller string
 	// Created orders the admission of the API server's pods; zero: unknown.
 	Created time.Time
 	// Finished is set in the phases Succeeded and Failed, and Terminating once the pod is being deleted.

@@ -88,6 +88,8 @@ func (f *finder) addConfigDetails(p *Problem, release string) {
 	switch {
 	case fault.File != "":
 		p.Cause, p.File, p.Text = FileCorrupt, fault.File, fault.Reason
+	case p.Arg != "", strings.HasPrefix(p.Field, "--"):
+		p.Cause = BadArgument
 	case isGate && !config.KnowsGate(version, gate):
 		p.Cause, p.Gate = GateUnknown, config.StatusOfGate(version, gate)
 	case isGate && p.Was != "":

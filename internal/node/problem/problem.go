@@ -76,6 +76,8 @@ const (
 	GateLocked  Cause = "gate-locked"
 	GateLacks   Cause = "gate-lacks" // another gate that it needs
 
+	BadArgument Cause = "bad-argument" // a word of the command line
+
 	Accepted Cause = "accepted" // a loss, when ckpt fix was run
 
 	Overcommitted Cause = "overcommitted" // more is reserved than there is

@@ -361,12 +361,7 @@ func (p *planner) formatGates() map[string]bool {
 	if p.fileOnly {
 		return nil
 	}
-	settings := p.q.Settings()
-	on := map[string]bool{}
-	for _, gate := range []string{kubelet.GatePodLevelResourceManagers, kubelet.GateExclusiveCPUResize} {
-		on[gate] = settings.GateOn(gate)
-	}
-	return on
+	return p.q.Settings().FormatGates()
 }
 
 // verdictOf asks what this kubelet makes of a file.

@@ -3,6 +3,7 @@ package startup
 import (
 	"errors"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -13,16 +14,11 @@ import (
 
 const signalMemory = "memory.available"
 
-// isEvictionSignal reports whether pkg/kubelet/eviction knows a signal. All releases
-// from 1.29 on know the same.
-func isEvictionSignal(name string) bool {
-	switch name {
-	case signalMemory, "allocatableMemory.available", "nodefs.available", "nodefs.inodesFree", "imagefs.available",
-		"imagefs.inodesFree", "containerfs.available", "containerfs.inodesFree", "pid.available":
-		return true
-	}
-	return false
-}
+// evictionSignals are those of pkg/kubelet/eviction. All releases from 1.29 on know the same.
+var evictionSignals = []string{signalMemory, "allocatableMemory.available", "nodefs.available", "nodefs.inodesFree",
+	"imagefs.available", "imagefs.inodesFree", "containerfs.available", "containerfs.inodesFree", "pid.available"}
+
+func isEvictionSignal(name string) bool { return slices.Contains(evictionSignals, name) }
 
 // checkEviction validates evictionHard and returns the memory that it reserves, if that is
 // known. Of several bad thresholds, the kubelet may print any.

@@ -1,0 +1,84 @@
+package assess
+
+import (
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node/config"
+)
+
+// bottlerocketNames are the settings from which Bottlerocket generates fields. It has none for
+// feature gates and topology options.
+var bottlerocketNames = map[string]string{
+	"cpuManagerPolicy":        "cpu-manager-policy",
+	"cpuManagerPolicyOptions": "cpu-manager-policy-options",
+	"reservedSystemCPUs":      "reserved-cpus",
+	"memoryManagerPolicy":     "memory-manager-policy",
+	"reservedMemory":          "memory-manager-reserved-memory",
+	"topologyManagerPolicy":   "topology-manager-policy",
+	"topologyManagerScope":    "topology-manager-scope",
+	"kubeReserved":            "kube-reserved",
+	"systemReserved":          "system-reserved",
+	"evictionHard":            "eviction-hard",
+	"maxPods":                 "max-pods",
+}
+
+// isBottlerocketEdit reports whether an action edits what Bottlerocket generates.
+func (s *Scenario) isBottlerocketEdit(a Action) bool {
+	return s.Node.Distribution == "Bottlerocket" && a.edit != nil && a.File == ""
+}
+
+// isBottlerocketSetting reports whether an edit is made through one of Bottlerocket's settings.
+func (s *Scenario) isBottlerocketSetting(a Action) bool {
+	group, _, _ := strings.Cut(a.Field, ".")
+	return s.isBottlerocketEdit(a) && bottlerocketNames[group] != ""
+}
+
+// cannotLast reports whether the node offers no place for an edit.
+func (s *Scenario) cannotLast(a Action) bool {
+	return s.isBottlerocketEdit(a) && !s.isBottlerocketSetting(a)
+}
+
+// bottlerocketInstruction words an edit with Bottlerocket's name and form for the setting.
+func (s *Scenario) bottlerocketInstruction(a Action) string {
+	group, key, nested := strings.Cut(a.Field, ".")
+	name, value := "settings.kubernetes."+bottlerocketNames[group], strconv.Quote(a.Value)
+	switch {
+	case group == "cpuManagerPolicyOptions" && nested && a.Value == "true":
+		return fmt.Sprintf("with apiclient add %q to the list %s", key, name)
+	case group == "cpuManagerPolicyOptions" && nested:
+		return fmt.Sprintf("with apiclient take %q out of the list %s", key, name)
+	case nested && strings.Contains(key, "."):
+		name += "." + strconv.Quote(key)
+	case nested:
+		name += "." + key
+	case group == "reservedMemory":
+		edited := s.Node.Source.Edited([]config.Edit{*a.edit}, []string{s.Start.Release})
+		value = s.bottlerocketReservations(edited.Config().In(s.Start.Release).ReservedMemory)
+	case group == "maxPods":
+		value = a.Value
+	}
+	if a.Kind == RemoveConfig {
+		return "remove the setting " + name
+	}
+	return "with apiclient set " + name + " to " + value
+}
+
+// bottlerocketReservations returns reservedMemory as a table by NUMA node. Bottlerocket merges tables, so
+// an entry that is to go has to be disabled.
+func (s *Scenario) bottlerocketReservations(wanted []config.MemoryReservation) string {
+	table := map[int32]map[string]any{}
+	for _, r := range s.settings().ReservedMemory {
+		table[r.NUMANode] = map[string]any{"enabled": false}
+	}
+	for _, r := range wanted {
+		table[r.NUMANode] = map[string]any{"enabled": true}
+		for resource, amount := range r.Limits {
+			table[r.NUMANode][resource] = amount
+		}
+	}
+	text, _ := json.Marshal(table) // of strings and booleans
+	return string(text)
+}

@@ -1,0 +1,151 @@
+package assess
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+)
+
+// A candidate is one way that may solve a problem. It need not show that it does: the search tries it.
+type candidate struct {
+	actions []Action
+	// note is printed if the candidate is advised. offer, such as "or, without a drain: ", has it
+	// printed as an alternative if another is advised and this one works too.
+	note, offer string
+
+	concedes bool // it gives up what a setting was for
+	loses    bool // running pods lose something
+	endures  bool // the problem stays, and the actions make up for it afterwards
+	untested bool // missing evidence keeps its ckpt fix from being simulated
+	unsolved bool // the operator has to find the solution
+}
+
+// A proof says how the search finds out whether a candidate solves its problem.
+type proof int
+
+const (
+	byTrust    proof = iota // it does not
+	byChange                // the problem is gone after the actions
+	byEviction              // the problem is gone, or the next candidate deals with what is left of it
+	byFix                   // the problem is gone after ckpt fix
+)
+
+func (c candidate) proof() proof {
+	switch {
+	case c.untested:
+		return byTrust
+	case slices.ContainsFunc(c.actions, Action.isFix):
+		return byFix
+	case slices.ContainsFunc(c.actions, Action.evicts):
+		return byEviction
+	case slices.ContainsFunc(c.actions, Action.isSimulated):
+		return byChange
+	}
+	return byTrust
+}
+
+// candidatesFor returns the ways that may solve a problem, the preferred one first.
+func (s *Scenario) candidatesFor(p problem.Problem) []candidate {
+	var all []candidate
+	if own := checkOf(p).candidates; own != nil {
+		all = own(s, p)
+	} else {
+		all = s.repairs(p)
+	}
+	all = slices.DeleteFunc(all, func(c candidate) bool { return slices.ContainsFunc(c.actions, s.cannotLast) })
+	return s.respectingQuestion(p, all)
+}
+
+// repairs returns the usual candidates for a problem of the state files or the pods: ckpt fix, then the
+// edits that take its cause back, then a drain, and last a loss.
+func (s *Scenario) repairs(p problem.Problem, edits ...candidate) []candidate {
+	if p.File == "" {
+		return slices.Concat(edits, s.evictionCandidates(p.Pods), s.lossCandidates(p))
+	}
+	fix := candidate{actions: append(s.gapActions(p), s.fixAction(p))}
+	all := append([]candidate{fix}, edits...)
+	plannedAgainstPods := s.Planned && len(p.Pods) > 0 && !s.evicted
+	if p.Stops && !plannedAgainstPods && (s.needsEvidence(p) || s.hasConfigError()) {
+		fix.untested = true // how the file can be repaired, and at what cost, shows later
+		return append(all, fix)
+	}
+	return slices.Concat(all, s.evictionCandidates(s.podsAtRisk(p)), s.lossCandidates(p))
+}
+
+// lossCandidates returns the ways to get past a problem at the cost of running pods.
+func (s *Scenario) lossCandidates(p problem.Problem) (all []candidate) {
+	c := s.plannedChange(p)
+	if p.Stops || (c != nil && c.Rebuilds()) {
+		all = append(all, candidate{actions: []Action{s.fixAction(p).allowingLoss()}, loses: c == nil || s.harmsPods(c)})
+	}
+	switch {
+	case !p.Stops:
+		all = append(all, candidate{actions: s.restartActions(p.Pods), loses: true, endures: true})
+	case c == nil && kubelet.KindOfName(p.File) != "":
+		remove := Action{Kind: DeleteFile, File: p.File, Text: "stop the kubelet, delete " + p.File + " and start the kubelet",
+			Run: "sudo rm " + s.statePath(p.File), effect: func(n *node.Snapshot) { delete(n.Files, p.File) }}
+		all = append(all, candidate{actions: []Action{remove}, loses: s.harmsPods(s.deletion(p.File))})
+	}
+	return all
+}
+
+// lastResort returns the candidate for a problem that no other solves.
+func (s *Scenario) lastResort(p problem.Problem) candidate {
+	ask := Action{Kind: Manual, Text: "find the cause with " + s.verifyCommand() + " --steps"}
+	if isConfigProblem(p) {
+		ask = s.correctionOf(p)
+	}
+	return candidate{actions: []Action{ask}, unsolved: true}
+}
+
+// needsEvidence reports whether a gap has to be closed before ckpt fix can solve a problem.
+func (s *Scenario) needsEvidence(p problem.Problem) bool {
+	if g := s.blockingGap(); g == nil || g.Part == gap.Model {
+		return false
+	}
+	c := s.plannedChange(p)
+	return c == nil || !c.OnlyRestores()
+}
+
+// gapActions returns the action that closes the gap because of which ckpt fix cannot solve a problem. A copy
+// needs none, since the node has the evidence.
+func (s *Scenario) gapActions(p problem.Problem) []Action {
+	if !s.needsEvidence(p) || !s.Node.Live || s.lacksLiveEvidence() {
+		return nil
+	}
+	g := s.blockingGap()
+	return []Action{{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, "correct this first: "+g.Err.Error())}}
+}
+
+// hasConfigError reports whether the start fails in a stage that reads no state file, so that the configuration
+// has to be corrected first.
+func (s *Scenario) hasConfigError() bool {
+	return slices.ContainsFunc(s.Start.Steps, func(st startup.Step) bool {
+		return st.Error != "" && !startup.ReadsFile(st.Stage)
+	})
+}
+
+// plannedChange returns the change that ckpt fix makes to a problem's file, or nil if there is none or the
+// problem would remain after it.
+func (s *Scenario) plannedChange(p problem.Problem) *remedy.Change {
+	if p.File == "" || s.fixPlan() == nil || s.Plan.Change(p.File) == nil {
+		return nil
+	}
+	left := decisiveProblems(s.afterFix(s.Plan).problems())
+	if slices.ContainsFunc(left, func(l problem.Problem) bool { return l.Code == p.Code && l.File == p.File }) {
+		return nil
+	}
+	return s.Plan.Change(p.File)
+}
+
+// fixesWithoutLoss reports whether ckpt fix solves a problem and takes nothing from a pod.
+func (s *Scenario) fixesWithoutLoss(p problem.Problem) bool {
+	c := s.plannedChange(p)
+	return c != nil && !c.Lossy()
+}

@@ -1,0 +1,117 @@
+package assess
+
+import (
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+)
+
+// onNode starts an instruction that cannot be followed where ckpt runs.
+const onNode = "on the node: "
+
+// isCopy reports whether ckpt reads a copy of the node's files, or one of several nodes, so that commands must be
+// run elsewhere.
+func (s *Scenario) isCopy() bool { return s.Copied || s.Several }
+
+// lacksLiveEvidence reports whether ckpt would see more on the node than it does in this copy.
+func (s *Scenario) lacksLiveEvidence() bool { return s.isCopy() && !(s.Node.Collected && s.Node.Live) }
+
+// verifyCommand returns the command line that asks the same question about this whole node.
+func (s *Scenario) verifyCommand() string { return "sudo ckpt verify" + s.Flags + s.questionFlags() }
+
+// verifyCommandOnNode is verifyCommand to be run on the node itself, without the flags that locate a copy.
+func (s *Scenario) verifyCommandOnNode() string {
+	return onNode + "sudo ckpt verify" + s.PortableFlags + s.questionFlags()
+}
+
+// questionFlags returns the flags that say what is asked of the node, with a space before each.
+func (s *Scenario) questionFlags() (flags string) {
+	var versions []string
+	for _, r := range s.Node.Releases {
+		versions = append(versions, s.versionAsked(r))
+	}
+	if len(versions) > 0 {
+		flags = " --kubelet " + strings.Join(versions, ",")
+	}
+	if s.Strict {
+		flags += " --strict"
+	}
+	return flags + setFlags(s.Settings)
+}
+
+// versionAsked returns a release with its patch number, if the question has one.
+func (s *Scenario) versionAsked(release string) string {
+	for _, version := range s.Versions {
+		if strings.HasPrefix(strings.TrimPrefix(version, "v"), release+".") {
+			return termtext.ShellWord(version)
+		}
+	}
+	return release
+}
+
+// fixAction returns the ckpt fix command that solves a problem, with the flags that it needs.
+func (s *Scenario) fixAction(p problem.Problem) Action {
+	onlyRestores := func() bool { // which works whatever is missing
+		c := s.plannedChange(p)
+		return c != nil && c.OnlyRestores()
+	}
+	release := ""
+	switch own := s.Node.Kubelet.Minor(); {
+	case own == "" && !s.Planned && s.Copied && s.lacksLiveEvidence(): // a copy may lack the kubelet, which the node has
+	case len(s.Node.Releases) > 0 && s.Start.Release != own:
+		release = " --kubelet " + s.versionAsked(s.Start.Release)
+	case own == "" && !(s.Node.IsBroken(p.File) && onlyRestores()):
+		release = " --kubelet RELEASE"
+	}
+	needsNode := s.blockingGap() != nil && !s.Node.Live && !onlyRestores()
+	return s.fixCommand(release, needsNode)
+}
+
+// fixCommand returns the action that runs ckpt fix with some flags. needsNode says that this tree lacks evidence
+// that the node has.
+func (s *Scenario) fixCommand(flags string, needsNode bool) Action {
+	where, nodeFlags := "", s.PortableFlags
+	switch {
+	case s.Several:
+	case s.Copied, needsNode:
+		where = onNode
+	default:
+		nodeFlags = s.Flags
+	}
+	command := "ckpt fix" + nodeFlags + flags
+	return Action{Kind: RunFix, Command: command, Run: "sudo " + command, Text: where + "sudo " + command}
+}
+
+// allowingLoss returns a copy of a ckpt fix action with --allow-loss added.
+func (a Action) allowingLoss() Action {
+	const flag = " --allow-loss"
+	a.AllowLoss, a.Command, a.Run, a.Text = true, a.Command+flag, a.Run+flag, a.Text+flag
+	return a
+}
+
+// statePath returns the path of a file in the kubelet's directory, quoted for a shell command.
+func (s *Scenario) statePath(name string) string {
+	dir := s.Node.HostDir
+	if s.isCopy() {
+		dir = s.Node.Dir
+	}
+	for _, f := range kubelet.Files() {
+		if f.Name == name {
+			return termtext.ShellWord(f.Path(dir))
+		}
+	}
+	return termtext.ShellWord(dir + "/" + name)
+}
+
+// fileAction returns the action that runs a command on the state files.
+func (s *Scenario) fileAction(kind Kind, file, command string, effect func(*node.Snapshot)) Action {
+	a := commandAction(kind, command, effect)
+	a.File = file
+	if s.Copied && !s.Several {
+		a.Text = onNode + a.Text
+	}
+	return a
+}

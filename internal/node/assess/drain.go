@@ -1,0 +1,192 @@
+package assess
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/words"
+)
+
+// evictionCandidates returns the orderly way to get some pods off the node, if there is one: a drain, and after
+// that stopping what it leaves. Without pods, it is not known which have to go.
+func (s *Scenario) evictionCandidates(pods []startup.Holder) []candidate {
+	access := s.original().accessForDrain()
+	remaining := slices.DeleteFunc(slices.Clone(pods), func(h startup.Holder) bool { return !s.mayRun(h) })
+	drainMayEvict := func(h startup.Holder) bool {
+		effect := s.drainEffect(h.Pod)
+		return effect == inventory.Evicts || effect == inventory.MayLeave
+	}
+	var evict []Action
+	switch {
+	case !access.possible:
+	case !s.drained && (len(pods) == 0 || slices.ContainsFunc(remaining, drainMayEvict)):
+		evict = []Action{s.drainAction()}
+	default:
+		evict = s.stopActions(remaining)
+	}
+	if evict == nil {
+		return nil
+	}
+	return []candidate{{actions: slices.Concat(access.needs, evict)}}
+}
+
+// drainAccess says whether a kubelet is there to drain the node, and what that needs first.
+type drainAccess struct {
+	possible bool
+	needs    []Action
+}
+
+// accessForDrain returns whether and how the node can be drained. The result is cached.
+func (s *Scenario) accessForDrain() drainAccess {
+	if s.cache.drainAccess == nil {
+		access := drainAccess{possible: true}
+		switch {
+		case s.Node.Kubelet.Running:
+		case s.Planned:
+			access = s.accessThroughInstalledKubelet()
+		default: // a copy does not show whether the kubelet runs
+			access.possible = s.lacksLiveEvidence() && s.Start.Error == ""
+		}
+		s.cache.drainAccess = &access
+	}
+	return *s.cache.drainAccess
+}
+
+// accessThroughInstalledKubelet asks whether the node's own kubelet starts without the change that is
+// planned, if need be after a repair that takes nothing from pods.
+func (s *Scenario) accessThroughInstalledKubelet() drainAccess {
+	q := s.Node.Input
+	q.Config, q.Releases = s.Node.Configured, []string{s.Node.Kubelet.Release}
+	starts, err := startup.Start(q)
+	if err != nil || starts[0].Error == "" || s.Find == nil { // nothing shows that it is down
+		return drainAccess{possible: true}
+	}
+	plan := s.Find(q)
+	if plan == nil || plan.Lossy() || plan.After.Error != "" {
+		return drainAccess{}
+	}
+	fix, start := s.fixCommand("", false), startAction()
+	fix.effect = func(n *node.Snapshot) { maps.Copy(n.Files, plan.Input.Files) }
+	fix.beforeDrain, start.beforeDrain = true, true
+	return drainAccess{possible: true, needs: []Action{fix, start}}
+}
+
+// startAction returns the action that starts the kubelet, unless it runs by then.
+func startAction() Action { return Action{Kind: StartService, Text: "start the kubelet"} }
+
+// drainEffect says what a drain does to a pod.
+func (s *Scenario) drainEffect(uid string) inventory.DrainEffect {
+	pod := cmp.Or(s.original().pods().Pod(uid), &inventory.Pod{UID: uid})
+	return pod.DrainEffect(s.Node.Pods[uid].Name)
+}
+
+// drainAction returns the kubectl drain command for this node, with NODE if its name is unknown. In a
+// simulation, it leaves every pod running that may be of a DaemonSet.
+func (s *Scenario) drainAction() Action {
+	name := termtext.ShellWord(cmp.Or(s.Node.Name, "NODE"))
+	return commandAction(Drain, "kubectl drain "+name+" --ignore-daemonsets --delete-emptydir-data", func(n *node.Snapshot) {
+		s.removePods(n, func(uid string) bool { return s.drainEffect(uid) == inventory.Evicts })
+	})
+}
+
+// stopInstructions say how to stop the pods that a drain leaves running.
+var stopInstructions = map[inventory.DrainEffect]string{
+	inventory.LeavesStatic:    "move the manifests of %s away before the kubelet changes, and back afterwards",
+	inventory.LeavesDaemonSet: "keep the DaemonSet of %s off this node until the kubelet has restarted",
+	inventory.MayLeave:        "verify that the drain has evicted %s; keep any DaemonSet among them off this node until the kubelet has restarted",
+}
+
+// stopActions returns the actions that stop those of the pods that a drain leaves running.
+func (s *Scenario) stopActions(pods []startup.Holder) (actions []Action) {
+	for _, effect := range slices.Sorted(maps.Keys(stopInstructions)) {
+		some := slices.DeleteFunc(slices.Clone(pods), func(h startup.Holder) bool { return s.drainEffect(h.Pod) != effect })
+		if len(some) == 0 {
+			continue
+		}
+		isAmongThem := func(uid string) bool {
+			return slices.ContainsFunc(some, func(h startup.Holder) bool { return h.Pod == uid })
+		}
+		text := fmt.Sprintf(stopInstructions[effect], words.And(s.podNames(some)...))
+		actions = append(actions, Action{Kind: StopPods, Text: text, Pods: s.podsOf(some),
+			effect: func(n *node.Snapshot) { s.removePods(n, isAmongThem) }})
+	}
+	return actions
+}
+
+// restartActions returns what makes up for a loss that cannot be avoided: the pods are created anew once the
+// kubelet has started.
+func (s *Scenario) restartActions(pods []startup.Holder) []Action {
+	drain := s.drainAction()
+	restart := Action{Kind: RestartPods, Text: drain.Text, Run: drain.Run, Pods: s.podsOf(pods)}
+	outlivesDrain := slices.ContainsFunc(pods, func(h startup.Holder) bool { return s.drainEffect(h.Pod) != inventory.Evicts })
+	if few := len(pods) > 0 && len(pods) <= 3; few || outlivesDrain {
+		restart.Text, restart.Run = "restart "+words.And(s.podNames(pods)...), ""
+	}
+	return []Action{startAction(), restart}
+}
+
+// removePods simulates that a kubelet has stopped some pods. Only its CPU manager frees their entries by
+// itself; the other files may keep them until the next pod is admitted.
+func (s *Scenario) removePods(n *node.Snapshot, leaves func(uid string) bool) {
+	if !n.Running.ListsAllPods() {
+		n.Running = s.original().presumedRunning()
+	}
+	n.Running, n.Accepted = n.Running.Without(leaves), nil
+	n.Specs.ByUID = maps.Clone(n.Specs.ByUID)
+	maps.DeleteFunc(n.Specs.ByUID, func(uid string, _ *inventory.Spec) bool { return leaves(uid) })
+	if blob := s.cpuFileWithout(n, leaves); blob != nil {
+		n.Files[startup.CPUManagerState] = blob
+	}
+}
+
+// presumedRunning stands in for cgroups that are not known: each pod that the files name runs, with containers
+// of which nothing is known.
+func (s *Scenario) presumedRunning() *holdings.Observed {
+	isPinned := func(c inventory.Container) bool { return !c.Assigned.CPUs.IsEmpty() || c.Assigned.Memory != nil }
+	o := &holdings.Observed{Alive: true}
+	for _, pod := range s.pods().Pods {
+		presumed := running.Pod{UID: pod.UID, Unknown: "its containers are not known"}
+		switch {
+		case !s.pods().MayRun(pod.UID):
+		case slices.ContainsFunc(pod.Containers, isPinned):
+			o.Pods = append(o.Pods, presumed)
+		default:
+			o.Shared = append(o.Shared, presumed)
+		}
+	}
+	return o
+}
+
+// cpuFileWithout returns cpu_manager_state as the installed kubelet writes it once some pods have left; nil if
+// that is not known.
+func (s *Scenario) cpuFileWithout(n *node.Snapshot, leaves func(uid string) bool) []byte {
+	old, _ := n.IntactContent(startup.CPUManagerState).(*kubelet.CPUState)
+	if old == nil {
+		return nil
+	}
+	st := *old
+	st.Entries, st.PodEntries = maps.Clone(old.Entries), maps.Clone(old.PodEntries)
+	shared := cpulist.Set(old.DefaultCPUSet)
+	for _, uid := range slices.Concat(sortedKeys(old.Entries), sortedKeys(old.PodEntries)) {
+		if leaves(uid) {
+			shared = shared.Union(holdings.PodCPUs(old, uid))
+			delete(st.Entries, uid)
+			delete(st.PodEntries, uid)
+		}
+	}
+	st.DefaultCPUSet = shared.String()
+	writer := config.Resolve(n.Configured, cmp.Or(n.Kubelet.Release, s.Start.Release), n.Gates)
+	blob, _ := kubelet.Encode(&st, writer.Release, writer.FormatGates()) // nil if it could not have written this
+	return blob
+}

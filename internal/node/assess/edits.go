@@ -1,0 +1,112 @@
+package assess
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+)
+
+// setAction returns the action that sets a configuration field to a YAML value, where that lasts.
+func (s *Scenario) setAction(field, value string) Action {
+	a, where := s.editAction(SetConfig, field, strings.Trim(value, `"`))
+	switch group, key, nested := strings.Cut(field, "."); {
+	case s.isBottlerocketSetting(a):
+		a.Flag, a.Text = "", s.bottlerocketInstruction(a)
+	case a.Flag != "" && nested:
+		a.Text = fmt.Sprintf("in %s set %s in %s", where, config.FlagPair(a.Flag, key, a.Value), a.Flag)
+	case a.Flag != "" && s.Node.FlagList != "" && path.Ext(a.File) == ".yaml":
+		name := strings.TrimPrefix(a.Flag, "--")
+		a.Text = fmt.Sprintf("in %s under %s set %s=%s", where, s.Node.FlagList, name, config.FlagValue(a.Flag, a.Value))
+	case a.Flag != "":
+		a.Text = fmt.Sprintf("in %s set %s=%s", where, a.Flag, config.FlagValue(a.Flag, a.Value))
+	case nested:
+		a.Text, a.YAML = fmt.Sprintf("in %s under %s set %s: %s", where, group, key, value), value
+	default:
+		a.Text, a.YAML = fmt.Sprintf("in %s set %s: %s", where, field, value), value
+	}
+	return a
+}
+
+// setTextAction is setAction for a value that may need quotes in YAML.
+func (s *Scenario) setTextAction(field, value string) Action {
+	return s.setAction(field, s.Node.Source.Literal(field, value))
+}
+
+// removeAction returns the action that removes a configuration field.
+func (s *Scenario) removeAction(field string) Action {
+	a, where := s.editAction(RemoveConfig, field, "null")
+	switch group, key, nested := strings.Cut(field, "."); {
+	case s.isBottlerocketSetting(a):
+		a.Flag, a.Text = "", s.bottlerocketInstruction(a)
+	case a.Flag != "" && nested:
+		a.Text = fmt.Sprintf("in %s take %s out of %s", where, key, a.Flag)
+	case nested:
+		a.Text, a.key = fmt.Sprintf("in %s under %s remove %s", where, group, key), key
+	default:
+		a.Text = fmt.Sprintf("in %s remove %s", where, cmp.Or(a.Flag, field))
+	}
+	return a
+}
+
+// editAction returns an edit of a field without its text, and the place to name in that.
+func (s *Scenario) editAction(kind Kind, field, value string) (a Action, where string) {
+	place := s.placeOf(field)
+	where, file := s.persistentLocation(place)
+	edit := &config.Edit{Place: place, Field: field, Value: value}
+	return Action{Kind: kind, File: file, Field: field, Value: value, Flag: place.Flag, edit: edit}, where
+}
+
+// changing returns the candidate that makes some edits.
+func changing(actions ...Action) candidate { return candidate{actions: actions} }
+
+// givingUp returns the candidate that gives up what some settings were for.
+func givingUp(actions ...Action) candidate { return candidate{actions: actions, concedes: true} }
+
+// noting returns the candidate with a note.
+func (c candidate) noting(note string) candidate {
+	c.note = note
+	return c
+}
+
+// placeOf is where a field is set, or belongs. A kubelet without configuration files takes a flag.
+func (s *Scenario) placeOf(field string) config.Place {
+	place := s.Node.Source.Place(field)
+	if place == (config.Place{}) && s.Node.Origin != node.Presumed && s.Node.Source.Dir == nil {
+		place.Flag = config.FlagFor(field)
+	}
+	return place
+}
+
+// persistentLocation returns where an operator changes a setting so that the node does not undo it, and the
+// same as a path if that is a file on the node.
+func (s *Scenario) persistentLocation(place config.Place) (where, file string) {
+	n := s.Node
+	file = place.File
+	switch {
+	case place.Flag != "":
+		file = n.FlagFile(place.Flag)
+	case n.Origin == node.Presumed:
+		file = cmp.Or(file, node.ConfigFile)
+	}
+	switch {
+	case file != "" && !n.IsGenerated(file):
+		return file, file
+	case n.GeneratedFrom != "":
+		return n.GeneratedFrom, ""
+	case place.Flag != "":
+		return "the kubelet's command line", ""
+	case n.Source.Dir != nil:
+		return "a drop-in in " + n.Source.Dir.Name, ""
+	}
+	return "a configuration file that --config names", ""
+}
+
+// locationOf names the place where an operator changes a field.
+func (s *Scenario) locationOf(field string) string {
+	where, _ := s.persistentLocation(s.placeOf(field))
+	return where
+}

@@ -1,0 +1,117 @@
+package assess
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+)
+
+// A plan is a choice of candidates for the problems of a node.
+type plan struct {
+	steps []step
+	// met are the obstacles that showed on the way, each once.
+	met []obstacle
+}
+
+// A step is the candidate that was chosen for an obstacle.
+type step struct {
+	obstacle
+	candidate
+}
+
+// with returns a longer plan. open are the obstacles that this one has left.
+func (p plan) with(open []obstacle, more ...step) plan {
+	p.steps, p.met = slices.Concat(p.steps, more), slices.Clip(p.met)
+	for _, o := range open {
+		if findObstacle(p.met, o.Problem) == nil {
+			p.met = append(p.met, o)
+		}
+	}
+	return p
+}
+
+// actions returns those of all steps, each once, in the order in which they are taken. Of two edits of one
+// field in one place, only the later counts.
+func (p plan) actions() (all []Action) {
+	taken, edited := map[actionID]bool{}, map[config.Edit]int{}
+	for _, st := range p.steps {
+		for _, a := range st.actions {
+			if a.Instead || taken[a.id()] {
+				continue
+			}
+			taken[a.id()] = true
+			if a.edit != nil {
+				target := config.Edit{Place: a.edit.Place, Field: a.Field}
+				if i, again := edited[target]; again {
+					all[i] = a
+					continue
+				}
+				edited[target] = len(all)
+			}
+			all = append(all, a)
+		}
+	}
+	return inOrder(all)
+}
+
+// inOrder sorts actions by their phases.
+func inOrder(actions []Action) []Action {
+	slices.SortStableFunc(actions, func(a, b Action) int { return cmp.Compare(a.phase(), b.phase()) })
+	return actions
+}
+
+// hasTaken reports whether the plan already has all actions of a candidate.
+func (p plan) hasTaken(c candidate) bool {
+	return !slices.ContainsFunc(c.actions, func(a Action) bool {
+		return !slices.ContainsFunc(p.steps, func(st step) bool {
+			return slices.ContainsFunc(st.actions, func(taken Action) bool { return taken.id() == a.id() })
+		})
+	})
+}
+
+// settles reports whether a problem is left to a step with one of some proofs.
+func (p plan) settles(pr problem.Problem, proofs ...proof) bool {
+	id := idOf(pr)
+	return slices.ContainsFunc(p.steps, func(st step) bool { return idOf(st.Problem) == id && slices.Contains(proofs, st.proof()) })
+}
+
+// isSimulated reports whether the simulation shows all that the plan does.
+func (p plan) isSimulated() bool {
+	return !slices.ContainsFunc(p.steps, func(st step) bool { return st.proof() == byTrust && !st.endures })
+}
+
+// A price is what a plan asks of the operator and the pods. Each count outweighs all below it.
+type price struct {
+	unsolved    int // problems that are left to the operator
+	losses      int // problems that cost running pods something
+	concessions int // settings that are given up
+	evictions   int // drains, and what is stopped besides
+}
+
+func (a price) isBelow(b price) bool {
+	return cmp.Or(a.unsolved-b.unsolved, a.losses-b.losses, a.concessions-b.concessions, a.evictions-b.evictions) < 0
+}
+
+// price returns what the plan costs. No further step lowers that.
+func (p plan) price() (total price) {
+	evictions := map[actionID]bool{}
+	for _, st := range p.steps {
+		switch {
+		case st.unsolved:
+			total.unsolved++
+		case st.loses:
+			total.losses++
+		case st.concedes:
+			total.concessions++
+		}
+		for _, a := range st.actions {
+			if a.evicts() {
+				evictions[a.id()] = true
+			}
+		}
+	}
+	total.evictions = len(evictions)
+	return total
+}

@@ -1,0 +1,150 @@
+package assess
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+)
+
+// settingActions returns the actions that put the --set changes into the node's configuration, except for values
+// that it has already, and for fields that one of others changes.
+func (s *Scenario) settingActions(others []Action) (actions []Action) {
+	for i, setting := range s.Settings {
+		field, value, _ := strings.Cut(setting, "=")
+		isFlag := strings.Contains(field, "-") && !strings.Contains(field, ".")
+		setsSameField := func(a Action) bool {
+			asFlag := !strings.Contains(a.Field, ".") && config.FlagFor(a.Field) == "--"+field
+			return a.Field == field || asFlag
+		}
+		setAgain := slices.ContainsFunc(s.Settings[i+1:], func(later string) bool { return strings.HasPrefix(later, field+"=") })
+		switch {
+		case slices.ContainsFunc(others, setsSameField), setAgain && !isFlag:
+		case s.Node.OwnSource.Has(setting, s.Start.Release):
+		case isFlag:
+			where, file := s.persistentLocation(config.Place{Flag: "--" + field})
+			actions = append(actions, Action{Kind: SetConfig, File: file, Field: field, Value: value, Flag: "--" + field,
+				Text: "in " + where + " set --" + setting})
+		case isRemoval(setting):
+			actions = append(actions, s.removeAction(field))
+		default:
+			actions = append(actions, s.setTextAction(field, value))
+		}
+	}
+	return actions
+}
+
+// asksAbout reports whether a --set change gives one of some fields a value, or removes it.
+func (s *Scenario) asksAbout(fields ...string) bool {
+	return slices.ContainsFunc(fields, func(field string) bool { return len(s.settingsOf(field)) > 0 })
+}
+
+// settingsOf returns the --set changes of a field.
+func (s *Scenario) settingsOf(field string) []string {
+	return slices.DeleteFunc(slices.Clone(s.Settings), func(setting string) bool {
+		return !setsField(setting, field) && !strings.HasPrefix(setting, field+"=")
+	})
+}
+
+// respectingQuestion drops the candidates that take back a --set change: the question is how to make that change.
+// Only if the kubelet refuses the settings do they stay, as a concession that comes last.
+func (s *Scenario) respectingQuestion(p problem.Problem, all []candidate) []candidate {
+	var respecting, overriding []candidate
+	for _, c := range all {
+		overrides := slices.ContainsFunc(c.actions, func(a Action) bool { return a.edit != nil && s.asksAbout(a.Field) })
+		switch {
+		case !overrides:
+			respecting = append(respecting, c)
+		case isConfigProblem(p):
+			c.concedes = true
+			overriding = append(overriding, c)
+		}
+	}
+	return append(respecting, overriding...)
+}
+
+// correctQuestion returns the advice to ask again, if a plan corrects a value that comes from --set. No file on the
+// node has that value, and what to do there is known only once the kubelet accepts the settings.
+func (s *Scenario) correctQuestion(t *trial) (out solution, blamed bool) {
+	var wrong, better []string
+	field := ""
+	for _, st := range t.steps {
+		var own []string
+		for _, a := range st.actions {
+			if a.edit != nil {
+				own = append(own, s.settingsOf(a.Field)...)
+			} else if a.Kind == CorrectConfig {
+				own = append(own, s.settingsBehind(st.Problem)...)
+			}
+		}
+		if len(own) > 0 {
+			wrong, field = addOnce(wrong, own...), cmp.Or(field, st.Field)
+		}
+	}
+	if wrong == nil {
+		return out, false
+	}
+	for _, a := range t.actions() {
+		if a.Kind == SetConfig && s.asksAbout(a.Field) {
+			better = append(better, a.Field+"="+a.Value)
+		}
+	}
+	out.actions = []Action{{Kind: CorrectConfig, Field: field, Text: "correct or leave out" + setFlags(wrong)}}
+	if better != nil {
+		out.notes = []string{"try" + setFlags(better)}
+	}
+	for _, p := range decisiveProblems(s.problems()) {
+		out.problems = append(out.problems, s.describe(p))
+	}
+	return out, true
+}
+
+// settingsBehind returns the --set changes that cause a problem; all of them if only they make the configuration
+// unreadable.
+func (s *Scenario) settingsBehind(p problem.Problem) []string {
+	causes := slices.DeleteFunc(slices.Clone(s.Settings), func(setting string) bool { return !isCause(setting, p) })
+	release := s.Start.Release
+	onlySettingsFailToDecode := s.Node.Config.In(release).Unreadable && !s.Node.Configured.In(release).Unreadable
+	if len(causes) == 0 && onlySettingsFailToDecode {
+		return s.Settings
+	}
+	return causes
+}
+
+// isCause reports whether a --set change, field=value, gives the value that a problem is about.
+func isCause(setting string, p problem.Problem) bool {
+	if p.Cause == problem.Overcommitted { // its field is a resource
+		fields := []string{"systemReserved." + p.Field, "kubeReserved." + p.Field, "evictionHard." + p.Field + ".available"}
+		return slices.ContainsFunc(fields, func(field string) bool { return setsField(setting, field) })
+	}
+	isRefusedArg := p.Arg == "--"+setting && !isRemoval(setting)
+	return isRefusedArg || setsField(setting, p.Field)
+}
+
+// setsField reports whether a --set change gives field a value: directly, through its parent or flag, or by one of
+// its keys. A removal does not.
+func setsField(setting, field string) bool {
+	name, value, _ := strings.Cut(setting, "=")
+	group, key, _ := strings.Cut(field, ".")
+	setsGroup := name == group || "--"+name == config.FlagFor(field)
+	setsKeyInGroup := setsGroup && strings.Contains(value, key)
+	setsPartOfField := key == "" && strings.HasPrefix(name, field+".")
+	return !isRemoval(setting) && (name == field || setsKeyInGroup || setsPartOfField)
+}
+
+// isRemoval reports whether a --set change is field=null, which removes the field.
+func isRemoval(setting string) bool {
+	_, value, _ := strings.Cut(setting, "=")
+	return value == "null"
+}
+
+// setFlags formats settings as " --set field=value" each, quoted for a shell.
+func setFlags(settings []string) (flags string) {
+	for _, setting := range settings {
+		flags += " --set " + termtext.ShellWord(setting)
+	}
+	return flags
+}

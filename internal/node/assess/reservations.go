@@ -1,0 +1,163 @@
+package assess
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/quantity"
+	"github.com/kubeckpt/ckpt/internal/text/words"
+)
+
+// hasReservedCgroup reports whether a field is set beside which the kubelet refuses a list of reserved CPUs.
+func (s *Scenario) hasReservedCgroup() bool {
+	c := s.settings()
+	return c.KubeReservedCgroup != "" || c.SystemReservedCgroup != ""
+}
+
+// reservedCPUsWithCgroup is the fault of such a list. The cgroups have to stay, as other fields may need them.
+func (s *Scenario) reservedCPUsWithCgroup(p problem.Problem) configFault {
+	cgroup := "kubeReservedCgroup"
+	if s.settings().KubeReservedCgroup == "" {
+		cgroup = "systemReservedCgroup"
+	}
+	f := fault("reservedSystemCPUs cannot be combined with "+cgroup, "")
+	remove := s.removeAction(p.Field)
+	if listed, _ := cpulist.Parse(p.Was, machine.MaxCPUs); len(listed) > 0 {
+		f.corrections = append(f.corrections, changing(remove, s.setTextAction("kubeReserved.cpu", strconv.Itoa(len(listed)))))
+	}
+	f.corrections = append(f.corrections, changing(remove))
+	return f
+}
+
+// absentReservedCPUs is the fault of reserved CPUs that are offline, or not in the machine.
+func (s *Scenario) absentReservedCPUs(p problem.Problem) configFault {
+	includes := fmt.Sprintf("%s %s includes %s, which %s", p.Field, p.Was, cpusPhrase(p.CPUs), words.Plural(len(p.CPUs), "is", "are"))
+	present := cpulist.Set(p.Better)
+	others := s.reservationsOf(present, present.Size())
+	if p.Cause == problem.CPUsOffline {
+		return fault(includes+" offline", "", append([]candidate{changing(s.onlineAction(p.CPUs))}, others...)...)
+	}
+	return fault(includes+" not there", "", others...)
+}
+
+// overcommitment is the fault of reserving more of a resource than the machine has.
+func (s *Scenario) overcommitment(resource, reserved, capacity string) configFault {
+	what := resource + " is"
+	if resource == "cpu" {
+		what = "CPUs are"
+	}
+	field, amount := s.largestReservation(resource)
+	f := fault(fmt.Sprintf("more %s reserved (%s) than the machine has (%s)", what, reserved, capacity), field+" is "+amount)
+	if modest := map[string]string{"cpu": "1", "memory": "1Gi"}[resource]; modest != "" {
+		f.corrections = []candidate{changing(s.setTextAction(field, modest)).noting("or any other amount that leaves room for the pods")}
+	}
+	f.corrections = append(f.corrections, givingUp(s.removeAction(field)))
+	return f
+}
+
+// largestReservation returns the field that reserves most of a resource, and its value.
+func (s *Scenario) largestReservation(resource string) (field, amount string) {
+	c := s.settings()
+	amounts := map[string]string{
+		"kubeReserved." + resource:                c.KubeReserved[resource],
+		"systemReserved." + resource:              c.SystemReserved[resource],
+		"evictionHard." + resource + ".available": c.EvictionHard[resource+".available"],
+	}
+	field = "kubeReserved." + resource
+	var largest quantity.Quantity
+	for _, name := range sortedKeys(amounts) {
+		if q, err := quantity.Parse(amounts[name]); err == nil && q.Cmp(largest) > 0 {
+			field, largest = name, q
+		}
+	}
+	return field, amounts[field]
+}
+
+// firstReservations returns the ways to reserve CPUs for a static policy that has none.
+func (s *Scenario) firstReservations() []candidate {
+	if s.hasReservedCgroup() {
+		return []candidate{changing(s.setTextAction("kubeReserved.cpu", "1"))}
+	}
+	return s.reservationsOf(cpuset.New(), 1)
+}
+
+// reservationsOf returns edits of reservedSystemCPUs that take no CPU from a pod and leave some to share. They
+// come as near as they can to the wanted CPUs, or to a number of them. Whole cores come first: half a core
+// is of no use to a pod that needs full ones.
+func (s *Scenario) reservationsOf(wanted cpuset.CPUSet, count int) (all []candidate) {
+	free := s.unassignedCPUs()
+	kept := wanted.Intersection(free)
+	choices := []cpuset.CPUSet{s.strictlyReservedCPUs()}
+	if !wanted.IsEmpty() && wanted.IsSubsetOf(free) {
+		choices = append(choices, wanted)
+	}
+	choices = append(choices, s.wholeCores(kept, kept.Size()), s.wholeCores(free, count), kept, s.wholeCores(free, 1))
+	choices = append(choices, cpuset.New(free.List()[:min(1, free.Size())]...))
+	for i, choice := range choices {
+		starvesSharedPods := free.IsSubsetOf(choice) && free.Size() > 1
+		if !choice.IsEmpty() && !starvesSharedPods && !slices.ContainsFunc(choices[:i], choice.Equals) {
+			all = append(all, changing(s.setAction("reservedSystemCPUs", strconv.Quote(choice.String()))))
+		}
+	}
+	return all
+}
+
+// wholeCores returns the first cores that lie within some CPUs, until they have a number of CPUs.
+func (s *Scenario) wholeCores(within cpuset.CPUSet, count int) cpuset.CPUSet {
+	var cpus []int
+	for _, n := range s.Node.Machine.Nodes {
+		for _, core := range n.Cores {
+			if len(cpus) < count && cpuset.New(core.Threads...).IsSubsetOf(within) {
+				cpus = append(cpus, core.Threads...)
+			}
+		}
+	}
+	return cpuset.New(cpus...)
+}
+
+// unassignedCPUs are those that no pod has. Without a machine, only the file shows them.
+func (s *Scenario) unassignedCPUs() cpuset.CPUSet {
+	free := cpuset.New(s.Node.Machine.Online()...)
+	if st, _ := s.Node.Content(startup.CPUManagerState).(*kubelet.CPUState); st != nil && free.IsEmpty() {
+		return cpulist.Set(st.DefaultCPUSet)
+	}
+	held, _ := s.Node.Holders(startup.CPUManagerState)
+	var assigned []int
+	for _, h := range held {
+		assigned = append(assigned, cpulist.Of(h.CPUs)...)
+	}
+	return free.Difference(cpuset.New(assigned...))
+}
+
+// strictlyReservedCPUs returns those that cpu_manager_state leaves out, if that is how reserved CPUs are recorded.
+func (s *Scenario) strictlyReservedCPUs() cpuset.CPUSet {
+	st, _ := s.Node.IntactContent(startup.CPUManagerState).(*kubelet.CPUState)
+	if st == nil || st.PolicyName != config.CPUPolicyStatic || s.settings().SharesReserved() {
+		return cpuset.New()
+	}
+	return s.unassignedCPUs().Difference(cpulist.Set(st.DefaultCPUSet))
+}
+
+// smallerReservations returns edits that lower the number of reserved CPUs by some or more, for a kubelet that picks
+// them itself.
+func (s *Scenario) smallerReservations(by int) (all []candidate) {
+	field, amount := s.largestReservation("cpu")
+	q, _ := quantity.Parse(amount) // zero if it is not set
+	milli, _ := q.Scaled(-3)
+	lower := milli - int64(by)*1000
+	for _, m := range slices.Compact([]int64{lower, lower / 2000 * 1000, min(lower, 1000)}) {
+		if m > 0 {
+			all = append(all, changing(s.setTextAction(field, quantity.New(m, true, quantity.DecimalSI).String())))
+		}
+	}
+	return all
+}

@@ -1,0 +1,80 @@
+package assess
+
+import (
+	"cmp"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+)
+
+// fieldValues are the valid values of the fields that have only a few.
+var fieldValues = map[string][]string{
+	"cpuManagerPolicy":      {config.CPUPolicyNone, config.CPUPolicyStatic},
+	"memoryManagerPolicy":   {config.MemoryPolicyNone, config.MemoryPolicyStatic},
+	"topologyManagerPolicy": {"none", "best-effort", "restricted", "single-numa-node"},
+	"topologyManagerScope":  {"container", "pod"},
+}
+
+const numaLimitField = "topologyManagerPolicyOptions.max-allowable-numa-nodes"
+
+// numaLimit is the least value of numaLimitField that the kubelet accepts on this machine.
+func (s *Scenario) numaLimit() string { return strconv.Itoa(max(8, len(s.Node.Machine.Nodes))) }
+
+// otherValues returns the corrections for a value that is refused: what was probably meant, what the node ran
+// with before, and last the default.
+func (s *Scenario) otherValues(p problem.Problem) (all []candidate) {
+	switch {
+	case strings.HasPrefix(p.Field, "reservedMemory"):
+		return s.validMemoryReservations()
+	case p.Field == "reservedSystemCPUs":
+		return s.firstReservations()
+	case p.Field == numaLimitField:
+		all = append(all, changing(s.setTextAction(p.Field, s.numaLimit())))
+	}
+	if key := s.keyMeant(p.Field); key != "" {
+		all = append(all, changing(s.removeAction(p.Field), s.setTextAction(key, p.Was)))
+	}
+	if value := valueMeant(p.Field, p.Was); value != "" {
+		all = append(all, changing(s.setTextAction(p.Field, value)))
+	}
+	all = append(all, s.recordedPolicyEdits(p.Field)...)
+	return append(all, givingUp(s.removeAction(p.Field)))
+}
+
+// keyMeant returns the field that one with a misspelt key stands for; "" if none is near.
+func (s *Scenario) keyMeant(field string) string {
+	group, key, _ := strings.Cut(field, ".")
+	known := startup.KnownKeys(s.Start.Release, group)
+	if near := config.NearestName(key, known); near != "" && near != key {
+		return group + "." + near
+	}
+	return ""
+}
+
+var (
+	// looseAmount is an amount as people write it, such as "400MB" or "1 gib".
+	looseAmount = regexp.MustCompile(`(?i)^([0-9.]+) ?([kmgt])(i?)b?$`)
+	// looseBooleans are the words that YAML takes for booleans, and Go does not.
+	looseBooleans = map[string]string{"yes": "true", "on": "true", "no": "false", "off": "false"}
+)
+
+// valueMeant returns the valid value that a refused one probably stands for; "" if there is none.
+func valueMeant(field, refused string) string {
+	for _, value := range fieldValues[field] {
+		if refused != "" && strings.HasPrefix(strings.ToLower(value), strings.ToLower(refused)) {
+			return value
+		}
+	}
+	if m := looseAmount.FindStringSubmatch(refused); m != nil && !strings.HasSuffix(field, ".cpu") {
+		unit := strings.ToUpper(m[2]) + strings.ToLower(m[3])
+		if unit == "K" {
+			unit = "k"
+		}
+		return m[1] + unit
+	}
+	return cmp.Or(config.NearestName(refused, fieldValues[field]), looseBooleans[strings.ToLower(refused)])
+}

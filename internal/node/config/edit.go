@@ -1,0 +1,195 @@
+package config
+
+import (
+	"encoding/json"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// Edit is a change that an operator makes in a file or on the command line.
+type Edit struct {
+	Place Place
+	// Field and Value are as [Source.Change] takes them.
+	Field, Value string
+}
+
+// SourceOf returns a source for a configuration of which only the fields are known.
+func SourceOf(c Config) Source { return Source{fields: &c} }
+
+// Edited returns the source as it is after some edits. Unlike with [Source.Change], what is set in
+// another place still counts: if a flag is removed, the file's value applies.
+func (s Source) Edited(edits []Edit, releases []string) Source {
+	byFile := map[string][]change{}
+	known := knownSettings(releases)
+	for _, e := range edits {
+		c, err := parseChange(e.Field, e.Value, known)
+		if err != nil {
+			continue // no kubelet would take this edit, so nothing gets better by it
+		}
+		switch {
+		case e.Place.Flag != "":
+			s.Line = s.Line.edited(e)
+		case e.Place.File != "":
+			byFile[e.Place.File] = append(byFile[e.Place.File], c)
+		}
+		if e.Place == (Place{}) || slices.ContainsFunc(s.changes, c.overlaps) {
+			s.changes = append(slices.Clip(s.changes), c)
+		}
+	}
+	if s.Main != nil {
+		s.Main = new(s.Main.edited(byFile[s.Main.Name]))
+	}
+	s.DropIns = slices.Clone(s.DropIns)
+	for i, f := range s.DropIns {
+		s.DropIns[i] = f.edited(byFile[f.Name])
+	}
+	return s
+}
+
+// overlaps reports whether one change sets a field that the other sets too, in whole or in part.
+func (c change) overlaps(other change) bool {
+	n := min(len(c.path), len(other.path))
+	return slices.Equal(c.path[:n], other.path[:n])
+}
+
+// edited returns the file with changes. One that cannot be decoded stays as it is.
+func (f File) edited(changes []change) File {
+	if len(changes) == 0 {
+		return f
+	}
+	tree := f.tree()
+	if tree == nil {
+		return f
+	}
+	for _, c := range changes {
+		if len(c.path) == 1 {
+			delete(tree, c.path[0]) // a new value replaces a map, and is not merged into it
+		}
+		mergePatch(tree, c.asPatch())
+		if group, isMap := tree[c.path[0]].(map[string]any); isMap && len(group) == 0 && c.value == nil {
+			delete(tree, c.path[0])
+		}
+	}
+	if blob, err := json.Marshal(tree); err == nil {
+		f.Bytes = blob
+	}
+	return f
+}
+
+// tree returns the fields of a file; nil if it cannot be decoded.
+func (f File) tree() (tree map[string]any) {
+	doc, err := toJSON(f.Bytes)
+	if err != nil || json.Unmarshal(doc, &tree) != nil {
+		return nil
+	}
+	return tree
+}
+
+// edited returns the line with another value of a flag, or of one of its keys.
+func (l Line) edited(e Edit) Line {
+	flag, removes := e.Place.Flag, e.Value == "null"
+	_, key, isKey := strings.Cut(e.Field, ".")
+	var values []string
+	if isKey {
+		values = l.pairsWithout(flag, key)
+	}
+	switch {
+	case removes:
+	case isKey:
+		values = append(values, FlagPair(flag, key, e.Value))
+	default:
+		values = []string{FlagValue(flag, e.Value)}
+	}
+	l = l.Without(flag)
+	if len(values) == 0 {
+		return l
+	}
+	return l.With(flag + "=" + strings.Join(values, ","))
+}
+
+// pairsWithout returns the pairs in the values of a flag, except that of one key.
+func (l Line) pairsWithout(flag, key string) (pairs []string) {
+	for _, f := range l.Flags() {
+		if "--"+f.Name != flag {
+			continue
+		}
+		for pair := range strings.SplitSeq(f.Value, ",") {
+			if pair != "" && !strings.HasPrefix(strings.TrimSpace(pair), FlagPair(flag, key, "")) {
+				pairs = append(pairs, pair)
+			}
+		}
+	}
+	return pairs
+}
+
+// Without returns the line without a flag such as "--max-pods", or without an argument and the flag
+// that it belongs to.
+func (l Line) Without(arg string) Line {
+	words := slices.Clone(l.words)
+	for _, f := range slices.Backward(l.Flags()) {
+		if f.isNamed(arg) || slices.Contains(words[f.Start:f.End], arg) {
+			words = slices.Delete(words, f.Start, f.End)
+		}
+	}
+	l.words = slices.DeleteFunc(words, func(word string) bool { return word == arg })
+	return l
+}
+
+// Renamed returns the line with another name for a flag.
+func (l Line) Renamed(flag, to string) Line {
+	l.words = slices.Clone(l.words)
+	for _, f := range l.Flags() {
+		if f.isNamed(flag) {
+			l.words[f.Start] = to + l.words[f.Start][len(flag):]
+		}
+	}
+	return l
+}
+
+func (f Flag) isNamed(flag string) bool { return "--"+f.Name == strings.ReplaceAll(flag, "_", "-") }
+
+// Has reports whether a setting, as [Source.Change] takes it, is in effect already.
+func (s Source) Has(setting, release string) bool {
+	name, text, _ := strings.Cut(setting, "=")
+	c, err := parseChange(name, text, knownSettings([]string{release}))
+	if err != nil { // it is a flag
+		return s.Line.endsUpAs(name, text)
+	}
+	before := s.Config().In(release)
+	tree, err := before.jsonTree()
+	if _, modelled := tree[c.path[0]]; err != nil || before.Unreadable || !modelled {
+		return s.filesHave(c)
+	}
+	s.changes = append(slices.Clip(s.changes), c)
+	after := s.Config().In(release)
+	changed, err := after.jsonTree()
+	return err == nil && !after.Unreadable && reflect.DeepEqual(tree, changed)
+}
+
+// endsUpAs reports whether the last flag with a name has a value.
+func (l Line) endsUpAs(name, value string) bool {
+	for _, f := range slices.Backward(l.Flags()) {
+		if f.Name == name {
+			return f.Value == value
+		}
+	}
+	return false
+}
+
+// filesHave reports whether a change leaves the merged files as they are.
+func (s Source) filesHave(c change) bool {
+	merged := map[string]any{}
+	for _, f := range s.Files() {
+		mergePatch(merged, f.tree())
+	}
+	maps.DeleteFunc(merged, func(name string, _ any) bool { return name != c.path[0] })
+	before, _ := json.Marshal(merged)
+	if len(c.path) == 1 {
+		clear(merged)
+	}
+	mergePatch(merged, c.asPatch())
+	after, err := json.Marshal(merged)
+	return err == nil && string(before) == string(after)
+}

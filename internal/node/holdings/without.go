@@ -1,0 +1,18 @@
+package holdings
+
+import (
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// Without returns what runs once a kubelet has stopped some pods.
+func (o *Observed) Without(leaves func(uid string) bool) *Observed {
+	podLeaves := func(p running.Pod) bool { return leaves(p.UID) }
+	then := *o
+	then.Pods = slices.DeleteFunc(slices.Clone(o.Pods), podLeaves)
+	then.Shared = slices.DeleteFunc(slices.Clone(o.Shared), podLeaves)
+	then.Alive, then.KubeletRuns = len(then.Pods)+len(then.Shared) > 0, true
+	then.inferred = nil
+	return &then
+}

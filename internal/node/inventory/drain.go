@@ -1,0 +1,64 @@
+package inventory
+
+import "regexp"
+
+// NoController is the Controller of a pod that has none.
+const NoController = "None"
+
+// DrainEffect is what kubectl drain does to a pod.
+type DrainEffect int
+
+// The effects of a drain.
+const (
+	Evicts DrainEffect = iota
+	LeavesStatic
+	LeavesDaemonSet
+	// MayLeave is the effect on a pod that may be of a DaemonSet.
+	MayLeave
+)
+
+var (
+	// generatedName ends with the five characters that the API server adds for a controller. Behind
+	// a prefix that it had to shorten, there is no dash.
+	generatedName = regexp.MustCompile(`(-|^.{58})[bcdfghjklmnpqrstvwxz2456789]{5}$`)
+	// nameFromTemplate has the hash of a Deployment's template before these, or a CronJob's time.
+	nameFromTemplate = regexp.MustCompile(`-([4-9bcdf]{8,10}|\d{8})-.{5}$`)
+)
+
+// DrainEffect says what a drain does to the pod. Without a spec, its name decides, which may be empty.
+func (p *Pod) DrainEffect(name string) DrainEffect {
+	controller := ""
+	if p.Spec != nil {
+		controller = p.Spec.Controller
+	}
+	switch {
+	case p.IsStatic():
+		return LeavesStatic
+	case controller == "DaemonSet":
+		return LeavesDaemonSet
+	case controller != "":
+		return Evicts
+	case name == "", generatedName.MatchString(name) && !nameFromTemplate.MatchString(name):
+		return MayLeave
+	}
+	return Evicts
+}
+
+// MayRun reports whether a pod may still be on the node.
+func (inv *Inventory) MayRun(uid string) bool {
+	p := inv.Pod(uid)
+	if p == nil {
+		return !inv.Complete
+	}
+	return p.Presence == Exists || p.Presence == PresenceUnknown
+}
+
+// controller returns the kind of the pod's controller.
+func (m Metadata) controller() string {
+	for _, owner := range m.OwnerReferences {
+		if owner.Controller {
+			return owner.Kind
+		}
+	}
+	return NoController
+}

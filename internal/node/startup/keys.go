@@ -1,0 +1,15 @@
+package startup
+
+// KnownKeys returns the keys that a release accepts in a field with options or thresholds.
+func KnownKeys(release, field string) (keys []string) {
+	if field == "evictionHard" {
+		return evictionSignals
+	}
+	levels := map[string][]optionLevel{"cpuManagerPolicyOptions": optionLevels, "topologyManagerPolicyOptions": topologyLevels}
+	for _, row := range levels[field] {
+		if row.span.Has(release) {
+			keys = append(keys, row.option)
+		}
+	}
+	return keys
+}
