@@ -16,7 +16,7 @@ const (
 	emptyState = logHeader + `"Failed to start ContainerManager" err="start cpu manager error: could not restore state from checkpoint: ` +
 		`unexpected end of JSON input, please drain this node and delete the CPU manager checkpoint file \"/var/lib/kubelet/cpu_manager_state\""` + "\n"
 	otherFailure = logHeader + `"command failed" err="failed to run Kubelet: invalid kubeconfig: token=hunter2Xq9 ` + "\x07\u202e\"\n"
-	harmlessLine = logHeader + `"Skipping pod synchronization"` + "\n"
+	harmlessLine = logHeader + `"Failed to read data from checkpoint" err="checkpoint is not found"` + "\n"
 	rejection    = "10s  Warning  SMTAlignmentError  pod/db-0  SMT Alignment Error: requested 3 cpus not multiple cpus per core = 2\n"
 )
 
@@ -61,8 +61,8 @@ func TestExplainLog(t *testing.T) {
 		"two logs":        {"", "explain " + saved + " " + saved, exitBad, []string{says}, nil},
 		"mended":          {emptyState, "explain - --root " + healthy, exitBad, []string{says, "will start", "mended"}, nil},
 		"a rejection":     {rejection, "explain - --root " + healthy, exitBad, []string{"pod db-0", "--fits POD.yaml --root " + healthy, "8,10,12"}, nil},
-		"harmless":        {harmlessLine, "explain - --root " + noNode, exitUndecided, []string{"no known message"}, nil},
-		"harmless, node":  {harmlessLine, "explain - --root " + healthy, exitGood, []string{"no known message", "will start"}, nil},
+		"harmless":        {harmlessLine, "explain - --root " + noNode, exitUndecided, []string{"no known error", "is no fault"}, nil},
+		"harmless, node":  {harmlessLine, "explain - --root " + healthy, exitGood, []string{"no known error", "will start"}, nil},
 		"another reason": {otherFailure, "explain - --root " + healthy, exitUndecided,
 			[]string{"outside ckpt's field", "failed to run Kubelet"}, []string{"hunter2", "\x07", "\u202e"}},
 		"as JSON":             {otherFailure, "explain - -o json --root " + noNode, exitUndecided, []string{"unknownError"}, []string{"hunter2", "\x07", "\u202e"}},

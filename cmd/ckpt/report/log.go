@@ -124,6 +124,8 @@ func subjectOf(f *logscan.Finding) string {
 		pods = words.Plural(len(f.Pods), "pod ", "pods ") + listPods(f)
 	}
 	switch {
+	case f.Resolved && f.Effect == message.Blocks:
+		return pods + " had to wait, but started later: "
 	case f.Resolved:
 		return "the kubelet did not start, but has started since: "
 	case f.Effect == message.Stops:
@@ -221,14 +223,21 @@ func (f File) writeUnknownError(p *page.Page, log *logObject) {
 }
 
 func (f File) writeNoMessage(p *page.Page) {
-	sentence := fmt.Sprintf("%s: no known message about state files, CPUs, memory, devices or claims in %s.",
+	sentence := fmt.Sprintf("%s: no known error about state files, CPUs, memory, devices or claims in %s.",
 		DisplayName(f.Name), words.Count(f.Log.Lines, "line", "lines"))
 	p.Answer(page.Caution, sentence, page.Row{Label: "next", Text: f.nextOnNode("sudo ckpt verify", Options{})})
+	const maxPastedLines = 50 // in a whole log, nobody has asked about these
+	if f.Log.Lines <= maxPastedLines {
+		for _, m := range f.Log.Harmless {
+			p.Rows(page.Row{Label: "note", Text: m.Entry.Say(nil) + ": " + m.Entry.Cause})
+		}
+	}
 }
 
-// seenRow says how often and where a log has a message; nothing for a single line.
+// seenRow says how often and where a log has a message; nothing for a paste of a few lines.
 func seenRow(log *logObject, count, line int, time string) page.Row {
-	if log.Lines == 1 {
+	const fewLines = 5
+	if log.Lines <= fewLines && count == 1 {
 		return page.Row{}
 	}
 	text := fmt.Sprint("in line ", line)

@@ -10,19 +10,17 @@ import (
 
 // conclude puts the findings in order, once the end of the text has shown which way it runs.
 func (s *scanner) conclude() {
-	all := slices.Collect(maps.Values(s.findings))
+	all := slices.SortedFunc(maps.Values(s.findings), s.compareFindings)
 	started := Place{Line: s.starts.newest(s.isBackwards())}
 	for _, f := range all {
 		f.Newest = s.newestOf(f)
-		f.Resolved = f.Effect == message.Stops && started.Line > 0 && s.compareAge(started, f.Newest) < 0
-		if !slices.ContainsFunc(all, f.isExplainedBy) {
+		f.Resolved = s.isResolved(f, started)
+		if f.Effect == message.Harmless {
+			s.report.Harmless = append(s.report.Harmless, f)
+		} else if !slices.ContainsFunc(all, f.isExplainedBy) {
 			s.report.Findings = append(s.report.Findings, f)
 		}
 	}
-	slices.SortFunc(s.report.Findings, func(a, b *Finding) int {
-		return cmp.Or(s.compareAge(a.Newest, b.Newest), cmp.Compare(a.Entry.ID, b.Entry.ID),
-			cmp.Compare(a.Entry.Say(a.Values), b.Entry.Say(b.Values)))
-	})
 	unknown := s.unknown.newest(s.isBackwards())
 	if unknown == nil || (started.Line > 0 && s.compareAge(started, unknown.Place) < 0) {
 		return
@@ -38,6 +36,18 @@ func (s *scanner) conclude() {
 	}
 }
 
+// isResolved reports whether what a finding held up has started since. A rejected pod never does.
+func (s *scanner) isResolved(f *Finding, kubeletStarted Place) bool {
+	switch f.Effect {
+	case message.Stops:
+		return kubeletStarted.Line > 0 && s.compareAge(kubeletStarted, f.Newest) < 0
+	case message.Blocks:
+		allPodsKnown := len(f.Pods) > 0 && !f.MorePods
+		return allPodsKnown && len(f.waiting) == 0 && !s.isBackwards()
+	}
+	return false
+}
+
 // isBackwards reports whether the newest lines come first, as with journalctl -r.
 func (s *scanner) isBackwards() bool { return s.forwards < 0 }
 
@@ -46,6 +56,14 @@ func (s *scanner) newestOf(f *Finding) Place {
 		return f.first
 	}
 	return f.last
+}
+
+// compareFindings puts the newer finding first, and those of one line in a fixed order.
+func (s *scanner) compareFindings(a, b *Finding) int {
+	if order := s.compareAge(s.newestOf(a), s.newestOf(b)); order != 0 {
+		return order
+	}
+	return cmp.Or(cmp.Compare(a.Entry.ID, b.Entry.ID), cmp.Compare(a.Entry.Say(a.Values), b.Entry.Say(b.Values)))
 }
 
 // compareAge puts the newer place first. Events say how old they are, and kubectl does not sort them.
@@ -77,7 +95,8 @@ func (f *Finding) isExplainedBy(other *Finding) bool {
 	return !slices.ContainsFunc(f.Pods, lacksPod)
 }
 
-// precision is higher the more a finding tells: a whole cause, a part of one, a wrapper with or without an error in it.
+// precision is higher the more a finding tells: a whole cause; a part of one; a wrapper that narrows down the finding
+// on the node; one with an error in it; any other, such as a pod's status.
 func (f *Finding) precision() int {
 	_, hasError := f.Values[message.FreeText]
 	switch {

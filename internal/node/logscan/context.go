@@ -74,6 +74,7 @@ var fileSigns = []struct{ sign, file string }{
 	{"allocatedpodsstate", "allocated_pods_state"},
 	{"actuatedpodsstate", "actuated_pods_state"},
 	{"podstatusmanagerstate", "pod_status_manager_state"},
+	{"kubeletinternalcheckpoint", "kubelet_internal_checkpoint"},
 	{"cpumanager", "cpu_manager_state"},
 	{"memorymanager", "memory_manager_state"},
 	{"getorcreateoncheckpoint", "dra_manager_state"},

@@ -10,7 +10,6 @@ import (
 	"bytes"
 	"cmp"
 	"io"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -26,6 +25,8 @@ type Report struct {
 	IsLog bool
 	// Findings are the known messages, the newest first and each once.
 	Findings []*Finding
+	// Harmless are the messages that only look like faults.
+	Harmless []*Finding
 	// Dropped is set if there were too many, so that older ones are missing.
 	Dropped bool
 	// Unknown is the last fatal error, if it is not in the catalogue and no kubelet has started since.
@@ -44,10 +45,12 @@ type Finding struct {
 	MorePods bool
 	Count    int
 	Newest   Place
-	// Resolved is set if the message stopped a kubelet, and the log shows a successful start after it.
+	// Resolved is set if the log shows that the kubelet or the pods which it held up have started since.
 	Resolved bool
 
 	first, last Place
+	// waiting are those of Pods that have not started after the message.
+	waiting []string
 	// vague is set if no line had both the cause and all values.
 	vague bool
 }
@@ -122,6 +125,9 @@ func (f *firstAndLast[T]) newest(backwards bool) T {
 // kubelet" comes before they read them.
 var managersStarted = []byte("Starting Kubelet Plugin Manager")
 
+// podStarted is what a kubelet logs once all containers of a pod run.
+var podStarted = []byte("Observed pod startup duration")
+
 // kubectlOutput matches the headings of kubectl's events and pods.
 var kubectlOutput = regexp.MustCompile(`(?m)^\s*(Events:|LAST SEEN +TYPE|NAME +READY +STATUS|QoS Class:)|\b(Warning|Normal) +[A-Z]\w+ +(\d+[smhd]|\w+/)`)
 
@@ -144,6 +150,8 @@ func (s *scanner) add(r *record) {
 	case bytes.Contains(r.text, managersStarted):
 		s.starts.add(r.line)
 		s.lastError.line = 0
+	case bytes.Contains(r.text, podStarted):
+		s.addPodStart(r.pod())
 	default:
 		s.followFailures(r)
 	}
@@ -194,11 +202,19 @@ func (s *scanner) addFinding(r *record, m match) {
 
 func (f *Finding) addPod(pod string) {
 	switch {
-	case pod == "" || slices.Contains(f.Pods, pod):
+	case pod == "" || slices.Contains(f.waiting, pod):
+	case slices.Contains(f.Pods, pod):
+		f.waiting = append(f.waiting, pod)
 	case len(f.Pods) == maxPods:
 		f.MorePods = true
 	default:
-		f.Pods = append(f.Pods, pod)
+		f.Pods, f.waiting = append(f.Pods, pod), append(f.waiting, pod)
+	}
+}
+
+func (s *scanner) addPodStart(pod string) {
+	for _, f := range s.findings {
+		f.waiting = slices.DeleteFunc(f.waiting, func(other string) bool { return other == pod })
 	}
 }
 
@@ -207,16 +223,19 @@ func (s *scanner) makeRoom() {
 	if len(s.findings) < maxFindings {
 		return
 	}
-	oldest := slices.MaxFunc(slices.Collect(maps.Keys(s.findings)), func(x, y findingKey) int {
-		a, b := s.findings[x], s.findings[y]
-		if (a.Effect == message.Stops) != (b.Effect == message.Stops) {
-			if a.Effect == message.Stops {
-				return -1
-			}
-			return 1
+	var oldest findingKey
+	for key, f := range s.findings {
+		if other := s.findings[oldest]; other == nil || s.isLessWorthKeeping(f, other) {
+			oldest = key
 		}
-		return cmp.Or(s.compareAge(s.newestOf(a), s.newestOf(b)), cmp.Compare(x.id+x.says, y.id+y.says))
-	})
+	}
 	delete(s.findings, oldest)
 	s.report.Dropped = true
+}
+
+func (s *scanner) isLessWorthKeeping(f, other *Finding) bool {
+	if stops := f.Effect == message.Stops; stops != (other.Effect == message.Stops) {
+		return !stops
+	}
+	return s.compareFindings(f, other) > 0
 }

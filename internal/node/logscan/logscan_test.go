@@ -111,12 +111,13 @@ func TestEveryTextInEveryForm(t *testing.T) {
 				for name, form := range forms {
 					log := form(text.Fill(values))
 					r := scan(t, log)
-					if len(r.Findings) != 1 || r.Findings[0].Entry.ID != entry.ID {
+					found := slices.Concat(r.Findings, r.Harmless)
+					if len(found) != 1 || found[0].Entry.ID != entry.ID {
 						t.Errorf("%s: got %q, want only %s in\n%s", name, summary(r), entry.ID, log)
 						continue
 					}
 					for _, value := range names {
-						if got := r.Findings[0].Values[value]; value != "" && got != values[value] {
+						if got := found[0].Values[value]; value != "" && got != values[value] {
 							t.Errorf("%s: %s is %q, want %q in\n%s", name, value, got, values[value], log)
 						}
 					}
@@ -157,7 +158,7 @@ func TestWrappedAnywhere(t *testing.T) {
 // A line that a pager has cut short gives less, but never other CPUs.
 func TestCutAnywhere(t *testing.T) {
 	line := journal + failedStart(0, reservedError)
-	allowed := []string{reservedSays, "reserved CPUs … are not in the shared pool", "cpu_manager_state does not fit the node"}
+	allowed := []string{reservedSays, "reserved CPUs are not in the shared pool", "cpu_manager_state does not fit the node"}
 	for end := strings.Index(line, "not all"); end < len(line); end++ {
 		if got := summary(scan(t, line[:end]+">")); !slices.Contains(allowed, got) {
 			t.Errorf("got %q, want one of %q in\n%s>", got, allowed, line[:end])
@@ -231,6 +232,11 @@ prod       59m        Warning  UnexpectedAdmissionError  pod/b     ` + noGPU,
 	"rejection in the log": {
 		klog("I", 0, `"Pod admission denied" pod="lab/db-0" reason="OutOfcpu" message="Node didn't have enough resource: cpu, requested: 500, used: 1900, capacity: 2000"`),
 		"lab/db-0: it requests 500m of cpu, and the node has 100m of 2000m left"},
+	"a driver that was late": {
+		klog("E", 0, `"Failed to prepare dynamic resources" err="DRA driver a.example.com is not registered" pod="lab/a"`) +
+			klog("E", 1, `"Failed to prepare dynamic resources" err="DRA driver b.example.com is not registered" pod="lab/b"`) +
+			klog("I", 2, `"Observed pod startup duration" pod="lab/a"`),
+		"lab/b: DRA driver b.example.com is not registered with the kubelet\nlab/a: DRA driver a.example.com is not registered with the kubelet (resolved)"},
 	"a plugin's error": {"Warning  UnexpectedAdmissionError  10s  kubelet  Allocate failed due to rpc error: code = Unavailable desc = EOF, which is unexpected",
 		"its device plugin failed: code = Unavailable desc = EOF"},
 	"a driver's error within the kubelet's": {

@@ -35,22 +35,32 @@ func (v Values) numbers(names ...string) (all []uint64) {
 	return all
 }
 
-func deriveOverlap(v Values) {
-	if own, shared, ok := v.cpuSets("cpus", "shared"); ok {
-		v["both"] = own.Intersection(shared).String()
+// nameCPUs returns "CPU 1" or "CPUs 1,17".
+func nameCPUs(set cpuset.CPUSet) string {
+	return words.Plural(set.Size(), "CPU ", "CPUs ") + set.String()
+}
+
+// cpusAre returns the subject of a sentence about CPUs, with its verb; without numbers if they are not known.
+func cpusAre(set cpuset.CPUSet, known bool) string {
+	if !known || set.IsEmpty() {
+		return "CPUs are"
 	}
+	return nameCPUs(set) + words.Plural(set.Size(), " is", " are")
+}
+
+func deriveOverlap(v Values) {
+	own, shared, ok := v.cpuSets("cpus", "shared")
+	v["both"] = cpusAre(own.Intersection(shared), ok)
 }
 
 func deriveUnsharedReserved(v Values) {
-	if reserved, shared, ok := v.cpuSets("reserved", "shared"); ok {
-		v["outside"] = reserved.Difference(shared).String()
-	}
+	reserved, shared, ok := v.cpuSets("reserved", "shared")
+	v["outside"] = cpusAre(reserved.Difference(shared), ok)
 }
 
 func deriveOfflineReserved(v Values) {
-	if reserved, online, ok := v.cpuSets("reserved", "online"); ok {
-		v["offline"] = reserved.Difference(online).String()
-	}
+	reserved, online, ok := v.cpuSets("reserved", "online")
+	v["offline"] = cpusAre(reserved.Difference(online), ok)
 }
 
 func deriveCPUDifference(v Values) {
@@ -61,10 +71,10 @@ func deriveCPUDifference(v Values) {
 	}
 	var parts []string
 	if added := online.Difference(recorded); !added.IsEmpty() {
-		parts = append(parts, "lacks CPUs "+added.String())
+		parts = append(parts, "lacks "+nameCPUs(added))
 	}
 	if gone := recorded.Difference(online); !gone.IsEmpty() {
-		parts = append(parts, "has CPUs "+gone.String()+", which are not available")
+		parts = append(parts, "has "+nameCPUs(gone)+", no longer available")
 	}
 	v["difference"] = ": it " + words.And(parts...)
 }

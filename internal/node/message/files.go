@@ -35,7 +35,7 @@ func damagedFile() Topic {
 	}, {
 		ID:     "assignment-overlap",
 		Texts:  []Text{AssignmentOverlaps},
-		Says:   "CPUs {both} are assigned to container {container} of pod {uid}, and in the shared pool too",
+		Says:   "{both} assigned to container {container} of pod {uid}, and in the shared pool too",
 		Cause:  "the kubelet was killed between two writes of cpu_manager_state, or somebody edited the file",
 		Codes:  codes(finding.Overlap, finding.Interrupted),
 		Derive: deriveOverlap,
@@ -105,7 +105,7 @@ func changedMachine() Topic {
 	}, {
 		ID:    "reserved-cpus-offline",
 		Texts: []Text{ReservedOffline},
-		Says:  "reserved CPUs {offline} are offline or do not exist",
+		Says:  "reserved {offline} offline or missing",
 		Cause: "reservedSystemCPUs may name only CPUs that are online",
 		Codes: codes(finding.ConfigUnfit), Derive: deriveOfflineReserved,
 	}, {
@@ -156,14 +156,14 @@ func changedConfig() Topic {
 	}, {
 		ID:    "reserved-cpus-not-shared",
 		Texts: []Text{ReservedNotShared},
-		Says:  "reserved CPUs {outside} are not in the shared pool",
+		Says:  "reserved {outside} not in the shared pool",
 		Cause: "the reservation now includes exclusive CPUs of a pod, strict-cpu-reservation was turned off, " +
 			"or the kubelet picks other CPUs to reserve, as when one is offline or after an upgrade to 1.38",
 		Codes: codes(finding.ReservedCPUs), Derive: deriveUnsharedReserved,
 	}, {
 		ID:    "reserved-cpus-still-shared",
 		Texts: []Text{ReservedStillShared},
-		Says:  "strictly reserved CPUs {reserved} are still in the shared pool",
+		Says:  "the shared pool still has strictly reserved CPUs: {reserved}",
 		Cause: "strict-cpu-reservation was turned on, or reservedSystemCPUs was changed",
 		Codes: codes(finding.ReservedCPUs),
 	}, {
@@ -183,10 +183,27 @@ func ignoredInput() Topic {
 		Cause: "the file is damaged or from another release; other pods may get devices that are in use",
 		Codes: codes(finding.DevicesIgnored),
 	}, {
+		ID: "file-not-written",
+		Texts: []Text{"Failed to store state to checkpoint", `failed to write checkpoint file "{}": {error}`,
+			"Failed to save pod resource information checkpoint"},
+		Says:  "it cannot write {file}",
+		Cause: "the disk is full or read-only; the next start would find old assignments",
+		Rank:  Wrapper,
+	}, {
 		ID:    "config-field-ignored",
 		Texts: []Text{`strict decoding error: unknown field "{field}"`},
 		Says:  "it ignores field {field} of its configuration",
 		Cause: "the name is misspelled or wrongly indented, or this release does not have the field",
 		Codes: codes(finding.FieldsIgnored, finding.ConfigRefused),
+	}}}
+}
+
+func harmless() Topic {
+	return Topic{Title: "Nothing is wrong", Effect: Harmless, Next: verify, Entries: []Entry{{
+		ID: "device-file-not-found",
+		Texts: []Text{`"Failed to read data from checkpoint" {} "checkpoint is not found"`,
+			`Failed to retrieve checkpoint for "kubelet_internal_checkpoint": checkpoint is not found`},
+		Says:  `"checkpoint is not found" for kubelet_internal_checkpoint is no fault`,
+		Cause: "a kubelet logs it until a device plugin has registered; it matters only if pods held devices",
 	}}}
 }

@@ -61,6 +61,8 @@ const (
 	Ignores Effect = "ignores" // the kubelet starts without something that it was given
 	Rejects Effect = "rejects" // the kubelet does not admit a pod
 	Blocks  Effect = "blocks"  // a pod cannot start or end until its claim is dealt with
+	// Harmless messages look like faults, and healthy kubelets print them.
+	Harmless Effect = "harmless"
 )
 
 // Rank decides between messages in one line.
@@ -80,7 +82,7 @@ const (
 // Topics returns the catalogue, with the defaults of each topic filled into its entries.
 func Topics() []Topic {
 	all := []Topic{damagedFile(), changedMachine(), otherRelease(), changedConfig(), wrongConfig(), wrongFlags(),
-		ignoredInput(), rejectedPod(), stuckClaim()}
+		ignoredInput(), rejectedPod(), stuckClaim(), harmless()}
 	for _, t := range all {
 		for i := range t.Entries {
 			e := &t.Entries[i]

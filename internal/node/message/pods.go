@@ -182,6 +182,12 @@ func stuckClaim() Topic {
 		Says:  "the kubelet still holds an older claim {claim}, with UID {uid}",
 		Cause: "its pod was deleted by force, and the driver has not unprepared the claim yet",
 	}, {
+		ID: "claim-forgotten",
+		Texts: []Text{"unable to get claim info for claim {claim} in namespace {namespace}", "unable to get claim info for ResourceClaim {claim}",
+			"unable to get information for ResourceClaim {claim}"},
+		Says:  "the kubelet has no record of claim {claim}",
+		Cause: "the claim was unprepared while its pod still started a container, or dra_manager_state was lost",
+	}, {
 		ID: "claim-not-prepared",
 		Texts: []Text{"NodePrepareResources failed for claim {claim}: {error}", "NodePrepareResources failed for ResourceClaim {claim}: {error}",
 			"error preparing devices for claim {claim}: {error}",
@@ -196,6 +202,12 @@ func stuckClaim() Topic {
 			"NodeUnprepareResources failed: {error}", "unprepare dynamic resources: {error}"},
 		Says:  "a claim could not be unprepared: {error}",
 		Cause: "its pod stays Terminating until the DRA driver succeeds; the driver's log says more",
+		Rank:  Wrapper,
+	}, {
+		ID:    "claim-not-fetched",
+		Texts: []Text{"fetch ResourceClaim {claim} {error}"},
+		Says:  "the kubelet cannot get claim {claim} from the API server",
+		Cause: "the claim has been deleted, or its pod was deleted by force",
 		Rank:  Wrapper,
 	}, {
 		ID:    "some-checkpoint-corrupt",
