@@ -78,9 +78,11 @@ func changedMachine() Topic {
 	}, {
 		ID: "memory-amounts-changed",
 		Texts: []Text{`"Memory states for the NUMA node and resource are different" node={node} resource="{resource}" {} ` +
-			`memoryState1={TotalMemSize:{was} SystemReserved:{wasReserved} Allocatable:{} memoryState2={TotalMemSize:{is} SystemReserved:{isReserved} Allocatable:{}`,
+			`memoryState1={TotalMemSize:{was} SystemReserved:{wasReserved} Allocatable:{} ` +
+			`memoryState2={TotalMemSize:{is} SystemReserved:{isReserved} Allocatable:{}`,
 			`"Memory states for the NUMA node and resource are different" node={node} resource="{resource}" {} ` +
-				`memoryState1={"total":{was},"systemReserved":{wasReserved},"allocatable":{} memoryState2={"total":{is},"systemReserved":{isReserved},"allocatable":{}`},
+				`memoryState1={"total":{was},"systemReserved":{wasReserved},"allocatable":{} ` +
+				`memoryState2={"total":{is},"systemReserved":{isReserved},"allocatable":{}`},
 		Says:  "NUMA node {node} {difference}",
 		Cause: "a reboot can change memory slightly, and the kubelet accepts no difference; or hugepages or reservedMemory were changed",
 		Codes: memoryCodes, Derive: deriveMemoryDifference,

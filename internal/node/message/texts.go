@@ -11,10 +11,11 @@ const (
 	NoCPUReserved       Text = `[cpumanager] unable to determine reserved CPU resources for static policy`
 	TooManyCPUsReserved Text = `[cpumanager] unable to reserve the required amount of CPUs (size of {found} did not equal {count})`
 
-	MemoryDiffers         Text = `[memorymanager] the expected machine state is different from the real one`
-	MachineStateEmpty     Text = `[memorymanager] machine state can not be empty when it has memory assignments`
-	AssignedNUMANodeGone  Text = `[memorymanager] (pod: {uid}, container: {container}) the memory assignment uses the NUMA that does not exist`
-	AssignedMemoryGone    Text = `[memorymanager] (pod: {uid}, container: {container}) the memory assignment uses memory resource that does not exist`
+	MemoryDiffers        Text = `[memorymanager] the expected machine state is different from the real one`
+	MachineStateEmpty    Text = `[memorymanager] machine state can not be empty when it has memory assignments`
+	AssignedNUMANodeGone Text = `[memorymanager] (pod: {uid}, container: {container}) the memory assignment uses the NUMA that does not exist`
+	AssignedMemoryGone   Text = `[memorymanager] (pod: {uid}, container: {container}) ` +
+		`the memory assignment uses memory resource that does not exist`
 	ReservedMemorySum     Text = `the total amount "{reserved}" of type "{resource}" is not equal to the value "{expected}" determined by Node Allocatable feature`
 	NoMemoryReserved      Text = `[memorymanager] you should specify the system reserved memory`
 	ReservedNUMANodeGone  Text = `the reserved memory configuration references a NUMA node {node} that does not exist on this machine`
