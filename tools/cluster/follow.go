@@ -17,9 +17,12 @@ import (
 
 // advice is the part of an answer of ckpt verify that tells an operator what to do.
 type advice struct {
-	exit      int
-	Kubelets  []struct{ Starts bool }
-	Answers   []struct{ Actions []action }
+	exit     int
+	Kubelets []struct{ Starts bool }
+	Answers  []struct {
+		Actions []action
+		Costs   []string
+	}
 	Admission []threat
 }
 
@@ -28,7 +31,7 @@ type action struct {
 	Kind, Text, Run, Command string
 	File, Field, Flag, YAML  string
 	Pods                     []struct{ UID, Name string }
-	AllowLoss, Instead       bool
+	Instead                  bool
 }
 
 // steps returns the instructions in their order, without alternatives.
@@ -193,14 +196,13 @@ func (b *bench) askForAdvice(flags ...string) (said advice, err error) {
 func (o outcome) judgeAdvice(said, intact advice) verdict {
 	var texts []string
 	var costs []threat
-	costUnnamed := false
 	for _, step := range said.steps() {
 		texts = append(texts, step.Text)
-		costUnnamed = costUnnamed || (step.AllowLoss && len(step.Pods) == 0)
 		for _, p := range step.Pods {
 			costs = append(costs, threat{Pod: p.UID})
 		}
 	}
+	costUnnamed := len(costs) == 0 && len(said.Answers[0].Costs) > 0
 	after := "after: " + strings.Join(texts, "; ")
 	beyondCosts := o.unannounced(costs)
 	unnamed := o.unannounced(slices.Concat(costs, said.Admission, intact.Admission))

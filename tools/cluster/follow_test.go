@@ -23,6 +23,7 @@ func TestJudgeAdvice(t *testing.T) {
 		{fixes, started(podMoved, "a"), harmfulFix},
 		{costsA, started(podMoved, "a"), right},
 		{costsA, started(podMoved, "a", "b"), harmfulFix},
+		{`{"answers":[{"actions":[{"kind":"run-fix"}],"costs":["unknown"]}]}`, started(podMoved, "a"), uncertain},
 		{drainsForA, started(podStopped, "a"), uncertain},
 	} {
 		var said advice
