@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -24,6 +25,8 @@ const (
 	quietPeriod = 2500 * time.Millisecond
 	// catchUpLimit is how long to wait for what a kubelet usually does at once, but may never do.
 	catchUpLimit = 20 * time.Second
+	// mirrorSyncLimit is longer than the period in which a kubelet syncs a pod.
+	mirrorSyncLimit = 100 * time.Second
 )
 
 var errKubeletEnded = fmt.Errorf("the kubelet has ended: %w", errFinal)
@@ -138,16 +141,28 @@ func (b *bench) awaitAdmission(t trialPlan, service string) error {
 // awaitStaticPods gives another release the time to replace the static pods. One that
 // does not come back is a harm, not an error.
 func (b *bench) awaitStaticPods(before view) {
-	within(catchUpLimit, "static pods", func() error {
-		now, err := b.pods(b.node)
-		for name, was := range before.pods {
-			replaced := now[name].staticUID() != was.staticUID() && now[name].inPlace()
-			if was.staticUID() != "" && !replaced {
-				return errors.New("one is not replaced")
-			}
+	for name, was := range before.pods {
+		if was.staticUID() == "" {
+			continue
 		}
-		return err
-	})
+		isReplaced := func() error {
+			now, err := b.pods(b.node)
+			if now[name].staticUID() == was.staticUID() || !now[name].inPlace() {
+				return errors.Join(err, errors.New("it is not replaced"))
+			}
+			return nil
+		}
+		// In removing the old pod, a kubelet can delete the mirror of the new one, until its next sync.
+		if within(catchUpLimit, name, isReplaced) != nil && b.hasStartedUnderNewUID(was) {
+			within(mirrorSyncLimit, name, isReplaced)
+		}
+	}
+}
+
+// hasStartedUnderNewUID reports whether a container of a static pod's successor has a log.
+func (b *bench) hasStartedUnderNewUID(old pod) bool {
+	logs, _ := filepath.Glob(b.root(b.node) + "/var/log/pods/*_" + old.Metadata.Name + "_*/*/*.log")
+	return slices.ContainsFunc(logs, func(path string) bool { return !strings.Contains(path, old.staticUID()) })
 }
 
 // release lets the waiting containers start, and returns the node once they run.
