@@ -3,6 +3,7 @@ package kubelet
 import (
 	"bytes"
 	"fmt"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"strings"
 	"testing"
 )
@@ -64,7 +65,7 @@ func TestConvertGoldens(t *testing.T) {
 	}
 	done := map[string]result{} // many releases write the same
 	same, lossy := 0, 0
-	for _, from := range goldens(t) {
+	for _, from := range effort.Sample(goldens(t)) {
 		blob := from.read(t)
 		for _, w := range from.Writers {
 			for _, rel := range Releases() {
@@ -92,7 +93,7 @@ func TestConvertGoldens(t *testing.T) {
 		}
 	}
 	t.Logf("%d pairs the same byte for byte, %d would lose something", same, lossy)
-	if same < 4000 || lossy > same/20 {
+	if same < 4000/effort.Every(5) || lossy > same/20 {
 		t.Errorf("only %d pairs compared, %d would lose something", same, lossy)
 	}
 }

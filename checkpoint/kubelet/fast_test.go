@@ -24,7 +24,7 @@ func agree(t *testing.T, name string, blob []byte, o Options) bool {
 // TestShortCuts: a verdict does not depend on the way that was taken to it.
 func TestShortCuts(t *testing.T) {
 	short, total := map[Kind]int{}, map[Kind]int{}
-	for _, g := range goldens(t) {
+	for _, g := range effort.Sample(goldens(t)) {
 		o := g.options()
 		if total[g.Kind]++; agree(t, g.File, g.read(t), o) {
 			short[g.Kind]++

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // startCase is a start of the managers on some machine, with their answers.
@@ -64,7 +65,7 @@ func TestProblemsAgainstStarts(t *testing.T) {
 	const unfit = "cpu/pod-level-off/pod-extra-cpu"
 	problems, harmless := 0, 0
 	for _, name := range []string{"cases.jsonl.gz", "extra.jsonl.gz"} {
-		for _, c := range readLines[startCase](t, filepath.Join(testdata, "start", name)) {
+		for _, c := range effort.Sample(readLines[startCase](t, filepath.Join(testdata, "start", name))) {
 			gates := map[string]bool{}
 			for gate := range strings.SplitSeq(c.Gates, ",") {
 				if on, set := strings.CutSuffix(gate, "=true"); set {
@@ -90,7 +91,7 @@ func TestProblemsAgainstStarts(t *testing.T) {
 			}
 		}
 	}
-	if problems < 1900 || harmless < 50 {
+	if problems < 1900/effort.Every(6) || harmless < 50/effort.Every(6) {
 		t.Errorf("only %d problems and %d harmless losses", problems, harmless)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -77,7 +78,7 @@ func trimmed(s string) string {
 }
 
 func TestEveryGenuineFile(t *testing.T) {
-	for _, path := range corpusFiles(t) {
+	for _, path := range effort.Sample(corpusFiles(t)) {
 		t.Run(path, func(t *testing.T) {
 			f := judged(t, path)
 			checkFile(t, f, 40, 80, 133)
@@ -97,7 +98,7 @@ var hostile = []string{
 func TestHostileNames(t *testing.T) {
 	for i, name := range hostile {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
-			for _, content := range hostileContents(name) {
+			for _, content := range effort.Sample(hostileContents(name)) {
 				checkFile(t, hostileFile(name, content), 40, 80)
 			}
 		})

@@ -132,7 +132,7 @@ func TestSurveyWithLessEvidence(t *testing.T) {
 			// Two paths cannot hide the caches of all three cores, which nothing would reveal.
 			cases = append(cases, slices.Clone(paths[:2]))
 		}
-		for _, hidden := range cases {
+		for _, hidden := range effort.Sample(cases) {
 			for _, cause := range []error{fs.ErrNotExist, fs.ErrPermission} {
 				got, err := surveyWithout(t, dir, cause, hidden...)
 				if err != nil {

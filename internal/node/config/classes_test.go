@@ -65,25 +65,25 @@ func TestUncheckedChanges(t *testing.T) {
 	const release = "1.34"
 	file := `{"featureGates": {"MemoryQoS": true}, "evictionHard": {"memory.available": "1Gi", "pid.available": "5%"}}`
 	for setting, want := range map[string][]Unchecked{
-		"cpuManagerPolicy=static":               nil,
-		"systemReserved.cpu=2":                  nil,
-		"reserved-cpus=0":                       nil,
-		"staticPodPath=/nope":                   {{"staticPodPath", "risk:static-pods"}},
-		"staticPodPath=null":                    {{"staticPodPath", "risk:static-pods"}},
-		"pod-manifest-path=/nope":               {{"pod-manifest-path", "risk:static-pods"}},
-		"evictionSoft.memory.available=1Gi":     {{"evictionSoft.memory.available", riskEviction}},
-		"logging.verbosity=4":                   {{"logging.verbosity", Unrelated}},
-		"evictionHard.memory.available=2Gi":     nil,
-		"evictionHard.pid.available=null":       nil,
-		"evictionHard.pid.available=99%":        {{"evictionHard.pid.available", riskEviction}},
-		"eviction-hard=imagefs.available<99%":   {{"evictionHard.imagefs.available", riskEviction}},
-		"featureGates.PodLevelResources=false":  nil,
-		"featureGates.MemoryQoS=true":           nil,
-		"featureGates.MemoryQoS=null":           {{"featureGates.MemoryQoS", "risk:pods"}},
-		"featureGates={}":                       {{"featureGates.MemoryQoS", "risk:pods"}},
-		"featureGates.NodeSwap=true":            nil, // it is locked
-		"featureGates.HPAScaleToZero=true":      {{"featureGates.HPAScaleToZero", Unrelated}},
-		"feature-gates=AllAlpha=true":           {{"featureGates.AllAlpha", "risk:pods"}},
+		"cpuManagerPolicy=static":              nil,
+		"systemReserved.cpu=2":                 nil,
+		"reserved-cpus=0":                      nil,
+		"staticPodPath=/nope":                  {{"staticPodPath", "risk:static-pods"}},
+		"staticPodPath=null":                   {{"staticPodPath", "risk:static-pods"}},
+		"pod-manifest-path=/nope":              {{"pod-manifest-path", "risk:static-pods"}},
+		"evictionSoft.memory.available=1Gi":    {{"evictionSoft.memory.available", riskEviction}},
+		"logging.verbosity=4":                  {{"logging.verbosity", Unrelated}},
+		"evictionHard.memory.available=2Gi":    nil,
+		"evictionHard.pid.available=null":      nil,
+		"evictionHard.pid.available=99%":       {{"evictionHard.pid.available", riskEviction}},
+		"eviction-hard=imagefs.available<99%":  {{"evictionHard.imagefs.available", riskEviction}},
+		"featureGates.PodLevelResources=false": nil,
+		"featureGates.MemoryQoS=true":          nil,
+		"featureGates.MemoryQoS=null":          {{"featureGates.MemoryQoS", "risk:pods"}},
+		"featureGates={}":                      {{"featureGates.MemoryQoS", "risk:pods"}},
+		"featureGates.NodeSwap=true":           nil, // it is locked
+		"featureGates.HPAScaleToZero=true":     {{"featureGates.HPAScaleToZero", Unrelated}},
+		"feature-gates=AllAlpha=true":          {{"featureGates.AllAlpha", "risk:pods"}},
 	} {
 		source := Source{Main: &File{Bytes: []byte(file)}, Part: true}
 		before := Resolve(source.Config(), release, nil)
