@@ -68,6 +68,8 @@ func TestDiagnoseRemoved(t *testing.T) {
 		delete(d.Entries, pod)
 		return pod
 	}
-	removing(t, "memory/1.29/static-110pods.json", n/effort.Every(4), remove) // which takes seconds
+	if n > 1 { // it takes seconds
+		removing(t, "memory/1.29/static-110pods.json", n, remove)
+	}
 	removing(t, "memory/1.29/static-1numa-1pod.json", 1, remove)
 }

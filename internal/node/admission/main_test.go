@@ -1,0 +1,12 @@
+package admission
+
+import (
+	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+)
+
+func TestMain(m *testing.M) {
+	effort.RelaxGC()
+	m.Run()
+}
