@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -253,7 +254,7 @@ func seenRow(log *logObject, count, line int, time string) page.Row {
 // writeNodeOfLog writes the node's answer, with who holds what if the log is about pods.
 func (f File) writeNodeOfLog(p *page.Page) {
 	node := f.LogNode
-	p.Heading(strings.TrimSpace("On node "+node.Name) + ", now:")
+	p.Heading("On " + cmp.Or(node.Name, "the node") + ", now:")
 	if slices.ContainsFunc(f.Log.Findings, isAboutPods) {
 		node.write(p)
 	} else {
