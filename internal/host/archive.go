@@ -2,11 +2,13 @@ package host
 
 import (
 	"archive/tar"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"iter"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -88,19 +90,23 @@ func (a *archive) yieldNodes(members unpack.Reader) bool {
 	}
 }
 
-// addMember adds a member to the archive in memory, and queues its node. It skips overlong names and macOS metadata,
+// addMember adds a member to the archive in memory, and queues its node. It skips the metadata of macOS,
 // and records the first member that cannot be placed. After an error, the archive cannot be read any further.
 func (a *archive) addMember(h *tar.Header, src io.Reader) error {
 	h.Name = path.Clean("/" + h.Name)
-	if len(h.Name) > maxPath || isWithin(h.Name, "/"+finderMetadata) {
+	if isWithin(h.Name, "/"+finderMetadata) {
+		return nil
+	}
+	if len(h.Name) > maxPath {
+		a.firstIgnored = cmp.Or(a.firstIgnored, fmt.Errorf("%.64q… was skipped: the limit for a path is %d bytes", h.Name, maxPath))
 		return nil
 	}
 	a.current = h.Name
-	a.nested = a.nested || IsArchive(h.Name)
 	content, err := contentToHold(h, src)
 	if err != nil {
 		return err
 	}
+	a.nested = a.nested || content.Gap == errNested
 	switch err := a.Add(h, content); {
 	case err == nil:
 		a.queueIfNode(h.Name)
@@ -220,11 +226,17 @@ func (a *archive) yieldRemaining() bool {
 	return true
 }
 
+// tarName also matches what browsers and file managers make of a second copy: node.tar (1).gz.
+var tarName = regexp.MustCompile(`\.tar( ?\(\d+\)| \d+)?$`)
+
 // IsArchive reports whether a file is named like an archive.
 func IsArchive(name string) bool {
+	if input.IsCompanion(path.Base(name)) {
+		return false
+	}
 	switch ext := path.Ext(name); ext {
 	case ".gz", ".xz", ".zst", ".bz2":
-		return strings.HasSuffix(name, ".tar"+ext)
+		return tarName.MatchString(strings.TrimSuffix(name, ext))
 	case ".tar", ".tgz", ".txz", ".tzst", ".tbz2", ".zip":
 		return true
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -99,6 +100,9 @@ func (r *reader) readConfigFile() {
 		read = r.readNamed
 	}
 	blob, err := read(name)
+	if err == nil {
+		err = config.CheckSize(config.File{Name: name, Bytes: blob})
+	}
 	fault := ""
 	switch {
 	case err == nil:
@@ -165,14 +169,18 @@ func (r *reader) readDropIns() error {
 		return err
 	}
 	names, err = r.replaceCopiesBySources(dir, names)
+	if err == nil {
+		err = r.checkCompanions(names)
+	}
 	if err != nil {
 		return err
 	}
 	if len(names) == 0 && !r.Live && !r.isConfigOverridden() {
 		r.Omitted = append(r.Omitted, "a drop-in in "+dir)
 	}
-	files := *r.files
+	files := r.files.WithQuota(input.NewQuota(config.MaxSize, "drop-in files"))
 	files.Limit = config.MaxSize
+	var dropIns []config.File
 	for _, name := range names {
 		c, err := files.ReadFile(name, nil)
 		fault := ""
@@ -182,8 +190,12 @@ func (r *reader) readDropIns() error {
 				return err
 			}
 		}
-		r.Source.DropIns = append(r.Source.DropIns, config.File{Name: name, Bytes: c.Bytes, Err: fault})
+		dropIns = append(dropIns, config.File{Name: name, Bytes: c.Bytes, Err: fault})
 	}
+	if err := config.CheckSize(dropIns...); err != nil {
+		return err
+	}
+	r.Source.DropIns = dropIns
 	return nil
 }
 

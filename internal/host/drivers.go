@@ -3,6 +3,7 @@ package host
 import (
 	"path"
 
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 )
 
@@ -19,13 +20,14 @@ func (r *reader) readDrivers() {
 // the kubelet's directory.
 func (r *reader) driverCheckpoints() map[string]dradriver.Checkpoint {
 	found := map[string]dradriver.Checkpoint{}
+	files := r.files.WithQuota(input.NewQuota(input.MaxSize, "checkpoints of drivers"))
 	for _, name := range r.listDir(path.Join(r.Dir, "plugins")) {
 		file := path.Join("plugins", name, "checkpoint.json")
-		blob, err := r.readFile(path.Join(r.Dir, file))
+		c, err := files.ReadFile(r.pathInRoot(path.Join(r.Dir, file)), nil)
 		if err != nil { // most plugins have none
 			continue
 		}
-		if d := dradriver.Read(blob); d != nil {
+		if d := dradriver.Read(c.Bytes); d != nil {
 			d.Driver = name // the directory is named after the driver
 			found[file] = *d
 		}

@@ -2,14 +2,17 @@ package host
 
 import (
 	"archive/tar"
+	"bufio"
 	"bytes"
 	"io"
+	"path"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/host/unpack"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
@@ -44,6 +47,14 @@ func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error
 	if held.Gap != "" {
 		return held, nil
 	}
+	if !isInSystemDir(h.Name) && !isStateName(path.Base(h.Name)) {
+		var nested bool
+		content, nested = peekForArchive(content, h.Size)
+		if nested {
+			held.Gap = errNested
+			return held, nil
+		}
+	}
 	if h.Size > config.MaxSize && held.Priority != input.Essential {
 		head := make([]byte, 512)
 		if _, err := io.ReadFull(content, head); err != nil {
@@ -66,6 +77,29 @@ func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error
 	held.Bytes = make([]byte, h.Size)
 	_, err = io.ReadFull(content, held.Bytes)
 	return held, err
+}
+
+// isInSystemDir reports whether a path leads through a directory such as usr. What is packed there belongs to a node,
+// and there can be thousands of such files.
+func isInSystemDir(name string) bool {
+	for dir := range strings.SplitSeq(path.Dir(name), "/") {
+		if dir == "lib" || slices.Contains(systemDirs, dir) {
+			return true
+		}
+	}
+	return false
+}
+
+// peekForArchive reports whether a member is an archive itself. If not, it returns a reader of all its content.
+func peekForArchive(content io.Reader, size int64) (whole io.Reader, isArchive bool) {
+	const enough = 1 << 20 // for the first block of any compression
+	in := bufio.NewReaderSize(content, int(min(size, unpack.HeadSize)))
+	if head, _ := in.Peek(in.Size()); !unpack.Recognize(head) {
+		return in, false
+	}
+	in = bufio.NewReaderSize(in, int(min(size, enough)))
+	start, _ := in.Peek(in.Size())
+	return in, unpack.IsArchive(bytes.NewReader(start))
 }
 
 // preferredPaths are parts of the paths that are dropped last from a node that does not fit into

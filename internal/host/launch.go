@@ -67,7 +67,7 @@ func (r *reader) readLaunch() config.Line {
 
 // findLaunch runs launch.Find on the node. For this machine, the host name is the kernel's current one.
 func (r *reader) findLaunch() launch.Result {
-	found := launch.Find(launchHost{r})
+	found := launch.Find(launchHost{r, input.NewQuota(maxLaunchFiles, "files that start the kubelet")})
 	if r.opts.Root == "" && r.opts.Archive == nil {
 		found.Hostname, _ = os.Hostname()
 	}
@@ -102,11 +102,17 @@ func (r *reader) findRuntime() {
 }
 
 // launchHost is a node as package launch reads it.
-type launchHost struct{ r *reader }
+type launchHost struct {
+	r     *reader
+	quota *input.Quota
+}
+
+// maxLaunchFiles bounds units, environment files and scripts together.
+const maxLaunchFiles = 8 << 20
 
 // Read returns a file of the node, up to config.MaxSize bytes. A missing one gives systemd.ErrMissing.
 func (h launchHost) Read(path string) ([]byte, error) {
-	files := *h.r.files
+	files := h.r.files.WithQuota(h.quota)
 	files.Limit, files.IsMidUpdate = config.MaxSize, nil
 	c, err := files.ReadFile(h.r.pathInRoot(path), nil)
 	if err != nil {

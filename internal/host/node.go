@@ -117,6 +117,7 @@ func newReader(opts Options) (*reader, error) {
 	if _, err := r.files.ReadFile("/", nil); errors.As(err, &e) && e.Reason == input.BadRoot {
 		return nil, fmt.Errorf("the root %q cannot be read: %w", opts.Root, e.Err)
 	}
+	r.files.SkipCompanions = copiedOnMac(r.files)
 	return r, r.readManifest()
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/sniff"
 	"github.com/kubeckpt/ckpt/internal/host/unpack"
+	"github.com/kubeckpt/ckpt/internal/node"
 )
 
 // Place is a node, or why some may be missing.
@@ -74,10 +75,10 @@ func (p *Places) addDir(dir string) bool {
 	}
 	found, hasNode := p.findNodesBelow(dir, 0)
 	switch {
-	case hasNode:
+	case hasNode || slices.ContainsFunc(found, match.isArchive):
 	case has(p.mayBeCheckpoint):
 		return false
-	case !has(IsArchive):
+	default:
 		found = []match{{err: notCheckedError(dir)}}
 	}
 	for _, m := range found {
@@ -88,6 +89,38 @@ func (p *Places) addDir(dir string) bool {
 		}
 	}
 	return true
+}
+
+// WithNodesBelow returns paths, which stand for single files, followed by the archives and the kubelets' directories
+// that lie in the directories among them. Only the files at the top of those would be read otherwise.
+func WithNodesBelow(opts Options, paths []string) []string {
+	all := slices.Clone(paths)
+	for _, dir := range paths {
+		s := newSearch(opts)
+		if dir == input.Stdin || isDir(s.files, dir+"/pods") { // a kubelet's volumes are not searched
+			continue
+		}
+		entries, _ := s.files.Entries(dir)
+		readsOnlyState := hasState(s.files, dir)
+		for _, e := range entries {
+			var found []match
+			switch at := path.Join(dir, e.Name); {
+			case isMetadata(e.Name):
+			case !e.Regular && isDir(s.files, at):
+				found, _ = s.searchDir(at, 0, false)
+			case readsOnlyState:
+				found = s.searchFile(at)
+			}
+			for _, m := range found {
+				if m.isArchive() {
+					all = append(all, m.archive)
+				} else if m.err == nil && !m.node.Bare {
+					all = append(all, path.Join(m.dir, node.StateDir))
+				}
+			}
+		}
+	}
+	return all
 }
 
 // addFile adds an archive to the matches, or an error for a file that is unreadable or no archive. It adds nothing

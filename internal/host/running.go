@@ -13,6 +13,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/containerd"
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/running"
@@ -20,7 +21,13 @@ import (
 )
 
 // nodeFiles is a node as package running reads it.
-type nodeFiles struct{ *reader }
+type nodeFiles struct {
+	*reader
+	limited *input.Reader
+}
+
+// maxRecords bounds the files of cgroups and of the runtime together: some 6,000 containers.
+const maxRecords = 128 << 20
 
 // Names lists a directory of the node. A missing one gives running.ErrMissing.
 func (n nodeFiles) Names(dir string) ([]string, error) {
@@ -34,7 +41,7 @@ func (n nodeFiles) Names(dir string) ([]string, error) {
 // Read returns the content and modification time of a file of the node. The error for a missing one wraps
 // running.ErrMissing.
 func (n nodeFiles) Read(file string) ([]byte, time.Time, error) {
-	c, err := n.files.ReadFile(n.pathInRoot(file), nil)
+	c, err := n.limited.ReadFile(n.pathInRoot(file), nil)
 	if IsMissing(err) {
 		err = fmt.Errorf("%s %w", path.Base(file), running.ErrMissing)
 	}
@@ -91,7 +98,8 @@ func (r *reader) containerdDirs() []string {
 // the CPU and memory files, and the missing devices.
 func (r *reader) observePods(ctx context.Context) running.Observation {
 	at := time.Now()
-	o := running.Read(running.Source{Files: nodeFiles{r}, StateDir: r.Dir, Containerd: r.containerdDirs(),
+	files := nodeFiles{r, r.files.WithQuota(input.NewQuota(maxRecords, "records of containers"))}
+	o := running.Read(running.Source{Files: files, StateDir: r.Dir, Containerd: r.containerdDirs(),
 		QueryRuntime: func(pods []string) ([]running.Record, error) { return r.askContainerd(ctx, pods) }})
 	o.At = at
 	if !o.Busy {

@@ -1,12 +1,15 @@
 package host
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/unpack"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
@@ -23,6 +26,7 @@ type search struct {
 	files       *input.Reader
 	nodeParents map[string]bool // directories of an archive from which nodes were taken
 	searched    int
+	top         string // where the search began, without links
 }
 
 func newSearch(opts Options) *search {
@@ -32,9 +36,14 @@ func newSearch(opts Options) *search {
 // match is a node, the path of an archive that may have some, or why one may be missing.
 type match struct {
 	node    Options
+	dir     string // of the node, as a path argument
 	archive string
 	err     error
+	// doubtful: the error counts only if there are nodes or archives beside its directory.
+	doubtful bool
 }
+
+func (m match) isArchive() bool { return m.archive != "" }
 
 // rootedAt returns the search's options with dir as the root.
 func (s *search) rootedAt(dir string) (opts Options, ok bool) {
@@ -128,10 +137,10 @@ func (s *search) enclosingNode(dir string) (Options, bool) {
 	return Options{}, false
 }
 
-// findNodesBelow returns the nodes at any depth below dir, and the archives and failed copies beside
-// them. It reports whether there is a node.
+// findNodesBelow returns the nodes and archives at any depth below dir, and an error for all else that may be a node
+// and is not checked. It reports whether there is a node.
 func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode bool) {
-	names, err := s.files.Names(dir)
+	entries, err := s.files.Entries(dir)
 	s.searched++
 	if s.searched > maxSearched {
 		return []match{{err: fmt.Errorf("%q was not searched: the limit is %d directories", dir, maxSearched)}}, true
@@ -139,9 +148,18 @@ func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode b
 	if err != nil {
 		return []match{{err: err}}, s.nodeParents[dir]
 	}
+	if depth == 0 {
+		s.top, _ = s.files.Resolve(dir)
+	}
+	entries = slices.DeleteFunc(entries, func(e input.Entry) bool { return isMetadata(e.Name) })
 	system := s.countSystemDirs(dir)
-	for _, name := range names {
-		more, inEntry := s.searchEntry(path.Join(dir, name), depth, system > 1)
+	for _, e := range entries {
+		at := path.Join(dir, e.Name)
+		if e.Regular || !isDir(s.files, at) {
+			found = append(found, s.searchFile(at)...)
+			continue
+		}
+		more, inEntry := s.searchDir(at, depth, system > 1)
 		found = append(found, more...)
 		hasNode = hasNode || inEntry
 		if s.searched > maxSearched {
@@ -149,40 +167,93 @@ func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode b
 		}
 	}
 	hasNode = hasNode || s.nodeParents[dir]
-	switch {
-	case hasNode || depth == 0:
+	if hasNode || depth == 0 || slices.ContainsFunc(found, match.isArchive) {
 		return found, hasNode
-	case len(names) == 0 || system > 0 || slices.ContainsFunc(names, isState):
-		return []match{{err: notCheckedError(dir)}}, false
 	}
-	return nil, false
+	if len(entries) == 0 || system > 0 { // a copy may have failed
+		return []match{{err: notCheckedError(dir), doubtful: system < 2}}, false
+	}
+	return slices.DeleteFunc(found, func(m match) bool { return m.doubtful }), false
 }
 
-// searchEntry searches one entry of a directory, which is the root of a system if inSystem is set.
-func (s *search) searchEntry(entry string, depth int, inSystem bool) (found []match, hasNode bool) {
-	name := path.Base(entry)
-	if !isDir(s.files, entry) {
-		if IsArchive(name) {
-			return []match{{archive: entry}}, false
-		}
-		return nil, false
+// isMetadata reports whether a name is one under which macOS, Git or a projected volume keep their own data or
+// second copies.
+func isMetadata(name string) bool {
+	return name == finderMetadata || name == ".git" || input.IsCompanion(name) || strings.HasPrefix(name, "..")
+}
+
+func isHidden(at string) bool { return strings.HasPrefix(path.Base(at), ".") }
+
+// searchFile returns a match for a file outside of any node if it is an archive, a state file, or cannot be read.
+func (s *search) searchFile(at string) []match {
+	if IsArchive(at) {
+		return []match{{archive: at}}
 	}
-	one, ok := s.nodeAtRoot(entry)
+	isArchive, err := s.hasArchiveContent(at)
+	switch {
+	case isArchive && !isStateName(path.Base(at)):
+		return []match{{archive: at}}
+	case isHidden(at): // such as an editor's lock or swap file
+	case isState(at):
+		return []match{{err: fmt.Errorf("%q was not checked: it is in no node's directory, so name it alone", at)}}
+	case err != nil:
+		return []match{{err: err}}
+	}
+	return nil
+}
+
+// hasArchiveContent reports whether a file is an archive, whatever its name.
+func (s *search) hasArchiveContent(at string) (bool, error) {
+	f, err := s.files.Open(at)
+	if s.opts.Archive != nil { // where contentToHold has looked
+		return errors.Is(err, errNested), nil
+	}
+	if err != nil {
+		return false, err
+	}
+	defer f.Close()
+	head := make([]byte, unpack.HeadSize)
+	n, _ := f.ReadAt(head, 0)
+	if !unpack.Recognize(head[:n]) {
+		return false, nil
+	}
+	info, err := s.files.Stat(at)
+	return err == nil && unpack.IsArchive(io.NewSectionReader(f, 0, info.Size())), err
+}
+
+// searchDir searches a directory, or a link to one. If inSystem is set, its parent is the root of a system.
+func (s *search) searchDir(dir string, depth int, inSystem bool) (found []match, hasNode bool) {
+	one, ok := s.nodeAtRoot(dir)
 	if !ok && !inSystem {
-		one, ok = s.nodeOfStateFiles(entry)
+		one, ok = s.nodeOfStateFiles(dir)
 	}
 	if ok {
-		return []match{{node: one}}, true
+		return []match{{node: one, dir: dir}}, true
 	}
-	info, err := s.files.Lstat(entry)
-	searchable := err == nil && info.IsDir() && name != finderMetadata
-	if searchable && (!inSystem || s.nodeParents[entry]) {
-		return s.findNodesBelow(entry, depth+1)
+	if inSystem && !s.nodeParents[dir] {
+		return nil, false
 	}
-	if !inSystem && s.countSystemDirs(entry) > 0 { // a link, which is not searched as it may form a loop
-		return []match{{err: notCheckedError(entry)}}, false
+	if info, err := s.files.Lstat(dir); err == nil && !info.IsDir() {
+		return s.checkLink(dir), false
 	}
-	return nil, false
+	found, hasNode = s.findNodesBelow(dir, depth+1)
+	if isHidden(dir) && !hasNode { // such as an empty .Trash
+		found = slices.DeleteFunc(found, func(m match) bool { return !m.isArchive() })
+	}
+	return found, hasNode
+}
+
+// checkLink returns an error for a link to a directory that the search does not reach otherwise. It is not followed,
+// since it may lead anywhere.
+func (s *search) checkLink(link string) []match {
+	if s.countSystemDirs(link) > 0 {
+		return []match{{err: notCheckedError(link)}}
+	}
+	target, err := s.files.Resolve(link)
+	if s.opts.Archive != nil || (err == nil && (isWithin(target, s.top) || isWithin(s.top, target))) {
+		return nil
+	}
+	return []match{{err: fmt.Errorf("%q was not searched: it is a link, so name it too", link)}}
 }
 
 func notCheckedError(dir string) error {

@@ -42,7 +42,7 @@ func (r *reader) readState() {
 			r.Gaps.Add(gap.StateFile, f.Path(in.RootDir), err)
 		}
 	}
-	all := *r.files
+	all := r.files.WithQuota(input.NewQuota(maxState, "backups"))
 	all.Known, all.BackupMark = nil, ""
 	for item := range all.Expand([]string{r.pathInRoot(r.Dir)}) {
 		if name := path.Base(item.Name); strings.HasPrefix(name, startup.CPUManagerState+rewrite.BackupMark) {

@@ -11,6 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/text/yamldoc"
 )
 
 // maxStaticPods bounds the manifests that are read. A kubelet runs 110 pods by default.
@@ -73,10 +74,16 @@ func (r *reader) readStaticManifests() map[node.Pod][]staticManifest {
 	files := *r.files
 	files.Limit, files.IsMidUpdate = inventory.MaxManifest, nil
 	found := map[node.Pod][]staticManifest{}
+	total := 0
 	for _, file := range paths {
 		content, err := files.ReadFile(r.pathInRoot(file), nil)
 		if err != nil {
 			continue
+		}
+		size, err := yamldoc.ExpandedSize(content.Bytes)
+		total += size
+		if err != nil || total > inventory.MaxManifest { // one that is not read may be a copy that differs
+			return nil
 		}
 		if spec, err := inventory.ParseStaticPod(content.Bytes); err == nil {
 			name := node.Pod{Namespace: spec.Namespace, Name: spec.Name + "-" + r.Name}

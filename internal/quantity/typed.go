@@ -5,10 +5,17 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"k8s.io/apimachinery/pkg/api/resource"
 )
 
 // byteSize matches sizes as people write them, but Kubernetes does not: 1GB, 512 MiB, 2g.
 var byteSize = regexp.MustCompile(`(?i)^([0-9.]{1,20}) *([kmgtp])i?b?$`)
+
+// IsSyntaxError reports whether err says that some text is no amount. Such an error names neither the text nor its place.
+func IsSyntaxError(err error) bool {
+	return errors.Is(err, resource.ErrFormatWrong) || errors.Is(err, resource.ErrSuffix) || errors.Is(err, resource.ErrNumeric)
+}
 
 // ParseTyped is [Parse] for an amount that a person has typed. Its error quotes the text, and says how to write it.
 func ParseTyped(text string) (Quantity, error) {

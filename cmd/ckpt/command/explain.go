@@ -98,7 +98,7 @@ func (o *explainOptions) run(cmd *cobra.Command, env Env, paths []string) error 
 			return o.explainNode(cmd, env, *at)
 		}
 	}
-	return o.explainFiles(cmd, env, paths)
+	return o.explainFiles(cmd, env, host.WithNodesBelow(host.Options{Root: o.root}, paths))
 }
 
 // readExplained reads and assesses the node at place, with all that explain shows of it.

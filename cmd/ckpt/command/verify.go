@@ -95,7 +95,7 @@ func (o *verifyOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 	}
 	found := findNodes(cmd, where, paths)
 	if found == nil || o.kind+o.policy != "" {
-		return o.verifyFiles(cmd, env, paths, format)
+		return o.verifyFiles(cmd, env, host.WithNodesBelow(where, paths), format)
 	}
 	return o.verifyNodes(cmd, env, found, format)
 }

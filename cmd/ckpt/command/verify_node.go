@@ -56,6 +56,7 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, env Env, found *places, 
 	code := exitGood
 	var anyNode, manyNodes bool
 	var readErr error // about the last part of the input that could not be read
+	unreadParts := 0
 	var only report.NodeAnswer
 	status := newProgress(cmd.ErrOrStderr(), env.Getenv, "nodes", found.fractionRead)
 	defer status.clearLine()
@@ -70,6 +71,7 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, env Env, found *places, 
 				printNote(cmd, readErr.Error())
 			}
 			readErr = r.err
+			unreadParts++
 			code = worse(code, exitUndecided)
 			continue
 		case r.assessErr != nil && (!r.several || !errors.As(r.assessErr, &why)):
@@ -95,10 +97,14 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, env Env, found *places, 
 		return o.reportUndecided(cmd, format, asUndecided(readErr))
 	}
 	status.clearLine()
+	unread := readErr
+	if unreadParts > 1 {
+		unread = unreadError{readErr, unreadParts}
+	}
 	if manyNodes {
-		err = table.Close(readErr)
+		err = table.Close(unread)
 	} else {
-		only.Partial(readErr)
+		only.Partial(unread)
 		err = report.WriteNode(cmd.OutOrStdout(), format, only, show)
 	}
 	if err != nil {
@@ -109,6 +115,17 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, env Env, found *places, 
 	}
 	return exitWith(code)
 }
+
+// unreadError is the last of several errors about parts of the input that could not be read.
+type unreadError struct {
+	last  error
+	parts int
+}
+
+func (e unreadError) Error() string { return fmt.Sprintf("%v (and %d more)", e.last, e.parts-1) }
+
+// Parts lets package report count them.
+func (e unreadError) Parts() int { return e.parts }
 
 // nodeOptions validates the flags that are about a node, and returns the options for reading it.
 func (o *verifyOptions) nodeOptions(cmd *cobra.Command) (w host.Options, err error) {

@@ -125,7 +125,14 @@ func (n *Nodes) unknownNodes() (rows []nodeRow, counted []string, total int) {
 	return rows, counted, total
 }
 
-const partialInput = "not all of the input could be read"
+// partialInput says that some of the input could not be read, and how many parts if why stands for several.
+func partialInput(why error) string {
+	const text = "not all of the input could be read"
+	if several, ok := why.(interface{ Parts() int }); ok {
+		return fmt.Sprintf("%s (%d parts)", text, several.Parts())
+	}
+	return text
+}
 
 // Partial adds to an answer that some of the input could not be read, unless why is nil.
 func (a *NodeAnswer) Partial(why error) {
@@ -133,7 +140,7 @@ func (a *NodeAnswer) Partial(why error) {
 		return
 	}
 	for i, t := range a.Told {
-		a.Told[i].Sentence = strings.TrimSuffix(t.Sentence, ".") + "; " + partialInput + "."
+		a.Told[i].Sentence = strings.TrimSuffix(t.Sentence, ".") + "; " + partialInput(why) + "."
 	}
 	a.Undecided = why.Error()
 	a.Report.Findings = append(a.Report.Findings,
@@ -157,7 +164,7 @@ func (n *Nodes) Close(unread error) error {
 	default:
 		return nil
 	}
-	sentence := n.summarySentence(unread == nil)
+	sentence := n.summarySentence(unread)
 	p := page.New(n.o.Width, n.o.Color)
 	p.Prose(strings.ToUpper(sentence[:1]) + sentence[1:])
 	table := page.Table{Columns: "llll"}
@@ -178,7 +185,8 @@ func (n *Nodes) Close(unread error) error {
 }
 
 // summarySentence counts the nodes by their answers. It says "all" only if the whole input was read.
-func (n *Nodes) summarySentence(whole bool) string {
+func (n *Nodes) summarySentence(unread error) string {
+	whole := unread == nil
 	var parts []string
 	add := func(n int, text string) {
 		if n > 0 {
@@ -222,7 +230,7 @@ func (n *Nodes) summarySentence(whole bool) string {
 		parts = append(parts, assess.NamesOnlyNote)
 	}
 	if !whole {
-		parts = append(parts, partialInput)
+		parts = append(parts, partialInput(unread))
 	}
 	return strings.Join(parts, "; ") + "."
 }

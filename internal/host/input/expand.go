@@ -36,7 +36,7 @@ func (i Item) Load(buf []byte) (Contents, error) {
 		return Contents{Bytes: buf[:0]}, i.err
 	case i.Name == Stdin:
 		return i.reader.readStdin(buf)
-	case i.dir != nil && i.reader.Tap == nil:
+	case i.dir != nil && i.reader.Tap == nil && i.reader.quota == nil:
 		if c, ok, err := i.reader.readListed(i.dir, i.base, i.Name, buf); ok {
 			return c, err
 		}
@@ -110,8 +110,37 @@ func (r *Reader) expandPath(path string) iter.Seq[Item] {
 	return r.regularFilesIn(path, newSharedDir(f), r.withoutBackups(entries))
 }
 
-// Names returns the names in a directory, sorted, without hidden ones.
+// Names returns the names in a directory, sorted, without hidden ones, pipes, sockets and devices.
 func (r *Reader) Names(dir string) ([]string, error) {
+	entries, err := r.list(dir)
+	names := make([]string, 0, len(entries))
+	for _, e := range entries {
+		if e.isVisible() {
+			names = append(names, e.name)
+		}
+	}
+	return names, err
+}
+
+// Entry is a name in a directory.
+type Entry struct {
+	Name    string
+	Regular bool // it is surely a regular file, and need not be looked up
+}
+
+// Entries is Names with hidden names too.
+func (r *Reader) Entries(dir string) (found []Entry, err error) {
+	entries, err := r.list(dir)
+	for _, e := range entries {
+		if !e.special {
+			found = append(found, Entry{e.name, e.regular})
+		}
+	}
+	return found, err
+}
+
+// list returns all that is in a directory, sorted by name.
+func (r *Reader) list(dir string) ([]entry, error) {
 	p, err := r.findPlace(dir)
 	if err != nil {
 		return nil, err
@@ -125,12 +154,7 @@ func (r *Reader) Names(dir string) ([]string, error) {
 		return nil, systemError(dir, err)
 	}
 	defer f.Close()
-	entries, err := listVisible(dir, f, maxEntries)
-	names := make([]string, len(entries))
-	for i, e := range entries {
-		names[i] = e.name
-	}
-	return names, err
+	return listAll(dir, f, maxEntries)
 }
 
 // withoutBackups removes backups and the backup log from entries, unless nothing else would be left.
@@ -177,7 +201,7 @@ func (r *Reader) knownFilesIn(dir string) ([]Item, error) {
 // listVisible is listAll without hidden names, pipes, sockets and devices.
 func listVisible(path string, f file, limit int) ([]entry, error) {
 	entries, err := listAll(path, f, limit)
-	return slices.DeleteFunc(entries, func(e entry) bool { return e.special || isHidden(e.name) }), err
+	return slices.DeleteFunc(entries, func(e entry) bool { return !e.isVisible() }), err
 }
 
 // listAll reads what is in a directory, sorted by name.

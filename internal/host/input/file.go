@@ -39,7 +39,8 @@ type entry struct {
 	dir     bool // surely a directory; if none of these, it must be looked up
 }
 
-func isHidden(name string) bool { return strings.HasPrefix(name, ".") }
+// isVisible reports whether e is neither hidden nor a pipe, socket or device.
+func (e entry) isVisible() bool { return !e.special && !strings.HasPrefix(e.name, ".") }
 
 // listingLifetime is for how long after a listing its regular files are opened without
 // checking their type again.

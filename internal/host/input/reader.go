@@ -44,7 +44,11 @@ type Reader struct {
 	// Tap records what is read, or replays such a recording; nil: neither.
 	Tap Tap
 
-	now func() time.Time // for tests; nil: time.Now
+	// SkipCompanions leaves the companion files of macOS out of all listings; see IsCompanion.
+	SkipCompanions bool
+
+	quota *Quota           // see WithQuota
+	now   func() time.Time // for tests; nil: time.Now
 }
 
 // Between its two writes a kubelet needs a millisecond, or 90 on a very busy machine.
@@ -96,6 +100,9 @@ func (r *Reader) isRecentlyWritten(c Contents) bool {
 
 // readFile opens and reads the file once, without the retries of ReadFile.
 func (r *Reader) readFile(path string, buf []byte) (Contents, error) {
+	if err := r.quota.check(path); err != nil {
+		return Contents{Bytes: buf[:0]}, err
+	}
 	f, err := r.openRegular(path)
 	if err != nil {
 		return Contents{Bytes: buf[:0]}, err
@@ -120,9 +127,11 @@ func (r *Reader) readOpen(path string, f file, buf []byte) (Contents, error) {
 		return c, systemError(path, held.member.Gap)
 	} else if ok && buf == nil && st.size > 0 && st.size <= r.sizeLimit() {
 		c.Bytes = slices.Clip(held.member.Bytes) // which nobody changes
+		r.quota.charge(len(c.Bytes))
 		return c, nil
 	}
 	c.Bytes, err = r.readLimited(path, c.Bytes, f, st.size)
+	r.quota.charge(len(c.Bytes))
 	return c, err
 }
 
@@ -200,6 +209,9 @@ func (r *Reader) readStdin(buf []byte) (Contents, error) {
 // the place.
 func (r *Reader) findPlace(path string) (place, error) {
 	p, err := r.lookUp(path)
+	if err == nil && r.SkipCompanions {
+		p = withoutCompanions(p)
+	}
 	if r.Tap != nil {
 		return r.Tap.lookedUp(path, p, err)
 	}

@@ -5,7 +5,10 @@ package sniff
 
 import (
 	"bytes"
+	"slices"
 	"unicode/utf8"
+
+	"github.com/kubeckpt/ckpt/internal/text/charset"
 )
 
 // Kind is what bytes look like. Its value is a stable word.
@@ -23,6 +26,8 @@ const (
 	Zstd                Kind = "zstd"
 	Bzip2               Kind = "bzip2"
 	Zip                 Kind = "zip"
+	OtherArchive        Kind = "other-archive" // a format that ckpt does not read, such as 7z
+	AppleDouble         Kind = "appledouble"   // the ._ companion of a file from macOS
 	ELF                 Kind = "elf"
 	UTF16               Kind = "utf-16"
 	BOM                 Kind = "utf-8-bom" // a byte order mark before UTF-8
@@ -59,6 +64,10 @@ func (k Kind) String() string {
 		return "is compressed with bzip2; unpack it first"
 	case Zip:
 		return "is a zip archive; unpack it first"
+	case OtherArchive:
+		return "is packed or encrypted in another format, such as 7z or RAR; unpack it first"
+	case AppleDouble:
+		return "is metadata that macOS has added"
 	case ELF:
 		return "is an ELF binary"
 	case UTF16:
@@ -81,6 +90,11 @@ func (k Kind) String() string {
 	return "is of an unknown kind"
 }
 
+// IsPacked reports whether k is an archive, or compressed.
+func (k Kind) IsPacked() bool {
+	return slices.Contains([]Kind{Tar, Gzip, XZ, Zstd, Bzip2, Zip, OtherArchive}, k)
+}
+
 // magics start files of their kind and no other; the first match decides.
 var magics = []struct {
 	prefix string
@@ -92,6 +106,17 @@ var magics = []struct {
 	{"\x50\x2a\x4d\x18", Zstd}, // the skippable frame that pzstd starts with
 	{"PK\x03\x04", Zip},
 	{"PK\x05\x06", Zip}, // without entries
+	{"7z\xbc\xaf\x27\x1c", OtherArchive},
+	{"Rar!\x1a\x07", OtherArchive},
+	{"\x04\x22\x4d\x18", OtherArchive}, // LZ4
+	{"LZIP\x01", OtherArchive},
+	{"\x89LZO\x00", OtherArchive},
+	{"\x5d\x00\x00", OtherArchive}, // LZMA
+	{"\x1f\x9d", OtherArchive},     // compress
+	{"07070100", OtherArchive},     // cpio
+	{"age-encryption.org/", OtherArchive},
+	{"Salted__", OtherArchive}, // openssl enc
+	{"\x00\x05\x16\x07", AppleDouble},
 	{"\x7fELF", ELF},
 	{"\xff\xfe", UTF16},
 	{"\xfe\xff", UTF16},
@@ -119,6 +144,9 @@ func Guess(b []byte) Kind {
 			return ContainerCheckpoint
 		}
 		return Tar
+	}
+	if charset.Detect(b).IsUTF16() {
+		return UTF16
 	}
 	if b[0] == 0 {
 		if len(bytes.TrimLeft(b, "\x00")) == 0 {

@@ -1,6 +1,7 @@
 package sysfs
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -74,7 +75,8 @@ func (d *Dir) Open(name string) (fs.File, error) {
 	return f, nil
 }
 
-// readFile reads a regular file of at most limit bytes.
+// readFile reads a regular file of at most limit bytes, without the NULs that tar pads it with: each file of /sys
+// claims the size of a page.
 func readFile(fsys fs.FS, name string, limit int64) ([]byte, error) {
 	f, err := fsys.Open(name)
 	if err != nil {
@@ -95,7 +97,7 @@ func readFile(fsys fs.FS, name string, limit int64) ([]byte, error) {
 	if int64(len(blob)) > limit {
 		return nil, &fs.PathError{Op: "read", Path: name, Err: fmt.Errorf("more than %d bytes", limit)}
 	}
-	return blob, nil
+	return bytes.TrimRight(blob, "\x00"), nil
 }
 
 // readNames returns the names in a directory that keep accepts, at most limit of them,

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/host/input"
 )
 
 // collectNames is readNames for an open directory.
@@ -15,7 +17,7 @@ func collectNames(d fs.ReadDirFile, dir string, limit int, keep func(string) boo
 	for seen := 0; ; {
 		entries, err := nextNames(d, 1024)
 		for _, name := range entries {
-			if keep(name) {
+			if keep(name) && !input.IsCompanion(name) { // a kernel has none
 				names = append(names, name)
 			}
 		}

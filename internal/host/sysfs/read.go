@@ -46,6 +46,8 @@ type reader struct {
 	linkFree  map[string]bool     // whether a path has no link in it
 }
 
+var errEmptyProc = errors.New("/proc/meminfo is empty, as tar copies the files of /proc; ckpt collect copies them whole")
+
 // newReader reads /proc/cpuinfo and /proc/meminfo, which must both be there, and returns a reader of sys.
 func newReader(sys, proc fs.FS) (r *reader, err error) {
 	r = &reader{sys: sys, openRoots: map[string]*os.Root{}, linkFree: map[string]bool{}}
@@ -54,6 +56,9 @@ func newReader(sys, proc fs.FS) (r *reader, err error) {
 		return nil, fmt.Errorf("/proc/cpuinfo: %w", withoutPath(err))
 	}
 	r.meminfo, err = readFile(proc, "meminfo", attributeLimit)
+	if err == nil && len(r.meminfo) == 0 {
+		return nil, errEmptyProc
+	}
 	if err == nil {
 		r.capacity, err = memTotal(r.meminfo)
 	}

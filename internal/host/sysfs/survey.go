@@ -76,8 +76,7 @@ type survey struct {
 	garbled bool
 }
 
-// hasRealContent reports whether blob is not empty and has no NUL. Of a kernel's file, tar copies nothing, or pads it
-// with NULs.
+// hasRealContent reports whether blob is not empty and has no NUL. Of a kernel's file, some programs copy nothing.
 func hasRealContent(blob []byte) bool { return len(blob) > 0 && !slices.Contains(blob, 0) }
 
 // keepFirstError sets *reason to err, unless it is set already.

@@ -16,7 +16,6 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 
 	"github.com/kubeckpt/ckpt/internal/host/sniff"
@@ -46,9 +45,11 @@ func Recognize(head []byte) bool {
 	switch sniff.Guess(head) {
 	case sniff.Tar, sniff.Zip, sniff.XZ, sniff.Zstd, sniff.Bzip2: // head is too short to look into their blocks
 		return true
+	case sniff.OtherArchive: // so that NewReader names it
+		return true
 	case sniff.Gzip:
 		inner, _ := io.ReadAll(io.LimitReader(newGzipReader(bufio.NewReader(bytes.NewReader(head))), 1<<20)) // as far as it goes
-		return sniff.Guess(inner) == sniff.Tar
+		return sniff.Guess(inner).IsPacked()
 	}
 	return false
 }
@@ -77,7 +78,7 @@ func NewReader(src io.Reader) (Reader, error) {
 	case err != nil && err != io.EOF:
 		return nil, err
 	default:
-		return nil, fmt.Errorf("not a tar archive: its content %s", inner)
+		return nil, notTarError(inner)
 	}
 }
 

@@ -92,7 +92,7 @@ func (s *Scenario) hasPodEntries(file string) bool {
 // legacy part is damaged, or another release wrote it.
 func (s *Scenario) whyRefused(file string) string {
 	blob := s.Node.Files[file]
-	if kind := kubelet.Judge(blob, kubelet.Options{}).Kind; kind != "" && kind != kubelet.KindOfName(file) {
+	if kind := kubelet.Judge(blob, kubelet.Options{}).Kind; kindNames[kind] != "" && kind != kubelet.KindOfName(file) {
 		return file + " holds " + kindNames[kind]
 	}
 	findings := kubelet.Judge(blob, kubelet.Options{FileName: file}).Findings

@@ -1,9 +1,6 @@
 package config
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
 // MaxLines bounds how many variants of one error line are listed.
 const MaxLines = 120
@@ -11,9 +8,10 @@ const MaxLines = 120
 // AggregateErrors joins several errors as Kubernetes does: each once, in brackets.
 func AggregateErrors(texts []string) string {
 	var once []string
+	seen := map[string]bool{}
 	for _, t := range texts {
-		if !slices.Contains(once, t) {
-			once = append(once, t)
+		if !seen[t] {
+			once, seen[t] = append(once, t), true
 		}
 	}
 	if len(once) == 1 {

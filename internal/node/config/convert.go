@@ -1,50 +1,84 @@
 package config
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
+	"sync"
 
 	"sigs.k8s.io/yaml"
-	yaml2 "sigs.k8s.io/yaml/goyaml.v2"
+
+	"github.com/kubeckpt/ckpt/internal/text/yamldoc"
 )
 
-const (
-	// MaxSize bounds a document.
-	MaxSize = 1 << 20
-	// MaxExpanded bounds what a document says once each alias is replaced by
-	// what it stands for: a hundred bytes of YAML can stand for gigabytes.
-	MaxExpanded = 8 << 20
-)
+// MaxSize bounds the configuration file, and all drop-in files together.
+const MaxSize = 1 << 20
 
-// tooLargeError returns the error for a document that exceeds this package's size limits, which a kubelet does not
-// have.
-func tooLargeError(format string, args ...any) error {
-	return ownError{fmt.Errorf("the document is too large to be judged here: "+format, args...)}
+// CheckSize returns an error if files, with their aliases replaced, have more than MaxSize bytes together. A kubelet
+// has no such limit, so nothing is known of its start then.
+func CheckSize(files ...File) error {
+	total := 0
+	for _, f := range files {
+		size := len(f.Bytes)
+		if size <= MaxSize {
+			var err error
+			size, err = yamldoc.ExpandedSize(f.Bytes)
+			if err != nil {
+				return fmt.Errorf("%q is too large: %w", f.Name, err)
+			}
+		}
+		total += size
+		if size > MaxSize {
+			return fmt.Errorf("%q is too large: the limit is %d MiB", f.Name, MaxSize>>20)
+		}
+		if total > MaxSize {
+			return fmt.Errorf("%q was not read: the limit for all drop-in files is %d MiB", f.Name, MaxSize>>20)
+		}
+	}
+	return nil
 }
 
-// isJSON reports whether a document starts with "{", which is how a kubelet tells JSON from YAML.
-func isJSON(doc []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(doc), []byte("{")) }
+// conversion is what a kubelet makes of a document.
+type conversion struct {
+	json       []byte
+	err        error
+	duplicates error // about keys that YAML has twice
+}
 
-// toJSON returns the JSON of a document in JSON or YAML. Like a kubelet, it
-// takes for JSON what begins with a brace.
+// conversions caches them by document, because each release and each simulated change loads the same files again.
+var conversions struct {
+	sync.Mutex
+	byDocument map[string]conversion
+	bytes      int
+}
+
+// convert converts a document in JSON or YAML, or returns the cached result.
+func convert(doc []byte) conversion {
+	const cacheSize, entryCost = 6 * MaxSize, 128 // one node's files and their JSON fit
+	if yamldoc.IsJSON(doc) {
+		return conversion{json: doc}
+	}
+	conversions.Lock()
+	defer conversions.Unlock()
+	c, cached := conversions.byDocument[string(doc)]
+	if cached {
+		return c
+	}
+	c.json, c.err = yamldoc.ToJSON(doc)
+	if c.err == nil {
+		_, c.duplicates = yaml.YAMLToJSONStrict(doc)
+	}
+	if conversions.byDocument == nil || conversions.bytes > cacheSize {
+		conversions.byDocument, conversions.bytes = map[string]conversion{}, 0
+	}
+	conversions.byDocument[string(doc)] = c
+	conversions.bytes += entryCost + len(doc) + len(c.json)
+	return c
+}
+
+// toJSON returns the JSON of a document in JSON or YAML. The caller must not change it.
 func toJSON(doc []byte) ([]byte, error) {
-	if len(doc) > MaxSize {
-		return nil, tooLargeError("it has %d bytes, more than %d", len(doc), MaxSize)
-	}
-	if isJSON(doc) {
-		return doc, nil
-	}
-	// The library bounds the nodes of a document, but not the bytes: an alias of
-	// a long string is one node.
-	var tree any
-	if err := yaml2.Unmarshal(doc, &tree); err != nil {
-		return nil, err
-	}
-	if addExpandedSize(tree, 0) > MaxExpanded {
-		return nil, tooLargeError("its aliases stand for more than %d bytes", MaxExpanded)
-	}
-	return yaml.YAMLToJSON(doc)
+	c := convert(doc)
+	return c.json, c.err
 }
 
 // checkReadable returns the kubelet's error for a file that could not be read or is empty. what names the kind of
@@ -61,34 +95,8 @@ func (f *File) checkReadable(what string) error {
 
 // duplicateKeyErrors returns the error for a YAML document with duplicate keys, if it has any.
 func (f *File) duplicateKeyErrors() []error {
-	if isJSON(f.Bytes) {
-		return nil
-	}
-	if _, err := yaml.YAMLToJSONStrict(f.Bytes); err != nil {
+	if err := convert(f.Bytes).duplicates; err != nil {
 		return []error{err}
 	}
 	return nil
-}
-
-// addExpandedSize adds the bytes of a tree to sum. It stops once that exceeds MaxExpanded.
-func addExpandedSize(tree any, sum int) int {
-	switch t := tree.(type) {
-	case map[any]any:
-		for k, v := range t {
-			sum = addExpandedSize(v, addExpandedSize(k, sum))
-			if sum > MaxExpanded {
-				return sum
-			}
-		}
-	case []any:
-		for _, v := range t {
-			sum = addExpandedSize(v, sum)
-			if sum > MaxExpanded {
-				return sum
-			}
-		}
-	case string:
-		return sum + len(t) + 4
-	}
-	return sum + 8
 }

@@ -8,8 +8,7 @@
 //   - What differs between releases is in flags.txt, fields.txt, feature_gates.txt and
 //     releases.go, and what differs in patched kubelets is a [Vendor].
 //   - Each flag, field and feature gate has a [Class], which says whether it is simulated.
-//   - A document has at most MaxSize bytes, and at most MaxExpanded once its aliases
-//     are written out.
+//   - Files that pass [CheckSize] are loaded in bounded time and memory.
 //
 // # What is not
 //

@@ -16,7 +16,7 @@ func (l *loader) mergeDropIns(dir *File, dropIns []File) error {
 		return fmt.Errorf("failed to walk through kubelet dropin directory %q: %w", dir.Name, err)
 	}
 	if dir.Err != "" {
-		return walkError(fileError{dir.Name, errors.New(dir.Err)})
+		return walkError(fileError{*dir, errors.New(dir.Err)})
 	}
 	byName := mergesByName.Has(l.release)
 	merged := map[string]any{}
@@ -34,7 +34,7 @@ func (l *loader) mergeDropIns(dir *File, dropIns []File) error {
 	for _, f := range dropIns {
 		patch, err := f.readDropIn(byName)
 		if err != nil {
-			return walkError(fmt.Errorf("failed to load kubelet dropin file, path: %s, %w", f.Name, fileError{f.Name, err}))
+			return walkError(fmt.Errorf("failed to load kubelet dropin file, path: %s, %w", f.Name, fileError{f, err}))
 		}
 		mergePatch(merged, patch)
 	}

@@ -128,7 +128,7 @@ func refusalOf(err error) Refusal {
 		fault.Arg = arg.word
 	}
 	if file, ok := errors.AsType[fileError](err); ok {
-		fault.File, fault.Reason = file.name, rootCause(file).Error()
+		fault.File, fault.Reason = file.file.Name, causeOf(file.file, file)
 	}
 	if _, ok := errors.AsType[noKindError](err); ok {
 		fault.Path = "kind"
@@ -139,7 +139,7 @@ func refusalOf(err error) Refusal {
 
 // fileError is about one file.
 type fileError struct {
-	name string
+	file File
 	error
 }
 
@@ -194,7 +194,7 @@ func (l *loader) load(s Source) error {
 	if s.Main != nil {
 		if err := l.loadMain(s.Main, s.Part); err != nil {
 			return fmt.Errorf("failed to load kubelet config file, path: %s, error: failed to load Kubelet config file %s, error %w",
-				s.Main.Name, s.Main.Name, fileError{s.Main.Name, err})
+				s.Main.Name, s.Main.Name, fileError{*s.Main, err})
 		}
 	}
 	if s.Dir != nil {

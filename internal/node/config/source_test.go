@@ -96,8 +96,7 @@ func TestChange(t *testing.T) {
 	}
 }
 
-// What is refused here is refused for its size, and no kubelet's word for it is
-// known.
+// A kubelet refuses these too. Its words are used unless they would be very long.
 func TestBounds(t *testing.T) {
 	bomb := "a: &a [x,x,x,x,x,x,x,x,x,x]\n"
 	for c := 'b'; c < 'k'; c++ {
@@ -105,8 +104,6 @@ func TestBounds(t *testing.T) {
 		bomb += string(c) + ": &" + string(c) + " [*" + strings.TrimSuffix(strings.Repeat(p+",*", 10), ",*") + "]\n"
 	}
 	for text, want := range map[string]string{
-		strings.Repeat("#", MaxSize+1): "it has 1048577 bytes, more than 1048576",
-		"a: &a " + strings.Repeat("x", 500<<10) + "\nb: [" + strings.Repeat("*a,", 1000) + "]\n": "its aliases stand for more than 8388608 bytes",
 		bomb:                               "yaml: document contains excessive aliasing",
 		"a: " + strings.Repeat("x", 99999): "Object 'Kind' is missing in 'a: " + strings.Repeat("x", 16<<10-3) + "…'",
 	} {

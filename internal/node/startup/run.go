@@ -194,12 +194,18 @@ func (s *start) stageSucceeded(stage string) bool {
 // fail records a fault that ends the start.
 func (s *start) fail(stage string, st Step) { s.failOneOf(stage, []Step{st}, false) }
 
+// MaxFaults bounds the faults of the configuration that one check records. The advice for each takes another simulated start.
+const MaxFaults = 20
+
 // failOneOf records faults of which the kubelet may meet any first or, if mayPass, none. A fault
 // without a cause is blamed on the configuration.
 func (s *start) failOneOf(stage string, faults []Step, mayPass bool) {
-	for _, st := range faults {
+	for i, st := range faults {
 		st.OK, st.Stage = false, stage
 		if st.cause == (finding.Row{}) {
+			if i >= MaxFaults {
+				continue
+			}
 			st.cause = finding.ConfigRefused
 			if st.Machine != "" {
 				st.cause = finding.ConfigUnfit

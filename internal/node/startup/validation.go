@@ -96,8 +96,12 @@ func (s *start) recordValidation(faults []Step, groups [][][]Step) {
 }
 
 // possibleOrders returns up to limit orders in which faults may be printed: the fixed ones
-// first, then the groups one after the other, each with its parts in any order.
+// first, then the groups one after the other, each with its parts in any order. Of more than
+// MaxFaults, it returns one order only.
 func possibleOrders(fixed []Step, groups [][][]Step, limit int) [][]Step {
+	if all := slices.Concat(fixed, slices.Concat(slices.Concat(groups...)...)); len(all) > MaxFaults {
+		return [][]Step{all}
+	}
 	out := [][]Step{slices.Clone(fixed)}
 	for _, parts := range groups {
 		var longer [][]Step

@@ -4,12 +4,12 @@ import "slices"
 
 // CloseTruncated returns the valid JSON that a text begins with, without the truncated value.
 func CloseTruncated(text []byte) []byte {
-	var open, then []byte // what has to be closed now, and at the cut
+	var open []byte // the brackets that have to be closed; each change of it also moves the cut
 	cut, quoted, escaped := 0, false, false
 	for i, c := range text {
 		switch {
 		case c < ' ': // blocks that were never written
-			return appendClosingBrackets(text[:cut], then)
+			return appendClosingBrackets(text[:cut], open)
 		case escaped:
 			escaped = false
 		case quoted:
@@ -17,19 +17,19 @@ func CloseTruncated(text []byte) []byte {
 		case c == '"':
 			quoted = true
 		case c == ',':
-			cut, then = i, slices.Clone(open)
+			cut = i
 		case c == '{', c == '[':
 			open = append(open, c+2) // the closing bracket
-			cut, then = i+1, slices.Clone(open)
+			cut = i + 1
 		case c == '}', c == ']':
 			if len(open) == 0 || open[len(open)-1] != c {
 				return nil
 			}
 			open = open[:len(open)-1]
-			cut, then = i+1, slices.Clone(open)
+			cut = i + 1
 		}
 	}
-	return appendClosingBrackets(text[:cut], then)
+	return appendClosingBrackets(text[:cut], open)
 }
 
 // appendClosingBrackets returns text followed by the brackets in open, innermost first. It reverses open in place.

@@ -1,0 +1,46 @@
+package config
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/quantity"
+	"github.com/kubeckpt/ckpt/internal/text/charset"
+)
+
+// causeOf says why a kubelet cannot decode a file. That is its own error, unless that hides the cause.
+func causeOf(f File, err error) string {
+	const appleDoubleMagic = "\x00\x05\x16\x07"
+	doc, syntaxErr := toJSON(f.Bytes)
+	switch {
+	case bytes.HasPrefix(f.Bytes, []byte(appleDoubleMagic)):
+		return "it is metadata that macOS has added: remove it"
+	case charset.Detect(f.Bytes).IsUTF16() && (syntaxErr != nil || !json.Valid(doc)):
+		return "it was saved as UTF-16; the kubelet says: " + rootCause(err).Error()
+	case quantity.IsSyntaxError(err):
+		if invalid := invalidAmountIn(doc); invalid != nil {
+			return invalid.Error()
+		}
+	}
+	return rootCause(err).Error()
+}
+
+// invalidAmountIn returns an error for the first limit in reservedMemory that is no amount.
+func invalidAmountIn(doc []byte) error {
+	var fields struct {
+		ReservedMemory []struct{ Limits map[string]string }
+	}
+	json.Unmarshal(doc, &fields) // it leaves numbers empty, and goes on
+	for i, reservation := range fields.ReservedMemory {
+		for _, name := range slices.Sorted(maps.Keys(reservation.Limits)) {
+			text := reservation.Limits[name]
+			if _, err := quantity.ParseTyped(text); err != nil && text != "" {
+				return fmt.Errorf("reservedMemory[%d].limits.%s: %w", i, name, err)
+			}
+		}
+	}
+	return nil
+}
