@@ -3,6 +3,7 @@ package paste
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"regexp"
 
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
@@ -42,11 +43,19 @@ func Readable(blob []byte) []byte {
 	if m := dataString.FindSubmatch(s.out); m != nil {
 		var inner string
 		if json.Unmarshal(append(bytes.TrimRight(s.out[len(m[0])-1:], `\`), '"'), &inner) == nil {
-			whole, _ := json.Marshal(map[string]string{string(m[1]): string(closeAfterValue([]byte(inner)))}) // which cannot fail
-			return whole
+			return wrapData(string(m[1]), closeAfterValue([]byte(inner)))
 		}
 	}
 	return closeAfterValue(s.out)
+}
+
+// wrapData returns a file that has a document within the string called name.
+func wrapData(name string, document []byte) []byte {
+	quoted, _ := json.Marshal(string(document))          // which cannot fail
+	if bytes.HasPrefix(document, []byte(`{"entries"`)) { // only a checksum beside it tells the kind of such a file
+		return fmt.Appendf(nil, `{%q:%s,"checksum":0}`, name, quoted)
+	}
+	return fmt.Appendf(nil, `{%q:%s}`, name, quoted)
 }
 
 // closeAfterValue closes truncated JSON, and keeps a string that is whole although nothing follows it.

@@ -11,6 +11,7 @@ var truncatedFiles = map[string]string{
 	"$ cat f\n{\"policyName\":\"sta\ntic\",\"defaultCpuSet\":\"0\",\"ent\n$ ": `{"policyName":"static","defaultCpuSet":"0"}`,
 	`{"policyName":"static","entries":{"a":{"c":"1"}, ...},"checksum":1}`:     `{"policyName":"static","entries":{"a":{"c":"1"}}}`,
 	`{"Data":"{\"kind\":\"K\",\"List\":[{\"a\":\`:                             `{"Data":"{\"kind\":\"K\",\"List\":[{}]}"}`,
+	`{"data":"{\"entries\":{\"a`:                                              `{"data":"{\"entries\":{}}","checksum":0}`,
 
 	`{"policyName":"static","checksum":1}`:  "",
 	`{"policyName":"static"?,"checksum":1}`: "",
