@@ -38,7 +38,7 @@ var unsafeInName = regexp.MustCompile(`^[-.]+|[^-.\w]+`)
 // Collect reads a node, and packs what it has used without secrets. Reading that archive
 // gives the same snapshot.
 func Collect(ctx context.Context, opts Options) (*Collection, error) {
-	opts.Whole = true
+	opts.Whole, opts.ShowSecrets = true, false
 	r, err := newReader(opts)
 	if err != nil {
 		return nil, err
@@ -67,10 +67,6 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 	})
 	slices.Sort(c.Masked)
 	m := manifest.Manifest{Masked: c.Masked, Facts: r.facts, Index: recording.Index()}
-	m.Facts.Launch.Args = slices.Clone(m.Facts.Launch.Args)
-	for i, text := range redact.Args(m.Facts.Launch.Args.Strings()) {
-		m.Facts.Launch.Args[i].Text = text
-	}
 	c.Archive, err = packArchive(m, c.Top, recording)
 	return c, cmp.Or(ctx.Err(), err)
 }

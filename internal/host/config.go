@@ -124,7 +124,7 @@ func (r *reader) readConfigFile() {
 			return
 		}
 	}
-	r.Source.Main = &config.File{Name: name, Bytes: blob, Err: fault}
+	r.Source.Main = &config.File{Name: name, Bytes: r.maskConfig(blob), Err: fault}
 }
 
 // kubeletOpenError returns the error with which the kubelet fails to open a configured file, or "" if it
@@ -194,6 +194,9 @@ func (r *reader) readDropIns() error {
 	}
 	if err := config.CheckSize(dropIns...); err != nil {
 		return err
+	}
+	for i, f := range dropIns {
+		dropIns[i].Bytes = r.maskConfig(f.Bytes)
 	}
 	r.Source.DropIns = dropIns
 	return nil

@@ -19,6 +19,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
 // ReadLayout reads only how a node launches its kubelet, without the runtime's paths.
@@ -32,6 +33,9 @@ func ReadLayout(opts Options) node.Layout {
 // returns its command line. The caller's flags replace the node's.
 func (r *reader) readLaunch() config.Line {
 	found := recordOrReplay(r, &r.facts.Launch, r.findLaunch)
+	if r.Collected { // an older ckpt masked less
+		found = r.maskLaunch(found)
+	}
 	r.Layout = found.Layout
 	for _, g := range found.Gaps {
 		configGiven := r.opts.Config != "" || r.opts.NoConfig
@@ -56,7 +60,9 @@ func (r *reader) readLaunch() config.Line {
 	if line.RootDir != "" && !r.opts.Bare {
 		r.Dir, r.RootDir = line.RootDir, line.RootDir
 	}
-	r.Name = strings.ToLower(cmp.Or(strings.TrimSpace(line.Hostname), found.Hostname))
+	if name := cmp.Or(strings.TrimSpace(line.Hostname), found.Hostname); secret.IsHostName(name) { // it becomes a word of commands
+		r.Name = strings.ToLower(name)
+	}
 	r.Kubelet = node.Kubelet{Version: found.Version, Binary: found.Binary}
 	r.Kubelet.Running = recordOrReplay(r, &r.facts.Listening, func() bool { return r.kubeletListens(r.Dir) })
 	if release, ok := kubelet.ParseRelease(found.Version); ok && slices.Contains(startup.Releases(), release.Name) {
@@ -71,7 +77,7 @@ func (r *reader) findLaunch() launch.Result {
 	if r.opts.Root == "" && r.opts.Archive == nil {
 		found.Hostname, _ = os.Hostname()
 	}
-	return found
+	return r.maskLaunch(found)
 }
 
 // kubeletListens reports whether a kubelet answers at a socket in dir. It is false for an archive or a bare copy.

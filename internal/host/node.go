@@ -59,6 +59,8 @@ type Options struct {
 	Releases []string
 	// Versions are Releases as the user wrote them, with their patch numbers.
 	Versions []string
+	// ShowSecrets leaves the node's flags and configuration as they are. Otherwise they are masked as they are read.
+	ShowSecrets bool
 	// Only one manager is started, and its file alone is read, unless Whole is set.
 	Only  kubelet.Kind
 	Whole bool

@@ -13,6 +13,8 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/redact"
+	"github.com/kubeckpt/ckpt/internal/text/secret"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -37,8 +39,8 @@ several texts.
 
 -o text escapes control characters. -o raw prints the first text as it is.
 
-From 1.38 on, the files of allocated pods hold the passwords that pods have in plain
-text. dump hides them, and the text is not exact then, unless you add --show-secrets.
+The texts of pods, and what plugins returned, may be passwords. dump masks them, and the
+text is not exact then, unless you add --show-secrets.
 
 Exit codes: 0 the file's checksum matches one of the texts; 1 it matches none; 2 wrong
 usage; 3 the file cannot be read.`,
@@ -87,11 +89,8 @@ func (o *dumpOptions) run(cmd *cobra.Command, env Env, path string) error {
 	if err != nil {
 		return asUndecided(fmt.Errorf("%q: %w", path, err))
 	}
-	for i := range texts {
-		hasWholePods := strings.HasPrefix(texts[i].Format, string(kubelet.Allocated)) && strings.HasPrefix(texts[i].Text, "(string)")
-		if hasWholePods && !o.secrets {
-			texts[i].Text = report.HidePods(texts[i].Text)
-		}
+	if !o.secrets {
+		o.maskTexts(texts, blob, opts)
 	}
 	if err := o.printTexts(cmd.OutOrStdout(), texts); err != nil {
 		return asUndecided(err)
@@ -103,6 +102,17 @@ func (o *dumpOptions) run(cmd *cobra.Command, env Env, path string) error {
 		}
 	}
 	return exitWith(exitBad)
+}
+
+// maskTexts replaces each text by that of the masked file. The checksums stay those of the file itself.
+func (o *dumpOptions) maskTexts(texts []kubelet.Text, blob []byte, opts kubelet.Options) {
+	masked, _ := kubelet.Texts(redact.Unsigned(opts.FileName, blob), o.as, opts) // none, if it no longer decodes
+	for i := range texts {
+		texts[i].Text = secret.Hidden
+		if len(masked) == len(texts) {
+			texts[i].Text = report.HidePods(masked[i].Text)
+		}
+	}
 }
 
 // printTexts writes the hashed texts with their checksums, as text or JSON. With -o raw it writes only the first

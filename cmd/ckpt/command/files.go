@@ -241,5 +241,5 @@ func outputFlag(cmd *cobra.Command, value *string, forms ...string) {
 }
 
 func showSecretsFlag(cmd *cobra.Command, show *bool) {
-	cmd.Flags().BoolVar(show, "show-secrets", false, "do not mask values that look like secrets")
+	cmd.Flags().BoolVar(show, "show-secrets", false, "do not mask text that may be secret")
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host/redact"
+	"github.com/kubeckpt/ckpt/internal/text/secret"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -27,8 +29,8 @@ func newState(env Env) *cobra.Command {
 		Long: `state shows, as JSON, what the kubelet of one release reads from a file. To see what an
 upgrade or a roll-back changes, compare two releases.
 
-What device plugins and DRA drivers returned is printed as it is stored, and may contain
-secrets.
+The texts of pods, and what device plugins and DRA drivers returned, are masked unless you
+add --show-secrets.
 
 If the kubelet does not accept the file, state prints the kubelet's error and exits
 with 1.`,
@@ -80,14 +82,13 @@ func (o *stateOptions) run(cmd *cobra.Command, path string) error {
 	return o.printSorted(cmd, a.State())
 }
 
-// printSorted prints state as indented JSON with sorted keys. Secrets in whole pods are masked, unless --show-secrets
-// is given.
+// printSorted prints state as indented JSON with sorted keys. It is masked, unless --show-secrets is given.
 func (o *stateOptions) printSorted(cmd *cobra.Command, state any) error {
+	hide := ""
+	if !o.secrets {
+		state, hide = redact.Content(state), secret.Hidden
+	}
 	if s, ok := state.(*kubelet.AllocatedState); ok {
-		hide := "********"
-		if o.secrets {
-			hide = ""
-		}
 		if pods := s.Objects(hide); pods != nil {
 			state = map[string]any{"pods": pods}
 		}

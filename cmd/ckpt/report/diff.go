@@ -70,13 +70,13 @@ func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 	}
 	name := withNamesFromFiles(slices.Concat(a, b), o.podName)
 	lines := diffFacts(HoldingsOf(a, name, nil, "").comparableFacts(), HoldingsOf(b, name, nil, "").comparableFacts())
-	for _, c := range policies {
+	for _, c := range o.maskChanges(policies) {
 		lines = append(lines, formatChange(c.Path, c.Old, c.New))
 	}
 	if len(lines) == 0 {
 		for _, d := range all {
-			for _, c := range d.Differences {
-				lines = append(lines, formatChange(c.Path, o.redact(c.Path, c.Old), o.redact(c.Path, c.New)))
+			for _, c := range o.maskChanges(d.Differences) {
+				lines = append(lines, formatChange(c.Path, c.Old, c.New))
 			}
 		}
 	}
@@ -164,10 +164,8 @@ func diffFacts(a, b []fact) (lines []string) {
 // WriteDiffsJSON writes the diffs as a JSON array if several is set, else the first as an object. It masks secret
 // values, in all as well.
 func WriteDiffsJSON(w io.Writer, all []Diff, several bool, o Options) error {
-	for _, d := range all {
-		for i, c := range d.Differences {
-			d.Differences[i] = kubelet.Change{Path: c.Path, Old: o.redact(c.Path, c.Old), New: o.redact(c.Path, c.New)}
-		}
+	for i, d := range all {
+		all[i].Differences = o.maskChanges(d.Differences)
 	}
 	if several {
 		return writeJSON(w, notNil(all), true)

@@ -12,7 +12,7 @@
 //     escapes them.
 //   - Text for people and JSON truncate no path, command or error. Metric labels and TSV
 //     have size limits, and node-problem-detector gets a one-line summary.
-//   - Values that look like secrets are hidden in JSON unless asked for, and text has none.
+//   - Values that may be secret are masked in JSON unless asked for, and text has none.
 //   - Field names of JSON, metric names and labels do not change meaning.
 //
 // Prose is not a contract: scripts read JSON.

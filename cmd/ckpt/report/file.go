@@ -52,7 +52,7 @@ type Options struct {
 	Width int
 	// Color allows ANSI colours.
 	Color bool
-	// ShowSecrets prints values that look like passwords, tokens or keys.
+	// ShowSecrets prints values that are not known to be harmless.
 	ShowSecrets bool
 	// Content adds what the file says to JSON objects.
 	Content bool

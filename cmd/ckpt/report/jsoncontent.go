@@ -2,7 +2,9 @@ package report
 
 import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host/redact"
 	"github.com/kubeckpt/ckpt/internal/kubelet/allocresp"
+	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
 // jsonContent returns the content for JSON: as the file has it, but for AllocResp,
@@ -47,6 +49,7 @@ func deviceContent(s *kubelet.DeviceState, o Options) jsonDevices {
 	if out.RegisteredDevices == nil {
 		out.RegisteredDevices = map[string][]string{}
 	}
+	public := redact.DeviceWords(s)
 	for _, e := range s.PodDeviceEntries {
 		j := jsonDeviceEntry{PodUID: e.PodUID, ContainerName: e.ContainerName, ResourceName: e.ResourceName, DeviceIDs: e.DeviceIDs}
 		if o.ShowSecrets {
@@ -58,36 +61,36 @@ func deviceContent(s *kubelet.DeviceState, o Options) jsonDevices {
 			r, _ = allocresp.Decode(e.AllocResp, allocresp.Gogo)
 		}
 		if r != nil {
-			j.Response = &jsonAllocResp{redactAll(r.Envs, o), notNil(r.Mounts), notNil(r.Devices),
-				redactAll(r.Annotations, o), notNil(r.CDIDevices)}
+			j.Response = &jsonAllocResp{maskValues(r.Envs, public, o), notNil(r.Mounts), notNil(r.Devices),
+				maskValues(r.Annotations, public, o), notNil(r.CDIDevices)}
 		}
 		out.PodDeviceEntries = append(out.PodDeviceEntries, j)
 	}
 	return out
 }
 
-// redactAll returns a copy of m with the values that look like secrets masked, unless o shows secrets.
-func redactAll(m map[string]string, o Options) map[string]string {
+// maskValues returns a copy of m with only the values that the public words cover, unless o shows secrets.
+func maskValues(m map[string]string, public secret.Words, o Options) map[string]string {
 	out := make(map[string]string, len(m))
 	for key, value := range m {
-		out[key] = o.redact(key, value)
+		out[key] = value
+		if !o.ShowSecrets && !public.Covers(value) {
+			out[key] = secret.Hidden
+		}
 	}
 	return out
 }
 
-// draContent returns a copy of s in which the data of resource handles is masked if it looks secret, unless o shows
-// secrets.
-func draContent(s *kubelet.DRAState, o Options) *kubelet.DRAState {
+// draContent returns a copy of s without null lists of resource handles. Their data is masked, unless o shows secrets.
+func draContent(s *kubelet.DRAState, o Options) any {
 	out := *s
 	out.Claims = nil
 	for _, c := range s.Claims {
-		handles := make([]kubelet.ClaimHandle, 0, len(c.ResourceHandles))
-		for _, h := range c.ResourceHandles {
-			h.Data = o.redact("", h.Data)
-			handles = append(handles, h)
-		}
-		c.ResourceHandles = handles
+		c.ResourceHandles = notNil(c.ResourceHandles)
 		out.Claims = append(out.Claims, c)
 	}
-	return &out
+	if o.ShowSecrets {
+		return &out
+	}
+	return redact.Content(&out)
 }

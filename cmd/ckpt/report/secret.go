@@ -3,23 +3,22 @@ package report
 import (
 	"regexp"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
 	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
-// redact masks value if it looks like a secret, unless o shows secrets.
-func (o Options) redact(key, value string) string {
+// maskChanges returns changes with their values masked, unless o shows secrets.
+func (o Options) maskChanges(changes []kubelet.Change) []kubelet.Change {
 	if o.ShowSecrets {
-		return value
+		return changes
 	}
-	return secret.Mask(key, value)
+	return diagnosis.MaskedChanges(changes)
 }
 
-const hidden = secret.Hidden
-
-// HidePods hides the whole pods in the text of an allocated_pods_state, which hold
-// passwords in plain text. In a damaged file they may stand under any name, and in pieces.
+// HidePods hides the whole pods in the text of an allocated_pods_state.
 func HidePods(text string) string {
-	return secret.HideEncoded(podListPattern.ReplaceAllString(text, `${1}"`+hidden+`"`), hidden)
+	return podListPattern.ReplaceAllString(text, `${1}"`+secret.Hidden+`"`)
 }
 
 var podListPattern = regexp.MustCompile(`(?i)("podList"\s*:\s*)("[^"]*"?|\[[^\]]*\]?)`)

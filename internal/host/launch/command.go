@@ -100,7 +100,7 @@ func (l *launch) followMainCommand(main command) {
 	differs := func(c command) bool { return !c.isFullyKnown() || !slices.Equal(c.argv, starts[0].argv) }
 	if len(starts) == 0 || slices.ContainsFunc(starts, differs) || l.steps > maxSteps {
 		file := main.argv[0].File
-		l.addNotUnderstoodGap(file, errNotUnderstood(file, strings.ReplaceAll(main.program(), shell.Unknown, "a variable")))
+		l.addNotUnderstoodGap(file, errNotUnderstood(file, main.program()))
 		l.opaque = true
 		// What looks like the kubelet still tells where the state files are.
 		if inner, ok := innerCommand(main, func(c command) bool { return launcherOf(c) != nil }); ok && inner.isFullyKnown() {

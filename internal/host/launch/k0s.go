@@ -21,7 +21,7 @@ var k0sConfigInData = kubelet.Span{To: "1.31"}
 // readK0s sets the kubelet's version, its generated configuration file, and the arguments that the k0s command c
 // gives it.
 func (l *launch) readK0s(c command) {
-	data := l.absolutePath(cmp.Or(lastWord(c.flagValues("data-dir")).Text, "/var/lib/k0s"))
+	data := l.configuredPath(cmp.Or(lastWord(c.flagValues("data-dir")).Text, "/var/lib/k0s"))
 	l.readBundledVersion(l.lookPath(c), data+"/bin/kubelet")
 	file := "/run/k0s/kubelet/config.yaml"
 	if k0sConfigInData.Has(l.Version) && !l.host.Exists(file) {
@@ -30,7 +30,7 @@ func (l *launch) readK0s(c command) {
 	l.Distribution = "k0s"
 	l.Generated, l.GeneratedFrom = []string{file}, "spec.workerProfiles of the k0s configuration"
 	flags := map[string]word{
-		"--root-dir": {Text: l.absolutePath(cmp.Or(lastWord(c.flagValues("kubelet-root-dir")).Text, data+"/kubelet"))},
+		"--root-dir": {Text: l.configuredPath(cmp.Or(lastWord(c.flagValues("kubelet-root-dir")).Text, data+"/kubelet"))},
 		"--config":   {Text: file},
 	}
 	// k0s knows no quotes here, and keeps only the last value of a flag.

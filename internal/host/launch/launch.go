@@ -30,6 +30,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
 // Host is the node, or a copy of it.
@@ -97,11 +98,20 @@ func Find(h Host) Result {
 	l.Dir = cmp.Or(l.kubeletFlag("root-dir"), node.StateDir)
 	l.findVersion(p)
 	l.compareWithProcess(p)
+	l.Dir = l.shownPath(l.Dir)
+	for i, file := range l.Omitted {
+		if path.IsAbs(file) {
+			l.Omitted[i] = l.shownPath(file)
+		}
+	}
 	return l.Result
 }
 
 // addGap records why the kubelet's command line is not known.
 func (l *launch) addGap(file string, err error) {
+	if shown := l.shownPath(file); shown != file {
+		file, err = shown, errors.New(strings.ReplaceAll(err.Error(), file, shown))
+	}
 	l.Gaps = append(l.Gaps, gap.Gap{Part: gap.Config, Path: file, Err: err})
 }
 
@@ -156,6 +166,17 @@ func (l *launch) absolutePath(file string) string {
 	}
 	return path.Join("/", l.workDir, file)
 }
+
+// shownPath masks a path from a unit or a script as far as it is none, because a quote has failed.
+func (l *launch) shownPath(file string) string {
+	if l.host.Exists(file) {
+		return file
+	}
+	return secret.Path(file)
+}
+
+// configuredPath is absolutePath for the value of a setting, which messages may quote.
+func (l *launch) configuredPath(value string) string { return l.shownPath(l.absolutePath(value)) }
 
 // kubeletFlag returns the value of one of the kubelet's flags.
 func (l *launch) kubeletFlag(name string) string { return flagValue(l.Args.Strings(), name) }
@@ -219,5 +240,13 @@ func readHostname(h Host) string {
 }
 
 func errNotUnderstood(file, program string) error {
+	switch {
+	case strings.Contains(program, shell.Unknown):
+		program = "a variable"
+	case path.IsAbs(program):
+		program = secret.Path(program)
+	case !secret.IsName(program):
+		program = secret.Hidden
+	}
 	return fmt.Errorf("%s runs %s, and how that starts a kubelet is not understood", file, program)
 }

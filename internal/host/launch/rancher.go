@@ -55,11 +55,11 @@ func (l *launch) readRancher(c command) {
 	if file == "" {
 		file, read = "/etc/rancher/"+name+"/config.yaml", l.readOptional
 	}
-	file = l.absolutePath(file)
+	file = l.configuredPath(file)
 	settings := l.rancherSettings(file, read(file))
 	values := func(names ...string) []word { return append(settings[names[0]], c.flagValues(names...)...) }
 
-	data := l.absolutePath(cmp.Or(lastWord(values("data-dir", "d")).Text, env("DATA_DIR"), "/var/lib/rancher/"+name))
+	data := l.configuredPath(cmp.Or(lastWord(values("data-dir", "d")).Text, env("DATA_DIR"), "/var/lib/rancher/"+name))
 	unpacked := data + "/data/current/bin/k3s"
 	l.Distribution = "k3s"
 	if name == "rke2" {
@@ -129,7 +129,7 @@ func (l *launch) rancherArgs(own, extra []word, dir string) []word {
 		}
 		if to := rancherCopies[key]; to != "" && dir != "" {
 			if !strings.HasPrefix(value, dir) {
-				l.Copied[dir+"/"+to] = l.absolutePath(value)
+				l.Copied[dir+"/"+to] = l.configuredPath(value)
 			}
 			continue
 		}

@@ -68,6 +68,7 @@ func (l *launch) readVersion(file string) {
 	if l.Version != "" {
 		return
 	}
+	file = l.shownPath(file)
 	switch version, err := l.host.Version(file); {
 	case errors.Is(err, systemd.ErrMissing):
 		l.versionErr = cmp.Or(l.versionErr, fmt.Errorf("%s is missing", file))

@@ -3,120 +3,140 @@ package redact
 import (
 	"bytes"
 	"encoding/json"
+	"reflect"
 	"regexp"
 	"slices"
-	"strings"
-
-	"sigs.k8s.io/yaml"
+	"sync"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
-// The settings that can hold a credential. So can any that no known kubelet has.
-var (
-	secretFields = []string{"staticPodURL", "staticPodURLHeader"}
-	secretFlags  = []string{"manifest-url", "manifest-url-header", "storage-driver-password", "storage-driver-user"}
-)
-
-var (
-	word       = regexp.MustCompile(`[\pL\pN]+`)
-	jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*":?`) // a key has the colon
-)
-
-// words are those that may be shown.
-type words map[string]bool
-
-// wordsOf returns the set of words in text, with true, false and null.
-func wordsOf(text []byte) words {
-	all := words{"true": true, "false": true, "null": true}
-	for _, w := range word.FindAll(text, -1) {
-		all[string(w)] = true
-	}
-	return all
-}
-
-// maskOthers masks all words that are not public. It keeps the syntax of text: a number stays one, and so does an escape such as \n.
-func (public words) maskOthers(text []byte) []byte {
-	return word.ReplaceAllFunc(text, func(w []byte) []byte {
-		switch {
-		case public[string(w)]:
-			return w
-		case len(bytes.Trim(w, "0123456789")) == 0:
-			return bytes.Repeat([]byte("1"), len(w))
-		}
-		return bytes.Repeat([]byte("r"), len(w))
-	})
-}
-
-// Config masks comments, and the values of secret and unknown fields, in a configuration
-// file. Of a file with a syntax error, only the syntax remains.
+// Config masks a configuration file. It keeps the names of fields, and the names, numbers and paths that an answer can depend
+// on. Of comments, free text and a file with a syntax error, only the syntax and the kubelet's own words remain.
+// The result must not be changed.
 func Config(blob []byte) []byte {
-	public := publicConfig(blob)
-	masked := wordsOf(public).maskOthers(blob)
-	if public != nil && !bytes.Equal(publicConfig(masked), public) {
-		return public // the file spells a value in another way, such as yes for true
+	recent.Lock()
+	defer recent.Unlock()
+	for _, r := range recent.files {
+		if r.masked != nil && bytes.Equal(r.original, blob) {
+			return r.masked
+		}
+	}
+	masked := maskConfig(blob)
+	recent.files[recent.next] = maskedFile{bytes.Clone(blob), masked}
+	recent.next = (recent.next + 1) % len(recent.files)
+	return masked
+}
+
+// recent caches the last few files: most nodes of a cluster are configured alike.
+var recent struct {
+	sync.Mutex
+	files [8]maskedFile
+	next  int
+}
+
+type maskedFile struct{ original, masked []byte }
+
+func maskConfig(blob []byte) []byte {
+	doc, hasDuplicates, err := config.ToJSON(blob)
+	if err != nil || !json.Valid(doc) {
+		return maskBrokenConfig(blob)
+	}
+	c := publicFields{decoder: json.NewDecoder(bytes.NewReader(doc)), words: secret.Words{}}
+	c.decoder.UseNumber()
+	c.addValue("", config.Subfields)
+	overwriter := secret.NewOverwriter(vocabulary(), c.words)
+	want := overwriter.Overwrite(doc)
+	masked := overwriter.Overwrite(blob)
+	if bytes.Equal(masked, blob) || saysTheSame(masked, want) {
+		return masked
+	}
+	// The file spells a value in another way than JSON does, such as 0.90 or 0x10.
+	for _, number := range numericValue.FindAllSubmatch(blob, -1) {
+		c.words.Add(string(number[1]))
+	}
+	if masked := overwriter.Overwrite(blob); saysTheSame(masked, want) {
+		return masked
+	}
+	if hasDuplicates && bytes.HasPrefix(want, []byte(`{"`)) { // which a kubelet refuses in a drop-in
+		return slices.Concat([]byte(`{"kind":null,`), want[1:])
+	}
+	return want
+}
+
+// numericValue is an unquoted number of YAML, as the value of a key.
+var numericValue = regexp.MustCompile(`(?m):\s+([-+]?(?:0x[[:xdigit:]]+|[\d_.]+(?:e[-+]?\d+)?))\s*(?:$|[,}#])`)
+
+// maskBrokenConfig masks a file that cannot be read, so that it still cannot.
+func maskBrokenConfig(blob []byte) []byte {
+	masked := secret.NewOverwriter(vocabulary()).Overwrite(blob)
+	if doc, _, err := config.ToJSON(masked); err == nil && json.Valid(doc) {
+		return []byte("[") // the fault was within a word
 	}
 	return masked
 }
 
-// publicConfig returns the configuration as JSON without secrets; nil if it is not an object.
-func publicConfig(blob []byte) []byte {
-	doc, err := yaml.YAMLToJSON(blob)
-	if err != nil || !bytes.HasPrefix(doc, []byte("{")) {
-		return nil
-	}
-	return publicFields("", doc)
+// saysTheSame reports whether a configuration file has the values of a JSON document.
+func saysTheSame(blob, doc []byte) bool {
+	var got, want any
+	converted, _, err := config.ToJSON(blob)
+	return err == nil && json.Unmarshal(converted, &got) == nil && json.Unmarshal(doc, &want) == nil && reflect.DeepEqual(got, want)
 }
 
-// publicFields masks what is secret in an object whose fields have prefix before their names.
-func publicFields(prefix string, object json.RawMessage) json.RawMessage {
-	var fields map[string]json.RawMessage
-	if json.Unmarshal(object, &fields) != nil {
-		return maskStrings(object)
-	}
-	for name, value := range fields {
-		var list []json.RawMessage
-		switch known, nested := config.UpstreamField(prefix + name); {
-		case !known || slices.Contains(secretFields, prefix+name):
-			fields[name] = maskStrings(value)
-		case nested && json.Unmarshal(value, &list) == nil:
-			for i := range list {
-				list[i] = publicFields(prefix+name+".", list[i])
+// publicFields collects the harmless words of a valid JSON document. It reads tokens, so that it sees duplicate fields too.
+type publicFields struct {
+	decoder *json.Decoder
+	words   secret.Words
+}
+
+// addValue reads the next value, which belongs to the field at path.
+func (c *publicFields) addValue(path string, content config.Content) {
+	token, _ := c.decoder.Token()
+	switch token := token.(type) {
+	case string:
+		c.addText(token, content)
+	case json.Number:
+		c.addText(token.String(), content)
+	case json.Delim:
+		for c.decoder.More() {
+			if token == '{' {
+				c.addMember(path, content)
+			} else {
+				c.addValue(path, content)
 			}
-			fields[name], _ = json.Marshal(list)
-		case nested:
-			fields[name] = publicFields(prefix+name+".", value)
 		}
+		_, _ = c.decoder.Token() // the closing bracket
 	}
-	object, _ = json.Marshal(fields) // valid JSON throughout
-	return object
 }
 
-// maskStrings replaces each non-empty string in a JSON value with asterisks. Keys stay.
-func maskStrings(value json.RawMessage) json.RawMessage {
-	return jsonString.ReplaceAllFunc(value, func(s []byte) []byte {
-		if s[len(s)-1] == ':' || len(s) == len(`""`) {
-			return s
-		}
-		return []byte(`"********"`)
-	})
+// addMember reads the next member of the object at path.
+func (c *publicFields) addMember(path string, content config.Content) {
+	token, _ := c.decoder.Token()
+	key, _ := token.(string)
+	if content != config.Subfields {
+		c.addText(key, content)
+		c.addValue(path, content)
+		return
+	}
+	if secret.IsName(key) { // an unknown field may be a misspelt one
+		c.words.Add(key)
+	}
+	if path != "" {
+		key = path + "." + key
+	}
+	c.addValue(key, config.FieldContent(key))
 }
 
-// Args masks the values of secret and unknown flags in a kubelet's arguments, and the stray
-// words behind them, which may be the rest of a value that lacks quotes.
-func Args(args []string) []string {
-	masked, flags := slices.Clone(args), config.SplitFlags(args)
-	mask := func(text string) string { return string(wordsOf(nil).maskOthers([]byte(text))) }
-	for _, f := range flags {
-		if f.Upstream() && !slices.Contains(secretFlags, f.Name) {
-			continue
-		}
-		if name, value, joined := strings.Cut(args[f.Start], "="); joined {
-			masked[f.Start] = name + "=" + mask(value)
-		}
-		for i := f.Start + 1; i < f.End || (i < len(args) && !strings.HasPrefix(args[i], "-")); i++ {
-			masked[i] = mask(args[i])
-		}
+func (c *publicFields) addText(text string, content config.Content) {
+	switch {
+	case content == config.Settings && timestamp.MatchString(text),
+		content == config.Path && isPathOrSocket(text),
+		content == config.Foreign && vocabulary().Covers(text):
+		c.words.Add(text)
+	case content == config.Settings:
+		addSettings(c.words, text)
 	}
-	return masked
 }
+
+var timestamp = regexp.MustCompile(`^\d{4}-\d\d-\d\dT[-+.:\dZ]+$`)

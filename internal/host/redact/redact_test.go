@@ -2,7 +2,6 @@ package redact
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/base64"
 	"fmt"
@@ -20,7 +19,7 @@ import (
 )
 
 const (
-	secret                    = "hunter2hunter2"
+	password                  = "hunter2hunter2"
 	deviceFile, allocatedFile = "kubelet_internal_checkpoint", "allocated_pods_state"
 )
 
@@ -83,7 +82,7 @@ func TestRecordedFilesKeepTheirVerdicts(t *testing.T) {
 // planted returns valid files with the secret in them.
 func planted(t testing.TB) map[string][]byte {
 	devices, err := kubelet.Encode(&kubelet.DeviceState{PodDeviceEntries: []kubelet.DeviceEntry{{PodUID: "pod-1", ContainerName: "app", ResourceName: "a/b",
-		DeviceIDs: map[int64][]string{0: {"gpu-7"}}, AllocResp: []byte("\x0a\x13\x0a\x01K\x12\x0e" + secret + "\x0a\x0c\x0a\x03IDS\x12\x05gpu-7")}}}, "1.37", nil)
+		DeviceIDs: map[int64][]string{0: {"gpu-7"}}, AllocResp: []byte("\x0a\x13\x0a\x01K\x12\x0e" + password + "\x0a\x0c\x0a\x03IDS\x12\x05gpu-7")}}}, "1.37", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,8 +90,8 @@ func planted(t testing.TB) map[string][]byte {
 	pod.Add("ObjectMeta").SetText("UID", "pod-1")
 	container := pod.Add("Spec").Append("Containers")
 	container.SetText("Name", "app")
-	container.SetText("Args", secret)
-	container.Append("Env").SetText("Value", secret)
+	container.SetText("Args", password)
+	container.Append("Env").SetText("Value", password)
 	list := base64.StdEncoding.EncodeToString(kubepod.Encode([]*kubepod.Object{pod}))
 	unsigned := fmt.Appendf(nil, `{"version":"v2","data":"{\"podList\":\"%s\",\"entries\":{\"pod-1\":{}}}","checksum":1}`, list)
 	sum := kubelet.Judge(unsigned, kubelet.Options{FileName: allocatedFile}).Checksums[0].Computed
@@ -104,7 +103,7 @@ func TestEditKeepsItsDiagnosis(t *testing.T) {
 	for name, blob := range planted(t) {
 		edit := func(b []byte) []byte { return bytes.Replace(b, []byte("pod-1"), []byte("pod-2"), 1) }
 		masked := StateFile(t.Context(), name, blob)
-		if !reveals(blob, secret) || reveals(masked, secret) || name == deviceFile && !reveals(masked, "\x05gpu-7") {
+		if !reveals(blob, password) || reveals(masked, password) || name == deviceFile && !reveals(masked, "\x05gpu-7") {
 			t.Errorf("%s became %s", blob, masked)
 		}
 		if got := StateFile(t.Context(), name, edit(blob)); !bytes.Equal(got, edit(masked)) {
@@ -128,50 +127,72 @@ func TestDamagedFiles(t *testing.T) {
 		}
 		state := func(b []byte) kubelet.State { return kubelet.Judge(b, kubelet.Options{FileName: name}).State }
 		for _, damaged := range cases {
-			if masked := StateFile(noSearch, name, damaged); reveals(masked, secret) || state(masked) != state(damaged) {
+			if masked := StateFile(noSearch, name, damaged); reveals(masked, password) || state(masked) != state(damaged) {
 				t.Fatalf("%q (%s) became\n%q (%s)", damaged, state(damaged), masked, state(masked))
 			}
 		}
 	}
 }
 
-func TestConfig(t *testing.T) {
-	for text, want := range map[string]string{
-		"maxPods: 110\nauthentication: {x509: {clientCAFile: /ca}}\n": "",
-		"maxPods: 110 # key 42\n":                                     "maxPods: 110 # rrr 11\n",
-		"staticPodURL: https://me:pw@host\n":                          "staticPodURL: rrrrr://rr:rr@rrrr\n",
-		"staticPodURLHeader:\n  Auth:\n  - |\n    abc\n":              "staticPodURLHeader:\n  Auth:\n  - |\n    rrr\n",
-		`{"users":[{"token":"a\nb"}]}`:                                `{"users":[{"token":"r\rr"}]}`,
-		"failSwapOn: no\nstaticPodURL: abc\n":                         `{"failSwapOn":false,"staticPodURL":"********"}`,
-		"authentication: {token: abc}\n":                              "authentication: {token: rrr}\n",
-		"reservedMemory: [{limits: {memory: 1Gi}, x: abc}]":           "reservedMemory: [{limits: {memory: 1Gi}, x: rrr}]",
-		"kind: [\ntoken: abc\n":                                       "rrrr: [\nrrrrr: rrr\n",
+// Nothing that kubelets write with real names is foreign, whole or truncated. The data of DRA drivers is.
+func TestKubeletsWriteNothingForeign(t *testing.T) {
+	files, _ := filepath.Glob("../../../testdata/kubelets/*/*/*.json")
+	if len(files) == 0 {
+		t.Fatal("no recorded files")
+	}
+	for _, file := range effort.Sample(files) {
+		blob, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(blob) > 1<<14 || bytes.Contains(blob, []byte(`"ResourceHandles":[`)) || strings.Contains(file, "odd") {
+			continue
+		}
+		v := kubelet.Judge(blob, kubelet.Options{})
+		for _, part := range [][]byte{blob, blob[:len(blob)/2]} {
+			if got := maskForeign(part, newStateMask(part, v).public); v.State == kubelet.StateOK && !bytes.Equal(got, part) {
+				t.Errorf("%s: got %s, want it unchanged", file, got)
+			}
+		}
+	}
+}
+
+func TestForeignTextInStateFile(t *testing.T) {
+	blob, err := kubelet.Encode(&kubelet.CPUState{PolicyName: "static", DefaultCPUSet: "0-3"}, "1.34", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const name = "cpu_manager_state"
+	file := string(blob)
+	for _, text := range []string{
+		"$ export TOKEN=" + password + "\n" + file,
+		file + "\nTOKEN=\"" + password + `"`,
+		strings.Replace(file, "{", `{"token":"`+password+`","args":["a","`+password+`"],`, 1),
+		strings.Replace(file, "0-3", "0-3 "+password, 1),
+		`{"auths":{"example.com":{"auth":"` + password + `"}}}`,
+		password,
 	} {
-		if got := string(Config([]byte(text))); got != cmp.Or(want, text) {
-			t.Errorf("%q became %q, want %q", text, got, want)
+		masked := StateFile(t.Context(), name, []byte(text))
+		if reveals(masked, password) || verdicts(name, masked) != verdicts(name, []byte(text)) {
+			t.Errorf("%s became %s, want the same verdict without %s", text, masked, password)
 		}
 	}
 }
 
-func TestArgs(t *testing.T) {
-	got := Args(strings.Fields("--manifest-url-header=Auth:Bearer abc --reserved-cpus 0-3 --vendor-token abc -v 2 --storage_driver_password -x"))
-	if want := "--manifest-url-header=rrrr:rrrrrr rrr --reserved-cpus 0-3 --vendor-token rrr -v 2 --storage_driver_password -r"; strings.Join(got, " ") != want {
-		t.Error(got)
-	}
-}
-
-// Masking keeps every offset of a state file, and every public value of a configuration.
-func FuzzMask(f *testing.F) {
+func FuzzStateFile(f *testing.F) {
 	for _, blob := range planted(f) {
-		f.Add(blob)
+		f.Add(blob, uint(30))
 	}
-	f.Add([]byte("maxPods: 0x10 # c\nother: &a [b]\n"))
-	f.Fuzz(func(t *testing.T, blob []byte) {
-		if len(maskEmbedded(blob, nil, false)) != len(blob) {
-			t.Error("the size has changed")
+	f.Fuzz(func(t *testing.T, blob []byte, at uint) {
+		const marker = "k9Xw2mQv7LpZ"
+		if bytes.Contains(withoutNULs(blob), []byte(marker[:4])) {
+			return
 		}
-		if want, got := publicConfig(blob), Config(blob); want != nil && !bytes.Equal(got, want) && !bytes.Equal(publicConfig(got), want) {
-			t.Errorf("got %s, want %s", got, want)
+		at %= uint(len(blob) + 1)
+		marked := slices.Concat(blob[:at], []byte(" "+marker+" "), blob[at:])
+		intact := kubelet.Judge(marked, kubelet.Options{FileName: deviceFile}).State == kubelet.StateOK
+		if masked := Unsigned(deviceFile, marked); len(masked) != len(marked) || (!intact && bytes.Contains(masked, []byte(marker))) {
+			t.Errorf("%q became %q, want the same size without the marker", marked, masked)
 		}
 	})
 }

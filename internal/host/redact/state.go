@@ -1,10 +1,3 @@
-// Package redact removes secrets from the kubelet's files and flags, so that they can leave
-// their node.
-//
-// It overwrites values in place where it can, so that errors keep their positions and a
-// kubelet treats the result as it does the original. A masked state file gets a new checksum,
-// and a configuration that cannot be masked in place becomes JSON. It masks whatever could be
-// a secret, including comments and unknown fields.
 package redact
 
 import (
@@ -18,62 +11,163 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"strings"
+
+	"encoding/json"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/kubepod"
+	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
 var (
 	// embedded matches the protobuf messages in state files, and in damaged files what may be a
 	// piece of one, also in UTF-16.
-	embedded   = regexp.MustCompile(`(?i)(podList|AllocResp)\\?"\s*:\s*\\?"((?:[^"\\]|\\+[^"\\])*)|(?:[a-z0-9+/]\x00?){24,}`)
-	base64Char = regexp.MustCompile(`[A-Za-z0-9+/]`)
+	embedded        = regexp.MustCompile(embeddedMessage.String() + `|(?:[a-z0-9+/]\x00?){24,}`)
+	embeddedMessage = regexp.MustCompile(`(?i)(podList|AllocResp)\\?"\s*:\s*\\?"((?:[^"\\]|\\+[^"\\])*)`)
+	jsonEscape      = regexp.MustCompile(`\\(u....|.)`)
+	base64Char      = regexp.MustCompile(`[A-Za-z0-9+/]`)
 )
 
-// StateFile masks the texts of the pods that kubelet 1.38 stores, and the environment variables
-// and annotations from device plugins. A valid file gets a new checksum. A corrupt one stays
-// corrupt, and by the same change if ctx leaves the time to find that.
+// StateFile masks a state file: the texts of pods, what plugins have returned, and whatever no kubelet has written. A valid
+// file gets new checksums. A corrupt one stays corrupt, and by the same change if ctx leaves the time to find that.
 func StateFile(ctx context.Context, name string, blob []byte) []byte {
 	options := kubelet.Options{FileName: name}
 	before := kubelet.Judge(blob, options)
-	if before.Kind != kubelet.Device && before.Kind != kubelet.Allocated {
+	m := newStateMask(blob, before)
+	if masked := m.apply(blob); bytes.Equal(masked, blob) {
 		return blob
 	}
-	intact := before.State == kubelet.StateOK
-	original := blob
-	if !intact {
-		for _, e := range kubelet.Diagnose(ctx, blob, kubelet.DiagnoseOptions{Options: options}) {
-			if e.Was != nil {
-				original = e.Was
-				break
-			}
+	original, was := blob, before
+	if !m.intact {
+		explanations := kubelet.Diagnose(ctx, blob, kubelet.DiagnoseOptions{Options: options})
+		if i := slices.IndexFunc(explanations, func(e kubelet.Explanation) bool { return e.Was != nil }); i >= 0 {
+			original = explanations[i].Was
+			was = kubelet.Judge(original, options)
+			m = newStateMask(original, was)
+			m.intact = false
+			m.addDamagedWords(original, blob)
 		}
 	}
-	public := wordsOf(embedded.ReplaceAllFunc(original, func(match []byte) []byte {
-		if bytes.ContainsRune(match, '"') {
-			return nil
-		}
-		return match
-	}))
-	masked := maskEmbedded(blob, public, intact)
-	if bytes.Equal(masked, blob) {
-		return blob
-	}
-	// The new checksum is that of the file as the kubelet wrote it, but masked.
-	was := kubelet.Judge(original, options).Checksums
-	is := kubelet.Judge(maskEmbedded(original, public, intact), options).Checksums
-	if len(was) != 1 || len(is) != 1 || was[0].Stored != was[0].Computed {
-		return masked
-	}
-	stored := regexp.MustCompile(fmt.Sprintf(`(?i)("checksum"\s*:\s*)%d\b`, was[0].Stored))
-	signed := stored.ReplaceAll(masked, fmt.Appendf(nil, "${1}%d", is[0].Computed))
+	masked := m.apply(blob)
+	// The new checksums are those of the file as the kubelet wrote it, but masked.
+	signed := replaceChecksums(masked, was.Checksums, kubelet.Judge(m.apply(original), options).Checksums)
 	if kubelet.Judge(signed, options).State != before.State {
 		return masked // the mask covers the damage
 	}
 	return signed
 }
 
+// Unsigned is [StateFile] without new checksums, and so without a search.
+func Unsigned(name string, blob []byte) []byte {
+	return newStateMask(blob, kubelet.Judge(blob, kubelet.Options{FileName: name})).apply(blob)
+}
+
+// replaceChecksums replaces each checksum that was right by the one that is right now.
+func replaceChecksums(blob []byte, was, now []kubelet.Checksum) []byte {
+	for i := range min(len(was), len(now)) {
+		if was[i].Stored == was[i].Computed {
+			stored := regexp.MustCompile(fmt.Sprintf(`(?i)(checksum"\s*:\s*)%d\b`, was[i].Stored))
+			blob = stored.ReplaceAll(blob, fmt.Appendf(nil, "${1}%d", now[i].Computed))
+		}
+	}
+	return blob
+}
+
+// stateMask is what is known to be harmless in one state file.
+type stateMask struct {
+	public      secret.Words
+	intact      bool
+	hasMessages bool // it is of a kind that has protobuf messages
+}
+
+func newStateMask(blob []byte, v kubelet.Verdict) stateMask {
+	m := stateMask{public: structuralWords(blob), intact: v.State == kubelet.StateOK,
+		hasMessages: v.Kind == kubelet.Device || v.Kind == kubelet.Allocated}
+	if m.intact { // the checksum shows that a kubelet wrote these names, however odd they are
+		names, _ := json.Marshal(Content(v.Content))
+		m.public.Add(string(jsonEscape.ReplaceAll(names, []byte(" "))))
+	}
+	return m
+}
+
+// addDamagedWords makes the words public that a few damaged bytes have made of public ones.
+func (m stateMask) addDamagedWords(original, damaged []byte) {
+	const few = 4
+	same := 0
+	for same < min(len(original), len(damaged)) && original[same] == damaged[same] {
+		same++
+	}
+	isSlip := bytes.HasSuffix(original, damaged[min(same+few, len(damaged)):])
+	if isSlip && bytes.Equal(maskForeign(original, m.public), original) {
+		m.public.Add(string(embeddedMessage.ReplaceAll(damaged, nil)))
+	}
+}
+
+func (m stateMask) apply(blob []byte) []byte {
+	if m.hasMessages {
+		blob = maskEmbedded(blob, m.public, m.intact)
+	}
+	return maskForeign(blob, m.public)
+}
+
+// DeviceWords returns the words that are harmless in what device plugins have returned: those of the devices' IDs.
+func DeviceWords(s *kubelet.DeviceState) secret.Words {
+	public := secret.WordsOf("true false null all none")
+	for resource, ids := range s.RegisteredDevices {
+		public.Add(resource + " " + strings.Join(ids, " "))
+	}
+	for _, e := range s.PodDeviceEntries {
+		for _, ids := range e.DeviceIDs {
+			public.Add(strings.Join(ids, " "))
+		}
+	}
+	return public
+}
+
+// Content returns the content of a state file without what plugins have returned. The pods of an allocated state
+// have their own method for that.
+func Content(content any) any {
+	switch c := content.(type) {
+	case *kubelet.DeviceState:
+		if c != nil {
+			return maskedDevices(*c)
+		}
+	case *kubelet.DRAState:
+		if c != nil {
+			return maskedClaims(*c)
+		}
+	}
+	return content
+}
+
+func maskedDevices(s kubelet.DeviceState) *kubelet.DeviceState {
+	public := DeviceWords(&s)
+	s.PodDeviceEntries = slices.Clone(s.PodDeviceEntries)
+	for i := range s.PodDeviceEntries {
+		e := &s.PodDeviceEntries[i]
+		e.AllocResp = bytes.Clone(e.AllocResp)
+		maskResponse(e.AllocResp, public)
+	}
+	return &s
+}
+
+func maskedClaims(s kubelet.DRAState) *kubelet.DRAState {
+	s.Claims = slices.Clone(s.Claims)
+	for i := range s.Claims {
+		handles := slices.Clone(s.Claims[i].ResourceHandles)
+		for j := range handles {
+			if handles[j].Data != "" {
+				handles[j].Data = secret.Hidden
+			}
+		}
+		s.Claims[i].ResourceHandles = handles
+	}
+	return &s
+}
+
 // maskEmbedded masks the base64 messages in a state file and, unless it is intact, all that may be a piece of one.
-func maskEmbedded(blob []byte, public words, intact bool) []byte {
+func maskEmbedded(blob []byte, public secret.Words, intact bool) []byte {
 	masked := slices.Clone(blob)
 	for _, at := range embedded.FindAllSubmatchIndex(blob, -1) {
 		if at[2] < 0 {
@@ -107,7 +201,7 @@ const fieldMounts, fieldDevices, fieldCDIDevices, fieldKey = 2, 3, 5, 1
 
 // maskResponse masks a ContainerAllocateResponse in place. It keeps values that only repeat the rest of
 // the file, as lists of device IDs do.
-func maskResponse(message []byte, public words) {
+func maskResponse(message []byte, public secret.Words) {
 	eachField(message, func(number protowire.Number, entry []byte) {
 		if number == fieldMounts || number == fieldDevices || number == fieldCDIDevices {
 			return
@@ -117,7 +211,7 @@ func maskResponse(message []byte, public words) {
 			case number == fieldKey:
 			case !utf8.Valid(value): // for which newer kubelets drop the entry
 				fillWith(value, 0xff)
-			case !bytes.Equal(public.maskOthers(value), value):
+			case !public.Covers(string(value)):
 				fillWith(value, '*')
 			}
 		})

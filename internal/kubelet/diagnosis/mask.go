@@ -1,13 +1,20 @@
 package diagnosis
 
-import "github.com/kubeckpt/ckpt/internal/text/secret"
+import (
+	"cmp"
+	"slices"
 
-// Masked returns an explanation without the values that look like secrets.
+	"github.com/kubeckpt/ckpt/internal/text/secret"
+)
+
+// Masked returns an explanation with only the values that are known to be harmless.
 func Masked(x Explanation) Explanation {
-	if old, now := secret.Mask(x.Path, x.Old), secret.Mask(x.Path, x.New); old != x.Old || now != x.New {
-		x.Text, x.Old, x.New = x.Path+" was changed", old, now
+	own, also := Change{x.Path, x.Old, x.New}, x.Also
+	masked := maskedChange(own)
+	x.Path, x.Old, x.New, x.Also = masked.Path, masked.Old, masked.New, MaskedChanges(also)
+	if masked != own || !slices.Equal(x.Also, also) {
+		x.Text = cmp.Or(x.Path, "the file") + " was changed"
 	}
-	x.Also = MaskedChanges(x.Also)
 	return x
 }
 
@@ -15,7 +22,12 @@ func Masked(x Explanation) Explanation {
 func MaskedChanges(changes []Change) []Change {
 	masked := make([]Change, len(changes))
 	for i, c := range changes {
-		masked[i] = Change{Path: c.Path, Old: secret.Mask(c.Path, c.Old), New: secret.Mask(c.Path, c.New)}
+		masked[i] = maskedChange(c)
 	}
 	return masked
+}
+
+func maskedChange(c Change) Change {
+	c.Old, c.New = secret.Change(c.Path, c.Old, c.New)
+	return c
 }

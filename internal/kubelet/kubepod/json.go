@@ -12,14 +12,6 @@ import (
 // empty, stands for texts that may be secret.
 func (o *Object) JSON(hide string) json.RawMessage { return o.append(nil, hide) }
 
-// secret are the fields that may hold a password or a key in plain text.
-var secret = map[string]bool{
-	"EnvVar.Value": true, "HTTPHeader.Value": true, "ExecAction.Command": true,
-	"Container.Command": true, "Container.Args": true,
-	"EphemeralContainerCommon.Command": true, "EphemeralContainerCommon.Args": true,
-	"HTTPGetAction.Path": true, "VolumeMount.SubPathExpr": true,
-}
-
 func (o *Object) append(dst []byte, hide string) []byte {
 	switch o.of.name {
 	case "Quantity":
@@ -63,11 +55,10 @@ func (o *Object) appendMembers(dst []byte, hide string) []byte {
 		dst = appendValue(dst, f.json, "")
 		dst = append(dst, ':')
 		before := len(dst)
-		if hidden := hide != "" && secret[o.of.name+"."+f.name]; hidden && value != "" {
-			dst = appendValue(dst, hide, "")
-		} else {
-			dst = appendValue(dst, value, hide)
+		if hide != "" && !f.mayBeShown() {
+			value = hidden(value, hide)
 		}
+		dst = appendValue(dst, value, hide)
 		if says := string(dst[before:]); f.shape == plain && (says == `""` || says == "0" || says == "false" || says == "{}" || says == "null") {
 			dst = dst[:start]
 			continue
@@ -75,6 +66,22 @@ func (o *Object) appendMembers(dst []byte, hide string) []byte {
 		dst = append(dst, ',')
 	}
 	return dst
+}
+
+// hidden returns what stands for a text, or a list of them. A map keeps its keys.
+func hidden(value any, hide string) any {
+	texts, isMap := value.(map[string]any)
+	switch {
+	case value == "":
+		return value
+	case !isMap:
+		return hide
+	}
+	texts = maps.Clone(texts)
+	for key := range texts {
+		texts[key] = hide
+	}
+	return texts
 }
 
 func appendValue(dst []byte, value any, hide string) []byte {

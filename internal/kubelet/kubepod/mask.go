@@ -1,6 +1,9 @@
 package kubepod
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // identifying are the text fields that say who has what. Any other text of a pod may be a
 // secret: the value of a variable, an argument, an annotation, the header of a probe.
@@ -68,4 +71,13 @@ func fill(b []byte, c byte) {
 // mayBeSecret reports whether a field is text other than an amount or what identifies a pod.
 func (f *field) mayBeSecret() bool {
 	return !f.isNumber() && f.typ != "amount" && !slices.Contains(identifying, f.name)
+}
+
+// describing are the endings of more text fields that are shown, though no answer needs them: names, and one of a few constants.
+var describing = []string{"Name", "Image", "MountPath", "Policy", "Protocol", "Operator", "Effect", "Scheme", "Type", "Phase", "Kind"}
+
+// mayBeShown reports whether JSON has a field's value even where it hides secrets.
+func (f *field) mayBeShown() bool {
+	describes := slices.ContainsFunc(describing, func(ending string) bool { return strings.HasSuffix(f.name, ending) })
+	return f.of != nil || !f.mayBeSecret() || describes
 }

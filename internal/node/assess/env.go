@@ -4,13 +4,17 @@ import (
 	"path"
 	"slices"
 
+	"regexp"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
-	"github.com/kubeckpt/ckpt/internal/text/secret"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
+
+// credentialName picks the variable that the finding gives as an example. It decides nothing about masking.
+var credentialName = regexp.MustCompile(`(?i)passw|passphrase|secret|token|credential|(api|access|private)_?key`)
 
 // PlainEnvFindings says that a node's file holds the environment variables of pods, and who can read
 // it; nothing if it holds none. The mode of a copy says nothing about the node, unless
@@ -25,7 +29,7 @@ func PlainEnvFindings(n *node.Snapshot, copied bool) []kubelet.Finding {
 	for _, pod := range state.Pods {
 		for variable, value := range pod.Env {
 			what = "environment variables"
-			if secret.Likely(variable, value) {
+			if value != "" && credentialName.MatchString(variable) {
 				namespace, name := pod.Name()
 				secrets = append(secrets, variable+" of "+path.Join(namespace, name))
 			}

@@ -37,17 +37,6 @@ var fieldTable = sync.OnceValue(func() (table []field) {
 	return table
 })
 
-// UpstreamField reports whether any known release has a field, such as "logging.format", and
-// whether that has subfields.
-func UpstreamField(path string) (known, nested bool) {
-	prefix := path + "."
-	for _, f := range fieldTable() {
-		known = known || f.path == path
-		nested = nested || strings.HasPrefix(f.path, prefix)
-	}
-	return known, nested
-}
-
 // tableRows yields the words of each line that is no comment.
 func tableRows(text string) func(yield func([]string) bool) {
 	return func(yield func([]string) bool) {

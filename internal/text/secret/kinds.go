@@ -14,12 +14,15 @@ const (
 
 var (
 	// amount is a number that fits 64 bits, with any units of quantities and durations: 110, 1Gi, 1h30m, 1e3.
-	amount      = regexp.MustCompile(`^\d{1,20}(?i:[kmgtpe]i?b?|[nuµm]?s|[nuh]|e\d\d?)?(\d{1,4}(m|[nuµm]?s)){0,3}$`)
+	amount = regexp.MustCompile(`^\d{1,20}(?i:[kmgtpe]i?b?|[nuµm]?s|[nuh]|e\d\d?)?(\d{1,4}(m|[nuµm]?s)){0,3}$`)
+	// smallAmount is too short to be a password.
+	smallAmount = regexp.MustCompile(`^\d{1,4}([KMGT]i?|[mhs]|ms)?$`)
 	numberChars = regexp.MustCompile(`^[-+.,:%\s\w]*$`)
 	// nameWord is made of letters as people write them, in camel case or not, and may end with a small number.
 	nameWord  = regexp.MustCompile(`^[A-Za-z]{0,48}\d{0,4}$`)
 	nameChars = regexp.MustCompile(`^[-./\w]*$`)
 	idChars   = regexp.MustCompile(`^[-./:=,+\w]*$`)
+	hostName  = regexp.MustCompile(`^[[:alnum:]][-.\w]{0,252}$`)
 	pathChars = regexp.MustCompile(`^[-./+~*@\pL\pN_]*$`)
 )
 
@@ -47,3 +50,6 @@ func IsID(text string) bool {
 // IsPath reports whether text is only a path: no quote has failed, so that an assignment, a URL or more words became
 // part of it.
 func IsPath(text string) bool { return len(text) <= maxPath && pathChars.MatchString(text) }
+
+// IsHostName reports whether text can be the name of a node. No command takes such a name for an option.
+func IsHostName(text string) bool { return hostName.MatchString(text) }

@@ -1,94 +1,99 @@
-// Package secret recognises values that look like passwords, tokens or keys.
+// Package secret decides which text from a node may be shown, and masks the rest.
+//
+// Nothing can tell a secret by its looks, so this package knows only what is harmless: numbers, names, paths, and the
+// words of a list. The caller says which of these it expects at a place. Package redact does so for whole files.
 package secret
 
 import (
+	"bytes"
 	"regexp"
-	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
-// Likely reports whether a value is better not shown on a screen that
-// others see. It errs on the side of hiding.
-func Likely(key, value string) bool {
-	return value != "" && (secretKey(key) || secretValue(value))
-}
-
-// Hidden stands in for a secret.
+// Hidden stands in for what is masked.
 const Hidden = "********"
 
-// Mask returns the value, or Hidden if it is likely a secret.
-func Mask(key, value string) string {
-	if Likely(key, value) {
-		return Hidden
+// Path returns a path as far as it is one, and masks the rest.
+func Path(text string) string {
+	if IsPath(text) {
+		return text
 	}
-	return value
+	if end := strings.IndexFunc(text, unicode.IsSpace); end > 0 && IsPath(text[:end]) {
+		return text[:end] + " " + Hidden
+	}
+	if strings.HasPrefix(text, "/") {
+		return "/" + Hidden
+	}
+	return Hidden
 }
 
-// secretKey looks for telling words. Parts of words count where they hardly mean
-// anything else; AUTH counts in AUTH_HEADER, not in AUTHOR.
-func secretKey(key string) bool {
-	lower := strings.ToLower(key)
-	letters := strings.Map(func(r rune) rune {
-		if !unicode.IsLetter(r) {
-			return -1
-		}
-		return r
-	}, lower)
-	for _, part := range []string{"password", "passwd", "passphrase", "secret", "token", "credential", "apikey",
-		"accesskey", "privatekey", "sshkey", "encryptionkey", "licensekey", "signingkey", "podlist"} {
-		if strings.Contains(letters, part) {
-			return true
-		}
-	}
-	for word := range strings.FieldsFuncSeq(lower, func(r rune) bool { return !unicode.IsLetter(r) }) {
-		switch word {
-		case "pass", "pwd", "auth", "cred", "creds", "bearer", "private":
-			return true
-		}
-	}
-	return false
+// Overwriter masks words in place, so that a parser finds the same structure and the same faults at the same offsets.
+// Equal words get equal masks and others get different ones, so keys stay distinct and aliases keep their anchors.
+type Overwriter struct {
+	public []Words
+	masks  map[string]string
+	count  map[int]int // of the masks with each length
 }
 
-// secretValue knows the shapes of common secrets: keys in PEM, JSON web tokens,
-// tokens of well-known services, a password within a URL.
-func secretValue(value string) bool {
-	if strings.Contains(value, "-----BEGIN ") || isEncoded(value) {
-		return true
-	}
-	if _, rest, ok := strings.Cut(value, "eyJ"); ok && strings.Count(rest, ".") >= 2 {
-		return true
-	}
-	for _, token := range []struct {
-		prefix string
-		length int // of the shortest, prefix included
-	}{{"AKIA", 20}, {"ASIA", 20}, {"ghp_", 24}, {"gho_", 24}, {"ghu_", 24}, {"ghs_", 24}, {"ghr_", 24},
-		{"github_pat_", 24}, {"glpat-", 20}, {"xoxa-", 15}, {"xoxb-", 15}, {"xoxp-", 15}, {"xoxr-", 15},
-		{"xoxs-", 15}, {"sk-", 23}} {
-		if strings.HasPrefix(value, token.prefix) && len(value) >= token.length {
-			return true
+// NewOverwriter returns an Overwriter that keeps the public words.
+func NewOverwriter(public ...Words) *Overwriter {
+	return &Overwriter{public: public, masks: map[string]string{}, count: map[int]int{}}
+}
+
+// escape is a backslash and what belongs to it, in JSON and YAML.
+var escape = regexp.MustCompile(`^\\(x[[:xdigit:]]{2}|u[[:xdigit:]]{4}|U[[:xdigit:]]{8}|[ -~]?)`)
+
+// Overwrite returns a copy of text in which only the public words, punctuation and white space are left.
+func (o *Overwriter) Overwrite(text []byte) []byte {
+	masked := bytes.Clone(text)
+	for rest := masked; len(rest) > 0; {
+		r, size := utf8.DecodeRune(rest)
+		switch {
+		case r == '\\':
+			size = len(escape.Find(rest))
+			if isBeyondASCII := size > 4 && !bytes.HasPrefix(rest[2:], []byte("00")); isBeyondASCII {
+				copy(rest[2:size], "00000078"[10-size:])
+			}
+		case !isSeparator(r):
+			size = bytes.IndexFunc(rest, isSeparator)
+			if size < 0 {
+				size = len(rest)
+			}
+			copy(rest, o.maskOf(string(rest[:size])))
 		}
+		rest = rest[size:]
 	}
-	_, authority, _ := strings.Cut(value, "://")
-	authority, _, _ = strings.Cut(authority, "/")
-	user, _, ok := strings.Cut(authority, "@")
-	return ok && strings.Contains(user, ":")
+	return masked
 }
 
-// isEncoded reports whether a part of value is in base64, as pods are in
-// allocated_pods_state. Hashes and long names have small letters only.
-func isEncoded(value string) bool {
-	return slices.ContainsFunc(encoded.FindAllString(value, -1), func(run string) bool { return run != strings.ToLower(run) })
+// maskOf returns what stands for a word. An amount stays one, with ones for its digits.
+func (o *Overwriter) maskOf(word string) string {
+	switch {
+	case anyHas(o.public, word):
+		return word
+	case isAmount(word):
+		return strings.Map(func(r rune) rune {
+			if unicode.IsDigit(r) {
+				return '1'
+			}
+			return r
+		}, word)
+	case o.masks[word] == "":
+		o.masks[word] = nthMask(o.count[len(word)], len(word))
+		o.count[len(word)]++
+	}
+	return o.masks[word]
 }
 
-// HideEncoded replaces each run of base64 in text.
-func HideEncoded(text, with string) string {
-	return encoded.ReplaceAllStringFunc(text, func(run string) string {
-		if isEncoded(run) {
-			return with
-		}
-		return run
-	})
+// nthMask counts in letters: xxx, xxa, xxb. It avoids n and y, which YAML reads as booleans.
+func nthMask(n, length int) string {
+	const letters = "xabcdefghijklmopqrstuvwz"
+	mask := make([]byte, length)
+	for i := length - 1; i >= 0; i-- {
+		mask[i] = letters[n%len(letters)]
+		n /= len(letters)
+	}
+	return string(mask)
 }
-
-var encoded = regexp.MustCompile(`[A-Za-z0-9+/]{24,}`) // base64, which can be anything

@@ -31,6 +31,15 @@ func (w Words) Add(text string) {
 // Has reports whether the set has a word, in any case.
 func (w Words) Has(word string) bool { return w[strings.ToLower(word)] }
 
+// Covers reports whether text has only words of the set and small numbers.
+func (w Words) Covers(text string) bool {
+	return allWords(text, func(word string) bool { return w.Has(word) || smallAmount.MatchString(word) })
+}
+
+func anyHas(sets []Words, word string) bool {
+	return slices.ContainsFunc(sets, func(w Words) bool { return w.Has(word) })
+}
+
 func isSeparator(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 
 // allWords reports whether every word of a text satisfies isHarmless.
@@ -61,8 +70,7 @@ var (
 // known words, such as those of a pod's name. All else becomes [Hidden].
 func Text(text string, known ...Words) string {
 	isHarmless := func(word string) bool {
-		isKnown := slices.ContainsFunc(known, func(w Words) bool { return w.Has(word) })
-		return isKnown || messageWords().Has(word) || isAmount(word) || logHeader.MatchString(word)
+		return anyHas(known, word) || messageWords().Has(word) || isAmount(word) || logHeader.MatchString(word)
 	}
 	return phrase.ReplaceAllStringFunc(text, func(p string) string {
 		if allWords(p, isHarmless) {

@@ -1,0 +1,38 @@
+package host
+
+import (
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/host/launch"
+	"github.com/kubeckpt/ckpt/internal/host/redact"
+	"github.com/kubeckpt/ckpt/internal/text/secret"
+)
+
+// Flags and configuration files are masked before they enter the snapshot. So no answer can quote a secret from them,
+// and a node gives the answer that its archive gives.
+
+// maskLaunch returns how the kubelet is launched, with its arguments masked.
+func (r *reader) maskLaunch(found launch.Result) launch.Result {
+	if !secret.IsHostName(found.Hostname) {
+		found.Hostname = ""
+	}
+	if r.opts.ShowSecrets {
+		return found
+	}
+	found.Args, found.Vendor.Flags = slices.Clone(found.Args), slices.Clone(found.Vendor.Flags)
+	for i, text := range redact.Args(found.Args.Strings(), launchHost{r}.Exists) {
+		found.Args[i].Text = text
+	}
+	for i, name := range found.Vendor.Flags {
+		found.Vendor.Flags[i] = redact.FlagName(name)
+	}
+	return found
+}
+
+// maskConfig returns the content of a configuration file as the snapshot may have it.
+func (r *reader) maskConfig(content []byte) []byte {
+	if r.opts.ShowSecrets || len(content) == 0 {
+		return content
+	}
+	return redact.Config(content)
+}

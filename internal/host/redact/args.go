@@ -1,0 +1,112 @@
+package redact
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/text/secret"
+)
+
+// vocabulary are the words that are harmless anywhere in flags and configuration.
+var vocabulary = sync.OnceValue(func() secret.Words { return secret.WordsOf(config.Vocabulary()...) })
+
+var shortFlag = regexp.MustCompile(`^-(h|v=?\d{0,4})$`)
+
+// Args masks a kubelet's arguments. exists reports whether the node has a path, which then is harmless however it looks.
+func Args(args []string, exists func(path string) bool) []string {
+	masked := make([]string, len(args))
+	for _, f := range config.SplitFlags(args) {
+		name, _, joined := strings.Cut(args[f.Start], "=")
+		masked[f.Start] = "--" + FlagName(strings.TrimPrefix(name, "--"))
+		switch {
+		case joined:
+			masked[f.Start] += "=" + flagValue(f, exists)
+		case f.End > f.Start+1:
+			masked[f.Start+1] = flagValue(f, exists)
+		}
+	}
+	for i, arg := range args {
+		if masked[i] == "" {
+			masked[i] = strayArg(arg)
+		}
+	}
+	return masked
+}
+
+// FlagName masks the name of a flag, without its dashes, unless it reads as a name.
+func FlagName(name string) string {
+	if secret.IsName(name) {
+		return name
+	}
+	return knownWords(name)
+}
+
+// strayArg masks an argument that is no long flag, and no value of one. A dash stays, because it decides the kubelet's error.
+func strayArg(arg string) string {
+	switch rest, dashed := strings.CutPrefix(arg, "-"); {
+	case shortFlag.MatchString(arg):
+		return arg
+	case dashed:
+		if name, value, joined := strings.Cut(rest, "="); joined {
+			return "-" + knownWords(name) + "=" + knownWords(value)
+		}
+		return "-" + knownWords(rest)
+	}
+	return knownWords(arg)
+}
+
+// knownWords returns text if the vocabulary covers it, and masks all of it otherwise.
+func knownWords(text string) string {
+	if vocabulary().Covers(text) {
+		return text
+	}
+	return secret.Hidden
+}
+
+func flagValue(f config.Flag, exists func(path string) bool) string {
+	public := secret.Words{}
+	switch f.Content() {
+	case config.Foreign:
+		return knownWords(f.Value)
+	case config.HostName:
+		if secret.IsHostName(strings.TrimSpace(f.Value)) {
+			return f.Value
+		}
+		return knownWords(f.Value)
+	case config.Path:
+		if isPathOrSocket(f.Value) || exists(f.Value) {
+			return f.Value
+		}
+		if !strings.HasPrefix(f.Value, "npipe:") { // by which Windows is recognised
+			return secret.Path(f.Value)
+		}
+	case config.Settings:
+		if f.IsTyped() {
+			return f.Value
+		}
+		addSettings(public, f.Value)
+	}
+	return string(secret.NewOverwriter(vocabulary(), public).Overwrite([]byte(f.Value)))
+}
+
+func isPathOrSocket(text string) bool { return secret.IsPath(strings.TrimPrefix(text, "unix://")) }
+
+// addSettings adds the words of each item of a list such as cpu=1,memory=1Gi that has only names and numbers.
+func addSettings(public secret.Words, list string) {
+	isForeign := func(text string) bool {
+		text = strings.TrimSpace(text)
+		return !secret.IsName(text) && !secret.IsNumbers(text)
+	}
+	for item := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' || r == ';' }) {
+		parts := strings.FieldsFunc(numaPrefix.ReplaceAllString(item, "$1="), func(r rune) bool { return r == '=' || r == '<' })
+		if !slices.ContainsFunc(parts, isForeign) {
+			public.Add(item)
+		}
+	}
+}
+
+// numaPrefix begins an item of --reserved-memory.
+var numaPrefix = regexp.MustCompile(`^(\w+):`)

@@ -1,0 +1,119 @@
+package redact
+
+import (
+	"bytes"
+	"regexp"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/text/secret"
+)
+
+// This file tells what a kubelet has written in a state file from all other text: unknown fields, a pasted terminal, a
+// different file. A damaged file cannot be parsed, so it is cut at its quotes, and each piece is judged by its neighbours.
+
+// nameFields are the fields of state files whose values are names or IDs, or lists of them.
+var nameFields = secret.WordsOf(`version kind apiVersion policyName type name request
+	PodUID PodUIDs ContainerName ResourceName DeviceIDs ClaimUID ClaimName Namespace ClassName DriverName
+	PoolName DeviceName ShareID RequestNames CDIDeviceIDs`)
+
+var (
+	// quote also matches those of a document within a string.
+	quote = regexp.MustCompile(`\\*"`)
+	// syntax is JSON without strings.
+	syntax     = regexp.MustCompile(`^(?:[{}\[\],:\s]|\\n|-?\d{1,20}\b|true|false|null)*`)
+	base64Text = regexp.MustCompile(`^[A-Za-z0-9+/=]*$`)
+	// resizeStatus is a value of resizeStatusEntries, whose keys are UIDs.
+	resizeStatus = regexp.MustCompile(`^(Proposed|InProgress|Deferred|Infeasible)$`)
+)
+
+// piece is the text between two quotes. Its first kept bytes are what a kubelet writes at that place.
+type piece struct {
+	start, kept int
+	text        string
+	isMessage   bool // in base64, which maskEmbedded masks
+}
+
+// cutAtQuotes returns the pieces of a file, and decides how much of each is kept.
+func cutAtQuotes(blob []byte) (pieces []piece) {
+	start := 0
+	for _, at := range append(quote.FindAllIndex(blob, -1), []int{len(blob), len(blob)}) {
+		pieces = append(pieces, piece{start: start, text: string(blob[start:at[0]])})
+		start = at[1]
+	}
+	field := "" // the last key
+	for i := range pieces {
+		p := &pieces[i]
+		before, after := "", ":" // a truncated file may end in a key
+		if i > 0 {
+			before = strings.TrimSpace(pieces[i-1].text)
+		}
+		if i+1 < len(pieces) {
+			after = strings.TrimSpace(pieces[i+1].text)
+		}
+		opensValue := strings.HasSuffix(before, ":") || strings.HasSuffix(before, "[")
+		opensMember := strings.HasSuffix(before, "{") || strings.HasSuffix(before, ",")
+		isKey := opensMember && (strings.HasPrefix(after, ":") || after == "")
+		p.isMessage = opensValue && isMessageField(field) && base64Text.MatchString(p.text)
+		switch {
+		case isKey && secret.IsID(p.text):
+			p.kept, field = len(p.text), p.text
+		case p.isMessage, (opensValue || before == ",") && isValueOf(field, p.text, strings.HasSuffix(before, ":")):
+			p.kept = len(p.text)
+		case isKey:
+			p.kept, field = syntaxLength(p.text), ""
+		default:
+			p.kept = syntaxLength(p.text)
+		}
+	}
+	return pieces
+}
+
+func isMessageField(field string) bool {
+	return strings.EqualFold(field, "podList") || strings.EqualFold(field, "AllocResp")
+}
+
+// isValueOf reports whether a kubelet can have written a string as the value of a field, or else in its list.
+func isValueOf(field, text string, alone bool) bool {
+	// Lists of devices are keyed by NUMA node, resource or driver.
+	listsDevices := !alone && (secret.IsNumbers(field) || strings.ContainsAny(field, "./"))
+	isName := (nameFields.Has(field) || listsDevices) && secret.IsID(text)
+	return isName || secret.IsNumbers(text) || resizeStatus.MatchString(text)
+}
+
+// syntaxLength returns how many bytes at the start of a piece are JSON between two strings.
+func syntaxLength(text string) int {
+	prefix := syntax.FindString(text)
+	if len(prefix) == len(text) && strings.ContainsAny(text, "{}[],:") {
+		return len(text)
+	}
+	return strings.LastIndexAny(prefix, "{}[],:") + 1 // a number behind that is part of the foreign text
+}
+
+// structuralWords returns the words that stand where a kubelet writes them.
+func structuralWords(blob []byte) secret.Words {
+	words := secret.WordsOf("true false null")
+	for _, p := range cutAtQuotes(withoutNULs(blob)) {
+		if !p.isMessage {
+			words.Add(p.text[:p.kept])
+		}
+	}
+	return words
+}
+
+// withoutNULs makes UTF-16 readable.
+func withoutNULs(blob []byte) []byte { return bytes.ReplaceAll(blob, []byte{0}, nil) }
+
+// maskForeign overwrites the words that no kubelet has written, unless they are public.
+func maskForeign(blob []byte, public secret.Words) []byte {
+	text, overwriter := withoutNULs(blob), secret.NewOverwriter(public)
+	for _, p := range cutAtQuotes(text) {
+		copy(text[p.start+p.kept:], overwriter.Overwrite([]byte(p.text[p.kept:])))
+	}
+	masked := bytes.Clone(blob)
+	for i, c := range masked {
+		if c != 0 {
+			masked[i], text = text[0], text[1:]
+		}
+	}
+	return masked
+}
