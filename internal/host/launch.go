@@ -33,9 +33,6 @@ func ReadLayout(opts Options) node.Layout {
 // returns its command line. The caller's flags replace the node's.
 func (r *reader) readLaunch() config.Line {
 	found := recordOrReplay(r, &r.facts.Launch, r.findLaunch)
-	if r.Collected { // an older ckpt masked less
-		found = r.maskLaunch(found)
-	}
 	r.Layout = found.Layout
 	for _, g := range found.Gaps {
 		configGiven := r.opts.Config != "" || r.opts.NoConfig

@@ -3,7 +3,11 @@ package host
 import (
 	"fmt"
 
+	"cmp"
+
+	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/host/manifest"
+	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
 // manifestFile marks the root of a collected node.
@@ -32,12 +36,14 @@ func (r *reader) readManifest() error {
 		return err
 	}
 	m, err := manifest.Decode(c.Bytes)
-	if err != nil {
+	if err := cmp.Or(err, m.Facts.Check()); err != nil {
 		return fmt.Errorf("%s %w", manifestFile[1:], err)
 	}
+	m.Facts.Launch = r.maskLaunch(launch.FromArchive(m.Facts.Launch)) // an older ckpt masked less
+	r.CollectedDevices = m.Facts.DeviceNodes
 	r.Collected, r.facts, r.files.Tap, r.files.IsMidUpdate = true, m.Facts, &m.Index, nil
 	for _, name := range m.Masked {
-		r.addNote("ckpt collect has masked possible secrets in %s", name)
+		r.addNote("ckpt collect has masked possible secrets in %s", secret.Path(name))
 	}
 	return nil
 }

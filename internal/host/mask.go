@@ -3,8 +3,11 @@ package host
 import (
 	"slices"
 
+	"maps"
+
 	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/host/redact"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
@@ -20,7 +23,7 @@ func (r *reader) maskLaunch(found launch.Result) launch.Result {
 		return found
 	}
 	found.Args, found.Vendor.Flags = slices.Clone(found.Args), slices.Clone(found.Vendor.Flags)
-	for i, text := range redact.Args(found.Args.Strings(), launchHost{r}.Exists) {
+	for i, text := range redact.Args(found.Args.Strings(), launchHost{r: r}.Exists) {
 		found.Args[i].Text = text
 	}
 	for i, name := range found.Vendor.Flags {
@@ -35,4 +38,9 @@ func (r *reader) maskConfig(content []byte) []byte {
 		return content
 	}
 	return redact.Config(content)
+}
+
+// dropOddPodNames forgets the names that no pod can have, because advice is worded with them. Such a pod goes by its UID.
+func (r *reader) dropOddPodNames() {
+	maps.DeleteFunc(r.Pods, func(_ string, pod node.Pod) bool { return !secret.IsHostName(pod.Name) || !secret.IsID(pod.Namespace) })
 }

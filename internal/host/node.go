@@ -160,6 +160,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, r.findPluginSockets)
 	r.readPodNames()
 	r.readSpecs()
+	r.dropOddPodNames()
 	r.readOutage(ctx)
 	r.crossCheck()
 	return &r.Snapshot, nil

@@ -46,6 +46,8 @@ type Snapshot struct {
 	// Pods are the names of pods by UID. HadPods is set if the node has logs of any.
 	Pods    map[string]Pod
 	HadPods bool
+	// CollectedDevices are the NUMA nodes of devices, by resource and ID, that the kubelet told ckpt collect.
+	CollectedDevices map[string]map[string][]int
 	// Drivers are the checkpoints of DRA drivers, by their path for this process.
 	Drivers map[string]dradriver.Checkpoint
 	// Exposed is a world-readable file with environment variables of pods; "": none.

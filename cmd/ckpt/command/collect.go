@@ -25,8 +25,8 @@ func newCollect(env Env) *cobra.Command {
 		Short: "Pack what ckpt reads of this node, to check it elsewhere",
 		Long: `collect writes a small .tar.gz archive for which verify and explain answer as they do on
 the node. It has the state files, the kubelet's release, flags and configuration, the
-machine, and the names, CPUs and memory of pods. Credentials and the values of
-environment variables are left out or masked.
+machine, and the names, CPUs and memory of pods. All text that is not known to
+be harmless, such as a name or a number, is left out or masked.
 
 FILE must not exist; - is standard output. Without FILE it writes to standard output, or
 to ckpt-NODE.tar.gz if that is a terminal.

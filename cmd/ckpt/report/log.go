@@ -110,7 +110,7 @@ func (o Options) maskText(text string, known ...string) string {
 func (o Options) maskValues(f *logscan.Finding) message.Values {
 	values := maps.Clone(f.Values)
 	for name, value := range values {
-		isPlain := secret.IsNumbers(value) || secret.IsName(value) || (secret.IsID(value) && !secret.Likely("", value))
+		isPlain := secret.IsNumbers(value) || secret.IsName(value) || secret.IsID(value)
 		if name == message.FreeText || !isPlain {
 			values[name] = o.maskText(value, f.Pods...)
 		}

@@ -18,6 +18,8 @@ func startsK0s(c command) bool {
 // k0sConfigInData are the releases that write the kubelet's configuration to the data directory.
 var k0sConfigInData = kubelet.Span{To: "1.31"}
 
+const k0sProfiles = "spec.workerProfiles of the k0s configuration"
+
 // readK0s sets the kubelet's version, its generated configuration file, and the arguments that the k0s command c
 // gives it.
 func (l *launch) readK0s(c command) {
@@ -28,7 +30,7 @@ func (l *launch) readK0s(c command) {
 		file = data + "/kubelet-config.yaml"
 	}
 	l.Distribution = "k0s"
-	l.Generated, l.GeneratedFrom = []string{file}, "spec.workerProfiles of the k0s configuration"
+	l.Generated, l.GeneratedFrom = []string{file}, k0sProfiles
 	flags := map[string]word{
 		"--root-dir": {Text: l.configuredPath(cmp.Or(lastWord(c.flagValues("kubelet-root-dir")).Text, data+"/kubelet"))},
 		"--config":   {Text: file},

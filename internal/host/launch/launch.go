@@ -117,8 +117,10 @@ func (l *launch) addGap(file string, err error) {
 
 // addNotUnderstoodGap is addGap for a cause that more files or permissions would not remove.
 func (l *launch) addNotUnderstoodGap(file string, err error) {
-	l.Gaps = append(l.Gaps, gap.Gap{Part: gap.Config, Path: file, Err: err, Next: "give the kubelet's flags with --kubelet-flags"})
+	l.Gaps = append(l.Gaps, gap.Gap{Part: gap.Config, Path: file, Err: err, Next: giveFlags})
 }
+
+const giveFlags = "give the kubelet's flags with --kubelet-flags"
 
 // readRequired returns the text of a file that the command line depends on. If it cannot be read, it adds a gap and
 // returns "".

@@ -33,6 +33,15 @@ var rancherCopies = map[string]string{"config": "10-cli-config.conf", "config-di
 // rancherDefaults returns the name of the drop-in to which program, k3s or rke2, writes its defaults.
 func rancherDefaults(program string) string { return "00-" + program + "-defaults.conf" }
 
+const rancherFlagList = "kubelet-arg"
+
+// inFlagList and ownDropIn name the places where an operator changes a setting, without and with drop-ins.
+func inFlagList(file string) string { return rancherFlagList + " in " + file }
+
+func ownDropIn(dir string) string {
+	return "a drop-in of your own in " + dir + " (a *.conf file with apiVersion and kind)"
+}
+
 // RancherWrites reports whether k3s or RKE2 itself writes an entry of its directory of drop-ins.
 func RancherWrites(name string) bool {
 	written := []string{rancherDefaults("k3s"), rancherDefaults("rke2"), rancherCopies["config"], rancherCopies["config-dir"]}
@@ -65,7 +74,7 @@ func (l *launch) readRancher(c command) {
 	if name == "rke2" {
 		l.Distribution, unpacked = "RKE2", data+"/bin/kubelet"
 	}
-	l.FlagList = "kubelet-arg"
+	l.FlagList = rancherFlagList
 	l.readBundledVersion(l.lookPath(c), unpacked)
 
 	endpoint := cmp.Or(lastWord(values("container-runtime-endpoint")).Text, "/run/k3s/containerd/containerd.sock")
@@ -76,13 +85,13 @@ func (l *launch) readRancher(c command) {
 	dir := data + "/agent/etc/kubelet.conf.d"
 	l.GatedDropIns = &node.GatedDropIns{Dir: dir, From: rancherDropIns.From}
 	defaults := dir + "/" + rancherDefaults(name)
-	l.Generated, l.GeneratedFrom = []string{defaults}, "a drop-in of your own in "+dir+" (a *.conf file with apiVersion and kind)"
+	l.Generated, l.GeneratedFrom = []string{defaults}, ownDropIn(dir)
 	if rancherDropIns.Has(l.Version) || (l.Version == "" && l.host.Exists(defaults)) {
 		l.readRequired(defaults)
 		own = append(own, word{Text: "--config-dir=" + dir})
 	} else {
 		own = append(own, word{Text: "--eviction-hard=imagefs.available<5%,nodefs.available<5%"})
-		l.Generated, l.GeneratedFrom = nil, "kubelet-arg in "+file
+		l.Generated, l.GeneratedFrom = nil, inFlagList(file)
 		dir = ""
 	}
 	extra := values("kubelet-arg")

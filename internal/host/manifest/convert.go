@@ -37,6 +37,7 @@ func storeFacts(v Facts) storedFacts {
 		PluginSockets: string(v.PluginSockets),
 		StaticPods:    convertSlice(v.StaticPods, storeSpec),
 		ListedPods:    convertSlice(v.ListedPods, storeSpec),
+		DeviceNodes:   v.DeviceNodes,
 	}
 }
 
@@ -54,6 +55,7 @@ func loadFacts(s storedFacts) Facts {
 		PluginSockets: startup.PluginSockets(s.PluginSockets),
 		StaticPods:    convertSlice(s.StaticPods, loadSpec),
 		ListedPods:    convertSlice(s.ListedPods, loadSpec),
+		DeviceNodes:   s.DeviceNodes,
 	}
 }
 

@@ -53,6 +53,8 @@ type Facts struct {
 	Accepted  map[string][]startup.Holder
 
 	PluginSockets startup.PluginSockets
+	// DeviceNodes are the NUMA nodes of devices, by resource and ID, as the kubelet told them; nil: it did not.
+	DeviceNodes map[string]map[string][]int
 	// StaticPods are from manifests. ListedPods are the node's part of a list of pods; nil: none was given.
 	StaticPods, ListedPods []inventory.Spec
 }

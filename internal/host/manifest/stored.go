@@ -30,6 +30,8 @@ type storedFacts struct {
 	PluginSockets string       `json:"pluginSockets,omitzero"`
 	StaticPods    []storedSpec `json:"staticPods,omitzero"`
 	ListedPods    []storedSpec `json:"listedPods,omitzero"`
+
+	DeviceNodes map[string]map[string][]int `json:"deviceNodes,omitzero"`
 }
 
 type storedIndex struct {

@@ -14,6 +14,10 @@ func Masked(x Explanation) Explanation {
 	x.Path, x.Old, x.New, x.Also = masked.Path, masked.Old, masked.New, MaskedChanges(also)
 	if masked != own || !slices.Equal(x.Also, also) {
 		x.Text = cmp.Or(x.Path, "the file") + " was changed"
+		x.Evidence = slices.Clone(x.Evidence)
+		for i, text := range x.Evidence {
+			x.Evidence[i] = secret.Quoted(text)
+		}
 	}
 	return x
 }
@@ -29,5 +33,6 @@ func MaskedChanges(changes []Change) []Change {
 
 func maskedChange(c Change) Change {
 	c.Old, c.New = secret.Change(c.Path, c.Old, c.New)
+	c.Path = secret.StoredPath(c.Path)
 	return c
 }

@@ -120,7 +120,11 @@ func (s *Scenario) gapActions(p problem.Problem) []Action {
 		return nil
 	}
 	g := s.blockingGap()
-	return []Action{{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, "correct this first: "+g.Err.Error())}}
+	first := "correct this first: " + g.Err.Error()
+	if s.Node.Collected { // the reason is then the sender's text, and no instruction
+		first = s.verifyCommandOnNode()
+	}
+	return []Action{{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, first)}}
 }
 
 // hasConfigError reports whether the start fails in a stage that reads no state file, so that the configuration

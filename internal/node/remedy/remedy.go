@@ -310,7 +310,7 @@ func (p *planner) acceptStep(c *Change, s *Step) {
 		return
 	}
 	s.Changes = p.diffContents(file, p.q.Files[file], s.blob)
-	p.maskSecrets(file, s)
+	s.maskSecrets()
 	s.What = s.describe(p.q.Releases)
 	if c.Idle && (s.lossUnknown || len(s.loses) > 0) {
 		s.Basis = "no pod runs, so none loses anything"
@@ -378,14 +378,11 @@ func (p *planner) diffContents(file string, old, new []byte) []kubelet.Change {
 	return append([]kubelet.Change{}, kubelet.Changes(a, b)...)
 }
 
-// maskSecrets hides secrets in a step on a file with data of plugins. Plans go to logs and the journal.
-func (p *planner) maskSecrets(file string, s *Step) {
-	switch p.decodeFile(file, s.blob).(type) {
-	case *kubelet.DeviceState, *kubelet.DRAState:
-		s.Changes = diagnosis.MaskedChanges(s.Changes)
-		if s.Undone != nil {
-			s.Undone = new(diagnosis.Masked(*s.Undone))
-		}
+// maskSecrets masks the values that a step quotes. Plans go to logs and the journal.
+func (s *Step) maskSecrets() {
+	s.Changes = diagnosis.MaskedChanges(s.Changes)
+	if s.Undone != nil {
+		s.Undone = new(diagnosis.Masked(*s.Undone))
 	}
 }
 

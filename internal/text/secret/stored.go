@@ -16,7 +16,12 @@ var (
 	opaquePath   = regexp.MustCompile(`(^|\.)` + opaque + `$`)
 	opaqueMember = regexp.MustCompile(`("` + opaque + `"\s*:\s*)"(?:[^"\\]|\\.)+"?`)
 	quoted       = regexp.MustCompile(`"(?:[^"\\]|\\.)*"?`)
-	byteCount    = regexp.MustCompile(`^\d+ bytes$`)
+	// pathSyntax is a path such as data.entries["uid"][0].size. The name of a field may have a few damaged characters.
+	pathSyntax = regexp.MustCompile(`^(?:\.?[^\s.\["=]+|\["(?:[^"\\]|\\.)*"(?:#\d+)?\]|\[\d+\])*`)
+	// printedList ends the keys that tell the blocks of memory, and the devices of a claim, apart: "memory[0 1]".
+	printedList = regexp.MustCompile(`\[[-\w /]*\]$`)
+	listAsID    = strings.NewReplacer("[", ",", " ", ",", "]", "")
+	byteCount   = regexp.MustCompile(`^\d+ bytes$`)
 )
 
 // Change masks the values that the place at path in a state file had and has. They are strings without their quotes, or JSON.
@@ -44,10 +49,20 @@ func storedValue(path, value string) string {
 	return Hidden
 }
 
+// StoredPath masks the path of a place in a state file: keys that are no IDs, and all from where it stops being a path.
+func StoredPath(path string) string {
+	valid := pathSyntax.FindString(path)
+	if valid != path {
+		return Quoted(valid) + " " + Hidden
+	}
+	return Quoted(path)
+}
+
 // Quoted masks the quoted strings in text that are neither IDs nor numbers.
 func Quoted(text string) string {
 	return quoted.ReplaceAllStringFunc(text, func(s string) string {
-		if inner := strings.Trim(s, `"`); IsID(inner) || IsNumbers(inner) {
+		inner := printedList.ReplaceAllStringFunc(strings.Trim(s, `"`), listAsID.Replace)
+		if IsID(inner) || IsNumbers(inner) {
 			return s
 		}
 		return `"` + Hidden + `"`

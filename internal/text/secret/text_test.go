@@ -55,3 +55,19 @@ func FuzzText(f *testing.F) {
 		}
 	})
 }
+
+func TestChange(t *testing.T) {
+	for _, tt := range []struct{ path, old, now, want string }{
+		{`entries["uid"]["app"]`, "2-3", "2;3", `entries["uid"]["app"] 2-3 2;3`},
+		{`entries["uid"]["memory[0 1]"].size`, "1", "2", `entries["uid"]["memory[0 1]"].size 1 2`},
+		{"policyName", "static", "static TOKEN=abc", "policyName static ********"},
+		{"Claims[0].ResourceHandles[0].Data", "abc", "abd", "Claims[0].ResourceHandles[0].Data ******** ********"},
+		{"PodDeviceEntries[0]", "", `{"PodUID":"uid","AllocResp":"abcd"}`, `PodDeviceEntries[0]  {"PodUID":"uid","AllocResp":"********"}`},
+		{`entries["a TOKEN=b"].size TOKEN=c`, "1", "2", `entries["********"].size ******** 1 2`},
+	} {
+		old, now := Change(tt.path, tt.old, tt.now)
+		if got := StoredPath(tt.path) + " " + old + " " + now; got != tt.want {
+			t.Errorf("got %s, want %s", got, tt.want)
+		}
+	}
+}

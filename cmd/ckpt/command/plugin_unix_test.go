@@ -1,0 +1,54 @@
+//go:build unix
+
+package command
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"unicode"
+)
+
+// runPlugin runs the kubectl plugin on two nodes, with a stand-in for kubectl that gives these statuses of their pods.
+func runPlugin(t *testing.T, statuses string) (code int, out string) {
+	t.Helper()
+	const kubectl = `#!/bin/sh
+case "$*" in
+*"get nodes"*) printf 'a linux\nb linux\n' ;;
+*create*) cat >/dev/null ;;
+*terminated*) printf %s "$STATUSES" ;;
+esac
+`
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "kubectl"), []byte(kubectl), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	plugin := exec.Command("sh", "../../../deploy/kubectl-kubelet_state")
+	plugin.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "STATUSES="+statuses)
+	printed, err := plugin.CombinedOutput()
+	if plugin.ProcessState == nil {
+		t.Fatal(err)
+	}
+	return plugin.ProcessState.ExitCode(), string(printed)
+}
+
+func TestPluginTakesStatusesForData(t *testing.T) {
+	const odd = "\x1b[2J\r\u009b\u202e"
+	for name, tt := range map[string]struct {
+		statuses string
+		code     int
+		says     string
+	}{
+		"row":           {"a|Error|1|a\tbad\tstops\t1.37" + odd + "\t1–2" + odd + "\tfix" + odd + "\n\x01b|Completed|0|\x01", exitBad, "1–2?[2J???"},
+		"usage":         {"a|Error|2|ckpt: " + odd + "\x01b|Error|2|ckpt: " + odd + "\x01", exitUsage, "ckpt: ?[2J"},
+		"forged record": {"a|OOMKilled|137|\x01b|Completed|0|\x01a|Completed|0|\x01", exitUndecided, "more than one"},
+	} {
+		code, out := runPlugin(t, tt.statuses)
+		isRaw := func(r rune) bool { return r != '\n' && !unicode.IsPrint(r) }
+		if code != tt.code || !strings.Contains(out, tt.says) || strings.ContainsFunc(out, isRaw) {
+			t.Errorf("%s: exit code %d and %q, want %d, %q and only printable characters", name, code, out, tt.code, tt.says)
+		}
+	}
+}

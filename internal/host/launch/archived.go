@@ -1,0 +1,83 @@
+package launch
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/text/secret"
+)
+
+var (
+	serviceName = regexp.MustCompile(`^\w[-\w.:@\\]*$`)
+	versionText = regexp.MustCompile(`^v1\.\d+\.\d+[-+.0-9A-Za-z]*$`)
+	// ownWords are those of Omitted and of Deletion.By, beside paths.
+	ownWords = secret.WordsOf("a drop-in of the kubelet's container, the init script, Talos, ExecCondition ExecStart ExecStartPre ExecStop ExecStopPost")
+)
+
+// FromArchive returns a result that somebody else has stored, as evidence only. Every instruction in it is replaced by
+// our own, and every word that can become part of one is checked.
+func FromArchive(r Result) Result {
+	if r.Service != "" && !serviceName.MatchString(r.Service) {
+		r.Service = kubeletService
+	}
+	if !versionText.MatchString(r.Version) {
+		r.Version = ""
+	}
+	if r.ManualStop != "" {
+		r.ManualStop = manualStop
+	}
+	r.Mask, r.Binary = secret.Path(r.Mask), secret.Path(r.Binary)
+	r.Args, r.Deleted, r.Omitted, r.Gaps = slices.Clone(r.Args), slices.Clone(r.Deleted), slices.Clone(r.Omitted), slices.Clone(r.Gaps)
+	for i, arg := range r.Args {
+		r.Args[i].File = secret.Path(arg.File)
+	}
+	for i, d := range r.Deleted {
+		r.Deleted[i].By, r.Deleted[i].File = secret.Text(d.By, ownWords), secret.Path(d.File)
+	}
+	for i, what := range r.Omitted {
+		r.Omitted[i] = secret.Text(what, ownWords, secret.WordsOf(r.Service))
+		if path.IsAbs(what) {
+			r.Omitted[i] = secret.Path(what)
+		}
+	}
+	for i, g := range r.Gaps {
+		r.Gaps[i] = archivedGap(g)
+	}
+	r.deriveDistribution()
+	return r
+}
+
+// archivedGap returns a stored gap with our own next step. One of a part that this package never reports rules out an answer.
+func archivedGap(g gap.Gap) gap.Gap {
+	g.Path = secret.Path(g.Path)
+	if g.Next != "" {
+		g.Next = giveFlags
+	}
+	if g.Part != gap.Config && g.Part != gap.Release {
+		g.Part, g.Next = gap.Model, "use the ckpt that collected this node, or a newer one"
+	}
+	return g
+}
+
+// deriveDistribution sets where the distribution has its settings from its name alone.
+func (r *Result) deriveDistribution() {
+	stored := r.GeneratedFrom
+	r.GeneratedFrom, r.FlagList = "", ""
+	row := slices.IndexFunc(distributions, func(d distribution) bool { return d.name == r.Distribution })
+	switch {
+	case row >= 0:
+		r.GeneratedFrom = distributions[row].from
+	case r.Distribution == "k0s":
+		r.GeneratedFrom = k0sProfiles
+	case r.Distribution == "k3s" || r.Distribution == "RKE2":
+		r.FlagList = rancherFlagList
+		if file, inFile := strings.CutPrefix(stored, inFlagList("")); inFile {
+			r.GeneratedFrom = inFlagList(secret.Path(file))
+		} else if r.GatedDropIns != nil {
+			r.GeneratedFrom = ownDropIn(secret.Path(r.GatedDropIns.Dir))
+		}
+	}
+}

@@ -1,0 +1,34 @@
+package manifest
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/secret"
+)
+
+// Check refuses facts with a constant that this ckpt does not know: the code that reads it would take it for the harmless
+// case. Its errors read as those of [Decode].
+func (f Facts) Check() error {
+	err := cmp.Or(
+		oneOf("Origin", f.Launch.Origin, node.Presumed, node.FromService, node.FromProcess),
+		oneOf("Reserved", f.Launch.Vendor.Reserved,
+			config.ReservedShared, config.ReservedExcluded, config.ReservedUnchecked, config.ReservedCounted),
+		oneOf("outage", f.Outage, node.NoOutage, node.Failed, node.Absent),
+		oneOf("pluginSockets", f.PluginSockets, startup.SocketsUnknown, startup.SocketsNone, startup.SocketsFound))
+	for _, d := range f.Launch.Deleted {
+		err = cmp.Or(err, oneOf("When", d.When, node.Always, node.OnPolicyChange, node.IfUnfit, node.Maybe))
+	}
+	return err
+}
+
+func oneOf[T ~string](field string, value T, known ...T) error {
+	if slices.Contains(known, value) {
+		return nil
+	}
+	return fmt.Errorf("is damaged, or needs a newer ckpt: %s has the unknown value %q", field, secret.Text(string(value)))
+}
