@@ -26,12 +26,15 @@ const podLabel = "io.kubernetes.pod.uid"
 // maxKept bounds the redacted records of one call, which take some 500 bytes each.
 const maxKept = 16 << 20
 
+// recordOverhead is what a record counts against maxKept beside its texts.
+const recordOverhead = 100
+
 // List returns the redacted records of the containers of some pods, ended ones included.
 // Socket is a path, and pods are UIDs.
 func List(ctx context.Context, socket string, pods []string) (all []running.Record, err error) {
 	var filters []byte
 	for _, uid := range pods {
-		filters = protowire.AppendTag(filters, 1, protowire.BytesType)
+		filters = protowire.AppendTag(filters, fieldFilters, protowire.BytesType)
 		filters = protowire.AppendString(filters, fmt.Sprintf("labels.%q==%q", podLabel, uid))
 	}
 	kept := 0
@@ -39,7 +42,7 @@ func List(ctx context.Context, socket string, pods []string) (all []running.Reco
 	err = unixgrpc.Call(ctx, socket, method, namespace, filters, func(message []byte) error {
 		c, err := parseContainer(message)
 		c.Spec = running.Redact(c.Spec)
-		kept += 100 + len(c.Pod) + len(c.Spec)
+		kept += recordOverhead + len(c.Pod) + len(c.Spec)
 		if kept > maxKept {
 			return fmt.Errorf("more than %d MiB of records", maxKept>>20)
 		}
@@ -52,53 +55,71 @@ func List(ctx context.Context, socket string, pods []string) (all []running.Reco
 	return all, nil
 }
 
-// Fields of a ListContainerMessage, of its Container, and of the Any that holds the spec.
+// Fields of a ListContainersRequest, of a ListContainerMessage, of its Container, and of the messages in that.
 const (
+	fieldFilters                           = 1
 	fieldContainer                         = 1
 	fieldLabels, fieldSpec, fieldCreatedAt = 2, 5, 8
 	fieldAnyValue                          = 2
+	fieldMapKey, fieldMapValue             = 1, 2
+	fieldSeconds, fieldNanos               = 1, 2
 )
 
-// parseContainer reads a ListContainerMessage.
+// parseContainer reads the pod's UID, the OCI spec and the creation time from a ListContainerMessage.
 func parseContainer(message []byte) (c running.Record, err error) {
-	err = unixgrpc.ForEachField(message, func(number protowire.Number, value []byte, _ uint64) error {
+	err = unixgrpc.ForEachField(message, func(number protowire.Number, container []byte, _ uint64) error {
 		if number != fieldContainer {
 			return nil
 		}
-		return unixgrpc.ForEachField(value, func(number protowire.Number, value []byte, _ uint64) error {
+		return unixgrpc.ForEachField(container, func(number protowire.Number, value []byte, _ uint64) (err error) {
 			switch number {
 			case fieldLabels:
-				var pair [3]string // by field number: key, value
-				err := unixgrpc.ForEachField(value, func(number protowire.Number, value []byte, _ uint64) error {
-					if number < 3 {
-						pair[number] = string(value)
-					}
-					return nil
-				})
-				if pair[1] == podLabel {
-					c.Pod = pair[2]
+				var key, label string
+				key, label, err = parseMapEntry(value)
+				if key == podLabel {
+					c.Pod = label
 				}
-				return err
 			case fieldSpec:
-				return unixgrpc.ForEachField(value, func(number protowire.Number, value []byte, _ uint64) error {
+				err = unixgrpc.ForEachField(value, func(number protowire.Number, spec []byte, _ uint64) error {
 					if number == fieldAnyValue {
-						c.Spec = value
+						c.Spec = spec
 					}
 					return nil
 				})
 			case fieldCreatedAt:
-				var at [3]int64 // by field number: seconds, nanoseconds
-				err := unixgrpc.ForEachField(value, func(number protowire.Number, _ []byte, n uint64) error {
-					if number < 3 {
-						at[number] = int64(n)
-					}
-					return nil
-				})
-				c.Created = time.Unix(at[1], at[2])
-				return err
+				c.Created, err = parseTimestamp(value)
 			}
-			return nil
+			return err
 		})
 	})
 	return c, err
+}
+
+// parseMapEntry reads one entry of a protobuf map of strings.
+func parseMapEntry(entry []byte) (key, value string, err error) {
+	err = unixgrpc.ForEachField(entry, func(number protowire.Number, text []byte, _ uint64) error {
+		switch number {
+		case fieldMapKey:
+			key = string(text)
+		case fieldMapValue:
+			value = string(text)
+		}
+		return nil
+	})
+	return key, value, err
+}
+
+// parseTimestamp reads a google.protobuf.Timestamp.
+func parseTimestamp(message []byte) (time.Time, error) {
+	var seconds, nanos int64
+	err := unixgrpc.ForEachField(message, func(number protowire.Number, _ []byte, n uint64) error {
+		switch number {
+		case fieldSeconds:
+			seconds = int64(n)
+		case fieldNanos:
+			nanos = int64(n)
+		}
+		return nil
+	})
+	return time.Unix(seconds, nanos), err
 }

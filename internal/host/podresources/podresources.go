@@ -37,20 +37,12 @@ const (
 	fieldNodes, fieldNodeID                          = 1, 1
 )
 
-// parseAllocatable reads an AllocatableResourcesResponse. It lists a device once for each of its NUMA nodes.
+// parseAllocatable returns the NUMA nodes by resource and device ID from an AllocatableResourcesResponse, which may
+// list a device once for each of its nodes. More than maxPairs are an error.
 func parseAllocatable(message []byte) (map[string]map[string][]int, error) {
 	all, pairs := map[string]map[string][]int{}, 0
 	return all, forEachValue(message, fieldDevices, func(devices []byte, _ uint64) error {
-		var resource string
-		var nodes []int
-		err := errors.Join(
-			forEachValue(devices, fieldResourceName, func(name []byte, _ uint64) error { resource = string(name); return nil }),
-			forEachValue(devices, fieldTopology, func(topology []byte, _ uint64) error {
-				return forEachValue(topology, fieldNodes, func(node []byte, _ uint64) error {
-					nodes = append(nodes, 0) // which protobuf leaves out
-					return forEachValue(node, fieldNodeID, func(_ []byte, id uint64) error { nodes[len(nodes)-1] = int(id); return nil })
-				})
-			}))
+		resource, nodes, err := parseResourceAndNodes(devices)
 		return errors.Join(err, forEachValue(devices, fieldDeviceIDs, func(id []byte, _ uint64) error {
 			pairs += max(1, len(nodes))
 			if pairs > maxPairs {
@@ -63,6 +55,24 @@ func parseAllocatable(message []byte) (map[string]map[string][]int, error) {
 			return nil
 		}))
 	})
+}
+
+// parseResourceAndNodes reads the resource name and the NUMA nodes from a ContainerDevices message.
+func parseResourceAndNodes(devices []byte) (resource string, nodes []int, err error) {
+	nameErr := forEachValue(devices, fieldResourceName, func(name []byte, _ uint64) error {
+		resource = string(name)
+		return nil
+	})
+	nodesErr := forEachValue(devices, fieldTopology, func(topology []byte, _ uint64) error {
+		return forEachValue(topology, fieldNodes, func(node []byte, _ uint64) error {
+			nodes = append(nodes, 0) // protobuf leaves out an ID of 0
+			return forEachValue(node, fieldNodeID, func(_ []byte, id uint64) error {
+				nodes[len(nodes)-1] = int(id)
+				return nil
+			})
+		})
+	})
+	return resource, nodes, errors.Join(nameErr, nodesErr)
 }
 
 // forEachValue calls do with every value of one field.

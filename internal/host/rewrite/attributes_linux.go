@@ -13,8 +13,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// checkNotProtected returns an error, with the command against it, if the kernel forbids a rename over a file or
-// within a directory.
+// checkNotProtected returns an error if path is immutable, append-only or a mounted file, so that the kernel forbids a
+// rename over it or within it. The error names the command that lifts the protection.
 func checkNotProtected(path string) error {
 	var stat unix.Statx_t
 	if err := unix.Statx(unix.AT_FDCWD, path, unix.AT_SYMLINK_NOFOLLOW, unix.STATX_TYPE, &stat); err != nil {

@@ -9,9 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
-// UnloggedBackups returns the newest backup, by the path of its file, if the log does not list it and
-// it differs from the file. The first release of ckpt kept no log. Only one file counts if its
-// path is given.
+// UnloggedBackups maps the path of each state file, or of only if that is set, to the path of its newest backup. It
+// leaves out a backup that the log lists or that equals the file. The first release of ckpt kept no log.
 func (d *Dir) UnloggedBackups(only string) (map[string]string, error) {
 	entries, err := d.readLog()
 	if err != nil {
@@ -49,13 +48,14 @@ func (d *Dir) UnloggedBackups(only string) (map[string]string, error) {
 	return found, err
 }
 
-// HealedAtBoot reports whether the last change of a file was made at boot and left it with
-// this content. If so, and unless that was an undo, revert takes the change back.
+// HealedAtBoot reports whether the last change of a file was made at boot and left it with the content now. If so,
+// revert takes the change back; it is nil if the change was an undo, or its backup is gone.
 func (d *Dir) HealedAtBoot(path string, now []byte) (healed bool, revert *File) {
 	entries, _ := d.readLog() // without a log, nothing is known to be ours
 	for _, e := range slices.Backward(entries) {
 		for _, c := range e.Files {
-			if filepath.Join(d.Path, c.File) != path || c.Was == contentHash(now) { // or it was logged, but never written
+			neverWritten := c.Was == contentHash(now) // the log is written first
+			if filepath.Join(d.Path, c.File) != path || neverWritten {
 				continue
 			}
 			if !e.Boot || c.Is != contentHash(now) {

@@ -174,7 +174,8 @@ func (d *Dir) newEntry(files []File) (Entry, error) {
 	return entry, nil
 }
 
-// replaceFile backs up one file and writes its new content, unless it has changed or its kubelet runs.
+// replaceFile backs up one file and writes its new content, and sets f.Backup and f.Written. It fails if the file no
+// longer holds f.Old, or its kubelet runs.
 func (d *Dir) replaceFile(f *File) error {
 	if dir, ok := KubeletDir(f.Path); ok {
 		if _, err := (Kubelet{d.Root, dir}).checkNotRunning(); err != nil {
@@ -187,7 +188,8 @@ func (d *Dir) replaceFile(f *File) error {
 		return err
 	}
 	err = s.Update(context.Background(), name, func(now []byte) ([]byte, error) {
-		if (now == nil) != (f.Old == nil) || !bytes.Equal(now, f.Old) {
+		createdOrDeleted := (now == nil) != (f.Old == nil)
+		if createdOrDeleted || !bytes.Equal(now, f.Old) {
 			return nil, errChanged
 		}
 		if now != nil {
@@ -199,7 +201,7 @@ func (d *Dir) replaceFile(f *File) error {
 	return err
 }
 
-// WriteOutput writes a file that a person has named for a result, and resolves its path. It keeps a
+// WriteOutput writes a result to a file that the user has named, after resolving the links in f.Path. It keeps a
 // backup as Replace does, but no log.
 func WriteOutput(f *File) (err error) {
 	f.Path, err = new(input.Reader).Resolve(f.Path)
@@ -255,9 +257,9 @@ func (d *Dir) rollBack(files []File) (err error) {
 	return err
 }
 
-// PlanUndo returns the files of the last change that is not undone, as they are now and as
-// they were; none if there is no such change. It fails if one of them has changed since.
-// Only one file counts if its path is given.
+// PlanUndo returns the files of the last change that is not undone, with their present content as Old and their backup
+// as New; none if there is no such change. It fails if one of them has changed since, or its backup is gone. If only
+// is set, just the file with that path counts.
 func (d *Dir) PlanUndo(only string) ([]File, error) {
 	entries, err := d.readLog()
 	if err != nil {
@@ -285,13 +287,13 @@ func (d *Dir) PlanUndo(only string) ([]File, error) {
 				return nil, err
 			}
 			switch contentHash(f.Old) {
-			case c.Was:
+			case c.Was: // undone already, or never written
 				continue
-			case c.Is:
+			case c.Is: // still as the change left it
 			default:
 				return nil, fmt.Errorf("%q has changed since ckpt fix wrote it: nothing was undone", f.Path)
 			}
-			if c.Was != "" {
+			if c.Was != "" { // else the change created the file, and New stays nil
 				f.New, err = d.readBackup(f.Path, c.Was)
 			}
 			if err != nil {

@@ -31,28 +31,30 @@ func CheckStopped(ctx context.Context, root, path string, waits func()) error {
 		return nil
 	}
 	k := Kubelet{root, dir}
-	failed, err := k.checkNotRunning()
+	failedStart, err := k.checkNotRunning()
 	if err != nil {
 		return err
 	}
-	for until := failed.Add(restartDelay); time.Now().Before(until) && time.Until(until) <= restartDelay; {
+	// A failure that is dated in the future comes from a wrong clock, and is not waited for.
+	for until := failedStart.Add(restartDelay); time.Now().Before(until) && time.Until(until) <= restartDelay; {
 		waits()
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(restartDelay / 100):
 		}
-		switch again, err := k.checkNotRunning(); {
+		switch latestFailedStart, err := k.checkNotRunning(); {
 		case err != nil:
 			return err
-		case again.After(failed):
+		case latestFailedStart.After(failedStart):
 			return fmt.Errorf("a kubelet on %q fails and is started again, and would write over the result: stop what starts it first", dir)
 		}
 	}
 	return nil
 }
 
-// KubeletDir returns the directory of the kubelet that keeps a file at path.
+// KubeletDir returns the directory of the kubelet that keeps a file at path. ok is false unless the path, or the
+// target of its links, ends in the name of a state file.
 func KubeletDir(path string) (dir string, ok bool) {
 	real, _ := filepath.EvalSymlinks(path)
 	for _, path := range []string{path, real} {
@@ -66,11 +68,11 @@ func KubeletDir(path string) (dir string, ok bool) {
 	return "", false
 }
 
-// findKubeletPID returns the ID of a process that is a kubelet with its files in dir; "":
-// there is none that can be seen. A kubelet listens only once it has come far, and a
-// mount of its directory alone may hide its sockets.
+// findKubeletPID returns the ID of a kubelet process whose --root-dir is dir; "": there is none that can be seen. It
+// searches each proc directory in dir and above it. Sockets alone would miss a kubelet early in its start, or one
+// whose sockets a mount hides.
 func findKubeletPID(dir string) string {
-	its, err := os.Stat(dir)
+	dirInfo, err := os.Stat(dir)
 	if err != nil {
 		return ""
 	}
@@ -84,13 +86,13 @@ func findKubeletPID(dir string) string {
 			if exe, _ := os.Readlink(filepath.Join(proc, "exe")); !kubeletExecutable.MatchString(exe) {
 				continue
 			}
-			line, _ := os.ReadFile(filepath.Join(proc, "cmdline"))
-			own := defaultDir
-			if m := rootDirFlag.FindSubmatch(line); m != nil {
-				own = string(m[1])
+			cmdline, _ := os.ReadFile(filepath.Join(proc, "cmdline"))
+			rootDir := defaultDir
+			if m := rootDirFlag.FindSubmatch(cmdline); m != nil {
+				rootDir = string(m[1])
 			}
-			// Not joined: root is a link, and what it leads to counts.
-			if there, err := os.Stat(proc + "/root/" + own); err == nil && os.SameFile(its, there) {
+			// The kernel has to follow the link /proc/PID/root, so filepath.Join must not clean this path.
+			if rootDirInfo, err := os.Stat(proc + "/root/" + rootDir); err == nil && os.SameFile(dirInfo, rootDirInfo) {
 				return filepath.Base(proc)
 			}
 		}
@@ -181,31 +183,46 @@ func (k Kubelet) Visible() bool {
 	return !made.IsZero() || !since.IsZero() || findKubeletPID(k.Dir) != ""
 }
 
-// checkNotRunning returns an error if the kubelet has a visible process or listens at one of
-// its sockets, or if that cannot be determined. A kubelet that ends leaves its sockets
-// behind, so they are connected to. That also finds one in another container.
+// checkNotRunning returns an error if the kubelet has a visible process or listens at one of its sockets, or if that
+// cannot be determined. Connecting also finds a kubelet in another container.
 //
-// If the last kubelet did not get as far as its device manager, which listens last,
-// failed is when it was started. One that did has been stopped.
-func (k Kubelet) checkNotRunning() (failed time.Time, err error) {
+// Otherwise the sockets that the last kubelet left behind tell how it ended. It creates the pod resources socket early,
+// and the device manager's only after it has accepted its state files. So if the second is missing or clearly older, that
+// start failed, and failedStart is its time. It is zero for a kubelet that was stopped, or left no socket.
+func (k Kubelet) checkNotRunning() (failedStart time.Time, err error) {
 	if pid := findKubeletPID(k.Dir); pid != "" {
-		return failed, fmt.Errorf("a kubelet runs (process %s), and would write over the result: stop it first", pid)
+		return time.Time{}, fmt.Errorf("a kubelet runs (process %s), and would write over the result: stop it first", pid)
 	}
-	var since [len(sockets)]time.Time
-	for i, name := range sockets {
-		path := k.Dir + name
-		switch made, err := k.probeSocket(name); {
-		case err == nil:
-			return failed, fmt.Errorf("a kubelet listens at %q, and would write over the result: stop it first", path)
-		case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
-		case errors.Is(err, syscall.ECONNREFUSED):
-			since[i] = made
-		default:
-			return failed, fmt.Errorf("whether a kubelet listens at %q cannot be told: %w", path, err)
-		}
+	podsCreated, err := k.checkSocketUnused(podsSocket)
+	if err != nil {
+		return time.Time{}, err
 	}
-	if since[0].Sub(since[1]) > 5*time.Second {
-		failed = since[0]
+	devicesCreated, err := k.checkSocketUnused(devicesSocket)
+	if err != nil {
+		return time.Time{}, err
 	}
-	return failed, nil
+	if podsCreated.Sub(devicesCreated) > socketSlack {
+		return podsCreated, nil
+	}
+	return time.Time{}, nil
+}
+
+// socketSlack is how much older the device manager's socket may be than the pod resources socket, and still count as
+// one of the same start.
+const socketSlack = 5 * time.Second
+
+// checkSocketUnused returns an error if something listens at a socket below k.Dir, or if that cannot be determined.
+// Otherwise it returns when the abandoned socket was created; zero: there is none.
+func (k Kubelet) checkSocketUnused(socket string) (created time.Time, err error) {
+	path := k.Dir + socket
+	switch made, err := k.probeSocket(socket); {
+	case err == nil:
+		return time.Time{}, fmt.Errorf("a kubelet listens at %q, and would write over the result: stop it first", path)
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
+		return time.Time{}, nil
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return made, nil
+	default:
+		return time.Time{}, fmt.Errorf("whether a kubelet listens at %q cannot be told: %w", path, err)
+	}
 }

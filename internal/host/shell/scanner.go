@@ -64,7 +64,7 @@ func (s *scanner) scanEscape(quoted bool) {
 	}
 }
 
-// atEmptyArgs reports whether the next word starts with "$@", and there are no arguments.
+// atEmptyArgs reports whether the next word starts with "$@" in quotes, and it is known that there are no arguments.
 func (s *scanner) atEmptyArgs() bool {
 	return !s.inWord && len(s.args) == 0 && !s.unsupported && (strings.HasPrefix(s.rest, `"$@"`) || strings.HasPrefix(s.rest, `"${@}"`))
 }
@@ -122,10 +122,12 @@ func (s *scanner) endWord() {
 	s.word, s.from, s.inWord = s.word[:0], "", false
 }
 
-// inAssignment reports whether the word is an assignment, whose value is not split.
+// inAssignment reports whether the current word is NAME=… at the start of a statement or after export or readonly. Its
+// value is not split.
 func (s *scanner) inAssignment() bool {
 	mayAssign := len(s.argv) == 0 || s.argv[0].Text == "export" || s.argv[0].Text == "readonly"
-	return mayAssign && assignment.Match(s.word[:min(len(s.word), 256)])
+	const maxName = 256 // keeps the match cheap for a long word
+	return mayAssign && assignment.Match(s.word[:min(len(s.word), maxName)])
 }
 
 // expandDollar consumes a $ expansion and appends its value to the current word, split at spaces unless quoted. What
@@ -133,34 +135,16 @@ func (s *scanner) inAssignment() bool {
 func (s *scanner) expandDollar(quoted bool) {
 	m := variable.FindStringSubmatch(s.rest)
 	if m == nil {
-		s.take(1)
-		s.appendToWord(Unknown)
-		switch {
-		case strings.HasPrefix(s.rest, "("):
-			nested := strings.Contains(s.takeEnclosed(")"), "(")
-			s.unsupported = s.unsupported || nested
-		case strings.HasPrefix(s.rest, "{"):
-			assigns := strings.ContainsAny(s.takeEnclosed("}"), "={")
-			s.unsupported = s.unsupported || assigns
-		}
+		s.skipUnknownExpansion()
 		return
 	}
-	s.take(len(m[0]))
-	name := m[1] + m[2]
-	values := []Word{s.Var(name)}
-	switch position := int(name[0] - '0'); {
-	case s.unsupported:
-	case name == "@":
-		values = s.args
-		s.unsupported = s.inAssignment()
-	case position <= 9 && position <= len(s.args):
-		values = s.args[position-1 : position]
-	}
-	for i, value := range values {
+	whole, bareName, bracedName, fallback := m[0], m[1], m[2], m[3]
+	s.take(len(whole))
+	for i, value := range s.lookUp(cmp.Or(bareName, bracedName)) {
 		if i > 0 {
 			s.endWord()
 		}
-		text := cmp.Or(value.Text, m[3])
+		text := cmp.Or(value.Text, fallback)
 		if !s.spendBudget(len(text)) {
 			return
 		}
@@ -174,4 +158,33 @@ func (s *scanner) expandDollar(quoted bool) {
 			s.from = value.File
 		}
 	}
+}
+
+// skipUnknownExpansion consumes a $ and any (...) or {...} after it, and appends Unknown. If that is nested or may
+// assign a variable, the script is marked unsupported.
+func (s *scanner) skipUnknownExpansion() {
+	s.take(1)
+	s.appendToWord(Unknown)
+	switch {
+	case strings.HasPrefix(s.rest, "("):
+		nested := strings.Contains(s.takeEnclosed(")"), "(")
+		s.unsupported = s.unsupported || nested
+	case strings.HasPrefix(s.rest, "{"):
+		assigns := strings.ContainsAny(s.takeEnclosed("}"), "={")
+		s.unsupported = s.unsupported || assigns
+	}
+}
+
+// lookUp returns the value of a variable or of $1 to $9, or all arguments for "@". $@ in an assignment marks the script
+// unsupported.
+func (s *scanner) lookUp(name string) []Word {
+	switch position := int(name[0] - '0'); {
+	case s.unsupported: // Var returns Unknown
+	case name == "@":
+		s.unsupported = s.inAssignment()
+		return s.args
+	case position <= 9 && position <= len(s.args):
+		return s.args[position-1 : position]
+	}
+	return []Word{s.Var(name)}
 }

@@ -48,10 +48,17 @@ type Shell struct {
 	budget      int  // bytes that may still be read or produced
 }
 
+// The budget of a shell, and what is charged against it, in bytes.
+const (
+	maxBytes        = 1 << 20
+	minCharge       = 64
+	chargePerScript = 4096
+)
+
 // New returns a shell with these variables and positional arguments. Source reads a file
 // for the "." builtin.
 func New(env map[string]Word, args []Word, source func(path string) (text string, ok bool)) *Shell {
-	s := &Shell{env: map[string]Word{}, args: args, source: source, budget: 1 << 20}
+	s := &Shell{env: map[string]Word{}, args: args, source: source, budget: maxBytes}
 	maps.Copy(s.env, env)
 	return s
 }
@@ -73,7 +80,7 @@ func (s *Shell) Vars() map[string]Word { return s.env }
 // spendBudget charges size bytes, and reports whether the budget holds; if not, the script is marked unsupported. The
 // minimum charge bounds recursion and empty words.
 func (s *Shell) spendBudget(size int) bool {
-	s.budget = max(s.budget-max(size, 64), -1)
+	s.budget = max(s.budget-max(size, minCharge), -1)
 	s.unsupported = s.unsupported || s.budget < 0
 	return s.budget >= 0
 }
@@ -82,7 +89,7 @@ func (s *Shell) spendBudget(size int) bool {
 // script is from.
 func (s *Shell) Run(script, file string) {
 	sc := &scanner{Shell: s, rest: script, file: file}
-	s.spendBudget(len(script) + 4096)
+	s.spendBudget(len(script) + chargePerScript)
 	for chained := false; sc.rest != "" && s.budget >= 0; {
 		argv, operator := sc.scanStatement()
 		s.evaluateStatement(argv, chained)
@@ -93,7 +100,8 @@ func (s *Shell) Run(script, file string) {
 
 var assignment = regexp.MustCompile(`^[A-Za-z_]\w*\+?=`)
 
-// evaluateStatement interprets one statement. Chained is set if it follows &&, || or |.
+// evaluateStatement interprets one statement: it tracks the depth of keywords, evaluates assignments and some
+// builtins, and adds any other command to s.Commands. chained is set if the statement follows &&, || or |.
 func (s *Shell) evaluateStatement(argv []Word, chained bool) {
 	for i, word := range argv {
 		conditional := chained || s.depth != 0
@@ -102,7 +110,7 @@ func (s *Shell) evaluateStatement(argv []Word, chained bool) {
 			s.depth++
 		case "fi", "done", "}":
 			s.depth--
-		case "then", "elif", "else", "do", "!", "exec":
+		case "then", "elif", "else", "do", "!", "exec": // a command may follow
 		case "exit", "return":
 			s.mayEnd = true
 			return
@@ -122,8 +130,9 @@ func (s *Shell) evaluateStatement(argv []Word, chained bool) {
 			s.unsupported = true
 			return
 		default:
-			// Before a command, an assignment is for that command alone.
-			if !s.tryAssign(word, conditional || !assignment.MatchString(argv[len(argv)-1].Text)) {
+			// Before a command, an assignment is for that command alone, so the variable becomes Unknown.
+			hasCommand := !assignment.MatchString(argv[len(argv)-1].Text)
+			if !s.tryAssign(word, conditional || hasCommand) {
 				s.addCommand(argv[i:], conditional)
 				replacesShell := i > 0 && argv[i-1].Text == "exec"
 				s.mayEnd = s.mayEnd || replacesShell
@@ -154,8 +163,8 @@ func (s *Shell) addCommand(argv []Word, conditional bool) {
 	s.Commands = append(s.Commands, Command{argv, conditional || s.mayEnd || s.unsupported})
 }
 
-// tryAssign evaluates NAME=VALUE, and reports whether the word has that form. A conditional assignment sets the
-// variable to Unknown.
+// tryAssign evaluates NAME=VALUE or NAME+=VALUE, and reports whether the word has that form. A conditional assignment
+// sets the variable to Unknown. Setting IFS, or a word with an unknown beginning, marks the script unsupported.
 func (s *Shell) tryAssign(w Word, conditional bool) bool {
 	if !assignment.MatchString(w.Text) {
 		s.unsupported = s.unsupported || strings.HasPrefix(w.Text, Unknown)

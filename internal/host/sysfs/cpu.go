@@ -18,7 +18,8 @@ type coreID struct {
 	book, drawer string
 }
 
-// readCores groups the online CPUs among paths by their physical core.
+// readCores groups the online CPUs among paths, which are their directories, by physical core. A CPU without topology
+// files is left out with a note.
 func (r *reader) readCores(paths []string) ([]machine.Core, error) {
 	var cores coreList
 	for _, p := range paths {

@@ -42,8 +42,8 @@ func (r *reader) nodeMemory(dir string) (uint64, error) {
 	return total, nil
 }
 
-// readHugepages returns the sizes that a node lists, also those with no page set
-// aside; nil if the kernel has no hugepages.
+// readHugepages returns the page sizes in dir and their counts, zero included. It returns nil if dir cannot be listed,
+// as on a kernel without hugepages.
 func (r *reader) readHugepages(dir string) ([]machine.Hugepages, error) {
 	names, err := readNames(r.sys, dir, 64, func(string) bool { return true })
 	if err != nil {

@@ -80,16 +80,16 @@ func (r *reader) cachedRoot(d *Dir, path string) *os.Root {
 // isLinkFree reports whether no part of path is a link, so that ".." leads to its
 // parent.
 func (r *reader) isLinkFree(d *Dir, path string) bool {
-	is, known := r.linkFree[path]
+	linkFree, known := r.linkFree[path]
 	if !known {
-		is = true
-		for at := path; is && at != "."; at = pathpkg.Dir(at) {
+		linkFree = true
+		for at := path; linkFree && at != "."; at = pathpkg.Dir(at) {
 			info, err := d.root.Lstat(at)
-			is = err == nil && info.IsDir()
+			linkFree = err == nil && info.IsDir()
 		}
-		r.linkFree[path] = is
+		r.linkFree[path] = linkFree
 	}
-	return is
+	return linkFree
 }
 
 // close closes the directories that cachedRoot keeps open.

@@ -218,16 +218,16 @@ func (s *survey) surveyNode(id int, cpus []int) machine.Node {
 	return n
 }
 
-// checkNodes marks memory as unknown if the copy lacks a NUMA node, as the online list, the distances or the total
-// memory show.
+// checkNodes marks memory as unknown if the copy lacks a NUMA node: the online list or a node's distances name more
+// nodes or, without both, the nodes have over 1% less memory than the machine.
 func (s *survey) checkNodes() {
-	count, memory := len(s.readIDList(nodeDir+"/online")), uint64(0)
+	expected, memory := len(s.readIDList(nodeDir+"/online")), uint64(0)
 	for _, n := range s.Machine.Nodes {
-		count = max(count, len(n.Distances))
+		expected = max(expected, len(n.Distances))
 		memory += n.Memory
 	}
 	lacksMemory := memory < s.capacity-s.capacity/100
-	if count > len(s.Machine.Nodes) || (count == 0 && lacksMemory) {
+	if expected > len(s.Machine.Nodes) || (expected == 0 && lacksMemory) {
 		keepFirstError(&s.Unknown.Memory, errors.New("/sys does not show all NUMA nodes"))
 	}
 }

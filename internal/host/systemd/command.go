@@ -33,7 +33,9 @@ const maxCommand = 2 << 20
 
 var errTooLong = errors.New("the command line is longer than 2 MiB")
 
-// parseCommands parses an Exec setting. A lone semicolon separates commands.
+// parseCommands parses an Exec setting, in which a lone semicolon separates commands. Of the prefixes of a program,
+// ":" turns off the expansion of variables, and "@" makes the next word argv[0], which is dropped. With an error, it
+// returns the commands before the bad one.
 func (l *loader) parseCommands(s setting) (all []Command, _ *Error) {
 	for rest := s.value; rest != ""; {
 		var words []string

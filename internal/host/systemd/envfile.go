@@ -22,11 +22,12 @@ func parseEnvFile(text string, continueComments bool) (map[string]string, error)
 			text = skipComment(text, continueComments)
 			continue
 		}
-		end := 1 + strings.IndexAny(text[1:], "=\r\n")
-		if end == 0 {
+		i := strings.IndexAny(text[1:], "=\r\n") // the first byte always belongs to the name
+		if i < 0 {
 			return vars, nil
 		}
-		if text[end] != '=' {
+		end := 1 + i
+		if text[end] != '=' { // a line without an assignment
 			text = text[end:]
 			continue
 		}

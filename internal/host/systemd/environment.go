@@ -36,7 +36,8 @@ func (l *loader) loadEnvironment() {
 
 var assignment = regexp.MustCompile(`\w+=`)
 
-// applyEnvironment sets the variables of one Environment= line.
+// applyEnvironment sets the variables of one Environment= line. A variable with an unknown specifier is marked
+// uncertain, and so are all from a quoting error on.
 func (l *loader) applyEnvironment(s setting) {
 	for text := s.value; text != ""; {
 		word, rest, err := cutWord(text, inEnvironment)

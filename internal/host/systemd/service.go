@@ -115,12 +115,14 @@ type loader struct {
 	opened, size, expanded int
 }
 
-// Load reads a service, such as "kubelet.service".
+// Load reads a service, such as "kubelet.service", from its first unit file that is no mask, its drop-ins and its
+// environment files. What cannot be read or understood is in the result's Errors.
 func (u *Units) Load(name string) *Service {
 	l := &loader{Service: Service{Name: name}, files: u.files, specifiers: newSpecifiers(name, u.hostname), settings: map[string][]setting{}}
 	for _, file := range slices.Concat(u.paths[name], u.paths[templateOf(name)]) {
 		text, exists := l.readFile(file)
-		if exists && text == "" && len(l.Errors) == 0 {
+		isMask := exists && text == "" && len(l.Errors) == 0 // empty, and not because reading failed
+		if isMask {
 			l.Mask = file
 			continue
 		}
@@ -232,7 +234,8 @@ func (l *loader) countFile(file string, size int) bool {
 // overLimits reports whether the service has used more than maxFiles files or maxBytes bytes.
 func (l *loader) overLimits() bool { return l.opened > maxFiles || l.size > maxBytes }
 
-// readFile returns a file's text. A file that cannot be read counts as empty, and the error is recorded.
+// readFile returns a file's text. A link to /dev/null counts as empty. So does a file that cannot be read or exceeds
+// the limits, and that error is recorded.
 func (l *loader) readFile(file string) (text string, exists bool) {
 	if l.overLimits() {
 		return "", true

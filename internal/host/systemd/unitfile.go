@@ -36,15 +36,15 @@ var newlines = strings.NewReplacer("\r\n", "\n", "\n\r", "\n", "\r", "\n")
 // parseUnit returns the [Service] settings of a unit file or drop-in, up to the first error.
 func parseUnit(file, text string) (settings []setting, _ *Error) {
 	var joined []byte
-	section, number, first := "", 0, 0
+	section, lineNumber, startLine := "", 0, 0
 	text = newlines.Replace(strings.TrimPrefix(text, "\ufeff"))
 	for line := range strings.SplitSeq(text+"\n", "\n") {
-		number++
+		lineNumber++
 		if isComment(strings.TrimLeft(line, space)) { // also between continued lines
 			continue
 		}
 		if len(joined) == 0 {
-			first = number
+			startLine = lineNumber
 		}
 		joined = append(joined, line...)
 		if backslashes := len(line) - len(strings.TrimRight(line, `\`)); backslashes%2 == 1 {
@@ -55,16 +55,16 @@ func parseUnit(file, text string) (settings []setting, _ *Error) {
 		joined = joined[:0]
 		switch key, value, assigns := strings.Cut(line, "="); {
 		case !isText(line):
-			return settings, &Error{file, first, errNotText}
+			return settings, &Error{file, startLine, errNotText}
 		case strings.HasPrefix(line, ".include "):
-			return settings, &Error{file, first, errors.New("only old versions of systemd follow .include")}
+			return settings, &Error{file, startLine, errors.New("only old versions of systemd follow .include")}
 		case strings.HasPrefix(line, "["):
 			section = line
 			if !strings.HasSuffix(line, "]") {
-				return settings, &Error{file, first, errors.New("the section header is not valid")}
+				return settings, &Error{file, startLine, errors.New("the section header is not valid")}
 			}
 		case assigns && section == "[Service]":
-			settings = append(settings, setting{strings.Trim(key, space), strings.Trim(value, space), file, first})
+			settings = append(settings, setting{strings.Trim(key, space), strings.Trim(value, space), file, startLine})
 		}
 	}
 	return settings, nil
@@ -98,7 +98,7 @@ func (s specifiers) expand(text string) (string, error) {
 			continue
 		}
 		i++
-		if s[text[i]] == "" && text[i] != 'i' {
+		if s[text[i]] == "" && text[i] != 'i' { // %i is empty for a service that is no instance
 			return "", fmt.Errorf("the value of specifier %%%c is not known", text[i])
 		}
 		out = append(out, s[text[i]]...)

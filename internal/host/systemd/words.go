@@ -65,8 +65,11 @@ func decodeEscape(text string) (value string, size int) {
 	if text == "" {
 		return "", 0
 	}
-	if i := strings.IndexByte(`s"'`, text[0]); i >= 0 {
-		return ` "'`[i : i+1], 1
+	switch text[0] {
+	case 's':
+		return " ", 1
+	case '"', '\'':
+		return text[:1], 1
 	}
 	// The other sequences are those of Go, except that NUL cannot be written.
 	text = text[:min(len(text), len("U0010FFFF"))]

@@ -43,6 +43,7 @@ func Call(ctx context.Context, socket, method string, metadata map[string]string
 		DialContext: func(context.Context, string, string) (net.Conn, error) { return conn, nil }}
 	transport.Protocols.SetUnencryptedHTTP2(true)
 
+	// One uncompressed message: a zero flag, the size, the request.
 	body := append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(request))), request...)
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://localhost"+method, bytes.NewReader(body))
 	if err != nil {
@@ -66,9 +67,10 @@ func Call(ctx context.Context, socket, method string, metadata map[string]string
 	return statusError(resp)
 }
 
-// ForEachMessage splits a gRPC body. A message is valid only during the call of receive.
+// ForEachMessage passes each message of a gRPC body to receive, and fails for one that is truncated, compressed or too
+// large. A message is valid only during the call of receive.
 func ForEachMessage(body io.Reader, receive func(message []byte) error) error {
-	var head [5]byte
+	var head [5]byte // a flag for compression, and the size
 	var message bytes.Buffer
 	for {
 		_, err := io.ReadFull(body, head[:])
