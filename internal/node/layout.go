@@ -115,21 +115,22 @@ const (
 	Maybe When = "maybe"
 )
 
-// FlagFile is the file in which a flag of the kubelet, such as "--reserved-cpus", is set; or else
-// the file with the last flag, where it can be added. It is "" if no file is known.
-func (l *Layout) FlagFile(flag string) (file string) {
-	// It may also be any word that the kubelet refuses.
+// FlagFile returns the file in which to edit a flag such as "--reserved-cpus": the last one that sets it. Failing that,
+// it is the file of an argument with exactly this text, which finds a refused word that is no flag, or else the last
+// file with any flag, where this one can be added. It is "" if no file is known.
+func (l *Layout) FlagFile(flag string) string {
+	fallback := ""
 	if i := slices.IndexFunc(l.Args, func(a Arg) bool { return a.Text == flag }); i >= 0 {
-		file = l.Args[i].File
+		fallback = l.Args[i].File
 	}
 	for _, f := range slices.Backward(config.SplitFlags(l.Args.Strings())) {
-		own := l.Args[f.End-1].File
-		if "--"+f.Name == strings.ReplaceAll(flag, "_", "-") && own != "" {
-			return own
+		file := l.Args[f.End-1].File // that of its value
+		if "--"+f.Name == strings.ReplaceAll(flag, "_", "-") && file != "" {
+			return file
 		}
-		file = cmp.Or(file, own)
+		fallback = cmp.Or(fallback, file)
 	}
-	return file
+	return fallback
 }
 
 // IsGenerated reports whether the node overwrites a file, so that an edit does not last.

@@ -79,7 +79,8 @@ const (
 	Absent Outage = "absent"
 )
 
-// Minor is the release of Version, such as "1.39", whether or not it can be simulated.
+// Minor returns the release of Version, such as "1.39", whether or not it can be simulated. Without a valid Version it
+// returns Release.
 func (k Kubelet) Minor() string {
 	if m, ok := release.Parse(k.Version); ok {
 		return m.String()
@@ -101,7 +102,8 @@ func (s *Snapshot) PodName(uid string) string {
 	return ""
 }
 
-// NoKubelet reports whether the node shows no sign of a kubelet: no state directory, configuration or version.
+// NoKubelet reports whether the node shows no sign of a kubelet: no state directory, configuration or version. A
+// configuration that could not be read counts as a sign.
 func (s *Snapshot) NoKubelet() bool {
 	return s.NoDir && s.Source.Main == nil && s.Kubelet.Version == "" && !s.Gaps.Has(gap.Config)
 }

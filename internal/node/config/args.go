@@ -31,7 +31,8 @@ func SplitFlags(args []string) (flags []Flag) {
 		f := Flag{Name: strings.ReplaceAll(name, "_", "-"), Value: value, Start: i}
 		row := f.tableRow()
 		hasNext := !joined && i+1 < len(args)
-		if hasNext && !row.valueIsOptional() && (row.name != "" || !strings.HasPrefix(args[i+1], "-")) {
+		isKnown := row.name != ""
+		if hasNext && !row.valueIsOptional() && (isKnown || !strings.HasPrefix(args[i+1], "-")) {
 			i++
 			f.Value = args[i]
 		}

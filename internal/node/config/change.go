@@ -29,7 +29,7 @@ func (s *Source) Change(setting string, releases []string) error {
 		return errors.New("the field has no name")
 	}
 	known := knownSettings(releases)
-	if goType, exists := known[name]; exists && goType == "" {
+	if goType, exists := known[name]; exists && goType == "" { // a flag
 		s.Line = s.Line.With("--" + setting)
 		return nil
 	}
@@ -110,7 +110,8 @@ func (*Source) Literal(name, value string) string {
 	isText := slices.ContainsFunc(fieldTable(), func(f field) bool {
 		return (f.path == name || f.path == group) && strings.HasSuffix(f.goType, "string")
 	})
-	if doc, err := toJSON([]byte(value)); isText && err == nil && !strings.Contains("\"[{", string(doc[:1])) {
+	const delimiters = `"[{` // these start all JSON values but numbers, booleans and null
+	if doc, err := toJSON([]byte(value)); isText && err == nil && !strings.Contains(delimiters, string(doc[:1])) {
 		return strconv.Quote(value)
 	}
 	return value
@@ -161,7 +162,8 @@ func (l *loader) applyFlags(flags map[string]any) error {
 	return l.decodeLayers(tree)
 }
 
-// applyChanges applies the settings that were given to [Source.Change].
+// applyChanges applies the settings that were given to [Source.Change]. A top-level field is replaced, a key is merged
+// in, and a removed field gets its default again.
 func (l *loader) applyChanges(changes []change) error {
 	tree, err := l.config.jsonTree()
 	if err != nil {

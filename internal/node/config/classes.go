@@ -45,8 +45,9 @@ type Unchecked struct {
 	Class Class
 }
 
-// UncheckedChanges returns what the simulation leaves out of some settings, FIELD=VALUE each, that have turned the
-// configuration before into after.
+// UncheckedChanges returns those of settings (FIELD=VALUE each) whose effect is not simulated. Feature gates and
+// eviction thresholds are listed one by one, as far as they differ between the configurations before and after the
+// settings.
 func UncheckedChanges(settings []string, before, after Effective) (all []Unchecked) {
 	for _, setting := range settings {
 		name, _, _ := strings.Cut(setting, "=")

@@ -49,7 +49,8 @@ func (l *loader) decodeLayers(layers ...any) error {
 	return l.storeFields(into)
 }
 
-// storeFields replaces the configuration with the fields of decoded that Config has.
+// storeFields replaces the configuration with the fields of decoded that Config has. Refusals, strict errors, kind and
+// version are kept.
 func (l *loader) storeFields(decoded any) error {
 	blob, err := json.Marshal(decoded)
 	if err != nil {
@@ -80,7 +81,7 @@ func withKubeletTypeNames(err error) error {
 		switch {
 		case f.path == parent:
 			structType = basic[strings.LastIndexByte(basic, '.')+1:]
-		case f.path != te.Field:
+		case f.path != te.Field: // a row of another field
 		case isNamed:
 			goType = name
 		case te.Type.Kind() == reflect.Struct: // also an element of a list

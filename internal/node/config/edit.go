@@ -18,8 +18,9 @@ type Edit struct {
 // SourceOf returns a source for a configuration of which only the fields are known.
 func SourceOf(c Config) Source { return Source{fields: &c} }
 
-// Edited returns the source as it is after some edits. Unlike with [Source.Change], what is set in
-// another place still counts: if a flag is removed, the file's value applies.
+// Edited returns the source as it is after some edits. Unlike with [Source.Change], what is set in another place still
+// counts: if a flag is removed, the file's value applies. An edit without a place, or of a field that Change has set,
+// applies on top as with Change. Invalid edits are skipped.
 func (s Source) Edited(edits []Edit, releases []string) Source {
 	byFile := map[string][]change{}
 	known := knownSettings(releases)
@@ -68,7 +69,7 @@ func (f File) edited(changes []change) File {
 			delete(tree, c.path[0]) // a new value replaces a map, and is not merged into it
 		}
 		mergePatch(tree, c.asPatch())
-		if group, isMap := tree[c.path[0]].(map[string]any); isMap && len(group) == 0 && c.value == nil {
+		if group, isMap := tree[c.path[0]].(map[string]any); isMap && len(group) == 0 && c.value == nil { // its last key was removed
 			delete(tree, c.path[0])
 		}
 	}
@@ -87,7 +88,8 @@ func (f File) tree() (tree map[string]any) {
 	return tree
 }
 
-// edited returns the line with another value of a flag, or of one of its keys.
+// edited returns the line with the edit's flag, or one key of it, set to the new value, or removed if that is "null".
+// The flag then stands once, at the end.
 func (l Line) edited(e Edit) Line {
 	flag, removes := e.Place.Flag, e.Value == "null"
 	_, key, isKey := strings.Cut(e.Field, ".")
@@ -96,7 +98,7 @@ func (l Line) edited(e Edit) Line {
 		values = l.pairsWithout(flag, key)
 	}
 	switch {
-	case removes:
+	case removes: // only the other keys remain
 	case isKey:
 		values = append(values, FlagPair(flag, key, e.Value))
 	default:
@@ -150,12 +152,13 @@ func (l Line) Renamed(flag, to string) Line {
 
 func (f Flag) isNamed(flag string) bool { return "--"+f.Name == strings.ReplaceAll(flag, "_", "-") }
 
-// Has reports whether a setting, as [Source.Change] takes it, is in effect already.
+// Has reports whether a setting, as [Source.Change] takes it, is in effect already: applying it would change nothing.
+// For a field that [Config] lacks, or an unreadable configuration, only the files are looked at.
 func (s Source) Has(setting, release string) bool {
 	name, text, _ := strings.Cut(setting, "=")
 	c, err := parseChange(name, text, knownSettings([]string{release}))
 	if err != nil { // it is a flag
-		return s.Line.endsUpAs(name, text)
+		return s.Line.lastValueIs(name, text)
 	}
 	before := s.Config().In(release)
 	tree, err := before.jsonTree()
@@ -168,8 +171,8 @@ func (s Source) Has(setting, release string) bool {
 	return err == nil && !after.Unreadable && reflect.DeepEqual(tree, changed)
 }
 
-// endsUpAs reports whether the last flag with a name has a value.
-func (l Line) endsUpAs(name, value string) bool {
+// lastValueIs reports whether the named flag is on the line, and its last occurrence has this value.
+func (l Line) lastValueIs(name, value string) bool {
 	for _, f := range slices.Backward(l.Flags()) {
 		if f.Name == name {
 			return f.Value == value
@@ -178,7 +181,7 @@ func (l Line) endsUpAs(name, value string) bool {
 	return false
 }
 
-// filesHave reports whether a change leaves the merged files as they are.
+// filesHave reports whether the merged files already say what c sets, so that applying it changes nothing.
 func (s Source) filesHave(c change) bool {
 	merged := map[string]any{}
 	for _, f := range s.Files() {
@@ -187,7 +190,7 @@ func (s Source) filesHave(c change) bool {
 	maps.DeleteFunc(merged, func(name string, _ any) bool { return name != c.path[0] })
 	before, _ := json.Marshal(merged)
 	if len(c.path) == 1 {
-		clear(merged)
+		clear(merged) // a new value replaces a map, and is not merged into it
 	}
 	mergePatch(merged, c.asPatch())
 	after, err := json.Marshal(merged)

@@ -107,8 +107,9 @@ func (l Line) With(word string) Line {
 	return l.withPaths()
 }
 
-// parseFlags returns the values of the flags as the kubelet of a release parses them, or its error. built is the
-// version of its binary; "": any of that release.
+// parseFlags returns the values of the flags as the kubelet of a release parses them, or its error. --help and
+// --version count as errors, since the kubelet then exits. built is the version of its binary; "": any of that
+// release.
 func (l Line) parseFlags(release, built string) (values map[string]any, err error) {
 	values = map[string]any{}
 	set := pflag.NewFlagSet("kubelet", pflag.ContinueOnError)
@@ -148,7 +149,8 @@ type argError struct {
 
 func (e argError) Unwrap() error { return e.error }
 
-// refusedArg returns the word that an error of pflag is about, as [Fault.Arg].
+// refusedArg returns the word of the line that an error of pflag is about, for [Fault.Arg]; "" for an unknown long
+// flag, or if it is not found.
 func (l Line) refusedArg(err error) string {
 	switch e := err.(type) {
 	case *pflag.NotExistError:
@@ -187,7 +189,7 @@ func SuggestFlag(release, name string) string {
 	return ""
 }
 
-// Misspells reports whether the line has an unknown flag that is probably meant as flag.
+// Misspells reports whether the line has an unknown flag that is probably meant as flag, such as "--max-pods".
 func (l Line) Misspells(flag string) bool {
 	releases := kubelet.Releases()
 	return slices.ContainsFunc(l.Flags(), func(f Flag) bool { return SuggestFlag(releases[len(releases)-1].Name, f.Name) == flag })

@@ -25,11 +25,12 @@ func GateOn(release, gate string, set map[string]bool) bool {
 // gateFault is what is wrong with a gate.
 type gateFault struct {
 	Fault
-	last bool // no more is looked at
+	last bool // the kubelet checks no further gate after this fault
 }
 
-// validateGates returns how k8s.io/component-base/featuregate refuses gates, which it
-// walks in random order; ok is true if it accepts them. Lines begin with prefix.
+// validateGates checks the gates in set as k8s.io/component-base/featuregate does: for unknown ones, locked ones and
+// missing dependencies. ok is true if there is no fault. Otherwise r has a line, beginning with prefix, for each order
+// in which the kubelet may meet the faults.
 func validateGates(release, prefix string, set map[string]bool) (r Refusal, ok bool) {
 	if len(set) == 0 {
 		return r, true // the defaults go together
@@ -80,8 +81,8 @@ func dependencyFaults(release string, set map[string]bool) (faults []gateFault) 
 	return faults
 }
 
-// appendGateLines appends each line in which the kubelet may print faults, after it has
-// already collected texts.
+// appendGateLines appends the kubelet's error line for each order in which it may meet faults, up to MaxLines. It
+// recurses, with the texts of the faults met so far in texts; a fault marked last ends its line.
 func appendGateLines(lines []string, prefix string, texts []string, faults []gateFault) []string {
 	for i, f := range faults {
 		if len(lines) == MaxLines {

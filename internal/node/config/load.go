@@ -250,7 +250,7 @@ func (l *loader) checkGates(prefix string, set map[string]bool) {
 // refusal in releases that check the gates at this point.
 func (l *loader) setDefaults() {
 	gates := mergeMaps(l.gates, l.config.FeatureGates)
-	for _, all := range []string{"AllAlpha", "AllBeta"} { // which change no gate that is set
+	for _, all := range []string{"AllAlpha", "AllBeta"} { // for these two alone, the flag wins over the files
 		if on, given := l.gates[all]; given {
 			gates[all] = on
 		}

@@ -43,7 +43,7 @@ func (l Line) setsFlag(flag, key string) bool {
 	})
 }
 
-// setsField reports whether a file has a field, and in it a key unless that is empty.
+// setsField reports whether a file has a top-level field and, if key is given and the field is a map, that key in it.
 func (f *File) setsField(name, key string) bool {
 	doc, err := toJSON(f.Bytes)
 	var fields map[string]json.RawMessage
@@ -71,18 +71,18 @@ func MissingGateDependencies(release, gate string, set map[string]bool) []string
 }
 
 // StatusOfGate explains a gate that a release does not have: it is misspelt, removed, or newer.
-func StatusOfGate(release, gate string) (life GateStatus) {
+func StatusOfGate(release, gate string) (status GateStatus) {
 	states := gateTable()[gate]
 	if states == nil {
-		near := slices.DeleteFunc(slices.Sorted(maps.Keys(gateTable())), func(name string) bool { return !KnowsGate(release, name) })
-		life.Nearest = NearestName(gate, near)
-		return life
+		known := slices.DeleteFunc(slices.Sorted(maps.Keys(gateTable())), func(name string) bool { return !KnowsGate(release, name) })
+		status.Nearest = NearestName(gate, known)
+		return status
 	}
 	state, _ := gateOf(release, gate)
 	if state.gone {
-		life.Always = state.on
-		return life
+		status.Always = state.on
+		return status
 	}
-	life.From = cmp.Or(state.from, states[0].from)
-	return life
+	status.From = cmp.Or(state.from, states[0].from)
+	return status
 }

@@ -58,6 +58,7 @@ func (c Config) SharesReserved() bool {
 }
 
 // RefusesOwnFile reports whether the kubelet leaves reserved CPUs out of its file, and misses them at its next start.
+// That is ReservedCounted with strict-cpu-reservation.
 func (c Config) RefusesOwnFile() bool { return c.Reserved == ReservedCounted && !c.SharesReserved() }
 
 // UpstreamGate reports whether any release in the table has or had a feature gate.
@@ -76,7 +77,7 @@ func (v Vendor) upstreamLine(l Line) Line {
 	return l
 }
 
-// upstreamGates returns the gates without the vendor's.
+// upstreamGates returns the gates without those that the release lacks and the vendor's kubelet accepts all the same.
 func (v Vendor) upstreamGates(release string, gates map[string]bool) map[string]bool {
 	gates = maps.Clone(gates)
 	maps.DeleteFunc(gates, func(name string, _ bool) bool {

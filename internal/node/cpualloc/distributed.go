@@ -50,12 +50,13 @@ type distribution struct {
 // over when each has given the same.
 type choice struct {
 	nodes, rest []int
-	balance     float64
+	balance     float64 // standard deviation of the free CPUs that remain; lower is better
 	oneSocket   bool
 }
 
-// takeDistributed takes need of the free CPUs, evenly from NUMA nodes in multiples of group. If
-// no combination of nodes fits, it packs them instead.
+// takeDistributed takes need of the free CPUs, evenly from as few NUMA nodes as possible (but how.minNodes, if it
+// can), in multiples of group. If need is no such multiple or no combination of nodes fits, it packs them instead. It
+// returns nil if there are too few.
 func (t *Topology) takeDistributed(free []cpuPlace, need, group int, how distribution, o takeOptions) ([]int, error) {
 	if group == 0 {
 		return nil, ErrDivideByZero
@@ -109,7 +110,8 @@ func (t *Topology) newDistributor(a *accumulator, group int, how distribution) d
 	return d
 }
 
-// nodeCountRange returns how many nodes at least and at most can give what is needed.
+// nodeCountRange returns the range of node counts to try: from what suffices if each node were of average size and all
+// free, to one group of CPUs from each node.
 func (d *distributor) nodeCountRange() (fewest, most int) {
 	ceilDiv := func(n, by int) int { return (n-1)/by + 1 }
 	perNode := ceilDiv(ceilDiv(len(d.places), d.group), d.NumNodes)
@@ -123,7 +125,8 @@ func (d *distributor) bestChoice(k int) (choice, error) {
 	best := choice{balance: math.MaxFloat64}
 	var failed error
 	d.forEachCombination(d.nodes, k, func(nodes []int) bool {
-		if best.balance == 0 && (!d.preferOneSocket || best.oneSocket) {
+		unbeatable := best.balance == 0 && (!d.preferOneSocket || best.oneSocket)
+		if unbeatable {
 			return false
 		}
 		c, ok, err := d.evaluateNodes(nodes)
@@ -152,8 +155,9 @@ func (d *distributor) spendBudget() bool {
 	return d.budget >= 0
 }
 
-// evaluateNodes returns how even the machine would be if nodes gave the CPUs, and which of
-// them should give the remainder. It reports false if they have too few.
+// evaluateNodes returns how even the machine would be if nodes gave the CPUs, and which of them should give the
+// remainder. It reports false if they have too few, and an error if the budget runs out or the kubelet would hang. It
+// overwrites d.left.
 func (d *distributor) evaluateNodes(nodes []int) (choice, bool, error) {
 	if !d.spendBudget() {
 		return choice{}, false, errTooMany
@@ -177,20 +181,26 @@ func (d *distributor) evaluateNodes(nodes []int) (choice, bool, error) {
 		}
 		left[n] -= each
 	}
-	var able []int // the nodes that can give some of the remainder
-	for _, n := range nodes {
-		if left[n] >= d.group {
-			able = append(able, n)
-		}
-	}
 	c := choice{nodes: nodes, balance: math.MaxFloat64, oneSocket: d.preferOneSocket && d.inOneSocket(nodes)}
 	rest := d.need - each*len(nodes)
 	if rest == 0 {
 		c.balance = d.standardDeviation(left)
-		return c, true, nil
+	} else if err := d.placeRemainder(&c, rest); err != nil {
+		return choice{}, false, err
 	}
-	var failed error
-	for k := len(able); rest > 0 && k >= 1; k-- {
+	return c, true, nil
+}
+
+// placeRemainder finds the subset of c.nodes that leaves the machine most even by giving rest more CPUs out of d.left,
+// and stores it in c.rest and c.balance. If no subset has enough, c stays as it is.
+func (d *distributor) placeRemainder(c *choice, rest int) (failed error) {
+	var able []int // the nodes that can give some of the remainder
+	for _, n := range c.nodes {
+		if d.left[n] >= d.group {
+			able = append(able, n)
+		}
+	}
+	for k := len(able); rest > 0 && k >= 1 && failed == nil; k-- {
 		d.forEachCombination(able, k, func(subset []int) bool {
 			if !d.spendBudget() {
 				failed = errTooMany
@@ -208,11 +218,8 @@ func (d *distributor) evaluateNodes(nodes []int) (choice, bool, error) {
 			}
 			return true
 		})
-		if failed != nil {
-			return choice{}, false, failed
-		}
 	}
-	return c, true, nil
+	return failed
 }
 
 // sharePerNode returns the equal share of the needed CPUs that each of nodes gives, rounded down to whole groups.
@@ -227,8 +234,9 @@ func (d *distributor) sharePerNode(nodes []int, capped bool) int {
 	return each
 }
 
-// tryRemainder simulates taking rest CPUs from a subset of the nodes, a group from each in turn, and stores the
-// free counts that result in d.after. It reports false if the subset has too few.
+// tryRemainder simulates taking rest CPUs from a subset of the nodes, a group from each in turn, and stores the free
+// counts that result in d.after. It reports false if the subset has too few, and errNeverEnd if it has enough, but not
+// in whole groups: there the kubelet loops forever.
 func (d *distributor) tryRemainder(subset []int, rest int) (bool, error) {
 	sum := 0
 	for _, n := range subset {
@@ -284,11 +292,11 @@ func (d *distributor) inOneSocket(nodes []int) bool {
 	return len(sockets) <= 1
 }
 
-// takeChoice takes an equal share from each node of best, then the remainder from best.rest, and returns all that
-// a has taken; nil if that is not exactly what was needed.
+// takeChoice takes an equal share from each node of best, then the remainder from best.rest, and returns all that a
+// has taken; nil if that is not exactly what was needed. It returns errNeverEnd if best.rest runs out of whole groups.
 func (d *distributor) takeChoice(a *accumulator, best choice, o takeOptions) ([]int, error) {
 	each := d.sharePerNode(best.nodes, d.capShares)
-	from := func(node, n int) {
+	takeFrom := func(node, n int) {
 		var free []cpuPlace
 		for _, p := range a.free {
 			if p.group[byNode] == d.ids[node] {
@@ -296,17 +304,17 @@ func (d *distributor) takeChoice(a *accumulator, best choice, o takeOptions) ([]
 			}
 		}
 		if cpus, _ := d.takePacked(free, n, o); cpus != nil {
-			a.takeCPUs(cpulist.New(cpus)) // here nothing counts twice
+			a.takeCPUs(cpulist.New(cpus)) // as a set, so that no CPU counts twice
 		}
 	}
 	for _, n := range best.nodes {
-		from(n, each)
+		takeFrom(n, each)
 	}
 	for rest := d.need - each*len(best.nodes); rest > 0; {
 		before := rest
 		for _, n := range best.rest {
 			if rest != 0 && a.counts[byNode][d.ids[n]] >= d.group {
-				from(n, d.group)
+				takeFrom(n, d.group)
 				rest -= d.group
 			}
 		}
@@ -320,10 +328,9 @@ func (d *distributor) takeChoice(a *accumulator, best choice, o takeOptions) ([]
 	return a.taken, nil
 }
 
-// forEachCombination calls f with each combination of k of list, until it returns
-// false. As in the kubelet, combinations of four and more may share their memory
-// unless it is exact: one that is kept changes when the next one is made, and then
-// the kubelet takes CPUs of other nodes than it has found best.
+// forEachCombination calls f with each combination of k elements of list, until f returns false. Unless d.exact is
+// set, it reproduces a bug of the kubelet: combinations of four or more can share a backing array, so that one which f
+// keeps is overwritten by a later one, and CPUs are taken from other nodes than those found best.
 func (d *distributor) forEachCombination(list []int, k int, f func([]int) bool) {
 	if k < 1 {
 		return

@@ -50,9 +50,8 @@ func (a *accumulator) countFreeCPUs() {
 	}
 }
 
-// takeCPUs marks CPUs as taken. One that is taken twice counts twice: the kubelet's order names
-// a core twice if its socket is in two NUMA nodes that are visited, and then it
-// believes that it has more than it has.
+// takeCPUs moves CPUs from a.free to a.taken, and lowers a.need. A CPU that is listed twice lowers it twice. That is
+// the kubelet's miscount: it visits a core twice if the core's socket spans two NUMA nodes.
 func (a *accumulator) takeCPUs(cpus []int) {
 	a.taken = append(a.taken, cpus...)
 	a.need -= len(cpus)
@@ -96,8 +95,9 @@ func (a *accumulator) outerLevels() (first, second int) {
 	return bySocket, byNode
 }
 
-// visitOrder returns the groups of a level that have free CPUs, in the order in which the
-// kubelet visits them.
+// visitOrder returns the groups of a level that have free CPUs, in the order in which the kubelet visits them: from
+// the outermost level inwards, those with the fewest free CPUs first. A group that spans two outer groups can appear
+// twice.
 func (a *accumulator) visitOrder(level int) []int {
 	first, second := a.outerLevels()
 	switch level {
@@ -152,7 +152,8 @@ func (a *accumulator) takeWholeGroups(level int) {
 	}
 }
 
-// groupSize returns how many CPUs the kubelet believes a group to have.
+// groupSize returns how many CPUs the kubelet believes a group to have: for a socket or core the machine's average,
+// unless a.exact is set, and otherwise the true number.
 func (a *accumulator) groupSize(level, id int) int {
 	switch {
 	case level == bySocket && !a.exact:
@@ -163,7 +164,9 @@ func (a *accumulator) groupSize(level, id int) int {
 	return len(a.members[level][id])
 }
 
-// takeUncore takes whole uncore cache groups, then the rest from the first group that can supply exactly that.
+// takeUncore takes whole uncore cache groups, then the rest from the first group that can supply exactly that. With
+// a.exact, whole groups are taken once. Older releases try them before each group, while at least an average group's
+// worth is needed.
 func (a *accumulator) takeUncore() {
 	order := a.visitOrder(byUncore)
 	if a.exact {
@@ -209,7 +212,8 @@ func (a *accumulator) takePartOfUncore(uncore int) {
 			cpus = append(cpus, p.cpu)
 		}
 	}
-	if a.roundsUp && a.need%2 != 0 && perCore > 1 && len(cpus) > a.need {
+	hasSpareThread := a.need%2 != 0 && perCore > 1 && len(cpus) > a.need
+	if a.roundsUp && hasSpareThread {
 		cpus = cpus[:len(cpus)-1]
 	}
 	if len(cpus) == a.need {
@@ -217,7 +221,8 @@ func (a *accumulator) takePartOfUncore(uncore int) {
 	}
 }
 
-// takeSingleCPUs takes what is still needed, one CPU at a time.
+// takeSingleCPUs takes what is still needed, as far as CPUs are free: core by core or, with a.spread, socket by
+// socket.
 func (a *accumulator) takeSingleCPUs() {
 	level := byCore
 	if a.spread {
@@ -263,8 +268,9 @@ func (a *accumulator) freeCPUsAcrossCores(socket int) (cpus []int) {
 	return cpus
 }
 
-// takePacked takes need CPUs close together, or none if it fails. crash is true where the
-// kubelet would divide by zero.
+// takePacked takes need CPUs close together: whole NUMA nodes and sockets, then uncore cache groups and whole cores as
+// the options say, then single CPUs. It returns none if there are too few. crash is true where the kubelet would
+// divide by zero.
 func (t *Topology) takePacked(free []cpuPlace, need int, o takeOptions) (cpus []int, crash bool) {
 	a := t.newAccumulator(free, need, o)
 	if need > len(free) {

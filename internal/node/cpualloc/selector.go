@@ -21,12 +21,12 @@ type Selector struct {
 
 // Selector returns the selector of a release, given the policy options that are on.
 func (t *Topology) Selector(release string, options map[string]bool) Selector {
-	exact, counts := takesExactly.Has(release), distributesBySocket.Has(release)
+	exact, socketAware := takesExactly.Has(release), distributesBySocket.Has(release)
 	s := Selector{
 		topology: t, acrossNUMA: options[OptionAcrossNUMA], group: 1,
 		options: takeOptions{spread: options[OptionAcrossCores], uncore: options[OptionUncore],
 			roundsUp: options[OptionUncore] && uncoreRoundsUp.Has(release), exact: exact},
-		how: distribution{preferOneSocket: counts && options[OptionBySocket], capShares: counts, exact: exact},
+		how: distribution{preferOneSocket: socketAware && options[OptionBySocket], capShares: socketAware, exact: exact},
 	}
 	if options[OptionFullCores] {
 		s.group = t.cpusPerCore()

@@ -47,8 +47,8 @@ func ParseRanges(text string) ([]Range, error) {
 	return out, nil
 }
 
-// Parse reads a CPU set. It reports false for one that is malformed, or that has
-// more than limit CPUs.
+// Parse expands a list such as "0-3,8", whose ranges may overlap. It reports false for one that is malformed, or that
+// has more than limit CPUs.
 func Parse(text string, limit int) (List, bool) {
 	ranges, err := ParseRanges(text)
 	if err != nil {
@@ -58,11 +58,12 @@ func Parse(text string, limit int) (List, bool) {
 	var out List
 	for _, r := range ranges {
 		from := r.From
-		if n := len(out); n > 0 {
-			if r.To <= out[n-1] {
+		if len(out) > 0 {
+			highest := out[len(out)-1]
+			if r.To <= highest {
 				continue
 			}
-			from = max(from, out[n-1]+1)
+			from = max(from, highest+1)
 		}
 		if r.To-from >= limit-len(out) {
 			return nil, false

@@ -109,28 +109,30 @@ func parseMachine(blob []byte) (Machine, error) {
 	return d.buildMachine(nodes, off)
 }
 
-// checkNodeListNotEmpty refuses "numa": [], which would otherwise count as the regular form.
-// Only a machine whose topology could not be read has no nodes.
+// checkNodeListNotEmpty refuses "numa": [] or null in blob, from which d was decoded: it would otherwise count as the
+// regular form. Only a machine whose topology could not be read has no nodes.
 func (d description) checkNodeListNotEmpty(blob []byte) error {
-	var said struct {
+	var raw struct {
 		NUMA json.RawMessage `json:"numa"`
 	}
-	// It was decoded before.
-	if err := json.Unmarshal(blob, &said); err != nil || said.NUMA == nil || len(d.NUMA) > 0 {
+	if err := json.Unmarshal(blob, &raw); err != nil {
 		return err
 	}
-	if d.lacksTopology() {
-		return nil
+	givenButEmpty := raw.NUMA != nil && len(d.NUMA) == 0
+	if givenButEmpty && !d.lacksTopology() {
+		return errors.New(`"numa" lists no node`)
 	}
-	return errors.New(`"numa" lists no node`)
+	return nil
 }
 
-// lacksTopology reports whether this describes a machine whose topology could not be read.
+// lacksTopology reports whether this describes a machine whose topology could not be read, which is written as
+// "numCores": 0 without any field of the regular form.
 func (d description) lacksTopology() bool {
 	return d.regular.isZero() && d.NumCores != nil && *d.NumCores == 0
 }
 
-// listNodes returns the listed nodes, or those that the numbers describe.
+// listNodes returns the nodes under "numa", or else those that the regular form describes; none for a machine without
+// a topology.
 func (d description) listNodes() ([]describedNode, error) {
 	if len(d.NUMA) > 0 {
 		return d.NUMA, nil
@@ -228,7 +230,8 @@ func checkHugepages(list []Hugepages) error {
 	return nil
 }
 
-// buildMachine returns the machine without its offline CPUs, as the kernel shows it.
+// buildMachine returns the machine as the kernel shows it, without the CPUs in off. Memory capacity and the numbers of
+// sockets and CPUs follow from the nodes, unless d overrides them; one that is out of range is an error.
 func (d description) buildMachine(nodes []describedNode, off map[int]bool) (Machine, error) {
 	m := Machine{MemoryCapacity: d.MemoryCapacity, Sockets: d.NumSockets, CgroupV1: d.CgroupV1}
 	sockets := make(map[int]bool)

@@ -3,7 +3,6 @@
 package machine
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
@@ -67,37 +66,38 @@ func (m *Machine) Online() []int {
 	return cpulist.New(all)
 }
 
-// TurnOn returns the machine with these offline CPUs online. The kernel does not show their
-// cores, so each becomes a separate core beside the CPU with the nearest number.
+// TurnOn returns the machine with these offline CPUs online. The kernel does not show their cores, so each becomes a
+// separate core in the NUMA node that has the nearest CPU number. A machine without nodes gains no CPUs.
 func (m Machine) TurnOn(cpus []int) Machine {
 	m.Nodes = slices.Clone(m.Nodes)
 	m.Offline = cpulist.List(m.Offline).Minus(cpus)
+	if len(m.Nodes) == 0 {
+		return m
+	}
 	for _, cpu := range cpus {
-		distance := func(n Node) int {
-			least := MaxCPUs
-			for _, c := range n.Cores {
-				for _, t := range c.Threads {
-					least = min(least, max(t-cpu, cpu-t))
-				}
-			}
-			return least
-		}
-		if len(m.Nodes) == 0 {
-			break
-		}
-		i := 0
-		for j, n := range m.Nodes {
-			if cmp.Less(distance(n), distance(m.Nodes[i])) {
-				i = j
+		nearest := &m.Nodes[0]
+		for i, n := range m.Nodes {
+			if n.distanceByNumber(cpu) < nearest.distanceByNumber(cpu) {
+				nearest = &m.Nodes[i]
 			}
 		}
-		n := &m.Nodes[i]
 		core := Core{Threads: []int{cpu}}
-		for _, c := range n.Cores {
+		for _, c := range nearest.Cores { // the next free ID, and the place of the last core
 			core.ID, core.Socket, core.Uncore = max(core.ID, c.ID+1), c.Socket, c.Uncore
 		}
-		n.Cores = append(slices.Clip(n.Cores), core)
+		nearest.Cores = append(slices.Clip(nearest.Cores), core)
 		m.CPUs++
 	}
 	return m
+}
+
+// distanceByNumber returns the smallest difference between cpu and the number of a CPU in n; MaxCPUs if n has none.
+func (n Node) distanceByNumber(cpu int) int {
+	least := MaxCPUs
+	for _, c := range n.Cores {
+		for _, t := range c.Threads {
+			least = min(least, max(t-cpu, cpu-t))
+		}
+	}
+	return least
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// AnnouncedRefusals returns what the newest release accepts but the next one is announced to refuse.
-// It returns nothing for an older release, which has other upgrades ahead of it.
+// AnnouncedRefusals returns what the release asked accepts but the next one is announced to refuse: feature gates that
+// are removed or locked, and an old format of allocated_pods_state. It returns nothing unless asked is the newest
+// known release, since an older one has other upgrades ahead of it.
 func (in *Input) AnnouncedRefusals(asked string) (all []kubelet.Finding) {
 	known := Releases()
 	minor := 0
@@ -22,7 +23,7 @@ func (in *Input) AnnouncedRefusals(asked string) (all []kubelet.Finding) {
 	set := in.Config.In(asked).FeatureGates
 	for _, gate := range sortedKeys(set) {
 		switch {
-		case !config.KnowsGate(asked, gate):
+		case !config.KnowsGate(asked, gate): // refused already
 		case !config.KnowsGate(next, gate):
 			gone = append(gone, gate)
 		case config.GateOn(next, gate, set) != config.GateOn(asked, gate, set):

@@ -9,40 +9,16 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
+// plenty is more bytes of memory than any configuration reserves.
+const plenty = 1 << 50
+
 // assumedMachine returns a machine with everything that the state files and the configuration
 // need. It stands in for an unknown machine: what a kubelet refuses there, it refuses everywhere.
+// Each CPU that they name is a core of the first NUMA node.
 func (in *Input) assumedMachine() machine.Machine {
-	const plenty = 1 << 50
-	nodes := map[int]*machine.Node{}
-	if st, ok := in.Verdict(MemoryManagerState).Content.(*kubelet.MemoryState); ok {
-		for id, node := range st.MachineState {
-			n := &machine.Node{ID: id}
-			if node == nil {
-				node = new(kubelet.NUMANode)
-			}
-			for name, table := range node.MemoryMap {
-				if name == resourceMemory && table != nil {
-					n.Memory = min(table.TotalMemSize, plenty)
-				} else if kib := pageKiB(string(name)); kib > 0 && table != nil {
-					n.Hugepages = append(n.Hugepages, machine.Hugepages{PageSizeKiB: kib, NumPages: table.TotalMemSize / 1024 / kib})
-				}
-			}
-			nodes[id] = n
-		}
-	}
 	settings := in.Settings()
-	fromState := len(nodes) > 0
-	for _, r := range settings.ReservedMemory {
-		if id := int(r.NUMANode); nodes[id] == nil {
-			nodes[id] = &machine.Node{ID: id, Memory: plenty}
-		}
-		for _, name := range sortedKeys(r.Limits) {
-			if n, kib := nodes[int(r.NUMANode)], pageKiB(name); kib > 0 && !fromState {
-				n.Hugepages = append(n.Hugepages, machine.Hugepages{PageSizeKiB: kib, NumPages: plenty / 1024 / kib})
-				n.Memory += plenty
-			}
-		}
-	}
+	nodes := in.recordedNodes()
+	addReservedNodes(nodes, settings.ReservedMemory)
 	if len(nodes) == 0 {
 		nodes[0] = &machine.Node{Memory: plenty}
 	}
@@ -64,6 +40,49 @@ func (in *Input) assumedMachine() machine.Machine {
 	return m
 }
 
+// recordedNodes returns the NUMA nodes in memory_manager_state by ID, with their memory and hugepages but no cores.
+func (in *Input) recordedNodes() map[int]*machine.Node {
+	nodes := map[int]*machine.Node{}
+	st, ok := in.Verdict(MemoryManagerState).Content.(*kubelet.MemoryState)
+	if !ok {
+		return nodes
+	}
+	for id, recorded := range st.MachineState {
+		n := &machine.Node{ID: id}
+		nodes[id] = n
+		if recorded == nil {
+			continue
+		}
+		for name, table := range recorded.MemoryMap {
+			if name == resourceMemory && table != nil {
+				n.Memory = min(table.TotalMemSize, plenty)
+			} else if kib := pageKiB(string(name)); kib > 0 && table != nil {
+				n.Hugepages = append(n.Hugepages, machine.Hugepages{PageSizeKiB: kib, NumPages: table.TotalMemSize / 1024 / kib})
+			}
+		}
+	}
+	return nodes
+}
+
+// addReservedNodes adds a node with plenty of memory for each reservation whose node is missing. If nodes was empty,
+// they also get plenty of each reserved size of hugepages; otherwise the state file has told which sizes exist.
+func addReservedNodes(nodes map[int]*machine.Node, reservations []MemoryReservation) {
+	sizesKnown := len(nodes) > 0
+	for _, r := range reservations {
+		id := int(r.NUMANode)
+		if nodes[id] == nil {
+			nodes[id] = &machine.Node{ID: id, Memory: plenty}
+		}
+		n := nodes[id]
+		for _, name := range sortedKeys(r.Limits) {
+			if kib := pageKiB(name); kib > 0 && !sizesKnown {
+				n.Hugepages = append(n.Hugepages, machine.Hugepages{PageSizeKiB: kib, NumPages: plenty / 1024 / kib})
+				n.Memory += plenty
+			}
+		}
+	}
+}
+
 // withAssumedMemory returns the machine with its real CPUs and the memory of assumedMachine.
 func (in *Input) withAssumedMemory() machine.Machine {
 	m := in.Machine
@@ -80,7 +99,8 @@ func (in *Input) withAssumedMemory() machine.Machine {
 
 // pageKiB returns the page size in KiB for a resource name such as hugepages-2Mi, or 0 for any other name.
 func pageKiB(name string) uint64 {
-	for kib := uint64(4); kib <= 16<<20; kib *= 2 {
+	const smallest, largest = 4, 16 << 20 // 4 KiB and 16 GiB
+	for kib := uint64(smallest); kib <= largest; kib *= 2 {
 		if name == pageName(kib) {
 			return kib
 		}

@@ -11,26 +11,26 @@ import (
 
 // Because says which values conflict; "" if that is not known.
 func (st Step) Because() string {
-	what := st.Path
-	written := "the configuration"
+	field := st.Path
+	source := "the configuration"
 	if st.Stage == StageCPUStart || st.Stage == StageMemoryStart || st.Stage == StageDRA || st.Stage == StageAllocated {
-		written = "the file"
+		source = "the file"
 	}
 	switch {
 	case st.cause == finding.ReservedCPUs:
-		return fmt.Sprintf("%s is %s in the file, and %s reserved", what, cmp.Or(st.File, "empty"), cpusAsSubject(cpulist.Of(st.Machine)))
+		return fmt.Sprintf("%s is %s in the file, and %s reserved", field, cmp.Or(st.File, "empty"), cpusAsSubject(cpulist.Of(st.Machine)))
 	case st.cause == finding.SharedEmpty:
-		return fmt.Sprintf("%s is empty in the file, and pods are listed", what)
+		return fmt.Sprintf("%s is empty in the file, and pods are listed", field)
 	case st.cause == finding.CPUsChanged:
 		return fmt.Sprintf("all sets of the file together are %s, but %s is expected", st.File, st.Machine)
 	case st.capacity != "":
-		return fmt.Sprintf("%s is %s in %s, and the machine has %s", what, st.File, written, st.capacity)
+		return fmt.Sprintf("%s is %s in %s, and the machine has %s", field, st.File, source, st.capacity)
 	case st.File != "" && st.Machine != "":
-		return fmt.Sprintf("%s is %s in %s, but %s is expected", what, st.File, written, st.Machine)
+		return fmt.Sprintf("%s is %s in %s, but %s is expected", field, st.File, source, st.Machine)
 	case st.File != "":
-		return fmt.Sprintf("%s is %s in %s", what, st.File, written)
+		return fmt.Sprintf("%s is %s in %s", field, st.File, source)
 	case st.Machine != "":
-		return fmt.Sprintf("%s: the machine has %s", what, st.Machine)
+		return fmt.Sprintf("%s: the machine has %s", field, st.Machine)
 	}
 	return ""
 }

@@ -24,8 +24,7 @@ type Cache struct {
 type openedFile struct {
 	blob []byte
 	*kubelet.Opened
-	// verdict says what it is, which of a good file is the same whoever reads it; nil: not
-	// known yet.
+	// verdict is cached for [Input.Verdict]; nil: not known yet.
 	verdict *kubelet.Verdict
 	// explanations say what damaged it, once diagnosed is set.
 	explanations []kubelet.Explanation
@@ -70,15 +69,15 @@ func (in *Input) IntactContent(name string) any {
 	return v.Content
 }
 
-// Verdict returns the state of a file, regardless of the selected releases. It is zero for a
-// missing file.
+// Verdict returns the state of a file, regardless of the selected releases. It is zero for a missing file. The answers
+// of kubelets in it cover all releases only if the file is not intact.
 func (in *Input) Verdict(name string) kubelet.Verdict {
 	if _, found := in.Files[name]; !found {
 		return kubelet.Verdict{}
 	}
 	f := in.openFile(name)
 	o := kubelet.Options{Kind: kubelet.KindOfName(name), FileName: name, Containers: in.Containers}
-	if f.verdict == nil { // one kubelet is enough for most
+	if f.verdict == nil { // one release is enough to find a file intact, and judge then sets f.verdict
 		o.Releases = []string{in.newestSelected()}
 		f.judge(o)
 	}

@@ -29,8 +29,8 @@ func (s *start) checkConfig() {
 	s.markPassed(StageConfig)
 }
 
-// checkStrictDecoding records the unknown and duplicate fields that a kubelet logs and then
-// tolerates. Unless Input.Lenient is set they end the start, as they do for a manager alone.
+// checkStrictDecoding handles unknown and duplicate fields in the configuration. With Input.Lenient it records a
+// warning, since a kubelet logs and then tolerates them. Without it they fail the start.
 func (s *start) checkStrictDecoding() {
 	if len(s.config.Strict) == 0 {
 		return
@@ -40,13 +40,16 @@ func (s *start) checkStrictDecoding() {
 		s.fail(StageConfig, Step{Error: text, Path: quotedName(text)})
 		return
 	}
-	unknown := func(fault error) bool { return strings.HasPrefix(fault.Error(), "unknown field") }
-	cause := finding.FieldsIgnored
-	effects := []string{"drops the fields that it does not know", "takes the last of those that are there twice"}
-	if !slices.ContainsFunc(s.config.Strict, unknown) {
-		cause, effects = finding.FieldTwice, effects[1:]
-	} else if !slices.ContainsFunc(s.config.Strict, func(fault error) bool { return !unknown(fault) }) {
-		effects = effects[:1]
+	isUnknown := func(fault error) bool { return strings.HasPrefix(fault.Error(), "unknown field") }
+	isDuplicate := func(fault error) bool { return !isUnknown(fault) }
+	cause := finding.FieldTwice
+	var effects []string
+	if slices.ContainsFunc(s.config.Strict, isUnknown) {
+		cause = finding.FieldsIgnored
+		effects = append(effects, "drops the fields that it does not know")
+	}
+	if slices.ContainsFunc(s.config.Strict, isDuplicate) {
+		effects = append(effects, "takes the last of those that are there twice")
 	}
 	warning := "the kubelet logs \"" + text + "\" and " + strings.Join(effects, ", and ")
 	s.addStep(StageConfig, Step{OK: true, cause: cause, Path: quotedName(text), Warning: warning})

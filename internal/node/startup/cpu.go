@@ -43,7 +43,8 @@ func (s *start) newCPUManager() {
 const staticPolicyPrefix = "new static policy error: "
 
 // newStaticPolicy simulates the kubelet's NewStaticPolicy: it checks and stores the policy options, then reserves
-// CPUs. Failures are recorded as steps.
+// CPUs. Failures are recorded as steps. No CPUs are reserved if the options, the reservation or the topology are
+// invalid or unknown.
 func (s *start) newStaticPolicy() {
 	if s.cpuKnown && s.resources.cpu == nil {
 		s.fail(StageCPUNew, Step{Path: "systemReserved.cpu",
@@ -59,7 +60,7 @@ func (s *start) newStaticPolicy() {
 	if options[cpualloc.OptionBySocket] {
 		s.checkAlignBySocket()
 	}
-	if s.input.Gaps.Has(gap.Machine) && len(s.reserved) == 0 {
+	if s.input.Gaps.Has(gap.Machine) && len(s.reserved) == 0 { // a choice among assumed CPUs would mean nothing
 		s.markNotReached(StageCPUNew)
 		return
 	}
@@ -89,8 +90,9 @@ func (s *start) checkAlignBySocket() {
 	}
 }
 
-// reserveCPUs sets s.reserved to reservedSystemCPUs, or else selects as many CPUs as the reservation rounds up to.
-// It fails the start if there are too few.
+// reserveCPUs sets s.reserved to reservedSystemCPUs, or else selects as many CPUs as the reservation rounds up to. It
+// fails the start if there are too few or the selection would panic, and leaves it undecided if the selection cannot
+// be simulated.
 func (s *start) reserveCPUs() {
 	milli, ok := s.resources.cpu.Scaled(resource.Milli)
 	if !ok {
@@ -122,7 +124,8 @@ func (s *start) reserveCPUs() {
 	}
 }
 
-// selectReservedCPUs chooses the reserved CPUs where only their number is given.
+// selectReservedCPUs chooses the reserved CPUs where only their number is given. Releases that choose alike share a
+// cached result.
 func (s *start) selectReservedCPUs(number int) (cpulist.List, error) {
 	key := selectionKey{number, s.topology.Selector(s.release, s.options)}
 	known, ok := s.selections[key]
@@ -144,8 +147,9 @@ type selection struct {
 	err  error
 }
 
-// startCPUManager simulates the CPU manager loading and validating cpu_manager_state. It records failures as
-// steps, and an accepted state in s.result.CPU.
+// startCPUManager simulates the CPU manager loading and validating cpu_manager_state. It records failures as steps,
+// and an accepted state in s.result.CPU. If the reserved CPUs or the topology are unknown, it checks only that the
+// file is consistent in itself.
 func (s *start) startCPUManager() {
 	defer s.markPassed(StageCPUStart)
 	policy := s.config.CPUManagerPolicy
@@ -203,17 +207,24 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 		s.result.CPUWritten = true
 		return &filled
 	}
-	both := s.reserved.Intersect(defaults)
+	reservedInDefault := s.reserved.Intersect(defaults)
 	switch {
-	case s.options[cpualloc.OptionStrictReservation] && len(both) > 0:
+	case s.options[cpualloc.OptionStrictReservation] && len(reservedInDefault) > 0:
 		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: s.reserved.String(),
-			Error: message.ReservedStillShared.With(both, defaults)})
-	case s.config.SharesReserved() && len(both) < len(s.reserved):
+			Error: message.ReservedStillShared.With(reservedInDefault, defaults)})
+	case s.config.SharesReserved() && len(reservedInDefault) < len(s.reserved):
 		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: s.reserved.String(),
 			Error: message.ReservedNotShared.With(s.reserved, defaults)})
 	}
 	s.failOneOf(StageCPUStart, overlapFaults(st), false)
-	known := slices.Clone(defaults)
+	s.checkCPUTotal(st, all)
+	return st
+}
+
+// checkCPUTotal fails the start unless the default cpuset and the assignments in st add up to exactly the CPUs in all.
+// Some vendors' kubelets compare with all online CPUs instead; see [config.ReservedCPUs].
+func (s *start) checkCPUTotal(st *kubelet.CPUState, all cpulist.List) {
+	known := cpulist.Of(st.DefaultCPUSet)
 	for _, containers := range st.Entries {
 		for _, set := range containers {
 			known = append(known, cpulist.Of(set)...)
@@ -239,16 +250,16 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 		s.fail(StageCPUStart, Step{cause: cause, Path: "defaultCpuSet", File: total.String(), Machine: all.String(),
 			Error: message.CPUsDiffer.With(all, total)})
 	}
-	return st
 }
 
-// refuseEmptyDefaults fails the start if a file with an empty default cpuset lists pods.
+// refuseEmptyDefaults is for a file whose default cpuset is empty. It fails the start if the file has assignments or,
+// in releases that check them, resize baselines. all is the cpuset that was expected.
 func (s *start) refuseEmptyDefaults(st *kubelet.CPUState, all cpulist.List) (refused bool) {
 	text := message.SharedPoolEmpty.With()
-	switch checks := checksBaselines.Has(s.release); {
-	case checks && len(st.Entries) > 0:
+	switch knowsBaselines := checksBaselines.Has(s.release); {
+	case knowsBaselines && len(st.Entries) > 0:
 		text += " when assignments exist"
-	case checks && len(st.Baselines) > 0 && s.gateOn(gateCPUResize):
+	case knowsBaselines && len(st.Baselines) > 0 && s.gateOn(gateCPUResize):
 		text += " when baselines exist and assignments don't exist"
 	case len(st.Entries) == 0:
 		return false

@@ -20,11 +20,12 @@ var evictionSignals = []string{signalMemory, "allocatableMemory.available", "nod
 
 func isEvictionSignal(name string) bool { return slices.Contains(evictionSignals, name) }
 
-// checkEviction validates evictionHard and returns the memory that it reserves, if that is
-// known. Of several bad thresholds, the kubelet may print any.
+// checkEviction validates evictionHard and returns the memory that it reserves. ok is false if that is unknown: the
+// threshold is invalid, may be misspelt, or is a percentage of an unknown machine. Of several bad thresholds, the
+// kubelet may print any.
 func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
 	c := &s.config
-	if c.IgnoreEvictionThreshold {
+	if c.IgnoreEvictionThreshold { // nothing is validated or reserved
 		return memory, true
 	}
 	ok = true
@@ -68,7 +69,7 @@ func (s *start) evictionThreshold(signal, text string) (none quantity.Quantity, 
 			return none, errors.New(message.EvictionShareOutside.With(signal, ">= 0%", text))
 		case share > 1:
 			return none, errors.New(message.EvictionShareOutside.With(signal, "<= 100%", text))
-		case share != share: // "NaN%", of which amd64 makes this number
+		case math.IsNaN(float64(share)): // "NaN%", which amd64 converts to this number
 			return quantity.New(math.MinInt64, false, quantity.BinarySI), nil
 		}
 		amount := float64(int64(s.input.Machine.MemoryCapacity)) * float64(share)

@@ -38,3 +38,6 @@ var StateFiles = []StateFile{
 func ReadsFile(stage string) bool {
 	return slices.ContainsFunc(StateFiles, func(f StateFile) bool { return f.Stage == stage })
 }
+
+// stageReads reports whether a kubelet reads this state file in this stage.
+func stageReads(stage, file string) bool { return slices.Contains(StateFiles, StateFile{file, stage}) }

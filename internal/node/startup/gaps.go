@@ -13,8 +13,9 @@ import (
 // or nil.
 func (in *Input) FilesOnlyGap() *gap.Gap { return in.Gaps.Find(gap.Model, gap.Config) }
 
-// IsBroken reports whether a state file is one that every kubelet refuses, whatever its configuration
-// and machine. Of a file in two halves, the releases that write it count.
+// IsBroken reports whether a state file is refused under any configuration and on any machine: it is a directory, of
+// another kind, corrupt, or refused by every release. A missing file is not broken, nor is one with damage only in the
+// half that older releases read.
 func (in *Input) IsBroken(name string) bool {
 	if in.Directories[name] {
 		return true
@@ -54,12 +55,12 @@ func (in *Input) AllFilesIntact() bool {
 	return len(in.Files) > 0
 }
 
-// runFilesOnly is the start of a kubelet whose configuration or behaviour is unknown. It fails
-// only for what no configuration can excuse, and is undecided otherwise.
+// runFilesOnly simulates the start of a kubelet whose configuration or behaviour is unknown, because of the gap why.
+// The start fails only for a state file that is refused under any configuration, and is undecided otherwise.
 func (s *start) runFilesOnly(why *gap.Gap) Result {
 	s.result.Gap = why
 	s.addStep(StageConfig, Step{Warning: why.Err.Error()})
-	for _, stage := range stages[1:] {
+	for _, stage := range stages[1:] { // all after StageConfig
 		s.checkStageWithoutConfig(stage)
 	}
 	if len(s.ends) == 0 {
@@ -77,8 +78,8 @@ func (s *start) checkFileWithoutConfig(f StateFile) {
 		s.checkDevices()
 	case broken:
 		s.restoreFile(f.Stage, f.Name, "", nil)
-	case v.State != kubelet.StateOK:
-	// A kubelet with another policy than the file's refuses it for that.
+	case v.State != kubelet.StateOK: // missing, or acceptable to some kubelet
+	// The file's own policy can be assumed below, since a kubelet with another one refuses the file anyway.
 	case f.Name == CPUManagerState && v.Policy == config.CPUPolicyStatic:
 		s.checkCPUConsistency(v.Content.(*kubelet.CPUState))
 	case f.Name == MemoryManagerState && v.Policy == config.MemoryPolicyStatic:
@@ -86,8 +87,9 @@ func (s *start) checkFileWithoutConfig(f StateFile) {
 	}
 }
 
-// checkMemoryConsistency checks a memory file against the machine, with the reservation that
-// the file records. Pod-level entries count only with a feature gate, which is not known.
+// checkMemoryConsistency checks a memory file against the machine, and for that sets s.systemReserved to the
+// reservation in the file. It checks nothing if the file has no NUMA nodes, if the kubelet cannot be simulated, or if
+// there are pod-level entries, which count only with a feature gate that is not known.
 func (s *start) checkMemoryConsistency(st *kubelet.MemoryState) {
 	if len(st.PodEntries) > 0 || len(st.MachineState) == 0 || s.input.Gaps.Has(gap.Model) {
 		return
@@ -126,7 +128,8 @@ func (s *start) stopAtGap(stage string, g *gap.Gap) {
 	s.stopUndecided(stage, g.Err.Error())
 }
 
-// machineGap returns the gap in the machine that matters to this kubelet, or nil.
+// machineGap returns the gap in the machine that matters to this kubelet, or nil. Unknown memory matters only if the
+// Static memory manager is simulated.
 func (s *start) machineGap() *gap.Gap {
 	if s.config.StaticMemory() && s.input.Only != kubelet.CPU {
 		return s.input.Gaps.Find(gap.Machine, gap.Memory)
@@ -151,7 +154,7 @@ func (s *start) checkStageWithoutConfig(stage string) {
 
 // Reads reports whether the release and its feature gates make this kubelet read a state file.
 func (r *Result) Reads(file string) bool {
-	return usesFile(r.Release, file) && slices.ContainsFunc(r.Steps, func(st Step) bool {
-		return slices.Contains(StateFiles, StateFile{file, st.Stage})
-	})
+	// A stage that a feature gate turns off leaves no step.
+	stageRuns := slices.ContainsFunc(r.Steps, func(st Step) bool { return stageReads(st.Stage, file) })
+	return usesFile(r.Release, file) && stageRuns
 }

@@ -24,8 +24,8 @@ type Holder struct {
 	Why string `json:"why,omitempty"`
 }
 
-// Holders returns what each pod holds according to a file. readable is false for a broken
-// file, whose list may be incomplete.
+// Holders returns what each pod holds according to a file; none if that is missing. Pods that have only
+// [Input.PlatformCPUs] are left out. readable is false for a broken file, whose list may be incomplete.
 func (in *Input) Holders(name string) (held []Holder, readable bool) {
 	if _, found := in.Files[name]; !found {
 		return nil, true
@@ -93,8 +93,8 @@ func withEntry(h Holder, e holdings.Entry) Holder {
 	return h
 }
 
-// AssignedPods returns the pods that have an entry in a file, in no order and perhaps
-// repeated. It is several times faster than Holders.
+// AssignedPods returns the pods to which a file assigns CPUs, memory, devices or claims, in no order and perhaps
+// repeated. Entries that only record admitted requests do not count. It is several times faster than Holders.
 func (in *Input) AssignedPods(name string) (pods []string) {
 	for e := range holdings.Entries(in.Content(name)) {
 		if e.Admitted == nil {

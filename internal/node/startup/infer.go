@@ -15,7 +15,8 @@ type Running = holdings.Observed
 // Assignment is what one container has exclusively.
 type Assignment = holdings.Assignment
 
-// InferAssignments derives the assignments from the running containers; nil if it cannot.
+// InferAssignments derives the assignments from the running containers. It returns nil unless pods run, the machine is
+// known, one release is selected, and its CPU manager would start without a state file.
 func (in *Input) InferAssignments() *holdings.Inferred {
 	if !in.Running.HasRunningPods() || in.Gaps.Has(gap.Machine) || len(in.Releases) != 1 {
 		return nil

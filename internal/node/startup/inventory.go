@@ -81,6 +81,7 @@ func (in *Input) assignmentsByPod() map[string]map[string]inventory.Assignment {
 	return all
 }
 
+// addAssignment stores the CPUs, memory or device count of a state file's entry in a container's assignment.
 func addAssignment(own *inventory.Assignment, e holdings.Entry) {
 	if e.CPUs != "" {
 		own.CPUs = cpulist.Set(e.CPUs)

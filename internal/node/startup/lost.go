@@ -24,8 +24,8 @@ func (in *Input) IsMissing(file string) bool {
 	return !there && !in.Directories[file] && in.Gaps.File(file) == nil
 }
 
-// PodsRequestingDevices returns the pods on the node that request an extended resource, which a
-// device plugin may provide. allKnown is false if the requests of some pod are not known.
+// PodsRequestingDevices returns the pods that are observed on the node and request an extended resource, which a
+// device plugin may provide. allKnown is false if some observed pod has neither a spec nor recorded requests.
 func (in *Input) PodsRequestingDevices() (pods []Holder, allKnown bool) {
 	allKnown = true
 	for _, p := range in.Inventory().Pods {
@@ -67,7 +67,8 @@ func (in *Input) PodsAwaitingResize() (pods []Holder) {
 	return pods
 }
 
-// MayAwaitResize reports whether a pod is on the node, and no spec shows that it has what it asks for.
+// MayAwaitResize reports whether a pod that is observed on the node may have a pending resize: its spec is unknown, or
+// requests other CPU or memory than was actuated. Static pods cannot be resized.
 func MayAwaitResize(p *inventory.Pod) bool {
 	if p.Presence != inventory.Exists || p.Observed == nil || p.IsStatic() {
 		return false
@@ -75,12 +76,12 @@ func MayAwaitResize(p *inventory.Pod) bool {
 	if p.Spec == nil {
 		return true
 	}
-	if given := p.Actuated.PodLevelResources; given != nil && p.Spec.Resources != nil && requestsDiffer(*given, *p.Spec.Resources) {
+	if actuated := p.Actuated.PodLevelResources; actuated != nil && p.Spec.Resources != nil && requestsDiffer(*actuated, *p.Spec.Resources) {
 		return true
 	}
 	return slices.ContainsFunc(p.Spec.Containers, func(c inventory.ContainerSpec) bool {
-		given, started := p.Actuated.ContainerResources[c.Name]
-		return started && requestsDiffer(given, c.Resources)
+		actuated, started := p.Actuated.ContainerResources[c.Name]
+		return started && requestsDiffer(actuated, c.Resources)
 	})
 }
 

@@ -11,12 +11,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// newMemoryManager simulates NewManager in pkg/kubelet/cm/memorymanager: it records a failure for an unknown
-// policy or, with Static, for a bad reservedMemory.
+// newMemoryManager simulates NewManager in pkg/kubelet/cm/memorymanager: it records a failure for a policy that is
+// unknown or only for Windows or, with Static, for a bad reservedMemory.
 func (s *start) newMemoryManager() {
 	defer s.markPassed(StageMemoryNew)
 	switch policy := s.config.MemoryManagerPolicy; {
-	case policy == config.MemoryPolicyNone:
+	case policy == config.MemoryPolicyNone: // has nothing to check
 	case policy == config.MemoryPolicyStatic:
 		s.checkSystemZ(StageMemoryNew, "memoryManagerPolicy", policy)
 		s.checkReservedMemory()
@@ -53,25 +53,39 @@ func (s *start) checkReservedMemory() {
 				s.stopUndecided(StageMemoryNew, fmt.Sprintf("reservedMemory[%d].limits.%s: %v", i, name, err))
 				return
 			}
-			var sum *quantity.Quantity // in the notation of the last
-			addTo(&sum, q)
+			sum := addNonZero(nil, q) // first, since the kubelet prints the sum in the notation of its last part
 			if before := totals[name]; before != nil {
-				addTo(&sum, *before)
+				sum = addNonZero(sum, *before)
 			}
 			totals[name] = sum
 		}
 	}
+	if !s.memoryKnown {
+		s.markNotReached(StageMemoryNew)
+	}
+	faults := s.reservedSumFaults(totals)
+	s.failOneOf(StageMemoryNew, faults, false)
+	reserved, fault := s.convertReserved()
+	if fault == nil {
+		s.systemReserved = reserved
+	} else if len(faults) == 0 {
+		s.fail(StageMemoryNew, *fault)
+	}
+}
+
+// reservedSumFaults returns a fault for each type of memory whose total in reservedMemory differs from the node's
+// reservation. Ordinary memory is skipped if its reservation is unknown. It changes the keys of totals to the types
+// that it compares.
+func (s *start) reservedSumFaults(totals map[string]*quantity.Quantity) (faults []Step) {
 	reservation := s.resources.byName()
 	for name := range reservation {
-		if name != resourceCPU && totals[name] == nil {
-			totals[name] = nil // is compared all the same
+		if _, listed := totals[name]; !listed && name != resourceCPU {
+			totals[name] = nil // compared as zero
 		}
 	}
 	if !s.memoryKnown {
-		s.markNotReached(StageMemoryNew)
 		delete(totals, resourceMemory)
 	}
-	var faults []Step
 	for _, name := range sortedKeys(totals) {
 		want := reservation[name]
 		var total quantity.Quantity
@@ -81,17 +95,10 @@ func (s *start) checkReservedMemory() {
 		if !total.Equal(want) {
 			faults = append(faults, Step{cause: finding.ReservedSum, resource: name, Path: "reservedMemory",
 				File: total.String(), Machine: want.String(),
-				Error: message.ReservedMemorySum.With(
-					total, name, want)})
+				Error: message.ReservedMemorySum.With(total, name, want)})
 		}
 	}
-	s.failOneOf(StageMemoryNew, faults, false)
-	reserved, fault := s.convertReserved()
-	if fault == nil {
-		s.systemReserved = reserved
-	} else if len(faults) == 0 {
-		s.fail(StageMemoryNew, *fault)
-	}
+	return faults
 }
 
 // convertReserved returns reservedMemory in bytes, by NUMA node and type. It returns a fault instead if an amount
@@ -123,8 +130,8 @@ func (s *start) convertReserved() (map[int]map[string]uint64, *Step) {
 	return reserved, nil
 }
 
-// freshNodes returns the NUMA nodes without any assignment. Sums wrap around,
-// as a kubelet's do: a reservation beyond its node is not refused.
+// freshNodes returns the machineState of this machine before any assignment, given the reserved bytes by NUMA node and
+// type. A reservation larger than its node is not refused: the subtraction wraps around, as the kubelet's does.
 func (sh *shared) freshNodes(reserved map[int]map[string]uint64) kubelet.NUMANodes {
 	nodes := kubelet.NUMANodes{}
 	for _, n := range sh.input.Machine.Nodes {
@@ -154,8 +161,9 @@ func newMemoryTable(total, reserved, huge uint64) *kubelet.MemoryTable {
 	return &kubelet.MemoryTable{TotalMemSize: total, SystemReserved: reserved, Allocatable: left, Free: left}
 }
 
-// startMemoryManager simulates the memory manager loading and validating memory_manager_state. It records failures
-// as steps, and an accepted state in s.result.Memory.
+// startMemoryManager simulates the memory manager loading and validating memory_manager_state, or filling in an empty
+// one. It records failures as steps. An accepted Static state goes into s.result.Memory only if newMemoryManager had
+// no fault.
 func (s *start) startMemoryManager() {
 	defer s.markPassed(StageMemoryStart)
 	policy := s.config.MemoryManagerPolicy
@@ -163,7 +171,7 @@ func (s *start) startMemoryManager() {
 		s.markNotReached(StageMemoryStart)
 		return
 	}
-	created := s.stageSucceeded(StageMemoryNew)
+	managerCreated := s.stageSucceeded(StageMemoryNew)
 	fresh := &kubelet.MemoryState{PolicyName: policy, MachineState: kubelet.NUMANodes{}, Entries: kubelet.ContainerMemory{}}
 	st, _ := s.restoreFile(StageMemoryStart, MemoryManagerState, policy, fresh).(*kubelet.MemoryState)
 	switch {
@@ -186,11 +194,11 @@ func (s *start) startMemoryManager() {
 		filled := *st
 		filled.MachineState = s.freshNodes(s.systemReserved)
 		st = &filled
-		s.result.MemoryWritten = created
+		s.result.MemoryWritten = managerCreated
 	} else if !s.checkMemoryState(st) {
 		return
 	}
-	if !created {
+	if !managerCreated {
 		return
 	}
 	s.result.Memory = st

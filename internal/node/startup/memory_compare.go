@@ -27,8 +27,8 @@ type compareResult struct {
 // compareWithFile compares the state of a file with every outcome of the replay. The kubelet's
 // areMachineStatesEqual stops at the first difference but iterates over maps, so any
 // difference may be the first.
-// With sums, free and reserved memory are compared by group of nodes, not by node.
-func (replay *memoryReplay) compareWithFile(file kubelet.NUMANodes, sums bool) compareResult {
+// With byGroup, free and reserved memory are compared by group of nodes, not by node.
+func (replay *memoryReplay) compareWithFile(file kubelet.NUMANodes, byGroup bool) compareResult {
 	if len(file) != len(replay.ids) {
 		return compareResult{faults: []Step{{cause: finding.MemoryChanged, Error: textDifferent, Path: "machineState",
 			File: nodeIDs(sortedKeys(file)), Machine: nodeIDs(replay.ids)}}}
@@ -46,32 +46,39 @@ func (replay *memoryReplay) compareWithFile(file kubelet.NUMANodes, sums bool) c
 		roundEqual[r] = v.equal
 	}
 	for i := range replay.parts {
-		p := &replay.parts[i]
-		var faults []Step
-		judged := map[string]bool{} // outcome → equal
-		for r, outcomes := range p.outcomes {
-			mayEqual := false
-			for _, outcome := range outcomes {
-				key := outcome.key()
-				equal, known := judged[key]
-				if !known {
-					c := comparison{memoryReplay: replay, part: p, outcome: outcome, file: file, sums: sums}
-					for j := range p.nodes {
-						c.compareNode(j)
-					}
-					equal = len(c.faults) == 0
-					judged[key] = equal
-					faults = mergeFaults(faults, c.faults)
-				}
-				mayEqual = mayEqual || equal
-			}
-			roundEqual[r] = roundEqual[r] && mayEqual
-		}
+		faults, mayEqual := replay.comparePart(&replay.parts[i], file, byGroup)
 		v.faults = append(v.faults, faults...)
+		for r := range roundEqual {
+			roundEqual[r] = roundEqual[r] && mayEqual[r]
+		}
 	}
 	v.equal = slices.Contains(roundEqual, true)
 	v.faults = limitFaults(v.faults)
 	return v
+}
+
+// comparePart compares the file with each distinct outcome of a part. It returns the differences and, for each round,
+// whether one of its outcomes has none.
+func (replay *memoryReplay) comparePart(p *part, file kubelet.NUMANodes, byGroup bool) (faults []Step, mayEqual []bool) {
+	mayEqual = make([]bool, len(p.outcomes))
+	judged := map[string]bool{} // outcome → equal
+	for r, outcomes := range p.outcomes {
+		for _, outcome := range outcomes {
+			key := outcome.key()
+			equal, known := judged[key]
+			if !known {
+				c := comparison{memoryReplay: replay, part: p, outcome: outcome, file: file, byGroup: byGroup}
+				for j := range p.nodes {
+					c.compareNode(j)
+				}
+				equal = len(c.faults) == 0
+				judged[key] = equal
+				faults = mergeFaults(faults, c.faults)
+			}
+			mayEqual[r] = mayEqual[r] || equal
+		}
+	}
+	return faults, mayEqual
 }
 
 // mergeFaults adds the differences of another outcome. Those of one outcome explain enough,
@@ -122,7 +129,7 @@ type comparison struct {
 	part    *part
 	outcome nodesState
 	file    kubelet.NUMANodes
-	sums    bool
+	byGroup bool // as for compareWithFile
 	faults  []Step
 }
 
@@ -144,7 +151,7 @@ func (c *comparison) compareNode(j int) {
 	path := nodePath(id)
 	node, listed := c.file[id]
 	switch group := c.groupOf(j); {
-	case !listed:
+	case !listed: // compareWithFile reports the node that the file has instead
 		return
 	case node == nil:
 		c.addCrash(path)
@@ -161,16 +168,17 @@ func (c *comparison) compareNode(j int) {
 	}
 }
 
-// groupOf returns the IDs of the nodes that are grouped with the part's node j, ascending.
+// groupOf returns the IDs of the nodes that are grouped with the part's node j, ascending; only its own if it has no
+// assignment.
 func (c *comparison) groupOf(j int) []int {
-	if g := c.outcome.group[j]; g >= 0 {
+	if g := c.outcome.group[j]; g != noGroup {
 		return c.groups[int(g)]
 	}
 	return []int{c.ids[c.part.nodes[j]]}
 }
 
-// compareTable records a fault for each field in which the file's table for one type of memory on the part's node
-// j differs from the expected one.
+// compareTable records a fault for each field in which the file's table for one type of memory on the part's node j
+// differs from the expected one. With c.byGroup, free and reserved memory are left to compareGroupSums.
 func (c *comparison) compareTable(path string, j int, node *kubelet.NUMANode, name kubelet.ResourceName) {
 	path += ".memoryMap." + string(name)
 	id := c.ids[c.part.nodes[j]]
@@ -196,31 +204,40 @@ func (c *comparison) compareTable(path string, j int, node *kubelet.NUMANode, na
 	compareField(finding.MemoryChanged, "total", got.TotalMemSize, want.TotalMemSize)
 	compareField(finding.ReservedMemory, "systemReserved", got.SystemReserved, want.SystemReserved)
 	compareField(finding.SumsDiffer, "allocatable", got.Allocatable, want.Allocatable)
-	if !c.sums {
-		free := c.outcome.free[j*len(c.kinds)+c.kindOf[name]]
+	if !c.byGroup {
+		free := c.outcome.free[c.freeIndex(j, c.kindOf[name])]
 		compareField(finding.SumsDiffer, "free", got.Free, free)
 		compareField(finding.SumsDiffer, "reserved", got.Reserved, want.Free-free)
 		return
 	}
-	if len(c.faults) > before {
-		return // a kubelet does not come to the sums
+	if len(c.faults) == before { // else the kubelet stops before the sums
+		c.compareGroupSums(path, node.Cells, name)
 	}
+}
+
+// compareGroupSums records a fault at path if the free or reserved memory of one type, summed over a group of NUMA
+// nodes, differs from what is expected. If one of the nodes lacks the table, it records a crash instead.
+func (c *comparison) compareGroupSums(path string, group []int, name kubelet.ResourceName) {
 	var gotFree, gotReserved, wantFree, wantReserved uint64
-	for _, id := range node.Cells {
+	for _, id := range group {
 		n, exists := c.index[id]
 		other := c.file[id]
 		if !exists || other == nil || other.MemoryMap[name] == nil || c.fresh[id].MemoryMap[name] == nil {
 			c.addCrash(fmt.Sprintf("%s.memoryMap.%s", nodePath(id), name))
 			return
 		}
-		free := c.outcome.free[c.local[n]*len(c.kinds)+c.kindOf[name]]
+		free := c.outcome.free[c.freeIndex(c.local[n], c.kindOf[name])]
 		gotFree += other.MemoryMap[name].Free
 		gotReserved += other.MemoryMap[name].Reserved
 		wantFree += free
 		wantReserved += c.fresh[id].MemoryMap[name].Free - free
 	}
-	compareField(finding.SumsDiffer, "free", gotFree, wantFree)
-	compareField(finding.SumsDiffer, "reserved", gotReserved, wantReserved)
+	if gotFree != wantFree {
+		c.addDifference(finding.SumsDiffer, path+".free", gotFree, wantFree)
+	}
+	if gotReserved != wantReserved {
+		c.addDifference(finding.SumsDiffer, path+".reserved", gotReserved, wantReserved)
+	}
 }
 
 // nodePath returns where memory_manager_state has a NUMA node, such as "machineState.0".

@@ -29,20 +29,8 @@ func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState
 		if !single {
 			return nil, errors.New("what pods hold can be counted in several ways, because their groups of NUMA nodes overlap")
 		}
-		c := comparison{memoryReplay: replay, part: &p, outcome: outcome}
-		for j, n := range p.nodes {
-			node := replay.fresh[replay.ids[n]]
-			node.NumberOfAssignments = replay.count[n]
-			node.Cells = c.groupOf(j)
-			for k, name := range replay.kinds {
-				if t := node.MemoryMap[name]; t != nil {
-					if t.Allocatable > t.TotalMemSize {
-						return nil, fmt.Errorf("NUMA node %d has less %s than is reserved of it", replay.ids[n], name)
-					}
-					free := outcome.free[j*len(replay.kinds)+k]
-					t.Reserved, t.Free = t.Free-free, free
-				}
-			}
+		if err := replay.applyOutcome(&p, outcome); err != nil {
+			return nil, err
 		}
 	}
 	if name, short := replay.firstShortfall(); short {
@@ -51,26 +39,50 @@ func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState
 	return &content, nil
 }
 
-// firstShortfall returns the first type of memory of which the machine has less than the blocks need.
+// applyOutcome writes the outcome of a part into its nodes in replay.fresh. It fails for a node that has less memory
+// than is reserved for the system.
+func (replay *memoryReplay) applyOutcome(p *part, outcome nodesState) error {
+	c := comparison{memoryReplay: replay, part: p, outcome: outcome}
+	for j, n := range p.nodes {
+		node := replay.fresh[replay.ids[n]]
+		node.NumberOfAssignments = replay.count[n]
+		node.Cells = c.groupOf(j)
+		for k, name := range replay.kinds {
+			t := node.MemoryMap[name]
+			if t == nil {
+				continue
+			}
+			if t.Allocatable > t.TotalMemSize { // it has wrapped around
+				return fmt.Errorf("NUMA node %d has less %s than is reserved of it", replay.ids[n], name)
+			}
+			free := outcome.free[replay.freeIndex(j, k)]
+			t.Reserved, t.Free = t.Free-free, free
+		}
+	}
+	return nil
+}
+
+// firstShortfall returns the first type of memory of which the machine has less than the blocks need. A node gives no
+// more than it has, so that shows in what applyOutcome has booked in replay.fresh.
 func (replay *memoryReplay) firstShortfall() (kubelet.ResourceName, bool) {
-	want := make([]uint64, len(replay.kinds))
+	needed := make([]uint64, len(replay.kinds))
 	for _, p := range replay.parts {
 		for _, pd := range p.pods {
 			for _, u := range pd.assignments {
 				for _, bl := range u {
-					want[bl.kind] += bl.size
+					needed[bl.kind] += bl.size
 				}
 			}
 		}
 	}
 	for k, name := range replay.kinds {
-		var got uint64
+		var booked uint64
 		for _, node := range replay.fresh {
 			if t := node.MemoryMap[name]; t != nil {
-				got += t.Reserved
+				booked += t.Reserved
 			}
 		}
-		if got != want[k] {
+		if booked != needed[k] {
 			return name, true
 		}
 	}

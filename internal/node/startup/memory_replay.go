@@ -46,7 +46,7 @@ type memoryReplay struct {
 	parts      []part
 	local      []int // index of a node in its part
 	rotates    bool  // the pods come in order, beginning at any of them
-	rounds     int   // how many beginnings there are, or 1
+	rounds     int   // with rotates, one for each pod that may come first; else 1
 
 	// Working state:
 	parent []int // union-find forest of the nodes
@@ -63,7 +63,8 @@ type part struct {
 	outcomes [][]nodesState
 }
 
-// replayMemory returns the states that the machine may be in after the assignments of st.
+// replayMemory returns the states that the machine may be in after the assignments of st, or the faults of blocks that
+// do not fit it. With podLevel, pod-level blocks replace those of containers. The result is cached for all releases.
 func (s *start) replayMemory(st *kubelet.MemoryState, podLevel bool) *memoryReplay {
 	key := replayKey{st, podLevel}
 	if replay := s.replays[key]; replay != nil {
@@ -127,30 +128,29 @@ func (replay *memoryReplay) readPods(st *kubelet.MemoryState, podLevel, sorted b
 	return pods
 }
 
-// readAssignment converts the blocks of a container, or of the whole pod if name is empty. It
-// records a fault for a block on a NUMA node, or of a type, that the machine lacks.
+// readAssignment converts the blocks of a container, or of the whole pod if name is empty. It counts each block for
+// its NUMA nodes, and connects these. For a block on a node, or of a type, that the machine lacks, it records a fault
+// and returns nil.
 func (replay *memoryReplay) readAssignment(uid, name string, blocks []kubelet.Block) assignment {
-	var u assignment
+	var converted assignment
 	for i, from := range blocks {
-		at := fmt.Sprintf("entries.%s.%s[%d]", uid, name, i)
+		path := fmt.Sprintf("entries.%s.%s[%d]", uid, name, i)
 		if name == "" {
-			at = fmt.Sprintf("podEntries.%s[%d]", uid, i)
+			path = fmt.Sprintf("podEntries.%s[%d]", uid, i)
 		}
 		to := block{size: from.Size, kind: -1}
 		for _, id := range from.NUMAAffinity {
 			n, exists := replay.index[id]
 			if !exists {
-				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: at,
+				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: path,
 					File: fmt.Sprint(id), Machine: fmt.Sprint(replay.ids),
-					Error: message.AssignedNUMANodeGone.With(
-						uid, name)})
+					Error: message.AssignedNUMANodeGone.With(uid, name)})
 				return nil
 			}
 			if replay.fresh[id].MemoryMap[from.Type] == nil {
-				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: at,
+				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: path,
 					File: string(from.Type), Machine: fmt.Sprint(replay.kinds),
-					Error: message.AssignedMemoryGone.With(
-						uid, name)})
+					Error: message.AssignedMemoryGone.With(uid, name)})
 				return nil
 			}
 			to.kind = replay.kindOf[from.Type]
@@ -167,9 +167,9 @@ func (replay *memoryReplay) readAssignment(uid, name string, blocks []kubelet.Bl
 		sorted := slices.Sorted(slices.Values(from.NUMAAffinity))
 		to.group = replay.internID(fmt.Sprint("group", sorted))
 		replay.groups[to.group] = sorted
-		u = append(u, to)
+		converted = append(converted, to)
 	}
-	return u
+	return converted
 }
 
 // internID returns the same number for the same text.
@@ -195,6 +195,9 @@ func (p pod) key() string {
 	return fmt.Sprintf("pod%q", keys)
 }
 
+// firstNode returns the index of the first NUMA node of the pod's first block.
+func (p pod) firstNode() int { return p.assignments[0][0].nodes[0] }
+
 // findRoot returns the node that represents all nodes connected to n.
 func (replay *memoryReplay) findRoot(n int) int {
 	for replay.parent[n] != n {
@@ -214,27 +217,26 @@ func (replay *memoryReplay) connectNodes(n, m int) {
 func (replay *memoryReplay) splitIntoParts(pods []pod) {
 	for _, p := range pods {
 		for _, u := range p.assignments {
-			replay.connectNodes(u[0].nodes[0], p.assignments[0][0].nodes[0])
 			for _, bl := range u {
-				replay.connectNodes(bl.nodes[0], u[0].nodes[0])
+				replay.connectNodes(bl.nodes[0], p.firstNode()) // readAssignment has connected the block's other nodes
 			}
 		}
 	}
-	at := map[int]int{}
+	partOfRoot := map[int]int{}
 	replay.local = make([]int, len(replay.ids))
 	for n := range replay.ids {
-		r := replay.findRoot(n)
-		i, known := at[r]
+		root := replay.findRoot(n)
+		i, known := partOfRoot[root]
 		if !known {
 			i = len(replay.parts)
-			at[r] = i
+			partOfRoot[root] = i
 			replay.parts = append(replay.parts, part{})
 		}
 		replay.local[n] = len(replay.parts[i].nodes)
 		replay.parts[i].nodes = append(replay.parts[i].nodes, n)
 	}
 	for _, p := range pods {
-		i := at[replay.findRoot(p.assignments[0][0].nodes[0])]
+		i := partOfRoot[replay.findRoot(p.firstNode())]
 		replay.parts[i].pods = append(replay.parts[i].pods, p)
 	}
 }

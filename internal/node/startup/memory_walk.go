@@ -34,23 +34,31 @@ import (
 const (
 	maxReplaySteps = 1 << 19 // nodes visited
 	sampledOrders  = 64
+	// maxUnordered is the most containers of a pod whose orders are walked: more have more subsets than the walk has steps.
+	maxUnordered = 20
 )
 
 // nodesState is the state of a part's nodes: free memory by node and type, and the group
-// that each node is in, -1 for none.
+// that each node is in, or noGroup.
 type nodesState struct {
 	free  []uint64
 	group []int32
 }
 
+// noGroup is the group of a node without assignments.
+const noGroup = -1
+
+// freeIndex returns the index in nodesState.free for a node of a part and a type of memory.
+func (replay *memoryReplay) freeIndex(node, kind int) int { return node*len(replay.kinds) + kind }
+
 // initialState returns the state of a part without any assignment.
 func (replay *memoryReplay) initialState(p *part) nodesState {
 	st := nodesState{free: make([]uint64, len(p.nodes)*len(replay.kinds)), group: make([]int32, len(p.nodes))}
 	for i, n := range p.nodes {
-		st.group[i] = -1
+		st.group[i] = noGroup
 		for k, name := range replay.kinds {
 			if t := replay.fresh[replay.ids[n]].MemoryMap[name]; t != nil {
-				st.free[i*len(replay.kinds)+k] = t.Free
+				st.free[replay.freeIndex(i, k)] = t.Free
 			}
 		}
 	}
@@ -65,7 +73,7 @@ func (replay *memoryReplay) allocate(st *nodesState, u assignment) {
 		for _, n := range bl.nodes {
 			i := replay.local[n]
 			st.group[i] = int32(bl.group)
-			free := &st.free[i*len(replay.kinds)+bl.kind]
+			free := &st.free[replay.freeIndex(i, bl.kind)]
 			got := min(want, *free)
 			*free -= got
 			want -= got
@@ -74,17 +82,18 @@ func (replay *memoryReplay) allocate(st *nodesState, u assignment) {
 	}
 }
 
-// isOrderIndependent reports whether every order of the pods gives the same outcome.
+// isOrderIndependent reports whether all blocks on each node name the same nodes in the same order. If so, every order
+// of the pods gives the same outcome.
 func (p *part) isOrderIndependent() bool {
-	seq := map[int]int{}
+	seqOfNode := map[int]int{}
 	for _, pd := range p.pods {
 		for _, u := range pd.assignments {
 			for _, bl := range u {
 				for _, n := range bl.nodes {
-					if s, known := seq[n]; known && s != bl.seq {
+					if s, known := seqOfNode[n]; known && s != bl.seq {
 						return false
 					}
-					seq[n] = bl.seq
+					seqOfNode[n] = bl.seq
 				}
 			}
 		}
@@ -142,24 +151,24 @@ func (replay *memoryReplay) walkRound(p *part, st nodesState, round int) ([]node
 	if !replay.rotates {
 		return replay.walkAllOrders(p, st)
 	}
-	front := map[string]nodesState{"": st}
+	reached := map[string]nodesState{"": st}
 	for _, pd := range rotatedPods(p.pods, round) {
 		next := map[string]nodesState{}
-		for _, at := range front {
-			for key, outcome := range replay.replayPod(at, pd) {
+		for _, before := range reached {
+			for key, outcome := range replay.replayPod(before, pd) {
 				next[key] = outcome
 			}
 			if replay.budget < 0 {
 				return nil, false
 			}
 		}
-		front = next
+		reached = next
 	}
-	return sortedStates(front), true
+	return sortedStates(reached), true
 }
 
-// rotatedPods returns the pods of a part in the order of a round, which begins with
-// the pod at that place.
+// rotatedPods returns the pods of a part in the order of a round: from the first whose position is at least round,
+// wrapping around. Positions count the pods of all parts.
 func rotatedPods(pods []pod, round int) []pod {
 	from := slices.IndexFunc(pods, func(p pod) bool { return p.position >= round })
 	if from < 0 {
@@ -169,9 +178,9 @@ func rotatedPods(pods []pod, round int) []pod {
 }
 
 // sortedStates returns a map's states in the order of their keys.
-func sortedStates(front map[string]nodesState) (out []nodesState) {
-	for _, key := range sortedKeys(front) {
-		out = append(out, front[key])
+func sortedStates(states map[string]nodesState) (out []nodesState) {
+	for _, key := range sortedKeys(states) {
+		out = append(out, states[key])
 	}
 	return out
 }
@@ -185,28 +194,28 @@ type partialWalk struct {
 // walkAllOrders returns the outcomes of all orders of the pods, and false if the budget runs
 // out. After each pod it keeps only one of the walks that can no longer differ.
 func (replay *memoryReplay) walkAllOrders(p *part, st nodesState) ([]nodesState, bool) {
-	var kinds []pod
-	var left []int
+	var shapes []pod // one pod of each shape
+	var left []int   // how many pods have it
 	for _, pd := range p.pods {
-		i := slices.IndexFunc(kinds, func(k pod) bool { return k.shape == pd.shape })
+		i := slices.IndexFunc(shapes, func(k pod) bool { return k.shape == pd.shape })
 		if i < 0 {
-			i = len(kinds)
-			kinds = append(kinds, pd)
+			i = len(shapes)
+			shapes = append(shapes, pd)
 			left = append(left, 0)
 		}
 		left[i]++
 	}
-	front := map[string]partialWalk{"": {left, st}}
+	walks := map[string]partialWalk{"": {left, st}}
 	for range p.pods {
 		next := map[string]partialWalk{}
-		for _, at := range front {
-			for i, n := range at.left {
+		for _, walk := range walks {
+			for i, n := range walk.left {
 				if n == 0 {
 					continue
 				}
-				rest := slices.Clone(at.left)
+				rest := slices.Clone(walk.left)
 				rest[i]--
-				for _, outcome := range replay.replayPod(at.st, kinds[i]) {
+				for _, outcome := range replay.replayPod(walk.st, shapes[i]) {
 					if replay.budget < 0 {
 						return nil, false
 					}
@@ -215,24 +224,24 @@ func (replay *memoryReplay) walkAllOrders(p *part, st nodesState) ([]nodesState,
 				}
 			}
 		}
-		front = next
+		walks = next
 	}
 	outcomes := map[string]nodesState{}
-	for _, at := range front {
-		outcomes[at.st.key()] = at.st
+	for _, walk := range walks {
+		outcomes[walk.st.key()] = walk.st
 	}
 	return sortedStates(outcomes), true
 }
 
-// replayPod returns the states that the nodes may be in after a pod's containers, by key.
+// replayPod returns the states that the nodes may be in after a pod's containers, by their keys: for each rotation of
+// the containers or, unless pd.rotates, each order. If the budget runs out, the result is not valid.
 func (replay *memoryReplay) replayPod(st nodesState, pd pod) map[string]nodesState {
 	if !pd.rotates {
 		return replay.replayInAnyOrder(st, pd.assignments)
 	}
 	out := map[string]nodesState{}
 	for from := range pd.assignments {
-		outcome := st.clone()
-		replay.budget -= len(outcome.free) + len(outcome.group)
+		outcome := replay.cloneState(st)
 		for i := range pd.assignments {
 			replay.allocate(&outcome, pd.assignments[(from+i)%len(pd.assignments)])
 		}
@@ -241,45 +250,55 @@ func (replay *memoryReplay) replayPod(st nodesState, pd pod) map[string]nodesSta
 	return out
 }
 
-// replayInAnyOrder is replayPod for containers that may come in any order.
-func (replay *memoryReplay) replayInAnyOrder(st nodesState, units []assignment) map[string]nodesState {
-	type step struct {
-		done int
-		st   nodesState
-	}
-	if len(units) > 20 {
-		replay.budget = -1 // more orders than the walk has steps
+// replayInAnyOrder returns the states that all orders of a pod's assignments lead to from st, by their keys. It places
+// one assignment at a time, and merges the walks that have placed the same ones with the same result.
+//
+// It gives up if the budget runs out or there are more than maxUnordered assignments. Then replay.budget is negative,
+// and the result is not valid.
+func (replay *memoryReplay) replayInAnyOrder(st nodesState, assignments []assignment) map[string]nodesState {
+	if len(assignments) > maxUnordered {
+		replay.budget = -1
 		return nil
 	}
-	front := map[string]step{"": {0, st}}
-	for range units {
-		next := map[string]step{}
-		for _, at := range front {
-			for i, u := range units {
-				if at.done&(1<<i) != 0 {
+	type walk struct {
+		placed int // bit i stands for assignments[i]
+		st     nodesState
+	}
+	walks := map[string]walk{"": {st: st}}
+	for range assignments {
+		next := map[string]walk{}
+		for _, w := range walks {
+			for i, u := range assignments {
+				bit := 1 << i
+				if w.placed&bit != 0 {
 					continue
 				}
-				outcome := at.st.clone()
-				replay.budget -= len(outcome.free) + len(outcome.group)
+				outcome := replay.cloneState(w.st)
 				replay.allocate(&outcome, u)
 				if replay.budget < 0 {
-					return map[string]nodesState{"": outcome}
+					return map[string]nodesState{"": outcome} // walkAllOrders looks at the budget for each state
 				}
-				done := at.done | 1<<i
-				next[outcome.key(done)] = step{done, outcome}
+				placed := w.placed | bit
+				next[outcome.key(placed)] = walk{placed, outcome}
 			}
 		}
-		front = next
+		walks = next
 	}
-	out := make(map[string]nodesState, len(front))
-	for _, at := range front {
-		out[at.st.key()] = at.st
+	outcomes := make(map[string]nodesState, len(walks))
+	for _, w := range walks {
+		outcomes[w.st.key()] = w.st
 	}
-	return out
+	return outcomes
 }
 
-// sampleOrders returns the outcomes of some orders: the round's, and unless that is the only
-// one, its reverse and some shuffles.
+// cloneState returns a copy of st, and charges the budget for it.
+func (replay *memoryReplay) cloneState(st nodesState) nodesState {
+	replay.budget -= len(st.free) + len(st.group)
+	return st.clone()
+}
+
+// sampleOrders returns the outcomes of some orders, for a part that is too large to walk: the round's order and,
+// unless the pods only rotate, its reverse and sampledOrders seeded shuffles.
 func (replay *memoryReplay) sampleOrders(p *part, st nodesState, round int) []nodesState {
 	outcomes := map[string]nodesState{}
 	try := func(pods []pod) {
@@ -315,7 +334,8 @@ func (st nodesState) clone() nodesState {
 	return nodesState{slices.Clone(st.free), slices.Clone(st.group)}
 }
 
-// key identifies the state, together with the work that is left in it.
+// key returns a map key that is equal for equal states. A walk passes its progress as left, so that only states at the
+// same point count as equal.
 func (st nodesState) key(left ...int) string {
 	var out []byte
 	for _, n := range left {

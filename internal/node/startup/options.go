@@ -60,16 +60,16 @@ func (s *start) readCPUOptions() (cpuOptions, []Step) {
 		add := func(text message.Text, values ...any) {
 			faults = append(faults, Step{Path: "cpuManagerPolicyOptions." + name, File: given[name], Error: text.With(values...)})
 		}
-		l, known := findLevel(optionLevels, name, s.release)
+		level, known := findLevel(optionLevels, name, s.release)
 		if name == cpualloc.OptionUncore && s.config.UngatedUncore {
-			l, known = stable, true
+			level, known = stable, true
 		}
 		if !known {
 			add(message.UnknownCPUOption, name)
 			continue
 		}
-		if gate := levelGates[l]; gate != "" && !s.gateOn(gate) {
-			add(message.CPUOptionGated, l, name)
+		if gate := levelGates[level]; gate != "" && !s.gateOn(gate) {
+			add(message.CPUOptionGated, level, name)
 			continue
 		}
 		value, err := strconv.ParseBool(given[name])

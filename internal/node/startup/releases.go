@@ -86,7 +86,7 @@ var (
 	namesClaims = kubelet.Span{From: "1.34"}
 )
 
-// ReleaseRanges joins neighbouring releases: 1.29–1.31, 1.34.
+// ReleaseRanges joins consecutive releases of a sorted list into ranges, such as "1.29–1.31" and "1.34".
 func ReleaseRanges(releases []string) (out []string) {
 	minor := func(name string) int {
 		n, _ := strconv.Atoi(strings.TrimPrefix(name, "1."))

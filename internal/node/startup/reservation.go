@@ -51,8 +51,9 @@ func capacityOf(m *machine.Machine) map[string]quantity.Quantity {
 	return all
 }
 
-// checkReservation validates the reserved CPUs, kubeReserved, systemReserved and evictionHard as
-// cmd/kubelet/app/server.go does, and stores their sum in s.resources.
+// checkReservation validates the reserved CPUs, kubeReserved, systemReserved, evictionHard and the gates of policy
+// options as cmd/kubelet/app/server.go does, and stores the sum of the reservations in s.resources. s.cpuKnown and
+// s.memoryKnown say whether all parts of that sum were valid.
 func (s *start) checkReservation() {
 	c := &s.config
 	kube, system := c.KubeReserved, c.SystemReserved
@@ -61,6 +62,7 @@ func (s *start) checkReservation() {
 		set, ok := s.reservedSystemCPUs()
 		cpuKnown = ok
 		if ok && len(set) > 0 {
+			// The size of the set replaces the CPU amounts of both reservations.
 			s.reserved = set
 			kube = withoutKey(kube, resourceCPU)
 			system = withoutKey(system, resourceCPU)
@@ -72,8 +74,8 @@ func (s *start) checkReservation() {
 	add := func(amounts map[string]quantity.Quantity, bad map[string]bool) {
 		cpuKnown = cpuKnown && !bad[resourceCPU]
 		memoryKnown = memoryKnown && !bad[resourceMemory]
-		addTo(&sum.cpu, amounts[resourceCPU])
-		addTo(&sum.memory, amounts[resourceMemory])
+		sum.cpu = addNonZero(sum.cpu, amounts[resourceCPU])
+		sum.memory = addNonZero(sum.memory, amounts[resourceMemory])
 		for name, q := range amounts {
 			if !strings.HasPrefix(name, hugepagesPrefix) || bad[name] || q.Sign() == 0 {
 				continue
@@ -102,12 +104,12 @@ func (s *start) checkReservation() {
 	}
 }
 
-// maxListed bounds a range of reserved CPUs of which it is sure that a kubelet
-// can hold it in memory.
+// maxListed is the largest range of reserved CPUs that a kubelet can surely expand without running out of memory.
 const maxListed = 1 << 24
 
-// reservedSystemCPUs parses the configured set. It reports false if that is malformed, and also ends the start if
-// its CPUs are not all online.
+// reservedSystemCPUs parses the configured set, and reports whether it is usable. It fails the start if there is no
+// topology or a CPU is not online, and leaves it undecided for a huge range. A malformed set is left to
+// checkValidation.
 func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
 	text := s.config.ReservedSystemCPUs
 	if s.topology.Err != "" {
@@ -136,8 +138,9 @@ func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
 	return set, true
 }
 
-// parseReserved parses kubeReserved or systemReserved; flag is "kube" or "system". Invalid entries fail the start
-// and are returned in bad. Of several faults, the kubelet may print any.
+// parseReserved parses kubeReserved or systemReserved; flag is "kube" or "system". Invalid entries fail the start,
+// amounts that overflow leave it undecided, and both are returned in bad. Of several faults, the kubelet may print
+// any.
 func (s *start) parseReserved(flag string, texts map[string]string) (out map[string]quantity.Quantity, bad map[string]bool) {
 	out, bad = map[string]quantity.Quantity{}, map[string]bool{}
 	var faults []Step
@@ -173,13 +176,14 @@ func (s *start) parseReserved(flag string, texts map[string]string) (out map[str
 				add("resource quantity for %q must be a positive integer multiple of page size %s", name, size)
 			}
 		case name == resourceCPU && roundsCPU.Has(s.release):
+			const microPerMilli = 1000
 			micro, ok := q.Scaled(resource.Micro)
-			if !ok || micro > math.MaxInt64-500 {
+			if !ok || micro > math.MaxInt64-microPerMilli/2 {
 				s.stopUndecided(StageReservation, fmt.Sprintf("%s CPUs are more than a kubelet can count", texts[name]))
 				bad[name] = true
 				continue
 			}
-			q = quantity.New((micro+500)/1000, true, q.Format)
+			q = quantity.New((micro+microPerMilli/2)/microPerMilli, true, q.Format) // to the nearest milli-CPU
 		}
 		out[name] = q
 	}
@@ -202,22 +206,24 @@ func (s *start) checkOptionGates() {
 	}
 }
 
-// checkNodeAllocatable fails the start if more of any resource is reserved than the machine has.
+// checkNodeAllocatable fails the start if more of any resource is reserved than the machine has. The kubelet prints
+// all such resources in one line, in any order. A resource whose reservation is unknown is skipped.
 func (s *start) checkNodeAllocatable() {
 	reserved, capacity := s.resources.byName(), capacityOf(&s.input.Machine)
 	var texts []string
 	var faults []Step
 	for _, name := range sortedKeys(reserved) {
-		kept, has := reserved[name], capacity[name]
+		amount, available := reserved[name], capacity[name]
 		unknown := (name == resourceCPU && !s.cpuKnown) || (name == resourceMemory && !s.memoryKnown)
-		if unknown || kept.Cmp(has) <= 0 {
+		if unknown || amount.Cmp(available) <= 0 {
 			continue
 		}
 		text := fmt.Sprintf("Resource %q has a reservation of %v but capacity of %v. Expected capacity >= reservation.",
-			name, s.formatAsStruct(kept), s.formatAsStruct(has))
+			name, s.formatAsStruct(amount), s.formatAsStruct(available))
 		texts = append(texts, text)
-		faults = append(faults, Step{Error: notAllocatable + text, Path: name, File: kept.String(), Machine: has.String(),
-			Own: !strings.Contains(text, "of {{")})
+		printedAsStruct := strings.Contains(text, "of {{") // else the words are not the kubelet's
+		faults = append(faults, Step{Error: notAllocatable + text, Path: name, File: amount.String(), Machine: available.String(),
+			Own: !printedAsStruct})
 	}
 	var lines []string
 	forEachPermutation(texts, func(order []string) bool {
@@ -243,21 +249,21 @@ func (s *start) formatAsStruct(q quantity.Quantity) string {
 	case strings.Contains(text, "0x"):
 		return q.String()
 	case keepsFormat.Has(s.release):
-		return strings.Replace(text, "}  ", "} { 0} ", 1)
+		return strings.Replace(text, "}  ", "} { 0} ", 1) // the cached string is a struct there
 	}
 	return text
 }
 
-// addTo adds q to *sum, which stays nil while it is 0.
-func addTo(sum **quantity.Quantity, q quantity.Quantity) {
+// addNonZero returns sum plus q, where nil stands for zero. If q is zero it returns sum, so that nil stays nil.
+func addNonZero(sum *quantity.Quantity, q quantity.Quantity) *quantity.Quantity {
 	if q.Sign() == 0 {
-		return
+		return sum
 	}
 	var before quantity.Quantity
-	if *sum != nil {
-		before = **sum
+	if sum != nil {
+		before = *sum
 	}
-	*sum = new(before.Add(q))
+	return new(before.Add(q))
 }
 
 // withoutKey returns a copy of m, never nil, that lacks key.

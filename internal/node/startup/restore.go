@@ -19,17 +19,17 @@ type fileAnswers struct {
 	why     string // why there are no answers
 }
 
-// judgeForReleases returns what the kubelets do with a file. All releases with the same
-// gates are judged at once, as most of the work is the same.
+// judgeForReleases returns what each selected release does with a state file, given the manager's policy and this
+// start's feature gates. The result is cached for all releases with the same gates, as most of the work is the same.
 func (s *start) judgeForReleases(name, policy string) fileAnswers {
 	gates := map[string]bool{}
 	key := name
 	for _, gate := range []string{gatePodManagers, gateCPUResize} {
-		like := s.release
-		if !config.KnowsGate(like, gate) {
-			like = newestRelease()
+		release := s.release
+		if !config.KnowsGate(release, gate) {
+			release = newestRelease() // so that this release shares a result with those that have the gate
 		}
-		gates[gate] = s.config.GateOnIn(like, gate)
+		gates[gate] = s.config.GateOnIn(release, gate)
 		key += " " + strconv.FormatBool(gates[gate])
 	}
 	if r, known := s.judgedFiles[key]; known {
@@ -63,8 +63,9 @@ func newestRelease() string {
 	return releases[len(releases)-1].Name
 }
 
-// restoreFile returns the state that this kubelet restores from a file, or fresh if there is
-// no file. If the kubelet refuses the file, it records the failure and returns nil.
+// restoreFile returns the state that this kubelet restores from a file, or fresh if there is no file, and records a
+// warning if it ignores a part. It returns nil and fails the start if the kubelet refuses the file. If the content or
+// the kubelet's answer is unknown, it returns nil and leaves the start undecided.
 func (s *start) restoreFile(stage, name, policy string, fresh any) any {
 	r := s.judgeForReleases(name, policy)
 	if s.stopIfUnreadable(stage, name) && r.missing {
@@ -124,8 +125,8 @@ func (s *start) checkAllocated() {
 	}
 }
 
-// checkDevices records a warning if the kubelet ignores some or all of the device checkpoint. A bad one never
-// stops a kubelet.
+// checkDevices records a warning if the kubelet ignores some or all of the device checkpoint. A bad one never stops a
+// kubelet; one that we could not read leaves the start undecided.
 func (s *start) checkDevices() {
 	if s.stopIfUnreadable(StageDevices, DeviceCheckpoint) {
 		return

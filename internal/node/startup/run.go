@@ -16,8 +16,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
-// Start simulates the start of each selected release. It fails for an unknown release, and for
-// a machine that is larger than Linux supports.
+// Start simulates the start of each selected release. An assumed machine stands in for what is unknown of the real
+// one. It fails for an unknown release or manager, and for a machine that is larger than Linux supports.
 func Start(in Input) ([]Result, error) {
 	switch {
 	case in.Gaps.Has(gap.Machine):
@@ -118,12 +118,12 @@ func (s *start) run() Result {
 	if why := s.input.FilesOnlyGap(); why != nil {
 		return s.runFilesOnly(why)
 	}
-	cpu := s.input.Only != kubelet.Memory
-	memory := s.input.Only != kubelet.CPU
-	all := s.input.Only == ""
+	withCPU := s.input.Only != kubelet.Memory
+	withMemory := s.input.Only != kubelet.CPU
+	wholeKubelet := s.input.Only == ""
 	s.checkConfig()
-	// Nothing follows from an unreadable configuration: its defaults would blame the files.
-	// Nor does an assumed machine have a capacity.
+	// check simulates a stage, or only checks its files if the simulation would rest on made-up values: the
+	// defaults in place of an unreadable configuration, or the capacity of an assumed machine.
 	check := func(stage string, simulate func()) {
 		needsCapacity := stage == StageNodeAllocatable
 		if s.config.Unreadable || (needsCapacity && s.input.Gaps.Has(gap.Machine)) {
@@ -135,31 +135,31 @@ func (s *start) run() Result {
 	check(StageValidation, s.checkValidation)
 	check(StageReservation, s.checkReservation)
 	check(StageTopology, s.checkTopologyManager)
-	if all && s.gateOn(GateDRA) {
+	if wholeKubelet && s.gateOn(GateDRA) {
 		check(StageDRA, func() { s.checkFile(StageDRA, DRAManagerState) })
 	}
-	if cpu {
+	if withCPU {
 		check(StageCPUNew, s.newCPUManager)
 	}
-	disabled := memory && !s.gateOn(GateMemoryManager)
-	if memory && !disabled {
+	memoryGatedOff := withMemory && !s.gateOn(GateMemoryManager)
+	if withMemory && !memoryGatedOff {
 		check(StageMemoryNew, s.newMemoryManager)
 	}
-	if all && s.gateOn(GateInPlaceResize) {
+	if wholeKubelet && s.gateOn(GateInPlaceResize) {
 		check(StageAllocated, s.checkAllocated)
 	}
-	if cpu {
+	if withCPU {
 		check(StageCPUStart, s.startCPUManager)
 	}
-	if memory && !disabled {
+	if withMemory && !memoryGatedOff {
 		check(StageMemoryStart, s.startMemoryManager)
 	}
-	if all {
+	if wholeKubelet {
 		check(StageNodeAllocatable, s.checkNodeAllocatable)
 		check(StageDevices, s.checkDevices)
 	}
 	last := StageStarted
-	if disabled && !all {
+	if memoryGatedOff && !wholeKubelet {
 		last = StageDisabled
 	}
 	return s.buildResult(last)
@@ -220,7 +220,8 @@ func (s *start) failOneOf(stage string, faults []Step, mayPass bool) {
 	}
 }
 
-// failTogether records faults that the kubelet prints together, as any one of lines.
+// failTogether ends the start with faults that the kubelet prints in one line. Each fault becomes a step, and each of
+// lines, the variants of that line, a possible end.
 func (s *start) failTogether(stage string, faults []Step, lines []string) {
 	if !s.ended {
 		for _, line := range lines {
@@ -248,8 +249,9 @@ func (s *start) stopUndecided(stage, text string) {
 	s.addStep(stage, Step{Warning: text})
 }
 
-// buildResult derives from the recorded steps whether the kubelet starts, fails, is undecided or depends on
-// chance. last is the stage of a start that succeeds.
+// buildResult derives from the recorded steps whether the kubelet starts, fails, is undecided or depends on chance. A
+// possible failure outranks an undecided step, and a gap turns success into undecided. last is the stage of a start
+// that succeeds.
 func (s *start) buildResult(last string) Result {
 	r := &s.result
 	r.Gates = s.nonDefaultGates()

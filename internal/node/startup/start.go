@@ -1,8 +1,6 @@
 package startup
 
 import (
-	"slices"
-
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -134,7 +132,12 @@ type Result struct {
 // Checked reports whether the start made all checks of the stage that reads a state file. It is also true if no
 // stage reads it.
 func (r *Result) Checked(file string) bool {
-	return !slices.ContainsFunc(r.Steps, func(st Step) bool { return !st.Reached && slices.Contains(StateFiles, StateFile{file, st.Stage}) })
+	for _, st := range r.Steps {
+		if stageReads(st.Stage, file) && !st.Reached {
+			return false
+		}
+	}
+	return true
 }
 
 // Step is one check of a start. A stage with several faults has several.

@@ -20,8 +20,8 @@ const (
 // defaultMaxNodes is how many NUMA nodes the policies allow by default.
 const defaultMaxNodes = 8
 
-// checkTopologyManager simulates NewManager in pkg/kubelet/cm/topologymanager: it fails the start for bad options
-// or too many NUMA nodes. The policy none always passes.
+// checkTopologyManager simulates NewManager in pkg/kubelet/cm/topologymanager: it fails the start for bad options or
+// too many NUMA nodes, and warns if prefer-closest-numa-nodes lacks a node's distances. The policy none always passes.
 func (s *start) checkTopologyManager() {
 	c := &s.config
 	policy := c.TopologyManagerPolicy
@@ -58,15 +58,15 @@ func (s *start) readTopologyOptions() (maxNodes int, faults []Step) {
 		add := func(text message.Text, values ...any) {
 			faults = append(faults, Step{Path: "topologyManagerPolicyOptions." + name, File: given[name], Error: text.With(values...)})
 		}
-		l, known := findLevel(topologyLevels, name, s.release)
+		level, known := findLevel(topologyLevels, name, s.release)
 		switch {
 		case !known:
 			add(message.UnknownTopologyOption, name)
-		case l == alpha && !s.gateOn(gateTopologyAlpha):
+		case level == alpha && !s.gateOn(gateTopologyAlpha):
 			add(message.TopologyOptionGated, "alpha", name)
-		case l == beta && !s.gateOn(gateTopologyBeta) && lowerCaseOptionErrors.Has(s.release):
+		case level == beta && !s.gateOn(gateTopologyBeta) && lowerCaseOptionErrors.Has(s.release):
 			add(message.TopologyOptionGated, "beta", name)
-		case l == beta && !s.gateOn(gateTopologyBeta):
+		case level == beta && !s.gateOn(gateTopologyBeta):
 			add(message.TopologyOptionGatedOld, "Beta", name)
 		case name == optClosest:
 			if _, err := strconv.ParseBool(given[name]); err != nil {

@@ -11,8 +11,7 @@ import (
 // UnlistedPods are pods that may have exclusive CPUs according to the node's other files, while
 // cpu_manager_state lists fewer or none for them.
 type UnlistedPods struct {
-	// Pods are how many CPUs each may have: 0 if it is only known to have guaranteed memory,
-	// -1 if it may have none.
+	// Pods are how many CPUs each may have, by UID, or else countUnknown (0) or mayHaveNone (-1).
 	Pods map[string]int
 	// All: the files name every pod that was admitted.
 	All bool
@@ -20,22 +19,33 @@ type UnlistedPods struct {
 	Unread bool
 	// PodLevelOnly are the pods that lack only pod-level CPUs on which no container runs.
 	PodLevelOnly []string
-	// containers are the CPU counts of the unlisted containers; 0: unknown.
+	// containers are the CPU counts of the unlisted containers, or countUnknown.
 	containers []int
 }
 
-// IsHalfWritten reports whether n unassigned CPUs are those of one container. A kubelet leaves
-// them behind if it is killed while it starts that container, or after the container ended.
-// It never leaves those of two.
+// What stands in UnlistedPods for a number of CPUs that no file records.
+const (
+	countUnknown = 0  // the pod has guaranteed memory, so it is Guaranteed
+	mayHaveNone  = -1 // the pod only has devices or claims
+)
+
+// IsHalfWritten reports whether n unassigned CPUs can be those of one container: exactly one pod is unlisted, and it
+// has a container with n CPUs, or a single container of unknown size. A kubelet leaves such CPUs behind if it is killed
+// while it starts that container, or after the container ended. It never leaves those of two.
 func (u UnlistedPods) IsHalfWritten(n int) bool {
-	return len(u.Pods) == 1 && !u.Unread && (slices.Contains(u.containers, n) || slices.Equal(u.containers, []int{0}))
+	onlyOnePod := len(u.Pods) == 1 && !u.Unread
+	sizeFits := slices.Contains(u.containers, n) || slices.Equal(u.containers, []int{countUnknown})
+	return onlyOnePod && sizeFits
 }
 
-// PodsUnlistedInMemory returns the pods that were admitted with guaranteed memory but have no
-// entry in st. It returns none if st is just half-written: what st reserves beyond its
-// entries is the memory of one container.
+// PodsUnlistedInMemory returns the Guaranteed pods in allocated_pods_state that have no entry in st, provided that st
+// books more memory than its entries hold. It returns none if st is just half-written: that surplus is the request of
+// one of their containers.
 func (in *Input) PodsUnlistedInMemory(st *kubelet.MemoryState) (pods []Holder) {
 	allocated, ok := in.IntactContent(AllocatedPods).(*kubelet.AllocatedState)
+	if !ok {
+		return nil
+	}
 	var surplus int64
 	for _, n := range st.MachineState {
 		if n != nil && n.MemoryMap[resourceMemory] != nil {
@@ -47,7 +57,7 @@ func (in *Input) PodsUnlistedInMemory(st *kubelet.MemoryState) (pods []Holder) {
 		listed[h.Pod] = true
 		surplus -= int64(h.Memory[string(resourceMemory)])
 	}
-	if !ok || surplus <= 0 {
+	if surplus <= 0 {
 		return nil
 	}
 	all := allocated.ByPod()
@@ -85,16 +95,14 @@ func (in *Input) UnlistedPods(st *kubelet.CPUState) UnlistedPods {
 				continue
 			}
 			cpus := u.addContainers(st, pod, r, hasLimits)
-			if r.PodLevelResources != nil && in.Settings().AssignsToPods() {
-				if n := holdings.WholeCPUs(*r.PodLevelResources, hasLimits); n > holdings.PodCPUs(st, pod).Size() {
-					listed := len(st.Entries[pod])
-					containersComplete := cpus == 0 && listed > 0 && listed == len(r.ContainerResources)
-					if containersComplete && file == AllocatedPods {
-						u.PodLevelOnly = append(u.PodLevelOnly, pod)
-					}
-					cpus = n
-					u.containers = append(u.containers, n)
+			if n := in.unlistedPodLevelCPUs(st, pod, r, hasLimits); n > 0 {
+				listed := len(st.Entries[pod])
+				containersComplete := cpus == 0 && listed > 0 && listed == len(r.ContainerResources)
+				if containersComplete && file == AllocatedPods {
+					u.PodLevelOnly = append(u.PodLevelOnly, pod)
 				}
+				cpus = n
+				u.containers = append(u.containers, n)
 			}
 			if cpus > 0 {
 				u.Pods[pod] = cpus
@@ -105,8 +113,20 @@ func (in *Input) UnlistedPods(st *kubelet.CPUState) UnlistedPods {
 	return u
 }
 
+// unlistedPodLevelCPUs returns the whole CPUs that a pod requests at pod level, if the kubelet assigns such CPUs and st
+// lists fewer; otherwise 0.
+func (in *Input) unlistedPodLevelCPUs(st *kubelet.CPUState, pod string, r kubelet.PodResources, hasLimits bool) int {
+	if r.PodLevelResources == nil || !in.Settings().AssignsToPods() {
+		return 0
+	}
+	if n := holdings.WholeCPUs(*r.PodLevelResources, hasLimits); n > holdings.PodCPUs(st, pod).Size() {
+		return n
+	}
+	return 0
+}
+
 // addContainers records the containers of a pod that request more whole CPUs than st lists for
-// them, and returns the sum of their requests.
+// them, and returns the sum of their requests. A pod with a pod-level entry in st has none.
 func (u *UnlistedPods) addContainers(st *kubelet.CPUState, pod string, r kubelet.PodResources, hasLimits bool) (cpus int) {
 	for name, c := range r.ContainerResources {
 		if n := holdings.WholeCPUs(c, hasLimits); n > len(cpulist.Of(st.Entries[pod][name])) && st.PodEntries[pod] == "" {
@@ -126,10 +146,12 @@ func (u *UnlistedPods) addOtherHolders(in *Input, st *kubelet.CPUState, admitted
 			if _, known := u.Pods[pod]; known || admitted[pod] || holdings.PodCPUs(st, pod).Size() > 0 {
 				continue
 			}
-			u.Pods[pod] = -1
+			u.Pods[pod] = mayHaveNone
 			if memory != nil {
-				u.Pods[pod] = 0
-				u.containers = append(u.containers, make([]int, len(memory.Entries[pod]))...)
+				u.Pods[pod] = countUnknown
+				for range memory.Entries[pod] {
+					u.containers = append(u.containers, countUnknown)
+				}
 			}
 		}
 	}
@@ -149,7 +171,8 @@ func (u *UnlistedPods) readFile(in *Input, file string) any {
 	return v.Content
 }
 
-// RecordsAllocations reports whether the kubelet lists every pod in allocated_pods_state.
+// RecordsAllocations reports whether the kubelet lists every pod in allocated_pods_state, which it does while in-place
+// resize is on.
 func (in *Input) RecordsAllocations() bool {
 	return in.Settings().GateOn(GateInPlaceResize)
 }

@@ -22,7 +22,7 @@ const (
 func (s *start) checkValidation() {
 	c := &s.config
 	var faults []Step
-	var add addFault = func(path, value, format string, args ...any) {
+	add := func(path, value, format string, args ...any) {
 		text := fmt.Sprintf(format, args...)
 		faults = append(faults, Step{Path: path, File: value, Error: "invalid configuration: " + text, reason: text})
 	}
@@ -140,8 +140,9 @@ func forEachPermutation[T any](list []T, f func([]T) bool) bool {
 	return place(0)
 }
 
-// validateReservedMemory returns the faults by NUMA node and, within it, by
-// kind of memory. A kubelet walks the kinds in random order.
+// validateReservedMemory returns the faults of reservedMemory: unsupported types, zero amounts and duplicates. They
+// are grouped by list entry and then by type of memory, for possibleOrders, since a kubelet walks the types in random
+// order.
 func validateReservedMemory(list []MemoryReservation) (faults [][][]Step) {
 	type place struct {
 		node     int32
@@ -178,10 +179,12 @@ func validateReservedMemory(list []MemoryReservation) (faults [][][]Step) {
 	return faults
 }
 
-// checkKeyAlgorithms validates the algorithms of the kubelet's keys, which 1.38 and newer have.
+// checkKeyAlgorithms passes to add the faults of the certificate key algorithms, which 1.38 and newer have: an unknown
+// one, or a server key that tlsMinVersion does not allow.
 func (s *start) checkKeyAlgorithms(add addFault) {
 	c := &s.config
-	known := []string{"ECDSA-P256", "ECDSA-P384", "RSA-2048", "RSA-3072", "RSA-4096", "ML-DSA-44", "ML-DSA-65", "ML-DSA-87"}
+	needTLS13 := []string{"ML-DSA-44", "ML-DSA-65", "ML-DSA-87"}
+	known := append([]string{"ECDSA-P256", "ECDSA-P384", "RSA-2048", "RSA-3072", "RSA-4096"}, needTLS13...)
 	check := func(field string, key *string) {
 		if key != nil && !slices.Contains(known, *key) {
 			add(field, *key, "%s %q is not a supported algorithm", field, *key)
@@ -189,8 +192,8 @@ func (s *start) checkKeyAlgorithms(add addFault) {
 	}
 	check("clientCertificateKeyAlgorithm", c.ClientKey)
 	check("serverCertificateKeyAlgorithm", c.ServerKey)
-	old := []string{"", "VersionTLS10", "VersionTLS11", "VersionTLS12"}
-	if key := c.ServerKey; key != nil && slices.Contains(known[5:], *key) && slices.Contains(old, c.TLSMinVersion) {
+	belowTLS13 := []string{"", "VersionTLS10", "VersionTLS11", "VersionTLS12"}
+	if key := c.ServerKey; key != nil && slices.Contains(needTLS13, *key) && slices.Contains(belowTLS13, c.TLSMinVersion) {
 		add("tlsMinVersion", c.TLSMinVersion,
 			"tlsMinVersion %q is incompatible with serverCertificateKeyAlgorithm %q, ML-DSA requires VersionTLS13", c.TLSMinVersion, *key)
 	}

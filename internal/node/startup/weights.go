@@ -17,15 +17,16 @@ func checkScoreWeights(list string) error {
 		name, number, isPair := strings.Cut(entry, "=")
 		name = strings.TrimSpace(name)
 		weight, err := strconv.Atoi(strings.TrimSpace(number))
+		isNative := name == resourceCPU || name == resourceMemory || strings.HasPrefix(name, hugepagesPrefix)
 		switch {
-		case entry == "":
+		case entry == "": // is skipped
 		case !isPair:
 			return fmt.Errorf("invalid weight entry %q: expected resource=weight", entry)
 		case name == "":
 			return fmt.Errorf("empty resource name in weight entry %q", entry)
 		case strings.HasPrefix(name, quotaPrefix):
 			return fmt.Errorf(badName, name, entry, `must not use the "requests." prefix (reserved for quota notation)`)
-		case name != resourceCPU && name != resourceMemory && !strings.HasPrefix(name, hugepagesPrefix) && !isExtendedResource(name):
+		case !isNative && !isExtendedResource(name):
 			return fmt.Errorf(badName, name, entry,
 				"must be a known native resource (cpu, memory, hugepages-<size>) or a valid extended resource (e.g., nvidia.com/gpu)")
 		case err != nil:
@@ -50,5 +51,7 @@ var qualifiedName = regexp.MustCompile(`^[a-z0-9]+((-+|\.)[a-z0-9]+)*/[[:alnum:]
 // domain must leave room for the quota prefix.
 func isExtendedResource(resource string) bool {
 	domain, name, _ := strings.Cut(resource, "/")
-	return qualifiedName.MatchString(resource) && !strings.HasSuffix(domain, "kubernetes.io") && len(quotaPrefix+domain) <= 253 && len(name) <= 63
+	const maxDomain, maxName = 253, 63
+	fits := len(quotaPrefix+domain) <= maxDomain && len(name) <= maxName
+	return qualifiedName.MatchString(resource) && !strings.HasSuffix(domain, "kubernetes.io") && fits
 }
