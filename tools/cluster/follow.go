@@ -58,8 +58,8 @@ func (j *judge) followNode(b *bench) {
 // followAdvice fills in the question and the outcome of a recording. After an error, the trial is unsettled.
 func (b *bench) followAdvice(r *recording) (verdict, error) {
 	t := b.plan.trials[0]
-	// kubectl drain refuses a pod without a controller.
-	t.visitors = slices.DeleteFunc(t.visitors, func(w workload) bool { return w.kind == "Pod" })
+	// A drain would wait an hour for a terminating pod.
+	t.visitors = slices.DeleteFunc(t.visitors, func(w workload) bool { return w.shape == terminating })
 	if err := b.setUp(t); err != nil {
 		return verdict{}, err
 	}

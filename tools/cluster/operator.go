@@ -32,7 +32,8 @@ type operator struct {
 func (op *operator) do(step action) error {
 	switch step.Kind {
 	case "drain":
-		if err := op.runOn("control", "timeout 180 "+step.Run); err != nil {
+		// kubectl itself asks for --force if a pod has no controller.
+		if err := op.runOn("control", "timeout 180 "+step.Run+" --force"); err != nil {
 			return err
 		}
 		return op.forgetRemovedPods()
