@@ -15,6 +15,9 @@
 package kubelet
 
 import (
+	"bytes"
+	"slices"
+
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
@@ -52,7 +55,11 @@ func (f *Opened) judge(o Options) Verdict {
 		if k == nil {
 			return notACheckpoint(f.blob)
 		}
-		return f.asKind(k).judge(&o, "")
+		v := f.asKind(k).judge(&o, "")
+		if f.isOfAnotherProgram(k, v) {
+			return notACheckpoint(f.blob)
+		}
+		return v
 	}
 	if !f.asKind(k).Good() {
 		if found := kindOfContent(f.blob); found != nil && found != k && f.asKind(found).Good() {
@@ -60,6 +67,20 @@ func (f *Opened) judge(o Options) Verdict {
 		}
 	}
 	return f.asKind(k).judge(&o, "")
+}
+
+// isOfAnotherProgram reports whether a file only resembles the kind that its members suggest. It takes
+// two things, so that neither damage in one place nor a newer kubelet's field is enough: the file
+// does not fit the kind's fields, and it has none of its signs.
+func (f *Opened) isOfAnotherProgram(k kind, v Verdict) bool {
+	fitsFields := v.State != StateDamaged && v.indexOf(finding.UnknownField) < 0
+	if fitsFields || f.asKind(k).Good() {
+		return false
+	}
+	if members, _ := memberNames(f.blob); !members["checksum"] { // a fragment, rather than any program's checkpoint
+		return false
+	}
+	return !slices.ContainsFunc(k.Signs(), func(sign string) bool { return bytes.Contains(f.blob, []byte(sign)) })
 }
 
 // asKind returns the file as one of a kind.

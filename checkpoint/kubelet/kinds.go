@@ -74,6 +74,7 @@ type kind interface {
 	Name() string
 	Files() []format.FileName
 	Marks() [][]string
+	Signs() []string
 	Dispensable() bool
 
 	open(blob []byte) file

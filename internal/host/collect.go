@@ -66,7 +66,6 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 		return masked
 	})
 	slices.Sort(c.Masked)
-	r.facts.DeviceNodes, _ = DeviceNodes(ctx, opts, n) // without them, --fits says what is unknown
 	m := manifest.Manifest{Masked: c.Masked, Facts: r.facts, Index: recording.Index()}
 	c.Archive, err = packArchive(m, c.Top, recording)
 	return c, cmp.Or(ctx.Err(), err)

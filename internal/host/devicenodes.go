@@ -4,23 +4,27 @@ import (
 	"context"
 	"path"
 
-	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/podresources"
-	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// DeviceNodes asks the node's kubelet for the NUMA nodes of its devices, by resource and ID.
-// It returns nil if no kubelet runs. For a collected node, it returns what the kubelet said then.
-func DeviceNodes(ctx context.Context, opts Options, snap *node.Snapshot) (map[string]map[string][]int, error) {
-	if !snap.Kubelet.Running || snap.Collected || opts.Archive != nil {
-		return snap.CollectedDevices, nil
+// askForDeviceNodes asks the node's kubelet for the NUMA nodes of its devices. It returns nil if
+// no kubelet runs or no plugin has registered, and also sets r.DeviceNodesErr if the call fails.
+func (r *reader) askForDeviceNodes(ctx context.Context) holdings.DeviceNodes {
+	st, _ := r.Content(startup.DeviceCheckpoint).(*kubelet.DeviceState)
+	if !r.Kubelet.Running || r.opts.Archive != nil || st == nil || len(st.RegisteredDevices) == 0 {
+		return nil
 	}
-	r := &reader{opts: opts, files: &input.Reader{Root: opts.Root}}
-	socket, err := r.files.Resolve(r.pathInRoot(path.Join(snap.Dir, podresources.Socket)))
+	socket, err := r.files.Resolve(r.pathInRoot(path.Join(r.Dir, podresources.Socket)))
 	if err != nil {
-		return nil, err
+		r.DeviceNodesErr = err
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, runtimeTimeout)
 	defer cancel()
-	return podresources.DeviceNodes(ctx, socket)
+	nodes, err := podresources.DeviceNodes(ctx, socket)
+	r.DeviceNodesErr = err
+	return nodes
 }

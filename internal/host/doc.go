@@ -4,7 +4,7 @@
 // # What is promised
 //
 //   - Read never writes, and executes nothing of the node. It does connect to the sockets
-//     of the node's kubelet and containerd.
+//     of the node's kubelet, containerd and DRA drivers.
 //   - With Options.Root set, nothing outside of it is read, whatever links say. Files
 //     that the caller names are the exception.
 //   - What cannot be read is a gap in the snapshot, with the reason, and hides nothing

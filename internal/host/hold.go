@@ -104,7 +104,7 @@ func peekForArchive(content io.Reader, size int64) (whole io.Reader, isArchive b
 
 // preferredPaths are parts of the paths that are dropped last from a node that does not fit into
 // memory, such as a full sos report. They do not limit what Read can use.
-var preferredPaths = []string{"/etc/", "/systemd/system/", "/bin/k", "/kubelet/config", "/kubeadm", "/config.json", "/checkpoint.json",
+var preferredPaths = []string{"/etc/", "/systemd/system/", "/bin/k", "/kubelet/config", "/kubeadm", "/config.json", "/checkpoint.json", "/cdi/",
 	"/proc/cpuinfo", "/proc/meminfo", "/sys/devices/system/", "/sys/fs/cgroup/", "/sos_commands/dpkg/", "/sos_commands/rpm/"}
 
 // priorityOf says how long an archive's member is kept when memory is short: state files, the fix log and the

@@ -18,6 +18,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -152,9 +153,10 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 		return nil, err
 	}
 	r.Booted = recordOrReplay(r, &r.facts.Booted, r.bootTime)
+	r.readDrivers(ctx)
 	r.readRunning(ctx)
 	if r.opts.Whole {
-		r.readDrivers()
+		r.DeviceNodes = recordOrReplay(r, &r.facts.DeviceNodes, func() holdings.DeviceNodes { return r.askForDeviceNodes(ctx) })
 	}
 	r.Accepted = recordOrReplay(r, &r.facts.Accepted, r.acceptedCosts)
 	r.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, r.findPluginSockets)

@@ -9,10 +9,12 @@ package node
 import (
 	"time"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -46,10 +48,13 @@ type Snapshot struct {
 	// Pods are the names of pods by UID. HadPods is set if the node has logs of any.
 	Pods    map[string]Pod
 	HadPods bool
-	// CollectedDevices are the NUMA nodes of devices, by resource and ID, that the kubelet told ckpt collect.
-	CollectedDevices map[string]map[string][]int
 	// Drivers are the checkpoints of DRA drivers, by their path for this process.
 	Drivers map[string]dradriver.Checkpoint
+	// ClaimEvidence are the sockets and CDI files of the claims in dra_manager_state.
+	ClaimEvidence dradriver.Evidence
+	// DeviceNodes are read only for a whole node. DeviceNodesErr says why a running kubelet did not give them.
+	DeviceNodes    holdings.DeviceNodes
+	DeviceNodesErr error
 	// Exposed is a world-readable file with environment variables of pods; "": none.
 	Exposed string
 	// Notes describe how the node was read.
@@ -100,6 +105,17 @@ func (s *Snapshot) PodName(uid string) string {
 		return p.String()
 	}
 	return ""
+}
+
+// ClaimState returns the content of dra_manager_state, or nil if it is missing or broken.
+func (s *Snapshot) ClaimState() *kubelet.DRAState {
+	st, _ := s.IntactContent(startup.DRAManagerState).(*kubelet.DRAState)
+	return st
+}
+
+// Claims returns what the kubelet, the drivers and the CDI files have of each resource claim.
+func (s *Snapshot) Claims() []dradriver.Status {
+	return dradriver.Join(s.ClaimState(), s.Drivers, s.ClaimEvidence)
 }
 
 // NoKubelet reports whether the node shows no sign of a kubelet: no state directory, configuration or version. A

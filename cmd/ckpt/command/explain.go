@@ -48,6 +48,7 @@ that shows a fault, and never 0 without a node.`,
   ckpt explain --cpu 5
   ckpt explain --pod dpdk-7x
   ckpt explain --fits cpu=8,memory=16Gi
+  ckpt explain --fits cpu=8,memory=16Gi --set topologyManagerPolicy=restricted
   ckpt explain cpu_manager_state.bak`,
 		RunE: func(cmd *cobra.Command, args []string) error { return o.run(cmd, env, args) },
 	}
@@ -59,6 +60,7 @@ that shows a fault, and never 0 without a node.`,
 	f.IntVar(&o.who.NUMA, "numa", -1, "show only NUMA node `N`")
 	f.StringVar(&o.who.Pod, "pod", "", "show only this `POD`: [NAMESPACE/]NAME or UID")
 	f.StringVar(&o.fits, "fits", "", "say whether the kubelet would admit `POD`: a manifest, or cpu=8,memory=16Gi")
+	f.StringArrayVar(&o.set, "set", nil, "with --fits: ask with another `FIELD=VALUE` in the configuration")
 	f.Lookup("cpu").DefValue, f.Lookup("numa").DefValue = "0", "0" // so that the help shows no default
 	outputFlag(cmd, &o.output, textOrJSON...)
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
@@ -84,6 +86,9 @@ func (o *explainOptions) run(cmd *cobra.Command, env Env, paths []string) error 
 	}
 	if cmd.Flags().Changed("fits") {
 		return o.explainFit(cmd, env, paths)
+	}
+	if len(o.set) > 0 {
+		return errors.New("--set needs --fits here; ckpt verify --set says what a change does to running pods")
 	}
 	if isLog, err := o.explainIfLog(cmd, env, paths); isLog {
 		return err

@@ -38,18 +38,15 @@ func (o *explainOptions) explainFit(cmd *cobra.Command, env Env, paths []string)
 		return err
 	}
 	w.Archive, w.Root, w.Bare = place.Archive, place.Root, place.Bare
+	w.Whole = pod.NeedsDevices()
 	result, err := o.assessNode(cmd, env, w, false)
 	if err != nil {
 		return err
 	}
-	var located admission.DeviceNodes
-	if pod.NeedsDevices() {
-		located, err = host.DeviceNodes(cmd.Context(), w, result.Snapshot)
-		if err != nil {
-			printNote(cmd, "the kubelet could not be asked for its devices: "+err.Error())
-		}
+	if err := result.Snapshot.DeviceNodesErr; err != nil {
+		printNote(cmd, "the kubelet could not be asked for its devices: "+err.Error())
 	}
-	fit := result.Fits(pod, located)
+	fit := result.Fits(pod)
 	if err := report.WriteFit(cmd.OutOrStdout(), report.Format(o.output), pod.Name, fit, o.displayFlags.reportOptions(env)); err != nil {
 		return asUndecided(err)
 	}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -40,25 +41,41 @@ func DriverOf(file string, c dradriver.Checkpoint, claims []kubelet.Claim) Drive
 	return d
 }
 
-// writeClaims writes a table of the driver's claims, and marks those that only the driver or only the kubelet has.
-func (d Driver) writeClaims(p *page.Page) {
-	t := page.Table{Columns: "lllll"}
-	t.Head("CLAIM", "DRIVER", "STATE", "DEVICES", "ONLY IN")
-	for _, c := range d.Claims {
-		state, only := "prepared", ""
-		if c.State != dradriver.Prepared {
-			state = c.State
+// writeCheckpoint writes a table of the claims in a driver's file.
+func writeCheckpoint(p *page.Page, c *dradriver.Checkpoint) {
+	t := page.Table{Columns: "llll"}
+	t.Head("CLAIM", "DRIVER", "STATE", "DEVICES")
+	for _, claim := range c.Claims {
+		state := claim.State
+		if state == dradriver.Prepared {
+			state = string(dradriver.RecordPrepared)
 		}
-		if slices.Contains(d.OnlyHere, c.UID) {
-			only = d.File
-		} else if slices.Contains(d.Missing, c.UID) {
-			only = "dra_manager_state"
-		}
-		name := c.Name
-		if name == "" {
-			name = c.UID
-		}
-		t.Row(name, d.Driver, state, strings.Join(c.Devices, " "), only)
+		t.Row(cmp.Or(claim.Name, claim.UID), c.Driver, state, strings.Join(claim.Devices, " "))
 	}
 	p.Section(&t)
+}
+
+// writeClaims writes a table of what the kubelet, the driver and the CDI files have of each claim. If
+// only the kubelet's file is known, the table of holders has said it all.
+func writeClaims(p *page.Page, claims []dradriver.Status) {
+	t, addsSomething := page.Table{Columns: "llllll"}, false
+	t.Head("CLAIM", "DRIVER", "KUBELET", "CHECKPOINT", "SOCKET", "CDI")
+	for _, c := range claims {
+		cdi := worstDefinition(c.CDI)
+		addsSomething = addsSomething || c.Checkpoint != dradriver.RecordUnknown || c.Socket != dradriver.SocketUnknown || cdi != dradriver.DefinitionUnknown
+		t.Row(cmp.Or(c.Name, c.UID), c.Driver, string(c.Kubelet), string(c.Checkpoint), string(c.Socket), string(cdi))
+	}
+	if addsSomething {
+		p.Section(&t)
+	}
+}
+
+// worstDefinition sums up the CDI devices of a claim. It is unknown if there are none.
+func worstDefinition(devices []dradriver.CDIDevice) dradriver.Definition {
+	for _, definition := range []dradriver.Definition{dradriver.Undefined, dradriver.Conflicting, dradriver.DefinitionUnknown, dradriver.Defined} {
+		if slices.ContainsFunc(devices, func(d dradriver.CDIDevice) bool { return d.Definition == definition }) {
+			return definition
+		}
+	}
+	return dradriver.DefinitionUnknown
 }

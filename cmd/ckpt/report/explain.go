@@ -29,7 +29,7 @@ func Explain(w io.Writer, f File, o Options) error {
 	if f.Driver != nil || f.StateFile != nil {
 		p.Answer(s, sentence, f.StateFile.versionRows()...)
 		if f.Driver != nil {
-			Driver{Checkpoint: *f.Driver}.writeClaims(p)
+			writeCheckpoint(p, f.Driver)
 		}
 		_, err := p.WriteTo(w)
 		return err
@@ -98,7 +98,7 @@ const maxCauses, maxAlike = 3, 5
 func (f File) addCauses(add func(label, text string), o Options) (known bool) {
 	label := "cause"
 	for i, e := range maskExplanations(f.Explanations, o) {
-		if e.Kind == kubelet.KindUnknown && (i > 0 || f.Verdict.State != kubelet.StateCorrupt) {
+		if e.Kind == kubelet.KindUnknown && (i > 0 || f.Verdict.State != kubelet.StateCorrupt || f.unverifiableField() != "") {
 			break
 		}
 		if i == maxCauses {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
@@ -13,6 +14,14 @@ type Explained struct {
 	NodeAnswer
 	Holdings
 	Drivers []Driver
+}
+
+// claims returns the status of the node's resource claims.
+func (e Explained) claims() []dradriver.Status {
+	if e.Node == nil {
+		return nil
+	}
+	return e.Node.Claims()
 }
 
 // ExplainNode writes the answer, with the words of the kubelet's log, and who holds what.
@@ -34,13 +43,11 @@ func (e Explained) write(p *page.Page) {
 	e.NodeAnswer.writeText(p)
 	if e.Denied == "" {
 		e.Holdings.writeHoldings(p)
-		for _, d := range e.Drivers {
-			d.writeClaims(p)
-		}
+		writeClaims(p, e.claims())
 	}
 }
 
-// ExplainNodeJSON writes the object of verify, with the holdings and the drivers added.
+// ExplainNodeJSON writes the object of verify, with the holdings, the drivers and the claims added.
 func ExplainNodeJSON(w io.Writer, e Explained, o Options) error {
 	return writeJSON(w, e.object(o), true)
 }
@@ -48,11 +55,12 @@ func ExplainNodeJSON(w io.Writer, e Explained, o Options) error {
 type explainedObject struct {
 	nodeObject
 	Holdings
-	Drivers []Driver `json:"drivers"`
+	Drivers []Driver           `json:"drivers"`
+	Claims  []dradriver.Status `json:"claims,omitempty"`
 }
 
 func (e Explained) object(o Options) *explainedObject {
-	out := &explainedObject{e.jsonObject(), e.Holdings, notNil(e.Drivers)}
+	out := &explainedObject{e.jsonObject(), e.Holdings, notNil(e.Drivers), e.claims()}
 	out.FileVerdicts = []fileObject{}
 	for _, f := range e.FileVerdicts {
 		out.FileVerdicts = append(out.FileVerdicts, fileObjectOf(f, o))

@@ -25,13 +25,19 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 	var nodes []int
 	for _, c := range f.Containers {
 		rows = append(rows, page.Row{Label: "gets", Text: describePlacement(c, len(f.Containers) > 1)})
-		nodes = slices.Concat(nodes, c.CPUNodes, c.MemoryNodes)
+		nodes = slices.Concat(nodes, c.CPUNodes, c.MemoryNodes, c.DeviceNodes)
+	}
+	if f.Assumes != "" {
+		rows = append(rows, page.Row{Label: "note", Text: "this assumes that " + f.Assumes})
 	}
 	for _, text := range f.Unchecked {
 		rows = append(rows, page.Row{Label: "note", Text: "not checked: " + text})
 	}
 	p := page.New(o.Width, o.Color)
 	kubelet := "kubelet " + strings.Join(startup.ReleaseRanges(f.Releases), ", ")
+	if len(f.Settings) > 0 {
+		kubelet += " with " + words.And(f.Settings...)
+	}
 	name = cmp.Or(name, "the pod")
 	switch r := f.Rejection; f.Verdict {
 	case admission.Admitted:
@@ -49,7 +55,7 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 	return err
 }
 
-// describePlacement says which CPUs and memory a container would get, and on which NUMA nodes. With named, its name
+// describePlacement says which CPUs, memory and devices a container would get, and on which NUMA nodes. With named, its name
 // comes first.
 func describePlacement(c admission.Placement, named bool) string {
 	text := "shared CPUs"
@@ -60,6 +66,9 @@ func describePlacement(c admission.Placement, named bool) string {
 		text = "CPU " + c.CPUs + onNUMA(c.CPUNodes)
 	}
 	text += ", memory" + cmp.Or(onNUMA(c.MemoryNodes), " on any NUMA node")
+	if len(c.DeviceNodes) > 0 {
+		text += ", devices" + onNUMA(c.DeviceNodes)
+	}
 	if named {
 		return c.Name + ": " + text
 	}

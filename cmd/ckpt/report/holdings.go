@@ -27,7 +27,11 @@ type Holdings struct {
 	cpusKnown   bool
 	machine     *machine.Machine // nil: unknown
 	memoryState *kubelet.MemoryState
-	observed    *assess.Result // nil: only the files are known
+	deviceState *kubelet.DeviceState
+	// devices are by resource and ID, and set with observed. located is what a running kubelet has said of them.
+	devices  map[string]map[string]*pluginDevice
+	located  holdings.DeviceNodes
+	observed *assess.Result // nil: only the files are known
 }
 
 // Holder is a container, or a pod as a whole, and its assignments.
@@ -63,6 +67,7 @@ type NUMANode struct {
 	Reserved  string                                        `json:"reservedCPUs"`
 	Shared    string                                        `json:"sharedCPUs"` // and not reserved
 	Memory    map[kubelet.ResourceName]*kubelet.MemoryTable `json:"memory,omitempty"`
+	Devices   []NUMADevices                                 `json:"devices,omitempty"`
 }
 
 // Plugin is how many devices a plugin has registered, and how many are held.
@@ -126,6 +131,7 @@ func HoldingsOf(contents []any, name func(uid string) string, machine *machine.M
 				}
 			}
 		case *kubelet.DeviceState:
+			h.deviceState = c
 			h.Plugins = append(h.Plugins, pluginsOf(c)...)
 		}
 	}

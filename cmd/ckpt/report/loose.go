@@ -30,7 +30,10 @@ func (f File) Sentence() (page.Style, string) {
 	case f.Failure != nil:
 		return page.Bad, name + ": " + f.Failure.Message + "."
 	case f.Driver != nil:
-		who := strings.TrimSpace("DRA driver " + f.Driver.Driver)
+		who := "DRA driver " + f.Driver.Driver
+		if f.Driver.Driver == "" {
+			who = "a DRA driver"
+		}
 		if f.Driver.Corrupt {
 			return page.Bad, name + ": claims of " + who + ", corrupt: the checksum does not match."
 		}
@@ -55,6 +58,9 @@ func (f File) describeCondition() (page.Style, string) {
 	style, text := page.Good, "good"
 	switch v.State {
 	case kubelet.StateCorrupt:
+		if field := f.unverifiableField(); field != "" {
+			return page.Bad, "not verifiable because of the unknown field " + field
+		}
 		return page.Bad, "corrupt"
 	case kubelet.StateDamaged:
 		return page.Bad, damageWord(v.Damage)
@@ -70,6 +76,17 @@ func (f File) describeCondition() (page.Style, string) {
 		return page.Bad, "inconsistent"
 	}
 	return style, text
+}
+
+// unverifiableField returns the unknown field that the file's checksum may cover; "" if there is none, or
+// if damage is known to explain the checksum.
+func (f File) unverifiableField() string {
+	found := f.findingByCode(finding.Unverifiable.Code)
+	isExplained := len(f.Explanations) > 0 && f.Explanations[0].Confidence == kubelet.Certain && f.Explanations[0].Kind != kubelet.KindUnknown
+	if found == nil || isExplained {
+		return ""
+	}
+	return found.Path
 }
 
 // withAcceptance ends the sentence about a file's condition with the kubelets that accept it.

@@ -40,13 +40,13 @@ type nodeMap struct {
 	used  map[page.Span]bool   // for the legend
 }
 
-// newNodeMap returns a map of h in which each pod with exclusive CPUs or memory has a coloured letter, or "*" once
+// newNodeMap returns a map of h in which each pod with exclusive CPUs, memory or devices has a coloured letter, or "*" once
 // the letters run out.
 func newNodeMap(h Holdings) *nodeMap {
 	m := &nodeMap{Holdings: h, marks: map[string]page.Span{}, used: map[page.Span]bool{}}
 	pinned := slices.DeleteFunc(slices.Clone(h.Holders), func(c *Holder) bool { return c.CPUs == "" })
 	for _, c := range slices.Concat(pinned, h.Holders) { // pods with CPUs get letters first
-		notOnMap := c.CPUs == "" && c.Memory == nil
+		notOnMap := c.CPUs == "" && c.Memory == nil && !slices.ContainsFunc(c.Devices, func(d Devices) bool { return d.NUMA != nil })
 		if _, done := m.marks[c.UID]; done || notOnMap {
 			continue
 		}
@@ -59,9 +59,14 @@ func newNodeMap(h Holdings) *nodeMap {
 	return m
 }
 
-// drawNodes draws the cores and memory of each NUMA node, and then a legend of the marks that were used.
+// drawNodes draws the cores, memory and devices of each NUMA node, and then a legend of the marks that were used.
 func (m *nodeMap) drawNodes(p *page.Page) {
+	var folded []NUMANode
 	for _, n := range m.NUMA {
+		if n.CPUs == "" && !n.hasHeldMemory() {
+			folded = append(folded, n)
+			continue
+		}
 		var cores []machine.Core
 		if i := slices.IndexFunc(m.machine.Nodes, func(at machine.Node) bool { return at.ID == n.ID }); i >= 0 {
 			for _, core := range m.machine.Nodes[i].Cores {
@@ -73,7 +78,9 @@ func (m *nodeMap) drawNodes(p *page.Page) {
 		p.Heading(fmt.Sprintf("NUMA node %d: %s", n.ID, words.Count(len(cores), "core", "cores")))
 		m.drawCores(p, cores)
 		m.drawMemory(p, n)
+		m.drawDevices(p, n.Devices)
 	}
+	m.drawFolded(p, folded)
 	legend := []page.Span{}
 	for _, key := range []struct {
 		mark  page.Span
@@ -89,6 +96,44 @@ func (m *nodeMap) drawNodes(p *page.Page) {
 	p.Line()
 	p.Line(page.Faint.Say("Each column is a core. Numbers are CPU IDs; letters are pods."))
 	p.Line(legend...)
+	if m.hasUnplacedFreeDevices() {
+		p.Line(page.Faint.Say("Free devices are not drawn: only a running kubelet knows their NUMA nodes."))
+	}
+}
+
+func (n NUMANode) hasHeldMemory() bool {
+	for _, t := range n.Memory {
+		if t != nil && t.Reserved > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// drawFolded gives NUMA nodes without CPUs one line together, and one for each resource with devices
+// that are on no other node. Some GPU machines have dozens of such nodes.
+func (m *nodeMap) drawFolded(p *page.Page, nodes []NUMANode) {
+	if len(nodes) == 0 {
+		return
+	}
+	var ids []int
+	for _, n := range nodes {
+		ids = append(ids, n.ID)
+	}
+	var memory uint64
+	for _, n := range m.machine.Nodes {
+		if slices.Contains(ids, n.ID) {
+			memory += n.Memory
+		}
+	}
+	heading := "NUMA " + words.Plural(len(ids), "node ", "nodes ") + cpuList(ids) + ": no CPUs"
+	if memory > 0 {
+		heading += ", " + words.Size(memory) + " of memory"
+	}
+	p.Heading(heading)
+	m.drawDevices(p, m.devicesWhere(func(on []int) bool {
+		return !slices.ContainsFunc(on, func(id int) bool { return !slices.Contains(ids, id) })
+	}))
 }
 
 // drawCores draws a column for each core, and a line for each of its threads.

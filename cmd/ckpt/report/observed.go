@@ -21,6 +21,9 @@ func (h Holdings) Observed(r *assess.Result) Holdings {
 	for _, c := range h.Holders {
 		c.setStatus(pods, r.Snapshot.Running)
 	}
+	if h.deviceState != nil {
+		h.placeDevices(h.deviceState, r.Snapshot.DeviceNodes)
+	}
 	h.observed = r
 	return h
 }

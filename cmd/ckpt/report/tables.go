@@ -23,10 +23,14 @@ func (h Holdings) writeHoldings(p *page.Page) {
 		h.writeHolderTables(p, nil)
 		h.writeMemoryTable(p)
 	}
-	plugins := page.Table{Columns: "lrr"}
+	plugins := page.Table{Columns: "lrrl"}
 	plugins.Head("DEVICES", "HELD", "FREE")
 	for _, d := range h.Plugins {
-		plugins.Row(d.Resource, fmt.Sprint(d.Held), fmt.Sprint(d.Free))
+		if d.Registered == 0 {
+			plugins.Row(d.Resource, fmt.Sprint(d.Held), "-", "the plugin offers no healthy device")
+		} else {
+			plugins.Row(d.Resource, fmt.Sprint(d.Held), fmt.Sprint(d.Free))
+		}
 	}
 	p.Section(&plugins)
 	h.writePools(p, -1)
@@ -49,10 +53,10 @@ func (h Holdings) writeMemoryTable(p *page.Page) {
 // writeHolderTables writes the tables of CPUs and memory, devices and claims by container; if all are empty, one of
 // requests. Marks are the pods' letters on a map, or nil.
 func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
-	pinned, devices := page.Table{Columns: "lllll"}, page.Table{Columns: "lllll"}
+	pinned, devices := page.Table{Columns: "lllll"}, page.Table{Columns: "llllll"}
 	claims, requests := page.Table{Columns: "llll"}, page.Table{Columns: "llp"}
 	pinned.Head("", "POD", "CONTAINER", "CPUS", "MEMORY")
-	devices.Head("POD", "CONTAINER", "RESOURCE", "NUMA", "DEVICE")
+	devices.Head("", "POD", "CONTAINER", "RESOURCE", "NUMA", "DEVICE")
 	claims.Head("POD", "CLAIM", "DRIVER", "DEVICE")
 	requests.Head("POD", "CONTAINER", "REQUESTS AND LIMITS")
 	addPinned := func(mark page.Span, pod, container, cpus string, blocks []kubelet.Block) {
@@ -82,7 +86,8 @@ func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
 	for _, c := range h.Holders {
 		pod := cmp.Or(c.Pod, "(unknown)")
 		addPinned(marks[c.UID], pod, c.containerLabel(), c.CPUs, c.Memory)
-		c.addDeviceRows(pod, &devices, &claims)
+		c.addDeviceRows(&devices, marks[c.UID], pod)
+		c.addClaimRows(&claims, pod)
 		requests.Row(pod, c.containerLabel(), c.describeRequests())
 	}
 	addPinned(page.Span{}, "all others", "", h.Shared, nil)
@@ -107,27 +112,53 @@ func foldList(list string) (lines []string) {
 	return lines
 }
 
-// addDeviceRows adds a row for each device of a holder.
-func (c *Holder) addDeviceRows(pod string, devices, claims *page.Table) {
+// addDeviceRows adds a row for each device that a holder has from a plugin. The file lists a device
+// once for each of its NUMA nodes.
+func (c *Holder) addDeviceRows(table *page.Table, mark page.Span, pod string) {
+	type device struct{ resource, id string }
+	var order []device
+	nodes := map[device][]int{}
 	for _, d := range c.Devices {
-		ids, numa := countRepeats(d.IDs), ""
-		if ids == nil {
-			ids = []string{"no device"}
+		if d.Claim != "" {
+			continue
 		}
-		if d.NUMA != nil {
-			numa = fmt.Sprint(*d.NUMA)
-		}
-		for _, id := range ids {
-			switch {
-			case d.Claim == "":
-				devices.Row(pod, c.containerLabel(), d.Resource, numa, id)
-			case c.Status == statusGone:
-				claims.Row(pod+" (gone)", d.Claim, d.Resource, id)
-			default:
-				claims.Row(pod, d.Claim, d.Resource, id)
+		for _, id := range d.labels() {
+			key := device{d.Resource, id}
+			if nodes[key] == nil {
+				order, nodes[key] = append(order, key), []int{}
+			}
+			if d.NUMA != nil {
+				nodes[key] = append(nodes[key], int(*d.NUMA))
 			}
 		}
 	}
+	for _, d := range order {
+		table.Add(mark, page.Span{Text: pod}, page.Span{Text: c.containerLabel()}, page.Span{Text: d.resource},
+			page.Span{Text: cpuList(nodes[d])}, page.Span{Text: d.id})
+	}
+}
+
+// addClaimRows adds a row for each device that a holder has by a resource claim.
+func (c *Holder) addClaimRows(table *page.Table, pod string) {
+	if c.Status == statusGone {
+		pod += " (gone)"
+	}
+	for _, d := range c.Devices {
+		if d.Claim == "" {
+			continue
+		}
+		for _, id := range d.labels() {
+			table.Row(pod, d.Claim, d.Resource, id)
+		}
+	}
+}
+
+// labels returns the IDs for a table, or "no device".
+func (d Devices) labels() []string {
+	if len(d.IDs) == 0 {
+		return []string{"no device"}
+	}
+	return countRepeats(d.IDs)
 }
 
 // describeRequests lists the requests, with the limits where those differ: "cpu 2, memory 1Gi".

@@ -111,6 +111,9 @@ func (h Holdings) writeNUMANode(p *page.Page, id int) {
 		sentence += "; free: " + page.And(free...)
 	}
 	p.Prose(sentence + ".")
+	for _, d := range n.Devices {
+		p.Prose(d.Resource + ": " + d.summary() + ".")
+	}
 	h.writePools(p, id)
 	only := Holdings{}
 	for _, c := range h.Holders {

@@ -35,6 +35,7 @@ func storeFacts(v Facts) storedFacts {
 		Accepted:  convertMap(v.Accepted, storeHolders),
 
 		PluginSockets: string(v.PluginSockets),
+		ClaimEvidence: storeClaimEvidence(v.ClaimEvidence),
 		StaticPods:    convertSlice(v.StaticPods, storeSpec),
 		ListedPods:    convertSlice(v.ListedPods, storeSpec),
 		DeviceNodes:   v.DeviceNodes,
@@ -53,6 +54,7 @@ func loadFacts(s storedFacts) Facts {
 		Accepted:  convertMap(s.Accepted, loadHolders),
 
 		PluginSockets: startup.PluginSockets(s.PluginSockets),
+		ClaimEvidence: loadClaimEvidence(s.ClaimEvidence),
 		StaticPods:    convertSlice(s.StaticPods, loadSpec),
 		ListedPods:    convertSlice(s.ListedPods, loadSpec),
 		DeviceNodes:   s.DeviceNodes,

@@ -19,6 +19,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -53,8 +54,8 @@ type Facts struct {
 	Accepted  map[string][]startup.Holder
 
 	PluginSockets startup.PluginSockets
-	// DeviceNodes are the NUMA nodes of devices, by resource and ID, as the kubelet told them; nil: it did not.
-	DeviceNodes map[string]map[string][]int
+	DeviceNodes   holdings.DeviceNodes
+	ClaimEvidence dradriver.Evidence
 	// StaticPods are from manifests. ListedPods are the node's part of a list of pods; nil: none was given.
 	StaticPods, ListedPods []inventory.Spec
 }

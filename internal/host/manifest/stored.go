@@ -31,7 +31,8 @@ type storedFacts struct {
 	StaticPods    []storedSpec `json:"staticPods,omitzero"`
 	ListedPods    []storedSpec `json:"listedPods,omitzero"`
 
-	DeviceNodes map[string]map[string][]int `json:"deviceNodes,omitzero"`
+	DeviceNodes   map[string]map[string][]int `json:"deviceNodes,omitzero"`
+	ClaimEvidence storedClaimEvidence         `json:"claimEvidence,omitzero"`
 }
 
 type storedIndex struct {

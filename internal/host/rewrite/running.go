@@ -146,10 +146,16 @@ func (k Kubelet) probeSocket(socket string) (made time.Time, err error) {
 	if info, err := os.Lstat(path); err == nil {
 		made = info.ModTime()
 	}
-	if err = connect(path); errors.Is(err, syscall.EAGAIN) { // its backlog is full
-		err = nil
+	return made, Probe(path)
+}
+
+// Probe connects to the socket at path, and hangs up. The error is nil if something listens.
+func Probe(path string) error {
+	err := connect(path)
+	if errors.Is(err, syscall.EAGAIN) { // its backlog is full
+		return nil
 	}
-	return made, err
+	return err
 }
 
 // Listens reports whether a kubelet answers at one of its sockets in dir, a path on the node at root.

@@ -44,6 +44,9 @@ func (Kind) Marks() [][]string {
 	return [][]string{{"allocationEntries"}, {"resizeStatusEntries"}, {"podList"}, {"data", "checksum"}}
 }
 
+// Signs implements [format.Kind].
+func (Kind) Signs() []string { return []string{"ntries", "podList", `"{}"`} }
+
 // Gates says that no gate changes how the file is read.
 func (Kind) Gates() release.Gates { return 0 }
 

@@ -35,6 +35,9 @@ func (Kind) Marks() [][]string {
 	return [][]string{{"defaultCpuSet"}, {"baselines"}, {"policyName", "checksum"}}
 }
 
+// Signs implements [format.Kind].
+func (Kind) Signs() []string { return []string{`"static"`, `"none"`} }
+
 // Gates says that the gates of pod-level CPUs and of resized containers matter.
 func (Kind) Gates() release.Gates {
 	return release.PodLevelResourceManagers | release.InPlacePodVerticalScalingExclusiveCPUs

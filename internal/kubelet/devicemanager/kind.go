@@ -31,6 +31,9 @@ func (Kind) Versions() []*format.Version[State] {
 // Marks implements [format.Kind].
 func (Kind) Marks() [][]string { return [][]string{{"PodDeviceEntries"}, {"RegisteredDevices"}} }
 
+// Signs implements [format.Kind].
+func (Kind) Signs() []string { return []string{"PodDeviceEntries", "RegisteredDevices"} }
+
 // Gates says that no gate changes how the file is read.
 func (Kind) Gates() release.Gates { return 0 }
 

@@ -34,6 +34,9 @@ func (Kind) Marks() [][]string {
 	return [][]string{{"ClaimInfoStateList"}, {"version", "checksum"}, {"Data", "Checksum"}}
 }
 
+// Signs implements [format.Kind].
+func (Kind) Signs() []string { return []string{"ClaimInfoStateList", "DRACheckpoint", "ClaimUID"} }
+
 // Gates says that no gate changes how the file is read.
 func (Kind) Gates() release.Gates { return 0 }
 

@@ -15,5 +15,20 @@ var (
 		"recreate the pod, so that the device plugin is asked again"}
 )
 
+const prepareAgain = "recreate the pods of the claim, so that the driver prepares it again"
+
+// How a resource claim differs from what its driver has. The first two arguments name a pod and the claim.
+var (
+	DriverGone = Row{"claim-driver-gone", Warning, "%s cannot finish terminating, or start anew: its claim %s needs DRA driver %s, %s",
+		"bring the driver back on this node; the kubelet waits for it"}
+	CDIUnresolvable = Row{"claim-cdi-unresolvable", Warning, "%s cannot start or restart a container with claim %s: %s", prepareAgain}
+	ClaimForgotten  = Row{"claim-forgotten", Warning,
+		"%s has claim %s, which is missing from the checkpoint of DRA driver %s: the driver may prepare its devices for another claim", prepareAgain}
+	DriverCheckpointCorrupt = Row{"claim-checkpoint-corrupt", Warning,
+		"%s has claim %s, but the checkpoint of DRA driver %s is corrupt: the driver may fail, or forget the claim",
+		"see the driver's log; if it has started empty, " + prepareAgain}
+)
+
 // Mismatches are all findings of an assignment that does not match the node.
-var Mismatches = []Row{OtherCPUs, Intruder, OtherNUMANodes, NoAssignment, OtherSize, NoDeviceFile, DeviceNotRegistered}
+var Mismatches = []Row{OtherCPUs, Intruder, OtherNUMANodes, NoAssignment, OtherSize, NoDeviceFile, DeviceNotRegistered,
+	DriverGone, CDIUnresolvable, ClaimForgotten, DriverCheckpointCorrupt}

@@ -29,6 +29,9 @@ type Kind[S any] interface {
 	// Marks are sets of members, each of which tells the kind. A single one tells
 	// more than several.
 	Marks() [][]string
+	// Signs are texts of which a file of this kind has at least one. They tell it from the
+	// checkpoints of other programs, which often have the same Marks.
+	Signs() []string
 	// Gates are those that change how a kubelet reads the file.
 	Gates() release.Gates
 

@@ -28,6 +28,9 @@ func (Kind) Versions() []*format.Version[State] {
 // Marks implements [format.Kind].
 func (Kind) Marks() [][]string { return [][]string{{"machineState"}} }
 
+// Signs implements [format.Kind].
+func (Kind) Signs() []string { return []string{`"Static"`, `"None"`, "memoryMap"} }
+
 // Gates says that the gate of pod-level memory matters.
 func (Kind) Gates() release.Gates { return release.PodLevelResourceManagers }
 

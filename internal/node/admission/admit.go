@@ -43,6 +43,8 @@ type attempt struct {
 	noPlugins bool
 
 	took bool // it has taken something from the pool
+	// deviceSources are the NUMA nodes of the devices among which a plugin chooses, by container.
+	deviceSources map[string]mask
 	// What init containers leave for the containers after them.
 	reusableCPUs    cpuset.CPUSet
 	reusableMemory  map[mask]amounts

@@ -154,7 +154,7 @@ func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
 	if nodes == 0 {
 		return all
 	}
-	return append(all, hints{resource: memory, possible: nodes.contains, minimal: nodes.contains})
+	return append(all, hints{resource: memory, within: nodes, possible: nodes.contains, minimal: nodes.contains})
 }
 
 // findReusable sets what the init containers before container i leave to it. A later container

@@ -170,20 +170,27 @@ func (a *attempt) assignedCPUHints(own cpuset.CPUSet, need int) []hints {
 // cpuHints are the sets of NUMA nodes that have all of the pod's own CPUs, and enough free ones for the rest.
 func (a *attempt) cpuHints(own cpuset.CPUSet, need int) []hints {
 	required, free := a.countCPUs(own).nodes, a.free.cpus.byNode
-	width := a.narrowestMatch(func(m mask) bool { return m.sum(a.cpusByNode) >= int64(need) }).count()
+	width := a.narrowestMatch(a.cpuNodes, func(m mask) bool { return m.sum(a.cpusByNode) >= int64(need) }).count()
 	sockets := 0
 	if perSocket := a.cpuNodes.count() / max(1, a.machine.Sockets); perSocket > 0 && a.cpuOptions[optionBySocket] {
 		sockets = (width + perSocket - 1) / perSocket
 	}
-	return []hints{{
+	h := hints{
 		resource: cpu,
+		within:   a.cpuNodes,
 		possible: func(m mask) bool {
 			return a.cpuNodes.contains(m) && m.contains(required) && m.sum(free) >= int64(need-own.Size())
 		},
 		minimal: func(m mask) bool {
 			return m.count() == width || (sockets > 0 && a.socketsOf(m).Size() == sockets)
 		},
-	}}
+	}
+	if own.IsEmpty() {
+		h.shortfall = func() string {
+			return describeShortfall(cpu, int64(need)*1000, slices.Max(free)*1000, slices.Max(a.cpusByNode)*1000)
+		}
+	}
+	return []hints{h}
 }
 
 // checkWholeCores returns the SMTAlignmentError of full-pcpus-only if need is no multiple of a core's threads, or

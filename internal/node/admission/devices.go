@@ -80,16 +80,23 @@ func (a *attempt) deviceHints(requests amounts, own map[kubelet.ResourceName][]d
 			}
 		}
 		steps := len(a.devices[name]) / 16
-		width := a.narrowestMatch(func(m mask) bool { return a.spendEffort(steps) && countDevicesOn(a.devices[name], m) >= need }).count()
-		all = append(all, hints{
+		width := a.narrowestMatch(within, func(m mask) bool {
+			return a.spendEffort(steps) && countDevicesOn(a.devices[name], m) >= need
+		}).count()
+		h := hints{
 			resource: name,
+			within:   within,
 			possible: func(m mask) bool {
 				return within.contains(m) && a.spendEffort(steps) &&
 					countDevicesOn(required, m) == countDevicesOn(required, within) &&
 					countDevicesOn(required, m)+countDevicesOn(free, m) >= need
 			},
 			minimal: func(m mask) bool { return m.count() == width },
-		})
+		}
+		if len(required) == 0 {
+			h.shortfall = func() string { return a.deviceShortfall(name, need) }
+		}
+		all = append(all, h)
 	}
 	return all
 }
@@ -107,9 +114,13 @@ func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
 			near := slices.DeleteFunc(slices.Clone(free), func(d device) bool { return d.nodes&nodes == 0 })
 			own = slices.Concat(a.reusableDevices[name], near, devicesExcept(free, near))
 			if int64(len(own)) < c.requests[name] {
-				return &Rejection{Cause: Shortage, Reason: reasonUnexpected,
-					Detail: fmt.Sprintf("it needs %s, and finds %d free", formatAmount(name, c.requests[name]), len(own))}
+				return a.rejectForDevices(name, c.requests[name], len(own))
 			}
+			choice := own
+			if preferred := len(a.reusableDevices[name]) + len(near); int64(preferred) >= c.requests[name] {
+				choice = own[:preferred]
+			}
+			a.deviceSources = withEntry(a.deviceSources, c.name, a.deviceSources[c.name]|nodesOf(choice))
 			own = own[:c.requests[name]]
 			a.free.devices = withEntry(a.free.devices, name, devicesExcept(free, own))
 			a.took = true

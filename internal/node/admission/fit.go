@@ -40,14 +40,12 @@ type Placement struct {
 	CPUs        string `json:"cpus,omitempty"`
 	CPUNodes    []int  `json:"cpuNUMANodes,omitempty"`
 	MemoryNodes []int  `json:"memoryNUMANodes,omitempty"`
+	// DeviceNodes are those from which its devices can come; none: that is not known.
+	DeviceNodes []int `json:"deviceNUMANodes,omitempty"`
 }
 
-// DeviceNodes are the NUMA nodes of devices, by resource and ID. Only a running kubelet
-// knows them for devices that are free.
-type DeviceNodes map[string]map[string][]int
-
 // Fit offers a new pod to the running kubelet. Located may be nil.
-func (k *Kubelet) Fit(pod *Pod, located DeviceNodes) Fit {
+func (k *Kubelet) Fit(pod *Pod, located holdings.DeviceNodes) Fit {
 	k = new(*k)
 	k.resetSimulation()
 	free := k.poolWithoutGonePods()
@@ -58,7 +56,9 @@ func (k *Kubelet) Fit(pod *Pod, located DeviceNodes) Fit {
 		unchecked = append(unchecked, "which pods still run; all in the state files are counted")
 	}
 	requests := pod.totalRequests()
-	k.devices, free.devices = k.withDeviceNodes(k.devices, located), k.withDeviceNodes(free.devices, located)
+	k.healthy = k.healthyDevices(located)
+	k.devices = k.withDeviceNodes(k.devices, located)
+	free.devices = k.withDeviceNodes(k.withoutUnhealthy(free.devices), located)
 	for _, name := range requests.sortedNames() {
 		_, plugin := k.devices[name]
 		switch {
@@ -77,6 +77,13 @@ func (k *Kubelet) Fit(pod *Pod, located DeviceNodes) Fit {
 			slices.Reverse(free.devices[name])
 		}
 		other := k.tryNewPod(pod, free, used)
+		for i := range min(len(fit.Containers), len(other.Containers)) {
+			var either []int
+			if located != nil { // the file has the NUMA nodes of only some devices
+				either = k.numaIDs(k.maskOf(slices.Concat(fit.Containers[i].DeviceNodes, other.Containers[i].DeviceNodes)...))
+			}
+			fit.Containers[i].DeviceNodes, other.Containers[i].DeviceNodes = either, either
+		}
 		if other.Verdict != fit.Verdict || !reflect.DeepEqual(other.Containers, fit.Containers) {
 			k.giveUp(fmt.Errorf("it depends on which %s devices the plugin chooses", names[0]))
 		}
@@ -100,8 +107,27 @@ func (k *Kubelet) deviceAffinityMatters(name kubelet.ResourceName, request int64
 	return aligns && enoughFree && (noneAssigned || nodesOf(k.devices[name]) != 0)
 }
 
+// healthyDevices returns the devices that plugins offer. The kubelet's file lags behind when a
+// plugin stops, so the running kubelet's own list counts too.
+func (k *Kubelet) healthyDevices(located holdings.DeviceNodes) map[kubelet.ResourceName][]device {
+	healthy := map[kubelet.ResourceName][]device{}
+	for name, all := range k.healthy {
+		healthy[name] = slices.DeleteFunc(slices.Clone(all), func(d device) bool { return located.IsUnhealthy(string(name), d.id) })
+	}
+	return healthy
+}
+
+// withoutUnhealthy returns a copy of the devices with only those that their plugin offers.
+func (k *Kubelet) withoutUnhealthy(devices map[kubelet.ResourceName][]device) map[kubelet.ResourceName][]device {
+	offered := map[kubelet.ResourceName][]device{}
+	for name, all := range devices {
+		offered[name] = devicesExcept(all, devicesExcept(all, k.healthy[name]))
+	}
+	return offered
+}
+
 // withDeviceNodes returns a copy of the devices with the NUMA nodes that are known.
-func (k *Kubelet) withDeviceNodes(devices map[kubelet.ResourceName][]device, located DeviceNodes) map[kubelet.ResourceName][]device {
+func (k *Kubelet) withDeviceNodes(devices map[kubelet.ResourceName][]device, located holdings.DeviceNodes) map[kubelet.ResourceName][]device {
 	devices = maps.Clone(devices)
 	for name, all := range devices {
 		devices[name] = slices.Clone(all)
@@ -156,7 +182,7 @@ func (k *Kubelet) tryNewPod(pod *Pod, free pool, used amounts) Fit {
 	}
 	fit := Fit{Verdict: Admitted}
 	for _, c := range pod.containers {
-		p := Placement{Name: c.name, CPUs: a.held.cpus[c.name].String()}
+		p := Placement{Name: c.name, CPUs: a.held.cpus[c.name].String(), DeviceNodes: k.numaIDs(a.deviceSources[c.name])}
 		for _, id := range a.held.cpus[c.name].UnsortedList() {
 			p.CPUNodes = append(p.CPUNodes, k.machine.Nodes[k.places[id].node].ID)
 		}

@@ -10,44 +10,58 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
-// MaxNUMANodes is the largest machine for which hints are computed: there is one for each
-// subset of its NUMA nodes.
+// MaxNUMANodes bounds the NUMA nodes over which the hints of one resource are computed: there is
+// a hint for each subset of them.
 const MaxNUMANodes = 16
+
+// maskBits is how many NUMA nodes a mask has room for, here and in the kubelet.
+const maskBits = 64
 
 // maxEffort bounds the hints that one answer examines, to about a second.
 const maxEffort = 1 << 25
 
 var (
-	errTooManyNodes = fmt.Errorf("admission is not simulated for more than %d NUMA nodes", MaxNUMANodes)
+	errTooManyNodes = fmt.Errorf("the kubelet would try every set of more than %d NUMA nodes, which can hang it", MaxNUMANodes)
 	errTooManyHints = errors.New("there are too many combinations of NUMA nodes to simulate admission")
 )
 
 // mask is a set of NUMA nodes, by their index in the machine.
-type mask uint32
+type mask uint64
 
-func (m mask) count() int           { return bits.OnesCount32(uint32(m)) }
+func (m mask) count() int           { return bits.OnesCount64(uint64(m)) }
 func (m mask) contains(o mask) bool { return m&o == o }
 
 // each yields the indices in ascending order.
 func (m mask) each(yield func(int) bool) {
-	for ; m != 0 && yield(bits.TrailingZeros32(uint32(m))); m &= m - 1 {
+	for ; m != 0 && yield(bits.TrailingZeros64(uint64(m))); m &= m - 1 {
 	}
 }
 
 // sum adds up the values in byNode of the NUMA nodes in m; 0 if byNode is nil.
 func (m mask) sum(byNode []int64) (total int64) {
 	for ; m != 0 && byNode != nil; m &= m - 1 {
-		total += byNode[bits.TrailingZeros32(uint32(m))]
+		total += byNode[bits.TrailingZeros64(uint64(m))]
 	}
 	return total
+}
+
+// indexAmong numbers the subsets of within from 0 without gaps, and returns the number of m's part in it.
+func (m mask) indexAmong(within mask) (index int) {
+	for i := range within.each {
+		index = index<<1 | int(m>>i&1)
+	}
+	return index
 }
 
 // hints are the sets of NUMA nodes that can provide one resource. A kubelet lists them and
 // merges the product of the lists; predicates let the search stop at the first match.
 type hints struct {
 	resource kubelet.ResourceName
+	within   mask // the NUMA nodes whose subsets the kubelet tries
 	possible func(mask) bool
 	minimal  func(mask) bool // a possible set is preferred if it is as small as on an empty machine
+	// shortfall says why no single NUMA node has enough. It is nil for what is assigned already.
+	shortfall func() string
 }
 
 func (h hints) isPreferred(m mask) bool { return h.minimal(m) && h.possible(m) }
@@ -55,7 +69,7 @@ func (h hints) isPreferred(m mask) bool { return h.minimal(m) && h.possible(m) }
 // noHints returns hints that no set of NUMA nodes satisfies, so that the resource cannot be aligned.
 func noHints(resource kubelet.ResourceName) hints {
 	never := func(mask) bool { return false }
-	return hints{resource, never, never}
+	return hints{resource: resource, possible: never, minimal: never}
 }
 
 // affinity is the topology manager's choice. Without nodes, each manager chooses for itself.
@@ -64,20 +78,23 @@ type affinity struct {
 	preferred bool
 }
 
-// allMasks returns all sets of NUMA nodes, the smallest and then the lowest first.
-func (k *Kubelet) allMasks() []mask {
-	if len(k.machine.Nodes) > MaxNUMANodes {
+// subsetsOf returns the subsets of some NUMA nodes, the smallest and then the lowest first.
+func (k *Kubelet) subsetsOf(within mask) []mask {
+	if within.count() > MaxNUMANodes || len(k.machine.Nodes) > maskBits {
 		k.giveUp(errTooManyNodes)
 		return nil
 	}
-	if k.masksBySize == nil {
-		bySize := make([][]mask, len(k.machine.Nodes)+1)
-		for m := mask(1); m <= k.allNodes(); m++ {
+	if k.subsets[within] == nil {
+		bySize := make([][]mask, within.count()+1)
+		for m := within; m != 0; m = (m - 1) & within {
 			bySize[m.count()] = append(bySize[m.count()], m)
 		}
-		k.masksBySize = slices.Concat(bySize...)
+		for _, masks := range bySize {
+			slices.Reverse(masks)
+		}
+		k.subsets[within] = slices.Concat(bySize...)
 	}
-	return k.masksBySize
+	return k.subsets[within]
 }
 
 func (k *Kubelet) allNodes() mask { return 1<<len(k.machine.Nodes) - 1 }
@@ -94,10 +111,10 @@ func (k *Kubelet) spendEffort(steps int) bool {
 	return k.err == nil
 }
 
-// narrowestMatch returns the first set of NUMA nodes that matches, trying smaller sets first; 0 if none does or
+// narrowestMatch returns the first subset of within that matches, trying smaller sets first; 0 if none does or
 // the effort is used up.
-func (k *Kubelet) narrowestMatch(matches func(mask) bool) mask {
-	for _, m := range k.allMasks() {
+func (k *Kubelet) narrowestMatch(within mask, matches func(mask) bool) mask {
+	for _, m := range k.subsetsOf(within) {
 		if !k.spendEffort(1) {
 			break
 		}
@@ -109,12 +126,12 @@ func (k *Kubelet) narrowestMatch(matches func(mask) bool) mask {
 }
 
 // bestMatch is like narrowestMatch, but obeys prefer-closest-numa-nodes.
-func (k *Kubelet) bestMatch(matches func(mask) bool) mask {
-	best := k.narrowestMatch(matches)
+func (k *Kubelet) bestMatch(within mask, matches func(mask) bool) mask {
+	best := k.narrowestMatch(within, matches)
 	if !k.preferClosest || best.count() < 2 {
 		return best
 	}
-	k.narrowestMatch(func(m mask) bool {
+	k.narrowestMatch(within, func(m mask) bool {
 		if m.count() == best.count() && matches(m) && k.totalDistance(m) < k.totalDistance(best) {
 			best = m
 		}
@@ -139,13 +156,22 @@ func (k *Kubelet) totalDistance(m mask) (total int) {
 	return total
 }
 
+// commonNodes returns the NUMA nodes that the hints of all resources can name.
+func (k *Kubelet) commonNodes(all []hints) mask {
+	common := k.allNodes()
+	for _, h := range all {
+		common &= h.within
+	}
+	return common
+}
+
 // mergeHints returns the NUMA affinity that the topology manager's policy picks from the hints of all resources,
 // and whether the policy admits the pod.
 func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
 	single := k.policy == singleNUMANode
 	nodes := k.allNodes()
 	if len(all) > 0 {
-		nodes = k.bestMatch(func(m mask) bool {
+		nodes = k.bestMatch(k.commonNodes(all), func(m mask) bool {
 			return (!single || m.count() == 1) && !slices.ContainsFunc(all, func(h hints) bool { return !h.isPreferred(m) })
 		})
 	}
@@ -163,31 +189,42 @@ func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
 // bestEffortAffinity is what best-effort takes if the resources share no preferred set: an
 // intersection of one hint of each, as close as possible to the size that the widest needs.
 func (k *Kubelet) bestEffortAffinity(all []hints) mask {
-	if k.err != nil {
-		return 0
+	all = slices.DeleteFunc(slices.Clone(all), func(h hints) bool { return k.narrowestMatch(h.within, h.possible) == 0 })
+	if k.err != nil || len(all) == 0 {
+		return k.allNodes()
 	}
-	reached, width := make([]bool, k.allNodes()+1), 0
-	reached[k.allNodes()] = true
+	common := k.commonNodes(all)
+	reached, width := make([]bool, 1<<common.count()), 0
+	reached[common.indexAmong(common)] = true
 	for _, h := range all {
-		possible := slices.DeleteFunc(slices.Clone(k.allMasks()), func(m mask) bool { return !h.possible(m) })
-		if !k.spendEffort(len(reached)) || len(possible) == 0 {
-			continue
-		}
-		width = max(width, possible[0].count())
-		next := make([]bool, len(reached))
-		for m, ok := range reached {
-			if ok && k.spendEffort(1+len(possible)/16) { // far cheaper than to examine a hint
-				for _, other := range possible {
-					next[mask(m)&other] = true
-				}
-			}
-		}
-		reached = next
+		width = max(width, k.narrowestMatch(h.within, h.possible).count())
+		reached = k.intersectWithHints(reached, h, common)
 	}
+	isReached := func(m mask) bool { return reached[m.indexAmong(common)] }
 	for ; width > 0; width-- {
-		if m := k.bestMatch(func(m mask) bool { return reached[m] && m.count() == width }); m != 0 {
+		if m := k.bestMatch(common, func(m mask) bool { return m.count() == width && isReached(m) }); m != 0 {
 			return m
 		}
 	}
-	return cmp.Or(k.bestMatch(func(m mask) bool { return reached[m] }), k.allNodes())
+	return cmp.Or(k.bestMatch(common, isReached), k.allNodes())
+}
+
+// intersectWithHints returns the intersections of each reached set with each set that h allows.
+// Sets are marked at their index among the subsets of common.
+func (k *Kubelet) intersectWithHints(reached []bool, h hints, common mask) []bool {
+	var possible []int
+	for _, m := range k.subsetsOf(h.within) {
+		if k.spendEffort(1) && h.possible(m) {
+			possible = append(possible, m.indexAmong(common))
+		}
+	}
+	next := make([]bool, len(reached))
+	for index, ok := range reached {
+		if ok && k.spendEffort(1+len(possible)/16) { // far cheaper than to examine a hint
+			for _, other := range possible {
+				next[index&other] = true
+			}
+		}
+	}
+	return next
 }

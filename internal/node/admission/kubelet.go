@@ -38,6 +38,7 @@ type Kubelet struct {
 	room              Room
 	allocatableMemory memoryTable
 	devices           map[kubelet.ResourceName][]device // free or not
+	healthy           map[kubelet.ResourceName][]device // those that their plugin offers
 	initial           pool
 	residents         []*resident // by UID
 	podsKnown         bool        // it is known which pods exist
@@ -45,9 +46,9 @@ type Kubelet struct {
 	otherRelease      bool        // the start is an upgrade or a rollback
 	statusesEmpty     bool        // the previous kubelet has written no requests into the statuses of pods
 
-	masksBySize []mask // the cached result of allMasks
-	effort      int
-	err         error // why the simulation under way has no answer
+	subsets map[mask][]mask // the cached results of subsetsOf
+	effort  int
+	err     error // why the simulation under way has no answer
 }
 
 type settings struct {
@@ -97,6 +98,7 @@ func New(q *startup.Input, start *startup.Result) *Kubelet {
 		room:     RoomOf(q, start),
 		settings: settingsOf(q, start.Release),
 		machine:  &q.Machine,
+		subsets:  map[mask][]mask{},
 		layout:   newLayout(&q.Machine, reserved),
 	}
 	k.selector = sync.OnceValue(func() cpualloc.Selector { return cpualloc.NewTopology(k.machine).Selector(start.Release, k.cpuOptions) })
@@ -137,7 +139,7 @@ func (k *Kubelet) resetSimulation() {
 
 // maskOf converts NUMA node IDs to a mask. IDs that the machine lacks are ignored.
 func (k *Kubelet) maskOf(ids ...int) (m mask) {
-	for i, n := range k.machine.Nodes[:min(len(k.machine.Nodes), MaxNUMANodes)] {
+	for i, n := range k.machine.Nodes[:min(len(k.machine.Nodes), maskBits)] {
 		if slices.Contains(ids, n.ID) {
 			m |= 1 << i
 		}
@@ -175,7 +177,7 @@ func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods heldByPod) {
 	free.bytes, k.allocatableMemory = memoryTable{}, memoryTable{}
 	for i, n := range k.machine.Nodes {
 		state := st.MachineState[n.ID]
-		if state == nil || i >= MaxNUMANodes {
+		if state == nil || i >= maskBits {
 			continue
 		}
 		free.groups[i], free.blocks[i] = k.maskOf(state.Cells...), int32(state.NumberOfAssignments)
@@ -227,6 +229,7 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 		maps.Copy(assigned[name], own)
 	}
 	k.devices, k.initial.devices = map[kubelet.ResourceName][]device{}, map[kubelet.ResourceName][]device{}
+	k.healthy = map[kubelet.ResourceName][]device{}
 	for name, nodes := range assigned {
 		k.devices[name] = list(nodes)
 	}
@@ -235,7 +238,8 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 		for _, id := range ids {
 			registered[id] = 0 // the file has the NUMA nodes of assigned devices only
 		}
-		k.initial.devices[name] = devicesExcept(list(registered), k.devices[name])
+		k.healthy[name] = list(registered)
+		k.initial.devices[name] = devicesExcept(k.healthy[name], k.devices[name])
 		k.devices[name] = append(k.devices[name], k.initial.devices[name]...)
 	}
 }

@@ -31,8 +31,8 @@ type freeMemory struct {
 	bytes memoryTable
 	// A NUMA node that has blocks belongs to the group of the last one, and is offered
 	// only with that group.
-	groups [MaxNUMANodes]mask
-	blocks [MaxNUMANodes]int32
+	groups [maskBits]mask
+	blocks [maskBits]int32
 }
 
 // canCombine reports whether the nodes are unused or are one group.
@@ -141,7 +141,7 @@ func (b blocks) hintsFor(need amounts) []hints {
 		return nil
 	}
 	same := func(m mask) bool { return m == b.nodes }
-	return []hints{{memory, same, same}}
+	return []hints{{resource: memory, within: b.nodes, possible: same, minimal: same}}
 }
 
 // memoryHints returns hints for the sets of NUMA nodes that have room for need, repeated for each type of memory.
@@ -150,17 +150,19 @@ func (a *attempt) memoryHints(need amounts) []hints {
 	if len(need) == 0 {
 		return nil
 	}
-	width := a.narrowestMatch(func(m mask) bool { return a.allocatableMemory.covers(m, need, nil) }).count()
+	width := a.narrowestMatch(a.allNodes(), func(m mask) bool { return a.allocatableMemory.covers(m, need, nil) }).count()
 	h := hints{
 		resource: memory,
+		within:   a.allNodes(),
 		possible: func(m mask) bool {
 			return a.free.memory.canCombine(m) &&
 				a.free.memory.bytes.covers(m, need, a.reusableMemory[m]) &&
 				a.allocatableMemory.covers(m, need, nil)
 		},
-		minimal: func(m mask) bool { return m.count() == width },
+		minimal:   func(m mask) bool { return m.count() == width },
+		shortfall: func() string { return a.memoryShortfall(need) },
 	}
-	if a.narrowestMatch(h.possible) == 0 {
+	if a.narrowestMatch(h.within, h.possible) == 0 {
 		return nil
 	}
 	return slices.Repeat([]hints{h}, len(need))
@@ -168,14 +170,14 @@ func (a *attempt) memoryHints(need amounts) []hints {
 
 // takeMemory assigns memory on the chosen NUMA nodes, or on the narrowest set around them that has enough.
 func (a *attempt) takeMemory(name string, need amounts, chosen affinity) *Rejection {
-	if a.allMasks() == nil {
+	if a.subsetsOf(a.allNodes()) == nil {
 		return nil // the answer is unknown
 	}
 	nodes := chosen.nodes
 	if nodes == 0 || !a.free.memory.bytes.covers(nodes, need, nil) {
 		all := a.memoryHints(need)
 		if all != nil {
-			nodes = a.narrowestMatch(func(m mask) bool { return m.contains(chosen.nodes) && all[0].possible(m) })
+			nodes = a.narrowestMatch(a.allNodes(), func(m mask) bool { return m.contains(chosen.nodes) && all[0].possible(m) })
 		}
 		if all == nil || nodes == 0 || (chosen.preferred && !all[0].minimal(nodes)) {
 			return a.rejectForMemory(need, chosen.nodes)

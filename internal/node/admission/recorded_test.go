@@ -16,6 +16,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/running"
@@ -236,7 +237,7 @@ func TestLessEvidence(t *testing.T) {
 }
 
 // pluginDevices are those of tools/live.
-var pluginDevices = DeviceNodes{"example.com/device": {"device-0": {0}, "device-1": {0}, "device-2": {1}, "device-3": {1}}}
+var pluginDevices = holdings.DeviceNodes{"example.com/device": {"device-0": {0}, "device-1": {0}, "device-2": {1}, "device-3": {1}}}
 
 func TestRecordedOffers(t *testing.T) {
 	count := map[string]int{}

@@ -63,28 +63,47 @@ func rejectEmptySharedPool(what string) *Rejection {
 		Detail: "its exclusive containers leave no " + what + " for the others"}
 }
 
+// rejectForDevices returns the device manager's rejection of a container that finds too few devices.
+func (k *Kubelet) rejectForDevices(name kubelet.ResourceName, need int64, free int) *Rejection {
+	detail := fmt.Sprintf("it needs %s, and finds %d free", formatAmount(name, need), free)
+	if len(k.healthy[name]) == 0 {
+		detail = describeUnhealthy(name, need)
+	}
+	return &Rejection{Cause: Shortage, Reason: reasonUnexpected, Detail: detail}
+}
+
 // rejectMisaligned returns the topology manager's rejection, which says where each resource would fit.
 func (a *attempt) rejectMisaligned(all []hints) *Rejection {
 	var parts []string
 	for _, h := range all {
-		var sets []string
-		a.narrowestMatch(func(m mask) bool {
-			if h.isPreferred(m) {
-				sets = append(sets, a.numaList(m))
-			}
-			return len(sets) == 8
-		})
-		switch narrowest := a.narrowestMatch(h.possible); {
-		case sets != nil:
-			parts = append(parts, fmt.Sprintf("%s fits NUMA %s", h.resource, strings.Join(sets, " or ")))
-		case narrowest != 0:
-			parts = append(parts, fmt.Sprintf("%s spans NUMA %s, more nodes than its size needs", h.resource, a.numaList(narrowest)))
-		default:
-			parts = append(parts, fmt.Sprintf("%s fits nowhere", h.resource))
-		}
+		parts = append(parts, a.describeHints(h))
 	}
 	return &Rejection{Cause: Misaligned, Reason: "TopologyAffinityError",
 		Detail: fmt.Sprintf("policy %s finds no alignment: %s", a.policy, strings.Join(slices.Compact(parts), "; "))}
+}
+
+// describeHints says on which NUMA nodes a resource fits, and what is lacking if that is no single one.
+func (a *attempt) describeHints(h hints) string {
+	const maxSets = 8
+	var preferred []string
+	a.narrowestMatch(h.within, func(m mask) bool {
+		if h.isPreferred(m) {
+			preferred = append(preferred, a.numaList(m))
+		}
+		return len(preferred) == maxSets
+	})
+	narrowest := a.narrowestMatch(h.within, h.possible)
+	text := fmt.Sprintf("%s fits nowhere", h.resource)
+	switch {
+	case preferred != nil:
+		text = fmt.Sprintf("%s fits NUMA %s", h.resource, strings.Join(preferred, " or "))
+	case narrowest != 0:
+		text = fmt.Sprintf("%s spans NUMA %s, more nodes than its size needs", h.resource, a.numaList(narrowest))
+	}
+	if narrowest.count() == 1 || h.shortfall == nil {
+		return text
+	}
+	return text + " (" + h.shortfall() + ")"
 }
 
 // rejectForMemory returns the memory manager's rejection, which says what each group of NUMA nodes has free.

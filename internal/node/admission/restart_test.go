@@ -129,7 +129,7 @@ func TestNUMALimit(t *testing.T) {
 		for _, policy := range []string{"none", "best-effort", "restricted", "single-numa-node"} {
 			k = started(t, busyNode(t, numa, policy, []uint64{64}))
 			out, fit := k.Restart(), k.Fit(pod, nil)
-			if why := errTooManyNodes.Error(); !slices.Equal(out.Unknown, []UnknownOutcome{{Why: why}}) || fit.Why != why || k.masksBySize != nil {
+			if why := errTooManyNodes.Error(); !slices.Equal(out.Unknown, []UnknownOutcome{{Why: why}}) || fit.Why != why || k.subsets[k.allNodes()] != nil {
 				t.Errorf("%d NUMA nodes, %s: %+v, %+v", numa, policy, out, fit)
 			}
 		}

@@ -31,6 +31,10 @@ func (s *Scenario) describeBadFile(p problem.Problem) Problem {
 		d.headline = p.File + " is a directory"
 	case p.Cause != problem.FileForeign:
 		d.headline, d.cause = p.File+" is "+string(p.Cause), s.damageCause(p)
+		if field := s.unverifiableField(p.File); field != "" {
+			d.headline = p.File + " cannot be verified"
+			d.cause = "its checksum does not match, but may cover the unknown field " + field + ", as if a newer kubelet wrote it"
+		}
 	case p.Code == finding.FileRefused.Code:
 		d.headline = s.whyRefused(p.File)
 	default:
@@ -129,4 +133,19 @@ func (s *Scenario) damageCause(p problem.Problem) string {
 		}
 	}
 	return unknown
+}
+
+// unverifiableField returns the unknown field that a file's checksum may cover; "" if there is none, or if the
+// plan undoes damage that explains the checksum.
+func (s *Scenario) unverifiableField(file string) string {
+	findings := s.Node.Findings(file)
+	i := slices.IndexFunc(findings, func(f kubelet.Finding) bool { return f.Code == finding.Unverifiable.Code })
+	if i < 0 {
+		return ""
+	}
+	undoesDamage := func(step remedy.Step) bool { return step.Does == remedy.Restore }
+	if plan := s.fixPlan(); plan != nil && plan.Change(file) != nil && slices.ContainsFunc(plan.Change(file).Steps, undoesDamage) {
+		return ""
+	}
+	return findings[i].Path
 }

@@ -4,14 +4,23 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // Fit says whether the node's kubelet would admit a new pod.
 type Fit struct {
 	// Releases are those that the answer holds for.
 	Releases []string `json:"releases"`
+	// Settings are the changes of the configuration that are asked about, and Assumes is what has
+	// to happen before the answer holds.
+	Settings []string `json:"plan,omitempty"`
+	Assumes  string   `json:"assumes,omitempty"`
 	admission.Fit
 }
 
@@ -22,35 +31,93 @@ func (f Fit) Outcome() Outcome {
 
 // Fits simulates the admission of a new pod on the node. The verdict is unknown if the simulated releases
 // disagree.
-func (r *Result) Fits(pod *admission.Pod, located admission.DeviceNodes) (f Fit) {
+func (r *Result) Fits(pod *admission.Pod) (f Fit) {
+	f.Settings = r.Options.Settings
 	agree := true
 	for i, a := range r.Answers {
-		one := a.simulateNewPod(pod, located)
-		sameAsLast := one.Verdict == f.Verdict && reflect.DeepEqual(one.Containers, f.Containers)
+		one, assumes := a.simulateNewPod(pod)
+		sameAsLast := one.Verdict == f.Verdict && reflect.DeepEqual(one.Containers, f.Containers) && assumes == f.Assumes
 		agree = agree && (i == 0 || sameAsLast)
-		f.Fit = one
+		f.Fit, f.Assumes = one, assumes
 		f.Releases = append(f.Releases, a.Release)
 	}
 	if !agree {
-		f.Fit = admission.Fit{Verdict: admission.Unknown, Why: "that depends on the release; name one with --kubelet"}
+		f.Fit, f.Assumes = unknownFit("that depends on the release; name one with --kubelet"), ""
 	}
 	return f
 }
 
-// simulateNewPod returns whether this release would admit a new pod. The verdict is unknown if the kubelet does
-// not start, a state file has a problem, or evidence is missing.
-func (a *Answer) simulateNewPod(pod *admission.Pod, located admission.DeviceNodes) admission.Fit {
-	why := ""
+func unknownFit(why string) admission.Fit { return admission.Fit{Verdict: admission.Unknown, Why: why} }
+
+// simulateNewPod returns whether this release would admit a new pod, and what that assumes. The verdict is unknown
+// if the kubelet does not start, a state file has a problem, or evidence is missing.
+func (a *Answer) simulateNewPod(pod *admission.Pod) (fit admission.Fit, assumes string) {
+	s := a.scenario
+	hasSettings := len(s.Settings) > 0
+	hasBadFile := slices.ContainsFunc(a.Problems, func(p Problem) bool { return spoilsStateFile(p.Problem) })
+	verify := "ckpt verify"
+	if hasSettings {
+		verify += " with the same --set"
+	}
+	if hasSettings && hasBadFile && s.hasGoodFilesWithoutSettings() {
+		if prepared, step := a.prepareForSettings(); prepared != nil {
+			return prepared.offerPod(pod), step
+		}
+	}
 	switch {
 	case a.Stops:
-		why = "it will not start; ckpt verify says why"
-	case slices.ContainsFunc(a.Problems, func(p Problem) bool { return p.File != "" && !isReadmission(p.Problem) }):
-		why = "the state files do not show what is free; ckpt verify says why"
+		return unknownFit("it will not start; " + verify + " says why"), ""
+	case hasBadFile:
+		return unknownFit("the state files do not show what is free; " + verify + " says why"), ""
 	case a.Gap != nil && a.Gap.Part != gap.Admission:
-		why = a.Gap.Err.Error()
-	default:
-		q := a.scenario.startInput()
-		return admission.New(&q, &a.scenario.Start).Fit(pod, located)
+		return unknownFit(a.Gap.Err.Error()), ""
+	case hasSettings && len(a.Problems) > 0:
+		assumes = "all running pods stay, although the change may cost some; " + verify + " names them"
 	}
-	return admission.Fit{Verdict: admission.Unknown, Why: why}
+	return s.offerPod(pod), assumes
+}
+
+// offerPod simulates the admission of a new pod once the kubelet has started.
+func (s *Scenario) offerPod(pod *admission.Pod) admission.Fit {
+	q := s.startInput()
+	return admission.New(&q, &s.Start).Fit(pod, s.Node.DeviceNodes)
+}
+
+// spoilsStateFile reports whether a state file cannot be trusted to show what is free.
+func spoilsStateFile(p problem.Problem) bool { return p.File != "" && !isReadmission(p) }
+
+// hasGoodFilesWithoutSettings reports whether the kubelet starts from good files with the configuration that the node has.
+func (s *Scenario) hasGoodFilesWithoutSettings() bool {
+	now := s.withFiles(s.Node.Files, s.Start)
+	now.Node.Config, now.Settings = now.Node.Configured, nil
+	return now.restarted() != nil && now.Start.Starts && !slices.ContainsFunc(decisiveProblems(now.problems()), spoilsStateFile)
+}
+
+// prepareForSettings returns the node once its state files fit the settings that are asked about, and
+// the step that this takes; nil if the kubelet would still not start.
+func (a *Answer) prepareForSettings() (prepared *Scenario, step string) {
+	s := a.scenario
+	// Under another policy, the files do not show what the running pods would get.
+	changesPolicy := slices.ContainsFunc(a.found, func(p problem.Problem) bool { return p.Code == finding.PolicyChanged.Code })
+	plan := s.fixPlan()
+	keepsPods := plan != nil && len(plan.Changes) > 0 && plan.After.Starts &&
+		!slices.ContainsFunc(plan.Changes, func(c remedy.Change) bool { return c.Lossy() })
+	if keepsPods && !changesPolicy && a.Gap == nil {
+		return s.afterFix(plan), "ckpt fix has adapted the state files to the change"
+	}
+	if drained := s.withoutPods(); drained != nil && drained.Start.Starts {
+		return drained, "the node is drained for the change, and has no other pods"
+	}
+	return nil, ""
+}
+
+// withoutPods returns the scenario without any pod, and with only the file that lists the node's devices.
+func (s *Scenario) withoutPods() *Scenario {
+	files := startup.Files{}
+	if blob, found := s.Node.Files[startup.DeviceCheckpoint]; found {
+		files[startup.DeviceCheckpoint] = blob
+	}
+	drained := s.withFiles(files, s.Start)
+	drained.Node.Running, drained.Node.Specs = &startup.Running{KubeletRuns: true}, inventory.Specs{}
+	return drained.restarted()
 }

@@ -122,7 +122,7 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 		return nil, err
 	}
 	r := &Result{Snapshot: snap, Options: o, Releases: q.Releases, AnyRelease: len(q.Releases) == 0}
-	r.Mismatches = findMismatches(snap, o.File)
+	r.Mismatches = append(findMismatches(snap, o.File), findBadClaims(snap, o.File)...)
 	for _, start := range starts {
 		planned := len(o.Settings) > 0 || isOtherRelease(snap, start.Release)
 		s := &Scenario{Node: started, Start: start, Find: find, Options: o, Planned: planned,

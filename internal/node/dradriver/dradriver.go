@@ -1,15 +1,18 @@
-// Package dradriver reads the checkpoint.json in which a DRA driver, such as NVIDIA's,
-// keeps the claims that it has prepared. The kubelet has the same claims in its
-// dra_manager_state, and neither knows when the other loses one.
+// Package dradriver joins what a node knows of each resource claim: the kubelet's
+// dra_manager_state, the checkpoint and the sockets of the claim's DRA driver, and the CDI files
+// from which the container runtime takes its devices. None of these notices when another loses a claim.
 //
-// It recognises the files of NVIDIA's driver, of dra-example-driver and of drivers derived
-// from them, in any version with the same structure. It reads only claims and devices.
+// It recognises the checkpoints of NVIDIA's driver, dra-example-driver, the SR-IOV driver and
+// drivers derived from them, in any version with the same structure. It reads only claims and devices.
 package dradriver
 
 import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"maps"
+	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,7 +25,7 @@ import (
 type Checkpoint struct {
 	Driver  string  `json:"driver"`  // "gpu.nvidia.com"; "": the file does not tell
 	Version string  `json:"version"` // the newest that the file has: "v2"
-	Corrupt bool    `json:"corrupt"` // a checksum does not match
+	Corrupt bool    `json:"corrupt"` // a checksum does not match, or the file is not JSON
 	Claims  []Claim `json:"claims"`
 }
 
@@ -39,46 +42,152 @@ type Claim struct {
 // they have begun.
 const Prepared = "PrepareCompleted"
 
+// object is a JSON object whose members are not decoded yet.
+type object map[string]json.RawMessage
+
+// objectOf returns nil for what is not an object.
+func objectOf(raw []byte) (o object) {
+	if json.Unmarshal(raw, &o) != nil {
+		return nil
+	}
+	return o
+}
+
+// hasOnly reports whether all members have one of these names.
+func (o object) hasOnly(names ...string) bool {
+	for name := range o {
+		if !slices.Contains(names, name) {
+			return false
+		}
+	}
+	return true
+}
+
+// newestVersion returns the highest of the members v1, v2 and so on that is an object.
+func (o object) newestVersion() (name string, content object) {
+	newest := 0
+	for member, raw := range o {
+		n, err := strconv.Atoi(strings.TrimPrefix(member, "v"))
+		isVersion := err == nil && member == "v"+strconv.Itoa(n)
+		if members := objectOf(raw); isVersion && n > newest && members != nil {
+			newest, name, content = n, member, members
+		}
+	}
+	return name, content
+}
+
 // Read decodes the checkpoint of a DRA driver. It returns nil if blob is not one.
 func Read(blob []byte) *Checkpoint {
-	var versions map[string]json.RawMessage
-	if json.Unmarshal(blob, &versions) != nil {
+	file := objectOf(blob)
+	if file["kind"] != nil {
+		return readAPIObject(file)
+	}
+	version, content := file.newestVersion()
+	if content == nil {
 		return nil
 	}
-	c := &Checkpoint{Claims: []Claim{}}
-	newest := 0
-	var claims map[string]json.RawMessage
-	for name, raw := range versions {
-		n, err := strconv.Atoi(strings.TrimPrefix(name, "v"))
-		var members map[string]json.RawMessage
-		if err != nil || name[0] != 'v' || n <= newest || json.Unmarshal(raw, &members) != nil {
+	c := &Checkpoint{Version: version, Corrupt: isCorrupt(blob, file), Claims: []Claim{}}
+	if claims, found := preparedClaims(content); found {
+		return c.withClaims(claims)
+	}
+	// Drivers leave out an empty list. Little else then shows whose file it is.
+	if file["checksum"] != nil && !c.Corrupt && content.hasOnly("checksum", "nodeBootID") {
+		return c
+	}
+	return nil
+}
+
+// preparedClaims returns the claims in one version of a checkpoint, by UID.
+func preparedClaims(content object) (claims object, found bool) {
+	for _, member := range slices.Sorted(maps.Keys(content)) {
+		if !strings.HasPrefix(member, "preparedClaims") || json.Unmarshal(content[member], &claims) != nil {
 			continue
 		}
-		for member, raw := range members {
-			var found map[string]json.RawMessage
-			if strings.HasPrefix(member, "preparedClaims") && json.Unmarshal(raw, &found) == nil {
-				newest, c.Version, claims = n, name, found
-			}
+		if member != "preparedClaimsByPodUID" {
+			return claims, true
 		}
+		ofAllPods := object{}
+		for _, pod := range slices.Sorted(maps.Keys(claims)) {
+			maps.Copy(ofAllPods, objectOf(claims[pod]))
+		}
+		return ofAllPods, true
 	}
-	if newest == 0 {
+	return nil, false
+}
+
+// readAPIObject reads the layout of dra-example-driver from 0.3 on: a kind, a list of claims, and no checksum.
+func readAPIObject(file object) *Checkpoint {
+	var kind, apiVersion string
+	if json.Unmarshal(file["kind"], &kind) != nil || json.Unmarshal(file["apiVersion"], &apiVersion) != nil || kind != "Checkpoint" {
 		return nil
 	}
-	if state := statefile.Parse(blob); state.Format != statefile.Foreign {
-		c.Corrupt = state.Check() != nil
-	} else {
-		c.Corrupt = !checksumsMatch(versions)
+	var list []json.RawMessage
+	isEmpty := file.hasOnly("kind", "apiVersion") && strings.HasPrefix(apiVersion, "checkpoint.")
+	if !isEmpty && json.Unmarshal(file["preparedClaims"], &list) != nil {
+		return nil
 	}
-	for uid, raw := range claims {
-		c.Claims = append(c.Claims, c.readClaim(uid, raw))
+	claims := object{}
+	for _, raw := range list {
+		var claim struct{ UID string }
+		if json.Unmarshal(raw, &claim) != nil || claim.UID == "" {
+			return nil
+		}
+		claims[claim.UID] = raw
 	}
-	slices.SortFunc(c.Claims, func(a, b Claim) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.UID, b.UID)) })
+	c := &Checkpoint{Version: path.Base(apiVersion), Claims: []Claim{}}
+	return c.withClaims(claims)
+}
+
+var uuid = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+
+// ReadInDriverDir is Read for a file that is known to be a driver's. It also reads the
+// checkpoint.State of examples/dra-driver, and takes a file that is not JSON for corrupt.
+func ReadInDriverDir(blob []byte) *Checkpoint {
+	if !json.Valid(blob) {
+		// Some drivers may write other formats, such as YAML.
+		text := bytes.Trim(blob, " \t\r\n\x00")
+		if len(text) == 0 || text[0] == '{' {
+			return &Checkpoint{Corrupt: true, Claims: []Claim{}}
+		}
+		return nil
+	}
+	if c := Read(blob); c != nil {
+		return c
+	}
+	file := objectOf(blob)
+	version, content := file.newestVersion()
+	var claims object
+	if statefile.Parse(blob).Format == statefile.Foreign || json.Unmarshal(content["claims"], &claims) != nil {
+		return nil
+	}
+	for key := range claims {
+		if !uuid.MatchString(key) { // the type of a State is up to its program
+			return nil
+		}
+	}
+	c := &Checkpoint{Version: version, Corrupt: isCorrupt(blob, file), Claims: []Claim{}}
+	return c.withClaims(claims)
+}
+
+// withClaims decodes the claims, which are by UID, into c.
+func (c *Checkpoint) withClaims(claims object) *Checkpoint {
+	for _, uid := range slices.Sorted(maps.Keys(claims)) {
+		c.Claims = append(c.Claims, c.readClaim(uid, claims[uid]))
+	}
+	slices.SortStableFunc(c.Claims, func(a, b Claim) int { return cmp.Compare(a.Name, b.Name) })
 	return c
+}
+
+func isCorrupt(blob []byte, file object) bool {
+	if state := statefile.Parse(blob); state.Format != statefile.Foreign {
+		return state.Check() != nil
+	}
+	return !checksumsMatch(file)
 }
 
 // checksumsMatch checks the checksums that the file has: one over v1, and one within each later
 // version. A driver computes each over the JSON that it writes, with 0 in its place.
-func checksumsMatch(versions map[string]json.RawMessage) bool {
+func checksumsMatch(versions object) bool {
 	matches := func(stored json.RawMessage, text string) bool {
 		var compact bytes.Buffer
 		if json.Compact(&compact, []byte(text)) != nil {
@@ -86,7 +195,12 @@ func checksumsMatch(versions map[string]json.RawMessage) bool {
 		}
 		return string(stored) == strconv.FormatUint(uint64(checksum.New(compact.Bytes())), 10)
 	}
-	if stored, ok := versions["checksum"]; ok && versions["v1"] != nil && !matches(stored, `{"checksum":0,"v1":`+string(versions["v1"])+`}`) {
+	// How a driver sums other members is not known.
+	coversV1 := versions["checksum"] != nil && versions["v1"] != nil
+	for name := range versions {
+		coversV1 = coversV1 && (name == "checksum" || strings.HasPrefix(name, "v"))
+	}
+	if coversV1 && !matches(versions["checksum"], `{"checksum":0,"v1":`+string(versions["v1"])+`}`) {
 		return false
 	}
 	for _, raw := range versions {
@@ -110,8 +224,12 @@ func (c *Checkpoint) readClaim(uid string, raw json.RawMessage) Claim {
 	if json.Unmarshal(raw, &named) == nil {
 		claim.State = cmp.Or(named.CheckpointState, Prepared)
 		if named.Name != "" {
-			claim.Name = named.Namespace + "/" + named.Name
+			claim.Name = strings.TrimPrefix(named.Namespace+"/"+named.Name, "/")
 		}
+	}
+	var listed struct{ Devices []string }
+	if json.Unmarshal(raw, &listed) == nil {
+		claim.Devices = append(claim.Devices, listed.Devices...)
 	}
 	var tree any
 	if json.Unmarshal(raw, &tree) == nil {
@@ -131,9 +249,17 @@ func (c *Checkpoint) collectDevices(tree any, claim *Claim) {
 		}
 	case map[string]any:
 		var pool, name string
-		for key, value := range t {
+		keys := slices.Sorted(maps.Keys(t))
+		for _, key := range keys {
+			value := t[key]
 			text, _ := value.(string)
-			switch strings.ToLower(key) {
+			switch strings.ToLower(strings.ReplaceAll(key, "_", "")) { // DeviceName, or protobuf's device_name
+			case "claimnamespacedname":
+				names, _ := value.(map[string]any)
+				namespace, _ := names["Namespace"].(string)
+				if own, _ := names["Name"].(string); own != "" {
+					claim.Name = namespace + "/" + own
+				}
 			case "devicename":
 				name = text
 			case "poolname":
@@ -150,8 +276,8 @@ func (c *Checkpoint) collectDevices(tree any, claim *Claim) {
 		if name != "" {
 			claim.Devices = append(claim.Devices, pool+name)
 		}
-		for _, value := range t {
-			c.collectDevices(value, claim)
+		for _, key := range keys {
+			c.collectDevices(t[key], claim)
 		}
 	}
 }

@@ -24,6 +24,7 @@ const (
 	OtherCPUCount               // Requested (0: not a whole number), Assigned
 	OtherMemorySize             // Requested, Assigned
 	NoDeviceFile                // DeviceFile
+	BadClaim                    // none: package dradriver finds these
 )
 
 // Mismatch is one difference between a container and the state files.

@@ -9,6 +9,16 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/allocresp"
 )
 
+// DeviceNodes are the NUMA nodes of all healthy devices, by resource and ID. Only a running
+// kubelet knows them for devices that are free; nil: none was asked.
+type DeviceNodes map[string]map[string][]int
+
+// IsUnhealthy reports whether the kubelet was asked, and did not list a device.
+func (n DeviceNodes) IsUnhealthy(resource, id string) bool {
+	_, listed := n[resource][id]
+	return n != nil && !listed
+}
+
 // DeviceFiles are the files in /dev that a device plugin's stored response names. The kubelet
 // passes them to the runtime at each start of the container.
 func DeviceFiles(response []byte) (files []string) {

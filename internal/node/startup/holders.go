@@ -56,11 +56,12 @@ func holdersOf(content any) (held []Holder) {
 	}
 	memory, _ := content.(*kubelet.MemoryState)
 	byPod := map[string]Holder{}
+	counted := map[heldDevice]bool{}
 	for e := range holdings.Entries(content) {
 		sharesPodMemory := memory != nil && e.Container != holdings.WholePod && len(memory.PodEntries[e.Pod].MemoryBlocks) > 0
 		if !sharesPodMemory {
 			uid := holderID(e)
-			byPod[uid] = withEntry(byPod[uid], e)
+			byPod[uid] = withEntry(byPod[uid], e, counted)
 		}
 	}
 	for _, uid := range sortedKeys(byPod) {
@@ -72,8 +73,12 @@ func holdersOf(content any) (held []Holder) {
 // holderID is the pod of an entry, or its container's ID if the file is too old to name pods.
 func holderID(e holdings.Entry) string { return cmp.Or(e.Pod, e.Container) }
 
-// withEntry returns h with an entry's CPUs, memory and devices added. It updates h's maps in place.
-func withEntry(h Holder, e holdings.Entry) Holder {
+// heldDevice is a device of a pod. A file lists it for each of its NUMA nodes, and again if a
+// container reuses it from an init container.
+type heldDevice struct{ pod, resource, id string }
+
+// withEntry returns h with an entry's CPUs, memory and devices added. It updates h's maps and counted in place.
+func withEntry(h Holder, e holdings.Entry, counted map[heldDevice]bool) Holder {
 	h.Pod = holderID(e)
 	if e.CPUs != "" {
 		h.CPUs = cpulist.New(slices.Concat(cpulist.Of(h.CPUs), cpulist.Of(e.CPUs))).String()
@@ -88,7 +93,12 @@ func withEntry(h Holder, e holdings.Entry) Holder {
 		if h.Devices == nil {
 			h.Devices = map[string]int{}
 		}
-		h.Devices[e.Resource] += len(ids)
+		for _, id := range ids {
+			if d := (heldDevice{e.Pod, e.Resource, id}); !counted[d] {
+				counted[d] = true
+				h.Devices[e.Resource]++
+			}
+		}
 	}
 	return h
 }

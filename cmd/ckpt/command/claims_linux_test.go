@@ -1,0 +1,157 @@
+package command
+
+import (
+	"encoding/binary"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+// socketDir returns a directory whose path leaves room for those of sockets below it.
+func socketDir(t *testing.T) string {
+	dir, err := os.MkdirTemp("", "n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir
+}
+
+func listenAt(t *testing.T, socket string) *net.UnixListener {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(socket), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: socket})
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.SetUnlinkOnClose(false)
+	t.Cleanup(func() { l.Close() })
+	return l
+}
+
+// serveGRPC answers every call at a socket with one message.
+func serveGRPC(t *testing.T, socket string, message []byte) {
+	s := &http.Server{Protocols: new(http.Protocols), Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Grpc-Status", "0")
+		w.Write(append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...))
+	})}
+	s.Protocols.SetUnencryptedHTTP2(true)
+	go s.Serve(listenAt(t, socket))
+	t.Cleanup(func() { s.Close() })
+}
+
+func protoField(number protowire.Number, value []byte) []byte {
+	return protowire.AppendBytes(protowire.AppendTag(nil, number, protowire.BytesType), value)
+}
+
+const (
+	claimSpec       = "run/cdi/gpu-c1.yaml"
+	claimCheckpoint = "var/lib/kubelet/plugins/gpu.example.com/checkpoint.json"
+	emptyCheckpoint = `{"kind":"Checkpoint","apiVersion":"checkpoint.internal.example.com/v1"}`
+)
+
+// addClaim gives prod/dpdk-7x a claim, with the files of a healthy driver.
+func addClaim(n *fakenode.Node) {
+	n.StartContainers()
+	device := kubelet.ClaimDevice{PoolName: "node-07", DeviceName: "gpu-0", CDIDeviceIDs: []string{"example.com/gpu=c1-0"}}
+	n.Encode("dra_manager_state", &kubelet.DRAState{ClaimInfoStateList: []kubelet.Claim{{ClaimUID: "c1", Namespace: "prod", ClaimName: "accel",
+		PodUIDs: kubelet.NameSet{fakenode.DPDKPod: {}}, DriverState: map[string]kubelet.DriverState{"gpu.example.com": {Devices: []kubelet.ClaimDevice{device}}}}}})
+	n.Others[claimSpec] = "cdiVersion: 0.6.0\nkind: example.com/gpu\ndevices:\n- name: c1-0\n  containerEdits: {env: [TOKEN=hunter2]}\n"
+	n.Others[claimCheckpoint] = strings.Replace(emptyCheckpoint, "}", `,"preparedClaims":[{"uid":"c1"}]}`, 1)
+	n.Others["var/lib/kubelet/plugins_registry/.keep"] = ""
+}
+
+func TestClaims(t *testing.T) {
+	const usualSocket = "/plugins/gpu.example.com/dra.sock"
+	listening := func(t *testing.T, dir string) { listenAt(t, dir+usualSocket) }
+	absent := func(*testing.T, string) {}
+	registeredAs := func(name string) func(*testing.T, string) {
+		return func(t *testing.T, dir string) {
+			serveGRPC(t, dir+"/plugins_registry/dra-3q2-reg.sock", slices.Concat(protoField(1, []byte("DRAPlugin")), protoField(2, []byte(name))))
+		}
+	}
+	unchanged := func(map[string]string) {}
+	moveSpec := func(files map[string]string, to string) { files[to] = files[claimSpec]; delete(files, claimSpec) }
+	for name, tt := range map[string]struct {
+		change  func(files map[string]string)
+		driver  func(t *testing.T, kubeletDir string)
+		row     string // of explain: checkpoint, socket, CDI
+		warning string
+	}{
+		"healthy":       {unchanged, listening, "prepared listening defined", ""},
+		"static CDI":    {func(f map[string]string) { moveSpec(f, "etc/cdi/gpu.json") }, listening, "prepared listening defined", ""},
+		"hashed socket": {unchanged, registeredAs("gpu.example.com"), "prepared listening defined", ""},
+		"configured CDI directory": {func(f map[string]string) {
+			moveSpec(f, "var/cdi/gpu.yaml")
+			f["etc/containerd/config.toml"] = `cdi_spec_dirs = ["/var/cdi"]`
+		}, listening, "prepared listening defined", ""},
+		"no CDI directory": {func(f map[string]string) { delete(f, claimSpec) }, listening, "prepared listening undefined",
+			"no CDI file defines example.com/gpu=c1-0"},
+		"ignored extension": {func(f map[string]string) { moveSpec(f, "run/cdi/gpu.yml") }, listening, "prepared listening undefined", "no CDI file"},
+		"empty CDI file":    {func(f map[string]string) { f[claimSpec] = "" }, listening, "prepared listening undefined", "/run/cdi/gpu-c1.yaml is not valid"},
+		"two CDI files": {func(f map[string]string) { f["run/cdi/copy.yaml"] = f[claimSpec] }, listening, "prepared listening conflicting",
+			"/run/cdi/copy.yaml and /run/cdi/gpu-c1.yaml each define"},
+		"stopped driver":      {unchanged, absent, "prepared missing defined", "gpu.example.com, which has no socket"},
+		"only another driver": {unchanged, registeredAs("nic.example.com"), "prepared missing defined", "which has no socket"},
+		"killed driver": {unchanged, func(t *testing.T, dir string) { listenAt(t, dir+usualSocket).Close() }, "prepared stale defined",
+			"which does not listen"},
+		"forgotten":      {func(f map[string]string) { f[claimCheckpoint] = emptyCheckpoint }, listening, "missing listening defined", "missing from the checkpoint"},
+		"truncated file": {func(f map[string]string) { f[claimCheckpoint] = "" }, listening, "corrupt listening defined", "is corrupt"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n, dir := newFakeNode(t), socketDir(t)
+			addClaim(n)
+			tt.change(n.Others)
+			n.Write(dir)
+			listenAsKubelet(t, dir+"/var/lib/kubelet")
+			tt.driver(t, dir+"/var/lib/kubelet")
+
+			code, said, _ := runCkpt("verify", "--strict", "--root", dir)
+			warns := regexp.MustCompile(`warning +prod/dpdk-7x .*prod/accel.*` + regexp.QuoteMeta(tt.warning)).MatchString(said)
+			if wantWarning := tt.warning != ""; warns != wantWarning || (code == exitBad) != wantWarning {
+				t.Errorf("exit code %d, want the warning %q:\n%s", code, tt.warning, said)
+			}
+			source := dir
+			if len(name)%effort.Every(4) == 0 { // a sample, since collecting takes longer
+				source = collected(t, dir)
+			}
+			_, page, _ := runCkpt("explain", source)
+			if !strings.Contains(page, tt.warning) || !strings.Contains(strings.Join(strings.Fields(page), " "), "gpu.example.com prepared "+tt.row) {
+				t.Errorf("explain %s lacks the warning %q or the row %q:\n%s", source, tt.warning, tt.row, page)
+			}
+		})
+	}
+}
+
+// What a copy has left out, or a boot has not brought back yet, is no fault of a claim.
+func TestClaimsWithoutEvidence(t *testing.T) {
+	for name, removed := range map[string][]string{
+		"a copy without /run": {"run/cdi", "proc/self"},
+		"after a boot":        {"run/cdi", "run/containers", "sys/fs/cgroup/kubepods.slice"},
+	} {
+		n, dir := newFakeNode(t), t.TempDir()
+		addClaim(n)
+		n.Others["sys/fs/cgroup/cgroup.procs"] = "1\n"
+		n.Write(dir)
+		for _, path := range removed {
+			os.RemoveAll(filepath.Join(dir, path))
+		}
+		if _, said, _ := runCkpt("verify", "--root", dir); !strings.Contains(said, "will start") || strings.Contains(said, "prod/accel") {
+			t.Errorf("%s: want no word of the claim:\n%s", name, said)
+		}
+	}
+}

@@ -1,0 +1,142 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+)
+
+// deviceBarWidth is how many devices get a mark each. More are drawn to scale.
+const deviceBarWidth = 16
+
+// NUMADevices are the devices of one plugin's resource on a NUMA node.
+type NUMADevices struct {
+	Resource string   `json:"resource"`
+	Held     []string `json:"held"`
+	// Free is nil if no running kubelet has said where the free devices are.
+	Free []string `json:"free"`
+}
+
+// pluginDevice is a device of a plugin, once however many NUMA nodes and containers list it.
+type pluginDevice struct {
+	nodes []int
+	pods  []string // the UIDs of those that hold it
+}
+
+// placeDevices finds the NUMA nodes of the plugins' devices: of held ones in the file, and of free
+// ones in located. It also corrects the counts of free devices, in which the file lags behind.
+func (h *Holdings) placeDevices(st *kubelet.DeviceState, located holdings.DeviceNodes) {
+	h.devices, h.located = map[string]map[string]*pluginDevice{}, located
+	device := func(resource, id string) *pluginDevice {
+		if h.devices[resource] == nil {
+			h.devices[resource] = map[string]*pluginDevice{}
+		}
+		if h.devices[resource][id] == nil {
+			h.devices[resource][id] = &pluginDevice{nodes: slices.Clone(located[resource][id])}
+		}
+		return h.devices[resource][id]
+	}
+	for e := range holdings.Entries(st) {
+		for numa, ids := range e.DeviceIDs {
+			for _, id := range ids {
+				d := device(e.Resource, id)
+				d.pods = appendOnce(d.pods, e.Pod)
+				if numa >= 0 {
+					d.nodes = appendOnce(d.nodes, int(numa))
+				}
+			}
+		}
+	}
+	for i, plugin := range h.Plugins {
+		if located == nil {
+			break
+		}
+		h.Plugins[i].Registered, h.Plugins[i].Free = len(located[plugin.Resource]), 0
+		for id := range located[plugin.Resource] {
+			if device(plugin.Resource, id).pods == nil {
+				h.Plugins[i].Free++
+			}
+		}
+	}
+	for i, n := range h.NUMA {
+		h.NUMA[i].Devices = h.devicesWhere(func(on []int) bool { return slices.Contains(on, n.ID) })
+	}
+}
+
+func appendOnce[T comparable](list []T, value T) []T {
+	if slices.Contains(list, value) {
+		return list
+	}
+	return append(list, value)
+}
+
+// devicesWhere returns, for each resource, the devices that have NUMA nodes and whose nodes match.
+func (h Holdings) devicesWhere(matches func(nodes []int) bool) (all []NUMADevices) {
+	for _, resource := range sortedKeys(h.devices) {
+		here := NUMADevices{Resource: resource, Held: []string{}}
+		if h.located != nil {
+			here.Free = []string{}
+		}
+		for _, id := range sortedKeys(h.devices[resource]) {
+			switch d := h.devices[resource][id]; {
+			case len(d.nodes) == 0 || !matches(d.nodes):
+			case d.pods == nil:
+				here.Free = append(here.Free, id)
+			default:
+				here.Held = append(here.Held, id)
+			}
+		}
+		if len(here.Held)+len(here.Free) > 0 {
+			all = append(all, here)
+		}
+	}
+	return all
+}
+
+// hasUnplacedFreeDevices reports whether the map shows held devices of a resource, but cannot show its free ones.
+func (h Holdings) hasUnplacedFreeDevices() bool {
+	drawn := h.devicesWhere(func([]int) bool { return true })
+	return h.located == nil && slices.ContainsFunc(h.Plugins, func(p Plugin) bool {
+		return p.Free > 0 && slices.ContainsFunc(drawn, func(d NUMADevices) bool { return d.Resource == p.Resource })
+	})
+}
+
+// summary says "3 free of 4", or "1 held" if the free devices are not known.
+func (d NUMADevices) summary() string {
+	if d.Free == nil {
+		return fmt.Sprintf("%d held", len(d.Held))
+	}
+	return fmt.Sprintf("%d free of %d", len(d.Free), len(d.Held)+len(d.Free))
+}
+
+// drawDevices draws a bar for each resource, with the letter of a pod for each device that it holds.
+func (m *nodeMap) drawDevices(p *page.Page, all []NUMADevices) {
+	for _, d := range all {
+		var marks []page.Span
+		for _, id := range d.Held {
+			marks = append(marks, m.deviceMark(m.devices[d.Resource][id]))
+		}
+		marks = append(marks, slices.Repeat([]page.Span{markFree}, len(d.Free))...)
+		line := []page.Span{page.Faint.Say(fmt.Sprintf("  %-13s  [", "devices"))}
+		width := min(len(marks), deviceBarWidth)
+		for i := range width {
+			mark := marks[i*(len(marks)-1)/max(width-1, 1)] // the first and the last device always show
+			line = append(line, mark)
+			m.used[mark] = true
+		}
+		p.Line(append(line, page.Faint.Say("]"), page.Span{Text: "  " + d.Resource + ": " + d.summary()})...)
+	}
+}
+
+func (m *nodeMap) deviceMark(d *pluginDevice) page.Span {
+	if len(d.pods) > 1 {
+		return markConflict
+	}
+	if mark, found := m.marks[d.pods[0]]; found {
+		return mark
+	}
+	return markMemoryHeld
+}

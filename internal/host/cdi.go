@@ -1,0 +1,117 @@
+package host
+
+import (
+	"errors"
+	"path"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
+	"github.com/kubeckpt/ckpt/internal/text/yamldoc"
+)
+
+// dynamicCDIDirs are where drivers write CDI files by default. On most nodes the two are one.
+var dynamicCDIDirs = []string{"/run/cdi", "/var/run/cdi"}
+
+// runtimeConfigDirs hold the configuration of containerd and CRI-O in the known distributions.
+var runtimeConfigDirs = []string{"/etc/containerd", "/etc/containerd/conf.d", "/etc/cri/conf.d", "/etc/crio", "/etc/crio/crio.conf.d",
+	"/etc/k0s", "/etc/k0s/containerd.d", "/var/lib/rancher/k3s/agent/etc/containerd", "/var/lib/rancher/rke2/agent/etc/containerd",
+	"/var/snap/microk8s/current/args"}
+
+// maxCDIFile bounds what is decoded as YAML. The files of NVIDIA's driver have some kilobytes for each GPU.
+const maxCDIFile = 1 << 20
+
+// cdiDirs returns the directories in which the container runtime may look for CDI files: its default ones, and
+// any that a configuration names.
+func (r *reader) cdiDirs() []string {
+	dirs := append(slices.Clone(dynamicCDIDirs), "/etc/cdi")
+	for _, dir := range runtimeConfigDirs {
+		for _, name := range r.listDir(dir) {
+			if ext := path.Ext(name); ext != ".toml" && ext != ".conf" && ext != "" {
+				continue
+			}
+			text, _ := r.readFile(path.Join(dir, name))
+			for _, named := range dradriver.CDIDirsIn(text) {
+				if !slices.Contains(dirs, named) {
+					dirs = append(dirs, named)
+				}
+			}
+		}
+	}
+	return dirs
+}
+
+// findCDIDevices returns, by ID, those of the devices whose definition is known, and the invalid files.
+func (r *reader) findCDIDevices(dirs, ids []string) (found map[string]dradriver.CDIDevice, invalid []string) {
+	if len(ids) == 0 {
+		return nil, nil
+	}
+	scan := cdiScan{reader: r, specs: r.files.WithQuota(input.NewQuota(input.MaxSize, "CDI files")), complete: true}
+	var scanned []dradriver.CDIDirectory
+	seen := map[string]bool{}
+	for _, dir := range dirs {
+		resolved, _ := r.files.Resolve(r.pathInRoot(dir))
+		if resolved == "" || !seen[resolved] {
+			seen[resolved] = true
+			scanned = append(scanned, scan.readDir(dir))
+		}
+	}
+	// A copy may have /etc and leave out /run. On a node, a boot leaves /run without the directory.
+	hasDynamicDir := slices.ContainsFunc(dynamicCDIDirs, func(dir string) bool { return isDir(r.files, r.pathInRoot(dir)) })
+	showsDynamicDir := hasDynamicDir || (r.showsWhatIsAbsent() && isDir(r.files, r.pathInRoot("/run")))
+	for _, id := range ids {
+		device := dradriver.FindCDIDevice(id, scanned, scan.complete && showsDynamicDir)
+		if device.Definition == dradriver.DefinitionUnknown {
+			continue
+		}
+		if found == nil {
+			found = map[string]dradriver.CDIDevice{}
+		}
+		found[id] = device
+	}
+	return found, scan.invalid
+}
+
+// cdiScan reads directories of CDI files.
+type cdiScan struct {
+	*reader
+	specs    *input.Reader // bounds the size of all files together
+	complete bool          // all that exists could be read
+	invalid  []string
+}
+
+func (s *cdiScan) readDir(dir string) dradriver.CDIDirectory {
+	devices := dradriver.CDIDirectory{}
+	names, err := s.files.Names(s.pathInRoot(dir))
+	if err != nil && !IsMissing(err) {
+		s.complete = false
+	}
+	for _, name := range names {
+		file := path.Join(dir, name)
+		if ext := path.Ext(name); ext == ".json" || ext == ".yaml" {
+			for _, id := range s.readSpec(file) {
+				devices[id] = append(devices[id], file)
+			}
+		}
+	}
+	return devices
+}
+
+// readSpec returns the IDs of the devices that a file defines.
+func (s *cdiScan) readSpec(file string) []string {
+	c, err := s.specs.ReadFile(s.pathInRoot(file), nil)
+	switch {
+	case IsMissing(err): // its claim has just been released
+		return nil
+	case err != nil || len(c.Bytes) > maxCDIFile:
+		s.complete = false
+		return nil
+	}
+	ids, err := dradriver.ReadCDISpec(c.Bytes)
+	if errors.Is(err, yamldoc.ErrTooLarge) {
+		s.complete = false
+	} else if err != nil {
+		s.invalid = append(s.invalid, file)
+	}
+	return ids
+}

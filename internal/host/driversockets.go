@@ -1,0 +1,142 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/host/unixgrpc"
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
+)
+
+// registrationTimeout is how long all plugins together may take to say who they are.
+const registrationTimeout = 2 * time.Second
+
+// registryDir is where plugins of all kinds put a socket to be found by the kubelet.
+func (r *reader) registryDir() string { return path.Join(r.Dir, "plugins_registry") }
+
+// driverSockets says of each DRA driver whether it is there. It leaves out those of which that is not known.
+func (r *reader) driverSockets(ctx context.Context, drivers []string) map[string]dradriver.Socket {
+	registry, err := r.socketsIn(r.registryDir())
+	if err != nil {
+		return nil
+	}
+	askAll := sync.OnceValues(func() ([]string, bool) { return r.registeredDrivers(ctx, registry) })
+	found := map[string]dradriver.Socket{}
+	for _, driver := range drivers {
+		if socket := r.driverSocket(driver, registry, askAll); socket != dradriver.SocketUnknown {
+			found[driver] = socket
+		}
+	}
+	return found
+}
+
+// driverSocket looks at the sockets that have the usual names. A driver may choose others, so before it counts as
+// gone, askAll asks the plugins in the registry for their names.
+func (r *reader) driverSocket(driver string, registry []string, askAll func() (drivers []string, complete bool)) dradriver.Socket {
+	dir := path.Join(r.Dir, "plugins", driver)
+	sockets, err := r.socketsIn(dir)
+	if err != nil && !IsMissing(err) {
+		return dradriver.SocketUnknown
+	}
+	hasUsualDir := err == nil
+	for _, socket := range registry {
+		if name := path.Base(socket); name == driver+".sock" || strings.HasPrefix(name, driver+"-") {
+			sockets = append(sockets, socket)
+		}
+	}
+	if !r.Kubelet.Running {
+		switch {
+		case len(sockets) > 0:
+			return dradriver.SocketPresent
+		case r.showsWhatIsAbsent() && (hasUsualDir || len(registry) == 0):
+			return dradriver.SocketMissing
+		}
+		return dradriver.SocketUnknown
+	}
+	for _, socket := range sockets {
+		switch err := r.probe(socket); {
+		case err == nil:
+			return dradriver.SocketListening
+		case !isNotListening(err):
+			return dradriver.SocketUnknown
+		}
+	}
+	switch drivers, complete := askAll(); {
+	case slices.Contains(drivers, driver):
+		return dradriver.SocketListening
+	case !complete:
+		return dradriver.SocketUnknown
+	case len(sockets) > 0:
+		return dradriver.SocketStale
+	}
+	return dradriver.SocketMissing
+}
+
+// socketsIn returns the paths of the sockets in a directory of the node.
+func (r *reader) socketsIn(dir string) (sockets []string, err error) {
+	files, err := r.files.FS(r.pathInRoot(dir))
+	if err != nil {
+		return nil, err
+	}
+	entries, err := fs.ReadDir(files, ".")
+	for _, entry := range entries {
+		if entry.Type()&fs.ModeSocket != 0 {
+			sockets = append(sockets, path.Join(dir, entry.Name()))
+		}
+	}
+	return sockets, err
+}
+
+// probe connects to a socket of the node, and hangs up.
+func (r *reader) probe(socket string) error {
+	resolved, err := r.files.Resolve(r.pathInRoot(socket))
+	if err != nil {
+		return err
+	}
+	return rewrite.Probe(resolved)
+}
+
+func isNotListening(err error) bool {
+	return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, fs.ErrNotExist)
+}
+
+// registeredDrivers asks the plugin at each socket who it is, as the kubelet does, and returns the names of the DRA
+// drivers. complete is false if a plugin listens and does not answer.
+func (r *reader) registeredDrivers(ctx context.Context, sockets []string) (drivers []string, complete bool) {
+	const fieldType, fieldName = 1, 2 // of a PluginInfo
+	ctx, cancel := context.WithTimeout(ctx, registrationTimeout)
+	defer cancel()
+	complete = true
+	for _, socket := range sockets {
+		if isNotListening(r.probe(socket)) {
+			continue
+		}
+		info := map[protowire.Number]string{}
+		resolved, err := r.files.Resolve(r.pathInRoot(socket))
+		if err == nil {
+			err = unixgrpc.Call(ctx, resolved, "/pluginregistration.Registration/GetInfo", nil, nil, func(message []byte) error {
+				return unixgrpc.ForEachField(message, func(field protowire.Number, value []byte, _ uint64) error {
+					if field == fieldType || field == fieldName {
+						info[field] = string(value)
+					}
+					return nil
+				})
+			})
+		}
+		complete = complete && err == nil
+		if info[fieldType] == "DRAPlugin" {
+			drivers = append(drivers, info[fieldName])
+		}
+	}
+	return drivers, complete
+}

@@ -1,0 +1,68 @@
+package admission
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+)
+
+// describeShortfall compares a request with the most that any NUMA node has, in all and free.
+func describeShortfall(name kubelet.ResourceName, need, mostFree, largest int64) string {
+	number := func(n int64) string {
+		switch {
+		case name == cpu:
+			return strconv.FormatInt(n/1000, 10)
+		case isMemory(name):
+			return formatBytes(n)
+		}
+		return strconv.FormatInt(n, 10)
+	}
+	text := fmt.Sprintf("it needs %s; the largest NUMA node has %s", formatAmount(name, need), number(largest))
+	if mostFree < largest {
+		text += ", and none has more than " + number(mostFree) + " free"
+	}
+	return text
+}
+
+// describeUnhealthy says that no device is to be had, whatever other pods hold.
+func describeUnhealthy(name kubelet.ResourceName, need int64) string {
+	return fmt.Sprintf("it needs %s, and the device plugin offers no healthy device", formatAmount(name, need))
+}
+
+// deviceShortfall says why no single NUMA node has the devices that are needed.
+func (a *attempt) deviceShortfall(name kubelet.ResourceName, need int64) string {
+	if len(a.healthy[name]) == 0 {
+		return describeUnhealthy(name, need)
+	}
+	var mostFree, largest int64
+	for i := range a.allNodes().each {
+		mostFree = max(mostFree, countDevicesOn(a.free.devices[name], 1<<i))
+		largest = max(largest, countDevicesOn(a.devices[name], 1<<i))
+	}
+	return describeShortfall(name, need, mostFree, largest)
+}
+
+// memoryShortfall says why no single NUMA node has the memory that is needed. A node in a group
+// has nothing free for a container alone.
+func (a *attempt) memoryShortfall(need amounts) string {
+	var parts []string
+	for _, name := range need.sortedNames() {
+		var mostFree, largest int64
+		for i := range a.allNodes().each {
+			node := mask(1) << i
+			largest = max(largest, node.sum(a.allocatableMemory[name]))
+			if a.free.memory.canCombine(node) {
+				mostFree = max(mostFree, node.sum(a.free.memory.bytes[name]))
+			}
+		}
+		if mostFree < need[name] {
+			parts = append(parts, describeShortfall(name, need[name], mostFree, largest))
+		}
+	}
+	if parts == nil {
+		return "no NUMA node has enough of all its types of memory free"
+	}
+	return strings.Join(parts, "; ")
+}

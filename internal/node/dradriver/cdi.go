@@ -1,0 +1,96 @@
+package dradriver
+
+import (
+	"errors"
+	"regexp"
+	"slices"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/kubeckpt/ckpt/internal/text/yamldoc"
+)
+
+// Definition says whether the container runtime finds a CDI device. JSON output uses these values.
+type Definition string
+
+// The definitions.
+const (
+	DefinitionUnknown Definition = ""
+	Defined           Definition = "defined"
+	Undefined         Definition = "undefined"
+	// Conflicting is a device that two files of one directory define. The runtime uses neither.
+	Conflicting Definition = "conflicting"
+)
+
+// CDIDevice is a CDI device of a claim, and the files that define it.
+type CDIDevice struct {
+	ID         string     `json:"id"` // vendor/class=name
+	Definition Definition `json:"definition,omitempty"`
+	Files      []string   `json:"files,omitempty"`
+}
+
+// ReadCDISpec returns the IDs of the devices that a CDI file defines. The runtime ignores a file
+// for which it returns another error than [yamldoc.ErrTooLarge], and may refuse more.
+func ReadCDISpec(blob []byte) (ids []string, err error) {
+	var spec struct {
+		Version string `json:"cdiVersion"`
+		Kind    string `json:"kind"`
+		Devices []struct {
+			Name string `json:"name"`
+		} `json:"devices"`
+	}
+	// The runtime reads every file as YAML. The comment keeps one that starts with "{" from passing as JSON.
+	if _, err := yamldoc.ExpandedSize(append([]byte("#\n"), blob...)); err != nil {
+		return nil, err
+	}
+	if err := yaml.Unmarshal(blob, &spec); err != nil {
+		return nil, err
+	}
+	if spec.Version == "" || spec.Kind == "" || len(spec.Devices) == 0 {
+		return nil, errors.New("it lacks cdiVersion, kind or devices")
+	}
+	for _, d := range spec.Devices {
+		ids = append(ids, spec.Kind+"="+d.Name)
+	}
+	slices.Sort(ids)
+	if len(slices.Compact(slices.Clone(ids))) < len(ids) {
+		return nil, errors.New("it defines a device twice")
+	}
+	return ids, nil
+}
+
+// CDIDirectory has the files of one directory that define each device, by its ID.
+type CDIDirectory map[string][]string
+
+// FindCDIDevice looks for a device in the runtime's directories. Unless complete is set, there may
+// be files that were not read.
+func FindCDIDevice(id string, dirs []CDIDirectory, complete bool) CDIDevice {
+	device := CDIDevice{ID: id}
+	if complete {
+		device.Definition = Undefined
+	}
+	for _, dir := range dirs {
+		switch files := dir[id]; {
+		case len(files) == 1:
+			return CDIDevice{id, Defined, files}
+		case len(files) > 1:
+			device = CDIDevice{id, Conflicting, files}
+		}
+	}
+	return device
+}
+
+var (
+	specDirsSetting = regexp.MustCompile(`(?m)^[^#\n]*\bcdi_spec_dirs["']?\s*=\s*\[([^\]]*)`)
+	quotedPath      = regexp.MustCompile(`["'](/[^"'\n]*)["']`)
+)
+
+// CDIDirsIn returns the directories that a configuration file of containerd or CRI-O names for CDI files.
+func CDIDirsIn(toml []byte) (dirs []string) {
+	for _, setting := range specDirsSetting.FindAllSubmatch(toml, -1) {
+		for _, dir := range quotedPath.FindAllSubmatch(setting[1], -1) {
+			dirs = append(dirs, string(dir[1]))
+		}
+	}
+	return dirs
+}

@@ -1,0 +1,143 @@
+package dradriver
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+)
+
+// Socket is what the sockets of a driver show. JSON output uses these values.
+type Socket string
+
+// The states of a driver's sockets.
+const (
+	SocketUnknown   Socket = ""
+	SocketListening Socket = "listening"
+	// SocketPresent was not tried: where no kubelet listens, the node may be a copy.
+	SocketPresent Socket = "present"
+	SocketStale   Socket = "stale" // nothing listens, as after the driver was killed
+	SocketMissing Socket = "missing"
+)
+
+// Evidence is what a node shows of the kubelet's claims, besides checkpoints. The zero value is "unknown".
+type Evidence struct {
+	Sockets map[string]Socket    // by driver
+	CDI     map[string]CDIDevice // by ID
+	// InvalidCDIFiles are ignored by the runtime.
+	InvalidCDIFiles []string
+	// Settling is set if a kubelet runs, and a driver has just started or changed its files.
+	Settling bool
+}
+
+// Record says what a file has of a claim. JSON output uses these values.
+type Record string
+
+// The records.
+const (
+	RecordUnknown   Record = ""
+	RecordPrepared  Record = "prepared"
+	RecordPreparing Record = "preparing"
+	RecordMissing   Record = "missing"
+	RecordCorrupt   Record = "corrupt"
+)
+
+// Status is all that a node has of a claim and one of its drivers.
+type Status struct {
+	UID    string   `json:"uid"`
+	Name   string   `json:"name"` // namespace/name; "": no file tells
+	Driver string   `json:"driver"`
+	Pods   []string `json:"pods"` // their UIDs
+	// Kubelet is the record in dra_manager_state. A claim counts as preparing until its driver has returned a device.
+	Kubelet Record `json:"kubelet,omitempty"`
+	// Checkpoint is the record in the driver's CheckpointFile.
+	Checkpoint     Record      `json:"checkpoint,omitempty"`
+	CheckpointFile string      `json:"checkpointFile,omitempty"`
+	Socket         Socket      `json:"socket,omitempty"`
+	CDI            []CDIDevice `json:"cdiDevices"`
+
+	hasDevices  bool // the driver has returned some
+	needsDriver bool // the kubelet calls the driver before the claim's last pod can end
+}
+
+// Join returns the status of each claim that the kubelet or a driver has, by name. The kubelet's state is nil if
+// it is not known, and checkpoints are by their path.
+func Join(state *kubelet.DRAState, checkpoints map[string]Checkpoint, e Evidence) (all []Status) {
+	type key struct{ driver, uid string }
+	inDriver, fileOf := map[key]Claim{}, map[string]string{}
+	for _, file := range slices.Sorted(maps.Keys(checkpoints)) {
+		c := checkpoints[file]
+		fileOf[c.Driver] = file
+		for _, claim := range c.Claims {
+			inDriver[key{c.Driver, claim.UID}] = claim
+		}
+	}
+	add := func(s Status) {
+		s.Socket, s.CheckpointFile = e.Sockets[s.Driver], fileOf[s.Driver]
+		claim, listed := inDriver[key{s.Driver, s.UID}]
+		switch {
+		case s.CheckpointFile == "":
+		case checkpoints[s.CheckpointFile].Corrupt:
+			s.Checkpoint = RecordCorrupt
+		case !listed:
+			s.Checkpoint = RecordMissing
+		case claim.State == Prepared:
+			s.Checkpoint = RecordPrepared
+		default:
+			s.Checkpoint = RecordPreparing
+		}
+		all = append(all, s)
+		delete(inDriver, key{s.Driver, s.UID})
+	}
+	absent := RecordUnknown
+	if state != nil {
+		absent = RecordMissing
+		for _, claim := range state.List() {
+			for driver := range claim.DriverState {
+				add(statusInKubelet(claim, driver, e))
+			}
+		}
+	}
+	for k, claim := range inDriver {
+		add(Status{UID: k.uid, Name: claim.Name, Driver: k.driver, Pods: []string{}, Kubelet: absent, CDI: []CDIDevice{}})
+	}
+	slices.SortFunc(all, func(a, b Status) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.UID, b.UID), cmp.Compare(a.Driver, b.Driver))
+	})
+	return all
+}
+
+// statusInKubelet returns what the kubelet has of a claim and one driver, with the definitions of its CDI devices.
+func statusInKubelet(claim kubelet.Claim, driver string, e Evidence) Status {
+	state := claim.DriverState[driver]
+	skips := func(call string) bool {
+		return slices.Contains(state.SkipNodeOperations, "*") || slices.Contains(state.SkipNodeOperations, call)
+	}
+	s := Status{UID: claim.ClaimUID, Name: claim.Namespace + "/" + claim.ClaimName, Driver: driver, Kubelet: RecordPreparing,
+		Pods: append([]string{}, slices.Sorted(maps.Keys(claim.PodUIDs))...), CDI: []CDIDevice{}, needsDriver: !skips("NodeUnprepareResources")}
+	s.hasDevices = len(state.Devices) > 0
+	if s.hasDevices || skips("NodePrepareResources") {
+		s.Kubelet = RecordPrepared
+	}
+	for _, id := range CDIDeviceIDs(state) {
+		device := e.CDI[id]
+		device.ID = id
+		s.CDI = append(s.CDI, device)
+	}
+	return s
+}
+
+// CDIDeviceIDs returns the CDI devices that a driver has returned for a claim, sorted and each once.
+func CDIDeviceIDs(state kubelet.DriverState) (ids []string) {
+	for _, device := range state.Devices {
+		ids = append(ids, device.CDIDeviceIDs...)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// Unresolvable returns the CDI devices for which the runtime refuses to create a container.
+func (s Status) Unresolvable() []CDIDevice {
+	return slices.DeleteFunc(slices.Clone(s.CDI), func(d CDIDevice) bool { return d.Definition != Undefined && d.Definition != Conflicting })
+}
