@@ -7,6 +7,7 @@
 //	go run -C tools ./cluster sidecar              trials whose name contains "sidecar"
 //	go run -C tools ./cluster -random 50 -seed 7   nodes made at random
 //	go run -C tools ./cluster busy 1000            checks of a healthy node while pods come and go
+//	go run -C tools ./cluster claims 500           faults of DRA claims, and checks while claims come and go
 //
 // # The judge
 //
@@ -144,6 +145,12 @@ func (c *cluster) run(args []string, machine string, random int, seed uint64) er
 			return err
 		}
 		return c.busy(checks, seed)
+	case verb == "claims" && len(args) == 2:
+		checks, err := strconv.Atoi(args[1])
+		if err != nil {
+			return err
+		}
+		return c.claimTrials(checks, seed)
 	case verb == "down":
 		return c.down()
 	case verb == "on" && len(args) > 2:

@@ -46,6 +46,7 @@ etc/containerd/config.toml: |
   [plugins."io.containerd.grpc.v1.cri"]
     sandbox_image = "busybox:1"
     restrict_oom_score_adj = true
+    enable_cdi = true
     [plugins."io.containerd.grpc.v1.cri".cni]
       bin_dir = "PLUGINS"
       conf_dir = "/var/lib/cni/net.d"
