@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 
+	"time"
+
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
@@ -98,7 +100,8 @@ func isPathOrSocket(text string) bool { return secret.IsPath(strings.TrimPrefix(
 func addSettings(public secret.Words, list string) {
 	isForeign := func(text string) bool {
 		text = strings.TrimSpace(text)
-		return !secret.IsName(text) && !secret.IsNumbers(text)
+		_, err := time.ParseDuration(text)
+		return !secret.IsName(text) && !secret.IsNumbers(text) && err != nil
 	}
 	for item := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' || r == ';' }) {
 		parts := strings.FieldsFunc(numaPrefix.ReplaceAllString(item, "$1="), func(r rune) bool { return r == '=' || r == '<' })

@@ -12,21 +12,22 @@ import (
 
 func TestConfig(t *testing.T) {
 	for text, want := range map[string]string{ // "": unchanged
-		"maxPods: 110\nfailSwapOn: no\nstaticPodPath: /etc/k8s/m\n":    "",
-		"cpuManagerPolcy: static\nmemoryManagerPolicy: Dynamic\n":      "",
-		"evictionHard: {memory.available: 5%}\nreservedCpus: 0-1,16\n": "",
-		"maxPods: 0x10\nmemoryThrottlingFactor: 0.90\n":                "",
-		`{"kubeReserved":{"cpu":"2"},"kubeReserved":{"memory":"3Gi"}}`: "",
-		"maxPods: 110 # pin 4242\n":                                    "maxPods: 110 # xxx 1111\n",
-		"staticPodURL: https://me:pw@box\n":                            "staticPodURL: xxxxx://xx:xa@xxx\n",
-		"staticPodURLHeader:\n  'Key: abc': []\n  def: []\n":           "staticPodURLHeader:\n  'Key: xxx': []\n  xxa: []\n",
-		"providerID: aws:///i-0abc\n":                                  "providerID: xxx:///x-xxxx\n",
-		"cpuManagerPolicy: static\n  Bearer abc\n":                     "cpuManagerPolicy: static\n  xxxxxx xxx\n",
-		`{"users":[{"pin":"a\nb\u20ac"}]}`:                             `{"users":[{"xxx":"x\na\u0078"}]}`,
-		"k9Xw2mQv: 1\n":                                                "xxxxxxxx: 1\n",
-		"kind: [\nsecret: abc\n":                                       "kind: [\nxxxxxx: xxx\n",
-		"maxPods: !!int abc\n":                                         "maxPods: !!int xxx\n",
-		"\xff\xfek\x00i\x00n\x00d\x00:\x00 \x00a\x00b\x00@\x00":        `{"kind":"xx@"}`,
+		"maxPods: 110\nfailSwapOn: no\nstaticPodPath: /etc/k8s/m\n":           "",
+		"cpuManagerPolcy: static\nmemoryManagerPolicy: Dynamic\n":             "",
+		"evictionHard: {memory.available: 5%}\nreservedCpus: 0-1,16\n":        "",
+		"maxPods: 0x10\nmemoryThrottlingFactor: 0.90\n":                       "",
+		`{"kubeReserved":{"cpu":"2"},"kubeReserved":{"memory":"3Gi"}}`:        "",
+		"syncFrequency: 1m30.5s\nclientCertificateKeyAlgorithm: ECDSA-P256\n": "",
+		"maxPods: 110 # pin 4242\n":                                           "maxPods: 110 # xxx 1111\n",
+		"staticPodURL: https://me:pw@box\n":                                   "staticPodURL: xxxxx://xx:xa@xxx\n",
+		"staticPodURLHeader:\n  'Key: abc': []\n  def: []\n":                  "staticPodURLHeader:\n  'Key: xxx': []\n  xxa: []\n",
+		"providerID: aws:///i-0abc\n":                                         "providerID: xxx:///x-xxxx\n",
+		"cpuManagerPolicy: static\n  Bearer abc\n":                            "cpuManagerPolicy: static\n  xxxxxx xxx\n",
+		`{"users":[{"pin":"a\nb\u20ac"}]}`:                                    `{"users":[{"xxx":"x\na\u0078"}]}`,
+		"k9Xw2mQv: 1\n":                                                       "xxxxxxxx: 1\n",
+		"kind: [\nsecret: abc\n":                                              "kind: [\nxxxxxx: xxx\n",
+		"maxPods: !!int abc\n":                                                "maxPods: !!int xxx\n",
+		"\xff\xfek\x00i\x00n\x00d\x00:\x00 \x00a\x00b\x00@\x00":               `{"kind":"xx@"}`,
 	} {
 		if got := string(Config([]byte(text))); got != cmp.Or(want, text) {
 			t.Errorf("%q became %q, want %q", text, got, cmp.Or(want, text))
