@@ -42,7 +42,7 @@ type attempt struct {
 	// noPlugins: the kubelet has just started, and no device plugin has registered yet.
 	noPlugins bool
 
-	took bool // it has taken something from the pool
+	tookFromPool bool // it has made a new assignment
 	// deviceSources are the NUMA nodes of the devices among which a plugin chooses, by container.
 	deviceSources map[string]mask
 	// What init containers leave for the containers after them.
@@ -63,10 +63,7 @@ func (a *attempt) admit() *Rejection {
 	if a.podScope {
 		aligned, r = a.alignTopology((*attempt).podHints)
 		if r != nil {
-			if i := slices.IndexFunc(a.pod.containers, a.contradictsStatus); i >= 0 {
-				r.Cause = EmptyStatus
-				r.Detail = "this release reads the request of container " + a.pod.containers[i].name + " as zero, which contradicts its CPUs"
-			}
+			a.blameEmptyStatus(r)
 			return r
 		}
 		if a.managesPodLevel() {
@@ -96,9 +93,16 @@ func (a *attempt) admit() *Rejection {
 	return nil
 }
 
-// contradictsStatus reports whether a container has CPUs although its request reads as zero.
-func (a *attempt) contradictsStatus(c container) bool {
-	return c.readsAsZero && !a.held.cpus[c.name].IsEmpty() && a.podCPUCount() > 0
+// blameEmptyStatus changes the cause of a rejection in pod scope to EmptyStatus if the pod needs
+// exclusive CPUs, and one of its containers has some although its request reads as zero.
+func (a *attempt) blameEmptyStatus(r *Rejection) {
+	for _, c := range a.pod.containers {
+		if c.readsAsZero && !a.held.cpus[c.name].IsEmpty() && a.podCPUCount() > 0 {
+			r.Cause = EmptyStatus
+			r.Detail = "this release reads the request of container " + c.name + " as zero, which contradicts its CPUs"
+			return
+		}
+	}
 }
 
 // leavesUnpinned reports whether an admitted container lacks the exclusive CPUs or the memory that
@@ -128,14 +132,16 @@ func (a *attempt) alignTopology(gather func(*attempt) []hints) (alignment, *Reje
 		return func() affinity { return affinity{} }, nil
 	}
 	var chosen affinity
-	merged := a.policy != bestEffort // which admits whatever the hints are
-	if merged {
+	merged := false
+	// best-effort admits whatever the hints are, so its merge can wait until an affinity is needed.
+	if a.policy != bestEffort {
 		all := gather(a)
 		var admitted bool
 		chosen, admitted = a.mergeHints(all)
 		if !admitted {
 			return nil, a.rejectMisaligned(all)
 		}
+		merged = true
 	}
 	before := *a // hints do not see the assignments that follow
 	return func() affinity {
@@ -153,31 +159,36 @@ func (a *attempt) alignTopology(gather func(*attempt) []hints) (alignment, *Reje
 // on.
 func (a *attempt) managesPodLevel() bool { return a.pod.podLevel != nil && a.podManagersGate }
 
-// isManaged reports whether the CPU and memory managers assign anything to the pod.
+// isManaged reports whether the CPU and memory managers assign anything to the pod: it is
+// Guaranteed, and they do not skip it for having pod-level resources.
 func (a *attempt) isManaged() bool {
-	return a.pod.guaranteed && (a.pod.podLevel == nil || a.podManagersGate || !a.skipsPodLevel)
+	skipped := a.pod.podLevel != nil && a.skipsPodLevel && !a.podManagersGate
+	return a.pod.guaranteed && !skipped
 }
 
 // getsExclusive reports whether the CPU and memory managers assign exclusive resources to the container.
+// Where they manage pod-level resources, the container must also be Guaranteed by its own requests.
 func (a *attempt) getsExclusive(c container) bool {
 	return a.isManaged() && (c.guaranteed || !a.managesPodLevel())
 }
 
-// exhaustsSharedPool reports whether the exclusive containers of a pod use up a pod-level
-// resource, so that nothing is left for the others.
-func (a *attempt) exhaustsSharedPool(total amounts, own func(container) amounts) bool {
-	used, shared := amounts{}, false
+// exhaustsSharedPool reports whether the exclusive containers of a pod use up a pod-level resource
+// in total, although another container has to share the rest. exclusiveNeed is empty for those that share.
+func (a *attempt) exhaustsSharedPool(total amounts, exclusiveNeed func(container) amounts) bool {
+	used, anyShares := amounts{}, false
 	exhausted := func() bool {
 		return slices.ContainsFunc(total.sortedNames(), func(name kubelet.ResourceName) bool { return used[name] >= total[name] })
 	}
 	for _, c := range a.pod.containers {
-		switch need := own(c); {
+		need := exclusiveNeed(c)
+		shares := len(need) == 0
+		switch {
 		case c.role != initContainer:
 			used.add(need)
-			shared = shared || len(need) == 0
-		case len(need) == 0 && exhausted():
+			anyShares = anyShares || shares
+		case shares && exhausted(): // an init container runs beside only the sidecars before it
 			return true
 		}
 	}
-	return shared && exhausted()
+	return anyShares && exhausted()
 }

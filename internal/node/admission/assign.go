@@ -25,8 +25,9 @@ type NewEntries struct {
 // assignRounds bounds how often the pods are tried in another order.
 const assignRounds = 8
 
-// AssignWaiting chooses CPUs and memory for the containers of the pods that lack them. All fitted
-// once, but in an order that is not known: it begins with the largest, and then with those that failed.
+// AssignWaiting chooses CPUs and memory for the containers of the pods that lack them. All pods fitted
+// once, but in an unknown order. So it tries the largest first, and then again with the failed pods in
+// front, up to assignRounds times. It returns the round in which the fewest pods failed.
 func (k *Kubelet) AssignWaiting(pods []WaitingPod) NewEntries {
 	held := map[string]assignments{}
 	for _, r := range k.residents {
@@ -51,9 +52,10 @@ func (k *Kubelet) AssignWaiting(pods []WaitingPod) NewEntries {
 	return best
 }
 
+// assignInOrder is one round of AssignWaiting. held is what each pod has already, by UID. A pod that
+// fails takes nothing from the pool.
 func (k *Kubelet) assignInOrder(pods []WaitingPod, held map[string]assignments) NewEntries {
-	out := NewEntries{CPUs: map[string]map[string]cpuset.CPUSet{}, Memory: kubelet.ContainerMemory{},
-		Failed: map[string]string{}, Cramped: map[kubelet.Kind][]string{}}
+	out := NewEntries{CPUs: map[string]map[string]cpuset.CPUSet{}, Memory: kubelet.ContainerMemory{}, Failed: map[string]string{}}
 	k.resetSimulation()
 	free := k.initial
 	for _, w := range pods {
@@ -69,26 +71,37 @@ func (k *Kubelet) assignInOrder(pods []WaitingPod, held map[string]assignments) 
 			a.recordChanges(&out, w.UID, before)
 		}
 	}
-	// The kubelet will assign to an unlisted init container by itself, without reusing anything.
-	// Nothing records its size, so it counts as large as the pod.
+	out.Cramped = k.findCramped(pods, free)
+	return out
+}
+
+// findCramped returns the pods whose unlisted init containers would not fit into free, by the kind of
+// file. The kubelet will assign to such a container by itself, without reusing anything. Nothing
+// records its size, so it counts as large as the pod.
+func (k *Kubelet) findCramped(pods []WaitingPod, free pool) map[kubelet.Kind][]string {
+	cramped := map[kubelet.Kind][]string{}
 	for _, w := range pods {
-		peak := w.peakRequests()
+		if !w.mayHaveUnlistedInit {
+			continue
+		}
 		tryInit := func(kind kubelet.Kind, requests amounts) {
 			unlisted := container{role: initContainer, requests: requests, guaranteed: true}
 			a := attempt{Kubelet: k, pod: &Pod{guaranteed: true, containers: []container{unlisted}}, free: free}
 			if a.admit() != nil || k.err != nil {
-				out.Cramped[kind] = append(out.Cramped[kind], w.UID)
+				cramped[kind] = append(cramped[kind], w.UID)
 			}
 			free = a.free
 		}
-		if w.mayHaveInit && w.lostCPUs {
-			tryInit(kubelet.CPU, amounts{cpu: max(peak[cpu], w.minMilliCPU/1000*1000)})
+		peak := w.peakRequests()
+		if w.lostCPUs {
+			wholeCPUsByWeight := w.minMilliCPU / 1000 * 1000
+			tryInit(kubelet.CPU, amounts{cpu: max(peak[cpu], wholeCPUsByWeight)})
 		}
-		if w.mayHaveInit && w.lostMemory {
+		if w.lostMemory {
 			tryInit(kubelet.Memory, peak.memoryOnly())
 		}
 	}
-	return out
+	return cramped
 }
 
 // spec returns the pod with what its containers request of CPUs, memory and the devices that they hold.
@@ -109,7 +122,8 @@ func (w *WaitingPod) spec(held assignments) *Pod {
 
 func (w *WaitingPod) peakRequests() amounts { return w.spec(assignments{}).totalRequests() }
 
-// assignMissing is admission for only those containers that lack an entry, and whose request is known.
+// assignMissing admits only those containers that lack an entry and whose request is known, and then
+// adds placeholders for init containers. It returns the first rejection, or nil.
 func (a *attempt) assignMissing(w *WaitingPod) *Rejection {
 	var aligned alignment
 	for i, c := range a.pod.containers {
@@ -120,7 +134,7 @@ func (a *attempt) assignMissing(w *WaitingPod) *Rejection {
 		if !takesCPUs && !takesMemory {
 			continue
 		}
-		a.findReusable(i)
+		a.computeReusable(i)
 		var r *Rejection
 		if aligned == nil || !a.podScope {
 			aligned, r = a.alignTopology(func(a *attempt) []hints { return a.hintsNearMemory(w, i) })
@@ -140,8 +154,9 @@ func (a *attempt) assignMissing(w *WaitingPod) *Rejection {
 	return nil
 }
 
-// hintsNearMemory returns the hints for container i, or for its pod, and keeps them to the NUMA
-// nodes on which that has memory. A kubelet's own hints ignore blocks that differ from the request.
+// hintsNearMemory returns the hints for container i, or in pod scope for its pod. If these have memory
+// already, one more hint keeps them on its NUMA nodes: a kubelet's own hints ignore blocks that differ
+// from the request.
 func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
 	all, scope := a.containerHints(a.pod.containers[i]), w.containers[i:i+1]
 	if a.podScope {
@@ -157,9 +172,9 @@ func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
 	return append(all, hints{resource: memory, within: nodes, possible: nodes.contains, minimal: nodes.contains})
 }
 
-// findReusable sets what the init containers before container i leave to it. A later container
-// may have started first, and then has its share already.
-func (a *attempt) findReusable(i int) {
+// computeReusable sets a.reusableCPUs and a.reusableMemory to what the init containers before container i
+// have. CPUs of the pod's other containers are excluded, even of later ones, which may have started first.
+func (a *attempt) computeReusable(i int) {
 	a.reusableCPUs, a.reusableMemory = cpuset.New(), map[mask]amounts{}
 	for _, c := range a.pod.containers[:i] {
 		if c.role != initContainer {
@@ -199,8 +214,9 @@ func (a *attempt) shrinkInitContainers(i int) {
 	}
 }
 
-// addInitPlaceholders gives entries of zero bytes to the init containers of a pod that is still
-// starting, if they have none. A kubelet would reserve memory for them beside that of the others.
+// addInitPlaceholders gives memory entries of zero bytes to the init containers that have none, if the
+// memory file is lost and the pod is still starting, which shows in an unstarted container that has
+// memory. Without entries, a kubelet would reserve memory for them on top of that of the others.
 func (a *attempt) addInitPlaceholders(w *WaitingPod) {
 	i := slices.IndexFunc(w.containers, func(c waitingContainer) bool { return !c.started && a.held.memory[c.name].nodes != 0 })
 	if i < 0 || !w.lostMemory {
@@ -214,7 +230,8 @@ func (a *attempt) addInitPlaceholders(w *WaitingPod) {
 	}
 }
 
-// recordChanges adds the entries that differ from those before.
+// recordChanges adds to out the pod's CPU entries that are new, and its memory entries whose sizes
+// differ from those in before.
 func (a *attempt) recordChanges(out *NewEntries, uid string, before assignments) {
 	for name, own := range a.held.cpus {
 		if _, had := before.cpus[name]; !had {

@@ -65,9 +65,9 @@ type freeCPUs struct {
 	set    cpuset.CPUSet
 	nodes  mask
 	byNode []int64
-	// physical are those on cores without a reserved thread. The kubelet counts them as
-	// whole cores even if a container has the other thread.
-	physical int
+	// onUnreservedCores counts those on cores without a reserved thread. The kubelet counts them
+	// as whole cores even if a container has the other thread.
+	onUnreservedCores int
 }
 
 // countCPUs returns set together with its counts by NUMA node and on cores without a reserved thread. Offline CPUs
@@ -79,7 +79,7 @@ func (l *layout) countCPUs(set cpuset.CPUSet) freeCPUs {
 			f.nodes |= 1 << p.node
 			f.byNode[p.node]++
 			if !p.reservedCore {
-				f.physical++
+				f.onUnreservedCores++
 			}
 		}
 	}
@@ -167,13 +167,15 @@ func (a *attempt) assignedCPUHints(own cpuset.CPUSet, need int) []hints {
 	return []hints{noHints(cpu)}
 }
 
-// cpuHints are the sets of NUMA nodes that have all of the pod's own CPUs, and enough free ones for the rest.
+// cpuHints returns the sets of NUMA nodes that contain all CPUs in own, and enough free ones for the rest
+// of need. Preferred are those with as few nodes as need takes on an empty machine, or with
+// align-by-socket, as few sockets.
 func (a *attempt) cpuHints(own cpuset.CPUSet, need int) []hints {
 	required, free := a.countCPUs(own).nodes, a.free.cpus.byNode
-	width := a.narrowestMatch(a.cpuNodes, func(m mask) bool { return m.sum(a.cpusByNode) >= int64(need) }).count()
-	sockets := 0
-	if perSocket := a.cpuNodes.count() / max(1, a.machine.Sockets); perSocket > 0 && a.cpuOptions[optionBySocket] {
-		sockets = (width + perSocket - 1) / perSocket
+	minNodes := a.narrowestMatch(a.cpuNodes, func(m mask) bool { return m.sum(a.cpusByNode) >= int64(need) }).count()
+	minSockets := 0
+	if nodesPerSocket := a.cpuNodes.count() / max(1, a.machine.Sockets); nodesPerSocket > 0 && a.cpuOptions[optionBySocket] {
+		minSockets = (minNodes + nodesPerSocket - 1) / nodesPerSocket
 	}
 	h := hints{
 		resource: cpu,
@@ -182,7 +184,7 @@ func (a *attempt) cpuHints(own cpuset.CPUSet, need int) []hints {
 			return a.cpuNodes.contains(m) && m.contains(required) && m.sum(free) >= int64(need-own.Size())
 		},
 		minimal: func(m mask) bool {
-			return m.count() == width || (sockets > 0 && a.socketsOf(m).Size() == sockets)
+			return m.count() == minNodes || (minSockets > 0 && a.socketsOf(m).Size() == minSockets)
 		},
 	}
 	if own.IsEmpty() {
@@ -202,16 +204,17 @@ func (a *attempt) checkWholeCores(need int) *Rejection {
 		return nil
 	case need%a.threads != 0:
 		detail = fmt.Sprintf("%s needs a multiple of %d CPUs, not %d", OptionWholeCores, a.threads, need)
-	case need > a.free.cpus.physical:
+	case need > a.free.cpus.onUnreservedCores:
 		detail = fmt.Sprintf("%s needs %s free on whole cores, and finds %d",
-			OptionWholeCores, formatAmount(cpu, int64(need)*1000), a.free.cpus.physical)
+			OptionWholeCores, formatAmount(cpu, int64(need)*1000), a.free.cpus.onUnreservedCores)
 	default:
 		return nil
 	}
 	return &Rejection{Cause: WholeCores, Reason: "SMTAlignmentError", Detail: detail}
 }
 
-// assignCPUs gives a container its exclusive CPUs, unless it has them already.
+// assignCPUs gives a container its exclusive CPUs, unless it has them already, and updates what later
+// containers may reuse. Older releases check full-pcpus-only even for a container that has its CPUs.
 func (a *attempt) assignCPUs(c container, aligned alignment) *Rejection {
 	need := a.exclusiveCPUCount(c)
 	if need == 0 {
@@ -242,12 +245,13 @@ func (a *attempt) assignCPUs(c container, aligned alignment) *Rejection {
 // them, and a rejection if there are too few.
 func (a *attempt) takeCPUs(name string, need int, nodes mask) (cpuset.CPUSet, *Rejection) {
 	usable, sockets := a.free.cpus.set.Union(a.reusableCPUs), a.socketsOf(nodes)
-	near := cpuset.New(slices.DeleteFunc(usable.UnsortedList(), func(id int) bool {
+	isNear := func(id int) bool {
 		if a.cpuOptions[optionBySocket] {
-			return !sockets.Contains(a.places[id].socket)
+			return sockets.Contains(a.places[id].socket)
 		}
-		return nodes&(1<<a.places[id].node) == 0
-	})...)
+		return nodes&(1<<a.places[id].node) != 0
+	}
+	near := cpuset.New(slices.DeleteFunc(usable.UnsortedList(), func(id int) bool { return !isNear(id) })...)
 	own := a.selectCPUs(near, min(need, near.Size()), nodes)
 	own = own.Union(a.selectCPUs(usable.Difference(own), need-own.Size(), 0))
 	if own.Size() < need {
@@ -255,7 +259,7 @@ func (a *attempt) takeCPUs(name string, need int, nodes mask) (cpuset.CPUSet, *R
 		return own, a.rejectForShortage(cpu, detail)
 	}
 	a.free.cpus = a.countCPUs(a.free.cpus.set.Difference(own))
-	a.took = true
+	a.tookFromPool = true
 	a.held.cpus = withEntry(a.held.cpus, name, own)
 	return own, nil
 }
@@ -263,7 +267,7 @@ func (a *attempt) takeCPUs(name string, need int, nodes mask) (cpuset.CPUSet, *R
 // selectCPUs picks count CPUs out of from as the static policy does, without assigning them. It returns none if
 // there are too few or the simulation gives up.
 func (k *Kubelet) selectCPUs(from cpuset.CPUSet, count int, hint mask) cpuset.CPUSet {
-	if count == 0 || !k.spendEffort(16*len(k.places)) {
+	if count == 0 || !k.spendEffort(effortPerCPU*len(k.places)) {
 		return cpuset.New()
 	}
 	if !k.spreadsOverHint {
@@ -274,7 +278,8 @@ func (k *Kubelet) selectCPUs(from cpuset.CPUSet, count int, hint mask) cpuset.CP
 	return set
 }
 
-// assignPodCPUs assigns CPUs to the pod as a whole, and divides them among its containers.
+// assignPodCPUs assigns CPUs to the pod as a whole, unless this release restores those that it has.
+// Exclusive containers each get a part, and the others share the rest.
 func (a *attempt) assignPodCPUs(aligned alignment) *Rejection {
 	need := a.podCPUCount()
 	_, assigned := a.held.cpus[holdings.WholePod]
@@ -301,6 +306,7 @@ func (a *attempt) assignPodCPUs(aligned alignment) *Rejection {
 		}
 		a.held.cpus = withEntry(a.held.cpus, c.name, own)
 	}
+	// Only now is it known what is left for the long-running containers that share.
 	for _, c := range a.pod.containers {
 		if c.role != initContainer && a.exclusiveCPUCount(c) == 0 {
 			a.held.cpus = withEntry(a.held.cpus, c.name, shared)

@@ -37,8 +37,8 @@ func devicesExcept(devices, these []device) []device {
 	return slices.DeleteFunc(slices.Clone(devices), func(d device) bool { return drop[d.id] })
 }
 
-// deviceNames returns the resources of device plugins that are requested.
-func (k *Kubelet) deviceNames(requests amounts) (names []kubelet.ResourceName) {
+// requestedDeviceResources returns the requested resources that the device checkpoint knows, sorted.
+func (k *Kubelet) requestedDeviceResources(requests amounts) (names []kubelet.ResourceName) {
 	for name := range k.devices {
 		if requests[name] > 0 {
 			names = append(names, name)
@@ -60,10 +60,11 @@ func (a *attempt) podDeviceHints() []hints {
 	return a.deviceHints(a.pod.totalRequests(), own)
 }
 
-// deviceHints returns the hints for each requested kind of device that has NUMA affinity.
-// Own are the devices that are assigned already.
+// deviceHints returns the hints for each requested kind of device that has NUMA affinity; none before
+// the plugins have registered. A hint has to cover the devices in own, which are assigned already, or
+// else the reusable ones. If own has another number than is requested, nothing fits.
 func (a *attempt) deviceHints(requests amounts, own map[kubelet.ResourceName][]device) (all []hints) {
-	for _, name := range a.deviceNames(requests) {
+	for _, name := range a.requestedDeviceResources(requests) {
 		need, within := requests[name], nodesOf(a.devices[name])
 		if a.noPlugins || within == 0 {
 			continue
@@ -79,19 +80,21 @@ func (a *attempt) deviceHints(requests amounts, own map[kubelet.ResourceName][]d
 				continue
 			}
 		}
-		steps := len(a.devices[name]) / 16
-		width := a.narrowestMatch(within, func(m mask) bool {
+		steps := len(a.devices[name]) / cheapChecksPerStep
+		minNodes := a.narrowestMatch(within, func(m mask) bool {
 			return a.spendEffort(steps) && countDevicesOn(a.devices[name], m) >= need
 		}).count()
 		h := hints{
 			resource: name,
 			within:   within,
 			possible: func(m mask) bool {
-				return within.contains(m) && a.spendEffort(steps) &&
-					countDevicesOn(required, m) == countDevicesOn(required, within) &&
-					countDevicesOn(required, m)+countDevicesOn(free, m) >= need
+				if !within.contains(m) || !a.spendEffort(steps) {
+					return false
+				}
+				covered := countDevicesOn(required, m)
+				return covered == countDevicesOn(required, within) && covered+countDevicesOn(free, m) >= need
 			},
-			minimal: func(m mask) bool { return m.count() == width },
+			minimal: func(m mask) bool { return m.count() == minNodes },
 		}
 		if len(required) == 0 {
 			h.shortfall = func() string { return a.deviceShortfall(name, need) }
@@ -101,9 +104,11 @@ func (a *attempt) deviceHints(requests amounts, own map[kubelet.ResourceName][]d
 	return all
 }
 
-// assignDevices gives a container the devices that it requests, unless it has them already.
+// assignDevices gives a container the devices that it requests, unless it has them already, and updates
+// what later containers may reuse. Before the plugins have registered, it rejects a container that
+// does not seem to run, even if that has its devices.
 func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
-	for _, name := range a.deviceNames(c.requests) {
+	for _, name := range a.requestedDeviceResources(c.requests) {
 		own := a.held.devices[c.name][name]
 		if a.noPlugins && (c.stopped || c.mayLookStopped) {
 			return rejectForLatePlugin(c, name)
@@ -123,7 +128,7 @@ func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
 			a.deviceSources = withEntry(a.deviceSources, c.name, a.deviceSources[c.name]|nodesOf(choice))
 			own = own[:c.requests[name]]
 			a.free.devices = withEntry(a.free.devices, name, devicesExcept(free, own))
-			a.took = true
+			a.tookFromPool = true
 			a.held.devices = withEntry(a.held.devices, c.name, withEntry(a.held.devices[c.name], name, own))
 		}
 		left := devicesExcept(a.reusableDevices[name], own)

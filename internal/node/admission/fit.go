@@ -34,7 +34,7 @@ type Fit struct {
 	Unchecked []string `json:"unchecked,omitempty"`
 }
 
-// Placement is what a container of an admitted pod gets. It shares what is empty with other pods.
+// Placement is what a container of an admitted pod gets. Empty fields mean shared CPUs or unbound memory.
 type Placement struct {
 	Name        string `json:"name"`
 	CPUs        string `json:"cpus,omitempty"`
@@ -44,13 +44,14 @@ type Placement struct {
 	DeviceNodes []int `json:"deviceNUMANodes,omitempty"`
 }
 
-// Fit offers a new pod to the running kubelet. Located may be nil.
+// Fit says whether the running kubelet would admit a new pod, and where it would place it. The verdict
+// is Unknown if it depends on a device plugin, or on requests that the node does not record. located
+// may be nil.
 func (k *Kubelet) Fit(pod *Pod, located holdings.DeviceNodes) Fit {
-	k = new(*k)
+	k = new(*k) // a copy, since its devices are replaced below
 	k.resetSimulation()
 	free := k.poolWithoutGonePods()
-	total := k.totalRequestBounds()
-	used := total.least
+	used := k.totalRequestBounds()
 	var unchecked []string
 	if !k.podsKnown {
 		unchecked = append(unchecked, "which pods still run; all in the state files are counted")
@@ -60,23 +61,24 @@ func (k *Kubelet) Fit(pod *Pod, located holdings.DeviceNodes) Fit {
 	k.devices = k.withDeviceNodes(k.devices, located)
 	free.devices = k.withDeviceNodes(k.withoutUnhealthy(free.devices), located)
 	for _, name := range requests.sortedNames() {
-		_, plugin := k.devices[name]
+		_, hasPlugin := k.devices[name]
 		switch {
-		case !plugin && inventory.IsExtended(name):
+		case !hasPlugin && inventory.IsExtended(name):
 			k.giveUp(fmt.Errorf("no device plugin on this node has registered %s", name))
-		case !plugin && name != cpu && name != podCount && !isMemory(name):
+		case !hasPlugin && name != cpu && name != podCount && !isMemory(name):
 			unchecked = append(unchecked, "the request for "+string(name))
-		case plugin && located[string(name)] == nil && k.deviceAffinityMatters(name, requests[name], free):
+		case hasPlugin && located[string(name)] == nil && k.deviceAffinityMatters(name, requests[name], free):
 			k.giveUp(fmt.Errorf("only the running kubelet knows the NUMA nodes of free %s devices", name))
 		}
 	}
-	fit := k.tryNewPod(pod, free, used)
-	if names := k.deviceNames(requests); names != nil {
+	fit := k.tryNewPod(pod, free, used.least)
+	if names := k.requestedDeviceResources(requests); names != nil {
 		// A plugin may choose any free device, so the opposite order must give the same answer.
 		for _, name := range names {
 			slices.Reverse(free.devices[name])
 		}
-		other := k.tryNewPod(pod, free, used)
+		other := k.tryNewPod(pod, free, used.least)
+		// The devices may come from the NUMA nodes of either order, so these do not count as a difference.
 		for i := range min(len(fit.Containers), len(other.Containers)) {
 			var either []int
 			if located != nil { // the file has the NUMA nodes of only some devices
@@ -91,7 +93,7 @@ func (k *Kubelet) Fit(pod *Pod, located holdings.DeviceNodes) Fit {
 	if k.err != nil {
 		return Fit{Verdict: Unknown, Why: k.err.Error()}
 	}
-	if fit.Verdict == Admitted && k.tryNewPod(pod, free, total.most).Verdict != Admitted {
+	if fit.Verdict == Admitted && k.tryNewPod(pod, free, used.most).Verdict != Admitted {
 		fit.Verdict, fit.Why = Unknown, "the resource managers have room for it, but the node does not record what all other pods request"
 	}
 	fit.Unchecked = unchecked
@@ -147,9 +149,9 @@ func (k *Kubelet) poolWithoutGonePods() pool {
 			continue
 		}
 		free.cpus = k.countCPUs(free.cpus.set.Union(slices.Collect(maps.Values(r.held.cpus))...))
-		_, whole := r.held.memory[holdings.WholePod]
+		_, hasPodEntry := r.held.memory[holdings.WholePod]
 		for name, own := range r.held.memory {
-			if whole == (name == holdings.WholePod) {
+			if name == holdings.WholePod || !hasPodEntry { // a pod's entry includes those of its containers
 				free.memory.release(own, k.allocatableMemory)
 			}
 		}
@@ -180,17 +182,21 @@ func (k *Kubelet) tryNewPod(pod *Pod, free pool, used amounts) Fit {
 					formatAmount(name, requests[name]), formatAmount(name, max(0, k.room.allocatable[name]-used[name])))}}
 		}
 	}
-	fit := Fit{Verdict: Admitted}
-	for _, c := range pod.containers {
-		p := Placement{Name: c.name, CPUs: a.held.cpus[c.name].String(), DeviceNodes: k.numaIDs(a.deviceSources[c.name])}
+	return Fit{Verdict: Admitted, Containers: a.placements()}
+}
+
+// placements returns the CPUs and NUMA nodes of each container of an admitted pod.
+func (a *attempt) placements() (all []Placement) {
+	for _, c := range a.pod.containers {
+		p := Placement{Name: c.name, CPUs: a.held.cpus[c.name].String(), DeviceNodes: a.numaIDs(a.deviceSources[c.name])}
 		for _, id := range a.held.cpus[c.name].UnsortedList() {
-			p.CPUNodes = append(p.CPUNodes, k.machine.Nodes[k.places[id].node].ID)
+			p.CPUNodes = append(p.CPUNodes, a.machine.Nodes[a.places[id].node].ID)
 		}
 		p.CPUNodes = cpuset.New(p.CPUNodes...).List()
 		if own := a.held.memory[c.name]; len(own.sizes) > 0 {
-			p.MemoryNodes = k.numaIDs(own.nodes)
+			p.MemoryNodes = a.numaIDs(own.nodes)
 		}
-		fit.Containers = append(fit.Containers, p)
+		all = append(all, p)
 	}
-	return fit
+	return all
 }

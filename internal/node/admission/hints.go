@@ -20,6 +20,13 @@ const maskBits = 64
 // maxEffort bounds the hints that one answer examines, to about a second.
 const maxEffort = 1 << 25
 
+// Effort is counted in steps, and to examine one hint is one step.
+const (
+	effortPerCPU       = 16 // of the machine, to select CPUs once
+	effortPerContainer = 64 // to admit a pod once
+	cheapChecksPerStep = 16 // such as of one device, or of one intersection of masks
+)
+
 var (
 	errTooManyNodes = fmt.Errorf("the kubelet would try every set of more than %d NUMA nodes, which can hang it", MaxNUMANodes)
 	errTooManyHints = errors.New("there are too many combinations of NUMA nodes to simulate admission")
@@ -33,7 +40,10 @@ func (m mask) contains(o mask) bool { return m&o == o }
 
 // each yields the indices in ascending order.
 func (m mask) each(yield func(int) bool) {
-	for ; m != 0 && yield(bits.TrailingZeros64(uint64(m))); m &= m - 1 {
+	for ; m != 0; m &= m - 1 { // clears the lowest bit
+		if !yield(bits.TrailingZeros64(uint64(m))) {
+			return
+		}
 	}
 }
 
@@ -45,7 +55,8 @@ func (m mask) sum(byNode []int64) (total int64) {
 	return total
 }
 
-// indexAmong numbers the subsets of within from 0 without gaps, and returns the number of m's part in it.
+// indexAmong returns a compact index for the intersection of m and within: one bit for each node of within.
+// The AND of two such indices is the index of the intersection of their sets.
 func (m mask) indexAmong(within mask) (index int) {
 	for i := range within.each {
 		index = index<<1 | int(m>>i&1)
@@ -78,7 +89,8 @@ type affinity struct {
 	preferred bool
 }
 
-// subsetsOf returns the subsets of some NUMA nodes, the smallest and then the lowest first.
+// subsetsOf returns the non-empty subsets of some NUMA nodes, the smallest and then the lowest first. For more
+// than MaxNUMANodes nodes, or on a machine that a mask cannot hold, it gives up the simulation and returns nil.
 func (k *Kubelet) subsetsOf(within mask) []mask {
 	if within.count() > MaxNUMANodes || len(k.machine.Nodes) > maskBits {
 		k.giveUp(errTooManyNodes)
@@ -125,18 +137,21 @@ func (k *Kubelet) narrowestMatch(within mask, matches func(mask) bool) mask {
 	return 0
 }
 
-// bestMatch is like narrowestMatch, but obeys prefer-closest-numa-nodes.
+// bestMatch returns the smallest subset of within that matches; 0 if none does. Among sets of that
+// size, prefer-closest-numa-nodes takes the one with the least distance, and otherwise the first wins.
 func (k *Kubelet) bestMatch(within mask, matches func(mask) bool) mask {
 	best := k.narrowestMatch(within, matches)
 	if !k.preferClosest || best.count() < 2 {
 		return best
 	}
-	k.narrowestMatch(within, func(m mask) bool {
+	for _, m := range k.subsetsOf(within) {
+		if !k.spendEffort(1) || m.count() > best.count() {
+			break
+		}
 		if m.count() == best.count() && matches(m) && k.totalDistance(m) < k.totalDistance(best) {
 			best = m
 		}
-		return m.count() > best.count()
-	})
+	}
 	return best
 }
 
@@ -176,7 +191,7 @@ func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
 		})
 	}
 	switch {
-	case single && nodes == k.allNodes():
+	case single && nodes == k.allNodes(): // the kubelet treats this as no affinity
 		return affinity{preferred: true}, true
 	case nodes != 0:
 		return affinity{nodes, true}, true
@@ -186,15 +201,17 @@ func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
 	return affinity{}, false
 }
 
-// bestEffortAffinity is what best-effort takes if the resources share no preferred set: an
-// intersection of one hint of each, as close as possible to the size that the widest needs.
+// bestEffortAffinity returns what best-effort takes if the resources share no preferred set. It is an
+// intersection of one hint of each resource: the largest that is no wider than the most demanding
+// resource needs, or else the smallest, or else all nodes. Resources that fit nowhere are ignored.
 func (k *Kubelet) bestEffortAffinity(all []hints) mask {
 	all = slices.DeleteFunc(slices.Clone(all), func(h hints) bool { return k.narrowestMatch(h.within, h.possible) == 0 })
 	if k.err != nil || len(all) == 0 {
 		return k.allNodes()
 	}
 	common := k.commonNodes(all)
-	reached, width := make([]bool, 1<<common.count()), 0
+	reached := make([]bool, 1<<common.count()) // the intersections for the resources so far, by indexAmong
+	width := 0                                 // how many nodes the most demanding resource needs
 	reached[common.indexAmong(common)] = true
 	for _, h := range all {
 		width = max(width, k.narrowestMatch(h.within, h.possible).count())
@@ -220,7 +237,7 @@ func (k *Kubelet) intersectWithHints(reached []bool, h hints, common mask) []boo
 	}
 	next := make([]bool, len(reached))
 	for index, ok := range reached {
-		if ok && k.spendEffort(1+len(possible)/16) { // far cheaper than to examine a hint
+		if ok && k.spendEffort(1+len(possible)/cheapChecksPerStep) {
 			for _, other := range possible {
 				next[index&other] = true
 			}

@@ -20,7 +20,7 @@ import (
 
 type topologyPolicy string
 
-// The policy restricted is what remains.
+// The topology manager's policies. The fourth, restricted, is the default case wherever they are compared.
 const (
 	noPolicy       topologyPolicy = "none"
 	bestEffort     topologyPolicy = "best-effort"
@@ -51,14 +51,21 @@ type Kubelet struct {
 	err     error // why the simulation under way has no answer
 }
 
+// settings are the parts of the kubelet's configuration that admission reads.
 type settings struct {
-	staticCPUs, staticMemory                  bool
-	cpuOptions                                map[string]bool
-	policy                                    topologyPolicy
-	podScope, preferClosest, scoresHints      bool
-	podLevelGate, podManagersGate, resizeGate bool
-	inPlaceGate                               bool
-	recordsPodLevel                           bool // allocated_pods_state has pod-level requests
+	staticCPUs, staticMemory bool // the managers' policies
+	cpuOptions               map[string]bool
+
+	policy        topologyPolicy
+	podScope      bool // the topology manager aligns whole pods, not single containers
+	preferClosest bool // its option prefer-closest-numa-nodes
+	scoresHints   bool // its option numa-allocation-strategy
+
+	podLevelGate    bool // PodLevelResources
+	podManagersGate bool // PodLevelResourceManagers
+	inPlaceGate     bool // InPlacePodVerticalScaling
+	resizeGate      bool // exclusive CPUs can be resized in place
+	recordsPodLevel bool // allocated_pods_state has pod-level requests
 }
 
 func settingsOf(q *startup.Input, release string) settings {
@@ -80,7 +87,7 @@ func settingsOf(q *startup.Input, release string) settings {
 	}
 }
 
-// enabledOptions parses each policy option as a boolean. One that is none counts as off.
+// enabledOptions parses each policy option as a boolean. Any other value counts as off.
 func enabledOptions(options map[string]string) map[string]bool {
 	on := map[string]bool{}
 	for name, value := range options {
@@ -129,7 +136,8 @@ func (k *Kubelet) giveUp(err error) {
 	}
 }
 
-// resetSimulation clears the effort and the error of the previous answer.
+// resetSimulation clears the effort and the error of the previous answer. If the machine is not known,
+// the new simulation has given up from the start.
 func (k *Kubelet) resetSimulation() {
 	k.effort, k.err = 0, nil
 	if len(k.machine.Nodes) == 0 {
@@ -165,7 +173,8 @@ func (k *Kubelet) readCPUs(st *kubelet.CPUState, reserved cpuset.CPUSet, pods he
 	}
 }
 
-// restoresEntry reports whether the kubelet's CPU or memory manager takes an entry from its file.
+// restoresEntry reports whether the kubelet's CPU or memory manager takes an entry from its file. The
+// entry must belong to a pod, and a pod-level one needs feature gate PodLevelResourceManagers.
 func (k *Kubelet) restoresEntry(e holdings.Entry) bool {
 	return e.Pod != "" && (e.Container != holdings.WholePod || k.podManagersGate)
 }

@@ -35,7 +35,8 @@ type freeMemory struct {
 	blocks [maskBits]int32
 }
 
-// canCombine reports whether the nodes are unused or are one group.
+// canCombine reports whether memory may be assigned on this set of NUMA nodes: each of them is unused,
+// or already belongs to a group of exactly these nodes.
 func (f *freeMemory) canCombine(nodes mask) bool {
 	for i := range nodes.each {
 		if f.blocks[i] > 0 && f.groups[i] != nodes {
@@ -87,18 +88,17 @@ func (a *attempt) memoryNeed(c container) amounts {
 	return c.requests.memoryOnly()
 }
 
-// podMemoryNeed returns the memory for which hints are computed in pod scope.
+// podMemoryNeed returns the memory for which hints are computed in pod scope: the pod-level request where
+// that is managed, or else the containers' peak need. Older releases count only the types of memory that
+// an app container requests.
 func (a *attempt) podMemoryNeed() amounts {
 	if a.staticMemory && a.isManaged() && a.managesPodLevel() {
 		return a.pod.podLevel.memoryOnly()
 	}
 	need := a.pod.peakNeed(a.memoryNeed)
-	maps.DeleteFunc(need, func(name kubelet.ResourceName, _ int64) bool {
-		return !a.exactPodHints && !slices.ContainsFunc(a.pod.containers, func(c container) bool {
-			_, asks := c.requests[name]
-			return asks && c.role == appContainer && !c.readsAsZero
-		})
-	})
+	if !a.exactPodHints {
+		maps.DeleteFunc(need, func(name kubelet.ResourceName, _ int64) bool { return !a.pod.appContainerRequests(name) })
+	}
 	return need
 }
 
@@ -111,8 +111,9 @@ func (a *attempt) containerMemoryHints(c container) []hints {
 	return a.memoryHints(a.memoryNeed(c))
 }
 
-// podMemoryHints returns the memory manager's topology hints for the whole pod: the NUMA nodes of an existing
-// assignment, or else those with room.
+// podMemoryHints returns the memory manager's topology hints for the whole pod: the NUMA nodes of the pod's
+// entry or of its first container that has one, or else those with room. Nothing fits if exclusive
+// containers use up the pod-level memory.
 func (a *attempt) podMemoryHints() []hints {
 	need := a.podMemoryNeed()
 	if a.managesPodLevel() {
@@ -150,7 +151,7 @@ func (a *attempt) memoryHints(need amounts) []hints {
 	if len(need) == 0 {
 		return nil
 	}
-	width := a.narrowestMatch(a.allNodes(), func(m mask) bool { return a.allocatableMemory.covers(m, need, nil) }).count()
+	minNodes := a.narrowestMatch(a.allNodes(), func(m mask) bool { return a.allocatableMemory.covers(m, need, nil) }).count()
 	h := hints{
 		resource: memory,
 		within:   a.allNodes(),
@@ -159,7 +160,7 @@ func (a *attempt) memoryHints(need amounts) []hints {
 				a.free.memory.bytes.covers(m, need, a.reusableMemory[m]) &&
 				a.allocatableMemory.covers(m, need, nil)
 		},
-		minimal:   func(m mask) bool { return m.count() == width },
+		minimal:   func(m mask) bool { return m.count() == minNodes },
 		shortfall: func() string { return a.memoryShortfall(need) },
 	}
 	if a.narrowestMatch(h.within, h.possible) == 0 {
@@ -168,18 +169,17 @@ func (a *attempt) memoryHints(need amounts) []hints {
 	return slices.Repeat([]hints{h}, len(need))
 }
 
-// takeMemory assigns memory on the chosen NUMA nodes, or on the narrowest set around them that has enough.
+// takeMemory assigns memory to the container name on the chosen NUMA nodes, or on a wider set if they
+// have too little. It returns a rejection if no set will do, and assigns nothing on a machine that is
+// too large to simulate.
 func (a *attempt) takeMemory(name string, need amounts, chosen affinity) *Rejection {
 	if a.subsetsOf(a.allNodes()) == nil {
 		return nil // the answer is unknown
 	}
 	nodes := chosen.nodes
 	if nodes == 0 || !a.free.memory.bytes.covers(nodes, need, nil) {
-		all := a.memoryHints(need)
-		if all != nil {
-			nodes = a.narrowestMatch(a.allNodes(), func(m mask) bool { return m.contains(chosen.nodes) && all[0].possible(m) })
-		}
-		if all == nil || nodes == 0 || (chosen.preferred && !all[0].minimal(nodes)) {
+		nodes = a.extendForMemory(chosen, need)
+		if nodes == 0 {
 			return a.rejectForMemory(need, chosen.nodes)
 		}
 	}
@@ -189,18 +189,35 @@ func (a *attempt) takeMemory(name string, need amounts, chosen affinity) *Reject
 	own := blocks{nodes, need}
 	a.free.memory.reserve(own, a.reusableMemory[nodes])
 	a.held.memory = withEntry(a.held.memory, name, own)
-	a.took = true
+	a.tookFromPool = true
 	return nil
 }
 
-// assignMemory gives a container its memory blocks, unless it has them already.
+// extendForMemory returns the narrowest set of NUMA nodes that contains the chosen ones and has room for
+// need. It is 0 if there is none, or if the choice was preferred and that set is not.
+func (a *attempt) extendForMemory(chosen affinity, need amounts) mask {
+	all := a.memoryHints(need)
+	if all == nil {
+		return 0
+	}
+	h := all[0] // they are the same for each type of memory
+	nodes := a.narrowestMatch(a.allNodes(), func(m mask) bool { return m.contains(chosen.nodes) && h.possible(m) })
+	if chosen.preferred && !h.minimal(nodes) {
+		return 0
+	}
+	return nodes
+}
+
+// assignMemory gives a container its memory blocks, unless it has them already or its request is not
+// known, and updates what later containers may reuse.
 func (a *attempt) assignMemory(c container, aligned alignment) *Rejection {
 	skipped := !a.getsExclusive(c) && a.skipsSharedMemory
 	if !a.staticMemory || !a.isManaged() || skipped {
 		return nil
 	}
 	if _, assigned := a.held.memory[c.name]; !assigned {
-		if c.requests[memory] == 0 && a.getsExclusive(c) { // it has a request, which is not known
+		requestUnknown := c.requests[memory] == 0 && a.getsExclusive(c) // a Guaranteed container always has one
+		if requestUnknown {
 			return nil
 		}
 		if c.fractionalMemory {
@@ -213,9 +230,16 @@ func (a *attempt) assignMemory(c container, aligned alignment) *Rejection {
 			return r
 		}
 	}
+	a.updateReusableMemory(c)
+	return nil
+}
+
+// updateReusableMemory offers an init container's memory to the containers after it, and subtracts that
+// of any other container from what is on offer.
+func (a *attempt) updateReusableMemory(c container) {
 	own := a.held.memory[c.name]
 	if c.role != initContainer && a.reusableMemory[own.nodes] == nil {
-		return nil
+		return
 	}
 	left := amounts{}
 	left.add(a.reusableMemory[own.nodes])
@@ -227,10 +251,10 @@ func (a *attempt) assignMemory(c container, aligned alignment) *Rejection {
 		}
 	}
 	a.reusableMemory = withEntry(a.reusableMemory, own.nodes, left)
-	return nil
 }
 
-// assignPodMemory assigns memory to the pod as a whole. All its containers use the same NUMA nodes.
+// assignPodMemory assigns memory to the pod as a whole, unless this release restores what it has. All its
+// containers use the same NUMA nodes.
 func (a *attempt) assignPodMemory(aligned alignment) *Rejection {
 	need := a.podMemoryNeed()
 	_, assigned := a.held.memory[holdings.WholePod]

@@ -47,12 +47,15 @@ func (a amounts) add(b amounts) {
 	}
 }
 
-// wholeCPUs is the CPU request if it is an integer, or else 0.
+// maxWholeCPUs is more than any machine has, and fits an int of 32 bits.
+const maxWholeCPUs = 1 << 20
+
+// wholeCPUs is the CPU request in CPUs if it is an integer, up to maxWholeCPUs, or else 0.
 func (a amounts) wholeCPUs() int {
 	if a[cpu]%1000 != 0 {
 		return 0
 	}
-	return int(min(a[cpu]/1000, 1<<20))
+	return int(min(a[cpu]/1000, maxWholeCPUs))
 }
 
 // memoryOnly returns the requests for memory and hugepages.
@@ -74,6 +77,8 @@ type Pod struct {
 	// Name is that of its manifest, if it has one.
 	Name string
 
+	// guaranteed says that the simulated managers treat it as Guaranteed. For a pod without a spec this
+	// is inferred, and can be false although its cgroup is in that QoS class.
 	guaranteed bool
 	podLevel   amounts // spec.resources; nil: not set
 	overhead   amounts
@@ -99,6 +104,7 @@ type container struct {
 	readsAsZero      bool // the CPU and memory managers take its requests from a status that has none
 }
 
+// roleOf converts a role of the inventory. An unknown one counts as that of an app container.
 func roleOf(r inventory.Role) role {
 	switch r {
 	case inventory.Init:
@@ -128,6 +134,14 @@ func NewPod(spec *inventory.Spec) *Pod {
 
 func (p *Pod) hasOnlyGuaranteedContainers() bool {
 	return !slices.ContainsFunc(p.containers, func(c container) bool { return !c.guaranteed })
+}
+
+// appContainerRequests reports whether the managers see a request for the resource in any app container.
+func (p *Pod) appContainerRequests(name kubelet.ResourceName) bool {
+	return slices.ContainsFunc(p.containers, func(c container) bool {
+		_, requested := c.requests[name]
+		return requested && c.role == appContainer && !c.readsAsZero
+	})
 }
 
 // isGuaranteed reports whether requirements are those of the QoS class Guaranteed.

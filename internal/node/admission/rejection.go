@@ -56,8 +56,8 @@ func (k *Kubelet) rejectForShortage(name kubelet.ResourceName, detail string) *R
 	return &Rejection{Cause: Shortage, Reason: reasonUnexpected, Detail: detail}
 }
 
-// rejectEmptySharedPool returns the rejection of a pod whose exclusive containers use up its pod-level CPUs or
-// memory, as what names.
+// rejectEmptySharedPool returns the rejection of a pod whose exclusive containers use up a pod-level
+// resource. what is "CPUs" or "memory".
 func rejectEmptySharedPool(what string) *Rejection {
 	return &Rejection{Cause: BadRequest, Reason: "EmptyPodSharedPoolError",
 		Detail: "its exclusive containers leave no " + what + " for the others"}
@@ -86,12 +86,14 @@ func (a *attempt) rejectMisaligned(all []hints) *Rejection {
 func (a *attempt) describeHints(h hints) string {
 	const maxSets = 8
 	var preferred []string
-	a.narrowestMatch(h.within, func(m mask) bool {
+	for _, m := range a.subsetsOf(h.within) {
+		if len(preferred) == maxSets || !a.spendEffort(1) {
+			break
+		}
 		if h.isPreferred(m) {
 			preferred = append(preferred, a.numaList(m))
 		}
-		return len(preferred) == maxSets
-	})
+	}
 	narrowest := a.narrowestMatch(h.within, h.possible)
 	text := fmt.Sprintf("%s fits nowhere", h.resource)
 	switch {
@@ -107,6 +109,8 @@ func (a *attempt) describeHints(h hints) string {
 }
 
 // rejectForMemory returns the memory manager's rejection, which says what each group of NUMA nodes has free.
+// on are the nodes to which the container is bound; 0: none. need is empty for a container that shares its
+// pod's memory.
 func (a *attempt) rejectForMemory(need amounts, on mask) *Rejection {
 	if len(need) == 0 {
 		return a.rejectForShortage(memory, "this release finds no NUMA nodes for a container that shares its pod's memory")
@@ -165,5 +169,6 @@ func formatBytes(bytes int64) string {
 	case bytes < 1<<30:
 		return fmt.Sprintf("%d MiB", bytes>>20)
 	}
-	return strconv.FormatFloat(float64(bytes>>20*100>>10)/100, 'f', -1, 64) + " GiB"
+	hundredthsOfGiB := (bytes >> 20) * 100 / 1024
+	return strconv.FormatFloat(float64(hundredthsOfGiB)/100, 'f', -1, 64) + " GiB"
 }

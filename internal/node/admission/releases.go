@@ -66,5 +66,6 @@ func rulesOf(minor, version string) rules {
 // KeepsPartialCores reports whether a release exempts containers that have their CPUs from full-pcpus-only.
 func KeepsPartialCores(minor string) bool { return rulesOf(minor, "").keepsPartialCores }
 
-// SkipsPodLevel reports whether the CPU and memory managers of a release know of pod-level resources.
+// SkipsPodLevel reports whether the CPU and memory managers of a release skip a pod with pod-level
+// resources, unless feature gate PodLevelResourceManagers is on.
 func SkipsPodLevel(minor string) bool { return rulesOf(minor, "").skipsPodLevel }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"k8s.io/utils/cpuset"
 
@@ -23,8 +24,8 @@ type resident struct {
 	specs []*Pod
 	// specUnknown says what is not known of the spec.
 	specUnknown string
-	// unrecorded are the ended containers whose memory request nothing shows.
-	unrecorded []string
+	// unknownMemory names the ended containers whose memory request nothing shows.
+	unknownMemory []string
 	// replaced: it is a static pod that comes back under another UID.
 	replaced bool
 	// lostAssignments: it had some under its old UID.
@@ -34,6 +35,11 @@ type resident struct {
 // mayExist reports whether a starting kubelet may admit the pod.
 func (r *resident) mayExist() bool {
 	return r.Presence == inventory.Exists || r.Presence == inventory.PresenceUnknown
+}
+
+// certainlyExists reports whether the pod exists by more than a cgroup whose containers cannot be read.
+func (r *resident) certainlyExists() bool {
+	return r.Presence == inventory.Exists && (r.HasRunningContainer() || r.Spec != nil || r.Observed.Unknown == "")
 }
 
 // heldByPod is what the managers have restored, by UID.
@@ -62,7 +68,8 @@ func (k *Kubelet) readPods(q *startup.Input, held heldByPod, fresh bool) {
 	}
 }
 
-// inferSpecs sets the specs that a pod may have.
+// inferSpecs sets r.specs: the real spec if it is known, or else those that the files and cgroups allow.
+// It sets r.specUnknown if they cannot be relied on. fresh is as in readPods.
 func (k *Kubelet) inferSpecs(r *resident, fresh bool) {
 	pod := r.podLevelSpec(fresh)
 	r.specs = []*Pod{pod}
@@ -82,19 +89,26 @@ func (k *Kubelet) inferSpecs(r *resident, fresh bool) {
 		if r.Allocated.ContainerResources == nil && k.needsPodLevelRequests(r, pod) {
 			r.specUnknown = "its pod-level requests are not known, as " + startup.AllocatedPods + " does not list it"
 		}
-		r.orderContainers(pod)
+		if r.knowsCreationTimes(pod) {
+			r.orderByCreation(pod)
+		} else {
+			r.guessOrders(pod)
+		}
 	}
 }
 
 // podLevelSpec returns a spec that has the pod's QoS class and pod-level requests, but no containers yet.
+// If no pod-level requests are recorded, the pod's own CPU and memory entries stand in for them. fresh is
+// as in readPods.
 func (r *resident) podLevelSpec(fresh bool) *Pod {
 	if r.PodLevel != nil {
 		return &Pod{podLevel: amountsOf(r.PodLevel.Requests), guaranteed: isGuaranteed(*r.PodLevel)}
 	}
 	// A Guaranteed pod that runs without any assignment may have pod-level resources that no file
-	// records. If it has lost its entries instead, that is a separate finding.
+	// records, so the managers skip it. If it has lost its entries instead, that is a separate finding.
 	hasAssignments := len(r.held.cpus)+len(r.held.memory) > 0
-	pod := &Pod{guaranteed: hasAssignments || (r.Guaranteed && (fresh || r.waitsAsGuaranteed()))}
+	awaitsAssignments := r.InGuaranteedCgroup && (fresh || r.waitsAsGuaranteed())
+	pod := &Pod{guaranteed: hasAssignments || awaitsAssignments}
 	assigned := amounts{}
 	assigned.add(r.held.memory[holdings.WholePod].sizes)
 	if set, ok := r.held.cpus[holdings.WholePod]; ok {
@@ -112,8 +126,8 @@ func (r *resident) waitsAsGuaranteed() bool {
 	return r.hasUnstartedContainer() && r.Allocated.ContainerResources != nil && holdings.IsGuaranteed(r.Allocated)
 }
 
-// mayHaveCompletedApp reports whether a container with exclusive CPUs counts as an init container
-// only because it has completed, as one of a Job's app containers may have.
+// mayHaveCompletedApp reports whether a supposed init container with exclusive CPUs may really be an app
+// container that has completed, as in a Job: the pod has no spec, and no other container reuses these CPUs.
 func (r *resident) mayHaveCompletedApp() bool {
 	return r.Spec == nil && slices.ContainsFunc(r.Containers, func(c inventory.Container) bool {
 		reused := slices.ContainsFunc(r.Containers, func(other inventory.Container) bool { return c.SharesCPUs(&other) })
@@ -125,7 +139,9 @@ func (r *resident) hasUnstartedContainer() bool {
 	return slices.ContainsFunc(r.Containers, func(c inventory.Container) bool { return c.State == inventory.NotStarted })
 }
 
-// addKnownContainers adds the pod's containers to the spec, except debug containers, which are not admitted.
+// addKnownContainers adds the containers of a pod without a known spec to pod, and notes in r.unknownMemory
+// those whose memory request is not known. It leaves out a container without any sign of a request: that
+// is taken for a debug container, which is not admitted.
 func (k *Kubelet) addKnownContainers(r *resident, pod *Pod) {
 	needsMemoryBlocks := k.staticMemory && pod.guaranteed && pod.podLevel == nil
 	onlyPodLevelKnown := pod.podLevel != nil && r.Allocated.ContainerResources == nil
@@ -133,12 +149,12 @@ func (k *Kubelet) addKnownContainers(r *resident, pod *Pod) {
 		known := &r.Containers[i]
 		c := k.containerOf(r, known)
 		hasEnded := known.State == inventory.Completed || known.State == inventory.BetweenRestarts
-		unrecorded := needsMemoryBlocks && !known.MemoryKnown() && hasEnded && known.Observed.Memory == nil
-		if unrecorded {
-			r.unrecorded = append(r.unrecorded, c.name)
+		memoryUnknown := needsMemoryBlocks && hasEnded && !known.MemoryKnown() && known.Observed.Memory == nil
+		if memoryUnknown {
+			r.unknownMemory = append(r.unknownMemory, c.name)
 		}
 		_, listed := r.Allocated.ContainerResources[c.name]
-		if listed || onlyPodLevelKnown || unrecorded || len(c.requests) > 0 {
+		if listed || onlyPodLevelKnown || memoryUnknown || len(c.requests) > 0 {
 			pod.containers = append(pod.containers, c)
 		}
 	}
@@ -149,9 +165,13 @@ func (k *Kubelet) addKnownContainers(r *resident, pod *Pod) {
 func (k *Kubelet) needsPodLevelRequests(r *resident, pod *Pod) bool {
 	managersUseThem := k.podManagersGate && (k.podScope || !k.skipsSharedMemory)
 	keepsAssignment := pod.podLevel != nil && k.restoresPodLevel
-	return managersUseThem && (pod.guaranteed || r.Guaranteed) && !keepsAssignment
+	mayBeGuaranteed := pod.guaranteed || r.InGuaranteedCgroup
+	return managersUseThem && mayBeGuaranteed && !keepsAssignment
 }
 
+// containerOf converts a container of the inventory to what the starting kubelet's managers see. Without
+// recorded resources it has its inferred requests, and counts as Guaranteed. An init container in an
+// unknown state counts as stopped.
 func (k *Kubelet) containerOf(r *resident, known *inventory.Container) container {
 	c := container{name: known.Name, role: roleOf(known.Role), requests: amounts(known.Inferred), guaranteed: true}
 	c.stopped = known.State.IsStopped() || (known.State == inventory.StateUnknown && c.role == initContainer)
@@ -175,23 +195,39 @@ func (k *Kubelet) readsStatusOf(r *resident, c container) bool {
 	return k.readsStatus && k.inPlaceGate && inStatus && !r.IsStatic()
 }
 
-// orderContainers sorts the containers as they were created. Without those times it adds the other
-// orders that can change an outcome.
-func (r *resident) orderContainers(pod *Pod) {
-	all := pod.containers
-	slices.SortStableFunc(all, func(a, b container) int { return cmp.Compare(b.requests[cpu], a.requests[cpu]) })
-	isInit := func(c container) bool { return c.role == initContainer }
-	if !slices.ContainsFunc(all, func(c container) bool { return r.Container(c.name).Observed.Created.IsZero() }) {
-		slices.SortStableFunc(all, func(a, b container) int {
-			return r.Container(a.name).Observed.Created.Compare(r.Container(b.name).Observed.Created)
-		})
-		for i, c := range all {
-			if !isInit(c) && slices.ContainsFunc(all[i:], isInit) {
-				all[i].role = sidecar
-			}
+// knowsCreationTimes reports whether the runtime shows when each container of pod was created.
+func (r *resident) knowsCreationTimes(pod *Pod) bool {
+	for _, c := range pod.containers {
+		if r.Container(c.name).Observed.Created.IsZero() {
+			return false
 		}
-		return
 	}
+	return true
+}
+
+func isInit(c container) bool { return c.role == initContainer }
+
+func mostCPUFirst(a, b container) int { return cmp.Compare(b.requests[cpu], a.requests[cpu]) }
+
+// orderByCreation sorts the containers of a pod without a known spec as they were created. The inventory
+// has decided which are init containers; any other that was created before one of them must be a sidecar.
+func (r *resident) orderByCreation(pod *Pod) {
+	all := pod.containers
+	created := func(c container) time.Time { return r.Container(c.name).Observed.Created }
+	slices.SortStableFunc(all, func(a, b container) int { return cmp.Or(created(a).Compare(created(b)), mostCPUFirst(a, b)) })
+	for i, c := range all {
+		if !isInit(c) && slices.ContainsFunc(all[i:], isInit) {
+			all[i].role = sidecar
+		}
+	}
+}
+
+// guessOrders gives pod the likeliest order of containers: init containers first, and the largest CPU
+// request first. It adds to r.specs the other orders that can change an outcome: the init containers
+// reversed, and each other container as a sidecar before them.
+func (r *resident) guessOrders(pod *Pod) {
+	all := pod.containers
+	slices.SortStableFunc(all, mostCPUFirst)
 	inits := slices.DeleteFunc(slices.Clone(all), func(c container) bool { return !isInit(c) })
 	others := slices.DeleteFunc(all, isInit)
 	pod.containers = slices.Concat(inits, others)
@@ -217,7 +253,7 @@ func (r *resident) orderContainers(pod *Pod) {
 	}
 }
 
-// withContainers returns a copy of the pod in whose specs each container is edited.
+// withContainers returns a copy of the pod, with edit applied to each container of each of its specs.
 func (r *resident) withContainers(edit func(*container)) *resident {
 	edited := *r
 	edited.specs = nil

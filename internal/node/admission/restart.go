@@ -50,16 +50,17 @@ func (k *Kubelet) Restart() (out Outcome) {
 	trials := k.readmitAll(pods)
 	if k.err == nil {
 		out.Placeholders = k.findMemoryPlaceholders(pods, trials)
-		k.checkUnrecordedMemory(pods, trials)
-		k.checkEmptyStatuses(pods, trials)
+		k.simulateUnknownMemory(pods, trials)
+		k.simulateEmptyStatuses(pods, trials)
 	}
 	if k.err != nil {
 		return Outcome{Unknown: []UnknownOutcome{{Why: k.err.Error()}}}
 	}
-	k.checkTotals(trials)
+	k.rejectOvercommitted(trials)
 	for _, t := range trials {
-		_, podCPUs := t.held.cpus[holdings.WholePod]
-		losesPodLevelCPUs := podCPUs && k.podScope && !k.restoresPodLevel && t.isRejectedOrMoved() && !t.kept
+		_, hasPodCPUs := t.held.cpus[holdings.WholePod]
+		reassignsPodCPUs := hasPodCPUs && k.podScope && !k.restoresPodLevel
+		losesPodLevelCPUs := reassignsPodCPUs && t.isRejectedOrMoved() && !t.kept
 		switch why := k.whyUnknown(t); {
 		case why != "" && losesPodLevelCPUs:
 			out.Losses = append(out.Losses, Loss{Pod: t.UID, Certain: true}) // the file alone shows that much
@@ -76,24 +77,26 @@ func (k *Kubelet) Restart() (out Outcome) {
 	return out
 }
 
-// podsToAdmit returns the pods that the starting kubelet gets. The UID of a static pod is a hash of
-// the kubelet's own structure for pods, which changes with each minor release.
+// podsToAdmit returns the pods that the starting kubelet gets: all that may still exist. After an upgrade
+// or a rollback, static pods come as new ones, because their UID is a hash of the kubelet's own structure
+// for pods, which changes with each minor release.
 func (k *Kubelet) podsToAdmit() (pods []*resident) {
 	for _, r := range k.residents {
-		switch {
-		case !r.mayExist():
-		case k.otherRelease && inventory.IsStaticUID(r.UID):
-			pods = append(pods, r.asReplaced())
-		default:
-			pods = append(pods, r)
+		if !r.mayExist() {
+			continue
 		}
+		if k.otherRelease && inventory.IsStaticUID(r.UID) {
+			r = r.asReplaced()
+		}
+		pods = append(pods, r)
 	}
 	return pods
 }
 
-// checkEmptyStatuses adds the first start after an upgrade from a kubelet that wrote no requests into
-// statuses. It may hurt other pods than the later starts do.
-func (k *Kubelet) checkEmptyStatuses(pods []*resident, trials []*trial) {
+// simulateEmptyStatuses simulates the first start after an upgrade from a kubelet that wrote no requests
+// into statuses, if this release reads them there. A pod that this start hurts gets that outcome as its
+// trial. Any other is marked as kept, so that a loss at a later start counts as uncertain.
+func (k *Kubelet) simulateEmptyStatuses(pods []*resident, trials []*trial) {
 	if !k.statusesEmpty || !k.readsStatus {
 		return
 	}
@@ -114,12 +117,12 @@ func (k *Kubelet) checkEmptyStatuses(pods []*resident, trials []*trial) {
 // trial collects what happens to one pod in all simulated restarts.
 type trial struct {
 	*resident
-	kept, moved         bool
+	kept, moved         bool // in at least one of them
 	unpinned            bool // it is moved to the shared pool
 	rejection           *Rejection
 	needsNewAssignments bool // and so competes with other pods
 	specDecides         bool // the outcome differs between its possible specs
-	sizeDecides         bool // the outcome depends on the memory request of an unrecorded container
+	sizeDecides         bool // the outcome depends on the memory request of a container in unknownMemory
 }
 
 // isRejectedOrMoved reports whether any simulated restart costs the pod its assignments.
@@ -129,12 +132,14 @@ func (t *trial) isRejectedOrMoved() bool { return t.moved || t.rejection != nil 
 func (k *Kubelet) whyUnknown(t *trial) string {
 	switch {
 	case t.sizeDecides && !t.isRejectedOrMoved():
-		return "the memory request of the ended container " + t.unrecorded[0] + " is not known"
-	case !t.isRejectedOrMoved(), t.specUnknown != "" && t.specs[0].podLevel != nil:
+		return "the memory request of the ended container " + t.unknownMemory[0] + " is not known"
+	case !t.isRejectedOrMoved():
+		return t.specUnknown // "" if its spec is known
+	case t.specUnknown != "" && t.specs[0].podLevel != nil:
 		return t.specUnknown
 	case t.specDecides:
 		return "the order of its containers is not known"
-	case t.Presence == inventory.Exists && (t.HasRunningContainer() || t.Spec != nil || t.Observed.Unknown == ""):
+	case t.certainlyExists():
 		return ""
 	case t.rejection != nil:
 		return "if it still runs, it risks " + t.rejection.String()
@@ -142,9 +147,9 @@ func (k *Kubelet) whyUnknown(t *trial) string {
 	return "if it still runs, it may get other CPUs or memory"
 }
 
-// readmitPod admits the pod with each of its specs, before and after its device plugins have
-// registered. It returns what one of these cases, chosen by turn, leaves free.
-// It records the outcomes in t.
+// readmitPod admits the pod once with each of its specs. If it uses devices, it does so both after and
+// before the plugins have registered. It records all outcomes in t, and returns what is free after one of
+// these cases; successive values of turn choose each in rotation.
 func (k *Kubelet) readmitPod(t *trial, free pool, turn int) pool {
 	left, cases := free, len(t.specs)
 	if len(t.held.devices) > 0 || (len(k.devices) > 0 && t.specs[0].NeedsDevices()) {
@@ -154,12 +159,12 @@ func (k *Kubelet) readmitPod(t *trial, free pool, turn int) pool {
 	for i := range cases {
 		spec := i % len(t.specs)
 		a := attempt{Kubelet: k, pod: t.specs[spec], free: free, held: t.held, noPlugins: i >= len(t.specs)}
-		if !k.spendEffort(64 * len(a.pod.containers)) {
+		if !k.spendEffort(effortPerContainer * len(a.pod.containers)) {
 			break
 		}
 		rejection := a.admit()
 		unpinned := rejection == nil && slices.ContainsFunc(a.pod.containers, a.leavesUnpinned)
-		reassigned := t.lostAssignments || (a.took && a.movesContainers(t.held))
+		reassigned := t.lostAssignments || (a.tookFromPool && a.movesContainers(t.held))
 		moved := unpinned || (rejection == nil && reassigned)
 		t.unpinned = t.unpinned || unpinned
 		kept := rejection == nil && !moved
@@ -169,7 +174,7 @@ func (k *Kubelet) readmitPod(t *trial, free pool, turn int) pool {
 		t.rejection = cmp.Or(t.rejection, rejection)
 		t.moved = t.moved || moved
 		t.kept = t.kept || kept
-		t.needsNewAssignments = t.needsNewAssignments || a.took
+		t.needsNewAssignments = t.needsNewAssignments || a.tookFromPool
 		t.specDecides = t.specDecides || kept != firstKept
 		if i == turn%cases {
 			left = a.free
@@ -178,11 +183,16 @@ func (k *Kubelet) readmitPod(t *trial, free pool, turn int) pool {
 	return left
 }
 
-// movesContainers reports whether a new pod-level assignment gives a container other CPUs or NUMA nodes.
+// movesContainers reports whether a new pod-level assignment gives an app container or a sidecar other
+// CPUs or NUMA nodes than before.
 func (a *attempt) movesContainers(before assignments) bool {
-	return a.managesPodLevel() && a.podScope && slices.ContainsFunc(a.pod.containers, func(c container) bool {
-		return c.role != initContainer &&
-			(!a.held.cpus[c.name].Equals(before.cpus[c.name]) || a.held.memory[c.name].nodes != before.memory[c.name].nodes)
+	if !a.managesPodLevel() || !a.podScope {
+		return false
+	}
+	return slices.ContainsFunc(a.pod.containers, func(c container) bool {
+		otherCPUs := !a.held.cpus[c.name].Equals(before.cpus[c.name])
+		otherNodes := a.held.memory[c.name].nodes != before.memory[c.name].nodes
+		return c.role != initContainer && (otherCPUs || otherNodes)
 	})
 }
 
@@ -192,20 +202,20 @@ const allOrders, sampledOrders = 5, 32
 // readmitAll simulates the restart in the orders of pods that matter, and returns a trial for each pod. The
 // kubelet's order is by creation time for each source of pods, and random among static pods.
 func (k *Kubelet) readmitAll(pods []*resident) []*trial {
-	var trials, takers, others []*trial
+	var trials, competing, others []*trial
 	for _, r := range pods {
 		t := &trial{resident: r}
 		k.readmitPod(t, k.initial, 0)
 		if t.needsNewAssignments {
-			takers = append(takers, t)
+			competing = append(competing, t)
 		} else {
 			others = append(others, t)
 		}
 		trials = append(trials, t)
 	}
 	turn := 0
-	// play simulates one restart, and returns what is free after it.
-	play := func(order []*trial) pool {
+	// restartInOrder admits the competing pods in this order and then the others, and returns what is left free.
+	restartInOrder := func(order []*trial) pool {
 		free := k.initial
 		for _, t := range order {
 			free = k.readmitPod(t, free, turn)
@@ -219,35 +229,47 @@ func (k *Kubelet) readmitAll(pods []*resident) []*trial {
 		turn++
 		return free
 	}
-	if len(takers) == 0 {
+	if len(competing) == 0 {
 		return trials
 	}
-	// Usually there is room to spare: after all pods, each would fit once more.
-	end := play(takers)
-	tight := slices.DeleteFunc(slices.Clone(takers), func(t *trial) bool {
+	// Usually there is room to spare: after all pods, each would fit once more, and no order matters.
+	// The pods that would not are tight.
+	end := restartInOrder(competing)
+	tight := slices.DeleteFunc(slices.Clone(competing), func(t *trial) bool {
 		again := trial{resident: t.resident}
 		k.readmitPod(&again, end, 0)
 		return !again.isRejectedOrMoved()
 	})
-	switch {
-	case len(tight) == 0 && !slices.ContainsFunc(takers, (*trial).isRejectedOrMoved):
-	case len(takers) <= allOrders:
-		forEachPermutation(takers, 0, func() { play(takers); play(takers) }) // in both turns of the plugins
-	default:
-		random := rand.New(rand.NewPCG(1, 1))
-		for range sampledOrders {
-			random.Shuffle(len(takers), func(i, j int) { takers[i], takers[j] = takers[j], takers[i] })
-			play(takers)
-		}
-		for _, t := range tight {
-			if !t.isRejectedOrMoved() {
-				i, last := slices.Index(takers, t), len(takers)-1
-				takers[i], takers[last] = takers[last], t
-				play(takers)
-			}
+	if len(tight) == 0 && !slices.ContainsFunc(competing, (*trial).isRejectedOrMoved) {
+		return trials
+	}
+	if len(competing) > allOrders {
+		sampleOrders(competing, tight, restartInOrder)
+		return trials
+	}
+	forEachPermutation(competing, 0, func() {
+		// Twice, so that each order has an odd and an even turn: with and without the plugins.
+		restartInOrder(competing)
+		restartInOrder(competing)
+	})
+	return trials
+}
+
+// sampleOrders calls restart with pods in sampledOrders seeded random orders. Then it tries each pod in
+// tight that has lost nothing so far in the worst place, the last.
+func sampleOrders(pods, tight []*trial, restart func(order []*trial) pool) {
+	random := rand.New(rand.NewPCG(1, 1))
+	for range sampledOrders {
+		random.Shuffle(len(pods), func(i, j int) { pods[i], pods[j] = pods[j], pods[i] })
+		restart(pods)
+	}
+	for _, t := range tight {
+		if !t.isRejectedOrMoved() {
+			i, last := slices.Index(pods, t), len(pods)-1
+			pods[i], pods[last] = pods[last], t
+			restart(pods)
 		}
 	}
-	return trials
 }
 
 // forEachPermutation permutes list[from:] in place, calls visit for each order, and restores the original one.
@@ -271,10 +293,11 @@ func (k *Kubelet) findMemoryPlaceholders(pods []*resident, trials []*trial) kube
 	placeholders, patched := kubelet.ContainerMemory{}, slices.Clone(pods)
 	for i, r := range pods {
 		names := slices.Sorted(maps.Keys(r.held.memory))
-		if len(names) == 0 || names[0] == holdings.WholePod || r.Presence != inventory.Exists {
+		_, hasPodEntry := r.held.memory[holdings.WholePod]
+		if len(names) == 0 || hasPodEntry || r.Presence != inventory.Exists {
 			continue
 		}
-		nodes := r.held.memory[names[0]].nodes
+		nodes := r.held.memory[names[0]].nodes // those of any container will do
 		patched[i] = new(*r)
 		for _, c := range r.specs[0].containers {
 			state := r.Container(c.name).State
@@ -301,12 +324,13 @@ func (k *Kubelet) findMemoryPlaceholders(pods []*resident, trials []*trial) kube
 	return placeholders
 }
 
-// checkUnrecordedMemory sets sizeDecides in the trials of pods with an unknown memory request, if any pod would
-// lose something should each such request fill the largest NUMA node, or its pod's group.
-func (k *Kubelet) checkUnrecordedMemory(pods []*resident, trials []*trial) {
+// simulateUnknownMemory simulates the restart with each unknown memory request at its worst: as large as
+// the largest NUMA node, or as the group that its pod uses. If any pod then loses something, it sets
+// sizeDecides in the trials of the pods with such a request.
+func (k *Kubelet) simulateUnknownMemory(pods []*resident, trials []*trial) {
 	largest := slices.Clone(pods)
 	for i, r := range pods {
-		if r.unrecorded == nil {
+		if r.unknownMemory == nil {
 			continue
 		}
 		size := slices.Max(append([]int64{1}, k.allocatableMemory[memory]...))
@@ -314,7 +338,7 @@ func (k *Kubelet) checkUnrecordedMemory(pods []*resident, trials []*trial) {
 			size = max(size, own.nodes.sum(k.allocatableMemory[memory]))
 		}
 		largest[i] = r.withContainers(func(c *container) {
-			if slices.Contains(r.unrecorded, c.name) {
+			if slices.Contains(r.unknownMemory, c.name) {
 				c.requests = withEntry(c.requests, memory, size)
 			}
 		})
@@ -322,7 +346,7 @@ func (k *Kubelet) checkUnrecordedMemory(pods []*resident, trials []*trial) {
 	}
 	if !slices.Equal(largest, pods) && slices.ContainsFunc(k.readmitAll(largest), (*trial).isRejectedOrMoved) {
 		for _, t := range trials {
-			t.sizeDecides = t.unrecorded != nil
+			t.sizeDecides = t.unknownMemory != nil
 		}
 	}
 }

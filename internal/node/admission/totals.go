@@ -9,6 +9,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 	"github.com/kubeckpt/ckpt/internal/text/words"
@@ -24,7 +25,8 @@ type Room struct {
 
 const defaultMaxPods = 110
 
-// RoomOf returns the room of the kubelet whose simulated start for q is start.
+// RoomOf returns what the node can allocate after the simulated start: the machine's capacity less the
+// reservation, with hugepages taken out of memory, and the limit on the number of pods.
 func RoomOf(q *startup.Input, start *startup.Result) Room {
 	m, c := &q.Machine, q.SettingsIn(start.Release)
 	all := amounts{cpu: int64(m.CPUs) * 1000, memory: inventory.ClampAmount(m.MemoryCapacity)}
@@ -57,7 +59,8 @@ func parseAmounts(texts map[string]string) amounts {
 	return amountsOf(list)
 }
 
-// mayBeSmaller reports whether there may be less of a resource than before.
+// mayBeSmaller reports whether there may be less of a resource than before. For ephemeral storage that
+// means a larger reservation, or another eviction threshold.
 func (room Room) mayBeSmaller(name kubelet.ResourceName, before Room) bool {
 	if name == storage {
 		otherThreshold := room.storageThreshold != "" && room.storageThreshold != before.storageThreshold
@@ -69,10 +72,12 @@ func (room Room) mayBeSmaller(name kubelet.ResourceName, before Room) bool {
 // bounds are the least and the most that pods request.
 type bounds struct{ least, most amounts }
 
-// requestBounds bounds what a pod counts for against the node's room.
+// requestBounds returns the least and the most that a pod may count for against the node's room. A known
+// spec gives both. Otherwise they come from the files, and are corrected by the pod's cgroup.
 func (k *Kubelet) requestBounds(r *resident) bounds {
 	lowest := r
-	// Without cgroups a rejection only makes the outcome unknown, so assume that all containers run.
+	// Containers of unknown role request least if they run in turn, like init containers. But without
+	// cgroups a rejection only makes the outcome unknown, so there they are assumed to run together.
 	if r.Presence != inventory.PresenceUnknown && k.hasUnknownRoles(r) {
 		lowest = r.withContainers(func(c *container) { c.role = initContainer })
 	}
@@ -85,49 +90,64 @@ func (k *Kubelet) requestBounds(r *resident) bounds {
 	if r.Spec != nil {
 		return b
 	}
-	unrecorded := k.hasUnrecordedRequests(r)
-	if unrecorded {
+	if k.mayRequestMoreThanRecorded(r) {
 		b.most[cpu], b.most[memory], b.most[storage] = maxAmount, maxAmount, maxAmount
 	}
-	if r.Observed == nil {
-		return b
+	if r.Observed != nil {
+		b.correctByCgroup(r.Observed)
 	}
-	if low, high := r.Observed.MinMilliCPU, r.Observed.MaxMilliCPU; high > 0 {
+	return b
+}
+
+// correctByCgroup moves the bounds into the range of CPU requests that the weight of the pod's cgroup
+// allows, and sets those of memory to the cgroup's limit, as far as these are known.
+func (b *bounds) correctByCgroup(cgroup *running.Pod) {
+	if low, high := cgroup.MinMilliCPU, cgroup.MaxMilliCPU; high > 0 {
 		if low > b.most[cpu] { // it has overhead or pod-level requests, which may include memory
 			b.most[cpu], b.most[memory] = high, maxAmount
 		}
 		b.least[cpu], b.most[cpu] = max(low, min(b.least[cpu], high)), max(low, min(b.most[cpu], high))
 	}
-	if limit := inventory.ClampAmount(r.Observed.Memory); limit > 0 {
+	if limit := inventory.ClampAmount(cgroup.Memory); limit > 0 {
 		b.least[memory], b.most[memory] = limit, limit
 	}
-	return b
 }
 
-// hasUnknownRoles reports whether nothing tells a pod's init containers from the others.
+// hasUnknownRoles reports whether nothing tells a pod's init containers from the others: it has no spec,
+// allocated_pods_state lists both alike, it may still be initializing, and it has no memory entries,
+// whose reuse would show them.
 func (k *Kubelet) hasUnknownRoles(r *resident) bool {
 	mayBeInInit := !r.HasRunningContainer() || r.hasUnstartedContainer()
 	return r.Spec == nil && k.initListed && mayBeInInit && len(r.held.memory) == 0
 }
 
-// hasUnrecordedRequests reports whether a pod without a spec requests more than the files say.
-// Pod-level requests that are not recorded show in a pod that lacks the assignments or the QoS
-// class that its containers' requests would give it.
-func (k *Kubelet) hasUnrecordedRequests(r *resident) bool {
+// mayRequestMoreThanRecorded reports whether a pod without a spec may request more than
+// allocated_pods_state says: the file does not list it, or does not record its pod-level requests.
+func (k *Kubelet) mayRequestMoreThanRecorded(r *resident) bool {
+	isListed := r.Allocated.ContainerResources != nil
+	fileOmitsPodLevel := k.podLevelGate && !k.recordsPodLevel
+	return !isListed || (fileOmitsPodLevel && k.showsHiddenPodLevel(r))
+}
+
+// showsHiddenPodLevel reports whether a pod shows a sign of pod-level requests that are not known. Either
+// its cgroup is Guaranteed although its containers are not, or they are and yet the static policies have
+// assigned nothing to them.
+func (k *Kubelet) showsHiddenPodLevel(r *resident) bool {
 	pod := r.specs[0]
-	switch {
-	case r.Allocated.ContainerResources == nil:
-		return true
-	case k.recordsPodLevel || !k.podLevelGate || pod.guaranteed || pod.podLevel != nil:
-		return false
-	case !pod.hasOnlyGuaranteedContainers():
-		return r.Guaranteed
+	if pod.podLevel != nil {
+		return false // they are known
+	}
+	if pod.guaranteed {
+		return false // it has assignments, or is about to get them
+	}
+	if !pod.hasOnlyGuaranteedContainers() {
+		return r.InGuaranteedCgroup
 	}
 	asksWholeCPUs := slices.ContainsFunc(pod.containers, func(c container) bool { return c.requests.wholeCPUs() > 0 })
 	return k.staticMemory || (k.staticCPUs && asksWholeCPUs)
 }
 
-// totalRequestBounds bounds what all pods request together.
+// totalRequestBounds adds up the requestBounds of all pods that may still exist.
 func (k *Kubelet) totalRequestBounds() bounds {
 	total := bounds{amounts{}, amounts{}}
 	for _, r := range k.residents {
@@ -140,8 +160,9 @@ func (k *Kubelet) totalRequestBounds() bounds {
 	return total
 }
 
-// UnknownAfterShrinking says why it is not known whether all pods still fit, if the node has less
-// room than before; "": it has not, or that is known. Pods that fitted before fit an unchanged node.
+// UnknownAfterShrinking returns why it is unknown whether all pods still fit a node that has less room
+// than before. It returns "" if the answer is known, or if nothing has shrunk: pods that fitted before
+// still do.
 func (k *Kubelet) UnknownAfterShrinking(before Room) string {
 	total := k.totalRequestBounds()
 	total.most.add(k.unseenOverhead())
@@ -163,13 +184,15 @@ var usualOverhead = amounts{cpu: 250, memory: 160 << 20}
 // pod, so room for all would make too many answers unknown.
 const maxSandboxedPods = 4
 
-// mayHideOverhead reports whether neither a spec nor a cgroup's weight would show a pod's overhead.
-// That is so for a BestEffort pod, and in an archive of format 1.
+// mayHideOverhead reports whether a pod that has a cgroup may have a RuntimeClass overhead that nothing
+// shows. Only its spec or its cgroup's CPU weight could. The weight shows nothing if MinMilliCPU is 0:
+// a BestEffort pod has the lowest weight whatever its overhead, and an archive of format 1 has no weights.
 func (r *resident) mayHideOverhead() bool {
 	return r.Spec == nil && r.Observed != nil && r.Observed.MinMilliCPU == 0
 }
 
-// unseenOverhead is the room to leave for overhead that nothing shows.
+// unseenOverhead returns the room to leave for overhead that nothing shows: usualOverhead for each pod
+// that may hide some, up to maxSandboxedPods.
 func (k *Kubelet) unseenOverhead() amounts {
 	total, count := amounts{}, 0
 	for _, r := range k.residents {
@@ -181,10 +204,10 @@ func (k *Kubelet) unseenOverhead() amounts {
 	return total
 }
 
-// checkTotals rejects the pods for which the node has no room left, as after a larger reservation.
+// rejectOvercommitted rejects the pods for which the node has no room left, as after a larger reservation.
 // A kubelet admits pods one by one, and goes on after one that it rejects. It may still use the
 // room that the API server has on record, so these pods can also survive until the next start.
-func (k *Kubelet) checkTotals(trials []*trial) {
+func (k *Kubelet) rejectOvercommitted(trials []*trial) {
 	admitted := slices.DeleteFunc(slices.Clone(trials), func(t *trial) bool { return !t.kept && !t.moved })
 	requests, total := make(map[*trial]amounts, len(admitted)), amounts{}
 	for _, t := range admitted {
@@ -214,15 +237,17 @@ func (k *Kubelet) checkTotals(trials []*trial) {
 				t.rejection, rejected = cmp.Or(t.rejection, k.rejectForTotal(short[i], total[short[i]])), true
 			}
 		}
-		exact := len(batch) == 1 && batch[0].Spec != nil
-		if !rejected || !exact {
+		// A rejected pod takes no room, but that counts only if its place and its requests are known.
+		certainlyRejected := rejected && len(batch) == 1 && batch[0].Spec != nil
+		if !certainlyRejected {
 			used = after
 		}
 	}
 }
 
 // admissionBatches returns the pods in the order of their admission, which within a batch is not
-// known. Static pods come first, since they preempt others. The rest go by their creation time.
+// known. Static pods come first, since they preempt others. The rest go by their creation time, or form
+// one batch if any of these times is missing.
 func admissionBatches(trials []*trial) (batches [][]*trial) {
 	var static, others []*trial
 	for _, t := range trials {
@@ -261,7 +286,9 @@ func (k *Kubelet) rejectForTotal(name kubelet.ResourceName, total int64) *Reject
 	return &Rejection{Cause: Overcommitted, Reason: "OutOf" + string(name), Detail: detail}
 }
 
-// overcommittedResources returns the resources of which the node cannot allocate so much, in the kubelet's order.
+// overcommittedResources returns the resources of which total exceeds what the node can allocate, in the
+// order in which the kubelet checks them: pods, CPU, memory, hugepages. The last two are skipped if the
+// machine's memory is not known.
 func (k *Kubelet) overcommittedResources(total amounts) (names []kubelet.ResourceName) {
 	for _, name := range append([]kubelet.ResourceName{podCount, cpu, memory}, total.memoryOnly().sortedNames()...) {
 		known := !isMemory(name) || k.machine.MemoryCapacity > 0

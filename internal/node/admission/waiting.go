@@ -20,12 +20,12 @@ import (
 type WaitingPod struct {
 	UID        string
 	containers []waitingContainer // in the order in which they start
-	// mayHaveOthers is set if it may have containers that nothing lists, and mayHaveInit if only
-	// init containers can be among those.
-	mayHaveOthers, mayHaveInit bool
+	// mayHaveUnlisted is set if it may have containers of any role that nothing lists, and
+	// mayHaveUnlistedInit if only init containers can be missing from the lists.
+	mayHaveUnlisted, mayHaveUnlistedInit bool
 	// lostCPUs and lostMemory are set if no intact file of the static policy says what it has.
 	lostCPUs, lostMemory bool
-	minMilliCPU          int64
+	minMilliCPU          int64 // its least CPU request, by the weight of its cgroup
 }
 
 type waitingContainer struct {
@@ -64,29 +64,32 @@ func WaitingPods(q *startup.Input) (pods []WaitingPod) {
 	inv := intact.Inventory()
 	f.recordsInit, f.listLost = !inv.InitUnlisted, hasLostContainerList(q)
 	for _, p := range inv.Pods {
-		if !f.getsContainerEntries(p) {
+		terminating := p.Spec != nil && p.Spec.Terminating
+		if p.Presence != inventory.Exists || terminating || !f.getsContainerEntries(p) {
 			continue
 		}
 		w := f.describePod(p)
 		needsEntry := func(c waitingContainer) bool { return c.needsCPUs || c.needsMemory }
-		if w.mayHaveOthers || w.mayHaveInit || slices.ContainsFunc(w.containers, needsEntry) {
+		if w.mayHaveUnlisted || w.mayHaveUnlistedInit || slices.ContainsFunc(w.containers, needsEntry) {
 			pods = append(pods, w)
 		}
 	}
 	return pods
 }
 
-// hasLostContainerList reports whether there is a sign that the node has had an allocated_pods_state:
-// the file itself, its companion, or another file that was deleted. A node that comes from 1.32 has had none.
+// hasLostContainerList reports whether the node seems to have had an allocated_pods_state, so that a pod
+// which is missing there has been lost from it. The signs are that this file or actuated_pods_state exists,
+// or that cpu_manager_state is gone too, as after deleting all state. A node that comes from 1.32 has had none.
 func hasLostContainerList(q *startup.Input) bool {
 	return !q.IsMissing(startup.AllocatedPods) || !q.IsMissing(startup.ActuatedPods) || q.IsMissing(startup.CPUManagerState)
 }
 
+// waitingFinder decides which entries the pods of a node need and lack.
 type waitingFinder struct {
 	rules
 	settings
 	input       *startup.Input
-	readsZero   bool
+	readsZero   bool // the result of ReadsUnstartedAsZero
 	recordsInit bool // allocated_pods_state lists init containers like all others
 	listLost    bool // a pod that allocated_pods_state does not list was once in it
 	// The entries are those of intact files of the static policies.
@@ -95,53 +98,63 @@ type waitingFinder struct {
 	memoryEntries             kubelet.ContainerMemory
 }
 
-// getsContainerEntries reports whether the managers assign anything to single containers of a pod.
+// getsContainerEntries reports whether the CPU and memory managers make entries for the single containers
+// of a pod. They do for a Guaranteed pod, unless its pod-level resources make them skip it or assign to
+// it as a whole.
 func (f *waitingFinder) getsContainerEntries(p *inventory.Pod) bool {
-	terminating := p.Spec != nil && p.Spec.Terminating
-	if p.Presence != inventory.Exists || !p.Guaranteed || terminating {
+	if !p.InGuaranteedCgroup {
 		return false
 	}
-	// A Guaranteed pod can have other containers only by its pod-level resources.
+	// If its containers do not make it Guaranteed, pod-level resources must, even if none are recorded.
 	hasPodLevel := p.PodLevel != nil || !holdings.IsGuaranteed(p.Allocated)
-	if f.podManagersGate {
-		return !hasPodLevel || !f.podScope
-	}
-	return !hasPodLevel || !f.skipsPodLevel
+	assignedAsWhole := hasPodLevel && f.podManagersGate && f.podScope
+	skipped := hasPodLevel && !f.podManagersGate && f.skipsPodLevel
+	return !assignedAsWhole && !skipped
 }
 
+// describePod returns the pod's containers, except debug containers, with the entries that they need.
+// Without a spec, it also guesses their order, and whether the pod has more than are known.
 func (f *waitingFinder) describePod(p *inventory.Pod) WaitingPod {
 	w := WaitingPod{UID: p.UID, minMilliCPU: p.Observed.MinMilliCPU,
 		lostCPUs: f.staticCPUs && !f.hasCPUFile, lostMemory: f.staticMemory && !f.hasMemoryFile}
+	isListed := p.Allocated.ContainerResources != nil
 	for _, c := range p.Containers {
-		isDebug := c.Resources != nil && len(c.Resources.Requests) == 0
-		listsAll := f.recordsInit && p.Allocated.ContainerResources != nil
-		if !isDebug && (c.Resources != nil || !listsAll || !isUnstarted(c)) {
+		requestsNothing := c.Resources != nil && len(c.Resources.Requests) == 0
+		missingFromFullList := c.Resources == nil && isListed && f.recordsInit
+		isDebug := requestsNothing || (missingFromFullList && isUnstarted(c))
+		if !isDebug {
 			w.containers = append(w.containers, f.describeContainer(p, c))
 		}
 	}
 	if p.Spec != nil {
 		return w
 	}
-	rank := func(c waitingContainer) (n int) {
-		if !c.started {
-			n = 2
-		}
-		if !c.init {
-			n++
-		}
-		return n
-	}
-	slices.SortStableFunc(w.containers, func(a, b waitingContainer) int { return cmp.Compare(rank(a), rank(b)) })
+	slices.SortStableFunc(w.containers, func(a, b waitingContainer) int {
+		return cmp.Or(trueFirst(a.started, b.started), trueFirst(a.init, b.init))
+	})
 	switch {
-	case f.memoryEntries[p.UID] != nil, !w.lostCPUs && !w.lostMemory: // every container that has yet to start has an entry
-	case p.Allocated.ContainerResources != nil:
-		w.mayHaveInit = !f.recordsInit && slices.ContainsFunc(p.Containers, isUnstarted)
+	case f.memoryEntries[p.UID] != nil: // these name every container that has yet to start
+	case !w.lostCPUs && !w.lostMemory: // no entry is lost
+	case isListed:
+		w.mayHaveUnlistedInit = !f.recordsInit && slices.ContainsFunc(p.Containers, isUnstarted)
 	default:
-		w.mayHaveOthers = (f.readsZero && f.listLost) || f.showsUnlistedContainers(p)
+		w.mayHaveUnlisted = (f.readsZero && f.listLost) || f.showsUnlistedContainers(p)
 	}
 	return w
 }
 
+// trueFirst compares two booleans for sorting.
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
+
+// isUnstarted reports whether a container has not started, or does not run for an unknown reason.
 func isUnstarted(c inventory.Container) bool {
 	return c.State == inventory.NotStarted || c.State == inventory.NotRunning
 }
@@ -150,8 +163,11 @@ func isActive(c inventory.Container) bool {
 	return c.State == inventory.Running || c.State == inventory.BetweenRestarts
 }
 
+// describeContainer returns what a container requests, and which entries it needs. Without recorded
+// resources, the requests come from its old entries or from the runtime. An unstarted container needs the
+// entries that a lost file had or an intact one has to have; a completed app container needs its memory.
 func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Container) waitingContainer {
-	role := f.inferRole(p, c)
+	role := f.roleForReuse(p, c)
 	w := waitingContainer{name: c.Name, init: role == inventory.Init, started: !isUnstarted(c), numaNodes: c.Observed.NUMANodes, memory: amounts{}}
 	cpuEntry, hadCPUs := f.cpuEntries[p.UID][c.Name]
 	memoryEntry, hadMemory := f.memoryEntries[p.UID][c.Name]
@@ -176,32 +192,38 @@ func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Containe
 		w.needsMemory = f.staticMemory && keepsMemory && !f.hasMemoryFile
 		return w
 	}
-	distrusted := f.readsZero && f.mustBeListed(p)
-	w.needsCPUs = f.staticCPUs && (w.cpus > 0 || !cpusKnown) && (!f.hasCPUFile || hadCPUs || distrusted)
-	w.needsMemory = f.staticMemory && (!f.hasMemoryFile || hadMemory || distrusted)
+	// A release that reads the request as zero never makes a missing entry by itself.
+	neededEvenIfAbsent := f.readsZero && f.mustBeListed(p)
+	mayBeExclusive := w.cpus > 0 || !cpusKnown
+	w.needsCPUs = f.staticCPUs && mayBeExclusive && (!f.hasCPUFile || hadCPUs || neededEvenIfAbsent)
+	w.needsMemory = f.staticMemory && (!f.hasMemoryFile || hadMemory || neededEvenIfAbsent)
 	return w
 }
 
-// mustBeListed reports whether intact files have to list a pod. They need not while it comes or
-// goes, or if it has pod-level resources that nothing records.
+// mustBeListed reports whether the intact CPU and memory files should have entries for a pod. They need
+// not while a running kubelet may be admitting or removing pods, or if the managers may have skipped the
+// pod for pod-level resources that nothing records.
 func (f *waitingFinder) mustBeListed(p *inventory.Pod) bool {
 	hasEntries := f.cpuEntries[p.UID] != nil || f.memoryEntries[p.UID] != nil
-	getsEntries := (f.staticCPUs && !f.hasCPUFile) || (f.staticMemory && !f.hasMemoryFile) // in the other file
+	getsEntries := (f.staticCPUs && !f.hasCPUFile) || (f.staticMemory && !f.hasMemoryFile) // when the lost file is rebuilt
 	mayHavePodLevel := f.podLevelGate && f.skipsPodLevel && !f.recordsPodLevel && p.Spec == nil
-	return (!mayHavePodLevel || hasEntries || getsEntries) && !f.input.Running.MayBeChanging()
+	mayBeSkipped := mayHavePodLevel && !hasEntries && !getsEntries
+	return !mayBeSkipped && !f.input.Running.MayBeChanging()
 }
 
-// inferRole calls a container an init container only if others may safely reuse what it has.
-func (f *waitingFinder) inferRole(p *inventory.Pod, c inventory.Container) inventory.Role {
+// roleForReuse returns a container's role for the purpose of making new entries, where other containers
+// take over the CPUs and memory of an init container. The inventory guesses the likeliest role, to predict
+// an admission. A wrong Init here would give two running containers the same CPUs, so only firm signs count.
+func (f *waitingFinder) roleForReuse(p *inventory.Pod, c inventory.Container) inventory.Role {
 	_, listed := p.Allocated.ContainerResources[c.Name]
 	switch {
 	case p.Spec != nil:
 		return c.Role
-	case !listed && p.Allocated.ContainerResources != nil:
+	case !listed && p.Allocated.ContainerResources != nil: // older releases leave out init containers
 		return inventory.Init
 	case listed && !f.recordsInit:
 		return inventory.App
-	case c.State == inventory.Completed, f.isMemoryReused(p, c), isActive(c) && runInTurn(p):
+	case c.State == inventory.Completed, f.isMemoryReused(p, c), isActive(c) && mustRunInTurn(p):
 		return inventory.Init
 	}
 	return inventory.RoleUnknown
@@ -215,9 +237,9 @@ func (f *waitingFinder) isMemoryReused(p *inventory.Pod, c inventory.Container) 
 	})
 }
 
-// runInTurn reports whether a pod has one active and one unstarted container, and too
-// little CPU weight for both to run at once.
-func runInTurn(p *inventory.Pod) bool {
+// mustRunInTurn reports whether a pod has exactly two containers that have not completed, of which at least
+// one is unstarted, and its cgroup has too little CPU weight for both to run at once.
+func mustRunInTurn(p *inventory.Pod) bool {
 	left := slices.DeleteFunc(slices.Clone(p.Containers), func(c inventory.Container) bool { return c.State == inventory.Completed })
 	if len(left) != 2 || !slices.ContainsFunc(left, isUnstarted) || left[0].Resources == nil || left[1].Resources == nil {
 		return false
@@ -226,28 +248,31 @@ func runInTurn(p *inventory.Pod) bool {
 	return p.Observed.MaxMilliCPU > 0 && together > p.Observed.MaxMilliCPU
 }
 
-// showsUnlistedContainers reports whether there is a sign that a pod has more containers than are known.
+// showsUnlistedContainers reports whether a pod seems to have more containers than are known: none of
+// those is active, or the weight of its cgroup shows a larger CPU request than theirs. If some request a
+// fraction of a CPU, that is inexact, and counts only if the CPU file is lost and CPUs are stranded.
 func (f *waitingFinder) showsUnlistedContainers(p *inventory.Pod) bool {
-	if p.Observed.Unknown != "" { // which is an ambiguity of its own
+	if p.Observed.Unknown != "" { // that is reported as an ambiguity already
 		return false
 	}
 	if !slices.ContainsFunc(p.Containers, isActive) {
 		return true
 	}
-	var whole int64 // what the known containers request in whole CPUs, in thousandths
+	var knownMilliCPU int64 // of the containers that request whole CPUs
 	hasFractions := false
 	for _, c := range p.Containers {
-		whole += int64(c.Observed.Asked) * 1000
+		knownMilliCPU += int64(c.Observed.Asked) * 1000
 		hasFractions = hasFractions || c.Observed.Asked == 0
 	}
 	if !hasFractions {
-		return p.Observed.MinMilliCPU > whole
+		return p.Observed.MinMilliCPU > knownMilliCPU
 	}
 	weightUnknown := p.Observed.MaxMilliCPU == 0
-	mayHaveMoreCPUs := p.Observed.MaxMilliCPU >= whole+1000 || (weightUnknown && whole == 0)
+	mayHaveMoreCPUs := p.Observed.MaxMilliCPU >= knownMilliCPU+1000 || (weightUnknown && knownMilliCPU == 0)
 	return mayHaveMoreCPUs && !f.hasCPUFile && !f.strandedCPUs().IsEmpty()
 }
 
+// strandedCPUs returns the CPUs that are outside the shared pool, although no known container has them.
 func (f *waitingFinder) strandedCPUs() cpuset.CPUSet {
 	if inferred := f.input.InferAssignments(); inferred != nil {
 		return inferred.Stranded()
@@ -255,7 +280,8 @@ func (f *waitingFinder) strandedCPUs() cpuset.CPUSet {
 	return cpuset.New()
 }
 
-// Lacks says which entry of the pod is missing in the content of the CPU or memory file; "": none.
+// Lacks returns why the content of a CPU or memory file may lack an entry that the pod needs; "" if it has
+// all. Where the CPU file was lost, an entry with the wrong number of CPUs counts as missing.
 func (w *WaitingPod) Lacks(content any) (why string) {
 	var lost bool
 	var lacks func(waitingContainer) bool
@@ -276,13 +302,14 @@ func (w *WaitingPod) Lacks(content any) (why string) {
 	if i := slices.IndexFunc(w.containers, lacks); i >= 0 {
 		return "container " + w.containers[i].name + " does not run, and its request is not known"
 	}
-	if lost && w.mayHaveOthers {
+	if lost && w.mayHaveUnlisted {
 		return "it may have containers that have not started, and nothing lists them"
 	}
 	return ""
 }
 
-// Accepts reports whether blocks from a damaged file can be the entry of a container that needs one.
+// Accepts reports whether blocks from a damaged file can be the entry of a container that needs one: they
+// have ordinary memory, and match its request if that is known.
 func (w *WaitingPod) Accepts(container string, blocks []kubelet.Block) bool {
 	sizes := amounts{}
 	for _, b := range blocks {

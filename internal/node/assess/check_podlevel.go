@@ -65,7 +65,7 @@ func (s *Scenario) findUnsupportedPodLevel() []problem.Problem {
 // runsAsGuaranteed reports whether the cgroups show a pod in the Guaranteed QoS class.
 func (s *Scenario) runsAsGuaranteed(uid string) bool {
 	pod := s.pods().Pod(uid)
-	return pod != nil && pod.Guaranteed
+	return pod != nil && pod.InGuaranteedCgroup
 }
 
 // lacksMemoryRequest reports whether any container of a pod requests neither memory nor hugepages.

@@ -51,7 +51,7 @@ func Build(src Sources) *Inventory {
 	}
 	for i, observed := range src.Guaranteed {
 		p := pod(observed.UID)
-		p.Observed, p.Guaranteed = &src.Guaranteed[i], true
+		p.Observed, p.InGuaranteedCgroup = &src.Guaranteed[i], true
 	}
 	for i, observed := range src.Others {
 		pod(observed.UID).Observed = &src.Others[i]
@@ -65,7 +65,7 @@ func Build(src Sources) *Inventory {
 			p.Containers = append(p.Containers, containerOf(p, name, src.Assigned[uid][name]))
 		}
 		if p.Spec == nil && len(p.Containers) <= MaxContainers {
-			src.inferRoles(p)
+			src.markInitContainers(p)
 		}
 		inv.Pods = append(inv.Pods, p)
 	}
@@ -108,7 +108,9 @@ func podLevelOf(p *Pod) *kubelet.Requirements {
 	return nil
 }
 
-// containerNames returns those of the spec, which lacks debug containers, or else all that any source names.
+// containerNames returns the names of a pod's containers: those of its spec, which lacks debug containers,
+// or else all that any source names, sorted. A name that only the device checkpoint has is left out if
+// another file lists all containers.
 func (src *Sources) containerNames(p *Pod) (names []string) {
 	if p.Spec != nil {
 		for _, c := range p.Spec.Containers {
@@ -141,7 +143,8 @@ func (src *Sources) listsAllContainers(p *Pod) bool {
 	return byAllocation || src.hasMemoryByContainer(p)
 }
 
-// hasMemoryByContainer reports whether the memory manager has assigned to the pod's containers, as it does to all or none.
+// hasMemoryByContainer reports whether the memory file has entries for the pod's single containers, and the
+// pod has no pod-level resources. The memory manager then has assigned to all its containers.
 func (src *Sources) hasMemoryByContainer(p *Pod) bool {
 	assigned := src.Assigned[p.UID]
 	if _, hasPodEntry := assigned[holdings.WholePod]; hasPodEntry || p.PodLevel != nil {
@@ -191,20 +194,22 @@ func stateOf(p *Pod, observed running.Container, spec *ContainerSpec) State {
 	if spec != nil {
 		byStatus = spec.State
 	}
+	cgroupsUnknown := p.Observed == nil || p.Observed.Unknown != ""
+	hasStarted := observed.Name != ""
 	switch {
 	case observed.Runs:
 		return Running
-	case p.Observed == nil || p.Observed.Unknown != "":
+	case cgroupsUnknown:
 		return byStatus
-	case observed.Name != "" && (byStatus == Completed || byStatus == BetweenRestarts):
+	case hasStarted && (byStatus == Completed || byStatus == BetweenRestarts):
 		return byStatus
 	case observed.Crashes:
 		return BetweenRestarts
-	case observed.Name != "":
+	case hasStarted:
 		return Completed
 	case byStatus.IsStopped():
 		return byStatus
-	case p.Guaranteed || p.Observed.EndedListed:
+	case p.InGuaranteedCgroup || p.Observed.EndedListed: // it would have been observed had it ended
 		return NotStarted
 	}
 	return NotRunning

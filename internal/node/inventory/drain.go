@@ -18,14 +18,15 @@ const (
 )
 
 var (
-	// generatedName ends with the five characters that the API server adds for a controller. Behind
-	// a prefix that it had to shorten, there is no dash.
+	// generatedName ends with the five characters that the API server adds for a controller. A dash comes
+	// before them, unless the server had to shorten the prefix to 58 characters.
 	generatedName = regexp.MustCompile(`(-|^.{58})[bcdfghjklmnpqrstvwxz2456789]{5}$`)
 	// nameFromTemplate has the hash of a Deployment's template before these, or a CronJob's time.
 	nameFromTemplate = regexp.MustCompile(`-([4-9bcdf]{8,10}|\d{8})-.{5}$`)
 )
 
-// DrainEffect says what a drain does to the pod. Without a spec, its name decides, which may be empty.
+// DrainEffect says what a drain does to the pod. If its controller is not known, it guesses from the pod's
+// name: one that is generated like those of a DaemonSet, or is empty because it is unknown, gives MayLeave.
 func (p *Pod) DrainEffect(name string) DrainEffect {
 	controller := ""
 	if p.Spec != nil {
@@ -53,7 +54,7 @@ func (inv *Inventory) MayRun(uid string) bool {
 	return p.Presence == Exists || p.Presence == PresenceUnknown
 }
 
-// controller returns the kind of the pod's controller.
+// controller returns the kind of the pod's controller, or NoController.
 func (m Metadata) controller() string {
 	for _, owner := range m.OwnerReferences {
 		if owner.Controller {

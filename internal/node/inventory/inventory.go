@@ -61,8 +61,8 @@ type Pod struct {
 	Spec *Spec
 	// Observed is what cgroups and the runtime show; nil: the pod has no cgroup, or none is known.
 	Observed *running.Pod
-	// Guaranteed is set if the pod's cgroup is in that QoS class.
-	Guaranteed bool
+	// InGuaranteedCgroup is set if the pod has a cgroup, and that is in the QoS class Guaranteed.
+	InGuaranteedCgroup bool
 	// Allocated and Actuated are its entries in these two files, and empty if it has none.
 	Allocated, Actuated kubelet.PodResources
 }
@@ -81,8 +81,7 @@ func (p *Pod) HasRunningContainer() bool {
 	return slices.ContainsFunc(p.Containers, func(c Container) bool { return c.State == Running })
 }
 
-// IsStatic reports whether the pod comes from a manifest on the node. The UID of such a pod is a
-// hash, which has no dashes.
+// IsStatic reports whether the pod comes from a manifest on the node. Without a spec, the form of its UID decides.
 func (p *Pod) IsStatic() bool {
 	if p.Spec != nil {
 		return p.Spec.Static

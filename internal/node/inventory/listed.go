@@ -23,7 +23,7 @@ func (s *Specs) AddListed(listed []*Spec, node Evidence) {
 	if s.ByUID == nil {
 		s.ByUID = map[string]*Spec{}
 	}
-	s.ListFault = node.faultOf(listed)
+	s.ListFault = node.whyIncomplete(listed)
 	s.Listed = s.ListFault == ""
 	for _, spec := range listed {
 		observed := node.Cgroups[spec.UID]
@@ -39,8 +39,9 @@ func (s *Specs) AddListed(listed []*Spec, node Evidence) {
 	}
 }
 
-// faultOf says why a list may lack pods of the node; "": it is whole.
-func (node Evidence) faultOf(listed []*Spec) string {
+// whyIncomplete says why a list of pods may not be that of the node at the time it was read; "" if the
+// list agrees with the node's cgroups.
+func (node Evidence) whyIncomplete(listed []*Spec) string {
 	if node.Cgroups == nil {
 		return "it cannot be compared with the node's cgroups"
 	}
@@ -98,8 +99,9 @@ func withStatusOf(manifest, mirror *Spec) *Spec {
 	return spec
 }
 
-// withoutStaleStatus keeps the states of a pod's containers only if its cgroups confirm which of
-// them run. The status of a finished pod is final, unless it is newer than the cgroups.
+// withoutStaleStatus returns spec if its cgroups confirm which containers run, or if it has finished and
+// they do not contradict that. Otherwise it returns a copy in which all states are unknown, and which is
+// not Finished if a container runs.
 func withoutStaleStatus(spec *Spec, observed *running.Pod) *Spec {
 	runs := map[string]bool{}
 	if observed != nil {

@@ -44,7 +44,7 @@ func ParseManifest(text []byte) (*Spec, error) {
 			return nil, err
 		}
 	}
-	pod, err := search.only()
+	pod, err := search.onlyPod()
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +96,7 @@ var podSpecPaths = map[string]string{
 	"CronJob":               "spec.jobTemplate.spec.template.spec",
 }
 
-// resourceFields decide what a pod requests. Around the spec of a pod, they can only be indented too little.
+// resourceFields decide what a pod requests. If one is found outside the spec of a pod, its indentation is wrong.
 var resourceFields = []string{"containers", "initContainers", "overhead", "resourceClaims", "resources", "limits", "requests", "cpu", "memory"}
 
 // foundPod is the spec of a pod in a manifest.
@@ -113,8 +113,9 @@ type podSearch struct {
 	duplicates []string // in the current document
 }
 
-// visit searches a value at any depth, since Lists and custom resources can have pods anywhere. Owner is the innermost
-// object around it that has a kind, or else the document.
+// visit adds the pod specs in a value to s.found, at any depth, since Lists and custom resources can have pods
+// anywhere. Outside the built-in kinds, any object with a list of containers counts, except below "status".
+// owner is the innermost object around the value that has a kind, or else the document.
 func (s *podSearch) visit(value any, at *yamldoc.Path, owner mapping) error {
 	list, _ := value.([]any)
 	for i, element := range list {
@@ -151,7 +152,8 @@ func isMapping(value any) bool {
 	return is
 }
 
-// addBuiltIn adds the spec that path leads to, and checks what is on the way.
+// addBuiltIn adds the pod spec that path leads to in an object of a built-in kind. It returns an error if
+// the spec is missing, or if a level above it has invalid metadata or a misplaced resource field.
 func (s *podSearch) addBuiltIn(owner mapping, at *yamldoc.Path, path []string) error {
 	object := owner
 	for _, key := range path {
@@ -173,8 +175,8 @@ func (s *podSearch) addBuiltIn(owner mapping, at *yamldoc.Path, path []string) e
 	return nil
 }
 
-// only returns the one pod that was found.
-func (s *podSearch) only() (foundPod, error) {
+// onlyPod returns the one pod that was found, or an error that names the first few if there are more or none.
+func (s *podSearch) onlyPod() (foundPod, error) {
 	if len(s.found) == 1 {
 		return s.found[0], nil
 	}
@@ -202,8 +204,8 @@ func (p foundPod) decode() (*podObject, error) {
 	specPath := p.at.String()
 	for _, duplicate := range p.duplicates {
 		// A second "spec" or "kind" is what remains of another document without "---" before it.
-		isAround := strings.HasPrefix(specPath+".", duplicate+".") || strings.HasPrefix(specPath, duplicate+"[")
-		if isAround || strings.HasPrefix(duplicate, specPath) {
+		enclosesSpec := strings.HasPrefix(specPath+".", duplicate+".") || strings.HasPrefix(specPath, duplicate+"[")
+		if enclosesSpec || strings.HasPrefix(duplicate, specPath) {
 			return nil, fmt.Errorf("duplicate field %s: is a \"-\" or \"---\" missing?", duplicate)
 		}
 	}

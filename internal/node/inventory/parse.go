@@ -88,7 +88,7 @@ func ParsePod(text []byte) (*Spec, error) {
 	return spec, nil
 }
 
-// ParseRequests makes a Guaranteed pod with one container of "cpu=8,memory=16Gi".
+// ParseRequests parses a text such as "cpu=8,memory=16Gi" into a Guaranteed pod with one container.
 func ParseRequests(text string) (*Spec, error) {
 	limits := kubelet.ResourceList{}
 	for part := range strings.SplitSeq(text, ",") {
@@ -131,7 +131,8 @@ func (o *podObject) toSpec() (*Spec, error) {
 	return spec, spec.Check()
 }
 
-// Check returns an error for a spec that lacks what its users rely on, or exceeds their limits.
+// Check returns an error unless the spec has an app container, a unique name for each container, and no
+// more containers or resources than can be simulated.
 func (s *Spec) Check() error {
 	switch {
 	case !slices.ContainsFunc(s.Containers, func(c ContainerSpec) bool { return c.Role == App }):
@@ -171,8 +172,9 @@ func withDefaultRequests(r kubelet.Requirements, defaults kubelet.ResourceList) 
 	return kubelet.Requirements{Limits: r.Limits, Requests: requests}
 }
 
-// podLevelDefaults are the containers' requests that stand in for missing ones of the pod.
-// Hugepages cannot be overcommitted, so a limit of the pod comes first for them.
+// podLevelDefaults returns the defaults for missing pod-level requests: the containers' peak requests of
+// CPU, memory and hugepages. Hugepages cannot be overcommitted, so they are left out where the pod has a
+// limit for them, which then becomes the request.
 func (s *Spec) podLevelDefaults(limits kubelet.ResourceList) kubelet.ResourceList {
 	defaults := kubelet.ResourceList{}
 	for name, amount := range s.peakRequests() {
@@ -213,7 +215,8 @@ func (s *Spec) requirements() (all []kubelet.Requirements) {
 	return all
 }
 
-// toValidSpec is toSpec for a pod that no API server has validated.
+// toValidSpec converts a pod that no API server has validated. Beyond toSpec, it refuses invalid requests,
+// and containers that request more than the pod-level resources allow.
 func (o *podObject) toValidSpec() (*Spec, error) {
 	spec, err := o.toSpec()
 	if err != nil {

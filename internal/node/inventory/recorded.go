@@ -8,8 +8,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/kubepod"
 )
 
-// RecordedSpec returns the spec of a pod in allocated_pods_state, which has whole pods from 1.38
-// on, or nil.
+// RecordedSpec returns the spec of a pod in allocated_pods_state, which has whole pods from 1.38 on. It
+// returns nil if the entry has no spec, or one that fails [Spec.Check].
 func RecordedSpec(uid string, pod kubelet.PodResources) *Spec {
 	recorded := allocation.Spec(pod)
 	if recorded == nil {
@@ -40,5 +40,6 @@ func RecordedSpec(uid string, pod kubelet.PodResources) *Spec {
 	return spec
 }
 
-// IsStaticUID reports whether a UID is the hash that a kubelet gives a static pod.
+// IsStaticUID reports whether a UID is the hash that a kubelet gives a static pod: 32 characters, without
+// the dashes of a UUID.
 func IsStaticUID(uid string) bool { return len(uid) == 32 && !strings.Contains(uid, "-") }

@@ -8,11 +8,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
-// inferRoles sets the role of each container that shows a sign of an init container, in a pod
-// without a spec. Nothing tells a sidecar from an app container, so the others keep RoleUnknown.
-func (src *Sources) inferRoles(p *Pod) {
-	// A container reuses the CPUs of the init containers before it, so of two that share CPUs,
-	// the one that has started is the init container. Otherwise the larger one is.
+// markInitContainers sets Role to Init for each container that shows a sign of it, in a pod without a
+// spec. This is the likeliest role, not a proven one. Nothing here tells a sidecar from an app container,
+// so the others keep RoleUnknown.
+func (src *Sources) markInitContainers(p *Pod) {
+	// Of two containers that share CPUs, the one that is examined first becomes the init container.
+	// That should be the one that has started, or else the larger one.
 	order := make([]*Container, len(p.Containers))
 	for i := range p.Containers {
 		order[i] = &p.Containers[i]
@@ -27,16 +28,18 @@ func (src *Sources) inferRoles(p *Pod) {
 		return -1
 	})
 	for _, c := range order {
-		if src.showsInit(p, c) {
+		if src.looksLikeInit(p, c) {
 			c.Role = Init
 		}
 	}
 }
 
-func (src *Sources) showsInit(p *Pod, c *Container) bool {
+// looksLikeInit reports whether a container shows a sign of being an init container: a later container
+// reuses its CPUs, the pod's entry in allocated_pods_state leaves it out, or it seems to have done its work.
+func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 	_, listed := p.Allocated.ContainerResources[c.Name]
-	unlisted := !listed && p.Allocated.ContainerResources != nil && c.MemoryKnown()
-	_, hasPodCPUs := src.Assigned[p.UID][holdings.WholePod]
+	leftOut := !listed && p.Allocated.ContainerResources != nil && c.MemoryKnown()
+	_, hasPodCPUs := src.Assigned[p.UID][holdings.WholePod] // then containers share CPUs anyway
 	reusesItsCPUs := func(o Container) bool {
 		comesLater := c.State != Running || o.State == NotStarted
 		return !hasPodCPUs && comesLater && o.Role != Init && c.SharesCPUs(&o)
@@ -44,17 +47,20 @@ func (src *Sources) showsInit(p *Pod, c *Container) bool {
 	switch {
 	case slices.ContainsFunc(p.Containers, reusesItsCPUs):
 		return true
-	case c.State == Running:
-		return unlisted && p.hasContainer(func(o Container) bool { return o.State.IsStopped() })
-	case unlisted:
+	case c.State == Running: // while an init container runs, the app containers do not
+		return leftOut && p.hasContainer(func(o Container) bool { return o.State.IsStopped() })
+	case leftOut:
 		return true
-	case c.State == NotStarted, listed && src.InitUnlisted && c.State != StateUnknown:
+	case c.State == NotStarted:
+		return false
+	case listed && src.InitUnlisted && c.State != StateUnknown: // this release lists no init containers
 		return false
 	}
 	othersHaveMemory := p.hasContainer(func(o Container) bool { return o.Assigned.Memory != nil })
-	memoryReleased := c.Assigned.Memory == nil && othersHaveMemory && c.MemoryKnown() && c.mayBeGuaranteed()
-	outlived := c.State == NotRunning && p.HasRunningContainer()
-	return c.State == Completed || outlived || memoryReleased
+	// A kubelet releases the memory of init containers only.
+	memoryReleased := c.Assigned.Memory == nil && othersHaveMemory && c.MemoryKnown() && c.mayHaveGuaranteedMemory()
+	stoppedWhileOthersRun := c.State == NotRunning && p.HasRunningContainer()
+	return c.State == Completed || stoppedWhileOthersRun || memoryReleased
 }
 
 func (p *Pod) hasContainer(match func(Container) bool) bool {
@@ -75,15 +81,17 @@ func (c *Container) MemoryKnown() bool {
 	return c.Resources != nil || inferred
 }
 
-func (c *Container) mayBeGuaranteed() bool {
+// mayHaveGuaranteedMemory reports whether the container's memory request equals its limit, or is not recorded.
+func (c *Container) mayHaveGuaranteedMemory() bool {
 	return c.Resources == nil || c.Resources.Requests["memory"].Equal(c.Resources.Limits["memory"])
 }
 
-// inferRequests returns the requests that a container's assignments and its runtime record stand for.
+// inferRequests returns the requests that a container's assignments and its runtime record stand for. The
+// record has memory limits, which equal the requests only in a Guaranteed pod.
 func inferRequests(p *Pod, c *Container) Amounts {
 	requests := Amounts{}
 	for kind, limit := range c.Observed.Memory {
-		if limit > 0 && p.Guaranteed {
+		if limit > 0 && p.InGuaranteedCgroup {
 			requests[kubelet.ResourceName(kind)] = ClampAmount(limit)
 		}
 	}

@@ -23,7 +23,7 @@ func (o *podObject) addStatus(spec *Spec) {
 		switch ended := status.State.Terminated; {
 		case status.State.Running != nil:
 			c.State = Running
-		case ended != nil && !spec.Finished && o.restarts(c.Role, ended.ExitCode):
+		case ended != nil && !spec.Finished && o.restartsAfterExit(c.Role, ended.ExitCode):
 			c.State = BetweenRestarts
 		case ended != nil:
 			c.State = Completed
@@ -35,8 +35,8 @@ func (o *podObject) addStatus(spec *Spec) {
 	}
 }
 
-// restarts reports whether the kubelet starts a container again after it has exited.
-func (o *podObject) restarts(role Role, exitCode int) bool {
+// restartsAfterExit reports whether the kubelet starts a container again after it has exited.
+func (o *podObject) restartsAfterExit(role Role, exitCode int) bool {
 	policy := o.Spec.RestartPolicy
 	switch {
 	case role == Sidecar:

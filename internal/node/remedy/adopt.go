@@ -62,7 +62,7 @@ func Adopt(q startup.Input, file string) (a Adoption, err error) {
 func (p *planner) checkAdoptable(a *Adoption, v *kubelet.Verdict) error {
 	_, found := p.q.Files[a.File]
 	fault := slices.IndexFunc(v.Findings, func(f kubelet.Finding) bool {
-		return f.Severity != kubelet.SeverityInfo && f.Code != finding.CPUsUnassigned.Code // which the machine decides
+		return f.Severity != kubelet.SeverityInfo && f.Code != finding.CPUsUnassigned.Code // only the machine shows if that is a fault
 	})
 	switch {
 	case a.Before.Undecided != "":
@@ -77,7 +77,7 @@ func (p *planner) checkAdoptable(a *Adoption, v *kubelet.Verdict) error {
 		return fmt.Errorf("the file contradicts itself: %s", v.Findings[fault].Message)
 	case a.Before.Starts:
 		return fmt.Errorf("kubelet %s starts with it as it is", a.Release)
-	case slices.Contains(a.Before.Possible, ""):
+	case slices.Contains(a.Before.Possible, ""): // "" stands for a start that succeeds
 		return fmt.Errorf("kubelet %s sometimes starts with it: try again", a.Release)
 	case !acceptsConfig(a.Before):
 		return fmt.Errorf("kubelet %s does not come to read it: %s", a.Release, a.Before.Error)
@@ -112,7 +112,7 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 		return fmt.Errorf("kubelet %s would refuse the new file as well: %s", a.Release, cmp.Or(a.After.Error, a.After.Undecided))
 	}
 	switch {
-	case a.Change != "":
+	case a.Change == AdoptPolicy: // classified above
 	case v.Kind == kubelet.CPU:
 		shared, reserved := cpulist.Set(a.After.CPU.DefaultCPUSet), cpulist.Set(a.After.ReservedCPUs)
 		a.Change, refusal = p.classifyCPUChange(v.Kubelets[0].State().(*kubelet.CPUState), shared, reserved)
@@ -126,24 +126,26 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 }
 
 // classifyCPUChange returns AdoptCPUs or AdoptReserved, whichever explains why the shared pool of old has to
-// become is. Any other change is an error.
-func (p *planner) classifyCPUChange(old *kubelet.CPUState, is, reserved cpuset.CPUSet) (string, error) {
-	was := cpulist.Set(old.DefaultCPUSet)
-	added, removed := is.Difference(was), was.Difference(is)
+// become shared. Any other change is an error, and so are added CPUs that a pod may have or share a core with.
+func (p *planner) classifyCPUChange(old *kubelet.CPUState, shared, reserved cpuset.CPUSet) (string, error) {
+	oldShared := cpulist.Set(old.DefaultCPUSet)
+	added, removed := shared.Difference(oldShared), oldShared.Difference(shared)
 	for _, n := range p.q.Machine.Nodes {
 		for _, core := range n.Cores {
 			threads := cpuset.New(core.Threads...)
-			if fresh := threads.Intersection(added); !fresh.IsEmpty() && !threads.IsSubsetOf(is.Union(reserved)) {
+			if fresh := threads.Intersection(added); !fresh.IsEmpty() && !threads.IsSubsetOf(shared.Union(reserved)) {
 				return "", fmt.Errorf("CPU %s was added on a core that a pod has for itself", fresh)
 			}
 		}
 	}
+	strictTurnedOn := added.IsEmpty() && reserved.IsSubsetOf(oldShared)
+	strictTurnedOff := reserved.IsSubsetOf(added)
 	switch {
 	case !removed.IsSubsetOf(reserved):
 		return "", fmt.Errorf("CPUs of the default set are no longer there: %s", removed.Difference(reserved))
-	case added.IsEmpty() && reserved.IsSubsetOf(was), reserved.IsSubsetOf(added):
+	case strictTurnedOn || strictTurnedOff:
 		return "", errors.New("no CPUs were added; perhaps strict-cpu-reservation was turned on or off")
-	case !added.IsEmpty() && len(p.q.UnlistedPods(old).Pods) > 0: // an interrupted write is not among the four
+	case !added.IsEmpty() && len(p.q.UnlistedPods(old).Pods) > 0: // Adopt does not mend an interrupted write
 		return "", errors.New("other files of the node name pods that may have these CPUs")
 	case removed.IsEmpty():
 		return AdoptCPUs, nil
@@ -153,7 +155,7 @@ func (p *planner) classifyCPUChange(old *kubelet.CPUState, is, reserved cpuset.C
 
 // checkOnlyTotalsDrifted returns an error if more has changed than totals of memory and of unassigned hugepages.
 func checkOnlyTotalsDrifted(was, is *kubelet.MemoryState) error {
-	drifted := func(a, b *kubelet.NUMANode) bool {
+	differsOnlyInTotals := func(a, b *kubelet.NUMANode) bool {
 		if a == nil || b == nil {
 			return false
 		}
@@ -169,7 +171,7 @@ func checkOnlyTotalsDrifted(was, is *kubelet.MemoryState) error {
 		}
 		return true
 	}
-	if !maps.EqualFunc(was.MachineState, is.MachineState, drifted) {
+	if !maps.EqualFunc(was.MachineState, is.MachineState, differsOnlyInTotals) {
 		return errors.New("more than the totals has changed: NUMA nodes, reserved memory, or hugepages that pods hold")
 	}
 	return nil

@@ -14,8 +14,10 @@ import (
 // allocatesRequestsOnly are the releases whose allocated_pods_state has no whole specs.
 var allocatesRequestsOnly = kubelet.Span{To: "1.37"}
 
-// rebuildAllocated writes a lost allocated_pods_state from what containers were last given. A
-// kubelet then admits each pod as it runs, and decides again on any resize that its spec asks for.
+// rebuildAllocated proposes a lost allocated_pods_state, made from what actuated_pods_state says containers
+// were last given. A kubelet then admits each pod as it runs, and decides again on any resize that its spec
+// asks for. It returns nil without that evidence, if the file can be kept or salvaged whole, or if the file is
+// just missing and no pod awaits a resize.
 func (p *planner) rebuildAllocated() *Step {
 	const file = startup.AllocatedPods
 	hasEvidence := p.q.Running.HasRunningPods() && p.intactContent(startup.ActuatedPods) != nil
@@ -44,26 +46,34 @@ func (p *planner) rebuildAllocated() *Step {
 			}
 			continue
 		}
-		entry := kubelet.PodResources{ContainerResources: map[string]kubelet.Requirements{}, EmptyDirVolumeLimits: pod.Actuated.EmptyDirVolumeLimits}
-		for _, c := range pod.Containers {
-			given, started := pod.Actuated.ContainerResources[c.Name]
-			if !started {
-				continue
-			}
-			whole := withDevices(given, devices[containerKey{pod.UID, c.Name}])
-			if pod.Spec != nil {
-				whole = pod.Spec.Container(c.Name).Resources
-			}
-			entry.ContainerResources[c.Name] = kubelet.Requirements{
-				Requests: resizedTo(whole.Requests, given.Requests), Limits: resizedTo(whole.Limits, given.Limits), Claims: given.Claims}
-			s.Evidence = append(s.Evidence, Evidence{pod.UID, c.Name, byActuated})
-		}
+		entry, evidence := allocationOf(pod, devices)
 		st.Pods[pod.UID] = entry
+		s.Evidence = append(s.Evidence, evidence...)
 	}
 	if len(st.Pods) == 0 {
 		return nil
 	}
 	return p.finishRebuild(s, st)
+}
+
+// allocationOf returns a pod's entry for allocated_pods_state, with the containers that have started. Their
+// CPU and memory are as actuated. Other resources are as in the spec, or else as actuated, plus their devices.
+func allocationOf(pod *inventory.Pod, devices map[containerKey]kubelet.ResourceList) (entry kubelet.PodResources, evidence []Evidence) {
+	entry = kubelet.PodResources{ContainerResources: map[string]kubelet.Requirements{}, EmptyDirVolumeLimits: pod.Actuated.EmptyDirVolumeLimits}
+	for _, c := range pod.Containers {
+		actuated, started := pod.Actuated.ContainerResources[c.Name]
+		if !started {
+			continue
+		}
+		all := withDevices(actuated, devices[containerKey{pod.UID, c.Name}])
+		if pod.Spec != nil {
+			all = pod.Spec.Container(c.Name).Resources
+		}
+		entry.ContainerResources[c.Name] = kubelet.Requirements{
+			Requests: resizedTo(all.Requests, actuated.Requests), Limits: resizedTo(all.Limits, actuated.Limits), Claims: actuated.Claims}
+		evidence = append(evidence, Evidence{pod.UID, c.Name, byActuated})
+	}
+	return entry, evidence
 }
 
 // whyAllocationUnknown says why no entry can be made for a pod; "": one can. An entry replaces
@@ -80,20 +90,26 @@ func (p *planner) whyAllocationUnknown(pod *inventory.Pod) string {
 	return ""
 }
 
-// mayHaveLostHugePages reports whether a pod may have hugepages that actuated_pods_state lacks. A
-// resize leaves only limits and requests for CPU and memory there.
+// mayHaveLostHugePages reports whether a pod may have hugepages that actuated_pods_state lacks. A resize
+// leaves only CPU and memory there, so any container with exactly these limits is suspect, unless the
+// pod's cgroup allows no hugepages.
 func mayHaveLostHugePages(pod *inventory.Pod) bool {
-	hasNone := pod.Observed != nil && pod.Observed.HugePages != nil &&
-		!slices.ContainsFunc(slices.Collect(maps.Values(pod.Observed.HugePages)), func(size uint64) bool { return size > 0 })
-	for _, given := range pod.Actuated.ContainerResources {
-		if !hasNone && slices.Equal(slices.Sorted(maps.Keys(given.Limits)), startup.Resizable) {
+	if pod.Observed != nil && pod.Observed.HugePages != nil {
+		limits := slices.Collect(maps.Values(pod.Observed.HugePages))
+		if !slices.ContainsFunc(limits, func(size uint64) bool { return size > 0 }) {
+			return false
+		}
+	}
+	for _, actuated := range pod.Actuated.ContainerResources {
+		if slices.Equal(slices.Sorted(maps.Keys(actuated.Limits)), startup.Resizable) {
 			return true
 		}
 	}
 	return false
 }
 
-// resizedTo returns a list with the CPU and memory of given, where a kubelet writes 0 for none.
+// resizedTo returns a copy of list with the CPU and memory of given. It drops those that are 0 in given,
+// which is how a kubelet writes that there is none.
 func resizedTo(list, given kubelet.ResourceList) kubelet.ResourceList {
 	resized := kubelet.ResourceList{}
 	maps.Copy(resized, list)
@@ -108,6 +124,7 @@ func resizedTo(list, given kubelet.ResourceList) kubelet.ResourceList {
 
 type containerKey struct{ pod, name string }
 
+// devicesByContainer returns how many devices of each resource the device checkpoint assigns to each container.
 func devicesByContainer(content any) map[containerKey]kubelet.ResourceList {
 	all := map[containerKey]kubelet.ResourceList{}
 	for e := range holdings.Entries(content) {
@@ -120,6 +137,7 @@ func devicesByContainer(content any) map[containerKey]kubelet.ResourceList {
 	return all
 }
 
+// withDevices returns a copy of r with a request and a limit for each kind of device that it does not name.
 func withDevices(r kubelet.Requirements, devices kubelet.ResourceList) kubelet.Requirements {
 	with := func(list kubelet.ResourceList) kubelet.ResourceList {
 		all := kubelet.ResourceList{}

@@ -39,7 +39,8 @@ func (p *planner) assignWaiting(changes map[string]*Change) error {
 	return nil
 }
 
-// filesAsWritten returns the files with only those steps that bring back what a kubelet wrote.
+// filesAsWritten returns the files as a kubelet wrote them, as far as that is known: each with its leading
+// Restore and Convert steps applied, and none of the later ones.
 func filesAsWritten(files startup.Files, changes map[string]*Change) startup.Files {
 	files = maps.Clone(files)
 	for name, c := range changes {
@@ -60,7 +61,8 @@ func filesAsWritten(files startup.Files, changes map[string]*Change) startup.Fil
 // keepsContent reports whether a file says after the step what it said when a kubelet wrote it.
 func (s Step) keepsContent() bool { return s.Does == Restore || s.Does == Convert }
 
-// keepReadableEntries returns st with what the damaged file old still says of waiting containers.
+// keepReadableEntries returns st plus those entries of waiting containers that can still be read in the damaged
+// file old, match their requests and fit the machine. It also returns the evidence for them.
 func (p *planner) keepReadableEntries(st *kubelet.MemoryState, old []byte) (*kubelet.MemoryState, []Evidence) {
 	blob, truncated := p.encodeReadablePart(startup.MemoryManagerState, old)
 	readable, _ := p.decodeFile(startup.MemoryManagerState, blob).(*kubelet.MemoryState)
@@ -68,7 +70,7 @@ func (p *planner) keepReadableEntries(st *kubelet.MemoryState, old []byte) (*kub
 		return st, nil
 	}
 	entries := maps.Clone(readable.Entries)
-	if truncated { // blocks of the last pod may be missing
+	if truncated { // the file is sorted by UID, and blocks of its last pod may be missing
 		delete(entries, slices.Max(slices.Collect(maps.Keys(entries))))
 	}
 	more := *st
@@ -101,6 +103,7 @@ func cloneEntries[V any](entries map[string]map[string]V) map[string]map[string]
 	return clone
 }
 
+// addCPUEntries proposes st with the CPUs in p.assigned, which leave the shared pool.
 func (p *planner) addCPUEntries(st kubelet.CPUState) *Step {
 	s := &Step{Does: Assign}
 	shared := cpulist.Set(st.DefaultCPUSet)
@@ -117,6 +120,8 @@ func (p *planner) addCPUEntries(st kubelet.CPUState) *Step {
 	return p.finishRebuild(s, &st)
 }
 
+// addMemoryEntries proposes st with the memory in p.assigned and the placeholders that it then needs; nil if
+// that does not fit. kept is the evidence for the entries that keepReadableEntries has added to st.
 func (p *planner) addMemoryEntries(st kubelet.MemoryState, kept []Evidence) *Step {
 	s := &Step{Does: Assign, Evidence: kept}
 	st.Entries = cloneEntries(st.Entries)

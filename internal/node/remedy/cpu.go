@@ -54,11 +54,13 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) 
 	s := &Step{Does: Adapt}
 	adapted := *st
 	adapted.Entries, adapted.PodEntries, adapted.Baselines = maps.Clone(st.Entries), maps.Clone(st.PodEntries), maps.Clone(st.Baselines)
-	known := cpulist.Set(st.DefaultCPUSet)
+	listed := cpulist.Set(st.DefaultCPUSet) // all CPUs that the file names
 	for _, h := range p.holdersIn(startup.CPUManagerState) {
 		own := holdings.PodCPUs(full, h.Pod)
-		known = known.Union(own)
-		if !own.Equals(holdings.PodCPUs(st, h.Pod)) || !own.IsSubsetOf(shared) || !own.Intersection(reserved).IsEmpty() {
+		listed = listed.Union(own)
+		partlyIgnored := !own.Equals(holdings.PodCPUs(st, h.Pod))
+		assignable := own.IsSubsetOf(shared) && own.Intersection(reserved).IsEmpty()
+		if partlyIgnored || !assignable {
 			delete(adapted.Entries, h.Pod)
 			delete(adapted.PodEntries, h.Pod)
 			delete(adapted.Baselines, h.Pod)
@@ -68,7 +70,7 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) 
 		shared = shared.Difference(own)
 	}
 	adapted.DefaultCPUSet = shared.String()
-	given := shared.Difference(known)
+	unlisted := shared.Difference(listed)
 	s.Basis = "no pod has the CPUs that change"
 	switch {
 	case s.loses != nil:
@@ -78,10 +80,10 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) 
 		if slices.ContainsFunc(s.loses, hasOfflineCPUs) {
 			s.Basis = "the file cannot have CPUs that are offline; to turn them on again costs nothing"
 		}
-	case !given.IsEmpty():
-		// A file does not list strictly reserved CPUs either.
-		moved := strictReservation && reserved.IsSubsetOf(cpulist.Set(st.DefaultCPUSet)) && given.Size() <= reserved.Size()
-		s.Basis, s.loses, s.lossUnknown = p.assessUnlistedCPUs(st, given, known, moved)
+	case !unlisted.IsEmpty():
+		// A file does not list strictly reserved CPUs, so these may be the previous reservation.
+		reservationMoved := strictReservation && reserved.IsSubsetOf(cpulist.Set(st.DefaultCPUSet)) && unlisted.Size() <= reserved.Size()
+		s.Basis, s.loses, s.lossUnknown = p.assessUnlistedCPUs(st, unlisted, listed, reservationMoved)
 	}
 	s.blob, err = kubelet.Encode(&adapted, p.q.Releases[0], p.formatGates())
 	if err != nil {
@@ -90,25 +92,40 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) 
 	return s
 }
 
-// assessUnlistedCPUs returns the basis for adding the given CPUs, which the file does not list, to the
-// shared pool, and which pods may lose by that. The file alone does not distinguish new CPUs from those of
-// a pod whose entry is missing. Moved: as many other CPUs are strictly reserved instead.
-func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, given, known cpuset.CPUSet, moved bool) (
-	why string, loses []startup.Holder, lossUnknown bool,
+// assessUnlistedCPUs returns the basis for adding CPUs that the file does not list to the shared pool, and
+// which pods may lose by that. The file alone does not distinguish new CPUs from those of a pod whose entry
+// is missing, so it asks the node's other files, then backups, and last the CPUs' numbers.
+// reservationMoved says that at least as many listed CPUs are strictly reserved now.
+func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpuset.CPUSet, reservationMoved bool) (
+	basis string, loses []startup.Holder, lossUnknown bool,
 ) {
 	absent := p.q.UnlistedPods(st)
 	switch {
 	case absent.Unread:
 		return "other files of the node cannot be read, so a pod may have these CPUs", nil, true
-	case absent.IsHalfWritten(given.Size()) && !p.truncated:
+	case absent.IsHalfWritten(unlisted.Size()) && !p.truncated:
 		return "the kubelet was killed while it took the CPUs back", nil, false
 	case len(absent.Pods) > 0:
 		return "other files of the node name pods that may have these CPUs", asHolders(absent), false
 	case absent.All:
 		return "no pod has these CPUs: the node's other files name them all", nil, false
 	case p.truncated:
-		return "", nil, true
+		return "", nil, true // salvage supplies the basis
 	}
+	loses = p.holdersInBackups(unlisted)
+	switch {
+	case loses != nil:
+		return "pods had these CPUs by an older file", loses, false
+	case reservationMoved:
+		return "they were reserved before", nil, false
+	case listed.IsEmpty() || slices.Min(unlisted.List()) < slices.Max(listed.List()):
+		return "the CPUs are not new, and a pod may have them", nil, true
+	}
+	return "the CPUs are new: they have higher numbers than all that the file knows", nil, false
+}
+
+// holdersInBackups returns the pods that have any of the CPUs in a backup of cpu_manager_state.
+func (p *planner) holdersInBackups(cpus cpuset.CPUSet) (holders []startup.Holder) {
 	for _, name := range slices.Sorted(maps.Keys(p.q.Backups)) {
 		if !strings.HasPrefix(name, startup.CPUManagerState+".") {
 			continue
@@ -116,20 +133,12 @@ func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, given, known cpuset.C
 		old := startup.Input{Files: startup.Files{startup.CPUManagerState: p.q.Backups[name]}}
 		held, _ := old.Holders(startup.CPUManagerState)
 		for _, h := range held {
-			if !cpulist.Set(h.CPUs).Intersection(given).IsEmpty() {
-				loses = append(loses, h)
+			if !cpulist.Set(h.CPUs).Intersection(cpus).IsEmpty() {
+				holders = append(holders, h)
 			}
 		}
 	}
-	switch {
-	case loses != nil:
-		return "pods had these CPUs by an older file", loses, false
-	case moved:
-		return "they were reserved before", nil, false
-	case known.IsEmpty() || slices.Min(given.List()) < slices.Max(known.List()):
-		return "the CPUs are not new, and a pod may have them", nil, true
-	}
-	return "the CPUs are new: they have higher numbers than all that the file knows", nil, false
+	return holders
 }
 
 // asHolders returns a Holder with only the UID for each unlisted pod, sorted.

@@ -14,19 +14,7 @@ import (
 func (s *Step) describe(releases []string) string {
 	switch s.Does {
 	case Restore:
-		var all []string
-		for _, e := range s.Edits() {
-			all = append(all, e.Subject+" "+e.Damaged+" → "+e.Original)
-		}
-		switch {
-		case s.Undone.Kind == kubelet.KindTrailing:
-			return "remove what comes after its end"
-		case s.Undone.Kind == kubelet.KindTruncated:
-			return "add the missing end"
-		case len(all) == 0:
-			return "undo: " + s.Undone.Text
-		}
-		return strings.Join(all, "; ")
+		return s.describeRestore()
 	case Convert:
 		return "write it as kubelet " + releases[0] + " does"
 	case Rebuild:
@@ -38,6 +26,29 @@ func (s *Step) describe(releases []string) string {
 	case Renew:
 		return "write a valid file without assignments"
 	}
+	return s.describeAdaptation()
+}
+
+// describeRestore lists the values that are set back, or says in words what is undone.
+func (s *Step) describeRestore() string {
+	var all []string
+	for _, e := range s.Edits() {
+		all = append(all, e.Subject+" "+e.Damaged+" → "+e.Original)
+	}
+	switch {
+	case s.Undone.Kind == kubelet.KindTrailing:
+		return "remove what comes after its end"
+	case s.Undone.Kind == kubelet.KindTruncated:
+		return "add the missing end"
+	case len(all) == 0:
+		return "undo: " + s.Undone.Text
+	}
+	return strings.Join(all, "; ")
+}
+
+// describeAdaptation says which CPUs pods lose, and which enter or leave the shared pool. An adaptation
+// that leaves the shared pool alone is taken for one of the memory file.
+func (s *Step) describeAdaptation() string {
 	for _, c := range s.Changes {
 		if c.Path != "defaultCpuSet" {
 			continue

@@ -15,18 +15,21 @@ type Edit struct {
 	Original, Damaged string
 }
 
-// Edits returns the values that a restore sets back. It returns none if the damage hit a name or
-// whole entries, which [kubelet.Explanation.Text] says in fewer words.
+// Edits returns the values that a Restore step sets back. It returns none if the damage hit a name, whole
+// entries or a secret; [kubelet.Explanation.Text] describes those.
 func (s *Step) Edits() (edits []Edit) {
 	changes := s.Changes
 	switch x := s.Undone; {
 	case x.Kind == kubelet.KindKey:
 		return nil
-	case x.Kind == kubelet.KindValue && len(changes) == 0: // in the half that this kubelet reads alone
+	case x.Kind == kubelet.KindValue && len(changes) == 0:
+		// The file has its state in two formats, and the damage is in the one that Changes does not compare.
 		changes = []kubelet.Change{{Path: strings.TrimPrefix(x.Path, "data."), Old: x.New, New: x.Old}}
 	}
 	for _, c := range changes {
-		if both := c.Old + c.New; c.Old == c.New || strings.Contains(both, "{") || strings.Contains(both, secret.Hidden) {
+		both := c.Old + c.New
+		isWholeEntry, isSecret := strings.Contains(both, "{"), strings.Contains(both, secret.Hidden)
+		if c.Old == c.New || isWholeEntry || isSecret {
 			return nil
 		}
 		edits = append(edits, Edit{subjectOfPath(c.Path), cmp.Or(c.New, "none"), cmp.Or(c.Old, "none")})

@@ -12,8 +12,8 @@ import (
 // if it also fits the machine.
 const maxChance = 1e-3
 
-// restore proposes the file as it was before the damage, if that is known for certain, or if only one of the
-// candidates fits the machine; otherwise nil.
+// restore proposes the file as it was before the damage, if that is known for certain, or if only one likely
+// candidate fits the machine; otherwise nil. Without a machine, that candidate must be free of findings.
 func (p *planner) restore(file string) *Step {
 	blob := p.q.Files[file]
 	found := p.q.Diagnose(p.ctx, file)
@@ -21,31 +21,32 @@ func (p *planner) restore(file string) *Step {
 	if len(found) == 1 && found[0].Confidence == kubelet.Certain && !mayLackNewerHalf(file, blob, &found[0]) {
 		return &Step{Does: Restore, Basis: "the checksum proves it", Undone: &found[0], blob: found[0].Was}
 	}
-	all := len(found)
+	candidates := len(found)
 	found = slices.DeleteFunc(found, func(x kubelet.Explanation) bool { return x.Chance > maxChance || len(p.faultsWith(file, x.Was)) > 0 })
 	if len(found) != 1 {
 		return nil
 	}
-	if (p.fileOnly || p.restoreOnly) && !accountsForEverything(file, found[0].Was) {
+	if (p.fileOnly || p.restoreOnly) && !isFreeOfFindings(file, found[0].Was) {
 		return nil
 	}
 	s := &Step{Does: Restore, Basis: "the checksum matches again, and nothing is missing", Undone: &found[0], blob: found[0].Was}
-	if all > 1 {
-		s.Basis = fmt.Sprintf("the checksum matches %d possible files, and only this one fits the machine", all)
+	if candidates > 1 {
+		s.Basis = fmt.Sprintf("the checksum matches %d possible files, and only this one fits the machine", candidates)
 	}
 	return s
 }
 
-// mayLackNewerHalf reports whether a file that stores its state in two formats may have lost
-// the newer one, which says more.
+// mayLackNewerHalf reports whether the restored file x.Was may be only the older half of a file that stored its
+// state in two formats: the file was truncated, or restoring it changes its format. The newer half says more.
 func mayLackNewerHalf(file string, blob []byte, x *kubelet.Explanation) bool {
 	o := kubelet.Options{FileName: file}
 	was := kubelet.Judge(blob, o).Format
 	return x.Kind == kubelet.KindTruncated || (was != "" && was != kubelet.Judge(x.Was, o).Format)
 }
 
-// accountsForEverything reports whether a file says who has each CPU and all memory.
-func accountsForEverything(file string, blob []byte) bool {
+// isFreeOfFindings reports whether a file has no warning or error by itself. Among other things, it then
+// accounts for each CPU and all memory.
+func isFreeOfFindings(file string, blob []byte) bool {
 	findings := kubelet.Judge(blob, kubelet.Options{FileName: file}).Findings
 	return !slices.ContainsFunc(findings, func(f kubelet.Finding) bool { return f.Severity != kubelet.SeverityInfo })
 }
@@ -63,8 +64,9 @@ func (p *planner) convert(file string) *Step {
 	return &Step{Does: Convert, Basis: "the new file says the same", blob: blob}
 }
 
-// replaceWithEmpty proposes the file that a kubelet writes if it finds none. Pods lose the
-// assignments that the old file records.
+// replaceWithEmpty proposes the file that a kubelet writes if it finds none, and names the pods that lose the
+// assignments of the old file. It returns nil for kinds other than CPU, memory, DRA and allocations, and if
+// the kubelet would not start without the file either.
 func (p *planner) replaceWithEmpty(file string) *Step {
 	q := p.q
 	q.Files, q.Backups, q.Only = nil, nil, kubelet.KindOfName(file)
@@ -84,7 +86,7 @@ func (p *planner) replaceWithEmpty(file string) *Step {
 	case kubelet.Allocated:
 		fresh = new(kubelet.AllocatedState)
 	default:
-		return nil // the kubelet makes a new one by itself, which is what costs
+		return nil // the kubelet replaces such a file by itself, at the same loss
 	}
 	blob, err := kubelet.Encode(fresh, q.Releases[0], p.formatGates())
 	if err != nil {
@@ -94,8 +96,10 @@ func (p *planner) replaceWithEmpty(file string) *Step {
 	held, readable := p.q.Holders(file)
 	s.loses, s.lossUnknown = held, !readable
 	absent := p.q.UnlistedPods(new(kubelet.CPUState))
-	if q.Only == kubelet.CPU && !readable && held == nil && absent.All && !absent.Unread {
-		s.loses, s.lossUnknown = asHolders(absent), false // the other files name every pod
+	nothingReadable := !readable && held == nil
+	othersNameAllPods := absent.All && !absent.Unread
+	if q.Only == kubelet.CPU && nothingReadable && othersNameAllPods {
+		s.loses, s.lossUnknown = asHolders(absent), false
 		s.Basis = "by the node's other files no pod has CPUs of its own"
 	}
 	if len(s.loses) > 0 || s.lossUnknown {

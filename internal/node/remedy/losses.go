@@ -12,8 +12,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// computeLosses replaces the losses that the files suggest for a change by those that the
-// containers on the node show, if they are known.
+// computeLosses replaces the losses that the files suggest for a change of the CPU or memory file by those
+// that the containers on the node show, if they are known. It adds the waiting pods that still lack an entry,
+// and updates the basis to match.
 func (p *planner) computeLosses(c *Change) {
 	cpuOrMemory := c.File == startup.CPUManagerState || c.File == startup.MemoryManagerState
 	changesContent := slices.ContainsFunc(c.Steps, func(s Step) bool { return !s.keepsContent() })
@@ -40,17 +41,23 @@ func (p *planner) computeLosses(c *Change) {
 	for _, pod := range slices.Sorted(maps.Keys(losers)) {
 		c.Loses = append(c.Loses, startup.Holder{Pod: pod, Why: losers[pod]})
 	}
-	if !mayLose {
-		return
+	if mayLose {
+		c.amendBasis(p.omittedFinishedPods(before.Content, after))
 	}
+}
+
+// amendBasis updates the basis of the last step before any Assign, once the losses are known. It says if no
+// running container loses anything, unless the step has evidence of its own, and names the omitted pods.
+func (c *Change) amendBasis(omitted []string) {
 	last := &c.Steps[len(c.Steps)-1]
 	if last.Does == Assign && len(c.Steps) > 1 {
 		last = &c.Steps[len(c.Steps)-2]
 	}
-	if len(c.Loses) == len(c.Waiting) && last.Evidence == nil {
+	onlyWaitingPodsLose := len(c.Loses) == len(c.Waiting)
+	if onlyWaitingPodsLose && last.Evidence == nil {
 		last.Basis = "no container that runs loses anything"
 	}
-	if omitted := p.omittedFinishedPods(before.Content, after); omitted != nil {
+	if omitted != nil {
 		last.Basis += "; left out, as they have no cgroup: " + strings.Join(omitted, ", ")
 	}
 }
@@ -79,7 +86,8 @@ func podsLosingAssignments(inferred *holdings.Inferred, file string, before *kub
 	return losers
 }
 
-// losesCPUs reports whether st, which may be nil, takes a container's exclusive CPUs away.
+// losesCPUs reports whether st, which may be nil, takes a container's exclusive CPUs away. One that runs must
+// keep the same CPUs; for one that is due to restart, any entry will do.
 func losesCPUs(a holdings.Assignment, st *kubelet.CPUState) bool {
 	if st == nil || a.CPUs.IsEmpty() {
 		return false
@@ -88,7 +96,8 @@ func losesCPUs(a holdings.Assignment, st *kubelet.CPUState) bool {
 	return (a.Restarts && entry == "") || (a.Runs && !cpulist.Set(entry).Equals(a.CPUs))
 }
 
-// losesMemory reports whether st, which may be nil, takes a container's memory blocks away.
+// losesMemory reports whether st, which may be nil, takes a container's memory blocks away. One that runs needs
+// its own entry; for one that is due to restart, it is enough that its pod has memory.
 func losesMemory(a holdings.Assignment, st *kubelet.MemoryState) bool {
 	if st == nil || a.Memory == nil {
 		return false

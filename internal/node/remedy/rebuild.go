@@ -23,11 +23,12 @@ type Evidence struct {
 	By        string `json:"by"`
 }
 
-// rebuild proposes a CPU or memory file made from what the running containers have, where the file is lost or
-// lacks pods; otherwise nil.
+// rebuild proposes a CPU, memory or allocation file made from what the running containers have, where the file
+// is lost or lacks pods; otherwise nil.
 func (p *planner) rebuild(file string) *Step {
 	switch {
 	case p.fileOnly:
+		return nil
 	case file == startup.CPUManagerState && p.q.Settings().StaticCPU() && p.cpuStateMayLackPods():
 		return p.rebuildCPUs()
 	case file == startup.MemoryManagerState && p.q.Settings().StaticMemory():
@@ -46,7 +47,8 @@ func (p *planner) intactContent(file string) any {
 	return nil
 }
 
-// cpuStateMayLackPods reports whether pods may be missing in the file of the CPU manager.
+// cpuStateMayLackPods reports whether pods may be missing in cpu_manager_state: it is not intact, pods run while
+// the kubelet is down, or other files name pods that it does not.
 func (p *planner) cpuStateMayLackPods() bool {
 	st, ok := p.intactContent(startup.CPUManagerState).(*kubelet.CPUState)
 	return !ok || p.q.Running.OverridesFiles() || len(p.q.UnlistedPods(st).Pods) > 0
@@ -60,17 +62,18 @@ func (p *planner) rebuildCPUs() *Step {
 		return nil
 	}
 	st := kubelet.CPUState{PolicyName: config.CPUPolicyStatic}
-	old, good := p.intactContent(startup.CPUManagerState).(*kubelet.CPUState)
-	if good && old.PolicyName == config.CPUPolicyStatic {
+	old, intact := p.intactContent(startup.CPUManagerState).(*kubelet.CPUState)
+	if intact && old.PolicyName == config.CPUPolicyStatic {
 		st = *old
-	} else if blob, _ := p.encodeReadablePart(startup.CPUManagerState, p.q.Files[startup.CPUManagerState]); !good && blob != nil {
+	} else if blob, _ := p.encodeReadablePart(startup.CPUManagerState, p.q.Files[startup.CPUManagerState]); !intact && blob != nil {
 		old, _ = p.decodeFile(startup.CPUManagerState, blob).(*kubelet.CPUState)
 	}
 	s := &Step{Does: Rebuild}
 	st.Entries, s.Evidence = map[string]map[string]string{}, []Evidence{}
 	missing, taken := false, cpuset.New()
-	// Containers of one pod may have the same CPUs, after each other.
-	enter := func(pod, container string, cpus cpuset.CPUSet, by string) bool {
+	// addEntry adds an entry unless another pod has some of the CPUs. Containers of one pod may have the
+	// same ones, since they reuse those of init containers.
+	addEntry := func(pod, container string, cpus cpuset.CPUSet, by string) bool {
 		if cpus.IsEmpty() || !cpus.Intersection(taken).IsSubsetOf(unionOfCPUs(st.Entries[pod])) {
 			return false
 		}
@@ -80,9 +83,9 @@ func (p *planner) rebuildCPUs() *Step {
 		return true
 	}
 	for _, c := range inferred.Assignments {
-		if !good || !p.q.Running.InCPUState(old, c) {
-			entered := enter(c.Pod, c.Container, c.CPUs, c.Source)
-			missing = missing || (entered && requiresRebuild(c, good))
+		if !intact || !p.q.Running.InCPUState(old, c) {
+			added := addEntry(c.Pod, c.Container, c.CPUs, c.Source)
+			missing = missing || (added && requiresRebuild(c, intact))
 		}
 	}
 	if !missing {
@@ -90,11 +93,11 @@ func (p *planner) rebuildCPUs() *Step {
 	}
 	// What the file still says of others is kept, as long as nobody else has these CPUs.
 	if old != nil {
-		there := cpuset.New(slices.Concat(p.q.Machine.Online(), p.q.Machine.Offline)...) // a damaged file may name others
+		existing := cpuset.New(slices.Concat(p.q.Machine.Online(), p.q.Machine.Offline)...) // a damaged file may name others
 		for _, pod := range slices.Sorted(maps.Keys(old.Entries)) {
 			for _, name := range slices.Sorted(maps.Keys(old.Entries[pod])) {
-				if own := cpulist.Set(old.Entries[pod][name]); st.Entries[pod][name] == "" && own.IsSubsetOf(there) {
-					enter(pod, name, own, byOldEntry)
+				if own := cpulist.Set(old.Entries[pod][name]); st.Entries[pod][name] == "" && own.IsSubsetOf(existing) {
+					addEntry(pod, name, own, byOldEntry)
 				}
 			}
 		}
@@ -129,13 +132,13 @@ func unionOfCPUs(entries map[string]string) cpuset.CPUSet {
 // containers that it lacks. It returns nil if the containers are unknown, nothing is missing, or the entries do
 // not fit.
 func (p *planner) rebuildMemory() *Step {
-	old, good := p.intactContent(startup.MemoryManagerState).(*kubelet.MemoryState)
+	old, intact := p.intactContent(startup.MemoryManagerState).(*kubelet.MemoryState)
 	inferred := p.q.InferAssignments()
 	if inferred == nil {
 		return nil
 	}
 	st := kubelet.MemoryState{PolicyName: config.MemoryPolicyStatic}
-	if good && old.PolicyName == config.MemoryPolicyStatic {
+	if intact && old.PolicyName == config.MemoryPolicyStatic {
 		st = *old
 	}
 	s := &Step{Does: Rebuild, Evidence: []Evidence{}}
@@ -150,7 +153,7 @@ func (p *planner) rebuildMemory() *Step {
 		setEntry(st.Entries, c.Pod, c.Container, c.Memory)
 		if c.Runs || p.keepEntryIfItFits(&st, c.Pod, c.Container) { // a running container keeps its entry in any case
 			s.Evidence = append(s.Evidence, Evidence{c.Pod, c.Container, c.Source})
-			missing = missing || requiresRebuild(c, good)
+			missing = missing || requiresRebuild(c, intact)
 		}
 	}
 	for _, pod := range waiting {
@@ -174,8 +177,8 @@ func (p *planner) rebuildMemory() *Step {
 	return p.finishRebuild(s, rebuilt)
 }
 
-// splitMemoryEntries returns a copy of the entries of the pods that run, and the pods that may
-// be waiting to run again. It drops the pods that are gone, which an old copy of a file also lists.
+// splitMemoryEntries returns a copy of the entries of the pods that run, and the UIDs of the stopped and finished
+// pods, which may run again. It drops the pods that are gone, which an old copy of a file also lists.
 func (p *planner) splitMemoryEntries(all kubelet.ContainerMemory) (kept kubelet.ContainerMemory, waiting []string) {
 	kept = kubelet.ContainerMemory{}
 	for _, pod := range p.q.Running.Pods {
@@ -217,21 +220,32 @@ func (p *planner) addMemoryPlaceholders(st *kubelet.MemoryState) (added []Eviden
 	for _, pod := range slices.Sorted(maps.Keys(placeholders)) {
 		for _, name := range slices.Sorted(maps.Keys(placeholders[pod])) {
 			setEntry(st.Entries, pod, name, placeholders[pod][name])
-			added = append(added, Evidence{pod, name, "container of the same pod"})
+			added = append(added, Evidence{pod, name, bySamePod})
 		}
 	}
 	return added, nil
 }
 
 // What entries rest on, apart from what package holdings infers.
-const byOldEntry, byAdmission, byActuated = "old entry", "simulated admission", "entry of " + startup.ActuatedPods
+const (
+	byOldEntry  = "old entry"
+	bySamePod   = "container of the same pod"
+	byAdmission = "simulated admission"
+	byActuated  = "entry of " + startup.ActuatedPods
+)
 
-// evidenceSources are what entries may rest on, in the singular and the plural.
-var evidenceSources = [][2]string{{"cgroup", "cgroups"}, {"runtime record", "runtime records"},
-	{byOldEntry, "old entries"}, {"container of the same pod", "containers of the same pods"},
-	{byAdmission, "simulated admissions"}, {byActuated, "entries of " + startup.ActuatedPods}}
+// evidenceSources are all that entries may rest on, in the order in which a basis lists them.
+var evidenceSources = []struct{ singular, plural string }{
+	{"cgroup", "cgroups"},
+	{"runtime record", "runtime records"},
+	{byOldEntry, "old entries"},
+	{bySamePod, "containers of the same pods"},
+	{byAdmission, "simulated admissions"},
+	{byActuated, "entries of " + startup.ActuatedPods},
+}
 
-// finishRebuild encodes the content into the step, and sums up its evidence as the basis.
+// finishRebuild encodes the content into the step, and sums up its evidence as the basis, such as "3 cgroups,
+// 1 old entry". It returns nil if the content cannot be encoded.
 func (p *planner) finishRebuild(s *Step, content any) *Step {
 	var err error
 	s.blob, err = kubelet.Encode(content, p.q.Releases[0], p.formatGates())
@@ -243,12 +257,12 @@ func (p *planner) finishRebuild(s *Step, content any) *Step {
 		by[e.By]++
 	}
 	var all []string
-	for _, name := range evidenceSources {
-		switch n := by[name[0]]; {
+	for _, source := range evidenceSources {
+		switch n := by[source.singular]; {
 		case n == 1:
-			all = append(all, "1 "+name[0])
+			all = append(all, "1 "+source.singular)
 		case n > 1:
-			all = append(all, fmt.Sprint(n, " ", name[1]))
+			all = append(all, fmt.Sprint(n, " ", source.plural))
 		}
 	}
 	s.Basis = strings.Join(all, ", ")

@@ -60,7 +60,8 @@ type Change struct {
 // Lossy reports whether a running pod may lose something.
 func (c *Change) Lossy() bool { return !c.Idle && (c.Unread || len(c.Loses) > 0) }
 
-// Rebuilds reports whether the file is made of what containers have.
+// Rebuilds reports whether the file is made of what containers have or need: it is rebuilt, or its only
+// change is new entries for containers that do not run.
 func (c *Change) Rebuilds() bool {
 	onlyAssigns := len(c.Steps) == 1 && c.Steps[0].Does == Assign
 	return onlyAssigns || slices.ContainsFunc(c.Steps, func(s Step) bool { return s.Does == Rebuild })
@@ -69,10 +70,10 @@ func (c *Change) Rebuilds() bool {
 // OnlyRestores reports whether the file becomes what it was, and no more.
 func (c *Change) OnlyRestores() bool { return len(c.Steps) == 1 && c.Steps[0].Does == Restore }
 
-// What says in words what changes, with the UIDs of pods.
+// What describes all steps of the change in words, with the UIDs of pods.
 func (c *Change) What() string { return c.joinSteps(func(s Step) string { return s.What }) }
 
-// Basis says what that rests on.
+// Basis describes the evidence on which the steps of the change rest.
 func (c *Change) Basis() string { return c.joinSteps(func(s Step) string { return s.Basis }) }
 
 // joinSteps joins one text of each step with semicolons.
@@ -142,7 +143,7 @@ func findPlan(ctx context.Context, q startup.Input, restoreOnly bool) (Plan, err
 	p.mayAdapt = acceptsConfig(plan.Before) && !restoreOnly
 	changes := map[string]*Change{}
 	for _, f := range startup.StateFiles {
-		if _, futile := q.Discarded[f.Name]; !futile {
+		if _, discarded := q.Discarded[f.Name]; !discarded { // to change such a file would have no effect
 			changes[f.Name] = p.planChange(f.Name)
 		}
 	}
@@ -164,9 +165,9 @@ func findPlan(ctx context.Context, q startup.Input, restoreOnly bool) (Plan, err
 	return plan, err
 }
 
-// DropOptionalChanges leaves out changes without which the kubelet starts: those that cost pods
-// something, or all. A rebuilt file stays: without it, more pods lose something.
-// Copies of the plan stay as they are.
+// DropOptionalChanges removes changes of files with which the kubelet starts anyway, and simulates the start
+// again. With all set it removes every such change. Otherwise it removes only those that cost pods something,
+// except for a rebuilt file, without which more pods would lose. Copies of the plan stay as they are.
 func (p *Plan) DropOptionalChanges(all bool) error {
 	before := len(p.Changes)
 	p.Input.Files = maps.Clone(p.Input.Files)
@@ -245,7 +246,8 @@ type planner struct {
 // gate does not count, since it changes nothing in the files.
 func acceptsConfig(a startup.Result) bool {
 	return !slices.ContainsFunc(a.Steps, func(st startup.Step) bool {
-		return st.Error != "" && !strings.HasPrefix(st.Path, "featureGates.") && !startup.ReadsFile(st.Stage)
+		isGate := strings.HasPrefix(st.Path, "featureGates.")
+		return st.Error != "" && !isGate && !startup.ReadsFile(st.Stage)
 	})
 }
 
@@ -258,7 +260,7 @@ func simulateStart(q startup.Input) (startup.Result, error) {
 	return answers[0], nil
 }
 
-// simulateWith starts the kubelet with these files, unless they are those of the last start.
+// simulateWith returns the simulated start with these files. It caches the result for the latest files.
 func (p *planner) simulateWith(files startup.Files) (startup.Result, error) {
 	if p.lastFiles != nil && maps.EqualFunc(p.lastFiles, files, bytes.Equal) {
 		return p.last, nil
@@ -272,8 +274,9 @@ func (p *planner) simulateWith(files startup.Files) (startup.Result, error) {
 	return a, err
 }
 
-// planChange tries the remedies on a file in their order, and leaves the new content in p.q.Files. It returns nil
-// if none applies.
+// planChange tries the remedies on a file in their order, and leaves the new content in p.q.Files. The change
+// has no steps if no remedy applies. It also keeps p.restored up to date: a faulty file is there as its
+// readable part, unless a step restores or rebuilds it.
 func (p *planner) planChange(file string) *Change {
 	old, there := p.q.Files[file]
 	c := Change{File: file, Old: old, Loses: []startup.Holder{}, Idle: p.q.Running.Idle() && !slices.Contains(mattersWhenIdle, file)}
@@ -325,6 +328,7 @@ func (p *planner) acceptStep(c *Change, s *Step) {
 }
 
 // faultsWith returns the steps at which the kubelet fails, or pods lose something, if a file has these bytes.
+// If only the file is known, no start is simulated: one placeholder step stands for an error in its verdict.
 func (p *planner) faultsWith(file string, blob []byte) (some []startup.Step) {
 	if p.fileOnly {
 		v := p.verdictOf(file, blob)
@@ -348,6 +352,7 @@ func (p *planner) faultsWith(file string, blob []byte) (some []startup.Step) {
 func stepsForFile(name string, steps []startup.Step) (some []startup.Step) {
 	for _, st := range steps {
 		readsThisFile := slices.Contains(startup.StateFiles, startup.StateFile{Name: name, Stage: st.Stage})
+		// Several files are read in StageAllocated, so there the path has to tell.
 		if readsThisFile && (st.Stage != startup.StageAllocated || st.Path == name) {
 			some = append(some, st)
 		}
@@ -364,12 +369,12 @@ func (p *planner) formatGates() map[string]bool {
 	return p.q.Settings().FormatGates()
 }
 
-// verdictOf asks what this kubelet makes of a file.
+// verdictOf returns the verdict of the selected release on a file with these bytes.
 func (p *planner) verdictOf(file string, blob []byte) kubelet.Verdict {
 	return kubelet.Judge(blob, kubelet.Options{FileName: file, Releases: p.q.Releases, Gates: p.formatGates(), Containers: p.q.Containers})
 }
 
-// diffContents returns what two files mean differently; none if one cannot be read.
+// diffContents returns the values that differ between two versions of a file; none if one cannot be decoded.
 func (p *planner) diffContents(file string, old, new []byte) []kubelet.Change {
 	a, b := p.decodeFile(file, old), p.decodeFile(file, new)
 	if a == nil || b == nil {

@@ -25,7 +25,8 @@ func (p *planner) salvage(file string) *Step {
 	p.q.Files[file], p.truncated = blob, true
 	defer func() { p.q.Files[file], p.truncated = old, false }()
 	s := &Step{blob: blob}
-	// An empty list of CPUs is good as well, and gives away all that pods had.
+	// A truncated CPU state is always adapted: the kubelet may accept what is left, even an empty
+	// state, and would then give away the CPUs of the pods that are cut off.
 	truncatedCPUState := truncated && file == startup.CPUManagerState
 	if truncatedCPUState || len(p.faultsWith(file, blob)) > 0 {
 		s = p.adaptToNode(file)
@@ -41,7 +42,9 @@ func (p *planner) salvage(file string) *Step {
 	return s
 }
 
-// encodeReadablePart returns a valid file with what can still be read of old; nil: nothing can.
+// encodeReadablePart returns a valid file with what can still be read of old; nil: nothing can. If old has
+// other text around the state, it takes the state, unless there are several that it could mean. truncated says
+// that old did not decode as it is, so that its open brackets had to be closed.
 func (p *planner) encodeReadablePart(file string, old []byte) (blob []byte, truncated bool) {
 	if t := paste.Find(old); t != nil && t.Ambiguous() {
 		return nil, false // keeping the first state would be a guess

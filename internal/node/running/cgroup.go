@@ -43,16 +43,23 @@ func isGuaranteed(cgroup string) bool {
 // childCgroups lists the cgroups in a cgroup, without its control files.
 func (r *reader) childCgroups(dir string) ([]string, error) {
 	names, err := r.listDir(dir)
-	return slices.DeleteFunc(names, func(name string) bool {
-		switch path.Ext(name) {
-		case "":
-			return name == "tasks" || name == "notify_on_release" || name == "release_agent"
-		case ".slice", ".scope", ".service":
-			return false
-		}
-		return name != "k8s.io" && !strings.Contains(name, ":")
-	}), err
+	return slices.DeleteFunc(names, isControlFile), err
 }
+
+// isControlFile tells a cgroup's files from its children by name. All files but three of version 1
+// have a dot, as in cpu.max. So do systemd's units, k8s.io, and cgroups named SLICE:PREFIX:ID.
+func isControlFile(name string) bool {
+	switch path.Ext(name) {
+	case "":
+		return name == "tasks" || name == "notify_on_release" || name == "release_agent"
+	case ".slice", ".scope", ".service":
+		return false
+	}
+	return name != "k8s.io" && !strings.Contains(name, ":")
+}
+
+// maxKubepodsDepth is how many levels are searched for kubepods, which --cgroup-root puts deeper.
+const maxKubepodsDepth = 4
 
 // readCgroups picks the hierarchy that has cpusets, and adds all its pods and their running containers to r.pods.
 // Failures go to r.Incomplete.
@@ -63,7 +70,7 @@ func (r *reader) readCgroups() {
 	if slices.Contains(hierarchies, "cpuset") {
 		r.hierarchy = cpusetV1
 	}
-	for _, dir := range r.searchForPods(r.hierarchy, 4) { // --cgroup-root puts pods deeper
+	for _, dir := range r.searchForPods(r.hierarchy, maxKubepodsDepth) {
 		if len(r.pods) == 0 {
 			r.expectEmpty(dir)
 		}
@@ -83,13 +90,14 @@ func (r *reader) checkProcessesVisible() error {
 		return nil
 	}
 	for _, p := range r.pods {
-		switch {
-		case p.Stopped:
-		case err == nil && r.emptyByListAlone:
-			return errors.New("cgroup v1 hides the processes of other PID namespaces, and the pids controller does not count them: use hostPID")
-		default:
-			return nil
+		if p.Stopped {
+			continue
 		}
+		// The pids controller has shown this pod's processes, so only cgroups that it does not count are in doubt.
+		if err == nil && r.emptyByListAlone {
+			return errors.New("cgroup v1 hides the processes of other PID namespaces, and the pids controller does not count them: use hostPID")
+		}
+		return nil
 	}
 	if !r.Busy && errors.Is(err, ErrMissing) { // checkAllVisible reports that
 		return nil
@@ -97,47 +105,50 @@ func (r *reader) checkProcessesVisible() error {
 	return errors.New("the cgroups list no process at all")
 }
 
-// searchForPods reads the pods below dir, and returns the cgroups of containers outside any pod.
+// searchForPods reads the pods that are up to depth levels below dir, and returns the cgroups of containers
+// outside any pod.
 func (r *reader) searchForPods(dir string, depth int) (outside []string) {
 	names, err := r.childCgroups(dir)
 	r.markIncomplete(err)
 	for _, name := range names {
 		at, parts := path.Join(dir, name), strings.Split(name, ":")
+		mayHoldPods := path.Ext(name) == "" || path.Ext(name) == ".slice" || runtimeService.MatchString(name)
 		switch {
 		case name == "kubepods", name == "kubepods.slice", strings.HasSuffix(name, "-kubepods.slice"):
 			r.readQoSClass(at, true)
 		case len(parts) == 3 && podUID(parts[0]) != "":
 			// A runtime with the cgroupfs driver takes systemd's SLICE:PREFIX:ID for a directory.
-			r.readContainer(r.getOrAddPod(podUID(parts[0]), isGuaranteed(parts[0])), at, parts[2])
+			slice, id := parts[0], parts[2]
+			r.readContainer(r.getOrAddPod(podUID(slice), isGuaranteed(slice)), at, id)
 		case podlessCgroup.MatchString(name):
 			outside = append(outside, at)
-		case depth > 1 && (path.Ext(name) == "" || path.Ext(name) == ".slice" || runtimeService.MatchString(name)):
+		case depth > 1 && mayHoldPods:
 			outside = append(outside, r.searchForPods(at, depth-1)...)
 		}
 	}
 	return outside
 }
 
-// readQoSClass reads the pods of a QoS class, and reports whether any of them accounts for
-// processes in it. The other classes are inside the cgroup of the Guaranteed one.
-func (r *reader) readQoSClass(dir string, guaranteed bool) (explained bool) {
-	before, err := r.isPopulated(dir)
-	names, unlisted := r.childCgroups(dir)
-	r.markIncomplete(unlisted)
+// readQoSClass reads the pods of a QoS class, and reports whether any of them has processes. If none has
+// but the class does, the observation is incomplete. The other classes are inside the Guaranteed one.
+func (r *reader) readQoSClass(dir string, guaranteed bool) (hasLivePod bool) {
+	wasPopulated, err := r.isPopulated(dir)
+	names, listErr := r.childCgroups(dir)
+	r.markIncomplete(listErr)
 	for _, name := range names {
 		if uid := podUID(name); uid != "" {
 			p := r.getOrAddPod(uid, guaranteed)
 			r.readPod(p, path.Join(dir, name))
-			explained = explained || !p.Stopped
+			hasLivePod = hasLivePod || !p.Stopped
 		} else if guaranteed && !isGuaranteed(name) {
-			explained = r.readQoSClass(path.Join(dir, name), false) || explained
+			hasLivePod = r.readQoSClass(path.Join(dir, name), false) || hasLivePod
 		}
 	}
 	// Looking before and after keeps a pod that starts or ends meanwhile from counting as a gap.
-	if !explained && (before || err != nil) {
+	if !hasLivePod && (wasPopulated || err != nil) {
 		r.expectEmpty(dir)
 	}
-	return explained
+	return hasLivePod
 }
 
 // expectEmpty records a gap if a cgroup in which no pod was found has processes, or may have.
@@ -218,8 +229,9 @@ func (r *reader) isRemoved(dir string) bool {
 // maxVisits bounds the search for a process in version 1, since links in a copy can form loops.
 const maxVisits = 4096
 
-// isPopulated reports whether a process lives in a cgroup or below it.
-// It sets r.emptyByListAlone if only empty process lists support a "no".
+// isPopulated reports whether a process lives in a cgroup or below it. It asks cgroup.events in version 2, then
+// the pids controller, and last the process lists of the cgroup and all below it. A "no" that cannot be relied
+// on comes with an error. It sets r.emptyByListAlone if only empty process lists support a "no".
 func (r *reader) isPopulated(dir string) (bool, error) {
 	if r.hierarchy != cpusetV1 {
 		switch events, _ := r.readText(dir + "/cgroup.events"); {
@@ -237,7 +249,8 @@ func (r *reader) isPopulated(dir string) (bool, error) {
 		return true, nil
 	}
 	var unknown error
-	for i, queue := 0, []string{dir}; i < len(queue); i++ {
+	queue := []string{dir}
+	for i := 0; i < len(queue); i++ {
 		if i == maxVisits {
 			return false, fmt.Errorf("%s has more than %d cgroups", dir, maxVisits)
 		}
@@ -246,10 +259,13 @@ func (r *reader) isPopulated(dir string) (bool, error) {
 			return true, nil
 		}
 		names, unlisted := r.childCgroups(queue[i])
-		if (err != nil || unlisted != nil || r.hierarchy != cpusetV1) && unknown == nil && !r.isRemoved(queue[i]) {
+		// In version 2, an empty list proves nothing once cgroup.events has failed to answer.
+		inconclusive := err != nil || unlisted != nil || r.hierarchy != cpusetV1
+		if inconclusive && unknown == nil && !r.isRemoved(queue[i]) {
 			unknown = fmt.Errorf("cannot tell whether %s has processes", queue[i])
 		}
-		for _, name := range names[:min(len(names), maxVisits+1-len(queue))] {
+		room := maxVisits + 1 - len(queue) // one more than is visited, so that the excess is noticed
+		for _, name := range names[:min(len(names), room)] {
 			queue = append(queue, path.Join(queue[i], name))
 		}
 	}

@@ -14,15 +14,17 @@ import (
 const podLogsDir = "/var/log/pods"
 
 // addEnded adds each pod's ended containers to the observation, and counts the starts of all containers.
+// For a pod that is not Guaranteed it adds only their names, from its directory or else from its logs.
 func (r *reader) addEnded() {
 	logDirs := map[string]string{}
 	names, _ := r.listDir(podLogsDir) // only a second source, and may be configured to be elsewhere
 	for _, name := range names {
-		logDirs[name[strings.LastIndexByte(name, '_')+1:]] = path.Join(podLogsDir, name)
+		uid := name[strings.LastIndexByte(name, '_')+1:]
+		logDirs[uid] = path.Join(podLogsDir, name)
 	}
 	for i := range r.Shared {
 		p := &r.Shared[i]
-		p.EndedListed = r.listEnded(p, logDirs[p.UID]) == nil
+		p.EndedListed = r.addEndedByName(p, logDirs[p.UID]) == nil
 		if !p.EndedListed {
 			neverStarted := func(c Container) bool { return c.Starts == 0 }
 			p.Containers = append(p.Containers, slices.DeleteFunc(r.listLogged(p, logDirs[p.UID]), neverStarted)...)
@@ -32,18 +34,19 @@ func (r *reader) addEnded() {
 	r.addEndedWithRecords(logDirs)
 }
 
-// addEndedWithRecords adds the ended containers of Guaranteed pods, with what they had. The kubelet
-// keeps their assignments.
+// addEndedWithRecords adds the ended containers of Guaranteed pods, whose assignments the kubelet keeps. What
+// they had comes from CRI-O's files, or else from containerd. If records are available, a container that
+// has only logs and no record is dropped.
 func (r *reader) addEndedWithRecords(logDirs map[string]string) {
-	started := make([]int, len(r.Pods)) // containers beyond these are known only by their logs
+	firstLogged := make([]int, len(r.Pods)) // from this index on, a pod's containers are known only by their logs
 	for i := range r.Pods {
 		p := &r.Pods[i]
-		err := r.listEnded(p, logDirs[p.UID])
+		err := r.addEndedByName(p, logDirs[p.UID])
 		if err != nil {
 			p.markUnknown("%v", err)
 		}
 		p.EndedListed = err == nil
-		started[i] = len(p.Containers)
+		firstLogged[i] = len(p.Containers)
 		p.Containers = append(p.Containers, r.listLogged(p, logDirs[p.UID])...)
 	}
 	if len(r.podsLackingRecords()) > 0 {
@@ -58,16 +61,17 @@ func (r *reader) addEndedWithRecords(logDirs map[string]string) {
 	for i := range r.Pods {
 		p := &r.Pods[i]
 		if r.NoRecords == "" {
-			confirmed := slices.DeleteFunc(p.Containers[started[i]:], func(c Container) bool { return c.Memory == nil })
-			p.Containers = p.Containers[:started[i]+len(confirmed)]
+			confirmed := slices.DeleteFunc(p.Containers[firstLogged[i]:], lacksRecord)
+			p.Containers = p.Containers[:firstLogged[i]+len(confirmed)]
 		}
 		markLastAsCrashed(p.Containers)
 	}
 }
 
-// listEnded appends a pod's ended containers to p.Containers, by name only, and sets Starts of all. The kubelet
-// makes a directory for each container, and in it a file for each attempt to create it.
-func (r *reader) listEnded(p *Pod, logDir string) error {
+// addEndedByName appends a pod's ended containers to p.Containers, by name only, and sets Starts of all. The
+// kubelet makes a directory for each container, and in it a file for each attempt to create it. A container
+// with more attempts than the pod has had sandboxes counts as crashing.
+func (r *reader) addEndedByName(p *Pod, logDir string) error {
 	dir := path.Join(r.StateDir, "pods", p.UID, "containers")
 	names, err := r.listDir(dir)
 	if err != nil || (len(names) == 0 && len(p.Containers) > 0) {
@@ -80,7 +84,8 @@ func (r *reader) listEnded(p *Pod, logDir string) error {
 		unreadable = cmp.Or(unreadable, err)
 		attempts[name] = len(files)
 	}
-	// A new sandbox, as after a reboot, starts init containers again along with all others.
+	// A new sandbox, as after a reboot, starts init containers again along with all others. So the
+	// fewest attempts of a running container are an estimate of the number of sandboxes.
 	sandboxes := 1
 	for i, c := range p.Containers {
 		if i == 0 || attempts[c.Name] < sandboxes {
@@ -156,10 +161,13 @@ func markLastAsCrashed(containers []Container) {
 	}
 }
 
-// podsLackingRecords returns the pods with a container of which only the name is known.
+// lacksRecord reports whether only the name of a container is known. Every record sets Memory.
+func lacksRecord(c Container) bool { return c.Memory == nil }
+
+// podsLackingRecords returns the Guaranteed pods with a container of which only the name is known.
 func (r *reader) podsLackingRecords() (uids []string) {
 	for _, p := range r.Pods {
-		if slices.ContainsFunc(p.Containers, func(c Container) bool { return c.Memory == nil }) {
+		if slices.ContainsFunc(p.Containers, lacksRecord) {
 			uids = append(uids, p.UID)
 		}
 	}
@@ -169,13 +177,15 @@ func (r *reader) podsLackingRecords() (uids []string) {
 // containerKey is the same for all starts of a container.
 type containerKey struct{ pod, name string }
 
-// newestRecords returns each container as its newest record describes it.
+// newestRecords returns each container as its newest record describes it. It skips sandboxes, and records
+// that do not parse.
 func newestRecords(records []Record) map[containerKey]Container {
 	newest := map[containerKey]Container{}
 	for _, raw := range records {
 		rec, err := parseRecord(raw.Spec)
 		rec.Created = raw.Created
-		if key := (containerKey{raw.Pod, rec.Name}); err == nil && !rec.sandbox && !rec.Created.Before(newest[key].Created) {
+		key := containerKey{raw.Pod, rec.Name}
+		if err == nil && !rec.sandbox && !rec.Created.Before(newest[key].Created) {
 			newest[key] = rec.Container
 		}
 	}

@@ -42,18 +42,20 @@ func (r *reader) readCpuset(c *Container, dir string, guaranteed bool) (err erro
 		case errors.Is(err, ErrMissing) && !c.CPUs.IsEmpty(): // the controller ends at the outer level
 		case err != nil:
 			return err
-		case cpus.IsEmpty():
+		case cpus.IsEmpty(): // it inherits those of the outer level
 			dir = inner
 		default:
 			dir, c.CPUs = inner, cpus
 		}
 	}
+	// A container that was created with a cpuset and shows none may be in yet another cgroup.
 	if c.CPUs.IsEmpty() && !c.InitialCPUs.IsEmpty() {
 		if procs, err := r.readText(dir + "/cgroup.procs"); err == nil && procs == "" {
 			return errors.New("the cgroup that has its processes was not found")
 		}
 	}
-	if c.Asked == maxShares/1024 && c.CPUs.Size() > c.Asked {
+	sharesSaturated := c.Asked == maxShares/sharesPerCPU // then it may have asked for more
+	if sharesSaturated && c.CPUs.Size() > c.Asked {
 		c.Asked = c.CPUs.Size()
 	}
 	effective := func(kind string) cpuset.CPUSet {
@@ -102,6 +104,9 @@ const (
 	minWeight, maxWeight = 1, 10000
 )
 
+// sharesPerCPU is how many cpu.shares a kubelet gives for a request of one CPU.
+const sharesPerCPU = 1024
+
 // readCPURequest returns the range of requests, in millicores, for which a kubelet gives a pod's
 // cgroup the weight that it has; zeros: unknown.
 func (r *reader) readCPURequest(dir string) (least, most int64) {
@@ -122,11 +127,12 @@ func (r *reader) readCPURequest(dir string) (least, most int64) {
 }
 
 // milliCPURange inverts the kubelet's MilliCPUToShares for a range of shares; zeros: no request gives them.
+// The kubelet clamps shares, so at minShares the range starts at 0, and at maxShares it is open-ended.
 func milliCPURange(leastShares, mostShares int64) (least, most int64) {
 	if leastShares < minShares || mostShares > maxShares {
 		return 0, 0
 	}
-	least, most = divideUp(leastShares*1000, 1024), divideUp((mostShares+1)*1000, 1024)-1
+	least, most = divideUp(leastShares*1000, sharesPerCPU), divideUp((mostShares+1)*1000, sharesPerCPU)-1
 	if leastShares == minShares {
 		least = 0
 	}

@@ -13,8 +13,8 @@ import (
 	"k8s.io/utils/cpuset"
 )
 
-// Read returns the pods and containers of a node, from its cgroups and the runtime's records. What it cannot read
-// is noted in the result.
+// Read returns the pods and containers of a node, from its cgroups and the runtime's records. What it cannot
+// read is noted in the result. If any pod may be missing, the result has Incomplete set and lists no pods.
 func Read(src Source) Observation {
 	r := &reader{Source: src, pods: map[string]*pod{}, inCgroup: map[string]bool{}, sets: map[string]cpuset.CPUSet{}}
 	r.crioRecords = sync.OnceValue(func() map[containerKey]Container { return newestRecords(r.readCRIORecords()) })
@@ -126,13 +126,17 @@ func (r *reader) checkTask(t task, dirs []string) {
 	rec, err := r.readRecord(t.store.recordPath(t.id))
 	p := r.pods[rec.pod]
 	irrelevant := rec.sandbox || errors.Is(err, errForeign) || errors.Is(err, ErrMissing)
+	podDeleted := p == nil && len(dirs) > 0 && !slices.Contains(dirs, rec.pod)
+	noCRIOStatus := t.store == crioStore && status == ""
 	switch {
 	case irrelevant && (r.Busy || t.store == crioStore):
+		// It is no container of a pod. But if no pod was seen, any task of containerd may mean hidden cgroups.
 	case !r.Busy || rec.pod == "":
 		r.Transient = r.Transient || r.Incomplete == "" // runtimes do not write records atomically
 		r.markIncomplete(fmt.Errorf("the runtime has container %.12s, whose cgroup was not found", t.id))
-	case p == nil && len(dirs) > 0 && !slices.Contains(dirs, rec.pod): // leaked by a deleted pod
-	case p != nil && p.hasCgroup && t.store == crioStore && status == "" && r.isReadable(crioStorage.recordPath(t.id)):
+	case podDeleted:
+		// The runtime has leaked it.
+	case noCRIOStatus && p != nil && p.hasCgroup && r.isReadable(crioStorage.recordPath(t.id)):
 		// Nothing says that it runs, and addEnded will find its record.
 	default:
 		p = r.getOrAddPod(rec.pod, rec.guaranteed)

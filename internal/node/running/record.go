@@ -203,7 +203,8 @@ func Redact(blob []byte) []byte {
 // errForeign marks a container that no kubelet asked for, such as one of podman or ctr.
 var errForeign = errors.New("its record has no name")
 
-// parseRecord reads a container's OCI configuration.
+// parseRecord reads a container's OCI configuration, as containerd or CRI-O writes it. It returns errForeign
+// for a container that no kubelet has named. If no annotation names the pod, the cgroup's path does.
 func parseRecord(blob []byte) (rec record, err error) {
 	s, l, err := decodeSpec(blob)
 	if err != nil {
@@ -223,11 +224,11 @@ func parseRecord(blob []byte) (rec record, err error) {
 	rec.pod = cmp.Or(l.Pod, notes.Pod, podUID(path.Base(parent)))
 	rec.guaranteed = isGuaranteed(parent)
 	rec.Created, _ = time.Parse(time.RFC3339Nano, notes.CRIOCreated)
-	if shares := res.CPU.Shares; shares%1024 == 0 {
-		rec.Asked = int(min(shares/1024, cpulist.MaxID))
+	if shares := res.CPU.Shares; shares%sharesPerCPU == 0 {
+		rec.Asked = int(min(shares/sharesPerCPU, cpulist.MaxID))
 	}
 	for _, variable := range s.Process.Env {
-		// If it is no list, all CPUs count as the kubelet's.
+		// If the value does not parse, all the container's CPUs count as assigned by the kubelet.
 		rec.sharedCPUs, _ = cpulist.ParseSet(strings.TrimPrefix(variable, sharedCPUsVariable))
 	}
 	rec.NoQuota = res.CPU.Quota < 0
