@@ -69,7 +69,13 @@ func (a *archive) yieldNodes(members unpack.Reader) bool {
 		h, err := members.Next()
 		if err == io.EOF {
 			a.current = ""
-			return a.yieldWaiting(0) && (a.firstIgnored == nil || a.yield(Options{}, a.firstIgnored)) && a.yieldRemaining()
+			if !a.yieldWaiting(0) {
+				return false
+			}
+			if a.firstIgnored != nil && !a.yield(Options{}, a.firstIgnored) {
+				return false
+			}
+			return a.yieldRemaining()
 		}
 		if err == nil {
 			err = a.addMember(h, members)
@@ -81,7 +87,7 @@ func (a *archive) yieldNodes(members unpack.Reader) bool {
 			return false
 		}
 		window := maxWaiting
-		if len(a.nodeParents) > 0 {
+		if len(a.nodeParents) > 0 { // a node has been yielded early, so the archive has outgrown maxWaiting
 			window = maxStreaming
 		}
 		if !a.yieldWaiting(window) || !a.makeRoom() {
@@ -110,7 +116,7 @@ func (a *archive) addMember(h *tar.Header, src io.Reader) error {
 	switch err := a.Add(h, content); {
 	case err == nil:
 		a.queueIfNode(h.Name)
-	case a.firstIgnored != nil:
+	case a.firstIgnored != nil: // only the first is reported
 	case !errors.Is(err, input.ErrTaken):
 		a.firstIgnored = fmt.Errorf("%q %w", h.Name, err)
 	default:
@@ -145,17 +151,19 @@ func isWithin(name, dir string) bool {
 	return name == dir || strings.HasPrefix(name, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// yieldWaiting yields nodes, but not that of the current member, until at most maxBytes and
-// maxBehind nodes are held. Like the other methods that yield, it reports whether to continue.
+// yieldWaiting yields the oldest nodes until at most maxBytes and maxBehind nodes are held, or all of them if
+// maxBytes is 0. It keeps the node of the current member, which may have more files to come. Like the other
+// methods that yield, it reports whether to continue.
 func (a *archive) yieldWaiting(maxBytes int) bool {
-	for i := 0; i < len(a.waiting) && (maxBytes == 0 || a.Held() > maxBytes || len(a.waiting) > maxBehind); {
+	holdsTooMuch := func() bool { return maxBytes == 0 || a.Held() > maxBytes || len(a.waiting) > maxBehind }
+	for i := 0; i < len(a.waiting) && holdsTooMuch(); {
 		if isWithin(a.current, a.waiting[i]) {
 			i++
 			continue
 		}
 		one, ok := a.enclosingNode(a.waiting[i])
 		if ok && isWithin(a.current, one.Root) && !slices.Contains(a.waiting[:i], one.Root) {
-			a.waiting[i] = one.Root
+			a.waiting[i] = one.Root // it is part of the current node, which stays queued once, by its root
 			continue
 		}
 		a.waiting = slices.Delete(a.waiting, i, i+1)

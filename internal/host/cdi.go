@@ -58,7 +58,7 @@ func (r *reader) findCDIDevices(dirs, ids []string) (found map[string]dradriver.
 	}
 	// A copy may have /etc and leave out /run. On a node, a boot leaves /run without the directory.
 	hasDynamicDir := slices.ContainsFunc(dynamicCDIDirs, func(dir string) bool { return isDir(r.files, r.pathInRoot(dir)) })
-	showsDynamicDir := hasDynamicDir || (r.showsWhatIsAbsent() && isDir(r.files, r.pathInRoot("/run")))
+	showsDynamicDir := hasDynamicDir || (r.absenceIsConclusive() && isDir(r.files, r.pathInRoot("/run")))
 	for _, id := range ids {
 		device := dradriver.FindCDIDevice(id, scanned, scan.complete && showsDynamicDir)
 		if device.Definition == dradriver.DefinitionUnknown {

@@ -75,7 +75,7 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 func (r *reader) maskFile(ctx context.Context, name string, content []byte) []byte {
 	isConfig := slices.ContainsFunc(r.Source.Files(), func(f config.File) bool { return path.Join("/", f.Name) == name })
 	switch {
-	case isConfig:
+	case isConfig: // masked below, wherever it is and whatever its name
 	case isState(name):
 		return maskState(ctx, name, content)
 	case isWithin(name, "/sys") || path.Dir(name) == "/proc":
@@ -91,8 +91,8 @@ func maskState(ctx context.Context, name string, content []byte) []byte {
 	return redact.StateFile(ctx, name, content)
 }
 
-// MaskAlike reports whether any of the nodes was collected. It then masks the state files of
-// the others too, so that they can be compared.
+// MaskAlike masks the state files of all nodes if any of them was collected, and so is masked already. They can
+// then be compared. It reports whether the nodes are masked.
 func MaskAlike(ctx context.Context, nodes []*node.Snapshot) bool {
 	some := slices.ContainsFunc(nodes, func(n *node.Snapshot) bool { return n.Collected })
 	for _, n := range nodes {

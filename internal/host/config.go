@@ -23,7 +23,8 @@ const (
 	maxWalked  = 100000
 )
 
-// readConfig reads the kubelet's configuration into r.Configured, and with Options.Settings applied into r.Input.Config.
+// readConfig reads the kubelet's configuration into r.Configured, and with Options.Settings applied into
+// r.Input.Config. Options.Gates count as a flag. It fails only for a setting that cannot be applied.
 func (r *reader) readConfig(line config.Line) error {
 	if r.opts.Only == "" && len(r.opts.Gates) > 0 { // a single manager gets the gates directly, whether or not its release has them
 		var all []string
@@ -84,7 +85,8 @@ func (r *reader) readsConfigFile() bool {
 		return false
 	}
 	// A kubelet reads no file that it is not given, but its flags may not all be known.
-	return r.Source.Line.Config != "" || r.Origin == node.Presumed || (r.opts.Flags != nil && r.Distribution == "")
+	flagsMayBePartial := r.Origin == node.Presumed || (r.opts.Flags != nil && r.Distribution == "")
+	return r.Source.Line.Config != "" || flagsMayBePartial
 }
 
 // readConfigFile reads the kubelet's configuration file into r.Source.Main, or adds a gap or a note. If the kubelet's
@@ -96,7 +98,8 @@ func (r *reader) readConfigFile() {
 	presumed := r.opts.Config == "" && r.Source.Line.Config == ""
 	name := cmp.Or(r.opts.Config, r.Source.Line.Config, node.ConfigFile)
 	read := r.readFile
-	if name != node.ConfigFile && (r.opts.Config != "" || r.opts.Flags != nil) { // what a copy names is never a file of this machine
+	namedByCaller := name != node.ConfigFile && (r.opts.Config != "" || r.opts.Flags != nil)
+	if namedByCaller { // only such a file may be outside the root
 		read = r.readNamed
 	}
 	blob, err := read(name)
@@ -145,9 +148,9 @@ func (r *reader) kubeletOpenError(op, name string, err error) string {
 	return ""
 }
 
-// readDropIns reads the files of a kubelet's --config-dir in the order in which
-// it merges them: those of directories within it as well, by their names. If one
-// of them cannot be read, the configuration is unknown.
+// readDropIns reads the files of a kubelet's --config-dir, also those in its subdirectories, into r.Source in the
+// order in which the kubelet merges them. An error that the kubelet would meet too is stored with the file. Any
+// other is returned, and makes the configuration unknown.
 func (r *reader) readDropIns() error {
 	dir := cmp.Or(r.opts.ConfigDir, r.Source.Line.DropInDir)
 	if dir == "" {
@@ -211,10 +214,10 @@ func (r *reader) replaceCopiesBySources(dir string, names []string) ([]string, e
 	}
 	for _, to := range slices.Sorted(maps.Keys(r.Copied)) {
 		switch from := r.Copied[to]; {
-		case path.Dir(to) != dir:
+		case path.Dir(to) != dir: // copied elsewhere
 		case path.Ext(to) == ".conf":
 			sources[to] = from
-		default:
+		default: // a whole directory
 			copied, err := r.listDropIns(from + "/")
 			if err != nil {
 				return nil, err

@@ -114,8 +114,10 @@ func (r *reader) missingSetting() string {
 	switch {
 	case c.Unreadable:
 		// An unset variable leaves a flag such as --v=${LEVEL} without its value.
-		empty := slices.ContainsFunc(r.Source.Line.Flags(), func(f config.Flag) bool { return f.Value == "" })
-		if fault := c.Refusals[0].Faults[0]; empty && fault.File+fault.Path == "" {
+		hasEmptyFlag := slices.ContainsFunc(r.Source.Line.Flags(), func(f config.Flag) bool { return f.Value == "" })
+		fault := c.Refusals[0].Faults[0]
+		isInFlags := fault.File == "" && fault.Path == ""
+		if hasEmptyFlag && isInFlags {
 			return "the value of a flag"
 		}
 	case cpus && c.CPUManagerPolicy == config.CPUPolicyNone && !r.Source.Sets("cpuManagerPolicy"):
@@ -170,7 +172,7 @@ func (r *reader) checkMovedDir() {
 		})
 	}
 	switch {
-	case hasPods(r.Dir):
+	case hasPods(r.Dir): // nothing has moved
 	case hasPods(node.StateDir):
 		r.Gaps = append(r.Gaps, gap.Gap{Part: gap.Config, Next: "set --root-dir back to " + node.StateDir,
 			Err: fmt.Errorf("--root-dir is %s, but the running pods have their state in %s", r.Dir, node.StateDir)})
@@ -272,7 +274,7 @@ func (r *reader) checkModel() {
 		reserved := cpulist.Set(result.ReservedCPUs)
 		strictlyReserved := !c.SharesReserved() && unassigned.IsSubsetOf(reserved)
 		switch {
-		case unassigned.IsEmpty() || !c.StaticCPU() || strictlyReserved:
+		case unassigned.IsEmpty() || !c.StaticCPU() || strictlyReserved: // the refusal has another cause
 		case accepted && r.omittedByKubelet(unassigned.Difference(reserved)):
 			r.addRunsAnywayGap("a "+startup.CPUManagerState, result.Error)
 		case r.mayBePatched() && unassigned.Equals(reserved):
@@ -288,7 +290,7 @@ func (r *reader) addRunsAnywayGap(what, refusal string) {
 		Err: fmt.Errorf("it runs with %s that the upstream kubelet refuses (%s), so it may be patched", what, refusal)})
 }
 
-// unassignedCPUs are the online CPUs that a valid file of the static policy does not have.
+// unassignedCPUs returns the online CPUs that an intact file of the static policy lists neither as shared nor for a pod.
 func (r *reader) unassignedCPUs() cpuset.CPUSet {
 	st := r.staticCPUState()
 	if st == nil || r.IsBroken(startup.CPUManagerState) { // no kubelet wrote that

@@ -68,8 +68,8 @@ func (r *reader) driverCheckpoints(claimed map[string][]string) map[string]dradr
 	return found
 }
 
-// readCheckpoint returns nil if there is no such file, or it is no checkpoint. Not every driver replaces its file
-// atomically, so a corrupt one gets a second look.
+// readCheckpoint reads and decodes a driver's checkpoint; nil if the file cannot be read, or is no checkpoint. Not
+// every driver replaces its file atomically, so while the kubelet runs, a corrupt one is read again after a moment.
 func (r *reader) readCheckpoint(files *input.Reader, file string, decode func([]byte) *dradriver.Checkpoint) *dradriver.Checkpoint {
 	read := func() *dradriver.Checkpoint {
 		c, err := files.ReadFile(r.pathInRoot(file), nil)
@@ -86,7 +86,8 @@ func (r *reader) readCheckpoint(files *input.Reader, file string, decode func([]
 	return d
 }
 
-// claimEvidence looks for the sockets of the drivers, and for the definitions of their CDI devices.
+// claimEvidence looks for the sockets of the drivers, and for the definitions of their CDI devices. It sets Settling
+// if the kubelet runs and one of their directories has changed within settlingTime.
 func (r *reader) claimEvidence(ctx context.Context, cdiIDs map[string][]string) (e dradriver.Evidence) {
 	if len(cdiIDs) == 0 {
 		return e
@@ -105,8 +106,8 @@ func (r *reader) claimEvidence(ctx context.Context, cdiIDs map[string][]string) 
 	return e
 }
 
-// showsWhatIsAbsent reports whether a socket or directory that is not found does not exist. Archives
+// absenceIsConclusive reports whether a socket or directory that is not found does not exist. Archives
 // and most copies leave out sockets and /run, while every kubelet creates its plugin registry.
-func (r *reader) showsWhatIsAbsent() bool {
+func (r *reader) absenceIsConclusive() bool {
 	return r.Live && !r.SOS && r.opts.Archive == nil && isDir(r.files, r.pathInRoot(r.registryDir()))
 }

@@ -24,7 +24,7 @@ const registrationTimeout = 2 * time.Second
 // registryDir is where plugins of all kinds put a socket to be found by the kubelet.
 func (r *reader) registryDir() string { return path.Join(r.Dir, "plugins_registry") }
 
-// driverSockets says of each DRA driver whether it is there. It leaves out those of which that is not known.
+// driverSockets returns the state of each DRA driver's socket. It leaves out the drivers for which that is unknown.
 func (r *reader) driverSockets(ctx context.Context, drivers []string) map[string]dradriver.Socket {
 	registry, err := r.socketsIn(r.registryDir())
 	if err != nil {
@@ -40,8 +40,9 @@ func (r *reader) driverSockets(ctx context.Context, drivers []string) map[string
 	return found
 }
 
-// driverSocket looks at the sockets that have the usual names. A driver may choose others, so before it counts as
-// gone, askAll asks the plugins in the registry for their names.
+// driverSocket returns the state of a driver's socket, by those that have the usual names. It connects only while the
+// kubelet runs. A driver may choose other names, so before it counts as gone, askAll asks the plugins in the registry
+// who they are.
 func (r *reader) driverSocket(driver string, registry []string, askAll func() (drivers []string, complete bool)) dradriver.Socket {
 	dir := path.Join(r.Dir, "plugins", driver)
 	sockets, err := r.socketsIn(dir)
@@ -58,7 +59,7 @@ func (r *reader) driverSocket(driver string, registry []string, askAll func() (d
 		switch {
 		case len(sockets) > 0:
 			return dradriver.SocketPresent
-		case r.showsWhatIsAbsent() && (hasUsualDir || len(registry) == 0):
+		case r.absenceIsConclusive() && (hasUsualDir || len(registry) == 0):
 			return dradriver.SocketMissing
 		}
 		return dradriver.SocketUnknown

@@ -11,9 +11,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 )
 
-// Find returns the nodes that the directory at holds: the one whose files are below it, or
-// whose kubelet's directory it is, or those in the directories below it. There are
-// none in a directory of loose files. Stdin and Root are those of opts.
+// Find returns the nodes in the directory at, which may be a node's root, a kubelet's directory, or a directory
+// with nodes below it. It skips archives and errors, and finds none in a directory of loose files. Stdin and Root
+// are those of opts.
 func Find(opts Options, at string) (found []Options) {
 	p := &Places{search: newSearch(opts)}
 	p.addDir(at)
@@ -25,8 +25,8 @@ func Find(opts Options, at string) (found []Options) {
 	return found
 }
 
-// namedNode returns the node that a directory stands for if the caller names it. State files
-// without a configuration are loose files then.
+// namedNode returns the node that a directory stands for as a path argument: the default kubelet directory, a node's
+// root, or a kubelet's directory that has a config.yaml. Without that file, its state files count as loose ones.
 func (s *search) namedNode(dir string) (Options, bool) {
 	if s.opts.isDefaultKubeletDir(dir) {
 		return s.opts, true
@@ -63,7 +63,8 @@ func NodeOfFile(opts Options, at string) (of Options, onNode string, ok bool) {
 	return opts, path.Join(node.StateDir, name), true
 }
 
-// nodeWithCustomRootDir is NodeOfFile for a file that only --root-dir can make a kubelet's.
+// nodeWithCustomRootDir is NodeOfFile for a file outside /var/lib/kubelet. Such a file belongs to a node, either a
+// copy around it or the one in opts, only if that node's --root-dir is its directory.
 func nodeWithCustomRootDir(opts Options, file string) (of Options, onNode string, ok bool) {
 	if !isStateName(path.Base(file)) {
 		return opts, "", false

@@ -25,8 +25,9 @@ const (
 	errBinary input.Gap = "is too large: of a binary in an archive, only the version is read"
 )
 
-// contentToHold returns what is kept in memory of an archive's member. A unit that comes later can
-// name any path, so every file is kept that is not too large, and the version of every binary.
+// contentToHold returns what is kept in memory of an archive's member. A unit that comes later can name any path,
+// so every file is kept, except that pod logs, nested archives and files that are too large become gaps. Of a large
+// binary, only the start and the version are kept.
 func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error) {
 	if h.Typeflag == tar.TypeDir {
 		return held, nil
@@ -61,7 +62,7 @@ func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error
 			return held, err
 		}
 		content = io.MultiReader(bytes.NewReader(head), content)
-		if bytes.IndexByte(head, 0) >= 0 {
+		if isBinary := bytes.IndexByte(head, 0) >= 0; isBinary {
 			held.Bytes, held.Gap = slices.Concat(head, []byte("\x00"+launch.ScanVersion(content)+"\x00")), errBinary
 			return held, nil
 		}

@@ -42,7 +42,7 @@ func (r *reader) readLaunch() config.Line {
 			r.Gaps = append(r.Gaps, g)
 		}
 	}
-	if found.Guessed && r.Gaps.Has(gap.Config) {
+	if found.Guessed && r.Gaps.Has(gap.Config) { // a guessed binary counts only if the rest of the launch is known
 		r.Gaps.Add(gap.Release, found.Binary, errors.New("nothing shows that the node runs "+found.Binary))
 		found.Binary, found.Version = "", ""
 	}

@@ -70,15 +70,20 @@ func (r *reader) checkPageSizes() {
 		return
 	}
 	state, _ := r.Input.Content(startup.MemoryManagerState).(*kubelet.MemoryState)
+	if state == nil {
+		return
+	}
 	for _, n := range r.Input.Machine.Nodes {
-		if state != nil && state.MachineState[n.ID] != nil && len(state.MachineState[n.ID].MemoryMap) > 1+len(n.Hugepages) {
+		memoryTypes := 1 + len(n.Hugepages) // ordinary memory, and each page size
+		if recorded := state.MachineState[n.ID]; recorded != nil && len(recorded.MemoryMap) > memoryTypes {
 			r.Gaps.Add(gap.Memory, "/sys", fmt.Errorf("/sys does not show all hugepages of NUMA node %d", n.ID))
 			return
 		}
 	}
 }
 
-// loadMachine is ReadMachine, but through r.files for a node that is or was collected.
+// loadMachine reads the machine as ReadMachine does. If the node is being collected or replayed, it reads through
+// r.files instead, so that the same files are recorded and read back.
 func (r *reader) loadMachine() (Machine, error) {
 	if r.files.Tap == nil || r.opts.Machine+r.opts.Sysfs+r.opts.Procfs != "" {
 		return ReadMachine(r.opts)

@@ -88,7 +88,8 @@ func ReadKubelet(ctx context.Context, opts Options) (*node.Snapshot, error) {
 	return snap, err
 }
 
-// IsCopy reports whether the node at opts has to be repaired elsewhere. The caller's own root never is.
+// IsCopy reports whether the node at opts is a copy, which has to be repaired elsewhere: it is in an archive, was
+// collected, or is a tree other than ownRoot that is no running system.
 func (opts Options) IsCopy(snap *node.Snapshot, ownRoot string) bool {
 	foreignTree := opts.Root != ownRoot && !snap.Live
 	return opts.Archive != nil || snap.Collected || foreignTree
@@ -205,7 +206,7 @@ func resolveReleases(releases []string, own string) (found []string, err error) 
 				minor++
 			}
 			switch {
-			case slices.Contains(all, minor.String()): // own need not be among them
+			case slices.Contains(all, minor.String()): // the next release may be known although own is too old
 				name = minor.String()
 			case slices.Contains(all, own):
 				err = fmt.Errorf("no kubelet after %s is known", own)
@@ -257,7 +258,8 @@ func (r *reader) addNote(format string, args ...any) {
 	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
 }
 
-// pathInRoot maps a path on the node to one inside the root. They differ only in a bare copy.
+// pathInRoot maps a path on the node to one inside the root. They differ only in a bare copy, whose root is the
+// kubelet's directory: there, any path outside that directory maps to one that does not exist.
 func (r *reader) pathInRoot(path string) string {
 	if !r.opts.Bare {
 		return path

@@ -25,7 +25,8 @@ func (r *reader) readOutage(ctx context.Context) {
 	}
 }
 
-// findOutage returns the evidence that the kubelet of a running system should run and does not.
+// findOutage returns why a live node's kubelet is down although it should run. It is Failed if its unit has failed
+// and no file has changed since, and Absent if the unit's status is unknown, and pods run without a kubelet process.
 func (r *reader) findOutage(ctx context.Context) node.Outage {
 	if !r.Live || r.opts.Archive != nil || r.Service == "" || r.Kubelet.Running {
 		return node.NoOutage

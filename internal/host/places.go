@@ -60,7 +60,8 @@ func FindPlaces(opts Options, stdin *bufio.Reader, paths []string) *Places {
 	return p
 }
 
-// addDir adds the nodes in dir. It reports false for a directory of single state files.
+// addDir adds the nodes and archives in dir to the matches, or an error if it has none. It adds nothing and reports
+// false for a directory of loose state files.
 func (p *Places) addDir(dir string) bool {
 	if one, ok := p.namedNode(dir); ok {
 		p.matches = append(p.matches, match{node: one})
@@ -75,7 +76,7 @@ func (p *Places) addDir(dir string) bool {
 	}
 	found, hasNode := p.findNodesBelow(dir, 0)
 	switch {
-	case hasNode || slices.ContainsFunc(found, match.isArchive):
+	case hasNode || slices.ContainsFunc(found, match.isArchive): // added below
 	case has(p.mayBeCheckpoint):
 		return false
 	default:
@@ -91,8 +92,8 @@ func (p *Places) addDir(dir string) bool {
 	return true
 }
 
-// WithNodesBelow returns paths, which stand for single files, followed by the archives and the kubelets' directories
-// that lie in the directories among them. Only the files at the top of those would be read otherwise.
+// WithNodesBelow returns paths, plus the archives and the kubelets' directories that lie in the directories among
+// them. It is for commands that read loose files, which would otherwise see only the top of each directory.
 func WithNodesBelow(opts Options, paths []string) []string {
 	all := slices.Clone(paths)
 	for _, dir := range paths {
@@ -128,7 +129,7 @@ func WithNodesBelow(opts Options, paths []string) []string {
 func (p *Places) addFile(at string) bool {
 	head, err := p.peekHead(at)
 	switch {
-	case err != nil:
+	case err != nil: // added below
 	case unpack.Recognize(head) && !isStateName(filepath.Base(at)):
 		if info, err := p.files.Stat(at); err == nil {
 			p.size += info.Size()
@@ -210,7 +211,8 @@ func (p *Places) All(yield func(Place) bool) {
 // ErrSeveral is the error of [Places.Only] for more than one node.
 var ErrSeveral = errors.New("there are several nodes in it")
 
-// Only returns the one node. It stops reading archive files when ctx ends.
+// Only returns the one node, or an error if there is none, there are several, or one may be missing. It stops reading
+// archive files when ctx ends.
 func (p *Places) Only(ctx context.Context) (only Options, err error) {
 	defer context.AfterFunc(ctx, func() { p.stopped.Store(true) })()
 	err = errors.New("no node was found")
@@ -218,7 +220,7 @@ func (p *Places) Only(ctx context.Context) (only Options, err error) {
 		switch {
 		case place.Err != nil:
 			return Options{}, place.Err
-		case err == nil:
+		case err == nil: // a node was found before
 			return Options{}, ErrSeveral
 		}
 		only, err = place.Options, nil

@@ -24,7 +24,7 @@ func (r *reader) findPluginSockets() startup.PluginSockets {
 	switch {
 	case slices.ContainsFunc(names, isPlugin):
 		return startup.SocketsFound
-	case slices.Contains(names, kubeletSocket): // so the listing has sockets
+	case slices.Contains(names, kubeletSocket): // so this is no copy that leaves out sockets
 		return startup.SocketsNone
 	}
 	return startup.SocketsUnknown

@@ -43,8 +43,9 @@ type podList struct {
 	specsDropped bool
 }
 
-// specsOfNode returns the pods of a node that knows some UIDs. These identify it better than its
-// host name, which a cloud provider may override and another cluster may have too.
+// specsOfNode returns the listed pods of one node. known are the UIDs that the node's own files name: it returns all
+// pods of the nodes that these run on, and those of them that name no node. Only without any does hostName decide,
+// since a cloud provider may override it and another cluster may have it too.
 func (l *podList) specsOfNode(hostName string, known map[string]bool) (specs []*inventory.Spec) {
 	if len(known) == 0 {
 		return l.byNode[hostName]

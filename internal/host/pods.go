@@ -67,7 +67,7 @@ func (r *reader) readPodNames() {
 			if namespace, name := pod.Name(); name != "" {
 				r.Pods[uid] = node.Pod{Namespace: namespace, Name: name}
 			}
-			for range pod.Env {
+			for range pod.Env { // at least one variable
 				if c.Public {
 					r.Exposed = file
 				}

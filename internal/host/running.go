@@ -115,17 +115,19 @@ func (r *reader) observePods(ctx context.Context) running.Observation {
 	return o
 }
 
-// missingDevices are the assigned device files that the node certainly lacks. In a copy, that
-// takes other files in the same directory.
+// missingDevices returns the assigned device files that the node certainly lacks. That takes a visible /dev, and in
+// a copy also other files in the same directory.
 func (r *reader) missingDevices() (missing []string) {
 	st, _ := r.Content(startup.DeviceCheckpoint).(*kubelet.DeviceState)
 	if st == nil {
 		return nil
 	}
-	_, noDev := r.files.Stat(r.pathInRoot("/dev/null"))
+	_, err := r.files.Stat(r.pathInRoot("/dev/null"))
+	devVisible := err == nil
 	for _, e := range st.PodDeviceEntries {
 		for _, file := range holdings.DeviceFiles(e.AllocResp) {
-			if _, err := r.files.Lstat(r.pathInRoot(file)); IsMissing(err) && noDev == nil && (r.Live || len(r.listDir(path.Dir(file))) > 0) {
+			_, err := r.files.Lstat(r.pathInRoot(file))
+			if IsMissing(err) && devVisible && (r.Live || len(r.listDir(path.Dir(file))) > 0) {
 				missing = append(missing, file)
 			}
 		}
@@ -137,7 +139,7 @@ func (r *reader) missingDevices() (missing []string) {
 // gapsOf returns what an observation leaves unknown about the running pods.
 func (r *reader) gapsOf(o running.Observation) (gaps gap.List) {
 	switch {
-	case o.Incomplete == "":
+	case o.Incomplete == "": // all pods were found
 	case o.NoTrace || r.opts.Bare:
 		gaps.Add(gap.Cgroups, "", errors.New(o.Incomplete))
 	case o.Busy:

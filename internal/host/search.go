@@ -56,7 +56,8 @@ func (s *search) rootedAt(dir string) (opts Options, ok bool) {
 	return opts, err == nil
 }
 
-// nodeAtRoot returns the node whose root directory is dir.
+// nodeAtRoot returns the node whose root directory is dir. A root has /var/lib/kubelet or the manifest of ckpt collect,
+// or it looks like a system whose kubelet has its directory elsewhere.
 func (s *search) nodeAtRoot(dir string) (Options, bool) {
 	opts, ok := s.rootedAt(dir)
 	if !ok || !isDir(s.files, dir) {
@@ -76,7 +77,8 @@ func hasKubeletDir(files *input.Reader, l node.Layout) bool {
 	return isDir(files, l.Dir) || config.NewLine(l.Args.Strings()).Misspells("--root-dir")
 }
 
-// nodeOfKubeletDir returns the node whose kubelet's directory, or a copy of that, is dir.
+// nodeOfKubeletDir returns the node whose kubelet's directory is dir: the tree around it if dir is ROOT/var/lib/kubelet
+// outside an archive, and otherwise a bare copy.
 func (s *search) nodeOfKubeletDir(dir string) (Options, bool) {
 	opts, ok := s.rootedAt(dir)
 	if root, inPlace := strings.CutSuffix(s.opts.absolutePath(opts.Root), node.StateDir); inPlace && opts.Archive == nil {
@@ -152,14 +154,15 @@ func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode b
 		s.top, _ = s.files.Resolve(dir)
 	}
 	entries = slices.DeleteFunc(entries, func(e input.Entry) bool { return isMetadata(e.Name) })
-	system := s.countSystemDirs(dir)
+	systemDirCount := s.countSystemDirs(dir)
+	isSystemRoot := systemDirCount > 1
 	for _, e := range entries {
 		at := path.Join(dir, e.Name)
 		if e.Regular || !isDir(s.files, at) {
 			found = append(found, s.searchFile(at)...)
 			continue
 		}
-		more, inEntry := s.searchDir(at, depth, system > 1)
+		more, inEntry := s.searchDir(at, depth, isSystemRoot)
 		found = append(found, more...)
 		hasNode = hasNode || inEntry
 		if s.searched > maxSearched {
@@ -170,8 +173,8 @@ func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode b
 	if hasNode || depth == 0 || slices.ContainsFunc(found, match.isArchive) {
 		return found, hasNode
 	}
-	if len(entries) == 0 || system > 0 { // a copy may have failed
-		return []match{{err: notCheckedError(dir), doubtful: system < 2}}, false
+	if len(entries) == 0 || systemDirCount > 0 { // it may be a node whose copy has failed
+		return []match{{err: notCheckedError(dir), doubtful: !isSystemRoot}}, false
 	}
 	return slices.DeleteFunc(found, func(m match) bool { return m.doubtful }), false
 }
@@ -221,7 +224,9 @@ func (s *search) hasArchiveContent(at string) (bool, error) {
 	return err == nil && unpack.IsArchive(io.NewSectionReader(f, 0, info.Size())), err
 }
 
-// searchDir searches a directory, or a link to one. If inSystem is set, its parent is the root of a system.
+// searchDir returns dir as a node if it is one, or else what is found below it, and reports whether there is a node. A
+// link counts only if it leads straight to a node. If inSystem is set, its parent is the root of a system, and dir is
+// searched no deeper unless nodes were already taken from it.
 func (s *search) searchDir(dir string, depth int, inSystem bool) (found []match, hasNode bool) {
 	one, ok := s.nodeAtRoot(dir)
 	if !ok && !inSystem {

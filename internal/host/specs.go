@@ -37,7 +37,7 @@ func (r *reader) readSpecs() {
 	}
 }
 
-// usableSpecs leaves out those that no parser makes, which only an edited archive has.
+// usableSpecs returns the specs that pass [inventory.Spec.Check]. Only an archive that was edited has others.
 func usableSpecs(all []inventory.Spec) (usable []*inventory.Spec) {
 	for i := range all {
 		if all[i].Check() == nil {

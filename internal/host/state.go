@@ -37,7 +37,7 @@ func (r *reader) readState() {
 			in.Files[name] = blob
 		case errors.As(err, &e) && e.Reason == input.Directory:
 			in.Directories[name] = true
-		case IsMissing(err), e != nil && e.Reason == input.DanglingLink:
+		case IsMissing(err), e != nil && e.Reason == input.DanglingLink: // the kubelet finds no file either
 		default:
 			r.Gaps.Add(gap.StateFile, f.Path(in.RootDir), err)
 		}
@@ -54,8 +54,9 @@ func (r *reader) readState() {
 	r.checkKubeletDir()
 }
 
-// acceptedCosts finds out what pods lose when a kubelet starts with files that ckpt fix has
-// made. A kubelet that runs has already started with them, so nothing more is lost.
+// acceptedCosts returns, by file, the pods whose loss was accepted when ckpt fix wrote that file, except pods that are
+// gone. The list is empty if the fix could not name them. It returns nil if a kubelet runs: that has already started
+// with these files, so nothing more is lost.
 func (r *reader) acceptedCosts() map[string][]startup.Holder {
 	log, _ := r.readFile(path.Join(r.Dir, rewrite.Log))
 	if len(log) == 0 || r.Kubelet.Running {
@@ -91,7 +92,7 @@ func (r *reader) checkKubeletDir() {
 	switch {
 	case !strings.HasPrefix(r.Dir, "/"):
 		unfit = "--root-dir is not an absolute path"
-	case err == nil, errors.As(err, &e) && e.Reason == input.NotDirectory:
+	case err == nil, errors.As(err, &e) && e.Reason == input.NotDirectory: // it is a file, or below one
 		unfit = fmt.Sprintf("%q is not a directory", r.Dir)
 	case IsMissing(err) && len(in.Files)+len(in.Directories) == 0 && !r.Gaps.Has(gap.StateFile):
 		r.NoDir = true

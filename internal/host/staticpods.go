@@ -56,7 +56,8 @@ func (r *reader) readStaticPods(evidence inventory.Evidence) (specs []inventory.
 	return specs
 }
 
-// readStaticManifests returns the manifests that can be read, by the name that the kubelet gives their pod.
+// readStaticManifests returns the manifests that can be read, by the name that the kubelet gives their pod. It returns
+// none at all if there are too many, if they are too large together, or if the size of one cannot be determined.
 func (r *reader) readStaticManifests() map[node.Pod][]staticManifest {
 	at := r.Source.StaticPodPath()
 	if !path.IsAbs(at) {
