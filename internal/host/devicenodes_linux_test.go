@@ -14,7 +14,11 @@ import (
 // Only a running kubelet knows where free devices are, so an archive has to keep what it said.
 func TestCollectKeepsDeviceNodes(t *testing.T) {
 	const deviceOnNode1 = "\x0a\x0e\x0a\x03x/y\x12\x01a\x1a\x04\x0a\x02\x08\x01"
-	root := plantLayers(t, plainUnit, booted, layer{"var/lib/kubelet/pod-resources/x": ""})
+	root := plantLayers(t, plainUnit, booted, layer{
+		"var/lib/kubelet/pod-resources/x": "",
+		// The kubelet is asked only if a plugin has registered.
+		"var/lib/kubelet/device-plugins/kubelet_internal_checkpoint": `{"Data":{"PodDeviceEntries":null,"RegisteredDevices":{"x/y":["a"]}},"Checksum":0}`,
+	})
 	t.Chdir(root) // the path of a socket has to be short
 	listener, err := net.Listen("unix", "var/lib/kubelet/"+podresources.Socket)
 	if err != nil {
@@ -40,11 +44,12 @@ func TestCollectKeepsDeviceNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	opts.Whole = true
 	snap, err := Read(t.Context(), opts)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := DeviceNodes(t.Context(), opts, snap)
+	got, err := map[string]map[string][]int(snap.DeviceNodes), snap.DeviceNodesErr
 	if want := map[string]map[string][]int{"x/y": {"a": {1}}}; err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
