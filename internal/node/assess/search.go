@@ -7,6 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // maxPlans bounds the plans, whole or partial, that are simulated for one answer.
@@ -20,7 +21,8 @@ type search struct {
 	// prepared holds the scenario after each list of actions, since many plans differ only in what they leave
 	// to ckpt fix.
 	prepared map[string]*Scenario
-	tried    int
+	// tried counts the plans, and effort weighs them by effortOf.
+	tried, effort int
 }
 
 // A trial is the result of simulating a plan.
@@ -40,7 +42,28 @@ func newSearch(s *Scenario) *search {
 }
 
 // isExhausted reports whether the search has reached its bound.
-func (x *search) isExhausted() bool { return x.tried >= maxPlans }
+func (x *search) isExhausted() bool { return x.effort >= maxPlans }
+
+// effortOf returns how many ordinary plans p counts for. Each plan loads the configuration again, which is slow if
+// that is huge, or has hundreds of faults to correct.
+func (x *search) effortOf(p plan) int {
+	const ordinarySize = 16 << 10
+	size := 0
+	for _, arg := range x.node.Node.Args {
+		size += len(arg.Text)
+	}
+	for _, f := range x.node.Node.Source.Files() {
+		size += len(f.Bytes)
+	}
+	corrections := 0
+	for _, st := range p.steps {
+		if st.Code == finding.ConfigRefused.Code {
+			corrections++
+		}
+	}
+	const heavy = maxPlans / 4
+	return 1 + min(size/ordinarySize, heavy) + corrections/startup.MaxFaults*heavy
+}
 
 // cheapest returns the cheapest plan that begins with p and ends well. That is best, which may be nil, if it
 // finds none below its price.
@@ -49,6 +72,7 @@ func (x *search) cheapest(p plan, best *trial) *trial {
 		return best
 	}
 	x.tried++
+	x.effort += x.effortOf(p)
 	t := x.simulate(p)
 	switch {
 	case t == nil:

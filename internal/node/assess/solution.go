@@ -170,7 +170,7 @@ func (x *search) whatWasTried(st step) string {
 	}
 	switch {
 	case x.isExhausted():
-		return fmt.Sprintf("none of the first %d plans ends well in a simulation, and no more were tried", maxPlans)
+		return fmt.Sprintf("none of the first %d plans ends well in a simulation, and no more were tried", x.tried)
 	case tried == nil:
 		return ""
 	}
