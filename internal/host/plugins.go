@@ -1,8 +1,6 @@
 package host
 
 import (
-	"io/fs"
-	"path"
 	"slices"
 	"strings"
 
@@ -13,14 +11,13 @@ import (
 // findPluginSockets looks for the sockets of device plugins. Their directory ignores --root-dir.
 func (r *reader) findPluginSockets() startup.PluginSockets {
 	const dir, kubeletSocket = node.StateDir + "/device-plugins", "kubelet.sock"
-	names := r.listDir(dir)
-	isPlugin := func(name string) bool {
-		if strings.HasSuffix(name, ".sock") {
-			return name != kubeletSocket
+	names, _ := r.files.SpecialNames(r.pathInRoot(dir)) // an error leaves the answer unknown
+	for _, name := range r.listDir(dir) {
+		if strings.HasSuffix(name, ".sock") { // some copies have an empty file for a socket
+			names = append(names, name)
 		}
-		info, err := r.files.Stat(r.pathInRoot(path.Join(dir, name)))
-		return err == nil && info.Mode()&fs.ModeSocket != 0
 	}
+	isPlugin := func(name string) bool { return name != kubeletSocket }
 	switch {
 	case slices.ContainsFunc(names, isPlugin):
 		return startup.SocketsFound

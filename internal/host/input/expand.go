@@ -122,6 +122,17 @@ func (r *Reader) Names(dir string) ([]string, error) {
 	return names, err
 }
 
+// SpecialNames returns the names of the pipes, sockets and devices in a directory, sorted.
+func (r *Reader) SpecialNames(dir string) (names []string, err error) {
+	entries, err := r.list(dir)
+	for _, e := range entries {
+		if e.special {
+			names = append(names, e.name)
+		}
+	}
+	return names, err
+}
+
 // Entry is a name in a directory.
 type Entry struct {
 	Name    string
