@@ -161,7 +161,7 @@ func (r *reader) checkGatedDropIns() {
 }
 
 // checkMovedDir adds a gap if --root-dir was changed while pods run that have their state in the default directory.
-// If Guaranteed pods of a live node have it in neither, it sets r.StrayPods.
+// If Guaranteed pods have it in neither, it sets r.StrayPods.
 func (r *reader) checkMovedDir() {
 	if !r.Running.HasRunningPods() {
 		return
@@ -178,7 +178,14 @@ func (r *reader) checkMovedDir() {
 			Err: fmt.Errorf("--root-dir is %s, but the running pods have their state in %s", r.Dir, node.StateDir)})
 	case r.Live && len(r.Running.Pods) > 0:
 		r.StrayPods = true
+	case isDir(r.files, r.pathInRoot(path.Join(r.Dir, "pods"))): // which a copy may have emptied, so it takes another sign
+		r.StrayPods = !r.mayUseStaticPolicy() && slices.ContainsFunc(r.Running.Pods, hasPinnedContainer)
 	}
+}
+
+// hasPinnedContainer reports whether a container of the pod runs on just as many CPUs as it asked for.
+func hasPinnedContainer(p running.Pod) bool {
+	return slices.ContainsFunc(p.Containers, func(c running.Container) bool { return c.Runs && c.Asked > 0 && c.CPUs.Size() == c.Asked })
 }
 
 // runsWithCurrentConfig reports whether a kubelet runs with the binary, flags and configuration files that

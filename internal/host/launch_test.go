@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -186,6 +187,8 @@ func TestLaunchGaps(t *testing.T) {
 		"flags of a past start":     {[]layer{runs("x.scope", "/usr/bin/kubelet "+pinFlags)}, gap.Config, "last start"},
 		"unknown init system":       {[]layer{booted}, gap.Config, "no service"},
 		"k3s without its file":      {[]layer{k3sUnit, k3sFiles}, gap.Config, "/etc/rancher/k3s/config.yaml"},
+		"misspelt flag of k3s":      {[]layer{service("k3s", "ExecStart=/opt/k3s server --kubelet-args=v=2"), k3sFiles, k3sPins}, gap.Config, "--kubelet-args"},
+		"edited defaults of k3s":    {[]layer{k3sUnit, k3sFiles, k3sPins, {k3sDropIns + "00-k3s-defaults.conf": pinning}}, gap.Config, "overwrites"},
 		"k0s after a reboot":        {[]layer{service("k0sworker", "ExecStart=/opt/k0s worker"), booted}, gap.Config, "/run/k0s"},
 		"older":                     {[]layer{plainUnit, {"usr/bin/kubelet": stamped("v1.9.0")}}, gap.Model, "older"},
 		"newer":                     {[]layer{plainUnit, {"usr/bin/kubelet": stamped("v1.99.0")}}, gap.Model, "newer"},
@@ -231,6 +234,20 @@ func TestRuntimePaths(t *testing.T) {
 		n := readLayers(t, plainUnit, layer{"etc/k.yaml": pinning + "containerRuntimeEndpoint: unix://" + socket, "run/x/containerd/io.containerd.runtime.v2.task/k8s.io/a": ""})
 		if n.RuntimeSocket != socket || n.RuntimeDir != "/run/x/containerd" {
 			t.Errorf("%s: socket %q, directory %q", socket, n.RuntimeSocket, n.RuntimeDir)
+		}
+	}
+}
+
+func TestUnusedArgsOfK3s(t *testing.T) {
+	const main, dropIn = "/etc/rancher/k3s/config.yaml", "/etc/rancher/k3s/config.yaml.d/1.yaml"
+	for text, want := range map[string][]node.UnusedArgs{
+		"kubelet-arg+: [v=2]":                     nil,
+		"kube-proxy-arg: [v=2]\nkubelet-path: /k": nil,
+		"kubelet-arg: [v=2]":                      {{File: main, Key: "kubelet-arg", ReplacedBy: dropIn}},
+		"kubelet_args: [v=2]":                     {{File: dropIn, Key: "kubelet_args"}},
+	} {
+		if got := readLayers(t, k3sUnit, k3sFiles, k3sPins, layer{dropIn[1:]: text}).Unused; !slices.Equal(got, want) {
+			t.Errorf("with %q in a drop-in, got %v, want %v", text, got, want)
 		}
 	}
 }

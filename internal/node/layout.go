@@ -34,6 +34,8 @@ type Layout struct {
 	Origin Origin
 	// FlagList is the key under which the distribution's YAML files list flags; "": none.
 	FlagList string
+	// Unused are lists of flags in those files that do not reach the kubelet.
+	Unused []UnusedArgs
 	// Omitted are optional files that could hold settings, and that a copy may have left out.
 	Omitted []string
 	Vendor  config.Vendor
@@ -56,6 +58,9 @@ type Layout struct {
 	Generated     []string
 	GeneratedFrom string
 }
+
+// UnusedArgs is a list of flags under a key that is misspelt, or that the file ReplacedBy sets again.
+type UnusedArgs struct{ File, Key, ReplacedBy string }
 
 // GatedDropIns is a directory of drop-ins that counts from the release From on.
 type GatedDropIns struct{ Dir, From string }

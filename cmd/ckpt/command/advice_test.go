@@ -52,6 +52,18 @@ func TestAdvice(t *testing.T) {
 		code int
 		want string
 	}{
+		{fakenode.Situation{Title: "repair before a drain", Make: func(n *fakenode.Node) { n.StartContainers(); n.Files[fakenode.CPUFile] = nil },
+			Args: "--set cpuManagerPolicy=none"}, exitBad, "\n  then   start the kubelet\n  then   kubectl drain"},
+		{fakenode.Situation{Title: "whole cores", Make: func(n *fakenode.Node) { n.SMT, n.Config["reservedSystemCPUs"] = true, "1-3,14-15" }},
+			exitBad, `set reservedSystemCPUs: "14-15"`},
+		{fakenode.Situation{Title: "list of CPUs beside a cgroup", Make: func(n *fakenode.Node) { n.Config["kubeReservedCgroup"] = "/kube" }},
+			exitBad, "remove reservedSystemCPUs\n  then   in /var/lib/kubelet/config.yaml under kubeReserved set cpu: \"2\"\n"},
+		{fakenode.Situation{Title: "Bottlerocket's name", Make: func(n *fakenode.Node) {
+			n.Config["cpuManagerPolicy"] = "none"
+			generatedConfig("etc/kubernetes/kubelet/config", "etc/os-release", "ID=bottlerocket\n")(n)
+		}}, exitBad, `set settings.kubernetes.cpu-manager-policy to "static"`},
+		{fakenode.Situation{Title: "hint with all flags", Make: func(n *fakenode.Node) { n.NoSys = true }, Args: "--strict --kubelet 1.36.2 --gates NodeSwap=true"},
+			exitUndecided, "sudo ckpt verify --gates NodeSwap=true --kubelet 1.36.2 --strict\n"},
 		{fakenode.Situation{Title: "bad value", Make: withExtraArgs("--max-pods=abc")}, exitBad, inDefaults},
 		{fakenode.Situation{Title: "bad separate value", Make: withExtraArgs("--max-pods abc")}, exitBad, inDefaults},
 		{fakenode.Situation{Title: "one dash", Make: withExtraArgs("-max-pods=9")}, exitBad, inDefaults},
@@ -185,5 +197,27 @@ func TestRefusedSettingIsCorrectedInTheQuestion(t *testing.T) {
 	dir = fakenode.Situation{Make: func(n *fakenode.Node) { n.Config["featureGates"] = fakenode.GatesOn("Foo") }}.Tree(t, runCkpt)
 	if _, out, _ := run(0, nil, "verify", "--root", dir, "--set", "featureGates.NodeSwap=true"); !strings.Contains(out, "under featureGates remove Foo\n") {
 		t.Error(out)
+	}
+}
+
+// The command that is to be pasted is about the node that was asked about.
+func TestFixNamesTheRoot(t *testing.T) {
+	n, dir := newFakeNode(t), t.TempDir()
+	n.MemoryKiB[1] -= 4
+	n.Write(dir)
+	for _, args := range [][]string{{"--root", dir}, {"--root", "/", dir}, {dir}} {
+		_, out, _ := run(0, nil, append([]string{"verify"}, args...)...)
+		if want := "  fix    sudo ckpt fix --root " + dir + "\n"; !strings.HasSuffix(out, want) {
+			t.Errorf("verify %q says\n%swant it to end with\n%s", args, out, want)
+		}
+	}
+}
+
+func TestSettingThatTheNodeHasIsNoEdit(t *testing.T) {
+	dir := fakenode.Situation{Make: func(n *fakenode.Node) { n.Config["serializeImagePulls"] = false }}.Tree(t, runCkpt)
+	_, out, _ := runCkpt("verify", "--root", dir, "--set", "cpuManagerPolicy=none", "--set", "reservedSystemCPUs=0-1",
+		"--set", "serializeImagePulls=false", "--set", "topologyManagerPolicy=none", "--set", "maxPods=200")
+	if strings.Count(out, "config.yaml set ") != 2 || !strings.Contains(out, "set maxPods: 200\n") {
+		t.Errorf("verify says\n%swant edits of cpuManagerPolicy and maxPods only", out)
 	}
 }

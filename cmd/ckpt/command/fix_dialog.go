@@ -104,7 +104,7 @@ func (o *fixOptions) reportOfJob(job *repair.Job, jobErr error) report.Fix {
 		f.Obstacle, f.Remedy = steps.Obstacle.Reason, steps.Obstacle.Remedy
 	}
 	for _, item := range plan.Items {
-		f.Files = append(f.Files, report.Fixed{Change: item.Change, Path: item.Path, Left: item.Left, Backup: job.Backup(item.Path)})
+		f.Files = append(f.Files, report.Fixed{Change: item.Change, Path: item.Path, Left: item.Left, Foreign: item.Foreign, Backup: job.Backup(item.Path)})
 	}
 	return f
 }

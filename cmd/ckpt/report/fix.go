@@ -47,9 +47,10 @@ type Fix struct {
 // Fixed is a file that changes.
 type Fixed struct {
 	remedy.Change
-	Path   string // which is written
-	Backup string // of what it held
-	Left   string // what is wrong with it, if nothing can be done
+	Path    string // which is written
+	Backup  string // of what it held
+	Left    string // what is wrong with it, if nothing can be done
+	Foreign bool   // it is no file of a kubelet
 }
 
 // decidingGroupOf returns the group of releases whose answer decides a result.
@@ -128,6 +129,8 @@ func (f *Fix) writeWithoutPlan(w io.Writer, node *assess.Fix, o Options) error {
 func (f *Fix) describeFiles(p *page.Page, add func(label, text string), node *assess.Fix, o Options) {
 	for _, c := range f.Files {
 		switch {
+		case c.Left != "" && c.Foreign:
+			p.Answer(page.Bad, c.File+" is "+c.Left+".")
 		case c.Left != "":
 			p.Answer(page.Bad, c.File+" is "+c.Left+".", page.Row{Label: "next", Text: "on its node: sudo ckpt fix" + o.kubeletFlag()})
 		case f.Undo && c.New == nil:

@@ -164,6 +164,8 @@ func (a *NodeAnswer) Line() string {
 		predicate = " cannot be judged"
 	case j.Stops:
 		predicate = " will not start"
+	case !a.onlyWarns(): // a start is no consequence of a loss
+		return j.subject + strings.TrimSuffix(j.Sentence, ".")
 	case j.undecided:
 		predicate = " may start"
 	}

@@ -75,6 +75,7 @@ func (l *launch) readRancher(c command) {
 		l.Distribution, unpacked = "RKE2", data+"/bin/kubelet"
 	}
 	l.FlagList = rancherFlagList
+	l.checkMisspeltFlags(c)
 	l.readBundledVersion(l.lookPath(c), unpacked)
 
 	endpoint := cmp.Or(lastWord(values("container-runtime-endpoint")).Text, "/run/k3s/containerd/containerd.sock")
@@ -87,7 +88,7 @@ func (l *launch) readRancher(c command) {
 	defaults := dir + "/" + rancherDefaults(name)
 	l.Generated, l.GeneratedFrom = []string{defaults}, ownDropIn(dir)
 	if rancherDropIns.Has(l.Version) || (l.Version == "" && l.host.Exists(defaults)) {
-		l.readRequired(defaults)
+		l.checkDefaults(defaults, l.readRequired(defaults))
 		own = append(own, word{Text: "--config-dir=" + dir})
 	} else {
 		own = append(own, word{Text: "--eviction-hard=imagefs.available<5%,nodefs.available<5%"})
@@ -167,7 +168,8 @@ func (l *launch) rancherSettings(file, text string) map[string][]word {
 		if err != nil { // its message may quote the cluster's token
 			l.addGap(file, fmt.Errorf("%s is not a YAML mapping", file))
 		}
-		for _, key := range []string{"kubelet-arg", "data-dir", "node-name", "container-runtime-endpoint"} {
+		l.noteUnusedArgs(file, fields, settings[rancherFlagList])
+		for _, key := range []string{rancherFlagList, "data-dir", "node-name", "container-runtime-endpoint"} {
 			if fields[key] != nil {
 				settings[key] = nil
 			}

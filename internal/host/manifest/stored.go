@@ -59,6 +59,7 @@ type storedLayout struct {
 	Args          []storedArg         `json:"Args"`
 	Origin        string              `json:"Origin"`
 	FlagList      string              `json:"FlagList,omitempty"`
+	Unused        []storedUnusedArgs  `json:"Unused,omitempty"`
 	Omitted       []string            `json:"Omitted"`
 	Vendor        storedVendor        `json:"Vendor"`
 	Process       *storedProcess      `json:"Process"`
@@ -69,6 +70,12 @@ type storedLayout struct {
 	GatedDropIns  *storedGatedDropIns `json:"GatedDropIns,omitempty"`
 	Generated     []string            `json:"Generated"`
 	GeneratedFrom string              `json:"GeneratedFrom"`
+}
+
+type storedUnusedArgs struct {
+	File       string `json:"File"`
+	Key        string `json:"Key"`
+	ReplacedBy string `json:"ReplacedBy,omitempty"`
 }
 
 type storedArg struct {

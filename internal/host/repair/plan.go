@@ -66,6 +66,8 @@ type Item struct {
 	remedy.Change
 	Path string // which is written; "": none
 	Left string // what is wrong with it, if nothing can be done
+	// Foreign is set if it is no file of a kubelet, so that the fix of a node does not concern it.
+	Foreign bool
 }
 
 // Container is one that runs, or without a Name its pod.

@@ -146,6 +146,7 @@ func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, rele
 	}
 	item := Item{Change: remedy.Change{File: path}}
 	v := kubelet.Judge(blob, kubelet.Options{FileName: path, Releases: releases})
+	item.Foreign = v.State == kubelet.StateOther && v.Kind == ""
 	fault := slices.IndexFunc(v.Findings, func(f kubelet.Finding) bool { return f.Severity == kubelet.SeverityError })
 	switch {
 	case v.State == kubelet.StateCorrupt || v.State == kubelet.StateDamaged:

@@ -37,7 +37,11 @@ type Loss struct {
 }
 
 // UnknownOutcome says why the outcome for a pod is unknown. Without a Pod it is about all.
-type UnknownOutcome struct{ Pod, Why string }
+type UnknownOutcome struct {
+	Pod, Why string
+	// OfRequests is set if it depends on what all pods request together.
+	OfRequests bool
+}
 
 // Restart admits all pods again, as a kubelet does at each start. Until it has seen them
 // all, it releases nothing: neither of pods that are gone nor of those that it rejects.
@@ -65,7 +69,7 @@ func (k *Kubelet) Restart() (out Outcome) {
 		case why != "" && losesPodLevelCPUs:
 			out.Losses = append(out.Losses, Loss{Pod: t.UID, Certain: true}) // the file alone shows that much
 		case why != "":
-			out.Unknown = append(out.Unknown, UnknownOutcome{t.UID, why})
+			out.Unknown = append(out.Unknown, UnknownOutcome{Pod: t.UID, Why: why})
 		case t.isRejectedOrMoved():
 			certain := !t.kept && (t.rejection == nil || !t.moved) // all simulated restarts end alike
 			out.Losses = append(out.Losses, Loss{Pod: t.UID, Rejection: t.rejection, Certain: certain,

@@ -135,6 +135,9 @@ func isMachineGap(g *gap.Gap) bool {
 // missingPodEvidence returns a gap if pods may have assignments that cannot be seen, or nil.
 func (s *Scenario) missingPodEvidence() *gap.Gap {
 	n := s.Node
+	if n.StrayPods {
+		return &gap.Gap{Part: gap.Pods, Err: errors.New("the running pods have their state in another directory than " + n.Dir)}
+	}
 	if !s.hasStaticPolicy() {
 		mayHaveBeenStatic := s.isPolicyUnrecorded(startup.CPUManagerState) || s.isPolicyUnrecorded(startup.MemoryManagerState)
 		if mayHaveBeenStatic {

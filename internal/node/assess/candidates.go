@@ -9,7 +9,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
-	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // A candidate is one way that may solve a problem. It need not show that it does: the search tries it.
@@ -127,12 +126,9 @@ func (s *Scenario) gapActions(p problem.Problem) []Action {
 	return []Action{{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, first)}}
 }
 
-// hasConfigError reports whether the start fails in a stage that reads no state file, so that the configuration
-// has to be corrected first.
+// hasConfigError reports whether the configuration has to be corrected before the state files.
 func (s *Scenario) hasConfigError() bool {
-	return slices.ContainsFunc(s.Start.Steps, func(st startup.Step) bool {
-		return st.Error != "" && !startup.ReadsFile(st.Stage)
-	})
+	return slices.ContainsFunc(s.problems(), isConfigProblem)
 }
 
 // plannedChange returns the change that ckpt fix makes to a problem's file, or nil if there is none or the

@@ -40,7 +40,7 @@ func (s *Scenario) simulateAdmission() *admission.Outcome {
 			k := admission.New(&q, &s.Start)
 			*s.cache.admission = k.Restart()
 			if why := s.unknownAfterShrinking(k); why != "" {
-				s.cache.admission.Unknown = append(s.cache.admission.Unknown, admission.UnknownOutcome{Why: why})
+				s.cache.admission.Unknown = append(s.cache.admission.Unknown, admission.UnknownOutcome{Why: why, OfRequests: true})
 			}
 		}
 	}

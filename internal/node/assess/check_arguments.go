@@ -2,10 +2,13 @@ package assess
 
 import (
 	"cmp"
+	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 )
 
@@ -14,9 +17,34 @@ func argumentCheck() check {
 	return check{
 		findings:   []finding.Row{finding.ConfigRefused},
 		causes:     []problem.Cause{problem.BadArgument},
+		find:       (*Scenario).findUnknownFlagBehindGap,
 		describe:   (*Scenario).describeArgument,
 		candidates: (*Scenario).argumentCandidates,
 	}
+}
+
+// findUnknownFlagBehindGap finds a flag that stops the kubelet whatever its missing configuration files say. No start
+// is simulated without these.
+func (s *Scenario) findUnknownFlagBehindGap() []problem.Problem {
+	n := s.Node
+	if n.FilesOnlyGap() == nil || slices.ContainsFunc(n.Gaps, s.mayHideFlags) {
+		return nil
+	}
+	c := s.settings()
+	if !c.Unreadable || !strings.HasPrefix(c.Refusals[0].Faults[0].Path, "--") {
+		return nil
+	}
+	flag, row := c.Refusals[0].Faults[0], finding.ConfigRefused
+	return []problem.Problem{{Code: row.Code, Cause: problem.BadArgument, Path: flag.Path, Field: flag.Path, Stops: true,
+		Finding: row.At(flag.Path, flag.Text)}}
+}
+
+// mayHideFlags reports whether a gap leaves the kubelet's command line, or the flags that it has, in doubt.
+func (s *Scenario) mayHideFlags(g gap.Gap) bool {
+	line := s.Node.Source.Line
+	isMain := line.Config != "" && g.Path == line.Config
+	isDropIn := line.DropInDir != "" && strings.HasPrefix(g.Path+"/", line.DropInDir+"/")
+	return g.Part == gap.Model || (g.Part == gap.Config && !isMain && !isDropIn)
 }
 
 func (s *Scenario) describeArgument(p problem.Problem) Problem {

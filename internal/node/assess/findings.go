@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -142,7 +143,7 @@ func (r *Result) reportSnapshot() {
 			r.Notes = append(r.Notes, f.Message)
 		}
 	}
-	r.Notes = append(r.Notes, launchNotes(snap)...)
+	r.Notes = slices.Concat(r.Notes, launchNotes(snap), r.unusedArgsNotes())
 	if r.Uncollected() {
 		r.Notes = append(r.Notes, UncollectedNote)
 	}
@@ -174,4 +175,19 @@ func launchNotes(snap *node.Snapshot) []string {
 		return []string{"not checked against settings in " + strings.Join(snap.Omitted, " or ") + ", which was not found"}
 	}
 	return nil
+}
+
+// unusedArgsNotes name flags that do not reach the kubelet. Replacing a list may be meant, so that is only
+// mentioned where it may explain a problem.
+func (r *Result) unusedArgsNotes() (notes []string) {
+	snap := r.Snapshot
+	for _, u := range snap.Unused {
+		switch {
+		case u.ReplacedBy == "":
+			notes = append(notes, fmt.Sprintf("%s ignores %s in %s; if %s is meant, correct that first", snap.Distribution, u.Key, u.File, snap.FlagList))
+		case r.Outcome == Bad:
+			notes = append(notes, fmt.Sprintf("%s in %s replaces that in %s; if it is to add to it, first change it to %s+", u.Key, u.ReplacedBy, u.File, u.Key))
+		}
+	}
+	return notes
 }

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"compress/gzip"
 	"encoding/json"
+	"maps"
 	"os"
 	"strings"
 	"testing"
@@ -11,12 +12,13 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // TestEveryFailureHasAFix words starts that real kubelets have answered: whoever is told
-// that a kubelet will not start is told what to do.
+// that a kubelet will not start is told what to do, and it starts after advice that was simulated.
 func TestEveryFailureHasAFix(t *testing.T) {
 	f, err := os.Open("../../../testdata/start/extra.jsonl.gz")
 	if err != nil {
@@ -29,7 +31,7 @@ func TestEveryFailureHasAFix(t *testing.T) {
 	}
 	lines := bufio.NewScanner(z)
 	lines.Buffer(nil, 16<<20)
-	fails := 0
+	fails, simulated := 0, 0
 	for i := 0; lines.Scan(); i++ {
 		if i%effort.Every(20) != 0 {
 			continue
@@ -54,7 +56,11 @@ func TestEveryFailureHasAFix(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := (&Scenario{Node: &node.Snapshot{Input: q, Source: config.SourceOf(q.Config)}, Start: answers[0]}).Assess()
+		result, err := Node(t.Context(), &node.Snapshot{Input: q, Source: config.SourceOf(q.Config)}, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := result.Main
 		if answers[0].Starts || answers[0].Random || answers[0].Undecided != "" {
 			continue
 		}
@@ -62,8 +68,44 @@ func TestEveryFailureHasAFix(t *testing.T) {
 		if got.Outcome != Bad || !got.Stops || len(got.Fix) == 0 || !strings.HasPrefix(got.Sentence, " will not start: ") || strings.Contains(got.Sentence, "%!") {
 			t.Errorf("case %s\nfails with %s\nand gets %+v\nwant a bad outcome with a fix", lines.Text(), answers[0].Error, got)
 		}
+		if got.Simulated {
+			simulated++
+			if after := startAfter(t, q, got.Actions); after.Error != "" {
+				t.Errorf("case %s\nafter %q\nfails with %s, want a start", lines.Text(), got.Fix, after.Error)
+			}
+		}
 	}
-	if fails < 10 {
-		t.Errorf("only %d starts failed", fails)
+	t.Logf("%d of %d failed starts have simulated advice", simulated, fails)
+	if fails < 10 || simulated < fails*3/4 {
+		t.Errorf("%d starts failed, %d with simulated advice; want 10 or more, and three in four", fails, simulated)
 	}
+}
+
+// startAfter applies actions as --set and ckpt fix do, and simulates the start.
+func startAfter(t *testing.T, q startup.Input, actions []Action) startup.Result {
+	source := config.SourceOf(q.Config)
+	q.Files = maps.Clone(q.Files)
+	for _, a := range actions {
+		switch {
+		case a.Instead:
+		case a.Field != "":
+			if err := source.Change(a.Field+"="+a.Value, q.Releases); err != nil {
+				t.Fatalf("%s: %v, want a valid setting", a.Text, err)
+			}
+			q.Config = source.Config()
+		case a.Kind == DeleteFile:
+			delete(q.Files, a.File)
+		case a.Kind == RunFix:
+			plan, err := remedy.Find(t.Context(), q)
+			if err != nil || (plan.Lossy() && !a.AllowLoss) {
+				t.Fatalf("%s has error %v and a loss: %t, want neither", a.Text, err, plan.Lossy())
+			}
+			q.Files = plan.Input.Files
+		}
+	}
+	starts, err := startup.Start(q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return starts[0]
 }

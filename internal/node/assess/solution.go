@@ -54,7 +54,7 @@ func (s *Scenario) solve() solution {
 			out.notes = addOnce(out.notes, x.whatWasTried(st))
 		}
 	}
-	out.actions = inOrder(actions)
+	out.actions = slices.CompactFunc(inOrder(actions), func(a, b Action) bool { return a.id() == b.id() && a.Instead == b.Instead })
 	return out
 }
 

@@ -2,8 +2,10 @@ package assess
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -17,7 +19,7 @@ func (s *Scenario) adviseOnSpecs(w *Wording, a *Answer) {
 		w.Notes = append(w.Notes, NamesOnlyNote)
 	case lacksSpecs && specs.ListFault != "":
 		w.Notes = append(w.Notes, "the list of pods counts only in part: "+specs.ListFault)
-	case lacksSpecs && a.Outcome == Unknown && a.Gap.Next == "" && s.Node.Running.ListsAllPods():
+	case lacksSpecs && a.Outcome == Unknown && a.Gap.Next == "" && s.specsMaySettle():
 		selector := ""
 		if !s.Several && s.Node.Name != "" {
 			selector = " --field-selector " + termtext.ShellWord("spec.nodeName="+s.Node.Name)
@@ -25,6 +27,23 @@ func (s *Scenario) adviseOnSpecs(w *Wording, a *Answer) {
 		w.Next = ""
 		w.WithSpecs = []string{"kubectl get pods -A -o json" + selector + " > pods.json", cmp.Or(s.Question, s.verifyCommand()) + " --pods pods.json"}
 	}
+}
+
+// specsMaySettle reports whether all that is unknown about admission concerns pods whose specs are missing.
+// Specs help only beside cgroups that show which pods exist.
+func (s *Scenario) specsMaySettle() bool {
+	lacksSpec := func(p *inventory.Pod) bool {
+		return p != nil && p.Spec == nil && p.Presence == inventory.Exists && len(p.Containers) <= inventory.MaxContainers
+	}
+	for _, unknown := range s.simulateAdmission().Unknown {
+		switch {
+		case unknown.Pod != "" && lacksSpec(s.pods().Pod(unknown.Pod)):
+		case unknown.OfRequests && slices.ContainsFunc(s.pods().Pods, lacksSpec):
+		default:
+			return false
+		}
+	}
+	return s.Node.Running.ListsAllPods()
 }
 
 // NamesOnlyNote says that a list of pods was too large for its specs to be kept.

@@ -1,11 +1,13 @@
 package assess
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
@@ -17,18 +19,24 @@ func TestAdviceOnSpecs(t *testing.T) {
 		specs   inventory.Specs
 		part    gap.Part
 		several bool
+		unknown admission.UnknownOutcome
 		want    string
 	}{
-		"no list":     {part: gap.Admission, want: "kubectl get pods -A -o json --field-selector spec.nodeName=n1" + again},
-		"many nodes":  {part: gap.Admission, several: true, want: "kubectl get pods -A -o json" + again},
-		"another gap": {part: gap.Machine},
-		"whole list":  {part: gap.Admission, specs: inventory.Specs{Listed: true}},
-		"stale list":  {part: gap.Admission, specs: inventory.Specs{ListFault: "why"}, want: "the list of pods counts only in part: why"},
-		"huge list":   {part: gap.Machine, specs: inventory.Specs{NamesOnly: true}, want: NamesOnlyNote},
+		"no list":      {part: gap.Admission, want: "kubectl get pods -A -o json --field-selector spec.nodeName=n1" + again},
+		"many nodes":   {part: gap.Admission, several: true, want: "kubectl get pods -A -o json" + again},
+		"of no pod":    {part: gap.Admission, unknown: admission.UnknownOutcome{Why: "too many NUMA nodes"}},
+		"has its spec": {part: gap.Admission, unknown: admission.UnknownOutcome{Pod: "b"}},
+		"another gap":  {part: gap.Machine},
+		"whole list":   {part: gap.Admission, specs: inventory.Specs{Listed: true}},
+		"stale list":   {part: gap.Admission, specs: inventory.Specs{ListFault: "why"}, want: "the list of pods counts only in part: why"},
+		"huge list":    {part: gap.Machine, specs: inventory.Specs{NamesOnly: true}, want: NamesOnlyNote},
 	} {
 		s := Scenario{Node: &node.Snapshot{Name: "n1"}}
 		s.Node.Specs, s.Node.Running = c.specs, &holdings.Observed{Alive: true}
 		s.Flags, s.Several = " --root /host", c.several
+		s.cache.pods = &inventory.Inventory{Pods: []*inventory.Pod{
+			{UID: "a", Presence: inventory.Exists}, {UID: "b", Presence: inventory.Exists, Spec: new(inventory.Spec)}}}
+		s.cache.admission = &admission.Outcome{Unknown: []admission.UnknownOutcome{cmp.Or(c.unknown, admission.UnknownOutcome{Pod: "a"})}}
 		var w Wording
 		s.adviseOnSpecs(&w, &Answer{Outcome: Unknown, Gap: &gap.Gap{Part: c.part}})
 		if got := strings.Join(slices.Concat(w.WithSpecs, w.Notes), "; "); got != c.want {

@@ -1,0 +1,159 @@
+package command
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+// TestAdviceEndsWell follows the actions of ckpt verify on nodes with faults. Simulated advice ends well at once.
+// Other advice may need another round, but never leads back to an earlier node. No pod loses anything unannounced.
+func TestAdviceEndsWell(t *testing.T) {
+	if testing.Short() {
+		t.Skip("makes more than a hundred nodes")
+	}
+	situations := slices.DeleteFunc(slices.Clone(fakenode.Situations), func(s fakenode.Situation) bool { return s.Args == "DIR" || s.File() != "" })
+	for _, s := range effort.Sample(situations) {
+		t.Run(s.Title, func(t *testing.T) {
+			t.Parallel()
+			n := newFakeNode(t)
+			s.Make(n)
+			newOperator(n, strings.Fields(s.Args)).followAdvice()
+		})
+	}
+	for seed := range effort.Times(15) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			r := rand.New(rand.NewPCG(uint64(seed), 5))
+			s := fakenode.Situation{Make: func(n *fakenode.Node) { n.StartContainers() }}
+			if r.IntN(3) == 0 {
+				s = pick(r, situations)
+			}
+			randomOperator(t, s, r).followAdvice()
+		})
+	}
+}
+
+func pick[T any](r *rand.Rand, all []T) T { return all[r.IntN(len(all))] }
+
+// randomOperator gives a situation one to three more faults or planned settings, a distribution, and perhaps a
+// DaemonSet and a running kubelet.
+func randomOperator(t *testing.T, s fakenode.Situation, r *rand.Rand) *operator {
+	n, question := newFakeNode(t), strings.Fields(s.Args)
+	s.Make(n)
+	for range 1 + r.IntN(3) {
+		switch setting := pick(r, riskySettings); r.IntN(5) {
+		case 0:
+			question = append(question, "--set", setting)
+		case 1, 2:
+			field, value, _ := strings.Cut(setting, "=")
+			setField(n.Config, field, parseYAML(t, value))
+		default:
+			addRandomFault(n, r)
+		}
+	}
+	hasCgroups := n.Others["sys/fs/cgroup/cgroup.controllers"] != ""
+	if hasCgroups && r.IntN(2) == 0 {
+		n.Pods[fakenode.CachePod] = "prod_" + daemonSetPod
+	}
+	if _, hasUnit := n.Others[kubeletUnit]; !hasUnit && n.Release != "none" {
+		pick(r, distributions)(n)
+	}
+	o := newOperator(n, question)
+	o.kubeletRuns = hasCgroups && r.IntN(2) == 0
+	return o
+}
+
+// riskySettings are changes that a kubelet or its pods may not survive. Their values are YAML.
+var riskySettings = []string{
+	`cpuManagerPolicy=none`, `cpuManagerPolicy=Static`, `memoryManagerPolicy=None`, `memoryManagerPolicy=dynamic`,
+	`reservedSystemCPUs="0-3"`, `reservedSystemCPUs="0-99"`, `reservedSystemCPUs=null`, `kubeReservedCgroup=/kube`,
+	`kubeReserved.cpu="64"`, `kubeReserved.memory=3Gi`, `kubeReserved.memory=2GB`, `systemReserved.memory=999Gi`,
+	`reservedMemory=[{numaNode: 3, limits: {memory: 2Gi}}]`, `reservedMemory=[{numaNode: 1, limits: {memory: 2Gi}}]`,
+	`cpuManagerPolicyOptions.full-pcpus-only="true"`, `cpuManagerPolicyOptions.full-pcpu-only="yes"`,
+	`cpuManagerPolicyOptions.strict-cpu-reservation="true"`, `cpuManagerPolicyOptions.align-by-socket="true"`,
+	`topologyManagerPolicy=single-numa-node`, `topologyManagerPolicy=single-numa`, `featureGates.NodeSwop=true`, `maxPods=2`,
+}
+
+// addRandomFault damages a state file, or changes the machine.
+func addRandomFault(n *fakenode.Node, r *rand.Rand) {
+	file := pick(r, []string{fakenode.CPUFile, fakenode.CPUFile, fakenode.MemoryFile, fakenode.AllocatedFile, "dra_manager_state", fakenode.DeviceFile})
+	blob, exists := n.Files[file]
+	at := r.IntN(len(blob) + 1)
+	switch fault := r.IntN(8); {
+	case fault < 4 && !exists:
+	case fault == 0:
+		delete(n.Files, file)
+	case fault == 1:
+		n.Files[file] = nil
+	case fault == 2:
+		n.Files[file] = blob[:at]
+	case fault == 3:
+		n.Files[file] = slices.Concat(blob[:at], blob[min(at+1, len(blob)):])
+	case fault == 4:
+		n.RemoveEndedContainers()
+	case fault == 5:
+		n.MemoryKiB[0] -= 4
+	case fault == 6:
+		n.Offline[r.IntN(2+len(n.CPUs[0]))] = true
+	default:
+		n.SMT = true
+	}
+}
+
+const kubeletUnit = "usr/lib/systemd/system/kubelet.service"
+
+// distributions are ways in which nodes keep their kubelet's settings.
+var distributions = []func(*fakenode.Node){
+	func(*fakenode.Node) {},
+	func(n *fakenode.Node) { // kubeadm, with some settings in flags and in a drop-in too
+		flags, dropIn := "--topology-manager-scope=container", ""
+		if policy, set := n.Config["cpuManagerPolicy"]; set {
+			flags += fmt.Sprint(" --cpu-manager-policy=", policy)
+		}
+		if cpus, set := n.Config["reservedSystemCPUs"]; set {
+			dropIn = fmt.Sprintf("reservedSystemCPUs: %q", cpus)
+		}
+		others := n.Others
+		n.LaunchWithFlags(flags, dropIn)
+		maps.Copy(n.Others, others)
+	},
+	generatedConfig("etc/kubernetes/kubelet/config", "etc/os-release", "ID=bottlerocket\n"),
+	generatedConfig("etc/kubernetes/kubelet/config.json", "etc/eks/kubelet/environment", ""),
+	generatedConfig("home/kubernetes/kubelet-config.yaml", "etc/os-release", "ID=cos\n"),
+	generatedConfig("etc/kubernetes/kubelet.conf", "etc/os-release", "ID=rhcos\n"),
+}
+
+// generatedConfig is a distribution that generates its configuration file, and is known by a marker file.
+func generatedConfig(file, marker, text string) func(*fakenode.Node) {
+	return func(n *fakenode.Node) {
+		blob, err := json.Marshal(n.Config)
+		if err != nil {
+			n.T.Fatal(err)
+		}
+		own := map[string]string{file: string(blob), marker: text, kubeletUnit: "[Service]\nExecStart=/usr/bin/kubelet --config=/" + file + "\n"}
+		maps.Copy(own, n.Others)
+		n.Config, n.Others = nil, own
+	}
+}
+
+func TestDrainLeavesDaemonSets(t *testing.T) {
+	const drain = "  fix    kubectl drain node-07 --ignore-daemonsets --delete-emptydir-data\n"
+	for name, want := range map[string]string{
+		"cache-0":              drain + "  then   in /var/lib/kubelet/config.yaml set",
+		"web-5d8f7c9b6d-x7k2p": drain + "  then   in /var/lib/kubelet/config.yaml set",
+		daemonSetPod:           drain + "  then   verify that the drain has evicted prod/" + daemonSetPod + "; keep any DaemonSet",
+	} {
+		dir := fakenode.Situation{Make: func(n *fakenode.Node) { n.Pods[fakenode.CachePod] = "prod_" + name }}.Tree(t, runCkpt)
+		if _, out, _ := runCkpt("verify", "--root", dir, "--set", "reservedSystemCPUs=0-3"); !strings.Contains(out, want) {
+			t.Errorf("with pod %s, verify says\n%swant\n%s", name, out, want)
+		}
+	}
+}

@@ -1,0 +1,315 @@
+package command
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+// daemonSetPod is the name of a pod that a drain leaves running.
+const daemonSetPod = "agent-x7k2p"
+
+// operator follows the actions in ckpt's JSON on a fake node. It shares no code with their simulation.
+type operator struct {
+	*fakenode.Node
+	question    []string
+	kubeletRuns bool
+	// announced are the pods that may lose something; "": any.
+	announced map[string]bool
+	log       strings.Builder
+}
+
+func newOperator(n *fakenode.Node, question []string) *operator {
+	return &operator{Node: n, question: question, announced: map[string]bool{}}
+}
+
+// advice is the answer for the one release that is asked about.
+type advice struct {
+	Good, Simulated bool
+	Answer          string
+	Fix, Costs      []string
+	Actions         []assess.Action
+}
+
+// followAdvice asks and acts until the answer is no longer bad, or needs a person.
+func (o *operator) followAdvice() {
+	seen, promised := map[string]bool{}, false
+	for range 4 {
+		said, isBad := o.verify()
+		state := fmt.Sprint(o.Files, o.Config, o.Others, o.Offline, o.question)
+		switch {
+		case !isBad:
+			return
+		case promised:
+			o.T.Fatalf("simulated advice has not ended well:\n%s", &o.log)
+		case seen[state]:
+			o.T.Fatalf("the advice has led back to an earlier node:\n%s", &o.log)
+		case slices.ContainsFunc(said.Actions, needsPerson):
+			return
+		}
+		seen[state], promised = true, said.Simulated
+		for _, a := range said.Actions {
+			if !a.Instead {
+				o.take(a, said)
+			}
+		}
+		o.question = withoutFlag(o.question, "--set") // which the actions have applied
+		o.restartKubelet()
+	}
+	o.T.Fatalf("the advice does not come to an end:\n%s", &o.log)
+}
+
+func needsPerson(a assess.Action) bool {
+	isFlagEdit := a.Kind == assess.CorrectConfig && a.Flag != ""
+	return (a.Kind == assess.CorrectConfig && !isFlagEdit) || (a.Kind == assess.Manual && a.Run == "")
+}
+
+func withoutFlag(args []string, flag string) (rest []string) {
+	for pair := range slices.Chunk(args, 2) {
+		if pair[0] != flag {
+			rest = append(rest, pair...)
+		}
+	}
+	return rest
+}
+
+// inTree writes the node and calls use. The directory's name is short, because it holds a socket.
+func (o *operator) inTree(use func(dir string)) {
+	dir, err := os.MkdirTemp("", "n")
+	if err != nil {
+		o.T.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	o.Write(dir)
+	use(dir)
+}
+
+func (o *operator) verify() (said advice, isBad bool) {
+	o.inTree(func(dir string) {
+		if o.kubeletRuns {
+			_ = os.MkdirAll(dir+"/var/lib/kubelet/device-plugins", 0o755) // if that fails, so does Listen
+			l, err := net.Listen("unix", dir+"/var/lib/kubelet/device-plugins/kubelet.sock")
+			if err != nil {
+				o.T.Fatal(err)
+			}
+			defer l.Close()
+		}
+		code, out, errs := runCkpt(append([]string{"verify", "--root", dir, "-o", "json"}, o.question...)...)
+		var answer struct{ Answers []advice }
+		if err := json.Unmarshal([]byte(strings.ReplaceAll(strings.ReplaceAll(out, " --root "+dir, ""), dir, "")), &answer); err != nil {
+			o.T.Fatalf("verify %q prints %s%s, want JSON", o.question, out, errs)
+		}
+		said, isBad = answer.Answers[0], code == exitBad && len(answer.Answers) == 1
+		fmt.Fprintf(&o.log, "verify %q, kubelet runs: %t\n%s\n  costs %q\n  fix %q\n", o.question, o.kubeletRuns, said.Answer, said.Costs, said.Fix)
+	})
+	return said, isBad
+}
+
+// take carries out one action of some advice.
+func (o *operator) take(a assess.Action, said advice) {
+	words := strings.Fields(strings.ReplaceAll(a.Run, "/var/lib/kubelet/", ""))
+	switch a.Kind {
+	case assess.Drain:
+		o.evict(func(uid string) bool { return !strings.HasSuffix(o.Pods[uid], daemonSetPod) })
+	case assess.StopPods, assess.RestartPods:
+		o.evict(func(uid string) bool { return a.Pods == nil || hasUID(a.Pods, uid) })
+	case assess.SetConfig, assess.RemoveConfig, assess.CorrectConfig:
+		o.edit(a)
+	case assess.OnlineCPUs:
+		cpus, _ := kubelet.ParseCPUs(words[len(words)-1])
+		maps.DeleteFunc(o.Offline, func(cpu int, _ bool) bool { return slices.Contains(cpus, cpu) })
+	case assess.RunFix:
+		o.fix(a, said)
+	case assess.DeleteFile:
+		o.announced[""] = said.Costs != nil
+		delete(o.Files, words[2])
+	case assess.Manual: // it moves a directory away
+		maps.DeleteFunc(o.Files, func(name string, _ []byte) bool { return strings.HasPrefix(name, words[2]+"/") })
+	case assess.RestoreFile:
+		if a.Run == "" { // there is no copy
+			o.evict(func(string) bool { return true })
+		} else {
+			o.Files[words[4]] = o.Files[words[3]]
+		}
+	}
+}
+
+func hasUID(pods []assess.Pod, uid string) bool {
+	return slices.ContainsFunc(pods, func(p assess.Pod) bool { return p.UID == uid })
+}
+
+// fix runs ckpt fix while the kubelet is stopped. It has to write, and may cost only what was announced.
+func (o *operator) fix(a assess.Action, said advice) {
+	o.inTree(func(dir string) {
+		_, out, errs := runCkpt(append(strings.Fields(a.Command)[1:], "--root", dir, "--yes", "-o", "json")...)
+		var result struct {
+			Files []struct {
+				Loses []struct{ Pod string }
+			}
+		}
+		_ = json.Unmarshal([]byte(out), &result) // a refusal may print nothing, and shows in the next answer
+		fmt.Fprintf(&o.log, "%s: %s\n", a.Command, errs)
+		for _, f := range result.Files {
+			for _, loser := range f.Loses {
+				unnamed := said.Costs == nil || (a.Pods != nil && !hasUID(a.Pods, loser.Pod))
+				if said.Simulated && a.AllowLoss && o.Pods[loser.Pod] != "" && unnamed {
+					o.T.Errorf("pod %s loses something, want that announced:\n%s", loser.Pod, &o.log)
+				}
+			}
+		}
+		for _, name := range []string{fakenode.CPUFile, fakenode.MemoryFile, fakenode.DeviceFile, fakenode.AllocatedFile, "dra_manager_state", rewrite.Log} {
+			if blob, err := os.ReadFile(dir + "/var/lib/kubelet/" + name); err == nil {
+				o.Files[name] = blob
+			}
+		}
+	})
+	for _, pod := range a.Pods {
+		o.announced[pod.UID] = true
+	}
+	o.announced[""] = o.announced[""] || (said.Costs != nil && a.AllowLoss && a.Pods == nil)
+}
+
+// restartKubelet has the pods go whose loss was announced. What ckpt fix has logged is then over.
+func (o *operator) restartKubelet() {
+	if slices.Contains(slices.Collect(maps.Values(o.announced)), true) {
+		o.evict(func(uid string) bool { return o.announced[""] || o.announced[uid] })
+	}
+	clear(o.announced)
+	delete(o.Files, rewrite.Log)
+}
+
+// evict has a kubelet stop pods: their cgroups go, and their CPUs are free again.
+func (o *operator) evict(leaves func(uid string) bool) {
+	if o.Others == nil {
+		o.Others = map[string]string{}
+	}
+	v := kubelet.Judge(o.Files[fakenode.CPUFile], kubelet.Options{FileName: fakenode.CPUFile})
+	st, _ := v.Content.(*kubelet.CPUState)
+	if v.State != kubelet.StateOK || st == nil {
+		st = nil
+	}
+	uids := []string{fakenode.CachePod, fakenode.DPDKPod, fakenode.UPFPod}
+	if st != nil {
+		uids = slices.AppendSeq(uids, maps.Keys(st.Entries))
+	}
+	for _, uid := range slices.DeleteFunc(uids, func(uid string) bool { return !leaves(uid) }) {
+		maps.DeleteFunc(o.Others, func(name, text string) bool { return strings.Contains(strings.ReplaceAll(name, "_", "-")+text, uid) })
+		delete(o.Pods, uid)
+		if st != nil && st.DefaultCPUSet != "" {
+			shared := cpulist.Set(st.DefaultCPUSet)
+			st.DefaultCPUSet = shared.Union(holdings.PodCPUs(st, uid)).String()
+			delete(st.Entries, uid)
+			delete(st.PodEntries, uid)
+		}
+	}
+	if st != nil {
+		if blob, err := kubelet.Encode(st, o.Release, map[string]bool{kubelet.GatePodLevelResourceManagers: len(st.PodEntries) > 0}); err == nil {
+			o.Files[fakenode.CPUFile] = blob
+		}
+	}
+	o.rewriteOtherFiles(leaves)
+	o.kubeletRuns = true
+	if len(o.Pods) == 0 {
+		maps.Copy(o.Others, map[string]string{"sys/fs/cgroup/cgroup.controllers": "cpuset cpu memory", "sys/fs/cgroup/cgroup.procs": "",
+			"sys/fs/cgroup/kubepods.slice/cgroup.events": "populated 0\n"})
+	}
+}
+
+// rewriteOtherFiles has a running kubelet drop the allocations of pods that have left, and replace a damaged device
+// file. Their memory stays in its file.
+func (o *operator) rewriteOtherFiles(leaves func(uid string) bool) {
+	isIntact := func(file string) bool {
+		return kubelet.Judge(o.Files[file], kubelet.Options{FileName: file}).State == kubelet.StateOK
+	}
+	if isIntact(fakenode.AllocatedFile) {
+		o.EditAllocated(func(pods map[string]kubelet.PodResources) {
+			maps.DeleteFunc(pods, func(uid string, _ kubelet.PodResources) bool { return leaves(uid) })
+		})
+	}
+	if o.Files != nil && !isIntact(fakenode.DeviceFile) {
+		o.Files[fakenode.DeviceFile] = o.Recorded("device/1.13/v1-fresh")
+	}
+}
+
+// edit changes a setting where the action says. Without a file, the distribution generates the one that its unit names.
+func (o *operator) edit(a assess.Action) {
+	file := strings.TrimPrefix(a.File, "/")
+	if m := regexp.MustCompile(`--config=/(\S+)`).FindStringSubmatch(o.Others[kubeletUnit]); file == "" && m != nil {
+		file = m[1]
+	}
+	inEnvFile := strings.HasSuffix(file, ".env")
+	if a.Flag != "" && inEnvFile {
+		text := regexp.MustCompile(a.Flag+`=[^ "]*`).ReplaceAllString(o.Others[file], "")
+		if a.Kind == assess.SetConfig {
+			text = strings.Replace(text, `"`, `"`+a.Flag+"="+config.FlagValue(a.Flag, a.Value)+" ", 1)
+		}
+		o.Others[file] = text
+		return
+	}
+	if a.Flag != "" { // the node has no unit yet
+		others := o.Others
+		o.LaunchWithFlags(a.Flag+"="+a.Value, "")
+		maps.Copy(o.Others, others)
+		return
+	}
+	var value any
+	switch {
+	case a.YAML != "":
+		value = parseYAML(o.T, a.YAML)
+	case a.Kind == assess.SetConfig: // Bottlerocket has its own forms
+		value = parseYAML(o.T, new(config.Source).Literal(a.Field, a.Value))
+	}
+	text, isOther := o.Others[file]
+	if !isOther {
+		setField(o.Config, a.Field, value)
+		return
+	}
+	fields := parseYAML(o.T, text).(map[string]any)
+	setField(fields, a.Field, value)
+	blob, _ := json.Marshal(fields) // of what was just decoded
+	o.Others[file] = string(blob)
+}
+
+func parseYAML(t *testing.T, text string) (value any) {
+	if err := yaml.Unmarshal([]byte(text), &value); err != nil {
+		t.Fatalf("%q is not YAML: %v", text, err)
+	}
+	return value
+}
+
+// setField sets a field of a configuration, or a key of one; nil removes it.
+func setField(fields map[string]any, field string, value any) {
+	name, key, isKey := strings.Cut(field, ".")
+	if isKey {
+		group := map[string]any{}
+		if old, ok := fields[name].(map[string]any); ok {
+			maps.Copy(group, old)
+		}
+		group[key] = value
+		maps.DeleteFunc(group, func(_ string, v any) bool { return v == nil })
+		value = group
+		if len(group) == 0 {
+			value = nil
+		}
+	}
+	fields[name] = value
+	if value == nil {
+		delete(fields, name)
+	}
+}

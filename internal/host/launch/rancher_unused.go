@@ -1,0 +1,63 @@
+package launch
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/text/words"
+)
+
+// This file finds settings that are meant for the kubelet of k3s or RKE2, and do not reach it.
+
+// misspellsKubeletArg reports whether a key or flag is nearly kubelet-arg. No real one is as near.
+func misspellsKubeletArg(name string) bool {
+	name = strings.TrimSuffix(name, "+")
+	return name != rancherFlagList && len(name) < 2*len(rancherFlagList) && words.Distance(strings.ToLower(name), rancherFlagList) <= 2
+}
+
+// noteUnusedArgs records the misspelt keys of a configuration file, and that it replaces the arguments of earlier ones.
+func (l *launch) noteUnusedArgs(file string, fields map[string]json.RawMessage, earlier []word) {
+	for _, key := range slices.Sorted(maps.Keys(fields)) {
+		if misspellsKubeletArg(key) {
+			l.Unused = append(l.Unused, node.UnusedArgs{File: file, Key: key})
+		}
+	}
+	for _, w := range earlier {
+		replaced := node.UnusedArgs{File: w.File, Key: rancherFlagList, ReplacedBy: file}
+		if fields[rancherFlagList] != nil && !slices.Contains(l.Unused, replaced) {
+			l.Unused = append(l.Unused, replaced)
+		}
+	}
+}
+
+// checkMisspeltFlags adds a gap for a flag of c that is nearly --kubelet-arg. Which flags the program has is not known.
+func (l *launch) checkMisspeltFlags(c command) {
+	for _, w := range c.argv {
+		flag, _, _ := strings.Cut(w.Text, "=")
+		if strings.HasPrefix(flag, "-") && misspellsKubeletArg(strings.TrimLeft(flag, "-")) {
+			l.Gaps = append(l.Gaps, gap.Gap{Part: gap.Config, Path: w.File, Next: "change it to --" + rancherFlagList,
+				Err: fmt.Errorf("%s is given %s, which it is not known to take", l.Distribution, flag)})
+		}
+	}
+}
+
+// checkDefaults adds a gap if the drop-in that the program writes at each start has been edited to hold
+// a setting of the resource managers. The program itself writes none.
+func (l *launch) checkDefaults(file, text string) {
+	fields, _ := config.Fields([]byte(text)) // a fault shows when the configuration is loaded
+	for _, field := range []string{"cpuManagerPolicy", "memoryManagerPolicy", "topologyManagerPolicy", "reservedSystemCPUs"} {
+		var value string
+		isSet := json.Unmarshal(fields[field], &value) == nil && value != "" && !strings.EqualFold(value, "none")
+		if isSet {
+			l.Gaps = append(l.Gaps, gap.Gap{Part: gap.Config, Path: file, Next: "move what was added there to " + l.GeneratedFrom,
+				Err: fmt.Errorf("%s sets %s, but %s overwrites that file at each start", file, field, l.Distribution)})
+			return
+		}
+	}
+}
