@@ -43,10 +43,20 @@ func FromArchive(r Result) Result {
 			r.Omitted[i] = secret.Path(what)
 		}
 	}
+	r.Unused = slices.Clone(r.Unused)
+	for i, u := range r.Unused {
+		r.Unused[i].File, r.Unused[i].ReplacedBy = secret.Path(u.File), secret.Path(u.ReplacedBy)
+		if !misspellsKubeletArg(u.Key) {
+			r.Unused[i].Key = rancherFlagList
+		}
+	}
 	for i, g := range r.Gaps {
 		r.Gaps[i] = archivedGap(g)
 	}
 	r.deriveDistribution()
+	if r.FlagList == "" { // the node has no such lists
+		r.Unused = nil
+	}
 	return r
 }
 

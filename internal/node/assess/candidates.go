@@ -149,3 +149,13 @@ func (s *Scenario) fixesWithoutLoss(p problem.Problem) bool {
 	c := s.plannedChange(p)
 	return c != nil && !c.Lossy()
 }
+
+// editedFields returns the fields that a candidate changes.
+func (c candidate) editedFields() (fields []string) {
+	for _, a := range c.actions {
+		if a.edit != nil {
+			fields = append(fields, a.Field)
+		}
+	}
+	return fields
+}

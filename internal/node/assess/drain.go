@@ -64,22 +64,39 @@ func (s *Scenario) accessForDrain() drainAccess {
 }
 
 // accessThroughInstalledKubelet asks whether the node's own kubelet starts without the change that is
-// planned, if need be after a repair that takes nothing from pods.
+// planned, if need be after a repair that costs nothing.
 func (s *Scenario) accessThroughInstalledKubelet() drainAccess {
-	q := s.Node.Input
-	q.Config, q.Releases = s.Node.Configured, []string{s.Node.Kubelet.Release}
-	starts, err := startup.Start(q)
-	if err != nil || starts[0].Error == "" || s.Find == nil { // nothing shows that it is down
+	installed := s.withoutQuestion()
+	if installed == nil || installed.Start.Error == "" { // nothing shows that it is down
 		return drainAccess{possible: true}
 	}
-	plan := s.Find(q)
-	if plan == nil || plan.Lossy() || plan.After.Error != "" {
+	repair := newSearch(installed).cheapest(plan{}, nil)
+	if repair == nil || repair.price() != (price{}) || !repair.isSimulated() || len(repair.lossyChanges()) > 0 {
 		return drainAccess{}
 	}
-	fix, start := s.fixCommand("", false), startAction()
-	fix.effect = func(n *node.Snapshot) { maps.Copy(n.Files, plan.Input.Files) }
-	fix.beforeDrain, start.beforeDrain = true, true
-	return drainAccess{possible: true, needs: []Action{fix, start}}
+	needs := slices.DeleteFunc(repair.actions(), Action.isFix)
+	if slices.ContainsFunc(needs, func(a Action) bool { return a.edit != nil && s.asksAbout(a.Field) }) {
+		return drainAccess{} // a field cannot be simulated with two values
+	}
+	if repair.written != nil {
+		fix := *repair.fix
+		fix.effect = func(n *node.Snapshot) { maps.Copy(n.Files, repair.written.Input.Files) }
+		needs = append(needs, fix)
+	}
+	needs = append(needs, startAction())
+	for i := range needs {
+		needs[i].beforeDrain = true
+	}
+	return drainAccess{possible: true, needs: needs}
+}
+
+// withoutQuestion returns the scenario of the node's own kubelet and settings; nil if its release is unknown.
+func (s *Scenario) withoutQuestion() *Scenario {
+	own := *cmp.Or(s.undeleted, s.Node)
+	own.Source, own.Config, own.Releases = own.OwnSource, own.Configured, nil
+	installed := &Scenario{Options: s.Options, Node: withoutDeletedFiles(&own), Find: s.Find, undeleted: &own}
+	installed.Settings, installed.File, installed.Start.Release = nil, "", own.Kubelet.Release
+	return installed.restarted()
 }
 
 // startAction returns the action that starts the kubelet, unless it runs by then.

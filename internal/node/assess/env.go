@@ -2,9 +2,8 @@ package assess
 
 import (
 	"path"
-	"slices"
-
 	"regexp"
+	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"

@@ -35,7 +35,12 @@ func (p plan) with(open []obstacle, more ...step) plan {
 // actions returns those of all steps, each once, in the order in which they are taken. Of two edits of one
 // field in one place, only the later counts.
 func (p plan) actions() (all []Action) {
-	taken, edited := map[actionID]bool{}, map[config.Edit]int{}
+	type target struct {
+		place config.Place
+		field string
+		phase phase
+	}
+	taken, edited := map[actionID]bool{}, map[target]int{}
 	for _, st := range p.steps {
 		for _, a := range st.actions {
 			if a.Instead || taken[a.id()] {
@@ -43,17 +48,18 @@ func (p plan) actions() (all []Action) {
 			}
 			taken[a.id()] = true
 			if a.edit != nil {
-				target := config.Edit{Place: a.edit.Place, Field: a.Field}
-				if i, again := edited[target]; again {
+				at := target{a.edit.Place, a.Field, a.phase()}
+				if i, again := edited[at]; again {
 					all[i] = a
 					continue
 				}
-				edited[target] = len(all)
+				edited[at] = len(all)
 			}
 			all = append(all, a)
 		}
 	}
-	return inOrder(all)
+	doneBeforeDrain := func(a Action) bool { return a.phase() == editing && taken[actionID{reviving, a.Text}] }
+	return inOrder(slices.DeleteFunc(all, doneBeforeDrain))
 }
 
 // inOrder sorts actions by their phases.

@@ -80,8 +80,17 @@ func (x *search) cheapest(p plan, best *trial) *trial {
 	case len(t.open) == 0:
 		return t
 	}
+	var workingEdit []string // the fields for which a value has been found
 	for _, steps := range t.nextSteps() {
-		best = x.cheapest(p.with(t.open, steps...), best)
+		fields := steps[0].editedFields()
+		if fields != nil && slices.Equal(fields, workingEdit) {
+			continue // values come in the order of preference, so others are not worth the time
+		}
+		better := x.cheapest(p.with(t.open, steps...), best)
+		if better != best && better.price().unsolved == 0 {
+			workingEdit = fields
+		}
+		best = better
 	}
 	return best
 }
