@@ -34,14 +34,14 @@ func TestAdviceEndsWell(t *testing.T) {
 			r := rand.New(rand.NewPCG(uint64(seed), 5))
 			s := fakenode.Situation{Make: func(n *fakenode.Node) { n.StartContainers() }}
 			if r.IntN(3) == 0 {
-				s = pick(r, situations)
+				s = oneOf(r, situations)
 			}
 			randomOperator(t, s, r).followAdvice()
 		})
 	}
 }
 
-func pick[T any](r *rand.Rand, all []T) T { return all[r.IntN(len(all))] }
+func oneOf[T any](r *rand.Rand, all []T) T { return all[r.IntN(len(all))] }
 
 // randomOperator gives a situation one to three more faults or planned settings, a distribution, and perhaps a
 // DaemonSet and a running kubelet.
@@ -49,7 +49,7 @@ func randomOperator(t *testing.T, s fakenode.Situation, r *rand.Rand) *operator 
 	n, question := newFakeNode(t), strings.Fields(s.Args)
 	s.Make(n)
 	for range 1 + r.IntN(3) {
-		switch setting := pick(r, riskySettings); r.IntN(5) {
+		switch setting := oneOf(r, riskySettings); r.IntN(5) {
 		case 0:
 			question = append(question, "--set", setting)
 		case 1, 2:
@@ -64,7 +64,7 @@ func randomOperator(t *testing.T, s fakenode.Situation, r *rand.Rand) *operator 
 		n.Pods[fakenode.CachePod] = "prod_" + daemonSetPod
 	}
 	if _, hasUnit := n.Others[kubeletUnit]; !hasUnit && n.Release != "none" {
-		pick(r, distributions)(n)
+		oneOf(r, distributions)(n)
 	}
 	o := newOperator(n, question)
 	o.kubeletRuns = hasCgroups && r.IntN(2) == 0
@@ -84,7 +84,7 @@ var riskySettings = []string{
 
 // addRandomFault damages a state file, or changes the machine.
 func addRandomFault(n *fakenode.Node, r *rand.Rand) {
-	file := pick(r, []string{fakenode.CPUFile, fakenode.CPUFile, fakenode.MemoryFile, fakenode.AllocatedFile, "dra_manager_state", fakenode.DeviceFile})
+	file := oneOf(r, []string{fakenode.CPUFile, fakenode.CPUFile, fakenode.MemoryFile, fakenode.AllocatedFile, "dra_manager_state", fakenode.DeviceFile})
 	blob, exists := n.Files[file]
 	at := r.IntN(len(blob) + 1)
 	switch fault := r.IntN(8); {

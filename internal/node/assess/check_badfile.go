@@ -56,7 +56,7 @@ func (s *Scenario) describeBadFile(p problem.Problem) Problem {
 func (s *Scenario) badFileCandidates(p problem.Problem) []candidate {
 	switch {
 	case p.Cause == problem.FileDirectory:
-		return []candidate{changing(s.moveDirectoryAction(p.File))}
+		return []candidate{changing(s.moveDirectoryAction(p.File), startAction())}
 	case s.lacksPodLevelGate(p):
 		return append([]candidate{changing(s.enableGates(kubelet.GatePodLevelResourceManagers)...)}, s.repairs(p)...)
 	}

@@ -74,6 +74,10 @@ func (s *Scenario) canRebuild(p problem.Problem) bool {
 
 // unlistedCandidates are the usual ones, and putting back a copy of a file that is missing.
 func (s *Scenario) unlistedCandidates(p problem.Problem) []candidate {
+	if p.Cause == problem.Accepted { // so nothing more has to be done
+		restart := Action{Kind: RestartPods, Text: "once the kubelet runs, restart these pods", Pods: s.podsOf(p.Pods)}
+		return []candidate{{actions: asAlternatives(restart), note: restart.Text, endures: true}}
+	}
 	if p.Code != finding.FileMissing.Code {
 		return s.repairs(p)
 	}

@@ -93,6 +93,8 @@ func startAfter(t *testing.T, q startup.Input, actions []Action) startup.Result 
 				t.Fatalf("%s: %v, want a valid setting", a.Text, err)
 			}
 			q.Config = source.Config()
+		case a.Kind == OnlineCPUs:
+			q.Machine = q.Machine.TurnOn(a.CPUs.List())
 		case a.Kind == DeleteFile:
 			delete(q.Files, a.File)
 		case a.Kind == RunFix:
