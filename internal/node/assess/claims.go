@@ -3,6 +3,7 @@ package assess
 import (
 	"cmp"
 	"fmt"
+	"sync"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -26,16 +27,16 @@ func findBadClaims(snap *node.Snapshot, file string) (all []Mismatch) {
 	if len(claims) == 0 {
 		return nil
 	}
-	pods := snap.Inventory()
+	pods := sync.OnceValue(snap.Inventory) // which is costly, and not needed for sound claims
 	hasProcess := func(uid string) bool {
-		p := pods.Pod(uid)
+		p := pods().Pod(uid)
 		return p != nil && p.Observed != nil && !p.Observed.Stopped
 	}
 	isGone := func(uid string) bool {
-		if p := pods.Pod(uid); p != nil {
+		if p := pods().Pod(uid); p != nil {
 			return p.Presence == inventory.Gone
 		}
-		return pods.Complete
+		return pods().Complete
 	}
 	for _, fault := range dradriver.Faults(claims, snap.ClaimEvidence, hasProcess) {
 		for _, uid := range fault.Pods {
