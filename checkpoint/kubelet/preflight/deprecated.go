@@ -57,7 +57,7 @@ const (
 )
 
 // Machine is what a kubelet learns about its machine: Nodes, Sockets, CPUs, MemoryCapacity,
-// CgroupV1, Offline, NoSMT and TopologyError. It has the methods Online and TurnOn.
+// CgroupV1, Offline, NoSMT, SystemZ and TopologyError. It has the methods Online and TurnOn.
 //
 // Deprecated: [Verify] reads the machine.
 type Machine = machine.Machine
