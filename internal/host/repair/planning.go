@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -146,7 +147,7 @@ func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, rele
 	}
 	item := Item{Change: remedy.Change{File: path}}
 	v := kubelet.Judge(blob, kubelet.Options{FileName: path, Releases: releases})
-	item.Foreign = v.State == kubelet.StateOther && v.Kind == ""
+	item.Foreign = slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Code == finding.NotACheckpoint.Code })
 	fault := slices.IndexFunc(v.Findings, func(f kubelet.Finding) bool { return f.Severity == kubelet.SeverityError })
 	switch {
 	case v.State == kubelet.StateCorrupt || v.State == kubelet.StateDamaged:

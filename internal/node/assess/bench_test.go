@@ -20,7 +20,7 @@ func BenchmarkAdvice(b *testing.B) {
 		name, reserved string
 		cpus           int
 		want           Outcome
-	}{{"good", "0", 768, Good}, {"edit", "0-3", 768, Bad}, {"repair", "0", 770, Bad}, {"drain", "0", 8, Bad}} {
+	}{{"good", "0", 768, Good}, {"edit", "0-99", 768, Bad}, {"repair", "0", 770, Bad}, {"drain", "0", 8, Bad}} {
 		b.Run(c.name, func(b *testing.B) {
 			source := config.SourceOf(config.Config{CPUManagerPolicy: config.CPUPolicyStatic, ReservedSystemCPUs: c.reserved})
 			numa := machine.Node{Memory: 1 << 40}

@@ -186,7 +186,8 @@ func (r *Result) unusedArgsNotes() (notes []string) {
 		case u.ReplacedBy == "":
 			notes = append(notes, fmt.Sprintf("%s ignores %s in %s; if %s is meant, correct that first", snap.Distribution, u.Key, u.File, snap.FlagList))
 		case r.Outcome == Bad:
-			notes = append(notes, fmt.Sprintf("%s in %s replaces that in %s; if it is to add to it, first change it to %s+", u.Key, u.ReplacedBy, u.File, u.Key))
+			notes = append(notes, fmt.Sprintf("%s in %s replaces that in %s; if it is to add to it, first change it to %s+",
+				u.Key, u.ReplacedBy, u.File, u.Key))
 		}
 	}
 	return notes
