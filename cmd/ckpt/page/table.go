@@ -57,24 +57,40 @@ func (p *Page) Section(t *Table) {
 // Table writes the rows of t in aligned columns, below its head. It leaves out empty columns, and writes nothing if t
 // has no rows.
 func (p *Page) Table(t *Table) {
+	widths := t.widths()
+	if len(t.rows) > 0 && t.head != nil {
+		p.writeTableRow(t, widths, t.head)
+	}
+	for _, row := range t.rows {
+		p.writeTableRow(t, widths, row)
+	}
+}
+
+// HasRoomFor reports whether the terminal is as wide as the table, or there is no terminal.
+func (p *Page) HasRoomFor(t *Table) bool {
+	total := t.Indent - gap
+	for _, width := range t.widths() {
+		if width > 0 {
+			total += gap + width
+		}
+	}
+	return p.columns == 0 || total <= p.columns
+}
+
+// widths returns the width of each column; 0 if no row has anything in it.
+func (t *Table) widths() []int {
 	widths := make([]int, len(t.Columns))
 	for _, row := range t.rows {
 		for i, cell := range row {
 			widths[i] = max(widths[i], termtext.Width(termtext.Sanitize(cell.Text)))
 		}
 	}
-	all := t.rows
-	if len(all) > 0 && t.head != nil {
-		for i, cell := range t.head {
-			if widths[i] > 0 {
-				widths[i] = max(widths[i], len(cell.Text))
-			}
+	for i, cell := range t.head {
+		if widths[i] > 0 {
+			widths[i] = max(widths[i], len(cell.Text))
 		}
-		all = append([][]Span{t.head}, all...)
 	}
-	for _, row := range all {
-		p.writeTableRow(t, widths, row)
-	}
+	return widths
 }
 
 // writeTableRow writes one row, with each cell padded to the width of its column. Columns of width 0 are skipped.

@@ -53,10 +53,10 @@ func (h Holdings) writeMemoryTable(p *page.Page) {
 // writeHolderTables writes the tables of CPUs and memory, devices and claims by container; if all are empty, one of
 // requests. Marks are the pods' letters on a map, or nil.
 func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
-	pinned, devices := page.Table{Columns: "lllll"}, page.Table{Columns: "llllll"}
+	pinned := page.Table{Columns: "lllll"}
+	var devices []deviceRow
 	claims, requests := page.Table{Columns: "llll"}, page.Table{Columns: "llp"}
 	pinned.Head("", "POD", "CONTAINER", "CPUS", "MEMORY")
-	devices.Head("", "POD", "CONTAINER", "RESOURCE", "NUMA", "DEVICE")
 	claims.Head("POD", "CLAIM", "DRIVER", "DEVICE")
 	requests.Head("POD", "CONTAINER", "REQUESTS AND LIMITS")
 	addPinned := func(mark page.Span, pod, container, cpus string, blocks []kubelet.Block) {
@@ -86,17 +86,17 @@ func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
 	for _, c := range h.Holders {
 		pod := cmp.Or(c.Pod, "(unknown)")
 		addPinned(marks[c.UID], pod, c.containerLabel(), c.CPUs, c.Memory)
-		c.addDeviceRows(&devices, marks[c.UID], pod)
+		devices = append(devices, c.deviceRows(marks[c.UID], pod)...)
 		c.addClaimRows(&claims, pod)
 		requests.Row(pod, c.containerLabel(), c.describeRequests())
 	}
 	addPinned(page.Span{}, "all others", "", h.Shared, nil)
-	if pinned.Empty() && devices.Empty() && claims.Empty() { // none of the files assigns anything
+	if pinned.Empty() && len(devices) == 0 && claims.Empty() { // none of the files assigns anything
 		pinned = requests
 	}
-	for _, t := range []*page.Table{&pinned, &devices, &claims} {
-		p.Section(t)
-	}
+	p.Section(&pinned)
+	writeDevices(p, devices)
+	p.Section(&claims)
 }
 
 // foldList breaks a long list of CPUs after commas, so that the legend of a map is no wider than it.
@@ -112,9 +112,50 @@ func foldList(list string) (lines []string) {
 	return lines
 }
 
-// addDeviceRows adds a row for each device that a holder has from a plugin. The file lists a device
+// deviceRow is a device that a container has from a plugin.
+type deviceRow struct {
+	deviceUser
+	numa, id string
+}
+
+// deviceUser is a container and a resource of which it has devices.
+type deviceUser struct {
+	mark                     page.Span
+	pod, container, resource string
+}
+
+// writeDevices writes a table. If long IDs, such as those of GPUs, make it too wide for the terminal, it lists
+// the devices below their container instead.
+func writeDevices(p *page.Page, rows []deviceRow) {
+	table := page.Table{Columns: "llllll"}
+	table.Head("", "POD", "CONTAINER", "RESOURCE", "NUMA", "DEVICE")
+	for _, r := range rows {
+		table.Add(r.mark, page.Span{Text: r.pod}, page.Span{Text: r.container}, page.Span{Text: r.resource}, page.Span{Text: r.numa}, page.Span{Text: r.id})
+	}
+	if p.HasRoomFor(&table) {
+		p.Section(&table)
+		return
+	}
+	p.Line()
+	for i, r := range rows {
+		if i == 0 || r.deviceUser != rows[i-1].deviceUser {
+			user := []page.Span{{Text: r.pod + ", container " + r.container + ": " + r.resource}}
+			if r.mark.Text != "" {
+				user = slices.Insert(user, 0, r.mark, page.Span{Text: "  "})
+			}
+			p.Line(user...)
+		}
+		device := []page.Span{{Text: "     " + r.id}}
+		if r.numa != "" {
+			device = append(device, page.Faint.Say("  on NUMA "+r.numa))
+		}
+		p.Line(device...)
+	}
+}
+
+// deviceRows returns a row for each device that a holder has from a plugin. The file lists a device
 // once for each of its NUMA nodes.
-func (c *Holder) addDeviceRows(table *page.Table, mark page.Span, pod string) {
+func (c *Holder) deviceRows(mark page.Span, pod string) (rows []deviceRow) {
 	type device struct{ resource, id string }
 	var order []device
 	nodes := map[device][]int{}
@@ -133,9 +174,9 @@ func (c *Holder) addDeviceRows(table *page.Table, mark page.Span, pod string) {
 		}
 	}
 	for _, d := range order {
-		table.Add(mark, page.Span{Text: pod}, page.Span{Text: c.containerLabel()}, page.Span{Text: d.resource},
-			page.Span{Text: cpuList(nodes[d])}, page.Span{Text: d.id})
+		rows = append(rows, deviceRow{deviceUser{mark, pod, c.containerLabel(), d.resource}, cpuList(nodes[d]), d.id})
 	}
+	return rows
 }
 
 // addClaimRows adds a row for each device that a holder has by a resource claim.
