@@ -57,7 +57,8 @@ func (f *Opened) judge(o Options) Verdict {
 		}
 		v := f.asKind(k).judge(&o, "")
 		if f.isOfAnotherProgram(k, v) {
-			return notACheckpoint(f.blob)
+			v = notACheckpoint(f.blob)
+			v.Findings = []Finding{finding.OtherProgram.At("")}
 		}
 		return v
 	}

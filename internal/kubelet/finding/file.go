@@ -34,6 +34,7 @@ var (
 
 // A file that is something else.
 var (
+	OtherProgram   = Row{"not-a-checkpoint", Error, "its fields are not the kubelet's; it may be the checkpoint of another program", ""}
 	NotACheckpoint = Row{"not-a-checkpoint", Error, "the JSON has none of the fields of a kubelet checkpoint file",
 		"say which kind it is meant to be with --kind"}
 	WrongKind = Row{"wrong-kind", Error, "this is a good %s file under the name of a %s file",
