@@ -74,8 +74,9 @@ var errBlocked = errors.New("cannot be unpacked: something else has its place")
 // Held returns how many bytes of memory the archive takes.
 func (a *Archive) Held() int { return a.held }
 
-// Add adds what h describes, with what is kept of its content. Of two
-// files with one name, the last one counts, as if they were unpacked.
+// Add adds the member that h describes, with what is kept of its content. Of two files with one name, the last one
+// counts, as if they were unpacked. It fails below a directory that was taken out, and where a file and a directory
+// have the same path.
 func (a *Archive) Add(h *tar.Header, content Held) error {
 	entry := &archived{kind: h.FileInfo().Mode().Type(), written: h.ModTime.UnixNano(), size: h.Size,
 		public: h.Mode&0o004 != 0, Held: content}
@@ -185,13 +186,13 @@ func (a *archived) ownCost(name string) int {
 	return entryCost + len(name) + len(a.Bytes) + len(a.link)
 }
 
-// Take moves a directory into a new archive, where it has the same path.
-// Nothing can be added to it any more.
+// Take moves an existing directory into a new archive, where it has the same path. It leaves a marker in a, so that
+// adding to that directory fails with ErrTaken. Taking the top leaves a empty.
 func (a *Archive) Take(name string) *Archive {
 	dir, taken := a.top, NewArchive()
 	to := taken.top
 	for part := range strings.SplitSeq(path.Clean("/" + name)[1:], "/") {
-		if part == "" {
+		if part == "" { // the top itself
 			*taken, *a = *a, *taken
 			return taken
 		}

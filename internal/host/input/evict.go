@@ -43,24 +43,24 @@ func (a *Archive) Trim(p Priority, limit int) {
 	}
 }
 
-// Shed drops even the names of files up to a priority, in the innermost directory where
-// they take at least so many bytes. Listing that directory, or looking up a name that it
-// does not have, is a gap from then on. It returns its path; "" if there is none.
-func (a *Archive) Shed(p Priority, least int) string {
-	bytes, _, name := a.top.findHeaviest(p, least)
-	if bytes < least {
+// Shed frees memory by removing entries of priority p or lower, names included. It does so in the innermost directory
+// where that frees at least minBytes, and returns its path; "" if there is none. Listing that directory, or looking up
+// a name that it lacks, is a gap from then on.
+func (a *Archive) Shed(p Priority, minBytes int) string {
+bytes, _, name := a.top.findHeaviest(p, minBytes)
+if bytes < minBytes {
 		return ""
 	}
 	a.held -= a.findMember(name).pruneEntries(p)
 	return cmp.Or(name, "/")
 }
 
-// findHeaviest returns what pruneEntries would free, whether it would leave anything, and the path
-// along the heaviest directories that still free least bytes.
-func (a *archived) findHeaviest(p Priority, least int) (bytes int, keep bool, path string) {
-	most := least
+// findHeaviest returns the bytes that pruneEntries(p) would free below a, and whether a would have to be kept. The path
+// descends from a, always into the subdirectory that frees most, as long as that is at least minBytes.
+func (a *archived) findHeaviest(p Priority, minBytes int) (bytes int, keep bool, path string) {
+	most := minBytes
 	for name, e := range a.files {
-		below, kept, inner := e.findHeaviest(p, least)
+		below, kept, inner := e.findHeaviest(p, minBytes)
 		if below > most || (below == most && "/"+name+inner > path) { // the name breaks ties
 			most, path = below, "/"+name+inner
 		}

@@ -29,7 +29,7 @@ type Item struct {
 	base   string     // its name there
 }
 
-// Load reads the item into buf; what ReadFile says of buf and errors holds.
+// Load reads the item into buf, with the results and errors of [Reader.ReadFile].
 func (i Item) Load(buf []byte) (Contents, error) {
 	switch {
 	case i.err != nil:
@@ -183,8 +183,8 @@ func (r *Reader) withoutBackups(entries []entry) []entry {
 // errorItem returns an item whose Load fails with err.
 func (r *Reader) errorItem(path string, err error) Item { return Item{Name: path, reader: r, err: err} }
 
-// knownFilesIn gives the well-known files that dir has, of whatever type: a pipe in
-// the place of cpu_manager_state must be reported.
+// knownFilesIn returns an item for each of r.Known that dir has, of whatever type: a pipe in the place of
+// cpu_manager_state must be reported. If permission is denied for all of them, it returns one error for dir instead.
 func (r *Reader) knownFilesIn(dir string) ([]Item, error) {
 	var found []Item
 	var denied []error
@@ -229,9 +229,9 @@ func listAll(path string, f file, limit int) ([]entry, error) {
 	return entries, nil
 }
 
-// regularFilesIn gives those entries of path that are regular files or cannot be looked
-// up, and closes dir. A directory that has none is an error: silence would look
-// like success.
+// regularFilesIn yields those entries of the directory at path that are regular files, and an error item for each that
+// cannot be looked up. It then releases dir. If there is nothing to yield, it yields an error: silence would look like
+// success.
 func (r *Reader) regularFilesIn(path string, dir *sharedDir, entries []entry) iter.Seq[Item] {
 	return func(yield func(Item) bool) {
 		defer dir.releaseRef()

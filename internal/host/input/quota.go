@@ -19,7 +19,7 @@ func (r *Reader) WithQuota(q *Quota) *Reader {
 	return &limited
 }
 
-// check returns the error for a file that may not be read any more. A nil Quota has no limit.
+// check returns a Gap error for path if the quota is used up. A nil Quota has no limit.
 func (q *Quota) check(path string) error {
 	if q == nil || q.used <= q.limit {
 		return nil

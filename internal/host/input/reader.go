@@ -111,7 +111,8 @@ func (r *Reader) readFile(path string, buf []byte) (Contents, error) {
 	return r.readOpen(path, f, buf)
 }
 
-// readOpen is ReadFile for a file that was opened.
+// readOpen reads the open file f into buf, and charges the quota. If buf is nil, a member of an archive is not copied,
+// and its bytes must not be changed.
 func (r *Reader) readOpen(path string, f file, buf []byte) (Contents, error) {
 	c := Contents{Bytes: buf[:0]}
 	st, err := f.stat()
@@ -123,10 +124,12 @@ func (r *Reader) readOpen(path string, f file, buf []byte) (Contents, error) {
 		return c, err
 	}
 	c.Size, c.Written, c.Public = st.size, st.written, st.public
-	if held, ok := f.(*archivedFile); ok && held.member.Gap != "" {
-		return c, systemError(path, held.member.Gap)
-	} else if ok && buf == nil && st.size > 0 && st.size <= r.sizeLimit() {
-		c.Bytes = slices.Clip(held.member.Bytes) // which nobody changes
+	held, inArchive := f.(*archivedFile)
+if inArchive && held.member.Gap != "" {
+return c, systemError(path, held.member.Gap)
+}
+if inArchive && buf == nil && st.size > 0 && st.size <= r.sizeLimit() {
+		c.Bytes = slices.Clip(held.member.Bytes) 
 		r.quota.charge(len(c.Bytes))
 		return c, nil
 	}
@@ -242,18 +245,19 @@ func (r *Reader) walkInRoot(path string) (*walk, error) {
 	return findInRoot(r.Root, path)
 }
 
-// readLimited reads all of src into buf, which is empty, unless it exceeds the limit. It
-// asks for one byte more than size, so that a file of that size is read, and its
-// end seen, at once.
+// readLimited reads all of src into the empty buf. size is what stat has said, or 0. Beyond the size limit, it returns
+// the first HeadSize bytes with a TooLarge error. It asks for one byte more than size, so that a single read also shows
+// the end of the file.
 func (r *Reader) readLimited(path string, buf []byte, src io.Reader, size int64) ([]byte, error) {
 	limit := r.sizeLimit()
 	want := limit + 1 // the byte beyond tells a file that is too large
 	if size > limit {
 		want = min(HeadSize, limit)
 	}
-	buf = slices.Grow(buf, int(min(max(size+1, 512), want)))
-	for idle := 0; int64(len(buf)) < want; idle++ {
-		if idle == 100 {
+	const minBuffer, maxEmptyReads = 512, 100
+buf = slices.Grow(buf, int(min(max(size+1, minBuffer), want)))
+for emptyReads := 0; int64(len(buf)) < want; {
+if emptyReads == maxEmptyReads {
 			return buf[:0], systemError(path, io.ErrNoProgress)
 		}
 		if len(buf) == cap(buf) {
@@ -269,8 +273,9 @@ func (r *Reader) readLimited(path string, buf []byte, src io.Reader, size int64)
 		if err != nil {
 			return buf[:0], readError(path, err)
 		}
-		if n > 0 {
-			idle = -1
+		emptyReads++
+if n > 0 {
+emptyReads = 0
 		}
 	}
 	if size <= limit && int64(len(buf)) <= limit {

@@ -28,8 +28,8 @@ type Index struct {
 
 const errNotRecorded Gap = "was not collected"
 
-// lookedUp passes on the result of a lookup if the recording has it. Otherwise the lookup, or opening its result,
-// fails with a Gap.
+// lookedUp replays a lookup in the recorded tree. A path is missing only if it was recorded as missing, and can be
+// opened only if its content was recorded. Everything else fails with a Gap.
 func (x *Index) lookedUp(name string, p place, err error) (place, error) {
 	key := relativeToTop(name)
 	_, missing := slices.BinarySearch(x.Missing, key)
@@ -118,7 +118,7 @@ func (r *Recording) lookedUp(name string, p place, err error) (place, error) {
 	e.exists = true
 	if !isLink {
 		e.missing = false
-		if p.mode()&^fs.ModeDir != 0 {
+		if !p.mode().IsDir() && !p.mode().IsRegular() {
 			e.unreadable = Gap(kindError(name, p.mode()).Message)
 		}
 	}

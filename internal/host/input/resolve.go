@@ -66,7 +66,7 @@ func resolveInRoot(root, path string) (string, error) {
 type stepWithPath struct {
 	step
 	path    string
-	missing *string // the path of that file
+	missing *string // receives the path of a missing name
 }
 
 // lookUpChild looks name up and extends the path. For a missing name it sets *l.missing, and returns an empty file in

@@ -41,10 +41,10 @@ func (w *walk) followPath(path string) error {
 	}
 	links := 0
 	rest := path
-	given := len(rest) // this many bytes at the end of rest are the caller's, what precedes is text of a link
-	target := ""       // the link that text belongs to
+	// The last callerBytes of rest come from path. What precedes them comes from a link, whose text is target.
+callerBytes, target := len(rest), ""
 	for rest != "" {
-		ours := len(rest) <= given
+		fromCaller := len(rest) <= callerBytes
 		name, after, more := strings.Cut(rest, "/")
 		if name == "" || name == "." {
 			rest = after
@@ -60,7 +60,7 @@ func (w *walk) followPath(path string) error {
 		}
 		next, err := w.currentStep().lookUpChild(name)
 		if err != nil {
-			if !ours && errors.Is(err, fs.ErrNotExist) {
+			if !fromCaller && errors.Is(err, fs.ErrNotExist) {
 				return &danglingError{target}
 			}
 			return err
@@ -86,8 +86,8 @@ func (w *walk) followPath(path string) error {
 		if text == "" {
 			return syscall.ENOENT // as Linux does; it cannot create such a link
 		}
-		if ours {
-			target, given = text, len(after)
+		if fromCaller {
+target, callerBytes = text, len(after)
 		}
 		text = filepath.ToSlash(text[len(filepath.VolumeName(text)):])
 		if strings.HasPrefix(text, "/") {

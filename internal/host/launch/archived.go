@@ -17,8 +17,8 @@ var (
 	ownWords = secret.WordsOf("a drop-in of the kubelet's container, the init script, Talos, ExecCondition ExecStart ExecStartPre ExecStop ExecStopPost")
 )
 
-// FromArchive returns a result that somebody else has stored, as evidence only. Every instruction in it is replaced by
-// our own, and every word that can become part of one is checked.
+// FromArchive sanitises a result that was read from an archive, which may come from anybody. Stored advice is replaced
+// by our own wording, and names and paths that advice may quote are checked or masked.
 func FromArchive(r Result) Result {
 	if r.Service != "" && !serviceName.MatchString(r.Service) {
 		r.Service = kubeletService
@@ -51,7 +51,7 @@ func FromArchive(r Result) Result {
 		}
 	}
 	for i, g := range r.Gaps {
-		r.Gaps[i] = archivedGap(g)
+		r.Gaps[i] = sanitiseGap(g)
 	}
 	r.deriveDistribution()
 	if r.FlagList == "" { // the node has no such lists
@@ -60,8 +60,9 @@ func FromArchive(r Result) Result {
 	return r
 }
 
-// archivedGap returns a stored gap with our own next step. One of a part that this package never reports rules out an answer.
-func archivedGap(g gap.Gap) gap.Gap {
+// sanitiseGap masks the path of a stored gap, and replaces its next step by our own. Find reports only the parts Config
+// and Release; a gap of any other part becomes one of gap.Model, which rules out an answer.
+func sanitiseGap(g gap.Gap) gap.Gap {
 	g.Path = secret.Path(g.Path)
 	if g.Next != "" {
 		g.Next = giveFlags
@@ -72,7 +73,8 @@ func archivedGap(g gap.Gap) gap.Gap {
 	return g
 }
 
-// deriveDistribution sets where the distribution has its settings from its name alone.
+// deriveDistribution recomputes GeneratedFrom and FlagList from the distribution's name, instead of trusting the stored
+// texts. Only for k3s and RKE2 a stored path is kept, masked.
 func (r *Result) deriveDistribution() {
 	stored := r.GeneratedFrom
 	r.GeneratedFrom, r.FlagList = "", ""

@@ -33,7 +33,8 @@ func (c command) isFullyKnown() bool {
 	return !slices.ContainsFunc(c.argv, func(w word) bool { return strings.Contains(w.Text, shell.Unknown) })
 }
 
-// flagValues returns, in order, all values of the flag with any of these names.
+// flagValues returns, in order, all values of the flag with any of these names, whether written as -name=value or as
+// -name value, with any number of dashes.
 func (c command) flagValues(names ...string) (all []word) {
 	for i, w := range c.argv {
 		name, value, joined := strings.Cut(w.Text, "=")
@@ -113,9 +114,10 @@ func (l *launch) followMainCommand(main command) {
 	l.findDeletions(commands)
 }
 
-// innerCommand drops leading words of c until the rest, taken as a command, matches.
+// innerCommand drops leading words of c until the rest, taken as a command, matches. It drops at least one, and gives
+// up after maxWrapperWords.
 func innerCommand(c command, matches func(command) bool) (command, bool) {
-	for range min(len(c.argv)-1, 200) {
+	for range min(len(c.argv)-1, maxWrapperWords) {
 		c.argv = c.argv[1:]
 		if matches(c) {
 			return c, true
@@ -126,7 +128,7 @@ func innerCommand(c command, matches func(command) bool) (command, bool) {
 
 var (
 	shells = []string{"sh", "ash", "bash", "dash"}
-	// transparentWrappers programs execute the rest of their arguments, with the same files.
+	// transparentWrappers are programs that execute the rest of their arguments, and leave the file system as it is.
 	transparentWrappers = []string{"cgexec", "chrt", "env", "hyperkube", "ionice", "kubensenter", "nice", "nohup", "numactl", "prlimit", "setsid",
 		"stdbuf", "sudo", "systemd-cat", "taskset", "timeout"}
 )
@@ -134,7 +136,11 @@ var (
 // maxSteps bounds the wrappers and scripts of one service.
 const maxSteps = 32
 
-// unwrapCommand returns the commands that c runs through wrappers and shell scripts.
+// maxWrapperWords bounds the words that a wrapper may have before the command that it runs.
+const maxWrapperWords = 200
+
+// unwrapCommand returns the commands that c runs through wrappers and shell scripts. It returns c itself if that is
+// neither, or once l.steps has passed maxSteps.
 func (l *launch) unwrapCommand(c command) []command {
 	if l.steps > maxSteps {
 		return []command{c}
@@ -186,7 +192,9 @@ func withAssignments(env map[string]word, words []word) map[string]word {
 	return all
 }
 
-// scriptOf returns the shell script that c runs, and its arguments; none: it runs no script.
+// scriptOf returns the shell script that c runs, and its arguments. The script is the program itself if its "#!" line
+// names a shell; or, if the program is a shell, the text after -c or the file that it is given. Otherwise the script is
+// empty.
 func (l *launch) scriptOf(c command) (script word, args []word) {
 	if !slices.Contains(shells, c.baseName()) {
 		file := l.lookPath(c)
@@ -198,14 +206,14 @@ func (l *launch) scriptOf(c command) (script word, args []word) {
 	inline := false
 	for i := 1; i < len(c.argv); i++ {
 		switch w := c.argv[i]; {
-		case strings.HasPrefix(w.Text, "--"):
+		case strings.HasPrefix(w.Text, "--"): // a long option, such as --norc
 		case strings.HasPrefix(w.Text, "-"):
 			inline = inline || strings.Contains(w.Text, "c")
 			if strings.HasSuffix(w.Text, "o") { // -o takes a value
 				i++
 			}
 		case inline:
-			return w, c.argv[min(i+2, len(c.argv)):]
+			return w, c.argv[min(i+2, len(c.argv)):] // the word after the script is $0
 		default:
 			text, _ := l.host.Read(l.absolutePath(w.Text))
 			return word{Text: string(text), File: l.absolutePath(w.Text)}, c.argv[i+1:]
@@ -243,7 +251,8 @@ func (l *launch) lookPath(c command) string {
 	if strings.Contains(c.program(), "/") {
 		return l.absolutePath(c.program())
 	}
-	for _, dir := range strings.SplitN(c.env["PATH"].Text+":"+systemPath, ":", 64) {
+	const maxDirs = 64
+for _, dir := range strings.SplitN(c.env["PATH"].Text+":"+systemPath, ":", maxDirs) {
 		if file := dir + "/" + c.program(); path.IsAbs(dir) && l.host.Exists(file) {
 			return file
 		}

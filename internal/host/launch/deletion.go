@@ -23,16 +23,19 @@ func (l *launch) findDeletions(commands []command) {
 	}
 }
 
-// whenDeletes returns whether c (rm, unlink, mv or find) removes file Always or Maybe; "": never.
+// whenDeletes returns node.Always if c (rm, unlink, mv or find) is sure to remove file, and "" if it does not. It
+// returns node.Maybe for find, for a command under a condition, and for one with the file's base name in a path that is
+// not fully known.
 func (l *launch) whenDeletes(c command, file string) node.When {
 	operands := c.argv[1:]
 	switch c.baseName() {
-	case "rm", "unlink":
-	case "mv":
+	case "rm", "unlink": // all operands are removed
+	case "mv": // the last operand is the destination
 		operands = operands[:max(len(operands)-1, 0)]
 	case "find":
 		below := len(operands) > 0 && strings.HasPrefix(file, l.absolutePath(operands[0].Text)+"/")
-		if below && (c.hasArg("-delete") || c.hasArg("rm")) && matchesGlob(lastWord(c.flagValues("name")).Text, path.Base(file)) {
+		deletes := c.hasArg("-delete") || c.hasArg("rm")
+if below && deletes && matchesGlob(lastWord(c.flagValues("name")).Text, path.Base(file)) {
 			return node.Maybe
 		}
 		return ""
@@ -46,10 +49,11 @@ func (l *launch) whenDeletes(c command, file string) node.When {
 			return l.absolutePath(w.Text) == file || (c.scripted && matchesGlob(l.absolutePath(w.Text), file))
 		}
 		hit := names(file) || (recursive && names(path.Dir(file)))
-		switch {
-		case hit && !c.conditional:
+		sameBaseName := matchesGlob(path.Base(w.Text), path.Base(file)) && !strings.HasSuffix(w.Text, "*")
+switch {
+case hit && !c.conditional:
 			return node.Always
-		case hit, !c.isFullyKnown() && matchesGlob(path.Base(w.Text), path.Base(file)) && !strings.HasSuffix(w.Text, "*"):
+		case hit, sameBaseName && !c.isFullyKnown():
 			return node.Maybe
 		}
 	}
@@ -62,7 +66,8 @@ var recursiveFlag = regexp.MustCompile(`^(-[a-z]*[rR][a-z]*|--recursive)$`)
 func matchesGlob(pattern, name string) bool {
 	before, rest, _ := strings.Cut(pattern, "{")
 	choices, after, _ := strings.Cut(rest, "}")
-	return slices.ContainsFunc(strings.SplitN(choices, ",", 32), func(choice string) bool {
+	const maxChoices = 32
+return slices.ContainsFunc(strings.SplitN(choices, ",", maxChoices), func(choice string) bool {
 		ok, _ := path.Match(before+choice+after, name)
 		return ok
 	})

@@ -88,8 +88,8 @@ const (
 	talosTask   = "/run/containerd/io.containerd.runtime.v2.task/system/kubelet"
 )
 
-// readTalos sets the kubelet's arguments and version from its container, and what Talos deletes. While that does not
-// run, neither its image nor the extra arguments of the machine configuration can be seen.
+// readTalos sets the kubelet's arguments and version from its container, and records which state files Talos deletes.
+// If the container does not run, the version stays unknown, and --config is the only known argument.
 func (l *launch) readTalos() {
 	l.Origin, l.startsKubelet = node.FromService, true
 	l.ManualStop = "Talos cannot stop its kubelet: repair the file while the kubelet is failing, or drain and reboot the node"

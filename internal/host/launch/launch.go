@@ -86,7 +86,7 @@ func Find(h Host) Result {
 	l, p := base.chooseService(running)
 	l.applyDistribution()
 	switch {
-	case l.Origin != node.Presumed:
+	case l.Origin != node.Presumed: // a service was found
 	case p != nil:
 		l.fromProcess(p)
 	default:
@@ -143,7 +143,8 @@ func (l *launch) readOptional(file string) string {
 	return ""
 }
 
-// setArgs sets the kubelet's arguments, with absolute paths for the flags that ckpt follows.
+// setArgs sets the kubelet's arguments, and makes the paths of --config and --config-dir absolute. At the first word
+// whose value is unknown, it adds a gap and drops the rest.
 func (l *launch) setArgs(words []word) {
 	l.Args = nil
 	for _, w := range words {
@@ -169,7 +170,8 @@ func (l *launch) absolutePath(file string) string {
 	return path.Join("/", l.workDir, file)
 }
 
-// shownPath masks a path from a unit or a script as far as it is none, because a quote has failed.
+// shownPath returns a path from a unit or a script in a form that is safe to print. One that does not exist is masked
+// where it does not look like a path: after a misplaced quote, it may include a secret.
 func (l *launch) shownPath(file string) string {
 	if l.host.Exists(file) {
 		return file
@@ -177,7 +179,7 @@ func (l *launch) shownPath(file string) string {
 	return secret.Path(file)
 }
 
-// configuredPath is absolutePath for the value of a setting, which messages may quote.
+// configuredPath returns the value of a setting as an absolute path that is safe to print.
 func (l *launch) configuredPath(value string) string { return l.shownPath(l.absolutePath(value)) }
 
 // kubeletFlag returns the value of one of the kubelet's flags.
@@ -234,13 +236,16 @@ func readHostname(h Host) string {
 		for line := range strings.Lines(string(blob)) {
 			line = strings.TrimSpace(line)
 			if line != "" && line[0] != '#' {
-				return line[:min(len(line), 255)]
+				const maxHostname = 255
+return line[:min(len(line), maxHostname)]
 			}
 		}
 	}
 	return ""
 }
 
+// errNotUnderstood returns the error for a file that runs a program which ckpt cannot follow to a kubelet. The
+// program's name is masked if it could be a secret.
 func errNotUnderstood(file, program string) error {
 	switch {
 	case strings.Contains(program, shell.Unknown):

@@ -16,14 +16,15 @@ import (
 // nestedPID matches the status of a process that has an ID in a second PID namespace.
 var nestedPID = regexp.MustCompile(`(?m)^NSpid:\s+\d+[ \t]+\d+`)
 
-// inOtherNamespace reports whether p is known to be in another namespace than the first process.
+// inOtherNamespace reports whether p is known to be in another namespace of this kind ("pid", "mnt") than process 1.
 func (p *process) inOtherNamespace(h Host, kind string) bool {
 	own, init := h.Link(p.dir+"/ns/"+kind), h.Link("/proc/1/ns/"+kind)
 	return own != "" && init != "" && own != init
 }
 
-// belongsToOtherNode reports whether p is known not to be the kubelet of this node. Another mount
-// namespace alone does not show that: Talos and OpenShift give their kubelets one.
+// belongsToOtherNode reports whether p is known not to be the kubelet of this node: it has another PID namespace, or
+// sees another state directory. Another mount namespace alone does not show that, as Talos and OpenShift give their
+// kubelets one.
 func (p *process) belongsToOtherNode(h Host) bool {
 	status, _ := h.Read(p.dir + "/status")
 	if nestedPID.Match(status) || p.inOtherNamespace(h, "pid") {
@@ -35,7 +36,8 @@ func (p *process) belongsToOtherNode(h Host) bool {
 	return p.hasOtherDirectory(h, cmp.Or(flagValue(p.argv, "root-dir"), node.StateDir))
 }
 
-// hasOtherDirectory reports whether dir is known to be another directory for p than it is on the node.
+// hasOtherDirectory reports whether the mount tables show that the path dir leads to another directory for p than on
+// the node. It is false where they cannot tell.
 func (p *process) hasOtherDirectory(h Host, dir string) bool {
 	namespace := h.Link(p.dir + "/ns/mnt")
 	sharesOurMounts := namespace != "" && namespace == h.Link("/proc/self/ns/mnt")
@@ -75,14 +77,16 @@ func parseMounts(text string) mounts {
 	for line := range strings.Lines(text) {
 		before, after, _ := strings.Cut(line, " - ")
 		fileSystem, _, _ := strings.Cut(after, " ")
-		if fields := strings.Fields(before); len(fields) >= 5 {
-			all[unescapeMount.Replace(fields[4])] = location{fileSystem, fields[2], unescapeMount.Replace(fields[3])}
+		const device, root, point = 2, 3, 4
+if fields := strings.Fields(before); len(fields) > point {
+all[unescapeMount.Replace(fields[point])] = location{fileSystem, fields[device], unescapeMount.Replace(fields[root])}
 		}
 	}
 	return all
 }
 
-// locate returns the location of a clean path that has no links.
+// locate returns the location of dir, by the innermost mount that contains it; zero if there is none. The path must be
+// clean and free of links.
 func (m mounts) locate(dir string) location {
 	for point := dir; path.IsAbs(point); point = path.Dir(point) {
 		if at, mounted := m[point]; mounted {

@@ -36,7 +36,8 @@ var (
 func findKubeletProcesses(h Host) (all []process) {
 	pids, _ := h.Names("/proc")
 	for _, pid := range pids {
-		if pid[0] < '1' || pid[0] > '9' || len(all) == maxServices {
+		isProcess := '1' <= pid[0] && pid[0] <= '9'
+if !isProcess || len(all) == maxServices {
 			continue
 		}
 		dir := "/proc/" + pid
@@ -46,8 +47,8 @@ func findKubeletProcesses(h Host) (all []process) {
 		if err != nil {
 			name = path.Base(h.Link(dir + "/exe"))
 		}
-		hidden := embedsKubelet.MatchString(name)
-		hasKubelet := hidden || kubeletName.MatchString(name)
+		embedded := embedsKubelet.MatchString(name)
+hasKubelet := embedded || kubeletName.MatchString(name)
 		if !hasKubelet {
 			continue
 		}
@@ -55,7 +56,8 @@ func findKubeletProcesses(h Host) (all []process) {
 		if len(line) == 0 { // it has ended
 			continue
 		}
-		p := process{dir: dir, exe: h.Link(dir + "/exe"), argv: strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00"), embedded: hidden}
+		argv := strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
+p := process{dir: dir, exe: h.Link(dir + "/exe"), argv: argv, embedded: embedded}
 		if p.belongsToOtherNode(h) {
 			continue
 		}
@@ -83,27 +85,30 @@ func (p *process) kubeletArgs() (words []word) {
 	return words
 }
 
-// fromProcess describes a kubelet of which only the process is found. That shows the last
-// start. It stands for the next only if all that matters is in files, which are read as they
-// are now: a flag may have been changed in a place that is not known.
+// fromProcess takes the kubelet's arguments from its process, where no service was found. Those are the flags of the
+// last start, and may have been changed since in an unknown place. So it adds a gap, unless the kubelet runs directly
+// on the host and has all relevant settings in configuration files.
 func (l *launch) fromProcess(p *process) {
 	l.Origin = node.FromProcess
 	l.ManualStop = manualStop
 	l.workDir = l.host.Link(p.dir + "/cwd")
 	l.setArgs(p.kubeletArgs())
-	switch {
+hasConfigFiles := l.kubeletFlag("config") != "" || l.kubeletFlag("config-dir") != ""
+hasRelevantFlags := slices.ContainsFunc(config.SplitFlags(p.argv), config.Flag.Simulated)
+switch {
 	case p.embedded:
 		l.addNotUnderstoodGap("", errors.New("the kubelet runs inside another program, and what starts that was not found"))
 	case p.inContainer:
 		l.addNotUnderstoodGap("", errors.New("the kubelet runs in a container, and what starts that was not found"))
-	case l.kubeletFlag("config")+l.kubeletFlag("config-dir") == "" || slices.ContainsFunc(config.SplitFlags(p.argv), config.Flag.Simulated):
+	case !hasConfigFiles || hasRelevantFlags:
 		l.addNotUnderstoodGap("", fmt.Errorf("%w: %s/cmdline shows only the flags of its last start", errNoService, p.dir))
 	}
 }
 
-// compareWithProcess sets l.Process: when the running kubelet p started, and whether it has the binary and flags of
-// the next start. Its non-upstream flags count as the vendor's. One outside the service with another --config or
-// --root-dir is a gap.
+// compareWithProcess sets l.Process from the running kubelet p: when it started, and whether it has the binary and
+// flags of the next start. If that same binary is up with flags that upstream lacks, they are added to l.Vendor.Flags.
+// If p runs outside the service with another --config or --root-dir, it only adds a gap. It does nothing for a nil or
+// embedded p.
 func (l *launch) compareWithProcess(p *process) {
 	if p == nil || p.embedded {
 		return
@@ -118,7 +123,8 @@ func (l *launch) compareWithProcess(p *process) {
 		}
 	}
 	l.Process = &node.Process{}
-	if !l.readTimes(p) || l.Version == "" {
+	pastStartup := l.readTimes(p)
+if !pastStartup || l.Version == "" {
 		return
 	}
 	if p.exe != l.Binary && l.runningVersion(p) != l.Version {
@@ -149,23 +155,23 @@ func (l *launch) runningVersion(p *process) string {
 
 var bootTime = regexp.MustCompile(`(?m)^btime (\d+)$`)
 
-// readTimes sets the times at which p started and became ready in l.Process, and reports whether it got past its
-// startup: it listens, or has run for a minute. One that refuses its flags is in /proc too, for a moment of each
-// restart.
+// readTimes sets l.Process.Started and Ready, and reports whether p got past its startup: it listens, or has run for a
+// minute. Being in /proc is not enough, since a kubelet that rejects its flags is there for a moment of each restart.
 func (l *launch) readTimes(p *process) bool {
 	ready := l.host.Listening(l.Dir)
 	l.Process.Started, l.Process.Ready = ready, ready
-	settled := !ready.IsZero()
+	listens := !ready.IsZero()
 	stat, _ := l.host.Read(p.dir + "/stat")
 	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-	const startField, tick = 19, 10 * time.Millisecond
+	// The start time is in clock ticks since the boot. Fields are counted from behind the program's name.
+const startField, tick = 19, 10 * time.Millisecond
 	if len(fields) <= startField {
-		return settled
-	}
+		return listens
+}
 	ticks, _ := strconv.ParseInt(fields[startField], 10, 64)
 	afterBoot := time.Duration(ticks) * tick
 	system, _ := l.host.Read("/proc/stat")
-	if m := bootTime.FindSubmatch(system); m != nil && settled {
+	if m := bootTime.FindSubmatch(system); m != nil && listens {
 		boot, _ := strconv.ParseInt(string(m[1]), 10, 64)
 		l.Process.Started = time.Unix(boot, 0).Add(afterBoot)
 		if ready.Before(l.Process.Started) {
@@ -176,5 +182,5 @@ func (l *launch) readTimes(p *process) bool {
 	text, _ := l.host.Read("/proc/uptime")
 	_, err := fmt.Sscan(string(text), &uptime)
 	ranForAMinute := err == nil && uptime > (afterBoot+time.Minute).Seconds()
-	return settled || ranForAMinute
+	return listens || ranForAMinute
 }

@@ -105,8 +105,8 @@ func (l *launch) readRancher(c command) {
 	l.setArgs(l.rancherArgs(own, extra, dir))
 }
 
-// checkBareArgs adds a gap if an item of kubelet-arg has no "=", and another follows. With drop-ins, some releases take
-// that one for its value, and then drop it.
+// checkBareArgs adds a gap if an item of kubelet-arg has no "=" and is not the last. Some releases that use drop-ins
+// take the next item for its value, and so lose that item.
 func (l *launch) checkBareArgs(items []word) {
 	i := slices.IndexFunc(items, func(w word) bool { return !strings.Contains(w.Text, "=") })
 	if i >= 0 && i < len(items)-1 {
@@ -126,9 +126,9 @@ func isKlogFlag(w word) bool {
 	return slices.Contains(klogFlags, strings.ReplaceAll(name, "_", "-"))
 }
 
-// rancherArgs merges kubelet-arg into the program's own flags. NAME=VALUE replaces its own flag; NAME+=VALUE goes
-// after it and NAME-=VALUE before. Dir is its directory of drop-ins, if any. A config or config-dir then goes to
-// l.Copied instead.
+// rancherArgs returns the program's own flags merged with extra, the items of kubelet-arg. NAME=VALUE replaces the own
+// flag of that name; NAME+=VALUE goes after it and NAME-=VALUE before. If the program uses the drop-in directory dir,
+// it copies a config or config-dir there instead of passing it on, which is recorded in l.Copied.
 func (l *launch) rancherArgs(own, extra []word, dir string) []word {
 	var before, after []word
 	l.Copied = map[string]string{}
@@ -159,8 +159,9 @@ func (l *launch) rancherArgs(own, extra []word, dir string) []word {
 	return slices.Concat(before, own, after)
 }
 
-// rancherSettings merges the configuration file and its drop-ins. A later file replaces a
-// key, unless it writes the key with a plus sign.
+// rancherSettings returns the values of the keys that concern the kubelet, merged from the configuration file, whose
+// content is text, and its drop-ins. A later file replaces a key, or appends to it as "key+". Invalid files become
+// gaps, and lost or misspelt kubelet-args go to l.Unused.
 func (l *launch) rancherSettings(file, text string) map[string][]word {
 	settings := map[string][]word{}
 	merge := func(file, text string) {
@@ -174,8 +175,8 @@ func (l *launch) rancherSettings(file, text string) map[string][]word {
 				settings[key] = nil
 			}
 			for _, raw := range []json.RawMessage{fields[key], fields[key+"+"]} {
-				list := []string{""}
-				if raw != nil && json.Unmarshal(raw, &list[0]) != nil && json.Unmarshal(raw, &list) != nil {
+				list, ok := stringOrList(raw)
+if !ok {
 					l.addNotUnderstoodGap(file, fmt.Errorf("%s in %s is neither a string nor a list of strings", key, file))
 				}
 				for _, value := range list {
@@ -198,4 +199,11 @@ func (l *launch) rancherSettings(file, text string) map[string][]word {
 		}
 	}
 	return settings
+}
+
+// stringOrList decodes a string or a list of strings, and reports whether raw is either. An absent value reads as "".
+func stringOrList(raw json.RawMessage) (list []string, ok bool) {
+list = []string{""}
+ok = raw == nil || json.Unmarshal(raw, &list[0]) == nil || json.Unmarshal(raw, &list) == nil
+return list, ok
 }

@@ -15,13 +15,15 @@ import (
 
 // This file finds settings that are meant for the kubelet of k3s or RKE2, and do not reach it.
 
-// misspellsKubeletArg reports whether a key or flag is nearly kubelet-arg. No real one is as near.
+// misspellsKubeletArg reports whether a key or flag differs from kubelet-arg, but only in case or by up to two edits.
+// No real option of k3s or RKE2 is that close.
 func misspellsKubeletArg(name string) bool {
 	name = strings.TrimSuffix(name, "+")
 	return name != rancherFlagList && len(name) < 2*len(rancherFlagList) && words.Distance(strings.ToLower(name), rancherFlagList) <= 2
 }
 
-// noteUnusedArgs records the misspelt keys of a configuration file, and that it replaces the arguments of earlier ones.
+// noteUnusedArgs adds to l.Unused the misspelt kubelet-arg keys among the fields of a configuration file. If the file
+// sets kubelet-arg, it also adds the files of the earlier items, which that replaces.
 func (l *launch) noteUnusedArgs(file string, fields map[string]json.RawMessage, earlier []word) {
 	for _, key := range slices.Sorted(maps.Keys(fields)) {
 		if misspellsKubeletArg(key) {

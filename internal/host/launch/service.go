@@ -41,8 +41,9 @@ type candidate struct {
 	rank rank
 }
 
-// chooseService returns the launch of the service that starts the kubelet, and its process or nil. It prefers a
-// running service, then an enabled one; a tie is a gap. Without a service, the launch has no Origin.
+// chooseService returns the launch of the service that starts the kubelet. It prefers a running service, then an
+// enabled one; a tie is a gap. Without a service, the launch's Origin is node.Presumed. The process is the one in that
+// service, or else the first of running, or nil.
 func (l launch) chooseService(running []process) (*launch, *process) {
 	units := systemd.Index(l.host, l.Hostname)
 	for _, err := range units.Errors {
@@ -72,7 +73,9 @@ func (l launch) chooseService(running []process) (*launch, *process) {
 	return best, &running[max(own, 0)]
 }
 
-// systemdServices ranks the wanted services that start a kubelet, and those in which one runs.
+// systemdServices returns the candidates for the kubelet's service, with their ranks: each service in which a kubelet
+// runs, and each wanted one that starts a kubelet or has a well-known name. An enabled kubelet.service is always
+// wanted.
 func (l launch) systemdServices(units *systemd.Units, running []process, wanted func(name string) bool) (all []candidate) {
 	names := slices.DeleteFunc(units.Services(), func(name string) bool { return !wanted(name) })
 	names = names[:min(len(names), maxServices)]
@@ -108,7 +111,8 @@ var standardTool = regexp.MustCompile(`^(/usr)?/s?bin/[^/.]+$`)
 
 const manualStop = "stop the kubelet and whatever restarts it, but not the container runtime"
 
-// fromUnit returns a copy of l that describes a systemd service.
+// fromUnit returns a copy of l that describes a systemd service: the kubelet that its ExecStart leads to, the state
+// files that its hooks delete, and a gap for each part that is missing or not understood.
 func (l launch) fromUnit(s *systemd.Service) *launch {
 	l.Origin = node.FromService
 	l.Service, l.Mask = s.Name, s.Mask
@@ -159,27 +163,28 @@ func (l *launch) unitCommand(c systemd.Command) command {
 // checkEnvFiles adds a gap, or an entry of l.Omitted, for environment files and drop-ins that the service seems to
 // lack. Most nodes lack some optional one, such as /etc/default/kubelet, but kubeadm always writes its own.
 func (l *launch) checkEnvFiles(s *systemd.Service, start systemd.Command) {
-	for _, f := range s.Absent {
+	usesUnsetVariables := len(start.Unset) > 0
+for _, f := range s.Absent {
 		switch {
 		case !f.Optional, f.Path == kubeadmFlags && l.partialCopy:
 			l.addGap(f.Path, fmt.Errorf("%s is missing, and %s takes variables from it", f.Path, s.Name))
-		case f.Path == kubeadmFlags, l.partialCopy && len(start.Unset) > 0:
+		case f.Path == kubeadmFlags, l.partialCopy && usesUnsetVariables:
 			l.Omitted = append(l.Omitted, f.Path)
 		}
 	}
 	switch {
-	case !l.startsKubelet || l.Distribution != "" || l.kubeletFlag("config") != "":
-	case len(l.Args) == 0 && (len(start.Unset) > 0 || l.partialCopy || l.ignoresPolicy()):
+	case !l.startsKubelet || l.Distribution != "" || l.kubeletFlag("config") != "": // nothing suggests a missing drop-in
+case len(l.Args) == 0 && (usesUnsetVariables || l.partialCopy || l.configMentionsPolicy()):
 		// Such a kubelet joins no cluster. This is kubeadm's unit without its drop-in.
 		l.addGap(start.File, fmt.Errorf("%s gives the kubelet no flags: a drop-in or an environment file seems to be missing", s.Name))
-	case l.partialCopy && len(start.Unset) > 0 && len(l.Omitted) == 0:
+	case l.partialCopy && usesUnsetVariables && len(l.Omitted) == 0:
 		l.Omitted = append(l.Omitted, "a drop-in of "+s.Name)
 	}
 }
 
-// ignoresPolicy reports whether kubeadm's configuration file mentions a manager's policy, which a kubelet without
+// configMentionsPolicy reports whether kubeadm's configuration file mentions a manager's policy, which a kubelet without
 // flags would ignore.
-func (l *launch) ignoresPolicy() bool {
+func (l *launch) configMentionsPolicy() bool {
 	blob, _ := l.host.Read(node.ConfigFile)
 	return strings.Contains(string(blob), "ManagerPolicy")
 }

@@ -30,11 +30,11 @@ func IsVendorBuild(version string) bool {
 	return version != "" && !plainVersion.MatchString(version) && !bundledVersion.MatchString(version)
 }
 
-// ScanVersion finds the version of Kubernetes in a binary; "": it has none. The binary is
-// not run, as it may be anybody's.
+// ScanVersion returns the version of Kubernetes that is linked into a binary; "" if there is none. One with a suffix of
+// k3s, RKE2 or k0s wins, and otherwise the first. The binary is not run, as it may be anybody's.
 func ScanVersion(binary io.Reader) (first string) {
 	binary = io.LimitReader(binary, MaxBinary)
-	const overlap = 64
+	const overlap = 64 // bytes kept from one chunk to the next, enough for a version
 	buf := make([]byte, 1<<14)
 	for kept := 0; ; {
 		n, err := io.ReadFull(binary, buf[kept:])
@@ -81,8 +81,8 @@ func (l *launch) readVersion(file string) {
 	}
 }
 
-// readBundledVersion is readVersion for a program that unpacks its kubelet at each start. After
-// an upgrade, only the program itself has the next version.
+// readBundledVersion sets l.Binary and l.Version for a program that unpacks its kubelet at each start. It prefers the
+// version in the program, as the unpacked kubelet is still the old one after an upgrade.
 func (l *launch) readBundledVersion(program, unpacked string) {
 	l.readVersion(program)
 	if !bundledVersion.MatchString(l.Version) {
@@ -103,7 +103,7 @@ var packagedKubelet = regexp.MustCompile(`(?m)^(?:[ih]i  kubelet(?::\w+)? +|kube
 // service gave it. It adds a gap if the version stays unknown.
 func (l *launch) findVersion(p *process) {
 	switch {
-	case l.startsKubelet:
+	case l.startsKubelet: // the launcher has read the version, if it could
 	case p != nil:
 		l.Version = l.runningVersion(p)
 	case !l.opaque:

@@ -11,8 +11,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
-// Check refuses facts with a constant that this ckpt does not know: the code that reads it would take it for the harmless
-// case. Its errors read as those of [Decode].
+// Check returns an error if a fact has an enumeration value that this ckpt does not know, which would otherwise be
+// taken for the harmless case. As with [Decode], the error completes a sentence that starts with the file's name.
 func (f Facts) Check() error {
 	err := cmp.Or(
 		oneOf("Origin", f.Launch.Origin, node.Presumed, node.FromService, node.FromProcess),

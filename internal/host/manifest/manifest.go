@@ -65,7 +65,8 @@ func Encode(m Manifest) ([]byte, error) {
 	return json.MarshalIndent(storeManifest(m), "", "\t")
 }
 
-// Decode reads a manifest. Its errors read as a predicate of the file's name: "is damaged".
+// Decode reads a manifest of any known format, and refuses unknown fields and documents that would take too much
+// memory. An error completes a sentence that starts with the file's name, such as "is damaged".
 func Decode(text []byte) (Manifest, error) {
 	var head struct {
 		Format int `json:"format"`

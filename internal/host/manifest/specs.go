@@ -56,6 +56,7 @@ func (s storedState) MarshalText() ([]byte, error) { return []byte(stateNames[s]
 func (r *storedRole) UnmarshalText(text []byte) error  { return setByName(r, roleNames, text) }
 func (s *storedState) UnmarshalText(text []byte) error { return setByName(s, stateNames, text) }
 
+// setByName sets value to the index of name in names, or fails if it is not there.
 func setByName[T ~int](value *T, names []string, name []byte) error {
 	i := slices.Index(names, string(name))
 	if i < 0 {

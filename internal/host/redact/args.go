@@ -25,14 +25,14 @@ func Args(args []string, exists func(path string) bool) []string {
 		masked[f.Start] = "--" + FlagName(strings.TrimPrefix(name, "--"))
 		switch {
 		case joined:
-			masked[f.Start] += "=" + flagValue(f, exists)
+			masked[f.Start] += "=" + maskFlagValue(f, exists)
 		case f.End > f.Start+1:
-			masked[f.Start+1] = flagValue(f, exists)
+			masked[f.Start+1] = maskFlagValue(f, exists)
 		}
 	}
 	for i, arg := range args {
 		if masked[i] == "" {
-			masked[i] = strayArg(arg)
+			masked[i] = maskStrayArg(arg)
 		}
 	}
 	return masked
@@ -43,41 +43,43 @@ func FlagName(name string) string {
 	if secret.IsName(name) {
 		return name
 	}
-	return knownWords(name)
+	return maskUnlessKnown(name)
 }
 
-// strayArg masks an argument that is no long flag, and no value of one. A dash stays, because it decides the kubelet's error.
-func strayArg(arg string) string {
+// maskStrayArg masks an argument that is no long flag, and no value of one. A dash stays, because it decides the kubelet's error.
+func maskStrayArg(arg string) string {
 	switch rest, dashed := strings.CutPrefix(arg, "-"); {
 	case shortFlag.MatchString(arg):
 		return arg
 	case dashed:
 		if name, value, joined := strings.Cut(rest, "="); joined {
-			return "-" + knownWords(name) + "=" + knownWords(value)
+			return "-" + maskUnlessKnown(name) + "=" + maskUnlessKnown(value)
 		}
-		return "-" + knownWords(rest)
+		return "-" + maskUnlessKnown(rest)
 	}
-	return knownWords(arg)
+	return maskUnlessKnown(arg)
 }
 
-// knownWords returns text if the vocabulary covers it, and masks all of it otherwise.
-func knownWords(text string) string {
+// maskUnlessKnown returns text if the vocabulary covers it, and masks all of it otherwise.
+func maskUnlessKnown(text string) string {
 	if vocabulary().Covers(text) {
 		return text
 	}
 	return secret.Hidden
 }
 
-func flagValue(f config.Flag, exists func(path string) bool) string {
+// maskFlagValue keeps a flag's value if it looks like what the flag should hold: a host name, a path or settings.
+// Otherwise it masks the value, or the words of it that may be secret.
+func maskFlagValue(f config.Flag, exists func(path string) bool) string {
 	public := secret.Words{}
 	switch f.Content() {
 	case config.Foreign:
-		return knownWords(f.Value)
+		return maskUnlessKnown(f.Value)
 	case config.HostName:
 		if secret.IsHostName(strings.TrimSpace(f.Value)) {
 			return f.Value
 		}
-		return knownWords(f.Value)
+		return maskUnlessKnown(f.Value)
 	case config.Path:
 		if isPathOrSocket(f.Value) || exists(f.Value) {
 			return f.Value
@@ -96,7 +98,8 @@ func flagValue(f config.Flag, exists func(path string) bool) string {
 
 func isPathOrSocket(text string) bool { return secret.IsPath(strings.TrimPrefix(text, "unix://")) }
 
-// addSettings adds the words of each item of a list such as cpu=1,memory=1Gi that has only names and numbers.
+// addSettings adds to public the words of each item in a list such as cpu=1,memory=1Gi, if the item consists only of
+// names, numbers and durations.
 func addSettings(public secret.Words, list string) {
 	isForeign := func(text string) bool {
 		text = strings.TrimSpace(text)

@@ -38,6 +38,8 @@ var recent struct {
 
 type maskedFile struct{ original, masked []byte }
 
+// maskConfig is Config without the cache. It overwrites words in place, and checks that the result has the same values
+// as the masked JSON form of the file. If not, it returns that JSON instead.
 func maskConfig(blob []byte) []byte {
 	doc, hasDuplicates, err := config.ToJSON(blob)
 	if err != nil || !json.Valid(doc) {
@@ -59,7 +61,8 @@ func maskConfig(blob []byte) []byte {
 	if masked := overwriter.Overwrite(blob); saysTheSame(masked, want) {
 		return masked
 	}
-	if hasDuplicates && bytes.HasPrefix(want, []byte(`{"`)) { // which a kubelet refuses in a drop-in
+	// A kubelet refuses duplicate keys in a drop-in. The conversion to JSON has lost them, so add one.
+if hasDuplicates && bytes.HasPrefix(want, []byte(`{"`)) {
 		return slices.Concat([]byte(`{"kind":null,`), want[1:])
 	}
 	return want
@@ -68,7 +71,7 @@ func maskConfig(blob []byte) []byte {
 // numericValue is an unquoted number of YAML, as the value of a key.
 var numericValue = regexp.MustCompile(`(?m):\s+([-+]?(?:0x[[:xdigit:]]+|[\d_.]+(?:e[-+]?\d+)?))\s*(?:$|[,}#])`)
 
-// maskBrokenConfig masks a file that cannot be read, so that it still cannot.
+// maskBrokenConfig masks a file that has a syntax error, and makes sure that the result has one too.
 func maskBrokenConfig(blob []byte) []byte {
 	masked := secret.NewOverwriter(vocabulary()).Overwrite(blob)
 	if doc, _, err := config.ToJSON(masked); err == nil && json.Valid(doc) {
@@ -90,7 +93,8 @@ type publicFields struct {
 	words   secret.Words
 }
 
-// addValue reads the next value, which belongs to the field at path.
+// addValue reads the next value, which belongs to the field at path, and adds its harmless words to c.words. content is
+// what that field should hold.
 func (c *publicFields) addValue(path string, content config.Content) {
 	token, _ := c.decoder.Token()
 	switch token := token.(type) {
@@ -110,7 +114,8 @@ func (c *publicFields) addValue(path string, content config.Content) {
 	}
 }
 
-// addMember reads the next member of the object at path.
+// addMember is addValue for the next key and value of the object at path. The key is a field's name if the object has
+// subfields, and otherwise data like the value.
 func (c *publicFields) addMember(path string, content config.Content) {
 	token, _ := c.decoder.Token()
 	key, _ := token.(string)
@@ -128,6 +133,7 @@ func (c *publicFields) addMember(path string, content config.Content) {
 	c.addValue(key, config.FieldContent(key))
 }
 
+// addText adds to c.words what is harmless in text, for a field that should hold content.
 func (c *publicFields) addText(text string, content config.Content) {
 	switch {
 	case content == config.Settings && timestamp.MatchString(text),

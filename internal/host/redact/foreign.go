@@ -33,7 +33,8 @@ type piece struct {
 	isMessage   bool // in base64, which maskEmbedded masks
 }
 
-// cutAtQuotes returns the pieces of a file, and decides how much of each is kept.
+// cutAtQuotes splits a state file at its quotes, and decides how much of each piece a kubelet can have written: all of
+// a plausible key or value, and of other pieces only the JSON syntax at their start.
 func cutAtQuotes(blob []byte) (pieces []piece) {
 	start := 0
 	for _, at := range append(quote.FindAllIndex(blob, -1), []int{len(blob), len(blob)}) {
@@ -54,10 +55,11 @@ func cutAtQuotes(blob []byte) (pieces []piece) {
 		opensMember := strings.HasSuffix(before, "{") || strings.HasSuffix(before, ",")
 		isKey := opensMember && (strings.HasPrefix(after, ":") || after == "")
 		p.isMessage = opensValue && isMessageField(field) && base64Text.MatchString(p.text)
-		switch {
-		case isKey && secret.IsID(p.text):
+		followsKey := strings.HasSuffix(before, ":")
+switch {
+case isKey && secret.IsID(p.text):
 			p.kept, field = len(p.text), p.text
-		case p.isMessage, (opensValue || before == ",") && isValueOf(field, p.text, strings.HasSuffix(before, ":")):
+		case p.isMessage, (opensValue || before == ",") && isValueOf(field, p.text, followsKey):
 			p.kept = len(p.text)
 		case isKey:
 			p.kept, field = syntaxLength(p.text), ""
@@ -68,14 +70,16 @@ func cutAtQuotes(blob []byte) (pieces []piece) {
 	return pieces
 }
 
+// isMessageField reports whether a field of a state file holds a protobuf message in base64.
 func isMessageField(field string) bool {
 	return strings.EqualFold(field, "podList") || strings.EqualFold(field, "AllocResp")
 }
 
-// isValueOf reports whether a kubelet can have written a string as the value of a field, or else in its list.
-func isValueOf(field, text string, alone bool) bool {
+// isValueOf reports whether a kubelet can have written the string text under field: directly after the key if
+// followsKey is set, and else as an item of a list.
+func isValueOf(field, text string, followsKey bool) bool {
 	// Lists of devices are keyed by NUMA node, resource or driver.
-	listsDevices := !alone && (secret.IsNumbers(field) || strings.ContainsAny(field, "./"))
+	listsDevices := !followsKey && (secret.IsNumbers(field) || strings.ContainsAny(field, "./"))
 	isName := (nameFields.Has(field) || listsDevices) && secret.IsID(text)
 	return isName || secret.IsNumbers(text) || resizeStatus.MatchString(text)
 }
@@ -100,7 +104,7 @@ func structuralWords(blob []byte) secret.Words {
 	return words
 }
 
-// withoutNULs makes UTF-16 readable.
+// withoutNULs removes all NUL bytes, which turns ASCII text in UTF-16 into plain ASCII.
 func withoutNULs(blob []byte) []byte { return bytes.ReplaceAll(blob, []byte{0}, nil) }
 
 // maskForeign overwrites the words that no kubelet has written, unless they are public.
@@ -109,7 +113,8 @@ func maskForeign(blob []byte, public secret.Words) []byte {
 	for _, p := range cutAtQuotes(text) {
 		copy(text[p.start+p.kept:], overwriter.Overwrite([]byte(p.text[p.kept:])))
 	}
-	masked := bytes.Clone(blob)
+	// Put the masked text back between the NUL bytes.
+masked := bytes.Clone(blob)
 	for i, c := range masked {
 		if c != 0 {
 			masked[i], text = text[0], text[1:]

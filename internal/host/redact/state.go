@@ -29,8 +29,9 @@ var (
 	base64Char      = regexp.MustCompile(`[A-Za-z0-9+/]`)
 )
 
-// StateFile masks a state file: the texts of pods, what plugins have returned, and whatever no kubelet has written. A valid
-// file gets new checksums. A corrupt one stays corrupt, and by the same change if ctx leaves the time to find that.
+// StateFile masks a state file: the texts of pods, what plugins have returned, and whatever no kubelet has written. A
+// valid file gets new checksums. A corrupt one stays corrupt. If its original can be found before ctx ends, it gets the
+// checksums of the masked original, so that the damage can still be diagnosed.
 func StateFile(ctx context.Context, name string, blob []byte) []byte {
 	options := kubelet.Options{FileName: name}
 	before := kubelet.Judge(blob, options)
@@ -58,7 +59,8 @@ func StateFile(ctx context.Context, name string, blob []byte) []byte {
 	return signed
 }
 
-// Unsigned is [StateFile] without new checksums, and so without a search.
+// Unsigned masks a state file as [StateFile] does, but leaves its checksums as they are, and does not search for the
+// original of a corrupt file.
 func Unsigned(name string, blob []byte) []byte {
 	return newStateMask(blob, kubelet.Judge(blob, kubelet.Options{FileName: name})).apply(blob)
 }
@@ -81,6 +83,7 @@ type stateMask struct {
 	hasMessages bool // it is of a kind that has protobuf messages
 }
 
+// newStateMask collects the harmless words of a state file with the verdict v.
 func newStateMask(blob []byte, v kubelet.Verdict) stateMask {
 	m := stateMask{public: structuralWords(blob), intact: v.State == kubelet.StateOK,
 		hasMessages: v.Kind == kubelet.Device || v.Kind == kubelet.Allocated}
@@ -91,19 +94,21 @@ func newStateMask(blob []byte, v kubelet.Verdict) stateMask {
 	return m
 }
 
-// addDamagedWords makes the words public that a few damaged bytes have made of public ones.
+// addDamagedWords adds the words of a damaged file to m.public, outside its protobuf messages, if the damage is a few
+// bytes in one place and the original has nothing foreign. Masking them would hide the damage.
 func (m stateMask) addDamagedWords(original, damaged []byte) {
-	const few = 4
+	const maxDamagedBytes = 4
 	same := 0
 	for same < min(len(original), len(damaged)) && original[same] == damaged[same] {
 		same++
 	}
-	isSlip := bytes.HasSuffix(original, damaged[min(same+few, len(damaged)):])
-	if isSlip && bytes.Equal(maskForeign(original, m.public), original) {
+	isSmallDamage := bytes.HasSuffix(original, damaged[min(same+maxDamagedBytes, len(damaged)):])
+	if isSmallDamage && bytes.Equal(maskForeign(original, m.public), original) {
 		m.public.Add(string(embeddedMessage.ReplaceAll(damaged, nil)))
 	}
 }
 
+// apply returns a masked copy of blob, with the checksums unchanged.
 func (m stateMask) apply(blob []byte) []byte {
 	if m.hasMessages {
 		blob = maskEmbedded(blob, m.public, m.intact)
@@ -125,8 +130,8 @@ func DeviceWords(s *kubelet.DeviceState) secret.Words {
 	return public
 }
 
-// Content returns the content of a state file without what plugins have returned. The pods of an allocated state
-// have their own method for that.
+// Content returns the decoded content of a device or DRA state file with the plugins' responses masked, in a copy.
+// Other content is returned as it is; the pods of an allocated state have their own method for masking.
 func Content(content any) any {
 	switch c := content.(type) {
 	case *kubelet.DeviceState:
@@ -170,20 +175,23 @@ func maskedClaims(s kubelet.DRAState) *kubelet.DRAState {
 func maskEmbedded(blob []byte, public secret.Words, intact bool) []byte {
 	masked := slices.Clone(blob)
 	for _, at := range embedded.FindAllSubmatchIndex(blob, -1) {
-		if at[2] < 0 {
+		whole, field, value := at[0:2], at[2:4], at[4:6]
+if field[0] < 0 { // a run of base64 characters outside a message field
 			// Unlike base64, IDs and hashes have letters of one case.
-			if run := masked[at[0]:at[1]]; !intact && !bytes.Equal(run, bytes.ToLower(run)) && !bytes.Equal(run, bytes.ToUpper(run)) {
+			run := masked[whole[0]:whole[1]]
+mixedCase := !bytes.Equal(run, bytes.ToLower(run)) && !bytes.Equal(run, bytes.ToUpper(run))
+if !intact && mixedCase {
 				maskBase64(run)
 			}
 			continue
 		}
-		text := masked[at[4]:at[5]]
+		text := masked[value[0]:value[1]]
 		message, err := base64.StdEncoding.Strict().AppendDecode(nil, text)
 		if err != nil || base64.StdEncoding.EncodedLen(len(message)) != len(text) {
 			maskBase64(text)
 			continue
 		}
-		if bytes.EqualFold(blob[at[2]:at[3]], []byte("podList")) {
+		if bytes.EqualFold(blob[field[0]:field[1]], []byte("podList")) {
 			kubepod.Mask(message)
 		} else {
 			maskResponse(message, public)
@@ -199,8 +207,8 @@ func maskBase64(text []byte) { copy(text, base64Char.ReplaceAllLiteral(text, []b
 // Fields of a ContainerAllocateResponse, and of an entry of its maps.
 const fieldMounts, fieldDevices, fieldCDIDevices, fieldKey = 2, 3, 5, 1
 
-// maskResponse masks a ContainerAllocateResponse in place. It keeps values that only repeat the rest of
-// the file, as lists of device IDs do.
+// maskResponse masks the values of environment variables and annotations in a ContainerAllocateResponse, in place. It
+// keeps their keys, mounts and devices, and values that have only public words, as lists of device IDs do.
 func maskResponse(message []byte, public secret.Words) {
 	eachField(message, func(number protowire.Number, entry []byte) {
 		if number == fieldMounts || number == fieldDevices || number == fieldCDIDevices {

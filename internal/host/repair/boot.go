@@ -26,8 +26,9 @@ func RunWithTimeout(limit time.Duration, work func() error) error {
 	}
 }
 
-// checkUntouchedSinceBoot returns an error if pods may have run since the boot, so that the plan needs
-// an operator. Otherwise it returns the writes that undo this boot's earlier fixes of the plan's files.
+// checkUntouchedSinceBoot returns an error if pods may have run since the boot, so that the plan needs an operator:
+// pods run now, or a planned file was written since then other than by a fix at boot. Otherwise it returns the writes
+// that would undo those fixes.
 func (j *Job) checkUntouchedSinceBoot() (reverts []rewrite.File, late error) {
 	for _, f := range j.Plan.Files {
 		if j.Plan.Busy != nil {

@@ -20,9 +20,9 @@ import (
 // OwnRoot is the root of the node whose services systemctl controls. Only tests change it.
 var OwnRoot = "/"
 
-// FindService sets the Service, if the plan is about the files of this machine's kubelet and
-// systemd runs that. It goes by the node's own layout: flags that point ckpt at a copy must
-// not stop the real kubelet.
+// FindService sets j.OwnNode if the plan is about the files of this machine's kubelet, and j.Service if systemd also
+// runs that kubelet. It goes by the node's own layout: flags that point ckpt at a copy must not stop the real kubelet.
+// It fails only if there are files to write and a running systemd does not answer.
 func (j *Job) FindService(ctx context.Context) error {
 	l := host.ReadLayout(host.Options{Root: cmp.Or(j.Root, strings.TrimSuffix(OwnRoot, "/"))})
 	j.manualStop = l.ManualStop
@@ -56,7 +56,8 @@ func (j *Job) FindService(ctx context.Context) error {
 // statusTimeout keeps a check of the node from waiting for a systemd that hangs.
 const statusTimeout = 5 * time.Second
 
-// AskService is for [host.Options]. Systemd is asked only about this machine's own units.
+// AskService returns whether a unit has failed, and since when it is in its state, for [host.Options]. It returns nil
+// if root is not this machine's, or if systemd does not answer.
 func AskService(ctx context.Context, root, unit string) *host.ServiceStatus {
 	if !isOwnFile("/", cmp.Or(root, "/")) {
 		return nil
@@ -77,7 +78,8 @@ func bootedWithSystemd() bool {
 	return string(name) == "systemd\n"
 }
 
-// isOwnFile reports whether a path on this machine and one for this process are the same file.
+// isOwnFile reports whether onNode, which is looked up below OwnRoot, and path, which is taken as it is, are the same
+// existing file.
 func isOwnFile(onNode, path string) bool {
 	a, errA := os.Stat(filepath.Join(OwnRoot, onNode))
 	b, errB := os.Stat(path)

@@ -20,7 +20,8 @@ type pending struct {
 	Dependents []string  `json:"dependents,omitempty"`
 }
 
-// readPending returns the start that an earlier run still owes, or nil.
+// readPending returns the record of an earlier run that stopped the kubelet and did not get it up again. It returns nil
+// if there is none, or if a kubelet has come up since.
 func (j *Job) readPending() *pending {
 	var p pending
 	file, err := (&input.Reader{Root: j.kubelet().Dir}).ReadFile(pendingFile, nil)
@@ -33,7 +34,7 @@ func (j *Job) readPending() *pending {
 	return &p
 }
 
-// writePending records that a start is owed.
+// writePending records that this job has to start the kubelet, so that the next run does it if this one is killed.
 func (j *Job) writePending() error {
 	_, ready := j.kubelet().Ready()
 	blob, err := json.Marshal(pending{ready, j.Steps.Dependents})

@@ -78,8 +78,9 @@ var errUnchecked = errors.New("whether pods keep their assignments could not be 
 // Refused reports whether the files may not be written.
 func (p *Plan) Refused() bool { return p.Refusal != NotRefused }
 
-// isConfirmedBy reports whether another plan does and costs what was agreed to. It may be less sure of
-// the result: a running kubelet is evidence, which the stop takes away.
+// isConfirmedBy reports whether the newer plan now changes the same files as p, for the same reasons and at the same
+// cost, with no worse outlook. Only a drop to Unsure is allowed: a running kubelet is evidence, which the stop takes
+// away.
 func (p *Plan) isConfirmedBy(now Plan) bool {
 	return !now.Refused() && now.Outlook <= max(p.Outlook, Unsure) && slices.EqualFunc(now.Files, p.Files, func(a, b rewrite.File) bool {
 		return a.Path == b.Path && a.Why == b.Why && reflect.DeepEqual(a.Cost, b.Cost)

@@ -68,7 +68,8 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 		return Plan{}, err
 	}
 
-	installed := fix.Before
+	// Harm is about the kubelet that is installed, which the plan need not be for.
+installed := fix.Before
 	if fix.Planned {
 		own := *snap
 		own.Releases = nil
@@ -77,8 +78,9 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 			return Plan{}, err
 		}
 	}
-	switch {
-	case installed.Main.Stops, installed.Main.Outcome == assess.Good, o.AllowLoss && !writes && !fix.Planned:
+	lossAccepted := o.AllowLoss && !writes && !fix.Planned
+switch {
+case installed.Main.Stops, installed.Main.Outcome == assess.Good, lossAccepted: // a start needs no warning
 	case installed.Main.Outcome == assess.Bad:
 		p.Harm = errors.New("it" + strings.TrimSuffix(installed.Main.Sentence, "."))
 	case p.Busy != nil:
@@ -161,7 +163,8 @@ func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, rele
 	return nil
 }
 
-// Undo plans to take back the last fix of a node's state files, or of one file if it is named.
+// Undo plans to take back the last fix of a node's state files, or of the file named by only. If the log has nothing to
+// undo, the plan lists the backups that it does not record.
 func Undo(w host.Options, only string) (p Plan, err error) {
 	p = Plan{Scope: LastFix, Harm: errUnchecked}
 	if only == "" {
@@ -170,7 +173,7 @@ func Undo(w host.Options, only string) (p Plan, err error) {
 		only, err = resolvePath(w.Root, only)
 		p.Dir = filepath.Dir(only)
 	}
-	if _, missing := os.Stat(p.Dir); err != nil || errors.Is(missing, os.ErrNotExist) {
+	if _, statErr := os.Stat(p.Dir); err != nil || errors.Is(statErr, os.ErrNotExist) {
 		return p, err
 	}
 	dir := rewrite.Open(p.Dir)

@@ -25,7 +25,8 @@ const (
 	NotConfirmed         // nobody has agreed to it
 )
 
-// refusalOf returns what speaks against the plan for a whole node, whatever its service does.
+// refusalOf returns why the fix of a whole node may not be written, or NotRefused: it costs pods something, or ckpt
+// verify advises something else. The state of the service is considered later, by Prepare.
 func refusalOf(fix *assess.Fix, o assess.FixOptions) Refusal {
 	switch {
 	case len(fix.Plan.Changes) == 0, o.AllowLoss:
@@ -43,7 +44,8 @@ func refusalOf(fix *assess.Fix, o assess.FixOptions) Refusal {
 }
 
 // checkRestartIsHarmless returns an error unless a running kubelet is known to come back with the planned files, and
-// its pods to keep what they hold. As long as it runs, nothing is lost.
+// its pods to keep what they hold. An undo always passes, and with AllowLoss only a kubelet that would fail is refused.
+// A risk to pods also sets j.Plan.Refusal.
 func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
 	outlook, after := j.Plan.Outlook, (*assess.Result)(nil)
 	switch {

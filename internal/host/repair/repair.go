@@ -83,7 +83,8 @@ var ErrChanged = errors.New("the node has changed since the plan was made; nothi
 // Needed reports whether a prepared job has anything to do.
 func (j *Job) Needed() bool { return !j.Plan.Refused() && (len(j.Plan.Files) > 0 || j.Steps.Start) }
 
-// Prepare decides the Steps, and changes nothing. It fails if they would not be safe.
+// Prepare sets j.Steps, and changes nothing on the node. It fails if they would not be safe, and may then set
+// j.Plan.Refusal.
 func (j *Job) Prepare(ctx context.Context) error {
 	j.Steps = Steps{}
 	if j.Boot {
@@ -139,8 +140,9 @@ func (j *Job) mayControlService() bool {
 	return len(p.Files) > 0 || (!p.OtherRelease && p.Scope != NamedFiles)
 }
 
-// chooseSteps decides whether the plan needs a stop and a start of a service in this phase,
-// whatever its constraints.
+// chooseSteps decides on a stop and a start for a service in this phase, without regard to its constraints. Writing
+// files needs a stop. A start follows a stop, a failure or an interrupted earlier run, but not a conversion for another
+// release. With nothing to write, the kubelet is started only if it is not expected to fail or to harm pods.
 func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
 	p, owed := &j.Plan, j.readPending()
 	failing := phase.hasFailed()
@@ -226,7 +228,8 @@ func (j *Job) Apply(ctx context.Context) error {
 	return j.runSteps(ctx)
 }
 
-// runSteps stops the service, writes the files and starts the service, as far as the Steps say.
+// runSteps stops the service, writes the files and starts the service, as far as the Steps say. From the stop on it
+// ignores the end of ctx, and tries the start even if the stop or the write has failed.
 func (j *Job) runSteps(ctx context.Context) (err error) {
 	if j.Steps.Start {
 		if err := j.writePending(); err != nil {
@@ -257,8 +260,8 @@ func (j *Job) runSteps(ctx context.Context) (err error) {
 	return err
 }
 
-// stopService stops the service. If the call fails, the service's state decides, since a stop takes
-// its course all the same. Untouched: the service is known not to have begun to stop.
+// stopService stops the service. A failed call counts as success if the service is down all the same. untouched reports
+// that the call failed and the service is known not to be stopping.
 func (j *Job) stopService(ctx context.Context) (untouched bool, err error) {
 	j.Progress(j.Service.Name() + " to stop")
 	if err = retry(func() error { return j.Service.Stop(ctx) }); err == nil {
@@ -328,8 +331,8 @@ func (j *Job) checkServiceIsDown(ctx context.Context) error {
 	return fmt.Errorf("%s is %s, and its kubelet would overwrite the result: stop it and whatever starts it", j.Service.Name(), state.Detail)
 }
 
-// refreshPlan plans again, since containers come and go until the kubelet has stopped. It accepts
-// a different plan only if that costs nothing.
+// refreshPlan replaces j.Plan by a new one, since containers come and go until the kubelet has stopped. It returns
+// ErrChanged if the new plan differs and is refused, lossy or has a worse outlook.
 func (j *Job) refreshPlan(ctx context.Context) error {
 	now, err := j.replanGuarded(ctx)
 	switch {
@@ -337,7 +340,7 @@ func (j *Job) refreshPlan(ctx context.Context) error {
 		return fmt.Errorf("%w; nothing was written", err)
 	case now.NoRuntime && !j.Plan.NoRuntime && slices.Equal(now.Containers, j.Plan.Containers):
 		return nil // the runtime has stopped with the service, as in k3s, and what it said still holds
-	case j.Plan.isConfirmedBy(now):
+	case j.Plan.isConfirmedBy(now): // the same fix, with current content
 	case now.Refused() || now.isLossy() || now.Dir != j.Plan.Dir || now.Outlook > j.Plan.Outlook:
 		return ErrChanged
 	default:
@@ -369,7 +372,8 @@ func recoverTo(err *error) {
 // startService starts the kubelet and waits until it is up, unless pods may then lose something that no plan has
 // named. Success clears the pending record.
 func (j *Job) startService(ctx context.Context) (err error) {
-	if !j.Applied.Written || j.Plan.Scope != WholeNode {
+	filesWereAssessed := j.Applied.Written && j.Plan.Scope == WholeNode
+if !filesWereAssessed {
 		harm := j.Plan.Harm
 		if now, err := j.replanGuarded(ctx); err == nil {
 			harm = now.Harm

@@ -51,8 +51,10 @@ func (s *systemd) State(ctx context.Context) (State, error) {
 	state.Since, _ = time.ParseDuration(p["StateChangeTimestampMonotonic"] + "us") // or unknown
 	ready, _ := s.kubelet.Ready()
 	down := active == "inactive" || active == "failed"
-	switch {
-	case down && p["Job"] != "" && p["Job"] != "0", sub == "auto-restart-queued", sub == "condition", sub == "start-pre":
+	hasJob := p["Job"] != "" && p["Job"] != "0"
+beforeExecStart := sub == "auto-restart-queued" || sub == "condition" || sub == "start-pre"
+switch {
+case down && hasJob, beforeExecStart:
 		state.Phase = Queued
 		if waitsForUs(ctx, append(splitUnits(p["After"]), s.unit)) {
 			state.Phase = Waiting
@@ -183,8 +185,9 @@ var (
 	unitLine  = regexp.MustCompile(`Failed at step|repeated too quickly|process exited|Dependency failed|condition check`)
 )
 
-// lastError picks the line that explains a failure best. Other goroutines of a kubelet log
-// harmless errors even after the fatal one, and systemd has the last word.
+// lastError picks the line of a log that explains a failure best: the last fatal line, or else the last error, or else
+// systemd's last complaint, or else the last line. The order matters because a kubelet logs harmless errors even after
+// the fatal one.
 func lastError(log string) string {
 	lines := strings.Split(strings.TrimSpace(log), "\n")
 	for _, pattern := range []*regexp.Regexp{fatalLine, errorLine, unitLine} {

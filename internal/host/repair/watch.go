@@ -37,11 +37,15 @@ func (e *StartError) Error() string {
 	return text
 }
 
-// retry makes a call up to three times until it succeeds. systemctl fails while systemd re-executes
-// itself, and when the processes of a closed session are signalled.
+// retry makes a call up to three times, until it succeeds, times out or is cancelled. systemctl fails while systemd
+// re-executes itself, and when the processes of a closed session are signalled.
 func retry(call func() error) error {
-	err := call()
-	for i := 0; i < 2 && err != nil && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled); i++ {
+	const retries = 2
+err := call()
+for range retries {
+if err == nil || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
+break
+}
 		time.Sleep(pollInterval)
 		err = call()
 	}

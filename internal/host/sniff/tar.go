@@ -7,11 +7,17 @@ import (
 
 const tarBlock = 512
 
-// isTar reports whether b starts with a tar header, by its magic or its checksum. A header has the name at [0:100),
-// the size in octal at [124:136), the checksum at [148:156) and "ustar" at [257:262). The data follows in whole
-// blocks.
+// The fields of a tar header. The data follows it in whole blocks.
+const (
+nameEnd = 100
+sizeStart, sizeEnd = 124, 136
+checksumStart, checksumEnd = 148, 156
+magicStart, magicEnd = 257, 262
+)
+
+// isTar reports whether b starts with a tar header, by its magic or its checksum.
 func isTar(b []byte) bool {
-	return len(b) > 262 && b[0] != 0 && (string(b[257:262]) == "ustar" || hasTarChecksum(b))
+	return len(b) > magicEnd && b[0] != 0 && (string(b[magicStart:magicEnd]) == "ustar" || hasTarChecksum(b))
 }
 
 // hasTarChecksum recognises headers without the magic: those of v7, and GNU's volume label.
@@ -21,12 +27,12 @@ func hasTarChecksum(b []byte) bool {
 	}
 	sum := int64(0)
 	for i, c := range b[:tarBlock] {
-		if 148 <= i && i < 156 {
+		if checksumStart <= i && i < checksumEnd { // the field itself counts as spaces
 			c = ' '
 		}
 		sum += int64(c)
 	}
-	return sum == parseOctal(b[148:156])
+	return sum == parseOctal(b[checksumStart:checksumEnd])
 }
 
 // containerFiles are what container engines put into the archive that the
@@ -37,14 +43,14 @@ var containerFiles = []string{"config.dump", "spec.dump", "checkpointed.pods", "
 // isContainerCheckpoint reports whether a header within b names one of containerFiles.
 func isContainerCheckpoint(b []byte) bool {
 	for isTar(b) {
-		name, _, _ := bytes.Cut(b[:100], []byte{0})
+		name, _, _ := bytes.Cut(b[:nameEnd], []byte{0})
 		entry := strings.TrimPrefix(string(name), "./")
 		for _, want := range containerFiles {
 			if entry == want || (strings.HasSuffix(want, "/") && strings.HasPrefix(entry, want)) {
 				return true
 			}
 		}
-		skip := tarBlock + (parseOctal(b[124:136])+tarBlock-1)/tarBlock*tarBlock
+		skip := tarBlock + (parseOctal(b[sizeStart:sizeEnd])+tarBlock-1)/tarBlock*tarBlock
 		if skip >= int64(len(b)) {
 			return false
 		}
@@ -53,8 +59,8 @@ func isContainerCheckpoint(b []byte) bool {
 	return false
 }
 
-// parseOctal reads a size field. A size past eleven digits is kept in another form,
-// which starts with a byte above 0x7f; such an entry is longer than b anyway.
+// parseOctal reads a number in a tar header: octal digits after optional spaces. For the binary form of huge sizes,
+// which has the high bit set, it returns 1 TiB, so that such an entry ends beyond any buffer.
 func parseOctal(field []byte) int64 {
 	n := int64(0)
 	for _, c := range field {

@@ -11,8 +11,9 @@ import (
 // documentMembers mark a zip archive as an office document or a Java program.
 var documentMembers = []string{"[Content_Types].xml", "mimetype", "META-INF/MANIFEST.MF"}
 
-// IsArchive is [Recognize] for a file that nobody has called an archive, so it looks further: a compressed log or an
-// office document is none. A damaged archive, or one that cannot be read here, is one.
+// IsArchive reports whether a file that was not named as an archive should be treated as one. The caller has checked
+// its head with [Recognize]; this reads further, to rule out compressed logs and office documents. A damaged archive,
+// or one in an unsupported format, counts as an archive.
 func IsArchive(src io.Reader) bool {
 	members, err := NewReader(src)
 	if content, is := errors.AsType[notTarError](err); is {
