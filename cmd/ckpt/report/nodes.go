@@ -69,7 +69,7 @@ func (n *Nodes) Add(a NodeAnswer, path string) error {
 		return WriteNode(n.w, n.form, a, n.o)
 	}
 	n.all++
-	if a.result != nil && a.result.Uncollected() {
+	if a.result != nil && a.result.IsPartialSOSReport() {
 		n.sos = true
 	}
 	t := a.mainAnswer()
@@ -224,7 +224,7 @@ func (n *Nodes) summarySentence(unread error) string {
 	add(len(listed), " could not be judged")
 	parts = append(parts, counted...)
 	if n.sos {
-		parts = append(parts, assess.UncollectedNote)
+		parts = append(parts, assess.PartialSOSReportNote)
 	}
 	if n.namesOnly {
 		parts = append(parts, assess.NamesOnlyNote)

@@ -47,8 +47,8 @@ func (a *Archive) Trim(p Priority, limit int) {
 // where that frees at least minBytes, and returns its path; "" if there is none. Listing that directory, or looking up
 // a name that it lacks, is a gap from then on.
 func (a *Archive) Shed(p Priority, minBytes int) string {
-bytes, _, name := a.top.findHeaviest(p, minBytes)
-if bytes < minBytes {
+	bytes, _, name := a.top.findHeaviest(p, minBytes)
+	if bytes < minBytes {
 		return ""
 	}
 	a.held -= a.findMember(name).pruneEntries(p)

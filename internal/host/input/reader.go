@@ -125,11 +125,11 @@ func (r *Reader) readOpen(path string, f file, buf []byte) (Contents, error) {
 	}
 	c.Size, c.Written, c.Public = st.size, st.written, st.public
 	held, inArchive := f.(*archivedFile)
-if inArchive && held.member.Gap != "" {
-return c, systemError(path, held.member.Gap)
-}
-if inArchive && buf == nil && st.size > 0 && st.size <= r.sizeLimit() {
-		c.Bytes = slices.Clip(held.member.Bytes) 
+	if inArchive && held.member.Gap != "" {
+		return c, systemError(path, held.member.Gap)
+	}
+	if inArchive && buf == nil && st.size > 0 && st.size <= r.sizeLimit() {
+		c.Bytes = slices.Clip(held.member.Bytes)
 		r.quota.charge(len(c.Bytes))
 		return c, nil
 	}
@@ -255,9 +255,9 @@ func (r *Reader) readLimited(path string, buf []byte, src io.Reader, size int64)
 		want = min(HeadSize, limit)
 	}
 	const minBuffer, maxEmptyReads = 512, 100
-buf = slices.Grow(buf, int(min(max(size+1, minBuffer), want)))
-for emptyReads := 0; int64(len(buf)) < want; {
-if emptyReads == maxEmptyReads {
+	buf = slices.Grow(buf, int(min(max(size+1, minBuffer), want)))
+	for emptyReads := 0; int64(len(buf)) < want; {
+		if emptyReads == maxEmptyReads {
 			return buf[:0], systemError(path, io.ErrNoProgress)
 		}
 		if len(buf) == cap(buf) {
@@ -274,8 +274,8 @@ if emptyReads == maxEmptyReads {
 			return buf[:0], readError(path, err)
 		}
 		emptyReads++
-if n > 0 {
-emptyReads = 0
+		if n > 0 {
+			emptyReads = 0
 		}
 	}
 	if size <= limit && int64(len(buf)) <= limit {

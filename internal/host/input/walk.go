@@ -42,7 +42,7 @@ func (w *walk) followPath(path string) error {
 	links := 0
 	rest := path
 	// The last callerBytes of rest come from path. What precedes them comes from a link, whose text is target.
-callerBytes, target := len(rest), ""
+	callerBytes, target := len(rest), ""
 	for rest != "" {
 		fromCaller := len(rest) <= callerBytes
 		name, after, more := strings.Cut(rest, "/")
@@ -87,7 +87,7 @@ callerBytes, target := len(rest), ""
 			return syscall.ENOENT // as Linux does; it cannot create such a link
 		}
 		if fromCaller {
-target, callerBytes = text, len(after)
+			target, callerBytes = text, len(after)
 		}
 		text = filepath.ToSlash(text[len(filepath.VolumeName(text)):])
 		if strings.HasPrefix(text, "/") {

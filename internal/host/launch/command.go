@@ -252,7 +252,7 @@ func (l *launch) lookPath(c command) string {
 		return l.absolutePath(c.program())
 	}
 	const maxDirs = 64
-for _, dir := range strings.SplitN(c.env["PATH"].Text+":"+systemPath, ":", maxDirs) {
+	for _, dir := range strings.SplitN(c.env["PATH"].Text+":"+systemPath, ":", maxDirs) {
 		if file := dir + "/" + c.program(); path.IsAbs(dir) && l.host.Exists(file) {
 			return file
 		}

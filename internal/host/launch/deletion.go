@@ -35,7 +35,7 @@ func (l *launch) whenDeletes(c command, file string) node.When {
 	case "find":
 		below := len(operands) > 0 && strings.HasPrefix(file, l.absolutePath(operands[0].Text)+"/")
 		deletes := c.hasArg("-delete") || c.hasArg("rm")
-if below && deletes && matchesGlob(lastWord(c.flagValues("name")).Text, path.Base(file)) {
+		if below && deletes && matchesGlob(lastWord(c.flagValues("name")).Text, path.Base(file)) {
 			return node.Maybe
 		}
 		return ""
@@ -50,8 +50,8 @@ if below && deletes && matchesGlob(lastWord(c.flagValues("name")).Text, path.Bas
 		}
 		hit := names(file) || (recursive && names(path.Dir(file)))
 		sameBaseName := matchesGlob(path.Base(w.Text), path.Base(file)) && !strings.HasSuffix(w.Text, "*")
-switch {
-case hit && !c.conditional:
+		switch {
+		case hit && !c.conditional:
 			return node.Always
 		case hit, sameBaseName && !c.isFullyKnown():
 			return node.Maybe
@@ -67,7 +67,7 @@ func matchesGlob(pattern, name string) bool {
 	before, rest, _ := strings.Cut(pattern, "{")
 	choices, after, _ := strings.Cut(rest, "}")
 	const maxChoices = 32
-return slices.ContainsFunc(strings.SplitN(choices, ",", maxChoices), func(choice string) bool {
+	return slices.ContainsFunc(strings.SplitN(choices, ",", maxChoices), func(choice string) bool {
 		ok, _ := path.Match(before+choice+after, name)
 		return ok
 	})

@@ -237,7 +237,7 @@ func readHostname(h Host) string {
 			line = strings.TrimSpace(line)
 			if line != "" && line[0] != '#' {
 				const maxHostname = 255
-return line[:min(len(line), maxHostname)]
+				return line[:min(len(line), maxHostname)]
 			}
 		}
 	}

@@ -78,8 +78,8 @@ func parseMounts(text string) mounts {
 		before, after, _ := strings.Cut(line, " - ")
 		fileSystem, _, _ := strings.Cut(after, " ")
 		const device, root, point = 2, 3, 4
-if fields := strings.Fields(before); len(fields) > point {
-all[unescapeMount.Replace(fields[point])] = location{fileSystem, fields[device], unescapeMount.Replace(fields[root])}
+		if fields := strings.Fields(before); len(fields) > point {
+			all[unescapeMount.Replace(fields[point])] = location{fileSystem, fields[device], unescapeMount.Replace(fields[root])}
 		}
 	}
 	return all

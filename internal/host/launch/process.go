@@ -37,7 +37,7 @@ func findKubeletProcesses(h Host) (all []process) {
 	pids, _ := h.Names("/proc")
 	for _, pid := range pids {
 		isProcess := '1' <= pid[0] && pid[0] <= '9'
-if !isProcess || len(all) == maxServices {
+		if !isProcess || len(all) == maxServices {
 			continue
 		}
 		dir := "/proc/" + pid
@@ -48,7 +48,7 @@ if !isProcess || len(all) == maxServices {
 			name = path.Base(h.Link(dir + "/exe"))
 		}
 		embedded := embedsKubelet.MatchString(name)
-hasKubelet := embedded || kubeletName.MatchString(name)
+		hasKubelet := embedded || kubeletName.MatchString(name)
 		if !hasKubelet {
 			continue
 		}
@@ -57,7 +57,7 @@ hasKubelet := embedded || kubeletName.MatchString(name)
 			continue
 		}
 		argv := strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
-p := process{dir: dir, exe: h.Link(dir + "/exe"), argv: argv, embedded: embedded}
+		p := process{dir: dir, exe: h.Link(dir + "/exe"), argv: argv, embedded: embedded}
 		if p.belongsToOtherNode(h) {
 			continue
 		}
@@ -93,9 +93,9 @@ func (l *launch) fromProcess(p *process) {
 	l.ManualStop = manualStop
 	l.workDir = l.host.Link(p.dir + "/cwd")
 	l.setArgs(p.kubeletArgs())
-hasConfigFiles := l.kubeletFlag("config") != "" || l.kubeletFlag("config-dir") != ""
-hasRelevantFlags := slices.ContainsFunc(config.SplitFlags(p.argv), config.Flag.Simulated)
-switch {
+	hasConfigFiles := l.kubeletFlag("config") != "" || l.kubeletFlag("config-dir") != ""
+	hasRelevantFlags := slices.ContainsFunc(config.SplitFlags(p.argv), config.Flag.Simulated)
+	switch {
 	case p.embedded:
 		l.addNotUnderstoodGap("", errors.New("the kubelet runs inside another program, and what starts that was not found"))
 	case p.inContainer:
@@ -124,7 +124,7 @@ func (l *launch) compareWithProcess(p *process) {
 	}
 	l.Process = &node.Process{}
 	pastStartup := l.readTimes(p)
-if !pastStartup || l.Version == "" {
+	if !pastStartup || l.Version == "" {
 		return
 	}
 	if p.exe != l.Binary && l.runningVersion(p) != l.Version {
@@ -164,10 +164,10 @@ func (l *launch) readTimes(p *process) bool {
 	stat, _ := l.host.Read(p.dir + "/stat")
 	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
 	// The start time is in clock ticks since the boot. Fields are counted from behind the program's name.
-const startField, tick = 19, 10 * time.Millisecond
+	const startField, tick = 19, 10 * time.Millisecond
 	if len(fields) <= startField {
 		return listens
-}
+	}
 	ticks, _ := strconv.ParseInt(fields[startField], 10, 64)
 	afterBoot := time.Duration(ticks) * tick
 	system, _ := l.host.Read("/proc/stat")

@@ -176,7 +176,7 @@ func (l *launch) rancherSettings(file, text string) map[string][]word {
 			}
 			for _, raw := range []json.RawMessage{fields[key], fields[key+"+"]} {
 				list, ok := stringOrList(raw)
-if !ok {
+				if !ok {
 					l.addNotUnderstoodGap(file, fmt.Errorf("%s in %s is neither a string nor a list of strings", key, file))
 				}
 				for _, value := range list {
@@ -203,7 +203,7 @@ if !ok {
 
 // stringOrList decodes a string or a list of strings, and reports whether raw is either. An absent value reads as "".
 func stringOrList(raw json.RawMessage) (list []string, ok bool) {
-list = []string{""}
-ok = raw == nil || json.Unmarshal(raw, &list[0]) == nil || json.Unmarshal(raw, &list) == nil
-return list, ok
+	list = []string{""}
+	ok = raw == nil || json.Unmarshal(raw, &list[0]) == nil || json.Unmarshal(raw, &list) == nil
+	return list, ok
 }

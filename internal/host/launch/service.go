@@ -164,7 +164,7 @@ func (l *launch) unitCommand(c systemd.Command) command {
 // lack. Most nodes lack some optional one, such as /etc/default/kubelet, but kubeadm always writes its own.
 func (l *launch) checkEnvFiles(s *systemd.Service, start systemd.Command) {
 	usesUnsetVariables := len(start.Unset) > 0
-for _, f := range s.Absent {
+	for _, f := range s.Absent {
 		switch {
 		case !f.Optional, f.Path == kubeadmFlags && l.partialCopy:
 			l.addGap(f.Path, fmt.Errorf("%s is missing, and %s takes variables from it", f.Path, s.Name))
@@ -174,7 +174,7 @@ for _, f := range s.Absent {
 	}
 	switch {
 	case !l.startsKubelet || l.Distribution != "" || l.kubeletFlag("config") != "": // nothing suggests a missing drop-in
-case len(l.Args) == 0 && (usesUnsetVariables || l.partialCopy || l.configMentionsPolicy()):
+	case len(l.Args) == 0 && (usesUnsetVariables || l.partialCopy || l.configMentionsPolicy()):
 		// Such a kubelet joins no cluster. This is kubeadm's unit without its drop-in.
 		l.addGap(start.File, fmt.Errorf("%s gives the kubelet no flags: a drop-in or an environment file seems to be missing", s.Name))
 	case l.partialCopy && usesUnsetVariables && len(l.Omitted) == 0:

@@ -62,7 +62,7 @@ func maskConfig(blob []byte) []byte {
 		return masked
 	}
 	// A kubelet refuses duplicate keys in a drop-in. The conversion to JSON has lost them, so add one.
-if hasDuplicates && bytes.HasPrefix(want, []byte(`{"`)) {
+	if hasDuplicates && bytes.HasPrefix(want, []byte(`{"`)) {
 		return slices.Concat([]byte(`{"kind":null,`), want[1:])
 	}
 	return want

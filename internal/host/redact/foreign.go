@@ -56,8 +56,8 @@ func cutAtQuotes(blob []byte) (pieces []piece) {
 		isKey := opensMember && (strings.HasPrefix(after, ":") || after == "")
 		p.isMessage = opensValue && isMessageField(field) && base64Text.MatchString(p.text)
 		followsKey := strings.HasSuffix(before, ":")
-switch {
-case isKey && secret.IsID(p.text):
+		switch {
+		case isKey && secret.IsID(p.text):
 			p.kept, field = len(p.text), p.text
 		case p.isMessage, (opensValue || before == ",") && isValueOf(field, p.text, followsKey):
 			p.kept = len(p.text)
@@ -114,7 +114,7 @@ func maskForeign(blob []byte, public secret.Words) []byte {
 		copy(text[p.start+p.kept:], overwriter.Overwrite([]byte(p.text[p.kept:])))
 	}
 	// Put the masked text back between the NUL bytes.
-masked := bytes.Clone(blob)
+	masked := bytes.Clone(blob)
 	for i, c := range masked {
 		if c != 0 {
 			masked[i], text = text[0], text[1:]

@@ -176,11 +176,11 @@ func maskEmbedded(blob []byte, public secret.Words, intact bool) []byte {
 	masked := slices.Clone(blob)
 	for _, at := range embedded.FindAllSubmatchIndex(blob, -1) {
 		whole, field, value := at[0:2], at[2:4], at[4:6]
-if field[0] < 0 { // a run of base64 characters outside a message field
+		if field[0] < 0 { // a run of base64 characters outside a message field
 			// Unlike base64, IDs and hashes have letters of one case.
 			run := masked[whole[0]:whole[1]]
-mixedCase := !bytes.Equal(run, bytes.ToLower(run)) && !bytes.Equal(run, bytes.ToUpper(run))
-if !intact && mixedCase {
+			mixedCase := !bytes.Equal(run, bytes.ToLower(run)) && !bytes.Equal(run, bytes.ToUpper(run))
+			if !intact && mixedCase {
 				maskBase64(run)
 			}
 			continue

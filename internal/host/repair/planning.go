@@ -69,7 +69,7 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 	}
 
 	// Harm is about the kubelet that is installed, which the plan need not be for.
-installed := fix.Before
+	installed := fix.Before
 	if fix.Planned {
 		own := *snap
 		own.Releases = nil
@@ -79,8 +79,8 @@ installed := fix.Before
 		}
 	}
 	lossAccepted := o.AllowLoss && !writes && !fix.Planned
-switch {
-case installed.Main.Stops, installed.Main.Outcome == assess.Good, lossAccepted: // a start needs no warning
+	switch {
+	case installed.Main.Stops, installed.Main.Outcome == assess.Good, lossAccepted: // a start needs no warning
 	case installed.Main.Outcome == assess.Bad:
 		p.Harm = errors.New("it" + strings.TrimSuffix(installed.Main.Sentence, "."))
 	case p.Busy != nil:

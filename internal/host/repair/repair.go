@@ -373,7 +373,7 @@ func recoverTo(err *error) {
 // named. Success clears the pending record.
 func (j *Job) startService(ctx context.Context) (err error) {
 	filesWereAssessed := j.Applied.Written && j.Plan.Scope == WholeNode
-if !filesWereAssessed {
+	if !filesWereAssessed {
 		harm := j.Plan.Harm
 		if now, err := j.replanGuarded(ctx); err == nil {
 			harm = now.Harm

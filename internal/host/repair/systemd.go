@@ -52,9 +52,9 @@ func (s *systemd) State(ctx context.Context) (State, error) {
 	ready, _ := s.kubelet.Ready()
 	down := active == "inactive" || active == "failed"
 	hasJob := p["Job"] != "" && p["Job"] != "0"
-beforeExecStart := sub == "auto-restart-queued" || sub == "condition" || sub == "start-pre"
-switch {
-case down && hasJob, beforeExecStart:
+	beforeExecStart := sub == "auto-restart-queued" || sub == "condition" || sub == "start-pre"
+	switch {
+	case down && hasJob, beforeExecStart:
 		state.Phase = Queued
 		if waitsForUs(ctx, append(splitUnits(p["After"]), s.unit)) {
 			state.Phase = Waiting

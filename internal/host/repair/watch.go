@@ -41,11 +41,11 @@ func (e *StartError) Error() string {
 // re-executes itself, and when the processes of a closed session are signalled.
 func retry(call func() error) error {
 	const retries = 2
-err := call()
-for range retries {
-if err == nil || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
-break
-}
+	err := call()
+	for range retries {
+		if err == nil || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
+			break
+		}
 		time.Sleep(pollInterval)
 		err = call()
 	}

@@ -9,10 +9,10 @@ const tarBlock = 512
 
 // The fields of a tar header. The data follows it in whole blocks.
 const (
-nameEnd = 100
-sizeStart, sizeEnd = 124, 136
-checksumStart, checksumEnd = 148, 156
-magicStart, magicEnd = 257, 262
+	nameEnd                    = 100
+	sizeStart, sizeEnd         = 124, 136
+	checksumStart, checksumEnd = 148, 156
+	magicStart, magicEnd       = 257, 262
 )
 
 // isTar reports whether b starts with a tar header, by its magic or its checksum.

@@ -86,6 +86,7 @@ const (
 	restarting
 )
 
+// phase returns when the action is taken: by its kind, unless it revives the kubelet for a drain.
 func (a Action) phase() phase {
 	if a.beforeDrain {
 		return reviving

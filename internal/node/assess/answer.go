@@ -97,7 +97,9 @@ func (s *Scenario) Assess() Answer {
 	return a
 }
 
-// gap returns the missing evidence that makes the outcome unknown, or that may hide more problems; nil: none.
+// gap returns the missing evidence that makes the outcome unknown, or that may hide more problems; nil if there is
+// none. Doubts about admission and disabled features count only if nothing else is missing, and no file is known to
+// lack assignments.
 func (s *Scenario) gap() *gap.Gap {
 	g := s.missingEvidence()
 	if g == nil && !slices.ContainsFunc(s.problems(), lacksEntries) {
@@ -106,7 +108,8 @@ func (s *Scenario) gap() *gap.Gap {
 	return g
 }
 
-// missingEvidence returns the gap that rules out an all-clear, or nil.
+// missingEvidence returns the gap that rules out an all-clear, apart from admission, or nil. If the question is about
+// one file, gaps that cannot affect that file are ignored.
 func (s *Scenario) missingEvidence() *gap.Gap {
 	// Only these two files depend on the machine and on what containers have.
 	aboutPinning := s.File == "" || s.File == startup.CPUManagerState || s.File == startup.MemoryManagerState
@@ -132,7 +135,9 @@ func isMachineGap(g *gap.Gap) bool {
 	return g.Part == gap.Machine || g.Part == gap.Memory || g.Part == gap.Cores
 }
 
-// missingPodEvidence returns a gap if pods may have assignments that cannot be seen, or nil.
+// missingPodEvidence returns a gap if pods may have CPU or memory assignments that cannot be seen: their state is in
+// another directory, is missing or may be deleted, or the pods cannot be listed. Without a static policy, now or
+// possibly before, only the first matters.
 func (s *Scenario) missingPodEvidence() *gap.Gap {
 	n := s.Node
 	if n.StrayPods {

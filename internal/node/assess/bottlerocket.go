@@ -36,8 +36,9 @@ func (s *Scenario) isBottlerocketSetting(a Action) bool {
 	return s.isBottlerocketEdit(a) && bottlerocketNames[group] != ""
 }
 
-// cannotLast reports whether the node offers no place for an edit.
-func (s *Scenario) cannotLast(a Action) bool {
+// isImpossibleEdit reports whether an action edits a field that Bottlerocket generates and has no setting for, so that
+// the edit would be overwritten.
+func (s *Scenario) isImpossibleEdit(a Action) bool {
 	return s.isBottlerocketEdit(a) && !s.isBottlerocketSetting(a)
 }
 

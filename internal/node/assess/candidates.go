@@ -35,6 +35,8 @@ const (
 	byFix                   // the problem is gone after ckpt fix
 )
 
+// proof returns how the search checks the candidate, which depends on its most far-reaching action: ckpt fix, an
+// eviction, or another simulated change.
 func (c candidate) proof() proof {
 	switch {
 	case c.untested:
@@ -49,21 +51,23 @@ func (c candidate) proof() proof {
 	return byTrust
 }
 
-// candidatesFor returns the ways that may solve a problem, the preferred one first.
+// candidatesFor returns the ways that may solve a problem, the preferred one first. It leaves out edits that the node
+// would overwrite, and those that respectingQuestion drops.
 func (s *Scenario) candidatesFor(p problem.Problem) []candidate {
 	var all []candidate
 	if own := checkOf(p).candidates; own != nil {
 		all = own(s, p)
 	} else {
-		all = s.repairs(p)
+		all = s.usualCandidates(p)
 	}
-	all = slices.DeleteFunc(all, func(c candidate) bool { return slices.ContainsFunc(c.actions, s.cannotLast) })
+	all = slices.DeleteFunc(all, func(c candidate) bool { return slices.ContainsFunc(c.actions, s.isImpossibleEdit) })
 	return s.respectingQuestion(p, all)
 }
 
-// repairs returns the usual candidates for a problem of the state files or the pods: ckpt fix, then the
-// edits that take its cause back, then a drain, and last a loss.
-func (s *Scenario) repairs(p problem.Problem, edits ...candidate) []candidate {
+// usualCandidates returns the standard ways to solve a problem, in the order of preference: ckpt fix (for a problem of
+// a state file), the given edits, evicting the pods, and last a loss. If missing evidence or a configuration error
+// keeps ckpt fix from being simulated, an untested ckpt fix takes the place of the last two.
+func (s *Scenario) usualCandidates(p problem.Problem, edits ...candidate) []candidate {
 	if p.File == "" {
 		return slices.Concat(edits, s.evictionCandidates(p.Pods), s.lossCandidates(p))
 	}
@@ -77,7 +81,9 @@ func (s *Scenario) repairs(p problem.Problem, edits ...candidate) []candidate {
 	return slices.Concat(all, s.evictionCandidates(s.podsAtRisk(p)), s.lossCandidates(p))
 }
 
-// lossCandidates returns the ways to get past a problem at the cost of running pods.
+// lossCandidates returns the ways to get past a problem that may cost running pods something. The first is ckpt fix
+// --allow-loss, if the kubelet stops or the file can be rebuilt. Then comes restarting the pods, if the kubelet starts;
+// or else deleting the file, if ckpt fix has no solution.
 func (s *Scenario) lossCandidates(p problem.Problem) (all []candidate) {
 	c := s.plannedChange(p)
 	if p.Stops || (c != nil && c.Rebuilds()) {
@@ -89,12 +95,13 @@ func (s *Scenario) lossCandidates(p problem.Problem) (all []candidate) {
 	case c == nil && kubelet.KindOfName(p.File) != "":
 		remove := Action{Kind: DeleteFile, File: p.File, Text: "stop the kubelet, delete " + p.File + " and start the kubelet",
 			Run: "sudo rm " + s.statePath(p.File), effect: func(n *node.Snapshot) { delete(n.Files, p.File) }}
-		all = append(all, candidate{actions: []Action{remove}, loses: s.harmsPods(s.deletion(p.File))})
+		all = append(all, candidate{actions: []Action{remove}, loses: s.harmsPods(s.deletionAsChange(p.File))})
 	}
 	return all
 }
 
-// lastResort returns the candidate for a problem that no other solves.
+// lastResort returns the candidate for a problem that no other solves. It asks the operator to find the cause, or to
+// correct the configuration.
 func (s *Scenario) lastResort(p problem.Problem) candidate {
 	ask := Action{Kind: Manual, Text: "find the cause with " + s.verifyCommand() + " --steps"}
 	if isConfigProblem(p) {
@@ -103,7 +110,8 @@ func (s *Scenario) lastResort(p problem.Problem) candidate {
 	return candidate{actions: []Action{ask}, unsolved: true}
 }
 
-// needsEvidence reports whether a gap has to be closed before ckpt fix can solve a problem.
+// needsEvidence reports whether a gap has to be closed before ckpt fix can solve a problem. That is not so if it only
+// has to undo damage, or if the gap is in ckpt's own model, which no evidence closes.
 func (s *Scenario) needsEvidence(p problem.Problem) bool {
 	if g := s.blockingGap(); g == nil || g.Part == gap.Model {
 		return false

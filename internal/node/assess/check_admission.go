@@ -31,7 +31,8 @@ type Readmission struct {
 	admission.Loss
 }
 
-// simulateAdmission admits the running pods again after the start. The result is cached.
+// simulateAdmission returns what happens when the started kubelet admits the running pods again. The outcome is empty
+// if it does not start, or if only one manager is simulated. The result is cached.
 func (s *Scenario) simulateAdmission() *admission.Outcome {
 	if s.cache.admission == nil {
 		s.cache.admission = new(admission.Outcome)
@@ -47,7 +48,8 @@ func (s *Scenario) simulateAdmission() *admission.Outcome {
 	return s.cache.admission
 }
 
-// unknownAfterShrinking says why pods may not fit the room that the settings being asked about leave, or is empty.
+// unknownAfterShrinking returns why the running pods may no longer fit if the --set changes lower what the node can
+// allocate; "" if there are no changes, or no such doubt.
 func (s *Scenario) unknownAfterShrinking(k *admission.Kubelet) string {
 	if len(s.Settings) == 0 {
 		return ""
@@ -91,7 +93,7 @@ const (
 	replacedAndRejected = "replaced-and-rejected"
 )
 
-// findRejectedPods returns the pods that admission stops or moves, as one problem for each
+// findRejectedPods returns the running pods that admission stops, moves or leaves unpinned, as one problem for each
 // cause and certainty.
 func (s *Scenario) findRejectedPods() (all []problem.Problem) {
 	rows := map[string]finding.Row{}
@@ -193,19 +195,20 @@ const (
 func (s *Scenario) describeReadmission(p problem.Problem) Problem {
 	var stopped []startup.Holder // for any cause, so that the first line has one clause
 	for _, loss := range s.simulateAdmission().Losses {
-		if loss.Rejection != nil && loss.Certain != p.Uncertain {
+		sameCertainty := loss.Certain != p.Uncertain
+		if loss.Rejection != nil && sameCertainty {
 			stopped = append(stopped, startup.Holder{Pod: loss.Pod})
 		}
 	}
 	d := Problem{headline: willOrMay(p) + " stop " + s.podsPhrase(stopped), details: s.rejectionMessages(p)}
 	switch admission.Cause(p.Cause) {
-	case "":
+	case "": // pod-level resources are assigned anew
 		d.headline = willOrMay(p) + " move " + s.podsPhrase(p.Pods) + " to other CPUs"
 		d.cause = "it assigns pod-level CPUs again at each start, a bug that 1.38 fixes"
 		if st := s.Start.CPU; st == nil || st.PodEntries[p.Pods[0].Pod] == "" {
 			d.headline, d.cause = d.headline+" or NUMA nodes", "it makes new assignments for pods with pod-level resources"
 		}
-		if len(p.Pods) <= 3 { // the first line names them
+		if len(p.Pods) <= maxNamedPods { // the first line names them
 			d.details = nil
 		}
 	case unpinned:
@@ -229,7 +232,8 @@ func (s *Scenario) describeReadmission(p problem.Problem) Problem {
 	return d
 }
 
-// readmissionCandidates are the usual ones, and relaxing the setting that rejects the pods.
+// readmissionCandidates returns, in order: evicting the pods, relaxing the setting that rejects them, and a loss.
+// Replaced static pods are stopped instead, and causes without such a setting get the usual candidates.
 func (s *Scenario) readmissionCandidates(p problem.Problem) []candidate {
 	var relax candidate
 	switch admission.Cause(p.Cause) {
@@ -242,14 +246,14 @@ func (s *Scenario) readmissionCandidates(p problem.Problem) []candidate {
 	case admission.PodLevelOff:
 		relax = givingUp(s.setAction(p.Field, "true"))
 	default:
-		return s.repairs(p)
+		return s.usualCandidates(p)
 	}
 	relax.offer = "or, without a drain: "
 	return slices.Concat(s.evictionCandidates(p.Pods), []candidate{relax}, s.lossCandidates(p))
 }
 
-// Readmission says which pods the kubelet stops or moves when it starts with the planned
-// files, and which changes of the configuration prevent that.
+// Readmission returns sentences on the pods that the kubelet stops or moves when it starts with the planned files, or
+// on why that is unknown; and the edits of the configuration that prevent those losses.
 func (f *Fix) Readmission() (losses, prevention []string) {
 	s := f.After.mainScenario()
 	for _, p := range decisiveProblems(s.findRejectedPods()) {

@@ -9,7 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// lostAllocationsCheck only warns.
+// lostAllocationsCheck is about a running kubelet whose files of allocated pods are gone. It only warns.
 func lostAllocationsCheck() check { return check{find: (*Scenario).findLostAllocations} }
 
 // deviceFileGap returns a gap if the device manager's file is missing, and it cannot be told
@@ -32,8 +32,8 @@ func (s *Scenario) deviceFileGap() *gap.Gap {
 	return nil
 }
 
-// findLostAllocations warns if a kubelet runs that has written both files of allocated pods, and
-// both are gone. Nothing on the node then shows whether a resize is pending.
+// findLostAllocations warns if allocated_pods_state and actuated_pods_state are both missing, although the running
+// kubelet must have written them, and some pods may be waiting for a resize.
 func (s *Scenario) findLostAllocations() []problem.Problem {
 	const file = startup.AllocatedPods
 	q := s.startInput()

@@ -23,8 +23,8 @@ func argumentCheck() check {
 	}
 }
 
-// findUnknownFlagBehindGap finds a flag that stops the kubelet whatever its missing configuration files say. No start
-// is simulated without these.
+// findUnknownFlagBehindGap reports an unknown flag where no start is simulated because configuration files are missing.
+// Such a flag stops the kubelet whatever those files say. It returns nil if the command line itself is in doubt.
 func (s *Scenario) findUnknownFlagBehindGap() []problem.Problem {
 	n := s.Node
 	if n.FilesOnlyGap() == nil || slices.ContainsFunc(n.Gaps, s.mayHideFlags) {
@@ -39,7 +39,8 @@ func (s *Scenario) findUnknownFlagBehindGap() []problem.Problem {
 		Finding: row.At(flag.Path, flag.Text)}}
 }
 
-// mayHideFlags reports whether a gap leaves the kubelet's command line, or the flags that it has, in doubt.
+// mayHideFlags reports whether a gap leaves in doubt which flags the kubelet is given or knows: a gap in the model, or
+// one in the configuration that is not about the --config file or a drop-in.
 func (s *Scenario) mayHideFlags(g gap.Gap) bool {
 	line := s.Node.Source.Line
 	isMain := line.Config != "" && g.Path == line.Config

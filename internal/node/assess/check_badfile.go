@@ -43,24 +43,25 @@ func (s *Scenario) describeBadFile(p problem.Problem) Problem {
 			d.cause = "feature gate " + kubelet.GatePodLevelResourceManagers + " was turned off"
 		}
 	}
-	switch {
-	case p.Code != finding.DevicesIgnored.Code:
-	case p.Cause == problem.FileDirectory:
-		d.headline, d.cause = "will reject pods that ask for devices", d.headline
-	default:
+	if p.Code == finding.DevicesIgnored.Code { // the kubelet starts, so the headline is the harm
 		d.headline, d.cause = "may give devices that are in use to other pods", d.headline
+		if p.Cause == problem.FileDirectory {
+			d.headline = "will reject pods that ask for devices"
+		}
 	}
 	return d
 }
 
+// badFileCandidates move a directory out of the file's place. Otherwise they are the usual ones, preceded by turning
+// the feature gate on again if the file's pod-level entries need it.
 func (s *Scenario) badFileCandidates(p problem.Problem) []candidate {
 	switch {
 	case p.Cause == problem.FileDirectory:
 		return []candidate{changing(s.moveDirectoryAction(p.File), startAction())}
 	case s.lacksPodLevelGate(p):
-		return append([]candidate{changing(s.enableGates(kubelet.GatePodLevelResourceManagers)...)}, s.repairs(p)...)
+		return append([]candidate{changing(s.enableGates(kubelet.GatePodLevelResourceManagers)...)}, s.usualCandidates(p)...)
 	}
-	return s.repairs(p)
+	return s.usualCandidates(p)
 }
 
 // moveDirectoryAction returns the action that moves a directory out of a state file's place.
@@ -106,7 +107,8 @@ func (s *Scenario) whyRefused(file string) string {
 	return file + " is from another release"
 }
 
-// damageCause says what happened to a file, if that is known.
+// damageCause says what happened to a damaged file: it was pasted or is of the wrong kind, or has the damage that ckpt
+// fix would undo. Otherwise it says that the cause is unknown for a corrupt file, and returns "" for others.
 func (s *Scenario) damageCause(p problem.Problem) string {
 	for _, f := range kubelet.Judge(s.Node.Files[p.File], kubelet.Options{FileName: p.File}).Findings {
 		if f.Code == finding.Pasted.Code || f.Code == finding.WrongKind.Code {

@@ -41,7 +41,8 @@ func fault(headline, cause string, corrections ...candidate) configFault {
 	return configFault{Problem{headline: headline, cause: cause}, corrections}
 }
 
-// configFault tells the faults of a configuration apart.
+// configFault returns the wording of a problem of the configuration, and the corrections to try. It recognises the
+// fault by the problem's code, field and values.
 func (s *Scenario) configFault(p problem.Problem) configFault {
 	c := s.settings()
 	switch {

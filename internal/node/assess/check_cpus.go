@@ -72,7 +72,7 @@ func (s *Scenario) describeIgnoredPodCPUs(p problem.Problem) Problem {
 // cpusCandidates prefer getting the CPUs back to adapting the file.
 func (s *Scenario) cpusCandidates(p problem.Problem) []candidate {
 	const gate = kubelet.GatePodLevelResourceManagers
-	usual := s.repairs(p)
+	usual := s.usualCandidates(p)
 	switch {
 	case s.refusesOwnFile(p):
 		return append([]candidate{changing(s.removeAction("cpuManagerPolicyOptions.strict-cpu-reservation"))}, usual...)

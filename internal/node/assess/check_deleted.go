@@ -24,7 +24,9 @@ func deletedCheck() check {
 	}
 }
 
-// withoutDeletedFiles returns the node as its kubelet will find it, without the files that are deleted first.
+// withoutDeletedFiles returns the node as its kubelet will find it: the state files that the node deletes before a
+// start are moved from Files to Discarded. A file that the kubelet would refuse and that a script may delete is removed
+// too, with a gap. A snapshot that was treated already is returned as it is.
 func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 	if len(snap.Deleted) == 0 || snap.Discarded != nil {
 		return snap
@@ -32,7 +34,7 @@ func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 	then := *snap
 	then.Files, then.Discarded, then.Gaps = maps.Clone(snap.Files), startup.Files{}, slices.Clone(snap.Gaps)
 	for _, d := range snap.Deleted {
-		unfit := d.When == node.IfUnfit && findMisfit(snap, &snap.Input, d.Name) != ""
+		unfit := d.When == node.IfUnfit && talosDeletionReason(snap, &snap.Input, d.Name) != ""
 		switch {
 		case unfit, d.When == node.Always, d.When == node.OnPolicyChange && refusalCode(snap, d.Name) == finding.PolicyChanged.Code:
 			then.Discarded[d.Name] = nil
@@ -50,7 +52,8 @@ func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 	return &then
 }
 
-// refusalCode is the code of the first finding for which the kubelet refuses a file; "": it does not.
+// refusalCode simulates the start, and returns the code of the first problem for which the kubelet refuses a file; ""
+// if it does not. Of several releases, the newest that refuses it counts.
 func refusalCode(snap *node.Snapshot, file string) string {
 	q := snap.Input
 	q.Releases = releasesToSimulate(snap)
@@ -93,13 +96,15 @@ func (s *Scenario) findDeletions() (found []problem.Problem) {
 	return found
 }
 
-// hidesMissingFile reports whether other only follows from the deletion own.
+// hidesMissingFile reports whether other only follows from the deletion own: it says that the same file is missing, or
+// that pods are rejected for lack of its entries.
 func hidesMissingFile(own, other problem.Problem) bool {
 	isMissing := own.Cause == problem.FileDeleted && other.Code == finding.FileMissing.Code && other.File == own.File
 	return isMissing || hidesReadmission(own, other)
 }
 
-// deletionProblem returns the problem that the node deletes a file, and whether that matters.
+// deletionProblem returns the problem that the node deletes a file, or may do so. It is a warning unless running pods
+// lose by it. matters is false if nothing deletes the file, or if that hurts no pod now or later.
 func (s *Scenario) deletionProblem(file string) (p problem.Problem, matters bool) {
 	deletion := s.deletionOf(file)
 	_, certain := s.Node.Discarded[file]
@@ -138,7 +143,7 @@ func (s *Scenario) possibleDeletion() *gap.Gap {
 	return nil
 }
 
-// filesBeforeDeletion is the input of a start with only the files that the node will delete.
+// filesBeforeDeletion returns the input of a start whose only state files are those that the node will delete.
 func (s *Scenario) filesBeforeDeletion() *startup.Input {
 	q := s.startInput()
 	q.Files = maps.Clone(q.Discarded)
@@ -146,7 +151,8 @@ func (s *Scenario) filesBeforeDeletion() *startup.Input {
 	return &q
 }
 
-// mayAssignIn reports whether this kubelet may record assignments in a file.
+// mayAssignIn reports whether this kubelet may record assignments in a file. It is false only for the CPU or memory
+// file of a manager whose policy is known not to be static.
 func (s *Scenario) mayAssignIn(file string) bool {
 	_, hasPolicy := pinningPolicies[file]
 	return s.Node.FilesOnlyGap() != nil || !hasPolicy || s.isStatic(file)
@@ -159,15 +165,15 @@ func (s *Scenario) describeDeleted(p problem.Problem) Problem {
 	case node.OnPolicyChange:
 		d.cause += ", because the CPU policy has changed"
 	case node.IfUnfit:
-		if why := findMisfit(s.Node, s.filesBeforeDeletion(), p.File); why != "" {
+		if why := talosDeletionReason(s.Node, s.filesBeforeDeletion(), p.File); why != "" {
 			d.cause += ", because " + string(why)
 		}
 	}
 	return d
 }
 
-// deletedCandidates keep the file: by taking back the change for which the node deletes it, or by removing the
-// command that does.
+// deletedCandidates first try to keep the file: by taking back the change for which the node deletes it, or by removing
+// the command that does. Then come evicting the pods, and a loss.
 func (s *Scenario) deletedCandidates(p problem.Problem) (all []candidate) {
 	deletion := s.deletionOf(p.File)
 	if deletion.When == node.OnPolicyChange || deletion.When == node.IfUnfit {
@@ -186,11 +192,13 @@ func (s *Scenario) deletedCandidates(p problem.Problem) (all []candidate) {
 	return slices.Concat(all, s.evictionCandidates(p.Pods), s.lossCandidates(p))
 }
 
-// changesThatFit returns the candidates with which the kubelet might accept a file that the node deletes instead.
+// changesThatFit returns the edits that may make a file fit again, so that the node does not delete it. It simulates a
+// start with the file kept, and takes the candidates for that start's problems that need neither ckpt fix, an eviction
+// nor a loss.
 func (s *Scenario) changesThatFit(file string) (all []candidate) {
 	snap := *cmp.Or(s.undeleted, s.Node)
 	snap.Source, snap.Config, snap.Machine = s.Node.Source, s.Node.Config, s.Node.Machine
-	kept := s.derived(&snap, s.Start).restarted()
+	kept := s.derived(&snap, s.Start).simulateStart()
 	if kept == nil {
 		return nil
 	}

@@ -59,8 +59,8 @@ func (s *Scenario) gateOn(gate string) bool {
 	return s.settings().GateOn(gate)
 }
 
-// mayBeStale reports whether the users of a gate that a file lists may be long gone: the node's
-// own kubelet may have that gate off too, and no cgroups show which pods run.
+// mayBeStale reports whether the pods that a file lists for a feature gate may be long gone. That is so if no running
+// pods are seen, and the node's own kubelet may have the gate off too, unless the question changes that gate.
 func (s *Scenario) mayBeStale(gate string) bool {
 	n, own := s.Node, s.Node.Kubelet.Minor()
 	_, asked := n.AskedGates[gate]
@@ -88,7 +88,7 @@ func (s *Scenario) describeDisabled(p problem.Problem) Problem {
 // disabledCandidates are the usual ones, and turning the gate on.
 func (s *Scenario) disabledCandidates(p problem.Problem) []candidate {
 	if gate := gatedManagers[p.File].gate; s.gateTurnedOff(gate) {
-		return s.repairs(p, changing(s.enableGates(gate)...))
+		return s.usualCandidates(p, changing(s.enableGates(gate)...))
 	}
-	return s.repairs(p)
+	return s.usualCandidates(p)
 }

@@ -19,6 +19,8 @@ func gateCheck() check {
 	}
 }
 
+// gateCandidates remove a feature gate that is unknown or locked. For one that needs others, they turn those on or it
+// off, and prefer the former if the operator has set the gate.
 func (s *Scenario) gateCandidates(p problem.Problem) []candidate {
 	if p.Cause != problem.GateLacks {
 		return []candidate{changing(s.removeAction(p.Field))}
@@ -58,8 +60,8 @@ func (s *Scenario) enableGates(gates ...string) (actions []Action) {
 	return actions
 }
 
-// gateTurnedOff reports whether this release has a feature gate and it is off. It is false if --set is
-// the reason.
+// gateTurnedOff reports whether this release has a feature gate and it is off. It is false if a --set change gives the
+// gate its value.
 func (s *Scenario) gateTurnedOff(gate string) bool {
 	return !s.asksAbout("featureGates."+gate) && config.KnowsGate(s.Start.Release, gate) && !s.gateOn(gate)
 }

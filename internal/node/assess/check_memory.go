@@ -79,7 +79,7 @@ func describeMemoryTotals(p problem.Problem) Problem {
 func (s *Scenario) memoryCandidates(p problem.Problem) []candidate {
 	before := s.recordedReservations()
 	if p.Code != finding.ReservedMemory.Code || len(before) == 0 {
-		return s.repairs(p)
+		return s.usualCandidates(p)
 	}
-	return s.repairs(p, changing(s.setAction("reservedMemory", before.yaml())).noting("to change reservedMemory, drain the node first"))
+	return s.usualCandidates(p, changing(s.setAction("reservedMemory", before.yaml())).noting("to change reservedMemory, drain the node first"))
 }

@@ -27,7 +27,8 @@ func unsupportedPodLevelCheck() check {
 	}
 }
 
-// findUnsupportedPodLevel finds pods with pod-level resources that this kubelet cannot run as they are.
+// findUnsupportedPodLevel returns one problem for the pods with pod-level resources that this kubelet cannot run as
+// they are: their feature gate is off, or its memory manager needs a request that a container lacks.
 func (s *Scenario) findUnsupportedPodLevel() []problem.Problem {
 	const file, gate = startup.AllocatedPods, startup.GatePodLevel
 	if !s.knowsGates() {
@@ -49,7 +50,7 @@ func (s *Scenario) findUnsupportedPodLevel() []problem.Problem {
 		// Up to 1.35 they are not recorded, and show only if they alone make a pod Guaranteed.
 		inferred := !recorded && !holdings.IsGuaranteed(r) && s.runsAsGuaranteed(uid)
 		switch {
-		case !recorded && !inferred, !s.mayRun(pod):
+		case !recorded && !inferred, !s.mayRun(pod): // no pod-level resources, or gone
 		case recorded && s.Start.Reads(file): // the file's check or admission reports it
 		case !enabled, memory.Entries[uid] == nil && (inferred || holdings.IsGuaranteed(r)) && lacksMemoryRequest(r):
 			pods = append(pods, pod)
@@ -98,5 +99,5 @@ func (s *Scenario) describeIgnoredPodLevel(p problem.Problem) Problem {
 
 // ignoredPodLevelCandidates are the usual ones, and turning off the feature gate in p.Field.
 func (s *Scenario) ignoredPodLevelCandidates(p problem.Problem) []candidate {
-	return s.repairs(p, changing(s.setAction(p.Field, "false")))
+	return s.usualCandidates(p, changing(s.setAction(p.Field, "false")))
 }

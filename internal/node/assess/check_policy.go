@@ -54,13 +54,15 @@ func (s *Scenario) isStatic(file string) bool {
 	return s.policyOf(file, &s.Node.Config) == pinningPolicies[file].on
 }
 
-// isPolicyUnrecorded reports whether a manager is off, and its file is missing or does not decode.
-// Then only the containers show whether it was on.
+// isPolicyUnrecorded reports whether a manager's policy is off now, and nothing records the earlier one, because its
+// file is missing or does not decode. Only the containers can then show whether it was on. It is false if the
+// configuration or the file could not be read, or if the node deletes the file.
 func (s *Scenario) isPolicyUnrecorded(file string) bool {
 	n := s.Node
 	_, discarded := n.Discarded[file] // what that file says is checked with the launch
-	return s.policyOf(file, &n.Config) == pinningPolicies[file].off && n.Only == "" && n.FilesOnlyGap() == nil && !discarded &&
-		s.Start.Reads(file) && n.Gaps.File(file) == nil && n.Content(file) == nil
+	isOff := s.policyOf(file, &n.Config) == pinningPolicies[file].off
+	hasEvidence := n.Only == "" && n.FilesOnlyGap() == nil && n.Gaps.File(file) == nil
+	return isOff && hasEvidence && !discarded && s.Start.Reads(file) && n.Content(file) == nil
 }
 
 // findPinnedWithoutPolicy finds running containers that are pinned although the policy is off. A kubelet refuses
@@ -136,13 +138,13 @@ func (s *Scenario) describePolicyChange(p problem.Problem) Problem {
 func (s *Scenario) policyChangeCandidates(p problem.Problem) []candidate {
 	mayCostPods := len(p.Pods) > 0 || s.plannedChange(p) != nil
 	if !mayCostPods || !slices.Contains(fieldValues[p.Field], p.Was) {
-		return s.repairs(p)
+		return s.usualCandidates(p)
 	}
 	note := "to change the policy, drain the node first"
 	if len(p.Pods) > 0 {
 		note += ": " + s.podsHave(p.Pods, pinningPolicies[p.File].holds)
 	}
-	return s.repairs(p, changing(s.setAction(p.Field, p.Was)).noting(note))
+	return s.usualCandidates(p, changing(s.setAction(p.Field, p.Was)).noting(note))
 }
 
 // recordedPolicyEdits returns the edit that gives a field the static policy, if its file was written under that.

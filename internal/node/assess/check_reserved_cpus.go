@@ -33,7 +33,7 @@ func (s *Scenario) describeReservedCPUs(p problem.Problem) Problem {
 // reservedCPUsCandidates are the usual ones, and reserving other CPUs unless these are being asked for.
 func (s *Scenario) reservedCPUsCandidates(p problem.Problem) []candidate {
 	if s.asksAbout("reservedSystemCPUs", "kubeReserved.cpu", "systemReserved.cpu") {
-		return s.repairs(p)
+		return s.usualCandidates(p)
 	}
 	reserved := cpulist.Set(p.Is)
 	var others []candidate
@@ -41,24 +41,26 @@ func (s *Scenario) reservedCPUsCandidates(p problem.Problem) []candidate {
 	case s.hasReservedCgroup():
 		others = s.smallerReservations(len(p.CPUs))
 	case p.Better != "":
-		others = s.reservationsOf(cpulist.Set(p.Better), reserved.Size())
+		others = s.reservedCPUEdits(cpulist.Set(p.Better), reserved.Size())
 	case p.Field == "": // the kubelet picks them, so only their number is wanted
-		others = s.reservationsOf(cpuset.New(), reserved.Size())
+		others = s.reservedCPUEdits(cpuset.New(), reserved.Size())
 	default:
-		others = s.reservationsOf(reserved, reserved.Size())
+		others = s.reservedCPUEdits(reserved, reserved.Size())
 	}
 	for i := range others {
 		if p.Field != "" && len(p.CPUs) > 0 {
 			others[i].note = "to reserve " + cpusPhrase(p.CPUs) + ", drain the node first"
 		}
 	}
-	return s.repairs(p, others...)
+	return s.usualCandidates(p, others...)
 }
 
-// picksOtherCPUs reports whether only the kubelet's choice of reserved CPUs has changed.
+// picksOtherCPUs reports whether a problem of reserved CPUs is only that this release picks other ones than the release
+// that wrote the file did (p.Better), and no pod has them.
 func picksOtherCPUs(p problem.Problem) bool { return p.Better != "" && len(p.Pods) == 0 }
 
-// isNewlyStrict reports whether the reserved CPUs are in the shared pool, and may no longer be.
+// isNewlyStrict reports whether a problem of reserved CPUs comes from turning on strict-cpu-reservation. All reserved
+// CPUs are then in the file's shared pool, so that p.CPUs, those missing from it, is empty.
 func isNewlyStrict(p problem.Problem) bool { return len(p.CPUs) == 0 && !picksOtherCPUs(p) }
 
 // reservedCPUsHeadline says in one clause how the reserved CPUs conflict with cpu_manager_state.

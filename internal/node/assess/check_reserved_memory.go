@@ -40,8 +40,9 @@ func (s *Scenario) describeReservedSum(p problem.Problem) Problem {
 		cause: "it must equal kubeReserved + systemReserved + evictionHard", general: true}
 }
 
-// reservedSumCandidates change one side of the sum. They prefer the side that has changed since
-// memory_manager_state was written.
+// reservedSumCandidates make reservedMemory equal the sum of the other reservations. They restore the value that
+// memory_manager_state records, adjust reservedMemory, or adjust kubeReserved or systemReserved. The side that has
+// changed since that file was written comes first.
 func (s *Scenario) reservedSumCandidates(p problem.Problem) (all []candidate) {
 	total, _ := bytesOf(p.Was)
 	must, _ := bytesOf(p.Is)
@@ -67,8 +68,9 @@ func (s *Scenario) reservedSumCandidates(p problem.Problem) (all []candidate) {
 	return slices.Concat(all, byNode, bySum)
 }
 
-// validMemoryReservations returns the corrections for a reservedMemory with an entry that the kubelet refuses, or
-// with none. Whether they add up shows next.
+// validMemoryReservations returns corrections for a reservedMemory that is empty or has an invalid entry: the value
+// that memory_manager_state records, and the valid entries alone, with 1Gi if they reserve no memory. A wrong total is
+// corrected by a later step of the search.
 func (s *Scenario) validMemoryReservations() (all []candidate) {
 	usable := s.usableReservations()
 	if usable.total("memory") == 0 {
@@ -155,8 +157,8 @@ func (r reservations) total(resource string) (sum uint64) {
 	return sum
 }
 
-// withTotal returns reservations with another total of a resource. One NUMA node takes the difference, or
-// all of it if the others have too much.
+// withTotal returns a copy of r in which a resource adds up to total, by changing its amount on one NUMA node. If the
+// other nodes alone exceed total, their entries are dropped.
 func (r reservations) withTotal(resource string, total uint64, node int) reservations {
 	changed, key := maps.Clone(r), reservationKey{node, resource}
 	delete(changed, key)

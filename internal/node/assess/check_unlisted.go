@@ -72,20 +72,22 @@ func (s *Scenario) canRebuild(p problem.Problem) bool {
 	return c != nil && (!c.Lossy() || c.Rebuilds())
 }
 
-// unlistedCandidates are the usual ones, and putting back a copy of a file that is missing.
+// unlistedCandidates are the usual ones, with restoring a backup if a missing file has one. If that file can be neither
+// restored nor rebuilt, the only candidate asks the operator for a copy, unless the question is about a planned change
+// or pods have been evicted. A loss that was accepted only gets a note.
 func (s *Scenario) unlistedCandidates(p problem.Problem) []candidate {
 	if p.Cause == problem.Accepted { // so nothing more has to be done
 		restart := Action{Kind: RestartPods, Text: "once the kubelet runs, restart these pods", Pods: s.podsOf(p.Pods)}
 		return []candidate{{actions: asAlternatives(restart), note: restart.Text, endures: true}}
 	}
 	if p.Code != finding.FileMissing.Code {
-		return s.repairs(p)
+		return s.usualCandidates(p)
 	}
 	if backup := s.newestCompleteBackup(p); backup != "" {
-		return s.repairs(p, changing(s.restoreAction(backup, p.File)))
+		return s.usualCandidates(p, changing(s.restoreAction(backup, p.File)))
 	}
 	if s.canRebuild(p) || s.Planned || s.evicted {
-		return s.repairs(p)
+		return s.usualCandidates(p)
 	}
 	otherwise := s.restartActions(p.Pods)
 	if s.Node.Kubelet.Running {
@@ -110,7 +112,8 @@ func (s *Scenario) adviceWithoutBackup() string {
 	return "start the kubelet, and then restart these pods"
 }
 
-// newestCompleteBackup is the newest backup of a missing file that lists all its pods; "": there is none.
+// newestCompleteBackup returns the name of the newest backup of a missing file that lists all of the problem's pods; ""
+// if there is none. Backup names sort by time.
 func (s *Scenario) newestCompleteBackup(p problem.Problem) (newest string) {
 	for name, blob := range s.Node.Backups {
 		old := startup.Input{Files: startup.Files{p.File: blob}}

@@ -22,7 +22,7 @@ type check struct {
 	// describe words a problem. It is not called for a warning.
 	describe func(*Scenario, problem.Problem) Problem
 	// candidates returns the ways that may solve a problem, the preferred one first. If it is nil,
-	// they are the usual ones of [Scenario.repairs].
+	// they are the usual ones of [Scenario.usualCandidates].
 	candidates func(*Scenario, problem.Problem) []candidate
 }
 
@@ -52,7 +52,8 @@ func checks() []check {
 	}
 }
 
-// checkOf returns the check that describes a problem. Any other fault is one within a state file.
+// checkOf returns the check that describes a problem. A problem that no check lists is taken for a contradiction within
+// a state file.
 func checkOf(p problem.Problem) check {
 	for _, c := range checks() {
 		if c.describes(p) {

@@ -16,7 +16,8 @@ const onNode = "on the node: "
 // run elsewhere.
 func (s *Scenario) isCopy() bool { return s.Copied || s.Several }
 
-// lacksLiveEvidence reports whether ckpt would see more on the node than it does in this copy.
+// lacksLiveEvidence reports whether ckpt would see more on the node than it does in this copy. That holds for any copy
+// but one that ckpt collect has made of a live node.
 func (s *Scenario) lacksLiveEvidence() bool { return s.isCopy() && !(s.Node.Collected && s.Node.Live) }
 
 // verifyCommand returns the command line that asks the same question about this whole node.
@@ -52,7 +53,8 @@ func (s *Scenario) versionAsked(release string) string {
 	return release
 }
 
-// fixAction returns the ckpt fix command that solves a problem, with the flags that it needs.
+// fixAction returns the ckpt fix command that solves a problem. It has --kubelet if another release than the node's is
+// asked about, or a placeholder for it if the release is needed and unknown.
 func (s *Scenario) fixAction(p problem.Problem) Action {
 	onlyRestores := func() bool { // which works whatever is missing
 		c := s.plannedChange(p)
@@ -70,12 +72,12 @@ func (s *Scenario) fixAction(p problem.Problem) Action {
 	return s.fixCommand(release, needsNode)
 }
 
-// fixCommand returns the action that runs ckpt fix with some flags. needsNode says that this tree lacks evidence
-// that the node has.
+// fixCommand returns the action that runs ckpt fix with some flags. For a copy, or if needsNode says that only the node
+// has the evidence, the command is for the node itself, and lacks the flags that locate these files.
 func (s *Scenario) fixCommand(flags string, needsNode bool) Action {
 	where, nodeFlags := "", s.PortableFlags
 	switch {
-	case s.Several:
+	case s.Several: // "on the node" goes without saying
 	case s.Copied, needsNode:
 		where = onNode
 	default:

@@ -27,14 +27,14 @@ func distinctPods(pods []startup.Holder) []startup.Holder {
 	return slices.CompactFunc(pods, func(a, b startup.Holder) bool { return a.Pod == b.Pod })
 }
 
-// deletion returns the deletion of a file as a change, with the pods that lose by it.
-func (s *Scenario) deletion(file string) *remedy.Change {
+// deletionAsChange returns the deletion of a file as a remedy.Change, with the pods that lose by it.
+func (s *Scenario) deletionAsChange(file string) *remedy.Change {
 	held, readable := s.Node.Holders(file)
 	return &remedy.Change{File: file, Loses: held, Unread: !readable || s.Node.Directories[file], Idle: s.Node.Running.Idle()}
 }
 
-// harmsPods reports whether a change takes something from a pod that has not been evicted. Pods that the file
-// does not name count as evicted with all others.
+// harmsPods reports whether a change takes something from a pod. After an eviction, only pods count that the change
+// names and that may still run.
 func (s *Scenario) harmsPods(c *remedy.Change) bool {
 	if s.evicted {
 		return c.Lossy() && slices.ContainsFunc(c.Loses, s.mayRun)
@@ -61,7 +61,8 @@ func (s *Scenario) losersOf(c *remedy.Change) []startup.Holder {
 	return slices.DeleteFunc(slices.Clone(c.Loses), func(h startup.Holder) bool { return s.evicted && !s.mayRun(h) })
 }
 
-// costsOf returns sentences that name the pods a change takes something from, one for each reason.
+// costsOf returns sentences that name the pods a lossy change takes something from, one for each reason. If the pods
+// are not known, one sentence names their kind. There are none once all pods have been evicted.
 func (s *Scenario) costsOf(c *remedy.Change) (costs []string) {
 	switch {
 	case s.evicted && s.Node.Running.Idle():

@@ -14,19 +14,21 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// misfit is why Talos deletes a state file, as a clause; "": it keeps the file.
-type misfit string
+// deletionReason is why Talos deletes a state file, as a clause; "": it keeps the file.
+type deletionReason string
 
 const (
-	undecodable      misfit = "it does not decode"
-	contradictory    misfit = "it contradicts itself"
-	otherPolicy      misfit = "its policy is not that of the configuration file"
-	otherReservation misfit = "it does not fit the reservation in the configuration file"
-	otherMachine     misfit = "it does not fit the machine"
+	undecodable      deletionReason = "it does not decode"
+	contradictory    deletionReason = "it contradicts itself"
+	otherPolicy      deletionReason = "its policy is not that of the configuration file"
+	otherReservation deletionReason = "it does not fit the reservation in the configuration file"
+	otherMachine     deletionReason = "it does not fit the machine"
 )
 
-// findMisfit checks a file as Talos does. Unlike the kubelet, Talos ignores flags, checksums and the sizes of NUMA nodes.
-func findMisfit(snap *node.Snapshot, files *startup.Input, file string) misfit {
+// talosDeletionReason returns why Talos deletes a CPU or memory state file before it starts the kubelet. It returns ""
+// if Talos keeps the file, or if the file or the configuration is not there. Unlike the kubelet, Talos ignores flags,
+// checksums and the sizes of NUMA nodes.
+func talosDeletionReason(snap *node.Snapshot, files *startup.Input, file string) deletionReason {
 	if _, exists := files.Files[file]; !exists || snap.FilesOnlyGap() != nil {
 		return ""
 	}
@@ -38,14 +40,16 @@ func findMisfit(snap *node.Snapshot, files *startup.Input, file string) misfit {
 	}
 	switch st := files.Content(file).(type) {
 	case *kubelet.CPUState:
-		return cpuMisfit(snap, c, st)
+		return talosCPUStateReason(snap, c, st)
 	case *kubelet.MemoryState:
-		return memoryMisfit(snap, c, st)
+		return talosMemoryStateReason(snap, c, st)
 	}
 	return undecodable
 }
 
-func cpuMisfit(snap *node.Snapshot, c config.Config, st *kubelet.CPUState) misfit {
+// talosCPUStateReason returns why Talos deletes cpu_manager_state, or "". It compares the file's policy and CPUs with
+// the configuration and, if the machine is known, with the online CPUs.
+func talosCPUStateReason(snap *node.Snapshot, c config.Config, st *kubelet.CPUState) deletionReason {
 	if st.PolicyName != c.CPUManagerPolicy {
 		return otherPolicy
 	}
@@ -60,14 +64,19 @@ func cpuMisfit(snap *node.Snapshot, c config.Config, st *kubelet.CPUState) misfi
 	unlisted, strict := online.Minus(known), !c.SharesReserved()
 	switch {
 	case !c.StaticCPU() || len(known) == 0:
+		return ""
 	case len(shared) == 0 || len(shared.Intersect(cpulist.New(assigned))) > 0:
 		return contradictory
 	case strict && len(reserved.Intersect(shared)) > 0, !strict && len(reserved.Minus(shared)) > 0:
 		return otherReservation
 	case snap.Gaps.Has(gap.Machine):
+		return ""
 	case len(known.Minus(online)) > 0, !strict && len(unlisted) > 0:
 		return otherMachine
-	case strict && len(reserved) > 0 && !slices.Equal(unlisted, reserved), strict && len(reserved) == 0 && len(unlisted) != reservedCount(c):
+		// With strict reservation, the file must leave out exactly the reserved CPUs, or as many as are reserved.
+	case strict && len(reserved) > 0 && !slices.Equal(unlisted, reserved):
+		return otherReservation
+	case strict && len(reserved) == 0 && len(unlisted) != reservedCount(c):
 		return otherReservation
 	}
 	return ""
@@ -81,7 +90,9 @@ func reservedCount(c config.Config) int {
 	return int(count)
 }
 
-func memoryMisfit(snap *node.Snapshot, c config.Config, st *kubelet.MemoryState) misfit {
+// talosMemoryStateReason returns why Talos deletes memory_manager_state, or "". It compares the file's policy and
+// reservations with the configuration, and its NUMA nodes with the machine, if that is known.
+func talosMemoryStateReason(snap *node.Snapshot, c config.Config, st *kubelet.MemoryState) deletionReason {
 	switch {
 	case st.PolicyName != c.MemoryManagerPolicy:
 		return otherPolicy
@@ -112,7 +123,8 @@ func memoryMisfit(snap *node.Snapshot, c config.Config, st *kubelet.MemoryState)
 	return ""
 }
 
-// refusesOwnFile reports whether a problem is that of OpenShift's kubelet, which misses strictly reserved CPUs in its file.
+// refusesOwnFile reports whether a problem is the bug of OpenShift's kubelet with strict-cpu-reservation: it leaves the
+// reserved CPUs out of cpu_manager_state, and then refuses the file for lacking them.
 func (s *Scenario) refusesOwnFile(p problem.Problem) bool {
 	return s.Node.Config.In(s.Start.Release).RefusesOwnFile() && slices.Equal(p.CPUs, cpulist.Of(s.Start.ReservedCPUs))
 }

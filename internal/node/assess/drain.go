@@ -18,8 +18,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// evictionCandidates returns the orderly way to get some pods off the node, if there is one: a drain, and after
-// that stopping what it leaves. Without pods, it is not known which have to go.
+// evictionCandidates returns at most one candidate, which takes pods off the node: a drain if none has been made and it
+// may evict them, and otherwise stopping them one by one. Empty pods means that it is unknown which have to go. There
+// is no candidate if no kubelet can run to carry it out.
 func (s *Scenario) evictionCandidates(pods []startup.Holder) []candidate {
 	access := s.original().accessForDrain()
 	remaining := slices.DeleteFunc(slices.Clone(pods), func(h startup.Holder) bool { return !s.mayRun(h) })
@@ -30,6 +31,7 @@ func (s *Scenario) evictionCandidates(pods []startup.Holder) []candidate {
 	var evict []Action
 	switch {
 	case !access.possible:
+		return nil
 	case !s.drained && (len(pods) == 0 || slices.ContainsFunc(remaining, drainMayEvict)):
 		evict = []Action{s.drainAction()}
 	default:
@@ -63,8 +65,9 @@ func (s *Scenario) accessForDrain() drainAccess {
 	return *s.cache.drainAccess
 }
 
-// accessThroughInstalledKubelet asks whether the node's own kubelet starts without the change that is
-// planned, if need be after a repair that costs nothing.
+// accessThroughInstalledKubelet returns whether the node can be drained with its present kubelet and settings, before
+// the planned change. If that kubelet is down, it can only if a simulated repair costs nothing; the result then lists
+// that repair and the start.
 func (s *Scenario) accessThroughInstalledKubelet() drainAccess {
 	installed := s.withoutQuestion()
 	if installed == nil || installed.Start.Error == "" { // nothing shows that it is down
@@ -96,7 +99,7 @@ func (s *Scenario) withoutQuestion() *Scenario {
 	own.Source, own.Config, own.Releases = own.OwnSource, own.Configured, nil
 	installed := &Scenario{Options: s.Options, Node: withoutDeletedFiles(&own), Find: s.Find, undeleted: &own}
 	installed.Settings, installed.File, installed.Start.Release = nil, "", own.Kubelet.Release
-	return installed.restarted()
+	return installed.simulateStart()
 }
 
 // startAction returns the action that starts the kubelet, unless it runs by then.
@@ -141,20 +144,20 @@ func (s *Scenario) stopActions(pods []startup.Holder) (actions []Action) {
 	return actions
 }
 
-// restartActions returns what makes up for a loss that cannot be avoided: the pods are created anew once the
-// kubelet has started.
+// restartActions returns what makes up for a loss that cannot be avoided: start the kubelet, then have the pods created
+// anew. The pods are named if they are few or a drain may leave some running; otherwise the advice is a drain.
 func (s *Scenario) restartActions(pods []startup.Holder) []Action {
 	drain := s.drainAction()
 	restart := Action{Kind: RestartPods, Text: drain.Text, Run: drain.Run, Pods: s.podsOf(pods)}
 	outlivesDrain := slices.ContainsFunc(pods, func(h startup.Holder) bool { return s.drainEffect(h.Pod) != inventory.Evicts })
-	if few := len(pods) > 0 && len(pods) <= 3; few || outlivesDrain {
+	if few := len(pods) > 0 && len(pods) <= maxNamedPods; few || outlivesDrain {
 		restart.Text, restart.Run = "restart "+words.And(s.podNames(pods)...), ""
 	}
 	return []Action{startAction(), restart}
 }
 
-// removePods simulates that a kubelet has stopped some pods. Only its CPU manager frees their entries by
-// itself; the other files may keep them until the next pod is admitted.
+// removePods simulates in n that the kubelet has stopped the pods for which leaves is true. Of the state files, only
+// cpu_manager_state loses their entries; the others may keep them until the next pod is admitted.
 func (s *Scenario) removePods(n *node.Snapshot, leaves func(uid string) bool) {
 	if !n.Running.ListsAllPods() {
 		n.Running = s.original().presumedRunning()
@@ -167,8 +170,8 @@ func (s *Scenario) removePods(n *node.Snapshot, leaves func(uid string) bool) {
 	}
 }
 
-// presumedRunning stands in for cgroups that are not known: each pod that the files name runs, with containers
-// of which nothing is known.
+// presumedRunning returns a substitute for the observation of a node whose cgroups are not known. In it, each pod that
+// may still run does, with containers of which nothing is known.
 func (s *Scenario) presumedRunning() *holdings.Observed {
 	isPinned := func(c inventory.Container) bool { return !c.Assigned.CPUs.IsEmpty() || c.Assigned.Memory != nil }
 	o := &holdings.Observed{Alive: true}

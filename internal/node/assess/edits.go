@@ -10,7 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// setAction returns the action that sets a configuration field to a YAML value, where that lasts.
+// setAction returns the action that sets a configuration field to a YAML value. Its text names the file, flag or
+// distribution setting in which the change will not be overwritten.
 func (s *Scenario) setAction(field, value string) Action {
 	a, where := s.editAction(SetConfig, field, strings.Trim(value, `"`))
 	switch group, key, nested := strings.Cut(field, "."); {
@@ -60,10 +61,10 @@ func (s *Scenario) editAction(kind Kind, field, value string) (a Action, where s
 	return Action{Kind: kind, File: file, Field: field, Value: value, Flag: place.Flag, edit: edit}, where
 }
 
-// changing returns the candidate that makes some edits.
+// changing returns a candidate that consists of these actions.
 func changing(actions ...Action) candidate { return candidate{actions: actions} }
 
-// givingUp returns the candidate that gives up what some settings were for.
+// givingUp is changing for actions that give up what a setting was for, which the search ranks lower.
 func givingUp(actions ...Action) candidate { return candidate{actions: actions, concedes: true} }
 
 // noting returns the candidate with a note.

@@ -36,11 +36,13 @@ func (o *occurrence) releaseNames() (names []string) {
 // mergeProblems groups the problems of all releases by code, file and path, and lists with each the answers that
 // have it.
 func (r *Result) mergeProblems() (all []*occurrence) {
-	byKey := map[[3]string][]*occurrence{}
+	type problemKey struct{ code, file, path string }
+	// One release may have several problems with a key. Its nth is merged with the nth of the others.
+	byKey := map[problemKey][]*occurrence{}
 	for i := range r.Answers {
-		a, seen := &r.Answers[i], map[[3]string]int{}
+		a, seen := &r.Answers[i], map[problemKey]int{}
 		for _, p := range a.found {
-			key := [3]string{p.Code, p.File, p.DistinguishingPath()}
+			key := problemKey{p.Code, p.File, p.DistinguishingPath()}
 			seen[key]++
 			if seen[key] > len(byKey[key]) {
 				all = append(all, &occurrence{Problem: p})
@@ -98,7 +100,8 @@ func (r *Result) buildReport(q startup.Input, starts []startup.Result) {
 	r.reportSnapshot()
 }
 
-// addFinding adds a finding. A warning that no answer mentions is listed under Warnings too.
+// addFinding appends f to r.Findings. If it is a warning and unmentioned is set, because no answer's text covers it, it
+// also goes to r.Warnings.
 func (r *Result) addFinding(f kubelet.Finding, unmentioned bool) {
 	r.Findings = append(r.Findings, f)
 	if unmentioned && f.Severity == kubelet.SeverityWarning {
@@ -144,22 +147,23 @@ func (r *Result) reportSnapshot() {
 		}
 	}
 	r.Notes = slices.Concat(r.Notes, launchNotes(snap), r.unusedArgsNotes())
-	if r.Uncollected() {
-		r.Notes = append(r.Notes, UncollectedNote)
+	if r.IsPartialSOSReport() {
+		r.Notes = append(r.Notes, PartialSOSReportNote)
 	}
 	if g := snap.Gaps.Find(gap.Release); g != nil && r.AnyRelease && !snap.Gaps.Has(gap.Model) {
 		r.Notes = append(r.Notes, g.Err.Error()+": --kubelet names its release")
 	}
 }
 
-// Uncollected reports whether the node is an sos report that lacks some state files.
-func (r *Result) Uncollected() bool {
+// IsPartialSOSReport reports whether the node is an sos report without the state files for devices and pod resources.
+// sos collects none of them, so the absence of the device manager's file stands for all.
+func (r *Result) IsPartialSOSReport() bool {
 	_, found := r.Snapshot.Files[startup.DeviceCheckpoint]
 	return r.Snapshot.SOS && !found
 }
 
-// UncollectedNote is the note for such a report.
-const UncollectedNote = "the files for devices and pod resources were not checked: sos does not collect them"
+// PartialSOSReportNote says what was not checked if [Result.IsPartialSOSReport] is true.
+const PartialSOSReportNote = "the files for devices and pod resources were not checked: sos does not collect them"
 
 func releaseRanges(releases []string) string {
 	return strings.Join(startup.ReleaseRanges(releases), ", ")
@@ -168,7 +172,7 @@ func releaseRanges(releases []string) string {
 // launchNotes say what is assumed about the kubelet's command line.
 func launchNotes(snap *node.Snapshot) []string {
 	switch {
-	case snap.FilesOnlyGap() != nil:
+	case snap.FilesOnlyGap() != nil: // the answer does not rest on the command line
 	case snap.Origin == node.FromProcess:
 		return []string{"the flags are those of the running kubelet: no service that starts it was found"}
 	case len(snap.Omitted) > 0:
@@ -177,8 +181,8 @@ func launchNotes(snap *node.Snapshot) []string {
 	return nil
 }
 
-// unusedArgsNotes name flags that do not reach the kubelet. Replacing a list may be meant, so that is only
-// mentioned where it may explain a problem.
+// unusedArgsNotes name the settings of k3s or RKE2 that do not reach the kubelet: misspelt keys, and lists that a later
+// file replaces. The latter may be intended, and are mentioned only if the outcome is bad.
 func (r *Result) unusedArgsNotes() (notes []string) {
 	snap := r.Snapshot
 	for _, u := range snap.Unused {

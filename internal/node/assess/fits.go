@@ -49,8 +49,9 @@ func (r *Result) Fits(pod *admission.Pod) (f Fit) {
 
 func unknownFit(why string) admission.Fit { return admission.Fit{Verdict: admission.Unknown, Why: why} }
 
-// simulateNewPod returns whether this release would admit a new pod, and what that assumes. The verdict is unknown
-// if the kubelet does not start, a state file has a problem, or evidence is missing.
+// simulateNewPod returns whether this release would admit a new pod, and what that assumes. If only the --set changes
+// make the state files unfit, it assumes ckpt fix or a drain. Otherwise the verdict is unknown if the kubelet does not
+// start, a state file has a problem, or evidence is missing.
 func (a *Answer) simulateNewPod(pod *admission.Pod) (fit admission.Fit, assumes string) {
 	s := a.scenario
 	hasSettings := len(s.Settings) > 0
@@ -83,18 +84,19 @@ func (s *Scenario) offerPod(pod *admission.Pod) admission.Fit {
 	return admission.New(&q, &s.Start).Fit(pod, s.Node.DeviceNodes)
 }
 
-// spoilsStateFile reports whether a state file cannot be trusted to show what is free.
+// spoilsStateFile reports whether a problem means that a state file cannot be trusted to show what is free. Every
+// problem of a file does, except a pod's rejection or move at admission.
 func spoilsStateFile(p problem.Problem) bool { return p.File != "" && !isReadmission(p) }
 
 // hasGoodFilesWithoutSettings reports whether the kubelet starts from good files with the configuration that the node has.
 func (s *Scenario) hasGoodFilesWithoutSettings() bool {
 	now := s.withFiles(s.Node.Files, s.Start)
 	now.Node.Config, now.Settings = now.Node.Configured, nil
-	return now.restarted() != nil && now.Start.Starts && !slices.ContainsFunc(decisiveProblems(now.problems()), spoilsStateFile)
+	return now.simulateStart() != nil && now.Start.Starts && !slices.ContainsFunc(decisiveProblems(now.problems()), spoilsStateFile)
 }
 
-// prepareForSettings returns the node once its state files fit the settings that are asked about, and
-// the step that this takes; nil if the kubelet would still not start.
+// prepareForSettings returns the scenario once its state files fit the --set changes, and the step that this takes:
+// ckpt fix if that costs no pod anything, or else a drain. It returns nil if the kubelet would still not start.
 func (a *Answer) prepareForSettings() (prepared *Scenario, step string) {
 	s := a.scenario
 	// Under another policy, the files do not show what the running pods would get.
@@ -119,5 +121,5 @@ func (s *Scenario) withoutPods() *Scenario {
 	}
 	drained := s.withFiles(files, s.Start)
 	drained.Node.Running, drained.Node.Specs = &startup.Running{KubeletRuns: true}, inventory.Specs{}
-	return drained.restarted()
+	return drained.simulateStart()
 }

@@ -115,8 +115,8 @@ func (s *Scenario) blockingGap() *gap.Gap {
 	return s.Node.Gaps.Find(gap.StateFile)
 }
 
-// RestartHarms reports whether a kubelet runs that would not come back with the new files, or
-// would take something from pods. As long as it runs, nothing is lost.
+// RestartHarms reports whether the kubelet runs now, and a restart with the new files would fail or take something from
+// pods. It is false for files that are meant for another release.
 func (f *Fix) RestartHarms() bool {
 	return f.Before.Snapshot.Kubelet.Running && !f.Planned && f.After.Outcome == Bad
 }
@@ -133,8 +133,9 @@ func (f *Fix) Undecided() error {
 // Costs says what a change takes from running pods.
 func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainScenario().costsOf(c) }
 
-// OfflineCPUNotes returns the way out, and its costs, if the advice is to bring CPUs of pods online
-// and that may be impossible.
+// OfflineCPUNotes returns notes for the case that the advice is to bring CPUs online, and the operator cannot: what
+// pods lose without those CPUs, and the command that accepts it. It returns nil unless such a lossy fix lets the
+// kubelet start.
 func (f *Fix) OfflineCPUNotes() (notes []string) {
 	offline := slices.ContainsFunc(f.Before.Main.Actions, func(a Action) bool { return a.Kind == OnlineCPUs })
 	c := f.Plan.Change(startup.CPUManagerState)
@@ -157,7 +158,7 @@ func (r *Result) WithPodNames(text string) string { return withPodNames(r.Snapsh
 func withPodNames(snap *node.Snapshot, text string) string {
 	var pairs []string
 	for uid, pod := range snap.Pods {
-		pairs = append(pairs, `"`+uid, `"`+uid, uid, pod.String())
+		pairs = append(pairs, `"`+uid, `"`+uid, uid, pod.String()) // a UID behind a quote stays
 	}
 	return strings.NewReplacer(pairs...).Replace(text)
 }

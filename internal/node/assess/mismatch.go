@@ -23,7 +23,8 @@ type Mismatch struct {
 	Finding kubelet.Finding
 }
 
-// findMismatches compares one state file with the running containers; "": all files.
+// findMismatches returns the running containers that differ from what the state files assign to them. If file is not
+// empty, it returns only the mismatches with that file.
 func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 	if !snap.Running.HasRunningPods() || snap.Only != "" {
 		return nil

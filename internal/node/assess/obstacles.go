@@ -27,8 +27,8 @@ func idOf(p problem.Problem) problemID {
 	return problemID{p.Code, p.File, p.Field, p.Arg, p.Cause, p.Uncertain}
 }
 
-// obstacles returns the problems that make the outcome bad, and those that damage to a file hides. The
-// result is cached.
+// obstacles returns the problems that make the outcome bad, and those that damage to a file hides, each with its
+// candidates. Losses of pods that have been evicted are left out. The result is cached.
 func (s *Scenario) obstacles() []obstacle {
 	if s.cache.obstacles != nil {
 		return *s.cache.obstacles
@@ -67,8 +67,8 @@ func (s *Scenario) obstaclesBehindDamage(visible []obstacle) (hidden []obstacle)
 	return hidden
 }
 
-// isRealDespiteDamage reports whether a problem that damage hid is real: the file could be
-// restored, or the damage cannot have made it up.
+// isRealDespiteDamage reports whether a problem that shows only after the repair of its file is real, and no product of
+// the damage. It is if the file was intact, restored or rebuilt, or if the problem is a changed policy or offline CPUs.
 func (s *Scenario) isRealDespiteDamage(p problem.Problem) bool {
 	c := s.Plan.Change(p.File)
 	recovered := c == nil || c.Steps[0].Does == remedy.Restore || c.Steps[0].Does == remedy.Rebuild
@@ -86,9 +86,10 @@ func findObstacle(all []obstacle, p problem.Problem) *obstacle {
 	return nil
 }
 
-// isChangedFrom reports whether a change has made progress although the problem is still there: the kubelet now
-// refuses another value, the field is set in another place too, or ckpt fix can now do the rest without a loss.
-func (o *obstacle) isChangedFrom(old obstacle) bool {
+// showsProgressSince reports whether an edit has helped although its problem is still there. old is the obstacle before
+// the edit. It has if the field now comes from another place, the kubelet refuses another value, or ckpt fix can now do
+// the rest without a loss.
+func (o *obstacle) showsProgressSince(old obstacle) bool {
 	if o.at.placeOf(o.Field) != old.at.placeOf(o.Field) {
 		return true
 	}
@@ -98,7 +99,8 @@ func (o *obstacle) isChangedFrom(old obstacle) bool {
 	return o.at.fixesWithoutLoss(o.Problem) && !old.at.fixesWithoutLoss(old.Problem)
 }
 
-// mayChangeNode reports whether a way past the obstacle changes the node that ckpt fix finds.
+// mayChangeNode reports whether the obstacle has a candidate that edits the configuration, the machine or a file, and
+// so changes what ckpt fix would find.
 func (o obstacle) mayChangeNode() bool {
 	return slices.ContainsFunc(o.candidates, func(c candidate) bool { return c.proof() == byChange })
 }

@@ -7,7 +7,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// qualifyByOutage makes an answer say that the kubelet is down, if the simulation does not explain that.
+// qualifyByOutage amends an answer if the node's kubelet is down although it starts in the simulation. A kubelet that
+// is just not running gets a note. One that has failed rules out an all-clear. Answers about a planned change or a
+// single file stay as they are.
 func (s *Scenario) qualifyByOutage(a *Answer) {
 	n := s.Node
 	aboutPresentKubelet := !s.Planned && s.File == "" && n.Only == ""

@@ -21,7 +21,7 @@ type step struct {
 	candidate
 }
 
-// with returns a longer plan. open are the obstacles that this one has left.
+// with returns a copy of p with more steps. The obstacles in open are added to those that it has met.
 func (p plan) with(open []obstacle, more ...step) plan {
 	p.steps, p.met = slices.Concat(p.steps, more), slices.Clip(p.met)
 	for _, o := range open {
@@ -32,8 +32,9 @@ func (p plan) with(open []obstacle, more ...step) plan {
 	return p
 }
 
-// actions returns those of all steps, each once, in the order in which they are taken. Of two edits of one
-// field in one place, only the later counts.
+// actions returns the actions of all steps without alternatives, each once, in the order in which they are taken. Of
+// two edits of one field in one place, only the later counts. An edit that is made before the drain is not repeated
+// after it.
 func (p plan) actions() (all []Action) {
 	type target struct {
 		place config.Place
@@ -70,20 +71,28 @@ func inOrder(actions []Action) []Action {
 
 // hasTaken reports whether the plan already has all actions of a candidate.
 func (p plan) hasTaken(c candidate) bool {
-	return !slices.ContainsFunc(c.actions, func(a Action) bool {
-		return !slices.ContainsFunc(p.steps, func(st step) bool {
-			return slices.ContainsFunc(st.actions, func(taken Action) bool { return taken.id() == a.id() })
-		})
+	for _, a := range c.actions {
+		if !p.hasAction(a.id()) {
+			return false
+		}
+	}
+	return true
+}
+
+func (p plan) hasAction(id actionID) bool {
+	return slices.ContainsFunc(p.steps, func(st step) bool {
+		return slices.ContainsFunc(st.actions, func(a Action) bool { return a.id() == id })
 	})
 }
 
-// settles reports whether a problem is left to a step with one of some proofs.
-func (p plan) settles(pr problem.Problem, proofs ...proof) bool {
+// hasStepFor reports whether the plan has a step for a problem that is checked by one of these proofs.
+func (p plan) hasStepFor(pr problem.Problem, proofs ...proof) bool {
 	id := idOf(pr)
 	return slices.ContainsFunc(p.steps, func(st step) bool { return idOf(st.Problem) == id && slices.Contains(proofs, st.proof()) })
 }
 
-// isSimulated reports whether the simulation shows all that the plan does.
+// isSimulated reports whether the simulation shows all that the plan does: no step is taken on trust, except one that
+// lets its problem stay.
 func (p plan) isSimulated() bool {
 	return !slices.ContainsFunc(p.steps, func(st step) bool { return st.proof() == byTrust && !st.endures })
 }

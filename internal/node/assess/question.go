@@ -42,15 +42,15 @@ func (s *Scenario) asksAbout(fields ...string) bool {
 	return slices.ContainsFunc(fields, func(field string) bool { return len(s.settingsOf(field)) > 0 })
 }
 
-// settingsOf returns the --set changes of a field.
+// settingsOf returns the --set changes that give a field a value, or remove it.
 func (s *Scenario) settingsOf(field string) []string {
 	return slices.DeleteFunc(slices.Clone(s.Settings), func(setting string) bool {
 		return !setsField(setting, field) && !strings.HasPrefix(setting, field+"=")
 	})
 }
 
-// respectingQuestion drops the candidates that take back a --set change: the question is how to make that change.
-// Only if the kubelet refuses the settings do they stay, as a concession that comes last.
+// respectingQuestion drops the candidates that would take back a --set change, since the user asks how to make that
+// change. If the kubelet refuses the configuration, they are kept, but marked as concessions and moved to the end.
 func (s *Scenario) respectingQuestion(p problem.Problem, all []candidate) []candidate {
 	var respecting, overriding []candidate
 	for _, c := range all {
@@ -66,9 +66,9 @@ func (s *Scenario) respectingQuestion(p problem.Problem, all []candidate) []cand
 	return append(respecting, overriding...)
 }
 
-// correctQuestion returns the advice to ask again, if a plan corrects a value that comes from --set. No file on the
-// node has that value, and what to do there is known only once the kubelet accepts the settings.
-func (s *Scenario) correctQuestion(t *trial) (out solution, blamed bool) {
+// adviceOnBadSettings reports whether a plan corrects a value that comes from --set, and if so returns the advice to
+// correct that flag and ask again. No file on the node has the value, so the plan's own edits would mislead.
+func (s *Scenario) adviceOnBadSettings(t *trial) (out solution, blamed bool) {
 	var wrong, better []string
 	field := ""
 	for _, st := range t.steps {
@@ -124,8 +124,8 @@ func isCause(setting string, p problem.Problem) bool {
 	return isRefusedArg || setsField(setting, p.Field)
 }
 
-// setsField reports whether a --set change gives field a value: directly, through its parent or flag, or by one of
-// its keys. A removal does not.
+// setsField reports whether a --set change gives field a value: directly, through its parent or flag, or by one of its
+// keys. A removal does not.
 func setsField(setting, field string) bool {
 	name, value, _ := strings.Cut(setting, "=")
 	group, key, _ := strings.Cut(field, ".")

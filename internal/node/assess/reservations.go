@@ -17,13 +17,15 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// hasReservedCgroup reports whether a field is set beside which the kubelet refuses a list of reserved CPUs.
+// hasReservedCgroup reports whether kubeReservedCgroup or systemReservedCgroup is set. With either, the kubelet refuses
+// reservedSystemCPUs.
 func (s *Scenario) hasReservedCgroup() bool {
 	c := s.settings()
 	return c.KubeReservedCgroup != "" || c.SystemReservedCgroup != ""
 }
 
-// reservedCPUsWithCgroup is the fault of such a list. The cgroups have to stay, as other fields may need them.
+// reservedCPUsWithCgroup is the fault of reservedSystemCPUs together with a reserved cgroup. The corrections remove the
+// list, preferably for as many CPUs in kubeReserved. The cgroup stays, as other fields may need it.
 func (s *Scenario) reservedCPUsWithCgroup(p problem.Problem) configFault {
 	cgroup := "kubeReservedCgroup"
 	if s.settings().KubeReservedCgroup == "" {
@@ -42,7 +44,7 @@ func (s *Scenario) reservedCPUsWithCgroup(p problem.Problem) configFault {
 func (s *Scenario) absentReservedCPUs(p problem.Problem) configFault {
 	includes := fmt.Sprintf("%s %s includes %s, which %s", p.Field, p.Was, cpusPhrase(p.CPUs), words.Plural(len(p.CPUs), "is", "are"))
 	present := cpulist.Set(p.Better)
-	others := s.reservationsOf(present, present.Size())
+	others := s.reservedCPUEdits(present, present.Size())
 	if p.Cause == problem.CPUsOffline {
 		return fault(includes+" offline", "", append([]candidate{changing(s.onlineAction(p.CPUs))}, others...)...)
 	}
@@ -87,13 +89,14 @@ func (s *Scenario) firstReservations() []candidate {
 	if s.hasReservedCgroup() {
 		return []candidate{changing(s.setTextAction("kubeReserved.cpu", "1"))}
 	}
-	return s.reservationsOf(cpuset.New(), 1)
+	return s.reservedCPUEdits(cpuset.New(), 1)
 }
 
-// reservationsOf returns edits of reservedSystemCPUs that take no CPU from a pod and leave some to share. They
-// come as near as they can to the wanted CPUs, or to a number of them. Whole cores come first: half a core
-// is of no use to a pod that needs full ones.
-func (s *Scenario) reservationsOf(wanted cpuset.CPUSet, count int) (all []candidate) {
+// reservedCPUEdits returns candidates that set reservedSystemCPUs to CPUs that no pod has, and leave some to share. In
+// order, they try: the strictly reserved CPUs of the state file, wanted, the whole cores in the free part of wanted,
+// whole cores with count CPUs, that free part, one core, and one CPU. Whole cores are preferred because a split core is
+// useless to pods that need full ones.
+func (s *Scenario) reservedCPUEdits(wanted cpuset.CPUSet, count int) (all []candidate) {
 	free := s.unassignedCPUs()
 	kept := wanted.Intersection(free)
 	choices := []cpuset.CPUSet{s.strictlyReservedCPUs()}
@@ -111,7 +114,8 @@ func (s *Scenario) reservationsOf(wanted cpuset.CPUSet, count int) (all []candid
 	return all
 }
 
-// wholeCores returns the first cores that lie within some CPUs, until they have a number of CPUs.
+// wholeCores returns the machine's first cores that lie entirely in within, as many as it takes to reach count CPUs;
+// fewer if there are not enough.
 func (s *Scenario) wholeCores(within cpuset.CPUSet, count int) cpuset.CPUSet {
 	var cpus []int
 	for _, n := range s.Node.Machine.Nodes {
@@ -138,7 +142,8 @@ func (s *Scenario) unassignedCPUs() cpuset.CPUSet {
 	return free.Difference(cpuset.New(assigned...))
 }
 
-// strictlyReservedCPUs returns those that cpu_manager_state leaves out, if that is how reserved CPUs are recorded.
+// strictlyReservedCPUs returns the CPUs that cpu_manager_state lists neither as shared nor as assigned, which with
+// strict-cpu-reservation are the reserved ones. Without that option or an intact file, the set is empty.
 func (s *Scenario) strictlyReservedCPUs() cpuset.CPUSet {
 	st, _ := s.Node.IntactContent(startup.CPUManagerState).(*kubelet.CPUState)
 	if st == nil || st.PolicyName != config.CPUPolicyStatic || s.settings().SharesReserved() {
@@ -147,14 +152,16 @@ func (s *Scenario) strictlyReservedCPUs() cpuset.CPUSet {
 	return s.unassignedCPUs().Difference(cpulist.Set(st.DefaultCPUSet))
 }
 
-// smallerReservations returns edits that lower the number of reserved CPUs by some or more, for a kubelet that picks
-// them itself.
+// smallerReservations returns candidates that lower the largest CPU reservation, for a kubelet that picks the reserved
+// CPUs itself. They try by CPUs less, then half of that in whole CPUs, then at most one CPU.
 func (s *Scenario) smallerReservations(by int) (all []candidate) {
 	field, amount := s.largestReservation("cpu")
 	q, _ := quantity.Parse(amount) // zero if it is not set
 	milli, _ := q.Scaled(-3)
-	lower := milli - int64(by)*1000
-	for _, m := range slices.Compact([]int64{lower, lower / 2000 * 1000, min(lower, 1000)}) {
+	const oneCPU = 1000
+	lower := milli - int64(by)*oneCPU
+	halved := lower / (2 * oneCPU) * oneCPU
+	for _, m := range slices.Compact([]int64{lower, halved, min(lower, oneCPU)}) {
 		if m > 0 {
 			all = append(all, changing(s.setTextAction(field, quantity.New(m, true, quantity.DecimalSI).String())))
 		}

@@ -150,7 +150,8 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 	return r, nil
 }
 
-// releasesToSimulate returns those asked about, or else the node's own; none: all that are known.
+// releasesToSimulate returns the releases that are asked about, or else the node's own, or the nearest known one in its
+// place. An empty result stands for all known releases.
 func releasesToSimulate(snap *node.Snapshot) []string {
 	known := startup.Releases()
 	switch own := snap.Kubelet.Minor(); {
@@ -171,8 +172,9 @@ func isOtherRelease(snap *node.Snapshot, release string) bool {
 	return len(snap.Releases) > 0 && (own != "" || snap.Kubelet.Running) && release != own
 }
 
-// chooseMainAnswer chooses the main answer: the worst, and of equals that of the node's own release or
-// else the newest. Of an unknown release, only what holds for every release is an answer.
+// chooseMainAnswer sets r.Main, r.Outcome and r.Denied. The main answer is the worst, and of equals that of the node's
+// own release, or else the newest. If the release is unknown and the outcomes differ, it says that the answer depends
+// on the release, unless some answer is about a broken file.
 func (r *Result) chooseMainAnswer() {
 	alike := true
 	for i := range r.Answers {
@@ -210,5 +212,6 @@ func (r *Result) outranksMain(a *Answer) bool {
 func Covers(snap *node.Snapshot, file string) bool {
 	_, found := snap.Files[path.Base(file)]
 	used := slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool { return f.Path(snap.RootDir) == file })
-	return found && used && !(snap.Gaps.Has(gap.Config) && snap.Gaps.Has(gap.Release))
+	knowsConfigOrRelease := !snap.Gaps.Has(gap.Config) || !snap.Gaps.Has(gap.Release)
+	return found && used && knowsConfigOrRelease
 }

@@ -114,7 +114,7 @@ func (s *Scenario) afterRestore() *Scenario {
 	case maps.EqualFunc(plan.Restored.Files, plan.Input.Files, bytes.Equal):
 		return s.afterFix(plan)
 	}
-	return s.withFiles(plan.Restored.Files, s.Start).restarted()
+	return s.withFiles(plan.Restored.Files, s.Start).simulateStart()
 }
 
 // afterActions returns the scenario after the actions that can be simulated, apart from the last ckpt fix.
@@ -139,11 +139,12 @@ func (s *Scenario) afterActions(actions []Action) *Scenario {
 	then.Plan = nil
 	then.evicted = slices.ContainsFunc(actions, Action.evicts)
 	then.drained = slices.ContainsFunc(actions, func(a Action) bool { return a.Kind == Drain })
-	return then.restarted()
+	return then.simulateStart()
 }
 
-// restarted simulates the start of a scenario that was just derived. It returns s, or nil if that fails.
-func (s *Scenario) restarted() *Scenario {
+// simulateStart sets s.Start for a scenario that was just derived, and returns s. It returns nil if the start cannot be
+// simulated, but not if the kubelet merely fails.
+func (s *Scenario) simulateStart() *Scenario {
 	starts, err := startup.Start(s.startInput())
 	if err != nil {
 		return nil

@@ -44,8 +44,8 @@ func newSearch(s *Scenario) *search {
 // isExhausted reports whether the search has reached its bound.
 func (x *search) isExhausted() bool { return x.effort >= maxPlans }
 
-// effortOf returns how many ordinary plans p counts for. Each plan loads the configuration again, which is slow if
-// that is huge, or has hundreds of faults to correct.
+// effortOf returns how many ordinary plans p counts for against maxPlans. Each plan loads the configuration again,
+// which is slow if that is huge, or has hundreds of faults to correct.
 func (x *search) effortOf(p plan) int {
 	const ordinarySize = 16 << 10
 	size := 0
@@ -65,8 +65,8 @@ func (x *search) effortOf(p plan) int {
 	return 1 + min(size/ordinarySize, heavy) + corrections/startup.MaxFaults*heavy
 }
 
-// cheapest returns the cheapest plan that begins with p and ends well. That is best, which may be nil, if it
-// finds none below its price.
+// cheapest returns the cheapest plan that begins with p and ends well, by a depth-first search. It returns best, which
+// may be nil, if it finds no cheaper one. Once the search is exhausted, that is the best found so far.
 func (x *search) cheapest(p plan, best *trial) *trial {
 	if x.isExhausted() || (best != nil && !p.price().isBelow(best.price())) {
 		return best
@@ -120,18 +120,19 @@ func (t *trial) nextSteps() (choices [][]step) {
 	return append(choices, []step{{first, first.at.lastResort(first.Problem)}})
 }
 
-// simulate takes the actions of a plan on a copy of the node. It returns nil if a step fails.
+// simulate takes the actions of a plan on a copy of the node, and returns the result with the obstacles that are still
+// open. It simulates ckpt fix only once no other is open. It returns nil if a step does not help.
 func (x *search) simulate(p plan) *trial {
 	t := &trial{plan: p, prepared: x.prepare(p.actions())}
 	if t.prepared == nil || !t.changesHelp() {
 		return nil
 	}
 	t.fixed = t.prepared
-	t.open = t.unsettled(t.prepared.obstacles(), byTrust, byFix)
+	t.open = t.withoutStep(t.prepared.obstacles(), byTrust, byFix)
 	if slices.ContainsFunc(t.open, obstacle.mayChangeNode) {
 		return t // it is too early to say what ckpt fix will do
 	}
-	if !t.fixHelps() {
+	if !t.chooseFix() {
 		return nil
 	}
 	if len(t.open) == 0 && t.fix != nil && !t.runFix() {
@@ -155,28 +156,32 @@ func (x *search) prepare(actions []Action) *Scenario {
 	return then
 }
 
-// changesHelp reports whether each edit of the plan has had an effect on its problem.
+// changesHelp reports whether each edit of the plan has solved its problem, or at least made progress.
 func (t *trial) changesHelp() bool {
-	return !slices.ContainsFunc(t.steps, func(st step) bool {
+	for _, st := range t.steps {
 		still := findObstacle(t.prepared.obstacles(), st.Problem)
-		return st.proof() == byChange && still != nil && !still.isChangedFrom(st.obstacle)
-	})
+		if st.proof() == byChange && still != nil && !still.showsProgressSince(st.obstacle) {
+			return false
+		}
+	}
+	return true
 }
 
-// unsettled returns the obstacles that are not left to a step with one of some proofs.
-func (t *trial) unsettled(all []obstacle, proofs ...proof) []obstacle {
+// withoutStep returns the obstacles for which the plan has no step with one of these proofs. If the plan brings CPUs
+// online, it also leaves out a conflict with the CPUs that the kubelet picks to reserve.
+func (t *trial) withoutStep(all []obstacle, proofs ...proof) []obstacle {
 	turnsOnCPUs := slices.ContainsFunc(t.actions(), func(a Action) bool { return a.Kind == OnlineCPUs })
 	return slices.DeleteFunc(slices.Clone(all), func(o obstacle) bool {
 		// Which CPUs a kubelet picks to reserve cannot be told while some are offline: /sys does not
 		// say to which core those belong.
 		unknowable := turnsOnCPUs && o.Code == finding.ReservedCPUs.Code && o.Field == ""
-		return unknowable || t.settles(o.Problem, proofs...)
+		return unknowable || t.hasStepFor(o.Problem, proofs...)
 	})
 }
 
-// fixHelps reports whether ckpt fix solves the problems that are left to it, with a loss only where their
-// steps allow one. It sets t.fix, unless other steps have solved all of these.
-func (t *trial) fixHelps() bool {
+// chooseFix sets t.fix to the ckpt fix command that the plan's steps need, unless other steps have solved their
+// problems. It reports whether that command solves them, with a loss only where a step allows one.
+func (t *trial) chooseFix() bool {
 	for _, st := range t.steps {
 		i := slices.IndexFunc(st.actions, Action.isFix)
 		if i < 0 || findObstacle(t.prepared.obstacles(), st.Problem) == nil {
@@ -209,10 +214,10 @@ func (t *trial) runFix() bool {
 		return false
 	}
 	t.written, t.fixed = &written, s.afterFix(&written)
-	for _, o := range t.unsettled(t.fixed.obstacles(), byTrust) {
+	for _, o := range t.withoutStep(t.fixed.obstacles(), byTrust) {
 		switch {
 		case isAcceptedLoss(o.Problem, t.written):
-		case t.settles(o.Problem, byFix):
+		case t.hasStepFor(o.Problem, byFix):
 			return false
 		default:
 			t.open = append(t.open, o)
@@ -227,8 +232,9 @@ func isAcceptedLoss(p problem.Problem, written *remedy.Plan) bool {
 	return c != nil && c.Lossy() && !p.Stops && !isReadmission(p)
 }
 
-// alternativeTo returns what does the work of a plan's step i if another candidate takes its place; nil if that
-// needs a drain, or costs pods more.
+// alternativeTo returns the actions that solve the problem of best's step i with candidate c instead: those of c, and
+// any further ones that best lacks. It returns nil if that fails, needs an eviction, or leaves more unsolved or lost
+// than best does.
 func (x *search) alternativeTo(best *trial, i int, c candidate) (actions []Action) {
 	other := x.cheapest(plan{steps: best.steps[:i]}.with(nil, step{best.steps[i].obstacle, c}), nil)
 	if other == nil {

@@ -27,11 +27,11 @@ func (s *Scenario) solve() solution {
 	if best == nil {
 		best = s.leftToOperator()
 	}
-	if out, blamed := s.correctQuestion(best); blamed {
+	if out, blamed := s.adviceOnBadSettings(best); blamed {
 		return out
 	}
 	out := solution{simulated: best.isSimulated() && best.fixed.gap() == nil}
-	fix := out.priceFix(best)
+	fix := out.addFixCosts(best)
 	for _, o := range best.met {
 		out.problems = append(out.problems, best.describe(o, fix))
 	}
@@ -67,8 +67,10 @@ func (s *Scenario) leftToOperator() *trial {
 	return t
 }
 
-// priceFix returns the run of ckpt fix that a plan needs, if any, and adds what that costs.
-func (out *solution) priceFix(t *trial) []Action {
+// addFixCosts adds to out.costs what the trial's ckpt fix takes from pods, and returns that command, or nil if the
+// trial needs none. The command gets --allow-loss if a change is lossy, or if it restarts a running kubelet into an
+// outcome that is not good.
+func (out *solution) addFixCosts(t *trial) []Action {
 	if t.fix == nil {
 		return nil
 	}
@@ -95,7 +97,8 @@ func (out *solution) priceFix(t *trial) []Action {
 	return []Action{fix}
 }
 
-// lossyChanges returns those of the plan's ckpt fix that take something from pods.
+// lossyChanges returns the changes of the trial's ckpt fix that take something from pods, in the files that are asked
+// about. It returns nil if no fix was simulated, or if missing evidence blocks it.
 func (t *trial) lossyChanges() []remedy.Change {
 	if t.written == nil || t.prepared.needsEvidence(problem.Problem{}) {
 		return nil
@@ -106,7 +109,9 @@ func (t *trial) lossyChanges() []remedy.Change {
 	})
 }
 
-// addCosts adds what a step takes from pods, other than by ckpt fix. d describes its problem.
+// addCosts adds to out.costs what a step takes from pods other than by ckpt fix: a loss that stays and that the first
+// line does not name, or a deleted file. In the first case it clears the cause in d, the step's problem, which the cost
+// now states.
 func (out *solution) addCosts(st step, d *Problem) {
 	switch {
 	case st.endures && (d.headline == "" || st.at.original().stops()): // the first line does not say it
@@ -114,7 +119,7 @@ func (out *solution) addCosts(st step, d *Problem) {
 		out.costs = addOnce(out.costs, loss.lossOnceStarted())
 		d.cause, d.details = "", nil
 	case st.loses && st.proof() == byChange:
-		out.costs = addOnce(out.costs, st.at.costsOf(st.at.deletion(st.File))...)
+		out.costs = addOnce(out.costs, st.at.costsOf(st.at.deletionAsChange(st.File))...)
 	}
 }
 
@@ -145,12 +150,12 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 	return d
 }
 
-// wordAsHidden adapts the words for a problem that shows only after other repairs, where they would mislead in
-// the answer's first line. stops says whether the kubelet fails as the node is now.
+// wordAsHidden rewords a problem that shows only after other repairs, so that the answer's first line does not present
+// it as the node's present state. stops says whether the kubelet fails as the node is now.
 func (t *trial) wordAsHidden(d Problem, stops bool) Problem {
 	followsFromOther := slices.ContainsFunc(t.met, func(o obstacle) bool { return d.FollowsFrom(o.Problem) })
 	switch {
-	case !d.Stops && (stops || isReadmission(d.Problem)):
+	case !d.Stops && (stops || isReadmission(d.Problem)): // the words can stay
 	case !d.Stops:
 		d.headline = ""
 	case d.File == "" || followsFromOther:
@@ -162,7 +167,8 @@ func (t *trial) wordAsHidden(d Problem, stops bool) Problem {
 	return d
 }
 
-// whatWasTried says that the candidates for a step's problem have failed; "" if it had none.
+// whatWasTried returns a note for an unsolved step: the candidates that have failed, or that the search gave up. It is
+// "" if there was nothing to try.
 func (x *search) whatWasTried(st step) string {
 	var tried []string
 	for _, c := range st.candidates {

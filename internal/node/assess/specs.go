@@ -29,8 +29,8 @@ func (s *Scenario) adviseOnSpecs(w *Wording, a *Answer) {
 	}
 }
 
-// specsMaySettle reports whether all that is unknown about admission concerns pods whose specs are missing.
-// Specs help only beside cgroups that show which pods exist.
+// specsMaySettle reports whether a list of pods could remove every doubt about admission: each concerns a pod whose
+// spec is missing, and the cgroups show which pods exist.
 func (s *Scenario) specsMaySettle() bool {
 	lacksSpec := func(p *inventory.Pod) bool {
 		return p != nil && p.Spec == nil && p.Presence == inventory.Exists && len(p.Containers) <= inventory.MaxContainers

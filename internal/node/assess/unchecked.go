@@ -53,8 +53,8 @@ func (s *Scenario) uncheckedSettings() []config.Unchecked {
 	return slices.Concat(config.UncheckedChanges(s.Settings, before, after), config.UncheckedGates(release, n.AskedGates))
 }
 
-// withdrawAllClear rewords an answer for a start that may fail for a reason outside the simulation. What is known to
-// be bad stays so.
+// withdrawAllClear gives an answer a gap for why, a reason outside the simulation for which the start may fail, and
+// words it again. A good outcome becomes unknown; a bad one stays bad.
 func (s *Scenario) withdrawAllClear(a *Answer, why string) {
 	was := *a
 	a.Gap = &gap.Gap{Part: gap.Model, Err: errors.New(why)}
@@ -71,8 +71,8 @@ func (s *Scenario) withdrawAllClear(a *Answer, why string) {
 	}
 }
 
-// UncheckedRejections returns the reasons for which the kubelets of the answers may reject a pod, and that no answer
-// rules out.
+// UncheckedRejections returns the reasons for which the simulated releases can reject a pod, and which ckpt does not
+// simulate.
 func (r *Result) UncheckedRejections() []string {
 	var releases []string
 	for _, a := range r.Answers {

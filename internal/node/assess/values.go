@@ -21,8 +21,12 @@ var fieldValues = map[string][]string{
 
 const numaLimitField = "topologyManagerPolicyOptions.max-allowable-numa-nodes"
 
-// numaLimit is the least value of numaLimitField that the kubelet accepts on this machine.
-func (s *Scenario) numaLimit() string { return strconv.Itoa(max(8, len(s.Node.Machine.Nodes))) }
+// numaLimit returns the smallest value of numaLimitField that the kubelet accepts on this machine: the number of NUMA
+// nodes, but no less than the kubelet's default.
+func (s *Scenario) numaLimit() string {
+	const defaultLimit = 8
+	return strconv.Itoa(max(defaultLimit, len(s.Node.Machine.Nodes)))
+}
 
 // otherValues returns the corrections for a value that is refused: what was probably meant, what the node ran
 // with before, and last the default.
@@ -35,18 +39,19 @@ func (s *Scenario) otherValues(p problem.Problem) (all []candidate) {
 	case p.Field == numaLimitField:
 		all = append(all, changing(s.setTextAction(p.Field, s.numaLimit())))
 	}
-	if key := s.keyMeant(p.Field); key != "" {
+	if key := s.correctMisspeltKey(p.Field); key != "" {
 		all = append(all, changing(s.removeAction(p.Field), s.setTextAction(key, p.Was)))
 	}
-	if value := valueMeant(p.Field, p.Was); value != "" {
+	if value := correctMistypedValue(p.Field, p.Was); value != "" {
 		all = append(all, changing(s.setTextAction(p.Field, value)))
 	}
 	all = append(all, s.recordedPolicyEdits(p.Field)...)
 	return append(all, givingUp(s.removeAction(p.Field)))
 }
 
-// keyMeant returns the field that one with a misspelt key stands for; "" if none is near.
-func (s *Scenario) keyMeant(field string) string {
+// correctMisspeltKey takes a field of the form GROUP.KEY, and returns it with the key replaced by the most similar one
+// that this release knows; "" if the key is valid, or none is similar.
+func (s *Scenario) correctMisspeltKey(field string) string {
 	group, key, _ := strings.Cut(field, ".")
 	known := startup.KnownKeys(s.Start.Release, group)
 	if near := config.NearestName(key, known); near != "" && near != key {
@@ -62,8 +67,9 @@ var (
 	looseBooleans = map[string]string{"yes": "true", "on": "true", "no": "false", "off": "false"}
 )
 
-// valueMeant returns the valid value that a refused one probably stands for; "" if there is none.
-func valueMeant(field, refused string) string {
+// correctMistypedValue returns the valid value that a refused one probably stands for; "" if there is none. It mends
+// case, abbreviations and spelling, units such as "400MB", and booleans such as "yes".
+func correctMistypedValue(field, refused string) string {
 	for _, value := range fieldValues[field] {
 		if refused != "" && strings.HasPrefix(strings.ToLower(value), strings.ToLower(refused)) {
 			return value

@@ -30,7 +30,7 @@ func (r *Result) WhyShared(uid string) (reasons []string) {
 	}
 	is := func(p running.Pod) bool { return p.UID == uid }
 	switch {
-	case len(cpus.Entries[uid]) > 0:
+	case len(cpus.Entries[uid]) > 0: // some containers have CPUs, so the reason lies with the others
 	case cpus.PolicyName != config.CPUPolicyStatic:
 		return pod("cpuManagerPolicy is " + cpus.PolicyName + ", not static")
 	case !holdings.IsGuaranteed(asked):

@@ -241,9 +241,12 @@ func addOnce(list []string, texts ...string) []string {
 	return list
 }
 
-// podsPhrase names up to three pods, and counts more.
+// maxNamedPods is how many pods a phrase names one by one.
+const maxNamedPods = 3
+
+// podsPhrase names the pods, or only counts them if there are more than maxNamedPods.
 func (s *Scenario) podsPhrase(held []startup.Holder) string {
-	if len(held) > 3 {
+	if len(held) > maxNamedPods {
 		return words.Count(len(held), "pod", "pods")
 	}
 	return words.And(s.podNames(held)...)

@@ -15,6 +15,8 @@ func rejectedPod() Topic {
 // fitsPod asks about the pod, whose manifest the user has to supply.
 const fitsPod = explain + " --fits POD.yaml"
 
+// rejectedForCPUsOrMemory returns the catalogue's entries for the messages with which a kubelet rejects a pod because
+// of its CPUs, its memory or their NUMA alignment.
 func rejectedForCPUsOrMemory() []Entry {
 	return []Entry{{
 		ID: "topology-affinity",

@@ -75,7 +75,9 @@ func (f *finder) problemOf(g *group, release string) Problem {
 	return p
 }
 
-// addConfigDetails fills in the cause for a field or flag that the kubelet refuses.
+// addConfigDetails sets the cause of a problem of the configuration, with the details that belong to it: an unreadable
+// file, a bad argument, a feature gate that is unknown, locked or lacks another, or reserved CPUs that are not online.
+// For a policy option, it notes the feature gate that this needs.
 func (f *finder) addConfigDetails(p *Problem, release string) {
 	gate, isGate := strings.CutPrefix(p.Field, "featureGates.")
 	c := f.input.SettingsIn(release)
@@ -134,15 +136,15 @@ func (f *finder) addCPUDetails(p *Problem, file, online cpulist.List, interrupte
 		if f.allOffline(gone) {
 			p.Cause = CPUsOffline
 		}
-	case len(file) > 0 && added[0] < file[len(file)-1]:
+	case len(file) > 0 && added[0] < file[len(file)-1]: // a new CPU would have a higher number than all known ones
 		p.Cause, p.CPUs = CPUsLost, added
 	default:
 		p.Cause, p.CPUs = CPUsNew, added
 	}
 }
 
-// reservedByOtherRelease returns the CPUs that another release reserves, if that release accepts
-// the file: those of the kubelet that wrote it.
+// reservedByOtherRelease returns the CPUs that the newest other release reserves among those that accept
+// cpu_manager_state; "" if there is none. Such a release has presumably written the file.
 func (f *finder) reservedByOtherRelease(release string) string {
 	in := *f.input
 	in.Releases = nil
@@ -182,7 +184,8 @@ func (f *finder) damageOf(name string) Cause {
 	return FileForeign
 }
 
-// memoryChanges returns the totals that differ, or else the reservations.
+// memoryChanges returns the NUMA nodes' totals of memory that differ in these steps. If none does, it returns the
+// reservations that differ.
 func memoryChanges(steps []startup.Step) []startup.MemoryChange {
 	var totals, reservations []startup.MemoryChange
 	for _, st := range steps {

@@ -10,9 +10,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// FileWarnings returns the faults in files that the kubelets accept all the same; of one file,
-// unless only is empty. Unassigned CPUs and what a release ignores are left to [Problems], which
-// knows more about them.
+// FileWarnings returns, as warnings, the faults in state files that the kubelets accept all the same. If only names a
+// file, the others are skipped. Unassigned CPUs and what a release ignores or refuses are left to [Find], which knows
+// more about them.
 func FileWarnings(in startup.Input, results []startup.Result, only string) (all []kubelet.Finding) {
 	if blob, found := in.Files[only]; found {
 		in.Files = startup.Files{only: blob}

@@ -7,8 +7,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// wasInterrupted reports whether a group's faults come from a kubelet that was killed between
-// two writes of the file.
+// wasInterrupted reports whether a group's faults are those that a kubelet leaves if it is killed between two writes of
+// a state file: memory that is booked without an entry, or one container's CPUs that are neither assigned nor shared.
 func (f *finder) wasInterrupted(g *group) bool {
 	switch g.cause.Code {
 	case finding.SumsDiffer.Code:
@@ -16,9 +16,9 @@ func (f *finder) wasInterrupted(g *group) bool {
 		return st != nil && startup.IsMidUpdate(startup.MemoryManagerState, f.input.Files[startup.MemoryManagerState], nil) &&
 			f.input.PodsUnlistedInMemory(st) == nil
 	case finding.CPUsChanged.Code:
-		inFile, have := cpulist.Of(g.steps[0].File), cpulist.Of(g.steps[0].Machine)
-		added := have.Minus(inFile)
-		if len(added) == 0 || len(inFile.Minus(have)) > 0 || len(holdersOfCPUs(f.holdersIn(startup.CPUManagerState), added)) > 0 {
+		inFile, online := cpulist.Of(g.steps[0].File), cpulist.Of(g.steps[0].Machine)
+		added, gone := online.Minus(inFile), inFile.Minus(online)
+		if len(added) == 0 || len(gone) > 0 || len(holdersOfCPUs(f.holdersIn(startup.CPUManagerState), added)) > 0 {
 			return false
 		}
 		st, _ := f.input.IntactContent(startup.CPUManagerState).(*kubelet.CPUState)
@@ -26,7 +26,8 @@ func (f *finder) wasInterrupted(g *group) bool {
 			return false
 		}
 		unlisted := f.input.UnlistedPods(st)
-		if len(unlisted.Pods) == 0 { // the container had not started yet; but a CPU behind all others may be new
+		if len(unlisted.Pods) == 0 { // the container had not started yet
+			// A CPU with a higher number than all in the file may simply be new.
 			return unlisted.All && added[0] < inFile[len(inFile)-1]
 		}
 		return unlisted.IsHalfWritten(len(added))
@@ -34,8 +35,8 @@ func (f *finder) wasInterrupted(g *group) bool {
 	return false
 }
 
-// podsInTransition returns the pods that the CPU or memory file lists and this file does not:
-// a kubelet that was killed had begun to start or to remove them.
+// podsInTransition returns the pods that the other of the CPU and memory files lists, and the named one does not. A
+// kubelet that was killed had begun to start or to remove them.
 func (f *finder) podsInTransition(name string) (pods []startup.Holder) {
 	listed := f.holdersIn(name)
 	for _, other := range []string{startup.CPUManagerState, startup.MemoryManagerState} {

@@ -12,7 +12,8 @@ import (
 // allocated_pods_state lists none, although earlier releases never recorded them.
 var trustsAllocatedPodLevel = kubelet.Span{From: "1.36", To: "1.37"}
 
-// podLevelProblems returns what a release gets wrong about pod-level resources, though the files are good.
+// podLevelProblems returns the result of podLevelIgnored for a release. It returns nil without an intact
+// cpu_manager_state, or if only one manager is simulated.
 func (f *finder) podLevelProblems(release string) []Problem {
 	s := f.input.SettingsIn(release)
 	st, _ := f.input.IntactContent(startup.CPUManagerState).(*kubelet.CPUState)
@@ -22,9 +23,9 @@ func (f *finder) podLevelProblems(release string) []Problem {
 	return f.podLevelIgnored(s, st)
 }
 
-// podLevelIgnored finds the pods whose pod-level resources this kubelet ignores, since an older
-// one did not record them. Their containers have shared CPUs so far, and now get exclusive
-// ones. The memory manager rejects a container that requests no memory itself.
+// podLevelIgnored returns one problem for the running pods whose pod-level resources this kubelet ignores, because an
+// older one did not record them. Their containers would move from shared to exclusive CPUs, or be rejected for lack of
+// a memory request. Such a pod is recognised by having no assignment although it is Guaranteed.
 func (f *finder) podLevelIgnored(s config.Effective, st *kubelet.CPUState) []Problem {
 	if !f.input.Running.HasRunningPods() || !trustsAllocatedPodLevel.Has(s.Release) || !s.GateOn(startup.GatePodLevelResize) {
 		return nil
@@ -35,7 +36,7 @@ func (f *finder) podLevelIgnored(s config.Effective, st *kubelet.CPUState) []Pro
 		return nil
 	}
 	exclusive := f.runningPodsWith(func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() || c.Memory != nil })
-	// All claims are of Guaranteed pods, so only pod-level resources explain that one has nothing.
+	// Assignments are inferred only for Guaranteed pods, so only pod-level resources explain an empty one.
 	pods := f.runningPodsWith(func(c startup.Assignment) bool {
 		r, listed := allocated.Pods[c.Pod]
 		if !listed || r.PodLevelResources != nil || holdings.PodCPUs(st, c.Pod).Size() > 0 || hasPod(exclusive, c.Pod) {

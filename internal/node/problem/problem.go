@@ -132,5 +132,6 @@ func (p *Problem) FollowsFrom(of Problem) bool {
 		cpusChanged := of.Cause == CPUsGone || of.Cause == CPUsOffline || of.Cause == CPUsNew || of.Cause == CPUsLost
 		return cpusChanged && (p.Field == "" || len(p.Pods) == 0)
 	}
-	return p.Cause == Overcommitted && of.Cause != Overcommitted && (of.Code == finding.ConfigUnfit.Code || of.Code == finding.NoCPUs.Code)
+	configDoesNotFitMachine := of.Code == finding.ConfigUnfit.Code || of.Code == finding.NoCPUs.Code
+	return p.Cause == Overcommitted && of.Cause != Overcommitted && configDoesNotFitMachine
 }

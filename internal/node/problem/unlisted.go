@@ -12,14 +12,17 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// unlistedProblems finds pods that hold something according to the node's other files, but not
-// according to the manager's own. The kubelet starts, and treats those resources as free.
+// unlistedProblems returns a problem for each state file that is missing or lacks entries, while the containers or the
+// node's other files show that pods hold something. The kubelet starts, and treats those resources as free. Losses that
+// ckpt fix has accepted, and waiting pods that need an entry, are included.
 func (f *finder) unlistedProblems() (all []Problem) {
 	const cpuFile, memoryFile = startup.CPUManagerState, startup.MemoryManagerState
 	if f.input.Only != "" {
 		return nil
 	}
 	waiting := f.waitingPods()
+	// isTrusted reports whether the kubelet takes a file as it is, and no accepted loss explains what that lacks.
+	isTrusted := func(file string) bool { return f.acceptedCleanly(file) && f.input.Accepted[file] == nil }
 	add := func(row finding.Row, file string, pods []startup.Holder) {
 		p := Problem{Code: row.Code, Path: file, File: file, Pods: pods}
 		content := f.contentOrEmpty(file)
@@ -44,7 +47,7 @@ func (f *finder) unlistedProblems() (all []Problem) {
 			hasCPUs := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() }
 			fromFiles := func() []startup.Holder { return f.podsMissingCPUs(&kubelet.CPUState{}) }
 			add(finding.FileMissing, cpuFile, f.podsLosingState(cpuFile, hasCPUs, fromFiles))
-		} else if st, ok := f.input.IntactContent(cpuFile).(*kubelet.CPUState); ok && f.acceptedCleanly(cpuFile) && f.input.Accepted[cpuFile] == nil {
+		} else if st, ok := f.input.IntactContent(cpuFile).(*kubelet.CPUState); ok && isTrusted(cpuFile) {
 			add(finding.EntryMissing, cpuFile, f.podsMissingCPUs(st))
 		}
 	}
@@ -52,7 +55,7 @@ func (f *finder) unlistedProblems() (all []Problem) {
 		if f.input.IsMissing(memoryFile) {
 			hasMemory := func(c startup.Assignment) bool { return c.Memory != nil }
 			add(finding.FileMissing, memoryFile, f.podsLosingState(memoryFile, hasMemory, f.guaranteedPods))
-		} else if f.input.Running.HasRunningPods() && f.acceptedCleanly(memoryFile) && f.input.Accepted[memoryFile] == nil {
+		} else if f.input.Running.HasRunningPods() && isTrusted(memoryFile) {
 			if st, ok := f.input.IntactContent(memoryFile).(*kubelet.MemoryState); ok {
 				lacksEntry := func(c startup.Assignment) bool { return c.Memory != nil && st.Entries[c.Pod][c.Container] == nil }
 				add(finding.EntryMissing, memoryFile, f.runningPodsWith(lacksEntry))
@@ -66,15 +69,16 @@ func (f *finder) unlistedProblems() (all []Problem) {
 		pods, _ := f.input.PodsRequestingDevices()
 		add(finding.FileMissing, startup.DeviceCheckpoint, pods)
 	}
-	// Only a kubelet that has written the one file writes the other.
+	// Actuated pods show that a kubelet had written allocated_pods_state too.
 	if f.input.IsMissing(startup.AllocatedPods) && f.input.UsesAllocatedPods() && len(f.holdersIn(startup.ActuatedPods)) > 0 {
 		add(finding.FileMissing, startup.AllocatedPods, f.input.PodsAwaitingResize())
 	}
 	return all
 }
 
-// waitingPods returns the pods that this kubelet hurts if a container that has not started lacks
-// an entry. Other releases admit it as a new one, which package admission simulates.
+// waitingPods returns the pods with a container that has not started, if this kubelet harms them for lack of an entry.
+// It returns nil without a static policy, and for releases that admit such a container as a new one, which package
+// admission simulates.
 func (f *finder) waitingPods() []admission.WaitingPod {
 	c := f.input.Settings()
 	if (!c.StaticCPU() && !c.StaticMemory()) || !admission.ReadsUnstartedAsZero(f.input) {
@@ -96,9 +100,9 @@ func (f *finder) contentOrEmpty(file string) any {
 	return nil
 }
 
-// podsMissingCPUs returns the pods that st lists with fewer CPUs than they have. A pod that st
-// does not list at all may have ended: its CPUs are then released, while the other files still
-// name it. Only its containers can tell.
+// podsMissingCPUs returns the pods that have more exclusive CPUs than st lists for them. A pod that st does not list at
+// all may just have ended, while the other files still name it. So it counts only if its containers show the CPUs, or
+// if st is the empty stand-in for a missing file.
 func (f *finder) podsMissingCPUs(st *kubelet.CPUState) (pods []startup.Holder) {
 	unlisted := f.input.UnlistedPods(st)
 	maps.DeleteFunc(unlisted.Pods, func(pod string, _ int) bool { return slices.Contains(unlisted.PodLevelOnly, pod) })
@@ -112,7 +116,7 @@ func (f *finder) podsMissingCPUs(st *kubelet.CPUState) (pods []startup.Holder) {
 		})
 	}
 	for _, pod := range sortedKeys(unlisted.Pods) {
-		cpus := unlisted.Pods[pod]
+		cpus := unlisted.Pods[pod]                       // 0: an unknown number; negative: perhaps none
 		lostWithFile := cpus >= 0 && st.PolicyName == "" // st stands for a missing file
 		partlyListed := cpus > 0 && holdings.PodCPUs(st, pod).Size() > 0
 		if lostWithFile || partlyListed {
@@ -199,7 +203,8 @@ func SuspectedPods(in *startup.Input, file string) (pods []startup.Holder) {
 	case *kubelet.CPUState:
 		unlisted := in.UnlistedPods(st).Pods
 		for _, pod := range sortedKeys(unlisted) {
-			if st.PolicyName == config.CPUPolicyStatic && unlisted[pod] >= 0 {
+			mayHaveNone := unlisted[pod] < 0
+			if st.PolicyName == config.CPUPolicyStatic && !mayHaveNone {
 				pods = append(pods, startup.Holder{Pod: pod})
 			}
 		}
