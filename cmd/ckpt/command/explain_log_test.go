@@ -17,6 +17,7 @@ const (
 		`unexpected end of JSON input, please drain this node and delete the CPU manager checkpoint file \"/var/lib/kubelet/cpu_manager_state\""` + "\n"
 	otherFailure = logHeader + `"command failed" err="failed to run Kubelet: invalid kubeconfig: token=hunter2Xq9 ` + "\x07\u202e\"\n"
 	harmlessLine = logHeader + `"Failed to read data from checkpoint" err="checkpoint is not found"` + "\n"
+	denial       = logHeader + `"Pod admission denied" pod="lab/db-0" message="Node didn't have enough resource: cpu, requested: 500, used: 1900, capacity: 2000"`
 	rejection    = "10s  Warning  SMTAlignmentError  pod/db-0  SMT Alignment Error: requested 3 cpus not multiple cpus per core = 2\n"
 )
 
@@ -53,16 +54,18 @@ func TestExplainLog(t *testing.T) {
 		code        int
 		want, never []string
 	}{
-		"alone":           {emptyState, "explain - --root " + noNode, exitBad, []string{says, "sudo ckpt verify", "was not checked"}, nil},
-		"UTF-16":          {toUTF16(emptyState), "explain - --root " + noNode, exitBad, []string{says}, nil},
-		"on its node":     {emptyState, "explain - --root " + broken, exitBad, []string{says, "will not start", "ckpt fix"}, []string{"ckpt verify", "mended"}},
-		"beside its node": {"", "explain " + saved + " " + broken, exitBad, []string{says, "ckpt fix"}, nil},
-		"outside --root":  {"", "explain " + saved + " --root " + broken, exitBad, []string{says, "ckpt fix"}, nil},
-		"two logs":        {"", "explain " + saved + " " + saved, exitBad, []string{says}, nil},
-		"mended":          {emptyState, "explain - --root " + healthy, exitBad, []string{says, "will start", "mended"}, nil},
-		"a rejection":     {rejection, "explain - --root " + healthy, exitBad, []string{"pod db-0", "--fits POD.yaml --root " + healthy, "8,10,12"}, nil},
-		"harmless":        {harmlessLine, "explain - --root " + noNode, exitUndecided, []string{"no known error", "is no fault"}, nil},
-		"harmless, node":  {harmlessLine, "explain - --root " + healthy, exitGood, []string{"no known error", "will start"}, nil},
+		"alone":            {emptyState, "explain - --root " + noNode, exitBad, []string{says, "sudo ckpt verify", "was not checked"}, nil},
+		"UTF-16":           {toUTF16(emptyState), "explain - --root " + noNode, exitBad, []string{says}, nil},
+		"on its node":      {emptyState, "explain - --root " + broken, exitBad, []string{says, "will not start", "ckpt fix"}, []string{"ckpt verify", "mended"}},
+		"beside its node":  {"", "explain " + saved + " " + broken, exitBad, []string{says, "ckpt fix"}, nil},
+		"outside --root":   {"", "explain " + saved + " --root " + broken, exitBad, []string{says, "ckpt fix"}, nil},
+		"two logs":         {"", "explain " + saved + " " + saved, exitBad, []string{says}, nil},
+		"mended":           {emptyState, "explain - --root " + healthy, exitBad, []string{says, "will start", "mended"}, nil},
+		"a rejection":      {rejection, "explain - --root " + healthy, exitBad, []string{"pod db-0", "--fits POD.yaml --root " + healthy, "8,10,12"}, nil},
+		"a resize":         {denial + ` operation="resize"`, "explain - --root " + healthy, exitGood, []string{"no known error", "a resize was denied"}, nil},
+		"perhaps a resize": {denial, "explain - --root " + healthy, exitUndecided, []string{"unknown whether", "kubectl get pod db-0 -n lab"}, nil},
+		"harmless":         {harmlessLine, "explain - --root " + noNode, exitUndecided, []string{"no known error", "is no fault"}, nil},
+		"harmless, node":   {harmlessLine, "explain - --root " + healthy, exitGood, []string{"no known error", "will start"}, nil},
 		"another reason": {otherFailure, "explain - --root " + healthy, exitUndecided,
 			[]string{"outside ckpt's field", "failed to run Kubelet"}, []string{"hunter2", "\x07", "\u202e"}},
 		"as JSON":             {otherFailure, "explain - -o json --root " + noNode, exitUndecided, []string{"unknownError"}, []string{"hunter2", "\x07", "\u202e"}},

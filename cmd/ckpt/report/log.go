@@ -27,16 +27,18 @@ func LogOutcome(log *logscan.Report) assess.Outcome {
 
 // LogOutcomeOn returns the outcome of a log together with that of its node, which decides if the log shows no failure.
 func LogOutcomeOn(log *logscan.Report, node assess.Outcome) assess.Outcome {
-	if log.Unknown == nil && !slices.ContainsFunc(log.Findings, isFault) {
+	if log.Unknown == nil && !slices.ContainsFunc(log.Findings, mayBeFault) {
 		return node
 	}
 	return assess.Worse(LogOutcome(log), node)
 }
 
-func isFault(f *logscan.Finding) bool { return !f.Resolved && f.Effect != message.Ignores }
+func mayBeFault(f *logscan.Finding) bool { return !f.Resolved && f.Effect != message.Ignores }
+
+func isFault(f *logscan.Finding) bool { return mayBeFault(f) && f.Effect != message.MayReject }
 
 func isAboutPods(f *logscan.Finding) bool {
-	return f.Effect == message.Rejects || f.Effect == message.Blocks
+	return f.Effect == message.Rejects || f.Effect == message.MayReject || f.Effect == message.Blocks
 }
 
 // logObject is the JSON of a log, and what its page is written from. All text in it is masked.
@@ -135,6 +137,8 @@ func subjectOf(f *logscan.Finding) string {
 		return "the kubelet starts, but "
 	case f.Effect == message.Rejects:
 		return "the kubelet did not admit " + pods + ": "
+	case f.Effect == message.MayReject:
+		return "unknown whether the kubelet rejected " + pods + " or only deferred a resize: "
 	case len(f.Pods) > 0:
 		return pods + words.Plural(len(f.Pods), " is", " are") + " stuck: "
 	}
@@ -157,6 +161,9 @@ func nextCommand(f *logscan.Finding) string {
 	}
 	if namespace, name, found := strings.Cut(pod, "/"); found {
 		pod = name + " -n " + namespace
+	}
+	if f.Effect == message.MayReject {
+		return "kubectl get pod " + pod + "    # Running if it was a resize"
 	}
 	return f.Entry.Next.Fill(message.Values{"pod": pod})
 }

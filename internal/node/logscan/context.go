@@ -39,6 +39,12 @@ func (r *record) pod() string {
 	return ""
 }
 
+// listsPod reports whether a line of the sync loop, in klog or JSON, has the pod namespace/name in its list.
+func listsPod(line []byte, pod string) bool {
+	namespace, name, _ := strings.Cut(pod, "/")
+	return bytes.Contains(line, []byte(`"`+pod+`"`)) || bytes.Contains(line, []byte(`"name":"`+name+`","namespace":"`+namespace+`"`))
+}
+
 // A subject follows which pod the output of kubectl describe, or of kubectl get -o yaml or json, is about.
 type subject struct {
 	pod string

@@ -83,6 +83,7 @@ func Read(in io.Reader) (*Report, error) {
 	s := scanner{findings: map[findingKey]*Finding{}}
 	lines, err := readRecords(in, s.add)
 	s.report.Lines = lines
+	s.endRun()
 	s.conclude()
 	return &s.report, err
 }
@@ -92,7 +93,11 @@ type scanner struct {
 	report   Report
 	matcher  matcher
 	subject  subject
+	run      run
 	findings map[findingKey]*Finding
+	// resizing has the UIDs of pods that may have a resize pending from an earlier run. The next kubelet tries that
+	// at once, and can deny it for any reason, such as a device plugin that has yet to register.
+	resizing map[string]bool
 
 	// The first and the last of each are kept, because only the end shows whether the log runs backwards.
 	starts  firstAndLast[int] // the lines at which a kubelet has started all its managers
@@ -106,7 +111,10 @@ type scanner struct {
 }
 
 // findingKey is the same for messages that mean the same.
-type findingKey struct{ id, says string }
+type findingKey struct {
+	id, says string
+	effect   message.Effect
+}
 
 type firstAndLast[T comparable] struct{ first, last T }
 
@@ -139,9 +147,14 @@ func (s *scanner) add(r *record) {
 	if !s.report.IsLog {
 		s.report.IsLog = r.level != 0 || len(r.prefix) > 0 || kubectlOutput.Match(r.text)
 	}
+	s.followRun(r)
 	matches := s.matcher.messagesIn(r)
 	for _, m := range matches {
-		s.addFinding(r, m)
+		if m.effect == message.Rejects {
+			s.addDenial(r, s.sightingOf(r, m))
+		} else {
+			s.addFinding(s.sightingOf(r, m))
+		}
 	}
 	switch {
 	case len(matches) > 0:
@@ -172,32 +185,47 @@ func placeOf(r *record) Place {
 	return Place{Line: r.line, Time: text, age: age}
 }
 
-// addFinding counts a match as a finding, or as one more time of an earlier one.
-func (s *scanner) addFinding(r *record, m match) {
-	values := s.matcher.valuesOf(m)
+// A sighting is a message in one record.
+type sighting struct {
+	entry      *message.Entry
+	effect     message.Effect
+	text       message.Text
+	values     message.Values
+	isSpecific bool
+	place      Place
+	pod        string // "" unless the message is about one
+}
+
+func (s *scanner) sightingOf(r *record, m match) sighting {
+	seen := sighting{entry: m.entry, effect: m.effect, text: m.text, values: s.matcher.valuesOf(m), isSpecific: m.isSpecific(), place: placeOf(r)}
 	if strings.Contains(string(m.entry.Says), "{file}") {
 		if file := s.matcher.stateFile(); file != "" {
-			values["file"] = file
+			seen.values["file"] = file
 		}
 	}
-	place := placeOf(r)
-	key := findingKey{m.entry.ID, m.entry.Say(values)}
+	if m.effect == message.Rejects || m.effect == message.Blocks {
+		seen.pod = cmp.Or(r.pod(), s.subject.pod)
+	}
+	return seen
+}
+
+// addFinding counts a sighting as a finding, or as one more time of an earlier one.
+func (s *scanner) addFinding(seen sighting) {
+	key := findingKey{seen.entry.ID, seen.entry.Say(seen.values), seen.effect}
 	f := s.findings[key]
 	if f == nil {
 		s.makeRoom()
-		f = &Finding{Entry: m.entry, Effect: m.effect, first: place, vague: true}
+		f = &Finding{Entry: seen.entry, Effect: seen.effect, first: seen.place, vague: true}
 		s.findings[key] = f
 	}
-	if f.vague || m.isSpecific() {
-		f.Text, f.Values, f.vague = m.text, values, !m.isSpecific()
+	if f.vague || seen.isSpecific {
+		f.Text, f.Values, f.vague = seen.text, seen.values, !seen.isSpecific
 	}
-	if f.Count == 0 || place.age <= f.last.age {
-		f.last = place
+	if f.Count == 0 || seen.place.age <= f.last.age {
+		f.last = seen.place
 	}
 	f.Count++
-	if m.effect == message.Rejects || m.effect == message.Blocks {
-		f.addPod(cmp.Or(r.pod(), s.subject.pod))
-	}
+	f.addPod(seen.pod)
 }
 
 func (f *Finding) addPod(pod string) {

@@ -36,6 +36,9 @@ func summary(r *Report) string {
 		if f.Pods != nil {
 			line = strings.Join(f.Pods, " ") + ": " + line
 		}
+		if f.Effect == message.MayReject {
+			line += " (or a resize)"
+		}
 		if f.Resolved {
 			line += " (resolved)"
 		}
@@ -230,7 +233,7 @@ prod       59m        Warning  UnexpectedAdmissionError  pod/b     ` + noGPU,
 	"pods": {"NAME   READY   STATUS                    RESTARTS   AGE\nweb    1/1     Running   0   2d\ndb-0   0/1     Topology Affinity Error   0   4s",
 		"db-0: its CPUs, memory and devices are not free on the same NUMA nodes"},
 	"rejection in the log": {
-		klog("I", 0, `"Pod admission denied" pod="lab/db-0" reason="OutOfcpu" message="Node didn't have enough resource: cpu, requested: 500, used: 1900, capacity: 2000"`),
+		klog("I", 0, `"Pod admission denied" pod="lab/db-0" reason="OutOfcpu" message="Node didn't have enough resource: cpu, requested: 500, used: 1900, capacity: 2000" operation="add"`),
 		"lab/db-0: it requests 500m of cpu, and the node has 100m of 2000m left"},
 	"a driver that was late": {
 		klog("E", 0, `"Failed to prepare dynamic resources" err="DRA driver a.example.com is not registered" pod="lab/a"`) +
@@ -289,6 +292,9 @@ func TestReadError(t *testing.T) {
 
 func FuzzRead(f *testing.F) {
 	for _, c := range texts {
+		f.Add(c.text)
+	}
+	for _, c := range denials {
 		f.Add(c.text)
 	}
 	for _, form := range forms {

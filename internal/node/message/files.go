@@ -207,5 +207,16 @@ func harmless() Topic {
 			`Failed to retrieve checkpoint for "kubelet_internal_checkpoint": checkpoint is not found`},
 		Says:  `"checkpoint is not found" for kubelet_internal_checkpoint is no fault`,
 		Cause: "a kubelet logs it until a device plugin has registered; it matters only if pods held devices",
-	}}}
+	}, ResizeWaits()}}
+}
+
+// ResizeWaits is what any message about a rejected pod means if it was only the pod's resize that was denied.
+func ResizeWaits() Entry {
+	return Entry{
+		ID:    "resize-waits",
+		Texts: []Text{"Resize cannot be accommodated", "ResizeDeferred"},
+		Says:  "a resize was denied, not a pod",
+		Cause: "the pod keeps running with what it has, and a deferred resize is tried again",
+		Rank:  Wrapper,
+	}
 }

@@ -61,6 +61,8 @@ const (
 	Ignores Effect = "ignores" // the kubelet starts without something that it was given
 	Rejects Effect = "rejects" // the kubelet does not admit a pod
 	Blocks  Effect = "blocks"  // a pod cannot start or end until its claim is dealt with
+	// MayReject replaces Rejects where a log does not show whether a pod was denied, or only its resize.
+	MayReject Effect = "may-reject"
 	// Harmless messages look like faults, and healthy kubelets print them.
 	Harmless Effect = "harmless"
 )

@@ -53,11 +53,10 @@ func rejectedForCPUsOrMemory() []Entry {
 		Cause: "the memory manager cannot combine NUMA nodes that other pods use singly or in another group",
 		Next:  fitsPod,
 	}, {
-		ID:    "node-full",
-		Texts: []Text{"Node didn't have enough resource: {resource}, requested: {requested}, used: {used}, capacity: {capacity}"},
-		Says:  "{shortage}",
-		Cause: "pods request more than the node can allocate, as after a larger reservation or before a device plugin has registered; " +
-			"a resize that has to wait is logged alike",
+		ID:     "node-full",
+		Texts:  []Text{"Node didn't have enough resource: {resource}, requested: {requested}, used: {used}, capacity: {capacity}"},
+		Says:   "{shortage}",
+		Cause:  "pods request more than the node can allocate, as after a larger reservation or before a device plugin has registered",
 		Derive: deriveShortage,
 	}, {
 		ID:    "nothing-to-preempt",
