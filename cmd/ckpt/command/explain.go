@@ -84,6 +84,8 @@ func (o *explainOptions) run(cmd *cobra.Command, env Env, paths []string) error 
 	if o.who.Asked() && o.output == "json" {
 		return errors.New("--cpu, --numa and --pod answer in text only; -o json has all of it")
 	}
+	paths, closePipe := pipeAsStdin(cmd, paths)
+	defer closePipe()
 	if cmd.Flags().Changed("fits") {
 		return o.explainFit(cmd, env, paths)
 	}

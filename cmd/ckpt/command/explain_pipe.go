@@ -1,0 +1,43 @@
+package command
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/kubeckpt/ckpt/internal/host/input"
+)
+
+// descriptorPath is what a shell makes of <(COMMAND). It leaves out the standard streams: to read ckpt's own output
+// would never end.
+var descriptorPath = regexp.MustCompile(`^/(dev|proc/self)/fd/([3-9]|[1-9]\d+)$`)
+
+// pipeAsStdin makes the first of paths that is a pipe from the shell the command's standard input, unless that is in
+// use. Such a path names no file of a node, so a named pipe among those is still never waited for.
+func pipeAsStdin(cmd *cobra.Command, paths []string) (newPaths []string, closePipe func()) {
+	usesStdin := slices.Contains(paths, input.Stdin)
+	cmd.Flags().Visit(func(f *pflag.Flag) { usesStdin = usesStdin || f.Value.String() == input.Stdin })
+	i := slices.IndexFunc(paths, isShellPipe)
+	if usesStdin || i < 0 {
+		return paths, func() {}
+	}
+	// The inherited descriptor is used as it is, because opening a pipe anew can wait for a writer.
+	descriptor, _ := strconv.Atoi(filepath.Base(paths[i]))
+	pipe := os.NewFile(uintptr(descriptor), paths[i])
+	cmd.SetIn(&cancellableReader{cmd.Context(), pipe})
+	return slices.Replace(slices.Clone(paths), i, i+1, input.Stdin), func() { pipe.Close() }
+}
+
+func isShellPipe(path string) bool {
+	if !descriptorPath.MatchString(path) {
+		return false
+	}
+	info, err := os.Stat(path)
+	return err == nil && info.Mode()&fs.ModeNamedPipe != 0
+}
