@@ -55,11 +55,11 @@ func (o *collectOptions) run(cmd *cobra.Command, env Env) error {
 	if o.file == "-" && terminal {
 		return errors.New("an archive is not written to a terminal: name a file, or redirect the output")
 	}
-	w, err := o.hostOptions(cmd, nil)
+	where, err := o.hostOptions(cmd, nil)
 	if err != nil {
 		return err
 	}
-	c, err := host.Collect(cmd.Context(), w)
+	c, err := host.Collect(cmd.Context(), where)
 	if err != nil {
 		return asUndecided(err)
 	}
@@ -78,7 +78,8 @@ func (o *collectOptions) run(cmd *cobra.Command, env Env) error {
 	if err := createFile(file, c.Archive); err != nil {
 		return asUndecided(err)
 	}
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "wrote %s (%d KiB).\n", termtext.Sanitize(file), (len(c.Archive)+1023)>>10)
+	sizeKiB := (len(c.Archive) + 1023) / 1024
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "wrote %s (%d KiB).\n", termtext.Sanitize(file), sizeKiB)
 	return asUndecided(err)
 }
 

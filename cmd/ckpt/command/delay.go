@@ -19,14 +19,14 @@ type delayedWriter struct {
 }
 
 const (
-	writeAfter = 20 * time.Millisecond
-	writeFrom  = 32 << 10 // bytes
+	flushDelay = 20 * time.Millisecond
+	flushSize  = 32 << 10 // bytes
 )
 
 // newDelayed returns a delayedWriter to w, with its flush timer running. The caller closes it.
 func newDelayed(w io.Writer) *delayedWriter {
-	d := &delayedWriter{w: w, buf: make([]byte, 0, writeFrom+writeFrom/4)}
-	d.timer = time.AfterFunc(writeAfter, func() { d.flush() })
+	d := &delayedWriter{w: w, buf: make([]byte, 0, flushSize+flushSize/4)}
+	d.timer = time.AfterFunc(flushDelay, func() { d.flush() })
 	return d
 }
 
@@ -35,10 +35,10 @@ func (d *delayedWriter) Write(p []byte) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if len(d.buf) == 0 {
-		d.timer.Reset(writeAfter)
+		d.timer.Reset(flushDelay)
 	}
 	d.buf = append(d.buf, p...)
-	if len(d.buf) >= writeFrom {
+	if len(d.buf) >= flushSize {
 		d.flushLocked()
 	}
 	return len(p), d.err

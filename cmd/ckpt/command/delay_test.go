@@ -31,7 +31,7 @@ func (r *recorder) got() []string {
 func TestDelayedCollects(t *testing.T) {
 	var r recorder
 	d := newDelayed(&r)
-	long := strings.Repeat("x", writeFrom/4)
+	long := strings.Repeat("x", flushSize/4)
 	for range 9 {
 		if n, err := d.Write([]byte(long)); n != len(long) || err != nil {
 			t.Fatal(n, err)

@@ -106,7 +106,7 @@ func (o *verifyOptions) addDeprecatedFlags(cmd *cobra.Command) {
 		if !*quick {
 			return nil
 		}
-		if len(o.releases)+len(o.gates) > 0 || o.policy+o.containers != "" {
+		if len(o.releases) > 0 || len(o.gates) > 0 || o.policy != "" || o.containers != "" {
 			return errors.New("--quick excludes --kubelet, --gates, --policy and --containers: use ckpt verify without it")
 		}
 		noteDeprecated(cmd, "--quick", "ckpt verify without it; files are checked in full either way")

@@ -98,7 +98,8 @@ func (o *adoptOptions) run(cmd *cobra.Command, env Env) error {
 	return o.printSummary(cmd, env, s, code, writeErr)
 }
 
-// planChanges adds the CPU and the memory file to s, and returns a write for each that is adopted.
+// planChanges adapts the CPU and the memory file (with --only, one of them) to the machine in memory, and records the
+// outcome for each in s.Files. It returns a write for each file that could be adapted.
 func (s *adoptSummary) planChanges(snap *node.Snapshot) (changes []rewrite.File, err error) {
 	in := snap.Input
 	for _, name := range []string{startup.CPUManagerState, startup.MemoryManagerState} {
@@ -130,8 +131,8 @@ func (s *adoptSummary) planChanges(snap *node.Snapshot) (changes []rewrite.File,
 	return changes, nil
 }
 
-// recordWrites notes in s how each of the planned changes ended, and returns a copy of the
-// node's files with the changes that did not fail.
+// recordWrites records in s how each planned write ended; changes are in the order of the adopted files in s.Files. It
+// returns a copy of the node's files with the changes applied, except those that writeErr prevented or rolled back.
 func (s *adoptSummary) recordWrites(files map[string][]byte, changes []rewrite.File, writeErr error) map[string][]byte {
 	files = maps.Clone(files)
 	adopted := slices.DeleteFunc(slices.Clone(s.Files), func(f *adoptedFile) bool { return !f.Adopted })

@@ -103,27 +103,16 @@ func (o *migrateOptions) run(cmd *cobra.Command, env Env, path string) error {
 		s.Files = append(s.Files, f)
 	}
 
-	code, faultsCode := exitGood, exitGood
-	var cause error
 	for _, f := range s.Files {
 		f.Gates, f.Losses, f.Gaps = orEmpty(f.Gates), orEmpty(f.Losses), orEmpty(f.Gaps)
 		f.Findings, f.Then = orEmpty(f.Findings), orEmpty(f.Then)
 		f.Differences = o.maskChanges(f.Differences)
-		code = worse(code, f.code)
-		if f.code != exitGood {
-			continue
-		}
-		if len(f.Losses)+len(f.Gaps) > 0 && !o.allowLoss {
-			code, cause = exitBad, errors.New("something would be lost; --allow-loss writes all the same")
-		}
-		if slices.ContainsFunc(f.Then, func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityError }) {
-			faultsCode = exitBad
-		}
 	}
+	code, faultsCode, cause := o.exitCodes(s.Files)
 	switch {
 	case cmd.Context().Err() != nil:
 		return cmd.Context().Err()
-	case o.dryRun:
+	case o.dryRun: // nothing to write
 	case code != exitGood:
 		cause = errors.Join(cause, errors.New("nothing was written"))
 	default:
@@ -135,7 +124,28 @@ func (o *migrateOptions) run(cmd *cobra.Command, env Env, path string) error {
 	return o.printSummary(cmd, env, s, cmp.Or(code, faultsCode), cause)
 }
 
-// writeMigrated writes the converted files that need it, and records the outcome in each.
+// exitCodes judges the converted files. Code is the worst of their codes, or exitBad, with a cause, for a loss that
+// is not allowed; it decides whether anything is written. FaultsCode is exitBad if a result has an error that its
+// source lacks, which does not prevent the write.
+func (o *migrateOptions) exitCodes(files []*migratedFile) (code, faultsCode int, cause error) {
+	isError := func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityError }
+	for _, f := range files {
+		code = worse(code, f.code)
+		if f.code != exitGood {
+			continue
+		}
+		if len(f.Losses)+len(f.Gaps) > 0 && !o.allowLoss {
+			code, cause = exitBad, errors.New("something would be lost; --allow-loss writes all the same")
+		}
+		if slices.ContainsFunc(f.Then, isError) {
+			faultsCode = exitBad
+		}
+	}
+	return code, faultsCode, cause
+}
+
+// writeMigrated writes the converted files, and records the outcome in each. It skips those that the target release
+// does not read, and those that would be replaced by the same content.
 func (o *migrateOptions) writeMigrated(cmd *cobra.Command, all []*migratedFile) error {
 	var changes []rewrite.File
 	var changed []*migratedFile
@@ -173,21 +183,7 @@ func (o *migrateOptions) convertFile(path string, blob []byte, readErr error) *m
 	//lint:ignore SA1019 The deprecated command forwards to it.
 	m, err := kubelet.Migrate(blob, o.to, opts)
 	if err != nil {
-		f.Error, f.code = err.Error(), exitUndecided
-		_, known := stateFileAt(path)
-		//lint:ignore SA1019 These are the errors of Migrate.
-		target, broken := new(*kubelet.TargetError), new(*kubelet.BrokenError)
-		//lint:ignore SA1019 These are the errors of Migrate.
-		refused, containers := new(*kubelet.RefusedError), new(*kubelet.ContainersError)
-		switch noTarget := errors.As(err, target); {
-		case noTarget && known && o.inPlace && o.to.Format == "":
-			f.Kind = f.source.Kind
-			f.skipAsLost(f.Error)
-		case noTarget, errors.As(err, broken), errors.As(err, refused):
-			f.code = exitBad
-		case errors.As(err, containers) && o.containers == "":
-			f.Error += `: give --containers, as "crictl ps -a -o json" prints them`
-		}
+		o.recordFailure(f, err)
 		return f
 	}
 	f.Kind, f.From, f.To, f.Release = m.Kind, m.From, m.To, m.Release
@@ -202,6 +198,26 @@ func (o *migrateOptions) convertFile(path string, blob []byte, readErr error) *m
 	f.Gates = slices.DeleteFunc(slices.Sorted(maps.Keys(m.Gates)), func(gate string) bool { return !m.Gates[gate] })
 	f.Findings = slices.DeleteFunc(m.Source.Findings, func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityInfo })
 	return f
+}
+
+// recordFailure records in f why kubelet.Migrate failed, and the exit code for that. A state file that is migrated
+// in place to a release without a format for it does not fail: it is skipped, and its content counts as lost.
+func (o *migrateOptions) recordFailure(f *migratedFile, err error) {
+	f.Error, f.code = err.Error(), exitUndecided
+	_, isStateFile := stateFileAt(f.File)
+	//lint:ignore SA1019 These are the errors of Migrate.
+	target, broken := new(*kubelet.TargetError), new(*kubelet.BrokenError)
+	//lint:ignore SA1019 These are the errors of Migrate.
+	refused, containers := new(*kubelet.RefusedError), new(*kubelet.ContainersError)
+	switch noTarget := errors.As(err, target); {
+	case noTarget && isStateFile && o.inPlace && o.to.Format == "":
+		f.Kind = f.source.Kind
+		f.skipAsLost(f.Error)
+	case noTarget, errors.As(err, broken), errors.As(err, refused):
+		f.code = exitBad
+	case errors.As(err, containers) && o.containers == "":
+		f.Error += `: give --containers, as "crictl ps -a -o json" prints them`
+	}
 }
 
 type migrateSummary struct {

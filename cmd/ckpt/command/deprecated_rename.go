@@ -34,7 +34,11 @@ func stateFileAt(path string) (kubelet.File, bool) {
 }
 
 // followRename updates f, which is migrated in place, for a target release that reads it under another name or not at
-// all. It goes to the target's name if that is free. If both names exist, the older file is stale.
+// all. Name is the state file that f is, and earlier are the files converted before it.
+//
+// A file that the target lacks is skipped as lost. A renamed one is written under the target's name if that is free.
+// If both names exist, only the file that the target reads is written, and their modification times say which is
+// stale.
 func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, name kubelet.File, earlier []*migratedFile) {
 	release := cmp.Or(o.to.Release, f.Release)
 	if release == "" || f.Unused != "" {
@@ -44,7 +48,7 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, name kub
 	if otherName == "" {
 		if !targetReadsIt && f.code == exitGood {
 			f.skipAsLost("kubelet " + release + " keeps no such file")
-			f.compareAllocated(earlier)
+			f.keepOnlyResizeLosses(earlier)
 		}
 		return
 	}
@@ -69,8 +73,9 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, name kub
 	}
 }
 
-// deferToOtherFile leaves f alone because the target reads the file at otherPath instead, and
-// records whether that loses anything. The recorded reason begins with prefix.
+// deferToOtherFile skips f because the target reads the file at otherPath instead. Nothing is lost if both convert to
+// the same bytes, or if the other file is good and newer. Otherwise f's content counts as lost, or f keeps the error
+// that it has. The recorded reason begins with prefix.
 func (o *migrateOptions) deferToOtherFile(r *input.Reader, f *migratedFile, otherPath, prefix string) {
 	order, err := compareModTimes(f.File, otherPath)
 	c, readErr := r.ReadFile(otherPath, nil)
@@ -91,6 +96,7 @@ func (o *migrateOptions) deferToOtherFile(r *input.Reader, f *migratedFile, othe
 	}
 }
 
+// compareModTimes returns -1, 0 or +1 if file a is older than, as old as, or newer than file b.
 func compareModTimes(a, b string) (int, error) {
 	x, errA := os.Stat(a)
 	y, errB := os.Stat(b)
@@ -121,11 +127,12 @@ func (f *migratedFile) skipAsLost(why string) {
 	}
 }
 
-// compareAllocated replaces the losses of actuated_pods_state with its differences from the allocated_pods_state
-// among earlier: the resizes that are under way.
-func (f *migratedFile) compareAllocated(earlier []*migratedFile) {
+// keepOnlyResizeLosses narrows the losses of a skipped actuated_pods_state, f, to where it differs from the
+// allocated_pods_state among earlier: the resizes that are under way. Without such a converted file, f is unchanged.
+func (f *migratedFile) keepOnlyResizeLosses(earlier []*migratedFile) {
 	for _, other := range earlier {
-		if len(f.Losses) > 0 && other.Kind == f.Kind && other.code == exitGood && filepath.Base(other.File) == startup.AllocatedPods {
+		isAllocatedFile := other.Kind == f.Kind && filepath.Base(other.File) == startup.AllocatedPods
+		if len(f.Losses) > 0 && isAllocatedFile && other.code == exitGood {
 			f.Losses = nil
 			for _, c := range kubelet.Changes(f.source.Content, other.source.Content) {
 				f.Losses = append(f.Losses, format.Loss{Path: c.Path, Reason: startup.AllocatedPods + " differs, and this file is not read"})

@@ -36,7 +36,8 @@ func (t fileTable) withHeader(w io.Writer) *fileTable {
 // writeRow buffers a row, with "-" for empty cells. Unless t is wide, it drops the policy, findings and checksums.
 func (t *fileTable) writeRow(cells ...string) {
 	if !t.wide {
-		cells = slices.Delete(cells, 2, 5)
+		const policyColumn, fileColumn = 2, 5
+		cells = slices.Delete(cells, policyColumn, fileColumn)
 	}
 	for i, cell := range cells {
 		cells[i] = cmp.Or(strings.ReplaceAll(termtext.Sanitize(cell), "\t", " "), "-")

@@ -46,7 +46,7 @@ func (o *destination) addFileFlags(cmd *cobra.Command) {
 // as /dev/stdout into "-".
 func (o *destination) checkDestination(path string) error {
 	switch name := fileDescriptorName(o.out); name {
-	case "":
+	case "": // an ordinary file
 	case "/dev/stdout", "/dev/fd/1", "/proc/self/fd/1", "/proc/thread-self/fd/1", fmt.Sprintf("/proc/%d/fd/1", os.Getpid()):
 		o.out = input.Stdin
 	default:
@@ -67,8 +67,8 @@ func (o *destination) checkDestination(path string) error {
 	return nil
 }
 
-// fileDescriptorName returns the name of a file descriptor, such as /dev/stdout, that path leads to;
-// "": none. Replacing the file behind it would drop what others have written there.
+// fileDescriptorName follows the symbolic links from path, and returns the first that names a file descriptor, such as
+// /dev/stdout; "" if none does. Replacing the file behind a descriptor would drop what others have written there.
 func fileDescriptorName(path string) string {
 	names := regexp.MustCompile(`^/dev/std(in|out|err)$|^/(dev|proc/.+)/fd/\d+$`)
 	for range 40 { // as many links as Linux follows
@@ -88,7 +88,9 @@ func fileDescriptorName(path string) string {
 	return ""
 }
 
-// writeFiles replaces the files, or puts the only one where --output says, and records the outcome in them.
+// writeFiles replaces the files with --in-place. Otherwise it writes the only file to --output, which may be standard
+// output. An output that is a kubelet's state file gets the same precautions as a replacement. The outcome is recorded
+// in files.
 func (o *destination) writeFiles(cmd *cobra.Command, files []rewrite.File) error {
 	if o.inPlace || len(files) == 0 {
 		return repair.Write(cmd.Context(), "", files)
@@ -107,7 +109,7 @@ func (o *destination) writeFiles(cmd *cobra.Command, files []rewrite.File) error
 		}
 		f.Old = orEmpty(old.Bytes)
 	}
-	if _, state := rewrite.KubeletDir(o.out); state {
+	if _, isStateFile := rewrite.KubeletDir(o.out); isStateFile {
 		return repair.Write(cmd.Context(), "", files)
 	}
 	return rewrite.WriteOutput(f)
@@ -116,7 +118,8 @@ func (o *destination) writeFiles(cmd *cobra.Command, files []rewrite.File) error
 // summary is what one of these commands has done. Scripts depend on its JSON fields.
 type summary interface{ writeText(*page.Page) }
 
-// printSummary prints the summary, and ends with the exit code and its cause, if there is one.
+// printSummary prints s as text or JSON, on standard error if the result itself went to standard output. It returns
+// the error that ends the command with code and, unless it is nil, the message of cause.
 func (o *destination) printSummary(cmd *cobra.Command, env Env, s summary, code int, cause error) (err error) {
 	w := cmd.OutOrStdout()
 	if o.out == input.Stdin && !o.dryRun {

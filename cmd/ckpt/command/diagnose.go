@@ -25,8 +25,9 @@ func (o *diagnosisFlags) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.with, "with", "", "the kubelet's `DIR` of the node that the file is from; its other files name the pods")
 }
 
-// newDiagnoser returns a function that adds to a file the explanations of its damage. Contents are
-// the decoded other files of the node.
+// newDiagnoser returns a function that searches for what damaged a file's bytes, and sets the file's Explanations. The
+// search ends after env.Patience, except with --deep. Contents are the node's other files, decoded; they help to
+// recognise pods.
 func (o *diagnosisFlags) newDiagnoser(cmd *cobra.Command, env Env, r *input.Reader, opts kubelet.Options,
 	contents ...any) (func(*report.File, []byte), error) {
 	hints, err := o.readHints(r, opts, contents)

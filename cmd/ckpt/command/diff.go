@@ -109,16 +109,17 @@ type namedBlob struct {
 	blob []byte
 }
 
-// readPairs returns what to compare: two files, or those of two nodes.
+// readPairs reads the arguments a and b, and returns the files to compare: one pair for two files, or a pair for each
+// state file of two nodes, with their snapshots. A node and a file together are an error.
 func (o *diffOptions) readPairs(cmd *cobra.Command, a, b string) (pairs [][2]namedBlob, nodes []*node.Snapshot, err error) {
-	atA, isA, errA := nodeAt(cmd, o.root, a)
-	atB, isB, errB := nodeAt(cmd, o.root, b)
+	atA, aIsNode, errA := nodeAt(cmd, o.root, a)
+	atB, bIsNode, errB := nodeAt(cmd, o.root, b)
 	if err := errors.Join(errA, errB); err != nil {
 		return nil, nil, err
 	}
-	if isA != isB {
+	if aIsNode != bIsNode {
 		dir, file := a, b
-		if isB {
+		if bIsNode {
 			dir, file = b, a
 		}
 		if _, err := o.readBytes(cmd, file); err != nil {
@@ -126,7 +127,7 @@ func (o *diffOptions) readPairs(cmd *cobra.Command, a, b string) (pairs [][2]nam
 		}
 		return nil, nil, fmt.Errorf("%q is the directory of a node, and %q is a file", dir, file)
 	}
-	if !isA {
+	if !aIsNode {
 		var pair [2]namedBlob
 		for i, path := range []string{a, b} {
 			blob, err := o.readBytes(cmd, path)
@@ -173,7 +174,8 @@ func readNodePairs(cmd *cobra.Command, args [2]string, places [2]host.Options) (
 	return pairs, nodes, nil
 }
 
-// nodeAt returns the node in an archive or a directory, which may have only state files.
+// nodeAt reports whether dir is a node, and returns the options for reading it. An archive or a copy of one node
+// counts, and so does a bare directory with at least one readable state file.
 func nodeAt(cmd *cobra.Command, root, dir string) (host.Options, bool, error) {
 	if at, err := onlyNode(cmd, root, dir); err != nil {
 		return host.Options{}, false, err
@@ -181,10 +183,11 @@ func nodeAt(cmd *cobra.Command, root, dir string) (host.Options, bool, error) {
 		return *at, true, nil
 	}
 	r := host.NewFileReader(root, nil)
-	return host.Options{Root: path.Join(root, dir), Bare: true}, slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool {
+	hasStateFile := slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool {
 		_, err := r.ReadFile(path.Join(dir, f.Name), nil)
 		return err == nil
-	}), nil
+	})
+	return host.Options{Root: path.Join(root, dir), Bare: true}, hasStateFile, nil
 }
 
 // compareFiles decodes a pair of files and returns their differences; one may be missing. It prints a note if a
@@ -207,17 +210,18 @@ func compareFiles(cmd *cobra.Command, pair [2]namedBlob, opts kubelet.Options) (
 	}
 	// Some files store their state twice. The half that the newest kubelet reads is
 	// compared; older kubelets read the other.
-	oddA, oddB := legacyHalfDifferences(old), legacyHalfDifferences(now)
-	for _, f := range []struct {
-		name string
-		odd  []string
-	}{{a.name, oddA}, {b.name, oddB}} {
-		if len(f.odd) > 0 {
-			printNote(cmd, fmt.Sprintf("%q: the half for older kubelets, which is not compared, says something else (%s)",
-				f.name, strings.Join(f.odd, ", ")))
-		}
+	legacyA, legacyB := legacyHalfDifferences(old), legacyHalfDifferences(now)
+	noteLegacyHalf(cmd, a.name, legacyA)
+	noteLegacyHalf(cmd, b.name, legacyB)
+	return report.DiffOf(a.name, b.name, old, now, !slices.Equal(legacyA, legacyB)), nil
+}
+
+// noteLegacyHalf prints the fields in which a file's half for older kubelets contradicts its other half, if any.
+func noteLegacyHalf(cmd *cobra.Command, file string, fields []string) {
+	if len(fields) > 0 {
+		printNote(cmd, fmt.Sprintf("%q: the half for older kubelets, which is not compared, says something else (%s)",
+			file, strings.Join(fields, ", ")))
 	}
-	return report.DiffOf(a.name, b.name, old, now, !slices.Equal(oddA, oddB)), nil
 }
 
 // legacyHalfDifferences returns the fields in which a file's half for older kubelets differs from the

@@ -104,7 +104,8 @@ func (o *dumpOptions) run(cmd *cobra.Command, env Env, path string) error {
 	return exitWith(exitBad)
 }
 
-// maskTexts replaces each text by that of the masked file. The checksums stay those of the file itself.
+// maskTexts replaces each of texts by the text of blob with its secrets masked, or hides it entirely if the masked
+// file no longer decodes to the same number of texts. The checksums stay those of blob itself.
 func (o *dumpOptions) maskTexts(texts []kubelet.Text, blob []byte, opts kubelet.Options) {
 	masked, _ := kubelet.Texts(redact.Unsigned(opts.FileName, blob), o.as, opts) // none, if it no longer decodes
 	for i := range texts {

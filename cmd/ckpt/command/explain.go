@@ -72,7 +72,7 @@ that shows a fault, and never 0 without a node.`,
 	return cmd
 }
 
-// run runs ckpt explain: it checks the flags, and then answers --fits, or explains one node or single files.
+// run runs ckpt explain: it checks the flags, and then answers --fits, or explains a log, one node or single files.
 func (o *explainOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 	if !slices.Contains(textOrJSON, o.output) {
 		return unknownValueError("--output", o.output, textOrJSON)
@@ -108,7 +108,8 @@ func (o *explainOptions) run(cmd *cobra.Command, env Env, paths []string) error 
 	return o.explainFiles(cmd, env, host.WithNodesBelow(host.Options{Root: o.root}, paths))
 }
 
-// readExplained reads and assesses the node at place, with all that explain shows of it.
+// readExplained reads and assesses the node at place. It returns the node's answer with its holdings and the
+// checkpoints of its DRA drivers, and the outcome.
 func (o *explainOptions) readExplained(cmd *cobra.Command, env Env, place host.Options) (report.Explained, assess.Outcome, error) {
 	w, err := o.nodeOptions(cmd)
 	if err != nil {
@@ -125,7 +126,8 @@ func (o *explainOptions) readExplained(cmd *cobra.Command, env Env, place host.O
 	return e, result.Outcome, nil
 }
 
-// explainNode explains all files of a node together.
+// explainNode prints the answer for the node at place and who holds what on it. With --cpu, --numa or --pod it answers
+// only that question, after the node's answer if that is not good. Its error carries the node's exit code.
 func (o *explainOptions) explainNode(cmd *cobra.Command, env Env, place host.Options) error {
 	e, outcome, err := o.readExplained(cmd, env, place)
 	if err != nil {
@@ -155,8 +157,8 @@ func (o *explainOptions) explainNode(cmd *cobra.Command, env Env, place host.Opt
 	return exitWith(int(outcome))
 }
 
-// nodeHoldings returns who holds what on a node. The last of the answers says which CPUs are
-// reserved.
+// nodeHoldings returns who holds what by a node's state files. Of a file that was pasted with other text, the state
+// file within counts. If the machine is known, the last of the simulated starts in answers gives the reserved CPUs.
 func nodeHoldings(n *node.Snapshot, answers []startup.Result) report.Holdings {
 	var machine *machine.Machine
 	reserved := ""
@@ -227,8 +229,8 @@ func (o *explainOptions) newPrinter(out io.Writer, show report.Options) (printer
 	return &pagePrinter{w: out, show: show}, nil
 }
 
-// podNamesForFile returns a lookup of pod names by UID. It knows names only if file is in a
-// kubelet's directory, or w has lists of pods.
+// podNamesForFile returns a lookup of pod names by UID. The names come from the node in whose kubelet directory file
+// lies, and from the --pods and --containers files in w. Without either, the lookup knows no names.
 func podNamesForFile(ctx context.Context, w host.Options, file string) (func(uid string) string, error) {
 	above, _, found := strings.Cut(file, node.StateDir+"/")
 	if !found && w.Pods+w.Containers == "" {
@@ -276,8 +278,8 @@ type whoPrinter struct {
 	faulty   bool
 }
 
-// File keeps the file's content for Close, and prints its verdict if it is not good. If several files were pasted
-// into it, each is answered at once.
+// File keeps the file's content for Close, and prints its verdict if it is not good. A single state file that was
+// pasted into it is treated likewise. Of several, each gets its verdict and its answer at once.
 func (p *whoPrinter) File(f report.File) error {
 	if fileExitCode(f, false) != exitGood {
 		p.faulty = true

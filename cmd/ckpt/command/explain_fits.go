@@ -14,7 +14,7 @@ import (
 )
 
 // explainFit prints whether one node's kubelet would admit the pod of --fits, and returns the exit code as an error.
-// For a pod with devices it asks the running kubelet where they are.
+// For a pod with devices it reads the whole node, which includes asking the running kubelet where the devices are.
 func (o *explainOptions) explainFit(cmd *cobra.Command, env Env, paths []string) error {
 	if o.who.Asked() {
 		return errors.New("--fits cannot be combined with --cpu, --numa or --pod")

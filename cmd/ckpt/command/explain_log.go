@@ -18,7 +18,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/charset"
 )
 
-// scanLog returns what blob, a file or its start, says as a log; nil if it is none.
+// scanLog searches blob, a file or its start, for known messages. It returns nil if blob is no log, as for an archive
+// or a state file.
 func scanLog(blob []byte) *logscan.Report {
 	text := charset.Decode(blob)
 	switch sniff.Guess(text) {
@@ -73,7 +74,8 @@ func (o *explainOptions) openLog(cmd *cobra.Command, path string) (input.File, e
 	return file, err
 }
 
-// isOnlyALog reports whether a file that starts with head is a log, without a state file in it.
+// isOnlyALog reports whether a file that starts with head is a log, and has neither a state file nor a readable part
+// of one in it.
 func isOnlyALog(path string, head []byte) bool {
 	if judgeBytes(path, head, kubelet.Options{}).Kind != kubelet.Unknown || readablePart(head) != nil {
 		return false
@@ -82,8 +84,10 @@ func isOnlyALog(path string, head []byte) bool {
 	return scanLog(head[:min(len(head), input.HeadSize)]) != nil || scanLog(head) != nil
 }
 
-// explainIfLog explains paths if one is a log, and a second, if any, its node.
-func (o *explainOptions) explainIfLog(cmd *cobra.Command, env Env, paths []string) (isLog bool, err error) {
+// explainIfLog handles ckpt explain LOG [NODE], in either order; without NODE, the log is explained with this node. It
+// reports false and prints nothing if paths are anything else, or with --kind or --policy. An error always comes with
+// true.
+func (o *explainOptions) explainIfLog(cmd *cobra.Command, env Env, paths []string) (handled bool, err error) {
 	if len(paths) > 2 || o.kind+o.policy != "" {
 		return false, nil
 	}
@@ -97,20 +101,24 @@ func (o *explainOptions) explainIfLog(cmd *cobra.Command, env Env, paths []strin
 		}
 		place := &host.Options{Root: o.root}
 		if len(paths) == 2 {
-			place, err = onlyNode(cmd, o.root, paths[1-i])
-		}
-		if err == nil && place == nil && path == input.Stdin {
-			err = fmt.Errorf("beside a log on standard input, %q must be a node's directory or archive", paths[1-i])
-		}
-		if err != nil || place == nil { // without a node, each is explained as a single file
-			return err != nil, err
+			other := paths[1-i]
+			place, err = onlyNode(cmd, o.root, other)
+			switch {
+			case err != nil:
+				return true, err
+			case place == nil && path == input.Stdin:
+				return true, fmt.Errorf("beside a log on standard input, %q must be a node's directory or archive", other)
+			case place == nil: // each is explained as a single file
+				return false, nil
+			}
 		}
 		return true, o.explainLog(cmd, env, report.File{Name: path, Log: found}, *place)
 	}
 	return false, nil
 }
 
-// explainLog says what the messages of a log mean, and goes on to the node at place, if a kubelet is there.
+// explainLog prints what the messages of the log f mean, followed by the answer for the node at place. If that node
+// cannot be read, the log is explained alone, with a note unless this machine simply has no kubelet.
 func (o *explainOptions) explainLog(cmd *cobra.Command, env Env, f report.File, place host.Options) error {
 	if o.who.Asked() {
 		return errors.New("--cpu, --numa and --pod ask about a node or a state file, not a log")
@@ -119,13 +127,14 @@ func (o *explainOptions) explainLog(cmd *cobra.Command, env Env, f report.File, 
 	code := report.LogOutcome(f.Log)
 	node, outcome, err := o.readExplained(cmd, env, place)
 	isThisMachine := place.Root == "" && place.Archive == nil
+	noKubeletHere := isThisMachine && errors.Is(err, host.ErrNoKubelet)
 	var unreadable *exitError
 	switch {
 	case err == nil:
 		f.LogNode, code = &node, report.LogOutcomeOn(f.Log, outcome)
-	case !errors.As(err, &unreadable) || cmd.Context().Err() != nil:
+	case !errors.As(err, &unreadable) || cmd.Context().Err() != nil: // wrong usage, or an interrupt
 		return err
-	case !isThisMachine || !errors.Is(err, host.ErrNoKubelet):
+	case !noKubeletHere:
 		defer printNote(cmd, "the node was not checked: "+err.Error())
 	}
 	show := o.fileOptions(cmd, env, nil)

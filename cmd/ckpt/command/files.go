@@ -64,7 +64,9 @@ type judgeOptions struct {
 	diagnose func(*report.File, []byte)
 }
 
-// judgeItem reads one file into the worker's buffer, and judges it.
+// judgeItem reads one file into the worker's buffer, and judges it alone and, with how.onNode, as part of its node. A
+// file that is not the kubelet's is tried as a DRA driver's checkpoint, a checkpoint.State and a log. A read error is
+// recorded in the result.
 func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 	c, err := item.Load(w.buf)
 	w.buf = c.Bytes
@@ -98,7 +100,8 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 	return f
 }
 
-// addLog notes if a file of no known kind is a log. Unless its messages count, its start is enough to tell.
+// addLog sets f.Log if blob is a log, and then points the file's first finding to ckpt explain. Without how.logsCount
+// it scans only the start, which is enough to recognise a log.
 func (how judgeOptions) addLog(f *report.File, blob []byte) {
 	if !how.logsCount {
 		blob = blob[:min(len(blob), input.HeadSize)]
@@ -184,7 +187,9 @@ func unreadableVerdict(name string, err error, opts kubelet.Options) (kubelet.Ve
 	return v, fail
 }
 
-// fileExitCode returns the exit code for one file.
+// fileExitCode returns the exit code for one file: its node's if it was checked on one, else exitUndecided for a file
+// of no known kind, and exitBad for a corrupt driver's checkpoint or a finding that is an error or, with strict, a
+// warning.
 func fileExitCode(f report.File, strict bool) int {
 	if f.OnNode != nil {
 		return int(f.OnNode.Outcome)

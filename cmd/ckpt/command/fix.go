@@ -99,8 +99,8 @@ func (o *fixOptions) run(cmd *cobra.Command, env Env, args []string) error {
 // bootLimit is how long a kubelet waits for ckpt fix --boot. Only a test changes it.
 var bootLimit = 30 * time.Second
 
-// planAndApply plans an undo, a fix of the files in args or a fix of the whole node, and passes it to
-// confirmAndApply. With --boot it first reverts changes that the machine has outdated since.
+// planAndApply plans an undo, a fix of the files in args or a fix of the whole node, and passes it to confirmAndApply.
+// With --boot it first reverts an earlier fix of this boot if the machine has changed again since.
 func (o *fixOptions) planAndApply(cmd *cobra.Command, env Env, args []string) error {
 	o.readAllFiles = true
 	w, err := o.hostOptions(cmd, nil)
@@ -194,7 +194,9 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan,
 		if err != nil {
 			return plan, asUndecided(err)
 		}
-		if _, _, onNode := host.NodeOfFile(host.Options{Root: o.root}, path); onNode && plan.Items[len(plan.Items)-1].Steps == nil {
+		_, _, onNode := host.NodeOfFile(host.Options{Root: o.root}, path)
+		unchanged := plan.Items[len(plan.Items)-1].Steps == nil
+		if onNode && unchanged {
 			printNote(cmd, path+" was checked alone; without FILE, fix also adapts it to its node")
 		}
 	}

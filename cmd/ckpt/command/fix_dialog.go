@@ -19,7 +19,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// confirmAndApply shows the plan, asks, has it applied, and shows the result.
+// confirmAndApply shows the plan, asks for confirmation unless --yes is given, applies the job, and shows the result.
+// Where it cannot ask, with JSON output or without a terminal, the job is refused as not confirmed. A dry run neither
+// asks nor applies.
 func (o *fixOptions) confirmAndApply(cmd *cobra.Command, env Env, job *repair.Job) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	asText := o.output == "text"
@@ -61,7 +63,8 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, env Env, job *repair.Jo
 	return o.reportResult(cmd, job, jobErr, show)
 }
 
-// reportResult prints how a job ended, and returns the error that carries the exit code.
+// reportResult prints how a job ended, with the plan again if that has changed and, after an undo for the whole node,
+// the node's new answer. It returns the error that carries the exit code.
 func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr error, show report.Options) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	asText := o.output == "text"
@@ -93,7 +96,8 @@ func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr er
 // reportOfJob converts a job to the form that package report prints.
 func (o *fixOptions) reportOfJob(job *repair.Job, jobErr error) report.Fix {
 	plan, steps := job.Plan, job.Steps
-	refused := plan.Refused() && plan.Refusal != repair.RiskyRestart // for which the plan is shown, and jobErr says what to do
+	// The report leaves out a refused plan. That of a risky restart is still shown, and jobErr says what to do.
+	refused := plan.Refused() && plan.Refusal != repair.RiskyRestart
 	f := report.Fix{Assessment: plan.Assessment, Undo: o.undo, DryRun: o.dryRun, Refused: refused, Unlogged: plan.Unlogged,
 		Stop: steps.Stop, Start: steps.Start, Down: steps.Down, Resume: steps.Resume, Written: job.Applied.Written, Err: jobErr,
 		Active: job.Applied.Seen >= repair.Active, Running: job.Applied.Seen == repair.Running}
@@ -109,8 +113,8 @@ func (o *fixOptions) reportOfJob(job *repair.Job, jobErr error) report.Fix {
 	return f
 }
 
-// showWaiting shows on a terminal what a job waits for. It writes from a separate goroutine,
-// so that a stalled terminal does not keep the kubelet stopped.
+// showWaiting sets job.Progress to show on a terminal what the job waits for, until done is called. It writes from a
+// separate goroutine, so that a stalled terminal does not keep the kubelet stopped.
 func showWaiting(env Env, job *repair.Job) (done func()) {
 	line := newProgress(env.Stderr, env.Getenv, "", nil)
 	if line == nil {
@@ -176,9 +180,9 @@ func rerunArgs(cmd *cobra.Command, paths []string) string {
 			for _, one := range f.Value.(pflag.SliceValue).GetSlice() {
 				words = append(words, "--"+f.Name, termtext.ShellWord(one))
 			}
-		case f.NoOptDefVal == "":
+		case f.NoOptDefVal == "": // it needs a value
 			words = append(words, "--"+f.Name, termtext.ShellWord(value))
-		case value == f.NoOptDefVal:
+		case value == f.NoOptDefVal: // a boolean that is on
 			words = append(words, "--"+f.Name)
 		default:
 			words = append(words, "--"+f.Name+"="+termtext.ShellWord(value))

@@ -53,7 +53,8 @@ func (o *nodeFlags) addPodsFlag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.pods, "pods", "", "`FILE` with the output of \"kubectl get pods -A -o json\", for the names, specs and statuses of pods")
 }
 
-// hostOptions checks the flags, and returns the options for reading the node. Settings are those of --set.
+// hostOptions checks the flags, and returns the options for reading the node. Settings are the values of --set. It
+// also records in o whether --config or --kubelet-flags was given as empty, which suggested commands must repeat.
 func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (w host.Options, err error) {
 	w = host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Config: o.config, ConfigDir: o.configDir, Settings: settings,
 		Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir, Containers: o.containers, Only: kubelet.Kind(o.only), Whole: o.readAllFiles}
@@ -98,7 +99,8 @@ func readError(err error) error {
 	return asUndecided(err)
 }
 
-// onlyNode returns the one node in a directory or an archive; nil if the path has single files.
+// onlyNode returns the options for reading the one node in the directory or archive at. It returns nil if the path has
+// single files and no node, and fails if it has several nodes.
 func onlyNode(cmd *cobra.Command, root, at string) (*host.Options, error) {
 	found := findNodes(cmd, host.Options{Root: root}, []string{at})
 	if found == nil {
@@ -137,8 +139,8 @@ func (o *nodeFlags) portableArgs() string {
 	return portable.sameNodeArgs()
 }
 
-// parseSimulatedReleases parses the values of --kubelet as releases whose start can be simulated.
-// Words, such as "next", are accepted too.
+// parseSimulatedReleases parses the values of --kubelet, without duplicates, and fails for a release whose start
+// cannot be simulated. Words are further values to accept, such as "next".
 func parseSimulatedReleases(names []string, words ...string) (found []string, err error) {
 	for _, name := range names {
 		release, known := host.ParseRelease(name, words...)

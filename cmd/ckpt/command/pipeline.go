@@ -17,9 +17,8 @@ const maxWorkers = 4
 
 func workerCount() int { return min(runtime.GOMAXPROCS(0), maxWorkers) }
 
-// inOrder judges items with n workers and yields the results in the order of the
-// items. When ctx ends before the items do, its error is yielded after what is
-// finished up to there: a read that hangs does not hold it up.
+// inOrder calls judge for each item on n goroutines, and yields the results in the order of the items. If ctx ends
+// first, it yields ctx's error and stops, without waiting for a call that hangs.
 func inOrder[T, R any](ctx context.Context, items iter.Seq[T], n int, judge func(*worker, T) R) iter.Seq2[R, error] {
 	if n == 1 {
 		return oneByOne(ctx, items, judge)
@@ -34,8 +33,8 @@ func inOrder[T, R any](ctx context.Context, items iter.Seq[T], n int, judge func
 			result chan R
 		}
 		jobs := make(chan *job)
-		order := make(chan *job, 2*n)
-		done := make(chan *job, 2*n) // to be used again
+		order := make(chan *job, 2*n) // the same jobs, in the order in which to yield them
+		done := make(chan *job, 2*n)  // to be used again
 		go func() {
 			defer close(jobs)
 			for item := range items {
@@ -80,8 +79,8 @@ func inOrder[T, R any](ctx context.Context, items iter.Seq[T], n int, judge func
 	}
 }
 
-// oneByOne is inOrder with one worker, which begins with a file when the one
-// before has been yielded.
+// oneByOne is inOrder without reading ahead: it starts on an item only after the previous result has been yielded. The
+// work still runs in a goroutine, so that the end of ctx is noticed during a call that hangs.
 func oneByOne[T, R any](ctx context.Context, items iter.Seq[T], judge func(*worker, T) R) iter.Seq2[R, error] {
 	return func(yield func(R, error) bool) {
 		begin := make(chan struct{}, 1)

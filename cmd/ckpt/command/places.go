@@ -26,8 +26,8 @@ type place struct {
 	several bool
 }
 
-// placesOf yields the given nodes, for a command without paths.
-func placesOf(nodes ...host.Options) iter.Seq[place] {
+// givenPlaces yields a place for each of nodes, without searching any path.
+func givenPlaces(nodes ...host.Options) iter.Seq[place] {
 	return func(yield func(place) bool) {
 		for _, w := range nodes {
 			if !yield(place{Options: w, path: w.Root}) {
@@ -37,8 +37,9 @@ func placesOf(nodes ...host.Options) iter.Seq[place] {
 	}
 }
 
-// findNodes returns the nodes in directories and archives; nil if there are none, or if
-// paths have single state files.
+// findNodes returns the nodes in the directories and archives at paths; nil if there are none, or if paths have single
+// state files. For "-" it replaces the command's standard input by a buffered one, so that what it has peeked at can
+// still be read.
 func findNodes(cmd *cobra.Command, where host.Options, paths []string) *places {
 	stdin := bufio.NewReader(cmd.InOrStdin())
 	if slices.Contains(paths, input.Stdin) {

@@ -38,7 +38,8 @@ func newProgress(w io.Writer, getenv func(string) string, what string, part func
 	return &progress{w: w, now: time.Now, start: time.Now(), what: what, part: part}
 }
 
-// advance counts one finished item, and redraws the line if that is due.
+// advance counts one finished item. Once the run has lasted progressAfter, it redraws the line with the count, the
+// rate and the time left, at most once in progressEvery.
 func (p *progress) advance() {
 	if p == nil {
 		return

@@ -93,7 +93,9 @@ func (q *fileFlags) kubeletOptions(r *input.Reader) (kubelet.Options, error) {
 	return opts, nil
 }
 
-// judgeBytes returns the verdict of one file. The policy in opts may be in either case.
+// judgeBytes returns the verdict on the bytes of the file called name. The policy in opts may be in upper or lower
+// case, and is ignored if the file's kind has no such policy. A file of another type, such as an archive, is described
+// as that.
 func judgeBytes(name string, blob []byte, opts kubelet.Options) kubelet.Verdict {
 	if name != input.Stdin {
 		opts.FileName = name

@@ -6,8 +6,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 )
 
-// relabelForeignFile corrects v if the bytes are of another file type altogether:
-// an archive that a person meant to unpack is not a damaged checkpoint.
+// relabelForeignFile corrects a verdict of "damaged" if blob is of another file type altogether, such as an archive
+// that a person meant to unpack. The findings then name that type, and a file of no known kind no longer counts as
+// damaged.
 func relabelForeignFile(v *kubelet.Verdict, blob []byte) {
 	if v.Damage == nil {
 		return

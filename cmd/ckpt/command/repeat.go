@@ -42,8 +42,9 @@ func (r *repeatFlags) checkFlags(cmd *cobra.Command, paths []string) error {
 	return nil
 }
 
-// run calls answer once, or at each interval of --every. When it repeats, a bad or unknown
-// answer does not end it: only a usage error or a failed write does.
+// run calls answer once, or at each interval of --every until an interrupt. With --write, the output of each call
+// replaces that file; if there is none and forPeople is set, the error does. When it repeats, a bad or unknown answer
+// does not end it: only a usage error or a failed write does.
 func (r *repeatFlags) run(cmd *cobra.Command, paths []string, forPeople bool, answer func() error) error {
 	if err := r.checkFlags(cmd, paths); err != nil {
 		return err

@@ -75,7 +75,8 @@ func Run(env Env, args []string) int {
 	return runUntil(ctx, env, args)
 }
 
-// runUntil is Run until ctx ends.
+// runUntil runs the command line args until it finishes or ctx ends, prints its error if there is one, and returns the
+// exit code.
 func runUntil(ctx context.Context, env Env, args []string) int {
 	env.Stdin = &cancellableReader{ctx, env.Stdin}
 	root := New(env)
@@ -86,15 +87,15 @@ func runUntil(ctx context.Context, env Env, args []string) int {
 	case err == nil:
 		return exitGood
 	case errors.Is(err, context.Canceled):
-		// A command finishes what it has begun to write, so that an interrupt which
-		// comes too late changes nothing: only its error says that it was heard.
+		// A command finishes a write that it has begun, and may then succeed despite an interrupt.
+		// So its error decides, not ctx.
 		text := errors.New("interrupted; what was printed is not all")
 		if err != ctx.Err() {
 			text = fmt.Errorf("%w\n%w", err, text)
 		}
 		exit = &exitError{exitInterrupted, text}
 	case !errors.As(err, &exit):
-		// Only the command line is judged outside of the commands' own functions.
+		// Commands give an exit code to every error but wrong usage.
 		exit = &exitError{exitUsage, fmt.Errorf("%w\nsee %s --help", err, cmd.CommandPath())}
 	}
 	if exit.err != nil {

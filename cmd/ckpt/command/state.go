@@ -97,7 +97,7 @@ func (o *stateOptions) printSorted(cmd *cobra.Command, state any) error {
 	if err != nil {
 		return asUndecided(err)
 	}
-	d := json.NewDecoder(bytes.NewReader(b))
+	d := json.NewDecoder(bytes.NewReader(b)) // into maps, whose keys the encoder sorts
 	d.UseNumber()
 	var tree any
 	if err := d.Decode(&tree); err != nil {

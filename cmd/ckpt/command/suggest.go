@@ -63,10 +63,12 @@ func didYouMean(what string) string {
 	return fmt.Sprintf("; did you mean %q?", what)
 }
 
-// closestName returns the name that word was probably meant to be, or "".
+// closestName returns the name with the smallest edit distance from word, or "" if even that is too far: one to three
+// typing errors are allowed, by the word's length. An abbreviation of a name counts as one error.
 func closestName(word string, names []string) (found string) {
 	word = strings.ToLower(word)
-	best := 1 + min(len(word)/3+1, 3) // so many typing errors are too many
+	maxErrors := min(len(word)/3+1, 3)
+	best := maxErrors + 1
 	for _, name := range names {
 		d := words.Distance(word, name)
 		if len(word) > 1 && strings.HasPrefix(name, word) {

@@ -22,7 +22,8 @@ func System() Env {
 
 const fallbackColumns = 80 // of a terminal that does not tell its width
 
-// terminalColumns returns the width of f if it is a terminal, else 0.
+// terminalColumns returns the width of f if it is a terminal, else 0. The variable COLUMNS overrides the terminal's
+// own width.
 func terminalColumns(f *os.File, getenv func(string) string) int {
 	info, err := f.Stat()
 	if err != nil || info.Mode()&os.ModeCharDevice == 0 {

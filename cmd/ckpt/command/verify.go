@@ -91,7 +91,7 @@ func (o *verifyOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 	}
 	where := host.Options{Root: o.root}
 	if len(paths) == 0 {
-		return o.verifyNodes(cmd, env, &places{all: placesOf(where)}, format)
+		return o.verifyNodes(cmd, env, &places{all: givenPlaces(where)}, format)
 	}
 	found := findNodes(cmd, where, paths)
 	if found == nil || o.kind+o.policy != "" {
@@ -109,7 +109,8 @@ func (o *verifyOptions) verifyFiles(cmd *cobra.Command, env Env, paths []string,
 		return err
 	}
 	defer nodes.noteLimits()
-	if len(paths) == 1 && format == report.Text && o.table == nil { // which needs no file name before it
+	// The answer for one file on its node reads like the node's own, without the file's name before it.
+	if len(paths) == 1 && format == report.Text && o.table == nil {
 		result, err := nodes.assessFile(paths[0])
 		if err != nil {
 			return err

@@ -28,20 +28,21 @@ type fileNodes struct {
 	alone, detached bool
 }
 
-// withoutNode reports whether files must be judged without their node: with --kind, --policy, or a release whose
+// flagsRuleOutNode reports whether files must be judged without their node: with --kind, --policy, or a release whose
 // start is not simulated.
-func (o *verifyOptions) withoutNode() bool {
+func (o *verifyOptions) flagsRuleOutNode() bool {
 	return o.kind+o.policy != "" || slices.ContainsFunc(o.releases, func(name string) bool {
 		release, err := parseRelease(name)
 		return err == nil && !slices.Contains(startup.Releases(), release)
 	})
 }
 
-// readNodeOf returns the snapshot of a file's node, or nil, and whether that says more about the file than its
-// content does. It keeps the last node in n, and sets n.detached if the flags rule out the file's node.
+// readNodeOf returns the snapshot of the node in whose kubelet directory the file lies, and whether the file can be
+// judged with it (see assess.Covers). The snapshot is nil if the file lies in no node, or if the flags rule the node
+// out, which sets n.detached. It is cached in n for the next file.
 func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, covers bool, err error) {
 	at, file, ok := host.NodeOfFile(host.Options{Root: n.o.root}, name)
-	if !ok || n.o.withoutNode() {
+	if !ok || n.o.flagsRuleOutNode() {
 		n.detached = n.detached || ok
 		return nil, false, nil
 	}
@@ -76,8 +77,9 @@ func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 	return assessInTime(n.cmd, n.env, snap, how)
 }
 
-// flagsForFiles returns the flags by which the files are judged. If all lie on one node, that
-// node resolves releases such as "next" and answers for the gates that change no file.
+// flagsForFiles returns the flags by which the files are judged on their own. If all lie on one node, releases such as
+// "next" are resolved by that node, and gates that change no file are dropped, since the node's assessment covers
+// them.
 func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 	o := n.o
 	q := &fileFlags{releases: o.releases, gates: o.gates, policy: o.policy, kind: o.kind, containers: o.containers}

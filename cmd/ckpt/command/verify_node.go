@@ -42,8 +42,8 @@ func (o *verifyOptions) assessPlace(cmd *cobra.Command, env Env, w host.Options,
 	return nodeResult{place: p, answer: a, code: int(result.Outcome)}
 }
 
-// verifyNodes assesses the found nodes in parallel, and prints the answer for one or a summary of several. Its error
-// carries the worst exit code.
+// verifyNodes assesses the found nodes in parallel, and prints the answer for one or a summary of several. Unreadable
+// parts of the input do not stop it, but make the result at best unknown. Its error carries the worst exit code.
 func (o *verifyOptions) verifyNodes(cmd *cobra.Command, env Env, found *places, format report.Format) error {
 	flags, err := o.nodeOptions(cmd)
 	if err != nil {
@@ -62,11 +62,11 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, env Env, found *places, 
 	defer status.clearLine()
 	for r, err := range inOrder(cmd.Context(), markMultiple(found.all), workerCount(), judge) {
 		status.clearLine()
-		var why *exitError
+		_, hasExitCode := errors.AsType[*exitError](r.assessErr) // wrong usage has none
 		switch {
-		case err != nil:
+		case err != nil: // interrupted
 			return err
-		case r.err != nil:
+		case r.err != nil: // no node, but a part of the input that cannot be read
 			if readErr != nil {
 				printNote(cmd, readErr.Error())
 			}
@@ -74,7 +74,7 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, env Env, found *places, 
 			unreadParts++
 			code = worse(code, exitUndecided)
 			continue
-		case r.assessErr != nil && (!r.several || !errors.As(r.assessErr, &why)):
+		case r.assessErr != nil && (!r.several || !hasExitCode):
 			return o.reportUndecided(cmd, format, r.assessErr)
 		case r.assessErr != nil:
 			r.answer.Partial(r.assessErr)
@@ -171,7 +171,8 @@ func assessInTime(cmd *cobra.Command, env Env, snap *node.Snapshot, o assess.Opt
 	return result, asUndecided(err)
 }
 
-// assessOptions translates the flags for the node at w.
+// assessOptions returns the options for assessing the node at w, which may be one of several. Suggested commands
+// repeat the flags that locate the node only if it is a single one, and not in an archive.
 func (o *verifyOptions) assessOptions(w host.Options, snap *node.Snapshot, several bool) assess.Options {
 	how := assess.Options{Settings: o.set, Strict: o.strict, Several: several, Brief: several && o.output == string(report.Text),
 		Copied: w.IsCopy(snap, o.root), LastResort: o.asPreflight, PortableFlags: o.portableArgs(), Versions: o.releases}
@@ -203,10 +204,12 @@ func (o *verifyOptions) nodeAnswer(cmd *cobra.Command, result *assess.Result) re
 	return a
 }
 
-// reportUndecided prints, in a machine format, why there is no answer, and returns that error.
-// For text, the message on standard error is enough.
+// reportUndecided returns why. If that has exit code 3 and form is for programs, it first prints an answer of
+// "unknown" with the reason. For text, the message on standard error is enough.
 func (o *verifyOptions) reportUndecided(cmd *cobra.Command, form report.Format, why error) error {
-	if code := (*exitError)(nil); form == report.Text || !errors.As(why, &code) || code.code != exitUndecided {
+	exit, hasCode := errors.AsType[*exitError](why)
+	isUndecided := hasCode && exit.code == exitUndecided
+	if form == report.Text || !isUndecided {
 		return why
 	}
 	var a report.NodeAnswer

@@ -35,8 +35,8 @@ type Told struct {
 	undecided bool // it is not known whether the kubelet starts
 }
 
-// rowsOf converts the answer for one release to a Told, with its cause, cost, fix, then, next and note rows.
-func rowsOf(a *assess.Answer) Told {
+// toldOf converts the answer for one release to a Told, with its cause, cost, fix, then, next and note rows.
+func toldOf(a *assess.Answer) Told {
 	t := Told{Outcome: Outcome(a.Outcome), Stops: a.Stops, Unseen: a.Gap != nil && a.Gap.Part == gap.Machine,
 		Release: a.Release, Problems: a.Clauses, Fix: a.Fix, Sentence: a.Sentence, withSpecs: a.WithSpecs, undecided: a.Start.Undecided != ""}
 	first := min(len(a.Fix), 1)
@@ -45,7 +45,8 @@ func rowsOf(a *assess.Answer) Told {
 	return t
 }
 
-// specRows lays out the two commands that ask again with the specs of pods, if there are any.
+// specRows returns a "next" row for the first and a "then" row for each further one of the commands that repeat the
+// check with the specs of pods.
 func specRows(commands []string) []page.Row {
 	if len(commands) == 0 {
 		return nil
@@ -75,7 +76,7 @@ func AnswerOf(r *assess.Result) NodeAnswer {
 	a.Preflight = Preflight{Report: r.Report, Plan: r.Options.Settings, Now: r.Unchanged, Files: sortedKeys(r.Snapshot.Files)}
 	for i := range r.Answers {
 		a.Answers = append(a.Answers, r.Answers[i].Start)
-		a.Told = append(a.Told, rowsOf(&r.Answers[i]))
+		a.Told = append(a.Told, toldOf(&r.Answers[i]))
 	}
 	return a
 }
@@ -100,7 +101,8 @@ func (a *NodeAnswer) warningMessages() (texts []string) {
 	return texts
 }
 
-// warningHint says what to do about the first warning, unless the answer already has a fix.
+// warningHint returns the hint of the first warning. It is "" without warnings, and if the main answer is not good,
+// since that has its own advice.
 func (a *NodeAnswer) warningHint() string {
 	if a.result == nil || len(a.result.Warnings) == 0 || a.result.Main.Outcome != assess.Good {
 		return ""
@@ -108,15 +110,16 @@ func (a *NodeAnswer) warningHint() string {
 	return a.result.Warnings[0].Hint
 }
 
-// mainAnswer returns the answer that decides the node's outcome. Without a result, it is the worst answer; of
-// several, the newest release's.
+// mainAnswer returns the answer that decides the node's outcome. Without a result, or if access was denied, it is the
+// worst of a.Told, the last among equals; unknown if there is none.
 func (a *NodeAnswer) mainAnswer() Told {
 	if a.result != nil && a.Denied == "" {
-		return rowsOf(a.result.Main)
+		return toldOf(a.result.Main)
 	}
 	worst := Told{Outcome: Unknown}
 	for i, t := range a.Told {
-		if i == 0 || Outcome(assess.Worse(assess.Outcome(worst.Outcome), assess.Outcome(t.Outcome))) == t.Outcome {
+		atLeastAsBad := Outcome(assess.Worse(assess.Outcome(worst.Outcome), assess.Outcome(t.Outcome))) == t.Outcome
+		if i == 0 || atLeastAsBad {
 			worst = t
 		}
 	}
@@ -135,7 +138,8 @@ func (a *NodeAnswer) overallOutcome() assess.Outcome {
 	return o
 }
 
-// onlyWarns reports whether the outcome is bad only because warnings count.
+// onlyWarns reports whether the outcome is bad only because warnings count, as with --strict: the overall outcome is
+// bad although the main answer is not.
 func (a *NodeAnswer) onlyWarns() bool {
 	return a.overallOutcome() == assess.Bad && a.mainAnswer().Outcome != Bad
 }

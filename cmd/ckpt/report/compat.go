@@ -41,7 +41,7 @@ func (s *Start) assessStart() *assess.Answer {
 }
 
 // Tell assesses the start, and returns the answer as a sentence with labelled rows.
-func (s *Start) Tell() Told { return rowsOf(s.assessStart()) }
+func (s *Start) Tell() Told { return toldOf(s.assessStart()) }
 
 // Advised reports whether ckpt verify answers with ckpt fix, if only as an alternative.
 func (s *Start) Advised() bool { return s.assessStart().AdvisesFix() }

@@ -25,7 +25,8 @@ type Diff struct {
 	old, now any // contents
 }
 
-// DiffOf compares what two files say.
+// DiffOf compares the contents in the verdicts old and now, of the files called a and b. HalvesDiffer sets the field
+// of that name, and makes the files differ even if their contents are equal.
 func DiffOf(a, b string, old, now kubelet.Verdict, halvesDiffer bool) Diff {
 	d := Diff{schemaVersion, a, b, old.Kind, false, notNil(kubelet.Changes(old.Content, now.Content)), halvesDiffer, old.Content, now.Content}
 	// The whole pods in a corrupt file are not compared, since they are not shown.
@@ -39,27 +40,28 @@ func DiffOf(a, b string, old, now kubelet.Verdict, halvesDiffer bool) Diff {
 	return d
 }
 
-// DiffOfMissing returns the Diff for a file that only one of two nodes has: b if missing is set, else a.
-func DiffOfMissing(a, b string, missing bool) Diff {
+// DiffOfMissing returns the Diff for a file that only one of two nodes has: b if aIsMissing is set, else a.
+func DiffOfMissing(a, b string, aIsMissing bool) Diff {
 	c := kubelet.Change{Path: baseName(a), Old: "there", New: "missing"}
-	if missing {
+	if aIsMissing {
 		c.Old, c.New = c.New, c.Old
 	}
 	return Diff{SchemaVersion: schemaVersion, A: a, B: b, Kind: kubelet.KindOfName(a), Differences: []kubelet.Change{c}}
 }
 
-// WriteDiffs writes a line for each assignment or total that differs, or says that nothing
-// does. If the difference is in none of those, it lists the changed fields by path.
+// WriteDiffs writes a line for each assignment, total or policy that differs and for each file that one side lacks, or
+// says that nothing differs. If the difference is in none of those, it lists the changed fields by path.
 func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 	p := page.New(o.Width, o.Color)
 	var a, b []any
-	same, policies := true, []kubelet.Change{}
+	same, fileChanges := true, []kubelet.Change{} // those that no holding shows
 	for _, d := range all {
 		a, b = append(a, d.old), append(b, d.now)
 		same = same && d.Same
+		oneIsMissing := d.old == nil
 		for _, c := range d.Differences {
-			if c.Path == "policyName" || d.old == nil {
-				policies = append(policies, c)
+			if c.Path == "policyName" || oneIsMissing {
+				fileChanges = append(fileChanges, c)
 			}
 		}
 	}
@@ -70,7 +72,7 @@ func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 	}
 	name := withNamesFromFiles(slices.Concat(a, b), o.podName)
 	lines := diffFacts(HoldingsOf(a, name, nil, "").comparableFacts(), HoldingsOf(b, name, nil, "").comparableFacts())
-	for _, c := range o.maskChanges(policies) {
+	for _, c := range o.maskChanges(fileChanges) {
 		lines = append(lines, formatChange(c.Path, c.Old, c.New))
 	}
 	if len(lines) == 0 {
@@ -161,8 +163,8 @@ func diffFacts(a, b []fact) (lines []string) {
 	return lines
 }
 
-// WriteDiffsJSON writes the diffs as a JSON array if several is set, else the first as an object. It masks secret
-// values, in all as well.
+// WriteDiffsJSON writes the diffs as a JSON array if several is set, else the first as an object. Unless o shows
+// secrets, it masks values, which also changes the caller's slice.
 func WriteDiffsJSON(w io.Writer, all []Diff, several bool, o Options) error {
 	for i, d := range all {
 		all[i].Differences = o.maskChanges(d.Differences)

@@ -20,7 +20,9 @@ type Driver struct {
 	Missing  []string `json:"missing"`
 }
 
-// DriverOf compares the file of a driver with the claims that the kubelet has.
+// DriverOf compares the checkpoint c of a driver with the kubelet's claims. It fills in the names of c's claims from
+// the kubelet's. A claim with devices of this driver that c lacks is listed in Missing, and added to Claims without a
+// state.
 func DriverOf(file string, c dradriver.Checkpoint, claims []kubelet.Claim) Driver {
 	d := Driver{File: file, Checkpoint: c, OnlyHere: []string{}, Missing: []string{}}
 	for _, claim := range c.Claims {
@@ -70,7 +72,8 @@ func writeClaims(p *page.Page, claims []dradriver.Status) {
 	}
 }
 
-// worstDefinition sums up the CDI devices of a claim. It is unknown if there are none.
+// worstDefinition returns the worst state among a claim's CDI devices: undefined, conflicting, unknown or defined, in
+// that order. It is unknown if there are no devices.
 func worstDefinition(devices []dradriver.CDIDevice) dradriver.Definition {
 	for _, definition := range []dradriver.Definition{dradriver.Undefined, dradriver.Conflicting, dradriver.DefinitionUnknown, dradriver.Defined} {
 		if slices.ContainsFunc(devices, func(d dradriver.CDIDevice) bool { return d.Definition == definition }) {

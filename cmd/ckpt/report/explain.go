@@ -12,8 +12,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
-// Explain writes what there is to say of one file: whether it is good, what happened to
-// it, and what it assigns to each pod.
+// Explain writes the page of ckpt explain for one file: whether it is good, what happened to it, and what it assigns
+// to each pod. The messages of a log in it come first, and state files that were pasted into it follow with a page
+// each.
 func Explain(w io.Writer, f File, o Options) error {
 	p := page.New(o.Width, o.Color)
 	if f.isOnlyALog() {
@@ -34,7 +35,8 @@ func Explain(w io.Writer, f File, o Options) error {
 		_, err := p.WriteTo(w)
 		return err
 	}
-	if f.OnNode != nil && f.OnNode.Outcome != assess.Good && f.countFindings(kubelet.SeverityError) == 0 { // only the node shows it
+	faultOnlyOnNode := f.OnNode != nil && f.OnNode.Outcome != assess.Good && f.countFindings(kubelet.SeverityError) == 0
+	if faultOnlyOnNode {
 		f.writeOnNode(p)
 	} else {
 		p.Answer(s, sentence, f.explanationRows(o)...)
@@ -97,8 +99,10 @@ const maxCauses, maxAlike = 3, 5
 // merely possible.
 func (f File) addCauses(add func(label, text string), o Options) (known bool) {
 	label := "cause"
+	// "The cause is unknown" is only said of a checksum mismatch for which there is no other explanation.
+	checksumIsWrong := f.Verdict.State == kubelet.StateCorrupt && f.unverifiableField() == ""
 	for i, e := range maskExplanations(f.Explanations, o) {
-		if e.Kind == kubelet.KindUnknown && (i > 0 || f.Verdict.State != kubelet.StateCorrupt || f.unverifiableField() != "") {
+		if e.Kind == kubelet.KindUnknown && (i > 0 || !checksumIsWrong) {
 			break
 		}
 		if i == maxCauses {
@@ -114,7 +118,7 @@ func (f File) addCauses(add func(label, text string), o Options) (known bool) {
 		var whole []string
 		for _, path := range e.Whole {
 			if at := splitPodPath(path); at != nil {
-				path = o.podName(at[1])
+				path = o.podName(at.uid)
 			}
 			whole = append(whole, path)
 		}
@@ -124,8 +128,8 @@ func (f File) addCauses(add func(label, text string), o Options) (known bool) {
 	return known
 }
 
-// addKubeletReactions adds what the newest kubelet logs if none accepts the file, and what others
-// ignore of it.
+// addKubeletReactions adds the error that the newest kubelet logs if no release accepts the file and, unless the file
+// is corrupt, a note for each part of it that some releases ignore.
 func (f File) addKubeletReactions(add func(label, text string)) {
 	r := readersOf(f.Verdict.Kubelets)
 	if len(r.accept) == 0 {
@@ -136,12 +140,13 @@ func (f File) addKubeletReactions(add func(label, text string)) {
 	}
 	if f.Verdict.State != kubelet.StateCorrupt {
 		for _, name := range sortedKeys(r.ignore) {
-			add("note", kubeletsClause(r.ignore[name], 0, "ignore")+" "+name)
+			add("note", kubeletsClause(r.ignore[name], false, "ignore")+" "+name)
 		}
 	}
 }
 
-// addFindings adds what is wrong with the file or odd, the worst first.
+// addFindings adds a row for each finding but the checksum mismatch, the worst first. Findings in a row that share a
+// hint get it once, after the last. Beyond maxAlike of one code they are only counted.
 func (f File) addFindings(add func(label, text string)) {
 	alike, hint := map[string]int{}, ""
 	for _, x := range bySeverity(f.Verdict.Findings) {

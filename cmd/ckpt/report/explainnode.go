@@ -32,13 +32,18 @@ func ExplainNode(w io.Writer, e Explained, o Options) error {
 	return err
 }
 
+// write writes the node's answer and, unless access was denied, its holdings and claims. If the answer is for one
+// release whose start fails, the kubelet's error is inserted into e.Told as a "log" row, before the notes.
 func (e Explained) write(p *page.Page) {
 	// Each release words its errors differently, so the log is quoted only for one that is modelled.
 	modelled := e.Node == nil || !e.Node.Gaps.Has(gap.Model)
 	if len(e.Answers) == 1 && e.Answers[0].Error != "" && modelled {
 		rows := e.Told[0].Rows
-		notes := slices.IndexFunc(append(rows, page.Row{Label: "note"}), func(r page.Row) bool { return r.Label == "note" })
-		e.Told[0].Rows = slices.Insert(rows, notes, page.Row{Label: "log", Text: e.Answers[0].Prefix + e.Answers[0].Error})
+		firstNote := slices.IndexFunc(rows, func(r page.Row) bool { return r.Label == "note" })
+		if firstNote < 0 {
+			firstNote = len(rows)
+		}
+		e.Told[0].Rows = slices.Insert(rows, firstNote, page.Row{Label: "log", Text: e.Answers[0].Prefix + e.Answers[0].Error})
 	}
 	e.NodeAnswer.writeText(p)
 	if e.Denied == "" {
@@ -59,6 +64,8 @@ type explainedObject struct {
 	Claims  []dradriver.Status `json:"claims,omitempty"`
 }
 
+// object returns the JSON form of the node. Its file verdicts are converted again with o, so that they can have the
+// files' content.
 func (e Explained) object(o Options) *explainedObject {
 	out := &explainedObject{e.jsonObject(), e.Holdings, notNil(e.Drivers), e.claims()}
 	out.FileVerdicts = []fileObject{}

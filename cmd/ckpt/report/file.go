@@ -132,7 +132,7 @@ func countBySeverity(findings []kubelet.Finding, s kubelet.Severity) (n int) {
 	return n
 }
 
-// baseName returns what follows the last slash or backslash of a path.
+// baseName returns the last element of a path with slashes or backslashes. A trailing separator stays part of it.
 func baseName(path string) string {
 	for i := len(path) - 1; i >= 0; i-- {
 		if (path[i] == '/' || path[i] == '\\') && i < len(path)-1 {

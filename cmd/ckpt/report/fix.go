@@ -64,7 +64,8 @@ func writeGroup(p *page.Page, j releaseGroup, rows []page.Row) {
 	p.Answer(j.outcomeStyle(), j.subject+j.Sentence, rows...)
 }
 
-// WritePlan shows what would be done, before a person is asked.
+// WritePlan writes the node's answer and the steps of the fix: what is stopped, changed, lost and started. For a node
+// whose fix is refused or has nothing to do, it writes what verify would.
 func WritePlan(w io.Writer, f Fix, o Options) error {
 	node := f.nodeAssessment()
 	nothingToDo := len(f.Files) == 0 && !f.Start
@@ -80,9 +81,10 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 	}
 	add := func(label, text string) { rows = append(rows, page.Row{Label: label, Text: text}) }
 	services := cmp.Or(strings.Join(f.Services, ", "), "kubelet.service")
+	answerNamesOutage := node != nil && node.Before.Snapshot.Kubelet.Outage != ""
 	if f.Resume {
 		add("note", "an earlier ckpt fix did not get the kubelet running")
-	} else if f.Start && len(f.Files) == 0 && (node == nil || node.Before.Snapshot.Kubelet.Outage == "") { // or the answer says so
+	} else if f.Start && len(f.Files) == 0 && !answerNamesOutage {
 		add("note", "its last start failed")
 	}
 	if f.Stop {
@@ -150,7 +152,8 @@ func (f *Fix) describeFiles(p *page.Page, add func(label, text string), node *as
 	}
 }
 
-// addChangeRows adds the change to a node's file, its evidence, and the assignments that it drops.
+// addChangeRows adds rows for the change to a node's file and its evidence. Dropped assignments follow as costs if the
+// change is lossy, and otherwise as notes.
 func (c *Fixed) addChangeRows(add func(label, text string), node *assess.Fix) {
 	add("change", c.File+": "+node.Before.WithPodNames(c.What()))
 	add("basis", node.Before.WithPodNames(c.Basis()))
@@ -167,7 +170,8 @@ func (c *Fixed) addChangeRows(add func(label, text string), node *assess.Fix) {
 	}
 }
 
-// appendCosts adds what the plan leaves unsolved, and what the next start does to running pods.
+// appendCosts appends "cost" rows for the losses that the plan leaves unsolved and those of the next start, and
+// removes earlier rows with the same text. Notes follow on how to prevent the losses, or that they are unknown.
 func (f *Fix) appendCosts(rows []page.Row, node *assess.Fix) []page.Row {
 	add := func(label, text string) { rows = append(rows, page.Row{Label: label, Text: text}) }
 	losses, prevention := node.Readmission()
@@ -215,7 +219,9 @@ func describeAssignments(h startup.Holder) string {
 // startCommand returns f.StartCommand, or by default the systemctl command that starts the kubelet.
 func (f *Fix) startCommand() string { return cmp.Or(f.StartCommand, "sudo systemctl start kubelet") }
 
-// startHint says how to start a kubelet that stays stopped, if that is safe.
+// startHint returns a "next" row with the command that starts a kubelet which the fix leaves stopped: if somebody else
+// stopped it and it is safe to start, or if files were written but an obstacle remains. Otherwise, and without a node,
+// it returns nil.
 func (f *Fix) startHint() []page.Row {
 	node := f.nodeAssessment()
 	if node == nil {
@@ -238,7 +244,8 @@ func (f *Fix) writeBlocked(p *page.Page, rows []page.Row) {
 	p.Answer(page.Bad, "The kubelet was not started: "+f.Obstacle+".", rows...)
 }
 
-// writeForecast writes the answer that a node would get after the plan of a dry run.
+// writeForecast writes the answer that a node would get after the plan of a dry run. It writes nothing without a node
+// or changes, or if the fix was refused or failed.
 func (f *Fix) writeForecast(w io.Writer, o Options) error {
 	node := f.nodeAssessment()
 	if node == nil || len(f.Files) == 0 || f.Refused || f.Err != nil {
@@ -262,7 +269,8 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 	if f.DryRun {
 		return f.writeForecast(w, o)
 	}
-	if !f.Written && (!f.Active || f.Err != nil) {
+	cameUp := f.Active && f.Err == nil
+	if !f.Written && !cameUp {
 		return nil
 	}
 	p := page.New(o.Width, o.Color)

@@ -79,7 +79,8 @@ type Plugin struct {
 	Free int `json:"free"`
 }
 
-// withNamesFromFiles extends a lookup of pod names with those in the files of kubelet 1.38.
+// withNamesFromFiles returns a lookup of pod names by UID that prefers the names in an allocated_pods_state among
+// contents, which kubelets store from 1.38 on, and falls back to name.
 func withNamesFromFiles(contents []any, name func(uid string) string) func(uid string) string {
 	own := map[string]string{}
 	for _, content := range contents {
@@ -94,9 +95,8 @@ func withNamesFromFiles(contents []any, name func(uid string) string) func(uid s
 	return func(uid string) string { return cmp.Or(own[uid], name(uid)) }
 }
 
-// HoldingsOf returns who holds what by the contents of state files (see
-// kubelet.Verdict). Name says what people call the pod with a UID; "": not known. The
-// machine may be nil; reserved are the CPUs that its kubelet keeps for the system.
+// HoldingsOf returns who holds what by the contents of state files (see kubelet.Verdict). Name returns the name of the
+// pod with a UID, or "". The machine may be nil; reserved is the list of CPUs that its kubelet keeps for the system.
 func HoldingsOf(contents []any, name func(uid string) string, machine *machine.Machine, reserved string) Holdings {
 	h := Holdings{Holders: []*Holder{}, Reserved: reserved, NUMA: []NUMANode{}, Plugins: []Plugin{}, machine: machine}
 	name = withNamesFromFiles(contents, name)

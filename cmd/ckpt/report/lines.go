@@ -30,7 +30,10 @@ func (l textPrinter) addFile(f File) error {
 	return err
 }
 
-// detailRows returns the cause, fix and warnings of a file, except what the sentence already says.
+// detailRows returns the rows below a file's sentence, except those whose text is in it already: the next command for
+// a log or a denied file, the best explanation and its fix for a damaged file, or else the first error. Of the
+// warnings it shows all with Strict, and otherwise only those about CPUs or devices held twice and CPUs that nobody
+// has.
 func (l textPrinter) detailRows(f File, sentence string) (rows []page.Row) {
 	add := func(label, text string) {
 		if !strings.Contains(sentence, text) {
@@ -43,7 +46,7 @@ func (l textPrinter) detailRows(f File, sentence string) (rows []page.Row) {
 		add("next", l.o.sudoCommand("verify", f.Name))
 	case f.isOnlyALog():
 		add("next", "ckpt explain"+l.o.rootFlag()+" "+termtext.ShellPath(f.Name))
-	case f.Verdict.Kind == kubelet.Unknown:
+	case f.Verdict.Kind == kubelet.Unknown: // the sentence says all
 	case len(f.Explanations) > 0 && f.Explanations[0].Kind != kubelet.KindUnknown:
 		add("cause", Cause(maskExplanations(f.Explanations[:1], l.o)[0], f.Verdict.Kind, l.o.podName))
 		if fix := f.fixCommand(l.o); fix != "" {

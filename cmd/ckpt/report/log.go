@@ -25,7 +25,8 @@ func LogOutcome(log *logscan.Report) assess.Outcome {
 	return assess.Unknown
 }
 
-// LogOutcomeOn returns the outcome of a log together with that of its node, which decides if the log shows no failure.
+// LogOutcomeOn returns the outcome of a log together with that of its node. If the log has neither a possible fault
+// nor an unknown fatal error, it is the node's; otherwise the worse of the two.
 func LogOutcomeOn(log *logscan.Report, node assess.Outcome) assess.Outcome {
 	if log.Unknown == nil && !slices.ContainsFunc(log.Findings, mayBeFault) {
 		return node
@@ -33,10 +34,15 @@ func LogOutcomeOn(log *logscan.Report, node assess.Outcome) assess.Outcome {
 	return assess.Worse(LogOutcome(log), node)
 }
 
+// mayBeFault reports whether a message still matters: no later line shows it resolved, and it is not about something
+// that the kubelet merely ignores.
 func mayBeFault(f *logscan.Finding) bool { return !f.Resolved && f.Effect != message.Ignores }
 
+// isFault reports whether a message still matters and certainly shows a fault, unlike one that only may mean a
+// rejected pod.
 func isFault(f *logscan.Finding) bool { return mayBeFault(f) && f.Effect != message.MayReject }
 
+// isAboutPods reports whether a message is about a pod that is or may be rejected, or cannot start.
 func isAboutPods(f *logscan.Finding) bool {
 	return f.Effect == message.Rejects || f.Effect == message.MayReject || f.Effect == message.Blocks
 }
@@ -100,7 +106,7 @@ func messageObjectOf(f *logscan.Finding, o Options) messageObject {
 	return m
 }
 
-// maskText masks the words of free text that are not known to be harmless.
+// maskText masks the words of free text, except the known ones and others that are harmless, unless o shows secrets.
 func (o Options) maskText(text string, known ...string) string {
 	if o.ShowSecrets {
 		return text
@@ -108,7 +114,8 @@ func (o Options) maskText(text string, known ...string) string {
 	return secret.Text(text, secret.WordsOf(known...))
 }
 
-// maskValues returns the values of a message. Names, amounts and paths stay if they look like what they should be.
+// maskValues returns a masked copy of the values in a message. A number, name or ID stays as it is, unless it stands
+// where the message has free text.
 func (o Options) maskValues(f *logscan.Finding) message.Values {
 	values := maps.Clone(f.Values)
 	for name, value := range values {
@@ -145,6 +152,7 @@ func subjectOf(f *logscan.Finding) string {
 	return ""
 }
 
+// listPods names the pods of a message in a sentence: the first three, "and others" if there are more.
 func listPods(f *logscan.Finding) string {
 	const maxNamed = 3
 	if len(f.Pods) <= maxNamed {
@@ -153,7 +161,8 @@ func listPods(f *logscan.Finding) string {
 	return strings.Join(f.Pods[:maxNamed], ", ") + " and others"
 }
 
-// nextCommand returns the command for a message. The names of pods need no quotes.
+// nextCommand returns the command that the catalogue suggests for a message, filled in with its last pod, or with the
+// placeholder POD. The names of pods need no shell quotes.
 func nextCommand(f *logscan.Finding) string {
 	pod := "POD"
 	if len(f.Pods) > 0 {
@@ -202,7 +211,9 @@ func (f File) writeLog(p *page.Page, o Options) {
 // ownCommand matches the start of a command of ckpt in the catalogue.
 var ownCommand = regexp.MustCompile(`^sudo ckpt \w+`)
 
-// nextOnNode adapts a command to the node that is given. It drops one whose answer follows anyway.
+// nextOnNode adapts a suggested ckpt command to the log's node, and returns other commands unchanged. Without a node
+// it marks the command as one to run there. With one, it adds the flags that locate the node, or returns "" for a
+// command without arguments, since the node's answer follows anyway.
 func (f File) nextOnNode(command string, o Options) string {
 	start := ownCommand.FindString(command)
 	switch {
@@ -216,6 +227,7 @@ func (f File) nextOnNode(command string, o Options) string {
 	return command + o.rootFlag() + o.Asked.Flags
 }
 
+// writeUnknownError writes the log's fatal error that is not in the catalogue of messages.
 func (f File) writeUnknownError(p *page.Page, log *logObject) {
 	e := log.UnknownError
 	sentence := "the log has a fatal error outside ckpt's field."
@@ -230,6 +242,8 @@ func (f File) writeUnknownError(p *page.Page, log *logObject) {
 	p.Answer(page.Caution, sentence, rows...)
 }
 
+// writeNoMessage writes that the log has no known error. For a short paste it also explains the harmless messages in
+// it.
 func (f File) writeNoMessage(p *page.Page) {
 	sentence := fmt.Sprintf("%s: no known error about state files, CPUs, memory, devices or claims in %s.",
 		DisplayName(f.Name), words.Count(f.Log.Lines, "line", "lines"))
@@ -273,7 +287,8 @@ func (f File) writeNodeOfLog(p *page.Page) {
 	}
 }
 
-// stopsOnlyInLog reports whether the newest message that stops the kubelet is not borne out by the node.
+// stopsOnlyInLog reports whether the log's newest unresolved start failure is not found on the node: its kubelet
+// starts, or fails with none of the message's finding codes. It is false if the node's outcome is unknown.
 func (f File) stopsOnlyInLog() bool {
 	result := f.LogNode.result
 	i := slices.IndexFunc(f.Log.Findings, func(m *logscan.Finding) bool { return m.Effect == message.Stops && !m.Resolved })
@@ -281,9 +296,10 @@ func (f File) stopsOnlyInLog() bool {
 		return false
 	}
 	if codes := f.Log.Findings[i].Entry.Codes; codes != nil && result.Main.Stops {
-		return !slices.ContainsFunc(result.Main.Problems, func(p assess.Problem) bool {
+		sameFault := slices.ContainsFunc(result.Main.Problems, func(p assess.Problem) bool {
 			return slices.ContainsFunc(codes, func(row finding.Row) bool { return row.Code == p.Code })
 		})
+		return !sameFault
 	}
 	return !result.Main.Stops
 }

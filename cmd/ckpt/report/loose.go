@@ -89,7 +89,9 @@ func (f File) unverifiableField() string {
 	return found.Path
 }
 
-// withAcceptance ends the sentence about a file's condition with the kubelets that accept it.
+// withAcceptance completes the sentence about a file's condition, such as "good", with the kubelets that accept the
+// file or, if none does by default, those that do with other feature gates. If all refuse it, it says that, and the
+// style becomes page.Bad.
 func withAcceptance(v kubelet.Verdict, style page.Style, condition string) (page.Style, string) {
 	r := readersOf(v.Kubelets)
 	accepting := r.accept
@@ -104,22 +106,25 @@ func withAcceptance(v kubelet.Verdict, style page.Style, condition string) (page
 	case len(accepting)+len(r.refuse) == 0:
 		return style, condition + "."
 	case len(accepting) == 0:
-		return page.Bad, condition + ": " + kubeletsClause(r.refuse, len(v.Kubelets), refuse) + " it."
-	case style == page.Good && len(r.refuse) == 0 && strings.Contains(strings.Join(accepting, ""), "–"):
+		return page.Bad, condition + ": " + kubeletsClause(r.refuse, true, refuse) + " it."
+	case style == page.Good && len(r.refuse) == 0 && slices.ContainsFunc(accepting, isReleaseRange):
 		return style, condition + ": all kubelets " + accept + " it."
 	case style == page.Good:
 		return style, condition + " for " + nameKubelets(accepting) + "."
 	}
-	return style, condition + ": " + kubeletsClause(accepting, 0, accept) + " it."
+	return style, condition + ": " + kubeletsClause(accepting, false, accept) + " it."
 }
 
-// kubeletsClause returns a clause such as "kubelet 1.37 refuses". If all is not 0, several releases are
-// called "all kubelets".
-func kubeletsClause(ranges []string, all int, verb string) string {
+// isReleaseRange tells a range such as "1.30–1.33" from a single release.
+func isReleaseRange(releases string) bool { return strings.Contains(releases, "–") }
+
+// kubeletsClause returns a clause such as "kubelet 1.37 refuses" for ranges of releases. If they are all that were
+// asked about, several are called "all kubelets".
+func kubeletsClause(ranges []string, all bool, verb string) string {
 	switch {
-	case len(ranges) == 1 && !strings.Contains(ranges[0], "–"):
+	case len(ranges) == 1 && !isReleaseRange(ranges[0]):
 		return "kubelet " + ranges[0] + " " + verb + "s"
-	case all > 0:
+	case all:
 		return "all kubelets " + verb
 	}
 	return nameKubelets(ranges) + " " + verb
@@ -127,7 +132,7 @@ func kubeletsClause(ranges []string, all int, verb string) string {
 
 // nameKubelets returns "kubelet 1.37" for one release, and "kubelets 1.30–1.33 and 1.37" for ranges or several.
 func nameKubelets(ranges []string) string {
-	if len(ranges) == 1 && !strings.Contains(ranges[0], "–") {
+	if len(ranges) == 1 && !isReleaseRange(ranges[0]) {
 		return "kubelet " + ranges[0]
 	}
 	return "kubelets " + page.And(ranges...)
@@ -160,11 +165,11 @@ func Cause(e kubelet.Explanation, kind kubelet.Kind, pod func(uid string) string
 		}
 		return e.Text
 	}
-	who := cmp.Or(pod(at[1]), at[1])
-	what := strings.TrimPrefix(at[3], ".")
+	who := cmp.Or(pod(at.uid), at.uid)
+	what := strings.TrimPrefix(at.field, ".")
 	container := ""
-	if at[2] != "" {
-		container = ", container " + at[2]
+	if at.container != "" {
+		container = ", container " + at.container
 	}
 	switch {
 	case e.Kind == kubelet.KindAdded && what == "":
@@ -181,13 +186,14 @@ func Cause(e kubelet.Explanation, kind kubelet.Kind, pod func(uid string) string
 		what, old, now = "memory", formatIfSize(old), formatIfSize(now)
 	}
 	if m := regexp.MustCompile(`^(request|limit)s\["(.+)"\]$`).FindStringSubmatch(what); m != nil {
-		what = m[2] + " " + m[1]
+		requestOrLimit, resource := m[1], m[2]
+		what = resource + " " + requestOrLimit
 	}
 	return fmt.Sprintf("%s%s: %s %s became %s", who, container, what, old, now)
 }
 
-// fixCommand returns the command that undoes the file's damage, or "" if the cause is not certain
-// or the file has no path.
+// fixCommand returns the command that undoes the file's damage, with sudo and without the path for a file in the
+// kubelet's default directory. It is "" if the cause is not certain or cannot be undone, or the file has no path.
 func (f File) fixCommand(o Options) string {
 	if len(f.Explanations) == 0 || f.Name == "-" || f.Explanations[0].Was == nil || f.Explanations[0].Confidence != kubelet.Certain {
 		return ""
@@ -232,12 +238,18 @@ func (o Options) sudoCommand(command, file string) string {
 	return cmp.Or(o.Asked.Sudo, "sudo ckpt "+command+o.rootFlag()) + " " + termtext.ShellPath(file)
 }
 
-// splitPodPath splits the path of a field: [1] is the pod's UID, [2] the container, and [3] the
-// rest. It returns nil if the path is not about a pod.
-func splitPodPath(path string) []string {
+// podPath is the path of a field within a pod's entry of a state file. Container and field may be empty.
+type podPath struct{ uid, container, field string }
+
+// splitPodPath parses a path such as entries["UID"]["worker"]. It returns nil if the path is not about a pod.
+func splitPodPath(path string) *podPath {
 	const pod = `^(?:data\.)?(?:allocationE|podE|e)ntries\["([^"]+)"\]`
 	const container = `(?:\.ContainerResources|\.PodLevelResources)?(?:\["([^"]+)"\])?`
-	return regexp.MustCompile(pod + container + `(.*)$`).FindStringSubmatch(path)
+	m := regexp.MustCompile(pod + container + `(.*)$`).FindStringSubmatch(path)
+	if m == nil {
+		return nil
+	}
+	return &podPath{uid: m[1], container: m[2], field: m[3]}
 }
 
 // formatIfSize formats a number of bytes as a size, and returns other text unchanged.

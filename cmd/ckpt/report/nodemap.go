@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/utils/cpuset"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
@@ -30,7 +32,7 @@ var (
 	markUnassigned = page.Caution.Say("?")
 	markConflict   = page.Bad.Say("!")
 	markMorePods   = page.Plain.Say("*")
-	markMemoryHeld = page.Plain.Say("=")
+	markHeld       = page.Plain.Say("=")
 )
 
 // nodeMap draws the NUMA nodes of a machine with their cores, threads and memory.
@@ -80,13 +82,13 @@ func (m *nodeMap) drawNodes(p *page.Page) {
 		m.drawMemory(p, n)
 		m.drawDevices(p, n.Devices)
 	}
-	m.drawFolded(p, folded)
+	m.drawNodesWithoutCPUs(p, folded)
 	legend := []page.Span{}
 	for _, key := range []struct {
 		mark  page.Span
 		means string
 	}{
-		{markReserved, "reserved"}, {markFree, "shared or free"}, {markMemoryHeld, "held"},
+		{markReserved, "reserved"}, {markFree, "shared or free"}, {markHeld, "held"},
 		{markUnassigned, "unknown"}, {markConflict, "two pods"}, {markMorePods, "more pods"},
 	} {
 		if m.used[key.mark] {
@@ -101,6 +103,7 @@ func (m *nodeMap) drawNodes(p *page.Page) {
 	}
 }
 
+// hasHeldMemory reports whether pods hold memory or hugepages on the node. The memory manager calls that "reserved".
 func (n NUMANode) hasHeldMemory() bool {
 	for _, t := range n.Memory {
 		if t != nil && t.Reserved > 0 {
@@ -110,9 +113,9 @@ func (n NUMANode) hasHeldMemory() bool {
 	return false
 }
 
-// drawFolded gives NUMA nodes without CPUs one line together, and one for each resource with devices
-// that are on no other node. Some GPU machines have dozens of such nodes.
-func (m *nodeMap) drawFolded(p *page.Page, nodes []NUMANode) {
+// drawNodesWithoutCPUs draws one heading for all of nodes, and a bar for each resource with devices that are on no
+// other NUMA node. Some GPU machines have dozens of such nodes.
+func (m *nodeMap) drawNodesWithoutCPUs(p *page.Page, nodes []NUMANode) {
 	if len(nodes) == 0 {
 		return
 	}
@@ -131,21 +134,24 @@ func (m *nodeMap) drawFolded(p *page.Page, nodes []NUMANode) {
 		heading += ", " + words.Size(memory) + " of memory"
 	}
 	p.Heading(heading)
-	m.drawDevices(p, m.devicesWhere(func(on []int) bool {
-		return !slices.ContainsFunc(on, func(id int) bool { return !slices.Contains(ids, id) })
-	}))
+	onlyOnTheseNodes := func(on []int) bool { return cpuset.New(on...).IsSubsetOf(cpuset.New(ids...)) }
+	m.drawDevices(p, m.devicesWhere(onlyOnTheseNodes))
 }
 
 // drawCores draws a column for each core, and a line for each of its threads.
 func (m *nodeMap) drawCores(p *page.Page, cores []machine.Core) {
-	perNumber, perLine := 1, 8
+	perNumber, perLine := 1, 8 // cores for each printed CPU number, and in a line
 	if len(cores) > fewCores {
 		perNumber, perLine = 8, 32
 	}
 	for some := range slices.Chunk(cores, perLine) {
 		threads := len(slices.MaxFunc(some, func(a, b machine.Core) int { return cmp.Compare(len(a.Threads), len(b.Threads)) }).Threads)
 		for thread := range threads {
-			line := []page.Span{page.Faint.Say(fmt.Sprintf("  %-11s", []string{"CPUs", " siblings"}[min(thread, 1)]))}
+			label := "CPUs"
+			if thread > 0 {
+				label = " siblings"
+			}
+			line := []page.Span{page.Faint.Say(fmt.Sprintf("  %-11s", label))}
 			for i, core := range some {
 				number, mark := "", page.Span{Text: " "}
 				if thread < len(core.Threads) {
@@ -185,7 +191,8 @@ func (m *nodeMap) cpuMark(cpu int) page.Span {
 	return markUnassigned
 }
 
-// drawMemory draws a bar for each type of memory.
+// drawMemory draws a bar to scale for each type of memory on n: what the system reserves, each pod's blocks that are
+// on n alone, what else is held, and what is free.
 func (m *nodeMap) drawMemory(p *page.Page, n NUMANode) {
 	for _, name := range memoryFirst(n.Memory) {
 		t := n.Memory[name]
@@ -208,20 +215,23 @@ func (m *nodeMap) drawMemory(p *page.Page, n NUMANode) {
 		for _, c := range m.Holders {
 			for _, b := range c.Memory {
 				// The file does not say how a block on several NUMA nodes is split.
-				if size := min(b.Size, held); b.Type == name && slices.Equal(b.NUMAAffinity, []int{n.ID}) && !m.withinPod(c) {
+				onlyHere := slices.Equal(b.NUMAAffinity, []int{n.ID})
+				if b.Type == name && onlyHere && !m.memoryIsPodLevel(c) {
+					size := min(b.Size, held)
 					draw(m.marks[c.UID], size)
 					held -= size
 				}
 			}
 		}
-		draw(markMemoryHeld, held)
+		draw(markHeld, held)
 		draw(markFree, t.Free)
 		p.Line(append(line, page.Faint.Say("]"), page.Span{Text: fmt.Sprintf("  %s free of %s", words.Size(t.Free), words.Size(t.Allocatable))})...)
 	}
 }
 
-// withinPod reports whether a container's memory is part of what its pod has as a whole.
-func (h Holdings) withinPod(c *Holder) bool {
+// memoryIsPodLevel reports whether c is a container whose memory is part of its pod's pod-level assignment, and so
+// must not be counted again.
+func (h Holdings) memoryIsPodLevel(c *Holder) bool {
 	return c.Container != "" && len(h.memoryState.PodEntries[c.UID].MemoryBlocks) > 0
 }
 

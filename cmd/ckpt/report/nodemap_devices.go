@@ -26,8 +26,9 @@ type pluginDevice struct {
 	pods  []string // the UIDs of those that hold it
 }
 
-// placeDevices finds the NUMA nodes of the plugins' devices: of held ones in the file, and of free
-// ones in located. It also corrects the counts of free devices, in which the file lags behind.
+// placeDevices records the NUMA nodes and pods of the plugins' devices in h: of held ones from the checkpoint st, and
+// of free ones from located, a running kubelet's answer, which may be nil. With that answer it also corrects the
+// counts of registered and free devices, in which the file lags behind.
 func (h *Holdings) placeDevices(st *kubelet.DeviceState, located holdings.DeviceNodes) {
 	h.devices, h.located = map[string]map[string]*pluginDevice{}, located
 	device := func(resource, id string) *pluginDevice {
@@ -131,6 +132,8 @@ func (m *nodeMap) drawDevices(p *page.Page, all []NUMADevices) {
 	}
 }
 
+// deviceMark returns the mark of a held device: its pod's letter, or the sign for two pods or for a pod without a
+// letter.
 func (m *nodeMap) deviceMark(d *pluginDevice) page.Span {
 	if len(d.pods) > 1 {
 		return markConflict
@@ -138,5 +141,5 @@ func (m *nodeMap) deviceMark(d *pluginDevice) page.Span {
 	if mark, found := m.marks[d.pods[0]]; found {
 		return mark
 	}
-	return markMemoryHeld
+	return markHeld
 }

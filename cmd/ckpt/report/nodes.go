@@ -41,7 +41,8 @@ type nodeRow struct {
 	release, problem, fix string
 }
 
-// uniqueName returns the node's name, with as much of its path as makes it unique.
+// uniqueName returns the node's name. If other nodes share it, it adds the path and, if that is shared too, the node's
+// number within it.
 func (n *Nodes) uniqueName(r nodeRow) string {
 	switch {
 	case n.names[r.name] == 1:
@@ -94,7 +95,7 @@ func (n *Nodes) Add(a NodeAnswer, path string) error {
 		n.warn = append(n.warn, row)
 	case t.Outcome == Good && len(a.Files) == 0:
 		n.stateless++
-	case t.Outcome == Good:
+	case t.Outcome == Good: // only counted in n.all
 	case t.Outcome == Unknown && t.Unseen:
 		n.unseen++
 	case t.Outcome == Unknown:
@@ -134,7 +135,8 @@ func partialInput(why error) string {
 	return text
 }
 
-// Partial adds to an answer that some of the input could not be read, unless why is nil.
+// Partial marks the answer as incomplete because some of the input could not be read: it extends each sentence, sets
+// Undecided and adds a warning. It does nothing if why is nil.
 func (a *NodeAnswer) Partial(why error) {
 	if why == nil {
 		return

@@ -65,8 +65,8 @@ func (n *npdPrinter) summaryLine() string {
 // noUrgency is the urgency of a file that needs no attention.
 const noUrgency = 5
 
-// urgencyRank ranks a file, from 0 on: first what stops or misleads a kubelet, then what could
-// not be checked, then what may be fine.
+// urgencyRank ranks a file from 0, the most urgent, to noUrgency: damaged or corrupt, otherwise bad, not checked, of
+// another version or kind, without a checksum. A file whose node is good is never urgent.
 func urgencyRank(f File) int {
 	switch {
 	case f.OnNode != nil && f.OnNode.Outcome == assess.Good:

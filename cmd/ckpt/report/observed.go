@@ -14,8 +14,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Observed adds what runs on the node of a result: the status of each holder, and the
-// containers that differ from their assignments.
+// Observed returns h with what the result knows of the running node: the status of each holder, the NUMA nodes of
+// devices, and the containers that differ from their assignments. The holders are updated in place.
 func (h Holdings) Observed(r *assess.Result) Holdings {
 	pods := r.Snapshot.Inventory()
 	for _, c := range h.Holders {
@@ -28,7 +28,8 @@ func (h Holdings) Observed(r *assess.Result) Holdings {
 	return h
 }
 
-// containerLabel returns the name of the container, with its status unless it runs.
+// containerLabel returns the name of the container, or "(whole pod)" for a pod-level holder. The status is added in
+// parentheses, unless it is running or unknown.
 func (c *Holder) containerLabel() string {
 	mark := c.Status
 	switch {

@@ -38,7 +38,8 @@ func (m *promPrinter) addFile(f File) error {
 	}
 	m.seen[name] = true
 	v := f.Verdict
-	if v.State != kubelet.StateMissing && (f.OnNode == nil || f.OnNode.Outcome != assess.Unknown) {
+	undecided := f.OnNode != nil && f.OnNode.Outcome == assess.Unknown
+	if v.State != kubelet.StateMissing && !undecided {
 		m.valid.addBool(!f.isBad() && !f.isUnreadable(), "file", f.Name)
 	}
 	m.info.addInt(1, "file", f.Name, "kind", string(cmp.Or(v.Kind, kubelet.Unknown)),

@@ -28,10 +28,11 @@ func readersOf(answers []kubelet.Answer) readers {
 	// The first answer of a release is for its defaults, and those after it set more and
 	// more gates.
 	var last string
-	settled := map[string]int{} // release → gates with which it accepts the file
+	settled := map[string]int{} // release → the fewest gates with which it accepts the file
 	gated := map[string][]string{}
 	for _, a := range answers {
-		n, done := settled[a.Release]
+		fewestGates, acceptedBefore := settled[a.Release]
+		needsNoMoreGates := !acceptedBefore || fewestGates == len(a.Gates)
 		switch {
 		case a.Release != last:
 			last, r.newest = a.Release, a
@@ -41,10 +42,10 @@ func readersOf(answers []kubelet.Answer) readers {
 			}
 			settled[a.Release] = len(a.Gates)
 			r.accept = append(r.accept, a.Release)
-			for _, name := range lostNames(a.Lost) {
+			for _, name := range ignoredPartNames(a.Lost) {
 				r.ignore[name] = append(r.ignore[name], a.Release)
 			}
-		case accepts(a) && (!done || n == len(a.Gates)) && !slices.Contains(r.accept, a.Release):
+		case accepts(a) && needsNoMoreGates && !slices.Contains(r.accept, a.Release):
 			settled[a.Release] = len(a.Gates)
 			gated[gateNames(a.Gates)] = append(gated[gateNames(a.Gates)], a.Release)
 		}
@@ -74,10 +75,10 @@ func gateNames(gates map[string]bool) string {
 	return strings.Join(names, " and ")
 }
 
-// lostNames returns the lostName of each path, without duplicates.
-func lostNames(paths []string) (names []string) {
+// ignoredPartNames returns short names for the paths of fields that a kubelet ignores, without duplicates.
+func ignoredPartNames(paths []string) (names []string) {
 	for _, path := range paths {
-		name := lostName(path)
+		name := ignoredPartName(path)
 		if !slices.Contains(names, name) {
 			names = append(names, name)
 		}
@@ -85,9 +86,9 @@ func lostNames(paths []string) (names []string) {
 	return names
 }
 
-// lostName returns a short name for the path of a field that a kubelet ignores: a known newer field in it, "all
+// ignoredPartName returns a short name for the path of a field that a kubelet ignores: a known newer field in it, "all
 // entries" or "part of it".
-func lostName(path string) string {
+func ignoredPartName(path string) string {
 	fields := strings.FieldsFunc(path, func(r rune) bool { return r == '.' || r == '[' })
 	for _, field := range fields {
 		switch field {

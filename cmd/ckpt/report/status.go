@@ -16,7 +16,9 @@ const (
 	statusGone = "gone"
 )
 
-// setStatus says whether the holder runs, as far as that is known.
+// setStatus sets c.Status and c.NotStarted from what was observed of its pod and container. The status stays empty
+// where that is unknown. A pod counts as gone only if all pods are listed and the kubelet cannot be admitting it just
+// now.
 func (c *Holder) setStatus(pods *inventory.Inventory, observed *holdings.Observed) {
 	if c.UID == "" || observed == nil { // files of old kubelets name only container IDs
 		return
@@ -42,8 +44,8 @@ func (c *Holder) setStatus(pods *inventory.Inventory, observed *holdings.Observe
 		c.Status = statusNotRunning
 	case state == inventory.Running:
 		c.Status = statusRunning
-	case pod.Observed.Unknown != "":
-	case c.Container == "":
+	case pod.Observed.Unknown != "": // so is the status
+	case c.Container == holdings.WholePod:
 		c.Status = statusRunning
 	case state == inventory.Completed:
 		c.Status = statusEnded

@@ -59,44 +59,50 @@ func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
 	pinned.Head("", "POD", "CONTAINER", "CPUS", "MEMORY")
 	claims.Head("POD", "CLAIM", "DRIVER", "DEVICE")
 	requests.Head("POD", "CONTAINER", "REQUESTS AND LIMITS")
-	addPinned := func(mark page.Span, pod, container, cpus string, blocks []kubelet.Block) {
-		lists := []string{cpus}
-		if marks != nil {
-			lists = foldList(cpus)
-		}
-		blocks = slices.SortedStableFunc(slices.Values(blocks), func(a, b kubelet.Block) int { return cmp.Compare(b.Type, a.Type) })
-		height := len(blocks)
-		if cpus != "" {
-			height = max(height, len(lists))
-		}
-		for i := range height {
-			row := make([]page.Span, 5)
-			if i == 0 {
-				row[0], row[1].Text, row[2].Text = mark, pod, container
-			}
-			if i < len(lists) {
-				row[3].Text = lists[i]
-			}
-			if i < len(blocks) {
-				row[4].Text = describeMemory(blocks[i : i+1])
-			}
-			pinned.Add(row...)
-		}
-	}
+	onMap := marks != nil
 	for _, c := range h.Holders {
 		pod := cmp.Or(c.Pod, "(unknown)")
-		addPinned(marks[c.UID], pod, c.containerLabel(), c.CPUs, c.Memory)
+		addPinnedRows(&pinned, marks[c.UID], Holder{Pod: pod, Container: c.containerLabel(), CPUs: c.CPUs, Memory: c.Memory}, onMap)
 		devices = append(devices, c.deviceRows(marks[c.UID], pod)...)
 		c.addClaimRows(&claims, pod)
 		requests.Row(pod, c.containerLabel(), c.describeRequests())
 	}
-	addPinned(page.Span{}, "all others", "", h.Shared, nil)
+	addPinnedRows(&pinned, page.Span{}, Holder{Pod: "all others", CPUs: h.Shared}, onMap)
 	if pinned.Empty() && len(devices) == 0 && claims.Empty() { // none of the files assigns anything
 		pinned = requests
 	}
 	p.Section(&pinned)
 	writeDevices(p, devices)
 	p.Section(&claims)
+}
+
+// addPinnedRows adds a holder's CPUs and memory to table, with a row for each memory block; nothing if it has neither.
+// With foldCPUs, a long list of CPUs is spread over several rows too.
+func addPinnedRows(table *page.Table, mark page.Span, c Holder, foldCPUs bool) {
+	const markColumn, podColumn, containerColumn, cpuColumn, memoryColumn = 0, 1, 2, 3, 4
+	lists := []string{c.CPUs}
+	if foldCPUs {
+		lists = foldList(c.CPUs)
+	}
+	memoryBeforeHugepages := func(a, b kubelet.Block) int { return cmp.Compare(b.Type, a.Type) }
+	blocks := slices.SortedStableFunc(slices.Values(c.Memory), memoryBeforeHugepages)
+	height := len(blocks)
+	if c.CPUs != "" {
+		height = max(height, len(lists))
+	}
+	for i := range height {
+		row := make([]page.Span, memoryColumn+1)
+		if i == 0 {
+			row[markColumn], row[podColumn].Text, row[containerColumn].Text = mark, c.Pod, c.Container
+		}
+		if i < len(lists) {
+			row[cpuColumn].Text = lists[i]
+		}
+		if i < len(blocks) {
+			row[memoryColumn].Text = describeMemory(blocks[i : i+1])
+		}
+		table.Add(row...)
+	}
 }
 
 // foldList breaks a long list of CPUs after commas, so that the legend of a map is no wider than it.
@@ -217,7 +223,8 @@ func (c *Holder) describeRequests() string {
 	return strings.Join(parts, ", ")
 }
 
-// describeMemory says "4 GiB, 1 GiB of hugepages-1Gi on NUMA 0, 2 GiB on NUMA 0 and 1".
+// describeMemory lists memory blocks, grouped by their NUMA nodes: "4 GiB, 1 GiB hugepages-1Gi on NUMA 0, 2 GiB on
+// NUMA 0 and 1".
 func describeMemory(blocks []kubelet.Block) string {
 	blocks = slices.Clone(blocks)
 	slices.SortStableFunc(blocks, func(a, b kubelet.Block) int {
@@ -237,7 +244,8 @@ func describeMemory(blocks []kubelet.Block) string {
 	return strings.Join(parts, ", ")
 }
 
-// describeDevices says "nvidia.com/gpu GPU-0 GPU-1 on NUMA 0, GPU-4 on NUMA 1".
+// describeDevices lists devices, and names a resource or claim only where it changes: "nvidia.com/gpu GPU-0 GPU-1 on
+// NUMA 0, GPU-4 on NUMA 1".
 func describeDevices(all []Devices) string {
 	var parts []string
 	for i, d := range all {

@@ -24,12 +24,13 @@ type tsvRow struct {
 // String returns the row as a line of tab-separated, truncated fields. A fix that is too long becomes "sudo ckpt
 // verify".
 func (r tsvRow) String() string {
+	const maxName, maxRelease, maxProblem = 253, 32, 500 // bytes; a node's name has at most 253
 	fix := tsvField(r.fix, maxTSV)
 	if len(fix) > maxTSV/2 { // part of a command could do harm
 		fix = "sudo ckpt verify"
 	}
 	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%s\n",
-		tsvField(r.name, 253), r.outcome, r.effect, tsvField(r.release, 32), tsvField(r.problem, 500), fix)
+		tsvField(r.name, maxName), r.outcome, r.effect, tsvField(r.release, maxRelease), tsvField(r.problem, maxProblem), fix)
 }
 
 // tsvField sanitizes text, replaces its tabs, and cuts it after limit bytes with "...".
@@ -41,7 +42,8 @@ func tsvField(text string, limit int) string {
 	return text
 }
 
-// tsvLines returns the line of the answer that decides, and those of other releases as far as they fit.
+// tsvLines returns the line of the answer that decides, and those of other releases that fit into maxTSV. If the
+// node's release is unknown, there is only the first line, with "?" for the release.
 func (a *NodeAnswer) tsvLines() string {
 	row := func(t Told) tsvRow {
 		r := tsvRow{name: a.Name, outcome: assess.Outcome(t.Outcome), release: t.Release,

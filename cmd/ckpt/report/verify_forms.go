@@ -133,7 +133,8 @@ func (a *NodeAnswer) groupReleases() (all []releaseGroup) {
 	return append([]releaseGroup{first}, slices.DeleteFunc(all, func(j releaseGroup) bool { return j.Release == first.Release })...)
 }
 
-// decidingGroup returns the group that has the main answer.
+// decidingGroup returns the group among all that has the release of the main answer or, if none has, that answer with
+// the subject "this node".
 func (a *NodeAnswer) decidingGroup(all []releaseGroup) releaseGroup {
 	main := a.mainAnswer()
 	for _, j := range all {
@@ -144,7 +145,9 @@ func (a *NodeAnswer) decidingGroup(all []releaseGroup) releaseGroup {
 	return releaseGroup{Told: main, subject: "this node"}
 }
 
-// Line is the answer in one line, the reason first.
+// Line returns the deciding answer in one line. The problems come first, as in "cpu_manager_state is corrupt: kubelet
+// 1.36 will not start". An answer without problems, or about a loss after a successful start, keeps its usual
+// sentence.
 func (a *NodeAnswer) Line() string {
 	if a.Denied != "" {
 		return "the kubelet's files cannot be read: permission denied"
@@ -164,7 +167,7 @@ func (a *NodeAnswer) Line() string {
 		predicate = " cannot be judged"
 	case j.Stops:
 		predicate = " will not start"
-	case !a.onlyWarns(): // a start is no consequence of a loss
+	case !a.onlyWarns(): // "LOSS: kubelet will start" would read as cause and effect
 		return j.subject + strings.TrimSuffix(j.Sentence, ".")
 	case j.undecided:
 		predicate = " may start"

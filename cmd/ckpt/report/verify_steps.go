@@ -27,7 +27,8 @@ var stageDescriptions = map[string]string{
 	startup.StageDevices:         "reads the device checkpoint",
 }
 
-// writeSteps lists the checks of each kubelet's start, with the errors that it logs.
+// writeSteps lists the checks of each kubelet's start, with the errors that it logs. Beyond maxSteps of one stage, it
+// only says "and more".
 func (a *NodeAnswer) writeSteps(p *page.Page) {
 	for _, answer := range a.Answers {
 		title := "Kubelet " + answer.Release
@@ -54,7 +55,8 @@ func (a *NodeAnswer) writeSteps(p *page.Page) {
 				text += "; " + st.Warning
 			}
 			p.Line(page.Span{Text: fmt.Sprintf("  %-17s ", st.Stage)}, result, page.Span{Text: " " + text})
-			if because := st.Because(); because != "" && st.Error != "" && text != "and more" {
+			errorShown := st.Error != "" && ofStage[st.Stage] <= maxSteps
+			if because := st.Because(); because != "" && errorShown {
 				p.Line(page.Span{Text: fmt.Sprintf("  %-17s         because %s", "", because)})
 			}
 		}

@@ -48,7 +48,8 @@ func (h Holdings) describeCPU(n int) string {
 	if i := slices.IndexFunc(h.NUMA, func(node NUMANode) bool { return cpulist.Contains(node.CPUs, n) }); i >= 0 {
 		where += fmt.Sprintf(" (NUMA node %d)", h.NUMA[i].ID)
 	} else {
-		online = !slices.ContainsFunc(h.NUMA, func(node NUMANode) bool { return node.CPUs != "" })
+		machineKnown := slices.ContainsFunc(h.NUMA, func(node NUMANode) bool { return node.CPUs != "" })
+		online = !machineKnown // without the machine, any CPU may exist
 	}
 	containers := map[string][]string{}
 	for _, c := range h.Holders {
@@ -135,7 +136,8 @@ func (h Holdings) writeNUMANode(p *page.Page, id int) {
 	only.writeHolderTables(p, nil)
 }
 
-// writePod lists what one pod has and, on a node, why it has no more.
+// writePod writes the holdings of the pods that match name, which is a UID or [NAMESPACE/]NAME. On a node it first
+// says why their other containers have only shared resources, or that there is no such pod.
 func (h Holdings) writePod(p *page.Page, name string) {
 	var only Holdings
 	uids := map[string]bool{}

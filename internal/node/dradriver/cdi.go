@@ -29,8 +29,8 @@ type CDIDevice struct {
 	Files      []string   `json:"files,omitempty"`
 }
 
-// ReadCDISpec returns the IDs of the devices that a CDI file defines. The runtime ignores a file
-// for which it returns another error than [yamldoc.ErrTooLarge], and may refuse more.
+// ReadCDISpec returns the sorted IDs of the devices that a CDI file defines. After [yamldoc.ErrTooLarge] the file's
+// content is unknown; any other error means that the runtime ignores the file. The runtime checks more than this does.
 func ReadCDISpec(blob []byte) (ids []string, err error) {
 	var spec struct {
 		Version string `json:"cdiVersion"`
@@ -62,8 +62,9 @@ func ReadCDISpec(blob []byte) (ids []string, err error) {
 // CDIDirectory has the files of one directory that define each device, by its ID.
 type CDIDirectory map[string][]string
 
-// FindCDIDevice looks for a device in the runtime's directories. Unless complete is set, there may
-// be files that were not read.
+// FindCDIDevice looks for a device in the runtime's directories. It is defined if any directory has exactly one file
+// for it, and otherwise conflicting if one has several. One that is in none is undefined if complete says that all
+// files were read, and otherwise unknown.
 func FindCDIDevice(id string, dirs []CDIDirectory, complete bool) CDIDevice {
 	device := CDIDevice{ID: id}
 	if complete {

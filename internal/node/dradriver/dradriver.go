@@ -97,7 +97,8 @@ func Read(blob []byte) *Checkpoint {
 	return nil
 }
 
-// preparedClaims returns the claims in one version of a checkpoint, by UID.
+// preparedClaims returns the claims in one version of a checkpoint, by UID, from its first member whose name begins
+// with "preparedClaims". Claims that are grouped by pod are merged.
 func preparedClaims(content object) (claims object, found bool) {
 	for _, member := range slices.Sorted(maps.Keys(content)) {
 		if !strings.HasPrefix(member, "preparedClaims") || json.Unmarshal(content[member], &claims) != nil {
@@ -138,10 +139,10 @@ func readAPIObject(file object) *Checkpoint {
 	return c.withClaims(claims)
 }
 
-var uuid = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+var uuidPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-// ReadInDriverDir is Read for a file that is known to be a driver's. It also reads the
-// checkpoint.State of examples/dra-driver, and takes a file that is not JSON for corrupt.
+// ReadInDriverDir is Read for a file that is known to be a driver's. It also reads a checkpoint.State with claims by
+// UID, as examples/dra-driver writes it. A file that is blank, or begins like JSON and is invalid, counts as corrupt.
 func ReadInDriverDir(blob []byte) *Checkpoint {
 	if !json.Valid(blob) {
 		// Some drivers may write other formats, such as YAML.
@@ -161,7 +162,7 @@ func ReadInDriverDir(blob []byte) *Checkpoint {
 		return nil
 	}
 	for key := range claims {
-		if !uuid.MatchString(key) { // the type of a State is up to its program
+		if !uuidPattern.MatchString(key) { // the type of a State is up to its program
 			return nil
 		}
 	}
@@ -169,7 +170,7 @@ func ReadInDriverDir(blob []byte) *Checkpoint {
 	return c.withClaims(claims)
 }
 
-// withClaims decodes the claims, which are by UID, into c.
+// withClaims decodes claims, which are by UID, into c.Claims, sorted by name, and returns c.
 func (c *Checkpoint) withClaims(claims object) *Checkpoint {
 	for _, uid := range slices.Sorted(maps.Keys(claims)) {
 		c.Claims = append(c.Claims, c.readClaim(uid, claims[uid]))
@@ -178,6 +179,8 @@ func (c *Checkpoint) withClaims(claims object) *Checkpoint {
 	return c
 }
 
+// isCorrupt reports whether a checksum of a checkpoint is wrong, by the rules of checkpoint.State if that wrote blob,
+// and else by those of drivers. File is blob, decoded.
 func isCorrupt(blob []byte, file object) bool {
 	if state := statefile.Parse(blob); state.Format != statefile.Foreign {
 		return state.Check() != nil
@@ -185,8 +188,9 @@ func isCorrupt(blob []byte, file object) bool {
 	return !checksumsMatch(file)
 }
 
-// checksumsMatch checks the checksums that the file has: one over v1, and one within each later
-// version. A driver computes each over the JSON that it writes, with 0 in its place.
+// checksumsMatch reports whether all checksums that a checkpoint has are right: one at the top over v1, and one within
+// each later version. A driver computes each over the JSON that it writes, with 0 in the checksum's place. The top one
+// is skipped if the file has members other than versions.
 func checksumsMatch(versions object) bool {
 	matches := func(stored json.RawMessage, text string) bool {
 		var compact bytes.Buffer
@@ -239,8 +243,8 @@ func (c *Checkpoint) readClaim(uid string, raw json.RawMessage) Claim {
 	return claim
 }
 
-// collectDevices appends each device found anywhere in a JSON tree to claim.Devices, and sets c.Driver from the
-// first CDI device ID.
+// collectDevices appends each device found anywhere in a JSON tree to claim.Devices. On the way it takes claim.Name
+// from a member that names the claim, and c.Driver, if still unknown, from the vendor of a CDI device ID.
 func (c *Checkpoint) collectDevices(tree any, claim *Claim) {
 	switch t := tree.(type) {
 	case []any:

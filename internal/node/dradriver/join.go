@@ -61,8 +61,8 @@ type Status struct {
 	needsDriver bool // the kubelet calls the driver before the claim's last pod can end
 }
 
-// Join returns the status of each claim that the kubelet or a driver has, by name. The kubelet's state is nil if
-// it is not known, and checkpoints are by their path.
+// Join returns a status for each pair of claim and driver that the kubelet or a driver's checkpoint has, sorted by the
+// claim's name. The kubelet's state is nil if it is not known, and checkpoints are by their path.
 func Join(state *kubelet.DRAState, checkpoints map[string]Checkpoint, e Evidence) (all []Status) {
 	type key struct{ driver, uid string }
 	inDriver, fileOf := map[key]Claim{}, map[string]string{}
@@ -77,7 +77,7 @@ func Join(state *kubelet.DRAState, checkpoints map[string]Checkpoint, e Evidence
 		s.Socket, s.CheckpointFile = e.Sockets[s.Driver], fileOf[s.Driver]
 		claim, listed := inDriver[key{s.Driver, s.UID}]
 		switch {
-		case s.CheckpointFile == "":
+		case s.CheckpointFile == "": // the record stays unknown
 		case checkpoints[s.CheckpointFile].Corrupt:
 			s.Checkpoint = RecordCorrupt
 		case !listed:
@@ -90,7 +90,7 @@ func Join(state *kubelet.DRAState, checkpoints map[string]Checkpoint, e Evidence
 		all = append(all, s)
 		delete(inDriver, key{s.Driver, s.UID})
 	}
-	absent := RecordUnknown
+	absent := RecordUnknown // the kubelet's record of a claim that only a driver has
 	if state != nil {
 		absent = RecordMissing
 		for _, claim := range state.List() {

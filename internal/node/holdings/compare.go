@@ -37,8 +37,9 @@ type Mismatch struct {
 	DeviceFile          string
 }
 
-// Compare returns the differences between the state files and the running containers, those of Guaranteed pods
-// first. online are the machine's CPUs; none: unknown.
+// Compare returns the differences between the state files and the running containers, those of Guaranteed pods first,
+// followed by missing device files. CPUs and memory are compared only under the static policies, and not for
+// containers that are just starting. Online are the machine's CPUs; empty: unknown.
 func Compare(rec Recorded, o *Observed, online cpuset.CPUSet) []Mismatch {
 	if !o.HasRunningPods() {
 		return nil
@@ -50,7 +51,8 @@ func Compare(rec Recorded, o *Observed, online cpuset.CPUSet) []Mismatch {
 		c.findOwners()
 	}
 	for i, pod := range slices.Concat(o.Pods, o.Shared) {
-		eligible := i < len(o.Pods) && !rec.RequestsUnknown && !rec.hasPodLevelResources(pod.UID)
+		guaranteed := i < len(o.Pods)
+		eligible := guaranteed && !rec.RequestsUnknown && !rec.seemsPodLevel(pod.UID)
 		for _, ctr := range pod.Containers {
 			if !ctr.Runs || o.isJustStarting(ctr.Created) {
 				continue
@@ -80,9 +82,10 @@ type owner struct {
 	pod, container string
 }
 
-// hasPodLevelResources reports whether a Guaranteed pod has pod-level resources, so that its containers are
-// not owed assignments of their size. Up to 1.35, only containers without limits show that.
-func (rec Recorded) hasPodLevelResources(uid string) bool {
+// seemsPodLevel reports whether a pod that is known to be Guaranteed has pod-level resources, so that its containers
+// are not owed assignments of their size. Kubelets up to 1.35 do not record these resources. They show only in that
+// the containers' own requests and limits would not make the pod Guaranteed.
+func (rec Recorded) seemsPodLevel(uid string) bool {
 	r := rec.Allocated[uid]
 	hasPodCPUs := rec.CPU != nil && rec.CPU.PodEntries[uid] != ""
 	return r.PodLevelResources != nil || hasPodCPUs || !IsGuaranteed(r)
@@ -94,8 +97,9 @@ func (rec Recorded) exclusiveCPUs(pod, container string) cpuset.CPUSet {
 	return set
 }
 
-// findOwners records the exclusive CPUs that all other containers should have left by now. On a
-// node whose state never settles, the age of the owner decides.
+// findOwners records in c.owners the exclusive CPUs of running containers that all other containers should have left
+// by now. While the state is not settled, that holds only for a container that was created with these CPUs long enough
+// ago.
 func (c *comparison) findOwners() {
 	for _, pod := range c.Pods {
 		for _, ctr := range pod.Containers {
@@ -129,9 +133,10 @@ func (c *comparison) addMismatch(kind Kind, m Mismatch) {
 	c.found = append(c.found, m)
 }
 
-// unchangedSinceCreation reports whether a container was created with what its entry, own, says now.
-// The kubelet assigns CPUs before it creates a container, so recent changes of the state were then
-// about other pods.
+// unchangedSinceCreation reports whether a container's entry, own, is as it was when the container was created, so
+// that recent changes of the state were about other pods. That holds if it was created with exactly these CPUs.
+// Without an entry, it holds if the container is old enough and does not seem to have been created with the exclusive
+// CPUs that it asked for.
 func (c *comparison) unchangedSinceCreation(ctr running.Container, own cpuset.CPUSet, asked int, eligible bool) bool {
 	if own.Equals(ctr.InitialCPUs) {
 		return true
@@ -165,8 +170,10 @@ func (c *comparison) compareCPUs(pod string, ctr running.Container, eligible boo
 	if !ctr.CPUs.IsEmpty() && !ctr.CPUs.Equals(own) {
 		m.Observed = ctr.CPUs
 	}
+	runsElsewhere := !m.Observed.IsEmpty() && !m.Observed.Equals(own)
 	// An offline CPU keeps the kubelet from starting, and is reported as that.
-	if !m.Observed.IsEmpty() && !m.Observed.Equals(own) && (c.online.IsEmpty() || own.IsSubsetOf(c.online)) {
+	hasOfflineCPU := !c.online.IsEmpty() && !own.IsSubsetOf(c.online)
+	if runsElsewhere && !hasOfflineCPU {
 		_, m.Victims = c.findIntrusion(m)
 		c.addMismatch(OtherCPUs, m)
 	}
@@ -175,7 +182,8 @@ func (c *comparison) compareCPUs(pod string, ctr running.Container, eligible boo
 	}
 }
 
-// findIntrusion returns the exclusive CPUs of others on which a container runs, and their pods.
+// findIntrusion returns those of m.Observed, the CPUs on which a container runs, that are exclusive to other
+// containers, and the pods of these. Containers of a pod with pod-level CPUs do not intrude on each other.
 func (c *comparison) findIntrusion(m Mismatch) (_ cpuset.CPUSet, pods []string) {
 	var cpus []int
 	for _, o := range c.owners {
@@ -190,8 +198,9 @@ func (c *comparison) findIntrusion(m Mismatch) (_ cpuset.CPUSet, pods []string) 
 	return cpuset.New(cpus...), slices.Compact(pods)
 }
 
-// compareMemory records a mismatch if a running container lacks its entry in memory_manager_state, or has other
-// NUMA nodes or another size. eligible is as in compareCPUs.
+// compareMemory records a mismatch if a running container has other NUMA nodes than its entry in memory_manager_state.
+// If eligible says that the static policy applies to its pod, it also records an entry that is overdue or of another
+// size.
 func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, eligible bool) {
 	entries := c.Memory.Entries[pod.UID]
 	m := Mismatch{Pod: pod.UID, Container: ctr.Name, Observed: ctr.EffectiveMems, Requested: ctr.Memory["memory"]}
@@ -221,8 +230,9 @@ func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, eligi
 	}
 }
 
-// mayBeInitializing reports whether a pod may be running an init container. Its entry lacks the memory that
-// later containers reuse, and those are not running yet.
+// mayBeInitializing reports whether a pod may still be running an init container, because some container among its
+// entries is not running. The entry of an init container lacks the memory that later containers reuse, so it may look
+// too small.
 func mayBeInitializing(pod running.Pod, entries map[string][]kubelet.Block) bool {
 	for name := range entries {
 		if !slices.ContainsFunc(pod.Containers, func(c running.Container) bool { return c.Name == name && c.Runs }) {

@@ -34,11 +34,13 @@ type Recorded struct {
 	PlatformCPUs cpuset.CPUSet
 }
 
-// Covers reports whether the files have entries for a Guaranteed pod, or show that it is owed none.
+// Covers reports whether the files have entries for a Guaranteed pod, or show that it is owed none. Under the static
+// memory policy every such pod is owed a memory entry, unless it has pod-level resources. Otherwise a CPU entry is
+// enough, or an admission without whole CPUs.
 func (rec Recorded) Covers(uid string) bool {
 	requests, admitted := rec.Allocated[uid]
 	switch {
-	case admitted && rec.hasPodLevelResources(uid):
+	case admitted && rec.seemsPodLevel(uid):
 		return true
 	case rec.Memory != nil && rec.Memory.PolicyName == config.MemoryPolicyStatic:
 		return rec.Memory.Entries[uid] != nil
@@ -89,10 +91,12 @@ func (o *Observed) Idle() bool { return o != nil && !o.Alive }
 // HasRunningPods reports whether pods run, and it is known which.
 func (o *Observed) HasRunningPods() bool { return o != nil && o.Alive }
 
-// ListsAllPods reports whether a pod that is not listed has left. After a boot, any pod may come back.
+// ListsAllPods reports whether o lists every pod of the node, so that one which is missing has left. That is not so on
+// an idle node without a kubelet, as after a boot, where any pod may come back.
 func (o *Observed) ListsAllPods() bool { return o.HasRunningPods() || (o.Idle() && o.KubeletRuns) }
 
-// OverridesFiles reports whether the containers count for more than the files.
+// OverridesFiles reports whether the containers are better evidence than the state files: pods run, and no kubelet
+// does that could be changing either.
 func (o *Observed) OverridesFiles() bool { return o.HasRunningPods() && !o.KubeletRuns }
 
 const (
@@ -101,10 +105,12 @@ const (
 	cgroupSetupTime = 10 * time.Second
 )
 
-// hadTimeToReconcile reports whether the kubelet has had time to update cpusets after an event. That
-// can just miss a pass, and a pass over many containers takes its time too.
+// hadTimeToReconcile reports whether an event is more than three reconcile periods old, so that the kubelet has
+// updated cpusets since: the event can just miss a pass, and a pass over many containers takes its time too. A period
+// counts as at least the default one, and a zero time as long ago.
 func (o *Observed) hadTimeToReconcile(event time.Time) bool {
-	return event.IsZero() || o.At.Sub(event)/3 > max(o.ReconcilePeriod, defaultPeriod)
+	const passes = 3
+	return event.IsZero() || o.At.Sub(event)/passes > max(o.ReconcilePeriod, defaultPeriod)
 }
 
 // isSettled reports whether all containers should agree with the state files by now.
@@ -113,7 +119,8 @@ func (o *Observed) isSettled() bool { return o.hadTimeToReconcile(o.Changed) }
 // MayBeChanging reports whether a running kubelet may be in the middle of admitting or removing a pod.
 func (o *Observed) MayBeChanging() bool { return o.KubeletRuns && !o.isSettled() }
 
-// MayBeAdmitting reports whether a pod may have its assignments already, and not yet its cgroup.
+// MayBeAdmitting reports whether a running kubelet has written its state so recently that a pod may have its
+// assignments already, and not yet its cgroup.
 func (o *Observed) MayBeAdmitting() bool { return o.isJustStarting(o.Changed) }
 
 // isJustStarting reports whether a running kubelet created something so recently that its cgroup may not be set up

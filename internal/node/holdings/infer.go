@@ -69,7 +69,8 @@ func Infer(o *Observed, s Setup) *Inferred {
 	return o.inferred[s]
 }
 
-// infer is [Infer] without the cache.
+// infer derives the assignments of the Guaranteed pods: first of running containers, then of ended ones, then their
+// hugepages. Pods with pod-level assignments are only recorded as ambiguities.
 func (s Setup) infer(o *Observed) *Inferred {
 	c, pods := &Inferred{}, o.Pods
 	c.CPUs = cpulist.Set(s.CPUs)
@@ -111,9 +112,12 @@ func (c *Inferred) addAmbiguity(pod, container, why string) {
 	}
 }
 
-// InCPUState reports whether a file gives a container the CPUs that it has. A kubelet that runs
-// may be changing them.
+// InCPUState reports whether st has an entry for the container of a. Its CPUs must also equal those of a if the
+// container runs and no kubelet does: a running kubelet may be changing them.
 func (o *Observed) InCPUState(st *kubelet.CPUState, a Assignment) bool {
 	_, listed := st.Entries[a.Pod][a.Container]
-	return listed && (!o.OverridesFiles() || !a.Runs || Recorded{CPU: st}.exclusiveCPUs(a.Pod, a.Container).Equals(a.CPUs))
+	if listed && a.Runs && o.OverridesFiles() {
+		return Recorded{CPU: st}.exclusiveCPUs(a.Pod, a.Container).Equals(a.CPUs)
+	}
+	return listed
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// addHugePages adds the hugepages of containers. By default, containerd keeps no
-// record of them. From 1.33 on, the kubelet lists them for each container; before, only the
-// cgroup of the pod tells.
+// addHugePages adds blocks of hugepages to the assignments that have memory, since containerd by default keeps no
+// record of them. The amounts come from admitted, which lists each container from 1.33 on, or else from the pod's
+// cgroup. If that does not tell, or its total cannot be split among the containers, it records an ambiguity.
 func (c *Inferred) addHugePages(pods []running.Pod, admitted map[string]kubelet.PodResources) {
 	for i := range c.Assignments {
 		a := &c.Assignments[i]
@@ -53,7 +53,8 @@ func Blocks(c running.Container) (all []kubelet.Block) {
 	return all
 }
 
-// hugePagesAddUp reports whether the containers of a pod have all hugepages that it has.
+// hugePagesAddUp reports whether the assignments of a pod's containers account for exactly the hugepages in the pod's
+// cgroup.
 func (c *Inferred) hugePagesAddUp(pod running.Pod) bool {
 	for name, rest := range pod.HugePages {
 		for _, a := range c.Assignments {

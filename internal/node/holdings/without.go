@@ -6,7 +6,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// Without returns what runs once a kubelet has stopped some pods.
+// Without returns a copy of o as it would be after a kubelet has started and stopped the pods for which leaves is
+// true.
 func (o *Observed) Without(leaves func(uid string) bool) *Observed {
 	podLeaves := func(p running.Pod) bool { return leaves(p.UID) }
 	then := *o
