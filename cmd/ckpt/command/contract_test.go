@@ -67,7 +67,7 @@ func TestNodeContract(t *testing.T) {
 		defer mu.Unlock()
 		jsonFields(fields, command, []byte(out))
 	}
-	contract := transcript(t, func(t *testing.T, s fakenode.Situation) string {
+	goldenTranscript(t, "testdata/contract.txt", func(t *testing.T, s fakenode.Situation) string {
 		var answers strings.Builder
 		dir := sharedTree(t, s)
 		code, out, _ := run(0, nil, s.CommandLine(dir, "verify", "-o", "json")...)
@@ -92,6 +92,7 @@ func TestNodeContract(t *testing.T) {
 		}
 		return answers.String()
 	})
-	golden(t, "testdata/contract.txt", contract)
-	golden(t, "testdata/fields.txt", strings.Join(slices.Sorted(maps.Keys(fields)), "\n")+"\n")
+	if takesAllSituations() { // some fields appear in one situation only
+		golden(t, "testdata/fields.txt", strings.Join(slices.Sorted(maps.Keys(fields)), "\n")+"\n")
+	}
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -42,7 +43,7 @@ func contents(t *testing.T, dir string) string {
 func TestFixDoesWhatVerifySays(t *testing.T) {
 	advice := regexp.MustCompile(`(?m)^  (?:fix|then)    ?(.*)$`)
 	backup := regexp.MustCompile(`backup-\d+T\d+Z(-\d+)?`)
-	all := transcript(t, func(t *testing.T, s fakenode.Situation) string {
+	all := goldenTranscript(t, "testdata/fix.txt", func(t *testing.T, s fakenode.Situation) string {
 		if s.Args != "" {
 			return ""
 		}
@@ -85,10 +86,9 @@ func TestFixDoesWhatVerifySays(t *testing.T) {
 		}
 		return session
 	})
-	if fixed := strings.Count(all, "\n$ sudo ckpt fix"); fixed < 12 {
+	if fixed := strings.Count(all, "\n$ sudo ckpt fix"); fixed < 12/effort.Every(4) {
 		t.Errorf("only %d nodes were fixed", fixed)
 	}
-	golden(t, "testdata/fix.txt", all)
 }
 
 // A loss that no change of the plan causes is named before anything is written, and stays in the answer.

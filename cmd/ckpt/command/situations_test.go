@@ -93,3 +93,30 @@ func transcript(t *testing.T, test func(t *testing.T, s fakenode.Situation) stri
 	})
 	return strings.Join(parts, "")
 }
+
+// takesAllSituations reports whether tests that usually take a sample have to take all.
+func takesAllSituations() bool { return *update || effort.Every(4) == 1 }
+
+// goldenTranscript compares the transcript of a costly test with a file, and returns it. Of a sample of
+// the situations, each part has to be in the file.
+func goldenTranscript(t *testing.T, file string, test func(t *testing.T, s fakenode.Situation) string) string {
+	if takesAllSituations() {
+		all := transcript(t, test)
+		golden(t, file, all)
+		return all
+	}
+	want, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return transcript(t, func(sub *testing.T, s fakenode.Situation) string {
+		if !isSampled(t, s) {
+			return ""
+		}
+		part := test(sub, s)
+		if !strings.Contains(string(want), part) {
+			sub.Errorf("%s does not have this; CKPT_EFFORT=4 shows the difference:\n%s", file, part)
+		}
+		return part
+	})
+}
