@@ -1,17 +1,19 @@
 package remedy
 
 import (
+	"cmp"
 	"strings"
 
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // describe returns the step's line in the plan, such as "add CPUs 4-7 to the shared pool". releases[0] is the
 // target of a conversion.
-func (s *Step) describe(releases []string) string {
+func (s *Step) describe(file string, releases []string) string {
 	switch s.Does {
 	case Restore:
 		return s.describeRestore()
@@ -26,7 +28,10 @@ func (s *Step) describe(releases []string) string {
 	case Renew:
 		return "write a valid file without assignments"
 	}
-	return s.describeAdaptation()
+	if file == startup.MemoryManagerState {
+		return "recalculate NUMA memory totals"
+	}
+	return s.describeCPUAdaptation()
 }
 
 // describeRestore lists the values that are set back, or says in words what is undone.
@@ -46,30 +51,28 @@ func (s *Step) describeRestore() string {
 	return strings.Join(all, "; ")
 }
 
-// describeAdaptation says which CPUs pods lose, and which enter or leave the shared pool. An adaptation
-// that leaves the shared pool alone is taken for one of the memory file.
-func (s *Step) describeAdaptation() string {
+// describeCPUAdaptation says which CPUs pods lose, and which enter or leave the shared pool.
+func (s *Step) describeCPUAdaptation() string {
+	var was, is cpuset.CPUSet // both empty if the shared pool stays as it is
 	for _, c := range s.Changes {
-		if c.Path != "defaultCpuSet" {
-			continue
+		if c.Path == "defaultCpuSet" {
+			was, is = cpulist.Set(c.Old), cpulist.Set(c.New)
 		}
-		was, is := cpulist.Set(c.Old), cpulist.Set(c.New)
-		var all []string
-		for _, h := range s.loses {
-			if own := cpulist.Set(h.CPUs); !own.IsEmpty() {
-				all = append(all, "take "+formatCPUs(own)+" from "+h.Pod)
-				is = is.Difference(own)
-			}
-		}
-		if more := is.Difference(was); !more.IsEmpty() {
-			all = append(all, "add "+formatCPUs(more)+" to the shared pool")
-		}
-		if less := was.Difference(is); !less.IsEmpty() {
-			all = append(all, "take "+formatCPUs(less)+" out of the shared pool")
-		}
-		return strings.Join(all, ", ")
 	}
-	return "recalculate NUMA memory totals"
+	var all []string
+	for _, h := range s.loses {
+		if own := cpulist.Set(h.CPUs); !own.IsEmpty() {
+			all = append(all, "take "+formatCPUs(own)+" from "+h.Pod)
+			is = is.Difference(own)
+		}
+	}
+	if more := is.Difference(was); !more.IsEmpty() {
+		all = append(all, "add "+formatCPUs(more)+" to the shared pool")
+	}
+	if less := was.Difference(is); !less.IsEmpty() {
+		all = append(all, "take "+formatCPUs(less)+" out of the shared pool")
+	}
+	return cmp.Or(strings.Join(all, ", "), "keep only what this kubelet reads")
 }
 
 func formatCPUs(set cpuset.CPUSet) string {

@@ -314,7 +314,7 @@ func (p *planner) acceptStep(c *Change, s *Step) {
 	}
 	s.Changes = p.diffContents(file, p.q.Files[file], s.blob)
 	s.maskSecrets()
-	s.What = s.describe(p.q.Releases)
+	s.What = s.describe(file, p.q.Releases)
 	if c.Idle && (s.lossUnknown || len(s.loses) > 0) {
 		s.Basis = "no pod runs, so none loses anything"
 	}

@@ -1,0 +1,25 @@
+package remedy_test
+
+import (
+	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+)
+
+func TestAdaptationSaysWhatChanges(t *testing.T) {
+	for machine, want := range map[string]string{
+		`"memoryPerNuma":[68719476736],"offline":[8,10,12]`:    "take CPUs 8,10,12 from " + worker, // the shared pool stays
+		`"memoryPerNuma":[68719476736],"offline":[8,10,12,15]`: "take CPUs 8,10,12 from " + worker + ", take CPU 15 out of the shared pool",
+		`"memoryPerNuma":[68719476736,68719472640]`:            "recalculate NUMA memory totals",
+	} {
+		q := healthy(t)
+		setMachine(t, &q, `{"sockets":2,"coresPerNuma":8,`+machine+`}`)
+		plan, err := remedy.Find(t.Context(), q)
+		if err != nil || len(plan.Changes) != 1 {
+			t.Fatalf("%s: %d changes and error %v, want one change", machine, len(plan.Changes), err)
+		}
+		if got := plan.Changes[0].Steps[0].What; got != want {
+			t.Errorf("%s: the plan says %q, want %q", machine, got, want)
+		}
+	}
+}
