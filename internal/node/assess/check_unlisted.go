@@ -51,13 +51,16 @@ func (s *Scenario) describeUnlisted(p problem.Problem) Problem {
 	default:
 		d.headline += " and " + harm
 	}
-	if s.Node.Kubelet.Running && p.Code == finding.FileMissing.Code && p.File != startup.DRAManagerState {
+	_, isDirectory := s.original().Node.Directories[p.File] // the file is missing only once that is moved away
+	if s.Node.Kubelet.Running && p.Code == finding.FileMissing.Code && p.File != startup.DRAManagerState && !isDirectory {
 		d.note = "nothing is lost yet: the running kubelet writes the file again when a pod with " + have + " starts"
 	}
 	have = s.podsHave(p.Pods, have)
 	switch {
 	case p.Code == finding.EntryMissing.Code:
 		d.cause = have + " that " + p.File + " does not list"
+	case isDirectory:
+		d.cause = have
 	case s.canRebuild(p):
 		d.cause = p.File + " is missing"
 	default:

@@ -72,7 +72,8 @@ func (s *Scenario) obstaclesBehindDamage(visible []obstacle) (hidden []obstacle)
 func (s *Scenario) isRealDespiteDamage(p problem.Problem) bool {
 	c := s.Plan.Change(p.File)
 	recovered := c == nil || c.Steps[0].Does == remedy.Restore || c.Steps[0].Does == remedy.Rebuild
-	return recovered || p.Code == finding.PolicyChanged.Code || p.Cause == problem.CPUsOffline
+	namesOtherPolicy := p.Code == finding.PolicyChanged.Code && p.Was != "" // damage can take the name away
+	return recovered || namesOtherPolicy || p.Cause == problem.CPUsOffline
 }
 
 // findObstacle returns the obstacle that is the same problem as p, or nil.
