@@ -18,11 +18,12 @@ type candidate struct {
 	// printed as an alternative if another is advised and this one works too.
 	note, offer string
 
-	concedes bool // it gives up what a setting was for
-	loses    bool // running pods lose something
-	endures  bool // the problem stays, and the actions make up for it afterwards
-	untested bool // missing evidence keeps its ckpt fix from being simulated
-	unsolved bool // the operator has to find the solution
+	overrides bool // it takes back a --set change
+	concedes  bool // it gives up what a setting was for
+	loses     bool // running pods lose something
+	endures   bool // the problem stays, and the actions make up for it afterwards
+	untested  bool // missing evidence keeps its ckpt fix from being simulated
+	unsolved  bool // the operator has to find the solution
 }
 
 // A proof says how the search finds out whether a candidate solves its problem.

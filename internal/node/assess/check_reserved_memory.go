@@ -60,7 +60,10 @@ func (s *Scenario) reservedSumCandidates(p problem.Problem) (all []candidate) {
 		field, amount = "systemReserved."+p.Resource, cmp.Or(s.settings().SystemReserved[p.Resource], "0")
 	}
 	if part, valid := bytesOf(amount); valid && total > 0 && part+total >= must {
-		bySum = append(bySum, changing(s.setTextAction(field, formatAmount(part+total-must))))
+		adjust := changing(s.setTextAction(field, formatAmount(part+total-must)))
+		// Whoever asks for another sum does not want it made up for in another of its parts.
+		adjust.concedes = s.asksAbout("kubeReserved", "systemReserved", "evictionHard")
+		bySum = append(bySum, adjust)
 	}
 	if before == total {
 		return slices.Concat(all, bySum, byNode)

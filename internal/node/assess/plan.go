@@ -101,12 +101,13 @@ func (p plan) isSimulated() bool {
 type price struct {
 	unsolved    int // problems that are left to the operator
 	losses      int // problems that cost running pods something
+	overrides   int // --set changes that are taken back
 	concessions int // settings that are given up
 	evictions   int // drains, and what is stopped besides
 }
 
 func (a price) isBelow(b price) bool {
-	return cmp.Or(a.unsolved-b.unsolved, a.losses-b.losses, a.concessions-b.concessions, a.evictions-b.evictions) < 0
+	return cmp.Or(a.unsolved-b.unsolved, a.losses-b.losses, a.overrides-b.overrides, a.concessions-b.concessions, a.evictions-b.evictions) < 0
 }
 
 // price returns what the plan costs. No further step lowers that.
@@ -118,6 +119,8 @@ func (p plan) price() (total price) {
 			total.unsolved++
 		case st.loses:
 			total.losses++
+		case st.overrides:
+			total.overrides++
 		case st.concedes:
 			total.concessions++
 		}

@@ -50,7 +50,7 @@ func (s *Scenario) settingsOf(field string) []string {
 }
 
 // respectingQuestion drops the candidates that would take back a --set change, since the user asks how to make that
-// change. If the kubelet refuses the configuration, they are kept, but marked as concessions and moved to the end.
+// change. If the kubelet refuses the configuration, they are kept, for the case that giving up other settings does not help.
 func (s *Scenario) respectingQuestion(p problem.Problem, all []candidate) []candidate {
 	var respecting, overriding []candidate
 	for _, c := range all {
@@ -59,7 +59,7 @@ func (s *Scenario) respectingQuestion(p problem.Problem, all []candidate) []cand
 		case !overrides:
 			respecting = append(respecting, c)
 		case isConfigProblem(p):
-			c.concedes = true
+			c.overrides = true
 			overriding = append(overriding, c)
 		}
 	}
