@@ -52,6 +52,12 @@ func (s *start) checkStrictDecoding() {
 		effects = append(effects, "takes the last of those that are there twice")
 	}
 	warning := "the kubelet logs \"" + text + "\" and " + strings.Join(effects, ", and ")
+	for _, fault := range s.config.Strict[:min(len(s.config.Strict), MaxFaults)] {
+		name := quotedName(fault.Error())
+		if meant := config.IntendedField(name); meant != "" && isUnknown(fault) {
+			warning += "; " + name + " is probably meant as " + meant
+		}
+	}
 	s.addStep(StageConfig, Step{OK: true, cause: cause, Path: quotedName(text), Warning: warning})
 }
 
