@@ -22,6 +22,8 @@ const (
 	ContainerCheckpoint Kind = "container-checkpoint"
 	Tar                 Kind = "tar"
 	Gzip                Kind = "gzip"
+	GzipAsText          Kind = "gzip-as-text"    // re-encoded as UTF-16
+	GzipAfterText       Kind = "gzip-after-text" // such as the greeting of a login
 	XZ                  Kind = "xz"
 	Zstd                Kind = "zstd"
 	Bzip2               Kind = "bzip2"
@@ -56,6 +58,10 @@ func (k Kind) String() string {
 		return "is a tar archive; unpack it first"
 	case Gzip:
 		return "is compressed with gzip; unpack it first"
+	case GzipAsText:
+		return "was saved as text, as by > in Windows PowerShell; write it on the node, and copy it with scp"
+	case GzipAfterText:
+		return "has text before the gzip data, such as the greeting of a login; write it on the node, and copy it with scp"
 	case XZ:
 		return "is compressed with xz; unpack it first"
 	case Zstd:
@@ -92,7 +98,7 @@ func (k Kind) String() string {
 
 // IsPacked reports whether k is an archive, or compressed.
 func (k Kind) IsPacked() bool {
-	return slices.Contains([]Kind{Tar, Gzip, XZ, Zstd, Bzip2, Zip, OtherArchive}, k)
+	return slices.Contains([]Kind{Tar, Gzip, XZ, Zstd, Bzip2, Zip, OtherArchive, GzipAsText, GzipAfterText}, k)
 }
 
 // magics start files of their kind and no other; the first match decides.
@@ -118,6 +124,7 @@ var magics = []struct {
 	{"Salted__", OtherArchive}, // openssl enc
 	{"\x00\x05\x16\x07", AppleDouble},
 	{"\x7fELF", ELF},
+	{"\xff\xfe\x1f\x00", GzipAsText},
 	{"\xff\xfe", UTF16},
 	{"\xfe\xff", UTF16},
 	{"{\x00", UTF16}, // JSON without the mark
@@ -166,6 +173,9 @@ func guessText(b []byte) Kind {
 	}
 	if text[0] == '{' || text[0] == '[' {
 		return JSON
+	}
+	if before, _, found := bytes.Cut(b, []byte("\n\x1f\x8b\x08")); found && isText(before) {
+		return GzipAfterText
 	}
 	if !isText(b) {
 		return Binary

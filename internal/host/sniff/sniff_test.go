@@ -52,6 +52,8 @@ func TestGuess(t *testing.T) {
 		want Kind
 	}{
 		{"empty", nil, Empty},
+		{"gzip saved by PowerShell", []byte("\xff\xfe\x1f\x00\xef\x00\x08\x00"), GzipAsText},
+		{"gzip after a greeting", append([]byte("Welcome\r\n"), zipped(t, criO)...), GzipAfterText},
 		{"one NUL", []byte{0}, NULs},
 		{"a block of NULs", make([]byte, 4096), NULs},
 		{"NULs, then a file", append(make([]byte, 512), `{"policyName":"none"}`...), LeadingNULs},

@@ -45,7 +45,7 @@ func Recognize(head []byte) bool {
 	switch sniff.Guess(head) {
 	case sniff.Tar, sniff.Zip, sniff.XZ, sniff.Zstd, sniff.Bzip2: // head is too short to look into their blocks
 		return true
-	case sniff.OtherArchive: // so that NewReader names it
+	case sniff.OtherArchive, sniff.GzipAsText, sniff.GzipAfterText: // so that NewReader names it
 		return true
 	case sniff.Gzip:
 		inner, _ := io.ReadAll(io.LimitReader(newGzipReader(bufio.NewReader(bytes.NewReader(head))), 1<<20)) // as far as it goes
