@@ -3,6 +3,8 @@ package startup
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -134,21 +136,17 @@ func (replay *memoryReplay) readPods(st *kubelet.MemoryState, podLevel, sorted b
 func (replay *memoryReplay) readAssignment(uid, name string, blocks []kubelet.Block) assignment {
 	var converted assignment
 	for i, from := range blocks {
-		path := fmt.Sprintf("entries.%s.%s[%d]", uid, name, i)
-		if name == "" {
-			path = fmt.Sprintf("podEntries.%s[%d]", uid, i)
-		}
 		to := block{size: from.Size, kind: -1}
 		for _, id := range from.NUMAAffinity {
 			n, exists := replay.index[id]
 			if !exists {
-				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: path,
+				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: blockPath(uid, name, i),
 					File: fmt.Sprint(id), Machine: fmt.Sprint(replay.ids),
 					Error: message.AssignedNUMANodeGone.With(uid, name)})
 				return nil
 			}
 			if replay.fresh[id].MemoryMap[from.Type] == nil {
-				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: path,
+				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: blockPath(uid, name, i),
 					File: string(from.Type), Machine: fmt.Sprint(replay.kinds),
 					Error: message.AssignedMemoryGone.With(uid, name)})
 				return nil
@@ -163,13 +161,29 @@ func (replay *memoryReplay) readAssignment(uid, name string, blocks []kubelet.Bl
 			replay.count[n]++
 			replay.connectNodes(n, to.nodes[0])
 		}
-		to.seq = replay.internID(fmt.Sprint("sequence", to.nodes))
+		to.seq = replay.internID(string(appendNumbers([]byte("sequence"), to.nodes...)))
 		sorted := slices.Sorted(slices.Values(from.NUMAAffinity))
-		to.group = replay.internID(fmt.Sprint("group", sorted))
+		to.group = replay.internID(string(appendNumbers([]byte("group"), sorted...)))
 		replay.groups[to.group] = sorted
 		converted = append(converted, to)
 	}
 	return converted
+}
+
+// blockPath returns where a block of a container is in the file, or of the whole pod if name is empty.
+func blockPath(uid, name string, index int) string {
+	if name == "" {
+		return fmt.Sprintf("podEntries.%s[%d]", uid, index)
+	}
+	return fmt.Sprintf("entries.%s.%s[%d]", uid, name, index)
+}
+
+// appendNumbers extends a key. It is made for every block of every node, for which fmt is too slow.
+func appendNumbers(key []byte, numbers ...int) []byte {
+	for _, n := range numbers {
+		key = strconv.AppendInt(append(key, ' '), int64(n), 10)
+	}
+	return key
 }
 
 // internID returns the same number for the same text.
@@ -183,7 +197,13 @@ func (replay *memoryReplay) internID(text string) int {
 }
 
 // key returns a text that is equal for assignments with the same blocks in the same order.
-func (u assignment) key() string { return fmt.Sprint([]block(u)) }
+func (u assignment) key() string {
+	var key []byte
+	for _, b := range u {
+		key = appendNumbers(strconv.AppendUint(append(key, ','), b.size, 10), b.kind, b.seq) // seq stands for its nodes
+	}
+	return string(key)
+}
 
 // key returns a text that is equal for pods with the same assignments, in any order.
 func (p pod) key() string {
@@ -192,7 +212,7 @@ func (p pod) key() string {
 		keys[i] = u.key()
 	}
 	slices.Sort(keys)
-	return fmt.Sprintf("pod%q", keys)
+	return "pod" + strings.Join(keys, ";")
 }
 
 // firstNode returns the index of the first NUMA node of the pod's first block.
