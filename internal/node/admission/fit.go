@@ -67,7 +67,7 @@ func (k *Kubelet) Fit(pod *Pod, located holdings.DeviceNodes) Fit {
 			k.giveUp(fmt.Errorf("no device plugin on this node has registered %s", name))
 		case !hasPlugin && name != cpu && name != podCount && !isMemory(name):
 			unchecked = append(unchecked, "the request for "+string(name))
-		case hasPlugin && located[string(name)] == nil && k.deviceAffinityMatters(name, requests[name], free):
+		case hasPlugin && located[string(name)] == nil && k.deviceAffinityMayMatter(name, requests[name], free):
 			k.giveUp(fmt.Errorf("only the running kubelet knows the NUMA nodes of free %s devices", name))
 		}
 	}
@@ -100,13 +100,15 @@ func (k *Kubelet) Fit(pod *Pod, located holdings.DeviceNodes) Fit {
 	return fit
 }
 
-// deviceAffinityMatters reports whether a request for devices can depend on the NUMA nodes of the free ones.
-func (k *Kubelet) deviceAffinityMatters(name kubelet.ResourceName, request int64, free pool) bool {
+// deviceAffinityMayMatter reports whether admitting a request for devices may depend on the NUMA nodes of the free
+// ones: the topology manager aligns, enough devices are free, and this kind of device has NUMA affinity or may have it.
+func (k *Kubelet) deviceAffinityMayMatter(name kubelet.ResourceName, request int64, free pool) bool {
 	aligns := k.policy != noPolicy && len(k.machine.Nodes) > 1
 	enoughFree := request > 0 && request <= int64(len(free.devices[name]))
-	// Assigned devices without NUMA affinity show that this kind of device has none.
-	noneAssigned := len(k.devices[name]) == len(k.initial.devices[name])
-	return aligns && enoughFree && (noneAssigned || nodesOf(k.devices[name]) != 0)
+	// The kubelet's file has the NUMA nodes of assigned devices only, so nothing is known while all are free.
+	affinityUnknown := len(k.devices[name]) == len(k.initial.devices[name])
+	hasAffinity := nodesOf(k.devices[name]) != 0
+	return aligns && enoughFree && (hasAffinity || affinityUnknown)
 }
 
 // healthyDevices returns the devices that plugins offer. The kubelet's file lags behind when a

@@ -13,13 +13,15 @@ import (
 func maskedCheck() check {
 	return check{
 		findings:   []finding.Row{finding.ServiceMasked},
-		find:       (*Scenario).findMask,
-		describe:   (*Scenario).describeMask,
-		candidates: (*Scenario).maskCandidates,
+		find:       (*Scenario).findMaskedUnit,
+		describe:   (*Scenario).describeMaskedUnit,
+		candidates: (*Scenario).maskedUnitCandidates,
 	}
 }
 
-func (s *Scenario) findMask() []problem.Problem {
+// findMaskedUnit returns a problem if the kubelet's systemd unit is masked. Node.Mask is the path of the file that
+// masks it.
+func (s *Scenario) findMaskedUnit() []problem.Problem {
 	n, row := s.Node, finding.ServiceMasked
 	if n.Mask == "" {
 		return nil
@@ -27,17 +29,19 @@ func (s *Scenario) findMask() []problem.Problem {
 	return []problem.Problem{{Code: row.Code, Path: n.Mask, Stops: true, Finding: row.At(n.Mask, n.Service)}}
 }
 
-func (s *Scenario) describeMask(problem.Problem) Problem {
+func (s *Scenario) describeMaskedUnit(problem.Problem) Problem {
 	return Problem{headline: s.Node.Service + " is masked"}
 }
 
-func (s *Scenario) maskCandidates(problem.Problem) []candidate {
+// maskedUnitCandidates returns the only remedy, systemctl unmask. A mask under /run needs --runtime.
+func (s *Scenario) maskedUnitCandidates(problem.Problem) []candidate {
 	command := "sudo systemctl unmask "
 	if strings.HasPrefix(s.Node.Mask, "/run/") {
 		command += "--runtime "
 	}
 	unmask := commandAction(StartService, command+termtext.ShellWord(s.Node.Service), func(n *node.Snapshot) { n.Mask = "" })
-	if s.Node.Kubelet.Running { // this comes first then: ckpt fix does not stop what it cannot start
+	// ckpt fix does not stop a kubelet that it could not start again, so the user has to unmask a running one first.
+	if s.Node.Kubelet.Running {
 		unmask.Kind = Manual
 	}
 	return []candidate{changing(unmask)}

@@ -55,20 +55,26 @@ func (s *Scenario) reservedCPUsCandidates(p problem.Problem) []candidate {
 	return s.usualCandidates(p, others...)
 }
 
-// picksOtherCPUs reports whether a problem of reserved CPUs is only that this release picks other ones than the release
-// that wrote the file did (p.Better), and no pod has them.
-func picksOtherCPUs(p problem.Problem) bool { return p.Better != "" && len(p.Pods) == 0 }
+// releaseReservesOtherFreeCPUs reports whether the only conflict is that this release picks other CPUs to reserve than
+// the release that wrote the file, and no pod holds them. p.Better is the earlier release's pick, and is set only if
+// that explains the conflict.
+func releaseReservesOtherFreeCPUs(p problem.Problem) bool {
+	pickChanged, heldByPods := p.Better != "", len(p.Pods) > 0
+	return pickChanged && !heldByPods
+}
 
 // isNewlyStrict reports whether a problem of reserved CPUs comes from turning on strict-cpu-reservation. All reserved
 // CPUs are then in the file's shared pool, so that p.CPUs, those missing from it, is empty.
-func isNewlyStrict(p problem.Problem) bool { return len(p.CPUs) == 0 && !picksOtherCPUs(p) }
+func isNewlyStrict(p problem.Problem) bool {
+	return len(p.CPUs) == 0 && !releaseReservesOtherFreeCPUs(p)
+}
 
 // reservedCPUsHeadline says in one clause how the reserved CPUs conflict with cpu_manager_state.
 func (s *Scenario) reservedCPUsHeadline(p problem.Problem) string {
 	n := cpulist.Set(p.Is).Size()
 	reserved, blocked := words.Plural(n, "CPU ", "CPUs ")+p.Is, cpusPhrase(p.CPUs)
 	switch {
-	case picksOtherCPUs(p):
+	case releaseReservesOtherFreeCPUs(p):
 		return fmt.Sprintf("it reserves %s, not %s as before", reserved, p.Better)
 	case isNewlyStrict(p):
 		return fmt.Sprintf("%s %s strictly reserved, and %s not before", reserved, words.Plural(n, "is", "are"), words.Plural(n, "was", "were"))

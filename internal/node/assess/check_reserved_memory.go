@@ -25,6 +25,8 @@ func reservedSumCheck() check {
 	}
 }
 
+// describeReservedSum words a reservedMemory whose total (p.Was) is not what the other reservations add up to (p.Is),
+// for memory or for a size of hugepages.
 func (s *Scenario) describeReservedSum(p problem.Problem) Problem {
 	if p.Resource != "memory" {
 		return Problem{headline: fmt.Sprintf("reservedMemory has %s of %s in total, but must have %s", p.Was, p.Resource, p.Is),

@@ -155,6 +155,7 @@ func (f *Fix) OfflineCPUNotes() (notes []string) {
 // WithPodNames replaces the UIDs of pods in a text with their names, except where it quotes a file.
 func (r *Result) WithPodNames(text string) string { return withPodNames(r.Snapshot, text) }
 
+// withPodNames replaces the UIDs of known pods in a text with their names, except for a UID in quotes.
 func withPodNames(snap *node.Snapshot, text string) string {
 	var pairs []string
 	for uid, pod := range snap.Pods {

@@ -15,7 +15,8 @@ type matcher struct {
 	skeleton
 }
 
-// messagesIn returns the matches that count in a record: all specific ones, or else the best of the others.
+// messagesIn returns the matches that count in a record: the best one, and all further specific ones that do not
+// overlap a better one. The matcher keeps the record, for later calls such as valuesOf.
 func (r *matcher) messagesIn(rec *record) []match {
 	r.record = rec
 	r.reset(rec.text)
@@ -33,8 +34,8 @@ func (r *matcher) messagesIn(rec *record) []match {
 // isSpecific reports whether a match names a cause with all its values.
 func (m match) isSpecific() bool { return m.entry.Rank == message.Specific && m.isComplete() }
 
-// compareMatches puts the more telling match first. Of specific ones that is the longest; others are
-// listed in the catalogue in the order of what they tell.
+// compareMatches sorts the more informative match first: by rank, then complete before cut short, then by length if
+// both are of rank Specific, and otherwise by their order in the catalogue.
 func compareMatches(a, b match) int {
 	switch {
 	case a.entry.Rank != b.entry.Rank:
@@ -44,7 +45,7 @@ func compareMatches(a, b match) int {
 	case b.isComplete() && !a.isComplete():
 		return 1
 	case a.entry.Rank == message.Specific:
-		return cmp.Compare(b.length(), a.length())
+		return cmp.Compare(b.length(), a.length()) // the longer first
 	}
 	return cmp.Compare(a.order, b.order)
 }
@@ -52,7 +53,8 @@ func compareMatches(a, b match) int {
 // How many letters of a message must be left of it, in a line that shows that it is cut short and in any other.
 const minBeforeCutMark, minWithoutCutMark = 16, 30
 
-// isCredible tells a message from other text that has the same letters.
+// isCredible reports whether a match is really the message, and not other text with the same letters. A common text
+// counts only where a kubelet fails with it or it was pasted alone, and a partial match only if enough of it is there.
 func (r *matcher) isCredible(m match) bool {
 	first := r.phrase(m, 0)
 	start := int(r.offsets[m.starts[0]])
@@ -101,4 +103,8 @@ func (r *record) isBare() bool { return r.level == 0 && len(r.prefix) == 0 }
 // cutMark is how a pager or a person shows that a line goes on.
 var cutMark = regexp.MustCompile(`(>|\.\.\.|…)\s*$`)
 
-func (r *record) isCutShort() bool { return cutMark.Match(r.text[max(0, len(r.text)-16):]) }
+// isCutShort reports whether the record ends with a cutMark.
+func (r *record) isCutShort() bool {
+	const tailLength = 16 // room for the mark and some blanks after it
+	return cutMark.Match(r.text[max(0, len(r.text)-tailLength):])
+}

@@ -8,7 +8,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/message"
 )
 
-// conclude puts the findings in order, once the end of the text has shown which way it runs.
+// conclude fills in the report, once the end of the text has shown which way it runs. It sorts the findings, sets the
+// harmless ones apart, and drops vague ones that another explains.
 func (s *scanner) conclude() {
 	all := slices.SortedFunc(maps.Values(s.findings), s.compareFindings)
 	started := Place{Line: s.starts.newest(s.isBackwards())}
@@ -21,6 +22,12 @@ func (s *scanner) conclude() {
 			s.report.Findings = append(s.report.Findings, f)
 		}
 	}
+	s.reportUnknownError(started)
+}
+
+// reportUnknownError reports the newest fatal error that the catalogue lacks, unless a kubelet has started since, or
+// an unresolved finding that stops the kubelet is newer or is about the same failure.
+func (s *scanner) reportUnknownError(started Place) {
 	unknown := s.unknown.newest(s.isBackwards())
 	if unknown == nil || (started.Line > 0 && s.compareAge(started, unknown.Place) < 0) {
 		return
@@ -36,7 +43,8 @@ func (s *scanner) conclude() {
 	}
 }
 
-// isResolved reports whether what a finding held up has started since. A rejected pod never does.
+// isResolved reports whether the kubelet, or all pods, that a finding held up have started since. A rejected pod never
+// starts, and the starts of pods are not followed in a log that runs backwards.
 func (s *scanner) isResolved(f *Finding, kubeletStarted Place) bool {
 	switch f.Effect {
 	case message.Stops:
@@ -80,7 +88,9 @@ func areNear(a, b int) bool {
 	return max(a, b)-min(a, b) <= maxDistance
 }
 
-// isExplainedBy reports whether f is vague, and another finding says more about the same failure.
+// isExplainedBy reports whether f is vague, and another finding with the same effect says more about the same failure.
+// If both name pods, the other must name all of f's; otherwise their lines must be near each other, unless f names no
+// pod and does not stop the kubelet.
 func (f *Finding) isExplainedBy(other *Finding) bool {
 	if !f.vague || f == other || f.Effect != other.Effect || other.precision() <= f.precision() {
 		return false
@@ -95,19 +105,18 @@ func (f *Finding) isExplainedBy(other *Finding) bool {
 	return !slices.ContainsFunc(f.Pods, lacksPod)
 }
 
-// precision is higher the more a finding tells: a whole cause; a part of one; a wrapper that narrows down the finding
-// on the node; one with an error in it; any other, such as a pod's status.
+// precision ranks a finding by how much it tells; higher is more.
 func (f *Finding) precision() int {
 	_, hasError := f.Values[message.FreeText]
 	switch {
 	case !f.vague:
-		return 4
+		return 4 // a cause with all its values
 	case f.Entry.Rank != message.Wrapper:
-		return 3
+		return 3 // a cause that is cut short, or a common text
 	case f.Entry.Codes != nil && !isOneWord(f.Text):
-		return 2
+		return 2 // a wrapper that narrows down what ckpt verify will find
 	case hasError:
-		return 1
+		return 1 // a wrapper with an error in it
 	}
-	return 0
+	return 0 // any other, such as a pod's status
 }

@@ -57,18 +57,23 @@ var eventSuffix = regexp.MustCompile(`\.[0-9a-f]{16}$`)
 
 var nameField = regexp.MustCompile(`^(\s*)"?((?i)name|namespace)"?: +"?(` + dnsName + `)`)
 
+// follow updates the subject from a record that is a name or namespace field. A namespace counts only directly after a
+// name.
 func (s *subject) follow(r *record) {
 	m := nameField.FindSubmatch(r.text)
 	previous := s.name
 	s.name = ""
+	if m == nil {
+		return
+	}
+	indent, field, value := string(m[1]), string(m[2]), string(m[3])
 	switch {
-	case m == nil:
-	case string(m[2]) == "Name" && len(m[1]) == 0: // the first line of kubectl describe
-		s.name, s.pod = string(m[3]), string(m[3])
-	case bytes.EqualFold(m[2], []byte("name")):
-		s.name = string(m[3])
-	case previous != "":
-		s.pod = string(m[3]) + "/" + eventSuffix.ReplaceAllString(previous, "")
+	case field == "Name" && indent == "": // the first line of kubectl describe
+		s.name, s.pod = value, value
+	case strings.EqualFold(field, "name"):
+		s.name = value
+	case previous != "": // the namespace of that name
+		s.pod = value + "/" + eventSuffix.ReplaceAllString(previous, "")
 	}
 }
 
@@ -104,7 +109,8 @@ var (
 	agePart  = regexp.MustCompile(`(\d{1,6})([dhms])`)
 )
 
-// when returns the time of a record in the log's own words, and the age of an event.
+// when returns the time of a record as text, from the journal's prefix, klog's header, a JSON field, an event's age or
+// any other time near its start, in that order. The age is 0 except for an event.
 func (r *record) when() (text string, age time.Duration) {
 	head := r.text[:min(len(r.text), maxPrefix)]
 	if found := anyTime.Find(r.prefix); found != nil {

@@ -94,14 +94,15 @@ func (r *record) find(pattern *regexp.Regexp) string {
 	return ""
 }
 
-// followRun notes what a record shows about the admission of pods, other than a denial.
+// followRun notes what a record other than a denial shows about admission: that a resize is pending, that a new kubelet
+// has started, what the sync loop does, which UID a pod has, and that a pod has started or is being killed.
 func (s *scanner) followRun(r *record) {
 	switch {
 	case r.level == 0 && len(s.run.denials) > 0 && pendingReason.Match(r.text):
 		if last := s.run.denials[len(s.run.denials)-1]; areNear(last.place.Line, r.line) {
 			last.verdict = cmp.Or(last.verdict, ofResize)
 		}
-	case r.level != 'I':
+	case r.level != 'I': // the lines below are all of level info
 	case r.has(runStarted):
 		s.endRun()
 	case r.has(syncLoop) && !s.isBackwards():
@@ -121,6 +122,7 @@ func (s *scanner) followRun(r *record) {
 	}
 }
 
+// followLoop notes which step a SyncLoop line begins, and marks the denials of the pods that it deletes.
 func (u *run) followLoop(r *record) {
 	switch {
 	case r.has([]byte("SyncLoop ADD")):
@@ -150,8 +152,8 @@ func setBounded[V any](m *map[string]V, key string, value V) {
 	}
 }
 
-// runOf returns the run that a record of the kubelet belongs to. Another process is another run, even if its start
-// has been filtered out.
+// runOf returns the run that a record of the kubelet belongs to. If the record is from another process, it first ends
+// the current run, since the line about the new kubelet's start may have been filtered out.
 func (s *scanner) runOf(r *record) *run {
 	if process := r.find(klogProcess); process != s.run.process {
 		s.endRun()
@@ -160,7 +162,8 @@ func (s *scanner) runOf(r *record) *run {
 	return &s.run
 }
 
-// addDenial holds back a message that would reject a pod.
+// addDenial holds back a message that would reject a pod, with what is known so far on whether it is about the pod or
+// its resize. settleDenials reports it later.
 func (s *scanner) addDenial(r *record, seen sighting) {
 	d := &denial{sighting: seen, fallback: ofPod, isPreliminary: r.has(predicateFailed)}
 	switch {
@@ -183,7 +186,9 @@ func (s *scanner) addDenial(r *record, seen sighting) {
 	}
 }
 
-// weigh notes what the run so far says about a line that a kubelet logs for pods and resizes alike.
+// weigh handles a line that a kubelet logs for pods and resizes alike. It gives the denial a verdict if the step of the
+// sync loop allows one. Unless the line is preliminary, it also drops the pod's preliminary denials, sets d.uid, and
+// counts a pod that is denied a second time as admitted.
 func (u *run) weigh(r *record, d *denial) {
 	switch u.step {
 	case addingNewPods:
@@ -210,7 +215,8 @@ func (u *run) weigh(r *record, d *denial) {
 	}
 }
 
-// mayBeResize reports whether a shortage can be that of a resize. One that exceeds the whole node is refused in other words.
+// mayBeResize reports whether a shortage can be that of a resize: it is of CPU or memory, and within the node's
+// capacity. A resize that exceeds the whole node is refused in other words.
 func mayBeResize(values message.Values) bool {
 	requested, _ := strconv.ParseInt(values["requested"], 10, 64)
 	capacity, err := strconv.ParseInt(values["capacity"], 10, 64)
@@ -218,7 +224,8 @@ func mayBeResize(values message.Values) bool {
 	return (values["resource"] == "cpu" || values["resource"] == "memory") && !exceedsNode
 }
 
-// explainLast lets an event, a status or a verbose line decide the denial of its pod that came before it.
+// explainLast passes the verdict of d, which is an event, a status or a verbose line, to the latest ambiguous denial of
+// the same pod, unless that has a verdict already.
 func (u *run) explainLast(d *denial) {
 	for _, other := range slices.Backward(u.denials) {
 		if d.pod != "" && other.pod == d.pod && other.fallback == undecided {
@@ -228,6 +235,8 @@ func (u *run) explainLast(d *denial) {
 	}
 }
 
+// verdictOn returns a denial's own verdict, or else infers one: an admitted pod can only have been denied a resize, and
+// a pod whose containers were then killed was rejected.
 func (u *run) verdictOn(d *denial) verdict {
 	switch {
 	case d.verdict != undecided:
@@ -240,7 +249,8 @@ func (u *run) verdictOn(d *denial) verdict {
 	return d.fallback
 }
 
-// settleDenials turns the denials that were held back into findings.
+// settleDenials turns the denials that were held back into findings: a denied resize is harmless, and an undecided
+// denial is MayReject. It remembers for later runs which pods may have a resize pending.
 func (s *scanner) settleDenials() {
 	for _, d := range s.run.denials {
 		outcome := s.run.verdictOn(d)
@@ -258,6 +268,7 @@ func (s *scanner) settleDenials() {
 
 var resizeWaits = message.ResizeWaits()
 
+// endRun reports the denials of the current run, and begins an empty one.
 func (s *scanner) endRun() {
 	s.settleDenials()
 	s.run = run{}

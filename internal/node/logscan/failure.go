@@ -44,13 +44,13 @@ func (r *record) isOfOtherProgram() bool {
 	return bytes.HasSuffix(process, []byte("]:")) && !kubeletName.Match(process)
 }
 
-// followFailures notes a record without a known message if it is a fatal error, or if systemd says in it that the
-// kubelet has ended.
+// followFailures looks at a record without a known message. It notes a fatal error, or systemd's word that the kubelet
+// has ended, as an unknown error, and keeps any other error in case such an end follows.
 func (s *scanner) followFailures(r *record) {
 	switch {
 	case r.level == 0 && unitFailed.Match(r.text):
 		s.addExit(r)
-	case r.level == 'I', r.level == 'W', r.isOfOtherProgram():
+	case r.level == 'I', r.level == 'W', r.isOfOtherProgram(): // no failure of a kubelet
 	case s.matcher.isFatal():
 		s.addUnknown(r, kubeletName.Match(r.prefix) || kubeletName.Match(r.text))
 	case r.level == 'E':
@@ -60,7 +60,8 @@ func (s *scanner) followFailures(r *record) {
 	}
 }
 
-// addExit explains the end of a kubelet that has logged no fatal error: by its last error, or else in systemd's words.
+// addExit notes systemd's word that the kubelet has ended, unless a fatal error nearby explains it already. The cause
+// is guessed to be the last error if that is near, and is otherwise given in systemd's words.
 func (s *scanner) addExit(r *record) {
 	if last := s.unknown.last; last != nil && areNear(last.Line, r.line) {
 		return
@@ -72,6 +73,7 @@ func (s *scanner) addExit(r *record) {
 	s.unknown.last.guessed = true
 }
 
+// addUnknown notes a record as a fatal error that the catalogue lacks, shortened and without its klog header.
 func (s *scanner) addUnknown(r *record, ofKubelet bool) {
 	text := r.text
 	if header := klogHeader.FindIndex(text); header != nil {

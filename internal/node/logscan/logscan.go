@@ -139,6 +139,8 @@ var podStarted = []byte("Observed pod startup duration")
 // kubectlOutput matches the headings of kubectl's events and pods.
 var kubectlOutput = regexp.MustCompile(`(?m)^\s*(Events:|LAST SEEN +TYPE|NAME +READY +STATUS|QoS Class:)|\b(Warning|Normal) +[A-Z]\w+ +(\d+[smhd]|\w+/)`)
 
+// add takes in the next record: what it shows of the log and of the kubelet's run, and then its messages, or else the
+// start of a kubelet or pod, or an unknown failure.
 func (s *scanner) add(r *record) {
 	s.followDirection(r)
 	if r.level == 0 {
@@ -170,6 +172,7 @@ func (s *scanner) add(r *record) {
 	}
 }
 
+// followDirection counts a record's time as a vote on whether the log runs forwards or backwards.
 func (s *scanner) followDirection(r *record) {
 	if len(r.stamp) == 0 {
 		return
@@ -196,6 +199,8 @@ type sighting struct {
 	pod        string // "" unless the message is about one
 }
 
+// sightingOf gathers what a record says about a match: its values and place, and the state file or pod that it is
+// about.
 func (s *scanner) sightingOf(r *record, m match) sighting {
 	seen := sighting{entry: m.entry, effect: m.effect, text: m.text, values: s.matcher.valuesOf(m), isSpecific: m.isSpecific(), place: placeOf(r)}
 	if strings.Contains(string(m.entry.Says), "{file}") {
@@ -209,7 +214,8 @@ func (s *scanner) sightingOf(r *record, m match) sighting {
 	return seen
 }
 
-// addFinding counts a sighting as a finding, or as one more time of an earlier one.
+// addFinding counts a sighting as a new finding, or as a repeat of one that says the same. The values of a specific
+// sighting are not replaced by those of a vague one.
 func (s *scanner) addFinding(seen sighting) {
 	key := findingKey{seen.entry.ID, seen.entry.Say(seen.values), seen.effect}
 	f := s.findings[key]
@@ -228,6 +234,8 @@ func (s *scanner) addFinding(seen sighting) {
 	f.addPod(seen.pod)
 }
 
+// addPod lists a pod as affected and as waiting to start, even if it had started before. Beyond maxPods it only sets
+// MorePods.
 func (f *Finding) addPod(pod string) {
 	switch {
 	case pod == "" || slices.Contains(f.waiting, pod):
@@ -240,6 +248,7 @@ func (f *Finding) addPod(pod string) {
 	}
 }
 
+// addPodStart notes in all findings that a pod no longer waits.
 func (s *scanner) addPodStart(pod string) {
 	for _, f := range s.findings {
 		f.waiting = slices.DeleteFunc(f.waiting, func(other string) bool { return other == pod })
@@ -261,6 +270,8 @@ func (s *scanner) makeRoom() {
 	s.report.Dropped = true
 }
 
+// isLessWorthKeeping reports whether f should be dropped before the other: findings that stop the kubelet are kept
+// longest, and otherwise the newer one.
 func (s *scanner) isLessWorthKeeping(f, other *Finding) bool {
 	if stops := f.Effect == message.Stops; stops != (other.Effect == message.Stops) {
 		return !stops

@@ -53,6 +53,8 @@ type gap struct {
 // minAnchor is the length from which a phrase is rare in logs.
 const minAnchor = 12
 
+// compile splits a text into phrases and the gaps around them. The anchor is the first phrase of at least minAnchor
+// letters, or else the longest.
 func compile(text message.Text) *pattern {
 	p := &pattern{text: text}
 	literals, names := text.Split()
@@ -86,6 +88,7 @@ type index [1 << 14][]*pattern
 // keyLength is how many letters are hashed. No anchor is shorter.
 const keyLength = 4
 
+// bucket returns the list for the first keyLength letters.
 func (x *index) bucket(letters []byte) *[]*pattern {
 	key := uint(letters[0])<<15 ^ uint(letters[1])<<10 ^ uint(letters[2])<<5 ^ uint(letters[3])
 	return &x[(key^key>>14)%uint(len(x))]
@@ -119,7 +122,8 @@ type match struct {
 // anchors that are tried in one record.
 const maxValue, maxAnchors = 2048, 64
 
-// findMatches returns all patterns that a skeleton has, or begins to have.
+// findMatches returns the catalogue's patterns that occur in a skeleton, including partial matches, which lack phrases
+// after the anchor. To bound its time it stops after maxAnchors hits, and returns what it has found by then.
 func findMatches(letters []byte) (found []match) {
 	x := catalogue()
 	tried := 0

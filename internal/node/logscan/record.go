@@ -64,7 +64,8 @@ func (r *record) addLine(line []byte, number int, visit func(*record)) {
 		line = line[len(prefix):]
 	}
 	otherProcess := len(prefix) > 0 && !bytes.Equal(processOf(prefix), processOf(r.prefix))
-	if header < 0 && !otherProcess && r.line > 0 && len(r.text) < maxJoined && !startsRecord(line) {
+	canGrow := r.line > 0 && len(r.text) < maxJoined
+	if canGrow && header < 0 && !otherProcess && !startsRecord(line) {
 		r.text = append(append(r.text, '\n'), line...)
 		return
 	}
@@ -99,6 +100,7 @@ func findKlogHeader(line []byte) int {
 	return -1
 }
 
+// hasShape reports whether text begins with shape, in which 0 stands for any digit. Text must be at least as long.
 func hasShape(text []byte, shape string) bool {
 	for i := range len(shape) {
 		digitFits := shape[i] == '0' && '0' <= text[i] && text[i] <= '9'

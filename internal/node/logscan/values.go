@@ -57,7 +57,8 @@ func (g gap) readBetween(text string, values message.Values) {
 	}
 }
 
-// readTrailing reads the values that a message ends with, which only their own form sets off from the rest of the line.
+// readTrailing reads the values that a message ends with. No phrase marks their end, so each is free text, a quoted
+// string or one word. It stops at a value that is cut short.
 func (g gap) readTrailing(text string, values message.Values) {
 	for _, name := range g.names {
 		rest := strings.TrimLeft(text, blanks+quotes+":,="+strings.Trim(g.before, "-"))
@@ -89,7 +90,8 @@ func (g gap) readTrailing(text string, values message.Values) {
 // wrappedEnd is the end of a word that was wrapped just before the quote that closes the message.
 var wrappedEnd = regexp.MustCompile(`^\n[^\s"]+"`)
 
-// cutWord splits text after its first word.
+// cutWord splits text after its first word. A word that was wrapped just before a closing quote includes the part on
+// the next line.
 func cutWord(text string) (word, rest string) {
 	end := strings.IndexAny(text, blanks+quotes)
 	if end < 0 {
@@ -104,6 +106,7 @@ func cutWord(text string) (word, rest string) {
 // lineBreak is where a line was wrapped, with the indentation or the mark of a Markdown quote after it.
 var lineBreak = regexp.MustCompile(` *\n[\s>]*`)
 
+// setName stores a value without the breaks of a wrapped line, unless it is longer than maxName.
 func setName(values message.Values, name, value string) {
 	if len(value) <= maxName {
 		values[name] = lineBreak.ReplaceAllString(value, "")
@@ -117,6 +120,7 @@ var errorKey = regexp.MustCompile(`^err"?[=:]"?`)
 var endOfError = regexp.MustCompile(`,\s+which\s+is\s+unexpected|[,\s]+[Pp]lease\s+drain|,\s+path:\s+&TypeMeta|` +
 	`(?m)"[" ]*(\s[\w.]+=|,\s*"[\w.]+":|[,}]* *$)`)
 
+// setFreeText stores the error that text begins with, shortened. It ends at endOfError, or else with its line.
 func setFreeText(values message.Values, text string) {
 	text = errorKey.ReplaceAllString(text[:min(len(text), maxName)], "")
 	if end := endOfError.FindStringIndex(text); end != nil {

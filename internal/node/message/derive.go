@@ -14,7 +14,7 @@ import (
 // The functions of this file add the values that follow from those in a message. A line may be cut
 // short or edited, so any value may be missing or malformed.
 
-// cpuSets returns two values as sets of CPUs.
+// cpuSets returns two values as sets of CPUs; ok is false if either is missing or malformed.
 func (v Values) cpuSets(first, second string) (a, b cpuset.CPUSet, ok bool) {
 	textA, hasA := v[first]
 	textB, hasB := v[second]
@@ -23,16 +23,17 @@ func (v Values) cpuSets(first, second string) (a, b cpuset.CPUSet, ok bool) {
 	return a, b, hasA && hasB && errA == nil && errB == nil
 }
 
-// numbers returns values as numbers, or nil unless all are.
-func (v Values) numbers(names ...string) (all []uint64) {
-	for _, name := range names {
-		n, err := strconv.ParseUint(v[name], 10, 64)
-		if err != nil {
-			return nil
-		}
-		all = append(all, n)
-	}
-	return all
+// number returns a value as a number; ok is false if it is missing or malformed.
+func (v Values) number(name string) (n uint64, ok bool) {
+	n, err := strconv.ParseUint(v[name], 10, 64)
+	return n, err == nil
+}
+
+// numberPair returns two values as numbers; ok is false unless both are numbers.
+func (v Values) numberPair(first, second string) (a, b uint64, ok bool) {
+	a, hasA := v.number(first)
+	b, hasB := v.number(second)
+	return a, b, hasA && hasB
 }
 
 // nameCPUs returns "CPU 1" or "CPUs 1,17".
@@ -40,7 +41,7 @@ func nameCPUs(set cpuset.CPUSet) string {
 	return words.Plural(set.Size(), "CPU ", "CPUs ") + set.String()
 }
 
-// cpusAre returns the subject of a sentence about CPUs, with its verb; without numbers if they are not known.
+// cpusAre returns "CPU 1 is" or "CPUs 1,17 are", and only "CPUs are" if the set is empty or not known.
 func cpusAre(set cpuset.CPUSet, known bool) string {
 	if !known || set.IsEmpty() {
 		return "CPUs are"
@@ -48,21 +49,26 @@ func cpusAre(set cpuset.CPUSet, known bool) string {
 	return nameCPUs(set) + words.Plural(set.Size(), " is", " are")
 }
 
+// deriveOverlap sets {both} to the CPUs that are both assigned to the container and in the shared pool.
 func deriveOverlap(v Values) {
 	own, shared, ok := v.cpuSets("cpus", "shared")
 	v["both"] = cpusAre(own.Intersection(shared), ok)
 }
 
+// deriveUnsharedReserved sets {outside} to the reserved CPUs that the shared pool lacks.
 func deriveUnsharedReserved(v Values) {
 	reserved, shared, ok := v.cpuSets("reserved", "shared")
 	v["outside"] = cpusAre(reserved.Difference(shared), ok)
 }
 
+// deriveOfflineReserved sets {offline} to the reserved CPUs that are not online.
 func deriveOfflineReserved(v Values) {
 	reserved, online, ok := v.cpuSets("reserved", "online")
 	v["offline"] = cpusAre(reserved.Difference(online), ok)
 }
 
+// deriveCPUDifference sets {difference} to the CPUs that the state file lacks or has in excess, as in ": it lacks CPU
+// 3". It is empty if the message shows no difference.
 func deriveCPUDifference(v Values) {
 	v["difference"] = ""
 	online, recorded, ok := v.cpuSets("online", "recorded")
@@ -79,36 +85,42 @@ func deriveCPUDifference(v Values) {
 	v["difference"] = ": it " + words.And(parts...)
 }
 
+// deriveMemoryDifference sets {difference} to how a NUMA node differs from memory_manager_state: in its total, or else
+// in its reserved amount. If the message shows neither, it says only that the amounts differ.
 func deriveMemoryDifference(v Values) {
 	resource := Text("{resource}").Fill(v)
-	total, reserved := v.numbers("was", "is"), v.numbers("wasReserved", "isReserved")
+	oldTotal, newTotal, hasTotals := v.numberPair("was", "is")
+	oldReserved, newReserved, hasReserved := v.numberPair("wasReserved", "isReserved")
 	switch {
-	case total != nil && total[0] > total[1]:
-		v["difference"] = fmt.Sprintf("has %s less %s than before", words.Size(total[0]-total[1]), resource)
-	case total != nil && total[0] < total[1]:
-		v["difference"] = fmt.Sprintf("has %s more %s than before", words.Size(total[1]-total[0]), resource)
-	case reserved != nil && reserved[0] != reserved[1]:
-		v["difference"] = fmt.Sprintf("has %s of %s reserved, and had %s", words.Size(reserved[1]), resource, words.Size(reserved[0]))
+	case hasTotals && newTotal < oldTotal:
+		v["difference"] = fmt.Sprintf("has %s less %s than before", words.Size(oldTotal-newTotal), resource)
+	case hasTotals && newTotal > oldTotal:
+		v["difference"] = fmt.Sprintf("has %s more %s than before", words.Size(newTotal-oldTotal), resource)
+	case hasReserved && newReserved != oldReserved:
+		v["difference"] = fmt.Sprintf("has %s of %s reserved, and had %s", words.Size(newReserved), resource, words.Size(oldReserved))
 	default:
 		v["difference"] = "has other amounts of " + resource + " than memory_manager_state says"
 	}
 }
 
+// deriveCPUShortage sets {amounts} to the numbers of requested and free CPUs. It is empty if the message lacks them.
 func deriveCPUShortage(v Values) {
 	v["amounts"] = ""
-	if n := v.numbers("requested", "free"); n != nil {
-		v["amounts"] = fmt.Sprintf(": it needs %d of its own, and finds %d", n[0], n[1])
+	if requested, free, ok := v.numberPair("requested", "free"); ok {
+		v["amounts"] = fmt.Sprintf(": it needs %d of its own, and finds %d", requested, free)
 	}
 }
 
+// deriveShortage sets {shortage} to how much of a resource the pod requests and the node has left. It has no amounts if
+// the message lacks them, or if the node offers none of the resource.
 func deriveShortage(v Values) {
 	resource := Text("{resource}").Fill(v)
-	n := v.numbers("requested", "used", "capacity")
-	if n == nil {
+	requested, hasRequest := v.number("requested")
+	used, capacity, hasUsage := v.numberPair("used", "capacity")
+	if !hasRequest || !hasUsage {
 		v["shortage"] = "the node has too little " + resource + " left"
 		return
 	}
-	requested, used, capacity := n[0], n[1], n[2]
 	if capacity == 0 {
 		v["shortage"] = "the node offers no " + resource
 		return

@@ -210,7 +210,8 @@ func harmless() Topic {
 	}, ResizeWaits()}}
 }
 
-// ResizeWaits is what any message about a rejected pod means if it was only the pod's resize that was denied.
+// ResizeWaits returns the entry for a denied resize. It also replaces a message about a rejected pod if the log shows
+// that only the pod's resize was denied.
 func ResizeWaits() Entry {
 	return Entry{
 		ID:    "resize-waits",

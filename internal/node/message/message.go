@@ -42,7 +42,8 @@ type Entry struct {
 	Derive func(Values)
 }
 
-// Say returns what a message with these values says, in plain words.
+// Say returns what a message with these values says, in plain words. A final clause whose value is missing, such as ":
+// {error}", is left out.
 func (e *Entry) Say(values Values) string {
 	all := Values{"file": "a state file"}
 	maps.Copy(all, values)
@@ -142,8 +143,8 @@ func (t Text) Fill(values Values) string {
 // Verbatim is a value that a kubelet puts between quotes without escaping it.
 type Verbatim string
 
-// With returns the text as a kubelet prints it with these values, in order. One that stands
-// between quotes is escaped as by %q.
+// With returns the text as a kubelet prints it with these values, in order. A value that stands between quotes is
+// escaped as by %q, unless it is [Verbatim].
 func (t Text) With(values ...any) string {
 	var out strings.Builder
 	rest := string(t)

@@ -113,7 +113,8 @@ func rejectedForDevices() []Entry {
 	}}
 }
 
-// rejectedWithoutDetail are what is left of a rejection in a list of pods, or in a line that is cut short.
+// rejectedWithoutDetail returns the entries for rejections that name no cause, as in a list of pods or a line that is
+// cut short.
 func rejectedWithoutDetail() []Entry {
 	const describe = "kubectl describe pod {pod}"
 	return []Entry{{
