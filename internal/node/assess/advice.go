@@ -41,7 +41,8 @@ func (r *Result) adviceFor(o *occurrence) Advice {
 	actions := a.Actions // which also solve a problem that follows from another
 	for _, p := range a.Problems {
 		if p.Code == o.Code && p.File == o.File && p.DistinguishingPath() == ad.Path {
-			if len(p.Actions) > 0 {
+			hasOwnAdvice := len(p.Actions) > 0 || p.note != ""
+			if hasOwnAdvice {
 				actions = p.Actions
 			}
 			if p.note != "" {
