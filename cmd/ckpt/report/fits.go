@@ -55,12 +55,13 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 	return err
 }
 
-// describePlacement says which CPUs, memory and devices a container would get, and on which NUMA nodes. With named, its name
-// comes first.
-func describePlacement(c admission.Placement, named bool) string {
+// describePlacement says which CPUs a container would get, and on which NUMA nodes its CPUs, memory and devices would
+// be, as in "CPUs 2-3 on NUMA node 0, memory on any NUMA node". withName puts the container's name in front.
+func describePlacement(c admission.Placement, withName bool) string {
+	hasSeveralCPUs := strings.ContainsAny(c.CPUs, ",-") // c.CPUs is a cpuset such as "2-3,6"
 	text := "shared CPUs"
 	switch {
-	case strings.ContainsAny(c.CPUs, ",-"):
+	case hasSeveralCPUs:
 		text = "CPUs " + c.CPUs + onNUMA(c.CPUNodes)
 	case c.CPUs != "":
 		text = "CPU " + c.CPUs + onNUMA(c.CPUNodes)
@@ -69,7 +70,7 @@ func describePlacement(c admission.Placement, named bool) string {
 	if len(c.DeviceNodes) > 0 {
 		text += ", devices" + onNUMA(c.DeviceNodes)
 	}
-	if named {
+	if withName {
 		return c.Name + ": " + text
 	}
 	return text

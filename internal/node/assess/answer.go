@@ -102,8 +102,8 @@ func (s *Scenario) Assess() Answer {
 // lack assignments.
 func (s *Scenario) gap() *gap.Gap {
 	g := s.missingEvidence()
-	if g == nil && !slices.ContainsFunc(s.problems(), lacksEntries) {
-		return cmp.Or(s.admissionGap(), s.disabledGap(s.problems()))
+	if g == nil && !slices.ContainsFunc(s.problems(), startsWithoutAssignments) {
+		return cmp.Or(s.admissionGap(), s.disabledFeatureGap(s.problems()))
 	}
 	return g
 }
@@ -154,7 +154,7 @@ func (s *Scenario) missingPodEvidence() *gap.Gap {
 		return &gap.Gap{Part: gap.Pods, Err: errors.New("all state files are missing, but pods have run here"),
 			Next: "put the files back, if there is a copy; else " + s.adviceWithoutBackup()}
 	}
-	return cmp.Or(n.Gaps.Find(gap.Pods), s.possibleDeletion())
+	return cmp.Or(n.Gaps.Find(gap.Pods), s.possibleDeletionGap())
 }
 
 // hasStaticPolicy reports whether this kubelet assigns exclusive CPUs or guaranteed memory.

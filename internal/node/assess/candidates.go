@@ -52,30 +52,32 @@ func (c candidate) proof() proof {
 	return byTrust
 }
 
-// candidatesFor returns the ways that may solve a problem, the preferred one first. It leaves out edits that the node
-// would overwrite, and those that respectingQuestion drops.
+// candidatesFor returns the ways that may solve a problem, the preferred one first: those of its check, or else the
+// standard ones. It leaves out edits that the node would overwrite and, unless the kubelet refuses the configuration,
+// edits that take back a --set change.
 func (s *Scenario) candidatesFor(p problem.Problem) []candidate {
 	var all []candidate
 	if own := checkOf(p).candidates; own != nil {
 		all = own(s, p)
 	} else {
-		all = s.usualCandidates(p)
+		all = s.standardCandidates(p)
 	}
 	all = slices.DeleteFunc(all, func(c candidate) bool { return slices.ContainsFunc(c.actions, s.isImpossibleEdit) })
 	return s.respectingQuestion(p, all)
 }
 
-// usualCandidates returns the standard ways to solve a problem, in the order of preference: ckpt fix (for a problem of
-// a state file), the given edits, evicting the pods, and last a loss. If missing evidence or a configuration error
-// keeps ckpt fix from being simulated, an untested ckpt fix takes the place of the last two.
-func (s *Scenario) usualCandidates(p problem.Problem, edits ...candidate) []candidate {
+// standardCandidates returns the remedies that most problems share, in the order of preference: ckpt fix (for a problem
+// of a state file), the given edits, evicting the pods, and accepting a loss. If the kubelet stops, and missing
+// evidence or a configuration error keeps ckpt fix from being simulated, an untested ckpt fix replaces the last two.
+// The exception is a planned change that affects pods, which have to be evicted first.
+func (s *Scenario) standardCandidates(p problem.Problem, edits ...candidate) []candidate {
 	if p.File == "" {
 		return slices.Concat(edits, s.evictionCandidates(p.Pods), s.lossCandidates(p))
 	}
 	fix := candidate{actions: append(s.gapActions(p), s.fixAction(p))}
 	all := append([]candidate{fix}, edits...)
-	plannedAgainstPods := s.Planned && len(p.Pods) > 0 && !s.evicted
-	if p.Stops && !plannedAgainstPods && (s.needsEvidence(p) || s.hasConfigError()) {
+	mustEvictFirst := s.Planned && len(p.Pods) > 0 && !s.evicted
+	if p.Stops && !mustEvictFirst && (s.needsEvidence(p) || s.hasConfigError()) {
 		fix.untested = true // how the file can be repaired, and at what cost, shows later
 		return append(all, fix)
 	}
@@ -86,14 +88,14 @@ func (s *Scenario) usualCandidates(p problem.Problem, edits ...candidate) []cand
 // --allow-loss, if the kubelet stops or the file can be rebuilt. Then comes restarting the pods, if the kubelet starts;
 // or else deleting the file, if ckpt fix has no solution.
 func (s *Scenario) lossCandidates(p problem.Problem) (all []candidate) {
-	c := s.plannedChange(p)
-	if p.Stops || (c != nil && c.Rebuilds()) {
-		all = append(all, candidate{actions: []Action{s.fixAction(p).allowingLoss()}, loses: c == nil || s.harmsPods(c)})
+	change := s.plannedChange(p) // nil if ckpt fix has no solution
+	if p.Stops || (change != nil && change.Rebuilds()) {
+		all = append(all, candidate{actions: []Action{s.fixAction(p).allowingLoss()}, loses: change == nil || s.harmsPods(change)})
 	}
 	switch {
 	case !p.Stops:
 		all = append(all, candidate{actions: s.restartActions(p.Pods), loses: true, endures: true})
-	case c == nil && kubelet.KindOfName(p.File) != "":
+	case change == nil && kubelet.KindOfName(p.File) != "":
 		remove := Action{Kind: DeleteFile, File: p.File, Text: "stop the kubelet, delete " + p.File + " and start the kubelet",
 			Run: "sudo rm " + s.statePath(p.File), effect: func(n *node.Snapshot) { delete(n.Files, p.File) }}
 		all = append(all, candidate{actions: []Action{remove}, loses: s.harmsPods(s.deletionAsChange(p.File))})
@@ -106,7 +108,7 @@ func (s *Scenario) lossCandidates(p problem.Problem) (all []candidate) {
 func (s *Scenario) lastResort(p problem.Problem) candidate {
 	ask := Action{Kind: Manual, Text: "find the cause with " + s.verifyCommand() + " --steps"}
 	if isConfigProblem(p) {
-		ask = s.correctionOf(p)
+		ask = s.manualCorrectionAction(p)
 	}
 	return candidate{actions: []Action{ask}, unsolved: true}
 }
@@ -121,8 +123,8 @@ func (s *Scenario) needsEvidence(p problem.Problem) bool {
 	return c == nil || !c.OnlyRestores()
 }
 
-// gapActions returns the action that closes the gap because of which ckpt fix cannot solve a problem. A copy
-// needs none, since the node has the evidence.
+// gapActions returns the manual step that supplies the evidence which ckpt fix lacks for a problem. It returns nil if
+// none is lacking, or if ckpt reads only a copy, since the fix then runs on the node, which has the evidence.
 func (s *Scenario) gapActions(p problem.Problem) []Action {
 	if !s.needsEvidence(p) || !s.Node.Live || s.lacksLiveEvidence() {
 		return nil
@@ -135,7 +137,8 @@ func (s *Scenario) gapActions(p problem.Problem) []Action {
 	return []Action{{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, first)}}
 }
 
-// hasConfigError reports whether the configuration has to be corrected before the state files.
+// hasConfigError reports whether the kubelet refuses its configuration, which then has to be corrected before the state
+// files.
 func (s *Scenario) hasConfigError() bool {
 	return slices.ContainsFunc(s.problems(), isConfigProblem)
 }

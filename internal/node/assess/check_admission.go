@@ -18,9 +18,9 @@ import (
 func readmissionCheck() check {
 	return check{
 		findings:   []finding.Row{finding.PodRejected, finding.PodLevelMoved, finding.InitMemory, finding.PodUnpinned, finding.StaticPodReplaced},
-		find:       (*Scenario).findRejectedPods,
+		find:       (*Scenario).findReadmissionLosses,
 		describe:   (*Scenario).describeReadmission,
-		candidates: (*Scenario).readmissionCandidates,
+		candidates: (*Scenario).candidatesForReadmission,
 	}
 }
 
@@ -93,9 +93,9 @@ const (
 	replacedAndRejected = "replaced-and-rejected"
 )
 
-// findRejectedPods returns the running pods that admission stops, moves or leaves unpinned, as one problem for each
-// cause and certainty.
-func (s *Scenario) findRejectedPods() (all []problem.Problem) {
+// findReadmissionLosses returns the running pods that a restarted kubelet rejects, moves or leaves unpinned when it
+// admits them again, as one problem for each cause and certainty. They are only warnings if the node is idle.
+func (s *Scenario) findReadmissionLosses() (all []problem.Problem) {
 	rows := map[string]finding.Row{}
 	for _, loss := range s.simulateAdmission().Losses {
 		p := problem.Problem{Uncertain: !loss.Certain, Warning: s.Node.Running.Idle()}
@@ -108,7 +108,7 @@ func (s *Scenario) findRejectedPods() (all []problem.Problem) {
 			}
 		case loss.Unpinned:
 			row, p.Cause = finding.PodUnpinned, unpinned
-		case r == nil:
+		case r == nil: // admitted, but with other pod-level assignments
 			row, p.File = finding.PodLevelMoved, startup.CPUManagerState
 		default:
 			pod.Why = r.String()
@@ -191,7 +191,8 @@ const (
 	replacedCause    = "static pods get a new UID with each release, and are admitted while their old assignments still count"
 )
 
-// describeReadmission words pods that are rejected or moved at admission.
+// describeReadmission says which running pods a restarted kubelet stops, moves or leaves unpinned, and explains the
+// causes that lie in the kubelet itself. The details name each pod with its reason.
 func (s *Scenario) describeReadmission(p problem.Problem) Problem {
 	var stopped []startup.Holder // for any cause, so that the first line has one clause
 	for _, loss := range s.simulateAdmission().Losses {
@@ -232,9 +233,10 @@ func (s *Scenario) describeReadmission(p problem.Problem) Problem {
 	return d
 }
 
-// readmissionCandidates returns, in order: evicting the pods, relaxing the setting that rejects them, and a loss.
-// Replaced static pods are stopped instead, and causes without such a setting get the usual candidates.
-func (s *Scenario) readmissionCandidates(p problem.Problem) []candidate {
+// candidatesForReadmission returns the remedies for pods that a restarted kubelet rejects or moves. If a setting
+// rejects them, these are, in order: evict the pods, relax that setting, or accept the loss. Static pods that are
+// replaced are stopped beforehand, or else the loss is accepted. Any other cause gets [Scenario.standardCandidates].
+func (s *Scenario) candidatesForReadmission(p problem.Problem) []candidate {
 	var relax candidate
 	switch admission.Cause(p.Cause) {
 	case replacedAndMoved, replacedAndRejected: // their manifests can be moved while no kubelet runs
@@ -246,7 +248,7 @@ func (s *Scenario) readmissionCandidates(p problem.Problem) []candidate {
 	case admission.PodLevelOff:
 		relax = givingUp(s.setAction(p.Field, "true"))
 	default:
-		return s.usualCandidates(p)
+		return s.standardCandidates(p)
 	}
 	relax.offer = "or, without a drain: "
 	return slices.Concat(s.evictionCandidates(p.Pods), []candidate{relax}, s.lossCandidates(p))
@@ -256,7 +258,7 @@ func (s *Scenario) readmissionCandidates(p problem.Problem) []candidate {
 // on why that is unknown; and the edits of the configuration that prevent those losses.
 func (f *Fix) Readmission() (losses, prevention []string) {
 	s := f.After.mainScenario()
-	for _, p := range decisiveProblems(s.findRejectedPods()) {
+	for _, p := range decisiveProblems(s.findReadmissionLosses()) {
 		losses = append(losses, s.rejectionMessages(p)...)
 	}
 	if losses != nil {

@@ -12,31 +12,35 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 )
 
-// argumentCheck is about a word of its command line that the kubelet refuses.
-func argumentCheck() check {
+// refusedArgumentCheck is about a word of its command line that the kubelet refuses.
+func refusedArgumentCheck() check {
 	return check{
 		findings:   []finding.Row{finding.ConfigRefused},
 		causes:     []problem.Cause{problem.BadArgument},
 		find:       (*Scenario).findUnknownFlagBehindGap,
-		describe:   (*Scenario).describeArgument,
-		candidates: (*Scenario).argumentCandidates,
+		describe:   (*Scenario).describeRefusedArgument,
+		candidates: (*Scenario).candidatesForRefusedArgument,
 	}
 }
 
-// findUnknownFlagBehindGap reports an unknown flag where no start is simulated because configuration files are missing.
-// Such a flag stops the kubelet whatever those files say. It returns nil if the command line itself is in doubt.
+// findUnknownFlagBehindGap returns a problem for an unknown flag when configuration files are missing, so that no
+// simulated start can report it. Such a flag stops the kubelet whatever those files say. It returns nil if the command
+// line itself is in doubt.
 func (s *Scenario) findUnknownFlagBehindGap() []problem.Problem {
 	n := s.Node
 	if n.FilesOnlyGap() == nil || slices.ContainsFunc(n.Gaps, s.mayHideFlags) {
 		return nil
 	}
 	c := s.settings()
-	if !c.Unreadable || !strings.HasPrefix(c.Refusals[0].Faults[0].Path, "--") {
+	if !c.Unreadable {
 		return nil
 	}
-	flag, row := c.Refusals[0].Faults[0], finding.ConfigRefused
-	return []problem.Problem{{Code: row.Code, Cause: problem.BadArgument, Path: flag.Path, Field: flag.Path, Stops: true,
-		Finding: row.At(flag.Path, flag.Text)}}
+	firstFault, row := c.Refusals[0].Faults[0], finding.ConfigRefused
+	if isFlag := strings.HasPrefix(firstFault.Path, "--"); !isFlag {
+		return nil
+	}
+	return []problem.Problem{{Code: row.Code, Cause: problem.BadArgument, Path: firstFault.Path, Field: firstFault.Path, Stops: true,
+		Finding: row.At(firstFault.Path, firstFault.Text)}}
 }
 
 // mayHideFlags reports whether a gap leaves in doubt which flags the kubelet is given or knows: a gap in the model, or
@@ -48,15 +52,18 @@ func (s *Scenario) mayHideFlags(g gap.Gap) bool {
 	return g.Part == gap.Model || (g.Part == gap.Config && !isMain && !isDropIn)
 }
 
-func (s *Scenario) describeArgument(p problem.Problem) Problem {
+// describeRefusedArgument says that the command line has an invalid argument (p.Arg), or else an unknown flag
+// (p.Field).
+func (s *Scenario) describeRefusedArgument(p problem.Problem) Problem {
 	if p.Arg != "" {
 		return Problem{headline: "its command line is not valid", cause: p.Text}
 	}
 	return Problem{headline: "flag " + p.Field + " is unknown"}
 }
 
-// argumentCandidates correct a misspelt flag, or else remove the argument.
-func (s *Scenario) argumentCandidates(p problem.Problem) []candidate {
+// candidatesForRefusedArgument returns edits of the kubelet's command line. An invalid argument (p.Arg) is removed. An
+// unknown flag (p.Field) is renamed if a known flag is similar, and otherwise, or as the second choice, removed.
+func (s *Scenario) candidatesForRefusedArgument(p problem.Problem) []candidate {
 	arg := cmp.Or(p.Arg, p.Field)
 	where, file := s.persistentLocation(config.Place{Flag: arg})
 	edit := func(instruction string, change func(config.Line) config.Line) Action {
@@ -67,7 +74,7 @@ func (s *Scenario) argumentCandidates(p problem.Problem) []candidate {
 			}}
 	}
 	without := func(l config.Line) config.Line { return l.Without(arg) }
-	if p.Arg != "" { // which may hold a secret
+	if p.Arg != "" { // the text does not repeat the argument, as it may hold a secret
 		return []candidate{changing(edit("correct or remove that argument", without))}
 	}
 	remove := edit("remove "+arg, without)

@@ -18,12 +18,13 @@ func badFileCheck() check {
 		findings:   []finding.Row{finding.FileRefused, finding.DevicesIgnored, finding.StateIgnored},
 		describe:   (*Scenario).describeBadFile,
 		hides:      hidesReadmission,
-		candidates: (*Scenario).badFileCandidates,
+		candidates: (*Scenario).candidatesForBadFile,
 	}
 }
 
-// describeBadFile words a file that is not as a kubelet wrote it, or that this kubelet does not
-// read whole.
+// describeBadFile says what is wrong with a state file: it is a directory, is damaged, or is intact but foreign to this
+// kubelet, which refuses it or ignores a part. If the kubelet starts without the device manager's file, the headline is
+// the harm to pods, and the file's fault becomes the cause.
 func (s *Scenario) describeBadFile(p problem.Problem) Problem {
 	d := Problem{}
 	switch {
@@ -52,16 +53,17 @@ func (s *Scenario) describeBadFile(p problem.Problem) Problem {
 	return d
 }
 
-// badFileCandidates move a directory out of the file's place. Otherwise they are the usual ones, preceded by turning
-// the feature gate on again if the file's pod-level entries need it.
-func (s *Scenario) badFileCandidates(p problem.Problem) []candidate {
+// candidatesForBadFile returns [Scenario.standardCandidates] for a damaged or foreign state file, after turning the
+// pod-level feature gate on again if the file's entries need it. If a directory is in the file's place, the only
+// candidate moves it away.
+func (s *Scenario) candidatesForBadFile(p problem.Problem) []candidate {
 	switch {
 	case p.Cause == problem.FileDirectory:
-		return []candidate{changing(s.moveDirectoryAction(p.File), startAction())}
+		return []candidate{changing(s.moveDirectoryAction(p.File), startKubeletAction())}
 	case s.lacksPodLevelGate(p):
-		return append([]candidate{changing(s.enableGates(kubelet.GatePodLevelResourceManagers)...)}, s.usualCandidates(p)...)
+		return append([]candidate{changing(s.enableGates(kubelet.GatePodLevelResourceManagers)...)}, s.standardCandidates(p)...)
 	}
-	return s.usualCandidates(p)
+	return s.standardCandidates(p)
 }
 
 // moveDirectoryAction returns the action that moves a directory out of a state file's place.
@@ -72,7 +74,7 @@ func (s *Scenario) moveDirectoryAction(file string) Action {
 			n.Directories = maps.Clone(n.Directories)
 			delete(n.Directories, file)
 			delete(n.Files, file)
-			n.Cache = new(startup.Cache) // which has starts that failed at the directory
+			n.Cache = new(startup.Cache) // the old cache holds starts that failed on the directory
 		}}
 }
 

@@ -59,7 +59,7 @@ func (s *Scenario) configFault(p problem.Problem) configFault {
 	case p.Field == "failCgroupV1":
 		return fault("the node has cgroup v1", "", changing(s.setAction(p.Field, "false")).noting("or boot the node with cgroup v2"))
 	case p.Field == "systemReserved.cpu" && p.Was == "":
-		return fault("cpuManagerPolicy static needs at least one reserved CPU", "", s.firstReservations()...)
+		return fault("cpuManagerPolicy static needs at least one reserved CPU", "", s.initialCPUReservations()...)
 	case p.Cause == problem.Overcommitted:
 		return s.overcommitment(p.Field, p.Was, p.Is)
 	case p.Field == "systemReserved.cpu" && p.Code == finding.ConfigUnfit.Code: // the field stands for the sum
@@ -82,14 +82,15 @@ func (s *Scenario) configFault(p problem.Problem) configFault {
 		return fault("topologyManagerPolicy "+p.Was+" excludes option "+cpualloc.OptionBySocket, "",
 			givingUp(s.removeAction("cpuManagerPolicyOptions."+cpualloc.OptionBySocket)))
 	case p.Is != "":
-		return fault(strings.TrimSpace(p.Field+" "+p.Was)+" does not fit the machine, which has "+p.Is, "", s.otherValues(p)...)
+		return fault(strings.TrimSpace(p.Field+" "+p.Was)+" does not fit the machine, which has "+p.Is, "", s.correctionsForValue(p)...)
 	}
 	return s.invalidValue(p)
 }
 
-// invalidValue is the fault of a value that the kubelet refuses on any machine.
+// invalidValue returns the wording and corrections for a value that the kubelet refuses on any machine. It lists the
+// valid values if the field has only a few, unless the mistake is just one of case.
 func (s *Scenario) invalidValue(p problem.Problem) configFault {
-	f := fault(p.Field+" is not valid", p.Text, s.otherValues(p)...)
+	f := fault(p.Field+" is not valid", p.Text, s.correctionsForValue(p)...)
 	if p.Was != "" {
 		f.headline = fmt.Sprintf("%s %q is not valid", p.Field, p.Was)
 	}
@@ -103,7 +104,7 @@ func (s *Scenario) invalidValue(p problem.Problem) configFault {
 	return f
 }
 
-// optionRemovals returns a candidate for each option of the CPU policy that does without it.
+// optionRemovals returns one candidate for each key of cpuManagerPolicyOptions, which removes that key.
 func (s *Scenario) optionRemovals() (all []candidate) {
 	for _, option := range sortedKeys(s.settings().CPUManagerPolicyOptions) {
 		all = append(all, givingUp(s.removeAction("cpuManagerPolicyOptions."+option)))
@@ -111,8 +112,9 @@ func (s *Scenario) optionRemovals() (all []candidate) {
 	return all
 }
 
-// correctionOf asks the operator to correct what has no known right value.
-func (s *Scenario) correctionOf(p problem.Problem) Action {
+// manualCorrectionAction returns the action that asks the operator to correct the problem's field or configuration
+// file, for which ckpt knows no right value.
+func (s *Scenario) manualCorrectionAction(p problem.Problem) Action {
 	if p.Field == "" && p.File != "" {
 		return Action{Kind: CorrectConfig, File: p.File, Text: "correct " + p.File}
 	}

@@ -22,7 +22,7 @@ func doubleAssignmentCheck() check {
 	}
 }
 
-// describeDoubleAssignment words CPUs or devices that are assigned twice.
+// describeDoubleAssignment names the pods to which a state file assigns the same CPUs or devices.
 func (s *Scenario) describeDoubleAssignment(p problem.Problem) Problem {
 	what := "CPUs"
 	if p.File != startup.CPUManagerState {
@@ -32,7 +32,8 @@ func (s *Scenario) describeDoubleAssignment(p problem.Problem) Problem {
 		cause: p.File + " assigns them twice"}
 }
 
-// describeContradiction words a file whose parts do not fit together.
+// describeContradiction says how a state file contradicts itself: it is half written, has an empty shared pool, or
+// lists CPUs as both assigned and shared. For any other fault, the cause is the problem's own text.
 func (s *Scenario) describeContradiction(p problem.Problem) Problem {
 	d := Problem{headline: p.File + " contradicts itself", cause: p.Text}
 	switch p.Code {
@@ -46,7 +47,8 @@ func (s *Scenario) describeContradiction(p problem.Problem) Problem {
 	return d
 }
 
-// describeHalfWritten words a file whose kubelet was killed between two writes.
+// describeHalfWritten says that a state file is incomplete because the kubelet was killed between two writes, and names
+// the pods concerned, if any.
 func (s *Scenario) describeHalfWritten(p problem.Problem) Problem {
 	d := Problem{headline: p.File + " is incomplete", cause: "the kubelet was killed while it wrote the file"}
 	if len(p.Pods) > 0 {

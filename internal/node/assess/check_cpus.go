@@ -11,23 +11,24 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// cpusCheck is about CPUs that differ between cpu_manager_state and the machine.
-func cpusCheck() check {
+// changedCPUsCheck is about CPUs that differ between cpu_manager_state and the machine.
+func changedCPUsCheck() check {
 	return check{
 		findings:   []finding.Row{finding.CPUsChanged},
-		describe:   (*Scenario).describeCPUs,
-		candidates: (*Scenario).cpusCandidates,
+		describe:   (*Scenario).describeChangedCPUs,
+		candidates: (*Scenario).candidatesForChangedCPUs,
 	}
 }
 
-// describeCPUs words CPUs that differ between the file and the machine: new, offline,
-// gone or unassigned.
-func (s *Scenario) describeCPUs(p problem.Problem) Problem {
+// describeChangedCPUs says why the CPUs in cpu_manager_state are not those of the machine: some are new, offline,
+// missing from the file, or gone. OpenShift's refusal of its own file and ignored pod-level CPUs look the same to the
+// kubelet, and get their own wording.
+func (s *Scenario) describeChangedCPUs(p problem.Problem) Problem {
 	if s.refusesOwnFile(p) {
-		return s.describeOwnFile(p)
+		return s.describeOpenShiftRefusal(p)
 	}
 	list := cpuset.New(p.CPUs...).String()
-	are := words.Plural(len(p.CPUs), "CPU "+list+" is ", "CPUs "+list+" are ")
+	cpusAre := words.Plural(len(p.CPUs), "CPU "+list+" is ", "CPUs "+list+" are ")
 	unlisted := Problem{headline: p.File + " does not mention " + cpusPhrase(p.CPUs)}
 	switch p.Cause {
 	case problem.CPUsIgnored:
@@ -39,7 +40,7 @@ func (s *Scenario) describeCPUs(p problem.Problem) Problem {
 		}
 		return Problem{headline: "the machine has new CPUs (" + list + ")"}
 	case problem.CPUsOffline:
-		d := Problem{headline: are + "offline"}
+		d := Problem{headline: cpusAre + "offline"}
 		if s.Node.Machine.NoSMT {
 			d.cause = "the kernel keeps the second threads of cores off"
 		}
@@ -47,7 +48,7 @@ func (s *Scenario) describeCPUs(p problem.Problem) Problem {
 	case problem.CPUsLost:
 		return unlisted
 	}
-	d := Problem{headline: are + "gone"}
+	d := Problem{headline: cpusAre + "gone"}
 	if len(p.Pods) > 0 {
 		var held cpuset.CPUSet
 		for _, h := range p.Pods {
@@ -59,7 +60,8 @@ func (s *Scenario) describeCPUs(p problem.Problem) Problem {
 	return d
 }
 
-// describeIgnoredPodCPUs words pod-level CPUs that this kubelet ignores.
+// describeIgnoredPodCPUs names the pods whose pod-level CPUs this kubelet ignores, and blames the feature gate if that
+// is off.
 func (s *Scenario) describeIgnoredPodCPUs(p problem.Problem) Problem {
 	const gate = kubelet.GatePodLevelResourceManagers
 	d := Problem{headline: "pod-level CPUs are ignored", cause: s.podsHave(p.Pods, "pod-level CPUs")}
@@ -69,18 +71,21 @@ func (s *Scenario) describeIgnoredPodCPUs(p problem.Problem) Problem {
 	return d
 }
 
-// cpusCandidates prefer getting the CPUs back to adapting the file.
-func (s *Scenario) cpusCandidates(p problem.Problem) []candidate {
+// candidatesForChangedCPUs returns [Scenario.standardCandidates] for a cpu_manager_state that does not match the
+// machine's CPUs. Where the cause can be undone, that comes first: drop strict-cpu-reservation on OpenShift, bring
+// offline CPUs online, or turn the pod-level feature gate on again.
+func (s *Scenario) candidatesForChangedCPUs(p problem.Problem) []candidate {
 	const gate = kubelet.GatePodLevelResourceManagers
-	usual := s.usualCandidates(p)
+	standard := s.standardCandidates(p)
 	switch {
 	case s.refusesOwnFile(p):
-		return append([]candidate{changing(s.removeAction("cpuManagerPolicyOptions.strict-cpu-reservation"))}, usual...)
+		return append([]candidate{changing(s.removeAction("cpuManagerPolicyOptions.strict-cpu-reservation"))}, standard...)
 	case p.Cause == problem.CPUsOffline:
-		usual[0].offer = "if " + words.Plural(len(p.CPUs), "it stays", "they stay") + " offline: "
-		return append([]candidate{changing(s.onlineAction(p.CPUs))}, usual...)
+		fix := &standard[0] // ckpt fix comes first for a problem of a state file
+		fix.offer = "if " + words.Plural(len(p.CPUs), "it stays", "they stay") + " offline: "
+		return append([]candidate{changing(s.onlineAction(p.CPUs))}, standard...)
 	case p.Cause == problem.CPUsIgnored && s.gateTurnedOff(gate):
-		return append([]candidate{changing(s.enableGates(gate)...).noting("to turn it off, drain the node first")}, usual...)
+		return append([]candidate{changing(s.enableGates(gate)...).noting("to turn it off, drain the node first")}, standard...)
 	}
-	return usual
+	return standard
 }

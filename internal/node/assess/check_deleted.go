@@ -13,14 +13,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// deletedCheck is about state files that the node deletes before its kubelet starts.
-func deletedCheck() check {
+// deletedFileCheck is about state files that the node deletes before its kubelet starts.
+func deletedFileCheck() check {
 	return check{
 		findings:   []finding.Row{finding.FileDeleted},
-		find:       (*Scenario).findDeletions,
-		describe:   (*Scenario).describeDeleted,
+		find:       (*Scenario).findDeletedFiles,
+		describe:   (*Scenario).describeDeletedFile,
 		hides:      hidesMissingFile,
-		candidates: (*Scenario).deletedCandidates,
+		candidates: (*Scenario).candidatesForDeletedFile,
 	}
 }
 
@@ -35,8 +35,9 @@ func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 	then.Files, then.Discarded, then.Gaps = maps.Clone(snap.Files), startup.Files{}, slices.Clone(snap.Gaps)
 	for _, d := range snap.Deleted {
 		unfit := d.When == node.IfUnfit && talosDeletionReason(snap, &snap.Input, d.Name) != ""
+		policyChanged := d.When == node.OnPolicyChange && refusalCode(snap, d.Name) == finding.PolicyChanged.Code
 		switch {
-		case unfit, d.When == node.Always, d.When == node.OnPolicyChange && refusalCode(snap, d.Name) == finding.PolicyChanged.Code:
+		case d.When == node.Always, unfit, policyChanged:
 			then.Discarded[d.Name] = nil
 			if blob, exists := snap.Files[d.Name]; exists {
 				then.Discarded[d.Name] = append([]byte{}, blob...)
@@ -86,8 +87,9 @@ func (s *Scenario) deletionOf(file string) (found node.Deletion) {
 	return found
 }
 
-// findDeletions returns a problem for each file whose deletion hurts pods, and a warning if it can do so later.
-func (s *Scenario) findDeletions() (found []problem.Problem) {
+// findDeletedFiles returns a problem for each state file that the node deletes before the kubelet starts, if running
+// pods lose by that. It returns a warning for one whose deletion can only hurt pods later.
+func (s *Scenario) findDeletedFiles() (found []problem.Problem) {
 	for _, f := range startup.StateFiles {
 		if p, matters := s.deletionProblem(f.Name); matters {
 			found = append(found, p)
@@ -112,13 +114,13 @@ func (s *Scenario) deletionProblem(file string) (p problem.Problem, matters bool
 		return p, false
 	}
 	p = problem.Problem{Code: finding.FileDeleted.Code, Path: file, File: file}
-	verb, isMissed := "may delete", false
+	verb, startNeedsFile := "may delete", false
 	if certain {
 		verb, p.Cause = "deletes", problem.FileDeleted
 		p.Pods, _ = s.filesBeforeDeletion().Holders(file)
 		for _, missing := range s.startProblems() {
 			if missing.Code == finding.FileMissing.Code && missing.File == file {
-				p.Pods, isMissed = missing.Pods, true
+				p.Pods, startNeedsFile = missing.Pods, true
 			}
 		}
 	}
@@ -127,11 +129,11 @@ func (s *Scenario) deletionProblem(file string) (p problem.Problem, matters bool
 	hurtsPods := len(p.Pods) > 0 || mayHidePods
 	p.Warning = !hurtsPods || s.Node.Running.Idle()
 	canHurtLater := s.mayAssignIn(file) && deletion.When != node.OnPolicyChange && deletion.When != node.IfUnfit
-	return p, !p.Warning || canHurtLater || isMissed
+	return p, !p.Warning || canHurtLater || startNeedsFile
 }
 
-// possibleDeletion returns a gap if a script may delete a file in which pods have entries.
-func (s *Scenario) possibleDeletion() *gap.Gap {
+// possibleDeletionGap returns a gap if a script may delete a file in which pods have entries.
+func (s *Scenario) possibleDeletionGap() *gap.Gap {
 	for _, d := range s.Node.Deleted {
 		held, _ := s.Node.Holders(d.Name)
 		askedAbout := s.File == "" || s.File == d.Name
@@ -158,8 +160,9 @@ func (s *Scenario) mayAssignIn(file string) bool {
 	return s.Node.FilesOnlyGap() != nil || !hasPolicy || s.isStatic(file)
 }
 
-// describeDeleted words a state file that the node deletes at each start.
-func (s *Scenario) describeDeleted(p problem.Problem) Problem {
+// describeDeletedFile says what pods lose with a state file that the node deletes before the kubelet starts. If the
+// deletion has a condition, the cause says why that is met.
+func (s *Scenario) describeDeletedFile(p problem.Problem) Problem {
 	d := Problem{headline: s.lossClause(p.File, p.Pods), aboutPods: true, cause: p.Finding.Message}
 	switch s.deletionOf(p.File).When {
 	case node.OnPolicyChange:
@@ -172,12 +175,13 @@ func (s *Scenario) describeDeleted(p problem.Problem) Problem {
 	return d
 }
 
-// deletedCandidates first try to keep the file: by taking back the change for which the node deletes it, or by removing
-// the command that does. Then come evicting the pods, and a loss.
-func (s *Scenario) deletedCandidates(p problem.Problem) (all []candidate) {
+// candidatesForDeletedFile returns the remedies for a state file that the node deletes, in order: take back the change
+// that triggers a conditional deletion, remove the deleting command if its file is known, evict the pods, or accept the
+// loss.
+func (s *Scenario) candidatesForDeletedFile(p problem.Problem) (all []candidate) {
 	deletion := s.deletionOf(p.File)
 	if deletion.When == node.OnPolicyChange || deletion.When == node.IfUnfit {
-		all = s.changesThatFit(p.File)
+		all = s.editsPreventingDeletion(p.File)
 	}
 	if deletion.File != "" {
 		remove := Action{Kind: Manual, File: deletion.File, Text: fmt.Sprintf("in %s remove the command that deletes %s", deletion.File, p.File)}
@@ -192,10 +196,10 @@ func (s *Scenario) deletedCandidates(p problem.Problem) (all []candidate) {
 	return slices.Concat(all, s.evictionCandidates(p.Pods), s.lossCandidates(p))
 }
 
-// changesThatFit returns the edits that may make a file fit again, so that the node does not delete it. It simulates a
-// start with the file kept, and takes the candidates for that start's problems that need neither ckpt fix, an eviction
-// nor a loss.
-func (s *Scenario) changesThatFit(file string) (all []candidate) {
+// editsPreventingDeletion returns the edits that may make a file fit again, so that the node does not delete it. It
+// simulates a start with the file kept, and takes the candidates for that start's problems that need neither ckpt fix,
+// an eviction nor a loss.
+func (s *Scenario) editsPreventingDeletion(file string) (all []candidate) {
 	snap := *cmp.Or(s.undeleted, s.Node)
 	snap.Source, snap.Config, snap.Machine = s.Node.Source, s.Node.Config, s.Node.Machine
 	kept := s.derived(&snap, s.Start).simulateStart()

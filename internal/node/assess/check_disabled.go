@@ -16,8 +16,8 @@ func disabledManagerCheck() check {
 	return check{
 		findings:   []finding.Row{finding.ManagerDisabled},
 		find:       (*Scenario).findDisabledManagers,
-		describe:   (*Scenario).describeDisabled,
-		candidates: (*Scenario).disabledCandidates,
+		describe:   (*Scenario).describeDisabledManager,
+		candidates: (*Scenario).candidatesForDisabledManager,
 	}
 }
 
@@ -27,7 +27,8 @@ var gatedManagers = map[string]struct{ gate, holds, needed string }{
 	startup.MemoryManagerState: {startup.GateMemoryManager, "guaranteed memory", "NUMA affinity"},
 }
 
-// findDisabledManagers finds pods with assignments in a file that this kubelet does not read.
+// findDisabledManagers returns a problem for each manager (DRA or memory) whose feature gate is off, although its state
+// file lists pods that may still run. It is only a warning if those entries may be stale.
 func (s *Scenario) findDisabledManagers() (found []problem.Problem) {
 	if !s.knowsGates() {
 		return nil
@@ -48,8 +49,8 @@ func (s *Scenario) findDisabledManagers() (found []problem.Problem) {
 	return found
 }
 
-// knowsGates reports whether the kubelet's feature gates can be determined: its release is known, its
-// configuration is readable, and more than one manager is simulated.
+// knowsGates reports whether the kubelet's feature gates can be determined: its release is known, its configuration is
+// readable, and the simulation is not limited to one manager.
 func (s *Scenario) knowsGates() bool {
 	n := s.Node
 	return n.Only == "" && (n.Kubelet.Minor() != "" || len(n.Releases) > 0) && !n.Config.In(s.Start.Release).Unreadable
@@ -67,8 +68,10 @@ func (s *Scenario) mayBeStale(gate string) bool {
 	return !asked && !n.Running.HasRunningPods() && (own == "" || !config.Resolve(n.Configured, own, nil).GateOn(gate))
 }
 
-// disabledGap returns a gap if pods that may still run use a disabled feature, or nil.
-func (s *Scenario) disabledGap(found []problem.Problem) *gap.Gap {
+// disabledFeatureGap returns a gap if a state file lists pods that use a feature which is off (a gated manager, or
+// pod-level resources), and it is unknown whether they still run. Such problems are the warnings among found. Otherwise
+// it returns nil.
+func (s *Scenario) disabledFeatureGap(found []problem.Problem) *gap.Gap {
 	for _, p := range found {
 		usesDisabledFeature := p.Code == finding.ManagerDisabled.Code || p.Code == finding.PodLevelUnsupported.Code
 		if usesDisabledFeature && p.Warning && !s.Node.Running.Idle() {
@@ -78,17 +81,19 @@ func (s *Scenario) disabledGap(found []problem.Problem) *gap.Gap {
 	return nil
 }
 
-// describeDisabled words pods whose manager is off by a feature gate.
-func (s *Scenario) describeDisabled(p problem.Problem) Problem {
+// describeDisabledManager names the pods whose assignments the kubelet ignores, and the feature gate that turns their
+// manager off.
+func (s *Scenario) describeDisabledManager(p problem.Problem) Problem {
 	m := gatedManagers[p.File]
 	return Problem{headline: "ignores the " + m.holds + " of " + s.podsPhrase(p.Pods),
 		cause: "feature gate " + m.gate + " is off, so containers restart without their " + m.needed}
 }
 
-// disabledCandidates are the usual ones, and turning the gate on.
-func (s *Scenario) disabledCandidates(p problem.Problem) []candidate {
+// candidatesForDisabledManager returns [Scenario.standardCandidates] for pods whose manager is turned off by a feature
+// gate. Turning that gate on is among them, unless this release lacks it or --set gives it its value.
+func (s *Scenario) candidatesForDisabledManager(p problem.Problem) []candidate {
 	if gate := gatedManagers[p.File].gate; s.gateTurnedOff(gate) {
-		return s.usualCandidates(p, changing(s.enableGates(gate)...))
+		return s.standardCandidates(p, changing(s.enableGates(gate)...))
 	}
-	return s.usualCandidates(p)
+	return s.standardCandidates(p)
 }

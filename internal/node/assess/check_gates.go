@@ -9,19 +9,20 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// gateCheck is about a feature gate that the kubelet refuses.
-func gateCheck() check {
+// refusedGateCheck is about a feature gate that the kubelet refuses.
+func refusedGateCheck() check {
 	return check{
 		findings:   []finding.Row{finding.ConfigRefused},
 		causes:     []problem.Cause{problem.GateUnknown, problem.GateLocked, problem.GateLacks},
-		describe:   (*Scenario).describeGate,
-		candidates: (*Scenario).gateCandidates,
+		describe:   (*Scenario).describeRefusedGate,
+		candidates: (*Scenario).candidatesForRefusedGate,
 	}
 }
 
-// gateCandidates remove a feature gate that is unknown or locked. For one that needs others, they turn those on or it
-// off, and prefer the former if the operator has set the gate.
-func (s *Scenario) gateCandidates(p problem.Problem) []candidate {
+// candidatesForRefusedGate returns edits of featureGates. A gate that is unknown or locked is removed. A gate that
+// depends on others has two remedies: turn those on, or turn it off. The first is preferred if the operator has set the
+// gate, and the second if it is only on by default.
+func (s *Scenario) candidatesForRefusedGate(p problem.Problem) []candidate {
 	if p.Cause != problem.GateLacks {
 		return []candidate{changing(s.removeAction(p.Field))}
 	}
@@ -32,8 +33,9 @@ func (s *Scenario) gateCandidates(p problem.Problem) []candidate {
 	return []candidate{changing(s.enableGates(p.Gate.Needs...)...), givingUp(turnOff)}
 }
 
-// describeGate words a feature gate that the kubelet refuses.
-func (s *Scenario) describeGate(p problem.Problem) Problem {
+// describeRefusedGate says why the kubelet refuses a feature gate: it is locked, depends on others, or is unknown. For
+// an unknown one, the cause says whether it is misspelt, was removed, or is too new.
+func (s *Scenario) describeRefusedGate(p problem.Problem) Problem {
 	name := strings.TrimPrefix(p.Field, "featureGates.")
 	d := Problem{gates: []string{name}, gateState: " is unknown", general: true}
 	switch {

@@ -9,13 +9,13 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// maskedCheck is about a kubelet that systemd does not start, because its unit is masked.
-func maskedCheck() check {
+// maskedUnitCheck is about a kubelet that systemd does not start, because its unit is masked.
+func maskedUnitCheck() check {
 	return check{
 		findings:   []finding.Row{finding.ServiceMasked},
 		find:       (*Scenario).findMaskedUnit,
 		describe:   (*Scenario).describeMaskedUnit,
-		candidates: (*Scenario).maskedUnitCandidates,
+		candidates: (*Scenario).candidatesForMaskedUnit,
 	}
 }
 
@@ -33,8 +33,8 @@ func (s *Scenario) describeMaskedUnit(problem.Problem) Problem {
 	return Problem{headline: s.Node.Service + " is masked"}
 }
 
-// maskedUnitCandidates returns the only remedy, systemctl unmask. A mask under /run needs --runtime.
-func (s *Scenario) maskedUnitCandidates(problem.Problem) []candidate {
+// candidatesForMaskedUnit returns the only remedy, systemctl unmask. A mask under /run needs --runtime.
+func (s *Scenario) candidatesForMaskedUnit(problem.Problem) []candidate {
 	command := "sudo systemctl unmask "
 	if strings.HasPrefix(s.Node.Mask, "/run/") {
 		command += "--runtime "

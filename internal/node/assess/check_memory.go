@@ -10,17 +10,19 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// memoryCheck is about memory that differs between memory_manager_state and the node.
-func memoryCheck() check {
+// changedMemoryCheck is about memory that differs between memory_manager_state and the node.
+func changedMemoryCheck() check {
 	return check{
 		findings:   []finding.Row{finding.MemoryChanged, finding.ReservedMemory, finding.SumsDiffer},
-		describe:   (*Scenario).describeMemory,
-		candidates: (*Scenario).memoryCandidates,
+		describe:   (*Scenario).describeChangedMemory,
+		candidates: (*Scenario).candidatesForChangedMemory,
 	}
 }
 
-// describeMemory words NUMA nodes whose memory or reservation differs from the file.
-func (s *Scenario) describeMemory(p problem.Problem) Problem {
+// describeChangedMemory says how memory_manager_state differs from the node: in reservedMemory, or in the sizes of NUMA
+// nodes. If p.Memory lists no amounts, either the NUMA nodes or hugepage sizes themselves differ, or the file's sums
+// are wrong.
+func (s *Scenario) describeChangedMemory(p problem.Problem) Problem {
 	if len(p.Memory) == 0 {
 		if p.Code == finding.MemoryChanged.Code {
 			return Problem{headline: "the machine has other NUMA nodes or hugepages than before"}
@@ -31,14 +33,15 @@ func (s *Scenario) describeMemory(p problem.Problem) Problem {
 		m := p.Memory[0]
 		return Problem{headline: fmt.Sprintf("reservedMemory of NUMA node %d changed from %s to %s", m.Node, formatAmount(m.Was), formatAmount(m.Is))}
 	}
-	return describeMemoryTotals(p)
+	return describeChangedMemoryTotals(p)
 }
 
 // slightChange is more than a NUMA node's memory varies between boots.
 const slightChange = 256 << 20
 
-// describeMemoryTotals words NUMA nodes whose memory or hugepages have changed.
-func describeMemoryTotals(p problem.Problem) Problem {
+// describeChangedMemoryTotals says by how much the memory or hugepages of NUMA nodes have changed, with one phrase for
+// all nodes that changed alike. More than two phrases are replaced by a summary.
+func describeChangedMemoryTotals(p problem.Problem) Problem {
 	var phrases []string
 	nodes := map[string][]string{} // by phrase
 	slight, fewerHugepages := true, false
@@ -75,11 +78,12 @@ func describeMemoryTotals(p problem.Problem) Problem {
 	return d
 }
 
-// memoryCandidates are the usual ones, and taking back a change of reservedMemory.
-func (s *Scenario) memoryCandidates(p problem.Problem) []candidate {
+// candidatesForChangedMemory returns [Scenario.standardCandidates] for a memory_manager_state that does not match the
+// node. If reservedMemory has changed, restoring the value that the file records is among them.
+func (s *Scenario) candidatesForChangedMemory(p problem.Problem) []candidate {
 	before := s.recordedReservations()
 	if p.Code != finding.ReservedMemory.Code || len(before) == 0 {
-		return s.usualCandidates(p)
+		return s.standardCandidates(p)
 	}
-	return s.usualCandidates(p, changing(s.setAction("reservedMemory", before.yaml())).noting("to change reservedMemory, drain the node first"))
+	return s.standardCandidates(p, changing(s.setAction("reservedMemory", before.yaml())).noting("to change reservedMemory, drain the node first"))
 }

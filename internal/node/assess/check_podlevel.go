@@ -14,7 +14,7 @@ func ignoredPodLevelCheck() check {
 	return check{
 		findings:   []finding.Row{finding.PodLevelIgnored},
 		describe:   (*Scenario).describeIgnoredPodLevel,
-		candidates: (*Scenario).ignoredPodLevelCandidates,
+		candidates: (*Scenario).candidatesForIgnoredPodLevel,
 	}
 }
 
@@ -47,12 +47,15 @@ func (s *Scenario) findUnsupportedPodLevel() []problem.Problem {
 	for _, uid := range sortedKeys(requests) {
 		r, pod := requests[uid], startup.Holder{Pod: uid}
 		recorded := r.PodLevelResources != nil && len(r.PodLevelResources.Requests)+len(r.PodLevelResources.Limits) > 0
-		// Up to 1.35 they are not recorded, and show only if they alone make a pod Guaranteed.
+		// Up to 1.35 pod-level resources are not recorded, and show only if they alone make a pod Guaranteed.
 		inferred := !recorded && !holdings.IsGuaranteed(r) && s.runsAsGuaranteed(uid)
 		switch {
 		case !recorded && !inferred, !s.mayRun(pod): // no pod-level resources, or gone
 		case recorded && s.Start.Reads(file): // the file's check or admission reports it
-		case !enabled, memory.Entries[uid] == nil && (inferred || holdings.IsGuaranteed(r)) && lacksMemoryRequest(r):
+		case !enabled:
+			pods = append(pods, pod)
+		case memory.Entries[uid] != nil: // the memory manager has admitted it already
+		case (inferred || holdings.IsGuaranteed(r)) && lacksMemoryRequest(r):
 			pods = append(pods, pod)
 		}
 	}
@@ -79,7 +82,8 @@ func lacksMemoryRequest(pod kubelet.PodResources) bool {
 	return false
 }
 
-// describeUnsupportedPodLevel words pods whose pod-level resources this kubelet does not support.
+// describeUnsupportedPodLevel names the pods whose pod-level resources this kubelet does not support. The cause is the
+// feature gate if that is off, and otherwise the memory manager before 1.34.
 func (s *Scenario) describeUnsupportedPodLevel(p problem.Problem) Problem {
 	d := Problem{headline: "ignores the pod-level resources of " + s.podsPhrase(p.Pods),
 		cause: "feature gate " + startup.GatePodLevel + " is off, so such pods lose their limits, or are rejected"}
@@ -89,7 +93,8 @@ func (s *Scenario) describeUnsupportedPodLevel(p problem.Problem) Problem {
 	return d
 }
 
-// describeIgnoredPodLevel words pod-level resources that an older kubelet did not record.
+// describeIgnoredPodLevel names the pods whose pod-level resources the kubelet ignores, because an older kubelet did
+// not record them.
 func (s *Scenario) describeIgnoredPodLevel(p problem.Problem) Problem {
 	return Problem{
 		headline: "ignores the pod-level resources of " + s.podsPhrase(p.Pods),
@@ -97,7 +102,8 @@ func (s *Scenario) describeIgnoredPodLevel(p problem.Problem) Problem {
 	}
 }
 
-// ignoredPodLevelCandidates are the usual ones, and turning off the feature gate in p.Field.
-func (s *Scenario) ignoredPodLevelCandidates(p problem.Problem) []candidate {
-	return s.usualCandidates(p, changing(s.setAction(p.Field, "false")))
+// candidatesForIgnoredPodLevel returns [Scenario.standardCandidates] for pod-level resources that an older kubelet did
+// not record. Turning off the feature gate that p.Field names is among them.
+func (s *Scenario) candidatesForIgnoredPodLevel(p problem.Problem) []candidate {
+	return s.standardCandidates(p, changing(s.setAction(p.Field, "false")))
 }

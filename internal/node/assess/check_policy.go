@@ -17,7 +17,7 @@ func policyChangeCheck() check {
 	return check{
 		findings:   []finding.Row{finding.PolicyChanged},
 		describe:   (*Scenario).describePolicyChange,
-		candidates: (*Scenario).policyChangeCandidates,
+		candidates: (*Scenario).candidatesForPolicyChange,
 	}
 }
 
@@ -25,9 +25,9 @@ func policyChangeCheck() check {
 func policyTurnedOffCheck() check {
 	return check{
 		findings:   []finding.Row{finding.PolicyTurnedOff},
-		find:       (*Scenario).findPinnedWithoutPolicy,
+		find:       (*Scenario).findPolicyTurnedOff,
 		describe:   (*Scenario).describePolicyTurnedOff,
-		candidates: (*Scenario).policyTurnedOffCandidates,
+		candidates: (*Scenario).candidatesForPolicyTurnedOff,
 	}
 }
 
@@ -65,9 +65,10 @@ func (s *Scenario) isPolicyUnrecorded(file string) bool {
 	return isOff && hasEvidence && !discarded && s.Start.Reads(file) && n.Content(file) == nil
 }
 
-// findPinnedWithoutPolicy finds running containers that are pinned although the policy is off. A kubelet refuses
-// such a change only as long as the old file is there.
-func (s *Scenario) findPinnedWithoutPolicy() (found []problem.Problem) {
+// findPolicyTurnedOff returns a problem for each of the CPU and memory managers whose policy is off while running
+// containers are still pinned. It looks only at managers whose state file is missing or does not decode: with a
+// readable file, the kubelet itself refuses the change of policy.
+func (s *Scenario) findPolicyTurnedOff() (found []problem.Problem) {
 	for _, file := range sortedKeys(pinningPolicies) {
 		if !s.isPolicyUnrecorded(file) {
 			continue
@@ -81,7 +82,8 @@ func (s *Scenario) findPinnedWithoutPolicy() (found []problem.Problem) {
 	return found
 }
 
-// pinnedPods are the pods with a running container that has what a file's manager assigns.
+// pinnedPods returns the pods with a running container that has exclusive CPUs or, if file is memory_manager_state,
+// pinned memory. It goes by what the containers have, not by the file.
 func (s *Scenario) pinnedPods(file string) (pods []startup.Holder) {
 	q := s.startInput()
 	inferred := q.InferAssignments()
@@ -90,36 +92,41 @@ func (s *Scenario) pinnedPods(file string) (pods []startup.Holder) {
 	}
 	all := cpuset.New(q.Machine.Online()...) // which an unpinned container inherits with cgroup v1
 	for _, c := range inferred.Assignments {
-		has := !c.CPUs.IsEmpty() && !c.CPUs.Equals(all)
+		isPinned := !c.CPUs.IsEmpty() && !c.CPUs.Equals(all)
 		if file == startup.MemoryManagerState {
-			has = c.Memory != nil
+			isPinned = c.Memory != nil
 		}
-		if has && c.Runs && !slices.ContainsFunc(pods, func(h startup.Holder) bool { return h.Pod == c.Pod }) {
+		if isPinned && c.Runs && !slices.ContainsFunc(pods, func(h startup.Holder) bool { return h.Pod == c.Pod }) {
 			pods = append(pods, startup.Holder{Pod: c.Pod})
 		}
 	}
 	return pods
 }
 
-// describePolicyTurnedOff words pinned containers whose manager is now off.
+// describePolicyTurnedOff names the pinned pods that the kubelet ignores now that their manager's policy is off. The
+// cause is the finding's message, or just the policy's value if the state file is missing.
 func (s *Scenario) describePolicyTurnedOff(p problem.Problem) Problem {
 	d := Problem{headline: "ignores the " + pinningPolicies[p.File].holds + " of " + s.podsPhrase(p.Pods), cause: p.Finding.Message}
-	if _, damaged := s.Node.Files[p.File]; !damaged {
+	if _, fileExists := s.Node.Files[p.File]; !fileExists {
 		d.cause = p.Field + " is " + p.Is
 	}
 	return d
 }
 
-// policyTurnedOffCandidates turn the policy on again, or take the pods off the node.
-func (s *Scenario) policyTurnedOffCandidates(p problem.Problem) []candidate {
+// candidatesForPolicyTurnedOff returns three remedies for pods that are pinned while the policy is off, in order: turn
+// the policy on again, evict the pods, or accept the loss. If the state file exists, which for this problem means that
+// it does not decode, a note says how ckpt fix can keep the policy off.
+func (s *Scenario) candidatesForPolicyTurnedOff(p problem.Problem) []candidate {
 	turnOn := changing(s.setAction(p.Field, p.Was)).noting("to change the policy, drain the node first")
-	if _, damaged := s.Node.Files[p.File]; damaged {
+	if _, fileExists := s.Node.Files[p.File]; fileExists {
 		turnOn.note = "to keep the policy off, as where another program pins containers: " + s.fixAction(p).allowingLoss().Text
 	}
 	return slices.Concat([]candidate{turnOn}, s.evictionCandidates(p.Pods), s.lossCandidates(p))
 }
 
-// describePolicyChange words a file that was written under another policy.
+// describePolicyChange says that a state file was written under another policy (p.Was) than the configured one (p.Is).
+// The headline is about the file if p.Was is no valid policy or the change comes from --set, and otherwise about the
+// setting.
 func (s *Scenario) describePolicyChange(p problem.Problem) Problem {
 	what := pinningPolicies[p.File].holds
 	if !slices.Contains(fieldValues[p.Field], p.Was) {
@@ -134,17 +141,18 @@ func (s *Scenario) describePolicyChange(p problem.Problem) Problem {
 	return Problem{headline: fmt.Sprintf("%s changed from %s to %s", p.Field, p.Was, p.Is)}
 }
 
-// policyChangeCandidates are the usual ones, and taking the change back if that may spare pods.
-func (s *Scenario) policyChangeCandidates(p problem.Problem) []candidate {
+// candidatesForPolicyChange returns [Scenario.standardCandidates] for a state file of another policy. Going back to
+// that policy is among them if it is valid, and if the file lists pods or ckpt fix would change it.
+func (s *Scenario) candidatesForPolicyChange(p problem.Problem) []candidate {
 	mayCostPods := len(p.Pods) > 0 || s.plannedChange(p) != nil
 	if !mayCostPods || !slices.Contains(fieldValues[p.Field], p.Was) {
-		return s.usualCandidates(p)
+		return s.standardCandidates(p)
 	}
 	note := "to change the policy, drain the node first"
 	if len(p.Pods) > 0 {
 		note += ": " + s.podsHave(p.Pods, pinningPolicies[p.File].holds)
 	}
-	return s.usualCandidates(p, changing(s.setAction(p.Field, p.Was)).noting(note))
+	return s.standardCandidates(p, changing(s.setAction(p.Field, p.Was)).noting(note))
 }
 
 // recordedPolicyEdits returns the edit that gives a field the static policy, if its file was written under that.

@@ -11,17 +11,18 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// reservedCPUsCheck is about reserved CPUs that conflict with cpu_manager_state.
-func reservedCPUsCheck() check {
+// reservedCPUConflictCheck is about reserved CPUs that conflict with cpu_manager_state.
+func reservedCPUConflictCheck() check {
 	return check{
 		findings:   []finding.Row{finding.ReservedCPUs},
-		describe:   (*Scenario).describeReservedCPUs,
-		candidates: (*Scenario).reservedCPUsCandidates,
+		describe:   (*Scenario).describeReservedCPUConflict,
+		candidates: (*Scenario).candidatesForReservedCPUConflict,
 	}
 }
 
-// describeReservedCPUs words reserved CPUs that conflict with cpu_manager_state.
-func (s *Scenario) describeReservedCPUs(p problem.Problem) Problem {
+// describeReservedCPUConflict says how the reserved CPUs conflict with cpu_manager_state. If pods hold them only
+// because the kubelet used to pick others (p.Better), it gives that as the cause.
+func (s *Scenario) describeReservedCPUConflict(p problem.Problem) Problem {
 	d := Problem{headline: s.reservedCPUsHeadline(p)}
 	if p.Better != "" && len(p.Pods) > 0 {
 		d.cause = "without reservedSystemCPUs the kubelet picks the CPUs itself, and it picked " + p.Better + " before"
@@ -30,10 +31,12 @@ func (s *Scenario) describeReservedCPUs(p problem.Problem) Problem {
 	return d
 }
 
-// reservedCPUsCandidates are the usual ones, and reserving other CPUs unless these are being asked for.
-func (s *Scenario) reservedCPUsCandidates(p problem.Problem) []candidate {
+// candidatesForReservedCPUConflict returns [Scenario.standardCandidates] for reserved CPUs (p.Is) that conflict with
+// cpu_manager_state. Reserving other CPUs is among them, or fewer if a reserved cgroup rules out reservedSystemCPUs.
+// Neither is if the reservation comes from --set.
+func (s *Scenario) candidatesForReservedCPUConflict(p problem.Problem) []candidate {
 	if s.asksAbout("reservedSystemCPUs", "kubeReserved.cpu", "systemReserved.cpu") {
-		return s.usualCandidates(p)
+		return s.standardCandidates(p)
 	}
 	reserved := cpulist.Set(p.Is)
 	var others []candidate
@@ -52,7 +55,7 @@ func (s *Scenario) reservedCPUsCandidates(p problem.Problem) []candidate {
 			others[i].note = "to reserve " + cpusPhrase(p.CPUs) + ", drain the node first"
 		}
 	}
-	return s.usualCandidates(p, others...)
+	return s.standardCandidates(p, others...)
 }
 
 // releaseReservesOtherFreeCPUs reports whether the only conflict is that this release picks other CPUs to reserve than

@@ -16,25 +16,25 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// reservedSumCheck is about reservedMemory that does not add up to what is reserved.
-func reservedSumCheck() check {
+// reservedMemorySumCheck is about reservedMemory that does not add up to what is reserved.
+func reservedMemorySumCheck() check {
 	return check{
 		findings:   []finding.Row{finding.ReservedSum},
-		describe:   (*Scenario).describeReservedSum,
-		candidates: (*Scenario).reservedSumCandidates,
+		describe:   (*Scenario).describeReservedMemorySum,
+		candidates: (*Scenario).candidatesForReservedMemorySum,
 	}
 }
 
-// describeReservedSum words a reservedMemory whose total (p.Was) is not what the other reservations add up to (p.Is),
-// for memory or for a size of hugepages.
-func (s *Scenario) describeReservedSum(p problem.Problem) Problem {
+// describeReservedMemorySum says that the total of reservedMemory (p.Was) is not what the other reservations add up to
+// (p.Is), for memory or for a size of hugepages.
+func (s *Scenario) describeReservedMemorySum(p problem.Problem) Problem {
 	if p.Resource != "memory" {
 		return Problem{headline: fmt.Sprintf("reservedMemory has %s of %s in total, but must have %s", p.Was, p.Resource, p.Is),
 			cause: "it must equal kubeReserved + systemReserved, which take hugepages from kubelet 1.38 on"}
 	}
 	total, _ := bytesOf(p.Was)
-	must, _ := bytesOf(p.Is)
-	is, want := formatAmount(total), formatAmount(must)
+	required, _ := bytesOf(p.Is)
+	is, want := formatAmount(total), formatAmount(required)
 	if is == want { // they differ by less than a byte
 		is, want = p.Was, p.Is
 	}
@@ -42,35 +42,36 @@ func (s *Scenario) describeReservedSum(p problem.Problem) Problem {
 		cause: "it must equal kubeReserved + systemReserved + evictionHard", general: true}
 }
 
-// reservedSumCandidates make reservedMemory equal the sum of the other reservations. They restore the value that
-// memory_manager_state records, adjust reservedMemory, or adjust kubeReserved or systemReserved. The side that has
-// changed since that file was written comes first.
-func (s *Scenario) reservedSumCandidates(p problem.Problem) (all []candidate) {
+// candidatesForReservedMemorySum returns edits that make the total of reservedMemory (p.Was) equal the sum of the other
+// reservations (p.Is). First comes the reservedMemory that memory_manager_state records, if it has the right total.
+// Then reservedMemory is adjusted, or kubeReserved or systemReserved; of those two sides, the one that has changed
+// since the file was written comes first.
+func (s *Scenario) candidatesForReservedMemorySum(p problem.Problem) (all []candidate) {
 	total, _ := bytesOf(p.Was)
-	must, _ := bytesOf(p.Is)
+	required, _ := bytesOf(p.Is)
 	recorded := s.recordedReservations()
-	before := recorded.total(p.Resource)
-	if before == must && len(recorded) > 0 {
+	recordedTotal := recorded.total(p.Resource)
+	if recordedTotal == required && len(recorded) > 0 {
 		all = append(all, changing(s.setAction("reservedMemory", recorded.yaml())))
 	}
-	var byNode, bySum []candidate
-	if adjusted := s.usableReservations().withTotal(p.Resource, must, s.firstNUMANode()); len(adjusted) > 0 {
-		byNode = append(byNode, changing(s.setAction("reservedMemory", adjusted.yaml())))
+	var adjustReservedMemory, adjustOthers []candidate
+	if adjusted := s.usableReservations().withTotal(p.Resource, required, s.firstNUMANode()); len(adjusted) > 0 {
+		adjustReservedMemory = append(adjustReservedMemory, changing(s.setAction("reservedMemory", adjusted.yaml())))
 	}
 	field, amount := "kubeReserved."+p.Resource, s.settings().KubeReserved[p.Resource]
 	if amount == "" && !s.asksAbout(field) {
 		field, amount = "systemReserved."+p.Resource, cmp.Or(s.settings().SystemReserved[p.Resource], "0")
 	}
-	if part, valid := bytesOf(amount); valid && total > 0 && part+total >= must {
-		adjust := changing(s.setTextAction(field, formatAmount(part+total-must)))
+	if part, valid := bytesOf(amount); valid && total > 0 && part+total >= required {
+		adjust := changing(s.setTextAction(field, formatAmount(part+total-required)))
 		// Whoever asks for another sum does not want it made up for in another of its parts.
 		adjust.concedes = s.asksAbout("kubeReserved", "systemReserved", "evictionHard")
-		bySum = append(bySum, adjust)
+		adjustOthers = append(adjustOthers, adjust)
 	}
-	if before == total {
-		return slices.Concat(all, bySum, byNode)
+	if recordedTotal == total {
+		return slices.Concat(all, adjustOthers, adjustReservedMemory)
 	}
-	return slices.Concat(all, byNode, bySum)
+	return slices.Concat(all, adjustReservedMemory, adjustOthers)
 }
 
 // validMemoryReservations returns corrections for a reservedMemory that is empty or has an invalid entry: the value
@@ -148,6 +149,7 @@ func (s *Scenario) usableReservations() reservations {
 	return all
 }
 
+// mayHaveNUMANode reports whether the machine has a NUMA node, or its nodes are unknown.
 func (s *Scenario) mayHaveNUMANode(id int) bool {
 	nodes := s.Node.Machine.Nodes
 	return len(nodes) == 0 || slices.ContainsFunc(nodes, func(n machine.Node) bool { return n.ID == id })

@@ -10,13 +10,13 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// unlistedCheck is about pods whose assignments are missing from a file, or whose file is missing.
-func unlistedCheck() check {
+// unlistedPodsCheck is about pods whose assignments are missing from a file, or whose file is missing.
+func unlistedPodsCheck() check {
 	return check{
 		findings:   []finding.Row{finding.FileMissing, finding.EntryMissing},
-		describe:   (*Scenario).describeUnlisted,
+		describe:   (*Scenario).describeUnlistedPods,
 		hides:      hidesReadmission,
-		candidates: (*Scenario).unlistedCandidates,
+		candidates: (*Scenario).candidatesForUnlistedPods,
 	}
 }
 
@@ -26,23 +26,24 @@ var harmToWaitingPods = map[string]string{
 	startup.MemoryManagerState: "reject pods that are still starting",
 }
 
-// describeUnlisted words pods whose assignments are missing from a state file, or whose
-// file is missing.
-func (s *Scenario) describeUnlisted(p problem.Problem) Problem {
+// describeUnlistedPods says what may happen to pods whose assignments a state file lacks, or whose file is missing. The
+// harm depends on the file, and on whether the pods have started yet. A loss that was accepted with ckpt fix
+// --allow-loss is reported as such.
+func (s *Scenario) describeUnlistedPods(p problem.Problem) Problem {
 	if p.Cause == problem.Accepted {
 		return Problem{headline: s.lossClause(p.File, p.Pods), aboutPods: true, cause: "this was accepted with ckpt fix --allow-loss"}
 	}
 	d := Problem{headline: "may move pods to other CPUs"}
-	have := "exclusive CPUs"
+	assignments := "exclusive CPUs"
 	switch p.File {
 	case startup.MemoryManagerState:
-		d.headline, have = "may hand out memory that is in use", "guaranteed memory"
+		d.headline, assignments = "may hand out memory that is in use", "guaranteed memory"
 	case startup.DRAManagerState:
-		d.headline, have = "may give devices of pods to others", "resource claims"
+		d.headline, assignments = "may give devices of pods to others", "resource claims"
 	case startup.DeviceCheckpoint:
-		d.headline, have = "may give devices that are in use to other pods", "devices"
+		d.headline, assignments = "may give devices that are in use to other pods", "devices"
 	case startup.AllocatedPods:
-		d.headline, have = "may reject pods if a resize is pending", "allocated resources"
+		d.headline, assignments = "may reject pods if a resize is pending", "allocated resources"
 	}
 	switch harm := harmToWaitingPods[p.File]; {
 	case len(p.Waiting) == 0:
@@ -53,44 +54,46 @@ func (s *Scenario) describeUnlisted(p problem.Problem) Problem {
 	}
 	_, isDirectory := s.original().Node.Directories[p.File] // the file is missing only once that is moved away
 	if s.Node.Kubelet.Running && p.Code == finding.FileMissing.Code && p.File != startup.DRAManagerState && !isDirectory {
-		d.note = "nothing is lost yet: the running kubelet writes the file again when a pod with " + have + " starts"
+		d.note = "nothing is lost yet: the running kubelet writes the file again when a pod with " + assignments + " starts"
 	}
-	have = s.podsHave(p.Pods, have)
+	podsHave := s.podsHave(p.Pods, assignments)
 	switch {
 	case p.Code == finding.EntryMissing.Code:
-		d.cause = have + " that " + p.File + " does not list"
+		d.cause = podsHave + " that " + p.File + " does not list"
 	case isDirectory:
-		d.cause = have
+		d.cause = podsHave
 	case s.canRebuild(p):
 		d.cause = p.File + " is missing"
 	default:
-		d.cause = p.File + " is missing, and " + have
+		d.cause = p.File + " is missing, and " + podsHave
 	}
 	return d
 }
 
-// canRebuild reports whether ckpt fix makes the entries that are missing from what the containers have.
+// canRebuild reports whether ckpt fix can supply the problem's missing entries: without a loss, or by rebuilding the
+// file from what the running containers have.
 func (s *Scenario) canRebuild(p problem.Problem) bool {
 	c := s.plannedChange(p)
 	return c != nil && (!c.Lossy() || c.Rebuilds())
 }
 
-// unlistedCandidates are the usual ones, with restoring a backup if a missing file has one. If that file can be neither
-// restored nor rebuilt, the only candidate asks the operator for a copy, unless the question is about a planned change
-// or pods have been evicted. A loss that was accepted only gets a note.
-func (s *Scenario) unlistedCandidates(p problem.Problem) []candidate {
+// candidatesForUnlistedPods returns [Scenario.standardCandidates] for pods that a state file lacks, with restoring a
+// backup if the file is missing and has one. There are two exceptions. A loss that was accepted only gets the advice to
+// restart the pods. For a missing file that can be neither restored nor rebuilt, the operator is asked for a copy,
+// unless the question is about a planned change or pods have been evicted.
+func (s *Scenario) candidatesForUnlistedPods(p problem.Problem) []candidate {
 	if p.Cause == problem.Accepted { // so nothing more has to be done
 		restart := Action{Kind: RestartPods, Text: "once the kubelet runs, restart these pods", Pods: s.podsOf(p.Pods)}
 		return []candidate{{actions: asAlternatives(restart), note: restart.Text, endures: true}}
 	}
 	if p.Code != finding.FileMissing.Code {
-		return s.usualCandidates(p)
+		return s.standardCandidates(p)
 	}
 	if backup := s.newestCompleteBackup(p); backup != "" {
-		return s.usualCandidates(p, changing(s.restoreAction(backup, p.File)))
+		return s.standardCandidates(p, changing(s.restoreAction(backup, p.File)))
 	}
 	if s.canRebuild(p) || s.Planned || s.evicted {
-		return s.usualCandidates(p)
+		return s.standardCandidates(p)
 	}
 	otherwise := s.restartActions(p.Pods)
 	if s.Node.Kubelet.Running {
@@ -131,9 +134,9 @@ func (s *Scenario) newestCompleteBackup(p problem.Problem) (newest string) {
 	return newest
 }
 
-// lacksEntries reports whether a problem is that the kubelet starts without some CPU or memory assignments.
-// Rejections at admission are then only a consequence.
-func lacksEntries(p problem.Problem) bool {
+// startsWithoutAssignments reports whether a problem, other than a warning, is that the kubelet starts without some CPU
+// or memory assignments. Rejections at admission are then only a consequence.
+func startsWithoutAssignments(p problem.Problem) bool {
 	switch p.Code {
 	case finding.FileMissing.Code, finding.FileDeleted.Code, finding.EntryMissing.Code, finding.StateIgnored.Code:
 		return !p.Warning && (p.File == startup.CPUManagerState || p.File == startup.MemoryManagerState)
@@ -141,7 +144,8 @@ func lacksEntries(p problem.Problem) bool {
 	return false
 }
 
-// hidesReadmission reports whether other is a rejection that only follows from the entries that own lacks.
+// hidesReadmission reports whether other is a rejection or move at admission that only follows from own, a loss of CPU
+// or memory assignments.
 func hidesReadmission(own, other problem.Problem) bool {
-	return lacksEntries(own) && isReadmission(other)
+	return startsWithoutAssignments(own) && isReadmission(other)
 }

@@ -12,58 +12,60 @@ import (
 type check struct {
 	// findings are those whose problems the check describes. One that only warns needs none.
 	findings []finding.Row
-	// causes narrow that down, if they are given. The first check that fits a problem has it.
+	// causes narrow that down, if they are given. A problem belongs to the first check that applies to it.
 	causes []problem.Cause
 	// find returns its problems and warnings. It is nil if package problem derives them from the
 	// simulated start.
 	find func(*Scenario) []problem.Problem
 	// hides reports whether one of its problems makes another not worth reporting. It may be nil.
 	hides func(own, other problem.Problem) bool
-	// describe words a problem. It is not called for a warning.
+	// describe returns the headline and cause that are printed for a problem. It is not called for a warning.
 	describe func(*Scenario, problem.Problem) Problem
 	// candidates returns the ways that may solve a problem, the preferred one first. If it is nil,
-	// they are the usual ones of [Scenario.usualCandidates].
+	// they are those of [Scenario.standardCandidates].
 	candidates func(*Scenario, problem.Problem) []candidate
 }
 
 // checks are in the order in which their problems are reported, after those of the simulated start.
 func checks() []check {
 	return []check{
-		gateCheck(),
-		argumentCheck(),
+		refusedGateCheck(),
+		refusedArgumentCheck(),
 		configCheck(),
-		reservedSumCheck(),
+		reservedMemorySumCheck(),
 		badFileCheck(),
 		policyChangeCheck(),
-		cpusCheck(),
-		reservedCPUsCheck(),
-		memoryCheck(),
+		changedCPUsCheck(),
+		reservedCPUConflictCheck(),
+		changedMemoryCheck(),
 		contradictionCheck(),
 		doubleAssignmentCheck(),
-		unlistedCheck(),
+		unlistedPodsCheck(),
 		ignoredPodLevelCheck(),
 		readmissionCheck(),
 		lostAllocationsCheck(),
 		disabledManagerCheck(),
 		unsupportedPodLevelCheck(),
 		policyTurnedOffCheck(),
-		maskedCheck(),
-		deletedCheck(),
+		maskedUnitCheck(),
+		deletedFileCheck(),
 	}
 }
 
-// checkOf returns the check that describes a problem. A problem that no check lists is taken for a contradiction within
-// a state file.
+// checkOf returns the first check that applies to a problem. If none does, the problem is taken for a contradiction
+// within a state file.
 func checkOf(p problem.Problem) check {
 	for _, c := range checks() {
-		if c.describes(p) {
+		if c.appliesTo(p) {
 			return c
 		}
 	}
 	return contradictionCheck()
 }
 
-func (c check) describes(p problem.Problem) bool {
+// appliesTo reports whether a problem has one of the check's finding codes and, if the check lists causes, one of
+// those.
+func (c check) appliesTo(p problem.Problem) bool {
 	hasCode := slices.ContainsFunc(c.findings, func(row finding.Row) bool { return row.Code == p.Code })
 	return hasCode && (c.causes == nil || slices.Contains(c.causes, p.Cause))
 }
@@ -84,8 +86,8 @@ func (s *Scenario) problems() []problem.Problem {
 	return *s.cache.problems
 }
 
-// findProblems runs all checks. If s.File is set, it keeps only that file's
-// problems and their causes.
+// findProblems returns the problems of the simulated start and of all checks, without those that another hides. If
+// s.File is set, it keeps only that file's problems and their causes.
 func (s *Scenario) findProblems() []problem.Problem {
 	found := slices.Clone(s.startProblems())
 	for _, c := range checks() {
@@ -119,7 +121,7 @@ func decisiveProblems(found []problem.Problem) []problem.Problem {
 	return slices.DeleteFunc(slices.Clone(found), func(p problem.Problem) bool { return p.Warning || p.Consequence })
 }
 
-// describe words a problem.
+// describe returns a problem with the headline and cause that its check gives it.
 func (s *Scenario) describe(p problem.Problem) Problem {
 	d := checkOf(p).describe(s, p)
 	d.Problem = p

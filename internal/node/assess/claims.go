@@ -16,7 +16,8 @@ import (
 )
 
 // findBadClaims compares the kubelet's resource claims with their drivers and CDI files, and returns a mismatch for
-// each pod that a fault concerns. file is the only state file that is asked about; "": all are.
+// each pod that a fault concerns, unless the pod is gone. It returns nil on an idle node, or if the question is limited
+// to one manager or, by file, to another state file.
 func findBadClaims(snap *node.Snapshot, file string) (all []Mismatch) {
 	asked := snap.Only == "" && (file == "" || file == startup.DRAManagerState)
 	// After a boot no driver runs yet, and the kubelet prepares all claims again.

@@ -129,7 +129,9 @@ func (s *Scenario) refusesOwnFile(p problem.Problem) bool {
 	return s.Node.Config.In(s.Start.Release).RefusesOwnFile() && slices.Equal(p.CPUs, cpulist.Of(s.Start.ReservedCPUs))
 }
 
-func (s *Scenario) describeOwnFile(p problem.Problem) Problem {
+// describeOpenShiftRefusal explains the bug by which OpenShift's kubelet, with strict-cpu-reservation, refuses the
+// cpu_manager_state that it wrote itself.
+func (s *Scenario) describeOpenShiftRefusal(p problem.Problem) Problem {
 	return Problem{headline: "with strict-cpu-reservation, OpenShift's kubelet refuses its own " + p.File,
 		cause: "it leaves the reserved " + cpusPhrase(p.CPUs) + " out of the file, and then misses them",
 		note:  "with the option, it starts only without the file, as after a boot"}

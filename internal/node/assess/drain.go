@@ -69,7 +69,7 @@ func (s *Scenario) accessForDrain() drainAccess {
 // the planned change. If that kubelet is down, it can only if a simulated repair costs nothing; the result then lists
 // that repair and the start.
 func (s *Scenario) accessThroughInstalledKubelet() drainAccess {
-	installed := s.withoutQuestion()
+	installed := s.installedScenario()
 	if installed == nil || installed.Start.Error == "" { // nothing shows that it is down
 		return drainAccess{possible: true}
 	}
@@ -86,15 +86,15 @@ func (s *Scenario) accessThroughInstalledKubelet() drainAccess {
 		fix.effect = func(n *node.Snapshot) { maps.Copy(n.Files, repair.written.Input.Files) }
 		needs = append(needs, fix)
 	}
-	needs = append(needs, startAction())
+	needs = append(needs, startKubeletAction())
 	for i := range needs {
 		needs[i].beforeDrain = true
 	}
 	return drainAccess{possible: true, needs: needs}
 }
 
-// withoutQuestion returns the scenario of the node's own kubelet and settings; nil if its release is unknown.
-func (s *Scenario) withoutQuestion() *Scenario {
+// installedScenario returns the scenario of the node's own kubelet and settings; nil if its release is unknown.
+func (s *Scenario) installedScenario() *Scenario {
 	own := *cmp.Or(s.undeleted, s.Node)
 	own.Source, own.Config, own.Releases = own.OwnSource, own.Configured, nil
 	installed := &Scenario{Options: s.Options, Node: withoutDeletedFiles(&own), Find: s.Find, undeleted: &own}
@@ -102,8 +102,8 @@ func (s *Scenario) withoutQuestion() *Scenario {
 	return installed.simulateStart()
 }
 
-// startAction returns the action that starts the kubelet, unless it runs by then.
-func startAction() Action { return Action{Kind: StartService, Text: "start the kubelet"} }
+// startKubeletAction returns the instruction to start the kubelet. It has no effect in a simulation.
+func startKubeletAction() Action { return Action{Kind: StartService, Text: "start the kubelet"} }
 
 // drainEffect says what a drain does to a pod.
 func (s *Scenario) drainEffect(uid string) inventory.DrainEffect {
@@ -153,7 +153,7 @@ func (s *Scenario) restartActions(pods []startup.Holder) []Action {
 	if few := len(pods) > 0 && len(pods) <= maxNamedPods; few || outlivesDrain {
 		restart.Text, restart.Run = "restart "+words.And(s.podNames(pods)...), ""
 	}
-	return []Action{startAction(), restart}
+	return []Action{startKubeletAction(), restart}
 }
 
 // removePods simulates in n that the kubelet has stopped the pods for which leaves is true. Of the state files, only

@@ -24,7 +24,8 @@ type Mismatch struct {
 }
 
 // findMismatches returns the running containers that differ from what the state files assign to them. If file is not
-// empty, it returns only the mismatches with that file.
+// empty, it returns only the mismatches with that file. A missing entry does not count for a pod with pod-level
+// resources.
 func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 	if !snap.Running.HasRunningPods() || snap.Only != "" {
 		return nil

@@ -84,8 +84,8 @@ func (s *Scenario) largestReservation(resource string) (field, amount string) {
 	return field, amounts[field]
 }
 
-// firstReservations returns the ways to reserve CPUs for a static policy that has none.
-func (s *Scenario) firstReservations() []candidate {
+// initialCPUReservations returns the ways to reserve CPUs for a static policy that has none.
+func (s *Scenario) initialCPUReservations() []candidate {
 	if s.hasReservedCgroup() {
 		return []candidate{changing(s.setTextAction("kubeReserved.cpu", "1"))}
 	}

@@ -69,7 +69,8 @@ func (s *Scenario) pods() *inventory.Inventory {
 // mayRun reports whether a pod may still be on the node.
 func (s *Scenario) mayRun(h startup.Holder) bool { return s.pods().MayRun(h.Pod) }
 
-// fixPlan returns what ckpt fix would do if it may take something from pods; nil if that is not known.
+// fixPlan returns the changes that ckpt fix --allow-loss would make; nil if they are not known. The plan is made on
+// first use.
 func (s *Scenario) fixPlan() *remedy.Plan {
 	if s.Plan == nil && s.Find != nil {
 		s.Plan = s.Find(s.startInput())

@@ -128,7 +128,8 @@ func (s *Scenario) stops() bool {
 	return slices.ContainsFunc(decisiveProblems(s.problems()), func(p problem.Problem) bool { return p.Stops })
 }
 
-// describe words an obstacle that the plan has met, with the steps that are about it. fix is the plan's ckpt fix.
+// describe returns the wording of an obstacle that the plan has met, with the actions and notes of the steps for it,
+// and the pods that lose by the repair of its file. fix is the plan's final ckpt fix, which replaces that of a step.
 func (t *trial) describe(o obstacle, fix []Action) Problem {
 	d := o.at.describe(o.Problem)
 	if o.at != o.at.original() {

@@ -28,14 +28,15 @@ func (s *Scenario) numaLimit() string {
 	return strconv.Itoa(max(defaultLimit, len(s.Node.Machine.Nodes)))
 }
 
-// otherValues returns the corrections for a value that is refused: what was probably meant, what the node ran
-// with before, and last the default.
-func (s *Scenario) otherValues(p problem.Problem) (all []candidate) {
+// correctionsForValue returns the corrections for a value that the kubelet refuses, in order: the key or value that was
+// probably meant, the policy that the state file records, and removing the field. reservedMemory and reservedSystemCPUs
+// get newly computed values instead, and the NUMA limit is first raised to fit the machine.
+func (s *Scenario) correctionsForValue(p problem.Problem) (all []candidate) {
 	switch {
 	case strings.HasPrefix(p.Field, "reservedMemory"):
 		return s.validMemoryReservations()
 	case p.Field == "reservedSystemCPUs":
-		return s.firstReservations()
+		return s.initialCPUReservations()
 	case p.Field == numaLimitField:
 		all = append(all, changing(s.setTextAction(p.Field, s.numaLimit())))
 	}

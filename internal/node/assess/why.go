@@ -21,28 +21,28 @@ func (r *Result) WhyShared(uid string) (reasons []string) {
 	if cpus.PodEntries[uid] != "" {
 		return nil
 	}
-	pod := func(why string) []string {
+	forWholePod := func(why string) []string {
 		return []string{r.WithPodNames(uid) + " has no exclusive CPUs: " + why + "."}
 	}
 	var asked kubelet.PodResources
 	if st, ok := snap.Content(startup.AllocatedPods).(*kubelet.AllocatedState); ok && st.Lists == nil {
 		asked = st.Pods[uid]
 	}
-	is := func(p running.Pod) bool { return p.UID == uid }
+	isThisPod := func(p running.Pod) bool { return p.UID == uid }
 	switch {
 	case len(cpus.Entries[uid]) > 0: // some containers have CPUs, so the reason lies with the others
 	case cpus.PolicyName != config.CPUPolicyStatic:
-		return pod("cpuManagerPolicy is " + cpus.PolicyName + ", not static")
+		return forWholePod("cpuManagerPolicy is " + cpus.PolicyName + ", not static")
 	case !holdings.IsGuaranteed(asked):
-		return pod("it is not Guaranteed, because " + whyNotGuaranteed(asked))
-	case snap.Running.HasRunningPods() && slices.ContainsFunc(snap.Running.Shared, is):
-		return pod("it is not Guaranteed; all its containers, init containers too, need CPU and memory limits equal to their requests")
+		return forWholePod("it is not Guaranteed, because " + whyNotGuaranteed(asked))
+	case snap.Running.HasRunningPods() && slices.ContainsFunc(snap.Running.Shared, isThisPod):
+		return forWholePod("it is not Guaranteed; all its containers, init containers too, need CPU and memory limits equal to their requests")
 	case asked.PodLevelResources != nil:
-		return pod("it has pod-level resources, which need whole CPUs and feature gate " + kubelet.GatePodLevelResourceManagers)
+		return forWholePod("it has pod-level resources, which need whole CPUs and feature gate " + kubelet.GatePodLevelResourceManagers)
 	}
 	whole := wholeCPURequests(snap.Running, uid, asked)
 	if len(whole)+len(cpus.Entries[uid]) == 0 {
-		return pod("the reason is unknown, since its requests were not found")
+		return forWholePod("the reason is unknown, since its requests were not found")
 	}
 	for _, name := range sortedKeys(whole) {
 		why := "its CPU request is not a whole number"

@@ -53,27 +53,29 @@ type gap struct {
 // minAnchor is the length from which a phrase is rare in logs.
 const minAnchor = 12
 
-// compile splits a text into phrases and the gaps around them. The anchor is the first phrase of at least minAnchor
-// letters, or else the longest.
+// compile prepares a message of the catalogue for the search, by splitting it into phrases and gaps. A phrase is a
+// literal part of the message, reduced to its letters and digits. A gap is what lies before, between or after phrases:
+// the placeholders for values, and the punctuation around them. The anchor is the phrase that the search looks for
+// first: the first of at least minAnchor letters, or else the longest.
 func compile(text message.Text) *pattern {
 	p := &pattern{text: text}
 	literals, names := text.Split()
-	var open gap
+	var currentGap gap
 	for i, literal := range literals {
 		var s skeleton
 		s.reset([]byte(literal))
 		if n := len(s.letters); n > 0 {
-			open.after = literal[:s.offsets[0]]
-			p.gaps, p.phrases = append(p.gaps, open), append(p.phrases, s.letters)
-			open = gap{before: literal[s.offsets[n-1]+1:]}
-		} else if i == len(names) {
-			open.after = literal
+			currentGap.after = literal[:s.offsets[0]]
+			p.gaps, p.phrases = append(p.gaps, currentGap), append(p.phrases, s.letters)
+			currentGap = gap{before: literal[s.offsets[n-1]+1:]}
+		} else if i == len(names) { // the message ends in punctuation alone
+			currentGap.after = literal
 		}
 		if i < len(names) {
-			open.names = append(open.names, names[i])
+			currentGap.names = append(currentGap.names, names[i])
 		}
 	}
-	p.gaps = append(p.gaps, open)
+	p.gaps = append(p.gaps, currentGap)
 	for i, phrase := range p.phrases {
 		if len(p.phrases[p.anchor]) < minAnchor && len(phrase) > len(p.phrases[p.anchor]) {
 			p.anchor = i

@@ -61,7 +61,7 @@ func holdersOf(content any) (held []Holder) {
 		sharesPodMemory := memory != nil && e.Container != holdings.WholePod && len(memory.PodEntries[e.Pod].MemoryBlocks) > 0
 		if !sharesPodMemory {
 			uid := holderID(e)
-			byPod[uid] = withEntry(byPod[uid], e, counted)
+			byPod[uid] = addEntryToHolder(byPod[uid], e, counted)
 		}
 	}
 	for _, uid := range sortedKeys(byPod) {
@@ -77,8 +77,10 @@ func holderID(e holdings.Entry) string { return cmp.Or(e.Pod, e.Container) }
 // container reuses it from an init container.
 type heldDevice struct{ pod, resource, id string }
 
-// withEntry returns h with an entry's CPUs, memory and devices added. It updates h's maps and counted in place.
-func withEntry(h Holder, e holdings.Entry, counted map[heldDevice]bool) Holder {
+// addEntryToHolder adds the CPUs, memory and devices of a state file's entry to h, the totals of the entry's pod, and
+// returns the new totals. h's maps are updated in place. counted records the devices seen so far, so that one that the
+// file lists several times counts once.
+func addEntryToHolder(h Holder, e holdings.Entry, counted map[heldDevice]bool) Holder {
 	h.Pod = holderID(e)
 	if e.CPUs != "" {
 		h.CPUs = cpulist.New(slices.Concat(cpulist.Of(h.CPUs), cpulist.Of(e.CPUs))).String()
