@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/version"
 )
 
@@ -99,6 +98,24 @@ func checkVModule(text string) error {
 
 var taintEffects = []string{"NoSchedule", "PreferNoSchedule", "NoExecute"}
 
+var (
+	labelWord    = regexp.MustCompile(`^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$`)
+	dnsSubdomain = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`)
+)
+
+// isLabel reports whether key is [PREFIX/]NAME and value is empty or like a NAME. Apimachinery's
+// validation would bring klog into every program that imports ckpt.
+func isLabel(key, value string) bool {
+	const maxPrefix = 253
+	if prefix, name, hasPrefix := strings.Cut(key, "/"); hasPrefix {
+		if len(prefix) > maxPrefix || !dnsSubdomain.MatchString(prefix) {
+			return false
+		}
+		key = name
+	}
+	return labelWord.MatchString(key) && (value == "" || labelWord.MatchString(value))
+}
+
 // checkTaints checks a list of KEY=VALUE:EFFECT. The value is optional, and so is the effect before a final dash.
 func checkTaints(text string) error {
 	if text == "" {
@@ -112,13 +129,12 @@ func checkTaints(text string) error {
 		if hasEffect {
 			key, value, _ = strings.Cut(key, "=")
 		}
-		faults := slices.Concat(validation.IsValidLabelValue(value), validation.IsQualifiedName(key))
 		switch {
 		case strings.Contains(effect, ":"):
 			return fmt.Errorf("invalid taint spec: %v", taint)
 		case hasEffect && !slices.Contains(taintEffects, effect):
 			return fmt.Errorf("invalid taint effect: %v, unsupported taint effect", effect)
-		case len(faults) > 0: // their words depend on the version of the library
+		case !isLabel(key, value): // the kubelet's words for that depend on its release
 			return ownError{fmt.Errorf("invalid taint spec: %v", taint)}
 		case removes:
 			continue
