@@ -170,13 +170,16 @@ func (t *trial) changesHelp() bool {
 // withoutStep returns the obstacles for which the plan has no step with one of these proofs. If the plan brings CPUs
 // online, it also leaves out a conflict with the CPUs that the kubelet picks to reserve.
 func (t *trial) withoutStep(all []obstacle, proofs ...proof) []obstacle {
-	turnsOnCPUs := slices.ContainsFunc(t.actions(), func(a Action) bool { return a.Kind == OnlineCPUs })
 	return slices.DeleteFunc(slices.Clone(all), func(o obstacle) bool {
-		// Which CPUs a kubelet picks to reserve cannot be told while some are offline: /sys does not
-		// say to which core those belong.
-		unknowable := turnsOnCPUs && o.Code == finding.ReservedCPUs.Code && o.Field == ""
-		return unknowable || t.hasStepFor(o.Problem, proofs...)
+		return t.isUnknowable(o) || t.hasStepFor(o.Problem, proofs...)
 	})
+}
+
+// isUnknowable reports whether o is a conflict with the CPUs that the kubelet picks to reserve, in a plan that brings
+// CPUs online. That pick cannot be told beforehand: /sys does not say to which core an offline CPU belongs.
+func (t *trial) isUnknowable(o obstacle) bool {
+	turnsOnCPUs := slices.ContainsFunc(t.actions(), func(a Action) bool { return a.Kind == OnlineCPUs })
+	return turnsOnCPUs && o.Code == finding.ReservedCPUs.Code && o.Field == ""
 }
 
 // chooseFix sets t.fix to the ckpt fix command that the plan's steps need, unless other steps have solved their

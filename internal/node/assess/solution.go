@@ -30,7 +30,8 @@ func (s *Scenario) solve() solution {
 	if out, blamed := s.adviceOnBadSettings(best); blamed {
 		return out
 	}
-	out := solution{simulated: best.isSimulated() && best.fixed.gap() == nil}
+	endIsKnown := best.fixed.gap() == nil && !slices.ContainsFunc(best.fixed.obstacles(), best.isUnknowable)
+	out := solution{simulated: best.isSimulated() && endIsKnown}
 	fix := out.addFixCosts(best)
 	for _, o := range best.met {
 		out.problems = append(out.problems, best.describe(o, fix))
