@@ -35,7 +35,7 @@ type answer struct {
 
 // ask asks ckpt how a kubelet would start on the node as it is.
 func (n *node) ask(binary, release string) (answer, error) {
-	out, code, err := n.ckpt(binary, "verify", "-o", "json", "--kubelet", release, "--kubelet-flags", strings.Join(n.flags, " "))
+	out, code, err := n.ckpt(binary, "verify", "--show-secrets", "-o", "json", "--kubelet", release, "--kubelet-flags", strings.Join(n.flags, " "))
 	if err != nil {
 		return answer{}, err
 	}
