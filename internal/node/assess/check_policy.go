@@ -96,7 +96,7 @@ func (s *Scenario) pinnedPods(file string) (pods []startup.Holder) {
 		if file == startup.MemoryManagerState {
 			isPinned = c.Memory != nil
 		}
-		if isPinned && c.Runs && !slices.ContainsFunc(pods, func(h startup.Holder) bool { return h.Pod == c.Pod }) {
+		if isPinned && c.Runs && !problem.HasPod(pods, c.Pod) {
 			pods = append(pods, startup.Holder{Pod: c.Pod})
 		}
 	}

@@ -124,9 +124,7 @@ func (s *Scenario) newestCompleteBackup(p problem.Problem) (newest string) {
 	for name, blob := range s.Node.Backups {
 		old := startup.Input{Files: startup.Files{p.File: blob}}
 		held, _ := old.Holders(p.File)
-		lacks := func(pod startup.Holder) bool {
-			return !slices.ContainsFunc(held, func(h startup.Holder) bool { return h.Pod == pod.Pod })
-		}
+		lacks := func(pod startup.Holder) bool { return !problem.HasPod(held, pod.Pod) }
 		if strings.HasPrefix(name, p.File+".") && !slices.ContainsFunc(p.Pods, lacks) {
 			newest = max(newest, name)
 		}

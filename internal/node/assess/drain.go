@@ -12,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
@@ -134,9 +135,7 @@ func (s *Scenario) stopActions(pods []startup.Holder) (actions []Action) {
 		if len(some) == 0 {
 			continue
 		}
-		isAmongThem := func(uid string) bool {
-			return slices.ContainsFunc(some, func(h startup.Holder) bool { return h.Pod == uid })
-		}
+		isAmongThem := func(uid string) bool { return problem.HasPod(some, uid) }
 		text := fmt.Sprintf(stopInstructions[effect], words.And(s.podNames(some)...))
 		actions = append(actions, Action{Kind: StopPods, Text: text, Pods: s.podsOf(some),
 			effect: func(n *node.Snapshot) { s.removePods(n, isAmongThem) }})

@@ -12,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -103,7 +104,7 @@ func (r *Result) reportMismatches() {
 	for _, m := range r.Mismatches {
 		r.addFinding(m.Finding, !slices.ContainsFunc(r.Main.Problems, func(p Problem) bool {
 			explains := (p.Code == finding.EntryMissing.Code && p.File == m.File) || p.Code == finding.PodLevelIgnored.Code
-			return explains && slices.ContainsFunc(p.Pods, func(h startup.Holder) bool { return h.Pod == m.Pod })
+			return explains && problem.HasPod(p.Pods, m.Pod)
 		}))
 	}
 }

@@ -47,13 +47,14 @@ func (f *finder) acceptedCleanly(file string) bool {
 	return true
 }
 
-func hasPod(pods []startup.Holder, pod string) bool {
+// HasPod reports whether the pod with a UID is among pods.
+func HasPod(pods []startup.Holder, pod string) bool {
 	return slices.ContainsFunc(pods, func(h startup.Holder) bool { return h.Pod == pod })
 }
 
 // addPod appends a pod unless it is already there.
 func addPod(pods []startup.Holder, pod string) []startup.Holder {
-	if hasPod(pods, pod) {
+	if HasPod(pods, pod) {
 		return pods
 	}
 	return append(pods, startup.Holder{Pod: pod})

@@ -41,7 +41,7 @@ func (f *finder) podsInTransition(name string) (pods []startup.Holder) {
 	listed := f.holdersIn(name)
 	for _, other := range []string{startup.CPUManagerState, startup.MemoryManagerState} {
 		for _, h := range f.holdersIn(other) {
-			if !hasPod(listed, h.Pod) && !hasPod(pods, h.Pod) {
+			if !HasPod(listed, h.Pod) && !HasPod(pods, h.Pod) {
 				pods = append(pods, h)
 			}
 		}

@@ -39,7 +39,7 @@ func (f *finder) podLevelIgnored(s config.Effective, st *kubelet.CPUState) []Pro
 	// Assignments are inferred only for Guaranteed pods, so only pod-level resources explain an empty one.
 	pods := f.runningPodsWith(func(c startup.Assignment) bool {
 		r, listed := allocated.Pods[c.Pod]
-		if !listed || r.PodLevelResources != nil || holdings.PodCPUs(st, c.Pod).Size() > 0 || hasPod(exclusive, c.Pod) {
+		if !listed || r.PodLevelResources != nil || holdings.PodCPUs(st, c.Pod).Size() > 0 || HasPod(exclusive, c.Pod) {
 			return false
 		}
 		getsExclusiveCPUs := s.StaticCPU() && holdings.WholeCPUs(r.ContainerResources[c.Container], false) > 0

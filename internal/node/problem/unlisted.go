@@ -27,7 +27,7 @@ func (f *finder) unlistedProblems() (all []Problem) {
 		p := Problem{Code: row.Code, Path: file, File: file, Pods: pods}
 		content := f.contentOrEmpty(file)
 		for _, pod := range waiting {
-			if pod.Lacks(content) != "" && !hasPod(pods, pod.UID) {
+			if pod.Lacks(content) != "" && !HasPod(pods, pod.UID) {
 				p.Pods = append(p.Pods, startup.Holder{Pod: pod.UID})
 				p.Waiting = append(p.Waiting, pod.UID)
 			}
