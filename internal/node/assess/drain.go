@@ -79,7 +79,7 @@ func (s *Scenario) accessThroughInstalledKubelet() drainAccess {
 		return drainAccess{}
 	}
 	needs := slices.DeleteFunc(repair.actions(), Action.isFix)
-	if slices.ContainsFunc(needs, func(a Action) bool { return a.edit != nil && s.asksAbout(a.Field) }) {
+	if slices.ContainsFunc(needs, s.editsAskedField) {
 		return drainAccess{} // a field cannot be simulated with two values
 	}
 	if repair.written != nil {

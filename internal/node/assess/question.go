@@ -42,6 +42,9 @@ func (s *Scenario) asksAbout(fields ...string) bool {
 	return slices.ContainsFunc(fields, func(field string) bool { return len(s.settingsOf(field)) > 0 })
 }
 
+// editsAskedField reports whether an action edits a field that a --set change is about.
+func (s *Scenario) editsAskedField(a Action) bool { return a.edit != nil && s.asksAbout(a.Field) }
+
 // settingsOf returns the --set changes that give a field a value, or remove it.
 func (s *Scenario) settingsOf(field string) []string {
 	return slices.DeleteFunc(slices.Clone(s.Settings), func(setting string) bool {
@@ -54,7 +57,7 @@ func (s *Scenario) settingsOf(field string) []string {
 func (s *Scenario) respectingQuestion(p problem.Problem, all []candidate) []candidate {
 	var respecting, overriding []candidate
 	for _, c := range all {
-		overrides := slices.ContainsFunc(c.actions, func(a Action) bool { return a.edit != nil && s.asksAbout(a.Field) })
+		overrides := slices.ContainsFunc(c.actions, s.editsAskedField)
 		switch {
 		case !overrides:
 			respecting = append(respecting, c)
