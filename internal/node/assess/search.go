@@ -178,8 +178,10 @@ func (t *trial) withoutStep(all []obstacle, proofs ...proof) []obstacle {
 // isUnknowable reports whether o is a conflict with the CPUs that the kubelet picks to reserve, in a plan that brings
 // CPUs online. That pick cannot be told beforehand: /sys does not say to which core an offline CPU belongs.
 func (t *trial) isUnknowable(o obstacle) bool {
-	turnsOnCPUs := slices.ContainsFunc(t.actions(), func(a Action) bool { return a.Kind == OnlineCPUs })
-	return turnsOnCPUs && o.Code == finding.ReservedCPUs.Code && o.Field == ""
+	if o.Code != finding.ReservedCPUs.Code || o.Field != "" {
+		return false
+	}
+	return slices.ContainsFunc(t.actions(), func(a Action) bool { return a.Kind == OnlineCPUs })
 }
 
 // chooseFix sets t.fix to the ckpt fix command that the plan's steps need, unless other steps have solved their
