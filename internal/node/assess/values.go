@@ -24,8 +24,7 @@ const numaLimitField = "topologyManagerPolicyOptions.max-allowable-numa-nodes"
 // numaLimit returns the smallest value of numaLimitField that the kubelet accepts on this machine: the number of NUMA
 // nodes, but no less than the kubelet's default.
 func (s *Scenario) numaLimit() string {
-	const defaultLimit = 8
-	return strconv.Itoa(max(defaultLimit, len(s.Node.Machine.Nodes)))
+	return strconv.Itoa(max(startup.DefaultMaxNUMANodes, len(s.Node.Machine.Nodes)))
 }
 
 // correctionsForValue returns the corrections for a value that the kubelet refuses, in order: the key or value that was

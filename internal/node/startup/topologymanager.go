@@ -17,8 +17,8 @@ const (
 	optWeights  = "numa-score-weights"
 )
 
-// defaultMaxNodes is how many NUMA nodes the policies allow by default.
-const defaultMaxNodes = 8
+// DefaultMaxNUMANodes is how many NUMA nodes the policies allow by default.
+const DefaultMaxNUMANodes = 8
 
 // checkTopologyManager simulates NewManager in pkg/kubelet/cm/topologymanager: it fails the start for bad options or
 // too many NUMA nodes, and warns if prefer-closest-numa-nodes lacks a node's distances. The policy none always passes.
@@ -53,7 +53,7 @@ func (s *start) checkTopologyManager() {
 // readTopologyOptions returns how many NUMA nodes the options allow, and what is wrong with them.
 func (s *start) readTopologyOptions() (maxNodes int, faults []Step) {
 	given := s.config.TopologyManagerPolicyOptions
-	maxNodes = defaultMaxNodes
+	maxNodes = DefaultMaxNUMANodes
 	for _, name := range sortedKeys(given) {
 		add := func(text message.Text, values ...any) {
 			faults = append(faults, Step{Path: "topologyManagerPolicyOptions." + name, File: given[name], Error: text.With(values...)})
@@ -84,8 +84,8 @@ func (s *start) readTopologyOptions() (maxNodes int, faults []Step) {
 			n, err := strconv.Atoi(given[name])
 			if err != nil {
 				add(message.OptionNotANumber, name, err)
-			} else if n < defaultMaxNodes {
-				add(message.OptionTooSmall, name, defaultMaxNodes)
+			} else if n < DefaultMaxNUMANodes {
+				add(message.OptionTooSmall, name, DefaultMaxNUMANodes)
 			} else {
 				maxNodes = n
 			}
