@@ -11,17 +11,17 @@ import (
 // findPluginSockets looks for the sockets of device plugins. Their directory ignores --root-dir.
 func (r *reader) findPluginSockets() startup.PluginSockets {
 	const dir, kubeletSocket = node.StateDir + "/device-plugins", "kubelet.sock"
-	names, _ := r.files.SpecialNames(r.pathInRoot(dir)) // an error leaves the answer unknown
-	for _, name := range r.listDir(dir) {
+	names, sockets, _ := r.files.NamesAndSpecials(r.pathInRoot(dir)) // an error leaves the answer unknown
+	for _, name := range names {
 		if strings.HasSuffix(name, ".sock") { // some copies have an empty file for a socket
-			names = append(names, name)
+			sockets = append(sockets, name)
 		}
 	}
 	isPlugin := func(name string) bool { return name != kubeletSocket }
 	switch {
-	case slices.ContainsFunc(names, isPlugin):
+	case slices.ContainsFunc(sockets, isPlugin):
 		return startup.SocketsFound
-	case slices.Contains(names, kubeletSocket): // so this is no copy that leaves out sockets
+	case slices.Contains(sockets, kubeletSocket): // so this is no copy that leaves out sockets
 		return startup.SocketsNone
 	}
 	return startup.SocketsUnknown

@@ -112,25 +112,23 @@ func (r *Reader) expandPath(path string) iter.Seq[Item] {
 
 // Names returns the names in a directory, sorted, without hidden ones, pipes, sockets and devices.
 func (r *Reader) Names(dir string) ([]string, error) {
-	entries, err := r.list(dir)
-	names := make([]string, 0, len(entries))
-	for _, e := range entries {
-		if e.isVisible() {
-			names = append(names, e.name)
-		}
-	}
+	names, _, err := r.NamesAndSpecials(dir)
 	return names, err
 }
 
-// SpecialNames returns the names of the pipes, sockets and devices in a directory, sorted.
-func (r *Reader) SpecialNames(dir string) (names []string, err error) {
+// NamesAndSpecials is Names, and also returns the sorted names of the pipes, sockets and devices, hidden or not.
+func (r *Reader) NamesAndSpecials(dir string) (names, specials []string, err error) {
 	entries, err := r.list(dir)
+	names = make([]string, 0, len(entries))
 	for _, e := range entries {
-		if e.special {
+		switch {
+		case e.special:
+			specials = append(specials, e.name)
+		case e.isVisible():
 			names = append(names, e.name)
 		}
 	}
-	return names, err
+	return names, specials, err
 }
 
 // Entry is a name in a directory.
