@@ -27,7 +27,7 @@ var errNoSys = errors.New("this copy has no /sys")
 // readMachine sets r.Input.Machine, and adds gaps and notes for what is unknown of it. A copy of the kubelet's
 // directory alone has none. It fails only for an unusable Options.Machine.
 func (r *reader) readMachine() error {
-	if r.opts.Bare && r.opts.Machine+r.opts.Sysfs+r.opts.Procfs == "" {
+	if r.opts.Bare && !r.isMachineOverridden() {
 		r.Gaps.Add(gap.Machine, "/sys", errNoSys)
 		return nil
 	}
@@ -82,10 +82,15 @@ func (r *reader) checkPageSizes() {
 	}
 }
 
+// isMachineOverridden reports whether the caller gives a machine, a /sys or a /proc in place of the node's.
+func (r *reader) isMachineOverridden() bool {
+	return r.opts.Machine != "" || r.opts.Sysfs != "" || r.opts.Procfs != ""
+}
+
 // loadMachine reads the machine as ReadMachine does. If the node is being collected or replayed, it reads through
 // r.files instead, so that the same files are recorded and read back.
 func (r *reader) loadMachine() (Machine, error) {
-	if r.files.Tap == nil || r.opts.Machine+r.opts.Sysfs+r.opts.Procfs != "" {
+	if r.files.Tap == nil || r.isMachineOverridden() {
 		return ReadMachine(r.opts)
 	}
 	return readMachineFrom(r.files, recordOrReplay(r, &r.facts.KernelSys, func() bool {

@@ -19,8 +19,7 @@ type ServiceStatus struct {
 
 // readOutage sets r.Kubelet.Outage, unless the question is about another configuration or machine than the node has.
 func (r *reader) readOutage(ctx context.Context) {
-	otherMachine := r.opts.Machine != "" || r.opts.Sysfs != "" || r.opts.Procfs != ""
-	if !r.isConfigOverridden() && !otherMachine {
+	if !r.isConfigOverridden() && !r.isMachineOverridden() {
 		r.Kubelet.Outage = recordOrReplay(r, &r.facts.Outage, func() node.Outage { return r.findOutage(ctx) })
 	}
 }
