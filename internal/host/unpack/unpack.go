@@ -42,16 +42,13 @@ const HeadSize = 4096
 
 // Recognize reports whether a file that starts with head is meant for NewReader.
 func Recognize(head []byte) bool {
-	switch sniff.Guess(head) {
-	case sniff.Tar, sniff.Zip, sniff.XZ, sniff.Zstd, sniff.Bzip2: // head is too short to look into their blocks
-		return true
-	case sniff.OtherArchive, sniff.GzipAsText, sniff.GzipAfterText: // so that NewReader names it
-		return true
-	case sniff.Gzip:
-		inner, _ := io.ReadAll(io.LimitReader(newGzipReader(bufio.NewReader(bytes.NewReader(head))), 1<<20)) // as far as it goes
-		return sniff.Guess(inner).IsPacked()
+	if kind := sniff.Guess(head); kind != sniff.Gzip {
+		// head is too short to look into the blocks of other compressions. A format that cannot be read counts too, so
+		// that NewReader names it.
+		return kind.IsPacked()
 	}
-	return false
+	inner, _ := io.ReadAll(io.LimitReader(newGzipReader(bufio.NewReader(bytes.NewReader(head))), 1<<20)) // as far as it goes
+	return sniff.Guess(inner).IsPacked()
 }
 
 // NewReader reads src. A zip archive has its index at the end, so it is held in memory
