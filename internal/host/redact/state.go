@@ -36,23 +36,24 @@ func StateFile(ctx context.Context, name string, blob []byte) []byte {
 	options := kubelet.Options{FileName: name}
 	before := kubelet.Judge(blob, options)
 	m := newStateMask(blob, before)
-	if masked := m.apply(blob); bytes.Equal(masked, blob) {
+	masked := m.apply(blob)
+	if bytes.Equal(masked, blob) {
 		return blob
 	}
-	original, was := blob, before
+	maskedOriginal, was := masked, before
 	if !m.intact {
 		explanations := kubelet.Diagnose(ctx, blob, kubelet.DiagnoseOptions{Options: options})
 		if i := slices.IndexFunc(explanations, func(e kubelet.Explanation) bool { return e.Was != nil }); i >= 0 {
-			original = explanations[i].Was
+			original := explanations[i].Was
 			was = kubelet.Judge(original, options)
 			m = newStateMask(original, was)
 			m.intact = false
 			m.addDamagedWords(original, blob)
+			masked, maskedOriginal = m.apply(blob), m.apply(original)
 		}
 	}
-	masked := m.apply(blob)
 	// The new checksums are those of the file as the kubelet wrote it, but masked.
-	signed := replaceChecksums(masked, was.Checksums, kubelet.Judge(m.apply(original), options).Checksums)
+	signed := replaceChecksums(masked, was.Checksums, kubelet.Judge(maskedOriginal, options).Checksums)
 	if kubelet.Judge(signed, options).State != before.State {
 		return masked // the mask covers the damage
 	}
