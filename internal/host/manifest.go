@@ -1,9 +1,8 @@
 package host
 
 import (
-	"fmt"
-
 	"cmp"
+	"fmt"
 
 	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/host/manifest"

@@ -1,9 +1,8 @@
 package host
 
 import (
-	"slices"
-
 	"maps"
+	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/host/redact"

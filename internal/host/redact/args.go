@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
