@@ -3,6 +3,7 @@ package secret
 import (
 	"regexp"
 	"strings"
+	"sync"
 )
 
 const (
@@ -22,8 +23,9 @@ var (
 	nameWord  = regexp.MustCompile(`^[A-Za-z]{0,48}\d{0,4}$`)
 	nameChars = regexp.MustCompile(`^[-./\w]*$`)
 	idChars   = regexp.MustCompile(`^[-./:=,+\w]*$`)
-	hostName  = regexp.MustCompile(`^[[:alnum:]][-.\w]{0,252}$`)
-	pathChars = regexp.MustCompile(`^[-./+~*@\pL\pN_]*$`)
+	// These two take longer to compile than all the others, so that waits for their first use.
+	hostName  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[[:alnum:]][-.\w]{0,252}$`) })
+	pathChars = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[-./+~*@\pL\pN_]*$`) })
 )
 
 func isAmount(word string) bool { return amount.MatchString(word) }
@@ -49,7 +51,7 @@ func IsID(text string) bool {
 
 // IsPath reports whether text is only a path: no quote has failed, so that an assignment, a URL or more words became
 // part of it.
-func IsPath(text string) bool { return len(text) <= maxPath && pathChars.MatchString(text) }
+func IsPath(text string) bool { return len(text) <= maxPath && pathChars().MatchString(text) }
 
 // IsHostName reports whether text can be the name of a node. No command takes such a name for an option.
-func IsHostName(text string) bool { return hostName.MatchString(text) }
+func IsHostName(text string) bool { return hostName().MatchString(text) }
