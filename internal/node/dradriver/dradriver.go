@@ -69,7 +69,10 @@ func (o object) newestVersion() (name string, content object) {
 	for member, raw := range o {
 		n, err := strconv.Atoi(strings.TrimPrefix(member, "v"))
 		isVersion := err == nil && member == "v"+strconv.Itoa(n)
-		if members := objectOf(raw); isVersion && n > newest && members != nil {
+		if !isVersion || n <= newest {
+			continue
+		}
+		if members := objectOf(raw); members != nil {
 			newest, name, content = n, member, members
 		}
 	}
