@@ -89,7 +89,7 @@ func Read(blob []byte) *Checkpoint {
 	if content == nil {
 		return nil
 	}
-	c := &Checkpoint{Version: version, Corrupt: isCorrupt(blob, file), Claims: []Claim{}}
+	c := &Checkpoint{Version: version, Corrupt: isCorrupt(statefile.Parse(blob), file), Claims: []Claim{}}
 	if claims, found := preparedClaims(content); found {
 		return c.withClaims(claims)
 	}
@@ -158,10 +158,10 @@ func ReadInDriverDir(blob []byte) *Checkpoint {
 	if c := Read(blob); c != nil {
 		return c
 	}
-	file := objectOf(blob)
+	file, state := objectOf(blob), statefile.Parse(blob)
 	version, content := file.newestVersion()
 	var claims object
-	if statefile.Parse(blob).Format == statefile.Foreign || json.Unmarshal(content["claims"], &claims) != nil {
+	if state.Format == statefile.Foreign || json.Unmarshal(content["claims"], &claims) != nil {
 		return nil
 	}
 	for key := range claims {
@@ -169,7 +169,7 @@ func ReadInDriverDir(blob []byte) *Checkpoint {
 			return nil
 		}
 	}
-	c := &Checkpoint{Version: version, Corrupt: isCorrupt(blob, file), Claims: []Claim{}}
+	c := &Checkpoint{Version: version, Corrupt: isCorrupt(state, file), Claims: []Claim{}}
 	return c.withClaims(claims)
 }
 
@@ -182,10 +182,10 @@ func (c *Checkpoint) withClaims(claims object) *Checkpoint {
 	return c
 }
 
-// isCorrupt reports whether a checksum of a checkpoint is wrong, by the rules of checkpoint.State if that wrote blob,
-// and else by those of drivers. File is blob, decoded.
-func isCorrupt(blob []byte, file object) bool {
-	if state := statefile.Parse(blob); state.Format != statefile.Foreign {
+// isCorrupt reports whether a checksum of a checkpoint is wrong, by the rules of checkpoint.State if that wrote it,
+// and else by those of drivers. State and file are the same bytes, parsed in both ways.
+func isCorrupt(state statefile.File, file object) bool {
+	if state.Format != statefile.Foreign {
 		return state.Check() != nil
 	}
 	return !checksumsMatch(file)
