@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
@@ -26,10 +25,10 @@ type pluginDevice struct {
 	pods  []string // the UIDs of those that hold it
 }
 
-// placeDevices records the NUMA nodes and pods of the plugins' devices in h: of held ones from the checkpoint st, and
+// placeDevices records the NUMA nodes and pods of the plugins' devices in h: of held ones from h.deviceState, and
 // of free ones from located, a running kubelet's answer, which may be nil. With that answer it also corrects the
 // counts of registered and free devices, in which the file lags behind.
-func (h *Holdings) placeDevices(st *kubelet.DeviceState, located holdings.DeviceNodes) {
+func (h *Holdings) placeDevices(located holdings.DeviceNodes) {
 	h.devices, h.located = map[string]map[string]*pluginDevice{}, located
 	device := func(resource, id string) *pluginDevice {
 		if h.devices[resource] == nil {
@@ -40,7 +39,7 @@ func (h *Holdings) placeDevices(st *kubelet.DeviceState, located holdings.Device
 		}
 		return h.devices[resource][id]
 	}
-	for e := range holdings.Entries(st) {
+	for e := range holdings.Entries(h.deviceState) {
 		for numa, ids := range e.DeviceIDs {
 			for _, id := range ids {
 				d := device(e.Resource, id)
@@ -51,14 +50,13 @@ func (h *Holdings) placeDevices(st *kubelet.DeviceState, located holdings.Device
 			}
 		}
 	}
-	for i, plugin := range h.Plugins {
-		if located == nil {
-			break
-		}
-		h.Plugins[i].Registered, h.Plugins[i].Free = len(located[plugin.Resource]), 0
-		for id := range located[plugin.Resource] {
-			if device(plugin.Resource, id).pods == nil {
-				h.Plugins[i].Free++
+	if located != nil {
+		for i, plugin := range h.Plugins {
+			h.Plugins[i].Registered, h.Plugins[i].Free = len(located[plugin.Resource]), 0
+			for id := range located[plugin.Resource] {
+				if device(plugin.Resource, id).pods == nil {
+					h.Plugins[i].Free++
+				}
 			}
 		}
 	}
@@ -99,8 +97,11 @@ func (h Holdings) devicesWhere(matches func(nodes []int) bool) (all []NUMADevice
 
 // hasUnplacedFreeDevices reports whether the map shows held devices of a resource, but cannot show its free ones.
 func (h Holdings) hasUnplacedFreeDevices() bool {
+	if h.located != nil {
+		return false
+	}
 	drawn := h.devicesWhere(func([]int) bool { return true })
-	return h.located == nil && slices.ContainsFunc(h.Plugins, func(p Plugin) bool {
+	return slices.ContainsFunc(h.Plugins, func(p Plugin) bool {
 		return p.Free > 0 && slices.ContainsFunc(drawn, func(d NUMADevices) bool { return d.Resource == p.Resource })
 	})
 }

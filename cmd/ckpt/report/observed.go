@@ -22,7 +22,7 @@ func (h Holdings) Observed(r *assess.Result) Holdings {
 		c.setStatus(pods, r.Snapshot.Running)
 	}
 	if h.deviceState != nil {
-		h.placeDevices(h.deviceState, r.Snapshot.DeviceNodes)
+		h.placeDevices(r.Snapshot.DeviceNodes)
 	}
 	h.observed = r
 	return h
