@@ -20,8 +20,7 @@ func withFiles(files map[string]string) nodeChange {
 }
 
 func withFlags(flags string) nodeChange {
-	const unit = "usr/lib/systemd/system/kubelet.service"
-	return withFiles(map[string]string{unit: "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml " + flags})
+	return withFiles(map[string]string{kubeletUnit: "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml " + flags})
 }
 
 func withOption(option string) nodeChange {
@@ -38,7 +37,7 @@ func withoutReservedCPUs(n *fakenode.Node) { setSharedPool(n, "9,11,13-15") }
 func onRancher(program string, kubeletArgs ...string) nodeChange {
 	return func(n *fakenode.Node) {
 		settings, _ := json.Marshal(map[string]any{"kubelet-arg": append([]string{"config=/var/lib/kubelet/config.yaml"}, kubeletArgs...)})
-		delete(n.Others, "usr/lib/systemd/system/kubelet.service")
+		delete(n.Others, kubeletUnit)
 		n.Others["etc/systemd/system/"+program+"-agent.service"] = "[Service]\nExecStart=/opt/" + program + " agent"
 		n.Others["opt/"+program] = "\x00v1.37.2+" + program + "1\x00"
 		n.Others["etc/rancher/"+program+"/config.yaml"] = string(settings)

@@ -18,7 +18,7 @@ func nodeWithoutKubelet(t *testing.T) {
 	if n.Others == nil {
 		n.Others = map[string]string{}
 	}
-	n.Others["usr/lib/systemd/system/kubelet.service"] = "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml\n"
+	n.Others[kubeletUnit] = "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml\n"
 	n.Others["proc/1/comm"], n.Others["proc/uptime"] = "systemd\n", "600 1"
 	t.Chdir(t.TempDir())
 	n.Write("host")

@@ -46,11 +46,9 @@ var (
 	inJSON = []string{`"token":"@",`, `"env":["TOKEN=@"],`, `"staticPodURLHeader":{"Authorization":["Bearer @"]},`, `"syncFrequency":"@",`}
 )
 
-func pick[T any](random *rand.Rand, all []T) T { return all[random.IntN(len(all))] }
-
 // plant returns a file with the marker in it, and the marker's offset. A careless one may go anywhere.
 func plant(random *rand.Rand, name, text string, careless bool) (string, int) {
-	at, carrier := len(text), pick(random, inLines)
+	at, carrier := len(text), oneOf(random, inLines)
 	switch {
 	case careless && random.IntN(3) == 0:
 		at, carrier = random.IntN(len(text)+1), " TOKEN=@ "
@@ -60,16 +58,16 @@ func plant(random *rand.Rand, name, text string, careless bool) (string, int) {
 	case strings.HasPrefix(text, "{") && careless && random.IntN(3) == 0:
 		at = random.IntN(2) * len(text)
 	case strings.HasPrefix(text, `{"`):
-		at, carrier = 1, pick(random, inJSON[:len(inJSON)-1])
+		at, carrier = 1, oneOf(random, inJSON[:len(inJSON)-1])
 		if careless {
-			carrier = pick(random, inJSON)
+			carrier = oneOf(random, inJSON)
 		}
 	case !careless:
 		carrier = "\n# @\n"
 	case strings.HasSuffix(name, ".yaml") || strings.HasPrefix(text, "apiVersion"):
-		carrier = pick(random, inYAML)
+		carrier = oneOf(random, inYAML)
 	case strings.Contains(text, "--") && random.IntN(3) > 0:
-		at, carrier = len(strings.TrimRight(text, "\"\n")), pick(random, inFlags)
+		at, carrier = len(strings.TrimRight(text, "\"\n")), oneOf(random, inFlags)
 	}
 	before, after, _ := strings.Cut(carrier, "@")
 	return text[:at] + before + marker + after + text[at:], at + len(before)
@@ -87,8 +85,8 @@ func breakSyntax(random *rand.Rand, text string, at int) string {
 	if places == nil || random.IntN(8) == 0 {
 		return text[:at+len(marker)]
 	}
-	i := pick(random, places)
-	return pick(random, []string{text, text[:i] + text[i+1:], text[:i] + string(pick(random, []byte(syntax))) + text[i:]})
+	i := oneOf(random, places)
+	return oneOf(random, []string{text, text[:i] + text[i+1:], text[:i] + string(oneOf(random, []byte(syntax))) + text[i:]})
 }
 
 // plantEverywhere puts the marker into each text below dir, and breaks one of them. Only the node's name is kept by design, and
@@ -109,7 +107,7 @@ func plantEverywhere(t *testing.T, random *rand.Rand, dir string) (broken string
 	if err != nil {
 		t.Fatal(err)
 	}
-	victim := pick(random, append(decisive, pick(random, names)))
+	victim := oneOf(random, append(decisive, oneOf(random, names)))
 	for _, name := range names {
 		file := filepath.Join(dir, name)
 		content, err := os.ReadFile(file)
@@ -149,7 +147,7 @@ func withSecretsInMessages(n *fakenode.Node) {
 
 func withUnit(unit, line string, files map[string]string) nodeChange {
 	return func(n *fakenode.Node) {
-		delete(n.Others, "usr/lib/systemd/system/kubelet.service")
+		delete(n.Others, kubeletUnit)
 		n.Others["etc/systemd/system/"+unit+".service"] = "[Service]\n" + line
 		maps.Copy(n.Others, files)
 	}
