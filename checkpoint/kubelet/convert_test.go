@@ -3,9 +3,10 @@ package kubelet
 import (
 	"bytes"
 	"fmt"
-	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // releaseOf is the release of a writer: 1.35 of 1.35.4.

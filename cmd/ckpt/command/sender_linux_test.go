@@ -6,12 +6,11 @@ import (
 	"compress/gzip"
 	"encoding/json"
 	"io"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
-
-	"os"
-	"path/filepath"
 
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
