@@ -6,26 +6,30 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
 // This file reads what a record says around a message: the pod, the state file and the time.
 
+// dnsName takes long to compile, so its patterns wait for their first use: most commands read no log.
 const dnsName = `[a-z0-9][a-z0-9.-]{0,252}`
 
 // podForms are the ways in which a record names its pod.
-var podForms = []*regexp.Regexp{
-	regexp.MustCompile(`\b(?:pod|object)="(?P<namespace>` + dnsName + `)/(?P<name>` + dnsName + `)"`),                        // klog
-	regexp.MustCompile(`"(?:pod|object)":\{"name":"(?P<name>` + dnsName + `)","namespace":"(?P<namespace>` + dnsName + `)"`), // JSON
-	regexp.MustCompile(`\b(?P<name>` + dnsName + `)_(?P<namespace>` + dnsName + `)\([0-9a-f-]{32,36}\)`),                     // before 1.21
-	regexp.MustCompile(`^(?P<namespace>[a-z][a-z0-9-]*) .* [pP]od/(?P<name>` + dnsName + `)`),                                // kubectl get events -A
-	regexp.MustCompile(`\s[pP]od/(?P<name>` + dnsName + `)`),                                                                 // kubectl get events
-	regexp.MustCompile(`^(?:(?P<namespace>` + dnsName + `) +)?(?P<name>` + dnsName + `) +\d+/\d+ `),                          // kubectl get pods
-}
+var podForms = sync.OnceValue(func() []*regexp.Regexp {
+	return []*regexp.Regexp{
+		regexp.MustCompile(`\b(?:pod|object)="(?P<namespace>` + dnsName + `)/(?P<name>` + dnsName + `)"`),                        // klog
+		regexp.MustCompile(`"(?:pod|object)":\{"name":"(?P<name>` + dnsName + `)","namespace":"(?P<namespace>` + dnsName + `)"`), // JSON
+		regexp.MustCompile(`\b(?P<name>` + dnsName + `)_(?P<namespace>` + dnsName + `)\([0-9a-f-]{32,36}\)`),                     // before 1.21
+		regexp.MustCompile(`^(?P<namespace>[a-z][a-z0-9-]*) .* [pP]od/(?P<name>` + dnsName + `)`),                                // kubectl get events -A
+		regexp.MustCompile(`\s[pP]od/(?P<name>` + dnsName + `)`),                                                                 // kubectl get events
+		regexp.MustCompile(`^(?:(?P<namespace>` + dnsName + `) +)?(?P<name>` + dnsName + `) +\d+/\d+ `),                          // kubectl get pods
+	}
+})
 
 // pod returns the pod that a record names, as namespace/name or as a name alone; "" if there is none.
 func (r *record) pod() string {
-	for _, form := range podForms {
+	for _, form := range podForms() {
 		m := form.FindSubmatch(r.text)
 		if m == nil {
 			continue
@@ -55,12 +59,14 @@ type subject struct {
 // eventSuffix is what the name of an event adds to that of its pod.
 var eventSuffix = regexp.MustCompile(`\.[0-9a-f]{16}$`)
 
-var nameField = regexp.MustCompile(`^(\s*)"?((?i)name|namespace)"?: +"?(` + dnsName + `)`)
+var nameField = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(\s*)"?((?i)name|namespace)"?: +"?(` + dnsName + `)`)
+})
 
 // follow updates the subject from a record that is a name or namespace field. A namespace counts only directly after a
 // name.
 func (s *subject) follow(r *record) {
-	m := nameField.FindSubmatch(r.text)
+	m := nameField().FindSubmatch(r.text)
 	previous := s.name
 	s.name = ""
 	if m == nil {
