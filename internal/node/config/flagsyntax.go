@@ -103,17 +103,20 @@ var (
 	dnsSubdomain = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`)
 )
 
-// isLabel reports whether key is [PREFIX/]NAME and value is empty or like a NAME. Apimachinery's
-// validation would bring klog into every program that imports ckpt.
-func isLabel(key, value string) bool {
+// IsQualifiedName reports whether text is [PREFIX/]NAME, as the key of a label or the name of a resource is.
+// Apimachinery's validation would bring klog into every program that imports ckpt.
+func IsQualifiedName(text string) bool {
 	const maxPrefix = 253
-	if prefix, name, hasPrefix := strings.Cut(key, "/"); hasPrefix {
-		if len(prefix) > maxPrefix || !dnsSubdomain.MatchString(prefix) {
-			return false
-		}
-		key = name
+	prefix, name, hasPrefix := strings.Cut(text, "/")
+	if !hasPrefix {
+		return labelWord.MatchString(text)
 	}
-	return labelWord.MatchString(key) && (value == "" || labelWord.MatchString(value))
+	return len(prefix) <= maxPrefix && dnsSubdomain.MatchString(prefix) && labelWord.MatchString(name)
+}
+
+// isLabel reports whether key is a qualified name, and value is empty or like a name without a prefix.
+func isLabel(key, value string) bool {
+	return IsQualifiedName(key) && (value == "" || labelWord.MatchString(value))
 }
 
 // checkTaints checks a list of KEY=VALUE:EFFECT. The value is optional, and so is the effect before a final dash.

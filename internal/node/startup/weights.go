@@ -2,9 +2,10 @@ package startup
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
 // checkScoreWeights returns the kubelet's error for a value of numa-score-weights, which
@@ -43,15 +44,9 @@ func checkScoreWeights(list string) error {
 
 const quotaPrefix = "requests."
 
-// qualifiedName is a DNS subdomain, a slash and a name. apimachinery's validation package
-// would add klog to the dependencies.
-var qualifiedName = regexp.MustCompile(`^[a-z0-9]+((-+|\.)[a-z0-9]+)*/[[:alnum:]]([-\w.]*[[:alnum:]])?$`)
-
 // isExtendedResource reports whether a device plugin could register this resource. The
 // domain must leave room for the quota prefix.
 func isExtendedResource(resource string) bool {
-	domain, name, _ := strings.Cut(resource, "/")
-	const maxDomain, maxName = 253, 63
-	fits := len(quotaPrefix+domain) <= maxDomain && len(name) <= maxName
-	return qualifiedName.MatchString(resource) && !strings.HasSuffix(domain, "kubernetes.io") && fits
+	domain, _, hasDomain := strings.Cut(resource, "/")
+	return hasDomain && !strings.HasSuffix(domain, "kubernetes.io") && config.IsQualifiedName(quotaPrefix+resource)
 }
