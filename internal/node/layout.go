@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -130,7 +129,7 @@ func (l *Layout) FlagFile(flag string) string {
 	}
 	for _, f := range slices.Backward(config.SplitFlags(l.Args.Strings())) {
 		file := l.Args[f.End-1].File // that of its value
-		if "--"+f.Name == strings.ReplaceAll(flag, "_", "-") && file != "" {
+		if f.IsNamed(flag) && file != "" {
 			return file
 		}
 		fallback = cmp.Or(fallback, file)

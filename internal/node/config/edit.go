@@ -131,7 +131,7 @@ func (l Line) pairsWithout(flag, key string) (pairs []string) {
 func (l Line) Without(arg string) Line {
 	words := slices.Clone(l.words)
 	for _, f := range slices.Backward(l.Flags()) {
-		if f.isNamed(arg) || slices.Contains(words[f.Start:f.End], arg) {
+		if f.IsNamed(arg) || slices.Contains(words[f.Start:f.End], arg) {
 			words = slices.Delete(words, f.Start, f.End)
 		}
 	}
@@ -143,14 +143,15 @@ func (l Line) Without(arg string) Line {
 func (l Line) Renamed(flag, to string) Line {
 	l.words = slices.Clone(l.words)
 	for _, f := range l.Flags() {
-		if f.isNamed(flag) {
+		if f.IsNamed(flag) {
 			l.words[f.Start] = to + l.words[f.Start][len(flag):]
 		}
 	}
 	return l
 }
 
-func (f Flag) isNamed(flag string) bool { return "--"+f.Name == strings.ReplaceAll(flag, "_", "-") }
+// IsNamed reports whether f is a flag such as "--max-pods", which may be written with underscores.
+func (f Flag) IsNamed(flag string) bool { return "--"+f.Name == strings.ReplaceAll(flag, "_", "-") }
 
 // Has reports whether a setting, as [Source.Change] takes it, is in effect already: applying it would change nothing.
 // For a field that [Config] lacks, or an unreadable configuration, only the files are looked at.
