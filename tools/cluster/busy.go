@@ -26,38 +26,61 @@ func (c *cluster) busy(checks int, seed uint64) error {
 	if err := c.startBusyNode(); err != nil {
 		return err
 	}
-	var (
-		workers sync.WaitGroup
-		pods    atomic.Int64
-	)
-	ctx, stop := context.WithCancelCause(context.Background())
-	defer workers.Wait()
-	defer stop(nil)
+	visits := startVisits(seed, c.visit)
+	defer visits.end()
+	alarms, err := c.countAlarms(busyNode, checks, visits)
+	if err != nil {
+		return err
+	}
+	fmt.Printf("%d checks while %d pods came and went: %d alarms\n", checks, visits.pods.Load(), alarms)
+	if err := c.widen("pinned"); err != nil || alarms == 0 {
+		return err
+	}
+	return errors.New("a healthy node raised alarms")
+}
+
+// visits are pods that keep coming and going, three at a time, until one fails or end is called.
+type visits struct {
+	ctx     context.Context
+	stop    context.CancelCauseFunc
+	workers sync.WaitGroup
+	pods    atomic.Int64
+}
+
+// startVisits calls visit again and again, each time with the name of a new pod.
+func startVisits(seed uint64, visit func(name string, r *rand.Rand) error) *visits {
+	v := &visits{}
+	v.ctx, v.stop = context.WithCancelCause(context.Background())
 	for worker := range uint64(3) {
-		workers.Go(func() {
-			for r := rand.New(rand.NewPCG(seed, worker)); ctx.Err() == nil; {
-				if err := c.visit(fmt.Sprint("p", pods.Add(1)), r); err != nil {
-					stop(err)
+		v.workers.Go(func() {
+			for r := rand.New(rand.NewPCG(seed, worker)); v.ctx.Err() == nil; {
+				if err := visit(fmt.Sprint("p", v.pods.Add(1)), r); err != nil {
+					v.stop(err)
 				}
 			}
 		})
 	}
-	alarms := 0
+	return v
+}
+
+func (v *visits) end() {
+	v.stop(nil)
+	v.workers.Wait()
+}
+
+// countAlarms runs ckpt verify --strict on a node so many times, and prints each failure. It gives up if a visit fails.
+func (c *cluster) countAlarms(node string, checks int, v *visits) (alarms int, err error) {
 	for i := range checks {
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
+		if v.ctx.Err() != nil {
+			return alarms, context.Cause(v.ctx)
 		}
-		if _, err := c.output(busyNode, "ckpt", "verify", "--strict"); err != nil {
+		if _, err := c.output(node, "ckpt", "verify", "--strict"); err != nil {
 			alarms++
 			fmt.Printf("check %d: %v\n", i+1, err)
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	fmt.Printf("%d checks while %d pods came and went: %d alarms\n", checks, pods.Load(), alarms)
-	if err := c.widen("pinned"); err != nil || alarms == 0 {
-		return err
-	}
-	return errors.New("a healthy node raised alarms")
+	return alarms, nil
 }
 
 func (c *cluster) startBusyNode() error {

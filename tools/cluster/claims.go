@@ -3,7 +3,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,8 +11,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 )
 
@@ -145,34 +142,13 @@ func (d *driverNode) emptyCheckpoint() error {
 }
 
 func (d *driverNode) checkWhileClaimsChange(checks int, seed uint64) error {
-	var (
-		workers sync.WaitGroup
-		pods    atomic.Int64
-	)
-	ctx, stop := context.WithCancelCause(context.Background())
-	defer workers.Wait()
-	defer stop(nil)
-	for worker := range uint64(3) {
-		workers.Go(func() {
-			for r := rand.New(rand.NewPCG(seed, worker)); ctx.Err() == nil; {
-				if err := d.visitWithClaim(fmt.Sprint("p", pods.Add(1)), r); err != nil {
-					stop(err)
-				}
-			}
-		})
+	visits := startVisits(seed, d.visitWithClaim)
+	defer visits.end()
+	alarms, err := d.countAlarms(claimNode, checks, visits)
+	if err != nil {
+		return err
 	}
-	alarms := 0
-	for i := range checks {
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		if err := d.expectNoWarning(); err != nil {
-			alarms++
-			fmt.Printf("check %d: %v\n", i+1, err)
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
-	fmt.Printf("%d checks while %d pods with claims came and went: %d alarms\n", checks, pods.Load(), alarms)
+	fmt.Printf("%d checks while %d pods with claims came and went: %d alarms\n", checks, visits.pods.Load(), alarms)
 	if alarms > 0 {
 		return errors.New("a healthy node raised alarms")
 	}

@@ -103,13 +103,8 @@ func (b *bench) makeTrouble(q *question) (advice, error) {
 	seed := fnv.New64a()
 	seed.Write([]byte(b.plan.name))
 	d := dice{rand.New(rand.NewPCG(seed.Sum64(), 0))}
-	var releases []string
-	for _, binary := range b.binaries {
-		releases = append(releases, releaseOf(binary))
-	}
-	slices.Sort(releases)
 	draw := func(damage bool) {
-		*q = b.plan.randomQuestion(d, b.plan.release, slices.Compact(slices.Clone(releases)), damage)
+		*q = b.plan.randomQuestion(d, b.plan.release, b.releases(), damage)
 		if q.Plugin != "" { // no plugin can be prompt after a restart by ckpt fix
 			q.Plugin = pluginLate
 		}

@@ -97,12 +97,16 @@ func (j *judge) nextNode(seed uint64) *nodePlan {
 	}
 	j.remaining--
 	j.lastNode = max(j.lastNode+1, j.only)
-	var releases []string
-	for _, binary := range j.binaries {
-		releases = append(releases, releaseOf(binary))
+	return planNode(seed, j.lastNode, j.releases())
+}
+
+// releases returns those of the cluster's kubelets, sorted and each once.
+func (c *cluster) releases() (all []string) {
+	for _, binary := range c.binaries {
+		all = append(all, releaseOf(binary))
 	}
-	slices.Sort(releases)
-	return planNode(seed, j.lastNode, slices.Compact(releases))
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 func (j *judge) claimTrial() bool {
