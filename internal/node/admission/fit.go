@@ -147,7 +147,7 @@ func (k *Kubelet) withDeviceNodes(devices map[kubelet.ResourceName][]device, loc
 func (k *Kubelet) poolWithoutGonePods() pool {
 	free := k.initial
 	for _, r := range k.residents {
-		if r.mayExist() {
+		if r.MayExist() {
 			continue
 		}
 		free.cpus = k.countCPUs(free.cpus.set.Union(slices.Collect(maps.Values(r.held.cpus))...))

@@ -32,11 +32,6 @@ type resident struct {
 	lostAssignments bool
 }
 
-// mayExist reports whether a starting kubelet may admit the pod.
-func (r *resident) mayExist() bool {
-	return r.Presence == inventory.Exists || r.Presence == inventory.PresenceUnknown
-}
-
 // certainlyExists reports whether the pod exists by more than a cgroup whose containers cannot be read.
 func (r *resident) certainlyExists() bool {
 	return r.Presence == inventory.Exists && (r.HasRunningContainer() || r.Spec != nil || r.Observed.Unknown == "")

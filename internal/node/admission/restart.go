@@ -86,7 +86,7 @@ func (k *Kubelet) Restart() (out Outcome) {
 // for pods, which changes with each minor release.
 func (k *Kubelet) podsToAdmit() (pods []*resident) {
 	for _, r := range k.residents {
-		if !r.mayExist() {
+		if !r.MayExist() {
 			continue
 		}
 		if k.otherRelease && inventory.IsStaticUID(r.UID) {

@@ -51,7 +51,7 @@ func (inv *Inventory) MayRun(uid string) bool {
 	if p == nil {
 		return !inv.Complete
 	}
-	return p.Presence == Exists || p.Presence == PresenceUnknown
+	return p.MayExist()
 }
 
 // controller returns the kind of the pod's controller, or NoController.

@@ -76,6 +76,9 @@ func (p *Pod) Container(name string) *Container {
 	return &p.Containers[i]
 }
 
+// MayExist reports whether a starting kubelet may admit the pod.
+func (p *Pod) MayExist() bool { return p.Presence == Exists || p.Presence == PresenceUnknown }
+
 // HasRunningContainer reports whether any container of the pod is known to run.
 func (p *Pod) HasRunningContainer() bool {
 	return slices.ContainsFunc(p.Containers, func(c Container) bool { return c.State == Running })
