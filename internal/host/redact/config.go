@@ -6,9 +6,9 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
-	"sync"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/recent"
 	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
@@ -16,27 +16,10 @@ import (
 // on. Of comments, free text and a file with a syntax error, only the syntax and the kubelet's own words remain.
 // The result must not be changed.
 func Config(blob []byte) []byte {
-	recent.Lock()
-	defer recent.Unlock()
-	for _, r := range recent.files {
-		if r.masked != nil && bytes.Equal(r.original, blob) {
-			return r.masked
-		}
-	}
-	masked := maskConfig(blob)
-	recent.files[recent.next] = maskedFile{bytes.Clone(blob), masked}
-	recent.next = (recent.next + 1) % len(recent.files)
-	return masked
+	return maskedConfigs.Get(string(blob), func(text string) []byte { return maskConfig([]byte(text)) })
 }
 
-// recent caches the last few files: most nodes of a cluster are configured alike.
-var recent struct {
-	sync.Mutex
-	files [8]maskedFile
-	next  int
-}
-
-type maskedFile struct{ original, masked []byte }
+var maskedConfigs recent.Results[string, []byte]
 
 // maskConfig is Config without the cache. It overwrites words in place, and checks that the result has the same values
 // as the masked JSON form of the file. If not, it returns that JSON instead.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 	"sync"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
+	"github.com/kubeckpt/ckpt/internal/recent"
 )
 
 // Source is what a kubelet gets its configuration from.
@@ -49,30 +49,12 @@ type File struct {
 // Config loads the flags, file and drop-ins, or returns a cached result. The fields are those of the newest
 // release; [Config.In] gives another's.
 func (s Source) Config() Config {
-	recent.Lock()
-	defer recent.Unlock()
-	for i := range recent.all {
-		if r := &recent.all[i]; r.config.read != nil && reflect.DeepEqual(r.source, s) {
-			return r.config
-		}
-	}
-	c := loadPerRelease(func(l *loader) error { return l.load(s) })
-	recent.all[recent.next] = cachedConfig{s, c}
-	recent.next = (recent.next + 1) % len(recent.all)
-	return c
+	return loadedConfigs.Get(s, func(s Source) Config {
+		return loadPerRelease(func(l *loader) error { return l.load(s) })
+	})
 }
 
-// recent caches the last few configurations: most nodes of a cluster are configured alike.
-var recent struct {
-	sync.Mutex
-	all  [8]cachedConfig
-	next int
-}
-
-type cachedConfig struct {
-	source Source
-	config Config
-}
+var loadedConfigs recent.Results[Source, Config]
 
 // Parse reads a KubeletConfiguration in JSON, as if it were all that a kubelet is
 // configured with. The error is that of the newest release.
