@@ -51,7 +51,8 @@ func NodesInArchive(opts Options, src io.Reader) iter.Seq2[Options, error] {
 	}
 }
 
-// archive is the state of reading one archive.
+// archive reads the members of one archive into memory, and passes the nodes in it to the loop over NodesInArchive. A
+// node waits in a queue until memory is short or the archive ends, since more of its files may follow.
 type archive struct {
 	*input.Archive
 	*search
@@ -125,8 +126,9 @@ func (a *archive) addMember(h *tar.Header, src io.Reader) error {
 	return nil
 }
 
-// queueIfNode queues the directory of a member if that looks like a node. The queue only serves to
-// yield nodes early and in order: yieldRemaining finds any others.
+// queueIfNode adds the directory of a probable node to the queue, if the member called name is in a kubelet's
+// directory, a state file or a manifest. The queue only serves to yield nodes early and in order: yieldRemaining finds
+// any others.
 func (a *archive) queueIfNode(name string) {
 	dir, _, found := strings.Cut(name+"/", node.StateDir+"/")
 	switch {
@@ -151,9 +153,9 @@ func isWithin(name, dir string) bool {
 	return name == dir || strings.HasPrefix(name, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// yieldWaiting yields the oldest nodes until at most maxBytes and maxBehind nodes are held, or all of them if
-// maxBytes is 0. It keeps the node of the current member, which may have more files to come. Like the other
-// methods that yield, it reports whether to continue.
+// yieldWaiting yields the oldest queued nodes until at most maxBytes bytes and maxBehind nodes remain in memory; a
+// maxBytes of 0 empties the queue. The node of the member that was read last stays, as more of its files may follow. It
+// returns false if the consumer has stopped.
 func (a *archive) yieldWaiting(maxBytes int) bool {
 	holdsTooMuch := func() bool { return maxBytes == 0 || a.Held() > maxBytes || len(a.waiting) > maxBehind }
 	for i := 0; i < len(a.waiting) && holdsTooMuch(); {
@@ -174,13 +176,14 @@ func (a *archive) yieldWaiting(maxBytes int) bool {
 	return true
 }
 
-// takeAndYield moves a node's files out of the archive, and yields the node.
-func (a *archive) takeAndYield(one Options) bool {
-	one.Archive = a.Take(one.Root)
-	for dir := path.Dir(one.Root); !a.nodeParents[dir]; dir = path.Dir(dir) {
+// takeAndYield moves the files of a node into an archive of their own, and yields that node. It returns false if the
+// consumer has stopped.
+func (a *archive) takeAndYield(found Options) bool {
+	found.Archive = a.Take(found.Root)
+	for dir := path.Dir(found.Root); !a.nodeParents[dir]; dir = path.Dir(dir) {
 		a.nodeParents[dir] = true
 	}
-	return a.yield(one, nil)
+	return a.yield(found, nil)
 }
 
 // makeRoom keeps a large node within the limits: it drops the contents of files first, then whole directories. It

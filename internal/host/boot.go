@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// bootTime is when the machine was started; zero: unknown.
+// bootTime returns when the node was booted, by /proc/uptime. It returns the zero time if that cannot be read.
 func (r *reader) bootTime() (booted time.Time) {
 	up, _ := r.readFile("/proc/uptime")
 	var seconds float64

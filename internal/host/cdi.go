@@ -41,7 +41,8 @@ func (r *reader) cdiDirs() []string {
 	return dirs
 }
 
-// findCDIDevices returns, by ID, those of the devices whose definition is known, and the invalid files.
+// findCDIDevices looks up the CDI devices with these IDs in the CDI files of dirs. found leaves out a device if it is
+// unknown whether any file defines it. invalid are the paths of the files that do not parse.
 func (r *reader) findCDIDevices(dirs, ids []string) (found map[string]dradriver.CDIDevice, invalid []string) {
 	if len(ids) == 0 {
 		return nil, nil
@@ -80,6 +81,7 @@ type cdiScan struct {
 	invalid  []string
 }
 
+// readDir returns the files of dir that define each CDI device, by the device's ID.
 func (s *cdiScan) readDir(dir string) dradriver.CDIDirectory {
 	devices := dradriver.CDIDirectory{}
 	names, err := s.files.Names(s.pathInRoot(dir))

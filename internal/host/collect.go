@@ -20,7 +20,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// Collection is what Collect has made of a node.
+// Collection is the result of Collect: the snapshot of a node, and the archive from which it can be read again.
 type Collection struct {
 	*node.Snapshot
 	// Top is the directory in Archive, a gzipped tar archive. It is safe as a file name.
@@ -35,8 +35,8 @@ const diagnosisTime = 5 * time.Second
 
 var unsafeInName = regexp.MustCompile(`^[-.]+|[^-.\w]+`)
 
-// Collect reads a node, and packs what it has used without secrets. Reading that archive
-// gives the same snapshot.
+// Collect reads a node, and packs the files and facts that it has read into an archive, with secrets masked. Reading
+// that archive gives the same snapshot.
 func Collect(ctx context.Context, opts Options) (*Collection, error) {
 	opts.Whole, opts.ShowSecrets = true, false
 	r, err := newReader(opts)
@@ -76,7 +76,7 @@ func (r *reader) maskFile(ctx context.Context, name string, content []byte) []by
 	isConfig := slices.ContainsFunc(r.Source.Files(), func(f config.File) bool { return path.Join("/", f.Name) == name })
 	switch {
 	case isConfig: // masked below, wherever it is and whatever its name
-	case isState(name):
+	case looksLikeStateFile(name):
 		return maskState(ctx, name, content)
 	case isWithin(name, "/sys") || path.Dir(name) == "/proc":
 		return content
@@ -91,8 +91,8 @@ func maskState(ctx context.Context, name string, content []byte) []byte {
 	return redact.StateFile(ctx, name, content)
 }
 
-// MaskAlike masks the state files of all nodes if any of them was collected, and so is masked already. They can
-// then be compared. It reports whether the nodes are masked.
+// MaskAlike makes the state files of nodes comparable. If any node comes from ckpt collect, which has masked its files,
+// it masks the files of the other nodes too, and returns true.
 func MaskAlike(ctx context.Context, nodes []*node.Snapshot) bool {
 	some := slices.ContainsFunc(nodes, func(n *node.Snapshot) bool { return n.Collected })
 	for _, n := range nodes {

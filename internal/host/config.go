@@ -23,8 +23,9 @@ const (
 	maxWalked  = 100000
 )
 
-// readConfig reads the kubelet's configuration into r.Configured, and with Options.Settings applied into
-// r.Input.Config. Options.Gates count as a flag. It fails only for a setting that cannot be applied.
+// readConfig reads the configuration of the kubelet with this command line. It stores the node's own configuration in
+// r.Configured, and the one to simulate, which has Options.Settings applied, in r.Input.Config. It fails only for a
+// setting that cannot be applied.
 func (r *reader) readConfig(line config.Line) error {
 	if r.opts.Only == "" && len(r.opts.Gates) > 0 { // a single manager gets the gates directly, whether or not its release has them
 		var all []string
@@ -66,7 +67,7 @@ func readsSameFiles(a, b config.Line) bool {
 		cmp.Or(a.RootDir, node.StateDir) == cmp.Or(b.RootDir, node.StateDir)
 }
 
-// SettingError is about one of Options.Settings.
+// SettingError says why one of Options.Settings (--set) cannot be applied.
 type SettingError struct {
 	Setting string
 	Err     error
@@ -100,7 +101,7 @@ func (r *reader) readConfigFile() {
 	read := r.readFile
 	namedByCaller := name != node.ConfigFile && (r.opts.Config != "" || r.opts.Flags != nil)
 	if namedByCaller { // only such a file may be outside the root
-		read = r.readNamed
+		read = r.readUserFile
 	}
 	blob, err := read(name)
 	if err == nil {
@@ -130,8 +131,9 @@ func (r *reader) readConfigFile() {
 	r.Source.Main = &config.File{Name: name, Bytes: r.maskConfig(blob), Err: fault}
 }
 
-// kubeletOpenError returns the error with which the kubelet fails to open a configured file, or "" if it
-// might succeed. A copy of a node may lack what the node has.
+// kubeletOpenError returns the message that the kubelet would print where reading the file name has failed with err; op
+// is the system call in that message. It returns "" if the kubelet might succeed, as for a file that only a copy of the
+// node lacks.
 func (r *reader) kubeletOpenError(op, name string, err error) string {
 	if !r.Live || r.IsGenerated(name) {
 		return ""
@@ -148,9 +150,8 @@ func (r *reader) kubeletOpenError(op, name string, err error) string {
 	return ""
 }
 
-// readDropIns reads the files of a kubelet's --config-dir, also those in its subdirectories, into r.Source in the
-// order in which the kubelet merges them. An error that the kubelet would meet too is stored with the file. Any
-// other is returned, and makes the configuration unknown.
+// readDropIns reads the drop-in files below the kubelet's --config-dir into r.Source, in the order in which the kubelet
+// merges them. It stores an error that the kubelet would meet too in r.Source, and returns any other error.
 func (r *reader) readDropIns() error {
 	dir := cmp.Or(r.opts.ConfigDir, r.Source.Line.DropInDir)
 	if dir == "" {
@@ -205,8 +206,9 @@ func (r *reader) readDropIns() error {
 	return nil
 }
 
-// replaceCopiesBySources replaces the drop-ins that the node copies into dir at each start by their sources,
-// because the copies may be out of date.
+// replaceCopiesBySources returns the paths of the drop-ins to read, in the kubelet's order, given the paths (names)
+// found in dir. Some distributions copy files into dir at each start; it returns the originals of those, because the
+// copies may be out of date.
 func (r *reader) replaceCopiesBySources(dir string, names []string) ([]string, error) {
 	sources := map[string]string{}
 	for _, name := range names {
@@ -250,7 +252,7 @@ func (r *reader) listDropIns(dir string) (names []string, err error) {
 	}
 	tree, err := r.files.FS(dir)
 	if err != nil {
-		return nil, walkError(dir, cmp.Or(errors.Unwrap(err), err))
+		return nil, unreadableError(dir, cmp.Or(errors.Unwrap(err), err))
 	}
 	walked := 0
 	err = fs.WalkDir(tree, ".", func(at string, e fs.DirEntry, err error) error {
@@ -261,7 +263,7 @@ func (r *reader) listDropIns(dir string) (names []string, err error) {
 		walked++
 		switch {
 		case err != nil:
-			return walkError(name, err)
+			return unreadableError(name, err)
 		case walked > maxWalked:
 			return fmt.Errorf("%q holds more than %d files", dir, maxWalked)
 		case e.IsDir() || path.Ext(e.Name()) != ".conf":
@@ -276,7 +278,8 @@ func (r *reader) listDropIns(dir string) (names []string, err error) {
 	return names, err
 }
 
-func walkError(name string, err error) error {
+// unreadableError returns an error that says why the file name cannot be read, without repeating the path in err.
+func unreadableError(name string, err error) error {
 	var e *fs.PathError
 	if errors.As(err, &e) {
 		err = e.Err

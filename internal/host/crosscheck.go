@@ -28,15 +28,15 @@ import (
 
 var errWindows = errors.New("it runs on Windows, and ckpt simulates only kubelets on Linux")
 
-// crossCheck adds the gaps that show only when the parts of the node are compared. Once there is a gap of their kind,
-// further checks are skipped.
+// crossCheck compares the kubelet, its configuration and its state files, and adds a gap where they show that the
+// simulation cannot be trusted. It skips a check if an earlier gap already rules out the simulation.
 func (r *reader) crossCheck() {
 	for _, check := range []func(){r.checkRelease, r.checkWindows} {
 		if !r.Gaps.Has(gap.Model) {
 			check()
 		}
 	}
-	for _, check := range []func(){r.checkOmitted, r.checkGatedDropIns, r.checkMovedDir, r.checkVendorSettings, r.checkModel} {
+	for _, check := range []func(){r.checkOmittedConfig, r.checkGatedDropIns, r.checkMovedDir, r.checkVendorSettings, r.checkSimulation} {
 		if r.FilesOnlyGap() == nil {
 			check()
 		}
@@ -91,9 +91,9 @@ func (r *reader) staticCPUState() *kubelet.CPUState {
 	return nil
 }
 
-// checkOmitted adds a gap if optional files were not found, and the state files need a setting that nothing else has:
-// the copy has then left them out.
-func (r *reader) checkOmitted() {
+// checkOmittedConfig adds a gap if a copy of a node seems to have left out a file with flags or configuration: an
+// optional file is missing, and so is a setting that the kubelet evidently had.
+func (r *reader) checkOmittedConfig() {
 	if len(r.Omitted) == 0 || r.isConfigOverridden() {
 		return
 	}
@@ -102,7 +102,8 @@ func (r *reader) checkOmitted() {
 	}
 }
 
-// missingSetting names what the flags or state files need and the configuration lacks; "": nothing.
+// missingSetting names a setting that the configuration lacks although the state files or flags show that the kubelet
+// needs it, such as cpuManagerPolicy beside a state file of the static policy. It returns "" if there is none.
 func (r *reader) missingSetting() string {
 	// A damaged file may have had any policy.
 	cpus := r.staticCPUState() != nil || r.IsBroken(startup.CPUManagerState)
@@ -132,8 +133,9 @@ func (r *reader) missingSetting() string {
 	return ""
 }
 
-// checkGatedDropIns adds a gap for a release for which the node would not apply the
-// same drop-ins as it does now.
+// checkGatedDropIns handles distributions that pass their drop-in directory to the kubelet only from a certain release
+// on. It adds a gap if a simulated release is on the other side of that limit than the node is now, and the directory
+// has a user's files.
 func (r *reader) checkGatedDropIns() {
 	gated := r.GatedDropIns
 	if gated == nil || r.isConfigOverridden() {
@@ -160,8 +162,9 @@ func (r *reader) checkGatedDropIns() {
 	}
 }
 
-// checkMovedDir adds a gap if --root-dir was changed while pods run that have their state in the default directory.
-// If Guaranteed pods have it in neither, it sets r.StrayPods.
+// checkMovedDir looks for running pods that have no directory below the kubelet's --root-dir. If theirs are in the
+// default directory, the flag was changed, and it adds a gap. If Guaranteed pods have one in neither place, it sets
+// r.StrayPods.
 func (r *reader) checkMovedDir() {
 	if !r.Running.HasRunningPods() {
 		return
@@ -252,9 +255,10 @@ func (r *reader) mayBePatched() bool {
 	return launch.IsVendorBuild(r.Kubelet.Version) || r.Vendor.AnyGate || !strictReservation.Has(r.Kubelet.Release)
 }
 
-// checkModel adds a gap where the simulation refuses what the real kubelet has accepted or
-// written, and no change since explains that. A repair would then break a healthy node.
-func (r *reader) checkModel() {
+// checkSimulation simulates the start of the node's own kubelet. It adds a gap if the simulation refuses a
+// configuration or CPU state that the real kubelet runs with, or that looks like the work of a vendor's patch. A repair
+// would then break a healthy node.
+func (r *reader) checkSimulation() {
 	accepted := r.runsWithCurrentConfig()
 	if !accepted && !r.mayBePatched() {
 		return
@@ -291,10 +295,11 @@ func (r *reader) checkModel() {
 	}
 }
 
-// addRunsAnywayGap records that the kubelet runs with something that the simulation refuses.
-func (r *reader) addRunsAnywayGap(what, refusal string) {
+// addRunsAnywayGap adds the gap that the real kubelet runs with subject, such as "a configuration", although the
+// simulation fails on it with the message refusal.
+func (r *reader) addRunsAnywayGap(subject, refusal string) {
 	r.Gaps = append(r.Gaps, gap.Gap{Part: gap.Model, Next: "leave the state files as they are",
-		Err: fmt.Errorf("it runs with %s that the upstream kubelet refuses (%s), so it may be patched", what, refusal)})
+		Err: fmt.Errorf("it runs with %s that the upstream kubelet refuses (%s), so it may be patched", subject, refusal)})
 }
 
 // unassignedCPUs returns the online CPUs that an intact file of the static policy lists neither as shared nor for a pod.
@@ -315,8 +320,8 @@ func (r *reader) unassignedCPUs() cpuset.CPUSet {
 	return cpuset.New(r.Input.Machine.Online()...).Difference(cpuset.New().Union(known...))
 }
 
-// omittedByKubelet reports whether the running kubelet leaves these CPUs out by its own choice: they were
-// online at its start, and no pod has lost its entry.
+// omittedByKubelet reports whether the running kubelet itself has left the CPUs in set out of cpu_manager_state. That
+// is so if they were online when it started, and every running pod still has its entry.
 func (r *reader) omittedByKubelet(set cpuset.CPUSet) bool {
 	if set.IsEmpty() {
 		return true

@@ -18,8 +18,9 @@ const settlingTime = 2 * time.Minute
 // driverFiles are the names under which drivers keep their claims in plugins/DRIVER.
 var driverFiles = []string{"checkpoint.json", "claims"}
 
-// readDrivers fills r.Drivers and r.ClaimEvidence. It has to come after the state files are read, and before the
-// pods: a pod that then still has a process has held its claims all the while.
+// readDrivers reads the checkpoints of DRA drivers into r.Drivers, and their sockets and CDI files into
+// r.ClaimEvidence. Call it after readState and before readRunning: a pod that is found running afterwards has held its
+// claims all the while.
 func (r *reader) readDrivers(ctx context.Context) {
 	cdiIDs := r.claimedCDIDevices()
 	if !r.opts.Whole && (len(cdiIDs) == 0 || r.opts.Only != "") {
@@ -33,7 +34,8 @@ func (r *reader) readDrivers(ctx context.Context) {
 	r.ClaimEvidence = recordOrReplay(r, &r.facts.ClaimEvidence, func() dradriver.Evidence { return r.claimEvidence(ctx, cdiIDs) })
 }
 
-// claimedCDIDevices returns the drivers of the kubelet's claims, each with its CDI devices, if it has any.
+// claimedCDIDevices returns the IDs of the CDI devices in the kubelet's DRA claims, by driver. Every driver of a claim
+// is a key, also one without such devices.
 func (r *reader) claimedCDIDevices() map[string][]string {
 	byDriver := map[string][]string{}
 	if st := r.ClaimState(); st != nil {
@@ -46,8 +48,9 @@ func (r *reader) claimedCDIDevices() map[string][]string {
 	return byDriver
 }
 
-// driverCheckpoints reads the checkpoints of DRA drivers, and returns them by their path in the kubelet's
-// directory. The keys of claimed are known to be drivers; other plugins have directories there too.
+// driverCheckpoints reads the checkpoints of DRA drivers below plugins/, and returns them by their path in the
+// kubelet's directory. claimed is the result of claimedCDIDevices: its keys are certainly DRA drivers, while another
+// directory may belong to any kind of plugin.
 func (r *reader) driverCheckpoints(claimed map[string][]string) map[string]dradriver.Checkpoint {
 	found := map[string]dradriver.Checkpoint{}
 	files := r.files.WithQuota(input.NewQuota(input.MaxSize, "checkpoints of drivers"))
@@ -86,8 +89,9 @@ func (r *reader) readCheckpoint(files *input.Reader, file string, decode func([]
 	return d
 }
 
-// claimEvidence looks for the sockets of the drivers, and for the definitions of their CDI devices. It sets Settling
-// if the kubelet runs and one of their directories has changed within settlingTime.
+// claimEvidence looks for the sockets of DRA drivers, and for the definitions of their CDI devices; cdiIDs has the
+// devices' IDs by driver. It sets Settling if the kubelet runs and a directory of a driver or of CDI files has changed
+// within settlingTime.
 func (r *reader) claimEvidence(ctx context.Context, cdiIDs map[string][]string) (e dradriver.Evidence) {
 	if len(cdiIDs) == 0 {
 		return e

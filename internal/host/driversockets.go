@@ -40,17 +40,17 @@ func (r *reader) driverSockets(ctx context.Context, drivers []string) map[string
 	return found
 }
 
-// driverSocket returns the state of a driver's socket, by those that have the usual names. It connects only while the
-// kubelet runs. A driver may choose other names, so before it counts as gone, askAll asks the plugins in the registry
-// who they are.
-func (r *reader) driverSocket(driver string, registry []string, askAll func() (drivers []string, complete bool)) dradriver.Socket {
+// driverSocket returns the state of one DRA driver's socket, looking in its directory and among the registrySockets
+// named after it. It connects only while the kubelet runs. If none of them listens, it calls askAll for the drivers
+// that answer in the registry, since a driver may name its socket freely.
+func (r *reader) driverSocket(driver string, registrySockets []string, askAll func() (drivers []string, complete bool)) dradriver.Socket {
 	dir := path.Join(r.Dir, "plugins", driver)
 	sockets, err := r.socketsIn(dir)
 	if err != nil && !IsMissing(err) {
 		return dradriver.SocketUnknown
 	}
 	hasUsualDir := err == nil
-	for _, socket := range registry {
+	for _, socket := range registrySockets {
 		if name := path.Base(socket); name == driver+".sock" || strings.HasPrefix(name, driver+"-") {
 			sockets = append(sockets, socket)
 		}
@@ -59,7 +59,7 @@ func (r *reader) driverSocket(driver string, registry []string, askAll func() (d
 		switch {
 		case len(sockets) > 0:
 			return dradriver.SocketPresent
-		case r.absenceIsConclusive() && (hasUsualDir || len(registry) == 0):
+		case r.absenceIsConclusive() && (hasUsualDir || len(registrySockets) == 0):
 			return dradriver.SocketMissing
 		}
 		return dradriver.SocketUnknown

@@ -11,12 +11,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 )
 
-// Find returns the nodes in the directory at, which may be a node's root, a kubelet's directory, or a directory
-// with nodes below it. It skips archives and errors, and finds none in a directory of loose files. Stdin and Root
-// are those of opts.
-func Find(opts Options, at string) (found []Options) {
+// Find returns the nodes in dir, a path within opts.Root. dir may be a node's root, a kubelet's directory, or a
+// directory with nodes below it. Find skips archives and what it cannot read, and a directory of loose state files has
+// no node.
+func Find(opts Options, dir string) (found []Options) {
 	p := &Places{search: newSearch(opts)}
-	p.addDir(at)
+	p.addDir(dir)
 	for _, m := range p.matches {
 		if m.err == nil && m.archive == "" {
 			found = append(found, m.node)
@@ -44,12 +44,12 @@ func (opts Options) isDefaultKubeletDir(dir string) bool {
 	return opts.absolutePath(dir) == node.StateDir
 }
 
-// NodeOfFile returns the node that has the state file at path in its kubelet's directory,
-// and the file's path on that node; ok is false if there is none.
-func NodeOfFile(opts Options, at string) (of Options, onNode string, ok bool) {
-	dir, name, inDefaultDir := strings.Cut(opts.absolutePath(at), node.StateDir+"/")
+// NodeOfFile returns the node in whose kubelet's directory a state file lies, and the file's path on that node. file is
+// a path within opts.Root. ok is false if the file belongs to no node.
+func NodeOfFile(opts Options, file string) (owner Options, onNode string, ok bool) {
+	dir, name, inDefaultDir := strings.Cut(opts.absolutePath(file), node.StateDir+"/")
 	if !inDefaultDir {
-		return nodeWithCustomRootDir(opts, path.Join("/", opts.absolutePath(at)))
+		return nodeWithCustomRootDir(opts, path.Join("/", opts.absolutePath(file)))
 	}
 	if kubelet.KindOfName(name) == "" {
 		return opts, "", false
@@ -63,9 +63,9 @@ func NodeOfFile(opts Options, at string) (of Options, onNode string, ok bool) {
 	return opts, path.Join(node.StateDir, name), true
 }
 
-// nodeWithCustomRootDir is NodeOfFile for a file outside /var/lib/kubelet. Such a file belongs to a node, either a
-// copy around it or the one in opts, only if that node's --root-dir is its directory.
-func nodeWithCustomRootDir(opts Options, file string) (of Options, onNode string, ok bool) {
+// nodeWithCustomRootDir is NodeOfFile for a file outside /var/lib/kubelet. It tries the nearest copy of a node that
+// contains the file, or else the node at opts. The file belongs to that node only if it lies in the node's --root-dir.
+func nodeWithCustomRootDir(opts Options, file string) (owner Options, onNode string, ok bool) {
 	if !isStateName(path.Base(file)) {
 		return opts, "", false
 	}
@@ -81,7 +81,8 @@ func nodeWithCustomRootDir(opts Options, file string) (of Options, onNode string
 	return opts, file, mayBeOnNode && dir == kubeletDir(opts)
 }
 
-// kubeletDir returns the directory of a node's kubelet, also of a collected node; "": unknown.
+// kubeletDir returns the path of the kubelet's directory (--root-dir) on the node at opts, or "" if the node cannot be
+// read.
 func kubeletDir(opts Options) string {
 	r, err := newReader(opts)
 	if err != nil {
@@ -110,12 +111,13 @@ func exists(files *input.Reader, name string) bool {
 	return err == nil
 }
 
-// isState reports whether a file is named like a state file, or like a copy of one.
-func isState(name string) bool { return kubelet.KindOfName(name) != "" }
+// looksLikeStateFile reports whether a path is named like a state file, or like a copy of one such as
+// cpu_manager_state.bak.
+func looksLikeStateFile(name string) bool { return kubelet.KindOfName(name) != "" }
 
 var stateFiles = sync.OnceValue(kubelet.Files)
 
-// isStateName reports whether a kubelet has a state file with just this base name.
+// isStateName reports whether base is exactly the base name of one of the kubelet's state files.
 func isStateName(base string) bool {
 	for _, f := range stateFiles() {
 		if path.Base(f.Name) == base {
@@ -125,8 +127,9 @@ func isStateName(base string) bool {
 	return false
 }
 
-// hasState reports whether dir has a state file as the kubelet's directory does, or a flat copy.
-func hasState(files *input.Reader, dir string) bool {
+// hasStateFile reports whether dir has a state file, either in the subdirectory where the kubelet keeps it or directly
+// in dir.
+func hasStateFile(files *input.Reader, dir string) bool {
 	for _, f := range stateFiles() {
 		if exists(files, path.Join(dir, f.Name)) || exists(files, path.Join(dir, path.Base(f.Name))) {
 			return true

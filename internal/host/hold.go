@@ -25,9 +25,9 @@ const (
 	errBinary input.Gap = "is too large: of a binary in an archive, only the version is read"
 )
 
-// contentToHold returns what is kept in memory of an archive's member. A unit that comes later can name any path,
-// so every file is kept, except that pod logs, nested archives and files that are too large become gaps. Of a large
-// binary, only the start and the version are kept.
+// contentToHold reads a member of an archive, and returns what to keep of it in memory. That is the whole content,
+// since a systemd unit later in the archive may name any file. But pod logs, nested archives and oversized files become
+// gaps, and of a large binary only the first bytes and the version are kept.
 func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error) {
 	if h.Typeflag == tar.TypeDir {
 		return held, nil
@@ -112,7 +112,7 @@ var preferredPaths = []string{"/etc/", "/systemd/system/", "/bin/k", "/kubelet/c
 // manifest are essential, and preferredPaths come next.
 func priorityOf(name string) input.Priority {
 	switch {
-	case isState(name) || strings.HasSuffix(name, "/"+rewrite.Log) || strings.HasSuffix(name, manifestFile):
+	case looksLikeStateFile(name) || strings.HasSuffix(name, "/"+rewrite.Log) || strings.HasSuffix(name, manifestFile):
 		return input.Essential
 	case slices.ContainsFunc(preferredPaths, func(part string) bool { return strings.Contains(name, part) }):
 		return input.Preferred

@@ -14,7 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Machine is a machine and how it was read.
+// Machine is a node's CPUs and memory, with what could not be read of them and where they were read from.
 type Machine struct {
 	sysfs.Reading
 	// Described: it was not read from /sys, but from a description.
@@ -24,8 +24,8 @@ type Machine struct {
 
 var errNoSys = errors.New("this copy has no /sys")
 
-// readMachine sets r.Input.Machine, and adds gaps and notes for what is unknown of it. A copy of the kubelet's
-// directory alone has none. It fails only for an unusable Options.Machine.
+// readMachine reads the node's CPUs and memory into r.Input.Machine, and adds gaps and notes for what stays unknown. It
+// fails only if the file Options.Machine cannot be used.
 func (r *reader) readMachine() error {
 	if r.opts.Bare && !r.isMachineOverridden() {
 		r.Gaps.Add(gap.Machine, "/sys", errNoSys)
@@ -99,8 +99,9 @@ func (r *reader) loadMachine() (Machine, error) {
 	}))
 }
 
-// readMachineFrom reads /sys and /proc through files: as the kubelet does if /sys is the kernel's own, else as a partial copy.
-func readMachineFrom(files *input.Reader, kernel bool) (m Machine, err error) {
+// readMachineFrom reads the machine from /sys and /proc in files. With isKernelSys, /sys is taken for complete and read
+// as the kubelet reads it. Otherwise it is taken for a copy that may lack files.
+func readMachineFrom(files *input.Reader, isKernelSys bool) (m Machine, err error) {
 	sys, err := files.FS("/sys")
 	if err != nil {
 		return m, err
@@ -109,7 +110,7 @@ func readMachineFrom(files *input.Reader, kernel bool) (m Machine, err error) {
 	if err != nil {
 		return m, err
 	}
-	if kernel {
+	if isKernelSys {
 		m.Reading, err = sysfs.Read(sys, proc)
 	} else {
 		m.Reading, err = sysfs.Survey(sys, proc)
@@ -121,7 +122,7 @@ func readMachineFrom(files *input.Reader, kernel bool) (m Machine, err error) {
 // /proc.
 func ReadMachine(opts Options) (m Machine, err error) {
 	if opts.Machine != "" {
-		blob, err := readOutside(opts.Machine, opts.Stdin)
+		blob, err := readOutsideRoot(opts.Machine, opts.Stdin)
 		if err != nil {
 			return m, err
 		}
@@ -135,12 +136,12 @@ func ReadMachine(opts Options) (m Machine, err error) {
 	if opts.Archive != nil && (opts.Sysfs == "" || opts.Procfs == "") {
 		return readMachineFrom(&input.Reader{Archive: opts.Archive, Root: opts.Root}, false)
 	}
-	sys, err := openDir(opts.Root, "sys", opts.Sysfs)
+	sys, err := openKernelDir(opts.Root, "sys", opts.Sysfs)
 	if err != nil {
 		return m, err
 	}
 	defer sys.Close()
-	proc, err := openDir(opts.Root, "proc", opts.Procfs)
+	proc, err := openKernelDir(opts.Root, "proc", opts.Procfs)
 	if err != nil {
 		return m, err
 	}
@@ -159,11 +160,12 @@ func ReadMachine(opts Options) (m Machine, err error) {
 	return m, err
 }
 
-// openDir opens dir, or name inside root if dir is empty.
-func openDir(root, name, dir string) (d *sysfs.Dir, err error) {
-	path := dir
+// openKernelDir opens the directory name, "sys" or "proc", of the node at root. If override is not empty, it opens that
+// directory instead.
+func openKernelDir(root, name, override string) (d *sysfs.Dir, err error) {
+	path := override
 	switch {
-	case dir != "":
+	case override != "":
 		d, err = sysfs.OpenDir(path)
 	case root == "":
 		path = "/" + name

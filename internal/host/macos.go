@@ -12,14 +12,16 @@ import (
 // The tar of macOS adds a companion ._NAME to each file. A kubelet would take ._10.conf for a drop-in, so it matters
 // whether the companion is on the node, or only in its copy.
 
-// copiedOnMac reports whether a copy of a node has companions of files that nobody edits and uploads by hand.
+// copiedOnMac reports whether a copy of a node was packed on macOS, whose tar adds a companion ._NAME to each file. It
+// looks only beside files that nobody would edit on a Mac and upload to the node.
 func copiedOnMac(files *input.Reader) bool {
 	hasCompanion := func(name string) bool { return exists(files, path.Join(path.Dir(name), "._"+path.Base(name))) }
 	witnesses := []string{"/var", "/etc/hostname", "/proc/cpuinfo", manifestFile, node.StateDir, node.StateDir + "/cpu_manager_state"}
 	return slices.ContainsFunc(witnesses, hasCompanion) && !exists(files, "/proc/self")
 }
 
-// checkCompanions returns an error if one of names is a companion that the node may or may not have.
+// checkCompanions returns an error if one of the drop-in paths in names is a ._NAME file of macOS in an archive. It is
+// then unknown whether the node has that file too, where it would stop the kubelet.
 func (r *reader) checkCompanions(names []string) error {
 	if r.opts.Archive == nil || r.Collected {
 		return nil // what is there was read from the node itself

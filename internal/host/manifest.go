@@ -12,16 +12,16 @@ import (
 // manifestFile marks the root of a collected node.
 const manifestFile = "/ckpt-collect.json"
 
-// recordOrReplay returns the result of read, and records it in kept, a field of r.facts. For a collected
-// node it returns the recorded value instead. The files that read uses are not collected.
-func recordOrReplay[T any](r *reader, kept *T, read func() T) T {
+// recordOrReplay calls read and stores the result in fact, a field of r.facts, which ckpt collect packs in place of the
+// files that read opens. For a node that comes from ckpt collect, it returns the stored value without calling read.
+func recordOrReplay[T any](r *reader, fact *T, read func() T) T {
 	if !r.Collected {
 		tap := r.files.Tap
 		r.files.Tap = nil
-		*kept = read()
+		*fact = read()
 		r.files.Tap = tap
 	}
-	return *kept
+	return *fact
 }
 
 // readManifest loads ckpt-collect.json if the root has one, and switches r to replaying the collected node. It does

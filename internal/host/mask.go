@@ -31,7 +31,7 @@ func (r *reader) maskLaunch(found launch.Result) launch.Result {
 	return found
 }
 
-// maskConfig returns the content of a configuration file as the snapshot may have it.
+// maskConfig returns the content of a configuration file with its secrets masked, unless Options.ShowSecrets is set.
 func (r *reader) maskConfig(content []byte) []byte {
 	if r.opts.ShowSecrets || len(content) == 0 {
 		return content
@@ -39,7 +39,8 @@ func (r *reader) maskConfig(content []byte) []byte {
 	return redact.Config(content)
 }
 
-// dropOddPodNames forgets the names that no pod can have, because advice is worded with them. Such a pod goes by its UID.
-func (r *reader) dropOddPodNames() {
+// dropInvalidPodNames removes from r.Pods the names that no real pod can have, so that they never get into a suggested
+// command. Such a pod is then shown by its UID.
+func (r *reader) dropInvalidPodNames() {
 	maps.DeleteFunc(r.Pods, func(_ string, pod node.Pod) bool { return !secret.IsHostName(pod.Name) || !secret.IsID(pod.Namespace) })
 }

@@ -67,7 +67,8 @@ type Options struct {
 	Whole bool
 }
 
-// Read reads a node. Its error is about what opts names.
+// Read returns the snapshot of the node at opts. What cannot be read of the node is a gap in the snapshot. Read fails
+// only if a root, file, setting or release that opts names cannot be used.
 func Read(ctx context.Context, opts Options) (*node.Snapshot, error) {
 	r, err := newReader(opts)
 	if err != nil {
@@ -88,8 +89,9 @@ func ReadKubelet(ctx context.Context, opts Options) (*node.Snapshot, error) {
 	return snap, err
 }
 
-// IsCopy reports whether the node at opts is a copy, which has to be repaired elsewhere: it is in an archive, was
-// collected, or is a tree other than ownRoot that is no running system.
+// IsCopy reports whether snap, which was read with opts, is of a copy of a node, and so cannot be repaired here. A copy
+// is in an archive, comes from ckpt collect, or is a directory that is neither a running system nor ownRoot, the root
+// that the user has given.
 func (opts Options) IsCopy(snap *node.Snapshot, ownRoot string) bool {
 	foreignTree := opts.Root != ownRoot && !snap.Live
 	return opts.Archive != nil || snap.Collected || foreignTree
@@ -150,7 +152,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	}
 	r.readState()
 	r.checkPageSizes()
-	if err := r.readContainers(); err != nil {
+	if err := r.readPodsAndContainers(); err != nil {
 		return nil, err
 	}
 	r.Booted = recordOrReplay(r, &r.facts.Booted, r.bootTime)
@@ -159,11 +161,11 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	if r.opts.Whole {
 		r.DeviceNodes = recordOrReplay(r, &r.facts.DeviceNodes, func() holdings.DeviceNodes { return r.askForDeviceNodes(ctx) })
 	}
-	r.Accepted = recordOrReplay(r, &r.facts.Accepted, r.acceptedCosts)
+	r.Accepted = recordOrReplay(r, &r.facts.Accepted, r.acceptedLosses)
 	r.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, r.findPluginSockets)
-	r.readPodNames()
+	r.readAllocatedPodNames()
 	r.readSpecs()
-	r.dropOddPodNames()
+	r.dropInvalidPodNames()
 	r.readOutage(ctx)
 	r.crossCheck()
 	return &r.Snapshot, nil
@@ -185,31 +187,32 @@ func (r *reader) hostDir() string {
 // Releases that depend on the node: its own, and the one after that.
 const Current, Next = "current", "next"
 
-// ParseRelease returns the release of a version, and whether it can be simulated. Words such as
-// Next stand for themselves.
-func ParseRelease(version string, words ...string) (release string, known bool) {
-	if slices.Contains(words, version) {
+// ParseRelease returns the release of a version, such as 1.36 for v1.36.2, and whether it can be simulated. A version
+// that is one of keywords, such as Next, is returned as it is and counts as known.
+func ParseRelease(version string, keywords ...string) (release string, known bool) {
+	if slices.Contains(keywords, version) {
 		return version, true
 	}
 	r, _ := kubelet.ParseRelease(strings.TrimSpace(version))
 	return r.Name, slices.Contains(startup.Releases(), r.Name)
 }
 
-// resolveReleases replaces Current and Next by release names, for a node whose kubelet has the release own.
-// The newest known release has no next one, which is an error only if no other release is asked for.
-func resolveReleases(releases []string, own string) (found []string, err error) {
+// resolveReleases returns releases without duplicates, and with Current and Next replaced by the node's installed
+// release and the one after it. Next is dropped after the newest known release, which is an error if no release
+// remains.
+func resolveReleases(releases []string, installed string) (found []string, err error) {
 	all := startup.Releases()
 	for _, name := range releases {
 		if name == Current || name == Next {
-			minor, _ := release.Parse(own)
+			minor, _ := release.Parse(installed)
 			if name == Next {
 				minor++
 			}
 			switch {
-			case slices.Contains(all, minor.String()): // the next release may be known although own is too old
+			case slices.Contains(all, minor.String()): // the next release may be known although the installed one is too old
 				name = minor.String()
-			case slices.Contains(all, own):
-				err = fmt.Errorf("no kubelet after %s is known", own)
+			case slices.Contains(all, installed):
+				err = fmt.Errorf("no kubelet after %s is known", installed)
 				continue
 			default:
 				return nil, fmt.Errorf("the release of this node's kubelet is not known, so neither is the %s one", name)
@@ -225,7 +228,8 @@ func resolveReleases(releases []string, own string) (found []string, err error) 
 	return found, err
 }
 
-// reader fills in the snapshot of one node.
+// reader reads one node, and fills in the snapshot that it embeds. What it cannot read becomes a gap there: a record of
+// missing evidence and its reason.
 type reader struct {
 	node.Snapshot
 	opts  Options
@@ -238,8 +242,8 @@ type reader struct {
 	pageSizesUnsure bool
 }
 
-// NewFileReader reads files inside root as they are read of a node: a state file that is
-// between two writes is read again.
+// NewFileReader returns a reader of the files inside root that knows the names of state files and their backups. It
+// reads a state file again if it catches the kubelet between two writes.
 func NewFileReader(root string, stdin io.Reader) *input.Reader {
 	r := &input.Reader{Root: root, Stdin: stdin, BackupMark: rewrite.BackupMark, BackupLog: rewrite.Log}
 	for _, f := range kubelet.Files() {
@@ -276,18 +280,18 @@ func (r *reader) readFile(path string) ([]byte, error) {
 	return c.Bytes, err
 }
 
-// readNamed reads a file that the caller names: inside the root or, if it is not
-// there, outside.
-func (r *reader) readNamed(path string) ([]byte, error) {
+// readUserFile reads a file that the user has named in an option, or standard input for "-". It looks inside the node's
+// root first; if the file is not there, it reads it from this machine and adds a note.
+func (r *reader) readUserFile(path string) ([]byte, error) {
 	if path == input.Stdin {
-		return readOutside(path, r.opts.Stdin)
+		return readOutsideRoot(path, r.opts.Stdin)
 	}
 	c, err := r.files.ReadFile(path, nil)
 	notInside := IsMissing(err) || (r.Collected && input.IsGap(err))
 	if r.opts.Root == "" || !notInside {
 		return c.Bytes, err
 	}
-	blob, outsideErr := readOutside(path, r.opts.Stdin)
+	blob, outsideErr := readOutsideRoot(path, r.opts.Stdin)
 	if outsideErr != nil {
 		return nil, err
 	}
@@ -295,8 +299,8 @@ func (r *reader) readNamed(path string) ([]byte, error) {
 	return blob, nil
 }
 
-// readOutside reads a file of the caller, or standard input.
-func readOutside(path string, stdin io.Reader) ([]byte, error) {
+// readOutsideRoot reads a file of this machine, whatever the node's root is. For the path "-" it reads stdin.
+func readOutsideRoot(path string, stdin io.Reader) ([]byte, error) {
 	files := &input.Reader{Stdin: stdin}
 	if path != input.Stdin {
 		c, err := files.ReadFile(path, nil)

@@ -17,15 +17,16 @@ type ServiceStatus struct {
 	Since time.Duration
 }
 
-// readOutage sets r.Kubelet.Outage, unless the question is about another configuration or machine than the node has.
+// readOutage records in r.Kubelet.Outage whether the kubelet is down although it should run. It does nothing if the
+// caller has overridden the node's configuration or machine, about which an outage says nothing.
 func (r *reader) readOutage(ctx context.Context) {
 	if !r.isConfigOverridden() && !r.isMachineOverridden() {
 		r.Kubelet.Outage = recordOrReplay(r, &r.facts.Outage, func() node.Outage { return r.findOutage(ctx) })
 	}
 }
 
-// findOutage returns why a live node's kubelet is down although it should run. It is Failed if its unit has failed
-// and no file has changed since, and Absent if the unit's status is unknown, and pods run without a kubelet process.
+// findOutage returns how the kubelet of a live node is down, or NoOutage. The result is Failed if its unit has failed
+// and no file has changed since. It is Absent if the unit's status is unknown, and pods run without a kubelet process.
 func (r *reader) findOutage(ctx context.Context) node.Outage {
 	if !r.Live || r.opts.Archive != nil || r.Service == "" || r.Kubelet.Running {
 		return node.NoOutage
@@ -44,8 +45,8 @@ func (r *reader) findOutage(ctx context.Context) node.Outage {
 	return node.NoOutage
 }
 
-// changedSinceFailure reports whether a file that decides the kubelet's start is newer than a failure, which then says
-// nothing about the next start.
+// changedSinceFailure reports whether the kubelet's binary, flags, configuration or state files were modified after its
+// unit failed, which was sinceBoot after the boot. That failure then says nothing about the next start.
 func (r *reader) changedSinceFailure(sinceBoot time.Duration) bool {
 	if sinceBoot == 0 || r.Booted.IsZero() {
 		return false

@@ -22,7 +22,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 )
 
-// Place is a node, or why some may be missing.
+// Place is one node that was found in a path argument. If Err is set, it is instead a part of the path that could not
+// be searched, and may have held nodes.
 type Place struct {
 	Options
 	// Path is the node's directory, behind the path of its archive if it is in one. Its last
@@ -41,8 +42,9 @@ type Places struct {
 	stopped atomic.Bool
 }
 
-// FindPlaces returns the nodes in directories and archives within opts.Root. It returns nil if
-// there are none, or if paths have single state files; stdin is then still at its start.
+// FindPlaces returns the nodes in paths, which are directories and archives within opts.Root, or "-" for stdin. It
+// returns nil if they hold no node or archive, or if any of them is a loose state file or a directory of those. Nothing
+// of stdin is then consumed.
 func FindPlaces(opts Options, stdin *bufio.Reader, paths []string) *Places {
 	p := &Places{search: newSearch(opts), stdin: stdin}
 	for _, at := range paths {
@@ -71,7 +73,7 @@ func (p *Places) addDir(dir string) bool {
 	has := func(test func(string) bool) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return test(path.Join(dir, name)) })
 	}
-	if (hasState(p.files, dir) || has(p.isCheckpoint)) && !p.hasRoots(dir, 1) {
+	if (hasStateFile(p.files, dir) || has(p.isCheckpoint)) && !p.hasNodeRootBelow(dir, 1) {
 		return false
 	}
 	found, hasNode := p.findNodesBelow(dir, 0)
@@ -92,8 +94,8 @@ func (p *Places) addDir(dir string) bool {
 	return true
 }
 
-// WithNodesBelow returns paths, plus the archives and the kubelets' directories that lie in the directories among
-// them. It is for commands that read loose files, which would otherwise see only the top of each directory.
+// WithNodesBelow returns paths, followed by the archives and kubelet directories that are found below them. It is for
+// commands that read loose files, which would otherwise see only the top of each directory.
 func WithNodesBelow(opts Options, paths []string) []string {
 	all := slices.Clone(paths)
 	for _, dir := range paths {
@@ -102,7 +104,7 @@ func WithNodesBelow(opts Options, paths []string) []string {
 			continue
 		}
 		entries, _ := s.files.Entries(dir)
-		readsOnlyState := hasState(s.files, dir)
+		readsOnlyState := hasStateFile(s.files, dir)
 		for _, e := range entries {
 			var found []match
 			switch at := path.Join(dir, e.Name); {
@@ -147,7 +149,7 @@ func (p *Places) addFile(at string) bool {
 // archive.
 func (p *Places) mayBeCheckpoint(at string) bool {
 	head, _ := p.peekHead(at)
-	return !IsArchive(at) && (sniff.Guess(head) == sniff.JSON || isState(at))
+	return !IsArchive(at) && (sniff.Guess(head) == sniff.JSON || looksLikeStateFile(at))
 }
 
 // isCheckpoint reports whether a readable file is a state file by name or content, unlike other JSON, such as a list
@@ -157,7 +159,7 @@ func (p *Places) isCheckpoint(at string) bool {
 		return false
 	}
 	c, err := p.files.ReadFile(at, nil)
-	return err == nil && (isState(at) || kubelet.Judge(c.Bytes, kubelet.Options{}).State != kubelet.StateOther)
+	return err == nil && (looksLikeStateFile(at) || kubelet.Judge(c.Bytes, kubelet.Options{}).State != kubelet.StateOther)
 }
 
 // peekHead returns the first bytes of a file. An error in them is left to whoever reads it all.

@@ -34,7 +34,8 @@ const (
 
 var errTooManyPods = fmt.Errorf("too many pods: the limit for their names is %d MiB", maxPodNames>>20)
 
-// podList is what is kept of a list of pods. It does not change once it is read.
+// podList holds the names and resource specs from the output of kubectl get pods -o json. It does not change once it is
+// read.
 type podList struct {
 	names  map[string]node.Pod // by UID
 	specs  map[string]*inventory.Spec
@@ -43,15 +44,15 @@ type podList struct {
 	specsDropped bool
 }
 
-// specsOfNode returns the listed pods of one node. known are the UIDs that the node's own files name: it returns all
-// pods of the nodes that these run on, and those of them that name no node. Only without any does hostName decide,
-// since a cloud provider may override it and another cluster may have it too.
-func (l *podList) specsOfNode(hostName string, known map[string]bool) (specs []*inventory.Spec) {
-	if len(known) == 0 {
+// specsOfNode picks the pods of one node from the list. It recognizes the node by knownUIDs, the pods that the node's
+// own files mention, and includes those even if the list gives them no node. It goes by hostName only if knownUIDs is
+// empty, since a cloud provider may rename a node and another cluster may use the same name.
+func (l *podList) specsOfNode(hostName string, knownUIDs map[string]bool) (specs []*inventory.Spec) {
+	if len(knownUIDs) == 0 {
 		return l.byNode[hostName]
 	}
 	names := map[string]bool{}
-	for _, uid := range slices.Sorted(maps.Keys(known)) {
+	for _, uid := range slices.Sorted(maps.Keys(knownUIDs)) {
 		if spec := l.specs[uid]; spec != nil && spec.Node == "" {
 			specs = append(specs, spec)
 		} else if spec != nil {
@@ -124,6 +125,7 @@ func parsePods(src io.Reader, specLimit int) (*podList, error) {
 	}
 }
 
+// podParser decodes the output of kubectl get pods -o json into a podList, one pod at a time and in bounded memory.
 type podParser struct {
 	*json.Decoder
 	src  io.LimitedReader // refilled after each pod
@@ -151,7 +153,8 @@ func (p *podParser) parseDocument() error {
 	return p.addPod(pod)
 }
 
-// forEachChild calls read for the members of an object, or the elements of an array.
+// forEachChild consumes the next JSON object or array, which must begin with the delimiter open. It calls read to
+// consume each member or element. A null counts as empty.
 func (p *podParser) forEachChild(open json.Delim, read func() error) error {
 	token, err := p.Token()
 	if err != nil || token == nil {
@@ -231,14 +234,14 @@ func (p *podParser) addSpec(spec *inventory.Spec) {
 		return
 	}
 	p.roomForSpecs -= podSpecCost + len(spec.Node)
-	p.share(&spec.Overhead)
+	p.internResources(&spec.Overhead)
 	if spec.Resources != nil {
-		p.share(&spec.Resources.Requests, &spec.Resources.Limits)
+		p.internResources(&spec.Resources.Requests, &spec.Resources.Limits)
 	}
 	for i := range spec.Containers {
 		c := &spec.Containers[i]
 		p.roomForSpecs -= containerCost + len(c.Name)
-		p.share(&c.Resources.Requests, &c.Resources.Limits)
+		p.internResources(&c.Resources.Requests, &c.Resources.Limits)
 	}
 	p.list.specs[spec.UID] = spec
 	if spec.Node != "" {
@@ -249,8 +252,9 @@ func (p *podParser) addSpec(spec *inventory.Spec) {
 	}
 }
 
-// share replaces each list by an equal one that is kept already, or else keeps it.
-func (p *podParser) share(lists ...*kubelet.ResourceList) {
+// internResources makes equal resource lists share one map, to save memory. Each list that is new uses up some of the
+// room for specs.
+func (p *podParser) internResources(lists ...*kubelet.ResourceList) {
 	for _, list := range lists {
 		if len(*list) == 0 {
 			*list = nil

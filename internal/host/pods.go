@@ -21,9 +21,9 @@ func (r *reader) listDir(dir string) []string {
 	return all
 }
 
-// readContainers fills r.Pods with the pod names in /var/log/pods. It then reads the files Options.Containers and
-// Options.Pods, if given, for container IDs, more names and specs.
-func (r *reader) readContainers() error {
+// readPodsAndContainers fills r.Pods with the pod names in /var/log/pods. It then reads the files Options.Containers
+// and Options.Pods, if given, for container IDs, more names and specs.
+func (r *reader) readPodsAndContainers() error {
 	r.Pods = map[string]node.Pod{}
 	// The kubelet keeps the logs of a pod in a directory NAMESPACE_NAME_UID.
 	for _, dir := range r.listDir("/var/log/pods") {
@@ -34,7 +34,7 @@ func (r *reader) readContainers() error {
 	r.loggedPods = maps.Clone(r.Pods)
 	r.HadPods = len(r.Pods) > 0
 	if r.opts.Containers != "" {
-		blob, err := r.readNamed(r.opts.Containers)
+		blob, err := r.readUserFile(r.opts.Containers)
 		if err != nil {
 			return err
 		}
@@ -49,9 +49,9 @@ func (r *reader) readContainers() error {
 	return nil
 }
 
-// readPodNames adds to r.Pods the names in the files of allocated pods, from 1.38 on; some may be gone. It sets
-// r.Exposed if such a file has environment variables and every user may read it.
-func (r *reader) readPodNames() {
+// readAllocatedPodNames adds to r.Pods the pod names that the allocation state files record from 1.38 on; some of those
+// pods may be gone. It sets r.Exposed if such a file has environment variables and every user may read it.
+func (r *reader) readAllocatedPodNames() {
 	for _, name := range []string{startup.ActuatedPods, startup.AllocatedPods} {
 		s, _ := r.Input.Content(name).(*kubelet.AllocatedState)
 		file := path.Join(r.Dir, name)
@@ -76,9 +76,8 @@ func (r *reader) readPodNames() {
 	}
 }
 
-// ParseContainers reads what crictl ps -o json prints, of which it takes the
-// ids and the labels that the kubelet sets. It adds the names of pods to pods,
-// unless that is nil.
+// ParseContainers parses the output of crictl ps -o json, and returns the pod UID and name of each container by its ID.
+// Unless pods is nil, it also adds the names of the pods to that map, by UID.
 func ParseContainers(blob []byte, pods map[string]node.Pod) (map[string]kubelet.ContainerRef, error) {
 	var list struct {
 		Containers []struct {

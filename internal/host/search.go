@@ -33,7 +33,8 @@ func newSearch(opts Options) *search {
 	return &search{opts: opts, files: &input.Reader{Root: opts.Root, Archive: opts.Archive}, nodeParents: map[string]bool{}}
 }
 
-// match is a node, the path of an archive that may have some, or why one may be missing.
+// match is one result of a search: a node, the path of an archive that may hold nodes, or an error for something that
+// may be a node and was not checked.
 type match struct {
 	node    Options
 	dir     string // of the node, as a path argument
@@ -45,7 +46,8 @@ type match struct {
 
 func (m match) isArchive() bool { return m.archive != "" }
 
-// rootedAt returns the search's options with dir as the root.
+// rootedAt returns the options for reading a node whose root is dir. ok is false if dir cannot be resolved within the
+// root of the search.
 func (s *search) rootedAt(dir string) (opts Options, ok bool) {
 	var err error
 	opts = s.opts
@@ -89,20 +91,21 @@ func (s *search) nodeOfKubeletDir(dir string) (Options, bool) {
 	return opts, ok
 }
 
-// nodeOfStateFiles returns the node whose state files are in dir, unless they lie beside other nodes.
+// nodeOfStateFiles returns the node whose kubelet's directory is dir. It reports false if dir has no state file, or has
+// other nodes below it, in which case its state files are loose ones.
 func (s *search) nodeOfStateFiles(dir string) (Options, bool) {
-	if s.nodeParents[dir] || !hasState(s.files, dir) || s.hasRoots(dir, 2) {
+	if s.nodeParents[dir] || !hasStateFile(s.files, dir) || s.hasNodeRootBelow(dir, 2) {
 		return Options{}, false
 	}
 	return s.nodeOfKubeletDir(dir)
 }
 
-// hasRoots reports whether the root of a node is at most so many levels below dir.
-func (s *search) hasRoots(dir string, levels int) bool {
+// hasNodeRootBelow reports whether the root directory of a node lies below dir, at most levels directories down.
+func (s *search) hasNodeRootBelow(dir string, levels int) bool {
 	names, _ := s.files.Names(dir)
 	return slices.ContainsFunc(names, func(name string) bool {
 		_, ok := s.nodeAtRoot(path.Join(dir, name))
-		return ok || (levels > 1 && s.hasRoots(path.Join(dir, name), levels-1))
+		return ok || (levels > 1 && s.hasNodeRootBelow(path.Join(dir, name), levels-1))
 	})
 }
 
@@ -119,7 +122,8 @@ func (s *search) countSystemDirs(dir string) (n int) {
 	return n
 }
 
-// enclosingNode returns the outermost node that has the absolute path dir in it.
+// enclosingNode returns the outermost node that contains dir, an absolute path. A node's root is preferred to a
+// directory that merely has state files.
 func (s *search) enclosingNode(dir string) (Options, bool) {
 	dirs := []string{dir}
 	for dir != "/" {
@@ -139,8 +143,9 @@ func (s *search) enclosingNode(dir string) (Options, bool) {
 	return Options{}, false
 }
 
-// findNodesBelow returns the nodes and archives at any depth below dir, and an error for all else that may be a node
-// and is not checked. It reports whether there is a node.
+// findNodesBelow searches dir recursively for nodes and archives; depth is how far dir is below the start of the
+// search. found also has an error for everything that may be a node and is not checked. hasNode reports whether there
+// is a node below dir.
 func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode bool) {
 	entries, err := s.files.Entries(dir)
 	s.searched++
@@ -197,7 +202,7 @@ func (s *search) searchFile(at string) []match {
 	case isArchive && !isStateName(path.Base(at)):
 		return []match{{archive: at}}
 	case isHidden(at): // such as an editor's lock or swap file
-	case isState(at):
+	case looksLikeStateFile(at):
 		return []match{{err: fmt.Errorf("%q was not checked: it is in no node's directory, so name it alone", at)}}
 	case err != nil:
 		return []match{{err: err}}
@@ -224,18 +229,18 @@ func (s *search) hasArchiveContent(at string) (bool, error) {
 	return err == nil && unpack.IsArchive(io.NewSectionReader(f, 0, info.Size())), err
 }
 
-// searchDir returns dir as a node if it is one, or else what is found below it, and reports whether there is a node. A
-// link counts only if it leads straight to a node. If inSystem is set, its parent is the root of a system, and dir is
-// searched no deeper unless nodes were already taken from it.
-func (s *search) searchDir(dir string, depth int, inSystem bool) (found []match, hasNode bool) {
+// searchDir returns dir as a node if it is one, or else what findNodesBelow finds in it; it follows no link for that.
+// With parentIsSystemRoot, dir is something like a system's /usr: it counts only as a node's root, and is not searched
+// unless it has already yielded nodes.
+func (s *search) searchDir(dir string, depth int, parentIsSystemRoot bool) (found []match, hasNode bool) {
 	one, ok := s.nodeAtRoot(dir)
-	if !ok && !inSystem {
+	if !ok && !parentIsSystemRoot {
 		one, ok = s.nodeOfStateFiles(dir)
 	}
 	if ok {
 		return []match{{node: one, dir: dir}}, true
 	}
-	if inSystem && !s.nodeParents[dir] {
+	if parentIsSystemRoot && !s.nodeParents[dir] {
 		return nil, false
 	}
 	if info, err := s.files.Lstat(dir); err == nil && !info.IsDir() {
@@ -261,6 +266,7 @@ func (s *search) checkLink(link string) []match {
 	return []match{{err: fmt.Errorf("%q was not searched: it is a link, so name it too", link)}}
 }
 
+// notCheckedError returns the error for a directory that may be meant as a node, but has no kubelet's directory.
 func notCheckedError(dir string) error {
 	return fmt.Errorf("%q was not checked: it has no var/lib/kubelet", dir)
 }

@@ -54,10 +54,10 @@ func (r *reader) readState() {
 	r.checkKubeletDir()
 }
 
-// acceptedCosts returns, by file, the pods whose loss was accepted when ckpt fix wrote that file, except pods that are
-// gone. The list is empty if the fix could not name them. It returns nil if a kubelet runs: that has already started
-// with these files, so nothing more is lost.
-func (r *reader) acceptedCosts() map[string][]startup.Holder {
+// acceptedLosses reads from the log of ckpt fix which pods the user agreed to take something from, by the name of the
+// rewritten state file. It leaves out pods that are gone; an empty list means that the fix could not name them. It
+// returns nil while a kubelet runs, since the loss has then already happened.
+func (r *reader) acceptedLosses() map[string][]startup.Holder {
 	log, _ := r.readFile(path.Join(r.Dir, rewrite.Log))
 	if len(log) == 0 || r.Kubelet.Running {
 		return nil

@@ -23,8 +23,9 @@ type staticManifest struct {
 	written time.Time
 }
 
-// readStaticPods returns the specs of the static pods that can be matched with a manifest, by
-// UID. A UID is a hash that depends on the kubelet's build, so they are matched by name.
+// readStaticPods returns the specs of the node's static pods, from their manifests and sorted by UID. It matches pods
+// and manifests by name, because the UID is a hash that depends on the kubelet's build. A pod whose manifest is
+// ambiguous or may have changed is left out.
 func (r *reader) readStaticPods(evidence inventory.Evidence) (specs []inventory.Spec) {
 	uids := map[node.Pod][]string{}
 	for uid, name := range r.loggedPods {
@@ -101,7 +102,9 @@ func isWrittenAfterStart(manifest staticManifest, observed *running.Pod) bool {
 	})
 }
 
-// describesPod reports whether a spec has the containers that are known of a pod, with their allocated requests.
+// describesPod reports whether spec fits what is known of a pod. It must have every container that allocated_pods_state
+// lists (allocated), with the same CPU and memory requests, and every container that was seen running (observed, which
+// may be nil).
 func describesPod(spec *inventory.Spec, allocated kubelet.PodResources, observed *running.Pod) bool {
 	for name, resources := range allocated.ContainerResources {
 		c := spec.Container(name)

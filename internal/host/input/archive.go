@@ -11,22 +11,24 @@ import (
 	"time"
 )
 
-// Archive is what is held in memory of an archive. Nothing of it is ever written.
+// Archive is the file tree of a tar or zip archive, kept in memory as far as it fits. It is never unpacked to disk.
 type Archive struct {
-	top  *archived
+	top  *archiveEntry
 	held int
 }
 
 // NewArchive returns an empty archive.
-func NewArchive() *Archive { return &Archive{top: newDirectory()} }
+func NewArchive() *Archive { return &Archive{top: newArchiveDir()} }
 
-func newDirectory() *archived { return &archived{kind: fs.ModeDir, files: map[string]*archived{}} }
+func newArchiveDir() *archiveEntry {
+	return &archiveEntry{kind: fs.ModeDir, files: map[string]*archiveEntry{}}
+}
 
-// archived is a file, a directory or a link in an archive.
-type archived struct {
+// archiveEntry is a file, a directory or a link in an Archive.
+type archiveEntry struct {
 	Held
 	link    string
-	files   map[string]*archived // of a directory
+	files   map[string]*archiveEntry // of a directory
 	size    int64
 	written int64 // in Unix nanoseconds
 	kind    fs.FileMode
@@ -35,7 +37,8 @@ type archived struct {
 	taken   bool // see Take
 }
 
-// Held is what is kept of the content of a file.
+// Held is the part of a file's content that an Archive keeps in memory: all of it, an excerpt, or only the reason why
+// not.
 type Held struct {
 	Bytes []byte
 	// Gap says why Bytes are not the content. If there are any, they are an excerpt, which
@@ -47,8 +50,8 @@ type Held struct {
 // An entry takes so many bytes beside its name and content, and a directory so many more.
 const entryCost, directoryCost = 160, 256
 
-// Gap says why a file that is in an archive cannot be read. It completes a sentence that
-// starts with the path.
+// Gap is the error for a file that may exist, but whose content is not available: an archive or a collection left it
+// out, or a quota was used up. Its text completes a sentence that starts with the path.
 type Gap string
 
 func (g Gap) Error() string { return string(g) }
@@ -74,11 +77,11 @@ var errBlocked = errors.New("cannot be unpacked: something else has its place")
 // Held returns how many bytes of memory the archive takes.
 func (a *Archive) Held() int { return a.held }
 
-// Add adds the member that h describes, with what is kept of its content. Of two files with one name, the last one
-// counts, as if they were unpacked. It fails below a directory that was taken out, and where a file and a directory
+// Add adds the archive member h, with the content to keep of it. Of two files with one name the last counts, as if they
+// were unpacked. It fails with ErrTaken below a directory that Take has removed, and also where a file and a directory
 // have the same path.
 func (a *Archive) Add(h *tar.Header, content Held) error {
-	entry := &archived{kind: h.FileInfo().Mode().Type(), written: h.ModTime.UnixNano(), size: h.Size,
+	entry := &archiveEntry{kind: h.FileInfo().Mode().Type(), written: h.ModTime.UnixNano(), size: h.Size,
 		public: h.Mode&0o004 != 0, Held: content}
 	switch h.Typeflag {
 	case tar.TypeDir:
@@ -96,7 +99,7 @@ func (a *Archive) Add(h *tar.Header, content Held) error {
 			entry.Priority = content.Priority
 		}
 	}
-	in, name := path.Split(relativeToTop(h.Name))
+	in, name := path.Split(cleanRelative(h.Name))
 	dir, err := a.ensureDirectory(in)
 	if dir == nil || name == "" {
 		return err
@@ -120,15 +123,16 @@ func (a *Archive) Add(h *tar.Header, content Held) error {
 func GapIfUnreadable(h *tar.Header, limit int64) Gap {
 	switch {
 	case h.Size > limit:
-		return Gap(tooLarge(limit))
+		return Gap(tooLargeMessage(limit))
 	case h.Typeflag == tar.TypeGNUSparse, h.PAXRecords["GNU.sparse.major"] != "", h.PAXRecords["GNU.sparse.map"] != "":
 		return errSparse
 	}
 	return ""
 }
 
-// relativeToTop makes a path relative to the top, which it cannot leave.
-func relativeToTop(name string) string {
+// cleanRelative returns name as a clean path relative to the root, without a leading slash. A ".." cannot lead above
+// the root, which itself is "".
+func cleanRelative(name string) string {
 	if !path.IsAbs(name) {
 		name = "/" + name
 	}
@@ -136,14 +140,14 @@ func relativeToTop(name string) string {
 }
 
 // ensureDirectory returns the directory with that path, and creates it and its parents if necessary.
-func (a *Archive) ensureDirectory(name string) (*archived, error) {
+func (a *Archive) ensureDirectory(name string) (*archiveEntry, error) {
 	dir := a.top
-	for part, rest := "", relativeToTop(name); rest != ""; {
+	for part, rest := "", cleanRelative(name); rest != ""; {
 		part, rest, _ = strings.Cut(rest, "/")
 		next := dir.files[part]
 		switch {
 		case next == nil:
-			next = newDirectory()
+			next = newArchiveDir()
 			next.partial = dir.partial // it may have been shed
 			dir.files[strings.Clone(part)] = next
 			a.held += next.totalCost(part)
@@ -158,9 +162,9 @@ func (a *Archive) ensureDirectory(name string) (*archived, error) {
 }
 
 // findMember looks a name up without following links; nil: there is none.
-func (a *Archive) findMember(name string) *archived {
+func (a *Archive) findMember(name string) *archiveEntry {
 	at := a.top
-	for part, rest := "", relativeToTop(name); rest != ""; {
+	for part, rest := "", cleanRelative(name); rest != ""; {
 		part, rest, _ = strings.Cut(rest, "/")
 		at = at.files[part]
 		if at == nil {
@@ -170,24 +174,24 @@ func (a *Archive) findMember(name string) *archived {
 	return at
 }
 
-// totalCost returns the bytes of memory that an entry takes, with all that is below it.
-func (a *archived) totalCost(name string) (bytes int) {
+// totalCost returns the bytes of memory that the entry takes under this name, with all entries below it.
+func (a *archiveEntry) totalCost(name string) (bytes int) {
 	for name, entry := range a.files {
 		bytes += entry.totalCost(name)
 	}
 	return bytes + a.ownCost(name)
 }
 
-// ownCost returns the bytes of memory that an entry takes, without what is below it.
-func (a *archived) ownCost(name string) int {
+// ownCost returns the bytes of memory that the entry takes under this name, without the entries below it.
+func (a *archiveEntry) ownCost(name string) int {
 	if a.files != nil {
 		return entryCost + directoryCost + len(name)
 	}
 	return entryCost + len(name) + len(a.Bytes) + len(a.link)
 }
 
-// Take moves an existing directory into a new archive, where it has the same path. It leaves a marker in a, so that
-// adding to that directory fails with ErrTaken. Taking the top leaves a empty.
+// Take moves the existing directory name into a new archive, where it has the same path, and returns that archive.
+// Adding to the directory then fails with ErrTaken. Taking "/" leaves this archive empty.
 func (a *Archive) Take(name string) *Archive {
 	dir, taken := a.top, NewArchive()
 	to := taken.top
@@ -197,12 +201,12 @@ func (a *Archive) Take(name string) *Archive {
 			return taken
 		}
 		dir = dir.files[part]
-		to.files[part] = newDirectory()
+		to.files[part] = newArchiveDir()
 		to = to.files[part]
 	}
 	taken.held = dir.totalCost("")
 	a.held -= taken.held - entryCost
-	*to, *dir = *dir, archived{taken: true, Held: Held{Priority: Essential}}
+	*to, *dir = *dir, archiveEntry{taken: true, Held: Held{Priority: Essential}}
 	return taken
 }
 
@@ -216,15 +220,15 @@ func (a *Archive) walkTo(root, name string) (*walk, error) {
 	return w, w.followPath(name)
 }
 
-func (a *archived) mode() fs.FileMode { return a.kind }
+func (a *archiveEntry) mode() fs.FileMode { return a.kind }
 
-func (a *archived) stat() (status, error) {
+func (a *archiveEntry) stat() (status, error) {
 	return status{mode: a.kind, size: a.size, public: a.public, written: time.Unix(0, a.written)}, nil
 }
 
-// lookUpChild returns an entry of a directory. An absent name is ENOENT, or a Gap if entries of the directory were
-// shed.
-func (a *archived) lookUpChild(name string) (step, error) {
+// lookUpChild returns the entry of this directory with that name. If there is none it returns ENOENT, or a Gap if
+// [Archive.Shed] has removed entries here, since the name may have been among them.
+func (a *archiveEntry) lookUpChild(name string) (step, error) {
 	if c := a.files[name]; c != nil {
 		return c, nil
 	}
@@ -234,10 +238,10 @@ func (a *archived) lookUpChild(name string) (step, error) {
 	return nil, syscall.ENOENT
 }
 
-func (a *archived) linkTarget() (string, error) { return a.link, nil }
+func (a *archiveEntry) linkTarget() (string, error) { return a.link, nil }
 
 // open returns a reader of the bytes held in memory, or the entry's Gap if none were kept.
-func (a *archived) open() (file, error) {
+func (a *archiveEntry) open() (file, error) {
 	if a.Gap != "" && a.Bytes == nil {
 		return nil, a.Gap
 	}
@@ -245,12 +249,12 @@ func (a *archived) open() (file, error) {
 }
 
 // close does nothing: an entry in memory has nothing to release.
-func (a *archived) close() {}
+func (a *archiveEntry) close() {}
 
 // archivedFile is an open file or directory of an archive.
 type archivedFile struct {
 	*bytes.Reader
-	member *archived
+	member *archiveEntry
 }
 
 // Close does nothing: the content is in memory.
@@ -258,8 +262,8 @@ func (f *archivedFile) Close() error { return nil }
 
 func (f *archivedFile) stat() (status, error) { return f.member.stat() }
 
-// readEntries lists the directory, unsorted, and reports whether it has more than limit entries. It fails if some
-// were shed.
+// readEntries lists the directory, unsorted, and reports whether it has more than limit entries. It fails if
+// [Archive.Shed] has removed some of them.
 func (f *archivedFile) readEntries(limit int) (entries []entry, more bool, err error) {
 	if f.member.partial {
 		return nil, false, errShed

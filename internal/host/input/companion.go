@@ -5,11 +5,12 @@ import (
 	"strings"
 )
 
-// IsCompanion reports whether a base name is that of a file in which macOS keeps the extended attributes of another.
-// Its tar adds one for each file and directory.
+// IsCompanion reports whether a base name has the form ._NAME. In such a companion file, the tar of macOS stores the
+// extended attributes of NAME.
 func IsCompanion(name string) bool { return strings.HasPrefix(name, "._") }
 
-// withoutCompanions returns p, but if it is a directory, its listing lacks the companions of macOS.
+// withoutCompanions wraps a directory so that its listing leaves out the ._NAME files of macOS. It returns any other
+// place as it is.
 func withoutCompanions(p place) place {
 	if !p.mode().IsDir() {
 		return p
@@ -20,6 +21,7 @@ func withoutCompanions(p place) place {
 	}}
 }
 
+// companionFilter is an open directory whose listing leaves out the ._NAME files of macOS.
 type companionFilter struct{ file }
 
 func (f companionFilter) readEntries(limit int) ([]entry, bool, error) {

@@ -47,8 +47,9 @@ func (e *Error) Error() string { return strconv.Quote(e.Path) + " " + e.Message 
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// kindError returns the error "is a directory, not a regular file", or its like for mode; nil for a regular file.
-func kindError(path string, mode fs.FileMode) *Error {
+// notRegularError returns an error such as "is a directory, not a regular file" for a file of this mode. It returns nil
+// for a regular file.
+func notRegularError(path string, mode fs.FileMode) *Error {
 	if mode.IsRegular() {
 		return nil
 	}
@@ -102,14 +103,15 @@ func systemError(path string, err error) *Error {
 	case errors.Is(err, syscall.EINVAL):
 		e.Reason, e.Message = BadPath, "is not a possible path"
 	case errors.Is(err, syscall.EISDIR):
-		return kindError(path, fs.ModeDir)
+		return notRegularError(path, fs.ModeDir)
 	default:
 		e.Reason, e.Message = IO, "cannot be read: "+err.Error()
 	}
 	return e
 }
 
-// readError is systemError for a failed read, where EINVAL is not about the path.
+// readError is systemError for an error in reading a file that is already open. The reason is never BadPath, since
+// EINVAL then says nothing about the path.
 func readError(path string, err error) *Error {
 	e := systemError(path, err)
 	if e.Reason == BadPath {

@@ -15,13 +15,14 @@ const (
 	Essential
 )
 
-// Trim turns the largest files of a priority into gaps, until the others fit into limit bytes.
-func (a *Archive) Trim(p Priority, limit int) {
-	var files []*archived
+// Trim frees memory by dropping the content of the largest files of this priority, until the rest of them fit into
+// limit bytes. Their names stay, and reading them fails with a Gap.
+func (a *Archive) Trim(priority Priority, limit int) {
+	var files []*archiveEntry
 	total := 0
-	var visit func(*archived)
-	visit = func(e *archived) {
-		if e.Priority == p && len(e.Bytes) > 0 {
+	var visit func(*archiveEntry)
+	visit = func(e *archiveEntry) {
+		if e.Priority == priority && len(e.Bytes) > 0 {
 			files = append(files, e)
 			total += len(e.Bytes)
 		}
@@ -30,7 +31,7 @@ func (a *Archive) Trim(p Priority, limit int) {
 		}
 	}
 	visit(a.top)
-	slices.SortFunc(files, func(x, y *archived) int { return cmp.Compare(len(y.Bytes), len(x.Bytes)) })
+	slices.SortFunc(files, func(x, y *archiveEntry) int { return cmp.Compare(len(y.Bytes), len(x.Bytes)) })
 	last := 0
 	for _, f := range files {
 		if total <= limit && len(f.Bytes) != last { // files of one size go together, so that chance decides nothing
@@ -43,45 +44,47 @@ func (a *Archive) Trim(p Priority, limit int) {
 	}
 }
 
-// Shed frees memory by removing entries of priority p or lower, names included. It does so in the innermost directory
-// where that frees at least minBytes, and returns its path; "" if there is none. Listing that directory, or looking up
-// a name that it lacks, is a gap from then on.
-func (a *Archive) Shed(p Priority, minBytes int) string {
-	bytes, _, name := a.top.findHeaviest(p, minBytes)
+// Shed frees memory by removing entries of this priority or lower, names included, from one directory. It picks the
+// innermost one where that frees at least minBytes, and returns its path, or "" if there is none. Listing that
+// directory, or looking up a name that it lacks, fails with a Gap from then on.
+func (a *Archive) Shed(priority Priority, minBytes int) string {
+	bytes, _, name := a.top.findDirToShed(priority, minBytes)
 	if bytes < minBytes {
 		return ""
 	}
-	a.held -= a.findMember(name).pruneEntries(p)
+	a.held -= a.findMember(name).pruneEntries(priority)
 	return cmp.Or(name, "/")
 }
 
-// findHeaviest returns the bytes that pruneEntries(p) would free below a, and whether a would have to be kept. The path
-// descends from a, always into the subdirectory that frees most, as long as that is at least minBytes.
-func (a *archived) findHeaviest(p Priority, minBytes int) (bytes int, keep bool, path string) {
+// findDirToShed returns the path, below this entry, of the directory that Shed should prune. It descends into the
+// subdirectory that frees most, as long as that is at least minBytes. freeable is what pruning this whole entry would
+// free, and keep reports whether it is or contains an entry of a higher priority.
+func (a *archiveEntry) findDirToShed(priority Priority, minBytes int) (freeable int, keep bool, path string) {
 	most := minBytes
 	for name, e := range a.files {
-		below, kept, inner := e.findHeaviest(p, minBytes)
+		below, kept, inner := e.findDirToShed(priority, minBytes)
 		if below > most || (below == most && "/"+name+inner > path) { // the name breaks ties
 			most, path = below, "/"+name+inner
 		}
-		bytes += below
+		freeable += below
 		keep = keep || kept
 		if !kept {
-			bytes += e.ownCost(name)
+			freeable += e.ownCost(name)
 		}
 	}
-	return bytes, keep || a.Priority > p, path
+	return freeable, keep || a.Priority > priority, path
 }
 
-// pruneEntries removes the entries up to a priority below a, and returns the bytes that this frees.
-func (a *archived) pruneEntries(p Priority) (freed int) {
+// pruneEntries removes the entries of this priority or lower from the directory and its subdirectories, and returns the
+// bytes that this frees.
+func (a *archiveEntry) pruneEntries(priority Priority) (freed int) {
 	if a.files == nil {
 		return 0
 	}
-	kept := map[string]*archived{} // a map does not shrink
+	kept := map[string]*archiveEntry{} // a map does not shrink
 	for name, e := range a.files {
-		freed += e.pruneEntries(p)
-		if e.Priority > p || len(e.files) > 0 {
+		freed += e.pruneEntries(priority)
+		if e.Priority > priority || len(e.files) > 0 {
 			kept[name] = e
 		} else {
 			freed += e.ownCost(name)

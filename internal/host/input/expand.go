@@ -137,7 +137,7 @@ type Entry struct {
 	Regular bool // it is surely a regular file, and need not be looked up
 }
 
-// Entries is Names with hidden names too.
+// Entries lists a directory as Names does, but includes hidden names, and marks those known to be regular files.
 func (r *Reader) Entries(dir string) (found []Entry, err error) {
 	entries, err := r.list(dir)
 	for _, e := range entries {
@@ -208,14 +208,15 @@ func (r *Reader) knownFilesIn(dir string) ([]Item, error) {
 }
 
 // listVisible is listAll without hidden names, pipes, sockets and devices.
-func listVisible(path string, f file, limit int) ([]entry, error) {
-	entries, err := listAll(path, f, limit)
+func listVisible(path string, dir file, limit int) ([]entry, error) {
+	entries, err := listAll(path, dir, limit)
 	return slices.DeleteFunc(entries, func(e entry) bool { return !e.isVisible() }), err
 }
 
-// listAll reads what is in a directory, sorted by name.
-func listAll(path string, f file, limit int) ([]entry, error) {
-	entries, more, err := f.readEntries(limit)
+// listAll returns the entries of the open directory dir, sorted by name, and fails if there are more than limit. path
+// is for error messages.
+func listAll(path string, dir file, limit int) ([]entry, error) {
+	entries, more, err := dir.readEntries(limit)
 	if err != nil {
 		return nil, systemError(path, err)
 	}
@@ -227,9 +228,9 @@ func listAll(path string, f file, limit int) ([]entry, error) {
 	return entries, nil
 }
 
-// regularFilesIn yields those entries of the directory at path that are regular files, and an error item for each that
-// cannot be looked up. It then releases dir. If there is nothing to yield, it yields an error: silence would look like
-// success.
+// regularFilesIn yields an item for each regular file among the entries of dir, the open directory at path, and
+// releases dir at the end. An entry that cannot be looked up gives an error item. So does a directory without any file,
+// since silence would look like success.
 func (r *Reader) regularFilesIn(path string, dir *sharedDir, entries []entry) iter.Seq[Item] {
 	return func(yield func(Item) bool) {
 		defer dir.releaseRef()

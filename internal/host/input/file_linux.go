@@ -10,9 +10,8 @@ import (
 	"time"
 )
 
-// descriptor is a file by its number. An os.File would be registered with the
-// poller, which waits for the regular files of /proc that can be polled; and
-// that, with its finalizer, costs as much as to read a small file.
+// descriptor is an open file, used through its file descriptor alone. An os.File would wait in Go's poller for some
+// files of /proc, and creating one costs as much as reading a small file.
 type descriptor int
 
 // openFile opens path for reading, without waiting for the writer of a pipe.
@@ -70,7 +69,7 @@ func (d descriptor) ReadAt(p []byte, offset int64) (read int, err error) {
 func (d descriptor) stat() (status, error) {
 	var st syscall.Stat_t
 	_, err := retryOnEINTR(func() (int, error) { return 0, syscall.Fstat(int(d), &st) })
-	return status{kindOf(st.Mode), st.Size, time.Unix(st.Mtim.Unix()), st.Mode&0o004 != 0}, err
+	return status{fileTypeOf(st.Mode), st.Size, time.Unix(st.Mtim.Unix()), st.Mode&0o004 != 0}, err
 }
 
 // A record that the kernel gives of an entry: its inode (8 bytes), a position

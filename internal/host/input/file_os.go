@@ -6,7 +6,7 @@ import (
 	"os"
 )
 
-// osFile is a file as package os has it.
+// osFile implements file with an *os.File.
 type osFile struct {
 	*os.File
 	src io.Reader // of its bytes

@@ -15,7 +15,7 @@ func (r *Reader) FS(dir string) (*FS, error) {
 	return &FS{r: r, dir: dir}, nil
 }
 
-// FS is a directory of a Reader.
+// FS is an fs.FS of the files that a Reader finds below one directory.
 type FS struct {
 	r   *Reader
 	dir string
@@ -43,7 +43,7 @@ func (d *FS) open(path string) (file, error) {
 	}
 	defer p.close()
 	if !p.mode().IsDir() && !p.mode().IsRegular() {
-		return nil, kindError(path, p.mode())
+		return nil, notRegularError(path, p.mode())
 	}
 	f, err := p.open()
 	if held, ok := f.(*archivedFile); ok && held.member.Gap != "" {

@@ -5,8 +5,8 @@ import (
 	"os"
 )
 
-// place is one spot a path leads to: a file, a directory, or a link itself.
-// It need not be open in the usual sense, and finding it has no side effects.
+// place is the result of looking up a path: a file, a directory or a symbolic link, which can then be examined or
+// opened. The lookup does not open it for reading, and so has no side effects.
 type place interface {
 	mode() fs.FileMode // type bits only
 	stat() (status, error)
@@ -14,15 +14,15 @@ type place interface {
 	close()
 }
 
-// step is a place inside a root, from which a walk can go on.
-// Neither lookUpChild nor open ever follows a symbolic link out of the root.
+// step is a place inside a root, found by looking up one path component; a walk is a chain of steps. Neither
+// lookUpChild nor open ever follows a symbolic link out of the root.
 type step interface {
 	place
 	lookUpChild(name string) (step, error) // name is one component, never "." or ".."
 	linkTarget() (string, error)           // of a symbolic link
 }
 
-// unrootedPlace is a place outside of any root, where links mean what the system says.
+// unrootedPlace is a place that was looked up without a root, so that the operating system has resolved its links.
 type unrootedPlace struct {
 	path string
 	info fs.FileInfo

@@ -9,8 +9,9 @@ type Quota struct {
 	limit, used int
 }
 
-// NewQuota returns a quota of limit bytes, a multiple of a MiB. What names the files in a message: "backups".
-func NewQuota(limit int, what string) *Quota { return &Quota{what: what, limit: limit} }
+// NewQuota returns a quota of limit bytes, a multiple of a MiB. description names the files in the error message, such
+// as "backups".
+func NewQuota(limit int, description string) *Quota { return &Quota{what: description, limit: limit} }
 
 // WithQuota returns a copy of r whose ReadFile and Load fail with a [Gap] once they have read more than q allows.
 func (r *Reader) WithQuota(q *Quota) *Reader {

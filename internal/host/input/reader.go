@@ -20,8 +20,8 @@ const MaxSize = 32 << 20
 // telling what it is: next to checkpoint files lie archives of many gigabytes.
 const HeadSize = 64 << 10
 
-// Reader says how paths are read. The zero value reads the paths of this
-// process up to MaxSize bytes each, and may be used by several goroutines.
+// Reader reads files from the file system, from inside a root directory, or from an archive. The zero value reads the
+// paths of this process, up to MaxSize bytes each, and may be used by several goroutines.
 type Reader struct {
 	Root string // paths are looked up inside this directory; "" leaves them as they are
 	// Archive is read in the place of the file system; Root is a directory in it.
@@ -58,7 +58,7 @@ const (
 	maxReads     = 10 // of a file that is written all the time
 )
 
-// Contents is what a file held.
+// Contents are the bytes of a file that was read, with its metadata.
 type Contents struct {
 	Bytes []byte
 	Size  int64 // according to stat; 0 for standard input
@@ -120,7 +120,7 @@ func (r *Reader) readOpen(path string, f file, buf []byte) (Contents, error) {
 		return c, systemError(path, err)
 	}
 	// Again, because what was found may have been replaced before the open.
-	if err := kindError(path, st.mode); err != nil {
+	if err := notRegularError(path, st.mode); err != nil {
 		return c, err
 	}
 	c.Size, c.Written, c.Public = st.size, st.written, st.public
@@ -138,14 +138,14 @@ func (r *Reader) readOpen(path string, f file, buf []byte) (Contents, error) {
 	return c, err
 }
 
-// readListed is ReadFile for a file in the listing of d. It reports false if
-// the caller has to look the path up instead.
-func (r *Reader) readListed(d *sharedDir, name, path string, buf []byte) (c Contents, ok bool, err error) {
-	if !d.tryAcquire() {
+// readListed reads the file name through its open directory dir, which saves looking up its full path. If ok is false,
+// that was not possible, and the caller has to use ReadFile.
+func (r *Reader) readListed(dir *sharedDir, name, path string, buf []byte) (c Contents, ok bool, err error) {
+	if !dir.tryAcquire() {
 		return c, false, nil
 	}
-	defer d.releaseRef()
-	f, err := d.openChild(name)
+	defer dir.releaseRef()
+	f, err := dir.openChild(name)
 	if err != nil {
 		return c, false, nil
 	}
@@ -170,8 +170,8 @@ func (r *Reader) Open(path string) (File, error) {
 	return f, nil
 }
 
-// openRegular opens the regular file at path. A link that takes the file's place
-// between the look and the open is followed on the next try, within the root.
+// openRegular opens the regular file at path. If a symbolic link replaces the file between the lookup and the open, it
+// tries again, so that the link too is followed only within the root.
 func (r *Reader) openRegular(path string) (file, error) {
 	for tries := 0; ; tries++ {
 		f, err := r.tryOpen(path)
@@ -188,7 +188,7 @@ func (r *Reader) tryOpen(path string) (file, error) {
 		return nil, err
 	}
 	defer p.close()
-	if err := kindError(path, p.mode()); err != nil {
+	if err := notRegularError(path, p.mode()); err != nil {
 		return nil, err
 	}
 	f, err := p.open()
@@ -282,12 +282,12 @@ func (r *Reader) readLimited(path string, buf []byte, src io.Reader, size int64)
 		return buf, nil
 	}
 	e := &Error{Path: path, Reason: TooLarge, Err: syscall.EFBIG}
-	e.Message = tooLarge(limit)
+	e.Message = tooLargeMessage(limit)
 	return buf[:min(len(buf), HeadSize)], e
 }
 
-// tooLarge returns the message for a file of more than limit bytes.
-func tooLarge(limit int64) string {
+// tooLargeMessage returns the message for a file of more than limit bytes.
+func tooLargeMessage(limit int64) string {
 	if limit%(1<<20) == 0 {
 		return fmt.Sprintf("is too large: the limit is %d MiB", limit>>20)
 	}

@@ -16,8 +16,8 @@ type Tap interface {
 	lookedUp(name string, p place, err error) (place, error)
 }
 
-// Index has what the tree of a Recording cannot express. As the Tap of a Reader of that tree,
-// it turns all that was not recorded into a Gap. Paths are relative to the root.
+// Index lists what the files written by a Recording cannot show: which paths were missing, empty or unreadable. As the
+// Tap of a Reader of those files, it turns everything that was not recorded into a Gap. Paths are relative to the root.
 type Index struct {
 	Missing []string `json:"missing"`
 	// Whole are the directories that were listed, and the files that really are empty. Other
@@ -28,10 +28,10 @@ type Index struct {
 
 const errNotRecorded Gap = "was not collected"
 
-// lookedUp replays a lookup in the recorded tree. A path is missing only if it was recorded as missing, and can be
-// opened only if its content was recorded. Everything else fails with a Gap.
+// lookedUp corrects the result (p, err) of looking up name among the recorded files. A path is missing only if it was
+// recorded as missing, and can be opened only if its content was recorded. Everything else fails with a Gap.
 func (x *Index) lookedUp(name string, p place, err error) (place, error) {
-	key := relativeToTop(name)
+	key := cleanRelative(name)
 	_, missing := slices.BinarySearch(x.Missing, key)
 	_, whole := slices.BinarySearch(x.Whole, key)
 	gap, unreadable := x.Unreadable[key]
@@ -57,7 +57,7 @@ func isAbsent(err error) bool {
 	return ok && (e.Reason == Missing || e.Reason == DanglingLink || e.Reason == NotDirectory)
 }
 
-// placeWithOpener is a place that is opened in another way.
+// placeWithOpener is a place whose open method is replaced by a function.
 type placeWithOpener struct {
 	place
 	opener func() (file, error)
@@ -65,13 +65,14 @@ type placeWithOpener struct {
 
 func (r placeWithOpener) open() (file, error) { return r.opener() }
 
-// Recording is a Tap that keeps what a Reader has seen, under the paths that were asked
-// for: what a link leads to takes the place of the link. It is for one goroutine.
+// Recording is a Tap that keeps every file, listing and error that a Reader meets, for ckpt collect to pack. It stores
+// each under the path that was asked for, so a link's target takes the place of the link. It is for one goroutine.
 type Recording struct {
 	limit   int64
 	entries map[string]*recorded
 }
 
+// recorded is what a Recording knows of one path.
 type recorded struct {
 	status
 	content                []byte
@@ -86,15 +87,15 @@ func NewRecording(limit int64) *Recording {
 
 // entryFor returns the record of a path, and creates it if there is none.
 func (r *Recording) entryFor(name string) *recorded {
-	key := relativeToTop(name)
+	key := cleanRelative(name)
 	if r.entries[key] == nil {
 		r.entries[key] = new(recorded)
 	}
 	return r.entries[key]
 }
 
-// lookedUp records the result of a lookup and the parent directories. The place that it returns records its content
-// when opened.
+// lookedUp records the result (p, err) of looking up name, and that its parent directories exist. It returns p wrapped
+// so that opening it records its content too.
 func (r *Recording) lookedUp(name string, p place, err error) (place, error) {
 	e := r.entryFor(name)
 	if err != nil {
@@ -119,7 +120,7 @@ func (r *Recording) lookedUp(name string, p place, err error) (place, error) {
 	if !isLink {
 		e.missing = false
 		if !p.mode().IsDir() && !p.mode().IsRegular() {
-			e.unreadable = Gap(kindError(name, p.mode()).Message)
+			e.unreadable = Gap(notRegularError(name, p.mode()).Message)
 		}
 	}
 	return placeWithOpener{p, func() (file, error) {
@@ -132,7 +133,8 @@ func (r *Recording) lookedUp(name string, p place, err error) (place, error) {
 	}}, nil
 }
 
-// openAndRecord reads a file or a directory at once, so that the Reader gets just what is recorded.
+// openAndRecord reads the whole file or directory p, which was found at name, and records it. It returns an open copy
+// in memory, so that the Reader gets exactly what was recorded.
 func (r *Recording) openAndRecord(name string, p place) (file, error) {
 	f, err := p.open()
 	if err != nil {
@@ -144,12 +146,12 @@ func (r *Recording) openAndRecord(name string, p place) (file, error) {
 	if err != nil {
 		return nil, err
 	}
-	held := &archived{kind: e.mode, written: e.written.UnixNano(), public: e.public}
+	held := &archiveEntry{kind: e.mode, written: e.written.UnixNano(), public: e.public}
 	switch {
 	case e.mode.IsRegular():
 		e.content, err = io.ReadAll(io.LimitReader(f, r.limit+1))
 		if int64(len(e.content)) > r.limit {
-			err = Gap(tooLarge(r.limit))
+			err = Gap(tooLargeMessage(r.limit))
 		}
 		held.Bytes, held.size = e.content, int64(len(e.content))
 	case e.mode.IsDir():
@@ -162,9 +164,9 @@ func (r *Recording) openAndRecord(name string, p place) (file, error) {
 }
 
 // recordListing records the entries of a directory, and returns them as an archive holds them.
-func (r *Recording) recordListing(dir string, f file) (map[string]*archived, error) {
+func (r *Recording) recordListing(dir string, f file) (map[string]*archiveEntry, error) {
 	entries, err := listAll(dir, f, maxEntries)
-	files := map[string]*archived{}
+	files := map[string]*archiveEntry{}
 	for _, listed := range entries {
 		kind := fs.ModeSymlink // has the Reader look it up
 		if listed.special {
@@ -176,12 +178,13 @@ func (r *Recording) recordListing(dir string, f file) (map[string]*archived, err
 				e.mode, kind = fs.ModeDir, fs.ModeDir
 			}
 		}
-		files[listed.name] = &archived{kind: kind}
+		files[listed.name] = &archiveEntry{kind: kind}
 	}
 	return files, err
 }
 
-// Rewrite replaces the content of each file that was read. Its name is absolute and clean.
+// Rewrite replaces the recorded content of each file that is not empty by the result of change, which gets the file's
+// clean, absolute path.
 func (r *Recording) Rewrite(change func(name string, content []byte) []byte) {
 	for name, e := range r.entries {
 		if len(e.content) > 0 {
@@ -190,8 +193,8 @@ func (r *Recording) Rewrite(change func(name string, content []byte) []byte) {
 	}
 }
 
-// Index returns what the tree of WriteTree cannot express: the missing paths, those that are listed or really empty,
-// and the unreadable ones.
+// Index returns what the files written by WriteTree cannot show: which paths were missing or unreadable, which
+// directories were listed, and which files are really empty.
 func (r *Recording) Index() Index {
 	x := Index{Unreadable: map[string]Gap{}}
 	for _, name := range slices.Sorted(maps.Keys(r.entries)) {
@@ -207,7 +210,8 @@ func (r *Recording) Index() Index {
 	return x
 }
 
-// WriteTree writes the recorded files below the directory top. No link in it leads anywhere.
+// WriteTree writes the recorded files to w, below the directory top. A symbolic link that was not followed, or leads
+// nowhere, is written with a dummy target.
 func (r *Recording) WriteTree(w *tar.Writer, top string) error {
 	names := slices.SortedFunc(maps.Keys(r.entries), func(a, b string) int { return strings.Compare(a+"/", b+"/") })
 	for _, name := range names {

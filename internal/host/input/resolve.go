@@ -62,7 +62,8 @@ func resolveInRoot(root, path string) (string, error) {
 	}
 }
 
-// stepWithPath is a step that knows its path. It takes a missing name for an empty file.
+// stepWithPath is a step that keeps track of its path, for Resolve. It treats a missing name as an empty file, so that
+// a path can be resolved before its file exists.
 type stepWithPath struct {
 	step
 	path    string
@@ -76,7 +77,7 @@ func (l stepWithPath) lookUpChild(name string) (step, error) {
 	next, err := l.step.lookUpChild(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		*l.missing = path
-		next, err = &archived{}, nil
+		next, err = &archiveEntry{}, nil
 	}
 	return stepWithPath{next, path, l.missing}, err
 }

@@ -13,9 +13,8 @@ const oPath = 0x200000
 // openTop opens the directory root as the first step of a walk.
 func openTop(root string) (step, error) { return openPathStep(root) }
 
-// pathStep walks by descriptors opened with O_PATH|O_NOFOLLOW: they pin what
-// was found without opening it, so a device is not woken, and a directory needs
-// search permission only, as in the kernel's own walk.
+// pathStep is the step for Linux: a descriptor opened with O_PATH|O_NOFOLLOW. That pins the file without really opening
+// it, so a device is not woken, and a directory needs only search permission.
 type pathStep struct {
 	fd     int
 	parent int // descriptor of the directory it was found in; the walk keeps it open
@@ -51,7 +50,7 @@ func (s *pathStep) lookUpChild(name string) (step, error) {
 		syscall.Close(fd)
 		return nil, err
 	}
-	return &pathStep{fd: fd, parent: s.fd, name: name, kind: kindOf(st.Mode)}, nil
+	return &pathStep{fd: fd, parent: s.fd, name: name, kind: fileTypeOf(st.Mode)}, nil
 }
 
 // linkTarget returns the text of the symbolic link. It asks the descriptor, so the text is that of the very link
@@ -77,8 +76,8 @@ func (s *pathStep) open() (file, error) {
 
 func (s *pathStep) close() { syscall.Close(s.fd) }
 
-// kindOf converts the file type in a stat mode to the type bits of fs.FileMode.
-func kindOf(mode uint32) fs.FileMode {
+// fileTypeOf converts the file type in a stat mode to the type bits of fs.FileMode.
+func fileTypeOf(mode uint32) fs.FileMode {
 	switch mode & syscall.S_IFMT {
 	case syscall.S_IFREG:
 		return 0

@@ -6,9 +6,8 @@ import (
 	"path"
 )
 
-// rootStep walks by os.Root, which every system has. It holds no descriptor of
-// its own: each lookup starts again at the root, and os.Root refuses
-// any that leads outside.
+// rootStep is the step for systems other than Linux: a path within an os.Root. Each lookup starts again at the root,
+// and os.Root refuses any that leads outside.
 type rootStep struct {
 	root *os.Root
 	name string // from the root, free of links when it was looked up

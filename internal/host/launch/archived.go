@@ -17,8 +17,9 @@ var (
 	ownWords = secret.WordsOf("a drop-in of the kubelet's container, the init script, Talos, ExecCondition ExecStart ExecStartPre ExecStop ExecStopPost")
 )
 
-// FromArchive sanitises a result that was read from an archive, which may come from anybody. Stored advice is replaced
-// by our own wording, and names and paths that advice may quote are checked or masked.
+// FromArchive returns a copy of a Result that is safe to use although it was read from an archive, which may come from
+// anybody. It replaces stored advice by ckpt's own wording, and checks or masks the names and paths that advice may
+// quote.
 func FromArchive(r Result) Result {
 	if r.Service != "" && !serviceName.MatchString(r.Service) {
 		r.Service = kubeletService
@@ -53,15 +54,15 @@ func FromArchive(r Result) Result {
 	for i, g := range r.Gaps {
 		r.Gaps[i] = sanitiseGap(g)
 	}
-	r.deriveDistribution()
+	r.restoreDistributionTexts()
 	if r.FlagList == "" { // the node has no such lists
 		r.Unused = nil
 	}
 	return r
 }
 
-// sanitiseGap masks the path of a stored gap, and replaces its next step by our own. Find reports only the parts Config
-// and Release; a gap of any other part becomes one of gap.Model, which rules out an answer.
+// sanitiseGap returns a gap from an archive with its path masked, and its advice replaced by ckpt's own. Find reports
+// only gaps of the kinds Config and Release, so any other kind becomes gap.Model, which rules out an answer.
 func sanitiseGap(g gap.Gap) gap.Gap {
 	g.Path = secret.Path(g.Path)
 	if g.Next != "" {
@@ -73,9 +74,9 @@ func sanitiseGap(g gap.Gap) gap.Gap {
 	return g
 }
 
-// deriveDistribution recomputes GeneratedFrom and FlagList from the distribution's name, instead of trusting the stored
-// texts. Only for k3s and RKE2 a stored path is kept, masked.
-func (r *Result) deriveDistribution() {
+// restoreDistributionTexts sets GeneratedFrom and FlagList, which tell an operator where to change a setting, from the
+// distribution's name. The texts in an archive are not trusted; only for k3s and RKE2 is a path in them kept, masked.
+func (r *Result) restoreDistributionTexts() {
 	stored := r.GeneratedFrom
 	r.GeneratedFrom, r.FlagList = "", ""
 	row := slices.IndexFunc(distributions, func(d distribution) bool { return d.name == r.Distribution })
@@ -86,10 +87,10 @@ func (r *Result) deriveDistribution() {
 		r.GeneratedFrom = k0sProfiles
 	case r.Distribution == "k3s" || r.Distribution == "RKE2":
 		r.FlagList = rancherFlagList
-		if file, inFile := strings.CutPrefix(stored, inFlagList("")); inFile {
-			r.GeneratedFrom = inFlagList(secret.Path(file))
+		if file, inFile := strings.CutPrefix(stored, flagListAdvice("")); inFile {
+			r.GeneratedFrom = flagListAdvice(secret.Path(file))
 		} else if r.GatedDropIns != nil {
-			r.GeneratedFrom = ownDropIn(secret.Path(r.GatedDropIns.Dir))
+			r.GeneratedFrom = dropInAdvice(secret.Path(r.GatedDropIns.Dir))
 		}
 	}
 }

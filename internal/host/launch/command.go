@@ -57,7 +57,8 @@ func lastWord(words []word) word {
 	return words[len(words)-1]
 }
 
-// A launcher is a program that runs a kubelet.
+// launcher recognises one kind of program that runs a kubelet, such as k3s or the kubelet itself, and works out the
+// kubelet's arguments from that program's.
 type launcher struct {
 	starts func(command) bool
 	// read sets the kubelet's arguments and version, and what else the program decides.
@@ -101,7 +102,7 @@ func (l *launch) followMainCommand(main command) {
 	differs := func(c command) bool { return !c.isFullyKnown() || !slices.Equal(c.argv, starts[0].argv) }
 	if len(starts) == 0 || slices.ContainsFunc(starts, differs) || l.steps > maxSteps {
 		file := main.argv[0].File
-		l.addNotUnderstoodGap(file, errNotUnderstood(file, main.program()))
+		l.addNotUnderstoodGap(file, notUnderstoodError(file, main.program()))
 		l.opaque = true
 		// What looks like the kubelet still tells where the state files are.
 		if inner, ok := innerCommand(main, func(c command) bool { return launcherOf(c) != nil }); ok && inner.isFullyKnown() {
@@ -114,8 +115,8 @@ func (l *launch) followMainCommand(main command) {
 	l.findDeletions(commands)
 }
 
-// innerCommand drops leading words of c until the rest, taken as a command, matches. It drops at least one, and gives
-// up after maxWrapperWords.
+// innerCommand finds the command that a wrapper such as "nice -n 5 kubelet" runs. It drops one leading word of c after
+// another, until matches accepts the rest. It reports false if that does not happen within maxWrapperWords.
 func innerCommand(c command, matches func(command) bool) (command, bool) {
 	for range min(len(c.argv)-1, maxWrapperWords) {
 		c.argv = c.argv[1:]
@@ -139,8 +140,8 @@ const maxSteps = 32
 // maxWrapperWords bounds the words that a wrapper may have before the command that it runs.
 const maxWrapperWords = 200
 
-// unwrapCommand returns the commands that c runs through wrappers and shell scripts. It returns c itself if that is
-// neither, or once l.steps has passed maxSteps.
+// unwrapCommand returns the commands that c finally runs, looking through wrappers such as env or nice and through
+// shell scripts. It returns c itself if c is neither, or if the service has already used more than maxSteps of them.
 func (l *launch) unwrapCommand(c command) []command {
 	if l.steps > maxSteps {
 		return []command{c}
@@ -180,7 +181,7 @@ func isWrappedCommand(c command) bool {
 	return !strings.Contains(c.program(), "=") && launcherOf(c) != nil && !beforePath
 }
 
-// withAssignments returns a copy of env with the NAME=VALUE among words applied.
+// withAssignments returns a copy of env in which each word of the form NAME=VALUE has set its variable.
 func withAssignments(env map[string]word, words []word) map[string]word {
 	all := map[string]word{}
 	maps.Copy(all, env)
@@ -234,7 +235,7 @@ func interpreterOf(script string) string {
 }
 
 // readSourcedFile reads a file that a script sources, and reports whether its content is known. A missing file counts
-// as empty, except in a partial copy.
+// as empty, except in a copy of a node without /proc, which may have left it out.
 func (l *launch) readSourcedFile(file string) (string, bool) {
 	blob, err := l.host.Read(file)
 	if errors.Is(err, systemd.ErrMissing) && !l.partialCopy {

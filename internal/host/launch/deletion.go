@@ -23,9 +23,9 @@ func (l *launch) findDeletions(commands []command) {
 	}
 }
 
-// whenDeletes returns node.Always if c (rm, unlink, mv or find) is sure to remove file, and "" if it does not. It
-// returns node.Maybe for find, for a command under a condition, and for one with the file's base name in a path that is
-// not fully known.
+// whenDeletes says whether the command c removes file by rm, unlink, mv or find: node.Always, node.Maybe, or "" if it
+// does not. The answer is Maybe for find, for a command under a condition, and for a path that is only partly known but
+// ends in the file's name.
 func (l *launch) whenDeletes(c command, file string) node.When {
 	operands := c.argv[1:]
 	switch c.baseName() {

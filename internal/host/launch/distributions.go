@@ -12,7 +12,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// distribution is what the general rules cannot find out about a kind of node.
+// distribution describes a kind of node, such as OpenShift: how to recognise it, how its kubelet is patched, and which
+// of its configuration files are generated.
 type distribution struct {
 	name string
 	// It is recognised by any of these: the ID in os-release, or a file.
@@ -46,8 +47,8 @@ var distributions = []distribution{
 		generated: []string{talosConfig}, from: "machine.kubelet of the machine configuration"},
 }
 
-// applyDistribution recognises the node's distribution by os-release or a marker file, and copies its row of
-// distributions into l. It does nothing if a launcher has set the distribution.
+// applyDistribution recognises the node's distribution by os-release or a marker file, and records its name, patches
+// and generated files in the result. It does nothing if a launcher such as k3s has already set the distribution.
 func (l *launch) applyDistribution() {
 	if l.Distribution != "" {
 		return
@@ -75,7 +76,7 @@ func (l *launch) readOSRelease() map[string]string {
 	return vars
 }
 
-// readOpenShift records the patches that OpenShift turns on with a file.
+// readOpenShift records which of OpenShift's optional kubelet patches are turned on; each has a marker file.
 func (l *launch) readOpenShift() {
 	l.Vendor.UngatedUncore = l.host.Exists("/etc/kubernetes/openshift-llc-alignment")
 	if l.host.Exists(workloadPinning) {

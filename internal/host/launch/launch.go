@@ -33,7 +33,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
-// Host is the node, or a copy of it.
+// Host gives read access to the files of a node, or of a copy of one.
 type Host interface {
 	systemd.Files
 	// Exists reports whether there is a file, directory or link at path.
@@ -63,7 +63,8 @@ type Result struct {
 // word is an argument and the file in which it is written.
 type word = systemd.Word
 
-// launch is the state of analysing one way in which the node may start a kubelet.
+// launch builds the Result for one way in which the node may start a kubelet, such as one systemd service. What it
+// cannot work out, it records as a gap: missing evidence, with the reason.
 type launch struct {
 	Result
 	host Host
@@ -98,24 +99,27 @@ func Find(h Host) Result {
 	l.Dir = cmp.Or(l.kubeletFlag("root-dir"), node.StateDir)
 	l.findVersion(p)
 	l.compareWithProcess(p)
-	l.Dir = l.shownPath(l.Dir)
+	l.Dir = l.printablePath(l.Dir)
 	for i, file := range l.Omitted {
 		if path.IsAbs(file) {
-			l.Omitted[i] = l.shownPath(file)
+			l.Omitted[i] = l.printablePath(file)
 		}
 	}
 	return l.Result
 }
 
-// addGap records why the kubelet's command line is not known.
+// addGap records that the kubelet's command line is not known because of err. file is the file concerned, or ""; it is
+// masked if it may hold a secret.
 func (l *launch) addGap(file string, err error) {
-	if shown := l.shownPath(file); shown != file {
+	if shown := l.printablePath(file); shown != file {
 		file, err = shown, errors.New(strings.ReplaceAll(err.Error(), file, shown))
 	}
 	l.Gaps = append(l.Gaps, gap.Gap{Part: gap.Config, Path: file, Err: err})
 }
 
-// addNotUnderstoodGap is addGap for a cause that more files or permissions would not remove.
+// addNotUnderstoodGap records that the kubelet's command line is not known because ckpt does not understand how it
+// comes about. More files or permissions would not help, so the gap advises --kubelet-flags. file is the file
+// concerned, or "".
 func (l *launch) addNotUnderstoodGap(file string, err error) {
 	l.Gaps = append(l.Gaps, gap.Gap{Part: gap.Config, Path: file, Err: err, Next: giveFlags})
 }
@@ -132,7 +136,8 @@ func (l *launch) readRequired(file string) string {
 	return string(blob)
 }
 
-// readOptional is readRequired, but a missing file is no gap. In a partial copy, it is added to l.Omitted.
+// readOptional is readRequired for a file that need not exist. If it is missing from a copy of a node without /proc, it
+// is listed in l.Omitted, as the copy may have left it out.
 func (l *launch) readOptional(file string) string {
 	if _, err := l.host.Read(file); !errors.Is(err, systemd.ErrMissing) || l.host.Exists(file) {
 		return l.readRequired(file)
@@ -170,9 +175,9 @@ func (l *launch) absolutePath(file string) string {
 	return path.Join("/", l.workDir, file)
 }
 
-// shownPath returns a path from a unit or a script in a form that is safe to print. One that does not exist is masked
-// where it does not look like a path: after a misplaced quote, it may include a secret.
-func (l *launch) shownPath(file string) string {
+// printablePath returns a path from a unit or a script in a form that is safe to print. If no such file exists, the
+// parts that do not look like a path are masked: after a misplaced quote, they may be a secret.
+func (l *launch) printablePath(file string) string {
 	if l.host.Exists(file) {
 		return file
 	}
@@ -180,7 +185,7 @@ func (l *launch) shownPath(file string) string {
 }
 
 // configuredPath returns the value of a setting as an absolute path that is safe to print.
-func (l *launch) configuredPath(value string) string { return l.shownPath(l.absolutePath(value)) }
+func (l *launch) configuredPath(value string) string { return l.printablePath(l.absolutePath(value)) }
 
 // kubeletFlag returns the value of one of the kubelet's flags.
 func (l *launch) kubeletFlag(name string) string { return flagValue(l.Args.Strings(), name) }
@@ -200,8 +205,8 @@ const kubeadmFlags = node.StateDir + "/kubeadm-flags.env"
 // errNoService is the gap of a node that must have a service for its kubelet, and shows none.
 var errNoService = errors.New("no service that starts a kubelet was found")
 
-// presumeKubeadm takes the kubelet's arguments from kubeadm's environment files, where no service or process was
-// found. It adds a gap if the node should have had a unit.
+// presumeKubeadm is the fallback for a node without a kubelet's service or process: it takes the arguments from
+// kubeadm's environment files. It adds a gap if the node is complete enough that its unit file should have been found.
 func (l *launch) presumeKubeadm() {
 	var args []word
 	hasFlags := false
@@ -244,9 +249,9 @@ func readHostname(h Host) string {
 	return ""
 }
 
-// errNotUnderstood returns the error for a file that runs a program which ckpt cannot follow to a kubelet. The
+// notUnderstoodError returns the error for a file that runs a program which ckpt cannot follow to a kubelet. The
 // program's name is masked if it could be a secret.
-func errNotUnderstood(file, program string) error {
+func notUnderstoodError(file, program string) error {
 	switch {
 	case strings.Contains(program, shell.Unknown):
 		program = "a variable"

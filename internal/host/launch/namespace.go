@@ -60,12 +60,13 @@ type location struct {
 	path               string // within the file system
 }
 
-// mounts are what is mounted, by mount point.
+// mounts is a mount table: the directory that is mounted at each mount point.
 type mounts map[string]location
 
 var unescapeMount = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
 
-// readMounts reads the mountinfo of a process. It has none if that cannot be read.
+// readMounts returns the mount table of the process at processDir, such as /proc/self. It is empty if mountinfo cannot
+// be read.
 func readMounts(h Host, processDir string) mounts {
 	text, _ := h.Read(processDir + "/mountinfo")
 	return parseMounts(string(text))
@@ -85,8 +86,8 @@ func parseMounts(text string) mounts {
 	return all
 }
 
-// locate returns the location of dir, by the innermost mount that contains it; zero if there is none. The path must be
-// clean and free of links.
+// locate returns the file system that dir is on and its path there, by the innermost mount that contains dir; zero if
+// there is none. dir must be clean and free of links.
 func (m mounts) locate(dir string) location {
 	for point := dir; path.IsAbs(point); point = path.Dir(point) {
 		if at, mounted := m[point]; mounted {

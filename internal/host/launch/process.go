@@ -105,10 +105,10 @@ func (l *launch) fromProcess(p *process) {
 	}
 }
 
-// compareWithProcess sets l.Process from the running kubelet p: when it started, and whether it has the binary and
-// flags of the next start. If that same binary is up with flags that upstream lacks, they are added to l.Vendor.Flags.
-// If p runs outside the service with another --config or --root-dir, it only adds a gap. It does nothing for a nil or
-// embedded p.
+// compareWithProcess compares the running kubelet p, which may be nil, with the one that would start next. It records
+// in l.Process when p started and whether binary and flags are the same, and in l.Vendor.Flags the non-upstream flags
+// that this binary evidently accepts. If p runs outside the service with another --config or --root-dir, it adds a gap
+// instead.
 func (l *launch) compareWithProcess(p *process) {
 	if p == nil || p.embedded {
 		return
@@ -123,7 +123,7 @@ func (l *launch) compareWithProcess(p *process) {
 		}
 	}
 	l.Process = &node.Process{}
-	pastStartup := l.readTimes(p)
+	pastStartup := l.readStartTimes(p)
 	if !pastStartup || l.Version == "" {
 		return
 	}
@@ -155,9 +155,10 @@ func (l *launch) runningVersion(p *process) string {
 
 var bootTime = regexp.MustCompile(`(?m)^btime (\d+)$`)
 
-// readTimes sets l.Process.Started and Ready, and reports whether p got past its startup: it listens, or has run for a
-// minute. Being in /proc is not enough, since a kubelet that rejects its flags is there for a moment of each restart.
-func (l *launch) readTimes(p *process) bool {
+// readStartTimes records in l.Process when the kubelet p started and when it became ready. It reports whether p got
+// past its startup: it listens, or has run for a minute. Being in /proc is not enough, since a kubelet that rejects its
+// flags is there for a moment of each restart.
+func (l *launch) readStartTimes(p *process) bool {
 	ready := l.host.Listening(l.Dir)
 	l.Process.Started, l.Process.Ready = ready, ready
 	listens := !ready.IsZero()

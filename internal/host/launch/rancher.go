@@ -35,14 +35,17 @@ func rancherDefaults(program string) string { return "00-" + program + "-default
 
 const rancherFlagList = "kubelet-arg"
 
-// inFlagList and ownDropIn name the places where an operator changes a setting, without and with drop-ins.
-func inFlagList(file string) string { return rancherFlagList + " in " + file }
+// flagListAdvice tells an operator where to change a setting if k3s or RKE2 uses no drop-ins: in the kubelet-arg list
+// of its configuration file.
+func flagListAdvice(file string) string { return rancherFlagList + " in " + file }
 
-func ownDropIn(dir string) string {
+// dropInAdvice tells an operator where to change a setting if k3s or RKE2 reads drop-ins from dir.
+func dropInAdvice(dir string) string {
 	return "a drop-in of your own in " + dir + " (a *.conf file with apiVersion and kind)"
 }
 
-// RancherWrites reports whether k3s or RKE2 itself writes an entry of its directory of drop-ins.
+// RancherWrites reports whether name is one of the files that k3s or RKE2 itself writes into the kubelet's drop-in
+// directory.
 func RancherWrites(name string) bool {
 	written := []string{rancherDefaults("k3s"), rancherDefaults("rke2"), rancherCopies["config"], rancherCopies["config-dir"]}
 	return slices.Contains(written, name)
@@ -86,13 +89,13 @@ func (l *launch) readRancher(c command) {
 	dir := data + "/agent/etc/kubelet.conf.d"
 	l.GatedDropIns = &node.GatedDropIns{Dir: dir, From: rancherDropIns.From}
 	defaults := dir + "/" + rancherDefaults(name)
-	l.Generated, l.GeneratedFrom = []string{defaults}, ownDropIn(dir)
+	l.Generated, l.GeneratedFrom = []string{defaults}, dropInAdvice(dir)
 	if rancherDropIns.Has(l.Version) || (l.Version == "" && l.host.Exists(defaults)) {
-		l.checkDefaults(defaults, l.readRequired(defaults))
+		l.checkDefaultsUnedited(defaults, l.readRequired(defaults))
 		own = append(own, word{Text: "--config-dir=" + dir})
 	} else {
 		own = append(own, word{Text: "--eviction-hard=imagefs.available<5%,nodefs.available<5%"})
-		l.Generated, l.GeneratedFrom = nil, inFlagList(file)
+		l.Generated, l.GeneratedFrom = nil, flagListAdvice(file)
 		dir = ""
 	}
 	extra := values("kubelet-arg")
@@ -121,15 +124,16 @@ var klogFlags = []string{"add-dir-header", "alsologtostderr", "alsologtostderrth
 	"log-backtrace-at", "log-dir", "log-file", "log-file-max-size", "logtostderr", "one-output", "skip-headers", "skip-log-headers",
 	"stderrthreshold"}
 
+// isKlogFlag reports whether an item of kubelet-arg is a logging flag, which RKE2 does not pass to the kubelet.
 func isKlogFlag(w word) bool {
 	name, _, _ := strings.Cut(strings.TrimPrefix(w.Text, "--"), "=")
 	return slices.Contains(klogFlags, strings.ReplaceAll(name, "_", "-"))
 }
 
-// rancherArgs returns the program's own flags merged with extra, the items of kubelet-arg. NAME=VALUE replaces the own
-// flag of that name; NAME+=VALUE goes after it and NAME-=VALUE before. If the program uses the drop-in directory dir,
-// it copies a config or config-dir there instead of passing it on, which is recorded in l.Copied.
-func (l *launch) rancherArgs(own, extra []word, dir string) []word {
+// rancherArgs returns the kubelet's arguments: the builtIn flags of k3s or RKE2, merged with extra, the items of
+// kubelet-arg. NAME=VALUE replaces a built-in flag, NAME+=VALUE goes after it, and NAME-=VALUE before. Unless dropInDir
+// is "", the items config and config-dir are not passed on; l.Copied records that their files are copied there.
+func (l *launch) rancherArgs(builtIn, extra []word, dropInDir string) []word {
 	var before, after []word
 	l.Copied = map[string]string{}
 	for _, w := range extra {
@@ -137,9 +141,9 @@ func (l *launch) rancherArgs(own, extra []word, dir string) []word {
 		if !hasValue {
 			value = "true"
 		}
-		if to := rancherCopies[key]; to != "" && dir != "" {
-			if !strings.HasPrefix(value, dir) {
-				l.Copied[dir+"/"+to] = l.configuredPath(value)
+		if to := rancherCopies[key]; to != "" && dropInDir != "" {
+			if !strings.HasPrefix(value, dropInDir) {
+				l.Copied[dropInDir+"/"+to] = l.configuredPath(value)
 			}
 			continue
 		}
@@ -149,19 +153,19 @@ func (l *launch) rancherArgs(own, extra []word, dir string) []word {
 		case strings.HasSuffix(key, "-"):
 			before = append(before, w)
 		case !strings.HasSuffix(key, "+"):
-			own = slices.DeleteFunc(own, func(o word) bool { return strings.HasPrefix(o.Text, flag) })
+			builtIn = slices.DeleteFunc(builtIn, func(o word) bool { return strings.HasPrefix(o.Text, flag) })
 			fallthrough
 		default:
 			after = append(after, w)
 		}
 	}
 	slices.Reverse(before)
-	return slices.Concat(before, own, after)
+	return slices.Concat(before, builtIn, after)
 }
 
-// rancherSettings returns the values of the keys that concern the kubelet, merged from the configuration file, whose
-// content is text, and its drop-ins. A later file replaces a key, or appends to it as "key+". Invalid files become
-// gaps, and lost or misspelt kubelet-args go to l.Unused.
+// rancherSettings returns the settings of k3s or RKE2 that concern the kubelet, by key. It merges the configuration
+// file, whose content is text, with the files in FILE.d: a later one replaces a key, or appends to it as "key+".
+// Invalid files become gaps, and replaced or misspelt kubelet-arg lists go to l.Unused.
 func (l *launch) rancherSettings(file, text string) map[string][]word {
 	settings := map[string][]word{}
 	merge := func(file, text string) {

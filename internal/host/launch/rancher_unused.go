@@ -22,8 +22,9 @@ func misspellsKubeletArg(name string) bool {
 	return name != rancherFlagList && len(name) < 2*len(rancherFlagList) && words.Distance(strings.ToLower(name), rancherFlagList) <= 2
 }
 
-// noteUnusedArgs adds to l.Unused the misspelt kubelet-arg keys among the fields of a configuration file. If the file
-// sets kubelet-arg, it also adds the files of the earlier items, which that replaces.
+// noteUnusedArgs records in l.Unused the kubelet-arg lists that do not reach the kubelet because of one configuration
+// file, which has these fields. A list is lost if its key is misspelt here, or if it is among the earlier items of
+// other files and this file replaces those.
 func (l *launch) noteUnusedArgs(file string, fields map[string]json.RawMessage, earlier []word) {
 	for _, key := range slices.Sorted(maps.Keys(fields)) {
 		if misspellsKubeletArg(key) {
@@ -38,7 +39,8 @@ func (l *launch) noteUnusedArgs(file string, fields map[string]json.RawMessage, 
 	}
 }
 
-// checkMisspeltFlags adds a gap for a flag of c that is nearly --kubelet-arg. Which flags the program has is not known.
+// checkMisspeltFlags adds a gap for each flag of the k3s or RKE2 command c that looks like a misspelt --kubelet-arg. It
+// is only a gap, since ckpt does not know all flags of these programs.
 func (l *launch) checkMisspeltFlags(c command) {
 	for _, w := range c.argv {
 		flag, _, _ := strings.Cut(w.Text, "=")
@@ -49,9 +51,10 @@ func (l *launch) checkMisspeltFlags(c command) {
 	}
 }
 
-// checkDefaults adds a gap if the drop-in that the program writes at each start has been edited to hold
-// a setting of the resource managers. The program itself writes none.
-func (l *launch) checkDefaults(file, text string) {
+// checkDefaultsUnedited adds a gap if someone has put a setting of the resource managers into the defaults drop-in of
+// k3s or RKE2; text is the content of that file. The program overwrites the file at each start, and never writes such a
+// setting.
+func (l *launch) checkDefaultsUnedited(file, text string) {
 	fields, _ := config.Fields([]byte(text)) // a fault shows when the configuration is loaded
 	for _, field := range []string{"cpuManagerPolicy", "memoryManagerPolicy", "topologyManagerPolicy", "reservedSystemCPUs"} {
 		var value string

@@ -25,7 +25,8 @@ var (
 // maxServices bounds the services that are looked into.
 const maxServices = 100
 
-// rank orders the services of a node, which may have leftovers of another installation.
+// rank says how likely a service is to be the one that starts the kubelet: masked, installed, enabled or active. A node
+// may have leftover services of another installation.
 type rank int
 
 const (
@@ -35,15 +36,16 @@ const (
 	active
 )
 
+// candidate is a service that may be the one that starts the kubelet.
 type candidate struct {
 	*launch
 	name string
 	rank rank
 }
 
-// chooseService returns the launch of the service that starts the kubelet. It prefers a running service, then an
-// enabled one; a tie is a gap. Without a service, the launch's Origin is node.Presumed. The process is the one in that
-// service, or else the first of running, or nil.
+// chooseService finds the service that starts the kubelet, and returns its launch; without one, Origin stays
+// node.Presumed. It prefers a running service, then an enabled one, and a tie is a gap. It also picks one of the
+// running kubelet processes: the one in that service, or else the first, or nil.
 func (l launch) chooseService(running []process) (*launch, *process) {
 	units := systemd.Index(l.host, l.Hostname)
 	for _, err := range units.Errors {
@@ -73,9 +75,9 @@ func (l launch) chooseService(running []process) (*launch, *process) {
 	return best, &running[max(own, 0)]
 }
 
-// systemdServices returns the candidates for the kubelet's service, with their ranks: each service in which a kubelet
-// runs, and each wanted one that starts a kubelet or has a well-known name. An enabled kubelet.service is always
-// wanted.
+// systemdServices returns the systemd services that may start the kubelet, ranked. These are all in which a kubelet
+// process is running, and those that start a kubelet or have a well-known name, if the filter wanted accepts them. An
+// enabled kubelet.service passes any filter.
 func (l launch) systemdServices(units *systemd.Units, running []process, wanted func(name string) bool) (all []candidate) {
 	names := slices.DeleteFunc(units.Services(), func(name string) bool { return !wanted(name) })
 	names = names[:min(len(names), maxServices)]
@@ -151,6 +153,8 @@ func (l launch) fromUnit(s *systemd.Service) *launch {
 	return &l
 }
 
+// setsManagerEnvironment reports whether c is "systemctl set-environment", which sets variables that no unit file
+// shows.
 func setsManagerEnvironment(c command) bool {
 	return c.baseName() == "systemctl" && c.hasArg("set-environment")
 }
@@ -160,8 +164,9 @@ func (l *launch) unitCommand(c systemd.Command) command {
 	return command{argv: append([]word{{Text: c.Program, File: c.File}}, c.Args...), env: l.env, setting: c.Setting}
 }
 
-// checkEnvFiles adds a gap, or an entry of l.Omitted, for environment files and drop-ins that the service seems to
-// lack. Most nodes lack some optional one, such as /etc/default/kubelet, but kubeadm always writes its own.
+// checkEnvFiles looks for signs that an environment file or drop-in of the service is missing; start is its ExecStart.
+// It adds a gap if the file is needed, and an entry to l.Omitted if it only might be. Most nodes lack some optional
+// file, such as /etc/default/kubelet, but kubeadm always writes its own.
 func (l *launch) checkEnvFiles(s *systemd.Service, start systemd.Command) {
 	usesUnsetVariables := len(start.Unset) > 0
 	for _, f := range s.Absent {

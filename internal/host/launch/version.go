@@ -30,8 +30,9 @@ func IsVendorBuild(version string) bool {
 	return version != "" && !plainVersion.MatchString(version) && !bundledVersion.MatchString(version)
 }
 
-// ScanVersion returns the version of Kubernetes that is linked into a binary; "" if there is none. One with a suffix of
-// k3s, RKE2 or k0s wins, and otherwise the first. The binary is not run, as it may be anybody's.
+// ScanVersion returns the Kubernetes version that is linked into a binary, or "" if there is none. Of several version
+// strings it prefers one with the suffix of k3s, RKE2 or k0s, and otherwise takes the first. The binary is not run, as
+// it may be anybody's.
 func ScanVersion(binary io.Reader) (first string) {
 	binary = io.LimitReader(binary, MaxBinary)
 	const overlap = 64 // bytes kept from one chunk to the next, enough for a version
@@ -68,7 +69,7 @@ func (l *launch) readVersion(file string) {
 	if l.Version != "" {
 		return
 	}
-	file = l.shownPath(file)
+	file = l.printablePath(file)
 	switch version, err := l.host.Version(file); {
 	case errors.Is(err, systemd.ErrMissing):
 		l.versionErr = cmp.Or(l.versionErr, fmt.Errorf("%s is missing", file))
@@ -81,8 +82,9 @@ func (l *launch) readVersion(file string) {
 	}
 }
 
-// readBundledVersion sets l.Binary and l.Version for a program that unpacks its kubelet at each start. It prefers the
-// version in the program, as the unpacked kubelet is still the old one after an upgrade.
+// readBundledVersion sets l.Binary and l.Version for a program, such as k3s, that unpacks its kubelet to the path
+// unpacked at each start. It prefers the version in the program itself, as the unpacked kubelet is still the old one
+// after an upgrade.
 func (l *launch) readBundledVersion(program, unpacked string) {
 	l.readVersion(program)
 	if !bundledVersion.MatchString(l.Version) {
@@ -99,8 +101,9 @@ var usualBinaries = []string{"/usr/bin/kubelet", "/usr/local/bin/kubelet", "/opt
 // hence the h.
 var packagedKubelet = regexp.MustCompile(`(?m)^(?:[ih]i  kubelet(?::\w+)? +|kubelet-)(1\.\d+\.\d+)`)
 
-// findVersion completes l.Version from the running process, a binary in a usual place, or sos's package lists, if no
-// service gave it. It adds a gap if the version stays unknown.
+// findVersion looks for the kubelet's version if the service did not reveal it: in the running process p (which may be
+// nil), in a binary at a usual path, or in the package lists of an sos report. It adds a gap if the version stays
+// unknown.
 func (l *launch) findVersion(p *process) {
 	switch {
 	case l.startsKubelet: // the launcher has read the version, if it could

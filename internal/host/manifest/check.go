@@ -15,18 +15,19 @@ import (
 // taken for the harmless case. As with [Decode], the error completes a sentence that starts with the file's name.
 func (f Facts) Check() error {
 	err := cmp.Or(
-		oneOf("Origin", f.Launch.Origin, node.Presumed, node.FromService, node.FromProcess),
-		oneOf("Reserved", f.Launch.Vendor.Reserved,
+		checkOneOf("Origin", f.Launch.Origin, node.Presumed, node.FromService, node.FromProcess),
+		checkOneOf("Reserved", f.Launch.Vendor.Reserved,
 			config.ReservedShared, config.ReservedExcluded, config.ReservedUnchecked, config.ReservedCounted),
-		oneOf("outage", f.Outage, node.NoOutage, node.Failed, node.Absent),
-		oneOf("pluginSockets", f.PluginSockets, startup.SocketsUnknown, startup.SocketsNone, startup.SocketsFound))
+		checkOneOf("outage", f.Outage, node.NoOutage, node.Failed, node.Absent),
+		checkOneOf("pluginSockets", f.PluginSockets, startup.SocketsUnknown, startup.SocketsNone, startup.SocketsFound))
 	for _, d := range f.Launch.Deleted {
-		err = cmp.Or(err, oneOf("When", d.When, node.Always, node.OnPolicyChange, node.IfUnfit, node.Maybe))
+		err = cmp.Or(err, checkOneOf("When", d.When, node.Always, node.OnPolicyChange, node.IfUnfit, node.Maybe))
 	}
 	return err
 }
 
-func oneOf[T ~string](field string, value T, known ...T) error {
+// checkOneOf returns an error that names the field if its value is not among the known ones.
+func checkOneOf[T ~string](field string, value T, known ...T) error {
 	if slices.Contains(known, value) {
 		return nil
 	}

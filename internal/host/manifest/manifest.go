@@ -42,7 +42,8 @@ type Manifest struct {
 	Index  input.Index
 }
 
-// Facts are collected in place of their sources, which have secrets, are large, or are no files.
+// Facts are what ckpt has worked out about a node from sources that it does not pack, because they hold secrets, are
+// large, or are not files.
 type Facts struct {
 	Launch    launch.Result
 	Listening bool
@@ -91,7 +92,8 @@ func Decode(text []byte) (Manifest, error) {
 	return loadManifest(stored), nil
 }
 
-// countCPUs adds up the sizes of all strings in a document that are cpusets. It stops above maxCPUs.
+// countCPUs counts the CPUs in all strings of a JSON document that parse as CPU lists, such as "0-3,8", to bound the
+// memory that decoding takes. It stops above maxCPUs.
 func countCPUs(doc []byte) (cpus int) {
 	d := json.NewDecoder(bytes.NewReader(doc))
 	d.UseNumber()

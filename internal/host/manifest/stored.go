@@ -10,6 +10,7 @@ import (
 
 // These types are formats 1 and 2. Their tags are released, and never change.
 
+// storedManifest is the top level of ckpt-collect.json.
 type storedManifest struct {
 	Format int         `json:"format"`
 	Masked []string    `json:"masked"`
@@ -195,5 +196,6 @@ func (s *storedSet) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// load returns a copy of the set. An absent one becomes cpuset.New(), which Equals tells from the zero CPUSet.
+// load returns a copy of the set. A set that was absent from the JSON becomes cpuset.New(), because Equals does not
+// take the zero CPUSet for equal to an empty one.
 func (s storedSet) load() cpuset.CPUSet { return s.set.Clone() }

@@ -41,7 +41,7 @@ const (
 	Binary              Kind = "binary"
 )
 
-// String completes a sentence that starts with the name of a file.
+// String describes the kind in words that follow a file's name, such as "is empty".
 func (k Kind) String() string {
 	switch k {
 	case Empty:

@@ -40,7 +40,8 @@ func hasTarChecksum(b []byte) bool {
 // are those of the metadata package of checkpoint-restore/checkpointctl.
 var containerFiles = []string{"config.dump", "spec.dump", "checkpointed.pods", "pod.options", "checkpoint/"}
 
-// isContainerCheckpoint reports whether a header within b names one of containerFiles.
+// isContainerCheckpoint reports whether b, the start of a tar archive, has a member that is typical of a container
+// checkpoint made with CRIU.
 func isContainerCheckpoint(b []byte) bool {
 	for isTar(b) {
 		name, _, _ := bytes.Cut(b[:nameEnd], []byte{0})

@@ -33,9 +33,9 @@ const maxCommand = 2 << 20
 
 var errTooLong = errors.New("the command line is longer than 2 MiB")
 
-// parseCommands parses an Exec setting, in which a lone semicolon separates commands. Of the prefixes of a program,
-// ":" turns off the expansion of variables, and "@" makes the next word argv[0], which is dropped. With an error, it
-// returns the commands before the bad one.
+// parseCommands returns the commands of an Exec setting, which lone semicolons separate; with an error, it returns
+// those before the bad one. It honours two prefixes of a program: ":" turns off the expansion of variables, and "@"
+// makes the next word argv[0], which is dropped.
 func (l *loader) parseCommands(s setting) (all []Command, _ *Error) {
 	for rest := s.value; rest != ""; {
 		var words []string
@@ -142,8 +142,8 @@ func (l *loader) appendExpandedWord(c *Command, word string) *Error {
 	return nil
 }
 
-// lookupVariable returns the value of a variable that c uses, and records in c if it is unset. It fails if the value
-// is uncertain, or the command grows too long.
+// lookupVariable returns the value of a variable that the command c uses, and lists it in c.Unset if no file sets it.
+// It fails if ckpt could not work out the value, or if the command grows too long.
 func (l *loader) lookupVariable(c *Command, name string) (Word, *Error) {
 	if err := l.Uncertain[name]; err != nil {
 		return Word{}, err

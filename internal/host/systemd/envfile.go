@@ -62,8 +62,9 @@ func skipComment(text string, continued bool) string {
 	return ""
 }
 
-// cutValue reads any number of quoted parts, and then a bare part to the end of the
-// line. Unlike in a shell, quotes within the bare part are ordinary characters.
+// cutValue reads the value of an assignment in an environment file from the start of text, and returns it unquoted. A
+// value is any number of quoted parts, and then a bare part to the end of the line. Unlike in a shell, quotes within
+// the bare part are ordinary characters.
 func cutValue(text string) (value, rest string) {
 	var out strings.Builder
 	for {

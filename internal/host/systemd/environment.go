@@ -36,8 +36,8 @@ func (l *loader) loadEnvironment() {
 
 var assignment = regexp.MustCompile(`\w+=`)
 
-// applyEnvironment sets the variables of one Environment= line. A variable with an unknown specifier is marked
-// uncertain, and so are all from a quoting error on.
+// applyEnvironment sets the variables of one Environment= line. A variable whose value cannot be worked out goes to
+// l.Uncertain instead: one with an unknown specifier, and all that follow a quoting error.
 func (l *loader) applyEnvironment(s setting) {
 	for text := s.value; text != ""; {
 		word, rest, err := cutWord(text, inEnvironment)

@@ -38,7 +38,8 @@ type Units struct {
 	paths    map[string][]string // by base name, in order of precedence
 }
 
-// Index lists the unit directories. Hostname is the value of %H; "": unknown.
+// Index lists systemd's unit directories in files, so that services can be loaded. hostname is the value of the
+// specifier %H, or "" if that is unknown.
 func Index(files Files, hostname string) *Units {
 	u := &Units{files: files, hostname: hostname, paths: map[string][]string{}}
 	for _, dir := range unitDirs {
@@ -106,6 +107,7 @@ const (
 	maxBytes = 1 << 20
 )
 
+// loader collects the settings of one service from its files, and builds the Service from them.
 type loader struct {
 	Service
 	files      Files
@@ -163,8 +165,9 @@ func templateOf(name string) string {
 	return ""
 }
 
-// readDropIns applies drop-ins in the order of their names. Of several with one name,
-// that in the first unit directory counts, and there the most specific; service.d is last.
+// readDropIns applies the service's drop-in files in the order of their names. Of several files with one name, that in
+// the unit directory of highest precedence wins, and there the one that names the service most exactly. Those in
+// service.d, which are for all services, rank last.
 func (l *loader) readDropIns(u *Units) {
 	owners := []string{l.Name, templateOf(l.Name)}
 	for i := len(l.Name) - 1; i > 0; i-- {
@@ -218,7 +221,8 @@ func (l *loader) addError(err *Error) {
 	}
 }
 
-// countFile counts a file against the limits, and reports whether they still hold.
+// countFile counts one more file of size bytes against maxFiles and maxBytes, and reports whether both still hold. The
+// first file beyond them is recorded as an error.
 func (l *loader) countFile(file string, size int) bool {
 	if l.overLimits() {
 		return false
@@ -254,7 +258,8 @@ func (l *loader) readFile(file string) (text string, exists bool) {
 	return "", true
 }
 
-// listDir returns the names in dir, and counts it against the limits. It records any error but that dir is missing.
+// listDir returns the names in dir, which counts as one file against maxFiles. It records an error, unless dir is
+// merely missing.
 func (l *loader) listDir(dir string) []string {
 	if !l.countFile(dir, 0) {
 		return nil

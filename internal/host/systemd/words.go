@@ -23,7 +23,8 @@ var (
 	errEscape = errors.New("an escape sequence is not valid")
 )
 
-// cutWord unquotes the word that text starts with. The rest has no leading space.
+// cutWord splits off the first word of text, and removes its quotes and escapes by the rules of the dialect. The rest
+// has no leading space.
 func cutWord(text string, d dialect) (word, rest string, err error) {
 	var out []byte
 	var quote byte
