@@ -113,7 +113,7 @@ func readMachineFrom(files *input.Reader, isKernelSys bool) (m Machine, err erro
 	if isKernelSys {
 		m.Reading, err = sysfs.Read(sys, proc)
 	} else {
-		m.Reading, err = sysfs.Survey(sys, proc)
+		m.Reading, err = sysfs.ReadPartial(sys, proc)
 	}
 	return m, err
 }
@@ -153,7 +153,7 @@ func ReadMachine(opts Options) (m Machine, err error) {
 	}
 	m.kernel = kernel && !sys.Denied() && !proc.Denied()
 	if !m.kernel {
-		m.Reading, err = sysfs.Survey(sys, proc)
+		m.Reading, err = sysfs.ReadPartial(sys, proc)
 	} else if err != nil {
 		err = fmt.Errorf("the machine cannot be read, and no kubelet starts on it: %w", err)
 	}

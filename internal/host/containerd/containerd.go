@@ -29,11 +29,11 @@ const maxKept = 16 << 20
 // recordOverhead is what a record counts against maxKept beside its texts.
 const recordOverhead = 100
 
-// List returns the redacted records of the containers of some pods, ended ones included.
-// Socket is a path, and pods are UIDs.
-func List(ctx context.Context, socket string, pods []string) (all []running.Record, err error) {
+// List asks containerd, at the Unix socket with this path, for the containers of the given pods, ended ones included.
+// It returns a record of each, with secrets removed from its OCI spec.
+func List(ctx context.Context, socket string, podUIDs []string) (all []running.Record, err error) {
 	var filters []byte
-	for _, uid := range pods {
+	for _, uid := range podUIDs {
 		filters = protowire.AppendTag(filters, fieldFilters, protowire.BytesType)
 		filters = protowire.AppendString(filters, fmt.Sprintf("labels.%q==%q", podLabel, uid))
 	}

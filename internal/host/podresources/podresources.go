@@ -18,7 +18,8 @@ const Socket = "pod-resources/kubelet.sock"
 // maxPairs bounds the pairs of a device and a NUMA node in a response.
 const maxPairs = 1 << 16
 
-// DeviceNodes returns the NUMA nodes of the healthy devices, by resource and ID.
+// DeviceNodes asks the kubelet, at its pod resources socket, for the NUMA nodes of the healthy devices. It returns them
+// by resource name and device ID.
 func DeviceNodes(ctx context.Context, socket string) (all map[string]map[string][]int, err error) {
 	err = unixgrpc.Call(ctx, socket, "/v1.PodResourcesLister/GetAllocatableResources", nil, nil, func(message []byte) (err error) {
 		all, err = parseAllocatable(message)
@@ -75,7 +76,8 @@ func parseResourceAndNodes(devices []byte) (resource string, nodes []int, err er
 	return resource, nodes, errors.Join(nameErr, nodesErr)
 }
 
-// forEachValue calls do with every value of one field.
+// forEachValue calls do for each occurrence of one field in a protobuf message. A length-delimited field is passed in
+// value, and a varint in n.
 func forEachValue(message []byte, field protowire.Number, do func(value []byte, n uint64) error) error {
 	return unixgrpc.ForEachField(message, func(number protowire.Number, value []byte, n uint64) error {
 		if number != field {

@@ -9,7 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 )
 
-// RunWithTimeout runs work for which a kubelet waits. It returns within the limit even if work hangs or panics.
+// RunWithTimeout runs work and returns its error. If work panics or takes longer than limit, it returns an error
+// without waiting further, since a kubelet's start may be waiting for this process.
 func RunWithTimeout(limit time.Duration, work func() error) error {
 	done := make(chan error, 1)
 	go func() {
@@ -26,10 +27,10 @@ func RunWithTimeout(limit time.Duration, work func() error) error {
 	}
 }
 
-// checkUntouchedSinceBoot returns an error if pods may have run since the boot, so that the plan needs an operator:
-// pods run now, or a planned file was written since then other than by a fix at boot. Otherwise it returns the writes
-// that would undo those fixes.
-func (j *Job) checkUntouchedSinceBoot() (reverts []rewrite.File, late error) {
+// checkUntouchedSinceBoot decides whether ckpt fix --boot may write the plan's files unattended. It fails if pods may
+// be running, or if anything but an earlier fix at boot has written one of the files since the boot. Otherwise it
+// returns the writes that would undo those earlier fixes.
+func (j *Job) checkUntouchedSinceBoot() (reverts []rewrite.File, err error) {
 	for _, f := range j.Plan.Files {
 		if j.Plan.Busy != nil {
 			return nil, j.Plan.Busy
@@ -38,8 +39,8 @@ func (j *Job) checkUntouchedSinceBoot() (reverts []rewrite.File, late error) {
 		if info, err := os.Stat(f.Path); err == nil && info.ModTime().Before(j.Plan.Booted) {
 			continue
 		}
-		healed, revert := j.openDir().HealedAtBoot(f.Path, f.Old)
-		if !healed {
+		fixed, revert := j.openDir().FixedAtBoot(f.Path, f.Old)
+		if !fixed {
 			return nil, fmt.Errorf("%s was written after the last boot", f.Path)
 		}
 		if revert != nil {
@@ -49,9 +50,9 @@ func (j *Job) checkUntouchedSinceBoot() (reverts []rewrite.File, late error) {
 	return reverts, nil
 }
 
-// Revert puts back files that were healed earlier in this boot and do not fit any more, and plans
-// again. The machine was still being set up then, so the originals may have assignments that
-// were dropped without need.
+// Revert undoes the fixes that ckpt fix --boot made earlier in this boot to files that now need a fix again, and then
+// makes a new plan. The machine was still being set up at that time, so those fixes may have dropped assignments
+// without need. It returns the files that it has put back.
 func (j *Job) Revert(ctx context.Context) ([]rewrite.File, error) {
 	reverts, _ := j.checkUntouchedSinceBoot() // Prepare reports why there are none
 	if len(reverts) == 0 || j.Plan.Refused() {

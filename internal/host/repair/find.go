@@ -20,15 +20,15 @@ import (
 // OwnRoot is the root of the node whose services systemctl controls. Only tests change it.
 var OwnRoot = "/"
 
-// FindService sets j.OwnNode if the plan is about the files of this machine's kubelet, and j.Service if systemd also
-// runs that kubelet. It goes by the node's own layout: flags that point ckpt at a copy must not stop the real kubelet.
-// It fails only if there are files to write and a running systemd does not answer.
+// FindService works out whether the plan concerns this machine's kubelet (j.OwnNode), and if so, which systemd unit
+// runs that kubelet (j.Service). It ignores flags that point ckpt at a copy, which must never stop the real kubelet. It
+// fails only if there are files to write and a running systemd does not answer.
 func (j *Job) FindService(ctx context.Context) error {
 	l := host.ReadLayout(host.Options{Root: cmp.Or(j.Root, strings.TrimSuffix(OwnRoot, "/"))})
 	j.manualStop = l.ManualStop
-	ours := j.Plan.Scope != NamedFiles && isOwnFile(l.Dir, j.Plan.Dir)
+	ours := j.Plan.Scope != NamedFiles && isSameAsLocalFile(l.Dir, j.Plan.Dir)
 	for _, state := range kubelet.Files() {
-		ours = ours || slices.ContainsFunc(j.Plan.Files, func(f rewrite.File) bool { return isOwnFile(state.Path(l.Dir), f.Path) })
+		ours = ours || slices.ContainsFunc(j.Plan.Files, func(f rewrite.File) bool { return isSameAsLocalFile(state.Path(l.Dir), f.Path) })
 	}
 	j.OwnNode = ours
 	onlyManualStop := l.Service == "" && l.ManualStop != ""
@@ -56,10 +56,10 @@ func (j *Job) FindService(ctx context.Context) error {
 // statusTimeout keeps a check of the node from waiting for a systemd that hangs.
 const statusTimeout = 5 * time.Second
 
-// AskService returns whether a unit has failed, and since when it is in its state, for [host.Options]. It returns nil
-// if root is not this machine's, or if systemd does not answer.
+// AskService asks systemd whether a unit has failed, and since when; it serves as [host.Options.AskService]. It returns
+// nil if root is not this machine's, or if systemd does not answer.
 func AskService(ctx context.Context, root, unit string) *host.ServiceStatus {
-	if !isOwnFile("/", cmp.Or(root, "/")) {
+	if !isSameAsLocalFile("/", cmp.Or(root, "/")) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
@@ -78,10 +78,10 @@ func bootedWithSystemd() bool {
 	return string(name) == "systemd\n"
 }
 
-// isOwnFile reports whether onNode, which is looked up below OwnRoot, and path, which is taken as it is, are the same
-// existing file.
-func isOwnFile(onNode, path string) bool {
-	a, errA := os.Stat(filepath.Join(OwnRoot, onNode))
+// isSameAsLocalFile reports whether path leads to the same existing file that this machine's kubelet knows as local.
+// Only local is looked up below OwnRoot.
+func isSameAsLocalFile(local, path string) bool {
+	a, errA := os.Stat(filepath.Join(OwnRoot, local))
 	b, errB := os.Stat(path)
 	return errA == nil && errB == nil && os.SameFile(a, b)
 }

@@ -13,6 +13,7 @@ import (
 // It distinguishes a kubelet that ckpt has stopped from one that an operator wants stopped.
 const pendingFile = "ckpt-fix.pending"
 
+// pending is the content of pendingFile: the record that ckpt fix still owes the kubelet a start.
 type pending struct {
 	// LastReady is when a kubelet had last come up. If that has changed, someone else has
 	// started it since, and the start is no longer owed.

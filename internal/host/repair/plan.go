@@ -11,7 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 )
 
-// Scope is what a plan was made from.
+// Scope is what a plan covers: the whole node, files that the user has named, or the undo of the last fix.
 type Scope int
 
 // Only a plan for the whole node says what the kubelet will do with the result.
@@ -61,7 +61,7 @@ type Plan struct {
 	Unlogged map[string]string
 }
 
-// Item is a file that changes, or that was named and does not.
+// Item is one file in a plan as it is shown to the user: a file that changes, or a named one that stays as it is.
 type Item struct {
 	remedy.Change
 	Path string // which is written; "": none
@@ -70,7 +70,7 @@ type Item struct {
 	Foreign bool
 }
 
-// Container is one that runs, or without a Name its pod.
+// Container is a running container and its CPUs. Without a Name, it stands for the pod itself.
 type Container struct{ Pod, Name, CPUs string }
 
 var errUnchecked = errors.New("whether pods keep their assignments could not be checked")
@@ -78,11 +78,11 @@ var errUnchecked = errors.New("whether pods keep their assignments could not be 
 // Refused reports whether the files may not be written.
 func (p *Plan) Refused() bool { return p.Refusal != NotRefused }
 
-// isConfirmedBy reports whether the newer plan now changes the same files as p, for the same reasons and at the same
-// cost, with no worse outlook. Only a drop to Unsure is allowed: a running kubelet is evidence, which the stop takes
-// away.
-func (p *Plan) isConfirmedBy(now Plan) bool {
-	return !now.Refused() && now.Outlook <= max(p.Outlook, Unsure) && slices.EqualFunc(now.Files, p.Files, func(a, b rewrite.File) bool {
+// isConfirmedBy reports whether a newer plan is still the one that the user agreed to. It must change the same files,
+// for the same reasons and with the same losses. Its outlook may not be worse, except for Unsure: stopping the kubelet
+// takes away some evidence.
+func (p *Plan) isConfirmedBy(newer Plan) bool {
+	return !newer.Refused() && newer.Outlook <= max(p.Outlook, Unsure) && slices.EqualFunc(newer.Files, p.Files, func(a, b rewrite.File) bool {
 		return a.Path == b.Path && a.Why == b.Why && reflect.DeepEqual(a.Cost, b.Cost)
 	})
 }

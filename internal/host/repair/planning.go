@@ -20,8 +20,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 )
 
-// ForNode plans the fix of a whole node from its snapshot: the files to write below root, the outlook, and the harm
-// of a start without them. It writes nothing.
+// ForNode plans the fix of a whole node from its snapshot, and writes nothing. The plan has the files to write below
+// root, what the kubelet will do with them, and what pods would lose if it started without them.
 func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.FixOptions) (Plan, error) {
 	// A failed start is no reason against another one, which shows whether the kubelet still fails, and why.
 	restarted := *snap
@@ -33,7 +33,7 @@ func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.Fix
 	return p, err
 }
 
-// planForNode is ForNode for a snapshot without an outage.
+// planForNode does the work of ForNode, on a snapshot from which a failure of the kubelet's last start was removed.
 func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.FixOptions) (Plan, error) {
 	fix, err := assess.PlanFix(ctx, snap, o)
 	switch {
@@ -136,8 +136,9 @@ func guaranteedContainers(snap *node.Snapshot) (all []Container) {
 // ForFiles returns an empty plan for files whose node is not known; see AddFile.
 func ForFiles() Plan { return Plan{Scope: NamedFiles, Harm: errUnchecked} }
 
-// AddFile plans to undo the damage in a file, and to convert it for the release, if one is given. A file without a
-// change is still listed in p.Items, with what remains wrong.
+// AddFile adds the fix of one file, whose content is blob and whose path is within root. The fix undoes damage, and
+// converts the file for releases if any are given. A file without a fix is still listed in p.Items, with what remains
+// wrong.
 func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, releases []string) error {
 	if c := remedy.FindForFile(ctx, filepath.Base(path), blob, releases); c != nil {
 		c.File = path
@@ -163,21 +164,21 @@ func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, rele
 	return nil
 }
 
-// Undo plans to take back the last fix of a node's state files, or of the file named by only. If the log has nothing to
-// undo, the plan lists the backups that it does not record.
-func Undo(w host.Options, only string) (p Plan, err error) {
+// Undo plans to take back the last fix on the node at opts: of all its state files, or just of the file only if that is
+// not "". If the log of fixes has nothing to undo, the plan lists the backups that the log does not know.
+func Undo(opts host.Options, only string) (p Plan, err error) {
 	p = Plan{Scope: LastFix, Harm: errUnchecked}
 	if only == "" {
-		p.Dir, err = resolvePath(w.Root, host.ReadLayout(w).Dir)
+		p.Dir, err = resolvePath(opts.Root, host.ReadLayout(opts).Dir)
 	} else {
-		only, err = resolvePath(w.Root, only)
+		only, err = resolvePath(opts.Root, only)
 		p.Dir = filepath.Dir(only)
 	}
 	if _, statErr := os.Stat(p.Dir); err != nil || errors.Is(statErr, os.ErrNotExist) {
 		return p, err
 	}
 	dir := rewrite.Open(p.Dir)
-	dir.Root = w.Root
+	dir.Root = opts.Root
 	p.Files, err = dir.PlanUndo(only)
 	if err == nil && len(p.Files) == 0 {
 		p.Unlogged, err = dir.UnloggedBackups(only)
@@ -208,4 +209,5 @@ func (p *Plan) addChange(root, path string, c remedy.Change) error {
 	return nil
 }
 
+// resolvePath returns the absolute, link-free path at which this process reaches path on the node at root.
 func resolvePath(root, path string) (string, error) { return (&input.Reader{Root: root}).Resolve(path) }

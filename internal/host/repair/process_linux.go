@@ -13,8 +13,8 @@ var fatalSignals = []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, sy
 // detachFromTerminal keeps the terminal's signals from a child.
 func detachFromTerminal(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} }
 
-// tryLock locks a directory until it is closed, and reports false if another has the lock.
-// Where the file system has no such locks, the check of each file before its write remains.
+// tryLock takes an exclusive lock on dir, which lasts until dir is closed. It returns false if another process holds
+// the lock. On a file system without such locks it returns true; each file is still checked for changes before its write.
 func tryLock(dir *os.File) bool {
 	return !errors.Is(syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB), syscall.EWOULDBLOCK)
 }

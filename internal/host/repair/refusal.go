@@ -43,9 +43,9 @@ func refusalOf(fix *assess.Fix, o assess.FixOptions) Refusal {
 	return NotRefused
 }
 
-// checkRestartIsHarmless returns an error unless a running kubelet is known to come back with the planned files, and
-// its pods to keep what they hold. An undo always passes, and with AllowLoss only a kubelet that would fail is refused.
-// A risk to pods also sets j.Plan.Refusal.
+// checkRestartIsHarmless returns an error unless the running kubelet is known to come back with the planned files, and
+// its pods to keep what they hold. It always allows an undo, and with AllowLoss it objects only to a kubelet that would
+// fail. If the objection is a risk to pods, it also sets j.Plan.Refusal.
 func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
 	outlook, after := j.Plan.Outlook, (*assess.Result)(nil)
 	switch {
@@ -66,8 +66,8 @@ func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
 	return riskyRestartError(after)
 }
 
-// assessNamedFiles assesses the node as its installed kubelet would find it with the planned files. The result is nil
-// if the node cannot be assessed.
+// assessNamedFiles simulates the start of the installed kubelet on the whole node, with the planned content in place of
+// the files that the user has named. It returns nil and Unsure if the node cannot be assessed.
 func (j *Job) assessNamedFiles(ctx context.Context) (*assess.Result, Outlook) {
 	whole, err := j.Replan(ctx)
 	if err != nil {
@@ -90,7 +90,8 @@ func (j *Job) assessNamedFiles(ctx context.Context) (*assess.Result, Outlook) {
 	return after, outlookOf(after)
 }
 
-// riskyRestartError says what is known of a restart, and how to go on. after may be nil.
+// riskyRestartError returns the error that refuses to restart a running kubelet, with advice on how to go on. after is
+// the assessment of the node with the planned files, and gives the reason; it may be nil.
 func riskyRestartError(after *assess.Result) error {
 	why, next := "", "to find out more, run ckpt verify"
 	if after != nil {
@@ -104,9 +105,9 @@ func riskyRestartError(after *assess.Result) error {
 		"to restart it all the same, add --allow-loss", why, next)
 }
 
-// Outcome returns how the job has ended, given the error of its last call. It is Bad if the kubelet is known to be
-// down, or if work was left undone; Unknown after any other error; and otherwise that of the node with the planned
-// files, or Good for files alone.
+// Outcome returns the job's result for the exit code; err is the error that ended the job, if any. It is Bad if the
+// kubelet is known to be down or work was left undone, and Unknown after any other error. Otherwise it is the outcome
+// of the node with the planned files, or Good if the plan is not for a whole node.
 func (j *Job) Outcome(err error) assess.Outcome {
 	p := &j.Plan
 	startErr, isStartErr := errors.AsType[*StartError](err)

@@ -32,7 +32,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 )
 
-// Job is one run of the procedure. Prepare and Apply fill in Steps and Applied.
+// Job carries out one Plan: it stops the kubelet, writes the state files, and starts the kubelet again. Prepare fills
+// in Steps, and Apply fills in Applied.
 type Job struct {
 	Root    string // of the node; "": this machine
 	Plan    Plan
@@ -58,7 +59,7 @@ type Job struct {
 	writeOnly  bool   // see Write
 }
 
-// Steps are what is done to the service.
+// Steps say whether a job stops and starts the kubelet's service, or why the service stays down.
 type Steps struct {
 	Stop, Start bool
 	Dependents  []string
@@ -83,8 +84,8 @@ var ErrChanged = errors.New("the node has changed since the plan was made; nothi
 // Needed reports whether a prepared job has anything to do.
 func (j *Job) Needed() bool { return !j.Plan.Refused() && (len(j.Plan.Files) > 0 || j.Steps.Start) }
 
-// Prepare sets j.Steps, and changes nothing on the node. It fails if they would not be safe, and may then set
-// j.Plan.Refusal.
+// Prepare decides whether the service has to be stopped and started, and stores that in j.Steps; it changes nothing on
+// the node. It fails if carrying out the plan would not be safe, and may then set j.Plan.Refusal.
 func (j *Job) Prepare(ctx context.Context) error {
 	j.Steps = Steps{}
 	if j.Boot {
@@ -140,9 +141,9 @@ func (j *Job) mayControlService() bool {
 	return len(p.Files) > 0 || (!p.OtherRelease && p.Scope != NamedFiles)
 }
 
-// chooseSteps decides on a stop and a start for a service in this phase, without regard to its constraints. Writing
-// files needs a stop. A start follows a stop, a failure or an interrupted earlier run, but not a conversion for another
-// release. With nothing to write, the kubelet is started only if it is not expected to fail or to harm pods.
+// chooseSteps decides whether to stop and start a service that is in this phase; dependents are the units that stop
+// with it. Writing files needs a stop. A start follows a stop, a failure or an interrupted earlier run, unless the
+// files are for another release or, with nothing to write, the kubelet would fail or harm pods.
 func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
 	p, owed := &j.Plan, j.readPending()
 	failing := phase.hasFailed()
@@ -197,8 +198,8 @@ func HoldSignals() (release func()) {
 	return func() { signal.Stop(held) }
 }
 
-// Apply carries out a prepared job: it locks the directory, prepares again, and then stops the service, writes and
-// starts it. The caller holds signals until it has reported the result.
+// Apply carries out a prepared job. It locks the directory, calls Prepare again, and then stops the service, writes the
+// files and starts the service. The caller should use HoldSignals until it has reported the result.
 func (j *Job) Apply(ctx context.Context) error {
 	if !j.Needed() {
 		return nil
@@ -243,9 +244,9 @@ func (j *Job) runSteps(ctx context.Context) (err error) {
 		ctx = context.WithoutCancel(ctx)
 	}
 	if j.Steps.Stop {
-		var untouched bool
-		untouched, err = j.stopService(ctx)
-		if untouched {
+		var stillRuns bool
+		stillRuns, err = j.stopService(ctx)
+		if stillRuns {
 			j.clearPending()
 			return err
 		}
@@ -260,9 +261,9 @@ func (j *Job) runSteps(ctx context.Context) (err error) {
 	return err
 }
 
-// stopService stops the service. A failed call counts as success if the service is down all the same. untouched reports
-// that the call failed and the service is known not to be stopping.
-func (j *Job) stopService(ctx context.Context) (untouched bool, err error) {
+// stopService stops the service. A failed attempt counts as success if the service is down all the same. With an error,
+// stillRuns is true if the service is known to be neither down nor stopping, so that it needs no start.
+func (j *Job) stopService(ctx context.Context) (stillRuns bool, err error) {
 	j.Progress(j.Service.Name() + " to stop")
 	if err = retry(func() error { return j.Service.Stop(ctx) }); err == nil {
 		return false, nil
@@ -331,8 +332,9 @@ func (j *Job) checkServiceIsDown(ctx context.Context) error {
 	return fmt.Errorf("%s is %s, and its kubelet would overwrite the result: stop it and whatever starts it", j.Service.Name(), state.Detail)
 }
 
-// refreshPlan replaces j.Plan by a new one, since containers come and go until the kubelet has stopped. It returns
-// ErrChanged if the new plan differs and is refused, lossy or has a worse outlook.
+// refreshPlan plans again after the kubelet has stopped, since containers come and go until then, and puts the result
+// in j.Plan. It returns ErrChanged if the new plan differs from the agreed one and is refused, costs pods something or
+// has a worse outlook.
 func (j *Job) refreshPlan(ctx context.Context) error {
 	now, err := j.replanGuarded(ctx)
 	switch {
@@ -369,8 +371,8 @@ func recoverTo(err *error) {
 	}
 }
 
-// startService starts the kubelet and waits until it is up, unless pods may then lose something that no plan has
-// named. Success clears the pending record.
+// startService starts the kubelet, waits until it is up, and then deletes the record that a start is owed. If pods
+// might lose something that the plan has not named, it leaves the kubelet stopped and returns an error.
 func (j *Job) startService(ctx context.Context) (err error) {
 	filesWereAssessed := j.Applied.Written && j.Plan.Scope == WholeNode
 	if !filesWereAssessed {
@@ -398,7 +400,7 @@ func (j *Job) startService(ctx context.Context) (err error) {
 	return err
 }
 
-// Backup returns where the old content of a written file is; "": nowhere.
+// Backup returns the path of the backup that the job has made of the file at path, or "" if it has made none.
 func (j *Job) Backup(path string) string {
 	for _, f := range j.Plan.Files {
 		if f.Path == path && j.Applied.Written {
@@ -408,7 +410,8 @@ func (j *Job) Backup(path string) string {
 	return ""
 }
 
-// StartCommand is how an operator starts what the job leaves stopped.
+// StartCommand returns the command with which an operator starts the service and its dependents, if the job leaves them
+// stopped.
 func (j *Job) StartCommand() string {
 	return Systemctl("start", append([]string{j.Service.Name()}, j.Steps.Dependents...)...)
 }

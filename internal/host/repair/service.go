@@ -52,7 +52,7 @@ type State struct {
 	Since      time.Duration // from the boot until the phase began; zero: unknown
 }
 
-// Constraints are what makes a restart more than a stop and a start.
+// Constraints are what stands in the way of stopping or starting a service, and which other services a stop affects.
 type Constraints struct {
 	// NoStop says why the service must not be stopped, and what to do instead.
 	NoStop error

@@ -15,7 +15,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// systemd is a Service that is a unit.
+// systemd is the Service of a kubelet that runs as a systemd unit. It works by running systemctl.
 type systemd struct {
 	unit    string
 	kubelet rewrite.Kubelet
@@ -28,7 +28,7 @@ const (
 	stopTimeout  = 5 * time.Minute // by default, systemd resorts to SIGKILL after 90 seconds
 )
 
-// Systemctl is the command by which an operator does something to units.
+// Systemctl returns a command for an operator to paste, such as "sudo systemctl start kubelet". It runs nothing.
 func Systemctl(verb string, units ...string) string {
 	text := "sudo systemctl " + verb
 	for _, unit := range units {
@@ -56,7 +56,7 @@ func (s *systemd) State(ctx context.Context) (State, error) {
 	switch {
 	case down && hasJob, beforeExecStart:
 		state.Phase = Queued
-		if waitsForUs(ctx, append(splitUnits(p["After"]), s.unit)) {
+		if isRunByStartOf(ctx, append(splitUnits(p["After"]), s.unit)) {
 			state.Phase = Waiting
 		}
 	case strings.HasSuffix(sub, "auto-restart"): // also failed-before-auto-restart
@@ -77,8 +77,9 @@ func (s *systemd) State(ctx context.Context) (State, error) {
 	return state, nil
 }
 
-// waitsForUs reports whether this process is part of the start of one of the units.
-func waitsForUs(ctx context.Context, units []string) bool {
+// isRunByStartOf reports whether systemd runs this process as part of starting one of the units, as with ExecStartPre.
+// That unit then waits for this process to end.
+func isRunByStartOf(ctx context.Context, units []string) bool {
 	id := os.Getenv("INVOCATION_ID")
 	return id != "" && slices.ContainsFunc(units, func(unit string) bool {
 		if !strings.HasSuffix(unit, ".service") {
@@ -207,12 +208,13 @@ func lastError(log string) string {
 	return lines[len(lines)-1]
 }
 
-// splitUnits splits a list of names, in which systemctl quotes those with a backslash.
+// splitUnits splits a list of unit names as systemctl show prints it, and unquotes the names that contain a backslash.
 func splitUnits(list string) []string {
 	return strings.Fields(strings.NewReplacer(`"`, "", `\\`, `\`).Replace(list))
 }
 
-// unitProperties returns properties of a unit. Those that this systemd does not have are empty.
+// unitProperties asks systemctl for a comma-separated list of a unit's properties, and returns their values by name.
+// Those that this systemd does not have are empty.
 func unitProperties(ctx context.Context, unit, properties string) (map[string]string, error) {
 	out, err := runCommand(ctx, queryTimeout, "systemctl", "show", "--property="+properties, unit)
 	values := map[string]string{}

@@ -37,8 +37,8 @@ func (e *StartError) Error() string {
 	return text
 }
 
-// retry makes a call up to three times, until it succeeds, times out or is cancelled. systemctl fails while systemd
-// re-executes itself, and when the processes of a closed session are signalled.
+// retry calls call until it succeeds, times out or is cancelled, at most three times. It is for systemctl, which fails
+// for a moment while systemd re-executes itself, or when a login session is closed.
 func retry(call func() error) error {
 	const retries = 2
 	err := call()

@@ -9,8 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Write replaces files of one kubelet, or a single file, and neither stops nor starts anything:
-// it fails if that kubelet runs or is about to. It takes paths on the node at root, and resolves them.
+// Write replaces state files of one kubelet, or any single file, without stopping or starting anything. It fails if
+// that kubelet runs or is about to. The paths in files are those on the node at root, and are replaced by the resolved
+// ones.
 func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
 	if len(files) == 0 {
 		return nil

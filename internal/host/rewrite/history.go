@@ -9,8 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
-// UnloggedBackups maps the path of each state file, or of only if that is set, to the path of its newest backup. It
-// leaves out a backup that the log lists or that equals the file. The first release of ckpt kept no log.
+// UnloggedBackups finds backups that the log does not list, as the first release of ckpt kept none. It maps the path of
+// each state file to that of its newest backup, unless the backup is logged or equals the file. If only is not "", it
+// looks at just that path.
 func (d *Dir) UnloggedBackups(only string) (map[string]string, error) {
 	entries, err := d.readLog()
 	if err != nil {
@@ -48,21 +49,22 @@ func (d *Dir) UnloggedBackups(only string) (map[string]string, error) {
 	return found, err
 }
 
-// HealedAtBoot reports whether the last change of a file was made at boot and left it with the content now. If so,
-// revert takes the change back; it is nil if the change was an undo, or its backup is gone.
-func (d *Dir) HealedAtBoot(path string, now []byte) (healed bool, revert *File) {
+// FixedAtBoot reports whether the file at path was last changed by ckpt fix --boot, and its current content is still
+// what that wrote. If so, revert is the write that takes the change back; it is nil if the change was itself an undo,
+// or its backup is gone.
+func (d *Dir) FixedAtBoot(path string, current []byte) (fixed bool, revert *File) {
 	entries, _ := d.readLog() // without a log, nothing is known to be ours
 	for _, e := range slices.Backward(entries) {
 		for _, c := range e.Files {
-			neverWritten := c.Was == contentHash(now) // the log is written first
+			neverWritten := c.Was == contentHash(current) // the log is written first
 			if filepath.Join(d.Path, c.File) != path || neverWritten {
 				continue
 			}
-			if !e.Boot || c.Is != contentHash(now) {
+			if !e.Boot || c.Is != contentHash(current) {
 				return false, nil
 			}
 			if old, err := d.readBackup(path, c.Was); err == nil && c.Why != reasonUndo {
-				revert = &File{Path: path, Old: now, New: old, Why: reasonUndo}
+				revert = &File{Path: path, Old: current, New: old, Why: reasonUndo}
 			}
 			return true, revert
 		}

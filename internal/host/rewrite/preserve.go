@@ -17,18 +17,19 @@ type preservingFS struct {
 	dir string
 }
 
-// Rename renames from to to. If to replaces or backs up a file in p.dir, from first gets that file's mode, owner and
-// extended attributes, and is synced.
+// Rename renames the temporary file from to the path to. If to is a file in p.dir or a backup of one, the temporary
+// file first gets that file's mode, owner and extended attributes.
 func (p preservingFS) Rename(from, to string) error {
 	name, _, _ := strings.Cut(filepath.Base(to), BackupMark)
-	if err := preserve(filepath.Join(p.dir, name), from); err != nil {
+	if err := copyMetadata(filepath.Join(p.dir, name), from); err != nil {
 		return err
 	}
 	return os.Rename(from, to)
 }
 
-// preserve gives a file the mode, owner and extended attributes of original, if that exists, and syncs it.
-func preserve(original, path string) error {
+// copyMetadata gives the file at path the mode, owner and extended attributes of original, and syncs it. It does
+// nothing if original does not exist.
+func copyMetadata(original, path string) error {
 	info, err := os.Stat(original)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

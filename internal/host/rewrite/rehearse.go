@@ -49,14 +49,14 @@ func (d *Dir) Rehearse(files []File) error {
 	if err != nil {
 		return err
 	}
-	trials := []trial{{dir: d.Path, original: filepath.Join(d.Path, Log), content: log}}
+	trials := []trialFile{{dir: d.Path, original: filepath.Join(d.Path, Log), content: log}}
 	for _, f := range files {
 		if _, err := d.readFile(f.Path); err != nil && !errors.Is(err, filestore.ErrKeyNotFound) {
 			return err
 		}
 		trials = append(trials,
-			trial{dir: filepath.Dir(f.Path), original: f.Path, content: f.New},
-			trial{dir: backupDir(f.Path), original: f.Path, content: f.Old, mark: BackupMark})
+			trialFile{dir: filepath.Dir(f.Path), original: f.Path, content: f.New},
+			trialFile{dir: backupDir(f.Path), original: f.Path, content: f.Old, mark: BackupMark})
 	}
 	for _, t := range slices.Backward(trials) { // an error should name a state file, not the log
 		defer os.Remove(t.path()) // not sooner, since the disk needs room for all at once
@@ -67,19 +67,21 @@ func (d *Dir) Rehearse(files []File) error {
 	return nil
 }
 
-// trial is a file that stands in for a new version of original, or for its backup.
-type trial struct {
+// trialFile is a temporary file that Rehearse writes in place of a new state file, a backup or the log, to see whether
+// the real write would succeed.
+type trialFile struct {
 	dir, original string
 	mark          string // tells the two apart
 	content       []byte
 }
 
-func (t trial) path() string {
+// path returns the hidden name under which the trial file is written.
+func (t trialFile) path() string {
 	return filepath.Join(t.dir, "."+filepath.Base(t.original)+t.mark+trialSuffix)
 }
 
 // write creates the file with the attributes of its original, and syncs it.
-func (t trial) write() error {
+func (t trialFile) write() error {
 	if err := os.Remove(t.path()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -91,5 +93,5 @@ func (t trial) write() error {
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}
-	return preserve(t.original, t.path())
+	return copyMetadata(t.original, t.path())
 }

@@ -27,7 +27,7 @@ func namesBelow(t *testing.T, dir string) (names []string) {
 func TestRehearsalLeavesNothingBehind(t *testing.T) {
 	d, files := node(t, "cpu_manager_state", deviceFile)
 	want := namesBelow(t, d.Path)
-	if err := os.WriteFile(trial{dir: d.Path, original: files[0].Path}.path(), []byte("from a crash"), 0o600); err != nil {
+	if err := os.WriteFile(trialFile{dir: d.Path, original: files[0].Path}.path(), []byte("from a crash"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := d.Rehearse(files); err != nil {

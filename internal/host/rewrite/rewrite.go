@@ -9,7 +9,7 @@
 //   - If one of several files cannot be written, those before it are put back. A crash
 //     may leave some of them written, each of them whole.
 //   - No state file is replaced while its kubelet listens at a socket. The caller rules out
-//     one that is about to start, with [Stopped] or through its service.
+//     one that is about to start, with [CheckStopped] or through its service.
 //
 // # What is not
 //
@@ -50,7 +50,7 @@ var errChanged = errors.New("the file has changed")
 // at most: a node may need a fix after each boot.
 const maxEntries = 100
 
-// File is one to replace.
+// File is a file to replace, with its old and new content. Replace records in it how far it has come.
 type File struct {
 	Path     string // without links
 	Old, New []byte // nil: there is no such file
@@ -62,20 +62,20 @@ type File struct {
 	Written, Restored bool
 }
 
-// Cost is what pods may lose by a change: Pods are their UIDs, none if it is not known
-// which have something to lose.
+// Cost lists, by UID, the pods that may lose something by a change. The list is empty if it is not known which pods
+// those are.
 type Cost struct {
 	Pods []string `json:"pods"`
 }
 
-// Entry is a line of the log.
+// Entry is one line of the log ckpt-fix.log: the files that one run has changed.
 type Entry struct {
 	Time  time.Time `json:"time"`
 	Files []Change  `json:"files"`
 	Boot  bool      `json:"boot,omitempty"`
 }
 
-// Change is a file in the log. Its contents are named by their SHA-256.
+// Change is the change of one file in the log. The old and new content are identified by their SHA-256.
 type Change struct {
 	File  string `json:"file"` // as seen from the log
 	Why   string `json:"why"`
@@ -85,10 +85,10 @@ type Change struct {
 	Cost  *Cost  `json:"cost,omitempty"`
 }
 
-// CostOf returns the cost of the last logged change of the named file, whose content is now.
-// It returns nil if that cost nothing, or if the file is not as ckpt fix left it.
-func CostOf(log []byte, name string, now []byte) *Cost {
-	all, is := parseLog(log), contentHash(now)
+// CostOf returns what pods may lose by the last change of the named file in log, the content of ckpt-fix.log. It
+// returns nil if they lose nothing, or if the file's current content is no longer what ckpt fix wrote.
+func CostOf(log []byte, name string, current []byte) *Cost {
+	all, is := parseLog(log), contentHash(current)
 	for _, e := range slices.Backward(all) {
 		for _, c := range e.Files {
 			if c.File == name {
@@ -102,7 +102,8 @@ func CostOf(log []byte, name string, now []byte) *Cost {
 	return nil
 }
 
-// Dir is the directory of a kubelet, or of a file that a person has named.
+// Dir is a directory in which files are replaced, with backups and a log of the changes. It is a kubelet's directory,
+// or that of a file that the user has named.
 type Dir struct {
 	Path string
 	Root string // of its node; "": this machine
@@ -119,8 +120,8 @@ func Open(path string) *Dir {
 	}}
 }
 
-// Replace logs the change, and then replaces all files or, if that fails, none. It fills in their backups, and reads
-// them back to check them.
+// Replace logs the change, and then replaces all files or, if that fails, none. It sets the Backup of each File, and
+// finally reads the files back to check that nothing else has written them.
 func (d *Dir) Replace(files []File) error {
 	entry, err := d.newEntry(files)
 	if err != nil {
@@ -257,9 +258,9 @@ func (d *Dir) rollBack(files []File) (err error) {
 	return err
 }
 
-// PlanUndo returns the files of the last change that is not undone, with their present content as Old and their backup
-// as New; none if there is no such change. It fails if one of them has changed since, or its backup is gone. If only
-// is set, just the file with that path counts.
+// PlanUndo returns the writes that would take back the last logged change that is not undone yet, or none. Each File
+// has the present content as Old and the backup as New. It fails if a file has changed since, or its backup is gone. If
+// only is not "", it considers just that path.
 func (d *Dir) PlanUndo(only string) ([]File, error) {
 	entries, err := d.readLog()
 	if err != nil {
@@ -395,7 +396,8 @@ func (d *Dir) writeLog(all []Entry) error {
 	return explainError(path, err)
 }
 
-// contentHash returns the SHA-256 by which the log names a content; "": there is no file.
+// contentHash returns the SHA-256 by which the log identifies a file's content. For nil, which stands for a missing
+// file, it returns "".
 func contentHash(blob []byte) string {
 	if blob == nil {
 		return ""

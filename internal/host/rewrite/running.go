@@ -22,10 +22,10 @@ import (
 // 10 seconds, as kubeadm installs it, and it needs a few more.
 var restartDelay = 20 * time.Second
 
-// CheckStopped returns an error if path is a state file of a kubelet that runs or is about to be
-// restarted, or if that cannot be determined. After a recent failure of the kubelet it waits to
-// see whether a restart follows, and calls waits meanwhile.
-func CheckStopped(ctx context.Context, root, path string, waits func()) error {
+// CheckStopped returns an error if path is a state file of a kubelet that runs or is about to be restarted, or if that
+// cannot be determined. root is that of the node. After a recent failure of the kubelet it waits to see whether a
+// restart follows, and calls onWait repeatedly meanwhile.
+func CheckStopped(ctx context.Context, root, path string, onWait func()) error {
 	dir, ok := KubeletDir(path)
 	if !ok {
 		return nil
@@ -37,7 +37,7 @@ func CheckStopped(ctx context.Context, root, path string, waits func()) error {
 	}
 	// A failure that is dated in the future comes from a wrong clock, and is not waited for.
 	for until := failedStart.Add(restartDelay); time.Now().Before(until) && time.Until(until) <= restartDelay; {
-		waits()
+		onWait()
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -107,8 +107,8 @@ var (
 	rootDirFlag       = regexp.MustCompile(`\x00--?root-dir[=\x00]([^\x00]*)`)
 )
 
-// Kubelet is the kubelet that keeps its files in Dir, a path for this process, on the node
-// at Root. No link to one of its sockets leads out of Root.
+// Kubelet finds out from sockets and processes whether one kubelet runs. Dir is that kubelet's directory as this
+// process reaches it, and Root the root of its node, out of which no link is followed.
 type Kubelet struct{ Root, Dir string }
 
 const podsSocket, devicesSocket = "/pod-resources/kubelet.sock", "/device-plugins/kubelet.sock"
@@ -119,7 +119,8 @@ var sockets = [...]string{podsSocket, devicesSocket}
 // defaultDir has the device manager's socket whatever --root-dir says.
 const defaultDir = "/var/lib/kubelet"
 
-// resolveWithinRoot follows the links of a path as the node at root would, and fails if it is outside of root.
+// resolveWithinRoot follows the links in path, a path of this process, as the node at root would. It fails if path is
+// outside root. Without a root, it returns path as it is.
 func resolveWithinRoot(root, path string) (string, error) {
 	if root == "" {
 		return path, nil
@@ -167,9 +168,8 @@ func Listens(root, dir string) bool {
 	})
 }
 
-// Ready reports whether the kubelet's device manager listens. It starts after the CPU and
-// memory managers have accepted their files. since is when it last began to, even if it has
-// ended; zero: unknown.
+// Ready reports whether the kubelet's device manager listens, which shows that the CPU and memory managers have
+// accepted their files. since is when its socket was created, even if that kubelet has ended, or zero if there is none.
 func (k Kubelet) Ready() (ready bool, since time.Time) {
 	usual, _ := (&input.Reader{Root: k.Root}).Resolve(defaultDir) // "" if there is none
 	for _, dir := range slices.Compact([]string{k.Dir, cmp.Or(usual, k.Dir)}) {
@@ -182,7 +182,8 @@ func (k Kubelet) Ready() (ready bool, since time.Time) {
 	return ready, since
 }
 
-// Visible reports whether there is a process or a socket by which to follow the kubelet's start.
+// Visible reports whether the kubelet has a process or a socket that this process can see. Without one, nothing shows
+// how far its start has come.
 func (k Kubelet) Visible() bool {
 	made, _ := k.probeSocket(podsSocket)
 	_, since := k.Ready()

@@ -34,7 +34,8 @@ type Command struct {
 	Conditional bool
 }
 
-// Shell is the state of one shell.
+// Shell evaluates scripts without running them: it keeps their variables, and lists their commands. Once it meets a
+// construct that it cannot follow, it marks the script as unsupported, and every later value is Unknown.
 type Shell struct {
 	// Commands are those seen so far, apart from the builtins that Run evaluates.
 	Commands []Command
@@ -77,8 +78,8 @@ func (s *Shell) Var(name string) Word {
 // Vars returns all variables, whether they are exported or not.
 func (s *Shell) Vars() map[string]Word { return s.env }
 
-// spendBudget charges size bytes, and reports whether the budget holds; if not, the script is marked unsupported. The
-// minimum charge bounds recursion and empty words.
+// spendBudget counts size bytes against the limit on the shell's work, and reports whether the limit still holds; if
+// not, it marks the script as unsupported. Every call costs at least minCharge, which bounds recursion and empty words.
 func (s *Shell) spendBudget(size int) bool {
 	s.budget = max(s.budget-max(size, minCharge), -1)
 	s.unsupported = s.unsupported || s.budget < 0
@@ -154,8 +155,8 @@ func setsArguments(operands []Word) bool {
 	return false
 }
 
-// addCommand appends a command to s.Commands. It is conditional after a possible exit; after an unsupported construct
-// it also gets an Unknown argument.
+// addCommand appends a command to s.Commands, and marks it as conditional also if the script may have exited before it.
+// After an unsupported construct, the command is conditional and gets an extra Unknown argument.
 func (s *Shell) addCommand(argv []Word, conditional bool) {
 	if s.unsupported {
 		argv = append(argv, Word{Text: Unknown, File: argv[0].File})
@@ -183,8 +184,8 @@ func (s *Shell) tryAssign(w Word, conditional bool) bool {
 	return true
 }
 
-// sourceFile evaluates the "." builtin. Anything but one absolute path of a readable file marks the script
-// unsupported.
+// sourceFile evaluates the "." builtin with these arguments. chained is set if it follows &&, || or |, which makes all
+// of the file conditional. Anything but one absolute path of a readable file marks the script as unsupported.
 func (s *Shell) sourceFile(args []Word, chained bool) {
 	text, ok := "", false
 	if len(args) == 1 && strings.HasPrefix(args[0].Text, "/") {

@@ -15,9 +15,9 @@ type cache struct {
 	cpus      int // that share it
 }
 
-// assignUncoreCaches gives each core the id of its first cache beyond level 2 that is not shared by
-// the whole node. Many virtual machines describe no caches: from the first core without
-// a description on, cores keep the id of their socket.
+// assignUncoreCaches sets the Uncore ID of the cores of one NUMA node, as cadvisor does: to the ID of the first cache
+// above level 2 that the node's CPUs do not all share. It stops at the first core whose caches cannot be read, as in
+// many virtual machines; the remaining cores keep the ID of their socket.
 func (r *reader) assignUncoreCaches(cores []machine.Core) {
 	for i := range cores {
 		caches, err := r.readCaches(cores[i].Threads[0])

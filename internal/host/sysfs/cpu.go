@@ -18,11 +18,11 @@ type coreID struct {
 	book, drawer string
 }
 
-// readCores groups the online CPUs among paths, which are their directories, by physical core. A CPU without topology
-// files is left out with a note.
-func (r *reader) readCores(paths []string) ([]machine.Core, error) {
+// readCores groups the CPUs whose directories are cpuDirs by physical core, and skips offline ones. A CPU without
+// topology files is left out with a note.
+func (r *reader) readCores(cpuDirs []string) ([]machine.Core, error) {
 	var cores coreList
-	for _, p := range paths {
+	for _, p := range cpuDirs {
 		cpu, err := leadingNumber(path.Base(p), "cpu")
 		if err != nil {
 			return nil, fmt.Errorf("/sys/%s: no number of a CPU", p)
@@ -63,9 +63,10 @@ func (l *coreList) add(id coreID, cpu int) {
 	l.all[i].Threads = append(l.all[i].Threads, cpu)
 }
 
-// readCoreID reads the core and package ids below a CPU's directory, and on s390 also book and drawer.
-func (r *reader) readCoreID(cpu string) (id coreID, err error) {
-	topology := r.openAttributes(cpu + "/topology")
+// readCoreID reads which core a CPU is in, from its directory dir: the core and package IDs, and on s390 also book and
+// drawer.
+func (r *reader) readCoreID(dir string) (id coreID, err error) {
+	topology := r.openAttributes(dir + "/topology")
 	defer topology.close()
 	id.core, err = topology.readInt("core_id")
 	if err != nil {
@@ -83,8 +84,8 @@ func (r *reader) readCoreID(cpu string) (id coreID, err error) {
 	return id, err
 }
 
-// online is the list of online CPUs. Its zero value has all of them,
-// as a kernel that cannot turn CPUs off has no list.
+// online is the kernel's list of online CPUs. Its zero value takes every CPU for online, since a kernel that cannot
+// turn CPUs off has no such list.
 type online struct {
 	listed bool
 	list   string
@@ -115,8 +116,8 @@ func (r *reader) readOnline() online {
 	return o
 }
 
-// parseRange reads 3 or 3-5 as cadvisor does. Package cpulist would also accept "+3" and numbers
-// beyond 16 bits, and would refuse a whole list for one invalid range.
+// parseRange parses one element of a CPU list, such as 3 or 3-5, as cadvisor does. Package cpulist does not fit here:
+// it also accepts "+3" and numbers beyond 16 bits, and refuses a whole list for one invalid range.
 func parseRange(part string) (first, last uint64, ok bool) {
 	from, to, isRange := strings.Cut(part, "-")
 	if !isRange {

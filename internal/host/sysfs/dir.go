@@ -16,8 +16,8 @@ const (
 	entryLimit     = 1 << 20  // a node has an entry for each 128 MiB of its memory
 )
 
-// Dir is a directory as a file system that links cannot leave. A kernel's own
-// links in /sys are relative and stay inside.
+// Dir is an fs.FS of one directory, such as /sys, that no symbolic link can lead out of. The kernel's own links in /sys
+// are relative and stay inside.
 type Dir struct {
 	root   *os.Root
 	denied *bool // shared with the directories below

@@ -18,13 +18,13 @@
 //   - NUMA nodes are sorted by their ids; cadvisor has them in the order of
 //     their names (node1, node10, node2). CPUs of a core stay in that order:
 //     cpu1, cpu10, cpu2.
-//   - Survey is for copies, where a missing file says nothing about the machine.
+//   - ReadPartial is for copies, where a missing file says nothing about the machine.
 //     It gives the machine that Read gives for the whole, or says which part is
 //     unknown.
 //
 // # What is not
 //
-//   - Survey cannot miss what no other file refers to: the caches of all CPUs,
+//   - ReadPartial cannot miss what no other file refers to: the caches of all CPUs,
 //     smt/control, all of cgroup v1, or the hugepages of a node without memory.
 //   - On s390x, cores are told apart by book and drawer, as cadvisor does since
 //     0.51. The kubelets before 1.32 read no topology there, which the

@@ -63,7 +63,8 @@ func (e *TooManyError) Error() string {
 	return fmt.Sprintf("%s: more than %d entries", e.Dir, e.Limit)
 }
 
-// matchNumbered returns a matcher for the glob prefix*[0-9]: node0, but node_extra2 too.
+// matchNumbered returns a function that matches names as cadvisor's glob prefix*[0-9] does. For the prefix "node" that
+// is node0, but also node_extra2.
 func matchNumbered(prefix string) func(string) bool {
 	return func(name string) bool {
 		rest, ok := strings.CutPrefix(name, prefix)

@@ -43,8 +43,9 @@ func (r *reader) openAttributes(path string) attributeDir {
 	return attributeDir{path: path, fsys: &Dir{inner, d.denied}}
 }
 
-// cpuDirShortcut splits a path within a CPU's directory into the cached devices/system/cpu and the rest; ok is false
-// for other paths. It saves the dozen steps from the top, through the kernel's link from a node to its CPU.
+// cpuDirShortcut finds a faster way to open path, if that lies in the directory of a CPU: base is devices/system/cpu,
+// already open, and rest is the path from there. It also recognises the kernel's link from a NUMA node to its CPU. ok
+// is false for any other path.
 func (r *reader) cpuDirShortcut(d *Dir, path string) (base *os.Root, rest string, ok bool) {
 	rest, ok = strings.CutPrefix(path, cpuDir+"/")
 	if ok {
@@ -67,7 +68,8 @@ func (r *reader) cpuDirShortcut(d *Dir, path string) (base *os.Root, rest string
 	return base, rest, base != nil
 }
 
-// cachedRoot opens a directory once, until r is closed; nil if it cannot be.
+// cachedRoot returns the open directory at path within d, or nil if it cannot be opened. The directory stays open for
+// later calls until the reader is closed.
 func (r *reader) cachedRoot(d *Dir, path string) *os.Root {
 	root, known := r.openRoots[path]
 	if !known {

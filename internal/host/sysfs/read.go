@@ -18,7 +18,7 @@ const (
 	maxNodes = 1024
 )
 
-// Reading is a machine and how it was found.
+// Reading is the result of reading /sys and /proc: the machine, and what could not be read of it.
 type Reading struct {
 	Machine machine.Machine
 	// NoNUMA: the kernel names no NUMA node, and the processor packages stand
@@ -26,13 +26,14 @@ type Reading struct {
 	NoNUMA bool
 	// Lost is what made cadvisor give up on the topology; nil: nothing did.
 	Lost error
-	// Unknown is what Survey could not find out.
+	// Unknown is what ReadPartial could not find out.
 	Unknown Unknown
 	// Notes are what was passed over, a sentence each.
 	Notes []string
 }
 
-// reader goes through sys as cadvisor goes through /sys.
+// reader reads a machine's topology from /sys, in the same order and with the same tolerance as cadvisor, on which the
+// kubelet relies.
 type reader struct {
 	sys    fs.FS
 	online online

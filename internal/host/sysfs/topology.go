@@ -15,8 +15,8 @@ const (
 	cpuDir  = "devices/system/cpu"
 )
 
-// readTopology returns the NUMA nodes and how many CPUs the kubelet counts. If the kernel lists no node, packages
-// stand in and noNUMA is set.
+// readTopology returns the NUMA nodes and how many CPUs the kubelet counts. If the kernel lists no NUMA node, each
+// processor package counts as one, and noNUMA is set.
 func (r *reader) readTopology() (nodes []machine.Node, cpus int, noNUMA bool, err error) {
 	names, err := r.listDir(nodeDir, maxNodes, matchNumbered("node"))
 	if err != nil {
@@ -88,8 +88,8 @@ func (r *reader) readNode(name string) (n machine.Node, err error) {
 	return n, err
 }
 
-// nodesFromPackages makes a node of each processor package. All CPUs are counted here,
-// also those that are offline.
+// nodesFromPackages returns a NUMA node for each processor package, for a kernel without NUMA, and the number of CPUs.
+// As in cadvisor, that number includes offline CPUs.
 func (r *reader) nodesFromPackages() ([]machine.Node, int, error) {
 	names, err := r.listDir(cpuDir, maxCPUs, matchNumbered("cpu"))
 	if err != nil {

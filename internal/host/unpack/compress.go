@@ -41,7 +41,8 @@ func decompress(in *bufio.Reader, kind sniff.Kind) (plain io.Reader, err error) 
 	return &decompressor{src: plain}, commonError(err)
 }
 
-// decompressor repeats its first error, which a Peek would otherwise swallow.
+// decompressor reads decompressed data, and keeps returning its first error, which a Peek of bufio would otherwise
+// swallow.
 type decompressor struct {
 	src io.Reader
 	err error

@@ -40,7 +40,8 @@ type Reader interface {
 // HeadSize is how many bytes Recognize needs.
 const HeadSize = 4096
 
-// Recognize reports whether a file that starts with head is meant for NewReader.
+// Recognize reports whether head, the first HeadSize bytes of a file, looks like an archive, compressed or not, so that
+// the file should go to NewReader.
 func Recognize(head []byte) bool {
 	if kind := sniff.Guess(head); kind != sniff.Gzip {
 		// head is too short to look into the blocks of other compressions. A format that cannot be read counts too, so
@@ -51,8 +52,8 @@ func Recognize(head []byte) bool {
 	return sniff.Guess(inner).IsPacked()
 }
 
-// NewReader reads src. A zip archive has its index at the end, so it is held in memory
-// unless src is an *io.SectionReader.
+// NewReader returns a Reader of the tar or zip archive in src, which may be compressed. A zip archive has its index at
+// the end, so it is read into memory unless src is an *io.SectionReader.
 func NewReader(src io.Reader) (Reader, error) {
 	in := bufio.NewReaderSize(src, 1<<16)
 	head, _ := in.Peek(HeadSize)
@@ -79,6 +80,7 @@ func NewReader(src io.Reader) (Reader, error) {
 	}
 }
 
+// tarReader is the Reader of one tar archive, or of several that were joined with cat.
 type tarReader struct {
 	*tar.Reader
 	in *bufio.Reader

@@ -25,6 +25,7 @@ const (
 
 var errZipIndex = fmt.Errorf("its index needs more than the limit of %d MiB: unpack it first, or use tar", MaxZipIndex>>20)
 
+// zipReader is the Reader of a zip archive. It presents the members as those of a tar archive, sorted by name.
 type zipReader struct {
 	left    []*zip.File
 	current *zip.File

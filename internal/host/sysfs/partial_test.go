@@ -83,13 +83,13 @@ func (d partialDir) ReadDir(n int) ([]fs.DirEntry, error) {
 	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return slices.Contains(d.hidden, path.Join(d.name, e.Name())) }), err
 }
 
-func surveyWithout(t *testing.T, dir string, cause error, hidden ...string) (Reading, error) {
+func readWithout(t *testing.T, dir string, cause error, hidden ...string) (Reading, error) {
 	tree := partial{os.DirFS(dir), hidden, cause}
 	sys, err := fs.Sub(tree, "sys")
 	must(t, err)
 	proc, err := fs.Sub(tree, "proc")
 	must(t, err)
-	return Survey(sys, proc)
+	return ReadPartial(sys, proc)
 }
 
 // claims are the facts of a machine that a reading with these unknowns vouches for.
@@ -110,15 +110,15 @@ func claims(m machine.Machine, u Unknown) []string {
 	return all
 }
 
-// Whatever is left out or unreadable, a survey never gives another machine.
-func TestSurveyWithLessEvidence(t *testing.T) {
+// Whatever is left out or unreadable, ReadPartial never gives another machine.
+func TestReadPartialWithLessEvidence(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, shape := range [][2]int{{1, 1}, {1, 2}, {2, 2}} {
 		dir := t.TempDir()
 		plant(t, dir, kernelTree(shape[0], shape[1]))
 		whole, err := read(t, dir)
 		must(t, err)
-		if got, err := surveyWithout(t, dir, nil); err != nil || !reflect.DeepEqual(got, whole) {
+		if got, err := readWithout(t, dir, nil); err != nil || !reflect.DeepEqual(got, whole) {
 			t.Fatalf("whole copy: %+v, %v; want %+v", got, err, whole)
 		}
 		var paths []string
@@ -134,7 +134,7 @@ func TestSurveyWithLessEvidence(t *testing.T) {
 		}
 		for _, hidden := range effort.Sample(cases) {
 			for _, cause := range []error{fs.ErrNotExist, fs.ErrPermission} {
-				got, err := surveyWithout(t, dir, cause, hidden...)
+				got, err := readWithout(t, dir, cause, hidden...)
 				if err != nil {
 					if !slices.ContainsFunc(hidden, func(path string) bool { return strings.HasPrefix(path, "proc") }) {
 						t.Errorf("without %s: %v", hidden, err)
@@ -148,7 +148,7 @@ func TestSurveyWithLessEvidence(t *testing.T) {
 }
 
 // CPUs and memory are unknown separately, as in the reports of sos.
-func TestSurveyOfSOS(t *testing.T) {
+func TestReadPartialOfSOS(t *testing.T) {
 	dir := t.TempDir()
 	plant(t, dir, kernelTree(2, 2))
 	whole, err := read(t, dir)
@@ -160,7 +160,7 @@ func TestSurveyOfSOS(t *testing.T) {
 	} {
 		hidden, err := fs.Glob(os.DirFS(dir), "sys/"+pattern)
 		must(t, err)
-		got, err := surveyWithout(t, dir, fs.ErrNotExist, hidden...)
+		got, err := readWithout(t, dir, fs.ErrNotExist, hidden...)
 		must(t, err)
 		u := got.Unknown
 		if !strings.HasSuffix(fmt.Sprintf("%v; %v", u.Cores, u.Memory), want) || !slices.Equal(claims(whole.Machine, u), claims(got.Machine, u)) ||

@@ -14,7 +14,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
-// Unknown says why parts of a surveyed machine are not known; nil: the part is.
+// Unknown says which parts of a machine [ReadPartial] could not find out, and why. A nil error means that the part is
+// known.
 type Unknown struct {
 	Cores  error // which core, cache and NUMA node each online CPU is in
 	Memory error // which NUMA nodes there are, their memory and their hugepages
@@ -22,16 +23,15 @@ type Unknown struct {
 	PageSizes bool
 }
 
-// Survey is Read for a view that may be incomplete, such as a copy. What cannot be read is
-// taken from another file that has the same fact, or else is in Reading.Unknown. It fails if
-// it cannot tell which CPUs are online.
-func Survey(sys, proc fs.FS) (Reading, error) {
+// ReadPartial is Read for a /sys that may lack files, such as a copy. It takes a missing fact from another file that
+// has it, or else reports it in Reading.Unknown. It fails if it cannot tell which CPUs are online.
+func ReadPartial(sys, proc fs.FS) (Reading, error) {
 	r, err := newReader(sys, proc)
 	if err != nil {
 		return Reading{}, err
 	}
 	defer r.close()
-	s := &survey{reader: r}
+	s := &partialReader{reader: r}
 	cpus, err := s.onlineCPUs()
 	if s.garbled {
 		return Read(sys, proc)
@@ -45,7 +45,7 @@ func Survey(sys, proc fs.FS) (Reading, error) {
 		return Reading{}, &TooManyError{Dir: nodeDir, Limit: maxNodes}
 	}
 	for _, id := range slices.Sorted(maps.Keys(members)) {
-		s.Machine.Nodes = append(s.Machine.Nodes, s.surveyNode(id, members[id]))
+		s.Machine.Nodes = append(s.Machine.Nodes, s.readPartialNode(id, members[id]))
 	}
 	if s.garbled {
 		return Read(sys, proc)
@@ -67,7 +67,8 @@ func Survey(sys, proc fs.FS) (Reading, error) {
 	return s.Reading, nil
 }
 
-type survey struct {
+// partialReader builds a Reading from a /sys that may lack files, and records in Unknown what it cannot find out.
+type partialReader struct {
 	*reader
 	Reading
 	withoutTopology int // CPUs without a topology
@@ -76,14 +77,15 @@ type survey struct {
 	garbled bool
 }
 
-// hasRealContent reports whether blob is not empty and has no NUL. Of a kernel's file, some programs copy nothing.
+// hasRealContent reports whether a copied file of the kernel has its real content. Some programs copy such a file as
+// empty, or as NUL bytes.
 func hasRealContent(blob []byte) bool { return len(blob) > 0 && !slices.Contains(blob, 0) }
 
 // keepFirstError sets *reason to err, unless it is set already.
 func keepFirstError(reason *error, err error) { *reason = cmp.Or(*reason, err) }
 
 // readIDList reads a list such as 0-3,8; nil if it cannot.
-func (s *survey) readIDList(path string) []int {
+func (s *partialReader) readIDList(path string) []int {
 	blob, _ := readFile(s.sys, path, attributeLimit)
 	return parseIDList(strings.TrimSpace(string(blob)))
 }
@@ -104,7 +106,7 @@ func parseIDList(list string) (ids []int) {
 }
 
 // numberedEntries returns N for each entry of dir that is named prefixN.
-func (s *survey) numberedEntries(dir, prefix string) (ids []int) {
+func (s *partialReader) numberedEntries(dir, prefix string) (ids []int) {
 	names, _ := readNames(s.sys, dir, maxCPUs, matchNumbered(prefix))
 	for _, name := range names {
 		if id, err := strconv.ParseUint(name[len(prefix):], 10, 16); err == nil {
@@ -118,7 +120,7 @@ var processorLine = regexp.MustCompile(`(?m)^processor\s*:? (\d+)`)
 
 // onlineCPUs returns the online CPUs from /sys, or else from /proc/cpuinfo, and sets s.online. It sets s.garbled if
 // the list in /sys was copied but is invalid.
-func (s *survey) onlineCPUs() ([]int, error) {
+func (s *partialReader) onlineCPUs() ([]int, error) {
 	blob, err := readFile(s.sys, cpuDir+"/online", attributeLimit)
 	list := strings.TrimSpace(string(blob))
 	if parseIDList(list) == nil {
@@ -141,10 +143,10 @@ func (s *survey) onlineCPUs() ([]int, error) {
 func nodePath(id int) string { return fmt.Sprintf("%s/node%d", nodeDir, id) }
 func cpuPath(id int) string  { return fmt.Sprintf("%s/cpu%d", cpuDir, id) }
 
-// cpusByNode returns the online CPUs of each NUMA node. The kernel says that three times: by links from nodes to
-// CPUs, in cpulist, and by links from CPUs to nodes. A CPU without a node is grouped by its package, and makes cores
-// and memory unknown.
-func (s *survey) cpusByNode(cpus []int) map[int][]int {
+// cpusByNode groups the online CPUs by NUMA node, using whichever the copy has: links from nodes to CPUs, cpulist, or
+// links from CPUs to nodes. If the node of a CPU stays unknown, its package stands in, and cores and memory are marked
+// as unknown.
+func (s *partialReader) cpusByNode(cpus []int) map[int][]int {
 	members, nodeOf := map[int][]int{}, map[int]int{}
 	for _, id := range append(s.numberedEntries(nodeDir, "node"), s.readIDList(nodeDir+"/online")...) {
 		members[id] = nil
@@ -184,8 +186,9 @@ func (s *survey) cpusByNode(cpus []int) map[int][]int {
 	return members
 }
 
-// surveyNode reads what the copy has of a NUMA node, and records in s.Unknown what it lacks.
-func (s *survey) surveyNode(id int, cpus []int) machine.Node {
+// readPartialNode reads what the copy has of the NUMA node with this ID and these CPUs, and records in s.Unknown what
+// it lacks.
+func (s *partialReader) readPartialNode(id int, cpus []int) machine.Node {
 	n, dir := machine.Node{ID: id}, nodePath(id)
 	slices.SortFunc(cpus, func(a, b int) int { return strings.Compare(strconv.Itoa(a), strconv.Itoa(b)) }) // as their links are listed
 	var cores coreList
@@ -218,9 +221,10 @@ func (s *survey) surveyNode(id int, cpus []int) machine.Node {
 	return n
 }
 
-// checkNodes marks memory as unknown if the copy lacks a NUMA node: the online list or a node's distances name more
-// nodes or, without both, the nodes have over 1% less memory than the machine.
-func (s *survey) checkNodes() {
+// checkNodes marks the memory as unknown if the copy seems to lack a NUMA node. The list of online nodes, or a node's
+// distances, show how many there are. Without either, the sign is that the nodes have over 1% less memory than the
+// machine.
+func (s *partialReader) checkNodes() {
 	expected, memory := len(s.readIDList(nodeDir+"/online")), uint64(0)
 	for _, n := range s.Machine.Nodes {
 		expected = max(expected, len(n.Distances))
@@ -234,9 +238,10 @@ func (s *survey) checkNodes() {
 
 var defaultPageLine = regexp.MustCompile(`Hugepagesize:\s*(\d+) kB`)
 
-// checkHugepages marks memory as unknown if a node lacks a page size that appears elsewhere: the kernel lists every
-// size for every node that has memory. It also sets s.Unknown.PageSizes.
-func (s *survey) checkHugepages() {
+// checkHugepages marks the memory as unknown if a NUMA node lacks a page size that appears elsewhere, since the kernel
+// lists every size for every node with memory. It sets s.Unknown.PageSizes if the copy lacks the machine's own list of
+// sizes.
+func (s *partialReader) checkHugepages() {
 	all, _ := s.readHugepages("kernel/mm/hugepages")
 	s.Unknown.PageSizes = all == nil
 	if m := defaultPageLine.FindSubmatch(s.meminfo); m != nil {
@@ -259,7 +264,7 @@ func (s *survey) checkHugepages() {
 
 // checkCaches marks the cores as unknown if the copy has the shared cache of only some of them. Many virtual machines
 // describe none at all.
-func (s *survey) checkCaches() {
+func (s *partialReader) checkCaches() {
 	described, cores := 0, 0
 	for _, n := range s.Machine.Nodes {
 		for _, core := range n.Cores {
