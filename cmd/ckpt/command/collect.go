@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
+// collectOptions are the flags of ckpt collect.
 type collectOptions struct {
 	nodeFlags
 	file string

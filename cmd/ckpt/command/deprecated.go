@@ -52,8 +52,9 @@ func deprecate(cmd *cobra.Command, successor string) *cobra.Command {
 	return cmd
 }
 
-func noteDeprecated(cmd *cobra.Command, what, successor string) {
-	printNote(cmd, what+" is deprecated: use "+successor)
+// noteDeprecated says on standard error that a command or flag is deprecated, and what to use instead.
+func noteDeprecated(cmd *cobra.Command, name, successor string) {
+	printNote(cmd, name+" is deprecated: use "+successor)
 }
 
 // hiddenBool defines a deprecated boolean flag that the help does not show.
@@ -117,9 +118,9 @@ func (o *verifyOptions) addDeprecatedFlags(cmd *cobra.Command) {
 // progressMu guards standard error while several files are searched at once.
 var progressMu sync.Mutex
 
-// searchDeep sets o for the wide search of --deep, with progress on standard error, and returns the command's
-// context, which has no time limit.
-func searchDeep(cmd *cobra.Command, o *kubelet.DiagnoseOptions) context.Context {
+// enableDeepSearch changes the options of a diagnosis for --deep: it tries more kinds of damage, and prints its
+// progress on standard error. The result is the context for that search, which has no time limit.
+func enableDeepSearch(cmd *cobra.Command, o *kubelet.DiagnoseOptions) context.Context {
 	name := cmp.Or(o.FileName, "-")
 	//lint:ignore SA1019 The deprecated flag forwards to it.
 	o.Deep, o.Progress = true, func(stage string) {

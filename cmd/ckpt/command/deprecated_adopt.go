@@ -20,6 +20,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
+// adoptOptions are the flags of the deprecated ckpt adopt.
 type adoptOptions struct {
 	nodeFlags
 	destination
@@ -39,8 +40,8 @@ func newAdopt(env Env) *cobra.Command {
 	return cmd
 }
 
-// run runs the deprecated adopt: it adapts the CPU and memory files to the machine, writes them with --in-place
-// unless one is refused, and prints a summary.
+// run runs the deprecated adopt: it adapts the CPU and memory files to the machine, and prints a summary. With
+// --in-place it writes the adapted files, but none if any file cannot be adapted.
 func (o *adoptOptions) run(cmd *cobra.Command, env Env) error {
 	switch {
 	case o.inPlace == o.dryRun:
@@ -98,8 +99,8 @@ func (o *adoptOptions) run(cmd *cobra.Command, env Env) error {
 	return o.printSummary(cmd, env, s, code, writeErr)
 }
 
-// planChanges adapts the CPU and the memory file (with --only, one of them) to the machine in memory, and records the
-// outcome for each in s.Files. It returns a write for each file that could be adapted.
+// planChanges works out how the CPU and memory files (with --only, one of them) must change to fit the node's machine,
+// and records the outcome for each in s.Files. It returns the files to write, and writes nothing itself.
 func (s *adoptSummary) planChanges(snap *node.Snapshot) (changes []rewrite.File, err error) {
 	in := snap.Input
 	for _, name := range []string{startup.CPUManagerState, startup.MemoryManagerState} {
@@ -131,8 +132,9 @@ func (s *adoptSummary) planChanges(snap *node.Snapshot) (changes []rewrite.File,
 	return changes, nil
 }
 
-// recordWrites records in s how each planned write ended; changes are in the order of the adopted files in s.Files. It
-// returns a copy of the node's files with the changes applied, except those that writeErr prevented or rolled back.
+// recordWrites adds to the summary whether each of changes, the result of planChanges, was written, backed up or rolled
+// back. It returns a copy of files, the node's state files by name, with the new contents. If writing failed with
+// writeErr, only the changes that remain on disk are applied to that copy.
 func (s *adoptSummary) recordWrites(files map[string][]byte, changes []rewrite.File, writeErr error) map[string][]byte {
 	files = maps.Clone(files)
 	adopted := slices.DeleteFunc(slices.Clone(s.Files), func(f *adoptedFile) bool { return !f.Adopted })
@@ -151,6 +153,7 @@ func (s *adoptSummary) recordWrites(files map[string][]byte, changes []rewrite.F
 	return files
 }
 
+// adoptSummary is the report of ckpt adopt: what happened to each file, and how the kubelet starts afterwards.
 type adoptSummary struct {
 	SchemaVersion int            `json:"schemaVersion"`
 	Release       string         `json:"release"`
@@ -159,6 +162,7 @@ type adoptSummary struct {
 	Kubelets      []adoptedStart `json:"kubelets"`
 }
 
+// adoptedFile says whether ckpt adopt adapted one state file to the machine, and how or why not.
 type adoptedFile struct {
 	File     string           `json:"file"`
 	Adopted  bool             `json:"adopted"` // or would be
@@ -174,6 +178,7 @@ type adoptedFile struct {
 	After    *startup.Result  `json:"after,omitempty"`
 }
 
+// adoptedStart is the simulated start after ckpt adopt, with the state that the kubelet then has.
 type adoptedStart struct {
 	startup.Result
 	CPUState    *kubelet.CPUState    `json:"cpuState,omitempty"`

@@ -17,6 +17,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
+// migrateOptions are the flags of the deprecated ckpt migrate.
 type migrateOptions struct {
 	destination
 	fileFlags
@@ -45,8 +46,8 @@ func newMigrate(env Env) *cobra.Command {
 	return cmd
 }
 
-// parseFlags validates the flags for path, and sets o.isDir, the target and o.opts from them. A directory implies
-// --in-place.
+// parseFlags validates the flags for migrating the file or directory at path. It stores in o whether path is a
+// directory, which implies --in-place, what to convert to, and the options for reading the source.
 func (o *migrateOptions) parseFlags(r *input.Reader, path string) error {
 	var formats []string
 	for _, f := range kubelet.Formats() {
@@ -124,9 +125,9 @@ func (o *migrateOptions) run(cmd *cobra.Command, env Env, path string) error {
 	return o.printSummary(cmd, env, s, cmp.Or(code, faultsCode), cause)
 }
 
-// exitCodes judges the converted files. Code is the worst of their codes, or exitBad, with a cause, for a loss that
-// is not allowed; it decides whether anything is written. FaultsCode is exitBad if a result has an error that its
-// source lacks, which does not prevent the write.
+// exitCodes returns two exit codes for the converted files. Files are written only if code is exitGood, which needs
+// every conversion to succeed and any loss to be allowed; cause is the message for a loss that is not. faultsCode is
+// exitBad if a conversion has introduced an error, which does not prevent the write.
 func (o *migrateOptions) exitCodes(files []*migratedFile) (code, faultsCode int, cause error) {
 	isError := func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityError }
 	for _, f := range files {
@@ -220,12 +221,14 @@ func (o *migrateOptions) recordFailure(f *migratedFile, err error) {
 	}
 }
 
+// migrateSummary is the report of ckpt migrate.
 type migrateSummary struct {
 	SchemaVersion int             `json:"schemaVersion"`
 	DryRun        bool            `json:"dryRun"`
 	Files         []*migratedFile `json:"files"`
 }
 
+// migratedFile is one file of ckpt migrate: its converted bytes, what the conversion loses, and whether it was written.
 type migratedFile struct {
 	File        string            `json:"file"`
 	Out         string            `json:"out"`

@@ -33,18 +33,18 @@ func stateFileAt(path string) (kubelet.File, bool) {
 	return kubelet.File{}, false
 }
 
-// followRename updates f, which is migrated in place, for a target release that reads it under another name or not at
-// all. Name is the state file that f is, and earlier are the files converted before it.
+// followRename handles a file f that is migrated in place although the target release may read it under another name,
+// or not at all. stateFile says which of the kubelet's files f is, and earlier are the files converted before it.
 //
-// A file that the target lacks is skipped as lost. A renamed one is written under the target's name if that is free.
-// If both names exist, only the file that the target reads is written, and their modification times say which is
-// stale.
-func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, name kubelet.File, earlier []*migratedFile) {
+// If the target has no such file, f is skipped and its content counts as lost. If the target has renamed the file, f is
+// written under the new name, unless that exists. If both names exist, only the file that the target reads is written,
+// and their modification times say which is stale.
+func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFile kubelet.File, earlier []*migratedFile) {
 	release := cmp.Or(o.to.Release, f.Release)
 	if release == "" || f.Unused != "" {
 		return
 	}
-	otherName, targetReadsIt := otherFileName[name.Name], name.Span.Has(release)
+	otherName, targetReadsIt := otherFileName[stateFile.Name], stateFile.Span.Has(release)
 	if otherName == "" {
 		if !targetReadsIt && f.code == exitGood {
 			f.skipAsLost("kubelet " + release + " keeps no such file")
@@ -52,11 +52,11 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, name kub
 		}
 		return
 	}
-	otherPath := strings.TrimSuffix(f.File, name.Name) + otherName
+	otherPath := strings.TrimSuffix(f.File, stateFile.Name) + otherName
 	if _, err := os.Lstat(otherPath); errors.Is(err, fs.ErrNotExist) {
 		if !targetReadsIt && f.code == exitGood {
 			f.Out, f.old = otherPath, nil
-			f.Info = fmt.Sprintf("kubelet %s keeps this in %s; %s stays as it is", release, otherName, name.Name)
+			f.Info = fmt.Sprintf("kubelet %s keeps this in %s; %s stays as it is", release, otherName, stateFile.Name)
 		}
 		return
 	}
@@ -73,10 +73,10 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, name kub
 	}
 }
 
-// deferToOtherFile skips f because the target reads the file at otherPath instead. Nothing is lost if both convert to
-// the same bytes, or if the other file is good and newer. Otherwise f's content counts as lost, or f keeps the error
-// that it has. The recorded reason begins with prefix.
-func (o *migrateOptions) deferToOtherFile(r *input.Reader, f *migratedFile, otherPath, prefix string) {
+// deferToOtherFile marks f as skipped, because the target release reads the file at otherPath instead. Nothing is lost
+// if both convert to the same bytes, or if the other file is good and newer. Otherwise f's content counts as lost; if f
+// could not be converted, it keeps that error.
+func (o *migrateOptions) deferToOtherFile(r *input.Reader, f *migratedFile, otherPath, reasonPrefix string) {
 	order, err := compareModTimes(f.File, otherPath)
 	c, readErr := r.ReadFile(otherPath, nil)
 	other := o.convertFile(otherPath, c.Bytes, readErr)
@@ -84,11 +84,11 @@ func (o *migrateOptions) deferToOtherFile(r *input.Reader, f *migratedFile, othe
 	case err != nil:
 		f.Error, f.code = err.Error(), exitUndecided
 	case f.code == exitGood && bytes.Equal(f.new, other.new):
-		f.skipWithoutLoss(prefix + "says the same, as far as its format can")
+		f.skipWithoutLoss(reasonPrefix + "says the same, as far as its format can")
 	case order < 0 && other.source.State == kubelet.StateOK:
-		f.skipWithoutLoss(prefix + "is newer: this one is stale")
+		f.skipWithoutLoss(reasonPrefix + "is newer: this one is stale")
 	case f.code == exitGood:
-		f.skipAsLost(prefix + "differs, and is broken or not newer")
+		f.skipAsLost(reasonPrefix + "differs, and is broken or not newer")
 		if len(f.Losses) > 0 {
 			f.Info = fmt.Sprintf("to keep this file's state, run `mv -n %s %s` and migrate again",
 				termtext.ShellWord(otherPath), termtext.ShellWord(otherPath+".stale"))
@@ -127,8 +127,9 @@ func (f *migratedFile) skipAsLost(why string) {
 	}
 }
 
-// keepOnlyResizeLosses narrows the losses of a skipped actuated_pods_state, f, to where it differs from the
-// allocated_pods_state among earlier: the resizes that are under way. Without such a converted file, f is unchanged.
+// keepOnlyResizeLosses reduces the losses of f, an actuated_pods_state that the target release does not read, to the
+// resizes that are under way. Those are its differences from allocated_pods_state, which keeps the rest. It does
+// nothing unless earlier has a converted allocated_pods_state.
 func (f *migratedFile) keepOnlyResizeLosses(earlier []*migratedFile) {
 	for _, other := range earlier {
 		isAllocatedFile := other.Kind == f.Kind && filepath.Base(other.File) == startup.AllocatedPods

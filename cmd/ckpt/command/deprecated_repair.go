@@ -14,6 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/undo"
 )
 
+// repairOptions are the flags of the deprecated ckpt repair.
 type repairOptions struct {
 	destination
 	fileFlags
@@ -40,6 +41,7 @@ func newRepair(env Env) *cobra.Command {
 	return cmd
 }
 
+// checkFlags rejects a wrong use of --apply and --reseal, and checks where the repaired copy of path is to be written.
 func (o *repairOptions) checkFlags(cmd *cobra.Command, path string) error {
 	switch {
 	case o.fix.Apply < 1 && cmd.Flags().Changed("apply"):
@@ -105,6 +107,7 @@ func (o *repairOptions) run(cmd *cobra.Command, env Env, path string) error {
 	return o.printSummary(cmd, env, s, code, nil)
 }
 
+// repairSummary is the report of ckpt repair: the damage that was found and undone, or why the file was not changed.
 type repairSummary struct {
 	SchemaVersion int                   `json:"schemaVersion"`
 	File          string                `json:"file"`
@@ -126,8 +129,8 @@ type repairSummary struct {
 	Backup        string                `json:"backup,omitempty"`
 }
 
-// repairInMemory applies o.fix to blob, and returns the repaired bytes and a summary, which holds any error. It
-// writes nothing.
+// repairInMemory undoes the damage in blob, the content of the file at path, or reseals it, as the flags say. It
+// returns the repaired bytes and the summary to print, which also holds any error.
 func (o *repairOptions) repairInMemory(path string, blob []byte, opts kubelet.Options) ([]byte, *repairSummary) {
 	//lint:ignore SA1019 The deprecated command forwards to it.
 	r, err := kubelet.Repair(blob, o.fix, opts)

@@ -88,7 +88,8 @@ func (t *fileTable) File(f report.File) error {
 // Close writes the rows that are still buffered.
 func (t *fileTable) Close() error { return t.w.Flush() }
 
-// writeMatrix prints a table for each kind: what each kubelet does with the files of the others.
+// writeMatrix prints the output of explain --matrix. For each kind of state file, a table says whether each kubelet
+// release reads the file that each other release writes.
 func writeMatrix(cmd *cobra.Command) error {
 	short := strings.NewReplacer(kubelet.GatePodLevelResourceManagers, "P", kubelet.GateExclusiveCPUResize, "X")
 	label := func(release string, gates []string) string { return release + short.Replace(strings.Join(gates, "")) }

@@ -42,8 +42,8 @@ func (o *destination) addFileFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVarP(&o.out, "output", "o", "", "write the result to `FILE`; - for standard output")
 }
 
-// checkDestination requires exactly one destination for what is made from the file at path. It turns an --output such
-// as /dev/stdout into "-".
+// checkDestination fails unless the flags say where to put the result for the input file at path: --output or
+// --in-place, but not both, or only --dry-run. It changes an --output such as /dev/stdout to "-".
 func (o *destination) checkDestination(path string) error {
 	switch name := fileDescriptorName(o.out); name {
 	case "": // an ordinary file
@@ -115,11 +115,11 @@ func (o *destination) writeFiles(cmd *cobra.Command, files []rewrite.File) error
 	return rewrite.WriteOutput(f)
 }
 
-// summary is what one of these commands has done. Scripts depend on its JSON fields.
+// summary is the report of the deprecated repair, migrate or adopt. Scripts depend on its JSON fields.
 type summary interface{ writeText(*page.Page) }
 
-// printSummary prints s as text or JSON, on standard error if the result itself went to standard output. It returns
-// the error that ends the command with code and, unless it is nil, the message of cause.
+// printSummary prints s as text or JSON, on standard error if the resulting file went to standard output. It returns an
+// error that ends the command with the exit code, and with cause as its message if that is not nil.
 func (o *destination) printSummary(cmd *cobra.Command, env Env, s summary, code int, cause error) (err error) {
 	w := cmd.OutOrStdout()
 	if o.out == input.Stdin && !o.dryRun {
@@ -162,6 +162,7 @@ func (o *destination) maskExplanation(e kubelet.Explanation) kubelet.Explanation
 	return damage.Masked(e)
 }
 
+// summaryRows collects the labelled rows below a sentence in the report of repair, migrate or adopt.
 type summaryRows []page.Row
 
 // add appends a row with this label for each text.
@@ -186,7 +187,8 @@ func (r *summaryRows) addFindings(label string, findings []kubelet.Finding) {
 // orEmpty returns a copy of list that is not nil, so that JSON has [] instead of null.
 func orEmpty[T any](list []T) []T { return append([]T{}, list...) }
 
-// optionsFor returns opts with the file's name set, and the policy spelled as the file's kind spells it.
+// optionsFor returns opts adjusted to the file at path, whose content is blob. It sets the file name, and spells the
+// policy as that kind of file does: "static" for CPUs, "Static" for memory.
 func optionsFor(path string, blob []byte, opts kubelet.Options) kubelet.Options {
 	if path != input.Stdin {
 		opts.FileName = path

@@ -25,12 +25,12 @@ func (o *diagnosisFlags) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.with, "with", "", "the kubelet's `DIR` of the node that the file is from; its other files name the pods")
 }
 
-// newDiagnoser returns a function that searches for what damaged a file's bytes, and sets the file's Explanations. The
-// search ends after env.Patience, except with --deep. Contents are the node's other files, decoded; they help to
-// recognise pods.
+// newDiagnoser returns a function that searches for what damaged a file's bytes, and stores the results in the file's
+// Explanations. Each search ends after env.Patience, except with --deep. otherFiles are decoded state files of the same
+// node, which help to recognise its pods.
 func (o *diagnosisFlags) newDiagnoser(cmd *cobra.Command, env Env, r *input.Reader, opts kubelet.Options,
-	contents ...any) (func(*report.File, []byte), error) {
-	hints, err := o.readHints(r, opts, contents)
+	otherFiles ...any) (func(*report.File, []byte), error) {
+	hints, err := o.readHints(r, opts, otherFiles)
 	if err != nil {
 		return nil, err
 	}
@@ -42,23 +42,24 @@ func (o *diagnosisFlags) newDiagnoser(cmd *cobra.Command, env Env, r *input.Read
 			d.FileName = f.Name
 		}
 		if o.deep {
-			ctx = searchDeep(cmd, &d)
+			ctx = enableDeepSearch(cmd, &d)
 		}
 		f.Explanations = kubelet.Diagnose(ctx, blob, d)
 	}, nil
 }
 
-// readHints collects what contents and the files of --with know about the node's pods.
-func (o *diagnosisFlags) readHints(r *input.Reader, opts kubelet.Options, contents []any) (kubelet.Hints, error) {
+// readHints returns what a diagnosis can learn about the node's pods from its other state files: the decoded ones in
+// otherFiles, and those in the directory of --with.
+func (o *diagnosisFlags) readHints(r *input.Reader, opts kubelet.Options, otherFiles []any) (kubelet.Hints, error) {
 	if o.with == "" {
-		return kubelet.HintsOf(contents...), nil
+		return kubelet.HintsOf(otherFiles...), nil
 	}
 	for item := range r.Expand([]string{o.with}) {
 		c, err := item.Load(nil)
 		if err != nil {
 			return kubelet.Hints{}, asUndecided(err)
 		}
-		contents = append(contents, kubelet.Judge(c.Bytes, kubelet.Options{FileName: item.Name, Releases: opts.Releases}).Content)
+		otherFiles = append(otherFiles, kubelet.Judge(c.Bytes, kubelet.Options{FileName: item.Name, Releases: opts.Releases}).Content)
 	}
-	return kubelet.HintsOf(contents...), nil
+	return kubelet.HintsOf(otherFiles...), nil
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
+// diffOptions are the flags of ckpt diff.
 type diffOptions struct {
 	rootFlag
 	displayFlags
@@ -103,14 +104,14 @@ func (o *diffOptions) run(cmd *cobra.Command, env Env, a, b string) error {
 	return exitWith(code)
 }
 
-// namedBlob is a file and its bytes; nil: there is no such file.
+// namedBlob is the name and the bytes of a file. The bytes are nil if the file does not exist.
 type namedBlob struct {
 	name string
 	blob []byte
 }
 
-// readPairs reads the arguments a and b, and returns the files to compare: one pair for two files, or a pair for each
-// state file of two nodes, with their snapshots. A node and a file together are an error.
+// readPairs returns the files to compare for the paths a and b. Two files are one pair. Two nodes give a pair for each
+// state file, and their snapshots are returned too. A node and a file together are an error.
 func (o *diffOptions) readPairs(cmd *cobra.Command, a, b string) (pairs [][2]namedBlob, nodes []*node.Snapshot, err error) {
 	atA, aIsNode, errA := nodeAt(cmd, o.root, a)
 	atB, bIsNode, errB := nodeAt(cmd, o.root, b)
@@ -190,8 +191,9 @@ func nodeAt(cmd *cobra.Command, root, dir string) (host.Options, bool, error) {
 	return host.Options{Root: path.Join(root, dir), Bare: true}, hasStateFile, nil
 }
 
-// compareFiles decodes a pair of files and returns their differences; one may be missing. It prints a note if a
-// file's half for older kubelets contradicts its other half.
+// compareFiles decodes a pair of files, of which one may be missing, and returns their differences. Some formats store
+// their state twice, with a legacy half for older kubelets. That half is not compared, but a note is printed if it
+// contradicts the rest of its file.
 func compareFiles(cmd *cobra.Command, pair [2]namedBlob, opts kubelet.Options) (report.Diff, error) {
 	a, b := pair[0], pair[1]
 	if a.blob == nil || b.blob == nil {
@@ -216,7 +218,8 @@ func compareFiles(cmd *cobra.Command, pair [2]namedBlob, opts kubelet.Options) (
 	return report.DiffOf(a.name, b.name, old, now, !slices.Equal(legacyA, legacyB)), nil
 }
 
-// noteLegacyHalf prints the fields in which a file's half for older kubelets contradicts its other half, if any.
+// noteLegacyHalf prints a note that the given fields of a file differ between its state and the copy that it keeps for
+// older kubelets. Without fields it prints nothing.
 func noteLegacyHalf(cmd *cobra.Command, file string, fields []string) {
 	if len(fields) > 0 {
 		printNote(cmd, fmt.Sprintf("%q: the half for older kubelets, which is not compared, says something else (%s)",
@@ -224,8 +227,8 @@ func noteLegacyHalf(cmd *cobra.Command, file string, fields []string) {
 	}
 }
 
-// legacyHalfDifferences returns the fields in which a file's half for older kubelets differs from the
-// other half, and the name of its checksum if that is wrong.
+// legacyHalfDifferences is for a file that also stores a copy of its state for older kubelets, the legacy half. It
+// returns the fields in which that copy differs, including the copy's checksum if it is wrong.
 func legacyHalfDifferences(v kubelet.Verdict) (paths []string) {
 	for _, f := range v.Findings {
 		if f.Code == finding.HalvesDiffer.Code || f.Code == finding.LegacyMismatch.Code {

@@ -18,6 +18,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
+// dumpOptions are the flags of ckpt debug dump.
 type dumpOptions struct {
 	rootFlag
 	kind    string
@@ -104,8 +105,8 @@ func (o *dumpOptions) run(cmd *cobra.Command, env Env, path string) error {
 	return exitWith(exitBad)
 }
 
-// maskTexts replaces each of texts by the text of blob with its secrets masked, or hides it entirely if the masked
-// file no longer decodes to the same number of texts. The checksums stay those of blob itself.
+// maskTexts masks the secrets in texts, which are what the checksums of the file blob cover. It masks the file and
+// derives the texts again; if that fails, it hides each text entirely. The checksums stay those of the unmasked file.
 func (o *dumpOptions) maskTexts(texts []kubelet.Text, blob []byte, opts kubelet.Options) {
 	masked, _ := kubelet.Texts(redact.Unsigned(opts.FileName, blob), o.as, opts) // none, if it no longer decodes
 	for i := range texts {

@@ -23,6 +23,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
+// explainOptions are the flags of ckpt explain.
 type explainOptions struct {
 	verifyOptions // explain shows what verify's answer rests on
 	diagnosisFlags
@@ -108,9 +109,9 @@ func (o *explainOptions) run(cmd *cobra.Command, env Env, paths []string) error 
 	return o.explainFiles(cmd, env, host.WithNodesBelow(host.Options{Root: o.root}, paths))
 }
 
-// readExplained reads and assesses the node at place. It returns the node's answer with its holdings and the
-// checkpoints of its DRA drivers, and the outcome.
-func (o *explainOptions) readExplained(cmd *cobra.Command, env Env, place host.Options) (report.Explained, assess.Outcome, error) {
+// readNodeToExplain reads and assesses the node at place. It returns all that explain shows of a node (the answer, who
+// holds what, and the checkpoints of DRA drivers), and the outcome for the exit code.
+func (o *explainOptions) readNodeToExplain(cmd *cobra.Command, env Env, place host.Options) (report.Explained, assess.Outcome, error) {
 	w, err := o.nodeOptions(cmd)
 	if err != nil {
 		return report.Explained{}, assess.Unknown, err
@@ -129,7 +130,7 @@ func (o *explainOptions) readExplained(cmd *cobra.Command, env Env, place host.O
 // explainNode prints the answer for the node at place and who holds what on it. With --cpu, --numa or --pod it answers
 // only that question, after the node's answer if that is not good. Its error carries the node's exit code.
 func (o *explainOptions) explainNode(cmd *cobra.Command, env Env, place host.Options) error {
-	e, outcome, err := o.readExplained(cmd, env, place)
+	e, outcome, err := o.readNodeToExplain(cmd, env, place)
 	if err != nil {
 		return err
 	}
@@ -157,13 +158,14 @@ func (o *explainOptions) explainNode(cmd *cobra.Command, env Env, place host.Opt
 	return exitWith(int(outcome))
 }
 
-// nodeHoldings returns who holds what by a node's state files. Of a file that was pasted with other text, the state
-// file within counts. If the machine is known, the last of the simulated starts in answers gives the reserved CPUs.
-func nodeHoldings(n *node.Snapshot, answers []startup.Result) report.Holdings {
+// nodeHoldings returns who holds what according to a node's state files. If a file is pasted text around one state
+// file, that state file is used. The reserved CPUs are taken from the last of the simulated starts, if the machine is
+// known.
+func nodeHoldings(n *node.Snapshot, starts []startup.Result) report.Holdings {
 	var machine *machine.Machine
 	reserved := ""
-	if !n.Gaps.Has(gap.Machine) && len(answers) > 0 {
-		machine, reserved = &n.Input.Machine, answers[len(answers)-1].ReservedCPUs
+	if !n.Gaps.Has(gap.Machine) && len(starts) > 0 {
+		machine, reserved = &n.Input.Machine, starts[len(starts)-1].ReservedCPUs
 	}
 	var contents []any
 	for _, f := range kubelet.Files() {
@@ -186,7 +188,7 @@ func (o *explainOptions) explainFiles(cmd *cobra.Command, env Env, paths []strin
 	if err != nil {
 		return err
 	}
-	defer nodes.noteLimits()
+	defer nodes.noteWhatWasNotChecked()
 	r := o.newReader(cmd)
 	opts, err := q.kubeletOptions(r)
 	if err != nil {
@@ -217,7 +219,7 @@ func (o *explainOptions) explainFiles(cmd *cobra.Command, env Env, paths []strin
 	if err != nil {
 		return err
 	}
-	how.logsCount = true
+	how.judgeLogs = true
 	return judgeAll(cmd, env, r, paths, p, how)
 }
 
@@ -229,15 +231,16 @@ func (o *explainOptions) newPrinter(out io.Writer, show report.Options) (printer
 	return &pagePrinter{w: out, show: show}, nil
 }
 
-// podNamesForFile returns a lookup of pod names by UID. The names come from the node in whose kubelet directory file
-// lies, and from the --pods and --containers files in w. Without either, the lookup knows no names.
-func podNamesForFile(ctx context.Context, w host.Options, file string) (func(uid string) string, error) {
+// podNamesForFile returns a function that gives the name of a pod by its UID, or "". If file lies in a kubelet's
+// directory, the names come from that node. They also come from the files of --pods and --containers, which where
+// names.
+func podNamesForFile(ctx context.Context, where host.Options, file string) (func(uid string) string, error) {
 	above, _, found := strings.Cut(file, node.StateDir+"/")
-	if !found && w.Pods+w.Containers == "" {
+	if !found && where.Pods+where.Containers == "" {
 		return podNames(), nil
 	}
-	w.Root = path.Join(w.Root, above)
-	n, err := host.Read(ctx, w)
+	where.Root = path.Join(where.Root, above)
+	n, err := host.Read(ctx, where)
 	if err != nil {
 		return nil, err
 	}
@@ -268,8 +271,8 @@ func driverCheckpoints(n *node.Snapshot) (all []report.Driver) {
 	return all
 }
 
-// whoPrinter answers --cpu, --numa or --pod from all files together, after saying what is
-// wrong with any of them.
+// whoPrinter answers the question of --cpu, --numa or --pod (who holds what?) for single files. It first prints the
+// verdict of each bad file, and then one answer from all files together.
 type whoPrinter struct {
 	w        io.Writer
 	who      report.Who
@@ -278,8 +281,9 @@ type whoPrinter struct {
 	faulty   bool
 }
 
-// File keeps the file's content for Close, and prints its verdict if it is not good. A single state file that was
-// pasted into it is treated likewise. Of several, each gets its verdict and its answer at once.
+// File prints the verdict of f if that is not good, and keeps its content for the answer in Close. If f is pasted text
+// around one state file, it does the same with that file. Several pasted files each get their own verdict and answer at
+// once.
 func (p *whoPrinter) File(f report.File) error {
 	if fileExitCode(f, false) != exitGood {
 		p.faulty = true
@@ -301,7 +305,8 @@ func (p *whoPrinter) File(f report.File) error {
 	return nil
 }
 
-// Close prints the answer from all kept contents, unless a file was bad and there are none.
+// Close prints the answer from the contents of all files. It prints nothing if there were only bad files without
+// readable content.
 func (p *whoPrinter) Close() error {
 	if p.faulty && len(p.contents) == 0 {
 		return nil
@@ -309,6 +314,7 @@ func (p *whoPrinter) Close() error {
 	return p.printHolders(p.contents...)
 }
 
+// printVerdict prints whether f is good or what is wrong with it, as ckpt verify does.
 func (p *whoPrinter) printVerdict(f report.File) error {
 	text, err := report.NewPrinter(p.w, report.Text, p.show)
 	if err != nil {

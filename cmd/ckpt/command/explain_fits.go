@@ -13,8 +13,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 )
 
-// explainFit prints whether one node's kubelet would admit the pod of --fits, and returns the exit code as an error.
-// For a pod with devices it reads the whole node, which includes asking the running kubelet where the devices are.
+// explainFit prints whether the kubelet would admit the pod of --fits, on the one node in paths or else on this node.
+// Its error carries the exit code. If the pod needs devices, it also asks the running kubelet where those are.
 func (o *explainOptions) explainFit(cmd *cobra.Command, env Env, paths []string) error {
 	if o.who.Asked() {
 		return errors.New("--fits cannot be combined with --cpu, --numa or --pod")

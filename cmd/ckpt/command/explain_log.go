@@ -84,9 +84,9 @@ func isOnlyALog(path string, head []byte) bool {
 	return scanLog(head[:min(len(head), input.HeadSize)]) != nil || scanLog(head) != nil
 }
 
-// explainIfLog handles ckpt explain LOG [NODE], in either order; without NODE, the log is explained with this node. It
-// reports false and prints nothing if paths are anything else, or with --kind or --policy. An error always comes with
-// true.
+// explainIfLog explains a log if paths are a log alone, or a log and a node in either order; a log alone is explained
+// with this node. For other paths, or with --kind or --policy, it prints nothing and returns false. handled is true
+// whenever there is an error.
 func (o *explainOptions) explainIfLog(cmd *cobra.Command, env Env, paths []string) (handled bool, err error) {
 	if len(paths) > 2 || o.kind+o.policy != "" {
 		return false, nil
@@ -125,7 +125,7 @@ func (o *explainOptions) explainLog(cmd *cobra.Command, env Env, f report.File, 
 	}
 	f.Verdict = kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateOther}
 	code := report.LogOutcome(f.Log)
-	node, outcome, err := o.readExplained(cmd, env, place)
+	node, outcome, err := o.readNodeToExplain(cmd, env, place)
 	isThisMachine := place.Root == "" && place.Archive == nil
 	noKubeletHere := isThisMachine && errors.Is(err, host.ErrNoKubelet)
 	var unreadable *exitError

@@ -18,8 +18,9 @@ import (
 // would never end.
 var descriptorPath = regexp.MustCompile(`^/(dev|proc/self)/fd/([3-9]|[1-9]\d+)$`)
 
-// pipeAsStdin makes the first of paths that is a pipe from the shell the command's standard input, unless that is in
-// use. Such a path names no file of a node, so a named pipe among those is still never waited for.
+// pipeAsStdin supports ckpt explain <(COMMAND). It makes the first pipe from the shell among paths the command's
+// standard input, and returns paths with "-" in its place. It changes nothing if standard input is already in use.
+// Other named pipes are not opened, since one among a node's files could block for ever.
 func pipeAsStdin(cmd *cobra.Command, paths []string) (newPaths []string, closePipe func()) {
 	usesStdin := slices.Contains(paths, input.Stdin)
 	cmd.Flags().Visit(func(f *pflag.Flag) { usesStdin = usesStdin || f.Value.String() == input.Stdin })
@@ -34,6 +35,7 @@ func pipeAsStdin(cmd *cobra.Command, paths []string) (newPaths []string, closePi
 	return slices.Replace(slices.Clone(paths), i, i+1, input.Stdin), func() { pipe.Close() }
 }
 
+// isShellPipe reports whether path is a pipe that a shell has made for <(COMMAND), such as /dev/fd/63.
 func isShellPipe(path string) bool {
 	if !descriptorPath.MatchString(path) {
 		return false

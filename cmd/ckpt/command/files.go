@@ -46,7 +46,7 @@ func (o *rootFlag) readBytes(cmd *cobra.Command, path string) ([]byte, error) {
 	return c.Bytes, err
 }
 
-// printer writes one file after the other; Close writes what is left to say.
+// printer prints the results for files, one after the other. Close prints whatever has to wait for the last file.
 type printer interface {
 	File(report.File) error
 	Close() error
@@ -56,17 +56,17 @@ type printer interface {
 type judgeOptions struct {
 	opts   kubelet.Options
 	strict bool // warnings count
-	// logsCount makes a log that shows a fault bad. Otherwise it is only not a state file.
-	logsCount bool
+	// judgeLogs makes a log that shows a fault bad. Otherwise it is only not a state file.
+	judgeLogs bool
 	// onNode assesses a file as part of its node; nil: every file is judged alone.
 	onNode func(name string) (*assess.Result, error)
 	// diagnose adds the explanations of a file's damage; it may be nil.
 	diagnose func(*report.File, []byte)
 }
 
-// judgeItem reads one file into the worker's buffer, and judges it alone and, with how.onNode, as part of its node. A
-// file that is not the kubelet's is tried as a DRA driver's checkpoint, a checkpoint.State and a log. A read error is
-// recorded in the result.
+// judgeItem reads one file and returns its verdict, together with its node's answer and a diagnosis if the options ask
+// for those. A file that is not the kubelet's is also tried as a DRA driver's checkpoint, a checkpoint.State and a log.
+// A read error is recorded in the result.
 func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 	c, err := item.Load(w.buf)
 	w.buf = c.Bytes
@@ -76,7 +76,7 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 	}
 	if err != nil {
 		f.Verdict, f.Failure = unreadableVerdict(item.Name, err, how.opts)
-		if !how.logsCount { // of a file that is too large, there is the start
+		if !how.judgeLogs { // of a file that is too large, there is the start
 			f.Log = scanLog(c.Bytes)
 		}
 		return f
@@ -100,10 +100,11 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 	return f
 }
 
-// addLog sets f.Log if blob is a log, and then points the file's first finding to ckpt explain. Without how.logsCount
-// it scans only the start, which is enough to recognise a log.
+// addLog checks whether blob, the content of f, is a log. If so, it stores the known messages in f.Log, and makes the
+// hint of f's first finding suggest ckpt explain. Unless logs are to be judged, it scans only the start, which is
+// enough to recognise one.
 func (how judgeOptions) addLog(f *report.File, blob []byte) {
-	if !how.logsCount {
+	if !how.judgeLogs {
 		blob = blob[:min(len(blob), input.HeadSize)]
 	}
 	f.Log = scanLog(blob)
@@ -112,8 +113,8 @@ func (how judgeOptions) addLog(f *report.File, blob []byte) {
 	}
 }
 
-// judgeAll judges the files that paths stand for and prints each as soon as it
-// is judged. Its error carries the exit code of the worst.
+// judgeAll judges the files at paths, including those within directories, and prints each with p as soon as it is
+// judged. Its error carries the worst exit code of any file.
 func judgeAll(cmd *cobra.Command, env Env, r *input.Reader, paths []string, p printer, how judgeOptions) error {
 	n := workerCount()
 	if how.diagnose != nil {
@@ -128,7 +129,7 @@ func judgeAll(cmd *cobra.Command, env Env, r *input.Reader, paths []string, p pr
 			break
 		}
 		code = worse(code, fileExitCode(f, how.strict))
-		if how.logsCount && f.Log != nil && report.LogOutcome(f.Log) == assess.Bad {
+		if how.judgeLogs && f.Log != nil && report.LogOutcome(f.Log) == assess.Bad {
 			code = exitBad
 		}
 		status.clearLine()
@@ -147,8 +148,9 @@ func judgeAll(cmd *cobra.Command, env Env, r *input.Reader, paths []string, p pr
 	return exitWith(code)
 }
 
-// fractionDone returns a function that gives the fraction of all that is done, or 0 while the total
-// is unknown. Listing the files is slow too, so its first call starts a count in the background.
+// fractionDone returns a function for a progress line, which turns a number of finished items into a fraction of all
+// items. Listing the items is slow, so the first call starts counting them in the background, and the fraction is 0
+// until that is done.
 func fractionDone(all iter.Seq[input.Item]) func(done int) float64 {
 	var total atomic.Int64
 	count := sync.OnceFunc(func() {
@@ -187,9 +189,9 @@ func unreadableVerdict(name string, err error, opts kubelet.Options) (kubelet.Ve
 	return v, fail
 }
 
-// fileExitCode returns the exit code for one file: its node's if it was checked on one, else exitUndecided for a file
-// of no known kind, and exitBad for a corrupt driver's checkpoint or a finding that is an error or, with strict, a
-// warning.
+// fileExitCode returns the exit code for one file. A file that was checked on its node has the node's code, and one of
+// no known kind has exitUndecided. Any other is bad if it has an error (with strict, also a warning), or is a DRA
+// driver's corrupt checkpoint.
 func fileExitCode(f report.File, strict bool) int {
 	if f.OnNode != nil {
 		return int(f.OnNode.Outcome)
@@ -221,7 +223,7 @@ func (o *displayFlags) addFlags(cmd *cobra.Command) {
 	showSecretsFlag(cmd, &o.showSecrets)
 }
 
-// addColorFlag is for a command that has no secrets to show.
+// addColorFlag defines only --no-color, for a command that has no secrets to show.
 func (o *displayFlags) addColorFlag(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&o.noColor, "no-color", false, "print no colours")
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
+// fixOptions are the flags of ckpt fix.
 type fixOptions struct {
 	nodeFlags
 	displayFlags
@@ -68,8 +69,8 @@ With --undo, 0 means that the files are back.`,
 	return cmd
 }
 
-// run runs ckpt fix after checking its flags. With --boot it does not ask, has a time limit, and only prints errors,
-// so that the kubelet always starts.
+// run checks the flags and runs ckpt fix. With --boot it does not ask and has a time limit. It then prints any error
+// instead of returning it, so that the kubelet is always started.
 func (o *fixOptions) run(cmd *cobra.Command, env Env, args []string) error {
 	if !slices.Contains(textOrJSON, o.output) {
 		return unknownValueError("--output", o.output, textOrJSON)

@@ -63,8 +63,9 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, env Env, job *repair.Jo
 	return o.reportResult(cmd, job, jobErr, show)
 }
 
-// reportResult prints how a job ended, with the plan again if that has changed and, after an undo for the whole node,
-// the node's new answer. It returns the error that carries the exit code.
+// reportResult prints how a job ended, and returns the error that carries the exit code. If the plan changed while it
+// was applied, the new plan is printed first. After an undo for the whole node, the node is checked again and its
+// answer follows.
 func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr error, show report.Options) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	asText := o.output == "text"
@@ -141,7 +142,7 @@ func showWaiting(env Env, job *repair.Job) (done func()) {
 	return func() { close(end); writer.Wait() }
 }
 
-// logToJournal records what was changed, on what evidence, and how it ended.
+// logToJournal writes the plan and the result of a fix to the system's journal, if env has one.
 func logToJournal(env Env, f report.Fix) {
 	if env.Journal == nil {
 		return
@@ -166,7 +167,8 @@ func commandWithSudo(cmd *cobra.Command, paths ...string) string {
 	return "sudo ckpt " + cmd.Name() + rerunArgs(cmd, paths)
 }
 
-// rerunArgs returns the flags that were given, except --yes, and paths, with a space before each.
+// rerunArgs returns the arguments that repeat this command for paths, quoted for a shell: all flags that were given
+// except --yes, then the paths. Each has a space before it, as in " --root /host FILE".
 func rerunArgs(cmd *cobra.Command, paths []string) string {
 	words := []string{""}
 	cmd.Flags().Visit(func(f *pflag.Flag) {

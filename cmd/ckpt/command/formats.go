@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 )
 
+// formatsOptions are the flags of ckpt debug formats.
 type formatsOptions struct {
 	output string
 }
@@ -66,7 +67,8 @@ func (o *formatsOptions) run(w io.Writer, columns int, names []string) error {
 	return asUndecided(err)
 }
 
-// formatNames returns what formats takes as arguments: kinds, then formats.
+// formatNames returns the arguments that ckpt debug formats accepts: the kinds of files, such as cpu, then their
+// formats, such as cpu/v2.
 func formatNames() []string {
 	return append(kindNames(), formatIDs()...)
 }
@@ -82,7 +84,7 @@ func listFormats(p *page.Page, all []kubelet.FormatInfo) {
 	p.Table(&t)
 }
 
-// describeFormats writes all there is to say of each format.
+// describeFormats writes the details of each format: its JSON, the releases that write and read it, and its checksums.
 func describeFormats(p *page.Page, all []kubelet.FormatInfo) {
 	for i, f := range all {
 		if i > 0 {

@@ -2,5 +2,5 @@
 
 package command
 
-// journal does nothing where no kubelet runs.
+// journal does nothing: only Linux has a journal for kubelets.
 func journal(string) {}

@@ -12,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
+// machineOptions are the flags of ckpt debug machine.
 type machineOptions struct {
 	machineFlags
 	displayFlags

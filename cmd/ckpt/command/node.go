@@ -18,7 +18,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// nodeFlags say which node is asked about, and what stands in for what it has.
+// nodeFlags say which node to read, and can replace parts of it: its configuration, its kubelet's flags and release,
+// its machine, and the lists of its pods and containers.
 type nodeFlags struct {
 	rootFlag
 	machineFlags
@@ -53,8 +54,9 @@ func (o *nodeFlags) addPodsFlag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.pods, "pods", "", "`FILE` with the output of \"kubectl get pods -A -o json\", for the names, specs and statuses of pods")
 }
 
-// hostOptions checks the flags, and returns the options for reading the node. Settings are the values of --set. It
-// also records in o whether --config or --kubelet-flags was given as empty, which suggested commands must repeat.
+// hostOptions validates the flags, and returns the options for reading the node, with the FIELD=VALUE settings of
+// --set. It also remembers whether --config or --kubelet-flags was given an empty value, so that suggested commands can
+// repeat that.
 func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (w host.Options, err error) {
 	w = host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Config: o.config, ConfigDir: o.configDir, Settings: settings,
 		Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir, Containers: o.containers, Only: kubelet.Kind(o.only), Whole: o.readAllFiles}
@@ -99,17 +101,17 @@ func readError(err error) error {
 	return asUndecided(err)
 }
 
-// onlyNode returns the options for reading the one node in the directory or archive at. It returns nil if the path has
-// single files and no node, and fails if it has several nodes.
-func onlyNode(cmd *cobra.Command, root, at string) (*host.Options, error) {
-	found := findNodes(cmd, host.Options{Root: root}, []string{at})
+// onlyNode returns the options for reading the one node in the directory or archive at path, which is below root. It
+// returns nil if path has no node, and an error if it has several.
+func onlyNode(cmd *cobra.Command, root, path string) (*host.Options, error) {
+	found := findNodes(cmd, host.Options{Root: root}, []string{path})
 	if found == nil {
 		return nil, nil
 	}
 	only, err := found.found.Only(cmd.Context())
 	switch {
 	case errors.Is(err, host.ErrSeveral):
-		return nil, fmt.Errorf("%s takes one node, and there are several in %s", cmd.Name(), at)
+		return nil, fmt.Errorf("%s takes one node, and there are several in %s", cmd.Name(), path)
 	case err != nil:
 		return nil, asUndecided(err)
 	}
@@ -133,17 +135,18 @@ func (o *nodeFlags) sameNodeArgs() string {
 	return b.String()
 }
 
-// portableArgs returns those of sameNodeArgs that name no file, and so mean the same on another machine.
+// portableArgs returns the given flags that name no file, and so mean the same on another machine: --kubelet-flags,
+// --gates and --only. Each has a space before it.
 func (o *nodeFlags) portableArgs() string {
 	portable := nodeFlags{kubeletFlags: o.kubeletFlags, noFlags: o.noFlags, gates: o.gates, only: o.only}
 	return portable.sameNodeArgs()
 }
 
-// parseSimulatedReleases parses the values of --kubelet, without duplicates, and fails for a release whose start
-// cannot be simulated. Words are further values to accept, such as "next".
-func parseSimulatedReleases(names []string, words ...string) (found []string, err error) {
+// parseSimulatedReleases returns the releases that the values of --kubelet name, without duplicates. It fails for a
+// release whose start ckpt cannot simulate. keywords are further values to accept, such as "next".
+func parseSimulatedReleases(names []string, keywords ...string) (found []string, err error) {
 	for _, name := range names {
-		release, known := host.ParseRelease(name, words...)
+		release, known := host.ParseRelease(name, keywords...)
 		if !known {
 			return nil, unknownValueError("--kubelet", name, startup.Releases())
 		}
@@ -154,7 +157,8 @@ func parseSimulatedReleases(names []string, words ...string) (found []string, er
 	return found, nil
 }
 
-// checkNodeGate refuses a gate that no kubelet has. A release without the gate reports that itself.
+// checkNodeGate returns an error if no simulated release has a feature gate of this name. A gate that only some
+// releases lack passes, since the answers for those releases report it.
 func checkNodeGate(name string) error {
 	all := startup.Releases()
 	if !slices.ContainsFunc(all, func(release string) bool { return config.KnowsGate(release, name) }) {

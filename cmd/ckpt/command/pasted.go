@@ -12,8 +12,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
 )
 
-// pastedIn returns copies of the state files within blob if its verdict v says that it is pasted text, and otherwise
-// nil. It returns only the first, unless the paste is ambiguous.
+// pastedIn returns copies of the state files within blob, if the verdict v on blob says that they were pasted with
+// other text. Otherwise it returns nil. Several are returned only if it is unclear which of them is meant.
 func pastedIn(v kubelet.Verdict, blob []byte) [][]byte {
 	if !slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Code == finding.Pasted.Code }) {
 		return nil
@@ -37,9 +37,9 @@ func readablePart(blob []byte) *kubelet.Verdict {
 	return nil
 }
 
-// withPasted returns a function that calls diagnose, and then looks into pasted text. It sets the file's Pasted to the
-// state files within, of which it diagnoses the first few, or Readable to what is left of a truncated one, and Log to
-// the messages around them.
+// withPasted extends diagnose to pasted text. The returned function also stores in the file what it finds in that text:
+// whole state files, of which it diagnoses the first few, or else the readable part of a truncated one, and any log
+// messages around them.
 func withPasted(diagnose func(*report.File, []byte), opts kubelet.Options) func(*report.File, []byte) {
 	const maxDiagnosed = 5 // each search may take seconds
 	return func(f *report.File, blob []byte) {

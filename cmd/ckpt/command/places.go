@@ -11,13 +11,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 )
 
-// places are the nodes that paths stand for.
+// places are the nodes to check, found in the directories and archives on the command line.
 type places struct {
 	all   iter.Seq[place]
 	found *host.Places // nil: no path was searched
 }
 
-// place is a node, or why some may be missing.
+// place says where to read one node. If err is set, it stands instead for a part of the input that could not be read,
+// and may have had nodes.
 type place struct {
 	host.Options
 	path string // see host.Place
@@ -37,9 +38,9 @@ func givenPlaces(nodes ...host.Options) iter.Seq[place] {
 	}
 }
 
-// findNodes returns the nodes in the directories and archives at paths; nil if there are none, or if paths have single
-// state files. For "-" it replaces the command's standard input by a buffered one, so that what it has peeked at can
-// still be read.
+// findNodes searches the directories and archives at paths for nodes. It returns nil if there are none, or if paths
+// name single state files. For the path "-" it puts a buffer before the command's standard input, so that the bytes it
+// has looked at can be read again.
 func findNodes(cmd *cobra.Command, where host.Options, paths []string) *places {
 	stdin := bufio.NewReader(cmd.InOrStdin())
 	if slices.Contains(paths, input.Stdin) {
@@ -54,8 +55,8 @@ func findNodes(cmd *cobra.Command, where host.Options, paths []string) *places {
 	}}
 }
 
-// fractionRead returns the fraction of the archives that was read; 0 without any. It ignores the count that a
-// progress line passes.
+// fractionRead returns how much of the archives has been read, from 0 to 1, or 0 if there are none. The unused
+// parameter makes it fit newProgress.
 func (p *places) fractionRead(int) float64 {
 	if p.found == nil {
 		return 0
@@ -63,8 +64,8 @@ func (p *places) fractionRead(int) float64 {
 	return p.found.Progress()
 }
 
-// markMultiple sets several on each place if there is more than one node. To know that, it
-// holds the first node back until a second one comes or all ends.
+// markMultiple yields the same places, with the field several set if there is more than one node. To know that, it
+// holds the first node back until a second one comes or the sequence ends.
 func markMultiple(all iter.Seq[place]) iter.Seq[place] {
 	return func(yield func(place) bool) {
 		several := false

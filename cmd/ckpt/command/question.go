@@ -35,7 +35,7 @@ func (q *fileFlags) addFlags(cmd *cobra.Command) {
 	completeFlag(cmd, "kind", kindNames())
 }
 
-// completeWith returns a shell completion that calls words only when it is used.
+// completeWith returns a shell completion that offers the result of words, which is computed only when the shell asks.
 func completeWith(words func() []string) cobra.CompletionFunc {
 	return func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		return words(), cobra.ShellCompDirectiveNoFileComp
@@ -93,9 +93,9 @@ func (q *fileFlags) kubeletOptions(r *input.Reader) (kubelet.Options, error) {
 	return opts, nil
 }
 
-// judgeBytes returns the verdict on the bytes of the file called name. The policy in opts may be in upper or lower
-// case, and is ignored if the file's kind has no such policy. A file of another type, such as an archive, is described
-// as that.
+// judgeBytes returns the verdict on blob, the content of the file called name. The policy in opts may be in upper or
+// lower case, and is ignored if that kind of file has no such policy. If blob is something else altogether, such as an
+// archive, the verdict says what it is.
 func judgeBytes(name string, blob []byte, opts kubelet.Options) kubelet.Verdict {
 	if name != input.Stdin {
 		opts.FileName = name
@@ -164,7 +164,8 @@ func parseRelease(text string) (string, error) {
 	return "", unknownValueError("--kubelet", text, releaseNames())
 }
 
-// parseGates reads the values of --gates, Name=true each; nil if there are none.
+// parseGates turns the values of --gates, such as Name=true, into a map, which is nil for an empty list. checkName
+// returns an error for a feature gate that is not allowed.
 func parseGates(list []string, checkName func(name string) error) (gates map[string]bool, err error) {
 	for _, text := range list {
 		name, value, _ := strings.Cut(text, "=")

@@ -42,10 +42,10 @@ func (r *repeatFlags) checkFlags(cmd *cobra.Command, paths []string) error {
 	return nil
 }
 
-// run calls answer once, or at each interval of --every until an interrupt. With --write, the output of each call
-// replaces that file; if there is none and forPeople is set, the error does. When it repeats, a bad or unknown answer
-// does not end it: only a usage error or a failed write does.
-func (r *repeatFlags) run(cmd *cobra.Command, paths []string, forPeople bool, answer func() error) error {
+// run calls answer once or, with --every, again and again until an interrupt, a usage error or a failed write. With
+// --write, what each call prints replaces that file. If a call fails without printing and isText is set, the file gets
+// the error instead, so that an old answer does not pass for a new one.
+func (r *repeatFlags) run(cmd *cobra.Command, paths []string, isText bool, answer func() error) error {
 	if err := r.checkFlags(cmd, paths); err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func (r *repeatFlags) run(cmd *cobra.Command, paths []string, forPeople bool, an
 		if err != nil && !errors.As(err, &code) {
 			return err // the command line is wrong
 		}
-		if text.Len() == 0 && err != nil && forPeople { // an old answer must not pass for a new one
+		if text.Len() == 0 && err != nil && isText {
 			fmt.Fprintf(&text, "No answer: %s\n", termtext.Sanitize(err.Error()))
 		}
 		if r.file != "" && text.Len() > 0 {

@@ -14,7 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// Env is all that commands see of the world but the files they are given.
+// Env is the environment of a command: its standard streams, variables, terminal and journal. Tests supply their own.
 type Env struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer

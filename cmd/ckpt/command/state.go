@@ -14,6 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
+// stateOptions are the flags of ckpt debug state.
 type stateOptions struct {
 	rootFlag
 	fileFlags
@@ -52,8 +53,8 @@ with 1.`,
 	return cmd
 }
 
-// run runs ckpt debug state: it prints as JSON what the kubelet of --as reads from a file, or ends with exit code 1
-// if that refuses it.
+// run runs ckpt debug state: it prints as JSON what the kubelet release of --as reads from the file at path. If that
+// kubelet refuses the file, the exit code is 1.
 func (o *stateOptions) run(cmd *cobra.Command, path string) error {
 	if o.as == "" {
 		return errors.New("--as is missing: say which kubelet, such as --as 1.37")

@@ -4,6 +4,6 @@ package command
 
 import "os"
 
-// windowColumns takes any character device for a terminal of unknown width.
-// NUL of Windows passes too; what is written there does not matter.
-func windowColumns(*os.File) (int, bool) { return 0, true }
+// windowColumns cannot ask for a terminal's width on this system, so it reports a terminal of unknown width for any
+// character device. That includes NUL on Windows, where the layout does not matter.
+func windowColumns(*os.File) (columns int, isTerminal bool) { return 0, true }

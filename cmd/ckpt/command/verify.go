@@ -10,6 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 )
 
+// verifyOptions are the flags of ckpt verify. Explain and the deprecated preflight use them too.
 type verifyOptions struct {
 	nodeFlags
 	displayFlags
@@ -83,7 +84,7 @@ func (o *verifyOptions) addFlags(cmd *cobra.Command) {
 	completeFlag(cmd, "gates", gateNames())
 }
 
-// run runs ckpt verify once: for this node without paths, else for the nodes or single files that paths stand for.
+// run runs ckpt verify once. Without paths it checks this node, and otherwise the nodes or single files at paths.
 func (o *verifyOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 	format, err := report.ParseFormat(o.output)
 	if err != nil {
@@ -100,15 +101,15 @@ func (o *verifyOptions) run(cmd *cobra.Command, env Env, paths []string) error {
 	return o.verifyNodes(cmd, env, found, format)
 }
 
-// verifyFiles prints a verdict for each single file, as part of its node where it lies in one. Its error carries the
-// worst exit code.
+// verifyFiles prints a verdict for each file at paths. A file in a node's kubelet directory is judged as part of that
+// node. The error carries the worst exit code.
 func (o *verifyOptions) verifyFiles(cmd *cobra.Command, env Env, paths []string, format report.Format) (err error) {
 	nodes := &fileNodes{o: o, cmd: cmd, env: env}
 	q, err := nodes.flagsForFiles(paths)
 	if err != nil {
 		return err
 	}
-	defer nodes.noteLimits()
+	defer nodes.noteWhatWasNotChecked()
 	// The answer for one file on its node reads like the node's own, without the file's name before it.
 	if len(paths) == 1 && format == report.Text && o.table == nil {
 		result, err := nodes.assessFile(paths[0])

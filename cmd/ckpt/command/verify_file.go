@@ -37,10 +37,10 @@ func (o *verifyOptions) flagsRuleOutNode() bool {
 	})
 }
 
-// readNodeOf returns the snapshot of the node in whose kubelet directory the file lies, and whether the file can be
-// judged with it (see assess.Covers). The snapshot is nil if the file lies in no node, or if the flags rule the node
-// out, which sets n.detached. It is cached in n for the next file.
-func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, covers bool, err error) {
+// readNodeOf returns the snapshot of the node in whose kubelet directory the named file lies, and keeps it for the next
+// file. The snapshot is nil if there is no such node, or if the flags say to judge files alone. judgeOnNode reports
+// whether the node's assessment covers this file.
+func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, judgeOnNode bool, err error) {
 	at, file, ok := host.NodeOfFile(host.Options{Root: n.o.root}, name)
 	if !ok || n.o.flagsRuleOutNode() {
 		n.detached = n.detached || ok
@@ -77,9 +77,9 @@ func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 	return assessInTime(n.cmd, n.env, snap, how)
 }
 
-// flagsForFiles returns the flags by which the files are judged on their own. If all lie on one node, releases such as
-// "next" are resolved by that node, and gates that change no file are dropped, since the node's assessment covers
-// them.
+// flagsForFiles returns the flags for judging the content of each file at paths. If all files lie on one node, a
+// release such as "next" becomes a number by that node's kubelet. Feature gates that change no file are then left out,
+// since the assessment of the node takes them into account.
 func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 	o := n.o
 	q := &fileFlags{releases: o.releases, gates: o.gates, policy: o.policy, kind: o.kind, containers: o.containers}
@@ -99,9 +99,9 @@ func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 	return q, nil
 }
 
-// noteLimits prints a note if flags kept files from being checked against their node, or were ignored for lack of
-// one, so that a good file does not pass for a good node.
-func (n *fileNodes) noteLimits() {
+// noteWhatWasNotChecked prints a note if a flag kept files from being checked against their node, and another if flags
+// about a node were ignored because a file has none. Otherwise a good file could pass for a good node.
+func (n *fileNodes) noteWhatWasNotChecked() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.detached {

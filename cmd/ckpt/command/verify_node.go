@@ -18,7 +18,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
-// nodeResult is the answer for one place.
+// nodeResult is the answer and the exit code for one node, or the error that kept it from being assessed.
 type nodeResult struct {
 	place
 	answer    report.NodeAnswer
@@ -26,14 +26,15 @@ type nodeResult struct {
 	assessErr error
 }
 
-// assessPlace assesses the node at p with the options w, unless p is only an error.
-func (o *verifyOptions) assessPlace(cmd *cobra.Command, env Env, w host.Options, p place) nodeResult {
+// assessPlace reads and assesses the node at p, with the options from the command line. If p stands for input that
+// could not be read, the result has only p and its error.
+func (o *verifyOptions) assessPlace(cmd *cobra.Command, env Env, options host.Options, p place) nodeResult {
 	if p.err != nil {
 		return nodeResult{place: p}
 	}
 	name := filepath.Base(p.path)
-	w.Archive, w.Root, w.Bare = p.Archive, p.Root, p.Bare
-	result, err := o.assessNode(cmd, env, w, p.several)
+	options.Archive, options.Root, options.Bare = p.Archive, p.Root, p.Bare
+	result, err := o.assessNode(cmd, env, options, p.several)
 	if err != nil {
 		return nodeResult{place: p, answer: report.NodeAnswer{Name: name}, code: exitUndecided, assessErr: err}
 	}
@@ -55,8 +56,7 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, env Env, found *places, 
 	table := report.NewNodes(cmd.OutOrStdout(), format, show)
 	code := exitGood
 	var anyNode, manyNodes bool
-	var readErr error // about the last part of the input that could not be read
-	unreadParts := 0
+	var unread unreadError
 	var only report.NodeAnswer
 	status := newProgress(cmd.ErrOrStderr(), env.Getenv, "nodes", found.fractionRead)
 	defer status.clearLine()
@@ -67,11 +67,7 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, env Env, found *places, 
 		case err != nil: // interrupted
 			return err
 		case r.err != nil: // no node, but a part of the input that cannot be read
-			if readErr != nil {
-				printNote(cmd, readErr.Error())
-			}
-			readErr = r.err
-			unreadParts++
+			unread.add(cmd, r.err)
 			code = worse(code, exitUndecided)
 			continue
 		case r.assessErr != nil && (!r.several || !hasExitCode):
@@ -94,37 +90,51 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, env Env, found *places, 
 		status.advance()
 	}
 	if !anyNode {
-		return o.reportUndecided(cmd, format, asUndecided(readErr))
+		return o.reportUndecided(cmd, format, asUndecided(unread.last))
 	}
 	status.clearLine()
-	unread := readErr
-	if unreadParts > 1 {
-		unread = unreadError{readErr, unreadParts}
-	}
 	if manyNodes {
-		err = table.Close(unread)
+		err = table.Close(unread.summary())
 	} else {
-		only.Partial(unread)
+		only.Partial(unread.summary())
 		err = report.WriteNode(cmd.OutOrStdout(), format, only, show)
 	}
 	if err != nil {
 		return asUndecided(err)
 	}
-	if readErr != nil {
-		return &exitError{code, readErr}
+	if unread.last != nil {
+		return &exitError{code, unread.last}
 	}
 	return exitWith(code)
 }
 
-// unreadError is the last of several errors about parts of the input that could not be read.
+// unreadError counts the parts of the input that could not be read, and keeps the error of the last one.
 type unreadError struct {
 	last  error
 	parts int
 }
 
+// add counts one more unreadable part. It prints the error of the previous one, since the command ends with only the
+// last.
+func (e *unreadError) add(cmd *cobra.Command, err error) {
+	if e.last != nil {
+		printNote(cmd, e.last.Error())
+	}
+	e.last = err
+	e.parts++
+}
+
+// summary returns one error for all unreadable parts, or nil if there are none.
+func (e unreadError) summary() error {
+	if e.parts > 1 {
+		return e
+	}
+	return e.last
+}
+
 func (e unreadError) Error() string { return fmt.Sprintf("%v (and %d more)", e.last, e.parts-1) }
 
-// Parts lets package report count them.
+// Parts returns how many parts of the input could not be read. Package report prints that number.
 func (e unreadError) Parts() int { return e.parts }
 
 // nodeOptions validates the flags that are about a node, and returns the options for reading it.
@@ -141,9 +151,10 @@ func (o *verifyOptions) nodeOptions(cmd *cobra.Command) (w host.Options, err err
 	return o.hostOptions(cmd, o.set)
 }
 
-// assessNode reads and assesses one node, which may be one of several.
-func (o *verifyOptions) assessNode(cmd *cobra.Command, env Env, w host.Options, several bool) (*assess.Result, error) {
-	snap, err := readNode(cmd.Context(), w)
+// assessNode reads a node and assesses it. oneOfSeveral says that the command checks other nodes too, which changes the
+// commands that the answer suggests.
+func (o *verifyOptions) assessNode(cmd *cobra.Command, env Env, where host.Options, oneOfSeveral bool) (*assess.Result, error) {
+	snap, err := readNode(cmd.Context(), where)
 	if err != nil {
 		return nil, err
 	}
@@ -152,10 +163,10 @@ func (o *verifyOptions) assessNode(cmd *cobra.Command, env Env, w host.Options, 
 			printNote(cmd, text)
 		}
 	}
-	how := o.assessOptions(w, snap, several)
+	how := o.assessOptions(where, snap, oneOfSeveral)
 	if cmd.Flag("pods") != nil { // which deprecated commands lack
 		how.Question = o.commandLine
-		if !how.Copied && !several {
+		if !how.Copied && !oneOfSeveral {
 			how.Question = "sudo " + o.commandLine
 		}
 	}
@@ -171,14 +182,14 @@ func assessInTime(cmd *cobra.Command, env Env, snap *node.Snapshot, o assess.Opt
 	return result, asUndecided(err)
 }
 
-// assessOptions returns the options for assessing the node at w, which may be one of several. Suggested commands
-// repeat the flags that locate the node only if it is a single one, and not in an archive.
-func (o *verifyOptions) assessOptions(w host.Options, snap *node.Snapshot, several bool) assess.Options {
-	how := assess.Options{Settings: o.set, Strict: o.strict, Several: several, Brief: several && o.output == string(report.Text),
-		Copied: w.IsCopy(snap, o.root), LastResort: o.asPreflight, PortableFlags: o.portableArgs(), Versions: o.releases}
-	if !several && w.Archive == nil {
+// assessOptions returns the options for assessing snap, the node that was read from where. Suggested commands repeat
+// the flags that locate the node, unless it is one of several or in an archive.
+func (o *verifyOptions) assessOptions(where host.Options, snap *node.Snapshot, oneOfSeveral bool) assess.Options {
+	how := assess.Options{Settings: o.set, Strict: o.strict, Several: oneOfSeveral, Brief: oneOfSeveral && o.output == string(report.Text),
+		Copied: where.IsCopy(snap, o.root), LastResort: o.asPreflight, PortableFlags: o.portableArgs(), Versions: o.releases}
+	if !oneOfSeveral && where.Archive == nil {
 		found := o.nodeFlags
-		found.root = w.Root
+		found.root = where.Root
 		how.Flags = found.sameNodeArgs()
 	}
 	return how
@@ -204,18 +215,18 @@ func (o *verifyOptions) nodeAnswer(cmd *cobra.Command, result *assess.Result) re
 	return a
 }
 
-// reportUndecided returns why. If that has exit code 3 and form is for programs, it first prints an answer of
-// "unknown" with the reason. For text, the message on standard error is enough.
-func (o *verifyOptions) reportUndecided(cmd *cobra.Command, form report.Format, why error) error {
-	exit, hasCode := errors.AsType[*exitError](why)
+// reportUndecided ends a check that has no answer, and returns cause. If cause has exit code 3 and the output is for
+// programs, it first prints an answer of "unknown" in that form. People only need the error on standard error.
+func (o *verifyOptions) reportUndecided(cmd *cobra.Command, form report.Format, cause error) error {
+	exit, hasCode := errors.AsType[*exitError](cause)
 	isUndecided := hasCode && exit.code == exitUndecided
 	if form == report.Text || !isUndecided {
-		return why
+		return cause
 	}
 	var a report.NodeAnswer
-	a.Partial(why)
+	a.Partial(cause)
 	if err := report.WriteNode(cmd.OutOrStdout(), form, a, report.Options{}); err != nil {
 		return asUndecided(err)
 	}
-	return why
+	return cause
 }
