@@ -18,14 +18,16 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// Page collects lines for people.
+// Page is the text that a command prints for people. Its methods lay out answers, prose and tables, and WriteTo prints
+// them.
 type Page struct {
 	columns int
 	color   bool
 	out     strings.Builder
 }
 
-// New returns an empty page. Columns is the width of the terminal; 0 if there is none.
+// New returns an empty page for a terminal that is columns wide; 0 means that there is no terminal, so nothing is
+// wrapped. color allows ANSI colours.
 func New(columns int, color bool) *Page { return &Page{columns: columns, color: color} }
 
 // WriteTo writes what the page holds.
@@ -102,7 +104,8 @@ func (p *Page) Line(spans ...Span) {
 	p.out.WriteString(strings.TrimRight(line.String(), " ") + "\n")
 }
 
-// writeWrapped writes text beside head, wrapped with a hanging indent.
+// writeWrapped writes the spans of head, such as a label, and then text in style s. The text wraps at the terminal's
+// width, and its further lines are indented by the width of head.
 func (p *Page) writeWrapped(head []Span, s Style, text string) {
 	indent := 0
 	for _, h := range head {

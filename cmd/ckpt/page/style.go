@@ -26,5 +26,5 @@ type Span struct {
 	Style Style
 }
 
-// Say returns text in this style.
+// Say returns text as a span in this style, for use in Page.Line or Table.Add.
 func (s Style) Say(text string) Span { return Span{text, s} }

@@ -9,9 +9,8 @@ import (
 // gap is the number of columns between two cells.
 const gap = 2
 
-// Table lines up its cells. It has as many columns as it needs, even if the terminal has
-// less: a terminal that breaks a line still copies it whole. A column in which no row has
-// anything is left out, and so is a table without rows.
+// Table is rows of cells, which Page.Table writes in aligned columns. It is as wide as its cells need, even if the
+// terminal is narrower: a line that the terminal breaks is still copied whole.
 type Table struct {
 	// Columns has a letter for each column: l puts its cells to the left, r to the right,
 	// and p, for the last one only, is prose, which wraps.
@@ -38,7 +37,7 @@ func (t *Table) Row(cells ...string) {
 	t.Add(spans...)
 }
 
-// Add adds a row. It may have fewer cells than the table has columns.
+// Add adds a row of styled cells. The row may have fewer cells than the table has columns.
 func (t *Table) Add(cells ...Span) { t.rows = append(t.rows, cells) }
 
 // Empty reports whether the table has no rows.

@@ -10,7 +10,8 @@ import (
 // terminal.
 const minWrapWidth = 24
 
-// wrap breaks text into lines that fit the terminal behind indent columns.
+// wrap breaks text into lines that fit the terminal if each is indented by indent columns. Without a terminal, or with
+// very little room, it returns one line.
 func (p *Page) wrap(text string, indent int) []string {
 	text = termtext.Sanitize(text)
 	room := p.columns - indent

@@ -19,7 +19,7 @@ const (
 	Unknown = Outcome(assess.Unknown)
 )
 
-// Told is the answer for one release, laid out in rows.
+// Told is the answer for one kubelet release in words: a sentence, and the labelled rows below it.
 type Told struct {
 	Outcome Outcome
 	// Stops: the kubelet does not start. Unseen: the machine is not known.
@@ -35,19 +35,20 @@ type Told struct {
 	undecided bool // it is not known whether the kubelet starts
 }
 
-// toldOf converts the answer for one release to a Told, with its cause, cost, fix, then, next and note rows.
+// toldOf puts the answer for one release into words: its sentence, and rows labelled cause, cost, fix, then, next and
+// note.
 func toldOf(a *assess.Answer) Told {
 	t := Told{Outcome: Outcome(a.Outcome), Stops: a.Stops, Unseen: a.Gap != nil && a.Gap.Part == gap.Machine,
 		Release: a.Release, Problems: a.Clauses, Fix: a.Fix, Sentence: a.Sentence, withSpecs: a.WithSpecs, undecided: a.Start.Undecided != ""}
 	first := min(len(a.Fix), 1)
 	t.Rows = slices.Concat(labelledRows("cause", a.Causes...), labelledRows("cost", a.Costs...), labelledRows("fix", a.Fix[:first]...),
-		labelledRows("then", a.Fix[first:]...), labelledRows("next", a.Next), specRows(a.WithSpecs), labelledRows("note", a.Notes...))
+		labelledRows("then", a.Fix[first:]...), labelledRows("next", a.Next), recheckRows(a.WithSpecs), labelledRows("note", a.Notes...))
 	return t
 }
 
-// specRows returns a "next" row for the first and a "then" row for each further one of the commands that repeat the
-// check with the specs of pods.
-func specRows(commands []string) []page.Row {
+// recheckRows returns rows for the commands that check a node again with the specs of its pods. The first is labelled
+// "next", and the others "then".
+func recheckRows(commands []string) []page.Row {
 	if len(commands) == 0 {
 		return nil
 	}
@@ -64,7 +65,7 @@ func labelledRows(label string, texts ...string) (rows []page.Row) {
 	return rows
 }
 
-// AnswerOf returns the view of a result that all forms of output are written from.
+// AnswerOf converts the result of assessing a node to a NodeAnswer, from which every form of output is written.
 func AnswerOf(r *assess.Result) NodeAnswer {
 	a := NodeAnswer{Node: r.Snapshot, Name: r.Snapshot.Name, result: r}
 	if r.Denied != "" {
@@ -81,7 +82,8 @@ func AnswerOf(r *assess.Result) NodeAnswer {
 	return a
 }
 
-// warningMessages returns the messages of the warnings, a few for each code, with pods by name.
+// warningMessages returns the texts of the node's warnings, with the names of pods in place of their UIDs. Of many
+// warnings with the same code, it returns the first few and a count of the rest.
 func (a *NodeAnswer) warningMessages() (texts []string) {
 	if a.result == nil {
 		return nil
@@ -110,8 +112,9 @@ func (a *NodeAnswer) warningHint() string {
 	return a.result.Warnings[0].Hint
 }
 
-// mainAnswer returns the answer that decides the node's outcome. Without a result, or if access was denied, it is the
-// worst of a.Told, the last among equals; unknown if there is none.
+// mainAnswer returns the answer, among those for each release, that decides the node's outcome. Package assess normally
+// chooses it. If there is no assessment, or access was denied, it is the last of the worst answers, or an unknown one
+// if there are none.
 func (a *NodeAnswer) mainAnswer() Told {
 	if a.result != nil && a.Denied == "" {
 		return toldOf(a.result.Main)

@@ -13,7 +13,7 @@ import (
 
 // This file keeps released names that the command no longer uses. They forward to package assess.
 
-// Start is a kubelet that is asked about, on its node.
+// Start is the simulated start of one kubelet release on a node, with what is needed to assess it.
 type Start struct {
 	Node   *node.Snapshot
 	Answer startup.Result
@@ -43,7 +43,7 @@ func (s *Start) assessStart() *assess.Answer {
 // Tell assesses the start, and returns the answer as a sentence with labelled rows.
 func (s *Start) Tell() Told { return toldOf(s.assessStart()) }
 
-// Advised reports whether ckpt verify answers with ckpt fix, if only as an alternative.
+// Advised reports whether ckpt verify would recommend ckpt fix for this start, at least as an alternative.
 func (s *Start) Advised() bool { return s.assessStart().AdvisesFix() }
 
 // Outcome returns the outcome of the fix. It is Bad if the fix failed, was refused or blocked, left a file broken, or
@@ -64,15 +64,15 @@ func (f *Fix) Outcome() Outcome {
 	return Good
 }
 
-// RestartHarms reports whether a kubelet runs that would not come back with the new files, or
-// would take something from pods.
+// RestartHarms reports whether restarting the node's running kubelet with the fixed files would do harm: it would not
+// start again, or running pods would lose something.
 func (f *Fix) RestartHarms() bool {
 	a := f.nodeAssessment()
 	return a != nil && a.RestartHarms()
 }
 
-// nodeAssessment returns f.Assessment. If only f.Node is set, it first computes and stores it. It is nil without a
-// node, or if that fails.
+// nodeAssessment returns the assessment of the node before and after the fix. If the caller gave only f.Node, the
+// assessment is computed on first use. It is nil for a fix of single files, or if the node cannot be assessed.
 func (f *Fix) nodeAssessment() *assess.Fix {
 	if f.Assessment == nil && f.Node != nil {
 		if before, err := assess.Node(context.Background(), f.Node.Node, f.Node.assessOptions()); err == nil {
@@ -82,7 +82,8 @@ func (f *Fix) nodeAssessment() *assess.Fix {
 	return f.Assessment
 }
 
-// PlainEnv says that a node's file holds the environment variables of pods, and who can read it.
+// PlainEnv returns a finding if the node's allocated_pods_state holds the environment variables of pods, which says who
+// can read them. copied says that the files are a copy, whose permissions may not be those on the node.
 func PlainEnv(n *node.Snapshot, copied bool) []kubelet.Finding {
 	return assess.PlainEnvFindings(n, copied)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 )
 
-// Diff is what two files mean differently.
+// Diff is the differences between the decoded contents of two state files.
 type Diff struct {
 	SchemaVersion int              `json:"schemaVersion"`
 	A             string           `json:"a"` // their names
@@ -25,8 +25,8 @@ type Diff struct {
 	old, now any // contents
 }
 
-// DiffOf compares the contents in the verdicts old and now, of the files called a and b. HalvesDiffer sets the field
-// of that name, and makes the files differ even if their contents are equal.
+// DiffOf compares the files named a and b, whose verdicts are old and now. halvesDiffer says that the files differ in
+// the copy of their state that they keep for older kubelets; they then differ even if the rest is equal.
 func DiffOf(a, b string, old, now kubelet.Verdict, halvesDiffer bool) Diff {
 	d := Diff{schemaVersion, a, b, old.Kind, false, notNil(kubelet.Changes(old.Content, now.Content)), halvesDiffer, old.Content, now.Content}
 	// The whole pods in a corrupt file are not compared, since they are not shown.
@@ -49,8 +49,8 @@ func DiffOfMissing(a, b string, aIsMissing bool) Diff {
 	return Diff{SchemaVersion: schemaVersion, A: a, B: b, Kind: kubelet.KindOfName(a), Differences: []kubelet.Change{c}}
 }
 
-// WriteDiffs writes a line for each assignment, total or policy that differs and for each file that one side lacks, or
-// says that nothing differs. If the difference is in none of those, it lists the changed fields by path.
+// WriteDiffs writes the differences for people: a line for each changed assignment, memory total or policy, and for
+// each file that one side lacks. If only other fields differ, it lists those by path. If nothing differs, it says so.
 func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 	p := page.New(o.Width, o.Color)
 	var a, b []any
@@ -94,8 +94,8 @@ func formatChange(what, old, now string) string {
 	return what + " " + cmp.Or(old, "none") + " → " + cmp.Or(now, "none")
 }
 
-// fact is one thing that the files say, such as "all other pods: CPUs", "0-3". Of an
-// amount, bytes is what counts.
+// fact is one labelled value that ckpt diff compares, such as "0-3" for "all other pods: CPUs". An amount of memory
+// also has its exact bytes, since its text is rounded.
 type fact struct {
 	what, value string
 	bytes       uint64

@@ -20,9 +20,9 @@ type Driver struct {
 	Missing  []string `json:"missing"`
 }
 
-// DriverOf compares the checkpoint c of a driver with the kubelet's claims. It fills in the names of c's claims from
-// the kubelet's. A claim with devices of this driver that c lacks is listed in Missing, and added to Claims without a
-// state.
+// DriverOf compares c, the checkpoint that a DRA driver keeps in file, with the claims in the kubelet's state. The
+// result lists the claims that only one side has. Its Claims are those of both sides, with the names that the kubelet
+// knows; one that the driver lacks has no state.
 func DriverOf(file string, c dradriver.Checkpoint, claims []kubelet.Claim) Driver {
 	d := Driver{File: file, Checkpoint: c, OnlyHere: []string{}, Missing: []string{}}
 	for _, claim := range c.Claims {
@@ -43,8 +43,8 @@ func DriverOf(file string, c dradriver.Checkpoint, claims []kubelet.Claim) Drive
 	return d
 }
 
-// writeCheckpoint writes a table of the claims in a driver's file.
-func writeCheckpoint(p *page.Page, c *dradriver.Checkpoint) {
+// writeDriverClaims writes a table of the claims in a driver's file.
+func writeDriverClaims(p *page.Page, c *dradriver.Checkpoint) {
 	t := page.Table{Columns: "llll"}
 	t.Head("CLAIM", "DRIVER", "STATE", "DEVICES")
 	for _, claim := range c.Claims {
@@ -57,8 +57,9 @@ func writeCheckpoint(p *page.Page, c *dradriver.Checkpoint) {
 	p.Section(&t)
 }
 
-// writeClaims writes a table of what the kubelet, the driver and the CDI files have of each claim. If
-// only the kubelet's file is known, the table of holders has said it all.
+// writeClaims writes a table of each resource claim's status with the kubelet, in its driver's checkpoint, at the
+// driver's socket and in the CDI files. It writes nothing if only the kubelet's side is known, which other tables
+// already show.
 func writeClaims(p *page.Page, claims []dradriver.Status) {
 	t, addsSomething := page.Table{Columns: "llllll"}, false
 	t.Head("CLAIM", "DRIVER", "KUBELET", "CHECKPOINT", "SOCKET", "CDI")

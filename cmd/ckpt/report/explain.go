@@ -30,14 +30,14 @@ func Explain(w io.Writer, f File, o Options) error {
 	if f.Driver != nil || f.StateFile != nil {
 		p.Answer(s, sentence, f.StateFile.versionRows()...)
 		if f.Driver != nil {
-			writeCheckpoint(p, f.Driver)
+			writeDriverClaims(p, f.Driver)
 		}
 		_, err := p.WriteTo(w)
 		return err
 	}
 	faultOnlyOnNode := f.OnNode != nil && f.OnNode.Outcome != assess.Good && f.countFindings(kubelet.SeverityError) == 0
 	if faultOnlyOnNode {
-		f.writeOnNode(p)
+		f.writeNodeAnswer(p)
 	} else {
 		p.Answer(s, sentence, f.explanationRows(o)...)
 	}
@@ -79,14 +79,14 @@ func (f File) explanationRows(o Options) (rows []page.Row) {
 	if v.Kind == kubelet.Unknown && f.Readable != nil { // the findings would be about the text around it
 		return rows
 	}
-	known := f.addCauses(add, o)
+	causeKnown := f.addCauses(add, o)
 	add("fix", f.fixCommand(o))
 	f.addKubeletReactions(add)
 	add("policy", v.Policy)
 	if len(v.Written) > 0 {
 		add("written", "by kubelet "+page.And(v.Written...)+" ("+v.Format+")")
 	}
-	if !known { // otherwise they only follow from the cause
+	if !causeKnown { // otherwise they only follow from the cause
 		f.addFindings(add)
 	}
 	return rows
@@ -95,9 +95,9 @@ func (f File) explanationRows(o Options) (rows []page.Row) {
 // maxCauses bounds the explanations on a page, and maxAlike the findings of one code.
 const maxCauses, maxAlike = 3, 5
 
-// addCauses adds rows for the best explanations of the file's damage, and reports whether one of them is more than
-// merely possible.
-func (f File) addCauses(add func(label, text string), o Options) (known bool) {
+// addCauses calls add with a row for each of the best explanations of the file's damage. It reports whether the cause
+// is known, that is, whether any of them is rated better than possible.
+func (f File) addCauses(add func(label, text string), o Options) (causeKnown bool) {
 	label := "cause"
 	// "The cause is unknown" is only said of a checksum mismatch for which there is no other explanation.
 	checksumIsWrong := f.Verdict.State == kubelet.StateCorrupt && f.unverifiableField() == ""
@@ -113,7 +113,7 @@ func (f File) addCauses(add func(label, text string), o Options) (known bool) {
 		if e.Kind != kubelet.KindUnknown && e.Confidence != kubelet.Certain {
 			text = string(e.Confidence) + ": " + text
 		}
-		known = known || e.Confidence != kubelet.Possible
+		causeKnown = causeKnown || e.Confidence != kubelet.Possible
 		add(label, text)
 		var whole []string
 		for _, path := range e.Whole {
@@ -125,11 +125,11 @@ func (f File) addCauses(add func(label, text string), o Options) (known bool) {
 		add("whole", page.And(whole...))
 		label = "or"
 	}
-	return known
+	return causeKnown
 }
 
-// addKubeletReactions adds the error that the newest kubelet logs if no release accepts the file and, unless the file
-// is corrupt, a note for each part of it that some releases ignore.
+// addKubeletReactions adds rows that say what kubelets do with the file. If none accepts it, one has the error that the
+// newest logs. Unless the file is corrupt, notes name the parts of it that some releases ignore.
 func (f File) addKubeletReactions(add func(label, text string)) {
 	r := readersOf(f.Verdict.Kubelets)
 	if len(r.accept) == 0 {
@@ -145,8 +145,9 @@ func (f File) addKubeletReactions(add func(label, text string)) {
 	}
 }
 
-// addFindings adds a row for each finding but the checksum mismatch, the worst first. Findings in a row that share a
-// hint get it once, after the last. Beyond maxAlike of one code they are only counted.
+// addFindings adds a row for each finding, the worst first, except for a checksum mismatch, which the file's sentence
+// states. Consecutive findings with the same hint share one row for it. Of many findings with the same code, all but
+// the first few are only counted.
 func (f File) addFindings(add func(label, text string)) {
 	alike, hint := map[string]int{}, ""
 	for _, x := range bySeverity(f.Verdict.Findings) {

@@ -9,7 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
-// Explained is a node's answer and what it rests on.
+// Explained is what ckpt explain shows of a node: its answer, who holds what, and the checkpoints of its DRA drivers.
 type Explained struct {
 	NodeAnswer
 	Holdings
@@ -24,7 +24,8 @@ func (e Explained) claims() []dradriver.Status {
 	return e.Node.Claims()
 }
 
-// ExplainNode writes the answer, with the words of the kubelet's log, and who holds what.
+// ExplainNode writes the page of ckpt explain for a node: the answer, the error that its kubelet would log, and who
+// holds what.
 func ExplainNode(w io.Writer, e Explained, o Options) error {
 	p := page.New(o.Width, o.Color)
 	e.write(p)
@@ -32,8 +33,8 @@ func ExplainNode(w io.Writer, e Explained, o Options) error {
 	return err
 }
 
-// write writes the node's answer and, unless access was denied, its holdings and claims. If the answer is for one
-// release whose start fails, the kubelet's error is inserted into e.Told as a "log" row, before the notes.
+// write writes the node's answer and, unless access was denied, who holds what and the status of claims. If only one
+// release was asked about and it does not start, the answer gets a "log" row with that kubelet's error.
 func (e Explained) write(p *page.Page) {
 	// Each release words its errors differently, so the log is quoted only for one that is modelled.
 	modelled := e.Node == nil || !e.Node.Gaps.Has(gap.Model)
@@ -52,11 +53,13 @@ func (e Explained) write(p *page.Page) {
 	}
 }
 
-// ExplainNodeJSON writes the object of verify, with the holdings, the drivers and the claims added.
+// ExplainNodeJSON writes a node as JSON: the object that ckpt verify prints, with the holdings, the DRA drivers and the
+// claims added.
 func ExplainNodeJSON(w io.Writer, e Explained, o Options) error {
 	return writeJSON(w, e.object(o), true)
 }
 
+// explainedObject is the JSON of a node in ckpt explain.
 type explainedObject struct {
 	nodeObject
 	Holdings
@@ -64,8 +67,8 @@ type explainedObject struct {
 	Claims  []dradriver.Status `json:"claims,omitempty"`
 }
 
-// object returns the JSON form of the node. Its file verdicts are converted again with o, so that they can have the
-// files' content.
+// object returns the JSON form of the explained node. Unlike that of ckpt verify, it has the content of each state file
+// if o.Content is set.
 func (e Explained) object(o Options) *explainedObject {
 	out := &explainedObject{e.jsonObject(), e.Holdings, notNil(e.Drivers), e.claims()}
 	out.FileVerdicts = []fileObject{}

@@ -45,8 +45,8 @@ type Failure struct {
 	Message string `json:"message"` // a sentence for people, lower case, no full stop
 }
 
-// Options are how to write, not what. The zero Options wraps nothing, has no colour, and
-// hides secrets.
+// Options control the output: its width and colour, the masking of secrets, and the flags in suggested commands. The
+// zero Options wraps nothing, has no colour, and hides secrets.
 type Options struct {
 	// Width is that of the terminal; 0: there is none.
 	Width int
@@ -67,7 +67,8 @@ type Options struct {
 	Pod func(uid string) string
 }
 
-// decodedContent returns what the file says, or the one state file that was pasted into it.
+// decodedContent returns the decoded state of the file. For pasted text around exactly one state file, it returns the
+// state of that file.
 func (f File) decodedContent() any {
 	if len(f.Pasted) == 1 {
 		return f.Pasted[0].Verdict.Content
@@ -80,7 +81,7 @@ func (f File) isOnlyALog() bool {
 	return f.Log != nil && f.Verdict.Kind == kubelet.Unknown && f.Readable == nil
 }
 
-// DisplayName returns a path as sentences show it.
+// DisplayName returns the name of a file for a sentence: its path, or "standard input" for "-".
 func DisplayName(path string) string {
 	if path == "-" {
 		return "standard input"
@@ -96,14 +97,14 @@ func (f File) isBad() bool {
 	return f.countFindings(kubelet.SeverityError) > 0
 }
 
-// writeOnNode writes the answer of the file's node, f.OnNode, with the file's name before it.
-func (f File) writeOnNode(p *page.Page) {
+// writeNodeAnswer writes the answer that the file got when it was checked as part of its node, after the file's name.
+func (f File) writeNodeAnswer(p *page.Page) {
 	a := AnswerOf(f.OnNode)
 	a.prefix = f.Name + ": "
 	a.writeText(p)
 }
 
-// isUnreadable reports whether there was nothing to judge.
+// isUnreadable reports whether the file is missing or could not be read.
 func (f File) isUnreadable() bool {
 	return f.Failure != nil || f.Verdict.State == kubelet.StateMissing || f.Verdict.State == kubelet.StateUnreadable
 }

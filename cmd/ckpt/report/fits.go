@@ -13,7 +13,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// WriteFit says, as Text or JSON, whether a kubelet would admit the pod of this name.
+// WriteFit writes the answer of explain --fits as Text or JSON: whether a kubelet would admit the pod called name, and
+// what the pod would get or why it is rejected.
 func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) error {
 	if format == JSON {
 		return writeJSON(w, struct {

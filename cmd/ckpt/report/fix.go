@@ -15,7 +15,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// Fix is what is to be done to the files of a node, or to files alone, and what was.
+// Fix describes a run of ckpt fix, for a node or for single files: its plan, and how much of that was carried out.
 type Fix struct {
 	// Assessment is the plan for a node; nil: the files alone are known. Node, with its Plan, is
 	// another way to give it.
@@ -44,7 +44,7 @@ type Fix struct {
 	Unlogged map[string]string
 }
 
-// Fixed is a file that changes.
+// Fixed is one file in the plan of ckpt fix: its change and backup, or what is wrong with it if it cannot be fixed.
 type Fixed struct {
 	remedy.Change
 	Path    string // which is written
@@ -53,15 +53,17 @@ type Fixed struct {
 	Foreign bool   // it is no file of a kubelet
 }
 
-// decidingGroupOf returns the group of releases whose answer decides a result.
+// decidingGroupOf returns the answer that decides the outcome of r, together with all releases that get the same
+// answer.
 func decidingGroupOf(r *assess.Result) releaseGroup {
 	a := AnswerOf(r)
 	return a.decidingGroup(a.groupReleases())
 }
 
-// writeGroup writes the sentence of a group of releases, with rows in place of the group's own.
-func writeGroup(p *page.Page, j releaseGroup, rows []page.Row) {
-	p.Answer(j.outcomeStyle(), j.subject+j.Sentence, rows...)
+// writeGroup writes the sentence of an answer, such as "kubelet 1.37 will start.", with the given rows below it instead
+// of the answer's own.
+func writeGroup(p *page.Page, group releaseGroup, rows []page.Row) {
+	p.Answer(group.outcomeStyle(), group.subject+group.Sentence, rows...)
 }
 
 // WritePlan writes the node's answer and the steps of the fix: what is stopped, changed, lost and started. For a node
@@ -110,8 +112,8 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 	return err
 }
 
-// writeWithoutPlan writes what verify says of a node on which nothing will be done, or else why its unit cannot be
-// started.
+// writeWithoutPlan writes the output for a node on which ckpt fix will do nothing: the answer of ckpt verify or, if
+// that is good but something keeps the kubelet's service from starting, that obstacle.
 func (f *Fix) writeWithoutPlan(w io.Writer, node *assess.Fix, o Options) error {
 	p := page.New(o.Width, o.Color)
 	if f.Obstacle != "" && node.Before.Outcome == assess.Good {
@@ -126,8 +128,8 @@ func (f *Fix) writeWithoutPlan(w io.Writer, node *assess.Fix, o Options) error {
 	return err
 }
 
-// describeFiles says what happens to each file: with add for a node's plan or an undo, and
-// otherwise in a separate answer on p. Node may be nil.
+// describeFiles says what happens to each file of the fix. The changes in a node's plan or an undo become rows of that
+// plan, through add. Any other file gets a sentence of its own on p. node is nil for a fix of single files.
 func (f *Fix) describeFiles(p *page.Page, add func(label, text string), node *assess.Fix, o Options) {
 	for _, c := range f.Files {
 		switch {
@@ -170,8 +172,9 @@ func (c *Fixed) addChangeRows(add func(label, text string), node *assess.Fix) {
 	}
 }
 
-// appendCosts appends "cost" rows for the losses that the plan leaves unsolved and those of the next start, and
-// removes earlier rows with the same text. Notes follow on how to prevent the losses, or that they are unknown.
+// appendCosts returns rows with a "cost" row added for each loss that the plan does not prevent, or that the next start
+// causes. An earlier row with the same text is removed. Notes follow that say how to prevent the losses, or that they
+// are unknown.
 func (f *Fix) appendCosts(rows []page.Row, node *assess.Fix) []page.Row {
 	add := func(label, text string) { rows = append(rows, page.Row{Label: label, Text: text}) }
 	losses, prevention := node.Readmission()
@@ -191,7 +194,8 @@ func (f *Fix) appendCosts(rows []page.Row, node *assess.Fix) []page.Row {
 	return rows
 }
 
-// writeUndoProblems says why an undo puts nothing back, if it does not.
+// writeUndoProblems says why an undo restores nothing: there is nothing to undo, or ckpt-fix.log does not list a
+// backup. In all other cases it writes nothing.
 func (f *Fix) writeUndoProblems(p *page.Page) {
 	for _, path := range sortedKeys(f.Unlogged) {
 		paths := termtext.ShellWord(f.Unlogged[path]) + " " + termtext.ShellWord(path)
@@ -219,9 +223,9 @@ func describeAssignments(h startup.Holder) string {
 // startCommand returns f.StartCommand, or by default the systemctl command that starts the kubelet.
 func (f *Fix) startCommand() string { return cmp.Or(f.StartCommand, "sudo systemctl start kubelet") }
 
-// startHint returns a "next" row with the command that starts a kubelet which the fix leaves stopped: if somebody else
-// stopped it and it is safe to start, or if files were written but an obstacle remains. Otherwise, and without a node,
-// it returns nil.
+// startHint returns a "next" row with the command that starts the kubelet, if the fix leaves it stopped. That is the
+// case if somebody else has stopped it and it is now safe to start, or if files were written but an obstacle remains.
+// Otherwise it returns nil.
 func (f *Fix) startHint() []page.Row {
 	node := f.nodeAssessment()
 	if node == nil {
@@ -237,8 +241,8 @@ func (f *Fix) startHint() []page.Row {
 	return nil
 }
 
-// writeBlocked writes that the kubelet was not started because of f.Obstacle, with the remedy, the start command, and
-// then rows.
+// writeBlocked writes that an obstacle kept the kubelet from being started, with the commands that remove the obstacle
+// and start the kubelet. The given rows follow.
 func (f *Fix) writeBlocked(p *page.Page, rows []page.Row) {
 	rows = slices.Concat(labelledRows("fix", f.Remedy), labelledRows("then", f.startCommand()), rows)
 	p.Answer(page.Bad, "The kubelet was not started: "+f.Obstacle+".", rows...)
@@ -263,8 +267,8 @@ func (f *Fix) writeForecast(w io.Writer, o Options) error {
 	return err
 }
 
-// WriteFixed writes how a fix ended, and names the backups; for a dry run, how it would end. Otherwise it writes
-// nothing if no file was written and no unit came up.
+// WriteFixed writes how a fix ended, and names the backups. It writes nothing if the fix neither changed a file nor
+// brought the kubelet up. For a dry run, it writes the answer that the node would get.
 func WriteFixed(w io.Writer, f Fix, o Options) error {
 	if f.DryRun {
 		return f.writeForecast(w, o)

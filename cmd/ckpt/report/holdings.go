@@ -50,7 +50,7 @@ type Holder struct {
 	NotStarted bool `json:"notStarted,omitempty"`
 }
 
-// Devices are those of one resource, or of one driver for a claim.
+// Devices are the devices that a holder has of one plugin's resource or, through a claim, from one DRA driver.
 type Devices struct {
 	Resource string   `json:"resource"`
 	Claim    string   `json:"claim,omitempty"` // namespace/name
@@ -79,24 +79,25 @@ type Plugin struct {
 	Free int `json:"free"`
 }
 
-// withNamesFromFiles returns a lookup of pod names by UID that prefers the names in an allocated_pods_state among
-// contents, which kubelets store from 1.38 on, and falls back to name.
-func withNamesFromFiles(contents []any, name func(uid string) string) func(uid string) string {
-	own := map[string]string{}
+// withNamesFromFiles returns a function that gives the name of a pod by its UID. It uses the names that kubelets from
+// 1.38 on store in allocated_pods_state, if that is among the decoded contents, and otherwise calls fallback.
+func withNamesFromFiles(contents []any, fallback func(uid string) string) func(uid string) string {
+	stored := map[string]string{}
 	for _, content := range contents {
 		if c, ok := content.(*kubelet.AllocatedState); ok {
 			for uid, pod := range c.Pods {
 				if namespace, name := pod.Name(); name != "" {
-					own[uid] = namespace + "/" + name
+					stored[uid] = namespace + "/" + name
 				}
 			}
 		}
 	}
-	return func(uid string) string { return cmp.Or(own[uid], name(uid)) }
+	return func(uid string) string { return cmp.Or(stored[uid], fallback(uid)) }
 }
 
-// HoldingsOf returns who holds what by the contents of state files (see kubelet.Verdict). Name returns the name of the
-// pod with a UID, or "". The machine may be nil; reserved is the list of CPUs that its kubelet keeps for the system.
+// HoldingsOf returns who holds what according to contents, the decoded state files (see kubelet.Verdict). name gives
+// the name of a pod by its UID, or "". machine may be nil; reserved is the cpuset that the kubelet keeps for the
+// system.
 func HoldingsOf(contents []any, name func(uid string) string, machine *machine.Machine, reserved string) Holdings {
 	h := Holdings{Holders: []*Holder{}, Reserved: reserved, NUMA: []NUMANode{}, Plugins: []Plugin{}, machine: machine}
 	name = withNamesFromFiles(contents, name)
@@ -212,8 +213,9 @@ func formatQuantities(list kubelet.ResourceList) map[string]string {
 	return out
 }
 
-// classifyCPUs divides the CPUs of each NUMA node into exclusive, reserved and shared ones.
-func (h *Holdings) classifyCPUs(machine *machine.Machine, node func(int) *NUMANode) {
+// classifyCPUs divides the CPUs of each of the machine's NUMA nodes into exclusive, reserved and shared ones, and
+// stores those lists in the NUMANode that nodeByID returns.
+func (h *Holdings) classifyCPUs(machine *machine.Machine, nodeByID func(int) *NUMANode) {
 	for _, m := range machine.Nodes {
 		var all, exclusive, reserved, shared []int
 		for _, core := range m.Cores {
@@ -229,7 +231,7 @@ func (h *Holdings) classifyCPUs(machine *machine.Machine, node func(int) *NUMANo
 				}
 			}
 		}
-		n := node(m.ID)
+		n := nodeByID(m.ID)
 		n.CPUs, n.Exclusive, n.Reserved, n.Shared = cpuList(all), cpuList(exclusive), cpuList(reserved), cpuList(shared)
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
-// jsonContent returns the content for JSON: as the file has it, but for AllocResp,
-// which is decoded, and for secrets.
+// jsonContent prepares a decoded state file for JSON output. It decodes the responses of device plugins, and masks
+// those and the data of DRA drivers unless o shows secrets. Other kinds of state are returned as they are.
 func jsonContent(content any, o Options) any {
 	switch c := content.(type) {
 	case *kubelet.DeviceState:
@@ -19,11 +19,13 @@ func jsonContent(content any, o Options) any {
 	return content
 }
 
+// jsonDevices is the JSON of the device manager's checkpoint.
 type jsonDevices struct {
 	PodDeviceEntries  []jsonDeviceEntry   `json:"PodDeviceEntries"`
 	RegisteredDevices map[string][]string `json:"RegisteredDevices"`
 }
 
+// jsonDeviceEntry is the JSON of the devices that one container has of one resource.
 type jsonDeviceEntry struct {
 	PodUID        string                 `json:"PodUID"`
 	ContainerName string                 `json:"ContainerName"`
@@ -34,6 +36,7 @@ type jsonDeviceEntry struct {
 	Error         string                 `json:"Error,omitempty"`     // why kubelets since 1.34 drop the entry
 }
 
+// jsonAllocResp is the JSON of a device plugin's decoded response to Allocate.
 type jsonAllocResp struct {
 	Envs        map[string]string  `json:"envs"`
 	Mounts      []allocresp.Mount  `json:"mounts"`
@@ -42,8 +45,8 @@ type jsonAllocResp struct {
 	CDIDevices  []string           `json:"cdiDevices"`
 }
 
-// deviceContent converts a device checkpoint for JSON, with each AllocResp decoded. Unless o shows secrets, they are
-// masked and the raw bytes left out.
+// deviceContent converts a device checkpoint for JSON, and decodes each plugin's response (AllocResp). Unless o shows
+// secrets, the responses' variables and annotations are masked, and their raw bytes are left out.
 func deviceContent(s *kubelet.DeviceState, o Options) jsonDevices {
 	out := jsonDevices{make([]jsonDeviceEntry, 0, len(s.PodDeviceEntries)), s.RegisteredDevices}
 	if out.RegisteredDevices == nil {
@@ -69,7 +72,8 @@ func deviceContent(s *kubelet.DeviceState, o Options) jsonDevices {
 	return out
 }
 
-// maskValues returns a copy of m with only the values that the public words cover, unless o shows secrets.
+// maskValues returns a copy of m in which each value is hidden unless it consists of words that are known to be public.
+// If o shows secrets, nothing is hidden.
 func maskValues(m map[string]string, public secret.Words, o Options) map[string]string {
 	out := make(map[string]string, len(m))
 	for key, value := range m {

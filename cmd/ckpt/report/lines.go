@@ -10,8 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// textPrinter writes a sentence for each file and, if it was looked for, what happened to a
-// broken one.
+// textPrinter writes the verdicts of files for people: a sentence for each, with the cause and the fix where they are
+// known.
 type textPrinter struct {
 	w io.Writer
 	o Options
@@ -21,7 +21,7 @@ type textPrinter struct {
 func (l textPrinter) addFile(f File) error {
 	p := page.New(l.o.Width, l.o.Color)
 	if f.OnNode != nil {
-		f.writeOnNode(p)
+		f.writeNodeAnswer(p)
 	} else {
 		s, sentence := f.Sentence()
 		p.Answer(s, sentence, l.detailRows(f, sentence)...)
@@ -30,10 +30,10 @@ func (l textPrinter) addFile(f File) error {
 	return err
 }
 
-// detailRows returns the rows below a file's sentence, except those whose text is in it already: the next command for
-// a log or a denied file, the best explanation and its fix for a damaged file, or else the first error. Of the
-// warnings it shows all with Strict, and otherwise only those about CPUs or devices held twice and CPUs that nobody
-// has.
+// detailRows returns the rows below a file's sentence, without those that only repeat it. A log or a file without read
+// permission gets the command to run next. A damaged file gets its best explanation and the fix. Any other gets its
+// first error or else its warnings: all with Strict, and otherwise only those about CPUs or devices that two pods hold,
+// or CPUs that are unassigned.
 func (l textPrinter) detailRows(f File, sentence string) (rows []page.Row) {
 	add := func(label, text string) {
 		if !strings.Contains(sentence, text) {

@@ -17,7 +17,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// LogOutcome is bad if a log shows a fault that may still hold. Otherwise it is unknown: no log shows that all is well.
+// LogOutcome returns the outcome of a log alone: bad if it shows a fault that no later line resolves, and otherwise
+// unknown, since no log proves that all is well.
 func LogOutcome(log *logscan.Report) assess.Outcome {
 	if slices.ContainsFunc(log.Findings, isFault) {
 		return assess.Bad
@@ -25,8 +26,8 @@ func LogOutcome(log *logscan.Report) assess.Outcome {
 	return assess.Unknown
 }
 
-// LogOutcomeOn returns the outcome of a log together with that of its node. If the log has neither a possible fault
-// nor an unknown fatal error, it is the node's; otherwise the worse of the two.
+// LogOutcomeOn combines a log with the outcome of its node. If the log shows a possible fault, or a fatal error that
+// ckpt does not know, the result is the worse of LogOutcome and node. Otherwise it is node.
 func LogOutcomeOn(log *logscan.Report, node assess.Outcome) assess.Outcome {
 	if log.Unknown == nil && !slices.ContainsFunc(log.Findings, mayBeFault) {
 		return node
@@ -38,8 +39,8 @@ func LogOutcomeOn(log *logscan.Report, node assess.Outcome) assess.Outcome {
 // that the kubelet merely ignores.
 func mayBeFault(f *logscan.Finding) bool { return !f.Resolved && f.Effect != message.Ignores }
 
-// isFault reports whether a message still matters and certainly shows a fault, unlike one that only may mean a
-// rejected pod.
+// isFault reports whether a message certainly shows a fault that is not resolved. Unlike mayBeFault, it is false for a
+// message that may also mean a harmless deferred resize.
 func isFault(f *logscan.Finding) bool { return mayBeFault(f) && f.Effect != message.MayReject }
 
 // isAboutPods reports whether a message is about a pod that is or may be rejected, or cannot start.
@@ -56,6 +57,7 @@ type logObject struct {
 	UnknownError *errorObject `json:"unknownError,omitempty"`
 }
 
+// messageObject is the JSON of one known message in a log: what it means, and how often and where it appears.
 type messageObject struct {
 	ID       string         `json:"id"`
 	Effect   message.Effect `json:"effect"`
@@ -72,6 +74,7 @@ type messageObject struct {
 	Resolved bool           `json:"resolved"`
 }
 
+// errorObject is the JSON of a fatal error in a log that is not a known message.
 type errorObject struct {
 	Text string `json:"text"`
 	Line int    `json:"line"`
@@ -93,7 +96,7 @@ func messageObjectOf(f *logscan.Finding, o Options) messageObject {
 	values := o.maskValues(f)
 	m := messageObject{ID: f.Entry.ID, Effect: f.Effect, Cause: f.Entry.Cause, Text: f.Text.Fill(values), Values: values,
 		Pods: notNil(f.Pods), Codes: []string{}, Count: f.Count, Line: f.Newest.Line, Time: f.Newest.Time, Resolved: f.Resolved}
-	m.Answer = subjectOf(f) + f.Entry.Say(values)
+	m.Answer = sentenceStart(f) + f.Entry.Say(values)
 	if !strings.HasSuffix(m.Answer, ".") {
 		m.Answer += "."
 	}
@@ -106,7 +109,8 @@ func messageObjectOf(f *logscan.Finding, o Options) messageObject {
 	return m
 }
 
-// maskText masks the words of free text, except the known ones and others that are harmless, unless o shows secrets.
+// maskText returns text with each word masked that may be secret, unless o shows secrets. The words in known, such as
+// the names of pods, are never masked.
 func (o Options) maskText(text string, known ...string) string {
 	if o.ShowSecrets {
 		return text
@@ -114,8 +118,8 @@ func (o Options) maskText(text string, known ...string) string {
 	return secret.Text(text, secret.WordsOf(known...))
 }
 
-// maskValues returns a masked copy of the values in a message. A number, name or ID stays as it is, unless it stands
-// where the message has free text.
+// maskValues returns the variable parts of a log message, such as a path or an amount, with possible secrets masked. A
+// value that is a number, name or ID is kept, except in the part of a message that may be any text.
 func (o Options) maskValues(f *logscan.Finding) message.Values {
 	values := maps.Clone(f.Values)
 	for name, value := range values {
@@ -127,8 +131,9 @@ func (o Options) maskValues(f *logscan.Finding) message.Values {
 	return values
 }
 
-// subjectOf returns how the sentence about a message begins.
-func subjectOf(f *logscan.Finding) string {
+// sentenceStart returns the words that begin the sentence about a log message, by its effect: for example
+// "the kubelet does not start: ".
+func sentenceStart(f *logscan.Finding) string {
 	pods := "a pod"
 	if len(f.Pods) > 0 {
 		pods = words.Plural(len(f.Pods), "pod ", "pods ") + listPods(f)
@@ -161,8 +166,8 @@ func listPods(f *logscan.Finding) string {
 	return strings.Join(f.Pods[:maxNamed], ", ") + " and others"
 }
 
-// nextCommand returns the command that the catalogue suggests for a message, filled in with its last pod, or with the
-// placeholder POD. The names of pods need no shell quotes.
+// nextCommand returns the command to run next for a log message. If the command is about a pod, it names the last pod
+// of the message, or has the placeholder POD. The names of pods need no shell quotes.
 func nextCommand(f *logscan.Finding) string {
 	pod := "POD"
 	if len(f.Pods) > 0 {
@@ -196,7 +201,7 @@ func (f File) writeLog(p *page.Page, o Options) {
 		if isFault(f.Log.Findings[i]) {
 			style = page.Bad
 		}
-		p.Answer(style, m.Answer, page.Row{Label: "cause", Text: m.Cause}, page.Row{Label: "next", Text: f.nextOnNode(m.Next, o)},
+		p.Answer(style, m.Answer, page.Row{Label: "cause", Text: m.Cause}, page.Row{Label: "next", Text: f.commandForLogNode(m.Next, o)},
 			page.Row{Label: "log", Text: m.Text}, seenRow(log, m.Count, m.Line, m.Time))
 	}
 	if more := len(log.Messages) - maxMessages; more > 0 {
@@ -211,10 +216,10 @@ func (f File) writeLog(p *page.Page, o Options) {
 // ownCommand matches the start of a command of ckpt in the catalogue.
 var ownCommand = regexp.MustCompile(`^sudo ckpt \w+`)
 
-// nextOnNode adapts a suggested ckpt command to the log's node, and returns other commands unchanged. Without a node
-// it marks the command as one to run there. With one, it adds the flags that locate the node, or returns "" for a
-// command without arguments, since the node's answer follows anyway.
-func (f File) nextOnNode(command string, o Options) string {
+// commandForLogNode adapts a ckpt command that a log message suggests to the node of that log. If the node was not
+// checked, it adds the comment "# on the node". Otherwise it adds the flags that locate the node, or returns "" for a
+// command without arguments, whose answer is printed anyway. Commands of other programs are unchanged.
+func (f File) commandForLogNode(command string, o Options) string {
 	start := ownCommand.FindString(command)
 	switch {
 	case start == "":
@@ -247,7 +252,7 @@ func (f File) writeUnknownError(p *page.Page, log *logObject) {
 func (f File) writeNoMessage(p *page.Page) {
 	sentence := fmt.Sprintf("%s: no known error about state files, CPUs, memory, devices or claims in %s.",
 		DisplayName(f.Name), words.Count(f.Log.Lines, "line", "lines"))
-	p.Answer(page.Caution, sentence, page.Row{Label: "next", Text: f.nextOnNode("sudo ckpt verify", Options{})})
+	p.Answer(page.Caution, sentence, page.Row{Label: "next", Text: f.commandForLogNode("sudo ckpt verify", Options{})})
 	const maxPastedLines = 50 // in a whole log, nobody has asked about these
 	if f.Log.Lines <= maxPastedLines {
 		for _, m := range f.Log.Harmless {
@@ -256,7 +261,8 @@ func (f File) writeNoMessage(p *page.Page) {
 	}
 }
 
-// seenRow says how often and where a log has a message; nothing for a paste of a few lines.
+// seenRow returns a "seen" row with how often a message appears in the log, and the line and time of its last
+// appearance. The row is empty for a single message in a log of a few lines.
 func seenRow(log *logObject, count, line int, time string) page.Row {
 	const fewLines = 5
 	if log.Lines <= fewLines && count == 1 {
@@ -281,15 +287,16 @@ func (f File) writeNodeOfLog(p *page.Page) {
 	} else {
 		node.NodeAnswer.writeText(p)
 	}
-	if f.stopsOnlyInLog() {
+	if f.nodeLacksLoggedFailure() {
 		const note = "ckpt does not find the log's fault here: it has been mended, the log is from another node, or ckpt does not check that setting"
 		p.Rows(page.Row{Label: "note", Text: note})
 	}
 }
 
-// stopsOnlyInLog reports whether the log's newest unresolved start failure is not found on the node: its kubelet
-// starts, or fails with none of the message's finding codes. It is false if the node's outcome is unknown.
-func (f File) stopsOnlyInLog() bool {
+// nodeLacksLoggedFailure reports whether the log shows a failed start that ckpt cannot reproduce on the node: the
+// kubelet there starts, or fails for another cause. Only the newest unresolved failure counts. It is false if the
+// node's outcome is unknown.
+func (f File) nodeLacksLoggedFailure() bool {
 	result := f.LogNode.result
 	i := slices.IndexFunc(f.Log.Findings, func(m *logscan.Finding) bool { return m.Effect == message.Stops && !m.Resolved })
 	if i < 0 || result.Outcome == assess.Unknown {

@@ -89,9 +89,9 @@ func (f File) unverifiableField() string {
 	return found.Path
 }
 
-// withAcceptance completes the sentence about a file's condition, such as "good", with the kubelets that accept the
-// file or, if none does by default, those that do with other feature gates. If all refuse it, it says that, and the
-// style becomes page.Bad.
+// withAcceptance completes a file's condition with the kubelets that accept the file, so that "good" becomes
+// "good for kubelet 1.37." If none does by default, it names those that do with other feature gates. It also returns
+// the style, which becomes page.Bad if all refuse the file.
 func withAcceptance(v kubelet.Verdict, style page.Style, condition string) (page.Style, string) {
 	r := readersOf(v.Kubelets)
 	accepting := r.accept
@@ -118,13 +118,13 @@ func withAcceptance(v kubelet.Verdict, style page.Style, condition string) (page
 // isReleaseRange tells a range such as "1.30–1.33" from a single release.
 func isReleaseRange(releases string) bool { return strings.Contains(releases, "–") }
 
-// kubeletsClause returns a clause such as "kubelet 1.37 refuses" for ranges of releases. If they are all that were
-// asked about, several are called "all kubelets".
-func kubeletsClause(ranges []string, all bool, verb string) string {
+// kubeletsClause returns a subject for ranges of releases, with verb in the form that fits: "kubelet 1.37 refuses", or
+// "kubelets 1.30–1.33 refuse". areAll says that no other release was asked about, which makes several "all kubelets".
+func kubeletsClause(ranges []string, areAll bool, verb string) string {
 	switch {
 	case len(ranges) == 1 && !isReleaseRange(ranges[0]):
 		return "kubelet " + ranges[0] + " " + verb + "s"
-	case all:
+	case areAll:
 		return "all kubelets " + verb
 	}
 	return nameKubelets(ranges) + " " + verb
@@ -152,8 +152,8 @@ func damageWord(d *kubelet.Damage) string {
 	return "damaged"
 }
 
-// Cause says what happened to a broken file, as far as that is known: "prod/dpdk-7x,
-// container worker: CPUs 8,10,12 became 8,10,13".
+// Cause puts the explanation e of a broken file of this kind into words, such as "prod/dpdk-7x, container worker: CPUs
+// 8,10,12 became 8,10,13". pod gives the name of a pod by its UID, or "".
 func Cause(e kubelet.Explanation, kind kubelet.Kind, pod func(uid string) string) string {
 	if e.Kind == kubelet.KindUnknown {
 		return "unknown: no single change explains the checksum"
@@ -192,8 +192,9 @@ func Cause(e kubelet.Explanation, kind kubelet.Kind, pod func(uid string) string
 	return fmt.Sprintf("%s%s: %s %s became %s", who, container, what, old, now)
 }
 
-// fixCommand returns the command that undoes the file's damage, with sudo and without the path for a file in the
-// kubelet's default directory. It is "" if the cause is not certain or cannot be undone, or the file has no path.
+// fixCommand returns the ckpt fix command that undoes the file's damage. For a file in the kubelet's default directory,
+// that is the command for the whole node. It returns "" if the cause is not certain or cannot be undone, or if the file
+// is standard input.
 func (f File) fixCommand(o Options) string {
 	if len(f.Explanations) == 0 || f.Name == "-" || f.Explanations[0].Was == nil || f.Explanations[0].Confidence != kubelet.Certain {
 		return ""
@@ -204,7 +205,7 @@ func (f File) fixCommand(o Options) string {
 	return "ckpt fix" + o.fixFlags() + " " + termtext.ShellPath(f.Name)
 }
 
-// asked is what a hint needs to ask the user's question again.
+// asked holds the parts of the user's command line that suggested commands repeat.
 type asked struct {
 	// Sudo is the command that was given, as root and without its paths; "": it is not known.
 	Sudo string
@@ -233,9 +234,10 @@ func (o Options) rootFlag() string {
 // fixFlags returns the flags that a suggested ckpt fix needs for the same node and release, with a space before each.
 func (o Options) fixFlags() string { return o.rootFlag() + o.Asked.Flags + o.kubeletFlag() }
 
-// sudoCommand returns the user's command with sudo, for a file that only root may read.
-func (o Options) sudoCommand(command, file string) string {
-	return cmp.Or(o.Asked.Sudo, "sudo ckpt "+command+o.rootFlag()) + " " + termtext.ShellPath(file)
+// sudoCommand returns the command that checks file again as root. It repeats the user's command line or, if that is not
+// known, uses subcommand, such as "verify".
+func (o Options) sudoCommand(subcommand, file string) string {
+	return cmp.Or(o.Asked.Sudo, "sudo ckpt "+subcommand+o.rootFlag()) + " " + termtext.ShellPath(file)
 }
 
 // podPath is the path of a field within a pod's entry of a state file. Container and field may be empty.

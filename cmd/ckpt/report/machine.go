@@ -14,7 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// Machine is a machine and what there is to say about how it was read.
+// Machine is a machine's topology, with the problems that came up when it was read.
 type Machine struct {
 	machine.Machine
 	NoNUMA bool
@@ -23,7 +23,7 @@ type Machine struct {
 	Notes  []string // what was passed over
 }
 
-// MachineJSON writes the description that machine.Parse reads.
+// MachineJSON writes the machine as the JSON that --machine and machine.Parse read.
 func MachineJSON(w io.Writer, m Machine) error {
 	m.Nodes = notNil(m.Nodes)
 	b, err := json.MarshalIndent(m.Machine, "", "  ")

@@ -113,8 +113,8 @@ func (n NUMANode) hasHeldMemory() bool {
 	return false
 }
 
-// drawNodesWithoutCPUs draws one heading for all of nodes, and a bar for each resource with devices that are on no
-// other NUMA node. Some GPU machines have dozens of such nodes.
+// drawNodesWithoutCPUs draws NUMA nodes that have no CPUs together under one heading, since some GPU machines have
+// dozens of them. Below it are the devices that belong only to these nodes.
 func (m *nodeMap) drawNodesWithoutCPUs(p *page.Page, nodes []NUMANode) {
 	if len(nodes) == 0 {
 		return
@@ -191,8 +191,8 @@ func (m *nodeMap) cpuMark(cpu int) page.Span {
 	return markUnassigned
 }
 
-// drawMemory draws a bar to scale for each type of memory on n: what the system reserves, each pod's blocks that are
-// on n alone, what else is held, and what is free.
+// drawMemory draws a bar for the memory of NUMA node n, and one for each size of hugepages. From left to right, a bar
+// shows what the system reserves, what each pod holds on n alone, what else is held, and what is free.
 func (m *nodeMap) drawMemory(p *page.Page, n NUMANode) {
 	for _, name := range memoryFirst(n.Memory) {
 		t := n.Memory[name]
@@ -235,23 +235,23 @@ func (h Holdings) memoryIsPodLevel(c *Holder) bool {
 	return c.Container != "" && len(h.memoryState.PodEntries[c.UID].MemoryBlocks) > 0
 }
 
-// writePools explains which NUMA nodes form memory groups, and the most memory that a container can get. If only is
-// not -1, it writes just the group of that NUMA node.
-func (h Holdings) writePools(p *page.Page, only int) {
+// writeMemoryPools says which NUMA nodes the memory manager has joined into groups, and the most memory that one
+// container can still get. With an onlyNode other than -1, it only describes the group of that NUMA node.
+func (h Holdings) writeMemoryPools(p *page.Page, onlyNode int) {
 	if h.memoryState == nil || len(h.memoryState.MachineState) < 2 {
 		return
 	}
 	pools := holdings.MemoryPools(h.memoryState)
-	if only < 0 && slices.ContainsFunc(pools, func(pool holdings.MemoryPool) bool { return pool.InUse }) {
+	if onlyNode < 0 && slices.ContainsFunc(pools, func(pool holdings.MemoryPool) bool { return pool.InUse }) {
 		p.Line()
 	}
-	if only < 0 && len(pools) > 1 {
+	if onlyNode < 0 && len(pools) > 1 {
 		largest := slices.MaxFunc(pools, func(a, b holdings.MemoryPool) int { return cmp.Compare(a.Free, b.Free) })
 		p.Prose("Free memory of a NUMA node or group in use cannot be combined with any other:")
 		p.Prose(fmt.Sprintf("a container can get at most %s, on NUMA %s.", words.Size(largest.Free), joinNumbers(largest.Nodes)))
 	}
 	for _, pool := range pools {
-		if pool.InUse && len(pool.Nodes) > 1 && (only < 0 || slices.Contains(pool.Nodes, only)) {
+		if pool.InUse && len(pool.Nodes) > 1 && (onlyNode < 0 || slices.Contains(pool.Nodes, onlyNode)) {
 			p.Prose(fmt.Sprintf("NUMA nodes %s are a memory group with %s free:", joinNumbers(pool.Nodes), words.Size(pool.Free)))
 			p.Prose("none of them serves a container alone until the group's pods have ended.")
 		}

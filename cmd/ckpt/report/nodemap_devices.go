@@ -19,15 +19,15 @@ type NUMADevices struct {
 	Free []string `json:"free"`
 }
 
-// pluginDevice is a device of a plugin, once however many NUMA nodes and containers list it.
+// pluginDevice is one device of a device plugin, with all its NUMA nodes and the pods that hold it.
 type pluginDevice struct {
 	nodes []int
 	pods  []string // the UIDs of those that hold it
 }
 
-// placeDevices records the NUMA nodes and pods of the plugins' devices in h: of held ones from h.deviceState, and
-// of free ones from located, a running kubelet's answer, which may be nil. With that answer it also corrects the
-// counts of registered and free devices, in which the file lags behind.
+// placeDevices works out the NUMA nodes and pods of each plugin's devices, and lists the devices under their NUMA
+// nodes. The device checkpoint only locates held devices. located, which may be nil, is what a running kubelet says: it
+// also locates the free devices, and corrects the file's counts, which lag behind.
 func (h *Holdings) placeDevices(located holdings.DeviceNodes) {
 	h.devices, h.located = map[string]map[string]*pluginDevice{}, located
 	device := func(resource, id string) *pluginDevice {
@@ -72,7 +72,8 @@ func appendOnce[T comparable](list []T, value T) []T {
 	return append(list, value)
 }
 
-// devicesWhere returns, for each resource, the devices that have NUMA nodes and whose nodes match.
+// devicesWhere returns the held and free devices for whose list of NUMA nodes matches returns true, grouped by
+// resource. Devices without a NUMA node are left out.
 func (h Holdings) devicesWhere(matches func(nodes []int) bool) (all []NUMADevices) {
 	for _, resource := range sortedKeys(h.devices) {
 		here := NUMADevices{Resource: resource, Held: []string{}}

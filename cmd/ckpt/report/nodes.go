@@ -14,8 +14,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
-// Nodes writes the answers for several nodes as they come. For people that is a table of
-// those that need something, the worst first; of the others, nothing is kept.
+// Nodes writes the answers for several nodes. Forms for programs are written as the answers come. Text is a summary and
+// a table of the nodes that need attention, the worst first; good nodes are only counted.
 type Nodes struct {
 	w    io.Writer
 	form Format
@@ -33,7 +33,7 @@ type Nodes struct {
 	names, paths map[string]int
 }
 
-// nodeRow is a line of the table.
+// nodeRow is one node in the table that Nodes writes.
 type nodeRow struct {
 	name                  string // as it is shown if no other node has it
 	host, path            string
@@ -53,7 +53,7 @@ func (n *Nodes) uniqueName(r nodeRow) string {
 	return fmt.Sprintf("%s (%s #%d)", r.host, r.path, r.nth)
 }
 
-// NewNodes returns a writer of a form that can have several nodes.
+// NewNodes returns a writer of the answers for several nodes. form must be Text, JSON, JSONL or TSV.
 func NewNodes(w io.Writer, form Format, o Options) *Nodes {
 	return &Nodes{w: w, form: form, o: o, json: jsonArray{w: w},
 		unknown: map[string][]nodeRow{}, names: map[string]int{}, paths: map[string]int{}}
@@ -111,8 +111,8 @@ func (n *Nodes) Add(a NodeAnswer, path string) error {
 // maxEqualRows is how many nodes are listed that are unknown for the same reason. More are counted.
 const maxEqualRows = 3
 
-// unknownNodes returns the rows of nodes without an answer, a clause for each reason that is only
-// counted, and the number of all these nodes.
+// unknownNodes returns the table rows for the nodes whose answer is unknown. If many share a reason, they get no rows
+// but one clause in counted, such as "7 unknown: REASON". total includes both.
 func (n *Nodes) unknownNodes() (rows []nodeRow, counted []string, total int) {
 	for _, why := range sortedKeys(n.unknown) {
 		some := n.unknown[why]
@@ -126,8 +126,9 @@ func (n *Nodes) unknownNodes() (rows []nodeRow, counted []string, total int) {
 	return rows, counted, total
 }
 
-// partialInput says that some of the input could not be read, and how many parts if why stands for several.
-func partialInput(why error) string {
+// unreadInputClause returns the clause "not all of the input could be read". If the error why stands for several
+// unreadable parts, their number is added.
+func unreadInputClause(why error) string {
 	const text = "not all of the input could be read"
 	if several, ok := why.(interface{ Parts() int }); ok {
 		return fmt.Sprintf("%s (%d parts)", text, several.Parts())
@@ -142,7 +143,7 @@ func (a *NodeAnswer) Partial(why error) {
 		return
 	}
 	for i, t := range a.Told {
-		a.Told[i].Sentence = strings.TrimSuffix(t.Sentence, ".") + "; " + partialInput(why) + "."
+		a.Told[i].Sentence = strings.TrimSuffix(t.Sentence, ".") + "; " + unreadInputClause(why) + "."
 	}
 	a.Undecided = why.Error()
 	a.Report.Findings = append(a.Report.Findings,
@@ -181,7 +182,7 @@ func (n *Nodes) Close(unread error) error {
 	if !table.Empty() {
 		p.Table(&table)
 	}
-	p.Rows(specRows(n.withSpecs)...)
+	p.Rows(recheckRows(n.withSpecs)...)
 	_, err := p.WriteTo(n.w)
 	return err
 }
@@ -232,7 +233,7 @@ func (n *Nodes) summarySentence(unread error) string {
 		parts = append(parts, assess.NamesOnlyNote)
 	}
 	if !whole {
-		parts = append(parts, partialInput(unread))
+		parts = append(parts, unreadInputClause(unread))
 	}
 	return strings.Join(parts, "; ") + "."
 }

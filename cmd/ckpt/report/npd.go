@@ -65,8 +65,9 @@ func (n *npdPrinter) summaryLine() string {
 // noUrgency is the urgency of a file that needs no attention.
 const noUrgency = 5
 
-// urgencyRank ranks a file from 0, the most urgent, to noUrgency: damaged or corrupt, otherwise bad, not checked, of
-// another version or kind, without a checksum. A file whose node is good is never urgent.
+// urgencyRank says how urgently a file needs attention, from 0, the most urgent, to noUrgency. The order is: damaged or
+// corrupt, bad in another way, not checked, of another version or kind, without a checksum. A file whose node is good
+// has noUrgency.
 func urgencyRank(f File) int {
 	switch {
 	case f.OnNode != nil && f.OnNode.Outcome == assess.Good:

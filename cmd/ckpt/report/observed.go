@@ -14,8 +14,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Observed returns h with what the result knows of the running node: the status of each holder, the NUMA nodes of
-// devices, and the containers that differ from their assignments. The holders are updated in place.
+// Observed returns h with what r, the assessment of the node, knows beyond its state files: whether each holder runs,
+// where the devices are, and which containers differ from their assignments. The holders are updated in place.
 func (h Holdings) Observed(r *assess.Result) Holdings {
 	pods := r.Snapshot.Inventory()
 	for _, c := range h.Holders {
@@ -49,8 +49,8 @@ func (c *Holder) containerLabel() string {
 	return c.Container + " (" + mark + ")"
 }
 
-// writeObserved writes a warning for each container that differs from its assignment and concerns the CPU, NUMA node
-// or pod in q, and says why an assigned CPU is unused.
+// writeObserved adds what the running containers show to the answer for the CPU, NUMA node or pod that q asks about. It
+// says if the CPU is assigned but unused, and warns of each container there that differs from its assignment.
 func (h Holdings) writeObserved(p *page.Page, q Who) {
 	if h.observed == nil {
 		return
@@ -75,8 +75,8 @@ func (h Holdings) writeObserved(p *page.Page, q Who) {
 	}
 }
 
-// explainUnusedCPU returns a sentence about an exclusive CPU whose holders are all gone or have ended; "" for any
-// other CPU.
+// explainUnusedCPU returns a sentence that says when the kubelet frees an exclusive CPU whose containers have all ended
+// or left the node. For any other CPU it returns "".
 func (h Holdings) explainUnusedCPU(cpu int) (text string) {
 	for _, c := range h.Holders {
 		switch {
@@ -110,8 +110,8 @@ func countRepeats(ids []string) (parts []string) {
 	return parts
 }
 
-// mismatchMetrics returns the Prometheus gauge that counts mismatches by code. It has zeros only if containers were
-// observed.
+// mismatchMetrics returns, in Prometheus' text format, a gauge of the containers that differ from their assignments, by
+// finding code. A count of zero is only reported if the containers were observed. Without any sample the result is "".
 func (a *NodeAnswer) mismatchMetrics() string {
 	m := newGaugeFamily("ckpt_assignment_mismatches",
 		"Differences between the kubelet's assignments and what containers really have, by finding code.")

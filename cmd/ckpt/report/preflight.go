@@ -9,7 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Preflight is how kubelets would start, and what there is to say about it.
+// Preflight is the simulated start of each kubelet release on a node, with the findings and the advice.
 type Preflight struct {
 	Answers []startup.Result
 	Report  assess.Report
@@ -43,7 +43,7 @@ func startsOf(answers []startup.Result) []startObject {
 	return all
 }
 
-// preflightObject is the JSON of a start: names and order are a contract.
+// preflightObject is the JSON of a Preflight. Names and order of the fields are a contract.
 type preflightObject struct {
 	SchemaVersion int                  `json:"schemaVersion"`
 	Kubelets      []startObject        `json:"kubelets"`

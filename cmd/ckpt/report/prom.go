@@ -88,7 +88,7 @@ func (m *promPrinter) close() error {
 	return nil
 }
 
-// gateLabel is "A=true,B=false", as the kubelet's flag spells it.
+// gateLabel formats feature gates for a metric's label as the kubelet's flag spells them: "A=true,B=false".
 func gateLabel(gates map[string]bool) string {
 	var parts []string
 	for _, name := range sortedKeys(gates) {

@@ -9,8 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// readers are the kubelets that start with a file, and those that do not, as ranges of
-// releases. They have the feature gates that were asked for, or their defaults.
+// readers says which kubelet releases accept a file, refuse it, or ignore parts of it, each as ranges of releases. That
+// is with the feature gates that the user gave, or else the defaults.
 type readers struct {
 	accept, refuse []string
 	// gated accept it only with other gates: "1.37 with PodLevelResourceManagers".
@@ -62,8 +62,7 @@ func readersOf(answers []kubelet.Answer) readers {
 	return r
 }
 
-// gateNames returns the gates as users say them, in order: "A" for one that is
-// on, "A off" for one that is not.
+// gateNames lists feature gates for a sentence, sorted by name. "A and B off" means that A is on and B is off.
 func gateNames(gates map[string]bool) string {
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(gates)) {
@@ -86,8 +85,9 @@ func ignoredPartNames(paths []string) (names []string) {
 	return names
 }
 
-// ignoredPartName returns a short name for the path of a field that a kubelet ignores: a known newer field in it, "all
-// entries" or "part of it".
+// ignoredPartName names, for a sentence, the part of a file that a kubelet ignores, given the path of the field. If the
+// path has a field that newer kubelets added, such as podEntries, it returns that. Otherwise it returns "all entries"
+// or "part of it".
 func ignoredPartName(path string) string {
 	fields := strings.FieldsFunc(path, func(r rune) bool { return r == '.' || r == '[' })
 	for _, field := range fields {

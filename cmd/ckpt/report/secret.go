@@ -16,7 +16,8 @@ func (o Options) maskChanges(changes []kubelet.Change) []kubelet.Change {
 	return diagnosis.MaskedChanges(changes)
 }
 
-// HidePods hides the whole pods in the text of an allocated_pods_state.
+// HidePods masks the podList field in the text of an allocated_pods_state, since the specs of pods in it may have
+// secrets.
 func HidePods(text string) string {
 	return podListPattern.ReplaceAllString(text, `${1}"`+secret.Hidden+`"`)
 }

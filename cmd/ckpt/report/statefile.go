@@ -27,7 +27,8 @@ type StateVersion struct {
 	Stale bool   `json:"stale"` // left from an earlier write
 }
 
-// CheckState sets f.StateFile and the findings, if a checkpoint.State has written blob.
+// CheckState checks whether blob, the content of f, was written by a checkpoint.State. If so, it describes it in
+// f.StateFile, and replaces f's findings by those of that check.
 func (f *File) CheckState(blob []byte) {
 	file := statefile.Parse(blob)
 	// Other programs' JSON may have a member "checksums" too.

@@ -16,9 +16,9 @@ const (
 	statusGone = "gone"
 )
 
-// setStatus sets c.Status and c.NotStarted from what was observed of its pod and container. The status stays empty
-// where that is unknown. A pod counts as gone only if all pods are listed and the kubelet cannot be admitting it just
-// now.
+// setStatus records whether the holder is running, has ended, is not running or is gone, by what was observed on the
+// node. The status stays empty if that is unknown. A pod only counts as gone if the list of pods is complete, and the
+// kubelet cannot be admitting it just now.
 func (c *Holder) setStatus(pods *inventory.Inventory, observed *holdings.Observed) {
 	if c.UID == "" || observed == nil { // files of old kubelets name only container IDs
 		return

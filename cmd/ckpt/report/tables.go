@@ -33,7 +33,7 @@ func (h Holdings) writeHoldings(p *page.Page) {
 		}
 	}
 	p.Section(&plugins)
-	h.writePools(p, -1)
+	h.writeMemoryPools(p, -1)
 }
 
 func (h Holdings) writeMemoryTable(p *page.Page) {
@@ -50,8 +50,9 @@ func (h Holdings) writeMemoryTable(p *page.Page) {
 	p.Section(&table)
 }
 
-// writeHolderTables writes the tables of CPUs and memory, devices and claims by container; if all are empty, one of
-// requests. Marks are the pods' letters on a map, or nil.
+// writeHolderTables writes three tables of what each container holds: CPUs and memory, devices, and claims. If all are
+// empty, it writes a table of requests instead. marks has each pod's letter on the map by UID, and is nil if no map was
+// drawn.
 func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
 	pinned := page.Table{Columns: "lllll"}
 	var devices []deviceRow
@@ -76,8 +77,9 @@ func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
 	p.Section(&claims)
 }
 
-// addPinnedRows adds a holder's CPUs and memory to table, with a row for each memory block; nothing if it has neither.
-// With foldCPUs, a long list of CPUs is spread over several rows too.
+// addPinnedRows adds the CPUs and memory of holder c to table, after mark, its letter on the map. Each memory block
+// gets a row, and with foldCPUs a long list of CPUs is spread over several rows too. A holder with neither adds
+// nothing.
 func addPinnedRows(table *page.Table, mark page.Span, c Holder, foldCPUs bool) {
 	const markColumn, podColumn, containerColumn, cpuColumn, memoryColumn = 0, 1, 2, 3, 4
 	lists := []string{c.CPUs}
@@ -105,7 +107,7 @@ func addPinnedRows(table *page.Table, mark page.Span, c Holder, foldCPUs bool) {
 	}
 }
 
-// foldList breaks a long list of CPUs after commas, so that the legend of a map is no wider than it.
+// foldList breaks a list of CPUs after commas into short lines, so that the table below a map is no wider than the map.
 func foldList(list string) (lines []string) {
 	const width = 16
 	for part := range strings.SplitAfterSeq(list, ",") {
@@ -159,8 +161,8 @@ func writeDevices(p *page.Page, rows []deviceRow) {
 	}
 }
 
-// deviceRows returns a row for each device that a holder has from a plugin. The file lists a device
-// once for each of its NUMA nodes.
+// deviceRows returns a table row for each device that the holder has from a plugin, with the pod's name and its letter
+// on the map. A device on several NUMA nodes gets one row, although the file lists it for each.
 func (c *Holder) deviceRows(mark page.Span, pod string) (rows []deviceRow) {
 	type device struct{ resource, id string }
 	var order []device

@@ -73,8 +73,8 @@ func WriteNode(w io.Writer, form Format, a NodeAnswer, o Options) error {
 	return err
 }
 
-// writeText writes the answer for people: one for each group of releases, warnings and notes below the first, and the
-// steps if a.Steps is set.
+// writeText writes the node's answer for people. Releases with the same answer share a sentence, and the node's
+// warnings and notes follow the first one. With a.Steps, every check of the start is listed at the end.
 func (a *NodeAnswer) writeText(p *page.Page) {
 	if a.Denied != "" {
 		p.Answer(page.Caution, "The kubelet's files cannot be read: permission denied.", page.Row{Label: "next", Text: a.Denied})
@@ -133,13 +133,13 @@ func (a *NodeAnswer) groupReleases() (all []releaseGroup) {
 	return append([]releaseGroup{first}, slices.DeleteFunc(all, func(j releaseGroup) bool { return j.Release == first.Release })...)
 }
 
-// decidingGroup returns the group among all that has the release of the main answer or, if none has, that answer with
-// the subject "this node".
-func (a *NodeAnswer) decidingGroup(all []releaseGroup) releaseGroup {
+// decidingGroup returns the one of groups whose answer decides the node's outcome. If none has that release, it returns
+// the deciding answer alone, with "this node" as the subject of its sentence.
+func (a *NodeAnswer) decidingGroup(groups []releaseGroup) releaseGroup {
 	main := a.mainAnswer()
-	for _, j := range all {
-		if slices.Contains(j.releases, main.Release) {
-			return j
+	for _, group := range groups {
+		if slices.Contains(group.releases, main.Release) {
+			return group
 		}
 	}
 	return releaseGroup{Told: main, subject: "this node"}

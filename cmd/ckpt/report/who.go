@@ -12,17 +12,17 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
-// Who asks for one CPU, one NUMA node or one pod; -1 and "" ask for none.
+// Who is the question of explain --cpu, --numa or --pod. A field that is not asked about is -1 or "".
 type Who struct {
 	CPU, NUMA int
 	Pod       string
 }
 
-// Asked reports whether anything is asked for.
+// Asked reports whether q asks about a CPU, a NUMA node or a pod.
 func (q Who) Asked() bool { return q.CPU >= 0 || q.NUMA >= 0 || q.Pod != "" }
 
-// WriteWho writes who holds the CPU, or what the NUMA node or pod has, that q asks about, with warnings from the
-// running containers.
+// WriteWho answers the question q from h: who holds a CPU, or what a NUMA node or a pod has. It adds warnings about
+// containers that differ from their assignments.
 func WriteWho(w io.Writer, q Who, h Holdings, o Options) error {
 	p := page.New(o.Width, o.Color)
 	switch {
@@ -115,7 +115,7 @@ func (h Holdings) writeNUMANode(p *page.Page, id int) {
 	for _, d := range n.Devices {
 		p.Prose(d.Resource + ": " + d.summary() + ".")
 	}
-	h.writePools(p, id)
+	h.writeMemoryPools(p, id)
 	only := Holdings{}
 	for _, c := range h.Holders {
 		part := Holder{Pod: c.Pod, Container: c.Container, Status: c.Status, NotStarted: c.NotStarted, CPUs: n.localCPUs(c.CPUs)}
@@ -136,8 +136,8 @@ func (h Holdings) writeNUMANode(p *page.Page, id int) {
 	only.writeHolderTables(p, nil)
 }
 
-// writePod writes the holdings of the pods that match name, which is a UID or [NAMESPACE/]NAME. On a node it first
-// says why their other containers have only shared resources, or that there is no such pod.
+// writePod writes what the pods hold that match name, a UID or [NAMESPACE/]NAME. If the node is known, it first says
+// why any of their containers has only shared CPUs or memory, or that there is no such pod.
 func (h Holdings) writePod(p *page.Page, name string) {
 	var only Holdings
 	uids := map[string]bool{}
