@@ -13,7 +13,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// problemOf turns a group of steps into a problem, with the details that its cause calls for.
+// problemOf turns the steps that have one cause, in the start of this release, into a Problem. Depending on the cause,
+// it adds the file or field, the CPUs or memory that differ, and the pods that are affected.
 func (f *finder) problemOf(g *group, release string) Problem {
 	st := g.steps[0]
 	details := startup.DetailsOf(st)
@@ -75,9 +76,9 @@ func (f *finder) problemOf(g *group, release string) Problem {
 	return p
 }
 
-// addConfigDetails sets the cause of a problem of the configuration, with the details that belong to it: an unreadable
-// file, a bad argument, a feature gate that is unknown, locked or lacks another, or reserved CPUs that are not online.
-// For a policy option, it notes the feature gate that this needs.
+// addConfigDetails sets the Cause and the details of p, a fault in this release's configuration. It tells apart an
+// unreadable file, a bad argument, a feature gate that is unknown, locked or needs another, and reserved CPUs that are
+// not online. For a policy option whose feature gate is off, it records that gate.
 func (f *finder) addConfigDetails(p *Problem, release string) {
 	gate, isGate := strings.CutPrefix(p.Field, "featureGates.")
 	c := f.input.SettingsIn(release)
@@ -118,10 +119,11 @@ func (f *finder) allOffline(cpus cpulist.List) bool {
 	return len(cpus.Minus(cpulist.New(f.input.Machine.Offline))) == 0
 }
 
-// addCPUDetails sets p's cause, CPUs and pods by how the CPUs in the file differ from those online: new, lost,
-// gone, offline, reserved or ignored. interrupted says that the file was only half written.
-func (f *finder) addCPUDetails(p *Problem, file, online cpulist.List, interrupted bool) {
-	gone, added := file.Minus(online), online.Minus(file)
+// addCPUDetails completes p, a problem in which the CPUs of cpu_manager_state are not those that are online. It sets
+// the CPUs that differ, the pods that hold them, and a Cause that says why they differ. interrupted says that the
+// kubelet was killed between two writes of the file.
+func (f *finder) addCPUDetails(p *Problem, inFile, online cpulist.List, interrupted bool) {
+	gone, added := inFile.Minus(online), online.Minus(inFile)
 	held := f.holdersIn(startup.CPUManagerState)
 	switch {
 	case interrupted:
@@ -136,15 +138,15 @@ func (f *finder) addCPUDetails(p *Problem, file, online cpulist.List, interrupte
 		if f.allOffline(gone) {
 			p.Cause = CPUsOffline
 		}
-	case len(file) > 0 && added[0] < file[len(file)-1]: // a new CPU would have a higher number than all known ones
+	case len(inFile) > 0 && added[0] < inFile[len(inFile)-1]: // a new CPU would have a higher number than all known ones
 		p.Cause, p.CPUs = CPUsLost, added
 	default:
 		p.Cause, p.CPUs = CPUsNew, added
 	}
 }
 
-// reservedByOtherRelease returns the CPUs that the newest other release reserves among those that accept
-// cpu_manager_state; "" if there is none. Such a release has presumably written the file.
+// reservedByOtherRelease is for a release that refuses cpu_manager_state because it reserves other CPUs. It returns the
+// reserved CPUs of the newest other release that accepts the file, which has presumably written it, or "" if none does.
 func (f *finder) reservedByOtherRelease(release string) string {
 	in := *f.input
 	in.Releases = nil
@@ -167,7 +169,8 @@ func holdersOfCPUs(held []startup.Holder, cpus cpulist.List) (some []startup.Hol
 	return some
 }
 
-// damageOf returns why a kubelet cannot use a file in full.
+// damageOf returns what is wrong with a state file that the kubelet refuses or ignores: it is a directory, empty,
+// truncated or corrupt. If it is none of these, it is from another release.
 func (f *finder) damageOf(name string) Cause {
 	if f.input.Directories[name] {
 		return FileDirectory
@@ -184,8 +187,8 @@ func (f *finder) damageOf(name string) Cause {
 	return FileForeign
 }
 
-// memoryChanges returns the NUMA nodes' totals of memory that differ in these steps. If none does, it returns the
-// reservations that differ.
+// memoryChanges returns the differences between memory_manager_state and the node that these failed steps have found.
+// Changed totals of NUMA nodes come first: changed reservations are only returned if no total differs.
 func memoryChanges(steps []startup.Step) []startup.MemoryChange {
 	var totals, reservations []startup.MemoryChange
 	for _, st := range steps {

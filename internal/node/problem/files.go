@@ -10,12 +10,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// FileWarnings returns, as warnings, the faults in state files that the kubelets accept all the same. If only names a
-// file, the others are skipped. Unassigned CPUs and what a release ignores or refuses are left to [Find], which knows
-// more about them.
-func FileWarnings(in startup.Input, results []startup.Result, only string) (all []kubelet.Finding) {
-	if blob, found := in.Files[only]; found {
-		in.Files = startup.Files{only: blob}
+// FileWarnings returns, as warnings, the faults in state files that the kubelets of all results accept all the same. If
+// onlyFile is the name of a file, the others are skipped. Unassigned CPUs, and what a release ignores or refuses, are
+// left to [Find], which knows more about them.
+func FileWarnings(in startup.Input, results []startup.Result, onlyFile string) (all []kubelet.Finding) {
+	if blob, found := in.Files[onlyFile]; found {
+		in.Files = startup.Files{onlyFile: blob}
 	}
 	f := &finder{input: &in, results: results}
 	for _, name := range sortedKeys(in.Files) {

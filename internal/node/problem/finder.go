@@ -7,7 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// finder derives problems from an input and its results. It lists each file's holders only once.
+// finder derives the problems of a node from its input, and from the results of simulating its kubelets' starts.
 type finder struct {
 	input   *startup.Input
 	results []startup.Result
@@ -27,7 +27,8 @@ func (f *finder) holdersIn(name string) []startup.Holder {
 	return held
 }
 
-// acceptedCleanly reports whether every kubelet gets to a file, and reads it without an error or a warning.
+// acceptedCleanly reports whether every simulated start gets as far as this state file, and reads it without an error
+// or a warning.
 func (f *finder) acceptedCleanly(file string) bool {
 	for _, result := range f.results {
 		reached := false

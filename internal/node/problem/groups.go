@@ -8,7 +8,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// group is the steps of a start that have one cause.
+// group is the steps of a simulated start that fail or warn for the same cause.
 type group struct {
 	cause finding.Row
 	stops bool
@@ -20,7 +20,8 @@ var perPathCauses = []finding.Row{
 	finding.ConfigRefused, finding.ConfigUnfit, finding.PolicyChanged, finding.FileRefused, finding.StateIgnored, finding.PodRejected,
 }
 
-// DistinguishingPath is the problem's path if several problems can have its code, and otherwise empty.
+// DistinguishingPath returns what tells p apart from other problems with its code: the path of its field or file. It is
+// "" for a code of which a start has at most one problem.
 func (p *Problem) DistinguishingPath() string {
 	if slices.ContainsFunc(perPathCauses, func(row finding.Row) bool { return row.Code == p.Code }) {
 		return p.Path
@@ -57,7 +58,8 @@ func groupByCause(result startup.Result) (all []*group) {
 	return all
 }
 
-// message is the sentence of the first step, and how many more there are.
+// message returns the error or warning of the group's first step with its reason, followed by the number of further
+// steps.
 func (g *group) message() string {
 	st := g.steps[0]
 	text := st.Error

@@ -35,8 +35,8 @@ func (f *finder) wasInterrupted(g *group) bool {
 	return false
 }
 
-// podsInTransition returns the pods that the other of the CPU and memory files lists, and the named one does not. A
-// kubelet that was killed had begun to start or to remove them.
+// podsInTransition returns the pods that a killed kubelet had begun to start or to remove. name is cpu_manager_state or
+// memory_manager_state, and the result is the pods that only the other of these two files lists.
 func (f *finder) podsInTransition(name string) (pods []startup.Holder) {
 	listed := f.holdersIn(name)
 	for _, other := range []string{startup.CPUManagerState, startup.MemoryManagerState} {

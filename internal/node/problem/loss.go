@@ -22,7 +22,8 @@ var lossByKind = map[kubelet.Kind]string{
 // WaitingLoss is what happens to a pod that lacks an entry for a container that does not run.
 const WaitingLoss = "may be stopped or rejected, or start without assignments"
 
-// Loss says what happens to pods that lose their entries in a state file.
+// Loss says what happens to running pods that lose their entries in a state file, as the end of a sentence:
+// "may lose their devices to others".
 func Loss(file string) string {
 	if file == startup.ActuatedPods { // admission does not read it
 		return "may be resized again"
@@ -30,18 +31,20 @@ func Loss(file string) string {
 	return lossByKind[kubelet.KindOfName(file)]
 }
 
-// LossOf is Loss as a whole clause about a number of pods; 0: the number is not known.
+// LossOf is Loss with the number of pods as its subject: "2 pods, if they go on running, may lose their devices to
+// others". 0 stands for an unknown number.
 func LossOf(pods int, file string) string { return describeLoss(pods, Loss(file)) }
 
-// describeLoss says what happens to n pods unless they are drained.
-func describeLoss(n int, what string) string {
+// describeLoss returns a clause such as "2 pods, if they go on running, " followed by predicate. An n of 0 stands for
+// an unknown number.
+func describeLoss(n int, predicate string) string {
 	if n == 0 {
-		return "pods, if they go on running, " + what
+		return "pods, if they go on running, " + predicate
 	}
 	if n == 1 {
-		return "1 pod, if it goes on running, " + what
+		return "1 pod, if it goes on running, " + predicate
 	}
-	return fmt.Sprintf("%d pods, if they go on running, %s", n, what)
+	return fmt.Sprintf("%d pods, if they go on running, %s", n, predicate)
 }
 
 // lossFinding returns the finding for a missing file, a missing entry or ignored pod-level resources.

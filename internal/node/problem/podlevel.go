@@ -12,8 +12,8 @@ import (
 // allocated_pods_state lists none, although earlier releases never recorded them.
 var trustsAllocatedPodLevel = kubelet.Span{From: "1.36", To: "1.37"}
 
-// podLevelProblems returns the result of podLevelIgnored for a release. It returns nil without an intact
-// cpu_manager_state, or if only one manager is simulated.
+// podLevelProblems returns a problem if this release would ignore the pod-level resources of running pods. It checks
+// nothing without an intact cpu_manager_state, or if only one manager is simulated.
 func (f *finder) podLevelProblems(release string) []Problem {
 	s := f.input.SettingsIn(release)
 	st, _ := f.input.IntactContent(startup.CPUManagerState).(*kubelet.CPUState)
@@ -23,15 +23,15 @@ func (f *finder) podLevelProblems(release string) []Problem {
 	return f.podLevelIgnored(s, st)
 }
 
-// podLevelIgnored returns one problem for the running pods whose pod-level resources this kubelet ignores, because an
-// older one did not record them. Their containers would move from shared to exclusive CPUs, or be rejected for lack of
-// a memory request. Such a pod is recognised by having no assignment although it is Guaranteed.
-func (f *finder) podLevelIgnored(s config.Effective, st *kubelet.CPUState) []Problem {
-	if !f.input.Running.HasRunningPods() || !trustsAllocatedPodLevel.Has(s.Release) || !s.GateOn(startup.GatePodLevelResize) {
+// podLevelIgnored returns one problem for the running pods whose pod-level resources a kubelet with these settings
+// ignores, because an older kubelet did not record them. Their containers would move from shared to exclusive CPUs, or
+// be rejected for lack of a memory request. Such a pod is recognised by being Guaranteed without having an assignment.
+func (f *finder) podLevelIgnored(settings config.Effective, cpuState *kubelet.CPUState) []Problem {
+	if !f.input.Running.HasRunningPods() || !trustsAllocatedPodLevel.Has(settings.Release) || !settings.GateOn(startup.GatePodLevelResize) {
 		return nil
 	}
 	allocated, _ := f.input.IntactContent(startup.AllocatedPods).(*kubelet.AllocatedState)
-	hasStaticPolicy := s.StaticCPU() || s.StaticMemory()
+	hasStaticPolicy := settings.StaticCPU() || settings.StaticMemory()
 	if allocated == nil || !hasStaticPolicy || f.input.InferAssignments() == nil {
 		return nil
 	}
@@ -39,11 +39,11 @@ func (f *finder) podLevelIgnored(s config.Effective, st *kubelet.CPUState) []Pro
 	// Assignments are inferred only for Guaranteed pods, so only pod-level resources explain an empty one.
 	pods := f.runningPodsWith(func(c startup.Assignment) bool {
 		r, listed := allocated.Pods[c.Pod]
-		if !listed || r.PodLevelResources != nil || holdings.PodCPUs(st, c.Pod).Size() > 0 || HasPod(exclusive, c.Pod) {
+		if !listed || r.PodLevelResources != nil || holdings.PodCPUs(cpuState, c.Pod).Size() > 0 || HasPod(exclusive, c.Pod) {
 			return false
 		}
-		getsExclusiveCPUs := s.StaticCPU() && holdings.WholeCPUs(r.ContainerResources[c.Container], false) > 0
-		lacksMemoryRequest := s.StaticMemory() && !holdings.IsGuaranteed(r)
+		getsExclusiveCPUs := settings.StaticCPU() && holdings.WholeCPUs(r.ContainerResources[c.Container], false) > 0
+		lacksMemoryRequest := settings.StaticMemory() && !holdings.IsGuaranteed(r)
 		return getsExclusiveCPUs || lacksMemoryRequest
 	})
 	if len(pods) == 0 {

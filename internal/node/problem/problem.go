@@ -52,7 +52,7 @@ type Problem struct {
 	Text string
 }
 
-// Cause tells apart what has one code.
+// Cause says more precisely what is wrong, where one finding code has several causes.
 type Cause string
 
 // What can be wrong with the CPUs, a state file or a feature gate.
@@ -83,7 +83,8 @@ const (
 	Overcommitted Cause = "overcommitted" // more is reserved than there is
 )
 
-// Find returns the causes behind one result, in the order in which the kubelet meets them.
+// Find returns the problems of one simulated start of the node in: why the kubelet stops, and what running pods lose.
+// They are in the order in which the kubelet meets them.
 func Find(in startup.Input, result startup.Result) (all []Problem) {
 	in.Releases = []string{result.Release}
 	f := &finder{input: &in, results: []startup.Result{result}}
@@ -116,22 +117,22 @@ func Find(in startup.Input, result startup.Result) (all []Problem) {
 	return all
 }
 
-// FollowsFrom reports whether p is there only because of another problem.
-func (p *Problem) FollowsFrom(of Problem) bool {
-	if of.Code == finding.NoCPUs.Code && p.Field == "reservedSystemCPUs" {
+// FollowsFrom reports whether p is only a consequence of the other problem.
+func (p *Problem) FollowsFrom(other Problem) bool {
+	if other.Code == finding.NoCPUs.Code && p.Field == "reservedSystemCPUs" {
 		return true
 	}
 	switch p.Code {
 	case finding.StateIgnored.Code:
-		return of.Cause == CPUsIgnored && p.File == startup.CPUManagerState
+		return other.Cause == CPUsIgnored && p.File == startup.CPUManagerState
 	case finding.CPUsChanged.Code:
-		return p.Cause == CPUsReserved && of.Code == finding.ReservedCPUs.Code
+		return p.Cause == CPUsReserved && other.Code == finding.ReservedCPUs.Code
 	case finding.ReservedMemory.Code:
-		return of.Code == finding.ReservedSum.Code
+		return other.Code == finding.ReservedSum.Code
 	case finding.ReservedCPUs.Code: // they were chosen among other CPUs, or are missing in the file
-		cpusChanged := of.Cause == CPUsGone || of.Cause == CPUsOffline || of.Cause == CPUsNew || of.Cause == CPUsLost
+		cpusChanged := other.Cause == CPUsGone || other.Cause == CPUsOffline || other.Cause == CPUsNew || other.Cause == CPUsLost
 		return cpusChanged && (p.Field == "" || len(p.Pods) == 0)
 	}
-	configDoesNotFitMachine := of.Code == finding.ConfigUnfit.Code || of.Code == finding.NoCPUs.Code
-	return p.Cause == Overcommitted && of.Cause != Overcommitted && configDoesNotFitMachine
+	configDoesNotFitMachine := other.Code == finding.ConfigUnfit.Code || other.Code == finding.NoCPUs.Code
+	return p.Cause == Overcommitted && other.Cause != Overcommitted && configDoesNotFitMachine
 }

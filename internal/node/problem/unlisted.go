@@ -12,22 +12,23 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// unlistedProblems returns a problem for each state file that is missing or lacks entries, while the containers or the
-// node's other files show that pods hold something. The kubelet starts, and treats those resources as free. Losses that
-// ckpt fix has accepted, and waiting pods that need an entry, are included.
+// unlistedProblems returns a problem for each state file that is missing, or lacks the entries of pods that hold
+// something or are about to start. The kubelet then starts, and treats those resources as free. A loss that the user
+// has accepted with ckpt fix is returned too.
 func (f *finder) unlistedProblems() (all []Problem) {
-	const cpuFile, memoryFile = startup.CPUManagerState, startup.MemoryManagerState
 	if f.input.Only != "" {
 		return nil
 	}
+	for _, file := range sortedKeys(f.input.Accepted) {
+		if f.acceptedCleanly(file) {
+			all = append(all, Problem{Code: finding.EntryMissing.Code, Cause: Accepted, Path: file, File: file, Pods: f.input.Accepted[file]})
+		}
+	}
 	waiting := f.waitingPods()
-	// isTrusted reports whether the kubelet takes a file as it is, and no accepted loss explains what that lacks.
-	isTrusted := func(file string) bool { return f.acceptedCleanly(file) && f.input.Accepted[file] == nil }
-	add := func(row finding.Row, file string, pods []startup.Holder) {
-		p := Problem{Code: row.Code, Path: file, File: file, Pods: pods}
-		content := f.contentOrEmpty(file)
+	for _, p := range f.missingFilesAndEntries() {
+		content := f.contentOrEmpty(p.File)
 		for _, pod := range waiting {
-			if pod.Lacks(content) != "" && !HasPod(pods, pod.UID) {
+			if pod.Lacks(content) != "" && !HasPod(p.Pods, pod.UID) {
 				p.Pods = append(p.Pods, startup.Holder{Pod: pod.UID})
 				p.Waiting = append(p.Waiting, pod.UID)
 			}
@@ -36,10 +37,17 @@ func (f *finder) unlistedProblems() (all []Problem) {
 			all = append(all, p)
 		}
 	}
-	for _, file := range sortedKeys(f.input.Accepted) {
-		if f.acceptedCleanly(file) {
-			all = append(all, Problem{Code: finding.EntryMissing.Code, Cause: Accepted, Path: file, File: file, Pods: f.input.Accepted[file]})
-		}
+	return all
+}
+
+// missingFilesAndEntries returns a possible problem for each state file that is missing or may lack entries, with the
+// pods that hold something which the file does not list. That may be no pod at all.
+func (f *finder) missingFilesAndEntries() (all []Problem) {
+	const cpuFile, memoryFile = startup.CPUManagerState, startup.MemoryManagerState
+	// isTrusted reports whether the kubelet takes a file as it is, and no accepted loss explains what that lacks.
+	isTrusted := func(file string) bool { return f.acceptedCleanly(file) && f.input.Accepted[file] == nil }
+	add := func(row finding.Row, file string, pods []startup.Holder) {
+		all = append(all, Problem{Code: row.Code, Path: file, File: file, Pods: pods})
 	}
 	c := f.input.Settings()
 	if c.StaticCPU() {
@@ -76,9 +84,9 @@ func (f *finder) unlistedProblems() (all []Problem) {
 	return all
 }
 
-// waitingPods returns the pods with a container that has not started, if this kubelet harms them for lack of an entry.
-// It returns nil without a static policy, and for releases that admit such a container as a new one, which package
-// admission simulates.
+// waitingPods returns the pods with a container that has not started yet, for a kubelet that harms such a pod if its
+// entry is missing. It returns nil without a static policy, and for releases that admit the container as a new one;
+// package admission simulates those.
 func (f *finder) waitingPods() []admission.WaitingPod {
 	c := f.input.Settings()
 	if (!c.StaticCPU() && !c.StaticMemory()) || !admission.ReadsUnstartedAsZero(f.input) {
@@ -87,7 +95,8 @@ func (f *finder) waitingPods() []admission.WaitingPod {
 	return admission.WaitingPods(f.input)
 }
 
-// contentOrEmpty returns what a file says. A missing CPU or memory file has no entries.
+// contentOrEmpty returns the decoded content of an intact state file. Otherwise it returns an empty state for the CPU
+// and memory files, and nil for any other.
 func (f *finder) contentOrEmpty(file string) any {
 	switch content := f.input.IntactContent(file); {
 	case content != nil:
@@ -100,14 +109,14 @@ func (f *finder) contentOrEmpty(file string) any {
 	return nil
 }
 
-// podsMissingCPUs returns the pods that have more exclusive CPUs than st lists for them. A pod that st does not list at
-// all may just have ended, while the other files still name it. So it counts only if its containers show the CPUs, or
-// if st is the empty stand-in for a missing file.
-func (f *finder) podsMissingCPUs(st *kubelet.CPUState) (pods []startup.Holder) {
-	unlisted := f.input.UnlistedPods(st)
+// podsMissingCPUs returns the pods that have more exclusive CPUs than the CPU manager's state lists for them. An empty
+// state stands for a missing file. If an existing file does not list a pod at all, the pod may just have ended, so it
+// only counts if its containers are seen to have the CPUs.
+func (f *finder) podsMissingCPUs(state *kubelet.CPUState) (pods []startup.Holder) {
+	unlisted := f.input.UnlistedPods(state)
 	maps.DeleteFunc(unlisted.Pods, func(pod string, _ int) bool { return slices.Contains(unlisted.PodLevelOnly, pod) })
 	if (len(unlisted.Pods) > 0 || f.input.Running.OverridesFiles()) && f.input.InferAssignments() != nil {
-		pods = f.runningPodsWith(func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(st, c) })
+		pods = f.runningPodsWith(func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(state, c) })
 		// Containers that have not started yet are left to waitingPods.
 		maps.DeleteFunc(unlisted.Pods, func(pod string, _ int) bool {
 			return !slices.ContainsFunc(f.input.InferAssignments().Ambiguities, func(d holdings.Ambiguity) bool {
@@ -116,9 +125,9 @@ func (f *finder) podsMissingCPUs(st *kubelet.CPUState) (pods []startup.Holder) {
 		})
 	}
 	for _, pod := range sortedKeys(unlisted.Pods) {
-		cpus := unlisted.Pods[pod]                       // 0: an unknown number; negative: perhaps none
-		lostWithFile := cpus >= 0 && st.PolicyName == "" // st stands for a missing file
-		partlyListed := cpus > 0 && holdings.PodCPUs(st, pod).Size() > 0
+		cpus := unlisted.Pods[pod]                          // 0: an unknown number; negative: perhaps none
+		lostWithFile := cpus >= 0 && state.PolicyName == "" // it stands for a missing file
+		partlyListed := cpus > 0 && holdings.PodCPUs(state, pod).Size() > 0
 		if lostWithFile || partlyListed {
 			pods = addPod(pods, pod)
 		}
@@ -126,17 +135,17 @@ func (f *finder) podsMissingCPUs(st *kubelet.CPUState) (pods []startup.Holder) {
 	return pods
 }
 
-// podsLosingState returns the pods that had an assignment in a missing file: those with a container that satisfies
-// has, or is ambiguous. If the containers are unknown it returns otherwise(), which may also name pods that do not
-// run yet.
-func (f *finder) podsLosingState(file string, has func(startup.Assignment) bool, otherwise func() []startup.Holder) []startup.Holder {
+// podsLosingState returns the pods that had entries in a state file that is now missing. Those are the pods with a
+// running or restarting container for which hasAssignment is true, and those whose assignments are ambiguous. If the
+// containers were not observed, it returns the result of fromOtherFiles, which may include pods that do not run yet.
+func (f *finder) podsLosingState(file string, hasAssignment func(startup.Assignment) bool, fromOtherFiles func() []startup.Holder) []startup.Holder {
 	claims := f.input.InferAssignments()
 	if claims == nil {
-		return otherwise()
+		return fromOtherFiles()
 	}
 	var pods []startup.Holder
 	for _, c := range claims.Assignments {
-		if (c.Runs || c.Restarts) && has(c) {
+		if (c.Runs || c.Restarts) && hasAssignment(c) {
 			pods = addPod(pods, c.Pod)
 		}
 	}
@@ -148,11 +157,12 @@ func (f *finder) podsLosingState(file string, has func(startup.Assignment) bool,
 	return pods
 }
 
-// runningPodsWith returns the pods with a steadily running container whose assignment satisfies has.
-func (f *finder) runningPodsWith(has func(startup.Assignment) bool) (pods []startup.Holder) {
+// runningPodsWith returns the pods with a running container whose observed assignment matches. It skips containers that
+// the kubelet has just started or is removing, since the files need not list those.
+func (f *finder) runningPodsWith(matches func(startup.Assignment) bool) (pods []startup.Holder) {
 	if claims := f.input.InferAssignments(); claims != nil {
 		for _, c := range claims.Assignments {
-			if c.Runs && !c.InFlux && has(c) {
+			if c.Runs && !c.InFlux && matches(c) {
 				pods = addPod(pods, c.Pod)
 			}
 		}
@@ -168,8 +178,9 @@ func (f *finder) guaranteedPods() (pods []startup.Holder) {
 	return f.addAdmittedPods(pods, holdings.IsGuaranteed)
 }
 
-// addAdmittedPods adds to held the admitted pods whose resources satisfy has.
-func (f *finder) addAdmittedPods(held []startup.Holder, has func(kubelet.PodResources) bool) []startup.Holder {
+// addAdmittedPods appends to held each pod in allocated_pods_state, or its predecessor, whose resources match. It adds
+// no pod twice.
+func (f *finder) addAdmittedPods(held []startup.Holder, matches func(kubelet.PodResources) bool) []startup.Holder {
 	for _, file := range []string{startup.PodStatusManager, startup.AllocatedPods} {
 		st, _ := f.input.IntactContent(file).(*kubelet.AllocatedState)
 		if st == nil {
@@ -177,7 +188,7 @@ func (f *finder) addAdmittedPods(held []startup.Holder, has func(kubelet.PodReso
 		}
 		pods := st.ByPod()
 		for _, pod := range sortedKeys(pods) {
-			if has(pods[pod]) {
+			if matches(pods[pod]) {
 				held = addPod(held, pod)
 			}
 		}
@@ -195,8 +206,8 @@ func hasClaims(r kubelet.PodResources) bool {
 	return false
 }
 
-// SuspectedPods returns the pods that may have assignments by the node's other files, for a CPU or
-// memory file of the static policy that lists none.
+// SuspectedPods is for a CPU or memory file of the static policy that has no entries. It returns the pods that probably
+// have such assignments all the same, judging by the node's other files.
 func SuspectedPods(in *startup.Input, file string) (pods []startup.Holder) {
 	f := &finder{input: in}
 	switch st := in.Content(file).(type) {
