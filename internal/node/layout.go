@@ -58,13 +58,15 @@ type Layout struct {
 	GeneratedFrom string
 }
 
-// UnusedArgs is a list of flags under a key that is misspelt, or that the file ReplacedBy sets again.
+// UnusedArgs is a list of flags, under Key in the YAML file File, that does not reach the kubelet. Either Key is
+// misspelt, or the file ReplacedBy sets the same key again.
 type UnusedArgs struct{ File, Key, ReplacedBy string }
 
-// GatedDropIns is a directory of drop-ins that counts from the release From on.
+// GatedDropIns is a directory of configuration drop-ins that the node gives only to kubelets of the release From or
+// newer.
 type GatedDropIns struct{ Dir, From string }
 
-// Origin says how a command line is known.
+// Origin says where the kubelet's command line was found: in its service, in its process, or nowhere.
 type Origin string
 
 // The origins of a command line.
@@ -76,7 +78,7 @@ const (
 	FromProcess Origin = "process"
 )
 
-// Arg is an argument and the file in which it is written; "": in none.
+// Arg is one argument of a command line and the file in which it is written. File is empty if no file has it.
 type Arg struct{ Text, File string }
 
 // Args is a command line without its program.
@@ -106,7 +108,7 @@ type Deletion struct {
 	When When
 }
 
-// When is the condition of a deletion.
+// When says under which condition the node deletes a state file before it starts the kubelet.
 type When string
 
 // The conditions of a deletion.
@@ -119,9 +121,9 @@ const (
 	Maybe When = "maybe"
 )
 
-// FlagFile returns the file in which to edit a flag such as "--reserved-cpus": the last one that sets it. Failing that,
-// it is the file of an argument with exactly this text, which finds a refused word that is no flag, or else the last
-// file with any flag, where this one can be added. It is "" if no file is known.
+// FlagFile returns the file in which to edit a flag such as "--reserved-cpus", or "" if no file is known. It prefers
+// the last file that sets the flag, then the file of an argument with exactly this text (a refused word need not be a
+// flag), and then the last file that sets any flag.
 func (l *Layout) FlagFile(flag string) string {
 	fallback := ""
 	if i := slices.IndexFunc(l.Args, func(a Arg) bool { return a.Text == flag }); i >= 0 {

@@ -71,8 +71,8 @@ type Kubelet struct {
 	Outage  Outage
 }
 
-// Outage is evidence that a kubelet should run and does not. One that is being started, or that its service manager
-// was told to stop, has none.
+// Outage is evidence that a kubelet should run and does not. There is no outage while the kubelet is being started, or
+// after its service manager was told to stop it.
 type Outage string
 
 // The kinds of evidence. ckpt collect stores these values.

@@ -9,24 +9,24 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// AnnouncedRefusals returns what the release asked accepts but the next one is announced to refuse: feature gates that
-// are removed or locked, and an old format of allocated_pods_state. It returns nothing unless asked is the newest
-// known release, since an older one has other upgrades ahead of it.
-func (in *Input) AnnouncedRefusals(asked string) (all []kubelet.Finding) {
+// AnnouncedRefusals returns findings for what release accepts but its successor is announced to refuse: feature gates
+// that will be removed or locked, and an old format of allocated_pods_state. It returns nothing unless release is the
+// newest known one, since an older one has other upgrades ahead of it.
+func (in *Input) AnnouncedRefusals(release string) (all []kubelet.Finding) {
 	known := Releases()
 	minor := 0
-	if _, err := fmt.Sscanf(asked, "1.%d", &minor); err != nil || asked != known[len(known)-1] {
+	if _, err := fmt.Sscanf(release, "1.%d", &minor); err != nil || release != known[len(known)-1] {
 		return nil
 	}
 	next := fmt.Sprintf("1.%d", minor+1)
 	var gone, locked []string
-	set := in.Config.In(asked).FeatureGates
+	set := in.Config.In(release).FeatureGates
 	for _, gate := range sortedKeys(set) {
 		switch {
-		case !config.KnowsGate(asked, gate): // refused already
+		case !config.KnowsGate(release, gate): // refused already
 		case !config.KnowsGate(next, gate):
 			gone = append(gone, gate)
-		case config.GateOn(next, gate, set) != config.GateOn(asked, gate, set):
+		case config.GateOn(next, gate, set) != config.GateOn(release, gate, set):
 			locked = append(locked, gate)
 		}
 	}
@@ -37,7 +37,7 @@ func (in *Input) AnnouncedRefusals(asked string) (all []kubelet.Finding) {
 		all = append(all, finding.Announced.At("featureGates", next, "refuse a configuration that changes "+strings.Join(locked, " or ")))
 	}
 	if v := in.Verdict(AllocatedPods); v.State == kubelet.StateOK && v.Format != currentAllocatedFormat && refusesOldAllocated.Has(next) {
-		all = append(all, finding.Announced.At(AllocatedPods, next, "refuse today's "+AllocatedPods+": do not skip "+asked))
+		all = append(all, finding.Announced.At(AllocatedPods, next, "refuse today's "+AllocatedPods+": do not skip "+release))
 	}
 	return all
 }

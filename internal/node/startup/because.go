@@ -9,7 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// Because says which values conflict; "" if that is not known.
+// Because returns a sentence that names the conflicting values of a failed step, such as "reservedSystemCPUs is 0-9 in
+// the configuration, but 0-7 is expected". It returns "" if the step has no such values.
 func (st Step) Because() string {
 	field := st.Path
 	source := "the configuration"

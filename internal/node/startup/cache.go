@@ -15,12 +15,13 @@ import (
 // change to one file does not decode the others again.
 type Cache struct {
 	files       map[string][]*openedFile // every content that a name has had
-	fresh       []freshStart
+	cpuStarts   []cachedCPUStart
 	inventories []cachedInventory
 	// Starts counts the simulated starts.
 	Starts int
 }
 
+// openedFile is one content of a state file, decoded, with the results that are cached for it.
 type openedFile struct {
 	blob []byte
 	*kubelet.Opened
@@ -31,7 +32,8 @@ type openedFile struct {
 	diagnosed    bool
 }
 
-// judge returns the verdict, and caches that of a good file, which does not depend on the options.
+// judge returns the file's verdict under the given options. The verdict of an intact file is also cached for
+// [Input.Verdict].
 func (f *openedFile) judge(o kubelet.Options) kubelet.Verdict {
 	v := f.Judge(o)
 	if v.State == kubelet.StateOK {
@@ -69,8 +71,8 @@ func (in *Input) IntactContent(name string) any {
 	return v.Content
 }
 
-// Verdict returns the state of a file, regardless of the selected releases. It is zero for a missing file. The answers
-// of kubelets in it cover all releases only if the file is not intact.
+// Verdict returns whether a state file is intact, corrupt or damaged, with its decoded content. The verdict of a
+// missing file is zero. The Kubelets of an intact file may have only some releases; those of any other file have all.
 func (in *Input) Verdict(name string) kubelet.Verdict {
 	if _, found := in.Files[name]; !found {
 		return kubelet.Verdict{}
@@ -113,8 +115,8 @@ func (in *Input) Diagnose(ctx context.Context, name string) []kubelet.Explanatio
 	return slices.Clone(f.explanations)
 }
 
-// freshStart is the start of a CPU manager without a file, and what it depends on.
-type freshStart struct {
+// cachedCPUStart is a result of startCPUManagerWithoutFile, with the configuration and machine for which it holds.
+type cachedCPUStart struct {
 	config  Config
 	machine machine.Machine
 	result  Result
@@ -125,17 +127,17 @@ type freshStart struct {
 func (in *Input) startCPUManagerWithoutFile() Result {
 	c := cmp.Or(in.Cache, new(Cache))
 	settings := in.Settings()
-	for _, f := range c.fresh {
+	for _, f := range c.cpuStarts {
 		if f.result.Release == in.Releases[0] && reflect.DeepEqual(&f.config, &settings.Config) && reflect.DeepEqual(&f.machine, &in.Machine) {
 			return f.result
 		}
 	}
-	fresh := *in
-	fresh.Files, fresh.Backups, fresh.Only = nil, nil, kubelet.CPU
-	results, err := Start(fresh)
+	withoutFiles := *in
+	withoutFiles.Files, withoutFiles.Backups, withoutFiles.Only = nil, nil, kubelet.CPU
+	results, err := Start(withoutFiles)
 	if err != nil {
 		return Result{}
 	}
-	c.fresh = append(c.fresh, freshStart{settings.Config, in.Machine, results[0]})
+	c.cpuStarts = append(c.cpuStarts, cachedCPUStart{settings.Config, in.Machine, results[0]})
 	return results[0]
 }

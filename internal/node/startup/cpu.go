@@ -142,6 +142,7 @@ type selectionKey struct {
 	selector cpualloc.Selector
 }
 
+// selection is the cached result of one choice of reserved CPUs.
 type selection struct {
 	cpus cpulist.List
 	err  error
@@ -157,8 +158,8 @@ func (s *start) startCPUManager() {
 		s.markNotReached(StageCPUStart)
 		return
 	}
-	fresh := &kubelet.CPUState{PolicyName: policy, Entries: map[string]map[string]string{}}
-	st, _ := s.restoreFile(StageCPUStart, CPUManagerState, policy, fresh).(*kubelet.CPUState)
+	empty := &kubelet.CPUState{PolicyName: policy, Entries: map[string]map[string]string{}}
+	st, _ := s.restoreFile(StageCPUStart, CPUManagerState, policy, empty).(*kubelet.CPUState)
 	if st == nil {
 		return
 	}
@@ -184,7 +185,7 @@ func (s *start) startCPUManager() {
 // cpuset beside assignments, or assignments that overlap it.
 func (s *start) checkCPUConsistency(st *kubelet.CPUState) {
 	if len(cpulist.Of(st.DefaultCPUSet)) == 0 {
-		s.refuseEmptyDefaults(st, s.topology.CPUs)
+		s.checkEmptyDefaultCPUSet(st, s.topology.CPUs)
 	}
 	s.failOneOf(StageCPUStart, overlapFaults(st), false)
 }
@@ -199,7 +200,7 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 	}
 	defaults := cpulist.Of(st.DefaultCPUSet)
 	if len(defaults) == 0 {
-		if s.refuseEmptyDefaults(st, all) {
+		if s.checkEmptyDefaultCPUSet(st, all) {
 			return nil
 		}
 		filled := *st
@@ -221,9 +222,9 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 	return st
 }
 
-// checkCPUTotal fails the start unless the default cpuset and the assignments in st add up to exactly the CPUs in all.
-// Some vendors' kubelets compare with all online CPUs instead; see [config.ReservedCPUs].
-func (s *start) checkCPUTotal(st *kubelet.CPUState, all cpulist.List) {
+// checkCPUTotal fails the start unless the default cpuset and the assignments in st add up to exactly the expected
+// CPUs. Some vendors' kubelets compare with all online CPUs instead; see [config.ReservedCPUs].
+func (s *start) checkCPUTotal(st *kubelet.CPUState, expected cpulist.List) {
 	known := cpulist.Of(st.DefaultCPUSet)
 	for _, containers := range st.Entries {
 		for _, set := range containers {
@@ -237,24 +238,25 @@ func (s *start) checkCPUTotal(st *kubelet.CPUState, all cpulist.List) {
 	}
 	switch s.config.Reserved {
 	case config.ReservedUnchecked:
-		all = s.topology.CPUs
+		expected = s.topology.CPUs
 		known = append(known, s.reserved...)
 	case config.ReservedCounted:
-		all = s.topology.CPUs
+		expected = s.topology.CPUs
 	}
-	if total := cpulist.New(known); total.String() != all.String() {
+	if total := cpulist.New(known); total.String() != expected.String() {
 		cause := finding.CPUsChanged
 		if s.config.Reserved == config.ReservedExcluded && len(total.Intersect(s.reserved)) > 0 {
 			cause = finding.ReservedCPUs
 		}
-		s.fail(StageCPUStart, Step{cause: cause, Path: "defaultCpuSet", File: total.String(), Machine: all.String(),
-			Error: message.CPUsDiffer.With(all, total)})
+		s.fail(StageCPUStart, Step{cause: cause, Path: "defaultCpuSet", File: total.String(), Machine: expected.String(),
+			Error: message.CPUsDiffer.With(expected, total)})
 	}
 }
 
-// refuseEmptyDefaults is for a file whose default cpuset is empty. It fails the start if the file has assignments or,
-// in releases that check them, resize baselines. all is the cpuset that was expected.
-func (s *start) refuseEmptyDefaults(st *kubelet.CPUState, all cpulist.List) (refused bool) {
+// checkEmptyDefaultCPUSet checks a CPU state whose default cpuset is empty. It fails the start, and returns true, if
+// the state has assignments or, in releases that check them, resize baselines. The fault names expected as the cpuset
+// that the state should have.
+func (s *start) checkEmptyDefaultCPUSet(st *kubelet.CPUState, expected cpulist.List) (refused bool) {
 	text := message.SharedPoolEmpty.With()
 	switch knowsBaselines := checksBaselines.Has(s.release); {
 	case knowsBaselines && len(st.Entries) > 0:
@@ -264,7 +266,7 @@ func (s *start) refuseEmptyDefaults(st *kubelet.CPUState, all cpulist.List) (ref
 	case len(st.Entries) == 0:
 		return false
 	}
-	s.fail(StageCPUStart, Step{cause: finding.SharedEmpty, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: all.String(), Error: text})
+	s.fail(StageCPUStart, Step{cause: finding.SharedEmpty, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: expected.String(), Error: text})
 	return true
 }
 

@@ -53,7 +53,8 @@ func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
 
 // evictionThreshold parses one hard eviction threshold, a quantity or a percentage of the machine's memory, and
 // returns the amount or the kubelet's error. 0% and 100% disable it.
-func (s *start) evictionThreshold(signal, text string) (none quantity.Quantity, err error) {
+func (s *start) evictionThreshold(signal, text string) (quantity.Quantity, error) {
+	var none quantity.Quantity
 	switch {
 	case !isEvictionSignal(signal):
 		return none, errors.New(message.UnknownEvictionSignal.With(signal))

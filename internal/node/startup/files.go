@@ -34,7 +34,7 @@ var StateFiles = []StateFile{
 	{MemoryManagerState, StageMemoryStart},
 }
 
-// ReadsFile reports whether a kubelet reads a state file in this stage.
+// ReadsFile reports whether this stage of the start, such as [StageCPUStart], reads any state file.
 func ReadsFile(stage string) bool {
 	return slices.ContainsFunc(StateFiles, func(f StateFile) bool { return f.Stage == stage })
 }

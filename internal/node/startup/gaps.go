@@ -9,13 +9,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
-// FilesOnlyGap returns the gap because of which only the state files themselves can be checked,
-// or nil.
+// FilesOnlyGap returns the gap that rules out a full simulation: the configuration is unknown, or the kubelet is one
+// that cannot be simulated. With such a gap only the state files themselves are checked. It returns nil if there is
+// none.
 func (in *Input) FilesOnlyGap() *gap.Gap { return in.Gaps.Find(gap.Model, gap.Config) }
 
 // IsBroken reports whether a state file is refused under any configuration and on any machine: it is a directory, of
 // another kind, corrupt, or refused by every release. A missing file is not broken, nor is one with damage only in the
-// half that older releases read.
+// copy of its data that it keeps for older releases.
 func (in *Input) IsBroken(name string) bool {
 	if in.Directories[name] {
 		return true
@@ -40,7 +41,8 @@ func allRefuse(v kubelet.Verdict) bool {
 	return len(v.Kubelets) > 0 && !slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Refused })
 }
 
-// legacyHalfDamaged reports whether a file is good but for the half that older releases read.
+// legacyHalfDamaged reports whether a file is intact for new kubelets but has a wrong checksum for older ones. Some
+// formats store their data twice, so that a node can be rolled back; the legacy half is the copy for older releases.
 func legacyHalfDamaged(v kubelet.Verdict) bool {
 	return v.State == kubelet.StateOK && slices.ContainsFunc(v.Checksums, func(c kubelet.Checksum) bool { return !c.OK })
 }
@@ -120,7 +122,7 @@ func (s *start) stopIfUnreadable(stage, name string) bool {
 	return g != nil
 }
 
-// stopAtGap ends the start undecided, for lack of evidence.
+// stopAtGap records that evidence is missing in a stage, and leaves the start undecided unless it has already ended.
 func (s *start) stopAtGap(stage string, g *gap.Gap) {
 	if s.result.Gap == nil {
 		s.result.Gap = g

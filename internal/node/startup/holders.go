@@ -11,7 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// Holder is what a pod holds by what a state file says.
+// Holder is a pod with the CPUs, memory and devices that a state file assigns to it.
 type Holder struct {
 	Pod     string            `json:"pod"` // UID; a container's id in files of before 1.18
 	CPUs    string            `json:"cpus,omitempty"`
@@ -24,18 +24,19 @@ type Holder struct {
 	Why string `json:"why,omitempty"`
 }
 
-// Holders returns what each pod holds according to a file; none if that is missing. Pods that have only
-// [Input.PlatformCPUs] are left out. readable is false for a broken file, whose list may be incomplete.
-func (in *Input) Holders(name string) (held []Holder, readable bool) {
-	if _, found := in.Files[name]; !found {
+// Holders returns the pods that a state file lists, each with what the file assigns to it. Pods that have only
+// [Input.PlatformCPUs] are left out, and a missing file lists none. readable is false for a broken file, whose list may
+// be incomplete.
+func (in *Input) Holders(file string) (held []Holder, readable bool) {
+	if _, found := in.Files[file]; !found {
 		return nil, true
 	}
-	v := in.Verdict(name)
+	v := in.Verdict(file)
 	if v.Content == nil {
 		return nil, false
 	}
 	held = holdersOf(v.Content)
-	if platform := in.PlatformCPUs(); !platform.IsEmpty() && name == CPUManagerState {
+	if platform := in.PlatformCPUs(); !platform.IsEmpty() && file == CPUManagerState {
 		held = slices.DeleteFunc(held, func(h Holder) bool { return cpulist.Set(h.CPUs).IsSubsetOf(platform) })
 	}
 	return held, !isCorruptOrDamaged(v)
@@ -45,7 +46,8 @@ func isCorruptOrDamaged(v kubelet.Verdict) bool {
 	return v.State == kubelet.StateCorrupt || v.State == kubelet.StateDamaged
 }
 
-// holdersOf adds up the entries of a file by pod, in the order of their UIDs.
+// holdersOf adds up the entries in the decoded content of a state file by pod, and returns the pods in the order of
+// their UIDs.
 func holdersOf(content any) (held []Holder) {
 	if allocated, ok := content.(*kubelet.AllocatedState); ok {
 		pods := allocated.ByPod()

@@ -15,23 +15,24 @@ type Running = holdings.Observed
 // Assignment is what one container has exclusively.
 type Assignment = holdings.Assignment
 
-// InferAssignments derives the assignments from the running containers. It returns nil unless pods run, the machine is
-// known, one release is selected, and its CPU manager would start without a state file.
+// InferAssignments works out from the running containers, without the managers' state files, which CPUs and memory they
+// were assigned. It returns nil unless pods run, the machine is known, one release is selected, and its CPU manager
+// would start without a state file.
 func (in *Input) InferAssignments() *holdings.Inferred {
 	if !in.Running.HasRunningPods() || in.Gaps.Has(gap.Machine) || len(in.Releases) != 1 {
 		return nil
 	}
-	fresh := in.startCPUManagerWithoutFile()
-	if fresh.CPU == nil {
+	started := in.startCPUManagerWithoutFile()
+	if started.CPU == nil {
 		return nil
 	}
-	s := holdings.Setup{CPUs: fresh.CPU.DefaultCPUSet, Reserved: fresh.ReservedCPUs, WholePods: in.Settings().AssignsToPods()}
+	s := holdings.Setup{CPUs: started.CPU.DefaultCPUSet, Reserved: started.ReservedCPUs, WholePods: in.Settings().AssignsToPods()}
 	s.HugePages = in.HasHugePages()
 	s.Allocated, _ = in.IntactContent(AllocatedPods).(*kubelet.AllocatedState)
 	return holdings.Infer(in.Running, s)
 }
 
-// HasHugePages reports whether the machine has any.
+// HasHugePages reports whether any NUMA node of the machine has hugepages.
 func (in *Input) HasHugePages() bool {
 	return slices.ContainsFunc(in.Machine.Nodes, func(n machine.Node) bool {
 		return slices.ContainsFunc(n.Hugepages, func(h machine.Hugepages) bool { return h.NumPages > 0 })

@@ -12,10 +12,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
-// IsMidUpdate reports whether a CPU or memory state file may have been read between two writes that belong together:
-// the kubelet first writes what remains free, and then the exclusive assignment. A static CPU state shows that by an
-// online CPU that is in no set, a memory state by finding.Interrupted. online returns the machine's online CPUs, in
-// the list format.
+// IsMidUpdate reports whether blob, the content of a CPU or memory state file, may have been read between two writes
+// that belong together: the kubelet first writes what remains free, and then the exclusive assignment. The sign of that
+// is an unassigned online CPU, or finding.Interrupted for memory. online returns the machine's online CPUs, such as
+// "0-7".
 func IsMidUpdate(file string, blob []byte, online func() string) bool {
 	name := path.Base(file)
 	if name != CPUManagerState && name != MemoryManagerState {

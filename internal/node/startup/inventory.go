@@ -20,6 +20,7 @@ type inventoryKey struct {
 	specsListed, initUnlisted bool
 }
 
+// cachedInventory is an inventory of pods, with the evidence from which it was built.
 type cachedInventory struct {
 	key   inventoryKey
 	specs map[string]*inventory.Spec
@@ -29,37 +30,37 @@ type cachedInventory struct {
 // Inventory lists the node's pods by all evidence. It is built once for the same evidence, so
 // callers must not change it.
 func (in *Input) Inventory() *inventory.Inventory {
-	q := *in
-	q.Cache = cmp.Or(in.Cache, new(Cache))
-	writer := cmp.Or(q.Previous, q.newestSelected())
-	key := inventoryKey{running: q.Running, specsListed: q.Specs.Listed, initUnlisted: !listsInit.Has(writer)}
+	withCache := *in
+	withCache.Cache = cmp.Or(in.Cache, new(Cache))
+	writer := cmp.Or(withCache.Previous, withCache.newestSelected())
+	key := inventoryKey{running: withCache.Running, specsListed: withCache.Specs.Listed, initUnlisted: !listsInit.Has(writer)}
 	for i, name := range []string{AllocatedPods, ActuatedPods, CPUManagerState, MemoryManagerState, DeviceCheckpoint} {
-		if _, found := q.Files[name]; found {
-			key.files[i] = q.openFile(name)
+		if _, found := withCache.Files[name]; found {
+			key.files[i] = withCache.openFile(name)
 		}
 	}
-	for _, cached := range q.Cache.inventories {
-		if cached.key == key && maps.Equal(cached.specs, q.Specs.ByUID) {
+	for _, cached := range withCache.Cache.inventories {
+		if cached.key == key && maps.Equal(cached.specs, withCache.Specs.ByUID) {
 			return cached.Inventory
 		}
 	}
-	src := inventory.Sources{Specs: q.Specs, Assigned: q.assignmentsByPod(), CgroupsComplete: q.Running.ListsAllPods(), InitUnlisted: key.initUnlisted}
+	src := inventory.Sources{Specs: withCache.Specs, Assigned: withCache.assignmentsByPod(), CgroupsComplete: withCache.Running.ListsAllPods(), InitUnlisted: key.initUnlisted}
 	if src.CgroupsComplete {
-		src.Guaranteed, src.Others, src.Finished = q.Running.Pods, q.Running.Shared, q.Running.Finished
+		src.Guaranteed, src.Others, src.Finished = withCache.Running.Pods, withCache.Running.Shared, withCache.Running.Finished
 	}
-	if st, ok := q.Content(AllocatedPods).(*kubelet.AllocatedState); ok {
+	if st, ok := withCache.Content(AllocatedPods).(*kubelet.AllocatedState); ok {
 		src.Allocated = st.ByPod()
 	}
-	if st, ok := q.Content(ActuatedPods).(*kubelet.AllocatedState); ok {
+	if st, ok := withCache.Content(ActuatedPods).(*kubelet.AllocatedState); ok {
 		src.Actuated = st.ByPod()
 	}
 	built := inventory.Build(src)
-	q.Cache.inventories = append(q.Cache.inventories, cachedInventory{key, maps.Clone(q.Specs.ByUID), built})
+	withCache.Cache.inventories = append(withCache.Cache.inventories, cachedInventory{key, maps.Clone(withCache.Specs.ByUID), built})
 	return built
 }
 
-// assignmentsByPod returns what the managers' files assign, by UID and container. Of a broken file,
-// only the names count.
+// assignmentsByPod returns what the CPU, memory and device state files assign, by pod UID and container name. A broken
+// file adds its pods and containers, but with empty assignments.
 func (in *Input) assignmentsByPod() map[string]map[string]inventory.Assignment {
 	all := map[string]map[string]inventory.Assignment{}
 	for _, file := range []string{CPUManagerState, MemoryManagerState, DeviceCheckpoint} {
@@ -82,20 +83,20 @@ func (in *Input) assignmentsByPod() map[string]map[string]inventory.Assignment {
 }
 
 // addAssignment stores the CPUs, memory or device count of a state file's entry in a container's assignment.
-func addAssignment(own *inventory.Assignment, e holdings.Entry) {
+func addAssignment(assignment *inventory.Assignment, e holdings.Entry) {
 	if e.CPUs != "" {
-		own.CPUs = cpulist.Set(e.CPUs)
+		assignment.CPUs = cpulist.Set(e.CPUs)
 	}
 	if len(e.Memory) > 0 {
-		own.Memory = inventory.Amounts{}
+		assignment.Memory = inventory.Amounts{}
 		for _, block := range e.Memory {
-			own.Memory[block.Type] = inventory.ClampAmount(block.Size)
+			assignment.Memory[block.Type] = inventory.ClampAmount(block.Size)
 		}
 	}
 	if e.Resource != "" {
-		if own.Devices == nil {
-			own.Devices = inventory.Amounts{}
+		if assignment.Devices == nil {
+			assignment.Devices = inventory.Amounts{}
 		}
-		own.Devices[kubelet.ResourceName(e.Resource)] = int64(e.DeviceCount())
+		assignment.Devices[kubelet.ResourceName(e.Resource)] = int64(e.DeviceCount())
 	}
 }

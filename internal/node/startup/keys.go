@@ -1,6 +1,7 @@
 package startup
 
-// KnownKeys returns the keys that a release accepts in a field with options or thresholds.
+// KnownKeys returns the keys that a release accepts in a map of the configuration. field is "evictionHard",
+// "cpuManagerPolicyOptions" or "topologyManagerPolicyOptions"; any other has no known keys.
 func KnownKeys(release, field string) (keys []string) {
 	if field == "evictionHard" {
 		return evictionSignals

@@ -18,7 +18,8 @@ const (
 	SocketsFound   PluginSockets = "found"
 )
 
-// IsMissing reports whether it is known that the kubelet finds no such file.
+// IsMissing reports whether a state file is known not to exist. A file that could not be read is not missing, nor is a
+// directory in its place.
 func (in *Input) IsMissing(file string) bool {
 	_, there := in.Files[file]
 	return !there && !in.Directories[file] && in.Gaps.File(file) == nil
@@ -88,6 +89,7 @@ func MayAwaitResize(p *inventory.Pod) bool {
 // Resizable are the resources that a resize can change.
 var Resizable = []kubelet.ResourceName{"cpu", resourceMemory}
 
+// requestsDiffer reports whether a and b request different amounts of a resource that can be resized.
 func requestsDiffer(a, b kubelet.Requirements) bool {
 	return slices.ContainsFunc(Resizable, func(name kubelet.ResourceName) bool { return !a.Requests[name].Equal(b.Requests[name]) })
 }

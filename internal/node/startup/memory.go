@@ -73,24 +73,24 @@ func (s *start) checkReservedMemory() {
 	}
 }
 
-// reservedSumFaults returns a fault for each type of memory whose total in reservedMemory differs from the node's
-// reservation. Ordinary memory is skipped if its reservation is unknown. It changes the keys of totals to the types
-// that it compares.
-func (s *start) reservedSumFaults(totals map[string]*quantity.Quantity) (faults []Step) {
+// reservedSumFaults returns a fault for each type of memory whose total in reservedMemory differs from what
+// kubeReserved, systemReserved and evictionHard reserve together. Ordinary memory is skipped if that sum is unknown. It
+// may add keys to totalsByType, and delete some.
+func (s *start) reservedSumFaults(totalsByType map[string]*quantity.Quantity) (faults []Step) {
 	reservation := s.resources.byName()
 	for name := range reservation {
-		if _, listed := totals[name]; !listed && name != resourceCPU {
-			totals[name] = nil // compared as zero
+		if _, listed := totalsByType[name]; !listed && name != resourceCPU {
+			totalsByType[name] = nil // compared as zero
 		}
 	}
 	if !s.memoryKnown {
-		delete(totals, resourceMemory)
+		delete(totalsByType, resourceMemory)
 	}
-	for _, name := range sortedKeys(totals) {
+	for _, name := range sortedKeys(totalsByType) {
 		want := reservation[name]
 		var total quantity.Quantity
-		if totals[name] != nil {
-			total = *totals[name]
+		if totalsByType[name] != nil {
+			total = *totalsByType[name]
 		}
 		if !total.Equal(want) {
 			faults = append(faults, Step{cause: finding.ReservedSum, resource: name, Path: "reservedMemory",
@@ -130,9 +130,9 @@ func (s *start) convertReserved() (map[int]map[string]uint64, *Step) {
 	return reserved, nil
 }
 
-// freshNodes returns the machineState of this machine before any assignment, given the reserved bytes by NUMA node and
+// emptyMachineState returns the machineState of this machine before any assignment, given the reserved bytes by NUMA node and
 // type. A reservation larger than its node is not refused: the subtraction wraps around, as the kubelet's does.
-func (sh *shared) freshNodes(reserved map[int]map[string]uint64) kubelet.NUMANodes {
+func (sh *shared) emptyMachineState(reserved map[int]map[string]uint64) kubelet.NUMANodes {
 	nodes := kubelet.NUMANodes{}
 	for _, n := range sh.input.Machine.Nodes {
 		tables := map[kubelet.ResourceName]*kubelet.MemoryTable{}
@@ -172,8 +172,8 @@ func (s *start) startMemoryManager() {
 		return
 	}
 	managerCreated := s.stageSucceeded(StageMemoryNew)
-	fresh := &kubelet.MemoryState{PolicyName: policy, MachineState: kubelet.NUMANodes{}, Entries: kubelet.ContainerMemory{}}
-	st, _ := s.restoreFile(StageMemoryStart, MemoryManagerState, policy, fresh).(*kubelet.MemoryState)
+	empty := &kubelet.MemoryState{PolicyName: policy, MachineState: kubelet.NUMANodes{}, Entries: kubelet.ContainerMemory{}}
+	st, _ := s.restoreFile(StageMemoryStart, MemoryManagerState, policy, empty).(*kubelet.MemoryState)
 	switch {
 	case st == nil:
 		return
@@ -192,7 +192,7 @@ func (s *start) startMemoryManager() {
 			return
 		}
 		filled := *st
-		filled.MachineState = s.freshNodes(s.systemReserved)
+		filled.MachineState = s.emptyMachineState(s.systemReserved)
 		st = &filled
 		s.result.MemoryWritten = managerCreated
 	} else if !s.checkMemoryState(st) {

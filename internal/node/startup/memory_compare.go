@@ -18,16 +18,16 @@ const (
 // maxDifferences bounds the differences that are reported one by one.
 const maxDifferences = 64
 
-// compareResult is how the comparison may end.
+// compareResult is the result of comparing memory_manager_state with all outcomes of a replay. Some outcomes may match
+// the file while others do not.
 type compareResult struct {
 	faults []Step
-	equal  bool // it may find no difference
+	equal  bool // some outcome matches the file
 }
 
-// compareWithFile compares the state of a file with every outcome of the replay. The kubelet's
-// areMachineStatesEqual stops at the first difference but iterates over maps, so any
-// difference may be the first.
-// With byGroup, free and reserved memory are compared by group of nodes, not by node.
+// compareWithFile compares the machineState of memory_manager_state with every outcome of the replay. It returns
+// several differences, because the kubelet's areMachineStatesEqual iterates over maps and may meet any of them first.
+// With byGroup, free and reserved memory are compared as sums over each group of NUMA nodes, not by node.
 func (replay *memoryReplay) compareWithFile(file kubelet.NUMANodes, byGroup bool) compareResult {
 	if len(file) != len(replay.ids) {
 		return compareResult{faults: []Step{{cause: finding.MemoryChanged, Error: textDifferent, Path: "machineState",
@@ -41,12 +41,12 @@ func (replay *memoryReplay) compareWithFile(file kubelet.NUMANodes, byGroup bool
 				File: "a NUMA node", Machine: nodeIDs(replay.ids)})
 		}
 	}
-	roundEqual := make([]bool, replay.rounds) // whether all parts so far may match the file in that round
+	roundEqual := make([]bool, replay.rounds) // whether all partitions so far may match the file in that round
 	for r := range roundEqual {
 		roundEqual[r] = v.equal
 	}
-	for i := range replay.parts {
-		faults, mayEqual := replay.comparePart(&replay.parts[i], file, byGroup)
+	for i := range replay.partitions {
+		faults, mayEqual := replay.comparePartition(&replay.partitions[i], file, byGroup)
 		v.faults = append(v.faults, faults...)
 		for r := range roundEqual {
 			roundEqual[r] = roundEqual[r] && mayEqual[r]
@@ -57,9 +57,9 @@ func (replay *memoryReplay) compareWithFile(file kubelet.NUMANodes, byGroup bool
 	return v
 }
 
-// comparePart compares the file with each distinct outcome of a part. It returns the differences and, for each round,
-// whether one of its outcomes has none.
-func (replay *memoryReplay) comparePart(p *part, file kubelet.NUMANodes, byGroup bool) (faults []Step, mayEqual []bool) {
+// comparePartition does the work of compareWithFile for the NUMA nodes of one partition. It returns the differences
+// and, for each round of the replay, whether some outcome matches the file.
+func (replay *memoryReplay) comparePartition(p *partition, file kubelet.NUMANodes, byGroup bool) (faults []Step, mayEqual []bool) {
 	mayEqual = make([]bool, len(p.outcomes))
 	judged := map[string]bool{} // outcome → equal
 	for r, outcomes := range p.outcomes {
@@ -67,7 +67,7 @@ func (replay *memoryReplay) comparePart(p *part, file kubelet.NUMANodes, byGroup
 			key := outcome.key()
 			equal, known := judged[key]
 			if !known {
-				c := comparison{memoryReplay: replay, part: p, outcome: outcome, file: file, byGroup: byGroup}
+				c := comparison{memoryReplay: replay, partition: p, outcome: outcome, file: file, byGroup: byGroup}
 				for j := range p.nodes {
 					c.compareNode(j)
 				}
@@ -81,8 +81,8 @@ func (replay *memoryReplay) comparePart(p *part, file kubelet.NUMANodes, byGroup
 	return faults, mayEqual
 }
 
-// mergeFaults adds the differences of another outcome. Those of one outcome explain enough,
-// so it adds only those with which the kubelet would print another error.
+// mergeFaults returns faults plus the members of more whose error text is new. If faults is empty, it returns all of
+// more: the differences of one outcome are enough to explain a failure, so further outcomes only add other errors.
 func mergeFaults(faults, more []Step) []Step {
 	if len(faults) == 0 {
 		return more
@@ -107,8 +107,8 @@ func limitFaults(faults []Step) []Step {
 	})
 }
 
-// unifyCause overwrites the cause of all faults but crashes with the root cause among them: changed memory, or
-// else a changed reservation.
+// unifyCause gives all faults of a memory comparison the same cause if one of them is a root cause: a change in the
+// machine's memory, or else in the reservation. The other differences only follow from that. Crashes keep their cause.
 func unifyCause(faults []Step) {
 	for _, cause := range []finding.Row{finding.MemoryChanged, finding.ReservedMemory} {
 		if !slices.ContainsFunc(faults, func(f Step) bool { return f.cause == cause }) {
@@ -123,14 +123,14 @@ func unifyCause(faults []Step) {
 	}
 }
 
-// comparison collects the differences between the file and one outcome of a part.
+// comparison collects the differences between memory_manager_state and one outcome of replaying a partition.
 type comparison struct {
 	*memoryReplay
-	part    *part
-	outcome nodesState
-	file    kubelet.NUMANodes
-	byGroup bool // as for compareWithFile
-	faults  []Step
+	partition *partition
+	outcome   nodesState
+	file      kubelet.NUMANodes
+	byGroup   bool // as for compareWithFile
+	faults    []Step
 }
 
 // addDifference records a fault for a value at path that differs between the file and what the kubelet expects.
@@ -143,14 +143,14 @@ func (c *comparison) addCrash(path string) {
 	c.faults = append(c.faults, Step{cause: finding.StartCrash, Error: textNil, Path: path})
 }
 
-// compareNode records faults where the file differs from the expected state of the part's node j, in the order of
-// the kubelet's checks.
-func (c *comparison) compareNode(j int) {
-	n := c.part.nodes[j]
+// compareNode records a fault where the file differs from the expected state of one NUMA node, in the order of the
+// kubelet's checks. index is the node's place in the partition.
+func (c *comparison) compareNode(index int) {
+	n := c.partition.nodes[index]
 	id := c.ids[n]
 	path := nodePath(id)
 	node, listed := c.file[id]
-	switch group := c.groupOf(j); {
+	switch group := c.groupOf(index); {
 	case !listed: // compareWithFile reports the node that the file has instead
 		return
 	case node == nil:
@@ -159,33 +159,34 @@ func (c *comparison) compareNode(j int) {
 		c.addDifference(finding.SumsDiffer, path+".numberOfAssignments", node.NumberOfAssignments, c.count[n])
 	case !slices.Equal(slices.Sorted(slices.Values(node.Cells)), group):
 		c.addDifference(finding.SumsDiffer, path+".cells", nodeIDs(node.Cells), nodeIDs(group))
-	case len(node.MemoryMap) != len(c.fresh[id].MemoryMap):
-		c.addDifference(finding.MemoryChanged, path+".memoryMap", joinedNames(node.MemoryMap), joinedNames(c.fresh[id].MemoryMap))
+	case len(node.MemoryMap) != len(c.machine[id].MemoryMap):
+		c.addDifference(finding.MemoryChanged, path+".memoryMap", joinedNames(node.MemoryMap), joinedNames(c.machine[id].MemoryMap))
 	default:
 		for _, name := range sortedKeys(node.MemoryMap) {
-			c.compareTable(path, j, node, name)
+			c.compareTable(path, index, node, name)
 		}
 	}
 }
 
-// groupOf returns the IDs of the nodes that are grouped with the part's node j, ascending; only its own if it has no
-// assignment.
-func (c *comparison) groupOf(j int) []int {
-	if g := c.outcome.group[j]; g != noGroup {
+// groupOf returns the sorted IDs of the NUMA nodes with which a node shares its assignments ("cells" in the file),
+// including its own. index is the node's place in the partition.
+func (c *comparison) groupOf(index int) []int {
+	if g := c.outcome.group[index]; g != noGroup {
 		return c.groups[int(g)]
 	}
-	return []int{c.ids[c.part.nodes[j]]}
+	return []int{c.ids[c.partition.nodes[index]]}
 }
 
-// compareTable records a fault for each field in which the file's table for one type of memory on the part's node j
-// differs from the expected one. With c.byGroup, free and reserved memory are left to compareGroupSums.
-func (c *comparison) compareTable(path string, j int, node *kubelet.NUMANode, name kubelet.ResourceName) {
-	path += ".memoryMap." + string(name)
-	id := c.ids[c.part.nodes[j]]
-	got, want := node.MemoryMap[name], c.fresh[id].MemoryMap[name]
+// compareTable records a fault for each field of one memory table that differs from the expected value. node is the
+// NUMA node as the file has it at path, and index is its place in the partition. In releases that compare by group,
+// free and reserved memory are left to compareGroupSums.
+func (c *comparison) compareTable(path string, index int, node *kubelet.NUMANode, memoryType kubelet.ResourceName) {
+	path += ".memoryMap." + string(memoryType)
+	id := c.ids[c.partition.nodes[index]]
+	got, want := node.MemoryMap[memoryType], c.machine[id].MemoryMap[memoryType]
 	switch {
 	case want == nil:
-		c.addDifference(finding.MemoryChanged, path, "listed", joinedNames(c.fresh[id].MemoryMap))
+		c.addDifference(finding.MemoryChanged, path, "listed", joinedNames(c.machine[id].MemoryMap))
 		return
 	case got == nil:
 		c.addCrash(path)
@@ -196,7 +197,7 @@ func (c *comparison) compareTable(path string, j int, node *kubelet.NUMANode, na
 		if got != want {
 			c.addDifference(cause, path+"."+field, got, want)
 			if cause != finding.SumsDiffer {
-				c.faults[len(c.faults)-1].memory = MemoryChange{Node: id, Type: string(name), Was: got, Is: want,
+				c.faults[len(c.faults)-1].memory = MemoryChange{Node: id, Type: string(memoryType), Was: got, Is: want,
 					IsReservation: cause == finding.ReservedMemory}
 			}
 		}
@@ -205,32 +206,32 @@ func (c *comparison) compareTable(path string, j int, node *kubelet.NUMANode, na
 	compareField(finding.ReservedMemory, "systemReserved", got.SystemReserved, want.SystemReserved)
 	compareField(finding.SumsDiffer, "allocatable", got.Allocatable, want.Allocatable)
 	if !c.byGroup {
-		free := c.outcome.free[c.freeIndex(j, c.kindOf[name])]
+		free := c.outcome.free[c.freeIndex(index, c.kindOf[memoryType])]
 		compareField(finding.SumsDiffer, "free", got.Free, free)
 		compareField(finding.SumsDiffer, "reserved", got.Reserved, want.Free-free)
 		return
 	}
 	if len(c.faults) == before { // else the kubelet stops before the sums
-		c.compareGroupSums(path, node.Cells, name)
+		c.compareGroupSums(path, node.Cells, memoryType)
 	}
 }
 
 // compareGroupSums records a fault at path if the free or reserved memory of one type, summed over a group of NUMA
 // nodes, differs from what is expected. If one of the nodes lacks the table, it records a crash instead.
-func (c *comparison) compareGroupSums(path string, group []int, name kubelet.ResourceName) {
+func (c *comparison) compareGroupSums(path string, group []int, memoryType kubelet.ResourceName) {
 	var gotFree, gotReserved, wantFree, wantReserved uint64
 	for _, id := range group {
 		n, exists := c.index[id]
 		other := c.file[id]
-		if !exists || other == nil || other.MemoryMap[name] == nil || c.fresh[id].MemoryMap[name] == nil {
-			c.addCrash(fmt.Sprintf("%s.memoryMap.%s", nodePath(id), name))
+		if !exists || other == nil || other.MemoryMap[memoryType] == nil || c.machine[id].MemoryMap[memoryType] == nil {
+			c.addCrash(fmt.Sprintf("%s.memoryMap.%s", nodePath(id), memoryType))
 			return
 		}
-		free := c.outcome.free[c.freeIndex(c.local[n], c.kindOf[name])]
-		gotFree += other.MemoryMap[name].Free
-		gotReserved += other.MemoryMap[name].Reserved
+		free := c.outcome.free[c.freeIndex(c.local[n], c.kindOf[memoryType])]
+		gotFree += other.MemoryMap[memoryType].Free
+		gotReserved += other.MemoryMap[memoryType].Reserved
 		wantFree += free
-		wantReserved += c.fresh[id].MemoryMap[name].Free - free
+		wantReserved += c.machine[id].MemoryMap[memoryType].Free - free
 	}
 	if gotFree != wantFree {
 		c.addDifference(finding.SumsDiffer, path+".free", gotFree, wantFree)

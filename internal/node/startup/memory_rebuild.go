@@ -23,8 +23,8 @@ func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState
 		return nil, errors.New(replay.faults[0].Error)
 	}
 	content := *st
-	content.MachineState = replay.fresh
-	for _, p := range replay.parts {
+	content.MachineState = replay.machine
+	for _, p := range replay.partitions {
 		outcome, single := p.onlyOutcome()
 		if !single {
 			return nil, errors.New("what pods hold can be counted in several ways, because their groups of NUMA nodes overlap")
@@ -39,12 +39,12 @@ func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState
 	return &content, nil
 }
 
-// applyOutcome writes the outcome of a part into its nodes in replay.fresh. It fails for a node that has less memory
-// than is reserved for the system.
-func (replay *memoryReplay) applyOutcome(p *part, outcome nodesState) error {
-	c := comparison{memoryReplay: replay, part: p, outcome: outcome}
+// applyOutcome writes one outcome of replaying a partition into the replay's machine state: free and reserved memory,
+// groups and counts. It fails for a NUMA node that has less memory than is reserved for the system.
+func (replay *memoryReplay) applyOutcome(p *partition, outcome nodesState) error {
+	c := comparison{memoryReplay: replay, partition: p, outcome: outcome}
 	for j, n := range p.nodes {
-		node := replay.fresh[replay.ids[n]]
+		node := replay.machine[replay.ids[n]]
 		node.NumberOfAssignments = replay.count[n]
 		node.Cells = c.groupOf(j)
 		for k, name := range replay.kinds {
@@ -62,11 +62,12 @@ func (replay *memoryReplay) applyOutcome(p *part, outcome nodesState) error {
 	return nil
 }
 
-// firstShortfall returns the first type of memory of which the machine has less than the blocks need. A node gives no
-// more than it has, so that shows in what applyOutcome has booked in replay.fresh.
+// firstShortfall returns the first type of memory for which the pods' blocks did not all fit on the machine, and false
+// if all fit. Call it after applyOutcome has run for every partition: it compares what was booked with what the blocks
+// need.
 func (replay *memoryReplay) firstShortfall() (kubelet.ResourceName, bool) {
 	needed := make([]uint64, len(replay.kinds))
-	for _, p := range replay.parts {
+	for _, p := range replay.partitions {
 		for _, pd := range p.pods {
 			for _, u := range pd.assignments {
 				for _, bl := range u {
@@ -77,7 +78,7 @@ func (replay *memoryReplay) firstShortfall() (kubelet.ResourceName, bool) {
 	}
 	for k, name := range replay.kinds {
 		var booked uint64
-		for _, node := range replay.fresh {
+		for _, node := range replay.machine {
 			if t := node.MemoryMap[name]; t != nil {
 				booked += t.Reserved
 			}

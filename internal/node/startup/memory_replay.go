@@ -23,7 +23,7 @@ type block struct {
 // assignment is the blocks of one container, or of a pod that is counted as a whole.
 type assignment []block
 
-// pod is the assignments that the kubelet replays without another pod's in between.
+// pod is the memory assignments of one pod. The kubelet replays all of them before it goes on to the next pod.
 type pod struct {
 	position    int // its place among the pods that hold something
 	assignments []assignment
@@ -31,22 +31,25 @@ type pod struct {
 	shape       int  // equal for pods with the same blocks
 }
 
+// replayKey identifies a cached memoryReplay.
 type replayKey struct {
 	state *kubelet.MemoryState
 	pods  bool // pods are counted as a whole
 }
 
-// memoryReplay holds the outcomes of replaying a state's assignments on an empty machine.
+// memoryReplay simulates how a restarting kubelet books the blocks of memory_manager_state on an empty machine. The
+// kubelet takes pods and containers in the random order of Go maps, so a replay can have several outcomes. It has one
+// round for each pod that can come first, and a budget that bounds its work; memory_walk.go explains both.
 type memoryReplay struct {
-	faults     []Step // blocks that cannot be replayed; any may be the first
-	incomplete bool   // there may be more outcomes
-	fresh      kubelet.NUMANodes
+	faults     []Step                 // blocks that cannot be replayed; any may be the first
+	incomplete bool                   // there may be more outcomes
+	machine    kubelet.NUMANodes      // before any assignment; RebuildMemoryState fills it in
 	ids        []int                  // nodes, ascending
 	kinds      []kubelet.ResourceName // ascending
 	groups     map[int][]int          // node ids, by number of the set
 	count      []int                  // assignments by node
-	parts      []part
-	local      []int // index of a node in its part
+	partitions []partition
+	local      []int // index of a node in its partition
 	rotates    bool  // the pods come in order, beginning at any of them
 	rounds     int   // with rotates, one for each pod that may come first; else 1
 
@@ -58,11 +61,12 @@ type memoryReplay struct {
 	budget int
 }
 
-// part is NUMA nodes that pods connect, with those pods and the possible outcomes by round.
-type part struct {
-	nodes    []int
+// partition is a set of NUMA nodes with the pods that have memory on them. No pod has memory in two partitions, so each
+// is replayed by itself.
+type partition struct {
+	nodes    []int // indices in memoryReplay.ids
 	pods     []pod
-	outcomes [][]nodesState
+	outcomes [][]nodesState // the states that the nodes can end in, by round
 }
 
 // replayMemory returns the states that the machine may be in after the assignments of st, or the faults of blocks that
@@ -72,15 +76,15 @@ func (s *start) replayMemory(st *kubelet.MemoryState, podLevel bool) *memoryRepl
 	if replay := s.replays[key]; replay != nil {
 		return replay
 	}
-	replay := &memoryReplay{fresh: s.freshNodes(s.systemReserved), groups: map[int][]int{}, index: map[int]int{},
+	replay := &memoryReplay{machine: s.emptyMachineState(s.systemReserved), groups: map[int][]int{}, index: map[int]int{},
 		kindOf: map[kubelet.ResourceName]int{}, intern: map[string]int{}, budget: maxReplaySteps}
 	s.replays[key] = replay
 	kinds := map[kubelet.ResourceName]bool{}
-	for i, id := range sortedKeys(replay.fresh) {
+	for i, id := range sortedKeys(replay.machine) {
 		replay.ids = append(replay.ids, id)
 		replay.index[id] = i
 		replay.parent = append(replay.parent, i)
-		for name := range replay.fresh[id].MemoryMap {
+		for name := range replay.machine[id].MemoryMap {
 			kinds[name] = true
 		}
 	}
@@ -96,9 +100,9 @@ func (s *start) replayMemory(st *kubelet.MemoryState, podLevel bool) *memoryRepl
 		replay.rounds = max(1, len(pods))
 	}
 	if len(replay.faults) == 0 {
-		replay.splitIntoParts(pods)
-		for i := range replay.parts {
-			replay.findOutcomes(&replay.parts[i])
+		replay.splitIntoPartitions(pods)
+		for i := range replay.partitions {
+			replay.findOutcomes(&replay.partitions[i])
 		}
 	}
 	return replay
@@ -107,13 +111,13 @@ func (s *start) replayMemory(st *kubelet.MemoryState, podLevel bool) *memoryRepl
 // smallMap is the size up to which a Go map is iterated in order, from a random entry on.
 const smallMap = 8
 
-// readPods converts the assignments in st to the replay's form, leaving out pods without memory, and counts those
-// of each node. podLevel makes pod-level blocks replace those of containers. sorted says that the file is as a
-// kubelet wrote it, which limits the orders of small maps.
-func (replay *memoryReplay) readPods(st *kubelet.MemoryState, podLevel, sorted bool) (pods []pod) {
-	replay.rotates = sorted && len(st.Entries) <= smallMap
+// readPods converts the assignments in st to the replay's form, and leaves out pods without memory. With podLevel,
+// pod-level blocks replace those of containers. asWritten says that the file has the sorted keys that a kubelet writes,
+// so that a small map can only be walked in rotations of that order.
+func (replay *memoryReplay) readPods(st *kubelet.MemoryState, podLevel, asWritten bool) (pods []pod) {
+	replay.rotates = asWritten && len(st.Entries) <= smallMap
 	for _, uid := range sortedKeys(st.Entries) {
-		p := pod{position: len(pods), rotates: sorted && len(st.Entries[uid]) <= smallMap}
+		p := pod{position: len(pods), rotates: asWritten && len(st.Entries[uid]) <= smallMap}
 		if held := st.PodEntries[uid].MemoryBlocks; podLevel && len(held) > 0 {
 			p.assignments = []assignment{replay.readAssignment(uid, "", held)}
 		} else {
@@ -130,25 +134,25 @@ func (replay *memoryReplay) readPods(st *kubelet.MemoryState, podLevel, sorted b
 	return pods
 }
 
-// readAssignment converts the blocks of a container, or of the whole pod if name is empty. It counts each block for
-// its NUMA nodes, and connects these. For a block on a node, or of a type, that the machine lacks, it records a fault
-// and returns nil.
-func (replay *memoryReplay) readAssignment(uid, name string, blocks []kubelet.Block) assignment {
+// readAssignment converts the memory blocks of a container, or of the whole pod if container is empty, to the replay's
+// form. It also counts each block for its NUMA nodes, and puts those nodes in one partition. If the machine lacks a
+// block's node or type of memory, it records a fault and returns nil.
+func (replay *memoryReplay) readAssignment(uid, container string, blocks []kubelet.Block) assignment {
 	var converted assignment
 	for i, from := range blocks {
 		to := block{size: from.Size, kind: -1}
 		for _, id := range from.NUMAAffinity {
 			n, exists := replay.index[id]
 			if !exists {
-				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: blockPath(uid, name, i),
+				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: blockPath(uid, container, i),
 					File: fmt.Sprint(id), Machine: fmt.Sprint(replay.ids),
-					Error: message.AssignedNUMANodeGone.With(uid, name)})
+					Error: message.AssignedNUMANodeGone.With(uid, container)})
 				return nil
 			}
-			if replay.fresh[id].MemoryMap[from.Type] == nil {
-				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: blockPath(uid, name, i),
+			if replay.machine[id].MemoryMap[from.Type] == nil {
+				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: blockPath(uid, container, i),
 					File: string(from.Type), Machine: fmt.Sprint(replay.kinds),
-					Error: message.AssignedMemoryGone.With(uid, name)})
+					Error: message.AssignedMemoryGone.With(uid, container)})
 				return nil
 			}
 			to.kind = replay.kindOf[from.Type]
@@ -170,15 +174,17 @@ func (replay *memoryReplay) readAssignment(uid, name string, blocks []kubelet.Bl
 	return converted
 }
 
-// blockPath returns where a block of a container is in the file, or of the whole pod if name is empty.
-func blockPath(uid, name string, index int) string {
-	if name == "" {
+// blockPath returns the path of a memory block in the file, such as "entries.UID.app[0]". An empty container stands for
+// the whole pod.
+func blockPath(uid, container string, index int) string {
+	if container == "" {
 		return fmt.Sprintf("podEntries.%s[%d]", uid, index)
 	}
-	return fmt.Sprintf("entries.%s.%s[%d]", uid, name, index)
+	return fmt.Sprintf("entries.%s.%s[%d]", uid, container, index)
 }
 
-// appendNumbers extends a key. It is made for every block of every node, for which fmt is too slow.
+// appendNumbers appends each number, after a space, to a map key. Keys are built for every block, for which fmt is too
+// slow.
 func appendNumbers(key []byte, numbers ...int) []byte {
 	for _, n := range numbers {
 		key = strconv.AppendInt(append(key, ' '), int64(n), 10)
@@ -218,7 +224,8 @@ func (p pod) key() string {
 // firstNode returns the index of the first NUMA node of the pod's first block.
 func (p pod) firstNode() int { return p.assignments[0][0].nodes[0] }
 
-// findRoot returns the node that represents all nodes connected to n.
+// findRoot returns the root of NUMA node n in the union-find forest. Nodes with the same root belong to the same
+// partition.
 func (replay *memoryReplay) findRoot(n int) int {
 	for replay.parent[n] != n {
 		replay.parent[n] = replay.parent[replay.parent[n]]
@@ -227,14 +234,14 @@ func (replay *memoryReplay) findRoot(n int) int {
 	return n
 }
 
-// connectNodes merges the union-find sets of two NUMA nodes, so that they end up in the same part.
+// connectNodes merges the union-find sets of two NUMA nodes, so that they end up in the same partition.
 func (replay *memoryReplay) connectNodes(n, m int) {
 	replay.parent[replay.findRoot(n)] = replay.findRoot(m)
 }
 
-// splitIntoParts divides the nodes and pods into independent parts. Each pod belongs to one
-// part, as its containers are replayed together.
-func (replay *memoryReplay) splitIntoParts(pods []pod) {
+// splitIntoPartitions divides the NUMA nodes and the pods into partitions that can be replayed independently. All nodes
+// on which one pod has memory end up in the same partition.
+func (replay *memoryReplay) splitIntoPartitions(pods []pod) {
 	for _, p := range pods {
 		for _, u := range p.assignments {
 			for _, bl := range u {
@@ -242,21 +249,21 @@ func (replay *memoryReplay) splitIntoParts(pods []pod) {
 			}
 		}
 	}
-	partOfRoot := map[int]int{}
+	partitionOfRoot := map[int]int{}
 	replay.local = make([]int, len(replay.ids))
 	for n := range replay.ids {
 		root := replay.findRoot(n)
-		i, known := partOfRoot[root]
+		i, known := partitionOfRoot[root]
 		if !known {
-			i = len(replay.parts)
-			partOfRoot[root] = i
-			replay.parts = append(replay.parts, part{})
+			i = len(replay.partitions)
+			partitionOfRoot[root] = i
+			replay.partitions = append(replay.partitions, partition{})
 		}
-		replay.local[n] = len(replay.parts[i].nodes)
-		replay.parts[i].nodes = append(replay.parts[i].nodes, n)
+		replay.local[n] = len(replay.partitions[i].nodes)
+		replay.partitions[i].nodes = append(replay.partitions[i].nodes, n)
 	}
 	for _, p := range pods {
-		i := partOfRoot[replay.findRoot(p.firstNode())]
-		replay.parts[i].pods = append(replay.parts[i].pods, p)
+		i := partitionOfRoot[replay.findRoot(p.firstNode())]
+		replay.partitions[i].pods = append(replay.partitions[i].pods, p)
 	}
 }

@@ -15,7 +15,7 @@ import (
 // All outcomes are found without walking all orders:
 //
 //   - Pods that share no node, directly or through others, do not influence
-//     each other. They fall into parts, and each part is walked alone.
+//     each other. They fall into partitions, and each is walked alone.
 //   - If all blocks on each node name the same nodes in the same order, every
 //     order gives the same outcome: then all blocks of one kind of memory that
 //     touch any of these nodes fill the same nodes in the same order, and what
@@ -23,7 +23,7 @@ import (
 //   - A Go map of up to eight entries is walked in turn, from a random one on.
 //     It is filled in the order of the file, and copied in the order of a walk;
 //     so if a kubelet wrote the file, sorted, only the beginning is random. That
-//     makes eight rounds, in each of which all parts end together, and at most
+//     makes eight rounds, in each of which all partitions end together, and at most
 //     eight ways for the containers of a pod.
 //   - Otherwise the pods that remain and the memory that is free
 //     determine all that follows. The walk goes pod by pod and keeps one of
@@ -38,8 +38,8 @@ const (
 	maxUnordered = 20
 )
 
-// nodesState is the state of a part's nodes: free memory by node and type, and the group
-// that each node is in, or noGroup.
+// nodesState is the state of a partition's NUMA nodes during a replay: their free memory by type, and the group that
+// each is in, or noGroup.
 type nodesState struct {
 	free  []uint64
 	group []int32
@@ -48,16 +48,17 @@ type nodesState struct {
 // noGroup is the group of a node without assignments.
 const noGroup = -1
 
-// freeIndex returns the index in nodesState.free for a node of a part and a type of memory.
+// freeIndex returns the index in nodesState.free for a NUMA node, given by its place in the partition, and a type of
+// memory, given by its place in the replay's kinds.
 func (replay *memoryReplay) freeIndex(node, kind int) int { return node*len(replay.kinds) + kind }
 
-// initialState returns the state of a part without any assignment.
-func (replay *memoryReplay) initialState(p *part) nodesState {
+// initialState returns the state of a partition's NUMA nodes before any memory is assigned.
+func (replay *memoryReplay) initialState(p *partition) nodesState {
 	st := nodesState{free: make([]uint64, len(p.nodes)*len(replay.kinds)), group: make([]int32, len(p.nodes))}
 	for i, n := range p.nodes {
 		st.group[i] = noGroup
 		for k, name := range replay.kinds {
-			if t := replay.fresh[replay.ids[n]].MemoryMap[name]; t != nil {
+			if t := replay.machine[replay.ids[n]].MemoryMap[name]; t != nil {
 				st.free[replay.freeIndex(i, k)] = t.Free
 			}
 		}
@@ -65,8 +66,8 @@ func (replay *memoryReplay) initialState(p *part) nodesState {
 	return st
 }
 
-// allocate takes the blocks of an assignment out of st, from each node in turn as much as it has free, and charges
-// the budget.
+// allocate subtracts the blocks of an assignment from the free memory in st. Each block takes as much as it can from
+// each of its NUMA nodes in turn. The work counts against the replay's budget.
 func (replay *memoryReplay) allocate(st *nodesState, u assignment) {
 	for _, bl := range u {
 		want := bl.size
@@ -84,7 +85,7 @@ func (replay *memoryReplay) allocate(st *nodesState, u assignment) {
 
 // isOrderIndependent reports whether all blocks on each node name the same nodes in the same order. If so, every order
 // of the pods gives the same outcome.
-func (p *part) isOrderIndependent() bool {
+func (p *partition) isOrderIndependent() bool {
 	seqOfNode := map[int]int{}
 	for _, pd := range p.pods {
 		for _, u := range pd.assignments {
@@ -101,9 +102,10 @@ func (p *part) isOrderIndependent() bool {
 	return true
 }
 
-// findOutcomes sets p.outcomes to the states that the orders of its pods can lead to, for each round (choice of
-// the first pod). If the budget runs out, it samples orders and marks the replay incomplete.
-func (replay *memoryReplay) findOutcomes(p *part) {
+// findOutcomes replays the pods of a partition in every order that the kubelet may choose, and stores the resulting
+// states in the partition. If the replay's budget runs out, it tries only some orders and marks the replay as
+// incomplete.
+func (replay *memoryReplay) findOutcomes(p *partition) {
 	st := replay.initialState(p)
 	p.outcomes = make([][]nodesState, replay.rounds)
 	if p.isOrderIndependent() {
@@ -123,7 +125,7 @@ func (replay *memoryReplay) findOutcomes(p *part) {
 	}
 }
 
-// allocateAll takes all assignments of pods out of st, in the given order.
+// allocateAll subtracts all assignments of pods from the free memory in st, in the given order.
 func (replay *memoryReplay) allocateAll(st *nodesState, pods []pod) {
 	for _, pd := range pods {
 		for _, u := range pd.assignments {
@@ -132,8 +134,8 @@ func (replay *memoryReplay) allocateAll(st *nodesState, pods []pod) {
 	}
 }
 
-// onlyOutcome returns the outcome of a part, and false if there are several.
-func (p *part) onlyOutcome() (nodesState, bool) {
+// onlyOutcome returns the state in which every order of the partition's pods ends, and false if orders end differently.
+func (p *partition) onlyOutcome() (nodesState, bool) {
 	first := p.outcomes[0][0]
 	for _, outcomes := range p.outcomes {
 		for _, outcome := range outcomes {
@@ -145,14 +147,15 @@ func (p *part) onlyOutcome() (nodesState, bool) {
 	return first, true
 }
 
-// walkRound returns the states that a part can reach from st when the kubelet begins with the pod at position
-// round, or in any order if its order is not a rotation. It reports false if the budget runs out.
-func (replay *memoryReplay) walkRound(p *part, st nodesState, round int) ([]nodesState, bool) {
+// walkRound returns the states that a partition can reach from st if the kubelet takes the pods in the file's order,
+// beginning at position firstPod. If the kubelet can take them in any order, it ignores firstPod and tries all orders.
+// It returns false if the replay's budget runs out.
+func (replay *memoryReplay) walkRound(p *partition, st nodesState, firstPod int) ([]nodesState, bool) {
 	if !replay.rotates {
 		return replay.walkAllOrders(p, st)
 	}
 	reached := map[string]nodesState{"": st}
-	for _, pd := range rotatedPods(p.pods, round) {
+	for _, pd := range rotatedPods(p.pods, firstPod) {
 		next := map[string]nodesState{}
 		for _, before := range reached {
 			for key, outcome := range replay.replayPod(before, pd) {
@@ -167,10 +170,10 @@ func (replay *memoryReplay) walkRound(p *part, st nodesState, round int) ([]node
 	return sortedStates(reached), true
 }
 
-// rotatedPods returns the pods of a part in the order of a round: from the first whose position is at least round,
-// wrapping around. Positions count the pods of all parts.
-func rotatedPods(pods []pod, round int) []pod {
-	from := slices.IndexFunc(pods, func(p pod) bool { return p.position >= round })
+// rotatedPods returns pods, rotated to begin with the first one whose position in the file is at least first. That
+// exact position may belong to a pod of another partition.
+func rotatedPods(pods []pod, first int) []pod {
+	from := slices.IndexFunc(pods, func(p pod) bool { return p.position >= first })
 	if from < 0 {
 		return pods
 	}
@@ -185,15 +188,17 @@ func sortedStates(states map[string]nodesState) (out []nodesState) {
 	return out
 }
 
-// partialWalk is a walk under way: how many pods of each shape are left, and the nodes.
+// partialWalk is an order of pods that is partly replayed: how many pods of each shape (set of blocks) are left, and
+// the state of the NUMA nodes so far.
 type partialWalk struct {
 	left []int
 	st   nodesState
 }
 
-// walkAllOrders returns the outcomes of all orders of the pods, and false if the budget runs
-// out. After each pod it keeps only one of the walks that can no longer differ.
-func (replay *memoryReplay) walkAllOrders(p *part, st nodesState) ([]nodesState, bool) {
+// walkAllOrders returns the states that a partition can reach from st with its pods in any order, and false if the
+// replay's budget runs out. It places one pod at a time, and merges the orders that have reached the same state with
+// the same pods left.
+func (replay *memoryReplay) walkAllOrders(p *partition, st nodesState) ([]nodesState, bool) {
 	var shapes []pod // one pod of each shape
 	var left []int   // how many pods have it
 	for _, pd := range p.pods {
@@ -233,8 +238,9 @@ func (replay *memoryReplay) walkAllOrders(p *part, st nodesState) ([]nodesState,
 	return sortedStates(outcomes), true
 }
 
-// replayPod returns the states that the nodes may be in after a pod's containers, by their keys: for each rotation of
-// the containers or, unless pd.rotates, each order. If the budget runs out, the result is not valid.
+// replayPod returns the states, by their keys, that the NUMA nodes can reach from st with the assignments of one pod.
+// It tries each order in which the kubelet may take the pod's containers. If the replay's budget runs out, the result
+// is not valid.
 func (replay *memoryReplay) replayPod(st nodesState, pd pod) map[string]nodesState {
 	if !pd.rotates {
 		return replay.replayInAnyOrder(st, pd.assignments)
@@ -297,16 +303,17 @@ func (replay *memoryReplay) cloneState(st nodesState) nodesState {
 	return st.clone()
 }
 
-// sampleOrders returns the outcomes of some orders, for a part that is too large to walk: the round's order and,
-// unless the pods only rotate, its reverse and sampledOrders seeded shuffles.
-func (replay *memoryReplay) sampleOrders(p *part, st nodesState, round int) []nodesState {
+// sampleOrders returns the outcomes of some orders of a partition's pods, for when there are too many to try all. It
+// tries the file's order from position firstPod on. If the kubelet can take the pods in any order, it also tries the
+// reverse and some seeded shuffles.
+func (replay *memoryReplay) sampleOrders(p *partition, st nodesState, firstPod int) []nodesState {
 	outcomes := map[string]nodesState{}
 	try := func(pods []pod) {
 		outcome := st.clone()
 		replay.allocateAll(&outcome, pods)
 		outcomes[outcome.key()] = outcome
 	}
-	pods := rotatedPods(p.pods, round)
+	pods := rotatedPods(p.pods, firstPod)
 	try(pods)
 	if replay.rotates {
 		return sortedStates(outcomes)
@@ -334,11 +341,11 @@ func (st nodesState) clone() nodesState {
 	return nodesState{slices.Clone(st.free), slices.Clone(st.group)}
 }
 
-// key returns a map key that is equal for equal states. A walk passes its progress as left, so that only states at the
-// same point count as equal.
-func (st nodesState) key(left ...int) string {
+// key returns a map key that is equal for equal states. The optional progress, such as the numbers of pods left,
+// becomes part of the key.
+func (st nodesState) key(progress ...int) string {
 	var out []byte
-	for _, n := range left {
+	for _, n := range progress {
 		out = binary.LittleEndian.AppendUint32(out, uint32(n))
 	}
 	for _, g := range st.group {

@@ -20,16 +20,17 @@ const (
 
 var levelGates = map[maturity]string{alpha: gateCPUAlpha, beta: gateCPUBeta}
 
-// optionLevel is the level of an option in some releases. In a release without
-// a row the option is unknown.
+// optionLevel is the maturity of a policy option in a span of releases. A release that no row covers does not know the
+// option.
 type optionLevel struct {
 	option string
 	span   kubelet.Span
 	level  maturity
 }
 
-// findLevel returns the level of an option in a release, and false if the release lacks it.
-func findLevel(table []optionLevel, option, release string) (maturity, bool) {
+// findMaturity returns whether a policy option is alpha, beta or stable in a release, and false if the release lacks
+// the option.
+func findMaturity(table []optionLevel, option, release string) (maturity, bool) {
 	for _, row := range table {
 		if row.option == option && row.span.Has(release) {
 			return row.level, true
@@ -60,7 +61,7 @@ func (s *start) readCPUOptions() (cpuOptions, []Step) {
 		add := func(text message.Text, values ...any) {
 			faults = append(faults, Step{Path: "cpuManagerPolicyOptions." + name, File: given[name], Error: text.With(values...)})
 		}
-		level, known := findLevel(optionLevels, name, s.release)
+		level, known := findMaturity(optionLevels, name, s.release)
 		if name == cpualloc.OptionUncore && s.config.UngatedUncore {
 			level, known = stable, true
 		}
@@ -90,8 +91,8 @@ func (s *start) readCPUOptions() (cpuOptions, []Step) {
 	return on, nil
 }
 
-// OptionGate returns the feature gate that a release requires for a policy option, given as a
-// field such as "cpuManagerPolicyOptions.align-by-socket"; "": none.
+// OptionGate returns the feature gate that a release requires for a policy option, or "" if it requires none. field is
+// a path such as "cpuManagerPolicyOptions.align-by-socket".
 func OptionGate(release, field string) string {
 	levels, gates := optionLevels, levelGates
 	option, isOption := strings.CutPrefix(field, "cpuManagerPolicyOptions.")
@@ -99,7 +100,7 @@ func OptionGate(release, field string) string {
 		levels, gates = topologyLevels, map[maturity]string{alpha: gateTopologyAlpha, beta: gateTopologyBeta}
 		option, isOption = strings.CutPrefix(field, "topologyManagerPolicyOptions.")
 	}
-	if l, known := findLevel(levels, option, release); isOption && known {
+	if l, known := findMaturity(levels, option, release); isOption && known {
 		return gates[l]
 	}
 	return ""

@@ -11,7 +11,8 @@ import (
 // ignoresSystemZ are the releases whose cadvisor reads no topology on s390x.
 var ignoresSystemZ = kubelet.Span{To: "1.31"}
 
-// checkSystemZ fails the start if a static policy, the value of field, gets no topology because the machine is a mainframe.
+// checkSystemZ fails the start on an s390x mainframe if the release cannot read its topology. Call it for a static CPU
+// or memory policy; the fault names the configuration's field and its value, policy.
 func (s *start) checkSystemZ(stage, field, policy string) {
 	if s.input.Machine.SystemZ && ignoresSystemZ.Has(s.release) {
 		s.fail(stage, Step{Path: field, File: policy, Machine: "an s390x topology that only kubelets from 1.32 on read", Own: true,
@@ -19,8 +20,8 @@ func (s *start) checkSystemZ(stage, field, policy string) {
 	}
 }
 
-// PlatformCPUs are the CPUs that any number of pods may have as their entry, without holding them: on StarlingX, the
-// reserved ones. Other kubelets have none.
+// PlatformCPUs returns the reserved CPUs on StarlingX, and an empty set elsewhere. That kubelet records them as the
+// entry of each platform pod, so they are shared although they look assigned.
 func (in *Input) PlatformCPUs() cpuset.CPUSet {
 	if in.Config.Reserved != config.ReservedUnchecked {
 		return cpuset.CPUSet{}

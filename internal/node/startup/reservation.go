@@ -17,7 +17,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// resources are amounts by resource; absent where nothing is kept.
+// resources are the amounts that the kubelet reserves for the system. An amount of zero is nil, or has no key.
 type resources struct {
 	cpu, memory *quantity.Quantity
 	hugepages   map[string]quantity.Quantity
@@ -138,17 +138,17 @@ func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
 	return set, true
 }
 
-// parseReserved parses kubeReserved or systemReserved; flag is "kube" or "system". Invalid entries fail the start,
-// amounts that overflow leave it undecided, and both are returned in bad. Of several faults, the kubelet may print
-// any.
-func (s *start) parseReserved(flag string, texts map[string]string) (out map[string]quantity.Quantity, bad map[string]bool) {
-	out, bad = map[string]quantity.Quantity{}, map[string]bool{}
+// parseReserved parses the amounts of kubeReserved or systemReserved by resource; prefix is "kube" or "system". An
+// invalid entry fails the start, and an amount that overflows leaves it undecided. bad has the names of both kinds of
+// resources.
+func (s *start) parseReserved(prefix string, texts map[string]string) (amounts map[string]quantity.Quantity, bad map[string]bool) {
+	amounts, bad = map[string]quantity.Quantity{}, map[string]bool{}
 	var faults []Step
 	for _, name := range sortedKeys(texts) {
 		add := func(format string, args ...any) {
 			bad[name] = true
-			faults = append(faults, Step{Path: flag + "Reserved." + name, File: texts[name],
-				Error: message.BadReservation.With(flag, fmt.Sprintf(format, args...))})
+			faults = append(faults, Step{Path: prefix + "Reserved." + name, File: texts[name],
+				Error: message.BadReservation.With(prefix, fmt.Sprintf(format, args...))})
 		}
 		pageSize, isPages := strings.CutPrefix(name, hugepagesPrefix)
 		isPages = isPages && reservesHugepages.Has(s.release)
@@ -185,10 +185,10 @@ func (s *start) parseReserved(flag string, texts map[string]string) (out map[str
 			}
 			q = quantity.New((micro+microPerMilli/2)/microPerMilli, true, q.Format) // to the nearest milli-CPU
 		}
-		out[name] = q
+		amounts[name] = q
 	}
 	s.failOneOf(StageReservation, faults, false)
-	return out, bad
+	return amounts, bad
 }
 
 // checkOptionGates refuses policy options whose feature gate is off.
@@ -241,8 +241,8 @@ func (s *start) checkNodeAllocatable() {
 
 const notAllocatable = "invalid Node Allocatable configuration. "
 
-// formatAsStruct prints a quantity as the kubelet does in this error: as a Go struct. One whose
-// struct would show a pointer is printed as a plain quantity.
+// formatAsStruct prints a quantity as the kubelet does in its "invalid Node Allocatable configuration" error: as a Go
+// struct. If the struct would show a pointer, it prints the plain quantity.
 func (s *start) formatAsStruct(q quantity.Quantity) string {
 	text := quantity.Fields(q)
 	switch {

@@ -63,16 +63,17 @@ func newestRelease() string {
 	return releases[len(releases)-1].Name
 }
 
-// restoreFile returns the state that this kubelet restores from a file, or fresh if there is no file, and records a
-// warning if it ignores a part. It returns nil and fails the start if the kubelet refuses the file. If the content or
-// the kubelet's answer is unknown, it returns nil and leaves the start undecided.
-func (s *start) restoreFile(stage, name, policy string, fresh any) any {
+// restoreFile simulates the kubelet reading a state file, and returns the state that it restores, or ifMissing if there
+// is no file. policy is that of the file's manager, or "" to accept any. If the kubelet ignores a part of the file, it
+// records a warning. It returns nil if the kubelet refuses the file, which fails the start, or if the answer is
+// unknown, which leaves the start undecided.
+func (s *start) restoreFile(stage, name, policy string, ifMissing any) any {
 	r := s.judgeForReleases(name, policy)
 	if s.stopIfUnreadable(stage, name) && r.missing {
 		return nil
 	}
 	if r.missing {
-		return fresh
+		return ifMissing
 	}
 	a, known := r.answers[s.release]
 	switch {

@@ -197,8 +197,9 @@ func (s *start) fail(stage string, st Step) { s.failOneOf(stage, []Step{st}, fal
 // MaxFaults bounds the faults of the configuration that one check records. The advice for each takes another simulated start.
 const MaxFaults = 20
 
-// failOneOf records faults of which the kubelet may meet any first or, if mayPass, none. A fault
-// without a cause is blamed on the configuration.
+// failOneOf records faults of which the kubelet reports only the first that it meets, in random order. With mayPass it
+// may also meet none, so the start goes on; otherwise any fault ends it. A fault without a cause is blamed on the
+// configuration.
 func (s *start) failOneOf(stage string, faults []Step, mayPass bool) {
 	for i, st := range faults {
 		st.OK, st.Stage = false, stage
@@ -220,8 +221,8 @@ func (s *start) failOneOf(stage string, faults []Step, mayPass bool) {
 	}
 }
 
-// failTogether ends the start with faults that the kubelet prints in one line. Each fault becomes a step, and each of
-// lines, the variants of that line, a possible end.
+// failTogether ends the start with faults that the kubelet prints in one line. Each fault becomes a step. lines are the
+// texts that this line can have, one for each order of the faults.
 func (s *start) failTogether(stage string, faults []Step, lines []string) {
 	if !s.ended {
 		for _, line := range lines {
@@ -232,7 +233,8 @@ func (s *start) failTogether(stage string, faults []Step, lines []string) {
 	s.failOneOf(stage, faults, false)
 }
 
-// addPossibleEnd records an error with which the start may end, unless it has already ended.
+// addPossibleEnd adds an error to those with which the kubelet may exit. It does nothing if the error is already
+// listed, or if an earlier fault has certainly ended the start.
 func (s *start) addPossibleEnd(end Step) {
 	if !s.ended && !slices.ContainsFunc(s.ends, func(e Step) bool { return e.Error == end.Error }) {
 		s.ends = append(s.ends, end)

@@ -58,7 +58,7 @@ func (s *start) readTopologyOptions() (maxNodes int, faults []Step) {
 		add := func(text message.Text, values ...any) {
 			faults = append(faults, Step{Path: "topologyManagerPolicyOptions." + name, File: given[name], Error: text.With(values...)})
 		}
-		level, known := findLevel(topologyLevels, name, s.release)
+		level, known := findMaturity(topologyLevels, name, s.release)
 		switch {
 		case !known:
 			add(message.UnknownTopologyOption, name)

@@ -29,18 +29,19 @@ const (
 	mayHaveNone  = -1 // the pod only has devices or claims
 )
 
-// IsHalfWritten reports whether n unassigned CPUs can be those of one container: exactly one pod is unlisted, and it
-// has a container with n CPUs, or a single container of unknown size. A kubelet leaves such CPUs behind if it is killed
-// while it starts that container, or after the container ended. It never leaves those of two.
-func (u UnlistedPods) IsHalfWritten(n int) bool {
+// IsHalfWritten reports whether that many unassigned CPUs in cpu_manager_state are explained by a kubelet that was
+// killed while it started or removed one container. That needs exactly one unlisted pod, which has a container of that
+// size, or a single container of unknown size.
+func (u UnlistedPods) IsHalfWritten(unassignedCPUs int) bool {
 	onlyOnePod := len(u.Pods) == 1 && !u.Unread
-	sizeFits := slices.Contains(u.containers, n) || slices.Equal(u.containers, []int{countUnknown})
+	sizeFits := slices.Contains(u.containers, unassignedCPUs) || slices.Equal(u.containers, []int{countUnknown})
 	return onlyOnePod && sizeFits
 }
 
-// PodsUnlistedInMemory returns the Guaranteed pods in allocated_pods_state that have no entry in st, provided that st
-// books more memory than its entries hold. It returns none if st is just half-written: that surplus is the request of
-// one of their containers.
+// PodsUnlistedInMemory returns the pods whose entries may have been lost from the memory state st. If st counts more
+// memory as used than its entries add up to, these are the Guaranteed pods of allocated_pods_state that have no entry.
+// It returns none if the surplus equals the request of one of their containers, which is what an interrupted update
+// leaves.
 func (in *Input) PodsUnlistedInMemory(st *kubelet.MemoryState) (pods []Holder) {
 	allocated, ok := in.IntactContent(AllocatedPods).(*kubelet.AllocatedState)
 	if !ok {
@@ -113,22 +114,24 @@ func (in *Input) UnlistedPods(st *kubelet.CPUState) UnlistedPods {
 	return u
 }
 
-// unlistedPodLevelCPUs returns the whole CPUs that a pod requests at pod level, if the kubelet assigns such CPUs and st
-// lists fewer; otherwise 0.
-func (in *Input) unlistedPodLevelCPUs(st *kubelet.CPUState, pod string, r kubelet.PodResources, hasLimits bool) int {
-	if r.PodLevelResources == nil || !in.Settings().AssignsToPods() {
+// unlistedPodLevelCPUs returns the number of whole CPUs that a pod requests at pod level, if the kubelet assigns such
+// CPUs and st lists fewer; otherwise 0. hasLimits says whether allocated comes from a file that records limits as well
+// as requests.
+func (in *Input) unlistedPodLevelCPUs(st *kubelet.CPUState, pod string, allocated kubelet.PodResources, hasLimits bool) int {
+	if allocated.PodLevelResources == nil || !in.Settings().AssignsToPods() {
 		return 0
 	}
-	if n := holdings.WholeCPUs(*r.PodLevelResources, hasLimits); n > holdings.PodCPUs(st, pod).Size() {
+	if n := holdings.WholeCPUs(*allocated.PodLevelResources, hasLimits); n > holdings.PodCPUs(st, pod).Size() {
 		return n
 	}
 	return 0
 }
 
-// addContainers records the containers of a pod that request more whole CPUs than st lists for
-// them, and returns the sum of their requests. A pod with a pod-level entry in st has none.
-func (u *UnlistedPods) addContainers(st *kubelet.CPUState, pod string, r kubelet.PodResources, hasLimits bool) (cpus int) {
-	for name, c := range r.ContainerResources {
+// addContainers records the containers of a pod that request more whole CPUs than st lists for them, and returns the
+// sum of their requests. It records none for a pod with a pod-level entry in st. hasLimits says whether allocated comes
+// from a file that records limits as well as requests.
+func (u *UnlistedPods) addContainers(st *kubelet.CPUState, pod string, allocated kubelet.PodResources, hasLimits bool) (cpus int) {
+	for name, c := range allocated.ContainerResources {
 		if n := holdings.WholeCPUs(c, hasLimits); n > len(cpulist.Of(st.Entries[pod][name])) && st.PodEntries[pod] == "" {
 			cpus += n
 			u.containers = append(u.containers, n)
@@ -137,8 +140,8 @@ func (u *UnlistedPods) addContainers(st *kubelet.CPUState, pod string, r kubelet
 	return cpus
 }
 
-// addOtherHolders records the pods that hold memory, devices or claims, but have no CPUs in st
-// and no recorded requests.
+// addOtherHolders records the pods that hold memory, devices or claims but have no CPUs in st. It skips the admitted
+// pods, given by UID, since their recorded requests tell whether they have exclusive CPUs.
 func (u *UnlistedPods) addOtherHolders(in *Input, st *kubelet.CPUState, admitted map[string]bool) {
 	for _, file := range []string{MemoryManagerState, DeviceCheckpoint, DRAManagerState} {
 		memory, _ := u.readFile(in, file).(*kubelet.MemoryState)

@@ -57,7 +57,7 @@ func (s *start) checkValidation() {
 		} else {
 			text += "in maintenance mode"
 		}
-		groups = append(groups, [][]Step{{{Path: "failCgroupV1", Machine: "cgroup v1", Error: text}}})
+		groups = append(groups, faultGroup{{{Path: "failCgroupV1", Machine: "cgroup v1", Error: text}}})
 	}
 	s.recordValidation(faults, groups)
 }
@@ -65,9 +65,9 @@ func (s *start) checkValidation() {
 // addFault records that a field has an invalid value.
 type addFault func(field, value, format string, args ...any)
 
-// recordValidation passes the stage, or fails it with every line in which the kubelet may print
-// the faults. The arguments are those of possibleOrders.
-func (s *start) recordValidation(faults []Step, groups [][][]Step) {
+// recordValidation passes the validation stage if there are no faults. Otherwise it fails the stage with each variant
+// of the line in which the kubelet prints them: the fixed faults in their order, and then the groups.
+func (s *start) recordValidation(fixed []Step, groups []faultGroup) {
 	const prefix = "failed to validate kubelet configuration, error: "
 	suffix := ""
 	if s.input.Only == "" { // else there is no log
@@ -75,7 +75,7 @@ func (s *start) recordValidation(faults []Step, groups [][][]Step) {
 	}
 	var lines []string
 	var all []Step
-	for i, order := range possibleOrders(faults, groups, config.MaxLines) {
+	for i, order := range possibleOrders(fixed, groups, config.MaxLines) {
 		if len(order) == 0 {
 			s.markPassed(StageValidation)
 			return
@@ -95,32 +95,40 @@ func (s *start) recordValidation(faults []Step, groups [][][]Step) {
 	s.failTogether(StageValidation, all, lines)
 }
 
-// possibleOrders returns up to limit orders in which faults may be printed: the fixed ones
-// first, then the groups one after the other, each with its parts in any order. Of more than
-// MaxFaults, it returns one order only.
-func possibleOrders(fixed []Step, groups [][][]Step, limit int) [][]Step {
-	if all := slices.Concat(fixed, slices.Concat(slices.Concat(groups...)...)); len(all) > MaxFaults {
+// faultGroup is the faults that the kubelet finds while it iterates over one map, with a list for each key. The lists
+// come in random order, and each keeps its own order.
+type faultGroup [][]Step
+
+// possibleOrders returns up to limit orders in which the kubelet may print validation faults: first the fixed ones,
+// and then each group in turn. If there are more than MaxFaults faults, it returns a single order.
+func possibleOrders(fixed []Step, groups []faultGroup, limit int) [][]Step {
+	all := slices.Concat(fixed, slices.Concat(slices.Concat(groups...)...))
+	if len(all) > MaxFaults {
 		return [][]Step{all}
 	}
-	out := [][]Step{slices.Clone(fixed)}
-	for _, parts := range groups {
-		var longer [][]Step
-		for _, head := range out {
-			forEachPermutation(parts, func(order [][]Step) bool {
-				longer = append(longer, slices.Concat(append([][]Step{head}, order...)...))
-				return len(longer) < limit
-			})
-			if len(longer) == limit {
-				break
-			}
-		}
-		out = longer
+	orders := [][]Step{slices.Clone(fixed)}
+	for _, group := range groups {
+		orders = group.appendToEach(orders, limit)
 	}
-	return out
+	return orders
 }
 
-// forEachPermutation calls f with each order of list, which f must not keep, until it
-// returns false.
+// appendToEach returns each of prefixes followed by each order of the group's faults, up to limit results in all.
+func (g faultGroup) appendToEach(prefixes [][]Step, limit int) (orders [][]Step) {
+	for _, prefix := range prefixes {
+		forEachPermutation(g, func(lists [][]Step) bool {
+			orders = append(orders, slices.Concat(prefix, slices.Concat(lists...)))
+			return len(orders) < limit
+		})
+		if len(orders) == limit {
+			break
+		}
+	}
+	return orders
+}
+
+// forEachPermutation calls f with each order of list until f returns false, and reports whether it got through all
+// orders. f must not keep its argument.
 func forEachPermutation[T any](list []T, f func([]T) bool) bool {
 	list = slices.Clone(list)
 	var place func(at int) bool
@@ -140,17 +148,16 @@ func forEachPermutation[T any](list []T, f func([]T) bool) bool {
 	return place(0)
 }
 
-// validateReservedMemory returns the faults of reservedMemory: unsupported types, zero amounts and duplicates. They
-// are grouped by list entry and then by type of memory, for possibleOrders, since a kubelet walks the types in random
-// order.
-func validateReservedMemory(list []MemoryReservation) (faults [][][]Step) {
+// validateReservedMemory returns the faults of reservedMemory: unsupported types, zero amounts and duplicates. Each
+// faulty list entry has a group, since the kubelet checks its types of memory in random order.
+func validateReservedMemory(list []MemoryReservation) (groups []faultGroup) {
 	type place struct {
 		node     int32
 		resource string
 	}
 	seen := map[place]bool{}
 	for i, r := range list {
-		var ofNode [][]Step
+		var ofNode faultGroup
 		for _, name := range sortedKeys(r.Limits) {
 			var ofKind []Step
 			add := func(format string, args ...any) {
@@ -173,10 +180,10 @@ func validateReservedMemory(list []MemoryReservation) (faults [][][]Step) {
 			}
 		}
 		if ofNode != nil {
-			faults = append(faults, ofNode)
+			groups = append(groups, ofNode)
 		}
 	}
-	return faults
+	return groups
 }
 
 // checkKeyAlgorithms passes to add the faults of the certificate key algorithms, which 1.38 and newer have: an unknown
