@@ -50,13 +50,15 @@ func (f Flag) tableRow() flagRow {
 	return flagRow{}
 }
 
-// Upstream reports whether any known release has the flag.
+// Upstream reports whether the flag exists in any known release of the upstream kubelet, as opposed to only in a
+// vendor's.
 func (f Flag) Upstream() bool { return f.tableRow().name != "" }
 
 // Simulated reports whether the flag sets a field of [Config].
 func (f Flag) Simulated() bool { return f.tableRow().field != "" }
 
-// FlagFor returns the flag that sets a field or one of its keys; "": there is none.
+// FlagFor returns the flag, such as "--system-reserved", that sets a field of [Config] or a key in it, such as
+// "systemReserved.cpu". It returns "" if there is no such flag.
 func FlagFor(field string) string {
 	name, _, _ := strings.Cut(field, ".")
 	for _, row := range flagTable() {
@@ -107,13 +109,13 @@ func FlagPair(flag, key, value string) string {
 // Flags returns the long flags of the line.
 func (l Line) Flags() []Flag { return SplitFlags(l.words) }
 
-// RuntimeEndpoint is the container runtime's endpoint; "": it is not configured.
+// RuntimeEndpoint returns the container runtime's endpoint, or "" if it is not configured.
 func (s *Source) RuntimeEndpoint() string {
 	endpoint, _ := s.textSetting("container-runtime-endpoint", "containerRuntimeEndpoint")
 	return endpoint
 }
 
-// StaticPodPath is the file or directory with the manifests of static pods; "": it is not configured.
+// StaticPodPath returns the file or directory with the manifests of static pods, or "" if it is not configured.
 func (s *Source) StaticPodPath() string {
 	at, fromFile := s.textSetting("pod-manifest-path", "staticPodPath")
 	if fromFile && !path.IsAbs(at) && s.Main != nil {
@@ -122,7 +124,8 @@ func (s *Source) StaticPodPath() string {
 	return at
 }
 
-// textSetting returns the last value of a flag, or else of its field.
+// textSetting returns the value of a string setting: that of its flag, named without dashes, or else that of its field
+// in the last file that has one. The value is "" if neither is set.
 func (s *Source) textSetting(flag, field string) (value string, fromFile bool) {
 	for _, f := range slices.Backward(s.Line.Flags()) {
 		if f.Name == flag {
@@ -153,7 +156,8 @@ func (s *Source) Sets(field string) bool {
 	return s.Place(field).Flag != "" || slices.ContainsFunc(s.Files(), func(f File) bool { return f.setsField(field, "") })
 }
 
-// Fields returns the top-level fields of a YAML document, within this package's limits.
+// Fields returns the top-level fields of a YAML or JSON document. It fails for one that is malformed, or too large to
+// convert.
 func Fields(blob []byte) (fields map[string]json.RawMessage, err error) {
 	doc, err := toJSON(blob)
 	if err == nil {

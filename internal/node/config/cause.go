@@ -11,8 +11,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/charset"
 )
 
-// causeOf says why a kubelet cannot decode a file. That is its own error, unless that hides the cause.
-func causeOf(f File, err error) string {
+// explainDecodeError returns why the kubelet cannot load a configuration file, given its error. That is the innermost
+// error, unless there is a plainer reason: macOS metadata, UTF-16, or an invalid amount.
+func explainDecodeError(f File, err error) string {
 	const appleDoubleMagic = "\x00\x05\x16\x07"
 	doc, syntaxErr := toJSON(f.Bytes)
 	switch {
@@ -28,7 +29,8 @@ func causeOf(f File, err error) string {
 	return rootCause(err).Error()
 }
 
-// invalidAmountIn returns an error for the first limit in reservedMemory that is no amount.
+// invalidAmountIn returns an error for the first limit in the reservedMemory of a JSON document that is not a valid
+// quantity, or nil.
 func invalidAmountIn(doc []byte) error {
 	var fields struct {
 		ReservedMemory []struct{ Limits map[string]string }

@@ -12,17 +12,18 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// change sets a field of the configuration, or one within it.
+// change is a new value for a field of the configuration, or for a key or subfield of it.
 type change struct {
 	path  []string
 	value any // nil removes
 }
 
-// Change applies field=value on top of the source: after everything else for a field,
-// such as cpuManagerPolicy, or a key of one, such as systemReserved.cpu; or at the
-// end of the command line for a flag. Only a value in brackets, braces or quotes is
-// read as JSON or YAML; null removes. A name that none of the releases has is an error;
-// no releases means all.
+// Change adds a setting of the form NAME=VALUE that overrides the source. NAME is a field such as cpuManagerPolicy, a
+// key such as systemReserved.cpu, or a flag without its dashes. A field overrides all files and flags; a flag is
+// appended to the command line.
+//
+// VALUE is read as JSON or YAML only if it begins with a bracket, brace or quote, and null removes the field. Change
+// fails if none of the releases has NAME. Empty releases stand for all.
 func (s *Source) Change(setting string, releases []string) error {
 	name, text, _ := strings.Cut(setting, "=")
 	if name == "" {
@@ -41,13 +42,14 @@ func (s *Source) Change(setting string, releases []string) error {
 	return nil
 }
 
-// parseChange reads the change of a field, or of a key in one. known is from knownSettings.
-func parseChange(name, text string, known map[string]string) (change, error) {
-	path, goType := strings.Split(name, "."), known[name]
+// parseChange returns the change that sets name, a field or a key such as "systemReserved.cpu", to the value in text.
+// goTypeOf has the Go type of each valid field, as knownSettings returns it. A flag or an unknown name is an error.
+func parseChange(name, text string, goTypeOf map[string]string) (change, error) {
+	path, goType := strings.Split(name, "."), goTypeOf[name]
 	if goType == "" {
-		elemType, isMap := strings.CutPrefix(known[path[0]], "map[string]")
+		elemType, isMap := strings.CutPrefix(goTypeOf[path[0]], "map[string]")
 		if !isMap {
-			return change{}, unknownNameError(name, known)
+			return change{}, unknownNameError(name, goTypeOf)
 		}
 		path, goType = strings.SplitN(name, ".", 2), elemType
 	}
@@ -64,7 +66,8 @@ func (c change) asPatch() map[string]any {
 	return patch.(map[string]any)
 }
 
-// knownSettings returns the Go type of each field that one of the releases has, and "" for each flag.
+// knownSettings maps each field that any of the releases has to its Go type, and each flag to "". Empty releases stand
+// for all.
 func knownSettings(releases []string) map[string]string {
 	known := map[string]string{}
 	for _, f := range fieldTable() {

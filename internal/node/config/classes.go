@@ -10,8 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
-// Class says how much ckpt knows of what a setting does, or of a reason to reject a pod. It is the second word of
-// each row in this package's tables.
+// Class says whether ckpt simulates a flag, field, feature gate or reason to reject a pod, and if not, what harm it can
+// do. It is the second word of each row in this package's tables.
 type Class string
 
 // The classes without a risk.
@@ -39,15 +39,15 @@ var risks = map[Class]string{
 // Risk says what a setting of this class can do, such as "stop static pods"; "" for Modelled and Unrelated.
 func (c Class) Risk() string { return risks[c] }
 
-// Unchecked is a changed setting that is not Modelled.
+// Unchecked is a changed setting whose effect ckpt does not simulate.
 type Unchecked struct {
 	Name  string // as [Source.Change] takes it
 	Class Class
 }
 
-// UncheckedChanges returns those of settings (FIELD=VALUE each) whose effect is not simulated. Feature gates and
-// eviction thresholds are listed one by one, as far as they differ between the configurations before and after the
-// settings.
+// UncheckedChanges returns the settings, each given as FIELD=VALUE, whose effect is not simulated. before and after are
+// the configurations without and with the settings. They tell which feature gates and eviction thresholds change, and
+// those are listed one by one.
 func UncheckedChanges(settings []string, before, after Effective) (all []Unchecked) {
 	for _, setting := range settings {
 		name, _, _ := strings.Cut(setting, "=")
@@ -70,7 +70,8 @@ func UncheckedChanges(settings []string, before, after Effective) (all []Uncheck
 	return all
 }
 
-// UncheckedGates returns those of some feature gates that are not Modelled, and that a release lets anyone switch.
+// UncheckedGates returns the feature gates among the keys of gates whose effect is not simulated. It leaves out gates
+// that the release lacks or has locked.
 func UncheckedGates(release string, gates map[string]bool) (all []Unchecked) {
 	for _, gate := range slices.Sorted(maps.Keys(gates)) {
 		state, has := gateOf(release, gate)
@@ -81,7 +82,9 @@ func UncheckedGates(release string, gates map[string]bool) (all []Unchecked) {
 	return all
 }
 
-// lookUpSetting returns the class of a flag, a field or a key of one, and the field that it sets, if that is known.
+// lookUpSetting returns the class of a setting and the field that it sets. name is a flag without dashes, a field, or a
+// key such as "systemReserved.cpu". field is "" for a flag that sets no field of [Config], and both are empty for an
+// unknown name.
 func lookUpSetting(name string) (field string, class Class) {
 	if row := (Flag{Name: name}).tableRow(); row.name != "" {
 		return row.field, row.class
@@ -95,14 +98,16 @@ func lookUpSetting(name string) (field string, class Class) {
 	return field, class
 }
 
-// switchedGates returns the feature gates that are on in only one of two configurations, unless they are Modelled.
+// switchedGates returns the feature gates that are on in only one of two configurations, and whose effect is not
+// simulated.
 func switchedGates(before, after Effective) []Unchecked {
 	gates := mergeMaps(before.gates, after.gates)
 	maps.DeleteFunc(gates, func(gate string, _ bool) bool { return before.GateOn(gate) == after.GateOn(gate) })
 	return UncheckedGates(after.Release, gates)
 }
 
-// changedThresholds returns the new hard eviction thresholds, except the two that count against what pods may request.
+// changedThresholds returns the hard eviction thresholds that are new or different in after. It leaves out
+// memory.available and nodefs.available, whose effect on allocatable resources is simulated.
 func changedThresholds(before, after Effective) (all []Unchecked) {
 	for _, signal := range slices.Sorted(maps.Keys(after.EvictionHard)) {
 		modelled := signal == "memory.available" || signal == "nodefs.available"

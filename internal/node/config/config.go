@@ -2,8 +2,8 @@ package config
 
 import "maps"
 
-// Config is what matters here of what a kubelet is configured with. The zero
-// Config is that of a configuration file without any field.
+// Config is the part of a kubelet's configuration that ckpt simulates. The zero Config is that of a configuration file
+// without any field.
 type Config struct {
 	CPUManagerPolicy             string              `json:"cpuManagerPolicy"`
 	CPUManagerPolicyOptions      map[string]string   `json:"cpuManagerPolicyOptions"`
@@ -83,7 +83,7 @@ type Refusal struct {
 	Panics bool
 }
 
-// Fault is one thing that is wrong.
+// Fault is one error in a configuration, with the field, flag or file that causes it.
 type Fault struct {
 	// Path is the field, or the flag with its dashes.
 	Path, Value, Text string
@@ -93,7 +93,8 @@ type Fault struct {
 	Arg string
 }
 
-// In returns what the kubelet of a release is configured with.
+// In returns the configuration as the kubelet of a release loads it. Defaults, known fields and refusals differ between
+// releases.
 func (c Config) In(release string) Config {
 	if c.read != nil {
 		return c.read(release)

@@ -8,7 +8,8 @@ import (
 	"sync"
 )
 
-// Content is what the value of a flag or field holds. Package redact keeps a value only if it fits that.
+// Content classifies the value of a flag or field, such as a path or free text. Package redact decides by it which
+// values are safe to keep.
 type Content int
 
 const (
@@ -35,7 +36,7 @@ var (
 // textKinds are the kinds of flags whose values contain free text.
 var textKinds = []string{"string", "list", "headers", "taints", "vmodule"}
 
-// Content returns what the flag's value holds.
+// Content returns what sort of value the flag takes, such as a path or free text.
 func (f Flag) Content() Content {
 	switch row := f.tableRow(); {
 	case row.name == "":
@@ -50,14 +51,16 @@ func (f Flag) Content() Content {
 	return Settings
 }
 
-// IsTyped reports whether the flag takes one value that is no text, such as a number or an address, and has a valid one.
+// IsTyped reports whether the flag takes a single number, quantity, duration, IP address or version, and its value is a
+// valid one.
 func (f Flag) IsTyped() bool {
 	row := f.tableRow()
 	isScalar := slices.Contains([]string{"int", "int32", "int64", "quantity", "duration", "go-duration", "ip", "version"}, row.kind)
 	return isScalar && (&flagValue{flagRow: row, values: map[string]any{}}).Set(f.Value) == nil
 }
 
-// FieldContent returns what a field such as "logging.format" holds. Case does not matter, as in a drop-in.
+// FieldContent returns what sort of value a field such as "logging.format" takes. Case does not matter, as in a
+// drop-in.
 func FieldContent(path string) Content { return fieldContents()[strings.ToLower(path)] }
 
 var fieldContents = sync.OnceValue(func() map[string]Content {
@@ -84,7 +87,8 @@ var fieldContents = sync.OnceValue(func() map[string]Content {
 	return contents
 })
 
-// Vocabulary returns the names of all flags, fields and feature gates, and the words that their values and YAML are known to have.
+// Vocabulary returns texts whose words are known not to be secret in a kubelet's configuration: the names of all flags,
+// fields and feature gates, common values, and YAML's keywords. An element may have several words.
 func Vocabulary() (names []string) {
 	for _, row := range flagTable() {
 		names = append(names, row.name)
@@ -100,8 +104,8 @@ func Vocabulary() (names []string) {
 		"true false null yes no y n on off str int float bool map seq binary")
 }
 
-// ToJSON returns a document as JSON, within this package's limits. hasDuplicates reports whether YAML has keys twice, which
-// the JSON no longer shows.
+// ToJSON converts a YAML or JSON document to JSON. It fails for one that is malformed, or too large to convert.
+// hasDuplicates reports whether the YAML has a key twice, which the JSON no longer shows.
 func ToJSON(blob []byte) (doc json.RawMessage, hasDuplicates bool, err error) {
 	doc, err = toJSON(blob)
 	return doc, err == nil && (&File{Bytes: blob}).duplicateKeyErrors() != nil, err

@@ -13,8 +13,8 @@ import (
 // MaxSize bounds the configuration file, and all drop-in files together.
 const MaxSize = 1 << 20
 
-// CheckSize returns an error if files, with their aliases replaced, have more than MaxSize bytes together. A kubelet
-// has no such limit, so nothing is known of its start then.
+// CheckSize returns an error if the files together have more than MaxSize bytes once their YAML aliases are expanded. A
+// kubelet has no such limit, so it is not known how it starts with such files.
 func CheckSize(files ...File) error {
 	total := 0
 	for _, f := range files {
@@ -37,7 +37,7 @@ func CheckSize(files ...File) error {
 	return nil
 }
 
-// conversion is what a kubelet makes of a document.
+// conversion is the result of converting a YAML or JSON document to JSON, as a kubelet does.
 type conversion struct {
 	json       []byte
 	err        error
@@ -51,7 +51,7 @@ var conversions struct {
 	bytes      int
 }
 
-// convert converts a document in JSON or YAML, or returns the cached result.
+// convert converts a YAML document to JSON, or returns the cached result. A JSON document is returned as it is.
 func convert(doc []byte) conversion {
 	const cacheSize, entryCost = 6 * MaxSize, 128 // one node's files and their JSON fit
 	if yamldoc.IsJSON(doc) {

@@ -33,8 +33,8 @@ func StrictError(faults []error) error {
 	return errors.New("strict decoding error: " + strings.Join(texts, ", "))
 }
 
-// decodeLayers replaces the configuration with layers, decoded one over the other as a kubelet
-// decodes what it has merged: names may be in any case.
+// decodeLayers replaces the loader's configuration with the layers, each encoded as JSON and decoded over the one
+// before. Field names match in any case, as when a kubelet decodes its merged configuration.
 func (l *loader) decodeLayers(layers ...any) error {
 	into := reflect.New(configType(l.release)).Interface()
 	for _, layer := range layers {
@@ -49,8 +49,8 @@ func (l *loader) decodeLayers(layers ...any) error {
 	return l.storeFields(into)
 }
 
-// storeFields replaces the configuration with the fields of decoded that Config has. Refusals, strict errors, kind and
-// version are kept.
+// storeFields replaces the loader's configuration with the fields of decoded, a whole KubeletConfiguration, as far as
+// [Config] has them. Refusals, strict errors, kind and version are kept.
 func (l *loader) storeFields(decoded any) error {
 	blob, err := json.Marshal(decoded)
 	if err != nil {
@@ -102,19 +102,20 @@ type typeMeta = struct {
 
 // readKind returns the kind and apiVersion that a JSON document declares. An apiVersion with more than one slash
 // is an error.
-func readKind(doc []byte) (is typeMeta, err error) {
-	if err := oldjson.Unmarshal(doc, &is); err != nil {
-		return is, fmt.Errorf("couldn't get version/kind; json parse error: %w", err)
+func readKind(doc []byte) (meta typeMeta, err error) {
+	if err := oldjson.Unmarshal(doc, &meta); err != nil {
+		return meta, fmt.Errorf("couldn't get version/kind; json parse error: %w", err)
 	}
-	if strings.Count(is.APIVersion, "/") > 1 {
-		return is, fmt.Errorf("unexpected GroupVersion string: %s", is.APIVersion)
+	if strings.Count(meta.APIVersion, "/") > 1 {
+		return meta, fmt.Errorf("unexpected GroupVersion string: %s", meta.APIVersion)
 	}
-	return is, nil
+	return meta, nil
 }
 
 const apiVersion, kind = "kubelet.config.k8s.io/v1beta1", "KubeletConfiguration"
 
-// checkKind refuses a document that does not declare itself a KubeletConfiguration.
+// checkKind returns the kubelet's error unless the JSON document doc declares itself a KubeletConfiguration. original
+// is the file before its conversion to JSON, which some errors quote.
 func (l *loader) checkKind(doc, original []byte) error {
 	switch is, err := readKind(doc); {
 	case err != nil:
@@ -133,14 +134,14 @@ func (l *loader) checkKind(doc, original []byte) error {
 	return nil
 }
 
-// missingKindError returns the error for a document without kind or apiVersion. It quotes the
-// document, as a kubelet does, but not all of a long one.
-func missingKindError(what string, doc []byte) error {
+// missingKindError returns the kubelet's error for a document that lacks "Kind" or "apiVersion", whichever missing
+// names. The error quotes the document, but only the start of a long one.
+func missingKindError(missing string, doc []byte) error {
 	const most = 16 << 10
 	if len(doc) > most {
-		return ownError{noKindError(fmt.Sprintf("Object '%s' is missing in '%s…'", what, doc[:most]))}
+		return rewordedError{noKindError(fmt.Sprintf("Object '%s' is missing in '%s…'", missing, doc[:most]))}
 	}
-	return noKindError(fmt.Sprintf("Object '%s' is missing in '%s'", what, doc))
+	return noKindError(fmt.Sprintf("Object '%s' is missing in '%s'", missing, doc))
 }
 
 // noKindError is for a document that does not declare its kind or version.

@@ -48,7 +48,7 @@ func (l *loader) mergeDropIns(dir *File, dropIns []File) error {
 	}
 	if err != nil {
 		if !byName { // which names fields as they are named in Go
-			err = ownError{err}
+			err = rewordedError{err}
 		}
 		return fmt.Errorf("failed to unmarshal merged JSON into kubelet configuration: %w", err)
 	}

@@ -15,12 +15,15 @@ type Edit struct {
 	Field, Value string
 }
 
-// SourceOf returns a source for a configuration of which only the fields are known.
+// SourceOf returns a source that has no files and no flags, and yields the fields of c. It lets callers change a
+// configuration whose origin is not known.
 func SourceOf(c Config) Source { return Source{fields: &c} }
 
-// Edited returns the source as it is after some edits. Unlike with [Source.Change], what is set in another place still
-// counts: if a flag is removed, the file's value applies. An edit without a place, or of a field that Change has set,
-// applies on top as with Change. Invalid edits are skipped.
+// Edited returns a copy of the source in which each edit is made at its place, a file or a flag. Other places still
+// count: if a flag is removed, the file's value applies.
+//
+// An edit without a place overrides everything, as with [Source.Change], and so does one of a field that Change has
+// set. Edits that none of the releases would accept are skipped.
 func (s Source) Edited(edits []Edit, releases []string) Source {
 	byFile := map[string][]change{}
 	known := knownSettings(releases)
@@ -55,7 +58,8 @@ func (c change) overlaps(other change) bool {
 	return slices.Equal(c.path[:n], other.path[:n])
 }
 
-// edited returns the file with changes. One that cannot be decoded stays as it is.
+// edited returns a copy of the file with the changes applied, as JSON. A file that cannot be decoded is returned
+// unchanged.
 func (f File) edited(changes []change) File {
 	if len(changes) == 0 {
 		return f
@@ -88,8 +92,8 @@ func (f File) tree() (tree map[string]any) {
 	return tree
 }
 
-// edited returns the line with the edit's flag, or one key of it, set to the new value, or removed if that is "null".
-// The flag then stands once, at the end.
+// edited returns the command line with an edit applied to its flag. The edit sets the whole flag or one key of it, or
+// removes that if its value is "null". What is left of the flag moves to the end of the line.
 func (l Line) edited(e Edit) Line {
 	flag, removes := e.Place.Flag, e.Value == "null"
 	_, key, isKey := strings.Cut(e.Field, ".")
@@ -111,7 +115,8 @@ func (l Line) edited(e Edit) Line {
 	return l.With(flag + "=" + strings.Join(values, ","))
 }
 
-// pairsWithout returns the pairs in the values of a flag, except that of one key.
+// pairsWithout returns the key=value pairs that the line gives to a flag such as "--system-reserved", except those for
+// key.
 func (l Line) pairsWithout(flag, key string) (pairs []string) {
 	for _, f := range l.Flags() {
 		if "--"+f.Name != flag {
@@ -126,8 +131,8 @@ func (l Line) pairsWithout(flag, key string) (pairs []string) {
 	return pairs
 }
 
-// Without returns the line without a flag such as "--max-pods", or without an argument and the flag
-// that it belongs to.
+// Without returns the command line without arg. If arg names a flag, such as "--max-pods", or is the value of one, the
+// whole flag is removed with its value.
 func (l Line) Without(arg string) Line {
 	words := slices.Clone(l.words)
 	for _, f := range slices.Backward(l.Flags()) {
@@ -153,8 +158,9 @@ func (l Line) Renamed(flag, to string) Line {
 // IsNamed reports whether f is a flag such as "--max-pods", which may be written with underscores.
 func (f Flag) IsNamed(flag string) bool { return "--"+f.Name == strings.ReplaceAll(flag, "_", "-") }
 
-// Has reports whether a setting, as [Source.Change] takes it, is in effect already: applying it would change nothing.
-// For a field that [Config] lacks, or an unreadable configuration, only the files are looked at.
+// Has reports whether a setting of the form NAME=VALUE is already in effect for the kubelet of a release, so that
+// [Source.Change] would change nothing. For a field that [Config] lacks, or an unreadable configuration, it looks only
+// at the files.
 func (s Source) Has(setting, release string) bool {
 	name, text, _ := strings.Cut(setting, "=")
 	c, err := parseChange(name, text, knownSettings([]string{release}))

@@ -23,7 +23,8 @@ type Effective struct {
 	gates   map[string]bool // those that are set
 }
 
-// Resolve returns the settings of a release. Gates override the configuration's feature gates.
+// Resolve returns what the kubelet of a release runs with, given its configuration. gates override the feature gates of
+// that configuration.
 func Resolve(c Config, release string, gates map[string]bool) Effective {
 	e := Effective{Config: c.In(release), Release: release}
 	e.gates = e.FeatureGates

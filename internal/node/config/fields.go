@@ -19,7 +19,8 @@ import (
 //go:embed fields.txt
 var fieldText string
 
-// field is one of a KubeletConfiguration.
+// field is a row of fields.txt: one field of a KubeletConfiguration, with its Go type, its class and the releases that
+// have it.
 type field struct {
 	path, goType string
 	class        Class
@@ -111,7 +112,8 @@ func configType(release string) reflect.Type {
 
 var configTypes sync.Map
 
-// structOf returns the struct of the fields that a release has below prefix.
+// structOf builds a Go struct type with the configuration fields that a release has directly below prefix, such as
+// "logging.". An empty prefix gives the whole KubeletConfiguration.
 func structOf(release, prefix string) reflect.Type {
 	var fields []reflect.StructField
 	for _, f := range fieldTable() {

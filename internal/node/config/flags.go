@@ -20,7 +20,8 @@ import (
 //go:embed flags.txt
 var flagText string
 
-// flagRow is a flag of the kubelet.
+// flagRow is a row of flags.txt: one flag of the kubelet, with the kind of its value, its class and the releases that
+// have it.
 type flagRow struct {
 	name  string
 	class Class
@@ -66,9 +67,8 @@ type Line struct {
 // maxLine bounds a command line; Linux takes no longer argument.
 const maxLine = 128 << 10
 
-// ParseLine takes a kubelet's command line apart, with or without the program's
-// name. Its error is about the quoting: what a kubelet makes of the flags depends
-// on its release.
+// ParseLine splits a kubelet's command line into words, as a shell does. The program's name is optional. It fails only
+// for bad quoting or excessive length; the flags are checked later, for each release.
 func ParseLine(line string) (l Line, err error) {
 	if len(line) > maxLine {
 		return l, fmt.Errorf("the line has %d bytes, more than %d", len(line), maxLine)
@@ -107,10 +107,10 @@ func (l Line) With(word string) Line {
 	return l.withPaths()
 }
 
-// parseFlags returns the values of the flags as the kubelet of a release parses them, or its error. --help and
-// --version count as errors, since the kubelet then exits. built is the version of its binary; "": any of that
-// release.
-func (l Line) parseFlags(release, built string) (values map[string]any, err error) {
+// parseFlags returns the values of the flags by name, as the kubelet of a release parses them, or the kubelet's error.
+// --help and --version count as errors, since the kubelet then exits. binaryVersion is the kubelet's full version,
+// against which --version=vX is checked, or "" if that is not known.
+func (l Line) parseFlags(release, binaryVersion string) (values map[string]any, err error) {
 	values = map[string]any{}
 	set := pflag.NewFlagSet("kubelet", pflag.ContinueOnError)
 	set.SetOutput(io.Discard)
@@ -122,7 +122,7 @@ func (l Line) parseFlags(release, built string) (values map[string]any, err erro
 			continue
 		}
 		short := map[string]string{"v": "v", "help": "h"}[row.name]
-		f := set.VarPF(&flagValue{row, release, built, values}, row.name, short, "")
+		f := set.VarPF(&flagValue{row, release, binaryVersion, values}, row.name, short, "")
 		if row.valueIsOptional() {
 			f.NoOptDefVal = "true"
 		}
@@ -135,13 +135,13 @@ func (l Line) parseFlags(release, built string) (values map[string]any, err erro
 	}
 	for _, f := range slices.Backward(l.Flags()) {
 		if (f.Name == "help" || f.Name == "version") && values[f.Name] == true {
-			return values, ownError{argError{l.words[f.Start], fmt.Errorf("with --%s, the kubelet only prints that and exits", f.Name)}}
+			return values, rewordedError{argError{l.words[f.Start], fmt.Errorf("with --%s, the kubelet only prints that and exits", f.Name)}}
 		}
 	}
 	return values, nil
 }
 
-// argError is about one word of the command line.
+// argError is an error of the kubelet, with the word of the command line that causes it.
 type argError struct {
 	word string
 	error
@@ -171,7 +171,8 @@ func (l Line) refusedArg(err error) string {
 	return ""
 }
 
-// SuggestFlag returns the flag of a release that a name is a misspelling of, or "".
+// SuggestFlag returns the flag of a release that name is probably a misspelling of, such as "--max-pods" for
+// "--max-pod". It returns "" if no flag is near, or if some release has this name.
 func SuggestFlag(release, name string) string {
 	name = strings.TrimPrefix(name, "--")
 	if (Flag{Name: name}).Upstream() { // another release has it

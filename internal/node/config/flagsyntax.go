@@ -16,9 +16,10 @@ import (
 
 // This file checks the values of flags that have a syntax of their own, and that matter only if the kubelet refuses them.
 
-// parseVersionFlag reports whether --version makes the kubelet exit. A value such as v1.34.0-gke.1 does not: it sets the
-// reported version, which must be that of the binary, built, up to the patch number.
-func parseVersionFlag(text, built string) (exits bool, err error) {
+// parseVersionFlag parses the value of --version, and reports whether it makes the kubelet exit. A value such as
+// v1.34.0-gke.1 does not: it sets the version that the kubelet reports, and must match binaryVersion up to the patch
+// number. An empty binaryVersion matches any.
+func parseVersionFlag(text, binaryVersion string) (exits bool, err error) {
 	if text == "raw" {
 		return true, nil
 	}
@@ -29,9 +30,9 @@ func parseVersionFlag(text, built string) (exits bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	own, err := version.ParseSemantic(built)
+	own, err := version.ParseSemantic(binaryVersion)
 	if err == nil && !slices.Equal(own.Components(), reported.Components()) {
-		return false, fmt.Errorf("version %q must match major/minor/patch of default version %q", text, built)
+		return false, fmt.Errorf("version %q must match major/minor/patch of default version %q", text, binaryVersion)
 	}
 	return false, nil
 }
@@ -44,7 +45,8 @@ func isIP(text string) bool {
 	return err == nil && address.Zone() == ""
 }
 
-// checkCAdvisorValue checks the value of a flag of cadvisor, which uses Go's package flag and has its errors.
+// checkCAdvisorValue returns the error for an invalid value of a flag that the kubelet inherits from cAdvisor. kind is
+// "int", or else the value is a duration. These flags have the error texts of Go's package flag.
 func checkCAdvisorValue(kind, text string) (err error) {
 	if kind == "int" {
 		_, err = strconv.ParseInt(text, 0, 64)
@@ -138,13 +140,13 @@ func checkTaints(text string) error {
 		case hasEffect && !slices.Contains(taintEffects, effect):
 			return fmt.Errorf("invalid taint effect: %v, unsupported taint effect", effect)
 		case !isLabel(key, value): // the kubelet's words for that depend on its release
-			return ownError{fmt.Errorf("invalid taint spec: %v", taint)}
+			return rewordedError{fmt.Errorf("invalid taint spec: %v", taint)}
 		case removes:
 			continue
 		case !hasEffect:
 			return fmt.Errorf("invalid taint spec: %v", taint)
 		case seen[key+":"+effect]:
-			return ownError{fmt.Errorf("duplicated taints with the same key and effect: %v", taint)}
+			return rewordedError{fmt.Errorf("duplicated taints with the same key and effect: %v", taint)}
 		}
 		seen[key+":"+effect] = true
 	}

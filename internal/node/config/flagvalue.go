@@ -10,19 +10,19 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// flagValue puts what a flag is set to into values.
+// flagValue is the pflag.Value for one kubelet flag. It stores the parsed value by name in a map that all flags share.
 type flagValue struct {
 	flagRow
-	release string
-	built   string // as for parseFlags
-	values  map[string]any
+	release       string
+	binaryVersion string // "" if it is not known
+	values        map[string]any
 }
 
 // String is empty: pflag requires the method, but no default value is ever shown.
 func (v *flagValue) String() string { return "" }
 func (v *flagValue) Type() string   { return v.kind }
 
-// Set parses text as the kubelet does and stores it in v.values. A repeated flag adds to its map or list;
+// Set parses one value of the flag as the kubelet does, and stores it. A repeated flag adds to its map or list;
 // otherwise the last one wins.
 func (v *flagValue) Set(text string) (err error) {
 	var value any
@@ -45,7 +45,7 @@ func (v *flagValue) Set(text string) (err error) {
 			return fmt.Errorf("%q is not a valid IP address", text)
 		}
 	case "version":
-		value, err = parseVersionFlag(text, v.built)
+		value, err = parseVersionFlag(text, v.binaryVersion)
 	case "int", "go-duration":
 		return checkCAdvisorValue(v.kind, text)
 	case "list":
@@ -84,9 +84,9 @@ func (v *flagValue) Set(text string) (err error) {
 	return err
 }
 
-// addPairs splits each item of list at separator, parses its value and adds it to the flag's map. kind names the
-// value's type in errors.
-func addPairs[T any](v *flagValue, list []string, separator, kind string, parse func(key, value string) (T, error)) error {
+// addPairs splits each item of list into a key and a value at separator, converts the value with parse, and adds both
+// to the flag's map. typeName names the value's type in errors.
+func addPairs[T any](v *flagValue, list []string, separator, typeName string, parse func(key, value string) (T, error)) error {
 	all, _ := v.values[v.name].(map[string]T)
 	if all == nil {
 		all = map[string]T{}
@@ -98,7 +98,7 @@ func addPairs[T any](v *flagValue, list []string, separator, kind string, parse 
 		}
 		key, text, ok := strings.Cut(pair, separator)
 		if !ok {
-			return fmt.Errorf("malformed pair, expect string%s%s", separator, kind)
+			return fmt.Errorf("malformed pair, expect string%s%s", separator, typeName)
 		}
 		key = strings.TrimSpace(key)
 		value, err := parse(key, strings.TrimSpace(text))

@@ -7,43 +7,43 @@ import (
 	"strconv"
 )
 
-// GateOn reports whether a gate is on in a kubelet that is given set. Gates that the
-// release lacks or has locked cannot be changed.
-func GateOn(release, gate string, set map[string]bool) bool {
+// GateOn reports whether a feature gate is on in the kubelet of a release, given the gates that are configured. A gate
+// that the release lacks or has locked keeps its default.
+func GateOn(release, gate string, configured map[string]bool) bool {
 	state, has := gateOf(release, gate)
-	if value, asked := set[gate]; asked && has && !state.locked {
+	if value, asked := configured[gate]; asked && has && !state.locked {
 		return value
 	}
 	// These two stand for all gates of a stage that are not set themselves.
 	all := map[string]string{"alpha": "AllAlpha", "beta": "AllBeta"}[state.stage]
-	if value, asked := set[all]; asked && has {
+	if value, asked := configured[all]; asked && has {
 		return value
 	}
 	return state.on
 }
 
-// gateFault is what is wrong with a gate.
+// gateFault is the kubelet's error for one feature gate.
 type gateFault struct {
 	Fault
 	last bool // the kubelet checks no further gate after this fault
 }
 
-// validateGates checks the gates in set as k8s.io/component-base/featuregate does: for unknown ones, locked ones and
-// missing dependencies. ok is true if there is no fault. Otherwise r has a line, beginning with prefix, for each order
-// in which the kubelet may meet the faults.
-func validateGates(release, prefix string, set map[string]bool) (r Refusal, ok bool) {
-	if len(set) == 0 {
-		return r, true // the defaults go together
+// validateGates checks the configured feature gates as k8s.io/component-base/featuregate does: for unknown ones, locked
+// ones and missing dependencies. ok is true if there is no fault. Otherwise the refusal has a line, beginning with
+// prefix, for each order in which the kubelet may meet the faults.
+func validateGates(release, prefix string, configured map[string]bool) (refusal Refusal, ok bool) {
+	if len(configured) == 0 {
+		return refusal, true // the defaults go together
 	}
 	var faults []gateFault
-	for _, name := range slices.Sorted(maps.Keys(set)) {
+	for _, name := range slices.Sorted(maps.Keys(configured)) {
 		state, has := gateOf(release, name)
-		value := strconv.FormatBool(set[name])
+		value := strconv.FormatBool(configured[name])
 		f := gateFault{Fault: Fault{Path: "featureGates." + name, Value: value}, last: !has || !collectsGateFaults.Has(release)}
 		switch {
 		case !has:
 			f.Text = "unrecognized feature gate: " + name
-		case state.locked && set[name] != state.on:
+		case state.locked && configured[name] != state.on:
 			f.Text = fmt.Sprintf("cannot set feature gate %s to %s, feature is locked to %t", name, value, state.on)
 		default:
 			continue
@@ -51,29 +51,29 @@ func validateGates(release, prefix string, set map[string]bool) (r Refusal, ok b
 		faults = append(faults, f)
 	}
 	if faults == nil {
-		faults = dependencyFaults(release, set)
+		faults = dependencyFaults(release, configured)
 	}
-	r.Lines = appendGateLines(nil, prefix, nil, faults)
-	if r.Lines == nil {
-		return r, true
+	refusal.Lines = appendGateLines(nil, prefix, nil, faults)
+	if refusal.Lines == nil {
+		return refusal, true
 	}
-	if len(r.Lines) == MaxLines { // too many orders to list
-		r.Lines, r.Own = r.Lines[:1], true
+	if len(refusal.Lines) == MaxLines { // too many orders to list
+		refusal.Lines, refusal.Own = refusal.Lines[:1], true
 	}
 	for _, f := range faults {
 		f.Text = prefix + f.Text
-		r.Faults = append(r.Faults, f.Fault)
+		refusal.Faults = append(refusal.Faults, f.Fault)
 	}
-	return r, false
+	return refusal, false
 }
 
 // dependencyFaults returns a fault for each gate that is on while one that it needs is off.
-func dependencyFaults(release string, set map[string]bool) (faults []gateFault) {
+func dependencyFaults(release string, configured map[string]bool) (faults []gateFault) {
 	for _, name := range dependentGates() {
-		if !KnowsGate(release, name) || !GateOn(release, name, set) {
+		if !KnowsGate(release, name) || !GateOn(release, name, configured) {
 			continue
 		}
-		if off := MissingGateDependencies(release, name, set); len(off) > 0 {
+		if off := MissingGateDependencies(release, name, configured); len(off) > 0 {
 			faults = append(faults, gateFault{Fault: Fault{Path: "featureGates." + name,
 				Text: fmt.Sprintf("%s is enabled, but depends on features that are disabled: %v", name, off)}})
 		}
@@ -81,15 +81,16 @@ func dependencyFaults(release string, set map[string]bool) (faults []gateFault) 
 	return faults
 }
 
-// appendGateLines appends the kubelet's error line for each order in which it may meet faults, up to MaxLines. It
-// recurses, with the texts of the faults met so far in texts; a fault marked last ends its line.
-func appendGateLines(lines []string, prefix string, texts []string, faults []gateFault) []string {
-	for i, f := range faults {
+// appendGateLines appends the kubelet's error line for each order in which it may meet the remaining faults, up to
+// MaxLines. Each line has prefix, then the texts already met, and ends at the first fault after which the kubelet stops
+// checking. The function is recursive; callers pass nil for lines and met.
+func appendGateLines(lines []string, prefix string, met []string, remaining []gateFault) []string {
+	for i, f := range remaining {
 		if len(lines) == MaxLines {
 			break
 		}
-		all := append(slices.Clone(texts), f.Text)
-		if rest := slices.Concat(faults[:i], faults[i+1:]); f.last || len(rest) == 0 {
+		all := append(slices.Clone(met), f.Text)
+		if rest := slices.Concat(remaining[:i], remaining[i+1:]); f.last || len(rest) == 0 {
 			lines = append(lines, prefix+AggregateErrors(all))
 		} else {
 			lines = appendGateLines(lines, prefix, all, rest)

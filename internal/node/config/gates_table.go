@@ -16,7 +16,7 @@ import (
 //go:embed feature_gates.txt
 var gateText string
 
-// gateState is what a gate is from one release on.
+// gateState is a feature gate's maturity, default and dependencies from one release on.
 type gateState struct {
 	from   string
 	stage  string // alpha, beta, ga or deprecated

@@ -46,8 +46,8 @@ type File struct {
 	Err string
 }
 
-// Config loads the flags, file and drop-ins, or returns a cached result. The fields are those of the newest
-// release; [Config.In] gives another's.
+// Config loads the configuration from the flags, the file and the drop-ins, as the newest known kubelet does. Call
+// [Config.In] on the result for another release. Errors are in its Refusals.
 func (s Source) Config() Config {
 	return loadedConfigs.Get(s, func(s Source) Config {
 		return loadPerRelease(func(l *loader) error { return l.load(s) })
@@ -56,11 +56,12 @@ func (s Source) Config() Config {
 
 var loadedConfigs recent.Results[Source, Config]
 
-// Parse reads a KubeletConfiguration in JSON, as if it were all that a kubelet is
-// configured with. The error is that of the newest release.
+// Parse reads a KubeletConfiguration in JSON for a kubelet without flags or drop-ins. It fails if the newest known
+// release cannot decode the document.
 func Parse(doc []byte) (Config, error) { return ParseEdited(doc, func(*Config) {}) }
 
-// ParseEdited is Parse with an edit of what each release decodes, before defaults are filled in.
+// ParseEdited is like [Parse], but calls edit on the decoded configuration of each release, before its defaults are
+// filled in.
 func ParseEdited(doc []byte, edit func(*Config)) (Config, error) {
 	c := loadPerRelease(func(l *loader) error {
 		if err := l.decode(doc); err != nil {
@@ -76,7 +77,8 @@ func ParseEdited(doc []byte, edit func(*Config)) (Config, error) {
 	return c, nil
 }
 
-// loadPerRelease returns a Config that calls load once for each release, when it is first needed.
+// loadPerRelease returns the configuration that load builds for the newest release. [Config.In] on the result runs load
+// for any other release, once, and caches that. An error of load becomes a refusal.
 func loadPerRelease(load func(*loader) error) Config {
 	var mu sync.Mutex
 	known := map[string]Config{}
@@ -110,16 +112,16 @@ func refusalOf(err error) Refusal {
 		fault.Arg = arg.word
 	}
 	if file, ok := errors.AsType[fileError](err); ok {
-		fault.File, fault.Reason = file.file.Name, causeOf(file.file, file)
+		fault.File, fault.Reason = file.file.Name, explainDecodeError(file.file, file)
 	}
 	if _, ok := errors.AsType[noKindError](err); ok {
 		fault.Path = "kind"
 	}
-	_, own := errors.AsType[ownError](err)
+	_, own := errors.AsType[rewordedError](err)
 	return Refusal{Lines: []string{fault.Text}, Faults: []Fault{fault}, Own: own}
 }
 
-// fileError is about one file.
+// fileError is an error of the kubelet, with the configuration file that causes it.
 type fileError struct {
 	file File
 	error
@@ -135,10 +137,10 @@ func rootCause(err error) error {
 	return err
 }
 
-// ownError is worded here; the kubelet ends as well, with other words.
-type ownError struct{ error }
+// rewordedError marks an error whose text is ckpt's own. The kubelet fails as well, but logs other words.
+type rewordedError struct{ error }
 
-func (e ownError) Unwrap() error { return e.error }
+func (e rewordedError) Unwrap() error { return e.error }
 
 // loader is the kubelet of one release while it loads its configuration.
 type loader struct {
@@ -159,11 +161,11 @@ func (l *loader) load(s Source) error {
 	}
 	l.vendor = s.Vendor
 	defer s.Vendor.applyPatches(&l.config, l.release)
-	built := "" // whoever installs another kubelet also changes its --version
+	binaryVersion := "" // whoever installs another kubelet also changes its --version
 	if l.version == s.Installed {
-		built = s.Installed
+		binaryVersion = s.Installed
 	}
-	flags, err := s.Vendor.upstreamLine(s.Line).parseFlags(l.release, built)
+	flags, err := s.Vendor.upstreamLine(s.Line).parseFlags(l.release, binaryVersion)
 	if err != nil {
 		return err
 	}
@@ -203,8 +205,8 @@ func (l *loader) load(s Source) error {
 	return nil
 }
 
-// completeFields replaces load for a configuration of which only the fields are known: it fills
-// in defaults and checks the gates.
+// completeFields finishes a configuration that has only fields, and no files or flags to load: it fills in the defaults
+// and checks the feature gates.
 func (l *loader) completeFields() {
 	l.config.setDefaults(l.release, l.config.FeatureGates)
 	l.config.setEvictionDefaults(l.release)
@@ -218,18 +220,18 @@ const (
 
 // checkGates adds a refusal that starts with prefix if the kubelet rejects these feature gates. It adds none after
 // an earlier refusal, which it would only repeat.
-func (l *loader) checkGates(prefix string, set map[string]bool) {
+func (l *loader) checkGates(prefix string, configured map[string]bool) {
 	if len(l.config.Refusals) > 0 {
 		return
 	}
-	if r, ok := validateGates(cmp.Or(l.version, l.release), prefix, l.vendor.upstreamGates(l.release, set)); !ok {
+	if r, ok := validateGates(cmp.Or(l.version, l.release), prefix, l.vendor.upstreamGates(l.release, configured)); !ok {
 		r.Panics = prefix == badGatesInFile
 		l.config.Refusals = append(l.config.Refusals, r)
 	}
 }
 
-// setDefaults fills in defaults after files were decoded, under the gates of files and flags. It also records a
-// refusal in releases that check the gates at this point.
+// setDefaults fills in the defaults after a file was decoded, under the feature gates of both files and flags. In
+// releases that check the gates at this point, it also records a refusal for invalid ones.
 func (l *loader) setDefaults() {
 	gates := mergeMaps(l.gates, l.config.FeatureGates)
 	for _, all := range []string{"AllAlpha", "AllBeta"} { // for these two alone, the flag wins over the files
@@ -243,14 +245,14 @@ func (l *loader) setDefaults() {
 	l.config.setDefaults(l.release, gates)
 }
 
-// loadMain decodes the main configuration file into l.config and fills in defaults. If part is set, the file need
-// not declare its kind.
-func (l *loader) loadMain(f *File, part bool) error {
+// loadMain decodes the main configuration file into the loader's configuration, and fills in the defaults. With
+// kindIsOptional, the file need not declare its kind and apiVersion.
+func (l *loader) loadMain(f *File, kindIsOptional bool) error {
 	if err := f.checkReadable("kubelet"); err != nil {
 		return err
 	}
 	doc, err := toJSON(f.Bytes)
-	if err == nil && !part {
+	if err == nil && !kindIsOptional {
 		err = l.checkKind(doc, f.Bytes)
 	}
 	if err == nil {

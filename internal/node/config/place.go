@@ -14,8 +14,9 @@ type Place struct {
 	Flag string // "--cpu-manager-policy"; "": by no flag
 }
 
-// Place returns where a field is set, or where it belongs if nobody sets it: field is
-// a name, such as cpuManagerPolicy, and may go on with a key, as featureGates.NodeSwap.
+// Place returns the flag or file that decides the value of a field. If nothing sets the field, it returns the main
+// configuration file, if there is one. field is a name such as cpuManagerPolicy, or a key such as
+// featureGates.NodeSwap.
 func (s *Source) Place(field string) Place {
 	name, key, _ := strings.Cut(field, ".")
 	name, _, _ = strings.Cut(name, "[")
@@ -35,7 +36,8 @@ func (s *Source) Place(field string) Place {
 	return Place{}
 }
 
-// setsFlag reports whether the line has a flag; for feature-gates, whether it names the gate key.
+// setsFlag reports whether the line has a flag, named without dashes. key matters only for feature-gates, which counts
+// only if it names that gate.
 func (l Line) setsFlag(flag, key string) bool {
 	return slices.ContainsFunc(l.words, func(word string) bool {
 		name, value, _ := strings.Cut(word, "=")
@@ -64,10 +66,11 @@ type GateStatus struct {
 	Needs []string
 }
 
-// MissingGateDependencies returns the feature gates that gate depends on and that are off, given the gates in set.
-func MissingGateDependencies(release, gate string, set map[string]bool) []string {
+// MissingGateDependencies returns the feature gates that gate depends on in a release, and that are off with the
+// configured gates.
+func MissingGateDependencies(release, gate string, configured map[string]bool) []string {
 	state, _ := gateOf(release, gate)
-	return slices.DeleteFunc(slices.Clone(state.needs), func(need string) bool { return GateOn(release, need, set) })
+	return slices.DeleteFunc(slices.Clone(state.needs), func(need string) bool { return GateOn(release, need, configured) })
 }
 
 // StatusOfGate explains a gate that a release does not have: it is misspelt, removed, or newer.

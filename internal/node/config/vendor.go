@@ -34,8 +34,8 @@ func (v Vendor) applyPatches(c *Config, release string) {
 	c.UngatedUncore = v.UngatedUncore && ungatesUncore.Has(release)
 }
 
-// ReservedCPUs is what the static policy does with reserved CPUs, without the option
-// strict-cpu-reservation.
+// ReservedCPUs says how a vendor's static CPU policy treats reserved CPUs: whether they are in the shared pool, and
+// whether the state file must list them.
 type ReservedCPUs string
 
 const (
@@ -57,8 +57,9 @@ func (c Config) SharesReserved() bool {
 	return !strict && (c.Reserved == ReservedShared || c.Reserved == ReservedCounted)
 }
 
-// RefusesOwnFile reports whether the kubelet leaves reserved CPUs out of its file, and misses them at its next start.
-// That is ReservedCounted with strict-cpu-reservation.
+// RefusesOwnFile reports whether the kubelet refuses the cpu_manager_state that it has written itself. Some OpenShift
+// kubelets do with strict-cpu-reservation: they leave the reserved CPUs out of the file, and expect them there at their
+// next start.
 func (c Config) RefusesOwnFile() bool { return c.Reserved == ReservedCounted && !c.SharesReserved() }
 
 // UpstreamGate reports whether any release in the table has or had a feature gate.
@@ -77,7 +78,8 @@ func (v Vendor) upstreamLine(l Line) Line {
 	return l
 }
 
-// upstreamGates returns the gates without those that the release lacks and the vendor's kubelet accepts all the same.
+// upstreamGates returns a copy of gates without the vendor's own: those that the upstream release lacks, but the
+// vendor's kubelet accepts.
 func (v Vendor) upstreamGates(release string, gates map[string]bool) map[string]bool {
 	gates = maps.Clone(gates)
 	maps.DeleteFunc(gates, func(name string, _ bool) bool {

@@ -21,8 +21,8 @@ var (
 // where two nodes have what is needed, there are a few thousand.
 const maxChoices = 1 << 25
 
-// distributor spreads CPUs evenly over NUMA nodes, as
-// takeByTopologyNUMADistributed does.
+// distributor spreads a request for CPUs evenly over NUMA nodes, as the kubelet's takeByTopologyNUMADistributed does.
+// It gives out CPUs in chunks: single CPUs, or a core's worth with full-pcpus-only. A budget bounds its search.
 type distributor struct {
 	*Topology
 	ids        []int // of the nodes, ascending; elsewhere nodes are indices of these
@@ -30,7 +30,7 @@ type distributor struct {
 	nodes      []int // in the order of visits
 	hasRepeats bool  // that order has a node twice
 	need       int
-	group      int // CPUs are given in groups of so many
+	chunk      int // CPUs are given out in multiples of this
 	distribution
 	inSocket []map[int]bool // the sockets of a node
 	budget   int            // what is left of maxChoices
@@ -38,7 +38,7 @@ type distributor struct {
 	left, after []int // scratch: free CPUs by node after the even shares, and after the remainder
 }
 
-// distribution is what the options and the release change in how CPUs are distributed.
+// distribution is the rules for spreading CPUs over NUMA nodes, which depend on the policy options and the release.
 type distribution struct {
 	preferOneSocket bool // combinations within one socket are preferred
 	capShares       bool // no node gives more than the poorest has
@@ -46,23 +46,23 @@ type distribution struct {
 	minNodes        int  // so many nodes give CPUs, if that is possible
 }
 
-// choice is a combination of nodes, and those of them that give what is left
-// over when each has given the same.
+// choice is a combination of NUMA nodes to take CPUs from. Each gives an equal share, and some of them also give the
+// remainder.
 type choice struct {
-	nodes, rest []int
+	nodes, rest []int   // rest give the remainder
 	balance     float64 // standard deviation of the free CPUs that remain; lower is better
 	oneSocket   bool
 }
 
-// takeDistributed takes need of the free CPUs, evenly from as few NUMA nodes as possible (but how.minNodes, if it
-// can), in multiples of group. If need is no such multiple or no combination of nodes fits, it packs them instead. It
-// returns nil if there are too few.
-func (t *Topology) takeDistributed(free []cpuPlace, need, group int, how distribution, o takeOptions) ([]int, error) {
-	if group == 0 {
+// takeDistributed returns need of the free CPUs, spread evenly over as few NUMA nodes as possible, in multiples of
+// chunk. It uses at least how.minNodes nodes if it can. If need is not a multiple of chunk, or no combination of nodes
+// fits, it falls back to takePacked. It returns nil if too few CPUs are free.
+func (t *Topology) takeDistributed(free []cpuPlace, need, chunk int, how distribution, o takeOptions) ([]int, error) {
+	if chunk == 0 {
 		return nil, ErrDivideByZero
 	}
 	o.uncore = false
-	if need%group != 0 {
+	if need%chunk != 0 {
 		cpus, _ := t.takePacked(free, need, o)
 		return cpus, nil
 	}
@@ -70,7 +70,7 @@ func (t *Topology) takeDistributed(free []cpuPlace, need, group int, how distrib
 		return nil, nil
 	}
 	a := t.newAccumulator(free, need, o)
-	d := t.newDistributor(a, group, how)
+	d := t.newDistributor(a, chunk, how)
 	fewest, most := d.nodeCountRange()
 	if how.minNodes <= most {
 		fewest = max(fewest, how.minNodes)
@@ -88,9 +88,10 @@ func (t *Topology) takeDistributed(free []cpuPlace, need, group int, how distrib
 	return cpus, nil
 }
 
-// newDistributor prepares to distribute the CPUs that a still needs, in multiples of group. It takes none yet.
-func (t *Topology) newDistributor(a *accumulator, group int, how distribution) distributor {
-	d := distributor{Topology: t, ids: sortedKeys(a.counts[byNode]), need: a.need, group: group, distribution: how, budget: maxChoices}
+// newDistributor returns a distributor for the CPUs that the accumulator still needs, in multiples of chunk. It takes
+// no CPUs yet.
+func (t *Topology) newDistributor(a *accumulator, chunk int, how distribution) distributor {
+	d := distributor{Topology: t, ids: sortedKeys(a.counts[byNode]), need: a.need, chunk: chunk, distribution: how, budget: maxChoices}
 	index := map[int]int{}
 	for i, id := range d.ids {
 		index[id] = i
@@ -110,13 +111,13 @@ func (t *Topology) newDistributor(a *accumulator, group int, how distribution) d
 	return d
 }
 
-// nodeCountRange returns the range of node counts to try: from what suffices if each node were of average size and all
-// free, to one group of CPUs from each node.
+// nodeCountRange returns the fewest and the most NUMA nodes over which the request can be spread. The fewest would
+// suffice if all nodes were free and of average size; with the most, each gives one chunk.
 func (d *distributor) nodeCountRange() (fewest, most int) {
 	ceilDiv := func(n, by int) int { return (n-1)/by + 1 }
-	perNode := ceilDiv(ceilDiv(len(d.places), d.group), d.NumNodes)
-	groups := ceilDiv(d.need, d.group)
-	return ceilDiv(groups, perNode), min(groups, len(d.free))
+	perNode := ceilDiv(ceilDiv(len(d.places), d.chunk), d.NumNodes)
+	chunks := ceilDiv(d.need, d.chunk)
+	return ceilDiv(chunks, perNode), min(chunks, len(d.free))
 }
 
 // bestChoice returns the combination of k NUMA nodes that leaves the free CPUs most even, or a choice without
@@ -155,21 +156,21 @@ func (d *distributor) spendBudget() bool {
 	return d.budget >= 0
 }
 
-// evaluateNodes returns how even the machine would be if nodes gave the CPUs, and which of them should give the
-// remainder. It reports false if they have too few, and an error if the budget runs out or the kubelet would hang. It
-// overwrites d.left.
+// evaluateNodes rates a combination of NUMA nodes: the choice says how evenly the free CPUs would be spread afterwards,
+// and which nodes should give the remainder. It returns false if the nodes have too few CPUs, and an error if the
+// budget runs out or the kubelet would hang.
 func (d *distributor) evaluateNodes(nodes []int) (choice, bool, error) {
 	if !d.spendBudget() {
 		return choice{}, false, errTooMany
 	}
-	cpus, groups := 0, 0
+	cpus, chunks := 0, 0
 	for i, n := range nodes {
 		if !d.hasRepeats || !slices.Contains(nodes[:i], n) {
 			cpus += d.free[n]
 		}
-		groups += d.free[n] / d.group
+		chunks += d.free[n] / d.chunk
 	}
-	if cpus < d.need || groups*d.group < d.need {
+	if cpus < d.need || chunks*d.chunk < d.need {
 		return choice{}, false, nil
 	}
 	each := d.sharePerNode(nodes, d.preferOneSocket)
@@ -191,22 +192,23 @@ func (d *distributor) evaluateNodes(nodes []int) (choice, bool, error) {
 	return c, true, nil
 }
 
-// placeRemainder finds the subset of c.nodes that leaves the machine most even by giving rest more CPUs out of d.left,
-// and stores it in c.rest and c.balance. If no subset has enough, c stays as it is.
-func (d *distributor) placeRemainder(c *choice, rest int) (failed error) {
+// placeRemainder decides which NUMA nodes of a choice give the remainder, the CPUs still needed after the equal shares.
+// It stores in c the subset that leaves the free CPUs most even, with that balance. If no subset has enough, c stays as
+// it is.
+func (d *distributor) placeRemainder(c *choice, remainder int) (failed error) {
 	var able []int // the nodes that can give some of the remainder
 	for _, n := range c.nodes {
-		if d.left[n] >= d.group {
+		if d.left[n] >= d.chunk {
 			able = append(able, n)
 		}
 	}
-	for k := len(able); rest > 0 && k >= 1 && failed == nil; k-- {
+	for k := len(able); remainder > 0 && k >= 1 && failed == nil; k-- {
 		d.forEachCombination(able, k, func(subset []int) bool {
 			if !d.spendBudget() {
 				failed = errTooMany
 				return false
 			}
-			ok, err := d.tryRemainder(subset, rest)
+			ok, err := d.tryRemainder(subset, remainder)
 			if err != nil {
 				failed = err
 				return false
@@ -222,43 +224,43 @@ func (d *distributor) placeRemainder(c *choice, rest int) (failed error) {
 	return failed
 }
 
-// sharePerNode returns the equal share of the needed CPUs that each of nodes gives, rounded down to whole groups.
-// If capped, it is at most what the node with the fewest free CPUs has.
+// sharePerNode returns the equal share of the needed CPUs that each of nodes gives, rounded down to whole chunks. If
+// capped, it is at most what the node with the fewest free CPUs has.
 func (d *distributor) sharePerNode(nodes []int, capped bool) int {
-	each := d.need / len(nodes) / d.group * d.group
+	each := d.need / len(nodes) / d.chunk * d.chunk
 	if capped {
 		for _, n := range nodes {
-			each = min(each, d.free[n]/d.group*d.group)
+			each = min(each, d.free[n]/d.chunk*d.chunk)
 		}
 	}
 	return each
 }
 
-// tryRemainder simulates taking rest CPUs from a subset of the nodes, a group from each in turn, and stores the free
-// counts that result in d.after. It reports false if the subset has too few, and errNeverEnd if it has enough, but not
-// in whole groups: there the kubelet loops forever.
-func (d *distributor) tryRemainder(subset []int, rest int) (bool, error) {
+// tryRemainder simulates taking the remainder from a subset of the NUMA nodes, a chunk from each in turn, and keeps the
+// resulting free counts in the distributor. It returns false if the subset has too few CPUs. If it has enough, but not
+// in whole chunks, the kubelet loops forever, which is errNeverEnd.
+func (d *distributor) tryRemainder(subset []int, remainder int) (bool, error) {
 	sum := 0
 	for _, n := range subset {
 		sum += d.left[n]
-		if d.exact { // what is less than a group cannot be given
-			sum -= d.left[n] % d.group
+		if d.exact { // what is less than a chunk cannot be given
+			sum -= d.left[n] % d.chunk
 		}
 	}
-	if sum < rest {
+	if sum < remainder {
 		return false, nil
 	}
 	after := d.after
 	copy(after, d.left)
-	for rest > 0 {
-		before := rest
+	for remainder > 0 {
+		before := remainder
 		for _, n := range subset {
-			if rest != 0 && after[n] >= d.group {
-				after[n] -= d.group
-				rest -= d.group
+			if remainder != 0 && after[n] >= d.chunk {
+				after[n] -= d.chunk
+				remainder -= d.chunk
 			}
 		}
-		if rest == before {
+		if remainder == before {
 			return false, errNeverEnd
 		}
 	}
@@ -267,15 +269,15 @@ func (d *distributor) tryRemainder(subset []int, rest int) (bool, error) {
 
 // standardDeviation is the standard deviation of the free CPUs of all nodes, rounded
 // where the kubelet rounds.
-func (d *distributor) standardDeviation(left []int) float64 {
+func (d *distributor) standardDeviation(freeByNode []int) float64 {
 	round := func(x float64) float64 { return math.Round(x*1000) / 1000 }
-	n, sum := float64(len(left)), 0.0
-	for _, free := range left {
+	n, sum := float64(len(freeByNode)), 0.0
+	for _, free := range freeByNode {
 		sum += float64(free)
 	}
 	mean := round(sum / n)
 	squares := 0.0
-	for _, free := range left {
+	for _, free := range freeByNode {
 		squares += (float64(free) - mean) * (float64(free) - mean)
 	}
 	return round(math.Sqrt(squares / n))
@@ -292,8 +294,9 @@ func (d *distributor) inOneSocket(nodes []int) bool {
 	return len(sockets) <= 1
 }
 
-// takeChoice takes an equal share from each node of best, then the remainder from best.rest, and returns all that a
-// has taken; nil if that is not exactly what was needed. It returns errNeverEnd if best.rest runs out of whole groups.
+// takeChoice takes the chosen CPUs into the accumulator: an equal share from each NUMA node, and then the remainder. It
+// returns the CPUs, or nil if their number is not the one needed. It returns errNeverEnd where the kubelet would loop
+// forever.
 func (d *distributor) takeChoice(a *accumulator, best choice, o takeOptions) ([]int, error) {
 	each := d.sharePerNode(best.nodes, d.capShares)
 	takeFrom := func(node, n int) {
@@ -313,9 +316,9 @@ func (d *distributor) takeChoice(a *accumulator, best choice, o takeOptions) ([]
 	for rest := d.need - each*len(best.nodes); rest > 0; {
 		before := rest
 		for _, n := range best.rest {
-			if rest != 0 && a.counts[byNode][d.ids[n]] >= d.group {
-				takeFrom(n, d.group)
-				rest -= d.group
+			if rest != 0 && a.counts[byNode][d.ids[n]] >= d.chunk {
+				takeFrom(n, d.chunk)
+				rest -= d.chunk
 			}
 		}
 		if rest == before {
@@ -328,9 +331,10 @@ func (d *distributor) takeChoice(a *accumulator, best choice, o takeOptions) ([]
 	return a.taken, nil
 }
 
-// forEachCombination calls f with each combination of k elements of list, until f returns false. Unless d.exact is
-// set, it reproduces a bug of the kubelet: combinations of four or more can share a backing array, so that one which f
-// keeps is overwritten by a later one, and CPUs are taken from other nodes than those found best.
+// forEachCombination calls f with each combination of k elements of list, until f returns false.
+//
+// For releases before 1.38 it reproduces a bug of the kubelet: combinations of four or more can share a backing array,
+// so a later one may overwrite one that f has kept.
 func (d *distributor) forEachCombination(list []int, k int, f func([]int) bool) {
 	if k < 1 {
 		return

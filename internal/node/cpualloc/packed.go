@@ -8,8 +8,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
-// accumulator takes CPUs out of those that are free, as cpuAccumulator in
-// pkg/kubelet/cm/cpumanager/cpu_assignment.go does.
+// accumulator collects CPUs from the free ones until a request is met, as cpuAccumulator in
+// pkg/kubelet/cm/cpumanager/cpu_assignment.go does. A group is one NUMA node, socket, uncore cache or core, and a level
+// is one of these four kinds.
 type accumulator struct {
 	*Topology
 	free   []cpuPlace
@@ -20,8 +21,7 @@ type accumulator struct {
 	takeOptions
 }
 
-// takeOptions are what the options of the policy and the release change in how CPUs
-// are taken.
+// takeOptions are the rules for packing CPUs, which depend on the policy options and the release.
 type takeOptions struct {
 	spread bool // single CPUs across cores, and no whole cores
 	uncore bool // whole uncore groups before cores
@@ -38,7 +38,7 @@ func (t *Topology) newAccumulator(free []cpuPlace, need int, o takeOptions) *acc
 	return a
 }
 
-// countFreeCPUs recomputes a.counts, the number of free CPUs in each group, from a.free.
+// countFreeCPUs counts again how many free CPUs each NUMA node, socket, uncore cache and core has.
 func (a *accumulator) countFreeCPUs() {
 	for i := range a.counts {
 		a.counts[i] = make(map[int]int, len(a.counts[i]))
@@ -50,8 +50,8 @@ func (a *accumulator) countFreeCPUs() {
 	}
 }
 
-// takeCPUs moves CPUs from a.free to a.taken, and lowers a.need. A CPU that is listed twice lowers it twice. That is
-// the kubelet's miscount: it visits a core twice if the core's socket spans two NUMA nodes.
+// takeCPUs marks CPUs as taken, and lowers the number still needed. A CPU that is listed twice counts twice, as it does
+// in the kubelet, which visits a core twice if its socket spans two NUMA nodes.
 func (a *accumulator) takeCPUs(cpus []int) {
 	a.taken = append(a.taken, cpus...)
 	a.need -= len(cpus)
@@ -87,7 +87,8 @@ func (a *accumulator) sortByFreeCPUs(level int, ids []int) {
 	})
 }
 
-// outerLevels returns the levels of NUMA nodes and sockets, the one that contains the other first.
+// outerLevels returns byNode and bySocket, the larger unit first: byNode if a NUMA node has one or more sockets, and
+// bySocket if a socket has several nodes.
 func (a *accumulator) outerLevels() (first, second int) {
 	if a.NumSockets >= a.NumNodes {
 		return byNode, bySocket
@@ -152,8 +153,8 @@ func (a *accumulator) takeWholeGroups(level int) {
 	}
 }
 
-// groupSize returns how many CPUs the kubelet believes a group to have: for a socket or core the machine's average,
-// unless a.exact is set, and otherwise the true number.
+// groupSize returns how many CPUs the kubelet believes a group to have. Before 1.38 that is the machine's average for a
+// socket or core; otherwise it is the true number.
 func (a *accumulator) groupSize(level, id int) int {
 	switch {
 	case level == bySocket && !a.exact:
@@ -164,9 +165,9 @@ func (a *accumulator) groupSize(level, id int) int {
 	return len(a.members[level][id])
 }
 
-// takeUncore takes whole uncore cache groups, then the rest from the first group that can supply exactly that. With
-// a.exact, whole groups are taken once. Older releases try them before each group, while at least an average group's
-// worth is needed.
+// takeUncore takes CPUs for prefer-align-cpus-by-uncorecache: whole uncore cache groups first, and then the rest from
+// the first group that can supply exactly that many. Before 1.38 the kubelet looks for whole groups again before it
+// tries each group.
 func (a *accumulator) takeUncore() {
 	order := a.visitOrder(byUncore)
 	if a.exact {
@@ -186,8 +187,8 @@ func (a *accumulator) takeUncore() {
 	}
 }
 
-// takePartOfUncore takes the lowest-numbered free cores of an uncore cache group, but only if they supply exactly
-// the CPUs still needed. It sets a.crash where the kubelet would divide by zero.
+// takePartOfUncore takes the lowest-numbered free cores of an uncore cache group, but only if they supply exactly the
+// CPUs still needed. Where the kubelet would divide by zero, it records a crash.
 func (a *accumulator) takePartOfUncore(uncore int) {
 	perCore := a.cpusPerCore()
 	if perCore == 0 {
@@ -221,8 +222,8 @@ func (a *accumulator) takePartOfUncore(uncore int) {
 	}
 }
 
-// takeSingleCPUs takes what is still needed, as far as CPUs are free: core by core or, with a.spread, socket by
-// socket.
+// takeSingleCPUs takes the CPUs that are still needed one by one, as far as any are free. It goes core by core or, with
+// distribute-cpus-across-cores, socket by socket.
 func (a *accumulator) takeSingleCPUs() {
 	level := byCore
 	if a.spread {
@@ -245,8 +246,8 @@ func (a *accumulator) takeSingleCPUs() {
 	}
 }
 
-// freeCPUsAcrossCores returns the free CPUs of a socket: one of each core, those with the fewest
-// first, then the next of each.
+// freeCPUsAcrossCores returns the free CPUs of a socket in an order that spreads them: the first thread of each core,
+// then the second, and so on. Cores with the fewest free CPUs come first.
 func (a *accumulator) freeCPUsAcrossCores(socket int) (cpus []int) {
 	ofCore := map[int][]int{}
 	for _, p := range a.free {

@@ -15,7 +15,7 @@ type Selector struct {
 	topology   *Topology
 	options    takeOptions
 	acrossNUMA bool
-	group      int
+	chunk      int
 	how        distribution
 }
 
@@ -23,13 +23,13 @@ type Selector struct {
 func (t *Topology) Selector(release string, options map[string]bool) Selector {
 	exact, socketAware := takesExactly.Has(release), distributesBySocket.Has(release)
 	s := Selector{
-		topology: t, acrossNUMA: options[OptionAcrossNUMA], group: 1,
+		topology: t, acrossNUMA: options[OptionAcrossNUMA], chunk: 1,
 		options: takeOptions{spread: options[OptionAcrossCores], uncore: options[OptionUncore],
 			roundsUp: options[OptionUncore] && uncoreRoundsUp.Has(release), exact: exact},
 		how: distribution{preferOneSocket: socketAware && options[OptionBySocket], capShares: socketAware, exact: exact},
 	}
 	if options[OptionFullCores] {
-		s.group = t.cpusPerCore()
+		s.chunk = t.cpusPerCore()
 	}
 	return s
 }
@@ -53,7 +53,7 @@ func (s Selector) SelectReserved(count int) (cpulist.List, error) {
 // packed.
 func (s Selector) selectFrom(free []cpuPlace, count int) (cpulist.List, error) {
 	if s.acrossNUMA {
-		cpus, err := s.topology.takeDistributed(free, count, s.group, s.how, s.options)
+		cpus, err := s.topology.takeDistributed(free, count, s.chunk, s.how, s.options)
 		return cpulist.New(cpus), err
 	}
 	cpus, crash := s.topology.takePacked(free, count, s.options)

@@ -32,7 +32,7 @@ const (
 	levels
 )
 
-// cpuPlace is a CPU and the groups that it is in.
+// cpuPlace is a CPU with the IDs of its NUMA node, socket, uncore cache and core.
 type cpuPlace struct {
 	cpu   int
 	group [levels]int
@@ -79,9 +79,10 @@ func NewTopology(m *machine.Machine) *Topology {
 	return t
 }
 
-// cpusPerCore and the next two are the averages by which a kubelet recognises whole groups. They round down: with one thread
-// offline, 15 CPUs on 8 cores are 1 a core.
-func (t *Topology) cpusPerCore() int   { return average(t.numCPUs, t.numCores) }
+// cpusPerCore returns the average number of CPUs in a core, by which a kubelet recognises a whole core. It rounds down:
+// with one thread offline, 15 CPUs on 8 cores give 1.
+func (t *Topology) cpusPerCore() int { return average(t.numCPUs, t.numCores) }
+
 func (t *Topology) cpusPerSocket() int { return average(t.numCPUs, t.NumSockets) }
 func (t *Topology) cpusPerUncore() int { return average(t.numCPUs, t.numUncores) }
 

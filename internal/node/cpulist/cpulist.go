@@ -17,7 +17,7 @@ import (
 // List is a set of CPUs in ascending order. It is cheaper to build than a cpuset.CPUSet, and is never changed.
 type List []int
 
-// Range is From and To, both included.
+// Range is the CPUs from From to To, both included.
 type Range struct{ From, To int }
 
 // ParseRanges splits a list such as "0-3,8" into its ranges, in the order written and without expanding them.
@@ -84,7 +84,8 @@ func Of(text string) List {
 	return list
 }
 
-// Set is [Of] as a cpuset.CPUSet.
+// Set parses a list such as "0-3,8" that was validated elsewhere into a cpuset.CPUSet. A malformed one gives the empty
+// set.
 func Set(text string) cpuset.CPUSet { return cpuset.New(Of(text)...) }
 
 // MaxID is above the number of any CPU or NUMA node.

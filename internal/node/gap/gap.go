@@ -62,7 +62,8 @@ func (l *List) Add(part Part, path string, err error) {
 	}
 }
 
-// Find returns the first gap of the first of the parts that has one, or nil.
+// Find returns a gap in one of the parts, or nil. Earlier parts take precedence, and within a part the gap that was
+// found first.
 func (l List) Find(parts ...Part) *Gap {
 	for _, part := range parts {
 		if g := l.firstMatch(func(g Gap) bool { return g.Part == part }); g != nil {

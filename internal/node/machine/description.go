@@ -22,8 +22,8 @@ const (
 	MaxNodes = 1024
 )
 
-// description is a machine as a person writes it down: its nodes one by one,
-// or, for a regular machine, how many there are of each.
+// description is the JSON form of a machine that [Parse] reads. It either lists the NUMA nodes one by one or, in the
+// regular form, only says how many sockets, nodes, cores and threads there are.
 type description struct {
 	NUMA []describedNode `json:"numa"`
 	regular
@@ -35,6 +35,7 @@ type description struct {
 	CgroupV1       bool   `json:"cgroupV1"`
 }
 
+// describedNode is a NUMA node in a description.
 type describedNode struct {
 	ID        int             `json:"id"`
 	Memory    uint64          `json:"memory"`
@@ -43,6 +44,7 @@ type describedNode struct {
 	Distances []int           `json:"distances"`
 }
 
+// describedCore is a core in a description. Its threads may include offline CPUs.
 type describedCore struct {
 	ID      int   `json:"id"`
 	Socket  int   `json:"socket"`
@@ -109,8 +111,8 @@ func parseMachine(blob []byte) (Machine, error) {
 	return d.buildMachine(nodes, off)
 }
 
-// checkNodeListNotEmpty refuses "numa": [] or null in blob, from which d was decoded: it would otherwise count as the
-// regular form. Only a machine whose topology could not be read has no nodes.
+// checkNodeListNotEmpty returns an error if blob, the JSON of this description, has "numa": [] or null, which would
+// otherwise pass for the regular form. It allows that for a machine whose topology could not be read.
 func (d description) checkNodeListNotEmpty(blob []byte) error {
 	var raw struct {
 		NUMA json.RawMessage `json:"numa"`
@@ -230,15 +232,16 @@ func checkHugepages(list []Hugepages) error {
 	return nil
 }
 
-// buildMachine returns the machine as the kernel shows it, without the CPUs in off. Memory capacity and the numbers of
-// sockets and CPUs follow from the nodes, unless d overrides them; one that is out of range is an error.
-func (d description) buildMachine(nodes []describedNode, off map[int]bool) (Machine, error) {
+// buildMachine returns the machine that the kernel would show for these nodes, without the offline CPUs. Memory
+// capacity and the numbers of sockets and CPUs follow from the nodes, unless the description overrides them. It fails
+// if one of those is out of range.
+func (d description) buildMachine(nodes []describedNode, offline map[int]bool) (Machine, error) {
 	m := Machine{MemoryCapacity: d.MemoryCapacity, Sockets: d.NumSockets, CgroupV1: d.CgroupV1}
 	sockets := make(map[int]bool)
 	for _, from := range nodes {
 		n := Node{ID: from.ID, Memory: from.Memory, Hugepages: from.Hugepages, Distances: from.Distances}
 		for _, c := range from.Cores {
-			on := slices.DeleteFunc(slices.Clone(c.Threads), func(cpu int) bool { return off[cpu] })
+			on := slices.DeleteFunc(slices.Clone(c.Threads), func(cpu int) bool { return offline[cpu] })
 			if len(on) == 0 {
 				continue
 			}
@@ -255,8 +258,8 @@ func (d description) buildMachine(nodes []describedNode, off map[int]bool) (Mach
 		}
 		m.Nodes = append(m.Nodes, n)
 	}
-	if len(off) > 0 {
-		m.Offline = slices.Sorted(maps.Keys(off))
+	if len(offline) > 0 {
+		m.Offline = slices.Sorted(maps.Keys(offline))
 	}
 	sort.Slice(m.Nodes, func(i, j int) bool { return m.Nodes[i].ID < m.Nodes[j].ID })
 	if m.Sockets == 0 {

@@ -10,8 +10,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// checkKeys refuses a description that is empty or has a duplicate key: Go would take the
-// last value, and fill in the rest. blob must be a JSON object or null.
+// checkKeys returns an error for a description that is empty or has a duplicate key, both of which Go's decoder would
+// accept silently. blob must be a JSON object or null.
 func checkKeys(blob []byte) error {
 	value := jsontext.Value(bytes.Clone(blob))
 	err := value.Compact(jsontext.AllowDuplicateNames(false))
@@ -24,9 +24,9 @@ func checkKeys(blob []byte) error {
 	return err
 }
 
-// checkOffline refuses offline CPUs that the machine cannot have. With listed nodes they need not
-// be among the threads, because ckpt debug machine leaves them out there.
-func (d description) checkOffline(nodes []describedNode, off map[int]bool) error {
+// checkOffline returns an error for an offline CPU whose number is out of range or, in the regular form, not among the
+// machine's threads. Listed nodes need not include their offline CPUs, because ckpt debug machine leaves them out.
+func (d description) checkOffline(nodes []describedNode, offline map[int]bool) error {
 	has := map[int]bool{}
 	for _, n := range nodes {
 		for _, c := range n.Cores {
@@ -35,7 +35,7 @@ func (d description) checkOffline(nodes []describedNode, off map[int]bool) error
 			}
 		}
 	}
-	for _, cpu := range slices.Sorted(maps.Keys(off)) {
+	for _, cpu := range slices.Sorted(maps.Keys(offline)) {
 		notInRegular := len(d.NUMA) == 0 && !has[cpu]
 		if cpu < 0 || cpu >= MaxCPUs || notInRegular {
 			return fmt.Errorf("CPU %d is said to be off, and is no CPU of the machine", cpu)

@@ -103,7 +103,7 @@ func scanCPU(text string, into *int) error {
 	return nil
 }
 
-// jsonType names in JSON's words what a field of kind holds.
+// jsonType returns the JSON value that a Go field of this kind expects, in words for an error, such as "an array".
 func jsonType(kind reflect.Kind) string {
 	switch kind {
 	case reflect.String:
