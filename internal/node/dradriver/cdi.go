@@ -59,15 +59,15 @@ func ReadCDISpec(blob []byte) (ids []string, err error) {
 	return ids, nil
 }
 
-// CDIDirectory has the files of one directory that define each device, by its ID.
+// CDIDirectory is one directory of CDI files. It maps each device ID to the files there that define the device.
 type CDIDirectory map[string][]string
 
-// FindCDIDevice looks for a device in the runtime's directories. It is defined if any directory has exactly one file
-// for it, and otherwise conflicting if one has several. One that is in none is undefined if complete says that all
-// files were read, and otherwise unknown.
-func FindCDIDevice(id string, dirs []CDIDirectory, complete bool) CDIDevice {
+// FindCDIDevice looks up a CDI device ID in the runtime's directories. The device is defined if any directory has
+// exactly one file for it, and otherwise conflicting if a directory has several. A device without a file is undefined
+// if allFilesRead, and otherwise unknown.
+func FindCDIDevice(id string, dirs []CDIDirectory, allFilesRead bool) CDIDevice {
 	device := CDIDevice{ID: id}
-	if complete {
+	if allFilesRead {
 		device.Definition = Undefined
 	}
 	for _, dir := range dirs {

@@ -21,7 +21,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/state/statefile"
 )
 
-// Checkpoint is the file of a driver.
+// Checkpoint is the decoded checkpoint file of a DRA driver: the claims that the driver has prepared.
 type Checkpoint struct {
 	Driver  string  `json:"driver"`  // "gpu.nvidia.com"; "": the file does not tell
 	Version string  `json:"version"` // the newest that the file has: "v2"
@@ -45,7 +45,7 @@ const Prepared = "PrepareCompleted"
 // object is a JSON object whose members are not decoded yet.
 type object map[string]json.RawMessage
 
-// objectOf returns nil for what is not an object.
+// objectOf decodes a JSON object without decoding its members. It returns nil for anything else.
 func objectOf(raw []byte) (o object) {
 	if json.Unmarshal(raw, &o) != nil {
 		return nil
@@ -63,7 +63,8 @@ func (o object) hasOnly(names ...string) bool {
 	return true
 }
 
-// newestVersion returns the highest of the members v1, v2 and so on that is an object.
+// newestVersion returns the name and content of the member with the highest version, of those that are named v1, v2 and
+// so on and are objects. content is nil if there is none.
 func (o object) newestVersion() (name string, content object) {
 	newest := 0
 	for member, raw := range o {
@@ -144,8 +145,9 @@ func readAPIObject(file object) *Checkpoint {
 
 var uuidPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-// ReadInDriverDir is Read for a file that is known to be a driver's. It also reads a checkpoint.State with claims by
-// UID, as examples/dra-driver writes it. A file that is blank, or begins like JSON and is invalid, counts as corrupt.
+// ReadInDriverDir decodes a file from a DRA driver's own directory, and returns nil if it is no checkpoint. It accepts
+// more than [Read]: also a checkpoint.State with claims by UID, as examples/dra-driver writes it. A file that is blank,
+// or begins like JSON and is invalid, gives a corrupt checkpoint.
 func ReadInDriverDir(blob []byte) *Checkpoint {
 	if !json.Valid(blob) {
 		// Some drivers may write other formats, such as YAML.
@@ -182,8 +184,9 @@ func (c *Checkpoint) withClaims(claims object) *Checkpoint {
 	return c
 }
 
-// isCorrupt reports whether a checksum of a checkpoint is wrong, by the rules of checkpoint.State if that wrote it,
-// and else by those of drivers. State and file are the same bytes, parsed in both ways.
+// isCorrupt reports whether a checksum of a driver's checkpoint is wrong. state and file are the same bytes, parsed as
+// a checkpoint.State and as plain JSON. The rules of State apply if State wrote the file, and otherwise those of
+// checksumsMatch.
 func isCorrupt(state statefile.File, file object) bool {
 	if state.Format != statefile.Foreign {
 		return state.Check() != nil
@@ -191,10 +194,10 @@ func isCorrupt(state statefile.File, file object) bool {
 	return !checksumsMatch(file)
 }
 
-// checksumsMatch reports whether all checksums that a checkpoint has are right: one at the top over v1, and one within
-// each later version. A driver computes each over the JSON that it writes, with 0 in the checksum's place. The top one
-// is skipped if the file has members other than versions.
-func checksumsMatch(versions object) bool {
+// checksumsMatch reports whether all checksums in a driver's checkpoint are right. The one at the top level covers v1,
+// and each later version has its own. A driver computes each over its JSON with 0 in the checksum's place. The top one
+// is not checked if the file has members other than versions.
+func checksumsMatch(file object) bool {
 	matches := func(stored json.RawMessage, text string) bool {
 		var compact bytes.Buffer
 		if json.Compact(&compact, []byte(text)) != nil {
@@ -203,14 +206,14 @@ func checksumsMatch(versions object) bool {
 		return string(stored) == strconv.FormatUint(uint64(checksum.New(compact.Bytes())), 10)
 	}
 	// How a driver sums other members is not known.
-	coversV1 := versions["checksum"] != nil && versions["v1"] != nil
-	for name := range versions {
+	coversV1 := file["checksum"] != nil && file["v1"] != nil
+	for name := range file {
 		coversV1 = coversV1 && (name == "checksum" || strings.HasPrefix(name, "v"))
 	}
-	if coversV1 && !matches(versions["checksum"], `{"checksum":0,"v1":`+string(versions["v1"])+`}`) {
+	if coversV1 && !matches(file["checksum"], `{"checksum":0,"v1":`+string(file["v1"])+`}`) {
 		return false
 	}
-	for _, raw := range versions {
+	for _, raw := range file {
 		var own struct{ Checksum json.RawMessage }
 		if json.Unmarshal(raw, &own) != nil || own.Checksum == nil {
 			continue
@@ -246,8 +249,9 @@ func (c *Checkpoint) readClaim(uid string, raw json.RawMessage) Claim {
 	return claim
 }
 
-// collectDevices appends each device found anywhere in a JSON tree to claim.Devices. On the way it takes claim.Name
-// from a member that names the claim, and c.Driver, if still unknown, from the vendor of a CDI device ID.
+// collectDevices walks the decoded JSON of a claim, and appends each device that it finds at any depth to the claim. It
+// also sets the claim's name if a member has it, and the checkpoint's driver, if still unknown, from the vendor in a
+// CDI device ID.
 func (c *Checkpoint) collectDevices(tree any, claim *Claim) {
 	switch t := tree.(type) {
 	case []any:

@@ -8,7 +8,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
-// Socket is what the sockets of a driver show. JSON output uses these values.
+// Socket says whether a DRA driver has a socket, and whether it listens there. JSON output uses these values.
 type Socket string
 
 // The states of a driver's sockets.
@@ -31,7 +31,8 @@ type Evidence struct {
 	Settling bool
 }
 
-// Record says what a file has of a claim. JSON output uses these values.
+// Record says whether a checkpoint, the kubelet's or a driver's, lists a claim and as how far prepared. JSON output
+// uses these values.
 type Record string
 
 // The records.
@@ -43,7 +44,8 @@ const (
 	RecordCorrupt   Record = "corrupt"
 )
 
-// Status is all that a node has of a claim and one of its drivers.
+// Status is one resource claim and one of its drivers, as seen by the kubelet, the driver's checkpoint, its socket and
+// the CDI files.
 type Status struct {
 	UID    string   `json:"uid"`
 	Name   string   `json:"name"` // namespace/name; "": no file tells

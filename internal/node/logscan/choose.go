@@ -9,7 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/message"
 )
 
-// A matcher finds the messages in one record after the other.
+// matcher finds the catalogue's messages in log records. It keeps the current record and its skeleton, and reuses their
+// buffers for the next one.
 type matcher struct {
 	*record
 	skeleton
@@ -53,10 +54,11 @@ func compareMatches(a, b match) int {
 // How many letters of a message must be left of it, in a line that shows that it is cut short and in any other.
 const minBeforeCutMark, minWithoutCutMark = 16, 30
 
-// isCredible reports whether a match is really the message, and not other text with the same letters. A common text
-// counts only where a kubelet fails with it or it was pasted alone, and a partial match only if enough of it is there.
+// isCredible reports whether a match is really the catalogue's message, and not other text with the same letters. A
+// message of rank Common counts only in a kubelet's fatal error, or pasted alone. A partial match counts only if it is
+// long enough.
 func (r *matcher) isCredible(m match) bool {
-	first := r.phrase(m, 0)
+	first := r.originalPhrase(m, 0)
 	start := int(r.offsets[m.starts[0]])
 	switch {
 	case start > 0 && isAlphanumeric(r.text[start-1]): // within a word
@@ -75,16 +77,17 @@ func (r *matcher) isCredible(m match) bool {
 
 func isOneWord(text message.Text) bool { return !bytes.ContainsRune([]byte(text), ' ') }
 
-// phrase returns a phrase of a match as the record has it.
-func (r *matcher) phrase(m match, i int) []byte {
+// originalPhrase returns the text of the current record that matched phrase i, the i-th literal part of the message,
+// with its case and punctuation.
+func (r *matcher) originalPhrase(m match, i int) []byte {
 	return r.text[r.offsets[m.starts[i]] : r.offsets[m.starts[i]+len(m.phrases[i])-1]+1]
 }
 
-// isPodStatus reports whether a match of one word is written as a pod's status is: OutOfmemory, but neither
-// "out of memory" nor OutOfMemoryError. Old kubelets have spaces between its parts.
+// isPodStatus reports whether a match of a one-word message is spelt as a pod's status is: OutOfmemory, but neither
+// "out of memory" nor OutOfMemoryError. It allows the spaces that old kubelets put between the parts.
 func (r *matcher) isPodStatus(m match) bool {
 	literals, names := m.text.Split()
-	if string(bytes.ReplaceAll(r.phrase(m, 0), []byte(" "), nil)) != literals[0] {
+	if string(bytes.ReplaceAll(r.originalPhrase(m, 0), []byte(" "), nil)) != literals[0] {
 		return false
 	}
 	var next byte
@@ -97,13 +100,15 @@ func (r *matcher) isPodStatus(m match) bool {
 	return !isAlphanumeric(next)
 }
 
-// isBare reports whether a record has neither a header nor a prefix.
+// isBare reports whether a record has neither a log level nor a prefix from the journal or syslog, as when someone
+// pastes only the message.
 func (r *record) isBare() bool { return r.level == 0 && len(r.prefix) == 0 }
 
 // cutMark is how a pager or a person shows that a line goes on.
 var cutMark = regexp.MustCompile(`(>|\.\.\.|…)\s*$`)
 
-// isCutShort reports whether the record ends with a cutMark.
+// isCutShort reports whether the record ends with ">", "..." or "…", by which a pager or a person shows that a line was
+// truncated.
 func (r *record) isCutShort() bool {
 	const tailLength = 16 // room for the mark and some blanks after it
 	return cutMark.Match(r.text[max(0, len(r.text)-tailLength):])

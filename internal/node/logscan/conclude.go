@@ -8,8 +8,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/message"
 )
 
-// conclude fills in the report, once the end of the text has shown which way it runs. It sorts the findings, sets the
-// harmless ones apart, and drops vague ones that another explains.
+// conclude fills in the report after the last record, when it is known whether the log runs forwards or backwards. It
+// sorts the findings, sets the harmless ones apart, and drops vague ones that another finding explains.
 func (s *scanner) conclude() {
 	all := slices.SortedFunc(maps.Values(s.findings), s.compareFindings)
 	started := Place{Line: s.starts.newest(s.isBackwards())}
@@ -25,11 +25,12 @@ func (s *scanner) conclude() {
 	s.reportUnknownError(started)
 }
 
-// reportUnknownError reports the newest fatal error that the catalogue lacks, unless a kubelet has started since, or
-// an unresolved finding that stops the kubelet is newer or is about the same failure.
-func (s *scanner) reportUnknownError(started Place) {
+// reportUnknownError adds to the report the newest fatal error that the catalogue lacks. It does not if a kubelet has
+// started since, at kubeletStarted, or if a known message that stops the kubelet is unresolved and either newer or
+// about the same failure.
+func (s *scanner) reportUnknownError(kubeletStarted Place) {
 	unknown := s.unknown.newest(s.isBackwards())
-	if unknown == nil || (started.Line > 0 && s.compareAge(started, unknown.Place) < 0) {
+	if unknown == nil || (kubeletStarted.Line > 0 && s.compareAge(kubeletStarted, unknown.Place) < 0) {
 		return
 	}
 	supersedes := func(f *Finding) bool {
@@ -43,8 +44,9 @@ func (s *scanner) reportUnknownError(started Place) {
 	}
 }
 
-// isResolved reports whether the kubelet, or all pods, that a finding held up have started since. A rejected pod never
-// starts, and the starts of pods are not followed in a log that runs backwards.
+// isResolved reports whether the log shows that a finding no longer applies: the kubelet that it stopped, or all pods
+// that it blocked, have started since. kubeletStarted is the newest start of a kubelet. In a log that runs backwards,
+// blocked pods never count as started.
 func (s *scanner) isResolved(f *Finding, kubeletStarted Place) bool {
 	switch f.Effect {
 	case message.Stops:
@@ -59,6 +61,7 @@ func (s *scanner) isResolved(f *Finding, kubeletStarted Place) bool {
 // isBackwards reports whether the newest lines come first, as with journalctl -r.
 func (s *scanner) isBackwards() bool { return s.forwards < 0 }
 
+// newestOf returns the place of a finding's most recent occurrence, whichever way the log runs.
 func (s *scanner) newestOf(f *Finding) Place {
 	if s.isBackwards() {
 		return f.first
@@ -74,7 +77,8 @@ func (s *scanner) compareFindings(a, b *Finding) int {
 	return cmp.Or(cmp.Compare(a.Entry.ID, b.Entry.ID), cmp.Compare(a.Entry.Say(a.Values), b.Entry.Say(b.Values)))
 }
 
-// compareAge puts the newer place first. Events say how old they are, and kubectl does not sort them.
+// compareAge orders two places in the log, the newer first. It goes by the age of events, which kubectl does not sort,
+// and then by line number.
 func (s *scanner) compareAge(a, b Place) int {
 	if s.isBackwards() {
 		a.Line, b.Line = b.Line, a.Line
@@ -88,9 +92,11 @@ func areNear(a, b int) bool {
 	return max(a, b)-min(a, b) <= maxDistance
 }
 
-// isExplainedBy reports whether f is vague, and another finding with the same effect says more about the same failure.
-// If both name pods, the other must name all of f's; otherwise their lines must be near each other, unless f names no
-// pod and does not stop the kubelet.
+// isExplainedBy reports whether f is vague and can be dropped, because other has the same effect and says more about
+// the same failure.
+//
+// If both name pods, other must name all of f's. If f names no pod and does not stop the kubelet, any such finding
+// explains it. Otherwise their lines must be near each other.
 func (f *Finding) isExplainedBy(other *Finding) bool {
 	if !f.vague || f == other || f.Effect != other.Effect || other.precision() <= f.precision() {
 		return false

@@ -49,7 +49,7 @@ func listsPod(line []byte, pod string) bool {
 	return bytes.Contains(line, []byte(`"`+pod+`"`)) || bytes.Contains(line, []byte(`"name":"`+name+`","namespace":"`+namespace+`"`))
 }
 
-// A subject follows which pod the output of kubectl describe, or of kubectl get -o yaml or json, is about.
+// subject tracks which pod is being described in the output of kubectl describe, or of kubectl get -o yaml or json.
 type subject struct {
 	pod string
 	// name is the value of the last field called name. It is the pod's if a namespace comes next.
@@ -63,8 +63,8 @@ var nameField = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(\s*)"?((?i)name|namespace)"?: +"?(` + dnsName + `)`)
 })
 
-// follow updates the subject from a record that is a name or namespace field. A namespace counts only directly after a
-// name.
+// follow reads the next record, and updates the current pod if the record is a name or namespace field. A namespace
+// counts only directly after a name.
 func (s *subject) follow(r *record) {
 	m := nameField().FindSubmatch(r.text)
 	previous := s.name
@@ -97,7 +97,8 @@ var fileSigns = []struct{ sign, file string }{
 	{"getorcreateoncheckpoint", "dra_manager_state"},
 }
 
-// stateFile returns the state file that a record is about, or "".
+// stateFile returns the name of the state file that the text mentions, directly or by its manager, or "" if it mentions
+// none.
 func (s *skeleton) stateFile() string {
 	for _, f := range fileSigns {
 		if bytes.Contains(s.letters, []byte(f.sign)) {

@@ -13,7 +13,7 @@ import (
 // This file tells a rejected pod from a resize that has to wait. A kubelet puts both through the same admission, and
 // only from 1.36 does "Pod admission denied" say which it was. For older ones the rest of the kubelet's run decides.
 
-// A verdict says what a denial was for.
+// verdict says whether the kubelet denied a whole pod or only its resize, or that the log does not show which.
 type verdict int
 
 const (
@@ -22,7 +22,8 @@ const (
 	ofResize
 )
 
-// A denial is a message about admission that is held back until all that may explain it has been read.
+// denial is a log message that denies admission to a pod or to its resize. It is kept until later lines have had the
+// chance to show which of the two it was.
 type denial struct {
 	sighting
 	verdict verdict
@@ -47,7 +48,7 @@ const (
 	notAdding
 )
 
-// A run is what one kubelet process has shown of its pods.
+// run is what the log of one kubelet process has shown so far about the admission of its pods.
 type run struct {
 	process string
 	denials []*denial
@@ -86,7 +87,7 @@ var (
 
 func (r *record) has(text []byte) bool { return bytes.Contains(r.text, text) }
 
-// find returns what the first group of a pattern matches in a record, or "".
+// find returns the text of the first capture group of a regular expression in the record, or "" if it does not match.
 func (r *record) find(pattern *regexp.Regexp) string {
 	if m := pattern.FindSubmatch(r.text); m != nil {
 		return string(m[1])
@@ -94,8 +95,9 @@ func (r *record) find(pattern *regexp.Regexp) string {
 	return ""
 }
 
-// followRun notes what a record other than a denial shows about admission: that a resize is pending, that a new kubelet
-// has started, what the sync loop does, which UID a pod has, and that a pod has started or is being killed.
+// followRun updates what is known of the current kubelet process from a record: a pending resize, the start of a new
+// kubelet, the step of the sync loop, a pod's UID, or a pod that has started or is being killed. These facts later tell
+// a rejected pod from a denied resize.
 func (s *scanner) followRun(r *record) {
 	switch {
 	case r.level == 0 && len(s.run.denials) > 0 && pendingReason.Match(r.text):
@@ -122,7 +124,8 @@ func (s *scanner) followRun(r *record) {
 	}
 }
 
-// followLoop notes which step a SyncLoop line begins, and marks the denials of the pods that it deletes.
+// followLoop reads a "SyncLoop" line of the kubelet. It notes whether the kubelet is now adding pods, and which ones,
+// and marks the denials of any pods that the line deletes.
 func (u *run) followLoop(r *record) {
 	switch {
 	case r.has([]byte("SyncLoop ADD")):
@@ -142,7 +145,8 @@ func (u *run) followLoop(r *record) {
 	}
 }
 
-// setBounded sets an entry unless its key is unknown. A map that is full starts anew, which loses only evidence.
+// setBounded sets an entry in a map, which it creates if needed, unless key is empty. A map that has reached maxTracked
+// entries is emptied first, to bound memory.
 func setBounded[V any](m *map[string]V, key string, value V) {
 	if *m == nil || len(*m) >= maxTracked {
 		*m = map[string]V{}
@@ -152,8 +156,8 @@ func setBounded[V any](m *map[string]V, key string, value V) {
 	}
 }
 
-// runOf returns the run that a record of the kubelet belongs to. If the record is from another process, it first ends
-// the current run, since the line about the new kubelet's start may have been filtered out.
+// runOf returns the state of the kubelet process that logged a record. If that is a new process, it first ends the
+// previous one's run, since the line about the new kubelet's start may have been filtered out.
 func (s *scanner) runOf(r *record) *run {
 	if process := r.find(klogProcess); process != s.run.process {
 		s.endRun()
@@ -162,8 +166,8 @@ func (s *scanner) runOf(r *record) *run {
 	return &s.run
 }
 
-// addDenial holds back a message that would reject a pod, with what is known so far on whether it is about the pod or
-// its resize. settleDenials reports it later.
+// addDenial stores a sighting of a message that denies admission, with what is known so far on whether it is about the
+// pod or its resize. settleDenials turns it into a finding later.
 func (s *scanner) addDenial(r *record, seen sighting) {
 	d := &denial{sighting: seen, fallback: ofPod, isPreliminary: r.has(predicateFailed)}
 	switch {
@@ -173,12 +177,16 @@ func (s *scanner) addDenial(r *record, seen sighting) {
 		d.verdict = ofResize
 	}
 	if d.isPreliminary || r.has(admissionDenied) {
-		s.runOf(r).weigh(r, d)
+		run := s.runOf(r)
+		d.verdict = cmp.Or(d.verdict, run.verdictByLoopStep(d.pod))
+		if !d.isPreliminary {
+			run.noteFinalDenial(r, d)
+		}
 		if mayBeResize(d.values) || s.resizing[d.uid] {
 			d.fallback = undecided
 		}
 	} else {
-		s.run.explainLast(d)
+		s.run.decideEarlierDenial(d)
 	}
 	s.run.denials = append(s.run.denials, d)
 	if len(s.run.denials) >= maxTracked {
@@ -186,26 +194,25 @@ func (s *scanner) addDenial(r *record, seen sighting) {
 	}
 }
 
-// weigh handles a line that a kubelet logs for pods and resizes alike. It gives the denial a verdict if the step of the
-// sync loop allows one. Unless the line is preliminary, it also drops the pod's preliminary denials, sets d.uid, and
-// counts a pod that is denied a second time as admitted.
-func (u *run) weigh(r *record, d *denial) {
-	switch u.step {
-	case addingNewPods:
-		// Another pod's resize may be retried meanwhile, so only the pods of the list are new.
-		if listsPod(u.added, d.pod) {
-			d.verdict = cmp.Or(d.verdict, ofPod)
-		}
-	case notAdding:
-		d.verdict = cmp.Or(d.verdict, ofResize)
+// verdictByLoopStep tells by what the sync loop is doing whether a denial is of the pod or of its resize. A kubelet
+// admits a pod only while it adds it.
+func (u *run) verdictByLoopStep(pod string) verdict {
+	switch {
+	case u.step == addingNewPods && listsPod(u.added, pod): // another pod's resize may be retried meanwhile
+		return ofPod
+	case u.step == notAdding:
+		return ofResize
 	}
-	if d.isPreliminary {
-		return
-	}
-	u.denials = slices.DeleteFunc(u.denials, func(other *denial) bool { return other.isPreliminary && other.pod == d.pod })
+	return undecided
+}
 
-	// A pod is rejected once and for all, while a resize is tried again. A line that is only repeated has the same time.
+// noteFinalDenial handles the line "Pod admission denied". It drops the pod's earlier lines that gave the same cause,
+// and sets the denial's pod UID. A pod that is denied a second time counts as admitted: a rejection is final, while a
+// resize is tried again.
+func (u *run) noteFinalDenial(r *record, d *denial) {
+	u.denials = slices.DeleteFunc(u.denials, func(other *denial) bool { return other.isPreliminary && other.pod == d.pod })
 	d.uid = r.find(podUID)
+	// A line that is only repeated has the same time in its header.
 	header, _, _ := bytes.Cut(r.text[max(0, findKlogHeader(r.text)):], admissionDenied)
 	header = header[:min(len(header), maxPrefix)]
 	if first, found := u.firstDenials[d.uid]; !found {
@@ -224,12 +231,13 @@ func mayBeResize(values message.Values) bool {
 	return (values["resource"] == "cpu" || values["resource"] == "memory") && !exceedsNode
 }
 
-// explainLast passes the verdict of d, which is an event, a status or a verbose line, to the latest ambiguous denial of
-// the same pod, unless that has a verdict already.
-func (u *run) explainLast(d *denial) {
+// decideEarlierDenial gives the pod's most recent ambiguous denial the verdict of a later one, unless it has a verdict
+// already. The later denial comes from an event, a status or a verbose line, which shows whether the pod or its resize
+// was denied.
+func (u *run) decideEarlierDenial(later *denial) {
 	for _, other := range slices.Backward(u.denials) {
-		if d.pod != "" && other.pod == d.pod && other.fallback == undecided {
-			other.verdict = cmp.Or(other.verdict, d.verdict, d.fallback)
+		if later.pod != "" && other.pod == later.pod && other.fallback == undecided {
+			other.verdict = cmp.Or(other.verdict, later.verdict, later.fallback)
 			return
 		}
 	}

@@ -44,8 +44,9 @@ func (r *record) isOfOtherProgram() bool {
 	return bytes.HasSuffix(process, []byte("]:")) && !kubeletName.Match(process)
 }
 
-// followFailures looks at a record without a known message. It notes a fatal error, or systemd's word that the kubelet
-// has ended, as an unknown error, and keeps any other error in case such an end follows.
+// followFailures checks a record without a known message for a failure of the kubelet. A fatal error, or systemd's
+// report that the kubelet has exited, is noted as an unknown error. Any other error is remembered, as the likely cause
+// if an exit follows.
 func (s *scanner) followFailures(r *record) {
 	switch {
 	case r.level == 0 && unitFailed.Match(r.text):
@@ -60,8 +61,8 @@ func (s *scanner) followFailures(r *record) {
 	}
 }
 
-// addExit notes systemd's word that the kubelet has ended, unless a fatal error nearby explains it already. The cause
-// is guessed to be the last error if that is near, and is otherwise given in systemd's words.
+// addExit notes systemd's report that the kubelet has exited as an unknown error, unless a fatal error nearby explains
+// it already. If an ordinary error was logged shortly before, that is taken as the cause.
 func (s *scanner) addExit(r *record) {
 	if last := s.unknown.last; last != nil && areNear(last.Line, r.line) {
 		return
@@ -73,7 +74,8 @@ func (s *scanner) addExit(r *record) {
 	s.unknown.last.guessed = true
 }
 
-// addUnknown notes a record as a fatal error that the catalogue lacks, shortened and without its klog header.
+// addUnknown notes a record as a fatal error that the catalogue lacks, shortened and without its klog header. ofKubelet
+// says whether the record is known to come from a kubelet.
 func (s *scanner) addUnknown(r *record, ofKubelet bool) {
 	text := r.text
 	if header := klogHeader.FindIndex(text); header != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/message"
 )
 
-// Report is what a text says.
+// Report is the known messages that were found in a log or in kubectl's output, and any fatal error that is not known.
 type Report struct {
 	Lines int
 	// IsLog is set if the text has a known message, or lines as a log or kubectl prints them.
@@ -33,7 +33,7 @@ type Report struct {
 	Unknown *UnknownError
 }
 
-// Finding is a message of the catalogue that a text has once or more.
+// Finding is a message of the catalogue that occurs in the scanned text, with all its repetitions.
 type Finding struct {
 	Entry  *message.Entry
 	Effect message.Effect
@@ -66,7 +66,7 @@ type UnknownError struct {
 	guessed bool
 }
 
-// Place is where a text has a message.
+// Place is the line and the time of a message in the scanned text.
 type Place struct {
 	Line int
 	// Time is in the words of the log; "" if the line has none.
@@ -78,7 +78,8 @@ type Place struct {
 // Limits of a report.
 const maxFindings, maxPods = 100, 10
 
-// Read scans a text to its end. Beside an error it returns what it has found so far.
+// Read scans a log, a pasted line or kubectl's output to its end, and reports the known messages in it. If reading
+// fails, it returns the error together with what it has found so far.
 func Read(in io.Reader) (*Report, error) {
 	s := scanner{findings: map[findingKey]*Finding{}}
 	lines, err := readRecords(in, s.add)
@@ -88,7 +89,7 @@ func Read(in io.Reader) (*Report, error) {
 	return &s.report, err
 }
 
-// A scanner holds what the records so far have shown.
+// scanner builds a Report from the records of a log, which it takes one at a time.
 type scanner struct {
 	report   Report
 	matcher  matcher
@@ -110,12 +111,14 @@ type scanner struct {
 	previousStamp []byte
 }
 
-// findingKey is the same for messages that mean the same.
+// findingKey identifies a finding. Messages with the same entry, plain wording and effect count as repetitions of one.
 type findingKey struct {
 	id, says string
 	effect   message.Effect
 }
 
+// firstAndLast keeps the first and the last value added. Which of them is the newer depends on whether the log runs
+// backwards.
 type firstAndLast[T comparable] struct{ first, last T }
 
 func (f *firstAndLast[T]) add(value T) {
@@ -139,8 +142,8 @@ var podStarted = []byte("Observed pod startup duration")
 // kubectlOutput matches the headings of kubectl's events and pods.
 var kubectlOutput = regexp.MustCompile(`(?m)^\s*(Events:|LAST SEEN +TYPE|NAME +READY +STATUS|QoS Class:)|\b(Warning|Normal) +[A-Z]\w+ +(\d+[smhd]|\w+/)`)
 
-// add takes in the next record: what it shows of the log and of the kubelet's run, and then its messages, or else the
-// start of a kubelet or pod, or an unknown failure.
+// add processes the next record of the log. It updates what is known of the log and the kubelet process, and records
+// the known messages in it. If there are none, it looks for the start of a kubelet or pod, or for an unknown failure.
 func (s *scanner) add(r *record) {
 	s.followDirection(r)
 	if r.level == 0 {
@@ -188,7 +191,7 @@ func placeOf(r *record) Place {
 	return Place{Line: r.line, Time: text, age: age}
 }
 
-// A sighting is a message in one record.
+// sighting is one occurrence of a catalogue message in a record, with its values, its place and its pod.
 type sighting struct {
 	entry      *message.Entry
 	effect     message.Effect
@@ -214,8 +217,8 @@ func (s *scanner) sightingOf(r *record, m match) sighting {
 	return seen
 }
 
-// addFinding counts a sighting as a new finding, or as a repeat of one that says the same. The values of a specific
-// sighting are not replaced by those of a vague one.
+// addFinding records a sighting as a new finding, or counts it as a repetition of a finding that says the same. A
+// finding keeps the values of a complete message rather than those of a truncated or general one.
 func (s *scanner) addFinding(seen sighting) {
 	key := findingKey{seen.entry.ID, seen.entry.Say(seen.values), seen.effect}
 	f := s.findings[key]

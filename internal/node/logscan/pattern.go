@@ -14,6 +14,7 @@ type skeleton struct {
 	offsets []int32 // of each letter in the text
 }
 
+// reset makes s the skeleton of text, reusing its buffers.
 func (s *skeleton) reset(text []byte) {
 	s.letters, s.offsets = s.letters[:0], s.offsets[:0]
 	for i, c := range text {
@@ -30,7 +31,8 @@ func isAlphanumeric(c byte) bool {
 	return ('a' <= c|lowerCaseBit && c|lowerCaseBit <= 'z') || ('0' <= c && c <= '9')
 }
 
-// A pattern is a text of the catalogue, prepared for the search.
+// pattern is a message of the catalogue, prepared for the search: its literal parts (phrases) as skeletons, and the
+// gaps for values between them. The search begins with one phrase, the anchor.
 type pattern struct {
 	text   message.Text
 	entry  *message.Entry
@@ -43,7 +45,8 @@ type pattern struct {
 	anchor int
 }
 
-// A gap is where a text has values, or its beginning or end.
+// gap is the part of a catalogue message before, between or after its literal phrases: the names of the values there,
+// and the punctuation around them.
 type gap struct {
 	names []string
 	// before and after are the punctuation of the text around the values, which skeletons lack.
@@ -53,10 +56,8 @@ type gap struct {
 // minAnchor is the length from which a phrase is rare in logs.
 const minAnchor = 12
 
-// compile prepares a message of the catalogue for the search, by splitting it into phrases and gaps. A phrase is a
-// literal part of the message, reduced to its letters and digits. A gap is what lies before, between or after phrases:
-// the placeholders for values, and the punctuation around them. The anchor is the phrase that the search looks for
-// first: the first of at least minAnchor letters, or else the longest.
+// compile turns a message of the catalogue into a pattern. Its anchor is the first phrase of at least minAnchor
+// letters, or else the longest.
 func compile(text message.Text) *pattern {
 	p := &pattern{text: text}
 	literals, names := text.Split()
@@ -90,7 +91,8 @@ type index [1 << 14][]*pattern
 // keyLength is how many letters are hashed. No anchor is shorter.
 const keyLength = 4
 
-// bucket returns the list for the first keyLength letters.
+// bucket returns the patterns whose anchor may begin with the first keyLength of letters. The result points into the
+// index, so that a pattern can be added.
 func (x *index) bucket(letters []byte) *[]*pattern {
 	key := uint(letters[0])<<15 ^ uint(letters[1])<<10 ^ uint(letters[2])<<5 ^ uint(letters[3])
 	return &x[(key^key>>14)%uint(len(x))]
@@ -113,7 +115,7 @@ var catalogue = sync.OnceValue(func() *index {
 	return x
 })
 
-// A match is a pattern in a record.
+// match is an occurrence of a pattern in a record. It is partial if the record lacks the pattern's last phrases.
 type match struct {
 	*pattern
 	// starts are where its phrases are in the skeleton. There are fewer than phrases if the line is cut short.
@@ -143,8 +145,8 @@ func findMatches(letters []byte) (found []match) {
 	return found
 }
 
-// locate returns where the phrases are, given the place of the anchor, up to the first that is missing. It returns
-// nil if one before the anchor is missing.
+// locate returns the offsets of the pattern's phrases in letters, a skeleton that has the anchor at anchorAt. The
+// result ends early if a phrase after the anchor is missing, and is nil if one before it is.
 func (p *pattern) locate(letters []byte, anchorAt int) []int {
 	starts := make([]int, p.anchor+1, len(p.phrases))
 	starts[p.anchor] = anchorAt

@@ -53,7 +53,8 @@ func readRecords(in io.Reader, visit func(*record)) (lines int, err error) {
 	}
 }
 
-// addLine continues the record with a line, or finishes it and begins the next.
+// addLine appends a line, which has this line number, to the record if it continues it. Otherwise it passes the
+// finished record to visit, and begins a new one with the line.
 func (r *record) addLine(line []byte, number int, visit func(*record)) {
 	header := findKlogHeader(line)
 	var prefix []byte
@@ -175,7 +176,8 @@ func appendUnescaped(out, line []byte) []byte {
 	}
 }
 
-// appendEscape appends what an escape stands for. Text is what follows the backslashes, and rest what follows the escape.
+// appendEscape decodes one backslash escape. text is what follows the backslashes. It returns out with the decoded
+// character appended, and the text after the escape. An escaped quote or slash is left in that rest.
 func appendEscape(out, text []byte) (_, rest []byte) {
 	switch {
 	case len(text) == 0, text[0] == '"', text[0] == '\'', text[0] == '/', bytes.HasPrefix(text, []byte("“")), bytes.HasPrefix(text, []byte("”")):

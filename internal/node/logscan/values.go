@@ -7,7 +7,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/message"
 )
 
-// valuesOf returns the values of a match. One that is cut short is left out.
+// valuesOf returns the values, such as CPUs and names, that the current record has in the placeholders of a match. A
+// truncated value is left out.
 func (r *matcher) valuesOf(m match) message.Values {
 	values := message.Values{}
 	from := 0
@@ -32,19 +33,20 @@ const (
 	maxName, maxFreeText = 4096, 400
 )
 
-// readLeading reads the value that a message begins with: the last word before its first phrase.
+// readLeading stores in values the value that a message begins with. It is the last word of text, which is all that
+// precedes the message's first phrase.
 func (g gap) readLeading(text string, values message.Values) {
 	if len(g.names) == 0 {
 		return
 	}
 	text = strings.TrimRight(text, blanks+g.after)
 	if word := strings.TrimLeft(text[strings.LastIndexAny(text, blanks+quotes+"[")+1:], "-"); word != "" {
-		setName(values, g.names[0], word)
+		setValue(values, g.names[0], word)
 	}
 }
 
-// readBetween reads the values between two phrases. The last takes all that the others leave, without the breaks of
-// a wrapped line.
+// readBetween stores in values the gap's values from text, which lies between two phrases of a message. Each gets one
+// word, except the last, which gets all that is left.
 func (g gap) readBetween(text string, values message.Values) {
 	text = strings.TrimRight(strings.TrimLeft(text, blanks+quotes+":="+g.before), blanks+quotes+","+g.after)
 	for i, name := range g.names {
@@ -53,12 +55,12 @@ func (g gap) readBetween(text string, values message.Values) {
 			value, text = cutWord(text)
 			text = strings.TrimLeft(text, blanks+quotes+":,")
 		}
-		setName(values, name, value)
+		setValue(values, name, value)
 	}
 }
 
-// readTrailing reads the values that a message ends with. No phrase marks their end, so each is free text, a quoted
-// string or one word. It stops at a value that is cut short.
+// readTrailing stores in values the values that a message ends with, from text, which follows its last phrase. Each is
+// a quoted string, one word or, for {error}, free text. It stops at a value that is truncated.
 func (g gap) readTrailing(text string, values message.Values) {
 	for _, name := range g.names {
 		rest := strings.TrimLeft(text, blanks+quotes+":,="+strings.Trim(g.before, "-"))
@@ -74,14 +76,14 @@ func (g gap) readTrailing(text string, values message.Values) {
 			if !closed {
 				return
 			}
-			setName(values, name, value)
+			setValue(values, name, value)
 			text = after
 		default:
 			word, after := cutWord(rest)
 			if word == "" || cutMark.MatchString(word) {
 				return
 			}
-			setName(values, name, strings.TrimRight(word, ".,:;)]}"))
+			setValue(values, name, strings.TrimRight(word, ".,:;)]}"))
 			text = after
 		}
 	}
@@ -106,8 +108,8 @@ func cutWord(text string) (word, rest string) {
 // lineBreak is where a line was wrapped, with the indentation or the mark of a Markdown quote after it.
 var lineBreak = regexp.MustCompile(` *\n[\s>]*`)
 
-// setName stores a value without the breaks of a wrapped line, unless it is longer than maxName.
-func setName(values message.Values, name, value string) {
+// setValue stores a value without the breaks of a wrapped line, unless it is longer than maxName.
+func setValue(values message.Values, name, value string) {
 	if len(value) <= maxName {
 		values[name] = lineBreak.ReplaceAllString(value, "")
 	}

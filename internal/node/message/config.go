@@ -2,15 +2,15 @@ package message
 
 import "github.com/kubeckpt/ckpt/internal/kubelet/finding"
 
-func wrongConfig() Topic {
+func wrongConfigTopic() Topic {
 	t := Topic{Title: "The configuration is wrong", Effect: Stops, Next: verify, Codes: codes(finding.ConfigRefused, finding.ConfigUnfit)}
-	t.Entries = append(t.Entries, wrongReservations()...)
-	t.Entries = append(t.Entries, wrongPolicies()...)
-	t.Entries = append(t.Entries, wrongFields()...)
+	t.Entries = append(t.Entries, wrongReservationEntries()...)
+	t.Entries = append(t.Entries, wrongPolicyEntries()...)
+	t.Entries = append(t.Entries, wrongFieldEntries()...)
 	return t
 }
 
-func wrongReservations() []Entry {
+func wrongReservationEntries() []Entry {
 	return []Entry{{
 		ID:    "reserved-memory-sum",
 		Texts: []Text{ReservedMemorySum},
@@ -71,7 +71,7 @@ func wrongReservations() []Entry {
 	}}
 }
 
-func wrongPolicies() []Entry {
+func wrongPolicyEntries() []Entry {
 	return []Entry{{
 		ID:    "unknown-policy",
 		Texts: []Text{UnknownPolicy},
@@ -131,7 +131,7 @@ func wrongPolicies() []Entry {
 	}}
 }
 
-func wrongFields() []Entry {
+func wrongFieldEntries() []Entry {
 	return []Entry{{
 		ID:    "unknown-gate",
 		Texts: []Text{"unrecognized feature gate: {gate}"},
@@ -188,7 +188,7 @@ func wrongFields() []Entry {
 	}}
 }
 
-func wrongFlags() Topic {
+func wrongFlagTopic() Topic {
 	return Topic{Title: "A flag is wrong", Effect: Stops, Next: verify, Codes: codes(finding.ConfigRefused), Entries: []Entry{{
 		ID:    "unknown-flag",
 		Texts: []Text{"unknown flag: {flag}", "unknown shorthand flag: '{}' in {flag}"},

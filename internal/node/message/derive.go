@@ -14,7 +14,7 @@ import (
 // The functions of this file add the values that follow from those in a message. A line may be cut
 // short or edited, so any value may be missing or malformed.
 
-// cpuSets returns two values as sets of CPUs; ok is false if either is missing or malformed.
+// cpuSets parses the values named first and second as sets of CPUs. ok is false if either is missing or malformed.
 func (v Values) cpuSets(first, second string) (a, b cpuset.CPUSet, ok bool) {
 	textA, hasA := v[first]
 	textB, hasB := v[second]
@@ -29,7 +29,7 @@ func (v Values) number(name string) (n uint64, ok bool) {
 	return n, err == nil
 }
 
-// numberPair returns two values as numbers; ok is false unless both are numbers.
+// numberPair parses the values named first and second as numbers. ok is false if either is missing or malformed.
 func (v Values) numberPair(first, second string) (a, b uint64, ok bool) {
 	a, hasA := v.number(first)
 	b, hasB := v.number(second)

@@ -10,7 +10,7 @@ const (
 	gettingDRA = "failed to get checkpoint dra_manager_state: "
 )
 
-func damagedFile() Topic {
+func damagedFileTopic() Topic {
 	return Topic{Title: "A state file is damaged", Effect: Stops, Next: verify, Codes: codes(finding.FileRefused), Entries: []Entry{{
 		ID:    "file-corrupt",
 		Texts: []Text{restoring + "checkpoint is corrupted", gettingDRA + "checkpoint is corrupted"},
@@ -67,7 +67,7 @@ func damagedFile() Topic {
 	}}}
 }
 
-func changedMachine() Topic {
+func changedMachineTopic() Topic {
 	memoryCodes := codes(finding.MemoryChanged, finding.ReservedMemory, finding.SumsDiffer, finding.Interrupted)
 	return Topic{Title: "The machine has changed", Effect: Stops, Next: verify, Entries: []Entry{{
 		ID:    "cpus-changed",
@@ -126,7 +126,8 @@ func changedMachine() Topic {
 	}}}
 }
 
-func otherRelease() Topic {
+// otherReleaseTopic returns the messages of a kubelet that cannot read a state file because another release wrote it.
+func otherReleaseTopic() Topic {
 	return Topic{Title: "The file is from another release", Effect: Stops, Next: verify, Codes: codes(finding.FileRefused), Entries: []Entry{{
 		ID: "file-format",
 		Texts: []Text{restoring + "json: cannot unmarshal {error}", gettingDRA + "json: cannot unmarshal {error}",
@@ -141,7 +142,7 @@ func otherRelease() Topic {
 	}}}
 }
 
-func changedConfig() Topic {
+func changedConfigTopic() Topic {
 	const differs = `configured policy "{policy}" differs from state checkpoint policy "{recorded}"`
 	return Topic{Title: "The configuration has changed", Effect: Stops, Next: verify, Entries: []Entry{{
 		ID:    "cpu-policy-changed",
@@ -177,7 +178,9 @@ func changedConfig() Topic {
 	}}}
 }
 
-func ignoredInput() Topic {
+// ignoredInputTopic returns the messages of a kubelet that starts, but ignores a state file or a part of its
+// configuration.
+func ignoredInputTopic() Topic {
 	return Topic{Title: "The kubelet starts, but ignores something", Effect: Ignores, Next: verify, Entries: []Entry{{
 		ID:    "device-file-ignored",
 		Texts: []Text{"Continue after failing to read checkpoint file. Device allocation info may NOT be up-to-date"},
@@ -200,7 +203,8 @@ func ignoredInput() Topic {
 	}}}
 }
 
-func harmless() Topic {
+// harmlessTopic returns the messages that look like faults although nothing is wrong.
+func harmlessTopic() Topic {
 	return Topic{Title: "Nothing is wrong", Effect: Harmless, Next: verify, Entries: []Entry{{
 		ID: "device-file-not-found",
 		Texts: []Text{`"Failed to read data from checkpoint" {} "checkpoint is not found"`,

@@ -42,8 +42,8 @@ type Entry struct {
 	Derive func(Values)
 }
 
-// Say returns what a message with these values says, in plain words. A final clause whose value is missing, such as ":
-// {error}", is left out.
+// Say puts a message of this entry in plain words, given the values found in it. A final clause whose value is missing,
+// such as ": {error}", is left out.
 func (e *Entry) Say(values Values) string {
 	all := Values{"file": "a state file"}
 	maps.Copy(all, values)
@@ -53,7 +53,7 @@ func (e *Entry) Say(values Values) string {
 	return strings.TrimSuffix(e.Says.Fill(all), ": "+Omitted)
 }
 
-// Effect is what a fault does.
+// Effect is what a fault does to the kubelet or to a pod, such as stop it from starting.
 type Effect string
 
 // The effects.
@@ -68,7 +68,8 @@ const (
 	Harmless Effect = "harmless"
 )
 
-// Rank decides between messages in one line.
+// Rank says how much a message tells about a cause. Of several messages in one line of a log, the most telling one
+// counts.
 type Rank int
 
 // The ranks, the most telling first.
@@ -84,8 +85,8 @@ const (
 
 // Topics returns the catalogue, with the defaults of each topic filled into its entries.
 func Topics() []Topic {
-	all := []Topic{damagedFile(), changedMachine(), otherRelease(), changedConfig(), wrongConfig(), wrongFlags(),
-		ignoredInput(), rejectedPod(), stuckClaim(), harmless()}
+	all := []Topic{damagedFileTopic(), changedMachineTopic(), otherReleaseTopic(), changedConfigTopic(),
+		wrongConfigTopic(), wrongFlagTopic(), ignoredInputTopic(), rejectedPodTopic(), stuckClaimTopic(), harmlessTopic()}
 	for _, t := range all {
 		for i := range t.Entries {
 			e := &t.Entries[i]
@@ -100,6 +101,7 @@ func Topics() []Topic {
 	return all
 }
 
+// codes returns its arguments as a slice, to keep the catalogue short.
 func codes(rows ...finding.Row) []finding.Row { return rows }
 
 // Text is a message with a {name} for each value. {error} is another program's error, and {} is
@@ -117,7 +119,8 @@ const Omitted = "…"
 
 var placeholder = regexp.MustCompile(`\{(\w*)\}`)
 
-// Split returns the names of the values, and the literal text before each and after the last.
+// Split splits the text at its placeholders. names are those in braces, and literals the texts around them, so there is
+// one more literal than names.
 func (t Text) Split() (literals, names []string) {
 	rest := string(t)
 	for {

@@ -4,7 +4,7 @@ import "github.com/kubeckpt/ckpt/internal/kubelet/finding"
 
 const explain = "sudo ckpt explain"
 
-func rejectedPod() Topic {
+func rejectedPodTopic() Topic {
 	t := Topic{Title: "A pod is rejected", Effect: Rejects, Next: explain, Codes: codes(finding.PodRejected)}
 	t.Entries = append(t.Entries, rejectedForCPUsOrMemory()...)
 	t.Entries = append(t.Entries, rejectedForDevices()...)
@@ -79,6 +79,8 @@ func rejectedForCPUsOrMemory() []Entry {
 	}}
 }
 
+// rejectedForDevices returns the catalogue's entries for the messages with which a kubelet rejects a pod because of its
+// devices.
 func rejectedForDevices() []Entry {
 	return []Entry{{
 		ID:    "too-few-devices",
@@ -150,7 +152,7 @@ func rejectedWithoutDetail() []Entry {
 	}}
 }
 
-func stuckClaim() Topic {
+func stuckClaimTopic() Topic {
 	return Topic{Title: "A pod is stuck on a claim", Effect: Blocks, Next: explain, Entries: []Entry{{
 		ID: "driver-not-registered",
 		Texts: []Text{"DRA driver {driver} is not registered",

@@ -46,8 +46,9 @@ func (r *reader) childCgroups(dir string) ([]string, error) {
 	return slices.DeleteFunc(names, isControlFile), err
 }
 
-// isControlFile tells a cgroup's files from its children by name. All files but three of version 1
-// have a dot, as in cpu.max. So do systemd's units, k8s.io, and cgroups named SLICE:PREFIX:ID.
+// isControlFile reports whether an entry of a cgroup's directory is a control file rather than a child cgroup, judging
+// by its name. Control files have a dot, as in cpu.max, except for three of version 1. Children with a dot are
+// systemd's units, k8s.io, and cgroups named SLICE:PREFIX:ID.
 func isControlFile(name string) bool {
 	switch path.Ext(name) {
 	case "":
@@ -61,8 +62,8 @@ func isControlFile(name string) bool {
 // maxKubepodsDepth is how many levels are searched for kubepods, which --cgroup-root puts deeper.
 const maxKubepodsDepth = 4
 
-// readCgroups picks the hierarchy that has cpusets, and adds all its pods and their running containers to r.pods.
-// Failures go to r.Incomplete.
+// readCgroups finds the cgroup hierarchy that has cpusets, and records all pods in it with their running containers.
+// What it cannot read makes the observation incomplete.
 func (r *reader) readCgroups() {
 	hierarchies, err := r.listDir(cgroupMount)
 	r.markIncomplete(err)
@@ -81,9 +82,9 @@ func (r *reader) readCgroups() {
 	}
 }
 
-// checkProcessesVisible returns an error if a cgroup of version 1 may only seem empty. Its list of
-// processes leaves out those of other PID namespaces, and tar stores it as an empty file. Either
-// way the list of the topmost cgroup is empty too.
+// checkProcessesVisible returns an error if the process lists of cgroup v1 cannot be trusted, so that a cgroup may only
+// seem empty. They leave out processes of other PID namespaces, and tar stores them as empty files. The sign of both is
+// an empty list in the root cgroup.
 func (r *reader) checkProcessesVisible() error {
 	procs, err := r.readText(r.hierarchy + "/cgroup.procs")
 	if procs != "" {
@@ -105,8 +106,8 @@ func (r *reader) checkProcessesVisible() error {
 	return errors.New("the cgroups list no process at all")
 }
 
-// searchForPods reads the pods that are up to depth levels below dir, and returns the cgroups of containers
-// outside any pod.
+// searchForPods looks for kubepods cgroups up to depth levels below dir, and records their pods. It returns the cgroups
+// that it finds for containers that belong to no pod's cgroup.
 func (r *reader) searchForPods(dir string, depth int) (outside []string) {
 	names, err := r.childCgroups(dir)
 	r.markIncomplete(err)
@@ -129,8 +130,9 @@ func (r *reader) searchForPods(dir string, depth int) (outside []string) {
 	return outside
 }
 
-// readQoSClass reads the pods of a QoS class, and reports whether any of them has processes. If none has
-// but the class does, the observation is incomplete. The other classes are inside the Guaranteed one.
+// readQoSClass records the pods in the cgroup of a QoS class, and reports whether any of them has processes. guaranteed
+// is true for kubepods itself, which has the Guaranteed pods and the cgroups of the other two classes; those are read
+// too. Processes that belong to no pod make the observation incomplete.
 func (r *reader) readQoSClass(dir string, guaranteed bool) (hasLivePod bool) {
 	wasPopulated, err := r.isPopulated(dir)
 	names, listErr := r.childCgroups(dir)
@@ -151,7 +153,8 @@ func (r *reader) readQoSClass(dir string, guaranteed bool) (hasLivePod bool) {
 	return hasLivePod
 }
 
-// expectEmpty records a gap if a cgroup in which no pod was found has processes, or may have.
+// expectEmpty makes the observation incomplete if a cgroup has processes, or may have. Call it for a cgroup in which no
+// live pod was found.
 func (r *reader) expectEmpty(dir string) {
 	populated, err := r.isPopulated(dir)
 	if populated {
@@ -189,8 +192,9 @@ func (r *reader) readPod(p *pod, dir string) {
 	}
 }
 
-// readContainer adds the container in cgroup dir to p if it has processes, unless it is the sandbox or was
-// abandoned. If it cannot be read, the pod is marked unknown.
+// readContainer adds the container with this ID and cgroup directory to the pod, if it has processes. It skips the
+// sandbox, and containers that CRI-O created but never started. If the container cannot be read, it marks the pod as
+// unknown.
 func (r *reader) readContainer(p *pod, dir, id string) {
 	r.inCgroup[id] = true
 	populated, err := r.isPopulated(dir)
@@ -229,9 +233,9 @@ func (r *reader) isRemoved(dir string) bool {
 // maxVisits bounds the search for a process in version 1, since links in a copy can form loops.
 const maxVisits = 4096
 
-// isPopulated reports whether a process lives in a cgroup or below it. It asks cgroup.events in version 2, then
-// the pids controller, and last the process lists of the cgroup and all below it. A "no" that cannot be relied
-// on comes with an error. It sets r.emptyByListAlone if only empty process lists support a "no".
+// isPopulated reports whether a process lives in a cgroup or below it. It asks cgroup.events in version 2, then the
+// pids controller, and last the process lists. An error means that the cgroup may have processes although none was
+// found. If only empty lists say that it has none, it notes that for checkProcessesVisible.
 func (r *reader) isPopulated(dir string) (bool, error) {
 	if r.hierarchy != cpusetV1 {
 		switch events, _ := r.readText(dir + "/cgroup.events"); {
@@ -244,7 +248,7 @@ func (r *reader) isPopulated(dir string) (bool, error) {
 		}
 	}
 	// Unlike cgroup.procs, the pids controller includes the processes of other PID namespaces.
-	tasks, counted := r.readNumber(inHierarchy("pids", dir) + "/pids.current")
+	tasks, counted := r.readNumber(controllerDir("pids", dir) + "/pids.current")
 	if tasks > 0 {
 		return true, nil
 	}
@@ -275,8 +279,8 @@ func (r *reader) isPopulated(dir string) (bool, error) {
 	return false, unknown
 }
 
-// checkAllVisible returns an error unless the cgroups are those of the machine, or of a container
-// that is a node itself, with its own systemd.
+// checkAllVisible returns an error if only a part of the node's cgroups is visible, as from inside a pod. It accepts
+// the root cgroup of a machine, and that of a container with its own systemd, which is a node itself.
 func (r *reader) checkAllVisible() error {
 	here, err := r.listDir(r.hierarchy)
 	has := func(name string) bool { return slices.Contains(here, name) }

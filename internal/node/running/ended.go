@@ -34,9 +34,9 @@ func (r *reader) addEnded() {
 	r.addEndedWithRecords(logDirs)
 }
 
-// addEndedWithRecords adds the ended containers of Guaranteed pods, whose assignments the kubelet keeps. What
-// they had comes from CRI-O's files, or else from containerd. If records are available, a container that
-// has only logs and no record is dropped.
+// addEndedWithRecords adds the ended containers of Guaranteed pods to the observation, because the kubelet keeps their
+// assignments. Their CPUs and memory come from the records of CRI-O or containerd. If those are available, a container
+// that has logs but no record is dropped. logDirs has each pod's log directory by UID.
 func (r *reader) addEndedWithRecords(logDirs map[string]string) {
 	firstLogged := make([]int, len(r.Pods)) // from this index on, a pod's containers are known only by their logs
 	for i := range r.Pods {
@@ -68,9 +68,9 @@ func (r *reader) addEndedWithRecords(logDirs map[string]string) {
 	}
 }
 
-// addEndedByName appends a pod's ended containers to p.Containers, by name only, and sets Starts of all. The
-// kubelet makes a directory for each container, and in it a file for each attempt to create it. A container
-// with more attempts than the pod has had sandboxes counts as crashing.
+// addEndedByName adds the names of a pod's ended containers to the pod, and sets how often each container has started.
+// It reads the pod's directory, where the kubelet leaves a file for each attempt to create a container, and the logs in
+// logDir. An ended container with more attempts than the pod has had sandboxes counts as crashing.
 func (r *reader) addEndedByName(p *Pod, logDir string) error {
 	dir := path.Join(r.StateDir, "pods", p.UID, "containers")
 	names, err := r.listDir(dir)
@@ -112,8 +112,8 @@ func hasContainer(containers []Container, name string) bool {
 	return slices.ContainsFunc(containers, func(c Container) bool { return c.Name == name })
 }
 
-// loggedStarts returns how often a container was started; 0: it has no logs. These are named
-// after the number of restarts: 2.log, or 2.log.TIME when rotated.
+// loggedStarts returns how often a container was started according to its logs in logDir, the pod's log directory, or 0
+// if it has none. Logs are named after the number of restarts: 2.log, or 2.log.TIME when rotated.
 func (r *reader) loggedStarts(logDir, container string) (starts int) {
 	if logDir == "" {
 		return 0
@@ -143,8 +143,8 @@ func (r *reader) listLogged(p *Pod, logDir string) (logged []Container) {
 	return logged
 }
 
-// markLastAsCrashed marks the newest container of a pod in which none runs as due to run again:
-// the kubelet releases an init container's memory only when the next container starts.
+// markLastAsCrashed sets Crashes on the newest of a pod's containers if none of them runs. That container still holds
+// its resources, even if it is an init container: the kubelet releases those only when the next container starts.
 func markLastAsCrashed(containers []Container) {
 	var last *Container
 	for i, c := range containers {
@@ -174,7 +174,7 @@ func (r *reader) podsLackingRecords() (uids []string) {
 	return uids
 }
 
-// containerKey is the same for all starts of a container.
+// containerKey identifies a container by pod UID and name, and so stays the same when the container is restarted.
 type containerKey struct{ pod, name string }
 
 // newestRecords returns each container as its newest record describes it. It skips sandboxes, and records
@@ -192,7 +192,8 @@ func newestRecords(records []Record) map[containerKey]Container {
 	return newest
 }
 
-// applyRecords fills in each ended container from its newest record.
+// applyRecords fills in the CPUs and memory of the ended containers of Guaranteed pods, given the runtime's newest
+// record of each container.
 func (r *reader) applyRecords(newest map[containerKey]Container) {
 	for _, p := range r.Pods {
 		for i, c := range p.Containers {

@@ -27,8 +27,8 @@ func (r *reader) readSet(file string) (cpuset.CPUSet, error) {
 	return set, err
 }
 
-// readCpuset sets c's current and effective CPUs from its cgroup, and keeps those of its record as InitialCPUs.
-// For a Guaranteed pod it also reads the effective NUMA nodes.
+// readCpuset reads a running container's configured and effective CPUs from its cgroup in dir. The CPUs that c had from
+// the runtime's record become its InitialCPUs. If the pod is guaranteed, it also reads the container's NUMA nodes.
 func (r *reader) readCpuset(c *Container, dir string, guaranteed bool) (err error) {
 	c.InitialCPUs = c.CPUs
 	c.CPUs, err = r.readSet(dir + "/cpuset.cpus")
@@ -76,12 +76,14 @@ func (r *reader) readCpuset(c *Container, dir string, guaranteed bool) (err erro
 	return nil
 }
 
-// inHierarchy returns where a cgroup has the files of a controller. Version 1 has a tree for each.
-func inHierarchy(controller, dir string) string {
-	if rest, ok := strings.CutPrefix(dir, cpusetV1); ok {
+// controllerDir returns the directory that has a cgroup's files for a controller such as "memory". In cgroup v2 that is
+// the cgroup itself. Version 1 mounts a tree for each controller, so a path below /sys/fs/cgroup/cpuset becomes the
+// same path in that controller's tree.
+func controllerDir(controller, cgroup string) string {
+	if rest, ok := strings.CutPrefix(cgroup, cpusetV1); ok {
 		return cgroupMount + "/" + controller + rest
 	}
-	return dir
+	return cgroup
 }
 
 // readNumber returns the number in a cgroup file. ok is false if it is unreadable or means "no limit": "max" in
@@ -107,11 +109,11 @@ const (
 // sharesPerCPU is how many cpu.shares a kubelet gives for a request of one CPU.
 const sharesPerCPU = 1024
 
-// readCPURequest returns the range of requests, in millicores, for which a kubelet gives a pod's
-// cgroup the weight that it has; zeros: unknown.
+// readCPURequest returns the least and the most millicores that a pod can have requested, going by the CPU weight of
+// its cgroup in dir. Several requests map to the same weight. Both results are 0 if the weight is unknown.
 func (r *reader) readCPURequest(dir string) (least, most int64) {
 	if r.hierarchy == cpusetV1 {
-		shares, _ := r.readNumber(inHierarchy("cpu", dir) + "/cpu.shares")
+		shares, _ := r.readNumber(controllerDir("cpu", dir) + "/cpu.shares")
 		return milliCPURange(int64(shares), int64(shares))
 	}
 	weight, _ := r.readNumber(dir + "/cpu.weight")
@@ -126,8 +128,9 @@ func (r *reader) readCPURequest(dir string) (least, most int64) {
 	return milliCPURange(leastShares(int64(weight)), min(leastShares(int64(weight)+1)-1, maxShares))
 }
 
-// milliCPURange inverts the kubelet's MilliCPUToShares for a range of shares; zeros: no request gives them.
-// The kubelet clamps shares, so at minShares the range starts at 0, and at maxShares it is open-ended.
+// milliCPURange returns the range of CPU requests, in millicores, that the kubelet's MilliCPUToShares maps to a range
+// of cpu.shares. Both results are 0 if no request does. The kubelet clamps shares, so the range starts at 0 for
+// minShares, and is open-ended for maxShares.
 func milliCPURange(leastShares, mostShares int64) (least, most int64) {
 	if leastShares < minShares || mostShares > maxShares {
 		return 0, 0
@@ -147,26 +150,27 @@ func milliCPURange(leastShares, mostShares int64) (least, most int64) {
 
 func divideUp(a, b int64) int64 { return (a + b - 1) / b }
 
-// readMemoryLimit returns how many bytes a cgroup may use; 0: unknown, or no limit.
+// readMemoryLimit returns how many bytes a cgroup may use, or 0 if that is unknown or unlimited.
 func (r *reader) readMemoryLimit(dir string) uint64 {
 	file := "/memory.max"
 	if r.hierarchy == cpusetV1 {
 		file = "/memory.limit_in_bytes"
 	}
-	limit, _ := r.readNumber(inHierarchy("memory", dir) + file)
+	limit, _ := r.readNumber(controllerDir("memory", dir) + file)
 	return limit
 }
 
 // hugePageLimitFile matches the file with how many bytes of hugepages of a size a cgroup may use.
 var hugePageLimitFile = regexp.MustCompile(`^hugetlb\.(\d+[KMG]B)\.(max|limit_in_bytes)$`)
 
-// pageType is what a kubelet calls hugepages of 2MB: hugepages-2Mi.
-func pageType(size string) string { return "hugepages-" + strings.TrimSuffix(size, "B") + "i" }
+// hugePagesResource converts a page size as cgroups write it, such as "2MB", to the kubelet's resource name,
+// "hugepages-2Mi".
+func hugePagesResource(size string) string { return "hugepages-" + strings.TrimSuffix(size, "B") + "i" }
 
-// readHugePageLimits returns how many bytes of hugepages a pod may have, by type; nil: unknown.
-// A kubelet sets a limit for each page size, even if it is zero.
+// readHugePageLimits returns how many bytes of hugepages the pod with the cgroup dir may use, by resource name, or nil
+// if that is unknown. A kubelet sets a limit for each page size, even if it is zero.
 func (r *reader) readHugePageLimits(dir string) (all map[string]uint64) {
-	dir = inHierarchy("hugetlb", dir)
+	dir = controllerDir("hugetlb", dir)
 	names, err := r.listDir(dir)
 	if err != nil {
 		return nil
@@ -183,7 +187,7 @@ func (r *reader) readHugePageLimits(dir string) (all map[string]uint64) {
 		if all == nil {
 			all = map[string]uint64{}
 		}
-		all[pageType(m[1])] = n
+		all[hugePagesResource(m[1])] = n
 	}
 	return all
 }

@@ -30,7 +30,7 @@ func Read(src Source) Observation {
 	}
 	for _, t := range tasks {
 		if !r.inCgroup[t.id] {
-			r.checkTask(t, dirs)
+			r.checkTaskWithoutCgroup(t, dirs)
 		}
 	}
 	if r.Incomplete != "" {
@@ -51,6 +51,7 @@ func Read(src Source) Observation {
 	return r.Observation
 }
 
+// reader collects the Observation of a node from its Source, during one call of [Read].
 type reader struct {
 	Source
 	Observation
@@ -65,6 +66,7 @@ type reader struct {
 	crioRecords func() map[containerKey]Container
 }
 
+// pod is a Pod while it is being read, with what is known of its QoS class and its cgroup.
 type pod struct {
 	Pod
 	guaranteed, hasCgroup bool
@@ -112,10 +114,10 @@ func (r *reader) readText(file string) (string, error) {
 	return strings.TrimSpace(string(blob)), err
 }
 
-// checkTask handles a container that the runtime lists but whose cgroup was not found: it marks the pod unknown or
-// the observation incomplete, unless the container is a harmless leftover. dirs are the UIDs of the pods that have
-// a directory.
-func (r *reader) checkTask(t task, dirs []string) {
+// checkTaskWithoutCgroup handles a container that the runtime lists but whose cgroup was not found. Unless it is a
+// harmless leftover, it marks the container's pod as unknown, or the whole observation as incomplete. podsWithDir are
+// the UIDs in the kubelet's pods directory.
+func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
 	status := ""
 	if t.store == crioStore { // which also lists ended containers
 		status = r.crioStatus(t.id)
@@ -126,7 +128,7 @@ func (r *reader) checkTask(t task, dirs []string) {
 	rec, err := r.readRecord(t.store.recordPath(t.id))
 	p := r.pods[rec.pod]
 	irrelevant := rec.sandbox || errors.Is(err, errForeign) || errors.Is(err, ErrMissing)
-	podDeleted := p == nil && len(dirs) > 0 && !slices.Contains(dirs, rec.pod)
+	podDeleted := p == nil && len(podsWithDir) > 0 && !slices.Contains(podsWithDir, rec.pod)
 	noCRIOStatus := t.store == crioStore && status == ""
 	switch {
 	case irrelevant && (r.Busy || t.store == crioStore):

@@ -16,7 +16,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
-// store is a directory in which a runtime has a subdirectory for each container.
+// store is a directory in which a runtime has a subdirectory for each container, with the path of the OCI configuration
+// within each.
 type store struct{ dir, config string }
 
 func (s store) recordPath(id string) string { return path.Join(s.dir, id, s.config) }
@@ -33,8 +34,8 @@ type task struct {
 	id    string
 }
 
-// listTasks returns the containers that containerd and CRI-O have state for, and records in r.stores which of
-// their directories exist.
+// listTasks returns the containers for which containerd or CRI-O has state in /run. It also notes which of these state
+// directories exist, for findRecord.
 func (r *reader) listTasks() (tasks []task) {
 	var stores []store
 	for _, dir := range r.Containerd {
@@ -64,8 +65,8 @@ func (r *reader) crioStatus(id string) string {
 	return state.Status
 }
 
-// isAbandoned reports whether CRI-O created a container, and the kubelet made another attempt in
-// place of starting it. It has a process all the same, which waits for the start.
+// isAbandoned reports whether CRI-O created a container that was never started, because the kubelet has created a newer
+// one of the same name. Such a container still has a process, which waits for the start.
 func (r *reader) isAbandoned(id string, rec record) bool {
 	if !rec.byCRIO || r.crioStatus(id) != "created" {
 		return false
@@ -83,8 +84,8 @@ type record struct {
 	sharedCPUs cpuset.CPUSet
 }
 
-// dropSharedCPUs removes from a running container's CPUs the shared ones that CRI-O added to the kubelet's
-// assignment, unless none would be left.
+// dropSharedCPUs removes from a running container's CPUs those that CRI-O added for the annotation cpu-shared.crio.io,
+// so that the kubelet's assignment remains. It does nothing if no CPU would be left.
 func (rec *record) dropSharedCPUs() {
 	added := rec.sharedCPUs.Difference(rec.InitialCPUs)
 	if !rec.byCRIO || added.IsEmpty() || rec.CPUs.IsSubsetOf(added) {
@@ -151,7 +152,8 @@ type spec struct {
 	} `json:"linux,omitzero"`
 }
 
-// labels are those of the kubelet, which CRI-O keeps as JSON inside an annotation.
+// labels are the pod UID and container name with which the kubelet labels a container. CRI-O keeps them as JSON inside
+// an annotation.
 type labels struct {
 	Pod  string `json:"io.kubernetes.pod.uid"`
 	Name string `json:"io.kubernetes.container.name"`
@@ -244,7 +246,7 @@ func parseRecord(blob []byte) (rec record, err error) {
 	rec.Memory = map[string]uint64{"memory": uint64(max(res.Memory.Limit, 0))}
 	for _, h := range res.HugepageLimits {
 		if h.Limit > 0 {
-			rec.Memory[pageType(h.PageSize)] = h.Limit
+			rec.Memory[hugePagesResource(h.PageSize)] = h.Limit
 		}
 	}
 	return rec, nil

@@ -16,7 +16,7 @@ type Files interface {
 // ErrMissing distinguishes a path that does not exist from one that cannot be read.
 var ErrMissing = errors.New("does not exist")
 
-// Source is where the evidence is.
+// Source tells [Read] how to reach a node's files and its container runtime.
 type Source struct {
 	Files Files
 	// StateDir is the kubelet's directory, and Containerd the possible state directories of
@@ -52,7 +52,7 @@ type Observation struct {
 	MissingDevices []string
 }
 
-// Pod is a pod that has a cgroup, or a task of the runtime.
+// Pod is a pod that has a cgroup, or a container that the runtime lists.
 type Pod struct {
 	UID        string
 	Containers []Container
@@ -74,7 +74,7 @@ type Pod struct {
 	Unknown string
 }
 
-// Container is one that was started.
+// Container is a container of a pod that runs or has run, with its CPUs and memory.
 type Container struct {
 	Name    string
 	Created time.Time // zero: unknown
