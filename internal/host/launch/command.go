@@ -82,6 +82,12 @@ func launcherOf(c command) *launcher {
 
 var kubeletName = regexp.MustCompile(`^\.?kubelet([-_.]?v?\d.*|[-_.](bin|orig|real|wrapped))?$`)
 
+// IsKubeletBinary reports whether exe, the target of a process's exe link, is named like a kubelet. The file may have
+// been replaced since the process started.
+func IsKubeletBinary(exe string) bool {
+	return kubeletName.MatchString(path.Base(strings.TrimSuffix(exe, " (deleted)")))
+}
+
 // startsKubelet reports whether c runs a program named like a kubelet binary, other than with --version.
 func startsKubelet(c command) bool {
 	return kubeletName.MatchString(c.baseName()) && !c.hasArg("--version")

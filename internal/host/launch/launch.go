@@ -96,7 +96,7 @@ func Find(h Host) Result {
 	if p != nil && !l.startsKubelet { // good enough to find the state files
 		l.setArgs(p.kubeletArgs())
 	}
-	l.Dir = cmp.Or(l.kubeletFlag("root-dir"), node.StateDir)
+	l.Dir = StateDir(l.Args.Strings())
 	l.findVersion(p)
 	l.compareWithProcess(p)
 	l.Dir = l.printablePath(l.Dir)
@@ -189,6 +189,9 @@ func (l *launch) configuredPath(value string) string { return l.printablePath(l.
 
 // kubeletFlag returns the value of one of the kubelet's flags.
 func (l *launch) kubeletFlag(name string) string { return flagValue(l.Args.Strings(), name) }
+
+// StateDir returns the directory in which a kubelet with these arguments keeps its state.
+func StateDir(args []string) string { return cmp.Or(flagValue(args, "root-dir"), node.StateDir) }
 
 // flagValue returns the last value of the named flag in a kubelet's arguments; "" if it is not there.
 func flagValue(args []string, name string) string {

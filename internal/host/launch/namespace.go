@@ -1,13 +1,10 @@
 package launch
 
 import (
-	"cmp"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/kubeckpt/ckpt/internal/node"
 )
 
 // This file tells the node's kubelet from those of nodes in its containers, as under kind. Only
@@ -33,7 +30,7 @@ func (p *process) belongsToOtherNode(h Host) bool {
 	if p.embedded { // its directory is not known
 		return false
 	}
-	return p.hasOtherDirectory(h, cmp.Or(flagValue(p.argv, "root-dir"), node.StateDir))
+	return p.hasOtherDirectory(h, StateDir(p.argv))
 }
 
 // hasOtherDirectory reports whether the mount tables show that the path dir leads to another directory for p than on

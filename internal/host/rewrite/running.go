@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/launch"
 )
 
 // restartDelay is how soon a kubelet that failed listens again. systemd starts it after
@@ -83,14 +83,11 @@ func findKubeletPID(dir string) string {
 				continue
 			}
 			proc := filepath.Join(root, "proc", entry.Name())
-			if exe, _ := os.Readlink(filepath.Join(proc, "exe")); !kubeletExecutable.MatchString(exe) {
+			if exe, _ := os.Readlink(filepath.Join(proc, "exe")); !launch.IsKubeletBinary(exe) {
 				continue
 			}
 			cmdline, _ := os.ReadFile(filepath.Join(proc, "cmdline"))
-			rootDir := defaultDir
-			if m := rootDirFlag.FindSubmatch(cmdline); m != nil {
-				rootDir = string(m[1])
-			}
+			rootDir := launch.StateDir(strings.Split(string(cmdline), "\x00"))
 			// The kernel has to follow the link /proc/PID/root, so filepath.Join must not clean this path.
 			if rootDirInfo, err := os.Stat(proc + "/root/" + rootDir); err == nil && os.SameFile(dirInfo, rootDirInfo) {
 				return filepath.Base(proc)
@@ -101,11 +98,6 @@ func findKubeletPID(dir string) string {
 		}
 	}
 }
-
-var (
-	kubeletExecutable = regexp.MustCompile(`/kubelet(-?v?\d[^/]*)?( \(deleted\))?$`)
-	rootDirFlag       = regexp.MustCompile(`\x00--?root-dir[=\x00]([^\x00]*)`)
-)
 
 // Kubelet finds out from sockets and processes whether one kubelet runs. Dir is that kubelet's directory as this
 // process reaches it, and Root the root of its node, out of which no link is followed.

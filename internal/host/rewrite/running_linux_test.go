@@ -207,3 +207,25 @@ func TestProcessBelowRootWithPatternCharacters(t *testing.T) {
 		t.Errorf("found process %q, want 7", pid)
 	}
 }
+
+func TestProcessWithUnusualCommandLine(t *testing.T) {
+	for _, c := range []struct{ exe, args, want string }{
+		{"/usr/bin/kubelet.real", "--root-dir=/data", "7"},
+		{"/nix/store/.kubelet-wrapped (deleted)", "--root_dir /data", "7"},
+		{"/usr/bin/kubelet", "--root-dir=/other --root-dir=/data", "7"},
+		{"/usr/bin/kubelet", "--root-dir=/data --root-dir=/other", ""},
+		{"/usr/bin/kubelet-exporter", "--root-dir=/data", ""},
+	} {
+		root := t.TempDir()
+		dir, proc := root+"/data", root+"/proc/7"
+		cmdline := strings.ReplaceAll("kubelet "+c.args+" ", " ", "\x00")
+		err := errors.Join(os.MkdirAll(dir, 0o700), os.MkdirAll(proc, 0o700), os.Symlink(c.exe, proc+"/exe"), os.Symlink(root, proc+"/root"),
+			os.WriteFile(proc+"/cmdline", []byte(cmdline), 0o600))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if pid := findKubeletPID(dir); pid != c.want {
+			t.Errorf("%s %s: found process %q, want %q", c.exe, c.args, pid, c.want)
+		}
+	}
+}
