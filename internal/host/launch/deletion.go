@@ -1,7 +1,6 @@
 package launch
 
 import (
-	"cmp"
 	"path"
 	"regexp"
 	"slices"
@@ -13,7 +12,7 @@ import (
 
 // findDeletions appends to l.Deleted each state file that one of the commands deletes or may delete.
 func (l *launch) findDeletions(commands []command) {
-	dir := cmp.Or(l.kubeletFlag("root-dir"), node.StateDir)
+	dir := StateDir(l.Args.Strings())
 	for _, c := range commands {
 		for _, f := range kubelet.Files() {
 			if when := l.whenDeletes(c, path.Clean(f.Path(dir))); when != "" {
@@ -34,8 +33,8 @@ func (l *launch) whenDeletes(c command, file string) node.When {
 		operands = operands[:max(len(operands)-1, 0)]
 	case "find":
 		below := len(operands) > 0 && strings.HasPrefix(file, l.absolutePath(operands[0].Text)+"/")
-		deletes := c.hasArg("-delete") || c.hasArg("rm")
-		if below && deletes && matchesGlob(lastWord(c.flagValues("name")).Text, path.Base(file)) {
+		deletes := c.hasArg("-delete") || slices.ContainsFunc(operands, func(w word) bool { return path.Base(w.Text) == "rm" })
+		if below && deletes && mayFind(c, path.Base(file)) {
 			return node.Maybe
 		}
 		return ""
@@ -43,12 +42,16 @@ func (l *launch) whenDeletes(c command, file string) node.When {
 		return ""
 	}
 	recursive := slices.ContainsFunc(operands, func(w word) bool { return recursiveFlag.MatchString(w.Text) })
+	takesDirectories := recursive || c.baseName() == "mv"
 	for _, w := range operands {
 		// systemd passes wildcards on as they are; only a shell expands them.
 		names := func(file string) bool {
 			return l.absolutePath(w.Text) == file || (c.scripted && matchesGlob(l.absolutePath(w.Text), file))
 		}
-		hit := names(file) || (recursive && names(path.Dir(file)))
+		hit := names(file)
+		for dir := path.Dir(file); takesDirectories && dir != "/" && dir != "."; dir = path.Dir(dir) {
+			hit = hit || names(dir)
+		}
 		sameBaseName := matchesGlob(path.Base(w.Text), path.Base(file)) && !strings.HasSuffix(w.Text, "*")
 		switch {
 		case hit && !c.conditional:
@@ -58,6 +61,18 @@ func (l *launch) whenDeletes(c command, file string) node.When {
 		}
 	}
 	return ""
+}
+
+// mayFind reports whether the find command c may select a regular file with that name. Only -name and -type can rule
+// it out, and only if no operator negates them.
+func mayFind(c command, name string) bool {
+	if c.hasArg("!") || c.hasArg("-not") {
+		return true
+	}
+	patterns, types := c.flagValues("name"), c.flagValues("type")
+	nameFits := patterns == nil || slices.ContainsFunc(patterns, func(w word) bool { return matchesGlob(w.Text, name) })
+	typeFits := types == nil || slices.ContainsFunc(types, func(w word) bool { return strings.Contains(w.Text, "f") })
+	return nameFits && typeFits
 }
 
 var recursiveFlag = regexp.MustCompile(`^(-[a-z]*[rR][a-z]*|--recursive)$`)
