@@ -10,7 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
-// pool is what no pod holds. Its parts are replaced, never changed, so a copy is independent.
+// pool is the CPUs, memory and devices that are assigned to no pod. Its maps and slices are replaced, never changed, so
+// a copy of it is independent.
 type pool struct {
 	cpus    freeCPUs
 	memory  freeMemory
@@ -32,8 +33,8 @@ func withEntry[K comparable, V any](m map[K]V, key K, value V) map[K]V {
 	return out
 }
 
-// attempt is the admission of one pod. As in a kubelet, what it has taken from the pool
-// before a rejection stays taken.
+// attempt is one simulated admission of one pod: the kubelet, the pod, what is free and what the pod holds. As in a
+// kubelet, what the pod takes before it is rejected stays taken.
 type attempt struct {
 	*Kubelet
 	pod  *Pod
@@ -51,12 +52,12 @@ type attempt struct {
 	reusableDevices map[kubelet.ResourceName][]device
 }
 
-// alignment returns the affinity for a new assignment. It is computed on demand, since
-// most pods need none after a restart.
+// alignment returns the NUMA affinity that the topology manager has chosen for a new assignment. It is a function so
+// that it is computed on demand: most pods need no new assignment after a restart.
 type alignment func() affinity
 
-// admit runs the topology, device, CPU and memory managers on the pod, moving what they assign from a.free to
-// a.held. It returns the first rejection, or nil.
+// admit simulates the topology, device, CPU and memory managers for the pod. What they assign moves from the attempt's
+// free resources to those that the pod holds. It returns the first rejection, or nil.
 func (a *attempt) admit() *Rejection {
 	var aligned alignment
 	var r *Rejection
@@ -93,8 +94,9 @@ func (a *attempt) admit() *Rejection {
 	return nil
 }
 
-// blameEmptyStatus changes the cause of a rejection in pod scope to EmptyStatus if the pod needs
-// exclusive CPUs, and one of its containers has some although its request reads as zero.
+// blameEmptyStatus changes the cause of a pod-scope rejection to EmptyStatus if that is the real reason: the kubelet
+// takes a container's request from a pod status that has none, and so reads zero for a container that has exclusive
+// CPUs.
 func (a *attempt) blameEmptyStatus(r *Rejection) {
 	for _, c := range a.pod.containers {
 		if c.readsAsZero && !a.held.cpus[c.name].IsEmpty() && a.podCPUCount() > 0 {
@@ -105,8 +107,8 @@ func (a *attempt) blameEmptyStatus(r *Rejection) {
 	}
 }
 
-// leavesUnpinned reports whether an admitted container lacks the exclusive CPUs or the memory that
-// it requests, because its request reads as zero.
+// leavesUnpinned reports whether an admitted container ends up without the exclusive CPUs or the memory that it
+// requests, because the kubelet takes its request from a pod status that has none.
 func (a *attempt) leavesUnpinned(c container) bool {
 	if !c.readsAsZero || !a.getsExclusive(c) {
 		return false
@@ -172,8 +174,9 @@ func (a *attempt) getsExclusive(c container) bool {
 	return a.isManaged() && (c.guaranteed || !a.managesPodLevel())
 }
 
-// exhaustsSharedPool reports whether the exclusive containers of a pod use up a pod-level resource
-// in total, although another container has to share the rest. exclusiveNeed is empty for those that share.
+// exhaustsSharedPool reports whether a pod's exclusive containers use up one of its pod-level resources, given in
+// total, and so leave nothing for a container that has to share the rest. exclusiveNeed returns what a container gets
+// exclusively, and nothing for one that shares.
 func (a *attempt) exhaustsSharedPool(total amounts, exclusiveNeed func(container) amounts) bool {
 	used, anyShares := amounts{}, false
 	exhausted := func() bool {

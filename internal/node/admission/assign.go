@@ -10,7 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
-// NewEntries are the entries that a kubelet would make for waiting pods.
+// NewEntries are the CPU and memory entries that a kubelet would make for pods of type [WaitingPod], and the pods for
+// which that fails.
 type NewEntries struct {
 	// CPUs and Memory are by pod and container. Memory includes the entries of init containers
 	// that shrink, because a later container reuses their memory.
@@ -25,9 +26,9 @@ type NewEntries struct {
 // assignRounds bounds how often the pods are tried in another order.
 const assignRounds = 8
 
-// AssignWaiting chooses CPUs and memory for the containers of the pods that lack them. All pods fitted
-// once, but in an unknown order. So it tries the largest first, and then again with the failed pods in
-// front, up to assignRounds times. It returns the round in which the fewest pods failed.
+// AssignWaiting chooses CPUs and memory for the containers that need entries but do not run. All these pods fitted
+// once, but in an unknown order. So it tries the largest first, and then again with the failed pods in front, up to
+// assignRounds times. It returns the result in which the fewest pods failed.
 func (k *Kubelet) AssignWaiting(pods []WaitingPod) NewEntries {
 	held := map[string]assignments{}
 	for _, r := range k.residents {
@@ -52,15 +53,15 @@ func (k *Kubelet) AssignWaiting(pods []WaitingPod) NewEntries {
 	return best
 }
 
-// assignInOrder is one round of AssignWaiting. held is what each pod has already, by UID. A pod that
-// fails takes nothing from the pool.
+// assignInOrder chooses the missing CPUs and memory for the pods, in the given order. held is what each pod has
+// already, by UID. A pod that does not fit takes nothing.
 func (k *Kubelet) assignInOrder(pods []WaitingPod, held map[string]assignments) NewEntries {
 	out := NewEntries{CPUs: map[string]map[string]cpuset.CPUSet{}, Memory: kubelet.ContainerMemory{}, Failed: map[string]string{}}
 	k.resetSimulation()
 	free := k.initial
 	for _, w := range pods {
 		before := held[w.UID]
-		a := attempt{Kubelet: k, pod: w.spec(before), free: free, held: before}
+		a := attempt{Kubelet: k, pod: w.toPod(before), free: free, held: before}
 		switch r := a.assignMissing(&w); {
 		case k.err != nil:
 			out.Failed[w.UID] = k.err.Error()
@@ -75,9 +76,9 @@ func (k *Kubelet) assignInOrder(pods []WaitingPod, held map[string]assignments) 
 	return out
 }
 
-// findCramped returns the pods whose unlisted init containers would not fit into free, by the kind of
-// file. The kubelet will assign to such a container by itself, without reusing anything. Nothing
-// records its size, so it counts as large as the pod.
+// findCramped returns the pods that may have an init container which no file lists, and for which free has no room, by
+// the kind of state file. The kubelet would assign to such a container anew, without reusing anything. Its size is not
+// recorded, so it counts as large as its pod.
 func (k *Kubelet) findCramped(pods []WaitingPod, free pool) map[kubelet.Kind][]string {
 	cramped := map[kubelet.Kind][]string{}
 	for _, w := range pods {
@@ -104,8 +105,9 @@ func (k *Kubelet) findCramped(pods []WaitingPod, free pool) map[kubelet.Kind][]s
 	return cramped
 }
 
-// spec returns the pod with what its containers request of CPUs, memory and the devices that they hold.
-func (w *WaitingPod) spec(held assignments) *Pod {
+// toPod converts the waiting pod to a Guaranteed Pod for admission. Each container requests its exclusive CPUs, its
+// memory, and as many devices as it has in held.
+func (w *WaitingPod) toPod(held assignments) *Pod {
 	pod := &Pod{guaranteed: true}
 	for _, c := range w.containers {
 		next := container{name: c.name, guaranteed: true, requests: withEntry(c.memory, cpu, int64(c.cpus)*1000)}
@@ -120,10 +122,10 @@ func (w *WaitingPod) spec(held assignments) *Pod {
 	return pod
 }
 
-func (w *WaitingPod) peakRequests() amounts { return w.spec(assignments{}).totalRequests() }
+func (w *WaitingPod) peakRequests() amounts { return w.toPod(assignments{}).totalRequests() }
 
-// assignMissing admits only those containers that lack an entry and whose request is known, and then
-// adds placeholders for init containers. It returns the first rejection, or nil.
+// assignMissing assigns CPUs and memory to those containers of a waiting pod that lack an entry and whose request is
+// known. Then it adds empty memory entries for init containers that need them. It returns the first rejection, or nil.
 func (a *attempt) assignMissing(w *WaitingPod) *Rejection {
 	var aligned alignment
 	for i, c := range a.pod.containers {
@@ -154,9 +156,9 @@ func (a *attempt) assignMissing(w *WaitingPod) *Rejection {
 	return nil
 }
 
-// hintsNearMemory returns the hints for container i, or in pod scope for its pod. If these have memory
-// already, one more hint keeps them on its NUMA nodes: a kubelet's own hints ignore blocks that differ
-// from the request.
+// hintsNearMemory returns the topology hints for the waiting pod's container at index i, or in pod scope for the whole
+// pod. If memory is assigned already, an extra hint keeps the new assignment on the same NUMA nodes. The kubelet's own
+// hints would not, if that memory differs from the request.
 func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
 	all, scope := a.containerHints(a.pod.containers[i]), w.containers[i:i+1]
 	if a.podScope {
@@ -172,8 +174,8 @@ func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
 	return append(all, hints{resource: memory, within: nodes, possible: nodes.contains, minimal: nodes.contains})
 }
 
-// computeReusable sets a.reusableCPUs and a.reusableMemory to what the init containers before container i
-// have. CPUs of the pod's other containers are excluded, even of later ones, which may have started first.
+// computeReusable works out which CPUs and memory the pod's container at index i may reuse: those of the init
+// containers before it. CPUs that any other container has are excluded, even a later one, which may have started first.
 func (a *attempt) computeReusable(i int) {
 	a.reusableCPUs, a.reusableMemory = cpuset.New(), map[mask]amounts{}
 	for _, c := range a.pod.containers[:i] {
@@ -214,9 +216,9 @@ func (a *attempt) shrinkInitContainers(i int) {
 	}
 }
 
-// addInitPlaceholders gives memory entries of zero bytes to the init containers that have none, if the
-// memory file is lost and the pod is still starting, which shows in an unstarted container that has
-// memory. Without entries, a kubelet would reserve memory for them on top of that of the others.
+// addInitPlaceholders gives a memory entry of zero bytes to each init container that has none, so that a kubelet does
+// not reserve memory for it on top of the others'. It does so only if memory_manager_state is lost and the pod is still
+// starting: it has an unstarted container with memory.
 func (a *attempt) addInitPlaceholders(w *WaitingPod) {
 	i := slices.IndexFunc(w.containers, func(c waitingContainer) bool { return !c.started && a.held.memory[c.name].nodes != 0 })
 	if i < 0 || !w.lostMemory {

@@ -25,6 +25,7 @@ type layout struct {
 	threads       int  // of an average core
 }
 
+// place is the NUMA node, by index, and the socket of a CPU.
 type place struct {
 	node, socket int
 	reservedCore bool // a thread of its core is reserved
@@ -52,6 +53,8 @@ func newLayout(m *machine.Machine, reserved cpuset.CPUSet) layout {
 	return l
 }
 
+// socketsOf returns the IDs of the sockets that have CPUs in these NUMA nodes. The CPUSet serves only as a set of
+// numbers.
 func (l *layout) socketsOf(nodes mask) cpuset.CPUSet {
 	var all []int
 	for i := range nodes.each {
@@ -155,23 +158,23 @@ func (a *attempt) podCPUHints() []hints {
 	return a.cpuHints(all, need)
 }
 
-// assignedCPUHints returns hints around the CPUs that are already assigned. If their number is not need, nothing
-// fits; with the resize gate on, the answer becomes unknown.
-func (a *attempt) assignedCPUHints(own cpuset.CPUSet, need int) []hints {
-	if own.Size() == need {
-		return a.cpuHints(own, need)
+// assignedCPUHints returns the topology hints for a container or pod that requests need CPUs and has some assigned
+// already. If it has another number, no hint fits; where exclusive CPUs can be resized, the simulation also gives up.
+func (a *attempt) assignedCPUHints(assigned cpuset.CPUSet, need int) []hints {
+	if assigned.Size() == need {
+		return a.cpuHints(assigned, need)
 	}
 	if a.resizeGate {
-		a.giveUp(fmt.Errorf("a resize from %d to %d exclusive CPUs is not simulated", own.Size(), need))
+		a.giveUp(fmt.Errorf("a resize from %d to %d exclusive CPUs is not simulated", assigned.Size(), need))
 	}
 	return []hints{noHints(cpu)}
 }
 
-// cpuHints returns the sets of NUMA nodes that contain all CPUs in own, and enough free ones for the rest
-// of need. Preferred are those with as few nodes as need takes on an empty machine, or with
+// cpuHints returns the CPU manager's topology hints for need CPUs: the sets of NUMA nodes that contain all assigned
+// CPUs, and enough free ones for the rest. It prefers sets with as few nodes as an empty machine would need or, with
 // align-by-socket, as few sockets.
-func (a *attempt) cpuHints(own cpuset.CPUSet, need int) []hints {
-	required, free := a.countCPUs(own).nodes, a.free.cpus.byNode
+func (a *attempt) cpuHints(assigned cpuset.CPUSet, need int) []hints {
+	required, free := a.countCPUs(assigned).nodes, a.free.cpus.byNode
 	minNodes := a.narrowestMatch(a.cpuNodes, func(m mask) bool { return m.sum(a.cpusByNode) >= int64(need) }).count()
 	minSockets := 0
 	if nodesPerSocket := a.cpuNodes.count() / max(1, a.machine.Sockets); nodesPerSocket > 0 && a.cpuOptions[optionBySocket] {
@@ -181,13 +184,13 @@ func (a *attempt) cpuHints(own cpuset.CPUSet, need int) []hints {
 		resource: cpu,
 		within:   a.cpuNodes,
 		possible: func(m mask) bool {
-			return a.cpuNodes.contains(m) && m.contains(required) && m.sum(free) >= int64(need-own.Size())
+			return a.cpuNodes.contains(m) && m.contains(required) && m.sum(free) >= int64(need-assigned.Size())
 		},
 		minimal: func(m mask) bool {
 			return m.count() == minNodes || (minSockets > 0 && a.socketsOf(m).Size() == minSockets)
 		},
 	}
-	if own.IsEmpty() {
+	if assigned.IsEmpty() {
 		h.shortfall = func() string {
 			return describeShortfall(cpu, int64(need)*1000, slices.Max(free)*1000, slices.Max(a.cpusByNode)*1000)
 		}
@@ -264,8 +267,9 @@ func (a *attempt) takeCPUs(name string, need int, nodes mask) (cpuset.CPUSet, *R
 	return own, nil
 }
 
-// selectCPUs picks count CPUs out of from as the static policy does, without assigning them. It returns none if
-// there are too few or the simulation gives up.
+// selectCPUs picks count CPUs out of from as the static policy does, without assigning them. From 1.38 on,
+// distribute-cpus-across-numa spreads them over at least as many NUMA nodes as hint has. It returns none if there are
+// too few, or if the simulation gives up.
 func (k *Kubelet) selectCPUs(from cpuset.CPUSet, count int, hint mask) cpuset.CPUSet {
 	if count == 0 || !k.spendEffort(effortPerCPU*len(k.places)) {
 		return cpuset.New()

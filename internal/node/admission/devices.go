@@ -7,6 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
+// device is one device of a device plugin, with its NUMA nodes.
 type device struct {
 	id    string
 	nodes mask // 0: it has no NUMA affinity, or none is known
@@ -29,9 +30,9 @@ func nodesOf(devices []device) (nodes mask) {
 	return nodes
 }
 
-func devicesExcept(devices, these []device) []device {
-	drop := make(map[string]bool, len(these))
-	for _, d := range these {
+func devicesExcept(devices, excluded []device) []device {
+	drop := make(map[string]bool, len(excluded))
+	for _, d := range excluded {
 		drop[d.id] = true
 	}
 	return slices.DeleteFunc(slices.Clone(devices), func(d device) bool { return drop[d.id] })
@@ -60,10 +61,12 @@ func (a *attempt) podDeviceHints() []hints {
 	return a.deviceHints(a.pod.totalRequests(), own)
 }
 
-// deviceHints returns the hints for each requested kind of device that has NUMA affinity; none before
-// the plugins have registered. A hint has to cover the devices in own, which are assigned already, or
-// else the reusable ones. If own has another number than is requested, nothing fits.
-func (a *attempt) deviceHints(requests amounts, own map[kubelet.ResourceName][]device) (all []hints) {
+// deviceHints returns the device manager's topology hints for each requested resource whose devices have NUMA affinity.
+// There are none before the plugins have registered.
+//
+// A hint must cover the devices that are assigned already, or else those reusable from init containers. If the number
+// assigned is not the one requested, no hint fits.
+func (a *attempt) deviceHints(requests amounts, assigned map[kubelet.ResourceName][]device) (all []hints) {
 	for _, name := range a.requestedDeviceResources(requests) {
 		need, within := requests[name], nodesOf(a.devices[name])
 		if a.noPlugins || within == 0 {
@@ -73,8 +76,8 @@ func (a *attempt) deviceHints(requests amounts, own map[kubelet.ResourceName][]d
 			within = a.allNodes()
 		}
 		free, required := a.free.devices[name], a.reusableDevices[name]
-		if len(own[name]) > 0 {
-			free, required = nil, own[name]
+		if len(assigned[name]) > 0 {
+			free, required = nil, assigned[name]
 			if int64(len(required)) != need {
 				all = append(all, noHints(name))
 				continue
@@ -140,6 +143,8 @@ func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
 	return nil
 }
 
+// rejectForLatePlugin returns the rejection of a container that does not seem to run, and whose device plugin has not
+// yet registered with the restarted kubelet.
 func rejectForLatePlugin(c container, name kubelet.ResourceName) *Rejection {
 	why := "it does not run"
 	if !c.stopped {

@@ -44,10 +44,10 @@ type Placement struct {
 	DeviceNodes []int `json:"deviceNUMANodes,omitempty"`
 }
 
-// Fit says whether the running kubelet would admit a new pod, and where it would place it. The verdict
-// is Unknown if it depends on a device plugin, or on requests that the node does not record. located
-// may be nil.
-func (k *Kubelet) Fit(pod *Pod, located holdings.DeviceNodes) Fit {
+// Fit says whether the running kubelet would admit a new pod, and where it would place it. reported are the devices
+// that this kubelet reports, or nil if it was not asked. The verdict is Unknown if it depends on a device plugin's
+// choice, or on requests that the node does not record.
+func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
 	k = new(*k) // a copy, since its devices are replaced below
 	k.resetSimulation()
 	free := k.poolWithoutGonePods()
@@ -57,9 +57,9 @@ func (k *Kubelet) Fit(pod *Pod, located holdings.DeviceNodes) Fit {
 		unchecked = append(unchecked, "which pods still run; all in the state files are counted")
 	}
 	requests := pod.totalRequests()
-	k.healthy = k.healthyDevices(located)
-	k.devices = k.withDeviceNodes(k.devices, located)
-	free.devices = k.withDeviceNodes(k.withoutUnhealthy(free.devices), located)
+	k.healthy = k.healthyDevices(reported)
+	k.devices = k.withDeviceNodes(k.devices, reported)
+	free.devices = k.withDeviceNodes(k.withoutUnhealthy(free.devices), reported)
 	for _, name := range requests.sortedNames() {
 		_, hasPlugin := k.devices[name]
 		switch {
@@ -67,7 +67,7 @@ func (k *Kubelet) Fit(pod *Pod, located holdings.DeviceNodes) Fit {
 			k.giveUp(fmt.Errorf("no device plugin on this node has registered %s", name))
 		case !hasPlugin && name != cpu && name != podCount && !isMemory(name):
 			unchecked = append(unchecked, "the request for "+string(name))
-		case hasPlugin && located[string(name)] == nil && k.deviceAffinityMayMatter(name, requests[name], free):
+		case hasPlugin && reported[string(name)] == nil && k.deviceAffinityMayMatter(name, requests[name], free):
 			k.giveUp(fmt.Errorf("only the running kubelet knows the NUMA nodes of free %s devices", name))
 		}
 	}
@@ -81,7 +81,7 @@ func (k *Kubelet) Fit(pod *Pod, located holdings.DeviceNodes) Fit {
 		// The devices may come from the NUMA nodes of either order, so these do not count as a difference.
 		for i := range min(len(fit.Containers), len(other.Containers)) {
 			var either []int
-			if located != nil { // the file has the NUMA nodes of only some devices
+			if reported != nil { // the file has the NUMA nodes of only some devices
 				either = k.numaIDs(k.maskOf(slices.Concat(fit.Containers[i].DeviceNodes, other.Containers[i].DeviceNodes)...))
 			}
 			fit.Containers[i].DeviceNodes, other.Containers[i].DeviceNodes = either, either
@@ -111,12 +111,12 @@ func (k *Kubelet) deviceAffinityMayMatter(name kubelet.ResourceName, request int
 	return aligns && enoughFree && (hasAffinity || affinityUnknown)
 }
 
-// healthyDevices returns the devices that plugins offer. The kubelet's file lags behind when a
-// plugin stops, so the running kubelet's own list counts too.
-func (k *Kubelet) healthyDevices(located holdings.DeviceNodes) map[kubelet.ResourceName][]device {
+// healthyDevices returns the devices that the device checkpoint lists as registered, less those missing from what the
+// running kubelet has reported. The checkpoint lags behind when a plugin stops.
+func (k *Kubelet) healthyDevices(reported holdings.DeviceNodes) map[kubelet.ResourceName][]device {
 	healthy := map[kubelet.ResourceName][]device{}
 	for name, all := range k.healthy {
-		healthy[name] = slices.DeleteFunc(slices.Clone(all), func(d device) bool { return located.IsUnhealthy(string(name), d.id) })
+		healthy[name] = slices.DeleteFunc(slices.Clone(all), func(d device) bool { return reported.IsUnhealthy(string(name), d.id) })
 	}
 	return healthy
 }
@@ -130,13 +130,14 @@ func (k *Kubelet) withoutUnhealthy(devices map[kubelet.ResourceName][]device) ma
 	return offered
 }
 
-// withDeviceNodes returns a copy of the devices with the NUMA nodes that are known.
-func (k *Kubelet) withDeviceNodes(devices map[kubelet.ResourceName][]device, located holdings.DeviceNodes) map[kubelet.ResourceName][]device {
+// withDeviceNodes returns a copy of the devices, each with the NUMA nodes added that the running kubelet has reported
+// for it.
+func (k *Kubelet) withDeviceNodes(devices map[kubelet.ResourceName][]device, reported holdings.DeviceNodes) map[kubelet.ResourceName][]device {
 	devices = maps.Clone(devices)
 	for name, all := range devices {
 		devices[name] = slices.Clone(all)
 		for i, d := range all {
-			devices[name][i].nodes |= k.maskOf(located[string(name)][d.id]...)
+			devices[name][i].nodes |= k.maskOf(reported[string(name)][d.id]...)
 		}
 	}
 	return devices

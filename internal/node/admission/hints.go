@@ -38,7 +38,7 @@ type mask uint64
 func (m mask) count() int           { return bits.OnesCount64(uint64(m)) }
 func (m mask) contains(o mask) bool { return m&o == o }
 
-// each yields the indices in ascending order.
+// each yields the indices of the NUMA nodes in the set, in ascending order.
 func (m mask) each(yield func(int) bool) {
 	for ; m != 0; m &= m - 1 { // clears the lowest bit
 		if !yield(bits.TrailingZeros64(uint64(m))) {
@@ -55,8 +55,8 @@ func (m mask) sum(byNode []int64) (total int64) {
 	return total
 }
 
-// indexAmong returns a compact index for the intersection of m and within: one bit for each node of within.
-// The AND of two such indices is the index of the intersection of their sets.
+// indexAmong numbers the subsets of within from 0 up, and returns the number of its intersection with m. Each NUMA node
+// of within is one bit, so the AND of two such numbers is the number of the intersection of their sets.
 func (m mask) indexAmong(within mask) (index int) {
 	for i := range within.each {
 		index = index<<1 | int(m>>i&1)
@@ -64,8 +64,8 @@ func (m mask) indexAmong(within mask) (index int) {
 	return index
 }
 
-// hints are the sets of NUMA nodes that can provide one resource. A kubelet lists them and
-// merges the product of the lists; predicates let the search stop at the first match.
+// hints are the topology hints for one resource: the sets of NUMA nodes that can provide it, and which of them are
+// preferred. A kubelet lists all these sets; here they are predicates, so that a search can stop at the first match.
 type hints struct {
 	resource kubelet.ResourceName
 	within   mask // the NUMA nodes whose subsets the kubelet tries
@@ -83,7 +83,8 @@ func noHints(resource kubelet.ResourceName) hints {
 	return hints{resource: resource, possible: never, minimal: never}
 }
 
-// affinity is the topology manager's choice. Without nodes, each manager chooses for itself.
+// affinity is the set of NUMA nodes that the topology manager has chosen, and whether that is a preferred one. If it is
+// empty, each manager chooses for itself.
 type affinity struct {
 	nodes     mask
 	preferred bool
@@ -171,7 +172,7 @@ func (k *Kubelet) totalDistance(m mask) (total int) {
 	return total
 }
 
-// commonNodes returns the NUMA nodes that the hints of all resources can name.
+// commonNodes returns the NUMA nodes that can occur in the hints of every resource. A merged hint is a subset of these.
 func (k *Kubelet) commonNodes(all []hints) mask {
 	common := k.allNodes()
 	for _, h := range all {
@@ -201,9 +202,11 @@ func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
 	return affinity{}, false
 }
 
-// bestEffortAffinity returns what best-effort takes if the resources share no preferred set. It is an
-// intersection of one hint of each resource: the largest that is no wider than the most demanding
-// resource needs, or else the smallest, or else all nodes. Resources that fit nowhere are ignored.
+// bestEffortAffinity returns the NUMA nodes that the policy best-effort picks if no set is preferred by all resources.
+// Resources that fit nowhere are ignored.
+//
+// The candidates are the intersections of one hint of each resource. It picks the largest that has no more nodes than
+// the most demanding resource needs, or else the smallest, or else all nodes.
 func (k *Kubelet) bestEffortAffinity(all []hints) mask {
 	all = slices.DeleteFunc(slices.Clone(all), func(h hints) bool { return k.narrowestMatch(h.within, h.possible) == 0 })
 	if k.err != nil || len(all) == 0 {
@@ -226,8 +229,9 @@ func (k *Kubelet) bestEffortAffinity(all []hints) mask {
 	return cmp.Or(k.bestMatch(common, isReached), k.allNodes())
 }
 
-// intersectWithHints returns the intersections of each reached set with each set that h allows.
-// Sets are marked at their index among the subsets of common.
+// intersectWithHints does one step of merging hints: it returns the intersections of each set of NUMA nodes in reached
+// with each set that h allows. Both reached and the result have a flag for each subset of common, at the index that
+// [mask.indexAmong] gives.
 func (k *Kubelet) intersectWithHints(reached []bool, h hints, common mask) []bool {
 	var possible []int
 	for _, m := range k.subsetsOf(h.within) {

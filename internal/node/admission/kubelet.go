@@ -18,6 +18,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
+// topologyPolicy is a value of topologyManagerPolicy.
 type topologyPolicy string
 
 // The topology manager's policies. The fourth, restricted, is the default case wherever they are compared.
@@ -27,7 +28,9 @@ const (
 	singleNUMANode topologyPolicy = "single-numa-node"
 )
 
-// Kubelet is a kubelet whose managers have read their files. It is not safe for concurrent use.
+// Kubelet is a simulated kubelet that has started, and is about to admit pods: its settings, what is free and what each
+// pod holds. A simulation that is too large or lacks evidence gives up, which makes its answer unknown. It is not safe
+// for concurrent use.
 type Kubelet struct {
 	rules
 	settings
@@ -68,8 +71,8 @@ type settings struct {
 	recordsPodLevel bool // allocated_pods_state has pod-level requests
 }
 
-func settingsOf(q *startup.Input, release string) settings {
-	c := q.SettingsIn(release)
+func settingsOf(in *startup.Input, release string) settings {
+	c := in.SettingsIn(release)
 	strategy := c.TopologyManagerPolicyOptions["numa-allocation-strategy"]
 	return settings{
 		staticCPUs:      c.StaticCPU(),
@@ -96,22 +99,22 @@ func enabledOptions(options map[string]string) map[string]bool {
 	return on
 }
 
-// New returns the kubelet as it is after start, the simulated start for q. A manager that has
-// no state in start takes no part.
-func New(q *startup.Input, start *startup.Result) *Kubelet {
+// New returns the simulated kubelet of a node, ready to admit pods. start is the result of [startup.Start] for the same
+// input. A CPU or memory manager that has no state in start assigns nothing.
+func New(in *startup.Input, start *startup.Result) *Kubelet {
 	reserved := cpulist.Set(start.ReservedCPUs)
 	k := &Kubelet{
-		rules:    rulesOf(start.Release, q.SettingsIn(start.Release).Version),
-		room:     RoomOf(q, start),
-		settings: settingsOf(q, start.Release),
-		machine:  &q.Machine,
+		rules:    rulesOf(start.Release, in.SettingsIn(start.Release).Version),
+		room:     RoomOf(in, start),
+		settings: settingsOf(in, start.Release),
+		machine:  &in.Machine,
 		subsets:  map[mask][]mask{},
-		layout:   newLayout(&q.Machine, reserved),
+		layout:   newLayout(&in.Machine, reserved),
 	}
 	k.selector = sync.OnceValue(func() cpualloc.Selector { return cpualloc.NewTopology(k.machine).Selector(start.Release, k.cpuOptions) })
-	if q.Previous != "" && q.Previous != start.Release {
+	if in.Previous != "" && in.Previous != start.Release {
 		k.otherRelease = true
-		k.statusesEmpty = !q.SettingsIn(q.Previous).GateOn(startup.GateInPlaceResize) && !writesStatus.Has(q.Previous)
+		k.statusesEmpty = !in.SettingsIn(in.Previous).GateOn(startup.GateInPlaceResize) && !writesStatus.Has(in.Previous)
 	}
 	pods := heldByPod{}
 	k.staticCPUs = k.staticCPUs && start.CPU != nil
@@ -122,10 +125,10 @@ func New(q *startup.Input, start *startup.Result) *Kubelet {
 	if k.staticMemory {
 		k.readMemory(start.Memory, pods)
 	}
-	if st, ok := q.Content(startup.DeviceCheckpoint).(*kubelet.DeviceState); ok {
+	if st, ok := in.Content(startup.DeviceCheckpoint).(*kubelet.DeviceState); ok {
 		k.readDevices(st, pods)
 	}
-	k.readPods(q, pods, start.CPUWritten || start.MemoryWritten)
+	k.readPods(in, pods, start.CPUWritten || start.MemoryWritten)
 	return k
 }
 
@@ -162,8 +165,8 @@ func (k *Kubelet) numaIDs(m mask) (ids []int) {
 	return ids
 }
 
-// readCPUs loads a CPU state: the unreserved shared CPUs become k.initial.cpus, and each entry goes to its pod in
-// pods.
+// readCPUs loads the content of cpu_manager_state. The shared CPUs that are not reserved become the free ones, and each
+// entry is added to pods.
 func (k *Kubelet) readCPUs(st *kubelet.CPUState, reserved cpuset.CPUSet, pods heldByPod) {
 	k.initial.cpus = k.countCPUs(cpulist.Set(st.DefaultCPUSet).Difference(reserved))
 	for e := range holdings.Entries(st) {
@@ -179,8 +182,8 @@ func (k *Kubelet) restoresEntry(e holdings.Entry) bool {
 	return e.Pod != "" && (e.Container != holdings.WholePod || k.podManagersGate)
 }
 
-// readMemory loads a memory state: free and allocatable memory by NUMA node go to k, and each entry to its pod in
-// pods.
+// readMemory loads the content of memory_manager_state: the free and allocatable memory of each NUMA node. Each entry
+// is added to pods.
 func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods heldByPod) {
 	free := &k.initial.memory
 	free.bytes, k.allocatableMemory = memoryTable{}, memoryTable{}
@@ -213,8 +216,8 @@ func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods heldByPod) {
 	}
 }
 
-// readDevices loads the device checkpoint: all devices and the free ones go to k, and each assignment to its pod
-// in pods.
+// readDevices loads the content of the device checkpoint: which devices exist, which are healthy and which are free.
+// Each assignment is added to pods.
 func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 	assigned := map[kubelet.ResourceName]map[string]mask{}
 	list := func(nodes map[string]mask) (all []device) {

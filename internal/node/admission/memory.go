@@ -17,7 +17,8 @@ type blocks struct {
 // memoryTable is bytes by type and NUMA node.
 type memoryTable map[kubelet.ResourceName][]int64
 
-// covers reports whether the NUMA nodes, together with extra, have the memory that is needed.
+// covers reports whether the table has enough of each needed type of memory on these NUMA nodes together. extra is
+// memory that may be used as well, such as what init containers leave.
 func (t memoryTable) covers(nodes mask, need, extra amounts) bool {
 	for name, size := range need {
 		if nodes.sum(t[name])+extra[name] < size {
@@ -27,6 +28,7 @@ func (t memoryTable) covers(nodes mask, need, extra amounts) bool {
 	return true
 }
 
+// freeMemory is the unassigned memory of each NUMA node, and the groups into which assignments have tied the nodes.
 type freeMemory struct {
 	bytes memoryTable
 	// A NUMA node that has blocks belongs to the group of the last one, and is offered
@@ -135,8 +137,9 @@ func (a *attempt) podMemoryHints() []hints {
 	return a.memoryHints(need)
 }
 
-// hintsFor prefers the NUMA nodes of assigned memory, however many they are. Blocks that differ
-// from the request give no hint, which the topology manager treats as no preference.
+// hintsFor returns the topology hint for a container that has this memory assigned already: exactly its NUMA nodes, as
+// preferred. If the assigned sizes differ from need there is no hint, which the topology manager treats as no
+// preference.
 func (b blocks) hintsFor(need amounts) []hints {
 	if len(need) == 0 || !maps.Equal(b.sizes, need) {
 		return nil
@@ -234,8 +237,8 @@ func (a *attempt) assignMemory(c container, aligned alignment) *Rejection {
 	return nil
 }
 
-// updateReusableMemory offers an init container's memory to the containers after it, and subtracts that
-// of any other container from what is on offer.
+// updateReusableMemory updates the memory that later containers of the pod may reuse, after a container has got its
+// own. An init container's memory becomes reusable, and any other container's is subtracted.
 func (a *attempt) updateReusableMemory(c container) {
 	own := a.held.memory[c.name]
 	if c.role != initContainer && a.reusableMemory[own.nodes] == nil {

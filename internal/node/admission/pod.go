@@ -85,6 +85,7 @@ type Pod struct {
 	containers []container // init containers and sidecars first, in the order of the spec
 }
 
+// role says whether a container is an app container, an init container or a sidecar.
 type role int
 
 const (
@@ -93,6 +94,7 @@ const (
 	sidecar
 )
 
+// container is one container of a Pod, as the simulated managers see it.
 type container struct {
 	name             string
 	role             role
@@ -115,7 +117,7 @@ func roleOf(r inventory.Role) role {
 	return appContainer
 }
 
-// NewPod returns a pod that is not on the node yet.
+// NewPod converts the spec of a pod that is not on the node yet to the form that [Kubelet.Fit] takes.
 func NewPod(spec *inventory.Spec) *Pod {
 	pod := &Pod{Name: spec.Name, overhead: amountsOf(spec.Overhead)}
 	for _, known := range spec.Containers {

@@ -108,10 +108,10 @@ func (a *attempt) describeHints(h hints) string {
 	return text + " (" + h.shortfall() + ")"
 }
 
-// rejectForMemory returns the memory manager's rejection, which says what each group of NUMA nodes has free.
-// on are the nodes to which the container is bound; 0: none. need is empty for a container that shares its
-// pod's memory.
-func (a *attempt) rejectForMemory(need amounts, on mask) *Rejection {
+// rejectForMemory returns the memory manager's rejection, which says what each group of NUMA nodes has free. boundTo
+// are the nodes on which the memory has to be, or 0 for any. need is empty for a container that shares its pod's
+// memory.
+func (a *attempt) rejectForMemory(need amounts, boundTo mask) *Rejection {
 	if len(need) == 0 {
 		return a.rejectForShortage(memory, "this release finds no NUMA nodes for a container that shares its pod's memory")
 	}
@@ -134,11 +134,11 @@ func (a *attempt) rejectForMemory(need amounts, on mask) *Rejection {
 		}
 	}
 	detail := "it needs " + strings.Join(needs, " and ")
-	if on != 0 {
-		detail += " on NUMA " + a.numaList(on)
+	if boundTo != 0 {
+		detail += " on NUMA " + a.numaList(boundTo)
 	}
 	detail += "; free: " + strings.Join(groups, ", ")
-	if on.count() != 1 && free.bytes.covers(a.allNodes(), need, nil) {
+	if boundTo.count() != 1 && free.bytes.covers(a.allNodes(), need, nil) {
 		detail += "; NUMA nodes that are in use cannot be combined"
 	}
 	return a.rejectForShortage(memory, detail)
@@ -161,7 +161,8 @@ func formatAmount(name kubelet.ResourceName, n int64) string {
 	return fmt.Sprintf("%d of %s", n, name)
 }
 
-// formatBytes rounds down, so that too little never reads as enough.
+// formatBytes formats an amount of memory for people, such as "1.5 GiB". It rounds down, so that too little never reads
+// as enough.
 func formatBytes(bytes int64) string {
 	switch {
 	case bytes < 1<<20:

@@ -42,7 +42,8 @@ var writesStatus = kubelet.Span{From: "1.33"}
 // runningAttemptBackports are the first patch releases that have findsRunningAttempt.
 var runningAttemptBackports = map[string]int{"1.34": 7, "1.35": 4}
 
-// rulesOf returns the rules of a minor release. Without the full version, no backport counts.
+// rulesOf returns the admission rules of a minor release such as "1.35". version is the full version, which decides
+// about fixes backported to patch releases; if it is empty, none of those count.
 func rulesOf(minor, version string) rules {
 	from := func(first string) bool { return kubelet.Span{From: first}.Has(minor) }
 	patch, _ := release.PatchOf(version)

@@ -15,7 +15,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// resident is a pod of the inventory, as the managers of the simulated kubelet see it.
+// resident is a pod that is or was on the node, with the assignments that the simulated kubelet has restored for it. If
+// its spec is not known, it has several candidate specs that fit the evidence.
 type resident struct {
 	*inventory.Pod
 	held assignments
@@ -32,12 +33,16 @@ type resident struct {
 	lostAssignments bool
 }
 
-// certainlyExists reports whether the pod exists by more than a cgroup whose containers cannot be read.
-func (r *resident) certainlyExists() bool {
-	return r.Presence == inventory.Exists && (r.HasRunningContainer() || r.Spec != nil || r.Observed.Unknown == "")
+// isKnownToExist reports whether the pod is certainly still on the node. A cgroup whose containers could not be read is
+// not enough, since it may be a leftover; the pod then also needs a running container or a known spec.
+func (r *resident) isKnownToExist() bool {
+	if r.Presence != inventory.Exists {
+		return false
+	}
+	return r.HasRunningContainer() || r.Spec != nil || r.Observed.Unknown == ""
 }
 
-// heldByPod is what the managers have restored, by UID.
+// heldByPod is the assignments that the managers have restored from their state files, by pod UID.
 type heldByPod map[string]assignments
 
 func (all heldByPod) getOrAdd(uid string) assignments {
@@ -51,22 +56,23 @@ func (all heldByPod) getOrAdd(uid string) assignments {
 	return all[uid]
 }
 
-// readPods fills k.residents with the pods of the inventory and their assignments. fresh says that a
-// manager has begun an empty file, so that pods without assignments are about to get them.
-func (k *Kubelet) readPods(q *startup.Input, held heldByPod, fresh bool) {
-	inv := q.Inventory()
-	k.podsKnown, k.initListed = inv.Complete || q.Specs.Listed, !inv.InitUnlisted
+// readPods adds each pod of the node's inventory to the kubelet, with what it holds. startedEmpty says that the CPU or
+// memory manager has started from a missing or empty file, so that Guaranteed pods are about to get new assignments.
+func (k *Kubelet) readPods(in *startup.Input, held heldByPod, startedEmpty bool) {
+	inv := in.Inventory()
+	k.podsKnown, k.initListed = inv.Complete || in.Specs.Listed, !inv.InitUnlisted
 	for _, p := range inv.Pods {
 		r := &resident{Pod: p, held: held[p.UID]}
-		k.inferSpecs(r, fresh)
+		k.inferSpecs(r, startedEmpty)
 		k.residents = append(k.residents, r)
 	}
 }
 
-// inferSpecs sets r.specs: the real spec if it is known, or else those that the files and cgroups allow.
-// It sets r.specUnknown if they cannot be relied on. fresh is as in readPods.
-func (k *Kubelet) inferSpecs(r *resident, fresh bool) {
-	pod := r.podLevelSpec(fresh)
+// inferSpecs gives a pod its candidate specs: the real one if it is known, or else those that the state files and
+// cgroups allow. If these cannot be relied on, it notes why. startedEmpty says that the CPU or memory manager has
+// started from a missing or empty file.
+func (k *Kubelet) inferSpecs(r *resident, startedEmpty bool) {
+	pod := r.specWithoutContainers(startedEmpty)
 	r.specs = []*Pod{pod}
 	switch {
 	case len(r.Containers) > inventory.MaxContainers:
@@ -92,17 +98,19 @@ func (k *Kubelet) inferSpecs(r *resident, fresh bool) {
 	}
 }
 
-// podLevelSpec returns a spec that has the pod's QoS class and pod-level requests, but no containers yet.
-// If no pod-level requests are recorded, the pod's own CPU and memory entries stand in for them. fresh is
-// as in readPods.
-func (r *resident) podLevelSpec(fresh bool) *Pod {
+// specWithoutContainers begins a spec for the pod: whether it is Guaranteed, and its pod-level requests. If none are
+// recorded, its pod-level CPU and memory assignments stand in for them.
+//
+// startedEmpty says that the CPU or memory manager has started from a missing or empty file. A pod in a Guaranteed
+// cgroup then counts as Guaranteed even without assignments.
+func (r *resident) specWithoutContainers(startedEmpty bool) *Pod {
 	if r.PodLevel != nil {
 		return &Pod{podLevel: amountsOf(r.PodLevel.Requests), guaranteed: isGuaranteed(*r.PodLevel)}
 	}
 	// A Guaranteed pod that runs without any assignment may have pod-level resources that no file
 	// records, so the managers skip it. If it has lost its entries instead, that is a separate finding.
 	hasAssignments := len(r.held.cpus)+len(r.held.memory) > 0
-	awaitsAssignments := r.InGuaranteedCgroup && (fresh || r.waitsAsGuaranteed())
+	awaitsAssignments := r.InGuaranteedCgroup && (startedEmpty || r.waitsAsGuaranteed())
 	pod := &Pod{guaranteed: hasAssignments || awaitsAssignments}
 	assigned := amounts{}
 	assigned.add(r.held.memory[holdings.WholePod].sizes)
@@ -115,8 +123,8 @@ func (r *resident) podLevelSpec(fresh bool) *Pod {
 	return pod
 }
 
-// waitsAsGuaranteed reports whether a container has yet to start in a pod that its containers'
-// own resources make Guaranteed.
+// waitsAsGuaranteed reports whether the pod has a container that has not started, and is Guaranteed by the resources in
+// allocated_pods_state.
 func (r *resident) waitsAsGuaranteed() bool {
 	return r.hasUnstartedContainer() && r.Allocated.ContainerResources != nil && holdings.IsGuaranteed(r.Allocated)
 }
@@ -134,9 +142,9 @@ func (r *resident) hasUnstartedContainer() bool {
 	return slices.ContainsFunc(r.Containers, func(c inventory.Container) bool { return c.State == inventory.NotStarted })
 }
 
-// addKnownContainers adds the containers of a pod without a known spec to pod, and notes in r.unknownMemory
-// those whose memory request is not known. It leaves out a container without any sign of a request: that
-// is taken for a debug container, which is not admitted.
+// addKnownContainers adds to pod, a candidate spec for r, the containers that the state files and cgroups show. It
+// notes in r which ended containers have an unknown memory request. A container without any sign of a request is taken
+// for a debug container, which needs no admission, and is left out.
 func (k *Kubelet) addKnownContainers(r *resident, pod *Pod) {
 	needsMemoryBlocks := k.staticMemory && pod.guaranteed && pod.podLevel == nil
 	onlyPodLevelKnown := pod.podLevel != nil && r.Allocated.ContainerResources == nil
@@ -155,8 +163,9 @@ func (k *Kubelet) addKnownContainers(r *resident, pod *Pod) {
 	}
 }
 
-// needsPodLevelRequests reports whether the pod's admission may depend on pod-level requests
-// that its assignments do not settle.
+// needsPodLevelRequests reports whether the admission of r, with the candidate spec pod, may depend on pod-level
+// requests. It does if the managers use such requests and the pod may be Guaranteed, unless this release restores the
+// pod-level assignment that it has.
 func (k *Kubelet) needsPodLevelRequests(r *resident, pod *Pod) bool {
 	managersUseThem := k.podManagersGate && (k.podScope || !k.skipsSharedMemory)
 	keepsAssignment := pod.podLevel != nil && k.restoresPodLevel
@@ -217,9 +226,9 @@ func (r *resident) orderByCreation(pod *Pod) {
 	}
 }
 
-// guessOrders gives pod the likeliest order of containers: init containers first, and the largest CPU
-// request first. It adds to r.specs the other orders that can change an outcome: the init containers
-// reversed, and each other container as a sidecar before them.
+// guessOrders orders the containers of pod, the first candidate spec, when their real order is not known: init
+// containers first, and the largest CPU request first. It adds a further candidate spec for each other order that can
+// change the outcome: with the init containers reversed, and with each other container as a sidecar before them.
 func (r *resident) guessOrders(pod *Pod) {
 	all := pod.containers
 	slices.SortStableFunc(all, mostCPUFirst)
@@ -263,11 +272,11 @@ func (r *resident) withContainers(edit func(*container)) *resident {
 	return &edited
 }
 
-// asReplaced returns a static pod as the new pod that its manifest becomes. What it had under its
-// old UID stays taken.
+// asReplaced returns a static pod as it comes back under a new UID after an upgrade or rollback: without assignments,
+// and with no container running. What it held under its old UID is not freed.
 func (r *resident) asReplaced() *resident {
-	fresh := r.withContainers(func(c *container) { c.stopped = true })
-	fresh.replaced, fresh.held = true, assignments{}
-	fresh.lostAssignments = len(r.held.cpus)+len(r.held.memory)+len(r.held.devices) > 0
-	return fresh
+	replacement := r.withContainers(func(c *container) { c.stopped = true })
+	replacement.replaced, replacement.held = true, assignments{}
+	replacement.lostAssignments = len(r.held.cpus)+len(r.held.memory)+len(r.held.devices) > 0
+	return replacement
 }

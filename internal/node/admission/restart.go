@@ -11,7 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 )
 
-// Outcome is what a restart does to the pods. All that it does not name keep their assignments.
+// Outcome is what a restart of the kubelet does to the pods. Pods that it does not name keep their assignments.
 type Outcome struct {
 	Losses []Loss // by UID
 	// Unknown are the pods for which the evidence does not decide the outcome.
@@ -23,7 +23,7 @@ type Outcome struct {
 	Replaced []string
 }
 
-// Loss is a pod that is stopped or moved.
+// Loss is a pod that a restarted kubelet rejects, or that gets other CPUs, memory or devices than it had.
 type Loss struct {
 	Pod string `json:"pod"` // UID
 	// Rejection is nil if the pod goes on with other CPUs, memory or devices.
@@ -43,39 +43,40 @@ type UnknownOutcome struct {
 	OfRequests bool
 }
 
-// Restart admits all pods again, as a kubelet does at each start. Until it has seen them
-// all, it releases nothing: neither of pods that are gone nor of those that it rejects.
+// Restart simulates how the kubelet admits all its pods again after a start, and returns which pods lose something. As
+// in a real kubelet, nothing is freed meanwhile: neither the assignments of pods that are gone nor those of pods that
+// it rejects.
 func (k *Kubelet) Restart() (out Outcome) {
 	pods := k.podsToAdmit()
 	if len(pods) == 0 {
 		return out
 	}
 	k.resetSimulation()
-	trials := k.readmitAll(pods)
+	results := k.readmitAll(pods)
 	if k.err == nil {
-		out.Placeholders = k.findMemoryPlaceholders(pods, trials)
-		k.simulateUnknownMemory(pods, trials)
-		k.simulateEmptyStatuses(pods, trials)
+		out.Placeholders = k.findMemoryPlaceholders(pods, results)
+		k.simulateUnknownMemory(pods, results)
+		k.simulateEmptyStatuses(pods, results)
 	}
 	if k.err != nil {
 		return Outcome{Unknown: []UnknownOutcome{{Why: k.err.Error()}}}
 	}
-	k.rejectOvercommitted(trials)
-	for _, t := range trials {
-		_, hasPodCPUs := t.held.cpus[holdings.WholePod]
+	k.rejectOvercommitted(results)
+	for _, p := range results {
+		_, hasPodCPUs := p.held.cpus[holdings.WholePod]
 		reassignsPodCPUs := hasPodCPUs && k.podScope && !k.restoresPodLevel
-		losesPodLevelCPUs := reassignsPodCPUs && t.isRejectedOrMoved() && !t.kept
-		switch why := k.whyUnknown(t); {
+		losesPodLevelCPUs := reassignsPodCPUs && p.isRejectedOrMoved() && !p.kept
+		switch why := k.whyUnknown(p); {
 		case why != "" && losesPodLevelCPUs:
-			out.Losses = append(out.Losses, Loss{Pod: t.UID, Certain: true}) // the file alone shows that much
+			out.Losses = append(out.Losses, Loss{Pod: p.UID, Certain: true}) // the file alone shows that much
 		case why != "":
-			out.Unknown = append(out.Unknown, UnknownOutcome{Pod: t.UID, Why: why})
-		case t.isRejectedOrMoved():
-			certain := !t.kept && (t.rejection == nil || !t.moved) // all simulated restarts end alike
-			out.Losses = append(out.Losses, Loss{Pod: t.UID, Rejection: t.rejection, Certain: certain,
-				Unpinned: t.unpinned && t.rejection == nil, Replaced: t.replaced})
-		case t.replaced:
-			out.Replaced = append(out.Replaced, t.UID)
+			out.Unknown = append(out.Unknown, UnknownOutcome{Pod: p.UID, Why: why})
+		case p.isRejectedOrMoved():
+			certain := !p.kept && (p.rejection == nil || !p.moved) // all simulated restarts end alike
+			out.Losses = append(out.Losses, Loss{Pod: p.UID, Rejection: p.rejection, Certain: certain,
+				Unpinned: p.unpinned && p.rejection == nil, Replaced: p.replaced})
+		case p.replaced:
+			out.Replaced = append(out.Replaced, p.UID)
 		}
 	}
 	return out
@@ -97,10 +98,13 @@ func (k *Kubelet) podsToAdmit() (pods []*resident) {
 	return pods
 }
 
-// simulateEmptyStatuses simulates the first start after an upgrade from a kubelet that wrote no requests
-// into statuses, if this release reads them there. A pod that this start hurts gets that outcome as its
-// trial. Any other is marked as kept, so that a loss at a later start counts as uncertain.
-func (k *Kubelet) simulateEmptyStatuses(pods []*resident, trials []*trial) {
+// simulateEmptyStatuses simulates the first start after an upgrade, if this release reads requests from pod statuses
+// and the previous kubelet wrote none there. results are those of an ordinary restart of the same pods, and are updated
+// in place.
+//
+// A pod that the first start hurts gets that as its result. Any other counts as having kept its assignments once, which
+// makes a loss at a later start uncertain.
+func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) {
 	if !k.statusesEmpty || !k.readsStatus {
 		return
 	}
@@ -110,16 +114,17 @@ func (k *Kubelet) simulateEmptyStatuses(pods []*resident, trials []*trial) {
 	}
 	for i, first := range k.readmitAll(atFirst) {
 		if first.isRejectedOrMoved() {
-			*trials[i] = *first
-			trials[i].kept = first.kept || first.mayHaveCompletedApp()
+			*results[i] = *first
+			results[i].kept = first.kept || first.mayHaveCompletedApp()
 		} else {
-			trials[i].kept = true
+			results[i].kept = true
 		}
 	}
 }
 
-// trial collects what happens to one pod in all simulated restarts.
-type trial struct {
+// podResult collects what happens to one pod over all simulated restarts, which differ in the order of pods, in its
+// candidate spec and in whether device plugins have registered.
+type podResult struct {
 	*resident
 	kept, moved         bool // in at least one of them
 	unpinned            bool // it is moved to the shared pool
@@ -130,61 +135,74 @@ type trial struct {
 }
 
 // isRejectedOrMoved reports whether any simulated restart costs the pod its assignments.
-func (t *trial) isRejectedOrMoved() bool { return t.moved || t.rejection != nil }
+func (p *podResult) isRejectedOrMoved() bool { return p.moved || p.rejection != nil }
 
-// whyUnknown says why the outcome of a trial cannot be relied on; "": it can.
-func (k *Kubelet) whyUnknown(t *trial) string {
+// whyUnknown returns why the simulated result for a pod cannot be relied on, or "" if it can.
+func (k *Kubelet) whyUnknown(p *podResult) string {
 	switch {
-	case t.sizeDecides && !t.isRejectedOrMoved():
-		return "the memory request of the ended container " + t.unknownMemory[0] + " is not known"
-	case !t.isRejectedOrMoved():
-		return t.specUnknown // "" if its spec is known
-	case t.specUnknown != "" && t.specs[0].podLevel != nil:
-		return t.specUnknown
-	case t.specDecides:
+	case p.sizeDecides && !p.isRejectedOrMoved():
+		return "the memory request of the ended container " + p.unknownMemory[0] + " is not known"
+	case !p.isRejectedOrMoved():
+		return p.specUnknown // "" if its spec is known
+	case p.specUnknown != "" && p.specs[0].podLevel != nil:
+		return p.specUnknown
+	case p.specDecides:
 		return "the order of its containers is not known"
-	case t.certainlyExists():
+	case p.isKnownToExist():
 		return ""
-	case t.rejection != nil:
-		return "if it still runs, it risks " + t.rejection.String()
+	case p.rejection != nil:
+		return "if it still runs, it risks " + p.rejection.String()
 	}
 	return "if it still runs, it may get other CPUs or memory"
 }
 
-// readmitPod admits the pod once with each of its specs. If it uses devices, it does so both after and
-// before the plugins have registered. It records all outcomes in t, and returns what is free after one of
-// these cases; successive values of turn choose each in rotation.
-func (k *Kubelet) readmitPod(t *trial, free pool, turn int) pool {
-	left, cases := free, len(t.specs)
-	if len(t.held.devices) > 0 || (len(k.devices) > 0 && t.specs[0].NeedsDevices()) {
+// readmitPod simulates the admission of one pod after a restart, in each case that the evidence allows, and adds the
+// outcomes to its result. There is a case for each candidate spec; a pod with devices has each twice, with and without
+// registered device plugins.
+//
+// It returns what remains of free after one of these cases. Callers count turn up, so that each case gets its turn.
+func (k *Kubelet) readmitPod(p *podResult, free pool, turn int) pool {
+	left, cases := free, len(p.specs)
+	usesDevices := len(p.held.devices) > 0 || (len(k.devices) > 0 && p.specs[0].NeedsDevices())
+	if usesDevices {
 		cases *= 2
 	}
-	firstKept := false
+	keptWithFirstSpec := false
 	for i := range cases {
-		spec := i % len(t.specs)
-		a := attempt{Kubelet: k, pod: t.specs[spec], free: free, held: t.held, noPlugins: i >= len(t.specs)}
+		spec := i % len(p.specs)
+		a := attempt{Kubelet: k, pod: p.specs[spec], free: free, held: p.held, noPlugins: i >= len(p.specs)}
 		if !k.spendEffort(effortPerContainer * len(a.pod.containers)) {
 			break
 		}
 		rejection := a.admit()
-		unpinned := rejection == nil && slices.ContainsFunc(a.pod.containers, a.leavesUnpinned)
-		reassigned := t.lostAssignments || (a.tookFromPool && a.movesContainers(t.held))
-		moved := unpinned || (rejection == nil && reassigned)
-		t.unpinned = t.unpinned || unpinned
-		kept := rejection == nil && !moved
+		kept := p.addAttempt(&a, rejection)
 		if spec == 0 {
-			firstKept = kept
+			keptWithFirstSpec = kept
 		}
-		t.rejection = cmp.Or(t.rejection, rejection)
-		t.moved = t.moved || moved
-		t.kept = t.kept || kept
-		t.needsNewAssignments = t.needsNewAssignments || a.tookFromPool
-		t.specDecides = t.specDecides || kept != firstKept
+		p.specDecides = p.specDecides || kept != keptWithFirstSpec
 		if i == turn%cases {
 			left = a.free
 		}
 	}
 	return left
+}
+
+// addAttempt records how one finished admission of the pod has ended; rejection is nil if the pod was admitted. It
+// reports whether the pod kept its assignments in that admission.
+func (p *podResult) addAttempt(a *attempt, rejection *Rejection) (kept bool) {
+	p.needsNewAssignments = p.needsNewAssignments || a.tookFromPool
+	switch {
+	case rejection != nil:
+		p.rejection = cmp.Or(p.rejection, rejection)
+	case slices.ContainsFunc(a.pod.containers, a.leavesUnpinned):
+		p.moved, p.unpinned = true, true
+	case p.lostAssignments, a.tookFromPool && a.movesContainers(p.held):
+		p.moved = true
+	default:
+		p.kept = true
+		return true
+	}
+	return false
 }
 
 // movesContainers reports whether a new pod-level assignment gives an app container or a sidecar other
@@ -203,81 +221,82 @@ func (a *attempt) movesContainers(before assignments) bool {
 // Up to allOrders competing pods are tried in every order, and more in sampledOrders.
 const allOrders, sampledOrders = 5, 32
 
-// readmitAll simulates the restart in the orders of pods that matter, and returns a trial for each pod. The
-// kubelet's order is by creation time for each source of pods, and random among static pods.
-func (k *Kubelet) readmitAll(pods []*resident) []*trial {
-	var trials, competing, others []*trial
+// readmitAll simulates a restart with these pods, and returns a result for each, in the same order. The order in which
+// the kubelet admits pods is partly random, so if pods compete for new assignments, it tries many orders.
+func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
+	var results, competing, others []*podResult
 	for _, r := range pods {
-		t := &trial{resident: r}
-		k.readmitPod(t, k.initial, 0)
-		if t.needsNewAssignments {
-			competing = append(competing, t)
+		p := &podResult{resident: r}
+		k.readmitPod(p, k.initial, 0)
+		if p.needsNewAssignments {
+			competing = append(competing, p)
 		} else {
-			others = append(others, t)
+			others = append(others, p)
 		}
-		trials = append(trials, t)
+		results = append(results, p)
 	}
 	turn := 0
 	// restartInOrder admits the competing pods in this order and then the others, and returns what is left free.
-	restartInOrder := func(order []*trial) pool {
+	restartInOrder := func(order []*podResult) pool {
 		free := k.initial
-		for _, t := range order {
-			free = k.readmitPod(t, free, turn)
+		for _, p := range order {
+			free = k.readmitPod(p, free, turn)
 		}
-		for _, t := range others {
+		for _, p := range others {
 			// Free CPUs are all that a pod with its assignments looks at.
-			if t.isRejectedOrMoved() || free.cpus.set.Size() != k.initial.cpus.set.Size() {
-				k.readmitPod(t, free, turn)
+			if p.isRejectedOrMoved() || free.cpus.set.Size() != k.initial.cpus.set.Size() {
+				k.readmitPod(p, free, turn)
 			}
 		}
 		turn++
 		return free
 	}
 	if len(competing) == 0 {
-		return trials
+		return results
 	}
 	// Usually there is room to spare: after all pods, each would fit once more, and no order matters.
 	// The pods that would not are tight.
 	end := restartInOrder(competing)
-	tight := slices.DeleteFunc(slices.Clone(competing), func(t *trial) bool {
-		again := trial{resident: t.resident}
+	tight := slices.DeleteFunc(slices.Clone(competing), func(p *podResult) bool {
+		again := podResult{resident: p.resident}
 		k.readmitPod(&again, end, 0)
 		return !again.isRejectedOrMoved()
 	})
-	if len(tight) == 0 && !slices.ContainsFunc(competing, (*trial).isRejectedOrMoved) {
-		return trials
+	if len(tight) == 0 && !slices.ContainsFunc(competing, (*podResult).isRejectedOrMoved) {
+		return results
 	}
 	if len(competing) > allOrders {
 		sampleOrders(competing, tight, restartInOrder)
-		return trials
+		return results
 	}
 	forEachPermutation(competing, 0, func() {
 		// Twice, so that each order has an odd and an even turn: with and without the plugins.
 		restartInOrder(competing)
 		restartInOrder(competing)
 	})
-	return trials
+	return results
 }
 
-// sampleOrders calls restart with pods in sampledOrders seeded random orders. Then it tries each pod in
-// tight that has lost nothing so far in the worst place, the last.
-func sampleOrders(pods, tight []*trial, restart func(order []*trial) pool) {
+// sampleOrders calls restart with some orders of pods, for when there are too many to try all: first sampledOrders
+// seeded shuffles. Then it puts each of tight, the pods with little room to spare, in the last and worst place, unless
+// that pod has already lost something.
+func sampleOrders(pods, tight []*podResult, restart func(order []*podResult) pool) {
 	random := rand.New(rand.NewPCG(1, 1))
 	for range sampledOrders {
 		random.Shuffle(len(pods), func(i, j int) { pods[i], pods[j] = pods[j], pods[i] })
 		restart(pods)
 	}
-	for _, t := range tight {
-		if !t.isRejectedOrMoved() {
-			i, last := slices.Index(pods, t), len(pods)-1
-			pods[i], pods[last] = pods[last], t
+	for _, p := range tight {
+		if !p.isRejectedOrMoved() {
+			i, last := slices.Index(pods, p), len(pods)-1
+			pods[i], pods[last] = pods[last], p
 			restart(pods)
 		}
 	}
 }
 
 // forEachPermutation permutes list[from:] in place, calls visit for each order, and restores the original one.
-func forEachPermutation(list []*trial, from int, visit func()) {
+func forEachPermutation(list []*podResult, from int, visit func()) {
 	if from == len(list) {
 		visit()
 	}
@@ -288,10 +307,11 @@ func forEachPermutation(list []*trial, from int, visit func()) {
 	}
 }
 
-// findMemoryPlaceholders returns memory entries of zero bytes for completed init containers if these prevent a
-// rejection; otherwise nil. It changes the cause of those rejections to InitMemory.
-func (k *Kubelet) findMemoryPlaceholders(pods []*resident, trials []*trial) kubelet.ContainerMemory {
-	if !slices.ContainsFunc(trials, (*trial).isRejectedOrMoved) {
+// findMemoryPlaceholders returns memory entries of zero bytes for the completed init containers that have none, if
+// adding them prevents a rejection; otherwise nil. results are those of a restart of the same pods without such
+// entries. The rejections that would be prevented get the cause InitMemory.
+func (k *Kubelet) findMemoryPlaceholders(pods []*resident, results []*podResult) kubelet.ContainerMemory {
+	if !slices.ContainsFunc(results, (*podResult).isRejectedOrMoved) {
 		return nil
 	}
 	placeholders, patched := kubelet.ContainerMemory{}, slices.Clone(pods)
@@ -316,8 +336,8 @@ func (k *Kubelet) findMemoryPlaceholders(pods []*resident, trials []*trial) kube
 		return nil
 	}
 	helps := false
-	for i, t := range k.readmitAll(patched) {
-		if r := trials[i].rejection; r != nil && !t.isRejectedOrMoved() {
+	for i, p := range k.readmitAll(patched) {
+		if r := results[i].rejection; r != nil && !p.isRejectedOrMoved() {
 			r.Cause = InitMemory
 			helps = true
 		}
@@ -328,10 +348,10 @@ func (k *Kubelet) findMemoryPlaceholders(pods []*resident, trials []*trial) kube
 	return placeholders
 }
 
-// simulateUnknownMemory simulates the restart with each unknown memory request at its worst: as large as
-// the largest NUMA node, or as the group that its pod uses. If any pod then loses something, it sets
-// sizeDecides in the trials of the pods with such a request.
-func (k *Kubelet) simulateUnknownMemory(pods []*resident, trials []*trial) {
+// simulateUnknownMemory checks whether unknown memory requests matter. It simulates the restart with each at its worst:
+// as large as the largest NUMA node, or as the group of nodes that its pod uses. If any pod then loses something, it
+// marks the results of all pods with such a request as depending on it.
+func (k *Kubelet) simulateUnknownMemory(pods []*resident, results []*podResult) {
 	largest := slices.Clone(pods)
 	for i, r := range pods {
 		if r.unknownMemory == nil {
@@ -348,9 +368,9 @@ func (k *Kubelet) simulateUnknownMemory(pods []*resident, trials []*trial) {
 		})
 		largest[i].specs = largest[i].specs[:1]
 	}
-	if !slices.Equal(largest, pods) && slices.ContainsFunc(k.readmitAll(largest), (*trial).isRejectedOrMoved) {
-		for _, t := range trials {
-			t.sizeDecides = t.unknownMemory != nil
+	if !slices.Equal(largest, pods) && slices.ContainsFunc(k.readmitAll(largest), (*podResult).isRejectedOrMoved) {
+		for _, p := range results {
+			p.sizeDecides = p.unknownMemory != nil
 		}
 	}
 }

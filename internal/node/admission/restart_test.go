@@ -68,9 +68,9 @@ func TestOrders(t *testing.T) {
 			sizes[i] = 1 + random.Uint64N(240<<10/uint64(len(sizes)))
 		}
 		k := started(t, busyNode(t, 2, "none", sizes))
-		var all []*trial
+		var all []*podResult
 		for _, r := range k.residents {
-			all = append(all, &trial{resident: r})
+			all = append(all, &podResult{resident: r})
 		}
 		forEachPermutation(all, 0, func() {
 			free := k.initial
@@ -78,8 +78,8 @@ func TestOrders(t *testing.T) {
 				free = k.readmitPod(one, free, 0)
 			}
 		})
-		want := slices.ContainsFunc(all, (*trial).isRejectedOrMoved)
-		if got := slices.ContainsFunc(k.readmitAll(k.residents), (*trial).isRejectedOrMoved); got != want || k.err != nil {
+		want := slices.ContainsFunc(all, (*podResult).isRejectedOrMoved)
+		if got := slices.ContainsFunc(k.readmitAll(k.residents), (*podResult).isRejectedOrMoved); got != want || k.err != nil {
 			t.Errorf("init containers of %v MiB: loss %v, but %v over all orders (%v)", sizes, got, want, k.err)
 		}
 		if want {

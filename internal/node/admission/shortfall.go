@@ -8,7 +8,9 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
-// describeShortfall compares a request with the most that any NUMA node has, in all and free.
+// describeShortfall says why no single NUMA node has enough of a resource, such as "it needs 8 CPUs; the largest NUMA
+// node has 6". largest is the most that any node has, and mostFree the most that any has free. CPUs are given in
+// millicores.
 func describeShortfall(name kubelet.ResourceName, need, mostFree, largest int64) string {
 	number := func(n int64) string {
 		switch {
@@ -26,7 +28,7 @@ func describeShortfall(name kubelet.ResourceName, need, mostFree, largest int64)
 	return text
 }
 
-// describeUnhealthy says that no device is to be had, whatever other pods hold.
+// describeUnhealthy says that a request for devices fails because the device plugin offers no healthy one.
 func describeUnhealthy(name kubelet.ResourceName, need int64) string {
 	return fmt.Sprintf("it needs %s, and the device plugin offers no healthy device", formatAmount(name, need))
 }

@@ -27,8 +27,8 @@ const defaultMaxPods = 110
 
 // RoomOf returns what the node can allocate after the simulated start: the machine's capacity less the
 // reservation, with hugepages taken out of memory, and the limit on the number of pods.
-func RoomOf(q *startup.Input, start *startup.Result) Room {
-	m, c := &q.Machine, q.SettingsIn(start.Release)
+func RoomOf(in *startup.Input, start *startup.Result) Room {
+	m, c := &in.Machine, in.SettingsIn(start.Release)
 	all := amounts{cpu: int64(m.CPUs) * 1000, memory: inventory.ClampAmount(m.MemoryCapacity)}
 	for _, n := range m.Nodes {
 		for _, h := range n.Hugepages {
@@ -69,7 +69,7 @@ func (room Room) mayBeSmaller(name kubelet.ResourceName, before Room) bool {
 	return room.allocatable[name] < before.allocatable[name]
 }
 
-// bounds are the least and the most that pods request.
+// bounds are a lower and an upper bound for the requests of one or more pods, by resource.
 type bounds struct{ least, most amounts }
 
 // requestBounds returns the least and the most that a pod may count for against the node's room. A known
@@ -129,9 +129,9 @@ func (k *Kubelet) mayRequestMoreThanRecorded(r *resident) bool {
 	return !isListed || (fileOmitsPodLevel && k.showsHiddenPodLevel(r))
 }
 
-// showsHiddenPodLevel reports whether a pod shows a sign of pod-level requests that are not known. Either
-// its cgroup is Guaranteed although its containers are not, or they are and yet the static policies have
-// assigned nothing to them.
+// showsHiddenPodLevel reports whether a pod seems to have pod-level requests that nothing records. One sign is a
+// Guaranteed cgroup although its containers' resources are not Guaranteed. The other is Guaranteed containers to which
+// the static policies have assigned nothing.
 func (k *Kubelet) showsHiddenPodLevel(r *resident) bool {
 	pod := r.specs[0]
 	if pod.podLevel != nil {
@@ -160,9 +160,9 @@ func (k *Kubelet) totalRequestBounds() bounds {
 	return total
 }
 
-// UnknownAfterShrinking returns why it is unknown whether all pods still fit a node that has less room
-// than before. It returns "" if the answer is known, or if nothing has shrunk: pods that fitted before
-// still do.
+// UnknownAfterShrinking checks whether all pods still fit on a node whose allocatable resources were before and may
+// have shrunk. It returns the reason if that cannot be decided, and "" if it can. If nothing has shrunk it returns "",
+// since pods that fitted before still do.
 func (k *Kubelet) UnknownAfterShrinking(before Room) string {
 	total := k.totalRequestBounds()
 	total.most.add(k.unseenOverhead())
@@ -184,9 +184,9 @@ var usualOverhead = amounts{cpu: 250, memory: 160 << 20}
 // pod, so room for all would make too many answers unknown.
 const maxSandboxedPods = 4
 
-// mayHideOverhead reports whether a pod that has a cgroup may have a RuntimeClass overhead that nothing
-// shows. Only its spec or its cgroup's CPU weight could. The weight shows nothing if MinMilliCPU is 0:
-// a BestEffort pod has the lowest weight whatever its overhead, and an archive of format 1 has no weights.
+// mayHideOverhead reports whether a pod with a cgroup may have a RuntimeClass overhead that the evidence does not show.
+// That is so if it has no known spec, and the CPU weight of its cgroup tells nothing: the weight is unknown, or it is
+// the lowest, which a BestEffort pod has whatever its overhead.
 func (r *resident) mayHideOverhead() bool {
 	return r.Spec == nil && r.Observed != nil && r.Observed.MinMilliCPU == 0
 }
@@ -204,18 +204,18 @@ func (k *Kubelet) unseenOverhead() amounts {
 	return total
 }
 
-// rejectOvercommitted rejects the pods for which the node has no room left, as after a larger reservation.
-// A kubelet admits pods one by one, and goes on after one that it rejects. It may still use the
-// room that the API server has on record, so these pods can also survive until the next start.
-func (k *Kubelet) rejectOvercommitted(trials []*trial) {
-	admitted := slices.DeleteFunc(slices.Clone(trials), func(t *trial) bool { return !t.kept && !t.moved })
-	requests, total := make(map[*trial]amounts, len(admitted)), amounts{}
-	for _, t := range admitted {
-		own := k.requestBounds(t.resident)
-		if t.mayHideOverhead() {
+// rejectOvercommitted adds a rejection to the results of the pods that exceed what the node can allocate, as after a
+// larger reservation. A kubelet admits pods one by one, and goes on after it has rejected one. Such a rejection is
+// never certain: the kubelet may still use the allocatable resources that the API server has on record.
+func (k *Kubelet) rejectOvercommitted(results []*podResult) {
+	admitted := slices.DeleteFunc(slices.Clone(results), func(p *podResult) bool { return !p.kept && !p.moved })
+	requests, total := make(map[*podResult]amounts, len(admitted)), amounts{}
+	for _, p := range admitted {
+		own := k.requestBounds(p.resident)
+		if p.mayHideOverhead() {
 			own.most.add(usualOverhead)
 		}
-		requests[t] = own.most
+		requests[p] = own.most
 		total.add(own.least)
 	}
 	short := k.overcommittedResources(total)
@@ -225,16 +225,16 @@ func (k *Kubelet) rejectOvercommitted(trials []*trial) {
 	used := amounts{} // at most
 	for _, batch := range admissionBatches(admitted) {
 		after := maps.Clone(used)
-		for _, t := range batch {
-			after.add(requests[t])
+		for _, p := range batch {
+			after.add(requests[p])
 		}
 		rejected := false
-		for _, t := range batch {
+		for _, p := range batch {
 			exceeds := func(name kubelet.ResourceName) bool {
-				return requests[t][name] > 0 && after[name] > k.room.allocatable[name]
+				return requests[p][name] > 0 && after[name] > k.room.allocatable[name]
 			}
 			if i := slices.IndexFunc(short, exceeds); i >= 0 {
-				t.rejection, rejected = cmp.Or(t.rejection, k.rejectForTotal(short[i], total[short[i]])), true
+				p.rejection, rejected = cmp.Or(p.rejection, k.rejectForTotal(short[i], total[short[i]])), true
 			}
 		}
 		// A rejected pod takes no room, but that counts only if its place and its requests are known.
@@ -245,38 +245,40 @@ func (k *Kubelet) rejectOvercommitted(trials []*trial) {
 	}
 }
 
-// admissionBatches returns the pods in the order of their admission, which within a batch is not
-// known. Static pods come first, since they preempt others. The rest go by their creation time, or form
-// one batch if any of these times is missing.
-func admissionBatches(trials []*trial) (batches [][]*trial) {
-	var static, others []*trial
-	for _, t := range trials {
-		if t.IsStatic() {
-			static = append(static, t)
+// admissionBatches groups pods into batches, in the order in which the kubelet admits them; the order within a batch is
+// not known. Static pods come first, since they preempt others. The rest go by their creation time, or form one batch
+// if any of these times is missing.
+func admissionBatches(results []*podResult) (batches [][]*podResult) {
+	var static, others []*podResult
+	for _, p := range results {
+		if p.IsStatic() {
+			static = append(static, p)
 		} else {
-			others = append(others, t)
+			others = append(others, p)
 		}
 	}
-	created := func(t *trial) time.Time {
-		if t.Spec == nil {
+	created := func(p *podResult) time.Time {
+		if p.Spec == nil {
 			return time.Time{}
 		}
-		return t.Spec.Created
+		return p.Spec.Created
 	}
-	if slices.ContainsFunc(others, func(t *trial) bool { return created(t).IsZero() }) {
-		return [][]*trial{static, others}
+	if slices.ContainsFunc(others, func(p *podResult) bool { return created(p).IsZero() }) {
+		return [][]*podResult{static, others}
 	}
-	slices.SortStableFunc(others, func(a, b *trial) int { return created(a).Compare(created(b)) })
-	batches = [][]*trial{static}
-	for i, t := range others {
-		if i == 0 || !created(t).Equal(created(others[i-1])) {
+	slices.SortStableFunc(others, func(a, b *podResult) int { return created(a).Compare(created(b)) })
+	batches = [][]*podResult{static}
+	for i, p := range others {
+		if i == 0 || !created(p).Equal(created(others[i-1])) {
 			batches = append(batches, nil)
 		}
-		batches[len(batches)-1] = append(batches[len(batches)-1], t)
+		batches[len(batches)-1] = append(batches[len(batches)-1], p)
 	}
 	return batches
 }
 
+// rejectForTotal returns the rejection for a resource of which all pods together request total, which is more than the
+// node has room for.
 func (k *Kubelet) rejectForTotal(name kubelet.ResourceName, total int64) *Rejection {
 	room := k.room.allocatable[name]
 	detail := fmt.Sprintf("all pods request %s, and the node can allocate %s", formatAmount(name, total), formatAmount(name, room))

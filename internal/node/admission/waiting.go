@@ -15,8 +15,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// WaitingPod is a Guaranteed pod that needs entries in the CPU or memory file which no running
-// container shows. A kubelet makes all entries of a pod when it admits it.
+// WaitingPod is a Guaranteed pod with containers that do not run, but need entries in cpu_manager_state or
+// memory_manager_state. A kubelet makes all entries of a pod when it admits it, so those cannot be rebuilt from running
+// containers alone.
 type WaitingPod struct {
 	UID        string
 	containers []waitingContainer // in the order in which they start
@@ -28,6 +29,7 @@ type WaitingPod struct {
 	minMilliCPU          int64 // its least CPU request, by the weight of its cgroup
 }
 
+// waitingContainer is a container of a WaitingPod, with its requests and the entries that it needs.
 type waitingContainer struct {
 	name          string
 	init, started bool
@@ -42,19 +44,20 @@ type waitingContainer struct {
 // ReadsUnstartedAsZero reports whether the one selected release takes the requests of a container
 // from its status, which has none before the container starts. Without an entry, that container
 // gets no exclusive CPUs, and the memory manager rejects its pod.
-func ReadsUnstartedAsZero(q *startup.Input) bool {
-	return rulesOf(q.Releases[0], "").readsStatus && q.RecordsAllocations()
+func ReadsUnstartedAsZero(in *startup.Input) bool {
+	return rulesOf(in.Releases[0], "").readsStatus && in.RecordsAllocations()
 }
 
-// WaitingPods returns the waiting pods by the intact files of q, for its one release.
-func WaitingPods(q *startup.Input) (pods []WaitingPod) {
-	if !q.Running.HasRunningPods() {
+// WaitingPods returns the pods of a node that need CPU or memory entries for containers that do not run. It goes by the
+// input's intact state files and by its one selected release, and returns none unless pods run.
+func WaitingPods(in *startup.Input) (pods []WaitingPod) {
+	if !in.Running.HasRunningPods() {
 		return nil
 	}
-	intact := *q
-	intact.Files = maps.Clone(q.Files)
-	maps.DeleteFunc(intact.Files, func(name string, _ []byte) bool { return q.IntactContent(name) == nil })
-	f := waitingFinder{rules: rulesOf(q.Releases[0], ""), settings: settingsOf(q, q.Releases[0]), input: &intact, readsZero: ReadsUnstartedAsZero(q)}
+	intact := *in
+	intact.Files = maps.Clone(in.Files)
+	maps.DeleteFunc(intact.Files, func(name string, _ []byte) bool { return in.IntactContent(name) == nil })
+	f := waitingFinder{rules: rulesOf(in.Releases[0], ""), settings: settingsOf(in, in.Releases[0]), input: &intact, readsZero: ReadsUnstartedAsZero(in)}
 	if st, ok := intact.Content(startup.CPUManagerState).(*kubelet.CPUState); ok && st.PolicyName == config.CPUPolicyStatic {
 		f.cpuEntries, f.hasCPUFile = st.Entries, true
 	}
@@ -62,7 +65,7 @@ func WaitingPods(q *startup.Input) (pods []WaitingPod) {
 		f.memoryEntries, f.hasMemoryFile = st.Entries, true
 	}
 	inv := intact.Inventory()
-	f.recordsInit, f.listLost = !inv.InitUnlisted, hasLostContainerList(q)
+	f.recordsInit, f.listLost = !inv.InitUnlisted, hasLostContainerList(in)
 	for _, p := range inv.Pods {
 		terminating := p.Spec != nil && p.Spec.Terminating
 		if p.Presence != inventory.Exists || terminating || !f.getsContainerEntries(p) {
@@ -77,11 +80,11 @@ func WaitingPods(q *startup.Input) (pods []WaitingPod) {
 	return pods
 }
 
-// hasLostContainerList reports whether the node seems to have had an allocated_pods_state, so that a pod
-// which is missing there has been lost from it. The signs are that this file or actuated_pods_state exists,
-// or that cpu_manager_state is gone too, as after deleting all state. A node that comes from 1.32 has had none.
-func hasLostContainerList(q *startup.Input) bool {
-	return !q.IsMissing(startup.AllocatedPods) || !q.IsMissing(startup.ActuatedPods) || q.IsMissing(startup.CPUManagerState)
+// hasLostContainerList reports whether the node seems to have had an allocated_pods_state, so that a pod missing from
+// that file must have been lost. The signs are that this file or actuated_pods_state exists, or that cpu_manager_state
+// is missing too, as after deleting all state. A node just upgraded from 1.32 never had the file.
+func hasLostContainerList(in *startup.Input) bool {
+	return !in.IsMissing(startup.AllocatedPods) || !in.IsMissing(startup.ActuatedPods) || in.IsMissing(startup.CPUManagerState)
 }
 
 // waitingFinder decides which entries the pods of a node need and lack.
@@ -143,7 +146,7 @@ func (f *waitingFinder) describePod(p *inventory.Pod) WaitingPod {
 	return w
 }
 
-// trueFirst compares two booleans for sorting.
+// trueFirst compares two booleans so that true sorts before false.
 func trueFirst(a, b bool) int {
 	switch {
 	case a == b:
@@ -159,15 +162,18 @@ func isUnstarted(c inventory.Container) bool {
 	return c.State == inventory.NotStarted || c.State == inventory.NotRunning
 }
 
+// isActive reports whether a container runs, or waits to be restarted.
 func isActive(c inventory.Container) bool {
 	return c.State == inventory.Running || c.State == inventory.BetweenRestarts
 }
 
-// describeContainer returns what a container requests, and which entries it needs. Without recorded
-// resources, the requests come from its old entries or from the runtime. An unstarted container needs the
-// entries that a lost file had or an intact one has to have; a completed app container needs its memory.
+// describeContainer returns what a container requests, and whether it needs a CPU or memory entry although it does not
+// run. Without recorded resources, the requests come from its old entries or from the runtime.
+//
+// An unstarted container needs entries if the file is lost, if it had them, or if the kubelet would never make them. A
+// completed app container needs its memory entry if that file is lost.
 func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Container) waitingContainer {
-	role := f.roleForReuse(p, c)
+	role := f.provenRole(p, c)
 	w := waitingContainer{name: c.Name, init: role == inventory.Init, started: !isUnstarted(c), numaNodes: c.Observed.NUMANodes, memory: amounts{}}
 	cpuEntry, hadCPUs := f.cpuEntries[p.UID][c.Name]
 	memoryEntry, hadMemory := f.memoryEntries[p.UID][c.Name]
@@ -200,9 +206,9 @@ func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Containe
 	return w
 }
 
-// mustBeListed reports whether the intact CPU and memory files should have entries for a pod. They need
-// not while a running kubelet may be admitting or removing pods, or if the managers may have skipped the
-// pod for pod-level resources that nothing records.
+// mustBeListed reports whether a pod's absence from the intact CPU and memory files would be a fault. It is none while
+// a running kubelet may be admitting or removing pods, or if the managers may have skipped the pod for pod-level
+// resources that nothing records.
 func (f *waitingFinder) mustBeListed(p *inventory.Pod) bool {
 	hasEntries := f.cpuEntries[p.UID] != nil || f.memoryEntries[p.UID] != nil
 	getsEntries := (f.staticCPUs && !f.hasCPUFile) || (f.staticMemory && !f.hasMemoryFile) // when the lost file is rebuilt
@@ -211,10 +217,12 @@ func (f *waitingFinder) mustBeListed(p *inventory.Pod) bool {
 	return !mayBeSkipped && !f.input.Running.MayBeChanging()
 }
 
-// roleForReuse returns a container's role for the purpose of making new entries, where other containers
-// take over the CPUs and memory of an init container. The inventory guesses the likeliest role, to predict
-// an admission. A wrong Init here would give two running containers the same CPUs, so only firm signs count.
-func (f *waitingFinder) roleForReuse(p *inventory.Pod, c inventory.Container) inventory.Role {
+// provenRole returns whether a container is an init or an app container as far as firm evidence shows, and otherwise
+// RoleUnknown.
+//
+// It is stricter than the inventory's guess because new entries let later containers reuse the CPUs and memory of an
+// init container. A wrong guess would give two running containers the same CPUs.
+func (f *waitingFinder) provenRole(p *inventory.Pod, c inventory.Container) inventory.Role {
 	_, listed := p.Allocated.ContainerResources[c.Name]
 	switch {
 	case p.Spec != nil:
@@ -229,16 +237,17 @@ func (f *waitingFinder) roleForReuse(p *inventory.Pod, c inventory.Container) in
 	return inventory.RoleUnknown
 }
 
-// isMemoryReused reports whether the entry of a container has no memory left, as a
-// later container has taken it over.
+// isMemoryReused reports whether a container's memory entry has zero bytes, which shows that it is an init container
+// whose memory a later one has taken over.
 func (f *waitingFinder) isMemoryReused(p *inventory.Pod, c inventory.Container) bool {
 	return slices.ContainsFunc(f.memoryEntries[p.UID][c.Name], func(b kubelet.Block) bool {
 		return b.Type == memory && b.Size == 0
 	})
 }
 
-// mustRunInTurn reports whether a pod has exactly two containers that have not completed, of which at least
-// one is unstarted, and its cgroup has too little CPU weight for both to run at once.
+// mustRunInTurn reports whether a pod's two remaining containers must run one after the other, so that the first is an
+// init container. That is so if exactly two have not completed, one of them is unstarted, and together they request
+// more CPU than the weight of the pod's cgroup allows.
 func mustRunInTurn(p *inventory.Pod) bool {
 	left := slices.DeleteFunc(slices.Clone(p.Containers), func(c inventory.Container) bool { return c.State == inventory.Completed })
 	if len(left) != 2 || !slices.ContainsFunc(left, isUnstarted) || left[0].Resources == nil || left[1].Resources == nil {
@@ -248,9 +257,11 @@ func mustRunInTurn(p *inventory.Pod) bool {
 	return p.Observed.MaxMilliCPU > 0 && together > p.Observed.MaxMilliCPU
 }
 
-// showsUnlistedContainers reports whether a pod seems to have more containers than are known: none of
-// those is active, or the weight of its cgroup shows a larger CPU request than theirs. If some request a
-// fraction of a CPU, that is inexact, and counts only if the CPU file is lost and CPUs are stranded.
+// showsUnlistedContainers reports whether a pod seems to have more containers than are known. The signs are that no
+// known container is active, or that the weight of the pod's cgroup shows a larger CPU request than theirs.
+//
+// If some containers request a fraction of a CPU, their sum is not known. The weight then counts only if
+// cpu_manager_state is lost, and there are exclusive CPUs that no known container has.
 func (f *waitingFinder) showsUnlistedContainers(p *inventory.Pod) bool {
 	if p.Observed.Unknown != "" { // that is reported as an ambiguity already
 		return false
@@ -280,8 +291,9 @@ func (f *waitingFinder) strandedCPUs() cpuset.CPUSet {
 	return cpuset.New()
 }
 
-// Lacks returns why the content of a CPU or memory file may lack an entry that the pod needs; "" if it has
-// all. Where the CPU file was lost, an entry with the wrong number of CPUs counts as missing.
+// Lacks checks the decoded content of a CPU or memory state file for the entries that the pod needs. It returns why one
+// is or may be missing, or "" if all are there. If the node's own CPU file was lost, an entry with the wrong number of
+// CPUs counts as missing.
 func (w *WaitingPod) Lacks(content any) (why string) {
 	var lost bool
 	var lacks func(waitingContainer) bool
@@ -308,8 +320,9 @@ func (w *WaitingPod) Lacks(content any) (why string) {
 	return ""
 }
 
-// Accepts reports whether blocks from a damaged file can be the entry of a container that needs one: they
-// have ordinary memory, and match its request if that is known.
+// Accepts reports whether memory blocks that were recovered from a damaged file are a plausible entry for one of the
+// pod's containers. The container must need an entry, and the blocks must include ordinary memory and match its request
+// if that is known.
 func (w *WaitingPod) Accepts(container string, blocks []kubelet.Block) bool {
 	sizes := amounts{}
 	for _, b := range blocks {

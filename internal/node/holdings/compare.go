@@ -11,7 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// Kind is how a container differs from its record.
+// Kind says in which way a running container differs from the state files, such as by running on other CPUs.
 type Kind int
 
 // The kinds, with the fields of Mismatch that each sets.
@@ -37,9 +37,9 @@ type Mismatch struct {
 	DeviceFile          string
 }
 
-// Compare returns the differences between the state files and the running containers, those of Guaranteed pods first,
-// followed by missing device files. CPUs and memory are compared only under the static policies, and not for
-// containers that are just starting. Online are the machine's CPUs; empty: unknown.
+// Compare returns the differences between the state files and the running containers: those of Guaranteed pods first,
+// and missing device files last. It compares CPUs and memory only under the static policies, and skips containers that
+// are just starting. online are the machine's CPUs, or empty if they are not known.
 func Compare(rec Recorded, o *Observed, online cpuset.CPUSet) []Mismatch {
 	if !o.HasRunningPods() {
 		return nil
@@ -52,22 +52,23 @@ func Compare(rec Recorded, o *Observed, online cpuset.CPUSet) []Mismatch {
 	}
 	for i, pod := range slices.Concat(o.Pods, o.Shared) {
 		guaranteed := i < len(o.Pods)
-		eligible := guaranteed && !rec.RequestsUnknown && !rec.seemsPodLevel(pod.UID)
+		needsEntries := guaranteed && !rec.RequestsUnknown && !rec.seemsPodLevel(pod.UID)
 		for _, ctr := range pod.Containers {
 			if !ctr.Runs || o.isJustStarting(ctr.Created) {
 				continue
 			}
 			if cpus {
-				c.compareCPUs(pod.UID, ctr, eligible)
+				c.compareCPUs(pod.UID, ctr, needsEntries)
 			}
 			if memory {
-				c.compareMemory(pod, ctr, eligible)
+				c.compareMemory(pod, ctr, needsEntries)
 			}
 		}
 	}
 	return append(c.found, missingDevices(rec.Devices, o)...)
 }
 
+// comparison collects the mismatches between the state files and the running containers, during one call of [Compare].
 type comparison struct {
 	Recorded
 	*Observed
@@ -76,14 +77,14 @@ type comparison struct {
 	found  []Mismatch
 }
 
-// owner is the running container that has a CPU to itself.
+// owner is an exclusive CPU with the running container that it is assigned to.
 type owner struct {
 	cpu            int
 	pod, container string
 }
 
 // seemsPodLevel reports whether a pod that is known to be Guaranteed has pod-level resources, so that its containers
-// are not owed assignments of their size. Kubelets up to 1.35 do not record these resources. They show only in that
+// need no assignments of their own size. Kubelets up to 1.35 do not record such resources. There the only sign is that
 // the containers' own requests and limits would not make the pod Guaranteed.
 func (rec Recorded) seemsPodLevel(uid string) bool {
 	r := rec.Allocated[uid]
@@ -91,15 +92,15 @@ func (rec Recorded) seemsPodLevel(uid string) bool {
 	return r.PodLevelResources != nil || hasPodCPUs || !IsGuaranteed(r)
 }
 
-// exclusiveCPUs returns the CPUs in a container's entry; none: it has no entry.
+// exclusiveCPUs returns the CPUs that cpu_manager_state assigns to a container, or an empty set if it has no entry.
 func (rec Recorded) exclusiveCPUs(pod, container string) cpuset.CPUSet {
 	set, _ := cpulist.ParseSet(rec.CPU.Entries[pod][container]) // the file's own check reports a bad list
 	return set
 }
 
-// findOwners records in c.owners the exclusive CPUs of running containers that all other containers should have left
-// by now. While the state is not settled, that holds only for a container that was created with these CPUs long enough
-// ago.
+// findOwners records the exclusive CPUs of running containers, on which no other container should run. If the state
+// files changed too recently for the kubelet to have moved the others off, it records only those of containers that
+// have had the same CPUs since their creation, long enough ago.
 func (c *comparison) findOwners() {
 	for _, pod := range c.Pods {
 		for _, ctr := range pod.Containers {
@@ -133,58 +134,61 @@ func (c *comparison) addMismatch(kind Kind, m Mismatch) {
 	c.found = append(c.found, m)
 }
 
-// unchangedSinceCreation reports whether a container's entry, own, is as it was when the container was created, so
-// that recent changes of the state were about other pods. That holds if it was created with exactly these CPUs.
-// Without an entry, it holds if the container is old enough and does not seem to have been created with the exclusive
-// CPUs that it asked for.
-func (c *comparison) unchangedSinceCreation(ctr running.Container, own cpuset.CPUSet, asked int, eligible bool) bool {
-	if own.Equals(ctr.InitialCPUs) {
+// unchangedSinceCreation reports whether a container's assigned CPUs are still what they were at its creation, so that
+// a recent change of cpu_manager_state must have been about other pods. requested is the number of whole CPUs that it
+// requests, and needsEntries says that the static policy assigns to its pod.
+//
+// That holds if it was created with exactly these CPUs. Without assigned CPUs, it holds if the container is old enough
+// and was not created with exclusive ones.
+func (c *comparison) unchangedSinceCreation(ctr running.Container, assigned cpuset.CPUSet, requested int, needsEntries bool) bool {
+	if assigned.Equals(ctr.InitialCPUs) {
 		return true
 	}
-	createdExclusive := eligible && asked != 0 && ctr.InitialCPUs.Size() == asked
-	return own.IsEmpty() && !createdExclusive && c.hadTimeToReconcile(ctr.Created)
+	createdExclusive := needsEntries && requested != 0 && ctr.InitialCPUs.Size() == requested
+	return assigned.IsEmpty() && !createdExclusive && c.hadTimeToReconcile(ctr.Created)
 }
 
-// compareCPUs records a mismatch for each way in which a running container's CPUs differ from cpu_manager_state,
-// unless the kubelet may still be reconciling. eligible says that the static policies apply to its pod.
-func (c *comparison) compareCPUs(pod string, ctr running.Container, eligible bool) {
-	own, asked := c.exclusiveCPUs(pod, ctr.Name), ctr.Asked
+// compareCPUs records a mismatch for each way in which a running container's CPUs differ from cpu_manager_state, unless
+// the kubelet may still be reconciling. A missing entry, or one of the wrong size, counts only if needsEntries says
+// that the static policy assigns to the pod's containers.
+func (c *comparison) compareCPUs(pod string, ctr running.Container, needsEntries bool) {
+	assigned, asked := c.exclusiveCPUs(pod, ctr.Name), ctr.Asked
 	if r, listed := c.Allocated[pod].ContainerResources[ctr.Name]; listed { // a record does not follow resizes
 		asked = WholeCPUs(r, false)
 	}
-	m := Mismatch{Pod: pod, Container: ctr.Name, Recorded: own, Observed: c.actualCPUs(ctr),
-		Requested: uint64(asked), Assigned: uint64(own.Size())}
-	if !c.unchangedSinceCreation(ctr, own, asked, eligible) && !c.isSettled() {
+	m := Mismatch{Pod: pod, Container: ctr.Name, Recorded: assigned, Observed: c.actualCPUs(ctr),
+		Requested: uint64(asked), Assigned: uint64(assigned.Size())}
+	if !c.unchangedSinceCreation(ctr, assigned, asked, needsEntries) && !c.isSettled() {
 		return
 	}
-	if own.IsEmpty() {
+	if assigned.IsEmpty() {
 		m.Recorded, m.Victims = c.findIntrusion(m)
 		if m.Victims != nil {
 			c.addMismatch(Intruder, m)
 		}
-		if eligible && asked > 0 {
+		if needsEntries && asked > 0 {
 			c.addMismatch(NoCPUEntry, m)
 		}
 		return
 	}
-	if !ctr.CPUs.IsEmpty() && !ctr.CPUs.Equals(own) {
+	if !ctr.CPUs.IsEmpty() && !ctr.CPUs.Equals(assigned) {
 		m.Observed = ctr.CPUs
 	}
-	runsElsewhere := !m.Observed.IsEmpty() && !m.Observed.Equals(own)
+	runsElsewhere := !m.Observed.IsEmpty() && !m.Observed.Equals(assigned)
 	// An offline CPU keeps the kubelet from starting, and is reported as that.
-	hasOfflineCPU := !c.online.IsEmpty() && !own.IsSubsetOf(c.online)
+	hasOfflineCPU := !c.online.IsEmpty() && !assigned.IsSubsetOf(c.online)
 	if runsElsewhere && !hasOfflineCPU {
 		_, m.Victims = c.findIntrusion(m)
 		c.addMismatch(OtherCPUs, m)
 	}
-	if eligible && asked != own.Size() && !own.IsSubsetOf(c.PlatformCPUs) {
+	if needsEntries && asked != assigned.Size() && !assigned.IsSubsetOf(c.PlatformCPUs) {
 		c.addMismatch(OtherCPUCount, m)
 	}
 }
 
-// findIntrusion returns those of m.Observed, the CPUs on which a container runs, that are exclusive to other
-// containers, and the pods of these. Containers of a pod with pod-level CPUs do not intrude on each other.
-func (c *comparison) findIntrusion(m Mismatch) (_ cpuset.CPUSet, pods []string) {
+// findIntrusion returns the exclusive CPUs of other containers on which the container of a mismatch runs, and the UIDs
+// of the pods that own them. Containers of a pod with pod-level CPUs do not intrude on each other.
+func (c *comparison) findIntrusion(m Mismatch) (intruded cpuset.CPUSet, pods []string) {
 	var cpus []int
 	for _, o := range c.owners {
 		if !m.Observed.Contains(o.cpu) {
@@ -199,14 +203,14 @@ func (c *comparison) findIntrusion(m Mismatch) (_ cpuset.CPUSet, pods []string) 
 }
 
 // compareMemory records a mismatch if a running container has other NUMA nodes than its entry in memory_manager_state.
-// If eligible says that the static policy applies to its pod, it also records an entry that is overdue or of another
-// size.
-func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, eligible bool) {
+// A missing entry, or one of the wrong size, counts only if needsEntries says that the Static policy assigns to the
+// pod's containers.
+func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, needsEntries bool) {
 	entries := c.Memory.Entries[pod.UID]
 	m := Mismatch{Pod: pod.UID, Container: ctr.Name, Observed: ctr.EffectiveMems, Requested: ctr.Memory["memory"]}
 	if entries[ctr.Name] == nil {
 		entryIsDue := c.isSettled() || (len(ctr.NUMANodes) == 0 && c.hadTimeToReconcile(ctr.Created))
-		if eligible && m.Requested > 0 && entryIsDue { // an ephemeral container requests nothing
+		if needsEntries && m.Requested > 0 && entryIsDue { // an ephemeral container requests nothing
 			c.addMismatch(NoMemoryEntry, m)
 		}
 		return
@@ -225,7 +229,7 @@ func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, eligi
 		return // both have followed a resize
 	}
 	tooLittle := m.Assigned < m.Requested && !mayBeInitializing(pod, entries)
-	if eligible && m.Requested > 0 && (m.Assigned > m.Requested || tooLittle) {
+	if needsEntries && m.Requested > 0 && (m.Assigned > m.Requested || tooLittle) {
 		c.addMismatch(OtherMemorySize, m)
 	}
 }

@@ -9,11 +9,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/allocresp"
 )
 
-// DeviceNodes are the NUMA nodes of all healthy devices, by resource and ID. Only a running
-// kubelet knows them for devices that are free; nil: none was asked.
+// DeviceNodes maps the resource name and ID of each healthy device to its NUMA nodes, as a running kubelet reports
+// them. No file has that for free devices. It is nil if no kubelet was asked.
 type DeviceNodes map[string]map[string][]int
 
-// IsUnhealthy reports whether the kubelet was asked, and did not list a device.
+// IsUnhealthy reports whether a device is missing from the running kubelet's list of healthy devices. It is false if no
+// kubelet was asked.
 func (n DeviceNodes) IsUnhealthy(resource, id string) bool {
 	_, listed := n[resource][id]
 	return n != nil && !listed

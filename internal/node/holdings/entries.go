@@ -34,7 +34,7 @@ func (e Entry) DeviceCount() int {
 	return len(slices.Compact(ids))
 }
 
-// Entries yields who holds what by the content of a state file (see kubelet.Verdict), in no
+// Entries yields the entries in the decoded content of a state file of any kind, such as a *kubelet.CPUState, in no
 // fixed order. A container can have several entries for devices.
 func Entries(content any) iter.Seq[Entry] {
 	switch st := content.(type) {

@@ -34,9 +34,9 @@ type Recorded struct {
 	PlatformCPUs cpuset.CPUSet
 }
 
-// Covers reports whether the files have entries for a Guaranteed pod, or show that it is owed none. Under the static
-// memory policy every such pod is owed a memory entry, unless it has pod-level resources. Otherwise a CPU entry is
-// enough, or an admission without whole CPUs.
+// Covers reports whether the state files account for a Guaranteed pod: they have its entries, or show that it needs
+// none. Under the Static memory policy it needs a memory entry, unless it has pod-level resources. Otherwise it needs a
+// CPU entry, unless it was admitted without a request for whole CPUs.
 func (rec Recorded) Covers(uid string) bool {
 	requests, admitted := rec.Allocated[uid]
 	switch {
@@ -95,8 +95,8 @@ func (o *Observed) HasRunningPods() bool { return o != nil && o.Alive }
 // an idle node without a kubelet, as after a boot, where any pod may come back.
 func (o *Observed) ListsAllPods() bool { return o.HasRunningPods() || (o.Idle() && o.KubeletRuns) }
 
-// OverridesFiles reports whether the containers are better evidence than the state files: pods run, and no kubelet
-// does that could be changing either.
+// OverridesFiles reports whether the running containers are better evidence than the state files. That is so if pods
+// run but no kubelet does, so that nothing is changing either of them.
 func (o *Observed) OverridesFiles() bool { return o.HasRunningPods() && !o.KubeletRuns }
 
 const (
@@ -105,15 +105,16 @@ const (
 	cgroupSetupTime = 10 * time.Second
 )
 
-// hadTimeToReconcile reports whether an event is more than three reconcile periods old, so that the kubelet has
-// updated cpusets since: the event can just miss a pass, and a pass over many containers takes its time too. A period
-// counts as at least the default one, and a zero time as long ago.
+// hadTimeToReconcile reports whether the kubelet has had time to update all cpusets since an event. It allows three
+// reconcile periods, of at least the default length, because the event can just miss a pass and a pass takes time too.
+// A zero time counts as long ago.
 func (o *Observed) hadTimeToReconcile(event time.Time) bool {
 	const passes = 3
 	return event.IsZero() || o.At.Sub(event)/passes > max(o.ReconcilePeriod, defaultPeriod)
 }
 
-// isSettled reports whether all containers should agree with the state files by now.
+// isSettled reports whether the CPU and memory state files were last written long enough ago that all containers should
+// agree with them.
 func (o *Observed) isSettled() bool { return o.hadTimeToReconcile(o.Changed) }
 
 // MayBeChanging reports whether a running kubelet may be in the middle of admitting or removing a pod.
@@ -123,8 +124,8 @@ func (o *Observed) MayBeChanging() bool { return o.KubeletRuns && !o.isSettled()
 // assignments already, and not yet its cgroup.
 func (o *Observed) MayBeAdmitting() bool { return o.isJustStarting(o.Changed) }
 
-// isJustStarting reports whether a running kubelet created something so recently that its cgroup may not be set up
-// yet.
+// isJustStarting reports whether a kubelet runs, and a pod or container created at this time is so new that its cgroup
+// may not be set up yet.
 func (o *Observed) isJustStarting(created time.Time) bool {
 	return o.KubeletRuns && !created.IsZero() && o.At.Sub(created) < cgroupSetupTime
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// Inferred are the assignments that containers show, whatever the state files say.
+// Inferred is the CPU and memory assignments as derived from the containers themselves, without the managers' state
+// files, and the cases in which they cannot be derived.
 type Inferred struct {
 	// Assignments has running containers before ended ones.
 	Assignments []Assignment
@@ -20,7 +21,7 @@ type Inferred struct {
 	// that no pod may have to itself.
 	CPUs, Reserved cpuset.CPUSet
 
-	shared []cpuset.CPUSet // see findShared
+	shared []cpuset.CPUSet // see findSharedSets
 	pool   cpuset.CPUSet   // the CPUs that no container has exclusively
 }
 
@@ -90,7 +91,7 @@ func (s Setup) infer(o *Observed) *Inferred {
 	}
 	// With entries for only the containers of such a pod, a kubelet would never free what they list.
 	pods = slices.DeleteFunc(slices.Clone(pods), func(p running.Pod) bool { return s.WholePods && admitted[p.UID].PodLevelResources != nil })
-	c.findShared(pods, o.Shared)
+	c.findSharedSets(pods, o.Shared)
 	c.addRunning(pods, func(pod string, ctr running.Container) bool {
 		// A pod that is deleted by force loses its entries before its containers end.
 		_, kept := admitted[pod]
@@ -104,20 +105,20 @@ func (s Setup) infer(o *Observed) *Inferred {
 	return c
 }
 
-// addAmbiguity records, once, why both the CPUs and the memory of a container are unknown; without a container, of
-// the whole pod.
+// addAmbiguity records why both the CPUs and the memory of a container are unknown, unless that is recorded already. An
+// empty container stands for the whole pod.
 func (c *Inferred) addAmbiguity(pod, container, why string) {
 	if d := (Ambiguity{Pod: pod, Container: container, Why: why}); !slices.Contains(c.Ambiguities, d) {
 		c.Ambiguities = append(c.Ambiguities, d)
 	}
 }
 
-// InCPUState reports whether st has an entry for the container of a. Its CPUs must also equal those of a if the
-// container runs and no kubelet does: a running kubelet may be changing them.
-func (o *Observed) InCPUState(st *kubelet.CPUState, a Assignment) bool {
-	_, listed := st.Entries[a.Pod][a.Container]
-	if listed && a.Runs && o.OverridesFiles() {
-		return Recorded{CPU: st}.exclusiveCPUs(a.Pod, a.Container).Equals(a.CPUs)
+// InCPUState reports whether the CPU state has an entry for the container of an inferred assignment. If the container
+// runs and no kubelet does, the entry must also have the same CPUs; a running kubelet may be changing them.
+func (o *Observed) InCPUState(st *kubelet.CPUState, inferred Assignment) bool {
+	_, listed := st.Entries[inferred.Pod][inferred.Container]
+	if listed && inferred.Runs && o.OverridesFiles() {
+		return Recorded{CPU: st}.exclusiveCPUs(inferred.Pod, inferred.Container).Equals(inferred.CPUs)
 	}
 	return listed
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// findShared records in c.shared the distinct cpusets of running containers that cannot have exclusive CPUs, because
-// their pod is not Guaranteed or they ask for no whole CPUs. They show where the shared pool is.
-func (c *Inferred) findShared(guaranteed, others []running.Pod) {
+// findSharedSets records the distinct cpusets of the running containers that cannot have exclusive CPUs, because their
+// pod is not Guaranteed or they request no whole CPUs. These cpusets show where the shared pool is.
+func (c *Inferred) findSharedSets(guaranteed, others []running.Pod) {
 	for i, pod := range slices.Concat(guaranteed, others) {
 		for _, ctr := range pod.Containers {
 			mayBeExclusive := i < len(guaranteed) && ctr.Asked != 0
@@ -34,9 +34,11 @@ func (c *Inferred) isAssignable(cpus cpuset.CPUSet, asked int) bool {
 	return cpus.Size() == asked && cpus.IsSubsetOf(c.CPUs) && cpus.Intersection(c.Reserved).IsEmpty()
 }
 
-// addRunning adds an assignment for each running container, from its cgroup, and takes its exclusive CPUs out of
-// c.pool. A container that asks for whole CPUs may run in the shared pool all the same; where that cannot be told, it
-// records an ambiguity. Containers that claim the same CPU get an ambiguity and no assignment.
+// addRunning adds an assignment for each running container of the Guaranteed pods, with the exclusive CPUs that its
+// cgroup shows. inFlux tells whether a kubelet may be starting or removing a container.
+//
+// It records an ambiguity if a cpuset may be either exclusive or the shared pool. Containers that claim the same CPU
+// get an ambiguity and no assignment.
 func (c *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr running.Container) bool) {
 	unclear := map[int]running.Container{} // by index in c.Assignments
 	owner := map[int]Assignment{}
@@ -79,8 +81,9 @@ func (c *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr ru
 
 const mayBePoolFormat = "runs on CPUs %s, which may be its own or the shared pool"
 
-// resolveUnassignable handles a container that asks for whole CPUs, but whose cpuset no kubelet would assign to it
-// now. It sets a.CPUs if they are still its own, leaves them empty if they are shared, or records an ambiguity.
+// resolveUnassignable decides about a running container that requests whole CPUs, but has a cpuset that no kubelet
+// would assign to it now. If the CPUs are still exclusively its own, it puts them in the assignment. If they are the
+// shared pool, it does nothing, and if that is unclear, it records an ambiguity.
 func (c *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 	const otherSize = "runs on CPUs %s, but asked for %d"
 	sized := ctr.CPUs.Size() == ctr.Asked
@@ -133,9 +136,10 @@ func (c *Inferred) Stranded() cpuset.CPUSet {
 	return c.pool.Difference(shared).Difference(c.Reserved)
 }
 
-// addEnded adds assignments for containers that have ended: the CPUs that they had, which leave c.pool, and their
-// memory if they will run again. CPUs that can no longer be used become an ambiguity. Without an entry, a kubelet
-// would allocate other CPUs for such a container, and stop its pod if there are none.
+// addEnded adds assignments for the ended containers of Guaranteed pods: the CPUs that they had and, if they will run
+// again, their memory. Without an entry, a kubelet would allocate anew for such a container, and reject its pod if
+// nothing is free. CPUs that can no longer be used become an ambiguity. admitted is the content of
+// allocated_pods_state.
 func (c *Inferred) addEnded(pods []running.Pod, admitted map[string]kubelet.PodResources) {
 	shared, ofPod := c.certainlyShared(), map[string]cpuset.CPUSet{}
 	for _, a := range c.Assignments {
@@ -165,10 +169,10 @@ func (c *Inferred) addEnded(pods []running.Pod, admitted map[string]kubelet.PodR
 	}
 }
 
-// inferEnded returns what an ended container had, by its runtime's record. Without a record, a container that can only
-// have reused them gets own, the CPUs of its pod's other containers. It returns false if the container had nothing, or
-// if that cannot be told, for which it records an ambiguity.
-func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted kubelet.PodResources, own cpuset.CPUSet) (Assignment, bool) {
+// inferEnded returns the assignment that an ended container had, from its runtime's record. Without a record, a
+// container that must have reused CPUs, such as an init container, gets podCPUs, those of its pod's other containers.
+// It returns false if the container had no assignment, or if that is unknown, for which it records an ambiguity.
+func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted kubelet.PodResources, podCPUs cpuset.CPUSet) (Assignment, bool) {
 	asked, listed := admitted.ContainerResources[ctr.Name]
 	isInit := admitted.ContainerResources != nil && !listed // up to 1.35, they are not listed
 	initCompleted := isInit && slices.ContainsFunc(pod.Containers, func(c running.Container) bool { return c.Runs })
@@ -186,9 +190,9 @@ func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted k
 		return a, false
 	case listed && WholeCPUs(asked, true) == 0:
 		return a, false
-	case isInit, !own.IsEmpty() && WholeCPUs(asked, true) > c.pool.Difference(c.Reserved).Size():
+	case isInit, !podCPUs.IsEmpty() && WholeCPUs(asked, true) > c.pool.Difference(c.Reserved).Size():
 		// Any but an init container would have left its CPUs free.
-		a.CPUs, a.Source = own, "container of the same pod" // any CPUs will do
+		a.CPUs, a.Source = podCPUs, "container of the same pod" // any CPUs will do
 	default:
 		c.addCPUAmbiguity(a, "has ended, and its runtime does not say which CPUs it had")
 		return a, false
@@ -196,11 +200,11 @@ func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted k
 	return a, true
 }
 
-// placeEndedCPUs checks the recorded CPUs of an ended container, a.CPUs, which may be out of date, and returns why
-// they cannot be used, or "". Own are the CPUs of its pod, and shared those known to be in the shared pool. If the
-// record overlaps the shared pool and the container will not run again, it replaces a.CPUs by as many of own.
-func (c *Inferred) placeEndedCPUs(a *Assignment, own, shared cpuset.CPUSet) (why string) {
-	beyond := a.CPUs.Difference(own)
+// placeEndedCPUs checks whether an ended container can keep the CPUs in its assignment, which may have been given away
+// since. It returns why not, or "". podCPUs are the exclusive CPUs of its pod, and shared are known to be in the shared
+// pool. If its CPUs are shared now and it will not run again, it gets as many of podCPUs instead.
+func (c *Inferred) placeEndedCPUs(a *Assignment, podCPUs, shared cpuset.CPUSet) (why string) {
+	beyond := a.CPUs.Difference(podCPUs)
 	switch {
 	case !beyond.IsSubsetOf(c.CPUs) && c.CPUs.IsEmpty():
 		return "the policy assigns no CPUs now"
@@ -210,10 +214,10 @@ func (c *Inferred) placeEndedCPUs(a *Assignment, own, shared cpuset.CPUSet) (why
 		return "another pod has its CPUs now"
 	case beyond.Intersection(shared).IsEmpty():
 		return ""
-	case a.Restarts || own.Size() < a.CPUs.Size():
+	case a.Restarts || podCPUs.Size() < a.CPUs.Size():
 		return "its CPUs are in the shared pool now"
 	}
 	// The topology manager wants an entry of the requested size.
-	a.CPUs, a.Source = cpuset.New(own.List()[:a.CPUs.Size()]...), "container of the same pod"
+	a.CPUs, a.Source = cpuset.New(podCPUs.List()[:a.CPUs.Size()]...), "container of the same pod"
 	return ""
 }

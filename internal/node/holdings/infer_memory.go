@@ -8,9 +8,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// addHugePages adds blocks of hugepages to the assignments that have memory, since containerd by default keeps no
-// record of them. The amounts come from admitted, which lists each container from 1.33 on, or else from the pod's
-// cgroup. If that does not tell, or its total cannot be split among the containers, it records an ambiguity.
+// addHugePages adds hugepages to the assignments that have memory, since containerd by default keeps no record of them.
+// The amounts come from admitted, the content of allocated_pods_state, or else from the limits of the pod's cgroup. It
+// records an ambiguity if those are unknown, or cannot be split among the pod's containers.
 func (c *Inferred) addHugePages(pods []running.Pod, admitted map[string]kubelet.PodResources) {
 	for i := range c.Assignments {
 		a := &c.Assignments[i]

@@ -50,7 +50,7 @@ func WholeCPUs(r kubelet.Requirements, needsLimit bool) int {
 	return int(n)
 }
 
-// MemoryOf is how many bytes of each type of memory are asked for.
+// MemoryOf returns the requested bytes of memory and of each size of hugepages, by resource name.
 func MemoryOf(r kubelet.Requirements) map[string]uint64 {
 	all := map[string]uint64{}
 	for name, amount := range r.Requests {

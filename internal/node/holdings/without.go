@@ -6,8 +6,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// Without returns a copy of o as it would be after a kubelet has started and stopped the pods for which leaves is
-// true.
+// Without returns what would be observed after a kubelet has started and has stopped some pods. leaves selects those
+// pods by UID.
 func (o *Observed) Without(leaves func(uid string) bool) *Observed {
 	podLeaves := func(p running.Pod) bool { return leaves(p.UID) }
 	then := *o

@@ -9,7 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// Sources are the evidence of pods. Any may be missing.
+// Sources are all that a node records of its pods: state files, cgroups and specs. Any of them may be missing.
 type Sources struct {
 	// Allocated and Actuated are the contents of these two state files, by UID.
 	Allocated, Actuated map[string]kubelet.PodResources
@@ -136,15 +136,15 @@ func (src *Sources) containerNames(p *Pod) (names []string) {
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == holdings.WholePod })
 }
 
-// listsAllContainers reports whether the allocation or the memory file names every container of a pod that has yet
-// to start. A device entry of another name then belongs to no container.
+// listsAllContainers reports whether allocated_pods_state or memory_manager_state is sure to name all containers of a
+// pod, even those that have not started.
 func (src *Sources) listsAllContainers(p *Pod) bool {
 	byAllocation := p.Allocated.ContainerResources != nil && !src.InitUnlisted
 	return byAllocation || src.hasMemoryByContainer(p)
 }
 
-// hasMemoryByContainer reports whether the memory file has entries for the pod's single containers, and the
-// pod has no pod-level resources. The memory manager then has assigned to all its containers.
+// hasMemoryByContainer reports whether memory_manager_state assigns memory to the pod container by container, and the
+// pod has no pod-level resources. The memory manager then makes an entry for every container.
 func (src *Sources) hasMemoryByContainer(p *Pod) bool {
 	assigned := src.Assigned[p.UID]
 	if _, hasPodEntry := assigned[holdings.WholePod]; hasPodEntry || p.PodLevel != nil {

@@ -110,7 +110,7 @@ const (
 // IsStopped reports whether the container is known not to run.
 func (s State) IsStopped() bool { return s != StateUnknown && s != Running }
 
-// Role is the list of the spec that a container is in.
+// Role says whether a container is an app container, an init container or a sidecar.
 type Role int
 
 // The roles.
@@ -152,7 +152,7 @@ type Amounts map[kubelet.ResourceName]int64
 // MaxAmount is far beyond any machine. Amounts and their sums stop there, so none overflows.
 const MaxAmount = 1 << 52
 
-// ClampAmount returns a number of bytes as an amount.
+// ClampAmount converts a number of bytes to int64, and limits it to MaxAmount.
 func ClampAmount(bytes uint64) int64 { return int64(min(bytes, MaxAmount)) }
 
 // IsHugePages reports whether a resource is hugepages of some size.

@@ -7,8 +7,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// Evidence is what a node shows of its pods. A list of pods was made at another time, perhaps of
-// another cluster, so it counts only as far as it agrees with this.
+// Evidence is the pods that a node's own files and cgroups show. A list of pods from the API server may be older, or
+// from another cluster, so it is checked against this.
 type Evidence struct {
 	// Known has the UIDs that the node's files and directories name.
 	Known map[string]bool
@@ -16,9 +16,11 @@ type Evidence struct {
 	Cgroups map[string]*running.Pod
 }
 
-// AddListed adds the specs of the API server's pods that the node has or is about to start, and sets Listed or
-// ListFault. It does not change listed. Specs of manifests have to be there already: a mirror pod only adds its
-// status to them, as admission plugins may have changed the rest.
+// AddListed adds the specs from a list of the API server's pods, as far as the node has these pods or is about to start
+// them. It sets Listed if the list agrees with the node, and otherwise ListFault.
+//
+// Add the specs of static pods' manifests first: a mirror pod only contributes its status to them, since admission
+// plugins may have changed the rest.
 func (s *Specs) AddListed(listed []*Spec, node Evidence) {
 	if s.ByUID == nil {
 		s.ByUID = map[string]*Spec{}
@@ -70,7 +72,8 @@ func (node Evidence) whyIncomplete(listed []*Spec) string {
 	return ""
 }
 
-// hasEndedSince reports whether a pod was under way when it was listed, and has no cgroup now.
+// hasEndedSince reports whether a pod had started and not finished when the API server listed it, but has no cgroup on
+// the node now.
 func (node Evidence) hasEndedSince(spec *Spec) bool {
 	hasNoCgroup := node.Cgroups != nil && node.Cgroups[spec.UID] == nil
 	return hasNoCgroup && !spec.Finished && spec.hasStarted()
@@ -99,9 +102,9 @@ func withStatusOf(manifest, mirror *Spec) *Spec {
 	return spec
 }
 
-// withoutStaleStatus returns spec if its cgroups confirm which containers run, or if it has finished and
-// they do not contradict that. Otherwise it returns a copy in which all states are unknown, and which is
-// not Finished if a container runs.
+// withoutStaleStatus returns a pod's spec without its status if that may be out of date. The status stays if the pod's
+// cgroups, observed, confirm which containers run, or if the pod has finished and they do not contradict that.
+// Otherwise the result is a copy with all container states unknown, and is not Finished if a container runs.
 func withoutStaleStatus(spec *Spec, observed *running.Pod) *Spec {
 	runs := map[string]bool{}
 	if observed != nil {

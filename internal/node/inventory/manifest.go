@@ -55,8 +55,8 @@ func ParseManifest(text []byte) (*Spec, error) {
 	return object.toValidSpec()
 }
 
-// ParseStaticPod reads a file of the kubelet's staticPodPath as the kubelet does: only the first document counts, and
-// unknown fields do not. The Spec has a UID only if the file sets one.
+// ParseStaticPod reads a file of the kubelet's staticPodPath as the kubelet does: it reads only the first document, and
+// ignores unknown fields. The Spec has a UID only if the file sets one.
 func ParseStaticPod(text []byte) (*Spec, error) {
 	if len(text) > MaxManifest {
 		return nil, errManifestSize
@@ -113,9 +113,9 @@ type podSearch struct {
 	duplicates []string // in the current document
 }
 
-// visit adds the pod specs in a value to s.found, at any depth, since Lists and custom resources can have pods
-// anywhere. Outside the built-in kinds, any object with a list of containers counts, except below "status".
-// owner is the innermost object around the value that has a kind, or else the document.
+// visit searches a decoded value, found at a path in its document, for pod specs at any depth, and records them. Lists
+// and custom resources can have pods anywhere, so outside the built-in kinds any object with a list of containers
+// counts, except below "status". owner is the innermost enclosing object that has a kind, or nil for a whole document.
 func (s *podSearch) visit(value any, at *yamldoc.Path, owner mapping) error {
 	list, _ := value.([]any)
 	for i, element := range list {
@@ -152,8 +152,9 @@ func isMapping(value any) bool {
 	return is
 }
 
-// addBuiltIn adds the pod spec that path leads to in an object of a built-in kind. It returns an error if
-// the spec is missing, or if a level above it has invalid metadata or a misplaced resource field.
+// addBuiltIn records the pod spec of an object of a built-in kind, such as a Deployment. at is where the object is in
+// its document, and path leads from there to the spec. It fails if the spec is missing, or if a level above it has
+// invalid metadata or a misplaced resource field.
 func (s *podSearch) addBuiltIn(owner mapping, at *yamldoc.Path, path []string) error {
 	object := owner
 	for _, key := range path {

@@ -35,7 +35,7 @@ type podObject struct {
 	}
 }
 
-// Metadata is that of a pod object.
+// Metadata is the part of a pod's metadata that is read.
 type Metadata struct {
 	Namespace, Name, UID                 string
 	CreationTimestamp, DeletionTimestamp time.Time
@@ -49,9 +49,10 @@ type Metadata struct {
 	}
 }
 
-// KubeletUID is the UID by which the kubelet knows the pod.
+// KubeletUID returns the UID by which the kubelet knows the pod. For a mirror pod, that is the UID of its static pod.
 func (m Metadata) KubeletUID() string { return cmp.Or(m.Annotations.Hash, m.UID) }
 
+// podSpec is the part of a pod's spec that is read.
 type podSpec struct {
 	NodeName, RestartPolicy    string
 	InitContainers, Containers []containerObject
@@ -59,6 +60,7 @@ type podSpec struct {
 	Overhead                   kubelet.ResourceList
 }
 
+// containerObject is the part of a container's spec that is read.
 type containerObject struct {
 	Name, RestartPolicy string
 	Resources           kubelet.Requirements
@@ -204,7 +206,7 @@ func (s *Spec) peakRequests() kubelet.ResourceList {
 	return peak
 }
 
-// requirements returns those of each container, and of the pod if it has any.
+// requirements returns the requests and limits of each container, followed by the pod-level ones if there are any.
 func (s *Spec) requirements() (all []kubelet.Requirements) {
 	for _, c := range s.Containers {
 		all = append(all, c.Resources)

@@ -34,8 +34,9 @@ func (src *Sources) markInitContainers(p *Pod) {
 	}
 }
 
-// looksLikeInit reports whether a container shows a sign of being an init container: a later container
-// reuses its CPUs, the pod's entry in allocated_pods_state leaves it out, or it seems to have done its work.
+// looksLikeInit reports whether a container shows a sign of being an init container. The signs are that a later
+// container reuses its CPUs, that the pod's entry in allocated_pods_state leaves it out, that it has ended for good, or
+// that its memory was released.
 func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 	_, listed := p.Allocated.ContainerResources[c.Name]
 	leftOut := !listed && p.Allocated.ContainerResources != nil && c.MemoryKnown()
@@ -86,8 +87,8 @@ func (c *Container) mayHaveGuaranteedMemory() bool {
 	return c.Resources == nil || c.Resources.Requests["memory"].Equal(c.Resources.Limits["memory"])
 }
 
-// inferRequests returns the requests that a container's assignments and its runtime record stand for. The
-// record has memory limits, which equal the requests only in a Guaranteed pod.
+// inferRequests estimates the requests of a container for which no spec or file records any, from its assignments and
+// its runtime's record. The record has memory limits, which equal the requests only in a Guaranteed pod.
 func inferRequests(p *Pod, c *Container) Amounts {
 	requests := Amounts{}
 	for kind, limit := range c.Observed.Memory {

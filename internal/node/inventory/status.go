@@ -2,6 +2,7 @@ package inventory
 
 import "slices"
 
+// containerStatus is the part of a container's status that is read.
 type containerStatus struct {
 	Name             string
 	RestartCount     int32
