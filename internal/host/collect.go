@@ -15,9 +15,9 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/manifest"
-	"github.com/kubeckpt/ckpt/internal/host/redact"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
 // Collection is the result of Collect: the snapshot of a node, and the archive from which it can be read again.
@@ -81,14 +81,14 @@ func (r *reader) maskFile(ctx context.Context, name string, content []byte) []by
 	case isWithin(name, "/sys") || path.Dir(name) == "/proc":
 		return content
 	}
-	return redact.Config(content) // which leaves nothing readable of a file that it does not know
+	return secret.Config(content) // which leaves nothing readable of a file that it does not know
 }
 
 // maskState returns a state file with its secrets masked. The search for its damage may take up to diagnosisTime.
 func maskState(ctx context.Context, name string, content []byte) []byte {
 	ctx, cancel := context.WithTimeout(ctx, diagnosisTime)
 	defer cancel()
-	return redact.StateFile(ctx, name, content)
+	return secret.StateFile(ctx, name, content)
 }
 
 // MaskAlike makes the state files of nodes comparable. If any node comes from ckpt collect, which has masked its files,

@@ -18,8 +18,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
-	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
 // ReadLayout reads only how a node launches its kubelet, without the runtime's paths.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/host/manifest"
-	"github.com/kubeckpt/ckpt/internal/text/secret"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
 // manifestFile marks the root of a collected node.

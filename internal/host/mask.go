@@ -5,9 +5,8 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/host/launch"
-	"github.com/kubeckpt/ckpt/internal/host/redact"
 	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/text/secret"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
 // Flags and configuration files are masked before they enter the snapshot. So no answer can quote a secret from them,
@@ -22,11 +21,11 @@ func (r *reader) maskLaunch(found launch.Result) launch.Result {
 		return found
 	}
 	found.Args, found.Vendor.Flags = slices.Clone(found.Args), slices.Clone(found.Vendor.Flags)
-	for i, text := range redact.Args(found.Args.Strings(), launchHost{r: r}.Exists) {
+	for i, text := range secret.Args(found.Args.Strings(), launchHost{r: r}.Exists) {
 		found.Args[i].Text = text
 	}
 	for i, name := range found.Vendor.Flags {
-		found.Vendor.Flags[i] = redact.FlagName(name)
+		found.Vendor.Flags[i] = secret.FlagName(name)
 	}
 	return found
 }
@@ -36,7 +35,7 @@ func (r *reader) maskConfig(content []byte) []byte {
 	if r.opts.ShowSecrets || len(content) == 0 {
 		return content
 	}
-	return redact.Config(content)
+	return secret.Config(content)
 }
 
 // dropInvalidPodNames removes from r.Pods the names that no real pod can have, so that they never get into a suggested

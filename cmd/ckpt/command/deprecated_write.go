@@ -16,7 +16,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
-	damage "github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -151,7 +151,7 @@ func (o *destination) maskChanges(changes []kubelet.Change) []kubelet.Change {
 	if o.showSecrets {
 		return orEmpty(changes)
 	}
-	return damage.MaskedChanges(changes)
+	return secret.Changes(changes)
 }
 
 // maskExplanation returns e with secret values masked, unless --show-secrets is given.
@@ -159,7 +159,7 @@ func (o *destination) maskExplanation(e kubelet.Explanation) kubelet.Explanation
 	if o.showSecrets {
 		return e
 	}
-	return damage.Masked(e)
+	return secret.Explanation(e)
 }
 
 // summaryRows collects the labelled rows below a sentence in the report of repair, migrate or adopt.

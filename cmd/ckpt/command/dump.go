@@ -11,10 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/host/input"
-	"github.com/kubeckpt/ckpt/internal/host/redact"
-	"github.com/kubeckpt/ckpt/internal/text/secret"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -108,11 +106,11 @@ func (o *dumpOptions) run(cmd *cobra.Command, env Env, path string) error {
 // maskTexts masks the secrets in texts, which are what the checksums of the file blob cover. It masks the file and
 // derives the texts again; if that fails, it hides each text entirely. The checksums stay those of the unmasked file.
 func (o *dumpOptions) maskTexts(texts []kubelet.Text, blob []byte, opts kubelet.Options) {
-	masked, _ := kubelet.Texts(redact.Unsigned(opts.FileName, blob), o.as, opts) // none, if it no longer decodes
+	masked, _ := kubelet.Texts(secret.Unsigned(opts.FileName, blob), o.as, opts) // none, if it no longer decodes
 	for i := range texts {
 		texts[i].Text = secret.Hidden
 		if len(masked) == len(texts) {
-			texts[i].Text = report.HidePods(masked[i].Text)
+			texts[i].Text = secret.HidePods(masked[i].Text)
 		}
 	}
 }

@@ -9,8 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/host/redact"
-	"github.com/kubeckpt/ckpt/internal/text/secret"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -87,7 +86,7 @@ func (o *stateOptions) run(cmd *cobra.Command, path string) error {
 func (o *stateOptions) printSorted(cmd *cobra.Command, state any) error {
 	hide := ""
 	if !o.secrets {
-		state, hide = redact.Content(state), secret.Hidden
+		state, hide = secret.Content(state), secret.Hidden
 	}
 	if s, ok := state.(*kubelet.AllocatedState); ok {
 		if pods := s.Objects(hide); pods != nil {

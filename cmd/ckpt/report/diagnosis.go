@@ -2,7 +2,7 @@ package report
 
 import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
 // maskExplanations returns explanations with their secret values masked, unless o shows secrets.
@@ -10,7 +10,7 @@ func maskExplanations(list []kubelet.Explanation, o Options) []kubelet.Explanati
 	out := make([]kubelet.Explanation, 0, len(list))
 	for _, e := range list {
 		if !o.ShowSecrets {
-			e = diagnosis.Masked(e)
+			e = secret.Explanation(e)
 		}
 		out = append(out, e)
 	}

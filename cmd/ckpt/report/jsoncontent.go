@@ -2,9 +2,8 @@ package report
 
 import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/host/redact"
 	"github.com/kubeckpt/ckpt/internal/kubelet/allocresp"
-	"github.com/kubeckpt/ckpt/internal/text/secret"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
 // jsonContent prepares a decoded state file for JSON output. It decodes the responses of device plugins, and masks
@@ -52,7 +51,7 @@ func deviceContent(s *kubelet.DeviceState, o Options) jsonDevices {
 	if out.RegisteredDevices == nil {
 		out.RegisteredDevices = map[string][]string{}
 	}
-	public := redact.DeviceWords(s)
+	public := secret.DeviceWords(s)
 	for _, e := range s.PodDeviceEntries {
 		j := jsonDeviceEntry{PodUID: e.PodUID, ContainerName: e.ContainerName, ResourceName: e.ResourceName, DeviceIDs: e.DeviceIDs}
 		if o.ShowSecrets {
@@ -96,5 +95,5 @@ func draContent(s *kubelet.DRAState, o Options) any {
 	if o.ShowSecrets {
 		return &out
 	}
-	return redact.Content(&out)
+	return secret.Content(&out)
 }

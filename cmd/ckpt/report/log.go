@@ -13,7 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/logscan"
 	"github.com/kubeckpt/ckpt/internal/node/message"
-	"github.com/kubeckpt/ckpt/internal/text/secret"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -123,8 +123,7 @@ func (o Options) maskText(text string, known ...string) string {
 func (o Options) maskValues(f *logscan.Finding) message.Values {
 	values := maps.Clone(f.Values)
 	for name, value := range values {
-		isPlain := secret.IsNumbers(value) || secret.IsName(value) || secret.IsID(value)
-		if name == message.FreeText || !isPlain {
+		if name == message.FreeText || !secret.IsValue(value) {
 			values[name] = o.maskText(value, f.Pods...)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/text/secret"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
 var (

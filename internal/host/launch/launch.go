@@ -30,7 +30,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/text/secret"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
 // Host gives read access to the files of a node, or of a copy of one.

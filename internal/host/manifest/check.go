@@ -7,8 +7,8 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
-	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
 // Check returns an error if a fact has an enumeration value that this ckpt does not know, which would otherwise be

@@ -9,7 +9,7 @@ import (
 )
 
 // JSON returns o as kubectl shows it, without members that say nothing. Hide, if it is not
-// empty, stands for texts that may be secret.
+// empty, stands for free text that is neither a name nor a constant.
 func (o *Object) JSON(hide string) json.RawMessage { return o.append(nil, hide) }
 
 func (o *Object) append(dst []byte, hide string) []byte {
@@ -55,7 +55,7 @@ func (o *Object) appendMembers(dst []byte, hide string) []byte {
 		dst = appendValue(dst, f.json, "")
 		dst = append(dst, ':')
 		before := len(dst)
-		if hide != "" && !f.mayBeShown() {
+		if hide != "" && !f.isDescriptive() {
 			value = hidden(value, hide)
 		}
 		dst = appendValue(dst, value, hide)

@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// Content classifies the value of a flag or field, such as a path or free text. Package redact decides by it which
+// Content classifies the value of a flag or field, such as a path or free text. Package secret decides by it which
 // values are safe to keep.
 type Content int
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/text/secret"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
 // Edit is one value that a restore sets back.

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -385,9 +385,9 @@ func (p *planner) diffContents(file string, old, new []byte) []kubelet.Change {
 
 // maskSecrets masks the values that a step quotes. Plans go to logs and the journal.
 func (s *Step) maskSecrets() {
-	s.Changes = diagnosis.MaskedChanges(s.Changes)
+	s.Changes = secret.Changes(s.Changes)
 	if s.Undone != nil {
-		s.Undone = new(diagnosis.Masked(*s.Undone))
+		s.Undone = new(secret.Explanation(*s.Undone))
 	}
 }
 

@@ -21,7 +21,7 @@ var groups = [][]string{
 // Pure packages turn values into values. They import no package that touches the machine.
 var pure = []string{
 	"checksum", "migrate", "internal/quantity", "internal/recent", "internal/text", "internal/state", "internal/kubelet", "checkpoint/kubelet", "internal/node",
-	"internal/host/launch", "internal/host/redact", "internal/host/shell", "internal/host/sniff", "internal/host/systemd",
+	"internal/host/launch", "internal/host/shell", "internal/host/sniff", "internal/host/systemd",
 	"cmd/ckpt/page", "cmd/ckpt/report",
 }
 

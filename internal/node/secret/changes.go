@@ -1,13 +1,16 @@
 package secret
 
 import (
+	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// This file is about the values in the kubelet's state files. These hold names, IDs and numbers, but for the opaque fields.
+// This file masks the differences between two versions of a state file, which also cover what is not text in the file.
 
 // opaque are the fields of which the kubelet stores whatever a plugin or a pod's author has put there.
 const opaque = `(?i:AllocResp|podList|Data)`
@@ -24,8 +27,38 @@ var (
 	byteCount   = regexp.MustCompile(`^\d+ bytes$`)
 )
 
-// Change masks the values that the place at path in a state file had and has. They are strings without their quotes, or JSON.
-func Change(path, old, now string) (maskedOld, maskedNow string) {
+// Explanation returns an explanation with only the values that are known to be harmless.
+func Explanation(x kubelet.Explanation) kubelet.Explanation {
+	own, also := kubelet.Change{Path: x.Path, Old: x.Old, New: x.New}, x.Also
+	masked := maskedChange(own)
+	x.Path, x.Old, x.New, x.Also = masked.Path, masked.Old, masked.New, Changes(also)
+	if masked != own || !slices.Equal(x.Also, also) {
+		x.Text = cmp.Or(x.Path, "the file") + " was changed"
+		x.Evidence = slices.Clone(x.Evidence)
+		for i, text := range x.Evidence {
+			x.Evidence[i] = maskQuoted(text)
+		}
+	}
+	return x
+}
+
+// Changes is [Explanation] for differences. The result is never nil.
+func Changes(changes []kubelet.Change) []kubelet.Change {
+	masked := make([]kubelet.Change, len(changes))
+	for i, c := range changes {
+		masked[i] = maskedChange(c)
+	}
+	return masked
+}
+
+func maskedChange(c kubelet.Change) kubelet.Change {
+	c.Old, c.New = storedValues(c.Path, c.Old, c.New)
+	c.Path = storedPath(c.Path)
+	return c
+}
+
+// storedValues masks the values that the place at path in a state file had and has. They are strings without their quotes, or JSON.
+func storedValues(path, old, now string) (maskedOld, maskedNow string) {
 	maskedOld, maskedNow = storedValue(path, old), storedValue(path, now)
 	const slip = 2 // letters
 	bothShort := max(len(old), len(now)) <= maxName
@@ -42,24 +75,24 @@ func storedValue(path, value string) string {
 	case opaquePath.MatchString(path):
 		return Hidden
 	case strings.HasPrefix(value, `{"`) || strings.HasPrefix(value, "["):
-		return Quoted(opaqueMember.ReplaceAllString(value, `${1}"`+Hidden+`"`))
+		return maskQuoted(opaqueMember.ReplaceAllString(value, `${1}"`+Hidden+`"`))
 	case IsID(value) || IsNumbers(value) || len(value) <= len("{}"):
 		return value
 	}
 	return Hidden
 }
 
-// StoredPath masks the path of a place in a state file: keys that are no IDs, and all from where it stops being a path.
-func StoredPath(path string) string {
+// storedPath masks the path of a place in a state file: keys that are no IDs, and all from where it stops being a path.
+func storedPath(path string) string {
 	valid := pathSyntax.FindString(path)
 	if valid != path {
-		return Quoted(valid) + " " + Hidden
+		return maskQuoted(valid) + " " + Hidden
 	}
-	return Quoted(path)
+	return maskQuoted(path)
 }
 
-// Quoted masks the quoted strings in text that are neither IDs nor numbers.
-func Quoted(text string) string {
+// maskQuoted masks the quoted strings in text that are neither IDs nor numbers.
+func maskQuoted(text string) string {
 	return quoted.ReplaceAllStringFunc(text, func(s string) string {
 		inner := printedList.ReplaceAllStringFunc(strings.Trim(s, `"`), listAsID.Replace)
 		if IsID(inner) || IsNumbers(inner) {

@@ -1,7 +1,14 @@
 // Package secret decides which text from a node may be shown, and masks the rest.
 //
-// Nothing can tell a secret by its looks, so this package knows only what is harmless: numbers, names, paths, and the
-// words of a list. The caller says which of these it expects at a place. Package redact does so for whole files.
+// Nothing can tell a secret by its looks, so this package knows only what is harmless at each place: numbers, names,
+// paths, and the words of a list. Other packages only say what a place holds: config does for flags and fields, and
+// kubepod for the fields of a pod.
+//
+// Flags and configuration are masked as they are read, so no answer can quote a secret from them. State files are masked
+// when they leave their node.
+//
+// Words are overwritten in place where possible, so that errors keep their positions and a kubelet treats the result as it
+// does the original. A masked state file gets a new checksum, and a configuration that cannot be masked in place becomes JSON.
 package secret
 
 import (

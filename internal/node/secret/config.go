@@ -1,4 +1,4 @@
-package redact
+package secret
 
 import (
 	"bytes"
@@ -9,7 +9,6 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/recent"
-	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
 // Config masks a configuration file. It keeps the names of fields, and the names, numbers and paths that an answer can depend
@@ -28,10 +27,10 @@ func maskConfig(blob []byte) []byte {
 	if err != nil || !json.Valid(doc) {
 		return maskBrokenConfig(blob)
 	}
-	c := publicFields{decoder: json.NewDecoder(bytes.NewReader(doc)), words: secret.Words{}}
+	c := publicFields{decoder: json.NewDecoder(bytes.NewReader(doc)), words: Words{}}
 	c.decoder.UseNumber()
 	c.addValue("", config.Subfields)
-	overwriter := secret.NewOverwriter(vocabulary(), c.words)
+	overwriter := NewOverwriter(vocabulary(), c.words)
 	want := overwriter.Overwrite(doc)
 	masked := overwriter.Overwrite(blob)
 	if bytes.Equal(masked, blob) || saysTheSame(masked, want) {
@@ -56,7 +55,7 @@ var numericValue = regexp.MustCompile(`(?m):\s+([-+]?(?:0x[[:xdigit:]]+|[\d_.]+(
 
 // maskBrokenConfig masks a file that has a syntax error, and makes sure that the result has one too.
 func maskBrokenConfig(blob []byte) []byte {
-	masked := secret.NewOverwriter(vocabulary()).Overwrite(blob)
+	masked := NewOverwriter(vocabulary()).Overwrite(blob)
 	if doc, _, err := config.ToJSON(masked); err == nil && json.Valid(doc) {
 		return []byte("[") // the fault was within a word
 	}
@@ -73,7 +72,7 @@ func saysTheSame(blob, doc []byte) bool {
 // publicFields collects the harmless words of a valid JSON document. It reads tokens, so that it sees duplicate fields too.
 type publicFields struct {
 	decoder *json.Decoder
-	words   secret.Words
+	words   Words
 }
 
 // addValue reads the next value, which belongs to the field at path, and adds its harmless words to c.words. content is
@@ -107,7 +106,7 @@ func (c *publicFields) addMember(path string, content config.Content) {
 		c.addValue(path, content)
 		return
 	}
-	if secret.IsName(key) { // an unknown field may be a misspelt one
+	if IsName(key) { // an unknown field may be a misspelt one
 		c.words.Add(key)
 	}
 	if path != "" {

@@ -1,4 +1,4 @@
-package redact
+package secret
 
 import (
 	"bytes"
@@ -15,7 +15,6 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/kubepod"
-	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
 var (
@@ -77,7 +76,7 @@ func replaceChecksums(blob []byte, was, now []kubelet.Checksum) []byte {
 
 // stateMask is what is known to be harmless in one state file.
 type stateMask struct {
-	public      secret.Words
+	public      Words
 	intact      bool
 	hasMessages bool // it is of a kind that has protobuf messages
 }
@@ -116,8 +115,8 @@ func (m stateMask) apply(blob []byte) []byte {
 }
 
 // DeviceWords returns the words that are harmless in what device plugins have returned: those of the devices' IDs.
-func DeviceWords(s *kubelet.DeviceState) secret.Words {
-	public := secret.WordsOf("true false null all none")
+func DeviceWords(s *kubelet.DeviceState) Words {
+	public := WordsOf("true false null all none")
 	for resource, ids := range s.RegisteredDevices {
 		public.Add(resource + " " + strings.Join(ids, " "))
 	}
@@ -162,7 +161,7 @@ func maskedClaims(s kubelet.DRAState) *kubelet.DRAState {
 		handles := slices.Clone(s.Claims[i].ResourceHandles)
 		for j := range handles {
 			if handles[j].Data != "" {
-				handles[j].Data = secret.Hidden
+				handles[j].Data = Hidden
 			}
 		}
 		s.Claims[i].ResourceHandles = handles
@@ -171,7 +170,7 @@ func maskedClaims(s kubelet.DRAState) *kubelet.DRAState {
 }
 
 // maskEmbedded masks the base64 messages in a state file and, unless it is intact, all that may be a piece of one.
-func maskEmbedded(blob []byte, public secret.Words, intact bool) []byte {
+func maskEmbedded(blob []byte, public Words, intact bool) []byte {
 	masked := slices.Clone(blob)
 	for _, at := range embedded.FindAllSubmatchIndex(blob, -1) {
 		whole, field, value := at[0:2], at[2:4], at[4:6]
@@ -191,13 +190,24 @@ func maskEmbedded(blob []byte, public secret.Words, intact bool) []byte {
 			continue
 		}
 		if bytes.EqualFold(blob[field[0]:field[1]], []byte("podList")) {
-			kubepod.Mask(message)
+			kubepod.EachText(message, maskPodText)
 		} else {
 			maskResponse(message, public)
 		}
 		base64.StdEncoding.Encode(text, message)
 	}
 	return masked
+}
+
+// maskPodText overwrites a part of an encoded list of pods, unless it says who has what. A malformed list stays so.
+func maskPodText(text []byte, content kubepod.Content) {
+	isControl := func(c byte) bool { return c < ' ' } // a damaged length has made other fields a part of the text
+	switch {
+	case content == kubepod.Malformed:
+		fillWith(text, 0xff)
+	case content == kubepod.FreeText, slices.ContainsFunc(text, isControl):
+		fillWith(text, '*')
+	}
 }
 
 // maskBase64 overwrites each base64 character of text with "A", in place.
@@ -208,7 +218,7 @@ const fieldMounts, fieldDevices, fieldCDIDevices, fieldKey = 2, 3, 5, 1
 
 // maskResponse masks the values of environment variables and annotations in a ContainerAllocateResponse, in place. It
 // keeps their keys, mounts and devices, and values that have only public words, as lists of device IDs do.
-func maskResponse(message []byte, public secret.Words) {
+func maskResponse(message []byte, public Words) {
 	eachField(message, func(number protowire.Number, entry []byte) {
 		if number == fieldMounts || number == fieldDevices || number == fieldCDIDevices {
 			return
@@ -247,3 +257,11 @@ func fillWith(b []byte, c byte) {
 		b[i] = c
 	}
 }
+
+// HidePods masks the podList field in the text of an allocated_pods_state, since the specs of pods in it may have
+// secrets.
+func HidePods(text string) string {
+	return podListPattern.ReplaceAllString(text, `${1}"`+Hidden+`"`)
+}
+
+var podListPattern = regexp.MustCompile(`(?i)("podList"\s*:\s*)("[^"]*"?|\[[^\]]*\]?)`)

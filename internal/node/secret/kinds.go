@@ -49,6 +49,9 @@ func IsID(text string) bool {
 	})
 }
 
+// IsValue reports whether text is numbers, a name or an ID, as the values in the kubelet's messages are.
+func IsValue(text string) bool { return IsNumbers(text) || IsName(text) || IsID(text) }
+
 // IsPath reports whether text is only a path: no quote has failed, so that an assignment, a URL or more words became
 // part of it.
 func IsPath(text string) bool { return len(text) <= maxPath && pathChars().MatchString(text) }

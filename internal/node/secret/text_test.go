@@ -65,8 +65,8 @@ func TestChange(t *testing.T) {
 		{"PodDeviceEntries[0]", "", `{"PodUID":"uid","AllocResp":"abcd"}`, `PodDeviceEntries[0]  {"PodUID":"uid","AllocResp":"********"}`},
 		{`entries["a TOKEN=b"].size TOKEN=c`, "1", "2", `entries["********"].size ******** 1 2`},
 	} {
-		old, now := Change(tt.path, tt.old, tt.now)
-		if got := StoredPath(tt.path) + " " + old + " " + now; got != tt.want {
+		old, now := storedValues(tt.path, tt.old, tt.now)
+		if got := storedPath(tt.path) + " " + old + " " + now; got != tt.want {
 			t.Errorf("got %s, want %s", got, tt.want)
 		}
 	}

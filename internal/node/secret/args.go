@@ -1,4 +1,4 @@
-package redact
+package secret
 
 import (
 	"regexp"
@@ -8,11 +8,10 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
 // vocabulary are the words that are harmless anywhere in flags and configuration.
-var vocabulary = sync.OnceValue(func() secret.Words { return secret.WordsOf(config.Vocabulary()...) })
+var vocabulary = sync.OnceValue(func() Words { return WordsOf(config.Vocabulary()...) })
 
 var shortFlag = regexp.MustCompile(`^-(h|v=?\d{0,4})$`)
 
@@ -39,7 +38,7 @@ func Args(args []string, exists func(path string) bool) []string {
 
 // FlagName masks the name of a flag, without its dashes, unless it reads as a name.
 func FlagName(name string) string {
-	if secret.IsName(name) {
+	if IsName(name) {
 		return name
 	}
 	return maskUnlessKnown(name)
@@ -64,18 +63,18 @@ func maskUnlessKnown(text string) string {
 	if vocabulary().Covers(text) {
 		return text
 	}
-	return secret.Hidden
+	return Hidden
 }
 
 // maskFlagValue keeps a flag's value if it looks like what the flag should hold: a host name, a path or settings.
 // Otherwise it masks the value, or the words of it that may be secret.
 func maskFlagValue(f config.Flag, exists func(path string) bool) string {
-	public := secret.Words{}
+	public := Words{}
 	switch f.Content() {
 	case config.Foreign:
 		return maskUnlessKnown(f.Value)
 	case config.HostName:
-		if secret.IsHostName(strings.TrimSpace(f.Value)) {
+		if IsHostName(strings.TrimSpace(f.Value)) {
 			return f.Value
 		}
 		return maskUnlessKnown(f.Value)
@@ -84,7 +83,7 @@ func maskFlagValue(f config.Flag, exists func(path string) bool) string {
 			return f.Value
 		}
 		if !strings.HasPrefix(f.Value, "npipe:") { // by which Windows is recognised
-			return secret.Path(f.Value)
+			return Path(f.Value)
 		}
 	case config.Settings:
 		if f.IsTyped() {
@@ -92,18 +91,18 @@ func maskFlagValue(f config.Flag, exists func(path string) bool) string {
 		}
 		addSettings(public, f.Value)
 	}
-	return string(secret.NewOverwriter(vocabulary(), public).Overwrite([]byte(f.Value)))
+	return string(NewOverwriter(vocabulary(), public).Overwrite([]byte(f.Value)))
 }
 
-func isPathOrSocket(text string) bool { return secret.IsPath(strings.TrimPrefix(text, "unix://")) }
+func isPathOrSocket(text string) bool { return IsPath(strings.TrimPrefix(text, "unix://")) }
 
 // addSettings adds to public the words of each item in a list such as cpu=1,memory=1Gi, if the item consists only of
 // names, numbers and durations.
-func addSettings(public secret.Words, list string) {
+func addSettings(public Words, list string) {
 	isForeign := func(text string) bool {
 		text = strings.TrimSpace(text)
 		_, err := time.ParseDuration(text)
-		return !secret.IsName(text) && !secret.IsNumbers(text) && err != nil
+		return !IsName(text) && !IsNumbers(text) && err != nil
 	}
 	for item := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' || r == ';' }) {
 		parts := strings.FieldsFunc(numaPrefix.ReplaceAllString(item, "$1="), func(r rune) bool { return r == '=' || r == '<' })

@@ -1,18 +1,16 @@
-package redact
+package secret
 
 import (
 	"bytes"
 	"regexp"
 	"strings"
-
-	"github.com/kubeckpt/ckpt/internal/text/secret"
 )
 
 // This file tells what a kubelet has written in a state file from all other text: unknown fields, a pasted terminal, a
 // different file. A damaged file cannot be parsed, so it is cut at its quotes, and each piece is judged by its neighbours.
 
 // nameFields are the fields of state files whose values are names or IDs, or lists of them.
-var nameFields = secret.WordsOf(`version kind apiVersion policyName type name request
+var nameFields = WordsOf(`version kind apiVersion policyName type name request
 	PodUID PodUIDs ContainerName ResourceName DeviceIDs ClaimUID ClaimName Namespace ClassName DriverName
 	PoolName DeviceName ShareID RequestNames CDIDeviceIDs`)
 
@@ -57,7 +55,7 @@ func cutAtQuotes(blob []byte) (pieces []piece) {
 		p.isMessage = opensValue && isMessageField(field) && base64Text.MatchString(p.text)
 		followsKey := strings.HasSuffix(before, ":")
 		switch {
-		case isKey && secret.IsID(p.text):
+		case isKey && IsID(p.text):
 			p.kept, field = len(p.text), p.text
 		case p.isMessage, (opensValue || before == ",") && isValueOf(field, p.text, followsKey):
 			p.kept = len(p.text)
@@ -79,9 +77,9 @@ func isMessageField(field string) bool {
 // followsKey is set, and else as an item of a list.
 func isValueOf(field, text string, followsKey bool) bool {
 	// Lists of devices are keyed by NUMA node, resource or driver.
-	listsDevices := !followsKey && (secret.IsNumbers(field) || strings.ContainsAny(field, "./"))
-	isName := (nameFields.Has(field) || listsDevices) && secret.IsID(text)
-	return isName || secret.IsNumbers(text) || resizeStatus.MatchString(text)
+	listsDevices := !followsKey && (IsNumbers(field) || strings.ContainsAny(field, "./"))
+	isName := (nameFields.Has(field) || listsDevices) && IsID(text)
+	return isName || IsNumbers(text) || resizeStatus.MatchString(text)
 }
 
 // syntaxLength returns how many bytes at the start of a piece are JSON between two strings.
@@ -94,8 +92,8 @@ func syntaxLength(text string) int {
 }
 
 // structuralWords returns the words that stand where a kubelet writes them.
-func structuralWords(blob []byte) secret.Words {
-	words := secret.WordsOf("true false null")
+func structuralWords(blob []byte) Words {
+	words := WordsOf("true false null")
 	for _, p := range cutAtQuotes(withoutNULs(blob)) {
 		if !p.isMessage {
 			words.Add(p.text[:p.kept])
@@ -108,8 +106,8 @@ func structuralWords(blob []byte) secret.Words {
 func withoutNULs(blob []byte) []byte { return bytes.ReplaceAll(blob, []byte{0}, nil) }
 
 // maskForeign overwrites the words that no kubelet has written, unless they are public.
-func maskForeign(blob []byte, public secret.Words) []byte {
-	text, overwriter := withoutNULs(blob), secret.NewOverwriter(public)
+func maskForeign(blob []byte, public Words) []byte {
+	text, overwriter := withoutNULs(blob), NewOverwriter(public)
 	for _, p := range cutAtQuotes(text) {
 		copy(text[p.start+p.kept:], overwriter.Overwrite([]byte(p.text[p.kept:])))
 	}

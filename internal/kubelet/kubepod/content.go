@@ -1,0 +1,89 @@
+package kubepod
+
+import (
+	"slices"
+	"strings"
+)
+
+// identifying are the text fields that say who has what. Any other text of a pod may be
+// anything: the value of a variable, an argument, an annotation, the header of a probe.
+var identifying = []string{"Name", "Namespace", "UID", "Medium", "Request", "ResourceName", "RestartPolicy", "QOSClass"}
+
+// Content is what a part of an encoded PodList holds.
+type Content int
+
+const (
+	// Identifier is a name, a UID or an amount.
+	Identifier Content = iota
+	// FreeText may be anything.
+	FreeText
+	// Malformed is the rest of a message, from a fault on.
+	Malformed
+)
+
+// EachText calls visit with each text of a PodList but the keys of maps. The texts are slices of list.
+func EachText(list []byte, visit func([]byte, Content)) { podList().eachText(list, visit) }
+
+func (m *message) eachText(b []byte, visit func([]byte, Content)) {
+	visitField := func(number int32, value []byte) {
+		f := m.field(number)
+		if f == nil || f.shape != mapping {
+			f.eachText(value, visit)
+			return
+		}
+		visit(eachField(value, func(number int32, value []byte) {
+			if number != 1 { // the key
+				f.eachText(value, visit)
+			}
+		}), Malformed)
+	}
+	visit(eachField(b, visitField), Malformed)
+}
+
+func (f *field) eachText(value []byte, visit func([]byte, Content)) {
+	switch {
+	case f != nil && f.of != nil:
+		f.of.eachText(value, visit)
+	case f == nil || f.isFreeText():
+		visit(value, FreeText)
+	case !f.isNumber():
+		visit(value, Identifier)
+	}
+}
+
+// eachField calls visit for each field of a message that has a length, and returns what is left after a fault.
+func eachField(b []byte, visit func(number int32, value []byte)) (rest []byte) {
+	for r := (reader{b: b}); r.at < len(b); {
+		start := r.at
+		var value []byte
+		tag, err := r.varint()
+		switch {
+		case err != nil:
+		case tag&7 == wireVarint:
+			_, err = r.varint()
+		case tag&7 == wireBytes:
+			value, err = r.bytes()
+		default:
+			err = errGroup // no pod has such a field
+		}
+		if err != nil {
+			return b[start:]
+		}
+		visit(int32(tag>>3), value)
+	}
+	return nil
+}
+
+// isFreeText reports whether a field is text other than an amount or what identifies a pod.
+func (f *field) isFreeText() bool {
+	return !f.isNumber() && f.typ != "amount" && !slices.Contains(identifying, f.name)
+}
+
+// describing are the endings of the text fields that no answer needs, but that hold a name or one of a few constants.
+var describing = []string{"Name", "Image", "MountPath", "Policy", "Protocol", "Operator", "Effect", "Scheme", "Type", "Phase", "Kind"}
+
+// isDescriptive reports whether a field holds more fields, a number, an identifier, a name or a constant.
+func (f *field) isDescriptive() bool {
+	describes := slices.ContainsFunc(describing, func(ending string) bool { return strings.HasSuffix(f.name, ending) })
+	return f.of != nil || !f.isFreeText() || describes
+}
