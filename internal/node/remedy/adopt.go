@@ -37,30 +37,32 @@ type Adoption struct {
 	Refusal string `json:"-"`
 }
 
-// Adopt rewrites an intact CPU or memory file for a changed node, or says in Refusal why not. It is [Find]
-// narrowed to what its deprecated callers promise: four kinds of change, and no loss.
-func Adopt(q startup.Input, file string) (a Adoption, err error) {
-	if len(q.Releases) != 1 {
-		return a, fmt.Errorf("a file is adopted for one release, not for %d", len(q.Releases))
+// Adopt rewrites an intact CPU or memory file for a changed node, or says in Refusal why it does not. It serves
+// deprecated callers, and does less than [Find]: it only follows the changes that the Adopt constants name, and only if
+// no pod loses anything.
+func Adopt(in startup.Input, file string) (a Adoption, err error) {
+	if len(in.Releases) != 1 {
+		return a, fmt.Errorf("a file is adopted for one release, not for %d", len(in.Releases))
 	}
 	if file != startup.CPUManagerState && file != startup.MemoryManagerState {
 		return a, fmt.Errorf("%q is not a file that is adopted, only %q and %q", file, startup.CPUManagerState, startup.MemoryManagerState)
 	}
-	q.Only = kubelet.KindOfName(file)
-	a = Adoption{File: file, Release: q.Releases[0]}
-	a.Before, err = simulateStart(q)
+	in.Only = kubelet.KindOfName(file)
+	a = Adoption{File: file, Release: in.Releases[0]}
+	a.Before, err = simulateStart(in)
 	if err != nil {
 		return a, err
 	}
-	if refusal := (&planner{q: q}).adopt(&a); refusal != nil {
+	if refusal := (&planner{input: in}).adopt(&a); refusal != nil {
 		a.Refusal = refusal.Error()
 	}
 	return a, nil
 }
 
-// checkAdoptable returns why the file, which has the verdict v, is no case for Adopt; nil: it is one.
+// checkAdoptable returns an error that says why Adopt must leave a.File alone, or nil if it may go on. The file, whose
+// verdict is v, has to be intact and the reason why the kubelet does not start.
 func (p *planner) checkAdoptable(a *Adoption, v *kubelet.Verdict) error {
-	_, found := p.q.Files[a.File]
+	_, found := p.input.Files[a.File]
 	fault := slices.IndexFunc(v.Findings, func(f kubelet.Finding) bool {
 		return f.Severity != kubelet.SeverityInfo && f.Code != finding.CPUsUnassigned.Code // only the machine shows if that is a fault
 	})
@@ -85,9 +87,10 @@ func (p *planner) checkAdoptable(a *Adoption, v *kubelet.Verdict) error {
 	return nil
 }
 
-// adopt fills in the new file and the kind of change, or returns why the file stays as it is.
+// adopt adapts a.File to the node, and stores in a the new bytes, the kind of change and the simulated start with them.
+// If the file has to stay as it is, the error says why.
 func (p *planner) adopt(a *Adoption) (refusal error) {
-	old := p.q.Files[a.File]
+	old := p.input.Files[a.File]
 	v := p.verdictOf(a.File, old)
 	if err := p.checkAdoptable(a, &v); err != nil {
 		return err
@@ -102,7 +105,7 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 	case s.lossUnknown || len(s.loses) > 0:
 		return errors.New(s.Basis)
 	}
-	files := maps.Clone(p.q.Files)
+	files := maps.Clone(p.input.Files)
 	files[a.File] = s.blob
 	a.After, refusal = p.simulateWith(files)
 	if refusal != nil {
@@ -125,15 +128,16 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 	return refusal
 }
 
-// classifyCPUChange returns AdoptCPUs or AdoptReserved, whichever explains why the shared pool of old has to
-// become shared. Any other change is an error, and so are added CPUs that a pod may have or share a core with.
-func (p *planner) classifyCPUChange(old *kubelet.CPUState, shared, reserved cpuset.CPUSet) (string, error) {
+// classifyCPUChange says why the shared pool of the old state has to become newShared: CPUs were added (AdoptCPUs), or
+// the reservation has moved (AdoptReserved). Any other change is an error, and so is an added CPU that a pod may hold
+// or share a core with.
+func (p *planner) classifyCPUChange(old *kubelet.CPUState, newShared, reserved cpuset.CPUSet) (string, error) {
 	oldShared := cpulist.Set(old.DefaultCPUSet)
-	added, removed := shared.Difference(oldShared), oldShared.Difference(shared)
-	for _, n := range p.q.Machine.Nodes {
+	added, removed := newShared.Difference(oldShared), oldShared.Difference(newShared)
+	for _, n := range p.input.Machine.Nodes {
 		for _, core := range n.Cores {
 			threads := cpuset.New(core.Threads...)
-			if fresh := threads.Intersection(added); !fresh.IsEmpty() && !threads.IsSubsetOf(shared.Union(reserved)) {
+			if fresh := threads.Intersection(added); !fresh.IsEmpty() && !threads.IsSubsetOf(newShared.Union(reserved)) {
 				return "", fmt.Errorf("CPU %s was added on a core that a pod has for itself", fresh)
 			}
 		}
@@ -145,7 +149,7 @@ func (p *planner) classifyCPUChange(old *kubelet.CPUState, shared, reserved cpus
 		return "", fmt.Errorf("CPUs of the default set are no longer there: %s", removed.Difference(reserved))
 	case strictTurnedOn || strictTurnedOff:
 		return "", errors.New("no CPUs were added; perhaps strict-cpu-reservation was turned on or off")
-	case !added.IsEmpty() && len(p.q.UnlistedPods(old).Pods) > 0: // Adopt does not mend an interrupted write
+	case !added.IsEmpty() && len(p.input.UnlistedPods(old).Pods) > 0: // Adopt does not mend an interrupted write
 		return "", errors.New("other files of the node name pods that may have these CPUs")
 	case removed.IsEmpty():
 		return AdoptCPUs, nil
@@ -153,8 +157,9 @@ func (p *planner) classifyCPUChange(old *kubelet.CPUState, shared, reserved cpus
 	return AdoptReserved, nil
 }
 
-// checkOnlyTotalsDrifted returns an error if more has changed than totals of memory and of unassigned hugepages.
-func checkOnlyTotalsDrifted(was, is *kubelet.MemoryState) error {
+// checkOnlyTotalsDrifted returns an error unless two memory states differ only in the totals of their NUMA nodes. The
+// total of hugepages may only differ where no pod holds any.
+func checkOnlyTotalsDrifted(before, after *kubelet.MemoryState) error {
 	differsOnlyInTotals := func(a, b *kubelet.NUMANode) bool {
 		if a == nil || b == nil {
 			return false
@@ -171,7 +176,7 @@ func checkOnlyTotalsDrifted(was, is *kubelet.MemoryState) error {
 		}
 		return true
 	}
-	if !maps.EqualFunc(was.MachineState, is.MachineState, differsOnlyInTotals) {
+	if !maps.EqualFunc(before.MachineState, after.MachineState, differsOnlyInTotals) {
 		return errors.New("more than the totals has changed: NUMA nodes, reserved memory, or hugepages that pods hold")
 	}
 	return nil

@@ -14,29 +14,31 @@ import (
 // allocatesRequestsOnly are the releases whose allocated_pods_state has no whole specs.
 var allocatesRequestsOnly = kubelet.Span{To: "1.37"}
 
-// rebuildAllocated proposes a lost allocated_pods_state, made from what actuated_pods_state says containers
-// were last given. A kubelet then admits each pod as it runs, and decides again on any resize that its spec
-// asks for. It returns nil without that evidence, if the file can be kept or salvaged whole, or if the file is
-// just missing and no pod awaits a resize.
+// rebuildAllocated proposes a replacement for a lost or damaged allocated_pods_state. It is made from
+// actuated_pods_state, which records what each container was last given. A kubelet then admits each pod as it runs, and
+// decides again on any resize that the pod's spec asks for.
+//
+// It returns nil without that evidence, if the file is intact or can be salvaged whole, or if it is only missing and no
+// pod awaits a resize.
 func (p *planner) rebuildAllocated() *Step {
 	const file = startup.AllocatedPods
-	hasEvidence := p.q.Running.HasRunningPods() && p.intactContent(startup.ActuatedPods) != nil
-	if !hasEvidence || !p.q.UsesAllocatedPods() || !allocatesRequestsOnly.Has(p.q.Releases[0]) {
+	hasEvidence := p.input.Running.HasRunningPods() && p.intactContent(startup.ActuatedPods) != nil
+	if !hasEvidence || !p.input.UsesAllocatedPods() || !allocatesRequestsOnly.Has(p.input.Releases[0]) {
 		return nil
 	}
-	if p.intactContent(file) != nil || endsInChecksum.Match(p.q.Files[file]) { // all of it can be salvaged
+	if p.intactContent(file) != nil || endsInChecksum.Match(p.input.Files[file]) { // all of it can be salvaged
 		return nil
 	}
-	q := p.q
-	q.Files = maps.Clone(q.Files)
-	delete(q.Files, file) // damaged content is no evidence
-	if p.q.IsMissing(file) && len(q.PodsAwaitingResize()) == 0 {
+	in := p.input
+	in.Files = maps.Clone(in.Files)
+	delete(in.Files, file) // damaged content is no evidence
+	if p.input.IsMissing(file) && len(in.PodsAwaitingResize()) == 0 {
 		return nil
 	}
 	s := &Step{Does: Rebuild, Evidence: []Evidence{}}
 	st := &kubelet.AllocatedState{Pods: map[string]kubelet.PodResources{}}
 	devices := devicesByContainer(p.intactContent(startup.DeviceCheckpoint))
-	for _, pod := range q.Inventory().Pods {
+	for _, pod := range in.Inventory().Pods {
 		if pod.Presence != inventory.Exists {
 			continue
 		}
@@ -56,8 +58,9 @@ func (p *planner) rebuildAllocated() *Step {
 	return p.finishRebuild(s, st)
 }
 
-// allocationOf returns a pod's entry for allocated_pods_state, with the containers that have started. Their
-// CPU and memory are as actuated. Other resources are as in the spec, or else as actuated, plus their devices.
+// allocationOf returns a pod's entry for allocated_pods_state, and the evidence for it. Each container that has started
+// gets the CPU and memory that actuated_pods_state records. Its other resources come from the pod's spec or, if that is
+// unknown, from actuated_pods_state and devices.
 func allocationOf(pod *inventory.Pod, devices map[containerKey]kubelet.ResourceList) (entry kubelet.PodResources, evidence []Evidence) {
 	entry = kubelet.PodResources{ContainerResources: map[string]kubelet.Requirements{}, EmptyDirVolumeLimits: pod.Actuated.EmptyDirVolumeLimits}
 	for _, c := range pod.Containers {
@@ -76,22 +79,22 @@ func allocationOf(pod *inventory.Pod, devices map[containerKey]kubelet.ResourceL
 	return entry, evidence
 }
 
-// whyAllocationUnknown says why no entry can be made for a pod; "": one can. An entry replaces
-// all resources of the spec, so an incomplete one would take some from the pod.
+// whyAllocationUnknown returns the reason why a pod's entry in allocated_pods_state cannot be rebuilt, or "" if it can.
+// An entry replaces all resources of the spec, so an incomplete one would take some from the pod.
 func (p *planner) whyAllocationUnknown(pod *inventory.Pod) string {
 	switch {
 	case len(pod.Actuated.ContainerResources) == 0:
 		return "nothing records what it was admitted with"
 	case pod.PodLevel != nil: // its limits are recorded as those of its containers
 		return "it has pod-level resources"
-	case pod.Spec == nil && p.q.HasHugePages() && mayHaveLostHugePages(pod):
+	case pod.Spec == nil && p.input.HasHugePages() && mayHaveLostHugePages(pod):
 		return "nothing records its hugepages"
 	}
 	return ""
 }
 
-// mayHaveLostHugePages reports whether a pod may have hugepages that actuated_pods_state lacks. A resize
-// leaves only CPU and memory there, so any container with exactly these limits is suspect, unless the
+// mayHaveLostHugePages reports whether a pod may have hugepages that actuated_pods_state does not record. A resize
+// leaves only CPU and memory in that file, so this is possible for any container with just those two limits, unless the
 // pod's cgroup allows no hugepages.
 func mayHaveLostHugePages(pod *inventory.Pod) bool {
 	if pod.Observed != nil && pod.Observed.HugePages != nil {
@@ -108,20 +111,21 @@ func mayHaveLostHugePages(pod *inventory.Pod) bool {
 	return false
 }
 
-// resizedTo returns a copy of list with the CPU and memory of given. It drops those that are 0 in given,
-// which is how a kubelet writes that there is none.
-func resizedTo(list, given kubelet.ResourceList) kubelet.ResourceList {
+// resizedTo returns a copy of list whose CPU and memory are replaced by those in actuated. An amount of 0 removes the
+// resource, since that is how a kubelet records that there is none.
+func resizedTo(list, actuated kubelet.ResourceList) kubelet.ResourceList {
 	resized := kubelet.ResourceList{}
 	maps.Copy(resized, list)
 	for _, name := range startup.Resizable {
 		delete(resized, name)
-		if given[name].Sign() > 0 {
-			resized[name] = given[name]
+		if actuated[name].Sign() > 0 {
+			resized[name] = actuated[name]
 		}
 	}
 	return resized
 }
 
+// containerKey identifies a container by its pod's UID and its name.
 type containerKey struct{ pod, name string }
 
 // devicesByContainer returns how many devices of each resource the device checkpoint assigns to each container.
@@ -137,7 +141,8 @@ func devicesByContainer(content any) map[containerKey]kubelet.ResourceList {
 	return all
 }
 
-// withDevices returns a copy of r with a request and a limit for each kind of device that it does not name.
+// withDevices returns the requests and limits of r with the counts of devices added to both. A resource that r already
+// has keeps its amount.
 func withDevices(r kubelet.Requirements, devices kubelet.ResourceList) kubelet.Requirements {
 	with := func(list kubelet.ResourceList) kubelet.ResourceList {
 		all := kubelet.ResourceList{}

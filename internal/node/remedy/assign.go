@@ -11,16 +11,17 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// assignWaiting gives entries to the containers that need one and do not run. It comes after all
-// other remedies, since CPUs and memory are chosen together.
+// assignWaiting chooses CPUs and memory for waiting containers: those that need an entry and do not run. It adds the
+// new entries as steps to changes, which are by file name. It comes after all other remedies, since CPUs and memory
+// have to be chosen together.
 func (p *planner) assignWaiting(changes map[string]*Change) error {
-	original := p.q
-	original.Files = filesAsWritten(p.q.Files, changes)
+	original := p.input
+	original.Files = filesAsWritten(p.input.Files, changes)
 	p.waiting = admission.WaitingPods(&original)
 	if len(p.waiting) == 0 {
 		return nil
 	}
-	start, err := p.simulateWith(p.q.Files)
+	start, err := p.simulateWith(p.input.Files)
 	if err != nil {
 		return err
 	}
@@ -29,7 +30,7 @@ func (p *planner) assignWaiting(changes map[string]*Change) error {
 	if memory != nil && start.Memory != nil {
 		start.Memory, kept = p.keepReadableEntries(start.Memory, memory.Old)
 	}
-	p.assigned = admission.New(&p.q, &start).AssignWaiting(p.waiting)
+	p.assigned = admission.New(&p.input, &start).AssignWaiting(p.waiting)
 	if cpus != nil && len(p.assigned.CPUs) > 0 {
 		p.acceptStep(cpus, p.addCPUEntries(*start.CPU))
 	}
@@ -39,8 +40,8 @@ func (p *planner) assignWaiting(changes map[string]*Change) error {
 	return nil
 }
 
-// filesAsWritten returns the files as a kubelet wrote them, as far as that is known: each with its leading
-// Restore and Convert steps applied, and none of the later ones.
+// filesAsWritten returns a copy of files in which each changed file says what a kubelet last wrote, as far as that is
+// known. The first steps of its change are applied as long as they only restore or convert it, and no others.
 func filesAsWritten(files startup.Files, changes map[string]*Change) startup.Files {
 	files = maps.Clone(files)
 	for name, c := range changes {
@@ -58,13 +59,15 @@ func filesAsWritten(files startup.Files, changes map[string]*Change) startup.Fil
 	return files
 }
 
-// keepsContent reports whether a file says after the step what it said when a kubelet wrote it.
+// keepsContent reports whether the step only restores or converts a file, and so changes no assignment that a kubelet
+// made.
 func (s Step) keepsContent() bool { return s.Does == Restore || s.Does == Convert }
 
-// keepReadableEntries returns st plus those entries of waiting containers that can still be read in the damaged
-// file old, match their requests and fit the machine. It also returns the evidence for them.
-func (p *planner) keepReadableEntries(st *kubelet.MemoryState, old []byte) (*kubelet.MemoryState, []Evidence) {
-	blob, truncated := p.encodeReadablePart(startup.MemoryManagerState, old)
+// keepReadableEntries recovers the memory entries of containers that do not run from the damaged file's bytes. It
+// returns st with each entry added that is still readable, matches its container's requests and fits the machine, and
+// the evidence for those entries.
+func (p *planner) keepReadableEntries(st *kubelet.MemoryState, damaged []byte) (*kubelet.MemoryState, []Evidence) {
+	blob, truncated := p.encodeReadablePart(startup.MemoryManagerState, damaged)
 	readable, _ := p.decodeFile(startup.MemoryManagerState, blob).(*kubelet.MemoryState)
 	if readable == nil || len(readable.Entries) == 0 {
 		return st, nil
@@ -88,7 +91,7 @@ func (p *planner) keepReadableEntries(st *kubelet.MemoryState, old []byte) (*kub
 			}
 		}
 	}
-	rebuilt, err := startup.RebuildMemoryState(p.q, &more)
+	rebuilt, err := startup.RebuildMemoryState(p.input, &more)
 	if err != nil {
 		return st, nil
 	}
@@ -103,7 +106,8 @@ func cloneEntries[V any](entries map[string]map[string]V) map[string]map[string]
 	return clone
 }
 
-// addCPUEntries proposes st with the CPUs in p.assigned, which leave the shared pool.
+// addCPUEntries proposes the state st with an entry for each waiting container for which assignWaiting has chosen CPUs.
+// Those CPUs leave the shared pool.
 func (p *planner) addCPUEntries(st kubelet.CPUState) *Step {
 	s := &Step{Does: Assign}
 	shared := cpulist.Set(st.DefaultCPUSet)
@@ -120,8 +124,9 @@ func (p *planner) addCPUEntries(st kubelet.CPUState) *Step {
 	return p.finishRebuild(s, &st)
 }
 
-// addMemoryEntries proposes st with the memory in p.assigned and the placeholders that it then needs; nil if
-// that does not fit. kept is the evidence for the entries that keepReadableEntries has added to st.
+// addMemoryEntries proposes the state st with an entry for each waiting container for which assignWaiting has chosen
+// memory, and with any entries of zero bytes that pods then need. It returns nil if they do not fit the machine. kept
+// is the evidence for the entries that keepReadableEntries has already added.
 func (p *planner) addMemoryEntries(st kubelet.MemoryState, kept []Evidence) *Step {
 	s := &Step{Does: Assign, Evidence: kept}
 	st.Entries = cloneEntries(st.Entries)
@@ -138,22 +143,22 @@ func (p *planner) addMemoryEntries(st kubelet.MemoryState, kept []Evidence) *Ste
 		return nil
 	}
 	s.Evidence = append(s.Evidence, placeholders...)
-	rebuilt, err := startup.RebuildMemoryState(p.q, &st)
+	rebuilt, err := startup.RebuildMemoryState(p.input, &st)
 	if err != nil {
 		return nil
 	}
 	return p.finishRebuild(s, rebuilt)
 }
 
-// waitingPodsAtRisk returns the pods that lack entries for containers that do not run if a file
-// gets the content after, and why.
-func (p *planner) waitingPodsAtRisk(file string, after any) map[string]string {
+// waitingPodsAtRisk returns the pods with a container that does not run, and would still lack an entry if file had
+// newContent. It maps the UID of each to the reason.
+func (p *planner) waitingPodsAtRisk(file string, newContent any) map[string]string {
 	atRisk := map[string]string{}
 	for _, uid := range p.assigned.Cramped[kubelet.KindOfName(file)] {
 		atRisk[uid] = "it may have init containers that nothing lists, and no room is left for them"
 	}
 	for _, pod := range p.waiting {
-		if why := pod.Lacks(after); why != "" {
+		if why := pod.Lacks(newContent); why != "" {
 			atRisk[pod.UID] = cmp.Or(p.assigned.Failed[pod.UID], why)
 		}
 	}

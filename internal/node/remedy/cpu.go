@@ -17,11 +17,11 @@ import (
 // adaptToNode proposes an intact CPU or memory file adapted to the current machine and reservation. It returns nil
 // unless both the file and the configuration have the static policy.
 func (p *planner) adaptToNode(file string) *Step {
-	v := p.verdictOf(file, p.q.Files[file])
+	v := p.verdictOf(file, p.input.Files[file])
 	if v.State != kubelet.StateOK || len(v.Kubelets) != 1 {
 		return nil
 	}
-	c := p.q.Config.In(p.q.Releases[0])
+	c := p.input.Config.In(p.input.Releases[0])
 	switch st := v.Kubelets[0].State().(type) {
 	case *kubelet.CPUState:
 		if st != nil && st.PolicyName == config.CPUPolicyStatic && c.StaticCPU() {
@@ -35,18 +35,18 @@ func (p *planner) adaptToNode(file string) *Step {
 	return nil
 }
 
-// adaptCPUs proposes a CPU state in which pods keep their CPUs and all others are shared. A pod loses all its
-// exclusive CPUs if some are gone, are reserved now, or are ignored by this kubelet. full is what the file says,
-// and st what the kubelet reads of it; strictReservation keeps reserved CPUs out of the shared pool.
+// adaptCPUs proposes a CPU state in which pods keep their exclusive CPUs, and all other online CPUs are shared; with
+// strictReservation, the reserved ones are not. A pod loses all its CPUs if any of them is gone, is now reserved, or is
+// ignored by this kubelet. full is the whole content of the file, and st is the part that this kubelet reads.
 func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) *Step {
-	q := p.q
-	q.Only = kubelet.CPU
-	a, err := simulateStart(q)
+	in := p.input
+	in.Only = kubelet.CPU
+	a, err := simulateStart(in)
 	if err != nil || a.ReservedCPUs == "" {
 		return nil
 	}
 	reserved := cpulist.Set(a.ReservedCPUs)
-	machine := cpuset.New(q.Machine.Online()...)
+	machine := cpuset.New(in.Machine.Online()...)
 	shared := machine
 	if strictReservation {
 		shared = machine.Difference(reserved)
@@ -75,7 +75,7 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) 
 	switch {
 	case s.loses != nil:
 		s.Basis = "the file cannot be repaired without a loss"
-		offline := cpuset.New(p.q.Machine.Offline...)
+		offline := cpuset.New(p.input.Machine.Offline...)
 		hasOfflineCPUs := func(h startup.Holder) bool { return !cpulist.Set(h.CPUs).Intersection(offline).IsEmpty() }
 		if slices.ContainsFunc(s.loses, hasOfflineCPUs) {
 			s.Basis = "the file cannot have CPUs that are offline; to turn them on again costs nothing"
@@ -85,21 +85,23 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) 
 		reservationMoved := strictReservation && reserved.IsSubsetOf(cpulist.Set(st.DefaultCPUSet)) && unlisted.Size() <= reserved.Size()
 		s.Basis, s.loses, s.lossUnknown = p.assessUnlistedCPUs(st, unlisted, listed, reservationMoved)
 	}
-	s.blob, err = kubelet.Encode(&adapted, p.q.Releases[0], p.formatGates())
+	s.blob, err = kubelet.Encode(&adapted, p.input.Releases[0], p.formatGates())
 	if err != nil {
 		return nil
 	}
 	return s
 }
 
-// assessUnlistedCPUs returns the basis for adding CPUs that the file does not list to the shared pool, and
-// which pods may lose by that. The file alone does not distinguish new CPUs from those of a pod whose entry
-// is missing, so it asks the node's other files, then backups, and last the CPUs' numbers.
-// reservationMoved says that at least as many listed CPUs are strictly reserved now.
+// assessUnlistedCPUs judges whether it is safe to add CPUs to the shared pool that the state st does not list. They may
+// be new, or belong to a pod whose entry is missing. It returns the reasoning for the plan, the pods that may lose the
+// CPUs, and whether unknown pods may.
+//
+// It asks the node's other files first, then backups, and last compares the CPUs' numbers with the listed ones.
+// reservationMoved says that the unlisted CPUs may be an earlier strict reservation.
 func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpuset.CPUSet, reservationMoved bool) (
 	basis string, loses []startup.Holder, lossUnknown bool,
 ) {
-	absent := p.q.UnlistedPods(st)
+	absent := p.input.UnlistedPods(st)
 	switch {
 	case absent.Unread:
 		return "other files of the node cannot be read, so a pod may have these CPUs", nil, true
@@ -126,11 +128,11 @@ func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpus
 
 // holdersInBackups returns the pods that have any of the CPUs in a backup of cpu_manager_state.
 func (p *planner) holdersInBackups(cpus cpuset.CPUSet) (holders []startup.Holder) {
-	for _, name := range slices.Sorted(maps.Keys(p.q.Backups)) {
+	for _, name := range slices.Sorted(maps.Keys(p.input.Backups)) {
 		if !strings.HasPrefix(name, startup.CPUManagerState+".") {
 			continue
 		}
-		old := startup.Input{Files: startup.Files{startup.CPUManagerState: p.q.Backups[name]}}
+		old := startup.Input{Files: startup.Files{startup.CPUManagerState: p.input.Backups[name]}}
 		held, _ := old.Holders(startup.CPUManagerState)
 		for _, h := range held {
 			if !cpulist.Set(h.CPUs).Intersection(cpus).IsEmpty() {

@@ -11,8 +11,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// describe returns the step's line in the plan, such as "add CPUs 4-7 to the shared pool". releases[0] is the
-// target of a conversion.
+// describe returns the line of the plan for this step on file, such as "add CPUs 4-7 to the shared pool". A conversion
+// names the first of releases as its target.
 func (s *Step) describe(file string, releases []string) string {
 	switch s.Does {
 	case Restore:

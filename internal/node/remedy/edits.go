@@ -9,7 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
-// Edit is one value that a restore sets back.
+// Edit is one value in a damaged file that a Restore step sets back to what it was.
 type Edit struct {
 	Subject           string // whose value it is and what it means, with the UID of a pod
 	Original, Damaged string

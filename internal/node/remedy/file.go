@@ -12,11 +12,12 @@ import (
 // if it also fits the machine.
 const maxChance = 1e-3
 
-// restore proposes the file as it was before the damage, if that is known for certain, or if only one likely
-// candidate fits the machine; otherwise nil. Without a machine, that candidate must be free of findings.
+// restore proposes the file as it was before the damage, or returns nil. It needs either one certain explanation of the
+// damage, or only one likely explanation whose result fits the machine. If the machine is unknown, that result must
+// have no warning or error instead.
 func (p *planner) restore(file string) *Step {
-	blob := p.q.Files[file]
-	found := p.q.Diagnose(p.ctx, file)
+	blob := p.input.Files[file]
+	found := p.input.Diagnose(p.ctx, file)
 	found = slices.DeleteFunc(found, func(x kubelet.Explanation) bool { return x.Was == nil })
 	if len(found) == 1 && found[0].Confidence == kubelet.Certain && !mayLackNewerHalf(file, blob, &found[0]) {
 		return &Step{Does: Restore, Basis: "the checksum proves it", Undone: &found[0], blob: found[0].Was}
@@ -36,11 +37,12 @@ func (p *planner) restore(file string) *Step {
 	return s
 }
 
-// mayLackNewerHalf reports whether the restored file x.Was may be only the older half of a file that stored its
-// state in two formats: the file was truncated, or restoring it changes its format. The newer half says more.
-func mayLackNewerHalf(file string, blob []byte, x *kubelet.Explanation) bool {
+// mayLackNewerHalf reports whether the file that the explanation x restores may be incomplete although its checksum
+// matches. Some files store their state twice, in an older and a richer newer format, and the older half is valid by
+// itself. That is suspected if the file was truncated, or if restoring the damaged bytes changes their format.
+func mayLackNewerHalf(file string, damaged []byte, x *kubelet.Explanation) bool {
 	o := kubelet.Options{FileName: file}
-	was := kubelet.Judge(blob, o).Format
+	was := kubelet.Judge(damaged, o).Format
 	return x.Kind == kubelet.KindTruncated || (was != "" && was != kubelet.Judge(x.Was, o).Format)
 }
 
@@ -54,10 +56,11 @@ func isFreeOfFindings(file string, blob []byte) bool {
 // convert proposes the same state in the format of the selected release; nil if there is no release or the
 // conversion fails.
 func (p *planner) convert(file string) *Step {
-	if len(p.q.Releases) == 0 || p.restoreOnly {
+	if len(p.input.Releases) == 0 || p.restoreOnly {
 		return nil
 	}
-	blob, err := kubelet.Convert(p.q.Files[file], p.q.Releases[0], p.formatGates(), kubelet.Options{FileName: file, Containers: p.q.Containers})
+	opts := kubelet.Options{FileName: file, Containers: p.input.Containers}
+	blob, err := kubelet.Convert(p.input.Files[file], p.input.Releases[0], p.formatGates(), opts)
 	if err != nil {
 		return nil
 	}
@@ -68,17 +71,17 @@ func (p *planner) convert(file string) *Step {
 // assignments of the old file. It returns nil for kinds other than CPU, memory, DRA and allocations, and if
 // the kubelet would not start without the file either.
 func (p *planner) replaceWithEmpty(file string) *Step {
-	q := p.q
-	q.Files, q.Backups, q.Only = nil, nil, kubelet.KindOfName(file)
+	in := p.input
+	in.Files, in.Backups, in.Only = nil, nil, kubelet.KindOfName(file)
 	var fresh any
-	switch q.Only {
+	switch in.Only {
 	case kubelet.CPU, kubelet.Memory:
-		a, err := simulateStart(q)
+		a, err := simulateStart(in)
 		if err != nil || !a.Starts {
 			return nil
 		}
 		fresh = a.CPU
-		if q.Only == kubelet.Memory {
+		if in.Only == kubelet.Memory {
 			fresh = a.Memory
 		}
 	case kubelet.DRA:
@@ -88,17 +91,17 @@ func (p *planner) replaceWithEmpty(file string) *Step {
 	default:
 		return nil // the kubelet replaces such a file by itself, at the same loss
 	}
-	blob, err := kubelet.Encode(fresh, q.Releases[0], p.formatGates())
+	blob, err := kubelet.Encode(fresh, in.Releases[0], p.formatGates())
 	if err != nil {
 		return nil
 	}
 	s := &Step{Does: Renew, Basis: "no pod holds anything by this file", blob: blob}
-	held, readable := p.q.Holders(file)
+	held, readable := p.input.Holders(file)
 	s.loses, s.lossUnknown = held, !readable
-	absent := p.q.UnlistedPods(new(kubelet.CPUState))
+	absent := p.input.UnlistedPods(new(kubelet.CPUState))
 	nothingReadable := !readable && held == nil
 	othersNameAllPods := absent.All && !absent.Unread
-	if q.Only == kubelet.CPU && nothingReadable && othersNameAllPods {
+	if in.Only == kubelet.CPU && nothingReadable && othersNameAllPods {
 		s.loses, s.lossUnknown = asHolders(absent), false
 		s.Basis = "by the node's other files no pod has CPUs of its own"
 	}
@@ -108,8 +111,8 @@ func (p *planner) replaceWithEmpty(file string) *Step {
 	return s
 }
 
-// holdersIn are the pods that a file names.
+// holdersIn returns the pods that hold something according to a state file, with the steps so far applied to it.
 func (p *planner) holdersIn(file string) []startup.Holder {
-	held, _ := p.q.Holders(file)
+	held, _ := p.input.Holders(file)
 	return held
 }

@@ -12,16 +12,16 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// computeLosses replaces the losses that the files suggest for a change of the CPU or memory file by those
-// that the containers on the node show, if they are known. It adds the waiting pods that still lack an entry,
-// and updates the basis to match.
+// computeLosses works out which pods lose something by a change of the CPU or memory file, from what the node's
+// containers really have. That replaces the estimate from the files alone, which stays if the containers are unknown.
+// Pods with a waiting container that still lacks an entry count too, and the change's basis is updated to match.
 func (p *planner) computeLosses(c *Change) {
 	cpuOrMemory := c.File == startup.CPUManagerState || c.File == startup.MemoryManagerState
 	changesContent := slices.ContainsFunc(c.Steps, func(s Step) bool { return !s.keepsContent() })
 	if c.Idle || !cpuOrMemory || !changesContent {
 		return
 	}
-	inferred := p.q.InferAssignments()
+	inferred := p.input.InferAssignments()
 	if inferred == nil {
 		return
 	}
@@ -46,8 +46,9 @@ func (p *planner) computeLosses(c *Change) {
 	}
 }
 
-// amendBasis updates the basis of the last step before any Assign, once the losses are known. It says if no
-// running container loses anything, unless the step has evidence of its own, and names the omitted pods.
+// amendBasis adds what computeLosses has found to the basis that the plan prints for the change's last step, not
+// counting a final Assign. If no running container loses anything, that becomes the basis, unless the step lists its
+// own evidence. omitted are the finished pods whose entries are dropped; they are named too.
 func (c *Change) amendBasis(omitted []string) {
 	last := &c.Steps[len(c.Steps)-1]
 	if last.Does == Assign && len(c.Steps) > 1 {
@@ -62,12 +63,13 @@ func (c *Change) amendBasis(omitted []string) {
 	}
 }
 
-// podsLosingAssignments returns the pods that lose something if a file gets the content after.
-// The value for a pod says what is ambiguous about it, if anything is.
-func podsLosingAssignments(inferred *holdings.Inferred, file string, before *kubelet.Verdict, after any) map[string]string {
+// podsLosingAssignments returns the pods that lose something if file, whose verdict was before, gets newContent.
+// inferred is what their containers really have. The UID of each pod maps to the reason why its assignments are
+// ambiguous, or to "" if the loss is certain.
+func podsLosingAssignments(inferred *holdings.Inferred, file string, before *kubelet.Verdict, newContent any) map[string]string {
 	losers := map[string]string{}
-	cpus, _ := after.(*kubelet.CPUState)
-	memory, _ := after.(*kubelet.MemoryState)
+	cpus, _ := newContent.(*kubelet.CPUState)
+	memory, _ := newContent.(*kubelet.MemoryState)
 	for _, a := range inferred.Assignments {
 		if losesCPUs(a, cpus) || losesMemory(a, memory) {
 			losers[a.Pod] = ""
@@ -79,37 +81,39 @@ func podsLosingAssignments(inferred *holdings.Inferred, file string, before *kub
 		}
 		// Only the kubelet's own file shows that the entries of a pod are complete.
 		listedByKubelet := before.State == kubelet.StateOK && hasEntryFor(before.Content, d)
-		if !hasEntryFor(after, d) || (d.Container == "" && !listedByKubelet) {
+		if !hasEntryFor(newContent, d) || (d.Container == "" && !listedByKubelet) {
 			losers[d.Pod] = cmp.Or(losers[d.Pod], d.Why)
 		}
 	}
 	return losers
 }
 
-// losesCPUs reports whether st, which may be nil, takes a container's exclusive CPUs away. One that runs must
-// keep the same CPUs; for one that is due to restart, any entry will do.
-func losesCPUs(a holdings.Assignment, st *kubelet.CPUState) bool {
-	if st == nil || a.CPUs.IsEmpty() {
+// losesCPUs reports whether newState takes away the exclusive CPUs that a container has by a. A running container must
+// keep the same CPUs, while any entry will do for one that is about to restart. It is false if newState is nil.
+func losesCPUs(a holdings.Assignment, newState *kubelet.CPUState) bool {
+	if newState == nil || a.CPUs.IsEmpty() {
 		return false
 	}
-	entry := st.Entries[a.Pod][a.Container]
+	entry := newState.Entries[a.Pod][a.Container]
 	return (a.Restarts && entry == "") || (a.Runs && !cpulist.Set(entry).Equals(a.CPUs))
 }
 
-// losesMemory reports whether st, which may be nil, takes a container's memory blocks away. One that runs needs
-// its own entry; for one that is due to restart, it is enough that its pod has memory.
-func losesMemory(a holdings.Assignment, st *kubelet.MemoryState) bool {
-	if st == nil || a.Memory == nil {
+// losesMemory reports whether newState takes away the memory blocks that a container has by a. A running container
+// needs its own entry, while for one that is about to restart it is enough that its pod has memory. It is false if
+// newState is nil.
+func losesMemory(a holdings.Assignment, newState *kubelet.MemoryState) bool {
+	if newState == nil || a.Memory == nil {
 		return false
 	}
 	// A container that only seems to restart may be an init container, which needs no memory.
-	entries := st.Entries[a.Pod]
+	entries := newState.Entries[a.Pod]
 	return (a.Restarts && !holdsMemory(entries)) || (a.Runs && entries[a.Container] == nil)
 }
 
-// omittedFinishedPods returns the pods without a cgroup whose entries the new file drops.
+// omittedFinishedPods returns the UIDs of the finished pods, which have no cgroup, that have entries in a file's
+// content before a change but not after it.
 func (p *planner) omittedFinishedPods(before, after any) (omitted []string) {
-	for _, uid := range p.q.Running.Finished {
+	for _, uid := range p.input.Running.Finished {
 		if pod := (holdings.Ambiguity{Pod: uid}); hasEntryFor(before, pod) && !hasEntryFor(after, pod) {
 			omitted = append(omitted, uid)
 		}
@@ -137,7 +141,8 @@ func hasEntryFor(content any, d holdings.Ambiguity) bool {
 	return false
 }
 
-// hasContainerEntry reports whether a container has an entry; "": any of the pod.
+// hasContainerEntry reports whether the entries of one pod include the named container or, if name is empty, any
+// container.
 func hasContainerEntry[V any](containers map[string]V, name string) bool {
 	_, has := containers[name]
 	return has || (name == "" && len(containers) > 0)

@@ -6,23 +6,25 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// adaptMemory proposes a memory state whose NUMA tables are recomputed for the pods' blocks on the machine as it
-// is now; nil if they do not fit. The file's own totals show that pods hold no more than it lists, unless the
-// kubelet was killed: it writes the free memory before it writes the assignments.
+// adaptMemory proposes the memory state st with its NUMA tables recomputed for the machine as it is now. Pods keep
+// their blocks, and it returns nil if those do not fit.
+//
+// Normally no pod loses anything, since the file's totals show that it lists all that pods hold. That does not hold if
+// the file contradicts itself, as when a kubelet was killed between writing the free memory and the assignments.
 func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
-	rebuilt, err := startup.RebuildMemoryState(p.q, st)
+	rebuilt, err := startup.RebuildMemoryState(p.input, st)
 	if err != nil {
 		return nil
 	}
-	blob, err := kubelet.Encode(rebuilt, p.q.Releases[0], p.formatGates())
+	blob, err := kubelet.Encode(rebuilt, p.input.Releases[0], p.formatGates())
 	if err != nil {
 		return nil
 	}
 	s := &Step{Does: Adapt, Basis: "all that pods hold fits", blob: blob}
-	for _, f := range p.verdictOf(startup.MemoryManagerState, p.q.Files[startup.MemoryManagerState]).Findings {
+	for _, f := range p.verdictOf(startup.MemoryManagerState, p.input.Files[startup.MemoryManagerState]).Findings {
 		switch {
 		case f.Code == finding.Interrupted.Code:
-			s.loses = p.q.PodsUnlistedInMemory(st)
+			s.loses = p.input.PodsUnlistedInMemory(st)
 			if s.loses != nil {
 				s.Basis = "other files of the node name pods that may have this memory"
 				return s

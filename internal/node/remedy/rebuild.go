@@ -16,7 +16,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Evidence is what the entry of a container in a rebuilt file rests on.
+// Evidence names the source from which a container's entry in a rebuilt file was taken, such as its cgroup.
 type Evidence struct {
 	Pod       string `json:"pod"`
 	Container string `json:"container"`
@@ -29,9 +29,9 @@ func (p *planner) rebuild(file string) *Step {
 	switch {
 	case p.fileOnly:
 		return nil
-	case file == startup.CPUManagerState && p.q.Settings().StaticCPU() && p.cpuStateMayLackPods():
+	case file == startup.CPUManagerState && p.input.Settings().StaticCPU() && p.cpuStateMayLackPods():
 		return p.rebuildCPUs()
-	case file == startup.MemoryManagerState && p.q.Settings().StaticMemory():
+	case file == startup.MemoryManagerState && p.input.Settings().StaticMemory():
 		return p.rebuildMemory()
 	case file == startup.AllocatedPods:
 		return p.rebuildAllocated()
@@ -39,9 +39,10 @@ func (p *planner) rebuild(file string) *Step {
 	return nil
 }
 
-// intactContent returns what a file says if it is as a kubelet wrote it.
+// intactContent returns the decoded content of a state file, or nil if the file is missing or its checksum does not
+// confirm it.
 func (p *planner) intactContent(file string) any {
-	if v := p.verdictOf(file, p.q.Files[file]); v.State == kubelet.StateOK {
+	if v := p.verdictOf(file, p.input.Files[file]); v.State == kubelet.StateOK {
 		return v.Content
 	}
 	return nil
@@ -51,72 +52,98 @@ func (p *planner) intactContent(file string) any {
 // the kubelet is down, or other files name pods that it does not.
 func (p *planner) cpuStateMayLackPods() bool {
 	st, ok := p.intactContent(startup.CPUManagerState).(*kubelet.CPUState)
-	return !ok || p.q.Running.OverridesFiles() || len(p.q.UnlistedPods(st).Pods) > 0
+	return !ok || p.input.Running.OverridesFiles() || len(p.input.UnlistedPods(st).Pods) > 0
 }
 
-// rebuildCPUs proposes a cpu_manager_state with the CPUs that containers have, plus the old entries that do not
-// conflict. It returns nil if the containers are unknown, or the file lacks nothing that they need.
+// rebuildCPUs proposes a cpu_manager_state that gives each container the CPUs it really has. Old entries are kept where
+// they do not conflict with those. It returns nil if the containers were not observed, or if none would lose its CPUs
+// without a rebuild.
 func (p *planner) rebuildCPUs() *Step {
-	inferred := p.q.InferAssignments()
+	inferred := p.input.InferAssignments()
 	if inferred == nil {
 		return nil
 	}
-	st := kubelet.CPUState{PolicyName: config.CPUPolicyStatic}
-	old, intact := p.intactContent(startup.CPUManagerState).(*kubelet.CPUState)
-	if intact && old.PolicyName == config.CPUPolicyStatic {
-		st = *old
-	} else if blob, _ := p.encodeReadablePart(startup.CPUManagerState, p.q.Files[startup.CPUManagerState]); !intact && blob != nil {
-		old, _ = p.decodeFile(startup.CPUManagerState, blob).(*kubelet.CPUState)
-	}
-	s := &Step{Does: Rebuild}
-	st.Entries, s.Evidence = map[string]map[string]string{}, []Evidence{}
-	missing, taken := false, cpuset.New()
-	// addEntry adds an entry unless another pod has some of the CPUs. Containers of one pod may have the
-	// same ones, since they reuse those of init containers.
-	addEntry := func(pod, container string, cpus cpuset.CPUSet, by string) bool {
-		if cpus.IsEmpty() || !cpus.Intersection(taken).IsSubsetOf(unionOfCPUs(st.Entries[pod])) {
-			return false
-		}
-		taken = taken.Union(cpus)
-		setEntry(st.Entries, pod, container, cpus.String())
-		s.Evidence = append(s.Evidence, Evidence{pod, container, by})
-		return true
-	}
+	old, intact := p.oldCPUState()
+	rebuilt := cpuEntries{byPod: map[string]map[string]string{}, taken: cpuset.New(), evidence: []Evidence{}}
+	needed := false
 	for _, c := range inferred.Assignments {
-		if !intact || !p.q.Running.InCPUState(old, c) {
-			added := addEntry(c.Pod, c.Container, c.CPUs, c.Source)
-			missing = missing || (added && requiresRebuild(c, intact))
+		if !intact || !p.input.Running.InCPUState(old, c) {
+			added := rebuilt.add(c.Pod, c.Container, c.CPUs, c.Source)
+			needed = needed || (added && requiresRebuild(c, intact))
 		}
 	}
-	if !missing {
+	if !needed {
 		return nil // no pod would lose anything
 	}
-	// What the file still says of others is kept, as long as nobody else has these CPUs.
 	if old != nil {
-		existing := cpuset.New(slices.Concat(p.q.Machine.Online(), p.q.Machine.Offline)...) // a damaged file may name others
-		for _, pod := range slices.Sorted(maps.Keys(old.Entries)) {
-			for _, name := range slices.Sorted(maps.Keys(old.Entries[pod])) {
-				if own := cpulist.Set(old.Entries[pod][name]); st.Entries[pod][name] == "" && own.IsSubsetOf(existing) {
-					addEntry(pod, name, own, byOldEntry)
-				}
+		rebuilt.addOld(old.Entries, cpuset.New(slices.Concat(p.input.Machine.Online(), p.input.Machine.Offline)...))
+	}
+	st := kubelet.CPUState{PolicyName: config.CPUPolicyStatic}
+	if intact && old.PolicyName == config.CPUPolicyStatic {
+		st = *old
+	}
+	st.Entries = rebuilt.byPod
+	st.DefaultCPUSet = inferred.CPUs.Difference(rebuilt.taken.Union(unionOfCPUs(st.PodEntries))).String()
+	return p.finishRebuild(&Step{Does: Rebuild, Evidence: rebuilt.evidence}, &st)
+}
+
+// oldCPUState returns the content of cpu_manager_state or, if the file is not intact, what can still be read of it.
+// That may be nil.
+func (p *planner) oldCPUState() (old *kubelet.CPUState, intact bool) {
+	const file = startup.CPUManagerState
+	old, intact = p.intactContent(file).(*kubelet.CPUState)
+	if intact {
+		return old, true
+	}
+	if blob, _ := p.encodeReadablePart(file, p.input.Files[file]); blob != nil {
+		old, _ = p.decodeFile(file, blob).(*kubelet.CPUState)
+	}
+	return old, false
+}
+
+// cpuEntries collects the entries of a rebuilt cpu_manager_state, and gives no CPU to two pods.
+type cpuEntries struct {
+	byPod    map[string]map[string]string // cpusets by pod UID and container
+	taken    cpuset.CPUSet                // the CPUs of all entries
+	evidence []Evidence
+}
+
+// add gives CPUs to a container on the evidence of source, and reports whether it did. It refuses an empty set, and
+// CPUs that another pod has. Containers of one pod may have the same CPUs, since they reuse those of init containers.
+func (e *cpuEntries) add(pod, container string, cpus cpuset.CPUSet, source string) bool {
+	if cpus.IsEmpty() || !cpus.Intersection(e.taken).IsSubsetOf(unionOfCPUs(e.byPod[pod])) {
+		return false
+	}
+	e.taken = e.taken.Union(cpus)
+	setEntry(e.byPod, pod, container, cpus.String())
+	e.evidence = append(e.evidence, Evidence{pod, container, source})
+	return true
+}
+
+// addOld adds the old file's entries for containers that have none yet. It skips those whose CPUs another pod has, or
+// the machine lacks, as may happen in a damaged file.
+func (e *cpuEntries) addOld(old map[string]map[string]string, machineCPUs cpuset.CPUSet) {
+	for _, pod := range slices.Sorted(maps.Keys(old)) {
+		for _, name := range slices.Sorted(maps.Keys(old[pod])) {
+			if cpus := cpulist.Set(old[pod][name]); e.byPod[pod][name] == "" && cpus.IsSubsetOf(machineCPUs) {
+				e.add(pod, name, cpus, byOldEntry)
 			}
 		}
 	}
-	st.DefaultCPUSet = inferred.CPUs.Difference(taken.Union(unionOfCPUs(st.PodEntries))).String()
-	return p.finishRebuild(s, &st)
 }
 
-// requiresRebuild reports whether a file that lacks an assignment has to be rebuilt. An intact file
-// may lack an ended container because its pod is being deleted.
+// requiresRebuild reports whether a file has to be rebuilt because it lacks the assignment c. That is always so for a
+// running container. For one that is about to restart, it is only so if the file is not intact: a kubelet also removes
+// such an entry when it deletes the pod.
 func requiresRebuild(c holdings.Assignment, intact bool) bool {
 	return c.Runs || (c.Restarts && !intact)
 }
 
-func setEntry[V any](entries map[string]map[string]V, pod, container string, has V) {
+func setEntry[V any](entries map[string]map[string]V, pod, container string, value V) {
 	if entries[pod] == nil {
 		entries[pod] = map[string]V{}
 	}
-	entries[pod][container] = has
+	entries[pod][container] = value
 }
 
 // unionOfCPUs returns the CPUs of all entries.
@@ -128,12 +155,15 @@ func unionOfCPUs(entries map[string]string) cpuset.CPUSet {
 	return all
 }
 
-// rebuildMemory proposes a memory_manager_state with the old entries of existing pods, plus the memory of
-// containers that it lacks. It returns nil if the containers are unknown, nothing is missing, or the entries do
-// not fit.
+// rebuildMemory proposes a memory_manager_state in which every container has the entry that it needs. Running pods keep
+// their entries from an intact old file, and containers without one get the memory that they really have. Entries of
+// containers that do not run are added as far as the machine has room.
+//
+// It returns nil if the containers were not observed, if no needed entry was missing, or if the running containers do
+// not fit the machine.
 func (p *planner) rebuildMemory() *Step {
 	old, intact := p.intactContent(startup.MemoryManagerState).(*kubelet.MemoryState)
-	inferred := p.q.InferAssignments()
+	inferred := p.input.InferAssignments()
 	if inferred == nil {
 		return nil
 	}
@@ -143,9 +173,9 @@ func (p *planner) rebuildMemory() *Step {
 	}
 	s := &Step{Does: Rebuild, Evidence: []Evidence{}}
 	oldEntries := st.Entries
-	var waiting []string
-	st.Entries, waiting = p.splitMemoryEntries(oldEntries)
-	missing := false
+	var stoppedPods []string
+	st.Entries, stoppedPods = p.splitMemoryEntries(oldEntries)
+	needed := false
 	for _, c := range inferred.Assignments { // running containers come first
 		if c.Memory == nil || st.Entries[c.Pod][c.Container] != nil {
 			continue
@@ -153,47 +183,55 @@ func (p *planner) rebuildMemory() *Step {
 		setEntry(st.Entries, c.Pod, c.Container, c.Memory)
 		if c.Runs || p.keepEntryIfItFits(&st, c.Pod, c.Container) { // a running container keeps its entry in any case
 			s.Evidence = append(s.Evidence, Evidence{c.Pod, c.Container, c.Source})
-			missing = missing || requiresRebuild(c, intact)
+			needed = needed || requiresRebuild(c, intact)
 		}
 	}
-	for _, pod := range waiting {
-		for _, name := range slices.Sorted(maps.Keys(oldEntries[pod])) {
-			if st.Entries[pod][name] == nil {
-				setEntry(st.Entries, pod, name, oldEntries[pod][name])
-				p.keepEntryIfItFits(&st, pod, name)
-			}
-		}
-	}
+	p.addOldEntriesThatFit(&st, oldEntries, stoppedPods)
 	placeholders, err := p.addMemoryPlaceholders(&st)
 	if err != nil {
 		return nil
 	}
 	s.Evidence = append(s.Evidence, placeholders...)
-	missing = missing || len(placeholders) > 0
-	rebuilt, err := startup.RebuildMemoryState(p.q, &st)
-	if err != nil || !missing {
+	needed = needed || len(placeholders) > 0
+	rebuilt, err := startup.RebuildMemoryState(p.input, &st)
+	if err != nil || !needed {
 		return nil
 	}
 	return p.finishRebuild(s, rebuilt)
 }
 
-// splitMemoryEntries returns a copy of the entries of the pods that run, and the UIDs of the stopped and finished
-// pods, which may run again. It drops the pods that are gone, which an old copy of a file also lists.
-func (p *planner) splitMemoryEntries(all kubelet.ContainerMemory) (kept kubelet.ContainerMemory, waiting []string) {
-	kept = kubelet.ContainerMemory{}
-	for _, pod := range p.q.Running.Pods {
-		if containers, listed := all[pod.UID]; listed && pod.Stopped {
-			waiting = append(waiting, pod.UID)
-		} else if listed {
-			kept[pod.UID] = maps.Clone(containers)
+// addOldEntriesThatFit copies the old entries of the given pods into st, for each container that has no entry there
+// and for which the machine still has room.
+func (p *planner) addOldEntriesThatFit(st *kubelet.MemoryState, old kubelet.ContainerMemory, pods []string) {
+	for _, pod := range pods {
+		for _, name := range slices.Sorted(maps.Keys(old[pod])) {
+			if st.Entries[pod][name] == nil {
+				setEntry(st.Entries, pod, name, old[pod][name])
+				p.keepEntryIfItFits(st, pod, name)
+			}
 		}
 	}
-	return kept, append(waiting, p.q.Running.Finished...) // these may not have started again since a reboot
 }
 
-// keepEntryIfItFits reports whether the machine has room for all entries. If not, it deletes that of the container.
+// splitMemoryEntries returns a copy of the memory entries that belong to running pods. It also returns the UIDs of the
+// stopped and finished pods, which may run again. Pods that have left the node, which an old copy of a file still
+// lists, are in neither.
+func (p *planner) splitMemoryEntries(all kubelet.ContainerMemory) (running kubelet.ContainerMemory, stoppedPods []string) {
+	running = kubelet.ContainerMemory{}
+	for _, pod := range p.input.Running.Pods {
+		if containers, listed := all[pod.UID]; listed && pod.Stopped {
+			stoppedPods = append(stoppedPods, pod.UID)
+		} else if listed {
+			running[pod.UID] = maps.Clone(containers)
+		}
+	}
+	return running, append(stoppedPods, p.input.Running.Finished...) // these may not have started again since a reboot
+}
+
+// keepEntryIfItFits checks the entry that was just added to st for a container. If the machine has no room for it
+// beside the other entries, it deletes it again and returns false.
 func (p *planner) keepEntryIfItFits(st *kubelet.MemoryState, pod, container string) bool {
-	if _, err := startup.RebuildMemoryState(p.q, st); err == nil {
+	if _, err := startup.RebuildMemoryState(p.input, st); err == nil {
 		return true
 	}
 	delete(st.Entries[pod], container)
@@ -203,20 +241,20 @@ func (p *planner) keepEntryIfItFits(st *kubelet.MemoryState, pod, container stri
 	return false
 }
 
-// addMemoryPlaceholders adds the entries of zero bytes without which pods would be rejected, and
-// returns their evidence. A kubelet reserves nothing more for a container that has an entry. It
-// writes such blocks itself, for init containers whose memory the pod reuses.
+// addMemoryPlaceholders adds to st an entry of zero bytes for each container whose pod a restarting kubelet would
+// otherwise reject, and returns the evidence for those entries. They work because a kubelet reserves nothing more for a
+// container that has an entry. It writes such blocks itself, for init containers whose memory the pod reuses.
 func (p *planner) addMemoryPlaceholders(st *kubelet.MemoryState) (added []Evidence, err error) {
-	rebuilt, err := startup.RebuildMemoryState(p.q, st)
+	rebuilt, err := startup.RebuildMemoryState(p.input, st)
 	if err != nil {
 		return nil, err
 	}
-	start, err := p.simulateWith(p.q.Files)
+	start, err := p.simulateWith(p.input.Files)
 	if err != nil {
 		return nil, err
 	}
 	start.Memory, start.MemoryWritten = rebuilt, false
-	placeholders := admission.New(&p.q, &start).Restart().Placeholders
+	placeholders := admission.New(&p.input, &start).Restart().Placeholders
 	for _, pod := range slices.Sorted(maps.Keys(placeholders)) {
 		for _, name := range slices.Sorted(maps.Keys(placeholders[pod])) {
 			setEntry(st.Entries, pod, name, placeholders[pod][name])
@@ -248,7 +286,7 @@ var evidenceSources = []struct{ singular, plural string }{
 // 1 old entry". It returns nil if the content cannot be encoded.
 func (p *planner) finishRebuild(s *Step, content any) *Step {
 	var err error
-	s.blob, err = kubelet.Encode(content, p.q.Releases[0], p.formatGates())
+	s.blob, err = kubelet.Encode(content, p.input.Releases[0], p.formatGates())
 	if err != nil {
 		return nil
 	}

@@ -25,7 +25,7 @@ const (
 	Assign  = "assign"  // choose CPUs and memory for containers that do not run
 )
 
-// Plan is what has to change.
+// Plan is the changes to a node's state files for one kubelet release, with the simulated start before and after them.
 type Plan struct {
 	Release string `json:"release"`
 	// Changes are the files to write, in the order in which the kubelet reads them.
@@ -42,7 +42,8 @@ type Plan struct {
 	Restored startup.Input `json:"-"`
 }
 
-// Change is a file with its new bytes.
+// Change is the change of one state file: its old and new bytes, the steps between them, and the pods that may lose
+// something.
 type Change struct {
 	File  string `json:"file"` // "cpu_manager_state"
 	Old   []byte `json:"-"`
@@ -60,8 +61,8 @@ type Change struct {
 // Lossy reports whether a running pod may lose something.
 func (c *Change) Lossy() bool { return !c.Idle && (c.Unread || len(c.Loses) > 0) }
 
-// Rebuilds reports whether the file is made of what containers have or need: it is rebuilt, or its only
-// change is new entries for containers that do not run.
+// Rebuilds reports whether the new file's entries come from the node's containers: the file is rebuilt from those that
+// run, or only gets entries for those that do not.
 func (c *Change) Rebuilds() bool {
 	onlyAssigns := len(c.Steps) == 1 && c.Steps[0].Does == Assign
 	return onlyAssigns || slices.ContainsFunc(c.Steps, func(s Step) bool { return s.Does == Rebuild })
@@ -77,15 +78,16 @@ func (c *Change) What() string { return c.joinSteps(func(s Step) string { return
 func (c *Change) Basis() string { return c.joinSteps(func(s Step) string { return s.Basis }) }
 
 // joinSteps joins one text of each step with semicolons.
-func (c *Change) joinSteps(of func(Step) string) string {
+func (c *Change) joinSteps(textOf func(Step) string) string {
 	var all []string
 	for _, s := range c.Steps {
-		all = append(all, of(s))
+		all = append(all, textOf(s))
 	}
 	return strings.Join(all, "; ")
 }
 
-// Step is one remedy of those that make a change.
+// Step is one remedy applied to a file, such as undoing its damage or adapting it to the machine. A Change has one or
+// more.
 type Step struct {
 	Does  string `json:"does"`  // one of the constants
 	What  string `json:"what"`  // the same in words, with the UIDs of pods
@@ -107,7 +109,7 @@ func (p *Plan) Lossy() bool {
 	return slices.ContainsFunc(p.Changes, func(c Change) bool { return c.Lossy() })
 }
 
-// Change returns that of a file, or nil.
+// Change returns the plan's change of the named file, or nil if the file stays as it is.
 func (p *Plan) Change(file string) *Change {
 	i := slices.IndexFunc(p.Changes, func(c Change) bool { return c.File == file })
 	if i < 0 {
@@ -116,34 +118,38 @@ func (p *Plan) Change(file string) *Change {
 	return &p.Changes[i]
 }
 
-// Find plans the least change of the state files with which the one release in q.Releases starts. It fails where
-// [startup.Start] does. When ctx ends, less is found.
-func Find(ctx context.Context, q startup.Input) (Plan, error) {
-	return findPlan(ctx, q, q.FilesOnlyGap() != nil)
+// Find plans the smallest change of the node's state files with which its kubelet starts. The input must name exactly
+// one release, and must be one that [startup.Start] can simulate. If ctx ends, the search for damage stops early, so
+// the plan may have a costlier remedy or none.
+func Find(ctx context.Context, in startup.Input) (Plan, error) {
+	return findPlan(ctx, in, in.FilesOnlyGap() != nil)
 }
 
-// FindRestores is Find that only undoes damage, which needs no release, configuration or machine.
-func FindRestores(ctx context.Context, q startup.Input) (Plan, error) { return findPlan(ctx, q, true) }
+// FindRestores is like Find, but only undoes damage. Its changes do not depend on knowing the node's release,
+// configuration or machine.
+func FindRestores(ctx context.Context, in startup.Input) (Plan, error) {
+	return findPlan(ctx, in, true)
+}
 
 // findPlan plans the change of each state file in turn, and simulates the start before and after. With restoreOnly
 // it only undoes damage.
-func findPlan(ctx context.Context, q startup.Input, restoreOnly bool) (Plan, error) {
-	if len(q.Releases) != 1 {
-		return Plan{}, fmt.Errorf("files are changed for one release, not for %d", len(q.Releases))
+func findPlan(ctx context.Context, in startup.Input, restoreOnly bool) (Plan, error) {
+	if len(in.Releases) != 1 {
+		return Plan{}, fmt.Errorf("files are changed for one release, not for %d", len(in.Releases))
 	}
-	p := planner{ctx: ctx, q: q, restoreOnly: restoreOnly}
-	p.q.Files, p.restored = startup.Files{}, maps.Clone(q.Files)
-	maps.Copy(p.q.Files, q.Files)
-	plan := Plan{Release: q.Releases[0], Changes: []Change{}}
+	p := planner{ctx: ctx, input: in, restoreOnly: restoreOnly}
+	p.input.Files, p.restored = startup.Files{}, maps.Clone(in.Files)
+	maps.Copy(p.input.Files, in.Files)
+	plan := Plan{Release: in.Releases[0], Changes: []Change{}}
 	var err error
-	plan.Before, err = p.simulateWith(p.q.Files)
+	plan.Before, err = p.simulateWith(p.input.Files)
 	if err != nil {
 		return Plan{}, err
 	}
 	p.mayAdapt = acceptsConfig(plan.Before) && !restoreOnly
 	changes := map[string]*Change{}
 	for _, f := range startup.StateFiles {
-		if _, discarded := q.Discarded[f.Name]; !discarded { // to change such a file would have no effect
+		if _, discarded := in.Discarded[f.Name]; !discarded { // to change such a file would have no effect
 			changes[f.Name] = p.planChange(f.Name)
 		}
 	}
@@ -158,22 +164,22 @@ func findPlan(ctx context.Context, q startup.Input, restoreOnly bool) (Plan, err
 			plan.Changes = append(plan.Changes, *c)
 		}
 	}
-	plan.Input, plan.Restored = p.q, p.q
+	plan.Input, plan.Restored = p.input, p.input
 	plan.Restored.Files = p.restored
-	after, err := p.simulateWith(p.q.Files)
+	after, err := p.simulateWith(p.input.Files)
 	plan.setOutcome(after)
 	return plan, err
 }
 
-// DropOptionalChanges removes changes of files with which the kubelet starts anyway, and simulates the start
-// again. With all set it removes every such change. Otherwise it removes only those that cost pods something,
-// except for a rebuilt file, without which more pods would lose. Copies of the plan stay as they are.
-func (p *Plan) DropOptionalChanges(all bool) error {
+// DropOptionalChanges removes the changes that the kubelet does not need in order to start and that cost pods
+// something, and simulates the start again. A rebuilt file is kept, since more pods would lose without it. With
+// alsoHarmless it removes every change that the start does not need. Copies of the plan are not affected.
+func (p *Plan) DropOptionalChanges(alsoHarmless bool) error {
 	before := len(p.Changes)
 	p.Input.Files = maps.Clone(p.Input.Files)
 	p.Changes = slices.DeleteFunc(slices.Clone(p.Changes), func(c Change) bool {
 		stopsKubelet := slices.ContainsFunc(stepsForFile(c.File, p.Before.Steps), func(st startup.Step) bool { return st.Error != "" })
-		unwanted := all || (c.Lossy() && !c.Rebuilds())
+		unwanted := alsoHarmless || (c.Lossy() && !c.Rebuilds())
 		if stopsKubelet || !unwanted {
 			return false
 		}
@@ -210,7 +216,7 @@ func problemSteps(a startup.Result) (some []startup.Step) {
 // and the file is converted for the one release in releases, if there is one. It
 // returns nil if there is nothing to do, or nothing that is safe.
 func FindForFile(ctx context.Context, name string, blob []byte, releases []string) *Change {
-	p := planner{ctx: ctx, fileOnly: true, q: startup.Input{Releases: releases, Files: startup.Files{name: blob}}}
+	p := planner{ctx: ctx, fileOnly: true, input: startup.Input{Releases: releases, Files: startup.Files{name: blob}}}
 	if c := p.planChange(name); c.Steps != nil {
 		return c
 	}
@@ -221,10 +227,10 @@ func FindForFile(ctx context.Context, name string, blob []byte, releases []strin
 // granted, and claims that drivers have prepared.
 var mattersWhenIdle = []string{startup.PodStatusManager, startup.AllocatedPods, startup.DRAManagerState}
 
-// planner changes the files of its input q one after the other.
+// planner works out a Plan. It has a copy of the node's input, to whose files it applies each step that it accepts.
 type planner struct {
 	ctx         context.Context
-	q           startup.Input
+	input       startup.Input
 	fileOnly    bool // nothing is known but one file
 	restoreOnly bool
 	// last is the latest simulated start, and lastFiles are its files.
@@ -252,8 +258,8 @@ func acceptsConfig(a startup.Result) bool {
 }
 
 // simulateStart returns the simulated start of the first selected release.
-func simulateStart(q startup.Input) (startup.Result, error) {
-	answers, err := startup.Start(q)
+func simulateStart(in startup.Input) (startup.Result, error) {
+	answers, err := startup.Start(in)
 	if err != nil {
 		return startup.Result{}, err
 	}
@@ -265,21 +271,21 @@ func (p *planner) simulateWith(files startup.Files) (startup.Result, error) {
 	if p.lastFiles != nil && maps.EqualFunc(p.lastFiles, files, bytes.Equal) {
 		return p.last, nil
 	}
-	q := p.q
-	q.Files = files
-	a, err := simulateStart(q)
+	in := p.input
+	in.Files = files
+	a, err := simulateStart(in)
 	if err == nil {
 		p.last, p.lastFiles = a, maps.Clone(files)
 	}
 	return a, err
 }
 
-// planChange tries the remedies on a file in their order, and leaves the new content in p.q.Files. The change
-// has no steps if no remedy applies. It also keeps p.restored up to date: a faulty file is there as its
-// readable part, unless a step restores or rebuilds it.
+// planChange tries the remedies on one file, from the least to the most drastic, and applies those that help to the
+// planner's copy. The returned change has no steps if none does. It also records the file as it was before any damage,
+// as far as that can be read, restored or rebuilt, for Plan.Restored.
 func (p *planner) planChange(file string) *Change {
-	old, there := p.q.Files[file]
-	c := Change{File: file, Old: old, Loses: []startup.Holder{}, Idle: p.q.Running.Idle() && !slices.Contains(mattersWhenIdle, file)}
+	old, there := p.input.Files[file]
+	c := Change{File: file, Old: old, Loses: []startup.Holder{}, Idle: p.input.Running.Idle() && !slices.Contains(mattersWhenIdle, file)}
 	if there && p.restored != nil && len(p.faultsWith(file, old)) > 0 {
 		if blob, _ := p.encodeReadablePart(file, old); blob != nil {
 			p.restored[file] = blob
@@ -287,7 +293,7 @@ func (p *planner) planChange(file string) *Change {
 	}
 	tryWhileFaulty := func(remedies ...func(string) *Step) {
 		for _, propose := range remedies {
-			if now, there := p.q.Files[file]; there && len(p.faultsWith(file, now)) > 0 {
+			if now, there := p.input.Files[file]; there && len(p.faultsWith(file, now)) > 0 {
 				p.acceptStep(&c, propose(file))
 			}
 		}
@@ -300,25 +306,25 @@ func (p *planner) planChange(file string) *Change {
 	return &c
 }
 
-// acceptStep adds a proposed step to c and applies it to p.q.Files. It drops a step that is nil, changes nothing
-// or leaves faults; but a restore or rebuild is kept even if faults remain.
+// acceptStep adds the proposed step s to the change c, and applies it to the planner's copy of the file. It ignores a
+// step that is nil or changes nothing. It also ignores one after which the kubelet still finds fault with the file,
+// unless that is a restore or rebuild, which a later step may adapt.
 func (p *planner) acceptStep(c *Change, s *Step) {
 	file := c.File
-	if s == nil || bytes.Equal(s.blob, p.q.Files[file]) {
+	if s == nil || bytes.Equal(s.blob, p.input.Files[file]) {
 		return
 	}
-	// Damage is undone even if the kubelet refuses the result: a later step may adapt it.
 	undoesDamage := s.Does == Restore || s.Does == Rebuild
 	if len(p.faultsWith(file, s.blob)) > 0 && !undoesDamage {
 		return
 	}
-	s.Changes = p.diffContents(file, p.q.Files[file], s.blob)
+	s.Changes = p.diffContents(file, p.input.Files[file], s.blob)
 	s.maskSecrets()
-	s.What = s.describe(file, p.q.Releases)
+	s.What = s.describe(file, p.input.Releases)
 	if c.Idle && (s.lossUnknown || len(s.loses) > 0) {
 		s.Basis = "no pod runs, so none loses anything"
 	}
-	p.q.Files[file], c.New = s.blob, s.blob
+	p.input.Files[file], c.New = s.blob, s.blob
 	c.Steps = append(c.Steps, *s)
 	c.Loses = append(c.Loses, s.loses...)
 	c.Unread = c.Unread || s.lossUnknown
@@ -327,19 +333,20 @@ func (p *planner) acceptStep(c *Change, s *Step) {
 	}
 }
 
-// faultsWith returns the steps at which the kubelet fails, or pods lose something, if a file has these bytes.
-// If only the file is known, no start is simulated: one placeholder step stands for an error in its verdict.
+// faultsWith simulates the start with blob as the content of file, and returns the steps at which that file stops the
+// kubelet or costs pods something. If the node is unknown, it only judges the file, and returns one placeholder step if
+// it is bad.
 func (p *planner) faultsWith(file string, blob []byte) (some []startup.Step) {
 	if p.fileOnly {
 		v := p.verdictOf(file, blob)
 		hasError := slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Severity == kubelet.SeverityError })
 		refused := slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted })
-		if hasError || (len(p.q.Releases) > 0 && refused) {
+		if hasError || (len(p.input.Releases) > 0 && refused) {
 			return []startup.Step{{Path: file}}
 		}
 		return nil
 	}
-	files := maps.Clone(p.q.Files)
+	files := maps.Clone(p.input.Files)
 	files[file] = blob
 	a, err := p.simulateWith(files)
 	if err != nil { // what cannot be simulated is not known to be good
@@ -366,12 +373,12 @@ func (p *planner) formatGates() map[string]bool {
 	if p.fileOnly {
 		return nil
 	}
-	return p.q.Settings().FormatGates()
+	return p.input.Settings().FormatGates()
 }
 
 // verdictOf returns the verdict of the selected release on a file with these bytes.
 func (p *planner) verdictOf(file string, blob []byte) kubelet.Verdict {
-	return kubelet.Judge(blob, kubelet.Options{FileName: file, Releases: p.q.Releases, Gates: p.formatGates(), Containers: p.q.Containers})
+	return kubelet.Judge(blob, kubelet.Options{FileName: file, Releases: p.input.Releases, Gates: p.formatGates(), Containers: p.input.Containers})
 }
 
 // diffContents returns the values that differ between two versions of a file; none if one cannot be decoded.
@@ -391,9 +398,10 @@ func (s *Step) maskSecrets() {
 	}
 }
 
-// decodeFile returns the content of a file. It is shared with the simulated starts, and must not be changed.
+// decodeFile returns the decoded content of blob, read as the named state file, or nil if it does not decode. The
+// result is shared with the simulated starts, and must not be changed.
 func (p *planner) decodeFile(file string, blob []byte) any {
-	q := p.q
-	q.Files = startup.Files{file: blob}
-	return q.Content(file)
+	in := p.input
+	in.Files = startup.Files{file: blob}
+	return in.Content(file)
 }

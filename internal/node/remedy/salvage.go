@@ -10,11 +10,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 )
 
-// salvage proposes a file with what can still be read of one that cannot be restored; nil if nothing can. What is
-// left of a truncated file is true, and the node's other files may show who else had CPUs. Content with a wrong
-// checksum may be false.
+// salvage proposes a valid file with what can still be read of a damaged one, or returns nil if nothing can. Pods count
+// as losing something, with two exceptions: only the end of the checksum is missing, or a truncated CPU state lacks no
+// pod according to the node's other files.
 func (p *planner) salvage(file string) *Step {
-	old := p.q.Files[file]
+	old := p.input.Files[file]
 	blob, truncated := p.encodeReadablePart(file, old)
 	if blob == nil {
 		return nil
@@ -22,8 +22,8 @@ func (p *planner) salvage(file string) *Step {
 	if truncated && bytes.HasPrefix(blob, old) && endsInChecksum.Match(old) {
 		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", blob: blob}
 	}
-	p.q.Files[file], p.truncated = blob, true
-	defer func() { p.q.Files[file], p.truncated = old, false }()
+	p.input.Files[file], p.truncated = blob, true
+	defer func() { p.input.Files[file], p.truncated = old, false }()
 	s := &Step{blob: blob}
 	// A truncated CPU state is always adapted: the kubelet may accept what is left, even an empty
 	// state, and would then give away the CPUs of the pods that are cut off.
@@ -42,9 +42,9 @@ func (p *planner) salvage(file string) *Step {
 	return s
 }
 
-// encodeReadablePart returns a valid file with what can still be read of old; nil: nothing can. If old has
-// other text around the state, it takes the state, unless there are several that it could mean. truncated says
-// that old did not decode as it is, so that its open brackets had to be closed.
+// encodeReadablePart returns a valid state file with what can still be read of the bytes old, or nil if nothing can.
+// From pasted text it takes the state file within, unless there are several different ones. truncated reports that old
+// did not decode until its open brackets were closed.
 func (p *planner) encodeReadablePart(file string, old []byte) (blob []byte, truncated bool) {
 	if t := paste.Find(old); t != nil && t.Ambiguous() {
 		return nil, false // keeping the first state would be a guess
@@ -59,7 +59,7 @@ func (p *planner) encodeReadablePart(file string, old []byte) (blob []byte, trun
 	if content == nil {
 		return nil, truncated
 	}
-	blob, err := kubelet.Encode(content, p.q.Releases[0], p.formatGates())
+	blob, err := kubelet.Encode(content, p.input.Releases[0], p.formatGates())
 	if err != nil {
 		return nil, truncated
 	}
