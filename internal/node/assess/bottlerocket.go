@@ -25,12 +25,14 @@ var bottlerocketNames = map[string]string{
 	"maxPods":                 "max-pods",
 }
 
-// isBottlerocketEdit reports whether an action edits what Bottlerocket generates.
+// isBottlerocketEdit reports whether the node runs Bottlerocket, and the action edits a part of the kubelet's
+// configuration that Bottlerocket generates at each boot.
 func (s *Scenario) isBottlerocketEdit(a Action) bool {
 	return s.Node.Distribution == "Bottlerocket" && a.edit != nil && a.File == ""
 }
 
-// isBottlerocketSetting reports whether an edit is made through one of Bottlerocket's settings.
+// isBottlerocketSetting reports whether the action edits a field that Bottlerocket generates from one of its own
+// settings, so that the operator has to change that setting instead.
 func (s *Scenario) isBottlerocketSetting(a Action) bool {
 	group, _, _ := strings.Cut(a.Field, ".")
 	return s.isBottlerocketEdit(a) && bottlerocketNames[group] != ""
@@ -42,7 +44,8 @@ func (s *Scenario) isImpossibleEdit(a Action) bool {
 	return s.isBottlerocketEdit(a) && !s.isBottlerocketSetting(a)
 }
 
-// bottlerocketInstruction words an edit with Bottlerocket's name and form for the setting.
+// bottlerocketInstruction returns the instruction that makes an edit on Bottlerocket, such as "with apiclient set
+// settings.kubernetes.max-pods to 50".
 func (s *Scenario) bottlerocketInstruction(a Action) string {
 	group, key, nested := strings.Cut(a.Field, ".")
 	name, value := "settings.kubernetes."+bottlerocketNames[group], strconv.Quote(a.Value)
@@ -67,8 +70,9 @@ func (s *Scenario) bottlerocketInstruction(a Action) string {
 	return "with apiclient set " + name + " to " + value
 }
 
-// bottlerocketReservations returns reservedMemory as a table by NUMA node. Bottlerocket merges tables, so
-// an entry that is to go has to be disabled.
+// bottlerocketReservations returns the JSON value of Bottlerocket's setting for reservedMemory that results in the
+// wanted reservations. It has an entry for each NUMA node. Bottlerocket merges a new value into the old one, so a NUMA
+// node whose reservation is to go is listed as disabled.
 func (s *Scenario) bottlerocketReservations(wanted []config.MemoryReservation) string {
 	table := map[int32]map[string]any{}
 	for _, r := range s.settings().ReservedMemory {

@@ -11,7 +11,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 )
 
-// A candidate is one way that may solve a problem. It need not show that it does: the search tries it.
+// candidate is a list of actions that may solve one problem. Whoever proposes it need not know that it works: the
+// search simulates it.
 type candidate struct {
 	actions []Action
 	// note is printed if the candidate is advised. offer, such as "or, without a drain: ", has it
@@ -26,7 +27,7 @@ type candidate struct {
 	unsolved  bool // the operator has to find the solution
 }
 
-// A proof says how the search finds out whether a candidate solves its problem.
+// proof says how the search verifies that a candidate solves its problem.
 type proof int
 
 const (
@@ -66,10 +67,12 @@ func (s *Scenario) candidatesFor(p problem.Problem) []candidate {
 	return s.respectingQuestion(p, all)
 }
 
-// standardCandidates returns the remedies that most problems share, in the order of preference: ckpt fix (for a problem
-// of a state file), the given edits, evicting the pods, and accepting a loss. If the kubelet stops, and missing
-// evidence or a configuration error keeps ckpt fix from being simulated, an untested ckpt fix replaces the last two.
-// The exception is a planned change that affects pods, which have to be evicted first.
+// standardCandidates returns the ways out that most problems share, the preferred one first: ckpt fix if the problem is
+// about a state file, the given edits, evicting the pods, and accepting a loss.
+//
+// If the kubelet does not start, missing evidence or an error in the configuration may keep ckpt fix from being
+// simulated. An untested ckpt fix then replaces eviction and loss, unless a planned change affects pods that have to be
+// evicted first.
 func (s *Scenario) standardCandidates(p problem.Problem, edits ...candidate) []candidate {
 	if p.File == "" {
 		return slices.Concat(edits, s.evictionCandidates(p.Pods), s.lossCandidates(p))
@@ -84,9 +87,9 @@ func (s *Scenario) standardCandidates(p problem.Problem, edits ...candidate) []c
 	return slices.Concat(all, s.evictionCandidates(s.podsAtRisk(p)), s.lossCandidates(p))
 }
 
-// lossCandidates returns the ways to get past a problem that may cost running pods something. The first is ckpt fix
-// --allow-loss, if the kubelet stops or the file can be rebuilt. Then comes restarting the pods, if the kubelet starts;
-// or else deleting the file, if ckpt fix has no solution.
+// lossCandidates returns the ways past a problem that may cost running pods something. ckpt fix --allow-loss comes
+// first, if the kubelet does not start or the file can be rebuilt. If the kubelet starts, the pods can be restarted
+// afterwards. If it does not, and ckpt fix has no solution, the file can be deleted.
 func (s *Scenario) lossCandidates(p problem.Problem) (all []candidate) {
 	change := s.plannedChange(p) // nil if ckpt fix has no solution
 	if p.Stops || (change != nil && change.Rebuilds()) {
@@ -113,8 +116,8 @@ func (s *Scenario) lastResort(p problem.Problem) candidate {
 	return candidate{actions: []Action{ask}, unsolved: true}
 }
 
-// needsEvidence reports whether a gap has to be closed before ckpt fix can solve a problem. That is not so if it only
-// has to undo damage, or if the gap is in ckpt's own model, which no evidence closes.
+// needsEvidence reports whether ckpt fix lacks evidence about the node that it needs to solve a problem. It needs none
+// to undo damage. A gap in ckpt's own model does not count, since no evidence closes that.
 func (s *Scenario) needsEvidence(p problem.Problem) bool {
 	if g := s.blockingGap(); g == nil || g.Part == gap.Model {
 		return false
@@ -123,8 +126,8 @@ func (s *Scenario) needsEvidence(p problem.Problem) bool {
 	return c == nil || !c.OnlyRestores()
 }
 
-// gapActions returns the manual step that supplies the evidence which ckpt fix lacks for a problem. It returns nil if
-// none is lacking, or if ckpt reads only a copy, since the fix then runs on the node, which has the evidence.
+// gapActions returns the instruction that supplies the evidence which ckpt fix lacks for a problem. It returns nil if
+// none is lacking. It also does for a copy of the node's files, since the fix runs on the node, which has the evidence.
 func (s *Scenario) gapActions(p problem.Problem) []Action {
 	if !s.needsEvidence(p) || !s.Node.Live || s.lacksLiveEvidence() {
 		return nil

@@ -48,8 +48,8 @@ func (s *Scenario) simulateAdmission() *admission.Outcome {
 	return s.cache.admission
 }
 
-// unknownAfterShrinking returns why the running pods may no longer fit if the --set changes lower what the node can
-// allocate; "" if there are no changes, or no such doubt.
+// unknownAfterShrinking is for --set changes that lower what the node can allocate. It returns the reason why it is
+// unknown whether the simulated kubelet k still has room for the running pods, or "" if there is no such doubt.
 func (s *Scenario) unknownAfterShrinking(k *admission.Kubelet) string {
 	if len(s.Settings) == 0 {
 		return ""
@@ -63,7 +63,8 @@ func (s *Scenario) unknownAfterShrinking(k *admission.Kubelet) string {
 	return k.UnknownAfterShrinking(admission.RoomOf(&unchanged, &starts[0]))
 }
 
-// admissionGap says why it is unknown whether all pods are admitted again, or is nil.
+// admissionGap returns a gap if it is unknown whether the started kubelet admits all running pods again, and otherwise
+// nil.
 func (s *Scenario) admissionGap() *gap.Gap {
 	if s.File != "" || s.Node.Running.Idle() || len(s.simulateAdmission().Unknown) == 0 {
 		return nil
@@ -148,7 +149,8 @@ func holdersOf(uids []string) (pods []startup.Holder) {
 	return pods
 }
 
-// replacedPodsNote names the static pods that another release restarts without a loss, or is empty.
+// replacedPodsNote returns a note that names the static pods which an upgrade or a rollback restarts without a loss, or
+// "" if there are none.
 func (s *Scenario) replacedPodsNote() string {
 	pods := holdersOf(s.simulateAdmission().Replaced)
 	if len(pods) == 0 || s.File != "" {
@@ -157,6 +159,7 @@ func (s *Scenario) replacedPodsNote() string {
 	return "static pods get a new UID with each release, so it restarts " + words.And(s.podNames(pods)...)
 }
 
+// willOrMay returns the verb for a sentence about a problem: "will" if it is certain, and otherwise "may".
 func willOrMay(p problem.Problem) string {
 	if p.Uncertain {
 		return "may"
@@ -164,7 +167,8 @@ func willOrMay(p problem.Problem) string {
 	return "will"
 }
 
-// rejectionMessages names all pods of a problem, with one sentence for each reason.
+// rejectionMessages says what happens to the pods of a problem of admission: they are rejected, moved or left unpinned.
+// Pods with the same reason share a sentence.
 func (s *Scenario) rejectionMessages(p problem.Problem) (lines []string) {
 	byReason := map[string][]startup.Holder{}
 	for _, pod := range p.Pods {
@@ -254,8 +258,9 @@ func (s *Scenario) candidatesForReadmission(p problem.Problem) []candidate {
 	return slices.Concat(s.evictionCandidates(p.Pods), []candidate{relax}, s.lossCandidates(p))
 }
 
-// Readmission returns sentences on the pods that the kubelet stops or moves when it starts with the planned files, or
-// on why that is unknown; and the edits of the configuration that prevent those losses.
+// Readmission describes what happens when the kubelet starts with the fixed files and admits the running pods again.
+// losses has sentences on the pods that it stops or moves, or on why that is unknown. prevention has the edits of the
+// configuration that would avoid those losses.
 func (f *Fix) Readmission() (losses, prevention []string) {
 	s := f.After.mainScenario()
 	for _, p := range decisiveProblems(s.findReadmissionLosses()) {

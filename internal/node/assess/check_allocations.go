@@ -12,8 +12,8 @@ import (
 // lostAllocationsCheck is about a running kubelet whose files of allocated pods are gone. It only warns.
 func lostAllocationsCheck() check { return check{find: (*Scenario).findLostAllocations} }
 
-// deviceFileGap returns a gap if the device manager's file is missing, and it cannot be told
-// whether pods have devices. Extended resources need not come from a plugin.
+// deviceFileGap returns a gap if the device manager's file is missing, and it is unknown whether pods have devices;
+// otherwise nil. The pods' requests alone do not tell, since an extended resource need not be a device.
 func (s *Scenario) deviceFileGap() *gap.Gap {
 	const file = startup.DeviceCheckpoint
 	q := s.startInput()

@@ -23,9 +23,9 @@ func refusedArgumentCheck() check {
 	}
 }
 
-// findUnknownFlagBehindGap returns a problem for an unknown flag when configuration files are missing, so that no
-// simulated start can report it. Such a flag stops the kubelet whatever those files say. It returns nil if the command
-// line itself is in doubt.
+// findUnknownFlagBehindGap finds a flag that the kubelet does not know, on a node whose start cannot be simulated
+// because configuration files are missing. Such a flag stops the kubelet whatever those files say. It finds nothing if
+// the command line itself is in doubt.
 func (s *Scenario) findUnknownFlagBehindGap() []problem.Problem {
 	n := s.Node
 	if n.FilesOnlyGap() == nil || slices.ContainsFunc(n.Gaps, s.mayHideFlags) {
@@ -43,8 +43,8 @@ func (s *Scenario) findUnknownFlagBehindGap() []problem.Problem {
 		Finding: row.At(firstFault.Path, firstFault.Text)}}
 }
 
-// mayHideFlags reports whether a gap leaves in doubt which flags the kubelet is given or knows: a gap in the model, or
-// one in the configuration that is not about the --config file or a drop-in.
+// mayHideFlags reports whether the gap g makes it uncertain which flags the kubelet gets or knows. That is so for a gap
+// in ckpt's model, and for one in the configuration unless only the --config file or a drop-in is missing.
 func (s *Scenario) mayHideFlags(g gap.Gap) bool {
 	line := s.Node.Source.Line
 	isMain := line.Config != "" && g.Path == line.Config

@@ -22,9 +22,9 @@ func badFileCheck() check {
 	}
 }
 
-// describeBadFile says what is wrong with a state file: it is a directory, is damaged, or is intact but foreign to this
-// kubelet, which refuses it or ignores a part. If the kubelet starts without the device manager's file, the headline is
-// the harm to pods, and the file's fault becomes the cause.
+// describeBadFile words the problem of a state file that is a directory, is damaged, or is intact but not of this
+// kubelet's release. A kubelet starts in spite of a bad device checkpoint, so for that file the headline is the harm to
+// pods, and the fault is its cause.
 func (s *Scenario) describeBadFile(p problem.Problem) Problem {
 	d := Problem{}
 	switch {
@@ -53,9 +53,9 @@ func (s *Scenario) describeBadFile(p problem.Problem) Problem {
 	return d
 }
 
-// candidatesForBadFile returns [Scenario.standardCandidates] for a damaged or foreign state file, after turning the
-// pod-level feature gate on again if the file's entries need it. If a directory is in the file's place, the only
-// candidate moves it away.
+// candidatesForBadFile returns the ways out for a damaged or foreign state file. A directory in the file's place can
+// only be moved away. Otherwise they are the [Scenario.standardCandidates], preceded by turning the pod-level feature
+// gate on again if the file's entries need it.
 func (s *Scenario) candidatesForBadFile(p problem.Problem) []candidate {
 	switch {
 	case p.Cause == problem.FileDirectory:
@@ -109,8 +109,8 @@ func (s *Scenario) whyRefused(file string) string {
 	return file + " is from another release"
 }
 
-// damageCause says what happened to a damaged file: it was pasted or is of the wrong kind, or has the damage that ckpt
-// fix would undo. Otherwise it says that the cause is unknown for a corrupt file, and returns "" for others.
+// damageCause returns the cause to print for a damaged file: it was pasted, is of the wrong kind, or has the damage
+// that ckpt fix would undo. If none is known, it says so for a wrong checksum, and returns "" for other damage.
 func (s *Scenario) damageCause(p problem.Problem) string {
 	for _, f := range kubelet.Judge(s.Node.Files[p.File], kubelet.Options{FileName: p.File}).Findings {
 		if f.Code == finding.Pasted.Code || f.Code == finding.WrongKind.Code {
@@ -139,8 +139,8 @@ func (s *Scenario) damageCause(p problem.Problem) string {
 	return unknown
 }
 
-// unverifiableField returns the unknown field that a file's checksum may cover; "" if there is none, or if the
-// plan undoes damage that explains the checksum.
+// unverifiableField returns the name of a field in the file that ckpt does not know, and that may be why its checksum
+// does not match. It returns "" if there is none, or if ckpt fix has found damage that explains the mismatch.
 func (s *Scenario) unverifiableField(file string) string {
 	findings := s.Node.Findings(file)
 	i := slices.IndexFunc(findings, func(f kubelet.Finding) bool { return f.Code == finding.Unverifiable.Code })

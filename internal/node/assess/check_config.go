@@ -37,6 +37,8 @@ type configFault struct {
 	corrections []candidate
 }
 
+// fault returns a configFault with this wording, and the corrections in the order of preference. The cause may be
+// empty.
 func fault(headline, cause string, corrections ...candidate) configFault {
 	return configFault{Problem{headline: headline, cause: cause}, corrections}
 }

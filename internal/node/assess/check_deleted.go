@@ -24,9 +24,9 @@ func deletedFileCheck() check {
 	}
 }
 
-// withoutDeletedFiles returns the node as its kubelet will find it: the state files that the node deletes before a
-// start are moved from Files to Discarded. A file that the kubelet would refuse and that a script may delete is removed
-// too, with a gap. A snapshot that was treated already is returned as it is.
+// withoutDeletedFiles returns the node as its kubelet will find it. Some nodes delete state files before each start;
+// those files are moved from Files to Discarded. If a script may delete a file that the kubelet would refuse, the file
+// is removed and a gap is recorded. Calling it again on the result changes nothing.
 func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 	if len(snap.Deleted) == 0 || snap.Discarded != nil {
 		return snap
@@ -77,7 +77,8 @@ func deletedBy(d node.Deletion) string {
 	return d.By + " in " + d.File
 }
 
-// deletionOf returns what deletes a file, preferring what certainly does.
+// deletionOf returns the command or program that deletes a state file before the kubelet starts; the zero value if none
+// does. Of several, it prefers one that always deletes the file.
 func (s *Scenario) deletionOf(file string) (found node.Deletion) {
 	for _, d := range s.Node.Deleted {
 		if d.Name == file && found.When != node.Always {
@@ -98,15 +99,16 @@ func (s *Scenario) findDeletedFiles() (found []problem.Problem) {
 	return found
 }
 
-// hidesMissingFile reports whether other only follows from the deletion own: it says that the same file is missing, or
-// that pods are rejected for lack of its entries.
-func hidesMissingFile(own, other problem.Problem) bool {
-	isMissing := own.Cause == problem.FileDeleted && other.Code == finding.FileMissing.Code && other.File == own.File
-	return isMissing || hidesReadmission(own, other)
+// hidesMissingFile reports whether the other problem is only a consequence of the deletion of a state file: it says
+// that this file is missing, or that pods are rejected for lack of its entries.
+func hidesMissingFile(deletion, other problem.Problem) bool {
+	isMissing := deletion.Cause == problem.FileDeleted && other.Code == finding.FileMissing.Code && other.File == deletion.File
+	return isMissing || hidesReadmission(deletion, other)
 }
 
-// deletionProblem returns the problem that the node deletes a file, or may do so. It is a warning unless running pods
-// lose by it. matters is false if nothing deletes the file, or if that hurts no pod now or later.
+// deletionProblem returns the problem that the node deletes, or may delete, a state file before the kubelet starts. It
+// is only a warning unless running pods lose something. matters is false if there is nothing to report: nothing deletes
+// the file, or that hurts no pod now or later.
 func (s *Scenario) deletionProblem(file string) (p problem.Problem, matters bool) {
 	deletion := s.deletionOf(file)
 	_, certain := s.Node.Discarded[file]
@@ -196,9 +198,9 @@ func (s *Scenario) candidatesForDeletedFile(p problem.Problem) (all []candidate)
 	return slices.Concat(all, s.evictionCandidates(p.Pods), s.lossCandidates(p))
 }
 
-// editsPreventingDeletion returns the edits that may make a file fit again, so that the node does not delete it. It
-// simulates a start with the file kept, and takes the candidates for that start's problems that need neither ckpt fix,
-// an eviction nor a loss.
+// editsPreventingDeletion is for a node that deletes a state file only if that no longer fits. It returns the changes
+// that may make the file fit again. It finds them by simulating a start with the file kept, and leaves out those that
+// need ckpt fix, an eviction or a loss.
 func (s *Scenario) editsPreventingDeletion(file string) (all []candidate) {
 	snap := *cmp.Or(s.undeleted, s.Node)
 	snap.Source, snap.Config, snap.Machine = s.Node.Source, s.Node.Config, s.Node.Machine

@@ -60,17 +60,18 @@ func (s *Scenario) gateOn(gate string) bool {
 	return s.settings().GateOn(gate)
 }
 
-// mayBeStale reports whether the pods that a file lists for a feature gate may be long gone. That is so if no running
-// pods are seen, and the node's own kubelet may have the gate off too, unless the question changes that gate.
+// mayBeStale reports whether a state file's entries for a feature whose gate is off may be those of pods that left long
+// ago. That is so if no running pods are seen, and the installed kubelet may have that gate off too. It is false if the
+// user's question changes the gate.
 func (s *Scenario) mayBeStale(gate string) bool {
 	n, own := s.Node, s.Node.Kubelet.Minor()
 	_, asked := n.AskedGates[gate]
 	return !asked && !n.Running.HasRunningPods() && (own == "" || !config.Resolve(n.Configured, own, nil).GateOn(gate))
 }
 
-// disabledFeatureGap returns a gap if a state file lists pods that use a feature which is off (a gated manager, or
-// pod-level resources), and it is unknown whether they still run. Such problems are the warnings among found. Otherwise
-// it returns nil.
+// disabledFeatureGap returns a gap if a state file lists pods that use a feature which is turned off, and it is unknown
+// whether they still run; otherwise nil. The checks report such pods as warnings, so it looks for those among the found
+// problems.
 func (s *Scenario) disabledFeatureGap(found []problem.Problem) *gap.Gap {
 	for _, p := range found {
 		usesDisabledFeature := p.Code == finding.ManagerDisabled.Code || p.Code == finding.PodLevelUnsupported.Code

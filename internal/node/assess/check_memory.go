@@ -19,9 +19,9 @@ func changedMemoryCheck() check {
 	}
 }
 
-// describeChangedMemory says how memory_manager_state differs from the node: in reservedMemory, or in the sizes of NUMA
-// nodes. If p.Memory lists no amounts, either the NUMA nodes or hugepage sizes themselves differ, or the file's sums
-// are wrong.
+// describeChangedMemory words how memory_manager_state differs from the node: in reservedMemory, in the amounts of
+// memory on NUMA nodes, or in which NUMA nodes and sizes of hugepages exist. It also words a file whose own sums are
+// wrong.
 func (s *Scenario) describeChangedMemory(p problem.Problem) Problem {
 	if len(p.Memory) == 0 {
 		if p.Code == finding.MemoryChanged.Code {

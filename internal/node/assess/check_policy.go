@@ -40,7 +40,8 @@ var pinningPolicies = map[string]pinningPolicy{
 	startup.MemoryManagerState: {"memoryManagerPolicy", config.MemoryPolicyNone, config.MemoryPolicyStatic, "guaranteed memory"},
 }
 
-// policyOf is the policy of a file's manager in a configuration.
+// policyOf returns the policy that a configuration gives the manager of a file: the memory manager for
+// memory_manager_state, and otherwise the CPU manager.
 func (s *Scenario) policyOf(file string, in *startup.Config) string {
 	c := in.In(s.Start.Release)
 	if file == startup.MemoryManagerState {
@@ -54,9 +55,9 @@ func (s *Scenario) isStatic(file string) bool {
 	return s.policyOf(file, &s.Node.Config) == pinningPolicies[file].on
 }
 
-// isPolicyUnrecorded reports whether a manager's policy is off now, and nothing records the earlier one, because its
-// file is missing or does not decode. Only the containers can then show whether it was on. It is false if the
-// configuration or the file could not be read, or if the node deletes the file.
+// isPolicyUnrecorded reports whether the policy of a file's manager is off, and may have been on before: the file,
+// which would say so, is missing or does not decode. Only the containers can then tell. It is false if ckpt could not
+// read the configuration or the file, or if the node deletes the file.
 func (s *Scenario) isPolicyUnrecorded(file string) bool {
 	n := s.Node
 	_, discarded := n.Discarded[file] // what that file says is checked with the launch
@@ -155,7 +156,8 @@ func (s *Scenario) candidatesForPolicyChange(p problem.Problem) []candidate {
 	return s.standardCandidates(p, changing(s.setAction(p.Field, p.Was)).noting(note))
 }
 
-// recordedPolicyEdits returns the edit that gives a field the static policy, if its file was written under that.
+// recordedPolicyEdits returns a candidate that sets field, cpuManagerPolicy or memoryManagerPolicy, back to the static
+// policy if that manager's file was written under it. Otherwise it returns nil.
 func (s *Scenario) recordedPolicyEdits(field string) []candidate {
 	for file, policy := range pinningPolicies {
 		if policy.field == field && s.Node.Verdict(file).Policy == policy.on {

@@ -20,8 +20,8 @@ func reservedCPUConflictCheck() check {
 	}
 }
 
-// describeReservedCPUConflict says how the reserved CPUs conflict with cpu_manager_state. If pods hold them only
-// because the kubelet used to pick others (p.Better), it gives that as the cause.
+// describeReservedCPUConflict words how the reserved CPUs conflict with cpu_manager_state. If the kubelet picks them
+// itself, and now picks some that pods hold, the cause names its earlier pick.
 func (s *Scenario) describeReservedCPUConflict(p problem.Problem) Problem {
 	d := Problem{headline: s.reservedCPUsHeadline(p)}
 	if p.Better != "" && len(p.Pods) > 0 {
@@ -31,9 +31,9 @@ func (s *Scenario) describeReservedCPUConflict(p problem.Problem) Problem {
 	return d
 }
 
-// candidatesForReservedCPUConflict returns [Scenario.standardCandidates] for reserved CPUs (p.Is) that conflict with
-// cpu_manager_state. Reserving other CPUs is among them, or fewer if a reserved cgroup rules out reservedSystemCPUs.
-// Neither is if the reservation comes from --set.
+// candidatesForReservedCPUConflict returns the ways out if the reserved CPUs conflict with cpu_manager_state: the
+// [Scenario.standardCandidates], with edits that reserve other CPUs. If a reserved cgroup rules out reservedSystemCPUs,
+// the edits reserve fewer instead. There are no edits if the user has set the reservation with --set.
 func (s *Scenario) candidatesForReservedCPUConflict(p problem.Problem) []candidate {
 	if s.asksAbout("reservedSystemCPUs", "kubeReserved.cpu", "systemReserved.cpu") {
 		return s.standardCandidates(p)
@@ -58,16 +58,15 @@ func (s *Scenario) candidatesForReservedCPUConflict(p problem.Problem) []candida
 	return s.standardCandidates(p, others...)
 }
 
-// releaseReservesOtherFreeCPUs reports whether the only conflict is that this release picks other CPUs to reserve than
-// the release that wrote the file, and no pod holds them. p.Better is the earlier release's pick, and is set only if
-// that explains the conflict.
+// releaseReservesOtherFreeCPUs reports whether a conflict of reserved CPUs is only that this release picks other CPUs
+// than the release that wrote the file, while no pod holds them.
 func releaseReservesOtherFreeCPUs(p problem.Problem) bool {
 	pickChanged, heldByPods := p.Better != "", len(p.Pods) > 0
 	return pickChanged && !heldByPods
 }
 
-// isNewlyStrict reports whether a problem of reserved CPUs comes from turning on strict-cpu-reservation. All reserved
-// CPUs are then in the file's shared pool, so that p.CPUs, those missing from it, is empty.
+// isNewlyStrict reports whether a conflict of reserved CPUs comes from turning on strict-cpu-reservation. The sign of
+// that is that all reserved CPUs are still in the file's shared pool.
 func isNewlyStrict(p problem.Problem) bool {
 	return len(p.CPUs) == 0 && !releaseReservesOtherFreeCPUs(p)
 }

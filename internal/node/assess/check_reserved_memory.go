@@ -42,10 +42,10 @@ func (s *Scenario) describeReservedMemorySum(p problem.Problem) Problem {
 		cause: "it must equal kubeReserved + systemReserved + evictionHard", general: true}
 }
 
-// candidatesForReservedMemorySum returns edits that make the total of reservedMemory (p.Was) equal the sum of the other
-// reservations (p.Is). First comes the reservedMemory that memory_manager_state records, if it has the right total.
-// Then reservedMemory is adjusted, or kubeReserved or systemReserved; of those two sides, the one that has changed
-// since the file was written comes first.
+// candidatesForReservedMemorySum returns edits that make reservedMemory add up to what kubeReserved, systemReserved and
+// evictionHard require. First comes the reservedMemory that memory_manager_state records, if it has the right total.
+// Then come an adjusted reservedMemory, and an adjusted kubeReserved or systemReserved; the side that has changed since
+// the file was written is tried first.
 func (s *Scenario) candidatesForReservedMemorySum(p problem.Problem) (all []candidate) {
 	total, _ := bytesOf(p.Was)
 	required, _ := bytesOf(p.Is)
@@ -74,9 +74,9 @@ func (s *Scenario) candidatesForReservedMemorySum(p problem.Problem) (all []cand
 	return slices.Concat(all, adjustReservedMemory, adjustOthers)
 }
 
-// validMemoryReservations returns corrections for a reservedMemory that is empty or has an invalid entry: the value
-// that memory_manager_state records, and the valid entries alone, with 1Gi if they reserve no memory. A wrong total is
-// corrected by a later step of the search.
+// validMemoryReservations returns corrections for a reservedMemory that is empty or has an invalid entry. The first is
+// the value that memory_manager_state records. The second keeps only the valid entries, and adds 1Gi if they reserve no
+// memory. A total that is still wrong is corrected by a later step of the search.
 func (s *Scenario) validMemoryReservations() (all []candidate) {
 	usable := s.usableReservations()
 	if usable.total("memory") == 0 {
@@ -109,9 +109,10 @@ func formatAmount(bytes uint64) string {
 	return quantity.New(int64(bytes), false, quantity.BinarySI).String()
 }
 
-// reservations are the bytes of reservedMemory.
+// reservations is a value of reservedMemory: the bytes that are reserved of each resource on each NUMA node.
 type reservations map[reservationKey]uint64
 
+// reservationKey is a NUMA node and a resource on it, memory or a size of hugepages.
 type reservationKey struct {
 	node     int
 	resource string
@@ -134,7 +135,8 @@ func (s *Scenario) recordedReservations() reservations {
 	return all
 }
 
-// usableReservations returns the entries of reservedMemory that the kubelet accepts by themselves.
+// usableReservations returns the configured reservedMemory without its invalid entries: those with a bad amount,
+// another resource than memory or hugepages, or a NUMA node that the machine lacks.
 func (s *Scenario) usableReservations() reservations {
 	all := reservations{}
 	for _, r := range s.settings().ReservedMemory {

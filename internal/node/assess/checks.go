@@ -26,7 +26,7 @@ type check struct {
 	candidates func(*Scenario, problem.Problem) []candidate
 }
 
-// checks are in the order in which their problems are reported, after those of the simulated start.
+// checks returns all checks. Their problems are reported in this order, after those of the simulated start.
 func checks() []check {
 	return []check{
 		refusedGateCheck(),
@@ -86,8 +86,8 @@ func (s *Scenario) problems() []problem.Problem {
 	return *s.cache.problems
 }
 
-// findProblems returns the problems of the simulated start and of all checks, without those that another hides. If
-// s.File is set, it keeps only that file's problems and their causes.
+// findProblems runs the simulated start and all checks, and returns their problems without those that another one makes
+// redundant. If the question is about one file, it keeps only that file's problems and their causes.
 func (s *Scenario) findProblems() []problem.Problem {
 	found := slices.Clone(s.startProblems())
 	for _, c := range checks() {
@@ -105,7 +105,8 @@ func (s *Scenario) findProblems() []problem.Problem {
 	})
 }
 
-// withoutHidden drops the problems that another one hides.
+// withoutHidden drops each problem that is not worth reporting because of another, as the hides function of that one's
+// check decides.
 func withoutHidden(found []problem.Problem) []problem.Problem {
 	for _, own := range slices.Clone(found) {
 		if hides := checkOf(own).hides; hides != nil {

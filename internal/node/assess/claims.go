@@ -15,11 +15,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// findBadClaims compares the kubelet's resource claims with their drivers and CDI files, and returns a mismatch for
-// each pod that a fault concerns, unless the pod is gone. It returns nil on an idle node, or if the question is limited
-// to one manager or, by file, to another state file.
-func findBadClaims(snap *node.Snapshot, file string) (all []Mismatch) {
-	asked := snap.Only == "" && (file == "" || file == startup.DRAManagerState)
+// findBadClaims compares the kubelet's resource claims with their drivers and CDI files. It returns a mismatch for each
+// pod on the node whose claim has a fault. It checks nothing if no pod runs, if only one manager is simulated, or if
+// onlyFile names another state file than dra_manager_state.
+func findBadClaims(snap *node.Snapshot, onlyFile string) (all []Mismatch) {
+	asked := snap.Only == "" && (onlyFile == "" || onlyFile == startup.DRAManagerState)
 	// After a boot no driver runs yet, and the kubelet prepares all claims again.
 	if !asked || snap.Running.Idle() {
 		return nil

@@ -16,8 +16,8 @@ const onNode = "on the node: "
 // run elsewhere.
 func (s *Scenario) isCopy() bool { return s.Copied || s.Several }
 
-// lacksLiveEvidence reports whether ckpt would see more on the node than it does in this copy. That holds for any copy
-// but one that ckpt collect has made of a live node.
+// lacksLiveEvidence reports whether ckpt reads a copy that shows less than the node itself would. That holds for every
+// copy, except an archive that ckpt collect has made on a running node.
 func (s *Scenario) lacksLiveEvidence() bool { return s.isCopy() && !(s.Node.Collected && s.Node.Live) }
 
 // verifyCommand returns the command line that asks the same question about this whole node.
@@ -28,7 +28,8 @@ func (s *Scenario) verifyCommandOnNode() string {
 	return onNode + "sudo ckpt verify" + s.PortableFlags + s.questionFlags()
 }
 
-// questionFlags returns the flags that say what is asked of the node, with a space before each.
+// questionFlags returns the flags that repeat the user's question in a suggested command: --kubelet, --strict and
+// --set. Each has a space before it.
 func (s *Scenario) questionFlags() (flags string) {
 	var versions []string
 	for _, r := range s.Node.Releases {
@@ -43,7 +44,8 @@ func (s *Scenario) questionFlags() (flags string) {
 	return flags + setFlags(s.Settings)
 }
 
-// versionAsked returns a release with its patch number, if the question has one.
+// versionAsked returns a minor release as the user wrote it in --kubelet if that had a patch number, such as "1.36.2"
+// for "1.36". Otherwise it returns release.
 func (s *Scenario) versionAsked(release string) string {
 	for _, version := range s.Versions {
 		if strings.HasPrefix(strings.TrimPrefix(version, "v"), release+".") {
@@ -72,8 +74,9 @@ func (s *Scenario) fixAction(p problem.Problem) Action {
 	return s.fixCommand(release, needsNode)
 }
 
-// fixCommand returns the action that runs ckpt fix with some flags. For a copy, or if needsNode says that only the node
-// has the evidence, the command is for the node itself, and lacks the flags that locate these files.
+// fixCommand returns the action that runs ckpt fix with flags, each of which has a space before it. The command
+// normally repeats the flags that locate the node's files. For a copy, or if needsNode says that only the node has the
+// evidence, it is to be run "on the node" and lacks them.
 func (s *Scenario) fixCommand(flags string, needsNode bool) Action {
 	where, nodeFlags := "", s.PortableFlags
 	switch {
@@ -108,7 +111,8 @@ func (s *Scenario) statePath(name string) string {
 	return termtext.ShellWord(dir + "/" + name)
 }
 
-// fileAction returns the action that runs a command on the state files.
+// fileAction returns the action that runs a shell command on one state file; effect does the same to a snapshot. For a
+// copy of a single node, its text begins with "on the node".
 func (s *Scenario) fileAction(kind Kind, file, command string, effect func(*node.Snapshot)) Action {
 	a := commandAction(kind, command, effect)
 	a.File = file

@@ -14,7 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// deletionReason is why Talos deletes a state file, as a clause; "": it keeps the file.
+// deletionReason is a clause that says why Talos deletes a state file. It is "" if Talos keeps the file.
 type deletionReason string
 
 const (
@@ -25,9 +25,9 @@ const (
 	otherMachine     deletionReason = "it does not fit the machine"
 )
 
-// talosDeletionReason returns why Talos deletes a CPU or memory state file before it starts the kubelet. It returns ""
-// if Talos keeps the file, or if the file or the configuration is not there. Unlike the kubelet, Talos ignores flags,
-// checksums and the sizes of NUMA nodes.
+// talosDeletionReason returns why Talos, on the node snap, deletes the named CPU or memory file among files before it
+// starts the kubelet. It returns "" if Talos keeps the file, or if the file or the configuration is not there. Unlike
+// the kubelet, Talos ignores flags, checksums and the sizes of NUMA nodes.
 func talosDeletionReason(snap *node.Snapshot, files *startup.Input, file string) deletionReason {
 	if _, exists := files.Files[file]; !exists || snap.FilesOnlyGap() != nil {
 		return ""

@@ -15,9 +15,9 @@ import (
 // credentialName picks the variable that the finding gives as an example. It decides nothing about masking.
 var credentialName = regexp.MustCompile(`(?i)passw|passphrase|secret|token|credential|(api|access|private)_?key`)
 
-// PlainEnvFindings returns one finding if allocated_pods_state holds environment variables of pods, and says in it who
-// can read them. For a copy it only advises privacy, since the file's mode is not that on the node, unless ckpt collect
-// has made the copy.
+// PlainEnvFindings returns a finding if allocated_pods_state holds the environment variables of pods, which says who
+// can read them. If the files are copied, their modes are not those of the node, so it only advises keeping them
+// private. An archive of ckpt collect is the exception, since it records who could read the file.
 func PlainEnvFindings(n *node.Snapshot, copied bool) []kubelet.Finding {
 	const file = startup.AllocatedPods
 	state, _ := n.Input.Content(file).(*kubelet.AllocatedState)

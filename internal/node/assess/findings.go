@@ -20,7 +20,7 @@ type Report struct {
 	Admission []Readmission     `json:"admission,omitempty"`
 }
 
-// occurrence is a problem and the answers that have it.
+// occurrence is a problem, together with the answers of all releases that have it.
 type occurrence struct {
 	problem.Problem
 	answers []*Answer
@@ -55,8 +55,8 @@ func (r *Result) mergeProblems() (all []*occurrence) {
 	return all
 }
 
-// buildReport fills in findings, advice, warnings and notes. A problem that stops only some of the
-// releases that the node may have is a warning.
+// buildReport fills in the findings, advice, warnings and notes of r from its answers, and from the simulated starts of
+// the input q. If the node's release is unknown, a problem that stops only some releases counts as a warning.
 func (r *Result) buildReport(q startup.Input, starts []startup.Result) {
 	r.Report = Report{Findings: []kubelet.Finding{}, Advice: []Advice{}}
 	stops := kubelet.SeverityError
@@ -100,17 +100,18 @@ func (r *Result) buildReport(q startup.Input, starts []startup.Result) {
 	r.reportSnapshot()
 }
 
-// addFinding appends f to r.Findings. If it is a warning and unmentioned is set, because no answer's text covers it, it
-// also goes to r.Warnings.
-func (r *Result) addFinding(f kubelet.Finding, unmentioned bool) {
+// addFinding appends f to the findings of r. If f is a warning and printAsWarning is set, it is also added to
+// r.Warnings, which people see. Callers leave that unset if an answer already says the same.
+func (r *Result) addFinding(f kubelet.Finding, printAsWarning bool) {
 	r.Findings = append(r.Findings, f)
-	if unmentioned && f.Severity == kubelet.SeverityWarning {
+	if printAsWarning && f.Severity == kubelet.SeverityWarning {
 		r.Warnings = append(r.Warnings, f)
 	}
 }
 
-// reportUncertainty adds findings for starts that are unknown or depend on chance.
-func (r *Result) reportUncertainty(stops kubelet.Severity) {
+// reportUncertainty adds a finding for each reason why an answer is unknown. It adds another if a start depends on
+// chance, with the severity of a kubelet that does not start.
+func (r *Result) reportUncertainty(severityOfStop kubelet.Severity) {
 	var random []string
 	unknown, hints := map[string][]string{}, map[string]string{} // by reason
 	for _, a := range r.Answers {
@@ -126,7 +127,7 @@ func (r *Result) reportUncertainty(stops kubelet.Severity) {
 		r.addFinding(finding.Undecided.Hinting(hints[why]).At("", releaseRanges(unknown[why]), why), false)
 	}
 	if random != nil {
-		r.addFinding(finding.ByChance.As(stops).At("", releaseRanges(random)), false)
+		r.addFinding(finding.ByChance.As(severityOfStop).At("", releaseRanges(random)), false)
 	}
 }
 
@@ -169,7 +170,8 @@ func releaseRanges(releases []string) string {
 	return strings.Join(startup.ReleaseRanges(releases), ", ")
 }
 
-// launchNotes say what is assumed about the kubelet's command line.
+// launchNotes returns a note if the kubelet's command line is not fully known: its flags were taken from the running
+// process, or a file with settings was not found.
 func launchNotes(snap *node.Snapshot) []string {
 	switch {
 	case snap.FilesOnlyGap() != nil: // the answer does not rest on the command line

@@ -49,9 +49,10 @@ func (r *Result) Fits(pod *admission.Pod) (f Fit) {
 
 func unknownFit(why string) admission.Fit { return admission.Fit{Verdict: admission.Unknown, Why: why} }
 
-// simulateNewPod returns whether this release would admit a new pod, and what that assumes. If only the --set changes
-// make the state files unfit, it assumes ckpt fix or a drain. Otherwise the verdict is unknown if the kubelet does not
-// start, a state file has a problem, or evidence is missing.
+// simulateNewPod returns whether this release would admit a new pod, and a clause that says what that verdict assumes,
+// if anything. If only the --set changes make the state files unfit, it assumes that ckpt fix or a drain has come
+// first. Otherwise the verdict is unknown if the kubelet does not start, a state file has a problem, or evidence is
+// missing.
 func (a *Answer) simulateNewPod(pod *admission.Pod) (fit admission.Fit, assumes string) {
 	s := a.scenario
 	hasSettings := len(s.Settings) > 0
@@ -88,16 +89,18 @@ func (s *Scenario) offerPod(pod *admission.Pod) admission.Fit {
 // problem of a file does, except a pod's rejection or move at admission.
 func spoilsStateFile(p problem.Problem) bool { return p.File != "" && !isReadmission(p) }
 
-// hasGoodFilesWithoutSettings reports whether the kubelet starts from good files with the configuration that the node has.
+// hasGoodFilesWithoutSettings reports whether the kubelet would start, and find no fault with its state files, without
+// the --set changes.
 func (s *Scenario) hasGoodFilesWithoutSettings() bool {
 	now := s.withFiles(s.Node.Files, s.Start)
 	now.Node.Config, now.Settings = now.Node.Configured, nil
 	return now.simulateStart() != nil && now.Start.Starts && !slices.ContainsFunc(decisiveProblems(now.problems()), spoilsStateFile)
 }
 
-// prepareForSettings returns the scenario once its state files fit the --set changes, and the step that this takes:
-// ckpt fix if that costs no pod anything, or else a drain. It returns nil if the kubelet would still not start.
-func (a *Answer) prepareForSettings() (prepared *Scenario, step string) {
+// prepareForSettings returns the scenario after the state files have been made to fit the --set changes, and a clause
+// that says how. That is by ckpt fix if no pod loses anything, and otherwise by a drain. The scenario is nil if the
+// kubelet would still not start.
+func (a *Answer) prepareForSettings() (prepared *Scenario, assumption string) {
 	s := a.scenario
 	// Under another policy, the files do not show what the running pods would get.
 	changesPolicy := slices.ContainsFunc(a.found, func(p problem.Problem) bool { return p.Code == finding.PolicyChanged.Code })

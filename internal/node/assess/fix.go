@@ -79,7 +79,8 @@ func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	return f, nil
 }
 
-// UnsolvedLosses says what the start takes from pods apart from [Fix.Costs] and [Fix.Readmission].
+// UnsolvedLosses returns sentences on what pods still lose when the kubelet starts with the fixed files. It leaves out
+// the losses that [Fix.Costs] and [Fix.Readmission] describe.
 func (f *Fix) UnsolvedLosses() (losses []string) {
 	for _, p := range f.unsolvedProblems() {
 		d := f.After.mainScenario().describe(p)
@@ -107,7 +108,8 @@ func (r *Result) mainScenario() *Scenario {
 	return r.Answers[len(r.Answers)-1].scenario
 }
 
-// blockingGap returns the gap because of which no file may be adapted to this node, or nil.
+// blockingGap returns the missing evidence that keeps ckpt fix from adapting files to this node, or nil. With such a
+// gap, it can only undo damage.
 func (s *Scenario) blockingGap() *gap.Gap {
 	if s.Start.Gap != nil {
 		return s.Start.Gap
@@ -133,9 +135,9 @@ func (f *Fix) Undecided() error {
 // Costs says what a change takes from running pods.
 func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainScenario().costsOf(c) }
 
-// OfflineCPUNotes returns notes for the case that the advice is to bring CPUs online, and the operator cannot: what
-// pods lose without those CPUs, and the command that accepts it. It returns nil unless such a lossy fix lets the
-// kubelet start.
+// OfflineCPUNotes is for a node whose advice is to bring CPUs online. It returns notes for an operator who cannot do
+// that: what pods lose without those CPUs, and the command that accepts the loss. It returns nil unless such a fix lets
+// the kubelet start.
 func (f *Fix) OfflineCPUNotes() (notes []string) {
 	offline := slices.ContainsFunc(f.Before.Main.Actions, func(a Action) bool { return a.Kind == OnlineCPUs })
 	c := f.Plan.Change(startup.CPUManagerState)

@@ -51,8 +51,8 @@ func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 	return all
 }
 
-// wordMismatch attaches to a mismatch between a container and its assignment the state file concerned and a
-// finding that describes it.
+// wordMismatch describes how a container differs from its assignment. It returns m with a finding, and the name of the
+// state file that it contradicts.
 func (s *Scenario) wordMismatch(m holdings.Mismatch) Mismatch {
 	const cpu, memory = startup.CPUManagerState, startup.MemoryManagerState
 	who := fmt.Sprintf("container %s of %s", m.Container, cmp.Or(s.Node.PodName(m.Pod), m.Pod))

@@ -8,7 +8,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 )
 
-// An obstacle is a problem that the search meets, with the ways past it.
+// obstacle is a problem that the search has to solve, with the candidates for that and the scenario in which the
+// problem shows.
 type obstacle struct {
 	problem.Problem
 	// at is the scenario in which it shows.
@@ -16,7 +17,8 @@ type obstacle struct {
 	candidates []candidate
 }
 
-// problemID recognises a problem in another scenario.
+// problemID is equal for the same problem in different scenarios, so that the search can tell whether an action has
+// solved it.
 type problemID struct {
 	code, file, field, arg string
 	cause                  problem.Cause
@@ -27,8 +29,9 @@ func idOf(p problem.Problem) problemID {
 	return problemID{p.Code, p.File, p.Field, p.Arg, p.Cause, p.Uncertain}
 }
 
-// obstacles returns the problems that make the outcome bad, and those that damage to a file hides, each with its
-// candidates. Losses of pods that have been evicted are left out. The result is cached.
+// obstacles returns the problems that the search has to solve, each with its candidates. They are those that make the
+// outcome bad, and those that show once damaged files are restored. Losses that only concern evicted pods are left out.
+// The result is cached.
 func (s *Scenario) obstacles() []obstacle {
 	if s.cache.obstacles != nil {
 		return *s.cache.obstacles
@@ -52,7 +55,8 @@ func (s *Scenario) concernsOnlyEvictedPods(p problem.Problem) bool {
 	return s.evicted && !p.Stops && p.File != "" && !slices.ContainsFunc(p.Pods, s.mayRun)
 }
 
-// obstaclesBehindDamage returns what else stops the kubelet once its damaged files are restored.
+// obstaclesBehindDamage returns the further problems that stop the kubelet once its damaged files are restored. It
+// leaves out those that are among visible, the obstacles with the files as they are.
 func (s *Scenario) obstaclesBehindDamage(visible []obstacle) (hidden []obstacle) {
 	restored := s.afterRestore()
 	if restored == nil {
@@ -67,8 +71,9 @@ func (s *Scenario) obstaclesBehindDamage(visible []obstacle) (hidden []obstacle)
 	return hidden
 }
 
-// isRealDespiteDamage reports whether a problem that shows only after the repair of its file is real, and no product of
-// the damage. It is if the file was intact, restored or rebuilt, or if the problem is a changed policy or offline CPUs.
+// isRealDespiteDamage reports whether a problem that shows only after the repair of its file can be trusted. If just a
+// part of the file was salvaged, the problem may come from what is missing. It is trusted if the file was intact,
+// restored or rebuilt, or if it is a changed policy or offline CPUs.
 func (s *Scenario) isRealDespiteDamage(p problem.Problem) bool {
 	c := s.Plan.Change(p.File)
 	recovered := c == nil || c.Steps[0].Does == remedy.Restore || c.Steps[0].Does == remedy.Rebuild
@@ -87,9 +92,9 @@ func findObstacle(all []obstacle, p problem.Problem) *obstacle {
 	return nil
 }
 
-// showsProgressSince reports whether an edit has helped although its problem is still there. old is the obstacle before
-// the edit. It has if the field now comes from another place, the kubelet refuses another value, or ckpt fix can now do
-// the rest without a loss.
+// showsProgressSince reports whether an edit has helped, although its problem is still there as o; old is the same
+// obstacle before the edit. It counts as progress if another file or flag now sets the field, if the kubelet now
+// refuses another value, or if ckpt fix can now do the rest without a loss.
 func (o *obstacle) showsProgressSince(old obstacle) bool {
 	if o.at.placeOf(o.Field) != old.at.placeOf(o.Field) {
 		return true
@@ -106,7 +111,8 @@ func (o obstacle) mayChangeNode() bool {
 	return slices.ContainsFunc(o.candidates, func(c candidate) bool { return c.proof() == byChange })
 }
 
-// hasOneCorrection reports whether the obstacle is a fault of the configuration that leaves no choice.
+// hasOneCorrection reports whether the obstacle is a fault of the configuration with only one candidate, so that the
+// search has nothing to choose.
 func (o obstacle) hasOneCorrection() bool {
 	return isConfigProblem(o.Problem) && len(o.candidates) == 1
 }

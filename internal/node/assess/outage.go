@@ -7,9 +7,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// qualifyByOutage amends an answer if the node's kubelet is down although it starts in the simulation. A kubelet that
-// is just not running gets a note. One that has failed rules out an all-clear. Answers about a planned change or a
-// single file stay as they are.
+// qualifyByOutage amends the answer a if the node's kubelet is down although it starts in the simulation. If it is
+// merely not running, the answer gets a note. If its service has failed, the answer can no longer be good. Answers
+// about a planned change or a single file stay as they are.
 func (s *Scenario) qualifyByOutage(a *Answer) {
 	n := s.Node
 	aboutPresentKubelet := !s.Planned && s.File == "" && n.Only == ""

@@ -8,7 +8,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 )
 
-// A plan is a choice of candidates for the problems of a node.
+// plan is a way to solve a node's problems: the candidate that was chosen for each of them so far.
 type plan struct {
 	steps []step
 	// met are the obstacles that showed on the way, each once.
@@ -21,7 +21,8 @@ type step struct {
 	candidate
 }
 
-// with returns a copy of p with more steps. The obstacles in open are added to those that it has met.
+// with returns a copy of p with more steps added. It also records open, the obstacles that were unsolved before those
+// steps, so that the answer can list them.
 func (p plan) with(open []obstacle, more ...step) plan {
 	p.steps, p.met = slices.Concat(p.steps, more), slices.Clip(p.met)
 	for _, o := range open {
@@ -32,9 +33,9 @@ func (p plan) with(open []obstacle, more ...step) plan {
 	return p
 }
 
-// actions returns the actions of all steps without alternatives, each once, in the order in which they are taken. Of
-// two edits of one field in one place, only the later counts. An edit that is made before the drain is not repeated
-// after it.
+// actions returns the actions of all steps in the order in which they are taken, without duplicates and alternatives.
+// Of two edits of the same field in the same place, only the later is kept. An edit that is made before the drain is
+// not repeated after it.
 func (p plan) actions() (all []Action) {
 	type target struct {
 		place config.Place
@@ -85,19 +86,20 @@ func (p plan) hasAction(id actionID) bool {
 	})
 }
 
-// hasStepFor reports whether the plan has a step for a problem that is checked by one of these proofs.
+// hasStepFor reports whether the plan has a step for the problem pr whose candidate is verified in one of the given
+// ways.
 func (p plan) hasStepFor(pr problem.Problem, proofs ...proof) bool {
 	id := idOf(pr)
 	return slices.ContainsFunc(p.steps, func(st step) bool { return idOf(st.Problem) == id && slices.Contains(proofs, st.proof()) })
 }
 
-// isSimulated reports whether the simulation shows all that the plan does: no step is taken on trust, except one that
-// lets its problem stay.
+// isSimulated reports whether the simulation can verify every step of the plan. A step that accepts its problem, and
+// only makes up for it afterwards, needs no verifying.
 func (p plan) isSimulated() bool {
 	return !slices.ContainsFunc(p.steps, func(st step) bool { return st.proof() == byTrust && !st.endures })
 }
 
-// A price is what a plan asks of the operator and the pods. Each count outweighs all below it.
+// price is what a plan costs the operator and the pods. Prices are compared field by field, in this order.
 type price struct {
 	unsolved    int // problems that are left to the operator
 	losses      int // problems that cost running pods something
@@ -110,7 +112,8 @@ func (a price) isBelow(b price) bool {
 	return cmp.Or(a.unsolved-b.unsolved, a.losses-b.losses, a.overrides-b.overrides, a.concessions-b.concessions, a.evictions-b.evictions) < 0
 }
 
-// price returns what the plan costs. No further step lowers that.
+// price returns what the plan costs. Adding a step never lowers it, so the search can drop a partial plan that already
+// costs too much.
 func (p plan) price() (total price) {
 	evictions := map[actionID]bool{}
 	for _, st := range p.steps {

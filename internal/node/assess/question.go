@@ -10,8 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// settingActions returns the actions that put the --set changes into the node's configuration, except for values
-// that it has already, and for fields that one of others changes.
+// settingActions returns the actions that make the user's --set changes in the node's configuration. It skips values
+// that the node already has, and fields that one of the other actions edits.
 func (s *Scenario) settingActions(others []Action) (actions []Action) {
 	for i, setting := range s.Settings {
 		field, value, _ := strings.Cut(setting, "=")
@@ -37,7 +37,7 @@ func (s *Scenario) settingActions(others []Action) (actions []Action) {
 	return actions
 }
 
-// asksAbout reports whether a --set change gives one of some fields a value, or removes it.
+// asksAbout reports whether the user sets or removes any of the fields with --set.
 func (s *Scenario) asksAbout(fields ...string) bool {
 	return slices.ContainsFunc(fields, func(field string) bool { return len(s.settingsOf(field)) > 0 })
 }
@@ -52,8 +52,8 @@ func (s *Scenario) settingsOf(field string) []string {
 	})
 }
 
-// respectingQuestion drops the candidates that would take back a --set change, since the user asks how to make that
-// change. If the kubelet refuses the configuration, they are kept, for the case that giving up other settings does not help.
+// respectingQuestion returns the candidates for a problem without those that take back a --set change, since the user
+// asks how to make that change. Only if the kubelet refuses the configuration are those kept, as the last choice.
 func (s *Scenario) respectingQuestion(p problem.Problem, all []candidate) []candidate {
 	var respecting, overriding []candidate
 	for _, c := range all {
@@ -69,8 +69,9 @@ func (s *Scenario) respectingQuestion(p problem.Problem, all []candidate) []cand
 	return append(respecting, overriding...)
 }
 
-// adviceOnBadSettings reports whether a plan corrects a value that comes from --set, and if so returns the advice to
-// correct that flag and ask again. No file on the node has the value, so the plan's own edits would mislead.
+// adviceOnBadSettings checks whether the plan t corrects a value that the user gave with --set; blamed reports that. If
+// so, the solution is to correct that flag and ask again. No file on the node has the value, so the plan's own edits
+// would mislead.
 func (s *Scenario) adviceOnBadSettings(t *trial) (out solution, blamed bool) {
 	var wrong, better []string
 	field := ""
@@ -105,8 +106,8 @@ func (s *Scenario) adviceOnBadSettings(t *trial) (out solution, blamed bool) {
 	return out, true
 }
 
-// settingsBehind returns the --set changes that cause a problem; all of them if only they make the configuration
-// unreadable.
+// settingsBehind returns the --set changes that cause a problem. If no single one does, but the configuration is
+// unreadable only with them, it returns them all.
 func (s *Scenario) settingsBehind(p problem.Problem) []string {
 	causes := slices.DeleteFunc(slices.Clone(s.Settings), func(setting string) bool { return !isCause(setting, p) })
 	release := s.Start.Release
@@ -127,8 +128,8 @@ func isCause(setting string, p problem.Problem) bool {
 	return isRefusedArg || setsField(setting, p.Field)
 }
 
-// setsField reports whether a --set change gives field a value: directly, through its parent or flag, or by one of its
-// keys. A removal does not.
+// setsField reports whether setting, a --set change, gives field a value. It may name the field itself, its flag, the
+// map that the field is a key of, or a key within the field. Removing a field with "null" does not count.
 func setsField(setting, field string) bool {
 	name, value, _ := strings.Cut(setting, "=")
 	group, key, _ := strings.Cut(field, ".")

@@ -24,8 +24,9 @@ func (s *Scenario) hasReservedCgroup() bool {
 	return c.KubeReservedCgroup != "" || c.SystemReservedCgroup != ""
 }
 
-// reservedCPUsWithCgroup is the fault of reservedSystemCPUs together with a reserved cgroup. The corrections remove the
-// list, preferably for as many CPUs in kubeReserved. The cgroup stays, as other fields may need it.
+// reservedCPUsWithCgroup returns the wording and corrections for reservedSystemCPUs together with a reserved cgroup,
+// which the kubelet refuses. The corrections remove reservedSystemCPUs, and preferably reserve as many CPUs with
+// kubeReserved. The cgroup stays, as other fields may need it.
 func (s *Scenario) reservedCPUsWithCgroup(p problem.Problem) configFault {
 	cgroup := "kubeReservedCgroup"
 	if s.settings().KubeReservedCgroup == "" {
@@ -40,7 +41,8 @@ func (s *Scenario) reservedCPUsWithCgroup(p problem.Problem) configFault {
 	return f
 }
 
-// absentReservedCPUs is the fault of reserved CPUs that are offline, or not in the machine.
+// absentReservedCPUs returns the wording and corrections for a reservedSystemCPUs with CPUs that are offline, or that
+// the machine lacks.
 func (s *Scenario) absentReservedCPUs(p problem.Problem) configFault {
 	includes := fmt.Sprintf("%s %s includes %s, which %s", p.Field, p.Was, cpusPhrase(p.CPUs), words.Plural(len(p.CPUs), "is", "are"))
 	present := cpulist.Set(p.Better)
@@ -51,7 +53,8 @@ func (s *Scenario) absentReservedCPUs(p problem.Problem) configFault {
 	return fault(includes+" not there", "", others...)
 }
 
-// overcommitment is the fault of reserving more of a resource than the machine has.
+// overcommitment returns the wording and corrections for a configuration that reserves more of a resource than the
+// machine has. reserved and capacity are those two amounts, as they are printed.
 func (s *Scenario) overcommitment(resource, reserved, capacity string) configFault {
 	what := resource + " is"
 	if resource == "cpu" {
@@ -92,10 +95,12 @@ func (s *Scenario) initialCPUReservations() []candidate {
 	return s.reservedCPUEdits(cpuset.New(), 1)
 }
 
-// reservedCPUEdits returns candidates that set reservedSystemCPUs to CPUs that no pod has, and leave some to share. In
-// order, they try: the strictly reserved CPUs of the state file, wanted, the whole cores in the free part of wanted,
-// whole cores with count CPUs, that free part, one core, and one CPU. Whole cores are preferred because a split core is
-// useless to pods that need full ones.
+// reservedCPUEdits returns candidates that set reservedSystemCPUs to CPUs that no pod holds, and leave some to share.
+// wanted are the CPUs to stay close to, and may be empty; count is how many to reserve otherwise.
+//
+// In order, it tries the state file's strictly reserved CPUs, wanted itself, the free whole cores in wanted, any whole
+// cores with count CPUs, the free part of wanted, one core, and one CPU. Whole cores are preferred because a split core
+// is useless to pods that need full ones.
 func (s *Scenario) reservedCPUEdits(wanted cpuset.CPUSet, count int) (all []candidate) {
 	free := s.unassignedCPUs()
 	kept := wanted.Intersection(free)
@@ -128,7 +133,8 @@ func (s *Scenario) wholeCores(within cpuset.CPUSet, count int) cpuset.CPUSet {
 	return cpuset.New(cpus...)
 }
 
-// unassignedCPUs are those that no pod has. Without a machine, only the file shows them.
+// unassignedCPUs returns the online CPUs that no pod holds. If the machine is unknown, it returns the shared pool of
+// cpu_manager_state.
 func (s *Scenario) unassignedCPUs() cpuset.CPUSet {
 	free := cpuset.New(s.Node.Machine.Online()...)
 	if st, _ := s.Node.Content(startup.CPUManagerState).(*kubelet.CPUState); st != nil && free.IsEmpty() {
@@ -153,13 +159,14 @@ func (s *Scenario) strictlyReservedCPUs() cpuset.CPUSet {
 }
 
 // smallerReservations returns candidates that lower the largest CPU reservation, for a kubelet that picks the reserved
-// CPUs itself. They try by CPUs less, then half of that in whole CPUs, then at most one CPU.
-func (s *Scenario) smallerReservations(by int) (all []candidate) {
+// CPUs itself. The first lowers it by excessCPUs. The next halves that result, in whole CPUs, and the last reserves at
+// most one CPU.
+func (s *Scenario) smallerReservations(excessCPUs int) (all []candidate) {
 	field, amount := s.largestReservation("cpu")
 	q, _ := quantity.Parse(amount) // zero if it is not set
 	milli, _ := q.Scaled(-3)
 	const oneCPU = 1000
-	lower := milli - int64(by)*oneCPU
+	lower := milli - int64(excessCPUs)*oneCPU
 	halved := lower / (2 * oneCPU) * oneCPU
 	for _, m := range slices.Compact([]int64{lower, halved, min(lower, oneCPU)}) {
 		if m > 0 {

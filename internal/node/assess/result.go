@@ -22,7 +22,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Outcome is the answer to the question. Its values are the command's exit codes.
+// Outcome says whether the kubelet will start and running pods keep what they hold. Its values are the command's exit
+// codes.
 type Outcome int
 
 // The outcomes.
@@ -44,7 +45,7 @@ func Worse(a, b Outcome) Outcome {
 	return a
 }
 
-// Options narrow the question, and say how instructions reach the node.
+// Options say what exactly is asked about a node, and how suggested commands have to be written to reach it.
 type Options struct {
 	// Settings are the changes in the snapshot's configuration that are only being asked about.
 	Settings []string
@@ -172,9 +173,10 @@ func isOtherRelease(snap *node.Snapshot, release string) bool {
 	return len(snap.Releases) > 0 && (own != "" || snap.Kubelet.Running) && release != own
 }
 
-// chooseMainAnswer sets r.Main, r.Outcome and r.Denied. The main answer is the worst, and of equals that of the node's
-// own release, or else the newest. If the release is unknown and the outcomes differ, it says that the answer depends
-// on the release, unless some answer is about a broken file.
+// chooseMainAnswer picks the answer that decides, and sets the result's outcome by it. That is the worst one; among
+// equals it prefers the node's own release, and then the newest. If the node's release is unknown and the outcomes
+// differ, the main answer says that it depends on the release, unless one is about a broken file. If the outcome is
+// unknown for lack of permission, it also records the file that was denied.
 func (r *Result) chooseMainAnswer() {
 	alike := true
 	for i := range r.Answers {

@@ -15,7 +15,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Scenario is the kubelet of one release on its node, as that is or as some actions would leave it.
+// Scenario is one kubelet release on one node, with its simulated start. The node is as it was read or, during the
+// search, as some actions would leave it.
 type Scenario struct {
 	Options
 	Node  *node.Snapshot
@@ -34,7 +35,7 @@ type Scenario struct {
 	cache      scenarioCache
 }
 
-// scenarioCache holds what is computed once for a scenario; nil: not yet.
+// scenarioCache holds what a scenario computes on first use. A field is nil until then.
 type scenarioCache struct {
 	startProblems, problems *[]problem.Problem
 	obstacles               *[]obstacle
@@ -44,7 +45,7 @@ type scenarioCache struct {
 	drainAccess             *drainAccess
 }
 
-// original returns the scenario before all actions.
+// original returns the scenario of the node as it was read, before any simulated action.
 func (s *Scenario) original() *Scenario { return cmp.Or(s.origin, s) }
 
 // startInput is the input of a simulated start of this release alone.
@@ -54,7 +55,7 @@ func (s *Scenario) startInput() startup.Input {
 	return q
 }
 
-// settings are those that this kubelet runs with.
+// settings returns the effective configuration of this kubelet: its files, flags and defaults together.
 func (s *Scenario) settings() config.Effective { return s.Node.SettingsIn(s.Start.Release) }
 
 // pods lists the node's pods.
@@ -78,7 +79,8 @@ func (s *Scenario) fixPlan() *remedy.Plan {
 	return s.Plan
 }
 
-// derived returns a scenario of the same question for another snapshot, and the start with it.
+// derived returns a copy of the scenario for the changed node snap, with an empty cache. start is the simulated start
+// on that node, or a stand-in that the caller replaces with simulateStart.
 func (s *Scenario) derived(snap *node.Snapshot, start startup.Result) *Scenario {
 	then := *s
 	then.Node, then.Start = snap, start
@@ -86,14 +88,16 @@ func (s *Scenario) derived(snap *node.Snapshot, start startup.Result) *Scenario 
 	return &then
 }
 
-// withFiles returns the scenario with other state files, and the start with them.
+// withFiles returns a copy of the scenario whose node has other state files. start is the simulated start with them, or
+// a stand-in that the caller replaces with simulateStart.
 func (s *Scenario) withFiles(files startup.Files, start startup.Result) *Scenario {
 	snap := *s.Node
 	snap.Files = files
 	return s.derived(&snap, start)
 }
 
-// afterFix returns the scenario with the files of a plan, which is s.Plan or a part of it.
+// afterFix returns the scenario after ckpt fix has written the files of plan, which has all or some of the changes of
+// s.Plan. It returns s itself if nothing is written.
 func (s *Scenario) afterFix(plan *remedy.Plan) *Scenario {
 	switch {
 	case plan == nil || len(plan.Changes) == 0:
@@ -118,8 +122,9 @@ func (s *Scenario) afterRestore() *Scenario {
 	return s.withFiles(plan.Restored.Files, s.Start).simulateStart()
 }
 
-// afterActions returns the scenario after the actions that can be simulated, apart from the last ckpt fix.
-// It is nil if the node is then beyond the simulation.
+// afterActions applies the actions to a copy of the node, and returns the scenario that results. Actions without a
+// known effect, such as the final ckpt fix, change nothing. It returns nil if the start can then no longer be
+// simulated.
 func (s *Scenario) afterActions(actions []Action) *Scenario {
 	snap := *cmp.Or(s.undeleted, s.Node)
 	snap.Files = startup.Files{}

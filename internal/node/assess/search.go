@@ -25,7 +25,7 @@ type search struct {
 	tried, effort int
 }
 
-// A trial is the result of simulating a plan.
+// trial is a plan that the search has simulated, with the node as the plan leaves it and the obstacles that remain.
 type trial struct {
 	plan
 	// prepared is the node before ckpt fix, and fixed the node after it.
@@ -41,11 +41,11 @@ func newSearch(s *Scenario) *search {
 	return &search{node: s, prepared: map[string]*Scenario{"": s}}
 }
 
-// isExhausted reports whether the search has reached its bound.
+// isExhausted reports whether the search has simulated as many plans as it may.
 func (x *search) isExhausted() bool { return x.effort >= maxPlans }
 
-// effortOf returns how many ordinary plans p counts for against maxPlans. Each plan loads the configuration again,
-// which is slow if that is huge, or has hundreds of faults to correct.
+// effortOf returns how much simulating p counts against the search's limit, maxPlans: 1 for an ordinary plan. Each plan
+// loads the configuration again, so it counts more if that is huge, or has hundreds of faults to correct.
 func (x *search) effortOf(p plan) int {
 	const ordinarySize = 16 << 10
 	size := 0
@@ -65,8 +65,9 @@ func (x *search) effortOf(p plan) int {
 	return 1 + min(size/ordinarySize, heavy) + corrections/startup.MaxFaults*heavy
 }
 
-// cheapest returns the cheapest plan that begins with p and ends well, by a depth-first search. It returns best, which
-// may be nil, if it finds no cheaper one. Once the search is exhausted, that is the best found so far.
+// cheapest extends the plan p step by step, depth first, and returns the cheapest plan that leaves no obstacle open.
+// best is the cheapest one known so far, or nil; it is returned if no cheaper one is found before the search is
+// exhausted.
 func (x *search) cheapest(p plan, best *trial) *trial {
 	if x.isExhausted() || (best != nil && !p.price().isBelow(best.price())) {
 		return best
@@ -95,8 +96,9 @@ func (x *search) cheapest(p plan, best *trial) *trial {
 	return best
 }
 
-// nextSteps returns the ways to go on: the candidates of the first open obstacle, and then its last resort.
-// Faults that leave no choice are corrected together, since a release can drop dozens of feature gates.
+// nextSteps returns the choices with which the plan can go on, the preferred one first: each candidate of the first
+// open obstacle, and then leaving it to the operator. A choice is usually one step. Faults of the configuration with
+// only one correction share a choice, since a release can drop dozens of feature gates.
 func (t *trial) nextSteps() (choices [][]step) {
 	first := t.open[0]
 	if first.hasOneCorrection() {
@@ -121,7 +123,7 @@ func (t *trial) nextSteps() (choices [][]step) {
 }
 
 // simulate takes the actions of a plan on a copy of the node, and returns the result with the obstacles that are still
-// open. It simulates ckpt fix only once no other is open. It returns nil if a step does not help.
+// open. The plan's ckpt fix is simulated last, once no obstacle is open. It returns nil if a step does not help.
 func (x *search) simulate(p plan) *trial {
 	t := &trial{plan: p, prepared: x.prepare(p.actions())}
 	if t.prepared == nil || !t.changesHelp() {
@@ -141,7 +143,8 @@ func (x *search) simulate(p plan) *trial {
 	return t
 }
 
-// prepare returns the node after the actions that come before ckpt fix.
+// prepare returns the scenario after those of the actions that can be simulated, which is the node that ckpt fix would
+// find. It is nil if the start cannot be simulated. The result is cached.
 func (x *search) prepare(actions []Action) *Scenario {
 	actions = slices.DeleteFunc(actions, func(a Action) bool { return !a.isSimulated() })
 	var key strings.Builder
@@ -167,8 +170,8 @@ func (t *trial) changesHelp() bool {
 	return true
 }
 
-// withoutStep returns the obstacles for which the plan has no step with one of these proofs. If the plan brings CPUs
-// online, it also leaves out a conflict with the CPUs that the kubelet picks to reserve.
+// withoutStep returns those of all that the plan has yet to deal with: it has no step for them that is verified in one
+// of the given ways. Obstacles that the simulation cannot judge (see isUnknowable) are left out too.
 func (t *trial) withoutStep(all []obstacle, proofs ...proof) []obstacle {
 	return slices.DeleteFunc(slices.Clone(all), func(o obstacle) bool {
 		return t.isUnknowable(o) || t.hasStepFor(o.Problem, proofs...)
@@ -184,8 +187,9 @@ func (t *trial) isUnknowable(o obstacle) bool {
 	return slices.ContainsFunc(t.actions(), func(a Action) bool { return a.Kind == OnlineCPUs })
 }
 
-// chooseFix sets t.fix to the ckpt fix command that the plan's steps need, unless other steps have solved their
-// problems. It reports whether that command solves them, with a loss only where a step allows one.
+// chooseFix picks the one ckpt fix command that the plan needs, and stores it in t.fix. It needs none if other steps
+// have already solved those problems. It reports whether the command solves each problem that is left to it, with a
+// loss only where the step allows one.
 func (t *trial) chooseFix() bool {
 	for _, st := range t.steps {
 		i := slices.IndexFunc(st.actions, Action.isFix)
@@ -207,8 +211,8 @@ func (t *trial) chooseFix() bool {
 	return true
 }
 
-// runFix simulates the plan's ckpt fix, and leaves in t.open what shows only then. It reports false if the
-// command would not get the kubelet that far.
+// runFix simulates the plan's ckpt fix, and adds to the open obstacles those that show only afterwards. It reports
+// false if a problem remains that the fix was meant to solve.
 func (t *trial) runFix() bool {
 	s := t.prepared
 	if s.fixPlan() == nil {
@@ -237,9 +241,9 @@ func isAcceptedLoss(p problem.Problem, written *remedy.Plan) bool {
 	return c != nil && c.Lossy() && !p.Stops && !isReadmission(p)
 }
 
-// alternativeTo returns the actions that solve the problem of best's step i with candidate c instead: those of c, and
-// any further ones that best lacks. It returns nil if that fails, needs an eviction, or leaves more unsolved or lost
-// than best does.
+// alternativeTo tries the candidate c in place of step i of the advised plan, best. It returns what an operator has to
+// do for that alternative: the actions of c, and any further ones that best lacks. It returns nil if c does not work,
+// needs an eviction, or leaves more unsolved or lost than best does.
 func (x *search) alternativeTo(best *trial, i int, c candidate) (actions []Action) {
 	other := x.cheapest(plan{steps: best.steps[:i]}.with(nil, step{best.steps[i].obstacle, c}), nil)
 	if other == nil {

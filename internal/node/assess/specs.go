@@ -9,8 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// adviseOnSpecs adds how to get the specs of pods where they could settle the answer, or why
-// those that were given do not.
+// adviseOnSpecs adds advice on --pods to w, the wording of the answer a. If the specs of pods could settle an unknown
+// answer, it gives the commands that supply them. If a list of pods was given but is too large or incomplete, it says
+// so.
 func (s *Scenario) adviseOnSpecs(w *Wording, a *Answer) {
 	specs := s.Node.Specs
 	lacksSpecs := a.Gap != nil && a.Gap.Part == gap.Admission && !specs.Listed
@@ -29,8 +30,8 @@ func (s *Scenario) adviseOnSpecs(w *Wording, a *Answer) {
 	}
 }
 
-// specsMaySettle reports whether a list of pods could remove every doubt about admission: each concerns a pod whose
-// spec is missing, and the cgroups show which pods exist.
+// specsMaySettle reports whether giving --pods could remove every doubt about admission. That is so if each doubt comes
+// from a pod whose spec is missing, and the cgroups show which pods exist.
 func (s *Scenario) specsMaySettle() bool {
 	lacksSpec := func(p *inventory.Pod) bool {
 		return p != nil && p.Spec == nil && p.Presence == inventory.Exists && len(p.Containers) <= inventory.MaxContainers

@@ -10,8 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// qualifyBySettings makes an answer say which of the changes that it is about were not simulated. One that can stop
-// the kubelet or pods rules out an all-clear.
+// qualifyBySettings adds to the answer a those changes of --set and --gates that ckpt does not simulate. If any of them
+// can stop the kubelet or pods, the answer can no longer be good. The others get a note.
 func (s *Scenario) qualifyBySettings(a *Answer) {
 	// An answer about one file or manager claims nothing that such a setting could undo.
 	wholeKubelet := s.File == "" && s.Node.Only == ""
@@ -53,8 +53,8 @@ func (s *Scenario) uncheckedSettings() []config.Unchecked {
 	return slices.Concat(config.UncheckedChanges(s.Settings, before, after), config.UncheckedGates(release, n.AskedGates))
 }
 
-// withdrawAllClear gives an answer a gap for why, a reason outside the simulation for which the start may fail, and
-// words it again. A good outcome becomes unknown; a bad one stays bad.
+// withdrawAllClear makes a good answer unknown, because the start may fail for a reason that is not simulated. why
+// names that reason, and becomes the answer's gap. A bad answer stays bad. Either way the answer is worded again.
 func (s *Scenario) withdrawAllClear(a *Answer, why string) {
 	was := *a
 	a.Gap = &gap.Gap{Part: gap.Model, Err: errors.New(why)}

@@ -27,9 +27,9 @@ func (s *Scenario) numaLimit() string {
 	return strconv.Itoa(max(startup.DefaultMaxNUMANodes, len(s.Node.Machine.Nodes)))
 }
 
-// correctionsForValue returns the corrections for a value that the kubelet refuses, in order: the key or value that was
-// probably meant, the policy that the state file records, and removing the field. reservedMemory and reservedSystemCPUs
-// get newly computed values instead, and the NUMA limit is first raised to fit the machine.
+// correctionsForValue returns the corrections for a value that the kubelet refuses, in this order: the key or value
+// that was probably meant, the policy that the state file records, and removing the field. For the limit of NUMA nodes,
+// raising it to fit the machine comes first. reservedMemory and reservedSystemCPUs only get newly computed values.
 func (s *Scenario) correctionsForValue(p problem.Problem) (all []candidate) {
 	switch {
 	case strings.HasPrefix(p.Field, "reservedMemory"):

@@ -56,7 +56,8 @@ func (r *Result) WhyShared(uid string) (reasons []string) {
 	return reasons
 }
 
-// wholeCPURequests returns how many CPUs each container of a pod asks for; 0: a fraction.
+// wholeCPURequests returns the number of CPUs that each container of a pod requests, by name; 0 if that is not a whole
+// number. It goes by the admitted resources, and else by the running containers.
 func wholeCPURequests(observed *holdings.Observed, uid string, admitted kubelet.PodResources) map[string]int {
 	whole := map[string]int{}
 	if observed.HasRunningPods() {
