@@ -78,14 +78,7 @@ func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
 			slices.Reverse(free.devices[name])
 		}
 		other := k.tryNewPod(pod, free, used.least)
-		// The devices may come from the NUMA nodes of either order, so these do not count as a difference.
-		for i := range min(len(fit.Containers), len(other.Containers)) {
-			var either []int
-			if reported != nil { // the file has the NUMA nodes of only some devices
-				either = k.numaIDs(k.maskOf(slices.Concat(fit.Containers[i].DeviceNodes, other.Containers[i].DeviceNodes)...))
-			}
-			fit.Containers[i].DeviceNodes, other.Containers[i].DeviceNodes = either, either
-		}
+		k.mergeDeviceNodes(fit.Containers, other.Containers, reported != nil)
 		if other.Verdict != fit.Verdict || !reflect.DeepEqual(other.Containers, fit.Containers) {
 			k.giveUp(fmt.Errorf("it depends on which %s devices the plugin chooses", names[0]))
 		}
@@ -98,6 +91,19 @@ func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
 	}
 	fit.Unchecked = unchecked
 	return fit
+}
+
+// mergeDeviceNodes gives each container, in two placements of the same pod, the NUMA nodes that its devices have in
+// either, since a plugin may choose from both. Unless nodesKnown, it clears them instead: without a running kubelet's
+// report, the NUMA nodes of free devices are not known.
+func (k *Kubelet) mergeDeviceNodes(a, b []Placement, nodesKnown bool) {
+	for i := range min(len(a), len(b)) {
+		var either []int
+		if nodesKnown {
+			either = k.numaIDs(k.maskOf(slices.Concat(a[i].DeviceNodes, b[i].DeviceNodes)...))
+		}
+		a[i].DeviceNodes, b[i].DeviceNodes = either, either
+	}
 }
 
 // deviceAffinityMayMatter reports whether admitting a request for devices may depend on the NUMA nodes of the free

@@ -46,7 +46,6 @@ func fault(headline, cause string, corrections ...candidate) configFault {
 // configFault returns the wording of a problem of the configuration, and the corrections to try. It recognises the
 // fault by the problem's code, field and values.
 func (s *Scenario) configFault(p problem.Problem) configFault {
-	c := s.settings()
 	switch {
 	case p.Code == finding.NoConfigKind.Code:
 		file := cmp.Or(p.File, s.locationOf(p.Field))
@@ -60,33 +59,56 @@ func (s *Scenario) configFault(p problem.Problem) configFault {
 		return fault("the configuration is not valid", p.Text)
 	case p.Field == "failCgroupV1":
 		return fault("the node has cgroup v1", "", changing(s.setAction(p.Field, "false")).noting("or boot the node with cgroup v2"))
-	case p.Field == "systemReserved.cpu" && p.Was == "":
-		return fault("cpuManagerPolicy static needs at least one reserved CPU", "", s.initialCPUReservations()...)
-	case p.Cause == problem.Overcommitted:
-		return s.overcommitment(p.Field, p.Was, p.Is)
-	case p.Field == "systemReserved.cpu" && p.Code == finding.ConfigUnfit.Code: // the field stands for the sum
-		return s.overcommitment("cpu", p.Was, strconv.Itoa(s.Node.Machine.CPUs))
-	case p.Field == "reservedSystemCPUs" && len(p.CPUs) > 0:
-		return s.absentReservedCPUs(p)
-	case p.Field == "reservedSystemCPUs" && s.hasReservedCgroup():
-		return s.reservedCPUsWithCgroup(p)
-	case len(p.Gate.Needs) > 0:
-		return fault(p.Field+" needs feature gate "+words.And(p.Gate.Needs...), "",
-			changing(s.enableGates(p.Gate.Needs...)...), givingUp(s.removeAction(p.Field)))
-	case p.Field == "cpuManagerPolicyOptions" && p.Was == "" && !c.StaticCPU():
-		return fault("cpuManagerPolicy none has no options", "", append(s.recordedPolicyEdits("cpuManagerPolicy"), givingUp(s.removeAction(p.Field)))...)
-	case p.Field == "cpuManagerPolicyOptions" && p.Was != "":
-		return fault("two of the cpuManagerPolicyOptions exclude each other", p.Text, s.optionRemovals()...)
-	case p.Field == "topologyManagerPolicy" && p.Code == finding.ConfigUnfit.Code:
-		return fault(fmt.Sprintf("topologyManagerPolicy %s does not allow %s", p.Was, p.Is), "",
-			changing(s.setTextAction(numaLimitField, s.numaLimit())), givingUp(s.setAction(p.Field, "none")))
-	case p.Field == "topologyManagerPolicy" && slices.Contains(fieldValues[p.Field], p.Was):
-		return fault("topologyManagerPolicy "+p.Was+" excludes option "+cpualloc.OptionBySocket, "",
-			givingUp(s.removeAction("cpuManagerPolicyOptions."+cpualloc.OptionBySocket)))
-	case p.Is != "":
+	}
+	if f, ok := s.reservationFault(p); ok {
+		return f
+	}
+	if f, ok := s.policyFault(p); ok {
+		return f
+	}
+	if p.Is != "" {
 		return fault(strings.TrimSpace(p.Field+" "+p.Was)+" does not fit the machine, which has "+p.Is, "", s.correctionsForValue(p)...)
 	}
 	return s.invalidValue(p)
+}
+
+// reservationFault is the part of configFault for CPUs or memory that are reserved for the system: none, too much, or
+// CPUs that cannot be reserved. It returns false for any other problem.
+func (s *Scenario) reservationFault(p problem.Problem) (configFault, bool) {
+	switch {
+	case p.Field == "systemReserved.cpu" && p.Was == "":
+		return fault("cpuManagerPolicy static needs at least one reserved CPU", "", s.initialCPUReservations()...), true
+	case p.Cause == problem.Overcommitted:
+		return s.overcommitment(p.Field, p.Was, p.Is), true
+	case p.Field == "systemReserved.cpu" && p.Code == finding.ConfigUnfit.Code: // the field stands for the sum
+		return s.overcommitment("cpu", p.Was, strconv.Itoa(s.Node.Machine.CPUs)), true
+	case p.Field == "reservedSystemCPUs" && len(p.CPUs) > 0:
+		return s.absentReservedCPUs(p), true
+	case p.Field == "reservedSystemCPUs" && s.hasReservedCgroup():
+		return s.reservedCPUsWithCgroup(p), true
+	}
+	return configFault{}, false
+}
+
+// policyFault is the part of configFault for a policy or option that needs a feature gate, or conflicts with another
+// or with the machine. It returns false for any other problem.
+func (s *Scenario) policyFault(p problem.Problem) (configFault, bool) {
+	switch {
+	case len(p.Gate.Needs) > 0:
+		return fault(p.Field+" needs feature gate "+words.And(p.Gate.Needs...), "",
+			changing(s.enableGates(p.Gate.Needs...)...), givingUp(s.removeAction(p.Field))), true
+	case p.Field == "cpuManagerPolicyOptions" && p.Was == "" && !s.settings().StaticCPU():
+		return fault("cpuManagerPolicy none has no options", "", append(s.recordedPolicyEdits("cpuManagerPolicy"), givingUp(s.removeAction(p.Field)))...), true
+	case p.Field == "cpuManagerPolicyOptions" && p.Was != "":
+		return fault("two of the cpuManagerPolicyOptions exclude each other", p.Text, s.optionRemovals()...), true
+	case p.Field == "topologyManagerPolicy" && p.Code == finding.ConfigUnfit.Code:
+		return fault(fmt.Sprintf("topologyManagerPolicy %s does not allow %s", p.Was, p.Is), "",
+			changing(s.setTextAction(numaLimitField, s.numaLimit())), givingUp(s.setAction(p.Field, "none"))), true
+	case p.Field == "topologyManagerPolicy" && slices.Contains(fieldValues[p.Field], p.Was):
+		return fault("topologyManagerPolicy "+p.Was+" excludes option "+cpualloc.OptionBySocket, "",
+			givingUp(s.removeAction("cpuManagerPolicyOptions."+cpualloc.OptionBySocket))), true
+	}
+	return configFault{}, false
 }
 
 // invalidValue returns the wording and corrections for a value that the kubelet refuses on any machine. It lists the

@@ -12,8 +12,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
-// decode replaces l.config with a KubeletConfiguration in JSON, read as a kubelet reads its file: names are
-// case-sensitive, and unknown or duplicate fields are only recorded in Strict.
+// decode replaces the loader's configuration with a KubeletConfiguration in JSON, read as a kubelet reads its file.
+// Names are case-sensitive. Unknown or duplicate fields are no error, but are recorded in [Config.Strict].
 func (l *loader) decode(doc []byte) error {
 	into := reflect.New(configType(l.release)).Interface()
 	strict, err := kjson.UnmarshalStrict(doc, into)

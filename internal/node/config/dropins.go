@@ -9,8 +9,8 @@ import (
 	kjson "sigs.k8s.io/json"
 )
 
-// mergeDropIns merges the drop-in files of dir into l.config in order, as mergeKubeletConfigurations in
-// cmd/kubelet/app/server.go does.
+// mergeDropIns merges the drop-in files of the directory dir into the loader's configuration, in order, as
+// mergeKubeletConfigurations in cmd/kubelet/app/server.go does.
 func (l *loader) mergeDropIns(dir *File, dropIns []File) error {
 	walkError := func(err error) error {
 		return fmt.Errorf("failed to walk through kubelet dropin directory %q: %w", dir.Name, err)

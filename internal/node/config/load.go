@@ -151,8 +151,8 @@ type loader struct {
 	config  Config
 }
 
-// load builds l.config from a source in the order of cmd/kubelet/app/server.go: flags, the file, drop-ins, the
-// flags again. Settings given to [Source.Change] come last.
+// load builds the loader's configuration from a source in the order of cmd/kubelet/app/server.go: flags, the file,
+// drop-ins, and the flags again. Settings given to [Source.Change] come last.
 func (l *loader) load(s Source) error {
 	for _, v := range slices.Backward(s.Versions) {
 		if _, full := release.PatchOf(v); full && sameRelease(v, l.release) {

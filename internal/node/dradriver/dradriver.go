@@ -175,7 +175,8 @@ func ReadInDriverDir(blob []byte) *Checkpoint {
 	return c.withClaims(claims)
 }
 
-// withClaims decodes claims, which are by UID, into c.Claims, sorted by name, and returns c.
+// withClaims decodes claims, which are by UID, and adds them to the checkpoint, sorted by name. It returns the
+// checkpoint.
 func (c *Checkpoint) withClaims(claims object) *Checkpoint {
 	for _, uid := range slices.Sorted(maps.Keys(claims)) {
 		c.Claims = append(c.Claims, c.readClaim(uid, claims[uid]))
@@ -226,8 +227,8 @@ func checksumsMatch(file object) bool {
 	return true
 }
 
-// readClaim decodes a claim's name, state and devices; the simplest drivers store only a list of devices. It also
-// sets c.Driver if a device reveals it.
+// readClaim decodes a claim's name, state and devices; the simplest drivers store only a list of devices. It also sets
+// the checkpoint's driver if a device reveals it.
 func (c *Checkpoint) readClaim(uid string, raw json.RawMessage) Claim {
 	claim := Claim{UID: uid, State: Prepared, Devices: []string{}}
 	var named struct{ CheckpointState, Name, Namespace string }

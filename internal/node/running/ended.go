@@ -128,8 +128,8 @@ func (r *reader) loggedStarts(logDir, container string) (starts int) {
 	return starts
 }
 
-// listLogged returns the containers that have a directory in logDir but are not yet in p.Containers, as in a copy
-// without the pod's directory.
+// listLogged returns the containers that have logs in logDir, the pod's log directory, but that the pod does not list
+// yet. That happens in a copy without the pod's own directory.
 func (r *reader) listLogged(p *Pod, logDir string) (logged []Container) {
 	if logDir == "" {
 		return nil

@@ -90,9 +90,9 @@ func (s *start) checkAlignBySocket() {
 	}
 }
 
-// reserveCPUs sets s.reserved to reservedSystemCPUs, or else selects as many CPUs as the reservation rounds up to. It
-// fails the start if there are too few or the selection would panic, and leaves it undecided if the selection cannot
-// be simulated.
+// reserveCPUs decides which CPUs the static policy reserves: reservedSystemCPUs, or else as many as the CPU reservation
+// rounds up to. It fails the start if there are too few or the kubelet would panic, and leaves it undecided if the
+// choice cannot be simulated.
 func (s *start) reserveCPUs() {
 	milli, ok := s.resources.cpu.Scaled(resource.Milli)
 	if !ok {
@@ -148,9 +148,9 @@ type selection struct {
 	err  error
 }
 
-// startCPUManager simulates the CPU manager loading and validating cpu_manager_state. It records failures as steps,
-// and an accepted state in s.result.CPU. If the reserved CPUs or the topology are unknown, it checks only that the
-// file is consistent in itself.
+// startCPUManager simulates the CPU manager loading and validating cpu_manager_state. It records failures as steps, and
+// an accepted state in the result. If the reserved CPUs or the topology are unknown, it checks only that the file is
+// consistent in itself.
 func (s *start) startCPUManager() {
 	defer s.markPassed(StageCPUStart)
 	policy := s.config.CPUManagerPolicy

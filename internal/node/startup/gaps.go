@@ -89,9 +89,9 @@ func (s *start) checkFileWithoutConfig(f StateFile) {
 	}
 }
 
-// checkMemoryConsistency checks a memory file against the machine, and for that sets s.systemReserved to the
-// reservation in the file. It checks nothing if the file has no NUMA nodes, if the kubelet cannot be simulated, or if
-// there are pod-level entries, which count only with a feature gate that is not known.
+// checkMemoryConsistency checks the content of memory_manager_state against the machine when the configuration is
+// unknown, taking the reservation from the file itself. It checks nothing if the file has no NUMA nodes, if the kubelet
+// cannot be simulated, or if there are pod-level entries, which count only with a feature gate.
 func (s *start) checkMemoryConsistency(st *kubelet.MemoryState) {
 	if len(st.PodEntries) > 0 || len(st.MachineState) == 0 || s.input.Gaps.Has(gap.Model) {
 		return

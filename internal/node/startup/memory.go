@@ -31,9 +31,9 @@ func (s *start) newMemoryManager() {
 	}
 }
 
-// checkReservedMemory fails the start if reservedMemory names an absent NUMA node, or does not add up to the
-// node's total reservation. It sets s.systemReserved even if the sums differ, so that the file can still be
-// checked.
+// checkReservedMemory fails the start if reservedMemory names an absent NUMA node, or does not add up to the node's
+// total reservation. It keeps the amounts by NUMA node even if the sums differ, so that the state file can still be
+// checked against them.
 func (s *start) checkReservedMemory() {
 	nodes := map[int]bool{}
 	for _, n := range s.input.Machine.Nodes {
@@ -162,8 +162,8 @@ func newMemoryTable(total, reserved, huge uint64) *kubelet.MemoryTable {
 }
 
 // startMemoryManager simulates the memory manager loading and validating memory_manager_state, or filling in an empty
-// one. It records failures as steps. An accepted Static state goes into s.result.Memory only if newMemoryManager had
-// no fault.
+// one. It records failures as steps. An accepted Static state goes into the result only if the manager's configuration
+// was valid too.
 func (s *start) startMemoryManager() {
 	defer s.markPassed(StageMemoryStart)
 	policy := s.config.MemoryManagerPolicy

@@ -259,7 +259,7 @@ func (replay *memoryReplay) replayPod(st nodesState, pd pod) map[string]nodesSta
 // replayInAnyOrder returns the states that all orders of a pod's assignments lead to from st, by their keys. It places
 // one assignment at a time, and merges the walks that have placed the same ones with the same result.
 //
-// It gives up if the budget runs out or there are more than maxUnordered assignments. Then replay.budget is negative,
+// It gives up if the budget runs out or there are more than maxUnordered assignments. Then the budget is negative,
 // and the result is not valid.
 func (replay *memoryReplay) replayInAnyOrder(st nodesState, assignments []assignment) map[string]nodesState {
 	if len(assignments) > maxUnordered {

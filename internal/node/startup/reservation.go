@@ -51,9 +51,9 @@ func capacityOf(m *machine.Machine) map[string]quantity.Quantity {
 	return all
 }
 
-// checkReservation validates the reserved CPUs, kubeReserved, systemReserved, evictionHard and the gates of policy
-// options as cmd/kubelet/app/server.go does, and stores the sum of the reservations in s.resources. s.cpuKnown and
-// s.memoryKnown say whether all parts of that sum were valid.
+// checkReservation validates reservedSystemCPUs, kubeReserved, systemReserved, evictionHard and the feature gates of
+// policy options, as cmd/kubelet/app/server.go does. For later stages it keeps the total reservation, and whether its
+// CPU and memory amounts are known.
 func (s *start) checkReservation() {
 	c := &s.config
 	kube, system := c.KubeReserved, c.SystemReserved
