@@ -94,7 +94,22 @@ func (b *bench) followAdvice(r *recording) (verdict, error) {
 	}
 	t.question = r.Question
 	r.Outcome, err = b.observe(t, op.remaining)
-	return r.Outcome.judgeAdvice(said, intact), err
+	result := r.Outcome.judgeAdvice(said, intact)
+	if err != nil || !r.Outcome.Started {
+		return result, err
+	}
+	for _, step := range said.steps() {
+		if step.Kind != "restart-pods" || step.Run == "" {
+			continue
+		}
+		switch err := op.restartPods(step); {
+		case errors.Is(err, errStepFailed):
+			return verdict{harmfulFix, fmt.Sprintf("%s: %v", step.Text, err)}, nil
+		case err != nil:
+			return result, err
+		}
+	}
+	return result, nil
 }
 
 // makeTrouble fills in a question whose answer is likely to be bad, does to the node what the question takes for done,
@@ -167,11 +182,16 @@ func (b *bench) ckptOnNode() program {
 	return func(args ...string) *exec.Cmd { return b.on(b.node, append([]string{"ckpt"}, args...)...) }
 }
 
-// askForAdvice runs ckpt verify, and again with the list of pods if the answer is unknown.
+// askForAdvice runs ckpt verify, and again with the list of pods where the manual says so: if the answer is unknown, or
+// if kubectl would refuse its drain.
 func (b *bench) askForAdvice(flags ...string) (said advice, err error) {
 	args := append([]string{"verify"}, flags...)
 	said.exit, err = b.ckptOnNode().run(&said, args...)
-	if err != nil || said.exit != 3 {
+	if err != nil {
+		return said, err
+	}
+	refused, err := b.refusesDrain(said)
+	if err != nil || (said.exit != 3 && !refused) {
 		return said, err
 	}
 	pods, err := b.podList()
@@ -187,17 +207,39 @@ func (b *bench) askForAdvice(flags ...string) (said advice, err error) {
 	return said, err
 }
 
+// refusesDrain reports whether some advice has a drain without --force, although a pod has no controller.
+func (b *bench) refusesDrain(said advice) (bool, error) {
+	isPlainDrain := func(step action) bool {
+		return strings.HasPrefix(step.Run, "kubectl drain ") && !strings.HasSuffix(step.Run, " --force")
+	}
+	if !slices.ContainsFunc(said.steps(), isPlainDrain) {
+		return false, nil
+	}
+	pods, err := b.pods(b.node)
+	for _, p := range pods {
+		if p.live() && len(p.Metadata.OwnerReferences) == 0 {
+			return true, err
+		}
+	}
+	return false, err
+}
+
 // judgeAdvice judges what happened after all steps of some advice. intact is the answer from before the trouble.
 func (o outcome) judgeAdvice(said, intact advice) verdict {
 	var texts []string
 	var costs []threat
+	unnamedCosts := len(said.Answers[0].Costs)
 	for _, step := range said.steps() {
 		texts = append(texts, step.Text)
+		if step.Kind == "drain" && step.Pods != nil { // they are gone, and one of the costs says so
+			unnamedCosts--
+			continue
+		}
 		for _, p := range step.Pods {
 			costs = append(costs, threat{Pod: p.UID})
 		}
 	}
-	costUnnamed := len(costs) == 0 && len(said.Answers[0].Costs) > 0
+	costUnnamed := len(costs) == 0 && unnamedCosts > 0
 	after := "after: " + strings.Join(texts, "; ")
 	beyondCosts := o.unannounced(costs)
 	unnamed := o.unannounced(slices.Concat(costs, said.Admission, intact.Admission))

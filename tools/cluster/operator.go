@@ -32,8 +32,7 @@ type operator struct {
 func (op *operator) do(step action) error {
 	switch step.Kind {
 	case "drain":
-		// kubectl itself asks for --force if a pod has no controller.
-		if err := op.runOn("control", "timeout 180 "+step.Run+" --force"); err != nil {
+		if err := op.runKubectl(step); err != nil {
 			return err
 		}
 		return op.forgetRemovedPods()
@@ -50,7 +49,7 @@ func (op *operator) do(step action) error {
 	case "start-service":
 		return op.start()
 	case "restart-pods":
-		return nil // these are the pods that may lose something, and no other is helped by it
+		return nil // see restartPods
 	}
 	if step.Run == "" {
 		return errNeedsPerson
@@ -63,6 +62,26 @@ func (op *operator) do(step action) error {
 func (op *operator) runOn(where, command string) error {
 	if _, err := op.output(where, "sh", "-c", strings.TrimPrefix(command, "sudo ")); err != nil {
 		return fmt.Errorf("%w: %w", errStepFailed, err)
+	}
+	return nil
+}
+
+// runKubectl runs the command of a step on the control plane.
+func (op *operator) runKubectl(step action) error {
+	return op.runOn("control", "timeout 180 "+step.Run)
+}
+
+// restartPods runs the command of a restart-pods step. It comes after the outcome has been observed, since it helps only
+// the pods that may lose something, and would hide what they lost.
+func (op *operator) restartPods(step action) error {
+	pods, err := op.pods(op.node)
+	if err != nil {
+		return err
+	}
+	// kubectl fails for a pod that its controller has replaced already, and deletes the others.
+	isReplaced := func(named struct{ UID, Name string }) bool { return pods[named.Name].Metadata.UID != named.UID }
+	if err := op.runKubectl(step); err != nil && !slices.ContainsFunc(step.Pods, isReplaced) {
+		return err
 	}
 	return nil
 }

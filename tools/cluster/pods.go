@@ -18,6 +18,7 @@ type pod struct {
 	Metadata struct {
 		Name, UID, DeletionTimestamp string
 		Labels, Annotations          map[string]string
+		OwnerReferences              []struct{}
 	}
 	Spec struct {
 		NodeName                   string

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
@@ -154,6 +155,65 @@ func TestDrainLeavesDaemonSets(t *testing.T) {
 		dir := fakenode.Situation{Make: func(n *fakenode.Node) { n.Pods[fakenode.CachePod] = "prod_" + name }}.Tree(t, runCkpt)
 		if _, out, _ := runCkpt("verify", "--root", dir, "--set", "reservedSystemCPUs=0-3"); !strings.Contains(out, want) {
 			t.Errorf("with pod %s, verify says\n%swant\n%s", name, out, want)
+		}
+	}
+}
+
+// kubectl refuses to drain a pod without a controller, deletes it for good, and cannot restart a static pod.
+func TestKubectlCommandsFitThePods(t *testing.T) {
+	const drain, owned = "kubectl drain node-07 --ignore-daemonsets --delete-emptydir-data", `"ownerReferences":[{"kind":"StatefulSet","controller":true}],`
+	const cost, risk = "  cost   kubectl deletes prod/cache-0 for good: it has no controller\n", "  note   a deleted pod comes back only if it has a controller\n"
+	const deletes = "  then   kubectl delete pod -n prod cache-0 upf-0\n"
+	for _, test := range []struct {
+		title, name, metadata string // of the first pod; no metadata: no specs
+		drains                bool
+		want, not             string
+	}{
+		{"drain without specs", "prod_cache-0", "", true, drain + "\n", "cost"},
+		{"drain with controllers", "prod_cache-0", owned, true, drain + "\n", "cost"},
+		{"drain of a bare pod", "prod_cache-0", " ", true, cost + "  fix    " + drain + " --force\n", risk},
+		{"restart without specs", "prod_cache-0", "", false, deletes + risk, "cost"},
+		{"restart with a controller", "prod_cache-0", owned, false, deletes, "for good"},
+		{"restart of a bare pod", "prod_cache-0", " ", false, cost + "  fix    start the kubelet\n" + deletes, "--force"},
+		{"two namespaces", "dev_cache-0", "", false, "-n dev cache-0\n  then   kubectl delete pod -n prod upf-0\n", "cost"},
+		{"a name that is a flag", "prod_--all", "", false, "-n prod upf-0\n  then   restart " + fakenode.CachePod, " --all"},
+		{"a namespace that is a flag", "--all_cache-0", "", false, "-n prod upf-0\n  then   restart " + fakenode.CachePod, " --all"},
+		{"a static pod", "prod_cache-0", `"annotations":{"kubernetes.io/config.hash":"` + fakenode.CachePod + `"},`, false,
+			"-n prod upf-0\n  then   move the manifest of prod/cache-0 out of the staticPodPath, and back once the pod has stopped\n", "cost"},
+	} {
+		n := newFakeNode(t)
+		n.Pods[fakenode.CachePod] = test.name
+		dir := t.TempDir()
+		args := []string{"verify", "--root", dir}
+		if test.drains {
+			args = append(args, "--set", "reservedSystemCPUs=0-3")
+		} else {
+			fakenode.AssignCPUsTwice(n)
+		}
+		if test.metadata != "" {
+			n.Others = map[string]string{"pods.json": fmt.Sprintf(`{"kind":"Pod","metadata":{%s"namespace":"prod","name":"cache-0","uid":%q},
+				"spec":{"nodeName":"node-07","containers":[{"name":"app"},{"name":"sidecar"}]}}`, test.metadata, fakenode.CachePod)}
+			args = append(args, "--pods", dir+"/pods.json")
+		}
+		n.Write(dir)
+		if _, out, errs := runCkpt(args...); !strings.Contains(out, test.want) || strings.Contains(out, test.not) {
+			t.Errorf("%s: verify says\n%s%swant %q, and not %q", test.title, out, errs, test.want, test.not)
+		}
+	}
+}
+
+// Two pods of this real node have no controller. Only the API server knows that: 1.38 records specs without owners.
+func TestDrainIsForcedOnlyByListedPods(t *testing.T) {
+	release.KnowUpTo(38)
+	defer release.KnowUpTo(37)
+	const trial = "../../../testdata/trials/5-009-3/"
+	for flags, want := range map[string]string{
+		"": "exclusive CPUs\n  fix    kubectl drain node-4 --ignore-daemonsets --delete-emptydir-data\n",
+		"--pods " + trial + "pods.json": "  cost   kubectl deletes node-4/deferred-3a and node-4/init-0 for good: they have no controller\n" +
+			"  fix    kubectl drain node-4 --ignore-daemonsets --delete-emptydir-data --force\n",
+	} {
+		if _, out, _ := runCkpt(strings.Fields("verify " + trial + "node.tar.gz --set cpuManagerPolicy=none " + flags)...); !strings.Contains(out, want) {
+			t.Errorf("verify %s says\n%swant\n%s", flags, out, want)
 		}
 	}
 }

@@ -31,6 +31,9 @@ type Told struct {
 	Sentence string
 	Rows     []page.Row
 
+	causes    []string
+	notes     int // how many of the last Rows are notes
+	group     int // the same for answers that are told as one
 	withSpecs []string
 	undecided bool // it is not known whether the kubelet starts
 }
@@ -39,7 +42,8 @@ type Told struct {
 // note.
 func toldOf(a *assess.Answer) Told {
 	t := Told{Outcome: Outcome(a.Outcome), Stops: a.Stops, Unseen: a.Gap != nil && a.Gap.Part == gap.Machine,
-		Release: a.Release, Problems: a.Clauses, Fix: a.Fix, Sentence: a.Sentence, withSpecs: a.WithSpecs, undecided: a.Start.Undecided != ""}
+		Release: a.Release, Problems: a.Clauses, Fix: a.Fix, Sentence: a.Sentence,
+		causes: a.Causes, notes: len(labelledRows("note", a.Notes...)), withSpecs: a.WithSpecs, undecided: a.Start.Undecided != ""}
 	first := min(len(a.Fix), 1)
 	t.Rows = slices.Concat(labelledRows("cause", a.Causes...), labelledRows("cost", a.Costs...), labelledRows("fix", a.Fix[:first]...),
 		labelledRows("then", a.Fix[first:]...), labelledRows("next", a.Next), recheckRows(a.WithSpecs), labelledRows("note", a.Notes...))
@@ -77,7 +81,11 @@ func AnswerOf(r *assess.Result) NodeAnswer {
 	a.Preflight = Preflight{Report: r.Report, Plan: r.Options.Settings, Now: r.Unchanged, Files: sortedKeys(r.Snapshot.Files)}
 	for i := range r.Answers {
 		a.Answers = append(a.Answers, r.Answers[i].Start)
-		a.Told = append(a.Told, toldOf(&r.Answers[i]))
+		t := toldOf(&r.Answers[i])
+		for t.group < i && !r.Answers[t.group].IsLike(&r.Answers[i]) {
+			t.group++
+		}
+		a.Told = append(a.Told, t)
 	}
 	return a
 }

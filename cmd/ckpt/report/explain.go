@@ -140,7 +140,7 @@ func (f File) addKubeletReactions(add func(label, text string)) {
 	}
 	if f.Verdict.State != kubelet.StateCorrupt {
 		for _, name := range sortedKeys(r.ignore) {
-			add("note", kubeletsClause(r.ignore[name], false, "ignore")+" "+name)
+			add("note", kubeletsOf(r.ignore[name]).clause("ignore")+" "+name)
 		}
 	}
 }

@@ -39,12 +39,8 @@ func (e Explained) write(p *page.Page) {
 	// Each release words its errors differently, so the log is quoted only for one that is modelled.
 	modelled := e.Node == nil || !e.Node.Gaps.Has(gap.Model)
 	if len(e.Answers) == 1 && e.Answers[0].Error != "" && modelled {
-		rows := e.Told[0].Rows
-		firstNote := slices.IndexFunc(rows, func(r page.Row) bool { return r.Label == "note" })
-		if firstNote < 0 {
-			firstNote = len(rows)
-		}
-		e.Told[0].Rows = slices.Insert(rows, firstNote, page.Row{Label: "log", Text: e.Answers[0].Prefix + e.Answers[0].Error})
+		t := &e.Told[0]
+		t.Rows = slices.Insert(t.Rows, len(t.Rows)-t.notes, page.Row{Label: "log", Text: e.Answers[0].Prefix + e.Answers[0].Error})
 	}
 	e.NodeAnswer.writeText(p)
 	if e.Denied == "" {

@@ -2,7 +2,6 @@ package report
 
 import (
 	"io"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
@@ -24,22 +23,18 @@ func (l textPrinter) addFile(f File) error {
 		f.writeNodeAnswer(p)
 	} else {
 		s, sentence := f.Sentence()
-		p.Answer(s, sentence, l.detailRows(f, sentence)...)
+		p.Answer(s, sentence, l.detailRows(f)...)
 	}
 	_, err := p.WriteTo(l.w)
 	return err
 }
 
-// detailRows returns the rows below a file's sentence, without those that only repeat it. A log or a file without read
+// detailRows returns the rows below a file's sentence. A log or a file without read
 // permission gets the command to run next. A damaged file gets its best explanation and the fix. Any other gets its
 // first error or else its warnings: all with Strict, and otherwise only those about CPUs or devices that two pods hold,
 // or CPUs that are unassigned.
-func (l textPrinter) detailRows(f File, sentence string) (rows []page.Row) {
-	add := func(label, text string) {
-		if !strings.Contains(sentence, text) {
-			rows = append(rows, page.Row{Label: label, Text: text})
-		}
-	}
+func (l textPrinter) detailRows(f File) (rows []page.Row) {
+	add := func(label, text string) { rows = append(rows, page.Row{Label: label, Text: text}) }
 	corrupt := f.Verdict.State == kubelet.StateCorrupt
 	switch {
 	case f.Failure != nil && f.Failure.Reason == "permission":
@@ -58,7 +53,9 @@ func (l textPrinter) detailRows(f File, sentence string) (rows []page.Row) {
 	case !corrupt && f.Verdict.State != kubelet.StateDamaged:
 		for _, x := range bySeverity(f.Verdict.Findings) {
 			if x.Severity == kubelet.SeverityError {
-				add("cause", x.Message)
+				if x.Code != finding.WrongKind.Code { // which the sentence names
+					add("cause", x.Message)
+				}
 				break
 			}
 			heldTwice := x.Code == finding.CPUHeldTwice.Code || x.Code == finding.DeviceHeldTwice.Code // on its node, the answer is no

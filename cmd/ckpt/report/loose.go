@@ -94,48 +94,24 @@ func (f File) unverifiableField() string {
 // the style, which becomes page.Bad if all refuse the file.
 func withAcceptance(v kubelet.Verdict, style page.Style, condition string) (page.Style, string) {
 	r := readersOf(v.Kubelets)
-	accepting := r.accept
-	if len(accepting) == 0 {
-		accepting = r.gated
-	}
+	accepting := r.accepting()
 	accept, refuse := "accept", "refuse"
 	if v.Kind == kubelet.Device { // the device manager logs the error and starts empty
 		accept, refuse = "read", "ignore"
 	}
 	switch {
-	case len(accepting)+len(r.refuse) == 0:
+	case accepting.count+len(r.refuse) == 0:
 		return style, condition + "."
-	case len(accepting) == 0:
-		return page.Bad, condition + ": " + kubeletsClause(r.refuse, true, refuse) + " it."
-	case style == page.Good && len(r.refuse) == 0 && slices.ContainsFunc(accepting, isReleaseRange):
+	case accepting.count == 0 && len(r.refuse) > 1:
+		return page.Bad, condition + ": all kubelets " + refuse + " it."
+	case accepting.count == 0:
+		return page.Bad, condition + ": " + kubeletsOf(r.refuse).clause(refuse) + " it."
+	case style == page.Good && len(r.refuse) == 0 && accepting.count > 1:
 		return style, condition + ": all kubelets " + accept + " it."
 	case style == page.Good:
-		return style, condition + " for " + nameKubelets(accepting) + "."
+		return style, condition + " for " + accepting.String() + "."
 	}
-	return style, condition + ": " + kubeletsClause(accepting, false, accept) + " it."
-}
-
-// isReleaseRange tells a range such as "1.30–1.33" from a single release.
-func isReleaseRange(releases string) bool { return strings.Contains(releases, "–") }
-
-// kubeletsClause returns a subject for ranges of releases, with verb in the form that fits: "kubelet 1.37 refuses", or
-// "kubelets 1.30–1.33 refuse". areAll says that no other release was asked about, which makes several "all kubelets".
-func kubeletsClause(ranges []string, areAll bool, verb string) string {
-	switch {
-	case len(ranges) == 1 && !isReleaseRange(ranges[0]):
-		return "kubelet " + ranges[0] + " " + verb + "s"
-	case areAll:
-		return "all kubelets " + verb
-	}
-	return nameKubelets(ranges) + " " + verb
-}
-
-// nameKubelets returns "kubelet 1.37" for one release, and "kubelets 1.30–1.33 and 1.37" for ranges or several.
-func nameKubelets(ranges []string) string {
-	if len(ranges) == 1 && !isReleaseRange(ranges[0]) {
-		return "kubelet " + ranges[0]
-	}
-	return "kubelets " + page.And(ranges...)
+	return style, condition + ": " + accepting.clause(accept) + " it."
 }
 
 // damageWord returns "empty", "truncated" or "damaged" for a file that does not decode.

@@ -25,19 +25,19 @@ func TestReaders(t *testing.T) {
 		answers []kubelet.Answer
 		want    string
 	}{
-		{"none", nil, "[] [] [] map[]"},
+		{"none", nil, "[] [] map[]"},
 		{"a gap", []kubelet.Answer{answer("1.29", "accepted"), answer("1.30", "refused"), answer("1.31", "accepted"), answer("1.32", "accepted")},
-			"[1.29 1.31–1.32] [1.30] [] map[]"},
-		{"in part", []kubelet.Answer{answer("1.34", "accepted"), lossy}, "[1.34–1.35] [] [] map[podEntries:[1.35]]"},
-		{"read, but not started with", []kubelet.Answer{answer("1.35", "accepted"), stops}, "[1.35] [1.36] [] map[]"},
-		{"a gate that changes nothing", []kubelet.Answer{answer("1.37", "accepted"), answer("1.37", "accepted", "P")}, "[1.37] [] [] map[]"},
+			"[1.29 1.31–1.32] [1.30] map[]"},
+		{"in part", []kubelet.Answer{answer("1.34", "accepted"), lossy}, "[1.34–1.35] [] map[podEntries:[1.35]]"},
+		{"read, but not started with", []kubelet.Answer{answer("1.35", "accepted"), stops}, "[1.35] [1.36] map[]"},
+		{"a gate that changes nothing", []kubelet.Answer{answer("1.37", "accepted"), answer("1.37", "accepted", "P")}, "[1.37] [] map[]"},
 		{"two gates of which one decides", []kubelet.Answer{answer("1.36", "refused"), answer("1.36", "accepted", "P"),
 			answer("1.37", "refused"), answer("1.37", "refused", "X"), answer("1.37", "accepted", "P"), answer("1.37", "accepted", "P", "X")},
-			"[] [1.36–1.37] [1.36–1.37 with P] map[]"},
-		{"a gate that was asked for", []kubelet.Answer{answer("1.36", "refused", "P"), answer("1.37", "accepted", "P")}, "[1.37] [1.36] [] map[]"},
+			"[1.36–1.37 with P] [1.36–1.37] map[]"},
+		{"a gate that was asked for", []kubelet.Answer{answer("1.36", "refused", "P"), answer("1.37", "accepted", "P")}, "[1.37] [1.36] map[]"},
 	} {
 		r := readersOf(tt.answers)
-		if got := fmt.Sprint(r.accept, r.refuse, r.gated, r.ignore); got != tt.want {
+		if got := fmt.Sprint(r.accepting().ranges, kubeletsOf(r.refuse).ranges, r.ignore); got != tt.want {
 			t.Errorf("%s: got %s, want %s", tt.name, got, tt.want)
 		}
 	}

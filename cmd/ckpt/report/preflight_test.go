@@ -44,7 +44,7 @@ func TestNodeSafety(t *testing.T) {
 	const evil = "\x1b[2J\u202epod\n"
 	for _, answer := range a.Answers {
 		a.Told = append(a.Told, Told{Release: answer.Release, Outcome: Bad, Stops: true, Problems: []string{evil}, Fix: []string{evil},
-			Sentence: " will not start: " + evil, Rows: []page.Row{{Label: "cause", Text: evil}, {Label: "fix", Text: evil}}})
+			Sentence: " will not start: " + evil, causes: []string{evil}, Rows: []page.Row{{Label: "cause", Text: evil}, {Label: "fix", Text: evil}}})
 	}
 	out := map[Format]*bytes.Buffer{}
 	for _, form := range Formats() {
@@ -82,7 +82,7 @@ func TestJoined(t *testing.T) {
 	for _, release := range []string{"1.34", "1.35", "1.36", "1.37"} {
 		told := Told{Release: release, Sentence: " will start."}
 		if release == "1.35" {
-			told = Told{Release: release, Sentence: " will not start: no.", Outcome: Bad, Stops: true, Problems: []string{"no"}}
+			told = Told{Release: release, Sentence: " will not start: no.", Outcome: Bad, Stops: true, Problems: []string{"no"}, group: 1}
 		}
 		a.Told = append(a.Told, told)
 	}

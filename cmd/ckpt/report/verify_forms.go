@@ -2,7 +2,6 @@ package report
 
 import (
 	"encoding/json"
-	"fmt"
 	"io"
 	"slices"
 	"strconv"
@@ -13,9 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
-	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // NodeAnswer is the answer for a node, for one kubelet or several.
@@ -113,18 +110,15 @@ type releaseGroup struct {
 // groupReleases groups the releases that have the same answer, the newest first. If the node's release
 // is unknown, the answer that decides comes before them.
 func (a *NodeAnswer) groupReleases() (all []releaseGroup) {
-	rows := func(t Told) string { // without the release that ckpt fix is given
-		return strings.ReplaceAll(fmt.Sprint(t.Rows), " --kubelet "+t.Release, "")
-	}
 	for _, t := range slices.Backward(a.Told) {
-		i := slices.IndexFunc(all, func(j releaseGroup) bool { return j.Sentence == t.Sentence && rows(j.Told) == rows(t) })
+		i := slices.IndexFunc(all, func(j releaseGroup) bool { return j.group == t.group })
 		if i < 0 {
 			i = len(all)
 			all = append(all, releaseGroup{Told: t})
 		}
 		j := &all[i]
 		j.releases = slices.Insert(j.releases, 0, t.Release)
-		j.subject = words.Plural(len(j.releases), "kubelet ", "kubelets ") + words.And(startup.ReleaseRanges(j.releases)...)
+		j.subject = kubeletsOf(j.releases).String()
 	}
 	if !a.OwnUnknown {
 		return all
@@ -226,16 +220,11 @@ func (a *NodeAnswer) jsonObject() nodeObject {
 	}
 	for i, t := range a.Told {
 		s := answerJSON{Release: t.Release, Good: t.Outcome == Good, Answer: "kubelet " + t.Release + t.Sentence,
-			Causes: []string{}, Fix: notNil(t.Fix), Actions: []assess.Action{}}
+			Causes: notNil(t.causes), Fix: notNil(t.Fix), Actions: []assess.Action{}}
 		if a.result != nil {
 			answer := &a.result.Answers[i]
 			s.Actions, s.Costs, s.Simulated = notNil(answer.Actions), answer.Costs, answer.Simulated
 			s.UncheckedSettings = answer.UncheckedSettings
-		}
-		for _, r := range t.Rows {
-			if r.Label == "cause" {
-				s.Causes = append(s.Causes, r.Text)
-			}
 		}
 		obj.Answers = append(obj.Answers, s)
 	}

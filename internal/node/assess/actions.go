@@ -59,8 +59,10 @@ type Action struct {
 	effect func(*node.Snapshot)
 	// beforeDrain is set if the action brings up the kubelet that a drain needs.
 	beforeDrain bool
-	// key ends Text if the removal of several keys of one field can share a line.
-	key string
+	// lead and key make up Text if the removal of several keys of one field can share a line.
+	lead, key string
+	// cost says which pods it deletes for good, and risk that it may.
+	cost, risk string
 }
 
 // Pod names a pod in an action. Namespace and Name are empty if they are not known.
@@ -122,6 +124,12 @@ type actionID struct {
 }
 
 func (a Action) id() actionID { return actionID{a.phase(), a.Text} }
+
+// isLike reports whether two actions are the same, apart from the release that ckpt fix is given.
+func (a Action) isLike(b Action) bool {
+	areFixes := a.Kind == RunFix && b.Kind == RunFix && a.AllowLoss == b.AllowLoss
+	return a.Instead == b.Instead && (areFixes || a.id() == b.id())
+}
 
 // asAlternatives returns copies of the actions, marked as an alternative to the others.
 func asAlternatives(actions ...Action) []Action {

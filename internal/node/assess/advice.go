@@ -2,7 +2,6 @@ package assess
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
@@ -53,7 +52,7 @@ func (r *Result) adviceFor(o *occurrence) Advice {
 	if o.Warning {
 		ad.Do = o.Finding.Hint
 	} else {
-		ad.Do = strings.Join(instructionTexts(actions), "; then ")
+		ad.Do = inOneLine(actions)
 		if i := slices.IndexFunc(actions, func(a Action) bool { return a.Kind == RunFix && !a.Instead }); i >= 0 {
 			ad.Tool = actions[i].Command
 		}

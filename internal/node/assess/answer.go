@@ -3,6 +3,7 @@ package assess
 import (
 	"cmp"
 	"errors"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -32,8 +33,8 @@ type Answer struct {
 
 	scenario *Scenario
 	found    []problem.Problem // all that the checks found, warnings and consequences included
-	// costs and notes are those of the actions.
-	costs, notes []string
+	// costs, notes and notesOnActions are those of the solution.
+	costs, notes, notesOnActions []string
 }
 
 // Problem is a cause of a bad outcome, with those of the answer's actions that are meant for it.
@@ -49,10 +50,9 @@ type Problem struct {
 	// general is set for a cause that is true of many nodes, and said only if there is one problem.
 	general bool
 	losers  []startup.Holder // the pods that ckpt fix takes something from
-	// gates are the feature gates that the headline is about, and gateState is what it says of them.
-	gates     []string
-	gateState string
-	note      string
+	// gates are the problems of the feature gates that the headline is about.
+	gates []problem.Problem
+	note  string
 }
 
 // Message describes the problem without the rest of its answer.
@@ -89,7 +89,7 @@ func (s *Scenario) Assess() Answer {
 		advice := s.solve()
 		a.Outcome, a.Stops = Bad, s.stops()
 		a.Problems, a.Actions, a.Simulated = advice.problems, advice.actions, advice.simulated
-		a.costs, a.notes = advice.costs, advice.notes
+		a.costs, a.notes, a.notesOnActions = advice.costs, advice.notes, advice.notesOnActions
 	case a.Gap != nil:
 		a.Outcome = Unknown
 	}
@@ -165,6 +165,24 @@ func (s *Scenario) hasStaticPolicy() bool {
 // hasAssignments reports whether any file assigns anything to a pod.
 func (s *Scenario) hasAssignments() bool {
 	return slices.ContainsFunc(startup.StateFiles, func(f startup.StateFile) bool { return len(s.Node.AssignedPods(f.Name)) > 0 })
+}
+
+// IsLike reports whether the answers for two releases can be told as one: they have the same actions and, around these,
+// the same wording.
+func (a *Answer) IsLike(b *Answer) bool {
+	return slices.EqualFunc(a.Actions, b.Actions, Action.isLike) && reflect.DeepEqual(a.wordingAroundActions(), b.wordingAroundActions())
+}
+
+// wordingAroundActions returns the parts of the wording that quote no action.
+func (a *Answer) wordingAroundActions() Wording {
+	w := a.Wording
+	w.Fix, w.Notes = nil, nil
+	for _, note := range a.Notes {
+		if !slices.Contains(a.notesOnActions, note) {
+			w.Notes = append(w.Notes, note)
+		}
+	}
+	return w
 }
 
 // AdvisesFix reports whether ckpt fix is among the actions, if only as an alternative.

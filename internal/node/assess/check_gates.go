@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -33,25 +34,68 @@ func (s *Scenario) candidatesForRefusedGate(p problem.Problem) []candidate {
 	return []candidate{changing(s.enableGates(p.Gate.Needs...)...), givingUp(turnOff)}
 }
 
-// describeRefusedGate says why the kubelet refuses a feature gate: it is locked, depends on others, or is unknown. For
-// an unknown one, the cause says whether it is misspelt, was removed, or is too new.
 func (s *Scenario) describeRefusedGate(p problem.Problem) Problem {
-	name := strings.TrimPrefix(p.Field, "featureGates.")
-	d := Problem{gates: []string{name}, gateState: " is unknown", general: true}
-	switch {
-	case p.Cause == problem.GateLocked:
-		d.gateState = " cannot be turned " + map[string]string{"true": "on", "false": "off"}[p.Was]
-	case p.Cause == problem.GateLacks:
-		d.gateState = " needs " + words.And(p.Gate.Needs...)
-	case p.Gate.Nearest != "":
-		d.cause = "misspelt, and probably meant as " + p.Gate.Nearest
-	case p.Gate.Always:
-		d.cause = "its feature is now always on"
-	case p.Gate.From != "":
-		d.cause = "it came with kubelet " + p.Gate.From
-	}
-	d.headline = "feature gate " + name + d.gateState
+	d := Problem{gates: []problem.Problem{p}, general: true}
+	d.headline, d.cause = gatesHeadline(d.gates), gatesCause(d.gates)
 	return d
+}
+
+// mergeGateProblems merges problems of feature gates that are refused in the same way into one that names them all. A
+// release can drop dozens.
+func mergeGateProblems(all []Problem) (some []Problem) {
+	for _, p := range all {
+		i := slices.IndexFunc(some, func(q Problem) bool { return p.gates != nil && q.gates != nil && areRefusedAlike(p.Problem, q.Problem) })
+		if i < 0 {
+			some = append(some, p)
+			continue
+		}
+		q := &some[i]
+		q.gates = slices.Concat(q.gates, p.gates)
+		q.headline, q.cause = gatesHeadline(q.gates), gatesCause(q.gates)
+	}
+	return some
+}
+
+// areRefusedAlike reports whether two gates are both unknown, are locked to the same value, or need the same others.
+func areRefusedAlike(a, b problem.Problem) bool {
+	lockedAlike := a.Cause != problem.GateLocked || a.Was == b.Was
+	return a.Cause == b.Cause && lockedAlike && slices.Equal(a.Gate.Needs, b.Gate.Needs)
+}
+
+// gatesHeadline says how the kubelet refuses some gates, which is the same for all.
+func gatesHeadline(gates []problem.Problem) string {
+	var names []string
+	for _, p := range gates {
+		names = append(names, strings.TrimPrefix(p.Field, "featureGates."))
+	}
+	p, n := gates[0], len(gates)
+	subject := words.Plural(n, "feature gate ", "feature gates ") + words.And(names...)
+	switch p.Cause {
+	case problem.GateLocked:
+		return subject + " cannot be turned " + map[string]string{"true": "on", "false": "off"}[p.Was]
+	case problem.GateLacks:
+		return subject + words.Plural(n, " needs ", " need ") + words.And(p.Gate.Needs...)
+	}
+	return subject + words.Plural(n, " is unknown", " are unknown")
+}
+
+// gatesCause says whether unknown gates are misspelt, were removed, or are too new; "" unless that is the same for all.
+func gatesCause(gates []problem.Problem) string {
+	first, n := gates[0].Gate, len(gates)
+	differs := func(p problem.Problem) bool {
+		return p.Gate.Nearest != first.Nearest || p.Gate.Always != first.Always || (!first.Always && p.Gate.From != first.From)
+	}
+	switch {
+	case gates[0].Cause != problem.GateUnknown || slices.ContainsFunc(gates, differs):
+		return ""
+	case first.Nearest != "":
+		return "misspelt, and probably meant as " + first.Nearest
+	case first.Always:
+		return words.Plural(n, "its feature is", "their features are") + " now always on"
+	case first.From != "":
+		return words.Plural(n, "it", "they") + " came with kubelet " + first.From
+	}
+	return ""
 }
 
 // enableGates returns an action for each feature gate that sets it to true.

@@ -83,8 +83,8 @@ func (s *Scenario) canRebuild(p problem.Problem) bool {
 // unless the question is about a planned change or pods have been evicted.
 func (s *Scenario) candidatesForUnlistedPods(p problem.Problem) []candidate {
 	if p.Cause == problem.Accepted { // so nothing more has to be done
-		restart := Action{Kind: RestartPods, Text: "once the kubelet runs, restart these pods", Pods: s.podsOf(p.Pods)}
-		return []candidate{{actions: asAlternatives(restart), note: restart.Text, endures: true}}
+		restart := s.recreateActions(p.Pods)
+		return []candidate{{actions: asAlternatives(restart...), note: "once the kubelet runs, restart these pods: " + inOneLine(restart), endures: true}}
 	}
 	if p.Code != finding.FileMissing.Code {
 		return s.standardCandidates(p)
@@ -95,12 +95,12 @@ func (s *Scenario) candidatesForUnlistedPods(p problem.Problem) []candidate {
 	if s.canRebuild(p) || s.Planned || s.evicted {
 		return s.standardCandidates(p)
 	}
-	otherwise := s.restartActions(p.Pods)
+	otherwise, when := s.restartActions(p.Pods), "without a copy: "
 	if s.Node.Kubelet.Running {
-		otherwise = []Action{s.drainAction()}
+		otherwise, when = []Action{s.drainAction()}, "without a copy, before the kubelet is restarted: "
 	}
 	putBack := Action{Kind: RestoreFile, File: p.File, Text: "put " + p.File + " back, if there is a copy"}
-	return []candidate{{actions: append([]Action{putBack}, asAlternatives(otherwise...)...), note: "without a copy, " + s.adviceWithoutBackup()}}
+	return []candidate{{actions: append([]Action{putBack}, asAlternatives(otherwise...)...), note: when + inOneLine(otherwise)}}
 }
 
 // restoreAction returns the command that copies a backup to a state file.

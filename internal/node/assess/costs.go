@@ -57,8 +57,11 @@ func (s *Scenario) lossClause(file string, pods []startup.Holder) string {
 }
 
 // losersOf returns the pods that a change takes something from, without those that have been evicted.
-func (s *Scenario) losersOf(c *remedy.Change) []startup.Holder {
-	return slices.DeleteFunc(slices.Clone(c.Loses), func(h startup.Holder) bool { return s.evicted && !s.mayRun(h) })
+func (s *Scenario) losersOf(c *remedy.Change) []startup.Holder { return s.withoutEvicted(c.Loses) }
+
+// withoutEvicted returns a copy of pods without those that actions have taken off the node.
+func (s *Scenario) withoutEvicted(pods []startup.Holder) []startup.Holder {
+	return slices.DeleteFunc(slices.Clone(pods), func(h startup.Holder) bool { return s.evicted && !s.mayRun(h) })
 }
 
 // costsOf returns sentences that name the pods a lossy change takes something from, one for each reason. If the pods

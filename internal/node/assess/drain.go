@@ -106,19 +106,43 @@ func (s *Scenario) installedScenario() *Scenario {
 // startKubeletAction returns the instruction to start the kubelet. It has no effect in a simulation.
 func startKubeletAction() Action { return Action{Kind: StartService, Text: "start the kubelet"} }
 
-// drainEffect says what a drain does to a pod.
-func (s *Scenario) drainEffect(uid string) inventory.DrainEffect {
-	pod := cmp.Or(s.original().pods().Pod(uid), &inventory.Pod{UID: uid})
-	return pod.DrainEffect(s.Node.Pods[uid].Name)
+// podBeforeActions returns what is known of a pod before any action, which may be only its UID.
+func (s *Scenario) podBeforeActions(uid string) *inventory.Pod {
+	return cmp.Or(s.original().pods().Pod(uid), &inventory.Pod{UID: uid})
 }
 
-// drainAction returns the kubectl drain command for this node, with NODE if its name is unknown. In a
-// simulation, it leaves every pod running that may be of a DaemonSet.
+// drainEffect says what a drain does to a pod.
+func (s *Scenario) drainEffect(uid string) inventory.DrainEffect {
+	return s.podBeforeActions(uid).DrainEffect(s.Node.Pods[uid].Name)
+}
+
+// drainAction returns the kubectl drain command for this node, with NODE if its name is unknown. It has --force only if
+// specs show a pod without a controller, for which kubectl would refuse. In a simulation, it leaves every pod running
+// that may be of a DaemonSet.
 func (s *Scenario) drainAction() Action {
-	name := termtext.ShellWord(cmp.Or(s.Node.Name, "NODE"))
-	return commandAction(Drain, "kubectl drain "+name+" --ignore-daemonsets --delete-emptydir-data", func(n *node.Snapshot) {
+	command := "kubectl drain " + termtext.ShellWord(cmp.Or(s.Node.Name, "NODE")) + " --ignore-daemonsets --delete-emptydir-data"
+	var bare []startup.Holder
+	for _, pod := range s.original().pods().Pods {
+		if pod.Controller() == inventory.NoController && pod.MayExist() {
+			bare = append(bare, startup.Holder{Pod: pod.UID})
+		}
+	}
+	if bare != nil {
+		command += " --force"
+	}
+	drain := commandAction(Drain, command, func(n *node.Snapshot) {
 		s.removePods(n, func(uid string) bool { return s.drainEffect(uid) == inventory.Evicts })
 	})
+	drain.Pods, drain.cost = s.podsOf(bare), s.costOfDeleting(bare)
+	return drain
+}
+
+// costOfDeleting says that pods without a controller do not come back; "" without pods.
+func (s *Scenario) costOfDeleting(bare []startup.Holder) string {
+	if len(bare) == 0 {
+		return ""
+	}
+	return "kubectl deletes " + words.And(s.podNames(bare)...) + " for good: " + words.Plural(len(bare), "it has", "they have") + " no controller"
 }
 
 // stopInstructions say how to stop the pods that a drain leaves running.
@@ -141,18 +165,6 @@ func (s *Scenario) stopActions(pods []startup.Holder) (actions []Action) {
 			effect: func(n *node.Snapshot) { s.removePods(n, isAmongThem) }})
 	}
 	return actions
-}
-
-// restartActions returns what makes up for a loss that cannot be avoided: start the kubelet, then have the pods created
-// anew. The pods are named if they are few or a drain may leave some running; otherwise the advice is a drain.
-func (s *Scenario) restartActions(pods []startup.Holder) []Action {
-	drain := s.drainAction()
-	restart := Action{Kind: RestartPods, Text: drain.Text, Run: drain.Run, Pods: s.podsOf(pods)}
-	outlivesDrain := slices.ContainsFunc(pods, func(h startup.Holder) bool { return s.drainEffect(h.Pod) != inventory.Evicts })
-	if few := len(pods) > 0 && len(pods) <= maxNamedPods; few || outlivesDrain {
-		restart.Text, restart.Run = "restart "+words.And(s.podNames(pods)...), ""
-	}
-	return []Action{startKubeletAction(), restart}
 }
 
 // removePods simulates in n that the kubelet has stopped the pods for which leaves is true. Of the state files, only

@@ -46,7 +46,8 @@ func (s *Scenario) removeAction(field string) Action {
 	case a.Flag != "" && nested:
 		a.Text = fmt.Sprintf("in %s take %s out of %s", where, key, a.Flag)
 	case nested:
-		a.Text, a.key = fmt.Sprintf("in %s under %s remove %s", where, group, key), key
+		a.lead, a.key = fmt.Sprintf("in %s under %s remove ", where, group), key
+		a.Text = a.lead + a.key
 	default:
 		a.Text = fmt.Sprintf("in %s remove %s", where, cmp.Or(a.Flag, field))
 	}

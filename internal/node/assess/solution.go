@@ -16,6 +16,8 @@ type solution struct {
 	actions  []Action
 	// costs say what the actions take from running pods.
 	costs, notes []string
+	// notesOnActions are those notes, of the problems too, that only quote actions.
+	notesOnActions []string
 	// simulated is set if the simulation has shown that the actions end well, at these costs.
 	simulated bool
 }
@@ -47,16 +49,31 @@ func (s *Scenario) solve() solution {
 				continue
 			}
 			if other := x.alternativeTo(best, i, c); other != nil {
-				d.note = c.offer + strings.Join(instructionTexts(other), "; then ")
+				d.note = c.offer + inOneLine(other)
+				out.notesOnActions = append(out.notesOnActions, d.note)
 				actions = append(actions, asAlternatives(other...)...)
 			}
 		}
 		if st.unsolved {
-			out.notes = addOnce(out.notes, x.whatWasTried(st))
+			tried := x.whatWasTried(st)
+			out.notes, out.notesOnActions = addOnce(out.notes, tried), append(out.notesOnActions, tried)
 		}
 	}
 	out.actions = slices.CompactFunc(inOrder(actions), func(a, b Action) bool { return a.id() == b.id() && a.Instead == b.Instead })
+	out.addCostsOfDeleting()
 	return out
+}
+
+// addCostsOfDeleting says which pods the actions delete for good, or may. For an alternative, that is only a note.
+func (out *solution) addCostsOfDeleting() {
+	for _, a := range out.actions {
+		if a.Instead {
+			out.notes = addOnce(out.notes, a.cost)
+		} else {
+			out.costs = addOnce(out.costs, a.cost)
+		}
+		out.notes = addOnce(out.notes, a.risk)
+	}
 }
 
 // leftToOperator returns the plan for a search that has found none.

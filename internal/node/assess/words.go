@@ -188,41 +188,19 @@ func dependsOnRelease(worst *Answer) *Answer {
 		Wording: Wording{Sentence: " cannot be judged: " + why + ".", Clauses: []string{example}}}
 }
 
-// mergeGateProblems merges problems that say the same of different feature gates into one that names them all. A
-// release can drop dozens.
-func mergeGateProblems(all []Problem) (some []Problem) {
-	several := strings.NewReplacer("its feature is", "their features are", "it came", "they came")
-	for _, p := range all {
-		i := slices.IndexFunc(some, func(q Problem) bool { return p.gates != nil && q.gateState == p.gateState })
-		if i < 0 {
-			some = append(some, p)
-			continue
-		}
-		q := &some[i]
-		q.gates = slices.Concat(q.gates, p.gates)
-		q.headline = "feature gates " + words.And(q.gates...) + strings.Replace(q.gateState, " is ", " are ", 1)
-		q.cause = several.Replace(q.cause)
-		if q.cause != several.Replace(p.cause) {
-			q.cause = ""
-		}
-	}
-	return some
-}
-
 // instructionTexts are actions as people read them, with one line for all keys that are removed from one field.
 func instructionTexts(actions []Action) (texts []string) {
-	keys, lines := map[string][]string{}, map[string]int{} // by the text before the keys
+	keys, lines := map[string][]string{}, map[string]int{} // by their lead
 	for _, a := range actions {
-		lead := strings.TrimSuffix(a.Text, a.key)
 		switch {
 		case a.Instead:
 		case a.key == "":
 			texts = append(texts, a.Text)
-		case keys[lead] == nil:
-			keys[lead], lines[lead] = []string{a.key}, len(texts)
-			texts = append(texts, lead)
+		case keys[a.lead] == nil:
+			keys[a.lead], lines[a.lead] = []string{a.key}, len(texts)
+			texts = append(texts, a.lead)
 		default:
-			keys[lead] = append(keys[lead], a.key)
+			keys[a.lead] = append(keys[a.lead], a.key)
 		}
 	}
 	for lead, line := range lines {
@@ -230,6 +208,9 @@ func instructionTexts(actions []Action) (texts []string) {
 	}
 	return texts
 }
+
+// inOneLine joins the instructions of some actions.
+func inOneLine(actions []Action) string { return strings.Join(instructionTexts(actions), "; then ") }
 
 // addOnce appends the texts that are neither empty nor in the list.
 func addOnce(list []string, texts ...string) []string {

@@ -25,13 +25,18 @@ var (
 	nameFromTemplate = regexp.MustCompile(`-([4-9bcdf]{8,10}|\d{8})-.{5}$`)
 )
 
+// Controller returns the kind of the object that manages the pod, or NoController; "" if that is unknown.
+func (p *Pod) Controller() string {
+	if p.Spec == nil {
+		return ""
+	}
+	return p.Spec.Controller
+}
+
 // DrainEffect says what a drain does to the pod. If its controller is not known, it guesses from the pod's
 // name: one that is generated like those of a DaemonSet, or is empty because it is unknown, gives MayLeave.
 func (p *Pod) DrainEffect(name string) DrainEffect {
-	controller := ""
-	if p.Spec != nil {
-		controller = p.Spec.Controller
-	}
+	controller := p.Controller()
 	switch {
 	case p.IsStatic():
 		return LeavesStatic
