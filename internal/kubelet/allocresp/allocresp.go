@@ -108,22 +108,27 @@ var ErrTooLarge = errors.New("map entries overlap: decoding takes more than a me
 // Decode reads a message as kubelets of the given dialect do. It fails with an
 // [*Error] where they do, and else only with [ErrTooLarge].
 func Decode(b []byte, dialect Dialect) (*Response, error) {
-	d := &decoder{spare: len(b) + 1<<20, seen: map[Field]bool{}}
-	r := reader{data: string(b)}
-	var err error
-	switch dialect {
-	case Google:
-		err = d.decodeGoogle(r, &responseMessage, nil)
-	case Gogo:
-		err = d.decodeGogo(r, &responseMessage, nil)
-	case GogoNoCDI:
-		early := message{name: responseMessage.name, fields: responseMessage.fields[:cdiDevices-1]}
-		err = d.decodeGogo(r, &early, nil)
-	default:
-		err = fmt.Errorf("unknown dialect %d", int(dialect))
-	}
-	if err != nil {
+	d := decoder{response: new(Response), seen: map[Field]bool{}}
+	if err := d.decode(b, dialect); err != nil {
 		return nil, err
 	}
-	return &d.response, nil
+	return d.response, nil
+}
+
+// Check returns the error of [Decode], without building the response.
+func Check(b []byte, dialect Dialect) error { return new(decoder).decode(b, dialect) }
+
+func (d *decoder) decode(b []byte, dialect Dialect) error {
+	d.spare = len(b) + 1<<20
+	r := reader{data: string(b)}
+	switch dialect {
+	case Google:
+		return d.decodeGoogle(r, &responseMessage, nil)
+	case Gogo:
+		return d.decodeGogo(r, &responseMessage, nil)
+	case GogoNoCDI:
+		early := message{name: responseMessage.name, fields: responseMessage.fields[:cdiDevices-1]}
+		return d.decodeGogo(r, &early, nil)
+	}
+	return fmt.Errorf("unknown dialect %d", int(dialect))
 }

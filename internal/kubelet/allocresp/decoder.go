@@ -12,7 +12,7 @@ const (
 
 // decoder collects a Response.
 type decoder struct {
-	response Response
+	response *Response      // nil: the message is only checked
 	seen     map[Field]bool // in response.Unknown
 	spare    int            // bytes of text that map entries may still take
 }
@@ -26,6 +26,9 @@ type record struct {
 
 // add puts a record where its field of the response belongs.
 func (d *decoder) add(number int32, r record) {
+	if d.response == nil {
+		return
+	}
 	switch t := r.texts; number {
 	case envs:
 		put(&d.response.Envs, t[0], t[1])
@@ -50,7 +53,7 @@ func put(m *map[string]string, key, value string) {
 // noteUnknownField notes a field that has no place in the response.
 func (d *decoder) noteUnknownField(m *message, number int32, wire uint64) {
 	f := Field{m.name, number, int(wire & 7)}
-	if !d.seen[f] {
+	if d.response != nil && !d.seen[f] {
 		d.seen[f] = true
 		d.response.Unknown = append(d.response.Unknown, f)
 	}

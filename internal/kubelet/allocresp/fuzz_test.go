@@ -21,6 +21,9 @@ func FuzzDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		for _, dialect := range []Dialect{Gogo, Google} {
 			r, err := Decode(b, dialect)
+			if checked := Check(b, dialect); !reflect.DeepEqual(checked, err) {
+				t.Fatalf("%x, %v: Check says %v, and Decode %v", b, dialect, checked, err)
+			}
 			if err != nil {
 				var e *Error
 				if r != nil || !errors.As(err, &e) || e.Offset < 0 || e.Offset > len(b) {

@@ -37,8 +37,8 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 				}
 			}
 		}
-		_, later := allocresp.Decode(e.AllocResp, allocresp.Google)
-		_, before := allocresp.Decode(e.AllocResp, allocresp.Gogo)
+		later := allocresp.Check(e.AllocResp, allocresp.Google)
+		before := allocresp.Check(e.AllocResp, allocresp.Gogo)
 		switch {
 		case later != nil && before != nil:
 			report(finding.AllocResp.At(at("AllocResp"), e.holder(), later))

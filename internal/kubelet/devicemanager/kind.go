@@ -91,7 +91,7 @@ func (Kind) Dispensable() bool { return true }
 func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State, error) {
 	held := &State{RegisteredDevices: s.RegisteredDevices}
 	for i, e := range s.PodDeviceEntries {
-		_, err := allocresp.Decode(e.AllocResp, dialectOf(k))
+		err := allocresp.Check(e.AllocResp, dialectOf(k))
 		switch {
 		case err != nil:
 		case len(held.PodDeviceEntries) == i: // nothing was dropped so far
