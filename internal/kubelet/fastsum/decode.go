@@ -20,9 +20,15 @@ func Decode(text string, into any) error {
 }
 
 type decoder struct {
-	src string
-	pos int
-	err error // of a type that decodes itself
+	src     string
+	pos     int
+	err     error // of a type that decodes itself
+	scratch []mapEntry
+}
+
+type mapEntry struct {
+	of        reflect.Type
+	key, elem reflect.Value
 }
 
 // form is what a type looks like in JSON.
@@ -99,24 +105,33 @@ func (d *decoder) value(f *form, v reflect.Value) {
 
 // str reads a string, in which only quotes can be escaped.
 func (d *decoder) str() string {
-	start, escaped := d.pos+1, false
-	for d.pos = start; d.src[d.pos] != '"'; d.pos++ {
-		if d.src[d.pos] == '\\' {
-			escaped = true
-			d.pos++
+	rest := d.src[d.pos+1:]
+	end := strings.IndexByte(rest, '"')
+	if end > 0 && rest[end-1] == '\\' {
+		return d.escapedStr()
+	}
+	d.pos += end + len(`""`)
+	return rest[:end]
+}
+
+// escapedStr is str for a string with quotes in it, which is a document. They are too many to search for each.
+func (d *decoder) escapedStr() string {
+	rest, end := d.src[d.pos+1:], 0
+	for rest[end] != '"' {
+		if rest[end] == '\\' {
+			end++
+		}
+		end++
+	}
+	d.pos += end + len(`""`)
+	text, n := make([]byte, end), 0
+	for i := range end {
+		text[n] = rest[i]
+		if rest[i] != '\\' {
+			n++
 		}
 	}
-	d.pos++
-	if text := d.src[start : d.pos-1]; !escaped {
-		return text
-	}
-	text := make([]byte, 0, d.pos-start)
-	for i := start; i < d.pos-1; i++ {
-		if d.src[i] != '\\' {
-			text = append(text, d.src[i])
-		}
-	}
-	return string(text)
+	return string(text[:n])
 }
 
 func (d *decoder) number() string {
@@ -145,8 +160,9 @@ func (d *decoder) object(f *form, v reflect.Value) {
 
 func (d *decoder) list(f *form, v reflect.Value) {
 	d.pos++
-	v.Set(reflect.MakeSlice(v.Type(), 0, 0))
+	v.SetZero()
 	if d.src[d.pos] == ']' {
+		v.Set(reflect.MakeSlice(v.Type(), 0, 0))
 		d.pos++
 		return
 	}
@@ -191,8 +207,7 @@ func (d *decoder) mapping(f *form, v reflect.Value) {
 		})
 		return
 	}
-	t := v.Type()
-	key, elem := reflect.New(t.Key()).Elem(), reflect.New(t.Elem()).Elem()
+	key, elem := d.scratchFor(v.Type())
 	d.entries(func(name string) {
 		if key.Kind() == reflect.String {
 			key.SetString(name)
@@ -204,6 +219,18 @@ func (d *decoder) mapping(f *form, v reflect.Value) {
 		d.value(f.elem, elem)
 		v.SetMapIndex(key, elem)
 	})
+}
+
+// scratchFor returns variables for the entries of all maps of a type, none of which is within another.
+func (d *decoder) scratchFor(t reflect.Type) (key, elem reflect.Value) {
+	for _, s := range d.scratch {
+		if s.of == t {
+			return s.key, s.elem
+		}
+	}
+	key, elem = reflect.New(t.Key()).Elem(), reflect.New(t.Elem()).Elem()
+	d.scratch = append(d.scratch, mapEntry{t, key, elem})
+	return key, elem
 }
 
 // entries reads the entries of a map that has some.
