@@ -35,16 +35,13 @@ var ErrTooLarge = errors.New("quantity is too large to compute with")
 
 func tooLarge(text string) bool {
 	const longest, digits = 5000, 4 // of an amount, of an exponent
-	if strings.Trim(text, "0123456789.+-eEinumkKMGTP") != "" {
-		return false // it is none, which a kubelet sees at once
-	}
-	if i := strings.IndexAny(text, "eE"); i >= 0 {
+	large := len(text) > longest
+	if i := strings.IndexAny(text, "eE"); i >= 0 && !large {
 		exponent := strings.TrimLeft(text[i+1:], "+-0")
-		if len(exponent) > digits && strings.Trim(exponent, "0123456789") == "" {
-			return true
-		}
+		large = len(exponent) > digits && strings.Trim(exponent, "0123456789") == ""
 	}
-	return len(text) > longest
+	// A kubelet sees at once that a text with other characters is no amount.
+	return large && strings.Trim(text, "0123456789.+-eEinumkKMGTP") == ""
 }
 
 // Parse reads an amount.
@@ -115,7 +112,11 @@ func (q Quantity) Plain() (n int64, ok bool) { return (*resource.Quantity)(&q).A
 // Scaled returns how many times 10^scale goes into the amount, rounded away from zero.
 // It reports false if that does not fit an int64.
 func (q Quantity) Scaled(scale resource.Scale) (n int64, ok bool) {
-	// Versions of ScaledValue differ on negative amounts and on overflow.
+	// Versions of ScaledValue differ on negative amounts and on overflow, so its result is checked.
+	cmpUnits := func(n int64) int { return q.Cmp(Quantity(*resource.NewScaledQuantity(n, scale))) }
+	if n := (*resource.Quantity)(&q).ScaledValue(scale); n > 0 && cmpUnits(n-1) > 0 && cmpUnits(n) <= 0 {
+		return n, true
+	}
 	times := new(inf.Dec).Round((*resource.Quantity)(&q).AsDec(), inf.Scale(-scale), inf.RoundUp).UnscaledBig()
 	if !times.IsInt64() {
 		return 0, false
