@@ -134,6 +134,9 @@ func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
 			a.tookFromPool = true
 			a.held.devices = withEntry(a.held.devices, c.name, withEntry(a.held.devices[c.name], name, own))
 		}
+		if c.role != initContainer && len(a.reusableDevices[name]) == 0 {
+			continue // it neither reuses devices nor leaves any
+		}
 		left := devicesExcept(a.reusableDevices[name], own)
 		if c.role == initContainer {
 			left = append(left, own...)

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"k8s.io/utils/cpuset"
@@ -221,9 +222,11 @@ func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods heldByPod) {
 func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 	assigned := map[kubelet.ResourceName]map[string]mask{}
 	list := func(nodes map[string]mask) (all []device) {
-		for _, id := range slices.Sorted(maps.Keys(nodes)) {
-			all = append(all, device{id, nodes[id]})
+		all = slices.Grow(all, len(nodes))
+		for id, on := range nodes {
+			all = append(all, device{id, on})
 		}
+		slices.SortFunc(all, func(a, b device) int { return strings.Compare(a.id, b.id) })
 		return all
 	}
 	for e := range holdings.Entries(st) {

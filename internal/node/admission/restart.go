@@ -168,9 +168,10 @@ func (k *Kubelet) readmitPod(p *podResult, free pool, turn int) pool {
 		cases *= 2
 	}
 	keptWithFirstSpec := false
+	var a attempt // outside the loop, because it is large and escapes to the heap
 	for i := range cases {
 		spec := i % len(p.specs)
-		a := attempt{Kubelet: k, pod: p.specs[spec], free: free, held: p.held, noPlugins: i >= len(p.specs)}
+		a = attempt{Kubelet: k, pod: p.specs[spec], free: free, held: p.held, noPlugins: i >= len(p.specs)}
 		if !k.spendEffort(effortPerContainer * len(a.pod.containers)) {
 			break
 		}

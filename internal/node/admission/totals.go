@@ -75,17 +75,17 @@ type bounds struct{ least, most amounts }
 // requestBounds returns the least and the most that a pod may count for against the node's room. A known
 // spec gives both. Otherwise they come from the files, and are corrected by the pod's cgroup.
 func (k *Kubelet) requestBounds(r *resident) bounds {
-	lowest := r
-	// Containers of unknown role request least if they run in turn, like init containers. But without
-	// cgroups a rejection only makes the outcome unknown, so there they are assumed to run together.
-	if r.Presence != inventory.PresenceUnknown && k.hasUnknownRoles(r) {
-		lowest = r.withContainers(func(c *container) { c.role = initContainer })
-	}
-	b := bounds{lowest.specs[0].totalRequests(), amounts{}}
-	for _, spec := range r.specs {
+	b := bounds{least: r.specs[0].totalRequests()}
+	b.most = maps.Clone(b.least)
+	for _, spec := range r.specs[1:] {
 		for name, n := range spec.totalRequests() {
 			b.most[name] = max(b.most[name], n)
 		}
+	}
+	// Containers of unknown role request least if they run in turn, like init containers. But without
+	// cgroups a rejection only makes the outcome unknown, so there they are assumed to run together.
+	if r.Presence != inventory.PresenceUnknown && k.hasUnknownRoles(r) {
+		b.least = r.withContainers(func(c *container) { c.role = initContainer }).specs[0].totalRequests()
 	}
 	if r.Spec != nil {
 		return b

@@ -143,7 +143,7 @@ func withoutRepeats(ids []int) (out []int) {
 func (a *accumulator) takeWholeGroups(level int) {
 	var cpus []int
 	for _, id := range a.visitOrder(level) {
-		group := a.members[level][id]
+		group := a.members[level]()[id]
 		if a.counts[level][id] == a.groupSize(level, id) && a.need-len(cpus) >= len(group) {
 			cpus = append(cpus, group...)
 		}
@@ -162,7 +162,7 @@ func (a *accumulator) groupSize(level, id int) int {
 	case level == byCore && !a.exact:
 		return a.cpusPerCore()
 	}
-	return len(a.members[level][id])
+	return len(a.members[level]()[id])
 }
 
 // takeUncore takes CPUs for prefer-align-cpus-by-uncorecache: whole uncore cache groups first, and then the rest from

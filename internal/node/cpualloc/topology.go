@@ -3,7 +3,7 @@ package cpualloc
 import (
 	"cmp"
 	"slices"
-	"sort"
+	"sync"
 
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
@@ -19,8 +19,8 @@ type Topology struct {
 	// The numbers that averages are taken of: CPUs and sockets are what the
 	// machine says, the others what is listed.
 	numCPUs, NumSockets, numCores, NumNodes, numUncores int
-	// members are the CPUs by group.
-	members [levels]map[int][]int
+	// members are the CPUs by group. Most starts select no CPUs, and never ask for cores.
+	members [levels]func() map[int][]int
 }
 
 // The levels at which CPUs are grouped.
@@ -45,7 +45,7 @@ func NewTopology(m *machine.Machine) *Topology {
 	if m.CPUs == 0 {
 		t.Err = "could not detect number of cpus"
 	}
-	places := map[int]cpuPlace{}
+	places := make(map[int]cpuPlace, m.CPUs)
 	for _, n := range m.Nodes {
 		t.numCores += len(n.Cores)
 		for _, c := range n.Cores {
@@ -62,21 +62,24 @@ func NewTopology(m *machine.Machine) *Topology {
 			}
 		}
 	}
-	for _, p := range places {
-		t.places = append(t.places, p)
+	t.CPUs = cpulist.List(sortedKeys(places))
+	t.places = make([]cpuPlace, len(t.CPUs))
+	for i, cpu := range t.CPUs {
+		t.places[i] = places[cpu]
 	}
-	sort.Slice(t.places, func(i, j int) bool { return t.places[i].cpu < t.places[j].cpu })
-	for i := range t.members {
-		t.members[i] = map[int][]int{}
+	for level := range t.members {
+		t.members[level] = sync.OnceValue(func() map[int][]int { return t.groupCPUs(level) })
 	}
-	for _, p := range t.places {
-		t.CPUs = append(t.CPUs, p.cpu)
-		for i, id := range p.group {
-			t.members[i][id] = append(t.members[i][id], p.cpu)
-		}
-	}
-	t.NumNodes, t.numUncores = len(t.members[byNode]), len(t.members[byUncore])
+	t.NumNodes, t.numUncores = len(t.members[byNode]()), len(t.members[byUncore]())
 	return t
+}
+
+func (t *Topology) groupCPUs(level int) map[int][]int {
+	groups := map[int][]int{}
+	for _, p := range t.places {
+		groups[p.group[level]] = append(groups[p.group[level]], p.cpu)
+	}
+	return groups
 }
 
 // cpusPerCore returns the average number of CPUs in a core, by which a kubelet recognises a whole core. It rounds down:

@@ -5,9 +5,9 @@
 package cpulist
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 
@@ -21,11 +21,12 @@ type List []int
 type Range struct{ From, To int }
 
 // ParseRanges splits a list such as "0-3,8" into its ranges, in the order written and without expanding them.
-func ParseRanges(text string) ([]Range, error) {
+func ParseRanges(text string) ([]Range, error) { return appendRanges(nil, text) }
+
+func appendRanges(out []Range, text string) ([]Range, error) {
 	if text == "" {
-		return nil, nil
+		return out, nil
 	}
-	var out []Range
 	for part := range strings.SplitSeq(text, ",") {
 		first, last, isRange := strings.Cut(part, "-")
 		from, err := strconv.Atoi(first)
@@ -50,11 +51,11 @@ func ParseRanges(text string) ([]Range, error) {
 // Parse expands a list such as "0-3,8", whose ranges may overlap. It reports false for one that is malformed, or that
 // has more than limit CPUs.
 func Parse(text string, limit int) (List, bool) {
-	ranges, err := ParseRanges(text)
+	ranges, err := appendRanges(make([]Range, 0, 8), text) // which usually stay on the stack
 	if err != nil {
 		return nil, false
 	}
-	sort.Slice(ranges, func(i, j int) bool { return ranges[i].From < ranges[j].From })
+	slices.SortFunc(ranges, func(a, b Range) int { return cmp.Compare(a.From, b.From) })
 	var out List
 	for _, r := range ranges {
 		from := r.From
@@ -68,6 +69,7 @@ func Parse(text string, limit int) (List, bool) {
 		if r.To-from >= limit-len(out) {
 			return nil, false
 		}
+		out = slices.Grow(out, r.To-from+1)
 		for i := range r.To - from + 1 { // counting to r.To would overflow at the largest int
 			out = append(out, from+i)
 		}

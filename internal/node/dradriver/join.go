@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
@@ -95,7 +96,9 @@ func Join(state *kubelet.DRAState, checkpoints map[string]Checkpoint, e Evidence
 	absent := RecordUnknown // the kubelet's record of a claim that only a driver has
 	if state != nil {
 		absent = RecordMissing
-		for _, claim := range state.List() {
+		claims := state.List()
+		all = slices.Grow(all, len(claims))
+		for _, claim := range claims {
 			for driver := range claim.DriverState {
 				add(statusInKubelet(claim, driver, e))
 			}
@@ -105,7 +108,10 @@ func Join(state *kubelet.DRAState, checkpoints map[string]Checkpoint, e Evidence
 		add(Status{UID: k.uid, Name: claim.Name, Driver: k.driver, Pods: []string{}, Kubelet: absent, CDI: []CDIDevice{}})
 	}
 	slices.SortFunc(all, func(a, b Status) int {
-		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.UID, b.UID), cmp.Compare(a.Driver, b.Driver))
+		if a.Name != b.Name {
+			return strings.Compare(a.Name, b.Name)
+		}
+		return cmp.Or(strings.Compare(a.UID, b.UID), strings.Compare(a.Driver, b.Driver))
 	})
 	return all
 }
@@ -117,7 +123,8 @@ func statusInKubelet(claim kubelet.Claim, driver string, e Evidence) Status {
 		return slices.Contains(state.SkipNodeOperations, "*") || slices.Contains(state.SkipNodeOperations, call)
 	}
 	s := Status{UID: claim.ClaimUID, Name: claim.Namespace + "/" + claim.ClaimName, Driver: driver, Kubelet: RecordPreparing,
-		Pods: append([]string{}, slices.Sorted(maps.Keys(claim.PodUIDs))...), CDI: []CDIDevice{}, needsDriver: !skips("NodeUnprepareResources")}
+		Pods: slices.AppendSeq([]string{}, maps.Keys(claim.PodUIDs)), CDI: []CDIDevice{}, needsDriver: !skips("NodeUnprepareResources")}
+	slices.Sort(s.Pods)
 	s.hasDevices = len(state.Devices) > 0
 	if s.hasDevices || skips("NodePrepareResources") {
 		s.Kubelet = RecordPrepared

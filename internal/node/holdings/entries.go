@@ -2,7 +2,6 @@ package holdings
 
 import (
 	"iter"
-	"maps"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -29,7 +28,10 @@ type Entry struct {
 
 // DeviceCount returns how many devices the entry has. One on several NUMA nodes is listed for each, and counts once.
 func (e Entry) DeviceCount() int {
-	ids := slices.Concat(slices.Collect(maps.Values(e.DeviceIDs))...)
+	var ids []string
+	for _, onNode := range e.DeviceIDs {
+		ids = append(ids, onNode...)
+	}
 	slices.Sort(ids)
 	return len(slices.Compact(ids))
 }

@@ -1,8 +1,6 @@
 package holdings
 
 import (
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -14,11 +12,15 @@ const maxCPUs = 8192
 // IsGuaranteed reports whether a pod's recorded resources are those of the QoS class Guaranteed. Pod-level
 // resources decide if it has any. Init containers are not listed.
 func IsGuaranteed(r kubelet.PodResources) bool {
-	all := slices.Collect(maps.Values(r.ContainerResources))
 	if r.PodLevelResources != nil {
-		all = []kubelet.Requirements{*r.PodLevelResources}
+		return FirstNonGuaranteedResource(*r.PodLevelResources) == ""
 	}
-	return !slices.ContainsFunc(all, func(c kubelet.Requirements) bool { return FirstNonGuaranteedResource(c) != "" })
+	for _, c := range r.ContainerResources {
+		if FirstNonGuaranteedResource(c) != "" {
+			return false
+		}
+	}
+	return true
 }
 
 // FirstNonGuaranteedResource returns the first resource that keeps requirements out of the QoS class Guaranteed, or "".

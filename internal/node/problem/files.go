@@ -1,7 +1,6 @@
 package problem
 
 import (
-	"slices"
 	"strconv"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -52,12 +51,10 @@ func (f *finder) doubleAssignments() (all []Problem) {
 			continue
 		}
 		p := Problem{Code: check.row.Code, File: check.file}
-		owners := f.podsByResource(check.file)
-		for _, key := range sortedKeys(owners) {
-			if len(owners[key]) > 1 {
-				for _, pod := range owners[key] {
-					p.Pods = addPod(p.Pods, pod)
-				}
+		shared := f.sharedResources(check.file)
+		for _, key := range sortedKeys(shared) {
+			for _, pod := range shared[key] {
+				p.Pods = addPod(p.Pods, pod)
 			}
 		}
 		if p.Pods != nil {
@@ -67,28 +64,32 @@ func (f *finder) doubleAssignments() (all []Problem) {
 	return all
 }
 
-// podsByResource returns the pods to which an intact file assigns each CPU or device.
-func (f *finder) podsByResource(file string) map[string][]string {
-	owners := map[string][]string{}
+// sharedResources returns the pods of each CPU or device that an intact file assigns to more than one.
+func (f *finder) sharedResources(file string) map[string][]string {
+	firstOwner, shared := map[string]string{}, map[string][]string{}
+	assign := func(key, pod string) {
+		switch first, taken := firstOwner[key]; {
+		case !taken:
+			firstOwner[key] = pod
+		case pod != first:
+			shared[key] = append(shared[key], first, pod)
+		}
+	}
 	switch st := f.input.IntactContent(file).(type) {
 	case *kubelet.CPUState:
 		for _, h := range f.holdersIn(file) {
 			for _, cpu := range cpulist.Of(h.CPUs) {
-				key := strconv.Itoa(cpu)
-				owners[key] = append(owners[key], h.Pod)
+				assign(strconv.Itoa(cpu), h.Pod)
 			}
 		}
 	case *kubelet.DeviceState:
 		for _, e := range st.PodDeviceEntries {
 			for _, ids := range e.DeviceIDs {
 				for _, id := range ids {
-					key := e.ResourceName + " " + id
-					if !slices.Contains(owners[key], e.PodUID) {
-						owners[key] = append(owners[key], e.PodUID)
-					}
+					assign(e.ResourceName+" "+id, e.PodUID)
 				}
 			}
 		}
 	}
-	return owners
+	return shared
 }
