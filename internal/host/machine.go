@@ -122,16 +122,7 @@ func readMachineFrom(files *input.Reader, isKernelSys bool) (m Machine, err erro
 // /proc.
 func ReadMachine(opts Options) (m Machine, err error) {
 	if opts.Machine != "" {
-		blob, err := readOutsideRoot(opts.Machine, opts.Stdin)
-		if err != nil {
-			return m, err
-		}
-		m.Machine, err = machine.Parse(blob)
-		if err != nil {
-			return m, fmt.Errorf("%q: %w", opts.Machine, err)
-		}
-		m.Described = true
-		return m, nil
+		return opts.cache().machine.get(opts.readDescription)
 	}
 	if opts.Archive != nil && (opts.Sysfs == "" || opts.Procfs == "") {
 		return readMachineFrom(&input.Reader{Archive: opts.Archive, Root: opts.Root}, false)
@@ -158,6 +149,19 @@ func ReadMachine(opts Options) (m Machine, err error) {
 		err = fmt.Errorf("the machine cannot be read, and no kubelet starts on it: %w", err)
 	}
 	return m, err
+}
+
+// readDescription reads the file opts.Machine.
+func (opts Options) readDescription() (Machine, error) {
+	blob, err := opts.readOutsideRoot(opts.Machine)
+	if err != nil {
+		return Machine{}, err
+	}
+	described, err := machine.Parse(blob)
+	if err != nil {
+		return Machine{}, fmt.Errorf("%q: %w", opts.Machine, err)
+	}
+	return Machine{Reading: sysfs.Reading{Machine: described}, Described: true}, nil
 }
 
 // openKernelDir opens the directory name, "sys" or "proc", of the node at root. If override is not empty, it opens that

@@ -33,6 +33,8 @@ type Options struct {
 	Bare bool
 	// Stdin is what the file "-" reads.
 	Stdin io.Reader
+	// Cache is shared by options that differ only in their node. It may be nil.
+	Cache *Cache
 	// AskService returns the status of a unit of the node at root, or nil if that is unknown. It may be nil itself.
 	AskService func(ctx context.Context, root, unit string) *ServiceStatus
 
@@ -53,7 +55,6 @@ type Options struct {
 	// Containers and Pods are files with the output of "crictl ps -a -o json" and
 	// "kubectl get pods -o json".
 	Containers, Pods string
-	PodCache         *PodCache // may be nil
 
 	// Releases are those to answer for, Current and Next among them; none: that of the
 	// node, or all known.
@@ -284,33 +285,19 @@ func (r *reader) readFile(path string) ([]byte, error) {
 // root first; if the file is not there, it reads it from this machine and adds a note.
 func (r *reader) readUserFile(path string) ([]byte, error) {
 	if path == input.Stdin {
-		return readOutsideRoot(path, r.opts.Stdin)
+		return r.opts.readOutsideRoot(path)
 	}
 	c, err := r.files.ReadFile(path, nil)
 	notInside := IsMissing(err) || (r.Collected && input.IsGap(err))
 	if r.opts.Root == "" || !notInside {
 		return c.Bytes, err
 	}
-	blob, outsideErr := readOutsideRoot(path, r.opts.Stdin)
+	blob, outsideErr := r.opts.readOutsideRoot(path)
 	if outsideErr != nil {
 		return nil, err
 	}
 	r.addNote("%s is not inside %s: read outside of it", path, r.opts.Root)
 	return blob, nil
-}
-
-// readOutsideRoot reads a file of this machine, whatever the node's root is. For the path "-" it reads stdin.
-func readOutsideRoot(path string, stdin io.Reader) ([]byte, error) {
-	files := &input.Reader{Stdin: stdin}
-	if path != input.Stdin {
-		c, err := files.ReadFile(path, nil)
-		return c.Bytes, err
-	}
-	for item := range files.Expand([]string{path}) {
-		c, err := item.Load(nil)
-		return c.Bytes, err
-	}
-	return nil, nil
 }
 
 // IsMissing reports whether err says that there is no such file.

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"sync"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/input"
@@ -65,24 +64,15 @@ func (l *podList) specsOfNode(hostName string, knownUIDs map[string]bool) (specs
 	return specs
 }
 
-// PodCache lets many nodes share one reading of Options.Pods.
-type PodCache struct {
-	once sync.Once
-	list *podList
-	err  error
-}
-
 // readPodList reads Options.Pods, a file inside the root or else outside, into r.podList, and adds its names to
-// r.Pods. One outside is read only once for each PodCache.
+// r.Pods. One outside is read only once for each Cache.
 func (r *reader) readPodList() (err error) {
 	files := *r.files
 	files.Tap = nil // a list has secrets, and is never collected
 	if r.opts.Pods != input.Stdin && exists(&files, r.opts.Pods) {
 		r.podList, err = r.streamPods(&files)
 	} else {
-		c := cmp.Or(r.opts.PodCache, new(PodCache))
-		c.once.Do(func() { c.list, c.err = r.streamPods(new(input.Reader)) })
-		r.podList, err = c.list, c.err
+		r.podList, err = r.opts.cache().pods.get(func() (*podList, error) { return r.streamPods(new(input.Reader)) })
 	}
 	if err == nil {
 		maps.Copy(r.Pods, r.podList.names)

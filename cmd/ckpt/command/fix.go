@@ -1,11 +1,9 @@
 package command
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"time"
 
@@ -147,22 +145,13 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command, env Env, args []string) er
 }
 
 // newPlanner returns a function that reads the node and plans its repair. It can be called
-// again: what it has read from standard input is replayed.
+// again: w.Cache has what it has read from standard input.
 func (o *fixOptions) newPlanner(w host.Options) func(context.Context) (repair.Plan, error) {
-	var seen bytes.Buffer
-	rest := w.Stdin
-	if w.Pods != input.Stdin { // a list of pods may be large, and w.PodCache has what is needed of it
-		rest = io.TeeReader(w.Stdin, &seen)
-	}
 	return func(ctx context.Context) (repair.Plan, error) {
 		if o.boot { // leaves time for another remedy if the search for a file's damage finds nothing
 			var cancel context.CancelFunc
 			ctx, cancel = context.WithTimeout(ctx, bootLimit/2)
 			defer cancel()
-		}
-		w.Stdin = rest
-		if seen.Len() > 0 {
-			w.Stdin = bytes.NewReader(seen.Bytes())
 		}
 		snap, err := readNode(ctx, w)
 		if err != nil {

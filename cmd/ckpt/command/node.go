@@ -62,7 +62,7 @@ func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (w host.O
 		Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir, Containers: o.containers, Only: kubelet.Kind(o.only), Whole: o.readAllFiles}
 	w.AskService = repair.AskService
 	w.ShowSecrets, _ = cmd.Flags().GetBool("show-secrets") // false for a command without that flag
-	w.Pods, w.PodCache = o.pods, new(host.PodCache)
+	w.Pods, w.Cache = o.pods, new(host.Cache)
 	w.Releases, err = parseSimulatedReleases(o.releases, host.Current, host.Next)
 	if err != nil {
 		return w, err

@@ -1,0 +1,51 @@
+package host
+
+import (
+	"sync"
+
+	"github.com/kubeckpt/ckpt/internal/host/input"
+)
+
+// Cache lets many readings of nodes share what the caller gives for all of them. Standard input could not be read
+// a second time anyway. The zero value is empty.
+type Cache struct {
+	stdin   once[[]byte]
+	pods    once[*podList]
+	machine once[Machine]
+}
+
+// once is the result of a read that is done when it is first needed.
+type once[T any] struct {
+	done  sync.Once
+	value T
+	err   error
+}
+
+func (o *once[T]) get(read func() (T, error)) (T, error) {
+	o.done.Do(func() { o.value, o.err = read() })
+	return o.value, o.err
+}
+
+// cache returns opts.Cache, or an empty one.
+func (opts Options) cache() *Cache {
+	if opts.Cache == nil {
+		return new(Cache)
+	}
+	return opts.Cache
+}
+
+// readOutsideRoot reads a file of this machine, whatever the node's root is. For the path "-" it reads standard input.
+func (opts Options) readOutsideRoot(path string) ([]byte, error) {
+	files := &input.Reader{Stdin: opts.Stdin}
+	if path != input.Stdin {
+		c, err := files.ReadFile(path, nil)
+		return c.Bytes, err
+	}
+	return opts.cache().stdin.get(func() ([]byte, error) {
+		for item := range files.Expand([]string{path}) {
+			c, err := item.Load(nil)
+			return c.Bytes, err
+		}
+		return nil, nil
+	})
+}
