@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -86,9 +87,6 @@ func (o *collectOptions) run(cmd *cobra.Command, env Env) error {
 
 // createFile atomically creates a file that only its owner can read. It fails if the name exists.
 func createFile(name string, content []byte) error {
-	if _, err := os.Lstat(name); err == nil {
-		return fmt.Errorf("%q exists, and is not replaced", name)
-	}
 	draft, err := os.CreateTemp(filepath.Dir(name), ".ckpt-")
 	if err != nil {
 		return fmt.Errorf("%q cannot be created: %w", name, errors.Unwrap(err))
@@ -98,12 +96,32 @@ func createFile(name string, content []byte) error {
 	if err := errors.Join(err, draft.Sync(), draft.Close()); err != nil {
 		return err
 	}
-	if err := os.Rename(draft.Name(), name); err != nil {
+	switch err := publishNew(draft.Name(), name); {
+	case errors.Is(err, fs.ErrExist):
+		return fmt.Errorf("%q exists, and is not replaced", name)
+	case err != nil:
 		return err
 	}
 	if dir, err := os.Open(filepath.Dir(name)); err == nil {
 		dir.Sync() // not every system can, and the file is whole either way
 		dir.Close()
+	}
+	return nil
+}
+
+// publishNew gives the file draft a name that nothing has. Unlike a rename, it never replaces a file.
+func publishNew(draft, name string) error {
+	if err := os.Link(draft, name); err == nil || errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	// Some file systems, such as FAT, have no links. There an empty file reserves the name.
+	reserved, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	reserved.Close()
+	if err := os.Rename(draft, name); err != nil {
+		return errors.Join(err, os.Remove(name))
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package command
 import (
 	"bytes"
 	"compress/gzip"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -121,5 +122,18 @@ func TestCollectFormat1(t *testing.T) {
 	code, out, errs := run(0, nil, "verify", "testdata/collect-format-1.tar.gz")
 	if code != exitBad || !strings.Contains(out, "prod/dpdk-7x") || !strings.Contains(out, "on the node: sudo ckpt fix\n") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+// Nothing but this step looks for a file of that name, so one that appears while collect writes is safe too.
+func TestPublishNewNeverReplaces(t *testing.T) {
+	dir := t.TempDir()
+	draft, name := filepath.Join(dir, "draft"), filepath.Join(dir, "name")
+	if err := errors.Join(os.WriteFile(draft, []byte("new"), 0o600), os.WriteFile(name, []byte("old"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	err := publishNew(draft, name)
+	if content, _ := os.ReadFile(name); !errors.Is(err, os.ErrExist) || string(content) != "old" {
+		t.Errorf("got %v and %q, want ErrExist and the old content", err, content)
 	}
 }
