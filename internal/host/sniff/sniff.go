@@ -125,11 +125,6 @@ var magics = []struct {
 	{"\x00\x05\x16\x07", AppleDouble},
 	{"\x7fELF", ELF},
 	{"\xff\xfe\x1f\x00", GzipAsText},
-	{"\xff\xfe", UTF16},
-	{"\xfe\xff", UTF16},
-	{"{\x00", UTF16}, // JSON without the mark
-	{"\x00{\x00", UTF16},
-	{"\xef\xbb\xbf", BOM},
 	{"-----BEGIN ", PEM},
 }
 
@@ -152,8 +147,11 @@ func Guess(b []byte) Kind {
 		}
 		return Tar
 	}
-	if charset.Detect(b).IsUTF16() {
+	switch encoding := charset.Detect(b); {
+	case encoding.IsUTF16():
 		return UTF16
+	case encoding == charset.MarkedUTF8:
+		return BOM
 	}
 	if b[0] == 0 {
 		if len(bytes.TrimLeft(b, "\x00")) == 0 {

@@ -7,14 +7,13 @@ package paste
 
 import (
 	"bytes"
-	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf16"
 
+	"github.com/kubeckpt/ckpt/internal/text/charset"
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 )
 
@@ -123,36 +122,17 @@ func hasChecksum(object []byte) bool {
 
 // decode returns blob as plain UTF-8.
 func (t *Text) decode(blob []byte) []byte {
-	if order := utf16Order(blob); order != nil {
-		units := make([]uint16, len(blob)/2)
-		for i := range units {
-			units[i] = order.Uint16(blob[2*i:])
-		}
-		blob = bytes.TrimPrefix([]byte(string(utf16.Decode(units))), []byte("\ufeff"))
+	switch encoding := charset.Detect(blob); {
+	case encoding.IsUTF16():
 		t.edits[reencoded]++
-	}
-	if rest, found := bytes.CutPrefix(blob, []byte("\ufeff")); found {
-		blob = rest
+	case encoding == charset.MarkedUTF8:
 		t.edits[marked]++
 	}
+	blob = charset.Decode(blob)
 	if escape.Match(blob) {
 		blob = escape.ReplaceAllFunc(blob, func([]byte) []byte { t.edits[coloured]++; return nil })
 	}
 	return blob
-}
-
-// utf16Order recognises UTF-16 by its byte order mark or by two leading ASCII characters.
-func utf16Order(b []byte) binary.ByteOrder {
-	if len(b) < 4 {
-		return nil
-	}
-	ascii := func(unit uint16) bool { return 0 < unit && unit < 0x80 }
-	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
-		if first := order.Uint16(b); first == 0xfeff || (ascii(first) && ascii(order.Uint16(b[2:]))) {
-			return order
-		}
-	}
-	return nil
 }
 
 // classifySurroundings classifies the text before each file, and after the last.
