@@ -88,10 +88,10 @@ func parseMachine(blob []byte) (Machine, error) {
 	if err := decodeStrict(blob, &d); err != nil {
 		return Machine{}, err
 	}
-	if err := checkKeys(blob); err != nil {
+	if err := checkMembers(blob); err != nil {
 		return Machine{}, err
 	}
-	if err := d.checkNodeListNotEmpty(blob); err != nil {
+	if err := d.checkForm(blob); err != nil {
 		return Machine{}, err
 	}
 	off, err := d.offlineCPUs()
@@ -111,9 +111,12 @@ func parseMachine(blob []byte) (Machine, error) {
 	return d.buildMachine(nodes, off)
 }
 
-// checkNodeListNotEmpty returns an error if blob, the JSON of this description, has "numa": [] or null, which would
-// otherwise pass for the regular form. It allows that for a machine whose topology could not be read.
-func (d description) checkNodeListNotEmpty(blob []byte) error {
+// checkForm returns an error if blob, the JSON of this description, mixes both forms, of which one would be ignored. It
+// also refuses "numa": [] or null, which would pass for the regular form, unless the topology could not be read.
+func (d description) checkForm(blob []byte) error {
+	if len(d.NUMA) > 0 && !d.regular.isZero() {
+		return errors.New(`"numa" lists the nodes, so leave out "sockets", "memoryPerNuma" and their like`)
+	}
 	var raw struct {
 		NUMA json.RawMessage `json:"numa"`
 	}

@@ -4,24 +4,49 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// checkKeys returns an error for a description that is empty or has a duplicate key, both of which Go's decoder would
-// accept silently. blob must be a JSON object or null.
-func checkKeys(blob []byte) error {
-	value := jsontext.Value(bytes.Clone(blob))
-	err := value.Compact(jsontext.AllowDuplicateNames(false))
-	if at, is := errors.AsType[*jsontext.SyntacticError](err); is && errors.Is(err, jsontext.ErrDuplicateName) {
-		return fmt.Errorf("it has %q twice in one object", shortenForError(at.JSONPointer.LastToken()))
+// checkMembers returns an error for what Go's decoder would accept silently: an empty description, a duplicate key,
+// and a null, which leaves the default. blob must be a JSON object or null.
+func checkMembers(blob []byte) error {
+	dec := jsontext.NewDecoder(bytes.NewReader(blob), jsontext.AllowDuplicateNames(true))
+	keys := map[int][]string{} // of the latest object at each depth
+	for {
+		token, err := dec.ReadToken()
+		if err == io.EOF {
+			break
+		}
+		if err != nil {
+			return err
+		}
+		depth := dec.StackDepth()
+		within, tokens := dec.StackIndex(depth)
+		switch {
+		case token.Kind() == '{':
+			keys[depth] = nil
+		case within == '{' && tokens%2 == 1:
+			key := token.String()
+			if slices.ContainsFunc(keys[depth], func(other string) bool { return strings.EqualFold(key, other) }) {
+				return fmt.Errorf("it has %q twice in one object", shortenForError(key))
+			}
+			keys[depth] = append(keys[depth], key)
+		case token.Kind() == 'n' && depth > 0:
+			path := strings.Join(slices.Collect(dec.StackPointer().Tokens()), ".")
+			if path != "numa" { // which checkForm allows for a machine without a topology
+				return fmt.Errorf("field %q is null: give a value, or leave it out", path)
+			}
+		}
 	}
-	if string(value) == "{}" || string(value) == "null" {
+	if len(keys[1]) == 0 {
 		return errors.New("it says nothing of a machine; ckpt debug machine -o json writes one")
 	}
-	return err
+	return nil
 }
 
 // checkOffline returns an error for an offline CPU whose number is out of range or, in the regular form, not among the

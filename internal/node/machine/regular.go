@@ -8,10 +8,10 @@ import (
 
 // regular is a machine whose sockets, nodes and cores are all alike.
 type regular struct {
-	Sockets        int           `json:"sockets"`
-	NUMAPerSocket  int           `json:"numaPerSocket"`
-	CoresPerNUMA   int           `json:"coresPerNuma"`
-	ThreadsPerCore int           `json:"threadsPerCore"`
+	Sockets        *int          `json:"sockets"`
+	NUMAPerSocket  *int          `json:"numaPerSocket"`
+	CoresPerNUMA   *int          `json:"coresPerNuma"`
+	ThreadsPerCore *int          `json:"threadsPerCore"`
 	Numbering      string        `json:"numbering"`
 	MemoryPerNUMA  []uint64      `json:"memoryPerNuma"`
 	HugepagesOf    [][]Hugepages `json:"hugepages"`
@@ -26,8 +26,8 @@ func (r regular) expandNodes() ([]describedNode, error) {
 	if err := r.validate(); err != nil {
 		return nil, err
 	}
-	sockets, perSocket := max(r.Sockets, 1), max(r.NUMAPerSocket, 1)
-	perNode, threads := max(r.CoresPerNUMA, 1), max(r.ThreadsPerCore, 1)
+	sockets, perSocket := countOrOne(r.Sockets), countOrOne(r.NUMAPerSocket)
+	perNode, threads := countOrOne(r.CoresPerNUMA), countOrOne(r.ThreadsPerCore)
 	total := sockets * perSocket * perNode // cores
 	var nodes []describedNode
 	for id := range sockets * perSocket {
@@ -58,16 +58,20 @@ func (r regular) validate() error {
 	cpus := 1
 	for _, f := range []struct {
 		name  string
-		value int
+		value *int
 	}{
 		{"sockets", r.Sockets}, {"numaPerSocket", r.NUMAPerSocket},
 		{"coresPerNuma", r.CoresPerNUMA}, {"threadsPerCore", r.ThreadsPerCore},
 	} {
-		if f.value < 0 {
-			return fmt.Errorf("%s is negative: %d", f.name, f.value)
+		n := countOrOne(f.value)
+		if n < 0 {
+			return fmt.Errorf("%s is negative: %d", f.name, n)
+		}
+		if n == 0 {
+			return fmt.Errorf("%s is 0: a machine has at least one", f.name)
 		}
 		// Each factor is looked at by itself, for the product may overflow.
-		cpus *= max(min(f.value, MaxCPUs+1), 1)
+		cpus *= min(n, MaxCPUs+1)
 		if cpus > MaxCPUs {
 			return fmt.Errorf("the CPUs are more than the %d that Linux can have", MaxCPUs)
 		}
@@ -80,6 +84,14 @@ func (r regular) validate() error {
 		return nil
 	}
 	return fmt.Errorf("numbering is %q, not \"linux\" or \"adjacent\"", shortenForError(r.Numbering))
+}
+
+// countOrOne returns a count, which is one if it is left out.
+func countOrOne(count *int) int {
+	if count == nil {
+		return 1
+	}
+	return *count
 }
 
 // nthOrLast returns the element of index i, or the last one if there are fewer.
