@@ -12,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/host/sniff"
 	"github.com/kubeckpt/ckpt/internal/host/unpack"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
@@ -38,8 +39,15 @@ func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error
 		return held, nil
 	case IsArchive(h.Name):
 		held.Gap = errNested
+		return held, nil
 	case strings.Contains(h.Name, "/var/log/pods/"):
 		held.Gap = errLog
+		return held, nil
+	}
+	content, nested := peekForArchive(h, content)
+	switch {
+	case nested:
+		held.Gap = errNested
 	case held.Priority == input.Essential:
 		held.Gap = input.GapIfUnreadable(h, maxState)
 	default:
@@ -47,14 +55,6 @@ func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error
 	}
 	if held.Gap != "" {
 		return held, nil
-	}
-	if !isInSystemDir(h.Name) && !isStateName(path.Base(h.Name)) {
-		var nested bool
-		content, nested = peekForArchive(content, h.Size)
-		if nested {
-			held.Gap = errNested
-			return held, nil
-		}
 	}
 	if h.Size > config.MaxSize && held.Priority != input.Essential {
 		head := make([]byte, 512)
@@ -80,25 +80,25 @@ func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error
 	return held, err
 }
 
-// isInSystemDir reports whether a path leads through a directory such as usr. What is packed there belongs to a node,
-// and there can be thousands of such files.
-func isInSystemDir(name string) bool {
-	for dir := range strings.SplitSeq(path.Dir(name), "/") {
-		if dir == "lib" || slices.Contains(systemDirs, dir) {
-			return true
-		}
-	}
-	return false
-}
+// compressedTrees are where a system has thousands of compressed files, such as manuals and kernel modules.
+var compressedTrees = []string{"/usr/share/", "/lib/modules/", "/lib/firmware/"}
 
-// peekForArchive reports whether a member is an archive itself. If not, it returns a reader of all its content.
-func peekForArchive(content io.Reader, size int64) (whole io.Reader, isArchive bool) {
-	const enough = 1 << 20 // for the first block of any compression
-	in := bufio.NewReaderSize(content, int(min(size, unpack.HeadSize)))
-	if head, _ := in.Peek(in.Size()); !unpack.Recognize(head) {
+// peekForArchive reports whether a member is an archive itself. If not, it returns a reader of all its content. In
+// compressedTrees, all that is compressed counts as an archive, since looking into each file would take too long.
+func peekForArchive(h *tar.Header, content io.Reader) (whole io.Reader, isArchive bool) {
+	if isStateName(path.Base(h.Name)) {
+		return content, false // it is judged as a state file, whatever it holds
+	}
+	in := bufio.NewReaderSize(content, int(min(h.Size, unpack.HeadSize)))
+	head, _ := in.Peek(in.Size())
+	if slices.ContainsFunc(compressedTrees, func(tree string) bool { return strings.Contains(h.Name, tree) }) {
+		return in, sniff.Guess(head).IsPacked()
+	}
+	if !unpack.Recognize(head) {
 		return in, false
 	}
-	in = bufio.NewReaderSize(in, int(min(size, enough)))
+	const enough = 1 << 20 // for the first block of any compression
+	in = bufio.NewReaderSize(in, int(min(h.Size, enough)))
 	start, _ := in.Peek(in.Size())
 	return in, unpack.IsArchive(bytes.NewReader(start))
 }

@@ -160,7 +160,7 @@ func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode b
 	}
 	entries = slices.DeleteFunc(entries, func(e input.Entry) bool { return isMetadata(e.Name) })
 	systemDirCount := s.countSystemDirs(dir)
-	isSystemRoot := systemDirCount > 1
+	isSystemRoot := systemDirCount > 1 && !s.nodeParents[dir] // one with nodes in it is a collection
 	for _, e := range entries {
 		at := path.Join(dir, e.Name)
 		if e.Regular || !isDir(s.files, at) {
@@ -230,8 +230,7 @@ func (s *search) hasArchiveContent(at string) (bool, error) {
 }
 
 // searchDir returns dir as a node if it is one, or else what findNodesBelow finds in it; it follows no link for that.
-// With parentIsSystemRoot, dir is something like a system's /usr: it counts only as a node's root, and is not searched
-// unless it has already yielded nodes.
+// With parentIsSystemRoot, dir is something like a system's /usr: it counts only as a node's root, and is not searched.
 func (s *search) searchDir(dir string, depth int, parentIsSystemRoot bool) (found []match, hasNode bool) {
 	one, ok := s.nodeAtRoot(dir)
 	if !ok && !parentIsSystemRoot {
@@ -240,7 +239,7 @@ func (s *search) searchDir(dir string, depth int, parentIsSystemRoot bool) (foun
 	if ok {
 		return []match{{node: one, dir: dir}}, true
 	}
-	if parentIsSystemRoot && !s.nodeParents[dir] {
+	if parentIsSystemRoot {
 		return nil, false
 	}
 	if info, err := s.files.Lstat(dir); err == nil && !info.IsDir() {

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"compress/gzip"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -88,6 +89,28 @@ func TestNothingIsPassedOver(t *testing.T) {
 			if strings.Join(got, " ") != want {
 				t.Errorf("%s, in an archive: %t: got %v, want %s", name, outer, got, want)
 			}
+		}
+	}
+}
+
+func TestArchiveInArchiveIsCounted(t *testing.T) {
+	packed := gzipped(string(pack(t, "b"+state)))
+	for dir, inner := range map[string]string{
+		"a":              "lib/attachment",
+		"var/tmp/a":      "var/tmp/attachment",
+		"usr/share/x/a":  "usr/share/x/attachment",
+		"var/tmp/copied": "run/b.tar.gz", // with var and run, the top looks like a system
+	} {
+		var nodes, counted int
+		for _, err := range NodesInArchive(Options{}, strings.NewReader(tarred(layer{dir + state: "{}", inner: packed}))) {
+			if err == nil {
+				nodes++
+			} else if errors.Is(err, errNested) {
+				counted++
+			}
+		}
+		if nodes != 1 || counted != 1 {
+			t.Errorf("%s beside %s: got %d nodes and %d unread archives, want one of each", inner, dir, nodes, counted)
 		}
 	}
 }
