@@ -227,7 +227,8 @@ func TestTarOfLiveSys(t *testing.T) {
 func TestListsFromPowerShell(t *testing.T) {
 	inUTF16 := func(ascii string) string { return "\xff\xfe" + strings.Join(strings.Split(ascii, ""), "\x00") + "\x00" }
 	opts := Options{Pods: "/pods", Containers: "/containers", Machine: "-", Stdin: strings.NewReader("\ufeff" + `{"sockets":2}`)}
-	opts.Root = plant(t, layer{state[1:]: "{}", "pods": inUTF16(`{"metadata":{"name":"db","uid":"u"}}`), "containers": inUTF16(`{"containers":[{"id":"c"}]}`)})
+	opts.Root = plant(t, layer{state[1:]: "{}", "pods": inUTF16(`{"metadata":{"namespace":"prod","name":"db","uid":"u"}}`),
+		"containers": inUTF16(`{"containers":[{"id":"c"}]}`)})
 	snap, err := Read(t.Context(), opts)
 	if err != nil || snap.Pods["u"].Name != "db" || len(snap.Input.Containers) != 1 || snap.Machine.Sockets != 2 {
 		t.Errorf("got error %v, want pod db, one container and two sockets", err)
