@@ -39,9 +39,12 @@ func (s *Source) Place(field string) Place {
 // setsFlag reports whether the line has a flag, named without dashes. key matters only for feature-gates, which counts
 // only if it names that gate.
 func (l Line) setsFlag(flag, key string) bool {
-	return slices.ContainsFunc(l.words, func(word string) bool {
-		name, value, _ := strings.Cut(word, "=")
-		return strings.ReplaceAll(name, "_", "-") == "--"+flag && (flag != "feature-gates" || strings.Contains(value, key+"="))
+	setsKey := func(pair string) bool {
+		gate, _, _ := strings.Cut(pair, "=")
+		return key == "" || strings.TrimSpace(gate) == key
+	}
+	return slices.ContainsFunc(l.Flags(), func(f Flag) bool {
+		return f.Name == flag && (flag != "feature-gates" || slices.ContainsFunc(strings.Split(f.Value, ","), setsKey))
 	})
 }
 
