@@ -162,11 +162,7 @@ func (k *Kubelet) whyUnknown(p *podResult) string {
 //
 // It returns what remains of free after one of these cases. Callers count turn up, so that each case gets its turn.
 func (k *Kubelet) readmitPod(p *podResult, free pool, turn int) pool {
-	left, cases := free, len(p.specs)
-	usesDevices := len(p.held.devices) > 0 || (len(k.devices) > 0 && p.specs[0].NeedsDevices())
-	if usesDevices {
-		cases *= 2
-	}
+	left, cases := free, k.countCases(p)
 	keptWithFirstSpec := false
 	var a attempt // outside the loop, because it is large and escapes to the heap
 	for i := range cases {
@@ -186,6 +182,15 @@ func (k *Kubelet) readmitPod(p *podResult, free pool, turn int) pool {
 		}
 	}
 	return left
+}
+
+// countCases returns how many admissions readmitPod simulates for a pod.
+func (k *Kubelet) countCases(p *podResult) int {
+	usesDevices := len(p.held.devices) > 0 || (len(k.devices) > 0 && p.specs[0].NeedsDevices())
+	if usesDevices {
+		return 2 * len(p.specs)
+	}
+	return len(p.specs)
 }
 
 // addAttempt records how one finished admission of the pod has ended; rejection is nil if the pod was admitted. It
@@ -270,10 +275,15 @@ func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
 		sampleOrders(competing, tight, restartInOrder)
 		return results
 	}
+	// Each order is repeated until every case of a pod has decided once what is left for the pods after it.
+	turnsPerOrder := 1
+	for _, p := range competing {
+		turnsPerOrder = max(turnsPerOrder, k.countCases(p))
+	}
 	forEachPermutation(competing, 0, func() {
-		// Twice, so that each order has an odd and an even turn: with and without the plugins.
-		restartInOrder(competing)
-		restartInOrder(competing)
+		for range turnsPerOrder {
+			restartInOrder(competing)
+		}
 	})
 	return results
 }
