@@ -107,7 +107,7 @@ func ignoredPathsStep(cause finding.Row, file string, lost []string) Step {
 	if n := len(lost) - limit; n > 0 {
 		ignored += fmt.Sprintf(" and %d more", n)
 	}
-	return Step{OK: true, cause: cause, Path: file, Warning: "the kubelet forgets " + ignored, ignored: ignored}
+	return Step{OK: true, cause: cause, Path: file, Warning: "the kubelet ignores " + ignored, ignored: ignored}
 }
 
 // checkFile fails the start if the kubelet refuses a state file, and otherwise passes the stage. The content is
