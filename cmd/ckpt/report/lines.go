@@ -29,10 +29,9 @@ func (l textPrinter) addFile(f File) error {
 	return err
 }
 
-// detailRows returns the rows below a file's sentence. A log or a file without read
-// permission gets the command to run next. A damaged file gets its best explanation and the fix. Any other gets its
-// first error or else its warnings: all with Strict, and otherwise only those about CPUs or devices that two pods hold,
-// or CPUs that are unassigned.
+// detailRows returns the rows below a file's sentence. A log or a file without read permission gets the command to run
+// next. A damaged file gets its best explanation and the fix. Any other gets its first error or else its warnings: all
+// with Strict, and otherwise only those about CPUs or devices that two pods hold, or CPUs that are unassigned.
 func (l textPrinter) detailRows(f File) (rows []page.Row) {
 	add := func(label, text string) { rows = append(rows, page.Row{Label: label, Text: text}) }
 	corrupt := f.Verdict.State == kubelet.StateCorrupt

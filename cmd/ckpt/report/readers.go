@@ -10,8 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// readers says which kubelet releases accept a file, refuse it, or ignore parts of it. That
-// is with the feature gates that the user gave, or else the defaults.
+// readers says which kubelet releases accept a file, refuse it, or ignore parts of it. That is with the feature gates
+// that the user gave, or else the defaults.
 type readers struct {
 	accept, refuse []string
 	// gated has the releases that accept it only with other gates, by [gateNames].

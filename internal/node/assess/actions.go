@@ -73,7 +73,7 @@ type Pod struct {
 	Static    bool   `json:"static,omitempty"`
 }
 
-// A phase is when an action is taken.
+// phase says when an action is taken, and so orders the instructions of an answer.
 type phase int
 
 // Pods leave while the old kubelet runs. The machine and the configuration come before the state
@@ -88,7 +88,8 @@ const (
 	restarting
 )
 
-// phase returns when the action is taken: by its kind, unless it revives the kubelet for a drain.
+// phase returns when the action is taken. That follows from its kind, except that actions which bring up a stopped
+// kubelet for a drain come first.
 func (a Action) phase() phase {
 	if a.beforeDrain {
 		return reviving
@@ -108,16 +109,18 @@ func (a Action) phase() phase {
 	return editing
 }
 
-// isSimulated reports whether the action changes a snapshot in a known way.
+// isSimulated reports whether the search can apply the action to a copy of the node. An alternative to the advised
+// actions is never applied.
 func (a Action) isSimulated() bool { return !a.Instead && (a.edit != nil || a.effect != nil) }
 
-// isFix reports whether the action is the run of ckpt fix that comes after all edits.
+// isFix reports whether the action is a plan's final run of ckpt fix, and not an alternative or a run that prepares a
+// drain.
 func (a Action) isFix() bool { return a.Kind == RunFix && !a.Instead && !a.beforeDrain }
 
 // evicts reports whether the action takes pods off the node in an orderly way.
 func (a Action) evicts() bool { return !a.Instead && (a.Kind == Drain || a.Kind == StopPods) }
 
-// actionID tells actions apart.
+// actionID is equal for two actions that are the same instruction in the same phase.
 type actionID struct {
 	phase phase
 	text  string
@@ -140,7 +143,8 @@ func asAlternatives(actions ...Action) []Action {
 	return actions
 }
 
-// commandAction returns the action that runs a shell command on the node.
+// commandAction returns the action that runs a shell command on the node. effect changes a snapshot as the command
+// would change the node.
 func commandAction(kind Kind, command string, effect func(*node.Snapshot)) Action {
 	return Action{Kind: kind, Text: command, Run: command, effect: effect}
 }
@@ -160,7 +164,7 @@ func (s *Scenario) onlineAction(cpus []int) Action {
 	return a
 }
 
-// podsOf names the holders in an action.
+// podsOf converts holders to the pods that an action lists, with their names and whether they are static.
 func (s *Scenario) podsOf(held []startup.Holder) (pods []Pod) {
 	for _, h := range held {
 		name := s.Node.Pods[h.Pod]

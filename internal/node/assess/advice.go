@@ -75,8 +75,8 @@ func (ad *Advice) lastResort() string {
 	return way
 }
 
-// addCostOfDeleting sets ad's File, Lost, Drain and Deleting to what pods would lose if the problem's state file
-// were deleted.
+// addCostOfDeleting adds to the advice what pods would lose if the problem's state file were deleted, and whether the
+// node would have to be drained first.
 func (r *Result) addCostOfDeleting(ad *Advice, o *occurrence) {
 	held, readable := r.Snapshot.Holders(o.File)
 	if len(held) == 0 && readable { // the file is missing, or lacks these pods

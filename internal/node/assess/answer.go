@@ -37,7 +37,7 @@ type Answer struct {
 	costs, notes, notesOnActions []string
 }
 
-// Problem is a cause of a bad outcome, with those of the answer's actions that are meant for it.
+// Problem is one cause of a bad outcome, with its wording and the actions that solve it.
 type Problem struct {
 	problem.Problem
 	Actions []Action
@@ -60,7 +60,7 @@ func (p *Problem) Message() string {
 	return cmp.Or(strings.Join(addOnce(addOnce(nil, p.headline, p.cause), p.details...), "; "), p.Finding.Message)
 }
 
-// lossOnceStarted describes a loss while something else keeps the kubelet from starting.
+// lossOnceStarted words a loss that pods will suffer only after another problem is solved: "once it starts, …".
 func (p *Problem) lossOnceStarted() string {
 	loss := "once it starts, it " + p.headline
 	if p.aboutPods {
@@ -108,8 +108,9 @@ func (s *Scenario) gap() *gap.Gap {
 	return g
 }
 
-// missingEvidence returns the gap that rules out an all-clear, apart from admission, or nil. If the question is about
-// one file, gaps that cannot affect that file are ignored.
+// missingEvidence returns the gap in the evidence that keeps the answer from being good, or nil. Doubts about the
+// admission of pods are left to admissionGap. If the question is about one file, gaps that cannot affect that file are
+// ignored.
 func (s *Scenario) missingEvidence() *gap.Gap {
 	// Only these two files depend on the machine and on what containers have.
 	aboutPinning := s.File == "" || s.File == startup.CPUManagerState || s.File == startup.MemoryManagerState
@@ -135,9 +136,9 @@ func isMachineGap(g *gap.Gap) bool {
 	return g.Part == gap.Machine || g.Part == gap.Memory || g.Part == gap.Cores
 }
 
-// missingPodEvidence returns a gap if pods may have CPU or memory assignments that cannot be seen: their state is in
-// another directory, is missing or may be deleted, or the pods cannot be listed. Without a static policy, now or
-// possibly before, only the first matters.
+// missingPodEvidence returns a gap if pods may have CPUs or memory that ckpt cannot see, and otherwise nil. That is so
+// if their state is in another directory. If a policy is or may have been static, it is also so if the pods cannot be
+// listed; and if it is static now, also if all state files are missing or a script may delete one.
 func (s *Scenario) missingPodEvidence() *gap.Gap {
 	n := s.Node
 	if n.StrayPods {
@@ -167,8 +168,8 @@ func (s *Scenario) hasAssignments() bool {
 	return slices.ContainsFunc(startup.StateFiles, func(f startup.StateFile) bool { return len(s.Node.AssignedPods(f.Name)) > 0 })
 }
 
-// IsLike reports whether the answers for two releases can be told as one: they have the same actions and, around these,
-// the same wording.
+// IsLike reports whether the answers for two releases can be printed as one. They must have the same actions, apart
+// from the release that ckpt fix is given, and otherwise the same wording.
 func (a *Answer) IsLike(b *Answer) bool {
 	return slices.EqualFunc(a.Actions, b.Actions, Action.isLike) && reflect.DeepEqual(a.wordingAroundActions(), b.wordingAroundActions())
 }
@@ -190,8 +191,8 @@ func (a *Answer) AdvisesFix() bool {
 	return slices.ContainsFunc(a.Actions, func(do Action) bool { return do.Kind == RunFix })
 }
 
-// NoteBeforeLoss says what to rule out before a loss is accepted, or is empty. A misspelt policy
-// field turns its manager off, and assignments can then be neither kept nor rebuilt.
+// NoteBeforeLoss returns advice to correct unknown fields of the configuration before accepting a loss, or "" if there
+// are none. A misspelt policy field turns its manager off, and assignments can then be neither kept nor rebuilt.
 func (a *Answer) NoteBeforeLoss() string {
 	if slices.ContainsFunc(a.found, func(p problem.Problem) bool { return p.Code == finding.FieldsIgnored.Code }) {
 		return "the configuration has unknown fields: if one is misspelt, correct it first, which may avoid this loss"

@@ -62,7 +62,8 @@ func areRefusedAlike(a, b problem.Problem) bool {
 	return a.Cause == b.Cause && lockedAlike && slices.Equal(a.Gate.Needs, b.Gate.Needs)
 }
 
-// gatesHeadline says how the kubelet refuses some gates, which is the same for all.
+// gatesHeadline returns the headline for feature gates that the kubelet refuses in the same way, such as
+// "feature gates A and B are unknown".
 func gatesHeadline(gates []problem.Problem) string {
 	var names []string
 	for _, p := range gates {
@@ -79,7 +80,8 @@ func gatesHeadline(gates []problem.Problem) string {
 	return subject + words.Plural(n, " is unknown", " are unknown")
 }
 
-// gatesCause says whether unknown gates are misspelt, were removed, or are too new; "" unless that is the same for all.
+// gatesCause returns the cause for unknown feature gates: they are misspelt, were removed, or are too new. It is "" for
+// gates that the kubelet knows, or if the cause is not the same for all.
 func gatesCause(gates []problem.Problem) string {
 	first, n := gates[0].Gate, len(gates)
 	differs := func(p problem.Problem) bool {
@@ -106,8 +108,8 @@ func (s *Scenario) enableGates(gates ...string) (actions []Action) {
 	return actions
 }
 
-// gateTurnedOff reports whether this release has a feature gate and it is off. It is false if a --set change gives the
-// gate its value.
+// gateTurnedOff reports whether this release has a feature gate and it is off, so that turning it on can be advised. It
+// is false if the user has set the gate with --set.
 func (s *Scenario) gateTurnedOff(gate string) bool {
 	return !s.asksAbout("featureGates."+gate) && config.KnowsGate(s.Start.Release, gate) && !s.gateOn(gate)
 }

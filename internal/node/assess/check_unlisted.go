@@ -109,8 +109,8 @@ func (s *Scenario) restoreAction(backup, file string) Action {
 	return s.fileAction(RestoreFile, file, command, func(n *node.Snapshot) { n.Files[file] = n.Backups[backup] })
 }
 
-// adviceWithoutBackup is what to do about pods if a file that is missing stays so. Only a kubelet
-// that runs can drain its node.
+// adviceWithoutBackup returns the instruction for the pods of a missing file of which there is no copy. If the kubelet
+// still runs, it can drain the node; otherwise the pods have to be restarted afterwards.
 func (s *Scenario) adviceWithoutBackup() string {
 	if s.Node.Kubelet.Running {
 		return "drain the node before the kubelet is restarted"
@@ -142,8 +142,8 @@ func startsWithoutAssignments(p problem.Problem) bool {
 	return false
 }
 
-// hidesReadmission reports whether other is a rejection or move at admission that only follows from own, a loss of CPU
-// or memory assignments.
-func hidesReadmission(own, other problem.Problem) bool {
-	return startsWithoutAssignments(own) && isReadmission(other)
+// hidesReadmission reports whether the other problem, a pod's rejection or move at admission, is only a consequence of
+// loss, by which the kubelet starts without CPU or memory assignments.
+func hidesReadmission(loss, other problem.Problem) bool {
+	return startsWithoutAssignments(loss) && isReadmission(other)
 }

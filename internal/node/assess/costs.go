@@ -33,8 +33,8 @@ func (s *Scenario) deletionAsChange(file string) *remedy.Change {
 	return &remedy.Change{File: file, Loses: held, Unread: !readable || s.Node.Directories[file], Idle: s.Node.Running.Idle()}
 }
 
-// harmsPods reports whether a change takes something from a pod. After an eviction, only pods count that the change
-// names and that may still run.
+// harmsPods reports whether a change takes something from a pod. In a scenario after an eviction, a pod only counts if
+// the change names it and it may still run.
 func (s *Scenario) harmsPods(c *remedy.Change) bool {
 	if s.evicted {
 		return c.Lossy() && slices.ContainsFunc(c.Loses, s.mayRun)
@@ -51,7 +51,9 @@ var holderKinds = map[kubelet.Kind]string{
 	kubelet.Allocated: "resized pods",
 }
 
-// lossClause says what some pods lose with a file. Without pods, it speaks of their kind.
+// lossClause says what pods lose if their entries in file are gone, such as
+// "prod/db may have to share memory with other pods". If pods is empty, the subject is a general one, such as
+// "pods with guaranteed memory".
 func (s *Scenario) lossClause(file string, pods []startup.Holder) string {
 	return cmp.Or(s.podsPhrase(pods), holderKinds[kubelet.KindOfName(file)]) + " " + problem.Loss(file)
 }

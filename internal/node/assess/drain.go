@@ -19,9 +19,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// evictionCandidates returns at most one candidate, which takes pods off the node: a drain if none has been made and it
-// may evict them, and otherwise stopping them one by one. Empty pods means that it is unknown which have to go. There
-// is no candidate if no kubelet can run to carry it out.
+// evictionCandidates returns the way to take pods off the node, as a list of at most one candidate. That is a drain, if
+// the plan has none yet and it may evict any of them; otherwise the pods are stopped by hand. An empty list of pods
+// means that it is unknown which have to go. There is no candidate if no kubelet can run to evict them.
 func (s *Scenario) evictionCandidates(pods []startup.Holder) []candidate {
 	access := s.original().accessForDrain()
 	remaining := slices.DeleteFunc(slices.Clone(pods), func(h startup.Holder) bool { return !s.mayRun(h) })
@@ -44,7 +44,8 @@ func (s *Scenario) evictionCandidates(pods []startup.Holder) []candidate {
 	return []candidate{{actions: slices.Concat(access.needs, evict)}}
 }
 
-// drainAccess says whether a kubelet is there to drain the node, and what that needs first.
+// drainAccess says whether the node can be drained, which needs a running kubelet, and which actions bring that kubelet
+// up first.
 type drainAccess struct {
 	possible bool
 	needs    []Action
@@ -66,9 +67,9 @@ func (s *Scenario) accessForDrain() drainAccess {
 	return *s.cache.drainAccess
 }
 
-// accessThroughInstalledKubelet returns whether the node can be drained with its present kubelet and settings, before
-// the planned change. If that kubelet is down, it can only if a simulated repair costs nothing; the result then lists
-// that repair and the start.
+// accessThroughInstalledKubelet says whether the node can be drained before a planned change, with the kubelet and the
+// settings that it has now. If that kubelet cannot start, a drain is only possible if a simulated repair costs nothing.
+// The result then has that repair and the start as its actions.
 func (s *Scenario) accessThroughInstalledKubelet() drainAccess {
 	installed := s.installedScenario()
 	if installed == nil || installed.Start.Error == "" { // nothing shows that it is down
@@ -137,7 +138,8 @@ func (s *Scenario) drainAction() Action {
 	return drain
 }
 
-// costOfDeleting says that pods without a controller do not come back; "" without pods.
+// costOfDeleting returns the sentence which warns that the given pods, which have no controller, will not come back
+// once kubectl deletes them. It is "" without pods.
 func (s *Scenario) costOfDeleting(bare []startup.Holder) string {
 	if len(bare) == 0 {
 		return ""
@@ -181,8 +183,8 @@ func (s *Scenario) removePods(n *node.Snapshot, leaves func(uid string) bool) {
 	}
 }
 
-// presumedRunning returns a substitute for the observation of a node whose cgroups are not known. In it, each pod that
-// may still run does, with containers of which nothing is known.
+// presumedRunning returns a stand-in for the observed pods of a node whose cgroups are not known. It presumes that
+// every pod runs that may still run, and that nothing is known of its containers.
 func (s *Scenario) presumedRunning() *holdings.Observed {
 	isPinned := func(c inventory.Container) bool { return !c.Assigned.CPUs.IsEmpty() || c.Assigned.Memory != nil }
 	o := &holdings.Observed{Alive: true}
@@ -199,8 +201,8 @@ func (s *Scenario) presumedRunning() *holdings.Observed {
 	return o
 }
 
-// cpuFileWithout returns cpu_manager_state as the installed kubelet writes it once some pods have left; nil if
-// that is not known.
+// cpuFileWithout returns the bytes of n's cpu_manager_state as the installed kubelet writes it after the pods have
+// ended for which leaves is true. It returns nil if the file is not intact, or cannot be encoded for that kubelet.
 func (s *Scenario) cpuFileWithout(n *node.Snapshot, leaves func(uid string) bool) []byte {
 	old, _ := n.IntactContent(startup.CPUManagerState).(*kubelet.CPUState)
 	if old == nil {

@@ -54,7 +54,8 @@ func (s *Scenario) removeAction(field string) Action {
 	return a
 }
 
-// editAction returns an edit of a field without its text, and the place to name in that.
+// editAction returns an action that edits a field of the configuration, still without its Text. where names the file or
+// other place of the edit, for the caller to use in that text.
 func (s *Scenario) editAction(kind Kind, field, value string) (a Action, where string) {
 	place := s.placeOf(field)
 	where, file := s.persistentLocation(place)
@@ -65,7 +66,8 @@ func (s *Scenario) editAction(kind Kind, field, value string) (a Action, where s
 // changing returns a candidate that consists of these actions.
 func changing(actions ...Action) candidate { return candidate{actions: actions} }
 
-// givingUp is changing for actions that give up what a setting was for, which the search ranks lower.
+// givingUp returns a candidate whose actions give up what a setting was for, such as removing an option. The search
+// prefers other candidates.
 func givingUp(actions ...Action) candidate { return candidate{actions: actions, concedes: true} }
 
 // noting returns the candidate with a note.
@@ -74,7 +76,8 @@ func (c candidate) noting(note string) candidate {
 	return c
 }
 
-// placeOf is where a field is set, or belongs. A kubelet without configuration files takes a flag.
+// placeOf returns the file or flag that sets a field now or, if none does, where it would be set. On a node without
+// configuration files that is a flag.
 func (s *Scenario) placeOf(field string) config.Place {
 	place := s.Node.Source.Place(field)
 	if place == (config.Place{}) && s.Node.Origin != node.Presumed && s.Node.Source.Dir == nil {
@@ -83,8 +86,8 @@ func (s *Scenario) placeOf(field string) config.Place {
 	return place
 }
 
-// persistentLocation returns where an operator changes a setting so that the node does not undo it, and the
-// same as a path if that is a file on the node.
+// persistentLocation says where an operator has to change the setting at place so that the node does not overwrite it.
+// where is a phrase for the instruction. file is the same as a path, or empty if the place is no file on the node.
 func (s *Scenario) persistentLocation(place config.Place) (where, file string) {
 	n := s.Node
 	file = place.File

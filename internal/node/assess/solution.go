@@ -22,7 +22,8 @@ type solution struct {
 	simulated bool
 }
 
-// solve searches for the way out of the scenario's problems, and describes them and those that they hide.
+// solve searches for the cheapest plan that solves the scenario's problems. It returns that plan as the answer presents
+// it: each problem in words, also those that show only on the way, and the actions with their costs and alternatives.
 func (s *Scenario) solve() solution {
 	x := newSearch(s)
 	best := x.cheapest(plan{}, nil)
@@ -38,33 +39,47 @@ func (s *Scenario) solve() solution {
 	for _, o := range best.met {
 		out.problems = append(out.problems, best.describe(o, fix))
 	}
-	actions := slices.DeleteFunc(best.actions(), Action.isFix)
-	actions = slices.Concat(s.settingActions(actions), actions, fix)
+	withoutFix := slices.DeleteFunc(best.actions(), Action.isFix)
+	out.actions = slices.Concat(s.settingActions(withoutFix), withoutFix, fix)
 	for i, st := range best.steps {
-		d := &out.problems[slices.IndexFunc(best.met, func(o obstacle) bool { return idOf(o.Problem) == idOf(st.Problem) })]
+		d := out.problemOf(st)
 		out.addCosts(st, d)
-		actions = append(actions, slices.DeleteFunc(slices.Clone(st.actions), func(a Action) bool { return !a.Instead })...)
-		for _, c := range st.candidates {
-			if c.offer == "" || c.offer == st.offer {
-				continue
-			}
-			if other := x.alternativeTo(best, i, c); other != nil {
-				d.note = c.offer + inOneLine(other)
-				out.notesOnActions = append(out.notesOnActions, d.note)
-				actions = append(actions, asAlternatives(other...)...)
-			}
-		}
+		out.addAlternatives(x, best, i, d)
 		if st.unsolved {
 			tried := x.whatWasTried(st)
 			out.notes, out.notesOnActions = addOnce(out.notes, tried), append(out.notesOnActions, tried)
 		}
 	}
-	out.actions = slices.CompactFunc(inOrder(actions), func(a, b Action) bool { return a.id() == b.id() && a.Instead == b.Instead })
+	out.actions = slices.CompactFunc(inOrder(out.actions), func(a, b Action) bool { return a.id() == b.id() && a.Instead == b.Instead })
 	out.addCostsOfDeleting()
 	return out
 }
 
-// addCostsOfDeleting says which pods the actions delete for good, or may. For an alternative, that is only a note.
+// problemOf returns the solution's description of the problem that a step of its plan deals with.
+func (out *solution) problemOf(st step) *Problem {
+	return &out.problems[slices.IndexFunc(out.problems, func(d Problem) bool { return idOf(d.Problem) == idOf(st.Problem) })]
+}
+
+// addAlternatives adds the actions that an operator can take instead of step i of the plan best. They are the
+// alternatives that the step itself has, and each other candidate that is to be offered and works in a simulation. Such
+// a candidate also becomes the note of d, the step's problem.
+func (out *solution) addAlternatives(x *search, best *trial, i int, d *Problem) {
+	st := best.steps[i]
+	out.actions = append(out.actions, slices.DeleteFunc(slices.Clone(st.actions), func(a Action) bool { return !a.Instead })...)
+	for _, c := range st.candidates {
+		if c.offer == "" || c.offer == st.offer {
+			continue
+		}
+		if other := x.alternativeTo(best, i, c); other != nil {
+			d.note = c.offer + inOneLine(other)
+			out.notesOnActions = append(out.notesOnActions, d.note)
+			out.actions = append(out.actions, asAlternatives(other...)...)
+		}
+	}
+}
+
+// addCostsOfDeleting adds a cost for each action that deletes pods which will not come back. If the action is only an
+// alternative, or the pods only may not come back, it adds a note instead.
 func (out *solution) addCostsOfDeleting() {
 	for _, a := range out.actions {
 		if a.Instead {
@@ -76,7 +91,8 @@ func (out *solution) addCostsOfDeleting() {
 	}
 }
 
-// leftToOperator returns the plan for a search that has found none.
+// leftToOperator returns a plan that leaves every obstacle to the operator. It is the fallback if the search finds no
+// plan.
 func (s *Scenario) leftToOperator() *trial {
 	t := &trial{prepared: s, fixed: s}
 	for _, o := range s.obstacles() {
@@ -85,9 +101,9 @@ func (s *Scenario) leftToOperator() *trial {
 	return t
 }
 
-// addFixCosts adds to out.costs what the trial's ckpt fix takes from pods, and returns that command, or nil if the
-// trial needs none. The command gets --allow-loss if a change is lossy, or if it restarts a running kubelet into an
-// outcome that is not good.
+// addFixCosts adds what the trial's ckpt fix takes from pods to the solution's costs. It returns that command as a list
+// of one action, or nil if the trial needs none. The command gets --allow-loss if a change is lossy, or if it restarts
+// a running kubelet into an outcome that is not good.
 func (out *solution) addFixCosts(t *trial) []Action {
 	if t.fix == nil {
 		return nil
@@ -127,9 +143,9 @@ func (t *trial) lossyChanges() []remedy.Change {
 	})
 }
 
-// addCosts adds to out.costs what a step takes from pods other than by ckpt fix: a loss that stays and that the first
-// line does not name, or a deleted file. In the first case it clears the cause in d, the step's problem, which the cost
-// now states.
+// addCosts adds what a step takes from pods, other than by ckpt fix, to the solution's costs. That is either a deleted
+// file, or a loss that is accepted and that the answer's first line does not name. For such a loss it clears the cause
+// in d, the step's problem, since the cost now says the same.
 func (out *solution) addCosts(st step, d *Problem) {
 	switch {
 	case st.endures && (d.headline == "" || st.at.original().stops()): // the first line does not say it
@@ -146,8 +162,9 @@ func (s *Scenario) stops() bool {
 	return slices.ContainsFunc(decisiveProblems(s.problems()), func(p problem.Problem) bool { return p.Stops })
 }
 
-// describe returns the wording of an obstacle that the plan has met, with the actions and notes of the steps for it,
-// and the pods that lose by the repair of its file. fix is the plan's final ckpt fix, which replaces that of a step.
+// describe returns the obstacle o as the answer presents it: its wording, the actions and notes of the plan's steps for
+// it, and the pods that lose by the repair of its file. If a step runs ckpt fix, that is replaced by fix, the plan's
+// final command.
 func (t *trial) describe(o obstacle, fix []Action) Problem {
 	d := o.at.describe(o.Problem)
 	if o.at != o.at.original() {
@@ -169,20 +186,20 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 	return d
 }
 
-// wordAsHidden rewords a problem that shows only after other repairs, so that the answer's first line does not present
-// it as the node's present state. stops says whether the kubelet fails as the node is now.
-func (t *trial) wordAsHidden(d Problem, stops bool) Problem {
+// wordAsHidden rewords a problem d that shows only after other repairs, so that the answer's first line does not
+// present it as the node's present state. stopsNow says whether the kubelet fails to start on the node as it is.
+func (t *trial) wordAsHidden(d Problem, stopsNow bool) Problem {
 	followsFromOther := slices.ContainsFunc(t.met, func(o obstacle) bool { return d.FollowsFrom(o.Problem) })
 	switch {
-	case !d.Stops && (stops || isReadmission(d.Problem)): // the words can stay
+	case !d.Stops && (stopsNow || isReadmission(d.Problem)): // the words can stay
 	case !d.Stops:
 		d.headline = ""
 	case d.File == "" || followsFromOther:
 		d = Problem{Problem: d.Problem}
-	case !stops: // the kubelet starts as long as a file is missing
+	case !stopsNow: // the kubelet starts as long as a file is missing
 		d = Problem{Problem: d.Problem, cause: d.headline}
 	}
-	d.Stops = d.Stops && stops
+	d.Stops = d.Stops && stopsNow
 	return d
 }
 

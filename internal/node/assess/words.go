@@ -59,9 +59,9 @@ func (s *Scenario) wordAnswer(a *Answer) Wording {
 	return w
 }
 
-// wordBad returns the text of a bad outcome: first line, causes, costs and instructions. with is " with SETTINGS",
-// or empty.
-func (s *Scenario) wordBad(a *Answer, with string) Wording {
+// wordBad returns the text of a bad outcome: first line, causes, costs and instructions. withSettings names the --set
+// changes in the first line, as in " with maxPods=50", and is empty without any.
+func (s *Scenario) wordBad(a *Answer, withSettings string) Wording {
 	w := Wording{Fix: instructionTexts(a.Actions), Costs: a.costs}
 	var stop, lose []string
 	all := mergeGateProblems(a.Problems)
@@ -84,11 +84,11 @@ func (s *Scenario) wordBad(a *Answer, with string) Wording {
 	w.Clauses = addOnce(slices.Clone(stop), lose...)
 	switch {
 	case a.Stops:
-		w.Sentence = " will not start" + with + ": " + strings.Join(stop, ", and ") + "."
+		w.Sentence = " will not start" + withSettings + ": " + strings.Join(stop, ", and ") + "."
 	case a.Start.Undecided != "":
-		w.Sentence = " may " + s.startVerb() + with + ", but " + strings.Join(lose, ", and ") + "."
+		w.Sentence = " may " + s.startVerb() + withSettings + ", but " + strings.Join(lose, ", and ") + "."
 	default:
-		w.Sentence = " will " + s.startVerb() + with + ", but " + strings.Join(lose, ", and ") + "."
+		w.Sentence = " will " + s.startVerb() + withSettings + ", but " + strings.Join(lose, ", and ") + "."
 	}
 	if a.Gap != nil {
 		w.Notes = append(w.Notes, uncheckedNote(a.Gap))
@@ -96,7 +96,8 @@ func (s *Scenario) wordBad(a *Answer, with string) Wording {
 	return w
 }
 
-// startVerb is "start", and names the manager if only one was simulated.
+// startVerb returns what the kubelet does in the first line of an answer: "start" or, if only one manager was
+// simulated, for example "start its CPU manager".
 func (s *Scenario) startVerb() string {
 	switch s.Node.Only {
 	case kubelet.CPU:
@@ -107,7 +108,8 @@ func (s *Scenario) startVerb() string {
 	return "start"
 }
 
-// uncheckedNote says what an answer does not cover.
+// uncheckedNote returns the note that says what a gap has kept from being checked, such as
+// "not checked against the machine: REASON".
 func uncheckedNote(g *gap.Gap) string {
 	switch g.Part {
 	case gap.Machine, gap.Cores, gap.Memory:
@@ -120,20 +122,20 @@ func uncheckedNote(g *gap.Gap) string {
 	return "not checked any further: " + g.Err.Error()
 }
 
-// wordUnknown returns the text of an unknown outcome: what is certain, what is missing, and how to get it. with is
-// as in wordBad.
-func (s *Scenario) wordUnknown(g *gap.Gap, with string) Wording {
+// wordUnknown returns the text of an outcome that is unknown because of the gap g: what is certain, what is missing,
+// and how to get it. withSettings names the --set changes in the first line, as in " with maxPods=50".
+func (s *Scenario) wordUnknown(g *gap.Gap, withSettings string) Wording {
 	why := g.Err.Error()
-	w := Wording{Clauses: []string{why}, Sentence: " cannot be judged" + with + ": " + why + "."}
+	w := Wording{Clauses: []string{why}, Sentence: " cannot be judged" + withSettings + ": " + why + "."}
 	nodeShowsMore := (s.Copied && s.lacksLiveEvidence()) || !s.Node.Live
 	if nodeShowsMore && g.Part != gap.Model {
 		w.Next = s.verifyCommandOnNode()
 	}
 	switch g.Part {
 	case gap.Machine, gap.Memory:
-		w.Sentence = " will accept these files" + with + "; whether they fit the machine is unknown: " + why + "."
+		w.Sentence = " will accept these files" + withSettings + "; whether they fit the machine is unknown: " + why + "."
 	case gap.Pods, gap.Runtime, gap.Admission:
-		w.Sentence = " will " + s.startVerb() + with + "; whether pods keep what they hold is unknown: " + why + "."
+		w.Sentence = " will " + s.startVerb() + withSettings + "; whether pods keep what they hold is unknown: " + why + "."
 	case gap.Config:
 		if g.Path == node.ConfigFile && !s.Copied {
 			w.Next = s.verifyCommand() + " --config FILE"
@@ -146,22 +148,22 @@ func (s *Scenario) wordUnknown(g *gap.Gap, with string) Wording {
 	return w
 }
 
-// wordGood returns the text of a good outcome, with notes on overriding flags and on what a planned release
-// changes. with is as in wordBad.
-func (s *Scenario) wordGood(with string) (w Wording) {
+// wordGood returns the text of a good outcome, with notes on flags that override a --set change and on what a planned
+// release changes. withSettings names the --set changes in the first line, as in " with maxPods=50".
+func (s *Scenario) wordGood(withSettings string) (w Wording) {
 	switch n := s.Node; {
 	case s.File != "" && n.Only == "" && !s.Start.Reads(s.File):
-		w.Sentence = " does not read " + s.File + with + "."
+		w.Sentence = " does not read " + s.File + withSettings + "."
 	case s.File != "":
-		w.Sentence = " will accept " + s.File + with + "."
+		w.Sentence = " will accept " + s.File + withSettings + "."
 	case n.Only != "":
-		w.Sentence = " will " + s.startVerb() + with + "; nothing else was checked."
+		w.Sentence = " will " + s.startVerb() + withSettings + "; nothing else was checked."
 	case len(n.Files) == 0 && !n.HadPods && !n.Running.Idle():
-		w.Sentence = " will start" + with + "; there is no state yet."
+		w.Sentence = " will start" + withSettings + "; there is no state yet."
 	case n.Running.Idle() || !s.hasAssignments() || s.mismatched:
-		w.Sentence = " will start" + with + "."
+		w.Sentence = " will start" + withSettings + "."
 	default:
-		w.Sentence = " will start" + with + "; all pods keep what they hold."
+		w.Sentence = " will start" + withSettings + "; all pods keep what they hold."
 	}
 	for _, a := range s.settingActions(nil) {
 		if s.Node.Source.Place(a.Field).Flag != "" {
@@ -180,7 +182,8 @@ func (s *Scenario) wordGood(with string) (w Wording) {
 	return w
 }
 
-// dependsOnRelease is the answer for a node on which the known releases do not agree.
+// dependsOnRelease returns the unknown answer for a node whose release is not known, if the known releases get
+// different answers. It quotes the worst of those as an example.
 func dependsOnRelease(worst *Answer) *Answer {
 	const why = "the answer depends on the kubelet's release, which is unknown"
 	example := fmt.Sprintf("%s (for %s, %s)", why, worst.Release, strings.Join(worst.Clauses, ", and "))
@@ -188,7 +191,8 @@ func dependsOnRelease(worst *Answer) *Answer {
 		Wording: Wording{Sentence: " cannot be judged: " + why + ".", Clauses: []string{example}}}
 }
 
-// instructionTexts are actions as people read them, with one line for all keys that are removed from one field.
+// instructionTexts returns the text of each action, without the alternatives. Actions that remove keys from the same
+// field share one text.
 func instructionTexts(actions []Action) (texts []string) {
 	keys, lines := map[string][]string{}, map[string]int{} // by their lead
 	for _, a := range actions {
@@ -255,7 +259,8 @@ func cpusPhrase(cpus []int) string {
 	return words.Plural(len(cpus), "CPU ", "CPUs ") + cpulist.New(cpus).String()
 }
 
-// KindName says what a kind of file holds; "" if it is none of the kubelet.
+// KindName returns the name of a kind of state file for sentences, such as "CPU manager state". It is "" for a kind
+// that is not the kubelet's.
 func KindName(kind kubelet.Kind) string { return kindNames[kind] }
 
 var kindNames = map[kubelet.Kind]string{
