@@ -16,6 +16,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint"
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/filestore"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/migrate"
 )
 
@@ -155,7 +156,7 @@ func TestDamagedState1(t *testing.T) {
 		o := checkpoint.Options[stored[sized]]{Version: stored3}
 		want, _, err := loadText(t, text, o)
 		must(t, err)
-		for i := range text {
+		for i := 0; i < len(text); i += effort.Every(1) {
 			flipped := bytes.Clone(text)
 			flipped[i] ^= 1
 			for _, o.NoFallBack = range []bool{false, true} {

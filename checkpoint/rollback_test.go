@@ -19,6 +19,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/checkpointtest"
 	"github.com/kubeckpt/ckpt/filestore"
 	"github.com/kubeckpt/ckpt/internal/state/statefile"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/migrate"
 )
 
@@ -104,7 +105,7 @@ func TestDamageBesideAnExport(t *testing.T) {
 		disk := afero.NewMemMapFs()
 		must(t, a.port.update(disk, add("a", "b")))
 		file := fileOn(t, disk)
-		for i := range file {
+		for i := 0; i < len(file); i += effort.Every(1) {
 			for _, bit := range []byte{1, 2, 0x20} {
 				damaged := bytes.Clone(file)
 				damaged[i] ^= bit

@@ -46,7 +46,7 @@ func TestPowerCutsBeforeRollback(t *testing.T) {
 		t.Skip(err)
 	}
 	defer func() { must(t, disk.Close()) }()
-	for round := range effort.Times(len(adoptions)) {
+	for round := range len(adoptions) * effort.Times(1) {
 		a, confirmed := adoptions[round%len(adoptions)], uidsOf("old")
 		node := &rootedFs{afero.NewOsFs(), filepath.Join(disk.Dir(), strconv.Itoa(round))}
 		must(t, os.Mkdir(node.root, 0o755))

@@ -13,6 +13,7 @@ import (
 	"k8s.io/utils/dump"
 
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 type (
@@ -87,7 +88,7 @@ func TestRandomValues(t *testing.T) {
 		reflect.TypeFor[*knownCPUv2](), reflect.TypeFor[*knownMemoryV2](), reflect.TypeFor[knownDevices](),
 		reflect.TypeFor[*knownDRA](), reflect.TypeFor[cells](), reflect.TypeFor[scalars](), reflect.TypeFor[[]byte](),
 	} {
-		for range 200 {
+		for range 200 / effort.Every(1) {
 			var v reflect.Value
 			if typ == reflect.TypeFor[cells]() { // quick has no values of interfaces
 				c := cells{Any: r.Intn(5)}

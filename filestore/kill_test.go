@@ -126,13 +126,13 @@ func kill(dir string, p *progress, call int, after bool) error {
 func TestKill(t *testing.T) {
 	dir := t.TempDir()
 	p := progress{now: contents{}}
-	n := effort.Times(20)
+	n := 20 * effort.Times(1)
 	for range n {
 		must(t, kill(dir, &p, 0, false))
 	}
 	t.Logf("%d kills, %d steps", n, p.next)
 	// At each call of the first steps; Open makes some of them.
-	for call := 6; call < 6+min(120, effort.Times(20)); call++ {
+	for call := 6; call < 6+min(120, n); call++ {
 		for _, after := range []bool{false, true} {
 			dir := t.TempDir()
 			p := progress{now: contents{}}

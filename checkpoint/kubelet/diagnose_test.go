@@ -5,6 +5,8 @@ import (
 	"context"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // Edits as people and disks make them, each with what must be found first.
@@ -43,7 +45,7 @@ func TestDiagnose(t *testing.T) {
 
 // A good file needs no explanation.
 func TestDiagnoseGood(t *testing.T) {
-	for _, g := range goldens(t) {
+	for _, g := range effort.Some(goldens(t)) {
 		blob := g.read(t)
 		v := Judge(blob, g.options())
 		if v.State != StateOK {

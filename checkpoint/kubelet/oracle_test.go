@@ -32,13 +32,13 @@ func (j *judged) options() Options {
 
 func readJudged(t testing.TB, file string) []judged {
 	t.Helper()
-	return readLines[judged](t, file)
+	return readEvery[judged](t, file, 1)
 }
 
-// readLines reads recorded answers, of which there must be some.
-func readLines[T any](t testing.TB, file string) []T {
+// readEvery reads every nth of the recorded answers, of which there must be some.
+func readEvery[T any](t testing.TB, file string, n int) []T {
 	t.Helper()
-	all, err := oracle.ReadLines[T](file)
+	all, err := oracle.ReadEvery[T](file, n)
 	if err != nil || len(all) == 0 {
 		t.Fatalf("%s: %d lines, %v", file, len(all), err)
 	}
@@ -129,7 +129,7 @@ func TestMutations(t *testing.T) {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".jsonl.gz"), func(t *testing.T) {
 			t.Parallel()
 			bases := map[string]map[string]string{} // many mutations are of one file
-			for _, j := range effort.Sample(readJudged(t, file)) {
+			for _, j := range readEvery[judged](t, file, effort.Every(4)) {
 				key := fmt.Sprint(j.Base, j.options())
 				if bases[key] == nil {
 					bases[key] = map[string]string{}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 func wrapLines(s string, width int, lineBreak string) string {
@@ -23,7 +25,7 @@ func asUTF16(s string, order binary.AppendByteOrder) string {
 }
 
 func TestPasted(t *testing.T) {
-	for _, name := range append([]string{"allocated/1.38/pod-web.json"}, byteGoldens...) {
+	for _, name := range append([]string{"allocated/1.38/pod-web.json"}, effort.Some(byteGoldens)...) {
 		g := goldenByFile(t, name)
 		file := string(g.read(t))
 		var indented bytes.Buffer

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // readAny is the typed reader of a kind, with its type forgotten.
@@ -35,7 +36,7 @@ func readAny(k Kind, blob []byte) (state any, r Reading, err error) {
 // Every file of every kubelet is read, as what Judge says it is; and what the
 // kubelet that wrote it held then is in the state.
 func TestReadGoldens(t *testing.T) {
-	for _, g := range goldens(t) {
+	for _, g := range effort.Some(goldens(t)) {
 		v := Judge(g.read(t), Options{Kind: g.Kind})
 		st, r, err := readAny(g.Kind, g.read(t))
 		if r.Format != v.Format || r.State != v.State || !reflect.DeepEqual(st, v.Content) {

@@ -31,7 +31,7 @@ type startCase struct {
 // by our checks.
 func TestChecksAgainstStarts(t *testing.T) {
 	states := 0
-	for _, c := range readLines[startCase](t, filepath.Join(testdata, "start", "cases.jsonl.gz")) {
+	for _, c := range readEvery[startCase](t, filepath.Join(testdata, "start", "cases.jsonl.gz"), 1) {
 		k := testedKind(c.Kind)
 		for _, kub := range c.Kubelets {
 			if !kub.Accepted || kub.Stage != "started" || len(kub.State) < 3 {
@@ -65,7 +65,7 @@ func TestProblemsAgainstStarts(t *testing.T) {
 	const unfit = "cpu/pod-level-off/pod-extra-cpu"
 	problems, harmless := 0, 0
 	for _, name := range []string{"cases.jsonl.gz", "extra.jsonl.gz"} {
-		for _, c := range effort.Sample(readLines[startCase](t, filepath.Join(testdata, "start", name))) {
+		for _, c := range readEvery[startCase](t, filepath.Join(testdata, "start", name), effort.Every(4)) {
 			gates := map[string]bool{}
 			for gate := range strings.SplitSeq(c.Gates, ",") {
 				if on, set := strings.CutSuffix(gate, "=true"); set {

@@ -64,6 +64,7 @@ func TestScripts(t *testing.T) {
 			env.Setenv("KUBELETS", filepath.Join(testdata, "kubelets"))
 			env.Setenv("TESTDATA", testdata)
 			env.Setenv("EDITED", filepath.Join(testdata, "edited"))
+			env.Setenv("GOGC", "1000") // as effort.RelaxGC
 			env.Values[snapshotsKey{}] = make(map[string]seen)
 			return nil
 		},

@@ -23,7 +23,8 @@ func TestSystemd(t *testing.T) {
 	}
 	t.Parallel() // it mostly waits
 	bin := t.TempDir() + "/ckpt"
-	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", bin, ".").CombinedOutput(); err != nil {
+	// Unlike go build, go run keeps the linked program in its cache.
+	if out, err := exec.Command("go", "run", "-exec=cp", ".", bin).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)

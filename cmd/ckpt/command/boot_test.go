@@ -4,6 +4,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,11 +32,14 @@ func TestBoot(t *testing.T) {
 		t.Skip("makes a hundred nodes")
 	}
 	t.Parallel()
-	healed, left := 0, ""
-	for _, s := range fakenode.Situations {
-		if s.Args != "" {
-			continue
+	healed := 0
+	situations := slices.DeleteFunc(slices.Clone(fakenode.Situations), func(s fakenode.Situation) bool { return s.Args != "" })
+	for _, title := range leftAfterBoot {
+		if !slices.ContainsFunc(situations, func(s fakenode.Situation) bool { return s.Title == title }) {
+			t.Errorf("no situation is called %q", title)
 		}
+	}
+	for _, s := range effort.Some(situations) {
 		n := newFakeNode(t)
 		s.Make(n)
 		afterBoot(n)
@@ -47,6 +51,7 @@ func TestBoot(t *testing.T) {
 		if changed {
 			now, _, _ = run(0, nil, "verify", "--root", dir)
 		}
+		left := false
 		switch {
 		case code != exitGood, now != exitGood:
 			t.Errorf("%s: exit code %d, then %d\n%s%s", s.Title, code, now, said, errs)
@@ -57,24 +62,31 @@ func TestBoot(t *testing.T) {
 		case changed:
 			healed++
 		case !strings.Contains(strings.Split(said, "\n")[0], " will start"):
-			left += s.Title + "\n"
+			left = true
+		}
+		if want := slices.Contains(leftAfterBoot, s.Title); left != want {
+			t.Errorf("%s: left to a person: %t, want %t\n%s", s.Title, left, want, said)
 		}
 	}
-	if want := `A directory in the place of a file
-The CPUs cannot be read
-No CPU reserved for the static policy
-An entry of reservedMemory deleted
-A policy misspelt
-Two problems, two fixes
-A policy misspelt hides that a CPU of a pod is offline
-A CPU of a pod reserved and offline
-A CPU of a pod gone, and a feature gate misspelt
-A flag that is gone
-A configuration that is not YAML
-A kubelet that is not found
-`; left != want || healed < 35 {
-		t.Errorf("%d nodes are healed, but not\n%s", healed, left)
+	if healed < 35/effort.Every(1) {
+		t.Errorf("only %d nodes are healed", healed)
 	}
+}
+
+// leftAfterBoot are the situations that ckpt fix --boot does not mend.
+var leftAfterBoot = []string{
+	"A directory in the place of a file",
+	"The CPUs cannot be read",
+	"No CPU reserved for the static policy",
+	"An entry of reservedMemory deleted",
+	"A policy misspelt",
+	"Two problems, two fixes",
+	"A policy misspelt hides that a CPU of a pod is offline",
+	"A CPU of a pod reserved and offline",
+	"A CPU of a pod gone, and a feature gate misspelt",
+	"A flag that is gone",
+	"A configuration that is not YAML",
+	"A kubelet that is not found",
 }
 
 // A kubelet that is only started again finds its files as they were.

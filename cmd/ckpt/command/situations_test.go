@@ -64,7 +64,7 @@ func verifyShared(t *testing.T, s fakenode.Situation) verified {
 	return v
 }
 
-// isSampled reports whether a test takes a situation. Each test takes its own quarter, which new
+// isSampled reports whether a test takes a situation. Each test takes its own share, which new
 // situations do not shift, and all from CKPT_EFFORT=3 on.
 func isSampled(t *testing.T, s fakenode.Situation) bool {
 	return int(sha256.Sum256([]byte(t.Name() + s.Title))[0])%effort.Every(4) == 0

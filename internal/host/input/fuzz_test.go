@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // maze is a root with three links that can be made to say anything.
@@ -83,7 +85,7 @@ func TestRandomPaths(t *testing.T) {
 		}
 		return spell(b)
 	}
-	for range 3000 {
+	for range 3000 / effort.Every(1) {
 		m.try(t, random(), random(), random(), random())
 	}
 }

@@ -2,15 +2,14 @@ package admission
 
 import (
 	"cmp"
-	"compress/gzip"
 	"encoding/json"
 	"flag"
 	"fmt"
-	"os"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -22,6 +21,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/oracle"
 )
 
 var recordings = flag.String("recordings", "../../../testdata/admission.jsonl.gz", "what tools/live -restarts -record wrote, gzipped")
@@ -75,29 +75,23 @@ func (h hardware) machine() machine.Machine {
 	return m
 }
 
-func readRecordings(t testing.TB, offers bool) (all []*recording) {
-	file, err := os.Open(*recordings)
+// decodeRecordings decodes the file once for all tests, so none may change what it returns.
+var decodeRecordings = sync.OnceValues(func() ([]*recording, error) { return oracle.ReadLines[*recording](*recordings) })
+
+func readRecordings(t testing.TB, offers bool) (some []*recording) {
+	all, err := decodeRecordings()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer file.Close()
-	text, err := gzip.NewReader(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for d := json.NewDecoder(text); d.More(); {
-		r := new(recording)
-		if err := d.Decode(r); err != nil {
-			t.Fatal(err)
-		}
+	for _, r := range all {
 		if offers == (r.Offered != nil) && r.Failure == "" {
-			all = append(all, r)
+			some = append(some, r)
 		}
 	}
-	if len(all) == 0 {
+	if len(some) == 0 {
 		t.Fatal("no recordings")
 	}
-	return all
+	return some
 }
 
 func (r *recording) question() *startup.Input {

@@ -39,9 +39,13 @@ func runCkpt(args ...string) (code int, stdout, stderr string) {
 // TestSituations holds the decisions about each situation, without their wording.
 func TestSituations(t *testing.T) {
 	const golden = "testdata/situations.txt"
-	decisions := make([]string, len(fakenode.Situations))
+	situations := fakenode.Situations
+	if !*update {
+		situations = effort.Some(situations)
+	}
+	decisions := make([]string, len(situations))
 	t.Run("all", func(t *testing.T) {
-		for i, s := range fakenode.Situations {
+		for i, s := range situations {
 			t.Run(s.Title, func(t *testing.T) {
 				t.Parallel()
 				decisions[i] = decide(t, s)
@@ -57,6 +61,14 @@ func TestSituations(t *testing.T) {
 	want, err := os.ReadFile(golden)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if len(situations) < len(fakenode.Situations) {
+		for _, part := range decisions {
+			if !strings.Contains(string(want), part) {
+				t.Errorf("%s does not have this; CKPT_EFFORT=1 shows the difference:\n%s", golden, part)
+			}
+		}
+		return
 	}
 	if diff := cmp.Diff(strings.Split(string(want), "\n"), strings.Split(got, "\n")); diff != "" {
 		t.Errorf("decisions differ from %s (-want +got):\n%s", golden, diff)

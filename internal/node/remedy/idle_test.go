@@ -15,7 +15,7 @@ import (
 // machine, at no cost.
 func TestFindIdle(t *testing.T) {
 	did := map[string]int{}
-	for i := range effort.Times(100) / effort.Every(4) {
+	for i := range max(25, effort.Times(100)/effort.Every(4)) {
 		r := rand.New(rand.NewPCG(7, uint64(i)))
 		q := healthy(t)
 		q.Running = new(startup.Running)

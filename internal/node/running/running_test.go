@@ -17,6 +17,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 const (
@@ -206,7 +207,7 @@ func TestLessEvidence(t *testing.T) {
 				paths[file] = true
 			}
 		}
-		for lost := range paths {
+		for _, lost := range effort.Some(slices.Sorted(maps.Keys(paths))) {
 			missing, unreadable := newNode(l), newNode(l)
 			maps.DeleteFunc(missing.files, func(file, _ string) bool { return below(file, lost) })
 			unreadable.denied = lost

@@ -2,6 +2,7 @@ package startup_test
 
 import (
 	"bufio"
+	"bytes"
 	"compress/gzip"
 	"encoding/json"
 	"os"
@@ -80,12 +81,16 @@ func TestRecordedConfigs(t *testing.T) {
 	lines.Buffer(nil, 1<<20)
 	answers := 0
 	for n := 0; lines.Scan(); n++ {
+		step := effort.Every(5)
+		if bytes.Contains(lines.Bytes(), []byte(`"fixed-`)) { // made by hand, not at random
+			step = effort.Every(1)
+		}
+		if n%step != 0 {
+			continue
+		}
 		var r recordedConfig
 		if err := json.Unmarshal(lines.Bytes(), &r); err != nil {
 			t.Fatal(err)
-		}
-		if !strings.HasPrefix(r.ID, "fixed-") && n%effort.Every(5) != 0 {
-			continue
 		}
 		q := startup.Input{Config: r.source().Config(), Lenient: true, Machine: machine.Machine{CPUs: 1, MemoryCapacity: 1 << 30}}
 		for _, k := range r.Kubelets {
@@ -106,7 +111,7 @@ func TestRecordedConfigs(t *testing.T) {
 			}
 		}
 	}
-	if answers < 1000 {
+	if answers < 1000/effort.Every(1) {
 		t.Errorf("%d answers", answers)
 	}
 }

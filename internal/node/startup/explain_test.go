@@ -49,7 +49,7 @@ func TestEveryFailureHasAdvice(t *testing.T) {
 	codes := map[string]int{}
 	for _, r := range readRecorded(t, filepath.Join(recordings, "cases.jsonl.gz")) {
 		for i, k := range r.Kubelets {
-			if (i+len(r.ID))%effort.Every(5) != 0 {
+			if (i+len(r.ID))%effort.Every(4) != 0 {
 				continue
 			}
 			answers, report := explain(t, r, k.Version)

@@ -1,5 +1,5 @@
-// Package effort scales randomized and sampled tests, which are small by default. With
-// CKPT_EFFORT=20, they try twenty times as many cases.
+// Package effort scales randomized and sampled tests. Their numbers hold for CKPT_EFFORT=1, and
+// CKPT_EFFORT=20 tries twenty times as many cases. Without the variable, a third is tried.
 package effort
 
 import (
@@ -9,23 +9,35 @@ import (
 	"strconv"
 )
 
-func factor() int {
+// factor returns the effort as a fraction.
+func factor() (times, per int) {
 	n, err := strconv.Atoi(os.Getenv("CKPT_EFFORT"))
-	if err != nil {
-		return 1
+	if err != nil || n < 1 {
+		return 1, 3
 	}
-	return max(n, 1)
+	return n, 1
 }
 
-// Times returns how often to do what is usually done n times.
-func Times(n int) int { return n * factor() }
+// Times scales a number of cases. It rounds up, so Times(1) is never less than 1.
+func Times(n int) int {
+	times, per := factor()
+	return (n*times + per - 1) / per
+}
 
-// Every returns the step through cases of which usually every nth is tried.
-func Every(n int) int { return max(n/factor(), 1) }
+// Every scales the step through cases of which every nth is tried.
+func Every(n int) int {
+	times, per := factor()
+	return max(n*per/times, 1)
+}
 
-// Sample returns every fourth case, and all from CKPT_EFFORT=3 on.
-func Sample[T any](all []T) (some []T) {
-	for i := 0; i < len(all); i += Every(4) {
+// Sample returns the cases at a step of Every(4): all from CKPT_EFFORT=3 on.
+func Sample[T any](all []T) []T { return atStep(all, Every(4)) }
+
+// Some returns the cases at a step of Every(1): all with any CKPT_EFFORT.
+func Some[T any](all []T) []T { return atStep(all, Every(1)) }
+
+func atStep[T any](all []T, step int) (some []T) {
+	for i := 0; i < len(all); i += step {
 		some = append(some, all[i])
 	}
 	return some

@@ -12,7 +12,7 @@ func UseTmpfs() {
 	var fs syscall.Statfs_t
 	usable := syscall.Statfs(dir, &fs) == nil && syscall.Access(dir, writable) == nil &&
 		fs.Flags&syscall.MS_NOEXEC == 0 && fs.Bavail*uint64(fs.Bsize) >= room
-	if usable && factor() == 1 && os.Getenv("TMPDIR") == "" {
+	if usable && Times(1) == 1 && os.Getenv("TMPDIR") == "" {
 		os.Setenv("TMPDIR", dir)
 	}
 }

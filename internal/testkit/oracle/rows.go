@@ -55,7 +55,10 @@ func (r *Row) SetBlob(b []byte) {
 func ReadRows(path string) ([]Row, error) { return ReadLines[Row](path) }
 
 // ReadLines reads a compressed file of one JSON value a line.
-func ReadLines[T any](path string) ([]T, error) {
+func ReadLines[T any](path string) ([]T, error) { return ReadEvery[T](path, 1) }
+
+// ReadEvery is ReadLines for every nth line. It does not decode the others.
+func ReadEvery[T any](path string, n int) ([]T, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -68,10 +71,13 @@ func ReadLines[T any](path string) ([]T, error) {
 	var rows []T
 	lines := bufio.NewScanner(z)
 	lines.Buffer(nil, 64<<20)
-	for lines.Scan() {
+	for i := 0; lines.Scan(); i++ {
+		if i%n != 0 {
+			continue
+		}
 		var r T
 		if err := json.Unmarshal(lines.Bytes(), &r); err != nil {
-			return nil, fmt.Errorf("%s:%d: %w", path, len(rows)+1, err)
+			return nil, fmt.Errorf("%s:%d: %w", path, i+1, err)
 		}
 		rows = append(rows, r)
 	}

@@ -1,0 +1,12 @@
+package repair
+
+import (
+	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+)
+
+func TestMain(m *testing.M) {
+	effort.UseTmpfs()
+	m.Run()
+}
