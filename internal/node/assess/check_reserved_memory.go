@@ -126,6 +126,9 @@ func (s *Scenario) recordedReservations() reservations {
 		return all
 	}
 	for id, n := range st.MachineState {
+		if n == nil {
+			continue
+		}
 		for resource, table := range n.MemoryMap {
 			if table != nil && table.SystemReserved > 0 && s.mayHaveNUMANode(id) {
 				all[reservationKey{id, string(resource)}] = table.SystemReserved
