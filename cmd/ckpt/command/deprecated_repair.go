@@ -100,7 +100,7 @@ func (o *repairOptions) run(cmd *cobra.Command, env Env, path string) error {
 	code := exitGood
 	switch {
 	case s.Reason == undo.Nothing && o.out == "": // with -o, a script waits for the result
-		code = fileExitCode(file, false)
+		code = int(file.Outcome(false))
 	case !s.Repaired || len(s.Faults) > 0:
 		code = exitBad
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -49,7 +50,7 @@ func (t *fileTable) writeRow(cells ...string) {
 func (t *fileTable) File(f report.File) error {
 	v := f.Verdict
 	state := string(v.State)
-	if v.State == kubelet.StateOK && fileExitCode(f, false) == exitBad {
+	if v.State == kubelet.StateOK && f.Outcome(false) == assess.Bad {
 		state = "error"
 	}
 	counts := map[kubelet.Severity]int{}

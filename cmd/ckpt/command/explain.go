@@ -64,11 +64,11 @@ that shows a fault, and never 0 without a node.`,
 	f.StringArrayVar(&o.set, "set", nil, "with --fits: ask with another `FIELD=VALUE` in the configuration")
 	f.Lookup("cpu").DefValue, f.Lookup("numa").DefValue = "0", "0" // so that the help shows no default
 	outputFlag(cmd, &o.output, textOrJSON...)
-	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if e := (*pflag.InvalidValueError)(nil); errors.As(err, &e) && e.GetFlag().Value.Type() == "int" {
 			return fmt.Errorf("--%s takes one number, not %q", e.GetFlag().Name, e.GetValue())
 		}
-		return err
+		return noSuchFlag(cmd, err)
 	})
 	return cmd
 }
@@ -285,7 +285,7 @@ type whoPrinter struct {
 // around one state file, it does the same with that file. Several pasted files each get their own verdict and answer at
 // once.
 func (p *whoPrinter) File(f report.File) error {
-	if fileExitCode(f, false) != exitGood {
+	if f.Outcome(false) != assess.Good {
 		p.faulty = true
 		if err := p.printVerdict(f); err != nil {
 			return err

@@ -128,7 +128,7 @@ func judgeAll(cmd *cobra.Command, env Env, r *input.Reader, paths []string, p pr
 			interrupted = err
 			break
 		}
-		code = worse(code, fileExitCode(f, how.strict))
+		code = worse(code, int(f.Outcome(how.strict)))
 		if how.judgeLogs && f.Log != nil && report.LogOutcome(f.Log) == assess.Bad {
 			code = exitBad
 		}
@@ -187,29 +187,6 @@ func unreadableVerdict(name string, err error, opts kubelet.Options) (kubelet.Ve
 		}
 	}
 	return v, fail
-}
-
-// fileExitCode returns the exit code for one file. A file that was checked on its node has the node's code, and one of
-// no known kind has exitUndecided. Any other is bad if it has an error (with strict, also a warning), or is a DRA
-// driver's corrupt checkpoint.
-func fileExitCode(f report.File, strict bool) int {
-	if f.OnNode != nil {
-		return int(f.OnNode.Outcome)
-	}
-	if f.Driver != nil && f.Driver.Corrupt {
-		return exitBad
-	} else if f.Driver != nil {
-		return exitGood
-	}
-	if f.Verdict.Kind == kubelet.Unknown && f.StateFile == nil {
-		return exitUndecided
-	}
-	for _, finding := range f.Verdict.Findings {
-		if finding.Severity == kubelet.SeverityError || (strict && finding.Severity == kubelet.SeverityWarning) {
-			return exitBad
-		}
-	}
-	return exitGood
 }
 
 // displayFlags are --no-color and --show-secrets.

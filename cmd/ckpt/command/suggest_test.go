@@ -16,6 +16,7 @@ func TestSuggestions(t *testing.T) {
 		{[]string{"exp"}, `there is no command "ckpt exp"; did you mean "ckpt explain"?`},
 		{[]string{"cpu_manager_state"}, `there is no command "ckpt cpu_manager_state"`},
 		{[]string{"verify", "--kublet", "1.37"}, `unknown flag: --kublet; did you mean "--kubelet"?`},
+		{[]string{"explain", "--cpus", "4"}, `unknown flag: --cpus; did you mean "--cpu"?`},
 		{[]string{"verify", "--frobnicate"}, "unknown flag: --frobnicate"},
 		{[]string{"verify", "-x"}, "unknown shorthand flag: 'x' in -x"},
 		{[]string{"--verison"}, `unknown flag: --verison; did you mean "--version"?`},

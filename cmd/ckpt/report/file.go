@@ -89,10 +89,28 @@ func DisplayName(path string) string {
 	return path
 }
 
-// isBad reports whether the file is bad for its node or, without one, has an error.
+// Outcome returns the answer for the file, which is also its exit code. A file that was checked on its node has the
+// node's outcome, and one of no known kind is unknown. With strict, a warning makes a file bad.
+func (f File) Outcome(strict bool) assess.Outcome {
+	isOfNoKind := f.Verdict.Kind == kubelet.Unknown && f.StateFile == nil && f.Driver == nil
+	switch {
+	case f.OnNode != nil:
+		return f.OnNode.Outcome
+	case isOfNoKind:
+		return assess.Unknown
+	case f.isBad(), strict && f.Driver == nil && f.countFindings(kubelet.SeverityWarning) > 0:
+		return assess.Bad
+	}
+	return assess.Good
+}
+
+// isBad reports whether the file is bad for its node or, without one, is a driver's corrupt checkpoint or has an error.
 func (f File) isBad() bool {
-	if f.OnNode != nil {
+	switch {
+	case f.OnNode != nil:
 		return f.OnNode.Outcome == assess.Bad
+	case f.Driver != nil:
+		return f.Driver.Corrupt
 	}
 	return f.countFindings(kubelet.SeverityError) > 0
 }

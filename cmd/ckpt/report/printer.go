@@ -24,7 +24,7 @@ func NewPrinter(w io.Writer, format Format, o Options) (*Printer, error) {
 	case NPD:
 		return &Printer{&npdPrinter{w: w}}, nil
 	case TSV:
-		return &Printer{tsvPrinter{w}}, nil
+		return &Printer{tsvPrinter{w, o.Strict}}, nil
 	case Prom:
 		return &Printer{newPromPrinter(w)}, nil
 	}

@@ -77,23 +77,21 @@ func (a *NodeAnswer) tsvLines() string {
 }
 
 // tsvPrinter writes a line for each single file.
-type tsvPrinter struct{ w io.Writer }
+type tsvPrinter struct {
+	w      io.Writer
+	strict bool
+}
 
 // addFile writes the file's line, or its node's answer under the file's name if it was checked on a node.
 func (t tsvPrinter) addFile(f File) error {
-	row := tsvRow{name: f.Name}
-	_, row.problem = f.Sentence()
-	switch {
-	case f.OnNode != nil:
+	if f.OnNode != nil {
 		a := AnswerOf(f.OnNode)
 		a.Name = f.Name
 		return WriteNode(t.w, TSV, a, Options{})
-	case f.isBad():
-		row.outcome = assess.Bad
-	case f.isUnreadable():
-		row.outcome = assess.Unknown
-	default:
-		row.problem = ""
+	}
+	row := tsvRow{name: f.Name, outcome: f.Outcome(t.strict)}
+	if row.outcome != assess.Good {
+		_, row.problem = f.Sentence()
 	}
 	_, err := io.WriteString(t.w, row.String())
 	return err
