@@ -72,6 +72,9 @@ func TestVerifyOnItsNode(t *testing.T) {
 		if blob, err := os.ReadFile(mounted); err != nil || os.WriteFile(copied, blob, 0o600) != nil {
 			t.Fatal(err)
 		}
+		if err := os.Chtimes(copied, fakenode.LongAgo, fakenode.LongAgo); err != nil { // or ckpt waits for the other half
+			t.Fatal(err)
+		}
 		if code, out, _ := run(0, nil, "verify", copied); code != exitGood {
 			t.Errorf("%s: a copy was judged by this machine: exit code %d\n%s", name, code, out)
 		}

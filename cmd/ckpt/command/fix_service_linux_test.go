@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -23,6 +24,8 @@ func putScript(t *testing.T, path, text string) {
 
 // The signals are real: one that is not held ends the test binary.
 func TestFixOutlivesSignals(t *testing.T) {
+	defer func(d time.Duration) { repair.ActiveSettleTime = d }(repair.ActiveSettleTime)
+	repair.ActiveSettleTime = 0 // the clock is real too
 	good := brokenNode(t)
 	fakeUnit(t, "active running")
 	putScript(t, "on-stop", "for signal in HUP TERM INT QUIT INT; do kill -$signal $PPID; sleep 0.05; done")

@@ -12,9 +12,11 @@ const (
 	startTimeout = 2 * time.Minute
 	// A phase counts once it has lasted: a kubelet can still fail just after it begins to
 	// listen, and a service can look stopped just after it was asked to start.
-	settleTime       = 2 * time.Second
-	activeSettleTime = 5 * time.Second
+	settleTime = 2 * time.Second
 )
+
+// ActiveSettleTime is settleTime for a kubelet of which only the service can be seen. Only tests change it.
+var ActiveSettleTime = 5 * time.Second
 
 // StartError says that the kubelet was started and did not come up.
 type StartError struct {
@@ -81,7 +83,7 @@ func (j *Job) waitUntilUp(ctx context.Context) (Phase, error) {
 		switch {
 		case failed, time.Since(begun) > startTimeout:
 			return Stopped, &StartError{j.Service.Name(), now, j.Service.LastError(ctx), !failed}
-		case now.Phase == Running && lasted >= settleTime, now.Phase == Active && lasted >= activeSettleTime:
+		case now.Phase == Running && lasted >= settleTime, now.Phase == Active && lasted >= ActiveSettleTime:
 			return now.Phase, nil
 		}
 		last = now
