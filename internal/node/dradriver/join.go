@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
+	"sort"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
@@ -107,11 +107,12 @@ func Join(state *kubelet.DRAState, checkpoints map[string]Checkpoint, e Evidence
 	for k, claim := range inDriver {
 		add(Status{UID: k.uid, Name: claim.Name, Driver: k.driver, Pods: []string{}, Kubelet: absent, CDI: []CDIDevice{}})
 	}
-	slices.SortFunc(all, func(a, b Status) int {
+	sort.Slice(all, func(i, j int) bool { // unlike slices.SortFunc, this does not copy what it compares
+		a, b := &all[i], &all[j]
 		if a.Name != b.Name {
-			return strings.Compare(a.Name, b.Name)
+			return a.Name < b.Name
 		}
-		return cmp.Or(strings.Compare(a.UID, b.UID), strings.Compare(a.Driver, b.Driver))
+		return cmp.Or(cmp.Compare(a.UID, b.UID), cmp.Compare(a.Driver, b.Driver)) < 0
 	})
 	return all
 }

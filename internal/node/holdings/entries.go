@@ -109,9 +109,10 @@ func deviceEntries(st *kubelet.DeviceState) iter.Seq[Entry] {
 // claimEntries yields an entry for each resource claim and each pod that uses it.
 func claimEntries(st *kubelet.DRAState) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
-		for _, claim := range st.List() {
-			for pod := range claim.PodUIDs {
-				if !yield(Entry{Pod: pod, Container: WholePod, Claim: &claim}) {
+		claims := st.List()
+		for i := range claims {
+			for pod := range claims[i].PodUIDs {
+				if !yield(Entry{Pod: pod, Container: WholePod, Claim: &claims[i]}) {
 					return
 				}
 			}

@@ -1,6 +1,7 @@
 package problem
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -47,14 +48,18 @@ func (f *finder) doubleAssignments() (all []Problem) {
 		file string
 		row  finding.Row
 	}{{startup.CPUManagerState, finding.CPUHeldTwice}, {startup.DeviceCheckpoint, finding.DeviceHeldTwice}} {
-		if !f.acceptedCleanly(check.file) {
+		// The check of the file has looked for this already, but does not tell the pods.
+		isDouble := func(found kubelet.Finding) bool { return found.Code == check.row.Code }
+		if !f.acceptedCleanly(check.file) || !slices.ContainsFunc(f.input.Verdict(check.file).Findings, isDouble) {
 			continue
 		}
 		p := Problem{Code: check.row.Code, File: check.file}
-		shared := f.sharedResources(check.file)
-		for _, key := range sortedKeys(shared) {
-			for _, pod := range shared[key] {
-				p.Pods = addPod(p.Pods, pod)
+		owners := f.podsByResource(check.file)
+		for _, key := range sortedKeys(owners) {
+			if len(owners[key]) > 1 {
+				for _, pod := range owners[key] {
+					p.Pods = addPod(p.Pods, pod)
+				}
 			}
 		}
 		if p.Pods != nil {
@@ -64,32 +69,28 @@ func (f *finder) doubleAssignments() (all []Problem) {
 	return all
 }
 
-// sharedResources returns the pods of each CPU or device that an intact file assigns to more than one.
-func (f *finder) sharedResources(file string) map[string][]string {
-	firstOwner, shared := map[string]string{}, map[string][]string{}
-	assign := func(key, pod string) {
-		switch first, taken := firstOwner[key]; {
-		case !taken:
-			firstOwner[key] = pod
-		case pod != first:
-			shared[key] = append(shared[key], first, pod)
-		}
-	}
+// podsByResource returns the pods to which an intact file assigns each CPU or device.
+func (f *finder) podsByResource(file string) map[string][]string {
+	owners := map[string][]string{}
 	switch st := f.input.IntactContent(file).(type) {
 	case *kubelet.CPUState:
 		for _, h := range f.holdersIn(file) {
 			for _, cpu := range cpulist.Of(h.CPUs) {
-				assign(strconv.Itoa(cpu), h.Pod)
+				key := strconv.Itoa(cpu)
+				owners[key] = append(owners[key], h.Pod)
 			}
 		}
 	case *kubelet.DeviceState:
 		for _, e := range st.PodDeviceEntries {
 			for _, ids := range e.DeviceIDs {
 				for _, id := range ids {
-					assign(e.ResourceName+" "+id, e.PodUID)
+					key := e.ResourceName + " " + id
+					if !slices.Contains(owners[key], e.PodUID) {
+						owners[key] = append(owners[key], e.PodUID)
+					}
 				}
 			}
 		}
 	}
-	return shared
+	return owners
 }
