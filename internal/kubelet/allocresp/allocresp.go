@@ -123,7 +123,8 @@ func (d *decoder) decode(b []byte, dialect Dialect) error {
 	r := reader{data: string(b)}
 	switch dialect {
 	case Google:
-		return d.decodeGoogle(r, &responseMessage, nil)
+		_, err := d.decodeGoogle(r, &responseMessage)
+		return err
 	case Gogo:
 		return d.decodeGogo(r, &responseMessage, nil)
 	case GogoNoCDI:

@@ -16,49 +16,49 @@ const (
 	googleMaxDepth  = 10001     // of groups in groups
 )
 
-// decodeGoogle reads r as a message or map entry m, with its strings and bool into rec.
-func (d *decoder) decodeGoogle(r reader, m *message, rec *record) error {
+// decodeGoogle reads r as a message or map entry m, and returns its strings and bool.
+func (d *decoder) decodeGoogle(r reader, m *message) (rec record, err error) {
 	for r.more() {
 		tag, ok := r.googleVarint()
 		number := tag >> 3
 		if !ok || number < 1 || number > googleMaxNumber {
-			return r.fail(googleDecode)
+			return rec, r.fail(googleDecode)
 		}
 		f := m.field(int32(number))
 		if f == nil || int(tag&7) != wireType(f.kind) {
 			d.noteUnknownField(m, int32(number), tag)
 			if !r.googleSkip(tag) {
-				return r.fail(googleDecode)
+				return rec, r.fail(googleDecode)
 			}
 			continue
 		}
 		if f.kind == flag {
 			v, ok := r.googleVarint()
 			if !ok {
-				return r.fail(googleDecode)
+				return rec, r.fail(googleDecode)
 			}
 			rec.flag = v != 0
 			continue
 		}
 		s, ok := r.googleBytes()
 		if !ok {
-			return r.fail(googleDecode)
+			return rec, r.fail(googleDecode)
 		}
 		if f.kind == text {
 			if !utf8.ValidString(s) {
-				return r.fail(googleUTF8)
+				return rec, r.fail(googleUTF8)
 			}
 			rec.texts[number-1] = s
 			continue
 		}
-		var inner record
 		at := r.base + r.pos - len(s)
-		if err := d.decodeGoogle(reader{data: s, base: at}, f.of, &inner); err != nil {
-			return err
+		inner, err := d.decodeGoogle(reader{data: s, base: at}, f.of)
+		if err != nil {
+			return rec, err
 		}
 		d.add(int32(number), inner)
 	}
-	return nil
+	return rec, nil
 }
 
 // googleSkip skips the value of a field, with any groups in it properly ended.

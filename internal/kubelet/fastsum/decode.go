@@ -124,14 +124,17 @@ func (d *decoder) escapedStr() string {
 		end++
 	}
 	d.pos += end + len(`""`)
-	text, n := make([]byte, end), 0
+	var text strings.Builder
+	text.Grow(end)
+	from := 0
 	for i := range end {
-		text[n] = rest[i]
-		if rest[i] != '\\' {
-			n++
+		if rest[i] == '\\' {
+			text.WriteString(rest[from:i])
+			from = i + 1
 		}
 	}
-	return string(text[:n])
+	text.WriteString(rest[from:end])
+	return text.String()
 }
 
 func (d *decoder) number() string {

@@ -145,7 +145,8 @@ func (u *UnlistedPods) addContainers(st *kubelet.CPUState, pod string, allocated
 func (u *UnlistedPods) addOtherHolders(in *Input, st *kubelet.CPUState, admitted map[string]bool) {
 	for _, file := range []string{MemoryManagerState, DeviceCheckpoint, DRAManagerState} {
 		memory, _ := u.readFile(in, file).(*kubelet.MemoryState)
-		for _, pod := range in.AssignedPods(file) {
+		for e := range holdings.Entries(in.Content(file)) {
+			pod := holderID(e)
 			if _, known := u.Pods[pod]; known || admitted[pod] || holdings.PodCPUs(st, pod).Size() > 0 {
 				continue
 			}
