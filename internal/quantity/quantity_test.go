@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"gopkg.in/inf.v0"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/utils/dump"
 )
@@ -45,7 +46,12 @@ func TestNothingChanges(t *testing.T) {
 		_, _ = q.Cmp(r), q.Add(r)
 		_, _ = q.Int64()
 		_, _ = q.Plain()
-		_, _ = q.Scaled(resource.Milli)
+		for _, scale := range []resource.Scale{0, resource.Milli} {
+			want := new(inf.Dec).Round(new(resource.Quantity(q)).AsDec(), inf.Scale(-scale), inf.RoundUp).UnscaledBig()
+			if got, ok := q.Scaled(scale); ok != want.IsInt64() || (ok && got != want.Int64()) {
+				t.Errorf("%v at scale %d: got %d, %t, want %v", q, scale, got, ok, want)
+			}
+		}
 		_, _ = q.MarshalJSON()
 		if after := dump.ForHash(q) + dump.ForHash(r); after != before {
 			t.Errorf("%s was\n%s\nand is\n%s", text, before, after)
