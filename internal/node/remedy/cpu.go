@@ -54,21 +54,23 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) 
 	s := &Step{Does: Adapt}
 	adapted := *st
 	adapted.Entries, adapted.PodEntries, adapted.Baselines = maps.Clone(st.Entries), maps.Clone(st.PodEntries), maps.Clone(st.Baselines)
-	listed := cpulist.Set(st.DefaultCPUSet) // all CPUs that the file names
+	var kept, lost []int // the CPUs of pods
 	for _, h := range p.holdersIn(startup.CPUManagerState) {
 		own := holdings.PodCPUs(full, h.Pod)
-		listed = listed.Union(own)
 		partlyIgnored := !own.Equals(holdings.PodCPUs(st, h.Pod))
-		assignable := own.IsSubsetOf(shared) && own.Intersection(reserved).IsEmpty()
+		isKept := func(cpu int) bool { return slices.Contains(kept, cpu) }
+		assignable := own.IsSubsetOf(shared) && own.Intersection(reserved).IsEmpty() && !slices.ContainsFunc(own.UnsortedList(), isKept)
 		if partlyIgnored || !assignable {
 			delete(adapted.Entries, h.Pod)
 			delete(adapted.PodEntries, h.Pod)
 			delete(adapted.Baselines, h.Pod)
-			s.loses = append(s.loses, h)
+			s.loses, lost = append(s.loses, h), append(lost, own.UnsortedList()...)
 			continue
 		}
-		shared = shared.Difference(own)
+		kept = append(kept, own.UnsortedList()...)
 	}
+	shared = shared.Difference(cpuset.New(kept...))
+	listed := cpuset.New(slices.Concat(cpulist.Of(st.DefaultCPUSet), kept, lost)...) // all CPUs that the file names
 	adapted.DefaultCPUSet = shared.String()
 	unlisted := shared.Difference(listed)
 	s.Basis = "no pod has the CPUs that change"
@@ -85,7 +87,7 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) 
 		reservationMoved := strictReservation && reserved.IsSubsetOf(cpulist.Set(st.DefaultCPUSet)) && unlisted.Size() <= reserved.Size()
 		s.Basis, s.loses, s.lossUnknown = p.assessUnlistedCPUs(st, unlisted, listed, reservationMoved)
 	}
-	s.blob, err = kubelet.Encode(&adapted, p.input.Releases[0], p.formatGates())
+	s.blob, err = p.input.Encode(&adapted, p.formatGates())
 	if err != nil {
 		return nil
 	}

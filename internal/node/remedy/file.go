@@ -59,8 +59,7 @@ func (p *planner) convert(file string) *Step {
 	if len(p.input.Releases) == 0 || p.restoreOnly {
 		return nil
 	}
-	opts := kubelet.Options{FileName: file, Containers: p.input.Containers}
-	blob, err := kubelet.Convert(p.input.Files[file], p.input.Releases[0], p.formatGates(), opts)
+	blob, err := p.input.Convert(file, p.formatGates())
 	if err != nil {
 		return nil
 	}
@@ -91,7 +90,7 @@ func (p *planner) replaceWithEmpty(file string) *Step {
 	default:
 		return nil // the kubelet replaces such a file by itself, at the same loss
 	}
-	blob, err := kubelet.Encode(fresh, in.Releases[0], p.formatGates())
+	blob, err := p.input.Encode(fresh, p.formatGates())
 	if err != nil {
 		return nil
 	}

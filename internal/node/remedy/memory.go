@@ -16,7 +16,7 @@ func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
 	if err != nil {
 		return nil
 	}
-	blob, err := kubelet.Encode(rebuilt, p.input.Releases[0], p.formatGates())
+	blob, err := p.input.Encode(rebuilt, p.formatGates())
 	if err != nil {
 		return nil
 	}

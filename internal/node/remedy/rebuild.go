@@ -286,7 +286,7 @@ var evidenceSources = []struct{ singular, plural string }{
 // 1 old entry". It returns nil if the content cannot be encoded.
 func (p *planner) finishRebuild(s *Step, content any) *Step {
 	var err error
-	s.blob, err = kubelet.Encode(content, p.input.Releases[0], p.formatGates())
+	s.blob, err = p.input.Encode(content, p.formatGates())
 	if err != nil {
 		return nil
 	}

@@ -378,7 +378,7 @@ func (p *planner) formatGates() map[string]bool {
 
 // verdictOf returns the verdict of the selected release on a file with these bytes.
 func (p *planner) verdictOf(file string, blob []byte) kubelet.Verdict {
-	return kubelet.Judge(blob, kubelet.Options{FileName: file, Releases: p.input.Releases, Gates: p.formatGates(), Containers: p.input.Containers})
+	return p.input.Judge(file, blob, p.formatGates())
 }
 
 // diffContents returns the values that differ between two versions of a file; none if one cannot be decoded.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"regexp"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
@@ -59,7 +58,7 @@ func (p *planner) encodeReadablePart(file string, old []byte) (blob []byte, trun
 	if content == nil {
 		return nil, truncated
 	}
-	blob, err := kubelet.Encode(content, p.input.Releases[0], p.formatGates())
+	blob, err := p.input.Encode(content, p.formatGates())
 	if err != nil {
 		return nil, truncated
 	}

@@ -8,14 +8,18 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
 // Cache keeps decoded state files for an Input and all its copies, so that a proposed
-// change to one file does not decode the others again.
+// change to one file does not decode the others again. It also keeps what is made of them, since the search for advice
+// plans the same repairs under many configurations.
 type Cache struct {
 	files       map[string][]*openedFile // every content that a name has had
-	cpuStarts   []cachedCPUStart
+	cpuStarts   memo[cpuStartKey, Result]
+	topologies  memo[machine.Machine, *cpualloc.Topology]
+	encodings   memo[encodingKey, written]
 	inventories []cachedInventory
 	// Starts counts the simulated starts.
 	Starts int
@@ -30,6 +34,8 @@ type openedFile struct {
 	// explanations say what damaged it, once diagnosed is set.
 	explanations []kubelet.Explanation
 	diagnosed    bool
+	verdicts     memo[kubelet.Options, kubelet.Verdict]
+	conversions  memo[writer, written]
 }
 
 // judge returns the file's verdict under the given options. The verdict of an intact file is also cached for
@@ -43,8 +49,12 @@ func (f *openedFile) judge(o kubelet.Options) kubelet.Verdict {
 }
 
 // openFile returns a state file, decoded only once for each content.
-func (in *Input) openFile(name string) *openedFile {
-	c, blob := cmp.Or(in.Cache, new(Cache)), in.Files[name]
+func (in *Input) openFile(name string) *openedFile { return in.cache().open(name, in.Files[name]) }
+
+// cache returns in.Cache or, without one, an empty cache.
+func (in *Input) cache() *Cache { return cmp.Or(in.Cache, new(Cache)) }
+
+func (c *Cache) open(name string, blob []byte) *openedFile {
 	for _, f := range c.files[name] {
 		if bytes.Equal(f.blob, blob) {
 			return f
@@ -115,29 +125,89 @@ func (in *Input) Diagnose(ctx context.Context, name string) []kubelet.Explanatio
 	return slices.Clone(f.explanations)
 }
 
-// cachedCPUStart is a result of startCPUManagerWithoutFile, with the configuration and machine for which it holds.
-type cachedCPUStart struct {
-	config  Config
-	machine machine.Machine
-	result  Result
-}
-
 // startCPUManagerWithoutFile simulates the CPU manager of the one selected release without its file, once for each
 // configuration and machine. Its CPU state is nil if the manager does not start.
 func (in *Input) startCPUManagerWithoutFile() Result {
-	c := cmp.Or(in.Cache, new(Cache))
-	settings := in.Settings()
-	for _, f := range c.cpuStarts {
-		if f.result.Release == in.Releases[0] && reflect.DeepEqual(&f.config, &settings.Config) && reflect.DeepEqual(&f.machine, &in.Machine) {
-			return f.result
+	return in.cache().cpuStarts.get(cpuStartKey{in.Releases[0], in.Settings().Config, in.Machine}, func() Result {
+		withoutFiles := *in
+		withoutFiles.Files, withoutFiles.Backups, withoutFiles.Only = nil, nil, kubelet.CPU
+		results, err := Start(withoutFiles)
+		if err != nil {
+			return Result{}
+		}
+		return results[0]
+	})
+}
+
+type cpuStartKey struct {
+	release string
+	config  Config
+	machine machine.Machine
+}
+
+// topology returns the machine as the CPU manager sees it.
+func (in *Input) topology() *cpualloc.Topology {
+	return in.cache().topologies.get(in.Machine, func() *cpualloc.Topology { return cpualloc.NewTopology(&in.Machine) })
+}
+
+// Judge returns the verdict of the selected releases, with these feature gates, on a state file with the content blob.
+// Callers must not change it.
+func (in *Input) Judge(name string, blob []byte, gates map[string]bool) kubelet.Verdict {
+	f := in.cache().open(name, blob)
+	o := kubelet.Options{FileName: name, Releases: in.Releases, Gates: gates, Containers: in.Containers}
+	return f.verdicts.get(o, func() kubelet.Verdict { return f.Judge(o) })
+}
+
+// writer is a kubelet, as far as that decides the format of its files.
+type writer struct {
+	release string
+	gates   map[string]bool
+}
+
+// written is a file that a writer makes, or why it makes none.
+type written struct {
+	blob []byte
+	err  error
+}
+
+type encodingKey struct {
+	writer
+	content any
+}
+
+// Encode is [kubelet.Encode] for the first selected release. Neither content nor the result may change afterwards.
+func (in *Input) Encode(content any, gates map[string]bool) ([]byte, error) {
+	w := in.cache().encodings.get(encodingKey{writer{in.Releases[0], gates}, content}, func() (w written) {
+		w.blob, w.err = kubelet.Encode(content, in.Releases[0], gates)
+		return w
+	})
+	return w.blob, w.err
+}
+
+// Convert is [kubelet.Convert] of a state file for the first selected release. Callers must not change the result.
+func (in *Input) Convert(name string, gates map[string]bool) ([]byte, error) {
+	f := in.openFile(name)
+	w := f.conversions.get(writer{in.Releases[0], gates}, func() (w written) {
+		w.blob, w.err = kubelet.Convert(f.blob, in.Releases[0], gates, kubelet.Options{FileName: name, Containers: in.Containers})
+		return w
+	})
+	return w.blob, w.err
+}
+
+// A memo remembers a few results by keys that may have maps and slices.
+type memo[K, V any] struct {
+	keys   []K
+	values []V
+}
+
+// get returns the value for key, which compute supplies the first time.
+func (m *memo[K, V]) get(key K, compute func() V) V {
+	for i := range m.keys {
+		if reflect.DeepEqual(&m.keys[i], &key) {
+			return m.values[i]
 		}
 	}
-	withoutFiles := *in
-	withoutFiles.Files, withoutFiles.Backups, withoutFiles.Only = nil, nil, kubelet.CPU
-	results, err := Start(withoutFiles)
-	if err != nil {
-		return Result{}
-	}
-	c.cpuStarts = append(c.cpuStarts, cachedCPUStart{settings.Config, in.Machine, results[0]})
-	return results[0]
+	value := compute()
+	m.keys, m.values = append(m.keys, key), append(m.values, value)
+	return value
 }

@@ -5,14 +5,13 @@ import (
 	"fmt"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 )
 
 // RebuildMemoryState returns the state that the memory manager of the one selected release
 // would have written on this machine for the assignments in st. It fails if they do not fit,
 // or if the state depends on the order in which the pods were admitted.
 func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState, error) {
-	s := newStart(&shared{input: &in, topology: cpualloc.NewTopology(&in.Machine), replays: map[replayKey]*memoryReplay{}}, in.Releases[0])
+	s := newStart(&shared{input: &in, topology: in.topology(), replays: map[replayKey]*memoryReplay{}}, in.Releases[0])
 	s.checkReservation()
 	s.newMemoryManager()
 	if s.systemReserved == nil {

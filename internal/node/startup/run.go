@@ -31,7 +31,7 @@ func Start(in Input) ([]Result, error) {
 	if err := in.validate(); err != nil {
 		return nil, err
 	}
-	sh := shared{input: &in, topology: cpualloc.NewTopology(&in.Machine), judgedFiles: map[string]fileAnswers{},
+	sh := shared{input: &in, topology: in.topology(), judgedFiles: map[string]fileAnswers{},
 		replays: map[replayKey]*memoryReplay{}, selections: map[selectionKey]selection{}}
 	var results []Result
 	for _, release := range Releases() {
