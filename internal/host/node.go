@@ -162,7 +162,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	if r.opts.Whole {
 		r.DeviceNodes = recordOrReplay(r, &r.facts.DeviceNodes, func() holdings.DeviceNodes { return r.askForDeviceNodes(ctx) })
 	}
-	r.Accepted = recordOrReplay(r, &r.facts.Accepted, r.acceptedLosses)
+	r.readAcceptedLosses()
 	r.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, r.findPluginSockets)
 	r.readAllocatedPodNames()
 	r.readSpecs()

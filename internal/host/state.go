@@ -3,6 +3,7 @@ package host
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"strings"
 
@@ -54,12 +55,30 @@ func (r *reader) readState() {
 	r.checkKubeletDir()
 }
 
-// acceptedLosses reads from the log of ckpt fix which pods the user agreed to take something from, by the name of the
-// rewritten state file. It leaves out pods that are gone; an empty list means that the fix could not name them. It
-// returns nil while a kubelet runs, since the loss has then already happened.
-func (r *reader) acceptedLosses() map[string][]startup.Holder {
+// readAcceptedLosses sets r.Accepted. While a kubelet runs there are none, since the loss has then already happened.
+func (r *reader) readAcceptedLosses() {
+	r.Accepted = recordOrReplay(r, &r.facts.Accepted, func() map[string][]startup.Holder {
+		if r.Kubelet.Running {
+			return nil
+		}
+		return r.lossesInFixLog()
+	})
+	if !r.Collected {
+		return
+	}
+	// ckpt collect packs no log, so one that is there comes from a fix of the unpacked archive.
+	if later := r.lossesInFixLog(); len(later) > 0 {
+		r.Accepted = map[string][]startup.Holder{}
+		maps.Copy(r.Accepted, r.facts.Accepted)
+		maps.Copy(r.Accepted, later)
+	}
+}
+
+// lossesInFixLog reads from the log of ckpt fix which pods the user agreed to take something from, by the name of the
+// rewritten state file. It leaves out pods that are gone; an empty list means that the fix could not name them.
+func (r *reader) lossesInFixLog() map[string][]startup.Holder {
 	log, _ := r.readFile(path.Join(r.Dir, rewrite.Log))
-	if len(log) == 0 || r.Kubelet.Running {
+	if len(log) == 0 {
 		return nil
 	}
 	accepted := map[string][]startup.Holder{}

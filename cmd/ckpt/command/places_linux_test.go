@@ -90,3 +90,17 @@ func TestPlaces(t *testing.T) {
 		})
 	}
 }
+
+func TestUnpackedArchiveRemembersLoss(t *testing.T) {
+	damaged := fakenode.Situation{Make: func(n *fakenode.Node) { n.Files[fakenode.DeviceFile] = n.Files[fakenode.DeviceFile][:900] }}
+	dir := t.TempDir()
+	if out, err := exec.Command("tar", "xzf", collected(t, damaged.Tree(t, runCkpt)), "-C", dir, "--strip-components=1").CombinedOutput(); err != nil {
+		t.Fatalf("tar: %v: %s", err, out)
+	}
+	if code, out, errs := runCkpt("fix", "--root", dir, "--yes", "--allow-loss"); code != exitGood {
+		t.Fatalf("fix: exit code %d: %s%s", code, out, errs)
+	}
+	if code, out, _ := runCkpt("verify", "--root", dir); code != exitBad || !strings.Contains(out, "accepted with ckpt fix") {
+		t.Errorf("verify: exit code %d, want %d and the accepted loss:\n%s", code, exitBad, out)
+	}
+}
