@@ -5,12 +5,11 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
-	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // Fit says whether the node's kubelet would admit a new pod.
@@ -116,13 +115,13 @@ func (a *Answer) prepareForSettings() (prepared *Scenario, assumption string) {
 	return nil, ""
 }
 
-// withoutPods returns the scenario without any pod, and with only the file that lists the node's devices.
+// withoutPods returns the scenario once every pod has left, even those that a drain leaves running, and ckpt fix has
+// adapted the files. It returns nil if the start cannot be simulated.
 func (s *Scenario) withoutPods() *Scenario {
-	files := startup.Files{}
-	if blob, found := s.Node.Files[startup.DeviceCheckpoint]; found {
-		files[startup.DeviceCheckpoint] = blob
+	evictAll := Action{Kind: Drain, effect: func(n *node.Snapshot) { s.removePods(n, func(string) bool { return true }) }}
+	empty := s.afterActions([]Action{evictAll})
+	if empty == nil {
+		return nil
 	}
-	drained := s.withFiles(files, s.Start)
-	drained.Node.Running, drained.Node.Specs = &startup.Running{KubeletRuns: true}, inventory.Specs{}
-	return drained.simulateStart()
+	return empty.afterFix(empty.fixPlan())
 }
