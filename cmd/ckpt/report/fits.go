@@ -59,13 +59,9 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 // describePlacement says which CPUs a container would get, and on which NUMA nodes its CPUs, memory and devices would
 // be, as in "CPUs 2-3 on NUMA node 0, memory on any NUMA node". withName puts the container's name in front.
 func describePlacement(c admission.Placement, withName bool) string {
-	hasSeveralCPUs := strings.ContainsAny(c.CPUs, ",-") // c.CPUs is a cpuset such as "2-3,6"
 	text := "shared CPUs"
-	switch {
-	case hasSeveralCPUs:
-		text = "CPUs " + c.CPUs + onNUMA(c.CPUNodes)
-	case c.CPUs != "":
-		text = "CPU " + c.CPUs + onNUMA(c.CPUNodes)
+	if c.CPUs != "" {
+		text = words.CPUs(c.CPUs) + onNUMA(c.CPUNodes)
 	}
 	text += ", memory" + cmp.Or(onNUMA(c.MemoryNodes), " on any NUMA node")
 	if len(c.DeviceNodes) > 0 {

@@ -212,7 +212,7 @@ func (f *Fix) writeUndoProblems(p *page.Page) {
 func describeAssignments(h startup.Holder) string {
 	var all []string
 	if own, _ := kubelet.ParseCPUs(h.CPUs); len(own) > 0 {
-		all = append(all, words.Plural(len(own), "CPU ", "CPUs ")+cpuList(own))
+		all = append(all, words.CPUs(cpuList(own)))
 	}
 	for _, kind := range sortedKeys(h.Memory) {
 		all = append(all, page.Size(h.Memory[kind])+" of "+kind)

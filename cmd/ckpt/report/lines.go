@@ -6,6 +6,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -49,7 +50,7 @@ func (l textPrinter) detailRows(f File) (rows []page.Row) {
 	case len(f.Explanations) > 0 && corrupt:
 		add("cause", Cause(maskExplanations(f.Explanations[:1], l.o)[0], f.Verdict.Kind, l.o.podName))
 		add("note", "pasted text is often edited: check the original file")
-	case !corrupt && f.Verdict.State != kubelet.StateDamaged:
+	case !format.IsCorruptOrDamaged(f.Verdict.State):
 		for _, x := range bySeverity(f.Verdict.Findings) {
 			if x.Severity == kubelet.SeverityError {
 				if x.Code != finding.WrongKind.Code { // which the sentence names

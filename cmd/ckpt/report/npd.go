@@ -7,6 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
@@ -72,7 +73,7 @@ func urgencyRank(f File) int {
 	switch {
 	case f.OnNode != nil && f.OnNode.Outcome == assess.Good:
 		return noUrgency
-	case f.Verdict.State == kubelet.StateDamaged || f.Verdict.State == kubelet.StateCorrupt:
+	case format.IsCorruptOrDamaged(f.Verdict.State):
 		return 0
 	case f.isBad():
 		return 1

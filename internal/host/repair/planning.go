@@ -14,6 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -153,7 +154,7 @@ func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, rele
 	item.Foreign = slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Code == finding.NotACheckpoint.Code })
 	fault := slices.IndexFunc(v.Findings, func(f kubelet.Finding) bool { return f.Severity == kubelet.SeverityError })
 	switch {
-	case v.State == kubelet.StateCorrupt || v.State == kubelet.StateDamaged:
+	case format.IsCorruptOrDamaged(v.State):
 		item.Left = string(v.State) + ", and could not be restored"
 	case fault >= 0 && len(releases) == 0:
 		item.Left = "left as it is: " + v.Findings[fault].Message

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // Check looks for CPUs that are given out more than once, or to nobody.
@@ -200,11 +201,7 @@ func (c *checker) reportUnassigned(defaults cpuset.CPUSet) {
 	if len(c.held) == 0 {
 		row = row.As(finding.Info) // as every file is while strict-cpu-reservation keeps some back
 	}
-	which := "CPUs " + strings.Join(gaps, ",") + " are"
-	if len(gaps) == 1 && !strings.Contains(gaps[0], "-") {
-		which = "CPU " + gaps[0] + " is"
-	}
-	c.report(row.At("defaultCpuSet", which))
+	c.report(row.At("defaultCpuSet", words.CPUsAre(strings.Join(gaps, ","))))
 }
 
 // Strict is true: both policies look at what they restore.
@@ -215,10 +212,7 @@ func (Kind) Strict() bool { return true }
 // all of them for free.
 func (Kind) Without(full, held *State) (stops, frees string) {
 	gone := full.allCPUs().Difference(held.allCPUs())
-	which := "CPUs " + gone.String()
-	if gone.Size() == 1 {
-		which = "CPU " + gone.String()
-	}
+	which := words.CPUs(gone.String())
 	switch {
 	case held.PolicyName != "static" || gone.IsEmpty():
 		return "", ""

@@ -18,6 +18,9 @@ const (
 	Other    State = "other"    // a layout that none of the asked releases reads, or no kubelet checkpoint
 )
 
+// IsCorruptOrDamaged reports whether a file in this state is no longer as it was written.
+func IsCorruptOrDamaged(s State) bool { return s == Corrupt || s == Damaged }
+
 // Outcome is what one kubelet does with a file.
 type Outcome string
 

@@ -28,7 +28,7 @@ func (s *Scenario) describeChangedCPUs(p problem.Problem) Problem {
 		return s.describeOpenShiftRefusal(p)
 	}
 	list := cpuset.New(p.CPUs...).String()
-	cpusAre := words.Plural(len(p.CPUs), "CPU "+list+" is ", "CPUs "+list+" are ")
+	cpusAre := words.CPUsAre(list) + " "
 	unlisted := Problem{headline: p.File + " does not mention " + cpusPhrase(p.CPUs)}
 	switch p.Cause {
 	case problem.CPUsIgnored:

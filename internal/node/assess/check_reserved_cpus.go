@@ -74,7 +74,7 @@ func isNewlyStrict(p problem.Problem) bool {
 // reservedCPUsHeadline says in one clause how the reserved CPUs conflict with cpu_manager_state.
 func (s *Scenario) reservedCPUsHeadline(p problem.Problem) string {
 	n := cpulist.Set(p.Is).Size()
-	reserved, blocked := words.Plural(n, "CPU ", "CPUs ")+p.Is, cpusPhrase(p.CPUs)
+	reserved, blocked := words.CPUs(p.Is), cpusPhrase(p.CPUs)
 	switch {
 	case releaseReservesOtherFreeCPUs(p):
 		return fmt.Sprintf("it reserves %s, not %s as before", reserved, p.Better)

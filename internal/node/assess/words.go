@@ -255,9 +255,7 @@ func (s *Scenario) podsHave(held []startup.Holder, what string) string {
 }
 
 // cpusPhrase is "CPU 3" or "CPUs 3-4".
-func cpusPhrase(cpus []int) string {
-	return words.Plural(len(cpus), "CPU ", "CPUs ") + cpulist.New(cpus).String()
-}
+func cpusPhrase(cpus []int) string { return words.CPUs(cpulist.New(cpus).String()) }
 
 // KindName returns the name of a kind of state file for sentences, such as "CPU manager state". It is "" for a kind
 // that is not the kubelet's.

@@ -36,17 +36,12 @@ func (v Values) numberPair(first, second string) (a, b uint64, ok bool) {
 	return a, b, hasA && hasB
 }
 
-// nameCPUs returns "CPU 1" or "CPUs 1,17".
-func nameCPUs(set cpuset.CPUSet) string {
-	return words.Plural(set.Size(), "CPU ", "CPUs ") + set.String()
-}
-
 // cpusAre returns "CPU 1 is" or "CPUs 1,17 are", and only "CPUs are" if the set is empty or not known.
 func cpusAre(set cpuset.CPUSet, known bool) string {
 	if !known || set.IsEmpty() {
 		return "CPUs are"
 	}
-	return nameCPUs(set) + words.Plural(set.Size(), " is", " are")
+	return words.CPUs(set.String()) + words.Plural(set.Size(), " is", " are")
 }
 
 // deriveOverlap sets {both} to the CPUs that are both assigned to the container and in the shared pool.
@@ -77,10 +72,10 @@ func deriveCPUDifference(v Values) {
 	}
 	var parts []string
 	if added := online.Difference(recorded); !added.IsEmpty() {
-		parts = append(parts, "lacks "+nameCPUs(added))
+		parts = append(parts, "lacks "+words.CPUs(added.String()))
 	}
 	if gone := recorded.Difference(online); !gone.IsEmpty() {
-		parts = append(parts, "has "+nameCPUs(gone)+", no longer available")
+		parts = append(parts, "has "+words.CPUs(gone.String())+", no longer available")
 	}
 	v["difference"] = ": it " + words.And(parts...)
 }

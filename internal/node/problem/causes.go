@@ -7,6 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
@@ -181,7 +182,7 @@ func (f *finder) damageOf(name string) Cause {
 		return FileEmpty
 	case v.Damage != nil && v.Damage.Reason == kubelet.DamageTruncated:
 		return FileTruncated
-	case v.State == kubelet.StateCorrupt || v.State == kubelet.StateDamaged:
+	case format.IsCorruptOrDamaged(v.State):
 		return FileCorrupt
 	}
 	return FileForeign

@@ -9,6 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // describe returns the line of the plan for this step on file, such as "add CPUs 4-7 to the shared pool". A conversion
@@ -62,22 +63,15 @@ func (s *Step) describeCPUAdaptation() string {
 	var all []string
 	for _, h := range s.loses {
 		if own := cpulist.Set(h.CPUs); !own.IsEmpty() {
-			all = append(all, "take "+formatCPUs(own)+" from "+h.Pod)
+			all = append(all, "take "+words.CPUs(own.String())+" from "+h.Pod)
 			is = is.Difference(own)
 		}
 	}
 	if more := is.Difference(was); !more.IsEmpty() {
-		all = append(all, "add "+formatCPUs(more)+" to the shared pool")
+		all = append(all, "add "+words.CPUs(more.String())+" to the shared pool")
 	}
 	if less := was.Difference(is); !less.IsEmpty() {
-		all = append(all, "take "+formatCPUs(less)+" out of the shared pool")
+		all = append(all, "take "+words.CPUs(less.String())+" out of the shared pool")
 	}
 	return cmp.Or(strings.Join(all, ", "), "keep only what this kubelet reads")
-}
-
-func formatCPUs(set cpuset.CPUSet) string {
-	if set.Size() == 1 {
-		return "CPU " + set.String()
-	}
-	return "CPUs " + set.String()
 }

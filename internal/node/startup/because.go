@@ -19,7 +19,7 @@ func (st Step) Because() string {
 	}
 	switch {
 	case st.cause == finding.ReservedCPUs:
-		return fmt.Sprintf("%s is %s in the file, and %s reserved", field, cmp.Or(st.File, "empty"), cpusAsSubject(cpulist.Of(st.Machine)))
+		return fmt.Sprintf("%s is %s in the file, and %s reserved", field, cmp.Or(st.File, "empty"), words.CPUsAre(cpulist.Of(st.Machine).String()))
 	case st.cause == finding.SharedEmpty:
 		return fmt.Sprintf("%s is empty in the file, and pods are listed", field)
 	case st.cause == finding.CPUsChanged:
@@ -34,9 +34,4 @@ func (st Step) Because() string {
 		return fmt.Sprintf("%s: the machine has %s", field, st.Machine)
 	}
 	return ""
-}
-
-// cpusAsSubject returns "CPU 3 is" or "CPUs 3-4 are".
-func cpusAsSubject(l cpulist.List) string {
-	return words.Plural(len(l), "CPU ", "CPUs ") + l.String() + words.Plural(len(l), " is", " are")
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/quantity"
@@ -39,11 +40,7 @@ func (in *Input) Holders(file string) (held []Holder, readable bool) {
 	if platform := in.PlatformCPUs(); !platform.IsEmpty() && file == CPUManagerState {
 		held = slices.DeleteFunc(held, func(h Holder) bool { return cpulist.Set(h.CPUs).IsSubsetOf(platform) })
 	}
-	return held, !isCorruptOrDamaged(v)
-}
-
-func isCorruptOrDamaged(v kubelet.Verdict) bool {
-	return v.State == kubelet.StateCorrupt || v.State == kubelet.StateDamaged
+	return held, !format.IsCorruptOrDamaged(v.State)
 }
 
 // holdersOf adds up the entries in the decoded content of a state file by pod, and returns the pods in the order of

@@ -5,6 +5,7 @@ import (
 	"maps"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
@@ -73,7 +74,7 @@ func (in *Input) assignmentsByPod() map[string]map[string]inventory.Assignment {
 				all[e.Pod] = map[string]inventory.Assignment{}
 			}
 			own := all[e.Pod][e.Container]
-			if !isCorruptOrDamaged(v) {
+			if !format.IsCorruptOrDamaged(v.State) {
 				addAssignment(&own, e)
 			}
 			all[e.Pod][e.Container] = own

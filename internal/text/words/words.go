@@ -45,3 +45,16 @@ func Plural(n int, one, many string) string {
 	}
 	return many
 }
+
+// CPUs returns "CPU 1" or "CPUs 1,17" for a list of CPUs as the kubelet writes it.
+func CPUs(list string) string { return byCPUCount(list, "CPU ", "CPUs ") + list }
+
+// CPUsAre returns "CPU 1 is" or "CPUs 1,17 are".
+func CPUsAre(list string) string { return CPUs(list) + byCPUCount(list, " is", " are") }
+
+func byCPUCount(list, one, many string) string {
+	if list == "" || strings.ContainsAny(list, ",-") {
+		return many
+	}
+	return one
+}
