@@ -64,6 +64,17 @@ func TestAdvice(t *testing.T) {
 			n.Config["cpuManagerPolicy"] = "none"
 			generatedConfig("etc/kubernetes/kubelet/config", "etc/os-release", "ID=bottlerocket\n")(n)
 		}}, exitBad, `set settings.kubernetes.cpu-manager-policy to "static"`},
+		{fakenode.Situation{Title: "Talos with a policy in a flag", Make: func(n *fakenode.Node) {
+			n.StartContainers()
+			delete(n.Files, fakenode.CPUFile)
+			launchByTalos("v1.15.0", true)(n)
+		}}, exitBad, "fix    in machine.kubelet of the machine configuration set cpuManagerPolicy: static\n  then   sudo ckpt fix"},
+		{fakenode.Situation{Title: "rejection behind a loss", Make: func(n *fakenode.Node) {
+			n.StartContainers()
+			n.RemoveEndedContainers()
+			delete(n.Files, fakenode.CPUFile)
+			n.Config["topologyManagerPolicy"] = "single-numa-node"
+		}}, exitBad, "set topologyManagerPolicy: "},
 		{fakenode.Situation{Title: "hint with all flags", Make: func(n *fakenode.Node) { n.NoSys = true }, Args: "--strict --kubelet 1.36.2 --gates NodeSwap=true"},
 			exitUndecided, "sudo ckpt verify --gates NodeSwap=true --kubelet 1.36.2 --strict\n"},
 		{fakenode.Situation{Title: "bad value", Make: withExtraArgs("--max-pods=abc")}, exitBad, inDefaults},

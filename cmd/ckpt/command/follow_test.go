@@ -1,7 +1,6 @@
 package command
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -37,7 +36,7 @@ func TestAdviceEndsWell(t *testing.T) {
 			if r.IntN(3) == 0 {
 				s = oneOf(r, situations)
 			}
-			randomOperator(t, s, r).followAdvice()
+			randomOperator(t, s, distributions[seed%len(distributions)], r).followAdvice()
 		})
 	}
 }
@@ -46,7 +45,7 @@ func oneOf[T any](r *rand.Rand, all []T) T { return all[r.IntN(len(all))] }
 
 // randomOperator gives a situation one to three more faults or planned settings, a distribution, and perhaps a
 // DaemonSet and a running kubelet.
-func randomOperator(t *testing.T, s fakenode.Situation, r *rand.Rand) *operator {
+func randomOperator(t *testing.T, s fakenode.Situation, launch distribution, r *rand.Rand) *operator {
 	n, question := newFakeNode(t), strings.Fields(s.Args)
 	s.Make(n)
 	for range 1 + r.IntN(3) {
@@ -64,10 +63,10 @@ func randomOperator(t *testing.T, s fakenode.Situation, r *rand.Rand) *operator 
 	if hasCgroups && r.IntN(2) == 0 {
 		n.Pods[fakenode.CachePod] = "prod_" + daemonSetPod
 	}
-	if _, hasUnit := n.Others[kubeletUnit]; !hasUnit && n.Release != "none" {
-		oneOf(r, distributions)(n)
-	}
 	o := newOperator(n, question)
+	if _, hasUnit := n.Others[kubeletUnit]; !hasUnit && n.Release != "none" {
+		o.launcher = launch(n)
+	}
 	o.kubeletRuns = hasCgroups && r.IntN(2) == 0
 	return o
 }
@@ -111,10 +110,12 @@ func addRandomFault(n *fakenode.Node, r *rand.Rand) {
 
 const kubeletUnit = "usr/lib/systemd/system/kubelet.service"
 
-// distributions are ways in which nodes keep their kubelet's settings.
-var distributions = []func(*fakenode.Node){
-	func(*fakenode.Node) {},
-	func(n *fakenode.Node) { // kubeadm, with some settings in flags and in a drop-in too
+// A distribution changes where a node keeps its kubelet's settings. It returns nil if a unit starts the kubelet itself.
+type distribution func(*fakenode.Node) *launcher
+
+var distributions = []distribution{
+	func(*fakenode.Node) *launcher { return nil },
+	func(n *fakenode.Node) *launcher { // kubeadm, with some settings in flags and in a drop-in too
 		flags, dropIn := "--topology-manager-scope=container", ""
 		if policy, set := n.Config["cpuManagerPolicy"]; set {
 			flags += fmt.Sprint(" --cpu-manager-policy=", policy)
@@ -125,23 +126,24 @@ var distributions = []func(*fakenode.Node){
 		others := n.Others
 		n.LaunchWithFlags(flags, dropIn)
 		maps.Copy(n.Others, others)
+		return nil
 	},
 	generatedConfig("etc/kubernetes/kubelet/config", "etc/os-release", "ID=bottlerocket\n"),
 	generatedConfig("etc/kubernetes/kubelet/config.json", "etc/eks/kubelet/environment", ""),
 	generatedConfig("home/kubernetes/kubelet-config.yaml", "etc/os-release", "ID=cos\n"),
 	generatedConfig("etc/kubernetes/kubelet.conf", "etc/os-release", "ID=rhcos\n"),
+	launchByK3s(false), launchByK3s(true),
+	launchByK0s(false), launchByK0s(true),
+	launchByTalos("v1.14.1", false), launchByTalos("v1.15.0", false), launchByTalos("v1.15.0", true),
 }
 
 // generatedConfig is a distribution that generates its configuration file, and is known by a marker file.
-func generatedConfig(file, marker, text string) func(*fakenode.Node) {
-	return func(n *fakenode.Node) {
-		blob, err := json.Marshal(n.Config)
-		if err != nil {
-			n.T.Fatal(err)
-		}
-		own := map[string]string{file: string(blob), marker: text, kubeletUnit: "[Service]\nExecStart=/usr/bin/kubelet --config=/" + file + "\n"}
+func generatedConfig(file, marker, text string) distribution {
+	return func(n *fakenode.Node) *launcher {
+		own := map[string]string{file: toJSON(n.Config), marker: text, kubeletUnit: "[Service]\nExecStart=/usr/bin/kubelet --config=/" + file + "\n"}
 		maps.Copy(own, n.Others)
 		n.Config, n.Others = nil, own
+		return nil
 	}
 }
 

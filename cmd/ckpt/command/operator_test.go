@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -30,6 +31,7 @@ type operator struct {
 	*fakenode.Node
 	question    []string
 	kubeletRuns bool
+	launcher    *launcher // nil: the node has none
 	// announced are the pods that may lose something; "": any.
 	announced map[string]bool
 	log       strings.Builder
@@ -41,10 +43,10 @@ func newOperator(n *fakenode.Node, question []string) *operator {
 
 // advice is the answer for the one release that is asked about.
 type advice struct {
-	Good, Simulated bool
-	Answer          string
-	Fix, Costs      []string
-	Actions         []assess.Action
+	Good, Simulated    bool
+	Answer             string
+	Causes, Fix, Costs []string
+	Actions            []assess.Action
 }
 
 // followAdvice asks and acts until the answer is no longer bad, or needs a person.
@@ -116,7 +118,8 @@ func (o *operator) verify() (said advice, isBad bool) {
 			o.T.Fatalf("verify %q prints %s%s, want JSON", o.question, out, errs)
 		}
 		said, isBad = answer.Answers[0], code == exitBad && len(answer.Answers) == 1
-		fmt.Fprintf(&o.log, "verify %q, kubelet runs: %t\n%s\n  costs %q\n  fix %q\n", o.question, o.kubeletRuns, said.Answer, said.Costs, said.Fix)
+		fmt.Fprintf(&o.log, "verify %q, kubelet runs: %t\n%s\n  causes %q\n  costs %q\n  fix %q\n",
+			o.question, o.kubeletRuns, said.Answer, said.Causes, said.Costs, said.Fix)
 	})
 	return said, isBad
 }
@@ -253,6 +256,15 @@ func (o *operator) edit(a assess.Action) {
 	if m := regexp.MustCompile(`--config=/(\S+)`).FindStringSubmatch(o.Others[kubeletUnit]); file == "" && m != nil {
 		file = m[1]
 	}
+	if l := o.launcher; l != nil && a.Flag != "" {
+		o.requirePlace(a, l.flagPlace)
+		l.editFlag(a)
+		return
+	} else if l != nil && file == "" {
+		o.requirePlace(a, l.configPlace)
+		file = l.configFile
+		o.Others[file] = cmp.Or(o.Others[file], "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n")
+	}
 	inEnvFile := strings.HasSuffix(file, ".env")
 	if a.Flag != "" && inEnvFile {
 		text := regexp.MustCompile(a.Flag+`=[^ "]*`).ReplaceAllString(o.Others[file], "")
@@ -282,8 +294,14 @@ func (o *operator) edit(a assess.Action) {
 	}
 	fields := parseYAML(o.T, text).(map[string]any)
 	setField(fields, a.Field, value)
-	blob, _ := json.Marshal(fields) // of what was just decoded
-	o.Others[file] = string(blob)
+	o.Others[file] = toJSON(fields)
+}
+
+// requirePlace fails unless an edit is advised in the place where it lasts.
+func (o *operator) requirePlace(a assess.Action, place string) {
+	if place == "" || !strings.Contains(a.Text, place) {
+		o.T.Fatalf("the advice is %q, want it to name %q:\n%s", a.Text, place, &o.log)
+	}
 }
 
 func parseYAML(t *testing.T, text string) (value any) {

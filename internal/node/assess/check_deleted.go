@@ -26,14 +26,18 @@ func deletedFileCheck() check {
 
 // withoutDeletedFiles returns the node as its kubelet will find it. Some nodes delete state files before each start;
 // those files are moved from Files to Discarded. If a script may delete a file that the kubelet would refuse, the file
-// is removed and a gap is recorded. Calling it again on the result changes nothing.
+// is removed and a gap is recorded. Files that are discarded already stay so.
 func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
-	if len(snap.Deleted) == 0 || snap.Discarded != nil {
+	if len(snap.Deleted) == 0 {
 		return snap
 	}
 	then := *snap
 	then.Files, then.Discarded, then.Gaps = maps.Clone(snap.Files), startup.Files{}, slices.Clone(snap.Gaps)
+	maps.Copy(then.Discarded, snap.Discarded)
 	for _, d := range snap.Deleted {
+		if _, done := snap.Discarded[d.Name]; done {
+			continue
+		}
 		unfit := d.When == node.IfUnfit && talosDeletionReason(snap, &snap.Input, d.Name) != ""
 		policyChanged := d.When == node.OnPolicyChange && refusalCode(snap, d.Name) == finding.PolicyChanged.Code
 		switch {
@@ -184,6 +188,9 @@ func (s *Scenario) candidatesForDeletedFile(p problem.Problem) (all []candidate)
 	deletion := s.deletionOf(p.File)
 	if deletion.When == node.OnPolicyChange || deletion.When == node.IfUnfit {
 		all = s.editsPreventingDeletion(p.File)
+	}
+	if deletion.When == node.IfUnfit {
+		all = append(all, s.editsShowingPolicyToTalos(p.File)...)
 	}
 	if deletion.File != "" {
 		remove := Action{Kind: Manual, File: deletion.File, Text: fmt.Sprintf("in %s remove the command that deletes %s", deletion.File, p.File)}

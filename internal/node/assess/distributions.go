@@ -123,6 +123,20 @@ func talosMemoryStateReason(snap *node.Snapshot, c config.Config, st *kubelet.Me
 	return ""
 }
 
+// editsShowingPolicyToTalos returns the edit that repeats a static policy in the configuration file, if only a flag sets
+// it. Talos ignores flags, and so deletes that manager's file at every start.
+func (s *Scenario) editsShowingPolicyToTalos(file string) []candidate {
+	withoutFlags := *s.Node
+	withoutFlags.Source.Line = config.Line{}
+	withoutFlags.Config = withoutFlags.Source.Config()
+	seenByTalos := s.derived(&withoutFlags, s.Start)
+	if !s.isStatic(file) || seenByTalos.isStatic(file) {
+		return nil
+	}
+	policy := pinningPolicies[file]
+	return []candidate{changing(seenByTalos.setAction(policy.field, policy.on))}
+}
+
 // refusesOwnFile reports whether a problem is the bug of OpenShift's kubelet with strict-cpu-reservation: it leaves the
 // reserved CPUs out of cpu_manager_state, and then refuses the file for lacking them.
 func (s *Scenario) refusesOwnFile(p problem.Problem) bool {

@@ -103,11 +103,20 @@ func (s *Scenario) afterFix(plan *remedy.Plan) *Scenario {
 	case plan == nil || len(plan.Changes) == 0:
 		return s
 	case len(plan.Changes) < len(s.Plan.Changes):
-		return s.withFiles(plan.Input.Files, plan.After)
+		return s.withFilesOf(plan)
 	case s.cache.afterPlan == nil:
-		s.cache.afterPlan = s.withFiles(plan.Input.Files, plan.After)
+		s.cache.afterPlan = s.withFilesOf(plan)
 	}
 	return s.cache.afterPlan
+}
+
+// withFilesOf returns the scenario with the files of a plan, apart from those that the node deletes before the start.
+func (s *Scenario) withFilesOf(plan *remedy.Plan) *Scenario {
+	written := s.withFiles(plan.Input.Files, plan.After)
+	if kept := withoutDeletedFiles(written.Node); len(kept.Files) < len(written.Node.Files) {
+		return cmp.Or(s.derived(kept, plan.After).simulateStart(), written)
+	}
+	return written
 }
 
 // afterRestore returns the scenario once the damage to its files is undone; nil if there is none to undo.

@@ -223,7 +223,7 @@ func (t *trial) runFix() bool {
 		return false
 	}
 	t.written, t.fixed = &written, s.afterFix(&written)
-	for _, o := range t.withoutStep(t.fixed.obstacles(), byTrust) {
+	for _, o := range t.withoutStep(slices.Concat(t.fixed.obstacles(), t.rejectionsBehindLoss()), byTrust) {
 		switch {
 		case isAcceptedLoss(o.Problem, t.written):
 		case t.hasStepFor(o.Problem, byFix):
@@ -233,6 +233,33 @@ func (t *trial) runFix() bool {
 		}
 	}
 	return true
+}
+
+// rejectionsBehindLoss returns what admission does after the trial's ckpt fix to pods other than those that lose by the
+// fix. The loss hides all rejections as its consequences, but accepting it does not accept these.
+func (t *trial) rejectionsBehindLoss() (hidden []obstacle) {
+	var losers []startup.Holder
+	for _, c := range t.lossyChanges() {
+		if c.Unread { // any pod may lose
+			return nil
+		}
+		losers = append(losers, c.Loses...)
+	}
+	if losers == nil || t.fixed.File != "" {
+		return nil
+	}
+	for _, p := range decisiveProblems(t.fixed.findReadmissionLosses()) {
+		p.Pods = slices.DeleteFunc(t.fixed.withoutEvicted(p.Pods), func(h startup.Holder) bool { return problem.HasPod(losers, h.Pod) })
+		if len(p.Pods) == 0 || findObstacle(t.fixed.obstacles(), p) != nil {
+			continue
+		}
+		candidates := t.fixed.candidatesFor(p)
+		for i := range candidates { // a plan without the fix has these rejections too, so they do not count against it
+			candidates[i].loses, candidates[i].concedes = false, false
+		}
+		hidden = append(hidden, obstacle{p, t.fixed, candidates})
+	}
+	return hidden
 }
 
 // isAcceptedLoss reports whether a problem after ckpt fix is only the loss that its plan announces.

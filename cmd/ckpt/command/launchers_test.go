@@ -1,0 +1,132 @@
+package command
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+// A launcher is a program that makes up the kubelet's command line and a part of its configuration, such as k3s.
+type launcher struct {
+	// flags are the operator's own by name, and writeFlags puts them into flagPlace, which advice has to name.
+	flags      map[string]string
+	flagPlace  string
+	writeFlags func(args []string)
+	// configFile gets the fields for which advice names configPlace, and no file.
+	configFile, configPlace string
+}
+
+// newLauncher moves a node's configuration into a file. With inFlags, the CPU manager's settings become flags.
+func newLauncher(n *fakenode.Node, file string, inFlags bool) *launcher {
+	l := &launcher{flags: map[string]string{}, configFile: file}
+	for field, flag := range map[string]string{"cpuManagerPolicy": "--cpu-manager-policy", "reservedSystemCPUs": "--reserved-cpus"} {
+		if value, set := n.Config[field]; set && inFlags {
+			l.flags[flag] = fmt.Sprint(value)
+			delete(n.Config, field)
+		}
+	}
+	if n.Others == nil {
+		n.Others = map[string]string{}
+	}
+	n.Others[file], n.Config = toJSON(n.Config), nil
+	return l
+}
+
+func toJSON(value any) string {
+	blob, _ := json.Marshal(value) // of maps, lists and strings
+	return string(blob)
+}
+
+// applyFlags writes the flags, and returns l.
+func (l *launcher) applyFlags() *launcher {
+	var args []string
+	for _, flag := range slices.Sorted(maps.Keys(l.flags)) {
+		args = append(args, flag+"="+l.flags[flag])
+	}
+	l.writeFlags(args)
+	return l
+}
+
+// editFlag sets or removes a flag, or one pair in its value.
+func (l *launcher) editFlag(a assess.Action) {
+	var parts []string
+	_, key, isPair := strings.Cut(a.Field, ".")
+	if isPair {
+		parts = slices.DeleteFunc(strings.Split(l.flags[a.Flag], ","), func(pair string) bool {
+			return pair == "" || strings.HasPrefix(pair, key+"=") || strings.HasPrefix(pair, key+"<")
+		})
+	}
+	switch {
+	case a.Kind != assess.SetConfig:
+	case isPair:
+		parts = append(parts, config.FlagPair(a.Flag, key, a.Value))
+	default:
+		parts = []string{config.FlagValue(a.Flag, a.Value)}
+	}
+	l.flags[a.Flag] = strings.Join(parts, ",")
+	if len(parts) == 0 {
+		delete(l.flags, a.Flag)
+	}
+	l.applyFlags()
+}
+
+// launchByK3s has k3s run the kubelet. Its settings are in a drop-in, or in kubelet-arg and a file that this names.
+func launchByK3s(inFlags bool) distribution {
+	const settings, dropIns = "etc/rancher/k3s/config.yaml", "var/lib/rancher/k3s/agent/etc/kubelet.conf.d"
+	const header = `{"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration"}`
+	return func(n *fakenode.Node) *launcher {
+		hasDropIns := kubelet.Span{From: "1.32"}.Has(n.Release)
+		var l *launcher
+		if inFlags || !hasDropIns {
+			l = newLauncher(n, "etc/kubelet.yaml", inFlags)
+			l.flags["--config"] = "/etc/kubelet.yaml"
+		} else {
+			l = newLauncher(n, dropIns+"/50-site.conf", false)
+		}
+		if hasDropIns {
+			l.configFile, l.configPlace = dropIns+"/90-own.conf", "a drop-in of your own in /"+dropIns
+			n.Others[dropIns+"/00-k3s-defaults.conf"] = header
+		}
+		n.Others["etc/systemd/system/k3s-agent.service"] = "[Service]\nExecStart=/opt/k3s agent\n"
+		n.Others["opt/k3s"] = "\x00v" + n.Release + ".2+k3s1\x00"
+		l.flagPlace = "/" + settings
+		l.writeFlags = func(args []string) { n.Others[settings] = toJSON(map[string]any{"kubelet-arg": args}) }
+		return l.applyFlags()
+	}
+}
+
+// launchByK0s has k0s run the kubelet, with a worker profile and --kubelet-extra-args.
+func launchByK0s(inFlags bool) distribution {
+	const unit = "etc/systemd/system/k0sworker.service"
+	return func(n *fakenode.Node) *launcher {
+		l := newLauncher(n, "run/k0s/kubelet/config.yaml", inFlags)
+		n.Others["opt/k0s"] = "\x00v" + n.Release + ".2+k0s.0\x00"
+		l.flagPlace, l.configPlace = "/"+unit, "spec.workerProfiles"
+		l.writeFlags = func(args []string) {
+			n.Others[unit] = "[Service]\nExecStart=/opt/k0s worker --kubelet-root-dir=/var/lib/kubelet \"--kubelet-extra-args=" +
+				strings.ReplaceAll(strings.Join(args, " "), "%", "%%") + "\"\n"
+		}
+		return l.applyFlags()
+	}
+}
+
+// launchByTalos has a release of Talos run the kubelet, with extraConfig and extraArgs.
+func launchByTalos(release string, inFlags bool) distribution {
+	const task, file = "run/containerd/io.containerd.runtime.v2.task/system/kubelet/", "etc/kubernetes/kubelet.yaml"
+	return func(n *fakenode.Node) *launcher {
+		l := newLauncher(n, file, inFlags)
+		n.Others["etc/os-release"], n.Others[task+"rootfs/kubelet"] = "ID=talos\nVERSION_ID="+release, "\x00v"+n.Release+".2\x00"
+		l.flagPlace, l.configPlace = "machine.kubelet", "machine.kubelet"
+		l.writeFlags = func(args []string) {
+			n.Others[task+"config.json"] = `{"process":{"args":` + toJSON(append([]string{"/kubelet", "--config=/" + file}, args...)) + `}}`
+		}
+		return l.applyFlags()
+	}
+}
