@@ -46,12 +46,7 @@ func TestNothingChanges(t *testing.T) {
 		_, _ = q.Cmp(r), q.Add(r)
 		_, _ = q.Int64()
 		_, _ = q.Plain()
-		for _, scale := range []resource.Scale{0, resource.Milli} {
-			want := new(inf.Dec).Round(new(resource.Quantity(q)).AsDec(), inf.Scale(-scale), inf.RoundUp).UnscaledBig()
-			if got, ok := q.Scaled(scale); ok != want.IsInt64() || (ok && got != want.Int64()) {
-				t.Errorf("%v at scale %d: got %d, %t, want %v", q, scale, got, ok, want)
-			}
-		}
+		_, _ = q.Scaled(resource.Milli)
 		_, _ = q.MarshalJSON()
 		if after := dump.ForHash(q) + dump.ForHash(r); after != before {
 			t.Errorf("%s was\n%s\nand is\n%s", text, before, after)
@@ -104,4 +99,23 @@ func TestAmounts(t *testing.T) {
 			}
 		}
 	}
+}
+
+// FuzzScaled compares the short cut of Scaled with big numbers.
+func FuzzScaled(f *testing.F) {
+	for _, text := range []string{"1500m", "1n", "1.5Gi", "-0.5", "0", "9223372036854775807", "9223372036854776", "1e30", "16Ei"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		q, err := Parse(text)
+		if err != nil {
+			return
+		}
+		for _, scale := range []resource.Scale{0, resource.Milli} {
+			want := new(inf.Dec).Round(new(resource.Quantity(q)).AsDec(), inf.Scale(-scale), inf.RoundUp).UnscaledBig()
+			if got, ok := q.Scaled(scale); ok != want.IsInt64() || (ok && got != want.Int64()) {
+				t.Errorf("%v at scale %d: got %d, %t, want %v", q, scale, got, ok, want)
+			}
+		}
+	})
 }
