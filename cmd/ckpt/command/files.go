@@ -15,6 +15,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
 // rootFlag is --root, below which a command reads its paths.
@@ -29,6 +30,13 @@ func (o *rootFlag) addFlags(cmd *cobra.Command) {
 // newReader returns a reader of state files below --root, for which "-" is the command's standard input.
 func (o *rootFlag) newReader(cmd *cobra.Command) *input.Reader {
 	return host.NewFileReader(o.root, cmd.InOrStdin())
+}
+
+// readState is readBytes for a state file, which the filter of the output then learns.
+func (o *rootFlag) readState(cmd *cobra.Command, path string) ([]byte, error) {
+	blob, err := o.readBytes(cmd, path)
+	filterOf(cmd.Context()).Learn(blob)
+	return blob, err
 }
 
 // readBytes returns the bytes of one file below --root, or of standard input for "-".
@@ -62,6 +70,9 @@ type judgeOptions struct {
 	onNode func(name string) (*assess.Result, error)
 	// diagnose adds the explanations of a file's damage; it may be nil.
 	diagnose func(*report.File, []byte)
+	// filter learns the files that may be quoted. With showsContent, that is all of them.
+	filter       *secret.Filter
+	showsContent bool
 }
 
 // judgeItem reads one file and returns its verdict, together with its node's answer and a diagnosis if the options ask
@@ -95,7 +106,11 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 	if how.diagnose != nil && f.StateFile == nil {
 		diagnosed := f // a copy, so that f stays off the heap if there is no diagnosis
 		how.diagnose(&diagnosed, c.Bytes)
-		return diagnosed
+		f = diagnosed
+	}
+	isStateFile := f.Verdict.Kind != kubelet.Unknown || f.Readable != nil || len(f.Explanations) > 0
+	if isStateFile && (how.showsContent || !isFlawless(f.Verdict)) {
+		how.filter.Learn(c.Bytes)
 	}
 	return f
 }
@@ -116,12 +131,13 @@ func (how judgeOptions) addLog(f *report.File, blob []byte) {
 // judgeAll judges the files at paths, including those within directories, and prints each with p as soon as it is
 // judged. Its error carries the worst exit code of any file.
 func judgeAll(cmd *cobra.Command, env Env, r *input.Reader, paths []string, p printer, how judgeOptions) error {
+	how.filter = filterOf(cmd.Context())
 	n := workerCount()
 	if how.diagnose != nil {
 		n = 1 // a diagnosis may print its progress
 	}
 	code := exitGood
-	status := newProgress(cmd.ErrOrStderr(), env.Getenv, "files", fractionDone(r.Expand(paths)))
+	status := newProgress(env.Stderr, env.Getenv, "files", fractionDone(r.Expand(paths)))
 	var interrupted error
 	for f, err := range inOrder(cmd.Context(), r.Expand(paths), n, how.judgeItem) {
 		if err != nil {
@@ -222,8 +238,4 @@ var textOrJSON = []string{"text", "json"}
 func outputFlag(cmd *cobra.Command, value *string, forms ...string) {
 	cmd.Flags().StringVarP(value, "output", "o", forms[0], "`FORM` of the output: "+strings.Join(forms, ", "))
 	completeFlag(cmd, "output", forms)
-}
-
-func showSecretsFlag(cmd *cobra.Command, show *bool) {
-	cmd.Flags().BoolVar(show, "show-secrets", false, "do not mask text that may be secret")
 }

@@ -45,8 +45,9 @@ them. Start with: sudo ckpt verify`,
 			}
 			return cmd.Help()
 		},
-		SilenceUsage:  true,
-		SilenceErrors: true,
+		PersistentPreRunE: maskSecrets,
+		SilenceUsage:      true,
+		SilenceErrors:     true,
 	}
 	// With cobra's own, the linker keeps every exported method: 1.6 MB and 1 ms a start.
 	root.Flags().BoolP("version", "v", false, "print the version of ckpt")
@@ -99,7 +100,7 @@ func runUntil(ctx context.Context, env Env, args []string) int {
 		exit = &exitError{exitUsage, fmt.Errorf("%w\nsee %s --help", err, cmd.CommandPath())}
 	}
 	if exit.err != nil {
-		fmt.Fprintf(env.Stderr, "ckpt: %s\n", termtext.SanitizeLines(exit.err.Error()))
+		fmt.Fprintf(cmd.ErrOrStderr(), "ckpt: %s\n", termtext.SanitizeLines(exit.err.Error()))
 	}
 	return exit.code
 }

@@ -17,20 +17,22 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/kubepod"
+	nodeconfig "github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 const marker = "k9Xw2mQv7LpZ"
 
-// showsMarker looks for the marker in any case, in base64 at any alignment, and as a list of bytes.
+// showsMarker looks for half of the marker in any case, and for all of it in base64 at any alignment, and as a list of bytes.
 func showsMarker(text string) bool {
 	forms := []string{strings.Trim(fmt.Sprint([]byte(marker)), "[]")}
 	for shift := range 3 {
 		encoded := base64.StdEncoding.EncodeToString(append(make([]byte, shift), marker...))
 		forms = append(forms, encoded[4:len(encoded)-4])
 	}
-	return strings.Contains(strings.ToLower(text), strings.ToLower(marker)) ||
+	lower, lowerMarker := strings.ToLower(text), strings.ToLower(marker)
+	return strings.Contains(lower, lowerMarker[:6]) || strings.Contains(lower, lowerMarker[6:]) ||
 		slices.ContainsFunc(forms, func(form string) bool { return strings.Contains(text, form) })
 }
 
@@ -51,9 +53,6 @@ func plant(random *rand.Rand, name, text string, careless bool) (string, int) {
 	switch {
 	case careless && random.IntN(3) == 0:
 		at, carrier = random.IntN(len(text)+1), " TOKEN=@ "
-		if kubelet.KindOfName(name) != "" { // within a string it would be part of a name, and those are shown
-			at = strings.LastIndexAny(text[:at], "{}") + 1
-		}
 	case strings.HasPrefix(text, "{") && careless && random.IntN(3) == 0:
 		at = random.IntN(2) * len(text)
 	case strings.HasPrefix(text, `{"`):
@@ -187,22 +186,41 @@ func distributionNodes() (all []fakenode.Situation) {
 	return all
 }
 
-// commandLines returns each command in each output form, for the node in dir and its state files. clean is the node without markers.
-func commandLines(s fakenode.Situation, dir, clean string) (lines [][]string) {
+// nodeCommands returns each command in each output form for the node in dir. clean is the node without markers.
+func nodeCommands(s fakenode.Situation, dir, clean string) (lines [][]string) {
 	for _, form := range []string{"text", "json", "jsonl", "tsv", "npd", "prom"} {
 		lines = append(lines, s.CommandLine(dir, "verify", "--strict", "-o", form))
 	}
-	lines = append(lines, []string{"verify", "--steps", "--root", dir}, []string{"preflight", "--root", dir})
-	for _, form := range []string{"text", "json"} {
+	lines = append(lines, []string{"verify", "--steps", "--root", dir}, []string{"preflight", "--root", dir},
+		[]string{"verify", clean, dir}, []string{"adopt", "--dry-run", "--json", "--kubelet", "1.37", "--root", dir})
+	for _, form := range textOrJSON {
 		lines = append(lines, []string{"explain", "-o", form, dir}, []string{"explain", "-o", form, "--fits", "cpu=1", dir},
 			[]string{"fix", "-o", form, "--dry-run", "--root", dir}, []string{"diff", "-o", form, clean, dir})
-		for _, name := range []string{fakenode.CPUFile, fakenode.MemoryFile, fakenode.DeviceFile, fakenode.AllocatedFile, "dra_manager_state", "copy/allocated_pods_state"} {
-			file, cleanFile := dir+"/var/lib/kubelet/"+name, clean+"/var/lib/kubelet/"+name
-			lines = append(lines, []string{"verify", "-o", form, file}, []string{"explain", "-o", form, file},
-				[]string{"diff", "-o", form, cleanFile, file}, []string{"debug", "dump", "-o", form, file}, []string{"debug", "state", "--as", "1.37", file})
-		}
 	}
 	return lines
+}
+
+// fileCommands is nodeCommands for one state file.
+func fileCommands(file, clean string) [][]string {
+	lines := [][]string{{"debug", "state", "--as", "1.37", file}, {"verify", "-o", "tsv", file}, {"verify", "-o", "prom", file},
+		{"repair", "--dry-run", "--reseal", "--json", file}, {"migrate", "--dry-run", "--json", "--kubelet", "1.35", file}}
+	for _, form := range textOrJSON {
+		lines = append(lines, []string{"verify", "-o", form, file}, []string{"explain", "-o", form, file}, []string{"fix", "-o", form, "--dry-run", file},
+			[]string{"diff", "-o", form, clean, file}, []string{"debug", "dump", "-o", form, file})
+	}
+	return lines
+}
+
+// checkArchive collects the node in dir, and looks for the marker in the result. planted says where it is.
+func checkArchive(t *testing.T, dir, planted string, flags ...string) {
+	t.Helper()
+	code, packed, errs := run(0, nil, append([]string{"collect", "--root", dir}, flags...)...)
+	if code == exitGood {
+		errs += string(unpackEdited(t, packed, func(_ string, content []byte) []byte { return content }))
+	}
+	if showsMarker(errs) {
+		t.Errorf("with %s\ncollect gives away the marker: %s", planted, lineWithMarker(errs))
+	}
 }
 
 // No command shows a secret, and no archive has one, wherever it is written and however the syntax around it is broken.
@@ -218,18 +236,16 @@ func TestSecretsStayOnTheNode(t *testing.T) {
 				n.Write(dir)
 				n.Write(clean)
 				broken := plantEverywhere(t, random, dir)
-				for _, args := range sample(random, commandLines(s, dir, clean), 4) {
+				lines := nodeCommands(s, dir, clean)
+				for _, name := range []string{fakenode.CPUFile, fakenode.MemoryFile, fakenode.DeviceFile, fakenode.AllocatedFile, "dra_manager_state", "copy/allocated_pods_state"} {
+					lines = append(lines, fileCommands(dir+"/var/lib/kubelet/"+name, clean+"/var/lib/kubelet/"+name)...)
+				}
+				for _, args := range sample(random, lines, 4) {
 					if _, out, errs := run(0, nil, args...); showsMarker(out + errs) {
 						t.Errorf("with %s\n%q shows the marker: %s", broken, args, lineWithMarker(out+errs))
 					}
 				}
-				code, packed, errs := run(0, nil, "collect", "--root", dir)
-				if code == exitGood {
-					errs += string(unpackEdited(t, packed, func(_ string, content []byte) []byte { return content }))
-				}
-				if showsMarker(errs) {
-					t.Errorf("with %s\ncollect gives away the marker: %s", broken, lineWithMarker(errs))
-				}
+				checkArchive(t, dir, broken)
 			})
 		}
 	}
@@ -251,6 +267,30 @@ func TestShowSecrets(t *testing.T) {
 	for flag, want := range map[string]string{"--show-secrets=false": "unknown command ********", "--show-secrets": "unknown command " + marker} {
 		if code, out, errs := run(0, nil, "verify", "--root", dir, flag); code != exitBad || !strings.Contains(out, want) {
 			t.Errorf("%s: exit code %d, want 1 and %q:\n%s%s", flag, code, want, out, errs)
+		}
+	}
+}
+
+// A suggested command repeats --kubelet-flags masked, and still means the same.
+func TestKubeletFlagsAreMasked(t *testing.T) {
+	n, dir := newFakeNode(t), t.TempDir()
+	n.Files[fakenode.CPUFile] = append(n.Files[fakenode.CPUFile], '}')
+	n.Write(dir)
+	const config = "--config=/var/lib/kubelet/config.yaml"
+	flags := config + " --manifest-url-header 'Authorization:Bearer " + marker + "'"
+	_, want, _ := run(0, nil, "verify", "--root", dir, "--kubelet-flags", flags)
+	_, hint, _ := strings.Cut(want, "sudo ckpt fix")
+	hint, _, _ = strings.Cut(hint, "\n")
+	args, err := nodeconfig.SplitShellWords("verify" + hint)
+	if _, got, _ := run(0, nil, args...); err != nil || got != want || !strings.Contains(hint, config) || showsMarker(want) {
+		t.Errorf("got %s (%v), want %s, with %s and without the marker", got, err, want, config)
+	}
+	checkArchive(t, dir, flags, "--kubelet-flags", flags)
+	for _, flags := range []string{"--max-pods " + marker, marker + " " + marker, "--token='" + marker} {
+		for _, command := range []string{"verify -o json", "fix"} {
+			if _, out, errs := run(0, nil, append(strings.Fields(command), "--root", dir, "--kubelet-flags", flags)...); showsMarker(out + errs) {
+				t.Errorf("%s with %s shows the marker: %s", command, flags, lineWithMarker(out+errs))
+			}
 		}
 	}
 }

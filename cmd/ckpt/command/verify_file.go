@@ -74,7 +74,7 @@ func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 	}
 	how := n.o.assessOptions(n.where, snap, false)
 	how.File = filepath.Base(name)
-	return assessInTime(n.cmd, n.env, snap, how)
+	return n.o.assessInTime(n.cmd, n.env, snap, how)
 }
 
 // flagsForFiles returns the flags for judging the content of each file at paths. If all files lie on one node, a

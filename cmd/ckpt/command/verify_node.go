@@ -16,6 +16,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // nodeResult is the answer and the exit code for one node, or the error that kept it from being assessed.
@@ -58,7 +59,7 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, env Env, found *places, 
 	var anyNode, manyNodes bool
 	var unread unreadError
 	var only report.NodeAnswer
-	status := newProgress(cmd.ErrOrStderr(), env.Getenv, "nodes", found.fractionRead)
+	status := newProgress(env.Stderr, env.Getenv, "nodes", found.fractionRead)
 	defer status.clearLine()
 	for r, err := range inOrder(cmd.Context(), markMultiple(found.all), workerCount(), judge) {
 		status.clearLine()
@@ -170,15 +171,22 @@ func (o *verifyOptions) assessNode(cmd *cobra.Command, env Env, where host.Optio
 			how.Question = "sudo " + o.commandLine
 		}
 	}
-	return assessInTime(cmd, env, snap, how)
+	return o.assessInTime(cmd, env, snap, how)
 }
 
 // assessInTime assesses a snapshot, and limits the search for the damage of its files to env.Patience. An error has
 // exit code 3.
-func assessInTime(cmd *cobra.Command, env Env, snap *node.Snapshot, o assess.Options) (*assess.Result, error) {
+func (o *verifyOptions) assessInTime(cmd *cobra.Command, env Env, snap *node.Snapshot, how assess.Options) (*assess.Result, error) {
 	ctx, cancel := context.WithTimeout(cmd.Context(), cmp.Or(env.Patience, defaultPatience))
 	defer cancel()
-	result, err := assess.Node(ctx, snap, o)
+	result, err := assess.Node(ctx, snap, how)
+	switch {
+	case err != nil || o.showsContent || !isAllClear(result):
+		learnNode(ctx, snap)
+	case o.steps || o.output != string(report.Text): // which may have the states after the start
+		filterOf(ctx).Learn(snap.Files[startup.CPUManagerState])
+		filterOf(ctx).Learn(snap.Files[startup.MemoryManagerState])
+	}
 	return result, asUndecided(err)
 }
 

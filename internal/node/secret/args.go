@@ -1,6 +1,7 @@
 package secret
 
 import (
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // vocabulary are the words that are harmless anywhere in flags and configuration.
@@ -34,6 +36,27 @@ func Args(args []string, exists func(path string) bool) []string {
 		}
 	}
 	return masked
+}
+
+// Line masks a kubelet's command line that a user has given. ckpt answers for the result as for the line itself, so
+// suggested commands can repeat it.
+func Line(line string) string {
+	words, err := config.SplitShellWords(line)
+	if err != nil {
+		return string(NewOverwriter(vocabulary()).Overwrite([]byte(line))) // which has the same fault
+	}
+	// The node cannot be asked yet. A path may have spaces, but a misplaced quote brings an assignment or a flag into it.
+	masked := Args(words, func(file string) bool { return !strings.Contains(file, "=") && !strings.Contains(file, " -") })
+	if len(words) > 0 && IsPath(words[0]) && path.Base(words[0]) == "kubelet" {
+		masked[0] = words[0]
+	}
+	if slices.Equal(masked, words) {
+		return line
+	}
+	for i, word := range masked {
+		masked[i] = termtext.ShellWord(word)
+	}
+	return strings.Join(masked, " ")
 }
 
 // FlagName masks the name of a flag, without its dashes, unless it reads as a name.

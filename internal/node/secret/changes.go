@@ -60,7 +60,6 @@ func maskedChange(c kubelet.Change) kubelet.Change {
 // storedValues masks the values that the place at path in a state file had and has. They are strings without their quotes, or JSON.
 func storedValues(path, old, now string) (maskedOld, maskedNow string) {
 	maskedOld, maskedNow = storedValue(path, old), storedValue(path, now)
-	const slip = 2 // letters
 	bothShort := max(len(old), len(now)) <= maxName
 	if maskedOld == old && !opaquePath.MatchString(path) && bothShort && words.Distance(old, now) <= slip {
 		return old, now // damage has made a harmless value look odd

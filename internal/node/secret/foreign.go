@@ -39,6 +39,8 @@ func cutAtQuotes(blob []byte) (pieces []piece) {
 		pieces = append(pieces, piece{start: start, text: string(blob[start:at[0]])})
 		start = at[1]
 	}
+	misfits := map[string]bool{}
+	eachMisfit(blob, func(text string, _ kind) { misfits[text] = true })
 	field := "" // the last key
 	for i := range pieces {
 		p := &pieces[i]
@@ -55,6 +57,9 @@ func cutAtQuotes(blob []byte) (pieces []piece) {
 		p.isMessage = opensValue && isMessageField(field) && base64Text.MatchString(p.text)
 		followsKey := strings.HasSuffix(before, ":")
 		switch {
+		case misfits[p.text] && isKey:
+			field = ""
+		case misfits[p.text]:
 		case isKey && IsID(p.text):
 			p.kept, field = len(p.text), p.text
 		case p.isMessage, (opensValue || before == ",") && isValueOf(field, p.text, followsKey):

@@ -44,9 +44,11 @@ func IsName(text string) bool {
 // IsID reports whether text reads as the name or ID of a node, pod, container or device. Unlike in a name, letters
 // and digits may mix, but then in one case.
 func IsID(text string) bool {
-	return len(text) <= maxName && idChars.MatchString(text) && !strings.Contains(text, "://") && allWords(text, func(word string) bool {
-		return nameWord.MatchString(word) || isAmount(word) || word == strings.ToLower(word) || word == strings.ToUpper(word)
-	})
+	return len(text) <= maxName && idChars.MatchString(text) && !strings.Contains(text, "://") && allWords(text, isIDWord)
+}
+
+func isIDWord(word string) bool {
+	return word == strings.ToLower(word) || word == strings.ToUpper(word) || nameWord.MatchString(word) || isAmount(word)
 }
 
 // IsValue reports whether text is numbers, a name or an ID, as the values in the kubelet's messages are.

@@ -45,6 +45,7 @@ func StateFile(ctx context.Context, name string, blob []byte) []byte {
 			was = kubelet.Judge(original, options)
 			m = newStateMask(original, was)
 			m.intact = false
+			m.dropMisfits(blob) // the original may be the same file with another checksum
 			m.addDamagedWords(original, blob)
 			masked, maskedOriginal = m.apply(blob), m.apply(original)
 		}
@@ -85,11 +86,23 @@ type stateMask struct {
 func newStateMask(blob []byte, v kubelet.Verdict) stateMask {
 	m := stateMask{public: structuralWords(blob), intact: v.State == kubelet.StateOK,
 		hasMessages: v.Kind == kubelet.Device || v.Kind == kubelet.Allocated}
-	if m.intact { // the checksum shows that a kubelet wrote these names, however odd they are
-		names, _ := json.Marshal(Content(v.Content))
-		m.public.Add(string(jsonEscape.ReplaceAll(names, []byte(" "))))
+	if m.intact { // the checksum shows that a kubelet wrote these names, wherever it has put them
+		content, _ := json.Marshal(Content(v.Content))
+		m.public.Add(string(jsonEscape.ReplaceAll(content, []byte(" "))))
+		m.dropMisfits(blob)
 	}
 	return m
+}
+
+// dropMisfits removes the words of a file's misfits from m.public.
+func (m stateMask) dropMisfits(blob []byte) {
+	eachMisfit(blob, func(text string, _ kind) {
+		for word := range WordsOf(text) {
+			if !isCommon(word) {
+				delete(m.public, word)
+			}
+		}
+	})
 }
 
 // addDamagedWords adds the words of a damaged file to m.public, outside its protobuf messages, if the damage is a few

@@ -1,0 +1,114 @@
+package secret
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+)
+
+func TestFilter(t *testing.T) {
+	const uid = "922acc1f-d886-5cc8-b44f-9ca08bae216a"
+	for _, tt := range []struct{ file, text, want string }{
+		// Each place has its kind.
+		{`{"defaultCpuSet":"swordfish"}`, `shared CPUs swordfish`, `shared CPUs xxxxxxxxx`},
+		{`{"defaultCpuSet":"0-3,swordfish"}`, `"0-3,swordfish": parsing "swordfish"`, `"0-3,xxxxxxxxx": parsing "xxxxxxxxx"`},
+		{`{"policyName":"hunter2"}`, `policy hunter2`, `policy xxxxxxx`},
+		{`{"entries":{"` + uid + ` PIN=80085123":{}}}`, uid + ` PIN=80085123`, uid + ` xxx=11111111`},
+		{`{"entries":{"u":{"OpenSesame":"2"}}}`, `container OpenSesame`, `container xxxxxxxxxx`},
+		{`{"entries":{"u":{"app":"hunter2"}}}`, `app has hunter2`, `app has xxxxxxx`},
+		{`{"Data":{"RegisteredDevices":{"a/b":["TOKEN=hunter2"]}}}`, `TOKEN=hunter2`, `xxxxx=xxxxxxx`},
+		{`{"AKIA7Q2W9":1}`, `unknown field AKIA7Q2W9`, `unknown field xxxxxxxxx`},
+		{`{"data":"{\"policyName\":\"пароль\"}"}`, `policy пароль`, `policy xxxxxx`},
+		{`{"policyName":"swordfish","policyName":"static"}`, `swordfish`, `xxxxxxxxx`},
+		// However it is printed.
+		{`{"policyName":"a\nhunter2\u001bswordfish"}`, `"a\\nhunter2\x1bswordfish"`, `"a\\nxxxxxxx\x1bxxxxxxxxx"`},
+		{`{"policyName":"hunter2"}`, "\x1b[31mhunter2\x1b[0m hunte…", "\x1b[31mxxxxxxx\x1b[0m xxxxx…"},
+		{`{"defaultCpuSet":"0,1,2,3,4,5,6,7,8,9,swordfish"}`, `9,sword"`, `9,xxxxx"`},
+		// The same words stay in an answer's own sentences.
+		{`{"defaultCpuSet":"0-3 ask sudo bob"}`, `"0-3 ask sudo bob": run sudo ckpt fix`, `"0-3 xxx xxxx xxx": run sudo ckpt fix`},
+		{`{"defaultCpuSet":"error"}`, `"severity":"error"`, ""},
+		{`{"comment":"edited by hand"}`, `it was edited by hand`, ""},
+		// Ordinary damage is shown.
+		{`{"defaultCpuSet":"0-#","policyName":"statyc"}`, `0-# statyc`, ""},
+		{`{"entries":{"922Acc1f-d886":{"wo#ker":"1s"}},"defaultCp5Set":""}`, `922Acc1f-d886 wo#ker 1s defaultCp5Set`, ""},
+	} {
+		var f Filter
+		f.Learn([]byte(tt.file))
+		if tt.want == "" {
+			tt.want = tt.text
+		}
+		if got := f.Mask(tt.text); got != tt.want {
+			t.Errorf("after %s: got %q, want %q", tt.file, got, tt.want)
+		}
+	}
+}
+
+func TestChecksumVouchesForDeviceIDs(t *testing.T) {
+	const id = "vGpu7aQ2z"
+	intact, err := kubelet.Encode(&kubelet.DeviceState{RegisteredDevices: map[string][]string{"a/b": {id}}}, "1.37", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for blob, want := range map[string]string{string(intact): id, strings.Replace(string(intact), "a/b", "a/c", 1): "xxxxxxxxx"} {
+		var f Filter
+		f.Learn([]byte(blob))
+		if got := f.Mask(id); got != want {
+			t.Errorf("after %s: got %s, want %s", blob, got, want)
+		}
+	}
+}
+
+func TestKubeletsWriteNoMisfits(t *testing.T) {
+	files, _ := filepath.Glob("../../../testdata/kubelets/*/*/*.json")
+	if len(files) == 0 {
+		t.Fatal("no recorded files")
+	}
+	for _, file := range effort.Sample(files) {
+		blob, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(blob) < 1<<14 && !strings.Contains(file, "odd") {
+			eachMisfit(blob, func(text string, k kind) { t.Errorf("%s: %q is not of the kind %d", file, text, k) })
+		}
+	}
+}
+
+// Whatever stands around a secret in a key or a value, it is masked in Go's quotes and in JSON, which stays valid.
+func FuzzFilter(f *testing.F) {
+	f.Add("0-3,", "\n", []byte(`{"data":"{\"entries\":{\"a`))
+	f.Add(`\`, "é", []byte(`$ cat x {"policyName":"a b","checksum":1}`))
+	f.Fuzz(func(t *testing.T, before, after string, other []byte) {
+		const marker = "k9Xw2mQv7LpZ"
+		text := strings.ToValidUTF8(before+marker+after, "?")
+		quoted, _ := json.Marshal(text)
+		for _, file := range []string{`{"defaultCpuSet":%s}`, `{"entries":{%s:{}}}`, `{%s:1}`} {
+			var filter Filter
+			filter.Learn(other)
+			filter.Learn(fmt.Appendf(nil, file, quoted))
+			inJSON := filter.Mask(string(quoted))
+			if got := filter.Mask(fmt.Sprintf("%q", text)) + inJSON; strings.Contains(got, marker) || !json.Valid([]byte(inJSON)) {
+				t.Errorf("%s with %q: got %s, want valid JSON without %s", file, text, got, marker)
+			}
+		}
+	})
+}
+
+func TestLine(t *testing.T) {
+	for line, want := range map[string]string{
+		`/usr/bin/kubelet --root-dir "/my dir"  --v=2`: `/usr/bin/kubelet --root-dir "/my dir"  --v=2`,
+		`--root-dir=a/kubelet --token hunter2`:         `--root-dir=a/kubelet --token '********'`,
+		`--config="/a --token=hunter2"`:                `'--config=/a ********'`,
+		`--config='hunter2`:                            `--config='xxxxxxx`,
+	} {
+		if got := Line(line); got != want {
+			t.Errorf("Line(%s) = %s, want %s", line, got, want)
+		}
+	}
+}

@@ -1,0 +1,106 @@
+package secret
+
+import (
+	"strings"
+	"sync"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
+	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
+)
+
+// eachMisfit calls visit for each misfit of a state file, as far as that can be read in any way: as it is, out of pasted
+// text, or without its end.
+func eachMisfit(blob []byte, visit func(text string, k kind)) {
+	// The IDs of devices have no rules, so a valid checksum is the only sign that an odd one is real.
+	isIntact := sync.OnceValue(func() bool { return kubelet.Judge(blob, kubelet.Options{}).State == kubelet.StateOK })
+	check := func(text string, k kind) {
+		if !k.fits(text) && (k != deviceID || !isIntact()) {
+			visit(text, k)
+		}
+	}
+	if eachString(string(blob), check) {
+		return
+	}
+	eachString(string(paste.Readable(blob)), check)
+	if pasted := paste.Find(blob); pasted != nil {
+		for _, file := range pasted.Files {
+			eachString(string(file), check)
+		}
+	}
+}
+
+// maxDepth is how deep encoding/json lets values nest.
+const maxDepth = 10000
+
+// eachString calls visit for the keys and strings of a JSON object, duplicates included. It stops where the text is
+// plainly no JSON, and reports whether that is the end of both. The tokens of encoding/json would take five times as long.
+func eachString(doc string, visit func(string, kind)) (isWhole bool) {
+	var path []string
+	for doc = skipSpace(doc); doc != "" && len(path) <= maxDepth; doc = skipSpace(doc) {
+		c, rest := doc[0], doc[1:]
+		switch {
+		case c == '{':
+			path = append(path, "")
+		case len(path) == 0:
+			return false
+		case c == '[':
+			path = append(path, listItem)
+		case c == '}' || c == ']':
+			path = path[:len(path)-1]
+			if len(path) == 0 {
+				return skipSpace(rest) == ""
+			}
+		case c == '"':
+			var text string
+			text, rest = cutString(doc)
+			if rest == "" || !strings.Contains(":,}]", rest[:1]) {
+				return false
+			}
+			visitString(path, text, rest, visit)
+		case !strings.Contains(",:0123456789-+.Etruefalsn", doc[:1]):
+			return false
+		}
+		doc = rest
+	}
+	return false
+}
+
+// visitString calls visit for a string at path, which rest follows. A key becomes the end of path.
+func visitString(path []string, text, rest string, visit func(string, kind)) {
+	switch {
+	case rest[0] == ':':
+		path[len(path)-1] = text
+		visit(text, kindOfKey(path, skipSpace(rest[1:])))
+	case len(path) == 1 && strings.EqualFold(path[0], "data"): // a document within a string
+		eachString(text, visit)
+	default:
+		visit(text, kindAt(valuePlaces, path))
+	}
+}
+
+// cutString returns the value of the JSON string at the start of doc, and what follows it after any space. Both are empty
+// if the string is not valid.
+func cutString(doc string) (text, rest string) {
+	hasOtherEscape := false // than that of a quote, of which a document within a string is full
+	for i := 1; i < len(doc) && doc[i] >= ' '; i++ {
+		switch {
+		case doc[i] == '\\':
+			i++
+			hasOtherEscape = hasOtherEscape || !strings.HasPrefix(doc[i:], `"`)
+		case doc[i] != '"':
+		case hasOtherEscape:
+			return jsontree.Unquote([]byte(doc[1:i])), skipSpace(doc[i+1:])
+		default:
+			return strings.ReplaceAll(doc[1:i], `\"`, `"`), skipSpace(doc[i+1:])
+		}
+	}
+	return "", ""
+}
+
+func skipSpace(text string) string {
+	for text != "" && (text[0] == ' ' || text[0] == '\n' || text[0] == '\t' || text[0] == '\r') {
+		text = text[1:]
+	}
+	return text
+}
