@@ -98,8 +98,10 @@ var hostile = []string{
 func TestHostileNames(t *testing.T) {
 	for i, name := range hostile {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
-			for _, content := range effort.Sample(hostileContents(name)) {
-				checkFile(t, hostileFile(name, content), 40, 80)
+			for j, content := range hostileContents(name) {
+				if (i+j)%effort.Every(4) == 0 { // each name gets other contents
+					checkFile(t, hostileFile(name, content), 40, 80)
+				}
 			}
 		})
 	}
