@@ -203,3 +203,15 @@ func FuzzParseMachine(f *testing.F) {
 		}
 	})
 }
+
+func TestNullIsAnEmptyList(t *testing.T) {
+	for _, text := range []string{
+		`{"coresPerNuma":2,"offline":null,"hugepages":null}`,
+		`{"coresPerNuma":2,"hugepages":[null]}`,
+		`{"numa":[{"id":0,"cores":[{"threads":[0,1]}],"hugepages":null,"distances":null},{"id":1,"cores":null}]}`,
+	} {
+		if m, err := Parse([]byte(text)); err != nil || m.CPUs != 2 {
+			t.Errorf("%s has %d CPUs, %v; want 2", text, m.CPUs, err)
+		}
+	}
+}
