@@ -47,7 +47,7 @@ type File struct {
 }
 
 // Config loads the configuration from the flags, the file and the drop-ins, as the newest known kubelet does. Call
-// [Config.In] on the result for another release. Errors are in its Refusals.
+// [Config.In] on the result for another release. Errors are in its Refusals. The files of s must not change afterwards.
 func (s Source) Config() Config {
 	return loadedConfigs.Get(s, func(s Source) Config {
 		return loadPerRelease(func(l *loader) error { return l.load(s) })

@@ -1,6 +1,7 @@
 package secret
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -67,6 +68,7 @@ func FuzzConfig(f *testing.F) {
 		f.Add([]byte(head + text))
 	}
 	f.Fuzz(func(t *testing.T, blob []byte) {
+		blob = bytes.Clone(blob) // the fuzzer reuses its buffer, and config keeps recent sources
 		masked := Config(blob)
 		for _, source := range []func([]byte) config.Source{
 			func(b []byte) config.Source { return config.Source{Main: &config.File{Bytes: b}} },
