@@ -84,7 +84,21 @@ func (s *Scenario) standardCandidates(p problem.Problem, edits ...candidate) []c
 		fix.untested = true // how the file can be repaired, and at what cost, shows later
 		return append(all, fix)
 	}
+	if s.losesWhateverIsEdited(p) {
+		all = edits // or the search would try the fix with every edit for the other problems
+	}
 	return slices.Concat(all, s.evictionCandidates(s.podsAtRisk(p)), s.lossCandidates(p))
+}
+
+// losesWhateverIsEdited reports whether ckpt fix takes something from pods to solve a problem, under any configuration.
+// Only the repair of the CPU and memory files depends on that.
+func (s *Scenario) losesWhateverIsEdited(p problem.Problem) bool {
+	_, dependsOnConfig := pinningPolicies[p.File]
+	if dependsOnConfig || !s.Node.IsBroken(p.File) {
+		return false
+	}
+	c := s.plannedChange(p)
+	return c != nil && c.Lossy()
 }
 
 // lossCandidates returns the ways past a problem that may cost running pods something. ckpt fix --allow-loss comes

@@ -75,8 +75,10 @@ func (s *Scenario) accessThroughInstalledKubelet() drainAccess {
 	if installed == nil || installed.Start.Error == "" { // nothing shows that it is down
 		return drainAccess{possible: true}
 	}
-	repair := newSearch(installed).cheapest(plan{}, nil)
-	if repair == nil || repair.price() != (price{}) || !repair.isSimulated() || len(repair.lossyChanges()) > 0 {
+	x := newSearch(installed)
+	x.onlyFree = true
+	repair := x.cheapest(plan{}, nil)
+	if repair == nil || !repair.isSimulated() || len(repair.lossyChanges()) > 0 {
 		return drainAccess{}
 	}
 	needs := slices.DeleteFunc(repair.actions(), Action.isFix)

@@ -23,6 +23,8 @@ type search struct {
 	prepared map[string]*Scenario
 	// tried counts the plans, and effort weighs them by effortOf.
 	tried, effort int
+	// onlyFree leaves out the plans that have any price.
+	onlyFree bool
 }
 
 // trial is a plan that the search has simulated, with the node as the plan leaves it and the obstacles that remain.
@@ -69,7 +71,8 @@ func (x *search) effortOf(p plan) int {
 // best is the cheapest one known so far, or nil; it is returned if no cheaper one is found before the search is
 // exhausted.
 func (x *search) cheapest(p plan, best *trial) *trial {
-	if x.isExhausted() || (best != nil && !p.price().isBelow(best.price())) {
+	tooDear := (best != nil && !p.price().isBelow(best.price())) || (x.onlyFree && p.price() != price{})
+	if x.isExhausted() || tooDear {
 		return best
 	}
 	x.tried++

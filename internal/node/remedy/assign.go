@@ -68,7 +68,7 @@ func (s Step) keepsContent() bool { return s.Does == Restore || s.Does == Conver
 // the evidence for those entries.
 func (p *planner) keepReadableEntries(st *kubelet.MemoryState, damaged []byte) (*kubelet.MemoryState, []Evidence) {
 	blob, truncated := p.encodeReadablePart(startup.MemoryManagerState, damaged)
-	readable, _ := p.decodeFile(startup.MemoryManagerState, blob).(*kubelet.MemoryState)
+	readable, _ := p.input.ContentOf(startup.MemoryManagerState, blob).(*kubelet.MemoryState)
 	if readable == nil || len(readable.Entries) == 0 {
 		return st, nil
 	}

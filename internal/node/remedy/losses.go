@@ -25,7 +25,7 @@ func (p *planner) computeLosses(c *Change) {
 	if inferred == nil {
 		return
 	}
-	after, before := p.decodeFile(c.File, c.New), p.verdictOf(c.File, c.Old)
+	after, before := p.input.ContentOf(c.File, c.New), p.verdictOf(c.File, c.Old)
 	losers, mayLose := map[string]string{}, c.Lossy() || c.Rebuilds()
 	if mayLose {
 		losers = podsLosingAssignments(inferred, c.File, &before, after)

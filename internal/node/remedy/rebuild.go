@@ -96,7 +96,7 @@ func (p *planner) oldCPUState() (old *kubelet.CPUState, intact bool) {
 		return old, true
 	}
 	if blob, _ := p.encodeReadablePart(file, p.input.Files[file]); blob != nil {
-		old, _ = p.decodeFile(file, blob).(*kubelet.CPUState)
+		old, _ = p.input.ContentOf(file, blob).(*kubelet.CPUState)
 	}
 	return old, false
 }

@@ -383,11 +383,7 @@ func (p *planner) verdictOf(file string, blob []byte) kubelet.Verdict {
 
 // diffContents returns the values that differ between two versions of a file; none if one cannot be decoded.
 func (p *planner) diffContents(file string, old, new []byte) []kubelet.Change {
-	a, b := p.decodeFile(file, old), p.decodeFile(file, new)
-	if a == nil || b == nil {
-		return []kubelet.Change{}
-	}
-	return append([]kubelet.Change{}, kubelet.Changes(a, b)...)
+	return append([]kubelet.Change{}, p.input.Changes(file, old, new)...)
 }
 
 // maskSecrets masks the values that a step quotes. Plans go to logs and the journal.
@@ -396,12 +392,4 @@ func (s *Step) maskSecrets() {
 	if s.Undone != nil {
 		s.Undone = new(secret.Explanation(*s.Undone))
 	}
-}
-
-// decodeFile returns the decoded content of blob, read as the named state file, or nil if it does not decode. The
-// result is shared with the simulated starts, and must not be changed.
-func (p *planner) decodeFile(file string, blob []byte) any {
-	in := p.input
-	in.Files = startup.Files{file: blob}
-	return in.Content(file)
 }

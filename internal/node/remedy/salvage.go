@@ -50,10 +50,10 @@ func (p *planner) encodeReadablePart(file string, old []byte) (blob []byte, trun
 	} else if t != nil && t.Evident() {
 		old = t.Files[0]
 	}
-	content := p.decodeFile(file, old)
+	content := p.input.ContentOf(file, old)
 	truncated = content == nil
 	if truncated {
-		content = p.decodeFile(file, jsonfault.CloseTruncated(old))
+		content = p.input.ContentOf(file, jsonfault.CloseTruncated(old))
 	}
 	if content == nil {
 		return nil, truncated

@@ -35,6 +35,7 @@ type openedFile struct {
 	explanations []kubelet.Explanation
 	diagnosed    bool
 	verdicts     memo[kubelet.Options, kubelet.Verdict]
+	changesTo    memo[[]byte, []kubelet.Change]
 	conversions  memo[writer, written]
 }
 
@@ -156,6 +157,25 @@ func (in *Input) Judge(name string, blob []byte, gates map[string]bool) kubelet.
 	f := in.cache().open(name, blob)
 	o := kubelet.Options{FileName: name, Releases: in.Releases, Gates: gates, Containers: in.Containers}
 	return f.verdicts.get(o, func() kubelet.Verdict { return f.Judge(o) })
+}
+
+// Changes returns the values that differ between two contents of a state file; none if one cannot be decoded. Callers must
+// not change them.
+func (in *Input) Changes(name string, old, new []byte) []kubelet.Change {
+	return in.cache().open(name, old).changesTo.get(new, func() []kubelet.Change {
+		before, after := in.ContentOf(name, old), in.ContentOf(name, new)
+		if before == nil || after == nil {
+			return nil
+		}
+		return kubelet.Changes(before, after)
+	})
+}
+
+// ContentOf is [Input.Content] for a state file with the bytes blob. Callers must not change it.
+func (in *Input) ContentOf(name string, blob []byte) any {
+	other := *in
+	other.Files = Files{name: blob}
+	return other.Content(name)
 }
 
 // writer is a kubelet, as far as that decides the format of its files.
