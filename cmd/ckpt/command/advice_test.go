@@ -75,6 +75,10 @@ func TestAdvice(t *testing.T) {
 			delete(n.Files, fakenode.CPUFile)
 			n.Config["topologyManagerPolicy"] = "single-numa-node"
 		}}, exitBad, "set topologyManagerPolicy: "},
+		{fakenode.Situation{Title: "loss behind damage", Make: func(n *fakenode.Node) {
+			n.StartContainers()
+			n.Files[fakenode.CPUFile], n.Files[fakenode.AllocatedFile] = nil, nil
+		}, Args: "--set reservedSystemCPUs=0-3"}, exitBad, "set reservedSystemCPUs: 0-3\n  then   sudo ckpt fix --root"},
 		{fakenode.Situation{Title: "hint with all flags", Make: func(n *fakenode.Node) { n.NoSys = true }, Args: "--strict --kubelet 1.36.2 --gates NodeSwap=true"},
 			exitUndecided, "sudo ckpt verify --gates NodeSwap=true --kubelet 1.36.2 --strict\n"},
 		{fakenode.Situation{Title: "bad value", Make: withExtraArgs("--max-pods=abc")}, exitBad, inDefaults},

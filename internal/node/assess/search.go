@@ -228,6 +228,7 @@ func (t *trial) runFix() bool {
 	t.written, t.fixed = &written, s.afterFix(&written)
 	for _, o := range t.withoutStep(slices.Concat(t.fixed.obstacles(), t.rejectionsBehindLoss()), byTrust) {
 		switch {
+		case o.at != t.fixed && t.written.Change(o.File) != nil: // it was behind damage, in a file that is now replaced
 		case isAcceptedLoss(o.Problem, t.written):
 		case t.hasStepFor(o.Problem, byFix):
 			return false
