@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
@@ -17,17 +18,21 @@ type filterKey struct{}
 
 // maskSecrets runs before each command. Unless --show-secrets is given, it masks the value of --kubelet-flags, and sends
 // all output through a filter. That has to learn each state file that the command reads.
-func maskSecrets(cmd *cobra.Command, _ []string) error {
+func maskSecrets(cmd *cobra.Command, args []string) error {
 	if show, _ := cmd.Flags().GetBool("show-secrets"); show { // false for a command without that flag
 		return nil
 	}
 	filter := new(secret.Filter)
+	filter.Keep(args...)
 	cmd.SetContext(context.WithValue(cmd.Context(), filterKey{}, filter))
 	cmd.SetOut(filter.Writer(cmd.OutOrStdout()))
 	cmd.SetErr(filter.Writer(cmd.ErrOrStderr()))
 	if flags := cmd.Flag("kubelet-flags"); flags != nil {
-		return flags.Value.Set(secret.Line(flags.Value.String()))
+		if err := flags.Value.Set(secret.Line(flags.Value.String())); err != nil {
+			return err
+		}
 	}
+	cmd.Flags().Visit(func(f *pflag.Flag) { filter.Keep(f.Value.String()) }) // suggested commands repeat them
 	return nil
 }
 
@@ -37,10 +42,18 @@ func filterOf(ctx context.Context) *secret.Filter {
 	return filter
 }
 
-// learnNode lets the filter learn the state files of a node.
+// learnNode lets the filter learn the state files of a node, and keep the names and paths that its advice needs.
 func learnNode(ctx context.Context, snap *node.Snapshot) {
+	filter := filterOf(ctx)
+	filter.Keep(snap.Name, snap.Dir, snap.Service)
+	for _, f := range snap.Source.Files() {
+		filter.Keep(f.Name)
+	}
+	for uid, pod := range snap.Pods {
+		filter.Keep(uid, pod.Namespace, pod.Name)
+	}
 	for _, blob := range snap.Files {
-		filterOf(ctx).Learn(blob)
+		filter.Learn(blob)
 	}
 }
 

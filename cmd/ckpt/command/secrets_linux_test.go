@@ -225,7 +225,7 @@ func checkArchive(t *testing.T, dir, planted string, flags ...string) {
 
 // No command shows a secret, and no archive has one, wherever it is written and however the syntax around it is broken.
 func TestSecretsStayOnTheNode(t *testing.T) {
-	nodes := slices.Concat(effort.Sample(distributionNodes()), effort.Sample(effort.Sample(fakenode.Situations)))
+	nodes := slices.Concat(effort.Sample(distributionNodes()), effort.Sample(fakenode.Situations))
 	for _, s := range nodes {
 		for round := range max(1, effort.Times(1)/4) {
 			t.Run(fmt.Sprint(s.Title, " ", round), func(t *testing.T) {

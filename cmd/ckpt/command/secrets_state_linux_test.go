@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
@@ -83,7 +84,7 @@ func spoilState(random *rand.Rand, name string, blob []byte) []byte {
 
 // No key and no value of a state file brings a secret into an answer, the log of a fix or an archive.
 func TestSecretsStayInStateFiles(t *testing.T) {
-	for _, s := range effort.Sample(effort.Sample(fakenode.Situations)) {
+	for _, s := range effort.Sample(fakenode.Situations) {
 		for round := range max(1, effort.Times(1)/4) {
 			t.Run(fmt.Sprint(s.Title, " ", round), func(t *testing.T) {
 				t.Parallel()
@@ -122,7 +123,7 @@ func TestSecretsStayInRecordedFiles(t *testing.T) {
 	if len(files) == 0 {
 		t.Fatal("no recorded files")
 	}
-	for _, clean := range effort.Sample(effort.Sample(files)) {
+	for _, clean := range effort.Sample(files) {
 		blob, err := os.ReadFile(clean)
 		if err != nil {
 			t.Fatal(err)
@@ -164,6 +165,32 @@ func TestSecretsStayOnHealthyNodes(t *testing.T) {
 			if _, out, errs := run(0, nil, append([]string{"verify"}, args...)...); showsMarker(out + errs) {
 				t.Errorf("with %s\n%q shows the marker: %s", n.Files[name], args, lineWithMarker(out+errs))
 			}
+		}
+	}
+}
+
+// A state file is data: whatever words it has, masking changes no field, metric, name or command of the answer.
+func TestMaskingLeavesTheAnswerIntact(t *testing.T) {
+	n, dir := newFakeNode(t), t.TempDir()
+	n.Write(dir)
+	setPolicy := func(text string) {
+		blob := bytes.ReplaceAll(n.Files[fakenode.CPUFile], []byte("static"), []byte(text))
+		if err := os.WriteFile(filepath.Join(dir, "var/lib/kubelet", fakenode.CPUFile), blob, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, form := range []string{"text", "json", "tsv", "prom"} {
+		setPolicy(marker)
+		_, usual, _ := run(0, nil, "verify", "-o", form, "--root", dir)
+		// Values and sizes of the file may differ, so the policy gets only the words that begin with a letter.
+		words := slices.DeleteFunc(slices.Sorted(maps.Keys(secret.WordsOf(usual))), func(word string) bool {
+			return word[0] <= '9' || strings.Trim(word, "x") == ""
+		})
+		setPolicy(marker + " " + strings.Join(words, " "))
+		_, got, _ := run(0, nil, "verify", "-o", form, "--root", dir)
+		kept := secret.WordsOf(got)
+		if lost := slices.DeleteFunc(words, kept.Has); len(lost) > 0 || showsMarker(got) {
+			t.Errorf("-o %s lacks the words %q, or shows the marker:\n%.1000s", form, lost, got)
 		}
 	}
 }

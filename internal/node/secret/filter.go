@@ -2,10 +2,12 @@ package secret
 
 import (
 	"crypto/sha256"
+	_ "embed"
 	"encoding/binary"
 	"io"
 	"iter"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"unicode/utf8"
@@ -15,29 +17,39 @@ import (
 //
 // Unlike flags, state files cannot be masked as they are read: checksums, the search for damage and repairs need every
 // byte. And answers quote them in many ways: escaped, split, cut short, within a kubelet's error. So a Filter learns the
-// words of the misfits, and overwrites them wherever they are printed.
+// words of the misfits, and overwrites them wherever they are printed. It spares the words of ckpt's own output and those
+// given to [Filter.Keep], or a file could garble the names of JSON fields, metrics and commands.
 //
 // It is safe for concurrent use. A nil Filter masks nothing.
 type Filter struct {
 	mu    sync.RWMutex
 	marks *markSet // nil until there is a misfit
+	kept  Words
 }
 
-// mark is a way to recognise a word of a misfit: by the word alone, or with a neighbour.
-type mark struct{ before, word, after string }
-
-// cutShort stands in mark.after where the word is only the start of one.
-const cutShort = "…"
+// mark is a word of a misfit, or the start of one.
+type mark struct {
+	word string
+	// beforeEllipsis is set for a start that is masked only where an ellipsis follows.
+	beforeEllipsis bool
+}
 
 const (
 	// Messages cut a long text before the offset maxCut. Before minCut, they add an ellipsis.
 	minCut, maxCut = 20, 1024
-	// minWord is the length from which a word is masked without its neighbours.
-	minWord = 4
+	// minStart is the length from which the start of a word is masked.
+	minStart = 4
+	// maxKept bounds the memory for kept words. Further ones are masked if a misfit has them.
+	maxKept = 1 << 16
 )
 
-// ordinaryWord may also be a word of an answer's own sentences.
-var ordinaryWord = regexp.MustCompile(`^[A-Z]?[a-z]{1,14}$`)
+// ownText has the words of ckpt's own sentences, commands, metrics and JSON fields that messageText lacks. TestOwnWords
+// writes it.
+//
+//go:embed own_words.txt
+var ownText string
+
+var ownWords = sync.OnceValue(func() Words { return WordsOf(ownText) })
 
 var leadingUID = regexp.MustCompile(`^[-0-9a-f]{32,36}\b`)
 
@@ -48,8 +60,24 @@ func (f *Filter) Learn(blob []byte) {
 	}
 }
 
-// addMisfit adds the marks of a misfit's words. An ordinary word counts only beside its neighbour, unless it may be
-// printed without one.
+// Keep makes f spare the words of texts that are printed in their own right, such as paths and the names of pods.
+func (f *Filter) Keep(texts ...string) {
+	if f == nil {
+		return
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.kept == nil {
+		f.kept = Words{}
+	}
+	for _, text := range texts {
+		if len(f.kept) < maxKept {
+			f.kept.Add(text)
+		}
+	}
+}
+
+// addMisfit adds marks for the words of a misfit, and for what is left of them if its text is cut short.
 func (f *Filter) addMisfit(text string, k kind) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -59,47 +87,20 @@ func (f *Filter) addMisfit(text string, k kind) {
 	if k == dnsName { // the UID may be a pod's, and then is needed elsewhere
 		text = leadingUID.ReplaceAllString(text, "")
 	}
-	before := ""
 	for start, word := range printedWords(text) {
-		if before != "" && !isCommon(before) {
-			f.marks.add(mark{word: before, after: word})
+		if f.spares(word) {
+			continue
 		}
-		if !isCommon(word) {
-			isDistinct := len(word) >= minWord && !ordinaryWord.MatchString(word)
-			if isDistinct || standsAlone(text, start, word, k) {
-				f.marks.add(mark{word: word})
-			} else if before != "" {
-				f.marks.add(mark{before: before, word: word})
-			}
-			f.addStarts(word, start)
-		}
-		before = word
-	}
-}
-
-// addStarts adds the marks of what is left of a word if its text is cut short. The word begins at the offset start.
-func (f *Filter) addStarts(word string, start int) {
-	for end := minWord; end <= len(word) && start+end <= maxCut; end++ {
-		f.marks.add(mark{word: word[:end], after: cutShort})
-		if start+end >= minCut && end < len(word) {
-			f.marks.add(mark{word: word[:end]})
+		f.marks.add(mark{word: word})
+		for end := minStart; end < len(word) && start+end <= maxCut; end++ {
+			f.marks.add(mark{word: word[:end], beforeEllipsis: start+end < minCut})
 		}
 	}
 }
 
-// standsAlone reports whether the word at start has no neighbour in text, or in its item of a cpuset: errors quote those singly.
-func standsAlone(text string, start int, word string, k kind) bool {
-	const reach = 64 // bytes, which bounds the time for a long text
-	end := start + len(word)
-	left, right := text[max(0, start-reach):start], text[end:min(len(text), end+reach)]
-	if k == numbers {
-		left = left[strings.LastIndexAny(left, ",-")+1:]
-		right = right[:strings.IndexAny(right+",", ",-")]
-	}
-	for range printedWords(left + " " + right) {
-		return false
-	}
-	return true
+// spares reports whether a word is never masked.
+func (f *Filter) spares(word string) bool {
+	return isCommon(word) || ownWords().Has(word) || f.kept.Has(word)
 }
 
 // printedEscape is a colour, or a character that JSON, Go or package termtext has escaped any number of times.
@@ -136,25 +137,14 @@ func (f *Filter) Mask(text string) string {
 	defer f.mu.RUnlock()
 	var masked strings.Builder
 	done := 0
-	overwrite := func(start int, word string) {
-		if start >= done && !isCommon(word) {
+	for start, word := range printedWords(text) {
+		end := start + len(word)
+		isCut := strings.HasPrefix(text[end:], "…") || strings.HasPrefix(text[end:], "...")
+		if !f.spares(word) && (f.marks.has(mark{word: word}) || (isCut && f.marks.has(mark{word, true}))) {
 			masked.WriteString(text[done:start])
 			masked.WriteString(blank(word))
-			done = start + len(word)
+			done = end
 		}
-	}
-	before, beforeStart := "", 0
-	for start, word := range printedWords(text) {
-		rest := text[start+len(word):]
-		isCut := strings.HasPrefix(rest, cutShort) || strings.HasPrefix(rest, "...")
-		if f.marks.has(mark{word: before, after: word}) {
-			overwrite(beforeStart, before)
-		}
-		isWhole := f.marks.has(mark{word: word}) || f.marks.has(mark{before: before, word: word})
-		if isWhole || (isCut && f.marks.has(mark{word: word, after: cutShort})) {
-			overwrite(start, word)
-		}
-		before, beforeStart = word, start
 	}
 	return masked.String() + text[done:]
 }
@@ -200,7 +190,7 @@ type markSet [1 << 18]uint64
 
 // bitsOf returns the numbers of the bits that stand for a mark.
 func (s *markSet) bitsOf(m mark) (bits [4]uint64) {
-	sum := sha256.Sum256([]byte(m.before + " " + m.word + " " + m.after))
+	sum := sha256.Sum256(strconv.AppendBool([]byte(m.word+" "), m.beforeEllipsis))
 	for i := range bits {
 		bits[i] = binary.LittleEndian.Uint64(sum[8*i:]) % (64 * uint64(len(s)))
 	}

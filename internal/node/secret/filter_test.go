@@ -22,7 +22,7 @@ func TestFilter(t *testing.T) {
 		{`{"entries":{"` + uid + ` PIN=80085123":{}}}`, uid + ` PIN=80085123`, uid + ` xxx=11111111`},
 		{`{"entries":{"u":{"OpenSesame":"2"}}}`, `container OpenSesame`, `container xxxxxxxxxx`},
 		{`{"entries":{"u":{"app":"hunter2"}}}`, `app has hunter2`, `app has xxxxxxx`},
-		{`{"Data":{"RegisteredDevices":{"a/b":["TOKEN=hunter2"]}}}`, `TOKEN=hunter2`, `xxxxx=xxxxxxx`},
+		{`{"Data":{"RegisteredDevices":{"a/b":["TOKEN=hunter2"]}}}`, `TOKEN=hunter2`, `TOKEN=xxxxxxx`},
 		{`{"AKIA7Q2W9":1}`, `unknown field AKIA7Q2W9`, `unknown field xxxxxxxxx`},
 		{`{"data":"{\"policyName\":\"пароль\"}"}`, `policy пароль`, `policy xxxxxx`},
 		{`{"policyName":"swordfish","policyName":"static"}`, `swordfish`, `xxxxxxxxx`},
@@ -30,8 +30,10 @@ func TestFilter(t *testing.T) {
 		{`{"policyName":"a\nhunter2\u001bswordfish"}`, `"a\\nhunter2\x1bswordfish"`, `"a\\nxxxxxxx\x1bxxxxxxxxx"`},
 		{`{"policyName":"hunter2"}`, "\x1b[31mhunter2\x1b[0m hunte…", "\x1b[31mxxxxxxx\x1b[0m xxxxx…"},
 		{`{"defaultCpuSet":"0,1,2,3,4,5,6,7,8,9,swordfish"}`, `9,sword"`, `9,xxxxx"`},
-		// The same words stay in an answer's own sentences.
-		{`{"defaultCpuSet":"0-3 ask sudo bob"}`, `"0-3 ask sudo bob": run sudo ckpt fix`, `"0-3 xxx xxxx xxx": run sudo ckpt fix`},
+		// The words of ckpt's own output stay, and so do kept ones.
+		{`{"defaultCpuSet":"0-3 sudo bob"}`, `"0-3 sudo bob": run sudo ckpt fix`, `"0-3 sudo xxx": run sudo ckpt fix`},
+		{`{"defaultCpuSet":"outcome,fileVerdicts,ckpt_outcome"}`, `"outcome":"bad","fileVerdicts":[] ckpt_outcome`, ""},
+		{`{"defaultCpuSet":"rack42,hunter2"}`, `kubectl drain rack42-a: hunter2`, `kubectl drain rack42-a: xxxxxxx`},
 		{`{"defaultCpuSet":"error"}`, `"severity":"error"`, ""},
 		{`{"comment":"edited by hand"}`, `it was edited by hand`, ""},
 		// Ordinary damage is shown.
@@ -40,6 +42,7 @@ func TestFilter(t *testing.T) {
 	} {
 		var f Filter
 		f.Learn([]byte(tt.file))
+		f.Keep("rack42-a")
 		if tt.want == "" {
 			tt.want = tt.text
 		}
