@@ -37,7 +37,8 @@ func (p *planner) adaptToNode(file string) *Step {
 
 // adaptCPUs proposes a CPU state in which pods keep their exclusive CPUs, and all other online CPUs are shared; with
 // strictReservation, the reserved ones are not. A pod loses all its CPUs if any of them is gone, is now reserved, or is
-// ignored by this kubelet. full is the whole content of the file, and st is the part that this kubelet reads.
+// ignored by this kubelet. full is the whole content of the file, and st is the part that this kubelet reads. It
+// returns nil if the reserved CPUs are not known, or the result cannot be encoded.
 func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) *Step {
 	in := p.input
 	in.Only = kubelet.CPU

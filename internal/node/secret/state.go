@@ -212,7 +212,8 @@ func maskEmbedded(blob []byte, public Words, intact bool) []byte {
 	return masked
 }
 
-// maskPodText overwrites a part of an encoded list of pods, unless it says who has what. A malformed list stays so.
+// maskPodText overwrites one value of an encoded list of pods in place, if content says that it is free text, or if it
+// has control characters. Names and resources stay. Malformed bytes are replaced by others that do not decode either.
 func maskPodText(text []byte, content kubepod.Content) {
 	isControl := func(c byte) bool { return c < ' ' } // a damaged length has made other fields a part of the text
 	switch {
