@@ -89,3 +89,17 @@ func TestKeys(t *testing.T) {
 		}
 	}
 }
+
+// The texts and their order are those of ValidateKubeletConfiguration.
+func TestNegativePodLimits(t *testing.T) {
+	c, err := config.Parse([]byte(`{"topologyManagerScope":"x","podsPerCore":-2,"maxPods":-1}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = "error: [invalid configuration: maxPods (--max-pods) -1 must not be a negative number, " +
+		"invalid configuration: podsPerCore (--pods-per-core) -2 must not be a negative number, invalid configuration: topologyManagerScope "
+	a := startOne(t, startup.Input{Releases: []string{"1.37"}, Config: c, Machine: machine.Machine{CPUs: 1, MemoryCapacity: 1 << 30}})
+	if a.Starts || !strings.Contains(a.Error, want) {
+		t.Errorf("starts: %t, error %q, want %q", a.Starts, a.Error, want)
+	}
+}

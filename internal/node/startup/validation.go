@@ -27,6 +27,7 @@ func (s *start) checkValidation() {
 		faults = append(faults, Step{Path: path, File: value, Error: "invalid configuration: " + text, reason: text})
 	}
 	if s.input.Only == "" { // a manager alone does not check these
+		s.checkPodLimits(add)
 		s.checkKeyAlgorithms(add)
 	}
 	policies := []string{topologyNone, topologyBestEffort, topologyRestricted, topologySingleNode}
@@ -184,6 +185,17 @@ func validateReservedMemory(list []MemoryReservation) (groups []faultGroup) {
 		}
 	}
 	return groups
+}
+
+// checkPodLimits passes to add the limits on the number of pods that are negative.
+func (s *start) checkPodLimits(add addFault) {
+	check := func(field string, limit int32) {
+		if limit < 0 {
+			add(field, fmt.Sprint(limit), "%s (%s) %d must not be a negative number", field, config.FlagFor(field), limit)
+		}
+	}
+	check("maxPods", s.config.MaxPods)
+	check("podsPerCore", s.config.PodsPerCore)
 }
 
 // checkKeyAlgorithms passes to add the faults of the certificate key algorithms, which 1.38 and newer have: an unknown
