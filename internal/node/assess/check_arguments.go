@@ -3,6 +3,7 @@ package assess
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -10,6 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // refusedArgumentCheck is about a word of its command line that the kubelet refuses.
@@ -74,8 +76,8 @@ func (s *Scenario) candidatesForRefusedArgument(p problem.Problem) []candidate {
 			}}
 	}
 	without := func(l config.Line) config.Line { return l.Without(arg) }
-	if p.Arg != "" { // the text does not repeat the argument, as it may hold a secret
-		return []candidate{changing(edit("correct or remove that argument", without))}
+	if p.Arg != "" {
+		return []candidate{changing(edit("correct or remove "+s.argumentPhrase(p), without))}
 	}
 	remove := edit("remove "+arg, without)
 	meant := config.SuggestFlag(s.Start.Release, arg)
@@ -85,4 +87,43 @@ func (s *Scenario) candidatesForRefusedArgument(p problem.Problem) []candidate {
 	rename := edit("change "+arg+" to "+meant, func(l config.Line) config.Line { return l.Renamed(arg, meant) })
 	rename.Value = meant
 	return []candidate{changing(rename), givingUp(remove)}
+}
+
+// argumentPhrase names the refused argument by its flag, or by its position in the line as the operator sees it before
+// any edit. It never repeats the argument, which may hold a secret. Masked arguments look alike, so it may name several.
+func (s *Scenario) argumentPhrase(p problem.Problem) string {
+	if p.Arg == "" {
+		return p.Field
+	}
+	var all []string
+	for _, at := range s.original().Node.Source.Line.Positions(p.Arg) {
+		flag := at.Flag
+		if at.Occurrence > 0 {
+			flag = "the " + ordinal(at.Occurrence) + " " + flag
+		}
+		switch {
+		case at.Flag == "":
+			all = append(all, "the kubelet's "+ordinal(at.After)+" argument")
+		case at.After == 0:
+			all = append(all, flag)
+		case at.After == 1:
+			all = append(all, "the argument after "+flag)
+		default:
+			all = append(all, "the "+ordinal(at.After)+" argument after "+flag)
+		}
+	}
+	const most = 4
+	if len(all) > most {
+		all = append(all[:most-1], strconv.Itoa(len(all)-most+1)+" more like them")
+	}
+	return cmp.Or(words.And(all...), "the argument that the kubelet refuses")
+}
+
+// ordinal returns 1st for 1, and so on.
+func ordinal(n int) string {
+	suffix := map[int]string{1: "st", 2: "nd", 3: "rd"}[n%10]
+	if isTeen := n%100/10 == 1; isTeen || suffix == "" {
+		suffix = "th"
+	}
+	return strconv.Itoa(n) + suffix
 }

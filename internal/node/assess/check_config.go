@@ -8,8 +8,10 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -53,6 +55,8 @@ func (s *Scenario) configFault(p problem.Problem) configFault {
 		return fault(file+" does not say that it is a KubeletConfiguration", "", changing(Action{Kind: CorrectConfig, File: p.File, Text: add}))
 	case p.Code == finding.NoCPUs.Code:
 		return fault("no CPUs are found in /sys", s.Node.Machine.TopologyError, changing(Action{Kind: Manual, Text: "ckpt debug machine"}))
+	case p.Cause == problem.BadValue:
+		return fault(p.Field+" is not valid", p.Text, s.quotingCorrections(p)...)
 	case p.Field == "" && p.File != "":
 		return fault(p.File+" cannot be read", p.Text)
 	case p.Field == "":
@@ -128,6 +132,15 @@ func (s *Scenario) invalidValue(p problem.Problem) configFault {
 	return f
 }
 
+// quotingCorrections returns the edit that adds or removes the quotes of a value, if nothing else is wrong with it.
+// There is none for a value that is masked, or that the user wants to replace with --set.
+func (s *Scenario) quotingCorrections(p problem.Problem) []candidate {
+	if p.Better == "" || !secret.IsValue(strings.Trim(p.Better, `"-`)) || s.asksAbout(p.Field) {
+		return nil
+	}
+	return []candidate{changing(s.setActionAt(config.Place{File: p.File}, p.Field, p.Better))}
+}
+
 // optionRemovals returns one candidate for each key of cpuManagerPolicyOptions, which removes that key.
 func (s *Scenario) optionRemovals() (all []candidate) {
 	for _, option := range sortedKeys(s.settings().CPUManagerPolicyOptions) {
@@ -136,12 +149,19 @@ func (s *Scenario) optionRemovals() (all []candidate) {
 	return all
 }
 
-// manualCorrectionAction returns the action that asks the operator to correct the problem's field or configuration
-// file, for which ckpt knows no right value.
+// manualCorrectionAction returns the action that asks the operator to correct the problem's field, argument or
+// configuration file, for which ckpt knows no right value.
 func (s *Scenario) manualCorrectionAction(p problem.Problem) Action {
-	if p.Field == "" && p.File != "" {
+	place := s.placeOf(p.Field)
+	switch {
+	case p.Cause == problem.BadArgument:
+		where, file := s.persistentLocation(config.Place{Flag: cmp.Or(p.Arg, p.Field)})
+		return Action{Kind: CorrectConfig, File: file, Text: "in " + where + " correct " + s.argumentPhrase(p)}
+	case p.Cause == problem.BadValue:
+		place = config.Place{File: p.File}
+	case p.Field == "" && p.File != "":
 		return Action{Kind: CorrectConfig, File: p.File, Text: "correct " + p.File}
 	}
-	where, file := s.persistentLocation(s.placeOf(p.Field))
+	where, file := s.persistentLocation(place)
 	return Action{Kind: CorrectConfig, File: file, Field: p.Field, Text: "in " + where + " correct " + cmp.Or(p.Field, "what the kubelet refuses")}
 }

@@ -13,7 +13,12 @@ import (
 // setAction returns the action that sets a configuration field to a YAML value. Its text names the file, flag or
 // distribution setting in which the change will not be overwritten.
 func (s *Scenario) setAction(field, value string) Action {
-	a, where := s.editAction(SetConfig, field, strings.Trim(value, `"`))
+	return s.setActionAt(s.placeOf(field), field, value)
+}
+
+// setActionAt is setAction for a given place, which need not be the one that decides the field's value.
+func (s *Scenario) setActionAt(place config.Place, field, value string) Action {
+	a, where := s.editAction(SetConfig, place, field, strings.Trim(value, `"`))
 	switch group, key, nested := strings.Cut(field, "."); {
 	case s.isBottlerocketSetting(a):
 		a.Flag, a.Text = "", s.bottlerocketInstruction(a)
@@ -39,7 +44,7 @@ func (s *Scenario) setTextAction(field, value string) Action {
 
 // removeAction returns the action that removes a configuration field.
 func (s *Scenario) removeAction(field string) Action {
-	a, where := s.editAction(RemoveConfig, field, "null")
+	a, where := s.editAction(RemoveConfig, s.placeOf(field), field, "null")
 	switch group, key, nested := strings.Cut(field, "."); {
 	case s.isBottlerocketSetting(a):
 		a.Flag, a.Text = "", s.bottlerocketInstruction(a)
@@ -56,8 +61,7 @@ func (s *Scenario) removeAction(field string) Action {
 
 // editAction returns an action that edits a field of the configuration, still without its Text. where names the file or
 // other place of the edit, for the caller to use in that text.
-func (s *Scenario) editAction(kind Kind, field, value string) (a Action, where string) {
-	place := s.placeOf(field)
+func (s *Scenario) editAction(kind Kind, place config.Place, field, value string) (a Action, where string) {
 	where, file := s.persistentLocation(place)
 	edit := &config.Edit{Place: place, Field: field, Value: value}
 	return Action{Kind: kind, File: file, Field: field, Value: value, Flag: place.Flag, edit: edit}, where

@@ -120,6 +120,9 @@ func (s *Scenario) settingsBehind(p problem.Problem) []string {
 
 // isCause reports whether a --set change, field=value, gives the value that a problem is about.
 func isCause(setting string, p problem.Problem) bool {
+	if p.Cause == problem.BadValue { // a file has it
+		return false
+	}
 	if p.Cause == problem.Overcommitted { // its field is a resource
 		fields := []string{"systemReserved." + p.Field, "kubeReserved." + p.Field, "evictionHard." + p.Field + ".available"}
 		return slices.ContainsFunc(fields, func(field string) bool { return setsField(setting, field) })

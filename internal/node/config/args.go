@@ -109,6 +109,42 @@ func FlagPair(flag, key, value string) string {
 // Flags returns the long flags of the line.
 func (l Line) Flags() []Flag { return SplitFlags(l.words) }
 
+// Position says where a word of a command line is, without its text.
+type Position struct {
+	// Flag is the long flag that it is part of, or else the last one before it; "": there is none.
+	Flag string
+	// Occurrence counts from 1 which of the flags of that name it is; 0: there is only one.
+	Occurrence int
+	// After counts from 1 which word it is after that flag and its value; 0: it is part of the flag.
+	After int
+}
+
+// Positions returns each position at which the line has a word.
+func (l Line) Positions(word string) (all []Position) {
+	flags := l.Flags()
+	total, seen := map[string]int{}, map[string]int{}
+	for _, f := range flags {
+		total[f.Name]++
+	}
+	var at Position
+	end := 0
+	for i, w := range l.words {
+		if len(flags) > 0 && flags[0].Start == i {
+			name := flags[0].Name
+			at, end, flags = Position{Flag: "--" + name}, flags[0].End, flags[1:]
+			seen[name]++
+			if total[name] > 1 {
+				at.Occurrence = seen[name]
+			}
+		}
+		if w == word {
+			at.After = max(0, i+1-end)
+			all = append(all, at)
+		}
+	}
+	return all
+}
+
 // RuntimeEndpoint returns the container runtime's endpoint, or "" if it is not configured.
 func (s *Source) RuntimeEndpoint() string {
 	endpoint, _ := s.textSetting("container-runtime-endpoint", "containerRuntimeEndpoint")

@@ -100,11 +100,13 @@ func parseValue(text, goType string) (any, error) {
 			return nil, fmt.Errorf("%.64q is neither true nor false", text)
 		}
 		return value, nil
-	case strings.Contains(goType, "int") && json.Valid([]byte(text)):
+	case isNumberType(goType) && json.Valid([]byte(text)):
 		return json.RawMessage(text), nil
 	}
 	return text, nil
 }
+
+func isNumberType(goType string) bool { return strings.Contains(goType, "int") || goType == "float64" }
 
 // Literal returns value as it must be written in YAML for the named field: in quotes if the field is a string and
 // YAML would read a number or the like.

@@ -89,6 +89,8 @@ type Fault struct {
 	Path, Value, Text string
 	// File is a file that cannot be read or decoded, and Reason is why.
 	File, Reason string
+	// Better is the value for Path in File, as YAML, if only its quotes are wrong.
+	Better string
 	// Arg is the word of the command line that is refused, unless that is an unknown long flag.
 	Arg string
 }

@@ -4,9 +4,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	kjson "sigs.k8s.io/json"
+
+	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
 // mergeDropIns merges the drop-in files of the directory dir into the loader's configuration, in order, as
@@ -50,12 +53,26 @@ func (l *loader) mergeDropIns(dir *File, dropIns []File) error {
 		if !byName { // which names fields as they are named in Go
 			err = rewordedError{err}
 		}
-		return fmt.Errorf("failed to unmarshal merged JSON into kubelet configuration: %w", err)
+		return fmt.Errorf("failed to unmarshal merged JSON into kubelet configuration: %w", l.withBadDropIn(err, merged, dropIns))
 	}
 	if byName {
 		l.setDefaults()
 	}
 	return nil
+}
+
+// withBadDropIn adds to err, the error of decoding the merged configuration, the value that causes it and the last
+// drop-in that sets that value.
+func (l *loader) withBadDropIn(err error, merged map[string]any, dropIns []File) error {
+	doc, _ := json.Marshal(merged) // it was decoded from JSON
+	if bad, found := errors.AsType[valueError](l.withBadValue(err, doc, oldjson.Unmarshal)); found {
+		for _, f := range slices.Backward(dropIns) {
+			if f.hasValueAt(bad.path) {
+				return fileError{f, bad}
+			}
+		}
+	}
+	return err
 }
 
 // readDropIn decodes a drop-in file as a merge patch. It refuses duplicate fields and a missing kind; with

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/spf13/pflag"
+	kjson "sigs.k8s.io/json"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
@@ -113,6 +115,9 @@ func refusalOf(err error) Refusal {
 	}
 	if file, ok := errors.AsType[fileError](err); ok {
 		fault.File, fault.Reason = file.file.Name, explainDecodeError(file.file, file)
+	}
+	if value, ok := errors.AsType[valueError](err); ok {
+		fault.Path, fault.Better = strings.Join(value.path, "."), value.better
 	}
 	if _, ok := errors.AsType[noKindError](err); ok {
 		fault.Path = "kind"
@@ -258,6 +263,9 @@ func (l *loader) loadMain(f *File, kindIsOptional bool) error {
 	if err == nil {
 		l.config.Strict = f.duplicateKeyErrors()
 		err = l.decode(doc)
+		if err != nil {
+			err = l.withBadValue(err, doc, kjson.UnmarshalCaseSensitivePreserveInts)
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("failed to decode: %w", err)

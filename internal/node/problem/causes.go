@@ -78,8 +78,8 @@ func (f *finder) problemOf(g *group, release string) Problem {
 }
 
 // addConfigDetails sets the Cause and the details of p, a fault in this release's configuration. It tells apart an
-// unreadable file, a bad argument, a feature gate that is unknown, locked or needs another, and reserved CPUs that are
-// not online. For a policy option whose feature gate is off, it records that gate.
+// unreadable file, a bad value or argument, a feature gate that is unknown, locked or needs another, and reserved CPUs
+// that are not online. For a policy option whose feature gate is off, it records that gate.
 func (f *finder) addConfigDetails(p *Problem, release string) {
 	gate, isGate := strings.CutPrefix(p.Field, "featureGates.")
 	c := f.input.SettingsIn(release)
@@ -90,6 +90,8 @@ func (f *finder) addConfigDetails(p *Problem, release string) {
 	}
 	p.Arg = fault.Arg
 	switch {
+	case fault.File != "" && p.Field != "" && p.Code == finding.ConfigRefused.Code:
+		p.Cause, p.File, p.Text, p.Better = BadValue, fault.File, fault.Reason, fault.Better
 	case fault.File != "":
 		p.Cause, p.File, p.Text = FileCorrupt, fault.File, fault.Reason
 	case p.Arg != "", strings.HasPrefix(p.Field, "--"):

@@ -77,6 +77,7 @@ const (
 	GateLacks   Cause = "gate-lacks" // another gate that it needs
 
 	BadArgument Cause = "bad-argument" // a word of the command line
+	BadValue    Cause = "bad-value"    // of a field, so that its file does not decode
 
 	Accepted Cause = "accepted" // a loss, when ckpt fix was run
 

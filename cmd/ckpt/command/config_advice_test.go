@@ -1,0 +1,69 @@
+package command
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+// withFields sets fields of the main configuration file, given as YAML; null removes one.
+func withFields(yaml string) func(*fakenode.Node) {
+	return func(n *fakenode.Node) {
+		for name, value := range parseYAML(n.T, yaml).(map[string]any) {
+			setField(n.Config, name, value)
+		}
+	}
+}
+
+func withDropIn(yaml string) func(*fakenode.Node) {
+	return func(n *fakenode.Node) { n.LaunchWithFlags("", yaml) }
+}
+
+// The advice for a fault of the configuration names its file and its field, flag or position, and nothing else.
+func TestAdviceNamesTheFault(t *testing.T) {
+	const inMain, inDropIn, inDefaults = "in /var/lib/kubelet/config.yaml ", "in /etc/kubelet.d/90-site.conf ", "in /etc/default/kubelet "
+	const remove = inDefaults + "correct or remove "
+	for _, test := range []struct {
+		title string
+		make  func(*fakenode.Node)
+		args  string
+		want  []string
+	}{
+		{"negative limit", withFields("podsPerCore: -1"), "", []string{inMain + "remove podsPerCore"}},
+		{"negative limit as a setting", withExtraArgs(""), "--set maxPods=-1", []string{"correct or leave out --set maxPods=-1"}},
+
+		{"boolean for text", withDropIn("cpuManagerPolicyOptions: {full-pcpus-only: false}"), "",
+			[]string{inDropIn + `under cpuManagerPolicyOptions set full-pcpus-only: "false"`}},
+		{"text for numbers", withDropIn("maxPods: '250'\nmemoryThrottlingFactor: '0.9'"), "",
+			[]string{inDropIn + "set maxPods: 250", inDropIn + "set memoryThrottlingFactor: 0.9"}},
+		{"number under a flag", func(n *fakenode.Node) { n.Config["reservedSystemCPUs"] = 0; withExtraArgs("--reserved-cpus=0-1")(n) }, "",
+			[]string{inMain + `set reservedSystemCPUs: "0"`}},
+		{"bytes", withFields("kubeReserved: {memory: 2042626048}"), "", []string{inMain + `under kubeReserved set memory: "2042626048"`}},
+		{"duration", withFields("syncFrequency: 1min"), "", []string{inMain + "correct syncFrequency"}},
+		{"duration in a drop-in", withDropIn("authentication: {webhook: {cacheTTL: 5}}"), "", []string{inDropIn + "correct authentication.webhook.cacheTTL"}},
+		{"object for a number", withFields("maxPods: {a: 1}"), "", []string{inMain + "correct maxPods"}},
+		{"masked value", withFields("providerID: 4711"), "", []string{inMain + "correct providerID"}},
+		{"bad value under a setting", withFields("maxPods: '9'"), "--set maxPods=50", []string{inMain + "correct maxPods"}},
+
+		{"two bad flags", withExtraArgs("--max-pods abc --feature-gates=A=b"), "", []string{remove + "--max-pods", remove + "--feature-gates"}},
+		{"one flag twice", withExtraArgs("--max-pods=a --max-pods=b"), "", []string{remove + "the 1st --max-pods", remove + "the 2nd --max-pods"}},
+		{"stray after an unknown flag", withExtraArgs("--token=Zq40hunterXk -pZq41hunterXk"), "",
+			[]string{inDefaults + "remove --token", remove + "the argument after --token"}},
+		{"strays that are masked alike", withExtraArgs("--max-pods 9 Zq40hunterXk Zq41hunterXk"), "",
+			[]string{remove + "the argument after --max-pods and the 2nd argument after --max-pods"}},
+	} {
+		t.Run(test.title, func(t *testing.T) {
+			t.Parallel()
+			s := fakenode.Situation{Make: test.make, Args: test.args}
+			dir := s.Tree(t, runCkpt)
+			code, out, errs := run(0, nil, s.CommandLine(dir, "verify")...)
+			out = strings.ReplaceAll(out, " --root "+dir, "")
+			want := "\n  fix    " + strings.Join(test.want, "\n  then   ") + "\n"
+			out = strings.NewReplacer("  fix      ", "  fix    ", "  then     ", "  then   ").Replace(out) // beside a warning
+			if code != exitBad || !strings.Contains(out, want) || strings.Count(out, "\n  then ") != len(test.want)-1 || strings.Contains(out, "ends well") {
+				t.Errorf("exit code %d:\n%s%swant only%s", code, out, errs, want)
+			}
+		})
+	}
+}

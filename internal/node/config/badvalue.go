@@ -1,0 +1,90 @@
+package config
+
+import (
+	"encoding/json"
+	"maps"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// valueError is an error of decoding, with the value that causes it.
+type valueError struct {
+	path   []string // of its field, or of a key in that
+	better string   // as [Fault.Better]
+	error
+}
+
+func (e valueError) Unwrap() error { return e.error }
+
+// withBadValue returns err, the kubelet's error for a JSON document, as a valueError if one value causes it. The
+// decoders' errors name no key of a map, and for a duration not even the field, so it decodes each value alone.
+func (l *loader) withBadValue(err error, doc []byte, unmarshal func([]byte, any) error) error {
+	errorOf := func(path []string, value any) string {
+		blob, err := json.Marshal(value)
+		if len(path) > 0 {
+			blob, err = json.Marshal(change{path, value}.asPatch())
+		}
+		if err == nil {
+			err = unmarshal(blob, reflect.New(configType(l.release)).Interface())
+		}
+		if err == nil {
+			return ""
+		}
+		return err.Error()
+	}
+	var path []string
+	value := json.RawMessage(doc)
+	whole := errorOf(nil, value)
+	for whole != "" {
+		var members map[string]json.RawMessage
+		takesObject := errorOf(path, struct{}{}) == ""
+		if !takesObject || json.Unmarshal(value, &members) != nil {
+			break
+		}
+		keys := slices.Sorted(maps.Keys(members))
+		i := slices.IndexFunc(keys, func(key string) bool { return errorOf(append(slices.Clip(path), key), members[key]) == whole })
+		if i < 0 {
+			break
+		}
+		path, value = append(path, keys[i]), members[keys[i]]
+	}
+	if path == nil {
+		return err
+	}
+	bad := valueError{path: path, error: err}
+	if retyped := l.retyped(path, value); retyped != nil && errorOf(path, retyped) == "" {
+		bad.better = string(retyped)
+	}
+	return bad
+}
+
+// numberOrBool is such a value of JSON, with or without quotes.
+var numberOrBool = regexp.MustCompile(`^"?(-?[0-9.]+|(?i:true|false))"?$`)
+
+// retyped returns a number or boolean with quotes if the field at path takes text, and else without. It returns nil for
+// other values, and for free text, of which ckpt sees only a mask.
+func (l *loader) retyped(path []string, value json.RawMessage) json.RawMessage {
+	field := strings.Join(path, ".")
+	m := numberOrBool.FindSubmatch(value)
+	if m == nil || (FieldContent(field) != Settings && FieldContent(path[0]) != Settings) {
+		return nil
+	}
+	c, err := parseChange(field, string(m[1]), knownSettings([]string{l.release}))
+	if err != nil {
+		return nil
+	}
+	retyped, _ := json.Marshal(c.value) // nil if it fails
+	return retyped
+}
+
+// hasValueAt reports whether a file sets the field or key at path.
+func (f *File) hasValueAt(path []string) bool {
+	var value any = f.tree()
+	for _, key := range path {
+		members, _ := value.(map[string]any)
+		value = members[key]
+	}
+	return value != nil
+}
