@@ -52,6 +52,23 @@ func TestAdviceNamesTheFault(t *testing.T) {
 			[]string{inDefaults + "remove --token", remove + "the argument after --token"}},
 		{"strays that are masked alike", withExtraArgs("--max-pods 9 Zq40hunterXk Zq41hunterXk"), "",
 			[]string{remove + "the argument after --max-pods and the 2nd argument after --max-pods"}},
+
+		{"field in the wrong case", withFields("{reservedSystemCPUs: null, reservedSystemCpus: 0-1}"), "",
+			[]string{inMain + "change reservedSystemCpus to reservedSystemCPUs"}},
+		{"two misspelt fields", withFields("{cpuManagerPolicy: null, cpuManagerPolcy: static, reservedSystemCPUs: null, reservedSystemCPU: 0-1}"), "",
+			[]string{inMain + "change cpuManagerPolcy to cpuManagerPolicy", inMain + "change reservedSystemCPU to reservedSystemCPUs"}},
+		{"misspelt and unquoted", withFields("{reservedSystemCPUs: null, reservedSystemCpus: 0}"), "",
+			[]string{inMain + "change reservedSystemCpus to reservedSystemCPUs", inMain + `set reservedSystemCPUs: "0"`}},
+		{"misspelt in a drop-in", func(n *fakenode.Node) {
+			delete(n.Config, "kubeReserved")
+			n.LaunchWithFlags("", "kubeReserverd: {memory: 1948Mi}")
+		}, "", []string{inDropIn + "change kubeReserverd to kubeReserved"}},
+		{"misspelt policy and a lost file", func(n *fakenode.Node) {
+			n.StartContainers()
+			withFields("{cpuManagerPolicy: null, cpuManagerPolcy: static}")(n)
+			n.Files[fakenode.CPUFile] = nil
+		}, "", []string{inMain + "change cpuManagerPolcy to cpuManagerPolicy", "sudo ckpt fix"}},
+		{"misspelt field of no concern", func(n *fakenode.Node) { n.Config["maxPod"] = 50; fakenode.EditCPUNumber(n) }, "", []string{"sudo ckpt fix"}},
 	} {
 		t.Run(test.title, func(t *testing.T) {
 			t.Parallel()

@@ -53,15 +53,15 @@ func (c candidate) proof() proof {
 	return byTrust
 }
 
-// candidatesFor returns the ways that may solve a problem, the preferred one first: those of its check, or else the
-// standard ones. It leaves out edits that the node would overwrite and, unless the kubelet refuses the configuration,
-// edits that take back a --set change.
+// candidatesFor returns the ways that may solve a problem, the preferred one first: correcting a misspelt field, and
+// those of its check or else the standard ones. It leaves out edits that the node would overwrite and, unless the
+// kubelet refuses the configuration, edits that take back a --set change.
 func (s *Scenario) candidatesFor(p problem.Problem) []candidate {
-	var all []candidate
+	all := s.spellingCandidates(p)
 	if own := checkOf(p).candidates; own != nil {
-		all = own(s, p)
+		all = append(all, own(s, p)...)
 	} else {
-		all = s.standardCandidates(p)
+		all = append(all, s.standardCandidates(p)...)
 	}
 	all = slices.DeleteFunc(all, func(c candidate) bool { return slices.ContainsFunc(c.actions, s.isImpossibleEdit) })
 	return s.respectingQuestion(p, all)

@@ -135,7 +135,9 @@ func (s *Scenario) invalidValue(p problem.Problem) configFault {
 // quotingCorrections returns the edit that adds or removes the quotes of a value, if nothing else is wrong with it.
 // There is none for a value that is masked, or that the user wants to replace with --set.
 func (s *Scenario) quotingCorrections(p problem.Problem) []candidate {
-	if p.Better == "" || !secret.IsValue(strings.Trim(p.Better, `"-`)) || s.asksAbout(p.Field) {
+	bare := strings.Trim(p.Better, `"-`)
+	isShown := secret.IsNumbers(bare) || secret.IsName(bare)
+	if bare == "" || !isShown || s.asksAbout(p.Field) {
 		return nil
 	}
 	return []candidate{changing(s.setActionAt(config.Place{File: p.File}, p.Field, p.Better))}

@@ -39,6 +39,7 @@ type Scenario struct {
 type scenarioCache struct {
 	startProblems, problems *[]problem.Problem
 	obstacles               *[]obstacle
+	respellings             *[]respelling
 	admission               *admission.Outcome
 	pods                    *inventory.Inventory
 	afterPlan               *Scenario

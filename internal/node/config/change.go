@@ -133,20 +133,6 @@ func unknownNameError(name string, known map[string]string) error {
 	return fmt.Errorf("the kubelet has no field or flag %.64q", name)
 }
 
-// IntendedField returns the field that name is a misspelling of; "" if none is near, or some release has the name.
-func IntendedField(name string) string {
-	var fields []string
-	for _, f := range fieldTable() {
-		fields = append(fields, f.path)
-	}
-	const maxTypos = 2 // a name that differs more may be a field of a newer kubelet
-	near := NearestName(name, fields)
-	if slices.Contains(fields, name) || near == "" || words.Distance(strings.ToLower(name), strings.ToLower(near)) > maxTypos {
-		return ""
-	}
-	return near
-}
-
 // NearestName returns the known name with the smallest edit distance to name, ignoring case; "" if that exceeds a
 // third of its length.
 func NearestName(name string, known []string) (near string) {

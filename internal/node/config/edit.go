@@ -42,12 +42,17 @@ func (s Source) Edited(edits []Edit, releases []string) Source {
 			s.changes = append(slices.Clip(s.changes), c)
 		}
 	}
+	return s.withFiles(func(f File) File { return f.edited(byFile[f.Name]) })
+}
+
+// withFiles returns a copy of the source in which each file is replaced by what edit returns for it.
+func (s Source) withFiles(edit func(File) File) Source {
 	if s.Main != nil {
-		s.Main = new(s.Main.edited(byFile[s.Main.Name]))
+		s.Main = new(edit(*s.Main))
 	}
 	s.DropIns = slices.Clone(s.DropIns)
 	for i, f := range s.DropIns {
-		s.DropIns[i] = f.edited(byFile[f.Name])
+		s.DropIns[i] = edit(f)
 	}
 	return s
 }

@@ -2,6 +2,7 @@ package secret
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"reflect"
 	"regexp"
@@ -112,6 +113,7 @@ func (c *publicFields) addMember(path string, content config.Content) {
 	if path != "" {
 		key = path + "." + key
 	}
+	key = cmp.Or(config.IntendedModelledField(key), key) // correcting its name is simulated, with its value
 	c.addValue(key, config.FieldContent(key))
 }
 

@@ -1,0 +1,69 @@
+package config
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/text/words"
+)
+
+// maxTypos is how far a misspelt name is from the right one. A name that differs more may be a field of a newer kubelet.
+const maxTypos = 2
+
+// IntendedField returns the field that name is a misspelling of; "" if none is near, or some release has the name.
+func IntendedField(name string) string {
+	var fields []string
+	for _, f := range fieldTable() {
+		fields = append(fields, f.path)
+	}
+	near := NearestName(name, fields)
+	if slices.Contains(fields, name) || near == "" || words.Distance(strings.ToLower(name), strings.ToLower(near)) > maxTypos {
+		return ""
+	}
+	return near
+}
+
+// IntendedModelledField is [IntendedField] for the top-level fields that ckpt simulates.
+func IntendedModelledField(name string) string {
+	mayBeMeant := func(f field) bool { // a cheap test, since a file can have thousands of unknown fields
+		isClose := max(len(f.path)-len(name), len(name)-len(f.path)) <= maxTypos
+		return f.class == Modelled && isClose && f.path != name && !strings.Contains(f.path, ".") &&
+			words.Distance(strings.ToLower(name), strings.ToLower(f.path)) <= maxTypos
+	}
+	if i := slices.IndexFunc(fieldTable(), mayBeMeant); i >= 0 && IntendedField(name) == fieldTable()[i].path {
+		return fieldTable()[i].path
+	}
+	return ""
+}
+
+// Misspelling is an unknown field of a file that is probably meant as a modelled one, which the file lacks.
+type Misspelling struct{ File, Name, Meant string }
+
+// Misspellings returns those of all files.
+func (s *Source) Misspellings() (all []Misspelling) {
+	for _, f := range s.Files() {
+		fields, _ := Fields(f.Bytes) // none, if it is malformed
+		for _, name := range slices.Sorted(maps.Keys(fields)) {
+			if meant := IntendedModelledField(name); meant != "" && fields[meant] == nil {
+				all = append(all, Misspelling{f.Name, name, meant})
+			}
+		}
+	}
+	return all
+}
+
+// Corrected returns a copy of the source in which a misspelt field has its right name.
+func (s Source) Corrected(m Misspelling) Source {
+	return s.withFiles(func(f File) File {
+		fields, _ := Fields(f.Bytes)
+		if f.Name != m.File || fields[m.Name] == nil {
+			return f
+		}
+		fields[m.Meant] = fields[m.Name]
+		delete(fields, m.Name)
+		f.Bytes, _ = json.Marshal(fields) // they were decoded from JSON
+		return f
+	})
+}
