@@ -61,8 +61,8 @@ type Action struct {
 	beforeDrain bool
 	// lead and key make up Text if the removal of several keys of one field can share a line.
 	lead, key string
-	// cost says which pods it deletes for good, and risk that it may.
-	cost, risk string
+	// cost says which pods it deletes for good, and note what else to know before taking it.
+	cost, note string
 }
 
 // Pod names a pod in an action. Namespace and Name are empty if they are not known.

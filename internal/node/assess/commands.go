@@ -25,8 +25,20 @@ func (s *Scenario) verifyCommand() string { return "sudo ckpt verify" + s.Flags 
 
 // verifyCommandOnNode is verifyCommand to be run on the node itself, without the flags that locate a copy.
 func (s *Scenario) verifyCommandOnNode() string {
-	return onNode + "sudo ckpt verify" + s.PortableFlags + s.questionFlags()
+	return onNode + "sudo ckpt verify" + s.flagsOnNode() + s.questionFlags()
 }
+
+// flagsOnNode returns the flags with which a command on the node itself knows what this one does. Without the list of
+// pods, ckpt fix may refuse there what it has promised here.
+func (s *Scenario) flagsOnNode() string {
+	if s.hasPodList() {
+		return s.PortableFlags + " --pods pods.json"
+	}
+	return s.PortableFlags
+}
+
+// hasPodList reports whether a list of pods was given, to this command or to ckpt collect.
+func (s *Scenario) hasPodList() bool { return s.Node.Specs.Listed || s.Node.Specs.ListFault != "" }
 
 // questionFlags returns the flags that repeat the user's question in a suggested command: --kubelet, --strict and
 // --set. Each has a space before it.
@@ -78,16 +90,19 @@ func (s *Scenario) fixAction(p problem.Problem) Action {
 // normally repeats the flags that locate the node's files. For a copy, or if needsNode says that only the node has the
 // evidence, it is to be run "on the node" and lacks them.
 func (s *Scenario) fixCommand(flags string, needsNode bool) Action {
-	where, nodeFlags := "", s.PortableFlags
+	where, nodeFlags, note := "", s.flagsOnNode(), ""
+	if s.hasPodList() {
+		note = `copy the output of "kubectl get pods -A -o json" to the node as pods.json`
+	}
 	switch {
 	case s.Several: // "on the node" goes without saying
 	case s.Copied, needsNode:
 		where = onNode
 	default:
-		nodeFlags = s.Flags
+		nodeFlags, note = s.Flags, ""
 	}
 	command := "ckpt fix" + nodeFlags + flags
-	return Action{Kind: RunFix, Command: command, Run: "sudo " + command, Text: where + "sudo " + command}
+	return Action{Kind: RunFix, Command: command, Run: "sudo " + command, Text: where + "sudo " + command, note: note}
 }
 
 // allowingLoss returns a copy of a ckpt fix action with --allow-loss added.

@@ -69,6 +69,6 @@ func (s *Scenario) deletePodsAction(namespace string, pods []startup.Holder) Act
 	}
 	slices.Sort(names)
 	a := commandAction(RestartPods, "kubectl delete pod -n "+namespace+" "+strings.Join(names, " "), nil)
-	a.Pods, a.cost, a.risk = s.podsOf(pods), s.costOfDeleting(bare), risk
+	a.Pods, a.cost, a.note = s.podsOf(pods), s.costOfDeleting(bare), risk
 	return a
 }

@@ -51,7 +51,7 @@ func (s *Scenario) solve() solution {
 		}
 	}
 	out.actions = slices.CompactFunc(inOrder(out.actions), func(a, b Action) bool { return a.id() == b.id() && a.Instead == b.Instead })
-	out.addCostsOfDeleting()
+	out.addCostsOfActions()
 	return out
 }
 
@@ -78,16 +78,16 @@ func (out *solution) addAlternatives(x *search, best *trial, i int, d *Problem) 
 	}
 }
 
-// addCostsOfDeleting adds a cost for each action that deletes pods which will not come back. If the action is only an
-// alternative, or the pods only may not come back, it adds a note instead.
-func (out *solution) addCostsOfDeleting() {
+// addCostsOfActions adds a cost for each action that deletes pods which will not come back. If the action is only an
+// alternative, it adds a note instead. It also adds the actions' own notes.
+func (out *solution) addCostsOfActions() {
 	for _, a := range out.actions {
 		if a.Instead {
 			out.notes = addOnce(out.notes, a.cost)
 		} else {
 			out.costs = addOnce(out.costs, a.cost)
 		}
-		out.notes = addOnce(out.notes, a.risk)
+		out.notes = addOnce(out.notes, a.note)
 	}
 }
 
