@@ -13,7 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
-// TestAdviceEndsWell follows the actions of ckpt verify on nodes with faults. Simulated advice ends well at once.
+// TestAdviceEndsWell follows the actions of ckpt verify on nodes with faults. Simulated advice ends in a good answer at once.
 // Other advice may need another round, but never leads back to an earlier node. No pod loses anything unannounced.
 func TestAdviceEndsWell(t *testing.T) {
 	if testing.Short() {
@@ -48,17 +48,7 @@ func oneOf[T any](r *rand.Rand, all []T) T { return all[r.IntN(len(all))] }
 func randomOperator(t *testing.T, s fakenode.Situation, launch distribution, r *rand.Rand) *operator {
 	n, question := newFakeNode(t), strings.Fields(s.Args)
 	s.Make(n)
-	for range 1 + r.IntN(3) {
-		switch setting := oneOf(r, riskySettings); r.IntN(5) {
-		case 0:
-			question = append(question, "--set", setting)
-		case 1, 2:
-			field, value, _ := strings.Cut(setting, "=")
-			setField(n.Config, field, parseYAML(t, value))
-		default:
-			addRandomFault(n, r)
-		}
-	}
+	question = append(question, addRandomChanges(n, r)...)
 	hasCgroups := n.Others["sys/fs/cgroup/cgroup.controllers"] != ""
 	if hasCgroups && r.IntN(2) == 0 {
 		n.Pods[fakenode.CachePod] = "prod_" + daemonSetPod
@@ -69,6 +59,22 @@ func randomOperator(t *testing.T, s fakenode.Situation, launch distribution, r *
 	}
 	o.kubeletRuns = hasCgroups && r.IntN(2) == 0
 	return o
+}
+
+// addRandomChanges gives a node one to three faults or settings. It returns the flags for those that are only planned.
+func addRandomChanges(n *fakenode.Node, r *rand.Rand) (flags []string) {
+	for range 1 + r.IntN(3) {
+		switch setting := oneOf(r, riskySettings); r.IntN(5) {
+		case 0:
+			flags = append(flags, "--set", setting)
+		case 1, 2:
+			field, value, _ := strings.Cut(setting, "=")
+			setField(n.Config, field, parseYAML(n.T, value))
+		default:
+			addRandomFault(n, r)
+		}
+	}
+	return flags
 }
 
 // riskySettings are changes that a kubelet or its pods may not survive. Their values are YAML.
@@ -87,7 +93,11 @@ func addRandomFault(n *fakenode.Node, r *rand.Rand) {
 	file := oneOf(r, []string{fakenode.CPUFile, fakenode.CPUFile, fakenode.MemoryFile, fakenode.AllocatedFile, "dra_manager_state", fakenode.DeviceFile})
 	blob, exists := n.Files[file]
 	at := r.IntN(len(blob) + 1)
-	switch fault := r.IntN(8); {
+	faults := 8
+	if n.CPUs == nil { // the machine is a recorded one
+		faults = 4
+	}
+	switch fault := r.IntN(faults); {
 	case fault < 4 && !exists:
 	case fault == 0:
 		delete(n.Files, file)
@@ -215,6 +225,20 @@ func TestDrainIsForcedOnlyByListedPods(t *testing.T) {
 			"  fix    kubectl drain node-4 --ignore-daemonsets --delete-emptydir-data --force\n",
 	} {
 		if _, out, _ := runCkpt(strings.Fields("verify " + trial + "node.tar.gz --set cpuManagerPolicy=none " + flags)...); !strings.Contains(out, want) {
+			t.Errorf("verify %s says\n%swant\n%s", flags, out, want)
+		}
+	}
+}
+
+// Without the list of pods, ckpt fix refuses to rebuild this real node's file.
+func TestFixOnTheNodeKeepsThePodList(t *testing.T) {
+	const trial = "../../../testdata/trials/5-005-3/"
+	for flags, want := range map[string]string{
+		"": "  fix    on the node: sudo ckpt fix --allow-loss\n",
+		"--pods " + trial + "pods.json": "  fix    on the node: sudo ckpt fix --pods pods.json\n" +
+			"  note   copy the output of \"kubectl get pods -A -o json\" to the node as pods.json\n",
+	} {
+		if _, out, _ := runCkpt(strings.Fields("verify " + trial + "node.tar.gz " + flags)...); !strings.HasSuffix(out, want) {
 			t.Errorf("verify %s says\n%swant\n%s", flags, out, want)
 		}
 	}

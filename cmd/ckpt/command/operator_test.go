@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -26,19 +27,33 @@ import (
 // daemonSetPod is the name of a pod that a drain leaves running.
 const daemonSetPod = "agent-x7k2p"
 
+const actuatedFile = "actuated_pods_state"
+
+var stateFiles = []string{fakenode.CPUFile, fakenode.MemoryFile, fakenode.DeviceFile, fakenode.AllocatedFile, actuatedFile, "dra_manager_state"}
+
 // operator follows the actions in ckpt's JSON on a fake node. It shares no code with their simulation.
 type operator struct {
 	*fakenode.Node
 	question    []string
 	kubeletRuns bool
-	launcher    *launcher // nil: the node has none
+	launcher    *launcher      // nil: the node has none
+	collected   *collection    // nil: the node is not from ckpt collect
+	machine     map[string]any // for --machine
+	// attached are the JSON files that the question names, by their paths.
+	attached map[string]any
 	// announced are the pods that may lose something; "": any.
 	announced map[string]bool
 	log       strings.Builder
 }
 
 func newOperator(n *fakenode.Node, question []string) *operator {
-	return &operator{Node: n, question: question, announced: map[string]bool{}}
+	return &operator{Node: n, question: question, attached: map[string]any{}, announced: map[string]bool{}}
+}
+
+// attach adds a flag to the question, whose file always has the current content of document.
+func (o *operator) attach(flag string, document any) {
+	path := o.T.TempDir() + "/attached.json"
+	o.question, o.attached[path] = append(o.question, flag, path), document
 }
 
 // advice is the answer for the one release that is asked about.
@@ -54,8 +69,10 @@ func (o *operator) followAdvice() {
 	seen, promised := map[string]bool{}, false
 	for range 4 {
 		said, isBad := o.verify()
-		state := fmt.Sprint(o.Files, o.Config, o.Others, o.Offline, o.question)
+		state := fmt.Sprint(o.Files, o.Config, o.Others, o.Offline, o.machine, o.Pods, o.question)
 		switch {
+		case promised && !isBad && !said.Good:
+			o.T.Fatalf("simulated advice has ended in an unknown answer:\n%s", &o.log)
 		case !isBad:
 			return
 		case promised:
@@ -92,26 +109,34 @@ func withoutFlag(args []string, flag string) (rest []string) {
 }
 
 // inTree writes the node and calls use. The directory's name is short, because it holds a socket.
-func (o *operator) inTree(use func(dir string)) {
+func (o *operator) inTree(kubeletRuns bool, use func(dir string)) {
 	dir, err := os.MkdirTemp("", "n")
 	if err != nil {
 		o.T.Fatal(err)
 	}
 	defer os.RemoveAll(dir)
 	o.Write(dir)
+	for path, document := range o.attached {
+		err = errors.Join(err, os.WriteFile(path, []byte(toJSON(document)), 0o644))
+	}
+	if o.collected != nil {
+		err = errors.Join(err, o.collected.write(dir, o.Files, kubeletRuns))
+	} else if kubeletRuns {
+		_ = os.MkdirAll(dir+"/var/lib/kubelet/device-plugins", 0o755) // if that fails, so does Listen
+		l, err := net.Listen("unix", dir+"/var/lib/kubelet/device-plugins/kubelet.sock")
+		if err != nil {
+			o.T.Fatal(err)
+		}
+		defer l.Close()
+	}
+	if err != nil {
+		o.T.Fatal(err)
+	}
 	use(dir)
 }
 
 func (o *operator) verify() (said advice, isBad bool) {
-	o.inTree(func(dir string) {
-		if o.kubeletRuns {
-			_ = os.MkdirAll(dir+"/var/lib/kubelet/device-plugins", 0o755) // if that fails, so does Listen
-			l, err := net.Listen("unix", dir+"/var/lib/kubelet/device-plugins/kubelet.sock")
-			if err != nil {
-				o.T.Fatal(err)
-			}
-			defer l.Close()
-		}
+	o.inTree(o.kubeletRuns, func(dir string) {
 		code, out, errs := runCkpt(append([]string{"verify", "--root", dir, "-o", "json"}, o.question...)...)
 		var answer struct{ Answers []advice }
 		if err := json.Unmarshal([]byte(strings.ReplaceAll(strings.ReplaceAll(out, " --root "+dir, ""), dir, "")), &answer); err != nil {
@@ -129,7 +154,7 @@ func (o *operator) take(a assess.Action, said advice) {
 	words := strings.Fields(strings.ReplaceAll(a.Run, "/var/lib/kubelet/", ""))
 	switch a.Kind {
 	case assess.Drain:
-		o.evict(func(uid string) bool { return !strings.HasSuffix(o.Pods[uid], daemonSetPod) })
+		o.evict(func(uid string) bool { return !o.survivesDrain(uid) })
 	case assess.StopPods, assess.RestartPods:
 		o.evict(func(uid string) bool { return a.Pods == nil || hasUID(a.Pods, uid) })
 	case assess.SetConfig, assess.RemoveConfig, assess.CorrectConfig:
@@ -137,6 +162,9 @@ func (o *operator) take(a assess.Action, said advice) {
 	case assess.OnlineCPUs:
 		cpus, _ := kubelet.ParseCPUs(words[len(words)-1])
 		maps.DeleteFunc(o.Offline, func(cpu int, _ bool) bool { return slices.Contains(cpus, cpu) })
+		if offline, ok := o.machine["offline"].([]any); ok {
+			o.machine["offline"] = slices.DeleteFunc(offline, func(cpu any) bool { return slices.Contains(cpus, int(cpu.(float64))) })
+		}
 	case assess.RunFix:
 		o.fix(a, said)
 	case assess.DeleteFile:
@@ -153,14 +181,22 @@ func (o *operator) take(a assess.Action, said advice) {
 	}
 }
 
+func (o *operator) survivesDrain(uid string) bool {
+	return strings.HasSuffix(o.Pods[uid], daemonSetPod) || (o.collected != nil && o.collected.survivesDrain(uid))
+}
+
 func hasUID(pods []assess.Pod, uid string) bool {
 	return slices.ContainsFunc(pods, func(p assess.Pod) bool { return p.UID == uid })
 }
 
 // fix runs ckpt fix while the kubelet is stopped. It has to write, and may cost only what was announced.
 func (o *operator) fix(a assess.Action, said advice) {
-	o.inTree(func(dir string) {
-		_, out, errs := runCkpt(append(strings.Fields(a.Command)[1:], "--root", dir, "--yes", "-o", "json")...)
+	o.inTree(false, func(dir string) {
+		args := strings.Fields(a.Command)[1:]
+		if i := slices.Index(args, "pods.json"); i >= 0 { // the operator has copied it to the node
+			args[i] = o.question[slices.Index(o.question, "--pods")+1]
+		}
+		_, out, errs := runCkpt(append(args, "--root", dir, "--yes", "-o", "json")...)
 		var result struct {
 			Files []struct {
 				Loses []struct{ Pod string }
@@ -176,7 +212,7 @@ func (o *operator) fix(a assess.Action, said advice) {
 				}
 			}
 		}
-		for _, name := range []string{fakenode.CPUFile, fakenode.MemoryFile, fakenode.DeviceFile, fakenode.AllocatedFile, "dra_manager_state", rewrite.Log} {
+		for _, name := range append([]string{rewrite.Log}, stateFiles...) {
 			if blob, err := os.ReadFile(dir + "/var/lib/kubelet/" + name); err == nil {
 				o.Files[name] = blob
 			}
@@ -207,13 +243,17 @@ func (o *operator) evict(leaves func(uid string) bool) {
 	if v.State != kubelet.StateOK || st == nil {
 		st = nil
 	}
-	uids := []string{fakenode.CachePod, fakenode.DPDKPod, fakenode.UPFPod}
+	uids := slices.AppendSeq([]string{fakenode.CachePod, fakenode.DPDKPod, fakenode.UPFPod}, maps.Keys(o.Pods))
 	if st != nil {
 		uids = slices.AppendSeq(uids, maps.Keys(st.Entries))
 	}
+	o.rewriteOtherFiles(leaves)
 	for _, uid := range slices.DeleteFunc(uids, func(uid string) bool { return !leaves(uid) }) {
 		maps.DeleteFunc(o.Others, func(name, text string) bool { return strings.Contains(strings.ReplaceAll(name, "_", "-")+text, uid) })
 		delete(o.Pods, uid)
+		if o.collected != nil {
+			o.collected.removePod(uid)
+		}
 		if st != nil && st.DefaultCPUSet != "" {
 			shared := cpulist.Set(st.DefaultCPUSet)
 			st.DefaultCPUSet = shared.Union(holdings.PodCPUs(st, uid)).String()
@@ -226,9 +266,8 @@ func (o *operator) evict(leaves func(uid string) bool) {
 			o.Files[fakenode.CPUFile] = blob
 		}
 	}
-	o.rewriteOtherFiles(leaves)
 	o.kubeletRuns = true
-	if len(o.Pods) == 0 {
+	if len(o.Pods) == 0 && o.collected == nil {
 		maps.Copy(o.Others, map[string]string{"sys/fs/cgroup/cgroup.controllers": "cpuset cpu memory", "sys/fs/cgroup/cgroup.procs": "",
 			"sys/fs/cgroup/kubepods.slice/cgroup.events": "populated 0\n"})
 	}
@@ -240,10 +279,12 @@ func (o *operator) rewriteOtherFiles(leaves func(uid string) bool) {
 	isIntact := func(file string) bool {
 		return kubelet.Judge(o.Files[file], kubelet.Options{FileName: file}).State == kubelet.StateOK
 	}
-	if isIntact(fakenode.AllocatedFile) {
-		o.EditAllocated(func(pods map[string]kubelet.PodResources) {
-			maps.DeleteFunc(pods, func(uid string, _ kubelet.PodResources) bool { return leaves(uid) })
-		})
+	for _, file := range []string{fakenode.AllocatedFile, actuatedFile} {
+		if isIntact(file) {
+			st := kubelet.Judge(o.Files[file], kubelet.Options{FileName: file}).Content.(*kubelet.AllocatedState)
+			maps.DeleteFunc(st.Pods, func(uid string, _ kubelet.PodResources) bool { return leaves(uid) })
+			o.Encode(file, st)
+		}
 	}
 	if o.Files != nil && !isIntact(fakenode.DeviceFile) {
 		o.Files[fakenode.DeviceFile] = o.Recorded("device/1.13/v1-fresh")

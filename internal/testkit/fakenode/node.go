@@ -35,7 +35,7 @@ type Node struct {
 	NoSys     bool
 	SMT       bool // two CPUs are a core
 
-	Others map[string]string // files elsewhere on the node
+	Others map[string]string // files elsewhere on the node; a directory ends with a slash
 
 	ckpt Command
 }

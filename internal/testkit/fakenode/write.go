@@ -64,9 +64,12 @@ func (n *Node) Write(dir string) {
 		files["proc/self/stat"] = "" // a system that runs
 	}
 	for name, text := range files {
-		name = filepath.Join(dir, name)
+		name = dir + "/" + name
 		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 			n.T.Fatal(err)
+		}
+		if strings.HasSuffix(name, "/") {
+			continue
 		}
 		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
 			n.T.Fatal(err)

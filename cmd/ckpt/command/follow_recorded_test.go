@@ -1,0 +1,217 @@
+package command
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/host/manifest"
+	"github.com/kubeckpt/ckpt/internal/kubelet/release"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+// TestAdviceEndsWellOnTrials is TestAdviceEndsWell for the real nodes that tools/cluster has collected.
+func TestAdviceEndsWellOnTrials(t *testing.T) {
+	release.KnowUpTo(38)
+	t.Cleanup(func() { release.KnowUpTo(37) })
+	trials, _ := filepath.Glob("../../../testdata/trials/*")
+	if len(trials) == 0 {
+		t.Fatal("found no trials")
+	}
+	for _, dir := range effort.Sample(trials) {
+		t.Run(filepath.Base(dir), func(t *testing.T) {
+			t.Parallel()
+			trialOperator(t, dir, true).followAdvice()
+		})
+	}
+	for seed := range effort.Times(len(trials)/4 + 1) {
+		dir := trials[seed%len(trials)]
+		t.Run(fmt.Sprint(filepath.Base(dir), " seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			r := rand.New(rand.NewPCG(uint64(seed), 6))
+			o := trialOperator(t, dir, r.IntN(3) > 0)
+			o.question = append(o.question, addRandomChanges(o.Node, r)...)
+			o.followAdvice()
+		})
+	}
+}
+
+// TestAdviceEndsWellOnStarts is TestAdviceEndsWell for the machines, settings and files that real kubelets were started with.
+func TestAdviceEndsWellOnStarts(t *testing.T) {
+	starts := bytes.Split(bytes.TrimSpace(readAll(t, gunzip(t, "../../../testdata/start/extra.jsonl.gz"))), []byte("\n"))
+	for seed := range effort.Times(25) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			r := rand.New(rand.NewPCG(uint64(seed), 7))
+			var start struct {
+				Kind            string
+				Machine, Config map[string]any
+				Content         map[string]string
+			}
+			decodeJSON(t, oneOf(r, starts), &start)
+			n := &fakenode.Node{T: t, Name: "node-07", Release: "1.37", NoSys: true, Files: map[string][]byte{}, Config: start.Config}
+			n.Config["apiVersion"], n.Config["kind"] = "kubelet.config.k8s.io/v1beta1", "KubeletConfiguration"
+			if text, exists := start.Content["*"]; exists {
+				n.Files[start.Kind+"_manager_state"] = []byte(text)
+			}
+			o := newOperator(n, addRandomChanges(n, r))
+			o.machine = start.Machine
+			o.attach("--machine", o.machine)
+			o.followAdvice()
+		})
+	}
+}
+
+// A collection is what a collected node has besides its files.
+type collection struct {
+	manifest.Manifest
+	// pods is the API server's list.
+	pods struct {
+		Kind  string            `json:"kind"`
+		Items []json.RawMessage `json:"items"`
+	}
+}
+
+// trialOperator loads the node of a trial, with the trial's question.
+func trialOperator(t *testing.T, dir string, withPods bool) *operator {
+	n := &fakenode.Node{T: t, NoSys: true, Files: map[string][]byte{}, Pods: map[string]string{}, Others: map[string]string{}}
+	o := newOperator(n, nil)
+	o.collected = new(collection)
+	for archive := tar.NewReader(gunzip(t, dir+"/node.tar.gz")); ; {
+		header, err := archive.Next()
+		if err == io.EOF {
+			break
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		o.addCollectedFile(header.Name, readAll(t, archive))
+	}
+	for uid := range n.Pods { // ckpt collect has looked for only one
+		n.Others["var/lib/kubelet/pods/"+uid+"/"] = ""
+	}
+	facts := &o.collected.Facts
+	facts.Launch.Process = nil // it has not read the files that the test writes
+	n.Name, n.Release, o.kubeletRuns = facts.Launch.Hostname, facts.Launch.Version[1:5], facts.Listening
+
+	var trial struct {
+		Question struct {
+			NextVersion string
+			Set         map[string]any
+		}
+	}
+	decodeJSON(t, readAll(t, openFile(t, dir+"/trial.json")), &trial)
+	if next := trial.Question.NextVersion; next != "" {
+		o.question = []string{"--kubelet", next}
+	}
+	for _, field := range slices.Sorted(maps.Keys(trial.Question.Set)) {
+		o.question = append(o.question, "--set", field+"="+strings.Trim(toJSON(trial.Question.Set[field]), `"`))
+	}
+	decodeJSON(t, readAll(t, openFile(t, dir+"/pods.json")), &o.collected.pods)
+	if withPods {
+		o.attach("--pods", &o.collected.pods)
+	}
+	return o
+}
+
+// addCollectedFile puts a member of an archive where the operator looks for it.
+func (o *operator) addCollectedFile(member string, blob []byte) {
+	_, name, _ := strings.Cut(member, "/")
+	stateFile := strings.TrimPrefix(name, "var/lib/kubelet/")
+	pod, isLog := strings.CutPrefix(name, "var/log/pods/")
+	switch {
+	case name == "ckpt-collect.json":
+		var err error
+		if o.collected.Manifest, err = manifest.Decode(blob); err != nil {
+			o.T.Fatal(err)
+		}
+	case stateFile == "config.yaml":
+		o.Config = parseYAML(o.T, string(blob)).(map[string]any)
+	case slices.Contains(stateFiles, stateFile):
+		o.Files[stateFile] = blob
+	case isLog && pod != "":
+		at := strings.LastIndex(pod, "_")
+		o.Pods[strings.TrimSuffix(pod[at+1:], "/")] = pod[:at]
+	case name != "":
+		o.Others[name] = string(blob)
+	}
+}
+
+// write adds ckpt-collect.json to the node in dir, as ckpt collect would with these state files.
+func (c *collection) write(dir string, files map[string][]byte, kubeletRuns bool) error {
+	m := c.Manifest
+	m.Facts.Listening = kubeletRuns
+	for _, name := range stateFiles {
+		list := &m.Index.Missing
+		if _, exists := files[name]; exists {
+			list = &m.Index.Whole
+		}
+		*list = slices.Sorted(slices.Values(append(slices.Clip(*list), "var/lib/kubelet/"+name)))
+	}
+	blob, err := manifest.Encode(m)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(dir+"/ckpt-collect.json", blob, 0o644)
+}
+
+// survivesDrain reports whether the pod is static, or of a DaemonSet.
+func (c *collection) survivesDrain(uid string) bool {
+	isOfDaemonSet := slices.ContainsFunc(c.pods.Items, func(pod json.RawMessage) bool {
+		return bytes.Contains(pod, []byte(uid)) && bytes.Contains(pod, []byte(`"DaemonSet"`))
+	})
+	return isOfDaemonSet || slices.ContainsFunc(c.Facts.StaticPods, func(s inventory.Spec) bool { return s.UID == uid })
+}
+
+// removePod removes a pod from the cgroups, the manifests and the API server.
+func (c *collection) removePod(uid string) {
+	seen, isIt := &c.Facts.Pods, func(p running.Pod) bool { return p.UID == uid }
+	seen.Pods, seen.Shared = slices.DeleteFunc(seen.Pods, isIt), slices.DeleteFunc(seen.Shared, isIt)
+	seen.Finished = slices.DeleteFunc(seen.Finished, func(other string) bool { return other == uid })
+	seen.Busy = len(seen.Pods)+len(seen.Shared) > 0
+	c.Facts.StaticPods = slices.DeleteFunc(c.Facts.StaticPods, func(s inventory.Spec) bool { return s.UID == uid })
+	c.pods.Items = slices.DeleteFunc(c.pods.Items, func(pod json.RawMessage) bool { return bytes.Contains(pod, []byte(uid)) })
+}
+
+func openFile(t *testing.T, name string) io.Reader {
+	f, err := os.Open(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { f.Close() })
+	return f
+}
+
+func gunzip(t *testing.T, name string) io.Reader {
+	z, err := gzip.NewReader(openFile(t, name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return z
+}
+
+func readAll(t *testing.T, r io.Reader) []byte {
+	blob, err := io.ReadAll(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return blob
+}
+
+func decodeJSON(t *testing.T, text []byte, into any) {
+	if err := json.Unmarshal(text, into); err != nil {
+		t.Fatal(err)
+	}
+}
