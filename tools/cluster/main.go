@@ -47,7 +47,7 @@
 // A replay needs neither a cluster nor root.
 //
 // With -follow, each node has one trial that gets it into trouble, and then does what "ckpt
-// verify" advises, step by step: it drains (with --force), edits the named file, and runs the
+// verify" advises, step by step: it drains, edits the named file, and runs the
 // printed "ckpt fix". That is right if the kubelet starts and only pods that a step names
 // lose something; a step that fails counts as a harmful fix. Nothing is recorded.
 //
