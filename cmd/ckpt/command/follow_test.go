@@ -243,3 +243,20 @@ func TestFixOnTheNodeKeepsThePodList(t *testing.T) {
 		}
 	}
 }
+
+// No rebuild can help here, since the pods hold all CPUs that are not strictly reserved.
+func TestAcceptedLossIsNotFixedAgain(t *testing.T) {
+	dir := fakenode.Situation{Make: func(n *fakenode.Node) {
+		n.StartContainers()
+		n.Config["reservedSystemCPUs"] = n.CPUState().DefaultCPUSet
+		n.Config["cpuManagerPolicyOptions"] = map[string]any{"strict-cpu-reservation": "true"}
+		n.Fix("--allow-loss")
+	}}.Tree(t, runCkpt)
+	_, answer, _ := runCkpt("verify", "--root", dir)
+	if !strings.Contains(answer, "this was accepted") || strings.Contains(answer, "  fix ") || strings.Contains(answer, "contradicts") {
+		t.Errorf("verify says\n%swant only the accepted loss, and no further fix", answer)
+	}
+	if _, plan, _ := runCkpt("fix", "--root", dir, "--allow-loss", "--dry-run"); strings.Contains(plan, "  change ") {
+		t.Errorf("fix plans\n%swant no change", plan)
+	}
+}
