@@ -14,7 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// readmissionCheck is about running pods that a starting kubelet rejects or moves.
+// readmissionCheck returns the check for running pods that a starting kubelet rejects or moves.
 func readmissionCheck() check {
 	return check{
 		findings:   []finding.Row{finding.PodRejected, finding.PodLevelMoved, finding.InitMemory, finding.PodUnpinned, finding.StaticPodReplaced},

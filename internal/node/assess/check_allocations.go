@@ -9,7 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// lostAllocationsCheck is about a running kubelet whose files of allocated pods are gone. It only warns.
+// lostAllocationsCheck returns the check for a running kubelet whose files of allocated pods are gone. It only warns.
 func lostAllocationsCheck() check { return check{find: (*Scenario).findLostAllocations} }
 
 // deviceFileGap returns a gap if the device manager's file is missing, and it is unknown whether pods have devices;

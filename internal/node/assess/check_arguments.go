@@ -14,7 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// refusedArgumentCheck is about a word of its command line that the kubelet refuses.
+// refusedArgumentCheck returns the check for a word of its command line that the kubelet refuses.
 func refusedArgumentCheck() check {
 	return check{
 		findings:   []finding.Row{finding.ConfigRefused},

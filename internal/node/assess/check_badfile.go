@@ -12,7 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// badFileCheck is about a file that is damaged, or that this kubelet does not read whole.
+// badFileCheck returns the check for a file that is damaged, or that this kubelet does not read whole.
 func badFileCheck() check {
 	return check{
 		findings:   []finding.Row{finding.FileRefused, finding.DevicesIgnored, finding.StateIgnored},

@@ -15,7 +15,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// configCheck is about a configuration that the kubelet refuses, or that does not fit the machine.
+// configCheck returns the check for a configuration that the kubelet refuses, or that does not fit the machine.
 func configCheck() check {
 	return check{
 		findings:   []finding.Row{finding.ConfigRefused, finding.ConfigUnfit, finding.NoConfigKind, finding.NoCPUs},

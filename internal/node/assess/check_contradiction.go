@@ -6,7 +6,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// contradictionCheck is about a file whose parts do not fit together.
+// contradictionCheck returns the check for a file whose parts do not fit together.
 func contradictionCheck() check {
 	return check{
 		findings: []finding.Row{finding.Interrupted, finding.SharedEmpty, finding.Overlap},
@@ -14,7 +14,7 @@ func contradictionCheck() check {
 	}
 }
 
-// doubleAssignmentCheck is about CPUs or devices that are assigned to two pods.
+// doubleAssignmentCheck returns the check for CPUs or devices that are assigned to two pods.
 func doubleAssignmentCheck() check {
 	return check{
 		findings: []finding.Row{finding.CPUHeldTwice, finding.DeviceHeldTwice},

@@ -11,7 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// changedCPUsCheck is about CPUs that differ between cpu_manager_state and the machine.
+// changedCPUsCheck returns the check for CPUs that differ between cpu_manager_state and the machine.
 func changedCPUsCheck() check {
 	return check{
 		findings:   []finding.Row{finding.CPUsChanged},

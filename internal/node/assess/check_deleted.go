@@ -13,7 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// deletedFileCheck is about state files that the node deletes before its kubelet starts.
+// deletedFileCheck returns the check for state files that the node deletes before its kubelet starts.
 func deletedFileCheck() check {
 	return check{
 		findings:   []finding.Row{finding.FileDeleted},

@@ -11,7 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// disabledManagerCheck is about pods whose manager is turned off by a feature gate.
+// disabledManagerCheck returns the check for pods whose manager is turned off by a feature gate.
 func disabledManagerCheck() check {
 	return check{
 		findings:   []finding.Row{finding.ManagerDisabled},

@@ -10,7 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// refusedGateCheck is about a feature gate that the kubelet refuses.
+// refusedGateCheck returns the check for a feature gate that the kubelet refuses.
 func refusedGateCheck() check {
 	return check{
 		findings:   []finding.Row{finding.ConfigRefused},

@@ -9,7 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// maskedUnitCheck is about a kubelet that systemd does not start, because its unit is masked.
+// maskedUnitCheck returns the check for a kubelet that systemd does not start, because its unit is masked.
 func maskedUnitCheck() check {
 	return check{
 		findings:   []finding.Row{finding.ServiceMasked},

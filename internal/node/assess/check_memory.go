@@ -10,7 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// changedMemoryCheck is about memory that differs between memory_manager_state and the node.
+// changedMemoryCheck returns the check for memory that differs between memory_manager_state and the node.
 func changedMemoryCheck() check {
 	return check{
 		findings:   []finding.Row{finding.MemoryChanged, finding.ReservedMemory, finding.SumsDiffer},

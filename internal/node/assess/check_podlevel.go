@@ -9,7 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// ignoredPodLevelCheck is about pod-level resources that an older kubelet did not record.
+// ignoredPodLevelCheck returns the check for pod-level resources that an older kubelet did not record.
 func ignoredPodLevelCheck() check {
 	return check{
 		findings:   []finding.Row{finding.PodLevelIgnored},
@@ -18,7 +18,7 @@ func ignoredPodLevelCheck() check {
 	}
 }
 
-// unsupportedPodLevelCheck is about pod-level resources that this kubelet does not support.
+// unsupportedPodLevelCheck returns the check for pod-level resources that this kubelet does not support.
 func unsupportedPodLevelCheck() check {
 	return check{
 		findings: []finding.Row{finding.PodLevelUnsupported},

@@ -12,7 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// policyChangeCheck is about a file that was written under another policy.
+// policyChangeCheck returns the check for a file that was written under another policy.
 func policyChangeCheck() check {
 	return check{
 		findings:   []finding.Row{finding.PolicyChanged},
@@ -21,7 +21,7 @@ func policyChangeCheck() check {
 	}
 }
 
-// policyTurnedOffCheck is about containers that are pinned although their policy is off.
+// policyTurnedOffCheck returns the check for containers that are pinned although their policy is off.
 func policyTurnedOffCheck() check {
 	return check{
 		findings:   []finding.Row{finding.PolicyTurnedOff},

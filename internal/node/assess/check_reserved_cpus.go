@@ -11,7 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// reservedCPUConflictCheck is about reserved CPUs that conflict with cpu_manager_state.
+// reservedCPUConflictCheck returns the check for reserved CPUs that conflict with cpu_manager_state.
 func reservedCPUConflictCheck() check {
 	return check{
 		findings:   []finding.Row{finding.ReservedCPUs},

@@ -16,7 +16,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// reservedMemorySumCheck is about reservedMemory that does not add up to what is reserved.
+// reservedMemorySumCheck returns the check for reservedMemory that does not add up to what is reserved.
 func reservedMemorySumCheck() check {
 	return check{
 		findings:   []finding.Row{finding.ReservedSum},

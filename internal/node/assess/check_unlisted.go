@@ -10,7 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// unlistedPodsCheck is about pods whose assignments are missing from a file, or whose file is missing.
+// unlistedPodsCheck returns the check for pods whose assignments are missing from a file, or whose file is missing.
 func unlistedPodsCheck() check {
 	return check{
 		findings:   []finding.Row{finding.FileMissing, finding.EntryMissing},

@@ -118,9 +118,10 @@ func (p *Plan) Change(file string) *Change {
 	return &p.Changes[i]
 }
 
-// Find plans the smallest change of the node's state files with which its kubelet starts. The input must name exactly
-// one release, and must be one that [startup.Start] can simulate. If ctx ends, the search for damage stops early, so
-// the plan may have a costlier remedy or none.
+// Find plans the smallest change of the node's state files with which its kubelet starts. If the configuration is
+// unknown or the kubelet is not simulated, it only undoes damage, as [FindRestores] does. The input must name exactly
+// one release, and must be one that [startup.Start] can simulate. If ctx ends, the search for damage stops early, so the
+// plan may have a costlier remedy or none.
 func Find(ctx context.Context, in startup.Input) (Plan, error) {
 	return findPlan(ctx, in, in.FilesOnlyGap() != nil)
 }

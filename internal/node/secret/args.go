@@ -81,7 +81,8 @@ func maskStrayArg(arg string) string {
 	return maskUnlessKnown(arg)
 }
 
-// maskUnlessKnown returns text if the vocabulary covers it, and masks all of it otherwise.
+// maskUnlessKnown returns text if it has only words that the kubelet's configuration uses, and otherwise masks all of
+// it.
 func maskUnlessKnown(text string) string {
 	if vocabulary().Covers(text) {
 		return text

@@ -42,7 +42,8 @@ func Explanation(x kubelet.Explanation) kubelet.Explanation {
 	return x
 }
 
-// Changes is [Explanation] for differences. The result is never nil.
+// Changes returns the differences between two state files with only the values that are known to be harmless. The result
+// is never nil.
 func Changes(changes []kubelet.Change) []kubelet.Change {
 	masked := make([]kubelet.Change, len(changes))
 	for i, c := range changes {
@@ -57,7 +58,7 @@ func maskedChange(c kubelet.Change) kubelet.Change {
 	return c
 }
 
-// storedValues masks the values that the place at path in a state file had and has. They are strings without their quotes, or JSON.
+// storedValues masks the old and the new value at path in a state file. Each is a string without its quotes, or JSON.
 func storedValues(path, old, now string) (maskedOld, maskedNow string) {
 	maskedOld, maskedNow = storedValue(path, old), storedValue(path, now)
 	bothShort := max(len(old), len(now)) <= maxName
@@ -67,6 +68,7 @@ func storedValues(path, old, now string) (maskedOld, maskedNow string) {
 	return maskedOld, maskedNow
 }
 
+// storedValue masks one value at path in a state file.
 func storedValue(path, value string) string {
 	switch {
 	case value == "" || value == Hidden || byteCount.MatchString(value):
@@ -81,7 +83,8 @@ func storedValue(path, value string) string {
 	return Hidden
 }
 
-// storedPath masks the path of a place in a state file: keys that are no IDs, and all from where it stops being a path.
+// storedPath masks a path into a state file, such as entries.UID.app. It masks each key that is no ID, and everything
+// after a syntax error.
 func storedPath(path string) string {
 	valid := pathSyntax.FindString(path)
 	if valid != path {

@@ -158,7 +158,7 @@ func (f *Filter) isEmpty() bool {
 	return f.marks == nil
 }
 
-// blank returns a mask of the word's width. A number stays one.
+// blank returns a mask as wide as word: ones for a number, so that JSON stays valid, and otherwise the letter x.
 func blank(word string) string {
 	if strings.Trim(word, "0123456789") == "" {
 		return strings.Repeat("1", len(word))

@@ -96,7 +96,7 @@ func syntaxLength(text string) int {
 	return strings.LastIndexAny(prefix, "{}[],:") + 1 // a number behind that is part of the foreign text
 }
 
-// structuralWords returns the words that stand where a kubelet writes them.
+// structuralWords returns the words of a state file's keys and values that a kubelet can have written at their place.
 func structuralWords(blob []byte) Words {
 	words := WordsOf("true false null")
 	for _, p := range cutAtQuotes(withoutNULs(blob)) {
@@ -110,7 +110,8 @@ func structuralWords(blob []byte) Words {
 // withoutNULs removes all NUL bytes, which turns ASCII text in UTF-16 into plain ASCII.
 func withoutNULs(blob []byte) []byte { return bytes.ReplaceAll(blob, []byte{0}, nil) }
 
-// maskForeign overwrites the words that no kubelet has written, unless they are public.
+// maskForeign returns a copy of a state file in which the words that no kubelet can have written are overwritten, unless
+// they are in public.
 func maskForeign(blob []byte, public Words) []byte {
 	text, overwriter := withoutNULs(blob), NewOverwriter(public)
 	for _, p := range cutAtQuotes(text) {

@@ -28,6 +28,7 @@ var (
 	pathChars = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[-./+~*@\pL\pN_]*$`) })
 )
 
+// isAmount reports whether word is a number with an optional unit, such as 512Mi.
 func isAmount(word string) bool { return amount.MatchString(word) }
 
 // IsNumbers reports whether text has only numbers and their units, as a cpuset, a quantity or a duration has.
@@ -47,6 +48,7 @@ func IsID(text string) bool {
 	return len(text) <= maxName && idChars.MatchString(text) && !strings.Contains(text, "://") && allWords(text, isIDWord)
 }
 
+// isIDWord reports whether word can be a part of what [IsID] accepts.
 func isIDWord(word string) bool {
 	return word == strings.ToLower(word) || word == strings.ToUpper(word) || nameWord.MatchString(word) || isAmount(word)
 }
@@ -54,8 +56,8 @@ func isIDWord(word string) bool {
 // IsValue reports whether text is numbers, a name or an ID, as the values in the kubelet's messages are.
 func IsValue(text string) bool { return IsNumbers(text) || IsName(text) || IsID(text) }
 
-// IsPath reports whether text is only a path: no quote has failed, so that an assignment, a URL or more words became
-// part of it.
+// IsPath reports whether text is a path and nothing else. After an unclosed quote, an assignment, a URL or more words
+// can be a part of a value.
 func IsPath(text string) bool { return len(text) <= maxPath && pathChars().MatchString(text) }
 
 // IsHostName reports whether text can be the name of a node. No command takes such a name for an option.

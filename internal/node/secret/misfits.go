@@ -9,8 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
 )
 
-// eachMisfit calls visit for each misfit of a state file, as far as that can be read in any way: as it is, out of pasted
-// text, or without its end.
+// eachMisfit calls visit for each misfit of a state file: a key or value that is not of the kind k which kubelets write
+// at its place. If the file is not valid JSON, it looks at what is readable of it, and at the state files that were
+// pasted into it.
 func eachMisfit(blob []byte, visit func(text string, k kind)) {
 	// The IDs of devices have no rules, so a valid checksum is the only sign that an odd one is real.
 	isIntact := sync.OnceValue(func() bool { return kubelet.Judge(blob, kubelet.Options{}).State == kubelet.StateOK })
@@ -33,8 +34,9 @@ func eachMisfit(blob []byte, visit func(text string, k kind)) {
 // maxDepth is how deep encoding/json lets values nest.
 const maxDepth = 10000
 
-// eachString calls visit for the keys and strings of a JSON object, duplicates included. It stops where the text is
-// plainly no JSON, and reports whether that is the end of both. The tokens of encoding/json would take five times as long.
+// eachString calls visit for each key and string of the JSON object in doc, duplicates included, with the kind for its
+// place. It stops at a syntax error. isWhole reports whether doc is one complete object and nothing else. The tokens of
+// encoding/json would take five times as long.
 func eachString(doc string, visit func(string, kind)) (isWhole bool) {
 	var path []string
 	for doc = skipSpace(doc); doc != "" && len(path) <= maxDepth; doc = skipSpace(doc) {
@@ -66,7 +68,8 @@ func eachString(doc string, visit func(string, kind)) (isWhole bool) {
 	return false
 }
 
-// visitString calls visit for a string at path, which rest follows. A key becomes the end of path.
+// visitString calls visit for one key or string at path. rest is the JSON after it, which shows whether it is a key. A
+// key replaces the last element of path.
 func visitString(path []string, text, rest string, visit func(string, kind)) {
 	switch {
 	case rest[0] == ':':

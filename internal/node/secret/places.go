@@ -29,6 +29,7 @@ type place struct {
 	kind kind
 }
 
+// placesOf returns a place of the kind k for each of the space-separated paths.
 func placesOf(k kind, paths string) (places []place) {
 	for path := range strings.FieldsSeq(paths) {
 		places = append(places, place{strings.Split(path, "."), k})
@@ -114,7 +115,8 @@ func isNearlyUID(text string) bool {
 	return len(text) >= 32 && len(text) <= 42 && countFunc(text, isOdd) <= 4
 }
 
-// isCommon reports whether a word is harmless even within a misfit.
+// isCommon reports whether a word is a small amount or one of the kubelet's messages, and so is harmless wherever it
+// stands.
 func isCommon(word string) bool { return messageWords().Has(word) || smallAmount.MatchString(word) }
 
 func isLowerOrDigit(r rune) bool { return ('a' <= r && r <= 'z') || ('0' <= r && r <= '9') }

@@ -75,7 +75,8 @@ func (o *Overwriter) Overwrite(text []byte) []byte {
 	return masked
 }
 
-// maskOf returns what stands for a word. An amount stays one, with ones for its digits.
+// maskOf returns the text that replaces a word: the word itself if it is public, ones for the digits of an amount, and
+// otherwise letters.
 func (o *Overwriter) maskOf(word string) string {
 	switch {
 	case anyHas(o.public, word):
@@ -94,7 +95,8 @@ func (o *Overwriter) maskOf(word string) string {
 	return o.masks[word]
 }
 
-// nthMask counts in letters: xxx, xxa, xxb. It avoids n and y, which YAML reads as booleans.
+// nthMask returns the nth of the distinct masks that have the given length: xxx, xxa, xxb and so on. It avoids the
+// letters n and y, which YAML reads as booleans.
 func nthMask(n, length int) string {
 	const letters = "xabcdefghijklmopqrstuvwz"
 	mask := make([]byte, length)

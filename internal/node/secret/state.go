@@ -64,7 +64,8 @@ func Unsigned(name string, blob []byte) []byte {
 	return newStateMask(blob, kubelet.Judge(blob, kubelet.Options{FileName: name})).apply(blob)
 }
 
-// replaceChecksums replaces each checksum that was right by the one that is right now.
+// replaceChecksums returns the masked file blob with valid checksums again. was are the checksums before masking, and
+// now those after it. One that did not match before is left as it is.
 func replaceChecksums(blob []byte, was, now []kubelet.Checksum) []byte {
 	for i := range min(len(was), len(now)) {
 		if was[i].Stored == was[i].Computed {
@@ -182,7 +183,8 @@ func maskedClaims(s kubelet.DRAState) *kubelet.DRAState {
 	return &s
 }
 
-// maskEmbedded masks the base64 messages in a state file and, unless it is intact, all that may be a piece of one.
+// maskEmbedded masks the base64-encoded protobuf messages in a state file. Unless the file is intact, it also masks
+// other text that may be a fragment of one.
 func maskEmbedded(blob []byte, public Words, intact bool) []byte {
 	masked := slices.Clone(blob)
 	for _, at := range embedded.FindAllSubmatchIndex(blob, -1) {

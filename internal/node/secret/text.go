@@ -40,6 +40,7 @@ func anyHas(sets []Words, word string) bool {
 	return slices.ContainsFunc(sets, func(w Words) bool { return w.Has(word) })
 }
 
+// isSeparator reports whether r separates words: it is neither a letter nor a digit.
 func isSeparator(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 
 // allWords reports whether every word of a text satisfies isHarmless.
