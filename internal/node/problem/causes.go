@@ -85,8 +85,10 @@ func (f *finder) addConfigDetails(p *Problem, release string) {
 	c := f.input.SettingsIn(release)
 	version := cmp.Or(c.Version, release)
 	var fault config.Fault
-	if c.Unreadable {
-		fault = c.Refusals[len(c.Refusals)-1].Faults[0]
+	if c.Unreadable { // earlier refusals, as of feature gates, are other problems
+		if last := c.Refusals[len(c.Refusals)-1].Faults[0]; last.Path == p.Path {
+			fault = last
+		}
 	}
 	p.Arg = fault.Arg
 	switch {
