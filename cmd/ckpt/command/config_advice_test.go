@@ -47,6 +47,9 @@ func TestAdviceNamesTheFault(t *testing.T) {
 		{"bad value under a setting", withFields("maxPods: '9'"), "--set maxPods=50", []string{inMain + "correct maxPods"}},
 
 		{"two bad flags", withExtraArgs("--max-pods abc --feature-gates=A=b"), "", []string{remove + "--max-pods", remove + "--feature-gates"}},
+		{"unknown gate and a bad value", func(n *fakenode.Node) { n.Config["maxPods"] = "9"; withExtraArgs("--feature-gates=Nope=true")(n) }, "",
+			[]string{inDefaults + "take Nope out of --feature-gates", inMain + "set maxPods: 9"}},
+		{"boolean as its own word", withExtraArgs("--fail-swap-on false"), "", []string{inDefaults + "change --fail-swap-on false to --fail-swap-on=false"}},
 		{"one flag twice", withExtraArgs("--max-pods=a --max-pods=b"), "", []string{remove + "the 1st --max-pods", remove + "the 2nd --max-pods"}},
 		{"stray after an unknown flag", withExtraArgs("--token=Zq40hunterXk -pZq41hunterXk"), "",
 			[]string{inDefaults + "remove --token", remove + "the argument after --token"}},

@@ -63,8 +63,9 @@ func (s *Scenario) describeRefusedArgument(p problem.Problem) Problem {
 	return Problem{headline: "flag " + p.Field + " is unknown"}
 }
 
-// candidatesForRefusedArgument returns edits of the kubelet's command line. An invalid argument (p.Arg) is removed. An
-// unknown flag (p.Field) is renamed if a known flag is similar, and otherwise, or as the second choice, removed.
+// candidatesForRefusedArgument returns edits of the kubelet's command line. An invalid argument (p.Arg) is joined to
+// the boolean flag whose value it is, or else removed. An unknown flag (p.Field) is renamed if a known flag is similar, and
+// otherwise, or as the second choice, removed.
 func (s *Scenario) candidatesForRefusedArgument(p problem.Problem) []candidate {
 	arg := cmp.Or(p.Arg, p.Field)
 	where, file := s.persistentLocation(config.Place{Flag: arg})
@@ -76,6 +77,19 @@ func (s *Scenario) candidatesForRefusedArgument(p problem.Problem) []candidate {
 			}}
 	}
 	without := func(l config.Line) config.Line { return l.Without(arg) }
+	if flags := s.Node.Source.Line.BoolFlagsBefore(p.Arg); flags != nil {
+		var instructions []string
+		for _, flag := range flags {
+			instructions = append(instructions, flag+" "+arg+" to "+flag+"="+arg)
+		}
+		return []candidate{changing(edit("change "+words.And(instructions...), func(l config.Line) config.Line {
+			l = l.Without(arg)
+			for _, flag := range flags {
+				l = l.With(flag + "=" + arg)
+			}
+			return l
+		}))}
+	}
 	if p.Arg != "" {
 		return []candidate{changing(edit("correct or remove "+s.argumentPhrase(p), without))}
 	}

@@ -109,6 +109,20 @@ func FlagPair(flag, key, value string) string {
 // Flags returns the long flags of the line.
 func (l Line) Flags() []Flag { return SplitFlags(l.words) }
 
+// BoolFlagsBefore returns the boolean flags that the word true or false follows as a separate argument. It is meant as
+// their value, but such a flag takes one only after an equals sign.
+func (l Line) BoolFlagsBefore(word string) (flags []string) {
+	if word != "true" && word != "false" {
+		return nil
+	}
+	for _, f := range l.Flags() {
+		if f.tableRow().kind == "bool" && f.Value == "" && f.End < len(l.words) && l.words[f.End] == word {
+			flags = append(flags, l.words[f.Start])
+		}
+	}
+	return flags
+}
+
 // Position says where a word of a command line is, without its text.
 type Position struct {
 	// Flag is the long flag that it is part of, or else the last one before it; "": there is none.
