@@ -159,7 +159,7 @@ func (opts Options) readDescription() (Machine, error) {
 	}
 	described, err := machine.Parse(blob)
 	if err != nil {
-		return Machine{}, fmt.Errorf("%q: %w", opts.Machine, err)
+		return Machine{}, fmt.Errorf("%q: %w", opts.Machine, opts.maskParseError(err))
 	}
 	return Machine{Reading: sysfs.Reading{Machine: described}, Described: true}, nil
 }

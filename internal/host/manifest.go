@@ -39,6 +39,11 @@ func (r *reader) readManifest() error {
 		return fmt.Errorf("%s %w", manifestFile[1:], err)
 	}
 	m.Facts.Launch = r.maskLaunch(launch.FromArchive(m.Facts.Launch)) // an older ckpt masked less
+	for file, d := range m.Facts.Drivers {
+		masked := r.maskDriver(d)
+		masked.Driver = d.Driver // the name of its directory
+		m.Facts.Drivers[file] = masked
+	}
 	r.Collected, r.facts, r.files.Tap, r.files.IsMidUpdate = true, m.Facts, &m.Index, nil
 	for _, name := range m.Masked {
 		r.addNote("ckpt collect has masked possible secrets in %s", secret.Path(name))

@@ -6,11 +6,12 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
-// Flags and configuration files are masked before they enter the snapshot. So no answer can quote a secret from them,
-// and a node gives the answer that its archive gives.
+// Flags, configuration files and the checkpoints of drivers are masked before they enter the snapshot. So no answer can
+// quote a secret from them, and a node gives the answer that its archive gives.
 
 // maskLaunch returns how the kubelet is launched, with its arguments masked.
 func (r *reader) maskLaunch(found launch.Result) launch.Result {
@@ -44,4 +45,20 @@ func (r *reader) dropInvalidPodNames() {
 	maps.DeleteFunc(r.Pods, func(_ string, pod node.Pod) bool {
 		return !secret.IsHostName(pod.Name) || !secret.IsHostName(pod.Namespace) || !secret.IsID(pod.Namespace)
 	})
+}
+
+// maskParseError masks what an error quotes from a user's document, unless ShowSecrets is set.
+func (opts Options) maskParseError(err error) error {
+	if opts.ShowSecrets {
+		return err
+	}
+	return secret.ParseError(err)
+}
+
+// maskDriver returns a driver's checkpoint with its secrets masked, unless Options.ShowSecrets is set.
+func (r *reader) maskDriver(c dradriver.Checkpoint) dradriver.Checkpoint {
+	if r.opts.ShowSecrets {
+		return c
+	}
+	return c.Masked()
 }

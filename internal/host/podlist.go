@@ -93,7 +93,7 @@ func (r *reader) streamPods(files *input.Reader) (*podList, error) {
 	}
 	list, err := parsePods(src, maxPodSpecs)
 	if err != nil {
-		return nil, fmt.Errorf("%q: %w", name, err)
+		return nil, fmt.Errorf("%q: %w", name, r.opts.maskParseError(err))
 	}
 	return list, nil
 }

@@ -203,7 +203,7 @@ func (o *explainOptions) explainFiles(cmd *cobra.Command, env Env, paths []strin
 	if nodes.snap != nil {
 		show.Pod = podNames(nodes.snap)
 	} else {
-		sources := host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Containers: o.containers, Pods: o.pods}
+		sources := host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Containers: o.containers, Pods: o.pods, ShowSecrets: o.showSecrets}
 		show.Pod, err = podNamesForFile(cmd.Context(), sources, paths[0])
 		if err != nil {
 			return asUndecided(err)

@@ -11,6 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
 // explainFit prints whether the kubelet would admit the pod of --fits, on the one node in paths or else on this node.
@@ -19,7 +20,7 @@ func (o *explainOptions) explainFit(cmd *cobra.Command, env Env, paths []string)
 	if o.who.Asked() {
 		return errors.New("--fits cannot be combined with --cpu, --numa or --pod")
 	}
-	pod, err := readPod(cmd, o.fits)
+	pod, err := o.readPod(cmd)
 	if err != nil {
 		return fmt.Errorf("--fits: %w", err)
 	}
@@ -53,14 +54,18 @@ func (o *explainOptions) explainFit(cmd *cobra.Command, env Env, paths []string)
 	return exitWith(int(fit.Outcome()))
 }
 
-// readPod returns the pod of --fits: from the manifest file arg or, if that cannot be read, from a list such as
+// readPod returns the pod of --fits: from a manifest file or, if that cannot be read, from a list such as
 // cpu=8,memory=16Gi. The file is the user's, so --root does not apply.
-func readPod(cmd *cobra.Command, arg string) (*admission.Pod, error) {
+func (o *explainOptions) readPod(cmd *cobra.Command) (*admission.Pod, error) {
+	arg := o.fits
 	var spec *inventory.Spec
 	text, err := new(rootFlag).readBytes(cmd, arg)
 	switch {
 	case err == nil:
 		spec, err = inventory.ParseManifest(text)
+		if !o.showSecrets {
+			err = secret.ParseError(err)
+		}
 	case arg == "" || strings.Contains(arg, "="):
 		spec, err = inventory.ParseRequests(arg)
 	}

@@ -97,6 +97,9 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 		f.Driver = dradriver.Read(c.Bytes)
 		if f.Driver != nil {
 			f.Verdict.Findings = nil // a driver's checkpoint is not meant to be a file of the kubelet
+			if how.filter != nil {
+				*f.Driver = f.Driver.Masked()
+			}
 		}
 		f.CheckState(c.Bytes)
 	}

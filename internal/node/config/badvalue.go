@@ -68,7 +68,7 @@ var numberOrBool = regexp.MustCompile(`^"?(-?[0-9.]+|(?i:true|false))"?$`)
 func (l *loader) retyped(path []string, value json.RawMessage) json.RawMessage {
 	field := strings.Join(path, ".")
 	m := numberOrBool.FindSubmatch(value)
-	if m == nil || (FieldContent(field) != Settings && FieldContent(path[0]) != Settings) {
+	if m == nil || (FieldContent(field) != Scalar && FieldContent(field) != Settings && FieldContent(path[0]) != Settings) {
 		return nil
 	}
 	c, err := parseChange(field, string(m[1]), knownSettings([]string{l.release}))

@@ -19,6 +19,8 @@ const (
 	FreeText
 	// Settings are names and numbers: one, or a map or list of them.
 	Settings
+	// Scalar is one number, quantity, duration or boolean.
+	Scalar
 	// Path is a file, directory or socket that ckpt follows.
 	Path
 	// HostName is the name of the node.
@@ -36,6 +38,12 @@ var (
 // textKinds are the kinds of flags whose values contain free text.
 var textKinds = []string{"string", "list", "headers", "taints", "vmodule"}
 
+// The kinds of flags, and the types of fields, whose content is Scalar.
+var (
+	scalarKinds = []string{"bool", "int", "int32", "int64", "quantity", "duration", "go-duration"}
+	scalarTypes = []string{"bool", "int32", "int64", "uint32", "float64", "resource.QuantityValue", "v1.Duration"}
+)
+
 // Content returns what sort of value the flag takes, such as a path or free text.
 func (f Flag) Content() Content {
 	switch row := f.tableRow(); {
@@ -45,18 +53,20 @@ func (f Flag) Content() Content {
 		return Path
 	case row.name == "hostname-override":
 		return HostName
+	case slices.Contains(scalarKinds, row.kind):
+		return Scalar
 	case slices.Contains(textKinds, row.kind) && fieldContents()[strings.ToLower(row.field)] != Settings:
 		return FreeText
 	}
 	return Settings
 }
 
-// IsTyped reports whether the flag takes a single number, quantity, duration, IP address or version, and its value is a
+// IsTyped reports whether the flag takes a [Scalar], an IP address or a version, and its value is a
 // valid one.
 func (f Flag) IsTyped() bool {
 	row := f.tableRow()
-	isScalar := slices.Contains([]string{"int", "int32", "int64", "quantity", "duration", "go-duration", "ip", "version"}, row.kind)
-	return isScalar && (&flagValue{flagRow: row, values: map[string]any{}}).Set(f.Value) == nil
+	isSingle := slices.Contains(scalarKinds, row.kind) || row.kind == "ip" || row.kind == "version"
+	return isSingle && (&flagValue{flagRow: row, values: map[string]any{}}).Set(f.Value) == nil
 }
 
 // FieldContent returns what sort of value a field such as "logging.format" takes. Case does not matter, as in a
@@ -79,6 +89,8 @@ var fieldContents = sync.OnceValue(func() map[string]Content {
 			content = Subfields
 		case slices.Contains(pathFields, f.path):
 			content = Path
+		case slices.Contains(scalarTypes, basic):
+			content = Scalar
 		case (basic == "string" || strings.HasSuffix(basic, "[]string")) && !simulated[top]:
 			content = FreeText
 		}

@@ -7,9 +7,11 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // vocabulary are the words that are harmless anywhere in flags and configuration.
@@ -41,16 +43,16 @@ func Args(args []string, exists func(path string) bool) []string {
 // Line masks a kubelet's command line that a user has given. ckpt answers for the result as for the line itself, so
 // suggested commands can repeat it.
 func Line(line string) string {
-	words, err := config.SplitShellWords(line)
+	args, err := config.SplitShellWords(line)
 	if err != nil {
 		return string(NewOverwriter(vocabulary()).Overwrite([]byte(line))) // which has the same fault
 	}
 	// The node cannot be asked yet. A path may have spaces, but a misplaced quote brings an assignment or a flag into it.
-	masked := Args(words, func(file string) bool { return !strings.Contains(file, "=") && !strings.Contains(file, " -") })
-	if len(words) > 0 && IsPath(words[0]) && path.Base(words[0]) == "kubelet" {
-		masked[0] = words[0]
+	masked := Args(args, func(file string) bool { return !strings.Contains(file, "=") && !strings.Contains(file, " -") })
+	if len(args) > 0 && IsPath(args[0]) && path.Base(args[0]) == "kubelet" {
+		masked[0] = args[0]
 	}
-	if slices.Equal(masked, words) {
+	if slices.Equal(masked, args) {
 		return line
 	}
 	for i, word := range masked {
@@ -109,6 +111,10 @@ func maskFlagValue(f config.Flag, exists func(path string) bool) string {
 		if !strings.HasPrefix(f.Value, "npipe:") { // by which Windows is recognised
 			return Path(f.Value)
 		}
+	case config.Scalar:
+		if f.IsTyped() || isNearlyScalar(f.Value) {
+			return f.Value
+		}
 	case config.Settings:
 		if f.IsTyped() {
 			return f.Value
@@ -119,6 +125,20 @@ func maskFlagValue(f config.Flag, exists func(path string) bool) string {
 }
 
 func isPathOrSocket(text string) bool { return IsPath(strings.TrimPrefix(text, "unix://")) }
+
+// isNearlyScalar reports whether text is a number, a duration or a boolean, or a slip such as 1GB, 11O or ture.
+func isNearlyScalar(text string) bool {
+	const maxLength, maxOddLetters = 24, 3
+	if _, err := time.ParseDuration(text); err == nil || IsNumbers(text) {
+		return true
+	}
+	if len(text) > maxLength {
+		return false
+	}
+	isNear := func(want string) bool { return words.Distance(want, strings.ToLower(text)) <= slip }
+	isNearlyNumber := numberChars.MatchString(text) && countFunc(text, unicode.IsLetter) <= maxOddLetters
+	return isNearlyNumber || isNear("true") || isNear("false") || allWords(text, isCommon)
+}
 
 // addSettings adds to public the words of each item in a list such as cpu=1,memory=1Gi, if the item consists only of
 // names, numbers and durations.

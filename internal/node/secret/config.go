@@ -121,6 +121,7 @@ func (c *publicFields) addMember(path string, content config.Content) {
 func (c *publicFields) addText(text string, content config.Content) {
 	switch {
 	case content == config.Settings && timestamp.MatchString(text),
+		content == config.Scalar && isNearlyScalar(text),
 		content == config.Path && isPathOrSocket(text),
 		content == config.Foreign && vocabulary().Covers(text):
 		c.words.Add(text)

@@ -14,6 +14,7 @@ import (
 
 func TestFilter(t *testing.T) {
 	const uid = "922acc1f-d886-5cc8-b44f-9ca08bae216a"
+	const hex = "e3e2fbb325be6f4f56a7ed9fc0dc7fdf" // as a static pod's UID
 	for _, tt := range []struct{ file, text, want string }{
 		// Each place has its kind.
 		{`{"defaultCpuSet":"swordfish"}`, `shared CPUs swordfish`, `shared CPUs xxxxxxxxx`},
@@ -26,6 +27,8 @@ func TestFilter(t *testing.T) {
 		{`{"AKIA7Q2W9":1}`, `unknown field AKIA7Q2W9`, `unknown field xxxxxxxxx`},
 		{`{"data":"{\"policyName\":\"пароль\"}"}`, `policy пароль`, `policy xxxxxx`},
 		{`{"policyName":"swordfish","policyName":"static"}`, `swordfish`, `xxxxxxxxx`},
+		{`{"xKfTqWzPbLmRvNcD":1}`, `field xKfTqWzPbLmRvNcD`, `field xxxxxxxxxxxxxxxx`},
+		{`{"entries":{"` + hex + `00b06995":{}}}`, hex + `00b06995`, strings.Repeat("x", 40)},
 		// However it is printed.
 		{`{"policyName":"a\nhunter2\u001bswordfish"}`, `"a\\nhunter2\x1bswordfish"`, `"a\\nxxxxxxx\x1bxxxxxxxxx"`},
 		{`{"policyName":"hunter2"}`, "\x1b[31mhunter2\x1b[0m hunte…", "\x1b[31mxxxxxxx\x1b[0m xxxxx…"},
@@ -37,6 +40,7 @@ func TestFilter(t *testing.T) {
 		{`{"defaultCpuSet":"error"}`, `"severity":"error"`, ""},
 		{`{"comment":"edited by hand"}`, `it was edited by hand`, ""},
 		// Ordinary damage is shown.
+		{`{"entries":{"` + hex + `":{},"` + hex + `ff":{}}}`, hex + " " + hex + "ff", ""},
 		{`{"defaultCpuSet":"0-#","policyName":"statyc"}`, `0-# statyc`, ""},
 		{`{"entries":{"922Acc1f-d886":{"wo#ker":"1s"}},"defaultCp5Set":""}`, `922Acc1f-d886 wo#ker 1s defaultCp5Set`, ""},
 	} {

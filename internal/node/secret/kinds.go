@@ -4,6 +4,9 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"unicode"
+
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 const (
@@ -19,8 +22,8 @@ var (
 	// smallAmount is too short to be a password.
 	smallAmount = regexp.MustCompile(`^\d{1,4}([KMGT]i?|[mhs]|ms)?$`)
 	numberChars = regexp.MustCompile(`^[-+.,:%\s\w]*$`)
-	// nameWord is made of letters as people write them, in camel case or not, and may end with a small number.
-	nameWord  = regexp.MustCompile(`^[A-Za-z]{0,48}\d{0,4}$`)
+	// nameShape is letters, which may end with a small number.
+	nameShape = regexp.MustCompile(`^[A-Za-z]{0,48}\d{0,4}$`)
 	nameChars = regexp.MustCompile(`^[-./\w]*$`)
 	idChars   = regexp.MustCompile(`^[-./:=,+\w]*$`)
 	// These two take longer to compile than all the others, so that waits for their first use.
@@ -35,11 +38,72 @@ func isAmount(word string) bool { return amount.MatchString(word) }
 func IsNumbers(text string) bool { return numberChars.MatchString(text) && allWords(text, isAmount) }
 
 // IsName reports whether text reads as a name that a person has chosen, such as that of a flag, a field or a policy.
-// Generated passwords and tokens do not: they mix digits and letters.
+// Generated passwords and tokens do not: they mix digits and letters, or cases at random.
 func IsName(text string) bool {
 	return len(text) <= maxName && nameChars.MatchString(text) && allWords(text, func(word string) bool {
-		return nameWord.MatchString(word) || isAmount(word)
+		return isNameWord(word) || isAmount(word)
 	})
+}
+
+// isNameWord reports whether word is made of letters as people write them, in camel case or not.
+func isNameWord(word string) bool { return nameShape.MatchString(word) && !hasRandomCase(word) }
+
+// hasRandomCase reports whether a long word changes its case as camel case does, but its parts do not sound like words:
+// few runs of three letters in them occur in the kubelet's messages.
+func hasRandomCase(word string) bool {
+	const minLetters, minParts, lettersPerKnownRun = 10, 3, 6
+	if len(word) < minLetters {
+		return false
+	}
+	isLower := func(i int) bool { return i < len(word) && 'a' <= word[i] && word[i] <= 'z' }
+	var parts []string
+	start := 0
+	for i := 1; i < len(word); i++ {
+		if isUpper := 'A' <= word[i] && word[i] <= 'Z'; isUpper && (isLower(i-1) || isLower(i+1)) {
+			parts, start = append(parts, word[start:i]), i
+		}
+	}
+	parts = append(parts, word[start:])
+	if len(parts) < minParts {
+		return false
+	}
+	unexplained := len(word)
+	for _, part := range parts {
+		part = strings.ToLower(part)
+		for i := 0; i+3 <= len(part) && unexplained > 0; i++ {
+			if strings.Contains(messageText, part[i:i+3]) {
+				unexplained -= lettersPerKnownRun
+			}
+		}
+	}
+	return unexplained > 0 && !isNearVocabulary(strings.ToLower(word))
+}
+
+// isNearVocabulary reports whether a long word in lower case is the name of a field or gate, or a misspelling of one.
+func isNearVocabulary(word string) bool {
+	for known := range vocabulary() {
+		sharesEnd := strings.HasPrefix(known, word[:3]) || strings.HasSuffix(known, word[len(word)-3:]) // spares most of the work
+		if sharesEnd && words.Distance(known, word) <= slip {
+			return true
+		}
+	}
+	return false
+}
+
+// hasHexToken reports whether text has more hexadecimal digits in a row than a static pod's UID, even a damaged one.
+func hasHexToken(text string) bool {
+	const staticUIDLength = 32
+	run := 0
+	for _, r := range text {
+		run++
+		if !unicode.Is(unicode.ASCII_Hex_Digit, r) {
+			run = 0
+		}
+		if run > staticUIDLength+slip {
+			return true
+		}
+	}
+	return false
 }
 
 // IsID reports whether text reads as the name or ID of a node, pod, container or device. Unlike in a name, letters
@@ -50,7 +114,7 @@ func IsID(text string) bool {
 
 // isIDWord reports whether word can be a part of what [IsID] accepts.
 func isIDWord(word string) bool {
-	return word == strings.ToLower(word) || word == strings.ToUpper(word) || nameWord.MatchString(word) || isAmount(word)
+	return word == strings.ToLower(word) || word == strings.ToUpper(word) || isNameWord(word) || isAmount(word)
 }
 
 // IsValue reports whether text is numbers, a name or an ID, as the values in the kubelet's messages are.

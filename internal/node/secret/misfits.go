@@ -13,10 +13,13 @@ import (
 // at its place. If the file is not valid JSON, it looks at what is readable of it, and at the state files that were
 // pasted into it.
 func eachMisfit(blob []byte, visit func(text string, k kind)) {
-	// The IDs of devices have no rules, so a valid checksum is the only sign that an odd one is real.
+	// The IDs of devices have no rules, and a name may have a hash. A valid checksum is the only sign that these are real.
 	isIntact := sync.OnceValue(func() bool { return kubelet.Judge(blob, kubelet.Options{}).State == kubelet.StateOK })
 	check := func(text string, k kind) {
-		if !k.fits(text) && (k != deviceID || !isIntact()) {
+		fits := k.fits(text)
+		isDoubtful := !fits || (k != unread && k != deviceID && hasHexToken(text) && !isAsLongAsContainerID(text))
+		mayBeReal := fits || k == deviceID
+		if isDoubtful && (!mayBeReal || !isIntact()) {
 			visit(text, k)
 		}
 	}
@@ -30,6 +33,9 @@ func eachMisfit(blob []byte, visit func(text string, k kind)) {
 		}
 	}
 }
+
+// isAsLongAsContainerID reports whether text can be a key of the files before 1.18, even a damaged one.
+func isAsLongAsContainerID(text string) bool { return len(text) >= 64-slip && len(text) <= 64+slip }
 
 // maxDepth is how deep encoding/json lets values nest.
 const maxDepth = 10000

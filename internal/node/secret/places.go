@@ -98,9 +98,10 @@ func (k kind) fits(text string) bool {
 		return countFunc(text, func(r rune) bool { return !isLowerOrDigit(r) && r != '-' && r != '.' }) <= 1
 	}
 	isPlain := func(word string) bool {
-		return len(word) <= 3 || word == strings.ToLower(word) || nameWord.MatchString(word) || isAmount(word)
+		return len(word) <= 3 || word == strings.ToLower(word) || isNameWord(word) || isAmount(word)
 	}
-	return countFunc(text, func(r rune) bool { return !unicode.IsLetter(r) }) <= 1 || isNearlyName(text, "-./_", isPlain)
+	isNearlyWord := countFunc(text, func(r rune) bool { return !unicode.IsLetter(r) }) <= 1 && !hasRandomCase(text)
+	return isNearlyWord || isNearlyName(text, "-./_", isPlain)
 }
 
 // isNearlyName reports whether text consists of harmless words and the given signs, but for one other sign.

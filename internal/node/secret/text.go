@@ -73,7 +73,12 @@ func Text(text string, known ...Words) string {
 	isHarmless := func(word string) bool {
 		return anyHas(known, word) || messageWords().Has(word) || isAmount(word) || logHeader.MatchString(word)
 	}
-	return phrase.ReplaceAllStringFunc(text, func(p string) string {
+	return maskPhrases(phrase, text, isHarmless)
+}
+
+// maskPhrases replaces each match of phrases in text with [Hidden], unless all its words are harmless.
+func maskPhrases(phrases *regexp.Regexp, text string, isHarmless func(word string) bool) string {
+	return phrases.ReplaceAllStringFunc(text, func(p string) string {
 		if allWords(p, isHarmless) {
 			return p
 		}
