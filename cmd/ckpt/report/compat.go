@@ -8,10 +8,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// This file keeps released names that the command no longer uses. They forward to package assess.
+// This file keeps released names that the command no longer uses. They forward to internal packages.
 
 // Start is the simulated start of one kubelet release on a node, with what is needed to assess it.
 type Start struct {
@@ -87,3 +88,6 @@ func (f *Fix) nodeAssessment() *assess.Fix {
 func PlainEnv(n *node.Snapshot, copied bool) []kubelet.Finding {
 	return assess.PlainEnvFindings(n, copied)
 }
+
+// HidePods hides the whole pods in the text of an allocated_pods_state.
+func HidePods(text string) string { return secret.HidePods(text) }
