@@ -260,3 +260,14 @@ func TestAcceptedLossIsNotFixedAgain(t *testing.T) {
 		t.Errorf("fix plans\n%swant no change", plan)
 	}
 }
+
+func TestAcceptedLossMayStillBeAvoided(t *testing.T) {
+	dir := fakenode.Situation{Make: func(n *fakenode.Node) {
+		n.StartContainers()
+		n.Offline[10] = true
+		n.Fix("--allow-loss")
+	}}.Tree(t, runCkpt)
+	if _, answer, _ := runCkpt("verify", "--root", dir); !strings.Contains(answer, "this was accepted") || !strings.Contains(answer, "chcpu -e 10") {
+		t.Errorf("verify says\n%swant the accepted loss, and the advice to bring CPU 10 online", answer)
+	}
+}

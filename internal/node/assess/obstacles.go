@@ -65,7 +65,12 @@ func (s *Scenario) obstaclesBehindDamage(visible []obstacle) (hidden []obstacle)
 	for _, p := range decisiveProblems(restored.startProblems()) {
 		asked := s.File == "" || p.File == s.File
 		if p.Stops && asked && findObstacle(visible, p) == nil && s.isRealDespiteDamage(p) {
-			hidden = append(hidden, obstacle{p, restored, restored.candidatesFor(p)})
+			o := obstacle{p, restored, restored.candidatesFor(p)}
+			// The cause of an accepted loss is worth naming only if a change of the node may still avoid the loss.
+			avoidsLoss := func(c candidate) bool { return c.proof() == byChange && !c.loses }
+			if s.Node.Accepted[p.File] == nil || slices.ContainsFunc(o.candidates, avoidsLoss) {
+				hidden = append(hidden, o)
+			}
 		}
 	}
 	return hidden

@@ -162,7 +162,6 @@ func findPlan(ctx context.Context, in startup.Input, restoreOnly bool) (Plan, er
 	for _, f := range startup.StateFiles {
 		// The steps may lead back to the file that the last ckpt fix wrote, whose loss has been accepted already.
 		if in.Accepted[f.Name] != nil && in.Files[f.Name] != nil && bytes.Equal(p.input.Files[f.Name], in.Files[f.Name]) {
-			p.restored[f.Name] = in.Files[f.Name]
 			continue
 		}
 		if c := changes[f.Name]; c != nil && c.Steps != nil {
