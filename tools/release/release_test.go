@@ -103,6 +103,7 @@ test -z "$(find /usr -name ckpt -o -name 'ckpt[.-]*')"
 	}
 	cmd := exec.Command("unshare", "--mount", "sh", "-ec", aside, "sh", dist, script)
 	cmd.Dir = t.TempDir()
+	cmd.Env = append(os.Environ(), "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin") // without a developer's own ckpt
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
