@@ -62,9 +62,7 @@ func (r *reader) driverCheckpoints(claimed map[string][]string) map[string]dradr
 		for _, name := range driverFiles {
 			file := path.Join("plugins", driver, name)
 			if d := r.readCheckpoint(files, path.Join(r.Dir, file), decode); d != nil {
-				masked := r.maskDriver(*d)
-				masked.Driver = driver
-				found[file] = masked
+				found[file] = r.maskDriver(*d, driver)
 				break
 			}
 		}

@@ -40,9 +40,7 @@ func (r *reader) readManifest() error {
 	}
 	m.Facts.Launch = r.maskLaunch(launch.FromArchive(m.Facts.Launch)) // an older ckpt masked less
 	for file, d := range m.Facts.Drivers {
-		masked := r.maskDriver(d)
-		masked.Driver = d.Driver // the name of its directory
-		m.Facts.Drivers[file] = masked
+		m.Facts.Drivers[file] = r.maskDriver(d, d.Driver)
 	}
 	r.Collected, r.facts, r.files.Tap, r.files.IsMidUpdate = true, m.Facts, &m.Index, nil
 	for _, name := range m.Masked {

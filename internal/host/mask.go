@@ -55,10 +55,12 @@ func (opts Options) maskParseError(err error) error {
 	return secret.ParseError(err)
 }
 
-// maskDriver returns a driver's checkpoint with its secrets masked, unless Options.ShowSecrets is set.
-func (r *reader) maskDriver(c dradriver.Checkpoint) dradriver.Checkpoint {
-	if r.opts.ShowSecrets {
-		return c
+// maskDriver returns a driver's checkpoint, masked unless secrets are to be shown. driver is the name of its directory,
+// which stays as it is.
+func (r *reader) maskDriver(c dradriver.Checkpoint, driver string) dradriver.Checkpoint {
+	if !r.opts.ShowSecrets {
+		c = c.Masked()
 	}
-	return c.Masked()
+	c.Driver = driver
+	return c
 }

@@ -22,10 +22,10 @@ func (e valueError) Unwrap() error { return e.error }
 // decoders' errors name no key of a map, and for a duration not even the field, so it decodes each value alone.
 func (l *loader) withBadValue(err error, doc []byte, unmarshal func([]byte, any) error) error {
 	errorOf := func(path []string, value any) string {
-		blob, err := json.Marshal(value)
 		if len(path) > 0 {
-			blob, err = json.Marshal(change{path, value}.asPatch())
+			value = change{path, value}.asPatch()
 		}
+		blob, err := json.Marshal(value)
 		if err == nil {
 			err = unmarshal(blob, reflect.New(configType(l.release)).Interface())
 		}

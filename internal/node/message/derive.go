@@ -41,7 +41,7 @@ func cpusAre(set cpuset.CPUSet, known bool) string {
 	if !known || set.IsEmpty() {
 		return "CPUs are"
 	}
-	return words.CPUs(set.String()) + words.Plural(set.Size(), " is", " are")
+	return words.CPUsAre(set.String())
 }
 
 // deriveOverlap sets {both} to the CPUs that are both assigned to the container and in the shared pool.

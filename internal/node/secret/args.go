@@ -137,7 +137,7 @@ func isNearlyScalar(text string) bool {
 	}
 	isNear := func(want string) bool { return words.Distance(want, strings.ToLower(text)) <= slip }
 	isNearlyNumber := numberChars.MatchString(text) && countFunc(text, unicode.IsLetter) <= maxOddLetters
-	return isNearlyNumber || isNear("true") || isNear("false") || allWords(text, isCommon)
+	return isNearlyNumber || isNear("true") || isNear("false") || messageWords().Covers(text)
 }
 
 // addSettings adds to public the words of each item in a list such as cpu=1,memory=1Gi, if the item consists only of

@@ -32,7 +32,7 @@ type cachedInventory struct {
 // callers must not change it.
 func (in *Input) Inventory() *inventory.Inventory {
 	withCache := *in
-	withCache.Cache = cmp.Or(in.Cache, new(Cache))
+	withCache.Cache = in.cache()
 	writer := cmp.Or(withCache.Previous, withCache.newestSelected())
 	key := inventoryKey{running: withCache.Running, specsListed: withCache.Specs.Listed, initUnlisted: !listsInit.Has(writer)}
 	for i, name := range []string{AllocatedPods, ActuatedPods, CPUManagerState, MemoryManagerState, DeviceCheckpoint} {
