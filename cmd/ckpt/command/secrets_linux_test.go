@@ -223,32 +223,38 @@ func checkArchive(t *testing.T, dir, planted string, flags ...string) {
 	}
 }
 
-// No command shows a secret, and no archive has one, wherever it is written and however the syntax around it is broken.
-func TestSecretsStayOnTheNode(t *testing.T) {
-	nodes := slices.Concat(effort.Sample(distributionNodes()), effort.Sample(fakenode.Situations))
+// forEachRound runs a property on each node, with more effort several times, and each time with its own seed.
+func forEachRound(t *testing.T, nodes []fakenode.Situation, property func(*testing.T, fakenode.Situation, *rand.Rand)) {
 	for _, s := range nodes {
 		for round := range max(1, effort.Times(1)/4) {
 			t.Run(fmt.Sprint(s.Title, " ", round), func(t *testing.T) {
 				t.Parallel()
-				random := rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE([]byte(s.Title))), uint64(round)))
-				n, dir, clean := newFakeNode(t), t.TempDir(), t.TempDir()
-				s.Make(n)
-				n.Write(dir)
-				n.Write(clean)
-				broken := plantEverywhere(t, random, dir)
-				lines := nodeCommands(s, dir, clean)
-				for _, name := range []string{fakenode.CPUFile, fakenode.MemoryFile, fakenode.DeviceFile, fakenode.AllocatedFile, "dra_manager_state", "copy/allocated_pods_state"} {
-					lines = append(lines, fileCommands(dir+"/var/lib/kubelet/"+name, clean+"/var/lib/kubelet/"+name)...)
-				}
-				for _, args := range sample(random, lines, 4) {
-					if _, out, errs := run(0, nil, args...); showsMarker(out + errs) {
-						t.Errorf("with %s\n%q shows the marker: %s", broken, args, lineWithMarker(out+errs))
-					}
-				}
-				checkArchive(t, dir, broken)
+				property(t, s, rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE([]byte(s.Title))), uint64(round))))
 			})
 		}
 	}
+}
+
+// No command shows a secret, and no archive has one, wherever it is written and however the syntax around it is broken.
+func TestSecretsStayOnTheNode(t *testing.T) {
+	nodes := slices.Concat(effort.Sample(distributionNodes()), effort.Sample(fakenode.Situations))
+	forEachRound(t, nodes, func(t *testing.T, s fakenode.Situation, random *rand.Rand) {
+		n, dir, clean := newFakeNode(t), t.TempDir(), t.TempDir()
+		s.Make(n)
+		n.Write(dir)
+		n.Write(clean)
+		broken := plantEverywhere(t, random, dir)
+		lines := nodeCommands(s, dir, clean)
+		for _, name := range []string{fakenode.CPUFile, fakenode.MemoryFile, fakenode.DeviceFile, fakenode.AllocatedFile, "dra_manager_state", "copy/allocated_pods_state"} {
+			lines = append(lines, fileCommands(dir+"/var/lib/kubelet/"+name, clean+"/var/lib/kubelet/"+name)...)
+		}
+		for _, args := range sample(random, lines, 4) {
+			if _, out, errs := run(0, nil, args...); showsMarker(out + errs) {
+				t.Errorf("with %s\n%q shows the marker: %s", broken, args, lineWithMarker(out+errs))
+			}
+		}
+		checkArchive(t, dir, broken)
+	})
 }
 
 func lineWithMarker(text string) string {

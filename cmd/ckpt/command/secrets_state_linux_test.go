@@ -84,37 +84,31 @@ func spoilState(random *rand.Rand, name string, blob []byte) []byte {
 
 // No key and no value of a state file brings a secret into an answer, the log of a fix or an archive.
 func TestSecretsStayInStateFiles(t *testing.T) {
-	for _, s := range effort.Sample(fakenode.Situations) {
-		for round := range max(1, effort.Times(1)/4) {
-			t.Run(fmt.Sprint(s.Title, " ", round), func(t *testing.T) {
-				t.Parallel()
-				random := rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE([]byte(s.Title))), uint64(round)))
-				n, dir, clean := newFakeNode(t), t.TempDir(), t.TempDir()
-				s.Make(n)
-				n.Write(clean)
-				if len(n.Files) == 0 {
-					return
-				}
-				name := oneOf(random, slices.Sorted(maps.Keys(n.Files)))
-				n.Files[name] = spoilState(random, name, n.Files[name])
-				n.Write(dir)
-				loose := filepath.Join(t.TempDir(), filepath.Base(name))
-				if err := os.WriteFile(loose, n.Files[name], 0o600); err != nil {
-					t.Fatal(err)
-				}
-				lines := slices.Concat(nodeCommands(s, dir, clean), fileCommands(loose, filepath.Join(clean, "var/lib/kubelet", name)))
-				lines = append(sample(random, lines, 3), []string{"fix", "--yes", "--allow-loss", "--root", dir})
-				checkArchive(t, dir, string(n.Files[name]))
-				for _, args := range lines {
-					_, out, errs := run(0, nil, args...)
-					log, _ := os.ReadFile(filepath.Join(dir, "var/lib/kubelet/ckpt-fix.log"))
-					if all := out + errs + string(log); showsMarker(all) {
-						t.Errorf("with %s\n%q shows the marker: %s", n.Files[name], args, lineWithMarker(all))
-					}
-				}
-			})
+	forEachRound(t, effort.Sample(fakenode.Situations), func(t *testing.T, s fakenode.Situation, random *rand.Rand) {
+		n, dir, clean := newFakeNode(t), t.TempDir(), t.TempDir()
+		s.Make(n)
+		n.Write(clean)
+		if len(n.Files) == 0 {
+			return
 		}
-	}
+		name := oneOf(random, slices.Sorted(maps.Keys(n.Files)))
+		n.Files[name] = spoilState(random, name, n.Files[name])
+		n.Write(dir)
+		loose := filepath.Join(t.TempDir(), filepath.Base(name))
+		if err := os.WriteFile(loose, n.Files[name], 0o600); err != nil {
+			t.Fatal(err)
+		}
+		lines := slices.Concat(nodeCommands(s, dir, clean), fileCommands(loose, filepath.Join(clean, "var/lib/kubelet", name)))
+		lines = append(sample(random, lines, 3), []string{"fix", "--yes", "--allow-loss", "--root", dir})
+		checkArchive(t, dir, string(n.Files[name]))
+		for _, args := range lines {
+			_, out, errs := run(0, nil, args...)
+			log, _ := os.ReadFile(filepath.Join(dir, "var/lib/kubelet/ckpt-fix.log"))
+			if all := out + errs + string(log); showsMarker(all) {
+				t.Errorf("with %s\n%q shows the marker: %s", n.Files[name], args, lineWithMarker(all))
+			}
+		}
+	})
 }
 
 // The same for each version of each kind of file, as kubelets have written it.

@@ -71,7 +71,9 @@ func TestChecksumVouchesForDeviceIDs(t *testing.T) {
 	}
 }
 
-func TestKubeletsWriteNoMisfits(t *testing.T) {
+// recordedFiles returns a sample of the files that kubelets have written, by their paths.
+func recordedFiles(t *testing.T) map[string][]byte {
+	contents := map[string][]byte{}
 	files, _ := filepath.Glob("../../../testdata/kubelets/*/*/*.json")
 	if len(files) == 0 {
 		t.Fatal("no recorded files")
@@ -81,6 +83,13 @@ func TestKubeletsWriteNoMisfits(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		contents[file] = blob
+	}
+	return contents
+}
+
+func TestKubeletsWriteNoMisfits(t *testing.T) {
+	for file, blob := range recordedFiles(t) {
 		if len(blob) < 1<<14 && !strings.Contains(file, "odd") {
 			eachMisfit(blob, func(text string, k kind) { t.Errorf("%s: %q is not of the kind %d", file, text, k) })
 		}

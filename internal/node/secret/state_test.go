@@ -136,15 +136,7 @@ func TestDamagedFiles(t *testing.T) {
 
 // Nothing that kubelets write with real names is foreign, whole or truncated. The data of DRA drivers is.
 func TestKubeletsWriteNothingForeign(t *testing.T) {
-	files, _ := filepath.Glob("../../../testdata/kubelets/*/*/*.json")
-	if len(files) == 0 {
-		t.Fatal("no recorded files")
-	}
-	for _, file := range effort.Sample(files) {
-		blob, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
+	for file, blob := range recordedFiles(t) {
 		if len(blob) > 1<<14 || bytes.Contains(blob, []byte(`"ResourceHandles":[`)) || strings.Contains(file, "odd") {
 			continue
 		}
