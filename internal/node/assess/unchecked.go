@@ -1,0 +1,33 @@
+package assess
+
+import (
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/node/config"
+)
+
+// uncheckedSettings returns the changed settings and feature gates that the simulation leaves out. There are none if
+// the kubelet does not even load its configuration.
+func (an answerer) uncheckedSettings() []config.Unchecked {
+	n, release := an.Node, an.Start.Release
+	if len(an.Settings) == 0 && len(n.AskedGates) == 0 {
+		return nil
+	}
+	after := n.SettingsIn(release)
+	if len(after.Refusals) > 0 {
+		return nil
+	}
+	before := config.Resolve(n.Configured, release, nil)
+	changes := filter(an.Settings, func(setting string) bool { return !n.OwnSource.Has(setting, release) })
+	all := slices.Concat(config.UncheckedChanges(changes, before, after), config.UncheckedGates(release, n.AskedGates))
+	return slices.DeleteFunc(all, func(u config.Unchecked) bool {
+		return u.Name == "evictionHard.memory.available" && an.hasMemoryToSpare()
+	})
+}
+
+// hasMemoryToSpare reports whether the node uses too little memory for an eviction. The threshold also applies to
+// the cgroup of all pods, so the reservations must be free too.
+func (an answerer) hasMemoryToSpare() bool {
+	heldBack, valid := bytesOf(an.Start.Reservation["memory"])
+	return valid && heldBack < an.Node.UnusedMemory
+}
