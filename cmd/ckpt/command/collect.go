@@ -25,16 +25,19 @@ func newCollect(env Env) *cobra.Command {
 	o.env = env
 	cmd := &cobra.Command{
 		Use:   "collect [flags] [FILE]",
-		Short: "Pack what ckpt reads of this node, to check it elsewhere",
-		Long: `collect writes a small .tar.gz archive for which verify and explain answer as they do on
-the node. It has the state files, the kubelet's release, flags and configuration, the
-machine, and the names, CPUs and memory of pods. All text that is not known to
-be harmless, such as a name or a number, is left out or masked.
+		Short: "Save this node's files in an archive, to check them elsewhere",
+		Long: `collect writes a small .tar.gz archive of this node. On any machine, verify and
+explain give the same answers for the archive as for the node itself.
 
-FILE must not exist; - is standard output. Without FILE it writes to standard output, or
-to ckpt-NODE.tar.gz if that is a terminal.
+The archive contains the state files, the kubelet's release, flags and
+configuration, a description of the machine, and the names, CPUs and memory of
+pods. Text is left out or masked unless it is known to be harmless, as names and
+numbers are.
 
-Exit codes: 0 written; 2 wrong usage; 3 not written.`,
+FILE must not exist yet. Use - for standard output. Without FILE, collect writes
+to standard output, or to ckpt-NODE.tar.gz if standard output is a terminal.
+
+Exit codes: 0 the archive was written; 2 wrong usage; 3 it was not written.`,
 		Example: `  sudo ckpt collect > node.tar.gz
   ssh node-07 sudo ckpt collect | ckpt verify -`,
 		Args: cobra.MaximumNArgs(1),
@@ -43,7 +46,7 @@ Exit codes: 0 written; 2 wrong usage; 3 not written.`,
 	o.rootFlag.addFlags(cmd)
 	o.addPodsFlag(cmd)
 	cmd.Flags().StringVar(&o.kubeletFlags, "kubelet-flags", "",
-		"the kubelet's `FLAGS`, as one argument, if ckpt does not find them; verify then needs them too")
+		"the kubelet's `FLAGS`, as one argument, if ckpt cannot find them; pass them to verify too")
 	return cmd
 }
 

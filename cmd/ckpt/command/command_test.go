@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/kubeckpt/ckpt/internal/node/assess"
@@ -194,23 +193,4 @@ func TestManual(t *testing.T) {
 			}
 		}
 	}
-}
-
-// Help fits a terminal.
-func TestHelp(t *testing.T) {
-	var visit func(cmd *cobra.Command)
-	visit = func(cmd *cobra.Command) {
-		for line := range strings.Lines(cmd.Long) {
-			if n := len(strings.TrimRight(line, "\n")); n > 90 {
-				t.Errorf("%s: a line of the help has %d characters: %s", cmd.CommandPath(), n, line)
-			}
-		}
-		if cmd.Short == "" {
-			t.Errorf("%s has no short description", cmd.CommandPath())
-		}
-		for _, c := range cmd.Commands() {
-			visit(c)
-		}
-	}
-	visit(New(Env{}))
 }

@@ -5,7 +5,7 @@ import "github.com/spf13/cobra"
 func newDebug(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "debug",
-		Short: "Show details, for people who work on kubelets or on ckpt",
+		Short: "Show details for developers of the kubelet or of ckpt",
 		Args:  noSuchCommand,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}

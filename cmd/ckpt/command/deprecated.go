@@ -86,7 +86,7 @@ func newPreflight(env Env) *cobra.Command {
 	f := cmd.Flags()
 	f.BoolVar(&plan, "plan", false, "compare with the changes of --set")
 	f.StringArrayVar(&o.set, "set", nil, "with --plan: another `FIELD=VALUE` in the configuration")
-	f.BoolVar(&o.strict, "strict", false, "exit with 1 after a warning, too")
+	f.BoolVar(&o.strict, "strict", false, "also exit with code 1 if there is a warning")
 	outputFlag(cmd, &o.output, "table", "json", "npd", "prom")
 	return cmd
 }

@@ -22,7 +22,7 @@ type diagnosisFlags struct {
 }
 
 func (o *diagnosisFlags) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&o.with, "with", "", "the kubelet's `DIR` of the node that the file is from; its other files name the pods")
+	cmd.Flags().StringVar(&o.with, "with", "", "use the other state files in the kubelet's `DIR` to identify pods in a damaged file")
 }
 
 // diagnoser searches for what damaged blob, the content of the named file.

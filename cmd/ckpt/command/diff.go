@@ -32,13 +32,16 @@ func newDiff(env Env) *cobra.Command {
 	o.env = env
 	cmd := &cobra.Command{
 		Use:   "diff [flags] A B",
-		Short: "Compare two files or two nodes",
-		Long: `diff shows what differs between two files of the same kind, or between all files of two
-nodes if A and B are directories or archives. It compares what the files say, not how
-they are written, and ignores checksums.
+		Short: "Compare two state files, or the state files of two nodes",
+		Long: `diff compares two state files of the same kind. If A and B are the directories
+or archives of two nodes, it compares all their state files. Either A or B can
+be - for standard input.
 
-A or B can be - for standard input. Exit codes: 0 no difference; 1 they differ; 2 wrong
-usage; 3 a file cannot be read.`,
+diff compares the content of the files, and ignores formatting and checksums. It
+does not compare the machines or the kubelet's configuration.
+
+Exit codes: 0 no differences; 1 the files differ; 2 wrong usage; 3 a file cannot
+be read.`,
 		Example: `  ckpt diff cpu_manager_state.bak /var/lib/kubelet/cpu_manager_state
   ckpt diff yesterday/var/lib/kubelet /var/lib/kubelet`,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -54,7 +57,7 @@ usage; 3 a file cannot be read.`,
 	}
 	o.rootFlag.addFlags(cmd)
 	o.console.addFlags(cmd)
-	cmd.Flags().StringVar(&o.kind, "kind", "", "`KIND` of the files (default: found by name and content)")
+	cmd.Flags().StringVar(&o.kind, "kind", "", kindUsage())
 	completeFlag(cmd, "kind", kindNames())
 	outputFlag(cmd, &o.output, textOrJSON...)
 	return cmd

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -31,25 +30,25 @@ func newDump(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dump [flags] PATH",
 		Short: "Print the exact text that a file's checksum covers",
-		Long: `dump prints the text that the kubelet hashes to get the checksum of a file, and the
-checksum. Some releases print the names of Go types differently, so there may be
-several texts.
+		Long: `dump prints the checksum of a state file, and the text that the kubelet hashes
+to compute it. There may be several texts, because the text includes the names
+of Go types, and these differ between releases.
 
--o text escapes control characters. -o raw prints the first text as it is.
+-o text escapes control characters. -o raw prints the first text unescaped.
 
-The texts of pods, and what plugins returned, may be passwords. dump masks them, and the
-text is not exact then, unless you add --show-secrets.
+Text from pods and plugins may contain passwords, so dump masks it. Add
+--show-secrets to get the exact text.
 
-Exit codes: 0 the file's checksum matches one of the texts; 1 it matches none; 2 wrong
-usage; 3 the file cannot be read.`,
+Exit codes: 0 the file's checksum matches one of the texts; 1 it matches none;
+2 wrong usage; 3 the file cannot be read.`,
 		Example: `  ckpt debug dump cpu_manager_state
   ckpt debug dump --as cpu/v1 cpu_manager_state`,
 		Args: onePath,
 		RunE: o.run,
 	}
 	o.rootFlag.addFlags(cmd)
-	cmd.Flags().StringVar(&o.kind, "kind", "", "`KIND` of the file: "+strings.Join(kindNames(), ", ")+" (default: found by name and content)")
-	cmd.Flags().StringVar(&o.as, "as", "", "read the file as this `FORMAT`, such as cpu/v2 (default: its own)")
+	cmd.Flags().StringVar(&o.kind, "kind", "", kindUsage())
+	cmd.Flags().StringVar(&o.as, "as", "", "read the file as this `FORMAT`, such as cpu/v2 (default: detected from the content)")
 	showSecretsFlag(cmd, &o.showSecrets)
 	outputFlag(cmd, &o.output, "text", "raw", "json")
 	completeFlag(cmd, "kind", kindNames())
@@ -67,7 +66,7 @@ func (o *dumpOptions) run(cmd *cobra.Command, args []string) error {
 	case o.kind != "" && !slices.Contains(kindNames(), o.kind):
 		return unknownValueError("--kind", o.kind, kindNames())
 	case o.output == "raw" && o.env.Columns > 0:
-		return errors.New("--output raw is not for a terminal: the text may hold control characters")
+		return errors.New("--output raw is not for a terminal: the text may contain control characters")
 	}
 	blob, err := o.readBytes(cmd, path)
 	if err != nil {

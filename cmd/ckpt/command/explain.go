@@ -35,14 +35,19 @@ func newExplain(env Env) *cobra.Command {
 	o.env = env
 	cmd := &cobra.Command{
 		Use:   "explain [flags] [PATH ...]",
-		Short: "Show which pod has which CPUs, memory and devices, or explain a broken file or a log",
-		Long: `explain shows which pod has which CPUs, memory, devices and claims, and what is free on
-each NUMA node. For a broken file it says what was changed. In a log, or in what kubectl
-prints of pods and events, it finds the messages that it knows and says what they mean.
+		Short: "Show what is in the state files, or explain a kubelet's log",
+		Long: `explain shows what is in the kubelet's state files: which pod has which CPUs,
+memory, devices and claims, and what is free on each NUMA node. For a damaged
+file, it says what was changed.
 
-PATH is a node's directory or archive, a single file, a log, or - for standard input.
-Without PATH it shows this node. The exit code is that of verify; for a log it is 1 if
-that shows a fault, and never 0 without a node.`,
+explain also reads kubelet logs and kubectl's output for pods and events. It
+finds the messages that it knows, and says what they mean and what to do.
+
+PATH is a state file, a node's directory or archive, a log, or - for standard
+input. Without PATH, explain shows this node.
+
+The exit codes are those of verify. A log that shows a fault gives exit code 1.
+A log gives exit code 0 only if a node was checked too.`,
 		Example: `  ckpt explain
   journalctl -u kubelet | sudo ckpt explain -
   kubectl describe pod dpdk-7x | ckpt explain -
@@ -59,9 +64,9 @@ that shows a fault, and never 0 without a node.`,
 	f := cmd.Flags()
 	f.IntVar(&o.who.CPU, "cpu", -1, "show only which pod has CPU `N`")
 	f.IntVar(&o.who.NUMA, "numa", -1, "show only NUMA node `N`")
-	f.StringVar(&o.who.Pod, "pod", "", "show only this `POD`: [NAMESPACE/]NAME or UID")
-	f.StringVar(&o.fits, "fits", "", "say whether the kubelet would admit `POD`: a manifest, or cpu=8,memory=16Gi")
-	f.StringArrayVar(&o.set, "set", nil, "with --fits: ask with another `FIELD=VALUE` in the configuration")
+	f.StringVar(&o.who.Pod, "pod", "", "show only this `POD`, given as [NAMESPACE/]NAME or UID")
+	f.StringVar(&o.fits, "fits", "", "check whether the kubelet would admit a new `POD`, given as a manifest file or as cpu=8,memory=16Gi")
+	setFlag(cmd, &o.set, "with --fits, assume `FIELD=VALUE` in the kubelet's configuration; can be repeated")
 	f.Lookup("cpu").DefValue, f.Lookup("numa").DefValue = "0", "0" // so that the help shows no default
 	outputFlag(cmd, &o.output, textOrJSON...)
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {

@@ -58,7 +58,7 @@ func (o *explainOptions) readLog(cmd *cobra.Command, path string) (*logscan.Repo
 			return nil, err
 		}
 		defer file.Close()
-		in = &cancellableReader{cmd.Context(), file}
+		in = &cancellableReader{ctx: cmd.Context(), r: file}
 	}
 	head, err := io.ReadAll(io.LimitReader(in, paste.MaxSize+1))
 	if err != nil {

@@ -31,7 +31,7 @@ func pipeAsStdin(cmd *cobra.Command, paths []string) (newPaths []string, closePi
 	// The inherited descriptor is used as it is, because opening a pipe anew can wait for a writer.
 	descriptor, _ := strconv.Atoi(filepath.Base(paths[i]))
 	pipe := os.NewFile(uintptr(descriptor), paths[i])
-	cmd.SetIn(&cancellableReader{cmd.Context(), pipe})
+	cmd.SetIn(&cancellableReader{ctx: cmd.Context(), r: pipe})
 	return slices.Replace(slices.Clone(paths), i, i+1, input.Stdin), func() { pipe.Close() }
 }
 

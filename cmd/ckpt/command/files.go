@@ -26,7 +26,7 @@ type rootFlag struct {
 }
 
 func (o *rootFlag) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&o.root, "root", "", "`DIR` with the node's files, such as /host")
+	cmd.Flags().StringVar(&o.root, "root", "", "read the node's files below `DIR`, such as /host")
 }
 
 // newReader returns a reader of state files below --root, for which "-" is the command's standard input.
@@ -221,7 +221,7 @@ func (o *console) addFlags(cmd *cobra.Command) {
 
 // addColorFlag defines only --no-color, for a command that has no secrets to show.
 func (o *console) addColorFlag(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&o.noColor, "no-color", false, "print no colours")
+	cmd.Flags().BoolVar(&o.noColor, "no-color", false, "do not use colours")
 }
 
 // reportOptions returns the width, colour and secret settings for output. Colour needs a terminal, and is off with
@@ -239,7 +239,7 @@ var textOrJSON = []string{"text", "json"}
 
 // outputFlag defines -o with its forms, the first of which is the default. It sets cmd.PreRunE to refuse any other.
 func outputFlag(cmd *cobra.Command, value *string, forms ...string) {
-	cmd.Flags().StringVarP(value, "output", "o", forms[0], "`FORM` of the output: "+strings.Join(forms, ", "))
+	cmd.Flags().StringVarP(value, "output", "o", forms[0], "output `FORMAT`: "+strings.Join(forms, ", "))
 	completeFlag(cmd, "output", forms)
 	cmd.PreRunE = func(*cobra.Command, []string) error { return checkValue("--output", *value, forms) }
 }

@@ -26,40 +26,45 @@ func newFix(env Env) *cobra.Command {
 	var o fixOptions
 	o.env = env
 	cmd := &cobra.Command{
-		Use:   "fix [flags] [FILE ...]",
-		Short: "Repair or adapt the kubelet's state files so that it starts",
-		Long: `fix makes the smallest change to the kubelet's state files with which it starts. It
-undoes damage, rebuilds lost CPU and memory files from the running containers, converts
-files from another release, and adapts files to a changed machine or policy.
+		Use:   "fix [flags] [PATH ...]",
+		Short: "Repair the state files so that the kubelet starts",
+		Long: `fix makes the smallest change to the state files that lets the kubelet start. It
+can undo damage, rebuild lost CPU and memory files from the running containers,
+convert the files of another release, and adapt files to a changed machine or
+policy. It never changes the kubelet's configuration.
 
-It shows the plan, asks, and keeps the old files. If systemd runs the kubelet, fix
-stops it, writes, starts it and waits until it runs. Otherwise, stop it first.
+fix shows its plan, asks for confirmation, and backs up the files. If systemd
+runs the kubelet, fix stops the kubelet, writes the files, and starts it again.
+Otherwise, stop the kubelet yourself first. Running pods keep their CPUs, memory
+and devices unless you add --allow-loss.
 
-Running pods keep what they have, unless you add --allow-loss. The kubelet's
-configuration is never changed.
+Without PATH, fix repairs this node. If PATH is the directory of one node, fix
+repairs that node. If PATH is a state file, fix repairs only that file; add
+--kubelet to convert the file for another release.
 
-With FILE it only repairs that file. Add --kubelet to convert it as well.
+--boot is meant to run before each start of the kubelet. With it, fix does not
+ask, changes files only if no pod has run since the machine booted, and always
+exits with code 0.
 
-With --boot it does not ask. It changes files only before any pod has run since the
-machine was started, so that pods have nothing to lose, and always ends with exit code 0.
-
-Exit codes: 0 the kubelet starts; 1 it does not, or nothing was written; 2 wrong usage;
-3 a file cannot be read or written, a kubelet is running, or the result is unknown.
-With --undo, 0 means that the files are back.`,
-		Example: `  sudo ckpt fix
-  sudo ckpt fix --kubelet 1.36     # before that kubelet is installed
+Exit codes: 0 the kubelet will start; 1 it will not start, or the plan was not
+carried out; 2 wrong usage; 3 a file cannot be read or written, a kubelet is
+running, or the result is unknown. With --undo, 0 means that the files were
+restored.`,
+		Example: `  sudo ckpt fix --dry-run
+  sudo ckpt fix
+  sudo ckpt fix --kubelet 1.36     # before you install kubelet 1.36
   sudo ckpt fix --undo`,
 		RunE: o.run,
 	}
 	o.nodeFlags.addFlags(cmd)
 	o.addPodsFlag(cmd)
 	f := cmd.Flags()
-	f.Lookup("kubelet").Usage = "the `RELEASE` that should start, such as 1.37 (default: the node's)"
-	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask")
-	f.BoolVar(&o.allowLoss, "allow-loss", false, "allow changes and restarts that may take something from running pods")
-	f.BoolVar(&o.dryRun, "dry-run", false, "only show the plan")
-	f.BoolVar(&o.undo, "undo", false, "put back the files that the last fix changed")
-	f.BoolVar(&o.boot, "boot", false, "to run before each start of the kubelet: only fix files after a boot, before any pod runs")
+	f.Lookup("kubelet").Usage = "prepare the files for this kubelet `RELEASE`, such as 1.37 (default: the node's release)"
+	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
+	f.BoolVar(&o.allowLoss, "allow-loss", false, "allow changes and restarts that may take CPUs, memory or devices from running pods")
+	f.BoolVar(&o.dryRun, "dry-run", false, "show the plan, but change nothing")
+	f.BoolVar(&o.undo, "undo", false, "restore the files that the last fix changed")
+	f.BoolVar(&o.boot, "boot", false, "repair without asking, but only if no pod has run since the machine booted")
 	cmd.MarkFlagsMutuallyExclusive("boot", "undo")
 	cmd.MarkFlagsMutuallyExclusive("boot", "allow-loss")
 	outputFlag(cmd, &o.output, textOrJSON...)

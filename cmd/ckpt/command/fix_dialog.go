@@ -208,13 +208,13 @@ func rerunArgs(cmd *cobra.Command, paths []string) string {
 // openKeyboard returns where a person types the answer: standard input or, if that brings a file, the controlling
 // terminal. It returns nil if nobody can be asked.
 func (o *fixOptions) openKeyboard(cmd *cobra.Command) (keyboard io.Reader, done func()) {
-	if o.env.Interactive {
-		return cmd.InOrStdin(), func() {}
-	}
 	if usesStdin(cmd, nil) && o.env.terminal != "" {
 		if terminal, err := os.Open(o.env.terminal); err == nil {
-			return &cancellableReader{cmd.Context(), terminal}, func() { terminal.Close() }
+			return &cancellableReader{ctx: cmd.Context(), r: terminal}, func() { terminal.Close() }
 		}
+	}
+	if o.env.Interactive {
+		return cmd.InOrStdin(), func() {}
 	}
 	return nil, func() {}
 }

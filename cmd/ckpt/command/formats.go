@@ -18,9 +18,9 @@ func newFormats(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "formats [flags] [FORMAT|KIND ...]",
 		Short: "List the versions of each kind of file",
-		Long: `formats lists all versions of the kubelet's files and the releases that write them.
-With a version (cpu/v2) or a kind (cpu) it shows more: the JSON, which releases read it,
-and what the checksum covers.`,
+		Long: `formats lists all versions of the kubelet's state files, and the releases that
+write them. Name a version (cpu/v2) or a kind (cpu) to see its JSON layout, the
+releases that read it, and what its checksum covers.`,
 		Example: `  ckpt debug formats
   ckpt debug formats memory/v3`,
 		ValidArgsFunction: completeWith(formatNames),
@@ -70,7 +70,7 @@ func formatNames() []string {
 // listFormats writes one line a format.
 func listFormats(p *page.Page, all []kubelet.FormatInfo) {
 	t := page.Table{Columns: "lll"}
-	t.Head("FORMAT", "WRITTEN BY", "WHAT IT HOLDS")
+	t.Head("FORMAT", "WRITTEN BY", "CONTENT")
 	for _, f := range all {
 		written, _, _ := strings.Cut(joinReleases(f.Written), " with ") // describeFormats names gates
 		t.Row(f.ID, written, f.Title)

@@ -26,21 +26,21 @@ func newMachine(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "machine [flags]",
 		Short: "Show the machine as the kubelet sees it",
-		Long: `machine shows NUMA nodes, CPUs, memory and hugepages as the kubelet sees them when it
-starts. It needs no root.
+		Long: `machine shows NUMA nodes, CPUs, memory and hugepages as the kubelet sees them
+when it starts. It does not need root privileges.
 
-With -o json it prints a description for --machine, with which you can check the node's
-files on another machine.
+-o json prints a description of the machine. Pass that description to --machine
+to check this node's files on another machine.
 
-Exit codes: 0 good; 1 a kubelet would find no CPU here; 2 wrong usage; 3 the machine
-cannot be read.`,
+Exit codes: 0 good; 1 the kubelet would find no CPUs; 2 wrong usage; 3 the
+machine cannot be read.`,
 		Example: `  ckpt debug machine
   ckpt debug machine --root /host -o json > machine.json
   ckpt debug machine --machine machine.json`,
 		Args: noPaths,
 		RunE: o.run,
 	}
-	cmd.Flags().StringVar(&o.root, "root", "", "`DIR` with the node's sys and proc, such as /host")
+	cmd.Flags().StringVar(&o.root, "root", "", "read the node's sys and proc below `DIR`, such as /host")
 	o.machineFlags.addFlags(cmd)
 	o.addColorFlag(cmd)
 	outputFlag(cmd, &o.output, "table", "json")
@@ -105,9 +105,9 @@ type machineFlags struct {
 
 func (o *machineFlags) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&o.description, "machine", "", "`FILE` that describes the machine, instead of /sys and /proc; - for standard input")
-	f.StringVar(&o.sysDir, "sysfs", "", "`DIR` to read instead of /sys")
-	f.StringVar(&o.procDir, "procfs", "", "`DIR` to read instead of /proc")
+	f.StringVar(&o.description, "machine", "", "read a description of the machine from `FILE` instead of /sys and /proc; - for standard input")
+	f.StringVar(&o.sysDir, "sysfs", "", "read `DIR` instead of /sys")
+	f.StringVar(&o.procDir, "procfs", "", "read `DIR` instead of /proc")
 }
 
 // checkConflicts refuses flags that contradict each other.

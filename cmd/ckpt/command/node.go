@@ -41,20 +41,21 @@ func (o *nodeFlags) addFlags(cmd *cobra.Command) {
 	o.rootFlag.addFlags(cmd)
 	f := cmd.Flags()
 	f.StringVar(&o.config, "config", "",
-		"the kubelet's configuration `FILE`; \"\" for none (default: as in the kubelet's flags; if none are found, "+node.ConfigFile+")")
-	f.StringVar(&o.configDir, "config-dir", "", "`DIR` with drop-in files for the configuration (default: as in the kubelet's flags)")
-	f.StringVar(&o.kubeletFlags, "kubelet-flags", "", "the kubelet's `FLAGS`, as one argument (default: those of its service)")
-	f.StringSliceVar(&o.releases, "kubelet", nil, "kubelet releases to answer for, such as 1.36,1.37 (default: all known)")
-	completeFlag(cmd, "kubelet", startup.Releases())
-	f.StringSliceVar(&o.gates, "gates", nil, "feature `GATES` to change, as Name=true,…")
-	f.StringVar(&o.containers, "containers", "", "`FILE` with the output of \"crictl ps -a -o json\", for files of kubelet 1.17 and older")
-	f.StringVar(&o.only, "only", "", "check only one `MANAGER`, cpu or memory, and accept no unknown fields in the configuration")
+		"the kubelet's configuration `FILE`, or \"\" for none (default: from the kubelet's flags, or "+node.ConfigFile+" if no flags are found)")
+	f.StringVar(&o.configDir, "config-dir", "", "the `DIR` with the configuration's drop-in files (default: from the kubelet's flags)")
+	f.StringVar(&o.kubeletFlags, "kubelet-flags", "", "the kubelet's `FLAGS`, as one argument (default: from the kubelet's service)")
+	f.StringSliceVar(&o.releases, "kubelet", nil, "check for these kubelet `RELEASES`, such as 1.36,1.37 (default: all known releases)")
+	completeReleases(cmd, append(startup.Releases(), host.Current, host.Next))
+	f.StringSliceVar(&o.gates, "gates", nil, gatesUsage)
+	f.StringVar(&o.containers, "containers", "", containersUsage)
+	f.StringVar(&o.only, "only", "", "check only one `MANAGER`, cpu or memory, and treat unknown fields in the configuration as errors")
 	completeFlag(cmd, "only", []string{"cpu", "memory"})
 	o.machineFlags.addFlags(cmd)
 }
 
 func (o *nodeFlags) addPodsFlag(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&o.pods, "pods", "", "`FILE` with the output of \"kubectl get pods -A -o json\", for the names, specs and statuses of pods")
+	cmd.Flags().StringVar(&o.pods, "pods", "",
+		"read the names, specs and statuses of pods from `FILE`, the output of \"kubectl get pods -A -o json\" (or yaml); - for standard input")
 }
 
 // hostOptions validates the flags, and returns the options for reading the node, with the FIELD=VALUE settings of

@@ -17,6 +17,18 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
+// Descriptions of flags that several commands have.
+const (
+	gatesUsage      = "assume these feature `GATES`, such as PodLevelResourceManagers=true; separate several with commas"
+	policyUsage     = "assume that the kubelet has this `POLICY` (default: the policy in the file)"
+	containersUsage = "for the files of kubelet 1.17 and older, read the output of \"crictl ps -a -o json\" from `FILE`"
+)
+
+// kindUsage returns the description of --kind.
+func kindUsage() string {
+	return "the `KIND` of state file: " + strings.Join(kindNames(), ", ") + " (default: detected from the name and content)"
+}
+
 // fileFlags holds the flags that say how a single file is judged.
 type fileFlags struct {
 	releases   []string
@@ -28,10 +40,10 @@ type fileFlags struct {
 
 func (q *fileFlags) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringSliceVar(&q.gates, "gates", nil, "feature `GATES` to change, as Name=true,…")
-	f.StringVar(&q.policy, "policy", "", "the kubelet's `POLICY` (default: the file's)")
-	f.StringVar(&q.kind, "kind", "", "`KIND` of the file: "+strings.Join(kindNames(), ", ")+" (default: found by name and content)")
-	f.StringVar(&q.containers, "containers", "", "`FILE` with the output of \"crictl ps -a -o json\", for files of kubelet 1.17 and older")
+	f.StringSliceVar(&q.gates, "gates", nil, gatesUsage)
+	f.StringVar(&q.policy, "policy", "", policyUsage)
+	f.StringVar(&q.kind, "kind", "", kindUsage())
+	f.StringVar(&q.containers, "containers", "", containersUsage)
 	completeFlag(cmd, "gates", gateNames())
 	completeFlag(cmd, "policy", policyNames())
 	completeFlag(cmd, "kind", kindNames())

@@ -21,7 +21,7 @@ type repeatFlags struct {
 }
 
 func (r *repeatFlags) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&r.file, "write", "", "write the answer to `FILE`, all at once, instead of printing it")
+	cmd.Flags().StringVar(&r.file, "write", "", "write the answer to `FILE` instead of printing it; the file is replaced atomically")
 	cmd.Flags().DurationVar(&r.every, "every", 0, "repeat the check at this `INTERVAL`, such as 5m, until interrupted")
 }
 

@@ -38,9 +38,13 @@ func New(env Env) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "ckpt",
 		Short: "Check, explain and repair the kubelet's state files",
-		Long: `The kubelet keeps files that say which pod has which CPUs, memory and devices. If they
-are damaged, or no longer fit the machine, it does not start. ckpt says why, and repairs
-them. Start with: sudo ckpt verify`,
+		Long: `The kubelet records in state files which pod has which CPUs, memory and devices.
+If one of these files is damaged or no longer fits the machine, the kubelet does
+not start. ckpt finds the cause and repairs the files.
+
+  ckpt verify FILE    check one state file
+  sudo ckpt verify    check this node
+  sudo ckpt fix       repair this node`,
 		Args: noSuchCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if asked, _ := cmd.Flags().GetBool("version"); asked {
@@ -54,6 +58,7 @@ them. Start with: sudo ckpt verify`,
 	}
 	// With cobra's own, the linker keeps every exported method: 1.6 MB and 1 ms a start.
 	root.Flags().BoolP("version", "v", false, "print the version of ckpt")
+	root.SetUsageFunc(printUsage)
 	root.SetFlagErrorFunc(noSuchFlag)
 	root.SetIn(env.Stdin)
 	root.SetOut(env.Stdout)
@@ -82,7 +87,7 @@ func Run(env Env, args []string) int {
 // runUntil runs the command line args until it finishes or ctx ends, prints its error if there is one, and returns the
 // exit code.
 func runUntil(ctx context.Context, env Env, args []string) int {
-	env.Stdin = &cancellableReader{ctx, env.Stdin}
+	env.Stdin = &cancellableReader{ctx: ctx, r: env.Stdin}
 	root := New(env)
 	root.SetArgs(args)
 	end := explainMasks(root)

@@ -26,21 +26,21 @@ func newState() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "state [flags] --as RELEASE PATH",
 		Short: "Show what a kubelet reads from a file",
-		Long: `state shows, as JSON, what the kubelet of one release reads from a file. To see what an
-upgrade or a roll-back changes, compare two releases.
+		Long: `state prints, as JSON, what the kubelet of one release reads from a file. To see
+what an upgrade or a rollback changes, compare the output for two releases.
 
-The texts of pods, and what device plugins and DRA drivers returned, are masked unless you
-add --show-secrets.
+Text from pods, device plugins and DRA drivers is masked unless you add
+--show-secrets.
 
-If the kubelet does not accept the file, state prints the kubelet's error and exits
-with 1.`,
+If the kubelet refuses the file, state prints the kubelet's error and exits with
+code 1.`,
 		Example: `  ckpt debug state --as 1.37 /var/lib/kubelet/cpu_manager_state
   diff <(ckpt debug state --as 1.36 FILE) <(ckpt debug state --as 1.37 FILE)`,
 		Args: onePath,
 		RunE: o.run,
 	}
 	o.rootFlag.addFlags(cmd)
-	cmd.Flags().StringVar(&o.as, "as", "", "`RELEASE` of the kubelet, such as 1.37")
+	cmd.Flags().StringVar(&o.as, "as", "", "read the file as this kubelet `RELEASE` does, such as 1.37")
 	o.fileFlags.addFlags(cmd)
 	showSecretsFlag(cmd, &o.secrets)
 	completeFlag(cmd, "as", releaseNames())

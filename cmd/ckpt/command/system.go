@@ -60,6 +60,8 @@ func terminalColumns(f *os.File, getenv func(string) string) int {
 type cancellableReader struct {
 	ctx context.Context
 	r   io.Reader
+	// ended remembers the end of the input. A terminal reports Ctrl-D only once, and then waits for more text.
+	ended bool
 }
 
 // Read reads in another goroutine, and returns the context's error as soon as that ends. What the abandoned read gets
@@ -67,6 +69,9 @@ type cancellableReader struct {
 func (s *cancellableReader) Read(p []byte) (int, error) {
 	if err := s.ctx.Err(); err != nil { // an abandoned read may still be running
 		return 0, err
+	}
+	if s.ended {
+		return 0, io.EOF
 	}
 	type result struct {
 		n   int
@@ -81,6 +86,7 @@ func (s *cancellableReader) Read(p []byte) (int, error) {
 	}()
 	select {
 	case r := <-done:
+		s.ended = r.err == io.EOF
 		return copy(p, own[:r.n]), r.err
 	case <-s.ctx.Done():
 		return 0, s.ctx.Err()

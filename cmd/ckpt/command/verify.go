@@ -1,8 +1,6 @@
 package command
 
 import (
-	"strings"
-
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
@@ -34,25 +32,25 @@ func newVerify(env Env) *cobra.Command {
 	o.env = env
 	cmd := &cobra.Command{
 		Use:   "verify [flags] [PATH ...]",
-		Short: "Say whether the kubelet will start and running pods keep what they hold",
-		Long: `verify says whether the kubelet will start with its state files, this machine and its
-configuration, and whether running pods keep what they hold. If not, it says why and
-what to do.
+		Short: "Check a state file, or check that a node's kubelet will start",
+		Long: `verify checks a state file or a whole node. For a file, it says whether the file
+is intact and which kubelets can read it. For a node, it says whether the
+kubelet will start, and whether running pods keep their CPUs, memory and
+devices. If something is wrong, verify gives the cause and the next step.
 
-Without PATH it checks this node. PATH is a directory or an archive with the files of
-one node or many, a single state file, or - for standard input.
+PATH is a state file, a directory or archive with the files of one or more
+nodes, or - for standard input. Without PATH, verify checks this node.
 
-Use --kubelet before an upgrade or a roll-back, and --set before you change the
-configuration. If an answer depends on the specs of pods, verify says how to give them
-with --pods.
+Use --kubelet before an upgrade or a rollback, and --set before you change the
+kubelet's configuration. verify never changes the node.
 
-Exit codes: 0 yes; 1 no; 2 wrong usage; 3 unknown.`,
-		Example: `  sudo ckpt verify
-  ckpt verify --kubelet 1.36
-  ckpt verify --set cpuManagerPolicy=static --set reservedSystemCPUs=0-3
+Exit codes: 0 good; 1 a problem was found; 2 wrong usage; 3 unknown.`,
+		Example: `  ckpt verify memory_manager_state
+  sudo ckpt verify
+  sudo ckpt verify --kubelet next
+  sudo ckpt verify --set cpuManagerPolicy=static --set reservedSystemCPUs=0-3
   ckpt verify --root /host -o json
-  ckpt verify nodes.tar.gz
-  ckpt verify cpu_manager_state`,
+  ckpt verify nodes.tar.gz`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return o.repeatFlags.run(cmd, args, o.output == string(report.Text), func() error { return o.run(cmd, args) })
 		},
@@ -60,9 +58,9 @@ Exit codes: 0 yes; 1 no; 2 wrong usage; 3 unknown.`,
 	o.addFlags(cmd)
 	o.repeatFlags.addFlags(cmd)
 	f := cmd.Flags()
-	f.StringArrayVar(&o.set, "set", nil, "ask what would happen with another `FIELD=VALUE` in the configuration")
-	f.BoolVar(&o.steps, "steps", false, "show every check that the kubelet makes when it starts, and its error messages")
-	f.BoolVar(&o.strict, "strict", false, "exit with 1 after a warning, too")
+	setFlag(cmd, &o.set, "check what would happen with `FIELD=VALUE` in the kubelet's configuration; can be repeated")
+	f.BoolVar(&o.steps, "steps", false, "show each check that the kubelet makes when it starts, with its error messages")
+	f.BoolVar(&o.strict, "strict", false, "also exit with code 1 if there is a warning")
 	var forms []string
 	for _, f := range report.Formats() {
 		forms = append(forms, string(f))
@@ -77,10 +75,11 @@ func (o *verifyOptions) addFlags(cmd *cobra.Command) {
 	o.nodeFlags.addFlags(cmd)
 	o.console.addFlags(cmd)
 	f := cmd.Flags()
-	f.Lookup("kubelet").Usage = "`RELEASES` to ask about, such as next, or 1.36,1.37 (default: the node's; for single files, all)"
+	f.Lookup("kubelet").Usage = "check for these kubelet `RELEASES`, such as 1.36,1.37 or next " +
+		"(default: the node's release, or all releases for a single file)"
 	o.addPodsFlag(cmd)
-	f.StringVar(&o.policy, "policy", "", "for a single file: the kubelet's `POLICY` (default: the file's)")
-	f.StringVar(&o.kind, "kind", "", "for a single file: its `KIND`, "+strings.Join(kindNames(), ", ")+" (default: found by name and content)")
+	f.StringVar(&o.policy, "policy", "", policyUsage)
+	f.StringVar(&o.kind, "kind", "", kindUsage())
 	completeFlag(cmd, "policy", policyNames())
 	completeFlag(cmd, "kind", kindNames())
 	completeFlag(cmd, "gates", gateNames())

@@ -5,6 +5,7 @@ import (
 	_ "embed"
 	"encoding/json"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -113,4 +114,16 @@ func structOf(release, prefix string) reflect.Type {
 		fields = append(fields, reflect.StructField{Name: goName, Type: t, Tag: tag})
 	}
 	return reflect.StructOf(fields)
+}
+
+// FieldNames returns the top-level fields of the configuration file, in any known release.
+func FieldNames() (names []string) {
+	for _, field := range fieldTable() {
+		isNested := strings.Contains(field.name, ".")
+		isOnlyAFlag := strings.HasPrefix(field.name, "x-")
+		if !isNested && !isOnlyAFlag && !slices.Contains(names, field.name) {
+			names = append(names, field.name)
+		}
+	}
+	return names
 }

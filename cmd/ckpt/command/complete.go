@@ -1,0 +1,51 @@
+package command
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kubeckpt/ckpt/internal/node/config"
+)
+
+// setFlag defines --set, with its shell completion.
+func setFlag(cmd *cobra.Command, settings *[]string, usage string) {
+	cmd.Flags().StringArrayVar(settings, "set", nil, usage)
+	_ = cmd.RegisterFlagCompletionFunc("set", completeSetting) // as in completeFlag
+}
+
+// settingValues are the values that the shell offers for the policies of the resource managers.
+var settingValues = map[string][]string{
+	"cpuManagerPolicy":      {config.CPUPolicyNone, config.CPUPolicyStatic},
+	"memoryManagerPolicy":   {config.MemoryPolicyNone, config.MemoryPolicyStatic},
+	"topologyManagerPolicy": {"none", "best-effort", "restricted", "single-numa-node"},
+	"topologyManagerScope":  {"container", "pod"},
+}
+
+// completeSetting offers the fields of the kubelet's configuration, and after "FIELD=" the values of that field.
+func completeSetting(_ *cobra.Command, _ []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	var offers []cobra.Completion
+	if field, _, hasValue := strings.Cut(typed, "="); hasValue {
+		for _, value := range settingValues[field] {
+			offers = append(offers, field+"="+value)
+		}
+		return offers, cobra.ShellCompDirectiveNoFileComp
+	}
+	for _, field := range config.FieldNames() {
+		offers = append(offers, field+"=")
+	}
+	return offers, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+}
+
+// completeReleases offers releases for --kubelet. Within a list such as "1.36,1.37" it completes the last one.
+func completeReleases(cmd *cobra.Command, releases []string) {
+	complete := func(_ *cobra.Command, _ []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		earlier := typed[:strings.LastIndex(typed, ",")+1]
+		var offers []cobra.Completion
+		for _, release := range releases {
+			offers = append(offers, earlier+release)
+		}
+		return offers, cobra.ShellCompDirectiveNoFileComp
+	}
+	_ = cmd.RegisterFlagCompletionFunc("kubelet", complete) // as in completeFlag
+}
