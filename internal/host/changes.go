@@ -30,13 +30,32 @@ func (r *reader) configPaths() (paths []string) {
 	return slices.DeleteFunc(sorted.Unique(paths), func(path string) bool { return path == "" })
 }
 
-// changesSinceStart returns what was modified after the kubelet that admitted the running pods had started. The times
-// of a copy say nothing.
-func (r *reader) changesSinceStart() (since startup.Changes) {
-	started := r.lastStart()
-	if !r.Live || r.opts.Archive != nil || started.IsZero() || r.Running.Idle() {
-		return since
+// changesSinceStart returns what was modified after the kubelet that admitted the running pods had started.
+func (r *reader) changesSinceStart() startup.Changes {
+	if !r.knowsLastStart() || r.Running.Idle() {
+		return startup.Changes{}
 	}
+	return r.changesAfter(r.lastStart())
+}
+
+// startedAsConfigured reports whether the running kubelet has started with the binary, flags and configuration that the
+// node has now. A kubelet that no longer runs proves nothing, because one of its settings may have ended it.
+func (r *reader) startedAsConfigured() bool {
+	runsWithOtherFlags := r.Process != nil && !r.Process.Current
+	if !r.Kubelet.Running || !r.knowsLastStart() || runsWithOtherFlags {
+		return false
+	}
+	since := r.changesAfter(r.lastStart())
+	return since.Config == nil && !since.Binary
+}
+
+// knowsLastStart reports whether the times of files can be compared with lastStart. The times of a copy say nothing.
+func (r *reader) knowsLastStart() bool {
+	return r.Live && r.opts.Archive == nil && !r.lastStart().IsZero()
+}
+
+// changesAfter returns which of the kubelet's binary and configuration files were modified after the time started.
+func (r *reader) changesAfter(started time.Time) (since startup.Changes) {
 	for _, path := range r.configPaths() {
 		if r.modTime(path).After(started) {
 			since.Config = append(since.Config, path)

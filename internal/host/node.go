@@ -167,6 +167,9 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.readAcceptedLosses()
 	r.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, r.findPluginSockets)
 	r.Since = recordOrReplay(r, &r.facts.Since, r.changesSinceStart)
+	if !r.isConfigOverridden() {
+		r.Kubelet.StartedAsConfigured = recordOrReplay(r, &r.facts.StartedAsConfigured, r.startedAsConfigured)
+	}
 	r.readAllocatedPodNames()
 	r.readSpecs()
 	r.dropInvalidPodNames()

@@ -70,7 +70,9 @@ type Kubelet struct {
 	Binary  string // on the node
 	// Running is set if a kubelet answers at its socket. It may be of another release.
 	Running bool
-	Outage  Outage
+	// StartedAsConfigured is set if the running kubelet has started with the present binary, flags and configuration.
+	StartedAsConfigured bool
+	Outage              Outage
 }
 
 // Outage is evidence that a kubelet should run and does not. There is no outage while the kubelet is being started, or

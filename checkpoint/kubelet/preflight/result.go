@@ -12,7 +12,7 @@ type Outcome int
 
 const (
 	OutcomeUnknown Outcome = iota // evidence is missing
-	OutcomeYes                    // the kubelet starts, and running pods keep what they hold
+	OutcomeYes                    // the kubelet starts, and running pods keep their assignments
 	OutcomeNo                     // it does not start, or a pod may lose something
 )
 
@@ -32,7 +32,7 @@ func (o Outcome) String() string {
 // to the types of a Result, and new codes, parts and kinds.
 type Result struct {
 	Outcome Outcome
-	// Summary is the answer in one sentence.
+	// Summary is the answer in one line, with its reasons.
 	Summary string
 	// Node is the node's name, and Release the kubelet that is answered for, such as "1.37".
 	// Either is empty if it is unknown; without a release, all of [Releases] were tried.
@@ -115,10 +115,10 @@ type Warning struct {
 
 func resultOf(from *assess.Result) Result {
 	snap, a := from.Snapshot, from.Main
-	r := Result{Node: snap.Name, Summary: "the kubelet" + a.Sentence,
+	r := Result{Node: snap.Name, Summary: "the kubelet" + a.SentenceWithReasons,
 		Outcome: map[assess.Outcome]Outcome{assess.Good: OutcomeYes, assess.Bad: OutcomeNo}[from.Outcome]}
 	if !from.AnyRelease {
-		r.Release, r.Summary = a.Release, "kubelet "+a.Release+a.Sentence
+		r.Release, r.Summary = a.Release, "kubelet "+a.Release+a.SentenceWithReasons
 	}
 	for _, p := range a.Problems {
 		c := Cause{Code: p.Code, Message: p.Message(), Stops: p.Stops, File: p.File, Field: p.Field}

@@ -83,7 +83,7 @@ func TestAdvice(t *testing.T) {
 		{fakenode.Situation{Title: "loss behind damage", Make: func(n *fakenode.Node) {
 			n.StartContainers()
 			n.Files[fakenode.CPUFile], n.Files[fakenode.AllocatedFile] = nil, nil
-		}, Args: "--set reservedSystemCPUs=0-3"}, exitBad, "set reservedSystemCPUs: 0-3\n  then   sudo ckpt fix --root"},
+		}, Args: "--set reservedSystemCPUs=0-3"}, exitBad, "set reservedSystemCPUs: 0-3\n  then    sudo ckpt fix --root"},
 		{fakenode.Situation{Title: "hint with all flags", Make: func(n *fakenode.Node) { n.NoSys = true }, Args: "--strict --kubelet 1.36.2 --gates NodeSwap=true"},
 			exitUndecided, "sudo ckpt verify --gates NodeSwap=true --kubelet 1.36.2 --strict\n"},
 		{fakenode.Situation{Title: "bad value", Make: withExtraArgs("--max-pods=abc")}, exitBad, inDefaults},
@@ -93,7 +93,7 @@ func TestAdvice(t *testing.T) {
 		{fakenode.Situation{Title: "comment", Make: withExtraArgs("--max-pods=9 # more")}, exitBad, inDefaults},
 		{fakenode.Situation{Title: "misspelt flag", Make: withExtraArgs("--max-pod=9")}, exitBad, "in /etc/default/kubelet change --max-pod to --max-pods\n"},
 		{fakenode.Situation{Title: "bad flag and damage", Make: func(n *fakenode.Node) { fakenode.EditCPUNumber(n); withExtraArgs("--foo")(n) }},
-			exitBad, "flag --foo is unknown, and cpu_manager_state is corrupt.\n"},
+			exitBad, "its settings and its state files.\n  cause  flag --foo is unknown\n  cause  cpu_manager_state is corrupt\n"},
 		{fakenode.Situation{Title: "file behind a bad flag", Make: withExtraArgs("--foo"), Args: "/var/lib/kubelet/cpu_manager_state --kubelet 1.36"}, exitUndecided, " --kubelet 1.36\n"},
 		{fakenode.Situation{Title: "misspelt signal", Make: func(n *fakenode.Node) { n.Config["evictionHard"] = map[string]string{"memory.availble": "100Mi"} }},
 			exitBad, `"100Mi" is not valid.`},
@@ -115,7 +115,7 @@ func TestAdvice(t *testing.T) {
 		{fakenode.Situation{Title: "rollback with claims", Make: withClaims("1.34", false), Args: "--kubelet 1.33"}, exitBad, turnOn},
 		{fakenode.Situation{Title: "rolled back with claims", Make: withClaims("1.33", true)}, exitBad, turnOn},
 		{fakenode.Situation{Title: "claims that may be stale", Make: withClaims("1.33", false)}, exitUndecided, "warning  the kubelet ignores the resource claims"},
-		{fakenode.Situation{Title: "rollback with the gate", Make: withClaims("1.34", true), Args: "--kubelet 1.33 --set featureGates.DynamicResourceAllocation=true"}, exitGood, "all pods keep"},
+		{fakenode.Situation{Title: "rollback with the gate", Make: withClaims("1.34", true), Args: "--kubelet 1.33 --set featureGates.DynamicResourceAllocation=true"}, exitGood, "pods keep their CPUs, memory and devices."},
 		{fakenode.Situation{Title: "turning the gate off", Make: withClaims("1.34", false), Args: "--set featureGates.DynamicResourceAllocation=false"}, exitBad, "kubectl drain"},
 		{fakenode.Situation{Title: "the same with --gates", Make: withClaims("1.34", false), Args: "--gates DynamicResourceAllocation=false"}, exitBad, "ignores the resource claims"},
 		{fakenode.Situation{Title: "invalid pair as a setting", Make: withExtraArgs(""), Args: "--set system-reserved=memory=400MB"}, exitBad, "fix    correct or leave out --set system-reserved=memory=400MB\n"},
@@ -147,7 +147,7 @@ func TestAdvice(t *testing.T) {
 			exitBad, "\n  then   sudo ckpt fix --root"},
 		{fakenode.Situation{Title: "more memory for the kubelet", Make: func(*fakenode.Node) {}, Args: "--set kubeReserved.memory=3Gi"}, exitBad, "under kubeReserved set memory: 3Gi\n"},
 		{fakenode.Situation{Title: "policy off in the wrong case", Make: func(n *fakenode.Node) { n.Config["cpuManagerPolicy"] = "None" }},
-			exitBad, ".\n  fix    in /var/lib/kubelet/config.yaml set cpuManagerPolicy: static\n  note "},
+			exitBad, "to none\n  fix    in /var/lib/kubelet/config.yaml set cpuManagerPolicy: static\n  note "},
 		{fakenode.Situation{Title: "the same with an empty file", Make: func(n *fakenode.Node) {
 			fakenode.WithoutPolicy(fakenode.CPUFile, true)(n)
 			n.Config["cpuManagerPolicy"] = "None"

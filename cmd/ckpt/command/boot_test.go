@@ -61,7 +61,7 @@ func TestBoot(t *testing.T) {
 			}
 		case changed:
 			healed++
-		case !strings.Contains(strings.Split(said, "\n")[0], " will start"):
+		case !saysItStarts.MatchString(firstLine(said)):
 			left = true
 		}
 		if want := slices.Contains(leftAfterBoot, s.Title); left != want {
@@ -106,7 +106,7 @@ func TestBootOnlyAfterBoot(t *testing.T) {
 		n.Write(dir)
 		before := contents(t, dir)
 		code, out, errs := run(0, nil, "fix", "--boot", "--root", dir)
-		if code != exitGood || contents(t, dir) != before || !strings.Contains(errs, "nothing was changed: ") || !strings.Contains(errs, want) || !strings.Contains(out, "  fix    sudo ckpt fix") {
+		if code != exitGood || contents(t, dir) != before || !strings.Contains(errs, "nothing was changed: ") || !strings.Contains(errs, want) || !strings.Contains(out, "    sudo ckpt fix") {
 			t.Errorf("%s: exit code %d: %s%s", want, code, out, errs)
 		}
 	}

@@ -191,7 +191,7 @@ func TestClaimsWithoutEvidence(t *testing.T) {
 		for _, path := range removed {
 			os.RemoveAll(filepath.Join(dir, path))
 		}
-		if _, said, _ := runCkpt("verify", "--root", dir); !strings.Contains(said, "will start") || strings.Contains(said, "prod/accel") {
+		if _, said, _ := runCkpt("verify", "--root", dir); !saysItStarts.MatchString(said) || strings.Contains(said, "prod/accel") {
 			t.Errorf("%s: want no word of the claim:\n%s", name, said)
 		}
 	}

@@ -92,14 +92,14 @@ func TestCollectRefuses(t *testing.T) {
 	dir, newer := t.TempDir(), t.TempDir()
 	newFakeNode(t).Write(dir)
 	archive := collected(t, dir)
-	if err := os.WriteFile(newer+"/ckpt-collect.json", []byte(`{"format":4}`), 0o600); err != nil {
+	if err := os.WriteFile(newer+"/ckpt-collect.json", []byte(`{"format":99}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for want, args := range map[string][]string{
 		"is not replaced":     {"collect", "--root", dir, archive},
 		"there is no kubelet": {"collect", "--root", t.TempDir(), archive + "2"},
 		"to a terminal":       {"collect", "--root", dir, "-"},
-		"has format 4":        {"verify", newer},
+		"has format 99":       {"verify", newer},
 		"was not collected":   {"verify", archive, "--kubelet-flags=--root-dir=/data"},
 	} {
 		if code, out, errs := run(1000, nil, args...); code < exitUsage || !strings.Contains(out+errs, want) {

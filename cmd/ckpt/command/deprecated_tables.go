@@ -75,7 +75,7 @@ func (t *fileTable) File(f report.File) error {
 	}
 	_, verdict := f.Sentence()
 	if f.OnNode != nil {
-		verdict = "the kubelet" + f.OnNode.Main.Sentence
+		verdict = "the kubelet" + f.OnNode.Main.SentenceWithReasons
 	}
 	verdict = strings.TrimLeft(strings.TrimPrefix(verdict, f.Name), ": ")
 	t.writeRow(state, v.Format, v.Policy, strings.Join(findings, " "), strings.Join(sums, " "), f.Name, verdict)

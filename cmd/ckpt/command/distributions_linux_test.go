@@ -69,7 +69,7 @@ func withPlatformPods(cpus string) nodeChange {
 }
 
 func TestDistributions(t *testing.T) {
-	const keeps = "will start; all pods keep what they hold"
+	const keeps = "pods keep their CPUs, memory and devices."
 	gke := withFlags("--version=v1.37.2-gke.1662000")
 	strict, uncore := withOption("strict-cpu-reservation"), withOption("prefer-align-cpus-by-uncorecache")
 	alignsLLC := withFiles(map[string]string{"etc/kubernetes/openshift-llc-alignment": ""})
@@ -96,7 +96,7 @@ func TestDistributions(t *testing.T) {
 		"OpenShift 4.18, marker":      {[]nodeChange{withoutState, onOpenShift, uncore, alignsLLC}, "--kubelet 1.31", 0, "will start"},
 		"OpenShift 4.20, no marker":   {[]nodeChange{withoutState, onOpenShift, uncore}, "--kubelet 1.33", 1, "needs feature gate"},
 		"StarlingX":                   {[]nodeChange{onStarlingX, withoutReservedCPUs, withPlatformPods("0-1")}, "--strict", 0, keeps},
-		"StarlingX, a real overlap":   {[]nodeChange{onStarlingX, withoutReservedCPUs, withPlatformPods("2")}, "", 1, "will start, but"},
+		"StarlingX, a real overlap":   {[]nodeChange{onStarlingX, withoutReservedCPUs, withPlatformPods("2")}, "", 1, "should start, but"},
 		"Talos":                       {[]nodeChange{onTalos("v1.14.2")}, "--strict", 0, keeps},
 		"Talos 1.14.1, reservation":   {[]nodeChange{onTalos("v1.14.1")}, "--set reservedSystemCPUs=0-3", 1, "will not start"},
 		"Talos 1.14.2, reservation":   {[]nodeChange{onTalos("v1.14.2")}, "--set reservedSystemCPUs=0-3", 1, "Talos deletes cpu_manager_state"},
@@ -138,7 +138,7 @@ func TestMainframeNeedsKubelet132(t *testing.T) {
 		t.Fatal(err)
 	}
 	for release, want := range map[string]string{"1.31": "s390x", "1.32": "will start"} {
-		if _, out, errs := run(0, nil, "verify", "--root", dir, "--kubelet", release); !strings.Contains(firstLine(out), want) {
+		if _, out, errs := run(0, nil, "verify", "--root", dir, "--kubelet", release); !strings.Contains(out, want) {
 			t.Errorf("kubelet %s: want %q:\n%s%s", release, want, out, errs)
 		}
 	}

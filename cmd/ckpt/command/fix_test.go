@@ -41,7 +41,7 @@ func contents(t *testing.T, dir string) string {
 // after that, and all files are back after --undo. Where it says something else, nothing
 // is written. What fix says is in testdata/fix.txt.
 func TestFixDoesWhatVerifySays(t *testing.T) {
-	advice := regexp.MustCompile(`(?m)^  (?:fix|then)    ?(.*)$`)
+	advice := regexp.MustCompile(`(?m)^  (?:fix|then) +(.*)$`)
 	backup := regexp.MustCompile(`backup-\d+T\d+Z(-\d+)?`)
 	all := goldenTranscript(t, "testdata/fix.txt", func(t *testing.T, s fakenode.Situation) string {
 		if s.Args != "" {
@@ -73,7 +73,7 @@ func TestFixDoesWhatVerifySays(t *testing.T) {
 		session := fmt.Sprintf("# %s: exit code %d\n$ sudo ckpt %s\n%s\n", s.Title, code, strings.ReplaceAll(strings.Join(args, " "), " --root "+dir, ""), clean)
 		now, out, _ := run(0, nil, "verify", "--root", dir)
 		if slices.Contains(args, "--allow-loss") && code == exitGood { // which is said until a kubelet has started
-			if now != exitBad || !strings.Contains(out, " will start, but ") || !strings.Contains(out, "accepted") {
+			if now != exitBad || !strings.Contains(out, " should start, but ") || !strings.Contains(out, "accepted") {
 				t.Errorf("%s: after a loss, verify says %s", s.Title, out)
 			}
 			now = exitGood
@@ -99,7 +99,7 @@ func TestFixNamesUnsolvedLoss(t *testing.T) {
 			delete(n.Files, "dra_manager_state")
 		}}.Tree(t, runCkpt)
 		code, out, errs := run(0, nil, "fix", "--yes", flag, "--root", dir)
-		plan, result, _ := strings.Cut(out, " will start, but ")
+		plan, result, _ := strings.Cut(out, " should start, but ")
 		if code != exitBad || !regexp.MustCompile(`cost +once it starts, .*dra_manager_state`).MatchString(plan) || !strings.Contains(result, "dra_manager_state") {
 			t.Errorf("%s: exit code %d: %s%s", flag, code, out, errs)
 		}

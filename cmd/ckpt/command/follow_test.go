@@ -174,24 +174,24 @@ func TestDrainLeavesDaemonSets(t *testing.T) {
 // kubectl refuses to drain a pod without a controller, deletes it for good, and cannot restart a static pod.
 func TestKubectlCommandsFitThePods(t *testing.T) {
 	const drain, owned = "kubectl drain node-07 --ignore-daemonsets --delete-emptydir-data", `"ownerReferences":[{"kind":"StatefulSet","controller":true}],`
-	const cost, risk = "  cost   kubectl deletes prod/cache-0 for good: it has no controller\n", "  note   a deleted pod comes back only if it has a controller\n"
+	const cost, risk = "  impact  kubectl deletes prod/cache-0 for good: it has no controller\n", "  note   a deleted pod comes back only if it has a controller\n"
 	const deletes = "  then   kubectl delete pod -n prod cache-0 upf-0\n"
 	for _, test := range []struct {
 		title, name, metadata string // of the first pod; no metadata: no specs
 		drains                bool
 		want, not             string
 	}{
-		{"drain without specs", "prod_cache-0", "", true, drain + "\n", "cost"},
-		{"drain with controllers", "prod_cache-0", owned, true, drain + "\n", "cost"},
-		{"drain of a bare pod", "prod_cache-0", " ", true, cost + "  fix    " + drain + " --force\n", risk},
-		{"restart without specs", "prod_cache-0", "", false, deletes + risk, "cost"},
+		{"drain without specs", "prod_cache-0", "", true, drain + "\n", "impact"},
+		{"drain with controllers", "prod_cache-0", owned, true, drain + "\n", "impact"},
+		{"drain of a bare pod", "prod_cache-0", " ", true, cost + "  fix     " + drain + " --force\n", risk},
+		{"restart without specs", "prod_cache-0", "", false, deletes + risk, "impact"},
 		{"restart with a controller", "prod_cache-0", owned, false, deletes, "for good"},
-		{"restart of a bare pod", "prod_cache-0", " ", false, cost + "  fix    start the kubelet\n" + deletes, "--force"},
-		{"two namespaces", "dev_cache-0", "", false, "-n dev cache-0\n  then   kubectl delete pod -n prod upf-0\n", "cost"},
+		{"restart of a bare pod", "prod_cache-0", " ", false, cost + "  fix     start the kubelet\n  then    kubectl delete pod -n prod cache-0 upf-0\n", "--force"},
+		{"two namespaces", "dev_cache-0", "", false, "-n dev cache-0\n  then   kubectl delete pod -n prod upf-0\n", "impact"},
 		{"a name that is a flag", "prod_--all", "", false, "-n prod upf-0\n  then   restart " + fakenode.CachePod, " --all"},
 		{"a namespace that is a flag", "--all_cache-0", "", false, "-n prod upf-0\n  then   restart " + fakenode.CachePod, " --all"},
 		{"a static pod", "prod_cache-0", `"annotations":{"kubernetes.io/config.hash":"` + fakenode.CachePod + `"},`, false,
-			"-n prod upf-0\n  then   move the manifest of prod/cache-0 out of the staticPodPath, and back once the pod has stopped\n", "cost"},
+			"-n prod upf-0\n  then   move the manifest of prod/cache-0 out of the staticPodPath, and back once the pod has stopped\n", "impact"},
 	} {
 		n := newFakeNode(t)
 		n.Pods[fakenode.CachePod] = test.name
@@ -221,8 +221,8 @@ func TestDrainIsForcedOnlyByListedPods(t *testing.T) {
 	const trial = "../../../testdata/trials/5-009-3/"
 	for flags, want := range map[string]string{
 		"": "exclusive CPUs\n  fix    kubectl drain node-4 --ignore-daemonsets --delete-emptydir-data\n",
-		"--pods " + trial + "pods.json": "  cost   kubectl deletes node-4/deferred-3a and node-4/init-0 for good: they have no controller\n" +
-			"  fix    kubectl drain node-4 --ignore-daemonsets --delete-emptydir-data --force\n",
+		"--pods " + trial + "pods.json": "  impact  kubectl deletes node-4/deferred-3a and node-4/init-0 for good: they have no controller\n" +
+			"  fix     kubectl drain node-4 --ignore-daemonsets --delete-emptydir-data --force\n",
 	} {
 		if _, out, _ := runCkpt(strings.Fields("verify " + trial + "node.tar.gz --set cpuManagerPolicy=none " + flags)...); !strings.Contains(out, want) {
 			t.Errorf("verify %s says\n%swant\n%s", flags, out, want)
@@ -233,9 +233,9 @@ func TestDrainIsForcedOnlyByListedPods(t *testing.T) {
 // Without the list of pods, ckpt fix refuses to rebuild this real node's file.
 func TestFixOnTheNodeKeepsThePodList(t *testing.T) {
 	const trial = "../../../testdata/trials/5-005-3/"
-	const withList = "  fix    on the node: kubectl get pods -A --field-selector spec.nodeName=node-4 -o json | sudo ckpt fix --pods -\n"
+	const withList = "    on the node: kubectl get pods -A --field-selector spec.nodeName=node-4 -o json | sudo ckpt fix --pods -\n"
 	for flags, want := range map[string]string{
-		"":                              withList + "  note   the list of pods may avoid that cost; to accept it instead: on the node: sudo ckpt fix --allow-loss\n",
+		"":                              withList + "  note    the list of pods may avoid that cost; to accept it instead: on the node: sudo ckpt fix --allow-loss\n",
 		"--pods " + trial + "pods.json": withList,
 	} {
 		if _, out, _ := runCkpt(strings.Fields("verify " + trial + "node.tar.gz " + flags)...); !strings.HasSuffix(out, want) {

@@ -52,8 +52,8 @@ func TestHowTheKubeletIsLaunched(t *testing.T) {
 	}{
 		"masked":                    {map[string]string{"etc/systemd/system/kubelet.service": ""}, nil, 1, "sudo systemctl unmask kubelet.service"},
 		"deletes a good file":       {deletes, nil, 1, "ExecStartPre in /" + dropIn + " deletes cpu_manager_state"},
-		"deletes an empty file":     {deletes, func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = nil }, 1, "will start, but prod/cache-0"},
-		"deletes an old policy":     {deletes, toNone, 1, "will start, but prod/cache-0"},
+		"deletes an empty file":     {deletes, func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = nil }, 1, "should start, but prod/cache-0"},
+		"deletes an old policy":     {deletes, toNone, 1, "should start, but prod/cache-0"},
 		"may delete a good file":    {mayDelete, nil, 3, "may delete cpu_manager_state"},
 		"may delete a refused file": {mayDelete, toNone, 3, "may delete that first"},
 		"Talos with another policy": {map[string]string{"etc/os-release": "ID=talos", "etc/kubernetes/kubelet.yaml": noPolicy + "cpuManagerPolicy: none",

@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -92,6 +93,9 @@ func TestSameNodeSameAnswer(t *testing.T) {
 		}
 	})
 }
+
+// saysItStarts matches the first line of an answer by which the kubelet starts.
+var saysItStarts = regexp.MustCompile(` (will|should) start`)
 
 // agrees reports whether an output has an outcome, and the sentence where it has one.
 func agrees(t *testing.T, form, out string, want assess.Outcome, sentence string) bool {
@@ -235,13 +239,14 @@ func TestCertainComesFirst(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if code, out, errs := run(0, nil, "verify", "--root", dir); code != exitBad || !strings.Contains(firstLine(out), file+" is corrupt") {
+		code, out, errs := run(0, nil, "verify", "--root", dir)
+		if code != exitBad || !strings.Contains(firstLine(out), " will not start") || !strings.Contains(out, file+" is corrupt") {
 			t.Errorf("exit code %d: %s%s", code, out, errs)
 		}
 		if err := os.RemoveAll(filepath.Join(dir, "var/lib/kubelet/config.yaml")); err != nil {
 			t.Fatal(err)
 		}
-		_, out, errs := run(0, nil, "fix", "--yes", "--root", dir)
+		_, out, errs = run(0, nil, "fix", "--yes", "--root", dir)
 		if now, _ := os.ReadFile(filepath.Join(dir, "var/lib/kubelet", file)); !bytes.Equal(now, good) {
 			t.Errorf("%s was not restored: %s%s", file, out, errs)
 		}

@@ -104,7 +104,15 @@ func libraryAgrees(t *testing.T, path string, o preflight.Options) {
 		}
 	}
 	stops := slices.ContainsFunc(got.Causes, func(c preflight.Cause) bool { return c.Stops })
-	if d := cmp.Diff(said.Answers[0].Answer, got.Summary) + cmp.Diff(want, got.Actions); d != "" || stops != strings.Contains(got.Summary, "will not start") {
+	// The summary also has the reasons that the command gives rows of their own.
+	if d := cmp.Diff(verdictOf(said.Answers[0].Answer), verdictOf(got.Summary)) + cmp.Diff(want, got.Actions); d != "" || stops != strings.Contains(got.Summary, "will not start") {
 		t.Errorf("Verify returns %+v, want what the command says (-command +Verify):\n%s", got, d)
 	}
+}
+
+// verdictOf returns the first line of an answer without its reasons.
+func verdictOf(line string) string {
+	line, _, _ = strings.Cut(line, ": ")
+	line, _, _ = strings.Cut(line, ", but ")
+	return strings.TrimSuffix(line, ".")
 }

@@ -80,7 +80,7 @@ func TestLossesThatNoFileShows(t *testing.T) {
 		{fakenode.Situation{Title: "policy off, containers unknown", Make: func(n *fakenode.Node) {
 			fakenode.WithoutPolicy(fakenode.CPUFile, false)(n)
 			maps.DeleteFunc(n.Others, func(name, _ string) bool { return strings.HasPrefix(name, "run/containers") })
-		}}, exitUndecided, "whether pods keep what they hold is unknown"},
+		}}, exitUndecided, "it is unknown whether pods keep"},
 		{fakenode.Situation{Title: "pod-level resources, back to 1.33", Make: withPodLevel, Args: "--kubelet 1.33"}, exitBad, "PodLevelResources in allocated_pods_state"},
 		{fakenode.Situation{Title: "pod-level resources, back to 1.32", Make: withPodLevel, Args: "--kubelet 1.32"}, exitBad, "ignores the pod-level resources of prod/dpdk-7x"},
 		{fakenode.Situation{Title: "pod-level resources, back to 1.31", Make: withPodLevel, Args: "--kubelet 1.31"}, exitBad, "ignores the pod-level resources of prod/dpdk-7x"},
@@ -100,7 +100,7 @@ func TestLossesThatNoFileShows(t *testing.T) {
 		t.Run(test.Title, func(t *testing.T) {
 			t.Parallel()
 			code, out, errs := run(0, nil, test.CommandLine(test.Tree(t, runCkpt), "verify")...)
-			if code != test.code || !strings.Contains(out, test.want) || strings.Contains(out, "\n  cost ") {
+			if code != test.code || !strings.Contains(out, test.want) || strings.Contains(out, "\n  impact ") {
 				t.Errorf("exit code %d, want %d and %q:\n%s%s", code, test.code, test.want, out, errs)
 			}
 		})

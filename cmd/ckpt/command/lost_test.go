@@ -15,7 +15,7 @@ func TestDeviceFileIsMissing(t *testing.T) {
 		code         int
 	}{
 		{"gpu.sock", "may give devices that are in use to other pods", 1},
-		{"kubelet.sock", "all pods keep what they hold", 0},
+		{"kubelet.sock", "pods keep their CPUs, memory and devices.", 0},
 		{"", "which may be devices", 3},
 	} {
 		n := fakenode.New(t, runCkpt)

@@ -189,8 +189,8 @@ func TestAdviceNamesDoubtsAfterBoot(t *testing.T) {
 	n.Write(dir)
 	for _, release := range []string{"1.37", "1.36"} { // its own, and another
 		_, out, _ := run(0, nil, "verify", dir, "--kubelet", release)
-		if !strings.Contains(out, "\n  cost ") || !strings.Contains(out, "prod/cache-0") || strings.Contains(out, "--allow-loss") {
-			t.Errorf("want a plain fix, and a cost line for the pod whose requests are unknown:\n%s", out)
+		if !strings.Contains(out, "\n  impact ") || !strings.Contains(out, "prod/cache-0") || strings.Contains(out, "--allow-loss") {
+			t.Errorf("want a plain fix, and an impact row for the pod whose requests are unknown:\n%s", out)
 		}
 	}
 }

@@ -16,7 +16,7 @@ func TestAnswerSaysWhatWasNotSimulated(t *testing.T) {
 		code int
 		says string
 	}{
-		{"--set staticPodPath=/nope", exitUndecided, "does not simulate staticPodPath, which can stop static pods."},
+		{"--set staticPodPath=/nope", exitUndecided, "does not simulate staticPodPath, which can stop static pods\n"},
 		{"--set container-runtime-endpoint=unix:///nope", exitUndecided, "container runtime"},
 		{"--gates EventedPLEG=true", exitUndecided, "featureGates.EventedPLEG"},
 		{"--set eventBurst=7", exitGood, "will start with eventBurst=7"},

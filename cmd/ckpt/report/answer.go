@@ -12,12 +12,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// Outcome says whether the kubelet will start and running pods keep what they hold.
+// Outcome says whether the kubelet will start and running pods keep their assignments.
 type Outcome int
 
 // The outcomes; a command ends with the same numbers.
 const (
-	Good    = Outcome(assess.Good) // it starts, and pods keep what they hold
+	Good    = Outcome(assess.Good) // it starts, and pods keep their assignments
 	Bad     = Outcome(assess.Bad)
 	Unknown = Outcome(assess.Unknown)
 )
@@ -34,6 +34,7 @@ type Told struct {
 	Sentence string
 	Rows     []page.Row
 
+	oneLine   string // Sentence with all reasons; "": the caller has made this Told
 	causes    []string
 	notes     int // how many of the last Rows are notes
 	group     int // the same for answers that are told as one; 0: the caller has made this Told
@@ -47,15 +48,15 @@ func (t Told) isLike(other Told) bool {
 	return t.group == other.group && t.Outcome == other.Outcome && t.Sentence == other.Sentence && sameRows
 }
 
-// toldOf puts the answer for one release into words: its sentence, and rows labelled cause, cost, fix, then, next and
-// note.
+// toldOf puts the answer for one release into words: its sentence, and rows labelled cause, impact, fix, then, next
+// and note.
 func toldOf(a *assess.Answer) Told {
 	t := Told{Outcome: Outcome(a.Outcome), Stops: a.Stops, Unseen: a.Gap != nil && a.Gap.Part == gap.Machine,
 		Release: a.Release, Problems: a.Clauses, Fix: a.Fix, Sentence: a.Sentence,
-		causes: a.Causes, withSpecs: a.WithSpecs, undecided: a.Start.Undecided != ""}
+		oneLine: a.SentenceWithReasons, causes: a.Causes, withSpecs: a.WithSpecs, undecided: a.Start.Undecided != ""}
 	var rows output.Rows
 	rows.Add("cause", a.Causes...)
-	rows.Add("cost", a.Costs...)
+	rows.Add("impact", a.Costs...)
 	first := min(len(a.Fix), 1)
 	rows.Add("fix", a.Fix[:first]...)
 	rows.Add("then", a.Fix[first:]...)

@@ -296,6 +296,9 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 		p.Answer(page.Good, "Done.", rows...)
 	default:
 		t := decidingGroupOf(node.After)
+		if f.Running {
+			t.Sentence = node.After.Main.SentenceAfterStart
+		}
 		writeGroup(p, t, append(t.Rows, rows...))
 	}
 	return writePage(w, p)

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"io"
 	"slices"
 	"strconv"
@@ -51,7 +52,7 @@ func WriteNode(w io.Writer, form Format, a NodeAnswer, o Options) error {
 		return err
 	case Prom:
 		good := newGaugeFamily("ckpt_kubelet_good",
-			"Whether a kubelet will start and running pods keep what they hold. The installed release has current=true.")
+			"Whether a kubelet will start and running pods keep their assignments. The installed release has current=true.")
 		for _, t := range a.Told {
 			if t.Outcome != Unknown {
 				good.addBool(t.Outcome == Good, "release", t.Release, "current", strconv.FormatBool(t.Release == a.Node.Kubelet.Release))
@@ -163,9 +164,11 @@ func (a *NodeAnswer) Line() string {
 	case j.Stops:
 		predicate = " will not start"
 	case !a.onlyWarns(): // "LOSS: kubelet will start" would read as cause and effect
-		return j.subject + strings.TrimSuffix(j.Sentence, ".")
+		return j.subject + strings.TrimSuffix(cmp.Or(j.oneLine, j.Sentence), ".")
 	case j.undecided:
 		predicate = " may start"
+	case a.result.Main.Basis == assess.BySimulation:
+		predicate = " should start"
 	}
 	return strings.Join(j.Problems, ", and ") + ": " + j.subject + predicate
 }
@@ -193,7 +196,7 @@ type gapObject struct {
 // answerJSON is the JSON of one release's answer in words.
 type answerJSON struct {
 	Release string          `json:"release"`
-	Good    bool            `json:"good"` // it starts, and pods keep what they hold
+	Good    bool            `json:"good"` // it starts, and pods keep their assignments
 	Answer  string          `json:"answer"`
 	Causes  []string        `json:"causes"`
 	Fix     []string        `json:"fix"` // in order
@@ -203,6 +206,8 @@ type answerJSON struct {
 	Simulated bool `json:"simulated,omitempty"`
 	// UncheckedSettings are those of --set and --gates that were not simulated.
 	UncheckedSettings []string `json:"uncheckedSettings,omitempty"`
+	// Basis is the evidence that the kubelet starts.
+	Basis assess.Basis `json:"basis,omitempty"`
 }
 
 // jsonObject returns the JSON form of the answer. It has the content of each state file if o.Content is set.
@@ -226,7 +231,7 @@ func (a *NodeAnswer) jsonObject(o Options) nodeObject {
 		if a.result != nil {
 			answer := &a.result.Answers[i]
 			s.Actions, s.Costs, s.Simulated = notNil(answer.Actions), answer.Costs, answer.Simulated
-			s.UncheckedSettings = answer.UncheckedSettings
+			s.UncheckedSettings, s.Basis = answer.UncheckedSettings, answer.Basis
 		}
 		obj.Answers = append(obj.Answers, s)
 	}

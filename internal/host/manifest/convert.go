@@ -44,6 +44,8 @@ func storeFacts(v Facts) storedFacts {
 		ChangedBinary: v.Since.Binary,
 		ListedPods:    format.List(v.ListedPods, storeSpec),
 		DeviceNodes:   v.DeviceNodes,
+
+		StartedAsConfigured: v.StartedAsConfigured,
 	}
 }
 
@@ -64,6 +66,8 @@ func loadFacts(s storedFacts) Facts {
 		Since:         startup.Changes{Config: s.ChangedConfig, Binary: s.ChangedBinary},
 		ListedPods:    format.List(s.ListedPods, loadSpec),
 		DeviceNodes:   s.DeviceNodes,
+
+		StartedAsConfigured: s.StartedAsConfigured,
 	}
 }
 

@@ -26,8 +26,8 @@ import (
 )
 
 const (
-	// currentFormat adds to formats 1 and 2 only facts whose zero value means "unknown".
-	currentFormat = 3
+	// currentFormat adds to formats 1 to 3 only facts whose zero value means "unknown".
+	currentFormat = 4
 	// maxValues bounds memory: an empty object of three bytes decodes into hundreds.
 	maxValues = 400_000
 	// maxCPUs does so for cpusets, where a range of six bytes stands for thousands.
@@ -61,6 +61,8 @@ type Facts struct {
 	StaticPods    inventory.StaticPods
 	// ListedPods are the node's part of a list of pods; nil: none was given.
 	ListedPods []inventory.Spec
+
+	StartedAsConfigured bool
 }
 
 // Encode returns m in the current format.

@@ -46,6 +46,9 @@ type storedFacts struct {
 	ManifestDir   inventory.ManifestDir `json:"manifestDir,omitzero"`
 	ChangedConfig []string              `json:"changedConfig,omitzero"`
 	ChangedBinary bool                  `json:"changedBinary,omitzero"`
+
+	// From format 4 on.
+	StartedAsConfigured bool `json:"startedAsConfigured,omitzero"`
 }
 
 type storedIndex struct {

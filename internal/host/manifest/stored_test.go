@@ -132,7 +132,7 @@ func format2Content() Manifest {
 	return m
 }
 
-// format3File has the fields that format 3 adds. Once that is released, never write it again.
+// format3File was written by the code of 250bc055; never write it again.
 const format3File = "testdata/format-3.json"
 
 // format3Content is what format3File means.
@@ -154,8 +154,20 @@ func format3Content() Manifest {
 	return m
 }
 
+// format4File has the fields that format 4 adds. Once that is released, never write it again.
+const format4File = "testdata/format-4.json"
+
+// format4Content is what format4File means.
+func format4Content() Manifest {
+	m := format3Content()
+	m.Facts.StartedAsConfigured = true
+	return m
+}
+
 func TestFormatsOpenWhole(t *testing.T) {
-	for file, want := range map[string]Manifest{format1File: format1Content(), format2File: format2Content(), format3File: format3Content()} {
+	for file, want := range map[string]Manifest{
+		format1File: format1Content(), format2File: format2Content(), format3File: format3Content(), format4File: format4Content(),
+	} {
 		frozen, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -170,17 +182,17 @@ func TestFormatsOpenWhole(t *testing.T) {
 	}
 }
 
-func TestEncodeWritesFormat3(t *testing.T) {
-	frozen, err := os.ReadFile(format3File)
+func TestEncodeWritesFormat4(t *testing.T) {
+	frozen, err := os.ReadFile(format4File)
 	if err != nil {
 		t.Fatal(err)
 	}
-	written, err := Encode(format3Content())
+	written, err := Encode(format4Content())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(string(frozen), string(written)); diff != "" {
-		t.Errorf("%s is written differently (-want +got):\n%s", format3File, diff)
+		t.Errorf("%s is written differently (-want +got):\n%s", format4File, diff)
 	}
 }
 

@@ -83,7 +83,7 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 	switch {
 	case installed.Main.Stops, installed.SparesRunningPods(), lossAccepted: // a start needs no warning
 	case installed.Main.Outcome == assess.Bad:
-		p.Harm = errors.New("it" + strings.TrimSuffix(installed.Main.Sentence, "."))
+		p.Harm = errors.New("it" + strings.TrimSuffix(installed.Main.SentenceWithReasons, "."))
 	case p.Busy != nil:
 		p.Harm = errUnchecked
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Outcome says whether the kubelet will start and running pods keep what they hold. Its values are the command's exit
-// codes.
+// Outcome says whether the kubelet will start and running pods keep their assignments. Its values are the command's
+// exit codes.
 type Outcome int
 
 // The outcomes.
@@ -40,6 +40,8 @@ type Answer struct {
 	Start   startup.Result
 	Outcome Outcome
 	Stops   bool // the kubelet does not start
+	// Basis is the evidence that the kubelet starts. It is empty if the kubelet does not start, or if that is unknown.
+	Basis Basis
 	// Problems make the outcome bad. Some show only once others are solved.
 	Problems []Problem
 	// Actions solve them, in this order.
@@ -72,7 +74,11 @@ func AnswerFor(s *Scenario) Answer {
 	case a.Gap != nil:
 		a.Outcome = Unknown
 	}
-	a.Wording = answerer{ch}.wordAnswer(&a)
+	an := answerer{ch}
+	if a.Start.Starts && !a.Stops {
+		a.Basis = an.basis()
+	}
+	a.Wording = an.wordAnswer(&a)
 	return a
 }
 

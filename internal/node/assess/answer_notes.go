@@ -80,14 +80,6 @@ func (an answerer) restartNotes() (notes []string) {
 	return notes
 }
 
-// editNote says that settings which ckpt does not simulate may have changed; "" if nothing has.
-func editNote(since startup.Changes) string {
-	if since.Config == nil {
-		return ""
-	}
-	return words.And(since.Config...) + " changed after the kubelet's last start; settings that ckpt does not simulate were not checked"
-}
-
 // adviseOnSpecs adds advice on --pods to w, the wording of the answer a. If the specs of pods could settle an unknown
 // answer, it gives the command that supplies them. If a list of pods was given but is too large or incomplete, it says
 // so.

@@ -44,7 +44,9 @@ func (an answerer) qualifyByOutage(a *Answer) {
 		a.Notes = append(a.Notes, "to see why it has failed: "+readLog)
 		return
 	}
-	a.Sentence, a.Next = " is not running: "+why+".", readLog
+	a.Sentence = " is not running: " + why + "."
+	a.SentenceWithReasons, a.SentenceAfterStart = a.Sentence, a.Sentence
+	a.Causes, a.Next = nil, readLog
 }
 
 // qualifyBySettings adds to the answer a those changes of --set and --gates that can stop the kubelet or pods in a way
@@ -87,12 +89,13 @@ func (an answerer) withdrawAllClear(a *Answer, why, next string) {
 	a.Outcome, a.Simulated = Worse(a.Outcome, Unknown), false
 	if !a.Stops {
 		a.Start.Starts, a.Start.Undecided = false, why
+		a.Basis = ""
 	}
 	a.Wording = an.wordAnswer(a)
 	if was.Gap != nil {
 		a.Notes = addOnce(a.Notes, uncheckedNote(was.Gap))
 	}
 	if was.Outcome == Good {
-		a.Notes = addOnce(a.Notes, "all that ckpt checks is in order")
+		a.Notes = addOnce(a.Notes, "everything that ckpt checks is in order")
 	}
 }

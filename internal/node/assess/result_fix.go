@@ -76,7 +76,7 @@ func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	a := after.Main
 	onlyAcceptedLosses := plan.Lossy() && !a.Stops && a.Start.Starts && len(f.unsolvedProblems()) == 0
 	if onlyAcceptedLosses {
-		*a = Answer{Release: a.Release, Start: a.Start, Wording: a.Wording, scenario: a.scenario}
+		*a = Answer{Release: a.Release, Start: a.Start, Basis: a.Basis, Wording: a.Wording, scenario: a.scenario}
 		f.After.Outcome, f.After.Warnings = Good, nil
 	}
 	return f, nil

@@ -89,6 +89,14 @@ func UncheckedGates(release string, gates map[string]bool) (all []Unchecked) {
 	return all
 }
 
+// IsSimulated reports whether ckpt simulates all that a setting, given as FIELD=VALUE, can do to a kubelet's start.
+// That is not so for feature gates, most of which are only checked by name.
+func IsSimulated(setting string) bool {
+	name, _, _ := strings.Cut(setting, "=")
+	field, class := lookUpSetting(name)
+	return class == Modelled && field != "featureGates"
+}
+
 // lookUpSetting returns the class of a setting and the field that it sets. name is a flag without dashes, a field, or a
 // key such as "systemReserved.cpu". field is "" for a flag whose field does not matter, and both are empty for an
 // unknown name.

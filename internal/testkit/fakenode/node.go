@@ -165,7 +165,9 @@ func (n *Node) Fix(args ...string) {
 	dir := n.T.TempDir()
 	n.Write(dir)
 	code, out, errs := n.ckpt(append([]string{"fix", "--root", dir, "--yes"}, args...)...)
-	if last := out[strings.LastIndex(out, "\nkubelet ")+1:]; code != 0 && !strings.Contains(last, " will start, but ") {
+	last := out[strings.LastIndex(out, "\nkubelet ")+1:]
+	startsWithLoss := strings.Contains(last, " will start, but ") || strings.Contains(last, " should start, but ")
+	if code != 0 && (code != 1 || !startsWithLoss) {
 		n.T.Errorf("ckpt fix %s: exit code %d: %s%s", args, code, out, errs)
 	}
 	for _, name := range []string{CPUFile, MemoryFile, DeviceFile, AllocatedFile, "dra_manager_state", rewrite.Log} {

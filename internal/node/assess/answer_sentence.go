@@ -1,0 +1,181 @@
+package assess
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/text/words"
+)
+
+// sentence returns the first line of the answer a without its subject, such as " will start.". The basis decides how
+// firmly it says that the kubelet starts.
+func (an answerer) sentence(a *Answer, basis Basis) string {
+	switch {
+	case a.Outcome == Good:
+		return an.goodSentence(basis)
+	case a.Outcome == Unknown:
+		return an.unknownSentence(a.Gap, basis)
+	}
+	reasons := mainReasons(a)
+	if len(reasons) > 1 {
+		return an.badSentence(a, basis, summaryOf(reasons))
+	}
+	return an.badSentence(a, basis, joinHeadlines(reasons))
+}
+
+// goodSentence returns the first line of a good answer.
+func (an answerer) goodSentence(basis Basis) string {
+	n, with := an.Node, an.withSettings()
+	switch {
+	case an.File != "" && n.Only == "" && !an.Start.Reads(an.File):
+		return " does not read " + an.File + with + "."
+	case an.File != "":
+		return " will accept " + an.File + with + "."
+	case n.Only != "":
+		return an.starts(basis) + ". Nothing else was checked."
+	}
+	starts := " will start" + with
+	if basis == BySimulation {
+		starts += ", judging by its state files and resource settings"
+	}
+	switch {
+	case len(n.Files) == 0 && !n.HadPods && !n.Running.Idle():
+		return " will start" + with + ", judging by its resource settings. It has no state files yet."
+	case !an.hasComparedAssignments():
+		return starts + "."
+	case basis == BySimulation:
+		return starts + ". Running pods keep their CPUs, memory and devices."
+	}
+	return starts + ", and running pods keep their CPUs, memory and devices."
+}
+
+// hasComparedAssignments reports whether the state files have assignments, and the running containers were seen to
+// match them.
+func (an answerer) hasComparedAssignments() bool {
+	return an.Node.Running.HasRunningPods() && hasAssignments(an.Node) && !an.mismatched
+}
+
+// unknownSentence returns the first line of an answer that is unknown because of the gap g. It says what is unknown,
+// and leaves the reason to a row.
+func (an answerer) unknownSentence(g *gap.Gap, basis Basis) string {
+	with := an.withSettings()
+	switch g.Part {
+	case gap.Machine, gap.Memory:
+		return " will accept these files" + with + ", but it is unknown whether they fit the machine."
+	case gap.Pods, gap.Runtime, gap.Admission:
+		return an.starts(basis) + ", but it is unknown whether pods keep their CPUs, memory and devices."
+	case gap.Config:
+		return " cannot be judged" + with + ", because its configuration is unknown."
+	case gap.Cores:
+		return " cannot be judged" + with + ", because the CPU topology is unknown."
+	case gap.StateFile:
+		return " cannot be judged" + with + ", because not all of its state files were read."
+	}
+	return " cannot be judged" + with + "."
+}
+
+// badSentence returns the first line of a bad answer with the given reason.
+func (an answerer) badSentence(a *Answer, basis Basis, reason string) string {
+	switch {
+	case a.Stops:
+		return " will not start" + an.withSettings() + ": " + reason + "."
+	case a.Start.Undecided != "":
+		return " may " + an.startVerb() + an.withSettings() + ", but " + reason + "."
+	}
+	return an.starts(basis) + ", but " + reason + "."
+}
+
+// starts returns " will start" for a first line that goes on to another matter. Such a line has no room to name its
+// basis, so it says " should start" if there is only the simulation to go by.
+func (an answerer) starts(basis Basis) string {
+	if basis == BySimulation && an.Node.Only == "" {
+		return " should start" + an.withSettings()
+	}
+	return " will " + an.startVerb() + an.withSettings()
+}
+
+// startVerb returns "start" or, if only one manager was simulated, for example "start its CPU manager".
+func (an answerer) startVerb() string {
+	switch an.Node.Only {
+	case kubelet.CPU:
+		return "start its CPU manager"
+	case kubelet.Memory:
+		return "start its memory manager"
+	}
+	return "start"
+}
+
+// maxQuotedSettings is the length up to which a first line repeats the --set changes.
+const maxQuotedSettings = 50
+
+// withSettings names the --set changes for a first line, as in " with maxPods=50". It is "" without any.
+func (an answerer) withSettings() string {
+	quoted := strings.Join(an.Settings, " ")
+	switch {
+	case len(an.Settings) == 0:
+		return ""
+	case len(quoted) > maxQuotedSettings, strings.Contains(quoted, ":"):
+		return " with " + words.Plural(len(an.Settings), "this setting", "these settings")
+	}
+	return " with " + quoted
+}
+
+// mainReasons returns the problems that the first line of a bad answer is about, one for each headline. These are the
+// problems that stop the kubelet or, if it starts, those that harm pods.
+func mainReasons(a *Answer) (reasons []Problem) {
+	seen := map[string]bool{}
+	for _, p := range mergeGateProblems(a.Problems) {
+		if p.Stops == a.Stops && p.headline != "" && !seen[p.headline] {
+			seen[p.headline] = true
+			reasons = append(reasons, p)
+		}
+	}
+	return reasons
+}
+
+func joinHeadlines(problems []Problem) string {
+	var headlines []string
+	for _, p := range problems {
+		headlines = append(headlines, p.headline)
+	}
+	return strings.Join(headlines, ", and ")
+}
+
+// summaryOf returns one clause that stands for several reasons.
+func summaryOf(reasons []Problem) string {
+	if !reasons[0].Stops {
+		return "pods are at risk for " + words.Count(len(reasons), "reason", "reasons")
+	}
+	var subjects []string
+	for _, p := range reasons {
+		subjects = addOnce(subjects, subjectOf(p))
+	}
+	switch {
+	case areAll(reasons, finding.CPUsChanged, finding.MemoryChanged):
+		return "the machine has changed"
+	case areAll(reasons, finding.PolicyChanged, finding.ReservedCPUs, finding.ReservedMemory):
+		return "its state files were written for other settings"
+	}
+	return "there are problems with " + words.And(subjects...)
+}
+
+// areAll reports whether each of the problems is one of the findings.
+func areAll(problems []Problem, findings ...finding.Row) bool {
+	return !slices.ContainsFunc(problems, func(p Problem) bool { return !isOneOf(p.Problem, findings...) })
+}
+
+// subjectOf returns the part of the node that a problem which stops the kubelet is about.
+func subjectOf(p Problem) string {
+	switch {
+	case isOneOf(p.Problem, finding.CPUsChanged, finding.MemoryChanged, finding.NoCPUs):
+		return "the machine"
+	case isOneOf(p.Problem, finding.ServiceMasked):
+		return "its service"
+	case isOneOf(p.Problem, finding.PolicyChanged, finding.ReservedCPUs, finding.ReservedMemory), kubelet.KindOfName(p.File) == "":
+		return "its settings"
+	}
+	return "its state files"
+}
