@@ -211,7 +211,8 @@ func (s *State[T]) noteFile(file []byte) {
 	}
 }
 
-// Delete removes the file, unless it is of a newer release. That there is none is no error.
+// Delete removes the file, unless a newer release wrote it. A missing file is not an error.
+// Delete also works on a disk on which no file can be created; see docs/durability.md.
 func (s *State[T]) Delete(ctx context.Context) error {
 	return s.wrapError("delete", s.write(ctx, func(old []byte) (now content, err error) {
 		if _, _, err := s.read(old); errors.Is(err, ErrNewer) {
@@ -220,6 +221,13 @@ func (s *State[T]) Delete(ctx context.Context) error {
 		return content{known: true, reported: true}, nil
 	}))
 }
+
+// removalRequest asks filestore.Store.Update to remove the file, even if the disk has no room for a
+// lock file. The store recognizes it by the method RequestsRemoval.
+type removalRequest struct{}
+
+func (removalRequest) Error() string    { return "the file is to be removed" }
+func (removalRequest) RequestsRemoval() {}
 
 // write changes the file, and keeps what is remembered of it in step.
 func (s *State[T]) write(ctx context.Context, change func(old []byte) (content, error)) error {
@@ -235,7 +243,10 @@ func (s *State[T]) write(ctx context.Context, change func(old []byte) (content, 
 		s.pending++
 		turn, before, s.last = s.begun, old, now
 		s.mu.Unlock()
-		if now.file != nil && bytes.Equal(now.file, old) {
+		if now.file == nil {
+			return nil, removalRequest{}
+		}
+		if bytes.Equal(now.file, old) {
 			return nil, filestore.ErrUnchanged
 		}
 		return now.file, nil

@@ -44,9 +44,7 @@ func (s *Store) delete(ctx context.Context, key string) (err error) {
 	return s.removeIfRegular(key)
 }
 
-// deleteWithoutLockFile is for a directory in which no lock file can be created. Nobody held
-// the lock a moment ago, but an Update may take it now, read the value and write it back. Such
-// an Update either still has its lock file afterwards, or has already written the key.
+// deleteWithoutLockFile is Delete for a directory in which no lock file can be created.
 func (s *Store) deleteWithoutLockFile(ctx context.Context, key string) error {
 	ctx, cancel := withPatience(ctx)
 	defer cancel()
@@ -55,6 +53,13 @@ func (s *Store) deleteWithoutLockFile(ctx context.Context, key string) error {
 		return err
 	}
 	defer unlockDir()
+	return s.removeWithoutLockFile(key)
+}
+
+// removeWithoutLockFile removes a key whose lock nobody held a moment ago. An Update may take the
+// lock now, read the value and write it back. Such an Update either still has its lock file
+// afterwards, or has already written the key.
+func (s *Store) removeWithoutLockFile(key string) error {
 	if err := s.removeIfRegular(key); err != nil {
 		return err
 	}
@@ -97,9 +102,16 @@ func (s *Store) Update(ctx context.Context, key string, change func(old []byte) 
 	if refused == ErrUnchanged {
 		refused = nil
 		if noLockFile != nil {
-			return s.keepWithoutLockFile(key, noLockFile)
+			return s.keepWithoutLockFile(key, old, noLockFile)
 		}
 		return s.keep(key)
+	}
+	if _, ok := refused.(removalRequest); ok {
+		refused = nil
+		if noLockFile != nil {
+			return s.removeIfUnchanged(ctx, key, old, noLockFile)
+		}
+		return s.durably(key, s.remove)
 	}
 	if err := cmp.Or(refused, noLockFile); err != nil {
 		return err

@@ -1,0 +1,100 @@
+package filestore
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io/fs"
+	"runtime"
+)
+
+// This file has what Update can still do on a disk that has no room for a lock file. Where that is
+// not enough, the functions return noLockFile, the error that says why there is no lock file.
+
+// A removalRequest is an error with which the function of an Update asks to remove the value.
+// Unlike a nil value, it is also granted without a lock file, when other processes cannot be kept
+// out completely. It is not part of the API: only checkpoint.State.Delete uses it.
+type removalRequest interface{ RequestsRemoval() }
+
+// canLockValue reports whether key has no lock file, and either a regular file or none. On Windows,
+// a locked file cannot be read.
+func (s *Store) canLockValue(key string) bool {
+	_, err := s.statRegular(s.Path(key))
+	regularOrMissing := err == nil || err == ErrKeyNotFound
+	return regularOrMissing && s.isMissing(s.helperPath(key, "lck")) && runtime.GOOS != "windows"
+}
+
+// lockValue locks the file of key itself, if there is one. That keeps out all of this process, but of
+// others only those that have no lock file either. So it allows no write.
+func (s *Store) lockValue(ctx context.Context, key string) (unlock func(), err error) {
+	ctx, cancel := withPatience(ctx)
+	defer cancel()
+	path := s.Path(key)
+	f, err := s.fs.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return s.lockInProcess(ctx, s.helperPath(key, "lck"))
+	}
+	if err != nil {
+		return nil, err
+	}
+	leave, err := s.lockInProcess(ctx, s.helperPath(key, "lck"))
+	if err != nil {
+		closeQuietly(f)
+		return nil, err
+	}
+	unlock = func() { closeQuietly(f); leave() }
+	if fd, ok := fileDescriptor(f); ok {
+		err = s.poll(ctx, path, func() (bool, error) { return flock(fd) })
+	}
+	if err != nil {
+		unlock()
+	}
+	return unlock, err
+}
+
+// keepWithoutLockFile is keep without a write.
+func (s *Store) keepWithoutLockFile(key string, old []byte, noLockFile error) error {
+	if old == nil {
+		return noLockFile
+	}
+	if err := s.syncFile(s.Path(key)); err != nil || s.syncFailed.Load() {
+		s.syncFailed.Store(true)
+		return errors.Join(noLockFile, err)
+	}
+	return s.syncDirOf(key)
+}
+
+// removeIfUnchanged removes key, unless another process has locked or written it since old was read.
+func (s *Store) removeIfUnchanged(ctx context.Context, key string, old []byte, noLockFile error) error {
+	if old == nil {
+		// There is nothing to remove, but an earlier removal may not be durable yet.
+		if s.syncFailed.Load() {
+			return &NotDurableError{s.Path(key), noLockFile}
+		}
+		return s.syncDirOf(key)
+	}
+	ctx, cancel := withPatience(ctx)
+	defer cancel()
+	unlockDir, err := s.lockDirectory(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlockDir()
+	// The lock file is checked first, because a writer removes it only after it has written the key.
+	if !s.isMissing(s.helperPath(key, "lck")) {
+		return noLockFile
+	}
+	now, _, err := s.read(s.Path(key))
+	if err != nil && err != ErrKeyNotFound {
+		return err
+	}
+	if now != nil && !bytes.Equal(now, old) {
+		return noLockFile
+	}
+	return s.removeWithoutLockFile(key)
+}
+
+// syncDirOf syncs the directory without changing it.
+func (s *Store) syncDirOf(key string) error {
+	return s.durably(key, func(string, string) error { return nil })
+}
