@@ -26,7 +26,7 @@ func New(v any) Checksum {
 }
 
 // Verify compares cs with the sum of v and returns a [*CorruptCheckpointError] if they
-// differ.
+// differ. If v contains its own checksum, set that field to 0 first, or use [Names.Verify].
 func (cs Checksum) Verify(v any) error {
 	if actual := New(v); actual != cs {
 		return &CorruptCheckpointError{ActualCS: uint64(actual), ExpectedCS: uint64(cs)}

@@ -12,6 +12,8 @@ import (
 // Verified returns v with a check of its documents, usually [checksum.Names.Verify]. It is for
 // files in the kubelet's style, which carry their own checksum; a checkpoint.State needs none.
 //
+// [Version.Encode] does not set the checksum: call Names.Seal on a pointer to the value first.
+//
 // A checksum tells a nil map from an empty one. So verify gets the document as it was decoded
 // and, if it fails, once more with all nil maps made empty. It may change the document.
 // [Version.Decode] returns what passed, so maps of such a version can be nil.

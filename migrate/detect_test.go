@@ -56,7 +56,27 @@ func TestChecksumOfOmittedMap(t *testing.T) {
 			}
 		}
 	}
-	if _, err := verified.Encode(doc{}); !errors.Is(err, checksum.ErrCorruptCheckpoint) {
-		t.Errorf("Encode without a checksum: %v", err)
+}
+
+func TestEncodeNamesSeal(t *testing.T) {
+	version := migrate.First[V1]("v1").Verified(func(c *V1) error { return names.Verify(c, &c.Checksum) })
+	unsealed := V1{Devices: map[string]string{"a": "gpu-0"}}
+	sealedByValue, sealed := unsealed, unsealed
+	must(t, names.Seal(sealedByValue, &sealedByValue.Checksum))
+	must(t, names.Seal(&sealed, &sealed.Checksum))
+
+	for mistake, value := range map[string]V1{"no Seal": unsealed, "Seal without a pointer": sealedByValue} {
+		_, err := version.Encode(value)
+		if !errors.Is(err, checksum.ErrCorruptCheckpoint) || !strings.Contains(err.Error(), "Seal(&value") {
+			t.Errorf("%s: got %v, want a corruption error that names Seal", mistake, err)
+		}
+	}
+	_, err := version.Encode(sealed)
+	must(t, err)
+
+	// Seal is no advice for a file that is read.
+	_, err = version.Decode(migrate.Document{Version: "v1", JSON: []byte(`{"Checksum":1}`)})
+	if err == nil || strings.Contains(err.Error(), "Seal") {
+		t.Errorf("Decode of a corrupt file: got %v, want an error that does not name Seal", err)
 	}
 }
