@@ -2,7 +2,6 @@ package migrate_test
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"hash/fnv"
 	"log"
@@ -13,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/migrate"
 )
 
+// V1 is the checkpoint of release 1 of a program.
 type V1 struct {
 	Devices  map[string]string
 	Checksum checksum.Checksum
@@ -35,6 +35,7 @@ type V3 struct {
 // Releases 1 and 2 both called their type Checkpoint, and that name is part of the checksum.
 var names = checksum.Merge(checksum.Name[V1]("migrate_test.Checkpoint"), checksum.Name[V2]("migrate_test.Checkpoint"))
 
+// upgrade reads a file of any version, and returns it as V3.
 func upgrade(file []byte) (upgraded []byte, from string, err error) {
 	v1 := migrate.First[V1]("v1").
 		Verified(func(c *V1) error { return names.Verify(c, &c.Checksum) })
@@ -48,15 +49,23 @@ func upgrade(file []byte) (upgraded []byte, from string, err error) {
 		return nil, "", err
 	}
 	c, err := v3.Decode(doc)
-	if err := errors.Join(err, names.Seal(&c.V1, &c.Checksum), names.Seal(&c, &c.FullChecksum)); err != nil {
+	if err != nil {
+		return nil, "", err
+	}
+
+	// The full checksum covers the checksum for release 1, so it is set last.
+	if err := names.Seal(&c.V1, &c.Checksum); err != nil {
+		return nil, "", err
+	}
+	if err := names.Seal(&c, &c.FullChecksum); err != nil {
 		return nil, "", err
 	}
 	upgraded, err = json.Marshal(c)
 	return upgraded, doc.Version, err
 }
 
-// Three versions of a checkpoint in the kubelet's style. Release 3 reads all of them, and
-// writes a file that release 1 still accepts.
+// A checkpoint in the kubelet's style migrates from V1 to V2 to V3, although the older types have
+// been renamed. Release 3 reads all three versions, and writes a file that release 1 still accepts.
 func ExampleVersion_Detect() {
 	for _, file := range []string{
 		`{"Devices":{"a":"gpu-0"},"Checksum":821907850}`,
