@@ -1,5 +1,5 @@
-// Package doctest runs the code blocks of the top-level pages and of docs/ as tests, so
-// that what they show is what happens. It has nothing to import.
+// Package doctest runs the code blocks of the pages at the top level and in docs/, deploy/
+// and examples/ as tests, so that what they show is what happens. It has nothing to import.
 //
 // A block is run by the language behind its opening fence:
 //
