@@ -81,9 +81,24 @@ func maskStrayArg(arg string) string {
 		return vocabulary().Mask(arg)
 	}
 	if name, value, joined := strings.Cut(rest, "="); joined {
-		return "-" + vocabulary().Mask(name) + "=" + vocabulary().Mask(value)
+		return "-" + maskShortFlags(name) + "=" + vocabulary().Mask(value)
 	}
-	return "-" + vocabulary().Mask(rest)
+	return "-" + maskShortFlags(rest)
+}
+
+// refusedLetter matches the letters after a dash up to the first one that the kubelet can refuse.
+var refusedLetter = regexp.MustCompile(`^h*.?`)
+
+// maskShortFlags masks the letters after a single dash. It keeps the letter that the kubelet names in its error.
+func maskShortFlags(letters string) string {
+	if vocabulary().Covers(letters) {
+		return letters
+	}
+	kept := refusedLetter.FindString(letters)
+	if kept == letters {
+		return letters
+	}
+	return kept + Hidden
 }
 
 // maskFlagValue keeps a flag's value if it looks like what the flag should hold: a host name, a path or settings.
@@ -154,7 +169,7 @@ func addSettings(public Words, list string) {
 		if isScalar {
 			public.Add(value)
 		}
-		isCredential := credential.MatchString(item) && !isScalar
+		isCredential := announcement.MatchString(item) && !isScalar
 		if !isCredential && !slices.ContainsFunc(strings.FieldsFunc(item, isOneOf("=<>:")), isForeign) {
 			public.Add(item)
 		}

@@ -109,6 +109,9 @@ func (c *publicFields) addMember(path string, content config.Content) {
 	key, _ := token.(string)
 	if content != config.Subfields {
 		c.addText(key, content)
+		if content == config.Settings && credentialKey.MatchString(key) {
+			content = config.Scalar // a number or a boolean stays, since the kubelet would refuse a mask in its place
+		}
 		c.addValue("", content)
 		return
 	}

@@ -58,21 +58,7 @@ func allWords(text string, isHarmless func(word string) bool) bool {
 	return true
 }
 
-// credentialName ends the name of a flag or field that holds a secret.
-const credentialName = `(token|passw(or)?d|pass|pwd?|pin|secret|credentials?|[-_]key|apikey|auth)`
-
-// announcements come before a value that is secret whatever it looks like.
-var announcements = []string{
-	credentialName + `\\*"?[=:]\[?`, credentialName + `\\*": \\*"`, `\B-[-\w]*` + credentialName + ` +`, `\bpassw(or)?d: +`,
-	`\bbearer +`, `authorization: *(\w+ +)?`,
-	`://[^\s?]*\?`,                // the query of a URL
-	`(?-i:\b[A-Z][A-Z0-9_]{2,}=)`, // a variable
-	`,Value:`,                     // one in a container's spec, as the kubelet logs it
-}
-
 var (
-	credential = regexp.MustCompile(`(?i)((?:` + strings.Join(announcements, "|") + `)\\*["']?)[^\s"'\\]+`)
-	urlUser    = regexp.MustCompile(`://[^\s/@:]*(:[^\s@]*)?@`)
 	// phrase is kept or masked as a whole, so that no piece of a token remains.
 	phrase = regexp.MustCompile(`[^\s"'\\()\[\]{},.:;]([^\s"'\\()\[\]{},]*[^\s"'\\()\[\]{},.:;])?`)
 	// generatedID is a UID, or the hash in the name of a Deployment's pod.
@@ -85,8 +71,7 @@ func Text(text string, known ...Words) string {
 	isHarmless := func(word string) bool {
 		return isPlainWord(word) || slices.ContainsFunc(known, func(w Words) bool { return w.Has(word) })
 	}
-	text = credential.ReplaceAllString(urlUser.ReplaceAllString(text, "://"+Hidden+"@"), "${1}"+Hidden)
-	return phrase.ReplaceAllStringFunc(text, func(p string) string {
+	return phrase.ReplaceAllStringFunc(maskCredentials(maskYAMLValue(text)), func(p string) string {
 		if allWords(generatedID.ReplaceAllString(p, "-"), isHarmless) {
 			return p
 		}
@@ -107,20 +92,25 @@ func isPlainWord(word string) bool {
 var (
 	// yamlValue is the part of a YAML parser's message that quotes the document. It is a value, and no name: a password
 	// that begins with a star is taken for an alias, and one in braces for a key.
-	yamlValue = regexp.MustCompile("(?s)yaml: [^'\"`{]*(.*['\"`}])")
+	yamlValue = regexp.MustCompile("(?s)(?:^|[^.])yaml: [^'\"`{]*(.*['\"`}])")
 	yamlWords = WordsOf("or not a as interface nil character found value contains itself int str float bool map")
 )
+
+// maskYAMLValue masks what the error of a YAML parser in text quotes from the document.
+func maskYAMLValue(text string) string {
+	at := yamlValue.FindStringSubmatchIndex(text)
+	if at == nil {
+		return text
+	}
+	return text[:at[2]] + phrase.ReplaceAllStringFunc(text[at[2]:at[3]], yamlWords.Mask) + text[at[3]:]
+}
 
 // ParseError masks what an error of a parser quotes from a user's document, such as a manifest. It returns nil for nil.
 func ParseError(err error) error {
 	if err == nil {
 		return nil
 	}
-	text := err.Error()
-	if at := yamlValue.FindStringSubmatchIndex(text); at != nil {
-		text = text[:at[2]] + phrase.ReplaceAllStringFunc(text[at[2]:at[3]], yamlWords.Mask) + text[at[3]:]
-	}
-	return maskedError{Text(text), err}
+	return maskedError{Text(err.Error()), err}
 }
 
 // maskedError has the masked text of its cause.

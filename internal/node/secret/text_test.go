@@ -2,6 +2,7 @@ package secret
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -13,7 +14,7 @@ func TestText(t *testing.T) {
 		"could not load v4 checkpoint: checkpoint is corrupted, expected 2044510208":                                             "",
 		"huawei.com/Ascend310P, nvidia.com/GA102GL_A10 and 17179869184 bytes for shop/cart-7d9f8b6c5d":                           "",
 		"open /var/lib/kubelet/pods/922acc1f-d886-5cc8-b44f-9ca08bae216a/x: no such file":                                        "",
-		`secret "db" not found; failed to fetch token: connection refused; policy=static`:                                        "",
+		`secret "db" not found; the token has expired; policy=static`:                                                            "",
 		"login failed with token q7Zr2LxV9tKp4WmB8sYd.":                                                                          "login failed with token ********.",
 		"joining with abcdef.0123456789abcdef":                                                                                   "joining with ********",
 		"unknown command HTTPS_PROXY=http://ops:1234@proxy":                                                                      "unknown command HTTPS_PROXY=********",
@@ -29,6 +30,32 @@ func TestText(t *testing.T) {
 		if got := Text(text, WordsOf("shop/cart-7d9f8b6c5d")); got != want {
 			t.Errorf("Text(%q) = %q, want %q", text, got, want)
 		}
+	}
+}
+
+// A value is masked after a key that names a secret, even if it looks like a word or a UID.
+func TestTextMasksAnnouncedValues(t *testing.T) {
+	const uid = "5d1c0e7a-3b52-4c8e-9f10-6a7b8c9d0e1f"
+	forms := []string{
+		"Bearer %s", "bearer=%s", "map[Authorization:[Bearer %s]]", `{"Authorization":["Basic %s"]}`, "authorization: %s was refused",
+		`Header{"Authorization":[]string{"Bearer %s"}}`, "token: Bearer %s", "no secret: db_password: %s", `password="two words %s"`,
+		"yaml: unknown anchor '%s' referenced",
+	}
+	for _, key := range []string{"token", "password", "secretKey", "AccessKey", "client_secret", "X-Api-Key", "passphrase"} {
+		for _, rest := range []string{"=%s", ":%s", ": %s", " = %s", " => '%s'", " := %s", "\t:\t%s", `": "%s"`, `\":\"%s\"`, `': '%s'`, ":[%s]"} {
+			forms = append(forms, key+rest)
+		}
+	}
+	for _, form := range forms {
+		for _, value := range []string{"swordfish", uid} {
+			text := fmt.Sprintf(form, value)
+			if got := Text(text); strings.Contains(got, value) {
+				t.Errorf("Text(%q) = %q, want it without the value", text, got)
+			}
+		}
+	}
+	if got, want := Text("the token "+uid+" has expired"), "the token ******** has expired"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

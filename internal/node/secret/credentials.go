@@ -1,0 +1,74 @@
+package secret
+
+import (
+	"regexp"
+	"strings"
+)
+
+// This file finds the values that are secret whatever they look like, because of the text before them.
+
+const (
+	// clearName ends the name of a key that holds a secret, and has no other common meaning in an error.
+	clearName = `(?:token|passw(?:or)?d|passphrase|credentials?|(?:[-_.]|api|secret|access|private)key|(?-i:[a-z]Key))`
+	// credentialName also has the endings that are ordinary words, as in `secret "db" not found`.
+	credentialName = `(?:` + clearName + `|secret|pass|pwd?|pin|auth)`
+	// separator is what stands between a key and its value in flags, JSON, YAML, headers and printed maps.
+	separator = `\\*["']?\]?\s*(?::=|=>|->|[=:])\s*(?:\[\]string)?[\[{(]?`
+	// openingQuote may be escaped, as in an error within a log.
+	openingQuote = `\\*["']?`
+	// scheme is the word before the credentials in an Authorization header, such as Basic.
+	scheme = `(?:(?-i:[A-Z][A-Za-z]*)|bearer|basic|token)\s+`
+)
+
+// announcements come before a secret value.
+var announcements = []string{
+	credentialName + separator,
+	clearName + `\s+\\*["']`,
+	`\B-[-\w]*` + credentialName + `\s+`, // a flag
+	`\bbearer(?:` + separator + `|\s+|%20)`,
+	`authorization` + separator + openingQuote + `(?:` + scheme + `)?`,
+	`://[^\s?]*\?`,                // the query of a URL
+	`(?-i:\b[A-Z][A-Z0-9_]{2,}=)`, // a variable
+	`,Value:`,                     // a variable in a container's spec, as the kubelet logs it
+}
+
+var (
+	announcement = regexp.MustCompile(`(?i)(?:` + strings.Join(announcements, "|") + `)` + openingQuote)
+	// spacedValue follows its key after nothing but a space. Its digit tells it from the next word of a sentence.
+	spacedValue   = regexp.MustCompile(`(?i)(` + clearName + `\s+(?:is\s+)?)[^\s"'\\]*\d(?:[^\s"'\\]*\w)?`)
+	urlUser       = regexp.MustCompile(`://[^\s/@:]*(:[^\s@]*)?@`)
+	credentialKey = regexp.MustCompile(`(?i)` + credentialName + `$`)
+)
+
+// maskCredentials masks the user of each URL in text, and each value that follows an announcement.
+func maskCredentials(text string) string {
+	text = urlUser.ReplaceAllString(text, "://"+Hidden+"@")
+	var out strings.Builder
+	copied := 0
+	// The search goes on within a value, which may announce another one, as in "token: Bearer abc".
+	for _, at := range announcement.FindAllStringIndex(text, -1) {
+		start := at[1]
+		if start < copied {
+			continue
+		}
+		if length := valueLength(text[start-1], text[start:]); length > 0 {
+			out.WriteString(text[copied:start] + Hidden)
+			copied = start + length
+		}
+	}
+	out.WriteString(text[copied:])
+	return spacedValue.ReplaceAllString(out.String(), "${1}"+Hidden)
+}
+
+// valueLength returns the length of the value that text begins with. A value is one word, unless the character before it
+// is a quote.
+func valueLength(before byte, text string) int {
+	ends := " \t\r\n\"'\\"
+	if before == '"' || before == '\'' {
+		ends = string(before) + `\`
+	}
+	if length := strings.IndexAny(text, ends); length >= 0 {
+		return length
+	}
+	return len(text)
+}
