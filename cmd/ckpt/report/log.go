@@ -101,13 +101,10 @@ func logObjectOf(log *logscan.Report, o Options) *logObject {
 
 func messageObjectOf(f *logscan.Finding, o Options) messageObject {
 	values := o.maskValues(f)
-	m := messageObject{ID: f.Entry.ID, Effect: f.Effect, Cause: f.Entry.Cause, Text: o.maskQuote(f, values), Values: values,
+	m := messageObject{ID: f.Entry.ID, Effect: f.Effect, Cause: f.Entry.CauseFor(values), Text: o.maskQuote(f, values), Values: values,
 		Pods: notNil(f.Pods), Codes: []string{}, Count: f.Count, Line: f.Newest.Line, Time: f.Newest.Time,
 		Host: f.Newest.Host, Cut: f.Cut, Resolved: f.Resolved}
-	m.Answer = sentenceStart(f) + f.Entry.Say(values)
-	if !strings.HasSuffix(m.Answer, ".") {
-		m.Answer += "."
-	}
+	m.Answer = answerSentence(f, values)
 	if !f.Resolved {
 		m.Next = nextCommand(f)
 	}
@@ -115,6 +112,23 @@ func messageObjectOf(f *logscan.Finding, o Options) messageObject {
 		m.Codes = append(m.Codes, row.Code)
 	}
 	return m
+}
+
+// answerSentence says what a log message means, given its masked values.
+func answerSentence(f *logscan.Finding, values message.Values) string {
+	return strings.TrimSuffix(sentenceStart(f)+f.Entry.Say(values), ".") + "."
+}
+
+// splitAnswer returns the answer about a message without the error that it ends with, and that error. An error can be
+// long and have many colons, so a page gives it a row of its own.
+func splitAnswer(f *logscan.Finding, m messageObject) (headline, errorText string) {
+	values := maps.Clone(m.Values)
+	delete(values, message.FreeText)
+	headline = answerSentence(f, values)
+	if headline == m.Answer {
+		return headline, ""
+	}
+	return headline, m.Values[message.FreeText]
 }
 
 // maskText returns text with each word masked that may be secret, unless o shows secrets. The words in known, such as
@@ -199,6 +213,27 @@ func nextCommand(f *logscan.Finding) string {
 	return f.Entry.Next.Fill(message.Values{"pod": pod})
 }
 
+// removeCommand returns the command that removes the pods of a message about a rejection, and "" for other messages. It
+// selects only failed pods, because a healthy pod may have taken the name of a rejected one since. Like nextCommand, it
+// is for the namespace of the last pod.
+func removeCommand(f *logscan.Finding) string {
+	if f.Effect != message.Rejects {
+		return ""
+	}
+	command, name := "kubectl delete pods", ""
+	if len(f.Pods) > 0 {
+		name = f.Pods[len(f.Pods)-1]
+	}
+	if namespace, rest, found := strings.Cut(name, "/"); found {
+		command, name = command+" -n "+namespace, rest
+	}
+	command += " --field-selector status.phase=Failed"
+	if len(f.Pods) == 1 {
+		return command + ",metadata.name=" + name + "    # removes the rejected pod"
+	}
+	return command + "    # removes the namespace's failed pods, rejected or not"
+}
+
 // maxMessages bounds the messages on a page.
 const maxMessages = 8
 
@@ -218,8 +253,14 @@ func (f File) writeLog(p *page.Page, o Options) {
 		if isFault(found) {
 			style = page.Bad
 		}
-		p.Answer(style, m.Answer, page.Row{Label: "cause", Text: m.Cause}, page.Row{Label: "next", Text: f.commandForLogNode(m.Next, o)},
-			page.Row{Label: "log", Text: m.Text}, f.seenRow(found), noteIf(m.Cut, cutNote), maskNote(m.Text))
+		headline, errorText := splitAnswer(found, m)
+		p.Answer(style, headline,
+			page.Row{Label: "error", Text: errorText},
+			page.Row{Label: "cause", Text: m.Cause},
+			page.Row{Label: "next", Text: f.commandForLogNode(m.Next, o)},
+			page.Row{Label: "then", Text: removeCommand(found)},
+			page.Row{Label: "log", Text: m.Text},
+			f.seenRow(found), noteIf(m.Cut, cutNote), maskNote(m.Text))
 	}
 	if more := len(log.Messages) - maxMessages; more > 0 {
 		p.Line()
@@ -303,7 +344,7 @@ func (f File) writeNoMessage(p *page.Page) {
 	const maxPastedLines = 50 // in a whole log, nobody has asked about these
 	if f.Log.Lines <= maxPastedLines {
 		for _, m := range f.Log.Harmless {
-			p.Rows(page.Row{Label: "note", Text: m.Entry.Say(nil) + ": " + m.Entry.Cause})
+			p.Rows(page.Row{Label: "note", Text: m.Entry.Say(nil) + "; " + m.Entry.Cause})
 		}
 	}
 }

@@ -88,6 +88,8 @@ func (f *Finding) keepUndecidedPods(all []*Finding) bool {
 // isExplainedBy reports whether f is vague, and other says more about the same failure.
 func (f *Finding) isExplainedBy(other *Finding) bool {
 	switch {
+	case f.isSummary:
+		return other.Effect == message.Stops && !other.isSummary && !other.Resolved && f.Newest.mayShareHost(other.Newest)
 	case !f.isVague || f.Effect != other.Effect || other.precision() <= f.precision():
 		return false
 	case len(f.Pods) > 0 && len(other.Pods) > 0:

@@ -9,7 +9,7 @@ import (
 const (
 	uidA, uidB = "2b5537b4-9bf1-4f68-bc21-63d79514d3ba", "0ac24b44-41ee-4a47-a02a-028df9780517"
 	shortage   = "Node didn't have enough resource: cpu, requested: 500, used: 1900, capacity: 2000"
-	rejected   = "lab/db-0: it requests 500m of cpu, and the node has 100m of 2000m left"
+	rejected   = "lab/db-0: the pod requests 500m of cpu, and the node has 100m of 2000m left"
 	inDoubt    = rejected + " (or a resize)"
 
 	predicateLine = `"Predicate failed on Pod" pod="lab/db-0" err="` + shortage + `"`

@@ -21,7 +21,7 @@ const maxLine = 64 << 10
 var nextElement = regexp.MustCompile(`\}, ?\{"`)
 
 // readLines calls visit with each line of a text and its number, and returns the last number. The objects of a JSON
-// array count as lines of their own, but share a number.
+// array and the lines within a JSON string count as lines of their own, but share a number.
 func readLines(in io.Reader, visit func(line []byte, number int)) (number int, err error) {
 	atStart, inArray := true, false
 	lines := bufio.NewScanner(in)
@@ -45,9 +45,12 @@ func readLines(in io.Reader, visit func(line []byte, number int)) (number int, e
 		atStart = line[len(line)-1] == '\n'
 		return len(line), line, nil
 	})
+	unpacker := unpacker{visit: func(line []byte) { visit(line, number) }}
 	for lines.Scan() {
-		visit(bytes.TrimRight(lines.Bytes(), "\r\n"), number)
+		piece := lines.Bytes()
+		unpacker.add(bytes.TrimRight(piece, "\r\n"), atStart || len(piece) < maxLine)
 	}
+	unpacker.flush()
 	return number, lines.Err()
 }
 

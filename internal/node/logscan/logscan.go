@@ -59,6 +59,8 @@ type Finding struct {
 	newestFor map[string]Place
 	// isVague is set if no line had both the cause and all values.
 	isVague bool
+	// isSummary is set if systemd only says that the unit has failed, which any other failure in the text explains.
+	isSummary bool
 	// isUnordered is set if Newest is in doubt, for lack of times.
 	isUnordered bool
 }
@@ -134,10 +136,10 @@ func (s *scanner) add(r *record) {
 
 // podOf returns the pod that a record is about, or "".
 func (s *scanner) podOf(r *record) string {
-	if pod := r.pod(); pod != "" || r.level != 0 {
+	if pod := r.pod(); pod != "" {
 		return pod
 	}
-	return s.subject.pod
+	return s.subject.podOf(r)
 }
 
 // addStart notes the start of a kubelet or of a pod. The plugin manager is the first thing that a kubelet starts once
@@ -210,13 +212,16 @@ func (s *scanner) addFailure(r *record, who speaker, isFatal bool) {
 	f := Finding{Entry: &message.UnknownFailure, Effect: message.Stops, Unattributed: who != kubelet, isVague: true}
 	switch {
 	case who != kubectl && r.has("kubelet") && exitNotice.Match(r.text):
-		f.Quote, f.Unattributed = shorten(string(exitNotice.Find(r.text))), false
+		f.Quote, f.Unattributed = shorten(string(exitNotice.Find(r.text)), maxQuote), false
 		if !r.has("failedatstep") { // with which systemd says why it could not run the kubelet
 			f.Entry = &message.NoReason
 		}
+	case who != kubectl && r.has("kubeletservice") && r.unitFailure() != "":
+		f.Entry, f.Quote, f.Unattributed, f.isSummary = &message.NoReason, r.unitFailure(), false, true
+		s.IsLog = true
 	case isFatal && who != otherProgram:
 		m := fatalText.FindStringSubmatch(string(r.text))
-		f.Quote, f.Cut = shorten(m[1]+m[2]), r.isCut && !r.has("goroutine") // stacks have "..." for arguments
+		f.Quote, f.Cut = shorten(m[1]+m[2], maxQuote), r.isCut && !r.has("goroutine") // stacks have "..." for arguments
 	default:
 		return
 	}
@@ -226,7 +231,7 @@ func (s *scanner) addFailure(r *record, who speaker, isFatal bool) {
 
 // addFinding records one occurrence of a message. A finding has the text of the newest that is not vague.
 func (s *scanner) addFinding(seen Finding, pod string) {
-	key := fmt.Sprintln(seen.Entry.ID, seen.Effect, seen.Unattributed, seen.Newest.Host, seen.Entry.Say(seen.Values))
+	key := fmt.Sprintln(seen.Entry.ID, seen.Effect, seen.Unattributed, seen.isSummary, seen.Newest.Host, seen.Entry.Say(seen.Values))
 	f := s.findings[key]
 	if f == nil {
 		s.makeRoom()

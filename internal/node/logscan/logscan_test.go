@@ -154,10 +154,10 @@ const (
 	corruptSays = "the checksum of memory_manager_state does not match"
 	swapError   = `"command failed" err="failed to run Kubelet: running with swap on is not supported"`
 	noGPU       = "Allocate failed due to requested number of devices unavailable for example.com/gpu. Requested: 4, Available: 3, which is unexpected"
-	noGPUSays   = "it requests 4 of example.com/gpu, and finds 3 free"
+	noGPUSays   = "the pod requests 4 of example.com/gpu, and the node has 3 free"
 	nilPointer  = "panic: runtime error: invalid memory address or nil pointer dereference"
 	oddCPUs     = "SMT Alignment Error: requested 3 cpus not multiple cpus per core = 2"
-	oddCPUsSays = "it requests 3 CPUs, which is not a multiple of the 2 of a core"
+	oddCPUsSays = "the pod requests 3 CPUs, which is not a whole number of cores with 2 CPUs each"
 )
 
 func TestWrappedAnywhere(t *testing.T) {
@@ -178,7 +178,7 @@ func TestWrappedAnywhere(t *testing.T) {
 // A line that a pager has cut short gives less, but never other CPUs.
 func TestCutAnywhere(t *testing.T) {
 	line := journal + failedStart(0, reservedError)
-	allowed := []string{reservedSays, "reserved CPUs are not in the shared pool", "it cannot start with cpu_manager_state"}
+	allowed := []string{reservedSays, "reserved CPUs are not in the shared pool", "it does not accept cpu_manager_state"}
 	for end := strings.Index(line, "not all"); end < len(line); end++ {
 		if got := summary(scan(t, line[:end]+">")); !slices.Contains(allowed, got) {
 			t.Errorf("got %q, want one of %q in\n%s>", got, allowed, line[:end])
@@ -205,7 +205,7 @@ var texts = map[string]struct{ text, want string }{
 		"the checksum of cpu_manager_state does not match"},
 	"two gates": {
 		failedStart(0, "[unrecognized feature gate: Foo, cannot set feature gate Bar to false, feature is locked to true]"),
-		"feature gate Bar is locked to true\nit does not know feature gate Foo"},
+		"the feature gate Bar is locked to true\nit does not know the feature gate Foo"},
 
 	"another reason":          {journal + klog("E", 0, swapError) + exited, "unknown: " + swapError},
 	"another reason, mended":  {klog("E", 0, swapError) + started(1), ""},
@@ -224,7 +224,7 @@ var texts = map[string]struct{ text, want string }{
 	"a panic elsewhere": {inJournal(nilPointer, "goroutine 7 [running]:", "k8s.io/kubernetes/pkg/kubelet/stats.(*Provider).List(...)"),
 		"unknown: " + nilPointer + " goroutine 7 [running]: k8s.io/kubernetes/pkg/kubelet/stats.(*Provider).List(...)"},
 	"a panic of the memory manager": {inJournal(nilPointer, "goroutine 7 [running]:", "k8s.io/kubernetes/pkg/kubelet/cm/memorymanager.(*staticPolicy).Start()"),
-		"the memory manager crashes"},
+		"the memory manager crashed"},
 	"a warning of OpenShift": {journal + klog("W", 0, "unrecognized feature gate: NewOLM"), ""},
 	"a gate of some program": {klog("E", 0, `"command failed" err="unrecognized feature gate: Foo"`),
 		`unknown, of any program: "command failed" err="unrecognized feature gate: Foo"`},
@@ -300,17 +300,17 @@ prod       59m        Warning  UnexpectedAdmissionError  pod/b     ` + noGPU,
     namespace: lab
   reason: SMTAlignmentError`, "lab/db-0: " + oddCPUsSays},
 	"pods": {"NAME   READY   STATUS                    RESTARTS   AGE\nweb    1/1     Running   0   2d\ndb-0   0/1     Topology Affinity Error   0   4s",
-		"db-0: its CPUs, memory and devices are not free on the same NUMA nodes"},
+		"db-0: the pod's CPUs, memory and devices are not free on the same NUMA nodes"},
 	"rejection in the log": {
 		klog("I", 0, `"Pod admission denied" pod="lab/db-0" reason="OutOfcpu" message="Node didn't have enough resource: cpu, requested: 500, used: 1900, capacity: 2000" operation="add"`),
-		"lab/db-0: it requests 500m of cpu, and the node has 100m of 2000m left"},
+		"lab/db-0: the pod requests 500m of cpu, and the node has 100m of 2000m left"},
 	"a driver that was late": {
 		klog("E", 0, `"Failed to prepare dynamic resources" err="DRA driver a.example.com is not registered" pod="lab/a"`) +
 			klog("E", 1, `"Failed to prepare dynamic resources" err="DRA driver b.example.com is not registered" pod="lab/b"`) +
 			klog("I", 2, `"Observed pod startup duration" pod="lab/a"`),
 		"lab/b: DRA driver b.example.com is not registered with the kubelet\nlab/a: DRA driver a.example.com is not registered with the kubelet (resolved)"},
 	"a plugin's error": {"Warning  UnexpectedAdmissionError  10s  kubelet  Allocate failed due to rpc error: code = Unavailable desc = EOF, which is unexpected",
-		"its device plugin failed: code = Unavailable desc = EOF"},
+		"a call to the pod's device plugin failed: code = Unavailable desc = EOF"},
 	"a driver's error within the kubelet's": {
 		klog("E", 0, `"Failed to prepare dynamic resources" err="NodePrepareResources failed for claim lab/gpu: unable to get checkpoint: checkpoint is corrupted" pod="lab/train"`),
 		"lab/train: the checksum of the DRA driver's own checkpoint does not match"},
@@ -364,6 +364,12 @@ func FuzzRead(f *testing.F) {
 		f.Add(c.text)
 	}
 	for _, c := range denials {
+		f.Add(c.text)
+	}
+	for _, c := range pastes {
+		f.Add(c.text)
+	}
+	for _, c := range reasons {
 		f.Add(c.text)
 	}
 	for _, form := range forms {

@@ -126,6 +126,9 @@ func (p Place) isNear(other Place) bool {
 	if isNearbyLine { // the kubelet and the journal may be in different time zones
 		elapsed -= elapsed.Round(15 * time.Minute)
 	}
-	mayShareHost := p.Host == other.Host || p.Host == "" || other.Host == ""
-	return mayShareHost && (known || isNearbyLine) && elapsed.Abs() <= maxTime
+	return p.mayShareHost(other) && (known || isNearbyLine) && elapsed.Abs() <= maxTime
+}
+
+func (p Place) mayShareHost(other Place) bool {
+	return p.Host == other.Host || p.Host == "" || other.Host == ""
 }

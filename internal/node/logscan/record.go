@@ -2,7 +2,6 @@ package logscan
 
 import (
 	"bytes"
-	"io"
 	"regexp"
 	"strings"
 )
@@ -17,54 +16,15 @@ type record struct {
 	level byte
 	// isCut is set if it ends within quotes or has the mark of a cut, and isAlone if it is the only line of the input.
 	isCut, isAlone bool
+	// isPrompt is set if it is a command that somebody typed, and afterEmptyLine if an empty line comes before it.
+	isPrompt, afterEmptyLine bool
 }
-
-// maxRecord is the length from which a record takes no more lines.
-const maxRecord = 16 << 10
 
 var (
 	// journalPrefix matches a time, a host and a process, as in "Mar 03 09:00:00 node-a kubelet[900]: ".
 	journalPrefix = regexp.MustCompile(`^[> ]*(?:(?:\S+ +){0,5}[\w.()/-]+\[\d+\]|(?:` + timePattern + `) \S+ [\w.-]+): ?`)
-	// kubectlLine matches the headings, fields and rows that kubectl prints of pods and events.
-	kubectlLine = regexp.MustCompile(`^[ "-]*(?i:name|namespace|node|status|message|note|events)"?:` +
-		`|^\W*(?:\S+ +){0,6}(?:Warning|Normal) +[A-Z]|^(?:\S+ +){1,2}\d+/\d+ +\w`)
-	// logLine matches the start of a line that continues no other, although it lacks klog's header.
-	logLine     = regexp.MustCompile(`^(?:\S+: )?\{"|^[> ]*(?:time=|panic: |fatal error: |Error: |` + timePattern + `)`)
-	logrusLevel = regexp.MustCompile(`\blevel"?[=:]"?(\w)`)
+	logrusLevel   = regexp.MustCompile(`\blevel"?[=:]"?(\w)`)
 )
-
-// readRecords calls visit for each record of a text, and returns the number of lines. Visit may not keep the record.
-func readRecords(in io.Reader, visit func(*record)) (int, error) {
-	var r record
-	var raw []byte
-	finish := func() {
-		if r.line > 0 {
-			r.setText(raw)
-			visit(&r)
-		}
-	}
-	var records, length, width int // the last two: of the previous line, and of the last one that was continued
-	lines, err := readLines(in, func(line []byte, number int) {
-		prefix, text := splitLine(line)
-		level := levelOf(text)
-		isSameWrite := len(prefix) == 0 || bytes.Equal(prefix, r.prefix)
-		mayContinue := level == 0 && isSameWrite && records > 0 && len(raw) < maxRecord
-		isInQuotes := mayContinue && r.level != 0 && len(prefix) == 0 && endsInQuotes(raw)
-		if isInQuotes || (mayContinue && !logLine.Match(head(text)) && !kubectlLine.Match(head(text))) {
-			if isWrapped := r.level != 0 && len(prefix) == 0 && length == width; !isWrapped {
-				raw = append(raw, '\n')
-			}
-			raw, width, length = append(raw, text...), length, len(line)
-			return
-		}
-		finish()
-		records, length = records+1, len(line)
-		r.line, r.level, r.prefix, raw = number, level, append(r.prefix[:0], prefix...), append(raw[:0], text...)
-	})
-	r.isAlone = records == 1 && len(r.prefix) == 0 && !bytes.Contains(bytes.TrimSpace(raw), []byte("\n"))
-	finish()
-	return lines, err
-}
 
 // levelOf returns klog's letter for a line of klog, logrus or JSON, and 0 for other lines.
 func levelOf(text []byte) byte {

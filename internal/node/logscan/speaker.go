@@ -42,7 +42,21 @@ var (
 	// exitNotice matches systemd's or a supervisor's word that the kubelet has ended.
 	exitNotice = regexp.MustCompile(`\bkubelet\.service: (?:[Mm]ain process exited, code=\w+, status=[1-9]|Failed at step).*` +
 		`|[Kk]ubelet exited: (?:exit status|signal:) \w+`)
+	// failedResult matches what systemd logs after its exitNotice. The line is short, so a pager rarely cuts it.
+	failedResult = regexp.MustCompile(`\bkubelet\.service: Failed with result '(?:exit-code|signal|core-dump|oom-kill)'`)
+	// unitState finds the kubelet's state in the output of systemctl status.
+	unitState = regexp.MustCompile(`(?ms)^\S{0,3} *kubelet\.service\b.*?^\s*(Active: \w+(?: \([^)\n]{1,40}\)){0,2})`)
 )
+
+// unitFailure returns the words with which systemd says that the kubelet's unit has failed or waits to be restarted. It
+// returns "" if the record has none.
+func (r *record) unitFailure() string {
+	state := find(unitState, r.text)
+	if strings.HasPrefix(state, "Active: failed") || strings.HasPrefix(state, "Active: activating (auto-restart") {
+		return state
+	}
+	return string(failedResult.Find(r.text))
+}
 
 // process returns the host and the program that the record's prefix names; "" for each that it does not.
 func (r *record) process() (host, program string) {

@@ -1,6 +1,7 @@
 package logscan
 
 import (
+	"bytes"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,8 +12,12 @@ import (
 const (
 	blanks = " \t\n"
 	quotes = `"'` + "`"
-	// maxName bounds a value of one word, and maxFreeText another program's error.
-	maxName, maxFreeText = 4096, 400
+	// maxName bounds a value of one word.
+	maxName = 4096
+	// maxFreeText bounds the error within a message. It is generous, since the reason comes last in a chain of errors.
+	maxFreeText = 1200
+	// maxQuote bounds a failure that the catalogue lacks, which may be followed by a stack.
+	maxQuote = 400
 )
 
 // read returns a match as a finding, with its values and the record's own text of it. What may be secret or is
@@ -24,7 +29,7 @@ func (r *record) read(m match) Finding {
 	for i, g := range m.gaps {
 		var text, phrase string
 		if i == len(m.phrases) {
-			text = g.readTrailing(string(r.text[end:]), r.isCut, f.Values)
+			text = g.readTrailing(r, string(r.text[end:]), f.Values)
 		} else {
 			from, to := r.span(m, i)
 			text, phrase, end = string(r.text[end:from]), string(r.text[from:to]), to
@@ -95,23 +100,29 @@ var (
 	quotedWord = regexp.MustCompile(`^[^"]*"`)
 	// errorKey is what a structured log has between a message and its error, where an event has a colon.
 	errorKey = regexp.MustCompile(`^err"?[=:]"?`)
-	// endOfError matches what follows an error: the kubelet's own additions, or the quote that closes it.
-	endOfError = regexp.MustCompile(`,\s+which\s+is\s+unexpected|[,\s]+[Pp]lease\s+drain|,\s+path:\s+&TypeMeta|` +
-		`(?m)"[" ]*(\s[\w.]+=|,\s*"[\w.]+":|[,}]* *$)`)
+	// endOfError matches what follows an error: the kubelet's own additions, the end of a long value of klog, or a
+	// closing quote and the next field.
+	endOfError = regexp.MustCompile(`,\s+which\s+is\s+unexpected|[,\s]+[Pp]lease\s+drain|,\s+path:\s+&TypeMeta|\n >(?: |$)|` +
+		`"[" ]*(?:\s[\w.]+=|,\s*"[\w.]+":)`)
+	// endOfQuotedError also matches a quote at the end of a line.
+	endOfQuotedError = regexp.MustCompile(endOfError.String() + `|(?m)"[" ]*[,}]* *$`)
 )
 
 // readTrailing stores the values that a message ends with, from the text after its last phrase, and returns the part
 // of that text which has them. It stops at a value that may be truncated.
-func (g gap) readTrailing(text string, isCut bool, values message.Values) string {
+func (g gap) readTrailing(r *record, text string, values message.Values) string {
 	rest := text
 	for _, name := range g.names {
 		start := strings.TrimLeft(rest, blanks+quotes+":,="+strings.Trim(g.before, "-"))
 		opening := strings.TrimRight(rest[:len(rest)-len(start)], blanks)
 		var value string
 		switch {
+		case name == message.List: // which may be empty
+			values[name] = r.freeText(start)
+			return text[:len(text)-len(start)] + values[name]
 		case name == message.FreeText:
 			start = start[len(errorKey.FindString(start)):]
-			value = freeText(start)
+			value = r.freeText(start)
 			if value != "" {
 				values[name] = value
 			}
@@ -128,7 +139,7 @@ func (g gap) readTrailing(text string, isCut bool, values message.Values) string
 			value, _, _ = strings.Cut(value, "=")
 		}
 		rest = start[len(value):]
-		endsWithCut := isCut && rest == "" && !strings.HasSuffix(value, `"`)
+		endsWithCut := r.isCut && rest == "" && !strings.HasSuffix(value, `"`)
 		if value == "" || endsWithCut || hasCutMark([]byte(value)) {
 			break
 		}
@@ -147,24 +158,53 @@ func setValue(values message.Values, name, value string) {
 	}
 }
 
-// freeText returns the error that text begins with. It ends at endOfError, or else with its line.
-func freeText(text string) string {
-	text = text[:min(len(text), maxName)]
-	if end := endOfError.FindStringIndex(text); end != nil {
-		return shorten(text[:end[0]])
+// freeText returns the error that text, the rest of the record, begins with. Unless something marks its end, it
+// has all the lines that continue it.
+func (r *record) freeText(text string) string {
+	before := r.text[:len(r.text)-len(text)]
+	isInLongValue := bytes.Contains(before, []byte(longValueStart))
+	ending := endOfError
+	if bytes.ContainsRune(before, '"') && !isInLongValue {
+		ending = endOfQuotedError
 	}
-	text, _, _ = strings.Cut(text, "\n")
-	return shorten(text)
+	text = text[:min(len(text), maxName)]
+	if end := ending.FindStringIndex(text); end != nil {
+		return shorten(text[:end[0]], maxFreeText)
+	}
+	lines := strings.Split(text, "\n")
+	count := 1
+	for count < len(lines) && r.continuesError(lines[count]) {
+		count++
+	}
+	return shorten(strings.Join(lines[:count], " "), maxFreeText)
+}
+
+// afterError matches the lines that follow an error and are no part of it: an empty line, the end of a block of
+// Markdown, and a stack.
+var afterError = regexp.MustCompile("^\\s*$|^[> ]*```|^goroutine |^\\[signal ")
+
+// continuesError reports whether a further line of the record belongs to the error before it. In a field of kubectl,
+// only the lines that are indented more than the field do; the others are the next fields.
+func (r *record) continuesError(line string) bool {
+	if afterError.MatchString(line) {
+		return false
+	}
+	field := kubectlField.Find(head(r.text))
+	if field == nil {
+		return true
+	}
+	fieldIndent := len(field) - len(bytes.TrimLeft(field, " -"))
+	return indentOf([]byte(line)) > fieldIndent
 }
 
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
-// shorten returns text as one line of at most maxFreeText bytes. It drops whole words, so that no secret is cut
+// shorten returns text as one line of at most limit bytes. It drops whole words, so that no secret is cut
 // into a piece that masking would miss.
-func shorten(text string) string {
+func shorten(text string, limit int) string {
 	text = oneLine(text)
-	if len(text) <= maxFreeText {
+	if len(text) <= limit {
 		return text
 	}
-	return text[:strings.LastIndexByte(text[:maxFreeText], ' ')+1] + message.Omitted
+	return text[:strings.LastIndexByte(text[:limit], ' ')+1] + message.Omitted
 }

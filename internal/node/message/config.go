@@ -7,13 +7,13 @@ import (
 )
 
 var wrongConfig = Topic{Title: "The configuration is wrong", Effect: Stops, Codes: codes(finding.ConfigRefused, finding.ConfigUnfit),
-	Entries: slices.Concat(wrongReservationEntries, wrongPolicyEntries, wrongFieldEntries)}
+	Entries: slices.Concat(wrongReservationEntries, reservedCgroupEntries, wrongPolicyEntries, wrongFieldEntries)}
 
 var wrongReservationEntries = []Entry{{
 	ID:    "reserved-memory-sum",
 	Texts: []Text{ReservedMemorySum},
 	Says:  "reservedMemory has {reserved} of {resource}, but must have {expected}",
-	Cause: "reservedMemory must add up to kubeReserved + systemReserved + evictionHard",
+	Cause: "the amounts in reservedMemory must add up to kubeReserved + systemReserved + evictionHard",
 	Codes: codes(finding.ReservedSum),
 }, {
 	ID:    "no-memory-reserved",
@@ -24,12 +24,12 @@ var wrongReservationEntries = []Entry{{
 	ID:    "reserved-numa-node-missing",
 	Texts: []Text{ReservedNUMANodeGone},
 	Says:  "reservedMemory names NUMA node {node}, which the machine does not have",
-	Cause: "move that amount to a NUMA node that exists",
+	Cause: "reservedMemory may name only NUMA nodes that exist; move the amount to one of them",
 }, {
 	ID:    "reserved-memory-inexact",
 	Texts: []Text{ReservedMemoryInexact},
-	Says:  "an amount in reservedMemory is not a whole number of bytes",
-	Cause: "write it without a fraction, such as 1536Mi",
+	Says:  "an amount in reservedMemory is written with a fraction, or is too large",
+	Cause: "the kubelet accepts only whole numbers there; write 1536Mi instead of 1.5Gi, for example",
 }, {
 	ID:    "no-cpu-reserved",
 	Texts: []Text{NoCPUReserved, "the static policy requires systemreserved.cpu + kubereserved.cpu to be greater than zero"},
@@ -39,7 +39,7 @@ var wrongReservationEntries = []Entry{{
 	ID:    "too-many-cpus-reserved",
 	Texts: []Text{TooManyCPUsReserved},
 	Says:  "it cannot reserve {count} CPUs",
-	Cause: "more CPUs are reserved than the machine has",
+	Cause: "the configuration reserves more CPUs than the machine has",
 }, {
 	ID:    "reservation-exceeds-capacity",
 	Texts: []Text{`invalid Node Allocatable configuration. Resource "{resource}"`},
@@ -49,12 +49,12 @@ var wrongReservationEntries = []Entry{{
 	ID:    "reserved-cpus-with-cgroup",
 	Texts: []Text{"can't use reservedSystemCPUs (--reserved-cpus) with systemReservedCgroup"},
 	Says:  "reservedSystemCPUs is set together with systemReservedCgroup or kubeReservedCgroup",
-	Cause: "reserve by kubeReserved.cpu, or remove the cgroup field",
+	Cause: "the kubelet does not allow this combination; reserve CPUs with kubeReserved.cpu, or remove the cgroup setting",
 }, {
 	ID:    "bad-reservation",
 	Texts: []Text{BadReservation},
-	Says:  "{kind}Reserved is not valid: {error}",
-	Cause: "write amounts such as 500m or 1Gi",
+	Says:  "the {kind} reservation is not valid: {error}",
+	Cause: "kubeReserved and systemReserved need known resources, with amounts such as 500m or 1Gi",
 }, {
 	ID:    "bad-eviction-threshold",
 	Texts: []Text{EvictionShareOutside, EvictionAmountNegative, UnknownEvictionSignal},
@@ -64,130 +64,166 @@ var wrongReservationEntries = []Entry{{
 	ID:    "bad-amount",
 	Texts: []Text{"quantities must match the regular expression {}", `strconv.ParseFloat: parsing "{value}": invalid syntax`},
 	Says:  "an amount in the configuration is not valid",
-	Cause: "write amounts such as 500m, 1Gi or 5%",
+	Cause: "the kubelet expects amounts such as 500m, 1Gi or 5%",
 	Rank:  Common,
+}}
+
+// enforcing is what a kubelet puts before an error of kubeReservedCgroup or systemReservedCgroup.
+const enforcing = `Failed to enforce {kind} Reserved {} Cgroup Limits on "{cgroup}": `
+
+var reservedCgroupEntries = []Entry{{
+	ID: "reserved-cgroup-missing",
+	Texts: []Text{enforcing + "{} cgroup does not exist",
+		enforcing + "could not read controllers for cgroup {} /sys/fs/cgroup/{directory}/cgroup.controllers: no such file or directory"},
+	Says: "it cannot find the reserved cgroup {cgroup}",
+	Cause: "the kubelet does not create the cgroup of kubeReservedCgroup or systemReservedCgroup; " +
+		"create it before the kubelet starts, or remove that reservation from enforceNodeAllocatable",
+}, {
+	ID:    "reserved-cgroup-incomplete",
+	Texts: []Text{enforcing + "cgroup {} has some missing controllers: {list}", enforcing + "cgroup {} has some missing paths: {list}"},
+	Says:  "the reserved cgroup {cgroup} lacks {controllers}",
+	Cause: "the kubelet needs these controllers to enforce a reservation; " +
+		"enable them for the cgroup before the kubelet starts, or remove that reservation from enforceNodeAllocatable",
+	Derive: deriveControllers,
+}, {
+	ID:    "reserved-cgroup-refused",
+	Texts: []Text{enforcing + "{error}"},
+	Says:  "it cannot set the limits of the reserved cgroup {cgroup}: {error}",
+	Cause: "possibly kubeReserved or systemReserved is not set, or the cgroup already uses more memory than is reserved for it",
+	Rank:  Wrapper,
 }}
 
 var wrongPolicyEntries = []Entry{{
 	ID:    "unknown-policy",
 	Texts: []Text{UnknownPolicy},
-	Says:  "there is no policy {policy}",
-	Cause: "cpuManagerPolicy is none or static, memoryManagerPolicy None or Static, and topologyManagerPolicy none, best-effort, " +
-		"restricted or single-numa-node",
+	Says:  "it does not know the policy {policy}",
+	Cause: "cpuManagerPolicy must be none or static; memoryManagerPolicy must be None or Static; " +
+		"topologyManagerPolicy must be none, best-effort, restricted or single-numa-node",
 	Rank: Common,
 }, {
 	ID:    "policy-for-windows",
 	Texts: []Text{PolicyForWindows},
-	Says:  "memoryManagerPolicy BestEffort is for Windows",
-	Cause: "on Linux it is None or Static",
+	Says:  "memoryManagerPolicy BestEffort works only on Windows",
+	Cause: "on Linux, memoryManagerPolicy must be None or Static",
 }, {
 	ID:    "options-without-policy",
 	Texts: []Text{OptionsWithoutPolicy},
-	Says:  "cpuManagerPolicyOptions are set, but the policy is none",
-	Cause: "the options need cpuManagerPolicy static",
+	Says:  "cpuManagerPolicyOptions is set, but cpuManagerPolicy is none",
+	Cause: "only the policy static has options; set that policy, or remove the options",
 }, {
 	ID:    "unknown-option",
 	Texts: []Text{UnknownCPUOption, UnknownTopologyOption},
 	Says:  "it does not know the policy option {option}",
-	Cause: "the name is misspelled, or this release does not have the option",
+	Cause: "possibly the name is misspelled, or this release does not have the option",
 }, {
 	ID:    "cpu-option-needs-gate",
 	Texts: []Text{CPUOptionGated},
-	Says:  "the policy option {option} needs feature gate CPUManagerPolicy{level}Options",
-	Cause: "turn on CPUManagerPolicyAlphaOptions or CPUManagerPolicyBetaOptions, or remove the option",
+	Says:  "the policy option {option} needs the feature gate for the CPU manager's {level} options",
+	Cause: "the gate is off; turn on CPUManagerPolicyAlphaOptions or CPUManagerPolicyBetaOptions, or remove the option",
 }, {
 	ID:    "topology-option-needs-gate",
 	Texts: []Text{TopologyOptionGated, TopologyOptionGatedOld},
 	Says:  "the policy option {option} needs the feature gate for the topology manager's {level} options",
-	Cause: "turn on TopologyManagerPolicyAlphaOptions or TopologyManagerPolicyBetaOptions, or remove the option",
+	Cause: "the gate is off; turn on TopologyManagerPolicyAlphaOptions or TopologyManagerPolicyBetaOptions, or remove the option",
 }, {
 	ID:    "options-need-gate",
 	Texts: []Text{CPUOptionsGated, TopologyOptionsGated},
 	Says:  "policy options are set, but their feature gate is off",
-	Cause: "turn on CPUManagerPolicyOptions or TopologyManagerPolicyOptions, or remove the options",
+	Cause: "the options need the gate CPUManagerPolicyOptions or TopologyManagerPolicyOptions; turn it on, or remove the options",
 }, {
 	ID:    "bad-option-value",
 	Texts: []Text{BadOptionValue, OptionNotANumber, OptionTooSmall},
 	Says:  "the value of the policy option {option} is not valid",
-	Cause: `most options are "true" or "false"; max-allowable-numa-nodes is a number, and at least 8`,
+	Cause: `most options must be "true" or "false"; max-allowable-numa-nodes must be a number of at least 8`,
 	Rank:  Common,
 }, {
 	ID:    "options-conflict",
 	Texts: []Text{OptionsConflict},
-	Says:  "the policy options {option} and {otherOption} exclude each other",
-	Cause: "remove one of them",
+	Says:  "the policy options {option} and {otherOption} are both set",
+	Cause: "the kubelet does not allow this combination; remove one of the two options",
 }, {
 	ID:    "align-by-socket-unfit",
 	Texts: []Text{SocketsAndSingleNode, MoreSocketsThanNodes},
 	Says:  "the policy option align-by-socket cannot be used",
-	Cause: "it works neither with topologyManagerPolicy single-numa-node, nor with more sockets than NUMA nodes",
+	Cause: "the option does not work with topologyManagerPolicy single-numa-node, or on a machine with more sockets than NUMA nodes",
 }, {
 	ID:    "too-many-numa-nodes",
 	Texts: []Text{TooManyNUMANodes},
 	Says:  "the machine has more than {limit} NUMA nodes",
-	Cause: "set the topology manager's option max-allowable-numa-nodes to their number",
+	Cause: "the topology manager has a limit; set its option max-allowable-numa-nodes to the number of NUMA nodes",
 }}
+
+const configHeader = "the file of --config and each drop-in need apiVersion: kubelet.config.k8s.io/v1beta1 and kind: KubeletConfiguration"
 
 var wrongFieldEntries = []Entry{{
 	ID:    "unknown-gate",
 	Texts: []Text{"unrecognized feature gate: {gate}"},
-	Says:  "it does not know feature gate {gate}",
-	Cause: "the name is misspelled, or this release does not have the gate yet or any more",
+	Says:  "it does not know the feature gate {gate}",
+	Cause: "possibly the name is misspelled, or this release does not have the gate",
 	Rank:  Common,
 }, {
 	ID:    "locked-gate",
 	Texts: []Text{"cannot set feature gate {gate} to {value}, feature is locked to {locked}"},
-	Says:  "feature gate {gate} is locked to {locked}",
-	Cause: "this release no longer lets you change it; remove it from featureGates",
+	Says:  "the feature gate {gate} is locked to {locked}",
+	Cause: "this release does not allow another value; remove the gate from featureGates",
 	Rank:  Common,
 }, {
 	ID:    "gate-needs-gate",
 	Texts: []Text{"{gate} is enabled, but depends on features that are disabled: [{otherGate}]"},
-	Says:  "feature gate {gate} needs {otherGate}",
-	Cause: "turn on both, or neither",
+	Says:  "the feature gate {gate} is on, but needs {otherGate}, which is off",
+	Cause: "one feature depends on the other; turn on both gates, or neither",
 	Rank:  Common,
 }, {
 	ID:    "config-without-kind",
 	Texts: []Text{"failed to load kubelet {} Object '{field}' is missing in '{}'"},
-	Says:  "a configuration file lacks {field}",
-	Cause: "the file of --config and each drop-in need apiVersion: kubelet.config.k8s.io/v1beta1 and kind: KubeletConfiguration",
+	Says:  "a configuration file lacks the field {field}",
+	Cause: configHeader,
 	Codes: codes(finding.NoConfigKind, finding.ConfigRefused),
+}, {
+	ID:    "config-of-unknown-version",
+	Texts: []Text{`failed to load kubelet {} no kind "{kind}" is registered for version "{version}"`},
+	Says:  "it does not know the kind {kind} with the apiVersion {version}",
+	Cause: configHeader,
+	Codes: codes(finding.ConfigRefused, finding.NoConfigKind),
 }, {
 	ID:    "config-unreadable",
 	Texts: []Text{`failed to read kubelet config file "{path}", error: {error}`},
-	Says:  "it cannot read {path}",
-	Cause: "it is missing or unreadable: check --config; on a node of kubeadm the file exists only after kubeadm init or join",
+	Says:  "it cannot read {path}: {error}",
+	Cause: "the file that --config names is missing or unreadable; with kubeadm, it exists only after kubeadm init or kubeadm join",
 }, {
 	ID: "config-wrong-type",
 	Texts: []Text{"into Go struct field KubeletConfiguration.{field} of type {type}",
 		"into Go struct field MemoryReservation.{field} of type {type}"},
-	Says:  "field {field} of the configuration must be of type {type}",
-	Cause: "check its indentation and quotes; amounts and the values of policy options are strings",
+	Says:  "the field {field} of the configuration must be of type {type}",
+	Cause: "possibly the value is wrongly indented or quoted; amounts and the values of policy options must be strings",
 	Rank:  Common,
 }, {
 	ID:    "cgroup-v1",
 	Texts: []Text{"kubelet is configured to not run on a host using cgroup v1"},
 	Says:  "the machine uses cgroup v1",
-	Cause: "boot with cgroup v2, or set failCgroupV1: false; from 1.35 it is true by default",
+	Cause: "the kubelet refuses cgroup v1 if failCgroupV1 is true, which is the default from 1.35; " +
+		"boot with cgroup v2, or set failCgroupV1: false",
 }, {
 	ID:    "config-invalid",
 	Texts: []Text{"failed to validate kubelet configuration, error: {error}"},
 	Says:  "its configuration is not valid: {error}",
-	Cause: "the kubelet refuses a value, alone or together with another field, a feature gate or the machine",
+	Cause: "the kubelet refuses a value, either by itself or in combination with another field, a feature gate or the machine",
 	Rank:  Wrapper,
 }, {
 	ID: "config-undecodable",
-	Texts: []Text{"failed to load kubelet dropin file, path: {path}, {}", "failed to load kubelet config file, path: {path}, error: {}",
-		"failed to load Kubelet config file {path}, error {}"},
-	Says:  "it cannot load {path}",
-	Cause: "the file is missing, as before kubeadm init or join, or it is empty, not valid YAML or JSON, or no valid KubeletConfiguration",
+	Texts: []Text{"failed to load kubelet dropin file, path: {path}, error: {error}",
+		"failed to load kubelet config file, path: {path}, error: failed to load Kubelet config file {}, error {error}",
+		"failed to load kubelet config file, path: {path}, error: {error}", "failed to load Kubelet config file {path}, error {error}"},
+	Short: []Text{"failed to load kubelet dropin file, path: {path}"},
+	Says:  "it cannot load {path}: {error}",
+	Cause: "possibly the file is not valid YAML or JSON, is not a valid KubeletConfiguration, or is empty or missing",
 	Codes: codes(finding.ConfigRefused, finding.NoConfigKind),
 	Rank:  Wrapper,
 }, {
 	ID:    "drop-ins-unreadable",
 	Texts: []Text{"failed to merge kubelet configs: {error}"},
-	Says:  "it cannot merge its drop-in files",
-	Cause: "the directory of --config-dir is missing, or a file in it is not valid",
+	Says:  "it cannot merge its drop-in files: {error}",
+	Cause: "possibly the directory of --config-dir is missing, or a file in it is not valid",
 	Rank:  Wrapper,
 }}
 
@@ -195,19 +231,19 @@ var wrongFlag = Topic{Title: "A flag is wrong", Effect: Stops, Codes: codes(find
 	ID:    "unknown-flag",
 	Texts: []Text{"unknown flag: {flag}", "unknown shorthand flag: '{}' in {flag}"},
 	Says:  "it does not know the flag {flag}",
-	Cause: "the name is misspelled, or an upgrade has removed the flag; it may be in kubeadm-flags.env or a drop-in of the unit",
+	Cause: "possibly the name is misspelled, or an upgrade has removed the flag; look for it in kubeadm-flags.env and in the unit's drop-ins",
 	Rank:  Common,
 }, {
 	ID:    "bad-flag-value",
 	Texts: []Text{`invalid argument "{}" for "{flag}" flag: {}`, "flag needs an argument: {flag}"},
 	Says:  "the value of the flag {flag} is missing or not valid",
-	Cause: "kubelet --help says what it takes",
+	Cause: "the flag needs another value; kubelet --help shows which values it accepts",
 	Rank:  Common,
 }, {
 	ID:    "bad-command-line",
 	Texts: []Text{"bad flag syntax: {}", "unknown command {}"},
-	Says:  "its command line has a word that is no flag",
-	Cause: "a value has a space in it, or a flag lacks its dashes or its =",
+	Says:  "its command line has a word that is not a flag",
+	Cause: "possibly a value contains a space, or a flag lacks its dashes or its =",
 	Rank:  Common,
 }, {
 	ID:    "flags-refused",

@@ -2,6 +2,8 @@ package message
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -62,8 +64,8 @@ func deriveOfflineReserved(v Values) {
 	v["offline"] = cpusAre(reserved.Difference(online), ok)
 }
 
-// deriveCPUDifference sets {difference} to the CPUs that the state file lacks or has in excess, as in ": it lacks CPU
-// 3". It is empty if the message shows no difference.
+// deriveCPUDifference sets {difference} to the CPUs that the state file lacks or has in excess, as in " (it lacks CPU
+// 3)". It is empty if the message shows no difference.
 func deriveCPUDifference(v Values) {
 	v["difference"] = ""
 	online, recorded, ok := v.cpuSets("online", "recorded")
@@ -75,9 +77,9 @@ func deriveCPUDifference(v Values) {
 		parts = append(parts, "lacks "+words.CPUs(added.String()))
 	}
 	if gone := recorded.Difference(online); !gone.IsEmpty() {
-		parts = append(parts, "has "+words.CPUs(gone.String())+", no longer available")
+		parts = append(parts, "has "+words.CPUs(gone.String())+", which the machine no longer has")
 	}
-	v["difference"] = ": it " + words.And(parts...)
+	v["difference"] = " (it " + words.And(parts...) + ")"
 }
 
 // deriveMemoryDifference sets {difference} to how a NUMA node differs from memory_manager_state: in its total, or else
@@ -92,9 +94,9 @@ func deriveMemoryDifference(v Values) {
 	case hasTotals && newTotal > oldTotal:
 		v["difference"] = fmt.Sprintf("has %s more %s than before", words.Size(newTotal-oldTotal), resource)
 	case hasReserved && newReserved != oldReserved:
-		v["difference"] = fmt.Sprintf("has %s of %s reserved, and had %s", words.Size(newReserved), resource, words.Size(oldReserved))
+		v["difference"] = fmt.Sprintf("has %s of %s reserved, but had %s before", words.Size(newReserved), resource, words.Size(oldReserved))
 	default:
-		v["difference"] = "has other amounts of " + resource + " than memory_manager_state says"
+		v["difference"] = "has a different amount of " + resource + " than memory_manager_state records"
 	}
 }
 
@@ -102,7 +104,7 @@ func deriveMemoryDifference(v Values) {
 func deriveCPUShortage(v Values) {
 	v["amounts"] = ""
 	if requested, free, ok := v.numberPair("requested", "free"); ok {
-		v["amounts"] = fmt.Sprintf(": it needs %d of its own, and finds %d", requested, free)
+		v["amounts"] = fmt.Sprintf(" (the pod needs %d for exclusive use, and the node has %d left)", requested, free)
 	}
 }
 
@@ -116,12 +118,48 @@ func deriveShortage(v Values) {
 		v["shortage"] = "the node is short of " + resource
 		return
 	}
+	if resource == "pods" {
+		v["shortage"] = fmt.Sprintf("the node allows %d pods, and already has %d", capacity, used)
+		return
+	}
 	if capacity == 0 {
 		v["shortage"] = "the node offers no " + resource
 		return
 	}
-	v["shortage"] = fmt.Sprintf("it requests %s of %s, and the node has %s of %s left", formatAmount(resource, requested), resource,
+	v["shortage"] = fmt.Sprintf("the pod requests %s of %s, and the node has %s of %s left", formatAmount(resource, requested), resource,
 		formatAmount(resource, capacity-min(used, capacity)), formatAmount(resource, capacity))
+}
+
+// listedResource finds a resource in the lists of the kubelet's preemption and of the scheduler.
+var listedResource = regexp.MustCompile(`(?:\(res:|Insufficient) ([\w./-]*\w)`)
+
+// deriveResources sets {resources} to {resource} and the further resources in {list}, as in "cpu and memory".
+func deriveResources(v Values) {
+	resources := []string{Text("{resource}").Fill(v)}
+	for _, m := range listedResource.FindAllStringSubmatch(v[List], -1) {
+		if !slices.Contains(resources, m[1]) {
+			resources = append(resources, m[1])
+		}
+	}
+	v["resources"] = words.And(resources...)
+}
+
+// listedController finds a controller in a list of their names, or of their directories in cgroup v1.
+var listedController = regexp.MustCompile(`(?:^|, )(?:/sys/fs/cgroup/)?(\w+(?:,\w+)*)`)
+
+// deriveControllers sets {controllers} to the cgroup controllers in {list}, as in "the controllers cpuset and hugetlb".
+func deriveControllers(v Values) {
+	var names []string
+	for _, m := range listedController.FindAllStringSubmatch(v[List], -1) {
+		if !slices.Contains(names, m[1]) {
+			names = append(names, m[1])
+		}
+	}
+	if names == nil {
+		v["controllers"] = "some controllers"
+		return
+	}
+	v["controllers"] = words.Plural(len(names), "the controller ", "the controllers ") + words.And(names...)
 }
 
 // formatAmount formats what the kubelet counts in millicores, bytes or pieces.

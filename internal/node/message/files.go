@@ -17,54 +17,54 @@ var damagedFile = Topic{Title: "A state file is damaged", Effect: Stops, Codes: 
 	ID:    "file-corrupt",
 	Texts: ofFile("checkpoint is corrupted"),
 	Says:  "the checksum of {file} does not match",
-	Cause: "the file was changed by hand, by a script or by a failing disk, or another release wrote it",
+	Cause: "possibly a person, a script or a failing disk changed the file, or another release of the kubelet wrote it",
 }, {
 	ID:    "file-truncated",
 	Texts: ofFile("unexpected end of JSON input"),
 	Says:  "{file} is empty or truncated",
-	Cause: "this happens after a power cut, or on a full disk",
+	Cause: "possibly the node lost power, or the disk was full",
 }, {
 	ID:    "file-not-json",
 	Texts: append(ofFile("invalid character {}"), restoring+"exceeded max depth"),
 	Says:  "{file} is not valid JSON",
-	Cause: "it was edited, or a power cut left zeros or old data in it",
+	Cause: "possibly the file was edited, or a power cut left zeros or old data in it",
 }, {
 	ID: "file-bad-cpuset",
 	Texts: []Text{restoring + `could not parse default cpu set "{cpus}"`,
 		restoring + `could not parse {} "{}" for container "{container}" in pod "{uid}"`},
 	Says:  "cpu_manager_state has a list of CPUs that is not valid",
-	Cause: "somebody edited the file",
+	Cause: "the file was likely edited, since no kubelet writes such a list",
 }, {
 	ID:     "assignment-overlap",
 	Texts:  []Text{AssignmentOverlaps},
-	Says:   "{both} assigned to container {container} of pod {uid}, and in the shared pool too",
-	Cause:  "the kubelet was killed between two writes of cpu_manager_state, or somebody edited the file",
+	Says:   "{both} both in the shared pool and assigned to container {container} of pod {uid}",
+	Cause:  "possibly the kubelet was killed between two writes of cpu_manager_state, or the file was edited",
 	Codes:  codes(finding.Overlap, finding.Interrupted),
 	Derive: deriveOverlap,
 }, {
 	ID:    "machine-state-empty",
 	Texts: []Text{MachineStateEmpty},
-	Says:  "memory_manager_state has assignments, but no NUMA nodes",
-	Cause: "somebody edited the file",
+	Says:  "memory_manager_state assigns memory to pods, but lists no NUMA nodes",
+	Cause: "the file was likely edited",
 	Codes: codes(finding.SumsDiffer),
 }, {
 	ID:    "memory-manager-crash",
 	Texts: []Text{"invalid memory address or nil pointer dereference {} cm/memorymanager"},
-	Says:  "the memory manager crashes",
-	Cause: "memory_manager_state lacks a NUMA node or a kind of memory that it refers to, or the kubelet has a bug",
+	Says:  "the memory manager crashed",
+	Cause: "possibly memory_manager_state refers to a NUMA node or a kind of memory that it does not list, or the kubelet has a bug",
 	Codes: codes(finding.StartCrash, finding.FileRefused),
 }, {
 	ID:    "file-unreadable",
 	Texts: []Text{restoring + "open {error}", restoring + "read {error}", "dra_manager_state: open {error}"},
 	Says:  "{file} cannot be read or written",
-	Cause: "check the file's owner and type, and that its disk is writable and not full",
+	Cause: "possibly the file has the wrong owner or is not a regular file, or its disk is read-only or full",
 }, {
 	ID: "file-refused",
 	Texts: []Text{restoring + "{error}", "failed to get checkpoint dra_manager_state: {error}", "GetOrCreate() on checkpoint state: {error}",
 		"Could not initialize checkpoint manager, please drain", "Could not initialize pod allocation checkpoint manager",
 		"Failed to initialize allocation checkpoint manager", "checkpoint file {} before restarting Kubelet"},
 	Says:  "it cannot restore {file}",
-	Cause: "the file is damaged or unreadable, or does not fit this release or configuration",
+	Cause: "possibly the file is damaged or unreadable, or was written for another release or configuration",
 	Rank:  Wrapper,
 }}}
 
@@ -74,8 +74,8 @@ var changedMachine = Topic{Title: "The machine has changed", Effect: Stops, Entr
 	ID:    "cpus-changed",
 	Texts: []Text{CPUsDiffer},
 	Short: []Text{"current set of available CPUs"},
-	Says:  "cpu_manager_state does not fit the machine{difference}",
-	Cause: "CPUs were added, removed or turned off, strict-cpu-reservation was changed, or the file lost an assignment",
+	Says:  "cpu_manager_state does not match the machine's CPUs{difference}",
+	Cause: "possibly CPUs were added, removed or turned off, the option strict-cpu-reservation was changed, or the file lost an assignment",
 	Codes: codes(finding.CPUsChanged, finding.ReservedCPUs, finding.Interrupted), Derive: deriveCPUDifference,
 }, {
 	ID: "memory-amounts-changed",
@@ -86,45 +86,45 @@ var changedMachine = Topic{Title: "The machine has changed", Effect: Stops, Entr
 			`memoryState1={"total":{was},"systemReserved":{wasReserved},"allocatable":{} ` +
 			`memoryState2={"total":{is},"systemReserved":{isReserved},"allocatable":{}`},
 	Says:  "NUMA node {node} {difference}",
-	Cause: "a reboot can change memory slightly, and the kubelet accepts no difference; or hugepages or reservedMemory were changed",
+	Cause: "the kubelet accepts no difference; possibly a reboot changed the amount of memory slightly, or hugepages or reservedMemory were changed",
 	Codes: memoryCodes, Derive: deriveMemoryDifference,
 }, {
 	ID:    "memory-changed",
 	Texts: []Text{MemoryDiffers},
-	Says:  "memory_manager_state does not fit the machine's memory",
-	Cause: "a NUMA node has more or less memory or hugepages than before, for which a reboot is enough; or reservedMemory was changed",
+	Says:  "memory_manager_state does not match the machine's memory",
+	Cause: "possibly a reboot changed the amount of memory on a NUMA node slightly, or hugepages or reservedMemory were changed",
 	Codes: memoryCodes, Rank: Wrapper,
 }, {
 	ID:    "numa-node-gone",
 	Texts: []Text{AssignedNUMANodeGone},
 	Says:  "container {container} of pod {uid} has memory on a NUMA node that is gone",
-	Cause: "the machine has fewer NUMA nodes than before",
+	Cause: "the machine likely has fewer NUMA nodes than when the file was written",
 	Codes: codes(finding.MemoryChanged),
 }, {
 	ID:    "hugepage-size-gone",
 	Texts: []Text{AssignedMemoryGone},
 	Says:  "container {container} of pod {uid} has hugepages of a size that the machine no longer has",
-	Cause: "the kernel or its command line has changed",
+	Cause: "the kernel or its command line has likely changed",
 	Codes: codes(finding.MemoryChanged),
 }, {
 	ID:    "reserved-cpus-offline",
 	Texts: []Text{ReservedOffline},
 	Says:  "reserved {offline} offline or missing",
-	Cause: "reservedSystemCPUs may name only CPUs that are online",
+	Cause: "reservedSystemCPUs may name only CPUs that are online; change the setting, or bring the CPUs online",
 	Codes: codes(finding.ConfigUnfit), Derive: deriveOfflineReserved,
 }, {
 	ID:    "no-cpus",
 	Texts: []Text{"could not detect number of cpus"},
 	Says:  "it finds no CPUs",
-	Cause: "the kubelet cannot read the topology from /sys",
+	Cause: "the kubelet likely cannot read the CPU topology from /sys",
 	Codes: codes(finding.NoCPUs, finding.ConfigRefused),
 	Rank:  Common,
 }, {
 	ID: "manager-refuses-state",
 	Texts: []Text{"start cpu manager error: {error}", "start memory manager error: {error}", "Policy start error",
 		"invalid state, please drain node and remove policy state file"},
-	Says:  "it cannot start with {file}",
-	Cause: "the machine or the configuration has changed, or the file is damaged, unreadable or from another release",
+	Says:  "it does not accept {file}",
+	Cause: "possibly the machine or the configuration has changed, or the file is damaged, unreadable or from another release",
 	Rank:  Wrapper,
 }}}
 
@@ -132,12 +132,12 @@ var otherRelease = Topic{Title: "The file is from another release", Effect: Stop
 	ID:    "file-format",
 	Texts: append(ofFile("json: cannot unmarshal {error}"), `unsupported checkpoint version "{version}": this kubelet reads`),
 	Says:  "it cannot read the format of {file}",
-	Cause: "another release wrote the file, or the part that this kubelet reads is damaged",
+	Cause: "possibly another release of the kubelet wrote the file, or the file is damaged",
 }, {
 	ID:    "old-containers-gone",
 	Texts: []Text{"containerID '{container}' not found in initial containers list"},
 	Says:  "cpu_manager_state names container {container}, which no longer runs",
-	Cause: "the file is from kubelet 1.17 or older",
+	Cause: "the file has the format of kubelet 1.17 or older, which the kubelet can convert only while its containers exist",
 }}}
 
 const differs = `configured policy "{policy}" differs from state checkpoint policy "{recorded}"`
@@ -145,55 +145,55 @@ const differs = `configured policy "{policy}" differs from state checkpoint poli
 var changedConfig = Topic{Title: "The configuration has changed", Effect: Stops, Entries: []Entry{{
 	ID:    "cpu-policy-changed",
 	Texts: []Text{differs},
-	Says:  "cpu_manager_state is for policy {recorded}, but the policy is {policy}",
-	Cause: "cpuManagerPolicy was changed",
+	Says:  "cpu_manager_state was written for policy {recorded}, but the configured policy is {policy}",
+	Cause: "cpuManagerPolicy was changed after the kubelet wrote the file",
 	Codes: codes(finding.PolicyChanged),
 }, {
 	ID:    "memory-policy-changed",
 	Texts: []Text{"[memorymanager] " + differs},
-	Says:  "memory_manager_state is for policy {recorded}, but the policy is {policy}",
-	Cause: "memoryManagerPolicy was changed",
+	Says:  "memory_manager_state was written for policy {recorded}, but the configured policy is {policy}",
+	Cause: "memoryManagerPolicy was changed after the kubelet wrote the file",
 	Codes: codes(finding.PolicyChanged),
 }, {
 	ID:    "reserved-cpus-not-shared",
 	Texts: []Text{ReservedNotShared},
 	Short: []Text{"not all reserved cpus"},
 	Says:  "reserved {outside} not in the shared pool",
-	Cause: "the reservation now includes exclusive CPUs of a pod, strict-cpu-reservation was turned off, " +
-		"or the kubelet picks other CPUs to reserve, as when one is offline or after an upgrade to 1.38",
+	Cause: "possibly the reservation now includes exclusive CPUs of a pod, or strict-cpu-reservation was turned off; " +
+		"the kubelet may also reserve other CPUs than before if a CPU is offline, or after an upgrade to 1.38",
 	Codes: codes(finding.ReservedCPUs), Derive: deriveUnsharedReserved,
 }, {
 	ID:    "reserved-cpus-still-shared",
 	Texts: []Text{ReservedStillShared},
-	Says:  "the shared pool still has strictly reserved CPUs: {reserved}",
-	Cause: "strict-cpu-reservation was turned on, or reservedSystemCPUs was changed",
+	Says:  "the strictly reserved CPUs {reserved} are still in the shared pool",
+	Cause: "possibly the option strict-cpu-reservation was turned on, or reservedSystemCPUs was changed",
 	Codes: codes(finding.ReservedCPUs),
 }, {
 	ID:    "shared-pool-empty",
 	Texts: []Text{SharedPoolEmpty},
 	Says:  "the shared pool in cpu_manager_state is empty",
-	Cause: "pods have exclusive use of all CPUs that are not reserved",
+	Cause: "pods likely have exclusive use of all CPUs that are not reserved",
 	Codes: codes(finding.SharedEmpty),
 }}}
 
 var ignoredInput = Topic{Title: "The kubelet starts, but ignores something", Effect: Ignores, Entries: []Entry{{
 	ID:    "device-file-ignored",
 	Texts: []Text{"Continue after failing to read checkpoint file. Device allocation info may NOT be up-to-date"},
-	Says:  "it cannot read kubelet_internal_checkpoint, and ignores which pod has which devices",
-	Cause: "the file is damaged or from another release; other pods may get devices that are in use",
+	Says:  "it cannot read kubelet_internal_checkpoint, so it does not know which pod has which devices",
+	Cause: "possibly the file is damaged or from another release; new pods may get devices that are already in use",
 	Codes: codes(finding.DevicesIgnored),
 }, {
 	ID: "file-not-written",
 	Texts: []Text{"Failed to store state to checkpoint", `failed to write checkpoint file "kubelet_internal_checkpoint": {error}`,
 		"Failed to save pod resource information checkpoint"},
 	Says:  "it cannot write {file}",
-	Cause: "the disk is full, read-only or failing; the next start would find old assignments",
+	Cause: "possibly the disk is full, read-only or failing; at its next start, the kubelet would read outdated assignments",
 	Rank:  Common,
 }, {
 	ID:    "config-field-ignored",
 	Texts: []Text{`lenient decoding as strict decoding failed {} unknown field "{field}"`},
-	Says:  "it ignores field {field} of its configuration",
-	Cause: "the name is misspelled or wrongly indented, or this release does not have the field",
+	Says:  "it ignores the field {field} of its configuration",
+	Cause: "possibly the name is misspelled or wrongly indented, or this release does not have the field",
 	Codes: codes(finding.FieldsIgnored, finding.ConfigRefused),
 	Rank:  Common,
 }}}
@@ -202,20 +202,20 @@ var harmless = Topic{Title: "Nothing is wrong", Effect: Harmless, Entries: []Ent
 	ID: "device-file-not-found",
 	Texts: []Text{`"Failed to read data from checkpoint" {} "checkpoint is not found"`,
 		`Failed to retrieve checkpoint for "kubelet_internal_checkpoint": checkpoint is not found`},
-	Says:  `"checkpoint is not found" for kubelet_internal_checkpoint is no fault`,
-	Cause: "a kubelet logs it until a device plugin has registered; it matters only if pods held devices",
+	Says:  "the file kubelet_internal_checkpoint does not exist yet, which is normal",
+	Cause: "the kubelet creates the file when the first device plugin registers; a missing file matters only if pods had devices",
 }, {
 	ID:    "claim-not-yet-prepared",
 	Texts: []Text{"Unable to get container claim info state {} unable to get"},
-	Says:  `"Unable to get container claim info state" is no fault`,
-	Cause: "a client of the pod resources API has asked about a pod whose claim is not prepared yet, or not any more",
+	Says:  "the kubelet has no record of a claim that it was asked about, which is normal",
+	Cause: "a client of the pod resources API asked about a pod whose claim is not prepared yet, or is no longer prepared",
 }, ResizeWaits}}
 
 // ResizeWaits also replaces a message about a rejected pod if the log shows that only the pod's resize was denied.
 var ResizeWaits = Entry{
 	ID:    "resize-waits",
 	Texts: []Text{"Resize cannot be accommodated", "ResizeDeferred"},
-	Says:  "a resize was denied, not a pod",
-	Cause: "the pod keeps running with what it has, and a deferred resize is tried again",
+	Says:  "a resize was denied, but the pod was not rejected",
+	Cause: "the pod keeps running with its present resources, and the kubelet tries a deferred resize again",
 	Rank:  Wrapper,
 }

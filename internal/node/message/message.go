@@ -37,8 +37,11 @@ type Entry struct {
 	// Says is a clause that puts the message in plain words. It may use the values of the texts,
 	// those that Derive adds, and {file}, the state file that the line names.
 	Says Text
-	// Cause lists all known reasons for it, or says what to change.
-	Cause  string
+	// Cause says why it happens, and what to change. A reason that the message does not prove is called possible or
+	// likely.
+	Cause string
+	// Narrow returns a more exact cause for the values of one message, or "" if they allow none.
+	Narrow func(Values) string
 	Next   Text
 	Codes  []finding.Row
 	Rank   Rank
@@ -56,6 +59,14 @@ func (e *Entry) Say(values Values) string {
 		e.Derive(all)
 	}
 	return strings.TrimSuffix(e.Says.Fill(all), ": "+Omitted)
+}
+
+// CauseFor returns the cause of a message of this entry, given the values found in it.
+func (e *Entry) CauseFor(values Values) string {
+	if e.Narrow == nil {
+		return e.Cause
+	}
+	return cmp.Or(e.Narrow(values), e.Cause)
 }
 
 // Effect is what a fault does to the kubelet or to a pod, such as stop it from starting.
@@ -99,7 +110,8 @@ var (
 
 // Topics returns the catalogue, with the defaults of each topic filled into its entries.
 func Topics() []Topic {
-	all := []Topic{damagedFile, changedMachine, otherRelease, changedConfig, wrongConfig, wrongFlag, ignoredInput, rejectedPod, waitingPod, harmless}
+	all := []Topic{damagedFile, changedMachine, otherRelease, changedConfig, wrongConfig, wrongFlag, ignoredInput,
+		rejectedPod, unscheduledPod, waitingPod, harmless}
 	for i, t := range all {
 		all[i].Entries = nil
 		for _, e := range t.Entries {
@@ -116,12 +128,16 @@ func Topics() []Topic {
 // codes returns its arguments as a slice, to keep the catalogue short.
 func codes(rows ...finding.Row) []finding.Row { return rows }
 
-// Text is a message with a {name} for each value. {error} is another program's error, and {} is
+// Text is a message with a {name} for each value. {error} is the error that the message wraps, and {} is
 // text that is of no use or may be secret.
 type Text string
 
-// FreeText is the name of the only value that may have several words.
-const FreeText = "error"
+// The names of the values that may have several words. They can only be the last value of a text.
+const (
+	FreeText = "error"
+	// List is the rest of a list, such as further resources. It may be empty.
+	List = "list"
+)
 
 // Values are the CPUs, amounts and names in a message.
 type Values map[string]string

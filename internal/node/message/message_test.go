@@ -3,6 +3,7 @@ package message
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -18,18 +19,54 @@ var update = flag.Bool("update", false, "rewrite the tables of docs/errors.md")
 var wrapper = regexp.MustCompile(`^(could not restore state from checkpoint|failed to get checkpoint dra_manager_state): (… )?([^…])`)
 
 func tableOf(topic Topic) string {
-	table := "| Message | Cause |\n|---|---|\n"
+	table := "| Message | Meaning | Cause |\n|---|---|---|\n"
 	for _, e := range topic.Entries {
+		values := namedValues(e)
 		var texts []string
 		for _, text := range e.Texts {
-			code := "`" + wrapper.ReplaceAllString(text.Fill(nil), "… $3") + "`"
+			code := "`" + wrapper.ReplaceAllString(text.Fill(values), "… $3") + "`"
 			if !slices.ContainsFunc(texts, func(t string) bool { return strings.EqualFold(t, code) }) {
 				texts = append(texts, code)
 			}
 		}
-		table += fmt.Sprintf("| %s | %s |\n", strings.Join(texts, "<br>"), e.Cause)
+		table += fmt.Sprintf("| %s | %s | %s |\n", strings.Join(texts, "<br>"), asSentence(e.Say(values)), asSentence(e.Cause))
 	}
 	return table
+}
+
+var wordStart = regexp.MustCompile(`[A-Z]`)
+
+// namedValues gives a name such as OTHER_GATE to each value that the meaning of an entry mentions.
+func namedValues(e Entry) Values {
+	all := Values{}
+	for _, text := range e.Texts {
+		_, names := text.Split()
+		for _, name := range names {
+			if name != "" && name != FreeText && name != List {
+				all[name] = strings.ToUpper(wordStart.ReplaceAllString(name, "_$0"))
+			}
+		}
+	}
+	meaning := e.Say(all)
+	maps.DeleteFunc(all, func(_, value string) bool { return !regexp.MustCompile(`\b` + value).MatchString(meaning) })
+	return all
+}
+
+// plainWord matches a first word that may get a capital letter, unlike the name of a setting or a file.
+var plainWord = regexp.MustCompile(`^[a-z]+[ ,]`)
+
+// asSentence turns a clause of an answer into a sentence. In an answer, a clause that begins with "it" follows
+// words about the kubelet, so here it has to name the kubelet.
+func asSentence(clause string) string {
+	if rest, found := strings.CutPrefix(clause, "it "); found {
+		clause = "the kubelet " + rest
+	} else if rest, found := strings.CutPrefix(clause, "its "); found {
+		clause = "the kubelet's " + rest
+	}
+	if plainWord.MatchString(clause) {
+		clause = strings.ToUpper(clause[:1]) + clause[1:]
+	}
+	return clause + "."
 }
 
 // Each topic is a section of docs/errors.md, with the table of its entries.
@@ -65,6 +102,10 @@ func TestEntries(t *testing.T) {
 				t.Errorf("%q: want a unique ID, a cause, a next command and texts", e.ID)
 			}
 			seen[e.ID] = true
+			isAboutKubelet := topic.Effect == Stops || topic.Effect == Ignores
+			if first, _, _ := strings.Cut(string(e.Says), " "); !isAboutKubelet && (first == "it" || first == "its") {
+				t.Errorf("%s says %q, want it to name the pod", e.ID, e.Says)
+			}
 			values := Values{}
 			for _, text := range e.Texts {
 				_, names := text.Split()

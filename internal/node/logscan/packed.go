@@ -1,0 +1,88 @@
+package logscan
+
+import (
+	"bytes"
+	"encoding/json"
+	"regexp"
+)
+
+// Ansible and the run commands of clouds return a whole log in one line of JSON: as a string with \n between the log's
+// lines, or as an array of strings. This file calls such a line packed.
+
+// packedEntry matches the start of a line of a log or of kubectl, after an escaped line break or as the first string of
+// an array.
+var packedEntry = regexp.MustCompile(`(?:[^\\]\\n|\[")(?:[IWEF]\d{4} \d\d:|` + timePattern + `|\{\\"ts\\":|time=|Namespace:` +
+	`| *(?:[\w./-]+ +){0,3}(?:(?:Warning|Normal) +[A-Z]|\d+/\d+ +[A-Z]))`)
+
+// isPacked reports whether a line has a log within JSON strings. It is false for a single entry of a log that quotes
+// another program's output in its error.
+func isPacked(line []byte) bool {
+	beforeString, _, hasString := bytes.Cut(line, []byte(`"`))
+	if !hasString || findKlogHeader(beforeString) >= 0 {
+		return false
+	}
+	if !bytes.Contains(line, []byte(`\n`)) && !bytes.Contains(line, []byte(`["`)) {
+		return false
+	}
+	isLogrusOrJSON := bytes.HasSuffix(beforeString, []byte("=")) || bytes.Contains(line, []byte(`"msg":`)) && bytes.Contains(line, []byte(`"ts":`))
+	return !isLogrusOrJSON && packedEntry.Match(line)
+}
+
+// An unpacker splits packed lines into the lines within them, and passes other lines on unchanged.
+type unpacker struct {
+	visit func(line []byte)
+	// inPackedLine is set between the pieces of a long packed line, and pending is the text that waits for the next piece.
+	inPackedLine bool
+	pending      []byte
+}
+
+// add takes the next piece of a line. isLast is set if the line ends with it.
+func (u *unpacker) add(piece []byte, isLast bool) {
+	if !u.inPackedLine && !isPacked(piece) {
+		u.visit(piece)
+		return
+	}
+	u.inPackedLine = !isLast
+	u.pending = u.visitWholeLines(append(u.pending, piece...))
+	if isLast || len(u.pending) >= maxLine {
+		u.flush()
+	}
+}
+
+// visitWholeLines visits each part of text that ends at \n or at a quote, and returns the rest. An empty line follows at
+// each quote, so that no record continues into the next string.
+func (u *unpacker) visitWholeLines(text []byte) (rest []byte) {
+	start := 0
+	for i := 0; i < len(text); i++ {
+		switch {
+		case text[i] == '"':
+			u.visit(unescapeJSON(text[start:i]))
+			u.visit(nil)
+			start = i + 1
+		case bytes.HasPrefix(text[i:], []byte(`\n`)):
+			u.visit(unescapeJSON(text[start:i]))
+			i++
+			start = i + 1
+		case text[i] == '\\':
+			i++
+		}
+	}
+	return text[start:]
+}
+
+// flush visits the pending text as a line.
+func (u *unpacker) flush() {
+	if len(u.pending) > 0 {
+		u.visit(unescapeJSON(u.pending))
+	}
+	u.pending = nil
+}
+
+// unescapeJSON decodes a part of a JSON string. It returns a malformed part as it is.
+func unescapeJSON(part []byte) []byte {
+	var text string
+	if err := json.Unmarshal([]byte(`"`+string(part)+`"`), &text); err != nil {
+		return part
+	}
+	return bytes.TrimSuffix([]byte(text), []byte("\r"))
+}

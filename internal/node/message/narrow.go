@@ -1,0 +1,49 @@
+package message
+
+import "strings"
+
+// The functions of this file choose a more exact cause by the values in a message.
+
+// hugepagesNeedRestart applies wherever hugepages are short.
+const hugepagesNeedRestart = "hugepages that were added after the kubelet started count only once it restarts; run ckpt verify before you restart it"
+
+// narrowShortage says why a node can be short of the kind of resource in {resource}.
+func narrowShortage(v Values) string {
+	switch resource := v["resource"]; {
+	case resource == "pods":
+		return "the node has as many pods as maxPods or podsPerCore allows"
+	case resource == "cpu", resource == "memory", resource == "ephemeral-storage":
+		return "pods request more than the node can allocate, possibly because a reservation was raised or the scheduler was bypassed"
+	case strings.HasPrefix(resource, "hugepages-"):
+		return "pods request more hugepages than the kubelet knows of; " + hugepagesNeedRestart
+	case strings.Contains(resource, "/"):
+		return "possibly other pods have the devices, some devices are unhealthy, or their device plugin had not registered yet"
+	}
+	return ""
+}
+
+// unscheduledCause is true of every resource that the scheduler finds insufficient.
+const unscheduledCause = "the scheduler compares the requests of pods, not their use, with the amount that each kubelet reports as allocatable"
+
+// narrowUnscheduled adds why a kubelet may report too little of {resource}, or of the resources in {list}.
+func narrowUnscheduled(v Values) string {
+	switch {
+	case strings.Contains(v["resource"]+v[List], "hugepages-"):
+		return unscheduledCause + "; " + hugepagesNeedRestart
+	case strings.Contains(v["resource"], "/"):
+		return unscheduledCause + "; a device counts only while its device plugin is registered and reports it as healthy"
+	}
+	return ""
+}
+
+// narrowClaimError says whose error kept a claim from being prepared or unprepared, if the message shows that. Only the
+// texts that wrap a driver's answer have a {claim}.
+func narrowClaimError(v Values) string {
+	switch {
+	case strings.Contains(v[FreeText], "ResourceClaim not created yet"):
+		return "the error is the kubelet's own, and the DRA driver was not called; the pod's status does not name its ResourceClaim"
+	case v["claim"] != "":
+		return "the DRA driver returned this error, and its log may say more; the kubelet keeps trying"
+	}
+	return ""
+}
