@@ -216,7 +216,7 @@ func (a *archive) yieldRemaining() bool {
 	}
 	found, hasNode := a.findNodesBelow("/", 0)
 	if !hasNode { // it may be one of several archives in a row
-		where, hint := "", ""
+		where, hint := "", "; to read a log or a single file in the archive, unpack it first"
 		if names, _ := a.files.Names("/"); len(names) == 1 {
 			where = fmt.Sprintf(" in %q", names[0])
 		}

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"bufio"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"os"
+	"regexp"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/input"
@@ -34,7 +36,7 @@ const (
 
 var errTooManyPods = fmt.Errorf("too many pods: the limit for their names is %d MiB", maxPodNames>>20)
 
-// podList holds the names and resource specs from the output of kubectl get pods -o json. It does not change once it is
+// podList holds the names and resource specs from the output of kubectl get pods. It does not change once it is
 // read.
 type podList struct {
 	names  map[string]node.Pod // by UID
@@ -103,22 +105,66 @@ func (r *reader) streamPods(files *input.Reader) (*podList, error) {
 	return list, nil
 }
 
-// parsePods reads what kubectl get pods -o json prints: a list, or one pod. It keeps no specs if
+// parsePods reads what kubectl get pods prints with -o json or -o yaml: a list, or one pod. It keeps no specs if
 // they take more than specLimit bytes.
 func parsePods(src io.Reader, specLimit int) (*podList, error) {
 	list := &podList{names: map[string]node.Pod{}, specs: map[string]*inventory.Spec{}, byNode: map[string][]*inventory.Spec{}}
-	p := &podParser{src: io.LimitedReader{R: charset.NewReader(src), N: maxPodSize}, list: list, roomForSpecs: specLimit,
-		members: map[string]json.RawMessage{}, resources: map[string]kubelet.ResourceList{}}
+	p := &podParser{list: list, roomForSpecs: specLimit, members: map[string]json.RawMessage{}, resources: map[string]kubelet.ResourceList{}}
+	text := bufio.NewReader(charset.NewReader(src))
+	skipped, head, err := skipWarnings(text)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(head) == 0:
+		return nil, errors.New("it is empty; if kubectl has failed, its own message says why")
+	case yamlStart.Match(head):
+		return list, parseYAMLPods(text, skipped, p.addPod)
+	case jsonStart.Match(head):
+		return list, p.parseJSON(text)
+	}
+	return nil, fmt.Errorf("not the output of kubectl get pods -o json: line %d is neither JSON nor YAML", skipped+1)
+}
+
+// These match the start of a line.
+var (
+	// ignoredLine is an empty line, a warning of kubectl, or a line of its log. 2>&1 and ssh -t put those before the list.
+	ignoredLine = regexp.MustCompile(`^([ \t\r]*\n|(?i:warning):|[IWE]\d{4} \d\d:)`)
+	yamlStart   = regexp.MustCompile(`^(---|#|\w+:)`)
+	jsonStart   = regexp.MustCompile(`^\s*([{\[]|null|$)`)
+)
+
+// skipWarnings consumes the lines before a list of pods, and counts them. head is the start of the remaining text.
+func skipWarnings(text *bufio.Reader) (skipped int, head []byte, err error) {
+	const headSize = 256
+	for ; ; skipped++ {
+		head, err = text.Peek(headSize)
+		if err != nil && err != io.EOF {
+			return skipped, nil, err
+		}
+		if !ignoredLine.Match(head) {
+			return skipped, head, nil
+		}
+		_, err = text.ReadSlice('\n')
+		for err == bufio.ErrBufferFull {
+			_, err = text.ReadSlice('\n')
+		}
+		if err != nil && err != io.EOF {
+			return skipped, nil, err
+		}
+	}
+}
+
+// parseJSON adds the pods in the output of kubectl get pods -o json.
+func (p *podParser) parseJSON(text io.Reader) error {
+	p.src = io.LimitedReader{R: text, N: maxPodSize}
 	p.Decoder = json.NewDecoder(&p.src)
 	switch err := p.parseDocument(); {
 	case err == nil || err == errTooManyPods:
-		return list, err
-	case p.src.N == maxPodSize && p.InputOffset() == 0:
-		return nil, errors.New("it is empty; if kubectl has failed, its own message says why")
+		return err
 	case p.src.N == 0:
-		return nil, fmt.Errorf("a pod is too large: the limit is %d MiB", maxPodSize>>20)
+		return fmt.Errorf("a pod is too large: the limit is %d MiB", maxPodSize>>20)
 	default:
-		return nil, fmt.Errorf("not the output of kubectl get pods -o json: %w", err)
+		return fmt.Errorf("not the output of kubectl get pods -o json: %w", err)
 	}
 }
 

@@ -1,9 +1,11 @@
 package command
 
 import (
+	"archive/zip"
 	"bytes"
 	"io"
 	"os"
+	"strings"
 	"testing"
 )
 
@@ -34,6 +36,32 @@ func TestOneCtrlDEndsTheInput(t *testing.T) {
 		env := Env{Stdin: &typedText{t: t, text: bytes.NewReader(state)}, Stdout: &out, Stderr: &out, Getenv: os.Getenv}
 		if code := Run(env, args); code != 0 {
 			t.Errorf("%v: exit code %d:\n%s", args, code, &out)
+		}
+	}
+}
+
+func TestZippedLog(t *testing.T) {
+	const log = `I0303 09:00:01.123456     900 kubelet.go:2420] "Pod admission denied" pod="lab/odd-0" reason="SMTAlignmentError" ` +
+		`message="SMT Alignment Error: requested 3 cpus not multiple cpus per core = 2"` + "\n"
+	for want, names := range map[string][]string{
+		"lab/odd-0":       {"kubelet.log", "__MACOSX/._kubelet.log"},
+		"unpack it first": {"one.log", "two.log"},
+	} {
+		var archive, out bytes.Buffer
+		w := zip.NewWriter(&archive)
+		for _, name := range names {
+			member, err := w.Create(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			io.WriteString(member, log)
+		}
+		if err := w.Close(); err != nil {
+			t.Fatal(err)
+		}
+		Run(Env{Stdin: &archive, Stdout: &out, Stderr: &out, Getenv: os.Getenv}, []string{"explain", "--root", t.TempDir(), "-"})
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("%v: want %q:\n%s", names, want, &out)
 		}
 	}
 }

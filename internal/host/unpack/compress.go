@@ -41,14 +41,18 @@ func decompress(in *bufio.Reader, kind sniff.Kind) (plain io.Reader, err error) 
 	return &decompressor{src: plain}, commonError(err)
 }
 
-// Decompress returns the content of src, which may be compressed.
+// Decompress returns the content of src, which may be compressed, or be the only file in a zip archive.
 func Decompress(src io.Reader) (io.Reader, error) {
 	in := bufio.NewReaderSize(src, HeadSize)
 	head, err := in.Peek(HeadSize)
 	if err != nil && err != io.EOF {
 		return nil, err
 	}
-	return decompress(in, sniff.Guess(head))
+	kind := sniff.Guess(head)
+	if kind == sniff.Zip {
+		return onlyFileInZip(in)
+	}
+	return decompress(in, kind)
 }
 
 // decompressor reads decompressed data, and keeps returning its first error, which a Peek of bufio would otherwise

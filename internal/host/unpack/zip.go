@@ -44,6 +44,24 @@ func bufferZip(src io.Reader) (Reader, error) {
 	return newZipReader(bytes.NewReader(blob), int64(len(blob)))
 }
 
+// onlyFileInZip returns the content of the one file in a zip archive. Directories and the metadata that macOS adds do
+// not count.
+func onlyFileInZip(src io.Reader) (io.Reader, error) {
+	members, err := bufferZip(src)
+	if err != nil {
+		return nil, err
+	}
+	z := members.(*zipReader)
+	z.left = slices.DeleteFunc(z.left, func(f *zip.File) bool {
+		return !f.Mode().IsRegular() || strings.HasPrefix(f.Name, "__MACOSX/")
+	})
+	if len(z.left) != 1 {
+		return nil, fmt.Errorf("it is a zip archive with %d files: unpack it, and name one of them", len(z.left))
+	}
+	_, err = z.Next()
+	return z, err
+}
+
 // newZipReader reads the index of a zip archive, and sorts its members by name. It refuses encryption, overlapping
 // members and a huge index.
 func newZipReader(src io.ReaderAt, size int64) (Reader, error) {

@@ -1,0 +1,172 @@
+package host
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+
+	"github.com/kubeckpt/ckpt/internal/text/yamldoc"
+)
+
+// maxYAMLPodSize is lower than maxPodSize, because YAML takes far more memory to parse than JSON.
+const maxYAMLPodSize = 2 << 20
+
+var (
+	itemsKey          = regexp.MustCompile(`^items:\s*(#.*)?\s*$`)
+	documentSeparator = regexp.MustCompile(`^---\s*(#.*)?\s*$`)
+	// itemStart matches the first line of an element of a list.
+	itemStart = regexp.MustCompile(`^ *-\s`)
+
+	errNoPodList       = errors.New(`the YAML lacks the line "kind: List"; it may be truncated, or an error message of kubectl`)
+	errYAMLPodTooLarge = fmt.Errorf("a pod is too large: the limit is %d MiB in YAML, so use kubectl get pods -o json", maxYAMLPodSize>>20)
+)
+
+// yamlPodSplitter cuts the output of kubectl get pods -o yaml into its pods, so that only one pod is in memory at a
+// time. It relies on indentation: all lines of a pod are indented further than the dash that starts the pod.
+type yamlPodSplitter struct {
+	addPod func(podJSON []byte) error
+
+	item     yamlPart // the element of "items" that is being read
+	rest     yamlPart // the lines of the document that are outside "items"
+	inItems  bool
+	indent   int // of the dash before each item; -1 before the first item
+	anyFound bool
+}
+
+// yamlPart is some lines of a YAML text, and the number of the first of them.
+type yamlPart struct {
+	text      []byte
+	firstLine int
+}
+
+// parseYAMLPods passes each pod in src to addPod, as JSON. src has lists of pods or single pods, separated by "---".
+// skippedLines is the number of lines that came before src.
+func parseYAMLPods(src io.Reader, skippedLines int, addPod func(podJSON []byte) error) error {
+	s := &yamlPodSplitter{addPod: addPod}
+	lines := bufio.NewScanner(src)
+	lines.Buffer(nil, maxYAMLPodSize)
+	for number := skippedLines + 1; lines.Scan(); number++ {
+		if err := s.addLine(append(bytes.Clone(lines.Bytes()), '\n'), number); err != nil {
+			return err
+		}
+	}
+	if errors.Is(lines.Err(), bufio.ErrTooLong) {
+		return errYAMLPodTooLarge
+	}
+	if lines.Err() != nil {
+		return lines.Err()
+	}
+	if err := s.endDocument(); err != nil {
+		return err
+	}
+	if !s.anyFound {
+		return errNoPodList
+	}
+	return nil
+}
+
+// addLine adds a line to the current pod or to the rest of the document. A pod is passed on when its end is seen.
+func (s *yamlPodSplitter) addLine(line []byte, number int) error {
+	if documentSeparator.Match(line) {
+		return s.endDocument()
+	}
+	content := bytes.TrimLeft(line, " ")
+	indent := len(line) - len(content)
+	isBlankOrComment := len(bytes.TrimSpace(content)) == 0 || content[0] == '#'
+	startsItem := s.inItems && (s.indent < 0 || indent == s.indent) && itemStart.Match(line)
+	if s.inItems && !startsItem && (indent > 0 || isBlankOrComment) {
+		return s.item.add(line, number)
+	}
+	if err := s.endItem(); err != nil {
+		return err
+	}
+	switch {
+	case startsItem:
+		s.indent = indent
+		return s.item.add(line, number)
+	case itemsKey.Match(line):
+		s.inItems, s.indent = true, -1
+	default:
+		s.inItems = false
+	}
+	return s.rest.add(line, number)
+}
+
+// endItem passes on the pod that has been read, if there is one.
+func (s *yamlPodSplitter) endItem() error {
+	var pods []json.RawMessage
+	if err := s.item.decode(&pods); err != nil {
+		return err
+	}
+	s.item = yamlPart{}
+	return s.addPods(pods)
+}
+
+// endDocument passes on the last pod of a list, or the document itself if it is a single pod.
+func (s *yamlPodSplitter) endDocument() error {
+	if err := s.endItem(); err != nil {
+		return err
+	}
+	rest := s.rest
+	s.rest, s.inItems = yamlPart{}, false
+	var document *struct {
+		Kind  string            `json:"kind"`
+		Items []json.RawMessage `json:"items"` // if they are written within [ ]
+	}
+	if err := rest.decode(&document); err != nil || document == nil {
+		return err
+	}
+	s.anyFound = true
+	switch document.Kind {
+	case "List", "PodList":
+		return s.addPods(document.Items)
+	case "Pod":
+		var pod json.RawMessage
+		if err := rest.decode(&pod); err != nil {
+			return err
+		}
+		return s.addPod(pod)
+	}
+	// A truncated list is still valid YAML. It is noticed here, because kubectl prints the kind after the items.
+	return errNoPodList
+}
+
+func (s *yamlPodSplitter) addPods(pods []json.RawMessage) error {
+	for _, pod := range pods {
+		if err := s.addPod(pod); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *yamlPart) add(line []byte, number int) error {
+	if len(p.text)+len(line) > maxYAMLPodSize {
+		return errYAMLPodTooLarge
+	}
+	if p.text == nil {
+		p.firstLine = number
+	}
+	p.text = append(p.text, line...)
+	return nil
+}
+
+// decode converts the part to JSON, and stores that in target. It leaves target alone if the part has no lines. The
+// error of the YAML parser is not passed on, since it may quote a secret and its line numbers are those of the part.
+func (p *yamlPart) decode(target any) error {
+	if p.text == nil {
+		return nil
+	}
+	text, err := yamldoc.ToJSON(p.text)
+	if errors.Is(err, yamldoc.ErrTooLarge) {
+		return err
+	}
+	if err != nil || json.Unmarshal(text, target) != nil {
+		return fmt.Errorf("the YAML that starts at line %d is not a valid pod or list of pods", p.firstLine)
+	}
+	return nil
+}
