@@ -97,11 +97,16 @@ func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
 		}
 	}
 	if o.output == "json" {
-		err = report.WriteDiffsJSON(cmd.OutOrStdout(), all, nodes != nil, show)
-	} else {
-		err = report.WriteDiffs(cmd.OutOrStdout(), all, show)
+		return exitAfterWrite(code, report.WriteDiffsJSON(cmd.OutOrStdout(), all, nodes != nil, show))
 	}
-	return exitAfterWrite(code, err)
+	if err := report.WriteDiffs(cmd.OutOrStdout(), all, show); err != nil {
+		return asUndecided(err)
+	}
+	scope := "Checksums were not compared. Use ckpt verify to check them."
+	if nodes != nil {
+		scope = "The machines, the kubelets' configurations and the checksums were not compared. Use ckpt verify to check each node."
+	}
+	return exitAfterWrite(code, o.printProse(cmd, scope))
 }
 
 // namedBlob is the name and the bytes of a file. The bytes are nil if the file does not exist.

@@ -273,7 +273,7 @@ node-07  ?        cpu_manager_state is empty     sudo ckpt fix
 node-23  ?        memory_manager_state is empty  sudo ckpt fix
 node-41  ?        dra_manager_state is empty     sudo ckpt fix
 `
-	if code != exitBad || !strings.HasPrefix(out, "3 of 50 kubelets will not start; 47 unknown: ") || out != firstLine(out)+"\n"+table {
+	if code != exitBad || !strings.HasPrefix(out, "3 of 50 kubelets will not start. 47 nodes could not be checked: ") || out != firstLine(out)+"\n"+table {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }

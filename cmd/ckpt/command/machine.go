@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
@@ -116,6 +117,14 @@ func (o *machineFlags) checkConflicts() error {
 		return errors.New("--machine takes the place of --sysfs and --procfs: give one or the other")
 	}
 	return nil
+}
+
+// printProse writes text to standard output, wrapped at the terminal's width.
+func (o *console) printProse(cmd *cobra.Command, text string) error {
+	p := page.New(o.env.Columns, false)
+	p.Prose(text)
+	_, err := p.WriteTo(cmd.OutOrStdout())
+	return err
 }
 
 // printNote writes a line of commentary to standard error.

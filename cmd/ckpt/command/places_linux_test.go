@@ -29,7 +29,7 @@ func shell(t *testing.T, script string) {
 // TestPlaces: however nodes are packed, the answer is right or says what is missing.
 func TestPlaces(t *testing.T) {
 	const (
-		partial   = "; not all of the input could be read."
+		partial   = "ot all of the input could be read." // a sentence of its own for many nodes
 		link      = "mv bad/var/lib/kubelet bad/data; ln -s /data bad/var/lib/kubelet; "
 		sos       = "cd all/a; mkdir -p sos_commands/dpkg; rm -r usr var/lib/kubelet/device-plugins; echo 'hi  kubelet 1.36.3-1.1' >sos_commands/dpkg/l; ln -s sos_commands/dpkg/l installed-debs; cd ../..; "
 		stateOnly = "mkdir -p x/{one,two}; cp all/a/var/lib/kubelet/*_state x/one; cp bad/var/lib/kubelet/*_state x/two; "
@@ -60,7 +60,7 @@ func TestPlaces(t *testing.T) {
 		{"plain after gzip", "tar czf x all/a; tar cf - bad >>x", "x", 3, partial},
 		{"padded gzip", "tar czf x all; truncate -s +999 x; tar czf - bad >>x", "x", 1, "1 of 3 kubelets will not start."},
 		{"wrong CRC", "tar czf x all; truncate -s -8 x; echo 1234567 >>x", "x", 3, "is damaged"},
-		{"no state", "rm -rf all/*/var/{log,lib/kubelet/{*_state,device-plugins}}", "all", 0, "Both kubelets will start; 2 have no state files."},
+		{"no state", "rm -rf all/*/var/{log,lib/kubelet/{*_state,device-plugins}}", "all", 0, "Both kubelets will start. 2 nodes have no state files."},
 		{"no /sys", "rm -r all/*/sys", "all", 3, "Both kubelets will accept"},
 		{"incomplete node", "rm -r all/b/var", "all", 3, partial},
 		{"incomplete node in an archive", "rm -r all/b/var; tar cf x all", "x", 3, partial},

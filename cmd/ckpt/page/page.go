@@ -45,7 +45,7 @@ type Row struct{ Label, Text string }
 // line of a log. Such text is never wrapped.
 func (r Row) isCopyable() bool {
 	switch r.Label {
-	case "fix", "then", "next", "log", "file":
+	case "fix", "then", "next", "log", "file", "path", "backup":
 		return true
 	}
 	return false
@@ -57,7 +57,7 @@ func (r Row) isCopyable() bool {
 //	kubelet 1.37 will not start: the machine has new CPUs (16-23).
 //	  fix    sudo ckpt fix
 //
-// The order of rows is cause, cost, fix, then, next, note.
+// The order of rows is cause, impact, fix, then, next, note.
 func (p *Page) Answer(s Style, sentence string, rows ...Row) {
 	p.writeWrapped(nil, s, sentence)
 	p.Rows(rows...)

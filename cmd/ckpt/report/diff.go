@@ -51,7 +51,8 @@ func DiffOfMissing(a, b string, aIsMissing bool) Diff {
 }
 
 // WriteDiffs writes the differences for people: a line for each changed assignment, memory total or policy, and for
-// each file that one side lacks. If only other fields differ, it lists those by path. If nothing differs, it says so.
+// each file that one side lacks. If only other fields differ, it lists those by path. The first line says which files
+// were compared, and whether they differ.
 func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 	p := o.newPage()
 	var a, b []any
@@ -67,9 +68,10 @@ func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 		}
 	}
 	if same { // the notation may differ, as 2,3 does from 2-3
-		p.Answer(page.Good, "No differences.")
+		p.Answer(page.Good, sameFilesSentence(all))
 		return writePage(w, p)
 	}
+	p.Answer(page.Strong, differentFilesSentence(all))
 	name := withNamesFromFiles(slices.Concat(a, b), o.podName)
 	lines := diffFacts(HoldingsOf(a, name, nil, "").comparableFacts(), HoldingsOf(b, name, nil, "").comparableFacts())
 	if len(lines) == 0 && len(fileChanges) == 0 {
@@ -84,6 +86,43 @@ func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 		p.Prose(line)
 	}
 	return writePage(w, p)
+}
+
+// sameFilesSentence says which files were compared and found to have the same content.
+func sameFilesSentence(all []Diff) string {
+	if len(all) == 0 {
+		return "No differences: neither node has state files."
+	}
+	var names []string
+	for _, d := range all {
+		names = append(names, d.fileNames())
+	}
+	return "No differences in the content of " + page.And(names...) + "."
+}
+
+// differentFilesSentence says which of the compared files differ, and which do not.
+func differentFilesSentence(all []Diff) string {
+	var different, same []string
+	for _, d := range all {
+		if d.Same {
+			same = append(same, d.fileNames())
+		} else {
+			different = append(different, d.fileNames())
+		}
+	}
+	sentence := "Differences in the content of " + page.And(different...)
+	if same != nil {
+		sentence += " (none in " + page.And(same...) + ")"
+	}
+	return sentence + "."
+}
+
+// fileNames returns the name that both files have, or else both names.
+func (d Diff) fileNames() string {
+	if baseName(d.A) == baseName(d.B) {
+		return baseName(d.A)
+	}
+	return DisplayName(d.A) + " and " + DisplayName(d.B)
 }
 
 // formatChange returns "what old → now", with "none" for an empty value.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -37,22 +36,27 @@ type Nodes struct {
 
 // nodeRow is one node in the table that Nodes writes.
 type nodeRow struct {
-	name                  string // as it is shown if no other node has it
-	host, path            string
-	nth                   int // of the nodes with this path, as in archives that were joined
-	release, problem, fix string
+	name             string // as it is shown if no other node has it
+	host, path       string
+	nth              int // of the nodes with this path, as in archives that were joined
+	release, problem string
+	fix              []string // the steps, in order
 }
 
-// uniqueName returns the node's name. If other nodes share it, it adds the path and, if that is shared too, the node's
-// number within it.
+// uniqueName returns the node's name. If other nodes share that name, it adds the path.
 func (n *Nodes) uniqueName(r nodeRow) string {
-	switch {
-	case n.names[r.name] == 1:
+	if n.names[r.name] == 1 {
 		return r.name
-	case n.paths[r.path] == 1:
-		return r.host + " (" + r.path + ")"
 	}
-	return fmt.Sprintf("%s (%s #%d)", r.host, r.path, r.nth)
+	return r.host + " (" + n.uniquePath(r) + ")"
+}
+
+// uniquePath returns the node's path and, if other nodes share that path, the node's number within it.
+func (n *Nodes) uniquePath(r nodeRow) string {
+	if n.paths[r.path] == 1 {
+		return r.path
+	}
+	return fmt.Sprintf("%s #%d", r.path, r.nth)
 }
 
 // NewNodes returns a writer of the answers for several nodes. form must be Text, JSON, JSONL or TSV.
@@ -91,10 +95,10 @@ func (n *Nodes) Add(a NodeAnswer, path string) error {
 	n.names[name]++
 	n.paths[path]++
 	row := nodeRow{name: name, host: a.Name, path: path, nth: n.paths[path],
-		release: t.Release, problem: cmp.Or(strings.Join(t.Problems, ", and "), a.Undecided), fix: strings.Join(t.Fix, "; then ")}
+		release: t.Release, problem: cmp.Or(strings.Join(t.Problems, ", and "), a.Undecided), fix: t.Fix}
 	switch {
 	case a.onlyWarns(), t.Outcome == Good && a.result != nil && len(a.result.Mismatches) > 0:
-		row.problem, row.fix = strings.Join(a.warningMessages(), "; "), a.warningHint()
+		row.problem, row.fix = strings.Join(a.warningMessages(), "; "), []string{a.warningHint()}
 		n.warn = append(n.warn, row)
 	case t.Outcome == Good && len(a.Files) == 0:
 		n.stateless++
@@ -115,12 +119,12 @@ func (n *Nodes) Add(a NodeAnswer, path string) error {
 const maxEqualRows = 3
 
 // unknownNodes returns the table rows for the nodes whose answer is unknown. If many share a reason, they get no rows
-// but one clause in counted, such as "7 unknown: REASON". total includes both.
+// but one clause in counted, such as "7 nodes could not be checked: REASON". total includes both.
 func (n *Nodes) unknownNodes() (rows []nodeRow, counted []string, total int) {
 	for why, some := range sorted.All(n.unknown) {
 		total += len(some)
 		if len(some) > maxEqualRows {
-			counted = append(counted, fmt.Sprintf("%d unknown: %s", len(some), why))
+			counted = append(counted, fmt.Sprintf("%d nodes could not be checked: %s", len(some), why))
 		} else {
 			rows = append(rows, some...)
 		}
@@ -169,74 +173,78 @@ func (n *Nodes) Close(unread error) error {
 	default:
 		return nil
 	}
-	sentence := n.summarySentence(unread)
 	p := n.o.newPage()
-	p.Prose(strings.ToUpper(sentence[:1]) + sentence[1:])
-	table := newTable("llll", "NODE", "KUBELET", "PROBLEM", "FIX")
+	p.Prose(n.summary(unread))
+	var listed []nodeRow
 	unknown, _, _ := n.unknownNodes()
 	for _, rows := range [][]nodeRow{n.stop, n.lose, n.warn, unknown} {
 		slices.SortStableFunc(rows, func(a, b nodeRow) int { return strings.Compare(a.name, b.name) })
-		for _, row := range rows {
-			table.Row(n.uniqueName(row), row.release, row.problem, row.fix)
-		}
+		listed = append(listed, rows...)
 	}
-	if !table.Empty() {
-		p.Table(table)
+	n.writeTable(p, listed)
+	if n.withSpecs != "" {
+		p.Line()
+		p.Answer(page.Plain, "Some answers depend on the specs of pods.", page.Row{Label: "next", Text: n.withSpecs})
 	}
-	p.Rows(page.Row{Label: "next", Text: n.withSpecs})
 	return writePage(n.w, p)
 }
 
-// summarySentence counts the nodes by their answers. It says "all" only if the whole input was read.
-func (n *Nodes) summarySentence(unread error) string {
-	whole := unread == nil
-	var parts []string
-	add := func(n int, text string) {
-		if n > 0 {
-			parts = append(parts, strconv.Itoa(n)+text)
+// summary counts the nodes by their answers, with one sentence for each kind of answer.
+func (n *Nodes) summary(unread error) string {
+	listed, counted, unknown := n.unknownNodes()
+	var sentences []string
+	if text := n.mainSentence(unknown, unread == nil); text != "" {
+		sentences = append(sentences, text)
+	}
+	count := func(nodes int, one, many string) {
+		if nodes > 0 {
+			sentences = append(sentences, page.Count(nodes, one, many))
 		}
 	}
+	count(n.stateless, "node has no state files", "nodes have no state files")
+	count(len(n.lose), "kubelet will start, but its pods may be affected", "kubelets will start, but their pods may be affected")
+	count(len(n.warn), "node has warnings", "nodes have warnings")
+	count(n.unseen, "node could not be checked fully, because its copy has no /sys", "nodes could not be checked fully, because their copies have no /sys")
+	count(len(listed), "node could not be checked", "nodes could not be checked")
+	sentences = append(sentences, counted...)
+	count(n.unlisted, "node does not fully match the list of pods", "nodes do not fully match the list of pods")
+	if n.sos {
+		sentences = append(sentences, assess.PartialSOSReportNote)
+	}
+	if n.namesOnly {
+		sentences = append(sentences, assess.NamesOnlyNote)
+	}
+	if unread != nil {
+		sentences = append(sentences, unreadInputClause(unread))
+	}
+	for i, text := range sentences {
+		sentences[i] = strings.ToUpper(text[:1]) + text[1:] + "."
+	}
+	return strings.Join(sentences, " ")
+}
+
+// mainSentence says how many kubelets will not start or, if there are none, how many will. It returns "" if neither is
+// known of any node. It says "all" only if the whole input was read.
+func (n *Nodes) mainSentence(unknown int, wholeInputRead bool) string {
 	kubelets := func(some int) string {
 		switch {
-		case some < n.all || !whole:
+		case some < n.all || !wholeInputRead:
 			return fmt.Sprintf("%d of %d kubelets", some, n.all)
 		case some == 2:
 			return "both kubelets"
 		}
 		return fmt.Sprintf("all %d kubelets", some)
 	}
-	listed, counted, unknown := n.unknownNodes()
-	switch good := n.all - len(n.stop) - len(n.lose) - len(n.warn) - unknown - n.unseen; {
+	good := n.all - len(n.stop) - len(n.lose) - len(n.warn) - unknown - n.unseen
+	switch {
 	case len(n.stop) > 0:
-		add(len(n.stop), fmt.Sprintf(" of %d kubelets will not start", n.all))
+		return fmt.Sprintf("%d of %d kubelets will not start", len(n.stop), n.all)
 	case n.stateless > 0:
-		parts = append(parts, kubelets(good)+" will start")
-	case good == n.all && whole:
-		parts = append(parts, kubelets(good)+" will start; all pods keep what they hold")
+		return kubelets(good) + " will start"
 	case good > 0:
-		parts = append(parts, kubelets(good)+" will start, and all their pods keep what they hold")
+		return kubelets(good) + " will start, and their pods keep their CPUs, memory and devices"
 	case n.unseen > 0 && len(n.lose) == 0:
-		parts = append(parts, kubelets(n.unseen)+" will accept their files if these fit the machine")
+		return kubelets(n.unseen) + " will accept their files if these fit the machine"
 	}
-	if n.stateless > 0 {
-		parts = append(parts, page.Count(n.stateless, "has", "have")+" no state files")
-	}
-	add(len(n.lose), " will start, but pods may lose something")
-	add(len(n.warn), " with warnings")
-	add(n.unseen, " unknown, for lack of /sys")
-	add(len(listed), " could not be judged")
-	parts = append(parts, counted...)
-	if n.unlisted > 0 {
-		parts = append(parts, "the list of pods counts only in part for "+page.Count(n.unlisted, "node", "nodes"))
-	}
-	if n.sos {
-		parts = append(parts, assess.PartialSOSReportNote)
-	}
-	if n.namesOnly {
-		parts = append(parts, assess.NamesOnlyNote)
-	}
-	if !whole {
-		parts = append(parts, unreadInputClause(unread))
-	}
-	return strings.Join(parts, "; ") + "."
+	return ""
 }

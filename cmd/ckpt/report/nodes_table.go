@@ -1,0 +1,120 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+)
+
+const (
+	// widthWithoutTerminal is the width of the table of nodes in a file or a pipe.
+	widthWithoutTerminal = 120
+	// seeBelow replaces a cell whose text is below the table.
+	seeBelow = "see below"
+)
+
+// nodeCells are the cells of one node in the table, and the rows below the table that have what the cells leave out.
+type nodeCells struct {
+	name, release, problem, fix string
+	details                     []page.Row
+}
+
+// writeTable writes a line for each node. If that table would be too wide, long text goes below it.
+func (n *Nodes) writeTable(p *page.Page, nodes []nodeRow) {
+	width := cmp.Or(n.o.Width, widthWithoutTerminal)
+	var lines []nodeCells
+	for _, node := range nodes {
+		lines = append(lines, nodeCells{name: n.uniqueName(node), release: node.release, problem: node.problem, fix: strings.Join(node.fix, "; then ")})
+	}
+	if !page.New(width, false).HasRoomFor(nodeTable(lines)) {
+		n.moveLongTextBelow(lines, nodes, width)
+	}
+	p.Table(nodeTable(lines))
+	writeNodeDetails(p, lines)
+}
+
+func nodeTable(lines []nodeCells) *page.Table {
+	table := newTable("llll", "NODE", "KUBELET", "PROBLEM", "FIX")
+	for _, line := range lines {
+		table.Row(line.name, line.release, line.problem, line.fix)
+	}
+	return table
+}
+
+// moveLongTextBelow changes the cells of lines so that the table fits into width. The name may take a third of the
+// width, the fix a quarter, and the problem the rest. A path or a command is never shortened, only moved.
+func (n *Nodes) moveLongTextBelow(lines []nodeCells, nodes []nodeRow, width int) {
+	nameWidth, fixWidth := len("NODE"), len("FIX")
+	for i, node := range nodes {
+		line := &lines[i]
+		if hasPath := line.name != node.host; hasPath && printedWidth(line.name) > width/3 {
+			line.name = fmt.Sprintf("%s [%d]", node.host, i+1)
+			line.details = []page.Row{{Label: "path", Text: n.uniquePath(node)}}
+		}
+		if printedWidth(line.fix) > width/4 {
+			line.fix = seeBelow
+		}
+		nameWidth, fixWidth = max(nameWidth, printedWidth(line.name)), max(fixWidth, printedWidth(line.fix))
+	}
+	const gaps = 3 * len("  ")
+	problemWidth := width - nameWidth - len("KUBELET") - fixWidth - gaps
+	for i, node := range nodes {
+		line := &lines[i]
+		line.problem = firstWords(node.problem, problemWidth)
+		if line.problem != node.problem || line.fix == seeBelow {
+			line.details = append(line.details, node.problemAndFix()...)
+		}
+	}
+}
+
+// problemAndFix returns the whole problem of a node, and a row for each step of its fix.
+func (r nodeRow) problemAndFix() []page.Row {
+	rows := []page.Row{{Label: "problem", Text: r.problem}}
+	label := "fix"
+	for _, step := range r.fix {
+		rows = append(rows, page.Row{Label: label, Text: step})
+		label = "then"
+	}
+	return rows
+}
+
+// firstWords returns text if it fits into width, and otherwise as many whole words as fit before an ellipsis.
+func firstWords(text string, width int) string {
+	if printedWidth(text) <= width {
+		return text
+	}
+	start := ""
+	for word := range strings.FieldsSeq(text) {
+		longer := start + word + " "
+		if printedWidth(longer+"…") > width {
+			break
+		}
+		start = longer
+	}
+	if start == "" {
+		return seeBelow
+	}
+	return start + "…"
+}
+
+func printedWidth(text string) int { return termtext.Width(termtext.Sanitize(text)) }
+
+// writeNodeDetails writes the text that did not fit into the table. Nodes with the same text share one paragraph.
+func writeNodeDetails(p *page.Page, lines []nodeCells) {
+	names := map[string][]string{} // by their details
+	for _, line := range lines {
+		key := fmt.Sprintf("%q", line.details)
+		names[key] = append(names[key], line.name)
+	}
+	for _, line := range lines {
+		key := fmt.Sprintf("%q", line.details)
+		if line.details != nil && names[key] != nil {
+			p.Line()
+			p.Answer(page.Strong, strings.Join(names[key], ", ")+":", line.details...)
+			delete(names, key)
+		}
+	}
+}

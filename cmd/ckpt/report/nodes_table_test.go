@@ -1,0 +1,50 @@
+package report
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestTableOfNodesFits(t *testing.T) {
+	const (
+		command  = "kubectl drain node-2 --ignore-daemonsets --delete-emptydir-data"
+		longPath = "/home/operator/tickets/2031/evidence/second-attempt.tar.gz/twin"
+	)
+	longProblem := strings.TrimSpace(strings.Repeat("the machine has changed ", 15))
+	for _, terminal := range []int{0, 80, 100} {
+		var out strings.Builder
+		nodes := NewNodes(&out, Text, Options{Width: terminal})
+		add := func(name, path, problem string, fix ...string) {
+			told := Told{Outcome: Bad, Stops: true, Release: "1.36", Problems: []string{problem}, Fix: fix}
+			if err := nodes.Add(NodeAnswer{Name: name, Told: []Told{told}}, path); err != nil {
+				t.Fatal(err)
+			}
+		}
+		add("node-1", "node-1", "cpu_manager_state is corrupt", "sudo ckpt fix")
+		add("node-2", "node-2", longProblem, command, "sudo ckpt fix")
+		add("node-3", "node-3", longProblem, command, "sudo ckpt fix")
+		add("twin", longPath, "cpu_manager_state is empty", "sudo ckpt fix")
+		add("twin", "twin", "cpu_manager_state is empty", "sudo ckpt fix")
+		if err := nodes.Close(nil); err != nil {
+			t.Fatal(err)
+		}
+		table, details, _ := strings.Cut(out.String(), "\n\n")
+		width := terminal
+		if terminal == 0 {
+			width = widthWithoutTerminal
+		}
+		for line := range strings.SplitSeq(table, "\n") {
+			if printedWidth(line) > width {
+				t.Errorf("terminal of %d columns: the line is too long: %s", terminal, line)
+			}
+		}
+		for _, want := range []string{"node-2, node-3:\n", " " + command + "\n", " " + longPath + "\n"} {
+			if strings.Count(details, want) != 1 {
+				t.Errorf("terminal of %d columns: want %q once below the table:\n%s", terminal, want, &out)
+			}
+		}
+		if !strings.Contains(strings.Join(strings.Fields(details), " "), longProblem) || strings.Contains(details, "node-1") {
+			t.Errorf("terminal of %d columns: want the long problem below the table, and no short one:\n%s", terminal, &out)
+		}
+	}
+}
