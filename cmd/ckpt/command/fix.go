@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/internal/host"
-	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
@@ -20,6 +19,8 @@ type fixOptions struct {
 	console
 	yes, allowLoss, dryRun, undo, boot bool
 	output                             string
+	// paths are the PATH arguments, unless the directory of a node has become --root.
+	paths []string
 }
 
 func newFix(env Env) *cobra.Command {
@@ -39,8 +40,8 @@ Otherwise, stop the kubelet yourself first. Running pods keep their CPUs, memory
 and devices unless you add --allow-loss.
 
 Without PATH, fix repairs this node. If PATH is the directory of one node, fix
-repairs that node. If PATH is a state file, fix repairs only that file; add
---kubelet to convert the file for another release.
+repairs that node. If PATH is a state file or a directory of state files, fix
+repairs only those files; add --kubelet to convert them for another release.
 
 --boot is meant to run before each start of the kubelet. With it, fix does not
 ask, changes files only if no pod has run since the machine booted, and always
@@ -76,19 +77,20 @@ restored.`,
 // instead of returning it, so that the kubelet is always started.
 func (o *fixOptions) run(cmd *cobra.Command, args []string) error {
 	if len(o.releases) > 1 {
-		return fmt.Errorf("one kubelet is to start: give --kubelet once, got it %d times", len(o.releases))
+		return fmt.Errorf("fix prepares the files for one release, but --kubelet names %d", len(o.releases))
 	}
 	if o.boot && len(args) > 0 {
-		return errors.New("--boot is for the whole node: it takes no FILE")
+		return errors.New("--boot is for the whole node: it takes no PATH")
 	}
 	if o.undo && len(args) > 1 {
-		return fmt.Errorf("--undo takes one FILE, got %d", len(args))
+		return fmt.Errorf("--undo takes one PATH, got %d", len(args))
 	}
+	o.paths = args
 	if !o.boot {
-		return o.planAndApply(cmd, args)
+		return o.planAndApply(cmd)
 	}
 	o.yes = true
-	err := repair.RunWithTimeout(bootLimit, func() error { return o.planAndApply(cmd, nil) })
+	err := repair.RunWithTimeout(bootLimit, func() error { return o.planAndApply(cmd) })
 	exit, hasCode := errors.AsType[*exitError](err)
 	onlyCode := hasCode && exit.err == nil
 	if err != nil && !onlyCode {
@@ -100,26 +102,30 @@ func (o *fixOptions) run(cmd *cobra.Command, args []string) error {
 // bootLimit is how long a kubelet waits for ckpt fix --boot. Only a test changes it.
 var bootLimit = 30 * time.Second
 
-// planAndApply plans an undo, a fix of the files in args or a fix of the whole node, and passes it to confirmAndApply.
+// planAndApply plans an undo, a fix of single files or a fix of the whole node, and passes it to confirmAndApply.
 // With --boot it first reverts an earlier fix of this boot if the machine has changed again since.
-func (o *fixOptions) planAndApply(cmd *cobra.Command, args []string) error {
+func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 	o.readAllFiles = true
 	w, err := o.hostOptions(cmd, nil)
 	if err != nil {
 		return err
 	}
+	files, err := o.resolvePaths(cmd)
+	if err != nil {
+		return err
+	}
+	w.Root = o.root
 	job := &repair.Job{Root: o.root, Boot: o.boot, AllowLoss: o.allowLoss, DryRun: o.dryRun, Replan: o.newPlanner(w), Progress: func(string) {}}
 	switch {
 	case o.undo:
-		if len(args) > 0 && args[0] != input.Stdin {
-			if _, err := o.readFile(cmd, args[0]); isDirectory(err) { // other errors do not keep a backup from being put back
-				return asUndecided(err)
-			}
+		onlyFile := ""
+		if len(files) > 0 {
+			onlyFile = files[0]
 		}
-		job.Plan, err = repair.Undo(w, cmd.Flags().Arg(0))
+		job.Plan, err = repair.Undo(w, onlyFile)
 		err = asUndecided(err)
-	case len(args) > 0:
-		job.Plan, err = o.planFiles(cmd, args)
+	case len(files) > 0:
+		job.Plan, err = o.planFiles(cmd, files)
 	default:
 		job.Plan, err = job.Replan(cmd.Context())
 		if err == nil {
@@ -177,13 +183,10 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan,
 		return plan, err
 	}
 	for _, path := range paths {
-		if host.IsArchive(path) {
-			return plan, fmt.Errorf("%q is an archive: run ckpt fix on the node", path)
+		if err := o.checkIsPlainFile(cmd, path); err != nil {
+			return plan, err
 		}
-		if path == input.Stdin {
-			return plan, errors.New("standard input cannot be replaced: name a file")
-		}
-		blob, err := o.readFile(cmd, path)
+		blob, err := o.readBytes(cmd, path)
 		if err == nil {
 			err = plan.AddFile(cmd.Context(), o.root, path, blob, releases)
 		}
@@ -198,15 +201,3 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan,
 	}
 	return plan, nil
 }
-
-// readFile reads a FILE argument. For a directory, which other commands take for a node, the error points to --root.
-func (o *fixOptions) readFile(cmd *cobra.Command, path string) ([]byte, error) {
-	blob, err := o.rootFlag.readBytes(cmd, path)
-	if isDirectory(err) {
-		err = fmt.Errorf("%w\nfor a whole node give no FILE, and name its root directory with --root", err)
-	}
-	return blob, err
-}
-
-// isDirectory reports whether err says that a file to be read is a directory.
-func isDirectory(err error) bool { return input.ReasonOf(err) == input.Directory }

@@ -54,7 +54,7 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error 
 		}
 		if !confirmed {
 			job.Plan.Refusal = repair.NotConfirmed
-			fmt.Fprintln(out, "Nothing was changed.")
+			fmt.Fprintln(out, nothingChanged)
 		}
 		jobErr = job.Recheck(ctx)
 	}
@@ -88,17 +88,36 @@ func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr er
 	if err := write(out, result, show); err != nil {
 		return asUndecided(errors.Join(jobErr, err))
 	}
+	if text := o.whyNothingChanged(job); asText && jobErr == nil && text != "" {
+		fmt.Fprintln(out, text)
+	}
 	switch {
 	case errors.Is(jobErr, context.Canceled) && ctx.Err() != nil:
 		return ctx.Err()
 	case jobErr != nil:
 		return &exitError{job.Outcome(jobErr), jobErr}
-	case result.Undo && result.Written && cmd.Flags().NArg() == 0 && asText:
+	case result.Undo && result.Written && len(o.paths) == 0 && asText:
 		if now, err := job.Replan(ctx); err == nil { // it may well be broken again
 			return asUndecided(report.WriteNode(out, report.Text, report.AnswerOf(now.Assessment.Before), show))
 		}
 	}
 	return exitWith(job.Outcome(nil))
+}
+
+const nothingChanged = "Nothing was changed."
+
+// whyNothingChanged returns the last line for a job that was not carried out. It returns "" if the job was carried out,
+// or if the output already says that nothing was changed.
+func (o *fixOptions) whyNothingChanged(job *repair.Job) string {
+	switch {
+	case job.Applied.Begun, job.Applied.Written, job.Plan.Refusal == repair.NotConfirmed:
+		return ""
+	case job.Needed() && o.dryRun:
+		return "Nothing was changed, because this is a dry run."
+	case job.Needed(), o.undo, o.boot:
+		return ""
+	}
+	return nothingChanged
 }
 
 // reportOfJob converts a job to the form that package report prints.
@@ -170,7 +189,7 @@ func (o *fixOptions) commandWithYes(cmd *cobra.Command, plan repair.Plan) string
 	if plan.Assessment != nil {
 		snap = plan.Assessment.Before.Snapshot
 	}
-	return assess.RepeatPodList(commandWithSudo(cmd, cmd.Flags().Args()...), o.pods, snap, true) + " --yes"
+	return assess.RepeatPodList(commandWithSudo(cmd, o.paths...), o.pods, snap, true) + " --yes"
 }
 
 // commandWithSudo returns the command as it was given, for these paths and as root, but without --pods.

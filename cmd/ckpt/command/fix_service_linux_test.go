@@ -30,7 +30,7 @@ func TestFixOutlivesSignals(t *testing.T) {
 	fakeUnit(t, "active running")
 	putScript(t, "on-stop", "for signal in HUP TERM INT QUIT INT; do kill -$signal $PPID; sleep 0.05; done")
 	code, out, errs := run(0, nil, "fix", "--yes", "--root", "host", "--machine", "machine", "--kubelet", "1.36")
-	if now, _ := os.ReadFile(dir + fakenode.CPUFile); code != exitGood || string(now) != good || !strings.Contains(out, "its service is active") {
+	if now, _ := os.ReadFile(dir + fakenode.CPUFile); code != exitGood || string(now) != good || !strings.Contains(out, "the kubelet's service is active") {
 		t.Errorf("code %d: %s%s", code, out, errs)
 	}
 }
@@ -146,7 +146,7 @@ func TestAgain(t *testing.T) {
 	if err := cmd.ParseFlags([]string{"--allow-loss=false", "--yes=false", "--undo", "--config=", "--root=a; b", "--", "--allow-loss"}); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := new(fixOptions).commandWithYes(cmd, repair.Plan{}), "sudo ckpt fix --allow-loss=false --config '' --root 'a; b' --undo ./--allow-loss --yes"; got != want {
+	if got, want := (&fixOptions{paths: cmd.Flags().Args()}).commandWithYes(cmd, repair.Plan{}), "sudo ckpt fix --allow-loss=false --config '' --root 'a; b' --undo ./--allow-loss --yes"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

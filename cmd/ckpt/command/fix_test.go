@@ -100,15 +100,9 @@ func TestFixNamesUnsolvedLoss(t *testing.T) {
 		}}.Tree(t, runCkpt)
 		code, out, errs := run(0, nil, "fix", "--yes", flag, "--root", dir)
 		plan, result, _ := strings.Cut(out, " should start, but ")
-		if code != exitBad || !regexp.MustCompile(`cost +once it starts, .*dra_manager_state`).MatchString(plan) || !strings.Contains(result, "dra_manager_state") {
+		if code != exitBad || !regexp.MustCompile(`impact +once it starts, .*dra_manager_state`).MatchString(plan) || !strings.Contains(result, "dra_manager_state") {
 			t.Errorf("%s: exit code %d: %s%s", flag, code, out, errs)
 		}
-	}
-}
-
-func TestFixOfDirectorySuggestsRoot(t *testing.T) {
-	if code, _, errs := run(0, nil, "fix", t.TempDir()); code != exitUndecided || !strings.Contains(errs, "--root") {
-		t.Errorf("exit code %d: %s", code, errs)
 	}
 }
 

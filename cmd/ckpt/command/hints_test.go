@@ -127,10 +127,3 @@ func TestNextOfAnOlderRelease(t *testing.T) {
 	n.Write("vendor")
 	says(t, "verify --root vendor --kubelet next", exitUndecided, "has no flag --vendor-flag", "add --kubelet 1.29\n")
 }
-
-func TestFixOfADirectory(t *testing.T) {
-	madeHere(t).Write("n")
-	for _, line := range []string{"fix n", "fix --undo n"} {
-		says(t, line, exitUndecided, "name its root directory with --root")
-	}
-}

@@ -36,7 +36,7 @@ func TestInterrupts(t *testing.T) {
 		says string // once
 	}{
 		{"after the end", []string{"version"}, 1 << 20, exitGood, "", "ckpt "},
-		{"before a write", []string{"fix", "--yes", "DIR/broken"}, 1 << 20, exitInterrupted, "ckpt: interrupted; what was printed is not all\n", "the checksum proves it"},
+		{"before a write", []string{"fix", "--yes", "DIR/broken"}, 1 << 20, exitInterrupted, "ckpt: interrupted; what was printed is not all\n", "the stored checksum matches the restored content"},
 		{"before a failure", []string{"fix", "--yes", "DIR/broken"}, 0, exitUndecided, "ckpt: no space left on device\n", ""},
 		{"between files", []string{"explain", goodFile, goodFile, goodFile}, 1 << 20, exitInterrupted, "ckpt: interrupted; what was printed is not all\n", "good for"},
 		{"during a read", []string{"verify", goodFile, "-"}, 1 << 20, exitInterrupted, "ckpt: interrupted; what was printed is not all\n", ""},

@@ -133,7 +133,7 @@ func onlyNode(cmd *cobra.Command, root, path string) (*host.Options, error) {
 	only, err := found.Only(cmd.Context())
 	switch {
 	case errors.Is(err, host.ErrSeveral):
-		return nil, fmt.Errorf("%s takes one node, and there are several in %s", cmd.Name(), path)
+		return nil, fmt.Errorf("%s takes one node, and there are several in %s: name one of them", cmd.Name(), path)
 	case err != nil:
 		return nil, asUndecided(err)
 	}

@@ -88,14 +88,14 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 	if f.Resume {
 		rows.Add("note", "an earlier ckpt fix did not get the kubelet running")
 	} else if f.Start && len(f.Files) == 0 && !answerNamesOutage {
-		rows.Add("note", "its last start failed")
+		rows.Add("note", "the kubelet's last start failed")
 	}
 	if f.Stop {
 		rows.Add("stop", services)
 	}
 	f.describeFiles(p, &rows, node, o)
 	if node != nil {
-		f.addCosts(&rows, node)
+		f.addImpact(&rows, node)
 	}
 	f.writeUndoProblems(p)
 	switch {
@@ -145,23 +145,23 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 		case c.Steps == nil:
 			p.Answer(page.Good, c.File+": nothing to fix.")
 		case node == nil:
-			p.Answer(page.Good, c.File+" can be fixed.", page.Row{Label: "change", Text: c.What()}, page.Row{Label: "basis", Text: c.Basis()})
+			p.Answer(page.Good, c.File+" can be fixed.", page.Row{Label: "change", Text: c.What()}, page.Row{Label: c.basisLabel(), Text: c.Basis()})
 		default:
 			c.addChangeRows(rows, node)
 		}
 	}
 	if f.Undo && len(f.Files) > 0 {
-		rows.Add("note", "whatever that fix repaired comes back, so the kubelet may not start")
+		rows.Add("note", "the problems that the last fix repaired come back, so the kubelet may not start")
 	}
 }
 
-// addChangeRows adds rows for the change to a node's file and its evidence. Dropped assignments follow as costs if the
+// addChangeRows adds rows for the change to a node's file and its evidence. Dropped assignments follow as its impact if the
 // change is lossy, and otherwise as notes.
 func (c *Fixed) addChangeRows(rows *output.Rows, node *assess.Fix) {
 	rows.Add("change", c.File+": "+node.Before.WithPodNames(c.What()))
-	rows.Add("basis", node.Before.WithPodNames(c.Basis()))
+	rows.Add(c.basisLabel(), node.Before.WithPodNames(c.Basis()))
 	if c.Lossy() {
-		rows.Add("cost", node.Costs(&c.Change)...)
+		rows.Add("impact", node.Costs(&c.Change)...)
 		return
 	}
 	for _, h := range c.Loses {
@@ -171,14 +171,23 @@ func (c *Fixed) addChangeRows(rows *output.Rows, node *assess.Fix) {
 	}
 }
 
-// addCosts adds a "cost" row for each loss that the plan does not prevent, or that the next start
+// basisLabel returns the label of the row that says what a change is based on. Only a change that affects no pod is
+// called safe.
+func (c *Fixed) basisLabel() string {
+	if c.Lossy() {
+		return "reason"
+	}
+	return "safe"
+}
+
+// addImpact adds an "impact" row for each loss that the plan does not prevent, or that the next start
 // causes. An earlier row with the same text is removed. Notes follow that say how to prevent the losses, or that they
 // are unknown.
-func (f *Fix) addCosts(rows *output.Rows, node *assess.Fix) {
+func (f *Fix) addImpact(rows *output.Rows, node *assess.Fix) {
 	losses, prevention := node.Readmission()
 	for _, text := range append(node.UnsolvedLosses(), losses...) {
 		*rows = slices.DeleteFunc(*rows, func(r page.Row) bool { return r.Text == text }) // it is no cause of this plan
-		rows.Add("cost", text)
+		rows.Add("impact", text)
 	}
 	if text := node.Before.Main.NoteBeforeLoss(); text != "" && node.Plan.Lossy() {
 		rows.Add("note", text)
@@ -187,7 +196,7 @@ func (f *Fix) addCosts(rows *output.Rows, node *assess.Fix) {
 		rows.Add("note", "to prevent that, first "+text)
 	}
 	if after := node.After.Main; f.Start && after.Outcome == assess.Unknown {
-		rows.Add("note", "what a start does to running pods is unknown: "+after.Gap.Err.Error())
+		rows.Add("note", "ckpt cannot tell whether starting the kubelet affects running pods: "+after.Gap.Err.Error())
 	}
 }
 
@@ -255,7 +264,7 @@ func (f *Fix) writeForecast(w io.Writer, o Options) error {
 	p := o.newPage()
 	after := decidingGroupOf(node.After)
 	after.subject = "After that, " + after.subject
-	var rows []page.Row // the plan has the costs
+	var rows []page.Row // the plan has the impact
 	if after.Outcome == Good {
 		rows = after.Rows
 	}
@@ -280,28 +289,64 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 	case f.Running:
 		rows.Add("now", "the kubelet is running")
 	case f.Active:
-		rows.Add("now", "its service is active; the kubelet's own sockets were not found")
+		rows.Add("now", "the kubelet's service is active, but its sockets were not found")
 	default:
 		rows.Add("next", f.startHint())
 	}
+	var backups output.Rows
 	for _, c := range f.Files {
-		rows.Add("kept", c.Backup)
+		backups.Add("backup", c.Backup)
 	}
+	done := "Done: " + f.whatWasDone() + "."
 	switch {
 	case f.Err != nil:
-		p.Answer(page.Bad, "The change was written, but the kubelet is not up.", rows...)
+		p.Answer(page.Bad, "The change was written, but the kubelet is not up.", append(rows, backups...)...)
 	case f.Obstacle != "" && (node == nil || node.After.Outcome == assess.Good):
+		p.Answer(page.Plain, done, backups...)
 		f.writeBlocked(p, rows)
 	case node == nil, !f.Written:
-		p.Answer(page.Good, "Done.", rows...)
+		p.Answer(page.Good, done, append(backups, rows...)...)
 	default:
-		t := decidingGroupOf(node.After)
+		p.Answer(page.Plain, done, backups...)
+		after := decidingGroupOf(node.After)
 		if f.Running {
-			t.Sentence = node.After.Main.SentenceAfterStart
+			after.Sentence = node.After.Main.SentenceAfterStart
 		}
-		writeGroup(p, t, append(t.Rows, rows...))
+		writeGroup(p, after, append(after.Rows, rows...))
 	}
 	return writePage(w, p)
+}
+
+// whatWasDone lists the files that the fix has changed, and what it did with the kubelet's service.
+func (f *Fix) whatWasDone() string {
+	var written, deleted, done []string
+	for _, c := range f.Files {
+		switch {
+		case !f.Written:
+		case f.Undo && c.New == nil:
+			deleted = append(deleted, c.File)
+		case f.Undo || c.Steps != nil:
+			written = append(written, c.File)
+		}
+	}
+	switch {
+	case written != nil && f.Undo:
+		done = append(done, "restored "+page.And(written...))
+	case written != nil:
+		done = append(done, "wrote "+page.And(written...))
+	}
+	if deleted != nil {
+		done = append(done, "deleted "+page.And(deleted...))
+	}
+	switch {
+	case f.Active && f.Stop:
+		done = append(done, "restarted the kubelet")
+	case f.Active:
+		done = append(done, "started the kubelet")
+	case f.Stop:
+		done = append(done, "stopped the kubelet")
+	}
+	return cmp.Or(strings.Join(done, ", and "), "no file was changed")
 }
 
 // WriteFixJSON writes the plan and the result of a fix as one JSON object.

@@ -152,9 +152,6 @@ func (s *partialReader) cpusByNode(cpus []int) map[int][]int {
 	}
 	for _, id := range sorted.Keys(members) {
 		linked, listed := s.numberedEntries(nodePath(id), "cpu"), s.readIDList(nodePath(id)+"/cpulist")
-		if linked == nil && listed != nil && s.Notes == nil {
-			s.addNote("/sys is a copy without the kernel's links from NUMA nodes to CPUs: these are taken from the nodes' cpulist")
-		}
 		for _, cpu := range append(linked, listed...) {
 			nodeOf[cpu] = id
 		}

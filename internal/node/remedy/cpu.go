@@ -76,14 +76,14 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) 
 	listed := cpuset.New(slices.Concat(cpulist.Of(st.DefaultCPUSet), kept, lost)...) // all CPUs that the file names
 	adapted.DefaultCPUSet = shared.String()
 	unlisted := shared.Difference(listed)
-	s.Basis = "no pod has the CPUs that change"
+	s.Basis = "no pod is assigned the CPUs that change"
 	switch {
 	case s.loses != nil:
 		s.Basis = "the file cannot be repaired without a loss"
 		offline := cpuset.New(p.input.Machine.Offline...)
 		hasOfflineCPUs := func(h startup.Holder) bool { return !cpulist.Set(h.CPUs).Intersection(offline).IsEmpty() }
 		if slices.ContainsFunc(s.loses, hasOfflineCPUs) {
-			s.Basis = "the file cannot have CPUs that are offline; to turn them on again costs nothing"
+			s.Basis = "the file must not list offline CPUs; bringing them back online would affect no pod"
 		}
 	case !unlisted.IsEmpty():
 		// A file does not list strictly reserved CPUs, so these may be the previous reservation.
@@ -107,24 +107,24 @@ func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpus
 	case absent.Unread:
 		return "other files of the node cannot be read, so a pod may have these CPUs", nil, true
 	case absent.IsHalfWritten(unlisted.Size()) && !p.truncated:
-		return "the kubelet was killed while it took the CPUs back", nil, false
+		return "the kubelet was killed while it was releasing these CPUs", nil, false
 	case len(absent.Pods) > 0:
 		return "other files of the node name pods that may have these CPUs", asHolders(absent), false
 	case absent.All:
-		return "no pod has these CPUs: the node's other files name them all", nil, false
+		return "the node's other files list all pods, and none of them has these CPUs", nil, false
 	case p.truncated:
 		return "", nil, true // salvage supplies the basis
 	}
 	loses = p.holdersInBackups(unlisted)
 	switch {
 	case loses != nil:
-		return "pods had these CPUs by an older file", loses, false
+		return "a backup shows that pods had these CPUs", loses, false
 	case reservationMoved:
-		return "they were reserved before", nil, false
+		return "these CPUs were reserved before", nil, false
 	case listed.IsEmpty() || slices.Min(unlisted.List()) < slices.Max(listed.List()):
 		return "the CPUs are not new, and a pod may have them", nil, true
 	}
-	return "the CPUs are new: they have higher numbers than all that the file knows", nil, false
+	return "the CPUs are new, since their numbers are higher than any in the file", nil, false
 }
 
 // holdersInBackups returns the pods that have any of the CPUs in a backup of cpu_manager_state.

@@ -22,13 +22,13 @@ func (s *Step) describe(file string, releases []string) string {
 	case Restore:
 		return s.describeRestore()
 	case Convert:
-		return "write it as kubelet " + releases[0] + " does"
+		return "convert it to the format of kubelet " + releases[0]
 	case Rebuild:
 		return "rebuild it from the running containers"
 	case Assign:
 		return "add entries for containers that do not run"
 	case Salvage:
-		return "keep what can still be read"
+		return "keep the entries that can still be read"
 	case Renew:
 		return "write a valid file without assignments"
 	}
@@ -46,7 +46,7 @@ func (s *Step) describeRestore() string {
 	}
 	switch {
 	case s.Undone.Kind == kubelet.KindTrailing:
-		return "remove what comes after its end"
+		return "remove the extra data after the end of the JSON"
 	case s.Undone.Kind == kubelet.KindTruncated:
 		return "add the missing end"
 	case len(all) == 0:
@@ -76,5 +76,5 @@ func (s *Step) describeCPUAdaptation() string {
 	if less := was.Difference(is); !less.IsEmpty() {
 		all = append(all, "take "+words.CPUs(less.String())+" out of the shared pool")
 	}
-	return cmp.Or(strings.Join(all, ", "), "keep only what this kubelet reads")
+	return cmp.Or(strings.Join(all, ", "), "keep only the fields that this kubelet reads")
 }

@@ -19,7 +19,7 @@ func (p *planner) restore(file string) *Step {
 	found := p.input.Diagnose(p.ctx, file)
 	found = slices.DeleteFunc(found, func(x kubelet.Explanation) bool { return x.Was == nil })
 	if len(found) == 1 && found[0].Confidence == kubelet.Certain && !mayLackNewerHalf(file, blob, &found[0]) {
-		return &Step{Does: Restore, Basis: "the checksum proves it", Undone: &found[0], blob: found[0].Was}
+		return &Step{Does: Restore, Basis: "the stored checksum matches the restored content", Undone: &found[0], blob: found[0].Was}
 	}
 	candidates := len(found)
 	found = slices.DeleteFunc(found, func(x kubelet.Explanation) bool { return x.Chance > maxChance || p.isFaulty(file, x.Was) })
@@ -62,7 +62,7 @@ func (p *planner) convert(file string) *Step {
 	if err != nil {
 		return nil
 	}
-	return &Step{Does: Convert, Basis: "the new file says the same", blob: blob}
+	return &Step{Does: Convert, Basis: "the converted file has the same content", blob: blob}
 }
 
 // replaceWithEmpty proposes the file that a kubelet writes if it finds none, and names the pods that lose the
@@ -89,7 +89,7 @@ func (p *planner) replaceWithEmpty(file string) *Step {
 	default:
 		return nil // the kubelet replaces such a file by itself, at the same loss
 	}
-	s := &Step{Does: Renew, Basis: "no pod holds anything by this file"}
+	s := &Step{Does: Renew, Basis: "no pod has an assignment in this file"}
 	held, readable := p.input.Holders(file)
 	s.loses, s.lossUnknown = held, !readable
 	absent := p.input.UnlistedPods(new(kubelet.CPUState))
@@ -97,7 +97,7 @@ func (p *planner) replaceWithEmpty(file string) *Step {
 	othersNameAllPods := absent.All && !absent.Unread
 	if in.Only == kubelet.CPU && nothingReadable && othersNameAllPods {
 		s.loses, s.lossUnknown = asHolders(absent), false
-		s.Basis = "by the node's other files no pod has CPUs of its own"
+		s.Basis = "the node's other files show that no pod has exclusive CPUs"
 	}
 	if len(s.loses) > 0 || s.lossUnknown {
 		s.Basis = "the file cannot be repaired without a loss"

@@ -85,10 +85,10 @@ func (c *Change) amendBasis(omitted []string) {
 	}
 	onlyWaitingPodsLose := len(c.Loses) == len(c.Waiting)
 	if onlyWaitingPodsLose && last.Evidence == nil {
-		last.Basis = "no container that runs loses anything"
+		last.Basis = "no running container is affected"
 	}
 	if omitted != nil {
-		last.Basis += "; left out, as they have no cgroup: " + strings.Join(omitted, ", ")
+		last.Basis += "; these pods have no cgroup and are left out: " + strings.Join(omitted, ", ")
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"k8s.io/utils/cpuset"
 
@@ -269,8 +268,8 @@ var evidenceSources = []struct{ singular, plural string }{
 	{byActuated, "entries of " + startup.ActuatedPods},
 }
 
-// finishRebuild encodes the content into the step, and sums up its evidence as the basis, such as "3 cgroups,
-// 1 old entry". It returns nil if the content cannot be encoded.
+// finishRebuild encodes the content into the step, and sums up its evidence as the basis, such as "the entries are
+// taken from 3 cgroups and 1 old entry". It returns nil if the content cannot be encoded.
 func (p *planner) finishRebuild(s *Step, content any) *Step {
 	by := map[string]int{}
 	for _, e := range s.Evidence {
@@ -282,6 +281,8 @@ func (p *planner) finishRebuild(s *Step, content any) *Step {
 			all = append(all, fmt.Sprint(n, " ", words.Plural(n, source.singular, source.plural)))
 		}
 	}
-	s.Basis = strings.Join(all, ", ")
+	if all != nil {
+		s.Basis = "the entries are taken from " + words.And(all...)
+	}
 	return p.propose(s, content)
 }

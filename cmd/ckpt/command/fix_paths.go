@@ -1,0 +1,74 @@
+package command
+
+import (
+	"errors"
+	"fmt"
+	"path"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/input"
+)
+
+// resolvePaths decides what the PATH arguments stand for, and returns the single files to repair. There are none if a
+// whole node is to be repaired. The directory of a node becomes the value of --root, so that the repair is the same as
+// with that flag, including all its checks.
+func (o *fixOptions) resolvePaths(cmd *cobra.Command) (files []string, err error) {
+	if len(o.paths) != 1 || !o.isDirectory(cmd, o.paths[0]) {
+		return o.paths, nil
+	}
+	dir := o.paths[0]
+	found, err := onlyNode(cmd, o.root, dir)
+	switch {
+	case err != nil:
+		return nil, err
+	case found == nil || (found.Bare && found.Archive == nil):
+		return o.stateFilesIn(cmd, dir)
+	case found.Archive != nil:
+		return nil, fmt.Errorf("the node in %q is in an archive: run ckpt fix on the node itself", dir)
+	}
+	o.paths = nil
+	if found.Root == o.root {
+		return nil, nil
+	}
+	return nil, cmd.Flags().Set("root", found.Root)
+}
+
+// stateFilesIn returns the state files in a directory that is not part of a node.
+func (o *fixOptions) stateFilesIn(cmd *cobra.Command, dir string) (files []string, err error) {
+	if o.undo {
+		return nil, asUndecided(fmt.Errorf("%q is not the directory of a node: name the file to restore, as in ckpt fix --undo %s",
+			dir, path.Join(dir, "FILE")))
+	}
+	for item := range o.newReader(cmd).Expand([]string{dir}) {
+		if _, err := item.Load(nil); err != nil {
+			return nil, asUndecided(err)
+		}
+		files = append(files, item.Name)
+	}
+	if files == nil {
+		return nil, asUndecided(fmt.Errorf("%q has no state files", dir))
+	}
+	printNote(cmd, dir+" is not a whole node, so each file is checked alone and is not adapted to a machine")
+	return files, nil
+}
+
+// isDirectory reports whether a PATH argument is a directory.
+func (o *fixOptions) isDirectory(cmd *cobra.Command, name string) bool {
+	info, err := o.newReader(cmd).Stat(name)
+	return name != input.Stdin && err == nil && info.IsDir()
+}
+
+// checkIsPlainFile returns an error if one of the files to repair is something that ckpt fix cannot replace.
+func (o *fixOptions) checkIsPlainFile(cmd *cobra.Command, name string) error {
+	switch {
+	case name == input.Stdin:
+		return errors.New("standard input cannot be replaced: name a file")
+	case o.isDirectory(cmd, name):
+		return asUndecided(fmt.Errorf("%q is a directory: give it to ckpt fix as the only PATH", name))
+	case host.IsArchive(name):
+		return fmt.Errorf("%q is an archive: run ckpt fix on the node", name)
+	}
+	return nil
+}
