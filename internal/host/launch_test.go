@@ -229,14 +229,70 @@ func TestDeletedAtStart(t *testing.T) {
 	} {
 		n := readLayers(t, plainUnit, layer{units + "kubelet.service.d/1.conf": "[Service]\n" + hook,
 			"clean": "#!/bin/sh\nF=/var/lib/kubelet/cpu_manager_state\nif grep -q none $F; then\n rm $F\nfi"})
-		var got []string
-		for _, d := range n.Deleted {
-			got = append(got, fmt.Sprint(strings.TrimSuffix(d.Name, "_manager_state"), " ", d.When))
-		}
-		if strings.Join(got, " ") != want || n.FilesOnlyGap() != nil {
+		if got := deletionsOf(n); got != want || n.FilesOnlyGap() != nil {
 			t.Errorf("%s deletes %q, want %q; gaps %v", hook, got, want, n.Gaps)
 		}
 	}
+}
+
+// A script either deletes the named files, may delete any ("*"), or leaves the state files alone.
+func TestDeletedByScript(t *testing.T) {
+	const anyFile = "* maybe"
+	others := layer{
+		"opt/library":    "discard() {\n rm -f \"$1\"\n}",
+		"opt/clean.py":   "import os, sys\nos.remove(sys.argv[1])",
+		"opt/clean":      "#!/usr/bin/perl\nunlink @ARGV;",
+		"opt/label.py":   "print('ready')",
+		"usr/bin/rehash": "#!/bin/sh\nrm $(cat /etc/stale)",
+	}
+	for script, want := range map[string]string{
+		"F=/var/lib/kubelet/cpu_manager_state\ncat <<E\nit's\nE\nrm $F":          "cpu always",
+		"for m in a b; do rm /var/lib/kubelet/${m}y_manager_state; done":         "memory maybe",
+		"f() { rm $D/cpu_manager_state; }\nD=/var/lib/kubelet\nf":                "cpu maybe",
+		"trap 'rm /var/lib/kubelet/cpu_manager_state' EXIT":                      "cpu maybe",
+		"find -L /tmp \"$(cat /dir)\" -name 'cpu*' -delete":                      "cpu maybe",
+		"cd /var/lib/kubelet\nfind . -name 'cpu*' -exec sh -c 'rm $0' {} ';'":    "cpu maybe",
+		"case $1 in\n start) mv /var/lib/kubelet/cpu_manager_state /tmp;;\nesac": "cpu maybe",
+
+		"xargs rm </etc/list":                          anyFile,
+		"rm -f $(cat /etc/list)":                       anyFile,
+		"while read f; do rm \"$f\"; done </etc/list":  anyFile,
+		"f() { rm \"$@\"; }\nf x":                      anyFile,
+		"function f { rm x; }":                         anyFile,
+		"OUT=$(rm -v x)":                               anyFile,
+		"eval \"rm $X\"":                               anyFile,
+		"cd /x; rm -rf ./*":                            anyFile,
+		"busybox rm x":                                 anyFile,
+		"timeout 5 find . -delete":                     anyFile,
+		"python3 - <<E\nimport os\nos.unlink(f)\nE":    anyFile,
+		"python3 -c 'import shutil; shutil.rmtree(d)'": anyFile,
+		"python3 -u /opt/clean.py":                     anyFile,
+		"/opt/clean":                                   anyFile,
+		". /opt/library\ndiscard /var/lib/kubelet/cpu_manager_state": anyFile,
+
+		"T=$(mktemp)\ncat >$T <<E\nx\nE\ncase a in a) ;; esac\nmv $T /etc/x; rm -f $T": "",
+		"f() {\n local T=$(mktemp -d)\n rm -r \"$T\"\n}":                               "",
+		"T=`mktemp`; trap 'rm -f \"$T\"' EXIT":                                         "",
+		"L=/run/lock/x; for i in 1 2; do rm -f /run/x.$i $i.tmp; done; rm $L":          "",
+		"cd /tmp; rm -rf build /run/x; mv /etc/x /var/lib/kubelet":                     "",
+		"find /var/log -mtime +7 -delete # rm old logs":                                "",
+		"docker ps -aq | xargs docker rm; iptables --delete INPUT 1":                   "",
+		"echo 'do not rm this'; python3 /opt/label.py; rehash":                         "",
+		". /opt/library\ntest -f /var/lib/kubelet/kubeconfig":                          "",
+	} {
+		hook := layer{units + "kubelet.service.d/1.conf": "[Service]\nExecStartPre=/prepare", "prepare": "#!/bin/bash\n" + script}
+		if got := deletionsOf(readLayers(t, plainUnit, others, hook)); got != want {
+			t.Errorf("%q deletes %q, want %q", script, got, want)
+		}
+	}
+}
+
+func deletionsOf(n *node.Snapshot) string {
+	var all []string
+	for _, d := range n.Deleted {
+		all = append(all, fmt.Sprint(strings.TrimSuffix(d.Name, "_manager_state"), " ", d.When))
+	}
+	return strings.Join(all, " ")
 }
 
 func TestRuntimePaths(t *testing.T) {

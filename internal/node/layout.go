@@ -105,11 +105,14 @@ type Process struct {
 
 // Deletion is a state file that is deleted before the kubelet reads it.
 type Deletion struct {
-	Name string // the base name
+	Name string // the base name, or AnyStateFile
 	By   string // such as "ExecStartPre"
 	File string // that has the command; "": it is built in
 	When When
 }
+
+// AnyStateFile is the Name of a Deletion by a command whose files cannot be identified. Its condition is Maybe.
+const AnyStateFile = "*"
 
 // When says under which condition the node deletes a state file before it starts the kubelet.
 type When string

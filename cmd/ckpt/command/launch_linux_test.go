@@ -42,6 +42,7 @@ func TestHowTheKubeletIsLaunched(t *testing.T) {
 	starts := func(flags string) string { return "[Service]\nExecStart=\nExecStart=/usr/bin/kubelet " + flags }
 	deletes := map[string]string{dropIn: "[Service]\nExecStartPre=" + rm}
 	mayDelete := map[string]string{dropIn: "[Service]\nExecStartPre=/bin/sh -c 'check || " + rm + "'"}
+	deletesList := map[string]string{dropIn: "[Service]\nExecStartPre=/prepare", "prepare": "#!/bin/sh\nxargs rm </etc/list"}
 	toNone := func(n *fakenode.Node) { n.Config["cpuManagerPolicy"] = "none" }
 	noMemory := func(n *fakenode.Node) { delete(n.Files, fakenode.MemoryFile) }
 	for name, tt := range map[string]struct {
@@ -50,12 +51,14 @@ func TestHowTheKubeletIsLaunched(t *testing.T) {
 		code   int
 		says   string
 	}{
-		"masked":                    {map[string]string{"etc/systemd/system/kubelet.service": ""}, nil, 1, "sudo systemctl unmask kubelet.service"},
-		"deletes a good file":       {deletes, nil, 1, "ExecStartPre in /" + dropIn + " deletes cpu_manager_state"},
-		"deletes an empty file":     {deletes, func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = nil }, 1, "should start, but prod/cache-0"},
-		"deletes an old policy":     {deletes, toNone, 1, "should start, but prod/cache-0"},
-		"may delete a good file":    {mayDelete, nil, 3, "may delete cpu_manager_state"},
-		"may delete a refused file": {mayDelete, toNone, 3, "may delete that first"},
+		"masked":                      {map[string]string{"etc/systemd/system/kubelet.service": ""}, nil, 1, "sudo systemctl unmask kubelet.service"},
+		"deletes a good file":         {deletes, nil, 1, "ExecStartPre in /" + dropIn + " deletes cpu_manager_state"},
+		"deletes an empty file":       {deletes, func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = nil }, 1, "should start, but prod/cache-0"},
+		"deletes an old policy":       {deletes, toNone, 1, "should start, but prod/cache-0"},
+		"may delete a good file":      {mayDelete, nil, 3, "may delete cpu_manager_state"},
+		"may delete a refused file":   {mayDelete, toNone, 3, "may delete that first"},
+		"may delete any file":         {deletesList, nil, 3, "ExecStartPre in /prepare may delete files that ckpt cannot identify"},
+		"may delete any, one refused": {deletesList, toNone, 3, "read /prepare; if a command in it can delete a state file"},
 		"Talos with another policy": {map[string]string{"etc/os-release": "ID=talos", "etc/kubernetes/kubelet.yaml": noPolicy + "cpuManagerPolicy: none",
 			"run/containerd/io.containerd.runtime.v2.task/system/kubelet/rootfs/k":    "\x00v1.37.0\x00",
 			"run/containerd/io.containerd.runtime.v2.task/system/kubelet/config.json": `{"process":{"args":["/k","--config=/etc/kubernetes/kubelet.yaml"]}}`},

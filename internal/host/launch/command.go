@@ -174,6 +174,15 @@ func (l *launch) unwrapCommand(c command) []command {
 	for _, inner := range sh.Commands {
 		all = append(all, l.unwrapCommand(command{inner.Argv, env, c.setting, c.conditional || inner.Conditional, true})...)
 	}
+	return append(all, skippedCommands(sh, c.setting)...)
+}
+
+// skippedCommands returns each text that the shell has skipped as the argument of ":", the command that does nothing.
+// In that form, it is searched for deletions like the arguments of any other program.
+func skippedCommands(sh *shell.Shell, setting string) (all []command) {
+	for _, text := range sh.Skipped {
+		all = append(all, command{argv: []word{{Text: ":", File: text.File}, text}, setting: setting})
+	}
 	return all
 }
 
@@ -243,6 +252,7 @@ func interpreterOf(script string) string {
 // readSourcedFile reads a file that a script sources, and reports whether its content is known. A missing file counts
 // as empty, except in a copy of a node without /proc, which may have left it out.
 func (l *launch) readSourcedFile(file string) (string, bool) {
+	l.sourced = append(l.sourced, file)
 	blob, err := l.host.Read(file)
 	if errors.Is(err, systemd.ErrMissing) && !l.partialCopy {
 		return "", true

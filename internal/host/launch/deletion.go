@@ -7,60 +7,156 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host/shell"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// findDeletions appends to l.Deleted each state file that one of the commands deletes or may delete.
+// findDeletions adds to l.Deleted each state file that one of the commands deletes or may delete. The commands are
+// those of one setting of a service. For a command that may delete any state file, it adds node.AnyStateFile instead.
 func (l *launch) findDeletions(commands []command) {
-	dir := StateDir(l.Args.Strings())
+	dir, files := StateDir(l.Args.Strings()), kubelet.Files()
+	aboutState := mentionsState(commands, dir)
 	for _, c := range commands {
-		for _, f := range kubelet.Files() {
-			if when := l.whenDeletes(c, path.Clean(f.Path(dir))); when != "" {
-				l.Deleted = append(l.Deleted, node.Deletion{Name: path.Base(f.Name), By: c.setting, File: c.argv[0].File, When: when})
+		add := func(name string, when node.When, file string) {
+			l.Deleted = sorted.AppendOnce(l.Deleted, node.Deletion{Name: name, By: c.setting, File: file, When: when})
+		}
+		file := c.argv[0].File
+		var possible []string
+		for _, f := range files {
+			switch l.whenDeletes(c, path.Clean(f.Path(dir))) {
+			case node.Always:
+				add(path.Base(f.Name), node.Always, file)
+			case node.Maybe:
+				possible = append(possible, path.Base(f.Name))
 			}
+		}
+		hiddenIn, hidden := l.hiddenDeletion(c)
+		if hidden {
+			file = hiddenIn
+		}
+		if hidden || len(possible) == len(files) {
+			if aboutState || !l.isGeneralPurpose(c, file) {
+				add(node.AnyStateFile, node.Maybe, file)
+			}
+			continue
+		}
+		for _, name := range possible {
+			add(name, node.Maybe, file)
 		}
 	}
 }
 
-// whenDeletes says whether the command c removes file by rm, unlink, mv or find: node.Always, node.Maybe, or "" if it
-// does not. The answer is Maybe for find, for a command under a condition, and for a path that is only partly known but
-// ends in the file's name.
+// deleters are the programs whose arguments whenDeletes understands.
+var deleters = []string{"rm", "unlink", "mv", "find"}
+
+// whenDeletes says whether the command c, if it runs one of deleters, removes file: node.Always, node.Maybe, or "" if
+// it does not. The answer is Maybe for find, for a command under a condition, and for a path that is not fully known.
 func (l *launch) whenDeletes(c command, file string) node.When {
-	operands := c.argv[1:]
-	switch c.baseName() {
-	case "rm", "unlink": // all operands are removed
-	case "mv": // the last operand is the destination
-		operands = operands[:max(len(operands)-1, 0)]
-	case "find":
-		below := len(operands) > 0 && strings.HasPrefix(file, l.absolutePath(operands[0].Text)+"/")
-		deletes := c.hasArg("-delete") || slices.ContainsFunc(operands, func(w word) bool { return path.Base(w.Text) == "rm" })
-		if below && deletes && mayFind(c, path.Base(file)) {
+	if !slices.Contains(deleters, c.baseName()) {
+		return ""
+	}
+	if c.baseName() == "find" {
+		if l.findMayDelete(c, file) {
 			return node.Maybe
 		}
 		return ""
-	default:
-		return ""
 	}
-	recursive := slices.ContainsFunc(operands, func(w word) bool { return recursiveFlag.MatchString(w.Text) })
-	takesDirectories := recursive || c.baseName() == "mv"
+	operands := slices.DeleteFunc(slices.Clone(c.argv[1:]), func(w word) bool { return w.Text == shell.Doubt })
+	takesDirectories := slices.ContainsFunc(operands, func(w word) bool { return recursiveFlag.MatchString(w.Text) })
+	if c.baseName() == "mv" {
+		takesDirectories = true
+		if len(operands) > 1 && !c.hasArg("-t") { // the last operand is the destination
+			operands = operands[:len(operands)-1]
+		}
+	}
+	targets := []string{file}
+	if takesDirectories {
+		targets = withParents(file)
+	}
+	var when node.When
 	for _, w := range operands {
-		// systemd passes wildcards on as they are; only a shell expands them.
-		names := func(file string) bool {
-			return l.absolutePath(w.Text) == file || (c.scripted && matchesGlob(l.absolutePath(w.Text), file))
-		}
-		hit := names(file)
-		for dir := path.Dir(file); takesDirectories && dir != "/" && dir != "."; dir = path.Dir(dir) {
-			hit = hit || names(dir)
-		}
-		sameBaseName := matchesGlob(path.Base(w.Text), path.Base(file)) && !strings.HasSuffix(w.Text, "*")
-		switch {
-		case hit && !c.conditional:
-			return node.Always
-		case hit, sameBaseName && !c.isFullyKnown():
-			return node.Maybe
+		for _, target := range targets {
+			switch {
+			case l.names(c, w.Text, target) && !c.conditional:
+				return node.Always
+			case l.mayName(c, w.Text, target):
+				when = node.Maybe
+			}
 		}
 	}
-	return ""
+	return when
+}
+
+// withParents returns file and the directories above it, apart from the root.
+func withParents(file string) (all []string) {
+	for ; file != "/" && file != "."; file = path.Dir(file) {
+		all = append(all, file)
+	}
+	return all
+}
+
+// names reports whether an operand of c is known to name the path target.
+func (l *launch) names(c command, operand, target string) bool {
+	if operand == "" || strings.Contains(operand, shell.Unknown) {
+		return false
+	}
+	// systemd passes wildcards on as they are; only a shell expands them.
+	operand = l.absolutePath(operand)
+	return operand == target || (c.scripted && matchesGlob(operand, target))
+}
+
+// mayName reports whether an operand of c can name the path target. An unknown part of the operand may be any text.
+func (l *launch) mayName(c command, operand, target string) bool {
+	if l.names(c, operand, target) {
+		return true
+	}
+	if operand == "" {
+		return false
+	}
+	operand = path.Clean(operand)
+	isRelative := !path.IsAbs(operand) && !strings.HasPrefix(operand, shell.Unknown)
+	if isRelative && c.scripted { // the script may have changed its directory
+		operand = path.Join(shell.Unknown, operand)
+	}
+	return strings.Contains(operand, shell.Unknown) && mayMatch(operand, target)
+}
+
+// mayMatch is matchesGlob for a pattern with unknown parts. These match any text, also one with slashes.
+func mayMatch(pattern, name string) bool {
+	// A wildcard stops at a slash, so another character takes the place of slashes.
+	plain := strings.NewReplacer(shell.Unknown, "*", "/", "\n")
+	return matchesGlob(plain.Replace(pattern), plain.Replace(name))
+}
+
+// findMayDelete reports whether the find command c deletes what it selects, and may select file.
+func (l *launch) findMayDelete(c command, file string) bool {
+	if !hasDeletingWord(c.argv[1:]) || !mayFind(c, path.Base(file)) {
+		return false
+	}
+	for _, start := range startingPoints(c) {
+		if slices.ContainsFunc(append(withParents(file), "/"), func(target string) bool { return l.mayName(c, start, target) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// startingPoints returns the paths in which the find command c searches.
+func startingPoints(c command) (paths []string) {
+	for _, w := range c.argv[1:] {
+		if w.Text == "-H" || w.Text == "-L" || w.Text == "-P" { // these options come before the paths
+			continue
+		}
+		if strings.HasPrefix(w.Text, "-") {
+			break
+		}
+		paths = append(paths, w.Text)
+	}
+	if paths == nil {
+		return []string{"."}
+	}
+	return paths
 }
 
 // mayFind reports whether the find command c may select a regular file with that name. Only -name and -type can rule
@@ -70,7 +166,7 @@ func mayFind(c command, name string) bool {
 		return true
 	}
 	patterns, types := c.flagValues("name"), c.flagValues("type")
-	nameFits := patterns == nil || slices.ContainsFunc(patterns, func(w word) bool { return matchesGlob(w.Text, name) })
+	nameFits := patterns == nil || slices.ContainsFunc(patterns, func(w word) bool { return mayMatch(w.Text, name) })
 	typeFits := types == nil || slices.ContainsFunc(types, func(w word) bool { return strings.Contains(w.Text, "f") })
 	return nameFits && typeFits
 }

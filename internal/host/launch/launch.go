@@ -72,10 +72,11 @@ type launch struct {
 
 	env           map[string]word
 	workDir       string
-	startsKubelet bool  // a command starts a kubelet
-	opaque        bool  // a command that is not understood may start any kubelet
-	steps         int   // commands that were unwrapped
-	versionErr    error // why Version is empty
+	startsKubelet bool     // a command starts a kubelet
+	opaque        bool     // a command that is not understood may start any kubelet
+	steps         int      // commands that were unwrapped
+	sourced       []string // files that scripts have sourced
+	versionErr    error    // why Version is empty
 }
 
 // Find works out how the node launches its kubelet.

@@ -237,8 +237,11 @@ func (l launch) fromOpenRC(name string) *launch {
 		return &l
 	}
 	l.followMainCommand(command{argv: sh.Commands[hooks].Argv, env: sh.Vars()})
+	const setting = "the init script"
+	commands := skippedCommands(sh, setting)
 	for _, c := range sh.Commands[:hooks] {
-		l.findDeletions([]command{{argv: c.Argv, conditional: c.Conditional, scripted: true, setting: "the init script"}})
+		commands = append(commands, command{argv: c.Argv, conditional: c.Conditional, scripted: true, setting: setting})
 	}
+	l.findDeletions(commands)
 	return &l
 }

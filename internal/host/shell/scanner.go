@@ -3,6 +3,7 @@ package shell
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -16,12 +17,16 @@ type scanner struct {
 	from             string // the file of the last variable in word
 	inWord           bool   // there is a word, though it may be empty
 	isRedirectTarget bool   // the word is the target of a redirection
+
+	delimiters []string // of the here-documents that begin after this line
 }
 
 var (
-	operator    = regexp.MustCompile(`^(&&|\|\||[;&|\n()])`)
-	redirection = regexp.MustCompile(`^[\d&]?[<>]+&?`)
-	variable    = regexp.MustCompile(`^\$(?:([A-Za-z_]\w*|[@1-9])|\{([A-Za-z_]\w*|[@1-9])(?::-([\w/.=, -]*))?\})`)
+	operator     = regexp.MustCompile(`^(&&|\|\||[;&|\n()])`)
+	redirection  = regexp.MustCompile(`^[\d&]?[<>]+&?`)
+	hereDocument = regexp.MustCompile(`^<<-?[ \t]*['"\\]?([\w.-]+)['"]?`)
+	mktemp       = regexp.MustCompile(`^\s*(/usr)?(/bin/)?mktemp\b[^;&|\n]*$`)
+	variable     = regexp.MustCompile(`^\$(?:([A-Za-z_]\w*|[@1-9])|\{([A-Za-z_]\w*|[@1-9])(?::-([\w/.=, -]*))?\})`)
 )
 
 // scanStatement consumes the script up to the next control operator, and returns the expanded words and that
@@ -40,8 +45,7 @@ func (s *scanner) scanStatement() (argv []Word, end string) {
 			quoted = !quoted
 			s.inWord = true
 		case c == '`':
-			s.takeEnclosed("`")
-			s.appendToWord(Unknown)
+			s.substituteCommand(s.takeEnclosed("`"))
 		case c == '$':
 			s.expandDollar(quoted || s.inAssignment())
 		case quoted:
@@ -66,7 +70,15 @@ func (s *scanner) scanEscape(quoted bool) {
 
 // atEmptyArgs reports whether the next word starts with "$@" in quotes, and it is known that there are no arguments.
 func (s *scanner) atEmptyArgs() bool {
-	return !s.inWord && len(s.args) == 0 && !s.unsupported && (strings.HasPrefix(s.rest, `"$@"`) || strings.HasPrefix(s.rest, `"${@}"`))
+	return !s.inWord && len(s.args) == 0 && !s.unsupported && !s.mayRunLater() &&
+		(strings.HasPrefix(s.rest, `"$@"`) || strings.HasPrefix(s.rest, `"${@}"`))
+}
+
+// mayRunLater reports whether the current statement may be in a function or a trap. It then runs with arguments and
+// variables that are not set yet.
+func (s *scanner) mayRunLater() bool {
+	opensGroup := len(s.argv) > 0 && s.argv[0].Text == "{"
+	return s.defersCode && (s.depth > 0 || opensGroup)
 }
 
 // scanUnquoted takes one token outside double quotes. It returns the operator, if that ends the statement.
@@ -80,13 +92,19 @@ func (s *scanner) scanUnquoted() (end string) {
 	case c == ' ' || c == '\t':
 		s.take(1)
 		s.endWord()
+	case c == '<' && hereDocument.MatchString(s.rest):
+		s.endWord()
+		m := hereDocument.FindStringSubmatch(s.rest)
+		s.take(len(m[0]))
+		s.delimiters = append(s.delimiters, m[1])
 	case (!s.inWord || c == '<' || c == '>') && redirection.MatchString(s.rest):
 		s.endWord()
-		hereDocument := strings.Contains(s.take(len(redirection.FindString(s.rest))), "<<")
+		hasInlineText := strings.Contains(s.take(len(redirection.FindString(s.rest))), "<<")
 		s.isRedirectTarget = true
-		s.unsupported = s.unsupported || hereDocument
+		s.unsupported = s.unsupported || hasInlineText
 	case strings.HasPrefix(s.rest, "()") && !s.inAssignment(): // the body of a function is a group
 		s.argv, s.word, s.inWord = nil, nil, false
+		s.defersCode = true
 		return s.take(2)
 	case operator.MatchString(s.rest):
 		return s.take(len(operator.FindString(s.rest)))
@@ -111,6 +129,60 @@ func (s *scanner) takeEnclosed(closing string) (text string) {
 	return text
 }
 
+// takeParenthesised consumes a "(" and everything through the matching ")", and returns the text between them. Without
+// that ")", the script is marked unsupported.
+func (s *scanner) takeParenthesised() string {
+	open := 0
+	for i, c := range s.rest {
+		switch c {
+		case '(':
+			open++
+		case ')':
+			open--
+		}
+		if open == 0 {
+			return s.take(i + 1)[1:i]
+		}
+	}
+	s.unsupported = true
+	return s.take(len(s.rest))
+}
+
+// skip records text of the script that is not evaluated.
+func (s *scanner) skip(text string) {
+	if text != "" {
+		s.Skipped = append(s.Skipped, Word{Text: text, File: s.file})
+	}
+}
+
+// skipHereDocuments consumes the here-documents of the line that has just ended. One without an end marks the script
+// unsupported.
+func (s *scanner) skipHereDocuments() {
+	for _, delimiter := range s.delimiters {
+		size, ended := 0, false
+		for line := range strings.Lines(s.rest) {
+			size += len(line)
+			if strings.Trim(line, "\t\n") == delimiter {
+				ended = true
+				break
+			}
+		}
+		s.skip(s.take(size))
+		s.unsupported = s.unsupported || !ended
+	}
+	s.delimiters = nil
+}
+
+// substituteCommand appends to the current word what stands for the output of a command.
+func (s *scanner) substituteCommand(code string) {
+	s.skip(code)
+	if mktemp.MatchString(code) {
+		s.appendToWord(temporary)
+	} else {
+		s.appendToWord(Unknown)
+	}
+}
+
 func (s *scanner) appendToWord(text string) { s.word, s.inWord = append(s.word, text...), true }
 
 // endWord adds the current word to the statement, unless it is the target of a redirection.
@@ -122,10 +194,10 @@ func (s *scanner) endWord() {
 	s.word, s.from, s.inWord = s.word[:0], "", false
 }
 
-// inAssignment reports whether the current word is NAME=… at the start of a statement or after export or readonly. Its
-// value is not split.
+// inAssignment reports whether the current word is NAME=… at the start of a statement or after export, local or readonly.
+// Its value is not split.
 func (s *scanner) inAssignment() bool {
-	mayAssign := len(s.argv) == 0 || s.argv[0].Text == "export" || s.argv[0].Text == "readonly"
+	mayAssign := len(s.argv) == 0 || slices.Contains([]string{"export", "local", "readonly"}, s.argv[0].Text)
 	const maxName = 256 // keeps the match cheap for a long word
 	return mayAssign && assignment.Match(s.word[:min(len(s.word), maxName)])
 }
@@ -160,19 +232,21 @@ func (s *scanner) expandDollar(quoted bool) {
 	}
 }
 
-// skipUnknownExpansion consumes a $ and any (...) or {...} after it, and appends Unknown. If that is nested or may
-// assign a variable, the script is marked unsupported.
+// skipUnknownExpansion consumes a $ and any (...) or {...} after it, and appends Unknown. If that may assign a
+// variable, the script is marked unsupported.
 func (s *scanner) skipUnknownExpansion() {
 	s.take(1)
-	s.appendToWord(Unknown)
 	switch {
 	case strings.HasPrefix(s.rest, "("):
-		nested := strings.Contains(s.takeEnclosed(")"), "(")
-		s.unsupported = s.unsupported || nested
+		isArithmetic := strings.HasPrefix(s.rest, "((")
+		s.unsupported = s.unsupported || isArithmetic
+		s.substituteCommand(s.takeParenthesised())
+		return
 	case strings.HasPrefix(s.rest, "{"):
 		assigns := strings.ContainsAny(s.takeEnclosed("}"), "={")
 		s.unsupported = s.unsupported || assigns
 	}
+	s.appendToWord(Unknown)
 }
 
 // lookUp returns the value of a variable or of $1 to $9, or all arguments for "@". $@ in an assignment marks the script
@@ -180,11 +254,16 @@ func (s *scanner) skipUnknownExpansion() {
 func (s *scanner) lookUp(name string) []Word {
 	switch position := int(name[0] - '0'); {
 	case s.unsupported: // Var returns Unknown
+	case name == "@" && len(s.args) == 0 && s.mayRunLater():
+		return []Word{{Text: Unknown}}
 	case name == "@":
 		s.unsupported = s.inAssignment()
 		return s.args
 	case position <= 9 && position <= len(s.args):
 		return s.args[position-1 : position]
+	}
+	if _, set := s.env[name]; !set && s.mayRunLater() {
+		return []Word{{Text: Unknown}}
 	}
 	return []Word{s.Var(name)}
 }

@@ -6,6 +6,7 @@
 //   - Quotes, variables, "$@", assignments and sourced files are evaluated as sh does.
 //   - A value that only running the script would show contains [Unknown]. So does every
 //     variable after a construct that is not supported.
+//   - Text that may run as code, and is not listed as a command, is listed as skipped.
 //   - It does no I/O of its own, and its work is bounded.
 //
 // # What is not
@@ -25,6 +26,13 @@ import (
 // Unknown stands for a part of a word that is not known. No real argument can contain it.
 const Unknown = "\x00"
 
+// Doubt is an extra argument of each command after an unsupported construct. It keeps the command from counting as
+// fully known, and is no operand.
+const Doubt = Unknown + "doubt"
+
+// temporary stands for the output of mktemp. That is a new name, so the real directory does not matter.
+const temporary = "/tmp/tmp." + Unknown
+
 // Word is an argument or a value, and the file in which it is written.
 type Word = systemd.Word
 
@@ -39,12 +47,16 @@ type Command struct {
 type Shell struct {
 	// Commands are those seen so far, apart from the builtins that Run evaluates.
 	Commands []Command
+	// Skipped is the text that may run as code, and was not evaluated as such: here-documents, command
+	// substitutions, the values of variables, and unsupported statements.
+	Skipped []Word
 
 	env         map[string]Word
 	args        []Word
 	source      func(path string) (text string, ok bool)
 	depth       int  // of open conditions, loops and groups
 	mayEnd      bool // an exit was passed
+	defersCode  bool // a function or a trap was defined
 	unsupported bool // an unsupported construct was passed
 	budget      int  // bytes that may still be read or produced
 }
@@ -65,15 +77,17 @@ func New(env map[string]Word, args []Word, source func(path string) (text string
 }
 
 // Var returns the value of a variable. It is Unknown after an unsupported construct, and for an unset HOSTNAME, PWD
-// or HOME.
+// or HOME. A variable that names a temporary file is taken to keep that name.
 func (s *Shell) Var(name string) Word {
 	value, set := s.env[name]
 	setByShell := !set && (name == "HOSTNAME" || name == "PWD" || name == "HOME")
-	if s.unsupported || setByShell {
+	if (s.unsupported && !isTemporary(value.Text)) || setByShell {
 		value.Text = Unknown
 	}
 	return value
 }
+
+func isTemporary(value string) bool { return strings.HasPrefix(value, temporary) }
 
 // Vars returns all variables, whether they are exported or not.
 func (s *Shell) Vars() map[string]Word { return s.env }
@@ -96,7 +110,11 @@ func (s *Shell) Run(script, file string) {
 		s.evaluateStatement(argv, chained)
 		stillOpen := chained && len(argv) == 0 // a line break after the operator
 		chained = operator == "&&" || operator == "||" || operator == "|" || stillOpen
+		if operator == "\n" {
+			sc.skipHereDocuments()
+		}
 	}
+	sc.skip(sc.rest) // beyond the budget
 }
 
 var assignment = regexp.MustCompile(`^[A-Za-z_]\w*\+?=`)
@@ -109,13 +127,20 @@ func (s *Shell) evaluateStatement(argv []Word, chained bool) {
 		switch rest := argv[i+1:]; word.Text {
 		case "if", "while", "until", "{":
 			s.depth++
+		case "for":
+			s.depth++
+			s.Skipped = append(s.Skipped, rest...)
+			if len(rest) > 0 {
+				s.env[rest[0].Text] = Word{Text: Unknown, File: word.File}
+			}
+			return
 		case "fi", "done", "}":
 			s.depth--
 		case "then", "elif", "else", "do", "!", "exec": // a command may follow
 		case "exit", "return":
 			s.mayEnd = true
 			return
-		case "export", "readonly":
+		case "export", "local", "readonly":
 			for _, w := range rest {
 				s.tryAssign(w, conditional)
 			}
@@ -126,9 +151,13 @@ func (s *Shell) evaluateStatement(argv []Word, chained bool) {
 		case ".", "source":
 			s.sourceFile(rest, chained)
 			return
-		case "case", "cd", "declare", "eval", "for", "function", "getopts", "local",
+		case "trap":
+			s.listTrap(rest)
+			return
+		case "case", "cd", "declare", "eval", "function", "getopts",
 			"mapfile", "read", "readarray", "shift", "typeset", "unset":
 			s.unsupported = true
+			s.Skipped = append(s.Skipped, rest...)
 			return
 		default:
 			// Before a command, an assignment is for that command alone, so the variable becomes Unknown.
@@ -141,6 +170,22 @@ func (s *Shell) evaluateStatement(argv []Word, chained bool) {
 			}
 		}
 	}
+}
+
+// listTrap evaluates the "trap" builtin with these arguments. It lists the commands of the trap as conditional ones.
+func (s *Shell) listTrap(args []Word) {
+	if len(args) > 0 && args[0].Text == "--" {
+		args = args[1:]
+	}
+	if len(args) == 0 {
+		return
+	}
+	mayEnd := s.mayEnd
+	s.defersCode = true
+	s.depth++
+	s.Run(args[0].Text, args[0].File)
+	s.depth--
+	s.mayEnd = mayEnd
 }
 
 // setsArguments reports whether the operands of "set" replace the positional arguments. Options are harmless.
@@ -156,10 +201,10 @@ func setsArguments(operands []Word) bool {
 }
 
 // addCommand appends a command to s.Commands, and marks it as conditional also if the script may have exited before it.
-// After an unsupported construct, the command is conditional and gets an extra Unknown argument.
+// After an unsupported construct, the command is conditional and gets Doubt as an extra argument.
 func (s *Shell) addCommand(argv []Word, conditional bool) {
 	if s.unsupported {
-		argv = append(argv, Word{Text: Unknown, File: argv[0].File})
+		argv = append(argv, Word{Text: Doubt, File: argv[0].File})
 	}
 	s.Commands = append(s.Commands, Command{argv, conditional || s.mayEnd || s.unsupported})
 }
@@ -171,12 +216,15 @@ func (s *Shell) tryAssign(w Word, conditional bool) bool {
 		s.unsupported = s.unsupported || strings.HasPrefix(w.Text, Unknown)
 		return false
 	}
+	s.Skipped = append(s.Skipped, w)
 	name, value, _ := strings.Cut(w.Text, "=")
 	name, appends := strings.CutSuffix(name, "+")
 	if appends {
 		value = s.Var(name).Text + value
 	}
-	if conditional || !s.spendBudget(len(value)) {
+	old := s.env[name].Text
+	alwaysTemporary := isTemporary(value) && (old == "" || isTemporary(old))
+	if (conditional && !alwaysTemporary) || !s.spendBudget(len(value)) {
 		value = Unknown
 	}
 	s.env[name] = Word{Text: value, File: w.File}

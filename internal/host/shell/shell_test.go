@@ -36,7 +36,16 @@ func TestRun(t *testing.T) {
 		`shift; k "$@"`:                    "maybe k|?|?",
 		`set -- x; k "$@"`:                 "maybe k|?|?",
 		`export $(cat /x); k $A`:           "maybe k|?|?",
-		"cat <<E\nk":                       "maybe k|?",
+		"cat <<E\nit's\nE\nk $E":           "k|e|f",
+		"k <<-'A' <<B\n\tx\n\tA\ny\nB":     "k",
+		"for E in 1; do t; done; k $E $1":  "k|?|a|b",
+		`k "$(a "$(b)")" c`:                "k|?|c",
+		"T=$(mktemp); cd /; k $T $E":       "maybe k|/tmp/tmp.?|?|?",
+		"T=1; t && T=`mktemp`; k $T":       "k|?",
+		"f() { k $N $E; }":                 "maybe k|?|e|f",
+		`trap 'k $N' EXIT`:                 "maybe k|?",
+		`trap 'exit 1' INT; k`:             "k",
+		"cat <<$E\nk":                      "maybe k|?",
 		"A=(1 2); k $A":                    "maybe k|?|?",
 		". /self; k":                       "",
 	} {
@@ -44,7 +53,7 @@ func TestRun(t *testing.T) {
 		for _, c := range run(script).Commands {
 			var words []string
 			for _, w := range c.Argv {
-				words = append(words, strings.ReplaceAll(w.Text, Unknown, "?"))
+				words = append(words, strings.NewReplacer(Doubt, "?", Unknown, "?").Replace(w.Text))
 			}
 			if got = strings.Join(words, "|"); c.Conditional {
 				got = "maybe " + got
@@ -58,6 +67,7 @@ func TestRun(t *testing.T) {
 
 func FuzzRun(f *testing.F) {
 	f.Add("if a; then . /env; fi\nexec \"$@\" ${E:-x} $(y) 2>&1")
+	f.Add("f() { local T=$(mktemp); }\ntrap 'rm $T' 0\nfor i in 1; do cat <<E; done\nE")
 	f.Add(strings.Repeat("E=$E$E;", 60) + "k $E")
 	f.Fuzz(func(t *testing.T, script string) {
 		size := 0

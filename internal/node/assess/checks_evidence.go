@@ -48,13 +48,15 @@ func (e evidence) missingEvidence() *gap.Gap {
 		return &gap.Gap{Part: gap.Model, Err: errors.New("its configuration has to be corrected first"), Next: e.command.verify()}
 	case e.Node.SOS && len(e.Node.Files) == 0:
 		return &gap.Gap{Part: gap.StateFile, Err: errors.New("this sos report has no state files"), Next: e.command.verifyOnNode()}
-	case !aboutPinning || e.Node.Running.Idle():
+	case e.Node.Running.Idle():
 		return nil
+	case !aboutPinning:
+		return e.possibleDeletionGap()
 	}
 	if e.File != "" {
-		return e.missingPodEvidence()
+		return cmp.Or(e.missingPodEvidence(), e.possibleDeletionGap())
 	}
-	return cmp.Or(e.missingPodEvidence(), e.deviceFileGap())
+	return cmp.Or(e.missingPodEvidence(), e.possibleDeletionGap(), e.deviceFileGap())
 }
 
 func isMachineGap(g *gap.Gap) bool {
@@ -63,7 +65,7 @@ func isMachineGap(g *gap.Gap) bool {
 
 // missingPodEvidence returns a gap if pods may have CPUs or memory that ckpt cannot see, and otherwise nil. That is so
 // if their state is in another directory. If a policy is or may have been static, it is also so if the pods cannot be
-// listed; and if it is static now, also if all state files are missing or a script may delete one.
+// listed; and if it is static now, also if all state files are missing.
 func (e evidence) missingPodEvidence() *gap.Gap {
 	n := e.Node
 	if n.StrayPods {
@@ -80,19 +82,7 @@ func (e evidence) missingPodEvidence() *gap.Gap {
 		return &gap.Gap{Part: gap.Pods, Err: errors.New("all state files are missing, but pods have run here"),
 			Next: "put the files back, if there is a copy; else " + adviceWithoutBackup(e.Node)}
 	}
-	return cmp.Or(n.Gaps.Find(gap.Pods), e.possibleDeletionGap())
-}
-
-// possibleDeletionGap returns a gap if a script may delete a file in which pods have entries.
-func (e evidence) possibleDeletionGap() *gap.Gap {
-	for _, d := range e.Node.Deleted {
-		held, _ := e.Node.Holders(d.Name)
-		if d.When == node.Maybe && len(held) > 0 && e.asksAboutFile(d.Name) {
-			return &gap.Gap{Part: gap.Pods, Path: d.File, Err: fmt.Errorf("%s may delete %s", deletedBy(d), d.Name),
-				Next: "check when that command deletes the file"}
-		}
-	}
-	return nil
+	return n.Gaps.Find(gap.Pods)
 }
 
 // deviceFileGap returns a gap if the device manager's file is missing, and it is unknown whether pods have devices;

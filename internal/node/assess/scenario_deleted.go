@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // withoutDeletedFiles returns the node as its kubelet will find it. Some nodes delete state files before each start;
@@ -22,7 +24,7 @@ func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 	then := *snap
 	then.Files, then.Discarded, then.Gaps = maps.Clone(snap.Files), startup.Files{}, slices.Clone(snap.Gaps)
 	maps.Copy(then.Discarded, snap.Discarded)
-	for _, d := range snap.Deleted {
+	for _, d := range deletionsByFile(snap) {
 		if _, done := snap.Discarded[d.Name]; done {
 			continue
 		}
@@ -38,11 +40,49 @@ func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 		// Such scripts exist to delete a file that no longer fits.
 		case d.When == node.Maybe && !snap.IsBroken(d.Name) && refusalCode(snap, d.Name) != "":
 			why := fmt.Errorf("it would refuse %s (%s), but %s may delete that first", d.Name, refusalCode(snap, d.Name), deletedBy(d))
-			then.Gaps.Add(gap.StateFile, d.Name, why)
+			then.Gaps = append(then.Gaps, gap.Gap{Part: gap.StateFile, Path: d.Name, Err: why, Next: reviewDeletion(d)})
 			delete(then.Files, d.Name)
 		}
 	}
 	return &then
+}
+
+// deletionsByFile returns the node's deletions, each with the name of one state file. A command that may delete any
+// file is listed once for each.
+func deletionsByFile(snap *node.Snapshot) (all []node.Deletion) {
+	for _, d := range snap.Deleted {
+		for _, f := range startup.StateFiles {
+			if d.Name == f.Name || d.Name == node.AnyStateFile {
+				all = append(all, node.Deletion{Name: f.Name, By: d.By, File: d.File, When: d.When})
+			}
+		}
+	}
+	return all
+}
+
+// possibleDeletionGap returns a gap if a script may delete a file in which pods have entries.
+func (e evidence) possibleDeletionGap() *gap.Gap {
+	isInUse := func(file string) bool {
+		held, _ := e.Node.Holders(file)
+		return len(held) > 0 && e.asksAboutFile(file)
+	}
+	for _, d := range e.Node.Deleted {
+		switch {
+		case d.When != node.Maybe:
+		case d.Name == node.AnyStateFile && slices.ContainsFunc(sorted.Keys(e.Node.Files), isInUse):
+			why := fmt.Errorf("%s may delete files that ckpt cannot identify", deletedBy(d))
+			return &gap.Gap{Part: gap.Pods, Path: d.File, Err: why, Next: reviewDeletion(d)}
+		case isInUse(d.Name):
+			why := fmt.Errorf("%s may delete %s", deletedBy(d), d.Name)
+			return &gap.Gap{Part: gap.Pods, Path: d.File, Err: why, Next: reviewDeletion(d)}
+		}
+	}
+	return nil
+}
+
+// reviewDeletion returns the next step for a command that may delete a state file.
+func reviewDeletion(d node.Deletion) string {
+	return "read " + cmp.Or(d.File, d.By) + "; if a command in it can delete a state file, remove that command before the kubelet restarts"
 }
 
 // refusalCode simulates the start, and returns the code of the first problem for which the kubelet refuses a file; ""
