@@ -58,6 +58,17 @@ var (
 	onStarlingX = withFiles(map[string]string{"etc/platform/platform.conf": ""})
 )
 
+func onBottlerocket(n *fakenode.Node) {
+	generatedConfig("etc/kubernetes/kubelet/config", "etc/os-release", "ID=bottlerocket\n")(n)
+	n.Others[kubeletUnit] = "[Service]\nExecStart=/usr/bin/kubelet --config=/etc/kubernetes/kubelet/config"
+}
+
+// withReservedCgroup reserves an amount of CPU for a cgroup, in place of a list of CPUs.
+func withReservedCgroup(n *fakenode.Node) {
+	delete(n.Config, "reservedSystemCPUs")
+	n.Config["systemReserved"], n.Config["kubeReservedCgroup"] = map[string]string{"cpu": "1"}, "/runtime"
+}
+
 // withPlatformPods adds two pods that have the same CPUs as their entry.
 func withPlatformPods(cpus string) nodeChange {
 	return func(n *fakenode.Node) {
@@ -83,28 +94,35 @@ func TestDistributions(t *testing.T) {
 		code    int
 		says    string
 	}{
-		"GKE":                         {[]nodeChange{gke}, "", 0, keeps},
-		"GKE before a patch":          {[]nodeChange{gke}, "--kubelet 1.37.3", 0, keeps},
-		"GKE before a rollback":       {[]nodeChange{withoutState, gke}, "--kubelet 1.36", 0, "1.36 will start"},
-		"--version of another patch":  {[]nodeChange{withFlags("--version=v1.37.1")}, "", 1, "must match major/minor/patch"},
-		"RKE2 takes logging flags":    {[]nodeChange{onRancher("rke2", "log_file=/x", "--alsologtostderr=true")}, "", 0, keeps},
-		"k3s passes them on":          {[]nodeChange{onRancher("k3s", "alsologtostderr=true")}, "", 1, "--alsologtostderr is unknown"},
-		"k3s may drop an item":        {[]nodeChange{onRancher("k3s", "protect-kernel-defaults", "v=2")}, "", 3, "may drop the next one"},
-		"k3s with a bare last item":   {[]nodeChange{onRancher("k3s", "protect-kernel-defaults")}, "", 0, keeps},
-		"OpenShift 4.23, strict":      {[]nodeChange{onOpenShift, strict, withoutReservedCPUs}, "--kubelet 1.36", 1, "refuses its own cpu_manager_state"},
-		"OpenShift after its fix":     {[]nodeChange{onOpenShift, strict, withoutReservedCPUs}, "", 0, keeps},
-		"OpenShift 4.18, marker":      {[]nodeChange{withoutState, onOpenShift, uncore, alignsLLC}, "--kubelet 1.31", 0, "will start"},
-		"OpenShift 4.20, no marker":   {[]nodeChange{withoutState, onOpenShift, uncore}, "--kubelet 1.33", 1, "needs feature gate"},
-		"StarlingX":                   {[]nodeChange{onStarlingX, withoutReservedCPUs, withPlatformPods("0-1")}, "--strict", 0, keeps},
-		"StarlingX, a real overlap":   {[]nodeChange{onStarlingX, withoutReservedCPUs, withPlatformPods("2")}, "", 1, "should start, but"},
-		"Talos":                       {[]nodeChange{onTalos("v1.14.2")}, "--strict", 0, keeps},
-		"Talos 1.14.1, reservation":   {[]nodeChange{onTalos("v1.14.1")}, "--set reservedSystemCPUs=0-3", 1, "will not start"},
-		"Talos 1.14.2, reservation":   {[]nodeChange{onTalos("v1.14.2")}, "--set reservedSystemCPUs=0-3", 1, "Talos deletes cpu_manager_state"},
-		"Talos, reserved memory":      {[]nodeChange{onTalos("v1.15.0")}, moreMemory, 1, "Talos deletes memory_manager_state"},
-		"Talos, truncated file":       {[]nodeChange{onTalos("v1.15.0"), truncated}, "", 1, "because it does not decode"},
-		"Talos ignores flags":         {[]nodeChange{onTalos("v1.15.0", "--reserved-cpus=0-3")}, "", 1, "will not start"},
-		"Talos ignores checksums":     {[]nodeChange{onTalos("v1.15.0"), wrongChecksum}, "", 1, "will not start"},
-		"Talos ignores memory's size": {[]nodeChange{onTalos("v1.15.0"), smallerNode}, "", 1, "will not start"},
+		"GKE":                               {[]nodeChange{gke}, "", 0, keeps},
+		"GKE before a patch":                {[]nodeChange{gke}, "--kubelet 1.37.3", 0, keeps},
+		"GKE before a rollback":             {[]nodeChange{withoutState, gke}, "--kubelet 1.36", 0, "1.36 will start"},
+		"--version of another patch":        {[]nodeChange{withFlags("--version=v1.37.1")}, "", 1, "must match major/minor/patch"},
+		"RKE2 takes logging flags":          {[]nodeChange{onRancher("rke2", "log_file=/x", "--alsologtostderr=true")}, "", 0, keeps},
+		"k3s passes them on":                {[]nodeChange{onRancher("k3s", "alsologtostderr=true")}, "", 1, "--alsologtostderr is unknown"},
+		"k3s may drop an item":              {[]nodeChange{onRancher("k3s", "protect-kernel-defaults", "v=2")}, "", 3, "may drop the next one"},
+		"k3s with a bare last item":         {[]nodeChange{onRancher("k3s", "protect-kernel-defaults")}, "", 0, keeps},
+		"OpenShift 4.23, strict":            {[]nodeChange{onOpenShift, strict, withoutReservedCPUs}, "--kubelet 1.36", 1, "refuses its own cpu_manager_state"},
+		"OpenShift after its fix":           {[]nodeChange{onOpenShift, strict, withoutReservedCPUs}, "", 0, keeps},
+		"OpenShift 4.18, marker":            {[]nodeChange{withoutState, onOpenShift, uncore, alignsLLC}, "--kubelet 1.31", 0, "will start"},
+		"OpenShift 4.20, no marker":         {[]nodeChange{withoutState, onOpenShift, uncore}, "--kubelet 1.33", 1, "needs feature gate"},
+		"StarlingX":                         {[]nodeChange{onStarlingX, withoutReservedCPUs, withPlatformPods("0-1")}, "--strict", 0, keeps},
+		"StarlingX, a real overlap":         {[]nodeChange{onStarlingX, withoutReservedCPUs, withPlatformPods("2")}, "", 1, "should start, but"},
+		"Talos":                             {[]nodeChange{onTalos("v1.14.2")}, "--strict", 0, keeps},
+		"Talos 1.14.1, reservation":         {[]nodeChange{onTalos("v1.14.1")}, "--set reservedSystemCPUs=0-3", 1, "will not start"},
+		"Talos 1.14.2, reservation":         {[]nodeChange{onTalos("v1.14.2")}, "--set reservedSystemCPUs=0-3", 1, "Talos deletes cpu_manager_state"},
+		"Talos, reserved memory":            {[]nodeChange{onTalos("v1.15.0")}, moreMemory, 1, "Talos deletes memory_manager_state"},
+		"Talos, truncated file":             {[]nodeChange{onTalos("v1.15.0"), truncated}, "", 1, "because it does not decode"},
+		"Talos ignores flags":               {[]nodeChange{onTalos("v1.15.0", "--reserved-cpus=0-3")}, "", 1, "will not start"},
+		"Talos ignores checksums":           {[]nodeChange{onTalos("v1.15.0"), wrongChecksum}, "", 1, "will not start"},
+		"Talos ignores memory's size":       {[]nodeChange{onTalos("v1.15.0"), smallerNode}, "", 1, "will not start"},
+		"Talos, one reserved resource":      {[]nodeChange{onTalos("v1.15.0")}, "--set systemReserved.cpu=100m", 3, "the whole of systemReserved"},
+		"Talos, all reserved resources":     {[]nodeChange{onTalos("v1.15.0")}, `--set systemReserved={"cpu":"100m"}`, 0, " start"},
+		"Bottlerocket, maxPods":             {[]nodeChange{onBottlerocket}, "--set maxPods=58", 3, "--set kubeReserved.memory=AMOUNT"},
+		"Bottlerocket, maxPods and memory":  {[]nodeChange{onBottlerocket}, "--set maxPods=58 --set kubeReserved.memory=1948Mi", 0, " start"},
+		"Bottlerocket, first reserved CPUs": {[]nodeChange{withoutState, withReservedCgroup, onBottlerocket}, "--set reservedSystemCPUs=0-1", 3, "reserved cgroups"},
+		"Bottlerocket, other reserved CPUs": {[]nodeChange{onBottlerocket}, "--set reservedSystemCPUs=0-3", 1, "will not start"},
+		"Bottlerocket cannot delete":        {[]nodeChange{onBottlerocket}, "--set kubeReserved.memory=null", 1, "replace the node by one without"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -41,10 +41,19 @@ func isBottlerocketSetting(n *node.Snapshot, a Action) bool {
 	return isBottlerocketEdit(n, a) && bottlerocketNames[group] != ""
 }
 
-// hasImpossibleEdit reports whether an action edits a field that Bottlerocket generates and has no setting for, so that
-// the edit would be overwritten.
+// hasImpossibleEdit reports whether an action makes an edit that Bottlerocket's API cannot make: it has no setting for
+// the field, or it would have to delete one.
 func hasImpossibleEdit(n *node.Snapshot, actions []Action) bool {
-	return slices.ContainsFunc(actions, func(a Action) bool { return isBottlerocketEdit(n, a) && !isBottlerocketSetting(n, a) })
+	return slices.ContainsFunc(actions, func(a Action) bool {
+		return isBottlerocketEdit(n, a) && (!isBottlerocketSetting(n, a) || deletesBottlerocketSetting(a))
+	})
+}
+
+// deletesBottlerocketSetting reports whether an edit needs one of Bottlerocket's settings to be deleted. Options of the
+// CPU policy can be taken out of their list instead, and memory reservations can be disabled.
+func deletesBottlerocketSetting(a Action) bool {
+	group, _, _ := strings.Cut(a.Field, ".")
+	return a.Kind == RemoveConfig && group != "cpuManagerPolicyOptions" && group != "reservedMemory"
 }
 
 // bottlerocketInstruction returns the instruction that makes an edit on Bottlerocket, such as "with apiclient set
@@ -57,6 +66,8 @@ func (ed editor) bottlerocketInstruction(a Action) string {
 		return fmt.Sprintf("with apiclient add %q to the list %s", key, name)
 	case group == "cpuManagerPolicyOptions" && nested:
 		return fmt.Sprintf("with apiclient take %q out of the list %s", key, name)
+	case group == "cpuManagerPolicyOptions" && a.Kind == RemoveConfig:
+		value = "[]"
 	case group == "topologyManagerPolicyOptions" && nested:
 		name, value = name+"."+key, a.Value+" (Bottlerocket 1.60 or later)"
 	case nested && strings.Contains(key, "."):
@@ -69,8 +80,8 @@ func (ed editor) bottlerocketInstruction(a Action) string {
 	case group == "maxPods":
 		value = a.Value
 	}
-	if a.Kind == RemoveConfig {
-		return "remove the setting " + name
+	if deletesBottlerocketSetting(a) {
+		return "replace the node by one without " + name + ", because Bottlerocket's API cannot delete a setting"
 	}
 	return "with apiclient set " + name + " to " + value
 }

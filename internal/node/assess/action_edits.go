@@ -41,6 +41,9 @@ func (ed editor) setAt(place config.Place, field, value string) Action {
 	default:
 		a.Text, a.YAML = fmt.Sprintf("in %s set %s: %s", where, field, value), value
 	}
+	if mayDropTalosDefaults(ed.Node, a) {
+		a.Text += ", and list its other keys with their present values, or Talos drops its defaults for them"
+	}
 	return a
 }
 

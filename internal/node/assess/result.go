@@ -59,7 +59,7 @@ func Node(ctx context.Context, snap *node.Snapshot, o Options) (*Result, error) 
 // evaluate simulates the start of each selected release on a snapshot, and assembles the answers into a result.
 // find plans the repair of a start that has problems.
 func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.Plan) (*Result, error) {
-	started := withoutDeletedFiles(snap)
+	started := withoutDeletedFiles(withDerivedSettingsGap(snap, o))
 	q := started.Input
 	q.Releases = releasesToSimulate(snap)
 	starts, err := startup.Start(q)
@@ -77,7 +77,7 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 	r.chooseMainAnswer()
 	if len(o.Settings) > 0 {
 		now := q
-		now.Config = snap.Configured
+		now.Config, now.Gaps = snap.Configured, snap.Gaps
 		r.Unchanged, err = startup.Start(now)
 		if err != nil {
 			return nil, err

@@ -1,0 +1,65 @@
+package assess
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+)
+
+// withDerivedSettingsGap returns the node with a gap if its distribution derives other settings from one that --set
+// changes. The configuration that its kubelet would get is then not known.
+func withDerivedSettingsGap(snap *node.Snapshot, o Options) *node.Snapshot {
+	if len(o.Settings) == 0 {
+		return snap
+	}
+	var g *gap.Gap
+	switch snap.Distribution {
+	case "Talos":
+		g = talosDerivationGap(snap, o)
+	case "Bottlerocket":
+		g = bottlerocketDerivationGap(snap, o)
+	}
+	if g == nil {
+		return snap
+	}
+	then := *snap
+	then.Gaps = append(slices.Clip(snap.Gaps), *g)
+	return &then
+}
+
+// talosDerivationGap returns a gap if the changes set only a part of systemReserved, or empty it. The generated file
+// does not show whether the present values are the operator's or the defaults of Talos.
+func talosDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
+	before, after := snap.Configured.SystemReserved, snap.Config.SystemReserved
+	setsWholeMap := slices.ContainsFunc(o.Settings, func(s string) bool { return strings.HasPrefix(s, "systemReserved=") })
+	setsKey := slices.ContainsFunc(o.Settings, func(s string) bool { return strings.HasPrefix(s, "systemReserved.") })
+	emptied := len(before) > 0 && len(after) == 0
+	if !emptied && (setsWholeMap || !setsKey) {
+		return nil
+	}
+	return &gap.Gap{Part: gap.Model, Err: errors.New("Talos adds its defaults to systemReserved only while no key is set"),
+		Next: "give --set the whole of systemReserved as a JSON object, and write all its keys into the machine configuration"}
+}
+
+// mayDropTalosDefaults reports whether an action sets one key of systemReserved in the machine configuration of Talos.
+func mayDropTalosDefaults(n *node.Snapshot, a Action) bool {
+	return n.Distribution == "Talos" && a.File == "" && a.Flag == "" && strings.HasPrefix(a.Field, "systemReserved.")
+}
+
+// bottlerocketDerivationGap returns a gap if the changes add or remove reserved CPUs, or change maxPods without
+// fixing the reserved memory.
+func bottlerocketDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
+	before, after := snap.Configured, snap.Config
+	switch {
+	case (before.ReservedSystemCPUs == "") != (after.ReservedSystemCPUs == ""):
+		return &gap.Gap{Part: gap.Model, Err: errors.New("Bottlerocket also changes the reserved cgroups when reserved-cpus is added or removed"),
+			Next: "drain the node, make the change, and run ckpt verify without --set; uncordon the node when the answer is good"}
+	case before.MaxPods != after.MaxPods && !o.asksAbout("kubeReserved.memory"):
+		return &gap.Gap{Part: gap.Model, Err: errors.New("Bottlerocket may derive the reserved memory from max-pods"),
+			Next: "ask again with --set kubeReserved.memory=AMOUNT added, and set settings.kubernetes.kube-reserved.memory together with max-pods"}
+	}
+	return nil
+}
