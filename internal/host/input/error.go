@@ -91,12 +91,12 @@ func systemError(path string, err error) *Error {
 		err = pe.Err
 	}
 	e := &Error{Path: path, Err: err}
-	var dangling *danglingError
-	var gap Gap
+	gap, isGap := errors.AsType[Gap](err)
+	dangling, isDangling := errors.AsType[*danglingError](err)
 	switch {
-	case errors.As(err, &gap):
+	case isGap:
 		e.Reason, e.Message = IO, string(gap)
-	case errors.As(err, &dangling):
+	case isDangling:
 		e.Reason = DanglingLink
 		e.Message = fmt.Sprintf("leads through a symbolic link to %q, which does not exist", dangling.target)
 	case path == "":

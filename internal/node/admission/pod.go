@@ -135,6 +135,13 @@ func isGuaranteed(r kubelet.Requirements) bool { return holdings.FirstNonGuarant
 // peakNeed is the most that the pod's containers need at one time. An init container runs
 // beside the sidecars before it.
 func (p *Pod) peakNeed(need func(container) amounts) amounts {
+	if !slices.ContainsFunc(p.containers, func(c container) bool { return c.role == inventory.Init }) {
+		total := amounts{}
+		for _, c := range p.containers {
+			total.add(need(c))
+		}
+		return total
+	}
 	lasting, most := amounts{}, amounts{}
 	for _, c := range p.containers {
 		for name, n := range need(c) {

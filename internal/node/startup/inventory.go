@@ -63,16 +63,21 @@ func (in *Input) assignmentsByPod() map[string]map[string]inventory.Assignment {
 	all := map[string]map[string]inventory.Assignment{}
 	for _, file := range []string{CPUManagerState, MemoryManagerState, DeviceCheckpoint} {
 		v := in.Verdict(file)
+		intact := !format.IsCorruptOrDamaged(v.State)
 		for e := range holdings.Entries(v.Content) {
 			if e.Pod == "" {
 				continue
 			}
-			all[e.Pod] = format.Made(all[e.Pod])
-			own := all[e.Pod][e.Container]
-			if !format.IsCorruptOrDamaged(v.State) {
+			containers := all[e.Pod]
+			if containers == nil {
+				containers = map[string]inventory.Assignment{}
+				all[e.Pod] = containers
+			}
+			own := containers[e.Container]
+			if intact {
 				addAssignment(&own, e)
 			}
-			all[e.Pod][e.Container] = own
+			containers[e.Container] = own
 		}
 	}
 	return all

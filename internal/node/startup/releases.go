@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 )
 
@@ -102,9 +103,11 @@ func ReleaseRanges(releases []string) (out []string) {
 
 // Releases returns the releases whose start can be simulated, the oldest first.
 func Releases() (names []string) {
-	for _, r := range kubelet.Releases() {
-		if (kubelet.Span{From: oldestRelease}).Has(r.Name) {
-			names = append(names, r.Name)
+	oldest, _ := release.Parse(oldestRelease)
+	names = make([]string, 0, len(release.All()))
+	for _, r := range release.All() {
+		if r.Minor >= oldest {
+			names = append(names, r.String())
 		}
 	}
 	return names
