@@ -68,8 +68,7 @@ func (r *reader) readLaunch() config.Line {
 
 // findLaunch runs launch.Find on the node. For this machine, the host name is the kernel's current one.
 func (r *reader) findLaunch() launch.Result {
-	host := launchHost{r, r.files.WithQuota(maxLaunchFiles, "files that start the kubelet")}
-	host.limited.Limit, host.limited.IsMidUpdate = config.MaxSize, nil
+	host := r.launchHost()
 	found := launch.Find(host)
 	if file := config.NewLine(found.Args.Strings()).Kubeconfig; path.IsAbs(file) && host.Exists(file) {
 		found.Kubeconfig = file
@@ -115,6 +114,12 @@ type launchHost struct {
 
 // maxLaunchFiles bounds units, environment files and scripts together.
 const maxLaunchFiles = 8 << 20
+
+func (r *reader) launchHost() launchHost {
+	host := launchHost{r, r.files.WithQuota(maxLaunchFiles, "files that start the kubelet")}
+	host.limited.Limit, host.limited.IsMidUpdate = config.MaxSize, nil
+	return host
+}
 
 // Read returns a file of the node, up to config.MaxSize bytes. A missing one gives systemd.ErrMissing.
 func (h launchHost) Read(path string) ([]byte, error) {

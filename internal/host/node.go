@@ -164,6 +164,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	if r.opts.Whole {
 		r.DeviceNodes = recordOrReplay(r, &r.facts.DeviceNodes, func() holdings.DeviceNodes { return r.askForDeviceNodes(ctx) })
 	}
+	r.ReservedCgroups = recordOrReplay(r, &r.facts.Cgroups, r.readReservedCgroups)
 	r.readAcceptedLosses()
 	r.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, r.findPluginSockets)
 	r.Since = recordOrReplay(r, &r.facts.Since, r.changesSinceStart)

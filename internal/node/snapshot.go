@@ -46,6 +46,8 @@ type Snapshot struct {
 	Booted    time.Time // zero: unknown
 	// UnusedMemory is how many bytes are outside the working set; 0: unknown.
 	UnusedMemory uint64
+	// ReservedCgroups are those on which the kubelet can enforce its reservations.
+	ReservedCgroups ReservedCgroups
 
 	// Pods are the names of pods by UID. HadPods is set if the node has logs of any.
 	Pods    map[string]Pod

@@ -38,6 +38,7 @@ func TestMemoryThresholdIsJudgedByUnusedMemory(t *testing.T) {
 	root := fakenode.Situation{Make: func(n *fakenode.Node) {
 		n.Config["memoryManagerPolicy"] = "None"
 		n.Config["systemReserved"] = map[string]string{"memory": "1Gi"}
+		n.Hugepages = []int{0, 0}
 		delete(n.Config, "kubeReserved")
 		delete(n.Files, fakenode.MemoryFile)
 	}}.Tree(t, runCkpt)

@@ -19,6 +19,7 @@ func (f Facts) Check() error {
 		checkOneOf("Origin", f.Launch.Origin, node.Presumed, node.FromService, node.FromProcess),
 		checkOneOf("Reserved", f.Launch.Vendor.Reserved,
 			config.ReservedShared, config.ReservedExcluded, config.ReservedUnchecked, config.ReservedCounted),
+		checkOneOf("driver", f.Cgroups.Driver, "", node.Cgroupfs, node.Systemd),
 		checkOneOf("outage", f.Outage, node.NoOutage, node.Failed, node.Absent),
 		checkOneOf("pluginSockets", f.PluginSockets, startup.SocketsUnknown, startup.SocketsNone, startup.SocketsFound),
 		checkOneOf("manifestDir", f.StaticPods.Dir, inventory.DirUnknown, inventory.DirRead, inventory.DirMissing))

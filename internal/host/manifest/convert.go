@@ -37,6 +37,7 @@ func storeFacts(v Facts) storedFacts {
 		Accepted:  format.Each(v.Accepted, storeHolders),
 
 		PluginSockets: v.PluginSockets,
+		Cgroups:       storeCgroups(v.Cgroups),
 		ClaimEvidence: storeClaimEvidence(v.ClaimEvidence),
 		StaticPods:    format.List(v.StaticPods.Specs, storeSpec),
 		ManifestDir:   v.StaticPods.Dir,
@@ -61,6 +62,7 @@ func loadFacts(s storedFacts) Facts {
 		Accepted:  format.Each(s.Accepted, loadHolders),
 
 		PluginSockets: s.PluginSockets,
+		Cgroups:       loadCgroups(s.Cgroups),
 		ClaimEvidence: loadClaimEvidence(s.ClaimEvidence),
 		StaticPods:    inventory.StaticPods{Specs: format.List(s.StaticPods, loadSpec), Dir: s.ManifestDir},
 		Since:         startup.Changes{Config: s.ChangedConfig, Binary: s.ChangedBinary},
@@ -69,6 +71,16 @@ func loadFacts(s storedFacts) Facts {
 
 		StartedAsConfigured: s.StartedAsConfigured,
 	}
+}
+
+func storeCgroups(v node.ReservedCgroups) storedCgroups {
+	store := func(f node.CgroupFault) storedCgroupFault { return storedCgroupFault(f) }
+	return storedCgroups{Driver: v.Driver, Faults: format.Each(v.Faults, store)}
+}
+
+func loadCgroups(s storedCgroups) node.ReservedCgroups {
+	load := func(f storedCgroupFault) node.CgroupFault { return node.CgroupFault(f) }
+	return node.ReservedCgroups{Driver: s.Driver, Faults: format.Each(s.Faults, load)}
 }
 
 func storeLaunch(v launch.Result) storedLaunch {
@@ -161,6 +173,7 @@ func storeObservation(v running.Observation) storedObservation {
 		HasToken:       v.HasToken,
 		RoomMilliCPU:   v.Room.MilliCPU,
 		RoomMemory:     v.Room.Memory,
+		UsedMemory:     v.Room.UsedMemory,
 		Busy:           v.Busy,
 		Incomplete:     v.Incomplete,
 		NoTrace:        v.NoTrace,
@@ -178,7 +191,7 @@ func loadObservation(s storedObservation) running.Observation {
 		Shared:         format.List(s.Shared, loadPod),
 		NoCgroup:       s.NoCgroup,
 		HasToken:       s.HasToken,
-		Room:           running.Room{MilliCPU: s.RoomMilliCPU, Memory: s.RoomMemory},
+		Room:           running.Room{MilliCPU: s.RoomMilliCPU, Memory: s.RoomMemory, UsedMemory: s.UsedMemory},
 		Busy:           s.Busy,
 		Incomplete:     s.Incomplete,
 		NoTrace:        s.NoTrace,
@@ -227,6 +240,7 @@ func storeContainer(v running.Container) storedContainer {
 		Starts:        v.Starts,
 		Asked:         v.Asked,
 		NoQuota:       v.NoQuota,
+		OOMScoreAdj:   v.OOMScoreAdj,
 		NUMANodes:     v.NUMANodes,
 		Memory:        v.Memory,
 		CPUs:          storedSet{v.CPUs},
@@ -245,6 +259,7 @@ func loadContainer(s storedContainer) running.Container {
 		Starts:        s.Starts,
 		Asked:         s.Asked,
 		NoQuota:       s.NoQuota,
+		OOMScoreAdj:   s.OOMScoreAdj,
 		NUMANodes:     s.NUMANodes,
 		Memory:        s.Memory,
 		CPUs:          s.CPUs.load(),

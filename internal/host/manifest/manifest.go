@@ -55,6 +55,7 @@ type Facts struct {
 	Accepted  map[string][]startup.Holder
 
 	PluginSockets startup.PluginSockets
+	Cgroups       node.ReservedCgroups
 	DeviceNodes   holdings.DeviceNodes
 	ClaimEvidence dradriver.Evidence
 	Since         startup.Changes

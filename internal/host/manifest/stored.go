@@ -48,13 +48,24 @@ type storedFacts struct {
 	ChangedBinary bool                  `json:"changedBinary,omitzero"`
 
 	// From format 4 on.
-	StartedAsConfigured bool `json:"startedAsConfigured,omitzero"`
+	StartedAsConfigured bool          `json:"startedAsConfigured,omitzero"`
+	Cgroups             storedCgroups `json:"reservedCgroups,omitzero"`
 }
 
 type storedIndex struct {
 	Missing    []string             `json:"missing"`
 	Whole      []string             `json:"whole"`
 	Unreadable map[string]input.Gap `json:"unreadable"`
+}
+
+type storedCgroups struct {
+	Driver node.CgroupDriver            `json:"driver,omitzero"`
+	Faults map[string]storedCgroupFault `json:"faults,omitzero"`
+}
+
+type storedCgroupFault struct {
+	Missing     bool     `json:"missing,omitzero"`
+	Controllers []string `json:"controllers,omitzero"`
 }
 
 type storedLaunch struct {
@@ -150,6 +161,8 @@ type storedObservation struct {
 	RoomMilliCPU int64           `json:"RoomMilliCPU,omitzero"`
 	RoomMemory   uint64          `json:"RoomMemory,omitzero"`
 	NoNetwork    bool            `json:"NoNetwork,omitzero"`
+	// From format 4 on.
+	UsedMemory uint64 `json:"UsedMemory,omitzero"`
 }
 
 type storedPod struct {
@@ -180,6 +193,8 @@ type storedContainer struct {
 	EffectiveMems storedSet         `json:"EffectiveMems,omitzero"`
 	// From format 2 on.
 	Starts int `json:"Starts,omitzero"`
+	// From format 4 on.
+	OOMScoreAdj int `json:"OOMScoreAdj,omitzero"`
 }
 
 type storedDriver struct {

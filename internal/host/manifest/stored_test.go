@@ -161,6 +161,12 @@ const format4File = "testdata/format-4.json"
 func format4Content() Manifest {
 	m := format3Content()
 	m.Facts.StartedAsConfigured = true
+	m.Facts.Pods.Room.UsedMemory = 1 << 33
+	m.Facts.Pods.Pods[0].Containers[0].OOMScoreAdj = running.ProtectedOOMScoreAdj
+	m.Facts.Cgroups = node.ReservedCgroups{Driver: node.Systemd, Faults: map[string]node.CgroupFault{
+		"/kube":       {Missing: true},
+		"/kube.slice": {Controllers: []string{"cpuset"}},
+	}}
 	return m
 }
 

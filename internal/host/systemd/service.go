@@ -90,6 +90,8 @@ type Service struct {
 	// and ExecStartPre. Those that are not understood are left out.
 	Hooks            []Command
 	WorkingDirectory string
+	// Slices are those that systemd starts with the service: its own, and those that it wants or requires.
+	Slices []string
 
 	Env map[string]Word
 	// Uncertain are the variables whose value is not known, with the reason.
@@ -142,6 +144,13 @@ func (u *Units) Load(name string) *Service {
 		for _, s := range l.settings[key] {
 			commands, _ := l.parseCommands(s)
 			l.Hooks = append(l.Hooks, commands...)
+		}
+	}
+	for _, s := range slices.Concat(l.settings["Slice"], l.settings["Wants"], l.settings["Requires"]) {
+		for unit := range strings.FieldsSeq(s.value) {
+			if strings.HasSuffix(unit, ".slice") {
+				l.Slices = append(l.Slices, unit)
+			}
 		}
 	}
 	for _, s := range l.settings["WorkingDirectory"] {

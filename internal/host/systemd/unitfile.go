@@ -22,7 +22,7 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// setting is one KEY=VALUE of a [Service] section.
+// setting is one KEY=VALUE of a unit.
 type setting struct {
 	key, value, file string
 	line             int
@@ -33,7 +33,13 @@ func (s setting) wrapError(err error) *Error { return &Error{s.file, s.line, err
 
 var newlines = strings.NewReplacer("\r\n", "\n", "\n\r", "\n", "\r", "\n")
 
-// parseUnit returns the [Service] settings of a unit file or drop-in, up to the first error.
+// isUsed reports whether a key can matter to a service's start.
+func isUsed(section, key string) bool {
+	isDependency := section == "[Unit]" && (key == "Wants" || key == "Requires")
+	return section == "[Service]" || isDependency
+}
+
+// parseUnit returns the [Service] settings and the dependencies of a unit file or drop-in, up to the first error.
 func parseUnit(file, text string) (settings []setting, _ *Error) {
 	var joined []byte
 	section, lineNumber, startLine := "", 0, 0
@@ -63,7 +69,7 @@ func parseUnit(file, text string) (settings []setting, _ *Error) {
 			if !strings.HasSuffix(line, "]") {
 				return settings, &Error{file, startLine, errors.New("the section header is not valid")}
 			}
-		case assigns && section == "[Service]":
+		case assigns && isUsed(section, strings.Trim(key, space)):
 			settings = append(settings, setting{strings.Trim(key, space), strings.Trim(value, space), file, startLine})
 		}
 	}

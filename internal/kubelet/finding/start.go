@@ -44,6 +44,8 @@ var (
 	StaticPodReplaced   = Row{"static-pod-replaced", Warning, "static pods get a new UID with each release or edit: %s", "move their manifests away before the kubelet changes, and back afterwards"}
 	ManifestsMissing    = Row{"manifests-missing", Warning, "the kubelet finds no directory at staticPodPath, and stops its static pods: %s", "correct staticPodPath"}
 	InitMemory          = Row{"init-memory-taken", Warning, "the kubelet reserves memory for completed init containers again, and too little is free: %s", "run ckpt fix"}
+	MemoryInUse         = Row{"memory-in-use", Warning, "pods use %s, and the reservations and the eviction threshold leave them %s", "reserve less memory, or move pods to other nodes"}
+	ReservedCgroup      = Row{"reserved-cgroup-unusable", Error, "%s", "create the cgroup with all controllers, or stop enforcing the reservation"}
 	Announced           = Row{"change-announced", Info, "kubelet %s is planned to %s", ""}
 	PlainEnv            = Row{"env-in-plain-text", Info, "%s holds %s in plain text; %s", ""}
 	ExposedEnv          = Row{"env-exposed", Warning, "%s holds %s in plain text, and every user can read it: sudo chmod 600 %s*", ""}

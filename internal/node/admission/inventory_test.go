@@ -232,7 +232,7 @@ func TestShrinkingRoom(t *testing.T) {
 		{"nothing", func(*config.Config) {}, ""},
 		{"CPUs, which the weights bound", func(c *config.Config) { c.ReservedSystemCPUs = "0-1" }, ""},
 		{"memory", func(c *config.Config) { c.KubeReserved = map[string]string{"memory": "1Gi"} }, "does not record"},
-		{"storage", func(c *config.Config) { c.KubeReserved = map[string]string{"ephemeral-storage": "1Gi"} }, "ephemeral storage"},
+		{"storage, which is not simulated", func(c *config.Config) { c.KubeReserved = map[string]string{"ephemeral-storage": "1Gi"} }, ""},
 	} {
 		n := weighted(t, 1)
 		before := started(t, n.Input).room

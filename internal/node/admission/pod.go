@@ -16,7 +16,6 @@ import (
 const (
 	cpu      kubelet.ResourceName = "cpu"
 	memory   kubelet.ResourceName = "memory"
-	storage  kubelet.ResourceName = "ephemeral-storage"
 	podCount kubelet.ResourceName = "pods"
 )
 

@@ -127,7 +127,7 @@ func (a *attempt) rejectForMemory(need amounts, boundTo mask) *Rejection {
 		}
 		var sizes []string
 		for _, name := range need.sortedNames() {
-			sizes = append(sizes, formatBytes(group.sum(free.bytes[name])))
+			sizes = append(sizes, FormatBytes(group.sum(free.bytes[name])))
 		}
 		if text := strings.Join(sizes, " and ") + " on NUMA " + a.numaList(group); !slices.Contains(groups, text) {
 			groups = append(groups, text)
@@ -156,14 +156,14 @@ func formatAmount(name kubelet.ResourceName, n int64) string {
 	case name == cpu:
 		return strconv.FormatFloat(float64(n)/1000, 'f', -1, 64) + " CPUs"
 	case isMemory(name):
-		return fmt.Sprintf("%s of %s", formatBytes(n), name)
+		return fmt.Sprintf("%s of %s", FormatBytes(n), name)
 	}
 	return fmt.Sprintf("%d of %s", n, name)
 }
 
-// formatBytes formats an amount of memory for people, such as "1.5 GiB". It rounds down, so that too little never reads
+// FormatBytes formats an amount of memory for people, such as "1.5 GiB". It rounds down, so that too little never reads
 // as enough.
-func formatBytes(bytes int64) string {
+func FormatBytes(bytes int64) string {
 	switch {
 	case bytes < 1<<20:
 		return fmt.Sprintf("%d bytes", bytes)

@@ -25,6 +25,8 @@ type rules struct {
 	keepsPartialCores bool
 	// skipsSharedMemory: the memory manager skips a container that gets no exclusive memory.
 	skipsSharedMemory bool
+	// fillsActuated: a pod that actuated_pods_state lacks is taken to have its allocation, so it is not resized.
+	fillsActuated bool
 	// restoresPodLevel: a pod keeps its pod-level assignments, instead of getting new ones.
 	restoresPodLevel bool
 	// exactPodHints: in pod scope, memory hints cover hugepages that only init containers
@@ -61,6 +63,7 @@ func rulesOf(minor, version string) rules {
 		narrowsDeviceHints:  from("1.36"),
 		keepsPartialCores:   from("1.37"),
 		skipsSharedMemory:   from("1.37"),
+		fillsActuated:       from("1.37"),
 		restoresPodLevel:    from("1.38"),
 		exactPodHints:       from("1.38"),
 		spreadsOverHint:     from("1.38"),

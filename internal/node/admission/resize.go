@@ -37,7 +37,7 @@ func (k *Kubelet) FindRestarts() (restarts Restarts) {
 // policiesOfUnrecorded returns the resize policies of the pod's running containers that the kubelet will resize because
 // it has no record of what they have. "" stands for an unknown policy.
 func (k *Kubelet) policiesOfUnrecorded(r *resident) (policies []inventory.ResizePolicy) {
-	if !k.usesAllocations || !r.mayBeResized() || r.Actuated.ContainerResources != nil {
+	if !k.usesAllocations || k.fillsActuated || !r.mayBeResized() || r.Actuated.ContainerResources != nil {
 		return nil
 	}
 	for _, c := range r.Containers {

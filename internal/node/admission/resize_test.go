@@ -37,6 +37,15 @@ func TestRestartsWithoutActuatedState(t *testing.T) {
 	}
 }
 
+func TestNoRestartsWithoutActuatedStateFrom137(t *testing.T) {
+	for release, want := range map[string]Restarts{"1.36": {PolicyUnknown: []string{"db"}}, "1.37": {}} {
+		n, _ := nodeWithDB(t, release)
+		if diff := cmp.Diff(want, started(t, n.Input).Restart().Restarts); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", release, diff)
+		}
+	}
+}
+
 func TestAllContainersRestartAcross131(t *testing.T) {
 	for releases, want := range map[[2]string]bool{{"1.29", "1.30"}: false, {"1.30", "1.31"}: true, {"1.32", "1.30"}: true, {"1.31", "1.32"}: false} {
 		n, _ := nodeWithDB(t, releases[1])

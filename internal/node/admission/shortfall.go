@@ -19,7 +19,7 @@ func describeShortfall(name kubelet.ResourceName, need, mostFree, largest int64)
 		case name == cpu:
 			return strconv.FormatInt(n/1000, 10)
 		case isMemory(name):
-			return formatBytes(n)
+			return FormatBytes(n)
 		}
 		return strconv.FormatInt(n, 10)
 	}

@@ -17,12 +17,7 @@ import (
 )
 
 // Room is what a node can allocate to all its pods together.
-type Room struct {
-	allocatable amounts
-	// The size of the disk is not known, so of ephemeral storage there is only what is held back.
-	reservedStorage  int64
-	storageThreshold string
-}
+type Room struct{ allocatable amounts }
 
 // RoomOf returns what the node can allocate after the simulated start: the machine's capacity less the
 // reservation, with hugepages taken out of memory, and the limit on the number of pods.
@@ -43,11 +38,7 @@ func RoomOf(in *startup.Input, start *startup.Result) Room {
 	if c.PodsPerCore > 0 {
 		all[podCount] = min(all[podCount], int64(c.PodsPerCore)*int64(m.CPUs))
 	}
-	room := Room{allocatable: all, reservedStorage: parseAmounts(c.KubeReserved)[storage] + parseAmounts(c.SystemReserved)[storage]}
-	if !c.IgnoreEvictionThreshold {
-		room.storageThreshold = c.EvictionHard["nodefs.available"]
-	}
-	return room
+	return Room{allocatable: all}
 }
 
 // ObservedConfig stands in for a configuration that has been overwritten. It reserves what the cgroup of all pods shows,
@@ -70,7 +61,7 @@ func ObservedConfig(in *startup.Input) config.Config {
 // Then it is not the one with which they were admitted, whatever the times of its files say.
 func OutgrowsObservedReservation(in *startup.Input, release string) bool {
 	c := in.SettingsIn(release)
-	reserved := parseAmounts(c.KubeReserved)[memory] + parseAmounts(c.SystemReserved)[memory]
+	reserved := inventory.ClampAmount(c.ReservedMemoryBytes())
 	isObserved := in.Running != nil && in.Running.Room.Memory > 0 && c.LimitsPodsCgroup()
 	return isObserved && reserved > parseAmounts(ObservedConfig(in).SystemReserved)[memory]
 }
@@ -81,16 +72,6 @@ func parseAmounts(texts map[string]string) amounts {
 		list[kubelet.ResourceName(name)], _ = kubelet.ParseQuantity(text) // the start has checked it
 	}
 	return amountsOf(list)
-}
-
-// mayBeSmaller reports whether there may be less of a resource than before. For ephemeral storage that
-// means a larger reservation, or another eviction threshold.
-func (room Room) mayBeSmaller(name kubelet.ResourceName, before Room) bool {
-	if name == storage {
-		otherThreshold := room.storageThreshold != "" && room.storageThreshold != before.storageThreshold
-		return room.reservedStorage > before.reservedStorage || otherThreshold
-	}
-	return room.allocatable[name] < before.allocatable[name]
 }
 
 // bounds are a lower and an upper bound for the requests of one or more pods, by resource.
@@ -115,7 +96,7 @@ func (k *Kubelet) requestBounds(r *resident) bounds {
 		return b
 	}
 	if k.mayRequestMoreThanRecorded(r) {
-		b.most[cpu], b.most[memory], b.most[storage] = maxAmount, maxAmount, maxAmount
+		b.most[cpu], b.most[memory] = maxAmount, maxAmount
 	}
 	if r.Observed != nil {
 		b.correctByCgroup(r.Observed)
@@ -188,12 +169,11 @@ func (k *Kubelet) totalRequestBounds() bounds {
 // since pods that fitted before still do.
 func (k *Kubelet) UnknownAfterShrinking(before Room) string {
 	total := k.totalRequestBounds()
+	total.most[memory] = k.totalMemoryEstimate().most
 	total.most.add(k.unseenOverhead())
-	if k.room.mayBeSmaller(storage, before) && total.most[storage] > 0 {
-		return "pods may get less ephemeral storage, which is not simulated"
-	}
 	for _, name := range k.overcommittedResources(total.most) {
-		if k.room.mayBeSmaller(name, before) && total.least[name] <= k.room.allocatable[name] {
+		hasShrunk := k.room.allocatable[name] < before.allocatable[name]
+		if hasShrunk && total.least[name] <= k.room.allocatable[name] {
 			return fmt.Sprintf("pods are left with only %s, and the node does not record all their requests", formatAmount(name, k.room.allocatable[name]))
 		}
 	}

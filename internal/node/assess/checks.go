@@ -67,12 +67,14 @@ func (ch checker) checks() []checkRow {
 		{check: ignoredPodLevelCheck{base}, findings: rows{finding.PodLevelIgnored}},
 		{check: uncountedPodMemoryCheck{base}},
 		{check: readmissionCheck{base}, findings: readmissionFindings},
+		{check: memoryUseCheck{base}, findings: rows{finding.MemoryInUse}},
 		{check: missingManifestsCheck{base}, findings: rows{finding.ManifestsMissing}},
 		{check: lostAllocationsCheck{base}},
 		{check: disabledManagerCheck{base}, findings: rows{finding.ManagerDisabled}},
 		{check: unsupportedPodLevelCheck{base}, findings: rows{finding.PodLevelUnsupported}},
 		{check: policyTurnedOffCheck{base}, findings: rows{finding.PolicyTurnedOff}},
 		{check: maskedUnitCheck{base}, findings: rows{finding.ServiceMasked}},
+		{check: reservedCgroupCheck{base}, findings: rows{finding.ReservedCgroup}},
 		{check: deletedFileCheck{base}, findings: rows{finding.FileDeleted}},
 	}
 }

@@ -23,12 +23,12 @@ type evidence struct{ checker }
 func (ch checker) evidence() evidence { return evidence{ch} }
 
 // gap returns the missing evidence that makes the outcome unknown, or that may hide more problems; nil if there is
-// none. Doubts about admission and disabled features count only if nothing else is missing, and no file is known to
-// lack assignments.
+// none. Doubts about admission, eviction and disabled features count only if nothing else is missing, and no file is
+// known to lack assignments.
 func (e evidence) gap() *gap.Gap {
 	g := e.missingEvidence()
 	if g == nil && !slices.ContainsFunc(e.problems(), startsWithoutAssignments) {
-		return cmp.Or(e.admissionGap(), disabledFeatureGap(e.Node, e.problems()))
+		return cmp.Or(e.admissionGap(), e.evictionGap(), disabledFeatureGap(e.Node, e.problems()))
 	}
 	return g
 }
@@ -181,7 +181,8 @@ func (e evidence) sparesRunningPods() bool {
 		}
 	}
 	doubts := e.simulateAdmission().Unknown
-	return e.missingEvidence() == nil && !slices.ContainsFunc(doubts, func(u admission.UnknownOutcome) bool { return runs(u.Pod) })
+	hasGap := e.missingEvidence() != nil || e.evictionGap() != nil
+	return !hasGap && !slices.ContainsFunc(doubts, func(u admission.UnknownOutcome) bool { return runs(u.Pod) })
 }
 
 // startEndangersPods reports whether the kubelet will start, and may then take something from pods that run now. These
@@ -190,5 +191,5 @@ func (e evidence) startEndangersPods() bool {
 	if !e.Node.Running.HasRunningPods() || e.stops() || e.sparesRunningPods() {
 		return false
 	}
-	return len(e.harmfulProblems()) > 0 || e.admissionGap() != nil
+	return len(e.harmfulProblems()) > 0 || e.admissionGap() != nil || e.evictionGap() != nil
 }

@@ -30,25 +30,59 @@ func (s *Scenario) simulateAdmission() *admission.Outcome {
 // doubtAboutRequests returns why the simulated kubelet k may lack room for requests that the node does not record, or
 // "". The running pods prove only that they fit the kubelet that has admitted them.
 func (s *Scenario) doubtAboutRequests(k *admission.Kubelet) string {
-	n, admitted := s.Node, s.startInput()
-	admitted.Config, admitted.Files, admitted.Backups = n.Configured, nil, nil
-	overwritten := n.Since.Config != nil || admission.OutgrowsObservedReservation(&admitted, s.Start.Release)
-	if overwritten {
-		admitted.Config = admission.ObservedConfig(&admitted)
-	}
-	reconfigured := overwritten || len(s.Settings) > 0 || !reflect.DeepEqual(n.Config, s.original().Node.Config)
+	n := s.Node
+	reconfigured := s.isReconfigured()
 	differs := reconfigured || n.Since.Binary || len(n.AskedGates) > 0 || isOtherRelease(n, s.Start.Release)
 	if differs && k.MayGrantPendingResize() {
 		return "this kubelet ignores " + startup.AllocatedPods + ", so it may reject pods if a resize is pending"
 	}
-	if !reconfigured {
+	if why := k.UnknownOfUnrecordedMemory(); why != "" || !reconfigured {
+		return why
+	}
+	previous, start := s.previousStart()
+	if start == nil {
 		return ""
 	}
-	starts, err := startup.Start(admitted)
+	return k.UnknownAfterShrinking(admission.RoomOf(&previous, start))
+}
+
+// isReconfigured reports whether the simulated kubelet may have another configuration than the one that has admitted
+// the running pods.
+func (s *Scenario) isReconfigured() bool {
+	return len(s.Settings) > 0 || s.isConfigOverwritten() || !reflect.DeepEqual(s.Node.Config, s.original().Node.Config)
+}
+
+// isConfigOverwritten reports whether the node shows that its configuration has changed since the pods were admitted.
+func (s *Scenario) isConfigOverwritten() bool {
+	own := s.startInput()
+	own.Config = s.Node.Configured
+	return s.Node.Since.Config != nil || admission.OutgrowsObservedReservation(&own, s.Start.Release)
+}
+
+// previousStart simulates the start of the kubelet that has admitted the running pods, without state files. That kubelet
+// had the node's own configuration, unless this has been overwritten or is refused. The result is nil if the start
+// cannot be simulated.
+func (s *Scenario) previousStart() (startup.Input, *startup.Result) {
+	in := s.startInput()
+	in.Config, in.Files, in.Backups = s.Node.Configured, nil, nil
+	if own := s.Node.Kubelet.Release; own != "" {
+		in.Releases = []string{own}
+	}
+	if !s.isConfigOverwritten() {
+		starts, err := startup.Start(in)
+		if err != nil {
+			return in, nil
+		}
+		if isRefused := !starts[0].Starts && starts[0].Reservation == nil; !isRefused {
+			return in, &starts[0]
+		}
+	}
+	in.Config = admission.ObservedConfig(&in)
+	starts, err := startup.Start(in)
 	if err != nil {
-		return ""
+		return in, nil
 	}
-	return k.UnknownAfterShrinking(admission.RoomOf(&admitted, &starts[0]))
+	return in, &starts[0]
 }
 
 func holdersOf(uids []string) (pods []startup.Holder) {

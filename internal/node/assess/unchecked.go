@@ -19,15 +19,5 @@ func (an answerer) uncheckedSettings() []config.Unchecked {
 	}
 	before := config.Resolve(n.Configured, release, nil)
 	changes := filter(an.Settings, func(setting string) bool { return !n.OwnSource.Has(setting, release) })
-	all := slices.Concat(config.UncheckedChanges(changes, before, after), config.UncheckedGates(release, n.AskedGates))
-	return slices.DeleteFunc(all, func(u config.Unchecked) bool {
-		return u.Name == "evictionHard.memory.available" && an.hasMemoryToSpare()
-	})
-}
-
-// hasMemoryToSpare reports whether the node uses too little memory for an eviction. The threshold also applies to
-// the cgroup of all pods, so the reservations must be free too.
-func (an answerer) hasMemoryToSpare() bool {
-	heldBack, valid := bytesOf(an.Start.Reservation["memory"])
-	return valid && heldBack < an.Node.UnusedMemory
+	return slices.Concat(config.UncheckedChanges(changes, before, after), config.UncheckedGates(release, n.AskedGates))
 }

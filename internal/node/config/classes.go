@@ -117,13 +117,13 @@ func switchedGates(before, after Effective) []Unchecked {
 }
 
 // risingThresholds returns the hard eviction thresholds that are new in after, or may be higher. How much the node has
-// free is not known, so they may evict pods.
+// free is not known, so they may evict pods. Memory is left out, because its use is known.
 func risingThresholds(before, after Effective) (all []Unchecked) {
 	if before.IgnoreEvictionThreshold && !after.IgnoreEvictionThreshold {
 		before.EvictionHard = nil
 	}
 	for signal, is := range sorted.All(after.EvictionHard) {
-		if !IsThresholdOff(is) && !isAtMost(is, before.EvictionHard[signal]) {
+		if signal != memorySignal && !IsThresholdOff(is) && !isAtMost(is, before.EvictionHard[signal]) {
 			all = append(all, Unchecked{"evictionHard." + signal, RiskEviction})
 		}
 	}

@@ -33,8 +33,9 @@ const (
 
 // The paths that ckpt follows or validates.
 var (
-	pathFlags  = []string{"config", "config-dir", "root-dir", "container-runtime-endpoint", "pod-manifest-path"}
-	pathFields = []string{"containerRuntimeEndpoint", "podLogsDir", "staticPodPath"}
+	pathFlags = []string{"config", "config-dir", "root-dir", "container-runtime-endpoint", "pod-manifest-path",
+		"kube-reserved-cgroup", "system-reserved-cgroup"}
+	pathFields = []string{"containerRuntimeEndpoint", "podLogsDir", "staticPodPath", "kubeReservedCgroup", "systemReservedCgroup"}
 )
 
 // textKinds are the kinds of flags whose values contain free text.

@@ -119,6 +119,7 @@ func (r *reader) searchForPods(dir string, depth int) (outside []string) {
 			if r.readQoSClass(at, true) {
 				r.Room.MilliCPU, _ = r.readCPURequest(at)
 				r.Room.Memory = r.readMemoryLimit(at)
+				r.Room.UsedMemory = r.readWorkingSet(at)
 			}
 		case len(parts) == 3 && podUID(parts[0]) != "":
 			// A runtime with the cgroupfs driver takes systemd's SLICE:PREFIX:ID for a directory.

@@ -161,6 +161,25 @@ func (r *reader) readMemoryLimit(dir string) uint64 {
 	return limit
 }
 
+// readWorkingSet returns how many bytes a cgroup uses as the kubelet counts them, which is without the inactive page
+// cache. It returns 0 if that is unknown.
+func (r *reader) readWorkingSet(dir string) uint64 {
+	usageFile, cacheKey := "/memory.current", "inactive_file "
+	if r.hierarchy == cpusetV1 {
+		usageFile, cacheKey = "/memory.usage_in_bytes", "total_inactive_file "
+	}
+	dir = controllerDir("memory", dir)
+	usage, _ := r.readNumber(dir + usageFile)
+	statistics, _ := r.readText(dir + "/memory.stat")
+	for line := range strings.SplitSeq(statistics, "\n") {
+		if number, found := strings.CutPrefix(line, cacheKey); found {
+			cache, _ := strconv.ParseUint(number, 10, 64)
+			return usage - min(cache, usage)
+		}
+	}
+	return usage
+}
+
 // hugePageLimitFile matches the file with how many bytes of hugepages of a size a cgroup may use.
 var hugePageLimitFile = regexp.MustCompile(`^hugetlb\.(\d+[KMG]B)\.(max|limit_in_bytes)$`)
 

@@ -130,7 +130,8 @@ type spec struct {
 		CRIOCreated string `json:"io.kubernetes.cri-o.Created,omitzero"`
 	} `json:"annotations,omitzero"`
 	Process struct {
-		Env sharedCPUsEnv `json:"env,omitempty"`
+		Env         sharedCPUsEnv `json:"env,omitempty"`
+		OOMScoreAdj *int          `json:"oomScoreAdj,omitzero"`
 	} `json:"process,omitzero"`
 	Linux struct {
 		CgroupsPath string `json:"cgroupsPath,omitzero"`
@@ -232,6 +233,12 @@ func parseRecord(blob []byte) (rec record, err error) {
 	for _, variable := range s.Process.Env {
 		// If the value does not parse, all the container's CPUs count as assigned by the kubelet.
 		rec.sharedCPUs, _ = cpulist.ParseSet(strings.TrimPrefix(variable, sharedCPUsVariable))
+	}
+	if score := s.Process.OOMScoreAdj; score != nil {
+		rec.OOMScoreAdj = *score
+		if *score == 0 { // a runtime that may not lower the score writes this in place of a negative one
+			rec.OOMScoreAdj = ProtectedOOMScoreAdj
+		}
 	}
 	rec.NoQuota = res.CPU.Quota < 0
 	rec.CPUs, err = cpulist.ParseSet(res.CPU.CPUs)

@@ -56,11 +56,14 @@ type Observation struct {
 	NoNetwork      bool
 }
 
-// Room is what the last kubelet has set on the cgroup of all pods: the machine's capacity less its reservations, or all
-// of it if it does not enforce them. 0: unknown.
+// Room is what the cgroup of all pods shows. A value of 0 is unknown.
 type Room struct {
-	MilliCPU int64 // at least
+	// MilliCPU and Memory are what the last kubelet has set: the machine's capacity less its reservations, or all of it
+	// if it does not enforce them. MilliCPU is a lower bound.
+	MilliCPU int64
 	Memory   uint64
+	// UsedMemory is the working set of all pods, in bytes.
+	UsedMemory uint64
 }
 
 // Pod is a pod that has a cgroup, or a container that the runtime lists.
@@ -112,7 +115,16 @@ type Container struct {
 	// name.
 	NUMANodes []int
 	Memory    map[string]uint64
+	// OOMScoreAdj is the oom_score_adj that it was created with; 0: unknown.
+	OOMScoreAdj int
 }
+
+// A kubelet gives these values of oom_score_adj to the containers of Guaranteed or node-critical pods, and to those of
+// BestEffort pods. A container of any other pod gets a positive value, which falls as its memory request rises.
+const (
+	ProtectedOOMScoreAdj  = -997
+	BestEffortOOMScoreAdj = 1000
+)
 
 // Record is what a runtime keeps of a container until it is removed.
 type Record struct {

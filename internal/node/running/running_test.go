@@ -353,6 +353,33 @@ func TestPodRequests(t *testing.T) {
 	}
 }
 
+func TestWorkingSetOfAllPods(t *testing.T) {
+	for _, tt := range []struct{ hierarchy, usageFile, statistics string }{
+		{"", "memory.current", "active_file 7\ninactive_file 1000\n"},
+		{"memory", "memory.usage_in_bytes", "inactive_file 0\ntotal_inactive_file 1000\n"},
+	} {
+		n := newNode(layout{v1: tt.hierarchy != ""})
+		dir := path.Join("/sys/fs/cgroup", tt.hierarchy, "kubelet/kubepods")
+		n.files[dir+"/"+tt.usageFile], n.files[dir+"/memory.stat"] = "5000\n", tt.statistics
+		if got := n.observe().Room.UsedMemory; got != 4000 {
+			t.Errorf("%s: got %d bytes, want 4000", tt.usageFile, got)
+		}
+	}
+}
+
+func TestOOMScore(t *testing.T) {
+	for process, want := range map[string]int{`{}`: 0, `{"oomScoreAdj":750}`: 750, `{"oomScoreAdj":0}`: running.ProtectedOOMScoreAdj} {
+		n := newNode(layout{})
+		record := tasks + id(db, "app") + "/config.json"
+		n.files[record] = `{"annotations":{"io.kubernetes.cri.container-name":"app"},"process":` + process + `}`
+		containers := n.observe().Pods[0].Containers
+		i := slices.IndexFunc(containers, func(c running.Container) bool { return c.Name == "app" })
+		if i < 0 || containers[i].OOMScoreAdj != want {
+			t.Errorf("%s: got %+v, want the score %d", process, containers, want)
+		}
+	}
+}
+
 func TestPodWithoutProcess(t *testing.T) {
 	n := newNode(layout{systemd: true, crio: true})
 	n.add("0", "app", "")

@@ -279,6 +279,19 @@ var Situations = []Situation{
 	}, ""},
 	{"Hugepages taken back that pods have", func(n *Node) { n.Hugepages[0] = 128 }, ""},
 	{"Hugepages added", func(n *Node) { n.Hugepages[0] = 2048 }, ""},
+	{"Pods use more memory than is left to them", func(n *Node) {
+		n.StartContainers()
+		n.UseMemory(127)
+	}, ""},
+	{"A reserved cgroup that does not exist", func(n *Node) {
+		n.StartContainers()
+		n.EnforceKubeReserved("/kube")
+	}, ""},
+	{"A reserved cgroup without a controller", func(n *Node) {
+		n.StartContainers()
+		n.EnforceKubeReserved("/kube.slice/kube-daemons.slice")
+		n.AddCgroup("/kube.slice/kube-daemons.slice", "cpu", "memory")
+	}, ""},
 	{"A flag that is gone", func(n *Node) { n.LaunchWithFlags("--pod-infra-container-image=pause", "") }, ""},
 	{"A configuration that is not YAML", func(n *Node) { n.LaunchWithFlags("", "a: b: c") }, ""},
 	{"A kubelet that is not found", func(n *Node) {

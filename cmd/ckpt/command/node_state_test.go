@@ -1,0 +1,146 @@
+package command
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+func wantVerify(t *testing.T, root string, wantCode int, wantText string, args ...string) {
+	t.Helper()
+	code, out, errs := run(0, nil, append([]string{"verify", "--root", root}, args...)...)
+	if code != wantCode || !strings.Contains(out, wantText) {
+		t.Errorf("verify %s: exit code %d, want %d and %q:\n%s%s", args, code, wantCode, wantText, out, errs)
+	}
+}
+
+// busyNode returns a node of 128 GiB, whose pods use 100 GiB. It has 20 GiB of hugepages, and 2 GiB are free.
+func busyNode(t *testing.T, change func(*fakenode.Node)) (root string) {
+	root = fakenode.Situation{Make: func(n *fakenode.Node) {
+		n.UseFilesOf("1.36", "1.29/static-3pods")
+		n.StartContainers()
+		n.UseMemory(100)
+		n.TurnOffMemoryManager()
+		n.Files[fakenode.MemoryFile] = n.Recorded("memory/1.29/created-at-start-None")
+		change(n)
+	}}.Tree(t, runCkpt)
+	meminfo := "MemTotal: 134217728 kB\nMemFree: 1048576 kB\nActive(file): 3000000 kB\nInactive(file): 1048576 kB\n"
+	if err := os.WriteFile(filepath.Join(root, "proc/meminfo"), []byte(meminfo), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return root
+}
+
+func TestMemoryIsComparedWithItsUse(t *testing.T) {
+	for _, c := range []struct {
+		field, key, value, release string
+		code                       int
+		says                       string
+	}{
+		{"systemReserved", "memory", "25Gi", "1.36", exitGood, "will start"},
+		{"systemReserved", "memory", "27Gi", "1.36", exitBad, "pods use 100 GiB"},
+		{"evictionHard", "memory.available", "25%", "1.36", exitBad, "may evict pods"},
+		{"evictionHard", "memory.available", "23Gi", "1.36", exitUndecided, "only 2 GiB is free"},
+		{"evictionHard", "memory.available", "3Gi", "1.36", exitGood, "will start"},
+		{"evictionHard", "memory.available", "3Gi", "1.37", exitUndecided, "only 2 GiB is free outside hugepages"},
+		{"evictionHard", "memory.available", "1Gi", "1.37", exitGood, "will start"},
+	} {
+		asked := busyNode(t, func(*fakenode.Node) {})
+		wantVerify(t, asked, c.code, c.says, "--kubelet", c.release, "--set", c.field+"."+c.key+"="+c.value)
+		edited := busyNode(t, func(n *fakenode.Node) { n.Config[c.field] = map[string]string{c.key: c.value} })
+		wantVerify(t, edited, c.code, c.says, "--kubelet", c.release)
+	}
+}
+
+func TestReservationThatIsNotEnforcedEvictsNothing(t *testing.T) {
+	root := busyNode(t, func(n *fakenode.Node) { n.Config["enforceNodeAllocatable"] = []string{"none"} })
+	wantVerify(t, root, exitGood, "will start", "--set", "systemReserved.memory=27Gi")
+}
+
+func TestLargerReservationIsUnknownWithoutTheUseOfPods(t *testing.T) {
+	root := busyNode(t, func(n *fakenode.Node) { delete(n.Others, "sys/fs/cgroup/kubepods.slice/memory.current") })
+	wantVerify(t, root, exitGood, "will start", "--set", "systemReserved.memory=19Gi")
+	wantVerify(t, root, exitUndecided, "their use is not known", "--set", "systemReserved.memory=25Gi")
+}
+
+func TestReservedCgroup(t *testing.T) {
+	all := []string{"cpuset", "cpu", "memory"}
+	withUnit := func(lines string) func(*fakenode.Node) {
+		return func(n *fakenode.Node) {
+			n.Others["etc/systemd/system/kubelet.service"] = "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml\n" + lines
+			n.Others["opt/prepare.sh"] = "#!/bin/sh\nmkdir -p /sys/fs/cgroup/kube.slice\n"
+		}
+	}
+	for name, c := range map[string]struct {
+		change func(*fakenode.Node)
+		fault  string
+	}{
+		"complete":            {func(n *fakenode.Node) { n.AddCgroup("/kube.slice", all...) }, ""},
+		"missing":             {withUnit(""), "cgroup /kube.slice does not exist"},
+		"of the other driver": {func(n *fakenode.Node) { n.AddCgroup("/kube", all...) }, "cgroup /kube.slice does not exist"},
+		"without controllers": {func(n *fakenode.Node) { n.AddCgroup("/kube.slice", "cpu") }, "lacks the cpuset and memory controllers"},
+		"whose controllers the kubelet enables": {func(n *fakenode.Node) {
+			n.AddCgroup("/kube.slice", "cpu")
+			n.Others["sys/fs/cgroup/cgroup.subtree_control"] = "cpu\n"
+		}, ""},
+		"with a driver that the runtime overrules": {func(n *fakenode.Node) {
+			n.AddCgroup("/kube.slice", all...)
+			n.Config["cgroupDriver"] = "cgroupfs"
+		}, ""},
+		"not enforced":         {func(n *fakenode.Node) { delete(n.Config, "enforceNodeAllocatable") }, ""},
+		"no cgroups are seen":  {func(n *fakenode.Node) { n.Others = nil }, ""},
+		"the unit's slice":     {withUnit("Slice=kube-node.slice\n"), ""},
+		"wanted by the unit":   {withUnit("[Unit]\nWants=network.target kube.slice\n"), ""},
+		"created by a command": {withUnit("ExecStartPre=/bin/mkdir -p /sys/fs/cgroup/kube.slice\n"), ""},
+		"created by a script":  {withUnit("ExecStartPre=/bin/sh /opt/prepare.sh\n"), ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			root := fakenode.Situation{Make: func(n *fakenode.Node) {
+				n.StartContainers()
+				n.EnforceKubeReserved("/kube")
+				c.change(n)
+			}}.Tree(t, runCkpt)
+			if c.fault == "" {
+				wantVerify(t, root, exitGood, "will start")
+			} else {
+				wantVerify(t, root, exitBad, c.fault)
+			}
+		})
+	}
+}
+
+func TestReservedCgroupOfVersion1(t *testing.T) {
+	root := fakenode.Situation{Make: func(n *fakenode.Node) {
+		n.MakeIdle()
+		n.Config["cpuManagerPolicy"] = "none"
+		n.TurnOffMemoryManager()
+		n.EnforceKubeReserved("/kube.slice")
+		n.Others = map[string]string{
+			"sys/fs/cgroup/cpuset/cgroup.procs": "1\n", "sys/fs/cgroup/cpuset/release_agent": "\n",
+			"sys/fs/cgroup/hugetlb/": "", "sys/fs/cgroup/blkio/": "", "sys/fs/cgroup/memory/kube.slice/": "",
+		}
+	}}.Tree(t, runCkpt)
+	wantVerify(t, root, exitBad, "cgroup /kube.slice lacks the cpuset and hugetlb controllers")
+}
+
+// A kubelet that refuses its command line has not admitted the pods, so correcting the line takes no room from them.
+func TestCorrectedFlagNeedsNoPodList(t *testing.T) {
+	root := fakenode.Situation{Make: func(n *fakenode.Node) {
+		n.UseFilesOf("1.36", "1.29/static-3pods")
+		n.StartContainers()
+		n.TurnOffMemoryManager()
+		n.Release = "1.32"
+		n.Files = map[string][]byte{fakenode.CPUFile: n.Files[fakenode.CPUFile], fakenode.DeviceFile: n.Files[fakenode.DeviceFile]}
+		n.Others["sys/fs/cgroup/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-pod1.slice/cgroup.events"] = "populated 0\n"
+		n.Others["sys/fs/cgroup/kubepods.slice/memory.max"] = fmt.Sprintln(int64(128<<30 - 1948<<20))
+		n.Others["etc/systemd/system/kubelet.service"] = "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml --node-lables=a=b\n"
+	}}.Tree(t, runCkpt)
+	code, out, errs := run(0, nil, "verify", "--root", root)
+	if code != exitBad || !strings.Contains(out, "--node-labels") || strings.Contains(out, "--pods") {
+		t.Errorf("exit code %d, want only the correction of the flag:\n%s%s", code, out, errs)
+	}
+}

@@ -1,0 +1,116 @@
+package admission
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+)
+
+// A memoryEstimate says how many bytes pods request, where no file records that. Kubelets up to 1.32 record no
+// requests.
+type memoryEstimate struct {
+	// suspected is what the evidence points to, and most is what it cannot rule out.
+	suspected, most int64
+}
+
+func (e *memoryEstimate) add(other memoryEstimate) {
+	e.suspected = min(e.suspected+other.suspected, maxAmount)
+	e.most = min(e.most+other.most, maxAmount)
+}
+
+const (
+	// usualRequest is the room to leave for a container whose request leaves no trace on the node: an init container
+	// that has ended, or a container of a node-critical pod that has no limit. Nearly every node has both, so without
+	// this assumption no smaller room could ever be judged.
+	usualRequest = 512 << 20
+	// defaultThreshold is the memory that a kubelet holds back if nothing is configured.
+	defaultThreshold = 100 << 20
+)
+
+// UnknownOfUnrecordedMemory returns a reason if the running pods seem to request more memory than is allocatable now,
+// and "" otherwise. That pods run does not prove that they fit: hugepages may have been added since, and a kubelet that
+// starts with a larger reservation may still admit pods by the old one.
+func (k *Kubelet) UnknownOfUnrecordedMemory() string {
+	allocatable := k.room.allocatable[memory]
+	mayHaveShrunk := allocatable < inventory.ClampAmount(k.machine.MemoryCapacity)-defaultThreshold
+	if !mayHaveShrunk || !slices.ContainsFunc(k.residents, k.needsMemoryEstimate) {
+		return ""
+	}
+	suspected := k.totalMemoryEstimate().suspected
+	isKnownToExceed := k.totalRequestBounds().least[memory] > allocatable // rejectOvercommitted reports that
+	if suspected <= allocatable || isKnownToExceed {
+		return ""
+	}
+	return fmt.Sprintf("pods may request %s, and only %s is allocatable", formatAmount(memory, suspected), FormatBytes(allocatable))
+}
+
+// totalMemoryEstimate adds up the memory requests of all pods that may still exist.
+func (k *Kubelet) totalMemoryEstimate() (total memoryEstimate) {
+	for _, r := range k.residents {
+		switch {
+		case !r.MayExist() || r.LacksManifest:
+		case k.needsMemoryEstimate(r):
+			total.add(k.estimatePodMemory(r))
+		default:
+			known := k.requestBounds(r)
+			total.add(memoryEstimate{suspected: known.least[memory], most: known.most[memory]})
+		}
+	}
+	return total
+}
+
+// needsMemoryEstimate reports whether only the runtime's records of a pod's containers tell how much memory it requests.
+// They do not show pod-level requests.
+func (k *Kubelet) needsMemoryEstimate(r *resident) bool {
+	if r.Spec != nil || r.IsAllocated() || r.Observed == nil || k.podLevelGate {
+		return false
+	}
+	return r.Observed.Memory == 0 && r.Observed.Unknown == "" && r.HasRunningContainer()
+}
+
+// estimatePodMemory returns the sum for a pod's containers, or the request of an init container if that is larger.
+func (k *Kubelet) estimatePodMemory(r *resident) (pod memoryEstimate) {
+	var largestInit int64
+	for _, c := range r.Containers {
+		own := k.estimateContainerMemory(c.Observed)
+		switch {
+		case c.Observed.OOMScoreAdj == running.BestEffortOOMScoreAdj:
+			return memoryEstimate{}
+		case c.Role != inventory.Init:
+			pod.add(own)
+		case own.most == maxAmount:
+			largestInit = max(largestInit, usualRequest)
+		default:
+			largestInit = max(largestInit, own.most)
+		}
+	}
+	pod.most = max(pod.most, largestInit)
+	return pod
+}
+
+// estimateContainerMemory derives a container's memory request from its oom_score_adj, which the kubelet lowers by one
+// for each whole thousandth of the machine's memory that the container requests. Without that evidence it takes the
+// container's limit, which no request exceeds.
+func (k *Kubelet) estimateContainerMemory(c running.Container) memoryEstimate {
+	limit := inventory.ClampAmount(c.Memory[string(memory)])
+	switch {
+	case c.OOMScoreAdj > 0 && c.OOMScoreAdj < running.BestEffortOOMScoreAdj:
+		thousandths := int64(running.BestEffortOOMScoreAdj - c.OOMScoreAdj)
+		step := inventory.ClampAmount(k.machine.MemoryCapacity) / 1000
+		e := memoryEstimate{suspected: thousandths * step, most: (thousandths + 1) * (step + 1)}
+		if thousandths == 1 { // smaller requests get this value too, to set them apart from BestEffort pods
+			e.suspected = 0
+		}
+		if limit > 0 {
+			e.suspected, e.most = min(e.suspected, limit), min(e.most, limit)
+		}
+		return e
+	case limit > 0:
+		return memoryEstimate{suspected: limit, most: limit}
+	case c.OOMScoreAdj < 0:
+		return memoryEstimate{most: usualRequest}
+	}
+	return memoryEstimate{most: maxAmount}
+}

@@ -1,0 +1,123 @@
+package assess
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/text/words"
+)
+
+// reservedCgroupCheck is for a kubelet that exits because it cannot enforce a reservation: the cgroup for it does not
+// exist, or lacks a controller.
+type reservedCgroupCheck struct{ baseCheck }
+
+// An unusableCgroup is an enforced cgroup with its fault.
+type unusableCgroup struct {
+	config.ReservedCgroup
+	node.CgroupFault
+	path string // where the kubelet looks for it
+}
+
+func (c unusableCgroup) String() string {
+	if c.Missing {
+		return "cgroup " + c.path + " does not exist"
+	}
+	return "cgroup " + c.path + " lacks the " + words.And(c.Controllers...) + words.Plural(len(c.Controllers), " controller", " controllers")
+}
+
+// unusableCgroups returns the enforced cgroups that have a fault with every driver that the kubelet may use.
+func (ch reservedCgroupCheck) unusableCgroups() (all []unusableCgroup) {
+	faults := ch.Node.ReservedCgroups.Faults
+	if len(faults) == 0 || ch.Node.Only != "" {
+		return nil
+	}
+	drivers := ch.possibleDrivers()
+	for _, cgroup := range ch.settings().ReservedCgroups() {
+		mayWork := func(driver node.CgroupDriver) bool {
+			_, hasFault := faults[driver.Path(cgroup.Name)]
+			return !hasFault
+		}
+		if len(cgroup.Enforcements) > 0 && !slices.ContainsFunc(drivers, mayWork) {
+			path := drivers[0].Path(cgroup.Name)
+			all = append(all, unusableCgroup{cgroup, faults[path], path})
+		}
+	}
+	return all
+}
+
+// possibleDrivers returns the cgroup drivers that the kubelet may use, the likeliest first. A container runtime can
+// overrule the configuration, and only the cgroup of all pods shows whether it does.
+func (ch reservedCgroupCheck) possibleDrivers() []node.CgroupDriver {
+	name, isFinal := ch.settings().CgroupDriver()
+	configured, observed := node.CgroupDriver(name), ch.Node.ReservedCgroups.Driver
+	switch {
+	case isFinal || observed == configured:
+		return []node.CgroupDriver{configured}
+	case observed != "":
+		return []node.CgroupDriver{observed, configured}
+	}
+	return append([]node.CgroupDriver{configured}, node.CgroupDrivers...)
+}
+
+func (ch reservedCgroupCheck) find() (all []problem.Problem) {
+	for _, c := range ch.unusableCgroups() {
+		all = append(all, problem.Problem{Stops: true, Field: c.Field, Finding: finding.ReservedCgroup.At(c.Field, c.String())})
+	}
+	return all
+}
+
+// cgroupOf returns the cgroup of a problem that find has returned.
+func (ch reservedCgroupCheck) cgroupOf(p problem.Problem) unusableCgroup {
+	for _, c := range ch.unusableCgroups() {
+		if c.Field == p.Field {
+			return c
+		}
+	}
+	return unusableCgroup{}
+}
+
+func (ch reservedCgroupCheck) describe(p problem.Problem) Problem {
+	c := ch.cgroupOf(p)
+	cause := c.Field + " is " + c.Name
+	if c.path != node.Cgroupfs.Path(c.Name) {
+		cause += ", which the systemd driver reads as " + c.path
+	}
+	cause += ", and enforceNodeAllocatable has " + words.And(c.Enforcements...)
+	return Problem{headline: p.Finding.Message, cause: cause}
+}
+
+// candidates prefers to stop enforcing the reservation, because that edit is certain to work and survives a reboot. The
+// reservation itself stays.
+func (ch reservedCgroupCheck) candidates(p problem.Problem) []candidate {
+	kept := ch.settings().Enforcements()
+	for _, c := range ch.unusableCgroups() {
+		kept = slices.DeleteFunc(kept, func(item string) bool { return slices.Contains(c.Enforcements, item) })
+	}
+	if len(kept) == 0 {
+		kept = []string{"none"}
+	}
+	stopEnforcing := ch.edit.set("enforceNodeAllocatable", "["+strings.Join(kept, ", ")+"]")
+	repair := ch.cgroupOf(p).repair(ch.Node.Machine.CgroupV1)
+	return []candidate{
+		changing(stopEnforcing).noting("to keep enforcing the reservation instead, " + repair),
+		changing(Action{Kind: Manual, Text: repair}),
+	}
+}
+
+// repair tells an operator how to make the cgroup usable.
+func (c unusableCgroup) repair(isV1 bool) string {
+	const when = " before each start of the kubelet"
+	switch {
+	case c.Missing && isV1:
+		return "create " + c.path + " in each hierarchy of /sys/fs/cgroup" + when
+	case c.Missing:
+		return "create /sys/fs/cgroup" + c.path + when
+	case isV1:
+		return "create " + c.path + " below " + words.And(c.Controllers...) + " in /sys/fs/cgroup" + when
+	}
+	return "enable " + words.And(c.Controllers...) + " in cgroup.subtree_control of each parent of /sys/fs/cgroup" + c.path + when
+}

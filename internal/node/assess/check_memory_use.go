@@ -1,0 +1,163 @@
+package assess
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+)
+
+// evictionRule says when a kubelet evicts pods for lack of memory. It applies one threshold twice: to what is available
+// on the node, and to what is left below the limit of all pods. All amounts are in bytes.
+type evictionRule struct {
+	threshold      uint64
+	thresholdField string
+	// limitsPods is set if the cgroup of all pods is limited to the machine's memory less reserved.
+	limitsPods bool
+	reserved   uint64
+	// availableHugepages are those that the kubelet mistakes for available memory, as it does up to 1.36.
+	availableHugepages uint64
+}
+
+func evictionRuleOf(n *node.Snapshot, c config.Effective) evictionRule {
+	rule := evictionRule{limitsPods: c.LimitsPodsCgroup(), reserved: c.ReservedMemoryBytes()}
+	rule.thresholdField, rule.threshold = c.MemoryThreshold(n.Machine.MemoryCapacity)
+	if !c.GateOn(config.GateHugepageEviction) {
+		rule.availableHugepages = hugepageBytes(n)
+	}
+	return rule
+}
+
+// heldBack returns how much of the machine's memory the rule keeps pods from using.
+func (rule evictionRule) heldBack() uint64 {
+	if !rule.limitsPods {
+		return rule.threshold
+	}
+	return rule.reserved + rule.threshold
+}
+
+func hugepageBytes(n *node.Snapshot) (total uint64) {
+	for _, numaNode := range n.Machine.Nodes {
+		for _, pages := range numaNode.Hugepages {
+			total += pages.NumPages * pages.PageSizeKiB * 1024
+		}
+	}
+	return total
+}
+
+func readableBytes(bytes uint64) string { return admission.FormatBytes(inventory.ClampAmount(bytes)) }
+
+// comparesMemoryUse reports whether the memory that is in use now matters to the scenario. It does not after a
+// simulated drain, which frees an unknown amount.
+func (s *Scenario) comparesMemoryUse() bool {
+	isAboutWholeNode := s.File == "" && s.Node.Only == ""
+	return isAboutWholeNode && s.Start.Starts && !s.drained && s.Node.Machine.MemoryCapacity > 0
+}
+
+// memoryUsedByPods returns the working set of all pods; 0: unknown.
+func (s *Scenario) memoryUsedByPods() uint64 {
+	if !s.Node.Running.HasRunningPods() {
+		return 0
+	}
+	return s.Node.Running.Room.UsedMemory
+}
+
+// memoryLeftToPods returns how much all pods together can use before the kubelet evicts one.
+func (s *Scenario) memoryLeftToPods() uint64 {
+	capacity := s.Node.Machine.MemoryCapacity
+	return capacity - min(evictionRuleOf(s.Node, s.settings()).heldBack(), capacity)
+}
+
+// memoryUseCheck is for pods that use more memory than the reservations and the eviction threshold leave them.
+type memoryUseCheck struct{ baseCheck }
+
+func (ch memoryUseCheck) find() []problem.Problem {
+	used := ch.memoryUsedByPods()
+	if used == 0 || !ch.comparesMemoryUse() || used <= ch.memoryLeftToPods() {
+		return nil
+	}
+	// The problem is uncertain because the use can fall before the kubelet starts.
+	found := finding.MemoryInUse.At("memory", readableBytes(used), readableBytes(ch.memoryLeftToPods()))
+	return []problem.Problem{{Uncertain: true, Finding: found}}
+}
+
+func (memoryUseCheck) describe(p problem.Problem) Problem {
+	return Problem{headline: "may evict pods for lack of memory", cause: p.Finding.Message}
+}
+
+func (ch memoryUseCheck) candidates(problem.Problem) []candidate {
+	text := "before the kubelet restarts, lower the memory reservations or the eviction threshold, " +
+		"or move pods away until the rest use less than " + readableBytes(ch.memoryLeftToPods())
+	return []candidate{changing(Action{Kind: Manual, Text: text})}
+}
+
+// evictionGap returns a gap if the kubelet may evict pods for lack of memory although memoryUseCheck cannot show it, and
+// otherwise nil.
+func (e evidence) evictionGap() *gap.Gap {
+	if !e.comparesMemoryUse() {
+		return nil
+	}
+	rule := evictionRuleOf(e.Node, e.settings())
+	why := cmp.Or(e.doubtAboutNodeMemory(rule), e.doubtAboutPodMemory(rule))
+	if why == nil {
+		return nil
+	}
+	next := "compare that with the memory in use: kubectl get --raw /api/v1/nodes/" + nodeArgument(e.Node) + "/proxy/stats/summary"
+	return &gap.Gap{Part: gap.Admission, Err: why, Next: next}
+}
+
+// doubtAboutNodeMemory returns an error if the node's available memory may be below the threshold. /proc/meminfo gives
+// only a lower bound for what the kubelet takes to be available.
+func (e evidence) doubtAboutNodeMemory(rule evictionRule) error {
+	n, threshold := e.Node, readableBytes(rule.threshold)
+	switch {
+	case n.UnusedMemory == 0 && rule.threshold > e.previousEvictionRule().threshold:
+		return fmt.Errorf("%s is %s, and the node's free memory is not known", rule.thresholdField, threshold)
+	case n.UnusedMemory == 0, n.UnusedMemory+rule.availableHugepages >= rule.threshold, e.isInForce(rule):
+		return nil
+	case n.UnusedMemory+hugepageBytes(n) >= rule.threshold:
+		return fmt.Errorf("the kubelet evicts pods below %s of free memory, and only %s is free outside hugepages",
+			threshold, readableBytes(n.UnusedMemory))
+	}
+	return fmt.Errorf("the kubelet evicts pods below %s of free memory, and only %s is free", threshold, readableBytes(n.UnusedMemory))
+}
+
+// doubtAboutPodMemory returns an error if the pods' use of memory is not known, and the rule leaves them less than
+// before and less than the whole node uses.
+func (e evidence) doubtAboutPodMemory(rule evictionRule) error {
+	n := e.Node
+	if !rule.limitsPods || n.Running.Idle() || e.memoryUsedByPods() > 0 || n.UnusedMemory == 0 {
+		return nil
+	}
+	notUsedByPods := n.UnusedMemory + hugepageBytes(n)
+	if rule.heldBack() <= notUsedByPods || rule.heldBack() <= e.previousEvictionRule().heldBack() {
+		return nil
+	}
+	return fmt.Errorf("the kubelet evicts pods that use more than %s together, and their use is not known", readableBytes(e.memoryLeftToPods()))
+}
+
+// isInForce reports whether the running kubelet applies the rule already, so that a restart changes nothing.
+func (s *Scenario) isInForce(rule evictionRule) bool {
+	n := s.Node
+	if !n.Kubelet.StartedAsConfigured || len(n.AskedGates) > 0 {
+		return false
+	}
+	own := config.Resolve(n.Configured, cmp.Or(n.Kubelet.Release, s.Start.Release), nil)
+	return rule == evictionRuleOf(n, own)
+}
+
+// previousEvictionRule returns the rule of the kubelet that has admitted the running pods.
+func (s *Scenario) previousEvictionRule() evictionRule {
+	if s.isReconfigured() {
+		if in, start := s.previousStart(); start != nil {
+			return evictionRuleOf(s.Node, in.SettingsIn(start.Release))
+		}
+	}
+	return evictionRuleOf(s.Node, s.settings())
+}

@@ -1,0 +1,54 @@
+package config
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/quantity"
+)
+
+// memorySignal is the eviction signal for the memory of the node, and for that of all pods.
+const memorySignal = "memory.available"
+
+// GateHugepageEviction makes a kubelet count all hugepages as used memory when it decides whether to evict pods.
+const GateHugepageEviction = "HugepageAwareEviction"
+
+// ReservedMemoryBytes returns the memory of kubeReserved and systemReserved together.
+func (e Effective) ReservedMemoryBytes() uint64 {
+	return parseBytes(e.KubeReserved["memory"]) + parseBytes(e.SystemReserved["memory"])
+}
+
+// MemoryThreshold returns below how many available bytes the kubelet evicts pods, on a machine with this much memory.
+// That is the higher of the hard and the soft threshold, and field names it. Without a threshold, bytes is 0.
+func (e Effective) MemoryThreshold(capacity uint64) (field string, bytes uint64) {
+	hard := thresholdBytes(e.EvictionHard[memorySignal], capacity)
+	soft := thresholdBytes(setting{Effective: &e}.of("evictionSoft").member(memorySignal), capacity)
+	if soft > hard {
+		return "evictionSoft." + memorySignal, soft
+	}
+	return "evictionHard." + memorySignal, hard
+}
+
+// thresholdBytes converts an amount, or a percentage of capacity. It returns 0 for a threshold that is off or invalid.
+func thresholdBytes(threshold string, capacity uint64) uint64 {
+	number, isPercentage := strings.CutSuffix(threshold, "%")
+	if !isPercentage {
+		return parseBytes(threshold)
+	}
+	percent, err := strconv.ParseFloat(number, 64)
+	isInRange := percent > 0 && percent <= 100
+	if err != nil || !isInRange || IsThresholdOff(threshold) {
+		return 0
+	}
+	return uint64(float64(capacity) * percent / 100)
+}
+
+// parseBytes returns 0 for an amount that is missing or invalid.
+func parseBytes(amount string) uint64 {
+	q, err := quantity.Parse(amount)
+	bytes, fits := q.Scaled(0)
+	if err != nil || !fits || bytes < 0 {
+		return 0
+	}
+	return uint64(bytes)
+}
