@@ -134,3 +134,6 @@ func (s *Snapshot) Claims() []dradriver.Status {
 func (s *Snapshot) NoKubelet() bool {
 	return s.NoDir && s.Source.Main == nil && s.Kubelet.Version == "" && !s.Gaps.Has(gap.Config)
 }
+
+// IsBelowRoot reports whether the node's files were read below another directory, as with --root /host.
+func (n *Snapshot) IsBelowRoot() bool { return n.HostDir != n.Dir }

@@ -38,7 +38,7 @@ func (a action) needsPerson() bool {
 	switch a.Kind {
 	case "set-config", "remove-config":
 		return a.Flag != "" || a.File == ""
-	case "stop-pods", "run-fix", "start-service", "restart-pods":
+	case "stop-pods", "run-fix", "start-service", "restart-service", "restart-pods", "resume-pods":
 		return false
 	case "online-cpus": // they are made up
 		return true
@@ -115,6 +115,9 @@ func (a answer) costs() (named []threat, hasUnnamed bool) {
 	for _, step := range a.steps() {
 		if step.Kind == "drain" && step.Pods != nil { // they are gone, and one of the costs says so
 			unnamed--
+			continue
+		}
+		if step.Kind == "resume-pods" { // the step that stopped them has named them
 			continue
 		}
 		for _, p := range step.Pods {

@@ -28,6 +28,8 @@ type operator struct {
 	remaining view
 	// started is set if the kubelet was started after the last change to its files.
 	started bool
+	// resume brings back each pod that a step has stopped, by its name.
+	resume map[string]func() error
 }
 
 // work does all that comes before the start of the kubelet that is judged.
@@ -171,8 +173,11 @@ func (op *operator) do(step action) error {
 		return errors.Join(op.stopKubelet(op.node), op.runOn(op.node, step.Run))
 	case "start-service":
 		return op.start()
-	case "restart-pods":
-		return nil // see restartPods
+	case "restart-service":
+		op.started = false // so prepareLastStart restarts the kubelet
+		return nil
+	case "restart-pods", "resume-pods", "uncordon":
+		return nil // see finish
 	}
 	op.started = false
 	return op.runOn(op.node, step.Run)
@@ -201,24 +206,52 @@ func (op *operator) runKubectl(step action) error {
 	return op.runOn("control", "timeout 180 "+step.Run)
 }
 
-// restartPods runs the commands of the restart-pods steps. It comes after the outcome has been observed, since it helps
-// only the pods that may lose something, and would hide what they lost.
-func (op *operator) restartPods() error {
+// finish takes the steps that bring pods back. It comes after the outcome has been observed, since the new pods would
+// hide what the old ones lost.
+func (op *operator) finish() error {
 	for _, step := range op.record.Steps {
-		if step.Kind != "restart-pods" || step.Run == "" {
-			continue
+		var err error
+		switch step.Kind {
+		case "restart-pods":
+			err = op.restartPods(step)
+		case "resume-pods":
+			err = op.resumePods(step)
+		case "uncordon":
+			err = op.runKubectl(step)
 		}
-		pods, err := op.pods(op.node)
 		if err != nil {
-			return err
-		}
-		// kubectl fails for a pod that its controller has replaced already, and deletes the others.
-		isReplaced := func(named namedPod) bool { return pods[named.Name].Metadata.UID != named.UID }
-		if err := op.runKubectl(step); !slices.ContainsFunc(step.Pods, isReplaced) {
 			return op.noteFailure(step, err)
 		}
 	}
 	return nil
+}
+
+// restartPods runs the command of a restart-pods step, if it has one.
+func (op *operator) restartPods(step action) error {
+	if step.Run == "" {
+		return nil
+	}
+	pods, err := op.pods(op.node)
+	if err != nil {
+		return err
+	}
+	err = op.runKubectl(step)
+	// kubectl fails for a pod that its controller has replaced already, and deletes the others.
+	isReplaced := func(named namedPod) bool { return pods[named.Name].Metadata.UID != named.UID }
+	if slices.ContainsFunc(step.Pods, isReplaced) {
+		return nil
+	}
+	return err
+}
+
+// resumePods undoes stopPods. A pod that the drain has evicted was never stopped, and needs nothing.
+func (op *operator) resumePods(step action) (err error) {
+	for _, named := range step.Pods {
+		if resume := op.resume[named.Name]; resume != nil {
+			err = errors.Join(err, resume())
+		}
+	}
+	return err
 }
 
 // fix runs a command line that ends with ckpt fix, agrees to its plan, and records what a replay needs.
@@ -308,9 +341,9 @@ func (op *operator) stopPods(step action) error {
 	for _, named := range step.Pods {
 		stopped = append(stopped, named.Name)
 		if named.Static {
-			err = os.Remove(op.manifestPath(op.node, strings.TrimSuffix(named.Name, "-"+op.node)))
+			op.resume[named.Name], err = op.removeManifest(strings.TrimSuffix(named.Name, "-"+op.node))
 		} else if p, exists := pods[named.Name]; exists {
-			err = op.undeploy(op.node, workload{kind: "DaemonSet", name: p.Metadata.Labels[workloadLabel]})
+			op.resume[named.Name], err = op.removeWorkload(p.Metadata.Labels[workloadLabel])
 		}
 		if err != nil {
 			return err
@@ -330,6 +363,27 @@ func (op *operator) stopPods(step action) error {
 		return err
 	})
 	return errors.Join(err, op.forgetRemovedPods())
+}
+
+// removeManifest removes the manifest of a static pod, and returns the function that puts it back.
+func (op *operator) removeManifest(name string) (putBack func() error, err error) {
+	path := op.manifestPath(op.node, name)
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	return func() error { return os.WriteFile(path, text, 0o644) }, os.Remove(path)
+}
+
+// removeWorkload deletes a workload of the trial, and returns the function that creates it again.
+func (op *operator) removeWorkload(name string) (create func() error, err error) {
+	all := slices.Concat(op.plan.residents, op.visitors)
+	i := slices.IndexFunc(all, func(w workload) bool { return w.name == name })
+	if i < 0 {
+		return nil, op.undeploy(op.node, workload{kind: "DaemonSet", name: name})
+	}
+	w := all[i]
+	return func() error { return op.api("POST", collection(op.node, w.kind), w.manifest(op.node), nil) }, op.undeploy(op.node, w)
 }
 
 // forgetRemovedPods takes the pods that are gone out of op.remaining.

@@ -189,7 +189,7 @@ func (o *fixOptions) commandWithYes(cmd *cobra.Command, plan repair.Plan) string
 	if plan.Assessment != nil {
 		snap = plan.Assessment.Before.Snapshot
 	}
-	return assess.RepeatPodList(commandWithSudo(cmd, o.paths...), o.pods, snap, true) + " --yes"
+	return assess.RepeatPodList(commandWithSudo(cmd, o.paths...), o.pods, snap, !snap.IsBelowRoot()) + " --yes"
 }
 
 // commandWithSudo returns the command as it was given, for these paths and as root, but without --pods.

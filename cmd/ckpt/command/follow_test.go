@@ -13,8 +13,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
-// TestAdviceEndsWell follows the actions of ckpt verify on nodes with faults. Simulated advice ends in a good answer at once.
-// Other advice may need another round, but never leads back to an earlier node. No pod loses anything unannounced.
+// TestAdviceEndsWell follows the actions of ckpt verify on nodes with faults. After simulated advice, verify --strict exits
+// with 0, unless the first answer had the same warnings. Other advice may need another round, but never leads back to an
+// earlier node. No pod loses anything unannounced, no command is advised twice, and the node is left schedulable.
 func TestAdviceEndsWell(t *testing.T) {
 	if testing.Short() {
 		t.Skip("makes more than a hundred nodes")
@@ -162,7 +163,7 @@ func TestDrainLeavesDaemonSets(t *testing.T) {
 	for name, want := range map[string]string{
 		"cache-0":              drain + "  then   in /var/lib/kubelet/config.yaml set",
 		"web-5d8f7c9b6d-x7k2p": drain + "  then   in /var/lib/kubelet/config.yaml set",
-		daemonSetPod:           drain + "  then   verify that the drain has evicted prod/" + daemonSetPod + "; keep any DaemonSet",
+		daemonSetPod:           drain + "  then   if the drain leaves prod/" + daemonSetPod + " running, keep its DaemonSet off this node\n",
 	} {
 		dir := fakenode.Situation{Make: func(n *fakenode.Node) { n.Pods[fakenode.CachePod] = "prod_" + name }}.Tree(t, runCkpt)
 		if _, out, _ := runCkpt("verify", "--root", dir, "--set", "reservedSystemCPUs=0-3"); !strings.Contains(out, want) {

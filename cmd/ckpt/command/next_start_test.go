@@ -176,7 +176,7 @@ func TestAdviceSaysIfStaticPodCannotReturn(t *testing.T) {
 	n.SMT = true
 	n.Write(dir)
 	_, out, _ := run(0, nil, "verify", dir, "--kubelet", "1.36", "--set", "cpuManagerPolicyOptions.full-pcpus-only=true")
-	if !strings.Contains(out, "once the manifests are back, default/api-node-07 may be rejected with SMTAlignmentError") {
+	if !strings.Contains(out, "when default/api-node-07 comes back, it may be rejected with SMTAlignmentError") {
 		t.Errorf("the advice hides that a pod with half a core cannot come back:\n%s", out)
 	}
 }

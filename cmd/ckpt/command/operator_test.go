@@ -60,17 +60,24 @@ type advice struct {
 	Answer             string
 	Causes, Fix, Costs []string
 	Actions            []assess.Action
+	// warnings are the codes of the findings for which --strict would fail.
+	warnings []string
 }
 
 // followAdvice asks and acts until the answer is no longer bad, or needs a person.
 func (o *operator) followAdvice() {
 	seen, promised := map[string]bool{}, false
+	var warned []string
 	for range 4 {
 		said, isBad := o.verify()
+		o.requireCompleteSteps(said)
 		state := fmt.Sprint(o.Files, o.Config, o.Others, o.Offline, o.machine, o.Pods, o.question)
 		switch {
 		case promised && !isBad && !said.Good:
 			o.T.Fatalf("simulated advice has ended in an unknown answer:\n%s", &o.log)
+		case promised && !isBad:
+			o.requireNoNewWarning(said, warned)
+			return
 		case !isBad:
 			return
 		case promised:
@@ -87,7 +94,7 @@ func (o *operator) followAdvice() {
 			o.followAdvice()
 			return
 		}
-		seen[state], promised = true, said.Simulated
+		seen[state], promised, warned = true, said.Simulated, said.warnings
 		for _, a := range said.Actions {
 			if !a.Instead {
 				o.take(a, said)
@@ -97,6 +104,18 @@ func (o *operator) followAdvice() {
 		o.restartKubelet()
 	}
 	o.T.Fatalf("the advice does not come to an end:\n%s", &o.log)
+}
+
+// requireNoNewWarning fails unless verify --strict exits with 0, or fails only for warnings that were given beforehand.
+// said is the present answer without --strict.
+func (o *operator) requireNoNewWarning(said advice, warned []string) {
+	o.inTree(o.kubeletRuns, func(dir string) {
+		code, out, _ := runCkpt(append([]string{"verify", "--root", dir, "--strict"}, o.question...)...)
+		isNew := func(warning string) bool { return !slices.Contains(warned, warning) }
+		if code != exitGood && (said.warnings == nil || slices.ContainsFunc(said.warnings, isNew)) {
+			o.T.Errorf("after the advice, verify --strict exits with %d and says\n%s\nwant no warning but %q:\n%s", code, out, warned, &o.log)
+		}
+	})
 }
 
 func needsPerson(a assess.Action) bool {
@@ -145,11 +164,19 @@ func (o *operator) inTree(kubeletRuns bool, use func(dir string)) {
 func (o *operator) verify() (said advice, isBad bool) {
 	o.inTree(o.kubeletRuns, func(dir string) {
 		code, out, errs := runCkpt(append([]string{"verify", "--root", dir, "-o", "json"}, o.question...)...)
-		var answer struct{ Answers []advice }
+		var answer struct {
+			Answers  []advice
+			Findings []struct{ Code, Severity string }
+		}
 		if err := json.Unmarshal([]byte(strings.ReplaceAll(strings.ReplaceAll(out, " --root "+dir, ""), dir, "")), &answer); err != nil {
 			o.T.Fatalf("verify %q prints %s%s, want JSON", o.question, out, errs)
 		}
 		said, isBad = answer.Answers[0], code == exitBad && len(answer.Answers) == 1
+		for _, f := range answer.Findings {
+			if f.Severity == "warning" {
+				said.warnings = append(said.warnings, f.Code)
+			}
+		}
 		fmt.Fprintf(&o.log, "verify %q, kubelet runs: %t\n%s\n  causes %q\n  costs %q\n  fix %q\n",
 			o.question, o.kubeletRuns, said.Answer, said.Causes, said.Costs, said.Fix)
 	})

@@ -205,7 +205,7 @@ func (o *verifyOptions) assessOptions(where host.Options, snap *node.Snapshot, o
 func (o *verifyOptions) nodeAnswer(cmd *cobra.Command, result *assess.Result) report.NodeAnswer {
 	a := report.AnswerOf(result)
 	if a.Denied != "" {
-		a.Denied = assess.RepeatPodList(commandWithSudo(cmd, cmd.Flags().Args()...), o.pods, result.Snapshot, !result.Options.Copied)
+		a.Denied = assess.RepeatPodList(commandWithSudo(cmd, cmd.Flags().Args()...), o.pods, result.Snapshot, !result.Options.Copied && !result.Snapshot.IsBelowRoot())
 	}
 	a.Steps = o.steps
 	if g := result.Snapshot.Gaps.Find(gap.Machine); g != nil && o.asPreflight && result.Outcome == assess.Unknown {

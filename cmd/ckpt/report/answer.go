@@ -120,13 +120,17 @@ func firstOfEachCode(all []kubelet.Finding) (shown []kubelet.Finding, rest []str
 	return shown, rest
 }
 
-// warningHint returns the hint of the first warning. It is "" without warnings, and if the main answer is not good,
-// since that has its own advice.
-func (a *NodeAnswer) warningHint() string {
-	if a.result == nil || len(a.result.Warnings) == 0 || a.result.Main.Outcome != assess.Good {
-		return ""
+// warningHints returns what to do about the warnings, with each hint once. A bad answer has its own steps instead.
+func (a *NodeAnswer) warningHints() (hints []string) {
+	if a.result == nil || a.result.Main.Outcome == assess.Bad {
+		return nil
 	}
-	return a.result.Warnings[0].Hint
+	for _, w := range a.result.Warnings {
+		if w.Hint != "" && !slices.Contains(hints, w.Hint) {
+			hints = append(hints, w.Hint)
+		}
+	}
+	return hints
 }
 
 // mainAnswer returns the answer, among those for each release, that decides the node's outcome. Package assess normally

@@ -98,7 +98,7 @@ func (n *Nodes) Add(a NodeAnswer, path string) error {
 		release: t.Release, problem: cmp.Or(strings.Join(t.Problems, ", and "), a.Undecided), fix: t.Fix}
 	switch {
 	case a.onlyWarns(), t.Outcome == Good && a.result != nil && len(a.result.Mismatches) > 0:
-		row.problem, row.fix = strings.Join(a.warningMessages(), "; "), []string{a.warningHint()}
+		row.problem, row.fix = strings.Join(a.warningMessages(), "; "), []string{strings.Join(a.warningHints(), "; ")}
 		n.warn = append(n.warn, row)
 	case t.Outcome == Good && len(a.Files) == 0:
 		n.stateless++

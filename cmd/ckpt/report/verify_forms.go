@@ -79,7 +79,7 @@ func (a *NodeAnswer) writeText(p *page.Page) {
 	}
 	var once output.Rows
 	once.Add("warning", a.warningMessages()...)
-	once.Add("note", a.warningHint())
+	once.Add("note", a.warningHints()...)
 	for _, f := range a.Notes {
 		once.Add("note", f.Message)
 	}

@@ -102,7 +102,7 @@ func riskyRestartError(after *assess.Result) error {
 			if asked := after.Snapshot.Releases; len(asked) > 0 {
 				command += " --kubelet " + asked[0]
 			}
-			next = "to settle that, run " + assess.WithPodList(command, after.Snapshot, true)
+			next = "to settle that, run " + assess.WithPodList(command, after.Snapshot, !after.Snapshot.IsBelowRoot())
 		}
 	}
 	return fmt.Errorf("nothing was changed: the kubelet runs, and a restart is not known to be safe for its pods%s\n%s\n"+

@@ -139,9 +139,14 @@ func (k *Kubelet) applyReport(reported holdings.DeviceNodes, free devicesByResou
 // poolWithoutGonePods returns what is free once the assignments of pods that are gone are
 // released, as a running kubelet does before each admission.
 func (k *Kubelet) poolWithoutGonePods() pool {
+	return k.poolWithout(func(r *resident) bool { return !r.MayExist() })
+}
+
+// poolWithout returns what is free once the assignments of the pods are released for which hasLeft is true.
+func (k *Kubelet) poolWithout(hasLeft func(*resident) bool) pool {
 	free := k.initial
 	for _, r := range k.residents {
-		if r.MayExist() {
+		if !hasLeft(r) {
 			continue
 		}
 		free.cpus = k.countCPUs(free.cpus.set.Union(slices.Collect(maps.Values(r.held.cpus))...))
@@ -176,6 +181,25 @@ func (k *Kubelet) FitInTurn(pods []*Pod) []*Rejection {
 		}
 	}
 	return rejections
+}
+
+// NeverFits reports whether the kubelet would reject a new copy of one of its pods even on an empty node. It is false
+// if the evidence leaves that open, as it may for a pod with devices.
+func (k *Kubelet) NeverFits(uid string) bool {
+	i := slices.IndexFunc(k.residents, func(r *resident) bool { return r.UID == uid })
+	if i < 0 || k.residents[i].specUnknown != "" {
+		return false
+	}
+	k.resetSimulation()
+	empty := k.poolWithout(func(*resident) bool { return true })
+	unstarted := k.residents[i].withContainers(func(c *container) { c.stopped, c.mayLookStopped, c.readsAsZero = false, false, false })
+	for _, pod := range unstarted.specs {
+		rejection := k.tryNewPod(pod, empty, amounts{}).Rejection
+		if rejection == nil || (pod.NeedsDevices() && rejection.Cause != WholeCores) {
+			return false
+		}
+	}
+	return k.err == nil
 }
 
 // tryNewPod simulates the admission of a pod, given what is free and what the other pods request.

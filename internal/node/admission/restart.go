@@ -23,7 +23,10 @@ type Outcome struct {
 	Placeholders kubelet.ContainerMemory
 	// Replaced are the static pods that restart under a new UID, and lose nothing else.
 	Replaced []string
-	Restarts Restarts
+	// MemoryUnpinned are the running pods that get a memory assignment which their containers do not follow. The
+	// kubelet pins a container's memory only when it creates the container.
+	MemoryUnpinned []string
+	Restarts       Restarts
 }
 
 // Loss is a pod that a restarted kubelet rejects, or that gets other CPUs, memory or devices than it had.
@@ -83,6 +86,8 @@ func (k *Kubelet) Restart() (out Outcome) {
 				Unpinned: p.unpinned && p.rejection == nil, Replaced: p.replaced})
 		case p.replaced && !p.mayStay:
 			out.Replaced = append(out.Replaced, p.UID)
+		case p.memoryUnpinned:
+			out.MemoryUnpinned = append(out.MemoryUnpinned, p.UID)
 		}
 	}
 	return out
@@ -138,6 +143,7 @@ type podResult struct {
 	*resident
 	kept, moved         bool // in at least one of them
 	unpinned            bool // it is moved to the shared pool
+	memoryUnpinned      bool // see [Outcome.MemoryUnpinned]
 	rejection           *Rejection
 	needsNewAssignments bool // and so competes with other pods
 	specDecides         bool // the outcome differs between its possible specs
@@ -227,9 +233,21 @@ func (p *podResult) addAttempt(a *attempt, rejection *Rejection) (kept bool) {
 		p.moved = true
 	default:
 		p.kept = true
+		p.memoryUnpinned = p.memoryUnpinned || (a.tookFromPool && a.assignsToUnpinnedContainer(p.resident))
 		return true
 	}
 	return false
+}
+
+// assignsToUnpinnedContainer reports whether the admission has newly assigned only some of the NUMA nodes to a running
+// container of the pod, whose memory is not pinned.
+func (a *attempt) assignsToUnpinnedContainer(pod *resident) bool {
+	return slices.ContainsFunc(pod.Containers, func(c inventory.Container) bool {
+		nodes := a.held.memory[c.Name].nodes
+		isNew := nodes != 0 && pod.held.memory[c.Name].nodes == 0
+		runsUnpinned := c.State == inventory.Running && len(c.Observed.NUMANodes) == 0
+		return isNew && runsUnpinned && nodes != a.allNodes()
+	})
 }
 
 // movesContainers reports whether a new pod-level assignment gives an app container or a sidecar other

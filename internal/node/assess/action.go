@@ -31,6 +31,10 @@ const (
 	DeleteFile    Kind = "delete-file"
 	StartService  Kind = "start-service"
 	RestartPods   Kind = "restart-pods"
+
+	RestartService Kind = "restart-service" // with the release that is asked about
+	ResumePods     Kind = "resume-pods"     // undoes StopPods
+	Uncordon       Kind = "uncordon"        // undoes a drain
 )
 
 // Action is one step towards a good outcome.
@@ -59,12 +63,16 @@ type Action struct {
 	// edit or effect is what the action does in a simulation. One that has neither is taken on trust.
 	edit   *config.Edit
 	effect func(*node.Snapshot)
+	// undo lets the pods come back that this action takes off the node. It is nil if they stay away.
+	undo *Action
 	// beforeDrain is set if the action brings up the kubelet that a drain needs.
 	beforeDrain bool
 	// lead and key make up Text if the removal of several keys of one field can share a line.
 	lead, key string
 	// fixLine is the ckpt command of RunFix without --pods and --allow-loss, and where starts its Text.
 	fixLine, where string
+	// runsOnNode is set if fixLine runs in the node's own file system, and not beside a mount of it.
+	runsOnNode bool
 	// cost says which pods it deletes for good, and note what else to know before taking it.
 	cost, note string
 }
@@ -90,7 +98,10 @@ const (
 	editing
 	repairing
 	starting
+	resumingStatic // likewise for the steps after it
 	restarting
+	resuming
+	uncordoning
 )
 
 // phase returns when the action is taken. That follows from its kind, except that actions which bring up a stopped
@@ -103,18 +114,29 @@ func (a Action) phase() phase {
 	case Drain:
 		return draining
 	case StopPods:
-		if slices.ContainsFunc(a.Pods, func(p Pod) bool { return p.Static }) {
+		if a.hasStaticPod() {
 			return stoppingStatic
 		}
 		return stopping
 	case RunFix, DeleteFile:
 		return repairing
-	case StartService:
+	case StartService, RestartService:
 		return starting
 	case RestartPods:
 		return restarting
+	case ResumePods:
+		if a.hasStaticPod() {
+			return resumingStatic
+		}
+		return resuming
+	case Uncordon:
+		return uncordoning
 	}
 	return editing
+}
+
+func (a Action) hasStaticPod() bool {
+	return slices.ContainsFunc(a.Pods, func(p Pod) bool { return p.Static })
 }
 
 // isSimulated reports whether the search can apply the action to a copy of the node. An alternative to the advised
@@ -128,6 +150,8 @@ func (a Action) isFix() bool { return a.Kind == RunFix && !a.Instead && !a.befor
 // evicts reports whether the action takes pods off the node in an orderly way.
 func (a Action) evicts() bool { return !a.Instead && (a.Kind == Drain || a.Kind == StopPods) }
 
+func (a Action) bringsCPUsOnline() bool { return a.Kind == OnlineCPUs }
+
 // actionID is equal for two actions that are the same instruction in the same phase.
 type actionID struct {
 	phase phase
@@ -136,10 +160,11 @@ type actionID struct {
 
 func (a Action) id() actionID { return actionID{a.phase(), a.Text} }
 
-// isLike reports whether two actions are the same, apart from the release that ckpt fix is given.
+// isLike reports whether two actions are the same, apart from the release that they name.
 func (a Action) isLike(b Action) bool {
 	areFixes := a.Kind == RunFix && b.Kind == RunFix && a.AllowLoss == b.AllowLoss
-	return a.Instead == b.Instead && (areFixes || a.id() == b.id())
+	areRestarts := a.Kind == RestartService && b.Kind == RestartService
+	return a.Instead == b.Instead && (areFixes || areRestarts || a.id() == b.id())
 }
 
 // asAlternatives returns copies of the actions, marked as an alternative to the others.
@@ -160,7 +185,8 @@ func commandAction(kind Kind, command string, effect func(*node.Snapshot)) Actio
 func onlineAction(snap *node.Snapshot, cpus []int) Action {
 	set := cpuset.New(cpus...)
 	command := "sudo chcpu -e " + set.String()
-	if snap.Machine.NoSMT {
+	if snap.Machine.NoSMT { // one switch brings back the second thread of every core
+		cpus = slices.Concat(cpus, snap.Machine.Offline)
 		command = "echo on | sudo tee /sys/devices/system/cpu/smt/control"
 	}
 	a := commandAction(OnlineCPUs, command, func(n *node.Snapshot) {

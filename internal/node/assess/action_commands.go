@@ -15,17 +15,23 @@ type commands struct{ *Scenario }
 const onNode = "on the node: "
 
 // WithPodList returns a shell line that pipes the pods of node n into a ckpt command. A line that runs on the node uses
-// the kubelet's credentials, which may list only that node's pods. Otherwise kubectl uses the user's own. If n is nil,
-// the line lists all pods.
+// the kubelet's credentials, which may list only that node's pods. Otherwise kubectl uses the user's own. That includes
+// a command with --root, since the paths in the kubelet's credentials are wrong beside a mount. If n is nil, the line
+// lists all pods.
 func WithPodList(command string, n *node.Snapshot, runsOnNode bool) string {
 	kubectl, selector := "kubectl", ""
 	if n != nil && n.Name != "" {
 		selector = " --field-selector " + termtext.ShellWord("spec.nodeName="+n.Name)
-		if runsOnNode && n.Kubeconfig != "" {
+		if runsOnNode && n.Kubeconfig != "" && hasShell(n) {
 			kubectl = "sudo kubectl --kubeconfig " + termtext.ShellWord(n.Kubeconfig)
 		}
 	}
 	return kubectl + " get pods -A" + selector + " -o json | " + command + " --pods -"
+}
+
+// hasShell reports whether the node has an ordinary shell, in which kubectl could run.
+func hasShell(n *node.Snapshot) bool {
+	return n.Distribution != "Talos" && n.Distribution != "Bottlerocket"
 }
 
 // RepeatPodList returns command with the list of pods that was given as --pods: a file, "-", or "" for none. Standard
@@ -42,7 +48,7 @@ func RepeatPodList(command, given string, n *node.Snapshot, runsOnNode bool) str
 
 // commandHere completes a ckpt command that runs where this one does, with the same list of pods.
 func (cmd commands) commandHere(command string) string {
-	return RepeatPodList(command, cmd.PodList, cmd.Node, !cmd.isCopy())
+	return RepeatPodList(command, cmd.PodList, cmd.Node, cmd.isOnNode())
 }
 
 // commandOnNode completes a ckpt command that runs on the node while this one reads a copy. Without the list of pods,
@@ -70,12 +76,29 @@ func (cmd commands) questionWithPodList() string {
 	case cmd.Question != "" && cmd.Several:
 		return WithPodList(cmd.Question, nil, false)
 	case cmd.Question != "":
-		return WithPodList(cmd.Question, cmd.Node, !cmd.Copied)
+		return WithPodList(cmd.Question, cmd.Node, cmd.isOnNode())
 	case cmd.isCopy():
-		return onNode + WithPodList(cmd.verifyLine(cmd.PortableFlags), cmd.Node, true)
+		return cmd.questionOnNodeWithPodList()
 	}
-	return WithPodList(cmd.verifyLine(cmd.Flags), cmd.Node, true)
+	return WithPodList(cmd.verifyLine(cmd.Flags), cmd.Node, cmd.isOnNode())
 }
+
+// askAgainWithPodList returns the step that checks the node with a list of pods once the advised changes are made. A
+// copy does not have those changes, so the node itself is asked.
+func (cmd commands) askAgainWithPodList() Action {
+	ask := cmd.questionWithPodList()
+	if cmd.isCopy() {
+		ask = cmd.questionOnNodeWithPodList()
+	}
+	return Action{Kind: Manual, Text: ask, Run: strings.TrimPrefix(ask, onNode)}
+}
+
+func (cmd commands) questionOnNodeWithPodList() string {
+	return onNode + WithPodList(cmd.verifyLine(cmd.PortableFlags), cmd.Node, true)
+}
+
+// isOnNode reports whether ckpt runs in the node's own file system, and reads neither a copy nor a mount of it.
+func (cmd commands) isOnNode() bool { return !cmd.isCopy() && !cmd.Node.IsBelowRoot() }
 
 // hasPodList reports whether a list of pods was given, to this command or to ckpt collect.
 func hasPodList(n *node.Snapshot) bool { return n.Specs.Listed || n.Specs.ListFault != "" }
@@ -111,13 +134,13 @@ func (cmd commands) versionAsked(release string) string {
 // normally repeats the flags that locate the node's files. For a copy, or if needsNode says that only the node has the
 // evidence, it is to be run "on the node" and lacks them.
 func (cmd commands) fix(flags string, needsNode bool) Action {
-	a := Action{Kind: RunFix, fixLine: "ckpt fix" + cmd.PortableFlags + flags}
+	a := Action{Kind: RunFix, fixLine: "ckpt fix" + cmd.PortableFlags + flags, runsOnNode: true}
 	switch {
 	case cmd.Several: // "on the node" goes without saying
 	case cmd.Copied, needsNode:
 		a.where = onNode
 	default:
-		a.fixLine = "ckpt fix" + cmd.Flags + flags
+		a.fixLine, a.runsOnNode = "ckpt fix"+cmd.Flags+flags, cmd.isOnNode()
 		return a.completedBy(cmd.commandHere)
 	}
 	return a.completedBy(cmd.commandOnNode)
@@ -133,7 +156,7 @@ func (a Action) completedBy(complete func(command string) string) Action {
 // withPodList returns a copy of a ckpt fix action that gets a new list of the pods of n, and accepts no loss.
 func (a Action) withPodList(n *node.Snapshot) Action {
 	a.AllowLoss = false
-	return a.completedBy(func(command string) string { return WithPodList(command, n, true) })
+	return a.completedBy(func(command string) string { return WithPodList(command, n, a.runsOnNode) })
 }
 
 // allowingLoss returns a copy of a ckpt fix action with --allow-loss added.

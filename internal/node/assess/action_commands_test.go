@@ -33,3 +33,20 @@ func TestCommandsBringThePodList(t *testing.T) {
 		}
 	}
 }
+
+// The kubelet's credentials work only in a shell on the node itself.
+func TestKubeconfigIsLeftOutWhereItCannotWork(t *testing.T) {
+	mounted := &node.Snapshot{HostDir: "/host" + node.StateDir, Layout: node.Layout{Dir: node.StateDir}}
+	talos := &node.Snapshot{Layout: node.Layout{Distribution: "Talos"}}
+	for flags, n := range map[string]*node.Snapshot{" --root /host": mounted, "": talos} {
+		n.Name, n.Kubeconfig = "n1", "/etc/kubernetes/kubelet.conf"
+		s := commands{&Scenario{Options: Options{Flags: flags}, Node: n}}
+		const list = "kubectl get pods -A --field-selector spec.nodeName=n1 -o json | "
+		if got, want := s.questionWithPodList(), list+"sudo ckpt verify"+flags+" --pods -"; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		if got, want := s.fix("", false).withPodList(n).Run, list+"sudo ckpt fix"+flags+" --pods -"; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -2,12 +2,12 @@ package assess
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
@@ -15,7 +15,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
-	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -24,9 +23,12 @@ type evictor struct{ *Scenario }
 
 // candidates returns the way to take pods off the node, as a list of at most one candidate. That is a drain, if
 // the plan has none yet and it may evict any of them; otherwise the pods are stopped by hand. An empty list of pods
-// means that it is unknown which have to go.
+// means that it is unknown which have to go. A pod of a DaemonSet that could never come back is dealt with first.
 func (ev evictor) candidates(pods []startup.Holder) []candidate {
 	remaining := filter(pods, ev.mayRun)
+	if unfit := ev.daemonsThatNeverFit(remaining); len(unfit) > 0 {
+		return []candidate{{actions: []Action{ev.changeRequests(unfit)}, needsKubelet: true, concedes: true}}
+	}
 	drainMayEvict := func(h startup.Holder) bool {
 		effect := ev.drainEffect(h.Pod)
 		return effect == inventory.Evicts || effect == inventory.MayLeave
@@ -71,6 +73,7 @@ func (ev evictor) drain() Action {
 		ev.removePods(n, func(uid string) bool { return ev.drainEffect(uid) == inventory.Evicts })
 	})
 	drain.Pods, drain.cost = ev.podsOf(bare), costOfDeleting(ev.Node, bare)
+	drain.undo = new(commandAction(Uncordon, "kubectl uncordon "+nodeArgument(ev.Node), nil))
 	return drain
 }
 
@@ -83,26 +86,68 @@ func costOfDeleting(n *node.Snapshot, bare []startup.Holder) string {
 	return "kubectl deletes " + namedPods(n, bare) + " for good: " + words.Plural(len(bare), "it has", "they have") + " no controller"
 }
 
-// stopInstructions say how to stop the pods that a drain leaves running.
-var stopInstructions = map[inventory.DrainEffect]string{
-	inventory.LeavesStatic:    "move the manifests of %s away before the kubelet changes, and back afterwards",
-	inventory.LeavesDaemonSet: "keep the DaemonSet of %s off this node until the kubelet has restarted",
-	inventory.MayLeave:        "verify that the drain has evicted %s; keep any DaemonSet among them off this node until the kubelet has restarted",
-}
-
-// stop returns the actions that stop those of the pods that a drain leaves running.
+// stop returns the actions that pause those of the pods that a drain leaves running.
 func (ev evictor) stop(pods []startup.Holder) (actions []Action) {
-	for effect, instruction := range sorted.All(stopInstructions) {
+	for _, effect := range []inventory.DrainEffect{inventory.LeavesStatic, inventory.LeavesDaemonSet, inventory.MayLeave} {
 		some := filter(pods, func(h startup.Holder) bool { return ev.drainEffect(h.Pod) == effect })
 		if len(some) == 0 {
 			continue
 		}
-		isAmongThem := func(uid string) bool { return problem.HasPod(some, uid) }
-		text := fmt.Sprintf(instruction, namedPods(ev.Node, some))
-		actions = append(actions, Action{Kind: StopPods, Text: text, Pods: ev.podsOf(some),
-			effect: func(n *node.Snapshot) { ev.removePods(n, isAmongThem) }})
+		stopText, resumeText := ev.pauseInstructions(effect, some)
+		stop := ev.stopAction(stopText, some)
+		stop.undo = &Action{Kind: ResumePods, Text: resumeText, Pods: stop.Pods}
+		actions = append(actions, stop)
 	}
 	return actions
+}
+
+// pauseInstructions says how to stop pods on which a drain has the same effect, and how to let them run again.
+func (ev evictor) pauseInstructions(effect inventory.DrainEffect, pods []startup.Holder) (stop, resume string) {
+	names, count := namedPods(ev.Node, pods), len(pods)
+	switch effect {
+	case inventory.LeavesStatic:
+		manifests := words.Plural(count, "the manifest of ", "the manifests of ") + names
+		return "move " + manifests + " out of " + ev.manifestDir(), "move " + manifests + " back"
+	case inventory.LeavesDaemonSet:
+		daemonSets := words.Plural(count, "the DaemonSet of ", "the DaemonSets of ") + names
+		return "keep " + daemonSets + " off this node", "let " + daemonSets + " run on this node again"
+	}
+	stop = "if the drain leaves " + names + " running, keep " + words.Plural(count, "its DaemonSet", "their DaemonSets") + " off this node"
+	return stop, "if you kept a DaemonSet off this node, let it run there again"
+}
+
+// manifestDir names the directory that has the manifests of static pods.
+func (ev evictor) manifestDir() string {
+	return cmp.Or(ev.Node.Source.StaticPodPath(), "the staticPodPath")
+}
+
+// stopAction returns an instruction after which the given pods are gone.
+func (ev evictor) stopAction(text string, pods []startup.Holder) Action {
+	isAmongThem := func(uid string) bool { return problem.HasPod(pods, uid) }
+	return Action{Kind: StopPods, Text: text, Pods: ev.podsOf(pods), effect: func(n *node.Snapshot) { ev.removePods(n, isAmongThem) }}
+}
+
+// daemonsThatNeverFit returns those of the pods that may belong to a DaemonSet, and that the kubelet rejects even on an
+// empty node. A pause would not help them: the kubelet would reject each pod that the DaemonSet creates afterwards.
+func (ev evictor) daemonsThatNeverFit(pods []startup.Holder) []startup.Holder {
+	daemons := filter(pods, func(h startup.Holder) bool {
+		effect := ev.drainEffect(h.Pod)
+		return effect == inventory.LeavesDaemonSet || effect == inventory.MayLeave
+	})
+	if len(daemons) == 0 || !ev.Start.Starts || ev.Node.Only != "" {
+		return nil
+	}
+	in := ev.startInput()
+	k := admission.New(&in, &ev.Start)
+	return filter(daemons, func(h startup.Holder) bool { return k.NeverFits(h.Pod) })
+}
+
+// changeRequests returns the instruction for pods that cannot run on the node with their present requests.
+func (ev evictor) changeRequests(pods []startup.Holder) Action {
+	names, count := namedPods(ev.Node, pods), len(pods)
+	a := ev.stopAction("change the requests of "+names+", or keep "+words.Plural(count, "it", "them")+" off this node for good", pods)
+	a.note = "the kubelet would also reject a replacement for " + names + ", even on an empty node"
+	return a
 }
 
 // removePods simulates in n that the kubelet has stopped the pods for which leaves is true. Of the state files, only

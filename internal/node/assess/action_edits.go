@@ -221,5 +221,7 @@ func kubeadmConfigAction(n *node.Snapshot) Action {
 	if len(n.Files) == 0 && !n.HadPods {
 		return Action{Kind: Manual, Text: "run kubeadm init or kubeadm join, which writes that file"}
 	}
-	return Action{Kind: Manual, Text: "put the file back, or have kubeadm write it from the cluster's ConfigMap: sudo kubeadm upgrade node phase kubelet-config"}
+	// kubeadm backs the file up before it writes, and fails if there is none.
+	const command = "sudo touch " + node.ConfigFile + " && sudo kubeadm upgrade node phase kubelet-config"
+	return Action{Kind: Manual, Text: "put the file back, or have kubeadm write it from the cluster's ConfigMap: " + command}
 }

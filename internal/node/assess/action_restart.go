@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -19,13 +18,18 @@ func (ev evictor) restart(pods []startup.Holder) []Action {
 
 // recreate returns the actions that have pods created and admitted anew. They name the pods if these are few or a
 // drain may leave some running; otherwise they are a drain.
-func (ev evictor) recreate(pods []startup.Holder) (actions []Action) {
+func (ev evictor) recreate(pods []startup.Holder) []Action {
 	pods = ev.withoutEvicted(pods)
 	outlivesDrain := slices.ContainsFunc(pods, func(h startup.Holder) bool { return ev.drainEffect(h.Pod) != inventory.Evicts })
 	if few := len(pods) > 0 && len(pods) <= maxNamedPods; !few && !outlivesDrain {
 		drain := ev.drain()
-		return []Action{{Kind: RestartPods, Text: drain.Text, Run: drain.Run, Pods: ev.podsOf(pods), cost: drain.cost}}
+		return []Action{{Kind: RestartPods, Text: drain.Text, Run: drain.Run, Pods: ev.podsOf(pods), cost: drain.cost}, *drain.undo}
 	}
+	return ev.recreateEach(pods)
+}
+
+// recreateEach returns the actions that have exactly these pods created and admitted anew.
+func (ev evictor) recreateEach(pods []startup.Holder) (actions []Action) {
 	var static, unnamed []startup.Holder
 	byNamespace := map[string][]startup.Holder{}
 	for _, h := range pods {
@@ -46,7 +50,7 @@ func (ev evictor) recreate(pods []startup.Holder) (actions []Action) {
 	}
 	if static != nil { // kubectl would delete only the mirror pod, and the kubelet admits no pod again whose containers are stopped
 		text := "move the " + words.Plural(len(static), "manifest", "manifests") + " of " + namedPods(ev.Node, static) +
-			" out of " + cmp.Or(ev.Node.Source.StaticPodPath(), "the staticPodPath") +
+			" out of " + ev.manifestDir() +
 			", and back once " + words.Plural(len(static), "the pod has", "the pods have") + " stopped"
 		actions = append(actions, Action{Kind: RestartPods, Text: text, Pods: ev.podsOf(static)})
 	}

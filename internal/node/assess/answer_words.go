@@ -51,6 +51,9 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 	}
 	w.Sentence, w.SentenceAfterStart = sentence, an.sentence(a, ByRunningKubelet)
 	w.Notes = addOnce(w.Notes, an.restartNotes()...)
+	if a.Outcome != Bad {
+		w.Notes = addOnce(w.Notes, an.evict.pinningNotes()...)
+	}
 	w.Notes = addOnce(w.Notes, an.kubeadmNote(a))
 	an.adviseOnSpecs(&w, a)
 	containersMatter := an.File == "" && an.hasStaticPolicy()

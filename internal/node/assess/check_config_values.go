@@ -1,9 +1,9 @@
 package assess
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -73,8 +73,10 @@ func (co corrector) correctMisspeltKey(field string) string {
 }
 
 var (
+	// amountFields are the fields whose values are quantities. Elsewhere, a value such as "2m" may be a duration.
+	amountFields = []string{"kubeReserved", "systemReserved", "evictionHard", "evictionSoft", "evictionMinimumReclaim", "containerLogMaxSize"}
 	// looseAmount is an amount as people write it, such as "400MB" or "1 gib".
-	looseAmount = regexp.MustCompile(`(?i)^([0-9.]+) ?([kmgt])(i?)b?$`)
+	looseAmount = regexp.MustCompile(`(?i)^([0-9]*\.?[0-9]+) ?([kmgt])(i?)b?$`)
 	// looseBooleans are the words that YAML takes for booleans, and Go does not.
 	looseBooleans = map[string]string{"yes": "true", "on": "true", "no": "false", "off": "false"}
 )
@@ -87,14 +89,27 @@ func correctMistypedValue(field, refused string) string {
 			return value
 		}
 	}
-	if m := looseAmount.FindStringSubmatch(refused); m != nil && !strings.HasSuffix(field, ".cpu") {
-		unit := strings.ToUpper(m[2]) + strings.ToLower(m[3])
-		if unit == "K" {
-			unit = "k"
-		}
-		return m[1] + unit
+	group, key, _ := strings.Cut(field, ".")
+	switch {
+	case slices.Contains(amountFields, group) && key != "cpu":
+		return correctAmount(refused)
+	case strings.HasSuffix(group, "PolicyOptions") && field != numaLimitField, group == "featureGates":
+		return looseBooleans[strings.ToLower(refused)]
 	}
-	return cmp.Or(config.NearestName(refused, fieldValues[field]), looseBooleans[strings.ToLower(refused)])
+	return config.NearestName(refused, fieldValues[field])
+}
+
+// correctAmount returns the quantity for an amount such as "400MB", or "" if the text is no such amount.
+func correctAmount(refused string) string {
+	m := looseAmount.FindStringSubmatch(refused)
+	if m == nil {
+		return ""
+	}
+	unit := strings.ToUpper(m[2]) + strings.ToLower(m[3])
+	if unit == "K" {
+		unit = "k"
+	}
+	return m[1] + unit
 }
 
 // reservedCPUsWithCgroup returns the wording and corrections for reservedSystemCPUs together with a reserved cgroup,

@@ -76,8 +76,6 @@ func (ch changedCPUsCheck) candidates(p problem.Problem) []candidate {
 	case ch.refusesOwnFile(p):
 		return append([]candidate{changing(ch.edit.remove("cpuManagerPolicyOptions.strict-cpu-reservation"))}, standard...)
 	case p.Cause == problem.CPUsOffline:
-		fix := &standard[0] // ckpt fix comes first for a problem of a state file
-		fix.offer = "if " + words.Plural(len(p.CPUs), "it stays", "they stay") + " offline: "
 		return append([]candidate{changing(onlineAction(ch.Node, p.CPUs))}, standard...)
 	case p.Cause == problem.CPUsIgnored && ch.gateTurnedOff(gate):
 		return append([]candidate{changing(ch.edit.enableGates(gate)...).noting("to turn it off, drain the node first")}, standard...)

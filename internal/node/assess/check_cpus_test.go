@@ -17,5 +17,5 @@ func TestLostCPUsNeedADrain(t *testing.T) {
 	wantDecision(t, n, decision{Stops: true, Codes: []string{finding.CPUsChanged.Code}, Actions: []string{"run-fix"}})
 
 	n.Kubelet.Running = true
-	wantDecision(t, n, decision{Stops: true, Codes: []string{finding.CPUsChanged.Code}, Actions: []string{"drain", "stop-pods", "run-fix"}})
+	wantDecision(t, n, decision{Stops: true, Codes: []string{finding.CPUsChanged.Code}, Actions: []string{"drain", "stop-pods", "run-fix", "resume-pods", "uncordon"}})
 }

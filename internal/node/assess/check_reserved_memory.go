@@ -31,9 +31,9 @@ func (ch reservedMemorySumCheck) describe(p problem.Problem) Problem {
 }
 
 // candidates returns edits that make reservedMemory add up to what kubeReserved, systemReserved and
-// evictionHard require. First comes the reservedMemory that memory_manager_state records, if it has the right total.
-// Then come an adjusted reservedMemory, and an adjusted kubeReserved or systemReserved; the side that has changed since
-// the file was written is tried first.
+// evictionHard require. First comes the reservedMemory that memory_manager_state records, if it has the right total or
+// the configuration has none. Then come an adjusted reservedMemory, and an adjusted kubeReserved or systemReserved;
+// the side that has changed since the file was written is tried first.
 func (ch reservedMemorySumCheck) candidates(p problem.Problem) (all []candidate) {
 	for field, amount := range sorted.All(ch.edit.reservationsOf(p.Resource)) {
 		bytes, _ := bytesOf(amount)
@@ -45,7 +45,9 @@ func (ch reservedMemorySumCheck) candidates(p problem.Problem) (all []candidate)
 	required, _ := bytesOf(p.Is)
 	recorded := recordedReservations(ch.Node)
 	recordedTotal := recorded.total(p.Resource)
-	if recordedTotal == required {
+	// If the reservations were lost together, a later step makes the others add up to the recorded value again.
+	wereLost := total == 0 && recordedTotal > required
+	if recordedTotal == required || wereLost {
 		all = ch.edit.reservedMemoryEdits(recorded)
 	}
 	adjusted := ch.edit.usableReservations().withTotal(p.Resource, required, firstNUMANode(ch.Node))

@@ -92,12 +92,13 @@ func (ch unlistedPodsCheck) candidates(p problem.Problem) []candidate {
 	if ch.canRebuild(p) || ch.Planned || ch.evicted {
 		return ch.standardCandidates(p)
 	}
-	otherwise, when := ch.evict.restart(p.Pods), "without a copy: "
+	otherwise := ch.evict.restart(p.Pods)
 	if ch.Node.Kubelet.Running {
-		otherwise, when = []Action{ch.evict.drain()}, "without a copy, before the kubelet is restarted: "
+		drain := []Action{ch.evict.drain()}
+		otherwise = append(drain, ch.evict.closingActions(drain)...)
 	}
 	putBack := Action{Kind: RestoreFile, File: p.File, Text: "put " + p.File + " back, if there is a copy"}
-	return []candidate{{actions: append([]Action{putBack}, asAlternatives(otherwise...)...), note: when + inOneLine(otherwise)}}
+	return []candidate{{actions: append([]Action{putBack}, asAlternatives(otherwise...)...), note: "without a copy: " + inOneLine(otherwise)}}
 }
 
 // restoreAction returns the command that copies a backup over a state file. For a copy of a single node, its text begins
@@ -116,7 +117,7 @@ func (ch unlistedPodsCheck) restoreAction(backup, file string) Action {
 // still runs, it can drain the node; otherwise the pods have to be restarted afterwards.
 func adviceWithoutBackup(n *node.Snapshot) string {
 	if n.Kubelet.Running {
-		return "drain the node before the kubelet is restarted"
+		return "drain the node before the kubelet is restarted, and uncordon it afterwards"
 	}
 	return "start the kubelet, and then restart these pods"
 }

@@ -6,9 +6,11 @@ import (
 	"encoding/json"
 	"maps"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
@@ -18,7 +20,8 @@ import (
 )
 
 // TestEveryFailureHasAFix words starts that real kubelets have answered: whoever is told
-// that a kubelet will not start is told what to do, and it starts after advice that was simulated.
+// that a kubelet will not start is told what to do, and it starts after that advice. The exceptions are in
+// cannotBeSimulated.
 func TestEveryFailureHasAFix(t *testing.T) {
 	f, err := os.Open("../../../testdata/start/extra.jsonl.gz")
 	if err != nil {
@@ -31,7 +34,7 @@ func TestEveryFailureHasAFix(t *testing.T) {
 	}
 	lines := bufio.NewScanner(z)
 	lines.Buffer(nil, 16<<20)
-	fails, simulated := 0, 0
+	fails := 0
 	for i := 0; lines.Scan(); i++ {
 		if i%effort.Every(20) != 0 {
 			continue
@@ -68,17 +71,26 @@ func TestEveryFailureHasAFix(t *testing.T) {
 		if got.Outcome != Bad || !got.Stops || len(got.Fix) == 0 || !strings.HasPrefix(got.Sentence, " will not start: ") || strings.Contains(got.Sentence, "%!") {
 			t.Errorf("case %s\nfails with %s\nand gets %+v\nwant a bad outcome with a fix", lines.Text(), answers[0].Error, got)
 		}
-		if got.Simulated {
-			simulated++
-			if after := startAfter(t, q, got.Actions); after.Error != "" {
-				t.Errorf("case %s\nafter %q\nfails with %s, want a start", lines.Text(), got.Fix, after.Error)
-			}
+		if !got.Simulated && cannotBeSimulated(got) {
+			continue
+		}
+		if after := startAfter(t, q, got.Actions); after.Error != "" {
+			t.Errorf("case %s\nafter %q\nfails with %s, want a start", lines.Text(), got.Fix, after.Error)
 		}
 	}
-	t.Logf("%d of %d failed starts have simulated advice", simulated, fails)
-	if fails < 10 || simulated < fails*2/3 { // many have an invalid value that only the operator can correct
-		t.Errorf("%d starts failed, %d with simulated advice; want 10 or more, and two in three", fails, simulated)
+	if fails < 10 {
+		t.Errorf("%d starts failed, want 10 or more", fails)
 	}
+}
+
+// cannotBeSimulated lists the advice whose result ckpt cannot know.
+func cannotBeSimulated(a *Answer) bool {
+	advises := func(kind Kind) bool {
+		return slices.ContainsFunc(a.Actions, func(do Action) bool { return do.Kind == kind && !do.Instead })
+	}
+	return advises(CorrectConfig) || // only the operator knows the right value
+		advises(OnlineCPUs) || // /sys does not say to which core an offline CPU belongs
+		a.hasFound(finding.NoCPUs) // the machine needs a repair
 }
 
 // startAfter applies actions as --set and ckpt fix do, and simulates the start.

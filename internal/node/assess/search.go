@@ -30,6 +30,8 @@ type search struct {
 	tried, effort int
 	// onlyFree leaves out the plans that have any price.
 	onlyFree bool
+	// leavesCPUsOffline leaves out the plans that bring CPUs online.
+	leavesCPUsOffline bool
 }
 
 // trial is a plan that the search has simulated, with the node as the plan leaves it and the obstacles that remain.
@@ -47,7 +49,7 @@ type trial struct {
 	costsOnReturn []string
 }
 
-// price counts it as a concession if the plan stops a static pod that cannot come back.
+// price counts it as a concession if the plan pauses a pod that cannot come back.
 func (t *trial) price() price {
 	total := t.plan.price()
 	total.concessions += len(t.costsOnReturn)
@@ -211,7 +213,7 @@ func (t *trial) isUnknowable(o obstacle) bool {
 	if o.Code != finding.ReservedCPUs.Code || o.Field != "" {
 		return false
 	}
-	return slices.ContainsFunc(t.actions(), func(a Action) bool { return a.Kind == OnlineCPUs })
+	return slices.ContainsFunc(t.actions(), Action.bringsCPUsOnline)
 }
 
 // chooseFix picks the one ckpt fix command that the plan needs, and stores it in t.fix. It needs none if other steps
@@ -303,11 +305,7 @@ func isAcceptedLoss(p problem.Problem, written *remedy.Plan) bool {
 // needs an eviction, or leaves more unsolved or lost than best does.
 func (x *search) alternativeTo(best *trial, i int, c candidate) (actions []Action) {
 	other := x.cheapest(plan{steps: best.steps[:i]}.with(nil, step{best.steps[i].obstacle, c}), nil)
-	if other == nil {
-		return nil
-	}
-	own, advised := other.price(), best.price()
-	if own.unsolved > advised.unsolved || own.losses > advised.losses || own.evictions > 0 {
+	if !other.canReplace(best) {
 		return nil
 	}
 	for _, a := range other.actions() {
@@ -316,4 +314,31 @@ func (x *search) alternativeTo(best *trial, i int, c candidate) (actions []Actio
 		}
 	}
 	return actions
+}
+
+// alternativeWithCPUsOffline returns all actions of a plan that replaces the advised one, best, and brings no CPU
+// online. It needs a search of its own, because offline CPUs can cause several problems. It returns nil if no such plan
+// can replace best.
+func (x *search) alternativeWithCPUsOffline(best *trial) []Action {
+	offline := newSearch(x.node.Scenario)
+	offline.leavesCPUsOffline = true
+	other := offline.cheapest(plan{}, nil)
+	if !other.canReplace(best) {
+		return nil
+	}
+	actions := slices.DeleteFunc(other.actions(), Action.isFix)
+	if other.fix != nil {
+		actions = append(actions, *other.fix)
+	}
+	return inOrder(append(x.node.edit.settingActions(actions), actions...))
+}
+
+// canReplace reports whether a trial, which may be nil, is worth offering beside the advised one. It must evict no pod,
+// and leave no more unsolved or lost.
+func (t *trial) canReplace(advised *trial) bool {
+	if t == nil {
+		return false
+	}
+	own, limit := t.price(), advised.price()
+	return own.unsolved <= limit.unsolved && own.losses <= limit.losses && own.evictions == 0
 }

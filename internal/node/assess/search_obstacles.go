@@ -32,6 +32,9 @@ func (x *search) obstacles(at checker) []obstacle {
 func (x *search) newObstacle(at checker, p problem.Problem) obstacle {
 	o := obstacle{Problem: p, at: at}
 	for _, c := range at.candidatesFor(p) {
+		if x.leavesCPUsOffline && slices.ContainsFunc(c.actions, Action.bringsCPUsOnline) {
+			continue
+		}
 		if c.needsKubelet {
 			needs, possible := x.accessForDrain()
 			if !possible {

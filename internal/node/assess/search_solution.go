@@ -39,11 +39,21 @@ func (x *search) solve() solution {
 	endIsKnown := best.fixed.evidence().gap() == nil && !slices.ContainsFunc(x.obstacles(best.fixed), best.isUnknowable)
 	out := solution{simulated: best.isSimulated() && endIsKnown && best.costsOnReturn == nil}
 	fix := out.addFixCosts(best)
-	for _, o := range best.met {
-		out.problems = append(out.problems, best.describe(o, fix))
-	}
 	withoutFix := slices.DeleteFunc(best.actions(), Action.isFix)
 	out.actions = slices.Concat(x.node.edit.settingActions(withoutFix), withoutFix, fix)
+	if fix == nil && len(withoutFix) > 0 && best.specsMayAvoidLoss() {
+		out.actions = append(out.actions, x.node.command.askAgainWithPodList())
+	}
+	out.addPinningAdvice(best)
+	closing := x.node.evict.closingActions(out.actions)
+	out.actions = append(out.actions, closing...)
+	for _, o := range best.met {
+		d := best.describe(o, fix)
+		if undoingActions(d.Actions) != nil {
+			d.Actions = withoutRepeats(append(d.Actions, closing...))
+		}
+		out.problems = append(out.problems, d)
+	}
 	for i, st := range best.steps {
 		d := out.problemOf(st)
 		out.addCosts(st, d)
@@ -53,11 +63,7 @@ func (x *search) solve() solution {
 			out.notes, out.notesOnActions = addOnce(out.notes, tried), append(out.notesOnActions, tried)
 		}
 	}
-	out.actions = slices.CompactFunc(inOrder(out.actions), func(a, b Action) bool { return a.id() == b.id() && a.Instead == b.Instead })
-	if fix == nil && len(withoutFix) > 0 && best.specsMayAvoidLoss() { // the actions leave a doubt, which is better settled before them
-		ask := x.node.command.questionWithPodList()
-		out.actions = slices.Insert(out.actions, 0, Action{Kind: Manual, Text: ask, Run: strings.TrimPrefix(ask, onNode)})
-	}
+	out.actions = withoutRepeats(out.actions)
 	out.addCostsOfActions()
 	out.costs = append(out.costs, best.costsOnReturn...)
 	if best.price().evictions > 0 && x.node.fixPlan() != nil && x.node.evidence().specsMayAvoid(x.node.Plan.Changes) {
@@ -66,14 +72,14 @@ func (x *search) solve() solution {
 	return out
 }
 
-// rejectionsOnReturn returns a sentence for each static pod that the plan stops, and that does not fit any more when its
-// manifest is put back.
+// rejectionsOnReturn returns a sentence for each pod that the plan pauses, and that does not fit any more when it comes
+// back. It can tell that only of pods whose spec is known.
 func (t *trial) rejectionsOnReturn() (costs []string) {
 	var names []string
 	var pods []*admission.Pod
-	for _, a := range t.actions() {
+	for _, a := range undoingActions(t.actions()) {
 		for _, p := range a.Pods {
-			if spec := t.fixed.evict.podBeforeActions(p.UID).Spec; a.Kind == StopPods && p.Static && spec != nil {
+			if spec := t.fixed.evict.podBeforeActions(p.UID).Spec; spec != nil {
 				names, pods = append(names, podName(t.fixed.Node, p.UID)), append(pods, admission.NewPod(spec))
 			}
 		}
@@ -84,10 +90,20 @@ func (t *trial) rejectionsOnReturn() (costs []string) {
 	in := t.fixed.startInput()
 	for i, r := range admission.New(&in, &t.fixed.Start).FitInTurn(pods) {
 		if r != nil {
-			costs = append(costs, "once the manifests are back, "+names[i]+" may be rejected with "+r.String())
+			costs = append(costs, "when "+names[i]+" comes back, it may be rejected with "+r.String())
 		}
 	}
 	return costs
+}
+
+// addPinningAdvice names the pods whose memory is still unpinned after the trial, and adds the actions that recreate
+// them. It leaves that to a later answer if the trial has steps whose result is not known.
+func (out *solution) addPinningAdvice(t *trial) {
+	if !t.isSimulated() {
+		return
+	}
+	note, actions := t.fixed.evict.pinningAdvice()
+	out.notes, out.actions = addOnce(out.notes, note), append(out.actions, actions...)
 }
 
 // problemOf returns the solution's description of the problem that a step of its plan deals with.
@@ -105,12 +121,22 @@ func (out *solution) addAlternatives(x *search, best *trial, i int, d *Problem) 
 		if c.offer == "" || c.offer == st.offer {
 			continue
 		}
-		if other := x.alternativeTo(best, i, c); other != nil {
-			d.note = c.offer + inOneLine(other)
-			out.notesOnActions = append(out.notesOnActions, d.note)
-			out.actions = append(out.actions, asAlternatives(other...)...)
-		}
+		out.offer(d, c.offer, x.alternativeTo(best, i, c))
 	}
+	if slices.ContainsFunc(st.actions, Action.bringsCPUsOnline) {
+		out.offer(d, "if the CPUs stay offline: ", x.alternativeWithCPUsOffline(best))
+	}
+}
+
+// offer adds the actions as an alternative, and words them after lead as the note of the problem d. It does nothing
+// without actions.
+func (out *solution) offer(d *Problem, lead string, actions []Action) {
+	if actions == nil {
+		return
+	}
+	d.note = lead + inOneLine(actions)
+	out.notesOnActions = append(out.notesOnActions, d.note)
+	out.actions = append(out.actions, asAlternatives(actions...)...)
 }
 
 // addCostsOfActions adds a cost for each action that deletes pods which will not come back. If the action is only an

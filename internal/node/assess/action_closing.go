@@ -1,0 +1,54 @@
+package assess
+
+import "slices"
+
+// closingActions returns the steps that bring the node back into service after some actions. They undo each drain and
+// each pause of pods. Pods may return only to a kubelet that has read the changes, so a restart comes first, unless one
+// of the actions starts the kubelet already.
+func (ev evictor) closingActions(actions []Action) []Action {
+	closing := undoingActions(actions)
+	movesPods := slices.ContainsFunc(actions, func(a Action) bool { return a.evicts() || (a.Kind == RestartPods && !a.Instead) })
+	if !movesPods || slices.ContainsFunc(actions, ev.startsKubelet) {
+		return closing
+	}
+	restart := Action{Kind: RestartService, Text: "restart the kubelet"}
+	if isOtherRelease(ev.Node, ev.Start.Release) {
+		restart.Text = "install kubelet " + ev.Start.Release + " and restart it"
+	}
+	return append([]Action{restart}, closing...)
+}
+
+// startsKubelet reports whether the kubelet that is asked about runs with all changes once an action is done.
+func (ev evictor) startsKubelet(a Action) bool {
+	if a.Instead || a.beforeDrain {
+		return false
+	}
+	if a.Kind == RunFix { // it leaves the kubelet stopped if the files are for another release
+		return !isOtherRelease(ev.Node, ev.Start.Release)
+	}
+	return a.Kind == StartService || a.Kind == DeleteFile
+}
+
+// undoingActions returns the actions that undo the drains and pauses among some actions. Alternatives are left out.
+func undoingActions(actions []Action) (undoing []Action) {
+	for _, a := range actions {
+		if a.undo != nil && !a.Instead {
+			undoing = append(undoing, *a.undo)
+		}
+	}
+	return inOrder(undoing)
+}
+
+// withoutRepeats returns the actions in the order in which they are taken, each of them once.
+func withoutRepeats(actions []Action) (distinct []Action) {
+	for _, a := range inOrder(actions) {
+		isSame := func(earlier Action) bool {
+			drainsAgain := earlier.Kind == Drain && earlier.Run == a.Run // no pod comes to a drained node
+			return earlier.Instead == a.Instead && (earlier.id() == a.id() || drainsAgain)
+		}
+		if !slices.ContainsFunc(distinct, isSame) {
+			distinct = append(distinct, a)
+		}
+	}
+	return distinct
+}
