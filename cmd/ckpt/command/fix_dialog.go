@@ -189,7 +189,8 @@ func (o *fixOptions) commandWithYes(cmd *cobra.Command, plan repair.Plan) string
 	if plan.Assessment != nil {
 		snap = plan.Assessment.Before.Snapshot
 	}
-	return assess.RepeatPodList(commandWithSudo(cmd, o.paths...), o.pods, snap, !snap.IsBelowRoot()) + " --yes"
+	runsOnNode := snap != nil && !snap.IsBelowRoot()
+	return assess.RepeatPodList(commandWithSudo(cmd, o.paths...), o.pods, snap, runsOnNode) + " --yes"
 }
 
 // commandWithSudo returns the command as it was given, for these paths and as root, but without --pods.
