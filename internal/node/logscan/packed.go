@@ -24,8 +24,9 @@ func isPacked(line []byte) bool {
 	if !bytes.Contains(line, []byte(`\n`)) && !bytes.Contains(line, []byte(`["`)) {
 		return false
 	}
-	isLogrusOrJSON := bytes.HasSuffix(beforeString, []byte("=")) || bytes.Contains(line, []byte(`"msg":`)) && bytes.Contains(line, []byte(`"ts":`))
-	return !isLogrusOrJSON && packedEntry.Match(line)
+	isLogrusEntry := bytes.HasSuffix(beforeString, []byte("="))
+	isJSONEntry := bytes.Contains(line, []byte(`"msg":`)) && bytes.Contains(line, []byte(`"ts":`))
+	return !isLogrusEntry && !isJSONEntry && packedEntry.Match(line)
 }
 
 // An unpacker splits packed lines into the lines within them, and passes other lines on unchanged.
