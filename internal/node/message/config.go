@@ -78,18 +78,21 @@ var reservedCgroupEntries = []Entry{{
 	Says: "it cannot find the reserved cgroup {cgroup}",
 	Cause: "the kubelet does not create the cgroup of kubeReservedCgroup or systemReservedCgroup; " +
 		"create it before the kubelet starts, or remove that reservation from enforceNodeAllocatable",
+	Codes: codes(finding.ReservedCgroup),
 }, {
 	ID:    "reserved-cgroup-incomplete",
 	Texts: []Text{enforcing + "cgroup {} has some missing controllers: {list}", enforcing + "cgroup {} has some missing paths: {list}"},
 	Says:  "the reserved cgroup {cgroup} lacks {controllers}",
 	Cause: "the kubelet needs these controllers to enforce a reservation; " +
 		"enable them for the cgroup before the kubelet starts, or remove that reservation from enforceNodeAllocatable",
+	Codes:  codes(finding.ReservedCgroup),
 	Derive: deriveControllers,
 }, {
 	ID:    "reserved-cgroup-refused",
 	Texts: []Text{enforcing + "{error}"},
 	Says:  "it cannot set the limits of the reserved cgroup {cgroup}: {error}",
 	Cause: "possibly kubeReserved or systemReserved is not set, or the cgroup already uses more memory than is reserved for it",
+	Codes: codes(finding.ReservedCgroup, finding.ConfigRefused, finding.ConfigUnfit),
 	Rank:  Wrapper,
 }}
 
