@@ -200,7 +200,7 @@ func (o *explainOptions) explainFiles(cmd *cobra.Command, paths []string) error 
 			return asUndecided(err)
 		}
 	}
-	how := judgeOptions{opts: opts, diagnose: diagnose, findPasted: true, onNode: nodes.assessFile}
+	how := judgeOptions{opts: opts, settings: nodes.settings, diagnose: diagnose, findPasted: true, onNode: nodes.assessFile}
 	out := cmd.OutOrStdout()
 	if o.who.Asked() {
 		how.onNode = nil // the question is about the content alone

@@ -116,12 +116,12 @@ func TestExplainLog(t *testing.T) {
 		"as JSON":             {otherFailure, "explain - -o json --root " + noNode, exitUndecided, []string{"unknownError"}, []string{"hunter2", "\x07", "\u202e"}},
 		"secrets":             {otherFailure, "explain - --show-secrets --root " + noNode, exitUndecided, []string{"hunter2"}, []string{"\x07", "\u202e"}},
 		"a secret as a value": {"unknown flag: --token=hunter2Xq9\n", "explain - --root " + noNode, exitBad, []string{"does not know the flag"}, []string{"hunter2"}},
-		"verify":              {emptyState, "verify -", exitUndecided, []string{"a log or events", "ckpt explain -"}, nil},
+		"verify":              {emptyState, "verify -", exitUndecided, []string{"a log or a list of events", "ckpt explain -"}, nil},
 		"--cpu":               {emptyState, "explain - --cpu 1", exitUsage, []string{"not a log"}, nil},
 
 		"with a state file":   {emptyState + "$ cat cpu_manager_state\n" + state, "explain -", exitBad, []string{says, "8,10,12"}, nil},
 		"truncated":           {truncated, "explain -", exitUndecided, []string{"truncated", "can be read", "8,10,12"}, nil},
-		"truncated, prompted": {"$ cat cpu_manager_state\n" + truncated + "\n$ ", "explain -", exitUndecided, []string{"CPU manager state, truncated", "8,10,12"}, nil},
+		"truncated, prompted": {"$ cat cpu_manager_state\n" + truncated + "\n$ ", "explain -", exitUndecided, []string{"only the start of a state file (CPU manager state)", "8,10,12"}, nil},
 		"truncated, as JSON":  {truncated, "explain - -o json", exitUndecided, []string{`"readable"`, "8,10,12"}, nil},
 		"a reserved CPU":      {"", "explain --cpu 0 --root " + healthy, exitGood, []string{"strict-cpu-reservation"}, nil},
 	} {

@@ -59,6 +59,8 @@ type printer interface {
 type judgeOptions struct {
 	opts   kubelet.Options
 	strict bool // warnings count
+	// settings are the flags about a node, as they apply to a file without one.
+	settings fileSettings
 	// judgeLogs makes a log that shows a fault bad. Otherwise it is only not a state file.
 	judgeLogs bool
 	// onNode assesses a file as part of its node; nil: every file is judged alone.
@@ -89,6 +91,11 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 		return f
 	}
 	f.Verdict = judgeBytes(item.Name, c.Bytes, how.opts)
+	if policy := how.settings.policies[f.Verdict.Kind]; policy != "" && f.OnNode == nil {
+		how.opts.Policy = policy
+		f.Verdict = judgeBytes(item.Name, c.Bytes, how.opts)
+	}
+	recogniseMistake(&f.Verdict, item.Name, c.Bytes)
 	if f.Verdict.Kind == kubelet.Unknown {
 		f.Driver = dradriver.Read(c.Bytes)
 		if f.Driver != nil {
@@ -109,12 +116,14 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 	}
 	// The diagnosis would take a shell prompt for the start of a damaged JSON array.
 	isBracketedText := f.Verdict.Kind == kubelet.Unknown && bytes.HasPrefix(c.Bytes, []byte("[")) && sniff.Guess(c.Bytes) == sniff.Text
-	if how.diagnose != nil && f.StateFile == nil && !isBracketedText {
+	isFlawless := f.Verdict.State == kubelet.StateOK && len(f.Verdict.Findings) == 0
+	if how.diagnose != nil && f.StateFile == nil && !isFlawless && !isBracketedText {
 		f.Explanations = how.diagnose(f.Name, c.Bytes)
 	}
 	if how.findPasted && f.StateFile == nil {
 		how.addPasted(&f, c.Bytes)
 	}
+	how.settings.reportUnchecked(&f)
 	return f
 }
 

@@ -38,7 +38,7 @@ func TestInterrupts(t *testing.T) {
 		{"after the end", []string{"version"}, 1 << 20, exitGood, "", "ckpt "},
 		{"before a write", []string{"fix", "--yes", "DIR/broken"}, 1 << 20, exitInterrupted, "ckpt: interrupted; what was printed is not all\n", "the stored checksum matches the restored content"},
 		{"before a failure", []string{"fix", "--yes", "DIR/broken"}, 0, exitUndecided, "ckpt: no space left on device\n", ""},
-		{"between files", []string{"explain", goodFile, goodFile, goodFile}, 1 << 20, exitInterrupted, "ckpt: interrupted; what was printed is not all\n", "good for"},
+		{"between files", []string{"explain", goodFile, goodFile, goodFile}, 1 << 20, exitInterrupted, "ckpt: interrupted; what was printed is not all\n", "is valid"},
 		{"during a read", []string{"verify", goodFile, "-"}, 1 << 20, exitInterrupted, "ckpt: interrupted; what was printed is not all\n", ""},
 		{"of the only read", []string{"debug", "dump", "-"}, 1 << 20, exitInterrupted, "ckpt: \"-\" cannot be read: context canceled\ninterrupted; what was printed is not all\n", ""},
 	}

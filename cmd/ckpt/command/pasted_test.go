@@ -70,7 +70,7 @@ func TestPastedFile(t *testing.T) {
 	if got, want := content(prompted), content(clean); got != want || want == "" {
 		t.Errorf("content is %s, want %s", got, want)
 	}
-	if _, got := ask(strings.ReplaceAll(prompted, "8,10,12", "8,10,13"), "explain"); !strings.Contains(got, "8,10,12 became 8,10,13") {
+	if _, got := ask(strings.ReplaceAll(prompted, "8,10,12", "8,10,13"), "explain"); !strings.Contains(got, "from 8,10,12 to 8,10,13") {
 		t.Errorf("an edit within a paste is not found:\n%s", got)
 	}
 }

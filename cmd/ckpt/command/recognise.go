@@ -1,9 +1,14 @@
 package command
 
 import (
+	"regexp"
+	"sync"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/sniff"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // relabelForeignFile corrects a verdict of "damaged" if blob is of another file type altogether, such as an archive
@@ -32,3 +37,30 @@ func relabelForeignFile(v *kubelet.Verdict, blob []byte) {
 		v.State, v.Damage = kubelet.StateOther, nil
 	}
 }
+
+// unpackers are the programs that unpack a compressed file. All of them take the flags -dc.
+var unpackers = map[sniff.Kind]string{sniff.Gzip: "gzip", sniff.XZ: "xz", sniff.Zstd: "zstd", sniff.Bzip2: "bzip2"}
+
+// recogniseMistake adds a finding if the named file is one that users often give in place of a state file: a
+// compressed copy, or the kubelet's configuration.
+func recogniseMistake(v *kubelet.Verdict, name string, blob []byte) {
+	if v.Damage == nil && v.Kind != kubelet.Unknown {
+		return
+	}
+	if program := unpackers[sniff.Guess(blob)]; program != "" {
+		hint := "unpack the file with " + program + " -dc, and check the result"
+		if name != input.Stdin {
+			hint = "check the unpacked file: " + program + " -dc < " + termtext.ShellPath(name) + " | ckpt verify -"
+		}
+		v.Findings = append(v.Findings, finding.Compressed.Hinting(hint).At("", program))
+		return
+	}
+	if v.Kind == kubelet.Unknown && configKind().Match(blob[:min(len(blob), input.HeadSize)]) {
+		v.Findings = append(v.Findings, finding.KubeletConfig.At(""))
+	}
+}
+
+// configKind matches the field "kind" of a kubelet configuration, in YAML or JSON.
+var configKind = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?m)(^kind|"kind")\s*:\s*["']?KubeletConfiguration\b`)
+})

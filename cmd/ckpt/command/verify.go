@@ -143,7 +143,7 @@ func (o *verifyOptions) verifyFiles(cmd *cobra.Command, paths []string, format r
 	if err != nil {
 		return err
 	}
-	how := judgeOptions{opts: opts, strict: o.strict, onNode: nodes.assessFile}
+	how := judgeOptions{opts: opts, strict: o.strict, settings: nodes.settings, onNode: nodes.assessFile}
 	if o.table != nil {
 		return o.judgeAll(cmd, r, paths, o.table.withHeader(out), how)
 	}

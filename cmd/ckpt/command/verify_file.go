@@ -23,8 +23,10 @@ type fileNodes struct {
 	// The node that was read last: the files of one node come in a row.
 	where host.Options
 	snap  *node.Snapshot
-	// alone is set once a file has been judged without a node, and detached if it has one.
-	alone, detached bool
+	// detached is set once a flag has kept a file from being judged with its node.
+	detached bool
+	// settings are the flags about a node, for the files that have none. flagsForFiles sets them.
+	settings fileSettings
 }
 
 // flagsRuleOutNode reports whether files must be judged without their node: with --kind, --policy, or a release whose
@@ -68,7 +70,6 @@ func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 	defer n.mu.Unlock()
 	snap, covers, err := n.readNodeOf(name)
 	if !covers {
-		n.alone = n.alone || err == nil
 		return nil, err
 	}
 	how := n.o.assessOptions(n.where, snap, false)
@@ -87,7 +88,12 @@ func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 		at, _, ok := host.NodeOfFile(host.Options{Root: o.root}, name)
 		return !ok || at.Root != n.where.Root
 	}
+	if err != nil {
+		return nil, err
+	}
+	n.settings, err = o.fileSettings(n.cmd)
 	if !covers || slices.ContainsFunc(paths, elsewhere) {
+		q.gates = slices.Concat(q.gates, n.settings.gates)
 		return q, err
 	}
 	q.releases = snap.Releases
@@ -95,20 +101,14 @@ func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 		name, _, _ := strings.Cut(gate, "=")
 		return checkFileGate(name) != nil
 	})
-	return q, nil
+	return q, err
 }
 
-// noteWhatWasNotChecked prints a note if a flag kept files from being checked against their node, and another if flags
-// about a node were ignored because a file has none. Otherwise a good file could pass for a good node.
+// noteWhatWasNotChecked prints a note if a flag kept files from being checked against their node.
 func (n *fileNodes) noteWhatWasNotChecked() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.detached {
 		printNote(n.cmd, "with --kind, --policy or a release that is not simulated, files are not checked against their node")
-	}
-	given := slices.DeleteFunc([]string{"set", "config", "config-dir", "kubelet-flags", "machine", "sysfs", "procfs"},
-		func(name string) bool { return !n.cmd.Flags().Changed(name) })
-	if n.alone && len(given) > 0 {
-		printNote(n.cmd, "ignored for files that are checked without their node: --"+strings.Join(given, ", --"))
 	}
 }

@@ -34,13 +34,36 @@ func TestFileOnNodeTakesFlagsLikeNode(t *testing.T) {
 	}
 }
 
-func TestLooseFileNamesUnusedFlags(t *testing.T) {
+// A flag either applies to a file without its node, or keeps the answer from being good.
+func TestLooseFileIgnoresNoFlag(t *testing.T) {
 	file := filepath.Join(t.TempDir(), fakenode.CPUFile)
 	if err := os.WriteFile(file, newFakeNode(t).Files[fakenode.CPUFile], 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, errs := run(0, nil, "verify", "--set", "cpuManagerPolicy=none", file); !strings.HasSuffix(errs, "without their node: --set\n") {
-		t.Errorf("got %q", errs)
+	for _, test := range []struct {
+		flags string
+		code  int
+		says  string
+	}{
+		{"--set cpuManagerPolicy=static", exitGood, "is valid"},
+		{"--set cpuManagerPolicy=none", exitBad, "under the policy static"},
+		{"--set cpu-manager-policy=none", exitBad, "under the policy static"},
+		{"--set cpuManagerPolicy=Static", exitUndecided, "--set cpuManagerPolicy cannot be checked"},
+		{"--set cpuManagerPolicy=none --policy static", exitUndecided, "--set cpuManagerPolicy cannot be checked"},
+		{"--set memoryManagerPolicy=None", exitUndecided, "--set memoryManagerPolicy cannot be checked"},
+		{"--set reservedSystemCPUs=0", exitUndecided, "--set reservedSystemCPUs cannot be checked"},
+		{"--set reservedSystemCPUs=0 --policy none", exitBad, "--set reservedSystemCPUs cannot be checked"},
+		{"--set featureGates.PodLevelResourceManagers=true --kubelet 1.37", exitGood, "is valid"},
+		{"--set featureGates.MemoryQoS=true", exitUndecided, "--set featureGates.MemoryQoS cannot be checked"},
+		{"--set noSuchField=1", exitUsage, "noSuchField"},
+		{"--set policy", exitUsage, "FIELD=VALUE"},
+		{"--policy BestEffort", exitUndecided, "--policy BestEffort cannot be checked"},
+		{"--machine m.json --pods p.json", exitUndecided, "--machine and --pods cannot be checked"},
+	} {
+		code, out, errs := run(0, nil, append([]string{"verify", file}, strings.Fields(test.flags)...)...)
+		if code != test.code || !strings.Contains(out+errs, test.says) {
+			t.Errorf("%s: exit code %d, want %d and %q: %s%s", test.flags, code, test.code, test.says, out, errs)
+		}
 	}
 	onNode := filepath.Join(sharedTree(t, fakenode.Situations[0]), "var/lib/kubelet", fakenode.CPUFile)
 	if code, out, errs := run(0, nil, "verify", "--machine", "missing", file, onNode); code != exitUndecided {

@@ -2,17 +2,17 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // Explain writes the page of ckpt explain for one file: whether it is good, what happened to it, and what it assigns
@@ -33,19 +33,19 @@ func (f File) writeExplanation(p *page.Page, o Options) {
 		f.writeLog(p, o)
 		p.Line()
 	}
-	s, sentence := f.Sentence()
-	if f.Driver != nil || f.StateFile != nil {
-		p.Answer(s, sentence, f.StateFile.versionRows()...)
-		if f.Driver != nil {
-			writeDriverClaims(p, f.Driver)
-		}
-		return
-	}
+	a := f.answer(o, detailed)
 	faultOnlyOnNode := f.OnNode != nil && f.OnNode.Outcome != assess.Good && !f.hasErrors()
 	if faultOnlyOnNode {
 		f.writeNodeAnswer(p)
+		rows := f.formatRows()
+		rows.Add("checksum", a.Checksums...)
+		p.Line()
+		p.Rows(rows...)
 	} else {
-		p.Answer(s, sentence, f.explanationRows(o)...)
+		p.Answer(styleOf(&a), f.firstLine(&a), f.explanationRows(&a, o)...)
+	}
+	if f.Driver != nil {
+		writeDriverClaims(p, f.Driver)
 	}
 	if !f.isUnreadable() && f.Verdict.Content != nil {
 		HoldingsOf([]any{f.Verdict.Content}, o.podName, nil, "").writeHoldings(p)
@@ -67,89 +67,73 @@ func (o Options) podName(uid string) string {
 	return uid
 }
 
-// explanationRows returns the labelled rows that explain shows below a file's sentence.
-func (f File) explanationRows(o Options) (rows output.Rows) {
-	v := f.Verdict
-	if f.Failure != nil && f.Failure.Reason == "permission" {
-		rows.Add("next", o.sudoCommand("explain", f.Name))
-	}
-	if v.Kind == kubelet.Unknown && f.Readable != nil { // the findings would be about the text around it
+// explanationRows returns the rows that explain shows below a file's first line: the facts about the file, the rows
+// of its answer, and what kubelets do with it.
+func (f File) explanationRows(a *fileanswer.Answer, o Options) output.Rows {
+	rows := f.formatRows()
+	rows = append(rows, f.StateFile.versionRows()...)
+	rows = append(rows, answerRows(a)...)
+	if f.Verdict.Kind == kubelet.Unknown { // the answer has said all that is known
 		return rows
 	}
-	causeKnown := f.addCauses(&rows, o)
-	rows.Add("fix", f.fixCommand(o))
-	f.addKubeletReactions(&rows)
-	rows.Add("policy", v.Policy)
-	if len(v.Written) > 0 {
-		rows.Add("written", "by kubelet "+page.And(v.Written...)+" ("+v.Format+")")
+	rows.Add("intact", f.intactEntries(o))
+	readers := fileanswer.ReadersOf(f.Verdict.Kubelets)
+	rows.Add("log", readers.LoggedError())
+	if f.Verdict.State != kubelet.StateCorrupt {
+		rows.Add("note", readers.Losses()...)
 	}
-	if !causeKnown { // otherwise they only follow from the cause
+	if f.Verdict.Damage == nil && !f.causeIsKnown() { // otherwise the findings only follow from the cause
 		f.addFindings(&rows)
 	}
 	return rows
 }
 
-// maxCauses bounds the explanations on a page, and maxAlike the findings of one code.
-const maxCauses, maxAlike = 3, 5
-
-// addCauses adds a row for each of the best explanations of the file's damage. It reports whether the cause
-// is known, that is, whether any of them is rated better than possible.
-func (f File) addCauses(rows *output.Rows, o Options) (causeKnown bool) {
-	label := "cause"
-	// "The cause is unknown" is only said of a checksum mismatch for which there is no other explanation.
-	checksumIsWrong := f.Verdict.State == kubelet.StateCorrupt && f.unverifiableField() == ""
-	for i, e := range output.MaskExplanations(f.Explanations, o.ShowSecrets) {
-		if e.Kind == kubelet.KindUnknown && (i > 0 || !checksumIsWrong) {
-			break
-		}
-		if i == maxCauses {
-			rows.Add(label, fmt.Sprintf("one of %d others, which -o json lists", len(f.Explanations)-i))
-			break
-		}
-		text := strings.Join(append([]string{Cause(e, f.Verdict.Kind, o.podName)}, e.Evidence...), "; ")
-		if e.Kind != kubelet.KindUnknown && e.Confidence != kubelet.Certain {
-			text = string(e.Confidence) + ": " + text
-		}
-		causeKnown = causeKnown || e.Confidence != kubelet.Possible
-		rows.Add(label, text)
-		var whole []string
-		for _, path := range e.Whole {
-			if at := splitPodPath(path); at != nil {
-				path = o.podName(at.uid)
-			}
-			whole = append(whole, path)
-		}
-		rows.Add("whole", page.And(whole...))
-		label = "or"
-	}
-	return causeKnown
+func (f File) formatRows() (rows output.Rows) {
+	rows.Add("format", fileanswer.Format(&f.Verdict))
+	rows.Add("policy", f.Verdict.Policy)
+	return rows
 }
 
-// addKubeletReactions adds rows that say what kubelets do with the file. If none accepts it, one has the error that the
-// newest logs. Unless the file is corrupt, notes name the parts of it that some releases ignore.
-func (f File) addKubeletReactions(rows *output.Rows) {
-	r := readersOf(f.Verdict.Kubelets)
-	if len(r.accept) == 0 {
-		rows.Add("log", r.newest.Error)
-		if len(r.gated) > 0 && r.newest.Stops != "" {
-			rows.Add("note", "for other kubelets, "+r.newest.Stops)
+// intactEntries names the pods whose entries lie before the place where the file breaks off.
+func (f File) intactEntries(o Options) string {
+	if len(f.Explanations) == 0 {
+		return ""
+	}
+	var pods []string
+	for _, path := range f.Explanations[0].Whole {
+		if uid := fileanswer.PodOf(path); uid != "" {
+			pods = sorted.AppendOnce(pods, o.podName(uid))
 		}
 	}
-	if f.Verdict.State != kubelet.StateCorrupt {
-		for name, releases := range sorted.All(r.ignore) {
-			rows.Add("note", kubeletsOf(releases).clause("ignore")+" "+name)
-		}
+	if len(pods) == 0 {
+		return ""
 	}
+	return words.Plural(len(pods), "the entry of pod ", "the entries of pods ") + words.And(pods...)
 }
 
-// addFindings adds a row for each finding, the worst first, except for a checksum mismatch, which the file's sentence
-// states. Consecutive findings with the same hint share one row for it. Of many findings with the same code, all but
-// the first few are only counted.
+// causeIsKnown reports whether an explanation of the file's damage is rated better than possible.
+func (f File) causeIsKnown() bool {
+	return slices.ContainsFunc(f.Explanations, func(e kubelet.Explanation) bool {
+		return e.Kind != kubelet.KindUnknown && e.Confidence != kubelet.Possible
+	})
+}
+
+// maxAlike is the number of findings with one code that a page shows.
+const maxAlike = 5
+
+// addFindings adds a row for each finding, the worst first, except for those that the answer has already put into
+// words. Consecutive warnings with the same hint share one row for it. Errors get no hint, because the answer has the
+// fix. Of many findings with the same code, all but the first few are only counted.
 func (f File) addFindings(rows *output.Rows) {
-	isMismatch := func(x kubelet.Finding) bool { return x.Code == finding.Mismatch.Code }
-	shown, rest := firstOfEachCode(slices.DeleteFunc(f.worstFirst(), isMismatch))
+	inAnswer := []string{finding.Mismatch.Code, finding.LegacyMismatch.Code, finding.NoChecksum.Code, finding.Unverifiable.Code,
+		finding.Refused.Code, finding.NeedsContainers.Code, finding.NeedsNode.Code, finding.StartsEmpty.Code}
+	isInAnswer := func(x kubelet.Finding) bool { return slices.Contains(inAnswer, x.Code) }
+	shown, rest := firstOfEachCode(slices.DeleteFunc(f.worstFirst(), isInAnswer))
 	hint := ""
 	for _, x := range shown {
+		if x.Severity == kubelet.SeverityError {
+			x.Hint = ""
+		}
 		if x.Hint != hint {
 			rows.Add("", hint)
 		}

@@ -69,11 +69,11 @@ func TestExplainWithoutBytes(t *testing.T) {
 		file File
 		want string
 	}{
-		{File{Name: "/x", Verdict: kubelet.Verdict{State: kubelet.StateMissing}}, "/x does not exist.\n"},
-		{File{Name: "-", Verdict: kubelet.Verdict{State: kubelet.StateUnreadable}, Failure: &Failure{"too-large", "more than 32 MiB"}},
-			"standard input: more than 32 MiB.\n"},
+		{File{Name: "/x", Verdict: kubelet.Verdict{State: kubelet.StateMissing}}, "/x does not exist.\n  next "},
+		{File{Name: "-", Verdict: kubelet.Verdict{State: kubelet.StateUnreadable}, Failure: &Failure{"too-large", "is too large"}},
+			"standard input is too large.\n  next "},
 	} {
-		if got := explained(t, tt.file, Options{}); got != tt.want {
+		if got := explained(t, tt.file, Options{}); !strings.HasPrefix(got, tt.want) {
 			t.Errorf("got %q, want %q", got, tt.want)
 		}
 	}

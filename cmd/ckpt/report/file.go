@@ -91,16 +91,10 @@ func DisplayName(path string) string {
 // Outcome returns the answer for the file, which is also its exit code. A file that was checked on its node has the
 // node's outcome, and one of no known kind is unknown. With strict, a warning makes a file bad.
 func (f File) Outcome(strict bool) assess.Outcome {
-	isOfNoKind := f.Verdict.Kind == kubelet.Unknown && f.StateFile == nil && f.Driver == nil
-	switch {
-	case f.OnNode != nil:
+	if f.OnNode != nil {
 		return f.OnNode.Outcome
-	case isOfNoKind:
-		return assess.Unknown
-	case f.isBad(), strict && f.Driver == nil && countBySeverity(f.Verdict.Findings, kubelet.SeverityWarning) > 0:
-		return assess.Bad
 	}
-	return assess.Good
+	return f.facts().Outcome(strict)
 }
 
 // isBad reports whether the file is bad for its node or, without one, is a driver's corrupt checkpoint or has an error.
@@ -133,9 +127,14 @@ func (f File) allFindings() []kubelet.Finding {
 	}
 	redundant := func(x kubelet.Finding) bool {
 		explainedByFile := x.Code == finding.FileRefused.Code && f.hasErrors()
-		return f.findingByCode(x.Code) != nil || explainedByFile
+		return f.hasFinding(x.Code) || explainedByFile
 	}
 	return append(slices.DeleteFunc(slices.Clone(f.OnNode.Findings), redundant), f.Verdict.Findings...)
+}
+
+// hasFinding reports whether the file has a finding of its own with this code.
+func (f File) hasFinding(code string) bool {
+	return slices.ContainsFunc(f.Verdict.Findings, func(x kubelet.Finding) bool { return x.Code == code })
 }
 
 // hasErrors reports whether the file has an error of its own, not only one that its node shows.

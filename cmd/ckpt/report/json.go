@@ -8,6 +8,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -41,13 +42,43 @@ type fileObject struct {
 
 	Log     *logObject       `json:"log,omitempty"`
 	LogNode *explainedObject `json:"node,omitempty"`
+
+	// The answer is left out for the files within a node's object, which has its own.
+	Outcome string          `json:"outcome,omitempty"`
+	Answer  string          `json:"answer,omitempty"`
+	Causes  []string        `json:"causes,omitzero"`
+	Fix     []string        `json:"fix,omitzero"` // in order
+	Actions []assess.Action `json:"actions,omitzero"`
+	Next    string          `json:"next,omitempty"` // a step that finds out more
 }
 
 const schemaVersion = 1
 
-// fileObjectOf converts a file to its JSON form. The content, explanations and pasted files are included only with
-// o.Content.
+// fileObjectOf converts a file and its answer to their JSON form.
 func fileObjectOf(f File, o Options) fileObject {
+	obj := verdictObjectOf(f, o)
+	if f.isOnlyALog() && o.Content { // ckpt explain answers for the messages in the log
+		return obj
+	}
+	var a *assess.Answer
+	if f.OnNode != nil {
+		a = f.OnNode.Main
+		obj.Answer = new(AnswerOf(f.OnNode)).Line()
+	} else {
+		alone := f.answer(o, brief)
+		a = &alone.Answer
+		obj.Answer = f.firstLine(&alone)
+	}
+	obj.Outcome = f.Outcome(o.Strict).String()
+	if a != nil {
+		obj.Causes, obj.Fix, obj.Actions, obj.Next = notNil(a.Causes), notNil(a.Fix), notNil(a.Actions), a.Next
+	}
+	return obj
+}
+
+// verdictObjectOf converts a file to its JSON form, without the answer. The content, explanations and pasted files are
+// included only with o.Content.
+func verdictObjectOf(f File, o Options) fileObject {
 	v := f.Verdict
 	obj := fileObject{
 		SchemaVersion: schemaVersion, File: f.Name, Kind: cmp.Or(v.Kind, kubelet.Unknown), Format: v.Format, State: v.State, Policy: v.Policy,

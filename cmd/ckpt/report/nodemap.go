@@ -242,8 +242,8 @@ func (h Holdings) writeMemoryPools(p *page.Page, onlyNode int) {
 	}
 	if onlyNode < 0 && len(pools) > 1 {
 		largest := slices.MaxFunc(pools, func(a, b holdings.MemoryPool) int { return cmp.Compare(a.Free, b.Free) })
-		p.Prose("Free memory of a NUMA node or group in use cannot be combined with any other:")
-		p.Prose(fmt.Sprintf("a container can get at most %s, on NUMA %s.", words.Size(largest.Free), joinNumbers(largest.Nodes)))
+		where := words.Plural(len(largest.Nodes), "NUMA node ", "NUMA nodes ") + joinNumbers(largest.Nodes)
+		p.Prose(fmt.Sprintf("The largest new container can have %s (%s).", words.Size(largest.Free), where))
 	}
 	for _, pool := range pools {
 		if pool.InUse && len(pool.Nodes) > 1 && (onlyNode < 0 || slices.Contains(pool.Nodes, onlyNode)) {

@@ -18,7 +18,7 @@ func TestPrinterOfManyFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range n {
-			f := File{Name: fmt.Sprintf("dir/file-%04d", i), Verdict: kubelet.Verdict{State: kubelet.StateOK, Format: "cpu/v2"}}
+			f := File{Name: fmt.Sprintf("dir/file-%04d", i), Verdict: kubelet.Verdict{Kind: kubelet.CPU, State: kubelet.StateOK, Format: "cpu/v2"}}
 			if err := p.File(f); err != nil {
 				t.Fatal(err)
 			}
@@ -29,9 +29,9 @@ func TestPrinterOfManyFiles(t *testing.T) {
 		if err := p.Close(); err != nil {
 			t.Fatal(err)
 		}
-		for i := range n {
-			if got := strings.Count(b.String(), fmt.Sprintf("file-%04d", i)); got != 1 {
-				t.Errorf("%s: file %d is there %d times", format, i, got)
+		for i, line := range strings.Split(strings.TrimSpace(b.String()), "\n") {
+			if !strings.Contains(line, fmt.Sprintf("file-%04d", i)) {
+				t.Fatalf("%s: line %d is about another file: %s", format, i, line)
 			}
 		}
 		if got := strings.Count(b.String(), "\n"); got != n {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -46,23 +47,18 @@ func (f *File) CheckState(blob []byte) {
 	}
 }
 
-// summarySentence returns the one-line verdict of the file called name, and its style: format, current versions, and
-// good or corrupt.
-func (s *StateFile) summarySentence(name string) (page.Style, string) {
-	var current []string
+// summary returns what the answer for the file needs to know; nil if s is nil.
+func (s *StateFile) summary() *fileanswer.ProgramState {
+	if s == nil {
+		return nil
+	}
+	summary := &fileanswer.ProgramState{Format: s.Format, Corrupt: s.Corrupt}
 	for _, v := range s.Versions {
 		if !v.Stale {
-			current = append(current, v.Name)
+			summary.Versions = append(summary.Versions, v.Name)
 		}
 	}
-	text := name + ": a program's state (" + s.Format + ")"
-	if len(current) > 0 {
-		text += " in " + page.And(current...)
-	}
-	if s.Corrupt {
-		return page.Bad, fmt.Sprintf("%s, corrupt: %v.", text, s.problem)
-	}
-	return page.Good, text + ", good."
+	return summary
 }
 
 // versionRows returns a row for each stored version, with its size and whether its checksum matches; nil if s is nil.

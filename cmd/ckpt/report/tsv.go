@@ -85,7 +85,8 @@ func (f File) writeTSV(w io.Writer, strict bool) error {
 	}
 	row := tsvRow{name: f.Name, outcome: f.Outcome(strict)}
 	if row.outcome != assess.Good {
-		_, row.problem = f.Sentence()
+		a := f.answer(Options{Strict: strict}, brief)
+		row.problem, row.fix = f.firstLine(&a), strings.Join(a.Fix, "; then ")
 	}
 	_, err := io.WriteString(w, row.String())
 	return err

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -87,7 +88,9 @@ func (a *NodeAnswer) writeText(p *page.Page) {
 		once.Add("note", a.result.Notes...)
 	}
 	for i, t := range a.groupReleases() {
-		if i > 0 {
+		if i == 0 {
+			t.Rows = append(a.askedFileRows(), t.Rows...)
+		} else {
 			p.Line()
 			once = nil
 		}
@@ -120,7 +123,7 @@ func (a *NodeAnswer) groupReleases() (all []releaseGroup) {
 		}
 		j := &all[i]
 		j.releases = slices.Insert(j.releases, 0, t.Release)
-		j.subject = kubeletsOf(j.releases).String()
+		j.subject = fileanswer.Kubelets(j.releases)
 	}
 	if !a.OwnUnknown {
 		return all
@@ -223,7 +226,7 @@ func (a *NodeAnswer) jsonObject(o Options) nodeObject {
 		obj.UncheckedRejections = a.result.UncheckedRejections()
 	}
 	for _, f := range a.FileVerdicts {
-		obj.FileVerdicts = append(obj.FileVerdicts, fileObjectOf(f, o))
+		obj.FileVerdicts = append(obj.FileVerdicts, verdictObjectOf(f, o))
 	}
 	for i, t := range a.Told {
 		s := answerJSON{Release: t.Release, Good: t.Outcome == Good, Answer: "kubelet " + t.Release + t.Sentence,

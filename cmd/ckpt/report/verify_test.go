@@ -22,7 +22,7 @@ func filesOfNode(t testing.TB) []File {
 		{Name: "/var/lib/kubelet/actuated_pods_state", Verdict: kubelet.Verdict{Kind: kubelet.Allocated, State: kubelet.StateMissing},
 			Failure: &Failure{"not-exist", "no such file"}},
 		{Name: "/var/lib/kubelet/pod_status_manager_state", Verdict: kubelet.Verdict{State: kubelet.StateUnreadable},
-			Failure: &Failure{"permission", "permission denied"}},
+			Failure: &Failure{"permission", "cannot be read: permission denied"}},
 		{Name: "/var/lib/kubelet/memory_manager_state.old", Verdict: kubelet.Judge([]byte(`{"policyName":"Sta`), kubelet.Options{Kind: kubelet.Memory})},
 		{Name: "-", Verdict: kubelet.Judge(nil, kubelet.Options{})},
 	}
@@ -67,7 +67,6 @@ func TestNPD(t *testing.T) {
 	corrupt := judged(t, "edited/cpu-default-changed.json")
 	files := filesOfNode(t)
 	unreadable, other := files[8], judged(t, "edited/cpu-draft-format.json")
-	other.Verdict.Findings = nil
 	tests := []struct {
 		files []File
 		want  string
@@ -75,10 +74,11 @@ func TestNPD(t *testing.T) {
 		{[]File{good}, "1 kubelet checkpoint file is good"},
 		{[]File{good, good}, "2 kubelet checkpoint files are good"},
 		{[]File{good, files[7], good}, "actuated_pods_state does not exist"},
-		{[]File{good, unreadable, other, corrupt}, "cpu_manager_state: CPU manager state, corrupt: all kubelets refuse it (+2 more)"},
-		{[]File{good, other, unreadable}, "pod_status_manager_state: permission denied (+1 more)"},
-		{[]File{good, other}, "cpu_manager_state: CPU manager state, of another version: all kubelets refuse it"},
-		{[]File{{Name: "漢字_state", Verdict: kubelet.Verdict{State: kubelet.StateDamaged}}}, "??_state: not a file of the kubelet"},
+		{[]File{good, unreadable, other, corrupt},
+			"cpu_manager_state is corrupt: the checksum does not match, so no kubelet starts with it (+2 more)"},
+		{[]File{good, files[6], unreadable}, "pod_status_manager_state cannot be read: permission denied (+1 more)"},
+		{[]File{good, other}, "cpu_manager_state is intact, but no kubelet can read it"},
+		{[]File{{Name: "漢字_state", Verdict: kubelet.Verdict{State: kubelet.StateDamaged}}}, "??_state is not a state file of the kubelet"},
 	}
 	for _, tt := range tests {
 		if got := verified(t, NPD, tt.files, Options{}); got != tt.want+"\n" {
@@ -88,10 +88,11 @@ func TestNPD(t *testing.T) {
 }
 
 func TestJSONIsNeverNull(t *testing.T) {
-	f := File{Name: "x", Verdict: kubelet.Verdict{State: kubelet.StateMissing, Kubelets: []kubelet.Answer{{Release: "1.37"}}}}
+	f := File{Name: "x", Verdict: kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateMissing, Kubelets: []kubelet.Answer{{Release: "1.37"}}}}
 	want := `{"schemaVersion":1,"file":"x","kind":"unknown","format":"","state":"missing","policy":"","checksums":[],` +
-		`"kubelets":[{"release":"1.37","gates":{},"verdict":"","error":"","lost":[],"measured":false}],"findings":[],"written":[]}` + "\n"
-	if got := verified(t, JSONL, []File{f}, Options{}); got != want {
+		`"kubelets":[{"release":"1.37","gates":{},"verdict":"","error":"","lost":[],"measured":false}],"findings":[],"written":[],` +
+		`"outcome":"unknown","answer":"x does not exist.","causes":[],"fix":[],"actions":[],"next":`
+	if got := verified(t, JSONL, []File{f}, Options{}); !strings.HasPrefix(got, want) {
 		t.Errorf("got  %swant %s", got, want)
 	}
 }

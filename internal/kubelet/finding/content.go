@@ -30,10 +30,10 @@ var (
 	NullTable      = Row{"memory-table-null", Error, "a memory table is null", "every kubelet crashes when it restores this; " + notRestored}
 	ManyNodes      = Row{"numa-node-count", Error, "there are %d NUMA nodes, but Linux has %d at most", "no kubelet wrote this"}
 	ManyNodesOfOne = Row{"numa-node-count", Error, "the block lies on %d NUMA nodes, but Linux has %d at most", "no kubelet wrote this"}
-	NotAllocatable = Row{"memory-arithmetic", Error, "free %d + reserved %d is not allocatable %d", notRestored}
-	NotTotal       = Row{"memory-arithmetic", Error, "allocatable %d + systemReserved %d%s is not total %d", notRestored}
+	NotAllocatable = Row{"memory-arithmetic", Error, "%s on NUMA node %d: free %s + reserved %s is %s than allocatable %s", notRestored}
+	NotTotal       = Row{"memory-arithmetic", Error, "%s on NUMA node %d: allocatable %s + systemReserved %s%s is %s than total %s", notRestored}
 	NullNode       = Row{"machine-state", Error, "the NUMA node is null", notRestored}
-	MachineState   = Row{"machine-state", Error, "%s is %v, but the blocks of all pods give %v", notRestored}
+	MachineState   = Row{"machine-state", Error, "NUMA node %d records %s as %v, but the pods' entries give %v", notRestored}
 	// Interrupted is a change that the kubelet has made by half.
 	Interrupted = Row{"interrupted-change", Error, "the kubelet was killed between two writes of this file",
 		"the container had not started yet, or had ended before: run ckpt fix"}

@@ -27,6 +27,8 @@ var (
 	Pasted = Row{"pasted", Error, "the file was pasted or re-saved: %s",
 		"copy it again with cp or scp, or run ckpt fix; ckpt explain shows what is in it"}
 	PastedBeyondFix = Pasted.Hinting("copy the one file that you mean with cp or scp; ckpt explain shows what is in this one")
+	// Compressed stands beside that finding too. Its hint depends on the file's name, and is added later.
+	Compressed = Row{"compressed", Info, "the file is compressed with %s", ""}
 	// Trailing is for a file of which only the first bytes are one JSON object.
 	Trailing = Row{"trailing-data", Error, "a whole JSON object is followed by %d more bytes (byte %d of %d)",
 		"the rest of an older, longer file, or something appended; run ckpt fix"}
@@ -37,7 +39,8 @@ var (
 	OtherProgram   = Row{"not-a-checkpoint", Error, "its fields are not the kubelet's; it may be the checkpoint of another program", ""}
 	NotACheckpoint = Row{"not-a-checkpoint", Error, "the JSON has none of the fields of a kubelet checkpoint file",
 		"say which kind it is meant to be with --kind"}
-	WrongKind = Row{"wrong-kind", Error, "this is a good %s file under the name of a %s file",
+	KubeletConfig = Row{"kubelet-config", Info, "the file is a kubelet configuration", "give it to ckpt verify with --config"}
+	WrongKind     = Row{"wrong-kind", Error, "this is a good %s file under the name of a %s file",
 		"a kubelet does not find it here; move it to the name it belongs to"}
 	PreRelease = Row{"pre-release-format", Error, "the file is whole, but no released kubelet reads its format: %s",
 		"it was written by a development build between two releases; " + Fix}
@@ -89,6 +92,10 @@ var (
 )
 
 const fixFirst = "before you start this kubelet, run ckpt fix with --kubelet, and drain the node if that cannot keep the assignments"
+
+// NeedsNode is about flags that could not be applied to a file without its node. It makes a good file's outcome unknown.
+var NeedsNode = Row{"needs-node", Info, "%s cannot be checked with this file alone",
+	"run sudo ckpt verify on the node, with the same flags and without the file"}
 
 // What encoding/json reads without a word.
 var (

@@ -9,6 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // maxNodes is the number of NUMA nodes that Linux can be built for. The
@@ -62,7 +63,7 @@ func (node *Node) check(id int, report func(finding.Finding)) {
 	}
 	for _, name := range sorted.Keys(node.MemoryMap) {
 		t := node.MemoryMap[name]
-		parts, words := t.Allocatable+t.SystemReserved, ""
+		parts, hugePart := t.Allocatable+t.SystemReserved, ""
 		if name == "memory" {
 			parts += huge
 		}
@@ -71,15 +72,25 @@ func (node *Node) check(id int, report func(finding.Finding)) {
 		}
 		at := fmt.Sprintf("machineState.%d.memoryMap.%s", id, name)
 		if t.Free+t.Reserved != t.Allocatable {
-			report(finding.NotAllocatable.At(at, t.Free, t.Reserved, t.Allocatable))
+			report(finding.NotAllocatable.At(at, name, id, words.Size(t.Free), words.Size(t.Reserved),
+				difference(t.Free+t.Reserved, t.Allocatable), words.Size(t.Allocatable)))
 		}
 		if parts != t.TotalMemSize {
 			if name == "memory" {
-				words = fmt.Sprintf(" + huge pages %d", huge)
+				hugePart = " + huge pages " + words.Size(huge)
 			}
-			report(finding.NotTotal.At(at, t.Allocatable, t.SystemReserved, words, t.TotalMemSize))
+			report(finding.NotTotal.At(at, name, id, words.Size(t.Allocatable), words.Size(t.SystemReserved), hugePart,
+				difference(parts, t.TotalMemSize), words.Size(t.TotalMemSize)))
 		}
 	}
+}
+
+// difference returns "4 KiB more" or "4 KiB less". The amounts themselves are rounded, and may look the same.
+func difference(got, want uint64) string {
+	if got > want {
+		return words.Size(got-want) + " more"
+	}
+	return words.Size(want-got) + " less"
 }
 
 // group is memory of one type on a group of nodes, named by the lowest.
@@ -241,11 +252,11 @@ func (nodes Nodes) compare(want Nodes, report func(finding.Finding)) {
 		g, w := nodes[id], want[id]
 		path := fmt.Sprintf("machineState.%d", id)
 		if g.NumberOfAssignments != w.NumberOfAssignments {
-			report(finding.MachineState.At(path+".numberOfAssignments", "the number of assignments", g.NumberOfAssignments, w.NumberOfAssignments))
+			report(finding.MachineState.At(path+".numberOfAssignments", id, "its number of assignments", g.NumberOfAssignments, w.NumberOfAssignments))
 		}
 		group := slices.Sorted(slices.Values(w.Cells))
 		if !slices.Equal(slices.Sorted(slices.Values(g.Cells)), group) {
-			report(finding.MachineState.At(path+".cells", "the group of NUMA nodes", g.Cells, w.Cells))
+			report(finding.MachineState.At(path+".cells", id, "its group of NUMA nodes", g.Cells, w.Cells))
 			continue
 		}
 		if seen[id] {
@@ -256,8 +267,8 @@ func (nodes Nodes) compare(want Nodes, report func(finding.Finding)) {
 		}
 		for _, name := range sorted.Keys(g.MemoryMap) {
 			if got, want := nodes.reserved(group, name), want.reserved(group, name); got != want {
-				report(finding.MachineState.At(path+".memoryMap."+string(name)+".reserved",
-					fmt.Sprintf("reserved %s of NUMA nodes %v", name, group), got, want))
+				report(finding.MachineState.At(path+".memoryMap."+string(name)+".reserved", id,
+					fmt.Sprintf("the reserved %s of the group %v", name, group), words.Size(got), difference(want, got)))
 			}
 		}
 	}

@@ -22,7 +22,7 @@ var groups = [][]string{
 var pure = []string{
 	"checksum", "migrate", "internal/quantity", "internal/recent", "internal/sorted", "internal/text", "internal/state", "internal/kubelet", "checkpoint/kubelet", "internal/node",
 	"internal/host/launch", "internal/host/shell", "internal/host/sniff", "internal/host/systemd",
-	"cmd/ckpt/page", "cmd/ckpt/report", "cmd/ckpt/internal/output",
+	"cmd/ckpt/page", "cmd/ckpt/report", "cmd/ckpt/internal/output", "cmd/ckpt/internal/fileanswer",
 }
 
 var machineAccess = []string{"os", "syscall", "path/filepath", "golang.org/x/sys"}

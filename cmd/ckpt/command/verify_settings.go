@@ -1,0 +1,101 @@
+package command
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/words"
+)
+
+// fileSettings says what the flags about a node mean for a file that is checked without one. A flag either changes how
+// the file is judged, or is reported as unchecked. Otherwise a valid file could pass for a good node.
+type fileSettings struct {
+	// policies has the policy that --set gives to each kind of file, and policyFlags the name of that setting.
+	policies, policyFlags map[kubelet.Kind]string
+	// policy is the value of --policy.
+	policy string
+	// gates are the feature gates of --set that change a file, in the form that --gates takes.
+	gates []string
+	// needNode are the flags that mean nothing for any single file, such as "--machine".
+	needNode []string
+}
+
+// policySettings maps the fields and flags that select a policy to the kind of file that records it.
+var policySettings = map[string]kubelet.Kind{
+	"cpuManagerPolicy": kubelet.CPU, "cpu-manager-policy": kubelet.CPU,
+	"memoryManagerPolicy": kubelet.Memory, "memory-manager-policy": kubelet.Memory,
+}
+
+// fileSettings sorts the flags about a node by their meaning for a single file. It fails for a setting that no kubelet
+// has.
+func (o *verifyOptions) fileSettings(cmd *cobra.Command) (fileSettings, error) {
+	s := fileSettings{policies: map[kubelet.Kind]string{}, policyFlags: map[kubelet.Kind]string{}, policy: o.policy}
+	for _, setting := range o.set {
+		name, value, hasValue := strings.Cut(setting, "=")
+		if !hasValue {
+			return s, fmt.Errorf("--set: %q is not FIELD=VALUE", setting)
+		}
+		if err := new(config.Source).Change(setting, nil); err != nil {
+			return s, &host.SettingError{Setting: setting, Err: err}
+		}
+		s.add(name, value)
+	}
+	nodeOnly := []string{"config", "config-dir", "kubelet-flags", "machine", "sysfs", "procfs"}
+	if cmd.Name() == "verify" { // explain takes the names of pods from the list
+		nodeOnly = append(nodeOnly, "pods")
+	}
+	for _, name := range nodeOnly {
+		if cmd.Flags().Changed(name) {
+			s.needNode = append(s.needNode, "--"+name)
+		}
+	}
+	return s, nil
+}
+
+// add records one setting of --set.
+func (s *fileSettings) add(name, value string) {
+	kind := policySettings[name]
+	agreesWithPolicyFlag := s.policy == "" || strings.EqualFold(s.policy, value)
+	gate, isGate := strings.CutPrefix(name, "featureGates.")
+	_, notBool := strconv.ParseBool(value)
+	switch {
+	case slices.Contains(policiesOf[kind], value) && agreesWithPolicyFlag:
+		s.policies[kind], s.policyFlags[kind] = value, "--set "+name
+	case isGate && checkFileGate(gate) == nil && notBool == nil:
+		s.gates = append(s.gates, gate+"="+value)
+	default:
+		s.needNode = sorted.AppendOnce(s.needNode, "--set "+name)
+	}
+}
+
+// reportUnchecked adds a finding to a file that was judged without its node, if some flags could not be applied to it.
+func (s *fileSettings) reportUnchecked(f *report.File) {
+	kind := f.Verdict.Kind
+	wasChecked := kind != kubelet.Unknown || f.Driver != nil || f.StateFile != nil
+	if f.OnNode != nil || !wasChecked {
+		return
+	}
+	unchecked := slices.Clone(s.needNode)
+	for other, flag := range sorted.All(s.policyFlags) {
+		if other != kind {
+			unchecked = append(unchecked, flag)
+		}
+	}
+	isPolicyOfOtherKind := s.policy != "" && policiesOf[kind] != nil && policyAsSpelledBy(s.policy, kind) == ""
+	if isPolicyOfOtherKind {
+		unchecked = append(unchecked, "--policy "+s.policy)
+	}
+	if len(unchecked) > 0 {
+		f.Verdict.Findings = append(f.Verdict.Findings, finding.NeedsNode.At("", words.And(unchecked...)))
+	}
+}

@@ -1,0 +1,173 @@
+// Package fileanswer builds the answer for a single file that is checked without its node: whether the file is
+// intact, which kubelets can read it, and what to do next. The answer is data of the same type as a node's answer.
+// Package report prints both.
+package fileanswer
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
+)
+
+// File is what is known about one file.
+type File struct {
+	// Name is the path as the user gave it, or "-" for standard input.
+	Name    string
+	Verdict kubelet.Verdict
+	// Explanations say what may have damaged the file, the best first. Secrets in them are already masked. The list is
+	// empty if no diagnosis has run.
+	Explanations []kubelet.Explanation
+	// ReadError says why the file could not be read, and ReadReason is the stable word for that.
+	ReadError, ReadReason string
+	// Driver is set for the checkpoint of a DRA driver.
+	Driver *dradriver.Checkpoint
+	// State is set for a file that a checkpoint.State has written.
+	State *ProgramState
+	// IsLog is set for a log or a list of events that has no state file in it.
+	IsLog bool
+	// FitsNode is set if the file was also checked on its node, with a good outcome.
+	FitsNode bool
+	// PartOf is the kind of state file of which only the start was found. It is empty for any other file.
+	PartOf kubelet.Kind
+}
+
+// ProgramState describes a file that a checkpoint.State has written.
+type ProgramState struct {
+	Format   string
+	Versions []string // without those that are left from an earlier write
+	Corrupt  bool
+}
+
+// Question holds the parts of the user's command line that change the answer or its commands.
+type Question struct {
+	// Strict makes a warning count as a fault.
+	Strict bool
+	// Detailed asks for every checksum, and for further causes with their evidence.
+	Detailed bool
+	// Sudo is the user's command, run as root and without its paths.
+	Sudo string
+	// RootFlag is " --root DIR", and NodeFlags are all flags that locate the node. Both may be empty.
+	RootFlag, NodeFlags string
+	// Release is the one release that the user asked about, if ckpt fix accepts it.
+	Release string
+	// PodName returns the name of a pod, or its UID if no name is known.
+	PodName func(uid string) string
+}
+
+// Answer is the answer for a file. Its Sentence follows the file's name.
+type Answer struct {
+	assess.Answer
+	// Valid is set if the sentence calls the file valid. A good outcome alone does not mean that: some kubelets accept
+	// a file without a checksum, or one that is partly corrupt.
+	Valid bool
+	// Checksums describe the file's checksums. Unless the question is detailed, the sentence covers those that match.
+	Checksums []string
+	// Warnings are faults that do not stop a kubelet.
+	Warnings []string
+}
+
+// Outcome returns the outcome for the file, which is also its exit code.
+func (f *File) Outcome(strict bool) assess.Outcome {
+	driverIsCorrupt := f.Driver != nil && f.Driver.Corrupt
+	switch {
+	case f.Verdict.Kind == kubelet.Unknown && f.State == nil && f.Driver == nil:
+		return assess.Unknown
+	case driverIsCorrupt, f.has(kubelet.SeverityError):
+		return assess.Bad
+	case strict && f.has(kubelet.SeverityWarning):
+		return assess.Bad
+	case f.finding(finding.NeedsNode) != nil:
+		return assess.Unknown
+	}
+	return assess.Good
+}
+
+// Answer returns the answer for the file.
+func (f *File) Answer(q Question) Answer {
+	b := builder{File: f, Question: q, readers: ReadersOf(f.Verdict.Kubelets)}
+	b.answer.Outcome = f.Outcome(q.Strict)
+	switch {
+	case f.IsLog:
+		b.describeLog()
+	case f.ReadError != "", f.Verdict.State == kubelet.StateMissing:
+		b.describeUnreadable()
+	case f.Driver != nil:
+		b.describeDriver()
+	case f.State != nil:
+		b.describeProgramState()
+	case assess.KindName(f.Verdict.Kind) == "":
+		b.describeForeign()
+	default:
+		b.describeStateFile()
+	}
+	b.addUncheckedFlags()
+	return b.answer
+}
+
+// builder collects the parts of an answer.
+type builder struct {
+	*File
+	Question
+	readers Readers
+	answer  Answer
+}
+
+// say sets the answer's sentence. The predicate has no full stop, and the file's name is its subject.
+func (b *builder) say(predicate string) { b.answer.Sentence = " " + predicate + "." }
+
+func (b *builder) addCause(text string) { b.answer.Causes = append(b.answer.Causes, text) }
+
+func (b *builder) addNote(text string) { b.answer.Notes = append(b.answer.Notes, text) }
+
+// addUncheckedFlags says which of the user's flags could not be applied to the file. If the file has no fault, they
+// are the reason for an unknown outcome, and so they replace the sentence.
+func (b *builder) addUncheckedFlags() {
+	unchecked := b.finding(finding.NeedsNode)
+	if unchecked == nil {
+		return
+	}
+	if b.answer.Outcome == assess.Bad {
+		b.addNote(unchecked.Message)
+		return
+	}
+	b.answer.Notes = slices.Insert(b.answer.Notes, 0, "the file"+trimFullStop(b.answer.Sentence))
+	if b.answer.Valid {
+		b.say("is intact, but " + unchecked.Message)
+	} else {
+		b.say("was only partly checked: " + unchecked.Message)
+	}
+	b.answer.Valid = false
+	b.answer.Next = unchecked.Hint
+}
+
+func trimFullStop(sentence string) string { return strings.TrimSuffix(sentence, ".") }
+
+// finding returns the file's first finding with the code of one of the rows, or nil.
+func (f *File) finding(rows ...finding.Row) *kubelet.Finding {
+	for i, x := range f.Verdict.Findings {
+		if hasCode(x, rows...) {
+			return &f.Verdict.Findings[i]
+		}
+	}
+	return nil
+}
+
+func hasCode(x kubelet.Finding, rows ...finding.Row) bool {
+	return slices.ContainsFunc(rows, func(row finding.Row) bool { return row.Code == x.Code })
+}
+
+// first returns the file's first finding of this severity, or nil.
+func (f *File) first(severity kubelet.Severity) *kubelet.Finding {
+	for i, x := range f.Verdict.Findings {
+		if x.Severity == severity {
+			return &f.Verdict.Findings[i]
+		}
+	}
+	return nil
+}
+
+func (f *File) has(severity kubelet.Severity) bool { return f.first(severity) != nil }

@@ -1,0 +1,103 @@
+package fileanswer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/text/words"
+)
+
+// Format names the file's format and the releases that write it, as in "memory/v3, written by kubelet 1.37+". It is
+// empty if the file has no known format.
+func Format(v *kubelet.Verdict) string {
+	if len(v.Written) == 0 {
+		return v.Format
+	}
+	return v.Format + ", written by kubelet " + words.And(v.Written...)
+}
+
+// MatchingChecksums returns "the checksum matches" or "both checksums match". It is empty if the file has no checksum,
+// or one that does not match.
+func MatchingChecksums(v *kubelet.Verdict) string {
+	if len(v.Checksums) == 0 || slices.ContainsFunc(v.Checksums, func(c kubelet.Checksum) bool { return !c.OK }) {
+		return ""
+	}
+	return words.Plural(len(v.Checksums), "the checksum matches", "both checksums match")
+}
+
+// addChecksums describes the checksums that do not match. For a detailed question, it describes all of them.
+func (b *builder) addChecksums() {
+	v := &b.Verdict
+	if v.Damage != nil && v.Damage.Reason != kubelet.DamageEmpty {
+		b.answer.Checksums = []string{"not checked, because the file cannot be decoded"}
+	}
+	for _, c := range v.Checksums {
+		if c.OK && !b.Detailed {
+			continue
+		}
+		text := checksumValue(c)
+		if users := b.usersOf(c); users != "" && (b.Detailed || len(v.Checksums) > 1) {
+			text += "; used by " + users
+		}
+		if b.Detailed && b.hasOldTypeName(c) {
+			text += "; computed under the old type name " + c.TypeName
+		}
+		b.answer.Checksums = append(b.answer.Checksums, text)
+	}
+}
+
+func checksumValue(c kubelet.Checksum) string {
+	switch {
+	case c.OK:
+		return fmt.Sprintf("%d matches", c.Stored)
+	case c.Stored == 0:
+		return fmt.Sprintf("none stored, computed %d", c.Computed)
+	}
+	return fmt.Sprintf("stored %d, computed %d", c.Stored, c.Computed)
+}
+
+// usersOf names the kubelets that check c. It is empty if that is not known, as for a file that all of them refuse.
+func (b *builder) usersOf(c kubelet.Checksum) string {
+	if len(b.Verdict.Checksums) == 1 {
+		if !c.OK || len(b.readers.decode) == 0 {
+			return ""
+		}
+		return Kubelets(b.readers.decode)
+	}
+	first, before := firstWriter(&b.Verdict)
+	switch {
+	case first == "":
+		return ""
+	case c.Authoritative:
+		return "kubelets " + first + " and later"
+	}
+	return "kubelets " + before + " and earlier"
+}
+
+// firstWriter returns the first release that writes the file's format, and the release before it. Both are empty if
+// there are no such releases.
+func firstWriter(v *kubelet.Verdict) (first, before string) {
+	if len(v.Written) == 0 {
+		return "", ""
+	}
+	releases := kubelet.Releases()
+	for i := 1; i < len(releases); i++ {
+		if strings.HasPrefix(v.Written[0], releases[i].Name) {
+			return releases[i].Name, releases[i-1].Name
+		}
+	}
+	return "", ""
+}
+
+// hasOldTypeName reports whether c covers a Go type that newer kubelets have renamed. Those kubelets put the old name
+// back before they compute the checksum, so that the file stays readable in both directions.
+func (b *builder) hasOldTypeName(c kubelet.Checksum) bool {
+	if !c.Authoritative {
+		return true
+	}
+	coversStruct := c.TypeName != "" && c.TypeName != "string"
+	renamesTypes := b.Verdict.Kind == kubelet.CPU || b.Verdict.Kind == kubelet.Memory
+	return coversStruct && renamesTypes
+}

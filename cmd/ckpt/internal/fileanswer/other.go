@@ -1,0 +1,102 @@
+package fileanswer
+
+import (
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/words"
+)
+
+// This file has the answers for everything that is not a readable state file of the kubelet.
+
+// findStateFiles is the next step for a user who has not found a state file.
+const findStateFiles = "name a state file such as /var/lib/kubelet/cpu_manager_state, or check the whole node with: sudo ckpt verify"
+
+func (b *builder) describeLog() {
+	b.say("is a log or a list of events, not a state file")
+	b.answer.Next = "ckpt explain" + b.RootFlag + " " + termtext.ShellPath(b.Name)
+}
+
+func (b *builder) describeUnreadable() {
+	switch {
+	case b.Verdict.State == kubelet.StateMissing && b.ReadReason != "dangling-link":
+		b.say("does not exist")
+	case b.ReadReason == "io": // the text comes from elsewhere, and may not continue a sentence
+		b.answer.Sentence = ": " + b.ReadError + "."
+	default:
+		b.say(b.ReadError)
+	}
+	directory := b.finding(finding.Directory)
+	switch {
+	case directory != nil:
+		b.addCause("a container runtime creates such a directory when a pod mounts the file before it exists")
+		b.adviseManual("on the node, stop the kubelet and move the directory away")
+		b.adviseFixOnNode(b.Release)
+	case b.ReadReason == "permission":
+		b.answer.Next = b.Sudo + " " + termtext.ShellPath(b.Name)
+	default:
+		b.answer.Next = findStateFiles
+	}
+}
+
+func (b *builder) describeDriver() {
+	owner := "a DRA driver"
+	if b.Driver.Driver != "" {
+		owner = "DRA driver " + b.Driver.Driver
+	}
+	if !b.Driver.Corrupt {
+		b.answer.Valid = true
+		b.say("is a valid checkpoint of " + owner + " (not checked against a node)")
+		return
+	}
+	b.say("is a corrupt checkpoint of " + owner + ": the checksum does not match")
+	b.addCause("the file was changed after the driver wrote it")
+	b.addNote("ckpt does not repair a driver's checkpoint; the driver's log shows whether it has failed or started empty")
+	b.answer.Next = "to see which pods are affected, run on the node: sudo ckpt verify"
+}
+
+func (b *builder) describeProgramState() {
+	what := "state file of a program (" + b.State.Format
+	if len(b.State.Versions) > 0 {
+		what += ", with " + words.And(b.State.Versions...)
+	}
+	what += ")"
+	if !b.State.Corrupt {
+		b.answer.Valid = true
+		b.say("is a valid " + what)
+		return
+	}
+	b.say("is a corrupt " + what)
+	if fault := b.finding(finding.StateCorrupt); fault != nil {
+		b.addCause(fault.Message)
+		b.adviseManual(fault.Hint)
+	}
+}
+
+// describeForeign answers for a file whose name and content do not tell which state file it is.
+func (b *builder) describeForeign() {
+	const nameTheKind = "if it is a damaged state file, name its kind with --kind, such as --kind cpu"
+	fault := b.first(kubelet.SeverityError)
+	switch {
+	case b.PartOf != "":
+		b.say("has only the start of a state file (" + assess.KindName(b.PartOf) + "), so its checksum cannot be checked")
+		b.answer.Next = "copy the whole file again; if it is also truncated on the node, run there: sudo ckpt fix"
+	case b.finding(finding.Compressed) != nil:
+		b.say("is compressed, so ckpt cannot check it")
+		b.answer.Next = b.finding(finding.Compressed).Hint
+	case b.finding(finding.KubeletConfig) != nil:
+		b.say("is a kubelet configuration, not a state file")
+		b.answer.Next = "to check this node with that configuration, run: sudo ckpt verify" + b.RootFlag + " --config " + termtext.ShellWord(b.Name)
+	case b.Verdict.Damage != nil && fault != nil:
+		b.say("is not valid JSON, and its name does not tell which state file it is")
+		b.addCause(fault.Message)
+		b.answer.Next = nameTheKind
+	default:
+		b.say("is not a state file of the kubelet")
+		if fault != nil {
+			b.addCause(fault.Message)
+		}
+		b.answer.Next = findStateFiles
+	}
+}

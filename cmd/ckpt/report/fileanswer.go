@@ -1,0 +1,105 @@
+package report
+
+import (
+	"cmp"
+	"io"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+)
+
+// Sentence returns the first line of the answer for a file without its node, and the style of that line.
+func (f File) Sentence() (page.Style, string) {
+	a := f.answer(Options{}, brief)
+	return styleOf(&a), f.firstLine(&a)
+}
+
+// Cause puts the explanation e of a broken file of this kind into words, such as "the CPUs of container worker in pod
+// prod/dpdk-7x changed from 8,10,12 to 8,10,13". pod gives the name of a pod by its UID, or "".
+func Cause(e kubelet.Explanation, kind kubelet.Kind, pod func(uid string) string) string {
+	return fileanswer.Cause(e, kind, pod)
+}
+
+// detail says how much an answer shows: verify is brief, and explain is detailed.
+type detail bool
+
+const brief, detailed detail = false, true
+
+// facts returns what package fileanswer needs to know about the file, except for the explanations.
+func (f File) facts() *fileanswer.File {
+	facts := &fileanswer.File{Name: f.Name, Verdict: f.Verdict, Driver: f.Driver, State: f.StateFile.summary(), IsLog: f.isOnlyALog()}
+	facts.FitsNode = f.OnNode != nil && f.OnNode.Outcome == assess.Good
+	if f.Failure != nil {
+		facts.ReadError, facts.ReadReason = f.Failure.Message, f.Failure.Reason
+	}
+	if f.Readable != nil {
+		facts.PartOf = f.Readable.Kind
+	}
+	return facts
+}
+
+// answer returns the answer for the file without its node.
+func (f File) answer(o Options, d detail) fileanswer.Answer {
+	facts := f.facts()
+	facts.Explanations = output.MaskExplanations(f.Explanations, o.ShowSecrets)
+	command := "sudo ckpt verify"
+	if d == detailed {
+		command = "sudo ckpt explain"
+	}
+	return facts.Answer(fileanswer.Question{
+		Strict:    o.Strict,
+		Detailed:  d == detailed,
+		Sudo:      cmp.Or(o.Asked.Sudo, command+o.rootFlag()),
+		RootFlag:  o.rootFlag(),
+		NodeFlags: o.rootFlag() + o.Asked.Flags,
+		Release:   o.Asked.Release,
+		PodName:   o.podName,
+	})
+}
+
+func (f File) firstLine(a *fileanswer.Answer) string { return DisplayName(f.Name) + a.Sentence }
+
+// styleOf returns the style of the answer's first line. A good outcome for a file that is not valid calls for caution.
+func styleOf(a *fileanswer.Answer) page.Style {
+	switch {
+	case a.Outcome == assess.Bad:
+		return page.Bad
+	case a.Valid:
+		return page.Good
+	}
+	return page.Caution
+}
+
+// answerRows returns the rows below a file's first line: its checksums, and then the same rows as for a node.
+func answerRows(a *fileanswer.Answer) (rows output.Rows) {
+	rows.Add("checksum", a.Checksums...)
+	rows.Add("warning", a.Warnings...)
+	return append(rows, toldOf(&a.Answer).Rows...)
+}
+
+// askedFileRows returns a row that confirms the checksums of the file that the user asked about, if it was checked as
+// part of this node. A wrong checksum gets no row, because the node's answer describes it.
+func (a *NodeAnswer) askedFileRows() (rows output.Rows) {
+	if a.result == nil || a.result.Options.File == "" {
+		return nil
+	}
+	name := a.result.Options.File
+	v := kubelet.Judge(a.result.Snapshot.Files[name], kubelet.Options{FileName: name, Releases: a.result.Releases})
+	rows.Add("file", fileanswer.MatchingChecksums(&v))
+	return rows
+}
+
+// writeVerdict writes the answer of ckpt verify for the file, or its node's answer if it was checked on a node.
+func (f File) writeVerdict(w io.Writer, o Options) error {
+	p := o.newPage()
+	if f.OnNode != nil {
+		f.writeNodeAnswer(p)
+	} else {
+		a := f.answer(o, brief)
+		p.Answer(styleOf(&a), f.firstLine(&a), answerRows(&a)...)
+	}
+	return writePage(w, p)
+}
