@@ -101,8 +101,8 @@ func TestPromptIsNoDamagedFile(t *testing.T) {
 	if err := os.WriteFile(file, []byte("[root@node-1 ~]# vela up\nError: no such file\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code, out, _ := run(0, nil, "explain", file); code != exitUndecided || strings.Contains(out, "cause") {
-		t.Errorf("exit code %d, want %d and no cause:\n%s", code, exitUndecided, out)
+	if code, out, _ := run(0, nil, "explain", file); code != exitUndecided || !strings.Contains(out, "cause  the file is text, but not JSON\n  next") {
+		t.Errorf("exit code %d, want %d and no diagnosis of damage:\n%s", code, exitUndecided, out)
 	}
 }
 

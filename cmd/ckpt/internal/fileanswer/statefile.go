@@ -100,7 +100,7 @@ func (b *builder) describeKubeletBug() {
 func (b *builder) describeCorrupt() {
 	if unknownField := b.finding(finding.Unverifiable); unknownField != nil && !b.causeIsCertain() {
 		b.say("cannot be verified: it has an unknown field, and known kubelets refuse its checksum")
-		b.addCause("the checksum may cover the field " + unknownField.Path + ", which no known kubelet writes")
+		b.addCause("the checksum may cover the unknown field " + unknownField.Path)
 		fix := b.fixOnNode(b.Release)
 		fix.Text = "if a newer or patched kubelet wrote the file, use that kubelet; otherwise, " + fix.Text
 		b.advise(fix)
