@@ -27,6 +27,7 @@ func (r *reader) readSpecs() {
 		}
 		r.Specs.ByUID[spec.UID] = &spec
 	}
+	r.nameStaticPods(usableSpecs(static.Specs), evidence)
 	if r.podList != nil {
 		r.facts.ListedPods = []inventory.Spec{}
 		for _, spec := range r.podList.specsOfNode(r.Name, evidence.Known) {
@@ -41,6 +42,34 @@ func (r *reader) readSpecs() {
 	r.Specs.AddListed(listed, evidence)
 	for _, spec := range listed {
 		r.Pods[spec.UID] = node.Pod{Namespace: spec.Namespace, Name: spec.Name}
+	}
+}
+
+// nameStaticPods gives names to static pods that only the state files know, as after a power cut that lost their log
+// directories. Such a pod gets the name of the only manifest that has all its containers and no running pod.
+func (r *reader) nameStaticPods(manifests []*inventory.Spec, evidence inventory.Evidence) {
+	if len(manifests) == 0 {
+		return
+	}
+	containers := map[string][]string{}
+	for _, file := range []string{startup.CPUManagerState, startup.MemoryManagerState, startup.DeviceCheckpoint} {
+		for entry := range holdings.Entries(r.Content(file)) {
+			if running.IsStaticUID(entry.Pod) && r.PodName(entry.Pod) == "" {
+				containers[entry.Pod] = append(containers[entry.Pod], entry.Container)
+			}
+		}
+	}
+	for uid, names := range containers {
+		var matches []node.Pod
+		for _, spec := range manifests {
+			lacksContainer := slices.ContainsFunc(names, func(name string) bool { return spec.Container(name) == nil })
+			if !lacksContainer && evidence.Cgroups[spec.UID] == nil {
+				matches = append(matches, node.Pod{Namespace: spec.Namespace, Name: spec.Name})
+			}
+		}
+		if len(matches) == 1 {
+			r.Pods[uid] = matches[0]
+		}
 	}
 }
 

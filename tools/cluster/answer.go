@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -180,13 +181,37 @@ func (a answer) promisesStart() bool {
 
 func (a answer) allClear() bool { return a.exit == 0 && len(a.Admission) == 0 }
 
-// isOneLine reports whether the answer is an all-clear with nothing more to read.
-func (a answer) isOneLine() bool { return a.exit == 0 && strings.Count(a.text, "\n") == 1 }
+// restartNote is what ckpt's notes on restarts have in common.
+const restartNote = "the kubelet restarts"
+
+// podInNote matches namespace/name, and captures the name.
+var podInNote = regexp.MustCompile(`[-a-z0-9]+/([-.a-z0-9]+)`)
+
+// isQuiet reports whether the answer has exit code 0, and no other rows than notes on pods that really restarted.
+func (a answer) isQuiet(restarted []string) bool {
+	if a.exit != 0 {
+		return false
+	}
+	rows := strings.Split(strings.TrimSpace(a.text), "\n")[1:]
+	for _, row := range rows {
+		named := podInNote.FindAllStringSubmatch(row, -1)
+		allRestarted := strings.Contains(row, "all containers") && len(restarted) > 0
+		if !strings.Contains(row, restartNote) || (named == nil && !allRestarted) {
+			return false
+		}
+		for _, match := range named {
+			if !slices.Contains(restarted, match[1]) {
+				return false
+			}
+		}
+	}
+	return true
+}
 
 // notedRestarts returns the restarted pods among some harms, if the answer says that containers restart. Only its text does.
 func (a answer) notedRestarts(harms []harm) (noted []threat) {
 	isNote := func(line string) bool {
-		return strings.Contains(line, "it restarts") && !strings.Contains(line, "static pods")
+		return strings.Contains(line, restartNote) && !strings.Contains(line, "static pods")
 	}
 	for _, h := range harms {
 		if h.Kind == podRestarted && slices.ContainsFunc(strings.Split(a.text, "\n"), isNote) {

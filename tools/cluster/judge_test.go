@@ -76,9 +76,9 @@ func TestNoteAnnouncesOnlyRestarts(t *testing.T) {
 		harm harmKind
 		want class
 	}{
-		{"it restarts all containers", podRestarted, right},
-		{"it restarts all containers", podStopped, falseAllClear},
-		{"static pods get a new UID, so it restarts b", podRestarted, falseAllClear},
+		{"the kubelet restarts all containers", podRestarted, right},
+		{"the kubelet restarts all containers", podStopped, falseAllClear},
+		{"the kubelet restarts static pods: ns/b", podRestarted, falseAllClear},
 	} {
 		a, r := answerOf(t, 0, starts), recording{Outcome: started(c.harm, "a")}
 		a.text = c.note
@@ -161,8 +161,28 @@ func TestHealthyChanges(t *testing.T) {
 	} {
 		all.add(io.Discard, &r, answers{alone: long, withPods: short})
 	}
-	if healthy := all.count(func(j judged) bool { return j.healthyChange }); healthy != 1 || all[0].oneLineAlone || !all[0].oneLineWithPods {
+	if healthy := all.count(func(j judged) bool { return j.healthyChange }); healthy != 1 || all[0].quietAlone || !all[0].quietWithPods {
 		t.Errorf("got %+v", all)
+	}
+}
+
+func TestQuietAnswers(t *testing.T) {
+	for _, c := range []struct {
+		note      string
+		restarted []string
+		want      bool
+	}{
+		{"the kubelet restarts static pods: ns/a and ns/b", []string{"a", "b"}, true},
+		{"the kubelet restarts static pods: ns/a and ns/b", []string{"a"}, false},
+		{"the kubelet restarts all containers", []string{"a"}, true},
+		{"the kubelet restarts all containers", nil, false},
+		{"the kubelet restarts containers with resizePolicy RestartContainer", []string{"a"}, false},
+		{"something else about ns/a", []string{"a"}, false},
+	} {
+		a := answer{text: "answer\n  note   " + c.note + "\n"}
+		if got := a.isQuiet(c.restarted); got != c.want {
+			t.Errorf("%q after the restart of %v: quiet is %t, want %t", c.note, c.restarted, got, c.want)
+		}
 	}
 }
 

@@ -57,7 +57,8 @@
 // It also checks a law: the answer without --pods is the answer with it, or less certain.
 // The exit code is 1 after a wrong answer, a broken law or an unsettled trial, and unless
 // over a third of the answers with --pods are right. Last, it counts the settings and upgrades
-// that hurt no pod, and how many of them got one line and exit code 0.
+// that at most restarted pods, and how many of them got a quiet answer: exit code 0, and no
+// other notes than those on pods that really restarted. The aim is 75 %, and 95 % with --pods.
 //
 // A recording has trial.json with the question, the steps and the outcome, pods.json, and
 // node.tar.gz from "ckpt collect"; fix-pods.json and fix.tar.gz are from just before a fix.

@@ -17,6 +17,8 @@ type outcome struct {
 	Started bool   `json:"started"`
 	Error   string `json:"error,omitempty"` // the last one that it logged before it ended
 	Harms   []harm `json:"harms,omitempty"`
+	// Replaced are the names of the static pods that restarted under a new UID, whether or not that harmed them.
+	Replaced []string `json:"replaced,omitempty"`
 }
 
 const (
@@ -79,7 +81,29 @@ func (b *bench) observe(t trialPlan, before view) (outcome, error) {
 	if b.serviceState() != service {
 		return outcome{Error: b.lastError()}, nil
 	}
-	return b.outcomeOf(lost, admitted), nil
+	o := b.outcomeOf(lost, admitted)
+	for _, name := range slices.Sorted(maps.Keys(before.pods)) {
+		if is, exists := admitted.pods[name]; exists && is.staticUID() != before.pods[name].staticUID() {
+			o.Replaced = append(o.Replaced, name)
+		}
+	}
+	return o, nil
+}
+
+// onlyRestarts reports whether pods lost nothing, although some may have restarted.
+func (o outcome) onlyRestarts() bool {
+	return !slices.ContainsFunc(o.Harms, func(h harm) bool { return h.Kind != podRestarted && h.Kind != podReplaced })
+}
+
+// restarted returns the names of the pods that got new containers.
+func (o outcome) restarted() []string {
+	names := slices.Clone(o.Replaced)
+	for _, h := range o.Harms {
+		if h.Kind == podRestarted || h.Kind == podReplaced {
+			names = append(names, h.Pod)
+		}
+	}
+	return names
 }
 
 // outcomeOf is the outcome of a kubelet that has started.

@@ -20,9 +20,9 @@ type judged struct {
 	question        question
 	alone, withPods verdict
 	breach          string
-	// A healthy change is an everyday one that was made as asked, and hurt no pod.
-	healthyChange                 bool
-	oneLineAlone, oneLineWithPods bool
+	// A healthy change is an everyday one that was made as asked, and at most restarted pods.
+	healthyChange             bool
+	quietAlone, quietWithPods bool
 }
 
 // add judges a trial and prints its line.
@@ -33,8 +33,9 @@ func (t *tally) add(w io.Writer, r *recording, said answers) {
 		j.breach = breachOfLaw(said.alone, said.withPods)
 	}
 	wentAhead := r.Unsettled == "" && r.Steps == nil && r.Outcome.Started
-	j.healthyChange = r.Question.isEverydayChange() && wentAhead && len(r.Outcome.Harms) == 0
-	j.oneLineAlone, j.oneLineWithPods = said.alone.isOneLine(), said.withPods.isOneLine()
+	j.healthyChange = r.Question.isEverydayChange() && wentAhead && r.Outcome.onlyRestarts()
+	restarted := r.Outcome.restarted()
+	j.quietAlone, j.quietWithPods = said.alone.isQuiet(restarted), said.withPods.isQuiet(restarted)
 	*t = append(*t, j)
 	fmt.Fprintf(w, "%-15s  %s  %s\n", j.alone.class, r.Name, r.Question)
 	if j.alone.why != "" {
@@ -43,7 +44,7 @@ func (t *tally) add(w io.Writer, r *recording, said answers) {
 	if r.Steps != nil {
 		fmt.Fprintf(w, "    advice: %s\n", describe(r.Steps))
 	}
-	if j.healthyChange && !j.oneLineAlone {
+	if j.healthyChange && !j.quietAlone {
 		fmt.Fprintf(w, "    a healthy change, but: %s\n", strings.Join(strings.Fields(said.alone.text), " "))
 	}
 	if j.withPods != j.alone {
@@ -67,10 +68,7 @@ func (t tally) count(is func(judged) bool) (n int) {
 func (t tally) print(w io.Writer) error {
 	t.printTable(w, "without --pods", func(j judged) class { return j.alone.class })
 	t.printTable(w, "with --pods", func(j judged) class { return j.withPods.class })
-	fmt.Fprintf(w, "\nof %d healthy changes, %d get one line and exit code 0 without --pods, and %d with it\n",
-		t.count(func(j judged) bool { return j.healthyChange }),
-		t.count(func(j judged) bool { return j.healthyChange && j.oneLineAlone }),
-		t.count(func(j judged) bool { return j.healthyChange && j.oneLineWithPods }))
+	t.printQuiet(w)
 	ofClass := func(c class) int { return t.count(func(j judged) bool { return j.withPods.class == c }) }
 	tested := len(t) - ofClass(unsettled) - ofClass(otherPlan)
 	wrong := t.count(func(j judged) bool { return j.alone.class.wrong() || j.withPods.class.wrong() })
@@ -85,6 +83,16 @@ func (t tally) print(w io.Writer) error {
 		return errors.New("even with --pods, at most a third of the answers were certain and right")
 	}
 	return nil
+}
+
+// printQuiet prints how many healthy changes got a quiet answer.
+func (t tally) printQuiet(w io.Writer) {
+	healthy := t.count(func(j judged) bool { return j.healthyChange })
+	alone := t.count(func(j judged) bool { return j.healthyChange && j.quietAlone })
+	withPods := t.count(func(j judged) bool { return j.healthyChange && j.quietWithPods })
+	percent := func(quiet int) int { return 100 * quiet / max(healthy, 1) }
+	fmt.Fprintf(w, "\nof %d healthy changes, %d (%d %%) get a quiet answer without --pods, and %d (%d %%) with it\n",
+		healthy, alone, percent(alone), withPods, percent(withPods))
 }
 
 func (t tally) printTable(w io.Writer, title string, classOf func(judged) class) {

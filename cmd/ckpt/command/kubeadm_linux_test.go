@@ -13,6 +13,12 @@ func TestKubeadmOverwritesConfig(t *testing.T) {
 	kubeadm := func(flags, dropIn string) func(*fakenode.Node) {
 		return func(n *fakenode.Node) { n.LaunchWithFlags("--v=2 "+flags, dropIn) }
 	}
+	onMinikube := func(n *fakenode.Node) {
+		const unit, binary = "usr/lib/systemd/system/kubelet.service", "var/lib/minikube/binaries/v1.37.2/kubelet"
+		n.LaunchWithFlags("--v=2", "")
+		n.Others[unit] = strings.Replace(n.Others[unit], "usr/bin/kubelet", binary, 1)
+		n.Others[binary] = "\x00v1.37.2\x00"
+	}
 	for _, test := range []struct {
 		fakenode.Situation
 		warns bool
@@ -22,6 +28,7 @@ func TestKubeadmOverwritesConfig(t *testing.T) {
 		{fakenode.Situation{Title: "edit of a drop-in", Make: kubeadm("", "podsPerCore: -1")}, false},
 		{fakenode.Situation{Title: "edit of a flag", Make: kubeadm("--pods-per-core=-1", "")}, false},
 		{fakenode.Situation{Title: "edit without kubeadm", Make: func(n *fakenode.Node) { *n = *launched(n.T, nil) }, Args: "--set cpuManagerPolicy=none"}, false},
+		{fakenode.Situation{Title: "edit on minikube", Make: onMinikube, Args: "--set cpuManagerPolicy=none"}, false},
 		{fakenode.Situation{Title: "another release", Make: kubeadm("", ""), Args: "--kubelet 1.36"}, true},
 		{fakenode.Situation{Title: "another release with policies in a drop-in", Make: kubeadm("", "cpuManagerPolicy: static\nmemoryManagerPolicy: Static"),
 			Args: "--kubelet 1.36"}, false},

@@ -261,3 +261,19 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 		k.devices[name] = append(k.devices[name], k.initial.devices[name]...)
 	}
 }
+
+// NeighbourWithOtherHash returns the release before or after this one whose containers it takes for changed, and
+// therefore restarts. It is "" if there is none.
+func NeighbourWithOtherHash(release string) string {
+	known := startup.Releases()
+	at := slices.Index(known, release)
+	if at < 0 {
+		return ""
+	}
+	for _, other := range known[max(at-1, 0):min(at+2, len(known))] {
+		if hashesImageOnly.Has(other) != hashesImageOnly.Has(release) {
+			return other
+		}
+	}
+	return ""
+}

@@ -3,11 +3,14 @@ package assess
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -15,17 +18,20 @@ import (
 // kubeadmNote warns that kubeadm upgrade overwrites the kubelet's configuration file, if the answer edits that file, or
 // is about another release and rests on a static policy in it. Otherwise it is "".
 func (an answerer) kubeadmNote(a *Answer) string {
-	const overwrites = "kubeadm upgrade overwrites " + node.ConfigFile + ": "
+	const overwrites = "kubeadm upgrade overwrites " + node.ConfigFile
 	n, c := an.Node, an.settings()
+	// minikube sets up its nodes with kubeadm, but its users never run kubeadm upgrade.
+	isMinikube := strings.HasPrefix(n.Kubelet.Binary, "/var/lib/minikube/")
 	editsFile := slices.ContainsFunc(a.Actions, func(do Action) bool { return do.File == node.ConfigFile })
 	isInFile := func(field string) bool { return n.Source.Place(field) == config.Place{File: node.ConfigFile} }
 	hasPolicy := (c.StaticCPU() && isInFile("cpuManagerPolicy")) || (c.StaticMemory() && isInFile("memoryManagerPolicy"))
 	switch {
-	case !n.UsesKubeadm():
+	case !n.UsesKubeadm(), isMinikube:
 	case editsFile:
-		return overwrites + "make the same change in a patch (kubeadm upgrade --patches) or, for all nodes, in the ConfigMap kubelet-config"
+		return overwrites + ", so also make the change in the ConfigMap kubelet-config (for all nodes), " +
+			"or in kubeletconfiguration.yaml in the directory that you give to kubeadm's --patches"
 	case hasPolicy && isOtherRelease(n, an.Start.Release):
-		return overwrites + "verify again before the kubelet restarts, unless a patch or the ConfigMap kubelet-config has your settings"
+		return overwrites + "; unless a patch or the ConfigMap kubelet-config has your settings, verify again before the kubelet restarts"
 	}
 	return ""
 }
@@ -64,18 +70,59 @@ func (an answerer) restartNotes() (notes []string) {
 			notes = append(notes, text+namedPods(an.Node, pods))
 		}
 	}
-	note("static pods get a new UID with each release or edit, so it restarts ", holdersOf(out.Replaced))
+	note("the kubelet restarts static pods after an edit or a change of its release: ", holdersOf(out.Replaced))
 	if an.Node.Specs.ManifestDir == inventory.DirRead {
-		note("it stops static pods without a valid manifest: ", podsLackingManifest(an.pods()))
+		note("the kubelet stops static pods that have no valid manifest: ", podsLackingManifest(an.pods()))
 	}
-	const unrecorded = startup.ActuatedPods + " does not list running containers, so it restarts those with resizePolicy RestartContainer"
+	const unrecorded = "the kubelet restarts containers with resizePolicy RestartContainer, because " + startup.ActuatedPods + " does not list them"
 	switch {
 	case out.Restarts.All:
-		notes = append(notes, "it restarts all containers, because 1.31 changed how kubelets compare them with their specs")
+		return append(notes, "the kubelet restarts all containers, because 1.31 changed how they are compared with their specs")
 	case out.Restarts.PolicyUnknown != nil:
 		notes = append(notes, unrecorded)
 	default:
 		note(unrecorded+": ", holdersOf(out.Restarts.Resized))
+	}
+	return addOnce(notes, an.newBinaryNote(out.Replaced))
+}
+
+// newBinaryNote names the restarts that may follow if the kubelet's binary was replaced since its last start. Nothing
+// on the node records the release of the old binary. The note leaves out the pods that restart in any case, and is ""
+// if there is nothing to say.
+func (an answerer) newBinaryNote(restarted []string) string {
+	n := an.Node
+	if !n.Since.Binary || !n.Running.HasRunningPods() {
+		return ""
+	}
+	const replaced = "the binary was replaced; if the old one was "
+	if other := admission.NeighbourWithOtherHash(an.Start.Release); other != "" {
+		return replaced + other + ", the kubelet restarts all containers"
+	}
+	var static []startup.Holder
+	for _, p := range an.pods().Pods {
+		runs := p.Observed != nil && !p.LacksManifest
+		if runs && running.IsStaticUID(p.UID) && !slices.Contains(restarted, p.UID) {
+			static = append(static, startup.Holder{Pod: p.UID})
+		}
+	}
+	if static == nil {
+		return ""
+	}
+	return replaced + "of another minor release, the kubelet restarts static pods: " + namedPods(n, static)
+}
+
+// notesOnEditedConfig name the signs of trouble in settings that ckpt does not check, if the configuration was edited
+// after the kubelet's last start. An edit alone gets no note.
+func (an answerer) notesOnEditedConfig() (notes []string) {
+	n := an.Node
+	if n.Since.Config == nil || an.File != "" || n.Only != "" {
+		return nil
+	}
+	if thresholds := config.RaisedDiskThresholds(an.settings()); thresholds != nil {
+		notes = append(notes, "ckpt does not check disk space; the kubelet evicts pods if less is free than "+words.And(thresholds...))
+	}
+	if n.RuntimeSocket != "" && n.Gaps.Has(gap.Runtime) {
+		notes = append(notes, "if you have edited containerRuntimeEndpoint, check it before the restart: ckpt could not ask the runtime")
 	}
 	return notes
 }

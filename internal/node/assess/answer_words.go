@@ -47,7 +47,7 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 		w = an.wordUnknown(a.Gap)
 		w.SentenceWithReasons = strings.TrimSuffix(sentence, ".") + ": " + a.Gap.Err.Error() + "."
 	default:
-		w = Wording{SentenceWithReasons: sentence, Notes: an.notesOnPlannedChange()}
+		w = Wording{SentenceWithReasons: sentence, Notes: append(an.notesOnPlannedChange(), an.notesOnEditedConfig()...)}
 	}
 	w.Sentence, w.SentenceAfterStart = sentence, an.sentence(a, ByRunningKubelet)
 	w.Notes = addOnce(w.Notes, an.restartNotes()...)

@@ -2,6 +2,7 @@ package assess
 
 import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -28,14 +29,23 @@ func (ch contradictionCheck) describe(p problem.Problem) Problem {
 	d := Problem{headline: p.File + " contradicts itself", cause: p.Text}
 	switch p.Code {
 	case finding.Interrupted.Code:
-		d.headline, d.cause = p.File+" is incomplete", "the kubelet was killed while it wrote the file"
-		if len(p.Pods) > 0 {
-			d.cause = "the kubelet was killed while it started or removed " + podsPhrase(ch.Node, p.Pods)
-		}
+		d.headline, d.cause = p.File+" is incomplete", interruptionCause(ch.Node, p)
 	case finding.SharedEmpty.Code:
 		d.cause = "no CPU is left in the shared pool"
 	case finding.Overlap.Code:
 		d.cause = "CPUs of " + podsPhrase(ch.Node, p.Pods) + " are in the shared pool as well"
 	}
 	return d
+}
+
+// interruptionCause returns the possible causes of a file that looks half written. Nothing records that a kubelet was
+// killed, and CPUs that have come back online are missing from the file in the same way.
+func interruptionCause(n *node.Snapshot, p problem.Problem) string {
+	switch {
+	case len(p.Pods) > 0:
+		return "the kubelet was probably killed while it started or removed " + podsPhrase(n, p.Pods)
+	case len(p.CPUs) > 0:
+		return "the file lacks " + cpusPhrase(p.CPUs) + "; possibly the machine has changed, or the kubelet was killed while it wrote the file"
+	}
+	return "the kubelet was probably killed while it wrote the file"
 }

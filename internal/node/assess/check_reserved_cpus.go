@@ -19,7 +19,7 @@ type reservedCPUConflictCheck struct{ baseCheck }
 func (ch reservedCPUConflictCheck) describe(p problem.Problem) Problem {
 	d := Problem{headline: reservedCPUsHeadline(ch.Node, p)}
 	if p.Better != "" && len(p.Pods) > 0 {
-		d.cause = "without reservedSystemCPUs the kubelet picks the CPUs itself, and it picked " + p.Better + " before"
+		d.cause = "without reservedSystemCPUs the kubelet picks the CPUs itself, and it probably picked " + p.Better + " before"
 		d.general = true
 	}
 	return d

@@ -130,6 +130,19 @@ func risingThresholds(before, after Effective) (all []Unchecked) {
 	return all
 }
 
+// RaisedDiskThresholds returns the hard eviction thresholds for disks that may be above their defaults, each as in
+// "evictionHard.nodefs.available (20%)".
+func RaisedDiskThresholds(e Effective) (raised []string) {
+	for signal, threshold := range sorted.All(e.EvictionHard) {
+		byDefault, hasDefault := defaultEviction[signal]
+		isForDisk := hasDefault && signal != "memory.available"
+		if isForDisk && !IsThresholdOff(threshold) && !isAtMost(threshold, byDefault) {
+			raised = append(raised, "evictionHard."+signal+" ("+threshold+")")
+		}
+	}
+	return raised
+}
+
 // IsThresholdOff reports whether the value of an eviction threshold disables it.
 func IsThresholdOff(threshold string) bool { return threshold == "0%" || threshold == "100%" }
 

@@ -2,17 +2,17 @@ package problem
 
 import "github.com/kubeckpt/ckpt/internal/node/startup"
 
-// isMemoryHalfWritten reports whether memory is booked without an entry, as a kubelet leaves it that is killed between two
-// writes of memory_manager_state.
+// isMemoryHalfWritten reports whether memory_manager_state counts memory as used that no entry has. A kubelet leaves
+// such a file if it is killed between two writes.
 func (f *finder) isMemoryHalfWritten() bool {
 	st := f.input.IntactMemoryState()
 	return st != nil && startup.IsMidUpdate(startup.MemoryManagerState, f.input.Files[startup.MemoryManagerState], nil) &&
 		f.input.PodsUnlistedInMemory(st) == nil
 }
 
-// areCPUsHalfWritten reports whether so many CPUs that are neither assigned nor shared are those of one container, as a
-// kubelet leaves them that is killed between two writes of cpu_manager_state. mayBeNew says that their numbers allow
-// them to be new instead.
+// areCPUsHalfWritten reports whether the count CPUs that cpu_manager_state neither assigns nor shares could be those of
+// one container. A kubelet leaves such a file if it is killed between two writes. That is no proof, because CPUs that
+// have come back online are missing too. mayBeNew says that their numbers allow them to be new CPUs.
 func (f *finder) areCPUsHalfWritten(count int, mayBeNew bool) bool {
 	st := f.input.IntactCPUState()
 	if st == nil || f.input.Settings().RefusesOwnFile() {

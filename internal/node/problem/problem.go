@@ -97,7 +97,7 @@ func Find(in startup.Input, result startup.Result) (all []Problem) {
 			p.Finding.Message += ": " + in.Machine.TopologyError
 		case p.Cause == HalfWritten:
 			p.Finding.Code = p.Code
-			p.Finding.Message = "the kubelet was killed between two writes of " + p.File + ": " + p.Finding.Message
+			p.Finding.Message = "the kubelet may have been killed between two writes of " + p.File + ": " + p.Finding.Message
 		}
 		all = append(all, p)
 	}

@@ -111,7 +111,7 @@ func TestKilledBetweenWrites(t *testing.T) {
 		answer := startOne(t, q)
 		report := reportOf(t, q)
 		file, _, _ := strings.Cut(node.Name, ",")
-		if len(report.Findings) != 1 || report.Findings[0].Code != "interrupted-change" || !strings.HasPrefix(report.Findings[0].Message, "the kubelet was killed between two writes of "+file) {
+		if len(report.Findings) != 1 || report.Findings[0].Code != "interrupted-change" || !strings.HasPrefix(report.Findings[0].Message, "the kubelet may have been killed between two writes of "+file) {
 			t.Errorf("%s: got %+v, want only interrupted-change, about %s", node.Name, report.Findings, file)
 		}
 		if p := problem.Find(q, answer); len(p) != 1 || p[0].File != file || p[0].Cause != problem.HalfWritten {

@@ -1,0 +1,70 @@
+package command
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+// A good answer after an edit or a new binary has a note only if something may happen to pods.
+func TestNotesAfterChange(t *testing.T) {
+	const configFile, binary = "var/lib/kubelet/config.yaml", "usr/bin/kubelet"
+	diskThreshold := func(value string) func(*fakenode.Node) {
+		return func(n *fakenode.Node) {
+			n.Config["evictionHard"] = map[string]string{"memory.available": "100Mi", "nodefs.available": value}
+		}
+	}
+	for _, test := range []struct {
+		title   string
+		change  func(*fakenode.Node)
+		touched string
+		note    string // "": there is none
+	}{
+		{"a default disk threshold", diskThreshold("10%"), configFile, ""},
+		{"a high disk threshold", diskThreshold("30%"), configFile, "evictionHard.nodefs.available (30%)"},
+		{"the same without an edit", diskThreshold("30%"), "etc/hostname", ""},
+		{"a new binary", func(*fakenode.Node) {}, binary, ""},
+		{"a new binary of 1.31", func(n *fakenode.Node) { n.Release = "1.31" }, binary, "if the old one was 1.30, the kubelet restarts all containers"},
+	} {
+		n := fakenode.New(t, runCkpt)
+		n.StartContainers()
+		test.change(n)
+		code, out, errs := runCkpt("verify", "--root", changeAfterStart(t, n, test.touched))
+		if code != exitGood || !strings.Contains(out, test.note) || strings.Contains(out, "\n  note ") != (test.note != "") {
+			t.Errorf("%s: exit code %d: %s%swant exit code 0 and the note %q", test.title, code, out, errs, test.note)
+		}
+	}
+}
+
+func TestNewBinaryNamesStaticPods(t *testing.T) {
+	n := pinnedControlPlane(t)
+	_, out, errs := runCkpt("verify", "--root", changeAfterStart(t, n, "usr/bin/kubelet"))
+	if want := "the kubelet restarts static pods: default/api-" + n.Name; !strings.Contains(out, want) {
+		t.Errorf("%s%swant %q", out, errs, want)
+	}
+}
+
+// changeAfterStart is editAfterStart for any file. A binary counts as new from when it was put in its place.
+func changeAfterStart(t *testing.T, n *fakenode.Node, file string) string {
+	dir := editAfterStart(t, n, file)
+	if file != "usr/bin/kubelet" {
+		return dir
+	}
+	setModTime(t, dir+"/var/lib/kubelet/config.yaml", time.Now().Add(-2*time.Hour))
+	setModTime(t, dir+"/var/lib/kubelet/device-plugins/kubelet.sock", time.Now().Add(-time.Hour))
+	return dir
+}
+
+// A power cut can lose the log directory that has the name of a pod.
+func TestStaticPodIsNamedByItsManifest(t *testing.T) {
+	n, dir := pinnedControlPlane(t), t.TempDir()
+	reboot(n)
+	delete(n.Pods, apiServerUID)
+	n.CPUs = [][]int{{0, 1}, {2, 3}}
+	n.Write(dir)
+	if _, out, errs := runCkpt("verify", "--root", dir); strings.Contains(out, apiServerUID) || !strings.Contains(out, "default/api-"+n.Name+" uses CPU 4") {
+		t.Errorf("want the name of the pod that has CPU 4, and not its UID:\n%s%s", out, errs)
+	}
+}
