@@ -65,6 +65,27 @@ func TestAnswerNamesItsBasis(t *testing.T) {
 	}
 }
 
+func TestFailureInLogQualifiesTheAnswer(t *testing.T) {
+	n, dir := newFakeNode(t), t.TempDir()
+	n.StartContainers()
+	n.Write(dir)
+	openKubeletSocket(t, dir)
+	for log, want := range map[string]string{
+		harmlessLine: " will start, and running pods keep",
+		emptyState:   " will start, judging by",
+		otherFailure: " will start, judging by",
+	} {
+		if err := os.WriteFile("kubelet.log", []byte(log), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		for _, form := range []string{"text", "json"} {
+			if _, out, errs := runCkpt("explain", dir+"/kubelet.log", "--root", dir, "-o", form); !strings.Contains(out, want) {
+				t.Errorf("after the log %q, want %q:\n%s%s", log, want, out, errs)
+			}
+		}
+	}
+}
+
 // openKubeletSocket listens at the socket of a kubelet that has started after all files of the node at dir were written. As
 // with a real kubelet, the socket's file stays when it is closed.
 func openKubeletSocket(t *testing.T, dir string) *net.UnixListener {

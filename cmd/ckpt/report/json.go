@@ -110,7 +110,7 @@ func verdictObjectOf(f File, o Options) fileObject {
 			obj.Log = logObjectOf(f.Log, o)
 		}
 		if f.LogNode != nil {
-			obj.LogNode = f.LogNode.object(o)
+			obj.LogNode = f.nodeOfLog().object(o)
 		}
 	}
 	return obj

@@ -371,25 +371,43 @@ func (f File) seenRow(m *logscan.Finding) page.Row {
 
 // writeNodeOfLog writes the node's answer, with who holds what if the log is about pods.
 func (f File) writeNodeOfLog(p *page.Page) {
-	node := f.LogNode
+	node := f.nodeOfLog()
 	p.Heading("On " + cmp.Or(node.Name, "the node") + ", now:")
 	if slices.ContainsFunc(f.Log.Findings, isAboutPods) {
 		node.write(p)
 	} else {
 		node.NodeAnswer.writeText(p)
 	}
-	if f.nodeLacksLoggedFailure() {
+	switch {
+	case f.nodeLacksLoggedFailure():
 		const note = "ckpt does not find the log's fault here: it has been mended, the log is from another node, or ckpt does not check that setting"
 		p.Rows(page.Row{Label: "note", Text: note})
+	case f.Log.Unknown != nil && node.result.Main.Basis != "":
+		p.Rows(page.Row{Label: "note", Text: "ckpt cannot check whether the error in the log will stop the kubelet again"})
 	}
 }
+
+// nodeOfLog returns the node's answer. If the log shows a failed start, a running kubelet is no proof that the next
+// start succeeds, so the answer rests on the simulation alone.
+func (f File) nodeOfLog() *Explained {
+	showsFailure := f.Log != nil && (f.Log.Unknown != nil || slices.ContainsFunc(f.Log.Findings, isUnresolvedStop))
+	if !showsFailure || f.LogNode.result == nil {
+		return f.LogNode
+	}
+	node := *f.LogNode
+	doubted := AnswerOf(node.result.BySimulationAlone())
+	node.result, node.Told = doubted.result, doubted.Told
+	return &node
+}
+
+func isUnresolvedStop(m *logscan.Finding) bool { return m.Effect == message.Stops && !m.Resolved }
 
 // nodeLacksLoggedFailure reports whether the log shows a failed start that ckpt cannot reproduce on the node: the
 // kubelet there starts, or fails for another cause. Only the newest unresolved failure counts. It is false if the
 // node's outcome is unknown.
 func (f File) nodeLacksLoggedFailure() bool {
 	result := f.LogNode.result
-	i := slices.IndexFunc(f.Log.Findings, func(m *logscan.Finding) bool { return m.Effect == message.Stops && !m.Resolved })
+	i := slices.IndexFunc(f.Log.Findings, isUnresolvedStop)
 	if i < 0 || result.Outcome == assess.Unknown {
 		return false
 	}

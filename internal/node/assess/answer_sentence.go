@@ -10,6 +10,35 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
+// FirstLine is the first line of an answer without its subject, in the forms that the output needs.
+type FirstLine struct {
+	// Sentence has at most one reason, as in " will not start: cpu_manager_state is corrupt."
+	Sentence string
+	// SentenceWithReasons also has the reasons that Sentence leaves to the causes. It is for output without rows.
+	SentenceWithReasons string
+	// SentenceAfterStart replaces Sentence once the kubelet has been seen to start.
+	SentenceAfterStart string
+}
+
+// fixedFirstLine returns a first line that is the same in all forms.
+func fixedFirstLine(sentence string) FirstLine {
+	return FirstLine{Sentence: sentence, SentenceWithReasons: sentence, SentenceAfterStart: sentence}
+}
+
+// firstLine returns the first line of the answer a.
+func (an answerer) firstLine(a *Answer) FirstLine {
+	line := FirstLine{Sentence: an.sentence(a, a.Basis), SentenceAfterStart: an.sentence(a, ByRunningKubelet)}
+	switch a.Outcome {
+	case Bad:
+		line.SentenceWithReasons = an.badSentence(a, a.Basis, joinHeadlines(mainReasons(a)))
+	case Unknown:
+		line.SentenceWithReasons = strings.TrimSuffix(line.Sentence, ".") + ": " + a.Gap.Err.Error() + "."
+	default:
+		line.SentenceWithReasons = line.Sentence
+	}
+	return line
+}
+
 // sentence returns the first line of the answer a without its subject, such as " will start.". The basis decides how
 // firmly it says that the kubelet starts.
 func (an answerer) sentence(a *Answer, basis Basis) string {
@@ -38,7 +67,7 @@ func (an answerer) goodSentence(basis Basis) string {
 		return an.starts(basis) + ". Nothing else was checked."
 	}
 	starts := " will start" + with
-	if basis == BySimulation {
+	if basis != ByRunningKubelet {
 		starts += ", judging by its state files and resource settings"
 	}
 	switch {
@@ -46,7 +75,7 @@ func (an answerer) goodSentence(basis Basis) string {
 		return " will start" + with + ", judging by its resource settings. It has no state files yet."
 	case !an.hasComparedAssignments():
 		return starts + "."
-	case basis == BySimulation:
+	case basis != ByRunningKubelet:
 		return starts + ". Running pods keep their CPUs, memory and devices."
 	}
 	return starts + ", and running pods keep their CPUs, memory and devices."
@@ -91,7 +120,7 @@ func (an answerer) badSentence(a *Answer, basis Basis, reason string) string {
 // starts returns " will start" for a first line that goes on to another matter. Such a line has no room to name its
 // basis, so it says " should start" if there is only the simulation to go by.
 func (an answerer) starts(basis Basis) string {
-	if basis == BySimulation && an.Node.Only == "" {
+	if basis != ByRunningKubelet && an.Node.Only == "" {
 		return " should start" + an.withSettings()
 	}
 	return " will " + an.startVerb() + an.withSettings()

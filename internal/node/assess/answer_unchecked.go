@@ -44,8 +44,7 @@ func (an answerer) qualifyByOutage(a *Answer) {
 		a.Notes = append(a.Notes, "to see why it has failed: "+readLog)
 		return
 	}
-	a.Sentence = " is not running: " + why + "."
-	a.SentenceWithReasons, a.SentenceAfterStart = a.Sentence, a.Sentence
+	a.FirstLine = fixedFirstLine(" is not running: " + why + ".")
 	a.Causes, a.Next = nil, readLog
 }
 

@@ -14,12 +14,7 @@ import (
 
 // Wording is an answer in English. It is for people, and may change.
 type Wording struct {
-	// Sentence is the first line of the answer without its subject: " will start." It has at most one reason.
-	Sentence string
-	// SentenceWithReasons also has the reasons that Sentence leaves to Causes. It is for output without rows.
-	SentenceWithReasons string
-	// SentenceAfterStart replaces Sentence once the kubelet has been seen to start.
-	SentenceAfterStart string
+	FirstLine
 	// Clauses name the problems, or what is unknown.
 	Clauses []string
 	// Fix has the instructions in order, and Costs what they take from running pods.
@@ -37,19 +32,15 @@ type answerer struct{ checker }
 // wordAnswer returns the English text of an answer, with notes on containers that could not be checked.
 func (an answerer) wordAnswer(a *Answer) Wording {
 	var w Wording
-	basis := an.basis()
-	sentence := an.sentence(a, basis)
 	switch a.Outcome {
 	case Bad:
 		w = wordBad(a)
-		w.SentenceWithReasons = an.badSentence(a, basis, joinHeadlines(mainReasons(a)))
 	case Unknown:
 		w = an.wordUnknown(a.Gap)
-		w.SentenceWithReasons = strings.TrimSuffix(sentence, ".") + ": " + a.Gap.Err.Error() + "."
 	default:
-		w = Wording{SentenceWithReasons: sentence, Notes: append(an.notesOnPlannedChange(), an.notesOnEditedConfig()...)}
+		w.Notes = append(an.notesOnPlannedChange(), an.notesOnEditedConfig()...)
 	}
-	w.Sentence, w.SentenceAfterStart = sentence, an.sentence(a, ByRunningKubelet)
+	w.FirstLine = an.firstLine(a)
 	w.Notes = addOnce(w.Notes, an.restartNotes()...)
 	if a.Outcome != Bad {
 		w.Notes = addOnce(w.Notes, an.evict.pinningNotes()...)
@@ -166,7 +157,6 @@ func (an answerer) notesOnPlannedChange() (notes []string) {
 func dependsOnRelease(worst *Answer) *Answer {
 	const why = "the answer depends on the kubelet's release, which is unknown"
 	example := fmt.Sprintf("%s (for %s, %s)", why, worst.Release, strings.Join(worst.Clauses, ", and "))
-	const sentence = " cannot be judged: " + why + "."
 	return &Answer{Outcome: Unknown, Gap: &gap.Gap{Part: gap.Release, Err: errors.New(why)},
-		Wording: Wording{Sentence: sentence, SentenceWithReasons: sentence, SentenceAfterStart: sentence, Clauses: []string{example}}}
+		Wording: Wording{FirstLine: fixedFirstLine(" cannot be judged: " + why + "."), Clauses: []string{example}}}
 }

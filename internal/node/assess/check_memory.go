@@ -34,7 +34,7 @@ func (ch changedMemoryCheck) describe(p problem.Problem) Problem {
 const slightChange = 256 << 20
 
 // describeChangedMemoryTotals says by how much the memory or hugepages of NUMA nodes have changed, with one phrase for
-// all nodes that changed alike. More than two phrases are replaced by a summary.
+// all nodes that changed alike. Two phrases follow a summary as causes, and more are left out.
 func describeChangedMemoryTotals(p problem.Problem) Problem {
 	var phrases []string
 	nodes := map[string][]string{} // by phrase
@@ -61,9 +61,12 @@ func describeChangedMemoryTotals(p problem.Problem) Problem {
 		phrases[i] = words.Plural(len(ids), "NUMA node ", "NUMA nodes ") + words.And(ids...) + words.Plural(len(ids), " has ", " have ") + phrase
 	}
 	d := Problem{headline: words.And(phrases...)}
+	if len(phrases) > 1 {
+		d.headline, d.details = "the memory of the NUMA nodes has changed", phrases
+	}
 	switch {
 	case len(phrases) > 2:
-		d.headline = "NUMA nodes have other memory than before"
+		d.details = nil
 	case slight:
 		d.cause, d.general = "a reboot can change memory slightly; the kubelet accepts no difference", true
 	case fewerHugepages && len(p.Pods) > 0:
