@@ -1,6 +1,7 @@
 package command
 
 import (
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -26,7 +27,6 @@ func TestNotesAfterChange(t *testing.T) {
 		{"a high disk threshold", diskThreshold("30%"), configFile, "evictionHard.nodefs.available (30%)"},
 		{"the same without an edit", diskThreshold("30%"), "etc/hostname", ""},
 		{"a new binary", func(*fakenode.Node) {}, binary, ""},
-		{"a new binary of 1.31", func(n *fakenode.Node) { n.Release = "1.31" }, binary, "if the old one was 1.30, the kubelet restarts all containers"},
 	} {
 		n := fakenode.New(t, runCkpt)
 		n.StartContainers()
@@ -38,11 +38,16 @@ func TestNotesAfterChange(t *testing.T) {
 	}
 }
 
-func TestNewBinaryNamesStaticPods(t *testing.T) {
-	n := pinnedControlPlane(t)
-	_, out, errs := runCkpt("verify", "--root", changeAfterStart(t, n, "usr/bin/kubelet"))
-	if want := "the kubelet restarts static pods: default/api-" + n.Name; !strings.Contains(out, want) {
-		t.Errorf("%s%swant %q", out, errs, want)
+func TestNewBinaryNamesRestarts(t *testing.T) {
+	for release, want := range map[string]string{
+		"1.31": "if the old one was 1.30, the kubelet restarts all containers",
+		"1.37": "the kubelet restarts static pods: default/api-",
+	} {
+		n := pinnedControlPlane(t)
+		n.Release = release
+		if _, out, errs := runCkpt("verify", "--root", changeAfterStart(t, n, "usr/bin/kubelet")); !strings.Contains(out, want) {
+			t.Errorf("%s%swant %q", out, errs, want)
+		}
 	}
 }
 
@@ -57,11 +62,12 @@ func changeAfterStart(t *testing.T, n *fakenode.Node, file string) string {
 	return dir
 }
 
-// A power cut can lose the log directory that has the name of a pod.
+// A power cut can lose the directories of a new pod, and with them its name.
 func TestStaticPodIsNamedByItsManifest(t *testing.T) {
 	n, dir := pinnedControlPlane(t), t.TempDir()
 	reboot(n)
 	delete(n.Pods, apiServerUID)
+	maps.DeleteFunc(n.Others, func(name, _ string) bool { return strings.Contains(name, apiServerUID) })
 	n.CPUs = [][]int{{0, 1}, {2, 3}}
 	n.Write(dir)
 	if _, out, errs := runCkpt("verify", "--root", dir); strings.Contains(out, apiServerUID) || !strings.Contains(out, "default/api-"+n.Name+" uses CPU 4") {
