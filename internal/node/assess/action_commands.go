@@ -90,7 +90,11 @@ func (cmd commands) askAgainWithPodList() Action {
 	if cmd.isCopy() {
 		ask = cmd.questionOnNodeWithPodList()
 	}
-	return Action{Kind: Manual, Text: ask, Run: strings.TrimPrefix(ask, onNode)}
+	a := Action{Kind: Manual, Text: ask, Run: strings.TrimPrefix(ask, onNode)}
+	if !cmd.Planned && !cmd.Node.Kubelet.Running && cmd.Node.Running.HasRunningPods() {
+		a.note = "a failing kubelet is restarted automatically; stop its service first, so that you see the new answer before it starts"
+	}
+	return a
 }
 
 func (cmd commands) questionOnNodeWithPodList() string {
