@@ -20,11 +20,11 @@ var (
 	neededControllersV2 = []string{"cpu", "cpuset", "hugetlb", "memory", "pids"}
 )
 
-// readReservedCgroups looks for faults of the reserved cgroups that the configuration names. It finds none in a copy
-// or from inside a container, where a cgroup may only seem to be missing.
+// readReservedCgroups looks for faults of the reserved cgroups that the configuration names. It finds none if it
+// sees no hierarchy of cgroups.
 func (r *reader) readReservedCgroups() (found node.ReservedCgroups) {
 	names := r.reservedCgroupNames()
-	if len(names) == 0 || !r.Live || r.Running == nil {
+	if len(names) == 0 {
 		return found
 	}
 	mayBeCreated := r.cgroupsOfNextStart()

@@ -113,6 +113,17 @@ func TestReservedCgroup(t *testing.T) {
 	}
 }
 
+func TestCopyMayLeaveOutAReservedCgroup(t *testing.T) {
+	root := fakenode.Situation{Make: func(n *fakenode.Node) {
+		n.StartContainers()
+		n.EnforceKubeReserved("/kube.slice")
+	}}.Tree(t, runCkpt)
+	if err := os.RemoveAll(filepath.Join(root, "proc/self")); err != nil {
+		t.Fatal(err)
+	}
+	wantVerify(t, root, exitUndecided, "kubeReservedCgroup")
+}
+
 func TestReservedCgroupOfVersion1(t *testing.T) {
 	root := fakenode.Situation{Make: func(n *fakenode.Node) {
 		n.MakeIdle()

@@ -1,12 +1,14 @@
 package assess
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -63,7 +65,26 @@ func (ch reservedCgroupCheck) possibleDrivers() []node.CgroupDriver {
 	return append([]node.CgroupDriver{configured}, node.CgroupDrivers...)
 }
 
+// seesAllCgroups reports whether a cgroup that ckpt does not find is really missing. A copy may leave it out, and a
+// container sees only its own cgroups.
+func (ch reservedCgroupCheck) seesAllCgroups() bool { return ch.Node.Live && ch.Node.Running != nil }
+
+// reservedCgroupGap returns a gap if an enforced cgroup seems unusable, but ckpt may see only a part of the cgroups.
+func (e evidence) reservedCgroupGap() *gap.Gap {
+	ch := reservedCgroupCheck{baseCheck{e.checker}}
+	unusable := ch.unusableCgroups()
+	if len(unusable) == 0 || ch.seesAllCgroups() || e.File != "" {
+		return nil
+	}
+	c := unusable[0]
+	err := fmt.Errorf("the kubelet needs the cgroup of %s, and as far as ckpt can see, %s", c.Field, c)
+	return &gap.Gap{Part: gap.Model, Err: err, Next: e.command.verifyOnNode()}
+}
+
 func (ch reservedCgroupCheck) find() (all []problem.Problem) {
+	if !ch.seesAllCgroups() {
+		return nil
+	}
 	for _, c := range ch.unusableCgroups() {
 		all = append(all, problem.Problem{Stops: true, Field: c.Field, Finding: finding.ReservedCgroup.At(c.Field, c.String())})
 	}

@@ -26,7 +26,7 @@ func (ch checker) evidence() evidence { return evidence{ch} }
 // none. Doubts about admission, eviction and disabled features count only if nothing else is missing, and no file is
 // known to lack assignments.
 func (e evidence) gap() *gap.Gap {
-	g := e.missingEvidence()
+	g := cmp.Or(e.missingEvidence(), e.reservedCgroupGap())
 	if g == nil && !slices.ContainsFunc(e.problems(), startsWithoutAssignments) {
 		return cmp.Or(e.admissionGap(), e.evictionGap(), disabledFeatureGap(e.Node, e.problems()))
 	}

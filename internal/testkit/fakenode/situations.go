@@ -279,10 +279,12 @@ var Situations = []Situation{
 	}, ""},
 	{"Hugepages taken back that pods have", func(n *Node) { n.Hugepages[0] = 128 }, ""},
 	{"Hugepages added", func(n *Node) { n.Hugepages[0] = 2048 }, ""},
-	{"Pods use more memory than is left to them", func(n *Node) {
+	{"What if pods were left less memory than they use?", func(n *Node) {
 		n.StartContainers()
-		n.UseMemory(127)
-	}, ""},
+		n.UseMemory(100)
+		n.TurnOffMemoryManager()
+		n.Files[MemoryFile] = n.Recorded("memory/1.37/created-at-start-None")
+	}, "--set evictionHard.memory.available=30Gi"},
 	{"A reserved cgroup that does not exist", func(n *Node) {
 		n.StartContainers()
 		n.EnforceKubeReserved("/kube")
