@@ -55,23 +55,23 @@ func readableBytes(bytes uint64) string { return admission.FormatBytes(inventory
 
 // comparesMemoryUse reports whether the memory that is in use now matters to the scenario. It does not after a
 // simulated drain, which frees an unknown amount.
-func (s *Scenario) comparesMemoryUse() bool {
-	isAboutWholeNode := s.File == "" && s.Node.Only == ""
-	return isAboutWholeNode && s.Start.Starts && !s.drained && s.Node.Machine.MemoryCapacity > 0
+func (ch checker) comparesMemoryUse() bool {
+	isAboutWholeNode := ch.File == "" && ch.Node.Only == ""
+	return isAboutWholeNode && ch.Start.Starts && !ch.drained && ch.Node.Machine.MemoryCapacity > 0
 }
 
 // memoryUsedByPods returns the working set of all pods; 0: unknown.
-func (s *Scenario) memoryUsedByPods() uint64 {
-	if !s.Node.Running.HasRunningPods() {
+func (ch checker) memoryUsedByPods() uint64 {
+	if !ch.Node.Running.HasRunningPods() {
 		return 0
 	}
-	return s.Node.Running.Room.UsedMemory
+	return ch.Node.Running.Room.UsedMemory
 }
 
 // memoryLeftToPods returns how much all pods together can use before the kubelet evicts one.
-func (s *Scenario) memoryLeftToPods() uint64 {
-	capacity := s.Node.Machine.MemoryCapacity
-	return capacity - min(evictionRuleOf(s.Node, s.settings()).heldBack(), capacity)
+func (ch checker) memoryLeftToPods() uint64 {
+	capacity := ch.Node.Machine.MemoryCapacity
+	return capacity - min(evictionRuleOf(ch.Node, ch.settings()).heldBack(), capacity)
 }
 
 // memoryUseCheck is for pods that use more memory than the reservations and the eviction threshold leave them.
@@ -143,21 +143,21 @@ func (e evidence) doubtAboutPodMemory(rule evictionRule) error {
 }
 
 // isInForce reports whether the running kubelet applies the rule already, so that a restart changes nothing.
-func (s *Scenario) isInForce(rule evictionRule) bool {
-	n := s.Node
+func (ch checker) isInForce(rule evictionRule) bool {
+	n := ch.Node
 	if !n.Kubelet.StartedAsConfigured || len(n.AskedGates) > 0 {
 		return false
 	}
-	own := config.Resolve(n.Configured, cmp.Or(n.Kubelet.Release, s.Start.Release), nil)
+	own := config.Resolve(n.Configured, cmp.Or(n.Kubelet.Release, ch.Start.Release), nil)
 	return rule == evictionRuleOf(n, own)
 }
 
 // previousEvictionRule returns the rule of the kubelet that has admitted the running pods.
-func (s *Scenario) previousEvictionRule() evictionRule {
-	if s.isReconfigured() {
-		if in, start := s.previousStart(); start != nil {
-			return evictionRuleOf(s.Node, in.SettingsIn(start.Release))
+func (ch checker) previousEvictionRule() evictionRule {
+	if ch.isReconfigured() {
+		if in, start := ch.previousStart(); start != nil {
+			return evictionRuleOf(ch.Node, in.SettingsIn(start.Release))
 		}
 	}
-	return evictionRuleOf(s.Node, s.settings())
+	return evictionRuleOf(ch.Node, ch.settings())
 }
