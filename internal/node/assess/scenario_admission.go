@@ -30,14 +30,14 @@ func (s *Scenario) simulateAdmission() *admission.Outcome {
 // doubtAboutRequests returns why the simulated kubelet k may lack room for requests that the node does not record, or
 // "". The running pods prove only that they fit the kubelet that has admitted them.
 func (s *Scenario) doubtAboutRequests(k *admission.Kubelet) string {
-	n := s.Node
-	reconfigured := s.isReconfigured()
-	differs := reconfigured || n.Since.Binary || len(n.AskedGates) > 0 || isOtherRelease(n, s.Start.Release)
-	if differs && k.MayGrantPendingResize() {
+	if k.MayGrantPendingResize() {
 		return "this kubelet ignores " + startup.AllocatedPods + ", so it may reject pods if a resize is pending"
 	}
-	if why := k.UnknownOfUnrecordedMemory(); why != "" || !reconfigured {
+	if why := k.UnknownOfUnrecordedMemory(); why != "" {
 		return why
+	}
+	if !s.isReconfigured() { // pods have as much room as before
+		return ""
 	}
 	previous, start := s.previousStart()
 	if start == nil {
@@ -47,9 +47,10 @@ func (s *Scenario) doubtAboutRequests(k *admission.Kubelet) string {
 }
 
 // isReconfigured reports whether the simulated kubelet may have another configuration than the one that has admitted
-// the running pods.
+// the running pods. Another release counts too, because it may have other defaults.
 func (s *Scenario) isReconfigured() bool {
-	return len(s.Settings) > 0 || s.isConfigOverwritten() || !reflect.DeepEqual(s.Node.Config, s.original().Node.Config)
+	edited := !reflect.DeepEqual(s.Node.Source, s.original().Node.Source) // a Config has a function, and so equals none
+	return len(s.Settings) > 0 || edited || isOtherRelease(s.Node, s.Start.Release) || s.isConfigOverwritten()
 }
 
 // isConfigOverwritten reports whether the node shows that its configuration has changed since the pods were admitted.
