@@ -18,6 +18,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
@@ -164,6 +165,6 @@ func (o *Options) kind() Kind {
 }
 
 func (o *Options) node() format.Node {
-	containers := format.Each(o.Containers, func(c ContainerRef) format.Container { return format.Container(c) })
+	containers := collections.MapValues(o.Containers, func(c ContainerRef) format.Container { return format.Container(c) })
 	return format.Node{File: o.FileName, RootDir: o.RootDir, Policy: o.Policy, Containers: containers}
 }

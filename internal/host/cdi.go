@@ -5,8 +5,8 @@ import (
 	"path"
 	"slices"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/input"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/text/yamldoc"
 )
@@ -47,7 +47,7 @@ func (r *reader) findCDIDevices(dirs, ids []string) dradriver.Evidence {
 		if device.Definition == dradriver.DefinitionUnknown {
 			continue
 		}
-		scan.found.CDI = format.Made(scan.found.CDI)
+		scan.found.CDI = collections.EmptyIfNil(scan.found.CDI)
 		scan.found.CDI[id] = device
 	}
 	return scan.found

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/input"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
@@ -159,7 +159,7 @@ func (r *reader) claimEvidence(ctx context.Context, cdiIDs map[string][]string) 
 		e.Sockets, e.Settling = r.driverSockets(ctx, drivers), r.claimsAreSettling(drivers, cdiDirs)
 	}
 	for _, driver := range r.unwatchedDrivers() {
-		e.Sockets = format.Made(e.Sockets)
+		e.Sockets = collections.EmptyIfNil(e.Sockets)
 		e.Sockets[driver] = dradriver.SocketUnwatched
 	}
 	return e

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/manifest"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
@@ -22,7 +23,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
-	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // Options says where a node is, and which parts of it the caller overrides. The zero value
@@ -226,7 +226,7 @@ func resolveReleases(releases []string, installed string) (found []string, err e
 				return nil, fmt.Errorf("the release of this node's kubelet is not known, so neither is the %s one", name)
 			}
 		}
-		found = sorted.AppendOnce(found, name)
+		found = collections.AppendUnique(found, name)
 	}
 	if found != nil {
 		err = nil

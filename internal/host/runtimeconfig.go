@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/collections"
 )
 
 // runtimeConfigDirs hold the configuration of containerd and CRI-O in the known distributions.
@@ -23,7 +23,7 @@ func (r *reader) configuredDirs(dirsIn func(toml []byte) []string, defaults ...s
 			}
 			text, _ := r.readFile(path.Join(dir, name))
 			for _, named := range dirsIn(text) {
-				dirs = sorted.AppendOnce(dirs, named)
+				dirs = collections.AppendUnique(dirs, named)
 			}
 		}
 	}

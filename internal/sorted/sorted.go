@@ -1,5 +1,4 @@
 // Package sorted puts the keys of maps and other lists in a fixed order, so that no answer depends on chance.
-// It also keeps lists free of duplicates.
 package sorted
 
 import (

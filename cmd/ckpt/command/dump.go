@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
@@ -134,5 +134,5 @@ func (o *dumpOptions) printTexts(w io.Writer, texts []kubelet.Text) error {
 }
 
 func formatIDs() []string {
-	return format.List(kubelet.Formats(), func(f kubelet.FormatInfo) string { return f.ID })
+	return collections.MapSlice(kubelet.Formats(), func(f kubelet.FormatInfo) string { return f.ID })
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/repair"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
@@ -221,7 +221,7 @@ func rerunArgs(cmd *cobra.Command, paths []string) string {
 			words = append(words, "--"+f.Name+"="+termtext.ShellWord(value))
 		}
 	})
-	words = append(words, format.List(paths, termtext.ShellPath)...)
+	words = append(words, collections.MapSlice(paths, termtext.ShellPath)...)
 	return strings.Join(words, " ")
 }
 

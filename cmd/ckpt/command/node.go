@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/repair"
@@ -17,7 +18,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
-	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -172,7 +172,7 @@ func parseSimulatedReleases(names []string, keywords ...string) (found []string,
 		if !known {
 			return nil, unknownValueError("--kubelet", name, startup.Releases())
 		}
-		found = sorted.AppendOnce(found, release)
+		found = collections.AppendUnique(found, release)
 	}
 	return found, nil
 }

@@ -10,11 +10,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // Descriptions of flags that several commands have.
@@ -71,7 +70,7 @@ func (q *fileFlags) kubeletOptions(r *input.Reader) (kubelet.Options, error) {
 		if err != nil {
 			return opts, err
 		}
-		opts.Releases = sorted.AppendOnce(opts.Releases, release)
+		opts.Releases = collections.AppendUnique(opts.Releases, release)
 	}
 	gates, err := parseGates(q.gates, checkFileGate)
 	if err != nil {
@@ -197,7 +196,7 @@ func parseGates(list []string, checkName func(name string) error) (gates map[str
 		if was, set := gates[name]; set && was != on {
 			return nil, fmt.Errorf("--gates: %s is both true and false", name)
 		}
-		gates = format.Made(gates)
+		gates = collections.EmptyIfNil(gates)
 		gates[name] = on
 	}
 	return gates, nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -74,7 +75,7 @@ func (s *fileSettings) add(name, value string) {
 	case isGate && checkFileGate(gate) == nil && notBool == nil:
 		s.gates = append(s.gates, gate+"="+value)
 	default:
-		s.needNode = sorted.AppendOnce(s.needNode, "--set "+name)
+		s.needNode = collections.AppendUnique(s.needNode, "--set "+name)
 	}
 }
 

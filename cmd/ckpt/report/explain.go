@@ -9,9 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -102,7 +102,7 @@ func (f File) intactEntries(o Options) string {
 	var pods []string
 	for _, path := range f.Explanations[0].Whole {
 		if uid := fileanswer.PodOf(path); uid != "" {
-			pods = sorted.AppendOnce(pods, o.podName(uid))
+			pods = collections.AppendUnique(pods, o.podName(uid))
 		}
 	}
 	if len(pods) == 0 {

@@ -7,7 +7,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
@@ -176,7 +176,7 @@ func addEntry(h *Holder, e holdings.Entry) {
 func pluginsOf(s *kubelet.DeviceState) (plugins []Plugin) {
 	held := map[string]map[string]bool{}
 	for e := range holdings.Entries(s) {
-		held[e.Resource] = format.Made(held[e.Resource])
+		held[e.Resource] = collections.EmptyIfNil(held[e.Resource])
 		for _, id := range e.Devices() {
 			held[e.Resource][id] = true
 		}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
@@ -86,7 +86,7 @@ func verdictObjectOf(f File, o Options) fileObject {
 		Findings: notNil(f.allFindings()), Written: notNil(v.Written), Damage: v.Damage, Failure: f.Failure,
 	}
 	for _, a := range v.Kubelets {
-		a.Gates, a.Lost = format.Made(a.Gates), notNil(a.Lost)
+		a.Gates, a.Lost = collections.EmptyIfNil(a.Gates), notNil(a.Lost)
 		obj.Kubelets = append(obj.Kubelets, a)
 	}
 	if f.StateFile != nil {

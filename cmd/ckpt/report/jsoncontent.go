@@ -2,8 +2,8 @@ package report
 
 import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/allocresp"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
@@ -48,12 +48,14 @@ type jsonAllocResp struct {
 // deviceContent converts a device checkpoint for JSON, and decodes each plugin's response (AllocResp). Unless o shows
 // secrets, the responses' variables and annotations are masked, and their raw bytes are left out.
 func deviceContent(s *kubelet.DeviceState, o Options) jsonDevices {
-	out := jsonDevices{make([]jsonDeviceEntry, 0, len(s.PodDeviceEntries)), format.Made(s.RegisteredDevices)}
+	out := jsonDevices{make([]jsonDeviceEntry, 0, len(s.PodDeviceEntries)), collections.EmptyIfNil(s.RegisteredDevices)}
 	mask := secret.DeviceWords(s).Mask
 	if o.ShowSecrets {
 		mask = func(value string) string { return value }
 	}
-	masked := func(m map[string]string) map[string]string { return format.Each(format.Made(m), mask) }
+	masked := func(m map[string]string) map[string]string {
+		return collections.MapValues(collections.EmptyIfNil(m), mask)
+	}
 	for _, e := range s.PodDeviceEntries {
 		j := jsonDeviceEntry{PodUID: e.PodUID, ContainerName: e.ContainerName, ResourceName: e.ResourceName, DeviceIDs: e.DeviceIDs}
 		if o.ShowSecrets {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
@@ -254,7 +254,7 @@ func (h Holdings) writeMemoryPools(p *page.Page, onlyNode int) {
 }
 
 // joinNumbers joins numbers as a sentence does: "0, 1 and 3".
-func joinNumbers(ids []int) string { return words.And(format.List(ids, strconv.Itoa)...) }
+func joinNumbers(ids []int) string { return words.And(collections.MapSlice(ids, strconv.Itoa)...) }
 
 // memoryTables yields the node's tables that have any memory, sorted by name, with ordinary memory before hugepages.
 func (n NUMANode) memoryTables(yield func(kubelet.ResourceName, *kubelet.MemoryTable) bool) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
@@ -33,7 +33,7 @@ type pluginDevice struct {
 func (h *Holdings) placeDevices(located holdings.DeviceNodes) {
 	h.devices, h.located = map[string]map[string]*pluginDevice{}, located
 	device := func(resource, id string) *pluginDevice {
-		h.devices[resource] = format.Made(h.devices[resource])
+		h.devices[resource] = collections.EmptyIfNil(h.devices[resource])
 		if h.devices[resource][id] == nil {
 			h.devices[resource][id] = &pluginDevice{nodes: slices.Clone(located[resource][id])}
 		}
@@ -43,9 +43,9 @@ func (h *Holdings) placeDevices(located holdings.DeviceNodes) {
 		for numa, ids := range e.DeviceIDs {
 			for _, id := range ids {
 				d := device(e.Resource, id)
-				d.pods = sorted.AppendOnce(d.pods, e.Pod)
+				d.pods = collections.AppendUnique(d.pods, e.Pod)
 				if numa >= 0 {
-					d.nodes = sorted.AppendOnce(d.nodes, int(numa))
+					d.nodes = collections.AppendUnique(d.nodes, int(numa))
 				}
 			}
 		}

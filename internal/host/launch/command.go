@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/shell"
 	"github.com/kubeckpt/ckpt/internal/host/systemd"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
 // command is a program with its arguments and environment.
@@ -199,7 +199,7 @@ func isWrappedCommand(c command) bool {
 
 // withAssignments returns a copy of env in which each word of the form NAME=VALUE has set its variable.
 func withAssignments(env map[string]word, words []word) map[string]word {
-	all := format.Made(maps.Clone(env))
+	all := collections.EmptyIfNil(maps.Clone(env))
 	for _, w := range words {
 		if name, value, ok := strings.Cut(w.Text, "="); ok {
 			all[name] = word{Text: value, File: w.File}

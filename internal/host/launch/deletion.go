@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/shell"
 	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // findDeletions adds to l.Deleted each state file that one of the commands deletes or may delete. The commands are
@@ -19,7 +19,7 @@ func (l *launch) findDeletions(commands []command) {
 	aboutState := mentionsState(commands, dir)
 	for _, c := range commands {
 		add := func(name string, when node.When, file string) {
-			l.Deleted = sorted.AppendOnce(l.Deleted, node.Deletion{Name: name, By: c.setting, File: file, When: when})
+			l.Deleted = collections.AppendUnique(l.Deleted, node.Deletion{Name: name, By: c.setting, File: file, When: when})
 		}
 		file := c.argv[0].File
 		var possible []string

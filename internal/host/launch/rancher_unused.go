@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -33,7 +34,7 @@ func (l *launch) noteUnusedArgs(file string, fields map[string]json.RawMessage, 
 	for _, w := range earlier {
 		replaced := node.UnusedArgs{File: w.File, Key: rancherFlagList, ReplacedBy: file}
 		if fields[rancherFlagList] != nil {
-			l.Unused = sorted.AppendOnce(l.Unused, replaced)
+			l.Unused = collections.AppendUnique(l.Unused, replaced)
 		}
 	}
 }

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/shell"
 	"github.com/kubeckpt/ckpt/internal/host/systemd"
 	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 const kubeletService = "kubelet.service"
@@ -87,7 +87,7 @@ func (l launch) systemdServices(units *systemd.Units, running []process, wanted 
 	}
 	for _, p := range running {
 		if p.service != "" {
-			names = sorted.AppendOnce(names, p.service)
+			names = collections.AppendUnique(names, p.service)
 		}
 	}
 	for _, name := range names {

@@ -1,7 +1,7 @@
 package manifest
 
 import (
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 )
 
@@ -22,7 +22,7 @@ type storedCDIDevice struct {
 func storeClaimEvidence(v dradriver.Evidence) storedClaimEvidence {
 	return storedClaimEvidence{
 		Sockets:         v.Sockets,
-		CDI:             format.Each(v.CDI, func(d dradriver.CDIDevice) storedCDIDevice { return storedCDIDevice(d) }),
+		CDI:             collections.MapValues(v.CDI, func(d dradriver.CDIDevice) storedCDIDevice { return storedCDIDevice(d) }),
 		InvalidCDIFiles: v.InvalidCDIFiles,
 		Unread:          v.Unread,
 		Settling:        v.Settling,
@@ -32,7 +32,7 @@ func storeClaimEvidence(v dradriver.Evidence) storedClaimEvidence {
 func loadClaimEvidence(s storedClaimEvidence) dradriver.Evidence {
 	return dradriver.Evidence{
 		Sockets:         s.Sockets,
-		CDI:             format.Each(s.CDI, func(d storedCDIDevice) dradriver.CDIDevice { return dradriver.CDIDevice(d) }),
+		CDI:             collections.MapValues(s.CDI, func(d storedCDIDevice) dradriver.CDIDevice { return dradriver.CDIDevice(d) }),
 		InvalidCDIFiles: s.InvalidCDIFiles,
 		Unread:          s.Unread,
 		Settling:        s.Settling,

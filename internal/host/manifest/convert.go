@@ -3,9 +3,9 @@ package manifest
 import (
 	"errors"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/launch"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
@@ -33,17 +33,17 @@ func storeFacts(v Facts) storedFacts {
 		KernelSys: v.KernelSys,
 		Booted:    v.Booted,
 		Pods:      storeObservation(v.Pods),
-		Drivers:   format.Each(v.Drivers, storeDriver),
-		Accepted:  format.Each(v.Accepted, storeHolders),
+		Drivers:   collections.MapValues(v.Drivers, storeDriver),
+		Accepted:  collections.MapValues(v.Accepted, storeHolders),
 
 		PluginSockets: v.PluginSockets,
 		Cgroups:       storeCgroups(v.Cgroups),
 		ClaimEvidence: storeClaimEvidence(v.ClaimEvidence),
-		StaticPods:    format.List(v.StaticPods.Specs, storeSpec),
+		StaticPods:    collections.MapSlice(v.StaticPods.Specs, storeSpec),
 		ManifestDir:   v.StaticPods.Dir,
 		ChangedConfig: v.Since.Config,
 		ChangedBinary: v.Since.Binary,
-		ListedPods:    format.List(v.ListedPods, storeSpec),
+		ListedPods:    collections.MapSlice(v.ListedPods, storeSpec),
 		DeviceNodes:   v.DeviceNodes,
 
 		StartedAsConfigured: v.StartedAsConfigured,
@@ -58,15 +58,15 @@ func loadFacts(s storedFacts) Facts {
 		KernelSys: s.KernelSys,
 		Booted:    s.Booted,
 		Pods:      loadObservation(s.Pods),
-		Drivers:   format.Each(s.Drivers, loadDriver),
-		Accepted:  format.Each(s.Accepted, loadHolders),
+		Drivers:   collections.MapValues(s.Drivers, loadDriver),
+		Accepted:  collections.MapValues(s.Accepted, loadHolders),
 
 		PluginSockets: s.PluginSockets,
 		Cgroups:       loadCgroups(s.Cgroups),
 		ClaimEvidence: loadClaimEvidence(s.ClaimEvidence),
-		StaticPods:    inventory.StaticPods{Specs: format.List(s.StaticPods, loadSpec), Dir: s.ManifestDir},
+		StaticPods:    inventory.StaticPods{Specs: collections.MapSlice(s.StaticPods, loadSpec), Dir: s.ManifestDir},
 		Since:         startup.Changes{Config: s.ChangedConfig, Binary: s.ChangedBinary},
-		ListedPods:    format.List(s.ListedPods, loadSpec),
+		ListedPods:    collections.MapSlice(s.ListedPods, loadSpec),
 		DeviceNodes:   s.DeviceNodes,
 
 		StartedAsConfigured: s.StartedAsConfigured,
@@ -75,12 +75,12 @@ func loadFacts(s storedFacts) Facts {
 
 func storeCgroups(v node.ReservedCgroups) storedCgroups {
 	store := func(f node.CgroupFault) storedCgroupFault { return storedCgroupFault(f) }
-	return storedCgroups{Driver: v.Driver, Faults: format.Each(v.Faults, store)}
+	return storedCgroups{Driver: v.Driver, Faults: collections.MapValues(v.Faults, store)}
 }
 
 func loadCgroups(s storedCgroups) node.ReservedCgroups {
 	load := func(f storedCgroupFault) node.CgroupFault { return node.CgroupFault(f) }
-	return node.ReservedCgroups{Driver: s.Driver, Faults: format.Each(s.Faults, load)}
+	return node.ReservedCgroups{Driver: s.Driver, Faults: collections.MapValues(s.Faults, load)}
 }
 
 func storeLaunch(v launch.Result) storedLaunch {
@@ -90,7 +90,7 @@ func storeLaunch(v launch.Result) storedLaunch {
 		Version:      v.Version,
 		Guessed:      v.Guessed,
 		Hostname:     v.Hostname,
-		Gaps:         format.List(v.Gaps, storeGap),
+		Gaps:         collections.MapSlice(v.Gaps, storeGap),
 	}
 }
 
@@ -101,7 +101,7 @@ func loadLaunch(s storedLaunch) launch.Result {
 		Version:  s.Version,
 		Guessed:  s.Guessed,
 		Hostname: s.Hostname,
-		Gaps:     format.List(s.Gaps, loadGap),
+		Gaps:     collections.MapSlice(s.Gaps, loadGap),
 	}
 }
 
@@ -112,16 +112,16 @@ func storeLayout(v node.Layout) storedLayout {
 		Service:       v.Service,
 		Mask:          v.Mask,
 		ManualStop:    v.ManualStop,
-		Args:          format.List(v.Args, func(a node.Arg) storedArg { return storedArg(a) }),
+		Args:          collections.MapSlice(v.Args, func(a node.Arg) storedArg { return storedArg(a) }),
 		Origin:        v.Origin,
 		FlagList:      v.FlagList,
-		Unused:        format.List(v.Unused, func(u node.UnusedArgs) storedUnusedArgs { return storedUnusedArgs(u) }),
+		Unused:        collections.MapSlice(v.Unused, func(u node.UnusedArgs) storedUnusedArgs { return storedUnusedArgs(u) }),
 		Omitted:       v.Omitted,
 		Vendor:        storedVendor(v.Vendor),
 		Process:       (*storedProcess)(v.Process),
 		RuntimeSocket: v.RuntimeSocket,
 		RuntimeDir:    v.RuntimeDir,
-		Deleted:       format.List(v.Deleted, func(d node.Deletion) storedDeletion { return storedDeletion(d) }),
+		Deleted:       collections.MapSlice(v.Deleted, func(d node.Deletion) storedDeletion { return storedDeletion(d) }),
 		Copied:        v.Copied,
 		GatedDropIns:  (*storedGatedDropIns)(v.GatedDropIns),
 		Generated:     v.Generated,
@@ -137,16 +137,16 @@ func loadLayout(s storedLayout) node.Layout {
 		Service:       s.Service,
 		Mask:          s.Mask,
 		ManualStop:    s.ManualStop,
-		Args:          format.List(s.Args, func(a storedArg) node.Arg { return node.Arg(a) }),
+		Args:          collections.MapSlice(s.Args, func(a storedArg) node.Arg { return node.Arg(a) }),
 		Origin:        s.Origin,
 		FlagList:      s.FlagList,
-		Unused:        format.List(s.Unused, func(u storedUnusedArgs) node.UnusedArgs { return node.UnusedArgs(u) }),
+		Unused:        collections.MapSlice(s.Unused, func(u storedUnusedArgs) node.UnusedArgs { return node.UnusedArgs(u) }),
 		Omitted:       s.Omitted,
 		Vendor:        config.Vendor(s.Vendor),
 		Process:       (*node.Process)(s.Process),
 		RuntimeSocket: s.RuntimeSocket,
 		RuntimeDir:    s.RuntimeDir,
-		Deleted:       format.List(s.Deleted, func(d storedDeletion) node.Deletion { return node.Deletion(d) }),
+		Deleted:       collections.MapSlice(s.Deleted, func(d storedDeletion) node.Deletion { return node.Deletion(d) }),
 		Copied:        s.Copied,
 		GatedDropIns:  (*node.GatedDropIns)(s.GatedDropIns),
 		Generated:     s.Generated,
@@ -167,8 +167,8 @@ func loadGap(s storedGap) gap.Gap {
 
 func storeObservation(v running.Observation) storedObservation {
 	return storedObservation{
-		Pods:           format.List(v.Pods, storePod),
-		Shared:         format.List(v.Shared, storePod),
+		Pods:           collections.MapSlice(v.Pods, storePod),
+		Shared:         collections.MapSlice(v.Shared, storePod),
 		NoCgroup:       v.NoCgroup,
 		HasToken:       v.HasToken,
 		RoomMilliCPU:   v.Room.MilliCPU,
@@ -187,8 +187,8 @@ func storeObservation(v running.Observation) storedObservation {
 
 func loadObservation(s storedObservation) running.Observation {
 	return running.Observation{
-		Pods:           format.List(s.Pods, loadPod),
-		Shared:         format.List(s.Shared, loadPod),
+		Pods:           collections.MapSlice(s.Pods, loadPod),
+		Shared:         collections.MapSlice(s.Shared, loadPod),
 		NoCgroup:       s.NoCgroup,
 		HasToken:       s.HasToken,
 		Room:           running.Room{MilliCPU: s.RoomMilliCPU, Memory: s.RoomMemory, UsedMemory: s.UsedMemory},
@@ -206,7 +206,7 @@ func loadObservation(s storedObservation) running.Observation {
 func storePod(v running.Pod) storedPod {
 	return storedPod{
 		UID:         v.UID,
-		Containers:  format.List(v.Containers, storeContainer),
+		Containers:  collections.MapSlice(v.Containers, storeContainer),
 		Stopped:     v.Stopped,
 		HugePages:   v.HugePages,
 		Unknown:     v.Unknown,
@@ -220,7 +220,7 @@ func storePod(v running.Pod) storedPod {
 func loadPod(s storedPod) running.Pod {
 	return running.Pod{
 		UID:         s.UID,
-		Containers:  format.List(s.Containers, loadContainer),
+		Containers:  collections.MapSlice(s.Containers, loadContainer),
 		Stopped:     s.Stopped,
 		HugePages:   s.HugePages,
 		Unknown:     s.Unknown,
@@ -274,7 +274,7 @@ func storeDriver(v dradriver.Checkpoint) storedDriver {
 		Driver:  v.Driver,
 		Version: v.Version,
 		Corrupt: v.Corrupt,
-		Claims:  format.List(v.Claims, func(c dradriver.Claim) storedClaim { return storedClaim(c) }),
+		Claims:  collections.MapSlice(v.Claims, func(c dradriver.Claim) storedClaim { return storedClaim(c) }),
 	}
 }
 
@@ -283,16 +283,16 @@ func loadDriver(s storedDriver) dradriver.Checkpoint {
 		Driver:  s.Driver,
 		Version: s.Version,
 		Corrupt: s.Corrupt,
-		Claims:  format.List(s.Claims, func(c storedClaim) dradriver.Claim { return dradriver.Claim(c) }),
+		Claims:  collections.MapSlice(s.Claims, func(c storedClaim) dradriver.Claim { return dradriver.Claim(c) }),
 	}
 }
 
 func storeHolders(v []startup.Holder) []storedHolder {
-	return format.List(v, func(h startup.Holder) storedHolder { return storedHolder(h) })
+	return collections.MapSlice(v, func(h startup.Holder) storedHolder { return storedHolder(h) })
 }
 
 func loadHolders(s []storedHolder) []startup.Holder {
-	return format.List(s, func(h storedHolder) startup.Holder { return startup.Holder(h) })
+	return collections.MapSlice(s, func(h storedHolder) startup.Holder { return startup.Holder(h) })
 }
 
 // convertPointer returns a pointer to the converted value; nil for nil.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 )
 
@@ -83,7 +83,7 @@ func storeSpec(v inventory.Spec) storedSpec {
 		Created:     v.Created,
 		Finished:    v.Finished,
 		Terminating: v.Terminating,
-		Containers:  format.List(v.Containers, storeContainerSpec),
+		Containers:  collections.MapSlice(v.Containers, storeContainerSpec),
 		Resources:   convertPointer(v.Resources, storeResources),
 		Overhead:    v.Overhead,
 	}
@@ -101,7 +101,7 @@ func loadSpec(s storedSpec) inventory.Spec {
 		Created:     s.Created,
 		Finished:    s.Finished,
 		Terminating: s.Terminating,
-		Containers:  format.List(s.Containers, loadContainerSpec),
+		Containers:  collections.MapSlice(s.Containers, loadContainerSpec),
 		Resources:   convertPointer(s.Resources, loadResources),
 		Overhead:    s.Overhead,
 	}

@@ -7,8 +7,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/unixgrpc"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
 // Socket is relative to the kubelet's directory.
@@ -52,7 +52,7 @@ func parseAllocatable(response unixgrpc.Message) (map[string]map[string][]int, e
 			if pairs > maxPairs {
 				return nil, errors.New("too many devices")
 			}
-			all[resource] = format.Made(all[resource])
+			all[resource] = collections.EmptyIfNil(all[resource])
 			all[resource][id.String()] = append(all[resource][id.String()], nodes...)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/input"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
 // readNames returns the names in a directory that keep accepts, at most limit of them, sorted.
@@ -53,7 +53,7 @@ func nextNames(d fs.ReadDirFile, n int) (names []string, err error) {
 		return f.Readdirnames(n)
 	}
 	entries, err := d.ReadDir(n)
-	return format.List(entries, fs.DirEntry.Name), err
+	return collections.MapSlice(entries, fs.DirEntry.Name), err
 }
 
 // TooManyError reports more CPUs, nodes or entries than Linux can have.

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/fastsum"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
@@ -114,7 +115,7 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 		maps.DeleteFunc(held.Pods, func(_ string, p Pod) bool { return p.object == nil })
 	}
 	held.Pods = mapPods(held.Pods, func(p Pod) (Pod, bool) {
-		known := Pod{ContainerResources: format.Made(p.ContainerResources)}
+		known := Pod{ContainerResources: collections.EmptyIfNil(p.ContainerResources)}
 		if k.Release >= 35 {
 			known.PodLevelResources = p.PodLevelResources
 		}
@@ -133,8 +134,8 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 
 // withoutNils returns pods without anything nil.
 func withoutNils[V any](pods map[string]map[string]V) map[string]map[string]V {
-	return format.Made(mapPods(pods, func(containers map[string]V) (map[string]V, bool) {
-		return format.Made(containers), containers == nil
+	return collections.EmptyIfNil(mapPods(pods, func(containers map[string]V) (map[string]V, bool) {
+		return collections.EmptyIfNil(containers), containers == nil
 	}))
 }
 
@@ -220,9 +221,9 @@ func (Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node) (
 	case len(s.Pods) > 0 && (to.Name == "v3" || to.Name == "v4"):
 		return &State{Pods: s.Pods}, nil
 	case from.Name == "v2" && (to.Name == "v3" || to.Name == "v4"):
-		return &State{Pods: format.Each(s.Containers, func(containers map[string]Requirements) Pod { return Pod{ContainerResources: containers} })}, nil
+		return &State{Pods: collections.MapValues(s.Containers, func(containers map[string]Requirements) Pod { return Pod{ContainerResources: containers} })}, nil
 	case len(s.Pods) > 0 && to.Name == "v2":
-		return &State{Containers: format.Each(s.Pods, func(p Pod) map[string]Requirements { return p.ContainerResources })}, nil
+		return &State{Containers: collections.MapValues(s.Pods, func(p Pod) map[string]Requirements { return p.ContainerResources })}, nil
 	case len(s.Lists)+len(s.Containers)+len(s.Pods) > 0:
 		return nil, fmt.Errorf("allocated/%s keeps other things of a container than allocated/%s", to.Name, from.Name)
 	}
@@ -235,15 +236,15 @@ func (Kind) Approximate(s *State, from, to *format.Version[State]) (_ *State, ga
 	case (from == versionV1) == (to == versionV1):
 		return nil, nil
 	case to == versionV1:
-		return &State{Lists: format.Each(s.ByPod(), func(p Pod) map[string]List {
-			return format.Each(p.ContainerResources, func(r Requirements) List { return r.Requests })
+		return &State{Lists: collections.MapValues(s.ByPod(), func(p Pod) map[string]List {
+			return collections.MapValues(p.ContainerResources, func(r Requirements) List { return r.Requests })
 		})}, nil
 	case len(s.Lists) > 0:
 		gaps = []format.Loss{{Path: "limits", Reason: "allocated/v1 holds the requests of containers but not their limits; " +
 			"a kubelet that reads allocated/" + to.Name + " takes both from the file"}}
 	}
 	if to == versionV2 {
-		return &State{Containers: format.Each(s.ByPod(), func(p Pod) map[string]Requirements { return p.ContainerResources })}, gaps
+		return &State{Containers: collections.MapValues(s.ByPod(), func(p Pod) map[string]Requirements { return p.ContainerResources })}, gaps
 	}
 	return &State{Pods: s.ByPod()}, gaps
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/kubepod"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
@@ -27,7 +27,7 @@ func podOf(object *kubepod.Object) Pod {
 		if dir.Text("Medium") != inMemory || limit.Sign() == 0 {
 			continue
 		}
-		p.EmptyDirVolumeLimits = format.Made(p.EmptyDirVolumeLimits)
+		p.EmptyDirVolumeLimits = collections.EmptyIfNil(p.EmptyDirVolumeLimits)
 		p.EmptyDirVolumeLimits[v.Text("Name")] = &limit
 	}
 	return p

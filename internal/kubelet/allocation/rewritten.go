@@ -3,7 +3,7 @@ package allocation
 import (
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
@@ -101,12 +101,12 @@ func respell(entries map[string]map[string]hashedList, spellings map[string][]qu
 	for i, text := range texts {
 		chosen[text] = spellings[text][choice[i]]
 	}
-	out := format.Made(convertLists[hashedList](entries, func(q quantity.Hashed) quantity.Hashed { return chosen[q.String()] }))
+	out := collections.EmptyIfNil(convertLists[hashedList](entries, func(q quantity.Hashed) quantity.Hashed { return chosen[q.String()] }))
 	for pod, containers := range out {
-		out[pod] = format.Made(containers)
+		out[pod] = collections.EmptyIfNil(containers)
 		for name, list := range containers {
 			if empties {
-				containers[name] = format.Made(list)
+				containers[name] = collections.EmptyIfNil(list)
 			}
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"maps"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/kubepod"
 	"github.com/kubeckpt/ckpt/internal/quantity"
@@ -49,18 +50,18 @@ func (s *State) layout() *layout {
 	case s.Containers != nil:
 		return &layout{AllocationEntries: s.Containers}
 	}
-	return &layout{Entries: format.Made(s.Pods)}
+	return &layout{Entries: collections.EmptyIfNil(s.Pods)}
 }
 
 // ByPod returns the resources of each pod by its UID. What 1.31 and before wrote
 // down were requests.
 func (s State) ByPod() map[string]Pod {
-	pods := format.Made(maps.Clone(s.Pods))
+	pods := collections.EmptyIfNil(maps.Clone(s.Pods))
 	for uid, containers := range s.Containers {
 		pods[uid] = Pod{ContainerResources: maps.Clone(containers)}
 	}
 	for uid, containers := range s.Lists {
-		pods[uid] = Pod{ContainerResources: format.Made(format.Each(containers, requestsOnly))}
+		pods[uid] = Pod{ContainerResources: collections.EmptyIfNil(collections.MapValues(containers, requestsOnly))}
 	}
 	return pods
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
@@ -34,19 +35,19 @@ var versionV1 = format.Plain(format.About{
 func (d *v1) Content() *State {
 	s := &State{Lists: convertLists[List](d.AllocationEntries, quantity.Hashed.Quantity)}
 	if len(d.ResizeStatusEntries) > 0 {
-		s.ResizeStatus = format.Each(d.ResizeStatusEntries, func(status resizeStatus) string { return string(status) })
+		s.ResizeStatus = collections.MapValues(d.ResizeStatusEntries, func(status resizeStatus) string { return string(status) })
 	}
 	return s
 }
 
 func (d *v1) Write(s *State) error {
 	var failed error
-	d.AllocationEntries = format.Made(convertLists[hashedList](s.Lists, func(q quantity.Quantity) quantity.Hashed {
+	d.AllocationEntries = collections.EmptyIfNil(convertLists[hashedList](s.Lists, func(q quantity.Quantity) quantity.Hashed {
 		h, err := quantity.ParseHashed(q.String())
 		failed = cmp.Or(failed, err)
 		return h
 	}))
-	d.ResizeStatusEntries = format.Made(format.Each(s.ResizeStatus, func(status string) resizeStatus { return resizeStatus(status) }))
+	d.ResizeStatusEntries = collections.EmptyIfNil(collections.MapValues(s.ResizeStatus, func(status string) resizeStatus { return resizeStatus(status) }))
 	return failed
 }
 
@@ -54,7 +55,7 @@ func (d *v1) Write(s *State) error {
 func convertLists[To ~map[quantity.Resource]B, From ~map[quantity.Resource]A, A, B any](
 	pods map[string]map[string]From, convert func(A) B,
 ) map[string]map[string]To {
-	return format.Each(pods, func(containers map[string]From) map[string]To {
-		return format.Each(containers, func(list From) To { return format.Each(list, convert) })
+	return collections.MapValues(pods, func(containers map[string]From) map[string]To {
+		return collections.MapValues(containers, func(list From) To { return collections.MapValues(list, convert) })
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/utils/cpuset"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/sorted"
@@ -176,7 +177,7 @@ func (c *checker) reportOverlaps(defaults cpuset.CPUSet) {
 // does not tell reserved CPUs, which strict-cpu-reservation keeps out of the
 // default set, or those that are offline, from CPUs whose entry is missing.
 func (c *checker) reportUnassigned(defaults cpuset.CPUSet) {
-	known := defaults.Union(format.List(c.held, func(h holder) cpuset.CPUSet { return h.set })...)
+	known := defaults.Union(collections.MapSlice(c.held, func(h holder) cpuset.CPUSet { return h.set })...)
 	var gaps []string
 	next := 0
 	for _, cpu := range known.List() {

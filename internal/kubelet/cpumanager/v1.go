@@ -2,6 +2,7 @@ package cpumanager
 
 import (
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
@@ -27,6 +28,6 @@ func (d *v1) Content() *State {
 }
 
 func (d *v1) Write(s *State) error {
-	d.PolicyName, d.DefaultCPUSet, d.Entries = s.PolicyName, s.DefaultCPUSet, format.Made(s.Containers)
+	d.PolicyName, d.DefaultCPUSet, d.Entries = s.PolicyName, s.DefaultCPUSet, collections.EmptyIfNil(s.Containers)
 	return nil
 }

@@ -2,6 +2,7 @@ package cpumanager
 
 import (
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
@@ -28,6 +29,6 @@ func (d *v2) Content() *State {
 }
 
 func (d *v2) Write(s *State) error {
-	d.PolicyName, d.DefaultCPUSet, d.Entries = s.PolicyName, s.DefaultCPUSet, format.Made(s.Entries)
+	d.PolicyName, d.DefaultCPUSet, d.Entries = s.PolicyName, s.DefaultCPUSet, collections.EmptyIfNil(s.Entries)
 	return nil
 }

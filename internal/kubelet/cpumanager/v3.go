@@ -9,6 +9,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
@@ -37,7 +38,7 @@ func (d *v3) Content() *State {
 }
 
 func (d *v3) Write(s *State) (err error) {
-	d.PolicyName, d.DefaultCPUSet, d.Entries = s.PolicyName, s.DefaultCPUSet, format.Made(s.Entries)
+	d.PolicyName, d.DefaultCPUSet, d.Entries = s.PolicyName, s.DefaultCPUSet, collections.EmptyIfNil(s.Entries)
 	d.PodEntries, err = podSetsOf(s.PodEntries)
 	return err
 }
@@ -80,7 +81,7 @@ func (p *podSet) decode(b []byte, unmarshal func([]byte, any) error) error {
 }
 
 func (pods podSets) lists() map[string]string {
-	return format.Each(pods, func(p podSet) string { return p.CPUSet.String() })
+	return collections.MapValues(pods, func(p podSet) string { return p.CPUSet.String() })
 }
 
 func podSetsOf(lists map[string]string) (podSets, error) {

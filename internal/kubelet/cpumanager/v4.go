@@ -2,6 +2,7 @@ package cpumanager
 
 import (
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
@@ -54,16 +55,16 @@ func (d *v4) Write(s *State) error {
 func (d *v4Data) content() *State {
 	return &State{
 		PolicyName: d.PolicyName, DefaultCPUSet: d.DefaultCPUSet, Entries: d.Entries, PodEntries: d.PodEntries.lists(),
-		Baselines: format.Each(d.Baselines, func(containers map[string]baseline) map[string]string {
-			return format.Each(containers, func(b baseline) string { return b.Baseline })
+		Baselines: collections.MapValues(d.Baselines, func(containers map[string]baseline) map[string]string {
+			return collections.MapValues(containers, func(b baseline) string { return b.Baseline })
 		}),
 	}
 }
 
 func (d *v4Data) write(s *State) (err error) {
 	d.PolicyName, d.DefaultCPUSet, d.Entries = s.PolicyName, s.DefaultCPUSet, s.Entries
-	d.Baselines = format.Each(s.Baselines, func(containers map[string]string) map[string]baseline {
-		return format.Each(containers, func(list string) baseline { return baseline{list} })
+	d.Baselines = collections.MapValues(s.Baselines, func(containers map[string]string) map[string]baseline {
+		return collections.MapValues(containers, func(list string) baseline { return baseline{list} })
 	})
 	d.PodEntries, err = podSetsOf(s.PodEntries)
 	return err

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/allocresp"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
@@ -144,7 +145,7 @@ func (Kind) Convert(s *State, _, to *format.Version[State], _ *format.Node) (*St
 		return s, nil
 	}
 	out := *s
-	out.PodDeviceEntries = format.List(s.PodDeviceEntries, func(e Entry) Entry {
+	out.PodDeviceEntries = collections.MapSlice(s.PodDeviceEntries, func(e Entry) Entry {
 		e.DeviceIDs = PerNUMA{0: e.IDs()}
 		return e
 	})

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
@@ -52,13 +53,13 @@ func (d *v1) OwnDump() (string, error) {
 }
 
 func (d *v1) Content() *State {
-	return &State{format.List(d.Data.PodDeviceEntries, func(e v1Entry) Entry {
+	return &State{collections.MapSlice(d.Data.PodDeviceEntries, func(e v1Entry) Entry {
 		return Entry{e.PodUID, e.ContainerName, e.ResourceName, PerNUMA{0: e.DeviceIDs}, e.AllocResp}
 	}), d.Data.RegisteredDevices}
 }
 
 func (d *v1) Write(s *State) error {
-	d.Data = v1Data{format.List(s.PodDeviceEntries, func(e Entry) v1Entry {
+	d.Data = v1Data{collections.MapSlice(s.PodDeviceEntries, func(e Entry) v1Entry {
 		return v1Entry{e.PodUID, e.ContainerName, e.ResourceName, e.IDs(), e.AllocResp}
 	}), s.RegisteredDevices}
 	return nil

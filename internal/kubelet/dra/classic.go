@@ -2,6 +2,7 @@ package dra
 
 import (
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
@@ -87,9 +88,9 @@ func (d *classicDoc[H]) Others(yield func(any, string) bool) {
 }
 
 func (d *classicDoc[H]) Content() *State {
-	return &State{Claims: format.List(d.Entries, func(c classicClaim[H]) ClassicClaim {
+	return &State{Claims: collections.MapSlice(d.Entries, func(c classicClaim[H]) ClassicClaim {
 		return ClassicClaim{c.DriverName, c.ClassName, string(c.ClaimUID), c.ClaimName, c.Namespace,
-			c.PodUIDs, format.List(c.ResourceHandles, H.plain), c.CDIDevices}
+			c.PodUIDs, collections.MapSlice(c.ResourceHandles, H.plain), c.CDIDevices}
 	})}
 }
 
@@ -97,7 +98,7 @@ func (d *classicDoc[H]) Write(s *State) error {
 	d.Entries = classicClaims[H]{}
 	for _, c := range s.Claims {
 		d.Entries = append(d.Entries, classicClaim[H]{c.DriverName, c.ClassName, uid(c.ClaimUID), c.ClaimName, c.Namespace,
-			c.PodUIDs, format.List(c.ResourceHandles, handleOf[H]), c.CDIDevices})
+			c.PodUIDs, collections.MapSlice(c.ResourceHandles, handleOf[H]), c.CDIDevices})
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package dra
 import (
 	"fmt"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
@@ -27,11 +28,11 @@ func (Kind) Approximate(s *State, from, to *format.Version[State]) (_ *State, ga
 	case (from.Name == versionV3.Name) == (to.Name == versionV3.Name):
 		return nil, nil
 	case from.Name == versionV3.Name:
-		return &State{Claims: format.List(s.ClaimInfoStateList, Claim.toClassic)}, nil
+		return &State{Claims: collections.MapSlice(s.ClaimInfoStateList, Claim.toClassic)}, nil
 	case len(s.Claims) > 0:
 		gaps = []format.Loss{{Path: "Devices", Reason: "dra/" + from.Name + " names the CDI devices of claims but not the pools, devices and requests behind them"}}
 	}
-	return &State{ClaimInfoStateList: format.List(s.Claims, ClassicClaim.toClaim)}, gaps
+	return &State{ClaimInfoStateList: collections.MapSlice(s.Claims, ClassicClaim.toClaim)}, gaps
 }
 
 func (c ClassicClaim) toClaim() Claim {
@@ -63,7 +64,7 @@ func (c Claim) toClassic() ClassicClaim {
 		}
 		for _, d := range c.DriverState[driver].Devices {
 			if len(d.CDIDeviceIDs) > 0 {
-				out.CDIDevices = format.Made(out.CDIDevices)
+				out.CDIDevices = collections.EmptyIfNil(out.CDIDevices)
 				out.CDIDevices[driver] = append(out.CDIDevices[driver], d.CDIDeviceIDs...)
 			}
 		}

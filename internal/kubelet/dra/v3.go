@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
@@ -117,11 +118,11 @@ func (d *v3[D]) Inner() (*string, any) { return &d.Data, &d.claims }
 func (d *v3[D]) Sure() bool { return d.Data != "" && d.Data != v3Empty }
 
 func (d *v3[D]) Content() *State {
-	return &State{ClaimInfoStateList: format.List(format.As[v3Data[driver137]](d.claims).ClaimInfoStateList, func(c v3Claim[driver137]) Claim {
-		return Claim{string(c.ClaimUID), c.ClaimName, c.Namespace, c.PodUIDs, format.Each(c.DriverState, func(d driver137) DriverState {
-			return DriverState{format.List(d.Devices, func(d device135) Device {
+	return &State{ClaimInfoStateList: collections.MapSlice(format.As[v3Data[driver137]](d.claims).ClaimInfoStateList, func(c v3Claim[driver137]) Claim {
+		return Claim{string(c.ClaimUID), c.ClaimName, c.Namespace, c.PodUIDs, collections.MapValues(c.DriverState, func(d driver137) DriverState {
+			return DriverState{collections.MapSlice(d.Devices, func(d device135) Device {
 				return Device{d.PoolName, d.DeviceName, (*string)(d.ShareID), d.RequestNames, d.CDIDeviceIDs}
-			}), format.List(d.SkipNodeOperations, func(op skip) string { return string(op) })}
+			}), collections.MapSlice(d.SkipNodeOperations, func(op skip) string { return string(op) })}
 		})}
 	})}
 }
@@ -129,11 +130,11 @@ func (d *v3[D]) Content() *State {
 func (d *v3[D]) Write(s *State) error {
 	d.claims = format.As[v3Data[D]](v3Data[driver137]{
 		typeMeta{"DRACheckpoint", "checkpoint.dra.kubelet.k8s.io/v1"},
-		format.List(s.ClaimInfoStateList, func(c Claim) v3Claim[driver137] {
-			return v3Claim[driver137]{uid(c.ClaimUID), c.ClaimName, c.Namespace, c.PodUIDs, format.Each(c.DriverState, func(s DriverState) driver137 {
-				return driver137{format.List(s.Devices, func(d Device) device135 {
+		collections.MapSlice(s.ClaimInfoStateList, func(c Claim) v3Claim[driver137] {
+			return v3Claim[driver137]{uid(c.ClaimUID), c.ClaimName, c.Namespace, c.PodUIDs, collections.MapValues(c.DriverState, func(s DriverState) driver137 {
+				return driver137{collections.MapSlice(s.Devices, func(d Device) device135 {
 					return device135{d.PoolName, d.DeviceName, (*uid)(d.ShareID), d.RequestNames, d.CDIDeviceIDs}
-				}), format.List(s.SkipNodeOperations, func(op string) skip { return skip(op) })}
+				}), collections.MapSlice(s.SkipNodeOperations, func(op string) skip { return skip(op) })}
 			})}
 		}),
 	})
@@ -158,10 +159,10 @@ func (s *State) isKnownTo(k release.Kubelet) bool {
 func (s *State) asKnownTo(k release.Kubelet) *State {
 	out := &State{s.Claims, slices.Clone(s.ClaimInfoStateList)}
 	for i, c := range out.ClaimInfoStateList {
-		out.ClaimInfoStateList[i].DriverState = format.Each(c.DriverState, func(d DriverState) DriverState {
+		out.ClaimInfoStateList[i].DriverState = collections.MapValues(c.DriverState, func(d DriverState) DriverState {
 			d.SkipNodeOperations = nil // since 1.37
 			if k.Release < 35 {
-				d.Devices = format.List(d.Devices, func(d Device) Device {
+				d.Devices = collections.MapSlice(d.Devices, func(d Device) Device {
 					d.ShareID = nil
 					return d
 				})

@@ -2,6 +2,7 @@ package memorymanager
 
 import (
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
@@ -30,6 +31,6 @@ func (d *v1) Content() *State {
 }
 
 func (d *v1) Write(s *State) error {
-	d.PolicyName, d.MachineState, d.Entries = s.PolicyName, format.Made(s.MachineState), format.Made(s.Entries)
+	d.PolicyName, d.MachineState, d.Entries = s.PolicyName, collections.EmptyIfNil(s.MachineState), collections.EmptyIfNil(s.Entries)
 	return nil
 }

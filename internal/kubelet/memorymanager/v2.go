@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
@@ -32,8 +33,8 @@ func (d *v2) Content() *State {
 }
 
 func (d *v2) Write(s *State) error {
-	d.PolicyName, d.MachineState, d.Entries = s.PolicyName, format.Made(s.MachineState), format.Made(s.Entries)
-	d.PodEntries = format.Made(s.PodEntries)
+	d.PolicyName, d.MachineState, d.Entries = s.PolicyName, collections.EmptyIfNil(s.MachineState), collections.EmptyIfNil(s.Entries)
+	d.PodEntries = collections.EmptyIfNil(s.PodEntries)
 	return nil
 }
 

@@ -2,6 +2,7 @@ package memorymanager
 
 import (
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
@@ -43,6 +44,6 @@ func (d *v3) Content() *State {
 }
 
 func (d *v3) Write(s *State) error {
-	d.whole = v3Data{s.PolicyName, format.Made(s.MachineState), s.Entries, s.PodEntries}
+	d.whole = v3Data{s.PolicyName, collections.EmptyIfNil(s.MachineState), s.Entries, s.PodEntries}
 	return d.v1.Write(s)
 }

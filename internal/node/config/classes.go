@@ -5,6 +5,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
@@ -71,7 +72,7 @@ func UncheckedChanges(settings []string, before, after Effective) (all []Uncheck
 		}
 		for _, u := range found {
 			if u.Class.Risk() != "" {
-				all = sorted.AppendOnce(all, u)
+				all = collections.AppendUnique(all, u)
 			}
 		}
 	}

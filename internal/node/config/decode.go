@@ -9,7 +9,7 @@ import (
 
 	kjson "sigs.k8s.io/json"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
@@ -27,7 +27,7 @@ func (l *loader) decode(doc []byte) error {
 
 // StrictError joins faults, such as unknown or duplicate fields, into Kubernetes' "strict decoding error".
 func StrictError(faults []error) error {
-	return errors.New("strict decoding error: " + strings.Join(format.List(faults, error.Error), ", "))
+	return errors.New("strict decoding error: " + strings.Join(collections.MapSlice(faults, error.Error), ", "))
 }
 
 // decodeLayers replaces the loader's configuration with the layers, each encoded as JSON and decoded over the one

@@ -11,7 +11,7 @@ import (
 
 	kjson "sigs.k8s.io/json"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
@@ -147,7 +147,7 @@ func mergePatch(doc, patch map[string]any) {
 			delete(doc, name)
 		case isObject:
 			old, _ := doc[name].(map[string]any)
-			old = format.Made(old)
+			old = collections.EmptyIfNil(old)
 			mergePatch(old, inner)
 			doc[name] = old
 		default:

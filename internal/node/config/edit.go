@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 )
 
 // Edit is a change that an operator makes in a file or on the command line.
@@ -52,7 +52,7 @@ func (s Source) withFiles(edit func(File) File) Source {
 	if s.Main != nil {
 		s.Main = new(edit(*s.Main))
 	}
-	s.DropIns = format.List(s.DropIns, edit)
+	s.DropIns = collections.MapSlice(s.DropIns, edit)
 	return s
 }
 

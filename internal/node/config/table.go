@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 )
 
 // row is a line of flags.txt, fields.txt or rejections.txt.
@@ -56,7 +56,7 @@ func (t table) in(releases ...string) table {
 }
 
 func (t table) names() []string {
-	return format.List(t, func(r row) string { return r.name })
+	return collections.MapSlice(t, func(r row) string { return r.name })
 }
 
 // tableRows yields the words of each line that is no comment.

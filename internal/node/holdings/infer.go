@@ -6,9 +6,9 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/running"
-	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // Inferred is the CPU and memory assignments as derived from the containers themselves, without the managers' state
@@ -109,7 +109,7 @@ func (s Setup) infer(o *Observed) *Inferred {
 // addAmbiguity records why both the CPUs and the memory of a container are unknown, unless that is recorded already. An
 // empty container stands for the whole pod.
 func (c *Inferred) addAmbiguity(pod, container, why string) {
-	c.Ambiguities = sorted.AppendOnce(c.Ambiguities, Ambiguity{Pod: pod, Container: container, Why: why})
+	c.Ambiguities = collections.AppendUnique(c.Ambiguities, Ambiguity{Pod: pod, Container: container, Why: why})
 }
 
 // InCPUState reports whether the CPU state has an entry for the container of an inferred assignment. If the container

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
@@ -82,7 +83,7 @@ func (f *finder) podsByResource(file string) map[string][]string {
 		for e := range holdings.Entries(st) {
 			for _, id := range e.Devices() {
 				key := e.Resource + " " + id
-				owners[key] = sorted.AppendOnce(owners[key], e.Pod)
+				owners[key] = collections.AppendUnique(owners[key], e.Pod)
 			}
 		}
 	}

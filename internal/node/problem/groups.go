@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
-	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // group is the steps of a simulated start that fail or warn for the same cause.
@@ -43,7 +43,7 @@ func groupByCause(result startup.Result) (all []*group) {
 		if i < 0 {
 			all = append(all, &group{cause, []startup.Step{st}})
 		} else {
-			all[i].steps = sorted.AppendOnce(all[i].steps, st)
+			all[i].steps = collections.AppendUnique(all[i].steps, st)
 		}
 	}
 	return all

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -98,7 +98,7 @@ func (p *planner) keepReadableEntries(st *kubelet.MemoryState, damaged []byte) (
 }
 
 func cloneEntries[V any](entries map[string]map[string]V) map[string]map[string]V {
-	return format.Each(format.Made(entries), maps.Clone)
+	return collections.MapValues(collections.EmptyIfNil(entries), maps.Clone)
 }
 
 // addCPUEntries proposes the state st with an entry for each waiting container for which assignWaiting has chosen CPUs.

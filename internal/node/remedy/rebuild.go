@@ -8,7 +8,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
@@ -129,7 +129,7 @@ func requiresRebuild(c holdings.Assignment, intact bool) bool {
 }
 
 func setEntry[V any](entries map[string]map[string]V, pod, container string, value V) {
-	entries[pod] = format.Made(entries[pod])
+	entries[pod] = collections.EmptyIfNil(entries[pod])
 	entries[pod][container] = value
 }
 

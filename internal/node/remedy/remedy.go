@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -85,7 +85,7 @@ func (c *Change) Basis() string { return c.joinSteps(func(s Step) string { retur
 
 // joinSteps joins one text of each step with semicolons.
 func (c *Change) joinSteps(textOf func(Step) string) string {
-	return strings.Join(format.List(c.Steps, textOf), "; ")
+	return strings.Join(collections.MapSlice(c.Steps, textOf), "; ")
 }
 
 // Step is one remedy applied to a file, such as undoing its damage or adapting it to the machine. A Change has one or

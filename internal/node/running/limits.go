@@ -10,7 +10,7 @@ import (
 
 	"k8s.io/utils/cpuset"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
@@ -204,7 +204,7 @@ func (r *reader) readHugePageLimits(dir string) (all map[string]uint64) {
 		if !ok {
 			return nil
 		}
-		all = format.Made(all)
+		all = collections.EmptyIfNil(all)
 		all[hugePagesResource(m[1])] = n
 	}
 	return all

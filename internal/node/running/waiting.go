@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 )
 
 // IsStaticUID reports whether a UID is the hash that a kubelet gives a static pod: 32 characters, without
@@ -20,7 +20,7 @@ func (r *reader) readTokenVolumes(uids []string) (hasToken map[string]bool) {
 		if err != nil {
 			continue
 		}
-		hasToken = format.Made(hasToken)
+		hasToken = collections.EmptyIfNil(hasToken)
 		hasToken[uid] = len(volumes) > 0
 	}
 	return hasToken

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
@@ -62,7 +62,7 @@ func (c *Cache) open(name string, blob []byte) *openedFile {
 			return f
 		}
 	}
-	c.files = format.Made(c.files)
+	c.files = collections.EmptyIfNil(c.files)
 	f := &openedFile{blob: blob, Opened: kubelet.Open(blob)}
 	c.files[name] = append(c.files[name], f)
 	return f

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
@@ -85,11 +86,11 @@ func addEntryToHolder(h Holder, e holdings.Entry, counted map[heldDevice]bool) H
 		h.CPUs = cpulist.New(slices.Concat(cpulist.Of(h.CPUs), cpulist.Of(e.CPUs))).String()
 	}
 	for _, b := range e.Memory {
-		h.Memory = format.Made(h.Memory)
+		h.Memory = collections.EmptyIfNil(h.Memory)
 		h.Memory[string(b.Type)] += b.Size
 	}
 	for _, ids := range e.DeviceIDs {
-		h.Devices = format.Made(h.Devices)
+		h.Devices = collections.EmptyIfNil(h.Devices)
 		for _, id := range ids {
 			if d := (heldDevice{e.Pod, e.Resource, id}); !counted[d] {
 				counted[d] = true

@@ -5,6 +5,7 @@ import (
 	"maps"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
@@ -92,7 +93,7 @@ func addAssignment(assignment *inventory.Assignment, e holdings.Entry) {
 		assignment.Memory = inventory.SizesOf(e.Memory)
 	}
 	if e.Resource != "" {
-		assignment.Devices, assignment.DeviceIDs = format.Made(assignment.Devices), format.Made(assignment.DeviceIDs)
+		assignment.Devices, assignment.DeviceIDs = collections.EmptyIfNil(assignment.Devices), collections.EmptyIfNil(assignment.DeviceIDs)
 		ids := e.Devices()
 		assignment.Devices[kubelet.ResourceName(e.Resource)] = int64(len(ids))
 		for _, id := range ids {

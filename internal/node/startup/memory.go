@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/message"
 	"github.com/kubeckpt/ckpt/internal/quantity"
@@ -106,7 +106,7 @@ func (s *start) convertReserved() (map[int]map[string]uint64, *Step) {
 					Error: message.ReservedMemoryInexact.With()}
 			}
 			node := int(r.NUMANode)
-			reserved[node] = format.Made(reserved[node])
+			reserved[node] = collections.EmptyIfNil(reserved[node])
 			reserved[node][name] = uint64(n)
 		}
 	}

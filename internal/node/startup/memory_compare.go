@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/message"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
@@ -233,7 +233,7 @@ func tableOf(nodes kubelet.NUMANodes, id int, memoryType kubelet.ResourceName) *
 
 // commaList formats values as "0, 1".
 func commaList[T any](values []T) string {
-	return strings.Join(format.List(values, func(v T) string { return fmt.Sprint(v) }), ", ")
+	return strings.Join(collections.MapSlice(values, func(v T) string { return fmt.Sprint(v) }), ", ")
 }
 
 // listKeys is commaList of the sorted keys of m.

@@ -10,7 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
@@ -41,7 +41,7 @@ func capacityOf(m *machine.Machine) amounts {
 // policy options, as cmd/kubelet/app/server.go does. For later stages it keeps the total reservation, and whether its
 // CPU and memory amounts are known.
 func (s *start) checkReservation() {
-	kube, system := maps.Clone(s.config.KubeReserved), format.Made(maps.Clone(s.config.SystemReserved))
+	kube, system := maps.Clone(s.config.KubeReserved), collections.EmptyIfNil(maps.Clone(s.config.SystemReserved))
 	setOK := true
 	if s.config.ReservedSystemCPUs != "" {
 		s.reserved, setOK = s.reservedSystemCPUs()
@@ -67,7 +67,7 @@ func (s *start) checkReservation() {
 	if s.ended || !s.cpuKnown || !s.memoryKnown {
 		return
 	}
-	s.result.Reservation = format.Each(s.reservation, quantity.Quantity.String)
+	s.result.Reservation = collections.MapValues(s.reservation, quantity.Quantity.String)
 }
 
 // maxListed is the largest range of reserved CPUs that a kubelet can surely expand without running out of memory.

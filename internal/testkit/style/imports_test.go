@@ -9,7 +9,7 @@ import (
 // groups are the parts of the module, the lowest first. A package may import those of its own
 // group and of the groups before it. It belongs to the longest directory that contains it.
 var groups = [][]string{
-	{"checksum", "filestore", "internal/quantity", "internal/recent", "internal/sorted", "internal/text"},
+	{"checksum", "filestore", "internal/collections", "internal/quantity", "internal/recent", "internal/sorted", "internal/text"},
 	{"internal/state", "migrate", "checkpoint"},
 	{"internal/kubelet", "checkpoint/kubelet"},
 	{"internal/node"},
@@ -20,7 +20,8 @@ var groups = [][]string{
 
 // Pure packages turn values into values. They import no package that touches the machine.
 var pure = []string{
-	"checksum", "migrate", "internal/quantity", "internal/recent", "internal/sorted", "internal/text", "internal/state", "internal/kubelet", "checkpoint/kubelet", "internal/node",
+	"checksum", "migrate", "internal/collections", "internal/quantity", "internal/recent", "internal/sorted", "internal/text",
+	"internal/state", "internal/kubelet", "checkpoint/kubelet", "internal/node",
 	"internal/host/launch", "internal/host/shell", "internal/host/sniff", "internal/host/systemd",
 	"cmd/ckpt/page", "cmd/ckpt/report", "cmd/ckpt/internal/output", "cmd/ckpt/internal/fileanswer",
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/words"
@@ -41,7 +42,7 @@ func ReadersOf(answers []kubelet.Answer) Readers {
 	fewestGates := map[string]int{} // with which a release accepts the file
 	for _, a := range answers {
 		if a.Read != "" {
-			r.decode = sorted.AppendOnce(r.decode, a.Release)
+			r.decode = collections.AppendUnique(r.decode, a.Release)
 		}
 		isDefault := a.Release != r.newest.Release
 		if isDefault {
@@ -83,7 +84,7 @@ func (r *Readers) canUse(a kubelet.Answer) bool {
 func (r *Readers) addIgnored(a kubelet.Answer) {
 	for _, path := range a.Lost {
 		name := ignoredPartName(path)
-		r.ignore[name] = sorted.AppendOnce(r.ignore[name], a.Release)
+		r.ignore[name] = collections.AppendUnique(r.ignore[name], a.Release)
 	}
 }
 
