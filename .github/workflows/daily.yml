@@ -1,0 +1,16 @@
+name: daily
+on:
+  schedule: [{cron: "17 2 * * *"}]
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  daily:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with: {go-version-file: tools/release/go.mod}
+      # The newest kubelet may need a newer Go than ckpt does.
+      - run: sudo env "PATH=$PATH" GOTOOLCHAIN=auto bash .ci/daily
