@@ -125,9 +125,9 @@ func convertTo(v *Verdict, id string, goal conversionGoal, o *Options) (c conver
 		return c, err
 	}
 	if id == "" {
-		return c, errors.New("want a release or a format")
+		return c, errors.New("a release or a format is required")
 	}
-	err = errors.New("no release writes it")
+	err = errors.New("no release writes this format")
 	for _, w := range slices.Backward(k.kubelets()) { // within a release, the default gates come last
 		otherRelease := goal.release != "" && goal.release != w.Release.String()
 		if writes, _, _ := k.example(w); writes != id || otherRelease {

@@ -106,7 +106,7 @@ func TestConvertRefuses(t *testing.T) {
 		{"an edit", strings.Replace(good, `"app":"2-3"`, `"app":"2-5"`, 1), "1.37", "the file is corrupt"},
 		{"torn", good[:100], "1.37", "the file is damaged"},
 		{"a field that no kubelet has", strings.Replace(good, `"entries"`, `"pools":{},"entries"`, 1), "1.37", "no known release"},
-		{"no release", good, "1.9", `kubelet "1.9" writes no file`},
+		{"no release", good, "1.9", `kubelet "1.9" is not known to write a file`},
 		{"containers that are not known", string(goldenByFile(t, "cpu/1.13/v1-static-6ctr.json").read(t)), "1.37", "not among the given running containers"},
 		{"pod-level CPUs", string(goldenByFile(t, "cpu/1.37/static-pod-level+PLRM.json").read(t)), "1.35", "kubelet 1.35 would lose podEntries"},
 	} {

@@ -150,7 +150,7 @@ func TestMigrateApproximates(t *testing.T) {
 		if err != nil || gaps != c.gap || !strings.Contains(fmt.Sprint(m.Losses), c.lost) || !strings.Contains(string(held), c.kept) {
 			t.Errorf("%s for %s: gaps %v, losses %v, holds %s, %v", c.file, c.release, m.Gaps, m.Losses, held, err)
 		}
-		if _, err := Convert(blob, c.release, nil, Options{}); err == nil || !strings.Contains(err.Error(), "keeps other things") {
+		if _, err := Convert(blob, c.release, nil, Options{}); err == nil || !strings.Contains(err.Error(), "record different facts") {
 			t.Errorf("Convert of %s for %s: %v", c.file, c.release, err)
 		}
 	}

@@ -135,10 +135,10 @@ func (v *Verdict) explainIntact() ([]Explanation, bool) {
 	if v.State != StateOther || len(v.Checksums) == 0 || !v.Checksums[0].OK {
 		return nil, v.State == StateOther && v.Kind == Unknown
 	}
-	x.Text = fmt.Sprintf("the file has the layout %s, which none of the kubelets asked for reads", v.Format)
+	x.Text = fmt.Sprintf("the file has the format %s, which none of the selected kubelets reads", v.Format)
 	if len(v.Written) > 0 {
-		x.Text += "; kubelet " + strings.Join(v.Written, ", ") + " writes it"
+		x.Text += "; kubelet " + strings.Join(v.Written, ", ") + " writes that format"
 	}
-	x.Evidence = []string{"its checksum is right"}
+	x.Evidence = []string{"the checksum matches"}
 	return []Explanation{x}, true
 }

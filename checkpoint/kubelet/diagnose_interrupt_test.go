@@ -17,7 +17,7 @@ func TestDiagnoseInterrupted(t *testing.T) {
 		blob := otherSum(t, g, 3141592653)
 		for _, left := range []int{0, 1, 10, 100, 1000} {
 			list := Diagnose(&countedContext{Context: t.Context(), left: left}, blob, DiagnoseOptions{Options: Options{Kind: g.Kind}})
-			if last := list[len(list)-1]; last.Kind != KindUnknown || !strings.Contains(last.Text, "stopped before its end") {
+			if last := list[len(list)-1]; last.Kind != KindUnknown || !strings.Contains(last.Text, "stopped early") {
 				t.Errorf("%s: asked %d times: %+v", name, left, last)
 			}
 		}
@@ -109,7 +109,7 @@ func TestStoppedIsNotCertain(t *testing.T) {
 			return
 		case ctx.after > 0 && e.Confidence == Certain:
 			t.Errorf("stopped, and certain: %+v", e)
-		case e.Kind == KindValue && e.Old == "2-3" && !strings.Contains(strings.Join(e.Evidence, ""), "stopped before its end"):
+		case e.Kind == KindValue && e.Old == "2-3" && !strings.Contains(strings.Join(e.Evidence, ""), "stopped early"):
 			t.Errorf("stopped, and not said: %+v", e)
 		}
 	}

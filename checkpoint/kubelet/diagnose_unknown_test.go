@@ -15,7 +15,7 @@ func TestDiagnoseWithoutChecksum(t *testing.T) {
 		t.Fatal(err)
 	}
 	found := kubelet.Diagnose(t.Context(), blob, kubelet.DiagnoseOptions{})
-	if len(found) != 1 || found[0].Kind != kubelet.KindValue || found[0].Confidence != kubelet.Possible || !strings.HasPrefix(found[0].Text, "no checksum is stored") {
+	if len(found) != 1 || found[0].Kind != kubelet.KindValue || found[0].Confidence != kubelet.Possible || !strings.HasPrefix(found[0].Text, "the file has no checksum") {
 		t.Errorf("found %+v", found)
 	}
 }

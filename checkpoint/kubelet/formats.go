@@ -83,7 +83,7 @@ type Text struct {
 // first text is the one that decides.
 func Texts(blob []byte, id string, o Options) ([]Text, error) {
 	if d := format.SyntaxDamage(blob); d != nil {
-		return nil, fmt.Errorf("not decodable (%s): %s", d.Reason, d.Error)
+		return nil, fmt.Errorf("the file cannot be decoded (%s): %s", d.Reason, d.Error)
 	}
 	if id != "" {
 		for _, f := range Formats() {

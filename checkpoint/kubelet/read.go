@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -95,7 +94,7 @@ func read[T any](k Kind, blob []byte) (*T, Reading, error) {
 	}
 	if i := v.indexOf(finding.Unverifiable); i >= 0 && v.State == StateCorrupt {
 		r.State = StateUnverifiable
-		why := fmt.Sprintf("its checksum cannot be verified, as it may cover the unknown field %.200q", v.Findings[i].Path)
+		why := fmt.Sprintf("its checksum cannot be verified, because it may cover the unknown field %.200q", v.Findings[i].Path)
 		return st, r, &ReadError{Kind: k, Format: r.Format, State: r.State, Problem: why}
 	}
 	e := &ReadError{Kind: k, Format: r.Format, State: v.State, Damage: v.Damage, Problem: firstProblem(&v)}
@@ -115,9 +114,7 @@ func firstProblem(v *Verdict) string {
 		case v.State == StateCorrupt && f.Code == finding.Mismatch.Code:
 			return f.Message
 		case f.Code == finding.WrongKind.Code:
-			// The caller has given bytes, and no name.
-			first, _, _ = strings.Cut(f.Message, " under the name of ")
-			return first
+			return f.Message
 		case first == "":
 			first = f.Message
 		}

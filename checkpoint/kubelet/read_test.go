@@ -103,7 +103,7 @@ func TestReadCorrupt(t *testing.T) {
 		t.Fatal(err)
 	}
 	st, r, err := ReadCPU(blob)
-	want := "cannot read the cpu/v2 file: the stored checksum is 1602937883, but the content gives 3130448951"
+	want := "cannot read the cpu/v2 file: the stored checksum is 1602937883, but the computed checksum is 3130448951"
 	if err == nil || err.Error() != want || st == nil || st.Entries["5d0c7e42-91ab-4c36-8f10-6b2e9a7d3c58"]["proxy"] != "4" || r.State != StateCorrupt {
 		t.Errorf("got %v\n%+v, %+v\nwant the corrupt content and %s", err, st, r, want)
 	}
@@ -172,7 +172,7 @@ func TestReadEmptyAndUnknown(t *testing.T) {
 	if err != nil || r.State != StateOK || len(r.Findings) != 1 || r.Findings[0].Code != "unknown-field" || r.Findings[0].Path != "later" {
 		t.Errorf("got %+v, %v; want state ok, and the unknown field as the only finding", r, err)
 	}
-	const want = "cannot read the memory file: this is a good cpu file"
+	const want = "cannot read the memory file: this is a valid cpu file, not the expected memory file"
 	st, r, err := ReadMemory([]byte(`{"policyName":"none","defaultCpuSet":"","checksum":1353318690}`))
 	if err == nil || err.Error() != want || st != nil || r.Format != "" {
 		t.Errorf("%+v, %+v, %v, want %q", st, r, err, want)

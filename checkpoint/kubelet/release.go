@@ -51,7 +51,7 @@ func CheckGates(version string, gates map[string]bool) error {
 		case !ok:
 			return fmt.Errorf("the gate %q is not known", name)
 		case known && gates[name] && m < gate.Known:
-			return fmt.Errorf("kubelet %s has no gate %s, which came with %s", r.Name, name, gate.Known)
+			return fmt.Errorf("kubelet %s has no gate %s, which was added in %s", r.Name, name, gate.Known)
 		}
 	}
 	return nil

@@ -55,7 +55,7 @@ func (k typed[S]) writer(version string, gates map[string]bool) (release.Kubelet
 	r := release.Configured(minor, k.Gates(), gates)
 	v := format.WrittenBy(k.Kind, r)
 	if !known || v == nil {
-		return r, nil, fmt.Errorf("kubelet %q writes no file of kind %q that is known", version, k.Name())
+		return r, nil, fmt.Errorf("kubelet %q is not known to write a file of kind %q", version, k.Name())
 	}
 	return r, v, nil
 }
@@ -65,7 +65,7 @@ func (k typed[S]) readBack(blob []byte, r release.Kubelet, o Options) (Answer, e
 	o.Kind, o.Releases, o.Gates = Kind(k.Name()), []string{r.Release.String()}, r.Changed()
 	read := Judge(blob, o)
 	if len(read.Kubelets) != 1 || read.Kubelets[0].Verdict == Refused {
-		return Answer{}, fmt.Errorf("kubelet %s would not read what it is made to write", r.Release)
+		return Answer{}, fmt.Errorf("kubelet %s would refuse the resulting file", r.Release)
 	}
 	return read.Kubelets[0], nil
 }

@@ -114,7 +114,7 @@ func TestLooseFileShowsDoubleAssignment(t *testing.T) {
 	if err := os.WriteFile(file, n.Files[fakenode.CPUFile], 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, out, errs := run(0, nil, "verify", file); !strings.Contains(out, "\n  warning  CPUs 5-6 are held by") {
+	if _, out, errs := run(0, nil, "verify", file); !strings.Contains(out, "\n  warning  CPUs 5-6 are assigned to both") {
 		t.Error(out, errs)
 	}
 }

@@ -225,7 +225,7 @@ func (Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node) (
 	case len(s.Pods) > 0 && to.Name == "v2":
 		return &State{Containers: collections.MapValues(s.Pods, func(p Pod) map[string]Requirements { return p.ContainerResources })}, nil
 	case len(s.Lists)+len(s.Containers)+len(s.Pods) > 0:
-		return nil, fmt.Errorf("allocated/%s keeps other things of a container than allocated/%s", to.Name, from.Name)
+		return nil, fmt.Errorf("allocated/%s and allocated/%s record different facts about a container", to.Name, from.Name)
 	}
 	return &State{}, nil
 }
@@ -240,7 +240,7 @@ func (Kind) Approximate(s *State, from, to *format.Version[State]) (_ *State, ga
 			return collections.MapValues(p.ContainerResources, func(r Requirements) List { return r.Requests })
 		})}, nil
 	case len(s.Lists) > 0:
-		gaps = []format.Loss{{Path: "limits", Reason: "allocated/v1 holds the requests of containers but not their limits; " +
+		gaps = []format.Loss{{Path: "limits", Reason: "allocated/v1 records the requests of containers but not their limits; " +
 			"a kubelet that reads allocated/" + to.Name + " takes both from the file"}}
 	}
 	if to == versionV2 {

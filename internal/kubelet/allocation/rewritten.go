@@ -87,11 +87,10 @@ func (d *v1) yieldRespelled(spellings map[string][]quantity.Hashed, nulls, quant
 func explainSpellings(texts []string, choice []int) string {
 	for i, c := range choice {
 		if c > 0 {
-			return "a pod spelled the quantity " + texts[i] + " in another way (" + spelledAs(texts[i], c) +
-				"), which was hashed as it was spelled but written as " + texts[i]
+			return "the checksum covers a quantity as a pod spelled it (" + spelledAs(texts[i], c) + "), but the file has it as " + texts[i]
 		}
 	}
-	return "an empty map was hashed as empty, but is read back as null"
+	return "the checksum covers an empty map, but the kubelet reads it back as null"
 }
 
 // respell returns the entries with each quantity in the chosen spelling; if

@@ -96,6 +96,7 @@ type checker struct {
 // holder is who holds a CPU set.
 type holder struct {
 	pod, path string
+	name      string // for messages: "container app of pod UID"
 	set       cpuset.CPUSet
 	overlap   finding.Row // if the default set has one of the CPUs, too
 }
@@ -107,16 +108,16 @@ func (c *checker) check(s *State) {
 	if s.PolicyName == "none" {
 		overlap = finding.CPUInDefaultHarmless // the policy that does not look
 	}
-	hold := func(pod, path, list string, overlap finding.Row) {
+	hold := func(pod, name, path, list string, overlap finding.Row) {
 		set, ok := c.parse(list, path)
 		if ok {
-			c.held = append(c.held, holder{pod, path, set, overlap})
+			c.held = append(c.held, holder{pod: pod, path: path, name: name, set: set, overlap: overlap})
 		}
 		c.whole = c.whole && ok
 	}
 	for _, pod := range sorted.Keys(s.Entries) {
 		for _, name := range sorted.Keys(s.Entries[pod]) {
-			hold(pod, format.Join(format.Join("entries", pod), name), s.Entries[pod][name], overlap)
+			hold(pod, "container "+name+" of pod "+pod, format.Join(format.Join("entries", pod), name), s.Entries[pod][name], overlap)
 		}
 	}
 	for _, pod := range sorted.Keys(s.Baselines) {
@@ -125,10 +126,10 @@ func (c *checker) check(s *State) {
 		}
 	}
 	for _, pod := range sorted.Keys(s.PodEntries) {
-		hold(pod, format.Join("podEntries", pod), s.PodEntries[pod], finding.CPUInDefaultHarmless) // no kubelet looks at these
+		hold(pod, "pod "+pod, format.Join("podEntries", pod), s.PodEntries[pod], finding.CPUInDefaultHarmless) // no kubelet looks at these
 	}
 	for _, id := range sorted.Keys(s.Containers) {
-		hold("container "+id, format.Join("entries", id), s.Containers[id], overlap)
+		hold("container "+id, "container "+id, format.Join("entries", id), s.Containers[id], overlap)
 	}
 	if ok && defaults.IsEmpty() && len(s.Entries)+len(s.Containers) > 0 && s.PolicyName == "static" {
 		c.report(finding.DefaultEmpty.At("defaultCpuSet"))
@@ -157,7 +158,7 @@ func (c *checker) reportOverlaps(defaults cpuset.CPUSet) {
 	owner := map[int]int{} // CPU → index of the first holder
 	for i, h := range c.held {
 		if both := h.set.Intersection(defaults); !both.IsEmpty() {
-			c.report(h.overlap.At(h.path, both))
+			c.report(h.overlap.At(h.path, words.CPUsAre(both.String())))
 		}
 		shared := map[int][]int{} // other holder → CPUs
 		for _, cpu := range h.set.UnsortedList() {
@@ -168,7 +169,8 @@ func (c *checker) reportOverlaps(defaults cpuset.CPUSet) {
 			}
 		}
 		for _, j := range sorted.Keys(shared) {
-			c.report(finding.CPUHeldTwice.At(h.path, cpuset.New(shared[j]...), c.held[j].path))
+			cpus := cpuset.New(shared[j]...).String()
+			c.report(finding.CPUHeldTwice.At(h.path, words.CPUsAre(cpus), c.held[j].name, h.name))
 		}
 	}
 }

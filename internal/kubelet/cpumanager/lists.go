@@ -21,11 +21,11 @@ const maxCPUs = 1 << 20
 // ParseList returns the CPUs of a list, in order.
 func ParseList(list string) ([]int, error) {
 	if countCPUs(list) > maxCPUs {
-		return nil, fmt.Errorf("the CPU set %.40q names more than %d CPUs", list, maxCPUs)
+		return nil, fmt.Errorf("the CPU set %.40q lists more than %d CPUs", list, maxCPUs)
 	}
 	set, err := cpuset.Parse(list)
 	if err != nil {
-		return nil, fmt.Errorf("the CPU set %.40q does not parse: %w", list, err)
+		return nil, fmt.Errorf("the CPU set %.40q is not valid: %w", list, err)
 	}
 	return set.List(), nil
 }
@@ -56,7 +56,7 @@ func (Kind) TooLarge(blob []byte) string {
 	if countCPUsInJSON(blob, true) <= maxCPUs {
 		return ""
 	}
-	return fmt.Sprintf("the CPU sets name more than %d CPUs in all", maxCPUs)
+	return fmt.Sprintf("the CPU sets list more than %d CPUs in total", maxCPUs)
 }
 
 // countCPUsInJSON returns the CPUs in the strings of a JSON text.

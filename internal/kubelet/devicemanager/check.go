@@ -50,7 +50,7 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 }
 
 func (e *Entry) holder() string {
-	return fmt.Sprintf("pod %s, container %s", e.PodUID, e.ContainerName)
+	return fmt.Sprintf("container %s of pod %s", e.ContainerName, e.PodUID)
 }
 
 // Without counts the devices of entries that were dropped, which stops no kubelet.

@@ -294,7 +294,7 @@ func (e *explainer) confirmMatches(s *search, v Version) bool {
 			if x.Confidence == Certain {
 				x.Confidence = Likely
 			}
-			x.Evidence = append(x.Evidence, "the search was stopped before its end: something else may fit as well")
+			x.Evidence = append(x.Evidence, "the search was stopped early, so another explanation may also fit")
 		}
 	}
 	return len(e.found) > 0

@@ -176,7 +176,7 @@ func (e *explainer) explainDifferences(was []byte, words string) Explanation {
 		x.pinpoint(was, e.blob, v)
 	case len(c.list) == 0:
 		x.Kind, x.Path, x.Offset = KindEncoding, v.Data, int64(first)
-		x.Text = "it was written anew in another order or with other spaces"
+		x.Text = "the JSON was rewritten with a different order or different white space"
 	default:
 		x.locate(e.blob, v, x.describe(c.entries()))
 	}
@@ -328,7 +328,7 @@ func (x *Explanation) pinpoint(was, now []byte, v Version) {
 	}
 	switch {
 	case bytes.IndexByte(now[from:end], 0) >= 0:
-		x.Kind, x.Path, x.Text = KindTruncated, v.Data, fmt.Sprintf("NUL bytes stand where something was written, from byte %d on", from)
+		x.Kind, x.Path, x.Text = KindTruncated, v.Data, fmt.Sprintf("NUL bytes replace a part of the content, starting at byte %d", from)
 	case secret:
 		x.Kind = KindByte
 	case x.Kind != "":
@@ -338,6 +338,6 @@ func (x *Explanation) pinpoint(was, now []byte, v Version) {
 		x.Kind, x.Old, x.New = KindByte, plain(was[from:to]), plain(now[from:end])
 	default:
 		x.Kind = KindHalves
-		x.Text = "one half of the file is broken; the other, whose checksum is right, says what it was"
+		x.Text = "one of the two copies of the state in the file is damaged, and can be restored from the other"
 	}
 }

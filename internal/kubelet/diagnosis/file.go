@@ -35,18 +35,18 @@ func (e *explainer) explainTrailingData([]Version) {
 	if len(e.blob) > paste.MaxSize && jsonfault.FirstObject(e.blob[n:]) > 0 {
 		return // perhaps a second file, which pasted has not looked for
 	}
-	if n == 0 || n == len(e.blob) || !e.propose(e.blob[:n:n], "a tail", "the checksum of the first "+strconv.Itoa(n)+" bytes is right") {
+	if n == 0 || n == len(e.blob) || !e.propose(e.blob[:n:n], "a tail", "the checksum of the first "+strconv.Itoa(n)+" bytes matches") {
 		return
 	}
 	x := &e.found[0]
 	x.Kind, x.Offset, x.Length = KindTrailing, int64(n), int64(len(e.blob)-n)
 	switch tail := bytes.Trim(e.blob[n:], "\x00"); {
 	case len(tail) == 0:
-		x.Text = fmt.Sprintf("the file is whole up to byte %d and then filled with %d NUL bytes: blocks of the disk that were never written, or a file that was not shortened", n, x.Length)
+		x.Text = fmt.Sprintf("the file is intact up to byte %d, and %d NUL bytes follow, possibly from disk blocks that were never written", n, x.Length)
 	case bytes.IndexByte(tail, '"') >= 0:
-		x.Text = fmt.Sprintf("a whole file of %d bytes was written over an older and longer one, whose last %d bytes are still there", n, x.Length)
+		x.Text = fmt.Sprintf("the file is intact up to byte %d, and %d more bytes follow, likely the end of an older, longer file", n, x.Length)
 	default:
-		x.Text = fmt.Sprintf("the file is whole up to byte %d; %d bytes were put behind it", n, x.Length)
+		x.Text = fmt.Sprintf("the file is intact up to byte %d, and %d more bytes follow", n, x.Length)
 	}
 }
 
@@ -130,7 +130,7 @@ func (e *explainer) explainChecksumDigit(versions []Version) {
 		from, to, end := differingRange(old, n.Value)
 		e.tried += 300
 		if to-from <= 1 && end-from <= 1 && e.propose(replaced(e.blob, n.From, n.To, old), "",
-			"the stored checksum is that of the content, but for one digit") {
+			"the stored and the computed checksum differ in only one digit") {
 			return
 		}
 	}
@@ -146,7 +146,7 @@ func (e *explainer) explainRespelling(versions []Version) {
 					continue
 				}
 				if text, err := json.Marshal(doc.Interface()); err == nil &&
-					e.propose(p.file(text), "", "written as a kubelet writes it, the document has the stored checksum") {
+					e.propose(p.file(text), "", "the checksum matches when the JSON is formatted as a kubelet writes it") {
 					return
 				}
 			}

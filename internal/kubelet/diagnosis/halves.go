@@ -95,7 +95,10 @@ func (e *explainer) explainByOtherHalf(versions []Version) {
 		if !ok {
 			continue
 		}
-		const byLegacy, byData = "the legacy half, whose checksum is right, still says so", "the data half, whose checksum is right, still says so"
+		const (
+			byLegacy = "the copy for older kubelets is intact and still has the original content"
+			byData   = "the copy for newer kubelets is intact and still has the original content"
+		)
 		data := h
 		for _, text := range []string{joinMembers(h.members, h.extras), h.members} {
 			data.data = "{" + text + "}"
@@ -103,7 +106,7 @@ func (e *explainer) explainByOtherHalf(versions []Version) {
 				return
 			}
 		}
-		if h.data == data.data && e.proposeResealed(h, 0, "the legacy half says the same as this half") {
+		if h.data == data.data && e.proposeResealed(h, 0, "both copies of the state have the same content") {
 			return
 		}
 		legacy := h
@@ -111,7 +114,7 @@ func (e *explainer) explainByOtherHalf(versions []Version) {
 		if h.isData && legacy.sum != "" && e.proposeIfAllSumsMatch(legacy.file(), byData) {
 			return
 		}
-		if h.isData && h.members == h.whole && e.proposeResealed(h, 1, "the data half, whose checksum is right, says the same as this half") {
+		if h.isData && h.members == h.whole && e.proposeResealed(h, 1, "the copy for newer kubelets is intact and has the same content") {
 			return
 		}
 	}
@@ -120,9 +123,9 @@ func (e *explainer) explainByOtherHalf(versions []Version) {
 // halvesDiffer reports halves that say different things: nothing tells which of them
 // was changed. Newer kubelets read the data half.
 func (e *explainer) halvesDiffer(versions []Version, all bool) {
-	because := "the checksum of the data half is right, that of the legacy half is not"
+	because := "only the copy for newer kubelets has a matching checksum"
 	if all {
-		because = "both checksums are right: somebody computed one anew"
+		because = "both checksums match, so one of them was likely recomputed after an edit"
 	}
 	for _, v := range versions {
 		h, ok := halvesOf(e.blob, v)

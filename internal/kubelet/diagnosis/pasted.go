@@ -15,11 +15,11 @@ func (e *explainer) explainPasted([]Version) {
 	x := Explanation{Kind: KindEncoding, Confidence: Certain, Offset: -1, Text: t.Cause()}
 	switch {
 	case t.Ambiguous():
-		x.Evidence = []string{"nothing shows which one is the node's current state"}
+		x.Evidence = []string{"ckpt cannot determine which of them is the node's current state"}
 		e.found = append(e.found, x)
-	case e.propose(t.Files[0], x.Text, "with that undone, the checksum is right"):
+	case e.propose(t.Files[0], x.Text, "the checksum matches once that is undone"):
 	case t.Evident() && !e.stopped():
-		x.Evidence = []string{"undoing that alone does not give a good file"}
+		x.Evidence = []string{"the file is still not valid once that is undone"}
 		e.found = append(e.found, x)
 	default:
 		return

@@ -16,6 +16,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 	"github.com/kubeckpt/ckpt/internal/text/oldjson"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // explainUnknown says what can be said of a file that nothing explains.
@@ -42,7 +43,7 @@ func (e *explainer) explainUnknown(versions []Version) {
 		}
 	}
 	if e.stopped() {
-		x.Text += "; the search was stopped before its end"
+		x.Text += "; the search was stopped early"
 	}
 	e.found = append(e.found, x)
 }
@@ -51,7 +52,7 @@ func (e *explainer) explainUnknown(versions []Version) {
 func (e *explainer) noChecksum(v Version) {
 	sum := strconv.FormatUint(v.Sums[0].Computed, 10)
 	x := Explanation{Kind: KindValue, Path: v.Fields[0], Old: sum, Confidence: Possible, Tried: e.tried, Offset: -1,
-		Text: "no checksum is stored that could say what the content was; that of the content as it is would be " + sum}
+		Text: "the file has no checksum, so its content cannot be verified; the computed checksum is " + sum}
 	top := e.tree(v.Type).Top()
 	if n := top.Part(v.Fields[0]); n != nil {
 		x.New, x.Offset, x.Length = n.Value, int64(n.From), int64(n.To-n.From)
@@ -77,13 +78,13 @@ func (e *explainer) entryMissing(v Version) {
 	}
 	if c := s.cpuSets(); c.pool >= 0 && c.once.BitLen() > 0 {
 		if left := c.leftOver(); !isEmpty(left) {
-			add("CPUs " + formatCPUs(left) + " are unassigned")
+			add(words.CPUsAre(formatCPUs(left)) + " unassigned")
 		}
 	}
 	tables, blocks := memoryIn(s.doc.Tree)
 	left := leftOver(tables, blocks)
 	for _, key := range slices.SortedFunc(maps.Keys(left), func(a, b pool) int { return strings.Compare(a.node+a.resource, b.node+b.resource) }) {
-		add(fmt.Sprintf("NUMA node %s has %d bytes of %s more reserved than all containers hold", key.node, left[key], key.resource))
+		add(fmt.Sprintf("NUMA node %s reserves %d bytes of %s that are assigned to no container", key.node, left[key], key.resource))
 	}
 }
 
@@ -113,13 +114,13 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 	case fault.Reason == jsonfault.NUL:
 		n := bytes.IndexByte(e.blob, 0)
 		x.Offset, x.Length = int64(n), int64(len(e.blob)-n)
-		x.Text = fmt.Sprintf("from byte %d on the file holds NUL bytes; %s still complete before that", n, entries)
+		x.Text = fmt.Sprintf("the file contains NUL bytes, starting at byte %d; %s still complete before that", n, entries)
 	case fault.Reason != jsonfault.Truncated && t.End < len(e.blob):
 		x.Kind, x.Confidence = KindByte, Possible
 		x.Text = fmt.Sprintf("the file cannot be read from byte %d on; %s complete before that", t.End, entries)
 	case fileEnd.Match(e.blob):
 		x.Kind, x.Confidence, x.Offset, x.Length = KindByte, Possible, int64(len(e.blob)), 0
-		x.Text = fmt.Sprintf("brackets or quotation marks are missing or too many: up to the end, at byte %d, not all of them are closed; %s complete", t.End, entries)
+		x.Text = fmt.Sprintf("a bracket or quotation mark is still open where the file ends, at byte %d; %s complete", t.End, entries)
 	}
 	// The legacy half of a file that breaks off in its data half is a file by itself.
 	const most = 16 // members that a kubelet's file may have
@@ -128,7 +129,7 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 		was := append(bytes.Clone(e.blob[:n.To]), '}')
 		if decides, _ := e.core.Good(was); decides && n.To > 0 {
 			x.Was = was
-			x.Evidence = append(x.Evidence, fmt.Sprintf("the first %d bytes and a closing bracket make a whole file with a matching checksum", n.To))
+			x.Evidence = append(x.Evidence, fmt.Sprintf("the first %d bytes and a closing bracket form a complete file with a matching checksum", n.To))
 			break
 		}
 	}

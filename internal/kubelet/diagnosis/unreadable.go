@@ -94,7 +94,7 @@ func (e *explainer) searchWithPlaceholder(blob []byte, n *node, isName bool) {
 	}
 	e.tried = s.tried
 	for _, changes := range append(s.found, s.odd...) {
-		if was := s.undo(v, changes); was != nil && e.propose(was, "", "no kubelet can read it as it is") {
+		if was := s.undo(v, changes); was != nil && e.propose(was, "", "no kubelet can decode the current value") {
 			return
 		}
 	}

@@ -11,7 +11,7 @@ func (x *Explanation) sentence() string {
 	switch x.Kind {
 	case KindValue:
 		if strings.HasSuffix(strings.ToLower(x.Path), "checksum") {
-			return fmt.Sprintf("the stored checksum itself was changed from %s to %s; the content is as it was", x.Old, x.New)
+			return fmt.Sprintf("the stored checksum itself was changed from %s to %s; the content is unchanged", x.Old, x.New)
 		}
 		if x.Old == "" {
 			return fmt.Sprintf("%s was empty and is now %s", x.Path, displayValue(x.New))
@@ -26,26 +26,26 @@ func (x *Explanation) sentence() string {
 		case strings.HasSuffix(x.Path, "AllocResp"), strings.HasSuffix(x.Path, "podList"):
 			return fmt.Sprintf("one byte of %s was changed", x.Path)
 		case x.Old == "":
-			return displayValue(x.New) + " was put in" + where
+			return displayValue(x.New) + " was inserted" + where
 		case x.New == "":
-			return displayValue(x.Old) + " was lost" + where
+			return displayValue(x.Old) + " was removed" + where
 		}
-		return displayValue(x.New) + " stands in place of " + displayValue(x.Old) + where
+		return displayValue(x.Old) + " was replaced by " + displayValue(x.New) + where
 	case KindKey:
 		up := strings.TrimSuffix(strings.TrimSuffix(x.Path, fmt.Sprintf("[%q]", x.New)), "."+x.New)
 		if up == x.Path || up == "" {
-			return fmt.Sprintf("the name %s was %s when the checksum was made", displayValue(x.New), displayValue(x.Old))
+			return fmt.Sprintf("the name %s was changed to %s", displayValue(x.Old), displayValue(x.New))
 		}
-		return fmt.Sprintf("the name %s in %s was %s when the checksum was made", displayValue(x.New), up, displayValue(x.Old))
+		return fmt.Sprintf("the name %s in %s was changed to %s", displayValue(x.Old), up, displayValue(x.New))
 	case KindAdded:
 		switch {
 		case len(x.Also) > 0 && x.Also[0].Old == "":
-			return fmt.Sprintf("%s and %d more entries were added after the checksum was made", x.Path, len(x.Also))
+			return fmt.Sprintf("%s and %d more entries were added after the checksum was computed", x.Path, len(x.Also))
 		case len(x.Also) > 0:
-			return fmt.Sprintf("%s was added after the checksum was made, and %s was changed from %s to %s",
+			return fmt.Sprintf("%s was added after the checksum was computed, and %s was changed from %s to %s",
 				x.Path, x.Also[0].Path, displayValue(x.Also[0].Old), displayValue(x.Also[0].New))
 		}
-		return x.Path + " was added after the checksum was made"
+		return x.Path + " was added after the checksum was computed"
 	case KindMissing:
 		return fmt.Sprintf("the entry %s is missing: %s", x.Path, x.Old)
 	case KindSwapped:
@@ -59,16 +59,16 @@ func (x *Explanation) sentence() string {
 	case KindNull:
 		now, old := cmp.Or(x.New, "left out"), cmp.Or(x.Old, "left out")
 		if len(x.Also) > 0 {
-			return fmt.Sprintf("%s and %d more are %s, but were %s when the checksum was made", x.Path, len(x.Also), now, old)
+			return fmt.Sprintf("%s and %d more are %s, but were %s when the checksum was computed", x.Path, len(x.Also), now, old)
 		}
-		return fmt.Sprintf("%s is %s, but was %s when the checksum was made", x.Path, now, old)
+		return fmt.Sprintf("%s is %s, but was %s when the checksum was computed", x.Path, now, old)
 	case KindHalves:
 		if len(x.Also) == 0 {
-			return fmt.Sprintf("the halves of the file differ in %s: %s against %s", x.Path, displayValue(x.Old), displayValue(x.New))
+			return fmt.Sprintf("the two copies of the state differ in %s, which is %s for newer kubelets and %s for older ones", x.Path, displayValue(x.Old), displayValue(x.New))
 		}
-		return fmt.Sprintf("the halves of the file differ in %d places, the first of them %s", len(x.Also)+1, x.Path)
+		return fmt.Sprintf("the two copies of the state differ in %d places, starting with %s", len(x.Also)+1, x.Path)
 	}
-	return "it is not known what happened"
+	return "the cause is unknown"
 }
 
 // displayValue shortens long values and marks empty ones.

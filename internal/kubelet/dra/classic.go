@@ -84,7 +84,7 @@ func (d *classicDoc[H]) OwnDump() (string, error) {
 func (d *classicDoc[H]) Others(yield func(any, string) bool) {
 	c := *d
 	c.Entries = nil
-	yield(&c, "a list of claims that was never made was hashed as nil, but is read back as an empty list")
+	yield(&c, "the checksum covers a nil list of claims, but the kubelet reads it back as an empty list")
 }
 
 func (d *classicDoc[H]) Content() *State {

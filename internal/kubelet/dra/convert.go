@@ -16,7 +16,7 @@ func (k Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node)
 	case converted == nil:
 		return s, nil
 	case len(s.Claims)+len(s.ClaimInfoStateList) > 0:
-		return nil, fmt.Errorf("dra/%s keeps other things of a claim than dra/%s", to.Name, from.Name)
+		return nil, fmt.Errorf("dra/%s and dra/%s record different facts about a claim", to.Name, from.Name)
 	}
 	return converted, nil
 }

@@ -6,7 +6,7 @@ const repin = "find the program that changes cgroups; recreating the pod restore
 var (
 	OtherCPUs = Row{"cpuset-mismatch", Warning, "%s runs on CPUs %s, but is assigned %s%s", repin}
 	Intruder  = Row{"exclusive-cpus-shared", Warning, "%s runs on CPUs %s, but %s exclusive to %s",
-		"if it is a debug container, end it: the kubelet never moves those; otherwise " + repin}
+		"if it is a debug container, stop it, because the kubelet never moves debug containers; otherwise, " + repin}
 	OtherNUMANodes = Row{"numa-mismatch", Warning, "%s can use memory of %s, but is assigned %s",
 		"recreate the pod; if that does not help, the runtime or another program overrides cpuset.mems"}
 	NoAssignment = Row{"assignment-missing", Warning, "%s is Guaranteed and requests %s, but has no entry in %s",
@@ -20,14 +20,14 @@ const prepareAgain = "recreate the pods of the claim, so that the driver prepare
 
 // How a resource claim differs from what its driver has. The first two arguments name a pod and the claim.
 var (
-	DriverGone = Row{"claim-driver-gone", Warning, "%s cannot finish terminating, or start anew: its claim %s needs DRA driver %s, %s",
+	DriverGone = Row{"claim-driver-gone", Warning, "%s cannot finish terminating or start again: its claim %s needs DRA driver %s, %s",
 		"bring the driver back on this node; the kubelet waits for it"}
 	CDIUnresolvable = Row{"claim-cdi-unresolvable", Warning, "%s cannot start or restart a container with claim %s: %s", prepareAgain}
 	ClaimForgotten  = Row{"claim-forgotten", Warning,
 		"%s has claim %s, which is missing from the checkpoint of DRA driver %s: the driver may prepare its devices for another claim", prepareAgain}
 	DriverCheckpointCorrupt = Row{"claim-checkpoint-corrupt", Warning,
 		"%s has claim %s, but the checkpoint of DRA driver %s is corrupt: the driver may fail, or forget the claim",
-		"see the driver's log; if it has started empty, " + prepareAgain}
+		"see the driver's log; if the driver has started without its claims, " + prepareAgain}
 )
 
 // What only a DRA driver shows.

@@ -25,31 +25,32 @@ var (
 	SumsDiffer     = Row{"memory-books-differ", Error, "%s", ""}
 	StartCrash     = Row{"start-crash", Error, "%s", ""}
 
-	ByChance = Row{"start-by-chance", Error, "kubelet %s walks maps in random order, so that the same start may end in several ways",
-		"a start that succeeds proves nothing about the next one"}
-	Undecided   = Row{"start-undecided", Warning, "what kubelet %s does is not known: %s", ""}
-	FileMissing = Row{"state-file-missing", Warning, "there is no %s, though by other files of the node %s",
+	ByChance = Row{"start-by-chance", Error, "kubelet %s processes the entries in random order, so the result can differ from one start to the next",
+		"the next start can fail even if this one succeeds"}
+	Undecided   = Row{"start-undecided", Warning, "ckpt cannot predict what kubelet %s does: %s", ""}
+	FileMissing = Row{"state-file-missing", Warning, "%s is missing, although other files of the node show that it is needed: %s",
 		"run ckpt fix; if it cannot rebuild the file, put a copy back or restart these pods"}
 	FileDeleted   = Row{"state-file-deleted", Warning, "%s %s %s before the kubelet starts", "remove that command: running pods lose their assignments with the file"}
-	ServiceMasked = Row{"service-masked", Error, "%s is masked, so systemd does not start it", "unmask it"}
-	EntryMissing  = Row{"state-entry-missing", Warning, "%s does not list all that pods hold: %s",
+	ServiceMasked = Row{"service-masked", Error, "%s is masked, so systemd does not start it", "unmask the unit"}
+	EntryMissing  = Row{"state-entry-missing", Warning, "%s does not list all assignments of pods: %s",
 		"run ckpt fix; if it cannot rebuild the entries, restart these pods"}
 	ManagerDisabled     = Row{"manager-disabled", Warning, "the kubelet ignores the %s of %s: feature gate %s is off", "turn on that feature gate if these pods still run"}
 	PolicyTurnedOff     = Row{"policy-turned-off", Warning, "%s, but %s is %s", "turn the policy on again and run ckpt fix, or drain the node"}
 	PodLevelIgnored     = Row{"pod-level-resources-ignored", Warning, "the kubelet ignores pod-level resources that %s does not list: %s", "turn off feature gate InPlacePodLevelResourcesVerticalScaling"}
 	PodLevelUnsupported = Row{"pod-level-resources-unsupported", Warning, "the kubelet ignores the pod-level resources of %s", "drain the node if these pods still run"}
-	PodRejected         = Row{"pod-rejected", Warning, "a starting kubelet admits all pods again: %s", "drain the node before the kubelet is restarted"}
+	PodRejected         = Row{"pod-rejected", Warning, "the kubelet repeats the admission of all pods when it starts: %s", "drain the node before the kubelet is restarted"}
 	PodLevelMoved       = Row{"pod-level-cpus-moved", Warning, "the kubelet assigns pod-level CPUs again at each start: %s", "drain the node before the kubelet is restarted, or upgrade to 1.38"}
 	PodUnpinned         = Row{"pod-unpinned", Warning, "the kubelet reads the request of a waiting container as zero: %s", "recreate these pods"}
 	StaticPodReplaced   = Row{"static-pod-replaced", Warning, "static pods get a new UID with each release or edit: %s", "move their manifests away before the kubelet changes, and back afterwards"}
 	ManifestsMissing    = Row{"manifests-missing", Warning, "the kubelet finds no directory at staticPodPath, and stops its static pods: %s", "correct staticPodPath"}
 	InitMemory          = Row{"init-memory-taken", Warning, "the kubelet reserves memory for completed init containers again, and too little is free: %s", "run ckpt fix"}
-	MemoryInUse         = Row{"memory-in-use", Warning, "pods use %s, and the reservations and the eviction threshold leave them %s", "reserve less memory, or move pods to other nodes"}
+	MemoryInUse         = Row{"memory-in-use", Warning, "pods use %s, but the reservations and the eviction threshold leave them only %s", "reserve less memory, or move pods to other nodes"}
 	ReservedCgroup      = Row{"reserved-cgroup-unusable", Error, "%s", "create the cgroup with all controllers, or stop enforcing the reservation"}
 	Announced           = Row{"change-announced", Info, "kubelet %s is planned to %s", ""}
-	PlainEnv            = Row{"env-in-plain-text", Info, "%s holds %s in plain text; %s", ""}
-	ExposedEnv          = Row{"env-exposed", Warning, "%s holds %s in plain text, and every user can read it: sudo chmod 600 %s*", ""}
-	NoDirectory         = Row{"no-state-directory", Warning, "%s does not exist: nothing was found of what a kubelet leaves behind",
-		"see that this is the node's root, and that --root-dir of --kubelet-flags is the kubelet's; before its first start there is nothing"}
-	StrayPods = Row{"pod-directories-missing", Warning, "no running pod has a directory in %s: if --root-dir was changed, change it back first", "check the kubelet's --root-dir"}
+	PlainEnv            = Row{"env-in-plain-text", Info, "%s contains %s in plain text; %s", ""}
+	ExposedEnv          = Row{"env-exposed", Warning, "%s contains %s in plain text, and every user can read the file; run: sudo chmod 600 %s*", ""}
+	NoDirectory         = Row{"no-state-directory", Warning, "%s does not exist, so ckpt found no state files of a kubelet",
+		"check that this is the node's root, and that --kubelet-flags has the kubelet's --root-dir; " +
+			"a kubelet that has never started has no files"}
+	StrayPods = Row{"pod-directories-missing", Warning, "no running pod has a directory in %s; if --root-dir was changed, change it back first", "check the kubelet's --root-dir"}
 )

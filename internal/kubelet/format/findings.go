@@ -285,7 +285,7 @@ func (j *judging[S]) findRefusals() {
 	case crash:
 		row = finding.Crash
 	case !j.Checksums[0].OK:
-		row = row.Hinting("its checksum does not match either: see ckpt explain")
+		row = row.Hinting("the file's checksum does not match either; run ckpt explain for details")
 	}
 	j.report(row.At("", first.Release, first.Error))
 }

@@ -85,5 +85,6 @@ func Contradiction(path, legacy, data string) Loss {
 		return cmp.Or(value, "nothing")
 	}
 	return Loss{dotted, fmt.Sprintf(
-		"the legacy half, all that kubelets up to 1.36 read, says %s here; the data half, which is written, says %s", short(legacy), short(data))}
+		"the copy for kubelets 1.36 and earlier has %s here, but the converted file uses the copy for newer kubelets, which has %s",
+		short(legacy), short(data))}
 }

@@ -132,7 +132,7 @@ func (f *File[S]) Texts(v *Version[S]) (*Version[S], []Text, error) {
 	r := f.asVersion(v)
 	r.decode()
 	if r.err != nil {
-		return v, nil, fmt.Errorf("does not decode as %s/%s: %s", f.kind.Name(), v.Name, kubeletErrorText(r.err, r.typeNames()))
+		return v, nil, fmt.Errorf("cannot be decoded as %s/%s: %s", f.kind.Name(), v.Name, kubeletErrorText(r.err, r.typeNames()))
 	}
 	var all []Text
 	for i := range v.Sums {

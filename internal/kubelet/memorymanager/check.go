@@ -3,8 +3,10 @@ package memorymanager
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/quantity"
@@ -72,14 +74,14 @@ func (node *Node) check(id int, report func(finding.Finding)) {
 		}
 		at := fmt.Sprintf("machineState.%d.memoryMap.%s", id, name)
 		if t.Free+t.Reserved != t.Allocatable {
-			report(finding.NotAllocatable.At(at, name, id, words.Size(t.Free), words.Size(t.Reserved),
+			report(finding.NotAllocatable.At(at, name, id, words.Size(t.Free), words.Size(t.Reserved), words.Size(t.Free+t.Reserved),
 				difference(t.Free+t.Reserved, t.Allocatable), words.Size(t.Allocatable)))
 		}
 		if parts != t.TotalMemSize {
 			if name == "memory" {
 				hugePart = " + huge pages " + words.Size(huge)
 			}
-			report(finding.NotTotal.At(at, name, id, words.Size(t.Allocatable), words.Size(t.SystemReserved), hugePart,
+			report(finding.NotTotal.At(at, name, id, words.Size(t.Allocatable), words.Size(t.SystemReserved), hugePart, words.Size(parts),
 				difference(parts, t.TotalMemSize), words.Size(t.TotalMemSize)))
 		}
 	}
@@ -252,11 +254,11 @@ func (nodes Nodes) compare(want Nodes, report func(finding.Finding)) {
 		g, w := nodes[id], want[id]
 		path := fmt.Sprintf("machineState.%d", id)
 		if g.NumberOfAssignments != w.NumberOfAssignments {
-			report(finding.MachineState.At(path+".numberOfAssignments", id, "its number of assignments", g.NumberOfAssignments, w.NumberOfAssignments))
+			report(finding.WrongAssignmentCount.At(path+".numberOfAssignments", id, g.NumberOfAssignments, w.NumberOfAssignments))
 		}
 		group := slices.Sorted(slices.Values(w.Cells))
 		if !slices.Equal(slices.Sorted(slices.Values(g.Cells)), group) {
-			report(finding.MachineState.At(path+".cells", id, "its group of NUMA nodes", g.Cells, w.Cells))
+			report(finding.WrongGroup.At(path+".cells", id, describeGroup(id, g.Cells), describeGroup(id, w.Cells)))
 			continue
 		}
 		if seen[id] {
@@ -267,11 +269,28 @@ func (nodes Nodes) compare(want Nodes, report func(finding.Finding)) {
 		}
 		for _, name := range sorted.Keys(g.MemoryMap) {
 			if got, want := nodes.reserved(group, name), want.reserved(group, name); got != want {
-				report(finding.MachineState.At(path+".memoryMap."+string(name)+".reserved", id,
-					fmt.Sprintf("the reserved %s of the group %v", name, group), words.Size(got), difference(want, got)))
+				report(finding.MachineState.At(path+".memoryMap."+string(name)+".reserved",
+					words.Size(got), name, describeNodes(group), words.Size(want), difference(want, got)))
 			}
 		}
 	}
+}
+
+// describeGroup says in words which group the NUMA node id is in, given the group's members.
+func describeGroup(id int, members []int) string {
+	switch {
+	case len(members) == 0:
+		return "in no group"
+	case slices.Equal(members, []int{id}):
+		return "in a group of its own"
+	}
+	return "in the group of " + describeNodes(members)
+}
+
+// describeNodes returns "NUMA node 0" or "NUMA nodes 0 and 1".
+func describeNodes(ids []int) string {
+	names := collections.MapSlice(ids, strconv.Itoa)
+	return words.Plural(len(ids), "NUMA node ", "NUMA nodes ") + words.And(names...)
 }
 
 func (nodes Nodes) reserved(group []int, name quantity.Resource) (sum uint64) {

@@ -57,7 +57,7 @@ func (d *v2) Others(yield func(any, string) bool) {
 				c.PodEntries[pod] = Pod{[]Block{}}
 			}
 		}
-		if !yield(&c, "a pod without memory blocks was hashed with an empty list, but the file leaves the list out") {
+		if !yield(&c, "the checksum covers an empty list for a pod without memory blocks, but the file leaves the list out") {
 			return
 		}
 	}

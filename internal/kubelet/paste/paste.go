@@ -176,9 +176,9 @@ func (t *Text) Cause() string {
 	it := "the JSON"
 	switch n := len(t.Files); {
 	case n > 1 && t.Ambiguous():
-		parts, it = append(parts, fmt.Sprintf("%d state files were pasted in a row", n)), "them"
+		parts, it = append(parts, fmt.Sprintf("the file contains %d state files in a row", n)), "them"
 	case n > 1:
-		parts, it = append(parts, fmt.Sprintf("the same state file was pasted %d times", n)), "the copies"
+		parts, it = append(parts, fmt.Sprintf("the file contains the same state %d times", n)), "the copies"
 	}
 	if t.fenced {
 		parts = append(parts, "a Markdown code fence surrounds "+it)

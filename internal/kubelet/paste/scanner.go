@@ -21,14 +21,14 @@ const (
 
 var editNames = [...]string{
 	reencoded: "the file was saved as UTF-16",
-	marked:    "a byte order mark was put in front",
+	marked:    "the file starts with a byte order mark",
 	coloured:  "terminal colour codes were added",
 	prefixed:  "each line has a prefix",
 	commented: "comments were added",
-	comma:     "a comma was put before a closing bracket",
+	comma:     "a comma was added before a closing bracket",
 	wrapped:   "long lines were wrapped",
 	spaced:    "non-breaking or invisible spaces were added",
-	requoted:  "quotation marks were replaced by others",
+	requoted:  "plain double quotes were replaced by other quotation marks",
 }
 
 // edits counts how often each was done.

@@ -51,19 +51,19 @@ type Error struct {
 
 func (e *Error) Error() string {
 	text := map[string]string{
-		Nothing:     "nothing is wrong with the file that could be mended",
+		Nothing:     "the file has no damage that can be repaired",
 		Unknown:     "it is not known what happened to the file",
 		Several:     fmt.Sprintf("%d explanations are possible, and none was chosen", e.Of),
 		Uncertain:   "the only explanation is not certain",
 		NoSuch:      fmt.Sprintf("there is no such explanation: the last one is number %d", e.Of),
-		Lost:        "what is missing cannot be brought back from the file",
-		Which:       "both halves of the file have a matching checksum and say different things",
+		Lost:        "the missing data cannot be recovered from the file",
+		Which:       "the two copies of the state in the file differ, and both have a matching checksum",
 		Sound:       "nothing in the file was changed",
-		WrongKind:   "the file is a good one of another kind than its name says",
-		Half:        "only the half for older kubelets is whole, and it may hold less than the other did",
-		Faulty:      "the checksum of the result would match, but a kubelet may stop at what it says",
-		Undecodable: "the file cannot be decoded, so that no checksum can be taken of it",
-		Refused:     "no kubelet that was asked for would accept the result",
+		WrongKind:   "the file is valid, but its name belongs to another kind of file",
+		Half:        "only the copy for older kubelets is intact, and it may lack data that the other copy had",
+		Faulty:      "the checksum of the result would match, but a kubelet may not start with its content",
+		Undecodable: "the file cannot be decoded, so its checksum cannot be computed",
+		Refused:     "none of the selected kubelets would accept the result",
 	}[e.Reason]
 	if len(e.Faults) > 0 {
 		text += ": " + e.Faults[0].Message
