@@ -45,6 +45,8 @@ type Loss struct {
 // UnknownOutcome says why the outcome for a pod is unknown. Without a Pod it is about all.
 type UnknownOutcome struct {
 	Pod, Why string
+	// Rejection is set if the kubelet rejects the pod, and the only doubt is whether the pod is still on the node.
+	Rejection *Rejection
 	// OfRequests is set if it depends on what all pods request together.
 	OfRequests bool
 }
@@ -74,11 +76,11 @@ func (k *Kubelet) Restart() (out Outcome) {
 		_, hasPodCPUs := p.held.cpus[holdings.WholePod]
 		reassignsPodCPUs := hasPodCPUs && k.podScope && !k.restoresPodLevel
 		losesPodLevelCPUs := reassignsPodCPUs && p.isRejectedOrMoved() && !p.kept
-		switch why := k.whyUnknown(p); {
+		switch why, rejection := k.whyUnknown(p); {
 		case why != "" && losesPodLevelCPUs:
 			out.Losses = append(out.Losses, Loss{Pod: p.UID, Certain: true}) // the file alone shows that much
 		case why != "":
-			out.Unknown = append(out.Unknown, UnknownOutcome{Pod: p.UID, Why: why})
+			out.Unknown = append(out.Unknown, UnknownOutcome{Pod: p.UID, Why: why, Rejection: rejection})
 		case p.isRejectedOrMoved():
 			endsAlike := !p.kept && (p.rejection == nil || !p.moved) // in all simulated restarts
 			certain := endsAlike && !inDoubt && !p.mayStay
@@ -153,27 +155,26 @@ type podResult struct {
 // isRejectedOrMoved reports whether any simulated restart costs the pod its assignments.
 func (p *podResult) isRejectedOrMoved() bool { return p.moved || p.rejection != nil }
 
-// whyUnknown returns why the simulated result for a pod cannot be relied on, or "" if it can.
-func (k *Kubelet) whyUnknown(p *podResult) string {
+// whyUnknown returns why the simulated result for a pod cannot be relied on, or "" if it can. It also returns the pod's
+// rejection if the only doubt is whether the pod is still on the node.
+func (k *Kubelet) whyUnknown(p *podResult) (why string, rejection *Rejection) {
 	switch {
 	case p.sizeDecides && !p.isRejectedOrMoved():
-		return "the memory request of the ended container " + p.unknownMemory[0] + " is not known"
+		return "the memory request of the ended container " + p.unknownMemory[0] + " is not known", nil
 	case !p.isRejectedOrMoved():
-		return p.specUnknown // "" if its spec is known
+		return p.specUnknown, nil // "" if its spec is known
 	case p.specUnknown != "" && p.specs[0].podLevel != nil:
-		return p.specUnknown
+		return p.specUnknown, nil
 	case k.dependsOnHiddenPodLevel(p):
-		return "unless it has pod-level resources, which nothing records, it may be rejected"
+		return "unless it has pod-level resources, which nothing records, it may be rejected", nil
 	case p.specDecides:
-		return "the order of its containers is not known"
+		return "the order of its containers is not known", nil
 	case p.isKnownToExist():
-		return ""
-	case p.rejection != nil && p.AwaitsStart:
-		return "if it comes back, it risks " + p.rejection.String()
+		return "", nil
 	case p.rejection != nil:
-		return "if it still runs, it risks " + p.rejection.String()
+		return "it may no longer be on the node", p.rejection
 	}
-	return "if it still runs, it may get other CPUs or memory"
+	return "if it still runs, it may get other CPUs or memory", nil
 }
 
 // dependsOnHiddenPodLevel reports whether the CPU or memory manager rejects a pod that it may skip instead. Only a

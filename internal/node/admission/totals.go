@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -284,7 +285,15 @@ func admissionBatches(results []*podResult) (batches [][]*podResult) {
 // node has room for.
 func (k *Kubelet) rejectForTotal(name kubelet.ResourceName, total int64) *Rejection {
 	room := k.room.allocatable[name]
-	detail := fmt.Sprintf("all pods request %s, and the node can allocate %s", formatAmount(name, total), formatAmount(name, room))
+	allocatable := FormatBytes(room) + " is"
+	if name == cpu {
+		cpus := strconv.FormatFloat(float64(room)/1000, 'f', -1, 64)
+		allocatable = cpus + " are"
+		if cpus == "1" {
+			allocatable = "1 is"
+		}
+	}
+	detail := fmt.Sprintf("pods request %s, and only %s allocatable", formatAmount(name, total), allocatable)
 	if name == podCount {
 		detail = fmt.Sprintf("the node has %s, and its limit is %d", words.Count(int(total), "pod", "pods"), room)
 	}

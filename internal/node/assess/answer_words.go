@@ -71,7 +71,7 @@ func wordBad(a *Answer) Wording {
 		} else {
 			lose = addOnce(lose, p.headline)
 		}
-		if isSummedUp && p.Stops == a.Stops {
+		if isSummedUp && p.Stops == a.Stops && !p.sumsUpDetails {
 			w.Causes = addOnce(w.Causes, headlineAsRow(p))
 		}
 		if !p.general || len(all) == 1 {
@@ -103,6 +103,9 @@ func headlineAsRow(p Problem) string {
 // uncheckedNote returns the note that says what a gap has kept from being checked, such as
 // "not checked against the machine: REASON".
 func uncheckedNote(g *gap.Gap) string {
+	if isDoubtAboutPods(g) {
+		return "as the node is now, " + g.Err.Error()
+	}
 	switch g.Part {
 	case gap.Machine, gap.Cores, gap.Memory:
 		return "not checked against the machine: " + g.Err.Error()

@@ -72,6 +72,7 @@ func describeChangedMemoryTotals(p problem.Problem) Problem {
 	case fewerHugepages && len(p.Pods) > 0:
 		d.note = "if the node gets these hugepages back, no pod loses anything"
 	}
+	d.sumsUpDetails = d.details != nil
 	return d
 }
 

@@ -14,7 +14,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
-	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // evidence says what the checks of a scenario leave unknown, and whether they show that running pods are safe.
@@ -103,23 +102,6 @@ func (e evidence) deviceFileGap() *gap.Gap {
 			Err: errors.New("the node has a device plugin, but no " + file + ", so devices in use may be given to other pods")}
 	}
 	return nil
-}
-
-// admissionGap returns a gap if it is unknown whether the started kubelet admits all running pods again, and otherwise
-// nil.
-func (e evidence) admissionGap() *gap.Gap {
-	if e.File != "" || len(e.simulateAdmission().Unknown) == 0 {
-		return nil
-	}
-	unknown := e.simulateAdmission().Unknown
-	why := unknown[0].Why
-	if uid := unknown[0].Pod; uid != "" {
-		why = "pod " + podName(e.Node, uid) + ": " + why
-	}
-	if len(unknown) > 1 {
-		why += " (and " + words.Count(len(unknown)-1, "more pod", "more pods") + ")"
-	}
-	return &gap.Gap{Part: gap.Admission, Err: errors.New(why)}
 }
 
 // disabledFeatureGap returns a gap if a state file lists pods that use a feature which is turned off, and it is unknown

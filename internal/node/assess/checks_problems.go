@@ -18,6 +18,8 @@ type Problem struct {
 	headline string   // a clause for the first line
 	cause    string   // only if it says more than the headline
 	details  []string // more causes, a line each
+	// sumsUpDetails is set if the headline says nothing that the details do not.
+	sumsUpDetails bool
 	// aboutPods is set if pods are the subject of the headline, not the kubelet.
 	aboutPods bool
 	// general is set for a cause that is true of many nodes, and said only if there is one problem.

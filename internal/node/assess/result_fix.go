@@ -207,7 +207,7 @@ func (f *Fix) Readmission() (losses, prevention []string) {
 		}
 	}
 	if g := ch.evidence().admissionGap(); g != nil {
-		losses = append(losses, "unknown for admission: "+g.Err.Error())
+		losses = append(losses, possibleImpact(g))
 	}
 	return losses, prevention
 }

@@ -189,7 +189,7 @@ func (out *solution) addFixCosts(t *trial) []Action {
 		risky := startsKubelet && isRisky()
 		needsConsent = risky && (g != nil || len(t.fixed.harmfulProblems()) > 0)
 		if g != nil && (risky || g.Part == gap.Admission) {
-			out.costs = append(out.costs, "what the start of the kubelet takes from pods is unknown: "+g.Err.Error())
+			out.costs = append(out.costs, possibleImpact(g))
 		}
 	}
 	if needsConsent && !fix.AllowLoss {
