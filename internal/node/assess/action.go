@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -133,6 +134,12 @@ func (a Action) phase() phase {
 		return uncordoning
 	}
 	return editing
+}
+
+// inOrder sorts actions in place by their phases, and returns them.
+func inOrder(actions []Action) []Action {
+	slices.SortStableFunc(actions, func(a, b Action) int { return cmp.Compare(a.phase(), b.phase()) })
+	return actions
 }
 
 func (a Action) hasStaticPod() bool {

@@ -225,3 +225,8 @@ func kubeadmConfigAction(n *node.Snapshot) Action {
 	const command = "sudo touch " + node.ConfigFile + " && sudo kubeadm upgrade node phase kubelet-config"
 	return Action{Kind: Manual, Text: "put the file back, or have kubeadm write it from the cluster's ConfigMap: " + command}
 }
+
+// mayDropTalosDefaults reports whether an action sets one key of systemReserved in the machine configuration of Talos.
+func mayDropTalosDefaults(n *node.Snapshot, a Action) bool {
+	return n.Distribution == "Talos" && a.File == "" && a.Flag == "" && strings.HasPrefix(a.Field, "systemReserved.")
+}

@@ -1,10 +1,6 @@
 package assess
 
-import (
-	"slices"
-
-	"github.com/kubeckpt/ckpt/internal/node/config"
-)
+import "github.com/kubeckpt/ckpt/internal/node/config"
 
 // Basis is the evidence for saying that a kubelet will start. JSON output uses these values.
 type Basis string
@@ -29,22 +25,4 @@ func (an answerer) basis() Basis {
 		}
 	}
 	return ByRunningKubelet
-}
-
-// BySimulationAlone returns a copy of the result whose answers do not rely on the running kubelet. It is for a caller
-// that has other evidence of a failed start.
-func (r *Result) BySimulationAlone() *Result {
-	doubted := *r
-	doubted.Answers = slices.Clone(r.Answers)
-	for i := range doubted.Answers {
-		a := &doubted.Answers[i]
-		if a.Basis == ByRunningKubelet {
-			a.Basis = BySimulation
-			a.FirstLine = answerer{newChecker(a.scenario)}.firstLine(a)
-		}
-		if r.Main == &r.Answers[i] {
-			doubted.Main = a
-		}
-	}
-	return &doubted
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // evidence says what the checks of a scenario leave unknown, and whether they show that running pods are safe.
@@ -82,6 +83,26 @@ func (e evidence) missingPodEvidence() *gap.Gap {
 			Next: "put the files back, if there is a copy; else " + adviceWithoutBackup(e.Node)}
 	}
 	return n.Gaps.Find(gap.Pods)
+}
+
+// possibleDeletionGap returns a gap if a script may delete a file in which pods have entries.
+func (e evidence) possibleDeletionGap() *gap.Gap {
+	isInUse := func(file string) bool {
+		held, _ := e.Node.Holders(file)
+		return len(held) > 0 && e.asksAboutFile(file)
+	}
+	for _, d := range e.Node.Deleted {
+		switch {
+		case d.When != node.Maybe:
+		case d.Name == node.AnyStateFile && slices.ContainsFunc(sorted.Keys(e.Node.Files), isInUse):
+			why := fmt.Errorf("%s may delete files that ckpt cannot identify", deletedBy(d))
+			return &gap.Gap{Part: gap.Pods, Path: d.File, Err: why, Next: reviewDeletion(d)}
+		case isInUse(d.Name):
+			why := fmt.Errorf("%s may delete %s", deletedBy(d), d.Name)
+			return &gap.Gap{Part: gap.Pods, Path: d.File, Err: why, Next: reviewDeletion(d)}
+		}
+	}
+	return nil
 }
 
 // deviceFileGap returns a gap if the device manager's file is missing, and it is unknown whether pods have devices;

@@ -146,3 +146,21 @@ func (r *Result) UncheckedRejections() []string {
 	}
 	return config.UncheckedRejections(releases)
 }
+
+// BySimulationAlone returns a copy of the result whose answers do not rely on the running kubelet. It is for a caller
+// that has other evidence of a failed start.
+func (r *Result) BySimulationAlone() *Result {
+	doubted := *r
+	doubted.Answers = slices.Clone(r.Answers)
+	for i := range doubted.Answers {
+		a := &doubted.Answers[i]
+		if a.Basis == ByRunningKubelet {
+			a.Basis = BySimulation
+			a.FirstLine = answerer{newChecker(a.scenario)}.firstLine(a)
+		}
+		if r.Main == &r.Answers[i] {
+			doubted.Main = a
+		}
+	}
+	return &doubted
+}

@@ -11,7 +11,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
-	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // withoutDeletedFiles returns the node as its kubelet will find it. Some nodes delete state files before each start;
@@ -58,26 +57,6 @@ func deletionsByFile(snap *node.Snapshot) (all []node.Deletion) {
 		}
 	}
 	return all
-}
-
-// possibleDeletionGap returns a gap if a script may delete a file in which pods have entries.
-func (e evidence) possibleDeletionGap() *gap.Gap {
-	isInUse := func(file string) bool {
-		held, _ := e.Node.Holders(file)
-		return len(held) > 0 && e.asksAboutFile(file)
-	}
-	for _, d := range e.Node.Deleted {
-		switch {
-		case d.When != node.Maybe:
-		case d.Name == node.AnyStateFile && slices.ContainsFunc(sorted.Keys(e.Node.Files), isInUse):
-			why := fmt.Errorf("%s may delete files that ckpt cannot identify", deletedBy(d))
-			return &gap.Gap{Part: gap.Pods, Path: d.File, Err: why, Next: reviewDeletion(d)}
-		case isInUse(d.Name):
-			why := fmt.Errorf("%s may delete %s", deletedBy(d), d.Name)
-			return &gap.Gap{Part: gap.Pods, Path: d.File, Err: why, Next: reviewDeletion(d)}
-		}
-	}
-	return nil
 }
 
 // reviewDeletion returns the next step for a command that may delete a state file.

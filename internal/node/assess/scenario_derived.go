@@ -44,11 +44,6 @@ func talosDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
 		Next: "give --set the whole of systemReserved as a JSON object, and write all its keys into the machine configuration"}
 }
 
-// mayDropTalosDefaults reports whether an action sets one key of systemReserved in the machine configuration of Talos.
-func mayDropTalosDefaults(n *node.Snapshot, a Action) bool {
-	return n.Distribution == "Talos" && a.File == "" && a.Flag == "" && strings.HasPrefix(a.Field, "systemReserved.")
-}
-
 // bottlerocketDerivationGap returns a gap if the changes add or remove reserved CPUs, or change maxPods without
 // fixing the reserved memory.
 func bottlerocketDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {

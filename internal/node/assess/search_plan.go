@@ -64,11 +64,6 @@ func (p plan) actions() (all []Action) {
 	return inOrder(slices.DeleteFunc(all, doneBeforeDrain))
 }
 
-func inOrder(actions []Action) []Action {
-	slices.SortStableFunc(actions, func(a, b Action) int { return cmp.Compare(a.phase(), b.phase()) })
-	return actions
-}
-
 // hasTaken reports whether the plan already has all actions of a candidate.
 func (p plan) hasTaken(c candidate) bool {
 	for _, a := range c.actions {
