@@ -6,8 +6,8 @@ import (
 )
 
 // bootTime returns when the node was booted, by /proc/uptime. It returns the zero time if that cannot be read.
-func (r *reader) bootTime() (booted time.Time) {
-	up, _ := r.readFile("/proc/uptime")
+func bootTime(files nodeFiles) (booted time.Time) {
+	up, _ := files.readFile("/proc/uptime")
 	var seconds float64
 	if _, err := fmt.Sscan(string(up), &seconds); err == nil {
 		booted = time.Now().Add(-time.Duration(seconds * float64(time.Second)))

@@ -19,29 +19,29 @@ const maxCDIFile = 1 << 20
 
 // cdiDirs returns the directories in which the container runtime may look for CDI files: its default ones, and
 // any that a configuration names.
-func (r *reader) cdiDirs() []string {
-	return r.configuredDirs(dradriver.CDIDirsIn, append(slices.Clone(dynamicCDIDirs), "/etc/cdi")...)
+func cdiDirs(files nodeFiles) []string {
+	return configuredDirs(files, dradriver.CDIDirsIn, append(slices.Clone(dynamicCDIDirs), "/etc/cdi")...)
 }
 
 // findCDIDevices looks up the CDI devices with these IDs in the CDI files of dirs. It leaves out a device if it is
 // unknown whether any file defines it.
-func (r *reader) findCDIDevices(dirs, ids []string) dradriver.Evidence {
+func (r driverReader) findCDIDevices(dirs, ids []string) dradriver.Evidence {
 	if len(ids) == 0 {
 		return dradriver.Evidence{}
 	}
-	scan := cdiScan{reader: r, specs: r.files.WithQuota(input.MaxSize, "CDI files")}
+	scan := cdiScan{files: r.files, specs: r.files.root.WithQuota(input.MaxSize, "CDI files")}
 	var scanned []dradriver.CDIDirectory
 	seen := map[string]bool{}
 	for _, dir := range dirs {
-		resolved, _ := r.resolve(dir)
+		resolved, _ := r.files.resolve(dir)
 		if resolved == "" || !seen[resolved] {
 			seen[resolved] = true
 			scanned = append(scanned, scan.readDir(dir))
 		}
 	}
 	// A copy may have /etc and leave out /run. On a node, a boot leaves /run without the directory.
-	hasDynamicDir := slices.ContainsFunc(dynamicCDIDirs, r.isDir)
-	showsDynamicDir := hasDynamicDir || (r.absenceIsConclusive() && r.isDir("/run"))
+	hasDynamicDir := slices.ContainsFunc(dynamicCDIDirs, r.files.isDir)
+	showsDynamicDir := hasDynamicDir || (r.absenceIsConclusive() && r.files.isDir("/run"))
 	for _, id := range ids {
 		device := dradriver.FindCDIDevice(id, scanned, scan.found.Unread == nil && showsDynamicDir)
 		if device.Definition == dradriver.DefinitionUnknown {
@@ -55,7 +55,7 @@ func (r *reader) findCDIDevices(dirs, ids []string) dradriver.Evidence {
 
 // cdiScan reads directories of CDI files.
 type cdiScan struct {
-	*reader
+	files nodeFiles
 	specs *input.Reader // bounds the size of all files together
 	found dradriver.Evidence
 }
@@ -63,7 +63,7 @@ type cdiScan struct {
 // readDir returns the files of dir that define each CDI device, by the device's ID.
 func (s *cdiScan) readDir(dir string) dradriver.CDIDirectory {
 	devices := dradriver.CDIDirectory{}
-	names, err := s.names(dir)
+	names, err := s.files.names(dir)
 	if err != nil && !IsMissing(err) {
 		s.found.Unread = append(s.found.Unread, dir)
 	}
@@ -80,7 +80,7 @@ func (s *cdiScan) readDir(dir string) dradriver.CDIDirectory {
 
 // readSpec returns the IDs of the devices that a file defines.
 func (s *cdiScan) readSpec(file string) []string {
-	c, err := s.specs.ReadFile(s.pathInRoot(file), nil)
+	c, err := s.specs.ReadFile(s.files.pathInRoot(file), nil)
 	switch {
 	case IsMissing(err): // its claim has just been released
 		return nil

@@ -20,9 +20,16 @@ var (
 	neededControllersV2 = []string{"cpu", "cpuset", "hugetlb", "memory", "pids"}
 )
 
+// cgroupReader examines the cgroups on which a kubelet can enforce its reservations.
+type cgroupReader struct {
+	snap  *node.Snapshot
+	files nodeFiles
+	opts  Options
+}
+
 // readReservedCgroups looks for faults of the reserved cgroups that the configuration names. It finds none if it
 // sees no hierarchy of cgroups.
-func (r *reader) readReservedCgroups() (found node.ReservedCgroups) {
+func (r cgroupReader) readReservedCgroups() (found node.ReservedCgroups) {
 	names := r.reservedCgroupNames()
 	if len(names) == 0 {
 		return found
@@ -47,13 +54,13 @@ func (r *reader) readReservedCgroups() (found node.ReservedCgroups) {
 
 // reservedCgroupNames returns the values of kubeReservedCgroup and systemReservedCgroup, with and without the changes
 // that are asked about. It leaves out those that are masked.
-func (r *reader) reservedCgroupNames() (names []string) {
-	release := r.Kubelet.Release
+func (r cgroupReader) reservedCgroupNames() (names []string) {
+	release := r.snap.Kubelet.Release
 	if release == "" {
 		known := startup.Releases()
 		release = known[len(known)-1]
 	}
-	for _, c := range []config.Config{r.Configured, r.Input.Config} {
+	for _, c := range []config.Config{r.snap.Configured, r.snap.Input.Config} {
 		for _, cgroup := range config.Resolve(c, release, nil).ReservedCgroups() {
 			if !secret.HasMask(secret.Path(cgroup.Name)) && !slices.Contains(names, cgroup.Name) {
 				names = append(names, cgroup.Name)
@@ -64,24 +71,24 @@ func (r *reader) reservedCgroupNames() (names []string) {
 }
 
 // cgroupFault checks a cgroup as the kubelet does. What cannot be read is no fault.
-func (r *reader) cgroupFault(cgroup string) node.CgroupFault {
-	if available, err := r.readFile(cgroupMount + "/cgroup.controllers"); err == nil {
+func (r cgroupReader) cgroupFault(cgroup string) node.CgroupFault {
+	if available, err := r.files.readFile(cgroupMount + "/cgroup.controllers"); err == nil {
 		return r.cgroupV2Fault(cgroup, strings.Fields(string(available)))
 	}
 	return r.cgroupV1Fault(cgroup)
 }
 
-func (r *reader) cgroupV2Fault(cgroup string, available []string) (fault node.CgroupFault) {
-	if _, err := r.stat(cgroupMount + cgroup); IsMissing(err) {
+func (r cgroupReader) cgroupV2Fault(cgroup string, available []string) (fault node.CgroupFault) {
+	if _, err := r.files.stat(cgroupMount + cgroup); IsMissing(err) {
 		return node.CgroupFault{Missing: true}
 	}
-	enabled, err := r.readFile(cgroupMount + cgroup + "/cgroup.controllers")
+	enabled, err := r.files.readFile(cgroupMount + cgroup + "/cgroup.controllers")
 	if err != nil {
 		return fault
 	}
 	// The kubelet first creates the cgroup of all pods. That enables every controller for the other cgroups at the top
 	// level, so those that are not enabled there yet are not held against them.
-	if passedOn, err := r.readFile(cgroupMount + "/cgroup.subtree_control"); err == nil && path.Dir(cgroup) == "/" {
+	if passedOn, err := r.files.readFile(cgroupMount + "/cgroup.subtree_control"); err == nil && path.Dir(cgroup) == "/" {
 		available = strings.Fields(string(passedOn))
 	}
 	for _, controller := range neededControllersV2 {
@@ -93,14 +100,14 @@ func (r *reader) cgroupV2Fault(cgroup string, available []string) (fault node.Cg
 }
 
 // cgroupV1Fault looks for the cgroup in the hierarchy of each controller.
-func (r *reader) cgroupV1Fault(cgroup string) (fault node.CgroupFault) {
+func (r cgroupReader) cgroupV1Fault(cgroup string) (fault node.CgroupFault) {
 	existsSomewhere := false
 	for _, controller := range neededControllersV1 {
 		hierarchy := cgroupMount + "/" + controller
-		if !r.isDir(hierarchy) {
+		if !r.files.isDir(hierarchy) {
 			continue
 		}
-		if _, err := r.stat(hierarchy + cgroup); IsMissing(err) {
+		if _, err := r.files.stat(hierarchy + cgroup); IsMissing(err) {
 			fault.Controllers = append(fault.Controllers, controller)
 		} else {
 			existsSomewhere = true
@@ -113,11 +120,11 @@ func (r *reader) cgroupV1Fault(cgroup string) (fault node.CgroupFault) {
 }
 
 // observedCgroupDriver returns the driver by which the cgroup of all pods is named; "" if there is none, or one of each.
-func (r *reader) observedCgroupDriver() node.CgroupDriver {
+func (r cgroupReader) observedCgroupDriver() node.CgroupDriver {
 	var seen []node.CgroupDriver
 	for _, driver := range node.CgroupDrivers {
 		pods := driver.Path("kubepods")
-		if r.isDir(cgroupMount+pods) || r.isDir(cgroupMount+"/cpuset"+pods) {
+		if r.files.isDir(cgroupMount+pods) || r.files.isDir(cgroupMount+"/cpuset"+pods) {
 			seen = append(seen, driver)
 		}
 	}
@@ -129,28 +136,28 @@ func (r *reader) observedCgroupDriver() node.CgroupDriver {
 
 // cgroupsOfNextStart returns a function that reports whether starting the kubelet's unit may create a cgroup or give it
 // controllers. The cgroup's present state then proves nothing.
-func (r *reader) cgroupsOfNextStart() func(cgroup string) bool {
-	if r.Service == "" {
+func (r cgroupReader) cgroupsOfNextStart() func(cgroup string) bool {
+	if r.snap.Service == "" {
 		return func(string) bool { return false }
 	}
-	unit := systemd.Index(r.launchHost(), r.Name).Load(r.Service)
+	unit := systemd.Index(newLaunchHost(r.files, r.opts), r.snap.Name).Load(r.snap.Service)
 	mayCreateAny := slices.ContainsFunc(unit.Hooks, r.mayCreateCgroups)
 	return func(cgroup string) bool {
 		name := path.Base(cgroup)
 		startsWithUnit := func(other string) bool { return strings.Contains(node.Systemd.Path(other)+"/", "/"+name+"/") }
-		return mayCreateAny || name == r.Service || slices.ContainsFunc(unit.Slices, startsWithUnit)
+		return mayCreateAny || name == r.snap.Service || slices.ContainsFunc(unit.Slices, startsWithUnit)
 	}
 }
 
 // mayCreateCgroups reports whether a command that runs before the kubelet mentions cgroups, itself or in a script that
 // it names.
-func (r *reader) mayCreateCgroups(command systemd.Command) bool {
+func (r cgroupReader) mayCreateCgroups(command systemd.Command) bool {
 	words := []string{command.Program}
 	for _, arg := range command.Args {
 		words = append(words, arg.Text)
 	}
 	mentionsCgroups := func(text string) bool { return strings.Contains(text, "cgroup") || strings.Contains(text, "cgcreate") }
-	files := r.launchHost()
+	files := newLaunchHost(r.files, r.opts)
 	for _, word := range words {
 		if mentionsCgroups(word) {
 			return true

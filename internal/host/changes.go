@@ -11,20 +11,20 @@ import (
 )
 
 // lastStart returns when a kubelet last got so far as to admit pods, even if it has ended since; zero: unknown.
-func (r *reader) lastStart() time.Time {
+func lastStart(files nodeFiles) time.Time {
 	// This socket comes after the CPU and memory managers have started, and ignores --root-dir.
-	return r.modTime(node.StateDir + "/device-plugins/kubelet.sock")
+	return files.modTime(node.StateDir + "/device-plugins/kubelet.sock")
 }
 
 // configPaths returns the files from which the kubelet gets its configuration and flags.
 func (r *reader) configPaths() (paths []string) {
-	for _, f := range r.Source.Files() {
+	for _, f := range r.snap.Source.Files() {
 		paths = append(paths, f.Name)
 	}
-	if r.Source.Dir != nil { // a directory shows that a file was deleted
-		paths = append(paths, r.Source.Dir.Name)
+	if r.snap.Source.Dir != nil { // a directory shows that a file was deleted
+		paths = append(paths, r.snap.Source.Dir.Name)
 	}
-	for _, arg := range r.Args {
+	for _, arg := range r.snap.Args {
 		paths = append(paths, arg.File)
 	}
 	return slices.DeleteFunc(sorted.Unique(paths), func(path string) bool { return path == "" })
@@ -32,38 +32,38 @@ func (r *reader) configPaths() (paths []string) {
 
 // changesSinceStart returns what was modified after the kubelet that admitted the running pods had started.
 func (r *reader) changesSinceStart() startup.Changes {
-	if !r.knowsLastStart() || r.Running.Idle() {
+	if !r.knowsLastStart() || r.snap.Running.Idle() {
 		return startup.Changes{}
 	}
-	return r.changesAfter(r.lastStart())
+	return r.changesAfter(lastStart(r.files))
 }
 
 // startedAsConfigured reports whether the running kubelet has started with the binary, flags and configuration that the
 // node has now. A kubelet that no longer runs proves nothing, because one of its settings may have ended it.
 func (r *reader) startedAsConfigured() bool {
-	runsWithOtherFlags := r.Process != nil && !r.Process.Current
-	if !r.Kubelet.Running || !r.knowsLastStart() || runsWithOtherFlags {
+	runsWithOtherFlags := r.snap.Process != nil && !r.snap.Process.Current
+	if !r.snap.Kubelet.Running || !r.knowsLastStart() || runsWithOtherFlags {
 		return false
 	}
-	since := r.changesAfter(r.lastStart())
+	since := r.changesAfter(lastStart(r.files))
 	return since.Config == nil && !since.Binary
 }
 
 // knowsLastStart reports whether the times of files can be compared with lastStart. The times of a copy say nothing.
 func (r *reader) knowsLastStart() bool {
-	return r.Live && r.opts.Archive == nil && !r.lastStart().IsZero()
+	return r.snap.Live && r.opts.Archive == nil && !lastStart(r.files).IsZero()
 }
 
 // changesAfter returns which of the kubelet's binary and configuration files were modified after the time started.
 func (r *reader) changesAfter(started time.Time) (since startup.Changes) {
 	for _, path := range r.configPaths() {
-		if r.modTime(path).After(started) {
+		if r.files.modTime(path).After(started) {
 			since.Config = append(since.Config, path)
 		}
 	}
-	for _, stat := range []func(string) (fs.FileInfo, error){r.files.Stat, r.files.Lstat} {
-		info, err := stat(r.Kubelet.Binary)
-		since.Binary = since.Binary || (r.Kubelet.Binary != "" && err == nil && installTime(info).After(started))
+	for _, stat := range []func(string) (fs.FileInfo, error){r.files.root.Stat, r.files.root.Lstat} {
+		info, err := stat(r.snap.Kubelet.Binary)
+		since.Binary = since.Binary || (r.snap.Kubelet.Binary != "" && err == nil && installTime(info).After(started))
 	}
 	return since
 }

@@ -43,11 +43,11 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.Collected {
+	if r.snap.Collected {
 		return nil, fmt.Errorf("%q was made by ckpt collect already", opts.Root)
 	}
 	recording := input.NewRecording(maxState)
-	r.files.Tap = recording
+	r.files.root.Tap = recording
 	n, err := r.readAll(ctx)
 	switch {
 	case err != nil:
@@ -73,7 +73,7 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 
 // maskFile returns the content of a collected file with its secrets masked.
 func (r *reader) maskFile(ctx context.Context, name string, content []byte) []byte {
-	isConfig := slices.ContainsFunc(r.Source.Files(), func(f config.File) bool { return path.Join("/", f.Name) == name })
+	isConfig := slices.ContainsFunc(r.snap.Source.Files(), func(f config.File) bool { return path.Join("/", f.Name) == name })
 	switch {
 	case isConfig: // masked below, wherever it is and whatever its name
 	case looksLikeStateFile(name):

@@ -24,35 +24,36 @@ const (
 )
 
 // readConfig reads the configuration of the kubelet with this command line. It stores the node's own configuration in
-// r.Configured, and the one to simulate, which has Options.Settings applied, in r.Input.Config. It fails only for a
+// r.snap.Configured, and the one to simulate, which has Options.Settings applied, in r.snap.Input.Config. It fails only for a
 // setting that cannot be applied.
 func (r *reader) readConfig(line config.Line) error {
 	if r.opts.Only == "" && len(r.opts.Gates) > 0 { // a single manager gets the gates directly, whether or not its release has them
 		line = line.With("--feature-gates=" + config.GateList(r.opts.Gates))
-		r.Input.Gates, r.AskedGates = nil, r.opts.Gates
+		r.snap.Input.Gates, r.snap.AskedGates = nil, r.opts.Gates
 	}
-	r.Source = config.Source{Line: line, Part: r.opts.Only != "", Vendor: r.Vendor, Installed: r.Kubelet.Version}
-	r.Source.Versions = append(slices.Clip(r.opts.Versions), r.Kubelet.Version)
+	r.snap.Source = config.Source{Line: line, Part: r.opts.Only != "", Vendor: r.snap.Vendor, Installed: r.snap.Kubelet.Version}
+	r.snap.Source.Versions = append(slices.Clip(r.opts.Versions), r.snap.Kubelet.Version)
 	r.readConfigFile()
-	r.Gaps.Add(gap.Config, cmp.Or(r.opts.ConfigDir, line.DropInDir), r.readDropIns())
+	r.snap.Gaps.Add(gap.Config, cmp.Or(r.opts.ConfigDir, line.DropInDir), r.readDropIns())
 	r.findRuntime()
-	if r.runsWithCurrentConfig() {
-		r.Vendor.Gates = r.foreignGates()
-		r.Source.Vendor = r.Vendor
+	checker := crossChecker{r.snap, r.files, r.opts}
+	if checker.runsWithCurrentConfig() {
+		r.snap.Vendor.Gates = foreignGates(r.snap)
+		r.snap.Source.Vendor = r.snap.Vendor
 	}
-	r.OwnSource, r.Configured = r.Source, r.Source.Config()
-	r.Input.Config = r.Configured
+	r.snap.OwnSource, r.snap.Configured = r.snap.Source, r.snap.Source.Config()
+	r.snap.Input.Config = r.snap.Configured
 	for _, setting := range r.opts.Settings {
-		if err := r.Source.Change(setting, r.Input.Releases); err != nil {
+		if err := r.snap.Source.Change(setting, r.snap.Input.Releases); err != nil {
 			return &SettingError{setting, err}
 		}
-		if !readsSameFiles(r.Source.Line, line) {
+		if !readsSameFiles(r.snap.Source.Line, line) {
 			err := errors.New("a setting cannot change which files are read; --config, --config-dir and --kubelet-flags can")
 			return &SettingError{setting, err}
 		}
 	}
 	if len(r.opts.Settings) > 0 {
-		r.Input.Config = r.Source.Config()
+		r.snap.Input.Config = r.snap.Source.Config()
 	}
 	return nil
 }
@@ -78,23 +79,23 @@ func (r *reader) readsConfigFile() bool {
 		return false
 	case r.opts.Config != "":
 		return true
-	case r.Source.Line.NoConfig:
+	case r.snap.Source.Line.NoConfig:
 		return false
 	}
 	// A kubelet reads no file that it is not given, but its flags may not all be known.
-	flagsMayBePartial := r.Origin == node.Presumed || (r.opts.Flags != nil && r.Distribution == "")
-	return r.Source.Line.Config != "" || flagsMayBePartial
+	flagsMayBePartial := r.snap.Origin == node.Presumed || (r.opts.Flags != nil && r.snap.Distribution == "")
+	return r.snap.Source.Line.Config != "" || flagsMayBePartial
 }
 
-// readConfigFile reads the kubelet's configuration file into r.Source.Main, or adds a gap or a note. If the kubelet's
+// readConfigFile reads the kubelet's configuration file into r.snap.Source.Main, or adds a gap or a note. If the kubelet's
 // own flag names a missing file, that is part of the answer and not a gap.
 func (r *reader) readConfigFile() {
 	if !r.readsConfigFile() {
 		return
 	}
-	presumed := r.opts.Config == "" && r.Source.Line.Config == ""
-	name := cmp.Or(r.opts.Config, r.Source.Line.Config, node.ConfigFile)
-	read := r.readFile
+	presumed := r.opts.Config == "" && r.snap.Source.Line.Config == ""
+	name := cmp.Or(r.opts.Config, r.snap.Source.Line.Config, node.ConfigFile)
+	read := r.files.readFile
 	namedByCaller := name != node.ConfigFile && (r.opts.Config != "" || r.opts.Flags != nil)
 	if namedByCaller { // only such a file may be outside the root
 		read = r.readUserFile
@@ -106,32 +107,32 @@ func (r *reader) readConfigFile() {
 	fault := ""
 	switch {
 	case err == nil:
-	case presumed && r.Source.Line.Misspells("--config"):
+	case presumed && r.snap.Source.Line.Misspells("--config"):
 		return // the kubelet ends at that flag, and a gap would hide it
 	case presumed && IsMissing(err):
-		if installed := r.Kubelet.Version != "" || r.isDir(r.Dir); installed && r.opts.Flags == nil {
-			r.Gaps.Add(gap.Config, name, fmt.Errorf("there is no %s, and no unit says how the kubelet is configured", name))
+		if installed := r.snap.Kubelet.Version != "" || r.files.isDir(r.snap.Dir); installed && r.opts.Flags == nil {
+			r.snap.Gaps.Add(gap.Config, name, fmt.Errorf("there is no %s, and no unit says how the kubelet is configured", name))
 			return
 		}
 		r.addNote("%s does not exist: taken for a kubelet with the default configuration; --config names another file", name)
 		return
 	default:
-		if r.opts.Config == "" && r.Source.Line.Config != "" {
+		if r.opts.Config == "" && r.snap.Source.Line.Config != "" {
 			fault = r.kubeletOpenError("open", name, err)
 		}
 		if fault == "" {
-			r.Gaps.Add(gap.Config, name, err)
+			r.snap.Gaps.Add(gap.Config, name, err)
 			return
 		}
 	}
-	r.Source.Main = &config.File{Name: name, Bytes: r.maskConfig(blob), Err: fault}
+	r.snap.Source.Main = &config.File{Name: name, Bytes: r.opts.maskConfig(blob), Err: fault}
 }
 
 // kubeletOpenError returns the message that the kubelet would print where reading the file name has failed with err; op
 // is the system call in that message. It returns "" if the kubelet might succeed, as for a file that only a copy of the
 // node lacks.
 func (r *reader) kubeletOpenError(op, name string, err error) string {
-	if !r.Live || r.IsGenerated(name) {
+	if !r.snap.Live || r.snap.IsGenerated(name) {
 		return ""
 	}
 	for _, errno := range []syscall.Errno{syscall.ENOENT, syscall.ENOTDIR, syscall.EISDIR} {
@@ -146,24 +147,24 @@ func (r *reader) kubeletOpenError(op, name string, err error) string {
 	return ""
 }
 
-// readDropIns reads the drop-in files below the kubelet's --config-dir into r.Source, in the order in which the kubelet
-// merges them. It stores an error that the kubelet would meet too in r.Source, and returns any other error.
+// readDropIns reads the drop-in files below the kubelet's --config-dir into r.snap.Source, in the order in which the kubelet
+// merges them. It stores an error that the kubelet would meet too in r.snap.Source, and returns any other error.
 func (r *reader) readDropIns() error {
-	dir := cmp.Or(r.opts.ConfigDir, r.Source.Line.DropInDir)
+	dir := cmp.Or(r.opts.ConfigDir, r.snap.Source.Line.DropInDir)
 	if dir == "" {
 		return nil
 	}
-	r.Source.Dir = &config.File{Name: dir}
-	names, err := r.listDropIns(dir)
+	r.snap.Source.Dir = &config.File{Name: dir}
+	names, err := listDropIns(r.files, dir)
 	if errors.Is(err, errNoDirectory) {
 		r.addNote("%s is not a directory, and a kubelet follows no link to one: no drop-in file counts", dir)
 		return nil
 	}
 	if err != nil {
 		if r.opts.ConfigDir == "" {
-			r.Source.Dir.Err = r.kubeletOpenError("lstat", dir, err)
+			r.snap.Source.Dir.Err = r.kubeletOpenError("lstat", dir, err)
 		}
-		if r.Source.Dir.Err != "" {
+		if r.snap.Source.Dir.Err != "" {
 			return nil
 		}
 		return err
@@ -175,10 +176,10 @@ func (r *reader) readDropIns() error {
 	if err != nil {
 		return err
 	}
-	if len(names) == 0 && !r.Live && !r.isConfigOverridden() {
-		r.Omitted = append(r.Omitted, "a drop-in in "+dir)
+	if len(names) == 0 && !r.snap.Live && !r.opts.isConfigOverridden() {
+		r.snap.Omitted = append(r.snap.Omitted, "a drop-in in "+dir)
 	}
-	files := r.files.WithQuota(config.MaxSize, "drop-in files")
+	files := r.files.root.WithQuota(config.MaxSize, "drop-in files")
 	files.Limit = config.MaxSize
 	var dropIns []config.File
 	for _, name := range names {
@@ -196,9 +197,9 @@ func (r *reader) readDropIns() error {
 		return err
 	}
 	for i, f := range dropIns {
-		dropIns[i].Bytes = r.maskConfig(f.Bytes)
+		dropIns[i].Bytes = r.opts.maskConfig(f.Bytes)
 	}
-	r.Source.DropIns = dropIns
+	r.snap.Source.DropIns = dropIns
 	return nil
 }
 
@@ -210,13 +211,13 @@ func (r *reader) replaceCopiesBySources(dir string, names []string) ([]string, e
 	for _, name := range names {
 		sources[name] = name
 	}
-	for to, from := range sorted.All(r.Copied) {
+	for to, from := range sorted.All(r.snap.Copied) {
 		switch {
 		case path.Dir(to) != dir: // copied elsewhere
 		case path.Ext(to) == ".conf":
 			sources[to] = from
 		default: // a whole directory
-			copied, err := r.listDropIns(from + "/")
+			copied, err := listDropIns(r.files, from+"/")
 			if err != nil {
 				return nil, err
 			}
@@ -238,15 +239,15 @@ var errNoDirectory = errors.New("not a directory")
 
 // listDropIns returns the paths below dir that a kubelet takes for drop-ins, in its order: all that ends in .conf and
 // is no directory. A link to a directory is not followed.
-func (r *reader) listDropIns(dir string) (names []string, err error) {
+func listDropIns(files nodeFiles, dir string) (names []string, err error) {
 	// With a slash behind it, a link is followed.
-	if info, err := r.files.Lstat(dir); err == nil && !info.IsDir() && !strings.HasSuffix(dir, "/") {
+	if info, err := files.root.Lstat(dir); err == nil && !info.IsDir() && !strings.HasSuffix(dir, "/") {
 		if path.Ext(dir) == ".conf" {
 			return []string{dir}, nil
 		}
 		return nil, errNoDirectory
 	}
-	tree, err := r.files.FS(dir)
+	tree, err := files.root.FS(dir)
 	if err != nil {
 		return nil, unreadableError(dir, cmp.Or(errors.Unwrap(err), err))
 	}
@@ -280,4 +281,10 @@ func unreadableError(name string, err error) error {
 		err = e.Err
 	}
 	return fmt.Errorf("%q cannot be read: %w", name, err)
+}
+
+// foreignGates are the configured feature gates that no upstream release has.
+func foreignGates(snap *node.Snapshot) []string {
+	gates := snap.Source.Config().In(snap.Kubelet.Release).FeatureGates
+	return slices.DeleteFunc(sorted.Keys(gates), config.UpstreamGate)
 }

@@ -9,20 +9,20 @@ import (
 )
 
 // askForDeviceNodes asks the node's kubelet for the NUMA nodes of its devices. It returns nil if
-// no kubelet runs or no plugin has registered, and also sets r.DeviceNodesErr if the call fails.
+// no kubelet runs or no plugin has registered, and also sets r.snap.DeviceNodesErr if the call fails.
 func (r *reader) askForDeviceNodes(ctx context.Context) holdings.DeviceNodes {
-	st := r.DeviceState()
-	if !r.Kubelet.Running || r.opts.Archive != nil || st == nil || len(st.RegisteredDevices) == 0 {
+	st := r.snap.DeviceState()
+	if !r.snap.Kubelet.Running || r.opts.Archive != nil || st == nil || len(st.RegisteredDevices) == 0 {
 		return nil
 	}
-	socket, err := r.resolve(path.Join(r.Dir, podresources.Socket))
+	socket, err := r.files.resolve(path.Join(r.snap.Dir, podresources.Socket))
 	if err != nil {
-		r.DeviceNodesErr = err
+		r.snap.DeviceNodesErr = err
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, runtimeTimeout)
 	defer cancel()
 	nodes, err := podresources.DeviceNodes(ctx, socket)
-	r.DeviceNodesErr = err
+	r.snap.DeviceNodesErr = err
 	return nodes
 }

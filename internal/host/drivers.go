@@ -12,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
@@ -27,39 +28,47 @@ const writeTime = 100 * time.Millisecond
 // driverFiles are the names under which drivers keep their claims in plugins/DRIVER.
 var driverFiles = []string{"checkpoint.json", "claims"}
 
-// readDrivers reads the checkpoints of DRA drivers into r.Drivers, and their sockets and CDI files into
-// r.ClaimEvidence. Call it after readState and before readRunning: a pod that is found running afterwards has held its
+// readDrivers reads the checkpoints of DRA drivers into r.snap.Drivers, and their sockets and CDI files into
+// r.snap.ClaimEvidence. Call it after readState and before readRunning: a pod that is found running afterwards has held its
 // claims all the while.
 func (r *reader) readDrivers(ctx context.Context) {
 	if !r.opts.Whole && r.opts.Only != "" {
 		return
 	}
-	cdiIDs := r.claimedCDIDevices()
+	drivers := driverReader{r.snap, r.files, r.opts}
+	cdiIDs := drivers.claimedCDIDevices()
 	var unread []string
 	checkpoints := recordOrReplay(r, &r.facts.Drivers, func() (found map[string]dradriver.Checkpoint) {
-		found, unread = r.driverCheckpoints(cdiIDs)
-		r.omitClaimsInFlight(found, cdiIDs)
+		found, unread = drivers.driverCheckpoints(cdiIDs)
+		drivers.omitClaimsInFlight(found, cdiIDs)
 		return found
 	})
-	r.Drivers = map[string]dradriver.Checkpoint{}
+	r.snap.Drivers = map[string]dradriver.Checkpoint{}
 	for file, d := range checkpoints {
-		r.Drivers[path.Join(r.HostDir, file)] = d
+		r.snap.Drivers[path.Join(r.snap.HostDir, file)] = d
 		if _, isClaimed := cdiIDs[d.Driver]; !isClaimed && len(d.Claims) > 0 {
 			cdiIDs[d.Driver] = nil
 		}
 	}
-	r.ClaimEvidence = recordOrReplay(r, &r.facts.ClaimEvidence, func() dradriver.Evidence {
-		e := r.claimEvidence(ctx, cdiIDs)
+	r.snap.ClaimEvidence = recordOrReplay(r, &r.facts.ClaimEvidence, func() dradriver.Evidence {
+		e := drivers.claimEvidence(ctx, cdiIDs)
 		e.Unread = append(e.Unread, unread...)
 		return e
 	})
 }
 
+// driverReader reads the checkpoints, sockets and CDI files of DRA drivers. It does not change the snapshot.
+type driverReader struct {
+	snap  *node.Snapshot
+	files nodeFiles
+	opts  Options
+}
+
 // claimedCDIDevices returns the IDs of the CDI devices in the kubelet's DRA claims, by driver. Every driver of a claim
 // is a key, also one without such devices.
-func (r *reader) claimedCDIDevices() map[string][]string {
+func (r driverReader) claimedCDIDevices() map[string][]string {
 	byDriver := map[string][]string{}
-	if st := r.ClaimState(); st != nil {
+	if st := r.snap.ClaimState(); st != nil {
 		for _, claim := range st.List() {
 			for driver, state := range claim.DriverState {
 				byDriver[driver] = append(byDriver[driver], dradriver.CDIDeviceIDs(state)...)
@@ -72,19 +81,19 @@ func (r *reader) claimedCDIDevices() map[string][]string {
 // driverCheckpoints reads the checkpoints of DRA drivers below plugins/, and returns them by their path in the
 // kubelet's directory. claimed is the result of claimedCDIDevices: its keys are certainly DRA drivers, while another
 // directory may belong to any kind of plugin. unread are the files of the former that could not be read.
-func (r *reader) driverCheckpoints(claimed map[string][]string) (found map[string]dradriver.Checkpoint, unread []string) {
+func (r driverReader) driverCheckpoints(claimed map[string][]string) (found map[string]dradriver.Checkpoint, unread []string) {
 	found = map[string]dradriver.Checkpoint{}
-	files := r.files.WithQuota(input.MaxSize, "checkpoints of drivers")
-	for _, driver := range r.listDir(path.Join(r.Dir, "plugins")) {
+	files := r.files.root.WithQuota(input.MaxSize, "checkpoints of drivers")
+	for _, driver := range r.files.listDir(path.Join(r.snap.Dir, "plugins")) {
 		_, isDriver := claimed[driver]
 		for _, name := range driverFiles {
 			file := path.Join("plugins", driver, name)
-			d, err := r.readCheckpoint(files, path.Join(r.Dir, file), isDriver)
+			d, err := r.readCheckpoint(files, path.Join(r.snap.Dir, file), isDriver)
 			if isDriver && err != nil && !IsMissing(err) {
-				unread = append(unread, path.Join(r.Dir, file))
+				unread = append(unread, path.Join(r.snap.Dir, file))
 			}
 			if d != nil {
-				found[file] = r.maskDriver(*d, driver)
+				found[file] = r.opts.maskDriver(*d, driver)
 				break
 			}
 		}
@@ -95,16 +104,16 @@ func (r *reader) driverCheckpoints(claimed map[string][]string) (found map[strin
 // readCheckpoint reads and decodes a driver's checkpoint; nil if the file is none. Only in the directory of a known DRA
 // driver is a file that does not parse taken for one. Not every driver replaces its file atomically, so while the
 // kubelet runs, a corrupt one is read again after a moment.
-func (r *reader) readCheckpoint(files *input.Reader, file string, isDriver bool) (*dradriver.Checkpoint, error) {
+func (r driverReader) readCheckpoint(files *input.Reader, file string, isDriver bool) (*dradriver.Checkpoint, error) {
 	read := func() (*dradriver.Checkpoint, error) {
-		c, err := files.ReadFile(r.pathInRoot(file), nil)
+		c, err := files.ReadFile(r.files.pathInRoot(file), nil)
 		if err != nil || (!isDriver && !json.Valid(c.Bytes)) {
 			return nil, err
 		}
 		return dradriver.ReadInDriverDir(c.Bytes), nil
 	}
 	d, err := read()
-	if d != nil && d.Corrupt && r.Kubelet.Running {
+	if d != nil && d.Corrupt && r.snap.Kubelet.Running {
 		time.Sleep(writeTime)
 		return read()
 	}
@@ -114,18 +123,18 @@ func (r *reader) readCheckpoint(files *input.Reader, file string, isDriver bool)
 // omitClaimsInFlight removes from checkpoints the claims that a running kubelet has prepared since its own file was
 // read, and that would pass for dropped. A dropped one is in the driver's file both before and after a reading of the
 // kubelet's that lacks it.
-func (r *reader) omitClaimsInFlight(checkpoints map[string]dradriver.Checkpoint, claimed map[string][]string) {
-	if !r.Kubelet.Running {
+func (r driverReader) omitClaimsInFlight(checkpoints map[string]dradriver.Checkpoint, claimed map[string][]string) {
+	if !r.snap.Kubelet.Running {
 		return
 	}
 	lookAgain := sync.OnceValues(func() (*kubelet.DRAState, map[string]dradriver.Checkpoint) {
 		time.Sleep(writeTime) // up to 1.30, the kubelet records a claim only after the driver has
-		blob, _ := r.readFile(path.Join(r.Dir, startup.DRAManagerState))
+		blob, _ := r.files.readFile(path.Join(r.snap.Dir, startup.DRAManagerState))
 		state, _, _ := kubelet.ReadDRA(blob)
 		later, _ := r.driverCheckpoints(claimed)
 		return state, later
 	})
-	known := claimUIDs(r.ClaimState())
+	known := claimUIDs(r.snap.ClaimState())
 	for file, d := range checkpoints {
 		if !slices.ContainsFunc(d.Claims, func(c dradriver.Claim) bool { return !known[c.UID] }) {
 			continue
@@ -152,11 +161,12 @@ func claimUIDs(state *kubelet.DRAState) map[string]bool {
 
 // claimEvidence looks for the sockets of DRA drivers, and for the definitions of their CDI devices; cdiIDs has the
 // devices' IDs by driver.
-func (r *reader) claimEvidence(ctx context.Context, cdiIDs map[string][]string) (e dradriver.Evidence) {
+func (r driverReader) claimEvidence(ctx context.Context, cdiIDs map[string][]string) (e dradriver.Evidence) {
 	if len(cdiIDs) > 0 {
-		drivers, cdiDirs := sorted.Keys(cdiIDs), r.cdiDirs()
-		e = r.findCDIDevices(cdiDirs, slices.Concat(slices.Collect(maps.Values(cdiIDs))...))
-		e.Sockets, e.Settling = r.driverSockets(ctx, drivers), r.claimsAreSettling(drivers, cdiDirs)
+		drivers := sorted.Keys(cdiIDs)
+		dirs := cdiDirs(r.files)
+		e = r.findCDIDevices(dirs, slices.Concat(slices.Collect(maps.Values(cdiIDs))...))
+		e.Sockets, e.Settling = r.driverSockets(ctx, drivers), r.claimsAreSettling(drivers, dirs)
 	}
 	for _, driver := range r.unwatchedDrivers() {
 		e.Sockets = collections.EmptyIfNil(e.Sockets)
@@ -167,19 +177,19 @@ func (r *reader) claimEvidence(ctx context.Context, cdiIDs map[string][]string) 
 
 // claimsAreSettling reports whether the kubelet has not written its claims since the boot, or runs while one of cdiDirs
 // or a driver's directory has changed within settlingTime.
-func (r *reader) claimsAreSettling(drivers, cdiDirs []string) bool {
-	if info, err := r.stat(path.Join(r.Dir, startup.DRAManagerState)); err == nil && info.ModTime().Before(r.Booted) {
+func (r driverReader) claimsAreSettling(drivers, cdiDirs []string) bool {
+	if info, err := r.files.stat(path.Join(r.snap.Dir, startup.DRAManagerState)); err == nil && info.ModTime().Before(r.snap.Booted) {
 		return true
 	}
 	dirs := slices.Clone(cdiDirs)
 	for _, driver := range drivers { // a new socket or a replaced checkpoint changes the directory
-		dirs = append(dirs, path.Join(r.Dir, "plugins", driver))
+		dirs = append(dirs, path.Join(r.snap.Dir, "plugins", driver))
 	}
-	return r.Kubelet.Running && slices.ContainsFunc(dirs, func(dir string) bool { return time.Since(r.modTime(dir)) < settlingTime })
+	return r.snap.Kubelet.Running && slices.ContainsFunc(dirs, func(dir string) bool { return time.Since(r.files.modTime(dir)) < settlingTime })
 }
 
 // absenceIsConclusive reports whether a socket or directory that is not found does not exist. Archives
 // and most copies leave out sockets and /run, while every kubelet creates its plugin registry.
-func (r *reader) absenceIsConclusive() bool {
-	return r.Live && !r.SOS && r.opts.Archive == nil && r.isDir(r.registryDir())
+func (r driverReader) absenceIsConclusive() bool {
+	return r.snap.Live && !r.snap.SOS && r.opts.Archive == nil && r.files.isDir(registryDir(r.snap))
 }

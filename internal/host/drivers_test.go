@@ -28,8 +28,8 @@ func TestClaimsInFlight(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	r := &reader{files: NewFileReader(root, nil)}
-	r.Dir, r.Kubelet.Running = node.StateDir, true
+	r := driverReader{snap: new(node.Snapshot), files: nodeFiles{root: NewFileReader(root, nil)}}
+	r.snap.Dir, r.snap.Kubelet.Running = node.StateDir, true
 	earlier := map[string]dradriver.Checkpoint{file: {Claims: []dradriver.Claim{{UID: "dropped"}, {UID: "new"}, {UID: "released"}}}}
 	r.omitClaimsInFlight(earlier, nil)
 	if got := earlier[file].Claims; len(got) != 1 || got[0].UID != "dropped" {

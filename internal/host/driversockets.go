@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/host/unixgrpc"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
@@ -21,11 +20,11 @@ import (
 const registrationTimeout = 2 * time.Second
 
 // registryDir is where plugins of all kinds put a socket to be found by the kubelet.
-func (r *reader) registryDir() string { return path.Join(r.Dir, "plugins_registry") }
+func registryDir(snap *node.Snapshot) string { return path.Join(snap.Dir, "plugins_registry") }
 
 // driverSockets returns the state of each DRA driver's socket. It leaves out the drivers for which that is unknown.
-func (r *reader) driverSockets(ctx context.Context, drivers []string) map[string]dradriver.Socket {
-	registry, err := r.socketsIn(r.registryDir())
+func (r driverReader) driverSockets(ctx context.Context, drivers []string) map[string]dradriver.Socket {
+	registry, err := r.files.socketsIn(registryDir(r.snap))
 	if err != nil {
 		return nil
 	}
@@ -42,9 +41,9 @@ func (r *reader) driverSockets(ctx context.Context, drivers []string) map[string
 // driverSocket returns the state of one DRA driver's socket, looking in its directory and among the registrySockets
 // named after it. It connects only while the kubelet runs. If none of them listens, it calls askAll for the drivers
 // that answer in the registry, since a driver may name its socket freely.
-func (r *reader) driverSocket(driver string, registrySockets []string, askAll func() (drivers []string, complete bool)) dradriver.Socket {
-	dir := path.Join(r.Dir, "plugins", driver)
-	sockets, err := r.socketsIn(dir)
+func (r driverReader) driverSocket(driver string, registrySockets []string, askAll func() (drivers []string, complete bool)) dradriver.Socket {
+	dir := path.Join(r.snap.Dir, "plugins", driver)
+	sockets, err := r.files.socketsIn(dir)
 	if err != nil && !IsMissing(err) {
 		return dradriver.SocketUnknown
 	}
@@ -54,7 +53,7 @@ func (r *reader) driverSocket(driver string, registrySockets []string, askAll fu
 			sockets = append(sockets, socket)
 		}
 	}
-	if !r.Kubelet.Running {
+	if !r.snap.Kubelet.Running {
 		switch {
 		case len(sockets) > 0:
 			return dradriver.SocketPresent
@@ -64,7 +63,7 @@ func (r *reader) driverSocket(driver string, registrySockets []string, askAll fu
 		return dradriver.SocketUnknown
 	}
 	for _, socket := range sockets {
-		switch err := r.probe(socket); {
+		switch err := r.files.probe(socket); {
 		case err == nil:
 			return dradriver.SocketListening
 		case !isNotListening(err):
@@ -90,21 +89,21 @@ func isNamedAfter(socket, driver string) bool {
 
 // unwatchedDrivers returns the DRA drivers that register in the default directory and not in the kubelet's own. Their
 // service's socket, such as dra.sock, tells them from other plugins.
-func (r *reader) unwatchedDrivers() (drivers []string) {
-	if r.Dir == node.StateDir {
+func (r driverReader) unwatchedDrivers() (drivers []string) {
+	if r.snap.Dir == node.StateDir {
 		return nil
 	}
-	watched, err := r.socketsIn(r.registryDir())
+	watched, err := r.files.socketsIn(registryDir(r.snap))
 	if err != nil {
 		return nil
 	}
-	unwatched, _ := r.socketsIn(node.StateDir + "/plugins_registry")
-	for _, driver := range r.listDir(node.StateDir + "/plugins") {
+	unwatched, _ := r.files.socketsIn(node.StateDir + "/plugins_registry")
+	for _, driver := range r.files.listDir(node.StateDir + "/plugins") {
 		isOwn := func(socket string) bool { return isNamedAfter(socket, driver) }
 		isLive := func(socket string) bool {
-			return isOwn(socket) && !(r.Kubelet.Running && isNotListening(r.probe(socket)))
+			return isOwn(socket) && !(r.snap.Kubelet.Running && isNotListening(r.files.probe(socket)))
 		}
-		services, _ := r.socketsIn(path.Join(node.StateDir, "plugins", driver))
+		services, _ := r.files.socketsIn(path.Join(node.StateDir, "plugins", driver))
 		servesDRA := slices.ContainsFunc(services, func(socket string) bool { return strings.HasPrefix(path.Base(socket), "dra") })
 		if servesDRA && !slices.ContainsFunc(watched, isOwn) && slices.ContainsFunc(unwatched, isLive) {
 			drivers = append(drivers, driver)
@@ -113,46 +112,22 @@ func (r *reader) unwatchedDrivers() (drivers []string) {
 	return drivers
 }
 
-// socketsIn returns the paths of the sockets in a directory of the node.
-func (r *reader) socketsIn(dir string) (sockets []string, err error) {
-	files, err := r.files.FS(r.pathInRoot(dir))
-	if err != nil {
-		return nil, err
-	}
-	entries, err := fs.ReadDir(files, ".")
-	for _, entry := range entries {
-		if entry.Type()&fs.ModeSocket != 0 {
-			sockets = append(sockets, path.Join(dir, entry.Name()))
-		}
-	}
-	return sockets, err
-}
-
-// probe connects to a socket of the node, and hangs up.
-func (r *reader) probe(socket string) error {
-	resolved, err := r.resolve(socket)
-	if err != nil {
-		return err
-	}
-	return rewrite.Probe(resolved)
-}
-
 func isNotListening(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, fs.ErrNotExist)
 }
 
 // registeredDrivers asks the plugin at each socket who it is, as the kubelet does, and returns the names of the DRA
 // drivers. complete is false if a plugin listens and does not answer.
-func (r *reader) registeredDrivers(ctx context.Context, sockets []string) (drivers []string, complete bool) {
+func (r driverReader) registeredDrivers(ctx context.Context, sockets []string) (drivers []string, complete bool) {
 	const fieldType, fieldName = 1, 2 // of a PluginInfo
 	ctx, cancel := context.WithTimeout(ctx, registrationTimeout)
 	defer cancel()
 	complete = true
 	for _, socket := range sockets {
-		if isNotListening(r.probe(socket)) {
+		if isNotListening(r.files.probe(socket)) {
 			continue
 		}
-		resolved, err := r.resolve(socket)
+		resolved, err := r.files.resolve(socket)
 		if err == nil {
 			err = unixgrpc.Call(ctx, resolved, "/pluginregistration.Registration/GetInfo", nil, nil, func(info unixgrpc.Message) error {
 				if info.Get(fieldType).String() == "DRAPlugin" {

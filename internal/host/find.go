@@ -75,7 +75,7 @@ func kubeletDir(opts Options) string {
 		return ""
 	}
 	r.readLaunch()
-	return path.Clean(r.Dir)
+	return path.Clean(r.snap.Dir)
 }
 
 // absolutePath cleans a path and, if there is no root, resolves it against the working directory.
@@ -84,17 +84,6 @@ func (opts Options) absolutePath(at string) string {
 		at = abs
 	}
 	return path.Clean(filepath.ToSlash(at))
-}
-
-func isDir(files *input.Reader, name string) bool {
-	info, err := files.Stat(name)
-	return err == nil && info.IsDir()
-}
-
-// exists reports whether there is anything at name, even a dangling link.
-func exists(files *input.Reader, name string) bool {
-	_, err := files.Lstat(name)
-	return err == nil
 }
 
 // looksLikeStateFile reports whether a path is named like a state file, or like a copy of one such as

@@ -22,53 +22,53 @@ import (
 
 // ReadLayout reads only how a node launches its kubelet, without the runtime's paths.
 func ReadLayout(opts Options) node.Layout {
-	r := &reader{opts: opts, files: opts.plainFiles()}
+	r := readerThrough(opts.plainFiles(), opts)
 	r.readLaunch()
-	return r.Layout
+	return r.snap.Layout
 }
 
 // readLaunch finds the kubelet that would start next, sets the snapshot's layout, directory, name and kubelet, and
 // returns its command line. The caller's flags replace the node's.
 func (r *reader) readLaunch() config.Line {
 	found := recordOrReplay(r, &r.facts.Launch, r.findLaunch)
-	r.Layout = found.Layout
+	r.snap.Layout = found.Layout
 	for _, g := range found.Gaps {
 		configGiven := r.opts.Config != "" || r.opts.NoConfig
-		onlyLacksUnit := r.Origin == node.Presumed && g.Path == ""
+		onlyLacksUnit := r.snap.Origin == node.Presumed && g.Path == ""
 		replaced := r.opts.Flags != nil || (configGiven && onlyLacksUnit)
 		if g.Part != gap.Config || !replaced {
-			r.Gaps = append(r.Gaps, g)
+			r.snap.Gaps = append(r.snap.Gaps, g)
 		}
 	}
-	if found.Guessed && r.Gaps.Has(gap.Config) { // a guessed binary counts only if the rest of the launch is known
-		r.Gaps.Add(gap.Release, found.Binary, errors.New("nothing shows that the node runs "+found.Binary))
+	if found.Guessed && r.snap.Gaps.Has(gap.Config) { // a guessed binary counts only if the rest of the launch is known
+		r.snap.Gaps.Add(gap.Release, found.Binary, errors.New("nothing shows that the node runs "+found.Binary))
 		found.Binary, found.Version = "", ""
 	}
-	line := config.NewLine(r.Args.Strings())
+	line := config.NewLine(r.snap.Args.Strings())
 	if r.opts.Flags != nil {
-		line, r.Omitted = *r.opts.Flags, nil
-		if r.Origin == node.FromProcess {
-			r.Origin = node.Presumed
+		line, r.snap.Omitted = *r.opts.Flags, nil
+		if r.snap.Origin == node.FromProcess {
+			r.snap.Origin = node.Presumed
 		}
 	}
-	r.Dir = node.StateDir
+	r.snap.Dir = node.StateDir
 	if line.RootDir != "" && !r.opts.Bare {
-		r.Dir, r.RootDir = line.RootDir, line.RootDir
+		r.snap.Dir, r.snap.RootDir = line.RootDir, line.RootDir
 	}
 	if name := cmp.Or(strings.TrimSpace(line.Hostname), found.Hostname); secret.IsHostName(name) { // it becomes a word of commands
-		r.Name = strings.ToLower(name)
+		r.snap.Name = strings.ToLower(name)
 	}
-	r.Kubelet = node.Kubelet{Version: found.Version, Binary: found.Binary}
-	r.Kubelet.Running = recordOrReplay(r, &r.facts.Listening, func() bool { return r.kubeletListens(r.Dir) })
+	r.snap.Kubelet = node.Kubelet{Version: found.Version, Binary: found.Binary}
+	r.snap.Kubelet.Running = recordOrReplay(r, &r.facts.Listening, func() bool { return r.opts.kubeletListens(r.snap.Dir) })
 	if release, known := ParseRelease(found.Version); known {
-		r.Kubelet.Release = release
+		r.snap.Kubelet.Release = release
 	}
 	return line
 }
 
 // findLaunch runs launch.Find on the node. For this machine, the host name is the kernel's current one.
 func (r *reader) findLaunch() launch.Result {
-	host := r.launchHost()
+	host := newLaunchHost(r.files, r.opts)
 	found := launch.Find(host)
 	if file := config.NewLine(found.Args.Strings()).Kubeconfig; path.IsAbs(file) && host.Exists(file) {
 		found.Kubeconfig = file
@@ -80,50 +80,51 @@ func (r *reader) findLaunch() launch.Result {
 }
 
 // kubeletListens reports whether a kubelet answers at a socket in dir. It is false for an archive or a bare copy.
-func (r *reader) kubeletListens(dir string) bool {
-	return !r.opts.Bare && r.opts.Archive == nil && rewrite.Listens(r.opts.Root, dir)
+func (opts Options) kubeletListens(dir string) bool {
+	return !opts.Bare && opts.Archive == nil && rewrite.Listens(opts.Root, dir)
 }
 
-// findRuntime sets r.RuntimeSocket and r.RuntimeDir from the kubelet's runtime endpoint; a Windows pipe adds a gap.
+// findRuntime sets r.snap.RuntimeSocket and r.snap.RuntimeDir from the kubelet's runtime endpoint; a Windows pipe adds a gap.
 // containerd has its socket in its state directory, or beside it with the same name.
 func (r *reader) findRuntime() {
-	endpoint := r.Source.RuntimeEndpoint()
+	endpoint := r.snap.Source.RuntimeEndpoint()
 	if strings.HasPrefix(endpoint, "npipe:") {
-		r.Gaps.Add(gap.Model, "", errWindows)
+		r.snap.Gaps.Add(gap.Model, "", errWindows)
 	}
 	socket := strings.TrimPrefix(endpoint, "unix://")
 	if !path.IsAbs(socket) {
 		return
 	}
-	r.RuntimeSocket = path.Clean(socket)
-	if strings.HasPrefix(r.RuntimeSocket, "/var/run/") { // a copy may lack that link
-		r.RuntimeSocket = strings.TrimPrefix(r.RuntimeSocket, "/var")
+	r.snap.RuntimeSocket = path.Clean(socket)
+	if strings.HasPrefix(r.snap.RuntimeSocket, "/var/run/") { // a copy may lack that link
+		r.snap.RuntimeSocket = strings.TrimPrefix(r.snap.RuntimeSocket, "/var")
 	}
-	for _, dir := range []string{path.Dir(r.RuntimeSocket), strings.TrimSuffix(r.RuntimeSocket, ".sock")} {
-		if r.isDir(dir + "/io.containerd.runtime.v2.task") {
-			r.RuntimeDir = dir
+	for _, dir := range []string{path.Dir(r.snap.RuntimeSocket), strings.TrimSuffix(r.snap.RuntimeSocket, ".sock")} {
+		if r.files.isDir(dir + "/io.containerd.runtime.v2.task") {
+			r.snap.RuntimeDir = dir
 		}
 	}
 }
 
 // launchHost is a node as package launch reads it.
 type launchHost struct {
-	*reader
+	files   nodeFiles
+	opts    Options
 	limited *input.Reader
 }
 
 // maxLaunchFiles bounds units, environment files and scripts together.
 const maxLaunchFiles = 8 << 20
 
-func (r *reader) launchHost() launchHost {
-	host := launchHost{r, r.files.WithQuota(maxLaunchFiles, "files that start the kubelet")}
+func newLaunchHost(files nodeFiles, opts Options) launchHost {
+	host := launchHost{files, opts, files.root.WithQuota(maxLaunchFiles, "files that start the kubelet")}
 	host.limited.Limit, host.limited.IsMidUpdate = config.MaxSize, nil
 	return host
 }
 
 // Read returns a file of the node, up to config.MaxSize bytes. A missing one gives systemd.ErrMissing.
 func (h launchHost) Read(path string) ([]byte, error) {
-	c, err := h.limited.ReadFile(h.pathInRoot(path), nil)
+	c, err := h.limited.ReadFile(h.files.pathInRoot(path), nil)
 	if err != nil {
 		return nil, withoutPath(err)
 	}
@@ -132,24 +133,24 @@ func (h launchHost) Read(path string) ([]byte, error) {
 
 // Names lists a directory of the node, sorted and without hidden names. A missing one gives systemd.ErrMissing.
 func (h launchHost) Names(dir string) ([]string, error) {
-	names, err := h.names(dir)
+	names, err := h.files.names(dir)
 	return names, withoutPath(err)
 }
 
 // Link returns the target of a symbolic link on the node; "" if path is none or cannot be read.
 func (h launchHost) Link(path string) string {
-	return h.files.Readlink(h.pathInRoot(path))
+	return h.files.root.Readlink(h.files.pathInRoot(path))
 }
 
 // Exists reports whether there is anything at path. It is false behind a directory that may not be searched; Read
 // tells these apart.
 func (h launchHost) Exists(path string) bool {
-	return exists(h.files, h.pathInRoot(path))
+	return exists(h.files.root, h.files.pathInRoot(path))
 }
 
 // LocalPath returns where a path of the node is for this process, with links resolved; "" if it cannot be resolved.
 func (h launchHost) LocalPath(path string) string {
-	resolved, _ := h.resolve(path)
+	resolved, _ := h.files.resolve(path)
 	return resolved
 }
 
@@ -158,7 +159,7 @@ func (h launchHost) Script(file string) string {
 	if !path.IsAbs(file) {
 		return ""
 	}
-	f, err := h.files.Open(h.pathInRoot(file))
+	f, err := h.files.root.Open(h.files.pathInRoot(file))
 	if err != nil {
 		return ""
 	}
@@ -179,7 +180,7 @@ func (h launchHost) Version(file string) (string, error) {
 	if !path.IsAbs(file) {
 		return "", systemd.ErrMissing
 	}
-	f, err := h.files.Open(h.pathInRoot(file))
+	f, err := h.files.root.Open(h.files.pathInRoot(file))
 	if err != nil {
 		return "", withoutPath(err)
 	}
@@ -189,10 +190,10 @@ func (h launchHost) Version(file string) (string, error) {
 
 // Listening returns when the device manager's socket was made, if a kubelet listens in dir; else zero.
 func (h launchHost) Listening(dir string) time.Time {
-	if !h.kubeletListens(dir) {
+	if !h.opts.kubeletListens(dir) {
 		return time.Time{}
 	}
-	return h.lastStart()
+	return lastStart(h.files)
 }
 
 // withoutPath turns an error of package input into one of systemd.Files.

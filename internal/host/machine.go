@@ -23,11 +23,11 @@ type Machine struct {
 
 var errNoSys = errors.New("this copy has no /sys")
 
-// readMachine reads the node's CPUs and memory into r.Input.Machine, and adds gaps and notes for what stays unknown. It
+// readMachine reads the node's CPUs and memory into r.snap.Input.Machine, and adds gaps and notes for what stays unknown. It
 // fails only if the file Options.Machine cannot be used.
 func (r *reader) readMachine() error {
-	if r.opts.Bare && !r.isMachineOverridden() {
-		r.Gaps.Add(gap.Machine, "/sys", errNoSys)
+	if r.opts.Bare && !r.opts.isMachineOverridden() {
+		r.snap.Gaps.Add(gap.Machine, "/sys", errNoSys)
 		return nil
 	}
 	m, err := r.loadMachine()
@@ -35,64 +35,59 @@ func (r *reader) readMachine() error {
 		return err
 	}
 	if err != nil {
-		if r.opts.Sysfs == "" && errors.Is(err, fs.ErrNotExist) && !exists(r.files, "/sys/devices") {
+		if r.opts.Sysfs == "" && errors.Is(err, fs.ErrNotExist) && !exists(r.files.root, "/sys/devices") {
 			err = errNoSys
 		}
-		r.Gaps.Add(gap.Machine, "/sys", err)
+		r.snap.Gaps.Add(gap.Machine, "/sys", err)
 		return nil
 	}
-	r.Input.Machine, r.UnusedMemory, r.pageSizesUnsure = m.Machine, m.UnusedMemory, m.Unknown.PageSizes
+	r.snap.Input.Machine, r.snap.UnusedMemory, r.pageSizesUnsure = m.Machine, m.UnusedMemory, m.Unknown.PageSizes
 	if err := m.Unknown.Memory; err != nil {
 		g := gap.Gap{Part: gap.Memory, Path: "/sys", Err: err}
-		if r.SOS {
+		if r.snap.SOS {
 			g.Err = errors.New("sos collects NUMA nodes only where numactl is installed")
 			g.Next = "on the node: sudo sos report -e numa"
 			if m.NoNUMA {
 				m.Unknown.Cores = g.Err
 			}
 		}
-		r.Gaps = append(r.Gaps, g)
+		r.snap.Gaps = append(r.snap.Gaps, g)
 	}
-	r.Gaps.Add(gap.Cores, "/sys", m.Unknown.Cores)
+	r.snap.Gaps.Add(gap.Cores, "/sys", m.Unknown.Cores)
 	if m.Lost != nil {
-		r.Input.Machine.TopologyError = m.Lost.Error()
+		r.snap.Input.Machine.TopologyError = m.Lost.Error()
 		r.addNote("the topology is lost: %v", m.Lost)
 	}
-	r.Notes = append(r.Notes, m.Notes...)
+	r.snap.Notes = append(r.snap.Notes, m.Notes...)
 	return nil
 }
 
 // checkPageSizes adds a gap if the memory manager's file has more sizes of hugepages than a copy of /sys shows: a
 // kernel lists every size that it supports, also without any pages.
 func (r *reader) checkPageSizes() {
-	if !r.pageSizesUnsure || r.Gaps.Has(gap.Memory) {
+	if !r.pageSizesUnsure || r.snap.Gaps.Has(gap.Memory) {
 		return
 	}
-	state := r.MemoryState()
+	state := r.snap.MemoryState()
 	if state == nil {
 		return
 	}
-	for _, n := range r.Input.Machine.Nodes {
+	for _, n := range r.snap.Input.Machine.Nodes {
 		memoryTypes := 1 + len(n.Hugepages) // ordinary memory, and each page size
 		if recorded := state.MachineState[n.ID]; recorded != nil && len(recorded.MemoryMap) > memoryTypes {
-			r.Gaps.Add(gap.Memory, "/sys", fmt.Errorf("/sys does not show all hugepages of NUMA node %d", n.ID))
+			r.snap.Gaps.Add(gap.Memory, "/sys", fmt.Errorf("/sys does not show all hugepages of NUMA node %d", n.ID))
 			return
 		}
 	}
 }
 
-// isMachineOverridden reports whether the caller gives a machine, a /sys or a /proc in place of the node's.
-func (r *reader) isMachineOverridden() bool {
-	return r.opts.Machine != "" || r.opts.Sysfs != "" || r.opts.Procfs != ""
-}
-
 // loadMachine reads the machine as ReadMachine does. If the node is being collected or replayed, it reads through
-// r.files instead, so that the same files are recorded and read back.
+// r.files.root instead, so that the same files are recorded and read back.
 func (r *reader) loadMachine() (Machine, error) {
-	if r.files.Tap == nil || r.isMachineOverridden() {
+	if r.files.root.Tap == nil || r.opts.isMachineOverridden() {
 		return ReadMachine(r.opts)
 	}
-	return readMachineFrom(r.files, recordOrReplay(r, &r.facts.KernelSys, func() bool {
+	return readMachineFrom(r.files.root, recordOrReplay(r, &r.facts.KernelSys, func() bool {
 		m, _ := ReadMachine(r.opts) // readMachineFrom meets the same error
 		return m.kernel
 	}))

@@ -23,7 +23,7 @@ func copiedOnMac(files *input.Reader) bool {
 // checkCompanions returns an error if one of the drop-in paths in names is a ._NAME file of macOS in an archive. It is
 // then unknown whether the node has that file too, where it would stop the kubelet.
 func (r *reader) checkCompanions(names []string) error {
-	if r.opts.Archive == nil || r.Collected {
+	if r.opts.Archive == nil || r.snap.Collected {
 		return nil // what is there was read from the node itself
 	}
 	for _, name := range names {

@@ -14,11 +14,11 @@ const manifestFile = "/ckpt-collect.json"
 // recordOrReplay calls read and stores the result in fact, a field of r.facts, which ckpt collect packs in place of the
 // files that read opens. For a node that comes from ckpt collect, it returns the stored value without calling read.
 func recordOrReplay[T any](r *reader, fact *T, read func() T) T {
-	if !r.Collected {
-		tap := r.files.Tap
-		r.files.Tap = nil
+	if !r.snap.Collected {
+		tap := r.files.root.Tap
+		r.files.root.Tap = nil
 		*fact = read()
-		r.files.Tap = tap
+		r.files.root.Tap = tap
 	}
 	return *fact
 }
@@ -26,10 +26,10 @@ func recordOrReplay[T any](r *reader, fact *T, read func() T) T {
 // readManifest loads ckpt-collect.json if the root has one, and switches r to replaying the collected node. It does
 // nothing on a running system.
 func (r *reader) readManifest() error {
-	if r.opts.Root == "" || !exists(r.files, manifestFile) || isDir(r.files, "/proc/1") { // never in place of a running system
+	if r.opts.Root == "" || !exists(r.files.root, manifestFile) || isDir(r.files.root, "/proc/1") { // never in place of a running system
 		return nil
 	}
-	c, err := r.files.ReadFile(manifestFile, nil)
+	c, err := r.files.root.ReadFile(manifestFile, nil)
 	if err != nil {
 		return err
 	}
@@ -40,9 +40,9 @@ func (r *reader) readManifest() error {
 	m.Facts.Launch.Sanitise()
 	m.Facts.Launch = r.maskLaunch(m.Facts.Launch) // an older ckpt masked less
 	for file, d := range m.Facts.Drivers {
-		m.Facts.Drivers[file] = r.maskDriver(d, d.Driver)
+		m.Facts.Drivers[file] = r.opts.maskDriver(d, d.Driver)
 	}
-	r.Collected, r.facts, r.files.Tap, r.files.IsMidUpdate = true, m.Facts, &m.Index, nil
+	r.snap.Collected, r.facts, r.files.root.Tap, r.files.root.IsMidUpdate = true, m.Facts, &m.Index, nil
 	for _, name := range m.Masked {
 		r.addNote("ckpt collect has masked possible secrets in %s", secret.Path(name))
 	}

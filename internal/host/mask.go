@@ -25,7 +25,7 @@ func (r *reader) maskLaunch(found launch.Result) launch.Result {
 		return found
 	}
 	found.Args, found.Vendor.Flags = slices.Clone(found.Args), slices.Clone(found.Vendor.Flags)
-	for i, text := range secret.Args(found.Args.Strings(), launchHost{reader: r}.Exists) {
+	for i, text := range secret.Args(found.Args.Strings(), launchHost{files: r.files}.Exists) {
 		found.Args[i].Text = text
 	}
 	for i, name := range found.Vendor.Flags {
@@ -35,17 +35,17 @@ func (r *reader) maskLaunch(found launch.Result) launch.Result {
 }
 
 // maskConfig returns the content of a configuration file with its secrets masked, unless Options.ShowSecrets is set.
-func (r *reader) maskConfig(content []byte) []byte {
-	if r.opts.ShowSecrets || len(content) == 0 {
+func (opts Options) maskConfig(content []byte) []byte {
+	if opts.ShowSecrets || len(content) == 0 {
 		return content
 	}
 	return secret.Config(content)
 }
 
-// dropInvalidPodNames removes from r.Pods the names that no real pod can have, so that they never get into a suggested
+// dropInvalidPodNames removes from r.snap.Pods the names that no real pod can have, so that they never get into a suggested
 // command. Such a pod is then shown by its UID.
 func (r *reader) dropInvalidPodNames() {
-	maps.DeleteFunc(r.Pods, func(_ string, pod node.Pod) bool { return !isValidPodName(pod) })
+	maps.DeleteFunc(r.snap.Pods, func(_ string, pod node.Pod) bool { return !isValidPodName(pod) })
 }
 
 func isValidPodName(pod node.Pod) bool {
@@ -62,8 +62,8 @@ func (opts Options) maskParseError(err error) error {
 
 // maskDriver returns a driver's checkpoint, masked unless secrets are to be shown. driver is the name of its directory,
 // which stays as it is.
-func (r *reader) maskDriver(c dradriver.Checkpoint, driver string) dradriver.Checkpoint {
-	if !r.opts.ShowSecrets {
+func (opts Options) maskDriver(c dradriver.Checkpoint, driver string) dradriver.Checkpoint {
+	if !opts.ShowSecrets {
 		c = c.Masked()
 	}
 	c.Driver = driver

@@ -1,12 +1,10 @@
 package host
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"path"
 	"path/filepath"
 	"slices"
@@ -17,7 +15,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/manifest"
-	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -118,33 +115,38 @@ func (opts Options) StatePath(snap *node.Snapshot, f kubelet.File) string {
 // newReader returns a reader of the node at opts, with its manifest loaded if it was collected. It fails if the root
 // cannot be read.
 func newReader(opts Options) (*reader, error) {
-	r := &reader{opts: opts, files: NewFileReader(opts.Root, opts.Stdin)}
+	r := readerThrough(NewFileReader(opts.Root, opts.Stdin), opts)
 	if opts.Archive != nil {
-		r.files.Archive = opts.Archive
-		r.files.Limit = maxState
+		r.files.root.Archive = opts.Archive
+		r.files.root.Limit = maxState
 	}
-	if _, err := r.files.ReadFile("/", nil); input.ReasonOf(err) == input.BadRoot {
+	if _, err := r.files.root.ReadFile("/", nil); input.ReasonOf(err) == input.BadRoot {
 		return nil, fmt.Errorf("the root %q cannot be read: %w", opts.Root, errors.Unwrap(err))
 	}
-	r.files.SkipCompanions = copiedOnMac(r.files)
+	r.files.root.SkipCompanions = copiedOnMac(r.files.root)
 	return r, r.readManifest()
+}
+
+// readerThrough returns a reader with an empty snapshot, which reads the node at opts through root.
+func readerThrough(root *input.Reader, opts Options) *reader {
+	return &reader{snap: new(node.Snapshot), opts: opts, files: nodeFiles{root: root, bare: opts.Bare}}
 }
 
 // readAll reads all parts of the node, and returns its snapshot. What cannot be read is a gap; errors are about what
 // the options name.
 func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
-	r.Input.Gates = r.opts.Gates
-	r.Input.Only = r.opts.Only
-	r.Input.Lenient = r.opts.Only == ""
+	r.snap.Input.Gates = r.opts.Gates
+	r.snap.Input.Only = r.opts.Only
+	r.snap.Input.Lenient = r.opts.Only == ""
 	line := r.readLaunch()
-	r.Input.Previous = r.Kubelet.Minor()
-	r.HostDir = r.hostDir()
-	r.Live = exists(r.files, "/proc/self")
-	r.SOS = isDir(r.files, "/sos_commands")
+	r.snap.Input.Previous = r.snap.Kubelet.Minor()
+	r.snap.HostDir = r.hostDir()
+	r.snap.Live = exists(r.files.root, "/proc/self")
+	r.snap.SOS = isDir(r.files.root, "/sos_commands")
 	var err error
-	r.Input.Releases, err = resolveReleases(r.opts.Releases, r.Kubelet.Minor())
-	unsupported := r.Kubelet.Version != "" && r.Kubelet.Release == "" // checkRelease makes that a gap
-	if err != nil && (!unsupported || r.isReleaseNamed()) {
+	r.snap.Input.Releases, err = resolveReleases(r.opts.Releases, r.snap.Kubelet.Minor())
+	unsupported := r.snap.Kubelet.Version != "" && r.snap.Kubelet.Release == "" // checkRelease makes that a gap
+	if err != nil && (!unsupported || r.opts.isReleaseNamed()) {
 		return nil, err
 	}
 	if err := r.readConfig(line); err != nil {
@@ -158,38 +160,38 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	if err := r.readPodsAndContainers(); err != nil {
 		return nil, err
 	}
-	r.Booted = recordOrReplay(r, &r.facts.Booted, r.bootTime)
+	r.snap.Booted = recordOrReplay(r, &r.facts.Booted, func() time.Time { return bootTime(r.files) })
 	r.readDrivers(ctx)
 	r.readRunning(ctx)
 	if r.opts.Whole {
-		r.DeviceNodes = recordOrReplay(r, &r.facts.DeviceNodes, func() holdings.DeviceNodes { return r.askForDeviceNodes(ctx) })
+		r.snap.DeviceNodes = recordOrReplay(r, &r.facts.DeviceNodes, func() holdings.DeviceNodes { return r.askForDeviceNodes(ctx) })
 	}
-	r.ReservedCgroups = recordOrReplay(r, &r.facts.Cgroups, r.readReservedCgroups)
+	r.snap.ReservedCgroups = recordOrReplay(r, &r.facts.Cgroups, cgroupReader{r.snap, r.files, r.opts}.readReservedCgroups)
 	r.readAcceptedLosses()
-	r.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, r.findPluginSockets)
-	r.Since = recordOrReplay(r, &r.facts.Since, r.changesSinceStart)
-	if !r.isConfigOverridden() {
-		r.Kubelet.StartedAsConfigured = recordOrReplay(r, &r.facts.StartedAsConfigured, r.startedAsConfigured)
+	r.snap.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, func() startup.PluginSockets { return findPluginSockets(r.files) })
+	r.snap.Since = recordOrReplay(r, &r.facts.Since, r.changesSinceStart)
+	if !r.opts.isConfigOverridden() {
+		r.snap.Kubelet.StartedAsConfigured = recordOrReplay(r, &r.facts.StartedAsConfigured, r.startedAsConfigured)
 	}
 	r.readAllocatedPodNames()
 	r.readSpecs()
 	r.dropInvalidPodNames()
 	r.readOutage(ctx)
-	r.crossCheck()
-	return &r.Snapshot, nil
+	crossChecker{r.snap, r.files, r.opts}.crossCheck()
+	return r.snap, nil
 }
 
 // hostDir returns the path at which this process reaches the kubelet's directory.
 func (r *reader) hostDir() string {
 	if r.opts.Root == "" {
-		return r.Dir
+		return r.snap.Dir
 	}
 	// An absolute link on the way would lead this process out of the root.
-	if dir, err := r.resolve(r.Dir); err == nil {
-		root, _ := r.files.Resolve("/")
+	if dir, err := r.files.resolve(r.snap.Dir); err == nil {
+		root, _ := r.files.root.Resolve("/")
 		return filepath.Join(r.opts.Root, strings.TrimPrefix(dir, root))
 	}
-	return filepath.Join(r.opts.Root, r.pathInRoot(r.Dir))
+	return filepath.Join(r.opts.Root, r.files.pathInRoot(r.snap.Dir))
 }
 
 // Releases that depend on the node: its own, and the one after that.
@@ -234,12 +236,12 @@ func resolveReleases(releases []string, installed string) (found []string, err e
 	return found, err
 }
 
-// reader reads one node, and fills in the snapshot that it embeds. What it cannot read becomes a gap there: a record of
-// missing evidence and its reason.
+// reader reads the parts of one node in order, and stores them in a snapshot. What it cannot read becomes a gap there: a
+// record of missing evidence and its reason.
 type reader struct {
-	node.Snapshot
+	snap  *node.Snapshot
 	opts  Options
-	files *input.Reader
+	files nodeFiles
 	facts manifest.Facts
 	// loggedPods are the pods in /var/log/pods, by UID. podList is Options.Pods, if that is set.
 	loggedPods map[string]node.Pod
@@ -248,62 +250,8 @@ type reader struct {
 	pageSizesUnsure bool
 }
 
-// plainFiles returns a reader of the node's files that knows nothing of state files.
-func (opts Options) plainFiles() *input.Reader {
-	return &input.Reader{Root: opts.Root, Archive: opts.Archive}
-}
-
-// NewFileReader returns a reader of the files inside root that knows the names of state files and their backups. It
-// reads a state file again if it catches the kubelet between two writes.
-func NewFileReader(root string, stdin io.Reader) *input.Reader {
-	r := &input.Reader{Root: root, Stdin: stdin, BackupMark: rewrite.BackupMark, BackupLog: rewrite.Log}
-	for _, f := range kubelet.Files() {
-		r.Known = append(r.Known, f.Name)
-	}
-	r.IsMidUpdate = func(path string, content []byte) bool {
-		return startup.IsMidUpdate(path, content, func() string {
-			c, _ := r.ReadFile("/sys/devices/system/cpu/online", nil)
-			return strings.TrimSpace(string(c.Bytes))
-		})
-	}
-	return r
-}
-
 func (r *reader) addNote(format string, args ...any) {
-	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
-}
-
-// pathInRoot maps a path on the node to one inside the root. They differ only in a bare copy, whose root is the
-// kubelet's directory: there, any path outside that directory maps to one that does not exist.
-func (r *reader) pathInRoot(path string) string {
-	if !r.opts.Bare {
-		return path
-	}
-	if rest, ok := strings.CutPrefix(path, node.StateDir); ok {
-		return cmp.Or(rest, "/")
-	}
-	return "/nowhere" + path
-}
-
-// readFile returns the bytes of a file of the node.
-func (r *reader) readFile(path string) ([]byte, error) {
-	c, err := r.files.ReadFile(r.pathInRoot(path), nil)
-	return c.Bytes, err
-}
-
-// These too take paths on the node.
-func (r *reader) stat(path string) (fs.FileInfo, error) { return r.files.Stat(r.pathInRoot(path)) }
-func (r *reader) names(dir string) ([]string, error)    { return r.files.Names(r.pathInRoot(dir)) }
-func (r *reader) resolve(path string) (string, error)   { return r.files.Resolve(r.pathInRoot(path)) }
-func (r *reader) isDir(path string) bool                { return isDir(r.files, r.pathInRoot(path)) }
-
-// modTime returns when a file of the node was modified; zero: unknown.
-func (r *reader) modTime(path string) time.Time {
-	info, err := r.stat(path)
-	if err != nil {
-		return time.Time{}
-	}
-	return info.ModTime()
+	r.snap.Notes = append(r.snap.Notes, fmt.Sprintf(format, args...))
 }
 
 // readUserFile reads a file that the user has named in an option, or standard input for "-". It looks inside the node's
@@ -312,8 +260,8 @@ func (r *reader) readUserFile(path string) ([]byte, error) {
 	if path == input.Stdin {
 		return r.opts.readOutsideRoot(path)
 	}
-	c, err := r.files.ReadFile(path, nil)
-	notInside := IsMissing(err) || (r.Collected && input.IsGap(err))
+	c, err := r.files.root.ReadFile(path, nil)
+	notInside := IsMissing(err) || (r.snap.Collected && input.IsGap(err))
 	if r.opts.Root == "" || !notInside {
 		return c.Bytes, err
 	}
@@ -325,8 +273,17 @@ func (r *reader) readUserFile(path string) ([]byte, error) {
 	return blob, nil
 }
 
-// IsMissing reports whether err says that there is no such file.
-func IsMissing(err error) bool {
-	reason := input.ReasonOf(err)
-	return reason == input.Missing || reason == input.NotDirectory
+// isReleaseNamed reports whether the caller has said which kubelet to simulate.
+func (opts Options) isReleaseNamed() bool {
+	return slices.ContainsFunc(opts.Releases, func(name string) bool { return name != Current && name != Next })
+}
+
+// isConfigOverridden reports whether the caller has replaced a part of the node's configuration.
+func (opts Options) isConfigOverridden() bool {
+	return opts.Flags != nil || opts.Config != "" || opts.NoConfig || opts.ConfigDir != "" || len(opts.Gates) > 0
+}
+
+// isMachineOverridden reports whether the caller gives a machine, a /sys or a /proc in place of the node's.
+func (opts Options) isMachineOverridden() bool {
+	return opts.Machine != "" || opts.Sysfs != "" || opts.Procfs != ""
 }

@@ -8,9 +8,9 @@ import (
 )
 
 // findPluginSockets looks for the sockets of device plugins. Their directory ignores --root-dir.
-func (r *reader) findPluginSockets() startup.PluginSockets {
+func findPluginSockets(files nodeFiles) startup.PluginSockets {
 	const dir, kubeletSocket = node.StateDir + "/device-plugins", "kubelet.sock"
-	entries, _ := r.files.Entries(r.pathInRoot(dir)) // an error leaves the answer unknown
+	entries, _ := files.root.Entries(files.pathInRoot(dir)) // an error leaves the answer unknown
 	found := startup.SocketsUnknown
 	for _, e := range entries {
 		namedLikeSocket := strings.HasSuffix(e.Name, ".sock") && !isHidden(e.Name) // some copies have an empty file for one

@@ -68,9 +68,9 @@ func (l *podList) specsOfNode(hostName string, knownUIDs map[string]bool) (specs
 }
 
 // readPodList reads Options.Pods, a file inside the root or else outside, into r.podList, and adds its names to
-// r.Pods. One outside is read only once for each Cache.
+// r.snap.Pods. One outside is read only once for each Cache.
 func (r *reader) readPodList() (err error) {
-	files := *r.files
+	files := *r.files.root
 	files.Tap = nil // a list has secrets, and is never collected
 	if r.opts.Pods != input.Stdin && exists(&files, r.opts.Pods) {
 		r.podList, err = r.streamPods(&files)
@@ -78,7 +78,7 @@ func (r *reader) readPodList() (err error) {
 		r.podList, err = r.opts.cache().pods.get(func() (*podList, error) { return r.streamPods(new(input.Reader)) })
 	}
 	if err == nil {
-		maps.Copy(r.Pods, r.podList.names)
+		maps.Copy(r.snap.Pods, r.podList.names)
 	}
 	return err
 }

@@ -14,31 +14,24 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/charset"
 )
 
-// listDir returns the names in a directory of the node; none if there is no such
-// directory.
-func (r *reader) listDir(dir string) []string {
-	all, _ := r.names(dir)
-	return all
-}
-
-// readPodsAndContainers fills r.Pods with the pod names in /var/log/pods. It then reads the files Options.Containers
+// readPodsAndContainers fills r.snap.Pods with the pod names in /var/log/pods. It then reads the files Options.Containers
 // and Options.Pods, if given, for container IDs, more names and specs.
 func (r *reader) readPodsAndContainers() error {
-	r.Pods = map[string]node.Pod{}
+	r.snap.Pods = map[string]node.Pod{}
 	// The kubelet keeps the logs of a pod in a directory NAMESPACE_NAME_UID.
-	for _, dir := range r.listDir("/var/log/pods") {
+	for _, dir := range r.files.listDir("/var/log/pods") {
 		if parts := strings.Split(dir, "_"); len(parts) == 3 {
-			r.Pods[parts[2]] = node.Pod{Namespace: parts[0], Name: parts[1]}
+			r.snap.Pods[parts[2]] = node.Pod{Namespace: parts[0], Name: parts[1]}
 		}
 	}
-	r.loggedPods = maps.Clone(r.Pods)
-	r.HadPods = len(r.Pods) > 0
+	r.loggedPods = maps.Clone(r.snap.Pods)
+	r.snap.HadPods = len(r.snap.Pods) > 0
 	if r.opts.Containers != "" {
 		blob, err := r.readUserFile(r.opts.Containers)
 		if err != nil {
 			return err
 		}
-		r.Input.Containers, err = ParseContainers(blob, r.Pods)
+		r.snap.Input.Containers, err = ParseContainers(blob, r.snap.Pods)
 		if err != nil {
 			return fmt.Errorf("%q: %w", r.opts.Containers, err)
 		}
@@ -49,27 +42,27 @@ func (r *reader) readPodsAndContainers() error {
 	return nil
 }
 
-// readAllocatedPodNames adds to r.Pods the pod names that the allocation state files record from 1.38 on; some of those
-// pods may be gone. It sets r.Exposed if such a file has environment variables and every user may read it.
+// readAllocatedPodNames adds to r.snap.Pods the pod names that the allocation state files record from 1.38 on; some of those
+// pods may be gone. It sets r.snap.Exposed if such a file has environment variables and every user may read it.
 func (r *reader) readAllocatedPodNames() {
 	for _, name := range []string{startup.ActuatedPods, startup.AllocatedPods} {
-		s, _ := r.Input.Content(name).(*kubelet.AllocatedState)
-		file := path.Join(r.Dir, name)
+		s, _ := r.snap.Input.Content(name).(*kubelet.AllocatedState)
+		file := path.Join(r.snap.Dir, name)
 		if s == nil && r.opts.Only != "" { // it was not read
-			blob, _ := r.readFile(file)
+			blob, _ := r.files.readFile(file)
 			s, _, _ = kubelet.ReadAllocated(blob)
 		}
 		if s == nil {
 			continue
 		}
-		c, _ := r.files.ReadFile(r.pathInRoot(file), nil)
+		c, _ := r.files.root.ReadFile(r.files.pathInRoot(file), nil)
 		for uid, pod := range s.Pods {
 			if namespace, name := pod.Name(); name != "" {
-				r.Pods[uid] = node.Pod{Namespace: namespace, Name: name}
+				r.snap.Pods[uid] = node.Pod{Namespace: namespace, Name: name}
 			}
 			for range pod.Env { // at least one variable
 				if c.Public {
-					r.Exposed = file
+					r.snap.Exposed = file
 				}
 			}
 		}

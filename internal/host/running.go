@@ -12,6 +12,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/host/containerd"
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/running"
@@ -19,9 +20,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// nodeFiles is a node as package running reads it.
-type nodeFiles struct {
-	*reader
+// runningFiles is a node as package running reads it.
+type runningFiles struct {
+	files   nodeFiles
 	limited *input.Reader
 }
 
@@ -29,8 +30,8 @@ type nodeFiles struct {
 const maxRecords = 128 << 20
 
 // Names lists a directory of the node. A missing one gives running.ErrMissing.
-func (n nodeFiles) Names(dir string) ([]string, error) {
-	names, err := n.names(dir)
+func (n runningFiles) Names(dir string) ([]string, error) {
+	names, err := n.files.names(dir)
 	if IsMissing(err) {
 		err = running.ErrMissing
 	}
@@ -39,21 +40,43 @@ func (n nodeFiles) Names(dir string) ([]string, error) {
 
 // Read returns the content and modification time of a file of the node. The error for a missing one wraps
 // running.ErrMissing.
-func (n nodeFiles) Read(file string) ([]byte, time.Time, error) {
-	c, err := n.limited.ReadFile(n.pathInRoot(file), nil)
+func (n runningFiles) Read(file string) ([]byte, time.Time, error) {
+	c, err := n.limited.ReadFile(n.files.pathInRoot(file), nil)
 	if IsMissing(err) {
 		err = fmt.Errorf("%s %w", path.Base(file), running.ErrMissing)
 	}
 	return c.Bytes, c.Written, err
 }
 
+// readRunning observes the running pods, or replays a collected observation, and adds its gaps. It sets r.snap.Running
+// only if the observation is complete.
+func (r *reader) readRunning(ctx context.Context) {
+	pods := runningReader{r.snap, r.files, r.opts}
+	o := recordOrReplay(r, &r.facts.Pods, func() running.Observation { return pods.observeSettledPods(ctx) })
+	r.snap.Gaps = append(r.snap.Gaps, pods.gapsOf(o)...)
+	if o.Incomplete == "" {
+		r.snap.Running = &startup.Running{Alive: o.Busy, Pods: o.Pods, Shared: o.Shared, KubeletRuns: r.snap.Kubelet.Running,
+			Room: o.Room, MissingDevices: o.MissingDevices, NoNetwork: o.NoNetwork, At: o.At, Changed: o.Changed}
+		r.snap.Running.Finished, r.snap.Running.Waiting = o.FinishedAndWaiting()
+		r.snap.Running.ReconcilePeriod, _ = time.ParseDuration(r.snap.Configured.CPUManagerReconcilePeriod) // else the default
+	}
+}
+
+// runningReader observes the running pods through their cgroups and the container runtime. It does not change the
+// snapshot.
+type runningReader struct {
+	snap  *node.Snapshot
+	files nodeFiles
+	opts  Options
+}
+
 // observeSettledPods calls observePods, and again up to three times, after short waits, while containers seem to be
 // starting or ending.
-func (r *reader) observeSettledPods(ctx context.Context) running.Observation {
+func (r runningReader) observeSettledPods(ctx context.Context) running.Observation {
 	o := r.observePods(ctx)
 	// A container that starts or ends has a record without a cgroup for a moment.
 	transient := func() bool {
-		if !r.Kubelet.Running || !r.mayUseStaticPolicy() {
+		if !r.snap.Kubelet.Running || !mayUseStaticPolicy(r.snap) {
 			return false
 		}
 		allRead := o.Incomplete == "" && o.NoRecords == ""
@@ -66,40 +89,27 @@ func (r *reader) observeSettledPods(ctx context.Context) running.Observation {
 	return o
 }
 
-// readRunning observes the running pods, or replays a collected observation, and adds its gaps. It sets r.Running
-// only if the observation is complete.
-func (r *reader) readRunning(ctx context.Context) {
-	o := recordOrReplay(r, &r.facts.Pods, func() running.Observation { return r.observeSettledPods(ctx) })
-	r.Gaps = append(r.Gaps, r.gapsOf(o)...)
-	if o.Incomplete == "" {
-		r.Running = &startup.Running{Alive: o.Busy, Pods: o.Pods, Shared: o.Shared, KubeletRuns: r.Kubelet.Running,
-			Room: o.Room, MissingDevices: o.MissingDevices, NoNetwork: o.NoNetwork, At: o.At, Changed: o.Changed}
-		r.Running.Finished, r.Running.Waiting = o.FinishedAndWaiting()
-		r.Running.ReconcilePeriod, _ = time.ParseDuration(r.Configured.CPUManagerReconcilePeriod) // else the default
-	}
-}
-
 // mayUseStaticPolicy reports whether a static policy may be in use, or is asked about.
-func (r *reader) mayUseStaticPolicy() bool {
-	c := &r.Input.Config
-	return c.StaticCPU() || c.StaticMemory() || r.Configured.StaticMemory() ||
-		r.staticCPUState() != nil || c.Unreadable || r.Gaps.Has(gap.Config)
+func mayUseStaticPolicy(snap *node.Snapshot) bool {
+	c := &snap.Input.Config
+	return c.StaticCPU() || c.StaticMemory() || snap.Configured.StaticMemory() ||
+		staticCPUState(snap) != nil || c.Unreadable || snap.Gaps.Has(gap.Config)
 }
 
 // containerdDirs are the state directories of containerd: the kubelet's, or else all usual ones.
-func (r *reader) containerdDirs() []string {
-	if r.RuntimeDir != "" {
-		return []string{r.RuntimeDir}
+func (r runningReader) containerdDirs() []string {
+	if r.snap.RuntimeDir != "" {
+		return []string{r.snap.RuntimeDir}
 	}
 	return []string{"/run/containerd", "/run/k3s/containerd", "/run/k0s/containerd", "/var/snap/microk8s/common/run/containerd"}
 }
 
 // observePods reads the running pods from cgroups and the runtime's records. If any run, it adds the last write of
 // the CPU and memory files, the missing devices, and the state of the network.
-func (r *reader) observePods(ctx context.Context) running.Observation {
+func (r runningReader) observePods(ctx context.Context) running.Observation {
 	at := time.Now()
-	files := nodeFiles{r, r.files.WithQuota(maxRecords, "records of containers")}
-	o := running.Read(running.Source{Files: files, StateDir: r.Dir, Containerd: r.containerdDirs(),
+	files := runningFiles{r.files, r.files.root.WithQuota(maxRecords, "records of containers")}
+	o := running.Read(running.Source{Files: files, StateDir: r.snap.Dir, Containerd: r.containerdDirs(),
 		QueryRuntime: func(pods []string) ([]running.Record, error) { return r.askContainerd(ctx, pods) }})
 	o.At = at
 	if !o.Busy {
@@ -107,27 +117,27 @@ func (r *reader) observePods(ctx context.Context) running.Observation {
 	}
 	// Looking last catches a write since the state files were read.
 	for _, name := range []string{startup.CPUManagerState, startup.MemoryManagerState} {
-		if written := r.modTime(path.Join(r.Dir, name)); written.After(o.Changed) {
+		if written := r.files.modTime(path.Join(r.snap.Dir, name)); written.After(o.Changed) {
 			o.Changed = written
 		}
 	}
-	o.MissingDevices, o.NoNetwork = r.missingDevices(), r.lacksNetwork()
+	o.MissingDevices, o.NoNetwork = r.missingDevices(), lacksNetwork(r.files)
 	return o
 }
 
 // missingDevices returns the assigned device files that the node certainly lacks. That takes a visible /dev, and in
 // a copy also other files in the same directory.
-func (r *reader) missingDevices() (missing []string) {
-	st := r.DeviceState()
+func (r runningReader) missingDevices() (missing []string) {
+	st := r.snap.DeviceState()
 	if st == nil {
 		return nil
 	}
-	_, err := r.stat("/dev/null")
+	_, err := r.files.stat("/dev/null")
 	devVisible := err == nil
 	for _, e := range st.PodDeviceEntries {
 		for _, file := range holdings.DeviceFiles(e.AllocResp) {
-			_, err := r.files.Lstat(r.pathInRoot(file))
-			if IsMissing(err) && devVisible && (r.Live || len(r.listDir(path.Dir(file))) > 0) {
+			_, err := r.files.root.Lstat(r.files.pathInRoot(file))
+			if IsMissing(err) && devVisible && (r.snap.Live || len(r.files.listDir(path.Dir(file))) > 0) {
 				missing = append(missing, file)
 			}
 		}
@@ -136,7 +146,7 @@ func (r *reader) missingDevices() (missing []string) {
 }
 
 // gapsOf returns what an observation leaves unknown about the running pods.
-func (r *reader) gapsOf(o running.Observation) (gaps gap.List) {
+func (r runningReader) gapsOf(o running.Observation) (gaps gap.List) {
 	switch {
 	case o.Incomplete == "": // all pods were found
 	case o.NoTrace || r.opts.Bare:
@@ -149,17 +159,17 @@ func (r *reader) gapsOf(o running.Observation) (gaps gap.List) {
 	if o.NoRecords != "" {
 		gaps.Add(gap.Runtime, "", errors.New(o.NoRecords))
 	}
-	recorded := sync.OnceValue(r.RecordedAssignments)
+	recorded := sync.OnceValue(r.snap.RecordedAssignments)
 	for _, pod := range o.Pods {
 		if pod.Unknown == "" {
 			continue
 		}
 		part := gap.Pods
-		if r.Kubelet.Running && recorded().Covers(pod.UID) { // a running kubelet vouches for its entries
+		if r.snap.Kubelet.Running && recorded().Covers(pod.UID) { // a running kubelet vouches for its entries
 			part = gap.Runtime
 		}
 		if !gaps.Has(part) {
-			gaps.Add(part, "", fmt.Errorf("pod %s: %s", cmp.Or(r.PodName(pod.UID), pod.UID), pod.Unknown))
+			gaps.Add(part, "", fmt.Errorf("pod %s: %s", cmp.Or(r.snap.PodName(pod.UID), pod.UID), pod.Unknown))
 		}
 	}
 	return gaps
@@ -170,27 +180,27 @@ const runtimeTimeout = 5 * time.Second
 
 // askContainerd asks containerd for its records of the pods with these UIDs, at the configured socket or the first
 // usual one. It asks nothing if no static policy may be in use.
-func (r *reader) askContainerd(ctx context.Context, pods []string) ([]running.Record, error) {
-	if !r.mayUseStaticPolicy() { // no answer depends on what ended containers had
+func (r runningReader) askContainerd(ctx context.Context, pods []string) ([]running.Record, error) {
+	if !mayUseStaticPolicy(r.snap) { // no answer depends on what ended containers had
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, runtimeTimeout)
 	defer cancel()
 	var sockets []string
-	isContainerd := strings.Contains(r.RuntimeSocket, "containerd") || r.RuntimeDir != ""
-	if r.RuntimeSocket != "" && isContainerd {
-		sockets = []string{r.RuntimeSocket}
+	isContainerd := strings.Contains(r.snap.RuntimeSocket, "containerd") || r.snap.RuntimeDir != ""
+	if r.snap.RuntimeSocket != "" && isContainerd {
+		sockets = []string{r.snap.RuntimeSocket}
 	} else { // none is configured, or that of a proxy
 		for _, dir := range r.containerdDirs() {
 			sockets = append(sockets, dir+"/containerd.sock", dir+".sock")
 		}
 	}
 	for _, socket := range sockets {
-		if _, err := r.stat(socket); IsMissing(err) || r.opts.Archive != nil {
+		if _, err := r.files.stat(socket); IsMissing(err) || r.opts.Archive != nil {
 			continue
 		}
 		var records []running.Record
-		resolved, err := r.resolve(socket)
+		resolved, err := r.files.resolve(socket)
 		if err == nil {
 			records, err = containerd.List(ctx, resolved, pods)
 		}

@@ -14,14 +14,14 @@ var runtimeConfigDirs = []string{"/etc/containerd", "/etc/containerd/conf.d", "/
 	"/var/snap/microk8s/current/args"}
 
 // configuredDirs returns the runtime's default directories, and any others that dirsIn finds in its configuration.
-func (r *reader) configuredDirs(dirsIn func(toml []byte) []string, defaults ...string) []string {
+func configuredDirs(files nodeFiles, dirsIn func(toml []byte) []string, defaults ...string) []string {
 	dirs := defaults
 	for _, dir := range runtimeConfigDirs {
-		for _, name := range r.listDir(dir) {
+		for _, name := range files.listDir(dir) {
 			if ext := path.Ext(name); ext != ".toml" && ext != ".conf" && ext != "" {
 				continue
 			}
-			text, _ := r.readFile(path.Join(dir, name))
+			text, _ := files.readFile(path.Join(dir, name))
 			for _, named := range dirsIn(text) {
 				dirs = collections.AppendUnique(dirs, named)
 			}
@@ -41,15 +41,15 @@ func cniDirsIn(toml []byte) (dirs []string) {
 
 // lacksNetwork reports whether the runtime has a directory for CNI, but no network in it. It then tells the kubelet that
 // the network is not ready. A copy without such a directory shows nothing.
-func (r *reader) lacksNetwork() (lacks bool) {
+func lacksNetwork(files nodeFiles) (lacks bool) {
 	isNetwork := func(name string) bool {
 		return slices.Contains([]string{".conf", ".conflist", ".json"}, path.Ext(name))
 	}
-	for _, dir := range r.configuredDirs(cniDirsIn, "/etc/cni/net.d") {
-		if slices.ContainsFunc(r.listDir(dir), isNetwork) {
+	for _, dir := range configuredDirs(files, cniDirsIn, "/etc/cni/net.d") {
+		if slices.ContainsFunc(files.listDir(dir), isNetwork) {
 			return false
 		}
-		lacks = lacks || r.isDir(dir)
+		lacks = lacks || files.isDir(dir)
 	}
 	return lacks
 }

@@ -12,36 +12,38 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// readSpecs sets r.Specs from the manifests of static pods and this node's part of a list of pods. A list in
+// readSpecs sets r.snap.Specs from the manifests of static pods and this node's part of a list of pods. A list in
 // Options.Pods replaces one that was collected.
 func (r *reader) readSpecs() {
 	evidence := r.podEvidence()
-	r.Specs.ByUID = map[string]*inventory.Spec{}
-	static := recordOrReplay(r, &r.facts.StaticPods, func() inventory.StaticPods { return r.readStaticPods(evidence) })
-	r.Specs.ManifestDir = static.Dir
+	r.snap.Specs.ByUID = map[string]*inventory.Spec{}
+	static := recordOrReplay(r, &r.facts.StaticPods, func() inventory.StaticPods {
+		return staticPodReader{r.snap, r.files, r.loggedPods}.readStaticPods(evidence)
+	})
+	r.snap.Specs.ManifestDir = static.Dir
 	for _, stored := range usableSpecs(static.Specs) {
 		spec, name := *stored, node.Pod{Namespace: stored.Namespace, Name: stored.Name}
 		spec.Manifest = cmp.Or(spec.Manifest, inventory.Unedited) // older archives have no others
 		if spec.UID == "" {
-			spec.UID, r.Pods[name.String()] = name.String(), name
+			spec.UID, r.snap.Pods[name.String()] = name.String(), name
 		}
-		r.Specs.ByUID[spec.UID] = &spec
+		r.snap.Specs.ByUID[spec.UID] = &spec
 	}
 	r.nameStaticPods(usableSpecs(static.Specs), evidence)
 	if r.podList != nil {
 		r.facts.ListedPods = []inventory.Spec{}
-		for _, spec := range r.podList.specsOfNode(r.Name, evidence.Known) {
+		for _, spec := range r.podList.specsOfNode(r.snap.Name, evidence.Known) {
 			r.facts.ListedPods = append(r.facts.ListedPods, *spec)
 		}
-		r.Specs.NamesOnly = r.podList.specsDropped
+		r.snap.Specs.NamesOnly = r.podList.specsDropped
 	}
 	if r.facts.ListedPods == nil {
 		return
 	}
 	listed := usableSpecs(r.facts.ListedPods)
-	r.Specs.AddListed(listed, evidence)
+	r.snap.Specs.AddListed(listed, evidence)
 	for _, spec := range listed {
-		r.Pods[spec.UID] = node.Pod{Namespace: spec.Namespace, Name: spec.Name}
+		r.snap.Pods[spec.UID] = node.Pod{Namespace: spec.Namespace, Name: spec.Name}
 	}
 }
 
@@ -53,8 +55,8 @@ func (r *reader) nameStaticPods(manifests []*inventory.Spec, evidence inventory.
 	}
 	containers := map[string][]string{}
 	for _, file := range []string{startup.CPUManagerState, startup.MemoryManagerState, startup.DeviceCheckpoint} {
-		for entry := range holdings.Entries(r.Content(file)) {
-			if running.IsStaticUID(entry.Pod) && r.PodName(entry.Pod) == "" {
+		for entry := range holdings.Entries(r.snap.Content(file)) {
+			if running.IsStaticUID(entry.Pod) && r.snap.PodName(entry.Pod) == "" {
 				containers[entry.Pod] = append(containers[entry.Pod], entry.Container)
 			}
 		}
@@ -68,7 +70,7 @@ func (r *reader) nameStaticPods(manifests []*inventory.Spec, evidence inventory.
 			}
 		}
 		if len(matches) == 1 {
-			r.Pods[uid] = matches[0]
+			r.snap.Pods[uid] = matches[0]
 		}
 	}
 }
@@ -91,22 +93,22 @@ func (r *reader) podEvidence() inventory.Evidence {
 		evidence.Known[uid] = true
 	}
 	for _, file := range []string{startup.CPUManagerState, startup.MemoryManagerState, startup.DeviceCheckpoint} {
-		for entry := range holdings.Entries(r.Content(file)) {
+		for entry := range holdings.Entries(r.snap.Content(file)) {
 			evidence.Known[entry.Pod] = true
 		}
 	}
-	for uid := range r.allocatedPods() {
+	for uid := range allocatedPods(r.snap) {
 		evidence.Known[uid] = true
 	}
-	if !r.Running.ListsAllPods() {
+	if !r.snap.Running.ListsAllPods() {
 		return evidence
 	}
-	evidence.Waiting = r.Running.Waiting
-	for _, uid := range slices.Concat(r.Running.Finished, r.Running.Waiting) {
+	evidence.Waiting = r.snap.Running.Waiting
+	for _, uid := range slices.Concat(r.snap.Running.Finished, r.snap.Running.Waiting) {
 		evidence.Known[uid] = true
 	}
 	evidence.Cgroups = map[string]*running.Pod{}
-	for _, pod := range slices.Concat(r.Running.Pods, r.Running.Shared) {
+	for _, pod := range slices.Concat(r.snap.Running.Pods, r.snap.Running.Shared) {
 		evidence.Known[pod.UID] = true
 		evidence.Cgroups[pod.UID] = &pod
 	}
@@ -115,8 +117,8 @@ func (r *reader) podEvidence() inventory.Evidence {
 
 // allocatedPods returns the resources in allocated_pods_state by pod UID; nil if that is missing or cannot be
 // decoded.
-func (r *reader) allocatedPods() map[string]kubelet.PodResources {
-	if state := r.AllocatedState(); state != nil {
+func allocatedPods(snap *node.Snapshot) map[string]kubelet.PodResources {
+	if state := snap.AllocatedState(); state != nil {
 		return state.ByPod()
 	}
 	return nil

@@ -11,23 +11,24 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// readState reads the state files that are there, and the backups of cpu_manager_state, into r.Input. An unreadable
+// readState reads the state files that are there, and the backups of cpu_manager_state, into r.snap.Input. An unreadable
 // file, or an unusable kubelet directory, adds a gap.
 func (r *reader) readState() {
-	in := &r.Input
+	in := &r.snap.Input
 	in.Files, in.Directories, in.Backups = startup.Files{}, map[string]bool{}, startup.Files{}
 	in.Cache = new(startup.Cache)
 	for _, f := range kubelet.Files() {
 		if r.opts.Only != "" && f.Kind != r.opts.Only && !r.opts.Whole {
 			continue
 		}
-		blob, err := r.readFile(f.Path(in.RootDir))
+		blob, err := r.files.readFile(f.Path(in.RootDir))
 		if r.opts.Bare && IsMissing(err) { // copied without its directory
-			blob, err = r.readFile(node.StateDir + "/" + path.Base(f.Name))
+			blob, err = r.files.readFile(node.StateDir + "/" + path.Base(f.Name))
 		}
 		switch name := path.Base(f.Name); {
 		case err == nil:
@@ -39,12 +40,12 @@ func (r *reader) readState() {
 			in.Directories[name] = true
 		case input.IsAbsent(err): // the kubelet finds no file either
 		default:
-			r.Gaps.Add(gap.StateFile, f.Path(in.RootDir), err)
+			r.snap.Gaps.Add(gap.StateFile, f.Path(in.RootDir), err)
 		}
 	}
-	all := r.files.WithQuota(maxState, "backups")
+	all := r.files.root.WithQuota(maxState, "backups")
 	all.Known, all.BackupMark = nil, ""
-	for item := range all.Expand([]string{r.pathInRoot(r.Dir)}) {
+	for item := range all.Expand([]string{r.files.pathInRoot(r.snap.Dir)}) {
 		if name := path.Base(item.Name); strings.HasPrefix(name, startup.CPUManagerState+rewrite.BackupMark) {
 			if c, err := item.Load(nil); err == nil {
 				in.Backups[name] = c.Bytes
@@ -54,27 +55,27 @@ func (r *reader) readState() {
 	r.checkKubeletDir()
 }
 
-// readAcceptedLosses sets r.Accepted. While a kubelet runs there are none, since the loss has then already happened.
+// readAcceptedLosses sets r.snap.Accepted. While a kubelet runs there are none, since the loss has then already happened.
 func (r *reader) readAcceptedLosses() {
-	r.Accepted = recordOrReplay(r, &r.facts.Accepted, func() map[string][]startup.Holder {
-		if r.Kubelet.Running {
+	r.snap.Accepted = recordOrReplay(r, &r.facts.Accepted, func() map[string][]startup.Holder {
+		if r.snap.Kubelet.Running {
 			return nil
 		}
 		return r.lossesInFixLog()
 	})
-	if !r.Collected {
+	if !r.snap.Collected {
 		return
 	}
 	// ckpt collect packs no log, so one that is there comes from a fix of the unpacked archive.
 	if later := r.lossesInFixLog(); len(later) > 0 {
-		r.Accepted = map[string][]startup.Holder{}
-		maps.Copy(r.Accepted, r.facts.Accepted)
-		maps.Copy(r.Accepted, later)
+		r.snap.Accepted = map[string][]startup.Holder{}
+		maps.Copy(r.snap.Accepted, r.facts.Accepted)
+		maps.Copy(r.snap.Accepted, later)
 	}
 }
 
 func (r *reader) readFixLog() []byte {
-	log, _ := r.readFile(path.Join(r.Dir, rewrite.Log))
+	log, _ := r.files.readFile(path.Join(r.snap.Dir, rewrite.Log))
 	return log
 }
 
@@ -88,13 +89,13 @@ func (r *reader) lossesInFixLog() map[string][]startup.Holder {
 	accepted := map[string][]startup.Holder{}
 	for _, f := range kubelet.Files() {
 		name := path.Base(f.Name)
-		cost := rewrite.CostOf(log, f.Name, r.Input.Files[name])
+		cost := rewrite.CostOf(log, f.Name, r.snap.Input.Files[name])
 		if cost == nil {
 			continue
 		}
 		held := []startup.Holder{}
 		for _, pod := range cost.Pods {
-			if _, known := r.Pods[pod]; known || len(r.Pods) == 0 { // others are gone
+			if _, known := r.snap.Pods[pod]; known || len(r.snap.Pods) == 0 { // others are gone
 				held = append(held, startup.Holder{Pod: pod})
 			}
 		}
@@ -105,21 +106,37 @@ func (r *reader) lossesInFixLog() map[string][]startup.Holder {
 	return accepted
 }
 
-// checkKubeletDir adds a gap if --root-dir is relative or no directory, and sets r.NoDir if it is missing and no
+// checkKubeletDir adds a gap if --root-dir is relative or no directory, and sets r.snap.NoDir if it is missing and no
 // state file was found.
 func (r *reader) checkKubeletDir() {
-	in := &r.Input
-	_, err := r.readFile(r.Dir)
+	in := &r.snap.Input
+	_, err := r.files.readFile(r.snap.Dir)
 	unfit := "" // where such a kubelet ends depends on what it finds before, but its managers never start
 	switch {
-	case !strings.HasPrefix(r.Dir, "/"):
+	case !strings.HasPrefix(r.snap.Dir, "/"):
 		unfit = "--root-dir is not an absolute path"
 	case err == nil, input.ReasonOf(err) == input.NotDirectory: // it is a file, or below one
-		unfit = fmt.Sprintf("%q is not a directory", r.Dir)
-	case IsMissing(err) && len(in.Files)+len(in.Directories) == 0 && !r.Gaps.Has(gap.StateFile):
-		r.NoDir = true
+		unfit = fmt.Sprintf("%q is not a directory", r.snap.Dir)
+	case IsMissing(err) && len(in.Files)+len(in.Directories) == 0 && !r.snap.Gaps.Has(gap.StateFile):
+		r.snap.NoDir = true
 	}
 	if unfit != "" {
-		r.Gaps.Add(gap.StateFile, path.Join(r.Dir, startup.CPUManagerState), errors.New(unfit+", and no kubelet is known to start with that"))
+		r.snap.Gaps.Add(gap.StateFile, path.Join(r.snap.Dir, startup.CPUManagerState), errors.New(unfit+", and no kubelet is known to start with that"))
 	}
+}
+
+// recordedMemoryPolicy returns the policy in memory_manager_state; "" if that is missing or cannot be decoded.
+func recordedMemoryPolicy(snap *node.Snapshot) string {
+	if st := snap.MemoryState(); st != nil {
+		return st.PolicyName
+	}
+	return ""
+}
+
+// staticCPUState returns the CPU manager's state if it is for the static policy. Its checksum may be wrong.
+func staticCPUState(snap *node.Snapshot) *kubelet.CPUState {
+	if st := snap.CPUState(); st != nil && st.PolicyName == config.CPUPolicyStatic {
+		return st
+	}
+	return nil
 }

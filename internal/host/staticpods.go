@@ -26,14 +26,22 @@ type staticManifest struct {
 	written time.Time
 }
 
+// staticPodReader reads the manifests of static pods, and matches them with the node's pods.
+type staticPodReader struct {
+	snap  *node.Snapshot
+	files nodeFiles
+	// loggedPods are the pods in /var/log/pods, by UID.
+	loggedPods map[string]node.Pod
+}
+
 // readStaticPods returns the static pods that the next kubelet will be given, sorted by name. It matches pods and
 // manifests by name, because the UID is a hash that depends on the kubelet's build. A pod whose manifest is ambiguous is
 // left out.
-func (r *reader) readStaticPods(evidence inventory.Evidence) (static inventory.StaticPods) {
+func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inventory.StaticPods) {
 	manifests, dir := r.readStaticManifests()
 	uids, allNamed := r.staticPodUIDs(evidence)
 	// A running kubelet follows the manifests, and stops a pod that has none.
-	if allNamed && r.Live && (!r.Kubelet.Running || r.Since.Config != nil) && !r.Source.HasStaticPodURL() {
+	if allNamed && r.snap.Live && (!r.snap.Kubelet.Running || r.snap.Since.Config != nil) && !r.snap.Source.HasStaticPodURL() {
 		static.Dir = dir
 	}
 	for name, copies := range manifests {
@@ -63,17 +71,17 @@ func (r *reader) readStaticPods(evidence inventory.Evidence) (static inventory.S
 
 // staticPodUIDs returns the UIDs of the pods that are named as static pods are, apart from those that have left only
 // logs. allNamed is set if it is known that the node has no other static pod.
-func (r *reader) staticPodUIDs(evidence inventory.Evidence) (uids map[node.Pod][]string, allNamed bool) {
+func (r staticPodReader) staticPodUIDs(evidence inventory.Evidence) (uids map[node.Pod][]string, allNamed bool) {
 	candidates := sorted.Keys(r.loggedPods)
-	allNamed = evidence.Cgroups != nil && r.Name != ""
+	allNamed = evidence.Cgroups != nil && r.snap.Name != ""
 	if evidence.Cgroups != nil {
-		candidates = slices.Concat(sorted.Keys(evidence.Cgroups), r.Running.Waiting, r.Running.Finished)
+		candidates = slices.Concat(sorted.Keys(evidence.Cgroups), r.snap.Running.Waiting, r.snap.Running.Finished)
 	}
 	uids = map[node.Pod][]string{}
 	for _, uid := range candidates {
 		name := r.loggedPods[uid]
 		switch {
-		case !strings.HasSuffix(name.Name, "-"+r.Name):
+		case !strings.HasSuffix(name.Name, "-"+r.snap.Name):
 			allNamed = allNamed && !running.IsStaticUID(uid)
 		case uids[name] == nil, evidence.Cgroups[uid] != nil, evidence.Cgroups[uids[name][0]] == nil: // those that run win
 			uids[name] = append(uids[name], uid)
@@ -84,8 +92,8 @@ func (r *reader) staticPodUIDs(evidence inventory.Evidence) (uids map[node.Pod][
 
 // matchManifest returns which of the pods with a manifest's name is its own, and whether it has been edited since. The
 // UID is "" if that is not known.
-func (r *reader) matchManifest(manifest staticManifest, uids []string, evidence inventory.Evidence) (string, inventory.ManifestState) {
-	allocated := r.allocatedPods()
+func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, evidence inventory.Evidence) (string, inventory.ManifestState) {
+	allocated := allocatedPods(r.snap)
 	isOther := func(uid string) bool { return !describesPod(manifest.spec, allocated[uid], evidence.Cgroups[uid]) }
 	if len(uids) > 1 {
 		uids = slices.DeleteFunc(slices.Clone(uids), isOther)
@@ -95,13 +103,13 @@ func (r *reader) matchManifest(manifest staticManifest, uids []string, evidence 
 	}
 	uid := uids[0]
 	isHashed := manifest.spec.UID == "" && running.IsStaticUID(uid)
-	mayBeUnseen := isHashed && !r.Kubelet.Running // a running kubelet replaces a pod whose manifest changes
+	mayBeUnseen := isHashed && !r.snap.Kubelet.Running // a running kubelet replaces a pod whose manifest changes
 	switch {
 	case isOther(uid) && mayBeUnseen:
 		return uid, inventory.Edited
 	case isOther(uid), !isHashed && manifest.spec.UID != uid:
 		return "", ""
-	case mayBeUnseen && manifest.written.After(r.lastStart()) && r.isNewerThanPod(manifest, uid, evidence.Cgroups[uid]):
+	case mayBeUnseen && manifest.written.After(lastStart(r.files)) && r.isNewerThanPod(manifest, uid, evidence.Cgroups[uid]):
 		return uid, inventory.Rewritten
 	}
 	return uid, inventory.Unedited
@@ -109,21 +117,21 @@ func (r *reader) matchManifest(manifest staticManifest, uids []string, evidence 
 
 // readStaticManifests returns the valid manifests, by the name that the kubelet gives their pod, and whether these are
 // all. It returns none if there are too many, or if they are too large together.
-func (r *reader) readStaticManifests() (map[node.Pod][]staticManifest, inventory.ManifestDir) {
-	at := r.Source.StaticPodPath()
-	if at == "" && !r.Gaps.Has(gap.Config) {
+func (r staticPodReader) readStaticManifests() (map[node.Pod][]staticManifest, inventory.ManifestDir) {
+	at := r.snap.Source.StaticPodPath()
+	if at == "" && !r.snap.Gaps.Has(gap.Config) {
 		return nil, inventory.DirMissing
 	}
 	if !path.IsAbs(at) {
 		return nil, inventory.DirUnknown
 	}
-	info, err := r.stat(at)
+	info, err := r.files.stat(at)
 	if IsMissing(err) {
 		return nil, inventory.DirMissing
 	}
 	paths := []string{at}
 	if err == nil && info.IsDir() {
-		paths, err = r.names(at) // without hidden files, as the kubelet has it
+		paths, err = r.files.names(at) // without hidden files, as the kubelet has it
 		for i, name := range paths {
 			paths[i] = path.Join(at, name)
 		}
@@ -131,14 +139,14 @@ func (r *reader) readStaticManifests() (map[node.Pod][]staticManifest, inventory
 	if err != nil || len(paths) > maxStaticPods {
 		return nil, inventory.DirUnknown
 	}
-	files := *r.files
+	files := *r.files.root
 	files.Limit, files.IsMidUpdate = inventory.MaxManifest, nil
 	found, dir := map[node.Pod][]staticManifest{}, inventory.DirRead
 	total := 0
 	for _, file := range paths {
-		content, err := files.ReadFile(r.pathInRoot(file), nil)
+		content, err := files.ReadFile(r.files.pathInRoot(file), nil)
 		if err != nil {
-			if !r.isDir(file) {
+			if !r.files.isDir(file) {
 				dir = inventory.DirUnknown
 			}
 			continue
@@ -152,7 +160,7 @@ func (r *reader) readStaticManifests() (map[node.Pod][]staticManifest, inventory
 		if err != nil {
 			continue
 		}
-		if name := (node.Pod{Namespace: spec.Namespace, Name: spec.Name + "-" + r.Name}); isValidPodName(name) {
+		if name := (node.Pod{Namespace: spec.Namespace, Name: spec.Name + "-" + r.snap.Name}); isValidPodName(name) {
 			found[name] = append(found[name], staticManifest{spec, content.Written})
 		}
 	}
@@ -161,11 +169,11 @@ func (r *reader) readStaticManifests() (map[node.Pod][]staticManifest, inventory
 
 // isNewerThanPod reports whether a manifest was written after a container of the pod was created or, after a boot,
 // after its log directory was.
-func (r *reader) isNewerThanPod(manifest staticManifest, uid string, observed *running.Pod) bool {
+func (r staticPodReader) isNewerThanPod(manifest staticManifest, uid string, observed *running.Pod) bool {
 	if observed == nil {
 		name := r.loggedPods[uid]
-		logs, err := r.files.Stat(path.Join("/var/log/pods", name.Namespace+"_"+name.Name+"_"+uid))
-		return err == nil && r.Live && manifest.written.After(logs.ModTime())
+		logs, err := r.files.root.Stat(path.Join("/var/log/pods", name.Namespace+"_"+name.Name+"_"+uid))
+		return err == nil && r.snap.Live && manifest.written.After(logs.ModTime())
 	}
 	return slices.ContainsFunc(observed.Containers, func(c running.Container) bool {
 		return !c.Created.IsZero() && manifest.written.After(c.Created)

@@ -1,0 +1,132 @@
+package host
+
+import (
+	"cmp"
+	"io"
+	"io/fs"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+)
+
+// nodeFiles reads the files of one node by their paths on that node.
+type nodeFiles struct {
+	// root reads by paths inside the node's root; see pathInRoot.
+	root *input.Reader
+	// bare is set if the root is a copy of the kubelet's directory alone.
+	bare bool
+}
+
+// pathInRoot maps a path on the node to one inside the root. They differ only in a bare copy, whose root is the
+// kubelet's directory: there, any path outside that directory maps to one that does not exist.
+func (f nodeFiles) pathInRoot(path string) string {
+	if !f.bare {
+		return path
+	}
+	if rest, ok := strings.CutPrefix(path, node.StateDir); ok {
+		return cmp.Or(rest, "/")
+	}
+	return "/nowhere" + path
+}
+
+// readFile returns the bytes of a file of the node.
+func (f nodeFiles) readFile(path string) ([]byte, error) {
+	c, err := f.root.ReadFile(f.pathInRoot(path), nil)
+	return c.Bytes, err
+}
+
+// These too take paths on the node.
+func (f nodeFiles) stat(path string) (fs.FileInfo, error) { return f.root.Stat(f.pathInRoot(path)) }
+func (f nodeFiles) names(dir string) ([]string, error)    { return f.root.Names(f.pathInRoot(dir)) }
+func (f nodeFiles) resolve(path string) (string, error)   { return f.root.Resolve(f.pathInRoot(path)) }
+func (f nodeFiles) isDir(path string) bool                { return isDir(f.root, f.pathInRoot(path)) }
+
+// listDir returns the names in a directory of the node; none if there is no such
+// directory.
+func (f nodeFiles) listDir(dir string) []string {
+	all, _ := f.names(dir)
+	return all
+}
+
+// modTime returns when a file of the node was modified; zero: unknown.
+func (f nodeFiles) modTime(path string) time.Time {
+	info, err := f.stat(path)
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime()
+}
+
+// changedAfter reports whether file was modified after t, or cannot be examined.
+func (f nodeFiles) changedAfter(file string, t time.Time) bool {
+	info, err := f.root.Stat(file)
+	return err != nil || info.ModTime().After(t)
+}
+
+// socketsIn returns the paths of the sockets in a directory of the node.
+func (f nodeFiles) socketsIn(dir string) (sockets []string, err error) {
+	files, err := f.root.FS(f.pathInRoot(dir))
+	if err != nil {
+		return nil, err
+	}
+	entries, err := fs.ReadDir(files, ".")
+	for _, entry := range entries {
+		if entry.Type()&fs.ModeSocket != 0 {
+			sockets = append(sockets, path.Join(dir, entry.Name()))
+		}
+	}
+	return sockets, err
+}
+
+// probe connects to a socket of the node, and hangs up.
+func (f nodeFiles) probe(socket string) error {
+	resolved, err := f.resolve(socket)
+	if err != nil {
+		return err
+	}
+	return rewrite.Probe(resolved)
+}
+
+// plainFiles returns a reader of the node's files that knows nothing of state files.
+func (opts Options) plainFiles() *input.Reader {
+	return &input.Reader{Root: opts.Root, Archive: opts.Archive}
+}
+
+// NewFileReader returns a reader of the files inside root that knows the names of state files and their backups. It
+// reads a state file again if it catches the kubelet between two writes.
+func NewFileReader(root string, stdin io.Reader) *input.Reader {
+	r := &input.Reader{Root: root, Stdin: stdin, BackupMark: rewrite.BackupMark, BackupLog: rewrite.Log}
+	for _, f := range kubelet.Files() {
+		r.Known = append(r.Known, f.Name)
+	}
+	r.IsMidUpdate = func(path string, content []byte) bool {
+		return startup.IsMidUpdate(path, content, func() string {
+			c, _ := r.ReadFile("/sys/devices/system/cpu/online", nil)
+			return strings.TrimSpace(string(c.Bytes))
+		})
+	}
+	return r
+}
+
+// IsMissing reports whether err says that there is no such file.
+func IsMissing(err error) bool {
+	reason := input.ReasonOf(err)
+	return reason == input.Missing || reason == input.NotDirectory
+}
+
+func isDir(files *input.Reader, name string) bool {
+	info, err := files.Stat(name)
+	return err == nil && info.IsDir()
+}
+
+// exists reports whether there is anything at name, even a dangling link.
+func exists(files *input.Reader, name string) bool {
+	_, err := files.Lstat(name)
+	return err == nil
+}
