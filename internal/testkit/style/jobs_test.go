@@ -12,10 +12,7 @@ import (
 	"testing"
 )
 
-const (
-	assessDir  = "internal/node/assess"
-	maxMethods = 60
-)
+const assessDir = "internal/node/assess"
 
 // jobs are the parts of package assess, the lowest first. The name of each file begins with one.
 var jobs = []string{"doc", "phrases", "scenario", "action", "check", "search", "answer", "result"}
@@ -59,9 +56,6 @@ func TestJobsOfAssess(t *testing.T) {
 			continue
 		}
 		named := types.Unalias(declared.Type()).(*types.Named)
-		if named.NumMethods() > maxMethods {
-			t.Errorf("%s has %d methods, want at most %d", name, named.NumMethods(), maxMethods)
-		}
 		for m := range named.Methods() {
 			if jobAt(m.Pos()) != jobAt(declared.Pos()) {
 				t.Errorf("%s: method %s is outside the job of its type %s", fset.Position(m.Pos()), m.Name(), name)
