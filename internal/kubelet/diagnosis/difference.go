@@ -220,6 +220,12 @@ func (x *Explanation) describe(list []difference) (skip int) {
 	}
 	c := first.change()
 	x.Path, x.Old, x.New = c.Path, c.Old, c.New
+	if onlyQuotesDiffer := x.Kind == KindValue && c.Old == c.New; onlyQuotesDiffer {
+		x.Text = "the quotes around the value of " + x.Path + " were removed"
+		if first.now.Kind == '"' {
+			x.Text = "the value of " + x.Path + " was put in quotes"
+		}
+	}
 	if x.Kind == KindAdded {
 		x.New = ""
 	}

@@ -129,8 +129,11 @@ func (e *explainer) explainChecksumDigit(versions []Version) {
 		old := strconv.FormatUint(v.Sums[0].Computed, 10)
 		from, to, end := differingRange(old, n.Value)
 		e.tried += 300
-		if to-from <= 1 && end-from <= 1 && e.propose(replaced(e.blob, n.From, n.To, old), "",
-			"the stored and the computed checksum differ in only one digit") {
+		evidence := "the stored and the computed checksum differ in only one digit"
+		if old == n.Value {
+			evidence = "the stored checksum has the right digits"
+		}
+		if to-from <= 1 && end-from <= 1 && e.propose(replaced(e.blob, n.From, n.To, old), "", evidence) {
 			return
 		}
 	}
