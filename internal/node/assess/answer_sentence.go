@@ -18,6 +18,8 @@ type FirstLine struct {
 	SentenceWithReasons string
 	// SentenceAfterStart replaces Sentence once the kubelet has been seen to start.
 	SentenceAfterStart string
+	// Reason is the one reason in the Sentence of a bad answer, such as "the machine has changed".
+	Reason string
 }
 
 // fixedFirstLine returns a first line that is the same in all forms.
@@ -30,6 +32,7 @@ func (an answerer) firstLine(a *Answer) FirstLine {
 	line := FirstLine{Sentence: an.sentence(a, a.Basis), SentenceAfterStart: an.sentence(a, ByRunningKubelet)}
 	switch a.Outcome {
 	case Bad:
+		line.Reason = mainReason(a)
 		line.SentenceWithReasons = an.badSentence(a, a.Basis, joinHeadlines(mainReasons(a)))
 	case Unknown:
 		line.SentenceWithReasons = strings.TrimSuffix(line.Sentence, ".") + ": " + a.Gap.Err.Error() + "."
@@ -48,11 +51,16 @@ func (an answerer) sentence(a *Answer, basis Basis) string {
 	case a.Outcome == Unknown:
 		return an.unknownSentence(a.Gap, basis)
 	}
+	return an.badSentence(a, basis, mainReason(a))
+}
+
+// mainReason returns the reason for the first line of a bad answer. If there are several, it sums them up.
+func mainReason(a *Answer) string {
 	reasons := mainReasons(a)
 	if len(reasons) > 1 {
-		return an.badSentence(a, basis, summaryOf(reasons))
+		return summaryOf(reasons)
 	}
-	return an.badSentence(a, basis, joinHeadlines(reasons))
+	return joinHeadlines(reasons)
 }
 
 // goodSentence returns the first line of a good answer.
