@@ -188,7 +188,7 @@ func TestUntidyConfiguration(t *testing.T) {
 		want, inArchive string
 	}{
 		"packed on a Mac":     {files: all, want: "static"},
-		"one companion":       {files: one, want: "refused: it is metadata that macOS", inArchive: "unknown: \"/etc/k.d/._10.conf\" is metadata of macOS"},
+		"one companion":       {files: one, want: "refused: it is a metadata file that macOS", inArchive: "unknown: \"/etc/k.d/._10.conf\" is metadata of macOS"},
 		"byte order mark":     {files: layer{"etc/k.yaml": "\ufeff" + configHead}, want: "static"},
 		"UTF-16 without mark": {files: layer{"etc/k.yaml": "a\x00:\x00"}, want: "refused: it was saved as UTF-16"},
 		"1GB": {files: layer{"etc/k.yaml": configHead + "reservedMemory: [{limits: {a: 1, memory: 1GB}}]"},

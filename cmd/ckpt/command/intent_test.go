@@ -41,7 +41,7 @@ func TestMisspeltFieldGetsItsName(t *testing.T) {
 	withField := func(name string) fakenode.Situation {
 		return fakenode.Situation{Make: func(n *fakenode.Node) { n.Config[name] = true }}
 	}
-	wantAnswer(t, withField("failSwapon"), "; failSwapon is probably meant as failSwapOn\n", "not start")
+	wantAnswer(t, withField("failSwapon"), "; failSwapon is probably a misspelling of failSwapOn\n", "not start")
 	wantAnswer(t, withField("serverCertificateKeyAlgorithm"), "unknown field", "meant") // of a later release
 }
 

@@ -102,7 +102,7 @@ func (a *attempt) blameEmptyStatus(r *Rejection) {
 	for _, c := range a.pod.containers {
 		if c.readsAsZero && !a.held.cpus[c.name].IsEmpty() && a.podCPUCount() > 0 {
 			r.Cause = EmptyStatus
-			r.Detail = "this release reads the request of container " + c.name + " as zero, which contradicts its CPUs"
+			r.Detail = "this kubelet release reads the request of container " + c.name + " as zero, although the container has exclusive CPUs"
 			return
 		}
 	}
@@ -149,7 +149,7 @@ func (a *attempt) alignTopology(gather func(*attempt) []hints) (alignment, *Reje
 	before := *a // hints do not see the assignments that follow
 	return func() affinity {
 		if a.scoresHints {
-			a.giveUp(errors.New("the topology manager's option numa-allocation-strategy is not simulated"))
+			a.giveUp(errors.New("ckpt does not simulate the topology manager option numa-allocation-strategy"))
 		}
 		if !merged {
 			chosen, merged = a.mergeHints(gather(&before))

@@ -67,7 +67,7 @@ func (k *Kubelet) assignInOrder(pods []WaitingPod, held map[string]assignments) 
 		case k.err != nil:
 			out.Failed[w.UID] = k.err.Error()
 		case r != nil:
-			out.Failed[w.UID] = "no room is left for its containers that do not run"
+			out.Failed[w.UID] = "no room is left for the pod's containers that are not running"
 		default:
 			free = a.free
 			a.recordChanges(&out, w.UID, before)

@@ -20,7 +20,7 @@ func DoubtsAfterBoot(in *startup.Input, out *Outcome) (doubts []UnknownOutcome) 
 	for _, p := range inv.Pods {
 		isNamed := slices.ContainsFunc(out.Unknown, func(u UnknownOutcome) bool { return u.Pod == p.UID })
 		if p.AwaitsStart && p.IsUnrecorded() && !isNamed {
-			doubts = append(doubts, UnknownOutcome{Pod: p.UID, Why: "it has not started since the boot, and nothing records its requests"})
+			doubts = append(doubts, UnknownOutcome{Pod: p.UID, Why: "it has not started since the boot, and its requests are not recorded on the node"})
 		}
 	}
 	return doubts

@@ -166,7 +166,7 @@ func (a *attempt) assignedCPUHints(assigned cpuset.CPUSet, need int) []hints {
 		return a.cpuHints(assigned, need)
 	}
 	if a.resizeGate {
-		a.giveUp(fmt.Errorf("a resize from %d to %d exclusive CPUs is not simulated", assigned.Size(), need))
+		a.giveUp(fmt.Errorf("ckpt does not simulate a resize from %d to %d exclusive CPUs", assigned.Size(), need))
 	}
 	return []hints{noHints(cpu)}
 }
@@ -209,7 +209,7 @@ func (a *attempt) checkWholeCores(need int) *Rejection {
 	case need%a.threads != 0:
 		detail = fmt.Sprintf("%s needs a multiple of %d CPUs, not %d", OptionWholeCores, a.threads, need)
 	case need > a.free.cpus.onUnreservedCores:
-		detail = fmt.Sprintf("%s needs %s free on whole cores, and finds %d",
+		detail = fmt.Sprintf("%s needs %s on whole cores, with only %d free",
 			OptionWholeCores, formatAmount(cpu, int64(need)*1000), a.free.cpus.onUnreservedCores)
 	default:
 		return nil
@@ -259,7 +259,7 @@ func (a *attempt) takeCPUs(name string, need int, nodes mask) (cpuset.CPUSet, *R
 	own := a.selectCPUs(near, min(need, near.Size()), nodes)
 	own = own.Union(a.selectCPUs(usable.Difference(own), need-own.Size(), 0))
 	if own.Size() < need {
-		detail := fmt.Sprintf("it needs %s of its own, and finds %d free", formatAmount(cpu, int64(need)*1000), usable.Size())
+		detail := fmt.Sprintf("it needs %s for its exclusive use, with only %d free", formatAmount(cpu, int64(need)*1000), usable.Size())
 		return own, a.rejectForShortage(cpu, detail)
 	}
 	a.free.cpus = a.countCPUs(a.free.cpus.set.Difference(own))

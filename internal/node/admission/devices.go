@@ -152,10 +152,10 @@ func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
 // rejectForLatePlugin returns the rejection of a container that does not seem to run, and whose device plugin has not
 // yet registered with the restarted kubelet.
 func rejectForLatePlugin(c container, name kubelet.ResourceName) *Rejection {
-	why := "it does not run"
+	why := "it is not running"
 	if !c.stopped {
-		why = "it has been restarted, which this kubelet can mistake for not running"
+		why = "it has been restarted, and this kubelet may mistake it for stopped"
 	}
 	return &Rejection{Cause: PluginLate, Reason: reasonUnexpected,
-		Detail: fmt.Sprintf("%s, so it needs the plugin for %s to register before pods are admitted", why, name)}
+		Detail: fmt.Sprintf("%s, so the device plugin for %s must register before the kubelet admits the pod", why, name)}
 }

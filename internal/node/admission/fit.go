@@ -55,7 +55,7 @@ func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
 	used := k.totalRequestBounds()
 	var unchecked []string
 	if !k.podsKnown {
-		unchecked = append(unchecked, "which pods still run; all in the state files are counted")
+		unchecked = append(unchecked, "which pods are still running (ckpt counted every pod in the state files)")
 	}
 	requests := pod.totalRequests()
 	free.devices = k.applyReport(reported, free.devices)
@@ -79,14 +79,14 @@ func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
 		other := k.tryNewPod(pod, free, used.least)
 		k.mergeDeviceNodes(fit.Containers, other.Containers, reported != nil)
 		if other.Verdict != fit.Verdict || !reflect.DeepEqual(other.Containers, fit.Containers) {
-			k.giveUp(fmt.Errorf("it depends on which %s devices the plugin chooses", names[0]))
+			k.giveUp(fmt.Errorf("the result depends on which %s devices the device plugin chooses", names[0]))
 		}
 	}
 	if k.err != nil {
 		return Fit{Verdict: Unknown, Why: k.err.Error()}
 	}
 	if fit.Verdict == Admitted && k.tryNewPod(pod, free, used.most).Verdict != Admitted {
-		fit.Verdict, fit.Why = Unknown, "the resource managers have room for it, but the node does not record what all other pods request"
+		fit.Verdict, fit.Why = Unknown, "the resource managers have room for the pod, but the requests of some other pods are not recorded on the node"
 	}
 	fit.Unchecked = unchecked
 	return fit
@@ -220,7 +220,7 @@ func (a *attempt) fit(used amounts) Fit {
 		}
 		if requests[name] > 0 {
 			return Fit{Verdict: Rejected, Rejection: &Rejection{Cause: Overcommitted, Reason: "OutOf" + string(name),
-				Detail: fmt.Sprintf("it requests %s, and the node has %s left to allocate",
+				Detail: fmt.Sprintf("the pod requests %s, but the node has only %s left to allocate",
 					formatAmount(name, requests[name]), formatAmount(name, max(0, k.room.allocatable[name]-used[name])))}}
 		}
 	}

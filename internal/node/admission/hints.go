@@ -28,7 +28,7 @@ const (
 )
 
 var (
-	errTooManyNodes = fmt.Errorf("the kubelet would try every set of more than %d NUMA nodes, which can hang it", MaxNUMANodes)
+	errTooManyNodes = fmt.Errorf("with more than %d NUMA nodes, the kubelet may hang while it tries every combination of them", MaxNUMANodes)
 	errTooManyHints = errors.New("there are too many combinations of NUMA nodes to simulate admission")
 )
 

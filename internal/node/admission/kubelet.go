@@ -152,7 +152,7 @@ func (k *Kubelet) giveUp(err error) {
 func (k *Kubelet) resetSimulation() {
 	k.effort, k.err = 0, nil
 	if len(k.machine.Nodes) == 0 {
-		k.err = errors.New("the machine is not known")
+		k.err = errors.New("the machine's CPUs and NUMA nodes are not known")
 	}
 }
 

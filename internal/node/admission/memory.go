@@ -229,7 +229,7 @@ func (a *attempt) assignMemory(c container, aligned alignment) *Rejection {
 		}
 		if r := a.takeMemory(c.name, a.memoryNeed(c), aligned()); r != nil {
 			if c.readsAsZero {
-				r.Cause, r.Detail = EmptyStatus, "it has no memory assigned, and this release reads its request as zero"
+				r.Cause, r.Detail = EmptyStatus, "it has no memory assignment, and this kubelet release reads its request as zero"
 			}
 			return r
 		}

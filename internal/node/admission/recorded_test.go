@@ -257,7 +257,7 @@ func TestRecordedOffers(t *testing.T) {
 			got = fit.Rejection.Reason
 		}
 		switch {
-		case fit.Verdict == Unknown && strings.Contains(fit.Why, "the plugin chooses"):
+		case fit.Verdict == Unknown && strings.Contains(fit.Why, "the device plugin chooses"):
 			count["plugin"]++
 		case fit.Verdict == Unknown && fit.Containers != nil && r.Release < "1.38" && (want == "" || strings.HasPrefix(want, "OutOf")):
 			count["sum unknown"]++

@@ -60,12 +60,12 @@ func (k *Kubelet) rejectForShortage(name kubelet.ResourceName, detail string) *R
 // resource. what is "CPUs" or "memory".
 func rejectEmptySharedPool(what string) *Rejection {
 	return &Rejection{Cause: BadRequest, Reason: "EmptyPodSharedPoolError",
-		Detail: "its exclusive containers leave no " + what + " for the others"}
+		Detail: "the containers with exclusive resources leave no " + what + " for the pod's other containers"}
 }
 
 // rejectForDevices returns the device manager's rejection of a container that finds too few devices.
 func (k *Kubelet) rejectForDevices(name kubelet.ResourceName, need int64, free int) *Rejection {
-	detail := fmt.Sprintf("it needs %s, and finds %d free", formatAmount(name, need), free)
+	detail := fmt.Sprintf("it needs %s, with only %d free", formatAmount(name, need), free)
 	if len(k.healthy[name]) == 0 {
 		detail = describeUnhealthy(name, need)
 	}
@@ -79,7 +79,7 @@ func (a *attempt) rejectMisaligned(all []hints) *Rejection {
 		parts = append(parts, a.describeHints(h))
 	}
 	return &Rejection{Cause: Misaligned, Reason: "TopologyAffinityError",
-		Detail: fmt.Sprintf("policy %s finds no alignment: %s", a.policy, strings.Join(slices.Compact(parts), "; "))}
+		Detail: fmt.Sprintf("topology policy %s cannot align the resources: %s", a.policy, strings.Join(slices.Compact(parts), "; "))}
 }
 
 // describeHints says on which NUMA nodes a resource fits, and what is lacking if that is no single one.
@@ -95,12 +95,12 @@ func (a *attempt) describeHints(h hints) string {
 		}
 	}
 	narrowest := a.narrowestMatch(h.within, h.possible)
-	text := fmt.Sprintf("%s fits nowhere", h.resource)
+	text := fmt.Sprintf("%s fits on no NUMA node", h.resource)
 	switch {
 	case preferred != nil:
-		text = fmt.Sprintf("%s fits NUMA %s", h.resource, strings.Join(preferred, " or "))
+		text = fmt.Sprintf("%s fits on NUMA %s", h.resource, strings.Join(preferred, " or "))
 	case narrowest != 0:
-		text = fmt.Sprintf("%s spans NUMA %s, more nodes than its size needs", h.resource, a.numaList(narrowest))
+		text = fmt.Sprintf("%s fits only across NUMA %s, which is more nodes than the policy allows", h.resource, a.numaList(narrowest))
 	}
 	if narrowest.count() == 1 || h.shortfall == nil {
 		return text
@@ -113,7 +113,7 @@ func (a *attempt) describeHints(h hints) string {
 // memory.
 func (a *attempt) rejectForMemory(need amounts, boundTo mask) *Rejection {
 	if len(need) == 0 {
-		return a.rejectForShortage(memory, "this release finds no NUMA nodes for a container that shares its pod's memory")
+		return a.rejectForShortage(memory, "this kubelet release finds no NUMA nodes for a container that shares its pod's memory")
 	}
 	var needs, groups []string
 	for _, name := range need.sortedNames() {
@@ -137,9 +137,9 @@ func (a *attempt) rejectForMemory(need amounts, boundTo mask) *Rejection {
 	if boundTo != 0 {
 		detail += " on NUMA " + a.numaList(boundTo)
 	}
-	detail += "; free: " + strings.Join(groups, ", ")
+	detail += ", but the free memory is " + strings.Join(groups, ", ")
 	if boundTo.count() != 1 && free.bytes.covers(a.allNodes(), need, nil) {
-		detail += "; NUMA nodes that are in use cannot be combined"
+		detail += " (NUMA nodes that are in use cannot be combined)"
 	}
 	return a.rejectForShortage(memory, detail)
 }

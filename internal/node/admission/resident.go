@@ -86,10 +86,10 @@ func (k *Kubelet) inferSpecs(r *resident) {
 	default:
 		k.addKnownContainers(r, pod)
 		if k.needsUnrecordedHugePages(r, pod) {
-			r.specUnknown = "nothing records how many hugepages each container has"
+			r.specUnknown = "the node does not record how many hugepages each container has"
 		}
 		if !r.IsAllocated() && k.needsPodLevelRequests(r, pod) {
-			r.specUnknown = "its pod-level requests are not known, as " + startup.AllocatedPods + " does not list it"
+			r.specUnknown = "its pod-level requests are not known, because " + startup.AllocatedPods + " does not list the pod"
 		}
 		if r.knowsCreationTimes(pod) {
 			r.orderByCreation(pod)

@@ -23,16 +23,16 @@ func describeShortfall(name kubelet.ResourceName, need, mostFree, largest int64)
 		}
 		return strconv.FormatInt(n, 10)
 	}
-	text := fmt.Sprintf("it needs %s; the largest NUMA node has %s", formatAmount(name, need), number(largest))
+	text := fmt.Sprintf("it needs %s, and the largest NUMA node has %s", formatAmount(name, need), number(largest))
 	if mostFree < largest {
-		text += ", and none has more than " + number(mostFree) + " free"
+		text += ", with at most " + number(mostFree) + " free on any node"
 	}
 	return text
 }
 
 // describeUnhealthy says that a request for devices fails because the device plugin offers no healthy one.
 func describeUnhealthy(name kubelet.ResourceName, need int64) string {
-	return fmt.Sprintf("it needs %s, and the device plugin offers no healthy device", formatAmount(name, need))
+	return fmt.Sprintf("it needs %s, but the device plugin offers no healthy device", formatAmount(name, need))
 }
 
 // deviceShortfall says why no single NUMA node has the devices that are needed.
@@ -70,13 +70,13 @@ func (a *attempt) memoryShortfall(need amounts) string {
 			parts = append(parts, describeShortfall(name, need[name], mostFree, largest))
 		}
 	}
-	text := cmp.Or(strings.Join(parts, "; "), "no NUMA node has enough of all its types of memory free")
+	text := cmp.Or(strings.Join(parts, "; "), "no single NUMA node has enough free memory of every requested type")
 	if groups == nil {
 		return text
 	}
-	grouped := "another container has memory across NUMA " + words.And(groups...) + ", which makes these nodes a group"
+	grouped := "another container has memory across NUMA " + words.And(groups...) + ", so these nodes can only be used together"
 	if alone == 0 {
 		return grouped
 	}
-	return grouped + "; elsewhere, " + text
+	return grouped + "; on the other nodes, " + text
 }

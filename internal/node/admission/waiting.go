@@ -313,10 +313,10 @@ func (w *WaitingPod) Lacks(content any) (why string) {
 		return ""
 	}
 	if i := slices.IndexFunc(w.containers, lacks); i >= 0 {
-		return "container " + w.containers[i].name + " does not run, and its request is not known"
+		return "container " + w.containers[i].name + " is not running, and its request is not known"
 	}
 	if lost && w.mayHaveUnlisted {
-		return "it may have containers that have not started, and nothing lists them"
+		return "the pod may have containers that have not started yet, and no file on the node lists them"
 	}
 	return ""
 }

@@ -17,7 +17,7 @@ func explainDecodeError(f File, err error) string {
 	doc, syntaxErr := toJSON(f.Bytes)
 	switch {
 	case bytes.HasPrefix(f.Bytes, []byte(appleDoubleMagic)):
-		return "it is metadata that macOS has added: remove it"
+		return "it is a metadata file that macOS added, and should be removed"
 	case charset.Detect(f.Bytes).IsUTF16() && (syntaxErr != nil || !json.Valid(doc)):
 		return "it was saved as UTF-16; the kubelet says: " + rootCause(err).Error()
 	case quantity.IsSyntaxError(err):

@@ -126,7 +126,7 @@ func unknownNameError(name string, known map[string]string) error {
 		name = field
 	}
 	if near := NearestName(name, sorted.Keys(known)); near != "" {
-		return fmt.Errorf("the kubelet has no field or flag %.64q; the nearest is %s", name, near)
+		return fmt.Errorf("the kubelet has no field or flag %.64q; the closest name is %s", name, near)
 	}
 	return fmt.Errorf("the kubelet has no field or flag %.64q", name)
 }

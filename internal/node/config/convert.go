@@ -31,7 +31,7 @@ func CheckSize(files ...File) error {
 			return fmt.Errorf("%q is too large: the limit is %d MiB", f.Name, MaxSize>>20)
 		}
 		if total > MaxSize {
-			return fmt.Errorf("%q was not read: the limit for all drop-in files is %d MiB", f.Name, MaxSize>>20)
+			return fmt.Errorf("%q was not read: the limit for all drop-in files together is %d MiB", f.Name, MaxSize>>20)
 		}
 	}
 	return nil

@@ -46,7 +46,7 @@ const maxLine = 128 << 10
 // for bad quoting or excessive length; the flags are checked later, for each release.
 func ParseLine(line string) (l Line, err error) {
 	if len(line) > maxLine {
-		return l, fmt.Errorf("the line has %d bytes, more than %d", len(line), maxLine)
+		return l, fmt.Errorf("the command line has %d bytes, but the limit is %d", len(line), maxLine)
 	}
 	l.words, err = SplitShellWords(line)
 	if err != nil {
@@ -109,7 +109,7 @@ func (l Line) parseFlags(release, binaryVersion string) (values map[string]any, 
 	}
 	for _, f := range slices.Backward(l.Flags()) {
 		if (f.Name == "help" || f.Name == "version") && values[f.Name] == true {
-			return values, rewordedError{argError{l.words[f.Start], fmt.Errorf("with --%s, the kubelet only prints that and exits", f.Name)}}
+			return values, rewordedError{argError{l.words[f.Start], fmt.Errorf("with --%s, the kubelet only prints its %s and exits", f.Name, f.Name)}}
 		}
 	}
 	return values, nil

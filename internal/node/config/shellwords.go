@@ -47,7 +47,7 @@ func SplitShellWords(line string) ([]string, error) {
 	case quote != 0:
 		return nil, errors.New("a quote is not closed")
 	case escaped:
-		return nil, errors.New("a backslash is the last character")
+		return nil, errors.New("the line ends with a backslash")
 	}
 	if inWord {
 		all = append(all, word.String())

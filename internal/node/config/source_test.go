@@ -25,8 +25,8 @@ func TestWords(t *testing.T) {
 			t.Errorf("%q: %q %v, want %q", line, got, err, want)
 		}
 	}
-	for line, want := range map[string]string{`a "b`: "a quote is not closed", `a\`: "a backslash is the last character",
-		strings.Repeat(" ", maxLine+1): "the line has 131073 bytes, more than 131072"} {
+	for line, want := range map[string]string{`a "b`: "a quote is not closed", `a\`: "the line ends with a backslash",
+		strings.Repeat(" ", maxLine+1): "the command line has 131073 bytes, but the limit is 131072"} {
 		if _, err := ParseLine(line); err == nil || err.Error() != want {
 			t.Errorf("ParseLine(%.20q): got error %v, want %q", line, err, want)
 		}
@@ -78,10 +78,10 @@ func TestChange(t *testing.T) {
 		"=1":                             "the field has no name",
 		"reservedMemory=[":               `"[" is not JSON`,
 		"featureGates.A=x":               `"x" is neither true nor false`,
-		"reservedSystemCPU=77":           `the kubelet has no field or flag "reservedSystemCPU"; the nearest is reservedSystemCPUs`,
-		"cpu-manager-polcy=none":         `the kubelet has no field or flag "cpu-manager-polcy"; the nearest is cpu-manager-policy`,
-		"evictionHrd.memory.available=1": `the kubelet has no field or flag "evictionHrd"; the nearest is evictionHard`,
-		"memorySwap.swapBehaviour=x":     `the kubelet has no field or flag "memorySwap.swapBehaviour"; the nearest is memorySwap.swapBehavior`,
+		"reservedSystemCPU=77":           `the kubelet has no field or flag "reservedSystemCPU"; the closest name is reservedSystemCPUs`,
+		"cpu-manager-polcy=none":         `the kubelet has no field or flag "cpu-manager-polcy"; the closest name is cpu-manager-policy`,
+		"evictionHrd.memory.available=1": `the kubelet has no field or flag "evictionHrd"; the closest name is evictionHard`,
+		"memorySwap.swapBehaviour=x":     `the kubelet has no field or flag "memorySwap.swapBehaviour"; the closest name is memorySwap.swapBehavior`,
 		"boot-id-file=x":                 `the kubelet has no field or flag "boot-id-file"`,
 		"=":                              "the field has no name",
 	} {

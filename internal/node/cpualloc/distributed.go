@@ -14,8 +14,8 @@ import (
 // Errors with which a distribution ends without CPUs.
 var (
 	ErrDivideByZero = errors.New("panic: runtime error: integer divide by zero")
-	errNeverEnd     = errors.New("this kubelet never ends choosing CPUs across these NUMA nodes")
-	errTooMany      = errors.New("there are too many combinations of NUMA nodes to choose the reserved CPUs from")
+	errNeverEnd     = errors.New("this kubelet hangs while it distributes CPUs across these NUMA nodes")
+	errTooMany      = errors.New("there are too many combinations of NUMA nodes to simulate the kubelet's choice of CPUs")
 )
 
 // maxChoices bounds the combinations of NUMA nodes that are evaluated, each

@@ -103,7 +103,7 @@ func ParseSet(text string) (cpuset.CPUSet, error) {
 	for _, r := range ranges {
 		size += r.To - r.From + 1
 		if r.To >= MaxID || size > MaxID {
-			return cpuset.New(), fmt.Errorf("%.20q is no set of CPUs", text)
+			return cpuset.New(), fmt.Errorf("%.20q is not a valid cpuset", text)
 		}
 	}
 	return Set(text), nil

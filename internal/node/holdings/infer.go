@@ -87,7 +87,7 @@ func (s Setup) infer(o *Observed) *Inferred {
 			c.addAmbiguity(pod.UID, "", pod.Unknown)
 		}
 		if asked, listed := admitted[pod.UID]; s.WholePods && (asked.PodLevelResources != nil || !listed) {
-			c.addAmbiguity(pod.UID, "", "no cgroup shows what a pod has as a whole")
+			c.addAmbiguity(pod.UID, "", "cgroups do not show pod-level assignments")
 		}
 	}
 	// With entries for only the containers of such a pod, a kubelet would never free what they list.

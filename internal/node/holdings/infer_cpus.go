@@ -80,13 +80,13 @@ func (c *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr ru
 	})
 }
 
-const mayBePoolFormat = "runs on CPUs %s, which may be its own or the shared pool"
+const mayBePoolFormat = "runs on CPUs %s, which may be its exclusive CPUs or the shared pool"
 
 // resolveUnassignable decides about a running container that requests whole CPUs, but has a cpuset that no kubelet
 // would assign to it now. If the CPUs are still exclusively its own, it puts them in the assignment. If they are the
 // shared pool, it does nothing, and if that is unclear, it records an ambiguity.
 func (c *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
-	const otherSize = "runs on CPUs %s, but asked for %d"
+	const otherSize = "runs on CPUs %s, but its CPU request is %d"
 	sized := ctr.CPUs.Size() == ctr.Asked
 	hasAllReserved := !c.Reserved.IsEmpty() && c.Reserved.IsSubsetOf(ctr.CPUs) // as the shared pool does
 	switch {
@@ -187,7 +187,7 @@ func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted k
 			a.Memory = Blocks(ctr)
 		}
 	case a.Restarts:
-		c.addAmbiguity(pod.UID, ctr.Name, "container "+ctr.Name+" is between two starts, and no runtime record says what it had")
+		c.addAmbiguity(pod.UID, ctr.Name, "container "+ctr.Name+" is waiting to restart, and the runtime has no record of its CPUs and memory")
 		return a, false
 	case listed && WholeCPUs(asked, true) == 0:
 		return a, false
@@ -195,7 +195,7 @@ func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted k
 		// Any but an init container would have left its CPUs free.
 		a.CPUs, a.Source = podCPUs, "container of the same pod" // any CPUs will do
 	default:
-		c.addCPUAmbiguity(a, "has ended, and its runtime does not say which CPUs it had")
+		c.addCPUAmbiguity(a, "has ended, and the runtime has no record of its CPUs")
 		return a, false
 	}
 	return a, true
@@ -208,7 +208,7 @@ func (c *Inferred) placeEndedCPUs(a *Assignment, podCPUs, shared cpuset.CPUSet) 
 	beyond := a.CPUs.Difference(podCPUs)
 	switch {
 	case !beyond.IsSubsetOf(c.CPUs) && c.CPUs.IsEmpty():
-		return "the policy assigns no CPUs now"
+		return "the current CPU manager policy assigns no exclusive CPUs"
 	case !beyond.IsSubsetOf(c.CPUs):
 		return fmt.Sprintf("its CPU %d is offline", beyond.Difference(c.CPUs).List()[0])
 	case !beyond.IsSubsetOf(c.pool):

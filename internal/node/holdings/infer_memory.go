@@ -28,7 +28,7 @@ func (c *Inferred) addHugePages(pods []running.Pod, admitted map[string]kubelet.
 				if pages != nil { // it has some, so let the kubelet count them
 					a.Memory = nil
 				}
-				const why = "nothing records how many hugepages each container has"
+				const why = "the node does not record how many hugepages each container has"
 				c.Ambiguities = append(c.Ambiguities, Ambiguity{Pod: a.Pod, Why: why, only: kubelet.Memory})
 				continue
 			}

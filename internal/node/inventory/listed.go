@@ -67,7 +67,7 @@ func (node Evidence) whyIncomplete(listed []*Spec) (why string, disputed []strin
 	case missing != nil:
 		return "it lacks pods that run on the node", slices.Sorted(slices.Values(missing))
 	case ended != nil:
-		return "it has running pods that the node does not", ended
+		return "it lists running pods that are not on the node", ended
 	}
 	return "", nil
 }

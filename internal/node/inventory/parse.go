@@ -156,7 +156,7 @@ func (s *Spec) Check() error {
 	}
 	for i, c := range s.Containers {
 		if c.Name == "" || s.Container(c.Name) != &s.Containers[i] {
-			return fmt.Errorf("container %d needs a name of its own", i+1)
+			return fmt.Errorf("container %d needs a unique name", i+1)
 		}
 	}
 	for _, r := range s.requirements() {
@@ -269,7 +269,7 @@ func (o *podObject) toValidSpec() (*Spec, error) {
 			request, requested := spec.Resources.Requests[name]
 			limit, limited := spec.Resources.Limits[name]
 			if (requested && peak[name].Cmp(request) > 0) || (limited && peak[name].Cmp(limit) > 0) {
-				return nil, fmt.Errorf("the containers request more %s than the pod", name)
+				return nil, fmt.Errorf("the containers request more %s than the pod-level resources allow", name)
 			}
 		}
 	}

@@ -19,7 +19,7 @@ var manifests = []struct{ text, want string }{
 	{`spec: {resources: {limits: {cpu: 4, memory: 1Gi}}, containers: [{name: c}]}`, "map[cpu:4 memory:1Gi]"},
 	{`spec: {resources: {limits: {cpu: 4, memory: 2Gi}}, ` + oneContainer + `}`, "map[cpu:2 memory:1Gi]"},
 	{`spec: {resources: {limits: {cpu: 1}}, ` + oneContainer + `}`, "more cpu than the pod"},
-	{`spec: {containers: [{name: c}, {name: c}]}`, "a name of its own"},
+	{`spec: {containers: [{name: c}, {name: c}]}`, "a unique name"},
 	{`spec: {containers: [{name: c, resources: {limits: {cpu: 1}, requests: {cpu: 2}}}]}`, "exceeds its limit"},
 	{`spec: {containers: [{name: c, resources: {limits: {cpu: many}}}]}`, `spec.containers[0].resources.limits.cpu: "many" is not an amount`},
 	{`spec: {containers: [{name: c, resources: {limits: {memory: 1GB}}}]}`, `"1GB" is not an amount: did you mean 1Gi?`},

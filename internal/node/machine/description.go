@@ -182,14 +182,14 @@ func (d description) offlineCPUs() (map[int]bool, error) {
 // core without threads, or more memory than an int64 holds.
 func checkNodes(nodes []describedNode) error {
 	if len(nodes) > MaxNodes {
-		return fmt.Errorf("%d NUMA nodes are more than the %d that Linux can have", len(nodes), MaxNodes)
+		return fmt.Errorf("there are %d NUMA nodes, but Linux supports at most %d", len(nodes), MaxNodes)
 	}
 	var memory uint64
 	seenNode, seenCPU := make(map[int]bool), make(map[int]bool)
 	for _, n := range nodes {
 		// Where a package stands in for a node, -1 is the package without an ID.
 		if n.ID < -1 || n.ID > math.MaxInt32 {
-			return fmt.Errorf("%d is no id of a NUMA node", n.ID)
+			return fmt.Errorf("%d is not a valid NUMA node ID", n.ID)
 		}
 		if seenNode[n.ID] {
 			return fmt.Errorf("NUMA node %d is listed twice", n.ID)
@@ -197,7 +197,7 @@ func checkNodes(nodes []describedNode) error {
 		seenNode[n.ID] = true
 		memory += n.Memory
 		if n.Memory > math.MaxInt64 || memory > math.MaxInt64 {
-			return fmt.Errorf("NUMA node %d has more memory than a kubelet can count", n.ID)
+			return fmt.Errorf("NUMA node %d has more memory than the kubelet can represent", n.ID)
 		}
 		if err := checkHugepages(n.Hugepages); err != nil {
 			return fmt.Errorf("NUMA node %d: %w", n.ID, err)
@@ -208,7 +208,7 @@ func checkNodes(nodes []describedNode) error {
 			}
 			for _, cpu := range c.Threads {
 				if cpu < 0 || cpu >= MaxCPUs {
-					return fmt.Errorf("core %d of NUMA node %d: CPU %d is not one of 0 to %d", c.ID, n.ID, cpu, MaxCPUs-1)
+					return fmt.Errorf("core %d of NUMA node %d: CPU %d is not between 0 and %d", c.ID, n.ID, cpu, MaxCPUs-1)
 				}
 				if seenCPU[cpu] {
 					return fmt.Errorf("CPU %d is listed twice", cpu)
@@ -230,10 +230,10 @@ func checkHugepages(list []Hugepages) error {
 		}
 		seen[h.PageSizeKiB] = true
 		if h.PageSizeKiB == 0 || h.PageSizeKiB > math.MaxInt64/1024 {
-			return fmt.Errorf("%d KiB is no size of a page", h.PageSizeKiB)
+			return fmt.Errorf("%d KiB is not a valid page size", h.PageSizeKiB)
 		}
 		if h.NumPages > math.MaxInt64/1024/h.PageSizeKiB {
-			return fmt.Errorf("%d pages of %d KiB are more than a kubelet can count", h.NumPages, h.PageSizeKiB)
+			return fmt.Errorf("%d pages of %d KiB are more than the kubelet can represent", h.NumPages, h.PageSizeKiB)
 		}
 	}
 	return nil
@@ -269,13 +269,13 @@ func (d description) buildMachine(nodes []describedNode, offline map[int]bool) (
 		m.CPUs = *d.NumCores
 	}
 	if m.Sockets < 0 || m.Sockets > MaxCPUs {
-		return m, fmt.Errorf("numSockets is %d, not one of 0 to %d", m.Sockets, MaxCPUs)
+		return m, fmt.Errorf("numSockets is %d, but must be between 0 and %d", m.Sockets, MaxCPUs)
 	}
 	if m.CPUs < 0 || m.CPUs > MaxCPUs {
-		return m, fmt.Errorf("numCores is %d, not one of 0 to %d", m.CPUs, MaxCPUs)
+		return m, fmt.Errorf("numCores is %d, but must be between 0 and %d", m.CPUs, MaxCPUs)
 	}
 	if m.MemoryCapacity > math.MaxInt64 {
-		return m, fmt.Errorf("memoryCapacity %d is more than a kubelet can count", m.MemoryCapacity)
+		return m, fmt.Errorf("memoryCapacity %d is more than the kubelet can represent", m.MemoryCapacity)
 	}
 	return m, nil
 }
@@ -307,7 +307,7 @@ func decodeStrict(blob []byte, into any) error {
 		return errors.New(strings.TrimPrefix(err.Error(), "json: "))
 	}
 	if _, err := dec.Token(); err != io.EOF {
-		return fmt.Errorf("more follows after the JSON, at byte %d", dec.InputOffset())
+		return fmt.Errorf("unexpected text follows the JSON, at byte %d", dec.InputOffset())
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ func checkMembers(blob []byte) error {
 		case within == '{' && tokens%2 == 1:
 			key := token.String()
 			if slices.ContainsFunc(keys[depth], func(other string) bool { return strings.EqualFold(key, other) }) {
-				return fmt.Errorf("it has %q twice in one object", termtext.Clip(key))
+				return fmt.Errorf("key %q appears twice in one object", termtext.Clip(key))
 			}
 			keys[depth] = append(keys[depth], key)
 		case token.Kind() == 'n' && within == '[':
@@ -47,7 +47,7 @@ func checkMembers(blob []byte) error {
 		}
 	}
 	if len(keys[1]) == 0 {
-		return errors.New("it says nothing of a machine; ckpt debug machine -o json writes one")
+		return errors.New("it has no fields; write a description with ckpt debug machine -o json")
 	}
 	return nil
 }
@@ -64,7 +64,7 @@ func (d description) checkOffline(nodes []describedNode, offline map[int]bool) e
 	}
 	for _, cpu := range sorted.Keys(offline) {
 		if cpu < 0 || cpu >= limit {
-			return fmt.Errorf("CPU %d is said to be off, and is no CPU of the machine", cpu)
+			return fmt.Errorf("CPU %d is listed as offline, but the machine has no such CPU", cpu)
 		}
 	}
 	return nil

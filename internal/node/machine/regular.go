@@ -105,12 +105,12 @@ func (r regular) validate() error {
 			return fmt.Errorf("%s is negative: %d", f.name, n)
 		}
 		if n == 0 {
-			return fmt.Errorf("%s is 0: a machine has at least one", f.name)
+			return fmt.Errorf("%s is 0, but must be at least 1", f.name)
 		}
 		// Each factor is looked at by itself, for the product may overflow.
 		cpus *= min(n, MaxCPUs+1)
 		if cpus > MaxCPUs {
-			return fmt.Errorf("the CPUs are more than the %d that Linux can have", MaxCPUs)
+			return fmt.Errorf("there are too many CPUs; Linux supports at most %d", MaxCPUs)
 		}
 	}
 	if r.CoresPerUncore < 0 {

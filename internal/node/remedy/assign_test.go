@@ -92,11 +92,11 @@ func TestAssignWaiting(t *testing.T) {
 				{Name: "init", Role: inventory.Init, Resources: guaranteed(2, 1)}, {Name: "app", Role: inventory.App, Resources: guaranteed(2, 1)}}}}
 		}, want: "init 8-9 " + on(1, 0) + "; app 8-9 " + on(1, 1)},
 		{name: "never had an allocation file", release: "1.34", b: inInit, want: "init 8-9 " + on(1, 1)},
-		{name: "lost its allocation file", release: "1.34", b: inInit, want: "init 8-9 " + on(1, 1), loses: "nothing lists them",
+		{name: "lost its allocation file", release: "1.34", b: inInit, want: "init 8-9 " + on(1, 1), loses: "no file on the node lists them",
 			change: func(t *testing.T, q *startup.Input) { encode(t, q, startup.ActuatedPods, &kubelet.AllocatedState{}) }},
-		{name: "no requests", release: "1.32", loses: "nothing lists them"},
-		{name: "more weight than its containers", release: "1.32", b: weighed, want: "init 8-9 " + on(1, 1), loses: "nothing lists them"},
-		{name: "no room", release: "1.37", admitted: requests{"app": guaranteed(9, 1)}, loses: "no room is left for its containers"},
+		{name: "no requests", release: "1.32", loses: "no file on the node lists them"},
+		{name: "more weight than its containers", release: "1.32", b: weighed, want: "init 8-9 " + on(1, 1), loses: "no file on the node lists them"},
+		{name: "no room", release: "1.37", admitted: requests{"app": guaranteed(9, 1)}, loses: "no room is left for the pod's containers"},
 		{name: "no room for an init container", release: "1.34", admitted: requests{"app": guaranteed(8, 40)},
 			change: func(t *testing.T, q *startup.Input) {
 				setMachine(t, q, `{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[4294967296,68719476736]}`)

@@ -42,22 +42,22 @@ func TestRebuildEvidence(t *testing.T) {
 		entry      string // of b's first container
 		loses      string // part of the reason; "": b loses nothing
 	}{
-		{name: "widened", file: cpu, b: containers{container("app", 2, "4-5", "0-15")}, loses: "runs on CPUs 0-15, but asked for 2"},
-		{name: "widened to the shared pool", file: cpu, b: containers{container("app", 2, "4-5", "0-1,4-15")}, loses: "but asked for 2"},
+		{name: "widened", file: cpu, b: containers{container("app", 2, "4-5", "0-15")}, loses: "runs on CPUs 0-15, but its CPU request is 2"},
+		{name: "widened to the shared pool", file: cpu, b: containers{container("app", 2, "4-5", "0-1,4-15")}, loses: "but its CPU request is 2"},
 		{name: "widened, with its memory", file: memory, b: containers{container("app", 2, "4-5", "0-15")}, entry: "[{[0] memory 1073741824}]"},
 		{name: "never pinned", file: cpu, b: containers{container("app", 2, "0-15", "0-1,4-15")}},
 		{name: "a pool as large as the request", file: cpu, b: containers{container("app", 2, "0-15", "0-1")}, shared: "0-1"},
-		{name: "the same without a witness", file: cpu, b: containers{container("app", 2, "0-15", "0-1")}, loses: "its own or the shared pool"},
-		{name: "a strict pool of one CPU", file: cpu, b: containers{container("app", 1, "9", "9")}, shared: "9", strict: true, loses: "its own or the shared pool"},
+		{name: "the same without a witness", file: cpu, b: containers{container("app", 2, "0-15", "0-1")}, loses: "its exclusive CPUs or the shared pool"},
+		{name: "a strict pool of one CPU", file: cpu, b: containers{container("app", 1, "9", "9")}, shared: "9", strict: true, loses: "its exclusive CPUs or the shared pool"},
 		{name: "an intruder", file: cpu, b: containers{app}, shared: "4-5", entry: "4-5"},
 		{name: "a stranded CPU", file: cpu, b: containers{container("init", 1, "6", ""), app}, shared: "0-1,7-15", entry: "6"},
 		{name: "a stale record", file: cpu, b: containers{container("init", 1, "6", ""), app}, shared: "0-1,6-15", entry: "4"},
 		{name: "a stale shared cpuset", file: cpu, b: containers{container("init", 1, "6", ""), app}, shared: "0-1,4-15", entry: "6"},
 		{name: "an offline CPU", file: cpu, b: containers{container("init", 1, "16", ""), app}, loses: "its CPU 16 is offline"},
 		{name: "between two starts", file: cpu, b: containers{crashing(container("app", 2, "4-5", ""), 1)}, entry: "4-5"},
-		{name: "the same without a record", file: memory, b: containers{{Name: "app", Crashes: true}}, loses: "no runtime record"},
+		{name: "the same without a record", file: memory, b: containers{{Name: "app", Crashes: true}}, loses: "the runtime has no record"},
 		{name: "an init container that ran twice", file: memory, b: containers{app, crashing(container("init", 2, "4-5", ""), 1000)}, entry: "[{[0] memory 1073741824}]"},
-		{name: "not started yet", file: cpu, loses: "nothing lists them"},
+		{name: "not started yet", file: cpu, loses: "no file on the node lists them"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			q := healthy(t)

@@ -96,7 +96,7 @@ func (r *reader) checkProcessesVisible() error {
 		}
 		// The pids controller has shown this pod's processes, so only cgroups that it does not count are in doubt.
 		if err == nil && r.emptyByListAlone {
-			return errors.New("cgroup v1 hides the processes of other PID namespaces, and the pids controller does not count them: use hostPID")
+			return errors.New("cgroup v1 hides the processes of other PID namespaces, and the pids controller does not count them; run ckpt with hostPID")
 		}
 		return nil
 	}
@@ -163,7 +163,7 @@ func (r *reader) expectEmpty(dir string) {
 	populated, err := r.isPopulated(dir)
 	if populated {
 		r.Busy = true
-		err = fmt.Errorf("the processes in %s are in no cgroup of a pod", dir)
+		err = fmt.Errorf("%s has processes that are not in any pod's cgroup", dir)
 	}
 	r.markIncomplete(err)
 }
@@ -182,7 +182,7 @@ func (r *reader) readPod(p *pod, dir string) {
 		var populated bool
 		populated, err = r.isPopulated(dir)
 		if populated {
-			err = errors.New("its processes are in no cgroup of a container")
+			err = errors.New("the pod has processes that are not in any container's cgroup")
 		}
 	}
 	if err != nil {
@@ -270,7 +270,7 @@ func (r *reader) isPopulated(dir string) (bool, error) {
 		// In version 2, an empty list proves nothing once cgroup.events has failed to answer.
 		inconclusive := err != nil || unlisted != nil || r.hierarchy != cpusetV1
 		if inconclusive && unknown == nil && !r.isRemoved(queue[i]) {
-			unknown = fmt.Errorf("cannot tell whether %s has processes", queue[i])
+			unknown = fmt.Errorf("cannot determine whether %s has processes", queue[i])
 		}
 		room := maxVisits + 1 - len(queue) // one more than is visited, so that the excess is noticed
 		for _, name := range names[:min(len(names), room)] {
@@ -292,12 +292,12 @@ func (r *reader) checkAllVisible() error {
 	case err != nil:
 		return err
 	case !has("cgroup.procs"):
-		return errors.New("no cgroups are found")
+		return errors.New("no cgroups were found")
 	case has("release_agent"), has("cgroup.controllers") && !has("cgroup.type"): // only at the top, of version 1 and 2
 		return nil
 	}
 	if units, _ := r.listDir(cgroupMount + "/systemd"); has("init.scope") || slices.Contains(units, "init.scope") {
 		return nil
 	}
-	return errors.New("a container sees only its own cgroups")
+	return errors.New("only the cgroups of one container are visible")
 }

@@ -75,7 +75,7 @@ func (r *reader) addEndedByName(p *Pod, logDir string) error {
 	dir := path.Join(r.StateDir, "pods", p.UID, "containers")
 	names, err := r.listDir(dir)
 	if err != nil || (len(names) == 0 && len(p.Containers) > 0) {
-		return fmt.Errorf("its ended containers are unknown: %s is missing or unreadable", dir)
+		return fmt.Errorf("its ended containers are unknown, because %s is missing or unreadable", dir)
 	}
 	var unreadable error
 	attempts := map[string]int{}

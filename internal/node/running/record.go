@@ -101,7 +101,7 @@ func (r *reader) findRecord(id string) (record, error) {
 			return rec, err
 		}
 	}
-	return record{}, errors.New("no record of it can be read in /run")
+	return record{}, errors.New("the runtime has no readable record of it in /run")
 }
 
 // readRecord parses a container's OCI configuration file. If that has no creation time, the file's modification
@@ -204,14 +204,14 @@ func Redact(blob []byte) []byte {
 }
 
 // errForeign marks a container that no kubelet asked for, such as one of podman or ctr.
-var errForeign = errors.New("its record has no name")
+var errForeign = errors.New("the runtime's record of it has no container name")
 
 // parseRecord reads a container's OCI configuration, as containerd or CRI-O writes it. It returns errForeign
 // for a container that no kubelet has named. If no annotation names the pod, the cgroup's path does.
 func parseRecord(blob []byte) (rec record, err error) {
 	s, l, err := decodeSpec(blob)
 	if err != nil {
-		return rec, fmt.Errorf("its record cannot be read: %w", err)
+		return rec, fmt.Errorf("the runtime's record of it cannot be read: %w", err)
 	}
 	notes, res := s.Annotations, s.Linux.Resources
 	rec.Name = cmp.Or(l.Name, notes.Name)

@@ -230,8 +230,8 @@ func accounted(want, got running.Pod) bool {
 func TestBadRecord(t *testing.T) {
 	for record, want := range map[string]string{
 		"{":  "cannot be read",
-		`{}`: "no name",
-		`{"annotations":{"io.kubernetes.cri.container-name":"app"},"linux":{"resources":{"cpu":{"cpus":"0-999999"}}}}`: "no set of CPUs",
+		`{}`: "no container name",
+		`{"annotations":{"io.kubernetes.cri.container-name":"app"},"linux":{"resources":{"cpu":{"cpus":"0-999999"}}}}`: "not a valid cpuset",
 	} {
 		n := newNode(layout{})
 		n.files[tasks+id(db, "app")+"/config.json"] = record

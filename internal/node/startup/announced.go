@@ -37,7 +37,7 @@ func (in *Input) AnnouncedRefusals(release string) (all []kubelet.Finding) {
 		all = append(all, finding.Announced.At("featureGates", next, "refuse a configuration that changes "+strings.Join(locked, " or ")))
 	}
 	if v := in.Verdict(AllocatedPods); v.State == kubelet.StateOK && v.Format != currentAllocatedFormat && refusesOldAllocated.Has(next) {
-		all = append(all, finding.Announced.At(AllocatedPods, next, "refuse today's "+AllocatedPods+": do not skip "+release))
+		all = append(all, finding.Announced.At(AllocatedPods, next, "refuse the current format of "+AllocatedPods+", so do not skip "+release+" when you upgrade"))
 	}
 	return all
 }

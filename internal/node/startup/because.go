@@ -10,7 +10,7 @@ import (
 )
 
 // Because returns a sentence that names the conflicting values of a failed step, such as "reservedSystemCPUs is 0-9 in
-// the configuration, but 0-7 is expected". It returns "" if the step has no such values.
+// the configuration, but the kubelet expects 0-7". It returns "" if the step has no such values.
 func (st Step) Because() string {
 	field := st.Path
 	source := "the configuration"
@@ -21,13 +21,13 @@ func (st Step) Because() string {
 	case st.cause == finding.ReservedCPUs:
 		return fmt.Sprintf("%s is %s in the file, and %s reserved", field, cmp.Or(st.File, "empty"), words.CPUsAre(cpulist.Of(st.Machine).String()))
 	case st.cause == finding.SharedEmpty:
-		return fmt.Sprintf("%s is empty in the file, and pods are listed", field)
+		return fmt.Sprintf("%s is empty in the file, although the file assigns CPUs to pods", field)
 	case st.cause == finding.CPUsChanged:
-		return fmt.Sprintf("all sets of the file together are %s, but %s is expected", st.File, st.Machine)
+		return fmt.Sprintf("the cpusets in the file add up to %s, but the kubelet expects %s", st.File, st.Machine)
 	case st.capacity != "":
-		return fmt.Sprintf("%s is %s in %s, and the machine has %s", field, st.File, source, st.capacity)
+		return fmt.Sprintf("%s is %s in %s, but the machine has %s", field, st.File, source, st.capacity)
 	case st.File != "" && st.Machine != "":
-		return fmt.Sprintf("%s is %s in %s, but %s is expected", field, st.File, source, st.Machine)
+		return fmt.Sprintf("%s is %s in %s, but the kubelet expects %s", field, st.File, source, st.Machine)
 	case st.File != "":
 		return fmt.Sprintf("%s is %s in %s", field, st.File, source)
 	case st.Machine != "":

@@ -61,12 +61,12 @@ func TestLargerMachines(t *testing.T) {
 	cpus := machine.Machine{Nodes: []machine.Node{{Cores: make([]machine.Core, 8193)}}}
 	pages := machine.Machine{Nodes: []machine.Node{{Hugepages: make([]machine.Hugepages, 1<<20)}}}
 	for want, q := range map[string]startup.Input{
-		"1025 NUMA nodes":            {Machine: nodes},
-		"8193 CPUs":                  {Machine: cpus},
-		"20000 CPUs":                 {Machine: machine.Machine{CPUs: 20000}},
-		"1048576 sizes of hugepages": {Machine: pages},
-		`kubelet "1.13"`:             {Releases: []string{"1.13"}},
-		`no manager "device"`:        {Only: kubelet.Device},
+		"1025 NUMA nodes":         {Machine: nodes},
+		"8193 CPUs":               {Machine: cpus},
+		"20000 CPUs":              {Machine: machine.Machine{CPUs: 20000}},
+		"1048576 hugepage sizes":  {Machine: pages},
+		`kubelet "1.13"`:          {Releases: []string{"1.13"}},
+		`manager "device" cannot`: {Only: kubelet.Device},
 	} {
 		if _, err := startup.Start(q); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
@@ -152,7 +152,7 @@ func TestNeverEnds(t *testing.T) {
 	}
 	a := startOne(t, startup.Input{Releases: []string{"1.37"}, Machine: m, Only: kubelet.CPU,
 		Config: static(map[string]string{"full-pcpus-only": "true", "distribute-cpus-across-numa": "true"}, "28")})
-	if a.Starts || !strings.Contains(a.Undecided, "never ends") || a.Stage != startup.StageCPUNew {
+	if a.Starts || !strings.Contains(a.Undecided, "hangs") || a.Stage != startup.StageCPUNew {
 		t.Errorf("got stage %s, undecided %q, error %q; want an undecided start in cpu-new that never ends", a.Stage, a.Undecided, a.Error)
 	}
 }

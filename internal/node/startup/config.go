@@ -46,16 +46,16 @@ func (s *start) checkStrictDecoding() {
 	var effects []string
 	if slices.ContainsFunc(s.config.Strict, isUnknown) {
 		cause = finding.FieldsIgnored
-		effects = append(effects, "drops the fields that it does not know")
+		effects = append(effects, "ignores the unknown fields")
 	}
 	if slices.ContainsFunc(s.config.Strict, isDuplicate) {
-		effects = append(effects, "takes the last of those that are there twice")
+		effects = append(effects, "uses the last value of each duplicate field")
 	}
 	warning := "the kubelet logs \"" + text + "\" and " + strings.Join(effects, ", and ")
 	for _, fault := range s.config.Strict[:min(len(s.config.Strict), MaxFaults)] {
 		name := quotedName(fault.Error())
 		if meant := config.IntendedField(name); meant != "" && isUnknown(fault) {
-			warning += "; " + name + " is probably meant as " + meant
+			warning += "; " + name + " is probably a misspelling of " + meant
 		}
 	}
 	s.addStep(StageConfig, Step{OK: true, cause: cause, Path: quotedName(text), Warning: warning})

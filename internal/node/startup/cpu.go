@@ -97,7 +97,7 @@ func (s *start) checkAlignBySocket() {
 func (s *start) reserveCPUs(amount quantity.Quantity) {
 	milli, ok := amount.Scaled(resource.Milli)
 	if !ok {
-		s.stopUndecided(StageCPUNew, fmt.Sprintf("%s reserved CPUs are more than a kubelet can count", amount))
+		s.stopUndecided(StageCPUNew, fmt.Sprintf("a reservation of %s CPUs is too large for the kubelet to represent", amount))
 		return
 	}
 	number := int(math.Ceil(float64(milli) / 1000))

@@ -235,7 +235,7 @@ func TestBecauseOfTheUnion(t *testing.T) {
 	n := newNode(t)
 	n.online("7")
 	for _, st := range startOne(t, n.input()).Steps {
-		if strings.HasPrefix(st.Error, "current set") && st.Because() != "all sets of the file together are 0-15, but 0-6,8-15 is expected" {
+		if strings.HasPrefix(st.Error, "current set") && st.Because() != "the cpusets in the file add up to 0-15, but the kubelet expects 0-6,8-15" {
 			t.Error(st.Because())
 		}
 	}

@@ -204,7 +204,7 @@ func (s *start) checkMemoryState(st *kubelet.MemoryState) bool {
 	faults, mayEqual := replay.compareWithFile(st.MachineState, sumsGroups.Has(s.release))
 	if replay.incomplete {
 		s.addStep(StageMemoryStart, Step{OK: true,
-			Warning: "the kubelet books containers in random order, and only some of the orders are judged here"})
+			Warning: "the kubelet restores the containers' memory in random order, and ckpt checked only some of the possible orders"})
 	}
 	unifyCause(faults)
 	s.mayFail(StageMemoryStart, faults)

@@ -16,7 +16,7 @@ func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState
 	s.checkReservation()
 	s.newMemoryManager()
 	if s.systemReserved == nil {
-		return nil, errors.New("what is reserved is not known")
+		return nil, errors.New("the amount of reserved memory is not known")
 	}
 	replay := s.replayMemory(st)
 	if len(replay.faults) > 0 {
@@ -27,7 +27,7 @@ func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState
 	for _, p := range replay.partitions {
 		outcome, single := p.onlyOutcome()
 		if !single {
-			return nil, errors.New("what pods hold can be counted in several ways, because their groups of NUMA nodes overlap")
+			return nil, errors.New("the free memory of each NUMA node is ambiguous, because pods use overlapping groups of NUMA nodes")
 		}
 		if err := replay.applyOutcome(p, outcome); err != nil {
 			return nil, err
@@ -35,7 +35,7 @@ func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState
 	}
 	for name, unbooked := range sorted.All(replay.needed) {
 		if unbooked != 0 {
-			return nil, fmt.Errorf("the machine has less %s than pods hold", name)
+			return nil, fmt.Errorf("the machine has less %s than is assigned to pods", name)
 		}
 	}
 	return &content, nil
@@ -51,7 +51,7 @@ func (replay *memoryReplay) applyOutcome(p *partition, outcome nodesState) error
 		node.Cells = replay.groupIn(outcome, id)
 		for name, t := range sorted.All(node.MemoryMap) {
 			if t.Allocatable > t.TotalMemSize { // it has wrapped around
-				return fmt.Errorf("NUMA node %d has less %s than is reserved of it", id, name)
+				return fmt.Errorf("NUMA node %d has less %s than is reserved on that node", id, name)
 			}
 			free := replay.freeIn(outcome, id, name)
 			t.Reserved, t.Free = t.Free-free, free

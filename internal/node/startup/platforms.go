@@ -15,7 +15,7 @@ var ignoresSystemZ = kubelet.Span{To: "1.31"}
 // or memory policy; the fault names the configuration's field and its value, policy.
 func (s *start) checkSystemZ(stage, field, policy string) {
 	if s.input.Machine.SystemZ && ignoresSystemZ.Has(s.release) {
-		s.fail(stage, Step{Path: field, File: policy, Machine: "an s390x topology that only kubelets from 1.32 on read", Own: true,
+		s.fail(stage, Step{Path: field, File: policy, Machine: "an s390x topology, which only kubelets 1.32 and later can read", Own: true,
 			Error: "the static policy finds no CPUs and no NUMA nodes on s390x"})
 	}
 }

@@ -89,8 +89,8 @@ func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
 	for _, r := range ranges {
 		// A kubelet lists them before it compares.
 		if uint64(r.To)-uint64(r.From) >= maxListed {
-			s.stopUndecided(StageReservation, fmt.Sprintf("reservedSystemCPUs %s has more CPUs than the %d that are judged here; "+
-				"a kubelet lists them one by one, and no machine has them", text, maxListed))
+			s.stopUndecided(StageReservation, fmt.Sprintf("reservedSystemCPUs %s names more than %d CPUs, "+
+				"and the kubelet may run out of memory while it lists them", text, maxListed))
 			return nil, false
 		}
 	}
@@ -138,7 +138,7 @@ func (s *start) parseReserved(prefix string, texts map[string]string) (valid amo
 			case err != nil:
 				add("invalid hugepage resource name %q: %v", name, err)
 			case !pageFits || !bytesFit:
-				s.stopUndecided(StageReservation, fmt.Sprintf("%s of %s is more than a kubelet can count", text, name))
+				s.stopUndecided(StageReservation, fmt.Sprintf("%s of %s is too large for the kubelet to represent", text, name))
 				bad[name] = true
 			case page <= 0 || bytes%page != 0:
 				add("resource quantity for %q must be a positive integer multiple of page size %s", name, size)
@@ -147,7 +147,7 @@ func (s *start) parseReserved(prefix string, texts map[string]string) (valid amo
 			const microPerMilli = 1000
 			micro, ok := q.Scaled(resource.Micro)
 			if !ok || micro > math.MaxInt64-microPerMilli/2 {
-				s.stopUndecided(StageReservation, fmt.Sprintf("%s CPUs are more than a kubelet can count", text))
+				s.stopUndecided(StageReservation, fmt.Sprintf("a reservation of %s CPUs is too large for the kubelet to represent", text))
 				bad[name] = true
 				continue
 			}

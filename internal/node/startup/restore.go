@@ -64,7 +64,7 @@ func (s *start) restoreFile(stage, name, policy string, ifMissing any) any {
 	a, damage := s.answerOn(name, policy)
 	switch {
 	case a == nil:
-		s.stopUndecided(stage, cmp.Or(damage, fmt.Sprintf("what this kubelet makes of the %s is not known", name)))
+		s.stopUndecided(stage, cmp.Or(damage, fmt.Sprintf("ckpt does not know how this kubelet reads %s", name)))
 		return nil
 	case a.Verdict == kubelet.Refused:
 		cause := finding.FileRefused
@@ -119,7 +119,7 @@ func (s *start) checkDevices() {
 	}
 	switch a, damage := s.answerOn(DeviceCheckpoint, ""); {
 	case a == nil:
-		warn(cmp.Or(damage, "what this kubelet makes of the file is not known"))
+		warn(cmp.Or(damage, "ckpt does not know how this kubelet reads the file"))
 	case a.Verdict == kubelet.Accepted:
 	case a.Verdict == kubelet.Lossy:
 		s.addStep(StageDevices, ignoredPathsStep(finding.DevicesIgnored, DeviceCheckpoint, a.Lost))

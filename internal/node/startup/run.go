@@ -45,14 +45,14 @@ func (in *Input) validate() error {
 	known := Releases()
 	for _, r := range in.Releases {
 		if !slices.Contains(known, r) {
-			return fmt.Errorf("how kubelet %q starts is not known", r)
+			return fmt.Errorf("ckpt cannot simulate the start of kubelet %q", r)
 		}
 	}
 	if in.Only != "" && in.Only != kubelet.CPU && in.Only != kubelet.Memory {
-		return fmt.Errorf("there is no manager %q that starts alone, only \"cpu\" and \"memory\"", in.Only)
+		return fmt.Errorf("manager %q cannot be simulated alone; use \"cpu\" or \"memory\"", in.Only)
 	}
 	if n := len(in.Machine.Nodes); n > machine.MaxNodes {
-		return fmt.Errorf("the machine has %d NUMA nodes, more than the %d that Linux can have", n, machine.MaxNodes)
+		return fmt.Errorf("the machine has %d NUMA nodes, but Linux supports at most %d", n, machine.MaxNodes)
 	}
 	cpus, pages := 0, 0
 	for _, n := range in.Machine.Nodes {
@@ -63,10 +63,10 @@ func (in *Input) validate() error {
 	}
 	cpus = max(cpus, in.Machine.CPUs, in.Machine.Sockets)
 	if cpus > machine.MaxCPUs {
-		return fmt.Errorf("the machine has %d CPUs, more than the %d that Linux can have", cpus, machine.MaxCPUs)
+		return fmt.Errorf("the machine has %d CPUs, but Linux supports at most %d", cpus, machine.MaxCPUs)
 	}
 	if pages > maxPageSizes {
-		return fmt.Errorf("the machine lists %d sizes of hugepages over all nodes, more than %d", pages, maxPageSizes)
+		return fmt.Errorf("the machine's NUMA nodes list %d hugepage sizes in total, but the limit is %d", pages, maxPageSizes)
 	}
 	return nil
 }

@@ -199,7 +199,7 @@ func TestManyReserved(t *testing.T) {
 	n := newNode(t)
 	n.config.ReservedSystemCPUs = "0-99999999999"
 	a := startOne(t, n.input())
-	if a.Starts || a.Error != "" || !strings.Contains(a.Undecided, "are judged here") || a.Stage != startup.StageReservation {
+	if a.Starts || a.Error != "" || !strings.Contains(a.Undecided, "may run out of memory") || a.Stage != startup.StageReservation {
 		t.Errorf("%q, undecided %q at %s", a.Error, a.Undecided, a.Stage)
 	}
 }

@@ -35,9 +35,9 @@ func (s *start) checkTopologyManager() {
 	if faults == nil && closest {
 		for _, n := range s.input.Machine.Nodes {
 			if n.Distances == nil {
-				s.addStep(StageTopology, Step{OK: true, Warning: fmt.Sprintf("NUMA node %d has no distances here; "+
-					"a kubelet that finds none does not start: cannot discover NUMA topology: "+
-					"error getting NUMA distances from cadvisor", n.ID)})
+				s.addStep(StageTopology, Step{OK: true, Warning: fmt.Sprintf("ckpt found no distances for NUMA node %d; "+
+					`if the kubelet finds none either, it fails with "cannot discover NUMA topology: `+
+					`error getting NUMA distances from cadvisor"`, n.ID)})
 				break
 			}
 		}
