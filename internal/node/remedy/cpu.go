@@ -76,7 +76,7 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) 
 	listed := cpuset.New(slices.Concat(cpulist.Of(st.DefaultCPUSet), kept, lost)...) // all CPUs that the file names
 	adapted.DefaultCPUSet = shared.String()
 	unlisted := shared.Difference(listed)
-	s.Basis = "no pod is assigned the CPUs that change"
+	s.Basis = "the CPUs that change are not assigned to any pod"
 	switch {
 	case s.loses != nil:
 		s.Basis = "the file cannot be repaired without a loss"
@@ -107,7 +107,7 @@ func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpus
 	case absent.Unread:
 		return "other files of the node cannot be read, so a pod may have these CPUs", nil, true
 	case absent.IsHalfWritten(unlisted.Size()) && !p.truncated:
-		return "the kubelet was killed while it was releasing these CPUs", nil, false
+		return "the kubelet was probably killed while it was releasing these CPUs", nil, false
 	case len(absent.Pods) > 0:
 		return "other files of the node name pods that may have these CPUs", asHolders(absent), false
 	case absent.All:
@@ -120,11 +120,11 @@ func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpus
 	case loses != nil:
 		return "a backup shows that pods had these CPUs", loses, false
 	case reservationMoved:
-		return "these CPUs were reserved before", nil, false
+		return "these CPUs were probably reserved before", nil, false
 	case listed.IsEmpty() || slices.Min(unlisted.List()) < slices.Max(listed.List()):
 		return "the CPUs are not new, and a pod may have them", nil, true
 	}
-	return "the CPUs are new, since their numbers are higher than any in the file", nil, false
+	return "the CPUs are probably new, since their numbers are higher than any in the file", nil, false
 }
 
 // holdersInBackups returns the pods that have any of the CPUs in a backup of cpu_manager_state.

@@ -20,7 +20,7 @@ func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
 	for _, f := range p.verdictOf(startup.MemoryManagerState, p.input.Files[startup.MemoryManagerState]).Findings {
 		switch {
 		case f.Code == finding.Interrupted.Code:
-			s.Basis = "the kubelet was killed while it was assigning or releasing a pod's memory"
+			s.Basis = "the kubelet was probably killed while it was assigning or releasing a pod's memory"
 			s.loses = p.input.PodsUnlistedInMemory(st)
 			if s.loses != nil {
 				s.Basis = "other files of the node name pods that may have this memory"
