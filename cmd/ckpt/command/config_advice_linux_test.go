@@ -59,7 +59,7 @@ func TestAdviceNamesTheFault(t *testing.T) {
 
 		{"two bad flags", withExtraArgs("--max-pods abc --feature-gates=A=b"), "", []string{remove + "--max-pods", remove + "--feature-gates"}},
 		{"unknown gate and a bad value", func(n *fakenode.Node) { n.Config["maxPods"] = "9"; withExtraArgs("--feature-gates=Nope=true")(n) }, "",
-			[]string{inDefaults + "take Nope out of --feature-gates", inMain + "set maxPods: 9"}},
+			[]string{inDefaults + "remove Nope from --feature-gates", inMain + "set maxPods: 9"}},
 		{"boolean as its own word", withExtraArgs("--fail-swap-on false"), "", []string{inDefaults + "change --fail-swap-on false to --fail-swap-on=false"}},
 		{"quotes that reach the kubelet", func(n *fakenode.Node) {
 			*n = *launched(n.T, nil)

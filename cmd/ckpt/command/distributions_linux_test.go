@@ -112,17 +112,17 @@ func TestDistributions(t *testing.T) {
 		"Talos 1.14.1, reservation":         {[]nodeChange{onTalos("v1.14.1")}, "--set reservedSystemCPUs=0-3", 1, "will not start"},
 		"Talos 1.14.2, reservation":         {[]nodeChange{onTalos("v1.14.2")}, "--set reservedSystemCPUs=0-3", 1, "Talos deletes cpu_manager_state"},
 		"Talos, reserved memory":            {[]nodeChange{onTalos("v1.15.0")}, moreMemory, 1, "Talos deletes memory_manager_state"},
-		"Talos, truncated file":             {[]nodeChange{onTalos("v1.15.0"), truncated}, "", 1, "because it does not decode"},
+		"Talos, truncated file":             {[]nodeChange{onTalos("v1.15.0"), truncated}, "", 1, "because the file cannot be decoded"},
 		"Talos ignores flags":               {[]nodeChange{onTalos("v1.15.0", "--reserved-cpus=0-3")}, "", 1, "will not start"},
 		"Talos ignores checksums":           {[]nodeChange{onTalos("v1.15.0"), wrongChecksum}, "", 1, "will not start"},
 		"Talos ignores memory's size":       {[]nodeChange{onTalos("v1.15.0"), smallerNode}, "", 1, "will not start"},
-		"Talos, one reserved resource":      {[]nodeChange{onTalos("v1.15.0")}, "--set systemReserved.cpu=100m", 3, "the whole of systemReserved"},
+		"Talos, one reserved resource":      {[]nodeChange{onTalos("v1.15.0")}, "--set systemReserved.cpu=100m", 3, "all of systemReserved"},
 		"Talos, all reserved resources":     {[]nodeChange{onTalos("v1.15.0")}, `--set systemReserved={"cpu":"100m"}`, 0, " start"},
 		"Bottlerocket, maxPods":             {[]nodeChange{onBottlerocket}, "--set maxPods=58", 3, "--set kubeReserved.memory=AMOUNT"},
 		"Bottlerocket, maxPods and memory":  {[]nodeChange{onBottlerocket}, "--set maxPods=58 --set kubeReserved.memory=1948Mi", 0, " start"},
 		"Bottlerocket, first reserved CPUs": {[]nodeChange{withoutState, withReservedCgroup, onBottlerocket}, "--set reservedSystemCPUs=0-1", 3, "reserved cgroups"},
 		"Bottlerocket, other reserved CPUs": {[]nodeChange{onBottlerocket}, "--set reservedSystemCPUs=0-3", 1, "will not start"},
-		"Bottlerocket cannot delete":        {[]nodeChange{onBottlerocket}, "--set kubeReserved.memory=null", 1, "replace the node by one without"},
+		"Bottlerocket cannot delete":        {[]nodeChange{onBottlerocket}, "--set kubeReserved.memory=null", 1, "replace the node with one that does not have"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -78,7 +78,7 @@ func TestFixDoesWhatVerifySays(t *testing.T) {
 			}
 			now = exitGood
 		}
-		if now != code || len(steps) == 1 && now != exitGood && !strings.Contains(said, "once it starts, it ") {
+		if now != code || len(steps) == 1 && now != exitGood && !strings.Contains(said, "once it starts, the kubelet ") {
 			t.Errorf("%s: exit code %d, then verify ends with %d: %s", s.Title, code, now, out)
 		}
 		if code, _, errs := run(0, nil, "fix", "--root", dir, "--undo", "--yes"); code != exitGood || contents(t, dir) != before {
@@ -100,7 +100,7 @@ func TestFixNamesUnsolvedLoss(t *testing.T) {
 		}}.Tree(t, runCkpt)
 		code, out, errs := run(0, nil, "fix", "--yes", flag, "--root", dir)
 		plan, result, _ := strings.Cut(out, " should start, but ")
-		if code != exitBad || !regexp.MustCompile(`impact +once it starts, .*dra_manager_state`).MatchString(plan) || !strings.Contains(result, "dra_manager_state") {
+		if code != exitBad || !regexp.MustCompile(`impact +once (it|the kubelet) starts, .*dra_manager_state`).MatchString(plan) || !strings.Contains(result, "dra_manager_state") {
 			t.Errorf("%s: exit code %d: %s%s", flag, code, out, errs)
 		}
 	}
@@ -109,12 +109,12 @@ func TestFixNamesUnsolvedLoss(t *testing.T) {
 // The plan names the damaged value, and never quotes a device plugin's response.
 func TestRestoreIsWorded(t *testing.T) {
 	for _, test := range []struct{ file, old, damaged, want string }{
-		{fakenode.CPUFile, `"static"`, `"statid"`, "policyName static became statid\n"},
-		{fakenode.CPUFile, fakenode.UPFPod, "4" + fakenode.UPFPod[1:], `undo: the name "4` + fakenode.UPFPod[1:] + `" in entries was "` + fakenode.UPFPod},
-		{fakenode.MemoryFile, `"free":6442450944`, `"free":7442450944`, "NUMA node 0: free hugepages-1Gi 6442450944 became 7442450944\n"},
+		{fakenode.CPUFile, `"static"`, `"statid"`, "policyName changed from static to statid\n"},
+		{fakenode.CPUFile, fakenode.UPFPod, "4" + fakenode.UPFPod[1:], `undo this damage: the name "4` + fakenode.UPFPod[1:] + `" in entries was "` + fakenode.UPFPod},
+		{fakenode.MemoryFile, `"free":6442450944`, `"free":7442450944`, "NUMA node 0: free hugepages-1Gi changed from 6442450944 to 7442450944\n"},
 		{fakenode.MemoryFile, `"size":4294967296`, `"size":4294967297`, "prod/upf-0, container main: memory size 4294967297 → 4294967296\n"},
-		{fakenode.MemoryFile, `"cells"`, `"dells"`, `undo: the name "dells" in machineState["0"] was "cells"`},
-		{"dra_manager_state", "claim-1", "claim-7", ".ClaimName claim-1 became claim-7\n"},
+		{fakenode.MemoryFile, `"cells"`, `"dells"`, `undo this damage: the name "dells" in machineState["0"] was "cells"`},
+		{"dra_manager_state", "claim-1", "claim-7", ".ClaimName changed from claim-1 to claim-7\n"},
 		{fakenode.DeviceFile, "nvidia.com", "nvidib.com", `ResourceName was changed from "nvidia.com/gpu" to "nvidib.com/gpu"`},
 		{fakenode.DeviceFile, `"AllocResp":"C`, `"AllocResp":"D`, "AllocResp was changed\n"},
 	} {

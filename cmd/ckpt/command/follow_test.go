@@ -175,7 +175,7 @@ func TestDrainLeavesDaemonSets(t *testing.T) {
 // kubectl refuses to drain a pod without a controller, deletes it for good, and cannot restart a static pod.
 func TestKubectlCommandsFitThePods(t *testing.T) {
 	const drain, owned = "kubectl drain node-07 --ignore-daemonsets --delete-emptydir-data", `"ownerReferences":[{"kind":"StatefulSet","controller":true}],`
-	const cost, risk = "  impact  kubectl deletes prod/cache-0 for good: it has no controller\n", "  note   a deleted pod comes back only if it has a controller\n"
+	const cost, risk = "  impact  kubectl deletes prod/cache-0 for good, because it has no controller\n", "  note   a deleted pod comes back only if it has a controller\n"
 	const deletes = "  then   kubectl delete pod -n prod cache-0 upf-0\n"
 	for _, test := range []struct {
 		title, name, metadata string // of the first pod; no metadata: no specs
@@ -222,7 +222,7 @@ func TestDrainIsForcedOnlyByListedPods(t *testing.T) {
 	const trial = "../../../testdata/trials/5-009-3/"
 	for flags, want := range map[string]string{
 		"": "exclusive CPUs\n  fix    kubectl drain node-4 --ignore-daemonsets --delete-emptydir-data\n",
-		"--pods " + trial + "pods.json": "  impact  kubectl deletes node-4/deferred-3a and node-4/init-0 for good: they have no controller\n" +
+		"--pods " + trial + "pods.json": "  impact  kubectl deletes node-4/deferred-3a and node-4/init-0 for good, because they have no controller\n" +
 			"  fix     kubectl drain node-4 --ignore-daemonsets --delete-emptydir-data --force\n",
 	} {
 		if _, out, _ := runCkpt(strings.Fields("verify " + trial + "node.tar.gz --set cpuManagerPolicy=none " + flags)...); !strings.Contains(out, want) {
@@ -236,7 +236,7 @@ func TestFixOnTheNodeKeepsThePodList(t *testing.T) {
 	const trial = "../../../testdata/trials/5-005-3/"
 	const withList = "    on the node: kubectl get pods -A --field-selector spec.nodeName=node-4 -o json | sudo ckpt fix --pods -\n"
 	for flags, want := range map[string]string{
-		"":                              withList + "  note    the list of pods may avoid that cost; to accept it instead: on the node: sudo ckpt fix --allow-loss\n",
+		"":                              withList + "  note    the list of pods may avoid this impact; to accept the impact instead: on the node: sudo ckpt fix --allow-loss\n",
 		"--pods " + trial + "pods.json": withList,
 	} {
 		if _, out, _ := runCkpt(strings.Fields("verify " + trial + "node.tar.gz " + flags)...); !strings.HasSuffix(out, want) {

@@ -56,7 +56,7 @@ func TestHowTheKubeletIsLaunched(t *testing.T) {
 		"deletes an empty file":       {deletes, func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = nil }, 1, "should start, but prod/cache-0"},
 		"deletes an old policy":       {deletes, toNone, 1, "should start, but prod/cache-0"},
 		"may delete a good file":      {mayDelete, nil, 3, "may delete cpu_manager_state"},
-		"may delete a refused file":   {mayDelete, toNone, 3, "may delete that first"},
+		"may delete a refused file":   {mayDelete, toNone, 3, "may delete the file first"},
 		"may delete any file":         {deletesList, nil, 3, "ExecStartPre in /prepare may delete files that ckpt cannot identify"},
 		"may delete any, one refused": {deletesList, toNone, 3, "read /prepare; if a command in it can delete a state file"},
 		"Talos with another policy": {map[string]string{"etc/os-release": "ID=talos", "etc/kubernetes/kubelet.yaml": noPolicy + "cpuManagerPolicy: none",

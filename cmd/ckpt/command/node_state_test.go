@@ -64,7 +64,7 @@ func TestReservationThatIsNotEnforcedEvictsNothing(t *testing.T) {
 func TestLargerReservationIsUnknownWithoutTheUseOfPods(t *testing.T) {
 	root := busyNode(t, func(n *fakenode.Node) { delete(n.Others, "sys/fs/cgroup/kubepods.slice/memory.current") })
 	wantVerify(t, root, exitGood, "will start", "--set", "systemReserved.memory=19Gi")
-	wantVerify(t, root, exitUndecided, "their use is not known", "--set", "systemReserved.memory=25Gi")
+	wantVerify(t, root, exitUndecided, "their current use is not known", "--set", "systemReserved.memory=25Gi")
 }
 
 func TestReservedCgroup(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 )
 
 func TestListThatDoesNotMatchIsNamed(t *testing.T) {
-	const trial, note = "../../../testdata/trials/5-005-3/", "the list of pods counts only in part"
+	const trial, note = "../../../testdata/trials/5-005-3/", "the list of pods was only partly used"
 	blob, err := os.ReadFile(trial + "pods.json")
 	if err != nil {
 		t.Fatal(err)

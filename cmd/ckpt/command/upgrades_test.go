@@ -154,7 +154,7 @@ func TestPasswords(t *testing.T) {
 
 func TestReleaseDetails(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
-		{"--kubelet 1.34.1 --gates StatefulSetSemanticRevisionComparison=true", "it came with kubelet 1.34.2"},
+		{"--kubelet 1.34.1 --gates StatefulSetSemanticRevisionComparison=true", "the gate was added in kubelet 1.34.2"},
 		{"--kubelet 1.34.2 --gates StatefulSetSemanticRevisionComparison=true", "will start"},
 		{"--set reservedMemory=[{\"numaNode\":0,\"limits\":{\"memory\":\"2Gi\",\"hugepages-2Mi\":\"4Mi\"}}]", "has 4Mi of hugepages-2Mi in total, but must have 0"},
 	} {

@@ -81,7 +81,7 @@ func (ed editor) bottlerocketInstruction(a Action) string {
 		value = a.Value
 	}
 	if deletesBottlerocketSetting(a) {
-		return "replace the node by one without " + name + ", because Bottlerocket's API cannot delete a setting"
+		return "replace the node with one that does not have " + name + ", because Bottlerocket's API cannot delete a setting"
 	}
 	return "with apiclient set " + name + " to " + value
 }

@@ -92,7 +92,7 @@ func (cmd commands) askAgainWithPodList() Action {
 	}
 	a := Action{Kind: Manual, Text: ask, Run: strings.TrimPrefix(ask, onNode)}
 	if !cmd.Planned && !cmd.Node.Kubelet.Running && cmd.Node.Running.HasRunningPods() {
-		a.note = "a failing kubelet is restarted automatically; stop its service first, so that you see the new answer before it starts"
+		a.note = "stop the kubelet's service first, or the kubelet may restart by itself before you have seen the new answer"
 	}
 	return a
 }

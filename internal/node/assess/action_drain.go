@@ -83,7 +83,7 @@ func costOfDeleting(n *node.Snapshot, bare []startup.Holder) string {
 	if len(bare) == 0 {
 		return ""
 	}
-	return "kubectl deletes " + namedPods(n, bare) + " for good: " + words.Plural(len(bare), "it has", "they have") + " no controller"
+	return "kubectl deletes " + namedPods(n, bare) + " for good, because " + words.Plural(len(bare), "it has", "they have") + " no controller"
 }
 
 // stop returns the actions that pause those of the pods that a drain leaves running.

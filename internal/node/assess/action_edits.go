@@ -42,7 +42,7 @@ func (ed editor) setAt(place config.Place, field, value string) Action {
 		a.Text, a.YAML = fmt.Sprintf("in %s set %s: %s", where, field, value), value
 	}
 	if mayDropTalosDefaults(ed.Node, a) {
-		a.Text += ", and list its other keys with their present values, or Talos drops its defaults for them"
+		a.Text += ", and list the other keys of systemReserved with their current values, or Talos drops its defaults for them"
 	}
 	return a
 }
@@ -58,7 +58,7 @@ func (ed editor) remove(field string) Action {
 	case isBottlerocketSetting(ed.Node, a):
 		a.Flag, a.Text = "", ed.bottlerocketInstruction(a)
 	case a.Flag != "" && nested:
-		a.Text = fmt.Sprintf("in %s take %s out of %s", where, key, a.Flag)
+		a.Text = fmt.Sprintf("in %s remove %s from %s", where, key, a.Flag)
 	case nested:
 		a.lead, a.key = fmt.Sprintf("in %s under %s remove ", where, group), key
 		a.Text = a.lead + a.key
@@ -183,7 +183,7 @@ func (ed editor) manualCorrection(p problem.Problem) Action {
 		return Action{Kind: CorrectConfig, File: p.File, Text: "correct " + p.File}
 	}
 	where, file := persistentLocation(ed.Node, place)
-	return Action{Kind: CorrectConfig, File: file, Field: p.Field, Text: "in " + where + " correct " + cmp.Or(p.Field, "what the kubelet refuses")}
+	return Action{Kind: CorrectConfig, File: file, Field: p.Field, Text: "in " + where + " correct " + cmp.Or(p.Field, "the setting that the kubelet refuses")}
 }
 
 // argumentPhrase names the refused argument by its flag, or by its position in the line as the operator sees it before
@@ -219,7 +219,7 @@ func (ed editor) argumentPhrase(p problem.Problem) string {
 // kubeadmConfigAction returns the action that has kubeadm write the kubelet's missing configuration file.
 func kubeadmConfigAction(n *node.Snapshot) Action {
 	if len(n.Files) == 0 && !n.HadPods {
-		return Action{Kind: Manual, Text: "run kubeadm init or kubeadm join, which writes that file"}
+		return Action{Kind: Manual, Text: "run kubeadm init or kubeadm join, which writes the configuration file"}
 	}
 	// kubeadm backs the file up before it writes, and fails if there is none.
 	const command = "sudo touch " + node.ConfigFile + " && sudo kubeadm upgrade node phase kubelet-config"

@@ -113,7 +113,7 @@ func (a *Answer) AdvisesFix() bool {
 // are none. A misspelt policy field turns its manager off, and assignments can then be neither kept nor rebuilt.
 func (a *Answer) NoteBeforeLoss() string {
 	if a.hasFound(finding.FieldsIgnored) {
-		return "the configuration has unknown fields: if one is misspelt, correct it first, which may avoid this loss"
+		return "the configuration has unknown fields; if one is misspelt, correcting it first may avoid this loss"
 	}
 	return ""
 }

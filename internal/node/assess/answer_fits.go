@@ -30,13 +30,13 @@ func (a *Answer) simulateNewPod(pod *admission.Pod) (fit admission.Fit, assumes 
 	}
 	switch {
 	case a.Stops:
-		return unknownFit("it will not start; " + verify + " says why"), ""
+		return unknownFit("the kubelet will not start; " + verify + " says why"), ""
 	case hasBadFile:
 		return unknownFit("the state files do not show what is free; " + verify + " says why"), ""
 	case a.Gap != nil && a.Gap.Part != gap.Admission:
 		return unknownFit(a.Gap.Err.Error()), ""
 	case hasSettings && len(a.Problems) > 0:
-		assumes = "all running pods stay, although the change may cost some; " + verify + " names them"
+		assumes = "all running pods stay, although the change may affect some of them; " + verify + " names those pods"
 	}
 	return offerPod(s, pod), assumes
 }

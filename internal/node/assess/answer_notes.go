@@ -31,7 +31,8 @@ func (an answerer) kubeadmNote(a *Answer) string {
 		return overwrites + ", so also make the change in the ConfigMap kubelet-config (for all nodes), " +
 			"or in kubeletconfiguration.yaml in the directory that you give to kubeadm's --patches"
 	case hasPolicy && isOtherRelease(n, an.Start.Release):
-		return overwrites + "; unless a patch or the ConfigMap kubelet-config has your settings, verify again before the kubelet restarts"
+		return overwrites + "; unless your settings are in a patch or in the ConfigMap kubelet-config, " +
+			"run ckpt verify again before the kubelet restarts"
 	}
 	return ""
 }
@@ -52,7 +53,7 @@ func PodListNote(n *node.Snapshot) string {
 	if more := len(names) - maxNamedPods; more > 0 {
 		names = append(names[:maxNamedPods], fmt.Sprint(more, " more"))
 	}
-	note := "the list of pods counts only in part: " + n.Specs.ListFault
+	note := "the list of pods was only partly used: " + n.Specs.ListFault
 	if names != nil {
 		note += " (" + words.And(names...) + ")"
 	}
@@ -70,7 +71,7 @@ func (an answerer) restartNotes() (notes []string) {
 			notes = append(notes, text+namedPods(an.Node, pods))
 		}
 	}
-	note("the kubelet restarts static pods after an edit or a change of its release: ", holdersOf(out.Replaced))
+	note("the kubelet restarts static pods because their manifests or the kubelet's release changed: ", holdersOf(out.Replaced))
 	if an.Node.Specs.ManifestDir == inventory.DirRead {
 		note("the kubelet stops static pods that have no valid manifest: ", podsLackingManifest(an.pods()))
 	}
@@ -94,7 +95,7 @@ func (an answerer) newBinaryNote(restarted []string) string {
 	if !n.Since.Binary || !n.Running.HasRunningPods() {
 		return ""
 	}
-	const replaced = "the binary was replaced; if the old one was "
+	const replaced = "the kubelet's binary was replaced; if the old one was "
 	if other := admission.NeighbourWithOtherHash(an.Start.Release); other != "" {
 		return replaced + other + ", the kubelet restarts all containers"
 	}
@@ -108,7 +109,7 @@ func (an answerer) newBinaryNote(restarted []string) string {
 	if static == nil {
 		return ""
 	}
-	return replaced + "of another minor release, the kubelet restarts static pods: " + namedPods(n, static)
+	return replaced + "from another minor release, the kubelet restarts static pods: " + namedPods(n, static)
 }
 
 // notesOnEditedConfig name the signs of trouble in settings that ckpt does not check, if the configuration was edited
@@ -119,10 +120,10 @@ func (an answerer) notesOnEditedConfig() (notes []string) {
 		return nil
 	}
 	if thresholds := config.RaisedDiskThresholds(an.settings()); thresholds != nil {
-		notes = append(notes, "ckpt does not check disk space; the kubelet evicts pods if less is free than "+words.And(thresholds...))
+		notes = append(notes, "ckpt does not check disk space; the kubelet evicts pods if free space falls below "+words.And(thresholds...))
 	}
 	if n.RuntimeSocket != "" && n.Gaps.Has(gap.Runtime) {
-		notes = append(notes, "if you have edited containerRuntimeEndpoint, check it before the restart: ckpt could not ask the runtime")
+		notes = append(notes, "ckpt could not ask the container runtime; if you have edited containerRuntimeEndpoint, check it before the restart")
 	}
 	return notes
 }
@@ -142,4 +143,4 @@ func (an answerer) adviseOnSpecs(w *Wording, a *Answer) {
 }
 
 // NamesOnlyNote says that a list of pods was too large for its specs to be kept.
-const NamesOnlyNote = "the list of pods is too large, so only its names were read; list fewer with --field-selector spec.nodeName=NODE"
+const NamesOnlyNote = "the list of pods is too large, so only the pods' names were read; list fewer pods with --field-selector spec.nodeName=NODE"

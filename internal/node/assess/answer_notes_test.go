@@ -27,7 +27,7 @@ func TestAdviceOnSpecs(t *testing.T) {
 		"has its spec": {part: gap.Admission, unknown: admission.UnknownOutcome{Pod: "b"}},
 		"another gap":  {part: gap.Machine},
 		"whole list":   {part: gap.Admission, specs: inventory.Specs{Listed: true}},
-		"stale list":   {part: gap.Admission, specs: inventory.Specs{ListFault: "why"}, want: "the list of pods counts only in part: why"},
+		"stale list":   {part: gap.Admission, specs: inventory.Specs{ListFault: "why"}, want: "the list of pods was only partly used: why"},
 		"huge list":    {part: gap.Machine, specs: inventory.Specs{NamesOnly: true}, want: NamesOnlyNote},
 	} {
 		s := Scenario{Node: &node.Snapshot{Name: "n1"}}

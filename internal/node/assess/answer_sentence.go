@@ -7,6 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -191,7 +192,7 @@ func summaryOf(reasons []Problem) string {
 		subjects = addOnce(subjects, subjectOf(p))
 	}
 	switch {
-	case areAll(reasons, finding.CPUsChanged, finding.MemoryChanged):
+	case areAll(reasons, finding.CPUsChanged, finding.MemoryChanged) && slices.Equal(subjects, []string{"the machine"}):
 		return "the machine has changed"
 	case areAll(reasons, finding.PolicyChanged, finding.ReservedCPUs, finding.ReservedMemory):
 		return "its state files were written for other settings"
@@ -207,6 +208,8 @@ func areAll(problems []Problem, findings ...finding.Row) bool {
 // subjectOf returns the part of the node that a problem which stops the kubelet is about.
 func subjectOf(p Problem) string {
 	switch {
+	case p.Cause == problem.CPUsIgnored: // the kubelet takes this for a change of the machine, but it is none
+		return "its state files"
 	case isOneOf(p.Problem, finding.CPUsChanged, finding.MemoryChanged, finding.NoCPUs):
 		return "the machine"
 	case isOneOf(p.Problem, finding.ServiceMasked):

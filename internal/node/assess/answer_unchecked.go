@@ -41,7 +41,7 @@ func (an answerer) qualifyByOutage(a *Answer) {
 	why := n.Service + " has failed, and the state files are not the reason"
 	an.withdrawAllClear(a, why, "")
 	if a.Outcome == Bad {
-		a.Notes = append(a.Notes, "to see why it has failed: "+readLog)
+		a.Notes = append(a.Notes, "to see why the kubelet has failed: "+readLog)
 		return
 	}
 	a.FirstLine = fixedFirstLine(" is not running: " + why + ".")
@@ -75,8 +75,8 @@ func (an answerer) qualifyBySettings(a *Answer) {
 
 // manualChecks say how an operator can rule out a risk.
 var manualChecks = map[config.Class]string{
-	config.RiskEviction: "check that more is available than the threshold: kubectl get --raw /api/v1/nodes/NODE/proxy/stats/summary",
-	config.RiskStorage:  "check that allocatable ephemeral-storage, less its requests, covers the rise: kubectl describe node NODE",
+	config.RiskEviction: "check that the node has more available than the threshold: kubectl get --raw /api/v1/nodes/NODE/proxy/stats/summary",
+	config.RiskStorage:  "check that the ephemeral-storage that no pod requests covers the increase: kubectl describe node NODE",
 }
 
 // withdrawAllClear makes a good answer unknown, because the start may fail for a reason that is not simulated. why

@@ -96,8 +96,9 @@ func rejectionMessages(n *node.Snapshot, p problem.Problem) (lines []string) {
 }
 
 const (
-	emptyStatusCause = "up to 1.34, a kubelet reads requests from the pod's status, which lacks them before a container starts, or if 1.32 wrote it"
-	replacedCause    = "static pods get a new UID with each release or edit, and are admitted while their old assignments still count"
+	emptyStatusCause = "up to 1.34, the kubelet reads requests from the pod's status; " +
+		"they are missing there if a container has not started, or if kubelet 1.32 wrote the status"
+	replacedCause = "after an edit or a change of release, the kubelet admits a static pod as a new pod before it frees the old assignments"
 )
 
 // describe says which running pods a restarted kubelet stops, moves or leaves unpinned, and explains the
@@ -118,9 +119,9 @@ func (ch readmissionCheck) describe(p problem.Problem) Problem {
 	switch admission.Cause(p.Cause) {
 	case "": // pod-level resources are assigned anew
 		d.headline = willOrMay(p) + " move " + podsPhrase(ch.Node, p.Pods) + " to other CPUs"
-		d.cause = "it assigns pod-level CPUs again at each start, a bug that 1.38 fixes"
+		d.cause = "the kubelet assigns pod-level CPUs again at each start, a bug that 1.38 fixes"
 		if st := ch.Start.CPU; st == nil || st.PodEntries[p.Pods[0].Pod] == "" {
-			d.headline, d.cause = d.headline+" or NUMA nodes", "it makes new assignments for pods with pod-level resources"
+			d.headline, d.cause = d.headline+" or NUMA nodes", "the kubelet makes new assignments for pods with pod-level resources"
 		}
 		if len(p.Pods) <= maxNamedPods { // the first line names them
 			d.details = nil
@@ -136,7 +137,7 @@ func (ch readmissionCheck) describe(p problem.Problem) Problem {
 	case replacedAndRejected:
 		d.cause = replacedCause
 	case admission.InitMemory:
-		d.cause = "it reserves memory for completed init containers again, and too little is free"
+		d.cause = "the kubelet reserves memory for completed init containers again, and too little memory is free"
 	case admission.WholeCores:
 		d.cause = "up to 1.36, a starting kubelet checks running pods as if they had no CPUs yet"
 		hasCPUs := ch.Start.CPU != nil && ch.Start.CPU.Entries[p.Pods[0].Pod] != nil
@@ -162,7 +163,7 @@ func (ch readmissionCheck) candidates(p problem.Problem) []candidate {
 		text := "lower the requests in the manifests of " + namedPods(ch.Node, p.Pods) + ", or make room on the node"
 		return []candidate{changing(Action{Kind: Manual, Text: text, Pods: ch.evict.podsOf(p.Pods)})}
 	case admission.Overcommitted:
-		const makeRoom = "reserve less, or raise the limit on pods"
+		const makeRoom = "lower the reservations, or raise the limit on pods"
 		all := ch.evict.candidates(p.Pods)
 		if slices.ContainsFunc(p.Pods, func(h startup.Holder) bool { return ch.pods().Pod(h.Pod).IsStatic() }) { // they have no other node
 			all = append(all, givingUp(Action{Kind: Manual, Text: "leave room for the static pods: " + makeRoom}))

@@ -27,7 +27,7 @@ func (ch badFileCheck) describe(p problem.Problem) Problem {
 		d.headline, d.cause = p.File+" is "+string(p.Cause), ch.damageCause(p)
 		if field := ch.unverifiableField(p.File); field != "" {
 			d.headline = p.File + " cannot be verified"
-			d.cause = "its checksum does not match, but may cover the unknown field " + field + ", as if a newer kubelet wrote it"
+			d.cause = "the checksum does not match, possibly because a newer kubelet wrote the file, which has the unknown field " + field
 		}
 	case p.Code == finding.FileRefused.Code:
 		d.headline = whyRefused(ch.Node, p.File)
@@ -92,7 +92,7 @@ func hasPodEntries(n *node.Snapshot, file string) bool {
 func whyRefused(n *node.Snapshot, file string) string {
 	blob := n.Files[file]
 	if kind := kubelet.Judge(blob, kubelet.Options{}).Kind; kindNames[kind] != "" && kind != kubelet.KindOfName(file) {
-		return file + " holds " + kindNames[kind]
+		return file + " contains " + kindNames[kind]
 	}
 	findings := kubelet.Judge(blob, kubelet.Options{FileName: file}).Findings
 	if slices.ContainsFunc(findings, func(f kubelet.Finding) bool { return f.Code == finding.LegacyMismatch.Code }) {
@@ -111,14 +111,14 @@ func (ch badFileCheck) damageCause(p problem.Problem) string {
 	}
 	switch step := ch.restoreStep(p.File); {
 	case step == nil && p.Cause == problem.FileCorrupt:
-		return "unknown: no single change explains the checksum"
+		return "unknown; no single edit explains why the checksum does not match"
 	case step == nil:
 		return ""
 	case step.Undone.Kind == kubelet.KindTrailing:
-		return "the end of an older file is still there, as after a power loss"
+		return "the file has extra data at its end, possibly left from an older version after a power loss"
 	case len(step.Changes) == 1 && step.Edits() != nil:
 		e := step.Edits()[0]
-		return withPodNames(ch.Node, e.Subject) + " " + e.Original + " became " + e.Damaged
+		return withPodNames(ch.Node, e.Subject) + " changed from " + e.Original + " to " + e.Damaged
 	default:
 		return step.Undone.Text
 	}

@@ -77,7 +77,7 @@ func (e evidence) reservedCgroupGap() *gap.Gap {
 		return nil
 	}
 	c := unusable[0]
-	err := fmt.Errorf("the kubelet needs the cgroup of %s, and as far as ckpt can see, %s", c.Field, c)
+	err := fmt.Errorf("the kubelet needs the cgroup that %s names, and as far as ckpt can see, %s", c.Field, c)
 	return &gap.Gap{Part: gap.Model, Err: err, Next: e.command.verifyOnNode()}
 }
 
@@ -107,7 +107,7 @@ func (ch reservedCgroupCheck) describe(p problem.Problem) Problem {
 	if c.path != node.Cgroupfs.Path(c.Name) {
 		cause += ", which the systemd driver reads as " + c.path
 	}
-	cause += ", and enforceNodeAllocatable has " + words.And(c.Enforcements...)
+	cause += ", and enforceNodeAllocatable includes " + words.And(c.Enforcements...)
 	return Problem{headline: p.Finding.Message, cause: cause}
 }
 

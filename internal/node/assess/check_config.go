@@ -92,14 +92,14 @@ func (co corrector) fieldFault(p problem.Problem) configFault {
 		return fault(p.Field+" needs feature gate "+words.And(p.Gate.Needs...), "",
 			changing(co.edit.enableGates(p.Gate.Needs...)...), givingUp(co.edit.remove(p.Field)))
 	case p.Field == "cpuManagerPolicyOptions" && p.Was == "" && !co.settings().StaticCPU():
-		return fault("cpuManagerPolicy none has no options", "", append(co.recordedPolicyEdits("cpuManagerPolicy"), givingUp(co.edit.remove(p.Field)))...)
+		return fault("cpuManagerPolicy none accepts no options", "", append(co.recordedPolicyEdits("cpuManagerPolicy"), givingUp(co.edit.remove(p.Field)))...)
 	case p.Field == "cpuManagerPolicyOptions" && p.Was != "":
-		return fault("two of the cpuManagerPolicyOptions exclude each other", p.Text, co.optionRemovals()...)
+		return fault("two of the cpuManagerPolicyOptions cannot be combined", p.Text, co.optionRemovals()...)
 	case p.Field == "topologyManagerPolicy" && p.Code == finding.ConfigUnfit.Code:
 		return fault(fmt.Sprintf("topologyManagerPolicy %s does not allow %s", p.Was, p.Is), "",
 			co.fittingNUMALimit(), givingUp(co.edit.set(p.Field, "none")))
 	case p.Field == "topologyManagerPolicy" && slices.Contains(fieldValues[p.Field], p.Was):
-		return fault("topologyManagerPolicy "+p.Was+" excludes option "+cpualloc.OptionBySocket, "",
+		return fault("topologyManagerPolicy "+p.Was+" cannot be combined with option "+cpualloc.OptionBySocket, "",
 			givingUp(co.edit.remove("cpuManagerPolicyOptions."+cpualloc.OptionBySocket)))
 
 	case p.Is != "":
@@ -120,7 +120,7 @@ func (co corrector) invalidValue(p problem.Problem) configFault {
 	case slices.ContainsFunc(valid, func(value string) bool { return strings.EqualFold(value, p.Was) }):
 		f.cause = ""
 	case valid != nil:
-		f.cause = "it is one of " + strings.Join(valid, ", ")
+		f.cause = "the value must be one of " + strings.Join(valid, ", ")
 	}
 	return f
 }

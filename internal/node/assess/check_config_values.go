@@ -138,7 +138,7 @@ func (co corrector) absentReservedCPUs(p problem.Problem) configFault {
 	if p.Cause == problem.CPUsOffline {
 		return fault(includes+" offline", "", append([]candidate{changing(onlineAction(co.Node, p.CPUs))}, others...)...)
 	}
-	return fault(includes+" not there", "", others...)
+	return fault(includes+" not on this machine", "", others...)
 }
 
 // overcommitment returns the wording and corrections for a configuration that reserves more of a resource than the
@@ -151,7 +151,7 @@ func (co corrector) overcommitment(resource, reserved, capacity string) configFa
 	field, amount := co.edit.largestReservation(resource)
 	f := fault(fmt.Sprintf("more %s reserved (%s) than the machine has (%s)", what, reserved, capacity), field+" is "+amount)
 	if modest := map[string]string{"cpu": "1", "memory": "1Gi"}[resource]; modest != "" {
-		f.corrections = []candidate{changing(co.edit.setText(field, modest)).noting("or any other amount that leaves room for the pods")}
+		f.corrections = []candidate{changing(co.edit.setText(field, modest)).noting("any other amount that leaves room for the pods works too")}
 	}
 	f.corrections = append(f.corrections, givingUp(co.edit.remove(field)))
 	return f

@@ -19,8 +19,8 @@ func (ch doubleAssignmentCheck) describe(p problem.Problem) Problem {
 	if p.File != startup.CPUManagerState {
 		what = "devices"
 	}
-	return Problem{headline: podsPhrase(ch.Node, p.Pods) + " share " + what + " that each should have alone", aboutPods: true,
-		cause: p.File + " assigns them twice"}
+	return Problem{headline: podsPhrase(ch.Node, p.Pods) + " share " + what + " that should be exclusive", aboutPods: true,
+		cause: p.File + " assigns the same " + what + " to more than one pod"}
 }
 
 // describe says how a state file contradicts itself: it is half written, has an empty shared pool, or

@@ -37,7 +37,7 @@ func (ch changedCPUsCheck) describe(p problem.Problem) Problem {
 	case problem.CPUsOffline:
 		d := Problem{headline: cpusAre + "offline"}
 		if ch.Node.Machine.NoSMT {
-			d.cause = "the kernel keeps the second threads of cores off"
+			d.cause = "hyperthreading (SMT) is turned off in the kernel"
 		}
 		return d
 	case problem.CPUsLost:
@@ -50,7 +50,7 @@ func (ch changedCPUsCheck) describe(p problem.Problem) Problem {
 			held = held.Union(cpulist.Set(h.CPUs))
 		}
 		d.headline += ", and " + podsPhrase(ch.Node, p.Pods) + words.Plural(len(p.Pods), " uses ", " use ") + cpusPhrase(held.List())
-		d.note = "if the machine gets these CPUs back, no pod moves"
+		d.note = "if the machine gets these CPUs back, every pod keeps its CPUs"
 	}
 	return d
 }
@@ -78,7 +78,7 @@ func (ch changedCPUsCheck) candidates(p problem.Problem) []candidate {
 	case p.Cause == problem.CPUsOffline:
 		return append([]candidate{changing(onlineAction(ch.Node, p.CPUs))}, standard...)
 	case p.Cause == problem.CPUsIgnored && ch.gateTurnedOff(gate):
-		return append([]candidate{changing(ch.edit.enableGates(gate)...).noting("to turn it off, drain the node first")}, standard...)
+		return append([]candidate{changing(ch.edit.enableGates(gate)...).noting("to turn the feature gate off, drain the node first")}, standard...)
 	}
 	return standard
 }
@@ -93,6 +93,6 @@ func (ch changedCPUsCheck) refusesOwnFile(p problem.Problem) bool {
 // cpu_manager_state that it wrote itself.
 func describeOpenShiftRefusal(p problem.Problem) Problem {
 	return Problem{headline: "with strict-cpu-reservation, OpenShift's kubelet refuses its own " + p.File,
-		cause: "it leaves the reserved " + cpusPhrase(p.CPUs) + " out of the file, and then misses them",
-		note:  "with the option, it starts only without the file, as after a boot"}
+		cause: "this kubelet leaves the reserved " + cpusPhrase(p.CPUs) + " out of the file, and then refuses the file as incomplete",
+		note:  "with this option, the kubelet starts only if the file does not exist, as after a boot"}
 }

@@ -81,11 +81,11 @@ func gatesCause(gates []problem.Problem) string {
 	case gates[0].Cause != problem.GateUnknown || slices.ContainsFunc(gates, differs):
 		return ""
 	case first.Nearest != "":
-		return "misspelt, and probably meant as " + first.Nearest
+		return "the name is probably a misspelling of " + first.Nearest
 	case first.Always:
-		return words.Plural(n, "its feature is", "their features are") + " now always on"
+		return words.Plural(n, "the gate was removed, and its feature is", "the gates were removed, and their features are") + " now always on"
 	case first.From != "":
-		return words.Plural(n, "it", "they") + " came with kubelet " + first.From
+		return words.Plural(n, "the gate was", "the gates were") + " added in kubelet " + first.From
 	}
 	return ""
 }

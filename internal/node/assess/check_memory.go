@@ -19,7 +19,7 @@ type changedMemoryCheck struct{ baseCheck }
 func (ch changedMemoryCheck) describe(p problem.Problem) Problem {
 	if len(p.Memory) == 0 {
 		if p.Code == finding.MemoryChanged.Code {
-			return Problem{headline: "the machine has other NUMA nodes or hugepages than before"}
+			return Problem{headline: "the machine's NUMA nodes or hugepage sizes have changed"}
 		}
 		return Problem{headline: p.File + " contradicts itself"}
 	}
@@ -68,9 +68,9 @@ func describeChangedMemoryTotals(p problem.Problem) Problem {
 	case len(phrases) > 2:
 		d.details = nil
 	case slight:
-		d.cause, d.general = "a reboot can change memory slightly; the kubelet accepts no difference", true
+		d.cause, d.general = "a reboot can change the amount of memory slightly, and the kubelet accepts no difference", true
 	case fewerHugepages && len(p.Pods) > 0:
-		d.note = "if the node gets these hugepages back, no pod loses anything"
+		d.note = "if the node gets these hugepages back, every pod keeps its memory"
 	}
 	d.sumsUpDetails = d.details != nil
 	return d

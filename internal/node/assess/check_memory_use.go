@@ -108,7 +108,7 @@ func (e evidence) evictionGap() *gap.Gap {
 	if why == nil {
 		return nil
 	}
-	next := "compare that with the memory in use: kubectl get --raw /api/v1/nodes/" + nodeArgument(e.Node) + "/proxy/stats/summary"
+	next := "check how much memory is in use: kubectl get --raw /api/v1/nodes/" + nodeArgument(e.Node) + "/proxy/stats/summary"
 	return &gap.Gap{Part: gap.Admission, Err: why, Next: next}
 }
 
@@ -139,7 +139,8 @@ func (e evidence) doubtAboutPodMemory(rule evictionRule) error {
 	if rule.heldBack() <= notUsedByPods || rule.heldBack() <= e.previousEvictionRule().heldBack() {
 		return nil
 	}
-	return fmt.Errorf("the kubelet evicts pods that use more than %s together, and their use is not known", readableBytes(e.memoryLeftToPods()))
+	return fmt.Errorf("the kubelet evicts pods if together they use more than %s, and their current use is not known",
+		readableBytes(e.memoryLeftToPods()))
 }
 
 // isInForce reports whether the running kubelet applies the rule already, so that a restart changes nothing.

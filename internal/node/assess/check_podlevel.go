@@ -38,7 +38,8 @@ func (ch uncountedPodMemoryCheck) find() []problem.Problem {
 	if len(pods) == 0 {
 		return nil
 	}
-	f := finding.EntryMissing.At(file, file, "the kubelet was probably killed while it assigned memory to "+podsPhrase(ch.Node, pods)+", and counts that memory as free")
+	why := "the kubelet was probably killed while it assigned memory to " + podsPhrase(ch.Node, pods) + ", and now counts that memory as free"
+	f := finding.EntryMissing.At(file, file, why)
 	f.Hint = "delete " + words.Plural(len(pods), "that pod", "those pods") + ", and create " + words.Plural(len(pods), "it", "them") + " again"
 	return []problem.Problem{{File: file, Pods: pods, Warning: true, Finding: f}}
 }

@@ -71,7 +71,7 @@ func (ch policyTurnedOffCheck) describe(p problem.Problem) Problem {
 func (ch policyTurnedOffCheck) candidates(p problem.Problem) []candidate {
 	turnOn := changing(ch.edit.set(p.Field, p.Was)).noting("to change the policy, drain the node first")
 	if _, fileExists := ch.Node.Files[p.File]; fileExists {
-		turnOn.note = "to keep the policy off, as where another program pins containers: " + ch.fixAction(p).allowingLoss().Text
+		turnOn.note = "to keep the policy off, for example because another program pins containers: " + ch.fixAction(p).allowingLoss().Text
 	}
 	return slices.Concat([]candidate{turnOn}, ch.evict.candidates(p.Pods), ch.lossCandidates(p))
 }
@@ -85,10 +85,10 @@ func (ch policyChangeCheck) describe(p problem.Problem) Problem {
 		if p.Was == "" {
 			return Problem{headline: p.File + " names no policy"}
 		}
-		return Problem{headline: fmt.Sprintf("%s is for policy %q", p.File, p.Was)}
+		return Problem{headline: fmt.Sprintf("%s was written for policy %q", p.File, p.Was)}
 	}
 	if ch.asksAbout(p.Field) {
-		return Problem{headline: fmt.Sprintf("%s is for policy %s", p.File, p.Was), cause: podsHave(ch.Node, p.Pods, what)}
+		return Problem{headline: fmt.Sprintf("%s was written for policy %s", p.File, p.Was), cause: podsHave(ch.Node, p.Pods, what)}
 	}
 	return Problem{headline: fmt.Sprintf("%s changed from %s to %s", p.Field, p.Was, p.Is)}
 }

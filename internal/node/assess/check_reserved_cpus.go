@@ -69,15 +69,16 @@ func isNewlyStrict(p problem.Problem) bool {
 func reservedCPUsHeadline(snap *node.Snapshot, p problem.Problem) string {
 	n := cpulist.Set(p.Is).Size()
 	reserved, blocked := words.CPUs(p.Is), cpusPhrase(p.CPUs)
+	podsUse := podsPhrase(snap, p.Pods) + words.Plural(len(p.Pods), " uses", " use")
 	switch {
 	case releaseReservesOtherFreeCPUs(p):
-		return fmt.Sprintf("it reserves %s, not %s as before", reserved, p.Better)
+		return fmt.Sprintf("this release reserves %s, not %s as before", reserved, p.Better)
 	case isNewlyStrict(p):
 		return fmt.Sprintf("%s %s strictly reserved, and %s not before", reserved, words.Plural(n, "is", "are"), words.Plural(n, "was", "were"))
 	case len(p.Pods) == 0:
 		return fmt.Sprintf("%s would be reserved, but %s not in the shared pool of %s", blocked, words.Plural(len(p.CPUs), "is", "are"), p.File)
 	case p.Field != "":
-		return fmt.Sprintf("%s %s includes %s of %s", p.Field, p.Is, blocked, podsPhrase(snap, p.Pods))
+		return fmt.Sprintf("%s %s includes %s, which %s", p.Field, p.Is, blocked, podsUse)
 	}
-	return fmt.Sprintf("it reserves %s, which %s %s", blocked, podsPhrase(snap, p.Pods), words.Plural(len(p.Pods), "uses", "use"))
+	return fmt.Sprintf("the reserved CPUs would include %s, which %s", blocked, podsUse)
 }

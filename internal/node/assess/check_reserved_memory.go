@@ -18,7 +18,7 @@ type reservedMemorySumCheck struct{ baseCheck }
 func (ch reservedMemorySumCheck) describe(p problem.Problem) Problem {
 	if p.Resource != "memory" {
 		return Problem{headline: fmt.Sprintf("reservedMemory has %s of %s in total, but must have %s", p.Was, p.Resource, p.Is),
-			cause: "it must equal kubeReserved + systemReserved, which take hugepages from kubelet 1.38 on"}
+			cause: "the total must equal kubeReserved + systemReserved, which accept hugepages since kubelet 1.38"}
 	}
 	total, _ := bytesOf(p.Was)
 	required, _ := bytesOf(p.Is)
@@ -27,7 +27,7 @@ func (ch reservedMemorySumCheck) describe(p problem.Problem) Problem {
 		is, want = p.Was, p.Is
 	}
 	return Problem{headline: fmt.Sprintf("reservedMemory is %s in total, but must be %s", is, want),
-		cause: "it must equal kubeReserved + systemReserved + evictionHard", general: true}
+		cause: "the total must equal kubeReserved + systemReserved + evictionHard", general: true}
 }
 
 // candidates returns edits that make reservedMemory add up to what kubeReserved, systemReserved and
@@ -38,7 +38,7 @@ func (ch reservedMemorySumCheck) candidates(p problem.Problem) (all []candidate)
 	for field, amount := range sorted.All(ch.edit.reservationsOf(p.Resource)) {
 		bytes, _ := bytesOf(amount)
 		if number, isMilli := strings.CutSuffix(amount, "m"); isMilli && bytes < 1<<10 { // nobody means to reserve so little
-			return []candidate{changing(ch.edit.setText(field, number+"Mi")).noting(amount + " is in thousandths of a byte")}
+			return []candidate{changing(ch.edit.setText(field, number+"Mi")).noting(amount + " means thousandths of a byte, not megabytes")}
 		}
 	}
 	total, _ := bytesOf(p.Was)

@@ -30,9 +30,9 @@ func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 	assignments := "exclusive CPUs"
 	switch p.File {
 	case startup.MemoryManagerState:
-		d.headline, assignments = "may hand out memory that is in use", "guaranteed memory"
+		d.headline, assignments = "may give memory that is in use to other pods", "guaranteed memory"
 	case startup.DRAManagerState:
-		d.headline, assignments = "may give devices of pods to others", "resource claims"
+		d.headline, assignments = "may give claimed devices to other pods", "resource claims"
 	case startup.DeviceCheckpoint:
 		d.headline, assignments = "may give devices that are in use to other pods", "devices"
 	case startup.AllocatedPods:

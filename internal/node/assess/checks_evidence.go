@@ -45,7 +45,7 @@ func (e evidence) missingEvidence() *gap.Gap {
 	case g == nil && e.Start.Undecided != "":
 		return &gap.Gap{Part: gap.Model, Err: errors.New(e.Start.Undecided)}
 	case e.File != "" && !e.Start.Checked(e.File):
-		return &gap.Gap{Part: gap.Model, Err: errors.New("its configuration has to be corrected first"), Next: e.command.verify()}
+		return &gap.Gap{Part: gap.Model, Err: errors.New("the kubelet's configuration has to be corrected first"), Next: e.command.verify()}
 	case e.Node.SOS && len(e.Node.Files) == 0:
 		return &gap.Gap{Part: gap.StateFile, Err: errors.New("this sos report has no state files"), Next: e.command.verifyOnNode()}
 	case e.Node.Running.Idle():
@@ -69,7 +69,7 @@ func isMachineGap(g *gap.Gap) bool {
 func (e evidence) missingPodEvidence() *gap.Gap {
 	n := e.Node
 	if n.StrayPods {
-		return &gap.Gap{Part: gap.Pods, Err: errors.New("the running pods have their state in another directory than " + n.Dir)}
+		return &gap.Gap{Part: gap.Pods, Err: errors.New("the running pods have their state in a directory other than " + n.Dir)}
 	}
 	if !e.hasStaticPolicy() {
 		mayHaveBeenStatic := e.isPolicyUnrecorded(startup.CPUManagerState) || e.isPolicyUnrecorded(startup.MemoryManagerState)
@@ -80,7 +80,7 @@ func (e evidence) missingPodEvidence() *gap.Gap {
 	}
 	if len(n.Files) == 0 && n.HadPods && !n.Running.HasRunningPods() {
 		return &gap.Gap{Part: gap.Pods, Err: errors.New("all state files are missing, but pods have run here"),
-			Next: "put the files back, if there is a copy; else " + adviceWithoutBackup(e.Node)}
+			Next: "put the files back, if there is a copy; otherwise " + adviceWithoutBackup(e.Node)}
 	}
 	return n.Gaps.Find(gap.Pods)
 }
@@ -119,7 +119,7 @@ func (e evidence) deviceFileGap() *gap.Gap {
 		return &gap.Gap{Part: gap.Pods, Next: e.command.verifyOnNode(),
 			Err: errors.New("there is no " + file + ", and " + podsHave(e.Node, pods, "extended resources") + ", which may be devices")}
 	case q.PluginSockets == startup.SocketsFound && len(pods) == 0 && len(unknown) > 0:
-		return &gap.Gap{Part: gap.Pods, Next: "put " + file + " back, if there is a copy; else " + adviceWithoutBackup(e.Node),
+		return &gap.Gap{Part: gap.Pods, Next: "put " + file + " back, if there is a copy; otherwise " + adviceWithoutBackup(e.Node),
 			Err: errors.New("the node has a device plugin, but no " + file + ", so devices in use may be given to other pods")}
 	}
 	return nil
@@ -132,7 +132,7 @@ func disabledFeatureGap(n *node.Snapshot, found []problem.Problem) *gap.Gap {
 	for _, p := range found {
 		usesDisabledFeature := p.Code == finding.ManagerDisabled.Code || p.Code == finding.PodLevelUnsupported.Code
 		if usesDisabledFeature && p.Warning && !n.Running.Idle() {
-			return &gap.Gap{Part: gap.Pods, Err: fmt.Errorf("no cgroups show whether the pods in %s still run", p.File)}
+			return &gap.Gap{Part: gap.Pods, Err: fmt.Errorf("there are no cgroups that show whether the pods in %s still run", p.File)}
 		}
 	}
 	return nil

@@ -37,9 +37,9 @@ func (p *Problem) Message() string {
 
 // lossOnceStarted words a loss that pods will suffer only after another problem is solved: "once it starts, …".
 func (p *Problem) lossOnceStarted() string {
-	loss := "once it starts, it " + p.headline
+	loss := "once it starts, the kubelet " + p.headline
 	if p.aboutPods {
-		loss = "once it starts, " + p.headline
+		loss = "once the kubelet starts, " + p.headline
 	}
 	return loss + ": " + strings.Join(addOnce(addOnce(nil, p.cause), p.details...), "; ")
 }

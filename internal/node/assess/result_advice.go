@@ -85,18 +85,19 @@ func (r *Result) addCostOfDeleting(ad *Advice, o *occurrence) {
 	ad.Drain = len(held) > 0 || !readable
 	switch {
 	case len(held) == 0 && !readable:
-		ad.Deleting = "what pods hold by this file cannot be read from it, so take it that they hold something"
+		ad.Deleting = "the assignments in this file cannot be read, so assume that pods have some"
 	case len(held) == 0:
-		ad.Deleting = "nothing is lost: no pod holds anything by this file"
+		ad.Deleting = "nothing is lost: no pod has an assignment in this file"
 		if pods := problem.SuspectedPods(&r.Snapshot.Input, o.File); len(pods) > 0 {
-			what := "CPUs"
+			what := "exclusive CPUs"
 			if o.File == startup.MemoryManagerState {
-				what = "memory"
+				what = "guaranteed memory"
 			}
-			ad.Drain, ad.Deleting = true, "this file lists no pod, but by the node's other files pod "+pods[0].Pod+" may hold "+what
+			ad.Drain = true
+			ad.Deleting = "this file lists no pod, but the node's other files suggest that pod " + pods[0].Pod + " has " + what
 		}
 	case !readable:
-		ad.Deleting = problem.LossOf(len(held), o.File) + "; the file is broken, so there may be more"
+		ad.Deleting = problem.LossOf(len(held), o.File) + "; the file is damaged, so more pods may be affected"
 	default:
 		ad.Deleting = problem.LossOf(len(held), o.File)
 	}

@@ -37,7 +37,7 @@ func (r *Result) Fits(spec *inventory.Spec) (f Fit) {
 		f.Releases = append(f.Releases, a.Release)
 	}
 	if !agree {
-		f.Fit, f.Assumes = unknownFit("that depends on the release; name one with --kubelet"), ""
+		f.Fit, f.Assumes = unknownFit("the answer depends on the release, so name one with --kubelet"), ""
 	}
 	return f
 }

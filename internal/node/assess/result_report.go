@@ -154,7 +154,7 @@ func (r *Result) reportSnapshot() {
 		r.Notes = append(r.Notes, PartialSOSReportNote)
 	}
 	if g := snap.Gaps.Find(gap.Release); g != nil && r.AnyRelease && !snap.Gaps.Has(gap.Model) {
-		r.Notes = append(r.Notes, g.Err.Error()+": --kubelet names its release")
+		r.Notes = append(r.Notes, g.Err.Error()+"; name the kubelet's release with --kubelet")
 	}
 }
 
@@ -178,7 +178,7 @@ func launchNotes(snap *node.Snapshot) []string {
 	switch {
 	case snap.FilesOnlyGap() != nil: // the answer does not rest on the command line
 	case snap.Origin == node.FromProcess:
-		return []string{"the flags are those of the running kubelet: no service that starts it was found"}
+		return []string{"ckpt used the flags of the running kubelet, because it found no service that starts the kubelet"}
 	case len(snap.Omitted) > 0:
 		return []string{"not checked against settings in " + strings.Join(snap.Omitted, " or ") + ", which was not found"}
 	}
@@ -192,9 +192,10 @@ func (r *Result) unusedArgsNotes() (notes []string) {
 	for _, u := range snap.Unused {
 		switch {
 		case u.ReplacedBy == "":
-			notes = append(notes, fmt.Sprintf("%s ignores %s in %s; if %s is meant, correct that first", snap.Distribution, u.Key, u.File, snap.FlagList))
+			notes = append(notes, fmt.Sprintf("%s ignores %s in %s; if you meant %s, correct the name first",
+				snap.Distribution, u.Key, u.File, snap.FlagList))
 		case r.Outcome == Bad:
-			notes = append(notes, fmt.Sprintf("%s in %s replaces that in %s; if it is to add to it, first change it to %s+",
+			notes = append(notes, fmt.Sprintf("%s in %s replaces the list in %s; to add to that list instead, first rename the key to %s+",
 				u.Key, u.ReplacedBy, u.File, u.Key))
 		}
 	}

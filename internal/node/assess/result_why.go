@@ -17,7 +17,7 @@ func (r *Result) WhyShared(uid string) (reasons []string) {
 	snap := r.Snapshot
 	cpus := snap.CPUState()
 	if cpus == nil || snap.IsBroken(startup.CPUManagerState) {
-		return []string{"Which CPUs " + r.WithPodNames(uid) + " has is not certain without a good " + startup.CPUManagerState + "."}
+		return []string{"The CPUs of " + r.WithPodNames(uid) + " are not certain without an intact " + startup.CPUManagerState + "."}
 	}
 	if cpus.PodEntries[uid] != "" {
 		return nil
@@ -48,7 +48,7 @@ func (r *Result) WhyShared(uid string) (reasons []string) {
 	for name, count := range sorted.All(whole) {
 		why := "its CPU request is not a whole number"
 		if count > 0 {
-			why = fmt.Sprintf("it asks for %d, but %s has no entry for it", count, startup.CPUManagerState)
+			why = fmt.Sprintf("it requests %d, but %s has no entry for it", count, startup.CPUManagerState)
 		}
 		if cpus.Entries[uid][name] == "" {
 			reasons = append(reasons, "Container "+name+" has no exclusive CPUs: "+why+".")

@@ -38,7 +38,7 @@ func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 			delete(then.Files, d.Name)
 		// Such scripts exist to delete a file that no longer fits.
 		case d.When == node.Maybe && !snap.IsBroken(d.Name) && refusalCode(snap, d.Name) != "":
-			why := fmt.Errorf("it would refuse %s (%s), but %s may delete that first", d.Name, refusalCode(snap, d.Name), deletedBy(d))
+			why := fmt.Errorf("the kubelet would refuse %s (%s), but %s may delete the file first", d.Name, refusalCode(snap, d.Name), deletedBy(d))
 			then.Gaps = append(then.Gaps, gap.Gap{Part: gap.StateFile, Path: d.Name, Err: why, Next: reviewDeletion(d)})
 			delete(then.Files, d.Name)
 		}

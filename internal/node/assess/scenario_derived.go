@@ -41,7 +41,7 @@ func talosDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
 		return nil
 	}
 	return &gap.Gap{Part: gap.Model, Err: errors.New("Talos adds its defaults to systemReserved only while no key is set"),
-		Next: "give --set the whole of systemReserved as a JSON object, and write all its keys into the machine configuration"}
+		Next: "pass all of systemReserved to --set as a JSON object, and write all its keys into the machine configuration"}
 }
 
 // bottlerocketDerivationGap returns a gap if the changes add or remove reserved CPUs, or change maxPods without

@@ -17,11 +17,11 @@ import (
 type deletionReason string
 
 const (
-	undecodable      deletionReason = "it does not decode"
-	contradictory    deletionReason = "it contradicts itself"
-	otherPolicy      deletionReason = "its policy is not that of the configuration file"
-	otherReservation deletionReason = "it does not fit the reservation in the configuration file"
-	otherMachine     deletionReason = "it does not fit the machine"
+	undecodable      deletionReason = "the file cannot be decoded"
+	contradictory    deletionReason = "the file contradicts itself"
+	otherPolicy      deletionReason = "the file's policy is not the one in the configuration file"
+	otherReservation deletionReason = "the file does not fit the reservation in the configuration file"
+	otherMachine     deletionReason = "the file does not fit the machine"
 )
 
 // talosDeletionReason returns why Talos, on the node snap, deletes the named CPU or memory file among files before it

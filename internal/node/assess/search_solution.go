@@ -67,7 +67,7 @@ func (x *search) solve() solution {
 	out.addCostsOfActions()
 	out.costs = append(out.costs, best.costsOnReturn...)
 	if best.price().evictions > 0 && x.node.fixPlan() != nil && x.node.evidence().specsMayAvoid(x.node.Plan.Changes) {
-		out.notes = append(out.notes, "the list of pods may avoid the drain: "+x.node.command.questionWithPodList())
+		out.notes = append(out.notes, "with the list of pods, a drain may not be needed: "+x.node.command.questionWithPodList())
 	}
 	return out
 }
@@ -205,7 +205,7 @@ func (out *solution) addFixCosts(t *trial) []Action {
 // preferEvidence returns a ckpt fix that is given the list of pods, and lossy as the alternative. What the first costs
 // shows only once it has that list.
 func (out *solution) preferEvidence(lossy Action, n *node.Snapshot) []Action {
-	note := "the list of pods may avoid that cost; to accept it instead: " + lossy.Text
+	note := "the list of pods may avoid this impact; to accept the impact instead: " + lossy.Text
 	out.notes, out.notesOnActions, out.simulated = append(out.notes, note), append(out.notesOnActions, note), false
 	informed := lossy.withPodList(n)
 	informed.Pods = nil
@@ -285,11 +285,11 @@ func (x *search) whatWasTried(st step) string {
 	}
 	switch {
 	case x.isExhausted():
-		return fmt.Sprintf("none of the first %d plans ends well in a simulation, and no more were tried", x.tried)
+		return fmt.Sprintf("ckpt simulated %d plans, none of which solves the problem, and then stopped trying", x.tried)
 	case tried == nil:
 		return ""
 	}
-	return "nothing that was simulated ends well; tried: " + strings.Join(tried, "; ")
+	return "ckpt simulated these steps, and none solves the problem: " + strings.Join(tried, "; ")
 }
 
 // specsMayAvoidLoss reports whether the trial may cost pods something that their specs could rule out or show.

@@ -14,7 +14,7 @@ import (
 var lossByKind = map[kubelet.Kind]string{
 	kubelet.CPU:       "may get other CPUs, or be stopped if none fit",
 	kubelet.Memory:    "may have to share memory with other pods",
-	kubelet.Device:    "may lose their devices to others",
+	kubelet.Device:    "may lose their devices to other pods",
 	kubelet.DRA:       "cannot restart a container, and will not release claimed devices when deleted",
 	kubelet.Allocated: "may have a pending resize, which the kubelet would grant even if it then has to reject other pods",
 }
@@ -23,7 +23,7 @@ var lossByKind = map[kubelet.Kind]string{
 const WaitingLoss = "may be stopped or rejected, or start without assignments"
 
 // Loss says what happens to running pods that lose their entries in a state file, as the end of a sentence:
-// "may lose their devices to others".
+// "may lose their devices to other pods".
 func Loss(file string) string {
 	if file == startup.ActuatedPods { // admission does not read it
 		return "may restart containers that have resizePolicy RestartContainer"

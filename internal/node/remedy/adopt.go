@@ -70,7 +70,7 @@ func (p *planner) checkAdoptable(a *Adoption, v *kubelet.Verdict) error {
 	case a.Before.Undecided != "":
 		return fmt.Errorf("it is not known whether kubelet %s starts with it: %s", a.Release, a.Before.Undecided)
 	case !found:
-		return errors.New("there is no such file; the kubelet makes one")
+		return errors.New("there is no such file; the kubelet creates one")
 	case v.State != kubelet.StateOK:
 		return fmt.Errorf("the file itself is not good (%s)", v.State)
 	case len(v.Kubelets) != 1 || v.Kubelets[0].Verdict != kubelet.Accepted:
@@ -82,7 +82,7 @@ func (p *planner) checkAdoptable(a *Adoption, v *kubelet.Verdict) error {
 	case slices.Contains(a.Before.Possible, ""): // "" stands for a start that succeeds
 		return fmt.Errorf("kubelet %s sometimes starts with it: try again", a.Release)
 	case !acceptsConfig(a.Before):
-		return fmt.Errorf("kubelet %s does not come to read it: %s", a.Release, a.Before.Error)
+		return fmt.Errorf("kubelet %s stops before it reads the file: %s", a.Release, a.Before.Error)
 	}
 	return nil
 }
@@ -177,7 +177,7 @@ func checkOnlyTotalsDrifted(before, after *kubelet.MemoryState) error {
 		return true
 	}
 	if !maps.EqualFunc(before.MachineState, after.MachineState, differsOnlyInTotals) {
-		return errors.New("more than the totals has changed: NUMA nodes, reserved memory, or hugepages that pods hold")
+		return errors.New("more than the totals has changed: NUMA nodes, reserved memory, or hugepages that are assigned to pods")
 	}
 	return nil
 }

@@ -88,7 +88,7 @@ func (p *planner) whyAllocationUnknown(pod *inventory.Pod) string {
 	case pod.PodLevel != nil: // its limits are recorded as those of its containers
 		return "it has pod-level resources"
 	case pod.Spec == nil && p.input.HasHugePages() && mayHaveLostHugePages(pod):
-		return "nothing records its hugepages"
+		return "no file records its hugepages"
 	}
 	return ""
 }

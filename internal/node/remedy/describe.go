@@ -26,7 +26,7 @@ func (s *Step) describe(file string, releases []string) string {
 	case Rebuild:
 		return "rebuild it from the running containers"
 	case Assign:
-		return "add entries for containers that do not run"
+		return "add entries for containers that are not running"
 	case Salvage:
 		return "keep the entries that can still be read"
 	case Renew:
@@ -50,7 +50,7 @@ func (s *Step) describeRestore() string {
 	case s.Undone.Kind == kubelet.KindTruncated:
 		return "add the missing end"
 	case len(all) == 0:
-		return "undo: " + s.Undone.Text
+		return "undo this damage: " + s.Undone.Text
 	}
 	return strings.Join(all, "; ")
 }

@@ -53,7 +53,7 @@ func (p *planner) freeUnused(changes map[string]*Change) {
 		if s == nil {
 			return
 		}
-		s.Basis = "no container uses these entries, and with them the kubelet rejects " + strings.Join(onlyIn(before, after), ", ")
+		s.Basis = "no container uses these entries, and they would make the kubelet reject " + strings.Join(onlyIn(before, after), ", ")
 		p.acceptStep(c, s)
 		p.displaced = onlyIn(after, before)
 	}

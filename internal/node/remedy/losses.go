@@ -37,7 +37,7 @@ func (p *planner) computeLosses(c *Change) {
 	waiting := p.waitingPodsAtRisk(c.File, after)
 	if Frees(c) {
 		for _, pod := range p.displaced {
-			waiting[pod] = cmp.Or(waiting[pod], "it does not run, and its entries go to others")
+			waiting[pod] = cmp.Or(waiting[pod], "the pod is not running, and its assignments go to other pods")
 		}
 	}
 	for pod, why := range sorted.All(waiting) {

@@ -334,7 +334,7 @@ func (p *planner) acceptStep(c *Change, s *Step) {
 	}
 	s.What = s.describe(file, p.input.Releases)
 	if c.Idle && (s.lossUnknown || len(s.loses) > 0) {
-		s.Basis = "no pod runs, so none loses anything"
+		s.Basis = "no pod is running, so none is affected"
 	}
 	p.input.Files[file], c.New = s.blob, s.blob
 	c.Steps = append(c.Steps, *s)

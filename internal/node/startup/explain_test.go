@@ -102,7 +102,7 @@ func TestExplain(t *testing.T) {
 		first       string // of the advice on the first: the price of deleting the file, and the pods
 	}{
 		{"cpu/policy/none-to-static", "1.37", "policy-changed",
-			"nothing is lost: no pod holds anything by this file"},
+			"nothing is lost: no pod has an assignment in this file"},
 		{"cpu/policy/static-to-none-busy", "1.37", "policy-changed",
 			"1 pod, if it goes on running, may get other CPUs, or be stopped if none fit | p1 2"},
 		{"cpu/cpus/offline-default", "1.35", "cpus-changed",
@@ -118,11 +118,11 @@ func TestExplain(t *testing.T) {
 		{"cpu/strict/turned-on", "1.37", "reserved-cpus-changed cpus-changed",
 			"1 pod, if it goes on running, may get other CPUs, or be stopped if none fit | p1 2,10"},
 		{"memory/machine/total+4k-idle", "1.34", "memory-changed",
-			"nothing is lost: no pod holds anything by this file"},
+			"nothing is lost: no pod has an assignment in this file"},
 		{"memory/machine/percent-drift", "1.37", "reserved-memory-sum memory-changed",
 			""},
 		{"memory/broken/checksum", "1.36", "state-file-refused",
-			"1 pod, if it goes on running, may have to share memory with other pods; the file is broken, so there may be more | p1"},
+			"1 pod, if it goes on running, may have to share memory with other pods; the file is damaged, so more pods may be affected | p1"},
 	} {
 		r, ok := byID[test.id]
 		if !ok {
