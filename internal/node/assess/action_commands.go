@@ -166,7 +166,10 @@ func (a Action) withPodList(n *node.Snapshot) Action {
 // allowingLoss returns a copy of a ckpt fix action with --allow-loss added.
 func (a Action) allowingLoss() Action {
 	const flag = " --allow-loss"
-	a.AllowLoss, a.Command, a.Run, a.Text = true, a.Command+flag, a.Run+flag, a.Text+flag
+	a.AllowLoss = true
+	a.Command += flag
+	a.Run += flag
+	a.Text += flag
 	return a
 }
 

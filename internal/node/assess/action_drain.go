@@ -72,7 +72,8 @@ func (ev evictor) drain() Action {
 	drain := commandAction(Drain, command, func(n *node.Snapshot) {
 		ev.removePods(n, func(uid string) bool { return ev.drainEffect(uid) == inventory.Evicts })
 	})
-	drain.Pods, drain.cost = ev.podsOf(bare), costOfDeleting(ev.Node, bare)
+	drain.Pods = ev.podsOf(bare)
+	drain.cost = costOfDeleting(ev.Node, bare)
 	drain.undo = new(commandAction(Uncordon, "kubectl uncordon "+nodeArgument(ev.Node), nil))
 	return drain
 }
@@ -156,7 +157,8 @@ func (ev evictor) removePods(n *node.Snapshot, leaves func(uid string) bool) {
 	if !n.Running.ListsAllPods() {
 		n.Running = presumedRunning(ev.original().pods())
 	}
-	n.Running, n.Accepted = n.Running.Without(leaves), nil
+	n.Running = n.Running.Without(leaves)
+	n.Accepted = nil
 	n.Specs.ByUID = maps.Clone(n.Specs.ByUID)
 	maps.DeleteFunc(n.Specs.ByUID, func(uid string, _ *inventory.Spec) bool { return leaves(uid) })
 	if blob := ev.cpuFileWithout(n, leaves); blob != nil {

@@ -21,11 +21,12 @@ func (ev evictor) restart(pods []startup.Holder) []Action {
 func (ev evictor) recreate(pods []startup.Holder) []Action {
 	pods = ev.withoutEvicted(pods)
 	outlivesDrain := slices.ContainsFunc(pods, func(h startup.Holder) bool { return ev.drainEffect(h.Pod) != inventory.Evicts })
-	if few := len(pods) > 0 && len(pods) <= maxNamedPods; !few && !outlivesDrain {
-		drain := ev.drain()
-		return []Action{{Kind: RestartPods, Text: drain.Text, Run: drain.Run, Pods: ev.podsOf(pods), cost: drain.cost}, *drain.undo}
+	areFew := len(pods) > 0 && len(pods) <= maxNamedPods
+	if areFew || outlivesDrain {
+		return ev.recreateEach(pods)
 	}
-	return ev.recreateEach(pods)
+	drain := ev.drain()
+	return []Action{{Kind: RestartPods, Text: drain.Text, Run: drain.Run, Pods: ev.podsOf(pods), cost: drain.cost}, *drain.undo}
 }
 
 // recreateEach returns the actions that have exactly these pods created and admitted anew.
@@ -74,6 +75,8 @@ func (ev evictor) deletePods(namespace string, pods []startup.Holder) Action {
 	}
 	slices.Sort(names)
 	a := commandAction(RestartPods, "kubectl delete pod -n "+namespace+" "+strings.Join(names, " "), nil)
-	a.Pods, a.cost, a.note = ev.podsOf(pods), costOfDeleting(ev.Node, bare), risk
+	a.Pods = ev.podsOf(pods)
+	a.cost = costOfDeleting(ev.Node, bare)
+	a.note = risk
 	return a
 }

@@ -58,7 +58,10 @@ func spoilsStateFile(p problem.Problem) bool { return p.File != "" && !isReadmis
 func hasGoodFilesWithoutSettings(s *Scenario) bool {
 	now := s.derived(new(*s.Node))
 	now.Node.Config, now.Settings = now.Node.Configured, nil
-	return now.simulateStart() != nil && now.Start.Starts && !slices.ContainsFunc(decisiveProblems(newChecker(now).problems()), spoilsStateFile)
+	if now.simulateStart() == nil || !now.Start.Starts {
+		return false
+	}
+	return !slices.ContainsFunc(decisiveProblems(newChecker(now).problems()), spoilsStateFile)
 }
 
 // prepareForSettings returns the scenario after the state files have been made to fit the --set changes, and a clause

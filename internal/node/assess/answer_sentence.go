@@ -191,8 +191,9 @@ func summaryOf(reasons []Problem) string {
 	for _, p := range reasons {
 		subjects = addOnce(subjects, subjectOf(p))
 	}
+	ignoresCPUs := slices.ContainsFunc(reasons, func(p Problem) bool { return p.Cause == problem.CPUsIgnored })
 	switch {
-	case areAll(reasons, finding.CPUsChanged, finding.MemoryChanged) && slices.Equal(subjects, []string{"the machine"}):
+	case areAll(reasons, finding.CPUsChanged, finding.MemoryChanged) && !ignoresCPUs:
 		return "the machine has changed"
 	case areAll(reasons, finding.PolicyChanged, finding.ReservedCPUs, finding.ReservedMemory):
 		return "its state files were written for other settings"
@@ -202,7 +203,12 @@ func summaryOf(reasons []Problem) string {
 
 // areAll reports whether each of the problems is one of the findings.
 func areAll(problems []Problem, findings ...finding.Row) bool {
-	return !slices.ContainsFunc(problems, func(p Problem) bool { return !isOneOf(p.Problem, findings...) })
+	for _, p := range problems {
+		if !isOneOf(p.Problem, findings...) {
+			return false
+		}
+	}
+	return true
 }
 
 // subjectOf returns the part of the node that a problem which stops the kubelet is about.

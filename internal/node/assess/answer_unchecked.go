@@ -14,7 +14,8 @@ import (
 
 // qualifiedAnswerFor is AnswerFor, but no longer good if something that is not simulated may stop the kubelet.
 func qualifiedAnswerFor(s *Scenario) Answer {
-	a, an := AnswerFor(s), answerer{newChecker(s)}
+	a := AnswerFor(s)
+	an := answerer{newChecker(s)}
 	an.qualifyBySettings(&a)
 	an.qualifyByOutage(&a)
 	return a
@@ -85,7 +86,8 @@ var manualChecks = map[config.Class]string{
 func (an answerer) withdrawAllClear(a *Answer, why, next string) {
 	was := *a
 	a.Gap = &gap.Gap{Part: gap.Model, Err: errors.New(why), Next: next}
-	a.Outcome, a.Simulated = Worse(a.Outcome, Unknown), false
+	a.Outcome = Worse(a.Outcome, Unknown)
+	a.Simulated = false
 	if !a.Stops {
 		a.Start.Starts, a.Start.Undecided = false, why
 		a.Basis = ""

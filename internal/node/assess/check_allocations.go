@@ -15,7 +15,8 @@ func (ch lostAllocationsCheck) find() []problem.Problem {
 	const file = startup.AllocatedPods
 	q := ch.startInput()
 	hasRun := ch.Node.Kubelet.Running && ch.Node.Process != nil && ch.Node.Process.Current && !ch.Planned
-	if !hasRun || q.Only != "" || !q.IsMissing(file) || !q.IsMissing(startup.ActuatedPods) || !q.UsesAllocatedPods() {
+	bothAreMissing := q.IsMissing(file) && q.IsMissing(startup.ActuatedPods)
+	if !hasRun || q.Only != "" || !bothAreMissing || !q.UsesAllocatedPods() {
 		return nil
 	}
 	if len(q.PodsAwaitingResize()) == 0 {

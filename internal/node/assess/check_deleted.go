@@ -60,9 +60,10 @@ func (ch deletedFileCheck) deletionProblem(file string) (p problem.Problem, matt
 	p.Finding = finding.FileDeleted.At(file, deletedBy(deletion), verb, file)
 	mayHidePods := certain && ch.filesBeforeDeletion().IsBroken(file) && !ch.Node.Running.HasRunningPods() && ch.mayAssignIn(file)
 	hurtsPods := len(p.Pods) > 0 || mayHidePods
-	p.Warning = !hurtsPods || ch.Node.Running.Idle()
+	hurtsNow := hurtsPods && !ch.Node.Running.Idle()
+	p.Warning = !hurtsNow
 	canHurtLater := ch.mayAssignIn(file) && deletion.When != node.OnPolicyChange && deletion.When != node.IfUnfit
-	return p, !p.Warning || canHurtLater || startNeedsFile
+	return p, hurtsNow || canHurtLater || startNeedsFile
 }
 
 // filesBeforeDeletion returns the input of a start whose only state files are those that the node will delete.

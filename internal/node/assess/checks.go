@@ -136,7 +136,8 @@ func (ch checker) stops() bool {
 // can name pods long after these were evicted.
 func (ch checker) harmfulProblems() []problem.Problem {
 	return slices.DeleteFunc(decisiveProblems(ch.problems()), func(p problem.Problem) bool {
-		return ch.evicted && !p.Stops && p.File != "" && !slices.ContainsFunc(ch.podsConcerned(p), ch.mayRun)
+		isLossInFile := !p.Stops && p.File != ""
+		return ch.evicted && isLossInFile && !slices.ContainsFunc(ch.podsConcerned(p), ch.mayRun)
 	})
 }
 

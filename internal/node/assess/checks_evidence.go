@@ -26,11 +26,13 @@ func (ch checker) evidence() evidence { return evidence{ch} }
 // none. Doubts about admission, eviction and disabled features count only if nothing else is missing, and no file is
 // known to lack assignments.
 func (e evidence) gap() *gap.Gap {
-	g := cmp.Or(e.missingEvidence(), e.reservedCgroupGap())
-	if g == nil && !slices.ContainsFunc(e.problems(), startsWithoutAssignments) {
-		return cmp.Or(e.admissionGap(), e.evictionGap(), disabledFeatureGap(e.Node, e.problems()))
+	if g := cmp.Or(e.missingEvidence(), e.reservedCgroupGap()); g != nil {
+		return g
 	}
-	return g
+	if slices.ContainsFunc(e.problems(), startsWithoutAssignments) {
+		return nil
+	}
+	return cmp.Or(e.admissionGap(), e.evictionGap(), disabledFeatureGap(e.Node, e.problems()))
 }
 
 // missingEvidence returns the gap in the evidence that keeps the answer from being good, or nil. Doubts about the
@@ -142,10 +144,9 @@ func disabledFeatureGap(n *node.Snapshot, found []problem.Problem) *gap.Gap {
 // from a pod whose spec is missing, and the cgroups show which pods exist.
 func (e evidence) specsMaySettle() bool {
 	for _, unknown := range e.simulateAdmission().Unknown {
-		switch {
-		case unknown.Pod != "" && lacksSpec(e.pods().Pod(unknown.Pod)):
-		case unknown.OfRequests && slices.ContainsFunc(e.pods().Pods, lacksSpec):
-		default:
+		needsOwnSpec := unknown.Pod != "" && lacksSpec(e.pods().Pod(unknown.Pod))
+		needsAnySpec := unknown.OfRequests && slices.ContainsFunc(e.pods().Pods, lacksSpec)
+		if !needsOwnSpec && !needsAnySpec {
 			return false
 		}
 	}

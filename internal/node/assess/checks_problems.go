@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -32,7 +31,12 @@ type Problem struct {
 
 // Message describes the problem without the rest of its answer.
 func (p *Problem) Message() string {
-	return cmp.Or(strings.Join(addOnce(addOnce(nil, p.headline, p.cause), p.details...), "; "), p.Finding.Message)
+	parts := addOnce(nil, p.headline, p.cause)
+	parts = addOnce(parts, p.details...)
+	if len(parts) == 0 {
+		return p.Finding.Message
+	}
+	return strings.Join(parts, "; ")
 }
 
 // lossOnceStarted words a loss that pods will suffer only after another problem is solved: "once it starts, …".
@@ -41,7 +45,9 @@ func (p *Problem) lossOnceStarted() string {
 	if p.aboutPods {
 		loss = "once the kubelet starts, " + p.headline
 	}
-	return loss + ": " + strings.Join(addOnce(addOnce(nil, p.cause), p.details...), "; ")
+	causes := addOnce(nil, p.cause)
+	causes = addOnce(causes, p.details...)
+	return loss + ": " + strings.Join(causes, "; ")
 }
 
 // Affected returns the UIDs of the pods that the problem or its repair is about, sorted.

@@ -39,9 +39,11 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 		return nil, err
 	}
 	ch := before.mainChecker()
+	lacksEvidence := before.AnyRelease || ch.blockingGap() != nil
+	needsRepair := before.Outcome == Bad || o.Boot || o.AllowLoss
 	var plan remedy.Plan
 	switch {
-	case before.AnyRelease, ch.blockingGap() != nil, before.Outcome != Bad && !o.Boot && !o.AllowLoss:
+	case lacksEvidence || !needsRepair:
 		plan, err = remedy.FindRestores(ctx, ch.startInput())
 	case ch.Plan != nil:
 		plan = *ch.Plan

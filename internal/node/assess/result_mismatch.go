@@ -97,9 +97,10 @@ func cpuCountPhrase(n uint64) string {
 // answer already explains it.
 func (r *Result) reportMismatches() {
 	for _, m := range r.Mismatches {
-		r.addFinding(m.Finding, !slices.ContainsFunc(r.Main.Problems, func(p Problem) bool {
+		isExplained := slices.ContainsFunc(r.Main.Problems, func(p Problem) bool {
 			explains := (p.Code == finding.EntryMissing.Code && p.File == m.File) || p.Code == finding.PodLevelIgnored.Code
 			return explains && problem.HasPod(p.Pods, m.Pod)
-		}))
+		})
+		r.addFinding(m.Finding, !isExplained)
 	}
 }

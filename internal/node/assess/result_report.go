@@ -85,7 +85,8 @@ func (r *Result) buildReport(q startup.Input, starts []startup.Result) {
 		r.addFinding(f, countsAsWarning)
 	}
 	for _, f := range problem.FileWarnings(q, starts, r.Options.File) {
-		r.addFinding(f, !slices.ContainsFunc(r.Main.Problems, func(p Problem) bool { return p.Code == f.Code }))
+		isInAnswer := slices.ContainsFunc(r.Main.Problems, func(p Problem) bool { return p.Code == f.Code })
+		r.addFinding(f, !isInAnswer)
 	}
 	if len(starts) == 1 && q.FilesOnlyGap() == nil {
 		r.Findings = append(r.Findings, q.AnnouncedRefusals(starts[0].Release)...)
@@ -122,7 +123,8 @@ func (r *Result) reportUncertainty(severityOfStop kubelet.Severity) {
 		}
 		if a.Gap != nil && !a.Stops {
 			why := a.Gap.Err.Error()
-			unknown[why], hints[why] = append(unknown[why], a.Release), a.Next
+			unknown[why] = append(unknown[why], a.Release)
+			hints[why] = a.Next
 		}
 	}
 	for why, releases := range sorted.All(unknown) {

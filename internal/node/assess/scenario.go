@@ -87,7 +87,8 @@ func (s *Scenario) fixPlan() *remedy.Plan {
 func (s *Scenario) derived(snap *node.Snapshot) *Scenario {
 	then := *s
 	then.Node = snap
-	then.origin, then.cache = s.original(), scenarioCache{}
+	then.origin = s.original()
+	then.cache = scenarioCache{}
 	return &then
 }
 
@@ -178,7 +179,8 @@ func (s *Scenario) installedScenario() *Scenario {
 	own := *s.beforeDeletion()
 	own.Source, own.Config, own.Releases = own.OwnSource, own.Configured, nil
 	installed := &Scenario{Options: s.Options, Node: withoutDeletedFiles(&own), Find: s.Find, undeleted: &own}
-	installed.Settings, installed.File, installed.Start.Release = nil, "", own.Kubelet.Release
+	installed.Settings, installed.File = nil, ""
+	installed.Start.Release = own.Kubelet.Release
 	return installed.simulateStart()
 }
 

@@ -21,7 +21,9 @@ func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 		return snap
 	}
 	then := *snap
-	then.Files, then.Discarded, then.Gaps = maps.Clone(snap.Files), startup.Files{}, slices.Clone(snap.Gaps)
+	then.Files = maps.Clone(snap.Files)
+	then.Gaps = slices.Clone(snap.Gaps)
+	then.Discarded = startup.Files{}
 	maps.Copy(then.Discarded, snap.Discarded)
 	for _, d := range deletionsByFile(snap) {
 		if _, done := snap.Discarded[d.Name]; done {

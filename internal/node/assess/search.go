@@ -89,8 +89,9 @@ func (x *search) effortOf(p plan) int {
 // best is the cheapest one known so far, or nil; it is returned if no cheaper one is found before the search is
 // exhausted.
 func (x *search) cheapest(p plan, best *trial) *trial {
-	tooDear := (best != nil && !p.price().isBelow(best.price())) || (x.onlyFree && p.price() != price{})
-	if x.isExhausted() || tooDear {
+	mayBeatBest := best == nil || p.price().isBelow(best.price())
+	isAffordable := !x.onlyFree || p.price() == price{}
+	if x.isExhausted() || !mayBeatBest || !isAffordable {
 		return best
 	}
 	x.tried++
@@ -250,7 +251,8 @@ func (t *trial) runFix() bool {
 	if !t.fix.AllowLoss && written.DropOptionalChanges(s.Node.Running.Idle()) != nil {
 		return false
 	}
-	t.written, t.fixed = &written, newChecker(s.afterFix(&written))
+	t.written = &written
+	t.fixed = newChecker(s.afterFix(&written))
 	for _, o := range t.withoutStep(slices.Concat(t.search.obstacles(t.fixed), t.rejectionsBehindLoss()), byTrust) {
 		switch {
 		case o.at != t.fixed && t.written.Change(o.File) != nil: // it was behind damage, in a file that is now replaced

@@ -24,7 +24,8 @@ type step struct {
 // with returns a copy of p with more steps added. It also records open, the obstacles that were unsolved before those
 // steps, so that the answer can list them.
 func (p plan) with(open []obstacle, more ...step) plan {
-	p.steps, p.met = slices.Concat(p.steps, more), slices.Clip(p.met)
+	p.steps = slices.Concat(p.steps, more)
+	p.met = slices.Clip(p.met) // so that appending does not change the original plan
 	for _, o := range open {
 		if findObstacle(p.met, o.Problem) == nil {
 			p.met = append(p.met, o)

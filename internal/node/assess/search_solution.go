@@ -60,7 +60,8 @@ func (x *search) solve() solution {
 		out.addAlternatives(x, best, i, d)
 		if st.unsolved {
 			tried := x.whatWasTried(st)
-			out.notes, out.notesOnActions = addOnce(out.notes, tried), append(out.notesOnActions, tried)
+			out.notes = addOnce(out.notes, tried)
+			out.notesOnActions = append(out.notesOnActions, tried)
 		}
 	}
 	out.actions = withoutRepeats(out.actions)
@@ -80,7 +81,8 @@ func (t *trial) rejectionsOnReturn() (costs []string) {
 	for _, a := range undoingActions(t.actions()) {
 		for _, p := range a.Pods {
 			if spec := t.fixed.evict.podBeforeActions(p.UID).Spec; spec != nil {
-				names, pods = append(names, podName(t.fixed.Node, p.UID)), append(pods, admission.NewPod(spec))
+				names = append(names, podName(t.fixed.Node, p.UID))
+				pods = append(pods, admission.NewPod(spec))
 			}
 		}
 	}
@@ -103,7 +105,8 @@ func (out *solution) addPinningAdvice(t *trial) {
 		return
 	}
 	note, actions := t.fixed.evict.pinningAdvice()
-	out.notes, out.actions = addOnce(out.notes, note), append(out.actions, actions...)
+	out.notes = addOnce(out.notes, note)
+	out.actions = append(out.actions, actions...)
 }
 
 // problemOf returns the solution's description of the problem that a step of its plan deals with.
@@ -206,7 +209,9 @@ func (out *solution) addFixCosts(t *trial) []Action {
 // shows only once it has that list.
 func (out *solution) preferEvidence(lossy Action, n *node.Snapshot) []Action {
 	note := "the list of pods may avoid this impact; to accept the impact instead: " + lossy.Text
-	out.notes, out.notesOnActions, out.simulated = append(out.notes, note), append(out.notesOnActions, note), false
+	out.notes = append(out.notes, note)
+	out.notesOnActions = append(out.notesOnActions, note)
+	out.simulated = false
 	informed := lossy.withPodList(n)
 	informed.Pods = nil
 	return append([]Action{informed}, asAlternatives(lossy)...)
@@ -317,7 +322,8 @@ func (x *search) adviceOnBadSettings(t *trial) (out solution, blamed bool) {
 			}
 		}
 		if len(own) > 0 {
-			wrong, field = addOnce(wrong, own...), cmp.Or(field, st.Field)
+			wrong = addOnce(wrong, own...)
+			field = cmp.Or(field, st.Field)
 		}
 	}
 	if wrong == nil {

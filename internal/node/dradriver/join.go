@@ -153,6 +153,11 @@ func CDIDeviceIDs(state kubelet.DriverState) (ids []string) {
 }
 
 // Unresolvable returns the CDI devices for which the runtime refuses to create a container.
-func (s Status) Unresolvable() []CDIDevice {
-	return slices.DeleteFunc(slices.Clone(s.CDI), func(d CDIDevice) bool { return d.Definition != Undefined && d.Definition != Conflicting })
+func (s Status) Unresolvable() (devices []CDIDevice) {
+	for _, d := range s.CDI {
+		if d.Definition == Undefined || d.Definition == Conflicting {
+			devices = append(devices, d)
+		}
+	}
+	return devices
 }

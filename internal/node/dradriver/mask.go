@@ -10,10 +10,14 @@ import (
 // names stay, and so still match those in the kubelet's file.
 func (c Checkpoint) Masked() Checkpoint {
 	mask := secret.NewFieldMask()
-	c.Driver, c.Version, c.Claims = mask.ObjectName(c.Driver), mask.Constant(c.Version), slices.Clone(c.Claims)
+	c.Driver = mask.ObjectName(c.Driver)
+	c.Version = mask.Constant(c.Version)
+	c.Claims = slices.Clone(c.Claims)
 	for i := range c.Claims {
 		claim := &c.Claims[i]
-		claim.UID, claim.Name, claim.State = mask.ObjectName(claim.UID), mask.ObjectName(claim.Name), mask.Constant(claim.State)
+		claim.UID = mask.ObjectName(claim.UID)
+		claim.Name = mask.ObjectName(claim.Name)
+		claim.State = mask.Constant(claim.State)
 		claim.Devices = slices.Clone(claim.Devices)
 		for j, device := range claim.Devices {
 			claim.Devices[j] = mask.DeviceID(device)

@@ -55,7 +55,8 @@ func (f *finder) problemOf(g *group) Problem {
 		p.CPUs = cpulist.Of(st.Machine).Minus(cpulist.Of(st.File))
 		p.Pods = holdersOfCPUs(f.holdersIn(startup.CPUManagerState), p.CPUs)
 	case finding.MemoryChanged.Code, finding.ReservedMemory.Code, finding.SumsDiffer.Code:
-		p.File, p.Memory = startup.MemoryManagerState, memoryChanges(g.steps)
+		p.File = startup.MemoryManagerState
+		p.Memory = memoryChanges(g.steps)
 		p.Pods = f.holdersIn(p.File)
 		if g.cause == finding.SumsDiffer && f.isMemoryHalfWritten() {
 			p.Code, p.Cause = finding.Interrupted.Code, HalfWritten
@@ -92,7 +93,8 @@ func (f *finder) addConfigDetails(p *Problem) {
 	p.Arg = fault.Arg
 	switch {
 	case fault.File != "" && p.Field != "" && p.Code == finding.ConfigRefused.Code:
-		p.Cause, p.File, p.Text, p.Better = BadValue, fault.File, fault.Reason, fault.Better
+		p.Cause = BadValue
+		p.File, p.Text, p.Better = fault.File, fault.Reason, fault.Better
 	case fault.File != "":
 		p.Cause, p.File, p.Text = FileCorrupt, fault.File, fault.Reason
 	case p.Arg != "", strings.HasPrefix(p.Field, "--"):
@@ -155,8 +157,11 @@ func (f *finder) reservedByOtherRelease() string {
 	in := *f.input
 	in.Releases = nil
 	results, err := startup.Start(in)
+	if err != nil {
+		return ""
+	}
 	for _, other := range slices.Backward(results) {
-		if err == nil && other.Release != f.input.Releases[0] && other.CPU != nil && other.ReservedCPUs != "" {
+		if other.Release != f.input.Releases[0] && other.CPU != nil && other.ReservedCPUs != "" {
 			return other.ReservedCPUs
 		}
 	}

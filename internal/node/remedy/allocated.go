@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/quantity"
@@ -114,7 +113,8 @@ func mayHaveLostHugePages(pod *inventory.Pod) bool {
 // resizedTo returns a copy of list whose CPU and memory are replaced by those in actuated. An amount of 0 removes the
 // resource, since that is how a kubelet records that there is none.
 func resizedTo(list, actuated kubelet.ResourceList) kubelet.ResourceList {
-	resized := collections.EmptyIfNil(maps.Clone(list))
+	resized := kubelet.ResourceList{}
+	maps.Copy(resized, list)
 	for _, name := range startup.Resizable {
 		delete(resized, name)
 		if actuated[name].Sign() > 0 {

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -97,8 +96,13 @@ func (p *planner) keepReadableEntries(st *kubelet.MemoryState, damaged []byte) (
 	return rebuilt, kept
 }
 
+// cloneEntries copies entries, which are by pod and container. The result is never nil, so entries can be added to it.
 func cloneEntries[V any](entries map[string]map[string]V) map[string]map[string]V {
-	return collections.MapValues(collections.EmptyIfNil(entries), maps.Clone)
+	cloned := make(map[string]map[string]V, len(entries))
+	for pod, containers := range entries {
+		cloned[pod] = maps.Clone(containers)
+	}
+	return cloned
 }
 
 // addCPUEntries proposes the state st with an entry for each waiting container for which assignWaiting has chosen CPUs.

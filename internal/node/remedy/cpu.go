@@ -55,7 +55,9 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) 
 	}
 	s := &Step{Does: Adapt}
 	adapted := *st
-	adapted.Entries, adapted.PodEntries, adapted.Baselines = maps.Clone(st.Entries), maps.Clone(st.PodEntries), maps.Clone(st.Baselines)
+	adapted.Entries = maps.Clone(st.Entries)
+	adapted.PodEntries = maps.Clone(st.PodEntries)
+	adapted.Baselines = maps.Clone(st.Baselines)
 	var kept, lost []int // the CPUs of pods
 	held, _ := p.input.Holders(startup.CPUManagerState)
 	for _, h := range held {
@@ -67,7 +69,8 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) 
 			delete(adapted.Entries, h.Pod)
 			delete(adapted.PodEntries, h.Pod)
 			delete(adapted.Baselines, h.Pod)
-			s.loses, lost = append(s.loses, h), append(lost, own.UnsortedList()...)
+			s.loses = append(s.loses, h)
+			lost = append(lost, own.UnsortedList()...)
 			continue
 		}
 		kept = append(kept, own.UnsortedList()...)

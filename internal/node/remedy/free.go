@@ -1,7 +1,6 @@
 package remedy
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -42,7 +41,7 @@ func (p *planner) freeUnused(changes map[string]*Change) {
 		return
 	}
 	after := p.podsAtRisk(&freed)
-	if cmp.Or(countStatic(after)-countStatic(before), len(after)-len(before)) >= 0 {
+	if !endangersFewerPods(after, before) {
 		return
 	}
 	free := func(c *Change, holders []string, content any) {
@@ -63,7 +62,8 @@ func (p *planner) freeUnused(changes map[string]*Change) {
 
 // podsAtRisk returns the pods that may lose something at their admission after this start, by UID.
 func (p *planner) podsAtRisk(start *startup.Result) map[string]*inventory.Pod {
-	out, pods := admission.New(&p.input, start).Restart(), p.input.Inventory()
+	out := admission.New(&p.input, start).Restart()
+	pods := p.input.Inventory()
 	atRisk := map[string]*inventory.Pod{}
 	for _, loss := range out.Losses {
 		atRisk[loss.Pod] = pods.Pod(loss.Pod)
@@ -74,6 +74,15 @@ func (p *planner) podsAtRisk(start *startup.Result) map[string]*inventory.Pod {
 		}
 	}
 	return atRisk
+}
+
+// endangersFewerPods reports whether the pods at risk after a change are better than those before it. Static pods
+// count first, because they may be the control plane.
+func endangersFewerPods(after, before map[string]*inventory.Pod) bool {
+	if countStatic(after) != countStatic(before) {
+		return countStatic(after) < countStatic(before)
+	}
+	return len(after) < len(before)
 }
 
 func countStatic(pods map[string]*inventory.Pod) (n int) {
@@ -98,7 +107,9 @@ func WithoutCPUsOf(st kubelet.CPUState, selects func(uid string) bool) (*kubelet
 		shared = shared.Union(holdings.PodCPUs(&st, uid))
 	}
 	st.DefaultCPUSet = shared.String()
-	st.Entries, st.PodEntries, st.Baselines = without(st.Entries, holders), without(st.PodEntries, holders), without(st.Baselines, holders)
+	st.Entries = without(st.Entries, holders)
+	st.PodEntries = without(st.PodEntries, holders)
+	st.Baselines = without(st.Baselines, holders)
 	return &st, holders
 }
 

@@ -29,8 +29,10 @@ func (p *planner) computeLosses(c *Change) {
 	if inferred == nil {
 		return
 	}
-	after, before := p.input.ContentOf(c.File, c.New), p.verdictOf(c.File, c.Old)
-	losers, mayLose := map[string]string{}, c.Lossy() || c.Rebuilds()
+	before := p.verdictOf(c.File, c.Old)
+	after := p.input.ContentOf(c.File, c.New)
+	mayLose := c.Lossy() || c.Rebuilds()
+	losers := map[string]string{}
 	if mayLose {
 		losers = podsLosingAssignments(inferred, c.File, &before, after)
 	}

@@ -8,7 +8,6 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
@@ -129,7 +128,9 @@ func requiresRebuild(c holdings.Assignment, intact bool) bool {
 }
 
 func setEntry[V any](entries map[string]map[string]V, pod, container string, value V) {
-	entries[pod] = collections.EmptyIfNil(entries[pod])
+	if entries[pod] == nil {
+		entries[pod] = map[string]V{}
+	}
 	entries[pod][container] = value
 }
 
@@ -204,9 +205,13 @@ func (p *planner) addOldEntriesThatFit(st *kubelet.MemoryState, old kubelet.Cont
 func (p *planner) splitMemoryEntries(all kubelet.ContainerMemory) (running kubelet.ContainerMemory, stoppedPods []string) {
 	running = kubelet.ContainerMemory{}
 	for _, pod := range p.input.Running.Pods {
-		if containers, listed := all[pod.UID]; listed && pod.Stopped {
+		containers, listed := all[pod.UID]
+		if !listed {
+			continue
+		}
+		if pod.Stopped {
 			stoppedPods = append(stoppedPods, pod.UID)
-		} else if listed {
+		} else {
 			running[pod.UID] = maps.Clone(containers)
 		}
 	}

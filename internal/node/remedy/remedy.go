@@ -142,7 +142,8 @@ func findPlan(ctx context.Context, in startup.Input, restoreOnly bool) (Plan, er
 		return Plan{}, fmt.Errorf("files are changed for one release, not for %d", len(in.Releases))
 	}
 	p := planner{ctx: ctx, input: in, restoreOnly: restoreOnly}
-	p.input.Files, p.restored = startup.Files{}, maps.Clone(in.Files)
+	p.restored = maps.Clone(in.Files)
+	p.input.Files = startup.Files{}
 	maps.Copy(p.input.Files, in.Files)
 	plan := Plan{Release: in.Releases[0], Changes: []Change{}}
 	var err error
@@ -188,7 +189,8 @@ func (p *Plan) DropOptionalChanges(alsoHarmless bool) error {
 	p.Changes = slices.DeleteFunc(slices.Clone(p.Changes), func(c Change) bool {
 		stopsKubelet := slices.ContainsFunc(p.Before.Steps, func(st startup.Step) bool { return st.Error != "" && isAboutFile(st, c.File) })
 		unwanted := alsoHarmless || (c.Lossy() && !c.Rebuilds())
-		if stopsKubelet || !unwanted || Frees(&c) {
+		isDropped := unwanted && !stopsKubelet && !Frees(&c)
+		if !isDropped {
 			return false
 		}
 		p.Input.Files[c.File] = c.Old
@@ -207,7 +209,8 @@ func (p *Plan) DropOptionalChanges(alsoHarmless bool) error {
 
 // setOutcome records how the kubelet starts with the changes.
 func (p *Plan) setOutcome(after startup.Result) {
-	p.After, p.Left = after, append([]startup.Step{}, problemSteps(after)...)
+	p.After = after
+	p.Left = append([]startup.Step{}, problemSteps(after)...)
 }
 
 // problemSteps returns the steps that stop a kubelet or cost pods something.
