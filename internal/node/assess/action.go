@@ -21,7 +21,7 @@ type Kind string
 // The kinds of actions. JSON output uses these values.
 const (
 	Drain         Kind = "drain"
-	StopPods      Kind = "stop-pods" // which a drain leaves running
+	StopPods      Kind = "stop-pods" // stops the pods that a drain leaves running
 	SetConfig     Kind = "set-config"
 	RemoveConfig  Kind = "remove-config"
 	CorrectConfig Kind = "correct-config" // any other edit of the configuration or the command line
@@ -48,10 +48,10 @@ type Action struct {
 	File  string `json:"file,omitempty"`
 	Field string `json:"field,omitempty"`
 	Value string `json:"value,omitempty"`
-	// Flag is the flag to change, if no field is. Otherwise YAML is Value as the file needs it.
+	// Flag is set if the change is made to a flag. Otherwise, YAML is Value as it has to be written in the file.
 	Flag string `json:"flag,omitempty"`
 	YAML string `json:"yaml,omitempty"`
-	// CPUs are those to bring online.
+	// CPUs are the CPUs to bring online.
 	CPUs cpuset.CPUSet `json:"-"`
 	// Pods are those to stop or restart, or those that may lose something.
 	Pods []Pod `json:"pods,omitempty"`
@@ -61,20 +61,22 @@ type Action struct {
 	// Instead marks an alternative to the other actions. People read it in a note.
 	Instead bool `json:"instead,omitempty"`
 
-	// edit or effect is what the action does in a simulation. One that has neither is taken on trust.
+	// edit or effect applies the action to a simulated node. An action that has neither is assumed to work.
 	edit   *config.Edit
 	effect func(*node.Snapshot)
 	// undo lets the pods come back that this action takes off the node. It is nil if they stay away.
 	undo *Action
 	// beforeDrain is set if the action brings up the kubelet that a drain needs.
 	beforeDrain bool
-	// lead and key make up Text if the removal of several keys of one field can share a line.
+	// lead and key are the two parts of Text in an action that removes a key. Actions with the same lead share one
+	// line.
 	lead, key string
-	// fixLine is the ckpt command of RunFix without --pods and --allow-loss, and where starts its Text.
+	// fixLine is the ckpt command of RunFix without --pods and --allow-loss. where is the prefix of Text that says
+	// where to run the command, if not here.
 	fixLine, where string
 	// runsOnNode is set if fixLine runs in the node's own file system, and not beside a mount of it.
 	runsOnNode bool
-	// cost says which pods it deletes for good, and note what else to know before taking it.
+	// cost warns of pods that the action deletes permanently. note is anything else to know before taking the action.
 	cost, note string
 }
 
@@ -90,7 +92,7 @@ type Pod struct {
 type phase int
 
 // Pods leave while the old kubelet runs. The machine and the configuration come before the state
-// files, so that ckpt fix sees them as they are meant.
+// files, so that ckpt fix adapts the files to the corrected node.
 const (
 	reviving phase = iota
 	draining
@@ -99,7 +101,7 @@ const (
 	editing
 	repairing
 	starting
-	resumingStatic // likewise for the steps after it
+	resumingStatic // they may be the control plane, which the later steps need
 	restarting
 	resuming
 	uncordoning

@@ -6,8 +6,8 @@ import "slices"
 // search simulates it.
 type candidate struct {
 	actions []Action
-	// note is printed if the candidate is advised. offer, such as "or, without a drain: ", has it
-	// printed as an alternative if another is advised and this one works too.
+	// note is printed if the candidate is the advised one. If offer is set, the candidate is printed as an alternative
+	// to the advised one, provided that it works too. offer is then the introduction, such as "or, without a drain: ".
 	note, offer string
 
 	overrides bool // it takes back a --set change
@@ -17,16 +17,19 @@ type candidate struct {
 	untested  bool // missing evidence keeps its ckpt fix from being simulated
 	unsolved  bool // the operator has to find the solution
 
-	// needsKubelet has the search bring up a stopped kubelet first, or drop the candidate if none can run.
+	// needsKubelet is set if the actions need a running kubelet. The search then starts a stopped kubelet first, and
+	// drops the candidate if no kubelet can start.
 	needsKubelet bool
 }
 
+// changing returns a candidate that takes the actions, and has no drawback for pods or settings.
 func changing(actions ...Action) candidate { return candidate{actions: actions} }
 
 // givingUp returns a candidate whose actions give up what a setting was for, such as removing an option. The search
 // prefers other candidates.
 func givingUp(actions ...Action) candidate { return candidate{actions: actions, concedes: true} }
 
+// noting returns a copy of the candidate with a note.
 func (c candidate) noting(note string) candidate {
 	c.note = note
 	return c
@@ -41,7 +44,7 @@ func (c candidate) has(a Action) bool {
 type proof int
 
 const (
-	byTrust    proof = iota // it does not
+	byTrust    proof = iota // the candidate is not verified
 	byChange                // the problem is gone after the actions
 	byEviction              // the problem is gone, or the next candidate deals with what is left of it
 	byFix                   // the problem is gone after ckpt fix

@@ -150,7 +150,8 @@ func (cmd commands) fix(flags string, needsNode bool) Action {
 	return a.completedBy(cmd.commandOnNode)
 }
 
-// completedBy returns a copy of a ckpt fix action, whose commands complete has made of its fixLine.
+// completedBy returns a copy of a ckpt fix action with Command, Run and Text filled in. complete adds the list of pods,
+// if any, to the action's fixLine.
 func (a Action) completedBy(complete func(command string) string) Action {
 	a.Command, a.Run = complete(a.fixLine), complete("sudo "+a.fixLine)
 	a.Text = a.where + a.Run

@@ -198,7 +198,7 @@ func (ev evictor) cpuFileWithout(n *node.Snapshot, leaves func(uid string) bool)
 	return blob
 }
 
-// podsOf converts holders to the pods that an action lists, with their names and whether they are static.
+// podsOf returns the pods in the form in which an action lists them: with their names, and whether they are static.
 func (ev evictor) podsOf(held []startup.Holder) (pods []Pod) {
 	for _, h := range held {
 		name := ev.Node.Pods[h.Pod]

@@ -14,7 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// reservationsOf returns the values of the fields that hold back a resource.
+// reservationsOf returns the values of the fields that reserve a resource.
 func (ed editor) reservationsOf(resource string) map[string]string {
 	c := ed.settings()
 	return map[string]string{
@@ -37,7 +37,7 @@ func (ed editor) largestReservation(resource string) (field, amount string) {
 	return field, amounts[field]
 }
 
-// reservedCPUEdits returns candidates that set reservedSystemCPUs to CPUs that no pod holds, and leave some to share.
+// reservedCPUEdits returns candidates that set reservedSystemCPUs to unassigned CPUs, and leave some to share.
 // wanted are the CPUs to stay close to, and may be empty; count is how many to reserve otherwise.
 //
 // In order, it tries the state file's strictly reserved CPUs, wanted itself, the free whole cores in wanted, any whole
@@ -75,7 +75,7 @@ func wholeCores(snap *node.Snapshot, within cpuset.CPUSet, count int) cpuset.CPU
 	return cpuset.New(cpus...)
 }
 
-// unassignedCPUs returns the online CPUs that no pod holds. If the machine is unknown, it returns the shared pool of
+// unassignedCPUs returns the online CPUs that are assigned to no pod. If the machine is unknown, it returns the shared pool of
 // cpu_manager_state.
 func unassignedCPUs(n *node.Snapshot) cpuset.CPUSet {
 	free := cpuset.New(n.Machine.Online()...)

@@ -10,8 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// restart returns what makes up for a loss that cannot be avoided: start the kubelet, then have the pods created
-// anew.
+// restart returns the actions that repair an unavoidable loss afterwards: start the kubelet, and then recreate the
+// pods.
 func (ev evictor) restart(pods []startup.Holder) []Action {
 	return append([]Action{startKubeletAction()}, ev.recreate(pods)...)
 }

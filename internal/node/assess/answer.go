@@ -26,7 +26,7 @@ func (o Outcome) String() string {
 	return map[Outcome]string{Good: "good", Bad: "bad", Unknown: "unknown"}[o]
 }
 
-// Worse returns the outcome that decides: bad before unknown before good.
+// Worse returns the worse of two outcomes. Bad is worse than Unknown, and Unknown is worse than Good.
 func Worse(a, b Outcome) Outcome {
 	if a == Good || b == Bad {
 		return b
@@ -46,7 +46,7 @@ type Answer struct {
 	Problems []Problem
 	// Actions solve them, in this order.
 	Actions []Action
-	// Simulated is set if a simulation has shown that the actions end well, at the costs that are named.
+	// Simulated is set if a simulation has shown that the actions solve all problems, with only the impact that Costs names.
 	Simulated bool
 	// Gap is the missing evidence that makes the outcome unknown, or that may hide more problems.
 	Gap *gap.Gap

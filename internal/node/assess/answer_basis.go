@@ -12,8 +12,8 @@ const (
 	BySimulation Basis = "simulation"
 )
 
-// basis returns the evidence for the start of this scenario's kubelet. The running kubelet vouches only for its own
-// release and feature gates, and for no --set change that ckpt does not simulate.
+// basis returns the evidence for the start of this scenario's kubelet. The running kubelet counts as evidence only if
+// the question is about its own release and feature gates, and ckpt simulates every --set change.
 func (an answerer) basis() Basis {
 	n := an.Node
 	if !n.Kubelet.StartedAsConfigured || an.Start.Release != n.Kubelet.Release || len(n.AskedGates) > 0 {

@@ -126,8 +126,8 @@ func (an answerer) badSentence(a *Answer, basis Basis, reason string) string {
 	return an.starts(basis) + ", but " + reason + "."
 }
 
-// starts returns " will start" for a first line that goes on to another matter. Such a line has no room to name its
-// basis, so it says " should start" if there is only the simulation to go by.
+// starts returns " will start" for a first line that continues with another matter. Such a line has no room to name its
+// evidence, so it says " should start" if the only evidence is the simulation.
 func (an answerer) starts(basis Basis) string {
 	if basis != ByRunningKubelet && an.Node.Only == "" {
 		return " should start" + an.withSettings()

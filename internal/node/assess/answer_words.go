@@ -17,7 +17,7 @@ type Wording struct {
 	FirstLine
 	// Clauses name the problems, or what is unknown.
 	Clauses []string
-	// Fix has the instructions in order, and Costs what they take from running pods.
+	// Causes explain the problems. Fix has the instructions in order, and Costs has their impact on running pods.
 	Causes, Costs, Fix []string
 	// Next is how to get the evidence that is missing.
 	Next string
@@ -26,7 +26,7 @@ type Wording struct {
 	Notes     []string
 }
 
-// An answerer words an answer, and adds what the simulation cannot vouch for.
+// An answerer puts an answer into words, and adds warnings about what the simulation does not cover.
 type answerer struct{ checker }
 
 // wordAnswer returns the English text of an answer, with notes on containers that could not be checked.

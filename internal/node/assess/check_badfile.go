@@ -12,7 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// badFileCheck is for a file that is damaged, or that this kubelet does not read whole.
+// badFileCheck is for a file that is damaged, or that this kubelet reads only in part.
 type badFileCheck struct{ baseCheck }
 
 // describe words the problem of a state file that is a directory, is damaged, or is intact but not of this

@@ -29,7 +29,7 @@ func (ch configCheck) candidates(p problem.Problem) []candidate {
 	return corrector{ch.Scenario, ch.edit}.faultOf(p).corrections
 }
 
-// A corrector words the faults of a configuration, and proposes corrections. It needs nothing of the other checks.
+// A corrector describes the faults of a configuration, and proposes corrections. It needs nothing of the other checks.
 type corrector struct {
 	*Scenario
 	edit editor

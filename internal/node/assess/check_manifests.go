@@ -9,8 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// missingManifestsCheck is for static pods that run although staticPodPath leads nowhere. To take one
-// manifest out of that directory is the way to stop its pod, and gets only a note.
+// missingManifestsCheck is for static pods that run although staticPodPath is not set or does not exist. A single
+// missing manifest gets only a note, because removing its manifest is the usual way to stop a static pod.
 type missingManifestsCheck struct{ baseCheck }
 
 func (ch missingManifestsCheck) find() []problem.Problem {

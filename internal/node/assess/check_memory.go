@@ -30,11 +30,12 @@ func (ch changedMemoryCheck) describe(p problem.Problem) Problem {
 	return describeChangedMemoryTotals(p)
 }
 
-// slightChange is more than a NUMA node's memory varies between boots.
+// slightChange is an upper bound for how much a NUMA node's memory varies between boots.
 const slightChange = 256 << 20
 
 // describeChangedMemoryTotals says by how much the memory or hugepages of NUMA nodes have changed, with one phrase for
-// all nodes that changed alike. Two phrases follow a summary as causes, and more are left out.
+// all nodes that changed alike. With several phrases, the headline is a summary. Two phrases
+// are then listed as details, and more than two are left out.
 func describeChangedMemoryTotals(p problem.Problem) Problem {
 	var phrases []string
 	nodes := map[string][]string{} // by phrase

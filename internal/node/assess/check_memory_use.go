@@ -18,7 +18,7 @@ import (
 type evictionRule struct {
 	threshold      uint64
 	thresholdField string
-	// limitsPods is set if the cgroup of all pods is limited to the machine's memory less reserved.
+	// limitsPods is set if the cgroup of all pods is limited to the machine's memory minus reserved.
 	limitsPods bool
 	reserved   uint64
 	// availableHugepages are those that the kubelet mistakes for available memory, as it does up to 1.36.
@@ -60,7 +60,7 @@ func (ch checker) comparesMemoryUse() bool {
 	return isAboutWholeNode && ch.Start.Starts && !ch.drained && ch.Node.Machine.MemoryCapacity > 0
 }
 
-// memoryUsedByPods returns the working set of all pods; 0: unknown.
+// memoryUsedByPods returns the working set of all pods, or 0 if that is unknown.
 func (ch checker) memoryUsedByPods() uint64 {
 	if !ch.Node.Running.HasRunningPods() {
 		return 0

@@ -35,7 +35,7 @@ func (ch policyTurnedOffCheck) find() (found []problem.Problem) {
 }
 
 // pinnedPods returns the pods with a running container that has exclusive CPUs or, if file is memory_manager_state,
-// pinned memory. It goes by what the containers have, not by the file.
+// pinned memory. It looks at the containers, not at the file.
 func (ch policyTurnedOffCheck) pinnedPods(file string) (pods []startup.Holder) {
 	q := ch.startInput()
 	inferred := q.InferAssignments()

@@ -15,7 +15,7 @@ import (
 type reservedCPUConflictCheck struct{ baseCheck }
 
 // describe words how the reserved CPUs conflict with cpu_manager_state. If the kubelet picks them
-// itself, and now picks some that pods hold, the cause names its earlier pick.
+// itself, and now picks some that are assigned to pods, the cause names its earlier pick.
 func (ch reservedCPUConflictCheck) describe(p problem.Problem) Problem {
 	d := Problem{headline: reservedCPUsHeadline(ch.Node, p)}
 	if p.Better != "" && len(p.Pods) > 0 {
@@ -53,7 +53,7 @@ func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
 }
 
 // releaseReservesOtherFreeCPUs reports whether a conflict of reserved CPUs is only that this release picks other CPUs
-// than the release that wrote the file, while no pod holds them.
+// than the release that wrote the file, and none of them is assigned to a pod.
 func releaseReservesOtherFreeCPUs(p problem.Problem) bool {
 	pickChanged, heldByPods := p.Better != "", len(p.Pods) > 0
 	return pickChanged && !heldByPods

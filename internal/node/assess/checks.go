@@ -27,7 +27,7 @@ func (baseCheck) find() []problem.Problem                     { return nil }
 func (baseCheck) describe(p problem.Problem) Problem          { return Problem{headline: p.Finding.Message} }
 func (ch baseCheck) candidates(p problem.Problem) []candidate { return ch.standardCandidates(p) }
 
-// A checker runs all checks on one scenario. It gives them the makers of actions.
+// A checker runs all checks on one scenario. Its fields create the actions that checks propose.
 type checker struct {
 	*Scenario
 	edit    editor
@@ -132,8 +132,8 @@ func (ch checker) stops() bool {
 	return slices.ContainsFunc(decisiveProblems(ch.problems()), func(p problem.Problem) bool { return p.Stops })
 }
 
-// harmfulProblems returns the decisive problems, without losses that hurt no pod that is known to have stayed. Files
-// can name pods long after these were evicted.
+// harmfulProblems returns the decisive problems. After a simulated eviction, it leaves out losses that affect only
+// evicted pods, because state files can list pods long after they have left.
 func (ch checker) harmfulProblems() []problem.Problem {
 	return slices.DeleteFunc(decisiveProblems(ch.problems()), func(p problem.Problem) bool {
 		isLossInFile := !p.Stops && p.File != ""
@@ -141,8 +141,8 @@ func (ch checker) harmfulProblems() []problem.Problem {
 	})
 }
 
-// podsConcerned returns the pods of a problem. Nothing rebuilds the device manager's file, so if that names none, they
-// are all that may have devices.
+// podsConcerned returns the pods that a problem affects. If a problem of the device manager's file names no pods, it
+// returns all pods that may have devices, because that file cannot be rebuilt.
 func (ch checker) podsConcerned(p problem.Problem) []startup.Holder {
 	if p.File != startup.DeviceCheckpoint || len(p.Pods) > 0 {
 		return p.Pods

@@ -44,8 +44,8 @@ func (ch checker) standardCandidates(p problem.Problem, edits ...candidate) []ca
 	return slices.Concat(all, ch.evict.candidates(ch.podsAtRisk(p)), ch.lossCandidates(p))
 }
 
-// losesWhateverIsEdited reports whether ckpt fix takes something from pods to solve a problem, under any configuration.
-// Only the repair of the CPU and memory files depends on that.
+// losesWhateverIsEdited reports whether ckpt fix harms pods in solving a problem, however the configuration is edited.
+// That is never certain for the CPU and memory files, whose repair depends on the configuration.
 func (ch checker) losesWhateverIsEdited(p problem.Problem) bool {
 	_, dependsOnConfig := pinningPolicies[p.File]
 	if dependsOnConfig || !ch.Node.IsBroken(p.File) {
@@ -98,7 +98,8 @@ func (ch checker) onlyRestores(p problem.Problem) bool {
 }
 
 // gapActions returns the instruction that supplies the evidence which ckpt fix lacks for a problem. It returns nil if
-// none is lacking. It also does for a copy of the node's files, since the fix runs on the node, which has the evidence.
+// no evidence is lacking. It also returns nil for a copy of the node's files, because the fix runs on the node, which
+// has the evidence.
 func (ch checker) gapActions(p problem.Problem) []Action {
 	if !ch.needsEvidence(p) || !ch.Node.Live || ch.lacksLiveEvidence() {
 		return nil

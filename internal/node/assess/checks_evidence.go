@@ -177,6 +177,8 @@ func lacksSpec(p *inventory.Pod) bool {
 	return (p.Presence == inventory.Exists && p.Spec == nil) || (p.Presence == inventory.PresenceUnknown && !p.IsStatic())
 }
 
+// sparesRunningPods reports whether running pods are safe: no evidence is missing, and every problem or doubt is about
+// the admission of pods that have yet to start.
 func (e evidence) sparesRunningPods() bool {
 	runs := func(uid string) bool { return uid == "" || !e.pods().Pod(uid).AwaitsStart }
 	for _, p := range decisiveProblems(e.problems()) {

@@ -21,7 +21,7 @@ type Problem struct {
 	sumsUpDetails bool
 	// aboutPods is set if pods are the subject of the headline, not the kubelet.
 	aboutPods bool
-	// general is set for a cause that is true of many nodes, and said only if there is one problem.
+	// general is set if the cause is a general explanation, which is printed only if the node has no other problem.
 	general bool
 	losers  []startup.Holder // the pods that ckpt fix takes something from
 	// gates are the problems of the feature gates that the headline is about.
@@ -39,7 +39,7 @@ func (p *Problem) Message() string {
 	return strings.Join(parts, "; ")
 }
 
-// lossOnceStarted words a loss that pods will suffer only after another problem is solved: "once it starts, …".
+// lossOnceStarted describes a loss that pods will suffer only after another problem is solved and the kubelet starts.
 func (p *Problem) lossOnceStarted() string {
 	loss := "once it starts, the kubelet " + p.headline
 	if p.aboutPods {

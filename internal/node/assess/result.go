@@ -21,24 +21,24 @@ type Result struct {
 	Outcome  Outcome
 	// Answers has one for each release that was simulated, the oldest first.
 	Answers []Answer
-	// Releases are those that were simulated, unless all were.
+	// Releases are the simulated releases. The list is empty if all known releases were simulated.
 	Releases []string
 	// AnyRelease is set if the node's release is unknown, so that all were simulated.
 	AnyRelease bool
-	// Main is the answer that decides. If that depends on a release that is unknown, it is none
-	// of Answers, and its Release is empty.
+	// Main is the answer that decides the outcome. If the outcome depends on the node's release, and that is unknown,
+	// Main is a separate answer with an empty Release.
 	Main *Answer
 	// Denied is the file for which root is needed, if nothing can be said without it.
 	Denied string
 
 	Report
-	// Warnings are the findings of that severity which no answer mentions.
+	// Warnings are the findings with severity warning that no answer mentions.
 	Warnings []kubelet.Finding
 	// Mismatches are the containers that differ from their assignments.
 	Mismatches []Mismatch
-	// Notes hold whichever kubelet starts.
+	// Notes apply to every release.
 	Notes []string
-	// Unchanged are the starts without Options.Settings.
+	// Unchanged are the simulated starts without the changes in Options.Settings.
 	Unchanged []startup.Result
 }
 

@@ -6,27 +6,26 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Advice is what can be done about one cause, and its price.
+// Advice says what can be done about one problem, and how that affects pods.
 type Advice struct {
 	Code string `json:"code"` // of the finding
-	// Path is that of the finding where several have the code.
+	// Path is the finding's path. It is set if several findings can have the same code.
 	Path string `json:"path,omitempty"`
-	// Releases are those of the answers that it is for.
+	// Releases are the releases that the advice applies to.
 	Releases []string `json:"releases"`
-	// File is the state file it is about; empty: none, it is the configuration.
+	// File is the state file that the advice is about. It is empty for a problem of the configuration.
 	File string `json:"file"`
 	// Do is the smallest safe change, as an instruction for people.
 	Do string `json:"do"`
-	// Instead are other ways.
+	// Instead lists alternatives to Do.
 	Instead []string `json:"instead"`
-	// Drain: pods hold something by the file, so deleting it is safe only after
-	// a drain.
+	// Drain is set if pods have assignments in the file, so that deleting it is safe only after a drain.
 	Drain bool `json:"drain"`
-	// Deleting says what it costs to delete the file.
+	// Deleting says how deleting the file would affect pods.
 	Deleting string `json:"deleting,omitempty"`
-	// Lost is what pods lose with the file.
+	// Lost are the assignments that pods would lose if the file were deleted.
 	Lost []startup.Holder `json:"lost"`
-	// Tool is the command that does it without deleting, if there is one.
+	// Tool is the command that solves the problem without deleting the file, if there is one.
 	Tool string `json:"tool,omitempty"`
 }
 

@@ -15,9 +15,9 @@ import (
 // credentialName picks the variable that the finding gives as an example. It decides nothing about masking.
 var credentialName = regexp.MustCompile(`(?i)passw|passphrase|secret|token|credential|(api|access|private)_?key`)
 
-// PlainEnvFindings returns a finding if allocated_pods_state holds the environment variables of pods, which says who
-// can read them. If the files are copied, their modes are not those of the node, so it only advises keeping them
-// private. An archive of ckpt collect is the exception, since it records who could read the file.
+// PlainEnvFindings returns a finding if allocated_pods_state contains the environment variables of pods. The finding
+// says who can read them. Copied files do not have the node's permissions, so for a copy it only advises keeping the
+// copy private. An archive of ckpt collect is the exception, since it records who could read the file.
 func PlainEnvFindings(n *node.Snapshot, copied bool) []kubelet.Finding {
 	const file = startup.AllocatedPods
 	state := n.AllocatedState()

@@ -10,10 +10,10 @@ import (
 
 // Fit says whether the node's kubelet would admit a new pod.
 type Fit struct {
-	// Releases are those that the answer holds for.
+	// Releases are the releases that the answer applies to.
 	Releases []string `json:"releases"`
 	// Settings are the changes of the configuration that are asked about, and Assumes is what has
-	// to happen before the answer holds.
+	// to happen before the answer applies.
 	Settings []string `json:"plan,omitempty"`
 	Assumes  string   `json:"assumes,omitempty"`
 	admission.Fit

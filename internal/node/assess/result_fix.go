@@ -51,7 +51,7 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 		plan, err = remedy.Find(ctx, ch.startInput())
 	}
 	if err == nil && !o.AllowLoss {
-		// Without pods, a kubelet that starts and admits them is all there is to ask for.
+		// If no pod is at risk, only the changes that the kubelet needs in order to start are made.
 		err = plan.DropOptionalChanges(o.Boot || snap.Running.Idle() || before.Outcome != Bad)
 	}
 	if err != nil {
@@ -84,7 +84,8 @@ func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	return f, nil
 }
 
-// acceptedLosses returns what the log of fixes says once a plan is written, by file. earlier is what it says before.
+// acceptedLosses returns the accepted losses, by file, that the log of fixes records once the plan is written. earlier
+// are those that it records now.
 func acceptedLosses(earlier map[string][]startup.Holder, plan *remedy.Plan) map[string][]startup.Holder {
 	accepted := map[string][]startup.Holder{}
 	maps.Copy(accepted, earlier)
@@ -135,13 +136,14 @@ func (f *Fix) RestartHarms() bool {
 	return f.Before.Snapshot.Kubelet.Running && !f.Planned && f.After.Outcome == Bad && !f.After.SparesRunningPods()
 }
 
-// StartEndangersPods is the same for a kubelet that is down.
+// StartEndangersPods reports whether the kubelet is down now, and starting it with the new files may harm running pods.
+// It is false for files that are meant for another release.
 func (f *Fix) StartEndangersPods() bool {
 	return !f.Before.Snapshot.Kubelet.Running && !f.Planned && f.After.mainChecker().evidence().startEndangersPods()
 }
 
-// SparesRunningPods reports whether the kubelet will start, and all that is wrong or unknown is the admission of pods
-// that wait for it. To leave it down would not help those.
+// SparesRunningPods reports whether the kubelet will start without harming running pods. Any remaining problem or doubt
+// is then about pods that have yet to start, and leaving the kubelet down would not help those.
 func (r *Result) SparesRunningPods() bool {
 	isOnlyDoubt := r.Main.Gap == nil || r.Main.Gap.Part == gap.Admission
 	return r.Outcome == Good || (isOnlyDoubt && !r.Main.Stops && r.mainChecker().evidence().sparesRunningPods())
@@ -156,12 +158,12 @@ func (f *Fix) Undecided() error {
 	return fmt.Errorf("%s cannot be judged: %w", strings.TrimSpace("kubelet "+f.Before.Snapshot.Kubelet.Minor()), f.Before.Main.Gap.Err)
 }
 
-// Costs says what a change takes from running pods.
+// Costs returns sentences that say how a change affects running pods.
 func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainChecker().costsOf(c) }
 
-// NotesOnRefusal is for a node whose advice is another way out than ckpt fix. It returns notes for an operator who
-// cannot take that way: what pods lose by the fix, and the command that accepts the loss. It returns nil unless the fix
-// lets the kubelet start.
+// NotesOnRefusal returns notes for a node whose advice is something other than ckpt fix. They are for an operator who
+// cannot follow that advice, and say what pods lose by the fix and which command accepts the loss. It returns nil
+// unless the fix lets the kubelet start.
 func (f *Fix) NotesOnRefusal() (notes []string) {
 	advice := f.Before.Main
 	acceptsLoss := slices.ContainsFunc(advice.Actions, func(a Action) bool { return a.AllowLoss })

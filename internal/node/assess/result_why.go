@@ -58,7 +58,7 @@ func (r *Result) WhyShared(uid string) (reasons []string) {
 }
 
 // wholeCPURequests returns the number of CPUs that each container of a pod requests, by name; 0 if that is not a whole
-// number. It goes by the admitted resources, and else by the running containers.
+// number. It uses the admitted resources if they are known, and otherwise the running containers.
 func wholeCPURequests(observed *holdings.Observed, uid string, admitted kubelet.PodResources) map[string]int {
 	whole := map[string]int{}
 	if observed.HasRunningPods() {

@@ -30,10 +30,10 @@ type Scenario struct {
 	Planned bool
 
 	mismatched bool           // some containers do not have what the files say
-	undeleted  *node.Snapshot // Node with the files that it deletes before a start; nil: the same
-	origin     *Scenario      // the one before all actions; nil: this one
+	undeleted  *node.Snapshot // Node before it deletes state files; nil if that is the same
+	origin     *Scenario      // the scenario before any action; nil if that is this one
 	evicted    bool           // pods have been taken off the node
-	drained    bool           // by a drain
+	drained    bool           // the node has been drained
 	cache      scenarioCache
 }
 
@@ -99,8 +99,8 @@ func withFiles(n *node.Snapshot, files startup.Files) *node.Snapshot {
 	return &snap
 }
 
-// withConfigOverwritten returns the scenario as a command sees it that runs after the edits, and so knows no longer what
-// the configuration was.
+// withConfigOverwritten returns the scenario as a later command sees it. That command runs after the configuration was
+// edited, and so no longer knows the previous configuration.
 func (s *Scenario) withConfigOverwritten() *Scenario {
 	if !s.Node.Running.HasRunningPods() || s.Node.Since.Config != nil {
 		return s

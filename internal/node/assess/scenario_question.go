@@ -11,26 +11,26 @@ import (
 type Options struct {
 	// Settings are the changes in the snapshot's configuration that are only being asked about.
 	Settings []string
-	// File is the base name of the only state file that is asked about; "": all are.
+	// File is the base name of the only state file that is asked about, or "" for all files.
 	File string
 	// Strict makes a result with a warning bad.
 	Strict bool
 	// Brief leaves out the report and the notes, which a table of many nodes shows only
 	// for mismatches.
 	Brief bool
-	// Copied is set if ckpt fix has to be run elsewhere, and Several if the node is one of many,
-	// so that this goes without saying.
+	// Copied is set if ckpt reads a copy of the node, so that ckpt fix has to be run elsewhere. Several is set if the
+	// node is one of many. Commands are then printed without "on the node".
 	Copied, Several bool
 	// LastResort ends [Advice.Instead] with deleting a refused file, as deprecated callers expect.
 	LastResort bool
-	// Flags make another command find this node, with a space before each. PortableFlags are those
+	// Flags are the flags with which another command finds this node, with a space before each. PortableFlags are those
 	// of them that mean the same on the node itself.
 	Flags, PortableFlags string
-	// PodList is the value of --pods, which neither these flags nor Question have.
+	// PodList is the value of --pods. That flag is not part of Flags, PortableFlags or Question.
 	PodList string
 	// Versions are the kubelets that are asked about, as they were given.
 	Versions []string
-	// Question is the command that was run; "": it cannot be repeated.
+	// Question is the command that was run, or "" if it cannot be repeated.
 	Question string
 }
 
@@ -38,7 +38,7 @@ type Options struct {
 // run elsewhere.
 func (o *Options) isCopy() bool { return o.Copied || o.Several }
 
-// lacksLiveEvidence reports whether ckpt reads a copy that shows less than the node itself would. That holds for every
+// lacksLiveEvidence reports whether ckpt reads a copy that shows less than the node itself would. That is true of every
 // copy, except an archive that ckpt collect has made on a running node.
 func (s *Scenario) lacksLiveEvidence() bool { return s.isCopy() && !(s.Node.Collected && s.Node.Live) }
 

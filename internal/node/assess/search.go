@@ -14,9 +14,9 @@ import (
 // maxPlans bounds the plans, whole or partial, that are simulated for one answer.
 const maxPlans = 64
 
-// A search looks for the cheapest plan that ends well. It takes the first problem, applies each of its
-// candidates to a copy of the node, assesses that again, and goes on with what is left. Candidates come in the
-// order of preference, so the first plan that it finds is usually the best.
+// A search looks for the cheapest plan that solves all problems. It takes the first problem, applies each of its
+// candidates to a copy of the node, assesses that copy, and continues with the remaining problems. Candidates come in
+// the order of preference, so the first plan that it finds is usually the best.
 type search struct {
 	node checker
 	// prepared holds the scenario after each list of actions, since many plans differ only in what they leave
@@ -40,7 +40,8 @@ type trial struct {
 	search *search
 	// prepared is the node before ckpt fix, and fixed the node after it.
 	prepared, fixed checker
-	// fix is the run of ckpt fix that the plan needs, and written what that writes; nil: it needs none.
+	// fix is the run of ckpt fix that the plan needs, and written has the files that it writes. Both are nil if the
+	// plan needs no fix.
 	fix     *Action
 	written *remedy.Plan
 	// open are the obstacles that no step deals with yet.
@@ -49,7 +50,7 @@ type trial struct {
 	costsOnReturn []string
 }
 
-// price counts it as a concession if the plan pauses a pod that cannot come back.
+// price returns the price of the plan, plus one concession for each paused pod that cannot come back.
 func (t *trial) price() price {
 	total := t.plan.price()
 	total.concessions += len(t.costsOnReturn)
@@ -209,7 +210,7 @@ func (t *trial) withoutStep(all []obstacle, proofs ...proof) []obstacle {
 }
 
 // isUnknowable reports whether o is a conflict with the CPUs that the kubelet picks to reserve, in a plan that brings
-// CPUs online. That pick cannot be told beforehand: /sys does not say to which core an offline CPU belongs.
+// CPUs online. That pick cannot be predicted: /sys does not say to which core an offline CPU belongs.
 func (t *trial) isUnknowable(o obstacle) bool {
 	if o.Code != finding.ReservedCPUs.Code || o.Field != "" {
 		return false
@@ -269,8 +270,9 @@ func (t *trial) runFix() bool {
 	return true
 }
 
-// rejectionsBehindLoss returns what admission does after the trial's ckpt fix to pods other than those that lose by the
-// fix. The loss hides all rejections as its consequences, but accepting it does not accept these.
+// rejectionsBehindLoss returns the rejections at admission that follow the trial's ckpt fix, for pods that lose nothing
+// by the fix itself. A loss normally hides all rejections as its consequences, but accepting the loss does not mean
+// accepting these.
 func (t *trial) rejectionsBehindLoss() (hidden []obstacle) {
 	var losers []startup.Holder
 	for _, c := range t.lossyChanges() {

@@ -22,7 +22,7 @@ type solution struct {
 	costs, notes []string
 	// notesOnActions are those notes, of the problems too, that only quote actions.
 	notesOnActions []string
-	// simulated is set if the simulation has shown that the actions end well, at these costs.
+	// simulated is set if the simulation has shown that the actions solve all problems, with only these costs.
 	simulated bool
 }
 
@@ -74,7 +74,7 @@ func (x *search) solve() solution {
 }
 
 // rejectionsOnReturn returns a sentence for each pod that the plan pauses, and that does not fit any more when it comes
-// back. It can tell that only of pods whose spec is known.
+// back. It checks only pods whose spec is known.
 func (t *trial) rejectionsOnReturn() (costs []string) {
 	var names []string
 	var pods []*admission.Pod
@@ -205,8 +205,8 @@ func (out *solution) addFixCosts(t *trial) []Action {
 	return []Action{fix}
 }
 
-// preferEvidence returns a ckpt fix that is given the list of pods, and lossy as the alternative. What the first costs
-// shows only once it has that list.
+// preferEvidence returns a ckpt fix that is given the list of pods, followed by the lossy fix as an alternative. The
+// impact of the first is known only once it has that list.
 func (out *solution) preferEvidence(lossy Action, n *node.Snapshot) []Action {
 	note := "the list of pods may avoid this impact; to accept the impact instead: " + lossy.Text
 	out.notes = append(out.notes, note)

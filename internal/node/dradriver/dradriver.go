@@ -24,8 +24,8 @@ import (
 
 // Checkpoint is the decoded checkpoint file of a DRA driver: the claims that the driver has prepared.
 type Checkpoint struct {
-	Driver  string  `json:"driver"`  // "gpu.nvidia.com"; "": the file does not tell
-	Version string  `json:"version"` // the newest that the file has: "v2"
+	Driver  string  `json:"driver"`  // such as "gpu.nvidia.com"; empty if the file does not say
+	Version string  `json:"version"` // the newest version in the file, such as "v2"
 	Corrupt bool    `json:"corrupt"` // a checksum does not match, or the file is not JSON
 	Claims  []Claim `json:"claims"`
 }
@@ -33,14 +33,14 @@ type Checkpoint struct {
 // Claim is a resource claim as the driver knows it.
 type Claim struct {
 	UID   string `json:"uid"`
-	Name  string `json:"name"` // namespace/name; "": the file does not tell
+	Name  string `json:"name"` // namespace/name; empty if the file does not say
 	State string `json:"state"`
 	// Devices are pool/name, or the name alone.
 	Devices []string `json:"devices"`
 }
 
-// Prepared is the state of a claim whose devices are ready. Drivers have others for what
-// they have begun.
+// Prepared is the state of a claim whose devices are ready. Drivers use other states for claims that they have only
+// begun to prepare.
 const Prepared = "PrepareCompleted"
 
 // object is a JSON object whose members are not decoded yet.

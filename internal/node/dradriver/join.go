@@ -16,7 +16,8 @@ type Socket string
 const (
 	SocketUnknown   Socket = ""
 	SocketListening Socket = "listening"
-	// SocketPresent was not tried: where no kubelet listens, the node may be a copy.
+	// SocketPresent is a socket that ckpt did not try to connect to. If no kubelet is listening, the node may be a
+	// copy.
 	SocketPresent Socket = "present"
 	SocketStale   Socket = "stale" // nothing listens, as after the driver was killed
 	SocketMissing Socket = "missing"
@@ -37,7 +38,7 @@ type Evidence struct {
 	Settling bool
 }
 
-// Record says whether a checkpoint, the kubelet's or a driver's, lists a claim and as how far prepared. JSON output
+// Record says whether a checkpoint, the kubelet's or a driver's, lists a claim, and how far it is prepared. JSON output
 // uses these values.
 type Record string
 
@@ -54,7 +55,7 @@ const (
 // the CDI files.
 type Status struct {
 	UID    string   `json:"uid"`
-	Name   string   `json:"name"` // namespace/name; "": no file tells
+	Name   string   `json:"name"` // namespace/name; empty if no file has it
 	Driver string   `json:"driver"`
 	Pods   []string `json:"pods"` // their UIDs
 	// Kubelet is the record in dra_manager_state. A claim counts as preparing until its driver has returned a device.

@@ -77,7 +77,7 @@ func (f *finder) problemOf(g *group) Problem {
 	return p
 }
 
-// addConfigDetails sets the Cause and the details of p, a fault in this release's configuration. It tells apart an
+// addConfigDetails sets the Cause and the details of p, a fault in this release's configuration. It distinguishes an
 // unreadable file, a bad value or argument, a feature gate that is unknown, locked or needs another, and reserved CPUs
 // that are not online. For a policy option whose feature gate is off, it records that gate.
 func (f *finder) addConfigDetails(p *Problem) {
@@ -126,7 +126,7 @@ func (f *finder) allOffline(cpus cpulist.List) bool {
 }
 
 // addCPUDetails completes p, a problem in which the CPUs of cpu_manager_state are not those that are online. It sets
-// the CPUs that differ, the pods that hold them, and a Cause that says why they differ.
+// the CPUs that differ, the pods that have them, and a Cause that says why they differ.
 func (f *finder) addCPUDetails(p *Problem, inFile, online cpulist.List) {
 	gone, added := inFile.Minus(online), online.Minus(inFile)
 	mayBeNew := len(inFile) == 0 || len(added) == 0 || added[0] > slices.Max(inFile) // new CPUs have higher numbers than all known ones
@@ -168,7 +168,7 @@ func (f *finder) reservedByOtherRelease() string {
 	return ""
 }
 
-// holdersOfCPUs returns the pods that hold any of the CPUs, each with just its share of them.
+// holdersOfCPUs returns the pods that have any of the CPUs, each with just its share of them.
 func holdersOfCPUs(held []startup.Holder, cpus cpulist.List) (some []startup.Holder) {
 	for _, h := range held {
 		if share := cpulist.Of(h.CPUs).Intersect(cpus); len(share) > 0 {

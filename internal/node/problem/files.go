@@ -13,9 +13,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// FileWarnings returns, as warnings, the faults in state files that the kubelets of all results accept all the same. If
-// onlyFile is the name of a file, the others are skipped. Unassigned CPUs, and what a release ignores or refuses, are
-// left to [Find], which knows more about them.
+// FileWarnings returns a warning for each fault in a state file that all simulated kubelets accept despite that fault.
+// If onlyFile is the name of a file, the other files are skipped. Unassigned CPUs, and what a release ignores or
+// refuses, are left to [Find], which knows more about them.
 func FileWarnings(in startup.Input, results []startup.Result, onlyFile string) (all []kubelet.Finding) {
 	if blob, found := in.Files[onlyFile]; found {
 		in.Files = startup.Files{onlyFile: blob}
@@ -30,7 +30,7 @@ func FileWarnings(in startup.Input, results []startup.Result, onlyFile string) (
 			case finding.CPUsUnassigned.Code, finding.Ignores.Code, finding.Refused.Code:
 				continue
 			}
-			// The file alone does not tell platform pods from others; doubleAssignments does.
+			// The file alone does not distinguish platform pods from others; doubleAssignments does.
 			mayBePlatformPods := fault.Code == finding.CPUHeldTwice.Code && !in.PlatformCPUs().IsEmpty()
 			if fault.Severity != kubelet.SeverityInfo && !mayBePlatformPods {
 				fault.Severity = kubelet.SeverityWarning
@@ -48,7 +48,7 @@ func (f *finder) doubleAssignments() (all []Problem) {
 		file string
 		row  finding.Row
 	}{{startup.CPUManagerState, finding.CPUHeldTwice}, {startup.DeviceCheckpoint, finding.DeviceHeldTwice}} {
-		// The check of the file has looked for this already, but does not tell the pods.
+		// The check of the file has looked for this already, but does not name the pods.
 		isDouble := func(found kubelet.Finding) bool { return found.Code == check.row.Code }
 		if !f.acceptedCleanly(check.file) || !slices.ContainsFunc(f.input.Verdict(check.file).Findings, isDouble) {
 			continue

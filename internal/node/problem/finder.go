@@ -12,7 +12,7 @@ type finder struct {
 	results []startup.Result
 }
 
-// holdersIn returns what each pod holds according to a state file.
+// holdersIn returns the pods that have assignments in a state file.
 func (f *finder) holdersIn(name string) []startup.Holder {
 	held, _ := f.input.Holders(name)
 	return held

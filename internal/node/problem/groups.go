@@ -13,7 +13,7 @@ import (
 // group is the steps of a simulated start that fail or warn for the same cause.
 type group struct {
 	cause finding.Row
-	steps []startup.Step // the first comes first in a start
+	steps []startup.Step // in the order in which the kubelet takes them
 }
 
 // perPathCauses are the causes that make a separate problem for each field or file.
@@ -22,7 +22,7 @@ var perPathCauses = []string{
 	finding.PodRejected.Code,
 }
 
-// DistinguishingPath returns what tells p apart from other problems with its code: the path of its field or file. It is
+// DistinguishingPath returns what distinguishes p from other problems with its code: the path of its field or file. It is
 // "" for a code of which a start has at most one problem.
 func (p *Problem) DistinguishingPath() string {
 	if slices.Contains(perPathCauses, p.Code) {

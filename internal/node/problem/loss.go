@@ -22,7 +22,7 @@ var lossByKind = map[kubelet.Kind]string{
 // WaitingLoss is what happens to a pod that lacks an entry for a container that does not run.
 const WaitingLoss = "may be stopped or rejected, or start without assignments"
 
-// Loss says what happens to running pods that lose their entries in a state file, as the end of a sentence:
+// Loss says what happens to running pods that lose their entries in a state file, as the end of a sentence, such as
 // "may lose their devices to other pods".
 func Loss(file string) string {
 	if file == startup.ActuatedPods { // admission does not read it
@@ -31,8 +31,8 @@ func Loss(file string) string {
 	return lossByKind[kubelet.KindOfName(file)]
 }
 
-// LossOf is Loss with the number of pods as its subject: "2 pods, if they go on running, may lose their devices to
-// others". 0 stands for an unknown number.
+// LossOf is Loss with the number of pods as its subject, as in "2 pods, if they go on running, may lose their devices
+// to other pods". A count of 0 stands for an unknown number.
 func LossOf(pods int, file string) string { return describeLoss(pods, Loss(file)) }
 
 // describeLoss returns a clause such as "2 pods, if they go on running, " followed by predicate. An n of 0 stands for

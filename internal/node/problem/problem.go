@@ -1,5 +1,6 @@
 // Package problem derives causes from a simulated start: why the kubelet stops, and what
-// running pods lose if it does not. Package assess words them and finds what to do.
+// running pods lose if it does not. Package assess puts the problems into words, and finds what
+// to do about them.
 package problem
 
 import (
@@ -17,27 +18,27 @@ import (
 type Problem struct {
 	Code, Path string // those of the finding
 	Cause      Cause
-	// Stops: the kubelet does not start. Otherwise running pods lose something.
+	// Stops is set if the kubelet does not start. Otherwise, running pods lose something.
 	Stops bool
-	// Warning is set if it does neither, and Consequence if it only follows from another problem.
+	// Warning is set if the kubelet starts and no pod loses anything. Consequence is set if the problem only follows
+	// from another problem.
 	Warning, Consequence bool
 	// Uncertain is set if the order of pods or a device plugin decides whether it happens.
 	Uncertain bool
-	// Finding reports it to programs; zero if the file's own findings do.
+	// Finding reports the problem to programs. It is zero if the file's own findings already report it.
 	Finding kubelet.Finding
-	// File is the state file that it is about, or a file of the configuration that
-	// cannot be read; and Field is the field of the configuration, or the flag.
+	// File is the state file that the problem is about, or a configuration file that cannot be read. Field is the
+	// configuration field or flag that it is about.
 	File, Field string
 	// Arg is the word of its command line that the kubelet refuses.
 	Arg string
-	// Was is the value by the file, or the one that is configured and wrong; Is is the
-	// one that is configured now, or that the machine or another field demands.
+	// Was and Is are the two values that conflict. Was is the value in the state file, or a configured value that is
+	// wrong. Is is the value that is configured now, or that the machine or another field requires.
 	Was, Is string
-	// CPUs are those that are new, gone, offline, reserved or ignored. Better is a value
-	// of the field that is right.
+	// CPUs are the CPUs that are new, gone, offline, reserved or ignored. Better is a value for Field that would work.
 	CPUs   []int
 	Better string
-	// Pods hold what the problem is about; of CPUs, those of CPUs alone.
+	// Pods are the affected pods. If the problem is about certain CPUs, they are only the pods that have those CPUs.
 	Pods []startup.Holder
 	// Waiting are the UIDs among Pods that lack only entries for containers that have not started.
 	Waiting []string
@@ -48,7 +49,7 @@ type Problem struct {
 	Resource string
 	// Ignored is what this kubelet ignores of the file.
 	Ignored string
-	// Text is why, in the kubelet's words.
+	// Text is the reason, in the kubelet's words.
 	Text string
 }
 
@@ -61,25 +62,25 @@ const (
 	CPUsGone     Cause = "cpus-gone"
 	CPUsOffline  Cause = "cpus-offline"
 	CPUsLost     Cause = "cpus-lost"     // they are unassigned, and not in the default cpuset either
-	CPUsReserved Cause = "cpus-reserved" // strictly, so that the file may not have them
-	CPUsIgnored  Cause = "cpus-ignored"  // pods have them as a whole, and this kubelet ignores that
-	HalfWritten  Cause = "half-written"  // the kubelet was killed between two writes
+	CPUsReserved Cause = "cpus-reserved" // they are strictly reserved, so the file must not list them
+	CPUsIgnored  Cause = "cpus-ignored"  // they are pod-level CPUs, which this kubelet ignores
+	HalfWritten  Cause = "half-written"  // the kubelet was probably killed between two writes
 
 	FileCorrupt   Cause = "corrupt"
 	FileTruncated Cause = "truncated"
 	FileEmpty     Cause = "empty"
-	FileForeign   Cause = "foreign" // good, but of another release
+	FileForeign   Cause = "foreign" // intact, but written by another release
 	FileDirectory Cause = "directory"
 	FileDeleted   Cause = "deleted" // by the node, before each start
 
 	GateUnknown Cause = "gate-unknown"
 	GateLocked  Cause = "gate-locked"
-	GateLacks   Cause = "gate-lacks" // another gate that it needs
+	GateLacks   Cause = "gate-lacks" // the gate depends on another gate that is off
 
-	BadArgument Cause = "bad-argument" // a word of the command line
-	BadValue    Cause = "bad-value"    // of a field, so that its file does not decode
+	BadArgument Cause = "bad-argument" // an argument on the command line is refused
+	BadValue    Cause = "bad-value"    // a field's value keeps its file from being decoded
 
-	Accepted Cause = "accepted" // a loss, when ckpt fix was run
+	Accepted Cause = "accepted" // the user accepted this loss when running ckpt fix
 
 	Overcommitted Cause = "overcommitted" // more is reserved than there is
 )

@@ -13,8 +13,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// unlistedProblems returns a problem for each state file that is missing, or lacks the entries of pods that hold
-// something or are about to start. The kubelet then starts, and treats those resources as free. A loss that the user
+// unlistedProblems returns a problem for each state file that is missing, or lacks the entries of pods that have
+// assignments or are about to start. The kubelet then starts, and treats those resources as free. A loss that the user
 // has accepted with ckpt fix is returned too.
 func (f *finder) unlistedProblems() (all []Problem) {
 	for file, accepted := range sorted.All(f.input.Accepted) {
@@ -41,7 +41,7 @@ func (f *finder) unlistedProblems() (all []Problem) {
 }
 
 // missingFilesAndEntries returns a possible problem for each state file that is missing or may lack entries, with the
-// pods that hold something which the file does not list. That may be no pod at all.
+// pods that have assignments which the file does not list. That may be no pod at all.
 func (f *finder) missingFilesAndEntries() (all []Problem) {
 	const cpuFile, memoryFile = startup.CPUManagerState, startup.MemoryManagerState
 	// isTrusted reports whether the kubelet takes a file as it is, and no accepted loss explains what that lacks.

@@ -129,7 +129,7 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 }
 
 // classifyCPUChange says why the shared pool of the old state has to become newShared: CPUs were added (AdoptCPUs), or
-// the reservation has moved (AdoptReserved). Any other change is an error, and so is an added CPU that a pod may hold
+// the reservation has moved (AdoptReserved). Any other change is an error, and so is an added CPU that a pod may have
 // or share a core with.
 func (p *planner) classifyCPUChange(old *kubelet.CPUState, newShared, reserved cpuset.CPUSet) (string, error) {
 	oldShared := cpulist.Set(old.DefaultCPUSet)
@@ -158,7 +158,7 @@ func (p *planner) classifyCPUChange(old *kubelet.CPUState, newShared, reserved c
 }
 
 // checkOnlyTotalsDrifted returns an error unless two memory states differ only in the totals of their NUMA nodes. The
-// total of hugepages may only differ where no pod holds any.
+// total of hugepages may only differ where no pod has any.
 func checkOnlyTotalsDrifted(before, after *kubelet.MemoryState) error {
 	differsOnlyInTotals := func(a, b *kubelet.NUMANode) bool {
 		if a == nil || b == nil {

@@ -1,25 +1,29 @@
-// Package remedy finds the least change of a node's state files with which its
-// kubelet starts.
+// Package remedy finds the smallest change to a node's state files that lets its kubelet start.
 //
-// A remedy proposes new bytes for one file and says what they rest on.
-// [startup.Start] has the last word: a proposal counts only if the kubelet accepts the
-// file, except that a restored or rebuilt file may still need adapting.
+// A remedy proposes new bytes for one file, and names the evidence for them. Each proposal is checked with
+// [startup.Start], and counts only if the simulated kubelet accepts the file. A restored or rebuilt file is the
+// exception, because a later remedy may still adapt it.
 //
-// The remedies come in this order, and each begins with what the
-// one before has left: undo damage, convert for the release, rebuild from running
-// containers, adapt to the machine and the policy, keep what can still be read, replace
-// the file with an empty one. Last, containers that do not run get the entries that a kubelet
-// would have made for them, and entries that no container uses are dropped if they keep pods out.
+// The remedies are tried in this order, and each works on the result of the one before:
 //
-// # What is promised
+//  1. Undo damage.
+//  2. Convert the file for the release.
+//  3. Rebuild the file from the running containers.
+//  4. Adapt the file to the machine and the policy.
+//  5. Keep what can still be read.
+//  6. Replace the file with an empty one.
 //
-// [Find] does no I/O, but finds less if its context ends.
+// Finally, containers that are not running get the entries that a kubelet would have made for them. Entries that no
+// container uses are dropped if they would make the kubelet reject pods.
 //
-// A change without Loses takes nothing from a pod, started or not: no CPU,
-// no memory, no claim. Where the files do not prove that, the change says what it
-// may cost, and it is for a person to accept that.
+// # Guarantees
 //
-// # What is not
+// [Find] does no I/O. If its context ends, it may find fewer remedies.
 //
-// It neither corrects a configuration that the kubelet refuses nor brings CPUs online.
+// A change that is not [Change.Lossy] takes no CPU, memory or claim from a pod, whether or not the pod has started.
+// Where the files do not prove that, the change says what pods may lose, and a person has to accept the loss.
+//
+// # Limits
+//
+// The package does not correct a configuration that the kubelet refuses, and does not bring CPUs online.
 package remedy

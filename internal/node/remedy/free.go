@@ -128,11 +128,13 @@ func (p *planner) withoutMemoryOf(old *kubelet.MemoryState, selects func(uid str
 	return rebuilt, holders
 }
 
+// selectHolders returns the sorted UIDs of the selected pods that have an entry in either map.
 func selectHolders[C, P any](ofContainers map[string]C, ofPods map[string]P, selects func(uid string) bool) []string {
 	uids := append(sorted.Keys(ofContainers), sorted.Keys(ofPods)...)
 	return slices.DeleteFunc(sorted.Unique(uids), func(uid string) bool { return !selects(uid) })
 }
 
+// without returns a copy of entries without the pods that have these UIDs.
 func without[M ~map[string]V, V any](entries M, uids []string) M {
 	entries = maps.Clone(entries)
 	for _, uid := range uids {

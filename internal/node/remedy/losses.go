@@ -57,8 +57,8 @@ func (p *planner) computeLosses(c *Change) {
 	}
 }
 
-// computeRestarts narrows the loss of entries in actuated_pods_state down to the pods that restart a container for it.
-// To resize any other to what it has changes nothing.
+// computeRestarts narrows the loss of entries in actuated_pods_state down to the pods that restart a container because
+// of it. The kubelet resizes the containers of other pods to the size that they already have, which changes nothing.
 func (p *planner) computeRestarts(c *Change) {
 	if !c.Lossy() || !p.input.Running.HasRunningPods() {
 		return

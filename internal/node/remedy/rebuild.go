@@ -127,6 +127,7 @@ func requiresRebuild(c holdings.Assignment, intact bool) bool {
 	return c.Runs || (c.Restarts && !intact)
 }
 
+// setEntry sets the entry of a container, and adds its pod to entries if necessary.
 func setEntry[V any](entries map[string]map[string]V, pod, container string, value V) {
 	if entries[pod] == nil {
 		entries[pod] = map[string]V{}
@@ -255,7 +256,7 @@ func (p *planner) completeMemoryState(st *kubelet.MemoryState) (rebuilt *kubelet
 	return rebuilt, placeholders
 }
 
-// What entries rest on, apart from what package holdings infers.
+// The sources of entries, apart from those that package holdings names.
 const (
 	byOldEntry  = "old entry"
 	bySamePod   = "container of the same pod"
@@ -263,7 +264,7 @@ const (
 	byActuated  = "entry of " + startup.ActuatedPods
 )
 
-// evidenceSources are all that entries may rest on, in the order in which a basis lists them.
+// evidenceSources are all sources of entries, in the order in which a basis lists them.
 var evidenceSources = []struct{ singular, plural string }{
 	{"cgroup", "cgroups"},
 	{"runtime record", "runtime records"},

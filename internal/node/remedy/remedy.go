@@ -17,10 +17,10 @@ import (
 
 // What a remedy does.
 const (
-	Restore = "restore" // undo what happened to the file
-	Convert = "convert" // write it as the asked release does
-	Rebuild = "rebuild" // list what the containers that run have
-	Adapt   = "adapt"   // to the machine, the policy, or what a killed kubelet left half-made
+	Restore = "restore" // undo the damage to the file
+	Convert = "convert" // write the file in the format of the selected release
+	Rebuild = "rebuild" // record what the running containers have
+	Adapt   = "adapt"   // adapt the file to the machine or the policy, or complete an interrupted write
 	Salvage = "salvage" // keep what can still be read
 	Renew   = "renew"   // write a valid file without assignments
 	Assign  = "assign"  // choose CPUs and memory for containers that do not run
@@ -31,14 +31,14 @@ type Plan struct {
 	Release string `json:"release"`
 	// Changes are the files to write, in the order in which the kubelet reads them.
 	Changes []Change `json:"changes"`
-	// Before and After are how the kubelet starts without and with them.
+	// Before and After are the simulated starts without and with the changes.
 	Before startup.Result `json:"before"`
 	After  startup.Result `json:"after"`
-	// Left is what the kubelet has against the node even then, or what it takes from
-	// pods; none: it starts, and all pods keep what they hold.
+	// Left are the steps of the start that still fail, or harm pods, after the changes. If there are none, the kubelet
+	// starts and all pods keep their assignments.
 	Left []startup.Step `json:"left"`
-	// Input is the node after the changes, and Restored the node with its damage
-	// undone as far as it can be, and nothing else changed. What is wrong there was hidden.
+	// Input is the node after the changes. Restored is the node with its damage undone as far as possible, and nothing
+	// else changed. It shows the problems that the damage was hiding.
 	Input    startup.Input `json:"-"`
 	Restored startup.Input `json:"-"`
 }
@@ -50,8 +50,8 @@ type Change struct {
 	Old   []byte `json:"-"`
 	New   []byte `json:"-"`
 	Steps []Step `json:"steps"`
-	// Loses are the pods that may lose what they hold by this file. Unread: the
-	// file does not tell all of them. Idle: none of them runs, so that this costs nothing.
+	// Loses are the pods that may lose their assignments in this file. Unread is set if the file is too damaged to name
+	// all such pods. Idle is set if no pod is running, so that the loss affects none.
 	Loses  []startup.Holder `json:"loses"`
 	Unread bool             `json:"unread"`
 	Idle   bool             `json:"idle,omitempty"`
@@ -74,13 +74,13 @@ func Frees(c *Change) bool {
 	return slices.ContainsFunc(c.Steps, func(s Step) bool { return s.freed != nil })
 }
 
-// OnlyRestores reports whether the file becomes what it was, and no more.
+// OnlyRestores reports whether the change only undoes damage to the file.
 func (c *Change) OnlyRestores() bool { return len(c.Steps) == 1 && c.Steps[0].Does == Restore }
 
 // What describes all steps of the change in words, with the UIDs of pods.
 func (c *Change) What() string { return c.joinSteps(func(s Step) string { return s.What }) }
 
-// Basis describes the evidence on which the steps of the change rest.
+// Basis describes the evidence for all steps of the change.
 func (c *Change) Basis() string { return c.joinSteps(func(s Step) string { return s.Basis }) }
 
 // joinSteps joins one text of each step with semicolons.
@@ -93,12 +93,12 @@ func (c *Change) joinSteps(textOf func(Step) string) string {
 type Step struct {
 	Does  string `json:"does"`  // one of the constants
 	What  string `json:"what"`  // the same in words, with the UIDs of pods
-	Basis string `json:"basis"` // what it rests on
+	Basis string `json:"basis"` // the evidence for the step, in words
 	// Changes are the values that differ, by path.
 	Changes []kubelet.Change `json:"changes"`
-	// Undone is what had happened to the file; only of Restore.
+	// Undone is the damage that a Restore step undoes.
 	Undone *kubelet.Explanation `json:"undone,omitempty"`
-	// Evidence is what each entry rests on; only of Rebuild and Assign.
+	// Evidence names the source of each entry that a Rebuild or Assign step writes.
 	Evidence []Evidence `json:"evidence,omitempty"`
 
 	blob        []byte
@@ -223,9 +223,8 @@ func problemSteps(a startup.Result) (some []startup.Step) {
 	return some
 }
 
-// FindForFile is Find for a file of which the node is not known: only damage is undone,
-// and the file is converted for the one release in releases, if there is one. It
-// returns nil if there is nothing to do, or nothing that is safe.
+// FindForFile is Find for a file whose node is not known. It only undoes damage and, if releases names a release,
+// converts the file for it. It returns nil if there is nothing to do, or nothing that is safe.
 func FindForFile(ctx context.Context, name string, blob []byte, releases []string) *Change {
 	p := planner{ctx: ctx, fileOnly: true, input: startup.Input{Releases: releases, Files: startup.Files{name: blob}}}
 	if c := p.planChange(name); c.Steps != nil {
@@ -249,10 +248,10 @@ type planner struct {
 	lastFiles startup.Files
 	// restored are the files without their damage.
 	restored startup.Files
-	// mayAdapt: the configuration is what it is meant to be, so that a file may
-	// be adapted to it.
+	// mayAdapt is set if files may be adapted to the configuration. That requires a configuration that the kubelet
+	// accepts.
 	mayAdapt bool
-	// truncated: the file that is being salvaged has lost its end.
+	// truncated is set if the file that is being salvaged has lost its end.
 	truncated bool
 	// waiting are the pods with containers that need entries and do not run, and assigned is what they get.
 	waiting  []admission.WaitingPod
@@ -367,7 +366,7 @@ func (p *planner) isFaulty(file string, blob []byte) bool {
 }
 
 // isAboutFile reports whether a step belongs to the kubelet's reading of a state file. Several files are read in
-// StageAllocated, so there the path has to tell.
+// StageAllocated, so there the path decides.
 func isAboutFile(st startup.Step, file string) bool {
 	return startup.StageReads(st.Stage, file) && (st.Stage != startup.StageAllocated || st.Path == file)
 }
@@ -381,7 +380,7 @@ func (p *planner) formatGates() map[string]bool {
 	return p.input.Settings().FormatGates()
 }
 
-// encode returns a state file as the selected release writes it, or nil if that cannot hold the content.
+// encode returns a state file as the selected release writes it, or nil if that release's format cannot store the content.
 func (p *planner) encode(content any) []byte {
 	blob, err := p.input.Encode(content, p.formatGates())
 	if err != nil {

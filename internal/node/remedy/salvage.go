@@ -61,5 +61,6 @@ func (p *planner) encodeReadablePart(file string, old []byte) (blob []byte, trun
 	return p.encode(content), truncated
 }
 
-// endsInChecksum matches a file that is truncated in its last member.
+// endsInChecksum matches a file that is truncated in its last member, the checksum. The pattern leaves out the first
+// letter, because some files spell the key "checksum" and others "Checksum".
 var endsInChecksum = regexp.MustCompile(`hecksum":\d*$`)
