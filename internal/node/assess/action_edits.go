@@ -183,7 +183,8 @@ func (ed editor) manualCorrection(p problem.Problem) Action {
 		return Action{Kind: CorrectConfig, File: p.File, Text: "correct " + p.File}
 	}
 	where, file := persistentLocation(ed.Node, place)
-	return Action{Kind: CorrectConfig, File: file, Field: p.Field, Text: "in " + where + " correct " + cmp.Or(p.Field, "the setting that the kubelet refuses")}
+	setting := cmp.Or(p.Field, "the setting that the kubelet refuses")
+	return Action{Kind: CorrectConfig, File: file, Field: p.Field, Text: "in " + where + " correct " + setting}
 }
 
 // argumentPhrase names the refused argument by its flag, or by its position in the line as the operator sees it before

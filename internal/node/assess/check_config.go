@@ -92,7 +92,8 @@ func (co corrector) fieldFault(p problem.Problem) configFault {
 		return fault(p.Field+" needs feature gate "+words.And(p.Gate.Needs...), "",
 			changing(co.edit.enableGates(p.Gate.Needs...)...), givingUp(co.edit.remove(p.Field)))
 	case p.Field == "cpuManagerPolicyOptions" && p.Was == "" && !co.settings().StaticCPU():
-		return fault("cpuManagerPolicy none accepts no options", "", append(co.recordedPolicyEdits("cpuManagerPolicy"), givingUp(co.edit.remove(p.Field)))...)
+		corrections := append(co.recordedPolicyEdits("cpuManagerPolicy"), givingUp(co.edit.remove(p.Field)))
+		return fault("cpuManagerPolicy none accepts no options", "", corrections...)
 	case p.Field == "cpuManagerPolicyOptions" && p.Was != "":
 		return fault("two of the cpuManagerPolicyOptions cannot be combined", p.Text, co.optionRemovals()...)
 	case p.Field == "topologyManagerPolicy" && p.Code == finding.ConfigUnfit.Code:
