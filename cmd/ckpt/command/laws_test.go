@@ -272,8 +272,11 @@ func TestBrokenNodesAmongStateFilesOnly(t *testing.T) {
 node-07  ?        cpu_manager_state is empty     sudo ckpt fix
 node-23  ?        memory_manager_state is empty  sudo ckpt fix
 node-41  ?        dra_manager_state is empty     sudo ckpt fix
+
+Some nodes could not be checked.
 `
-	if code != exitBad || !strings.HasPrefix(out, "3 of 50 kubelets will not start. 47 nodes could not be checked: ") || out != firstLine(out)+"\n"+table {
+	const summary = "3 of 50 kubelets will not start. 47 nodes could not be checked: "
+	if code != exitBad || !strings.HasPrefix(out, summary) || !strings.HasPrefix(out, firstLine(out)+"\n"+table+"  next ") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }

@@ -60,7 +60,7 @@ func TestPlaces(t *testing.T) {
 		{"plain after gzip", "tar czf x all/a; tar cf - bad >>x", "x", 3, partial},
 		{"padded gzip", "tar czf x all; truncate -s +999 x; tar czf - bad >>x", "x", 1, "1 of 3 kubelets will not start."},
 		{"wrong CRC", "tar czf x all; truncate -s -8 x; echo 1234567 >>x", "x", 3, "is damaged"},
-		{"no state", "rm -rf all/*/var/{log,lib/kubelet/{*_state,device-plugins}}", "all", 0, "Both kubelets will start. 2 nodes have no state files."},
+		{"no state", "rm -rf all/*/var/{log,lib/kubelet/{*_state,device-plugins}}", "all", 0, "Both kubelets will start, judging by their state files and resource settings. 2 nodes have no state files."},
 		{"no /sys", "rm -r all/*/sys", "all", 3, "Both kubelets will accept"},
 		{"incomplete node", "rm -r all/b/var", "all", 3, partial},
 		{"incomplete node in an archive", "rm -r all/b/var; tar cf x all", "x", 3, partial},

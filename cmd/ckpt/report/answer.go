@@ -35,6 +35,8 @@ type Told struct {
 	Rows     []page.Row
 
 	oneLine   string // Sentence with all reasons; "": the caller has made this Told
+	reason    string // the one reason in Sentence, if the outcome is bad
+	next      string // the step that gets missing evidence
 	causes    []string
 	notes     int // how many of the last Rows are notes
 	group     int // the same for answers that are told as one; 0: the caller has made this Told
@@ -53,6 +55,7 @@ func (t Told) isLike(other Told) bool {
 func toldOf(a *assess.Answer) Told {
 	t := Told{Outcome: Outcome(a.Outcome), Stops: a.Stops, Unseen: a.Gap != nil && a.Gap.Part == gap.Machine,
 		Release: a.Release, Problems: a.Clauses, Fix: a.Fix, Sentence: a.Sentence,
+		reason: a.Reason, next: a.Next,
 		oneLine: a.SentenceWithReasons, causes: a.Causes, withSpecs: a.WithSpecs, undecided: a.Start.Undecided != ""}
 	var rows output.Rows
 	rows.Add("cause", a.Causes...)

@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/sorted"
@@ -24,6 +26,8 @@ type Nodes struct {
 
 	all, unseen      int    // nodes, and those of which only /sys is missing
 	stateless        int    // good nodes without state files
+	onlySimulated    bool   // for a good node, only the simulation shows that its kubelet starts
+	unseenNext       string // the next step for the nodes without /sys
 	sos              bool   // some lack the files that sos does not collect
 	unlisted         int    // nodes that the list of pods does not match
 	namesOnly        bool   // the list of pods was too large for its specs
@@ -36,11 +40,15 @@ type Nodes struct {
 
 // nodeRow is one node in the table that Nodes writes.
 type nodeRow struct {
-	name             string // as it is shown if no other node has it
-	host, path       string
-	nth              int // of the nodes with this path, as in archives that were joined
-	release, problem string
-	fix              []string // the steps, in order
+	name       string // as it is shown if no other node has it
+	host, path string
+	nth        int // of the nodes with this path, as in archives that were joined
+	release    string
+	// problem is the one reason for the table, which may sum up several problems.
+	problem  string
+	problems []string
+	// steps say what to do, with their labels.
+	steps []page.Row
 }
 
 // uniqueName returns the node's name. If other nodes share that name, it adds the path.
@@ -95,16 +103,21 @@ func (n *Nodes) Add(a NodeAnswer, path string) error {
 	n.names[name]++
 	n.paths[path]++
 	row := nodeRow{name: name, host: a.Name, path: path, nth: n.paths[path],
-		release: t.Release, problem: cmp.Or(strings.Join(t.Problems, ", and "), a.Undecided), fix: t.Fix}
+		release: t.Release, problem: cmp.Or(t.reason, strings.Join(t.Problems, ", and "), a.Undecided),
+		problems: t.Problems, steps: a.stepsForTable(t)}
 	switch {
 	case a.onlyWarns(), t.Outcome == Good && a.result != nil && len(a.result.Mismatches) > 0:
-		row.problem, row.fix = strings.Join(a.warningMessages(), "; "), []string{strings.Join(a.warningHints(), "; ")}
-		n.warn = append(n.warn, row)
-	case t.Outcome == Good && len(a.Files) == 0:
-		n.stateless++
-	case t.Outcome == Good: // only counted in n.all
+		n.warn = append(n.warn, a.withWarnings(row))
+	case t.Outcome == Good:
+		if len(a.Files) == 0 {
+			n.stateless++
+		}
+		if a.result == nil || a.result.Main.Basis != assess.ByRunningKubelet {
+			n.onlySimulated = true
+		}
 	case t.Outcome == Unknown && t.Unseen:
 		n.unseen++
+		n.unseenNext = t.next
 	case t.Outcome == Unknown:
 		n.unknown[row.problem] = append(n.unknown[row.problem], row)
 	case t.Stops:
@@ -113,6 +126,39 @@ func (n *Nodes) Add(a NodeAnswer, path string) error {
 		n.lose = append(n.lose, row)
 	}
 	return nil
+}
+
+// stepsForTable returns the steps that fix a node with the answer t or, if the answer is unknown, the step that settles it.
+func (a *NodeAnswer) stepsForTable(t Told) []page.Row {
+	var steps output.Rows
+	switch {
+	case len(t.Fix) > 0:
+		steps.Add("fix", t.Fix[0])
+		steps.Add("then", t.Fix[1:]...)
+	case t.Outcome != Unknown:
+	case a.Denied != "":
+		steps.Add("next", "run ckpt with sudo")
+	case t.next != "":
+		steps.Add("next", t.next)
+	case t.withSpecs != "":
+		steps.Add("next", "add the specs of pods with the command at the end")
+	default:
+		steps.Add("next", "check this node alone for details")
+	}
+	return steps
+}
+
+// withWarnings returns row with the node's warnings as its problems, and their hints as its steps.
+func (a *NodeAnswer) withWarnings(row nodeRow) nodeRow {
+	row.problems = a.warningMessages()
+	row.problem = "several warnings"
+	if len(row.problems) == 1 {
+		row.problem = row.problems[0]
+	}
+	var steps output.Rows
+	steps.Add("fix", a.warningHints()...)
+	row.steps = steps
+	return row
 }
 
 // maxEqualRows is how many nodes are listed that are unknown for the same reason. More are counted.
@@ -182,11 +228,30 @@ func (n *Nodes) Close(unread error) error {
 		listed = append(listed, rows...)
 	}
 	n.writeTable(p, listed)
+	if steps := n.stepsForCountedNodes(); len(steps) > 0 {
+		p.Line()
+		p.Answer(page.Plain, "Some nodes could not be checked.", steps...)
+	}
 	if n.withSpecs != "" {
 		p.Line()
 		p.Answer(page.Plain, "Some answers depend on the specs of pods.", page.Row{Label: "next", Text: n.withSpecs})
 	}
 	return writePage(n.w, p)
+}
+
+// stepsForCountedNodes returns the next steps for the unknown nodes that are only counted, and not in the table.
+func (n *Nodes) stepsForCountedNodes() []page.Row {
+	var steps output.Rows
+	steps.Add("next", n.unseenNext)
+	for _, nodes := range sorted.All(n.unknown) {
+		if len(nodes) <= maxEqualRows {
+			continue
+		}
+		for _, step := range nodes[0].steps {
+			steps = collections.AppendUnique(steps, step)
+		}
+	}
+	return steps
 }
 
 // summary counts the nodes by their answers, with one sentence for each kind of answer.
@@ -202,7 +267,7 @@ func (n *Nodes) summary(unread error) string {
 		}
 	}
 	count(n.stateless, "node has no state files", "nodes have no state files")
-	count(len(n.lose), "kubelet will start, but its pods may be affected", "kubelets will start, but their pods may be affected")
+	count(len(n.lose), "node has pods at risk", "nodes have pods at risk")
 	count(len(n.warn), "node has warnings", "nodes have warnings")
 	count(n.unseen, "node could not be checked fully, because its copy has no /sys", "nodes could not be checked fully, because their copies have no /sys")
 	count(len(listed), "node could not be checked", "nodes could not be checked")
@@ -239,10 +304,10 @@ func (n *Nodes) mainSentence(unknown int, wholeInputRead bool) string {
 	switch {
 	case len(n.stop) > 0:
 		return fmt.Sprintf("%d of %d kubelets will not start", len(n.stop), n.all)
-	case n.stateless > 0:
-		return kubelets(good) + " will start"
+	case good > 0 && n.onlySimulated:
+		return kubelets(good) + " will start, judging by their state files and resource settings"
 	case good > 0:
-		return kubelets(good) + " will start, and their pods keep their CPUs, memory and devices"
+		return kubelets(good) + " will start"
 	case n.unseen > 0 && len(n.lose) == 0:
 		return kubelets(n.unseen) + " will accept their files if these fit the machine"
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
@@ -27,10 +28,23 @@ func (n *Nodes) writeTable(p *page.Page, nodes []nodeRow) {
 	width := cmp.Or(n.o.Width, widthWithoutTerminal)
 	var lines []nodeCells
 	for _, node := range nodes {
-		lines = append(lines, nodeCells{name: n.uniqueName(node), release: node.release, problem: node.problem, fix: strings.Join(node.fix, "; then ")})
+		line := nodeCells{name: n.uniqueName(node), release: node.release, problem: node.problem}
+		switch {
+		case len(node.steps) == 1:
+			line.fix = node.steps[0].Text
+		case len(node.steps) > 1:
+			line.fix = seeBelow
+		}
+		lines = append(lines, line)
 	}
 	if !page.New(width, false).HasRoomFor(nodeTable(lines)) {
 		n.moveLongTextBelow(lines, nodes, width)
+	}
+	for i, node := range nodes {
+		line := &lines[i]
+		if len(node.problems) > 1 || line.problem != node.problem || line.fix == seeBelow {
+			line.details = append(line.details, node.problemsAndSteps()...)
+		}
 	}
 	p.Table(nodeTable(lines))
 	writeNodeDetails(p, lines)
@@ -62,23 +76,18 @@ func (n *Nodes) moveLongTextBelow(lines []nodeCells, nodes []nodeRow, width int)
 	const gaps = 3 * len("  ")
 	problemWidth := width - nameWidth - len("KUBELET") - fixWidth - gaps
 	for i, node := range nodes {
-		line := &lines[i]
-		line.problem = firstWords(node.problem, problemWidth)
-		if line.problem != node.problem || line.fix == seeBelow {
-			line.details = append(line.details, node.problemAndFix()...)
-		}
+		lines[i].problem = firstWords(node.problem, problemWidth)
 	}
 }
 
-// problemAndFix returns the whole problem of a node, and a row for each step of its fix.
-func (r nodeRow) problemAndFix() []page.Row {
-	rows := []page.Row{{Label: "problem", Text: r.problem}}
-	label := "fix"
-	for _, step := range r.fix {
-		rows = append(rows, page.Row{Label: label, Text: step})
-		label = "then"
+// problemsAndSteps returns a row for each problem of a node, and for each step of its fix.
+func (r nodeRow) problemsAndSteps() []page.Row {
+	var rows output.Rows
+	rows.Add("problem", r.problems...)
+	if len(rows) == 0 {
+		rows.Add("problem", r.problem)
 	}
-	return rows
+	return append(rows, r.steps...)
 }
 
 // firstWords returns text if it fits into width, and otherwise as many whole words as fit before an ellipsis.
