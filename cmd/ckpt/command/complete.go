@@ -1,6 +1,7 @@
 package command
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -37,12 +38,17 @@ func completeSetting(_ *cobra.Command, _ []string, typed string) ([]cobra.Comple
 	return offers, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 }
 
-// completeReleases offers releases for --kubelet. Within a list such as "1.36,1.37" it completes the last one.
-func completeReleases(cmd *cobra.Command, releases []string) {
-	complete := func(_ *cobra.Command, _ []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+// completeReleases offers releases for --kubelet, and the keywords for a release relative to the node's. Within a list
+// such as "1.36,1.37" it completes the last one.
+func completeReleases(cmd *cobra.Command, releases []string, keywords ...string) {
+	complete := func(_ *cobra.Command, paths []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		values := releases
+		if mayFixSingleFiles := cmd.Name() == "fix" && len(paths) > 0; !mayFixSingleFiles { // those have no node
+			values = slices.Concat(releases, keywords)
+		}
 		earlier := typed[:strings.LastIndex(typed, ",")+1]
 		var offers []cobra.Completion
-		for _, release := range releases {
+		for _, release := range values {
 			offers = append(offers, earlier+release)
 		}
 		return offers, cobra.ShellCompDirectiveNoFileComp

@@ -113,7 +113,7 @@ func TestEveryFileAnswerHasCauseAndNextStep(t *testing.T) {
 
 // If an answer advises ckpt fix FILE, that command must restore the file.
 func TestAdviceForFileWorks(t *testing.T) {
-	advice := regexp.MustCompile(`(?m)^  fix +ckpt (fix .*)$`)
+	advice := regexp.MustCompile(`(?m)^  fix +to restore the original content.*, run: ckpt (fix .*)$`)
 	for _, test := range []struct {
 		path, old, now string
 		restores       bool
@@ -123,6 +123,7 @@ func TestAdviceForFileWorks(t *testing.T) {
 		{"cpu/1.37/static-3pods.json", `\"8,10,12\"`, `\"8,10,13\"`, true},
 		{"cpu/1.29/static-3pods.json", `{`, "\ufeff{", true},
 		{"memory/1.29/static-1numa-1pod.json", `"size":`, `"size":1`, true},
+		{"cpu/1.29/static-3pods.json", `1663840581`, `"1663840581"`, true},
 		{"dra/1.35/2claims.json", "claim-1", "claim-7", true},
 		{"allocated/1.35/pod-level.json", "500m", "600m", true},
 		{"cpu/1.29/static-3pods.json", `"checksum":1663840581}`, "", false},
@@ -153,5 +154,38 @@ func TestAdviceForFileWorks(t *testing.T) {
 		if fixed, _ := os.ReadFile(file); code != exitGood || !bytes.Equal(fixed, good) {
 			t.Errorf("%s with %s: ckpt %s did not restore the file, exit code %d: %s%s", test.path, test.now, command[1], code, out, errs)
 		}
+	}
+}
+
+func TestCausesInPlainWords(t *testing.T) {
+	for _, test := range []struct{ path, old, now, want string }{
+		{"cpu/1.29/static-3pods.json", `1663840581`, `"1663840581"`, "the value of checksum was put in quotes"},
+		{"cpu/1.37/static-3pods.json", `"checksum":1663840581`, `"checksum":0`, "lacks one of its two checksums, so kubelets 1.29–"},
+		{"memory/1.29/static-1numa-1pod.json", `"free":`, `"free":1`, " of NUMA node 0 changed from "},
+	} {
+		good, err := os.ReadFile("../../../testdata/kubelets/" + test.path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		file := filepath.Join(t.TempDir(), "state")
+		if err := os.WriteFile(file, bytes.Replace(good, []byte(test.old), []byte(test.now), 1), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, answer, _ := run(0, nil, "verify", file); !strings.Contains(answer, test.want) {
+			t.Errorf("%s with %s: want %q in:\n%s", test.path, test.now, test.want, answer)
+		}
+	}
+}
+
+func TestForeignFilesShareOneHint(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"a", "b", "c"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("some text"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, out, _ := run(0, nil, "verify", dir)
+	if strings.Count(out, "is not a state file") != 3 || strings.Count(out, "\n  next ") != 1 {
+		t.Errorf("want three answers and one next step:\n%s", out)
 	}
 }

@@ -45,7 +45,7 @@ func (o *nodeFlags) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.configDir, "config-dir", "", "the `DIR` with the configuration's drop-in files (default: from the kubelet's flags)")
 	f.StringVar(&o.kubeletFlags, "kubelet-flags", "", "the kubelet's `FLAGS`, as one argument (default: from the kubelet's service)")
 	f.StringSliceVar(&o.releases, "kubelet", nil, "check for these kubelet `RELEASES`, such as 1.36,1.37 (default: all known releases)")
-	completeReleases(cmd, append(startup.Releases(), host.Current, host.Next))
+	completeReleases(cmd, startup.Releases(), host.Current, host.Next)
 	f.StringSliceVar(&o.gates, "gates", nil, gatesUsage)
 	f.StringVar(&o.containers, "containers", "", containersUsage)
 	f.StringVar(&o.only, "only", "", "check only one `MANAGER`, cpu or memory, and treat unknown fields in the configuration as errors")

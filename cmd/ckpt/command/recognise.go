@@ -50,7 +50,9 @@ func recogniseMistake(v *kubelet.Verdict, name string, blob []byte) {
 	if program := unpackers[sniff.Guess(blob)]; program != "" {
 		hint := "unpack the file with " + program + " -dc, and check the result"
 		if name != input.Stdin {
-			hint = "check the unpacked file: " + program + " -dc < " + termtext.ShellPath(name) + " | ckpt verify -"
+			// With set -C, the shell refuses to overwrite a file.
+			command := "(set -C; " + program + " -dc < " + termtext.ShellPath(name) + " > " + termtext.ShellPath(name+".unpacked") + ")"
+			hint = "to unpack it into a new file, run: " + command
 		}
 		v.Findings = append(v.Findings, finding.Compressed.Hinting(hint).At("", program))
 		return

@@ -45,7 +45,7 @@ type Row struct{ Label, Text string }
 // line of a log. Such text is never wrapped.
 func (r Row) isCopyable() bool {
 	switch r.Label {
-	case "fix", "then", "next", "error", "log", "file", "path", "backup":
+	case "fix", "or", "then", "next", "error", "log", "file", "path", "backup":
 		return true
 	}
 	return false

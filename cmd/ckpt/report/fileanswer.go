@@ -77,7 +77,15 @@ func styleOf(a *fileanswer.Answer) page.Style {
 func answerRows(a *fileanswer.Answer) (rows output.Rows) {
 	rows.Add("checksum", a.Checksums...)
 	rows.Add("warning", a.Warnings...)
-	return append(rows, toldOf(&a.Answer).Rows...)
+	for _, row := range toldOf(&a.Answer).Rows {
+		if row.Label == "fix" && len(a.Choices) > 0 {
+			rows.Add("fix", a.Choices[0])
+			rows.Add("or", a.Choices[1:]...)
+		} else {
+			rows = append(rows, row)
+		}
+	}
+	return rows
 }
 
 // askedFileRows returns a row that confirms the checksums of the file that the user asked about, if it was checked as
@@ -92,14 +100,28 @@ func (a *NodeAnswer) askedFileRows() (rows output.Rows) {
 	return rows
 }
 
-// writeVerdict writes the answer of ckpt verify for the file, or its node's answer if it was checked on a node.
-func (f File) writeVerdict(w io.Writer, o Options) error {
-	p := o.newPage()
+// textPrinter writes the answers of ckpt verify for files, as text.
+type textPrinter struct {
+	w io.Writer
+	o Options
+	// generalSteps are the next steps that apply to many files, and have already been printed.
+	generalSteps map[string]bool
+}
+
+// addFile writes the answer for the file, or its node's answer if it was checked on a node.
+func (t *textPrinter) addFile(f File) error {
+	p := t.o.newPage()
 	if f.OnNode != nil {
 		f.writeNodeAnswer(p)
-	} else {
-		a := f.answer(o, brief)
-		p.Answer(styleOf(&a), f.firstLine(&a), answerRows(&a)...)
+		return writePage(t.w, p)
 	}
-	return writePage(w, p)
+	a := f.answer(t.o, brief)
+	switch {
+	case t.generalSteps[a.Next]:
+		a.Next = ""
+	case a.NextIsGeneral:
+		t.generalSteps[a.Next] = true
+	}
+	p.Answer(styleOf(&a), f.firstLine(&a), answerRows(&a)...)
+	return writePage(t.w, p)
 }

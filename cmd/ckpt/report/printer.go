@@ -23,7 +23,8 @@ func NewPrinter(w io.Writer, format Format, o Options) (*Printer, error) {
 	var form formatPrinter
 	switch format {
 	case Text:
-		form.add = func(f File) error { return f.writeVerdict(w, o) }
+		text := &textPrinter{w: w, o: o, generalSteps: map[string]bool{}}
+		form.add = text.addFile
 	case JSON:
 		array := &jsonArray{w: w}
 		form.add = func(f File) error { return array.writeElement(fileObjectOf(f, o)) }

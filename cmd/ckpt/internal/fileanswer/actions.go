@@ -17,31 +17,57 @@ func (b *builder) advise(action assess.Action) {
 
 func (b *builder) adviseManual(text string) { b.advise(assess.Action{Kind: assess.Manual, Text: text}) }
 
-func (b *builder) adviseFixOnNode(release string) { b.advise(b.fixOnNode(release)) }
+// adviseChoice adds a step that the user can take in two ways: by hand as first says, or with the command of second.
+func (b *builder) adviseChoice(first string, second assess.Action) {
+	b.answer.Choices = []string{first, second.Text}
+	second.Text = first + "; or, " + second.Text
+	b.advise(second)
+}
+
+// These say what ckpt fix will do. Without the node, it is often unknown whether a file can be repaired.
+const (
+	toRestore = "to restore the original content"
+	toRepair  = "to repair or replace the file"
+	toConvert = "to convert or replace the file"
+)
+
+func (b *builder) adviseFixOnNode(purpose, release string) { b.advise(b.fixOnNode(purpose, release)) }
 
 // adviseRepair adds the step that repairs a damaged file for a release, which may be empty. ckpt fix FILE can only
-// undo damage that the checksum proves. Anything else needs the node, whose containers tell what the file has lost.
+// undo damage that the checksum proves. Anything else needs the node, whose containers show what the file has lost.
 func (b *builder) adviseRepair(release string) {
 	pasted := b.finding(finding.Pasted)
 	switch {
 	case b.canBeRestored() && b.Name != "-" && !b.isInKubeletDir():
 		command := "ckpt fix" + b.NodeFlags + kubeletFlag(release) + " " + termtext.ShellPath(b.Name)
-		b.advise(assess.Action{Kind: assess.RunFix, Text: command, Run: command, Command: command, File: b.Name})
+		text := toRestore + forKubelet(release) + ", run: " + command
+		b.advise(assess.Action{Kind: assess.RunFix, Text: text, Run: command, Command: command, File: b.Name})
 	case pasted != nil && !b.isInKubeletDir():
 		b.adviseManual(pasted.Hint)
+	case b.canBeRestored():
+		b.adviseFixOnNode(toRestore, release)
 	default:
-		b.adviseFixOnNode(release)
+		b.adviseFixOnNode(toRepair, release)
 	}
 }
 
-// fixOnNode returns the action that runs ckpt fix for the file's whole node.
-func (b *builder) fixOnNode(release string) assess.Action {
-	where, flags := "on the node, run: ", ""
+// fixOnNode returns the action that runs ckpt fix for the file's whole node. Its text starts with the purpose, and ends
+// with the command so that the command is easy to copy.
+func (b *builder) fixOnNode(purpose, release string) assess.Action {
+	run, flags := ", run on the node: ", ""
 	if b.isInKubeletDir() {
-		where, flags = "", b.NodeFlags
+		run, flags = ", run: ", b.NodeFlags
 	}
 	command := "ckpt fix" + flags + kubeletFlag(release)
-	return assess.Action{Kind: assess.RunFix, Text: where + "sudo " + command, Run: "sudo " + command, Command: command}
+	text := purpose + forKubelet(release) + run + "sudo " + command
+	return assess.Action{Kind: assess.RunFix, Text: text, Run: "sudo " + command, Command: command}
+}
+
+func forKubelet(release string) string {
+	if release == "" {
+		return ""
+	}
+	return " for kubelet " + release
 }
 
 // canBeRestored reports whether the diagnosis has found exactly one earlier content, and is certain of it. The start of

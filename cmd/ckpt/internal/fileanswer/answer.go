@@ -68,6 +68,10 @@ type Answer struct {
 	Checksums []string
 	// Warnings are faults that do not stop a kubelet.
 	Warnings []string
+	// Choices are set if there are two ways to solve the problem. Fix then has both in one step.
+	Choices []string
+	// NextIsGeneral is set if the next step says nothing about this file, so that one mention is enough for many files.
+	NextIsGeneral bool
 }
 
 // Outcome returns the outcome for the file, which is also its exit code.

@@ -43,7 +43,7 @@ func (b *builder) addDiagnosis() (found bool) {
 // addCauseOfMismatch says why a checksum does not match, as far as that is known.
 func (b *builder) addCauseOfMismatch() {
 	if b.Verdict.Checksums[0].Stored == 0 && !b.causeIsCertain() {
-		b.addCause("the checksum was removed, or another program wrote the file")
+		b.addCause("probably the checksum was removed, or another program wrote the file")
 		return
 	}
 	if b.addDiagnosis() {
@@ -58,16 +58,6 @@ func (b *builder) addCauseOfMismatch() {
 	if b.Name != "-" {
 		b.addNote("to search for the change, run: ckpt explain" + b.RootFlag + " " + termtext.ShellPath(b.Name))
 	}
-}
-
-// wrongTypeCause rewords an error of encoding/json about a field. It returns "" for any other error.
-func wrongTypeCause(decodeError string) string {
-	m := regexp.MustCompile(`cannot unmarshal (\w+).* into Go struct field \S*\.(\w+) of type (\S+)$`).FindStringSubmatch(decodeError)
-	if m == nil {
-		return ""
-	}
-	found, field, expected := m[1], m[2], m[3]
-	return "the field " + field + " has a JSON " + found + ", but the kubelet expects the type " + expected
 }
 
 func (b *builder) causeIsCertain() bool {
@@ -92,16 +82,19 @@ func Cause(e kubelet.Explanation, kind kubelet.Kind, podName func(uid string) st
 	if e.Kind == kubelet.KindUnknown {
 		return "unknown; no single edit explains the difference"
 	}
+	// Equal values are either both masked, or differ only in their quotes. The explanation's own text says which.
+	if e.Kind == kubelet.KindValue && e.Old == e.New {
+		return withNUMANames(e)
+	}
 	at := splitPodPath(e.Path)
 	if at == nil {
-		bothAreHidden := e.Old == e.New
 		switch {
-		case e.Kind != kubelet.KindValue || bothAreHidden:
-			return e.Text
+		case e.Kind != kubelet.KindValue:
+			return withNUMANames(e)
 		case strings.Contains(e.Path, ".memoryMap"):
-			return strings.TrimPrefix(e.Path, "data.") + changedAmount(e.Old, e.New)
+			return fieldName(e.Path) + changedAmount(e.Old, e.New)
 		}
-		return strings.TrimPrefix(e.Path, "data.") + changed(e.Old, e.New)
+		return fieldName(e.Path) + changed(e.Old, e.New)
 	}
 	pod := "pod " + cmp.Or(podName(at.uid), at.uid)
 	owner := pod
@@ -130,7 +123,36 @@ func Cause(e kubelet.Explanation, kind kubelet.Kind, podName func(uid string) st
 	return "the " + field + " of " + owner + changed(e.Old, e.New)
 }
 
+// fieldName names a field that belongs to no pod, such as "the free memory of NUMA node 1".
+func fieldName(path string) string {
+	path = strings.TrimPrefix(path, "data.")
+	if m := regexp.MustCompile(`^machineState\["(\d+)"\]\.memoryMap\["([^"]+)"\]\.(\w+)$`).FindStringSubmatch(path); m != nil {
+		numaNode, resource, amount := m[1], m[2], m[3]
+		return "the " + amount + " " + resource + " of NUMA node " + numaNode
+	}
+	if m := regexp.MustCompile(`^machineState\["(\d+)"\]\.(.+)$`).FindStringSubmatch(path); m != nil {
+		numaNode, field := m[1], m[2]
+		return "the field " + field + " of NUMA node " + numaNode
+	}
+	return path
+}
+
+// withNUMANames returns the explanation's own text, with the fields of NUMA nodes named as [fieldName] names them.
+func withNUMANames(e kubelet.Explanation) string {
+	text := e.Text
+	for _, change := range append([]kubelet.Change{{Path: e.Path}}, e.Also...) {
+		if strings.Contains(change.Path, "machineState[") {
+			text = strings.Replace(text, change.Path, fieldName(change.Path), 1)
+		}
+	}
+	return text
+}
+
+// changed returns " changed from OLD to NEW". It leaves out values that look the same, as masked ones do.
 func changed(old, now string) string {
+	if old == now {
+		return " changed"
+	}
 	return " changed from " + cmp.Or(old, `""`) + " to " + cmp.Or(now, `""`)
 }
 

@@ -10,8 +10,11 @@ import (
 
 // This file has the answers for everything that is not a readable state file of the kubelet.
 
-// findStateFiles is the next step for a user who has not found a state file.
-const findStateFiles = "name a state file such as /var/lib/kubelet/cpu_manager_state, or check the whole node with: sudo ckpt verify"
+// adviseFindingStateFiles sets the next step for a user who has not found a state file.
+func (b *builder) adviseFindingStateFiles() {
+	b.answer.Next = "name a state file such as /var/lib/kubelet/cpu_manager_state, or check the whole node with: sudo ckpt verify"
+	b.answer.NextIsGeneral = true
+}
 
 func (b *builder) describeLog() {
 	b.say("is a log or a list of events, not a state file")
@@ -32,11 +35,11 @@ func (b *builder) describeUnreadable() {
 	case directory != nil:
 		b.addCause("a container runtime creates such a directory when a pod mounts the file before it exists")
 		b.adviseManual("on the node, stop the kubelet and move the directory away")
-		b.adviseFixOnNode(b.Release)
+		b.adviseFixOnNode("to replace the missing file", b.Release)
 	case b.ReadReason == "permission":
 		b.answer.Next = b.Sudo + " " + termtext.ShellPath(b.Name)
 	default:
-		b.answer.Next = findStateFiles
+		b.adviseFindingStateFiles()
 	}
 }
 
@@ -76,7 +79,6 @@ func (b *builder) describeProgramState() {
 
 // describeForeign answers for a file whose name and content do not tell which state file it is.
 func (b *builder) describeForeign() {
-	const nameTheKind = "if it is a damaged state file, name its kind with --kind, such as --kind cpu"
 	fault := b.first(kubelet.SeverityError)
 	switch {
 	case b.PartOf != "":
@@ -91,12 +93,13 @@ func (b *builder) describeForeign() {
 	case b.Verdict.Damage != nil && fault != nil:
 		b.say("is not valid JSON, and its name does not tell which state file it is")
 		b.addCause(fault.Message)
-		b.answer.Next = nameTheKind
+		b.answer.Next = "if it is a damaged state file, name its kind with --kind, such as --kind cpu"
+		b.answer.NextIsGeneral = true
 	default:
 		b.say("is not a state file of the kubelet")
 		if fault != nil {
 			b.addCause(fault.Message)
 		}
-		b.answer.Next = findStateFiles
+		b.adviseFindingStateFiles()
 	}
 }

@@ -23,8 +23,8 @@ type Readers struct {
 	ignore map[string][]string
 	// decode has the releases that decode the file and accept its checksum, with any gates.
 	decode []string
-	// refusesFormat is set if a release in refuse does not get as far as the file's content.
-	refusesFormat bool
+	// unread has the releases in refuse that stop at the file's format or checksum, before they look at its content.
+	unread []string
 	// everyRelease is set if the user has not narrowed the question to some releases.
 	everyRelease bool
 	// newest is the answer of the newest release.
@@ -61,7 +61,9 @@ func ReadersOf(answers []kubelet.Answer) Readers {
 			if a.Verdict == kubelet.Refused || a.Stops != "" {
 				r.fail = append(r.fail, a.Release)
 			}
-			r.refusesFormat = r.refusesFormat || a.Read == ""
+			if a.Read == "" {
+				r.unread = append(r.unread, a.Release)
+			}
 		case usable && needsNoMoreGates && !slices.Contains(r.accept, a.Release):
 			fewestGates[a.Release] = len(a.Gates)
 			gates := gateNames(a.Gates)
@@ -90,10 +92,10 @@ func (r *Readers) addIgnored(a kubelet.Answer) {
 
 func (r *Readers) anyAccepts() bool { return len(r.accept) > 0 || len(r.gated) > 0 }
 
-// newestRefusing returns the newest release that cannot use the file, if ckpt fix can write a file for it.
-func (r *Readers) newestRefusing() string {
-	if n := len(r.refuse); n > 0 && slices.Contains(startup.Releases(), r.refuse[n-1]) {
-		return r.refuse[n-1]
+// newestFixable returns the newest of releases if ckpt fix can write a file for it, and otherwise "".
+func newestFixable(releases []string) string {
+	if n := len(releases); n > 0 && slices.Contains(startup.Releases(), releases[n-1]) {
+		return releases[n-1]
 	}
 	return ""
 }

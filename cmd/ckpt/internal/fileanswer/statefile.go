@@ -1,7 +1,6 @@
 package fileanswer
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -50,7 +49,7 @@ func (b *builder) describeWrongKind() {
 	b.say("is a state file of another kind than expected")
 	b.addCause(b.finding(finding.WrongKind).Message)
 	b.adviseManual("give the file the name of its own kind")
-	b.adviseFixOnNode(b.Release)
+	b.adviseFixOnNode("to replace the missing file", b.Release)
 }
 
 // describeDamaged answers for a file that does not decode.
@@ -59,6 +58,7 @@ func (b *builder) describeDamaged() {
 		b.say("is compressed" + b.consequence())
 		b.addCause(compressed.Message)
 		b.adviseManual(compressed.Hint)
+		b.adviseManual("check the unpacked file with ckpt verify, and use it in place of the compressed one")
 		return
 	}
 	condition, cause := "is damaged: it is not valid JSON", "the file cannot be decoded"
@@ -78,7 +78,9 @@ func (b *builder) describeDamaged() {
 			condition = "is damaged: other data follows the JSON"
 		case kubelet.DamageType:
 			condition = "is damaged: a value has the wrong type"
-			cause = cmp.Or(wrongTypeCause(d.Error), cause)
+			if field := parseTypeError(d.Error); field != nil {
+				condition, cause = "is damaged: "+field.summary(), field.cause()
+			}
 		case kubelet.DamageCPUs:
 			condition = "is damaged: it lists more CPUs than any machine has"
 		}
@@ -93,7 +95,7 @@ func (b *builder) describeDamaged() {
 func (b *builder) describeKubeletBug() {
 	b.say("is unchanged, but a bug in the kubelet makes its checksum fail" + b.consequence())
 	b.addCause(b.finding(finding.KubeletsFault("")).Message)
-	b.adviseFixOnNode(b.Release)
+	b.adviseFixOnNode(toRepair, b.Release)
 }
 
 // describeCorrupt answers for a file that every kubelet refuses because of its checksum.
@@ -101,9 +103,7 @@ func (b *builder) describeCorrupt() {
 	if unknownField := b.finding(finding.Unverifiable); unknownField != nil && !b.causeIsCertain() {
 		b.say("cannot be verified: it has an unknown field, and known kubelets refuse its checksum")
 		b.addCause("the checksum may cover the unknown field " + unknownField.Path)
-		fix := b.fixOnNode(b.Release)
-		fix.Text = "if a newer or patched kubelet wrote the file, use that kubelet; otherwise, " + fix.Text
-		b.advise(fix)
+		b.adviseChoice("if a newer or patched kubelet wrote the file, use that kubelet", b.fixOnNode(toRepair, b.Release))
 		return
 	}
 	if b.Verdict.Checksums[0].Stored == 0 {
@@ -120,25 +120,45 @@ func (b *builder) describeCorrupt() {
 func (b *builder) describePartlyCorrupt() {
 	r, sums := b.readers, b.Verdict.Checksums
 	onlyOlderCopyIsBroken := sums[0].OK
-	if onlyOlderCopyIsBroken && sums[1].Stored == 0 && len(r.fail) == 0 {
-		b.say("has no checksum in its copy for older kubelets; " + r.whoCanRead() + b.scope())
+	lacksOlderChecksum := onlyOlderCopyIsBroken && sums[1].Stored == 0
+	refusedForAnotherReason := len(r.unread) == 0 && len(r.fail) > 0 && b.has(kubelet.SeverityError)
+	switch {
+	case lacksOlderChecksum && len(r.fail) == 0:
+		b.say("is usable: it lacks the checksum for older kubelets, but " + r.whoCanRead() + b.scope())
 		return
-	}
-	if r.anyAccepts() && len(r.refuse) > 0 {
+	case onlyOlderCopyIsBroken && refusedForAnotherReason:
+		b.describeOtherKubelet()
+		return
+	case lacksOlderChecksum && len(r.unread) > 0:
+		b.say("lacks one of its two checksums, so " + Kubelets(r.unread) + " will not start with it")
+		b.addNotesOnOtherReleases()
+	case len(r.accept) > 0 && len(r.refuse) > 0:
 		b.say("is partly corrupt: " + r.whoCanRead())
-	} else if r.anyAccepts() {
+	case len(r.unread) > 0:
+		b.say("is partly corrupt: one of its checksums does not match, so " + Kubelets(r.unread) + " will not start with it")
+		b.addNotesOnOtherReleases()
+	default:
 		b.say("is partly corrupt: one of its checksums does not match, but " + r.whoCanRead())
-	} else {
-		b.say("is partly corrupt: one of its checksums does not match" + b.consequence())
 	}
-	b.addCauseOfMismatch()
+	if lacksOlderChecksum {
+		b.addCause("the file has a copy of the state for older kubelets, and that copy has no checksum")
+	} else {
+		b.addCauseOfMismatch()
+	}
 	switch {
 	case !onlyOlderCopyIsBroken:
 		b.adviseRepair(b.Release)
-	case r.newestRefusing() != "": // ckpt fix only repairs the older copy for a kubelet that reads it
-		b.adviseRepair(r.newestRefusing())
+	case newestFixable(r.unread) != "": // ckpt fix only repairs the older copy for a kubelet that reads it
+		b.adviseRepair(newestFixable(r.unread))
 	default:
 		b.answer.Next = beforeRollback
+	}
+}
+
+// addNotesOnOtherReleases says whether the kubelets that accept the file's checksum can use the file.
+func (b *builder) addNotesOnOtherReleases() {
+	if b.readers.anyAccepts() {
+		b.addNote(b.readers.whoCanRead())
 	}
 }
 
@@ -178,7 +198,7 @@ func (b *builder) describeInconsistent() {
 	case hasCode(*fault, finding.ClaimTwice):
 		b.adviseManual("recreate the pods that use the claim")
 	default:
-		b.adviseFixOnNode(b.Release)
+		b.adviseFixOnNode(toRepair, b.Release)
 	}
 }
 
@@ -186,10 +206,13 @@ func (b *builder) isForAnotherPolicy() bool {
 	return !b.readers.anyAccepts() && slices.ContainsFunc(b.Verdict.Kubelets, kubelet.Answer.OtherPolicy)
 }
 
-// intact returns the start of a sentence about a file that has no damage.
+// intact returns the start of a sentence about a file in which the kubelets that were asked about find no damage.
 func (b *builder) intact() string {
 	if b.Verdict.State == kubelet.StateUnsigned {
 		return "has no checksum, and "
+	}
+	if MatchingChecksums(&b.Verdict) == "" && len(b.Verdict.Checksums) > 1 {
+		return "has no valid checksum for older kubelets, and "
 	}
 	return "is intact, but "
 }
@@ -198,9 +221,8 @@ func (b *builder) describeOtherPolicy() {
 	policy := b.Verdict.Policy
 	b.say(b.intact() + "a kubelet can only start with it under the policy " + policy)
 	b.addCause("the file was written under the policy " + policy + ", and you asked about another policy")
-	fix := b.fixOnNode(b.Release)
-	fix.Text = "keep the policy " + policy + "; or change the kubelet's configuration, and then " + fix.Text
-	b.advise(fix)
+	b.adviseChoice("keep the policy "+policy+" in the kubelet's configuration",
+		b.fixOnNode("change the policy in the configuration; then, to replace the file", b.Release))
 }
 
 // describeOtherKubelet answers for an intact file that was written for another release or other feature gates.
@@ -217,7 +239,7 @@ func (b *builder) describeOtherKubelet() {
 	default:
 		b.say(b.intact() + "some kubelets cannot read it")
 	}
-	if r.refusesFormat && len(b.Verdict.Written) > 0 {
+	if len(r.unread) > 0 && len(b.Verdict.Written) > 0 {
 		b.addCause("the file has the format " + Format(&b.Verdict))
 	} else {
 		b.addCause(fault.Message)
@@ -229,19 +251,19 @@ func (b *builder) describeOtherKubelet() {
 		b.addNote(containers.Message + "; " + containers.Hint)
 	}
 	if r.everyRelease {
-		b.adviseFixOnNode("")
+		b.adviseFixOnNode(toConvert, "")
 		return
 	}
-	release := r.newestRefusing()
+	release := newestFixable(r.refuse)
 	if release == "" && len(r.refuse) > 0 { // ckpt fix does not write files for such an old kubelet
 		b.adviseManual("use a kubelet that can read the file; without --kubelet, ckpt verify lists them")
 		return
 	}
-	fix := b.fixOnNode(release)
-	if gates != "" {
-		fix.Text = "start the kubelet with " + gates + "; otherwise, " + fix.Text
+	if gates == "" {
+		b.adviseFixOnNode(toConvert, release)
+		return
 	}
-	b.advise(fix)
+	b.adviseChoice("start the kubelet with "+gates, b.fixOnNode(toConvert, release))
 }
 
 // describeAccepted answers for a file without an error.
@@ -249,7 +271,8 @@ func (b *builder) describeAccepted() {
 	r := b.readers
 	switch {
 	case b.Verdict.State == kubelet.StateUnsigned:
-		b.say("has no checksum, so damage would go unnoticed; " + r.whoCanRead() + b.scope())
+		b.say("is usable: " + r.whoCanRead() + b.scope())
+		b.answer.Warnings = append(b.answer.Warnings, "the file has no checksum, so damage would go unnoticed")
 		b.answer.Next = "to compare the file with the running pods, run on the node: sudo ckpt verify"
 	case b.finding(finding.HalvesDiffer) != nil:
 		b.say("is inconsistent: both checksums match, but older and newer kubelets read different states from it")
