@@ -14,14 +14,14 @@ spec:
       for: 10m
       labels: {severity: critical}
       annotations:
-        summary: The kubelet on {{ $labels.instance }} will not start again, or its pods lose CPUs, memory or devices.
-        description: Do not restart it. Run "sudo ckpt verify" on the node, which says why and what to do.
+        summary: The kubelet on {{ $labels.instance }} will not start again, or its pods will lose CPUs, memory or devices.
+        description: Do not restart the kubelet. Run "sudo ckpt verify" on the node to see the cause and the fix.
     - alert: KubeletUpgradeWillFail
       expr: ckpt_kubelet_good{current="false"} == 0 unless on (instance) ckpt_kubelet_good{current="true"} == 0
       for: 1h
       labels: {severity: warning}
       annotations:
-        summary: Kubelet {{ $labels.release }} will not start on {{ $labels.instance }}, or its pods lose CPUs, memory or devices.
+        summary: Kubelet {{ $labels.release }} will not start on {{ $labels.instance }}, or its pods will lose CPUs, memory or devices.
         description: Before you upgrade the node, run "sudo ckpt verify --kubelet {{ $labels.release }}" on it.
     - alert: KubeletAssignmentMismatch
       expr: sum without (code) (ckpt_assignment_mismatches) > 0
@@ -29,7 +29,7 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: Containers on {{ $labels.instance }} do not have the CPUs, memory or devices that the kubelet assigned.
-        description: Run "sudo ckpt verify" on the node, which names them.
+        description: Run "sudo ckpt verify" on the node to list the containers.
     - alert: KubeletStateUnknown
       # The file is stale; a node has no answer, though others of its job have a file; or none has.
       expr: >-
@@ -41,4 +41,4 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: ckpt gives no answer for the kubelet on {{ or $labels.instance "any node" }}.
-        description: Check that the DaemonSet ckpt runs and that node_exporter reads its directory. "sudo ckpt verify" on the node says what cannot be read.
+        description: Check that the DaemonSet ckpt runs and that node_exporter reads its directory. To see what cannot be read, run "sudo ckpt verify" on the node.

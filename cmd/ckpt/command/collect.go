@@ -55,7 +55,7 @@ func (o *collectOptions) run(cmd *cobra.Command, _ []string) error {
 	given := cmd.Flags().Arg(0)
 	terminal := o.env.Columns > 0
 	if given == "-" && terminal {
-		return errors.New("an archive is not written to a terminal: name a file, or redirect the output")
+		return errors.New("collect does not write an archive to a terminal: name a file, or redirect the output")
 	}
 	where, err := o.hostOptions(cmd, nil)
 	if err != nil {
@@ -69,7 +69,7 @@ func (o *collectOptions) run(cmd *cobra.Command, _ []string) error {
 		printNote(cmd, "possible secrets are masked in the copy of "+name)
 	}
 	if c.Specs.NamesOnly {
-		return asUndecided(errors.New("the list of pods is too large: list only this node's, with --field-selector spec.nodeName=NODE"))
+		return asUndecided(errors.New("the list of pods is too large: list only the pods of this node, with --field-selector spec.nodeName=NODE"))
 	}
 	file := cmp.Or(given, "ckpt-"+c.Top+".tar.gz")
 	toStdout := given == "-" || (given == "" && !terminal)
@@ -98,7 +98,7 @@ func createFile(name string, content []byte) error {
 	}
 	switch err := publishNew(draft.Name(), name); {
 	case errors.Is(err, fs.ErrExist):
-		return fmt.Errorf("%q exists, and is not replaced", name)
+		return fmt.Errorf("%q exists, and collect does not overwrite files", name)
 	case err != nil:
 		return err
 	}

@@ -46,10 +46,10 @@ be read.`,
   ckpt diff yesterday/var/lib/kubelet /var/lib/kubelet`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return fmt.Errorf("diff takes two files, got %d", len(args))
+				return fmt.Errorf("diff takes two files or nodes, but got %d", len(args))
 			}
 			if args[0] == input.Stdin && args[1] == input.Stdin {
-				return errors.New("only one of the two can be standard input")
+				return errors.New("only one of the two paths can be standard input")
 			}
 			return nil
 		},
@@ -227,7 +227,7 @@ func compareFiles(cmd *cobra.Command, pair [2]namedBlob, opts kubelet.Options) (
 // older kubelets. Without fields it prints nothing.
 func noteLegacyHalf(cmd *cobra.Command, file string, fields []string) {
 	if len(fields) > 0 {
-		printNote(cmd, fmt.Sprintf("%q: the half for older kubelets, which is not compared, says something else (%s)",
+		printNote(cmd, fmt.Sprintf("%q: the copy of the state for older kubelets is not compared, and differs from the rest of the file (%s)",
 			file, strings.Join(fields, ", ")))
 	}
 }
@@ -252,7 +252,7 @@ func hasMatchingChecksum(v kubelet.Verdict) bool {
 // decodeForDiff judges a file, and fails if it has no content of the wanted kind to compare.
 func decodeForDiff(f namedBlob, opts kubelet.Options) (kubelet.Verdict, error) {
 	v := judgeBytes(f.name, f.blob, opts)
-	why := "nothing in it can be read"
+	why := "the file cannot be decoded"
 	if len(v.Findings) > 0 {
 		why = v.Findings[0].Message
 	}

@@ -66,7 +66,7 @@ func (o *dumpOptions) run(cmd *cobra.Command, args []string) error {
 	case o.kind != "" && !slices.Contains(kindNames(), o.kind):
 		return unknownValueError("--kind", o.kind, kindNames())
 	case o.output == "raw" && o.env.Columns > 0:
-		return errors.New("--output raw is not for a terminal: the text may contain control characters")
+		return errors.New("--output raw cannot be printed to a terminal, because the text may contain control characters")
 	}
 	blob, err := o.readBytes(cmd, path)
 	if err != nil {

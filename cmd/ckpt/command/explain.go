@@ -82,10 +82,10 @@ A log gives exit code 0 only if a node was checked too.`,
 func (o *explainOptions) run(cmd *cobra.Command, paths []string) error {
 	byCPU, byNUMA, byPod := o.who.CPU >= 0, o.who.NUMA >= 0, o.who.Pod != ""
 	if (byCPU && byNUMA) || (byPod && (byCPU || byNUMA)) {
-		return errors.New("--cpu, --numa and --pod are three questions: ask one")
+		return errors.New("use only one of --cpu, --numa and --pod")
 	}
 	if o.who.Asked() && o.output == "json" {
-		return errors.New("--cpu, --numa and --pod answer in text only; -o json has all of it")
+		return errors.New("--cpu, --numa and --pod work only with text output; omit them to get all assignments as JSON")
 	}
 	paths, closePipe := pipeAsStdin(cmd, paths)
 	defer closePipe()
@@ -93,7 +93,7 @@ func (o *explainOptions) run(cmd *cobra.Command, paths []string) error {
 		return o.explainFit(cmd, paths)
 	}
 	if len(o.set) > 0 {
-		return errors.New("--set needs --fits here; ckpt verify --set says what a change does to running pods")
+		return errors.New("explain takes --set only with --fits; to see how a change affects running pods, use ckpt verify --set")
 	}
 	if isLog, err := o.explainIfLog(cmd, paths); isLog {
 		return err

@@ -154,7 +154,7 @@ func (o *explainOptions) explainIfLog(cmd *cobra.Command, paths []string) (handl
 	case place != nil:
 		return true, o.explainLogs(cmd, logs, *place)
 	case hasStdin:
-		return true, fmt.Errorf("beside a log on standard input, %q must be one node's directory or archive", others[len(others)-1])
+		return true, fmt.Errorf("with a log on standard input, %q must be the directory or archive of one node", others[len(others)-1])
 	}
 	return false, nil // each is explained as a single file
 }
@@ -163,7 +163,7 @@ func (o *explainOptions) explainIfLog(cmd *cobra.Command, paths []string) (handl
 // be read, the logs are explained alone, with a note unless this machine simply has no kubelet.
 func (o *explainOptions) explainLogs(cmd *cobra.Command, logs []report.File, place host.Options) error {
 	if o.who.Asked() {
-		return errors.New("--cpu, --numa and --pod ask about a node or a state file, not a log")
+		return errors.New("--cpu, --numa and --pod need a node or a state file, not a log")
 	}
 	explained, nodeOutcome, err := o.readNodeToExplain(cmd, place)
 	isThisMachine := place.Root == "" && place.Archive == nil

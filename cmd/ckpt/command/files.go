@@ -142,7 +142,7 @@ func (how judgeOptions) addLog(f *report.File, blob []byte) {
 	}
 	f.Log = scanLog(blob)
 	if f.Log != nil && len(f.Verdict.Findings) > 0 {
-		f.Verdict.Findings[0].Hint = "it is a log or events: run ckpt explain"
+		f.Verdict.Findings[0].Hint = "the file is a log or a list of events; run ckpt explain"
 	}
 }
 

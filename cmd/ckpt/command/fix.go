@@ -80,10 +80,10 @@ func (o *fixOptions) run(cmd *cobra.Command, args []string) error {
 		return fmt.Errorf("fix prepares the files for one release, but --kubelet names %d", len(o.releases))
 	}
 	if o.boot && len(args) > 0 {
-		return errors.New("--boot is for the whole node: it takes no PATH")
+		return errors.New("--boot repairs the whole node, so it takes no PATH")
 	}
 	if o.undo && len(args) > 1 {
-		return fmt.Errorf("--undo takes one PATH, got %d", len(args))
+		return fmt.Errorf("--undo takes one PATH, but got %d", len(args))
 	}
 	o.paths = args
 	if !o.boot {
@@ -147,7 +147,7 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 	if o.boot && !o.dryRun {
 		reverted, err := job.Revert(cmd.Context())
 		for _, f := range reverted {
-			printNote(cmd, "the machine has changed again since the boot: put back "+f.Path+" as it was then")
+			printNote(cmd, "the machine has changed again since the boot, so ckpt put back the version of "+f.Path+" from that boot")
 		}
 		if err != nil {
 			return err
@@ -196,7 +196,7 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan,
 		_, _, onNode := host.NodeOfFile(host.Options{Root: o.root}, path)
 		unchanged := plan.Items[len(plan.Items)-1].Steps == nil
 		if onNode && unchanged {
-			printNote(cmd, path+" was checked alone; without FILE, fix also adapts it to its node")
+			printNote(cmd, path+" was checked without its node; to adapt it to the node too, run fix without PATH")
 		}
 	}
 	return plan, nil

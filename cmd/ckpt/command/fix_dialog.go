@@ -46,7 +46,7 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error 
 		job.Plan.Refusal = repair.NotConfirmed
 	case keyboard == nil:
 		job.Plan.Refusal = repair.NotConfirmed
-		fmt.Fprintln(out, "Nothing has been changed yet. To do it:", termtext.Sanitize(o.commandWithYes(cmd, job.Plan)))
+		fmt.Fprintln(out, "Nothing has been changed yet. To make these changes, run:", termtext.Sanitize(o.commandWithYes(cmd, job.Plan)))
 	default:
 		confirmed := askToContinue(cmd, keyboard)
 		if ctx.Err() != nil {
@@ -81,7 +81,7 @@ func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr er
 	if asText {
 		write = report.WriteFixed
 		if job.Applied.Replanned {
-			printNote(cmd, "the node has changed, and so has the plan")
+			printNote(cmd, "the node has changed, so ckpt made a new plan")
 			_ = report.WritePlan(out, result, show) // the next output fails as well
 		}
 	}

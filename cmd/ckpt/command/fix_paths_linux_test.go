@@ -15,7 +15,7 @@ func TestFixOfNodeDirectory(t *testing.T) {
 				t.Errorf("the plan is\n%s%s\nbut with --root it is\n%s", got, errs, want)
 			}
 			_, plan, _ := runCkpt("fix", dir)
-			_, suggested, _ := strings.Cut(plan, "To do it: sudo ckpt ")
+			_, suggested, _ := strings.Cut(plan, "To make these changes, run: sudo ckpt ")
 			if code, out, errs := runCkpt(strings.Fields(suggested)...); code != 0 || !strings.Contains(out, "\nDone: wrote cpu_manager_state.\n  backup  ") {
 				t.Fatalf("ckpt %s: exit code %d:\n%s%s", suggested, code, out, errs)
 			}

@@ -96,12 +96,12 @@ func describeFormats(p *page.Page, all []kubelet.FormatInfo) {
 			}
 			text := fmt.Sprintf("%s: %s of %s", s.Field, s.Algorithm, strings.Join(s.TypeNames, " or "))
 			if s.ZeroPasses != nil {
-				text += "; 0 is not checked by " + joinReleases(s.ZeroPasses)
+				text += "; a stored 0 is accepted unchecked by " + joinReleases(s.ZeroPasses)
 			}
 			rows = append(rows, page.Row{Label: name, Text: text})
 		}
 		if f.Prefilled {
-			rows = append(rows, page.Row{Label: "note", Text: "a file without data and checksum passes as an empty one"})
+			rows = append(rows, page.Row{Label: "note", Text: "the kubelet treats a file without data and checksum as an empty state"})
 		}
 		p.Answer(page.Strong, f.ID+"  "+f.Title, append(rows, page.Row{Label: "source", Text: f.Source})...)
 	}

@@ -36,11 +36,11 @@ func TestInterrupts(t *testing.T) {
 		says string // once
 	}{
 		{"after the end", []string{"version"}, 1 << 20, exitGood, "", "ckpt "},
-		{"before a write", []string{"fix", "--yes", "DIR/broken"}, 1 << 20, exitInterrupted, "ckpt: interrupted; what was printed is not all\n", "the stored checksum matches the restored content"},
+		{"before a write", []string{"fix", "--yes", "DIR/broken"}, 1 << 20, exitInterrupted, "ckpt: interrupted; the output is incomplete\n", "the stored checksum matches the restored content"},
 		{"before a failure", []string{"fix", "--yes", "DIR/broken"}, 0, exitUndecided, "ckpt: no space left on device\n", ""},
-		{"between files", []string{"explain", goodFile, goodFile, goodFile}, 1 << 20, exitInterrupted, "ckpt: interrupted; what was printed is not all\n", "is valid"},
-		{"during a read", []string{"verify", goodFile, "-"}, 1 << 20, exitInterrupted, "ckpt: interrupted; what was printed is not all\n", ""},
-		{"of the only read", []string{"debug", "dump", "-"}, 1 << 20, exitInterrupted, "ckpt: \"-\" cannot be read: context canceled\ninterrupted; what was printed is not all\n", ""},
+		{"between files", []string{"explain", goodFile, goodFile, goodFile}, 1 << 20, exitInterrupted, "ckpt: interrupted; the output is incomplete\n", "is valid"},
+		{"during a read", []string{"verify", goodFile, "-"}, 1 << 20, exitInterrupted, "ckpt: interrupted; the output is incomplete\n", ""},
+		{"of the only read", []string{"debug", "dump", "-"}, 1 << 20, exitInterrupted, "ckpt: \"-\" cannot be read: context canceled\ninterrupted; the output is incomplete\n", ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -69,7 +69,7 @@ func (o *machineOptions) run(cmd *cobra.Command, _ []string) error {
 		err = report.MachineTable(cmd.OutOrStdout(), m, o.reportOptions())
 	} else {
 		if m.Lost != "" {
-			printNote(cmd, "the topology is lost: "+m.Lost)
+			printNote(cmd, "the kubelet cannot read the CPU topology: "+m.Lost)
 		}
 		for _, n := range m.Notes {
 			printNote(cmd, n)
@@ -85,7 +85,7 @@ func (o *machineOptions) run(cmd *cobra.Command, _ []string) error {
 // noPaths rejects any argument, with a clearer message than cobra.NoArgs.
 func noPaths(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return fmt.Errorf("%s takes no PATH, got %q", cmd.Name(), args[0])
+		return fmt.Errorf("%s takes no PATH, but got %q", cmd.Name(), args[0])
 	}
 	return nil
 }
@@ -93,7 +93,7 @@ func noPaths(cmd *cobra.Command, args []string) error {
 // onePath is a cobra argument check that requires exactly one PATH.
 func onePath(cmd *cobra.Command, args []string) error {
 	if len(args) != 1 {
-		return fmt.Errorf("%s takes one PATH, got %d", cmd.Name(), len(args))
+		return fmt.Errorf("%s takes one PATH, but got %d", cmd.Name(), len(args))
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ func (o *machineFlags) addFlags(cmd *cobra.Command) {
 // checkConflicts refuses flags that contradict each other.
 func (o *machineFlags) checkConflicts() error {
 	if o.description != "" && o.sysDir+o.procDir != "" {
-		return errors.New("--machine takes the place of --sysfs and --procfs: give one or the other")
+		return errors.New("--machine cannot be combined with --sysfs or --procfs")
 	}
 	return nil
 }

@@ -133,7 +133,7 @@ func onlyNode(cmd *cobra.Command, root, path string) (*host.Options, error) {
 	only, err := found.Only(cmd.Context())
 	switch {
 	case errors.Is(err, host.ErrSeveral):
-		return nil, fmt.Errorf("%s takes one node, and there are several in %s: name one of them", cmd.Name(), path)
+		return nil, fmt.Errorf("%s takes one node, but %s has several; name one of them", cmd.Name(), path)
 	case err != nil:
 		return nil, asUndecided(err)
 	}
@@ -182,7 +182,7 @@ func parseSimulatedReleases(names []string, keywords ...string) (found []string,
 func checkNodeGate(name string) error {
 	all := startup.Releases()
 	if !slices.ContainsFunc(all, func(release string) bool { return config.KnowsGate(release, name) }) {
-		return fmt.Errorf("--gates: no kubelet of %s has a gate %q", strings.Join(startup.ReleaseRanges(all), ", "), name)
+		return fmt.Errorf("--gates: kubelets %s have no feature gate %q", strings.Join(startup.ReleaseRanges(all), ", "), name)
 	}
 	return nil
 }

@@ -49,9 +49,9 @@ func (how judgeOptions) addPasted(f *report.File, blob []byte) {
 		f.Log = scanLog(blob)
 	}
 	for i, file := range files {
-		inner := report.File{Name: "the file in it", Verdict: judgeBytes(input.Stdin, file, how.opts)}
+		inner := report.File{Name: "the embedded state file", Verdict: judgeBytes(input.Stdin, file, how.opts)}
 		if len(files) > 1 {
-			inner.Name = fmt.Sprintf("file %d of %d in it", i+1, len(files))
+			inner.Name = fmt.Sprintf("embedded state file %d of %d", i+1, len(files))
 		}
 		if i < maxDiagnosed {
 			inner.Explanations = how.diagnose(inner.Name, file)

@@ -206,7 +206,7 @@ func parseGates(list []string, checkName func(name string) error) (gates map[str
 func checkFileGate(name string) error { return checkValue("--gates", name, gateNames()) }
 
 func unknownValueError(flag, value string, known []string) error {
-	return fmt.Errorf("%s: %q is not known; known are %s", flag, value, strings.Join(known, ", "))
+	return fmt.Errorf("%s: %q is not supported; use one of %s", flag, value, strings.Join(known, ", "))
 }
 
 // checkValue returns an error unless the value of a flag is among the known ones.

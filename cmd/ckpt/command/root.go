@@ -100,7 +100,7 @@ func runUntil(ctx context.Context, env Env, args []string) int {
 	case errors.Is(err, context.Canceled):
 		// A command finishes a write that it has begun, and may then succeed despite an interrupt.
 		// So its error decides, not ctx.
-		text := errors.New("interrupted; what was printed is not all")
+		text := errors.New("interrupted; the output is incomplete")
 		if err != ctx.Err() {
 			text = fmt.Errorf("%w\n%w", err, text)
 		}

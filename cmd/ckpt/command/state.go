@@ -52,7 +52,7 @@ code 1.`,
 func (o *stateOptions) run(cmd *cobra.Command, args []string) error {
 	path := args[0]
 	if o.as == "" {
-		return errors.New("--as is missing: say which kubelet, such as --as 1.37")
+		return errors.New("--as is missing: name a kubelet release, such as --as 1.37")
 	}
 	o.fileFlags.releases = []string{o.as}
 	r := o.newReader(cmd)
@@ -73,7 +73,7 @@ func (o *stateOptions) run(cmd *cobra.Command, args []string) error {
 	}
 	a := v.Kubelets[0]
 	if a.Verdict == kubelet.Refused {
-		return &exitError{exitBad, fmt.Errorf("%q: kubelet %s refuses it: %s", path, o.as, a.Error)}
+		return &exitError{exitBad, fmt.Errorf("%q: kubelet %s refuses the file: %s", path, o.as, a.Error)}
 	}
 	return o.printSorted(cmd, a.State())
 }

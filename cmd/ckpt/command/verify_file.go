@@ -109,6 +109,6 @@ func (n *fileNodes) noteWhatWasNotChecked() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.detached {
-		printNote(n.cmd, "with --kind, --policy or a release that is not simulated, files are not checked against their node")
+		printNote(n.cmd, "the files were not checked against their node, because of --kind, --policy or a release that ckpt does not simulate")
 	}
 }

@@ -80,7 +80,7 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, found *host.Places, form
 		case r.assessErr != nil:
 			r.answer.Partial(r.assessErr)
 		case r.several && needsOneNode:
-			return errors.New("--steps, and the outputs npd and prom, are for one node; there are several")
+			return errors.New("--steps, -o npd and -o prom work for only one node, but the input has several")
 		}
 		code = assess.Worse(code, r.code)
 		anyNode, manyNodes = true, r.several

@@ -117,7 +117,7 @@ func firstOfEachCode(all []kubelet.Finding) (shown []kubelet.Finding, rest []str
 	}
 	for _, code := range sorted.Keys(alike) {
 		if n := alike[code] - maxAlike; n > 0 {
-			rest = append(rest, fmt.Sprintf("%d more of %s, which -o json lists", n, code))
+			rest = append(rest, fmt.Sprintf("%d more with the code %s; -o json lists them", n, code))
 		}
 	}
 	return shown, rest

@@ -154,7 +154,7 @@ func (h Holdings) comparableFacts() (all []fact) {
 			what := fmt.Sprintf("NUMA node %d: %s", n.ID, name)
 			all = append(all, fact{what, page.Size(t.TotalMemSize), t.TotalMemSize})
 			if t.SystemReserved > 0 {
-				all = append(all, fact{what + " for the system", page.Size(t.SystemReserved), t.SystemReserved})
+				all = append(all, fact{what + " reserved for the system", page.Size(t.SystemReserved), t.SystemReserved})
 			}
 		}
 	}

@@ -137,11 +137,11 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 		case c.Left != "" && c.Foreign:
 			p.Answer(page.Bad, c.File+" is "+c.Left+".")
 		case c.Left != "":
-			p.Answer(page.Bad, c.File+" is "+c.Left+".", page.Row{Label: "next", Text: "on its node: sudo ckpt fix" + o.kubeletFlag()})
+			p.Answer(page.Bad, c.File+" is "+c.Left+".", page.Row{Label: "next", Text: "to repair or replace the file, run on the node: sudo ckpt fix" + o.kubeletFlag()})
 		case f.Undo && c.New == nil:
-			rows.Add("change", c.File+": delete it, since it was missing before the last fix")
+			rows.Add("change", c.File+": delete the file, because it did not exist before the last fix")
 		case f.Undo:
-			rows.Add("change", c.File+": put back the version from before the last fix")
+			rows.Add("change", c.File+": restore the version from before the last fix")
 		case c.Steps == nil:
 			p.Answer(page.Good, c.File+": nothing to fix.")
 		case node == nil:
@@ -151,7 +151,7 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 		}
 	}
 	if f.Undo && len(f.Files) > 0 {
-		rows.Add("note", "the problems that the last fix repaired come back, so the kubelet may not start")
+		rows.Add("note", "the problems that the last fix repaired will return, so the kubelet may not start")
 	}
 }
 
@@ -193,7 +193,7 @@ func (f *Fix) addImpact(rows *output.Rows, node *assess.Fix) {
 		rows.Add("note", text)
 	}
 	for _, text := range prevention {
-		rows.Add("note", "to prevent that, first "+text)
+		rows.Add("note", "to avoid this impact, first "+text)
 	}
 	if after := node.After.Main; f.Start && after.Outcome == assess.Unknown {
 		rows.Add("note", "ckpt cannot tell whether starting the kubelet affects running pods: "+after.Gap.Err.Error())
@@ -206,8 +206,8 @@ func (f *Fix) writeUndoProblems(p *page.Page) {
 	for path, backup := range sorted.All(f.Unlogged) {
 		paths := termtext.ShellWord(backup) + " " + termtext.ShellWord(path)
 		p.Answer(page.Bad, "Nothing was undone: "+path+" has a backup that ckpt-fix.log does not list.",
-			page.Row{Label: "note", Text: "the file may have changed since; compare them with ckpt diff"},
-			page.Row{Label: "next", Text: "with the kubelet stopped: sudo cp -p " + paths})
+			page.Row{Label: "note", Text: "the file may have changed since the backup; compare the two with ckpt diff"},
+			page.Row{Label: "next", Text: "to restore the backup, stop the kubelet and run: sudo cp -p " + paths})
 	}
 	if f.Undo && f.Files == nil && len(f.Unlogged) == 0 {
 		p.Answer(page.Plain, "There is nothing to undo.")
@@ -242,7 +242,7 @@ func (f *Fix) startHint() string {
 	case f.Down && f.Obstacle == "" && !node.Planned && willStart:
 		return f.startCommand()
 	case f.Written && f.Obstacle != "" && !willStart: // the answer names the obstacle
-		return "once ckpt verify agrees: " + f.startCommand()
+		return "when ckpt verify finds no more problems, run: " + f.startCommand()
 	}
 	return ""
 }
@@ -300,7 +300,7 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 	done := "Done: " + f.whatWasDone() + "."
 	switch {
 	case f.Err != nil:
-		p.Answer(page.Bad, "The change was written, but the kubelet is not up.", append(rows, backups...)...)
+		p.Answer(page.Bad, "The change was written, but the kubelet is not running.", append(rows, backups...)...)
 	case f.Obstacle != "" && (node == nil || node.After.Outcome == assess.Good):
 		p.Answer(page.Plain, done, backups...)
 		f.writeBlocked(p, rows)

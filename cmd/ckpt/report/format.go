@@ -29,5 +29,5 @@ func ParseFormat(name string) (Format, error) {
 		}
 		names = append(names, string(f))
 	}
-	return "", fmt.Errorf("unknown output format %q, want one of %s", name, strings.Join(names, ", "))
+	return "", fmt.Errorf("unknown output format %q; use one of %s", name, strings.Join(names, ", "))
 }

@@ -173,15 +173,15 @@ func sentenceStart(f *logscan.Finding) string {
 	case f.Resolved:
 		return "the kubelet did not start, but has started since: "
 	case f.Effect == message.Stops && f.Unattributed:
-		return "if this error is the kubelet's, it did not start: "
+		return "if this error comes from the kubelet, the kubelet did not start: "
 	case f.Effect == message.Stops:
 		return "the kubelet did not start: "
 	case f.Effect == message.Ignores:
-		return "the kubelet went on, but "
+		return "the kubelet kept running, but "
 	case f.Effect == message.Rejects:
 		return "the kubelet did not admit " + pods + ": "
 	case f.Effect == message.MayReject:
-		return "unknown whether the kubelet rejected " + pods + " or only deferred a resize: "
+		return "the kubelet either rejected " + pods + " or only deferred a resize: "
 	case len(f.Pods) > 0:
 		return pods + " had to wait: "
 	}
@@ -208,7 +208,7 @@ func nextCommand(f *logscan.Finding) string {
 		pod = name + " -n " + namespace
 	}
 	if f.Effect == message.MayReject {
-		return "kubectl get pod " + pod + "    # Running if it was a resize"
+		return "kubectl get pod " + pod + "    # shows Running if only a resize was deferred"
 	}
 	return f.Entry.Next.Fill(message.Values{"pod": pod})
 }
@@ -296,14 +296,14 @@ func failureSentence(e *logscan.Finding) string {
 	case e.Entry.Rank == message.Reasonless:
 		return "the kubelet exited, and ckpt finds no reason in this text."
 	case e.Unattributed:
-		return "the text has a fatal error, and does not show that it is the kubelet's."
+		return "the text has a fatal error, but the error may not come from the kubelet."
 	case e.Cut:
-		return "the kubelet failed, and the line with the reason is cut."
+		return "the kubelet failed, and the line with the reason is truncated."
 	}
 	return "the kubelet failed with an error that ckpt does not know."
 }
 
-const cutNote = "the text is cut; journalctl --no-pager and systemctl status --full print whole lines"
+const cutNote = "the text is truncated; journalctl --no-pager and systemctl status --full print whole lines"
 
 func noteIf(applies bool, text string) page.Row {
 	if !applies {
@@ -317,8 +317,8 @@ func maskNote(quote string) page.Row {
 }
 
 // kubeletLogs says where a kubelet logs, for a text that lacks its lines.
-const kubeletLogs = "the kubelet's own lines are in journalctl -u kubelet; with k3s in -u k3s or -u k3s-agent; " +
-	"with RKE2 in /var/lib/rancher/rke2/agent/logs/kubelet.log"
+const kubeletLogs = "journalctl -u kubelet shows the kubelet's log. With k3s, use -u k3s or -u k3s-agent. " +
+	"With RKE2, read /var/lib/rancher/rke2/agent/logs/kubelet.log"
 
 func (f File) writeUnknownError(p *page.Page, e *errorObject) {
 	found, next := f.Log.Unknown, ""
@@ -380,7 +380,8 @@ func (f File) writeNodeOfLog(p *page.Page) {
 	}
 	switch {
 	case f.nodeLacksLoggedFailure():
-		const note = "ckpt does not find the log's fault here: it has been mended, the log is from another node, or ckpt does not check that setting"
+		const note = "ckpt does not find the logged fault on this node. " +
+			"Possibly it has been fixed, the log is from another node, or ckpt does not check that setting"
 		p.Rows(page.Row{Label: "note", Text: note})
 	case f.Log.Unknown != nil && node.result.Main.Basis != "":
 		p.Rows(page.Row{Label: "note", Text: "ckpt cannot check whether the error in the log will stop the kubelet again"})

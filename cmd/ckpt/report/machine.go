@@ -43,7 +43,7 @@ func MachineTable(w io.Writer, m Machine, o Options) error {
 	}
 	summary := page.Count(m.CPUs, "CPU", "CPUs") + " on " + page.Count(m.Sockets, "socket", "sockets")
 	if m.NoNUMA {
-		summary += ", no NUMA; " + page.Count(len(m.Nodes), "package stands in for a node", "packages stand in for nodes")
+		summary += ", no NUMA; " + page.Count(len(m.Nodes), "CPU package counts as a NUMA node", "CPU packages count as NUMA nodes")
 	} else {
 		summary += ", " + page.Count(len(m.Nodes), "NUMA node", "NUMA nodes")
 	}
@@ -57,7 +57,8 @@ func MachineTable(w io.Writer, m Machine, o Options) error {
 	rows.Add("offline", cpuList(m.Offline))
 	rows.Add("note", m.Notes...)
 	if m.Lost != "" {
-		rows.Add("error", "the topology is lost: "+m.Lost+"; a kubelet here knows neither nodes nor CPUs")
+		rows.Add("error", "the kubelet cannot read the CPU topology: "+m.Lost)
+		rows.Add("impact", "the kubelet finds no NUMA nodes and no CPUs")
 	}
 	p.Answer(page.Strong, summary+", "+page.Size(m.MemoryCapacity)+" of memory.", rows...)
 	p.Section(nodes)

@@ -91,7 +91,7 @@ func (m *nodeMap) drawNodes(p *page.Page) {
 		mark  page.Span
 		means string
 	}{
-		{markReserved, "reserved"}, {markFree, "shared or free"}, {markHeld, "held"},
+		{markReserved, "reserved"}, {markFree, "shared or free"}, {markHeld, "assigned"},
 		{markUnassigned, "unknown"}, {markConflict, "two pods"}, {markMorePods, "more pods"},
 	} {
 		if m.used[key.mark] {
@@ -247,8 +247,8 @@ func (h Holdings) writeMemoryPools(p *page.Page, onlyNode int) {
 	}
 	for _, pool := range pools {
 		if pool.InUse && len(pool.Nodes) > 1 && (onlyNode < 0 || slices.Contains(pool.Nodes, onlyNode)) {
-			p.Prose(fmt.Sprintf("NUMA nodes %s are a memory group with %s free:", joinNumbers(pool.Nodes), words.Size(pool.Free)))
-			p.Prose("none of them serves a container alone until the group's pods have ended.")
+			p.Prose(fmt.Sprintf("NUMA nodes %s are a memory group with %s free.", joinNumbers(pool.Nodes), words.Size(pool.Free)))
+			p.Prose("Until the group's pods have ended, no container can use just one of these nodes.")
 		}
 	}
 }

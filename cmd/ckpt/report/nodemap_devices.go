@@ -100,10 +100,10 @@ func (h Holdings) hasUnplacedFreeDevices() bool {
 	})
 }
 
-// summary says "3 free of 4", or "1 held" if the free devices are not known.
+// summary says "3 free of 4", or "1 assigned" if the free devices are not known.
 func (d NUMADevices) summary() string {
 	if d.Free == nil {
-		return fmt.Sprintf("%d held", len(d.Held))
+		return fmt.Sprintf("%d assigned", len(d.Held))
 	}
 	return fmt.Sprintf("%d free of %d", len(d.Free), len(d.Held)+len(d.Free))
 }

@@ -309,7 +309,7 @@ func (n *Nodes) mainSentence(unknown int, wholeInputRead bool) string {
 	case good > 0:
 		return kubelets(good) + " will start"
 	case n.unseen > 0 && len(n.lose) == 0:
-		return kubelets(n.unseen) + " will accept their files if these fit the machine"
+		return kubelets(n.unseen) + " will accept their files, if the files fit the machine"
 	}
 	return ""
 }

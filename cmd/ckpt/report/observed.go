@@ -80,9 +80,9 @@ func (h Holdings) explainUnusedCPU(cpu int) (text string) {
 		switch {
 		case !cpulist.Contains(c.CPUs, cpu):
 		case c.Status == statusGone:
-			text = "The kubelet frees it at the latest when it admits the next pod."
+			text = "The kubelet frees this CPU at the latest when it admits the next pod."
 		case c.Status == statusEnded:
-			text = "Its pod does not use it, but keeps it for as long as the pod exists."
+			text = "The container has ended, but the CPU stays assigned for as long as the pod exists."
 		default:
 			return ""
 		}

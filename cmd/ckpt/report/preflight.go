@@ -47,9 +47,9 @@ func (p *Preflight) jsonObject() preflightObject {
 
 // preflightProm writes the ckpt_preflight_* gauges in Prometheus' text format.
 func preflightProm(w io.Writer, p Preflight) error {
-	starts := newGaugeFamily("ckpt_preflight_starts", "Whether the kubelet of a release would start (1) or not, or not for sure (0).")
+	starts := newGaugeFamily("ckpt_preflight_starts", "1 if the kubelet of a release would start; 0 if it would not, or if that is uncertain.")
 	info := newGaugeFamily("ckpt_preflight_info", "The stage that the start reaches; always 1.")
-	random := newGaugeFamily("ckpt_preflight_random", "Whether the same start may end in several ways.")
+	random := newGaugeFamily("ckpt_preflight_random", "Whether the result of the start depends on chance.")
 	for _, a := range p.Answers {
 		starts.addBool(a.Starts, "release", a.Release)
 		info.addInt(1, "release", a.Release, "stage", a.Stage, "gates", config.GateList(a.Gates))
@@ -63,7 +63,7 @@ func preflightProm(w io.Writer, p Preflight) error {
 	for _, key := range slices.SortedFunc(maps.Keys(count), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
 		findings.addInt(count[key], "code", key[0], "severity", key[1])
 	}
-	unknown := newGaugeFamily("ckpt_preflight_undecided", "Whether the node could not be read, so that nothing is answered (1), or could (0).")
+	unknown := newGaugeFamily("ckpt_preflight_undecided", "1 if the node could not be read, so that there is no answer; otherwise 0.")
 	unknown.addBool(p.Undecided != "")
 	return writeFamilies(w, starts, info, random, findings, unknown)
 }

@@ -25,8 +25,8 @@ type promPrinter struct {
 
 func newPromPrinter(w io.Writer) *promPrinter {
 	return &promPrinter{w: w, seen: make(map[string]bool),
-		valid:    newGaugeFamily("ckpt_file_valid", "Whether the file has no finding of severity error (1) or has, or cannot be read (0)."),
-		info:     newGaugeFamily("ckpt_file_info", "What the file is; always 1."),
+		valid:    newGaugeFamily("ckpt_file_valid", "1 if the file has no error; 0 if it has an error or cannot be read."),
+		info:     newGaugeFamily("ckpt_file_info", "The kind, format, state and policy of the file; always 1."),
 		findings: newGaugeFamily("ckpt_file_findings", "Findings in the file by severity."),
 		accepted: newGaugeFamily("ckpt_file_accepted", "Whether the kubelet of a release accepts the file, with feature gates set as named."),
 	}

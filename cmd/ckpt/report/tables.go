@@ -24,7 +24,7 @@ func (h Holdings) writeHoldings(p *page.Page) {
 		h.writeHolderTables(p, nil)
 		h.writeMemoryTable(p)
 	}
-	plugins := newTable("lrrl", "DEVICES", "HELD", "FREE")
+	plugins := newTable("lrrl", "DEVICES", "ASSIGNED", "FREE")
 	for _, d := range h.Plugins {
 		if d.Registered == 0 {
 			plugins.Row(d.Resource, fmt.Sprint(d.Held), "-", "the plugin offers no healthy device")
@@ -37,7 +37,7 @@ func (h Holdings) writeHoldings(p *page.Page) {
 }
 
 func (h Holdings) writeMemoryTable(p *page.Page) {
-	table := newTable("llrrrr", "NUMA", "MEMORY", "TOTAL", "SYSTEM", "HELD", "FREE")
+	table := newTable("llrrrr", "NUMA", "MEMORY", "TOTAL", "SYSTEM", "ASSIGNED", "FREE")
 	for _, n := range h.NUMA {
 		for name, t := range n.memoryTables {
 			table.Row(fmt.Sprint(n.ID), string(name),

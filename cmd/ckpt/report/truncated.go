@@ -19,6 +19,6 @@ func (f File) writeReadablePart(p *page.Page, o Options) {
 		return
 	}
 	p.Line()
-	p.Prose("This much can be read. Entries may be missing or incomplete, and no checksum confirms it.")
+	p.Prose("The readable part of the file follows. Entries may be missing or incomplete, and no checksum confirms them.")
 	h.writeHolderTables(p, nil)
 }

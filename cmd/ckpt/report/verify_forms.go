@@ -152,7 +152,7 @@ func (a *NodeAnswer) Line() string {
 		return "the kubelet's files cannot be read: permission denied"
 	}
 	if len(a.Told) == 0 {
-		return "the start of the kubelet cannot be judged: " + a.Undecided
+		return "it is unknown whether the kubelet will start: " + a.Undecided
 	}
 	j := a.decidingGroup(a.groupReleases())
 	if a.onlyWarns() {

@@ -14,16 +14,16 @@ const maxSteps = 3
 // stageDescriptions say in words what a stage is.
 var stageDescriptions = map[string]string{
 	startup.StageConfig:          "reads its configuration",
-	startup.StageValidation:      "validates it",
+	startup.StageValidation:      "validates the configuration",
 	startup.StageReservation:     "reserves resources",
-	startup.StageTopology:        "makes the topology manager",
+	startup.StageTopology:        "creates the topology manager",
 	startup.StageDRA:             "reads dra_manager_state",
-	startup.StageCPUNew:          "makes the CPU manager",
-	startup.StageMemoryNew:       "makes the memory manager",
+	startup.StageCPUNew:          "creates the CPU manager",
+	startup.StageMemoryNew:       "creates the memory manager",
 	startup.StageAllocated:       "reads the allocated pods",
 	startup.StageCPUStart:        "checks cpu_manager_state",
 	startup.StageMemoryStart:     "checks memory_manager_state",
-	startup.StageNodeAllocatable: "compares with the capacity",
+	startup.StageNodeAllocatable: "compares the reservations with the capacity",
 	startup.StageDevices:         "reads the device checkpoint",
 }
 
@@ -46,7 +46,7 @@ func (a *NodeAnswer) writeSteps(p *page.Page) {
 			case ofStage[st.Stage] > maxSteps:
 				continue
 			case !st.Reached:
-				result, text = page.Faint.Say("-     "), "not reached: what it needs failed before"
+				result, text = page.Faint.Say("-     "), "not reached, because an earlier step failed"
 			case st.Error != "":
 				result, text = page.Bad.Say("FAILS "), st.Prefix+st.Error
 			case !st.OK:

@@ -75,17 +75,17 @@ func (h Holdings) describeCPU(n int) string {
 	case len(who) > 0:
 		return where + ": " + strings.Join(who, "; ")
 	case reserved && shared:
-		return where + ": reserved for the system, and shared by all pods without CPUs of their own"
+		return where + ": reserved for the system, and shared by all pods without exclusive CPUs"
 	case reserved:
 		return where + ": reserved for the system"
 	case shared:
-		return where + ": shared by all pods without CPUs of their own"
+		return where + ": shared by all pods without exclusive CPUs"
 	case !h.cpusKnown:
-		return where + ": no file says who has it"
+		return where + ": unknown, because no CPU state file was read"
 	case h.Shared == "":
-		return where + ": no pod has it to itself"
+		return where + ": not assigned exclusively to any pod"
 	}
-	return where + ": the CPU manager does not know it"
+	return where + ": not listed in cpu_manager_state"
 }
 
 // writeNUMANode writes a NUMA node's total and free CPUs and memory, and the containers that hold any of its
@@ -94,7 +94,7 @@ func (h Holdings) writeNUMANode(p *page.Page, id int) {
 	here := fmt.Sprint(id)
 	i := slices.IndexFunc(h.NUMA, func(n NUMANode) bool { return n.ID == id })
 	if i < 0 {
-		p.Prose("NUMA node " + here + " is not known here.")
+		p.Prose("NUMA node " + here + " was not found.")
 		return
 	}
 	n := h.NUMA[i]
@@ -110,7 +110,7 @@ func (h Holdings) writeNUMANode(p *page.Page, id int) {
 	}
 	sentence := "NUMA node " + here + " has " + page.And(has...)
 	if free != nil {
-		sentence += "; free: " + page.And(free...)
+		sentence += ". Free: " + page.And(free...)
 	}
 	p.Prose(sentence + ".")
 	for _, d := range n.Devices {
@@ -163,7 +163,7 @@ func (h Holdings) writePod(p *page.Page, q Who) {
 	case h.observed != nil && len(uids) == 0:
 		lines = []string{"No pod " + q.Pod + " was found in the state files or the pod logs."}
 	case only.Holders == nil && lines == nil:
-		lines = []string{q.Pod + " has nothing to itself."}
+		lines = []string{q.Pod + " has no exclusive CPUs, memory or devices."}
 	}
 	for _, line := range lines {
 		p.Prose(line)

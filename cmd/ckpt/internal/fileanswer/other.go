@@ -77,7 +77,7 @@ func (b *builder) describeProgramState() {
 	}
 }
 
-// describeForeign answers for a file whose name and content do not tell which state file it is.
+// describeForeign answers for a file whose name and content do not show which state file it is.
 func (b *builder) describeForeign() {
 	fault := b.first(kubelet.SeverityError)
 	switch {
@@ -91,7 +91,7 @@ func (b *builder) describeForeign() {
 		b.say("is a kubelet configuration, not a state file")
 		b.answer.Next = "to check this node with that configuration, run: sudo ckpt verify" + b.RootFlag + " --config " + termtext.ShellWord(b.Name)
 	case b.Verdict.Damage != nil && fault != nil:
-		b.say("is not valid JSON, and its name does not tell which state file it is")
+		b.say("is not valid JSON, and its name does not show which state file it is")
 		b.addCause(fault.Message)
 		b.answer.Next = "if it is a damaged state file, name its kind with --kind, such as --kind cpu"
 		b.answer.NextIsGeneral = true

@@ -73,7 +73,7 @@ func (b *builder) describeDamaged() {
 			condition = "is truncated"
 		case kubelet.DamageNUL:
 			condition = "is damaged: it contains zero (NUL) bytes"
-			cause = fmt.Sprintf("the zeros start at byte %d; a power cut can leave such unwritten blocks", d.Offset)
+			cause = fmt.Sprintf("the zeros start at byte %d; a power cut can leave blocks of a file unwritten", d.Offset)
 		case kubelet.DamageTrailing:
 			condition = "is damaged: other data follows the JSON"
 		case kubelet.DamageType:
