@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
@@ -134,5 +133,9 @@ func (o *dumpOptions) printTexts(w io.Writer, texts []kubelet.Text) error {
 }
 
 func formatIDs() []string {
-	return collections.MapSlice(kubelet.Formats(), func(f kubelet.FormatInfo) string { return f.ID })
+	var ids []string
+	for _, f := range kubelet.Formats() {
+		ids = append(ids, f.ID)
+	}
+	return ids
 }

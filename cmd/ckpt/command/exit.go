@@ -1,8 +1,6 @@
 package command
 
 import (
-	"cmp"
-
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
@@ -50,5 +48,8 @@ func asUndecided(err error) error {
 
 // exitAfterWrite is exitWith for a command that has printed its answer: if that failed with writeErr, the code is 3.
 func exitAfterWrite(code exitCode, writeErr error) error {
-	return cmp.Or(asUndecided(writeErr), exitWith(code))
+	if writeErr != nil {
+		return asUndecided(writeErr)
+	}
+	return exitWith(code)
 }

@@ -156,7 +156,8 @@ func nodeHoldings(n *node.Snapshot, starts []startup.Result) report.Holdings {
 	var machine *machine.Machine
 	reserved := ""
 	if !n.Gaps.Has(gap.Machine) && len(starts) > 0 {
-		machine, reserved = &n.Input.Machine, starts[len(starts)-1].ReservedCPUs
+		machine = &n.Input.Machine
+		reserved = starts[len(starts)-1].ReservedCPUs
 	}
 	var contents []any
 	for _, f := range kubelet.Files() {
@@ -227,7 +228,7 @@ func (o *explainOptions) newPrinter(out io.Writer, show report.Options) (printer
 // names.
 func podNamesForFile(ctx context.Context, where host.Options, file string) (func(uid string) string, error) {
 	above, _, found := strings.Cut(file, node.StateDir+"/")
-	if !found && where.Pods+where.Containers == "" {
+	if !found && where.Pods == "" && where.Containers == "" {
 		return podNames(), nil
 	}
 	where.Root = path.Join(where.Root, above)

@@ -64,7 +64,9 @@ func (o *explainOptions) readLog(cmd *cobra.Command, path string) (*logscan.Repo
 	if err != nil {
 		return nil, err
 	}
-	if isEmptyPipe := path == input.Stdin && len(head) == 0; !isEmptyPipe && !isOnlyALog(path, head) {
+	isEmptyPipe := path == input.Stdin && len(head) == 0
+	countsAsLog := isEmptyPipe || isOnlyALog(path, head)
+	if !countsAsLog {
 		if path == input.Stdin {
 			cmd.SetIn(io.MultiReader(bytes.NewReader(head), cmd.InOrStdin()))
 		}
@@ -122,7 +124,7 @@ func isOnlyALog(path string, head []byte) bool {
 // node. For other paths, or with --kind or --policy, it prints nothing and returns false. handled is true whenever
 // there is an error.
 func (o *explainOptions) explainIfLog(cmd *cobra.Command, paths []string) (handled bool, err error) {
-	if o.kind+o.policy != "" {
+	if o.hasSingleFileFlags() {
 		return false, nil
 	}
 	var logs []report.File
@@ -191,9 +193,11 @@ func (o *explainOptions) explainLogs(cmd *cobra.Command, logs []report.File, pla
 			f.Log.ResolveBy(func(pod string) bool { return runsOn(explained.Node, pod) })
 			outcome = report.LogOutcomeOn(f.Log, nodeOutcome)
 		}
-		code, err = assess.Worse(code, outcome), errors.Join(err, p.File(f))
+		code = assess.Worse(code, outcome)
+		err = errors.Join(err, p.File(f))
 	}
-	return exitAfterWrite(code, errors.Join(err, p.Close()))
+	err = errors.Join(err, p.Close())
+	return exitAfterWrite(code, err)
 }
 
 // runsOn reports whether the pod namespace/name has containers on a node, and none of them waits for a restart.

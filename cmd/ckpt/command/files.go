@@ -2,7 +2,6 @@ package command
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"iter"
 	"strings"
@@ -96,21 +95,7 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 		f.Verdict = judgeBytes(item.Name, c.Bytes, how.opts)
 	}
 	recogniseMistake(&f.Verdict, item.Name, c.Bytes)
-	if f.Verdict.Kind == kubelet.Unknown {
-		f.Driver = dradriver.Read(c.Bytes)
-		if f.Driver != nil {
-			f.Verdict.Findings = nil // a driver's checkpoint is not meant to be a file of the kubelet
-			if !how.showSecrets {
-				*f.Driver = f.Driver.Masked()
-			}
-		}
-		f.CheckState(c.Bytes)
-	} else if how.mayBeExport(f) {
-		f.CheckState(c.Bytes)
-		if f.StateFile != nil {
-			f.Verdict = kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateOther, Findings: f.Verdict.Findings}
-		}
-	}
+	how.recogniseOtherOwner(&f, c.Bytes)
 	if f.Verdict.Kind == kubelet.Unknown && f.Driver == nil && f.StateFile == nil {
 		how.addLog(&f, c.Bytes)
 	}
@@ -125,6 +110,26 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 	}
 	how.settings.reportUnchecked(&f)
 	return f
+}
+
+// recogniseOtherOwner checks whether blob, the content of f, belongs to a DRA driver or to a program that uses
+// checkpoint.State. If so, it records that in f.
+func (how judgeOptions) recogniseOtherOwner(f *report.File, blob []byte) {
+	if f.Verdict.Kind == kubelet.Unknown {
+		f.Driver = dradriver.Read(blob)
+		if f.Driver != nil {
+			f.Verdict.Findings = nil // a driver's checkpoint is not meant to be a file of the kubelet
+			if !how.showSecrets {
+				*f.Driver = f.Driver.Masked()
+			}
+		}
+		f.CheckState(blob)
+	} else if how.mayBeExport(*f) {
+		f.CheckState(blob)
+		if f.StateFile != nil {
+			f.Verdict = kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateOther, Findings: f.Verdict.Findings}
+		}
+	}
 }
 
 // mayBeExport reports whether f may be a checkpoint.State that exports the members of a kubelet's file:
@@ -173,7 +178,13 @@ func (o *console) judgeAll(cmd *cobra.Command, r *input.Reader, paths []string, 
 		status.advance()
 	}
 	status.clearLine()
-	return cmp.Or(asUndecided(p.Close()), interrupted, exitWith(code))
+	if err := p.Close(); err != nil {
+		return asUndecided(err)
+	}
+	if interrupted != nil {
+		return interrupted
+	}
+	return exitWith(code)
 }
 
 // fractionDone returns a function for a progress line, which turns a number of finished items into a fraction of all

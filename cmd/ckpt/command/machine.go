@@ -113,7 +113,7 @@ func (o *machineFlags) addFlags(cmd *cobra.Command) {
 
 // checkConflicts refuses flags that contradict each other.
 func (o *machineFlags) checkConflicts() error {
-	if o.description != "" && o.sysDir+o.procDir != "" {
+	if o.description != "" && (o.sysDir != "" || o.procDir != "") {
 		return errors.New("--machine cannot be combined with --sysfs or --procfs")
 	}
 	return nil

@@ -66,7 +66,8 @@ func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (w host.O
 		Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir, Containers: o.containers, Only: kubelet.Kind(o.only), Whole: o.readAllFiles}
 	w.AskService = repair.AskService
 	w.ShowSecrets = showsSecrets(cmd)
-	w.Pods, w.Cache = o.pods, new(host.Cache)
+	w.Pods = o.pods
+	w.Cache = new(host.Cache)
 	if o.pods == input.Stdin && isTerminal(w.Stdin) {
 		return w, errors.New("--pods - needs a pipe, as in: " + assess.WithPodList(commandWithSudo(cmd, cmd.Flags().Args()...), nil, false))
 	}
@@ -87,7 +88,8 @@ func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (w host.O
 		if err != nil {
 			return w, fmt.Errorf("--kubelet-flags: %w", err)
 		}
-		w.Flags, o.noFlags = &line, o.kubeletFlags == ""
+		w.Flags = &line
+		o.noFlags = o.kubeletFlags == ""
 	}
 	o.noConfig = o.config == "" && cmd.Flags().Changed("config")
 	w.NoConfig = o.noConfig

@@ -196,7 +196,9 @@ func parseGates(list []string, checkName func(name string) error) (gates map[str
 		if was, set := gates[name]; set && was != on {
 			return nil, fmt.Errorf("--gates: %s is both true and false", name)
 		}
-		gates = collections.EmptyIfNil(gates)
+		if gates == nil {
+			gates = map[string]bool{}
+		}
 		gates[name] = on
 	}
 	return gates, nil

@@ -37,8 +37,12 @@ type maskWatcher struct {
 
 func (w maskWatcher) Write(p []byte) (int, error) {
 	text := string(p)
-	w.hasMask.CompareAndSwap(false, secret.HasMask(text))
-	w.namesFlag.CompareAndSwap(false, strings.Contains(text, "--show-secrets"))
+	if secret.HasMask(text) {
+		w.hasMask.Store(true)
+	}
+	if strings.Contains(text, "--show-secrets") {
+		w.namesFlag.Store(true)
+	}
 	return w.Writer.Write(p)
 }
 
@@ -52,7 +56,8 @@ func explainMasks(root *cobra.Command) func(*cobra.Command) {
 		form, _ := cmd.Flags().GetString("output")
 		isJSON, _ := cmd.Flags().GetBool("json")
 		isForPeople := (form == "" || form == "text") && !isJSON && cmd.Name() != "collect"
-		if !isForPeople || !hasMask.Load() || namesFlag.Load() || showsSecrets(cmd) {
+		hasUnexplainedMask := hasMask.Load() && !namesFlag.Load()
+		if !isForPeople || !hasUnexplainedMask || showsSecrets(cmd) {
 			return
 		}
 		how := "--show-secrets"

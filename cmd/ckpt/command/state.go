@@ -82,7 +82,8 @@ func (o *stateOptions) run(cmd *cobra.Command, args []string) error {
 func (o *stateOptions) printSorted(cmd *cobra.Command, state any) error {
 	hide := ""
 	if !o.secrets {
-		state, hide = secret.Content(state), secret.Hidden
+		state = secret.Content(state)
+		hide = secret.Hidden
 	}
 	if s, ok := state.(*kubelet.AllocatedState); ok {
 		if pods := s.Objects(hide); pods != nil {

@@ -96,11 +96,14 @@ func (o *verifyOptions) run(cmd *cobra.Command, paths []string) error {
 		return o.verifyNodes(cmd, nil, format)
 	}
 	found := findNodes(cmd, where, paths)
-	if found == nil || o.kind+o.policy != "" {
+	if found == nil || o.hasSingleFileFlags() {
 		return o.verifyFiles(cmd, host.WithNodesBelow(where, paths), format)
 	}
 	return o.verifyNodes(cmd, found, format)
 }
+
+// hasSingleFileFlags reports whether --kind or --policy is given. These flags apply only to files without their node.
+func (o *verifyOptions) hasSingleFileFlags() bool { return o.kind != "" || o.policy != "" }
 
 // verifyFiles prints a verdict for each file at paths. A file in a node's kubelet directory is judged as part of that
 // node. The error carries the worst exit code.
@@ -159,9 +162,11 @@ func (o *verifyOptions) verifyFiles(cmd *cobra.Command, paths []string, format r
 // fileOptions returns the options for printing single files. Suggested commands repeat the user's flags.
 func (o *verifyOptions) fileOptions(cmd *cobra.Command, releases []string) report.Options {
 	show := o.reportOptions()
-	flags := o.nodeFlags
-	show.Root, flags.root = o.root, ""
-	show.Asked.Sudo, show.Asked.Flags = assess.RepeatPodList(commandWithSudo(cmd), o.pods, nil, false), flags.sameNodeArgs()
+	show.Root = o.root
+	show.Asked.Sudo = assess.RepeatPodList(commandWithSudo(cmd), o.pods, nil, false)
+	withoutRoot := o.nodeFlags
+	withoutRoot.root = ""
+	show.Asked.Flags = withoutRoot.sameNodeArgs()
 	if o.pods != input.Stdin { // flags cannot bring a pipe with them
 		show.Asked.Flags = assess.RepeatPodList(show.Asked.Flags, o.pods, nil, false)
 	}

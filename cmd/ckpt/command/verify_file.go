@@ -32,7 +32,7 @@ type fileNodes struct {
 // flagsRuleOutNode reports whether files must be judged without their node: with --kind, --policy, or a release whose
 // start is not simulated.
 func (o *verifyOptions) flagsRuleOutNode() bool {
-	return o.kind+o.policy != "" || slices.ContainsFunc(o.releases, func(name string) bool {
+	return o.hasSingleFileFlags() || slices.ContainsFunc(o.releases, func(name string) bool {
 		release, err := parseRelease(name)
 		return err == nil && !slices.Contains(startup.Releases(), release)
 	})

@@ -54,7 +54,8 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, found *host.Places, form
 	all := slices.Values([]host.Place{{Options: flags, Path: o.root}})
 	var status *progress
 	if found != nil {
-		all, status = found.All, newProgress(o.env, "nodes", func(int) float64 { return found.Progress() })
+		all = found.All
+		status = newProgress(o.env, "nodes", func(int) float64 { return found.Progress() })
 	}
 	judge := func(_ *worker, p place) nodeResult { return o.assessPlace(cmd, flags, p) }
 	needsOneNode := o.steps || format == report.NPD || format == report.Prom
@@ -83,7 +84,8 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, found *host.Places, form
 			return errors.New("--steps, -o npd and -o prom work for only one node, but the input has several")
 		}
 		code = assess.Worse(code, r.code)
-		anyNode, manyNodes = true, r.several
+		anyNode = true
+		manyNodes = r.several
 		if manyNodes {
 			err = table.Add(r.answer, r.Path)
 		} else {
@@ -149,7 +151,7 @@ func (o *verifyOptions) nodeOptions(cmd *cobra.Command) (w host.Options, err err
 			return w, fmt.Errorf("--set: %q is not FIELD=VALUE", s)
 		}
 	}
-	if o.kind+o.policy != "" {
+	if o.hasSingleFileFlags() {
 		return w, errors.New("--kind and --policy are for single files, not for a node")
 	}
 	o.commandLine = "ckpt " + cmd.Name() + rerunArgs(cmd, cmd.Flags().Args())
@@ -205,7 +207,8 @@ func (o *verifyOptions) assessOptions(where host.Options, snap *node.Snapshot, o
 func (o *verifyOptions) nodeAnswer(cmd *cobra.Command, result *assess.Result) report.NodeAnswer {
 	a := report.AnswerOf(result)
 	if a.Denied != "" {
-		a.Denied = assess.RepeatPodList(commandWithSudo(cmd, cmd.Flags().Args()...), o.pods, result.Snapshot, !result.Options.Copied && !result.Snapshot.IsBelowRoot())
+		runsOnNode := !result.Options.Copied && !result.Snapshot.IsBelowRoot()
+		a.Denied = assess.RepeatPodList(commandWithSudo(cmd, cmd.Flags().Args()...), o.pods, result.Snapshot, runsOnNode)
 	}
 	a.Steps = o.steps
 	if g := result.Snapshot.Gaps.Find(gap.Machine); g != nil && o.asPreflight && result.Outcome == assess.Unknown {

@@ -68,11 +68,12 @@ func (s *fileSettings) add(name, value string) {
 	kind := policySettings[name]
 	agreesWithPolicyFlag := s.policy == "" || strings.EqualFold(s.policy, value)
 	gate, isGate := strings.CutPrefix(name, "featureGates.")
-	_, notBool := strconv.ParseBool(value)
+	_, parseErr := strconv.ParseBool(value)
+	isBool := parseErr == nil
 	switch {
 	case slices.Contains(policiesOf[kind], value) && agreesWithPolicyFlag:
 		s.policies[kind], s.policyFlags[kind] = value, "--set "+name
-	case isGate && checkFileGate(gate) == nil && notBool == nil:
+	case isGate && checkFileGate(gate) == nil && isBool:
 		s.gates = append(s.gates, gate+"="+value)
 	default:
 		s.needNode = collections.AppendUnique(s.needNode, "--set "+name)

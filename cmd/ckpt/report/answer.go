@@ -66,7 +66,8 @@ func toldOf(a *assess.Answer) Told {
 	rows.Add("next", a.Next, a.WithSpecs)
 	beforeNotes := len(rows)
 	rows.Add("note", a.Notes...)
-	t.Rows, t.notes = rows, len(rows)-beforeNotes
+	t.Rows = rows
+	t.notes = len(rows) - beforeNotes
 	return t
 }
 
@@ -83,13 +84,20 @@ func AnswerOf(r *assess.Result) NodeAnswer {
 	for i := range r.Answers {
 		a.Answers = append(a.Answers, r.Answers[i].Start)
 		t := toldOf(&r.Answers[i])
-		t.group = 1
-		for t.group <= i && !r.Answers[t.group-1].IsLike(&r.Answers[i]) {
-			t.group++
-		}
+		t.group = firstLikeAnswer(r.Answers, i) + 1
 		a.Told = append(a.Told, t)
 	}
 	return a
+}
+
+// firstLikeAnswer returns the index of the first answer that can be printed as one with answers[i].
+func firstLikeAnswer(answers []assess.Answer, i int) int {
+	for earlier := range i {
+		if answers[earlier].IsLike(&answers[i]) {
+			return earlier
+		}
+	}
+	return i
 }
 
 // warningMessages returns the texts of the node's warnings, with the names of pods in place of their UIDs. Of many

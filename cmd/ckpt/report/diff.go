@@ -29,7 +29,8 @@ type Diff struct {
 // DiffOf compares the files named a and b, whose verdicts are old and now. halvesDiffer says that the files differ in
 // the copy of their state that they keep for older kubelets; they then differ even if the rest is equal.
 func DiffOf(a, b string, old, now kubelet.Verdict, halvesDiffer bool) Diff {
-	d := Diff{schemaVersion, a, b, old.Kind, false, notNil(kubelet.Changes(old.Content, now.Content)), halvesDiffer, old.Content, now.Content}
+	d := Diff{SchemaVersion: schemaVersion, A: a, B: b, Kind: old.Kind, HalvesDiffer: halvesDiffer, old: old.Content, now: now.Content}
+	d.Differences = notNil(kubelet.Changes(old.Content, now.Content))
 	// The whole pods in a corrupt file are not compared, since they are not shown.
 	sameSum := func(x, y kubelet.Checksum) bool { return x.Computed == y.Computed }
 	hiddenPodsDiffer := d.Kind == kubelet.Allocated && old.State != now.State && old.Format == now.Format &&
@@ -56,7 +57,8 @@ func DiffOfMissing(a, b string, aIsMissing bool) Diff {
 func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 	p := o.newPage()
 	var a, b []any
-	same, fileChanges := true, []kubelet.Change{} // those that no holding shows
+	same := true
+	var fileChanges []kubelet.Change // the changes that are not about assignments
 	for _, d := range all {
 		a, b = append(a, d.old), append(b, d.now)
 		same = same && d.Same

@@ -7,7 +7,6 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
@@ -176,14 +175,16 @@ func addEntry(h *Holder, e holdings.Entry) {
 func pluginsOf(s *kubelet.DeviceState) (plugins []Plugin) {
 	held := map[string]map[string]bool{}
 	for e := range holdings.Entries(s) {
-		held[e.Resource] = collections.EmptyIfNil(held[e.Resource])
+		if held[e.Resource] == nil {
+			held[e.Resource] = map[string]bool{}
+		}
 		for _, id := range e.Devices() {
 			held[e.Resource][id] = true
 		}
 	}
 	for resource, registered := range sorted.All(s.RegisteredDevices) {
 		free := slices.DeleteFunc(slices.Clone(registered), func(id string) bool { return held[resource][id] })
-		plugins = append(plugins, Plugin{resource, len(registered), len(held[resource]), len(free)})
+		plugins = append(plugins, Plugin{Resource: resource, Registered: len(registered), Held: len(held[resource]), Free: len(free)})
 	}
 	return plugins
 }

@@ -54,7 +54,11 @@ func deviceContent(s *kubelet.DeviceState, o Options) jsonDevices {
 		mask = func(value string) string { return value }
 	}
 	masked := func(m map[string]string) map[string]string {
-		return collections.MapValues(collections.EmptyIfNil(m), mask)
+		result := make(map[string]string, len(m)) // not nil, which JSON would show as null
+		for key, value := range m {
+			result[key] = mask(value)
+		}
+		return result
 	}
 	for _, e := range s.PodDeviceEntries {
 		j := jsonDeviceEntry{PodUID: e.PodUID, ContainerName: e.ContainerName, ResourceName: e.ResourceName, DeviceIDs: e.DeviceIDs}

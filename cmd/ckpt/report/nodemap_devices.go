@@ -31,9 +31,12 @@ type pluginDevice struct {
 // nodes. The device checkpoint only locates held devices. located, which may be nil, is what a running kubelet says: it
 // also locates the free devices, and corrects the file's counts, which lag behind.
 func (h *Holdings) placeDevices(located holdings.DeviceNodes) {
-	h.devices, h.located = map[string]map[string]*pluginDevice{}, located
+	h.devices = map[string]map[string]*pluginDevice{}
+	h.located = located
 	device := func(resource, id string) *pluginDevice {
-		h.devices[resource] = collections.EmptyIfNil(h.devices[resource])
+		if h.devices[resource] == nil {
+			h.devices[resource] = map[string]*pluginDevice{}
+		}
 		if h.devices[resource][id] == nil {
 			h.devices[resource][id] = &pluginDevice{nodes: slices.Clone(located[resource][id])}
 		}

@@ -3,9 +3,7 @@ package report
 import (
 	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
@@ -41,8 +39,10 @@ func (c *Holder) containerLabel() string {
 		mark = "pod is gone"
 	}
 	switch {
+	case c.Container == "" && mark == "":
+		return "(whole pod)"
 	case c.Container == "":
-		return "(" + strings.TrimSuffix("whole pod; "+mark, "; ") + ")"
+		return "(whole pod; " + mark + ")"
 	case mark == "":
 		return c.Container
 	}
@@ -116,7 +116,12 @@ func (a *NodeAnswer) mismatchMetrics() *metricFamily {
 	observed := a.result != nil && a.Denied == "" && a.Node.Running != nil && a.Node.Only == ""
 	samples := 0
 	for _, row := range finding.Mismatches {
-		n := len(slices.DeleteFunc(slices.Clone(a.Report.Findings), func(f kubelet.Finding) bool { return f.Code != row.Code }))
+		n := 0
+		for _, f := range a.Report.Findings {
+			if f.Code == row.Code {
+				n++
+			}
+		}
 		if n > 0 || observed {
 			m.addInt(n, "code", row.Code)
 			samples++

@@ -38,9 +38,10 @@ func (f *File) CheckState(blob []byte) {
 	}
 	s := &StateFile{Format: fmt.Sprint("State ", file.Format), Versions: []StateVersion{}, problem: file.Check()}
 	for i, v := range slices.Concat(file.Versions, file.Stale) {
-		s.Versions = append(s.Versions, StateVersion{v.Name, len(v.JSON), v.Intact, i >= len(file.Versions)})
+		s.Versions = append(s.Versions, StateVersion{Name: v.Name, Bytes: len(v.JSON), OK: v.Intact, Stale: i >= len(file.Versions)})
 	}
-	f.StateFile, f.Verdict.Findings = s, nil
+	f.StateFile = s
+	f.Verdict.Findings = nil
 	s.Corrupt = s.problem != nil
 	if s.Corrupt {
 		f.Verdict.Findings = []kubelet.Finding{finding.StateCorrupt.At("", s.problem)}

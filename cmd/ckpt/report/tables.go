@@ -168,7 +168,8 @@ func (c *Holder) deviceRows(mark page.Span, pod string) (rows []deviceRow) {
 		for _, id := range d.labels() {
 			key := device{d.Resource, id}
 			if nodes[key] == nil {
-				order, nodes[key] = append(order, key), []int{}
+				order = append(order, key)
+				nodes[key] = []int{}
 			}
 			if d.NUMA != nil {
 				nodes[key] = append(nodes[key], int(*d.NUMA))

@@ -59,7 +59,8 @@ func (a *NodeAnswer) tsvLines() string {
 	}
 	main := a.mainAnswer()
 	first := row(main)
-	first.outcome, first.problem = a.overallOutcome(), cmp.Or(first.problem, a.Undecided)
+	first.outcome = a.overallOutcome()
+	first.problem = cmp.Or(first.problem, a.Undecided)
 	if a.onlyWarns() {
 		first.effect, first.problem = "warns", strings.Join(a.warningMessages(), "; ")
 	}

@@ -49,7 +49,8 @@ func WriteWho(w io.Writer, q Who, h Holdings, o Options) error {
 // describeCPU returns a line that says which containers hold CPU n, or that it is reserved, shared, offline or
 // unknown.
 func (h Holdings) describeCPU(n int) string {
-	where, online := fmt.Sprint("CPU ", n), true
+	where := fmt.Sprint("CPU ", n)
+	online := true
 	if i := slices.IndexFunc(h.NUMA, func(node NUMANode) bool { return cpulist.Contains(node.CPUs, n) }); i >= 0 {
 		where += fmt.Sprintf(" (NUMA node %d)", h.NUMA[i].ID)
 	} else {
@@ -106,7 +107,8 @@ func (h Holdings) writeNUMANode(p *page.Page, id int) {
 		free = append(free, "CPUs "+cmp.Or(n.Shared, "none"))
 	}
 	if t := n.Memory["memory"]; t != nil {
-		has, free = append(has, page.Size(t.TotalMemSize)), append(free, page.Size(t.Free))
+		has = append(has, page.Size(t.TotalMemSize))
+		free = append(free, page.Size(t.Free))
 	}
 	sentence := "NUMA node " + here + " has " + page.And(has...)
 	if free != nil {

@@ -36,9 +36,7 @@ type Readers struct {
 func ReadersOf(answers []kubelet.Answer) Readers {
 	r := Readers{gated: map[string][]string{}, ignore: map[string][]string{}}
 	current := startup.Releases()
-	r.everyRelease = !slices.ContainsFunc(current, func(release string) bool {
-		return !slices.ContainsFunc(answers, func(a kubelet.Answer) bool { return a.Release == release })
-	})
+	r.everyRelease = coversAll(answers, current)
 	fewestGates := map[string]int{} // with which a release accepts the file
 	for _, a := range answers {
 		if a.Read != "" {
@@ -71,6 +69,16 @@ func ReadersOf(answers []kubelet.Answer) Readers {
 		}
 	}
 	return r
+}
+
+// coversAll reports whether there is an answer for each of the releases.
+func coversAll(answers []kubelet.Answer, releases []string) bool {
+	for _, release := range releases {
+		if !slices.ContainsFunc(answers, func(a kubelet.Answer) bool { return a.Release == release }) {
+			return false
+		}
+	}
+	return true
 }
 
 // canUse reports whether a kubelet starts with the file and keeps its assignments.
