@@ -1,5 +1,5 @@
-# Rules for Prometheus. "kubectl apply -f" gives them to the Prometheus operator; without
-# it, what is below spec is a file of rules.
+# Rules for Prometheus. "kubectl apply -f" passes them to the Prometheus operator. Without
+# the operator, use the part below "spec" as a rule file.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -31,7 +31,8 @@ spec:
         summary: Containers on {{ $labels.instance }} do not have the CPUs, memory or devices that the kubelet assigned.
         description: Run "sudo ckpt verify" on the node to list the containers.
     - alert: KubeletStateUnknown
-      # The file is stale; a node has no answer, though others of its job have a file; or none has.
+      # Fires if the metrics file is stale, if a node has no answer although other nodes of its job have the file,
+      # or if no node has the file.
       expr: >-
         time() - node_textfile_mtime_seconds{file=~"(.*/)?ckpt.prom"} > 900
         or (node_textfile_scrape_error and on (job) node_textfile_mtime_seconds{file=~"(.*/)?ckpt.prom"}

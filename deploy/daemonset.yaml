@@ -20,7 +20,7 @@ spec:
       - name: ckpt
         image: ghcr.io/kubeckpt/ckpt
         args: [verify, --root=/host, '--kubelet=current,next', --output=prom, --write=/metrics/ckpt.prom, --every=5m]
-        # It asks for nothing, so that it also runs on a full node.
+        # The pod requests no resources, so that it also runs on a full node.
         resources:
           requests: {cpu: 0, memory: 0}
           limits: {memory: 128Mi}
@@ -32,7 +32,7 @@ spec:
           # The directory for metrics usually belongs to node_exporter's user.
           capabilities: {drop: [ALL], add: [DAC_OVERRIDE]}
         volumeMounts:
-        # Without propagation, it would keep the volumes of deleted pods mounted.
+        # Without propagation, this pod would keep the volumes of deleted pods mounted.
         - {name: host, mountPath: /host, readOnly: true, mountPropagation: HostToContainer}
         - {name: metrics, mountPath: /metrics}
       volumes:

@@ -1,5 +1,5 @@
-# A patch for node-problem-detector's DaemonSet: it gets ckpt from its image, the node's
-# files, and the plugin. Add --config.custom-plugin-monitor=/ckpt-config/ckpt.json to
+# A patch for node-problem-detector's DaemonSet. It mounts ckpt's image, the node's
+# files, and the plugin's configuration. Add --config.custom-plugin-monitor=/ckpt-config/ckpt.json to
 # its command.
 apiVersion: apps/v1
 kind: DaemonSet
@@ -9,7 +9,7 @@ spec:
     spec:
       containers:
       - name: node-problem-detector
-        # ckpt runs in this container. The usual limits, 10m and 80Mi, would end it just
+        # ckpt runs in this container. The usual limits, 10m and 80Mi, would kill ckpt just
         # when it examines a corrupt file.
         resources:
           limits: {cpu: 250m, memory: 256Mi}

@@ -103,13 +103,13 @@ func createFile(name string, content []byte) error {
 		return err
 	}
 	if dir, err := os.Open(filepath.Dir(name)); err == nil {
-		dir.Sync() // not every system can, and the file is whole either way
+		dir.Sync() // not every system can sync a directory, and the file is complete either way
 		dir.Close()
 	}
 	return nil
 }
 
-// publishNew gives the file draft a name that nothing has. Unlike a rename, it never replaces a file.
+// publishNew gives the file draft its final name. Unlike a rename, it fails if that name exists.
 func publishNew(draft, name string) error {
 	if err := os.Link(draft, name); err == nil || errors.Is(err, fs.ErrExist) {
 		return err

@@ -6,9 +6,8 @@ import (
 	"time"
 )
 
-// delayedWriter buffers output until there is much of it or a moment has passed: with ten
-// thousand files, a write for each line costs as much as the checks. The timer flushes
-// even if the next file hangs.
+// delayedWriter buffers output until the buffer is full or flushDelay has passed. With ten thousand files, a write
+// for each line would take as long as the checks. The timer flushes the buffer even if reading the next file hangs.
 type delayedWriter struct {
 	w     io.Writer
 	timer *time.Timer

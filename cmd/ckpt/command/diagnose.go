@@ -15,7 +15,7 @@ import (
 // patience is how long the search for the damage of one file may take.
 func (o *console) patience() time.Duration { return cmp.Or(o.env.Patience, assess.Patience) }
 
-// diagnosisFlags say how a command looks for what happened to a broken file.
+// diagnosisFlags control the search for the cause of a file's damage.
 type diagnosisFlags struct {
 	with string
 	deep bool // of the deprecated --deep

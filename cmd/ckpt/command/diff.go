@@ -215,8 +215,6 @@ func compareFiles(cmd *cobra.Command, pair [2]namedBlob, opts kubelet.Options) (
 	if err != nil {
 		return report.Diff{}, err
 	}
-	// Some files store their state twice. The half that the newest kubelet reads is
-	// compared; older kubelets read the other.
 	legacyA, legacyB := legacyHalfDifferences(old), legacyHalfDifferences(now)
 	noteLegacyHalf(cmd, a.name, legacyA)
 	noteLegacyHalf(cmd, b.name, legacyB)

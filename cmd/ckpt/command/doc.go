@@ -1,11 +1,11 @@
-// Package command is the ckpt command line as a value: New builds it from an
-// Env, so that tests run the real commands without a process.
+// Package command implements the ckpt command line. New builds the commands from an Env, so that tests can run them
+// without starting a process.
 //
 // # What is promised
 //
 //   - Only fix changes a node's state files, and it asks first unless it has --yes or
 //     --boot. The deprecated repair, adopt and migrate write when their flags say so.
-//     Besides, collect writes its archive, and verify the file of --write.
+//     The only other writes are the archive of collect and the file of verify --write.
 //   - Data goes to Env.Stdout, commentary to Env.Stderr. Nothing that came from
 //     a file or a file name reaches either with its control characters intact.
 //   - Answers are printed as they are found: memory does not grow with the
@@ -23,7 +23,6 @@
 //	   answer could not be written
 //	130  interrupted
 //
-// These are the codes of verify; each other command's help has its own. Of several
-// results the worst decides, in the order 1, 3, 0: a bad file stays bad whatever else
-// could not be read.
+// These are the codes of verify; each other command's help has its own. If there are
+// several results, 1 wins over 3, and 3 over 0. So an unreadable file never hides a bad one.
 package command

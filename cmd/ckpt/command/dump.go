@@ -82,7 +82,7 @@ func (o *dumpOptions) run(cmd *cobra.Command, args []string) error {
 	if err := o.printTexts(cmd.OutOrStdout(), texts); err != nil {
 		return asUndecided(err)
 	}
-	// The first text's field is the one that decides.
+	// A file can have two checksums. The first text belongs to the one that the newest kubelet checks.
 	for _, t := range texts {
 		if t.Field == texts[0].Field && t.Sum == t.Stored {
 			return nil

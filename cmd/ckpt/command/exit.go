@@ -4,7 +4,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
-// exitCode is an outcome, or one of the codes that no answer has.
+// exitCode is an outcome, or the code for a usage error or an interrupt.
 type exitCode = assess.Outcome
 
 const (
@@ -38,7 +38,7 @@ func exitWith(code exitCode) error {
 	return &exitError{code: code}
 }
 
-// asUndecided gives an error of ckpt's own input or output the exit code 3. It keeps nil.
+// asUndecided gives the exit code 3 to an error from reading input or writing output. It returns nil for nil.
 func asUndecided(err error) error {
 	if err == nil {
 		return nil

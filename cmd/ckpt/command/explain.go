@@ -24,7 +24,7 @@ import (
 
 // explainOptions are the flags of ckpt explain.
 type explainOptions struct {
-	verifyOptions // explain shows what verify's answer rests on
+	verifyOptions // explain starts with the answer of verify
 	diagnosisFlags
 	who  report.Who
 	fits string
@@ -107,8 +107,8 @@ func (o *explainOptions) run(cmd *cobra.Command, paths []string) error {
 	return o.explainFiles(cmd, host.WithNodesBelow(host.Options{Root: o.root}, paths))
 }
 
-// readNodeToExplain reads and assesses the node at place. It returns all that explain shows of a node (the answer, who
-// holds what, and the checkpoints of DRA drivers), and the outcome for the exit code.
+// readNodeToExplain reads and assesses the node at place. It returns all that explain shows of a node (the answer, the
+// assignments, and the checkpoints of DRA drivers), and the outcome for the exit code.
 func (o *explainOptions) readNodeToExplain(cmd *cobra.Command, place host.Options) (report.Explained, assess.Outcome, error) {
 	w, err := o.nodeOptions(cmd)
 	if err != nil {
@@ -124,7 +124,7 @@ func (o *explainOptions) readNodeToExplain(cmd *cobra.Command, place host.Option
 	return e, result.Outcome, nil
 }
 
-// explainNode prints the answer for the node at place and who holds what on it. With --cpu, --numa or --pod it answers
+// explainNode prints the answer for the node at place and its assignments. With --cpu, --numa or --pod it answers
 // only that question, after the node's answer if that is not good. Its error carries the node's exit code.
 func (o *explainOptions) explainNode(cmd *cobra.Command, place host.Options) error {
 	e, outcome, err := o.readNodeToExplain(cmd, place)
@@ -134,7 +134,7 @@ func (o *explainOptions) explainNode(cmd *cobra.Command, place host.Options) err
 	show := o.reportOptions()
 	show.Content = true
 	if o.who.Asked() && e.Denied == "" {
-		if outcome != assess.Good { // what is asked for may be wrong or missing in a file
+		if outcome != assess.Good { // a bad file can make the answer wrong or incomplete
 			if err := report.WriteNode(cmd.OutOrStdout(), report.Text, e.NodeAnswer, show); err != nil {
 				return asUndecided(err)
 			}
@@ -149,7 +149,7 @@ func (o *explainOptions) explainNode(cmd *cobra.Command, place host.Options) err
 	return exitAfterWrite(outcome, write(cmd.OutOrStdout(), e, show))
 }
 
-// nodeHoldings returns who holds what according to a node's state files. If a file is pasted text around one state
+// nodeHoldings returns the assignments in a node's state files. If a file is pasted text around one state
 // file, that state file is used. The reserved CPUs are taken from the last of the simulated starts, if the machine is
 // known.
 func nodeHoldings(n *node.Snapshot, starts []startup.Result) report.Holdings {
@@ -263,7 +263,7 @@ func driverCheckpoints(n *node.Snapshot) (all []report.Driver) {
 	return all
 }
 
-// whoPrinter answers the question of --cpu, --numa or --pod (who holds what?) for single files. It first prints the
+// whoPrinter answers the question of --cpu, --numa or --pod for single files. It first prints the
 // verdict of each bad file, and then one answer from all files together.
 type whoPrinter struct {
 	w        io.Writer
@@ -320,7 +320,7 @@ func (p *whoPrinter) printHolders(contents ...any) error {
 	return report.WriteWho(p.w, p.who, report.HoldingsOf(contents, p.show.Pod, nil, ""), p.show)
 }
 
-// pagePrinter writes one page a file with an empty line between them.
+// pagePrinter writes a page for each file, with an empty line between pages.
 type pagePrinter struct {
 	w       io.Writer
 	show    report.Options

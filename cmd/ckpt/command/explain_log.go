@@ -79,7 +79,7 @@ func (o *explainOptions) readLog(cmd *cobra.Command, path string) (*logscan.Repo
 	return logscan.Read(charset.NewReader(text))
 }
 
-// untilInterrupt is standard input that ends at Ctrl-C, as that of journalctl -f must.
+// untilInterrupt is a reader that treats Ctrl-C as the end of the input. The output of journalctl -f has no other end.
 type untilInterrupt struct{ io.Reader }
 
 func (r untilInterrupt) Read(p []byte) (int, error) {
@@ -90,8 +90,9 @@ func (r untilInterrupt) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// openLog opens a file below --root or else outside it, since people save a log beside the copy of its node. If it
-// cannot, it leaves the error to the next reader, unless that would not find the file.
+// openLog opens a file below --root or else outside it, since people save a log beside the copy of its node. If the
+// file cannot be opened, it normally returns nil and no error, because reading the path as a state file reports the
+// failure later. That read does not look outside --root, so a denied permission there is returned.
 func (o *explainOptions) openLog(cmd *cobra.Command, path string) (input.File, error) {
 	file, err := o.newReader(cmd).Open(path)
 	if o.root != "" && input.ReasonOf(err) == input.Missing {
@@ -111,12 +112,12 @@ func isOnlyALog(path string, head []byte) bool {
 		if err != nil {
 			return false
 		}
-		head, _ = io.ReadAll(io.LimitReader(text, input.HeadSize)) // as far as it goes
+		head, _ = io.ReadAll(io.LimitReader(text, input.HeadSize)) // a truncated archive still yields its start
 	}
 	if judgeBytes(path, head, kubelet.Options{}).Kind != kubelet.Unknown || readablePart(head) != nil {
 		return false
 	}
-	// A log shows itself in its first lines, unless it is a page of prose with a message somewhere.
+	// The first lines are normally enough to recognise a log. Other text may quote a message anywhere.
 	return scanLog(head[:min(len(head), input.HeadSize)]) != nil || scanLog(head) != nil
 }
 

@@ -14,8 +14,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 )
 
-// descriptorPath is what a shell makes of <(COMMAND). It leaves out the standard streams: to read ckpt's own output
-// would never end.
+// descriptorPath matches the path that a shell passes for <(COMMAND). It excludes the standard streams, because
+// reading ckpt's own output would never end.
 var descriptorPath = regexp.MustCompile(`^/(dev|proc/self)/fd/([3-9]|[1-9]\d+)$`)
 
 // pipeAsStdin supports ckpt explain <(COMMAND). It makes the first pipe from the shell among paths the command's

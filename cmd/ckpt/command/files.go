@@ -37,7 +37,7 @@ func (o *rootFlag) newReader(cmd *cobra.Command) *input.Reader {
 func (o *rootFlag) readBytes(cmd *cobra.Command, path string) ([]byte, error) {
 	r := o.newReader(cmd)
 	r.Known = nil
-	// Expand would take a directory apart.
+	// Only Expand reads standard input. Other paths avoid it, because it would list a directory.
 	if path == input.Stdin {
 		for item := range r.Expand([]string{path}) {
 			c, err := item.Load(nil)
@@ -62,7 +62,7 @@ type judgeOptions struct {
 	settings fileSettings
 	// judgeLogs makes a log that shows a fault bad. Otherwise it is only not a state file.
 	judgeLogs bool
-	// onNode assesses a file as part of its node; nil: every file is judged alone.
+	// onNode assesses a file as part of its node. If it is nil, every file is judged alone.
 	onNode func(name string) (*assess.Result, error)
 	// diagnose adds the explanations of a file's damage; it may be nil.
 	diagnose diagnoser
@@ -84,7 +84,7 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 	}
 	if err != nil {
 		f.Verdict, f.Failure = unreadableVerdict(item.Name, err, how.opts)
-		if !how.judgeLogs { // of a file that is too large, there is the start
+		if !how.judgeLogs { // if the file is too large, c still has its start
 			f.Log = scanLog(c.Bytes)
 		}
 		return f
@@ -132,8 +132,8 @@ func (how judgeOptions) recogniseOtherOwner(f *report.File, blob []byte) {
 	}
 }
 
-// mayBeExport reports whether f may be a checkpoint.State that exports the members of a kubelet's file:
-// only its content has told its kind, and it is not as a kubelet writes it.
+// mayBeExport reports whether f may be a checkpoint.State that has the same JSON fields as a kubelet's file. That is
+// possible if its kind was guessed from its content alone, and it has findings.
 func (how judgeOptions) mayBeExport(f report.File) bool {
 	return len(f.Verdict.Findings) > 0 && how.opts.Kind == "" && f.OnNode == nil && kubelet.KindOfName(f.Name) == ""
 }
@@ -254,7 +254,7 @@ func (o *console) reportOptions() report.Options {
 	}
 }
 
-// textOrJSON are the forms of several commands.
+// textOrJSON are the output formats of several commands.
 var textOrJSON = []string{"text", "json"}
 
 // outputFlag defines -o with its forms, the first of which is the default. It sets cmd.PreRunE to refuse any other.

@@ -96,7 +96,7 @@ func (o *fixOptions) run(cmd *cobra.Command, args []string) error {
 	if err != nil && !onlyCode {
 		printNote(cmd, err.Error())
 	}
-	return nil // the kubelet is never kept from starting
+	return nil // a failed repair must not keep the kubelet from starting
 }
 
 // bootLimit is how long a kubelet waits for ckpt fix --boot. Only a test changes it.

@@ -82,7 +82,7 @@ func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr er
 		write = report.WriteFixed
 		if job.Applied.Replanned {
 			printNote(cmd, "the node has changed, so ckpt made a new plan")
-			_ = report.WritePlan(out, result, show) // the next output fails as well
+			_ = report.WritePlan(out, result, show) // the next write reports the error
 		}
 	}
 	if err := write(out, result, show); err != nil {
@@ -97,7 +97,7 @@ func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr er
 	case jobErr != nil:
 		return &exitError{job.Outcome(jobErr), jobErr}
 	case result.Undo && result.Written && len(o.paths) == 0 && asText:
-		if now, err := job.Replan(ctx); err == nil { // it may well be broken again
+		if now, err := job.Replan(ctx); err == nil { // the undo may have broken the node again
 			return asUndecided(report.WriteNode(out, report.Text, report.AnswerOf(now.Assessment.Before), show))
 		}
 	}
@@ -123,7 +123,7 @@ func (o *fixOptions) whyNothingChanged(job *repair.Job) string {
 // reportOfJob converts a job to the form that package report prints.
 func (o *fixOptions) reportOfJob(job *repair.Job, jobErr error) report.Fix {
 	plan, steps := job.Plan, job.Steps
-	// The report leaves out a refused plan. That of a risky restart is still shown, and jobErr says what to do.
+	// The report leaves out a refused plan, except for a risky restart. There jobErr says what to do.
 	refused := plan.Refused() && plan.Refusal != repair.RiskyRestart
 	f := report.Fix{Assessment: plan.Assessment, Undo: o.undo, DryRun: o.dryRun, Refused: refused, Unlogged: plan.Unlogged,
 		Stop: steps.Stop, Start: steps.Start, Down: steps.Down, Resume: steps.Resume, Written: job.Applied.Written, Err: jobErr,
@@ -174,7 +174,7 @@ func logToJournal(env Env, f report.Fix) {
 		return
 	}
 	var text strings.Builder
-	_ = errors.Join(report.WritePlan(&text, f, report.Options{}), report.WriteFixed(&text, f, report.Options{})) // a Builder takes all
+	_ = errors.Join(report.WritePlan(&text, f, report.Options{}), report.WriteFixed(&text, f, report.Options{})) // writes to a Builder cannot fail
 	if f.Err != nil {
 		text.WriteString(termtext.SanitizeLines(f.Err.Error()))
 	}

@@ -67,7 +67,7 @@ func formatNames() []string {
 	return append(kindNames(), formatIDs()...)
 }
 
-// listFormats writes one line a format.
+// listFormats writes one line for each format.
 func listFormats(p *page.Page, all []kubelet.FormatInfo) {
 	t := page.Table{Columns: "lll"}
 	t.Head("FORMAT", "WRITTEN BY", "CONTENT")

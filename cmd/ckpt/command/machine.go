@@ -98,7 +98,7 @@ func onePath(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// machineFlags is where a machine is read from.
+// machineFlags say where to read the description of the machine.
 type machineFlags struct {
 	description     string
 	sysDir, procDir string

@@ -31,9 +31,9 @@ type nodeFlags struct {
 	releases, gates   []string
 	containers, pods  string
 	only              string
-	// readAllFiles: read all files also for one manager, since each has evidence about the others.
+	// readAllFiles reads all state files even with --only, since each has evidence about the others.
 	readAllFiles bool
-	// noConfig and noFlags: the kubelet is said to have no configuration file, or no flags.
+	// noConfig and noFlags are set if the user gave an empty --config or --kubelet-flags.
 	noConfig, noFlags bool
 }
 

@@ -6,13 +6,12 @@ import (
 	"runtime"
 )
 
-// worker is what a goroutine that judges files keeps from one to the next.
+// worker has the buffer that a goroutine reuses for each file.
 type worker struct {
 	buf []byte
 }
 
-// maxWorkers bounds the files that are held at once. More would wait for the
-// printer, or for the disk.
+// maxWorkers limits the number of files in memory. More workers would only wait for the printer or the disk.
 const maxWorkers = 4
 
 func workerCount() int { return min(runtime.GOMAXPROCS(0), maxWorkers) }
@@ -22,8 +21,8 @@ func workerCount() int { return min(runtime.GOMAXPROCS(0), maxWorkers) }
 // error and stops, without waiting for a call that hangs.
 func inOrder[T, R any](ctx context.Context, items iter.Seq[T], n int, judge func(*worker, T) R) iter.Seq2[R, error] {
 	return func(yield func(R, error) bool) {
-		// Only ctx itself says whether there was an interrupt: what is derived from
-		// it ends a moment later, when a read may have been cut short already.
+		// Results are checked against ctx, not working. A derived context ends a moment later than its parent, and by
+		// then an interrupt may already have cut a read short.
 		working, stop := context.WithCancel(ctx)
 		defer stop()
 		type job struct {

@@ -14,7 +14,7 @@ import (
 // place is a node to check, or a part of the input that could not be read.
 type place struct {
 	host.Place
-	// several: it is one of several.
+	// several is set if the input has more than one node.
 	several bool
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 )
 
-// progress shows on a terminal how far a long run is. A nil progress shows nothing.
+// progress shows the progress of a long run on a terminal. A nil progress shows nothing.
 type progress struct {
 	w     io.Writer
 	now   func() time.Time
@@ -19,16 +19,16 @@ type progress struct {
 	done  int
 	shown bool
 	what  string // the plural of what is counted
-	// part is how much is done of all, up to 1; 0: not known yet.
+	// part returns the fraction of the work that is done, or 0 if that is not known yet.
 	part func(done int) float64
 }
 
 const (
-	progressAfter = time.Second // short runs show none
+	progressAfter = time.Second // short runs show no progress
 	progressEvery = 200 * time.Millisecond
 )
 
-// newProgress returns a progress line on standard error, or nil if that is no terminal. unit is the plural of what
+// newProgress returns a progress line on standard error, or nil if that is not a terminal. unit is the plural of what
 // is counted, such as "files". fraction turns the number of finished items into a fraction of all, or 0 if that is not
 // known.
 func newProgress(env Env, unit string, fraction func(done int) float64) *progress {

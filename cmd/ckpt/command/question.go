@@ -57,7 +57,7 @@ func completeWith(words func() []string) cobra.CompletionFunc {
 
 // completeFlag offers words to the shell for a flag that addFlags has defined.
 func completeFlag(cmd *cobra.Command, flag string, words []string) {
-	// The error says that there is no such flag; the completion test would see.
+	// This fails only if the flag does not exist, which the test of completions would notice.
 	_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp))
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// repeatFlags say where an answer is written, and how often it is given.
+// repeatFlags are --write and --every.
 type repeatFlags struct {
 	file  string
 	every time.Duration

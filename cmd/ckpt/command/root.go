@@ -19,17 +19,16 @@ type Env struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 	Getenv         func(string) string
-	// Columns is the width of the terminal that Stdout is; 0 if it is no terminal.
+	// Columns is the width of the terminal, or 0 if Stdout is not a terminal.
 	Columns int
-	// Interactive: a person reads Stdout and can answer on Stdin.
+	// Interactive is set if a person reads Stdout and can answer on Stdin.
 	Interactive bool
-	// Patience is how long the search for what happened to one broken file may
-	// take; 0: five seconds.
+	// Patience limits the search for the cause of one file's damage. The default is five seconds.
 	Patience time.Duration
-	// Journal takes the lines that say what was changed on this machine; nil: nobody keeps them.
+	// Journal logs a line about a change that ckpt has made on this machine. It may be nil.
 	Journal func(line string)
 
-	// terminal is the device on which the person who reads Stdout can answer if Stdin is a pipe; "": there is none.
+	// terminal is the device from which to read a confirmation if Stdin is a pipe. It is empty if there is none.
 	terminal string
 }
 
@@ -56,7 +55,8 @@ not start. ckpt finds the cause and repairs the files.
 		SilenceUsage:      true,
 		SilenceErrors:     true,
 	}
-	// With cobra's own, the linker keeps every exported method: 1.6 MB and 1 ms a start.
+	// cobra's own --version uses templates, which make the linker keep every exported method. That would add 1.6 MB to
+	// the binary and 1 ms to each start.
 	root.Flags().BoolP("version", "v", false, "print the version of ckpt")
 	root.SetUsageFunc(printUsage)
 	root.SetFlagErrorFunc(noSuchFlag)
@@ -106,7 +106,7 @@ func runUntil(ctx context.Context, env Env, args []string) int {
 		}
 		exit = &exitError{exitInterrupted, text}
 	case !errors.As(err, &exit):
-		// Commands give an exit code to every error but wrong usage.
+		// Only usage errors come without an exit code.
 		exit = &exitError{exitUsage, fmt.Errorf("%w\nsee %s --help", err, cmd.CommandPath())}
 	}
 	if exit.err != nil {

@@ -34,7 +34,7 @@ func noSuchCommand(cmd *cobra.Command, args []string) error {
 	return fmt.Errorf("there is no command %q%s", cmd.CommandPath()+" "+args[0], didYouMean(paths[closestName(args[0], names)]))
 }
 
-// noSuchFlag adds to the error of a mistyped flag what may have been meant.
+// noSuchFlag adds the closest flag as a suggestion to the error about an unknown flag.
 func noSuchFlag(cmd *cobra.Command, err error) error {
 	var e *pflag.NotExistError
 	if !errors.As(err, &e) || e.GetSpecifiedShortnames() != "" {

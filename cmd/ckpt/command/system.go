@@ -33,7 +33,7 @@ func isTerminal(stdin io.Reader) bool {
 	return ok && terminalColumns(f, os.Getenv) > 0
 }
 
-const fallbackColumns = 80 // of a terminal that does not tell its width
+const fallbackColumns = 80 // for a terminal that does not report its width
 
 // terminalColumns returns the width of f if it is a terminal, else 0. The variable COLUMNS overrides the terminal's
 // own width.

@@ -20,7 +20,7 @@ type fileNodes struct {
 	cmd *cobra.Command
 
 	mu sync.Mutex
-	// The node that was read last: the files of one node come in a row.
+	// where and snap are the node that was read last. One is enough, since the files of a node come one after another.
 	where host.Options
 	snap  *node.Snapshot
 	// detached is set once a flag has kept a file from being judged with its node.

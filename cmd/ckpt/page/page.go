@@ -1,15 +1,14 @@
-// Package page lays out what ckpt tells people: an answer with its labelled rows,
-// prose, tables. It takes plain strings.
+// Package page lays out text output: an answer with labelled rows below it, prose, and tables.
 //
 // It is part of the command, and not meant for import. What it exports keeps working, but it gets no new names.
 //
 // What is promised:
 //
-//   - Whatever is put on a page is cleaned by internal/text/termtext, so names and values
-//     from files need no care.
+//   - All text is sanitized by internal/text/termtext, so callers can pass names and values
+//     from files as they are.
 //   - Nothing is cut, and no word is broken. Prose wraps at the terminal's width between
 //     words, but not within "double quotes" or `backquotes`; nothing else wraps.
-//   - Without a terminal, nothing wraps at all: a fact is one line, for grep.
+//   - Without a terminal, nothing wraps, so that grep finds each fact on one line.
 //   - Meaning never depends on colour.
 package page
 
@@ -32,7 +31,7 @@ type Page struct {
 // wrapped. color allows ANSI colours.
 func New(columns int, color bool) *Page { return &Page{columns: columns, color: color} }
 
-// WriteTo writes what the page holds.
+// WriteTo writes the page's text to w.
 func (p *Page) WriteTo(w io.Writer) (int64, error) {
 	n, err := io.WriteString(w, p.out.String())
 	return int64(n), err
@@ -51,13 +50,12 @@ func (r Row) isCopyable() bool {
 	return false
 }
 
-// Answer writes what every command says first: one sentence and, below it, what the
-// reader needs next. Rows without text are left out.
+// Answer writes one sentence, with labelled rows below it. Rows without text are left out.
 //
 //	kubelet 1.37 will not start: the machine has new CPUs (16-23).
 //	  fix    sudo ckpt fix
 //
-// The order of rows is cause, impact, fix, then, next, note.
+// The order of rows is cause, impact, fix, or, then, next, note.
 func (p *Page) Answer(s Style, sentence string, rows ...Row) {
 	p.writeWrapped(nil, s, sentence)
 	p.Rows(rows...)

@@ -10,10 +10,10 @@ import (
 const gap = 2
 
 // Table is rows of cells, which Page.Table writes in aligned columns. It is as wide as its cells need, even if the
-// terminal is narrower: a line that the terminal breaks is still copied whole.
+// terminal is narrower: a line that the terminal wraps can still be copied as one line.
 type Table struct {
-	// Columns has a letter for each column: l puts its cells to the left, r to the right,
-	// and p, for the last one only, is prose, which wraps.
+	// Columns has a letter for each column: l aligns its cells left, and r aligns them right.
+	// The last column may be p, for prose that wraps.
 	Columns string
 	Indent  int
 

@@ -6,8 +6,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// minWrapWidth is the room that text needs to be wrapped. With less, that is left to the
-// terminal.
+// minWrapWidth is the narrowest column into which text is wrapped. With less room, the terminal wraps it.
 const minWrapWidth = 24
 
 // wrap breaks text into lines that fit the terminal if each is indented by indent columns. Without a terminal, or with

@@ -15,7 +15,7 @@ import (
 // Outcome says whether the kubelet will start and running pods keep their assignments.
 type Outcome int
 
-// The outcomes; a command ends with the same numbers.
+// The outcomes. Their values are the command's exit codes.
 const (
 	Good    = Outcome(assess.Good) // it starts, and pods keep their assignments
 	Bad     = Outcome(assess.Bad)
@@ -25,26 +25,27 @@ const (
 // Told is the answer for one kubelet release in words: a sentence, and the labelled rows below it.
 type Told struct {
 	Outcome Outcome
-	// Stops: the kubelet does not start. Unseen: the machine is not known.
+	// Stops is set if the kubelet does not start. Unseen is set if the machine is not known.
 	Stops, Unseen bool
 	Release       string
-	Problems      []string // a clause each
+	Problems      []string // one clause for each problem
 	Fix           []string // instructions, in order
-	// Sentence is the answer behind its subject: " will start."
+	// Sentence is the first line without its subject, such as " will start."
 	Sentence string
 	Rows     []page.Row
 
-	oneLine   string // Sentence with all reasons; "": the caller has made this Told
+	// These fields are zero in a Told that a caller has built.
+	oneLine   string // Sentence with all its reasons
 	reason    string // the one reason in Sentence, if the outcome is bad
 	next      string // the step that gets missing evidence
 	causes    []string
-	notes     int // how many of the last Rows are notes
-	group     int // the same for answers that are told as one; 0: the caller has made this Told
-	withSpecs string
-	undecided bool // it is not known whether the kubelet starts
+	notes     int    // how many of the last Rows are notes
+	group     int    // equal for releases whose answers are printed as one
+	withSpecs string // the command that asks again with a list of pods
+	undecided bool   // it is not known whether the kubelet starts
 }
 
-// isLike reports whether two answers are told as one. The rows of a group may name their own release.
+// isLike reports whether two answers are printed as one. The rows of a group may name their own release.
 func (t Told) isLike(other Told) bool {
 	sameRows := t.group > 0 || slices.Equal(t.Rows, other.Rows)
 	return t.group == other.group && t.Outcome == other.Outcome && t.Sentence == other.Sentence && sameRows

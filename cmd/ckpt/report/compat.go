@@ -18,10 +18,10 @@ import (
 type Start struct {
 	Node   *node.Snapshot
 	Answer startup.Result
-	// Plan is what ckpt fix would do, and Find makes the plan for another question.
+	// Plan is what ckpt fix would do, and Find computes the plan for another input.
 	Plan *remedy.Plan
 	Find func(startup.Input) *remedy.Plan
-	// Planned is set if another release or configuration is asked about than the node has.
+	// Planned is set if the question is about a release or configuration that the node does not have yet.
 	Planned bool
 
 	// These are the fields of assess.Options.
@@ -83,8 +83,8 @@ func (f *Fix) nodeAssessment() *assess.Fix {
 	return f.Assessment
 }
 
-// PlainEnv returns a finding if the node's allocated_pods_state holds the environment variables of pods, which says who
-// can read them. copied says that the files are a copy, whose permissions may not be those on the node.
+// PlainEnv returns a finding if the node's allocated_pods_state contains the environment variables of pods. The finding
+// says who can read them. copied says that the files are a copy, whose permissions may differ from the node's.
 func PlainEnv(n *node.Snapshot, copied bool) []kubelet.Finding {
 	return assess.PlainEnvFindings(n, copied)
 }

@@ -19,8 +19,8 @@ type Diff struct {
 	Kind          kubelet.Kind     `json:"kind"`
 	Same          bool             `json:"same"`
 	Differences   []kubelet.Change `json:"differences"`
-	// HalvesDiffer: the half for older kubelets contradicts the other half in
-	// only one file, or in both in different ways.
+	// HalvesDiffer is set if the copy of the state for older kubelets contradicts the rest of
+	// only one file, or of both files in different ways.
 	HalvesDiffer bool `json:"halvesDiffer,omitempty"`
 
 	old, now any // contents
@@ -31,7 +31,7 @@ type Diff struct {
 func DiffOf(a, b string, old, now kubelet.Verdict, halvesDiffer bool) Diff {
 	d := Diff{SchemaVersion: schemaVersion, A: a, B: b, Kind: old.Kind, HalvesDiffer: halvesDiffer, old: old.Content, now: now.Content}
 	d.Differences = notNil(kubelet.Changes(old.Content, now.Content))
-	// The whole pods in a corrupt file are not compared, since they are not shown.
+	// The pod objects in a corrupt file are not decoded, so only the computed checksums can show that they differ.
 	sameSum := func(x, y kubelet.Checksum) bool { return x.Computed == y.Computed }
 	hiddenPodsDiffer := d.Kind == kubelet.Allocated && old.State != now.State && old.Format == now.Format &&
 		!slices.EqualFunc(old.Checksums, now.Checksums, sameSum)
@@ -139,7 +139,7 @@ type fact struct {
 	bytes       uint64
 }
 
-// comparableFacts flattens the holdings into labelled values for a diff: each holder's resources, the shared CPUs,
+// comparableFacts flattens the assignments into labelled values for a diff: each container's resources, the shared CPUs,
 // each NUMA node's memory and the registered devices. Empty values are left out.
 func (h Holdings) comparableFacts() (all []fact) {
 	for _, c := range h.Holders {

@@ -1,6 +1,5 @@
-// Package report turns answers into text: sentences and tables for people, JSON, TSV, a line
-// for node-problem-detector, Prometheus metrics. What it says of a node is a view of the
-// result of package assess.
+// Package report prints answers: as sentences and tables for people, and as JSON, TSV, Prometheus metrics or a line for
+// node-problem-detector. The answer for a node comes from package assess.
 //
 // It is part of the command, and not meant for import. What it exports keeps working, but it gets no new names.
 //
@@ -14,8 +13,8 @@
 //     escapes them.
 //   - Text for people and JSON truncate no path, command or error. Metric labels and TSV
 //     have size limits, and node-problem-detector gets a one-line summary.
-//   - Values that may be secret are masked in JSON unless asked for, and text has none.
+//   - Values that may be secret are masked, unless Options.ShowSecrets is set.
 //   - Field names of JSON, metric names and labels do not change meaning.
 //
-// Prose is not a contract: scripts read JSON.
+// The wording of text may change. Scripts should read JSON.
 package report

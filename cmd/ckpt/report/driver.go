@@ -10,7 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 )
 
-// Driver is the file of a DRA driver on its node.
+// Driver is the checkpoint of a DRA driver, compared with the kubelet's claims.
 type Driver struct {
 	File string `json:"file"`
 	dradriver.Checkpoint

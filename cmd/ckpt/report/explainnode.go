@@ -10,7 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
-// Explained is what ckpt explain shows of a node: its answer, who holds what, and the checkpoints of its DRA drivers.
+// Explained is what ckpt explain shows of a node: its answer, its assignments, and the checkpoints of its DRA drivers.
 type Explained struct {
 	NodeAnswer
 	Holdings
@@ -25,15 +25,15 @@ func (e Explained) claims() []dradriver.Status {
 	return e.Node.Claims()
 }
 
-// ExplainNode writes the page of ckpt explain for a node: the answer, the error that its kubelet would log, and who
-// holds what.
+// ExplainNode writes the page of ckpt explain for a node: the answer, the error that its kubelet would log, and the
+// assignments.
 func ExplainNode(w io.Writer, e Explained, o Options) error {
 	p := o.newPage()
 	e.write(p)
 	return writePage(w, p)
 }
 
-// write writes the node's answer and, unless access was denied, who holds what and the status of claims. If only one
+// write writes the node's answer and, unless access was denied, the assignments and the status of claims. If only one
 // release was asked about and it does not start, the answer gets a "log" row with that kubelet's error.
 func (e Explained) write(p *page.Page) {
 	// Each release words its errors differently, so the log is quoted only for one that is modelled.
@@ -49,7 +49,7 @@ func (e Explained) write(p *page.Page) {
 	}
 }
 
-// ExplainNodeJSON writes a node as JSON: the object that ckpt verify prints, with the holdings, the DRA drivers and the
+// ExplainNodeJSON writes a node as JSON: the object that ckpt verify prints, with the assignments, the DRA drivers and the
 // claims added.
 func ExplainNodeJSON(w io.Writer, e Explained, o Options) error {
 	return output.WriteJSON(w, e.object(o))

@@ -12,29 +12,29 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/logscan"
 )
 
-// File is one file that was judged, or that could not be.
+// File is the result of checking one file.
 type File struct {
-	// Name is the path as the user knows it; "-" is standard input.
+	// Name is the path as the user gave it, or "-" for standard input.
 	Name string
-	// Verdict of its bytes. Where there are none, only State (missing or
-	// unreadable) and perhaps Kind are set.
+	// Verdict is the verdict on the file's bytes. If the file is missing or unreadable, only State and perhaps Kind are set.
 	Verdict kubelet.Verdict
-	// Failure says why there are no bytes to judge; nil if there were.
+	// Failure says why the file could not be read. It is nil if the file was read.
 	Failure *Failure
-	// Driver is what the file says if it is not the kubelet's but that of a DRA driver.
+	// Driver is set if the file is the checkpoint of a DRA driver.
 	Driver *dradriver.Checkpoint
 	// StateFile is set if a checkpoint.State has written the file.
 	StateFile *StateFile
-	// Explanations of a broken file, the best first.
+	// Explanations say what may have damaged the file, the best first.
 	Explanations []kubelet.Explanation
 	// Pasted are the state files within a file that was pasted or re-saved.
 	Pasted []File
-	// Readable is the verdict on what is left of a truncated file; nil: nothing is, or it is not truncated.
+	// Readable is the verdict on the readable start of a truncated file. It is nil if there is no such part.
 	Readable *kubelet.Verdict
-	// Log is what the file says as a log or as events; nil if it is neither. LogNode is its node, if that is at hand.
-	Log     *logscan.Report
+	// Log has the known messages in the file, if the file is a log or a list of events.
+	Log *logscan.Report
+	// LogNode is the node that the log is from, if that node was checked too.
 	LogNode *Explained
-	// OnNode is the result for the file as part of its node, which then decides; nil: there is none.
+	// OnNode is set if the file was checked as part of its node. That result then decides the outcome.
 	OnNode *assess.Result
 }
 
@@ -47,22 +47,21 @@ type Failure struct {
 // Options control the output: its width and colour, the masking of secrets, and the flags in suggested commands. The
 // zero Options wraps nothing, has no colour, and hides secrets.
 type Options struct {
-	// Width is that of the terminal; 0: there is none.
+	// Width is the width of the terminal, or 0 if there is no terminal.
 	Width int
 	// Color allows ANSI colours.
 	Color bool
 	// ShowSecrets prints values that are not known to be harmless.
 	ShowSecrets bool
-	// Content adds what the file says to JSON objects.
+	// Content adds the decoded content of each file to its JSON object.
 	Content bool
-	// Strict shows the warnings about a file, because they count.
+	// Strict makes a warning count as a fault, and so shows all warnings.
 	Strict bool
-	// Root is the directory in which files are looked up, for commands to be given.
+	// Root is the value of --root, which suggested commands repeat.
 	Root string
-	// Asked is the rest of the question, for the same commands.
+	// Asked has the other flags that suggested commands repeat.
 	Asked asked
-	// Pod returns what people call the pod with a UID, "" if that is not known; nil: no
-	// names are known.
+	// Pod returns the name of the pod with a UID, or "" if the name is not known. It may be nil.
 	Pod func(uid string) string
 }
 
@@ -155,7 +154,7 @@ func baseName(path string) string {
 	return path[strings.LastIndexAny(beforeLast, `/\`)+1:]
 }
 
-// severities in the order in which they matter.
+// severities lists the severities, the worst first.
 var severities = []kubelet.Severity{kubelet.SeverityError, kubelet.SeverityWarning, kubelet.SeverityInfo}
 
 // worstFirst returns the file's own findings by their severity.

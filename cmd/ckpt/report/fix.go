@@ -19,40 +19,39 @@ import (
 
 // Fix describes a run of ckpt fix, for a node or for single files: its plan, and how much of that was carried out.
 type Fix struct {
-	// Assessment is the plan for a node; nil: the files alone are known. Node, with its Plan, is
-	// another way to give it.
+	// Assessment is the plan for a node. It is nil for a fix of single files. A caller can set Node, with its Plan, instead.
 	Assessment *assess.Fix
 	Node       *Start
 	Files      []Fixed
-	// Stop and Start: the kubelet's unit is stopped before and started after.
+	// Stop and Start say whether the fix stops the kubelet's unit before it writes, and starts the unit afterwards.
 	Stop, Start bool
 	Down        bool // somebody else has stopped the unit, so it stays stopped
-	Undo        bool // the files become what they were before the last fix
+	Undo        bool // the files are restored to their state before the last fix
 	DryRun      bool
-	Refused     bool // it would cost pods something, verify says something else, or a person said no
+	Refused     bool // the plan would harm pods, verify advises something else, or the user declined
 	Written     bool
 
-	// Services are the kubelet's unit and those that stop with it; none: kubelet.service.
+	// Services are the kubelet's unit and the units that stop with it. The default is kubelet.service.
 	// StartCommand starts them.
 	Services     []string
 	StartCommand string
-	// Obstacle keeps the unit from starting, and Remedy is the command against it.
+	// Obstacle keeps the unit from starting, and Remedy is the command that removes the obstacle.
 	Obstacle, Remedy string
 	Resume           bool // an earlier fix did not get the kubelet running
-	// Active: the unit was started and stayed up. Running: its kubelet was seen to load the files.
+	// Active is set if the unit was started and stayed up. Running is set if its kubelet was seen to load the files.
 	Active, Running bool
-	Err             error // why the fix did not get to its end
-	// Unlogged are backups that Undo cannot vouch for, by the path of their file.
+	Err             error // why the fix did not finish
+	// Unlogged maps the path of a file to a backup that ckpt-fix.log does not list. An undo does not restore such backups.
 	Unlogged map[string]string
 }
 
 // Fixed is one file in the plan of ckpt fix: its change and backup, or what is wrong with it if it cannot be fixed.
 type Fixed struct {
 	remedy.Change
-	Path    string // which is written
-	Backup  string // of what it held
-	Left    string // what is wrong with it, if nothing can be done
-	Foreign bool   // it is no file of a kubelet
+	Path    string // where the new content is written
+	Backup  string // the path of the backup of the old content
+	Left    string // what is wrong with the file, if it cannot be fixed
+	Foreign bool   // the file is not a state file of the kubelet
 }
 
 // decidingGroupOf returns the answer that decides the outcome of r, together with all releases that get the same
@@ -186,7 +185,7 @@ func (c *Fixed) basisLabel() string {
 func (f *Fix) addImpact(rows *output.Rows, node *assess.Fix) {
 	losses, prevention := node.Readmission()
 	for _, text := range append(node.UnsolvedLosses(), losses...) {
-		*rows = slices.DeleteFunc(*rows, func(r page.Row) bool { return r.Text == text }) // it is no cause of this plan
+		*rows = slices.DeleteFunc(*rows, func(r page.Row) bool { return r.Text == text }) // it was listed as a cause, but this plan does not solve it
 		rows.Add("impact", text)
 	}
 	if text := node.Before.Main.NoteBeforeLoss(); text != "" && node.Plan.Lossy() {

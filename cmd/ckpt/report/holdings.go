@@ -14,7 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// Holdings is who holds what, according to one state file or all files of a node together.
+// Holdings are the assignments of CPUs, memory and devices in one state file, or in all files of a node.
 type Holdings struct {
 	Holders []*Holder `json:"holders"`
 	// Shared are the CPUs of all pods that have no exclusive ones. Some of them may be
@@ -23,28 +23,29 @@ type Holdings struct {
 	Reserved string     `json:"reservedCPUs"`
 	NUMA     []NUMANode `json:"numa"`
 	Plugins  []Plugin   `json:"plugins"`
-	// cpusKnown: a file says who has which CPUs.
+	// cpusKnown is set if a CPU state file was read.
 	cpusKnown   bool
-	machine     *machine.Machine // nil: unknown
+	machine     *machine.Machine // nil if the machine is unknown
 	memoryState *kubelet.MemoryState
 	deviceState *kubelet.DeviceState
-	// devices are by resource and ID, and set with observed. located is what a running kubelet has said of them.
+	// devices are indexed by resource and ID. located has their NUMA nodes according to the running kubelet.
+	// Observed sets both.
 	devices  map[string]map[string]*pluginDevice
 	located  holdings.DeviceNodes
-	observed *assess.Result // nil: only the files are known
+	observed *assess.Result // nil if only the files are known
 }
 
 // Holder is a container, or a pod as a whole, and its assignments.
 type Holder struct {
 	Pod       string            `json:"pod"` // namespace/name, or the UID if that is not known
 	UID       string            `json:"uid"`
-	Container string            `json:"container"` // "": the pod as a whole
+	Container string            `json:"container"` // empty for the pod as a whole
 	CPUs      string            `json:"cpus,omitempty"`
 	Memory    []kubelet.Block   `json:"memory,omitempty"`
 	Devices   []Devices         `json:"devices,omitempty"`
 	Requests  map[string]string `json:"requests,omitempty"`
 	Limits    map[string]string `json:"limits,omitempty"`
-	// Status is "running", "ended", "not running" or "gone"; "": unknown.
+	// Status is "running", "ended", "not running" or "gone". It is empty if that is unknown.
 	Status string `json:"status,omitempty"`
 	// NotStarted is set for a container that is known never to have run.
 	NotStarted bool `json:"notStarted,omitempty"`
@@ -54,7 +55,7 @@ type Holder struct {
 type Devices struct {
 	Resource string   `json:"resource"`
 	Claim    string   `json:"claim,omitempty"` // namespace/name
-	NUMA     *int64   `json:"numa,omitempty"`  // nil: none, or not known
+	NUMA     *int64   `json:"numa,omitempty"`  // nil if there is none, or it is not known
 	IDs      []string `json:"ids"`
 }
 
@@ -65,17 +66,17 @@ type NUMANode struct {
 	CPUs      string                                        `json:"cpus"`
 	Exclusive string                                        `json:"exclusiveCPUs"`
 	Reserved  string                                        `json:"reservedCPUs"`
-	Shared    string                                        `json:"sharedCPUs"` // and not reserved
+	Shared    string                                        `json:"sharedCPUs"` // without the reserved CPUs
 	Memory    map[kubelet.ResourceName]*kubelet.MemoryTable `json:"memory,omitempty"`
 	Devices   []NUMADevices                                 `json:"devices,omitempty"`
 }
 
-// Plugin is how many devices a plugin has registered, and how many are held.
+// Plugin is how many devices a plugin has registered, and how many are assigned.
 type Plugin struct {
 	Resource   string `json:"resource"`
 	Registered int    `json:"registered"`
 	Held       int    `json:"held"`
-	// Free are registered and not held. A device that is held may no longer be registered.
+	// Free counts the registered devices that are not assigned. An assigned device may no longer be registered.
 	Free int `json:"free"`
 }
 
@@ -95,7 +96,7 @@ func withNamesFromFiles(contents []any, fallback func(uid string) string) func(u
 	return func(uid string) string { return cmp.Or(stored[uid], fallback(uid)) }
 }
 
-// HoldingsOf returns who holds what according to contents, the decoded state files (see kubelet.Verdict). name gives
+// HoldingsOf returns the assignments in contents, the decoded state files (see kubelet.Verdict). name gives
 // the name of a pod by its UID, or "". machine may be nil; reserved is the cpuset that the kubelet keeps for the
 // system.
 func HoldingsOf(contents []any, name func(uid string) string, machine *machine.Machine, reserved string) Holdings {
@@ -171,7 +172,7 @@ func addEntry(h *Holder, e holdings.Entry) {
 	}
 }
 
-// pluginsOf counts the registered, held and free devices of each registered resource, sorted by name.
+// pluginsOf counts the registered, assigned and free devices of each registered resource, sorted by name.
 func pluginsOf(s *kubelet.DeviceState) (plugins []Plugin) {
 	held := map[string]map[string]bool{}
 	for e := range holdings.Entries(s) {
@@ -193,7 +194,7 @@ func pluginsOf(s *kubelet.DeviceState) (plugins []Plugin) {
 func devicesOfClaim(claim kubelet.Claim, driver string) Devices {
 	d := Devices{Resource: driver, Claim: claim.Namespace + "/" + claim.ClaimName, IDs: []string{}}
 	for _, device := range claim.DriverState[driver].Devices {
-		if device.DeviceName == "" { // kubelets up to 1.30 wrote down no more
+		if device.DeviceName == "" { // kubelets up to 1.30 store only the CDI IDs
 			d.IDs = append(d.IDs, device.CDIDeviceIDs...)
 			continue
 		}

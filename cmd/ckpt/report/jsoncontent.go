@@ -31,7 +31,7 @@ type jsonDeviceEntry struct {
 	ContainerName string                 `json:"ContainerName"`
 	ResourceName  string                 `json:"ResourceName"`
 	DeviceIDs     kubelet.DevicesPerNUMA `json:"DeviceIDs"`
-	AllocResp     []byte                 `json:"AllocResp,omitempty"` // only with secrets: it holds them in plain
+	AllocResp     []byte                 `json:"AllocResp,omitempty"` // only with --show-secrets, since it cannot be masked
 	Response      *jsonAllocResp         `json:"Response,omitempty"`  // nil if it does not decode
 	Error         string                 `json:"Error,omitempty"`     // why kubelets since 1.34 drop the entry
 }

@@ -49,7 +49,7 @@ func isAboutPods(f *logscan.Finding) bool {
 	return f.Effect == message.Rejects || f.Effect == message.MayReject || f.Effect == message.Blocks
 }
 
-// logObject is the JSON of a log, and what its page is written from. All text in it is masked.
+// logObject is the JSON of a log. The text output is built from it too. All text in it is masked.
 type logObject struct {
 	Lines    int             `json:"lines"`
 	Messages []messageObject `json:"messages"`
@@ -152,7 +152,7 @@ func (o Options) maskValues(f *logscan.Finding) message.Values {
 	return values
 }
 
-// maskQuote returns the text of a message with the masks of its values.
+// maskQuote returns the text of a message, masked if any of its values is masked.
 func (o Options) maskQuote(f *logscan.Finding, masked message.Values) string {
 	if maps.Equal(masked, f.Values) {
 		return f.Quote
@@ -341,7 +341,7 @@ func (f File) writeNoMessage(p *page.Page) {
 	}
 	p.Answer(page.Caution, DisplayName(f.Name)+": "+sentence, page.Row{Label: "next", Text: f.commandForLogNode("sudo ckpt verify", Options{})},
 		noteIf(f.Log.NoEntries, kubeletLogs), noteIf(f.Log.Cut, cutNote))
-	const maxPastedLines = 50 // in a whole log, nobody has asked about these
+	const maxPastedLines = 50 // in a longer log, harmless messages are just noise
 	if f.Log.Lines <= maxPastedLines {
 		for _, m := range f.Log.Harmless {
 			p.Rows(page.Row{Label: "note", Text: m.Entry.Say(nil) + "; " + m.Entry.Cause})
@@ -369,7 +369,7 @@ func (f File) seenRow(m *logscan.Finding) page.Row {
 	return page.Row{Label: "seen", Text: text}
 }
 
-// writeNodeOfLog writes the node's answer, with who holds what if the log is about pods.
+// writeNodeOfLog writes the node's answer, with its assignments if the log is about pods.
 func (f File) writeNodeOfLog(p *page.Page) {
 	node := f.nodeOfLog()
 	p.Heading("On " + cmp.Or(node.Name, "the node") + ", now:")

@@ -16,8 +16,8 @@ type Machine struct {
 	machine.Machine
 	NoNUMA bool
 	Lost   string   // why the topology is not known
-	Untold string   // why that of some CPUs is not
-	Notes  []string // what was passed over
+	Untold string   // why the topology of some CPUs is not known
+	Notes  []string // what was skipped while reading
 }
 
 // MachineJSON writes the machine as the JSON that --machine and machine.Parse read.

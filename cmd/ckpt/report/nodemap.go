@@ -28,7 +28,7 @@ const (
 	letters  = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 )
 
-// Marks of what no single pod has.
+// These marks are for resources that do not belong to one pod with a letter.
 var (
 	markFree       = page.Faint.Say(".")
 	markReserved   = page.Plain.Say("#")
@@ -106,7 +106,7 @@ func (m *nodeMap) drawNodes(p *page.Page) {
 	}
 }
 
-// hasHeldMemory reports whether pods hold memory or hugepages on the node. The memory manager calls that "reserved".
+// hasHeldMemory reports whether pods have memory or hugepages on the node. The memory manager calls that "reserved".
 func (n NUMANode) hasHeldMemory() bool {
 	for _, t := range n.Memory {
 		if t != nil && t.Reserved > 0 {
@@ -191,7 +191,7 @@ func (m *nodeMap) cpuMark(cpu int) page.Span {
 }
 
 // drawMemory draws a bar for the memory of NUMA node n, and one for each size of hugepages. From left to right, a bar
-// shows what the system reserves, what each pod holds on n alone, what else is held, and what is free.
+// shows what the system reserves, what each pod has on n alone, other assigned memory, and what is free.
 func (m *nodeMap) drawMemory(p *page.Page, n NUMANode) {
 	for name, t := range n.memoryTables {
 		line := []page.Span{page.Faint.Say(fmt.Sprintf("  %-13s  [", name))}

@@ -21,14 +21,14 @@ type NUMADevices struct {
 	Free []string `json:"free"`
 }
 
-// pluginDevice is one device of a device plugin, with all its NUMA nodes and the pods that hold it.
+// pluginDevice is one device of a device plugin, with all its NUMA nodes and the pods that it is assigned to.
 type pluginDevice struct {
 	nodes []int
-	pods  []string // the UIDs of those that hold it
+	pods  []string // UIDs
 }
 
 // placeDevices works out the NUMA nodes and pods of each plugin's devices, and lists the devices under their NUMA
-// nodes. The device checkpoint only locates held devices. located, which may be nil, is what a running kubelet says: it
+// nodes. The device checkpoint only locates assigned devices. located, which may be nil, is what a running kubelet says: it
 // also locates the free devices, and corrects the file's counts, which lag behind.
 func (h *Holdings) placeDevices(located holdings.DeviceNodes) {
 	h.devices = map[string]map[string]*pluginDevice{}
@@ -68,7 +68,7 @@ func (h *Holdings) placeDevices(located holdings.DeviceNodes) {
 	}
 }
 
-// devicesWhere returns the held and free devices for whose list of NUMA nodes matches returns true, grouped by
+// devicesWhere returns the assigned and free devices for whose list of NUMA nodes matches returns true, grouped by
 // resource. Devices without a NUMA node are left out.
 func (h Holdings) devicesWhere(matches func(nodes []int) bool) (all []NUMADevices) {
 	for resource, devices := range sorted.All(h.devices) {
@@ -92,7 +92,7 @@ func (h Holdings) devicesWhere(matches func(nodes []int) bool) (all []NUMADevice
 	return all
 }
 
-// hasUnplacedFreeDevices reports whether the map shows held devices of a resource, but cannot show its free ones.
+// hasUnplacedFreeDevices reports whether the map shows assigned devices of a resource, but cannot show its free ones.
 func (h Holdings) hasUnplacedFreeDevices() bool {
 	if h.located != nil {
 		return false
@@ -111,7 +111,7 @@ func (d NUMADevices) summary() string {
 	return fmt.Sprintf("%d free of %d", len(d.Free), len(d.Held)+len(d.Free))
 }
 
-// drawDevices draws a bar for each resource, with the letter of a pod for each device that it holds.
+// drawDevices draws a bar for each resource, with a pod's letter for each assigned device.
 func (m *nodeMap) drawDevices(p *page.Page, all []NUMADevices) {
 	for _, d := range all {
 		var marks []page.Span
@@ -130,7 +130,7 @@ func (m *nodeMap) drawDevices(p *page.Page, all []NUMADevices) {
 	}
 }
 
-// deviceMark returns the mark of a held device: its pod's letter, or the sign for two pods or for a pod without a
+// deviceMark returns the mark of an assigned device: its pod's letter, or the sign for two pods or for a pod without a
 // letter.
 func (m *nodeMap) deviceMark(d *pluginDevice) page.Span {
 	if len(d.pods) > 1 {

@@ -24,17 +24,20 @@ type Nodes struct {
 	o    Options
 	json jsonArray
 
-	all, unseen      int    // nodes, and those of which only /sys is missing
-	stateless        int    // good nodes without state files
-	onlySimulated    bool   // for a good node, only the simulation shows that its kubelet starts
-	unseenNext       string // the next step for the nodes without /sys
-	sos              bool   // some lack the files that sos does not collect
-	unlisted         int    // nodes that the list of pods does not match
-	namesOnly        bool   // the list of pods was too large for its specs
-	withSpecs        string // the command that could settle some answers
+	all           int    // the number of nodes
+	unseen        int    // the number of nodes for which only /sys is missing
+	unseenNext    string // the next step for those nodes
+	stateless     int    // the number of good nodes without state files
+	unlisted      int    // the number of nodes that do not match the list of pods
+	onlySimulated bool   // for some good node, only the simulation shows that its kubelet starts
+	sos           bool   // some nodes are sos reports, which lack some state files
+	namesOnly     bool   // the list of pods was too large to read their specs
+	withSpecs     string // the command that could settle some answers with a list of pods
+
+	// stop, lose and warn are the nodes whose kubelet does not start, whose pods are at risk, and that have warnings.
 	stop, lose, warn []nodeRow
 	unknown          map[string][]nodeRow // by reason
-	// names and paths count all nodes: one that is listed may share its name with one that is not.
+	// names and paths count how many nodes have each name and path, including the nodes that are not listed.
 	names, paths map[string]int
 }
 
@@ -42,7 +45,7 @@ type Nodes struct {
 type nodeRow struct {
 	name       string // as it is shown if no other node has it
 	host, path string
-	nth        int // of the nodes with this path, as in archives that were joined
+	nth        int // its number among the nodes with this path; concatenated archives can have several
 	release    string
 	// problem is the one reason for the table, which may sum up several problems.
 	problem  string

@@ -18,7 +18,7 @@ type npdPrinter struct {
 	worst  File
 	files  int
 	bad    int  // files that need attention
-	states bool // some are not the kubelet's
+	states bool // some files were written by a checkpoint.State
 }
 
 // addFile counts the file, and keeps it if it is the most urgent so far. It writes nothing.

@@ -16,13 +16,13 @@ import (
 type Preflight struct {
 	Answers []startup.Result
 	Report  assess.Report
-	// Plan are changes that are not made, as field=value, and Now how the
-	// kubelets start without them. Both are nil if there is no plan.
+	// Plan has the assumed changes of the configuration, as FIELD=VALUE. Now has the starts without those changes.
+	// Both are nil if there are no changes.
 	Plan []string
 	Now  []startup.Result
 	// Files are the names of the state files that were found.
 	Files []string
-	// Undecided says why there are no answers; empty: there are.
+	// Undecided says why there are no answers. It is empty if there are answers.
 	Undecided string
 }
 

@@ -7,7 +7,7 @@ import (
 )
 
 // A Printer writes the verdicts of files one after the other, each at once, so that memory
-// does not grow with their number. Only for Prom, the metrics are held until Close.
+// does not grow with their number. Prom is the exception: it collects all metrics until Close.
 type Printer struct {
 	form *formatPrinter // a pointer keeps Printer comparable
 }
@@ -15,7 +15,7 @@ type Printer struct {
 // formatPrinter is a Printer of one format.
 type formatPrinter struct {
 	add   func(File) error
-	close func() error // nil: nothing is held back
+	close func() error // nil if the format writes everything at once
 }
 
 // NewPrinter returns a Printer to w.
@@ -49,7 +49,7 @@ func NewPrinter(w io.Writer, format Format, o Options) (*Printer, error) {
 // File writes f, or keeps what is needed of it until it can be written.
 func (p *Printer) File(f File) error { return p.form.add(f) }
 
-// Close writes what is left. Without it, the output is not whole.
+// Close writes the rest of the output, which is incomplete without this call.
 func (p *Printer) Close() error {
 	if p.form.close == nil {
 		return nil

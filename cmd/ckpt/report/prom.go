@@ -14,12 +14,12 @@ import (
 )
 
 // promPrinter writes metrics for node_exporter's textfile collector: no timestamps, no
-// series twice, and nothing of a pod in a label. A file that is not there has no
+// duplicate series, and no pod names in labels. A missing file has no
 // ckpt_file_valid, so that a node without the feature does not alert.
 type promPrinter struct {
 	w                               io.Writer
-	valid, info, findings, accepted *metricFamily // all samples of one must be together
-	versions                        *metricFamily // nil without a State's file
+	valid, info, findings, accepted *metricFamily // the samples of a family must be contiguous
+	versions                        *metricFamily // nil unless a checkpoint.State wrote a file
 	seen                            map[string]bool
 }
 

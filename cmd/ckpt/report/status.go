@@ -35,7 +35,7 @@ func (c *Holder) setStatus(pods *inventory.Inventory, observed *holdings.Observe
 	state := inventory.StateUnknown
 	if container := pod.Container(c.Container); container != nil {
 		state = container.State
-	} else if pod.Spec == nil { // only a damaged file names it; a spec would also lack a debug container
+	} else if pod.Spec == nil { // with a spec, the missing container could be a debug container
 		state = inventory.NotRunning
 	}
 	c.NotStarted = state == inventory.NotStarted
@@ -44,7 +44,7 @@ func (c *Holder) setStatus(pods *inventory.Inventory, observed *holdings.Observe
 		c.Status = statusNotRunning
 	case state == inventory.Running:
 		c.Status = statusRunning
-	case pod.Observed.Unknown != "": // so is the status
+	case pod.Observed.Unknown != "": // the status is unknown too
 	case c.Container == holdings.WholePod:
 		c.Status = statusRunning
 	case state == inventory.Completed:

@@ -13,7 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// writeHoldings shows who holds what: on a map if the machine is known, and in tables.
+// writeHoldings shows the assignments: on a map if the machine is known, and in tables.
 func (h Holdings) writeHoldings(p *page.Page) {
 	// Without the cores, a map would show each CPU as a separate core.
 	if h.machine != nil && (h.observed == nil || !h.observed.Snapshot.Gaps.Has(gap.Cores)) {
@@ -47,7 +47,7 @@ func (h Holdings) writeMemoryTable(p *page.Page) {
 	p.Section(table)
 }
 
-// writeHolderTables writes three tables of what each container holds: CPUs and memory, devices, and claims. If all are
+// writeHolderTables writes three tables of each container's assignments: CPUs and memory, devices, and claims. If all are
 // empty, it writes a table of requests instead. marks has each pod's letter on the map by UID, and is nil if no map was
 // drawn.
 func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {

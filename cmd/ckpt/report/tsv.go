@@ -10,7 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// maxTSV bounds the lines of a node. A kubelet keeps the last 2048 bytes of a failed
+// maxTSV limits the bytes of output for one node. A kubelet keeps the last 2048 bytes of a failed
 // container's output in the pod's status.
 const maxTSV = 1900
 

@@ -25,18 +25,17 @@ type NodeAnswer struct {
 	// FileVerdicts are the files on their own.
 	Told         []Told
 	FileVerdicts []File
-	// Notes are true of the node whichever kubelet starts.
+	// Notes apply to the node with any kubelet release.
 	Notes []kubelet.Finding
-	// OwnUnknown: which kubelet the node has could not be found out, so that all
-	// releases are answered for.
+	// OwnUnknown is set if the node's kubelet release is unknown. There is then an answer for each release.
 	OwnUnknown bool
-	// Denied is what to run where the files may not be read; "": they may.
+	// Denied is set if permission to read the files was denied. It is the command to run instead.
 	Denied string
-	// Steps: people are shown every check.
+	// Steps adds each check of the kubelet's start to the text output.
 	Steps bool
 
-	result *assess.Result // of which this is a view; nil: there is none
-	prefix string         // of the first line
+	result *assess.Result // the assessment behind this answer, or nil
+	prefix string         // printed before the first line
 }
 
 // WriteNode writes the answer for a node.
@@ -204,7 +203,7 @@ type answerJSON struct {
 	Causes  []string        `json:"causes"`
 	Fix     []string        `json:"fix"` // in order
 	Actions []assess.Action `json:"actions"`
-	Costs   []string        `json:"costs,omitempty"` // of the actions, for running pods
+	Costs   []string        `json:"costs,omitempty"` // the impact of the actions on running pods
 	// Simulated is set if a simulation has shown that the actions end well.
 	Simulated bool `json:"simulated,omitempty"`
 	// UncheckedSettings are those of --set and --gates that were not simulated.

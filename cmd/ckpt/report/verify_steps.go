@@ -8,10 +8,10 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 )
 
-// maxSteps are the steps of one stage that a page shows.
+// maxSteps is how many steps of one stage a page shows.
 const maxSteps = 3
 
-// stageDescriptions say in words what a stage is.
+// stageDescriptions say what the kubelet does in each stage of its start.
 var stageDescriptions = map[string]string{
 	startup.StageConfig:          "reads its configuration",
 	startup.StageValidation:      "validates the configuration",

@@ -27,7 +27,7 @@ func (q Who) namesPod(uid, name string) bool {
 	return uid == q.Pod || strings.HasSuffix("/"+name, "/"+q.Pod)
 }
 
-// WriteWho answers the question q from h: who holds a CPU, or what a NUMA node or a pod has. It adds warnings about
+// WriteWho answers the question q from h: which pod has a CPU, or what a NUMA node or a pod has. It adds warnings about
 // containers that differ from their assignments.
 func WriteWho(w io.Writer, q Who, h Holdings, o Options) error {
 	p := o.newPage()
@@ -46,7 +46,7 @@ func WriteWho(w io.Writer, q Who, h Holdings, o Options) error {
 	return writePage(w, p)
 }
 
-// describeCPU returns a line that says which containers hold CPU n, or that it is reserved, shared, offline or
+// describeCPU returns a line that says which containers have CPU n, or that it is reserved, shared, offline or
 // unknown.
 func (h Holdings) describeCPU(n int) string {
 	where := fmt.Sprint("CPU ", n)
@@ -89,7 +89,7 @@ func (h Holdings) describeCPU(n int) string {
 	return where + ": not listed in cpu_manager_state"
 }
 
-// writeNUMANode writes a NUMA node's total and free CPUs and memory, and the containers that hold any of its
+// writeNUMANode writes a NUMA node's total and free CPUs and memory, and the containers that have any of its
 // resources.
 func (h Holdings) writeNUMANode(p *page.Page, id int) {
 	here := fmt.Sprint(id)
@@ -139,7 +139,7 @@ func (h Holdings) writeNUMANode(p *page.Page, id int) {
 	only.writeHolderTables(p, nil)
 }
 
-// writePod writes what the pods hold that q asks about. If the node is known, it first says why any of their
+// writePod writes the assignments of the pods that q asks about. If the node is known, it first says why any of their
 // containers has only shared CPUs or memory, or that there is no such pod.
 func (h Holdings) writePod(p *page.Page, q Who) {
 	var only Holdings
