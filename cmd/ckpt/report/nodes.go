@@ -154,9 +154,11 @@ func (a *NodeAnswer) stepsForTable(t Told) []page.Row {
 // withWarnings returns row with the node's warnings as its problems, and their hints as its steps.
 func (a *NodeAnswer) withWarnings(row nodeRow) nodeRow {
 	row.problems = a.warningMessages()
-	row.problem = "several warnings"
-	if len(row.problems) == 1 {
+	switch {
+	case len(row.problems) == 1:
 		row.problem = row.problems[0]
+	case len(row.problems) > 1:
+		row.problem = "several warnings, such as: " + row.problems[0]
 	}
 	var steps output.Rows
 	steps.Add("fix", a.warningHints()...)

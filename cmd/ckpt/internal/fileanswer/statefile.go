@@ -212,7 +212,7 @@ func (b *builder) intact() string {
 		return "has no checksum, and "
 	}
 	if MatchingChecksums(&b.Verdict) == "" && len(b.Verdict.Checksums) > 1 {
-		return "has no valid checksum for older kubelets, and "
+		return "cannot be used as it is: " // the copy for older kubelets is faulty, but that is not the reason
 	}
 	return "is intact, but "
 }
@@ -266,14 +266,19 @@ func (b *builder) describeOtherKubelet() {
 	b.adviseChoice("start the kubelet with "+gates, b.fixOnNode(toConvert, release))
 }
 
+const compareWithPods = "to compare the file with the running pods, run on the node: sudo ckpt verify"
+
 // describeAccepted answers for a file without an error.
 func (b *builder) describeAccepted() {
 	r := b.readers
 	switch {
+	case b.Verdict.State == kubelet.StateUnsigned && b.Strict && b.has(kubelet.SeverityWarning):
+		b.say("has no checksum, which --strict counts as a fault")
+		b.answer.Next = compareWithPods
 	case b.Verdict.State == kubelet.StateUnsigned:
 		b.say("is usable: " + r.whoCanRead() + b.scope())
 		b.answer.Warnings = append(b.answer.Warnings, "the file has no checksum, so damage would go unnoticed")
-		b.answer.Next = "to compare the file with the running pods, run on the node: sudo ckpt verify"
+		b.answer.Next = compareWithPods
 	case b.finding(finding.HalvesDiffer) != nil:
 		b.say("is inconsistent: both checksums match, but older and newer kubelets read different states from it")
 		if !b.addDiagnosis() {
