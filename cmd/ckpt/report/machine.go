@@ -57,7 +57,7 @@ func MachineTable(w io.Writer, m Machine, o Options) error {
 	rows.Add("offline", cpuList(m.Offline))
 	rows.Add("note", m.Notes...)
 	if m.Lost != "" {
-		rows.Add("error", "the kubelet cannot read the CPU topology: "+m.Lost)
+		rows.Add("problem", "the kubelet cannot read the CPU topology: "+m.Lost)
 		rows.Add("impact", "the kubelet finds no NUMA nodes and no CPUs")
 	}
 	p.Answer(page.Strong, summary+", "+page.Size(m.MemoryCapacity)+" of memory.", rows...)
