@@ -39,7 +39,8 @@ func (r cgroupReader) readReservedCgroups() (found node.ReservedCgroups) {
 		for _, driver := range node.CgroupDrivers {
 			cgroup := driver.Path(name)
 			fault := r.cgroupFault(cgroup)
-			if (!fault.Missing && fault.Controllers == nil) || mayBeCreated(cgroup) {
+			isUsable := !fault.Missing && fault.Controllers == nil && !fault.Unreadable
+			if isUsable || mayBeCreated(cgroup) {
 				continue
 			}
 			if found.Faults == nil {
@@ -70,53 +71,85 @@ func (r cgroupReader) reservedCgroupNames() (names []string) {
 	return names
 }
 
-// cgroupFault checks a cgroup as the kubelet does. What cannot be read is no fault.
+// cgroupFault checks a cgroup as the kubelet does.
 func (r cgroupReader) cgroupFault(cgroup string) node.CgroupFault {
-	if available, err := r.files.readFile(cgroupMount + "/cgroup.controllers"); err == nil {
+	available, err := r.files.readFile(cgroupMount + "/cgroup.controllers") // only cgroup v2 has this file
+	switch {
+	case err == nil:
 		return r.cgroupV2Fault(cgroup, strings.Fields(string(available)))
+	case !IsMissing(err) || r.showsPodsInCgroupV2(): // a copy may leave the file out
+		return node.CgroupFault{Unreadable: true}
 	}
 	return r.cgroupV1Fault(cgroup)
 }
 
-func (r cgroupReader) cgroupV2Fault(cgroup string, available []string) (fault node.CgroupFault) {
+// showsPodsInCgroupV2 reports whether the cgroup of all pods is directly below the mount point, as only in cgroup v2.
+func (r cgroupReader) showsPodsInCgroupV2() bool {
+	return slices.ContainsFunc(node.CgroupDrivers, func(driver node.CgroupDriver) bool {
+		return r.files.isDir(cgroupMount + driver.Path("kubepods"))
+	})
+}
+
+// cgroupV2Fault checks that a cgroup exists and has the needed controllers. available are the machine's controllers.
+func (r cgroupReader) cgroupV2Fault(cgroup string, available []string) node.CgroupFault {
 	if _, err := r.files.stat(cgroupMount + cgroup); IsMissing(err) {
 		return node.CgroupFault{Missing: true}
 	}
-	enabled, err := r.files.readFile(cgroupMount + cgroup + "/cgroup.controllers")
+	text, err := r.files.readFile(cgroupMount + cgroup + "/cgroup.controllers")
 	if err != nil {
-		return fault
+		return node.CgroupFault{Unreadable: true}
 	}
-	// The kubelet first creates the cgroup of all pods. That enables every controller for the other cgroups at the top
-	// level, so those that are not enabled there yet are not held against them.
-	if passedOn, err := r.files.readFile(cgroupMount + "/cgroup.subtree_control"); err == nil && path.Dir(cgroup) == "/" {
-		available = strings.Fields(string(passedOn))
+	enabled := strings.Fields(string(text))
+	lacking := lackingControllers(enabled, available)
+	if lacking == nil || path.Dir(cgroup) != "/" {
+		return node.CgroupFault{Controllers: lacking}
 	}
+	// The kubelet first creates the cgroup of all pods, which enables every controller for all cgroups at the top level.
+	// So a controller that is not yet enabled for that level is not a fault.
+	passedOn, err := r.files.readFile(cgroupMount + "/cgroup.subtree_control")
+	if err == nil {
+		lacking = lackingControllers(enabled, strings.Fields(string(passedOn)))
+	} else if !IsMissing(err) {
+		return node.CgroupFault{Unreadable: true}
+	}
+	return node.CgroupFault{Controllers: lacking}
+}
+
+// lackingControllers returns the needed controllers of cgroup v2 that are available but not enabled.
+func lackingControllers(enabled, available []string) (lacking []string) {
 	for _, controller := range neededControllersV2 {
-		if slices.Contains(available, controller) && !slices.Contains(strings.Fields(string(enabled)), controller) {
-			fault.Controllers = append(fault.Controllers, controller)
+		if slices.Contains(available, controller) && !slices.Contains(enabled, controller) {
+			lacking = append(lacking, controller)
 		}
 	}
-	return fault
+	return lacking
 }
 
 // cgroupV1Fault looks for the cgroup in the hierarchy of each controller.
-func (r cgroupReader) cgroupV1Fault(cgroup string) (fault node.CgroupFault) {
-	existsSomewhere := false
+func (r cgroupReader) cgroupV1Fault(cgroup string) node.CgroupFault {
+	var lacking []string
+	var existsSomewhere, unreadable bool
 	for _, controller := range neededControllersV1 {
 		hierarchy := cgroupMount + "/" + controller
-		if !r.files.isDir(hierarchy) {
-			continue
+		if info, err := r.files.stat(hierarchy); IsMissing(err) || (err == nil && !info.IsDir()) {
+			continue // the machine does not have this controller
 		}
-		if _, err := r.files.stat(hierarchy + cgroup); IsMissing(err) {
-			fault.Controllers = append(fault.Controllers, controller)
-		} else {
+		switch _, err := r.files.stat(hierarchy + cgroup); {
+		case err == nil:
 			existsSomewhere = true
+		case IsMissing(err):
+			lacking = append(lacking, controller)
+		default:
+			unreadable = true
 		}
 	}
-	if fault.Controllers != nil && !existsSomewhere {
-		return node.CgroupFault{Missing: true}
+	switch {
+	case lacking == nil:
+		return node.CgroupFault{Unreadable: unreadable}
+	case existsSomewhere || unreadable:
+		return node.CgroupFault{Controllers: lacking}
 	}
-	return fault
+	return node.CgroupFault{Missing: true}
 }
 
 // observedCgroupDriver returns the driver by which the cgroup of all pods is named; "" if there is none, or one of each.

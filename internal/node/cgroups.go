@@ -46,9 +46,13 @@ type ReservedCgroups struct {
 	Faults map[string]CgroupFault
 }
 
-// CgroupFault is why a kubelet cannot enforce a reservation on a cgroup.
+// CgroupFault says why a kubelet cannot enforce a reservation on a cgroup, or that ckpt could not check the cgroup. At
+// most one field is set.
 type CgroupFault struct {
-	// Missing is set if the cgroup does not exist. Otherwise it lacks Controllers.
-	Missing     bool
+	// Missing is set if the cgroup does not exist.
+	Missing bool
+	// Controllers are the controllers that the cgroup lacks.
 	Controllers []string
+	// Unreadable is set if ckpt could not read whether the cgroup exists and has its controllers.
+	Unreadable bool
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -122,6 +123,37 @@ func TestCopyMayLeaveOutAReservedCgroup(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantVerify(t, root, exitUndecided, "kubeReservedCgroup")
+}
+
+// The cgroup lacks controllers, so the answer is bad. A file that cannot be read must not make it good.
+func TestUnreadableReservedCgroupIsUnknown(t *testing.T) {
+	replaceByDirectory := func(file string) error { // which not even root can read as a file
+		return errors.Join(os.Remove(file), os.Mkdir(file, 0o755))
+	}
+	for name, c := range map[string]struct {
+		file string
+		hide func(file string) error
+	}{
+		"the cgroup's controllers are unreadable":  {"kube.slice/cgroup.controllers", replaceByDirectory},
+		"the cgroup's controllers are left out":    {"kube.slice/cgroup.controllers", os.Remove},
+		"the machine's controllers are unreadable": {"cgroup.controllers", replaceByDirectory},
+		"the machine's controllers are left out":   {"cgroup.controllers", os.Remove},
+		"the enabled controllers are unreadable":   {"cgroup.subtree_control", replaceByDirectory},
+	} {
+		t.Run(name, func(t *testing.T) {
+			root := fakenode.Situation{Make: func(n *fakenode.Node) {
+				n.StartContainers()
+				n.EnforceKubeReserved("/kube.slice")
+				n.AddCgroup("/kube.slice", "cpu")
+				n.Others["sys/fs/cgroup/cgroup.subtree_control"] = "cpuset cpu memory\n"
+			}}.Tree(t, runCkpt)
+			wantVerify(t, root, exitBad, "lacks the cpuset and memory controllers")
+			if err := c.hide(filepath.Join(root, "sys/fs/cgroup", c.file)); err != nil {
+				t.Fatal(err)
+			}
+			wantVerify(t, root, exitUndecided, "cannot read the controllers of cgroup /kube.slice")
+		})
+	}
 }
 
 func TestReservedCgroupOfVersion1(t *testing.T) {

@@ -66,6 +66,7 @@ type storedCgroups struct {
 type storedCgroupFault struct {
 	Missing     bool     `json:"missing,omitzero"`
 	Controllers []string `json:"controllers,omitzero"`
+	Unreadable  bool     `json:"unreadable,omitzero"`
 }
 
 type storedLaunch struct {

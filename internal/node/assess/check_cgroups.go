@@ -31,8 +31,14 @@ func (c unusableCgroup) String() string {
 	return "cgroup " + c.path + " lacks the " + words.And(c.Controllers...) + words.Plural(len(c.Controllers), " controller", " controllers")
 }
 
-// unusableCgroups returns the enforced cgroups that have a fault with every driver that the kubelet may use.
-func (ch reservedCgroupCheck) unusableCgroups() (all []unusableCgroup) {
+// unusableCgroups returns the enforced cgroups that have a known fault with every driver that the kubelet may use.
+func (ch reservedCgroupCheck) unusableCgroups() []unusableCgroup {
+	return slices.DeleteFunc(ch.suspectCgroups(), func(c unusableCgroup) bool { return c.Unreadable })
+}
+
+// suspectCgroups returns the enforced cgroups that have a fault or cannot be read, with every driver that the kubelet
+// may use. A cgroup counts as unreadable if it cannot be read with one of these drivers.
+func (ch reservedCgroupCheck) suspectCgroups() (all []unusableCgroup) {
 	faults := ch.Node.ReservedCgroups.Faults
 	if len(faults) == 0 || ch.Node.Only != "" {
 		return nil
@@ -43,10 +49,17 @@ func (ch reservedCgroupCheck) unusableCgroups() (all []unusableCgroup) {
 			_, hasFault := faults[driver.Path(cgroup.Name)]
 			return !hasFault
 		}
-		if len(cgroup.Enforcements) > 0 && !slices.ContainsFunc(drivers, mayWork) {
-			path := drivers[0].Path(cgroup.Name)
-			all = append(all, unusableCgroup{cgroup, faults[path], path})
+		if len(cgroup.Enforcements) == 0 || slices.ContainsFunc(drivers, mayWork) {
+			continue
 		}
+		path := drivers[0].Path(cgroup.Name)
+		for _, driver := range drivers {
+			if other := driver.Path(cgroup.Name); faults[other].Unreadable {
+				path = other
+				break
+			}
+		}
+		all = append(all, unusableCgroup{cgroup, faults[path], path})
 	}
 	return all
 }
@@ -69,16 +82,26 @@ func (ch reservedCgroupCheck) possibleDrivers() []node.CgroupDriver {
 // container sees only its own cgroups.
 func (ch reservedCgroupCheck) seesAllCgroups() bool { return ch.Node.Live && ch.Node.Running != nil }
 
-// reservedCgroupGap returns a gap if an enforced cgroup seems unusable, but ckpt may see only a part of the cgroups.
+// reservedCgroupGap returns a gap if an enforced cgroup cannot be read. It also returns one if such a cgroup seems
+// unusable, but ckpt may see only a part of the cgroups.
 func (e evidence) reservedCgroupGap() *gap.Gap {
-	ch := reservedCgroupCheck{baseCheck{e.checker}}
-	unusable := ch.unusableCgroups()
-	if len(unusable) == 0 || ch.seesAllCgroups() || e.File != "" {
+	if e.File != "" {
 		return nil
 	}
-	c := unusable[0]
-	err := fmt.Errorf("the kubelet needs the cgroup that %s names, and as far as ckpt can see, %s", c.Field, c)
-	return &gap.Gap{Part: gap.Model, Err: err, Next: e.command.verifyOnNode()}
+	ch := reservedCgroupCheck{baseCheck{e.checker}}
+	for _, c := range ch.suspectCgroups() {
+		var err error
+		switch {
+		case c.Unreadable:
+			err = fmt.Errorf("ckpt cannot read the controllers of cgroup %s (%s)", c.path, c.Field)
+		case !ch.seesAllCgroups():
+			err = fmt.Errorf("the kubelet needs the cgroup that %s names, and as far as ckpt can see, %s", c.Field, c)
+		default:
+			continue // find reports the fault
+		}
+		return &gap.Gap{Part: gap.Model, Err: err, Next: e.command.verifyOnNode()}
+	}
+	return nil
 }
 
 func (ch reservedCgroupCheck) find() (all []problem.Problem) {
