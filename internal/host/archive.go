@@ -121,7 +121,7 @@ func (a *archive) addMember(h *tar.Header, src io.Reader) error {
 	case !errors.Is(err, input.ErrTaken):
 		a.firstIgnored = fmt.Errorf("%q %w", h.Name, err)
 	default:
-		a.firstIgnored = fmt.Errorf("%q comes long after other files of its node, and was ignored: pack the files of each node together", h.Name)
+		a.firstIgnored = fmt.Errorf("%q comes long after the other files of its node and was ignored; pack the files of each node together", h.Name)
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 		return nil, err
 	}
 	if r.snap.Collected {
-		return nil, fmt.Errorf("%q was made by ckpt collect already", opts.Root)
+		return nil, fmt.Errorf("%q is already the output of ckpt collect", opts.Root)
 	}
 	recording := input.NewRecording(maxState)
 	r.files.root.Tap = recording

@@ -48,7 +48,7 @@ func (r *reader) readConfig(line config.Line) error {
 			return &SettingError{setting, err}
 		}
 		if !readsSameFiles(r.snap.Source.Line, line) {
-			err := errors.New("a setting cannot change which files are read; --config, --config-dir and --kubelet-flags can")
+			err := errors.New("a setting cannot change which files are read; use --config, --config-dir or --kubelet-flags for that")
 			return &SettingError{setting, err}
 		}
 	}
@@ -111,10 +111,10 @@ func (r *reader) readConfigFile() {
 		return // the kubelet ends at that flag, and a gap would hide it
 	case presumed && IsMissing(err):
 		if installed := r.snap.Kubelet.Version != "" || r.files.isDir(r.snap.Dir); installed && r.opts.Flags == nil {
-			r.snap.Gaps.Add(gap.Config, name, fmt.Errorf("there is no %s, and no unit says how the kubelet is configured", name))
+			r.snap.Gaps.Add(gap.Config, name, fmt.Errorf("there is no %s, and no systemd unit shows the kubelet's configuration", name))
 			return
 		}
-		r.addNote("%s does not exist: taken for a kubelet with the default configuration; --config names another file", name)
+		r.addNote("%s does not exist, so ckpt assumes the default configuration; use --config to name another file", name)
 		return
 	default:
 		if r.opts.Config == "" && r.snap.Source.Line.Config != "" {
@@ -157,7 +157,7 @@ func (r *reader) readDropIns() error {
 	r.snap.Source.Dir = &config.File{Name: dir}
 	names, err := listDropIns(r.files, dir)
 	if errors.Is(err, errNoDirectory) {
-		r.addNote("%s is not a directory, and a kubelet follows no link to one: no drop-in file counts", dir)
+		r.addNote("%s is not a directory, so the kubelet reads no drop-in files (it does not follow a link there)", dir)
 		return nil
 	}
 	if err != nil {
@@ -262,13 +262,13 @@ func listDropIns(files nodeFiles, dir string) (names []string, err error) {
 		case err != nil:
 			return unreadableError(name, err)
 		case walked > maxWalked:
-			return fmt.Errorf("%q holds more than %d files", dir, maxWalked)
+			return fmt.Errorf("%q contains more than %d files", dir, maxWalked)
 		case e.IsDir() || path.Ext(e.Name()) != ".conf":
 			return nil
 		}
 		names = append(names, name)
 		if len(names) > maxDropIns {
-			return fmt.Errorf("%q holds more than %d drop-in files", dir, maxDropIns)
+			return fmt.Errorf("%q contains more than %d drop-in files", dir, maxDropIns)
 		}
 		return nil
 	})

@@ -29,7 +29,7 @@ type crossChecker struct {
 	opts  Options
 }
 
-var errWindows = errors.New("it runs on Windows, and ckpt simulates only kubelets on Linux")
+var errWindows = errors.New("the kubelet runs on Windows, and ckpt simulates only kubelets on Linux")
 
 // crossCheck compares the kubelet, its configuration and its state files, and adds a gap where they show that the
 // simulation cannot be trusted. It skips a check if an earlier gap already rules out the simulation.
@@ -56,7 +56,7 @@ func (ch crossChecker) checkRelease() {
 	if (kubelet.Span{From: all[0]}).Has(ch.snap.Kubelet.Version) {
 		age = "newer"
 	}
-	ch.snap.Gaps.Add(gap.Model, ch.snap.Kubelet.Binary, fmt.Errorf("it is %s than this ckpt knows (%s to %s)", age, all[0], all[len(all)-1]))
+	ch.snap.Gaps.Add(gap.Model, ch.snap.Kubelet.Binary, fmt.Errorf("the kubelet is %s than the releases that this ckpt knows (%s to %s)", age, all[0], all[len(all)-1]))
 }
 
 // checkWindows adds a gap if both the configuration and the state file have the memory policy BestEffort, which only
@@ -132,8 +132,8 @@ func (ch crossChecker) checkGatedDropIns() {
 	}
 	for _, name := range names {
 		if entry, _, _ := strings.Cut(strings.TrimPrefix(name, gated.Dir+"/"), "/"); !launch.RancherWrites(entry) {
-			ch.snap.Gaps = append(ch.snap.Gaps, gap.Gap{Part: gap.Config, Path: name, Next: "move its settings to " + ch.snap.FlagList + ", or remove it",
-				Err: fmt.Errorf("%s applies %s only from %s on", ch.snap.Distribution, name, gated.From)})
+			ch.snap.Gaps = append(ch.snap.Gaps, gap.Gap{Part: gap.Config, Path: name, Next: "move the file's settings to " + ch.snap.FlagList + ", or remove the file",
+				Err: fmt.Errorf("%s applies %s only in release %s and later", ch.snap.Distribution, name, gated.From)})
 			return
 		}
 	}
@@ -155,7 +155,7 @@ func (ch crossChecker) checkMovedDir() {
 	case hasPods(ch.snap.Dir): // nothing has moved
 	case hasPods(node.StateDir):
 		ch.snap.Gaps = append(ch.snap.Gaps, gap.Gap{Part: gap.Config, Next: "set --root-dir back to " + node.StateDir,
-			Err: fmt.Errorf("--root-dir is %s, but the running pods have their state in %s", ch.snap.Dir, node.StateDir)})
+			Err: fmt.Errorf("--root-dir is %s, but the directories of the running pods are in %s", ch.snap.Dir, node.StateDir)})
 	case ch.snap.Live && len(ch.snap.Running.Pods) > 0:
 		ch.snap.StrayPods = true
 	case ch.files.isDir(path.Join(ch.snap.Dir, "pods")): // which a copy may have emptied, so it takes another sign
@@ -198,7 +198,7 @@ func (ch crossChecker) checkVendorSettings() {
 		}
 	}
 	if len(foreign) > 0 {
-		ch.addMaybePatchedGap(fmt.Errorf("the upstream kubelet has no %s, but the build %s may", foreign[0], ch.snap.Kubelet.Version))
+		ch.addMaybePatchedGap(fmt.Errorf("the upstream kubelet has no %s, but the build %s may have it", foreign[0], ch.snap.Kubelet.Version))
 	}
 }
 
@@ -264,7 +264,7 @@ func (ch crossChecker) checkSimulation() {
 // simulation fails on it with the message refusal.
 func (ch crossChecker) addRunsAnywayGap(subject, refusal string) {
 	ch.snap.Gaps = append(ch.snap.Gaps, gap.Gap{Part: gap.Model, Next: "leave the state files as they are",
-		Err: fmt.Errorf("it runs with %s that the upstream kubelet refuses (%s), so it may be patched", subject, refusal)})
+		Err: fmt.Errorf("this kubelet may be patched, because it runs with %s that the upstream kubelet refuses (%s)", subject, refusal)})
 }
 
 // unassignedCPUs returns the online CPUs that an intact file of the static policy lists neither as shared nor for a pod.

@@ -21,9 +21,9 @@ import (
 const maxState = 16 << 20
 
 const (
-	errNested input.Gap = "is an archive inside an archive: unpack the outer one"
-	errLog    input.Gap = "is a log, which is not read from an archive"
-	errBinary input.Gap = "is too large: of a binary in an archive, only the version is read"
+	errNested input.Gap = "is an archive inside an archive; unpack the outer one"
+	errLog    input.Gap = "is a log, and ckpt does not read logs from an archive"
+	errBinary input.Gap = "is a large binary in an archive, so ckpt reads only its version"
 )
 
 // contentToHold reads a member of an archive, and returns what to keep of it in memory. That is the whole content,

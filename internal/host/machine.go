@@ -45,7 +45,7 @@ func (r *reader) readMachine() error {
 	if err := m.Unknown.Memory; err != nil {
 		g := gap.Gap{Part: gap.Memory, Path: "/sys", Err: err}
 		if r.snap.SOS {
-			g.Err = errors.New("sos collects NUMA nodes only where numactl is installed")
+			g.Err = errors.New("this sos report lacks the NUMA nodes, which sos collects only if numactl is installed")
 			g.Next = "on the node: sudo sos report -e numa"
 			if m.NoNUMA {
 				m.Unknown.Cores = g.Err
@@ -56,7 +56,7 @@ func (r *reader) readMachine() error {
 	r.snap.Gaps.Add(gap.Cores, "/sys", m.Unknown.Cores)
 	if m.Lost != nil {
 		r.snap.Input.Machine.TopologyError = m.Lost.Error()
-		r.addNote("the topology is lost: %v", m.Lost)
+		r.addNote("the kubelet cannot read the CPU topology: %v", m.Lost)
 	}
 	r.snap.Notes = append(r.snap.Notes, m.Notes...)
 	return nil
@@ -140,7 +140,7 @@ func ReadMachine(opts Options) (m Machine, err error) {
 	if !m.kernel {
 		m.Reading, err = sysfs.ReadPartial(sys, proc)
 	} else if err != nil {
-		err = fmt.Errorf("the machine cannot be read, and no kubelet starts on it: %w", err)
+		err = fmt.Errorf("the machine's CPUs and memory cannot be read, so no kubelet can start: %w", err)
 	}
 	return m, err
 }
@@ -170,5 +170,5 @@ func openKernelDir(root, name, override string) (d *sysfs.Dir, err error) {
 	if err == nil {
 		return d, nil
 	}
-	return nil, fmt.Errorf("%q cannot be read as /%s: %w; give --machine, or --%sfs", path, name, err, name)
+	return nil, fmt.Errorf("%q cannot be read as /%s: %w; use --machine or --%sfs", path, name, err, name)
 }

@@ -28,7 +28,7 @@ func (r *reader) checkCompanions(names []string) error {
 	}
 	for _, name := range names {
 		if input.IsCompanion(path.Base(name)) {
-			return fmt.Errorf("%q is metadata of macOS, which stops the kubelet unless it is only in this archive", name)
+			return fmt.Errorf("%q is metadata of macOS; if the node has this file too, the kubelet will not start", name)
 		}
 	}
 	return nil

@@ -222,10 +222,10 @@ func resolveReleases(releases []string, installed string) (found []string, err e
 			case slices.Contains(all, minor.String()): // the next release may be known although the installed one is too old
 				name = minor.String()
 			case slices.Contains(all, installed):
-				err = fmt.Errorf("no kubelet after %s is known", installed)
+				err = fmt.Errorf("ckpt does not know any kubelet release after %s", installed)
 				continue
 			default:
-				return nil, fmt.Errorf("the release of this node's kubelet is not known, so neither is the %s one", name)
+				return nil, fmt.Errorf("ckpt cannot determine the %s release, because the release of this node's kubelet is not known", name)
 			}
 		}
 		found = collections.AppendUnique(found, name)
@@ -269,7 +269,7 @@ func (r *reader) readUserFile(path string) ([]byte, error) {
 	if outsideErr != nil {
 		return nil, err
 	}
-	r.addNote("%s is not inside %s: read outside of it", path, r.opts.Root)
+	r.addNote("%s is not inside %s, so it was read from this machine", path, r.opts.Root)
 	return blob, nil
 }
 

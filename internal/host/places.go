@@ -197,9 +197,9 @@ func (p *Places) All(yield func(Place) bool) {
 		for opts, err := range p.nodesInArchive(m.archive) {
 			switch name := displayName(m.archive); {
 			case errors.Is(err, io.ErrUnexpectedEOF):
-				err = fmt.Errorf("%s is truncated: there may have been more nodes", name)
+				err = fmt.Errorf("%s is truncated, so some nodes may be missing", name)
 			case errors.Is(err, unpack.ErrChecksum):
-				err = fmt.Errorf("%s is damaged, so its answers may be wrong: %w", name, err)
+				err = fmt.Errorf("%s is damaged, so the answers for its nodes may be wrong: %w", name, err)
 			case err != nil:
 				err = fmt.Errorf("%s: %w", name, err)
 			}
@@ -211,7 +211,7 @@ func (p *Places) All(yield func(Place) bool) {
 }
 
 // ErrSeveral is the error of [Places.Only] for more than one node.
-var ErrSeveral = errors.New("there are several nodes in it")
+var ErrSeveral = errors.New("several nodes were found")
 
 // Only returns the one node, or an error if there is none, there are several, or one may be missing. It stops reading
 // archive files when ctx ends.

@@ -116,7 +116,7 @@ func parsePods(src io.Reader, specLimit int) (*podList, error) {
 	case err != nil:
 		return nil, err
 	case len(head) == 0:
-		return nil, errors.New("it is empty; if kubectl has failed, its own message says why")
+		return nil, errors.New("the input is empty; check whether kubectl printed an error")
 	case yamlStart.Match(head):
 		return list, parseYAMLPods(text, skipped, p.addPod)
 	case jsonStart.Match(head):
@@ -187,7 +187,7 @@ func (p *podParser) parseDocument() error {
 		return err
 	}
 	if _, err := p.Token(); err != io.EOF {
-		return errors.New("text follows the list")
+		return errors.New("there is more text after the list")
 	}
 	pod, err := json.Marshal(p.members)
 	if err != nil {

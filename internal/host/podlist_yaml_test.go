@@ -67,7 +67,7 @@ func TestFormsOfPodLists(t *testing.T) {
 		"several documents":   {text: "---\n" + yamlPods + "---\n" + onePod, pods: 3},
 		"warnings, then YAML": {text: warnings + yamlPods, pods: 2},
 		"warnings, then JSON": {text: warnings + twoNodes, pods: 4},
-		"only warnings":       {text: warnings, errorText: "it is empty"},
+		"only warnings":       {text: warnings, errorText: "input is empty"},
 		"truncated":           {text: strings.TrimSuffix(yamlPods, "kind: List\n"), errorText: "may be truncated"},
 		"an error of kubectl": {text: "error: You must be logged in\n", errorText: "error message"},
 		"a table":             {text: warnings + "NAME   READY\ndb     1/1\n", errorText: "line 3 is neither JSON nor YAML"},

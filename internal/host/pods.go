@@ -82,7 +82,7 @@ func ParseContainers(blob []byte, pods map[string]node.Pod) (map[string]kubelet.
 		return nil, fmt.Errorf("not the output of crictl ps -o json: %w", err)
 	}
 	if list.Containers == nil {
-		return nil, errors.New(`not the output of crictl ps -o json: no list "containers"`)
+		return nil, errors.New(`not the output of crictl ps -o json, because the list "containers" is missing`)
 	}
 	found := make(map[string]kubelet.ContainerRef, len(list.Containers))
 	for _, c := range list.Containers {

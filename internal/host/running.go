@@ -205,9 +205,9 @@ func (r runningReader) askContainerd(ctx context.Context, pods []string) ([]runn
 			records, err = containerd.List(ctx, resolved, pods)
 		}
 		if err != nil {
-			err = fmt.Errorf("containerd could not be asked at %s: %w", socket, err)
+			err = fmt.Errorf("ckpt could not query containerd at %s: %w", socket, err)
 		}
 		return records, err
 	}
-	return nil, errors.New("containerd could not be asked: its socket was not found")
+	return nil, errors.New("ckpt could not query containerd, because its socket was not found")
 }

@@ -203,7 +203,7 @@ func (s *search) searchFile(at string) []match {
 		return []match{{archive: at}}
 	case isHidden(at): // such as an editor's lock or swap file
 	case looksLikeStateFile(at):
-		return []match{{err: fmt.Errorf("%q was not checked: it is in no node's directory, so name it alone", at)}}
+		return []match{{err: fmt.Errorf("%q was not checked, because it is not in a node's directory; check this file separately", at)}}
 	case err != nil:
 		return []match{{err: err}}
 	}
@@ -262,10 +262,10 @@ func (s *search) checkLink(link string) []match {
 	if s.opts.Archive != nil || (err == nil && (isWithin(target, s.top) || isWithin(s.top, target))) {
 		return nil
 	}
-	return []match{{err: fmt.Errorf("%q was not searched: it is a link, so name it too", link)}}
+	return []match{{err: fmt.Errorf("%q was not searched, because it is a symbolic link; add it as an argument to search it", link)}}
 }
 
 // notCheckedError returns the error for a directory that may be meant as a node, but has no kubelet's directory.
 func notCheckedError(dir string) error {
-	return fmt.Errorf("%q was not checked: it has no var/lib/kubelet", dir)
+	return fmt.Errorf("%q was not checked, because it does not contain var/lib/kubelet", dir)
 }

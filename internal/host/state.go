@@ -121,7 +121,7 @@ func (r *reader) checkKubeletDir() {
 		r.snap.NoDir = true
 	}
 	if unfit != "" {
-		r.snap.Gaps.Add(gap.StateFile, path.Join(r.snap.Dir, startup.CPUManagerState), errors.New(unfit+", and no kubelet is known to start with that"))
+		r.snap.Gaps.Add(gap.StateFile, path.Join(r.snap.Dir, startup.CPUManagerState), errors.New(unfit+", so the kubelet is unlikely to start"))
 	}
 }
 

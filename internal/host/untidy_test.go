@@ -219,7 +219,7 @@ func TestTarOfLiveSys(t *testing.T) {
 		t.Errorf("got %d CPUs and the gap %v, want one CPU and no gap", snap.Machine.CPUs, g)
 	}
 	g := readPacked(t, files, layer{"proc/cpuinfo": "", "proc/meminfo": ""}).Gaps.Find(gap.Machine)
-	if !strings.Contains(fmt.Sprint(g), "as tar copies") {
+	if !strings.Contains(fmt.Sprint(g), "when tar copies") {
 		t.Errorf("with an empty /proc, got the gap %v, want one that names tar", g)
 	}
 }

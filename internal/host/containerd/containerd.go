@@ -43,7 +43,7 @@ func List(ctx context.Context, socket string, podUIDs []string) (all []running.R
 		c := parseContainer(message.Get(fieldContainer))
 		kept += recordOverhead + len(c.Pod) + len(c.Spec)
 		if kept > maxKept {
-			return fmt.Errorf("more than %d MiB of records", maxKept>>20)
+			return fmt.Errorf("the response has more than %d MiB of records", maxKept>>20)
 		}
 		all = append(all, c)
 		return nil

@@ -81,7 +81,7 @@ func Decode(text []byte) (Manifest, error) {
 	case err != nil:
 		return Manifest{}, fmt.Errorf("is damaged: %w", err)
 	case head.Format < 1 || head.Format > currentFormat:
-		return Manifest{}, fmt.Errorf("has format %d, and this ckpt reads formats 1 to %d: use the ckpt that collected it, or a newer one",
+		return Manifest{}, fmt.Errorf("has format %d, but this ckpt reads formats 1 to %d; use the ckpt that collected the node, or a newer one",
 			head.Format, currentFormat)
 	case bytes.Count(text, []byte(",")) > maxValues:
 		return Manifest{}, fmt.Errorf("is too large: the limit is %d values", maxValues)

@@ -50,7 +50,7 @@ func parseAllocatable(response unixgrpc.Message) (map[string]map[string][]int, e
 		for id := range devices.All(fieldDeviceIDs) {
 			pairs += max(1, len(nodes))
 			if pairs > maxPairs {
-				return nil, errors.New("too many devices")
+				return nil, errors.New("the response lists too many devices")
 			}
 			all[resource] = collections.EmptyIfNil(all[resource])
 			all[resource][id.String()] = append(all[resource][id.String()], nodes...)

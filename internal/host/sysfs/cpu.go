@@ -29,7 +29,7 @@ func (r *reader) readCores(cpuDirs []string) ([]machine.Core, error) {
 	for _, p := range cpuDirs {
 		cpu, err := leadingNumber(path.Base(p), "cpu")
 		if err != nil {
-			return nil, fmt.Errorf("/sys/%s: no number of a CPU", p)
+			return nil, fmt.Errorf("/sys/%s does not have a valid CPU number", p)
 		}
 		if cpu >= maxCPUs {
 			return nil, &TooManyError{Dir: "/sys/" + p, Limit: maxCPUs, number: true}
@@ -39,7 +39,7 @@ func (r *reader) readCores(cpuDirs []string) ([]machine.Core, error) {
 		}
 		id, err := r.readCoreID(p)
 		if errors.Is(err, fs.ErrNotExist) {
-			r.addNote("%v: the CPU is left out", err)
+			r.addNote("%v; the CPU is left out", err)
 			continue
 		}
 		if err != nil {
@@ -100,16 +100,16 @@ func (r *reader) readOnline() (online []cpuRange) {
 	case errors.Is(err, fs.ErrNotExist):
 		return []cpuRange{{0, math.MaxInt}}
 	case err != nil:
-		r.addNote("/sys/%s/online: %v: all CPUs are taken to be off", cpuDir, withoutPath(err))
+		r.addNote("/sys/%s/online cannot be read (%v), so all CPUs count as offline", cpuDir, withoutPath(err))
 		return nil
 	case len(blob) == 0:
-		r.addNote("/sys/%s/online: empty: all CPUs are taken to be off", cpuDir)
+		r.addNote("/sys/%s/online is empty, so all CPUs count as offline", cpuDir)
 		return nil
 	}
 	for part := range strings.SplitSeq(strings.TrimSpace(string(blob)), ",") {
 		cpus, ok := parseRange(part)
 		if !ok {
-			r.addNote("/sys/%s/online: %q is no range of CPUs: from there on all are taken to be off", cpuDir, termtext.Clip(part))
+			r.addNote("/sys/%s/online: %q is not a range of CPUs, so the rest of the list is ignored", cpuDir, termtext.Clip(part))
 			break
 		}
 		online = append(online, cpus)

@@ -46,7 +46,7 @@ func memTotal(meminfo []byte) (uint64, error) {
 func (r *reader) nodeMemory(dir string) (uint64, error) {
 	blob, err := readFile(r.sys, dir+"/meminfo", attributeLimit)
 	if err != nil {
-		r.addNote("/sys/%s/meminfo: %v: the node counts as one without memory", dir, withoutPath(err))
+		r.addNote("/sys/%s/meminfo cannot be read (%v), so the NUMA node counts as having no memory", dir, withoutPath(err))
 		return 0, nil
 	}
 	total, err := memTotal(blob)
@@ -94,7 +94,7 @@ func (r *reader) readDistances(dir string) ([]int, error) {
 	text, err := node.readText("distance")
 	if err != nil {
 		if !errors.Is(err, fs.ErrNotExist) {
-			r.addNote("%v: passed over", err)
+			r.addNote("%v; the file is ignored", err)
 		}
 		return nil, nil
 	}
@@ -102,7 +102,7 @@ func (r *reader) readDistances(dir string) ([]int, error) {
 	for field := range strings.SplitSeq(text, " ") {
 		d, err := strconv.ParseUint(field, 10, 31)
 		if err != nil {
-			return nil, fmt.Errorf("/sys/%s/distance: %q is no number", dir, termtext.Clip(field))
+			return nil, fmt.Errorf("/sys/%s/distance: %q is not a number", dir, termtext.Clip(field))
 		}
 		all = append(all, int(d))
 	}

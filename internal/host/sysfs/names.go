@@ -66,9 +66,9 @@ type TooManyError struct {
 
 func (e *TooManyError) Error() string {
 	if e.number {
-		return fmt.Sprintf("%s: its number is too large, Linux can have %d", e.Dir, e.Limit)
+		return fmt.Sprintf("the number of %s is too large; Linux supports at most %d", e.Dir, e.Limit)
 	}
-	return fmt.Sprintf("%s: more than %d entries", e.Dir, e.Limit)
+	return fmt.Sprintf("%s has more than %d entries", e.Dir, e.Limit)
 }
 
 // matchNumbered returns a function that matches names as cadvisor's glob prefix*[0-9] does. For the prefix "node" that

@@ -51,8 +51,8 @@ func ReadPartial(sys, proc fs.FS) (Reading, error) {
 		return Read(sys, proc)
 	}
 	if s.withoutTopology > 0 {
-		s.Unknown.Cores = fmt.Errorf("this copy of /sys has the topology of %d of %d CPUs only "+
-			"(sos keeps 64, unless told otherwise by -k processor.max_cpu_dirs=N)",
+		s.Unknown.Cores = fmt.Errorf("this copy of /sys has the topology of only %d of %d CPUs "+
+			"(sos collects 64 CPUs by default; use -k processor.max_cpu_dirs=N for more)",
 			len(cpus)-s.withoutTopology, len(cpus))
 	}
 	s.checkNodes()
@@ -272,6 +272,6 @@ func (s *partialReader) checkCaches() {
 		}
 	}
 	if 0 < described && described < cores {
-		keepFirstError(&s.Unknown.Cores, fmt.Errorf("/sys shows the shared cache of %d of %d cores only", described, cores))
+		keepFirstError(&s.Unknown.Cores, fmt.Errorf("/sys shows the shared cache of only %d of %d cores", described, cores))
 	}
 }

@@ -156,7 +156,7 @@ func TestReadPartialOfSOS(t *testing.T) {
 	for pattern, want := range map[string]string{
 		nodeDir + "/node*/cpu[0-9]*": "<nil>; <nil>",
 		nodeDir + "/node*/*":         "<nil>; this copy of /sys lacks the memory of NUMA node 0",
-		cpuDir + "/cpu[35]":          "10 of 11 CPUs only (sos keeps 64, unless told otherwise by -k processor.max_cpu_dirs=N); <nil>",
+		cpuDir + "/cpu[35]":          "only 10 of 11 CPUs (sos collects 64 CPUs by default; use -k processor.max_cpu_dirs=N for more); <nil>",
 	} {
 		hidden, err := fs.Glob(os.DirFS(dir), "sys/"+pattern)
 		must(t, err)

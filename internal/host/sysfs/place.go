@@ -89,5 +89,5 @@ func (p attributeDir) readInt(name string, form *regexp.Regexp) (int, error) {
 			return n, nil
 		}
 	}
-	return 0, fmt.Errorf("/sys/%s/%s: %q is no number", p.path, name, termtext.Clip(text))
+	return 0, fmt.Errorf("/sys/%s/%s: %q is not a number", p.path, name, termtext.Clip(text))
 }

@@ -44,7 +44,7 @@ type reader struct {
 	cpuinfo, meminfo []byte
 }
 
-var errEmptyProc = errors.New("/proc/meminfo is empty, as tar copies the files of /proc; ckpt collect copies them whole")
+var errEmptyProc = errors.New("/proc/meminfo is empty, which happens when tar copies /proc; use ckpt collect instead")
 
 // newReader reads /proc/cpuinfo and /proc/meminfo, which must both be there, and returns a reader of sys.
 func newReader(sys, proc fs.FS) (r *reader, err error) {

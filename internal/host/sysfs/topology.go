@@ -49,7 +49,7 @@ func (r *reader) listDir(dir string, limit int, keep func(string) bool) ([]strin
 		return nil, err
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		r.addNote("/sys/%s: %v: taken for empty", dir, withoutPath(err))
+		r.addNote("/sys/%s cannot be listed (%v), so it counts as empty", dir, withoutPath(err))
 	}
 	return names, nil
 }
@@ -59,7 +59,7 @@ func (r *reader) readNode(name string) (n machine.Node, err error) {
 	dir := nodeDir + "/" + name
 	n.ID, err = leadingNumber(name, "node")
 	if err != nil {
-		return n, fmt.Errorf("/sys/%s: no number of a node", dir)
+		return n, fmt.Errorf("/sys/%s does not have a valid NUMA node number", dir)
 	}
 	if n.ID > math.MaxInt32 {
 		return n, &TooManyError{Dir: "/sys/" + dir, Limit: maxNodes, number: true}
@@ -95,7 +95,7 @@ func (r *reader) nodesFromPackages() ([]machine.Node, int, error) {
 		return nil, 0, err
 	}
 	if len(names) == 0 {
-		return nil, 0, fmt.Errorf("/sys/%s: no CPU", cpuDir)
+		return nil, 0, fmt.Errorf("/sys/%s lists no CPUs", cpuDir)
 	}
 	of := make(map[int][]string)
 	for _, name := range names {
@@ -104,7 +104,7 @@ func (r *reader) nodesFromPackages() ([]machine.Node, int, error) {
 		id, err := topology.readInt("physical_package_id", wholeInt)
 		topology.close()
 		if errors.Is(err, fs.ErrNotExist) {
-			r.addNote("/sys/%s: no physical_package_id: left out", path)
+			r.addNote("/sys/%s has no physical_package_id; the CPU is left out", path)
 			continue
 		}
 		if err != nil {
