@@ -2,7 +2,6 @@ package host
 
 import (
 	"archive/tar"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -39,7 +38,8 @@ func NodesInArchive(opts Options, src io.Reader) iter.Seq2[Options, error] {
 	return func(yield func(Options, error) bool) {
 		members, err := unpack.NewReader(src)
 		for ; err == nil; err = members.NextArchive() {
-			opts.Root, opts.Archive = "", input.NewArchive()
+			opts.Root = ""
+			opts.Archive = input.NewArchive()
 			a := &archive{Archive: opts.Archive, search: newSearch(opts), yield: yield}
 			if !a.yieldNodes(members) {
 				return
@@ -105,7 +105,9 @@ func (a *archive) addMember(h *tar.Header, src io.Reader) error {
 		return nil
 	}
 	if len(h.Name) > maxPath {
-		a.firstIgnored = cmp.Or(a.firstIgnored, fmt.Errorf("%.64q… was skipped: the limit for a path is %d bytes", h.Name, maxPath))
+		if a.firstIgnored == nil {
+			a.firstIgnored = fmt.Errorf("%.64q… was skipped: the limit for a path is %d bytes", h.Name, maxPath)
+		}
 		return nil
 	}
 	a.current = h.Name
@@ -121,7 +123,8 @@ func (a *archive) addMember(h *tar.Header, src io.Reader) error {
 	case !errors.Is(err, input.ErrTaken):
 		a.firstIgnored = fmt.Errorf("%q %w", h.Name, err)
 	default:
-		a.firstIgnored = fmt.Errorf("%q comes long after the other files of its node and was ignored; pack the files of each node together", h.Name)
+		a.firstIgnored = fmt.Errorf("%q comes long after the other files of its node and was ignored; "+
+			"pack the files of each node together", h.Name)
 	}
 	return nil
 }
@@ -201,7 +204,9 @@ func (a *archive) makeRoom() bool {
 			continue
 		}
 		dir := a.Shed(input.Essential, least)
-		if !a.yield(Options{}, fmt.Errorf("%q was skipped: the limit for a node is %d MiB", dir, maxHeld>>20)) || len(dir) <= 1 {
+		err := fmt.Errorf("%q was skipped: the limit for a node is %d MiB", dir, maxHeld>>20)
+		nothingRemains := len(dir) <= 1 // dir is "" or "/"
+		if !a.yield(Options{}, err) || nothingRemains {
 			return false
 		}
 	}
@@ -216,7 +221,8 @@ func (a *archive) yieldRemaining() bool {
 	}
 	found, hasNode := a.findNodesBelow("/", 0)
 	if !hasNode { // it may be one of several archives in a row
-		where, hint := "", "; to read a log or a single file in the archive, unpack it first"
+		where := ""
+		hint := "; to read a log or a single file in the archive, unpack it first"
 		if names, _ := a.files.Names("/"); len(names) == 1 {
 			where = fmt.Sprintf(" in %q", names[0])
 		}

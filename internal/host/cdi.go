@@ -5,7 +5,6 @@ import (
 	"path"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/text/yamldoc"
@@ -42,12 +41,15 @@ func (r driverReader) findCDIDevices(dirs, ids []string) dradriver.Evidence {
 	// A copy may have /etc and leave out /run. On a node, a boot leaves /run without the directory.
 	hasDynamicDir := slices.ContainsFunc(dynamicCDIDirs, r.files.isDir)
 	showsDynamicDir := hasDynamicDir || (r.absenceIsConclusive() && r.files.isDir("/run"))
+	sawAllFiles := scan.found.Unread == nil && showsDynamicDir
 	for _, id := range ids {
-		device := dradriver.FindCDIDevice(id, scanned, scan.found.Unread == nil && showsDynamicDir)
+		device := dradriver.FindCDIDevice(id, scanned, sawAllFiles)
 		if device.Definition == dradriver.DefinitionUnknown {
 			continue
 		}
-		scan.found.CDI = collections.EmptyIfNil(scan.found.CDI)
+		if scan.found.CDI == nil {
+			scan.found.CDI = map[string]dradriver.CDIDevice{}
+		}
 		scan.found.CDI[id] = device
 	}
 	return scan.found

@@ -63,7 +63,9 @@ func (r *reader) changesAfter(started time.Time) (since startup.Changes) {
 	}
 	for _, stat := range []func(string) (fs.FileInfo, error){r.files.root.Stat, r.files.root.Lstat} {
 		info, err := stat(r.snap.Kubelet.Binary)
-		since.Binary = since.Binary || (r.snap.Kubelet.Binary != "" && err == nil && installTime(info).After(started))
+		if r.snap.Kubelet.Binary != "" && err == nil && installTime(info).After(started) {
+			since.Binary = true
+		}
 	}
 	return since
 }

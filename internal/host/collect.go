@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"compress/gzip"
 	"context"
-	"errors"
 	"fmt"
 	"path"
 	"regexp"
@@ -38,7 +37,8 @@ var unsafeInName = regexp.MustCompile(`^[-.]+|[^-.\w]+`)
 // Collect reads a node, and packs the files and facts that it has read into an archive, with secrets masked. Reading
 // that archive gives the same snapshot.
 func Collect(ctx context.Context, opts Options) (*Collection, error) {
-	opts.Whole, opts.ShowSecrets = true, false
+	opts.Whole = true
+	opts.ShowSecrets = false
 	r, err := newReader(opts)
 	if err != nil {
 		return nil, err
@@ -57,7 +57,8 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 	case n.NoKubelet():
 		return nil, fmt.Errorf("there is no kubelet: %s does not exist", n.HostDir)
 	}
-	c := &Collection{Snapshot: n, Top: fmt.Sprintf("%.200s", cmp.Or(unsafeInName.ReplaceAllString(n.Name, "_"), "node"))}
+	safeName := cmp.Or(unsafeInName.ReplaceAllString(n.Name, "_"), "node")
+	c := &Collection{Snapshot: n, Top: fmt.Sprintf("%.200s", safeName)}
 	recording.Rewrite(func(name string, content []byte) []byte {
 		masked := r.maskFile(ctx, name, content)
 		if !bytes.Equal(masked, content) {
@@ -68,7 +69,10 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 	slices.Sort(c.Masked)
 	m := manifest.Manifest{Masked: c.Masked, Facts: r.facts, Index: recording.Index()}
 	c.Archive, err = packArchive(m, c.Top, recording)
-	return c, cmp.Or(ctx.Err(), err)
+	if ctx.Err() != nil {
+		return c, ctx.Err()
+	}
+	return c, err
 }
 
 // maskFile returns the content of a collected file with its secrets masked.
@@ -94,15 +98,18 @@ func maskState(ctx context.Context, name string, content []byte) []byte {
 // MaskAlike makes the state files of nodes comparable. If any node comes from ckpt collect, which has masked its files,
 // it masks the files of the other nodes too, and returns true.
 func MaskAlike(ctx context.Context, nodes []*node.Snapshot) bool {
-	some := slices.ContainsFunc(nodes, func(n *node.Snapshot) bool { return n.Collected })
+	if !slices.ContainsFunc(nodes, func(n *node.Snapshot) bool { return n.Collected }) {
+		return false
+	}
 	for _, n := range nodes {
+		if n.Collected {
+			continue
+		}
 		for name, content := range n.Files {
-			if some && !n.Collected {
-				n.Files[name] = maskState(ctx, name, content)
-			}
+			n.Files[name] = maskState(ctx, name, content)
 		}
 	}
-	return some
+	return true
 }
 
 // packArchive returns a gzipped tar archive with the manifest and the recorded files below the directory top.
@@ -115,9 +122,23 @@ func packArchive(m manifest.Manifest, top string, recording *input.Recording) ([
 	z := gzip.NewWriter(&packed)
 	w := tar.NewWriter(z)
 	now := time.Now().Truncate(time.Second)
-	begun := errors.Join(w.WriteHeader(&tar.Header{Name: top + "/", Typeflag: tar.TypeDir, Mode: 0o700, ModTime: now}),
-		w.WriteHeader(&tar.Header{Name: top + manifestFile, Size: int64(len(text)), Mode: 0o600, ModTime: now}))
-	_, err = w.Write(text)
-	err = cmp.Or(begun, err, recording.WriteTree(w, top), w.Close(), z.Close())
-	return packed.Bytes(), err
+	if err := w.WriteHeader(&tar.Header{Name: top + "/", Typeflag: tar.TypeDir, Mode: 0o700, ModTime: now}); err != nil {
+		return nil, err
+	}
+	if err := w.WriteHeader(&tar.Header{Name: top + manifestFile, Size: int64(len(text)), Mode: 0o600, ModTime: now}); err != nil {
+		return nil, err
+	}
+	if _, err := w.Write(text); err != nil {
+		return nil, err
+	}
+	if err := recording.WriteTree(w, top); err != nil {
+		return nil, err
+	}
+	if err := w.Close(); err != nil {
+		return nil, err
+	}
+	if err := z.Close(); err != nil {
+		return nil, err
+	}
+	return packed.Bytes(), nil
 }

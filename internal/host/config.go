@@ -29,19 +29,23 @@ const (
 func (r *reader) readConfig(line config.Line) error {
 	if r.opts.Only == "" && len(r.opts.Gates) > 0 { // a single manager gets the gates directly, whether or not its release has them
 		line = line.With("--feature-gates=" + config.GateList(r.opts.Gates))
-		r.snap.Input.Gates, r.snap.AskedGates = nil, r.opts.Gates
+		r.snap.Input.Gates = nil
+		r.snap.AskedGates = r.opts.Gates
 	}
 	r.snap.Source = config.Source{Line: line, Part: r.opts.Only != "", Vendor: r.snap.Vendor, Installed: r.snap.Kubelet.Version}
 	r.snap.Source.Versions = append(slices.Clip(r.opts.Versions), r.snap.Kubelet.Version)
 	r.readConfigFile()
-	r.snap.Gaps.Add(gap.Config, cmp.Or(r.opts.ConfigDir, line.DropInDir), r.readDropIns())
+	if err := r.readDropIns(); err != nil {
+		r.snap.Gaps.Add(gap.Config, cmp.Or(r.opts.ConfigDir, line.DropInDir), err)
+	}
 	r.findRuntime()
 	checker := crossChecker{r.snap, r.files, r.opts}
 	if checker.runsWithCurrentConfig() {
 		r.snap.Vendor.Gates = foreignGates(r.snap)
 		r.snap.Source.Vendor = r.snap.Vendor
 	}
-	r.snap.OwnSource, r.snap.Configured = r.snap.Source, r.snap.Source.Config()
+	r.snap.OwnSource = r.snap.Source
+	r.snap.Configured = r.snap.Source.Config()
 	r.snap.Input.Config = r.snap.Configured
 	for _, setting := range r.opts.Settings {
 		if err := r.snap.Source.Change(setting, r.snap.Input.Releases); err != nil {
@@ -110,7 +114,8 @@ func (r *reader) readConfigFile() {
 	case presumed && r.snap.Source.Line.Misspells("--config"):
 		return // the kubelet ends at that flag, and a gap would hide it
 	case presumed && IsMissing(err):
-		if installed := r.snap.Kubelet.Version != "" || r.files.isDir(r.snap.Dir); installed && r.opts.Flags == nil {
+		installed := r.snap.Kubelet.Version != "" || r.files.isDir(r.snap.Dir)
+		if installed && r.opts.Flags == nil {
 			r.snap.Gaps.Add(gap.Config, name, fmt.Errorf("there is no %s, and no systemd unit shows the kubelet's configuration", name))
 			return
 		}

@@ -39,7 +39,8 @@ func (ch crossChecker) crossCheck() {
 			check()
 		}
 	}
-	for _, check := range []func(){ch.checkOmittedConfig, ch.checkGatedDropIns, ch.checkMovedDir, ch.checkVendorSettings, ch.checkSimulation} {
+	checks := []func(){ch.checkOmittedConfig, ch.checkGatedDropIns, ch.checkMovedDir, ch.checkVendorSettings, ch.checkSimulation}
+	for _, check := range checks {
 		if ch.snap.FilesOnlyGap() == nil {
 			check()
 		}
@@ -52,11 +53,13 @@ func (ch crossChecker) checkRelease() {
 	if ch.snap.Kubelet.Version == "" || ch.snap.Kubelet.Release != "" || len(ch.snap.Input.Releases) > 0 {
 		return
 	}
-	all, age := startup.Releases(), "older"
+	all := startup.Releases()
+	age := "older"
 	if (kubelet.Span{From: all[0]}).Has(ch.snap.Kubelet.Version) {
 		age = "newer"
 	}
-	ch.snap.Gaps.Add(gap.Model, ch.snap.Kubelet.Binary, fmt.Errorf("the kubelet is %s than the releases that this ckpt knows (%s to %s)", age, all[0], all[len(all)-1]))
+	err := fmt.Errorf("the kubelet is %s than the releases that this ckpt knows (%s to %s)", age, all[0], all[len(all)-1])
+	ch.snap.Gaps.Add(gap.Model, ch.snap.Kubelet.Binary, err)
 }
 
 // checkWindows adds a gap if both the configuration and the state file have the memory policy BestEffort, which only
@@ -75,7 +78,8 @@ func (ch crossChecker) checkOmittedConfig() {
 		return
 	}
 	if setting := ch.missingSetting(); setting != "" {
-		ch.snap.Gaps.Add(gap.Config, "", fmt.Errorf("%s may be set in %s, which was not found", setting, strings.Join(ch.snap.Omitted, " or ")))
+		omitted := strings.Join(ch.snap.Omitted, " or ")
+		ch.snap.Gaps.Add(gap.Config, "", fmt.Errorf("%s may be set in %s, which was not found", setting, omitted))
 	}
 }
 
@@ -83,8 +87,8 @@ func (ch crossChecker) checkOmittedConfig() {
 // needs it, such as cpuManagerPolicy beside a state file of the static policy. It returns "" if there is none.
 func (ch crossChecker) missingSetting() string {
 	// A damaged file may have had any policy.
-	cpus := staticCPUState(ch.snap) != nil || ch.snap.IsBroken(startup.CPUManagerState)
-	memory := recordedMemoryPolicy(ch.snap) == config.MemoryPolicyStatic || ch.snap.IsBroken(startup.MemoryManagerState)
+	hadStaticCPU := staticCPUState(ch.snap) != nil || ch.snap.IsBroken(startup.CPUManagerState)
+	hadStaticMemory := recordedMemoryPolicy(ch.snap) == config.MemoryPolicyStatic || ch.snap.IsBroken(startup.MemoryManagerState)
 	c := ch.snap.Configured
 	if ch.snap.Kubelet.Release != "" {
 		c = c.In(ch.snap.Kubelet.Release)
@@ -98,13 +102,13 @@ func (ch crossChecker) missingSetting() string {
 		if hasEmptyFlag && isInFlags {
 			return "the value of a flag"
 		}
-	case cpus && c.CPUManagerPolicy == config.CPUPolicyNone && !ch.snap.Source.Sets("cpuManagerPolicy"):
+	case hadStaticCPU && c.CPUManagerPolicy == config.CPUPolicyNone && !ch.snap.Source.Sets("cpuManagerPolicy"):
 		return "cpuManagerPolicy"
-	case cpus && c.StaticCPU() && c.ReservedSystemCPUs+c.KubeReserved["cpu"]+c.SystemReserved["cpu"] == "":
+	case hadStaticCPU && c.StaticCPU() && c.ReservedSystemCPUs+c.KubeReserved["cpu"]+c.SystemReserved["cpu"] == "":
 		return "the reserved CPUs"
-	case memory && c.MemoryManagerPolicy == config.MemoryPolicyNone && !ch.snap.Source.Sets("memoryManagerPolicy"):
+	case hadStaticMemory && c.MemoryManagerPolicy == config.MemoryPolicyNone && !ch.snap.Source.Sets("memoryManagerPolicy"):
 		return "memoryManagerPolicy"
-	case memory && c.StaticMemory() && len(c.ReservedMemory) == 0:
+	case hadStaticMemory && c.StaticMemory() && len(c.ReservedMemory) == 0:
 		return "reservedMemory"
 	}
 	return ""
@@ -118,7 +122,8 @@ func (ch crossChecker) checkGatedDropIns() {
 	if gated == nil || ch.opts.isConfigOverridden() {
 		return
 	}
-	applied, span := ch.snap.Source.Dir != nil, kubelet.Span{From: gated.From}
+	applied := ch.snap.Source.Dir != nil
+	span := kubelet.Span{From: gated.From}
 	differs := slices.ContainsFunc(ch.snap.Input.Releases, func(release string) bool { return span.Has(release) != applied })
 	if applied && !differs { // readDropIns has listed them
 		return
@@ -131,9 +136,11 @@ func (ch crossChecker) checkGatedDropIns() {
 		ch.snap.Gaps.Add(gap.Config, gated.Dir, err)
 	}
 	for _, name := range names {
-		if entry, _, _ := strings.Cut(strings.TrimPrefix(name, gated.Dir+"/"), "/"); !launch.RancherWrites(entry) {
-			ch.snap.Gaps = append(ch.snap.Gaps, gap.Gap{Part: gap.Config, Path: name, Next: "move the file's settings to " + ch.snap.FlagList + ", or remove the file",
-				Err: fmt.Errorf("%s applies %s only in release %s and later", ch.snap.Distribution, name, gated.From)})
+		entry, _, _ := strings.Cut(strings.TrimPrefix(name, gated.Dir+"/"), "/")
+		if !launch.RancherWrites(entry) {
+			err := fmt.Errorf("%s applies %s only in release %s and later", ch.snap.Distribution, name, gated.From)
+			next := "move the file's settings to " + ch.snap.FlagList + ", or remove the file"
+			ch.snap.Gaps = append(ch.snap.Gaps, gap.Gap{Part: gap.Config, Path: name, Err: err, Next: next})
 			return
 		}
 	}
@@ -171,14 +178,16 @@ func hasPinnedContainer(p running.Pod) bool {
 // runsWithCurrentConfig reports whether a kubelet runs with the binary, flags and configuration files that
 // the next start will have.
 func (ch crossChecker) runsWithCurrentConfig() bool {
-	if ch.snap.Process == nil || !ch.snap.Process.Current || ch.snap.Process.Ready.IsZero() || ch.snap.Kubelet.Release == "" || ch.opts.isConfigOverridden() {
+	process := ch.snap.Process
+	runsWithCurrentFlags := process != nil && process.Current && !process.Ready.IsZero()
+	if !runsWithCurrentFlags || ch.snap.Kubelet.Release == "" || ch.opts.isConfigOverridden() {
 		return false
 	}
 	files := ch.snap.Source.Files()
 	if ch.snap.Source.Dir != nil {
 		files = append(slices.Clip(files), *ch.snap.Source.Dir)
 	}
-	return !slices.ContainsFunc(files, func(f config.File) bool { return ch.files.changedAfter(f.Name, ch.snap.Process.Started) })
+	return !slices.ContainsFunc(files, func(f config.File) bool { return ch.files.changedAfter(f.Name, process.Started) })
 }
 
 // checkVendorSettings adds a gap for a flag or gate that a vendor may have added.
@@ -291,8 +300,12 @@ func (ch crossChecker) omittedByKubelet(set cpuset.CPUSet) bool {
 	if set.IsEmpty() {
 		return true
 	}
-	return len(ch.snap.UnlistedPods(staticCPUState(ch.snap)).Pods) == 0 && !slices.ContainsFunc(set.List(), func(cpu int) bool {
+	if len(ch.snap.UnlistedPods(staticCPUState(ch.snap)).Pods) > 0 {
+		return false
+	}
+	cameOnlineLater := func(cpu int) bool {
 		// The kernel creates this directory when a CPU comes online.
 		return ch.files.changedAfter(fmt.Sprintf("/sys/devices/system/cpu/cpu%d/topology", cpu), ch.snap.Process.Ready)
-	})
+	}
+	return !slices.ContainsFunc(set.List(), cameOnlineLater)
 }

@@ -3,14 +3,12 @@ package host
 import (
 	"context"
 	"encoding/json"
-	"maps"
 	"path"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
@@ -165,11 +163,18 @@ func (r driverReader) claimEvidence(ctx context.Context, cdiIDs map[string][]str
 	if len(cdiIDs) > 0 {
 		drivers := sorted.Keys(cdiIDs)
 		dirs := cdiDirs(r.files)
-		e = r.findCDIDevices(dirs, slices.Concat(slices.Collect(maps.Values(cdiIDs))...))
-		e.Sockets, e.Settling = r.driverSockets(ctx, drivers), r.claimsAreSettling(drivers, dirs)
+		var allIDs []string
+		for _, ids := range cdiIDs {
+			allIDs = append(allIDs, ids...)
+		}
+		e = r.findCDIDevices(dirs, allIDs)
+		e.Sockets = r.driverSockets(ctx, drivers)
+		e.Settling = r.claimsAreSettling(drivers, dirs)
 	}
 	for _, driver := range r.unwatchedDrivers() {
-		e.Sockets = collections.EmptyIfNil(e.Sockets)
+		if e.Sockets == nil {
+			e.Sockets = map[string]dradriver.Socket{}
+		}
 		e.Sockets[driver] = dradriver.SocketUnwatched
 	}
 	return e
@@ -185,7 +190,8 @@ func (r driverReader) claimsAreSettling(drivers, cdiDirs []string) bool {
 	for _, driver := range drivers { // a new socket or a replaced checkpoint changes the directory
 		dirs = append(dirs, path.Join(r.snap.Dir, "plugins", driver))
 	}
-	return r.snap.Kubelet.Running && slices.ContainsFunc(dirs, func(dir string) bool { return time.Since(r.files.modTime(dir)) < settlingTime })
+	changedRecently := func(dir string) bool { return time.Since(r.files.modTime(dir)) < settlingTime }
+	return r.snap.Kubelet.Running && slices.ContainsFunc(dirs, changedRecently)
 }
 
 // absenceIsConclusive reports whether a socket or directory that is not found does not exist. Archives

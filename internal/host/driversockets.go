@@ -41,7 +41,9 @@ func (r driverReader) driverSockets(ctx context.Context, drivers []string) map[s
 // driverSocket returns the state of one DRA driver's socket, looking in its directory and among the registrySockets
 // named after it. It connects only while the kubelet runs. If none of them listens, it calls askAll for the drivers
 // that answer in the registry, since a driver may name its socket freely.
-func (r driverReader) driverSocket(driver string, registrySockets []string, askAll func() (drivers []string, complete bool)) dradriver.Socket {
+func (r driverReader) driverSocket(driver string, registrySockets []string,
+	askAll func() (drivers []string, complete bool),
+) dradriver.Socket {
 	dir := path.Join(r.snap.Dir, "plugins", driver)
 	sockets, err := r.files.socketsIn(dir)
 	if err != nil && !IsMissing(err) {
@@ -101,7 +103,11 @@ func (r driverReader) unwatchedDrivers() (drivers []string) {
 	for _, driver := range r.files.listDir(node.StateDir + "/plugins") {
 		isOwn := func(socket string) bool { return isNamedAfter(socket, driver) }
 		isLive := func(socket string) bool {
-			return isOwn(socket) && !(r.snap.Kubelet.Running && isNotListening(r.files.probe(socket)))
+			if !isOwn(socket) {
+				return false
+			}
+			isStale := r.snap.Kubelet.Running && isNotListening(r.files.probe(socket))
+			return !isStale
 		}
 		services, _ := r.files.socketsIn(path.Join(node.StateDir, "plugins", driver))
 		servesDRA := slices.ContainsFunc(services, func(socket string) bool { return strings.HasPrefix(path.Base(socket), "dra") })

@@ -55,7 +55,8 @@ func nodeWithCustomRootDir(opts Options, file string) (owner Options, onNode str
 	if !isStateName(path.Base(file)) {
 		return opts, "", false
 	}
-	s, dir := newSearch(opts), path.Dir(file)
+	s := newSearch(opts)
+	dir := path.Dir(file)
 	for root := path.Dir(dir); root != "/"; root = path.Dir(root) {
 		if copied, isNode := s.nodeAtRoot(root); isNode {
 			onNode = strings.TrimPrefix(file, root)

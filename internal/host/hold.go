@@ -63,7 +63,9 @@ func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error
 		}
 		content = io.MultiReader(bytes.NewReader(head), content)
 		if isBinary := bytes.IndexByte(head, 0) >= 0; isBinary {
-			held.Bytes, held.Gap = slices.Concat(head, []byte("\x00"+launch.ScanVersion(content)+"\x00")), errBinary
+			version := launch.ScanVersion(content)
+			held.Bytes = slices.Concat(head, []byte("\x00"+version+"\x00"))
+			held.Gap = errBinary
 			return held, nil
 		}
 		limit := int64(maxOrdinary)

@@ -46,7 +46,8 @@ func (r *reader) readLaunch() config.Line {
 	}
 	line := config.NewLine(r.snap.Args.Strings())
 	if r.opts.Flags != nil {
-		line, r.snap.Omitted = *r.opts.Flags, nil
+		line = *r.opts.Flags
+		r.snap.Omitted = nil
 		if r.snap.Origin == node.FromProcess {
 			r.snap.Origin = node.Presumed
 		}
@@ -118,7 +119,8 @@ const maxLaunchFiles = 8 << 20
 
 func newLaunchHost(files nodeFiles, opts Options) launchHost {
 	host := launchHost{files, opts, files.root.WithQuota(maxLaunchFiles, "files that start the kubelet")}
-	host.limited.Limit, host.limited.IsMidUpdate = config.MaxSize, nil
+	host.limited.Limit = config.MaxSize
+	host.limited.IsMidUpdate = nil
 	return host
 }
 

@@ -41,7 +41,9 @@ func (r *reader) readMachine() error {
 		r.snap.Gaps.Add(gap.Machine, "/sys", err)
 		return nil
 	}
-	r.snap.Input.Machine, r.snap.UnusedMemory, r.pageSizesUnsure = m.Machine, m.UnusedMemory, m.Unknown.PageSizes
+	r.snap.Input.Machine = m.Machine
+	r.snap.UnusedMemory = m.UnusedMemory
+	r.pageSizesUnsure = m.Unknown.PageSizes
 	if err := m.Unknown.Memory; err != nil {
 		g := gap.Gap{Part: gap.Memory, Path: "/sys", Err: err}
 		if r.snap.SOS {
@@ -87,10 +89,11 @@ func (r *reader) loadMachine() (Machine, error) {
 	if r.files.root.Tap == nil || r.opts.isMachineOverridden() {
 		return ReadMachine(r.opts)
 	}
-	return readMachineFrom(r.files.root, recordOrReplay(r, &r.facts.KernelSys, func() bool {
+	isKernelSys := recordOrReplay(r, &r.facts.KernelSys, func() bool {
 		m, _ := ReadMachine(r.opts) // readMachineFrom meets the same error
 		return m.kernel
-	}))
+	})
+	return readMachineFrom(r.files.root, isKernelSys)
 }
 
 // readMachineFrom reads the machine from /sys and /proc in files. With isKernelSys, /sys is taken for complete and read
@@ -132,7 +135,8 @@ func ReadMachine(opts Options) (m Machine, err error) {
 	}
 	defer proc.Close()
 	// Only in the kernel's own /sys does a missing file mean that the kubelet misses it too.
-	kernel := sys.Kernel() || opts.Root+opts.Sysfs == ""
+	isThisMachine := opts.Root == "" && opts.Sysfs == ""
+	kernel := sys.Kernel() || isThisMachine
 	if kernel {
 		m.Reading, err = sysfs.Read(sys, proc)
 	}

@@ -1,7 +1,6 @@
 package host
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/kubeckpt/ckpt/internal/host/manifest"
@@ -34,7 +33,10 @@ func (r *reader) readManifest() error {
 		return err
 	}
 	m, err := manifest.Decode(c.Bytes)
-	if err := cmp.Or(err, m.Facts.Check()); err != nil {
+	if err == nil {
+		err = m.Facts.Check()
+	}
+	if err != nil {
 		return fmt.Errorf("%s %w", manifestFile[1:], err)
 	}
 	m.Facts.Launch.Sanitise()
@@ -42,7 +44,10 @@ func (r *reader) readManifest() error {
 	for file, d := range m.Facts.Drivers {
 		m.Facts.Drivers[file] = r.opts.maskDriver(d, d.Driver)
 	}
-	r.snap.Collected, r.facts, r.files.root.Tap, r.files.root.IsMidUpdate = true, m.Facts, &m.Index, nil
+	r.snap.Collected = true
+	r.facts = m.Facts
+	r.files.root.Tap = &m.Index
+	r.files.root.IsMidUpdate = nil // nothing writes to a collected node
 	for _, name := range m.Masked {
 		r.addNote("ckpt collect has masked possible secrets in %s", secret.Path(name))
 	}

@@ -24,7 +24,8 @@ func (r *reader) maskLaunch(found launch.Result) launch.Result {
 	if r.opts.ShowSecrets {
 		return found
 	}
-	found.Args, found.Vendor.Flags = slices.Clone(found.Args), slices.Clone(found.Vendor.Flags)
+	found.Args = slices.Clone(found.Args)
+	found.Vendor.Flags = slices.Clone(found.Vendor.Flags)
 	for i, text := range secret.Args(found.Args.Strings(), launchHost{files: r.files}.Exists) {
 		found.Args[i].Text = text
 	}

@@ -217,17 +217,21 @@ var ErrSeveral = errors.New("several nodes were found")
 // archive files when ctx ends.
 func (p *Places) Only(ctx context.Context) (only Options, err error) {
 	defer context.AfterFunc(ctx, func() { p.stopped.Store(true) })()
-	err = errors.New("no node was found")
+	found := false
 	for place := range p.All {
 		switch {
 		case place.Err != nil:
 			return Options{}, place.Err
-		case err == nil: // a node was found before
+		case found:
 			return Options{}, ErrSeveral
 		}
-		only, err = place.Options, nil
+		only = place.Options
+		found = true
 	}
-	return only, err
+	if !found {
+		return Options{}, errors.New("no node was found")
+	}
+	return only, nil
 }
 
 // nodeDir is the directory after which a node is named. For a bare copy called kubelet, that is its parent.

@@ -85,7 +85,8 @@ func (r *reader) readPodList() (err error) {
 
 // streamPods parses the file Options.Pods, or standard input, pod by pod: the list of a large cluster has gigabytes.
 func (r *reader) streamPods(files *input.Reader) (*podList, error) {
-	name, src := r.opts.Pods, cmp.Or[io.Reader](r.opts.Stdin, os.Stdin)
+	name := r.opts.Pods
+	src := cmp.Or[io.Reader](r.opts.Stdin, os.Stdin)
 	if name != input.Stdin {
 		f, err := files.Open(name)
 		if err != nil {
@@ -109,7 +110,12 @@ func (r *reader) streamPods(files *input.Reader) (*podList, error) {
 // they take more than specLimit bytes.
 func parsePods(src io.Reader, specLimit int) (*podList, error) {
 	list := &podList{names: map[string]node.Pod{}, specs: map[string]*inventory.Spec{}, byNode: map[string][]*inventory.Spec{}}
-	p := &podParser{list: list, roomForSpecs: specLimit, members: map[string]json.RawMessage{}, resources: map[string]kubelet.ResourceList{}}
+	p := &podParser{
+		list:         list,
+		roomForSpecs: specLimit,
+		members:      map[string]json.RawMessage{},
+		resources:    map[string]kubelet.ResourceList{},
+	}
 	text := bufio.NewReader(charset.NewReader(src))
 	skipped, head, err := skipWarnings(text)
 	switch {
@@ -291,7 +297,10 @@ func (p *podParser) addSpec(spec *inventory.Spec) {
 		p.list.byNode[spec.Node] = append(p.list.byNode[spec.Node], spec)
 	}
 	if p.roomForSpecs < 0 {
-		p.list.specs, p.list.byNode, p.resources, p.list.specsDropped = nil, nil, nil, true
+		p.list.specs = nil
+		p.list.byNode = nil
+		p.list.specsDropped = true
+		p.resources = nil
 	}
 }
 

@@ -112,7 +112,8 @@ func (s *yamlPodSplitter) endDocument() error {
 		return err
 	}
 	rest := s.rest
-	s.rest, s.inItems = yamlPart{}, false
+	s.rest = yamlPart{}
+	s.inItems = false
 	var document *struct {
 		Kind  string            `json:"kind"`
 		Items []json.RawMessage `json:"items"` // if they are written within [ ]

@@ -121,7 +121,8 @@ func (r runningReader) observePods(ctx context.Context) running.Observation {
 			o.Changed = written
 		}
 	}
-	o.MissingDevices, o.NoNetwork = r.missingDevices(), lacksNetwork(r.files)
+	o.MissingDevices = r.missingDevices()
+	o.NoNetwork = lacksNetwork(r.files)
 	return o
 }
 

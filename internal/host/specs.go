@@ -22,10 +22,12 @@ func (r *reader) readSpecs() {
 	})
 	r.snap.Specs.ManifestDir = static.Dir
 	for _, stored := range usableSpecs(static.Specs) {
-		spec, name := *stored, node.Pod{Namespace: stored.Namespace, Name: stored.Name}
+		spec := *stored
+		name := node.Pod{Namespace: stored.Namespace, Name: stored.Name}
 		spec.Manifest = cmp.Or(spec.Manifest, inventory.Unedited) // older archives have no others
 		if spec.UID == "" {
-			spec.UID, r.snap.Pods[name.String()] = name.String(), name
+			spec.UID = name.String()
+			r.snap.Pods[spec.UID] = name
 		}
 		r.snap.Specs.ByUID[spec.UID] = &spec
 	}

@@ -20,7 +20,9 @@ import (
 // file, or an unusable kubelet directory, adds a gap.
 func (r *reader) readState() {
 	in := &r.snap.Input
-	in.Files, in.Directories, in.Backups = startup.Files{}, map[string]bool{}, startup.Files{}
+	in.Files = startup.Files{}
+	in.Directories = map[string]bool{}
+	in.Backups = startup.Files{}
 	in.Cache = new(startup.Cache)
 	for _, f := range kubelet.Files() {
 		if r.opts.Only != "" && f.Kind != r.opts.Only && !r.opts.Whole {
@@ -44,7 +46,8 @@ func (r *reader) readState() {
 		}
 	}
 	all := r.files.root.WithQuota(maxState, "backups")
-	all.Known, all.BackupMark = nil, ""
+	all.Known = nil
+	all.BackupMark = ""
 	for item := range all.Expand([]string{r.files.pathInRoot(r.snap.Dir)}) {
 		if name := path.Base(item.Name); strings.HasPrefix(name, startup.CPUManagerState+rewrite.BackupMark) {
 			if c, err := item.Load(nil); err == nil {
@@ -121,7 +124,8 @@ func (r *reader) checkKubeletDir() {
 		r.snap.NoDir = true
 	}
 	if unfit != "" {
-		r.snap.Gaps.Add(gap.StateFile, path.Join(r.snap.Dir, startup.CPUManagerState), errors.New(unfit+", so the kubelet is unlikely to start"))
+		err := errors.New(unfit + ", so the kubelet is unlikely to start")
+		r.snap.Gaps.Add(gap.StateFile, path.Join(r.snap.Dir, startup.CPUManagerState), err)
 	}
 }
 

@@ -41,7 +41,8 @@ func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inv
 	manifests, dir := r.readStaticManifests()
 	uids, allNamed := r.staticPodUIDs(evidence)
 	// A running kubelet follows the manifests, and stops a pod that has none.
-	if allNamed && r.snap.Live && (!r.snap.Kubelet.Running || r.snap.Since.Config != nil) && !r.snap.Source.HasStaticPodURL() {
+	mayLagBehind := !r.snap.Kubelet.Running || r.snap.Since.Config != nil
+	if allNamed && r.snap.Live && mayLagBehind && !r.snap.Source.HasStaticPodURL() {
 		static.Dir = dir
 	}
 	for name, copies := range manifests {
@@ -92,7 +93,9 @@ func (r staticPodReader) staticPodUIDs(evidence inventory.Evidence) (uids map[no
 
 // matchManifest returns which of the pods with a manifest's name is its own, and whether it has been edited since. The
 // UID is "" if that is not known.
-func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, evidence inventory.Evidence) (string, inventory.ManifestState) {
+func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, evidence inventory.Evidence) (
+	string, inventory.ManifestState,
+) {
 	allocated := allocatedPods(r.snap)
 	isOther := func(uid string) bool { return !describesPod(manifest.spec, allocated[uid], evidence.Cgroups[uid]) }
 	if len(uids) > 1 {
@@ -140,8 +143,10 @@ func (r staticPodReader) readStaticManifests() (map[node.Pod][]staticManifest, i
 		return nil, inventory.DirUnknown
 	}
 	files := *r.files.root
-	files.Limit, files.IsMidUpdate = inventory.MaxManifest, nil
-	found, dir := map[node.Pod][]staticManifest{}, inventory.DirRead
+	files.Limit = inventory.MaxManifest
+	files.IsMidUpdate = nil
+	found := map[node.Pod][]staticManifest{}
+	dir := inventory.DirRead
 	total := 0
 	for _, file := range paths {
 		content, err := files.ReadFile(r.files.pathInRoot(file), nil)

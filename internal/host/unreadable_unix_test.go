@@ -23,8 +23,17 @@ func TestUnreadable(t *testing.T) {
 	}
 	dropRoot(t)
 	n, err := Read(t.Context(), Options{Root: root})
-	if err != nil || n.Gaps.Denied() == nil || n.Gaps.Denied().Path != node.ConfigFile || len(n.Input.Files) != 1 || !n.Gaps.Has(gap.StateFile) {
-		t.Errorf("read %+v, %v", n, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if denied := n.Gaps.Denied(); denied == nil || denied.Path != node.ConfigFile {
+		t.Errorf("the first denied file is %v, want %s", denied, node.ConfigFile)
+	}
+	if !n.Gaps.Has(gap.StateFile) {
+		t.Errorf("the gaps are %v, want one for cpu_manager_state", n.Gaps)
+	}
+	if len(n.Input.Files) != 1 {
+		t.Errorf("%d state files were read, want only memory_manager_state", len(n.Input.Files))
 	}
 }
 

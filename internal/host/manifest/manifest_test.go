@@ -38,7 +38,11 @@ func init() {
 
 // A field that the format does not carry would give an archive another answer than its node.
 func TestEveryFieldIsStored(t *testing.T) {
-	for path, value := range oneFieldSet(t, "Manifest", reflect.TypeFor[Manifest]()) {
+	values := oneFieldSet(t, "Manifest", reflect.TypeFor[Manifest]())
+	if len(values) == 0 {
+		t.Fatal("no fields were found")
+	}
+	for path, value := range values {
 		want := value.Interface().(Manifest)
 		text, err := Encode(want)
 		if err != nil {

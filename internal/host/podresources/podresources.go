@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/unixgrpc"
 )
 
@@ -40,7 +39,8 @@ const (
 // parseAllocatable returns the NUMA nodes by resource and device ID from an AllocatableResourcesResponse, which may
 // list a device once for each of its nodes. More than maxPairs are an error.
 func parseAllocatable(response unixgrpc.Message) (map[string]map[string][]int, error) {
-	all, pairs := map[string]map[string][]int{}, 0
+	all := map[string]map[string][]int{}
+	pairs := 0
 	for devices := range response.All(fieldDevices) {
 		resource := devices.Get(fieldResourceName).String()
 		var nodes []int
@@ -52,7 +52,9 @@ func parseAllocatable(response unixgrpc.Message) (map[string]map[string][]int, e
 			if pairs > maxPairs {
 				return nil, errors.New("the response lists too many devices")
 			}
-			all[resource] = collections.EmptyIfNil(all[resource])
+			if all[resource] == nil {
+				all[resource] = map[string][]int{}
+			}
 			all[resource][id.String()] = append(all[resource][id.String()], nodes...)
 		}
 	}

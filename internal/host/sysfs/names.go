@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 )
 
@@ -53,7 +52,10 @@ func nextNames(d fs.ReadDirFile, n int) (names []string, err error) {
 		return f.Readdirnames(n)
 	}
 	entries, err := d.ReadDir(n)
-	return collections.MapSlice(entries, fs.DirEntry.Name), err
+	for _, entry := range entries {
+		names = append(names, entry.Name())
+	}
+	return names, err
 }
 
 // TooManyError reports more CPUs, nodes or entries than Linux can have.

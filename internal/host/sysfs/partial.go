@@ -1,7 +1,6 @@
 package sysfs
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -80,7 +79,11 @@ type partialReader struct {
 func hasRealContent(blob []byte) bool { return len(blob) > 0 && !slices.Contains(blob, 0) }
 
 // keepFirstError sets *reason to err, unless it is set already.
-func keepFirstError(reason *error, err error) { *reason = cmp.Or(*reason, err) }
+func keepFirstError(reason *error, err error) {
+	if *reason == nil {
+		*reason = err
+	}
+}
 
 // readIDList reads a list such as 0-3,8; nil if it cannot.
 func (s *partialReader) readIDList(path string) []int {
@@ -146,12 +149,14 @@ func cpuPath(id int) string  { return fmt.Sprintf("%s/cpu%d", cpuDir, id) }
 // links from CPUs to nodes. If the node of a CPU stays unknown, its package stands in, and cores and memory are marked
 // as unknown.
 func (s *partialReader) cpusByNode(cpus []int) map[int][]int {
-	members, nodeOf := map[int][]int{}, map[int]int{}
+	members := map[int][]int{}
+	nodeOf := map[int]int{}
 	for _, id := range append(s.numberedEntries(nodeDir, "node"), s.readIDList(nodeDir+"/online")...) {
 		members[id] = nil
 	}
 	for _, id := range sorted.Keys(members) {
-		linked, listed := s.numberedEntries(nodePath(id), "cpu"), s.readIDList(nodePath(id)+"/cpulist")
+		linked := s.numberedEntries(nodePath(id), "cpu")
+		listed := s.readIDList(nodePath(id) + "/cpulist")
 		for _, cpu := range append(linked, listed...) {
 			nodeOf[cpu] = id
 		}
@@ -185,7 +190,8 @@ func (s *partialReader) cpusByNode(cpus []int) map[int][]int {
 // readPartialNode reads what the copy has of the NUMA node with this ID and these CPUs, and records in s.Unknown what
 // it lacks.
 func (s *partialReader) readPartialNode(id int, cpus []int) machine.Node {
-	n, dir := machine.Node{ID: id}, nodePath(id)
+	n := machine.Node{ID: id}
+	dir := nodePath(id)
 	slices.SortFunc(cpus, func(a, b int) int { return strings.Compare(strconv.Itoa(a), strconv.Itoa(b)) }) // as their links are listed
 	var cores coreList
 	for _, cpu := range cpus {
@@ -204,7 +210,9 @@ func (s *partialReader) readPartialNode(id int, cpus []int) machine.Node {
 	meminfo, err := readFile(s.sys, dir+"/meminfo", attributeLimit)
 	if err == nil {
 		n.Memory, err = memTotal(meminfo)
-		s.garbled = s.garbled || (err != nil && hasRealContent(meminfo))
+		if err != nil && hasRealContent(meminfo) {
+			s.garbled = true
+		}
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		keepFirstError(&s.Unknown.Memory, fmt.Errorf("this copy of /sys lacks the memory of NUMA node %d", id))
@@ -221,7 +229,8 @@ func (s *partialReader) readPartialNode(id int, cpus []int) machine.Node {
 // distances, show how many there are. Without either, the sign is that the nodes have over 1% less memory than the
 // machine.
 func (s *partialReader) checkNodes() {
-	expected, memory := len(s.readIDList(nodeDir+"/online")), uint64(0)
+	expected := len(s.readIDList(nodeDir + "/online"))
+	var memory uint64
 	for _, n := range s.Machine.Nodes {
 		expected = max(expected, len(n.Distances))
 		memory += n.Memory

@@ -160,6 +160,9 @@ func TestReadPartialOfSOS(t *testing.T) {
 	} {
 		hidden, err := fs.Glob(os.DirFS(dir), "sys/"+pattern)
 		must(t, err)
+		if len(hidden) == 0 {
+			t.Fatalf("%s matches no file, so nothing would be left out", pattern)
+		}
 		got, err := readWithout(t, dir, fs.ErrNotExist, hidden...)
 		must(t, err)
 		u := got.Unknown

@@ -60,7 +60,8 @@ func (p attributeDir) close() {
 // readText reads a file and trims white space. Its error is
 // fs.ErrNotExist if there is no such file.
 func (p attributeDir) readText(name string) (string, error) {
-	blob, err := []byte(nil), p.err
+	var blob []byte
+	err := p.err
 	if err == nil {
 		blob, err = readFile(p.fsys, name, attributeLimit)
 	}

@@ -97,7 +97,7 @@ func (r *reader) nodesFromPackages() ([]machine.Node, int, error) {
 	if len(names) == 0 {
 		return nil, 0, fmt.Errorf("/sys/%s lists no CPUs", cpuDir)
 	}
-	of := make(map[int][]string)
+	cpusByPackage := make(map[int][]string)
 	for _, name := range names {
 		path := cpuDir + "/" + name
 		topology := r.openAttributes(path + "/topology")
@@ -110,10 +110,10 @@ func (r *reader) nodesFromPackages() ([]machine.Node, int, error) {
 		if err != nil {
 			return nil, 0, err
 		}
-		of[id] = append(of[id], path)
+		cpusByPackage[id] = append(cpusByPackage[id], path)
 	}
 	var nodes []machine.Node
-	for id, paths := range sorted.All(of) {
+	for id, paths := range sorted.All(cpusByPackage) {
 		n := machine.Node{ID: id}
 		n.Cores, err = r.readCores(paths)
 		if err != nil {

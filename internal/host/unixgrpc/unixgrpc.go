@@ -42,7 +42,8 @@ func Call(ctx context.Context, socket, method string, metadata map[string]string
 	transport.Protocols.SetUnencryptedHTTP2(true)
 
 	// One uncompressed message: a zero flag, the size, the request.
-	body := append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(request))), request...)
+	body := binary.BigEndian.AppendUint32([]byte{0}, uint32(len(request)))
+	body = append(body, request...)
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://localhost"+method, bytes.NewReader(body))
 	if err != nil {
 		return err
