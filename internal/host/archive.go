@@ -17,18 +17,19 @@ import (
 )
 
 const (
-	// A node waits until so many bytes, or so many nodes, are held, in case more of its files
-	// follow those of other nodes.
+	// A node stays in memory in case more of its files follow those of other nodes. It is yielded once more than
+	// maxWaiting bytes or maxBehind nodes are in memory.
 	maxWaiting = 12 << 20
 	maxBehind  = 1000
-	// In an archive that has outgrown that, the files of each node have to be together anyway.
+	// maxStreaming replaces maxWaiting once a node has been yielded early. The files of each node must then be
+	// together anyway.
 	maxStreaming = 8 << 20
-	// Beyond maxWaiting, the largest files of a node become gaps, down to so many bytes of each priority.
+	// If a node exceeds maxWaiting, its largest files become gaps until this many bytes of each priority remain.
 	maxOrdinary  = 4 << 20
 	maxPreferred = 16 << 20
 	// maxHeld bounds one node with its state files and all its names.
 	maxHeld = 64 << 20
-	maxPath = 4096 // as Linux has it
+	maxPath = 4096 // the limit of Linux
 )
 
 // NodesInArchive yields the nodes whose files are in an archive, or in several that follow

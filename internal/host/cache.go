@@ -7,8 +7,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 )
 
-// Cache lets many readings of nodes share what the caller gives for all of them. Standard input could not be read
-// a second time anyway. The zero value is empty.
+// Cache keeps the inputs that the caller gives once for many nodes: standard input, the list of pods and the
+// description of a machine. Each is then read only once. The zero value is an empty cache.
 type Cache struct {
 	stdin   once[[]byte]
 	pods    once[*podList]

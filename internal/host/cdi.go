@@ -10,7 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/yamldoc"
 )
 
-// dynamicCDIDirs are where drivers write CDI files by default. On most nodes the two are one.
+// dynamicCDIDirs are where drivers write CDI files by default. On most nodes, both paths lead to the same directory.
 var dynamicCDIDirs = []string{"/run/cdi", "/var/run/cdi"}
 
 // maxCDIFile bounds what is decoded as YAML. The files of NVIDIA's driver have some kilobytes for each GPU.

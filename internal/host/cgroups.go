@@ -53,8 +53,8 @@ func (r cgroupReader) readReservedCgroups() (found node.ReservedCgroups) {
 	return found
 }
 
-// reservedCgroupNames returns the values of kubeReservedCgroup and systemReservedCgroup, with and without the changes
-// that are asked about. It leaves out those that are masked.
+// reservedCgroupNames returns the values of kubeReservedCgroup and systemReservedCgroup, both before and after
+// Options.Settings are applied. It leaves out masked values.
 func (r cgroupReader) reservedCgroupNames() (names []string) {
 	release := r.snap.Kubelet.Release
 	if release == "" {
@@ -152,7 +152,8 @@ func (r cgroupReader) cgroupV1Fault(cgroup string) node.CgroupFault {
 	return node.CgroupFault{Missing: true}
 }
 
-// observedCgroupDriver returns the driver by which the cgroup of all pods is named; "" if there is none, or one of each.
+// observedCgroupDriver returns the cgroup driver in use, judging by the name of the cgroup of all pods. It returns ""
+// if there is no such cgroup, or if there is one for each driver.
 func (r cgroupReader) observedCgroupDriver() node.CgroupDriver {
 	var seen []node.CgroupDriver
 	for _, driver := range node.CgroupDrivers {

@@ -10,9 +10,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// lastStart returns when a kubelet last got so far as to admit pods, even if it has ended since; zero: unknown.
+// lastStart returns when a kubelet last started far enough to admit pods, even if it has ended since. It returns the
+// zero time if that is unknown.
 func lastStart(files nodeFiles) time.Time {
-	// This socket comes after the CPU and memory managers have started, and ignores --root-dir.
+	// The kubelet creates this socket after the CPU and memory managers have started. Its path ignores --root-dir.
 	return files.modTime(node.StateDir + "/device-plugins/kubelet.sock")
 }
 
@@ -21,7 +22,7 @@ func (r *reader) configPaths() (paths []string) {
 	for _, f := range r.snap.Source.Files() {
 		paths = append(paths, f.Name)
 	}
-	if r.snap.Source.Dir != nil { // a directory shows that a file was deleted
+	if r.snap.Source.Dir != nil { // the directory's time shows whether a file was deleted
 		paths = append(paths, r.snap.Source.Dir.Name)
 	}
 	for _, arg := range r.snap.Args {

@@ -85,7 +85,7 @@ func (r *reader) maskFile(ctx context.Context, name string, content []byte) []by
 	case isWithin(name, "/sys") || path.Dir(name) == "/proc":
 		return content
 	}
-	return secret.Config(content) // which leaves nothing readable of a file that it does not know
+	return secret.Config(content) // this masks the whole content of a file of an unknown kind
 }
 
 // maskState returns a state file with its secrets masked. The search for its damage may take up to diagnosisTime.

@@ -24,8 +24,8 @@ const (
 )
 
 // readConfig reads the configuration of the kubelet with this command line. It stores the node's own configuration in
-// r.snap.Configured, and the one to simulate, which has Options.Settings applied, in r.snap.Input.Config. It fails only for a
-// setting that cannot be applied.
+// Snapshot.Configured, and the one to simulate, which has Options.Settings applied, in Snapshot.Input.Config. It fails
+// only for a setting that cannot be applied.
 func (r *reader) readConfig(line config.Line) error {
 	if r.opts.Only == "" && len(r.opts.Gates) > 0 { // a single manager gets the gates directly, whether or not its release has them
 		line = line.With("--feature-gates=" + config.GateList(r.opts.Gates))
@@ -86,13 +86,13 @@ func (r *reader) readsConfigFile() bool {
 	case r.snap.Source.Line.NoConfig:
 		return false
 	}
-	// A kubelet reads no file that it is not given, but its flags may not all be known.
+	// A kubelet without --config reads no file, but ckpt may not know all of its flags.
 	flagsMayBePartial := r.snap.Origin == node.Presumed || (r.opts.Flags != nil && r.snap.Distribution == "")
 	return r.snap.Source.Line.Config != "" || flagsMayBePartial
 }
 
-// readConfigFile reads the kubelet's configuration file into r.snap.Source.Main, or adds a gap or a note. If the kubelet's
-// own flag names a missing file, that is part of the answer and not a gap.
+// readConfigFile reads the kubelet's configuration file into Snapshot.Source.Main, or adds a gap or a note. If the
+// kubelet's own flag names a missing file, that is part of the answer and not a gap.
 func (r *reader) readConfigFile() {
 	if !r.readsConfigFile() {
 		return
@@ -112,7 +112,7 @@ func (r *reader) readConfigFile() {
 	switch {
 	case err == nil:
 	case presumed && r.snap.Source.Line.Misspells("--config"):
-		return // the kubelet ends at that flag, and a gap would hide it
+		return // the kubelet exits because of the misspelled flag, and a gap would hide that answer
 	case presumed && IsMissing(err):
 		installed := r.snap.Kubelet.Version != "" || r.files.isDir(r.snap.Dir)
 		if installed && r.opts.Flags == nil {
@@ -152,8 +152,9 @@ func (r *reader) kubeletOpenError(op, name string, err error) string {
 	return ""
 }
 
-// readDropIns reads the drop-in files below the kubelet's --config-dir into r.snap.Source, in the order in which the kubelet
-// merges them. It stores an error that the kubelet would meet too in r.snap.Source, and returns any other error.
+// readDropIns reads the drop-in files below the kubelet's --config-dir into Snapshot.Source, in the order in which the
+// kubelet merges them. It stores an error that the kubelet would meet too in Snapshot.Source, and returns any other
+// error.
 func (r *reader) readDropIns() error {
 	dir := cmp.Or(r.opts.ConfigDir, r.snap.Source.Line.DropInDir)
 	if dir == "" {
@@ -242,10 +243,10 @@ func (r *reader) replaceCopiesBySources(dir string, names []string) ([]string, e
 
 var errNoDirectory = errors.New("not a directory")
 
-// listDropIns returns the paths below dir that a kubelet takes for drop-ins, in its order: all that ends in .conf and
-// is no directory. A link to a directory is not followed.
+// listDropIns returns the paths of the drop-in files below dir, in the kubelet's order. A drop-in is anything whose
+// name ends in .conf and that is not a directory. A link to a directory is not followed.
 func listDropIns(files nodeFiles, dir string) (names []string, err error) {
-	// With a slash behind it, a link is followed.
+	// The kubelet follows a link only if the path ends with a slash.
 	if info, err := files.root.Lstat(dir); err == nil && !info.IsDir() && !strings.HasSuffix(dir, "/") {
 		if path.Ext(dir) == ".conf" {
 			return []string{dir}, nil
@@ -288,7 +289,7 @@ func unreadableError(name string, err error) error {
 	return fmt.Errorf("%q cannot be read: %w", name, err)
 }
 
-// foreignGates are the configured feature gates that no upstream release has.
+// foreignGates returns the configured feature gates that no upstream release has.
 func foreignGates(snap *node.Snapshot) []string {
 	gates := snap.Source.Config().In(snap.Kubelet.Release).FeatureGates
 	return slices.DeleteFunc(sorted.Keys(gates), config.UpstreamGate)

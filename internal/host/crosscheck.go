@@ -21,8 +21,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// crossChecker finds the gaps that show only when the parts of a node are compared: a kubelet that
-// is not the simulated one, and a configuration that cannot be the whole.
+// crossChecker finds the gaps that show only when the parts of a node are compared. For example, the kubelet may behave
+// unlike the simulated one, or the state files may show that a part of the configuration is missing.
 type crossChecker struct {
 	snap  *node.Snapshot
 	files nodeFiles
@@ -114,9 +114,8 @@ func (ch crossChecker) missingSetting() string {
 	return ""
 }
 
-// checkGatedDropIns handles distributions that pass their drop-in directory to the kubelet only from a certain release
-// on. It adds a gap if a simulated release is on the other side of that limit than the node is now, and the directory
-// has a user's files.
+// checkGatedDropIns handles distributions that pass their drop-in directory to the kubelet only in newer releases. It
+// adds a gap if a simulated release would start or stop using that directory, and the directory has a user's files.
 func (ch crossChecker) checkGatedDropIns() {
 	gated := ch.snap.GatedDropIns
 	if gated == nil || ch.opts.isConfigOverridden() {
@@ -128,7 +127,7 @@ func (ch crossChecker) checkGatedDropIns() {
 	if applied && !differs { // readDropIns has listed them
 		return
 	}
-	names, err := listDropIns(ch.files, gated.Dir) // also if no release needs them, so that a collection has them
+	names, err := listDropIns(ch.files, gated.Dir) // even if no release needs them, so that ckpt collect packs them
 	if !differs {
 		return
 	}
@@ -146,9 +145,9 @@ func (ch crossChecker) checkGatedDropIns() {
 	}
 }
 
-// checkMovedDir looks for running pods that have no directory below the kubelet's --root-dir. If theirs are in the
-// default directory, the flag was changed, and it adds a gap. If Guaranteed pods have one in neither place, it sets
-// ch.snap.StrayPods.
+// checkMovedDir checks that the running pods have their directories below the kubelet's --root-dir. If the directories
+// are in the default place instead, the flag was changed, and checkMovedDir adds a gap. If Guaranteed pods have a
+// directory in neither place, it sets Snapshot.StrayPods.
 func (ch crossChecker) checkMovedDir() {
 	if !ch.snap.Running.HasRunningPods() {
 		return
@@ -165,7 +164,7 @@ func (ch crossChecker) checkMovedDir() {
 			Err: fmt.Errorf("--root-dir is %s, but the directories of the running pods are in %s", ch.snap.Dir, node.StateDir)})
 	case ch.snap.Live && len(ch.snap.Running.Pods) > 0:
 		ch.snap.StrayPods = true
-	case ch.files.isDir(path.Join(ch.snap.Dir, "pods")): // which a copy may have emptied, so it takes another sign
+	case ch.files.isDir(path.Join(ch.snap.Dir, "pods")): // a copy may leave out its content, so a second sign is needed
 		ch.snap.StrayPods = !mayUseStaticPolicy(ch.snap) && slices.ContainsFunc(ch.snap.Running.Pods, hasPinnedContainer)
 	}
 }
@@ -279,7 +278,7 @@ func (ch crossChecker) addRunsAnywayGap(subject, refusal string) {
 // unassignedCPUs returns the online CPUs that an intact file of the static policy lists neither as shared nor for a pod.
 func (ch crossChecker) unassignedCPUs() cpuset.CPUSet {
 	st := staticCPUState(ch.snap)
-	if st == nil || ch.snap.IsBroken(startup.CPUManagerState) { // no kubelet wrote that
+	if st == nil || ch.snap.IsBroken(startup.CPUManagerState) { // no kubelet wrote a broken file
 		return cpuset.New()
 	}
 	known := []cpuset.CPUSet{cpulist.Set(st.DefaultCPUSet)}

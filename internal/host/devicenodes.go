@@ -8,8 +8,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
-// askForDeviceNodes asks the node's kubelet for the NUMA nodes of its devices. It returns nil if
-// no kubelet runs or no plugin has registered, and also sets r.snap.DeviceNodesErr if the call fails.
+// askForDeviceNodes asks the node's kubelet for the NUMA nodes of its devices. It returns nil if no kubelet runs or no
+// plugin has registered, and also sets Snapshot.DeviceNodesErr if the call fails.
 func (r *reader) askForDeviceNodes(ctx context.Context) holdings.DeviceNodes {
 	st := r.snap.DeviceState()
 	if !r.snap.Kubelet.Running || r.opts.Archive != nil || st == nil || len(st.RegisteredDevices) == 0 {

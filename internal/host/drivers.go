@@ -16,8 +16,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// settlingTime is how long after a change by a driver a claim may still be on its way. The kubelet
-// repeats a call that has failed within 90 seconds.
+// settlingTime is how long a claim may still be in preparation after a driver's files have changed. The kubelet repeats
+// a failed call within 90 seconds.
 const settlingTime = 2 * time.Minute
 
 // writeTime is how long a driver or the kubelet gets to finish writing a file.
@@ -26,9 +26,11 @@ const writeTime = 100 * time.Millisecond
 // driverFiles are the names under which drivers keep their claims in plugins/DRIVER.
 var driverFiles = []string{"checkpoint.json", "claims"}
 
-// readDrivers reads the checkpoints of DRA drivers into r.snap.Drivers, and their sockets and CDI files into
-// r.snap.ClaimEvidence. Call it after readState and before readRunning: a pod that is found running afterwards has held its
-// claims all the while.
+// readDrivers reads the checkpoints of DRA drivers into Snapshot.Drivers, and their sockets and CDI files into
+// Snapshot.ClaimEvidence.
+//
+// Call it after readState and before readRunning. A pod that is then found running has had its claims during the whole
+// read.
 func (r *reader) readDrivers(ctx context.Context) {
 	if !r.opts.Whole && r.opts.Only != "" {
 		return
@@ -77,8 +79,10 @@ func (r driverReader) claimedCDIDevices() map[string][]string {
 }
 
 // driverCheckpoints reads the checkpoints of DRA drivers below plugins/, and returns them by their path in the
-// kubelet's directory. claimed is the result of claimedCDIDevices: its keys are certainly DRA drivers, while another
-// directory may belong to any kind of plugin. unread are the files of the former that could not be read.
+// kubelet's directory.
+//
+// claimed is the result of claimedCDIDevices. Its keys are certainly DRA drivers, while any other directory may belong
+// to another kind of plugin. unread are the files of the drivers in claimed that could not be read.
 func (r driverReader) driverCheckpoints(claimed map[string][]string) (found map[string]dradriver.Checkpoint, unread []string) {
 	found = map[string]dradriver.Checkpoint{}
 	files := r.files.root.WithQuota(input.MaxSize, "checkpoints of drivers")
@@ -99,9 +103,11 @@ func (r driverReader) driverCheckpoints(claimed map[string][]string) (found map[
 	return found, unread
 }
 
-// readCheckpoint reads and decodes a driver's checkpoint; nil if the file is none. Only in the directory of a known DRA
-// driver is a file that does not parse taken for one. Not every driver replaces its file atomically, so while the
-// kubelet runs, a corrupt one is read again after a moment.
+// readCheckpoint reads and decodes a driver's checkpoint. It returns nil if the file is not a checkpoint. A file that
+// does not parse counts as a corrupt checkpoint only if isDriver says that its directory belongs to a DRA driver.
+//
+// Not every driver replaces its file atomically. So while the kubelet runs, a corrupt file is read again after a
+// moment.
 func (r driverReader) readCheckpoint(files *input.Reader, file string, isDriver bool) (*dradriver.Checkpoint, error) {
 	read := func() (*dradriver.Checkpoint, error) {
 		c, err := files.ReadFile(r.files.pathInRoot(file), nil)
@@ -118,9 +124,11 @@ func (r driverReader) readCheckpoint(files *input.Reader, file string, isDriver 
 	return d, err
 }
 
-// omitClaimsInFlight removes from checkpoints the claims that a running kubelet has prepared since its own file was
-// read, and that would pass for dropped. A dropped one is in the driver's file both before and after a reading of the
-// kubelet's that lacks it.
+// omitClaimsInFlight removes from checkpoints the claims that were prepared or released while the node was being read.
+// Such a claim would look like a claim that the kubelet has lost.
+//
+// It reads the kubelet's file and the drivers' files a second time. A claim counts as lost only if the driver has it
+// both times, and the kubelet has it neither time.
 func (r driverReader) omitClaimsInFlight(checkpoints map[string]dradriver.Checkpoint, claimed map[string][]string) {
 	if !r.snap.Kubelet.Running {
 		return
@@ -180,8 +188,9 @@ func (r driverReader) claimEvidence(ctx context.Context, cdiIDs map[string][]str
 	return e
 }
 
-// claimsAreSettling reports whether the kubelet has not written its claims since the boot, or runs while one of cdiDirs
-// or a driver's directory has changed within settlingTime.
+// claimsAreSettling reports whether claims may still be in preparation. That is the case if the kubelet has not written
+// its claims since the boot. It is also the case if the kubelet runs, and one of cdiDirs or a driver's directory has
+// changed within settlingTime.
 func (r driverReader) claimsAreSettling(drivers, cdiDirs []string) bool {
 	if info, err := r.files.stat(path.Join(r.snap.Dir, startup.DRAManagerState)); err == nil && info.ModTime().Before(r.snap.Booted) {
 		return true

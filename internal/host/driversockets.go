@@ -16,10 +16,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 )
 
-// registrationTimeout is how long all plugins together may take to say who they are.
+// registrationTimeout is how long all plugins together may take to return their type and name.
 const registrationTimeout = 2 * time.Second
 
-// registryDir is where plugins of all kinds put a socket to be found by the kubelet.
+// registryDir returns the directory in which plugins of all kinds put a socket, so that the kubelet finds them.
 func registryDir(snap *node.Snapshot) string { return path.Join(snap.Dir, "plugins_registry") }
 
 // driverSockets returns the state of each DRA driver's socket. It leaves out the drivers for which that is unknown.
@@ -89,8 +89,8 @@ func isNamedAfter(socket, driver string) bool {
 	return name == driver+".sock" || strings.HasPrefix(name, driver+"-")
 }
 
-// unwatchedDrivers returns the DRA drivers that register in the default directory and not in the kubelet's own. Their
-// service's socket, such as dra.sock, tells them from other plugins.
+// unwatchedDrivers returns the DRA drivers that register below /var/lib/kubelet although the kubelet has another
+// --root-dir. A DRA driver is recognized by the name of its service's socket, such as dra.sock.
 func (r driverReader) unwatchedDrivers() (drivers []string) {
 	if r.snap.Dir == node.StateDir {
 		return nil
@@ -122,7 +122,7 @@ func isNotListening(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, fs.ErrNotExist)
 }
 
-// registeredDrivers asks the plugin at each socket who it is, as the kubelet does, and returns the names of the DRA
+// registeredDrivers asks the plugin at each socket for its type and name, as the kubelet does, and returns the names of the DRA
 // drivers. complete is false if a plugin listens and does not answer.
 func (r driverReader) registeredDrivers(ctx context.Context, sockets []string) (drivers []string, complete bool) {
 	const fieldType, fieldName = 1, 2 // of a PluginInfo

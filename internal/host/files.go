@@ -23,8 +23,8 @@ type nodeFiles struct {
 	bare bool
 }
 
-// pathInRoot maps a path on the node to one inside the root. They differ only in a bare copy, whose root is the
-// kubelet's directory: there, any path outside that directory maps to one that does not exist.
+// pathInRoot converts a path on the node to a path inside the root. The two differ only in a bare copy, whose root is
+// the kubelet's directory. A path outside that directory is then converted to a path that does not exist.
 func (f nodeFiles) pathInRoot(path string) string {
 	if !f.bare {
 		return path
@@ -41,20 +41,19 @@ func (f nodeFiles) readFile(path string) ([]byte, error) {
 	return c.Bytes, err
 }
 
-// These too take paths on the node.
+// Like readFile, these methods take paths on the node.
 func (f nodeFiles) stat(path string) (fs.FileInfo, error) { return f.root.Stat(f.pathInRoot(path)) }
 func (f nodeFiles) names(dir string) ([]string, error)    { return f.root.Names(f.pathInRoot(dir)) }
 func (f nodeFiles) resolve(path string) (string, error)   { return f.root.Resolve(f.pathInRoot(path)) }
 func (f nodeFiles) isDir(path string) bool                { return isDir(f.root, f.pathInRoot(path)) }
 
-// listDir returns the names in a directory of the node; none if there is no such
-// directory.
+// listDir returns the names in a directory of the node, and ignores errors.
 func (f nodeFiles) listDir(dir string) []string {
 	all, _ := f.names(dir)
 	return all
 }
 
-// modTime returns when a file of the node was modified; zero: unknown.
+// modTime returns when a file of the node was modified, or the zero time if that is unknown.
 func (f nodeFiles) modTime(path string) time.Time {
 	info, err := f.stat(path)
 	if err != nil {
@@ -93,7 +92,7 @@ func (f nodeFiles) probe(socket string) error {
 	return rewrite.Probe(resolved)
 }
 
-// plainFiles returns a reader of the node's files that knows nothing of state files.
+// plainFiles returns a reader of the node's files that gives state files no special treatment, unlike [NewFileReader].
 func (opts Options) plainFiles() *input.Reader {
 	return &input.Reader{Root: opts.Root, Archive: opts.Archive}
 }

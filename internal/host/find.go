@@ -11,8 +11,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 )
 
-// namedNode returns the node that a directory stands for as a path argument: the default kubelet directory, a node's
-// root, or a kubelet's directory that has a config.yaml. Without that file, its state files count as loose ones.
+// namedNode returns the node that a directory stands for when the user gives it as an argument. The directory may be
+// the default kubelet directory, a node's root, or a kubelet's directory that has a config.yaml. Without config.yaml,
+// the state files in a directory are checked as single files.
 func (s *search) namedNode(dir string) (Options, bool) {
 	if s.opts.isDefaultKubeletDir(dir) {
 		return s.opts, true

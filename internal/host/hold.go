@@ -89,7 +89,7 @@ var compressedTrees = []string{"/usr/share/", "/lib/modules/", "/lib/firmware/"}
 // compressedTrees, all that is compressed counts as an archive, since looking into each file would take too long.
 func peekForArchive(h *tar.Header, content io.Reader) (whole io.Reader, isArchive bool) {
 	if isStateName(path.Base(h.Name)) {
-		return content, false // it is judged as a state file, whatever it holds
+		return content, false // it is judged as a state file, whatever it contains
 	}
 	in := bufio.NewReaderSize(content, int(min(h.Size, unpack.HeadSize)))
 	head, _ := in.Peek(in.Size())
@@ -105,8 +105,8 @@ func peekForArchive(h *tar.Header, content io.Reader) (whole io.Reader, isArchiv
 	return in, unpack.IsArchive(bytes.NewReader(start))
 }
 
-// preferredPaths are parts of the paths that are dropped last from a node that does not fit into
-// memory, such as a full sos report. They do not limit what Read can use.
+// preferredPaths are parts of the paths that are dropped last if a node does not fit into memory, as with a full sos
+// report. Read can use other paths too.
 var preferredPaths = []string{"/etc/", "/systemd/system/", "/bin/k", "/kubelet/config", "/kubeadm", "/config.json", "/checkpoint.json", "/cdi/",
 	"/proc/cpuinfo", "/proc/meminfo", "/sys/devices/system/", "/sys/fs/cgroup/", "/sos_commands/dpkg/", "/sos_commands/rpm/"}
 

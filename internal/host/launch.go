@@ -56,7 +56,7 @@ func (r *reader) readLaunch() config.Line {
 	if line.RootDir != "" && !r.opts.Bare {
 		r.snap.Dir, r.snap.RootDir = line.RootDir, line.RootDir
 	}
-	if name := cmp.Or(strings.TrimSpace(line.Hostname), found.Hostname); secret.IsHostName(name) { // it becomes a word of commands
+	if name := cmp.Or(strings.TrimSpace(line.Hostname), found.Hostname); secret.IsHostName(name) { // the name is used in printed commands
 		r.snap.Name = strings.ToLower(name)
 	}
 	r.snap.Kubelet = node.Kubelet{Version: found.Version, Binary: found.Binary}
@@ -85,8 +85,8 @@ func (opts Options) kubeletListens(dir string) bool {
 	return !opts.Bare && opts.Archive == nil && rewrite.Listens(opts.Root, dir)
 }
 
-// findRuntime sets r.snap.RuntimeSocket and r.snap.RuntimeDir from the kubelet's runtime endpoint; a Windows pipe adds a gap.
-// containerd has its socket in its state directory, or beside it with the same name.
+// findRuntime sets Snapshot.RuntimeSocket and Snapshot.RuntimeDir from the kubelet's runtime endpoint; a Windows pipe
+// adds a gap. containerd has its socket in its state directory, or beside it with the same name.
 func (r *reader) findRuntime() {
 	endpoint := r.snap.Source.RuntimeEndpoint()
 	if strings.HasPrefix(endpoint, "npipe:") {
@@ -107,7 +107,7 @@ func (r *reader) findRuntime() {
 	}
 }
 
-// launchHost is a node as package launch reads it.
+// launchHost gives package launch access to a node's files.
 type launchHost struct {
 	files   nodeFiles
 	opts    Options
@@ -139,13 +139,13 @@ func (h launchHost) Names(dir string) ([]string, error) {
 	return names, withoutPath(err)
 }
 
-// Link returns the target of a symbolic link on the node; "" if path is none or cannot be read.
+// Link returns the target of a symbolic link on the node, or "" if path is not a link or cannot be read.
 func (h launchHost) Link(path string) string {
 	return h.files.root.Readlink(h.files.pathInRoot(path))
 }
 
-// Exists reports whether there is anything at path. It is false behind a directory that may not be searched; Read
-// tells these apart.
+// Exists reports whether there is anything at path. It also returns false if a directory on the way may not be
+// searched. The error of Read distinguishes the two cases.
 func (h launchHost) Exists(path string) bool {
 	return exists(h.files.root, h.files.pathInRoot(path))
 }
@@ -171,7 +171,7 @@ func (h launchHost) Script(file string) string {
 		return ""
 	}
 	text, _ := h.Read(file)
-	if slices.Contains(text, 0) { // it carries a binary
+	if slices.Contains(text, 0) { // the script has an embedded binary
 		return ""
 	}
 	return string(text)

@@ -16,15 +16,15 @@ import (
 // Machine is a node's CPUs and memory, with what could not be read of them and where they were read from.
 type Machine struct {
 	sysfs.Reading
-	// Described: it was not read from /sys, but from a description.
+	// Described is set if the machine was read from a description instead of /sys.
 	Described bool
 	kernel    bool // /sys is the kernel's own, and all of it could be read
 }
 
 var errNoSys = errors.New("this copy has no /sys")
 
-// readMachine reads the node's CPUs and memory into r.snap.Input.Machine, and adds gaps and notes for what stays unknown. It
-// fails only if the file Options.Machine cannot be used.
+// readMachine reads the node's CPUs and memory into Snapshot.Input.Machine, and adds gaps and notes for what stays
+// unknown. It fails only if the file Options.Machine cannot be used.
 func (r *reader) readMachine() error {
 	if r.opts.Bare && !r.opts.isMachineOverridden() {
 		r.snap.Gaps.Add(gap.Machine, "/sys", errNoSys)
@@ -115,8 +115,8 @@ func readMachineFrom(files *input.Reader, isKernelSys bool) (m Machine, err erro
 	return m, err
 }
 
-// ReadMachine reads only a node's CPUs and memory: from the description opts.Machine, or else from its /sys and
-// /proc.
+// ReadMachine reads only a node's CPUs and memory. It uses the description in the file opts.Machine if there is one,
+// and otherwise the node's /sys and /proc.
 func ReadMachine(opts Options) (m Machine, err error) {
 	if opts.Machine != "" {
 		return opts.cache().machine.get(opts.readDescription)

@@ -10,8 +10,9 @@ import (
 // manifestFile marks the root of a collected node.
 const manifestFile = "/ckpt-collect.json"
 
-// recordOrReplay calls read and stores the result in fact, a field of r.facts, which ckpt collect packs in place of the
-// files that read opens. For a node that comes from ckpt collect, it returns the stored value without calling read.
+// recordOrReplay returns a fact about the node. Normally it calls read, and stores the result in fact, which is a field
+// of r.facts. ckpt collect then packs that result instead of the files that read opens. For a node that comes from ckpt
+// collect, recordOrReplay returns the packed result without calling read.
 func recordOrReplay[T any](r *reader, fact *T, read func() T) T {
 	if !r.snap.Collected {
 		tap := r.files.root.Tap
@@ -25,7 +26,8 @@ func recordOrReplay[T any](r *reader, fact *T, read func() T) T {
 // readManifest loads ckpt-collect.json if the root has one, and switches r to replaying the collected node. It does
 // nothing on a running system.
 func (r *reader) readManifest() error {
-	if r.opts.Root == "" || !exists(r.files.root, manifestFile) || isDir(r.files.root, "/proc/1") { // never in place of a running system
+	// A running system, which has /proc/1, is read as it is even if it has a manifest.
+	if r.opts.Root == "" || !exists(r.files.root, manifestFile) || isDir(r.files.root, "/proc/1") {
 		return nil
 	}
 	c, err := r.files.root.ReadFile(manifestFile, nil)

@@ -11,7 +11,7 @@ import (
 )
 
 // Flags, configuration files and the checkpoints of drivers are masked before they enter the snapshot. So no answer can
-// quote a secret from them, and a node gives the answer that its archive gives.
+// quote a secret from them, and a node and its collected archive get the same answer.
 
 // maskLaunch returns how the kubelet is launched, with its arguments masked.
 func (r *reader) maskLaunch(found launch.Result) launch.Result {
@@ -43,8 +43,8 @@ func (opts Options) maskConfig(content []byte) []byte {
 	return secret.Config(content)
 }
 
-// dropInvalidPodNames removes from r.snap.Pods the names that no real pod can have, so that they never get into a suggested
-// command. Such a pod is then shown by its UID.
+// dropInvalidPodNames removes from Snapshot.Pods the names that no real pod can have, so that they never get into a
+// suggested command. Such a pod is then shown by its UID.
 func (r *reader) dropInvalidPodNames() {
 	maps.DeleteFunc(r.snap.Pods, func(_ string, pod node.Pod) bool { return !isValidPodName(pod) })
 }

@@ -25,25 +25,26 @@ import (
 // Options says where a node is, and which parts of it the caller overrides. The zero value
 // is this machine.
 type Options struct {
-	// Root is the directory in which the node's files are; "": this machine.
+	// Root is the directory that contains the node's files. If it is empty, the node is this machine.
 	Root string
-	// Archive is where Root is, if that is not in the file system.
+	// Archive is the archive that contains Root, or nil if Root is in the file system.
 	Archive *input.Archive
 	// Bare is set if Root is a copy of the kubelet's directory alone.
 	Bare bool
-	// Stdin is what the file "-" reads.
+	// Stdin is read for the file name "-".
 	Stdin io.Reader
 	// Cache is shared by options that differ only in their node. It may be nil.
 	Cache *Cache
-	// AskService returns the status of a unit of the node at root, or nil if that is unknown. It may be nil itself.
+	// AskService returns the status of a systemd unit of the node at root, or nil if the status is unknown. The field
+	// may be nil.
 	AskService func(ctx context.Context, root, unit string) *ServiceStatus
 
-	// Flags are the kubelet's command line; nil: that of its unit.
+	// Flags are the kubelet's command line. If Flags is nil, the command line of the kubelet's unit is used.
 	Flags *config.Line
-	// Gates are feature gates over those that the kubelet is configured with.
+	// Gates override the feature gates in the kubelet's configuration.
 	Gates map[string]bool
-	// Config and ConfigDir name the configuration and the directory of drop-in files;
-	// "": those of the flags. NoConfig: there is no configuration file.
+	// Config and ConfigDir name the configuration and the directory of drop-in files. If they are empty, the
+	// kubelet's flags decide. NoConfig says that there is no configuration file.
 	Config, ConfigDir string
 	NoConfig          bool
 	// Settings, FIELD=VALUE each, change the configuration for the simulation only.
@@ -56,14 +57,15 @@ type Options struct {
 	// "kubectl get pods -o json".
 	Containers, Pods string
 
-	// Releases are those to answer for, Current and Next among them; none: that of the
-	// node, or all known.
+	// Releases are the releases to answer for, and may include Current and Next. The default is the node's release,
+	// or all known releases if the node's release is not found.
 	Releases []string
 	// Versions are Releases as the user wrote them, with their patch numbers.
 	Versions []string
 	// ShowSecrets leaves the node's flags and configuration as they are. Otherwise they are masked as they are read.
 	ShowSecrets bool
-	// Only one manager is started, and its file alone is read, unless Whole is set.
+	// Only restricts the simulation to the manager of one kind of state file. Only that file is then read, unless
+	// Whole is set. Whole also asks the kubelet for the NUMA nodes of its devices.
 	Only  kubelet.Kind
 	Whole bool
 }
@@ -78,7 +80,7 @@ func Read(ctx context.Context, opts Options) (*node.Snapshot, error) {
 	return r.readAll(ctx)
 }
 
-// ErrNoKubelet is the error of [ReadKubelet] for a machine that is no node.
+// ErrNoKubelet is the error of [ReadKubelet] for a machine that is not a Kubernetes node.
 var ErrNoKubelet = errors.New("there is no kubelet")
 
 // ReadKubelet is Read, but fails for a node without a kubelet, unless opts names a release.
@@ -90,15 +92,16 @@ func ReadKubelet(ctx context.Context, opts Options) (*node.Snapshot, error) {
 	return snap, err
 }
 
-// IsCopy reports whether snap, which was read with opts, is of a copy of a node, and so cannot be repaired here. A copy
-// is in an archive, comes from ckpt collect, or is a directory that is neither a running system nor ownRoot, the root
-// that the user has given.
+// IsCopy reports whether snap, which was read with opts, describes a copy of a node. A copy cannot be repaired here.
+// Archives and the output of ckpt collect are copies. So is a directory that is not a running system, unless it is
+// ownRoot, the root that the user has given.
 func (opts Options) IsCopy(snap *node.Snapshot, ownRoot string) bool {
 	foreignTree := opts.Root != ownRoot && !snap.Live
 	return opts.Archive != nil || snap.Collected || foreignTree
 }
 
-// StatePath returns where a state file of snap is, for this process or within opts.Archive.
+// StatePath returns the path at which this process finds a state file of snap. If opts.Archive is set, the path is
+// inside that archive.
 func (opts Options) StatePath(snap *node.Snapshot, f kubelet.File) string {
 	if opts.Bare {
 		flat := path.Base(f.Name)
@@ -106,7 +109,7 @@ func (opts Options) StatePath(snap *node.Snapshot, f kubelet.File) string {
 		if !exists(files, "/"+f.Name) && exists(files, "/"+flat) {
 			return filepath.Join(opts.Root, flat)
 		}
-	} else if at := f.Path(snap.RootDir); at != path.Join(snap.Dir, f.Name) { // it ignores --root-dir
+	} else if at := f.Path(snap.RootDir); at != path.Join(snap.Dir, f.Name) { // this file ignores --root-dir
 		return filepath.Join(opts.Root, at)
 	}
 	return filepath.Join(snap.HostDir, f.Name)
@@ -194,7 +197,7 @@ func (r *reader) hostDir() string {
 	return filepath.Join(r.opts.Root, r.files.pathInRoot(r.snap.Dir))
 }
 
-// Releases that depend on the node: its own, and the one after that.
+// Current and Next stand for releases that depend on the node: the installed release, and the release after it.
 const Current, Next = "current", "next"
 
 // ParseRelease returns the release of a version, such as 1.36 for v1.36.2, and whether it can be simulated. A version
@@ -243,7 +246,7 @@ type reader struct {
 	opts  Options
 	files nodeFiles
 	facts manifest.Facts
-	// loggedPods are the pods in /var/log/pods, by UID. podList is Options.Pods, if that is set.
+	// loggedPods are the pods in /var/log/pods, by UID. podList is the content of the file Options.Pods, or nil.
 	loggedPods map[string]node.Pod
 	podList    *podList
 	// pageSizesUnsure is set if the machine may have more sizes of hugepages than it shows.

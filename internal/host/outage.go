@@ -11,19 +11,19 @@ import (
 
 // ServiceStatus is what a service manager says of the kubelet's unit.
 type ServiceStatus struct {
-	// Failed is set if its last start has failed, and no other has begun.
+	// Failed is set if the unit's last start has failed, and no new start has begun.
 	Failed bool
-	// Since is the time from the boot until then; zero: unknown.
+	// Since is the time from the boot until that failure, or zero if it is unknown.
 	Since time.Duration
 }
 
-// readOutage records in r.snap.Kubelet.Outage whether the kubelet is down although it should run. It does nothing if the
-// caller has overridden the node's configuration or machine, about which an outage says nothing.
+// readOutage records in Snapshot.Kubelet.Outage whether the kubelet is down although it should run. It does nothing if
+// the caller has overridden the node's configuration or machine, about which an outage says nothing.
 func (r *reader) readOutage(ctx context.Context) {
 	if !r.opts.isConfigOverridden() && !r.opts.isMachineOverridden() {
 		r.snap.Kubelet.Outage = recordOrReplay(r, &r.facts.Outage, func() node.Outage { return r.findOutage(ctx) })
 	}
-	// ckpt collect packs no log, so the files of this copy were fixed after the failure.
+	// ckpt collect does not pack the log of ckpt fix. If this copy has that log, its files were fixed after the failure.
 	if r.snap.Collected && len(r.readFixLog()) > 0 {
 		r.snap.Kubelet.Outage = node.NoOutage
 	}
@@ -55,7 +55,7 @@ func (r *reader) changedSinceFailure(sinceBoot time.Duration) bool {
 	if sinceBoot == 0 || r.snap.Booted.IsZero() {
 		return false
 	}
-	paths := append(r.configPaths(), r.snap.Kubelet.Binary, r.snap.Dir) // a directory shows that a file was deleted
+	paths := append(r.configPaths(), r.snap.Kubelet.Binary, r.snap.Dir) // its time shows whether a file was deleted
 	for _, f := range kubelet.Files() {
 		paths = append(paths, f.Path(r.snap.RootDir))
 	}

@@ -23,11 +23,11 @@ import (
 )
 
 // Place is one node that was found in a path argument. If Err is set, it is instead a part of the path that could not
-// be searched, and may have held nodes.
+// be searched, and may contain nodes.
 type Place struct {
 	Options
-	// Path is the node's directory, behind the path of its archive if it is in one. Its last
-	// element names a node that does not tell its name.
+	// Path is the node's directory. For a node in an archive, it starts with the archive's path. The last element is
+	// used as the node's name if the node's files do not give one.
 	Path string
 	Err  error
 }
@@ -42,9 +42,10 @@ type Places struct {
 	stopped atomic.Bool
 }
 
-// FindPlaces returns the nodes in paths, which are directories and archives within opts.Root, or "-" for stdin. It
-// returns nil if they hold no node or archive, or if any of them is a loose state file or a directory of those. Nothing
-// of stdin is then consumed.
+// FindPlaces returns the nodes in paths. Each path is a directory or an archive within opts.Root, or "-" for stdin.
+//
+// It returns nil if the paths contain no node and no archive. It also returns nil if any path is a single state file,
+// or a directory of state files that do not belong to a node. In these cases it consumes nothing of stdin.
 func FindPlaces(opts Options, stdin *bufio.Reader, paths []string) *Places {
 	p := &Places{search: newSearch(opts), stdin: stdin}
 	for _, at := range paths {
@@ -162,7 +163,8 @@ func (p *Places) isCheckpoint(at string) bool {
 	return err == nil && (looksLikeStateFile(at) || kubelet.Judge(c.Bytes, kubelet.Options{}).State != kubelet.StateOther)
 }
 
-// peekHead returns the first bytes of a file. An error in them is left to whoever reads it all.
+// peekHead returns the first bytes of a file. It fails only if the file cannot be opened; the caller meets other errors
+// when it reads the whole file.
 func (p *Places) peekHead(at string) ([]byte, error) {
 	in := p.stdin
 	if at != input.Stdin {
@@ -185,7 +187,7 @@ func displayName(at string) string {
 	return strconv.Quote(at)
 }
 
-// All yields the nodes in the order of the paths. Archives are read as it goes.
+// All yields the nodes in the order of the paths. Each archive is read when its turn comes.
 func (p *Places) All(yield func(Place) bool) {
 	for _, m := range p.matches {
 		if m.err != nil || m.archive == "" {
@@ -280,7 +282,7 @@ func (c countingReader) ReadAt(p []byte, offset int64) (int, error) {
 	return n, err
 }
 
-// Progress is the share of the archives that was read; 0: unknown. It may be called
+// Progress returns the share of the archives that has been read, from 0 to 1, or 0 if that is unknown. It may be called
 // while All runs.
 func (p *Places) Progress() float64 {
 	if p.size == 0 {

@@ -13,9 +13,9 @@ func findPluginSockets(files nodeFiles) startup.PluginSockets {
 	entries, _ := files.root.Entries(files.pathInRoot(dir)) // an error leaves the answer unknown
 	found := startup.SocketsUnknown
 	for _, e := range entries {
-		namedLikeSocket := strings.HasSuffix(e.Name, ".sock") && !isHidden(e.Name) // some copies have an empty file for one
+		namedLikeSocket := strings.HasSuffix(e.Name, ".sock") && !isHidden(e.Name) // some copies have an empty file instead
 		switch {
-		case e.Name == kubeletSocket: // so this is no copy that leaves out sockets
+		case e.Name == kubeletSocket: // the kubelet's socket is visible, so the plugins' sockets would be too
 			found = startup.SocketsNone
 		case e.Special || namedLikeSocket:
 			return startup.SocketsFound

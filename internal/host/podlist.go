@@ -26,7 +26,7 @@ const (
 	maxPodSpecs = 64 << 20 // some 100,000 pods with two containers
 )
 
-// What is kept takes about this many bytes, beside its text.
+// These are the approximate bytes of memory that each kept item takes, in addition to its text.
 const (
 	podNameCost   = 100
 	podSpecCost   = 300
@@ -47,7 +47,7 @@ type podList struct {
 }
 
 // specsOfNode picks the pods of one node from the list. It recognizes the node by knownUIDs, the pods that the node's
-// own files mention, and includes those even if the list gives them no node. It goes by hostName only if knownUIDs is
+// own files mention, and includes those even if the list gives them no node. It uses hostName only if knownUIDs is
 // empty, since a cloud provider may rename a node and another cluster may use the same name.
 func (l *podList) specsOfNode(hostName string, knownUIDs map[string]bool) (specs []*inventory.Spec) {
 	if len(knownUIDs) == 0 {
@@ -67,8 +67,8 @@ func (l *podList) specsOfNode(hostName string, knownUIDs map[string]bool) (specs
 	return specs
 }
 
-// readPodList reads Options.Pods, a file inside the root or else outside, into r.podList, and adds its names to
-// r.snap.Pods. One outside is read only once for each Cache.
+// readPodList reads the file Options.Pods into r.podList, and adds the pods' names to Snapshot.Pods. It looks for the
+// file inside the root first, and then on this machine. A file on this machine is read only once for each Cache.
 func (r *reader) readPodList() (err error) {
 	files := *r.files.root
 	files.Tap = nil // a list has secrets, and is never collected

@@ -14,8 +14,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/charset"
 )
 
-// readPodsAndContainers fills r.snap.Pods with the pod names in /var/log/pods. It then reads the files Options.Containers
-// and Options.Pods, if given, for container IDs, more names and specs.
+// readPodsAndContainers fills Snapshot.Pods with the pod names in /var/log/pods. It then reads the files
+// Options.Containers and Options.Pods, if given, for container IDs, more names and specs.
 func (r *reader) readPodsAndContainers() error {
 	r.snap.Pods = map[string]node.Pod{}
 	// The kubelet keeps the logs of a pod in a directory NAMESPACE_NAME_UID.
@@ -42,8 +42,9 @@ func (r *reader) readPodsAndContainers() error {
 	return nil
 }
 
-// readAllocatedPodNames adds to r.snap.Pods the pod names that the allocation state files record from 1.38 on; some of those
-// pods may be gone. It sets r.snap.Exposed if such a file has environment variables and every user may read it.
+// readAllocatedPodNames adds to Snapshot.Pods the pod names that the allocation state files record from 1.38 on; some
+// of those pods may be gone. It sets Snapshot.Exposed if such a file has environment variables and every user may read
+// it.
 func (r *reader) readAllocatedPodNames() {
 	for _, name := range []string{startup.ActuatedPods, startup.AllocatedPods} {
 		s, _ := r.snap.Input.Content(name).(*kubelet.AllocatedState)

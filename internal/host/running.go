@@ -20,7 +20,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// runningFiles is a node as package running reads it.
+// runningFiles gives package running access to a node's files.
 type runningFiles struct {
 	files   nodeFiles
 	limited *input.Reader
@@ -48,8 +48,8 @@ func (n runningFiles) Read(file string) ([]byte, time.Time, error) {
 	return c.Bytes, c.Written, err
 }
 
-// readRunning observes the running pods, or replays a collected observation, and adds its gaps. It sets r.snap.Running
-// only if the observation is complete.
+// readRunning observes the running pods, or replays a collected observation, and adds its gaps. It sets
+// Snapshot.Running only if the observation is complete.
 func (r *reader) readRunning(ctx context.Context) {
 	pods := runningReader{r.snap, r.files, r.opts}
 	o := recordOrReplay(r, &r.facts.Pods, func() running.Observation { return pods.observeSettledPods(ctx) })
@@ -96,7 +96,8 @@ func mayUseStaticPolicy(snap *node.Snapshot) bool {
 		staticCPUState(snap) != nil || c.Unreadable || snap.Gaps.Has(gap.Config)
 }
 
-// containerdDirs are the state directories of containerd: the kubelet's, or else all usual ones.
+// containerdDirs returns the state directory of the containerd that the kubelet uses. If that is unknown, it returns
+// all the usual directories.
 func (r runningReader) containerdDirs() []string {
 	if r.snap.RuntimeDir != "" {
 		return []string{r.snap.RuntimeDir}
@@ -115,7 +116,7 @@ func (r runningReader) observePods(ctx context.Context) running.Observation {
 	if !o.Busy {
 		return o
 	}
-	// Looking last catches a write since the state files were read.
+	// The times are read last, to notice a write that came after the state files were read.
 	for _, name := range []string{startup.CPUManagerState, startup.MemoryManagerState} {
 		if written := r.files.modTime(path.Join(r.snap.Dir, name)); written.After(o.Changed) {
 			o.Changed = written
@@ -126,8 +127,8 @@ func (r runningReader) observePods(ctx context.Context) running.Observation {
 	return o
 }
 
-// missingDevices returns the assigned device files that the node certainly lacks. That takes a visible /dev, and in
-// a copy also other files in the same directory.
+// missingDevices returns the assigned device files that the node certainly lacks. A file counts as missing only if /dev
+// is visible. In a copy, its directory must also contain other files.
 func (r runningReader) missingDevices() (missing []string) {
 	st := r.snap.DeviceState()
 	if st == nil {
@@ -166,7 +167,7 @@ func (r runningReader) gapsOf(o running.Observation) (gaps gap.List) {
 			continue
 		}
 		part := gap.Pods
-		if r.snap.Kubelet.Running && recorded().Covers(pod.UID) { // a running kubelet vouches for its entries
+		if r.snap.Kubelet.Running && recorded().Covers(pod.UID) { // a running kubelet keeps its entries up to date
 			part = gap.Runtime
 		}
 		if !gaps.Has(part) {
@@ -191,7 +192,7 @@ func (r runningReader) askContainerd(ctx context.Context, pods []string) ([]runn
 	isContainerd := strings.Contains(r.snap.RuntimeSocket, "containerd") || r.snap.RuntimeDir != ""
 	if r.snap.RuntimeSocket != "" && isContainerd {
 		sockets = []string{r.snap.RuntimeSocket}
-	} else { // none is configured, or that of a proxy
+	} else { // no socket is configured, or it belongs to a proxy
 		for _, dir := range r.containerdDirs() {
 			sockets = append(sockets, dir+"/containerd.sock", dir+".sock")
 		}

@@ -40,7 +40,7 @@ type match struct {
 	dir     string // of the node, as a path argument
 	archive string
 	err     error
-	// doubtful: the error counts only if there are nodes or archives beside its directory.
+	// doubtful is set if err should be reported only when there are nodes or archives next to the directory.
 	doubtful bool
 }
 
@@ -65,7 +65,7 @@ func (s *search) nodeAtRoot(dir string) (Options, bool) {
 	if !ok || !isDir(s.files, dir) {
 		return opts, false
 	}
-	// A link on the way means what it means on the node.
+	// With dir as the root, symbolic links resolve as they do on the node.
 	files := opts.plainFiles()
 	if isDir(files, node.StateDir) || exists(files, manifestFile) {
 		return opts, true
@@ -73,8 +73,8 @@ func (s *search) nodeAtRoot(dir string) (Options, bool) {
 	return opts, s.countSystemDirs(dir) > 1 && hasKubeletDir(files, ReadLayout(opts))
 }
 
-// hasKubeletDir reports whether the kubelet's directory of the layout exists, or its flags misspell --root-dir, which
-// may hide it.
+// hasKubeletDir reports whether the layout's kubelet directory exists. It also returns true if the flags misspell
+// --root-dir, because the directory may then be somewhere else.
 func hasKubeletDir(files *input.Reader, l node.Layout) bool {
 	return isDir(files, l.Dir) || config.NewLine(l.Args.Strings()).Misspells("--root-dir")
 }
@@ -111,8 +111,8 @@ func (s *search) hasNodeRootBelow(dir string, levels int) bool {
 
 var systemDirs = []string{"etc", "proc", "run", "sys", "usr", "var"}
 
-// countSystemDirs counts the systemDirs that dir has. With several, it is the root of one system, and
-// state files somewhere below it are not separate nodes.
+// countSystemDirs counts the systemDirs that dir contains. A directory with several is the root of one system, so state
+// files somewhere below it are not separate nodes.
 func (s *search) countSystemDirs(dir string) (n int) {
 	for _, name := range systemDirs {
 		if isDir(s.files, path.Join(dir, name)) {
@@ -160,7 +160,7 @@ func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode b
 	}
 	entries = slices.DeleteFunc(entries, func(e input.Entry) bool { return e.Special || isMetadata(e.Name) })
 	systemDirCount := s.countSystemDirs(dir)
-	isSystemRoot := systemDirCount > 1 && !s.nodeParents[dir] // one with nodes in it is a collection
+	isSystemRoot := systemDirCount > 1 && !s.nodeParents[dir] // unless it is a collection of nodes
 	for _, e := range entries {
 		at := path.Join(dir, e.Name)
 		if e.Regular || !isDir(s.files, at) {
@@ -213,7 +213,7 @@ func (s *search) searchFile(at string) []match {
 // hasArchiveContent reports whether a file is an archive, whatever its name.
 func (s *search) hasArchiveContent(at string) (bool, error) {
 	f, err := s.files.Open(at)
-	if s.opts.Archive != nil { // where contentToHold has looked
+	if s.opts.Archive != nil { // contentToHold has already examined the content
 		return errors.Is(err, errNested), nil
 	}
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// readSpecs sets r.snap.Specs from the manifests of static pods and this node's part of a list of pods. A list in
+// readSpecs sets Snapshot.Specs from the manifests of static pods and this node's part of a list of pods. A list in
 // Options.Pods replaces one that was collected.
 func (r *reader) readSpecs() {
 	evidence := r.podEvidence()
@@ -24,7 +24,7 @@ func (r *reader) readSpecs() {
 	for _, stored := range usableSpecs(static.Specs) {
 		spec := *stored
 		name := node.Pod{Namespace: stored.Namespace, Name: stored.Name}
-		spec.Manifest = cmp.Or(spec.Manifest, inventory.Unedited) // older archives have no others
+		spec.Manifest = cmp.Or(spec.Manifest, inventory.Unedited) // older archives contain only unedited manifests
 		if spec.UID == "" {
 			spec.UID = name.String()
 			r.snap.Pods[spec.UID] = name
@@ -77,7 +77,7 @@ func (r *reader) nameStaticPods(manifests []*inventory.Spec, evidence inventory.
 	}
 }
 
-// usableSpecs returns the specs that pass [inventory.Spec.Check]. Only an archive that was edited has others.
+// usableSpecs returns the specs that pass [inventory.Spec.Check]. A spec can fail only if an archive was edited.
 func usableSpecs(all []inventory.Spec) (usable []*inventory.Spec) {
 	for i := range all {
 		if all[i].Check() == nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// readState reads the state files that are there, and the backups of cpu_manager_state, into r.snap.Input. An unreadable
-// file, or an unusable kubelet directory, adds a gap.
+// readState reads the state files that are there, and the backups of cpu_manager_state, into Snapshot.Input. An
+// unreadable file, or an unusable kubelet directory, adds a gap.
 func (r *reader) readState() {
 	in := &r.snap.Input
 	in.Files = startup.Files{}
@@ -58,7 +58,8 @@ func (r *reader) readState() {
 	r.checkKubeletDir()
 }
 
-// readAcceptedLosses sets r.snap.Accepted. While a kubelet runs there are none, since the loss has then already happened.
+// readAcceptedLosses sets Snapshot.Accepted to the losses that the user has accepted with ckpt fix. There are none
+// while a kubelet runs, because the losses have then already happened.
 func (r *reader) readAcceptedLosses() {
 	r.snap.Accepted = recordOrReplay(r, &r.facts.Accepted, func() map[string][]startup.Holder {
 		if r.snap.Kubelet.Running {
@@ -82,8 +83,9 @@ func (r *reader) readFixLog() []byte {
 	return log
 }
 
-// lossesInFixLog reads from the log of ckpt fix which pods the user agreed to take something from, by the name of the
-// rewritten state file. It leaves out pods that are gone; an empty list means that the fix could not name them.
+// lossesInFixLog returns the pods whose loss the user has accepted, according to the log of ckpt fix. The keys are the
+// names of the rewritten state files. Pods that are gone are left out. An empty list means that ckpt fix could not name
+// the pods.
 func (r *reader) lossesInFixLog() map[string][]startup.Holder {
 	log := r.readFixLog()
 	if len(log) == 0 {
@@ -109,12 +111,13 @@ func (r *reader) lossesInFixLog() map[string][]startup.Holder {
 	return accepted
 }
 
-// checkKubeletDir adds a gap if --root-dir is relative or no directory, and sets r.snap.NoDir if it is missing and no
+// checkKubeletDir adds a gap if --root-dir is relative or no directory, and sets Snapshot.NoDir if it is missing and no
 // state file was found.
 func (r *reader) checkKubeletDir() {
 	in := &r.snap.Input
 	_, err := r.files.readFile(r.snap.Dir)
-	unfit := "" // where such a kubelet ends depends on what it finds before, but its managers never start
+	// With an unusable directory, the kubelet never starts its managers. Its error depends on what it checks first.
+	unfit := ""
 	switch {
 	case !strings.HasPrefix(r.snap.Dir, "/"):
 		unfit = "--root-dir is not an absolute path"

@@ -84,15 +84,15 @@ func (r staticPodReader) staticPodUIDs(evidence inventory.Evidence) (uids map[no
 		switch {
 		case !strings.HasSuffix(name.Name, "-"+r.snap.Name):
 			allNamed = allNamed && !running.IsStaticUID(uid)
-		case uids[name] == nil, evidence.Cgroups[uid] != nil, evidence.Cgroups[uids[name][0]] == nil: // those that run win
+		case uids[name] == nil, evidence.Cgroups[uid] != nil, evidence.Cgroups[uids[name][0]] == nil: // running pods are preferred
 			uids[name] = append(uids[name], uid)
 		}
 	}
 	return uids, allNamed
 }
 
-// matchManifest returns which of the pods with a manifest's name is its own, and whether it has been edited since. The
-// UID is "" if that is not known.
+// matchManifest picks the pod that was created from a manifest, among the pods with its name (uids). It also returns
+// whether the manifest has been edited since. The returned UID is "" if the pod cannot be identified.
 func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, evidence inventory.Evidence) (
 	string, inventory.ManifestState,
 ) {
@@ -134,7 +134,7 @@ func (r staticPodReader) readStaticManifests() (map[node.Pod][]staticManifest, i
 	}
 	paths := []string{at}
 	if err == nil && info.IsDir() {
-		paths, err = r.files.names(at) // without hidden files, as the kubelet has it
+		paths, err = r.files.names(at) // without hidden files, which the kubelet skips too
 		for i, name := range paths {
 			paths[i] = path.Join(at, name)
 		}
@@ -158,7 +158,7 @@ func (r staticPodReader) readStaticManifests() (map[node.Pod][]staticManifest, i
 		}
 		size, err := yamldoc.ExpandedSize(content.Bytes)
 		total += size
-		if err != nil || total > inventory.MaxManifest { // one that is not read may be a copy that differs
+		if err != nil || total > inventory.MaxManifest { // an unread file may be a different copy of a manifest
 			return nil, inventory.DirUnknown
 		}
 		spec, err := inventory.ParseStaticPod(content.Bytes)
@@ -172,8 +172,8 @@ func (r staticPodReader) readStaticManifests() (map[node.Pod][]staticManifest, i
 	return found, dir
 }
 
-// isNewerThanPod reports whether a manifest was written after a container of the pod was created or, after a boot,
-// after its log directory was.
+// isNewerThanPod reports whether a manifest was written after a container of the pod was created. If the pod is not
+// running, as after a boot, the manifest is compared with the pod's log directory instead.
 func (r staticPodReader) isNewerThanPod(manifest staticManifest, uid string, observed *running.Pod) bool {
 	if observed == nil {
 		name := r.loggedPods[uid]

@@ -1,6 +1,6 @@
 // Package containerd asks containerd for the records of some pods' containers, ended ones included.
 //
-// # What is promised
+// # Guarantees
 //
 //   - It only reads, and waits no longer than its context.
 //   - A response that is incomplete or has an error status is an error, never a shorter list.
@@ -17,7 +17,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// namespace is the kubelet's.
+// namespace is the metadata that selects the containerd namespace of Kubernetes.
 var namespace = map[string]string{"Containerd-Namespace": "k8s.io"}
 
 // podLabel is set by the kubelet on every container.
@@ -26,7 +26,7 @@ const podLabel = "io.kubernetes.pod.uid"
 // maxKept bounds the redacted records of one call, which take some 500 bytes each.
 const maxKept = 16 << 20
 
-// recordOverhead is what a record counts against maxKept beside its texts.
+// recordOverhead is how many bytes each record counts towards maxKept, in addition to its texts.
 const recordOverhead = 100
 
 // List asks containerd, at the Unix socket with this path, for the containers of the given pods, ended ones included.

@@ -1,11 +1,14 @@
 // Package manifest reads and writes ckpt-collect.json, the part of a collected node that is not
 // a copy of a file.
 //
-// Users keep their archives, so the stored form has types of its own, in stored.go, and the
-// types that it is converted from are free to change. To store another fact, add it to those
-// types and to both conversions, with omitzero: older archives then read as before, and an older
-// ckpt refuses only an archive that has the fact. If a stored field changes its meaning, or the
-// absence of a new one must not be read as zero, Encode writes a new format, and Decode reads both.
+// Users keep their archives, so the stored form has types of its own, in stored.go. The types that the rest of ckpt uses
+// are then free to change.
+//
+// To store another fact, add a field with omitzero to the stored types, and convert it in both directions. Older archives
+// then read as before, and an older ckpt refuses only the archives that have the fact.
+//
+// A new format is needed if a stored field changes its meaning, or if a missing field must not be read as zero. Encode
+// then writes the new format, and Decode reads both the old and the new one.
 package manifest
 
 import (
@@ -30,7 +33,7 @@ const (
 	currentFormat = 4
 	// maxValues bounds memory: an empty object of three bytes decodes into hundreds.
 	maxValues = 400_000
-	// maxCPUs does so for cpusets, where a range of six bytes stands for thousands.
+	// maxCPUs bounds the memory of cpusets, where a range of six bytes can stand for thousands of CPUs.
 	maxCPUs = 4_000_000
 )
 
@@ -60,7 +63,7 @@ type Facts struct {
 	ClaimEvidence dradriver.Evidence
 	Since         startup.Changes
 	StaticPods    inventory.StaticPods
-	// ListedPods are the node's part of a list of pods; nil: none was given.
+	// ListedPods are the node's part of a list of pods, or nil if no list was given.
 	ListedPods []inventory.Spec
 
 	StartedAsConfigured bool

@@ -14,8 +14,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// These types are formats 1 to 3. Their tags are released, and never change. One that has the same fields as the type
-// in use is converted by a plain conversion, which stops compiling as soon as the two differ.
+// These types define formats 1 to 4. Existing archives depend on their JSON tags, so the tags never change. If a stored
+// type has the same fields as the type in use, a plain Go conversion converts it. That conversion stops compiling as soon
+// as the two types differ.
 
 // storedManifest is the top level of ckpt-collect.json.
 type storedManifest struct {

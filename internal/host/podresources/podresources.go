@@ -1,6 +1,6 @@
-// Package podresources asks a running kubelet where its devices are, which no file records.
+// Package podresources asks a running kubelet for the NUMA nodes of its devices, which no file records.
 //
-// It promises only to read, and to wait no longer than its context.
+// It only reads, and waits no longer than its context allows.
 package podresources
 
 import (
@@ -10,7 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/unixgrpc"
 )
 
-// Socket is relative to the kubelet's directory.
+// Socket is the path of the pod resources socket, relative to the kubelet's directory.
 const Socket = "pod-resources/kubelet.sock"
 
 // maxPairs bounds the pairs of a device and a NUMA node in a response.

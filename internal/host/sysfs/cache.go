@@ -8,10 +8,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
-// cache is a cache as one of its CPUs sees it.
+// cache describes one processor cache of a CPU.
 type cache struct {
 	id, level int
-	cpus      int // that share it
+	cpus      int // how many CPUs share the cache
 }
 
 // assignUncoreCaches sets the Uncore ID of the cores of one NUMA node, as cadvisor does: to the ID of the first cache
@@ -33,7 +33,7 @@ func (r *reader) assignUncoreCaches(cores []machine.Core) {
 	}
 }
 
-// readCaches reads all caches of a CPU from its cache/index* directories. One unreadable cache fails the whole.
+// readCaches reads all caches of a CPU from its cache/index* directories. It fails if any of them is unreadable.
 func (r *reader) readCaches(cpu int) ([]cache, error) {
 	dir := cpuPath(cpu) + "/cache"
 	in := r.openAttributes(dir)

@@ -92,8 +92,9 @@ func (r *reader) readCoreID(dir string) (id coreID, err error) {
 // cpuRange is one element of a CPU list.
 type cpuRange struct{ first, last int }
 
-// readOnline reads the list of online CPUs. Without the file all are online, since a kernel that cannot turn CPUs off
-// has none. As in cadvisor, an invalid range hides all that follow it, and an empty or unreadable file hides all.
+// readOnline reads the list of online CPUs. If the file is missing, all CPUs are online, because a kernel that cannot
+// turn CPUs off has no such file. As in cadvisor, an invalid range ends the list, and an empty or unreadable file means
+// that no CPU is online.
 func (r *reader) readOnline() (online []cpuRange) {
 	blob, err := readFile(r.sys, cpuDir+"/online", attributeLimit)
 	switch {

@@ -74,8 +74,8 @@ func (d *Dir) Open(name string) (fs.File, error) {
 	return f, nil
 }
 
-// readFile reads a regular file of at most limit bytes, without the NULs that tar pads it with: each file of /sys
-// claims the size of a page.
+// readFile reads a regular file of at most limit bytes, and removes trailing NUL bytes. tar adds those, because each
+// file of /sys claims to have the size of a page.
 func readFile(fsys fs.FS, name string, limit int64) ([]byte, error) {
 	f, err := fsys.Open(name)
 	if err != nil {

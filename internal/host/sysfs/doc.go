@@ -1,34 +1,28 @@
-// Package sysfs reads from /sys and /proc the machine that a kubelet sees when
-// it starts. The kubelet has that from cadvisor; the same is done here, in the
-// same order, with the same tolerance: github.com/google/cadvisor, packages
-// machine, utils/sysinfo and utils/sysfs, of 0.48 (kubelet 1.29) to 0.60
-// (kubelet 1.37), which agree.
+// Package sysfs reads from /sys and /proc the machine that a kubelet sees when it starts.
 //
-// # What is promised
+// The kubelet gets these facts from cadvisor (github.com/google/cadvisor, packages machine, utils/sysinfo and
+// utils/sysfs). This package reads the same files in the same order, and tolerates the same faults. cadvisor behaves
+// alike from 0.48 (kubelet 1.29) to 0.60 (kubelet 1.37).
 //
-//   - Read opens files for reading, below the two directories it is given, and
-//     needs no privilege. It does not wait: a named pipe is refused.
-//   - A file that cadvisor passes over is passed over. One that makes cadvisor
-//     lose the whole topology makes Read lose it: the Machine then has neither
-//     nodes nor CPUs, which is what that kubelet would see, and Reading.Lost
-//     says why.
-//   - Read fails only where the kubelet would not come up at all, because
-//     /proc/cpuinfo or /proc/meminfo cannot be read, and for more CPUs, nodes
-//     or bytes than Linux can have.
-//   - NUMA nodes are sorted by their ids; cadvisor has them in the order of
-//     their names (node1, node10, node2). CPUs of a core stay in that order:
-//     cpu1, cpu10, cpu2.
-//   - ReadPartial is for copies, where a missing file says nothing about the machine.
-//     It gives the machine that Read gives for the whole, or says which part is
-//     unknown.
+// # Guarantees
 //
-// # What is not
+//   - [Read] only opens files for reading, below the two directories that it is given, and needs no privilege. It
+//     refuses a named pipe instead of waiting for it.
+//   - Read skips the files that cadvisor skips. If a file makes cadvisor discard the whole topology, Read discards it
+//     too. The Machine then has no NUMA nodes and no CPUs, as the kubelet would see it, and Reading.Lost says why.
+//   - Read fails in only two cases. One is that /proc/cpuinfo or /proc/meminfo cannot be read, so that no kubelet would
+//     start. The other is that there are more CPUs, NUMA nodes or bytes than Linux supports.
+//   - NUMA nodes are sorted by ID, while cadvisor sorts them by name (node1, node10, node2). The CPUs of a core stay
+//     sorted by name (cpu1, cpu10, cpu2).
+//   - [ReadPartial] is for copies, in which a missing file says nothing about the machine. It returns the machine that
+//     Read would return for the complete /sys, or says which part is unknown.
 //
-//   - ReadPartial cannot miss what no other file refers to: the caches of all CPUs,
-//     smt/control, all of cgroup v1, or the hugepages of a node without memory.
-//   - On s390x, cores are told apart by book and drawer, as cadvisor does since
-//     0.51. The kubelets before 1.32 read no topology there, which the
-//     simulated start takes into account.
-//   - The clock speed, which a kubelet also insists on, is not looked at.
-//   - A machine that changes while it is read may come out torn.
+// # Limits
+//
+//   - ReadPartial cannot notice that a copy lacks files to which no other file refers. These are the caches of all CPUs,
+//     smt/control, all of cgroup v1, and the hugepages of a NUMA node without memory.
+//   - On s390x, cores are distinguished by book and drawer, as in cadvisor 0.51 and later. Kubelets before 1.32 read no
+//     topology there, and the simulated start takes that into account.
+//   - A kubelet also needs the clock speed, which this package does not read.
+//   - If a machine changes while it is read, the result may mix earlier and later states.
 package sysfs

@@ -19,7 +19,8 @@ var (
 	memUnusedLine = regexp.MustCompile(`(?m)^(?:MemFree|Inactive\(file\)):\s*([0-9]{1,15}) kB`)
 )
 
-// memUnused returns how many bytes of /proc/meminfo are outside the working set by which a kubelet evicts.
+// memUnused returns how many bytes are outside the working set, according to /proc/meminfo. A kubelet uses the working
+// set to decide on evictions.
 func memUnused(meminfo []byte) (bytes uint64) {
 	for _, m := range memUnusedLine.FindAllSubmatch(meminfo, 2) {
 		kib, _ := strconv.ParseUint(string(m[1]), 10, 64) // the pattern admits only numbers in range

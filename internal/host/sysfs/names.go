@@ -27,7 +27,7 @@ func readNames(fsys fs.FS, dir string, limit int, keep func(string) bool) ([]str
 	for seen := 0; ; {
 		entries, err := nextNames(d, 1024)
 		for _, name := range entries {
-			if keep(name) && !input.IsCompanion(name) { // a kernel has none
+			if keep(name) && !input.IsCompanion(name) { // macOS adds those to a copy
 				names = append(names, name)
 			}
 		}
@@ -62,7 +62,7 @@ func nextNames(d fs.ReadDirFile, n int) (names []string, err error) {
 type TooManyError struct {
 	Dir   string
 	Limit int
-	// number: it is the number in the name that is too large.
+	// number is set if the number in Dir's name is too large, rather than the count of its entries.
 	number bool
 }
 

@@ -69,8 +69,8 @@ func ReadPartial(sys, proc fs.FS) (Reading, error) {
 type partialReader struct {
 	*reader
 	withoutTopology int // CPUs without a topology
-	// garbled: the online CPUs or a node's memory were copied, but make no sense. That is
-	// evidence, not a lack of it, and counts as it does for the kubelet.
+	// garbled is set if the list of online CPUs or a node's meminfo was copied, but is invalid. The kubelet would see
+	// the same content, so the copy is then read with Read.
 	garbled bool
 }
 
@@ -180,7 +180,7 @@ func (s *partialReader) cpusByNode(cpus []int) map[int][]int {
 		err = errors.New("/sys shows no NUMA nodes")
 	}
 	s.Unknown.Cores, s.Unknown.Memory = err, err
-	for _, cpu := range unplaced { // its package stands in, as on a kernel without NUMA
+	for _, cpu := range unplaced { // use the CPU's package as its node, as on a kernel without NUMA
 		id, _ := s.readCoreID(cpuPath(cpu))
 		members[id.pkg] = append(members[id.pkg], cpu)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
-// Linux is built for at most so many.
+// Linux supports at most this many CPUs and NUMA nodes.
 const (
 	maxCPUs  = 8192
 	maxNodes = 1024
@@ -20,16 +20,15 @@ const (
 // Reading is the result of reading /sys and /proc: the machine, and what could not be read of it.
 type Reading struct {
 	Machine machine.Machine
-	// UnusedMemory is in bytes; 0: unknown.
+	// UnusedMemory is the number of bytes outside the working set, or 0 if that is unknown.
 	UnusedMemory uint64
-	// NoNUMA: the kernel names no NUMA node, and the processor packages stand
-	// in for nodes, without memory.
+	// NoNUMA is set if the kernel lists no NUMA node. Each processor package then counts as a node without memory.
 	NoNUMA bool
-	// Lost is what made cadvisor give up on the topology; nil: nothing did.
+	// Lost is the error that makes cadvisor discard the whole topology, or nil.
 	Lost error
 	// Unknown is what ReadPartial could not find out.
 	Unknown Unknown
-	// Notes are what was passed over, a sentence each.
+	// Notes has a sentence for each file that was skipped.
 	Notes []string
 }
 
@@ -102,7 +101,7 @@ func (r *reader) addMachineFacts() (err error) {
 			return err
 		}
 	}
-	// A file that each directory of cgroup v1 has, and none of v2.
+	// Only cgroup v1 has the file cgroup.clone_children.
 	for _, controller := range []string{"memory", "cpuset", "pids"} {
 		if _, err := fs.Stat(r.sys, "fs/cgroup/"+controller+"/cgroup.clone_children"); err == nil {
 			r.Machine.CgroupV1 = true

@@ -1,6 +1,7 @@
-// Package unixgrpc calls gRPC methods at a Unix socket. Two calls do not justify the gRPC modules.
+// Package unixgrpc calls gRPC methods at a Unix socket. ckpt makes so few calls that it does not depend on the gRPC
+// modules.
 //
-// It promises to wait no longer than its context, and to return an error for a response that
+// A call waits no longer than its context allows. It returns an error for a response that
 // is incomplete, too large or has an error status.
 package unixgrpc
 
