@@ -79,10 +79,8 @@ func (a *attempt) admit() *Rejection {
 		if !a.podScope {
 			aligned, r = a.alignTopology(func(a *attempt) []hints { return a.containerHints(c) })
 		}
-		for _, assign := range []func(container, alignment) *Rejection{a.assignDevices, a.assignCPUs, a.assignMemory} {
-			if r == nil {
-				r = assign(c, aligned)
-			}
+		if r == nil {
+			r = a.assignResources(c, aligned)
 		}
 		if r != nil {
 			r.Container = c.name
@@ -93,6 +91,18 @@ func (a *attempt) admit() *Rejection {
 		return &Rejection{Cause: PodLevelOff, Reason: "PodLevelResourcesNotSupported", Detail: "feature gate PodLevelResources is off"}
 	}
 	return nil
+}
+
+// assignResources gives a container its devices, CPUs and memory, in the kubelet's order. It returns the first rejection,
+// or nil.
+func (a *attempt) assignResources(c container, aligned alignment) *Rejection {
+	if r := a.assignDevices(c, aligned); r != nil {
+		return r
+	}
+	if r := a.assignCPUs(c, aligned); r != nil {
+		return r
+	}
+	return a.assignMemory(c, aligned)
 }
 
 // blameEmptyStatus changes the cause of a pod-scope rejection to EmptyStatus if that is the real reason: the kubelet
@@ -115,7 +125,8 @@ func (a *attempt) leavesUnpinned(c container) bool {
 		return false
 	}
 	lacksCPUs := a.staticCPUs && c.requests.wholeCPUs() > 0 && a.held.cpus[c.name].IsEmpty()
-	return lacksCPUs || (a.staticMemory && len(a.held.memory[c.name].sizes) == 0)
+	lacksMemory := a.staticMemory && len(a.held.memory[c.name].sizes) == 0
+	return lacksCPUs || lacksMemory
 }
 
 // containerHints returns the topology hints of the device, CPU and memory managers for one container.
@@ -179,7 +190,8 @@ func (a *attempt) getsExclusive(c container) bool {
 // total, and so leave nothing for a container that has to share the rest. exclusiveNeed returns what a container gets
 // exclusively, and nothing for one that shares.
 func (a *attempt) exhaustsSharedPool(total amounts, exclusiveNeed func(container) amounts) bool {
-	used, anyShares := amounts{}, false
+	used := amounts{}
+	anyShares := false
 	exhausted := func() bool {
 		return slices.ContainsFunc(total.sortedNames(), func(name kubelet.ResourceName) bool { return used[name] >= total[name] })
 	}

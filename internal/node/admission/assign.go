@@ -43,9 +43,15 @@ func (k *Kubelet) AssignWaiting(pods []WaitingPod) NewEntries {
 	best := k.assignInOrder(order, held)
 	last := best
 	for round := 1; round < assignRounds && len(best.Failed) > 0; round++ {
-		failed := func(w WaitingPod) bool { return last.Failed[w.UID] != "" }
-		first := slices.DeleteFunc(slices.Clone(order), func(w WaitingPod) bool { return !failed(w) })
-		order = append(first, slices.DeleteFunc(order, failed)...)
+		var failed, fitted []WaitingPod
+		for _, w := range order {
+			if last.Failed[w.UID] != "" {
+				failed = append(failed, w)
+			} else {
+				fitted = append(fitted, w)
+			}
+		}
+		order = slices.Concat(failed, fitted)
 		last = k.assignInOrder(order, held)
 		if len(last.Failed) < len(best.Failed) {
 			best = last
@@ -63,7 +69,8 @@ func (k *Kubelet) assignInOrder(pods []WaitingPod, held map[string]assignments) 
 	for _, w := range pods {
 		before := held[w.UID]
 		a := attempt{Kubelet: k, pod: w.toPod(before), free: free, held: before}
-		switch r := a.assignMissing(&w); {
+		r := a.assignMissing(&w)
+		switch {
 		case k.err != nil:
 			out.Failed[w.UID] = k.err.Error()
 		case r != nil:
@@ -161,9 +168,11 @@ func (a *attempt) assignMissing(w *WaitingPod) *Rejection {
 // pod. If memory is assigned already, an extra hint keeps the new assignment on the same NUMA nodes. The kubelet's own
 // hints would not, if that memory differs from the request.
 func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
-	all, scope := a.containerHints(a.pod.containers[i]), w.containers[i:i+1]
+	all := a.containerHints(a.pod.containers[i])
+	scope := w.containers[i : i+1]
 	if a.podScope {
-		all, scope = a.podHints(), w.containers
+		all = a.podHints()
+		scope = w.containers
 	}
 	var nodes mask
 	for _, c := range scope {
@@ -178,7 +187,8 @@ func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
 // computeReusable works out which CPUs and memory the pod's container at index i may reuse: those of the init
 // containers before it. CPUs that any other container has are excluded, even a later one, which may have started first.
 func (a *attempt) computeReusable(i int) {
-	a.reusableCPUs, a.reusableMemory = cpuset.New(), map[mask]amounts{}
+	a.reusableCPUs = cpuset.New()
+	a.reusableMemory = map[mask]amounts{}
 	for _, c := range a.pod.containers[:i] {
 		if c.role != inventory.Init {
 			continue
@@ -187,7 +197,8 @@ func (a *attempt) computeReusable(i int) {
 		left := amounts{}
 		left.add(a.reusableMemory[own.nodes])
 		left.add(own.sizes)
-		a.reusableCPUs, a.reusableMemory[own.nodes] = a.reusableCPUs.Union(a.held.cpus[c.name]), left
+		a.reusableMemory[own.nodes] = left
+		a.reusableCPUs = a.reusableCPUs.Union(a.held.cpus[c.name])
 	}
 	for _, c := range a.pod.containers {
 		if c.role != inventory.Init {

@@ -175,7 +175,8 @@ func (a *attempt) assignedCPUHints(assigned cpuset.CPUSet, need int) []hints {
 // CPUs, and enough free ones for the rest. It prefers sets with as few nodes as an empty machine would need or, with
 // align-by-socket, as few sockets.
 func (a *attempt) cpuHints(assigned cpuset.CPUSet, need int) []hints {
-	required, free := a.countCPUs(assigned).nodes, a.free.cpus.byNode
+	required := a.countCPUs(assigned).nodes
+	free := a.free.cpus.byNode
 	minNodes := a.narrowestMatch(a.cpuNodes, func(m mask) bool { return m.sum(a.cpusByNode) >= int64(need) }).count()
 	minSockets := 0
 	if nodesPerSocket := a.cpuNodes.count() / max(1, a.machine.Sockets); nodesPerSocket > 0 && a.cpuOptions[optionBySocket] {
@@ -248,7 +249,8 @@ func (a *attempt) assignCPUs(c container, aligned alignment) *Rejection {
 // takeCPUs assigns need free or reusable CPUs to the container name, from the given NUMA nodes first. It returns
 // them, and a rejection if there are too few.
 func (a *attempt) takeCPUs(name string, need int, nodes mask) (cpuset.CPUSet, *Rejection) {
-	usable, sockets := a.free.cpus.set.Union(a.reusableCPUs), a.socketsOf(nodes)
+	usable := a.free.cpus.set.Union(a.reusableCPUs)
+	sockets := a.socketsOf(nodes)
 	isNear := func(id int) bool {
 		if a.cpuOptions[optionBySocket] {
 			return sockets.Contains(a.places[id].socket)

@@ -71,7 +71,8 @@ func (a *attempt) podDeviceHints() []hints {
 // assigned is not the one requested, no hint fits.
 func (a *attempt) deviceHints(requests amounts, assigned devicesByResource) (all []hints) {
 	for _, name := range a.requestedDeviceResources(requests) {
-		need, within := requests[name], nodesOf(a.devices[name])
+		need := requests[name]
+		within := nodesOf(a.devices[name])
 		if a.noPlugins || within == 0 {
 			continue
 		}
@@ -121,7 +122,8 @@ func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
 		}
 		if own == nil {
 			// Reusable devices come first, then aligned ones. Among equals a plugin or chance decides.
-			nodes, free := aligned().nodes, a.free.devices[name]
+			nodes := aligned().nodes
+			free := a.free.devices[name]
 			near := slices.DeleteFunc(slices.Clone(free), func(d device) bool { return d.nodes&nodes == 0 })
 			own = slices.Concat(a.reusableDevices[name], near, devicesExcept(free, near))
 			if int64(len(own)) < c.requests[name] {

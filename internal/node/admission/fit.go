@@ -86,7 +86,8 @@ func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
 		return Fit{Verdict: Unknown, Why: k.err.Error()}
 	}
 	if fit.Verdict == Admitted && k.tryNewPod(pod, free, used.most).Verdict != Admitted {
-		fit.Verdict, fit.Why = Unknown, "the resource managers have room for the pod, but the requests of some other pods are not recorded on the node"
+		fit.Verdict = Unknown
+		fit.Why = "the resource managers have room for the pod, but the requests of some other pods are not recorded on the node"
 	}
 	fit.Unchecked = unchecked
 	return fit
@@ -169,7 +170,8 @@ func (k *Kubelet) poolWithout(hasLeft func(*resident) bool) pool {
 // nil if it is admitted, or if the simulation gives up.
 func (k *Kubelet) FitInTurn(pods []*Pod) []*Rejection {
 	k.resetSimulation()
-	free, used := k.poolWithoutGonePods(), k.totalRequestBounds().least
+	free := k.poolWithoutGonePods()
+	used := k.totalRequestBounds().least
 	rejections := make([]*Rejection, len(pods))
 	for i, pod := range pods {
 		a := attempt{Kubelet: k, pod: pod, free: free}
@@ -212,7 +214,8 @@ func (a *attempt) fit(used amounts) Fit {
 	if r := a.admit(); r != nil {
 		return Fit{Verdict: Rejected, Rejection: r}
 	}
-	requests, total := pod.totalRequests(), maps.Clone(used)
+	requests := pod.totalRequests()
+	total := maps.Clone(used)
 	total.add(requests)
 	for _, name := range k.overcommittedResources(total) {
 		if name == podCount {

@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math/bits"
@@ -76,6 +75,16 @@ type hints struct {
 }
 
 func (h hints) isPreferred(m mask) bool { return h.minimal(m) && h.possible(m) }
+
+// isPreferredByAll reports whether every resource prefers the set of NUMA nodes m.
+func isPreferredByAll(all []hints, m mask) bool {
+	for _, h := range all {
+		if !h.isPreferred(m) {
+			return false
+		}
+	}
+	return true
+}
 
 // noHints returns hints that no set of NUMA nodes satisfies, so that the resource cannot be aligned.
 func noHints(resource kubelet.ResourceName) hints {
@@ -161,7 +170,8 @@ func (k *Kubelet) bestMatch(within mask, matches func(mask) bool) mask {
 func (k *Kubelet) totalDistance(m mask) (total int) {
 	for from := range m.each {
 		for to := range m.each {
-			distances, id := k.machine.Nodes[from].Distances, k.machine.Nodes[to].ID
+			distances := k.machine.Nodes[from].Distances
+			id := k.machine.Nodes[to].ID
 			if id < 0 || id >= len(distances) {
 				k.giveUp(errors.New("the distances between NUMA nodes are not known"))
 				return 0
@@ -188,7 +198,10 @@ func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
 	nodes := k.allNodes()
 	if len(all) > 0 {
 		nodes = k.bestMatch(k.commonNodes(all), func(m mask) bool {
-			return (!single || m.count() == 1) && !slices.ContainsFunc(all, func(h hints) bool { return !h.isPreferred(m) })
+			if single && m.count() != 1 {
+				return false
+			}
+			return isPreferredByAll(all, m)
 		})
 	}
 	switch {
@@ -226,7 +239,10 @@ func (k *Kubelet) bestEffortAffinity(all []hints) mask {
 			return m
 		}
 	}
-	return cmp.Or(k.bestMatch(common, isReached), k.allNodes())
+	if m := k.bestMatch(common, isReached); m != 0 {
+		return m
+	}
+	return k.allNodes()
 }
 
 // intersectWithHints does one step of merging hints: it returns the intersections of each set of NUMA nodes in reached

@@ -122,7 +122,8 @@ func New(in *startup.Input, start *startup.Result) *Kubelet {
 		k.otherHash = hashesImageOnly.Has(in.Previous) != hashesImageOnly.Has(start.Release)
 		k.statusesEmpty = !in.SettingsIn(in.Previous).GateOn(startup.GateInPlaceResize) && !writesStatus.Has(in.Previous)
 	}
-	k.otherBinary, k.usesAllocations = in.Since.Binary, in.UsesAllocatedPods()
+	k.otherBinary = in.Since.Binary
+	k.usesAllocations = in.UsesAllocatedPods()
 	pods := heldByPod{}
 	k.staticCPUs = k.staticCPUs && start.CPU != nil
 	if k.staticCPUs {
@@ -200,13 +201,16 @@ func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods heldByPod) {
 		if state == nil || i >= maskBits {
 			continue
 		}
-		free.groups[i], free.blocks[i] = k.maskOf(state.Cells...), int32(state.NumberOfAssignments)
+		free.groups[i] = k.maskOf(state.Cells...)
+		free.blocks[i] = int32(state.NumberOfAssignments)
 		for name, t := range state.MemoryMap {
 			if free.bytes[name] == nil {
-				free.bytes[name], k.allocatableMemory[name] = make([]int64, len(k.machine.Nodes)), make([]int64, len(k.machine.Nodes))
+				free.bytes[name] = make([]int64, len(k.machine.Nodes))
+				k.allocatableMemory[name] = make([]int64, len(k.machine.Nodes))
 			}
 			if t != nil {
-				free.bytes[name][i], k.allocatableMemory[name][i] = inventory.ClampAmount(t.Free), inventory.ClampAmount(t.Allocatable)
+				free.bytes[name][i] = inventory.ClampAmount(t.Free)
+				k.allocatableMemory[name][i] = inventory.ClampAmount(t.Allocatable)
 			}
 		}
 	}
@@ -233,7 +237,8 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 		return all
 	}
 	for e := range holdings.Entries(st) {
-		name, own := kubelet.ResourceName(e.Resource), map[string]mask{}
+		name := kubelet.ResourceName(e.Resource)
+		own := map[string]mask{}
 		for node, ids := range e.DeviceIDs {
 			for _, id := range ids {
 				own[id] |= k.maskOf(int(node))
@@ -252,7 +257,8 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 		k.devices[name] = list(nodes)
 	}
 	for resource, ids := range st.RegisteredDevices {
-		name, registered := kubelet.ResourceName(resource), map[string]mask{}
+		name := kubelet.ResourceName(resource)
+		registered := map[string]mask{}
 		for _, id := range ids {
 			registered[id] = 0 // the file has the NUMA nodes of assigned devices only
 		}

@@ -60,7 +60,8 @@ func (f *freeMemory) reserve(b blocks, reused amounts) {
 			f.blocks[i]++
 			if size > 0 {
 				n := min(size, left[i])
-				left[i], size = left[i]-n, size-n
+				left[i] -= n
+				size -= n
 			}
 		}
 		f.bytes = withEntry(f.bytes, name, left)
@@ -75,7 +76,8 @@ func (f *freeMemory) release(b blocks, allocatable memoryTable) {
 			f.blocks[i]--
 			if left != nil {
 				n := min(size, allocatable[name][i]-left[i])
-				left[i], size = left[i]+n, size-n
+				left[i] += n
+				size -= n
 			}
 		}
 		f.bytes = withEntry(f.bytes, name, left)
@@ -229,7 +231,8 @@ func (a *attempt) assignMemory(c container, aligned alignment) *Rejection {
 		}
 		if r := a.takeMemory(c.name, a.memoryNeed(c), aligned()); r != nil {
 			if c.readsAsZero {
-				r.Cause, r.Detail = EmptyStatus, "it has no memory assignment, and this kubelet release reads its request as zero"
+				r.Cause = EmptyStatus
+				r.Detail = "it has no memory assignment, and this kubelet release reads its request as zero"
 			}
 			return r
 		}

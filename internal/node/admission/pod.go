@@ -111,13 +111,19 @@ func NewPod(spec *inventory.Spec) *Pod {
 	}
 	pod.guaranteed = pod.hasOnlyGuaranteedContainers()
 	if spec.Resources != nil {
-		pod.podLevel, pod.guaranteed = amountsOf(spec.Resources.Requests), isGuaranteed(*spec.Resources)
+		pod.podLevel = amountsOf(spec.Resources.Requests)
+		pod.guaranteed = isGuaranteed(*spec.Resources)
 	}
 	return pod
 }
 
 func (p *Pod) hasOnlyGuaranteedContainers() bool {
-	return !slices.ContainsFunc(p.containers, func(c container) bool { return !c.guaranteed })
+	for _, c := range p.containers {
+		if !c.guaranteed {
+			return false
+		}
+	}
+	return true
 }
 
 // appContainerRequests reports whether the managers see a request for the resource in any app container.
@@ -134,7 +140,7 @@ func isGuaranteed(r kubelet.Requirements) bool { return holdings.FirstNonGuarant
 // peakNeed is the most that the pod's containers need at one time. An init container runs
 // beside the sidecars before it.
 func (p *Pod) peakNeed(need func(container) amounts) amounts {
-	if !slices.ContainsFunc(p.containers, func(c container) bool { return c.role == inventory.Init }) {
+	if !slices.ContainsFunc(p.containers, isInit) {
 		total := amounts{}
 		for _, c := range p.containers {
 			total.add(need(c))

@@ -59,7 +59,8 @@ func (all heldByPod) getOrAdd(uid string) assignments {
 // readPods adds each pod of the node's inventory to the kubelet, with what it holds.
 func (k *Kubelet) readPods(in *startup.Input, held heldByPod) {
 	inv := in.Inventory()
-	k.podsKnown, k.initListed = inv.Complete || in.Specs.Listed, !inv.InitUnlisted
+	k.podsKnown = inv.Complete || in.Specs.Listed
+	k.initListed = !inv.InitUnlisted
 	for _, p := range inv.Pods {
 		r := &resident{Pod: p, held: held[p.UID]}
 		k.inferSpecs(r)
@@ -105,7 +106,8 @@ func (k *Kubelet) specWithoutContainers(r *resident) *Pod {
 	if r.PodLevel != nil {
 		return &Pod{podLevel: amountsOf(r.PodLevel.Requests), guaranteed: isGuaranteed(*r.PodLevel)}
 	}
-	pod := &Pod{guaranteed: len(r.held.cpus)+len(r.held.memory) > 0 || (r.IsGuaranteed() && !k.seemsSkipped(r))}
+	hasAssignments := len(r.held.cpus)+len(r.held.memory) > 0
+	pod := &Pod{guaranteed: hasAssignments || (r.IsGuaranteed() && !k.seemsSkipped(r))}
 	assigned := amounts{}
 	assigned.add(r.held.memory[holdings.WholePod].sizes)
 	if set, ok := r.held.cpus[holdings.WholePod]; ok {
@@ -124,8 +126,8 @@ func (k *Kubelet) seemsSkipped(r *resident) bool {
 	if r.IsAllocated() && !holdings.IsGuaranteed(r.Allocated) {
 		return k.mayBeSkipped(r)
 	}
-	hasStarted := !r.AwaitsStart && !(r.IsAllocated() && r.hasUnstartedContainer())
-	return k.mayBeSkipped(r) && hasStarted && !k.hasEmptyManager
+	isStarting := r.AwaitsStart || (r.IsAllocated() && r.hasUnstartedContainer())
+	return k.mayBeSkipped(r) && !isStarting && !k.hasEmptyManager
 }
 
 // mayBeSkipped reports whether the pod has no assignments, and the managers would skip it for pod-level resources.
@@ -203,7 +205,8 @@ func (k *Kubelet) containerOf(r *resident, known *inventory.Container) container
 	c.mayLookStopped = known.Starts > 1 && !k.findsRunningAttempt
 	c.readsAsZero = known.State == inventory.NotStarted && k.readsStatusOf(r, c)
 	if resources := k.admittedResources(r, known); resources != nil {
-		c.requests, c.guaranteed = amountsOf(resources.Requests), isGuaranteed(*resources)
+		c.requests = amountsOf(resources.Requests)
+		c.guaranteed = isGuaranteed(*resources)
 		maps.Copy(c.requests, known.Assigned.Devices)
 		// A starting kubelet gives no devices to a running container that has lost its entry.
 		maps.DeleteFunc(c.requests, func(name kubelet.ResourceName, _ int64) bool {
@@ -316,7 +319,8 @@ func (r *resident) asReplaced() *resident {
 		fresh.specs = []*Pod{NewPod(r.Spec)}
 	}
 	replacement := fresh.withContainers(func(c *container) { c.stopped = true })
-	replacement.replaced, replacement.held = !r.AwaitsStart, assignments{}
+	replacement.replaced = !r.AwaitsStart
+	replacement.held = assignments{}
 	replacement.lostAssignments = len(r.held.cpus)+len(r.held.memory)+len(r.held.devices) > 0
 	return replacement
 }

@@ -190,7 +190,8 @@ func (k *Kubelet) dependsOnHiddenPodLevel(p *podResult) bool {
 //
 // It returns what remains of free after one of these cases. Callers count turn up, so that each case gets its turn.
 func (k *Kubelet) readmitPod(p *podResult, free pool, turn int) pool {
-	left, cases := free, k.countCases(p)
+	left := free
+	cases := k.countCases(p)
 	keptWithFirstSpec := false
 	var a attempt // outside the loop, because it is large and escapes to the heap
 	for i := range cases {
@@ -357,7 +358,8 @@ func (k *Kubelet) findMemoryPlaceholders(pods []*resident, results []*podResult)
 	if !slices.ContainsFunc(results, (*podResult).isRejectedOrMoved) {
 		return nil
 	}
-	placeholders, patched := kubelet.ContainerMemory{}, slices.Clone(pods)
+	placeholders := kubelet.ContainerMemory{}
+	patched := slices.Clone(pods)
 	for i, r := range pods {
 		names := sorted.Keys(r.held.memory)
 		_, hasPodEntry := r.held.memory[holdings.WholePod]

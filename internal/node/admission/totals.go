@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -23,7 +22,8 @@ type Room struct{ allocatable amounts }
 // RoomOf returns what the node can allocate after the simulated start: the machine's capacity less the
 // reservation, with hugepages taken out of memory, and the limit on the number of pods.
 func RoomOf(in *startup.Input, start *startup.Result) Room {
-	m, c := &in.Machine, in.SettingsIn(start.Release)
+	m := &in.Machine
+	c := in.SettingsIn(start.Release)
 	all := amounts{cpu: int64(m.CPUs) * 1000, memory: inventory.ClampAmount(m.MemoryCapacity)}
 	for _, n := range m.Nodes {
 		for _, h := range n.Hugepages {
@@ -47,7 +47,8 @@ func RoomOf(in *startup.Input, start *startup.Result) Room {
 func ObservedConfig(in *startup.Input) config.Config {
 	reserved := map[string]string{}
 	if in.Running != nil {
-		room, capacity := in.Running.Room, int64(in.Machine.CPUs)*1000
+		room := in.Running.Room
+		capacity := int64(in.Machine.CPUs) * 1000
 		if room.MilliCPU > 0 && room.MilliCPU < capacity {
 			reserved[string(cpu)] = fmt.Sprint(capacity-room.MilliCPU, "m")
 		}
@@ -112,7 +113,8 @@ func (b *bounds) correctByCgroup(cgroup *running.Pod) {
 		if low > b.most[cpu] { // it has overhead or pod-level requests, which may include memory
 			b.most[cpu], b.most[memory] = high, maxAmount
 		}
-		b.least[cpu], b.most[cpu] = max(low, min(b.least[cpu], high)), max(low, min(b.most[cpu], high))
+		b.least[cpu] = max(low, min(b.least[cpu], high))
+		b.most[cpu] = max(low, min(b.most[cpu], high))
 	}
 	if limit := inventory.ClampAmount(cgroup.Memory); limit > 0 {
 		b.least[memory], b.most[memory] = limit, limit
@@ -212,8 +214,14 @@ func (k *Kubelet) unseenOverhead() amounts {
 // larger reservation. A kubelet admits pods one by one, and goes on after it has rejected one. Such a rejection is
 // never certain: the kubelet may still use the allocatable resources that the API server has on record.
 func (k *Kubelet) rejectOvercommitted(results []*podResult) {
-	admitted := slices.DeleteFunc(slices.Clone(results), func(p *podResult) bool { return !p.kept && !p.moved })
-	requests, total := make(map[*podResult]amounts, len(admitted)), amounts{}
+	var admitted []*podResult
+	for _, p := range results {
+		if p.kept || p.moved {
+			admitted = append(admitted, p)
+		}
+	}
+	requests := make(map[*podResult]amounts, len(admitted))
+	total := amounts{}
 	for _, p := range admitted {
 		own := k.requestBounds(p.resident)
 		if p.mayHideOverhead() {
@@ -238,7 +246,10 @@ func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 				return requests[p][name] > 0 && after[name] > k.room.allocatable[name]
 			}
 			if i := slices.IndexFunc(short, exceeds); i >= 0 {
-				p.rejection, rejected = cmp.Or(p.rejection, k.rejectForTotal(short[i], total[short[i]])), true
+				rejected = true
+				if p.rejection == nil {
+					p.rejection = k.rejectForTotal(short[i], total[short[i]])
+				}
 			}
 		}
 		// A rejected pod takes no room, but that counts only if its place and its requests are known.

@@ -55,30 +55,23 @@ func WaitingPods(in *startup.Input) (pods []WaitingPod) {
 	if !in.Running.HasRunningPods() {
 		return nil
 	}
-	intact := *in
-	intact.Files = maps.Clone(in.Files)
-	maps.DeleteFunc(intact.Files, func(name string, _ []byte) bool { return in.IntactContent(name) == nil })
-	f := waitingFinder{rules: rulesOf(in.Releases[0], ""), settings: settingsOf(in, in.Releases[0]), input: &intact, readsZero: ReadsUnstartedAsZero(in)}
-	if st := intact.CPUState(); st != nil && st.PolicyName == config.CPUPolicyStatic {
-		f.cpuEntries, f.hasCPUFile = st.Entries, true
-	}
-	if st := intact.MemoryState(); st != nil && st.PolicyName == config.MemoryPolicyStatic {
-		f.memoryEntries, f.hasMemoryFile = st.Entries, true
-	}
-	inv := intact.Inventory()
-	f.recordsInit, f.listLost = !inv.InitUnlisted, hasLostContainerList(in)
-	for _, p := range inv.Pods {
+	f := newWaitingFinder(in)
+	for _, p := range f.input.Inventory().Pods {
 		terminating := p.Spec != nil && p.Spec.Terminating
 		if !f.wasAdmitted(p) || terminating || !f.getsContainerEntries(p) {
 			continue
 		}
-		w := f.describePod(p)
-		needsEntry := func(c waitingContainer) bool { return c.needsCPUs || c.needsMemory }
-		if w.mayHaveUnlisted || w.mayHaveUnlistedInit || slices.ContainsFunc(w.containers, needsEntry) {
+		if w := f.describePod(p); w.mayNeedEntries() {
 			pods = append(pods, w)
 		}
 	}
 	return pods
+}
+
+// mayNeedEntries reports whether a known container of the pod needs an entry, or the pod may have unknown containers.
+func (w *WaitingPod) mayNeedEntries() bool {
+	needsEntry := func(c waitingContainer) bool { return c.needsCPUs || c.needsMemory }
+	return w.mayHaveUnlisted || w.mayHaveUnlistedInit || slices.ContainsFunc(w.containers, needsEntry)
 }
 
 // hasLostContainerList reports whether the node seems to have had an allocated_pods_state, so that a pod missing from
@@ -100,6 +93,32 @@ type waitingFinder struct {
 	hasCPUFile, hasMemoryFile bool
 	cpuEntries                map[string]map[string]string
 	memoryEntries             kubelet.ContainerMemory
+}
+
+// newWaitingFinder returns a finder that sees only the intact state files of the input.
+func newWaitingFinder(in *startup.Input) *waitingFinder {
+	intact := *in
+	intact.Files = maps.Clone(in.Files)
+	maps.DeleteFunc(intact.Files, func(name string, _ []byte) bool { return in.IntactContent(name) == nil })
+
+	release := in.Releases[0]
+	f := &waitingFinder{
+		rules:       rulesOf(release, ""),
+		settings:    settingsOf(in, release),
+		input:       &intact,
+		readsZero:   ReadsUnstartedAsZero(in),
+		recordsInit: !intact.Inventory().InitUnlisted,
+		listLost:    hasLostContainerList(in),
+	}
+	if st := intact.CPUState(); st != nil && st.PolicyName == config.CPUPolicyStatic {
+		f.hasCPUFile = true
+		f.cpuEntries = st.Entries
+	}
+	if st := intact.MemoryState(); st != nil && st.PolicyName == config.MemoryPolicyStatic {
+		f.hasMemoryFile = true
+		f.memoryEntries = st.Entries
+	}
+	return f
 }
 
 // wasAdmitted reports whether the next kubelet gets the pod again, with the containers that an earlier one has admitted.
@@ -185,9 +204,11 @@ func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Containe
 	case c.Resources != nil && !isGuaranteed(*c.Resources):
 		return w
 	case c.Resources != nil:
-		w.cpus, w.memory = holdings.WholeCPUs(*c.Resources, true), amountsOf(c.Resources.Requests).memoryOnly()
+		w.cpus = holdings.WholeCPUs(*c.Resources, true)
+		w.memory = amountsOf(c.Resources.Requests).memoryOnly()
 	default:
-		w.cpus, cpusKnown = cmp.Or(len(cpulist.Of(cpuEntry)), c.Observed.Asked), f.hasCPUFile
+		w.cpus = cmp.Or(len(cpulist.Of(cpuEntry)), c.Observed.Asked)
+		cpusKnown = f.hasCPUFile
 		if memoryEntry == nil {
 			memoryEntry = holdings.Blocks(c.Observed)
 		}

@@ -11,7 +11,8 @@ func AggregateErrors(texts []string) string {
 	seen := map[string]bool{}
 	for _, t := range texts {
 		if !seen[t] {
-			once, seen[t] = append(once, t), true
+			seen[t] = true
+			once = append(once, t)
 		}
 	}
 	if len(once) == 1 {

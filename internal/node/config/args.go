@@ -33,7 +33,8 @@ func SplitFlags(args []string) (flags []Flag) {
 		row := f.tableRow()
 		hasNext := !joined && i+1 < len(args)
 		isKnown := row.name != ""
-		if hasNext && !row.valueIsOptional() && (isKnown || !strings.HasPrefix(args[i+1], "-")) {
+		mayTakeNext := hasNext && !row.valueIsOptional()
+		if mayTakeNext && (isKnown || !strings.HasPrefix(args[i+1], "-")) {
 			i++
 			f.Value = args[i]
 		}
@@ -153,7 +154,9 @@ func (l Line) Positions(word string) (all []Position) {
 	for i, w := range l.words {
 		if len(flags) > 0 && flags[0].Start == i {
 			name := flags[0].Name
-			at, end, flags = Position{Flag: "--" + name}, flags[0].End, flags[1:]
+			at = Position{Flag: "--" + name}
+			end = flags[0].End
+			flags = flags[1:]
 			seen[name]++
 			if total[name] > 1 {
 				at.Occurrence = seen[name]
@@ -198,7 +201,9 @@ func (s *Source) textSetting(flag, field string) (value string, fromFile bool) {
 		if !strings.Contains(string(f.Bytes), field) {
 			continue
 		}
-		if fields, _ := Fields(f.Bytes); json.Unmarshal(fields[field], &value) == nil && value != "" {
+		fields, _ := Fields(f.Bytes) // none, if the file is malformed
+		err := json.Unmarshal(fields[field], &value)
+		if err == nil && value != "" {
 			return value, true
 		}
 	}

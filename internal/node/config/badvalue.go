@@ -49,7 +49,8 @@ func (l *loader) withBadValue(err error, doc []byte, unmarshal func([]byte, any)
 		if i < 0 {
 			break
 		}
-		path, value = append(path, keys[i]), members[keys[i]]
+		path = append(path, keys[i])
+		value = members[keys[i]]
 	}
 	if path == nil {
 		return err
@@ -69,7 +70,8 @@ var numberOrBool = regexp.MustCompile(`^"?(-?[0-9.]+|(?i:true|false))"?$`)
 func (l *loader) retyped(path []string, value json.RawMessage) json.RawMessage {
 	field := strings.Join(path, ".")
 	m := numberOrBool.FindSubmatch(value)
-	if m == nil || (FieldContent(field) != Scalar && FieldContent(field) != Settings && FieldContent(path[0]) != Settings) {
+	isUnmasked := FieldContent(field) == Scalar || FieldContent(field) == Settings || FieldContent(path[0]) == Settings
+	if m == nil || !isUnmasked {
 		return nil
 	}
 	c, err := parseChange(field, string(m[1]), knownSettings([]string{l.release}))

@@ -46,13 +46,15 @@ func (s *Source) Change(setting string, releases []string) error {
 // parseChange returns the change that sets name, a field or a key such as "systemReserved.cpu", to the value in text.
 // goTypeOf has the Go type of each valid field, as knownSettings returns it. A flag or an unknown name is an error.
 func parseChange(name, text string, goTypeOf map[string]string) (change, error) {
-	path, goType := strings.Split(name, "."), goTypeOf[name]
+	path := strings.Split(name, ".")
+	goType := goTypeOf[name]
 	if goType == "" {
 		elemType, isMap := strings.CutPrefix(goTypeOf[path[0]], "map[string]")
 		if !isMap {
 			return change{}, unknownNameError(name, goTypeOf)
 		}
-		path, goType = strings.SplitN(name, ".", 2), elemType
+		path = strings.SplitN(name, ".", 2) // the key may contain dots
+		goType = elemType
 	}
 	value, err := parseValue(text, goType)
 	return change{path, value}, err
@@ -177,7 +179,8 @@ func (c change) applyTo(tree map[string]any) {
 // a flag decides. The former count before the defaults are filled in, as if they were in the file.
 func (s *Source) splitChanges() (ofMain, others []change) {
 	for _, c := range s.changes {
-		if s.Main != nil && s.Place(c.path[0]) == (Place{File: s.Main.Name}) && s.Place(strings.Join(c.path, ".")).Flag == "" {
+		mainDecidesField := s.Main != nil && s.Place(c.path[0]) == (Place{File: s.Main.Name})
+		if mainDecidesField && s.Place(strings.Join(c.path, ".")).Flag == "" {
 			ofMain = append(ofMain, c)
 		} else {
 			others = append(others, c)

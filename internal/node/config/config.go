@@ -144,12 +144,10 @@ func (c *Config) setDefaults(release string, gates map[string]bool) {
 	if c.FailCgroupV1 == nil {
 		c.FailCgroupV1 = new(refusesCgroupV1.Has(release))
 	}
-	for text, byDefault := range map[*string]string{&c.CPUManagerPolicy: CPUPolicyNone, &c.MemoryManagerPolicy: MemoryPolicyNone,
-		&c.TopologyManagerPolicy: "none", &c.TopologyManagerScope: "container"} {
-		if *text == "" {
-			*text = byDefault
-		}
-	}
+	c.CPUManagerPolicy = cmp.Or(c.CPUManagerPolicy, CPUPolicyNone)
+	c.MemoryManagerPolicy = cmp.Or(c.MemoryManagerPolicy, MemoryPolicyNone)
+	c.TopologyManagerPolicy = cmp.Or(c.TopologyManagerPolicy, "none")
+	c.TopologyManagerScope = cmp.Or(c.TopologyManagerScope, "container")
 }
 
 // defaultEviction are the thresholds of pkg/kubelet/eviction/defaults_linux.go.

@@ -136,5 +136,9 @@ func Vocabulary() (names []string) {
 // hasDuplicates reports whether the YAML has a key twice, which the JSON no longer shows.
 func ToJSON(blob []byte) (doc json.RawMessage, hasDuplicates bool, err error) {
 	doc, err = toJSON(blob)
-	return doc, err == nil && (&File{Bytes: blob}).duplicateKeyErrors() != nil, err
+	if err != nil {
+		return doc, false, err
+	}
+	file := File{Bytes: blob}
+	return doc, file.duplicateKeyErrors() != nil, nil
 }

@@ -9,7 +9,6 @@ import (
 
 	kjson "sigs.k8s.io/json"
 
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
@@ -27,7 +26,11 @@ func (l *loader) decode(doc []byte) error {
 
 // StrictError joins faults, such as unknown or duplicate fields, into Kubernetes' "strict decoding error".
 func StrictError(faults []error) error {
-	return errors.New("strict decoding error: " + strings.Join(collections.MapSlice(faults, error.Error), ", "))
+	var texts []string
+	for _, fault := range faults {
+		texts = append(texts, fault.Error())
+	}
+	return errors.New("strict decoding error: " + strings.Join(texts, ", "))
 }
 
 // decodeLayers replaces the loader's configuration with the layers, each encoded as JSON and decoded over the one
@@ -54,9 +57,10 @@ func (l *loader) storeFields(decoded any) error {
 		return err
 	}
 	next := Config{Refusals: l.config.Refusals, Strict: l.config.Strict, Kind: l.config.Kind, APIVersion: l.config.APIVersion}
-	err = errors.Join(oldjson.Unmarshal(blob, &next), addMembers(&next.fields, blob))
+	typedErr := oldjson.Unmarshal(blob, &next)
+	fieldsErr := addMembers(&next.fields, blob)
 	l.config = next
-	return err
+	return errors.Join(typedErr, fieldsErr)
 }
 
 // withKubeletTypeNames rewrites a decoding error to name the Go types as a kubelet does.
@@ -68,7 +72,8 @@ func withKubeletTypeNames(err error) error {
 	if te.Field == "" {
 		return fmt.Errorf("json: cannot unmarshal %s into Go value of type v1beta1.KubeletConfiguration", te.Value)
 	}
-	parent, goType := "", te.Type.String()
+	goType := te.Type.String()
+	parent := ""
 	if dot := strings.LastIndexByte(te.Field, '.'); dot >= 0 {
 		parent = te.Field[:dot]
 	}

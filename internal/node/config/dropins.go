@@ -11,7 +11,6 @@ import (
 
 	kjson "sigs.k8s.io/json"
 
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
@@ -63,9 +62,17 @@ func (l *loader) mergeDropIns(dir *File, dropIns []File) error {
 
 // isEmpty reports whether a JSON value is null, or an empty text, list or object.
 func isEmpty(value any) bool {
-	list, isList := value.([]any)
-	object, isObject := value.(map[string]any)
-	return value == nil || value == "" || ((isList || isObject) && len(list)+len(object) == 0)
+	switch v := value.(type) {
+	case nil:
+		return true
+	case string:
+		return v == ""
+	case []any:
+		return len(v) == 0
+	case map[string]any:
+		return len(v) == 0
+	}
+	return false
 }
 
 // withBadDropIn adds to err, the error of decoding the merged configuration, the value that causes it and the last
@@ -147,7 +154,9 @@ func mergePatch(doc, patch map[string]any) {
 			delete(doc, name)
 		case isObject:
 			old, _ := doc[name].(map[string]any)
-			old = collections.EmptyIfNil(old)
+			if old == nil {
+				old = map[string]any{}
+			}
 			mergePatch(old, inner)
 			doc[name] = old
 		default:

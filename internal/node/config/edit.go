@@ -74,7 +74,9 @@ func (f File) edited(changes []change) File {
 	}
 	for _, c := range changes {
 		c.applyTo(tree)
-		if group, isMap := tree[c.path[0]].(map[string]any); isMap && len(group) == 0 && c.value == nil { // its last key was removed
+		group, isMap := tree[c.path[0]].(map[string]any)
+		removedLastKey := c.value == nil && isMap && len(group) == 0
+		if removedLastKey {
 			delete(tree, c.path[0])
 		}
 	}
@@ -96,7 +98,8 @@ func (f File) tree() (tree map[string]any) {
 // edited returns the command line with an edit applied to its flag. The edit sets the whole flag or one key of it, or
 // removes that if its value is "null". What is left of the flag moves to the end of the line.
 func (l Line) edited(e Edit) Line {
-	flag, removes := e.Place.Flag, e.Value == "null"
+	flag := e.Place.Flag
+	removes := e.Value == "null"
 	_, key, isKey := strings.Cut(e.Field, ".")
 	var values []string
 	if isKey {
@@ -158,7 +161,8 @@ func (l Line) Unquoted(flag string) (_ Line, hadQuotes bool) {
 	for _, f := range l.Flags() {
 		bare := strings.Trim(f.Value, `"'`)
 		if f.IsNamed(flag) && (f.Value == `"`+bare+`"` || f.Value == `'`+bare+`'`) {
-			l.words[f.End-1], hadQuotes = strings.TrimSuffix(l.words[f.End-1], f.Value)+bare, true
+			l.words[f.End-1] = strings.TrimSuffix(l.words[f.End-1], f.Value) + bare
+			hadQuotes = true
 		}
 	}
 	return l, hadQuotes

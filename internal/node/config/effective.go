@@ -1,6 +1,8 @@
 package config
 
 import (
+	"slices"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
@@ -50,7 +52,7 @@ func (c Config) PodScope() bool {
 }
 
 // LimitsPodsCgroup reports whether the kubelet takes its reservations off the limits of the cgroup of all pods.
-func (e Effective) LimitsPodsCgroup() bool { return has("pods")(setting{Effective: &e}.of(enforce)) }
+func (e Effective) LimitsPodsCgroup() bool { return slices.Contains(e.Enforcements(), "pods") }
 
 // AssignsToPods reports whether the managers give CPUs and memory to pods, not only to containers.
 func (e Effective) AssignsToPods() bool {

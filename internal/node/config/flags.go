@@ -64,7 +64,8 @@ func (l Line) withPaths() Line {
 	for _, f := range l.Flags() {
 		switch f.Name {
 		case "config":
-			l.Config, l.NoConfig = f.Value, f.Value == ""
+			l.Config = f.Value
+			l.NoConfig = f.Value == ""
 		case "config-dir":
 			l.DropInDir = f.Value
 		case "root-dir":

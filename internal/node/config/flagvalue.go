@@ -57,9 +57,11 @@ func (v *flagValue) Set(text string) (err error) {
 		earlier, _ := v.values[v.name].(string)
 		value = strings.TrimPrefix(earlier+","+text, ",")
 	case "taints":
-		value, err = []any{}, checkTaints(text) // they replace those of the files, and are valid
+		value = []any{} // the flag replaces the taints of the files, and valid taints need no further check
+		err = checkTaints(text)
 	case "vmodule":
-		value, err = strings.Fields(text), checkVModule(text) // a rule asks only whether there is any
+		value = strings.Fields(text) // the rules only ask whether the value is empty
+		err = checkVModule(text)
 	case "gates":
 		return addPairs(v, strings.Split(text, ","), "=", "bool", func(name, on string) (bool, error) {
 			b, err := strconv.ParseBool(on)
@@ -69,7 +71,8 @@ func (v *flagValue) Set(text string) (err error) {
 			return b, err
 		})
 	case "pairs", "pair", "thresholds", "headers":
-		list, separator := strings.Split(text, ","), "="
+		list := strings.Split(text, ",")
+		separator := "="
 		switch v.kind {
 		case "pair":
 			list = []string{text}

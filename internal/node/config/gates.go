@@ -60,7 +60,8 @@ func validateGates(release, prefix string, configured map[string]bool) (refusal 
 		return refusal, true
 	}
 	if len(refusal.Lines) == MaxLines { // too many orders to list
-		refusal.Lines, refusal.Own = refusal.Lines[:1], true
+		refusal.Lines = refusal.Lines[:1]
+		refusal.Own = true
 	}
 	for _, f := range faults {
 		f.Text = prefix + f.Text

@@ -114,10 +114,12 @@ func refusalOf(err error) Refusal {
 		fault.Arg = arg.word
 	}
 	if file, ok := errors.AsType[fileError](err); ok {
-		fault.File, fault.Reason = file.file.Name, explainDecodeError(file.file, file)
+		fault.File = file.file.Name
+		fault.Reason = explainDecodeError(file.file, file)
 	}
 	if value, ok := errors.AsType[valueError](err); ok {
-		fault.Path, fault.Better = strings.Join(value.path, "."), value.better
+		fault.Path = strings.Join(value.path, ".")
+		fault.Better = value.better
 	}
 	_, own := errors.AsType[rewordedError](err)
 	return Refusal{Lines: []string{fault.Text}, Faults: []Fault{fault}, Own: own}
@@ -220,10 +222,12 @@ func (l *loader) applyOverrides(changes []change, s *Source) error {
 			l.config.dropZeros(field)
 		}
 	}
-	if slices.ContainsFunc(changes, func(c change) bool { return c.value == nil || c.path[0] == "featureGates" }) {
+	removesField := slices.ContainsFunc(changes, func(c change) bool { return c.value == nil })
+	changesGates := slices.ContainsFunc(changes, func(c change) bool { return c.path[0] == "featureGates" })
+	if removesField || changesGates {
 		l.setDefaults()
 	}
-	if slices.ContainsFunc(changes, func(c change) bool { return c.path[0] == "featureGates" }) {
+	if changesGates {
 		l.config.Refusals = nil // those of the file may be gone
 		l.checkGates(badGates, l.gates)
 	}

@@ -45,7 +45,10 @@ func (l Line) setsFlag(flag, key string) bool {
 		return key == "" || strings.TrimSpace(gate) == key
 	}
 	return slices.ContainsFunc(l.Flags(), func(f Flag) bool {
-		return f.Name == flag && (flag != "feature-gates" || slices.ContainsFunc(strings.Split(f.Value, ","), setsKey))
+		if f.Name != flag {
+			return false
+		}
+		return flag != "feature-gates" || slices.ContainsFunc(strings.Split(f.Value, ","), setsKey)
 	})
 }
 
@@ -55,8 +58,14 @@ func (f *File) setsField(name, key string) bool {
 	if fields[name] == nil {
 		return false
 	}
+	if key == "" {
+		return true
+	}
 	var keys map[string]json.RawMessage
-	return key == "" || json.Unmarshal(fields[name], &keys) != nil || keys[key] != nil
+	if err := json.Unmarshal(fields[name], &keys); err != nil {
+		return true // the field is not a map
+	}
+	return keys[key] != nil
 }
 
 // GateStatus explains why a release does not accept a feature gate.

@@ -162,7 +162,7 @@ var rules = [...][]rule{
 		refuse(samplingRate, above(1_000_000), "{name}: Invalid value: {}: sampling rate per million must be less than or equal to one million"),
 		refuse("memoryThrottlingFactor", all(gateOff("MemoryQoS"), outside(0.9, 0.9)),
 			invalid+"{name} must not be set when MemoryQoS feature gate is disabled").from("1.37"),
-		refuse("memoryThrottlingFactor", not(all(above(0), not(above(1)))), invalid+"{name} {} must be greater than 0 and less than or equal to 1.0"),
+		refuse("memoryThrottlingFactor", not(isFraction), invalid+"{name} {} must be greater than 0 and less than or equal to 1.0"),
 		refuse(protection, all(is("TieredReservation"), gateOff("MemoryQoS")), invalid+`{name} "{}" requires MemoryQoS feature gate to be enabled`),
 		refuse(protection, all(is("Soft", "Hard"), gateOff(gateProtection)), invalid+`{name} "{}" requires `+gateProtection+" feature gate to be enabled").from("1.38"),
 		oneOf(protection, invalid+`option "{}" specified for {name}. Valid options are "None" or "TieredReservation"`, "None TieredReservation").until("1.37"),

@@ -52,7 +52,13 @@ func (t table) find(name string) row {
 
 // in returns the rows that any of the releases has.
 func (t table) in(releases ...string) table {
-	return slices.DeleteFunc(slices.Clone(t), func(r row) bool { return !slices.ContainsFunc(releases, r.span.Has) })
+	rows := make(table, 0, len(t))
+	for _, r := range t {
+		if slices.ContainsFunc(releases, r.span.Has) {
+			rows = append(rows, r)
+		}
+	}
+	return rows
 }
 
 func (t table) names() []string {
@@ -63,7 +69,11 @@ func (t table) names() []string {
 func tableRows(text string) iter.Seq[[]string] {
 	return func(yield func([]string) bool) {
 		for line := range strings.Lines(text) {
-			if words := strings.Fields(line); len(words) > 0 && words[0] != "#" && !yield(words) {
+			words := strings.Fields(line)
+			if len(words) == 0 || words[0] == "#" {
+				continue
+			}
+			if !yield(words) {
 				return
 			}
 		}

@@ -87,9 +87,10 @@ func (e *Effective) Violations(at Moment, cgroupV1 bool) (faults []Fault) {
 		if r.ofItems == nil {
 			try(r, s)
 		}
-		for at, item := range s.items()[:min(len(s.items()), maxItems)] {
+		items := s.items()
+		for index, item := range items[:min(len(items), maxItems)] {
 			for j := range r.ofItems {
-				try(&r.ofItems[j], setting{e, cgroupV1, r.field, item, at})
+				try(&r.ofItems[j], setting{Effective: e, cgroupV1: cgroupV1, field: r.field, value: item, index: index})
 			}
 		}
 	}
@@ -113,7 +114,8 @@ type setting struct {
 
 // of returns another field of the same configuration, with its default if it is not set.
 func (s setting) of(field string) setting {
-	s.field, s.value = field, s.lookUp(field)
+	s.field = field
+	s.value = s.lookUp(field)
 	if s.value == nil {
 		s.value = defaults[field]
 	}
@@ -211,18 +213,35 @@ func (s setting) expand(text, other string) string {
 	if flag := FlagFor(s.field); flag != "" {
 		name += " (" + flag + ")"
 	}
-	return strings.NewReplacer(`"{}"`, strconv.Quote(s.text()), "{}", s.printed(), "{name}", name, "{other}", s.of(other).printed(),
-		"{seconds}", fmt.Sprint(time.Duration(s.number()).Seconds()), "{nanoseconds}", fmt.Sprint(int64(s.number())),
-		"{previous}", previousRelease(s), "{labels}", fmt.Sprint(reservedLabels(s)),
-		"{cpus}", fmt.Sprint(cpuListError(s)), "{size}", fmt.Sprint(logSizeError(s)), "{signal}", signalWithoutGrace(s),
-		"{taint}", fmt.Sprintf("{%s %s %s <nil>}", s.member("key"), s.member("value"), s.member("effect"))).Replace(text)
+	placeholders := strings.NewReplacer(
+		`"{}"`, strconv.Quote(s.text()),
+		"{}", s.printed(),
+		"{name}", name,
+		"{other}", s.of(other).printed(),
+		"{seconds}", fmt.Sprint(time.Duration(s.number()).Seconds()),
+		"{nanoseconds}", fmt.Sprint(int64(s.number())),
+		"{previous}", previousRelease(s),
+		"{labels}", fmt.Sprint(reservedLabels(s)),
+		"{cpus}", fmt.Sprint(cpuListError(s)),
+		"{size}", fmt.Sprint(logSizeError(s)),
+		"{signal}", signalWithoutGrace(s),
+		"{taint}", fmt.Sprintf("{%s %s %s <nil>}", s.member("key"), s.member("value"), s.member("effect")),
+	)
+	return placeholders.Replace(text)
 }
 
 // A condition is a statement about a setting.
 type condition func(setting) bool
 
 func all(conditions ...condition) condition {
-	return func(s setting) bool { return !slices.ContainsFunc(conditions, func(c condition) bool { return !c(s) }) }
+	return func(s setting) bool {
+		for _, isMet := range conditions {
+			if !isMet(s) {
+				return false
+			}
+		}
+		return true
+	}
 }
 
 func not(c condition) condition { return func(s setting) bool { return !c(s) } }
@@ -251,7 +270,9 @@ func above[T bound](most T) condition {
 	return func(s setting) bool { return s.number() > float64(most) }
 }
 
-func outside[T bound](least, most T) condition { return not(all(not(below(least)), not(above(most)))) }
+func outside[T bound](least, most T) condition {
+	return func(s setting) bool { return s.number() < float64(least) || s.number() > float64(most) }
+}
 
 func lessThan(field string) condition {
 	return func(s setting) bool { return s.number() < s.of(field).number() }
@@ -286,7 +307,15 @@ func isWholeBlocks(s setting) bool     { return int64(s.number())%idBlock == 0 }
 func isPreviousRelease(s setting) bool { return s.text() == previousRelease(s) }
 func hasReservedLabels(s setting) bool { return reservedLabels(s) != nil }
 
-func isRepeated(s setting) bool { return slices.Contains(s.of(s.field).items()[:s.index], s.value) }
+// isFraction reports whether the value is greater than 0 and at most 1.
+func isFraction(s setting) bool { return s.number() > 0 && s.number() <= 1 }
+
+// isRepeated reports whether s, an item of a list, equals an earlier item of that list.
+func isRepeated(s setting) bool {
+	list := s.of(s.field).items()
+	earlier := list[:s.index]
+	return slices.Contains(earlier, s.value)
+}
 
 func isBeyondASCII(s setting) bool {
 	return strings.ContainsFunc(s.text(), func(r rune) bool { return r > unicode.MaxASCII })

@@ -182,7 +182,8 @@ func (a *accumulator) takeUncore() {
 func (a *accumulator) takePartOfUncore(uncore int) {
 	perCore := a.cpusPerCore()
 	if perCore == 0 {
-		a.crash, a.need = ErrDivideByZero, 0
+		a.crash = ErrDivideByZero
+		a.need = 0
 		return
 	}
 	cores := a.need / perCore

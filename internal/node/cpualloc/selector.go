@@ -20,7 +20,8 @@ type Selector struct {
 
 // Selector returns the selector of a release, given the policy options that are on.
 func (t *Topology) Selector(release string, options map[string]bool) Selector {
-	exact, socketAware := takesExactly.Has(release), distributesBySocket.Has(release)
+	exact := takesExactly.Has(release)
+	socketAware := distributesBySocket.Has(release)
 	s := Selector{
 		topology: t, acrossNUMA: options[OptionAcrossNUMA], chunk: 1,
 		options: takeOptions{spread: options[OptionAcrossCores], uncore: options[OptionUncore],

@@ -152,7 +152,8 @@ func (c *comparison) unchangedSinceCreation(ctr running.Container, assigned cpus
 // the kubelet may still be reconciling. A missing entry, or one of the wrong size, counts only if needsEntries says
 // that the static policy assigns to the pod's containers.
 func (c *comparison) compareCPUs(pod string, ctr running.Container, needsEntries bool) {
-	assigned, asked := c.exclusiveCPUs(pod, ctr.Name), ctr.Asked
+	assigned := c.exclusiveCPUs(pod, ctr.Name)
+	asked := ctr.Asked
 	if r, listed := c.Allocated[pod].ContainerResources[ctr.Name]; listed { // a record does not follow resizes
 		asked = WholeCPUs(r, false)
 	}
@@ -196,7 +197,8 @@ func (c *comparison) findIntrusion(m Mismatch) (intruded cpuset.CPUSet, pods []s
 		}
 		// Containers of one pod may share the pod-level CPUs.
 		if o.pod != m.Pod || (o.container != m.Container && c.CPU.PodEntries[m.Pod] == "") {
-			cpus, pods = append(cpus, o.cpu), append(pods, o.pod)
+			cpus = append(cpus, o.cpu)
+			pods = append(pods, o.pod)
 		}
 	}
 	return cpuset.New(cpus...), slices.Compact(pods)

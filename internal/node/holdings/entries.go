@@ -39,7 +39,11 @@ func (e Entry) Devices() (ids []string) {
 func Entries(content any) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		wanted := true
-		visitEntries(content, func(e Entry) { wanted = wanted && yield(e) })
+		visitEntries(content, func(e Entry) {
+			if wanted {
+				wanted = yield(e)
+			}
+		})
 	}
 }
 

@@ -74,7 +74,8 @@ func Infer(o *Observed, s Setup) *Inferred {
 // infer derives the assignments of the Guaranteed pods: first of running containers, then of ended ones, then their
 // hugepages. Pods with pod-level assignments are only recorded as ambiguities.
 func (s Setup) infer(o *Observed) *Inferred {
-	c, pods := &Inferred{}, o.Pods
+	c := &Inferred{}
+	pods := o.Pods
 	c.CPUs = cpulist.Set(s.CPUs)
 	c.Reserved = cpulist.Set(s.Reserved)
 	c.pool = c.CPUs

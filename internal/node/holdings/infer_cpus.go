@@ -142,7 +142,8 @@ func (c *Inferred) Stranded() cpuset.CPUSet {
 // nothing is free. CPUs that can no longer be used become an ambiguity. admitted is the content of
 // allocated_pods_state.
 func (c *Inferred) addEnded(pods []running.Pod, admitted map[string]kubelet.PodResources) {
-	shared, ofPod := c.certainlyShared(), map[string]cpuset.CPUSet{}
+	shared := c.certainlyShared()
+	ofPod := map[string]cpuset.CPUSet{}
 	for _, a := range c.Assignments {
 		ofPod[a.Pod] = ofPod[a.Pod].Union(a.CPUs)
 	}
@@ -161,7 +162,8 @@ func (c *Inferred) addEnded(pods []running.Pod, admitted map[string]kubelet.PodR
 				a.CPUs = cpuset.New()
 			}
 			if !a.CPUs.IsSubsetOf(own) {
-				c.pool, own = c.pool.Difference(a.CPUs), own.Union(a.CPUs)
+				c.pool = c.pool.Difference(a.CPUs)
+				own = own.Union(a.CPUs)
 			}
 			if !a.CPUs.IsEmpty() || a.Memory != nil {
 				c.Assignments = append(c.Assignments, a)
@@ -193,7 +195,8 @@ func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted k
 		return a, false
 	case isInit, !podCPUs.IsEmpty() && WholeCPUs(asked, true) > c.pool.Difference(c.Reserved).Size():
 		// Any but an init container would have left its CPUs free.
-		a.CPUs, a.Source = podCPUs, "container of the same pod" // any CPUs will do
+		a.CPUs = podCPUs // any CPUs will do
+		a.Source = "container of the same pod"
 	default:
 		c.addCPUAmbiguity(a, "has ended, and the runtime has no record of its CPUs")
 		return a, false
@@ -219,6 +222,7 @@ func (c *Inferred) placeEndedCPUs(a *Assignment, podCPUs, shared cpuset.CPUSet) 
 		return "its CPUs are in the shared pool now"
 	}
 	// The topology manager wants an entry of the requested size.
-	a.CPUs, a.Source = cpuset.New(podCPUs.List()[:a.CPUs.Size()]...), "container of the same pod"
+	a.CPUs = cpuset.New(podCPUs.List()[:a.CPUs.Size()]...)
+	a.Source = "container of the same pod"
 	return ""
 }

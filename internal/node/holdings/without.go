@@ -14,7 +14,8 @@ func (o *Observed) Without(leaves func(uid string) bool) *Observed {
 	then.Pods = slices.DeleteFunc(slices.Clone(o.Pods), podLeaves)
 	then.Shared = slices.DeleteFunc(slices.Clone(o.Shared), podLeaves)
 	then.Waiting = slices.DeleteFunc(slices.Clone(o.Waiting), leaves)
-	then.Alive, then.KubeletRuns = len(then.Pods)+len(then.Shared) > 0, true
+	then.Alive = len(then.Pods)+len(then.Shared) > 0
+	then.KubeletRuns = true
 	then.NoNetwork = false // or the entries of the pods that have left would look like those of waiting ones
 	then.inferred = nil
 	return &then

@@ -55,7 +55,8 @@ func Build(src Sources) *Inventory {
 		}
 		for i, observed := range src.Observed.Pods {
 			p := pod(observed.UID)
-			p.Observed, p.InGuaranteedCgroup = &src.Observed.Pods[i], true
+			p.Observed = &src.Observed.Pods[i]
+			p.InGuaranteedCgroup = true
 		}
 		for i, observed := range src.Observed.Shared {
 			pod(observed.UID).Observed = &src.Observed.Shared[i]

@@ -80,7 +80,9 @@ func ParseStaticPod(text []byte) (*Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	spec.UID, spec.Static, spec.Namespace = object.Metadata.UID, true, cmp.Or(spec.Namespace, "default")
+	spec.UID = object.Metadata.UID
+	spec.Static = true
+	spec.Namespace = cmp.Or(spec.Namespace, "default")
 	return spec, nil
 }
 
@@ -188,14 +190,18 @@ func (s *podSearch) onlyPod() (foundPod, error) {
 		return s.found[0], nil
 	}
 	const mostNames = 3
-	names, separator := "", ": "
+	var names []string
 	for _, pod := range s.found[:min(len(s.found), mostNames)] {
-		names, separator = names+separator+describe(pod.owner), ", "
+		names = append(names, describe(pod.owner))
 	}
 	if len(s.found) > mostNames {
-		names += ", …"
+		names = append(names, "…")
 	}
-	return foundPod{}, fmt.Errorf("expected one pod or pod template with containers, found %d%s", len(s.found), names)
+	text := fmt.Sprintf("expected one pod or pod template with containers, found %d", len(s.found))
+	if len(names) > 0 {
+		text += ": " + strings.Join(names, ", ")
+	}
+	return foundPod{}, errors.New(text)
 }
 
 // describe names an object in a message, such as Deployment "upf".

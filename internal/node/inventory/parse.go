@@ -91,10 +91,13 @@ func ParsePod(text []byte) (*Spec, error) {
 		return nil, err
 	}
 	meta := object.Metadata
-	spec.UID, spec.Node, spec.Static = meta.KubeletUID(), object.Spec.NodeName, meta.Annotations.Hash != ""
+	spec.UID = meta.KubeletUID()
+	spec.Node = object.Spec.NodeName
+	spec.Static = meta.Annotations.Hash != ""
 	if !spec.Static { // a static pod outlives its mirror pod, and can run again with the same UID
 		spec.Controller = meta.controller()
-		spec.Created, spec.Terminating = meta.CreationTimestamp, !meta.DeletionTimestamp.IsZero()
+		spec.Created = meta.CreationTimestamp
+		spec.Terminating = !meta.DeletionTimestamp.IsZero()
 		spec.Finished = object.Status.Phase == "Succeeded" || object.Status.Phase == "Failed"
 	}
 	object.addStatus(spec)
@@ -155,7 +158,8 @@ func (s *Spec) Check() error {
 		return fmt.Errorf("the pod has more than %d containers", MaxContainers)
 	}
 	for i, c := range s.Containers {
-		if c.Name == "" || s.Container(c.Name) != &s.Containers[i] {
+		isDuplicate := s.Container(c.Name) != &s.Containers[i] // Container finds the first with that name
+		if c.Name == "" || isDuplicate {
 			return fmt.Errorf("container %d needs a unique name", i+1)
 		}
 	}

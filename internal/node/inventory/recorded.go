@@ -38,7 +38,8 @@ func RecordedSpec(uid string, pod kubelet.PodResources) *Spec {
 	if err != nil {
 		return nil
 	}
-	spec.UID, spec.Static = uid, running.IsStaticUID(uid)
+	spec.UID = uid
+	spec.Static = running.IsStaticUID(uid)
 	spec.Created = allocation.Created(pod)
 	return spec
 }

@@ -24,7 +24,8 @@ func (o *podObject) addStatus(spec *Spec) {
 		if c == nil {
 			continue
 		}
-		c.Restarts, c.Allocated = max(0, int(status.RestartCount)), status.AllocatedResources
+		c.Restarts = max(0, int(status.RestartCount))
+		c.Allocated = status.AllocatedResources
 		hasRun := c.Restarts > 0 || status.LastState.Terminated != nil
 		switch ended := status.State.Terminated; {
 		case status.State.Running != nil:

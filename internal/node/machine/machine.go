@@ -83,7 +83,8 @@ func (m Machine) TurnOn(cpus []int) Machine {
 		}
 		core := Core{Threads: []int{cpu}}
 		for _, c := range nearest.Cores { // the next free ID, and the place of the last core
-			core.ID, core.Socket, core.Uncore = max(core.ID, c.ID+1), c.Socket, c.Uncore
+			core.ID = max(core.ID, c.ID+1)
+			core.Socket, core.Uncore = c.Socket, c.Uncore
 		}
 		nearest.Cores = append(slices.Clip(nearest.Cores), core)
 		m.CPUs++

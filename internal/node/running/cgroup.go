@@ -112,7 +112,8 @@ func (r *reader) searchForPods(dir string, depth int) (outside []string) {
 	names, err := r.childCgroups(dir)
 	r.markIncomplete(err)
 	for _, name := range names {
-		at, parts := path.Join(dir, name), strings.Split(name, ":")
+		at := path.Join(dir, name)
+		parts := strings.Split(name, ":")
 		mayHoldPods := path.Ext(name) == "" || path.Ext(name) == ".slice" || runtimeService.MatchString(name)
 		switch {
 		case name == "kubepods", name == "kubepods.slice", strings.HasSuffix(name, "-kubepods.slice"):
@@ -147,7 +148,8 @@ func (r *reader) readQoSClass(dir string, guaranteed bool) (hasLivePod bool) {
 			r.readPod(p, path.Join(dir, name))
 			hasLivePod = hasLivePod || !p.Stopped
 		} else if guaranteed && !isGuaranteed(name) {
-			hasLivePod = r.readQoSClass(path.Join(dir, name), false) || hasLivePod
+			classHasLivePod := r.readQoSClass(path.Join(dir, name), false)
+			hasLivePod = hasLivePod || classHasLivePod
 		}
 	}
 	// Looking before and after keeps a pod that starts or ends meanwhile from counting as a gap.

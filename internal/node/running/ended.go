@@ -102,7 +102,9 @@ func (r *reader) addEndedByName(p *Pod, logDir string) error {
 		c := &p.Containers[i]
 		c.Starts = attempts[c.Name]
 		if c.Starts != 1 { // attempts may have failed, or a copy may lack them
-			c.Starts = cmp.Or(r.loggedStarts(logDir, c.Name), c.Starts)
+			if logged := r.loggedStarts(logDir, c.Name); logged > 0 {
+				c.Starts = logged
+			}
 		}
 	}
 	return unreadable

@@ -10,7 +10,6 @@ import (
 
 	"k8s.io/utils/cpuset"
 
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
@@ -136,7 +135,8 @@ func milliCPURange(leastShares, mostShares int64) (least, most int64) {
 	if leastShares < minShares || mostShares > maxShares {
 		return 0, 0
 	}
-	least, most = divideUp(leastShares*1000, sharesPerCPU), divideUp((mostShares+1)*1000, sharesPerCPU)-1
+	least = divideUp(leastShares*1000, sharesPerCPU)
+	most = divideUp((mostShares+1)*1000, sharesPerCPU) - 1
 	if leastShares == minShares {
 		least = 0
 	}
@@ -204,7 +204,9 @@ func (r *reader) readHugePageLimits(dir string) (all map[string]uint64) {
 		if !ok {
 			return nil
 		}
-		all = collections.EmptyIfNil(all)
+		if all == nil {
+			all = map[string]uint64{}
+		}
 		all[hugePagesResource(m[1])] = n
 	}
 	return all

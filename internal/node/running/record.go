@@ -91,7 +91,8 @@ func (rec *record) dropSharedCPUs() {
 	if !rec.byCRIO || added.IsEmpty() || rec.CPUs.IsSubsetOf(added) {
 		return
 	}
-	rec.CPUs, rec.EffectiveCPUs = rec.CPUs.Difference(added), rec.EffectiveCPUs.Difference(added)
+	rec.CPUs = rec.CPUs.Difference(added)
+	rec.EffectiveCPUs = rec.EffectiveCPUs.Difference(added)
 }
 
 // findRecord reads the record of a running container.

@@ -4,8 +4,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-
-	"github.com/kubeckpt/ckpt/internal/collections"
 )
 
 // IsStaticUID reports whether a UID is the hash that a kubelet gives a static pod: 32 characters, without
@@ -20,7 +18,9 @@ func (r *reader) readTokenVolumes(uids []string) (hasToken map[string]bool) {
 		if err != nil {
 			continue
 		}
-		hasToken = collections.EmptyIfNil(hasToken)
+		if hasToken == nil {
+			hasToken = map[string]bool{}
+		}
 		hasToken[uid] = len(volumes) > 0
 	}
 	return hasToken
@@ -32,7 +32,7 @@ func (r *reader) readTokenVolumes(uids []string) (hasToken map[string]bool) {
 // Where its volumes do not tell, a pod has finished if the kubelet has started another from the same source since the
 // boot: a manifest or the API server.
 func (o *Observation) FinishedAndWaiting() (finished, waiting []string) {
-	sourceSeen := map[bool]bool{}
+	sourceSeen := map[bool]bool{} // the key is true for manifests, and false for the API server
 	for _, p := range slices.Concat(o.Pods, o.Shared) {
 		sourceSeen[IsStaticUID(p.UID)] = true
 	}

@@ -14,7 +14,8 @@ import (
 func (st Step) Because() string {
 	field := st.Path
 	source := "the configuration"
-	if st.Stage == StageCPUStart || st.Stage == StageMemoryStart || st.Stage == StageDRA || st.Stage == StageAllocated {
+	switch st.Stage {
+	case StageCPUStart, StageMemoryStart, StageDRA, StageAllocated:
 		source = "the file"
 	}
 	switch {

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
@@ -62,7 +61,9 @@ func (c *Cache) open(name string, blob []byte) *openedFile {
 			return f
 		}
 	}
-	c.files = collections.EmptyIfNil(c.files)
+	if c.files == nil {
+		c.files = map[string][]*openedFile{}
+	}
 	f := &openedFile{blob: blob, Opened: kubelet.Open(blob)}
 	c.files[name] = append(c.files[name], f)
 	return f
@@ -130,7 +131,8 @@ func (in *Input) Diagnose(ctx context.Context, name string) []kubelet.Explanatio
 func (in *Input) startCPUManagerWithoutFile() Result {
 	return in.cache().cpuStarts.get(cpuStartKey{in.Releases[0], in.Settings().Config, in.Machine}, func() Result {
 		withoutFiles := *in
-		withoutFiles.Files, withoutFiles.Backups, withoutFiles.Only = nil, nil, kubelet.CPU
+		withoutFiles.Files, withoutFiles.Backups = nil, nil
+		withoutFiles.Only = kubelet.CPU
 		results, err := Start(withoutFiles)
 		if err != nil {
 			return Result{}
@@ -219,7 +221,9 @@ func (m *memo[K, V]) try(key K, compute func() (V, error)) (V, error) {
 		}
 	}
 	value, err := compute()
-	m.keys, m.values, m.errs = append(m.keys, key), append(m.values, value), append(m.errs, err)
+	m.keys = append(m.keys, key)
+	m.values = append(m.values, value)
+	m.errs = append(m.errs, err)
 	return value, err
 }
 

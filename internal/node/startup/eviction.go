@@ -43,7 +43,8 @@ func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
 			faults = append(faults, Step{Path: "evictionHard." + signal, File: text, Error: err.Error()})
 		}
 		if signal == signalMemory {
-			memory, ok = kept, err == nil
+			memory = kept
+			ok = err == nil
 		}
 	}
 	s.fail(StageReservation, faults...)

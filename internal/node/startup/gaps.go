@@ -38,7 +38,12 @@ func (in *Input) IsBroken(name string) bool {
 
 // allRefuse reports whether a verdict has answers, and every release in it refuses the file.
 func allRefuse(v kubelet.Verdict) bool {
-	return len(v.Kubelets) > 0 && !slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Refused })
+	for _, a := range v.Kubelets {
+		if a.Verdict != kubelet.Refused {
+			return false
+		}
+	}
+	return len(v.Kubelets) > 0
 }
 
 // legacyHalfDamaged reports whether a file is intact for new kubelets but has a wrong checksum for older ones. Some

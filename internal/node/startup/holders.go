@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
@@ -86,11 +85,15 @@ func addEntryToHolder(h Holder, e holdings.Entry, counted map[heldDevice]bool) H
 		h.CPUs = cpulist.New(slices.Concat(cpulist.Of(h.CPUs), cpulist.Of(e.CPUs))).String()
 	}
 	for _, b := range e.Memory {
-		h.Memory = collections.EmptyIfNil(h.Memory)
+		if h.Memory == nil {
+			h.Memory = map[string]uint64{}
+		}
 		h.Memory[string(b.Type)] += b.Size
 	}
 	for _, ids := range e.DeviceIDs {
-		h.Devices = collections.EmptyIfNil(h.Devices)
+		if h.Devices == nil {
+			h.Devices = map[string]int{}
+		}
 		for _, id := range ids {
 			if d := (heldDevice{e.Pod, e.Resource, id}); !counted[d] {
 				counted[d] = true

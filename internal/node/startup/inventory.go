@@ -5,7 +5,6 @@ import (
 	"maps"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
@@ -93,7 +92,10 @@ func addAssignment(assignment *inventory.Assignment, e holdings.Entry) {
 		assignment.Memory = inventory.SizesOf(e.Memory)
 	}
 	if e.Resource != "" {
-		assignment.Devices, assignment.DeviceIDs = collections.EmptyIfNil(assignment.Devices), collections.EmptyIfNil(assignment.DeviceIDs)
+		if assignment.Devices == nil {
+			assignment.Devices = inventory.Amounts{}
+			assignment.DeviceIDs = map[string]bool{}
+		}
 		ids := e.Devices()
 		assignment.Devices[kubelet.ResourceName(e.Resource)] = int64(len(ids))
 		for _, id := range ids {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/message"
@@ -106,7 +105,9 @@ func (s *start) convertReserved() (map[int]map[string]uint64, *Step) {
 					Error: message.ReservedMemoryInexact.With()}
 			}
 			node := int(r.NUMANode)
-			reserved[node] = collections.EmptyIfNil(reserved[node])
+			if reserved[node] == nil {
+				reserved[node] = map[string]uint64{}
+			}
 			reserved[node][name] = uint64(n)
 		}
 	}

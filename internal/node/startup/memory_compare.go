@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/message"
 	"github.com/kubeckpt/ckpt/internal/sorted"
@@ -87,13 +86,14 @@ func mergeFaults(faults, more []Step) []Step {
 // limitFaults keeps the first maxDifferences faults, and the first with each error text.
 func limitFaults(faults []Step) []Step {
 	seen := map[string]bool{}
-	n := 0
-	return slices.DeleteFunc(faults, func(f Step) bool {
-		again := seen[f.Error]
+	var kept []Step
+	for i, f := range faults {
+		if i < maxDifferences || !seen[f.Error] {
+			kept = append(kept, f)
+		}
 		seen[f.Error] = true
-		n++
-		return again && n > maxDifferences
-	})
+	}
+	return kept
 }
 
 // unifyCause gives all faults of a memory comparison the same cause if one of them is a root cause: a change in the
@@ -233,7 +233,11 @@ func tableOf(nodes kubelet.NUMANodes, id int, memoryType kubelet.ResourceName) *
 
 // commaList formats values as "0, 1".
 func commaList[T any](values []T) string {
-	return strings.Join(collections.MapSlice(values, func(v T) string { return fmt.Sprint(v) }), ", ")
+	var texts []string
+	for _, v := range values {
+		texts = append(texts, fmt.Sprint(v))
+	}
+	return strings.Join(texts, ", ")
 }
 
 // listKeys is commaList of the sorted keys of m.

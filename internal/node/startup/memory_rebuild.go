@@ -54,7 +54,8 @@ func (replay *memoryReplay) applyOutcome(p *partition, outcome nodesState) error
 				return fmt.Errorf("NUMA node %d has less %s than is reserved on that node", id, name)
 			}
 			free := replay.freeIn(outcome, id, name)
-			t.Reserved, t.Free = t.Free-free, free
+			t.Reserved = t.Free - free
+			t.Free = free
 			replay.needed[name] -= t.Reserved
 		}
 	}

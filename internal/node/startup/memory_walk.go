@@ -195,7 +195,8 @@ func countByShape(pods []pod) (shapes []pod, counts []int) {
 		shape := pd.shape()
 		if _, known := index[shape]; !known {
 			index[shape] = len(shapes)
-			shapes, counts = append(shapes, pd), append(counts, 0)
+			shapes = append(shapes, pd)
+			counts = append(counts, 0)
 		}
 		counts[index[shape]]++
 	}

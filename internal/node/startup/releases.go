@@ -95,7 +95,8 @@ func ReleaseRanges(releases []string) (out []string) {
 		if i > 0 && minor(name) == minor(releases[i-1])+1 {
 			out[len(out)-1] = first + "–" + name
 		} else {
-			out, first = append(out, name), name
+			out = append(out, name)
+			first = name
 		}
 	}
 	return out

@@ -41,7 +41,9 @@ func capacityOf(m *machine.Machine) amounts {
 // policy options, as cmd/kubelet/app/server.go does. For later stages it keeps the total reservation, and whether its
 // CPU and memory amounts are known.
 func (s *start) checkReservation() {
-	kube, system := maps.Clone(s.config.KubeReserved), collections.EmptyIfNil(maps.Clone(s.config.SystemReserved))
+	kube := maps.Clone(s.config.KubeReserved)
+	system := map[string]string{}
+	maps.Copy(system, s.config.SystemReserved)
 	setOK := true
 	if s.config.ReservedSystemCPUs != "" {
 		s.reserved, setOK = s.reservedSystemCPUs()

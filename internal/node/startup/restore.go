@@ -16,7 +16,9 @@ import (
 // this start's feature gates. The result is cached for all releases with the same gates, as most of the work is the same.
 func (s *start) judgeForReleases(name, policy string) kubelet.Verdict {
 	o := s.input.optionsFor(name, s.input.Releases)
-	o.RootDir, o.Policy, o.Gates = s.input.RootDir, policy, map[string]bool{}
+	o.RootDir = s.input.RootDir
+	o.Policy = policy
+	o.Gates = map[string]bool{}
 	key := name
 	for _, gate := range []string{gatePodManagers, gateCPUResize} {
 		release := s.release

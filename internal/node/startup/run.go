@@ -191,7 +191,12 @@ func (s *start) markNotReached(stage string) {
 
 // stageSucceeded reports whether all steps of a stage were reached and passed.
 func (s *start) stageSucceeded(stage string) bool {
-	return !slices.ContainsFunc(s.result.Steps, func(st Step) bool { return st.Stage == stage && !st.OK })
+	for _, st := range s.result.Steps {
+		if st.Stage == stage && !st.OK {
+			return false
+		}
+	}
+	return true
 }
 
 // fail ends the start, if there are faults. The kubelet reports only the first that it meets, in random order.
@@ -266,7 +271,8 @@ func (s *start) buildResult(last string) Result {
 	r.Starts = len(s.ends) == 0
 	r.Stage = last
 	if r.Starts && r.Gap != nil {
-		r.Starts, r.Undecided = false, r.Gap.Err.Error()
+		r.Starts = false
+		r.Undecided = r.Gap.Err.Error()
 		return *r
 	}
 	if !r.Starts {

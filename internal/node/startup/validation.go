@@ -55,7 +55,12 @@ func (s *start) failAtFirst(faults []Step) {
 // recordValidation fails the validation, if there are faults, with each variant of the line in which the kubelet prints
 // them: the fixed faults in their order, and then the groups.
 func (s *start) recordValidation(fixed []Step, groups []faultGroup) {
-	all := slices.Concat(fixed, slices.Concat(slices.Concat(groups...)...))
+	all := slices.Clone(fixed)
+	for _, group := range groups {
+		for _, faults := range group {
+			all = append(all, faults...)
+		}
+	}
 	if len(all) == 0 {
 		return
 	}
