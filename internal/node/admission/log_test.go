@@ -45,7 +45,7 @@ func TestEventAgreesWithNode(t *testing.T) {
 		}
 	}
 	t.Logf("%d rejections, %d compared", events, compared)
-	if compared < events*3/4 {
+	if compared == 0 || compared < events*3/4 {
 		t.Errorf("%d of %d rejections were compared, want most", compared, events)
 	}
 }

@@ -207,6 +207,9 @@ func TestLessEvidence(t *testing.T) {
 				paths[file] = true
 			}
 		}
+		if len(paths) == 0 {
+			t.Fatalf("%+v has no files", l)
+		}
 		for _, lost := range effort.Some(slices.Sorted(maps.Keys(paths))) {
 			missing, unreadable := newNode(l), newNode(l)
 			maps.DeleteFunc(missing.files, func(file, _ string) bool { return below(file, lost) })

@@ -96,6 +96,9 @@ func TestLogAgreesWithNode(t *testing.T) {
 	}
 	all = slices.DeleteFunc(all, func(f failure) bool { return f.text == "" })
 	all = slices.CompactFunc(all, func(a, b failure) bool { return a.id == b.id && a.text == b.text })
+	if len(all) == 0 {
+		t.Fatal("no recorded start has failed")
+	}
 	t.Logf("%d failed starts", len(all))
 	for i := 0; i < len(all); i += effort.Every(16) {
 		checkLogAgrees(t, all[i].id, all[i].text, all[i].node())
