@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// CgroupDriver is a kubelet's way to name and manage cgroups.
+// CgroupDriver is how a kubelet names and manages cgroups.
 type CgroupDriver string
 
 // The drivers, as the field cgroupDriver spells them. ckpt collect stores these values.
@@ -23,7 +23,8 @@ func (d CgroupDriver) Path(name string) string {
 	if d != Systemd {
 		return path.Join("/", name)
 	}
-	// The last element is taken for a slice. Its name has those of its parents: a-b.slice lies in a.slice.
+	// The systemd driver treats the last element as a slice. The name of a slice includes its parents: a-b.slice is in
+	// a.slice.
 	slice := strings.TrimSuffix(path.Base(name), ".slice")
 	if slice == "/" || slice == "" {
 		return "/"
@@ -37,12 +38,12 @@ func (d CgroupDriver) Path(name string) string {
 	return path.Join(dir, slice+".slice")
 }
 
-// ReservedCgroups is what a node shows of the cgroups that kubeReservedCgroup and systemReservedCgroup name. The zero
-// value says nothing against them.
+// ReservedCgroups is the state of the cgroups that kubeReservedCgroup and systemReservedCgroup name. The zero value
+// means that no fault is known.
 type ReservedCgroups struct {
-	// Driver is the one that has named the cgroup of all pods; "": unknown.
+	// Driver is the cgroup driver that created the parent cgroup of all pods, or "" if that is unknown.
 	Driver CgroupDriver
-	// Faults are by the cgroup's path, for each driver.
+	// Faults maps a cgroup's path to its fault. It covers the paths of both drivers.
 	Faults map[string]CgroupFault
 }
 

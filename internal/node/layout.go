@@ -16,17 +16,17 @@ const (
 	KubeadmFlags = StateDir + "/kubeadm-flags.env"
 )
 
-// Layout is how a node launches its kubelet, and where that keeps its files. All paths are
-// those on the node.
+// Layout describes how a node launches its kubelet, and where the kubelet keeps its files. All paths are as seen on the
+// node.
 type Layout struct {
-	Distribution string // "": the general rules describe the node
-	Dir          string // of the state files
+	Distribution string // "" for a node that needs no special handling
+	Dir          string // the directory of the state files
 
 	// Service is the systemd unit that runs the kubelet; "": none was found.
 	Service string
 	// Mask is the file that masks Service, so that systemd does not start it; "": none.
 	Mask string
-	// ManualStop is set where ckpt cannot stop the kubelet safely. It says what to do.
+	// ManualStop tells the operator how to stop the kubelet. It is set only if ckpt cannot do that safely.
 	ManualStop string
 
 	// Args are the kubelet's own arguments at its next start, without any wrapper.
@@ -36,7 +36,7 @@ type Layout struct {
 	FlagList string
 	// Unused are lists of flags in those files that do not reach the kubelet.
 	Unused []UnusedArgs
-	// Omitted are optional files that could hold settings, and that a copy may have left out.
+	// Omitted are optional configuration files that may exist on the node although a copy of the node lacks them.
 	Omitted []string
 	Vendor  config.Vendor
 	// Process is the kubelet that runs now; nil: none was seen.
@@ -55,8 +55,8 @@ type Layout struct {
 	Copied map[string]string
 	// GatedDropIns is set if the node gives its kubelet drop-ins only from some release on.
 	GatedDropIns *GatedDropIns
-	// Generated are patterns for the files that the node regenerates, and GeneratedFrom is
-	// where an operator changes what they hold, such as "the machine configuration".
+	// Generated are patterns for the files that the node regenerates. GeneratedFrom is what an operator must edit
+	// instead of those files, such as "the machine configuration".
 	Generated     []string
 	GeneratedFrom string
 }
@@ -74,10 +74,10 @@ type Origin string
 
 // The origins of a command line.
 const (
-	// Presumed: nothing that starts a kubelet was found, so kubeadm's conventions stand in.
+	// Presumed means that nothing was found that starts a kubelet, so kubeadm's defaults are assumed.
 	Presumed    Origin = ""
 	FromService Origin = "service"
-	// FromProcess: it is that of the running kubelet, so of the last start.
+	// FromProcess means that the command line is that of the running kubelet. The next start may use another.
 	FromProcess Origin = "process"
 )
 
@@ -97,7 +97,7 @@ func (a Args) Strings() (words []string) {
 
 // Process is a running kubelet.
 type Process struct {
-	// Ready is when it had started its managers; zero: it is not seen listening.
+	// Ready is when the kubelet had started its managers. It is zero if the kubelet was not seen listening.
 	Started, Ready time.Time
 	// Current is set if it has the binary and the arguments that the next start will have.
 	Current bool
@@ -107,7 +107,7 @@ type Process struct {
 type Deletion struct {
 	Name string // the base name, or AnyStateFile
 	By   string // such as "ExecStartPre"
-	File string // that has the command; "": it is built in
+	File string // the file that contains the command; "" if the deletion is built in
 	When When
 }
 
@@ -121,9 +121,9 @@ type When string
 const (
 	Always         When = "always"
 	OnPolicyChange When = "policy-change"
-	// IfUnfit: it does not decode, or does not fit the configuration file or the machine.
+	// IfUnfit means that the file is deleted if it does not decode, or does not match the configuration or the machine.
 	IfUnfit When = "unfit"
-	// Maybe: a script decides.
+	// Maybe means that a script decides, and ckpt cannot predict the result.
 	Maybe When = "maybe"
 )
 
@@ -136,7 +136,7 @@ func (l *Layout) FlagFile(flag string) string {
 		fallback = l.Args[i].File
 	}
 	for _, f := range slices.Backward(config.SplitFlags(l.Args.Strings())) {
-		file := l.Args[f.End-1].File // that of its value
+		file := l.Args[f.End-1].File // the file that has the flag's value
 		if f.IsNamed(flag) && file != "" {
 			return file
 		}

@@ -27,21 +27,21 @@ type Snapshot struct {
 	// running pods, and the gaps in them.
 	startup.Input
 
-	// Source is where Config comes from. OwnSource and Configured are these two without the changes
-	// that are only being asked about.
+	// Source is the flags and files that Config was loaded from, including changes that the caller asks about, as with
+	// --set. OwnSource and Configured are the source and the configuration without those changes.
 	Source, OwnSource config.Source
 	Configured        config.Config
-	// AskedGates are those in Configured that the caller gave, not the node.
+	// AskedGates are the feature gates in Configured that come from the caller rather than from the node.
 	AskedGates map[string]bool
 
-	// HostDir is Dir as this process reaches it. NoDir is set if it does not exist.
+	// HostDir is the path by which this process reaches Dir. NoDir is set if that directory does not exist.
 	HostDir string
 	NoDir   bool
 	// StrayPods is set if pods run, and none has its directory in Dir.
 	StrayPods bool
 	// Live is set for a running system, as opposed to a copy. SOS is set for an sos report.
 	Live, SOS bool
-	// Collected is set for what ckpt collect has packed: as the node was, but with secrets masked.
+	// Collected is set for an archive from ckpt collect, in which secrets are masked.
 	Collected bool
 	Booted    time.Time // zero: unknown
 	// UnusedMemory is how many bytes are outside the working set; 0: unknown.
@@ -49,14 +49,15 @@ type Snapshot struct {
 	// ReservedCgroups are those on which the kubelet can enforce its reservations.
 	ReservedCgroups ReservedCgroups
 
-	// Pods are the names of pods by UID. HadPods is set if the node has logs of any.
+	// Pods are the names of pods by UID. HadPods is set if the node has the logs of any pod.
 	Pods    map[string]Pod
 	HadPods bool
 	// Drivers are the checkpoints of DRA drivers, by their path for this process.
 	Drivers map[string]dradriver.Checkpoint
 	// ClaimEvidence are the sockets and CDI files of the claims in dra_manager_state.
 	ClaimEvidence dradriver.Evidence
-	// DeviceNodes are read only for a whole node. DeviceNodesErr says why a running kubelet did not give them.
+	// DeviceNodes are the NUMA nodes of healthy devices, as the running kubelet reports them. They are read only for a
+	// whole node. DeviceNodesErr says why the kubelet did not report them.
 	DeviceNodes    holdings.DeviceNodes
 	DeviceNodesErr error
 	// Exposed is a world-readable file with environment variables of pods; "": none.
@@ -84,9 +85,9 @@ type Outage string
 // The kinds of evidence. ckpt collect stores these values.
 const (
 	NoOutage Outage = ""
-	// Failed: systemd says that its last start has failed, and none of its files has changed since.
+	// Failed means that systemd reports the kubelet's last start as failed, and none of its files has changed since.
 	Failed Outage = "failed"
-	// Absent: pods run and no kubelet does, but systemd cannot be asked why.
+	// Absent means that pods are running without a kubelet, and systemd cannot be asked why.
 	Absent Outage = "absent"
 )
 
@@ -119,7 +120,8 @@ func (s *Snapshot) ClaimState() *kubelet.DRAState {
 	return st
 }
 
-// Claims returns what the kubelet, the drivers and the CDI files have of each resource claim.
+// Claims returns the status of each resource claim, from the kubelet's file, the drivers' checkpoints and the CDI
+// files.
 func (s *Snapshot) Claims() []dradriver.Status {
 	const file = startup.DRAManagerState
 	state := s.ClaimState()

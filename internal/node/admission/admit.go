@@ -34,20 +34,20 @@ func withEntry[K comparable, V any](m map[K]V, key K, value V) map[K]V {
 	return out
 }
 
-// attempt is one simulated admission of one pod: the kubelet, the pod, what is free and what the pod holds. As in a
-// kubelet, what the pod takes before it is rejected stays taken.
+// attempt is one simulated admission of one pod. free is what no pod has, and held is what is assigned to this pod. As
+// in the kubelet, anything that is assigned before the pod is rejected stays assigned.
 type attempt struct {
 	*Kubelet
 	pod  *Pod
 	free pool
 	held assignments
-	// noPlugins: the kubelet has just started, and no device plugin has registered yet.
+	// noPlugins is set if the kubelet has just started, and no device plugin has registered yet.
 	noPlugins bool
 
-	tookFromPool bool // it has made a new assignment
+	tookFromPool bool // the attempt has made a new assignment
 	// deviceSources are the NUMA nodes of the devices among which a plugin chooses, by container.
 	deviceSources map[string]mask
-	// What init containers leave for the containers after them.
+	// Later containers of the pod may reuse these resources of its init containers.
 	reusableCPUs    cpuset.CPUSet
 	reusableMemory  map[mask]amounts
 	reusableDevices devicesByResource
@@ -57,8 +57,8 @@ type attempt struct {
 // that it is computed on demand: most pods need no new assignment after a restart.
 type alignment func() affinity
 
-// admit simulates the topology, device, CPU and memory managers for the pod. What they assign moves from the attempt's
-// free resources to those that the pod holds. It returns the first rejection, or nil.
+// admit simulates the topology, device, CPU and memory managers for the pod. It moves what they assign from a.free to
+// a.held, and returns the first rejection, or nil.
 func (a *attempt) admit() *Rejection {
 	var aligned alignment
 	var r *Rejection
@@ -105,9 +105,9 @@ func (a *attempt) assignResources(c container, aligned alignment) *Rejection {
 	return a.assignMemory(c, aligned)
 }
 
-// blameEmptyStatus changes the cause of a pod-scope rejection to EmptyStatus if that is the real reason: the kubelet
-// takes a container's request from a pod status that has none, and so reads zero for a container that has exclusive
-// CPUs.
+// blameEmptyStatus changes the cause of a pod-scope rejection to EmptyStatus if that is the real reason. Some releases
+// read a container's request from the pod's status. If the status has no request, they read zero, even for a container
+// that has exclusive CPUs.
 func (a *attempt) blameEmptyStatus(r *Rejection) {
 	for _, c := range a.pod.containers {
 		if c.readsAsZero && !a.held.cpus[c.name].IsEmpty() && a.podCPUCount() > 0 {

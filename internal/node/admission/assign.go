@@ -11,25 +11,28 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 )
 
-// NewEntries are the CPU and memory entries that a kubelet would make for pods of type [WaitingPod], and the pods for
-// which that fails.
+// NewEntries are the CPU and memory entries that a kubelet would create for each [WaitingPod], and the pods for which
+// it cannot create them.
 type NewEntries struct {
 	// CPUs and Memory are by pod and container. Memory includes the entries of init containers
 	// that shrink, because a later container reuses their memory.
 	CPUs   map[string]map[string]cpuset.CPUSet
 	Memory kubelet.ContainerMemory
-	// Failed says why a pod gets none.
+	// Failed maps the UID of each pod that gets no entries to the reason.
 	Failed map[string]string
-	// Cramped are the pods for whose unlisted init containers no room is left, by the kind of file.
+	// Cramped are the UIDs of the pods that may have an unlisted init container for which no room is left, by the kind
+	// of state file.
 	Cramped map[kubelet.Kind][]string
 }
 
 // assignRounds bounds how often the pods are tried in another order.
 const assignRounds = 8
 
-// AssignWaiting chooses CPUs and memory for the containers that need entries but do not run. All these pods fitted
-// once, but in an unknown order. So it tries the largest first, and then again with the failed pods in front, up to
-// assignRounds times. It returns the result in which the fewest pods failed.
+// AssignWaiting chooses CPUs and memory for the containers that need entries but are not running.
+//
+// The kubelet once admitted all these pods, but the order is not known. AssignWaiting tries the largest pod first. If
+// some pods do not fit, it moves them to the front and tries again, up to assignRounds times. It returns the result in
+// which the fewest pods failed.
 func (k *Kubelet) AssignWaiting(pods []WaitingPod) NewEntries {
 	held := map[string]assignments{}
 	for _, r := range k.residents {
@@ -84,9 +87,11 @@ func (k *Kubelet) assignInOrder(pods []WaitingPod, held map[string]assignments) 
 	return out
 }
 
-// findCramped returns the pods that may have an init container which no file lists, and for which free has no room, by
-// the kind of state file. The kubelet would assign to such a container anew, without reusing anything. Its size is not
-// recorded, so it counts as large as its pod.
+// findCramped returns the pods that may have an init container that no file lists, if such a container would not fit
+// into free. The result is grouped by the kind of state file.
+//
+// The kubelet would give such a container a new assignment, without reusing anything. The container's size is not
+// recorded, so it is assumed to be as large as its pod.
 func (k *Kubelet) findCramped(pods []WaitingPod, free pool) map[kubelet.Kind][]string {
 	cramped := map[kubelet.Kind][]string{}
 	for _, w := range pods {
@@ -228,9 +233,9 @@ func (a *attempt) shrinkInitContainers(i int) {
 	}
 }
 
-// addInitPlaceholders gives a memory entry of zero bytes to each init container that has none, so that a kubelet does
-// not reserve memory for it on top of the others'. It does so only if memory_manager_state is lost and the pod is still
-// starting: it has an unstarted container with memory.
+// addInitPlaceholders gives a memory entry of zero bytes to each init container that has none. Without an entry, the
+// kubelet would reserve additional memory for that container. Placeholders are added only if memory_manager_state is
+// lost and the pod is still starting, which means that a container with a memory entry has not started.
 func (a *attempt) addInitPlaceholders(w *WaitingPod) {
 	i := slices.IndexFunc(w.containers, func(c waitingContainer) bool { return !c.started && a.held.memory[c.name].nodes != 0 })
 	if i < 0 || !w.lostMemory {

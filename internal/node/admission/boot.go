@@ -7,8 +7,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// DoubtsAfterBoot returns the pods whose requests nothing records, and that out does not name, if no kubelet has started
-// a pod of the API server since the boot. Nothing then shows that they fit the machine as it is now.
+// DoubtsAfterBoot returns the pods that may no longer fit on the machine after a reboot: they wait to start, and their
+// requests are not recorded. It leaves out the pods that out already lists as unknown. It returns nil once the kubelet
+// has started any pod from the API server since the boot.
 func DoubtsAfterBoot(in *startup.Input, out *Outcome) (doubts []UnknownOutcome) {
 	if in.Running == nil || len(in.Running.Waiting) == 0 {
 		return nil

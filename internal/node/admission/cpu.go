@@ -17,7 +17,7 @@ const (
 	optionBySocket   = "align-by-socket"
 )
 
-// layout is where the machine's CPUs are.
+// layout is the distribution of the machine's CPUs over NUMA nodes, sockets and cores.
 type layout struct {
 	places        map[int]place // by CPU
 	cpusByNode    []int64
@@ -69,8 +69,8 @@ type freeCPUs struct {
 	set    cpuset.CPUSet
 	nodes  mask
 	byNode []int64
-	// onUnreservedCores counts those on cores without a reserved thread. The kubelet counts them
-	// as whole cores even if a container has the other thread.
+	// onUnreservedCores is the number of free CPUs on cores that have no reserved thread. The kubelet counts these as
+	// whole cores, even if a container has the other thread.
 	onUnreservedCores int
 }
 
@@ -200,8 +200,8 @@ func (a *attempt) cpuHints(assigned cpuset.CPUSet, need int) []hints {
 	return []hints{h}
 }
 
-// checkWholeCores returns the SMTAlignmentError of full-pcpus-only if need is no multiple of a core's threads, or
-// too few CPUs are free on whole cores; otherwise nil.
+// checkWholeCores applies full-pcpus-only to a request for need CPUs. It returns an SMTAlignmentError if need is not a
+// multiple of the threads per core, or if too few CPUs are free on whole cores. Otherwise it returns nil.
 func (a *attempt) checkWholeCores(need int) *Rejection {
 	detail := ""
 	switch {
@@ -313,7 +313,7 @@ func (a *attempt) assignPodCPUs(aligned alignment) *Rejection {
 		}
 		a.held.cpus = withEntry(a.held.cpus, c.name, own)
 	}
-	// Only now is it known what is left for the long-running containers that share.
+	// The long-running containers without exclusive CPUs share what is left, which is known only now.
 	for _, c := range a.pod.containers {
 		if c.role != inventory.Init && a.exclusiveCPUCount(c) == 0 {
 			a.held.cpus = withEntry(a.held.cpus, c.name, shared)

@@ -11,7 +11,7 @@ import (
 // device is one device of a device plugin, with its NUMA nodes.
 type device struct {
 	id    string
-	nodes mask // 0: it has no NUMA affinity, or none is known
+	nodes mask // 0 if the device has no NUMA affinity, or none is known
 }
 
 type devicesByResource map[kubelet.ResourceName][]device
@@ -111,9 +111,9 @@ func (a *attempt) deviceHints(requests amounts, assigned devicesByResource) (all
 	return all
 }
 
-// assignDevices gives a container the devices that it requests, unless it has them already, and updates
-// what later containers may reuse. Before the plugins have registered, it rejects a container that
-// does not seem to run, even if that has its devices.
+// assignDevices gives a container the devices that it requests, unless it has them already, and updates what later
+// containers may reuse. Until the device plugins have registered, the kubelet rejects a container that it considers
+// stopped, even if that container has its devices.
 func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
 	for _, name := range a.requestedDeviceResources(c.requests) {
 		own := a.held.devices[c.name][name]
@@ -121,7 +121,8 @@ func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
 			return rejectForLatePlugin(c, name)
 		}
 		if own == nil {
-			// Reusable devices come first, then aligned ones. Among equals a plugin or chance decides.
+			// The kubelet prefers reusable devices, and then aligned ones. Within each group, the plugin or chance
+			// decides.
 			nodes := aligned().nodes
 			free := a.free.devices[name]
 			near := slices.DeleteFunc(slices.Clone(free), func(d device) bool { return d.nodes&nodes == 0 })

@@ -1,11 +1,11 @@
-// Package admission simulates how a kubelet that has started admits pods: the inventory
-// after a restart ([Kubelet.Restart]), or a new one ([Kubelet.Fit]).
+// Package admission simulates how a running kubelet admits pods. [Kubelet.Restart] covers the node's existing pods
+// after a restart of the kubelet, and [Kubelet.Fit] covers a new pod.
 //
-// It models the topology, device, CPU and memory managers of each release, and the check of
-// requests against what the node can allocate. Eviction, taints, selectors, ports,
-// ephemeral storage and DRA claims are outside the model.
+// The simulation includes the topology, device, CPU and memory managers of each release, and the comparison of requests
+// with the node's allocatable resources. It does not include eviction, taints, selectors, ports, ephemeral storage or
+// DRA claims.
 //
-// It promises to be pure and deterministic, to leave its input unchanged, and to do bounded
-// work. An outcome that depends on the order of pods or on a device plugin is marked as
-// uncertain; one that depends on missing evidence is unknown.
+// The package does no I/O, is deterministic, leaves its input unchanged, and does a bounded amount of work. An outcome
+// that depends on the order of pods or on a device plugin is marked as uncertain. An outcome that depends on missing
+// evidence is unknown.
 package admission

@@ -8,10 +8,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// A memoryEstimate says how many bytes pods request, where no file records that. Kubelets up to 1.32 record no
+// A memoryEstimate is an estimate of how many bytes pods request. It is needed for kubelets up to 1.32, which record no
 // requests.
 type memoryEstimate struct {
-	// suspected is what the evidence points to, and most is what it cannot rule out.
+	// suspected is the likely amount, and most is the upper bound.
 	suspected, most int64
 }
 
@@ -21,17 +21,19 @@ func (e *memoryEstimate) add(other memoryEstimate) {
 }
 
 const (
-	// usualRequest is the room to leave for a container whose request leaves no trace on the node: an init container
-	// that has ended, or a container of a node-critical pod that has no limit. Nearly every node has both, so without
-	// this assumption no smaller room could ever be judged.
+	// usualRequest is the assumed request of a container whose request leaves no trace on the node. That is an init
+	// container that has ended, or a container without a limit in a node-critical pod. Nearly every node has both, so
+	// without an assumption every reduction of allocatable memory would get an unknown answer.
 	usualRequest = 512 << 20
-	// defaultThreshold is the memory that a kubelet holds back if nothing is configured.
+	// defaultThreshold is the kubelet's default hard eviction threshold for memory.
 	defaultThreshold = 100 << 20
 )
 
 // UnknownOfUnrecordedMemory returns a reason if the running pods seem to request more memory than is allocatable now,
-// and "" otherwise. That pods run does not prove that they fit: hugepages may have been added since, and a kubelet that
-// starts with a larger reservation may still admit pods by the old one.
+// and "" otherwise.
+//
+// Running pods do not necessarily fit. Hugepages may have been added since they were admitted, and a kubelet that
+// starts with a larger reservation may still admit pods according to the old one.
 func (k *Kubelet) UnknownOfUnrecordedMemory() string {
 	allocatable := k.room.allocatable[memory]
 	mayHaveShrunk := allocatable < inventory.ClampAmount(k.machine.MemoryCapacity)-defaultThreshold
@@ -61,8 +63,9 @@ func (k *Kubelet) totalMemoryEstimate() (total memoryEstimate) {
 	return total
 }
 
-// needsMemoryEstimate reports whether only the runtime's records of a pod's containers tell how much memory it requests.
-// They do not show pod-level requests.
+// needsMemoryEstimate reports whether a pod's memory request has to be estimated from the runtime's records of its
+// containers, because no better source exists. It is false if the pod may have pod-level requests, which those records
+// do not show.
 func (k *Kubelet) needsMemoryEstimate(r *resident) bool {
 	if r.Spec != nil || r.IsAllocated() || r.Observed == nil || k.podLevelGate {
 		return false

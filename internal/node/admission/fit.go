@@ -29,7 +29,7 @@ type Fit struct {
 	Verdict    Verdict     `json:"verdict"`
 	Rejection  *Rejection  `json:"rejection,omitempty"`
 	Containers []Placement `json:"containers,omitempty"`
-	// Why says why the verdict is Unknown. Containers is still set if only the sum of all requests is.
+	// Why is the reason for an Unknown verdict. Containers is still set if only the other pods' requests are unknown.
 	Why string `json:"why,omitempty"`
 	// Unchecked is what the verdict does not cover on this node.
 	Unchecked []string `json:"unchecked,omitempty"`
@@ -41,7 +41,7 @@ type Placement struct {
 	CPUs        string `json:"cpus,omitempty"`
 	CPUNodes    []int  `json:"cpuNUMANodes,omitempty"`
 	MemoryNodes []int  `json:"memoryNUMANodes,omitempty"`
-	// DeviceNodes are those from which its devices can come; none: that is not known.
+	// DeviceNodes are the NUMA nodes from which the container's devices can come. It is empty if they are not known.
 	DeviceNodes []int `json:"deviceNUMANodes,omitempty"`
 }
 
@@ -93,9 +93,9 @@ func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
 	return fit
 }
 
-// mergeDeviceNodes gives each container, in two placements of the same pod, the NUMA nodes that its devices have in
-// either, since a plugin may choose from both. Unless nodesKnown, it clears them instead: without a running kubelet's
-// report, the NUMA nodes of free devices are not known.
+// mergeDeviceNodes takes two placements of the same pod, and gives each container the union of its devices' NUMA nodes
+// in both, because a plugin may choose either. If nodesKnown is false it clears them instead: only a running kubelet
+// knows the NUMA nodes of free devices.
 func (k *Kubelet) mergeDeviceNodes(a, b []Placement, nodesKnown bool) {
 	for i := range min(len(a), len(b)) {
 		var either []int
@@ -117,8 +117,8 @@ func (k *Kubelet) deviceAffinityMayMatter(name kubelet.ResourceName, request int
 	return aligns && enoughFree && (hasAffinity || affinityUnknown)
 }
 
-// applyReport corrects the kubelet's devices by what the running one has reported: their NUMA nodes, and which are
-// healthy. The device checkpoint lags behind when a plugin stops. It returns the healthy ones of free, with their nodes.
+// applyReport updates the NUMA nodes and the health of k's devices from the running kubelet's report, because the
+// device checkpoint lags behind when a plugin stops. It returns the healthy devices in free, with their NUMA nodes.
 func (k *Kubelet) applyReport(reported holdings.DeviceNodes, free devicesByResource) devicesByResource {
 	all, healthy, offered := devicesByResource{}, devicesByResource{}, devicesByResource{}
 	for name := range k.devices {
@@ -143,7 +143,7 @@ func (k *Kubelet) poolWithoutGonePods() pool {
 	return k.poolWithout(func(r *resident) bool { return !r.MayExist() })
 }
 
-// poolWithout returns what is free once the assignments of the pods are released for which hasLeft is true.
+// poolWithout returns what is free after releasing the assignments of each pod for which hasLeft is true.
 func (k *Kubelet) poolWithout(hasLeft func(*resident) bool) pool {
 	free := k.initial
 	for _, r := range k.residents {
@@ -209,6 +209,8 @@ func (k *Kubelet) tryNewPod(pod *Pod, free pool, used amounts) Fit {
 	return (&attempt{Kubelet: k, pod: pod, free: free}).fit(used)
 }
 
+// fit admits the attempt's pod, and then checks that its requests fit into the node's allocatable resources. used is
+// what the other pods request.
 func (a *attempt) fit(used amounts) Fit {
 	k, pod := a.Kubelet, a.pod
 	if r := a.admit(); r != nil {

@@ -19,11 +19,11 @@ const maskBits = 64
 // maxEffort bounds the hints that one answer examines, to about a second.
 const maxEffort = 1 << 25
 
-// Effort is counted in steps, and to examine one hint is one step.
+// Effort is counted in steps. Examining one hint is one step.
 const (
-	effortPerCPU       = 16 // of the machine, to select CPUs once
-	effortPerContainer = 64 // to admit a pod once
-	cheapChecksPerStep = 16 // such as of one device, or of one intersection of masks
+	effortPerCPU       = 16 // steps per CPU of the machine, for one selection of CPUs
+	effortPerContainer = 64 // steps per container, for one admission
+	cheapChecksPerStep = 16 // a cheap check looks at one device, or at one intersection of masks
 )
 
 var (
@@ -54,8 +54,9 @@ func (m mask) sum(byNode []int64) (total int64) {
 	return total
 }
 
-// indexAmong numbers the subsets of within from 0 up, and returns the number of its intersection with m. Each NUMA node
-// of within is one bit, so the AND of two such numbers is the number of the intersection of their sets.
+// indexAmong returns a compact number for the part of m that lies inside within. The number has one bit for each NUMA
+// node of within, so it can index a table of all subsets. The AND of two such numbers is the number of their
+// intersection.
 func (m mask) indexAmong(within mask) (index int) {
 	for i := range within.each {
 		index = index<<1 | int(m>>i&1)
@@ -70,7 +71,7 @@ type hints struct {
 	within   mask // the NUMA nodes whose subsets the kubelet tries
 	possible func(mask) bool
 	minimal  func(mask) bool // a possible set is preferred if it is as small as on an empty machine
-	// shortfall says why no single NUMA node has enough. It is nil for what is assigned already.
+	// shortfall explains why no single NUMA node has enough. It is nil if the resource is already assigned.
 	shortfall func() string
 }
 
@@ -215,11 +216,12 @@ func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
 	return affinity{}, false
 }
 
-// bestEffortAffinity returns the NUMA nodes that the policy best-effort picks if no set is preferred by all resources.
+// bestEffortAffinity returns the NUMA nodes that the best-effort policy picks if no set is preferred by all resources.
 // Resources that fit nowhere are ignored.
 //
-// The candidates are the intersections of one hint of each resource. It picks the largest that has no more nodes than
-// the most demanding resource needs, or else the smallest, or else all nodes.
+// Each candidate is the intersection of one hint from every resource. The policy picks the largest candidate that has
+// no more nodes than the most demanding resource needs. If there is none, it picks the smallest candidate, and without
+// any candidate it picks all nodes.
 func (k *Kubelet) bestEffortAffinity(all []hints) mask {
 	all = slices.DeleteFunc(slices.Clone(all), func(h hints) bool { return k.narrowestMatch(h.within, h.possible) == 0 })
 	if k.err != nil || len(all) == 0 {

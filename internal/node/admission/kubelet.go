@@ -29,9 +29,9 @@ const (
 	singleNUMANode topologyPolicy = "single-numa-node"
 )
 
-// Kubelet is a simulated kubelet that has started, and is about to admit pods: its settings, what is free and what each
-// pod holds. A simulation that is too large or lacks evidence gives up, which makes its answer unknown. It is not safe
-// for concurrent use.
+// Kubelet is a simulated kubelet that has started and is about to admit pods. It knows its settings, the free resources
+// and each pod's assignments. If a simulation is too large or lacks evidence, it gives up, and the answer is unknown. A
+// Kubelet is not safe for concurrent use.
 type Kubelet struct {
 	rules
 	settings
@@ -41,22 +41,22 @@ type Kubelet struct {
 
 	room              Room
 	allocatableMemory memoryTable
-	devices           devicesByResource // free or not
-	healthy           devicesByResource // those that their plugin offers
+	devices           devicesByResource // all devices, free or assigned
+	healthy           devicesByResource // the devices that their plugins offer
 	initial           pool
-	residents         []*resident // by UID
+	residents         []*resident // sorted by UID
 	podsKnown         bool        // it is known which pods exist
 	initListed        bool        // allocated_pods_state lists init containers like all others
 	otherRelease      bool        // the start is an upgrade or a rollback
-	otherBinary       bool        // it may be one, since the binary has been replaced
-	otherHash         bool        // it takes all containers of the previous release for changed
+	otherBinary       bool        // the binary has been replaced, so the release may have changed
+	otherHash         bool        // this release considers all containers of the previous release changed
 	statusesEmpty     bool        // the previous kubelet has written no requests into the statuses of pods
-	usesAllocations   bool        // it admits pods by allocated_pods_state, and resizes them by actuated_pods_state
+	usesAllocations   bool        // pods are admitted according to allocated_pods_state, and resized according to actuated_pods_state
 	hasEmptyManager   bool        // the CPU or memory manager has a static policy, and no entries
 
 	subsets map[mask][]mask // the cached results of subsetsOf
 	effort  int
-	err     error // why the simulation under way has no answer
+	err     error // why the current simulation has given up
 }
 
 // settings are the parts of the kubelet's configuration that admission reads.
@@ -268,8 +268,8 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 	}
 }
 
-// NeighbourWithOtherHash returns the release before or after this one whose containers it takes for changed, and
-// therefore restarts. It is "" if there is none.
+// NeighbourWithOtherHash returns the adjacent release that hashes containers differently from this one, or "" if there
+// is none. An upgrade or a rollback between the two restarts all containers.
 func NeighbourWithOtherHash(release string) string {
 	known := startup.Releases()
 	at := slices.Index(known, release)

@@ -32,8 +32,8 @@ func (t memoryTable) covers(nodes mask, need, extra amounts) bool {
 // freeMemory is the unassigned memory of each NUMA node, and the groups into which assignments have tied the nodes.
 type freeMemory struct {
 	bytes memoryTable
-	// A NUMA node that has blocks belongs to the group of the last one, and is offered
-	// only with that group.
+	// blocks counts the memory blocks on each NUMA node. A node that has any belongs to the group of nodes of its
+	// latest block, and can be used only together with that group.
 	groups [maskBits]mask
 	blocks [maskBits]int32
 }

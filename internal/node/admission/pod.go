@@ -75,11 +75,11 @@ func isMemory(name kubelet.ResourceName) bool {
 
 // Pod is what admission reads of a pod.
 type Pod struct {
-	// Name is that of its manifest, if it has one.
+	// Name is the name in the pod's manifest, if there is one.
 	Name string
 
-	// guaranteed says that the simulated managers treat it as Guaranteed. For a pod without a spec this
-	// is inferred, and can be false although its cgroup is in that QoS class.
+	// guaranteed is set if the simulated managers treat the pod as Guaranteed. For a pod without a spec this is
+	// inferred, and can be false although the pod's cgroup is in that QoS class.
 	guaranteed bool
 	podLevel   amounts // spec.resources; nil: not set
 	overhead   amounts
@@ -89,14 +89,14 @@ type Pod struct {
 // container is one container of a Pod, as the simulated managers see it.
 type container struct {
 	name             string
-	role             inventory.Role // never unknown: that counts as App
+	role             inventory.Role // a container of unknown role counts as App
 	requests         amounts
-	desired          amounts // those of the spec, if the managers take others from the status
+	desired          amounts // the spec's requests; set only if the managers read different ones from the status
 	guaranteed       bool    // it has limits for CPU and memory, equal to its requests
 	fractionalMemory bool    // its memory request is not a whole number of bytes
 	stopped          bool    // it does not run, so its devices need their plugin
-	mayLookStopped   bool    // it runs, but the device manager may look at an earlier attempt
-	readsAsZero      bool    // the CPU and memory managers take its requests from a status that has none
+	mayLookStopped   bool    // it runs, but the device manager may look at an earlier, stopped instance
+	readsAsZero      bool    // the CPU and memory managers read its requests from a status that has none
 }
 
 // NewPod converts the spec of a pod that is not on the node yet to the form that [Kubelet.Fit] takes.
@@ -160,7 +160,7 @@ func (p *Pod) peakNeed(need func(container) amounts) amounts {
 	return most
 }
 
-// totalRequests is what the pod counts for against the node's allocatable resources.
+// totalRequests returns what the pod uses of the node's allocatable resources, including its overhead.
 func (p *Pod) totalRequests() amounts {
 	total := p.peakNeed(func(c container) amounts {
 		if c.desired != nil {

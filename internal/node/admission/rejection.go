@@ -18,7 +18,7 @@ type Rejection struct {
 	Reason string `json:"reason"`
 	// Container is empty if the pod is rejected as a whole.
 	Container string `json:"container,omitempty"`
-	// Detail says what is in the way.
+	// Detail explains the rejection in ckpt's own words.
 	Detail string `json:"detail"`
 }
 
@@ -29,7 +29,7 @@ func (r Rejection) String() string {
 	return fmt.Sprintf("%s for container %s: %s", r.Reason, r.Container, r.Detail)
 }
 
-// Cause is the kind of a rejection, which decides the way out.
+// Cause is the kind of a rejection. It determines which advice is given.
 type Cause string
 
 // The causes of rejections.

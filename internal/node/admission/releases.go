@@ -5,19 +5,19 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
-// rules are all that differs between releases in admission.
+// rules lists all differences in admission between releases.
 type rules struct {
 	// checksGroups: memory on several NUMA nodes is refused if one of them is in another group.
 	checksGroups bool
 	// skipsPodLevel: without PodLevelResourceManagers, a pod with pod-level resources gets
 	// no exclusive CPUs or memory.
 	skipsPodLevel bool
-	// readsStatus: with InPlacePodVerticalScaling, the CPU and memory managers take the requests of
-	// an app container from the pod's status, which has none until the container is created.
-	// readsSidecarStatus: those of a sidecar too.
+	// readsStatus: with InPlacePodVerticalScaling, the CPU and memory managers read an app container's requests from
+	// the pod's status. The status has no requests until the container is created. readsSidecarStatus: the same applies
+	// to sidecars.
 	readsStatus, readsSidecarStatus bool
-	// findsRunningAttempt: to see whether a container runs, the device manager looks at all its
-	// attempts, not at a random one.
+	// findsRunningAttempt: to decide whether a container is running, the device manager looks at all instances of a
+	// restarted container. Older releases look at a random one.
 	findsRunningAttempt bool
 	// narrowsDeviceHints: hints name only NUMA nodes that have such devices.
 	narrowsDeviceHints bool
@@ -25,7 +25,8 @@ type rules struct {
 	keepsPartialCores bool
 	// skipsSharedMemory: the memory manager skips a container that gets no exclusive memory.
 	skipsSharedMemory bool
-	// fillsActuated: a pod that actuated_pods_state lacks is taken to have its allocation, so it is not resized.
+	// fillsActuated: if actuated_pods_state does not list a pod, the kubelet assumes that the pod has its allocated
+	// resources, and does not resize it.
 	fillsActuated bool
 	// restoresPodLevel: a pod keeps its pod-level assignments, instead of getting new ones.
 	restoresPodLevel bool
@@ -41,15 +42,15 @@ type rules struct {
 // writesStatus are the releases that by default write requests into the status of a container.
 var writesStatus = kubelet.Span{From: "1.33"}
 
-// hashesImageOnly are the releases that compare only a container's name and image to see whether it has changed. The
-// others hash its whole spec, so that each takes the containers of the other for changed.
+// hashesImageOnly are the releases that detect a changed container by its name and image only. Older releases hash its
+// whole spec. After a switch between the two kinds of release, every container looks changed.
 var hashesImageOnly = kubelet.Span{From: "1.31"}
 
 // runningAttemptBackports are the first patch releases that have findsRunningAttempt.
 var runningAttemptBackports = map[string]int{"1.34": 7, "1.35": 4}
 
-// rulesOf returns the admission rules of a minor release such as "1.35". version is the full version, which decides
-// about fixes backported to patch releases; if it is empty, none of those count.
+// rulesOf returns the admission rules of a minor release such as "1.35". version is the full version, which determines
+// whether backported fixes apply. If it is empty, none does.
 func rulesOf(minor, version string) rules {
 	from := func(first string) bool { return kubelet.Span{From: first}.Has(minor) }
 	patch, _ := release.PatchOf(version)

@@ -20,16 +20,17 @@ import (
 type resident struct {
 	*inventory.Pod
 	held assignments
-	// specs are those that agree with the evidence, the likeliest first. They differ in the
-	// order of containers.
+	// specs are the candidate specs that agree with the evidence, the likeliest first. They differ in the order of
+	// containers.
 	specs []*Pod
 	// specUnknown says what is not known of the spec.
 	specUnknown string
-	// unknownMemory names the ended containers whose memory request nothing shows.
+	// unknownMemory names the ended containers whose memory request is not recorded anywhere.
 	unknownMemory []string
-	// replaced: it is a static pod that comes back under another UID. mayStay: the evidence leaves that open.
+	// replaced is set for a static pod that comes back under a new UID. mayStay is set if it may keep its UID after
+	// all.
 	replaced, mayStay bool
-	// lostAssignments: it had some under its old UID.
+	// lostAssignments is set if the pod had assignments under its old UID.
 	lostAssignments bool
 }
 
@@ -56,7 +57,7 @@ func (all heldByPod) getOrAdd(uid string) assignments {
 	return all[uid]
 }
 
-// readPods adds each pod of the node's inventory to the kubelet, with what it holds.
+// readPods adds each pod of the node's inventory to the kubelet, with its assignments.
 func (k *Kubelet) readPods(in *startup.Input, held heldByPod) {
 	inv := in.Inventory()
 	k.podsKnown = inv.Complete || in.Specs.Listed
@@ -68,8 +69,8 @@ func (k *Kubelet) readPods(in *startup.Input, held heldByPod) {
 	}
 }
 
-// inferSpecs gives a pod its candidate specs: the real one if it is known, or else those that the state files and
-// cgroups allow. If these cannot be relied on, it notes why.
+// inferSpecs sets a pod's candidate specs. If the real spec is known, it is the only one. Otherwise the candidates are
+// derived from the state files and cgroups, and r.specUnknown says why if they are not reliable.
 func (k *Kubelet) inferSpecs(r *resident) {
 	pod := k.specWithoutContainers(r)
 	r.specs = []*Pod{pod}
@@ -119,9 +120,9 @@ func (k *Kubelet) specWithoutContainers(r *resident) *Pod {
 	return pod
 }
 
-// seemsSkipped reports whether a Guaranteed pod without assignments seems to have pod-level resources that no file
-// records, for which the managers skip it. The sign is that it runs although they have assigned to others. If it has
-// lost its entries instead, that is a separate finding.
+// seemsSkipped reports whether the managers seem to have skipped a Guaranteed pod because of pod-level resources that
+// no file records. The sign is that the pod runs without assignments while other pods have some. A pod that has lost
+// its entries looks the same, but a separate finding reports that case.
 func (k *Kubelet) seemsSkipped(r *resident) bool {
 	if r.IsAllocated() && !holdings.IsGuaranteed(r.Allocated) {
 		return k.mayBeSkipped(r)
@@ -169,9 +170,9 @@ func (k *Kubelet) addKnownContainers(r *resident, pod *Pod) {
 	}
 }
 
-// needsPodLevelRequests reports whether the admission of r, with the candidate spec pod, may depend on pod-level
-// requests. It does if the managers use such requests and the pod may be Guaranteed, unless this release restores the
-// pod-level assignment that it has.
+// needsPodLevelRequests reports whether the admission of r may depend on pod-level requests. pod is a candidate spec of
+// r. The requests matter if the managers use them and the pod may be Guaranteed, unless this release restores the pod's
+// existing pod-level assignment.
 func (k *Kubelet) needsPodLevelRequests(r *resident, pod *Pod) bool {
 	managersUseThem := k.podManagersGate && (k.podScope || !k.skipsSharedMemory)
 	keepsAssignment := pod.podLevel != nil && k.restoresPodLevel
@@ -179,8 +180,8 @@ func (k *Kubelet) needsPodLevelRequests(r *resident, pod *Pod) bool {
 	return managersUseThem && mayBeGuaranteed && !keepsAssignment
 }
 
-// needsUnrecordedHugePages reports whether the memory manager has yet to assign to r, with the candidate spec pod, and
-// a container may request hugepages that nothing shows. By default, containerd keeps no record of them.
+// needsUnrecordedHugePages reports whether r still needs a memory assignment, and one of its containers may request an
+// unknown amount of hugepages. By default, containerd does not record hugepages. pod is a candidate spec of r.
 func (k *Kubelet) needsUnrecordedHugePages(r *resident, pod *Pod) bool {
 	if !k.staticMemory || !pod.guaranteed || len(r.held.memory) > 0 || r.Observed == nil {
 		return false
@@ -222,8 +223,8 @@ func (k *Kubelet) containerOf(r *resident, known *inventory.Container) container
 	return c
 }
 
-// admittedResources returns the resources with which the kubelet admits a container, or nil if they are not known.
-// One that ignores allocations takes those of the spec, and so grants any pending resize.
+// admittedResources returns the resources with which the kubelet admits a container, or nil if they are not known. A
+// kubelet that ignores allocated_pods_state uses the spec, and so grants any pending resize.
 func (k *Kubelet) admittedResources(r *resident, c *inventory.Container) *kubelet.Requirements {
 	if r.Spec != nil && !k.usesAllocations {
 		return &r.Spec.Container(c.Name).Resources
@@ -265,9 +266,11 @@ func (r *resident) orderByCreation(pod *Pod) {
 	}
 }
 
-// guessOrders orders the containers of pod, the first candidate spec, when their real order is not known: init
-// containers first, and the largest CPU request first. It adds a further candidate spec for each other order that can
-// change the outcome: with the init containers reversed, and with each other container as a sidecar before them.
+// guessOrders orders the containers of pod, the first candidate spec, when their real order is not known. Init
+// containers come first, and within each group the largest CPU request.
+//
+// It also adds a candidate spec for each other order that can change the outcome: one with the init containers
+// reversed, and one for each remaining container as a sidecar before the init containers.
 func (r *resident) guessOrders(pod *Pod) {
 	all := pod.containers
 	slices.SortStableFunc(all, mostCPUFirst)
@@ -311,8 +314,8 @@ func (r *resident) withContainers(edit func(*container)) *resident {
 	return &edited
 }
 
-// asReplaced returns a static pod as it comes back under a new UID: without assignments, and with no container
-// running. What it held under its old UID is not freed.
+// asReplaced returns a static pod as it comes back under a new UID, without assignments and without running containers.
+// The assignments of its old UID are not freed.
 func (r *resident) asReplaced() *resident {
 	fresh := *r
 	if r.ManifestState() == inventory.Edited {

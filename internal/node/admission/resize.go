@@ -9,10 +9,10 @@ import (
 // Restarts are the running containers that a kubelet restarts after it has admitted their pods. They keep their
 // assignments.
 type Restarts struct {
-	// All is set if the release takes every container for changed.
+	// All is set if the release considers every container changed.
 	All bool
-	// Resized are the pods with a container whose resizePolicy is RestartContainer, and which actuated_pods_state does
-	// not list. PolicyUnknown are those that may have one.
+	// Resized are the pods that actuated_pods_state does not list, and that have a container with the resizePolicy
+	// RestartContainer. PolicyUnknown are the unlisted pods whose resizePolicy is not known.
 	Resized, PolicyUnknown []string
 }
 
@@ -34,8 +34,8 @@ func (k *Kubelet) FindRestarts() (restarts Restarts) {
 	return restarts
 }
 
-// policiesOfUnrecorded returns the resize policies of the pod's running containers that the kubelet will resize because
-// it has no record of what they have. "" stands for an unknown policy.
+// policiesOfUnrecorded returns the resize policies of the running containers that the kubelet will resize because
+// actuated_pods_state does not list their pod. An unknown policy is "".
 func (k *Kubelet) policiesOfUnrecorded(r *resident) (policies []inventory.ResizePolicy) {
 	if !k.usesAllocations || k.fillsActuated || !r.mayBeResized() || r.Actuated.ContainerResources != nil {
 		return nil
@@ -58,8 +58,8 @@ func (r *resident) mayBeResized() bool {
 	return !r.IsStatic() && slices.ContainsFunc(r.Containers, mayRequest)
 }
 
-// MayGrantPendingResize reports whether the kubelet ignores the allocation of a pod whose spec is not known. It then
-// admits the pod with whatever that asks for.
+// MayGrantPendingResize reports whether the kubelet ignores the recorded allocation of a pod whose spec is not known.
+// The kubelet then admits the pod with the requests in its spec, which may include a pending resize.
 func (k *Kubelet) MayGrantPendingResize() bool {
 	return !k.usesAllocations && slices.ContainsFunc(k.residents, func(r *resident) bool {
 		return r.Observed != nil && r.Spec == nil && r.IsAllocated() && r.mayBeResized()

@@ -34,7 +34,8 @@ type Loss struct {
 	Pod string `json:"pod"` // UID
 	// Rejection is nil if the pod goes on with other CPUs, memory or devices.
 	Rejection *Rejection `json:"rejection,omitempty"`
-	// Certain is false if the order of pods, a device plugin, or whether a static pod keeps its UID decides.
+	// Certain is false if the outcome depends on the order of pods, on a device plugin, or on whether a static pod
+	// keeps its UID.
 	Certain bool `json:"certain"`
 	// Unpinned is set if a container that has yet to start gets no exclusive CPUs or memory at all.
 	Unpinned bool `json:"unpinned,omitempty"`
@@ -95,9 +96,9 @@ func (k *Kubelet) Restart() (out Outcome) {
 	return out
 }
 
-// podsToAdmit returns the pods that the starting kubelet gets: all that may still exist. A static pod comes as a new one
-// after an edit, an upgrade or a rollback, because its UID is a hash of the kubelet's own structure for pods, which
-// changes with each minor release.
+// podsToAdmit returns the pods that the starting kubelet has to admit: all that may still exist. A static pod counts as
+// new after an edit, an upgrade or a rollback. Its UID is a hash of the kubelet's internal pod structure, which changes
+// with each minor release.
 func (k *Kubelet) podsToAdmit() (pods []*resident) {
 	for _, r := range k.residents {
 		isHashed := running.IsStaticUID(r.UID)
@@ -116,11 +117,11 @@ func (k *Kubelet) podsToAdmit() (pods []*resident) {
 }
 
 // simulateEmptyStatuses simulates the first start after an upgrade, if this release reads requests from pod statuses
-// and the previous kubelet wrote none there. results are those of an ordinary restart of the same pods, and are updated
-// in place.
+// and the previous kubelet wrote none there. results come from an ordinary restart of the same pods, and are updated in
+// place.
 //
-// A pod that the first start hurts gets that as its result. Any other counts as having kept its assignments once, which
-// makes a loss at a later start uncertain.
+// If the first start rejects or moves a pod, that becomes the pod's result. Any other pod is marked as kept, so that a
+// loss at a later start is reported as uncertain.
 func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) {
 	if !k.statusesEmpty || !k.readsStatus {
 		return
@@ -143,16 +144,16 @@ func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) 
 // candidate spec and in whether device plugins have registered.
 type podResult struct {
 	*resident
-	kept, moved         bool // in at least one of them
+	kept, moved         bool // the pod kept, or changed, its assignments in at least one restart
 	unpinned            bool // it is moved to the shared pool
 	memoryUnpinned      bool // see [Outcome.MemoryUnpinned]
 	rejection           *Rejection
-	needsNewAssignments bool // and so competes with other pods
+	needsNewAssignments bool // the pod competes with others for free resources
 	specDecides         bool // the outcome differs between its possible specs
 	sizeDecides         bool // the outcome depends on the memory request of a container in unknownMemory
 }
 
-// isRejectedOrMoved reports whether any simulated restart costs the pod its assignments.
+// isRejectedOrMoved reports whether the pod loses its assignments in any simulated restart.
 func (p *podResult) isRejectedOrMoved() bool { return p.moved || p.rejection != nil }
 
 // whyUnknown returns why the simulated result for a pod cannot be relied on, or "" if it can. It also returns the pod's
@@ -177,18 +178,20 @@ func (k *Kubelet) whyUnknown(p *podResult) (why string, rejection *Rejection) {
 	return "if it still runs, it may get other CPUs or memory", nil
 }
 
-// dependsOnHiddenPodLevel reports whether the CPU or memory manager rejects a pod that it may skip instead. Only a
-// manager with entries for other pods would show that, and nothing lists the resources of this one.
+// dependsOnHiddenPodLevel reports whether a rejection by the CPU or memory manager would be wrong if the pod had
+// pod-level resources, for which the manager skips a pod. That cannot be ruled out if the pod's resources are not
+// recorded and the manager has no entries for other pods.
 func (k *Kubelet) dependsOnHiddenPodLevel(p *podResult) bool {
 	byManager := p.rejection != nil && p.rejection.Cause != PluginLate && p.rejection.Cause != Overcommitted
 	return p.IsUnrecorded() && byManager && k.hasEmptyManager && k.mayBeSkipped(p.resident)
 }
 
-// readmitPod simulates the admission of one pod after a restart, in each case that the evidence allows, and adds the
-// outcomes to its result. There is a case for each candidate spec; a pod with devices has each twice, with and without
-// registered device plugins.
+// readmitPod simulates the admission of one pod after a restart, and adds the outcomes to the pod's result. It tries
+// one case for each candidate spec. For a pod with devices it tries each spec twice, with and without registered device
+// plugins.
 //
-// It returns what remains of free after one of these cases. Callers count turn up, so that each case gets its turn.
+// It returns what is still free after one of these cases, which turn selects. Callers increment turn, so that every
+// case is selected eventually.
 func (k *Kubelet) readmitPod(p *podResult, free pool, turn int) pool {
 	left := free
 	cases := k.countCases(p)
@@ -265,7 +268,7 @@ func (a *attempt) movesContainers(before assignments) bool {
 	})
 }
 
-// Up to allOrders competing pods are tried in every order, and more in sampledOrders.
+// Up to allOrders competing pods are tried in every order. With more pods, sampledOrders random orders are tried.
 const allOrders, sampledOrders = 5, 32
 
 // readmitAll simulates a restart with these pods, and returns a result for each, in the same order. The order in which
@@ -294,7 +297,7 @@ func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
 			}
 		}
 		for _, p := range others {
-			// Free CPUs are all that a pod with its assignments looks at.
+			// A pod that already has its assignments is affected only by the number of free CPUs.
 			if p.isRejectedOrMoved() || free.cpus.set.Size() != k.initial.cpus.set.Size() {
 				k.readmitPod(p, free, turn)
 			}
@@ -305,8 +308,8 @@ func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
 	if len(competing) == 0 {
 		return results
 	}
-	// Usually there is room to spare: after all pods, each would fit once more, and no order matters.
-	// The pods that would not are tight.
+	// Usually there is room to spare: after all pods are admitted, each would fit a second time, so the order does not
+	// matter. tight are the pods that would not fit a second time.
 	end := restartInOrder(competing)
 	tight := slices.DeleteFunc(slices.Clone(competing), func(p *podResult) bool {
 		again := podResult{resident: p.resident}
@@ -320,7 +323,7 @@ func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
 		sampleOrders(competing, tight, restartInOrder)
 		return results
 	}
-	// Each order is repeated until every case of a pod has decided once what is left for the pods after it.
+	// Repeat each order, so that the later pods see the effect of every case of an earlier pod.
 	turnsPerOrder := 1
 	for _, p := range competing {
 		turnsPerOrder = max(turnsPerOrder, k.countCases(p))
@@ -333,9 +336,9 @@ func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
 	return results
 }
 
-// sampleOrders calls restart with some orders of pods, for when there are too many to try all: first sampledOrders
-// seeded shuffles. Then it puts each of tight, the pods with little room to spare, in the last and worst place, unless
-// that pod has already lost something.
+// sampleOrders calls restart with a sample of the orders of pods, when there are too many to try all. It first tries
+// sampledOrders seeded shuffles. Then it tries each pod in tight in the last place, which is the worst, unless that pod
+// has already lost something.
 func sampleOrders(pods, tight []*podResult, restart func(order []*podResult) pool) {
 	random := rand.New(rand.NewPCG(1, 1))
 	for range sampledOrders {
@@ -393,9 +396,9 @@ func (k *Kubelet) findMemoryPlaceholders(pods []*resident, results []*podResult)
 	return placeholders
 }
 
-// simulateUnknownMemory checks whether unknown memory requests matter. It simulates the restart with each at its worst:
-// as large as the largest NUMA node, or as the group of nodes that its pod uses. If any pod then loses something, it
-// marks the results of all pods with such a request as depending on it.
+// simulateUnknownMemory checks whether unknown memory requests affect the outcome. It simulates the restart with each
+// such request at its maximum: the memory of the largest NUMA node, or of the group of nodes that its pod uses. If any
+// pod then loses something, it sets sizeDecides for all pods with an unknown request.
 func (k *Kubelet) simulateUnknownMemory(pods []*resident, results []*podResult) {
 	largest := slices.Clone(pods)
 	for i, r := range pods {

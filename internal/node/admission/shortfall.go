@@ -10,9 +10,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// describeShortfall says why no single NUMA node has enough of a resource, such as "it needs 8 CPUs; the largest NUMA
-// node has 6". largest is the most that any node has, and mostFree the most that any has free. CPUs are given in
-// millicores.
+// describeShortfall explains why no single NUMA node has enough of a resource, as in "it needs 8 CPUs, and the largest
+// NUMA node has 6". largest is the most that any node has, and mostFree is the most that any node has free. CPUs are
+// given in millicores.
 func describeShortfall(name kubelet.ResourceName, need, mostFree, largest int64) string {
 	number := func(n int64) string {
 		switch {

@@ -16,7 +16,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// Room is what a node can allocate to all its pods together.
+// Room is the node's allocatable resources, which all its pods share.
 type Room struct{ allocatable amounts }
 
 // RoomOf returns what the node can allocate after the simulated start: the machine's capacity less the
@@ -42,8 +42,8 @@ func RoomOf(in *startup.Input, start *startup.Result) Room {
 	return Room{allocatable: all}
 }
 
-// ObservedConfig stands in for a configuration that has been overwritten. It reserves what the cgroup of all pods shows,
-// and has the defaults otherwise.
+// ObservedConfig approximates an earlier configuration whose files have been overwritten. It derives the reservation
+// from the parent cgroup of all pods, and uses the defaults for everything else.
 func ObservedConfig(in *startup.Input) config.Config {
 	reserved := map[string]string{}
 	if in.Running != nil {
@@ -59,8 +59,8 @@ func ObservedConfig(in *startup.Input) config.Config {
 	return config.Config{SystemReserved: reserved}
 }
 
-// OutgrowsObservedReservation reports whether the configuration reserves more memory than the cgroup of all pods shows.
-// Then it is not the one with which they were admitted, whatever the times of its files say.
+// OutgrowsObservedReservation reports whether the configuration reserves more memory than the parent cgroup of all pods
+// shows. If so, the pods were admitted under another configuration, regardless of the files' timestamps.
 func OutgrowsObservedReservation(in *startup.Input, release string) bool {
 	c := in.SettingsIn(release)
 	reserved := inventory.ClampAmount(c.ReservedMemoryBytes())
@@ -79,8 +79,8 @@ func parseAmounts(texts map[string]string) amounts {
 // bounds are a lower and an upper bound for the requests of one or more pods, by resource.
 type bounds struct{ least, most amounts }
 
-// requestBounds returns the least and the most that a pod may count for against the node's room. A known
-// spec gives both. Otherwise they come from the files, and are corrected by the pod's cgroup.
+// requestBounds returns a lower and an upper bound for a pod's total requests. If the spec is known, the bounds are
+// equal. Otherwise they come from the state files, and are corrected by the pod's cgroup.
 func (k *Kubelet) requestBounds(r *resident) bounds {
 	b := bounds{least: r.specs[0].totalRequests()}
 	b.most = maps.Clone(b.least)
@@ -89,8 +89,9 @@ func (k *Kubelet) requestBounds(r *resident) bounds {
 			b.most[name] = max(b.most[name], n)
 		}
 	}
-	// Containers of unknown role request least if they run in turn, like init containers. But without
-	// cgroups a rejection only makes the outcome unknown, so there they are assumed to run together.
+	// Containers of unknown role request the least if they run one after another, like init containers. If the pod's
+	// presence is unknown, they are assumed to run together instead, because a rejection then only makes the outcome
+	// unknown.
 	if r.Presence != inventory.PresenceUnknown && k.hasUnknownRoles(r) {
 		b.least = r.withContainers(func(c *container) { c.role = inventory.Init }).specs[0].totalRequests()
 	}
@@ -121,9 +122,12 @@ func (b *bounds) correctByCgroup(cgroup *running.Pod) {
 	}
 }
 
-// hasUnknownRoles reports whether nothing tells a pod's init containers from the others: it has no spec,
-// allocated_pods_state lists both alike, it may still be initializing, and it has no memory entries,
-// whose reuse would show them.
+// hasUnknownRoles reports whether a pod's init containers cannot be distinguished from the others. That is the case if
+// all of these apply:
+//   - The pod has no spec.
+//   - allocated_pods_state lists both kinds of container alike.
+//   - The pod may still be initializing.
+//   - The pod has no memory entries, in which reused memory would reveal an init container.
 func (k *Kubelet) hasUnknownRoles(r *resident) bool {
 	mayBeInInit := !r.HasRunningContainer() || r.hasUnstartedContainer()
 	return r.Spec == nil && k.initListed && mayBeInInit && len(r.held.memory) == 0
@@ -167,9 +171,8 @@ func (k *Kubelet) totalRequestBounds() bounds {
 	return total
 }
 
-// UnknownAfterShrinking checks whether all pods still fit on a node whose allocatable resources were before and may
-// have shrunk. It returns the reason if that cannot be decided, and "" if it can. If nothing has shrunk it returns "",
-// since pods that fitted before still do.
+// UnknownAfterShrinking returns a reason if it cannot be decided whether all pods still fit on the node, and ""
+// otherwise. before is what was allocatable earlier. Only resources that have shrunk since then are checked.
 func (k *Kubelet) UnknownAfterShrinking(before Room) string {
 	total := k.totalRequestBounds()
 	total.most[memory] = k.totalMemoryEstimate().most
@@ -186,13 +189,13 @@ func (k *Kubelet) UnknownAfterShrinking(before Room) string {
 // usualOverhead is what the RuntimeClass of a sandboxed runtime such as Kata adds to the requests of a pod.
 var usualOverhead = amounts{cpu: 250, memory: 160 << 20}
 
-// maxSandboxedPods is for how many pods unseenOverhead leaves room. Most nodes have no sandboxed
-// pod, so room for all would make too many answers unknown.
+// maxSandboxedPods is the number of pods for which unseenOverhead leaves room. Most nodes have no sandboxed pod, so
+// leaving room for all pods would make too many answers unknown.
 const maxSandboxedPods = 4
 
 // mayHideOverhead reports whether a pod with a cgroup may have a RuntimeClass overhead that the evidence does not show.
-// That is so if it has no known spec, and the CPU weight of its cgroup tells nothing: the weight is unknown, or it is
-// the lowest, which a BestEffort pod has whatever its overhead.
+// That is the case if the pod's spec is not known, and the CPU weight of its cgroup is unknown or the minimum. A
+// BestEffort pod has the minimum weight regardless of its overhead.
 func (r *resident) mayHideOverhead() bool {
 	return r.Spec == nil && r.Observed != nil && r.Observed.MinMilliCPU == 0
 }
@@ -252,7 +255,7 @@ func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 				}
 			}
 		}
-		// A rejected pod takes no room, but that counts only if its place and its requests are known.
+		// A rejected pod uses no resources. Rely on that only if its position in the order and its requests are known.
 		certainlyRejected := rejected && len(batch) == 1 && batch[0].Spec != nil
 		if !certainlyRejected {
 			used = after
@@ -260,9 +263,9 @@ func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 	}
 }
 
-// admissionBatches groups pods into batches, in the order in which the kubelet admits them; the order within a batch is
-// not known. Static pods come first, since they preempt others. The rest go by their creation time, or form one batch
-// if any of these times is missing.
+// admissionBatches groups pods into batches, in the order in which the kubelet admits them. The order within a batch is
+// not known. Static pods come first, because they preempt others. The rest are ordered by creation time, or form one
+// batch if any creation time is missing.
 func admissionBatches(results []*podResult) (batches [][]*podResult) {
 	var static, others []*podResult
 	for _, p := range results {

@@ -16,18 +16,19 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// WaitingPod is a Guaranteed pod with containers that do not run, but need entries in cpu_manager_state or
-// memory_manager_state. A kubelet makes all entries of a pod when it admits it, so those cannot be rebuilt from running
-// containers alone.
+// WaitingPod is a Guaranteed pod with containers that are not running but need entries in cpu_manager_state or
+// memory_manager_state. The kubelet creates the entries of all containers when it admits a pod, so a file that is
+// rebuilt from running containers alone would be incomplete.
 type WaitingPod struct {
 	UID        string
 	containers []waitingContainer // in the order in which they start
-	// mayHaveUnlisted is set if it may have containers of any role that nothing lists, and
-	// mayHaveUnlistedInit if only init containers can be missing from the lists.
+	// mayHaveUnlisted is set if the pod may have containers of any role that no source lists. mayHaveUnlistedInit is
+	// set if only init containers can be missing.
 	mayHaveUnlisted, mayHaveUnlistedInit bool
-	// lostCPUs and lostMemory are set if no intact file of the static policy says what it has.
+	// lostCPUs and lostMemory are set if the manager's policy is static, but there is no intact state file with that
+	// policy.
 	lostCPUs, lostMemory bool
-	minMilliCPU          int64 // its least CPU request, by the weight of its cgroup
+	minMilliCPU          int64 // a lower bound for the pod's CPU request, from the weight of its cgroup
 }
 
 // waitingContainer is a container of a WaitingPod, with its requests and the entries that it needs.
@@ -37,20 +38,20 @@ type waitingContainer struct {
 	// cpus is the number of exclusive CPUs, and memory the request; zero if unknown.
 	cpus   int
 	memory amounts
-	// needsCPUs and needsMemory are set if it has to have an entry, or may have to.
+	// needsCPUs and needsMemory are set if the container needs, or may need, an entry in that file.
 	needsCPUs, needsMemory bool
-	numaNodes              []int // of its memory, by the runtime's record
+	numaNodes              []int // the NUMA nodes of its memory, according to the runtime's record
 }
 
-// ReadsUnstartedAsZero reports whether the one selected release takes the requests of a container
-// from its status, which has none before the container starts. Without an entry, that container
-// gets no exclusive CPUs, and the memory manager rejects its pod.
+// ReadsUnstartedAsZero reports whether the selected release reads a container's requests from its status, which is
+// empty until the container starts. If such a container has no entry, it gets no exclusive CPUs, and the memory manager
+// rejects its pod. The input must select exactly one release.
 func ReadsUnstartedAsZero(in *startup.Input) bool {
 	return rulesOf(in.Releases[0], "").readsStatus && in.RecordsAllocations()
 }
 
-// WaitingPods returns the pods of a node that need CPU or memory entries for containers that do not run. It goes by the
-// input's intact state files and by its one selected release, and returns none unless pods run.
+// WaitingPods returns the pods that need CPU or memory entries for containers that are not running. It ignores damaged
+// state files, and returns nil if no pods are running. The input must select exactly one release.
 func WaitingPods(in *startup.Input) (pods []WaitingPod) {
 	if !in.Running.HasRunningPods() {
 		return nil
@@ -74,9 +75,11 @@ func (w *WaitingPod) mayNeedEntries() bool {
 	return w.mayHaveUnlisted || w.mayHaveUnlistedInit || slices.ContainsFunc(w.containers, needsEntry)
 }
 
-// hasLostContainerList reports whether the node seems to have had an allocated_pods_state, so that a pod missing from
-// that file must have been lost. The signs are that this file or actuated_pods_state exists, or that cpu_manager_state
-// is missing too, as after deleting all state. A node just upgraded from 1.32 never had the file.
+// hasLostContainerList reports whether the node seems to have had an allocated_pods_state, so that a pod that is
+// missing from it must have been lost. A node that was just upgraded from 1.32 never had that file.
+//
+// The node had the file if it or actuated_pods_state exists. The same is assumed if cpu_manager_state is missing too,
+// because someone has then deleted all state files.
 func hasLostContainerList(in *startup.Input) bool {
 	return !in.IsMissing(startup.AllocatedPods) || !in.IsMissing(startup.ActuatedPods) || in.IsMissing(startup.CPUManagerState)
 }
@@ -121,9 +124,9 @@ func newWaitingFinder(in *startup.Input) *waitingFinder {
 	return f
 }
 
-// wasAdmitted reports whether the next kubelet gets the pod again, with the containers that an earlier one has admitted.
-// A pod without a cgroup counts only if it has never started, as while it waits for the network, and this release cannot
-// make its entries.
+// wasAdmitted reports whether an earlier kubelet admitted the pod, and the next kubelet will see it again with the same
+// containers. A pod without a cgroup counts only if it has never started, as while it waits for the network, and this
+// release cannot create its entries.
 func (f *waitingFinder) wasAdmitted(p *inventory.Pod) bool {
 	if p.AwaitsStart {
 		hasStarted := func(c inventory.Container) bool { return c.State != inventory.NotStarted }
@@ -132,9 +135,8 @@ func (f *waitingFinder) wasAdmitted(p *inventory.Pod) bool {
 	return p.Presence == inventory.Exists && !p.LacksManifest && p.ManifestState() != inventory.Edited
 }
 
-// getsContainerEntries reports whether the CPU and memory managers make entries for the single containers
-// of a pod. They do for a Guaranteed pod, unless its pod-level resources make them skip it or assign to
-// it as a whole.
+// getsContainerEntries reports whether the CPU and memory managers create an entry for each container of a pod. They do
+// that for a Guaranteed pod. With pod-level resources, they may instead skip the pod, or assign to it as a whole.
 func (f *waitingFinder) getsContainerEntries(p *inventory.Pod) bool {
 	classUnknown := p.AwaitsStart && len(p.Containers) == 0
 	if !p.IsGuaranteed() && !classUnknown {
@@ -228,9 +230,9 @@ func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Containe
 	return w
 }
 
-// mustBeListed reports whether a pod's absence from the intact CPU and memory files would be a fault. It is none while
-// a running kubelet may be admitting or removing pods, or if the managers may have skipped the pod for pod-level
-// resources that nothing records.
+// mustBeListed reports whether the intact CPU and memory state files have to list a pod. They need not list it while a
+// running kubelet may be admitting or removing pods, or if the managers may have skipped it because of unrecorded
+// pod-level resources.
 func (f *waitingFinder) mustBeListed(p *inventory.Pod) bool {
 	hasEntries := f.cpuEntries[p.UID] != nil || f.memoryEntries[p.UID] != nil
 	getsEntries := (f.staticCPUs && !f.hasCPUFile) || (f.staticMemory && !f.hasMemoryFile) // when the lost file is rebuilt
@@ -313,9 +315,9 @@ func (f *waitingFinder) strandedCPUs() cpuset.CPUSet {
 	return cpuset.New()
 }
 
-// Lacks checks the decoded content of a CPU or memory state file for the entries that the pod needs. It returns why one
-// is or may be missing, or "" if all are there. If the node's own CPU file was lost, an entry with the wrong number of
-// CPUs counts as missing.
+// Lacks checks whether the decoded content of a CPU or memory state file has all entries that the pod needs. It returns
+// why an entry is or may be missing, or "" if all are there. If the node's own CPU file was lost, an entry with the
+// wrong number of CPUs counts as missing.
 func (w *WaitingPod) Lacks(content any) (why string) {
 	var lost bool
 	var lacks func(waitingContainer) bool

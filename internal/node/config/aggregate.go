@@ -5,7 +5,7 @@ import "strings"
 // MaxLines bounds how many variants of one error line are listed.
 const MaxLines = 120
 
-// AggregateErrors joins several errors as Kubernetes does: each once, in brackets.
+// AggregateErrors joins error texts as Kubernetes does. It removes duplicates, and puts brackets around two or more.
 func AggregateErrors(texts []string) string {
 	var once []string
 	seen := map[string]bool{}

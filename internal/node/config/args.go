@@ -118,8 +118,8 @@ func LastValue(args []string, name string) (value string, given bool) {
 	return value, given
 }
 
-// BoolFlagsBefore returns the boolean flags that the word true or false follows as a separate argument. It is meant as
-// their value, but such a flag takes one only after an equals sign.
+// BoolFlagsBefore returns the boolean flags that are followed by word as a separate argument, if word is "true" or
+// "false". That is a common mistake: a boolean flag takes a value only after an equals sign.
 func (l Line) BoolFlagsBefore(word string) (flags []string) {
 	if word != "true" && word != "false" {
 		return nil
@@ -132,13 +132,15 @@ func (l Line) BoolFlagsBefore(word string) (flags []string) {
 	return flags
 }
 
-// Position says where a word of a command line is, without its text.
+// Position locates a word in a command line without quoting the word, which may be a secret.
 type Position struct {
-	// Flag is the long flag that it is part of, or else the last one before it; "": there is none.
+	// Flag is the long flag that the word belongs to, or else the last flag before the word. It is "" if there is none.
 	Flag string
-	// Occurrence counts from 1 which of the flags of that name it is; 0: there is only one.
+	// Occurrence says which occurrence of a repeated Flag is meant, counting from 1. It is 0 if the flag occurs only
+	// once.
 	Occurrence int
-	// After counts from 1 which word it is after that flag and its value; 0: it is part of the flag.
+	// After is 1 for the first word after Flag and its value, 2 for the second, and so on. It is 0 if the word belongs
+	// to the flag.
 	After int
 }
 

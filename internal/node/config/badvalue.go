@@ -10,17 +10,18 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// valueError is an error of decoding, with the value that causes it.
+// valueError is a decoding error, with the value that causes it.
 type valueError struct {
-	path   []string // of its field, or of a key in that
+	path   []string // the field, or the key in a map, that has the value
 	better string   // as [Fault.Better]
 	error
 }
 
 func (e valueError) Unwrap() error { return e.error }
 
-// withBadValue returns err, the kubelet's error for a JSON document, as a valueError if one value causes it. The
-// decoders' errors name no key of a map, and for a duration not even the field, so it decodes each value alone.
+// withBadValue wraps err, the kubelet's error for a JSON document, in a valueError if a single value causes it. The
+// decoders' errors never name the key of a map, and for a duration they do not even name the field. So it finds the
+// value by decoding each one separately.
 func (l *loader) withBadValue(err error, doc []byte, unmarshal func([]byte, any) error) error {
 	errorOf := func(path []string, value any) string {
 		if len(path) > 0 {
@@ -62,11 +63,11 @@ func (l *loader) withBadValue(err error, doc []byte, unmarshal func([]byte, any)
 	return bad
 }
 
-// numberOrBool is such a value of JSON, with or without quotes.
+// numberOrBool matches a JSON number or boolean, with or without quotes.
 var numberOrBool = regexp.MustCompile(`^"?(-?[0-9.]+|(?i:true|false))"?$`)
 
-// retyped returns a number or boolean with quotes if the field at path takes text, and else without. It returns nil for
-// other values, and for free text, of which ckpt sees only a mask.
+// retyped corrects the quotes of a number or boolean: it adds them if the field at path takes a string, and removes
+// them otherwise. It returns nil for other values, and for free text, which ckpt sees only in masked form.
 func (l *loader) retyped(path []string, value json.RawMessage) json.RawMessage {
 	field := strings.Join(path, ".")
 	m := numberOrBool.FindSubmatch(value)

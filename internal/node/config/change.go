@@ -175,8 +175,8 @@ func (c change) applyTo(tree map[string]any) {
 	mergePatch(tree, c.asPatch())
 }
 
-// splitChanges returns the changes that an operator would make in the main file, and those of fields that a drop-in or
-// a flag decides. The former count before the defaults are filled in, as if they were in the file.
+// splitChanges separates the changes that an operator would make in the main file from the changes to fields that a
+// drop-in or a flag sets. The first group is applied before the defaults are filled in, as if it were in the file.
 func (s *Source) splitChanges() (ofMain, others []change) {
 	for _, c := range s.changes {
 		mainDecidesField := s.Main != nil && s.Place(c.path[0]) == (Place{File: s.Main.Name})

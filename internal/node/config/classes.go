@@ -16,9 +16,9 @@ type Class string
 
 // The classes without a risk.
 const (
-	// Modelled: the simulation does what the kubelet does.
+	// Modelled means that the simulation does what the kubelet does.
 	Modelled Class = "modelled"
-	// Unrelated: no value that passes the table of rules stops the kubelet or a pod, or concerns state files.
+	// Unrelated means that no valid value can stop the kubelet or a pod, or affect the state files.
 	Unrelated Class = "unrelated"
 )
 
@@ -28,7 +28,8 @@ const (
 	RiskStorage  Class = "risk:storage"
 )
 
-// risks are the other classes: a valid value can stop the kubelet or pods, and that is not simulated.
+// risks describes the other classes. For these, a valid value can stop the kubelet or pods in a way that ckpt does not
+// simulate.
 var risks = map[Class]string{
 	"risk:start":       "keep the kubelet from starting on this node",
 	"risk:runtime":     "cut the kubelet off from the container runtime",
@@ -50,9 +51,9 @@ type Unchecked struct {
 	Class Class
 }
 
-// UncheckedChanges returns the settings, each given as FIELD=VALUE, that have a risk. before and after are
-// the configurations without and with the settings. They tell which feature gates change, and which eviction thresholds
-// and reservations of storage rise, and those are listed one by one.
+// UncheckedChanges returns those of the settings, each given as FIELD=VALUE, whose class has a risk. before and after
+// are the configurations without and with the settings. They are compared to list each switched feature gate, each
+// raised eviction threshold and each raised storage reservation separately.
 func UncheckedChanges(settings []string, before, after Effective) (all []Unchecked) {
 	for _, setting := range settings {
 		name, _, _ := strings.Cut(setting, "=")

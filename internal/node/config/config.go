@@ -21,15 +21,14 @@ type Config struct {
 	ReservedSystemCPUs           string              `json:"reservedSystemCPUs"`
 	SystemReservedCgroup         string              `json:"systemReservedCgroup"`
 	KubeReservedCgroup           string              `json:"kubeReservedCgroup"`
-	// EvictionHard nil stands for the default thresholds, an empty map for none.
+	// EvictionHard is nil for the default thresholds, and an empty map for no thresholds.
 	EvictionHard                 map[string]string `json:"evictionHard"`
 	MergeDefaultEvictionSettings bool              `json:"mergeDefaultEvictionSettings"`
 	FeatureGates                 map[string]bool   `json:"featureGates"`
 	// MaxPods is read through [Config.PodLimit]. PodsPerCore lowers that limit, unless it is 0.
 	MaxPods     int32 `json:"maxPods,omitempty"`
 	PodsPerCore int32 `json:"podsPerCore,omitempty"`
-	// FailCgroupV1 keeps a kubelet from starting on a node with cgroup v1; nil stands
-	// for what its release does.
+	// FailCgroupV1 keeps the kubelet from starting on a node with cgroup v1. nil stands for the release's default.
 	FailCgroupV1 *bool `json:"failCgroupV1"`
 	// These two may only be set while their feature gate is on, and then get a default.
 	CrashLoopBackOff CrashLoopBackOff `json:"crashLoopBackOff"`
@@ -42,29 +41,29 @@ type Config struct {
 	Reserved      ReservedCPUs `json:"-"`
 	UngatedUncore bool         `json:"-"`
 
-	// Refusals are what ends a kubelet before it has a configuration, the first
-	// first. If it is Unreadable, nothing is known of the fields.
+	// Refusals are the errors that stop the kubelet while it loads its configuration, in the order in which they occur.
+	// Unreadable is set if loading failed so early that the fields are unknown.
 	Refusals   []Refusal `json:"-"`
 	Unreadable bool      `json:"-"`
 	// Kind and APIVersion are what validation errors show of the configuration.
 	Kind       string `json:"-"`
 	APIVersion string `json:"-"`
-	// Strict is what a kubelet logs about the fields of its file, and tolerates.
+	// Strict are the unknown and duplicate fields in the file. The kubelet logs them, and starts anyway.
 	Strict []error `json:"-"`
 	// Version is the full version of the kubelet that loaded this; "": only its release is known.
 	Version string `json:"-"`
 
-	// fields are all that files and flags set, as decoded from JSON, and labels is the value of --node-labels.
+	// fields has every field that files and flags set, as decoded from JSON. labels is the value of --node-labels.
 	fields map[string]any
 	labels string
-	// read returns the configuration of one release; nil: all have this one.
+	// read returns the configuration for one release. If it is nil, all releases use these fields.
 	read func(release string) Config
 }
 
 // MemoryReservation keeps memory of one NUMA node for the system.
 type MemoryReservation struct {
 	NUMANode int32             `json:"numaNode"`
-	Limits   map[string]string `json:"limits"` // "memory" or "hugepages-2Mi" →
+	Limits   map[string]string `json:"limits"` // amounts by resource, such as "memory" or "hugepages-2Mi"
 }
 
 // CrashLoopBackOff bounds how long a container waits for its next start.
@@ -72,15 +71,16 @@ type CrashLoopBackOff struct {
 	MaxContainerRestartPeriod string `json:"maxContainerRestartPeriod,omitempty"`
 }
 
-// Refusal is why a kubelet does not take its configuration.
+// Refusal is the error with which a kubelet refuses its configuration.
 type Refusal struct {
-	// Lines are what it prints: any of them, as it walks maps in random order.
+	// Lines are the possible error lines. The kubelet prints any one of them, because it iterates over maps in random
+	// order.
 	Lines []string
-	// Faults are the parts of the line.
+	// Faults are the individual errors within the line.
 	Faults []Fault
-	// Own: the text is worded here, and the kubelet's is another.
+	// Own is set if the text is ckpt's own wording. The kubelet fails too, but logs a different text.
 	Own bool
-	// Panics: the kubelet does not return but crashes.
+	// Panics is set if the kubelet crashes, instead of returning the error.
 	Panics bool
 }
 
@@ -88,9 +88,10 @@ type Refusal struct {
 type Fault struct {
 	// Path is the field, or the flag with its dashes.
 	Path, Value, Text string
-	// File is a file that cannot be read or decoded. Reason is why, or else the heart of Text.
+	// File names a file that cannot be read or decoded, and Reason says why. For other faults, Reason is Text without
+	// the kubelet's prefixes.
 	File, Reason string
-	// Better is the value for Path in File, as YAML, if only its quotes are wrong.
+	// Better is the corrected YAML value for Path in File. It is set if only the value's quotes are wrong.
 	Better string
 	// Arg is the word of the command line that is refused, unless that is an unknown long flag.
 	Arg string
@@ -116,7 +117,8 @@ func (c *Config) PodLimit() int32 {
 	return cmp.Or(c.MaxPods, byDefault)
 }
 
-// dropZeros unsets those of the fields that have a zero which, in a file, stands for the default.
+// dropZeros removes each of the fields whose value is zero, if the kubelet replaces a zero in that field with the
+// default.
 func (c *Config) dropZeros(fields ...string) {
 	for _, field := range fields {
 		group, name := groupOf(c.fields, field)

@@ -17,9 +17,9 @@ type Content int
 const (
 	// Foreign is the content of a flag or field that no known release has.
 	Foreign Content = iota
-	// FreeText may be anything, and no answer depends on more than its syntax.
+	// FreeText can be any text, including a secret. ckpt's answers depend on at most its syntax.
 	FreeText
-	// Settings are names and numbers: one, or a map or list of them.
+	// Settings is a name or a number, or a map or list of them.
 	Settings
 	// Scalar is one number, quantity, duration or boolean.
 	Scalar

@@ -41,10 +41,11 @@ func CheckSize(files ...File) error {
 type conversion struct {
 	json       []byte
 	err        error
-	duplicates error // about keys that YAML has twice
+	duplicates error // the error for duplicate YAML keys, or nil
 }
 
-// conversions caches them by document, because each release and each simulated change loads the same files again.
+// conversions caches the results of convert by document, because each release and each simulated change loads the same
+// files again.
 var conversions struct {
 	sync.Mutex
 	byDocument map[string]conversion

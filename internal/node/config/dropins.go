@@ -31,7 +31,7 @@ func (l *loader) mergeDropIns(dir *File, dropIns []File) error {
 	merged := map[string]any{}
 	if byName {
 		merged = fields
-		maps.DeleteFunc(merged, func(_ string, value any) bool { return isEmpty(value) }) // the kubelet loses these on the way
+		maps.DeleteFunc(merged, func(_ string, value any) bool { return isEmpty(value) }) // the kubelet's conversion drops empty fields
 	}
 	for _, f := range dropIns {
 		patch, err := f.readDropIn(byName)
@@ -48,7 +48,7 @@ func (l *loader) mergeDropIns(dir *File, dropIns []File) error {
 		l.config.APIVersion, _ = merged["apiVersion"].(string)
 	}
 	if err != nil {
-		if !byName { // which names fields as they are named in Go
+		if !byName { // the kubelet's error uses the Go names of the fields
 			err = rewordedError{err}
 		}
 		return fmt.Errorf("failed to unmarshal merged JSON into kubelet configuration: %w", l.withBadDropIn(err, merged, dropIns))
@@ -89,8 +89,8 @@ func (l *loader) withBadDropIn(err error, merged map[string]any, dropIns []File)
 	return err
 }
 
-// readDropIn decodes a drop-in file as a merge patch. It refuses duplicate fields and a missing kind; with
-// mustSayKind, also any kind or apiVersion but that of a KubeletConfiguration.
+// readDropIn decodes a drop-in file as a merge patch. It refuses duplicate fields and a missing kind. With mustSayKind,
+// it also refuses a file whose kind and apiVersion are not those of a KubeletConfiguration.
 func (f *File) readDropIn(mustSayKind bool) (patch map[string]any, err error) {
 	if err := f.checkReadable("drop-in kubelet"); err != nil {
 		return nil, fmt.Errorf("error: %w", err)
@@ -144,8 +144,8 @@ func addMembers(tree *map[string]any, object []byte) error {
 	return d.Decode(tree)
 }
 
-// mergePatch applies a JSON merge patch (RFC 7386) to doc in place: objects merge, null deletes, all else
-// replaces.
+// mergePatch applies a JSON merge patch (RFC 7386) to doc in place. Objects are merged, null deletes a member, and any
+// other value replaces the old one.
 func mergePatch(doc, patch map[string]any) {
 	for name, value := range patch {
 		inner, isObject := value.(map[string]any)

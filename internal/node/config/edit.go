@@ -32,7 +32,7 @@ func (s Source) Edited(edits []Edit, releases []string) Source {
 	for _, e := range edits {
 		c, err := parseChange(e.Field, e.Value, known)
 		if err != nil {
-			continue // no kubelet would take this edit, so nothing gets better by it
+			continue // no kubelet would accept this edit
 		}
 		switch {
 		case e.Place.Flag != "":
@@ -154,8 +154,8 @@ func (l Line) withoutFlags(match func(Flag) bool) Line {
 	return l
 }
 
-// Unquoted returns the line without quotes around the values of a flag such as "--max-pods", and whether it had any.
-// They reach the kubelet if no shell comes between, as in the YAML of k3s.
+// Unquoted returns the line without the quotes around the values of a flag such as "--max-pods", and whether there were
+// any. Such quotes reach the kubelet if no shell removes them, as with flags in the YAML file of k3s.
 func (l Line) Unquoted(flag string) (_ Line, hadQuotes bool) {
 	l.words = slices.Clone(l.words)
 	for _, f := range l.Flags() {

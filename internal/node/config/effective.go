@@ -51,7 +51,8 @@ func (c Config) PodScope() bool {
 	return c.TopologyManagerScope == "pod" && c.TopologyManagerPolicy != "none"
 }
 
-// LimitsPodsCgroup reports whether the kubelet takes its reservations off the limits of the cgroup of all pods.
+// LimitsPodsCgroup reports whether the kubelet subtracts its reservations from the limits of the parent cgroup of all
+// pods.
 func (e Effective) LimitsPodsCgroup() bool { return slices.Contains(e.Enforcements(), "pods") }
 
 // AssignsToPods reports whether the managers give CPUs and memory to pods, not only to containers.

@@ -29,7 +29,8 @@ func fieldOf(name string) row {
 	return cmp.Or(fieldTable().find(name), fieldTable().find(parent))
 }
 
-// goTypes are the types that are no structs of fields.
+// goTypes maps the type names in fields.txt to Go types. Any other type name is a struct whose fields have their own
+// rows.
 var goTypes = map[string]reflect.Type{
 	"string":                  reflect.TypeFor[*string](),
 	"bool":                    reflect.TypeFor[*bool](),
@@ -50,8 +51,7 @@ var goTypes = map[string]reflect.Type{
 	"v1.VModuleConfiguration": reflect.TypeFor[*json.RawMessage](),
 }
 
-// amount is a quantity as it is written: 1.0Gi and 1Gi are not the same to the
-// memory manager.
+// amount is a quantity that keeps its spelling. The memory manager treats 1.0Gi and 1Gi differently.
 type amount string
 
 // UnmarshalJSON validates a quantity and keeps its spelling. null becomes "0".

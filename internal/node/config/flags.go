@@ -35,7 +35,7 @@ type Line struct {
 	// Config, DropInDir, RootDir, Hostname and Kubeconfig are --config, --config-dir, --root-dir,
 	// --hostname-override and --kubeconfig.
 	Config, DropInDir, RootDir, Hostname, Kubeconfig string
-	// NoConfig: --config is there, and empty.
+	// NoConfig is set if --config is given with an empty value.
 	NoConfig bool
 }
 
@@ -69,7 +69,7 @@ func (l Line) withPaths() Line {
 		case "config-dir":
 			l.DropInDir = f.Value
 		case "root-dir":
-			l.RootDir = cmp.Or(f.Value, ".") // empty is not the default
+			l.RootDir = cmp.Or(f.Value, ".") // an empty value means the working directory, not the default
 		case "hostname-override":
 			l.Hostname = f.Value
 		case "kubeconfig":

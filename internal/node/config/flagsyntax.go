@@ -39,7 +39,7 @@ func parseVersionFlag(text, binaryVersion string) (exits bool, err error) {
 
 var leadingZeros = regexp.MustCompile(`\b0+(\d)`)
 
-// isIP reports whether the kubelet takes text for an IP address. It allows leading zeros, but no zone.
+// isIP reports whether the kubelet accepts text as an IP address. It allows leading zeros, but no zone.
 func isIP(text string) bool {
 	address, err := netip.ParseAddr(leadingZeros.ReplaceAllString(text, "$1"))
 	return err == nil && address.Zone() == ""
@@ -128,7 +128,7 @@ func checkTaints(text string) error {
 			return fmt.Errorf("invalid taint spec: %v", taint)
 		case hasEffect && !slices.Contains(taintEffects, effect):
 			return fmt.Errorf("invalid taint effect: %v, unsupported taint effect", effect)
-		case !isLabel(key, value): // the kubelet's words for that depend on its release
+		case !isLabel(key, value): // the kubelet's own text depends on its release
 			return rewordedError{fmt.Errorf("invalid taint spec: %v", taint)}
 		case removes:
 			continue

@@ -16,7 +16,7 @@ func GateOn(release, gate string, configured map[string]bool) bool {
 	if value, asked := configured[gate]; asked && has && !state.locked {
 		return value
 	}
-	// These two stand for all gates of a stage that are not set themselves.
+	// AllAlpha and AllBeta apply to every gate of their stage that is not set explicitly.
 	all := map[string]string{"alpha": "AllAlpha", "beta": "AllBeta"}[state.stage]
 	if value, asked := configured[all]; asked && has {
 		return value
@@ -35,7 +35,7 @@ type gateFault struct {
 // prefix, for each order in which the kubelet may meet the faults.
 func validateGates(release, prefix string, configured map[string]bool) (refusal Refusal, ok bool) {
 	if len(configured) == 0 {
-		return refusal, true // the defaults go together
+		return refusal, true // the defaults are consistent
 	}
 	var faults []gateFault
 	for name, on := range sorted.All(configured) {

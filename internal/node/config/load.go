@@ -16,20 +16,19 @@ import (
 	"github.com/kubeckpt/ckpt/internal/recent"
 )
 
-// Source is what a kubelet gets its configuration from.
+// Source is the command line and the files from which a kubelet loads its configuration.
 type Source struct {
 	Line Line
-	// Main is the configuration file; nil: there is none. If it is a Part, it need
-	// not say what it is.
+	// Main is the configuration file, or nil if there is none. If Part is set, the file need not declare its kind and
+	// apiVersion.
 	Main *File
 	Part bool
-	// Dir is the directory of drop-in files, if there is one, and DropIns are
-	// those, in the order in which they are merged.
+	// Dir is the directory of drop-in files, or nil. DropIns are its files, in the order in which they are merged.
 	Dir     *File
 	DropIns []File
 	Vendor  Vendor
-	// Versions are the full versions of kubelets, such as v1.32.2, as far as they are known:
-	// some feature gates exist only from a patch release on. The first of a release counts.
+	// Versions are the known full versions of kubelets, such as v1.32.2. They matter because some feature gates exist
+	// only from a certain patch release on. If several belong to one release, the first is used.
 	Versions []string
 	// Installed is the version of the kubelet that the command line was written for; "": unknown.
 	Installed string
@@ -39,12 +38,11 @@ type Source struct {
 	changes []change
 }
 
-// File is a file of configuration, or a directory of them.
+// File is a configuration file, or a directory of such files.
 type File struct {
 	Name  string
 	Bytes []byte
-	// Err is why it cannot be read, as Go words it: "open /x: no such file or
-	// directory".
+	// Err is Go's error text if the file cannot be read, such as "open /x: no such file or directory".
 	Err string
 }
 
@@ -165,7 +163,7 @@ func (l *loader) load(s Source) error {
 	}
 	l.vendor = s.Vendor
 	defer s.Vendor.applyPatches(&l.config, l.release)
-	binaryVersion := "" // whoever installs another kubelet also changes its --version
+	binaryVersion := "" // stays empty for another release: an upgrade would also update --version
 	if l.version == s.Installed {
 		binaryVersion = s.Installed
 	}
@@ -205,14 +203,14 @@ func (l *loader) load(s Source) error {
 		l.config.labels, _ = flags["node-labels"].(string)
 	}
 	if l.config.EvictionHard == nil {
-		l.config.EvictionHard = map[string]string{} // the defaults were for the file alone
+		l.config.EvictionHard = map[string]string{} // the default thresholds apply only to the main file
 	}
 	l.checkGates(badGates, l.config.FeatureGates)
 	return nil
 }
 
-// applyOverrides applies changes over all files and flags of s. A field that is removed gets its default again, and so
-// does one with a zero that is not meant for a flag.
+// applyOverrides applies changes on top of all files and flags of s. A removed field gets its default again. So does a
+// field that is set to zero, unless a flag sets that field.
 func (l *loader) applyOverrides(changes []change, s *Source) error {
 	if err := l.applyChanges(changes); err != nil {
 		return err
@@ -228,7 +226,7 @@ func (l *loader) applyOverrides(changes []change, s *Source) error {
 		l.setDefaults()
 	}
 	if changesGates {
-		l.config.Refusals = nil // those of the file may be gone
+		l.config.Refusals = nil // the change may have corrected the file's gates
 		l.checkGates(badGates, l.gates)
 	}
 	return nil

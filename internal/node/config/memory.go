@@ -18,8 +18,9 @@ func (e Effective) ReservedMemoryBytes() uint64 {
 	return parseBytes(e.KubeReserved["memory"]) + parseBytes(e.SystemReserved["memory"])
 }
 
-// MemoryThreshold returns below how many available bytes the kubelet evicts pods, on a machine with this much memory.
-// That is the higher of the hard and the soft threshold, and field names it. Without a threshold, bytes is 0.
+// MemoryThreshold returns the amount of available memory below which the kubelet evicts pods, on a machine with the
+// given capacity. That is the higher of the hard and the soft threshold, and field names which one. Without a
+// threshold, bytes is 0.
 func (e Effective) MemoryThreshold(capacity uint64) (field string, bytes uint64) {
 	hard := thresholdBytes(e.EvictionHard[memorySignal], capacity)
 	soft := thresholdBytes(setting{Effective: &e}.of("evictionSoft").member(memorySignal), capacity)

@@ -9,10 +9,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// maxTypos is how far a misspelt name is from the right one. A name that differs more may be a field of a newer kubelet.
+// maxTypos is the largest edit distance that counts as a misspelling. A name that differs more may be a field of a
+// newer kubelet.
 const maxTypos = 2
 
-// IntendedField returns the field that name is a misspelling of; "" if none is near, or some release has the name.
+// IntendedField returns the field that name is probably a misspelling of. It returns "" if no field is similar, or if
+// some release has a field with that name.
 func IntendedField(name string) string {
 	fields := fieldTable().names()
 	near := NearestName(name, fields)
@@ -35,10 +37,11 @@ func IntendedModelledField(name string) string {
 	return ""
 }
 
-// Misspelling is an unknown field of a file that is probably meant as a modelled one, which the file lacks.
+// Misspelling is an unknown field, Name, that is probably a misspelling of the simulated field Meant. File does not set
+// Meant.
 type Misspelling struct{ File, Name, Meant string }
 
-// Misspellings returns those of all files.
+// Misspellings returns the misspelt fields in all files of the source.
 func (s *Source) Misspellings() (all []Misspelling) {
 	for _, f := range s.Files() {
 		fields, _ := Fields(f.Bytes) // none, if it is malformed

@@ -70,11 +70,10 @@ func (f *File) setsField(name, key string) bool {
 
 // GateStatus explains why a release does not accept a feature gate.
 type GateStatus struct {
-	Nearest string // the gate that is probably meant, as no release has this one
-	From    string // the release that brings it
-	Always  bool   // it is gone, and what it was for is always on
-	// Needs are the gates without which one that the release has cannot be on, and that
-	// are off.
+	Nearest string // a similar gate, if no release has this one
+	From    string // the release that introduces the gate
+	Always  bool   // the gate was removed, and its feature is always on
+	// Needs are the disabled gates that this gate depends on. It is set only if the release has the gate.
 	Needs []string
 }
 

@@ -2,33 +2,31 @@ package config
 
 import "github.com/kubeckpt/ckpt/checkpoint/kubelet"
 
-// What differs between releases, beside the tables of flags, fields and feature gates,
-// is here.
+// This file lists the differences between releases that are not in the tables of flags, fields and feature gates.
 
-// refusesCgroupV1 are the releases with which a node needs cgroup v2.
+// refusesCgroupV1 are the releases that refuse to start on cgroup v1 by default.
 var refusesCgroupV1 = kubelet.Span{From: "1.35"}
 
 // mergesEviction are the releases with mergeDefaultEvictionSettings.
 var mergesEviction = kubelet.Span{From: "1.33"}
 
-// checksGatesInDefaults are the releases that look at feature gates already while they
-// fill in defaults, and crash.
+// checksGatesInDefaults are the releases that already apply the feature gates while they fill in defaults. They panic
+// on an invalid gate.
 var checksGatesInDefaults = kubelet.Span{From: "1.32"}
 
-// mergesByName are the releases that merge drop-in files into the fields of the
-// configuration. Before, each file was read over it: its maps and lists went into
-// what was there, null changed nothing, and nobody looked whether it said to be a
-// KubeletConfiguration.
+// mergesByName are the releases that apply drop-in files as JSON merge patches. Older releases decode each file on top
+// of the configuration. There, maps and lists are decoded into the existing ones, null changes nothing, and a file's
+// kind need not be KubeletConfiguration.
 var mergesByName = kubelet.Span{From: "1.32"}
 
-// misspells are the releases that spell words of these errors in their own way.
+// misspells are the releases whose errors for --reserved-memory have typing errors.
 var misspells = kubelet.Span{To: "1.34"}
 
-// collectsGateFaults are the releases that print all faults of the feature
-// gates, up to the first gate that they do not know. Before, one was printed.
+// collectsGateFaults are the releases that print all faults of the feature gates, up to the first unknown gate. Older
+// releases print only one.
 var collectsGateFaults = kubelet.Span{From: "1.31"}
 
-// kindLines are the lines of the source that the error about a kind names.
+// kindLines are the line numbers in scheme.go that the kubelet's error for an unknown kind includes.
 var kindLines = []struct {
 	kubelet.Span
 	line int

@@ -10,13 +10,14 @@ import (
 // Moment is a point of the start at which a kubelet refuses values of its configuration.
 type Moment int
 
-// The moments, in the kubelet's order. It ends at the first fault, but lists all those of its validation.
+// The moments, in the kubelet's order. During validation the kubelet collects all faults. At the other moments it stops
+// at the first.
 const (
 	AtFlags Moment = iota
 	AtValidation
 	// AtValidationEnd is the part of the validation that follows reservedMemory.
 	AtValidationEnd
-	// AtSetup is when it builds its server and its managers.
+	// AtSetup is when the kubelet creates its server and its managers.
 	AtSetup
 )
 
@@ -239,14 +240,14 @@ var (
 		kubernetes.io/os node.kubernetes.io/instance-type topology.kubernetes.io/region topology.kubernetes.io/zone`)
 )
 
-// defaults are those that a rule compares with. Any other field that is not set passes its rules.
+// defaults are the default values that rules compare with. Any other field passes its rules if it is not set.
 var defaults = map[string]any{
 	"imageGCHighThresholdPercent": 85, "imageGCLowThresholdPercent": 80, "imageMinimumGCAge": "2m", "imageMaximumGCAge": "0s",
 	grace: "0s", criticalGrace: "0s", enforce: []any{"pods"}, "tlsMinVersion": "",
 	"cgroupsPerQOS": true, "serializeImagePulls": true, "enableSystemLogHandler": true,
 }
 
-// zeroIsDefault are the fields of rules in which a file cannot have 0 or "": the kubelet takes that for the default.
-// A flag can.
+// zeroIsDefault are the fields in which the kubelet replaces 0 or "" from a file with the default. A flag can still set
+// them to zero. Only fields that have a rule are listed.
 var zeroIsDefault = []string{"authorization.mode", "containerLogMaxSize", "containerRuntimeEndpoint", "fileCheckFrequency", "hairpinMode",
 	"imageMinimumGCAge", "logging.format", "maxPods", protection, "nodeLeaseDurationSeconds", "podLogsDir", "port", "syncFrequency"}

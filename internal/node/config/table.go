@@ -12,10 +12,10 @@ import (
 
 // row is a line of flags.txt, fields.txt or rejections.txt.
 type row struct {
-	name  string // of a field, its path
+	name  string // for a field, its full path
 	class Class
-	kind  string // of a flag's value, or the Go type of a field
-	field string // of the configuration that a flag sets; empty: none that matters here
+	kind  string // the kind of a flag's value, or the Go type of a field
+	field string // the field that a flag sets; "" if that does not matter to ckpt
 	span  kubelet.Span
 }
 
@@ -65,7 +65,7 @@ func (t table) names() []string {
 	return collections.MapSlice(t, func(r row) string { return r.name })
 }
 
-// tableRows yields the words of each line that is no comment.
+// tableRows yields the words of each line, except for blank lines and comments.
 func tableRows(text string) iter.Seq[[]string] {
 	return func(yield func([]string) bool) {
 		for line := range strings.Lines(text) {

@@ -20,32 +20,36 @@ import (
 // A rule is one way in which a field can be invalid.
 type rule struct {
 	field string
-	// other is the field that is at fault if the first has its default.
+	// other is the field to blame if field itself is not set.
 	other   string
 	span    kubelet.Span
 	refuses condition
-	// text is the kubelet's error. It has {} for the value, and the other placeholders of [setting.expand].
+	// text is the kubelet's error. {} stands for the value; [setting.expand] has the other placeholders.
 	text string
 	// valid lists the values, if there are only a few.
 	valid []string
-	// ofItems replace all the above for a list: they are tried on each of its items.
+	// ofItems are the rules for each item of a list. If they are set, span, refuses, text and valid are not used.
 	ofItems []rule
 }
 
+// refuse returns the rule that the kubelet fails with the error text if the field meets the condition.
 func refuse(field string, c condition, text string) rule {
 	return rule{field: field, refuses: c, text: text}
 }
 
+// notNegative returns the rule that a number is at least 0.
 func notNegative(field string) rule {
 	return refuse(field, below(0), invalid+"{name} {} must not be a negative number")
 }
 
+// between returns the rule that a number is within a range, including both ends.
 func between(field string, least, most int) rule {
 	return refuse(field, outside(least, most), fmt.Sprintf("%s{name} {} must be between %d and %d, inclusive", invalid, least, most))
 }
 
-// oneOf returns the rule that a field has one of the values in list, which are separated by spaces. A space in front
-// allows "". A masked value passes if it may have been one of them, since old archives have masked valid values too.
+// oneOf returns the rule that a field has one of the values in list. The values are separated by spaces, and a leading
+// space allows "". A masked value passes if it has the length of a valid one, because old archives masked valid values
+// too.
 func oneOf(field, text, list string) rule {
 	valid := strings.Split(list, " ")
 	refuses := func(s setting) bool {
@@ -55,14 +59,23 @@ func oneOf(field, text, list string) rule {
 	return rule{field: field, refuses: refuses, text: text, valid: valid}
 }
 
+// forEach returns a rule that applies other rules to each item of a list.
 func forEach(list string, ofItems ...rule) rule { return rule{field: list, ofItems: ofItems} }
 
-func (r rule) from(release string) rule  { r.span.From = release; return r }
-func (r rule) until(release string) rule { r.span.To = release; return r }
-func (r rule) or(other string) rule      { r.other = other; return r }
-func (r rule) when(c condition) rule     { r.refuses = all(c, r.refuses); return r }
+// from limits a rule to a release and later ones.
+func (r rule) from(release string) rule { r.span.From = release; return r }
 
-// Violations returns the faults for which the kubelet refuses its configuration at a moment of its start, in its order.
+// until limits a rule to a release and earlier ones.
+func (r rule) until(release string) rule { r.span.To = release; return r }
+
+// or names the field to blame if the rule's own field is not set.
+func (r rule) or(other string) rule { r.other = other; return r }
+
+// when makes a rule apply only if the condition is met.
+func (r rule) when(c condition) rule { r.refuses = all(c, r.refuses); return r }
+
+// Violations returns the faults for which the kubelet refuses its configuration at a moment of its start, in the
+// kubelet's order. A rule is skipped if neither of its fields is set. cgroupV1 says whether the machine has cgroup v1.
 func (e *Effective) Violations(at Moment, cgroupV1 bool) (faults []Fault) {
 	for i := range rules[at] {
 		r := &rules[at][i]
@@ -97,7 +110,7 @@ func (e *Effective) Violations(at Moment, cgroupV1 bool) (faults []Fault) {
 	return faults
 }
 
-// textPrefixes removes the words in front of an error that say only where the kubelet has met it.
+// textPrefixes removes the prefixes of an error, which only say at which point the kubelet found it.
 var textPrefixes = strings.NewReplacer(invalid, "", noDependencies, "", noKubelet, "", noRun, "", badFlags, "", noLogging, "")
 
 // maxItems is how many items of a list are checked. Real lists have a few.
@@ -109,7 +122,7 @@ type setting struct {
 	cgroupV1 bool
 	field    string
 	value    any // as decoded from JSON
-	index    int // of the item
+	index    int // for an item of a list, its index
 }
 
 // of returns another field of the same configuration, with its default if it is not set.
@@ -124,7 +137,7 @@ func (s setting) of(field string) setting {
 
 // lookUp returns the value of a field such as "logging.format"; nil if it is not set.
 func (c *Config) lookUp(field string) any {
-	switch field { // a Config need not come from a document
+	switch field { // these may be set in a Config that was not decoded from a document
 	case "maxPods":
 		return c.PodLimit()
 	case "podsPerCore":
@@ -159,7 +172,7 @@ func groupOf(fields map[string]any, field string) (group map[string]any, name st
 	return group, name
 }
 
-// text returns a single value as it is written; "" for a list, an object or nothing.
+// text returns a single value as it is written. It returns "" for a list, an object or a missing value.
 func (s setting) text() string {
 	switch v := s.value.(type) {
 	case string:
@@ -179,11 +192,13 @@ func (s setting) number() float64 {
 	return n
 }
 
+// duration parses the value of a field whose type is a duration. isDuration is false for any other field.
 func (s setting) duration() (d time.Duration, isDuration bool) {
 	d, err := time.ParseDuration(s.text())
 	return d, err == nil && fieldTable().find(s.field).kind == "v1.Duration"
 }
 
+// items returns the items of a list, or nil for any other value.
 func (s setting) items() []any {
 	items, _ := s.value.([]any)
 	return items
@@ -196,10 +211,10 @@ func (s setting) member(name string) string {
 	return text
 }
 
-// isMasked reports whether a word of the value may be masked as in archives before format 3.
+// isMasked reports whether the value may have been masked. Archives before format 3 replace masked characters with x.
 func (s setting) isMasked() bool { return strings.Contains(s.text(), "xx") }
 
-// printed returns the value as the kubelet's errors have it.
+// printed returns the value as the kubelet prints it in errors.
 func (s setting) printed() string {
 	if d, isDuration := s.duration(); isDuration {
 		return d.String()
@@ -233,6 +248,7 @@ func (s setting) expand(text, other string) string {
 // A condition is a statement about a setting.
 type condition func(setting) bool
 
+// all returns the condition that every one of the conditions is met.
 func all(conditions ...condition) condition {
 	return func(s setting) bool {
 		for _, isMet := range conditions {
@@ -249,10 +265,12 @@ func not(c condition) condition { return func(s setting) bool { return !c(s) } }
 // of returns the condition that c holds for another field.
 func of(field string, c condition) condition { return func(s setting) bool { return c(s.of(field)) } }
 
+// is returns the condition that the setting equals one of the values.
 func is(values ...string) condition {
 	return func(s setting) bool { return slices.Contains(values, s.text()) }
 }
 
+// has returns the condition that the setting is a list that contains item.
 func has(item string) condition {
 	return func(s setting) bool { return slices.Contains(s.items(), any(item)) }
 }
@@ -270,6 +288,7 @@ func above[T bound](most T) condition {
 	return func(s setting) bool { return s.number() > float64(most) }
 }
 
+// outside returns the condition that a number is less than least or greater than most.
 func outside[T bound](least, most T) condition {
 	return func(s setting) bool { return s.number() < float64(least) || s.number() > float64(most) }
 }
@@ -321,11 +340,13 @@ func isBeyondASCII(s setting) bool {
 	return strings.ContainsFunc(s.text(), func(r rune) bool { return r > unicode.MaxASCII })
 }
 
+// isBadTaint reports whether an item of registerWithTaints has an invalid key, value or effect. The effect is optional.
 func isBadTaint(s setting) bool {
 	effect := cmp.Or(s.member("effect"), taintEffects[0])
 	return !isLabel(s.member("key"), s.member("value")) || !slices.Contains(taintEffects, effect)
 }
 
+// previousRelease returns the minor release before the kubelet's own, such as "1.36" for 1.37.
 func previousRelease(s setting) string {
 	minor, _ := strconv.Atoi(strings.TrimPrefix(s.Release, "1."))
 	return "1." + strconv.Itoa(minor-1)
@@ -370,6 +391,7 @@ func cpuListError(s setting) error {
 	return err
 }
 
+// logSizeError returns the kubelet's error for a value of containerLogMaxSize, or nil if the value is valid.
 func logSizeError(s setting) error {
 	size, err := quantity.Parse(s.text())
 	if _, isWhole := size.Plain(); err == nil && !isWhole {

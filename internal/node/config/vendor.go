@@ -39,15 +39,15 @@ func (v Vendor) applyPatches(c *Config, release string) {
 type ReservedCPUs string
 
 const (
-	// ReservedShared is upstream: they must be in the shared pool.
+	// ReservedShared is the upstream behaviour: reserved CPUs must be in the shared pool.
 	ReservedShared ReservedCPUs = ""
-	// ReservedExcluded keeps them out of the shared pool, and refuses a file that has them.
+	// ReservedExcluded keeps reserved CPUs out of the shared pool, and refuses a file that lists them.
 	ReservedExcluded ReservedCPUs = "excluded"
-	// ReservedUnchecked keeps them out of the shared pool, but accepts a file either way. Any number of
-	// platform pods have them as their entry.
+	// ReservedUnchecked keeps reserved CPUs out of the shared pool, but accepts a file with or without them. The
+	// kubelet records them as the entry of each platform pod.
 	ReservedUnchecked ReservedCPUs = "unchecked"
-	// ReservedCounted is ReservedShared, but misses them in the file even with strict-cpu-reservation.
-	// With that option, the kubelet refuses the file that it has written.
+	// ReservedCounted is like ReservedShared, but expects reserved CPUs in the file even with strict-cpu-reservation.
+	// With that option, the kubelet refuses the file that it has written itself.
 	ReservedCounted ReservedCPUs = "counted"
 )
 

@@ -11,24 +11,23 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// Errors with which a distribution ends without CPUs.
+// Errors that keep a distribution from choosing any CPUs.
 var (
 	ErrDivideByZero = errors.New("panic: runtime error: integer divide by zero")
 	errNeverEnd     = errors.New("this kubelet hangs while it distributes CPUs across these NUMA nodes")
 	errTooMany      = errors.New("there are too many combinations of NUMA nodes to simulate the kubelet's choice of CPUs")
 )
 
-// maxChoices bounds the combinations of NUMA nodes that are evaluated, each
-// counted once for every node of the machine: a tenth of a second. A kubelet
-// evaluates all, and with 40 nodes might not start in a lifetime. With eight, or
-// where two nodes have what is needed, there are a few thousand.
+// maxChoices limits the search to about a tenth of a second. Each evaluated combination of NUMA nodes counts once for
+// every node of the machine. The kubelet evaluates all combinations, which with 40 nodes can take practically forever.
+// With eight nodes, or if two nodes are enough, the count is a few thousand.
 const maxChoices = 1 << 25
 
 // distributor spreads a request for CPUs evenly over NUMA nodes, as the kubelet's takeByTopologyNUMADistributed does.
 // It gives out CPUs in chunks: single CPUs, or a core's worth with full-pcpus-only. A budget bounds its search.
 type distributor struct {
 	*Topology
-	ids        []int // of the nodes, ascending; elsewhere nodes are indices of these
+	ids        []int // the NUMA node IDs, ascending; all other fields refer to nodes by their index here
 	free       []int // CPUs by node
 	nodes      []int // in the order of visits
 	hasRepeats bool  // that order has a node twice
@@ -44,15 +43,15 @@ type distributor struct {
 // distribution is the rules for spreading CPUs over NUMA nodes, which depend on the policy options and the release.
 type distribution struct {
 	preferOneSocket bool // combinations within one socket are preferred
-	capShares       bool // no node gives more than the poorest has
+	capShares       bool // each share is capped at the free CPUs of the node that has the fewest
 	exact           bool // as in takeOptions
-	minNodes        int  // so many nodes give CPUs, if that is possible
+	minNodes        int  // use at least this many nodes, if possible
 }
 
 // choice is a combination of NUMA nodes to take CPUs from. Each gives an equal share, and some of them also give the
 // remainder.
 type choice struct {
-	nodes, rest []int   // rest give the remainder
+	nodes, rest []int   // rest are the nodes that also give the remainder
 	balance     float64 // standard deviation of the free CPUs that remain; lower is better
 	oneSocket   bool
 }
@@ -233,7 +232,7 @@ func (d *distributor) tryRemainder(subset []int, remainder int) (balance float64
 	sum := 0
 	for _, n := range subset {
 		sum += d.left[n]
-		if d.exact { // what is less than a chunk cannot be given
+		if d.exact { // a partial chunk cannot be taken
 			sum -= d.left[n] % d.chunk
 		}
 	}

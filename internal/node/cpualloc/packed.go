@@ -25,10 +25,10 @@ type accumulator struct {
 type takeOptions struct {
 	spread bool // single CPUs across cores, and no whole cores
 	uncore bool // whole uncore groups before cores
-	// roundsUp: a partly used core counts as a whole one when part of an uncore group is taken.
+	// roundsUp makes a partly used core count as a whole one when part of an uncore group is taken.
 	roundsUp bool
-	// exact: a group is whole if all its CPUs are free, rather than as many as an average
-	// group has; and the counting mistakes of older releases are gone.
+	// exact makes a group count as whole if all its CPUs are free. Older releases compare with the size of an average
+	// group instead, and have further counting mistakes that exact also turns off.
 	exact bool
 }
 

@@ -15,12 +15,12 @@ import (
 type Topology struct {
 	places []cpuPlace // ascending by CPU
 	CPUs   cpulist.List
-	Err    string // why a kubelet cannot make one
+	Err    string // the kubelet's error if it refuses the machine
 
-	// The numbers that averages are taken of: CPUs and sockets are what the
-	// machine says, the others what is listed.
+	// The kubelet computes averages from these counts. CPUs and sockets are the totals that the machine reports, and
+	// the others are counted from its lists.
 	numCPUs, NumSockets, numCores, NumNodes, numUncores int
-	// members are the CPUs by group. Most starts select no CPUs, and never ask for cores.
+	// members returns the CPUs of each group of a level. It is computed on demand, because most starts select no CPUs.
 	members [levels]func() map[int][]int
 }
 

@@ -1,7 +1,7 @@
-// Package cpulist reads and writes sets of CPUs or NUMA nodes in the kernel's list format, "0-3,8".
+// Package cpulist reads and writes sets of CPUs or NUMA nodes in the kernel's list format, such as "0-3,8".
 //
-// It accepts what k8s.io/utils/cpuset accepts, but bounds the work: "0-999999999" is eleven
-// bytes long, and a set of a billion CPUs.
+// It accepts the same syntax as k8s.io/utils/cpuset, but limits the size of a set. Otherwise a short text such as
+// "0-999999999" would expand to a billion CPUs.
 package cpulist
 
 import (
@@ -90,7 +90,7 @@ func Of(text string) List {
 // set.
 func Set(text string) cpuset.CPUSet { return cpuset.New(Of(text)...) }
 
-// MaxID is above the number of any CPU or NUMA node.
+// MaxID is greater than the ID of any real CPU or NUMA node.
 const MaxID = 1 << 14
 
 // ParseSet reads a set from the kernel or a runtime, and refuses numbers that no machine has.

@@ -1,8 +1,8 @@
-// Package gap describes evidence about a node that is missing: a part that is unreadable,
-// was left out of a copy, or is not understood.
+// Package gap describes missing evidence about a node: a part that is unreadable, was left out of a copy, or is not
+// understood.
 //
-// The reader records gaps and never guesses in their place. Everything above it answers
-// "unknown" where a gap matters, and still reports what is certain without that part.
+// Package host records a gap instead of guessing. Later stages answer "unknown" if a gap matters, and still report
+// whatever is certain without that part.
 package gap
 
 import (
@@ -17,29 +17,30 @@ type Part string
 
 // The parts of a node. JSON output uses these values.
 const (
-	// Release: the kubelet's version was not found. All known releases are simulated.
+	// Release means that the kubelet's version was not found. All known releases are simulated.
 	Release Part = "release"
-	// Model: the kubelet was found, but it is older, newer or otherwise not one that can be
-	// simulated. Only the state files themselves are checked.
+	// Model means that the kubelet was found but cannot be simulated, for example because it is too old or too new.
+	// Only the state files themselves are checked.
 	Model Part = "model"
-	// Config is the kubelet's command line and configuration, with the same effect.
+	// Config is the kubelet's command line and configuration. Without them, only the state files themselves are
+	// checked.
 	Config Part = "configuration"
 	// Machine is the machine as a whole.
 	Machine Part = "machine"
-	// Cores: the online CPUs are known, but not which core, cache or NUMA node each is in.
+	// Cores means that the online CPUs are known, but not their cores, caches or NUMA nodes.
 	Cores Part = "cpu-topology"
 	// Memory is the memory and hugepages of the NUMA nodes.
 	Memory Part = "numa-memory"
 	// StateFile is the state file at Path.
 	StateFile Part = "state-file"
-	// Cgroups: there are no cgroups and no other trace of containers, as in most copies. The
-	// answer rests on the state files, and says so.
+	// Cgroups means that there are no cgroups and no other trace of containers, as in most copies of a node. The answer
+	// is then based on the state files, and says so.
 	Cgroups Part = "cgroups"
-	// Pods: containers may run, but what they have could not be read. There is no all-clear.
+	// Pods means that containers may be running, but their resources could not be read. The answer cannot be good.
 	Pods Part = "running-pods"
 	// Runtime is the container runtime's record of containers that have ended.
 	Runtime Part = "runtime"
-	// Admission: it cannot be simulated whether the kubelet admits all pods again.
+	// Admission means that ckpt cannot simulate whether the kubelet admits all pods again.
 	Admission Part = "admission"
 )
 
@@ -48,7 +49,7 @@ type Gap struct {
 	Part Part
 	Path string // on the node; "" if no single file is to blame
 	Err  error  // a clause that stands by itself, such as "this copy has no /sys"
-	// Next is how to close the gap; "" leaves that to the general advice for the part.
+	// Next says how to get the missing evidence. If it is "", the general advice for the part is used.
 	Next string
 }
 

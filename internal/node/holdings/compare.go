@@ -98,9 +98,10 @@ func (rec Recorded) exclusiveCPUs(pod, container string) cpuset.CPUSet {
 	return set
 }
 
-// findOwners records the exclusive CPUs of running containers, on which no other container should run. If the state
-// files changed too recently for the kubelet to have moved the others off, it records only those of containers that
-// have had the same CPUs since their creation, long enough ago.
+// findOwners records the exclusive CPUs of running containers, on which no other container should run.
+//
+// After a recent change of the state files, the kubelet may not have moved other containers off these CPUs yet. In that
+// case it records only the CPUs that a container has had since its creation, if that was long enough ago.
 func (c *comparison) findOwners() {
 	for _, pod := range c.Pods {
 		for _, ctr := range pod.Containers {
@@ -134,12 +135,12 @@ func (c *comparison) addMismatch(kind Kind, m Mismatch) {
 	c.found = append(c.found, m)
 }
 
-// unchangedSinceCreation reports whether a container's assigned CPUs are still what they were at its creation, so that
-// a recent change of cpu_manager_state must have been about other pods. requested is the number of whole CPUs that it
-// requests, and needsEntries says that the static policy assigns to its pod.
+// unchangedSinceCreation reports whether a container's assigned CPUs are the same as at its creation. If so, a recent
+// change of cpu_manager_state was about other pods. requested is the container's request in whole CPUs, and
+// needsEntries says whether the static policy assigns CPUs to its pod.
 //
-// That holds if it was created with exactly these CPUs. Without assigned CPUs, it holds if the container is old enough
-// and was not created with exclusive ones.
+// The result is true if the container was created with exactly the assigned CPUs. For a container without assigned
+// CPUs, it is true if the container is old enough, and was not created with exclusive CPUs.
 func (c *comparison) unchangedSinceCreation(ctr running.Container, assigned cpuset.CPUSet, requested int, needsEntries bool) bool {
 	if assigned.Equals(ctr.InitialCPUs) {
 		return true
@@ -154,7 +155,7 @@ func (c *comparison) unchangedSinceCreation(ctr running.Container, assigned cpus
 func (c *comparison) compareCPUs(pod string, ctr running.Container, needsEntries bool) {
 	assigned := c.exclusiveCPUs(pod, ctr.Name)
 	asked := ctr.Asked
-	if r, listed := c.Allocated[pod].ContainerResources[ctr.Name]; listed { // a record does not follow resizes
+	if r, listed := c.Allocated[pod].ContainerResources[ctr.Name]; listed { // the runtime's record is not updated by a resize
 		asked = WholeCPUs(r, false)
 	}
 	m := Mismatch{Pod: pod, Container: ctr.Name, Recorded: assigned, Observed: c.actualCPUs(ctr),
@@ -228,7 +229,7 @@ func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, needs
 		c.addMismatch(OtherNUMANodes, m)
 	}
 	if r, listed := c.Allocated[pod.UID].ContainerResources[ctr.Name]; listed && MemoryOf(r)["memory"] == m.Assigned {
-		return // both have followed a resize
+		return // both state files reflect a resize
 	}
 	tooLittle := m.Assigned < m.Requested && !mayBeInitializing(pod, entries)
 	if needsEntries && m.Requested > 0 && (m.Assigned > m.Requested || tooLittle) {

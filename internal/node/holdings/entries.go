@@ -7,11 +7,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// WholePod stands in place of a container's name for what a pod holds as a whole.
+// WholePod is the container name of a pod-level entry.
 const WholePod = ""
 
-// Entry is one record of a state file: a container or a pod, and what it holds. Only the
-// fields of that kind of file are set.
+// Entry is one record of a state file: a container or a pod, and what is assigned to it. Only the fields for that kind
+// of file are set.
 type Entry struct {
 	// Pod is a UID. Files from before 1.18 have none, and name the container by its ID.
 	Pod, Container string
@@ -26,7 +26,8 @@ type Entry struct {
 	Admitted *kubelet.Requirements
 }
 
-// Devices returns the IDs of the entry's devices. One on several NUMA nodes is listed for each, and counts once.
+// Devices returns the IDs of the entry's devices, without duplicates. The file lists a device once for each of its NUMA
+// nodes.
 func (e Entry) Devices() (ids []string) {
 	for _, onNode := range e.DeviceIDs {
 		ids = append(ids, onNode...)

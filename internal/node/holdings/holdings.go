@@ -1,12 +1,12 @@
-// Package holdings compares what the kubelet has recorded with what containers really have.
+// Package holdings compares the assignments in the kubelet's state files with the CPUs, memory and devices that
+// containers really have.
 //
-// [Compare] lists the differences, and [Infer] derives assignments from containers alone, for a
-// state file that is lost.
+// [Compare] lists the differences. [Infer] derives the assignments from the containers alone, to replace a lost state
+// file.
 //
-// # What is promised
-//
-//   - Missing evidence is never a mismatch.
-//   - Neither is a difference that the kubelet has not had time to reconcile.
+// # Guarantees
+//   - Missing evidence never counts as a mismatch.
+//   - A difference that the kubelet has not yet had time to reconcile does not count either.
 package holdings
 
 import (
@@ -26,9 +26,9 @@ type Recorded struct {
 	Memory    *kubelet.MemoryState
 	Devices   *kubelet.DeviceState
 	Allocated map[string]kubelet.PodResources
-	// RequestsUnknown: the file for Allocated exists, but cannot be used.
+	// RequestsUnknown is set if allocated_pods_state exists, but cannot be used.
 	RequestsUnknown bool
-	// PlatformCPUs are exclusive to no pod, even if they are its entry.
+	// PlatformCPUs are shared, even if the file lists them as a pod's entry. Only StarlingX has them.
 	PlatformCPUs cpuset.CPUSet
 }
 
@@ -75,7 +75,7 @@ type Observed struct {
 	MissingDevices []string
 	// NoNetwork is set if new pods have to wait for the network.
 	NoNetwork bool
-	// KubeletRuns is set if one runs as well. It knows better than the files what pods have.
+	// KubeletRuns is set if a kubelet is running. Its state in memory can be newer than the files.
 	KubeletRuns bool
 	// At is when the node was observed, and Changed when its CPU or memory state was last
 	// written. Zero times count as long ago.
@@ -123,8 +123,8 @@ func (o *Observed) isSettled() bool { return o.hadTimeToReconcile(o.Changed) }
 // MayBeChanging reports whether a running kubelet may be in the middle of admitting or removing a pod.
 func (o *Observed) MayBeChanging() bool { return o.KubeletRuns && !o.isSettled() }
 
-// MayBeAdmitting reports whether a running kubelet has written its state so recently that a pod may have its
-// assignments already, and not yet its cgroup.
+// MayBeAdmitting reports whether a running kubelet has written its state so recently that a new pod may have
+// assignments but no cgroup yet.
 func (o *Observed) MayBeAdmitting() bool { return o.isJustStarting(o.Changed) }
 
 // isJustStarting reports whether a kubelet runs, and a pod or container created at this time is so new that its cgroup

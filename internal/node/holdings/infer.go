@@ -16,10 +16,9 @@ import (
 type Inferred struct {
 	// Assignments has running containers before ended ones.
 	Assignments []Assignment
-	// Ambiguities are the containers of which it is not known what they have, and why.
+	// Ambiguities are the containers whose assignments cannot be derived, each with the reason.
 	Ambiguities []Ambiguity
-	// CPUs are those that a file with no pods has in the shared pool, and Reserved those
-	// that no pod may have to itself.
+	// CPUs is the shared pool of a node without pods. Reserved are the CPUs that cannot be assigned exclusively.
 	CPUs, Reserved cpuset.CPUSet
 
 	shared []cpuset.CPUSet // see findSharedSets
@@ -29,20 +28,20 @@ type Inferred struct {
 // Assignment is the exclusive CPUs and the memory blocks of one container.
 type Assignment struct {
 	Pod, Container string
-	Runs           bool // others have ended, but a kubelet keeps their entries
+	Runs           bool // if false, the container has ended, but the kubelet keeps its entry
 	Restarts       bool // it has ended, and seems due to run again
 	CPUs           cpuset.CPUSet
 	Memory         []kubelet.Block
-	// InFlux: a running kubelet has just started it, or is removing its pod, so that the files
-	// need not list it.
+	// InFlux is set if a running kubelet has just started the container, or is removing its pod. The state files need
+	// not list such a container.
 	InFlux bool
-	Source string // what says so
+	Source string // the evidence for the assignment, such as "cgroup"
 }
 
 // Ambiguity says why the assignment of a container is unknown. Without a Container it is about the whole pod.
 type Ambiguity struct {
 	Pod, Container, Why string
-	only                kubelet.Kind // of the file that it is about; "": both
+	only                kubelet.Kind // the kind of file that is affected; "" for both the CPU and the memory file
 }
 
 // Concerns reports whether the ambiguity is about this state file.
@@ -52,7 +51,7 @@ func (d Ambiguity) Concerns(file string) bool {
 
 // Setup is what inference needs to know of the kubelet and its machine.
 type Setup struct {
-	// CPUs and Reserved are those of Inferred, as lists so that setups can be compared.
+	// CPUs and Reserved are as in Inferred. They are strings, so that a Setup can be a map key.
 	CPUs, Reserved string
 	WholePods      bool // pods get CPUs and memory, not only containers
 	HugePages      bool // the machine has some
@@ -91,7 +90,8 @@ func (s Setup) infer(o *Observed) *Inferred {
 			c.addAmbiguity(pod.UID, "", "cgroups do not show pod-level assignments")
 		}
 	}
-	// With entries for only the containers of such a pod, a kubelet would never free what they list.
+	// Leave out pods with pod-level resources. If the file had entries only for their containers, the kubelet would
+	// never free them.
 	pods = slices.DeleteFunc(slices.Clone(pods), func(p running.Pod) bool { return s.WholePods && admitted[p.UID].PodLevelResources != nil })
 	c.findSharedSets(pods, o.Shared)
 	c.addRunning(pods, func(pod string, ctr running.Container) bool {

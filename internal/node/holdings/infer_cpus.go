@@ -82,9 +82,9 @@ func (c *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr ru
 
 const mayBePoolFormat = "runs on CPUs %s, which may be its exclusive CPUs or the shared pool"
 
-// resolveUnassignable decides about a running container that requests whole CPUs, but has a cpuset that no kubelet
-// would assign to it now. If the CPUs are still exclusively its own, it puts them in the assignment. If they are the
-// shared pool, it does nothing, and if that is unclear, it records an ambiguity.
+// resolveUnassignable handles a running container that requests whole CPUs, but has a cpuset that no kubelet would
+// assign to it now. If the CPUs are still exclusively the container's, it puts them in the assignment. If they are the
+// shared pool, it does nothing. If that is unclear, it records an ambiguity.
 func (c *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 	const otherSize = "runs on CPUs %s, but its CPU request is %d"
 	sized := ctr.CPUs.Size() == ctr.Asked
@@ -101,7 +101,8 @@ func (c *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 	case sized: // some of its CPUs have been reserved, or have gone offline, since
 		a.CPUs = ctr.CPUs
 	case ctr.CPUs.Intersection(c.Reserved).IsEmpty(), ctr.InitialCPUs.IsEmpty() && !ctr.CPUs.IsSubsetOf(c.pool):
-		// Any other cpuset has reserved CPUs, and passes for an outdated shared pool.
+		// This cpuset does not look like a shared pool. The remaining ones include reserved CPUs, and count as an
+		// outdated shared pool.
 		c.addCPUAmbiguity(*a, otherSize, ctr.CPUs, ctr.Asked)
 	}
 }
@@ -127,8 +128,8 @@ func (c *Inferred) certainlyShared() (cpus cpuset.CPUSet) {
 	return cpus
 }
 
-// Stranded returns the unreserved CPUs that are not in the shared pool, although no known container has them. It
-// returns none if no container shows where the shared pool is.
+// Stranded returns the unreserved CPUs that are neither in the shared pool nor assigned to a known container. It
+// returns an empty set if no container shows where the shared pool is.
 func (c *Inferred) Stranded() cpuset.CPUSet {
 	shared := c.certainlyShared()
 	if shared.IsEmpty() {
@@ -172,9 +173,12 @@ func (c *Inferred) addEnded(pods []running.Pod, admitted map[string]kubelet.PodR
 	}
 }
 
-// inferEnded returns the assignment that an ended container had, from its runtime's record. Without a record, a
-// container that must have reused CPUs, such as an init container, gets podCPUs, those of its pod's other containers.
-// It returns false if the container had no assignment, or if that is unknown, for which it records an ambiguity.
+// inferEnded returns the assignment that an ended container had, from the runtime's record. Without a record, a
+// container that must have shared its CPUs with a later one, such as an init container, gets podCPUs. Those are the
+// CPUs of the pod's other containers.
+//
+// The result is false if the container had no assignment, or if its assignment is unknown. In the second case, it
+// records an ambiguity.
 func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted kubelet.PodResources, podCPUs cpuset.CPUSet) (Assignment, bool) {
 	asked, listed := admitted.ContainerResources[ctr.Name]
 	isInit := admitted.ContainerResources != nil && !listed // up to 1.35, they are not listed
@@ -194,7 +198,8 @@ func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted k
 	case listed && WholeCPUs(asked, true) == 0:
 		return a, false
 	case isInit, !podCPUs.IsEmpty() && WholeCPUs(asked, true) > c.pool.Difference(c.Reserved).Size():
-		// Any but an init container would have left its CPUs free.
+		// Only an init container fits here: the CPUs of any other container would not have been reused, and would still
+		// be free.
 		a.CPUs = podCPUs // any CPUs will do
 		a.Source = "container of the same pod"
 	default:
@@ -205,8 +210,10 @@ func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted k
 }
 
 // placeEndedCPUs checks whether an ended container can keep the CPUs in its assignment, which may have been given away
-// since. It returns why not, or "". podCPUs are the exclusive CPUs of its pod, and shared are known to be in the shared
-// pool. If its CPUs are shared now and it will not run again, it gets as many of podCPUs instead.
+// since. It returns the reason if not, and "" otherwise. podCPUs are the exclusive CPUs of its pod, and shared are CPUs
+// that are known to be in the shared pool.
+//
+// If the container's CPUs are shared now and it will not run again, it gets the same number of podCPUs instead.
 func (c *Inferred) placeEndedCPUs(a *Assignment, podCPUs, shared cpuset.CPUSet) (why string) {
 	beyond := a.CPUs.Difference(podCPUs)
 	switch {

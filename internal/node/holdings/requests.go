@@ -45,7 +45,7 @@ func WholeCPUs(r kubelet.Requirements, needsLimit bool) int {
 	if !asked || !limitAgrees {
 		return 0
 	}
-	n, ok := request.Int64() // of 2000m too: a kubelet may count it either way
+	n, ok := request.Int64() // 2000m counts as whole here, although a kubelet may count it either way
 	if !ok || n < 1 || n > maxCPUs {
 		return 0
 	}

@@ -79,8 +79,8 @@ func Build(src Sources) *Inventory {
 	return inv
 }
 
-// presenceOf decides whether the next kubelet will be given a pod. Where the manifests or the list of pods are
-// complete, they decide. Otherwise byDirectory does, which has the pods with a directory but no cgroup.
+// presenceOf decides whether the next kubelet will see a pod. If the static pod manifests or the list of pods are
+// complete, they decide. Otherwise byDirectory decides, which has the pods that have a directory but no cgroup.
 func (src *Sources) presenceOf(p *Pod, byDirectory map[string]Presence) Presence {
 	isListed := src.Specs.Listed && src.Specs.ByUID[p.UID] != nil && !p.IsStatic()
 	sourceIsComplete := src.Specs.Listed
@@ -95,7 +95,7 @@ func (src *Sources) presenceOf(p *Pod, byDirectory map[string]Presence) Presence
 		return Exists
 	case !src.Observed.ListsAllPods():
 		return PresenceUnknown
-	case !hasDirectory && !sourceIsComplete && src.Observed.NoNetwork: // a kubelet makes the directory once that is ready
+	case !hasDirectory && !sourceIsComplete && src.Observed.NoNetwork: // the kubelet creates the directory only once the network is ready
 		return PresenceUnknown
 	case !hasDirectory:
 		return Gone

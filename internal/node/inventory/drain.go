@@ -13,15 +13,16 @@ const (
 	Evicts DrainEffect = iota
 	LeavesStatic
 	LeavesDaemonSet
-	// MayLeave is the effect on a pod that may be of a DaemonSet.
+	// MayLeave is the effect on a pod that may belong to a DaemonSet.
 	MayLeave
 )
 
 var (
-	// generatedName ends with the five characters that the API server adds for a controller. A dash comes
-	// before them, unless the server had to shorten the prefix to 58 characters.
+	// generatedName matches a name that ends with the five random characters that the API server adds for a controller.
+	// A dash precedes them, unless the server had to shorten the prefix to 58 characters.
 	generatedName = regexp.MustCompile(`(-|^.{58})[bcdfghjklmnpqrstvwxz2456789]{5}$`)
-	// nameFromTemplate has the hash of a Deployment's template before these, or a CronJob's time.
+	// nameFromTemplate matches the name of a pod of a Deployment or a CronJob, which has the template's hash or the
+	// time before those five characters.
 	nameFromTemplate = regexp.MustCompile(`-([4-9bcdf]{8,10}|\d{8})-.{5}$`)
 )
 
@@ -33,8 +34,8 @@ func (p *Pod) Controller() string {
 	return p.Spec.Controller
 }
 
-// DrainEffect says what a drain does to the pod. If its controller is not known, it guesses from the pod's
-// name: one that is generated like those of a DaemonSet, or is empty because it is unknown, gives MayLeave.
+// DrainEffect returns what a drain does to the pod. If the pod's controller is not known, it guesses from name. The
+// result is then MayLeave if name is empty, or looks like the name of a DaemonSet's pod.
 func (p *Pod) DrainEffect(name string) DrainEffect {
 	controller := p.Controller()
 	switch {

@@ -1,8 +1,8 @@
-// Package inventory lists the pods of a node as its kubelet sees them: every pod that exists,
-// whether or not its containers run, with the state and the requests of each container.
+// Package inventory lists the pods of a node as its kubelet sees them. That is every pod that exists, whether or not
+// its containers are running, with the state and the requests of each container.
 //
-// No single source has all that. [Build] joins the state files, the cgroups and runtime records,
-// and the specs that are known. What none of them shows is marked unknown, never assumed.
+// No single source has all this information. [Build] joins the state files, the cgroups, the runtime's records and the
+// known specs. Anything that none of them shows is marked as unknown.
 package inventory
 
 import (
@@ -18,8 +18,8 @@ import (
 
 // Inventory is all pods that any source names.
 type Inventory struct {
-	Pods []*Pod // by UID
-	// Complete is set if every pod that exists is in Pods, with that presence.
+	Pods []*Pod // sorted by UID
+	// Complete is set if Pods includes every pod that exists, and marks it as existing.
 	Complete bool
 	// InitUnlisted is set if allocated_pods_state leaves out init containers.
 	InitUnlisted bool
@@ -39,13 +39,13 @@ type Presence int
 
 // The presences.
 const (
-	// PresenceUnknown is that of a pod that may have finished or left: it has no cgroup, or none is known.
+	// PresenceUnknown means that the pod may have finished or left. It has no cgroup, or the cgroups are not known.
 	PresenceUnknown Presence = iota
-	// Exists is that of a pod that is admitted again at a start, even if no container of it runs.
+	// Exists means that a starting kubelet admits the pod again, even if none of its containers is running.
 	Exists
-	// Finished is that of a pod that has succeeded or failed.
+	// Finished means that the pod has succeeded or failed.
 	Finished
-	// Gone is that of a pod that files name, and that has left the node.
+	// Gone means that the pod has left the node, although state files still name it.
 	Gone
 )
 
@@ -53,9 +53,9 @@ const (
 type Pod struct {
 	UID      string
 	Presence Presence
-	// AwaitsStart is set if it may exist and is known to have no cgroup, as after a boot.
+	// AwaitsStart is set if the pod may exist but is known to have no cgroup, as after a boot.
 	AwaitsStart bool
-	// LacksManifest is set for a static pod that the next kubelet stops for that reason.
+	// LacksManifest is set for a static pod whose manifest is gone. The next kubelet stops that pod.
 	LacksManifest bool
 	// Containers are in the order of the spec if that is known, and otherwise by name.
 	Containers []Container
@@ -68,7 +68,8 @@ type Pod struct {
 	Observed *running.Pod
 	// InGuaranteedCgroup is set if the pod has a cgroup, and that is in the QoS class Guaranteed.
 	InGuaranteedCgroup bool
-	// Allocated and Actuated are its entries in these two files, and empty if it has none.
+	// Allocated and Actuated are the pod's entries in allocated_pods_state and actuated_pods_state. They are empty if
+	// it has none.
 	Allocated, Actuated kubelet.PodResources
 }
 
@@ -92,8 +93,8 @@ func (p *Pod) ManifestState() ManifestState {
 	return p.Spec.Manifest
 }
 
-// IsGuaranteed reports whether the pod is known to be of that QoS class: by its cgroup or, before it has one, by the
-// resources of its containers.
+// IsGuaranteed reports whether the pod is known to be in the QoS class Guaranteed. Its cgroup decides or, before it has
+// one, the resources of its containers.
 func (p *Pod) IsGuaranteed() bool {
 	if !p.AwaitsStart {
 		return p.InGuaranteedCgroup
@@ -131,9 +132,9 @@ type State int
 
 // The states.
 const (
-	// StateUnknown is that of a container which may or may not run.
+	// StateUnknown means that the container may or may not be running.
 	StateUnknown State = iota
-	// NotRunning is that of a container in one of the three states below; which, is not known.
+	// NotRunning means NotStarted, BetweenRestarts or Completed, but it is not known which.
 	NotRunning
 	NotStarted
 	BetweenRestarts
@@ -158,19 +159,20 @@ const (
 // Container is what is known of one container.
 type Container struct {
 	Name string
-	// Role is that of the spec. Without one it is Init if there is a sign of that, or else unknown.
+	// Role comes from the spec. Without a spec, it is Init if the evidence suggests that, and RoleUnknown otherwise.
 	Role  Role
 	State State
-	// Resources are those with which a kubelet admits it: as allocated, or else as in the spec, or
-	// else as actuated; nil: none of these has it.
+	// Resources are the resources with which the kubelet admits the container. They come from allocated_pods_state, or
+	// else from the spec, or else from actuated_pods_state. They are nil if none of these lists the container.
 	Resources *kubelet.Requirements
 	// Inferred are the requests that its assignments and its runtime record show, if Resources is nil.
 	Inferred Amounts
-	// Assigned is what the managers' files assign to it, unless they are broken.
+	// Assigned is what the managers' intact state files assign to the container.
 	Assigned Assignment
-	// Starts is how often it has been started at least.
+	// Starts is a lower bound for how often the container has been started.
 	Starts int
-	// Observed is what the runtime shows of it; its Name is empty if nothing.
+	// Observed is what the runtime shows of the container. Its Name is empty if the runtime does not know the
+	// container.
 	Observed running.Container
 }
 
@@ -178,7 +180,7 @@ type Container struct {
 type Assignment struct {
 	CPUs            cpuset.CPUSet
 	Memory, Devices Amounts
-	DeviceIDs       map[string]bool // each behind its resource
+	DeviceIDs       map[string]bool // the keys have the form RESOURCE=ID
 }
 
 // Amounts are by resource: CPU in thousandths, memory in bytes, devices by number.

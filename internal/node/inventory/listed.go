@@ -17,11 +17,11 @@ type Evidence struct {
 	Waiting []string
 }
 
-// AddListed adds the specs from a list of the API server's pods, as far as the node has these pods or is about to start
-// them. It sets Listed if the list agrees with the node, and otherwise ListFault.
+// AddListed adds the specs from a list of the API server's pods. It adds only pods that the node has, or is about to
+// start. It sets Listed if the list agrees with the node, and ListFault otherwise.
 //
-// Add the specs of static pods' manifests first: a mirror pod only contributes its status to them, since admission
-// plugins may have changed the rest.
+// Add the specs from static pod manifests first. A mirror pod contributes only its status, because admission plugins
+// may have changed the rest.
 func (s *Specs) AddListed(listed []*Spec, node Evidence) {
 	if s.ByUID == nil {
 		s.ByUID = map[string]*Spec{}
@@ -102,9 +102,12 @@ func withStatusOf(manifest, mirror *Spec) *Spec {
 	return spec
 }
 
-// withoutStaleStatus returns a pod's spec without its status if that may be out of date. The status stays if the pod's
-// cgroups, observed, confirm which containers run, or if the pod has finished and they do not contradict that.
-// Otherwise the result is a copy with all container states unknown, and is not Finished if a container runs.
+// withoutStaleStatus removes the status from a pod's spec if the status may be out of date. observed is the pod's
+// cgroup.
+//
+// The status is kept if the cgroups confirm which containers are running, or if the pod has finished and the cgroups do
+// not contradict that. Otherwise the result is a copy in which all container states are unknown. That copy is not
+// Finished if any container is running.
 func withoutStaleStatus(spec *Spec, observed *running.Pod, cgroupsKnown bool) *Spec {
 	runs := map[string]bool{}
 	if observed != nil {

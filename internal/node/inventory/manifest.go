@@ -19,12 +19,12 @@ const MaxManifest = 2 << 20
 
 var errManifestSize = fmt.Errorf("a manifest may have at most %d MiB", MaxManifest>>20)
 
-// ParseManifest reads YAML or JSON with one pod, or one object that has a pod template. It searches all documents
-// and Lists, and skips other objects. It refuses unknown and duplicate fields of the pod, and resources that the API
-// server would refuse.
+// ParseManifest reads YAML or JSON with one pod, or one object that has a pod template. It searches all documents and
+// Lists, and skips other objects. It refuses unknown and duplicate fields of the pod, and resources that the API server
+// would refuse.
 //
-// The Spec has no UID and no status. Like one from any other source, it has a request for each
-// limit of a resource that can be requested, and pod-level requests for all that its containers request of CPU, memory and hugepages.
+// The Spec has no UID and no status. Like every Spec, it has the API server's default requests: a limit without a
+// request sets the request, and missing pod-level requests for CPU, memory and hugepages come from the containers.
 func ParseManifest(text []byte) (*Spec, error) {
 	if len(text) > MaxManifest {
 		return nil, errManifestSize

@@ -21,7 +21,8 @@ const (
 	MaxContainers = 100
 	// maxResources bounds the resources of one container, since each has separate hints.
 	maxResources = 64
-	// maxValues bounds memory: an empty object of three bytes decodes into a hundred.
+	// maxValues bounds the memory needed to decode a pod. An empty object takes three bytes of JSON, but about a
+	// hundred once decoded.
 	maxValues = 100_000
 )
 
@@ -204,8 +205,9 @@ func (s *Spec) podLevelDefaults(limits kubelet.ResourceList) kubelet.ResourceLis
 	return defaults
 }
 
-// WithPodLevelLimits returns the spec with the pod-level limits that API servers add from 1.37 on: where the pod has
-// only a request and every container has a limit, the larger of that request and the containers' peak.
+// WithPodLevelLimits returns the spec with the pod-level limits that API servers add from 1.37 on. They add a limit if
+// the pod has only a request for a resource, and every container has a limit for it. The new limit is the pod's request
+// or the peak of the containers' limits, whichever is larger.
 func (s *Spec) WithPodLevelLimits() *Spec {
 	if s.Resources == nil {
 		return s
@@ -231,8 +233,8 @@ func (s *Spec) peakRequests() kubelet.ResourceList {
 	return s.peak(func(r kubelet.Requirements) kubelet.ResourceList { return r.Requests })
 }
 
-// peak is the most that the containers have of some amounts at one time. An init container runs
-// beside the sidecars before it.
+// peak returns the largest sum of requests or limits, as selected by amounts, over the containers that run at the same
+// time. An init container runs beside the sidecars that precede it.
 func (s *Spec) peak(amounts func(kubelet.Requirements) kubelet.ResourceList) kubelet.ResourceList {
 	lasting, peak := kubelet.ResourceList{}, kubelet.ResourceList{}
 	for _, c := range s.Containers {

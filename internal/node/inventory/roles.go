@@ -10,9 +10,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// markInitContainers sets Role to Init for each container that shows a sign of it, in a pod without a
-// spec. This is the likeliest role, not a proven one. Nothing here tells a sidecar from an app container,
-// so the others keep RoleUnknown.
+// markInitContainers sets Role to Init for each container that looks like an init container, in a pod without a spec.
+// That is the likeliest role, not a proven one. The evidence cannot distinguish a sidecar from an app container, so all
+// others keep RoleUnknown.
 func (src *Sources) markInitContainers(p *Pod) {
 	// Of two containers that share CPUs, the one that is examined first becomes the init container.
 	// That should be the one that has started, or else the larger one.
@@ -31,9 +31,11 @@ func (src *Sources) markInitContainers(p *Pod) {
 	}
 }
 
-// looksLikeInit reports whether a container shows a sign of being an init container. The signs are that a later
-// container reuses its CPUs or devices, that the pod's entry in allocated_pods_state leaves it out, that it has ended for good, or
-// that its memory was released.
+// looksLikeInit reports whether a container shows any sign of being an init container:
+//   - A later container reuses its CPUs or devices.
+//   - The pod's entry in allocated_pods_state omits it.
+//   - It has ended, and will not restart.
+//   - Its memory was released.
 func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 	_, listed := p.Allocated.ContainerResources[c.Name]
 	leftOut := !listed && p.IsAllocated() && c.MemoryKnown()

@@ -7,12 +7,11 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
-// Spec is what admission reads of a pod object, with the API server's defaults applied. It holds
-// names and numbers only, so it has no secrets. Specs share their lists of resources, so nothing
-// may change those.
+// Spec is the part of a pod object that admission reads, with the API server's defaults applied. It contains only names
+// and numbers, and so no secrets. Specs share their lists of resources, so callers must not change those lists.
 //
-// The specs of a node's pods are in [Pod.Spec]. One for a pod that is only asked about comes from
-// [ParseManifest] or [ParseRequests].
+// The specs of a node's pods are in [Pod.Spec]. [ParseManifest] and [ParseRequests] create the spec of a hypothetical
+// pod.
 type Spec struct {
 	// UID is the one that the kubelet uses, which for a static pod is not that of its mirror pod.
 	UID string
@@ -50,11 +49,11 @@ type ContainerSpec struct {
 	Role Role
 	// Resources are those that are desired, which differ from the allocated ones during a resize.
 	Resources kubelet.Requirements
-	// State and Restarts are by the pod's status, and zero if there is none. State is also zero
-	// if the cgroups do not confirm the status.
+	// State and Restarts come from the pod's status, and are zero without one. State is also zero if the cgroups do not
+	// confirm the status.
 	State    State
 	Restarts int
-	// Allocated are its requests by the pod's status; nil: that has none.
+	// Allocated are the container's requests according to the pod's status, or nil if the status has none.
 	Allocated    kubelet.ResourceList
 	ResizePolicy ResizePolicy
 }
@@ -69,19 +68,19 @@ const (
 	ResizeRestarts ResizePolicy = "restart"
 )
 
-// ManifestState says whether a static pod is still the one that its manifest describes. Any edit gives it a new UID,
-// and so no claim to its assignments. Archives store these values.
+// ManifestState says whether a static pod still matches its manifest. Any edit gives the pod a new UID, so it loses its
+// assignments. Archives store these values.
 type ManifestState string
 
 // The states of a manifest.
 const (
 	Unedited ManifestState = "unedited"
 	Edited   ManifestState = "edited"
-	// Rewritten is that of a file which is newer than its pod, but requests the same.
+	// Rewritten means that the file is newer than its pod, but has the same requests.
 	Rewritten ManifestState = "rewritten"
 )
 
-// StaticPods are the specs in a kubelet's staticPodPath. That of a pod which has never started has no UID.
+// StaticPods are the specs in a kubelet's staticPodPath. The spec of a pod that has never started has no UID.
 type StaticPods struct {
 	Specs []Spec
 	Dir   ManifestDir
@@ -90,7 +89,8 @@ type StaticPods struct {
 // ManifestDir says what is known of the kubelet's staticPodPath as a whole. Archives store these values.
 type ManifestDir string
 
-// Unless it is DirUnknown, a static pod without a manifest will be stopped.
+// The values of ManifestDir. With DirRead or DirMissing, a static pod without a manifest is known to be stopped by the
+// next kubelet.
 const (
 	DirUnknown ManifestDir = ""
 	DirRead    ManifestDir = "read"
@@ -100,13 +100,13 @@ const (
 // Specs are the specs that are known of a node's pods.
 type Specs struct {
 	ByUID map[string]*Spec
-	// ManifestDir says whether they include all static pods. One that has never started has no UID yet, and is
-	// listed as "namespace/name".
+	// ManifestDir says whether ByUID includes all static pods. A static pod that has never started has no UID yet, so
+	// its key is "namespace/name".
 	ManifestDir ManifestDir
-	// Listed is set if they include all pods that the API server has for the node.
+	// Listed is set if ByUID includes all pods that the API server has for the node.
 	Listed bool
-	// ListFault says why a list of pods was given, and Listed is not set. Disputed are the UIDs of the pods on
-	// which the list and the node disagree.
+	// ListFault says why Listed is false although a list of pods was given. Disputed are the UIDs of the pods on which
+	// the list and the node disagree.
 	ListFault string
 	Disputed  []string
 	// NamesOnly is set if that list was too large for its specs to be kept.

@@ -18,7 +18,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// Linux is built for at most so many.
+// The most CPUs and NUMA nodes that Linux supports.
 const (
 	MaxCPUs  = 8192
 	MaxNodes = 1024
@@ -75,14 +75,12 @@ func (c describedCore) uncore() int {
 //	  "numbering": "linux", "coresPerUncore": 4,
 //	  "memoryPerNuma": [33554432000], "hugepages": [[…]]}
 //
-// What is left out or null counts as one; of the lists, the last element serves the
-// nodes that are left. The numbering "linux" gives the first threads of all
-// cores before the second ones, "adjacent" the threads of a core one after the
-// other.
+// A count that is missing or null is 1. If a list is shorter than the number of nodes, its last element applies to
+// the remaining nodes. The numbering "linux" numbers the first threads of all cores before the second ones. The
+// numbering "adjacent" gives consecutive numbers to the threads of a core.
 //
-// Both forms may name offline CPUs ("offline": [7], "offlineSet":
-// "8-15"), and override what follows from the nodes: "memoryCapacity",
-// "numSockets", "numCores"; and that the system has cgroup v1: "cgroupV1": true.
+// Both forms may name offline CPUs, as "offline": [7] or "offlineSet": "8-15". The fields "memoryCapacity",
+// "numSockets" and "numCores" override the totals of the nodes. "cgroupV1": true says that the system uses cgroup v1.
 func Parse(blob []byte) (Machine, error) {
 	m, err := parseMachine(charset.Decode(blob))
 	if err != nil {
@@ -187,7 +185,7 @@ func checkNodes(nodes []describedNode) error {
 	var memory uint64
 	seenNode, seenCPU := make(map[int]bool), make(map[int]bool)
 	for _, n := range nodes {
-		// Where a package stands in for a node, -1 is the package without an ID.
+		// On a machine without NUMA nodes, sockets take their place, and a socket without an ID has -1.
 		if n.ID < -1 || n.ID > math.MaxInt32 {
 			return fmt.Errorf("%d is not a valid NUMA node ID", n.ID)
 		}

@@ -8,27 +8,26 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
-// Machine is what a kubelet learns of its machine when it starts. It sees no
-// later change.
+// Machine is the hardware as a kubelet discovers it at its start. The kubelet does not notice later changes.
 type Machine struct {
 	// Nodes are the NUMA nodes, in ascending order of their ids.
 	Nodes []Node `json:"numa"`
-	// Sockets is how many the kernel lists in /proc/cpuinfo.
+	// Sockets is the number of sockets in /proc/cpuinfo.
 	Sockets int `json:"numSockets"`
-	// CPUs is how many are online; 0 if the topology could not be read.
+	// CPUs is the number of online CPUs, or 0 if the topology could not be read.
 	CPUs int `json:"numCores"`
 	// MemoryCapacity is the machine's memory in bytes, MemTotal of
 	// /proc/meminfo: somewhat less than its nodes have together.
 	MemoryCapacity uint64 `json:"memoryCapacity"`
-	// CgroupV1: the system still has cgroup v1. It is false if that is not known.
+	// CgroupV1 is set if the system is known to use cgroup v1.
 	CgroupV1 bool `json:"cgroupV1,omitempty"`
 	// Offline are the CPUs that exist but are offline. A kubelet does not know of them.
 	Offline []int `json:"offline,omitempty"`
-	// NoSMT: the kernel keeps all but one thread of each core off.
+	// NoSMT is set if the kernel keeps all but one thread of each core offline.
 	NoSMT bool `json:"-"`
 	// SystemZ is set for an IBM mainframe (s390x).
 	SystemZ bool `json:"-"`
-	// TopologyError is why a kubelet finds no topology on this machine; "": it finds one.
+	// TopologyError says why the kubelet cannot discover this machine's topology. It is "" if the kubelet can.
 	TopologyError string `json:"-"`
 }
 
@@ -47,12 +46,12 @@ type Hugepages struct {
 	NumPages    uint64 `json:"numPages"`
 }
 
-// Core is a physical core with the CPUs of it that are online.
+// Core is a physical core with its online CPUs.
 type Core struct {
 	ID      int   `json:"id"`
 	Socket  int   `json:"socket"`
 	Threads []int `json:"threads"` // CPUs
-	Uncore  int   `json:"uncore"`  // id of the cache that its neighbours share
+	Uncore  int   `json:"uncore"`  // the ID of the uncore cache that the core shares with its neighbours
 }
 
 // Online returns the online CPUs, in ascending order.

@@ -107,7 +107,7 @@ func (r regular) validate() error {
 		if n == 0 {
 			return fmt.Errorf("%s is 0, but must be at least 1", f.name)
 		}
-		// Each factor is looked at by itself, for the product may overflow.
+		// Limit each factor first, so that the product cannot overflow.
 		cpus *= min(n, MaxCPUs+1)
 		if cpus > MaxCPUs {
 			return fmt.Errorf("there are too many CPUs; Linux supports at most %d", MaxCPUs)

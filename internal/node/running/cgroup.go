@@ -83,8 +83,8 @@ func (r *reader) readCgroups() {
 }
 
 // checkProcessesVisible returns an error if the process lists of cgroup v1 cannot be trusted, so that a cgroup may only
-// seem empty. They leave out processes of other PID namespaces, and tar stores them as empty files. The sign of both is
-// an empty list in the root cgroup.
+// seem empty. The lists omit processes of other PID namespaces, and tar stores them as empty files. In both cases, the
+// list of the root cgroup is empty.
 func (r *reader) checkProcessesVisible() error {
 	procs, err := r.readText(r.hierarchy + "/cgroup.procs")
 	if procs != "" {
@@ -123,7 +123,7 @@ func (r *reader) searchForPods(dir string, depth int) (outside []string) {
 				r.Room.UsedMemory = r.readWorkingSet(at)
 			}
 		case len(parts) == 3 && podUID(parts[0]) != "":
-			// A runtime with the cgroupfs driver takes systemd's SLICE:PREFIX:ID for a directory.
+			// A runtime with the cgroupfs driver uses systemd's SLICE:PREFIX:ID as the name of a directory.
 			slice, id := parts[0], parts[2]
 			r.readContainer(r.getOrAddPod(podUID(slice), isGuaranteed(slice)), at, id)
 		case podlessCgroup.MatchString(name):
@@ -152,7 +152,8 @@ func (r *reader) readQoSClass(dir string, guaranteed bool) (hasLivePod bool) {
 			hasLivePod = hasLivePod || classHasLivePod
 		}
 	}
-	// Looking before and after keeps a pod that starts or ends meanwhile from counting as a gap.
+	// The cgroup is checked both before and after its pods are read, so that a pod that starts or ends meanwhile does
+	// not count as a gap.
 	if !hasLivePod && (wasPopulated || err != nil) {
 		r.expectEmpty(dir)
 	}
@@ -295,7 +296,7 @@ func (r *reader) checkAllVisible() error {
 		return err
 	case !has("cgroup.procs"):
 		return errors.New("no cgroups were found")
-	case has("release_agent"), has("cgroup.controllers") && !has("cgroup.type"): // only at the top, of version 1 and 2
+	case has("release_agent"), has("cgroup.controllers") && !has("cgroup.type"): // the root cgroup of version 1, or of version 2
 		return nil
 	}
 	if units, _ := r.listDir(cgroupMount + "/systemd"); has("init.scope") || slices.Contains(units, "init.scope") {

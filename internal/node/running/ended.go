@@ -145,15 +145,16 @@ func (r *reader) listLogged(p *Pod, logDir string) (logged []Container) {
 	return logged
 }
 
-// markLastAsCrashed sets Crashes on the newest of a pod's containers if none of them runs. That container still holds
-// its resources, even if it is an init container: the kubelet releases those only when the next container starts.
+// markLastAsCrashed sets Crashes on the newest of a pod's containers if none of them is running. That container keeps
+// its assignments even if it is an init container, because the kubelet releases them only when the next container
+// starts.
 func markLastAsCrashed(containers []Container) {
 	var last *Container
 	for i, c := range containers {
 		if c.Runs {
 			return
 		}
-		// Without records, the number of starts has to tell.
+		// Without creation times, the container with the most starts counts as the newest.
 		if last == nil || cmp.Or(c.Created.Compare(last.Created), cmp.Compare(c.Starts, last.Starts)) > 0 {
 			last = &containers[i]
 		}

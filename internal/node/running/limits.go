@@ -13,7 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
-// readSet reads a cpuset file. Most containers have the same few, so each is parsed once.
+// readSet reads a cpuset file. Most containers have the same few cpusets, so each distinct text is parsed only once.
 func (r *reader) readSet(file string) (cpuset.CPUSet, error) {
 	text, err := r.readText(file)
 	set, parsed := r.sets[text]
@@ -100,7 +100,7 @@ func (r *reader) readNumber(file string) (n uint64, ok bool) {
 	return n, true
 }
 
-// The kernel's ranges of cpu.shares and cpu.weight. The highest value stands for more, too.
+// The kernel's ranges of cpu.shares and cpu.weight. Larger requests are clamped to the highest value.
 const (
 	minShares, maxShares = 2, 262144
 	minWeight, maxWeight = 1, 10000
@@ -109,8 +109,8 @@ const (
 // sharesPerCPU is how many cpu.shares a kubelet gives for a request of one CPU.
 const sharesPerCPU = 1024
 
-// readCPURequest returns the least and the most millicores that a pod can have requested, going by the CPU weight of
-// its cgroup in dir. Several requests map to the same weight. Both results are 0 if the weight is unknown.
+// readCPURequest returns the range of CPU requests, in millicores, that map to the CPU weight of the cgroup in dir.
+// Both results are 0 if the weight is unknown.
 func (r *reader) readCPURequest(dir string) (least, most int64) {
 	if r.hierarchy == cpusetV1 {
 		shares, _ := r.readNumber(controllerDir("cpu", dir) + "/cpu.shares")

@@ -19,7 +19,8 @@ import (
 func Read(src Source) Observation {
 	r := &reader{Source: src, pods: map[string]*pod{}, inCgroup: map[string]bool{}, sets: map[string]cpuset.CPUSet{}}
 	r.crioRecords = sync.OnceValue(func() map[containerKey]Container { return newestRecords(r.readCRIORecords()) })
-	// Tasks come first, so that a container that starts meanwhile is not a task without a cgroup.
+	// List the tasks before reading the cgroups. Otherwise a container that starts in between would look like a task
+	// without a cgroup.
 	tasks := r.listTasks()
 	r.readCgroups()
 	dirs, _ := r.listDir(path.Join(r.StateDir, "pods")) // addEnded reports the error where it matters
@@ -62,7 +63,7 @@ type reader struct {
 	sets      map[string]cpuset.CPUSet
 	pods      map[string]*pod
 	inCgroup  map[string]bool // IDs of the containers whose cgroup was found
-	// emptyByListAlone is set once a cgroup was taken for empty only because it lists no process.
+	// emptyByListAlone is set once a cgroup has been considered empty only because its process list is empty.
 	emptyByListAlone bool
 	// crioRecords returns the newest record that CRI-O has of each container.
 	crioRecords func() map[containerKey]Container
@@ -82,7 +83,7 @@ func (r *reader) getOrAddPod(uid string, guaranteed bool) *pod {
 	return r.pods[uid]
 }
 
-// markUnknown records the first reason why it is not known what the pod has.
+// markUnknown records why the pod's containers or their resources are unknown. Only the first reason is kept.
 func (p *Pod) markUnknown(format string, args ...any) {
 	p.Unknown = cmp.Or(p.Unknown, fmt.Sprintf(format, args...))
 }
@@ -134,7 +135,8 @@ func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
 	noCRIOStatus := t.store == crioStore && status == ""
 	switch {
 	case irrelevant && (r.Busy || t.store == crioStore):
-		// It is no container of a pod. But if no pod was seen, any task of containerd may mean hidden cgroups.
+		// The task is not a pod's container. If no pod was seen at all, a task of containerd goes on to the next case,
+		// because the cgroups may be hidden.
 	case !r.Busy || rec.pod == "":
 		r.Transient = r.Transient || r.Incomplete == "" // runtimes do not write records atomically
 		r.markIncomplete(fmt.Errorf("the runtime has container %.12s, whose cgroup was not found", t.id))

@@ -16,13 +16,13 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
-// store is a directory in which a runtime has a subdirectory for each container, with the path of the OCI configuration
-// within each.
+// store is a directory in which a runtime has a subdirectory for each container. config is the path of the OCI
+// configuration within such a subdirectory.
 type store struct{ dir, config string }
 
 func (s store) recordPath(id string) string { return path.Join(s.dir, id, s.config) }
 
-// CRI-O writes each record twice. Only the second survives a reboot.
+// CRI-O writes each record to both stores. Only crioStorage survives a reboot.
 var (
 	crioStore   = store{"/run/containers/storage/overlay-containers", "userdata/config.json"}
 	crioStorage = store{"/var/lib/containers/storage/overlay-containers", "userdata/config.json"}

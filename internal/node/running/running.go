@@ -7,7 +7,7 @@ import (
 	"k8s.io/utils/cpuset"
 )
 
-// Files is how a node is read. Both methods return ErrMissing for a path that does not exist.
+// Files gives access to a node's files. Both methods return ErrMissing for a path that does not exist.
 type Files interface {
 	Names(dir string) ([]string, error)
 	Read(path string) (content []byte, modified time.Time, err error)
@@ -28,7 +28,7 @@ type Source struct {
 	QueryRuntime func(pods []string) ([]Record, error)
 }
 
-// Observation is what runs on a node. It holds no secrets.
+// Observation is what runs on a node. It contains no secrets.
 type Observation struct {
 	// Pods are the Guaranteed pods and Shared all others, each sorted by UID.
 	Pods, Shared []Pod
@@ -37,26 +37,27 @@ type Observation struct {
 	NoCgroup []string
 	HasToken map[string]bool
 	Room     Room
-	// Busy: a pod was seen, even if the lists are incomplete.
+	// Busy is set if any pod was seen, even if the lists are incomplete.
 	Busy bool
-	// Incomplete says why pods may be missing from the lists; "": none is.
+	// Incomplete says why pods may be missing from the lists. It is "" if the lists are complete.
 	Incomplete string
-	// NoTrace: they are incomplete only because no cgroups are visible, and nothing else shows
-	// a container either.
+	// NoTrace is set if the lists are incomplete only because no cgroups are visible, and there is no other sign of a
+	// container either.
 	NoTrace bool
-	// Transient: a container that is being created can cause that, so a second look may succeed.
+	// Transient is set if a container that is being created may have made the lists incomplete. Reading again may then
+	// succeed.
 	Transient bool
 	// NoRecords says why records of the runtime are not available.
 	NoRecords string
-	// At is when the node was read, Changed when its CPU or memory state had last been written
-	// by then, MissingDevices the assigned device files that it lacks, and NoNetwork whether it lacks a
-	// CNI configuration. Read leaves these to its caller.
+	// Read leaves the following fields to its caller. At is when the node was read, and Changed is when its CPU or
+	// memory state was last written. MissingDevices are the assigned device files that do not exist. NoNetwork is set
+	// if the node has no CNI configuration.
 	At, Changed    time.Time
 	MissingDevices []string
 	NoNetwork      bool
 }
 
-// Room is what the cgroup of all pods shows. A value of 0 is unknown.
+// Room is the limits and the usage of the parent cgroup of all pods. A value of 0 means unknown.
 type Room struct {
 	// MilliCPU and Memory are what the last kubelet has set: the machine's capacity less its reservations, or all of it
 	// if it does not enforce them. MilliCPU is a lower bound.
@@ -70,21 +71,22 @@ type Room struct {
 type Pod struct {
 	UID        string
 	Containers []Container
-	// Stopped: it has no process, as before its sandbox starts or, with CRI-O, between two
-	// starts of its only container. It keeps its assignments meanwhile.
+	// Stopped is set if the pod has no process. That happens before its sandbox starts and, with CRI-O, while its only
+	// container waits to restart. A stopped pod keeps its assignments.
 	Stopped bool
-	// HugePages are how many bytes of each type its containers may have in all; nil: its
-	// cgroup does not tell.
+	// HugePages is the pod's limit for each size of hugepages, in bytes. It is nil if the cgroup does not show these
+	// limits.
 	HugePages map[string]uint64
-	// EndedListed is set if Containers has those that have ended too. Those of a Guaranteed pod
-	// are there even without it, unless Unknown is set. Of others, only the names and starts are known.
+	// EndedListed is set if Containers includes the containers that have ended. A Guaranteed pod includes them even if
+	// this is false, unless Unknown is set. For other pods, only the names and the numbers of starts of ended
+	// containers are known.
 	EndedListed bool
 	// MinMilliCPU and MaxMilliCPU bound the pod's CPU request with its overhead, by the weight of
 	// its cgroup. Both are 0 if that is unknown. A BestEffort pod's weight leaves out its overhead.
 	MinMilliCPU, MaxMilliCPU int64
 	// Memory is a Guaranteed pod's memory request with its overhead, rounded down to whole pages; 0: unknown.
 	Memory uint64
-	// Unknown says why it is not known what the pod has; "": it is.
+	// Unknown says why the pod's containers or their resources are unknown. It is "" if they are known.
 	Unknown string
 }
 
@@ -92,27 +94,26 @@ type Pod struct {
 type Container struct {
 	Name    string
 	Created time.Time // zero: unknown
-	// Runs: a process lives in it. Others have ended, or wait to be started again.
+	// Runs is set if the container has a process. Otherwise it has ended, or waits to be restarted.
 	Runs bool
-	// Crashes: it has ended and seems due to run again, unlike a completed init container.
+	// Crashes is set if the container has ended and seems due to run again, unlike a completed init container.
 	Crashes bool
 	// Starts is how often it has been started, also before a reboot; 0: unknown. Without its logs,
 	// failed attempts to create it count too.
 	Starts int
-	// CPUs are those that it may use, without the shared ones that CRI-O adds; none: all. Asked
-	// is how many it asked for; 0: not a whole number.
+	// CPUs is the container's cpuset, without the shared CPUs that CRI-O adds. An empty set means all CPUs. Asked is
+	// the container's CPU request if that is a whole number, and 0 otherwise.
 	CPUs  cpuset.CPUSet
 	Asked int
 	// InitialCPUs are those that a running container was created with.
 	InitialCPUs cpuset.CPUSet
-	// EffectiveCPUs and EffectiveMems are what the kernel grants a running container; none:
+	// EffectiveCPUs and EffectiveMems are what the kernel grants a running container. They are empty if that is
 	// unknown.
 	EffectiveCPUs, EffectiveMems cpuset.CPUSet
-	// NoQuota: the kubelet lifted its CPU quota, as it does for exclusive CPUs from 1.33 on.
+	// NoQuota is set if the kubelet has removed the container's CPU quota, as it does for exclusive CPUs from 1.33 on.
 	NoQuota bool
-	// NUMANodes are those that its memory is bound to; none: it is not. Memory is how
-	// much it may use, in bytes by type; nil: nothing is known of the container but its
-	// name.
+	// NUMANodes are the nodes that the container's memory is bound to, if any. Memory is its limit for each type of
+	// memory, in bytes. Memory is nil if only the container's name is known.
 	NUMANodes []int
 	Memory    map[string]uint64
 	// OOMScoreAdj is the oom_score_adj that it was created with; 0: unknown.

@@ -29,8 +29,8 @@ func (r *reader) readTokenVolumes(uids []string) (hasToken map[string]bool) {
 // FinishedAndWaiting divides the pods without a cgroup into those that have finished and those that may be waiting to
 // start, as after a boot or without a network.
 //
-// Where its volumes do not tell, a pod has finished if the kubelet has started another from the same source since the
-// boot: a manifest or the API server.
+// A pod's token volume decides, if it ever had one. Otherwise the pod counts as finished if the kubelet has started
+// another pod from the same source since the boot. The two sources are static pod manifests and the API server.
 func (o *Observation) FinishedAndWaiting() (finished, waiting []string) {
 	sourceSeen := map[bool]bool{} // the key is true for manifests, and false for the API server
 	for _, p := range slices.Concat(o.Pods, o.Shared) {

@@ -12,9 +12,9 @@ import (
 // plenty is more bytes of memory than any configuration reserves.
 const plenty = 1 << 50
 
-// assumedMachine makes up a machine that has all the CPUs and memory that the state files and the configuration name.
-// It stands in for an unknown machine: what a kubelet refuses on it, it refuses on any. Each CPU is a core of the first
-// NUMA node.
+// assumedMachine invents a machine that has all the CPUs and memory that the state files and the configuration name. It
+// replaces an unknown machine: whatever a kubelet refuses on this machine, it refuses on any. Each CPU is a separate
+// core of the first NUMA node.
 func (in *Input) assumedMachine() machine.Machine {
 	settings := in.Settings()
 	nodes := in.recordedNodes()
@@ -64,9 +64,8 @@ func (in *Input) recordedNodes() map[int]*machine.Node {
 	return nodes
 }
 
-// addReservedNodes adds to nodes, which are by ID, each NUMA node that only reservedMemory names, with plenty of
-// memory. If nodes was empty, no state file tells which sizes of hugepages exist, so the new nodes also get plenty of
-// each reserved size.
+// addReservedNodes adds each NUMA node that only reservedMemory names to nodes, with plenty of memory. If nodes was
+// empty, no state file shows which hugepage sizes exist, so the new nodes also get plenty of each reserved size.
 func addReservedNodes(nodes map[int]*machine.Node, reservations []MemoryReservation) {
 	sizesKnown := len(nodes) > 0
 	for _, r := range reservations {

@@ -12,11 +12,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
-// Cache keeps decoded state files for an Input and all its copies, so that a proposed
-// change to one file does not decode the others again. It also keeps what is made of them, since the search for advice
-// plans the same repairs under many configurations.
+// Cache keeps decoded state files for an Input and all its copies, so that a proposed change to one file does not
+// decode the others again. It also keeps results derived from the files, because the search for advice plans the same
+// repairs under many configurations.
 type Cache struct {
-	files       map[string][]*openedFile // every content that a name has had
+	files       map[string][]*openedFile // by name; one element for each distinct content
 	cpuStarts   memo[cpuStartKey, Result]
 	topologies  memo[machine.Machine, *cpualloc.Topology]
 	encodings   memo[encodingKey, []byte]
@@ -31,7 +31,7 @@ type openedFile struct {
 	*kubelet.Opened
 	// verdict is cached for [Input.Verdict]; nil: not known yet.
 	verdict *kubelet.Verdict
-	// explanations say what damaged it, once diagnosed is set.
+	// explanations say what damaged the file. They are valid once diagnosed is set.
 	explanations []kubelet.Explanation
 	diagnosed    bool
 	verdicts     memo[kubelet.Options, kubelet.Verdict]
@@ -83,7 +83,8 @@ func (in *Input) IntactContent(name string) any {
 }
 
 // Verdict returns whether a state file is intact, corrupt or damaged, with its decoded content. The verdict of a
-// missing file is zero. The Kubelets of an intact file may have only some releases; those of any other file have all.
+// missing file is zero. For an intact file, the verdict's Kubelets may cover only some releases. For any other file,
+// they cover all.
 func (in *Input) Verdict(name string) kubelet.Verdict {
 	if _, found := in.Files[name]; !found {
 		return kubelet.Verdict{}
@@ -103,7 +104,7 @@ func (in *Input) Findings(name string) []kubelet.Finding {
 	return in.openFile(name).Judge(in.optionsFor(name, in.Releases)).Findings
 }
 
-// optionsFor returns the options with which a state file of this node is read by some releases; none: by all.
+// optionsFor returns the options for judging a state file of this node. Empty releases stand for all.
 func (in *Input) optionsFor(name string, releases []string) kubelet.Options {
 	return kubelet.Options{FileName: name, Releases: releases, Containers: in.Containers}
 }
@@ -180,7 +181,7 @@ func (in *Input) ContentOf(name string, blob []byte) any {
 	return other.Content(name)
 }
 
-// writer is a kubelet, as far as that decides the format of its files.
+// writer is the release and the feature gates of a kubelet, which determine the format of the files that it writes.
 type writer struct {
 	release string
 	gates   map[string]bool
@@ -206,7 +207,7 @@ func (in *Input) Convert(name string, gates map[string]bool) ([]byte, error) {
 	})
 }
 
-// A memo remembers a few results by keys that may have maps and slices.
+// A memo caches a few results. Its keys are compared deeply, so they may contain maps and slices.
 type memo[K, V any] struct {
 	keys   []K
 	values []V
@@ -227,7 +228,7 @@ func (m *memo[K, V]) try(key K, compute func() (V, error)) (V, error) {
 	return value, err
 }
 
-// get is try for what cannot fail.
+// get is like try, for a computation that cannot fail.
 func (m *memo[K, V]) get(key K, compute func() V) V {
 	value, _ := m.try(key, func() (V, error) { return compute(), nil })
 	return value

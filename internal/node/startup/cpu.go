@@ -170,8 +170,8 @@ func (s *start) startCPUManager() {
 	s.result.CPU = after
 }
 
-// checkCPUConsistency fails the start for what is wrong on any machine and with any reservation: an empty default
-// cpuset beside assignments, or assignments that overlap it.
+// checkCPUConsistency fails the start for faults that do not depend on the machine or the reservation: an empty default
+// cpuset in a file that has assignments, or assignments that overlap the default cpuset.
 func (s *start) checkCPUConsistency(st *kubelet.CPUState) {
 	if len(cpulist.Of(st.DefaultCPUSet)) == 0 {
 		s.checkEmptyDefaultCPUSet(st, s.topology.CPUs)

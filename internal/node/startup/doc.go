@@ -1,31 +1,26 @@
-// Package startup simulates the start of a kubelet: with this configuration, on this
-// machine, with these state files.
+// Package startup simulates the start of a kubelet with a given configuration, machine and set of state files.
 //
-// [Start] takes an [Input] and returns a [Result] for each release. It is pure: it reads
-// only these values, and writes nothing. It checks the configuration, the topology, CPU,
-// memory and device managers, DRA and the allocated resources, in the kubelet's order and
-// with the kubelet's error texts. Each check is a [Step].
+// [Start] takes an [Input] and returns a [Result] for each release. It does no I/O. It checks the configuration, the
+// topology, CPU, memory and device managers, DRA and the allocated resources, in the kubelet's order and with the
+// kubelet's error texts. Each check is a [Step].
 //
-// An Input also gives access to its state files, which a [Cache] decodes only once: their
-// verdicts, what each pod holds ([Input.Holders]), and the pods that one file lacks although
-// the others list them. [RebuildMemoryState] computes a memory state from its assignments.
+// An Input also gives access to its state files: their verdicts, each pod's assignments ([Input.Holders]), and the pods
+// that one file lacks although the others list them. A [Cache] ensures that each file is decoded only once.
+// [RebuildMemoryState] computes a memory state from its assignments.
 //
-// Package config loads the configuration, machine describes the hardware, and cpualloc
-// chooses CPUs. Package problem derives causes from a Result.
+// Package config loads the configuration, package machine describes the hardware, and package cpualloc chooses CPUs.
+// Package problem derives causes from a Result.
 //
-// # What is promised
+// # Guarantees
 //
-// For the releases from 1.29 on, the results are those of the kubelet's own
-// managers: the tests hold several thousand of them, with error texts, reserved
-// CPUs and the state that is left. Where a kubelet may end in several ways,
-// because it walks maps in random order, the result says so and lists them.
-// Work is bounded: a start that needs too many steps, or depends on missing
-// evidence, is undecided.
+// For releases from 1.29 on, the results match those of the kubelet's own managers. The tests compare several thousand
+// recorded results, including error texts, reserved CPUs and the resulting state. The kubelet iterates over maps in
+// random order, so some starts can end in several ways. The result then lists them all. The work is bounded: a start
+// that needs too many steps, or depends on missing evidence, is undecided.
 //
-// # What is not
+// # Limits
 //
-// Other parts of a kubelet may stop it: fields of the configuration that have
-// nothing to do with these managers, cgroups, swap, the container runtime. The
-// machine is taken as described. Package admission simulates what happens to pods
+// A kubelet can also fail for reasons that are not simulated, such as unrelated configuration fields, cgroups, swap or
+// the container runtime. The description of the machine is trusted. Package admission simulates what happens to pods
 // after the start.
 package startup

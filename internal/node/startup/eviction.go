@@ -16,7 +16,7 @@ import (
 
 const signalMemory = "memory.available"
 
-// evictionSignals are those of pkg/kubelet/eviction. All releases from 1.29 on know the same.
+// evictionSignals are the signals in pkg/kubelet/eviction. They are the same in all releases from 1.29 on.
 var evictionSignals = []string{signalMemory, "allocatableMemory.available", "nodefs.available", "nodefs.inodesFree",
 	"imagefs.available", "imagefs.inodesFree", "containerfs.available", "containerfs.inodesFree", "pid.available"}
 
@@ -32,7 +32,7 @@ func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
 	var faults []Step
 	for signal, text := range sorted.All(c.EvictionHard) {
 		if s.input.Only != "" && signal != signalMemory {
-			continue // a manager alone is given the memory, and no more
+			continue // a manager that is simulated alone receives only the memory threshold
 		}
 		kept, err := s.evictionThreshold(signal, text)
 		if signal == signalMemory && err == nil && s.input.Gaps.Has(gap.Machine) && strings.HasSuffix(text, "%") {
@@ -48,7 +48,7 @@ func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
 		}
 	}
 	s.fail(StageReservation, faults...)
-	_, isSet := c.EvictionHard[signalMemory] // if not, a refused signal may be that one, misspelt
+	_, isSet := c.EvictionHard[signalMemory] // if it is not set, a refused signal may be a misspelling of it
 	return memory, ok && (isSet || faults == nil)
 }
 

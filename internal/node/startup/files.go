@@ -15,15 +15,14 @@ const (
 	DeviceCheckpoint   = "kubelet_internal_checkpoint"
 )
 
-// Files are the contents of state files by base name. A name that is not there
-// is a file that does not exist; a file of no bytes is something else.
+// Files are the contents of state files by base name. A file that does not exist has no key, while an empty file has an
+// empty value.
 type Files map[string][]byte
 
 // StateFile is a file that a kubelet reads in a stage of its start.
 type StateFile struct{ Name, Stage string }
 
-// StateFiles lists them all. A file that lists pods comes before the files whose pods it
-// may help to identify.
+// StateFiles lists all state files. A file that lists pods comes before the files whose pods it may help to identify.
 var StateFiles = []StateFile{
 	{DRAManagerState, StageDRA},
 	{PodStatusManager, StageAllocated},

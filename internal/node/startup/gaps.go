@@ -14,9 +14,9 @@ import (
 // none.
 func (in *Input) FilesOnlyGap() *gap.Gap { return in.Gaps.Find(gap.Model, gap.Config) }
 
-// IsBroken reports whether a state file is refused under any configuration and on any machine: it is a directory, of
-// another kind, corrupt, or refused by every release. A missing file is not broken, nor is one with damage only in the
-// copy of its data that it keeps for older releases.
+// IsBroken reports whether a state file is refused under any configuration and on any machine. That is the case if it
+// is a directory, is of the wrong kind, is corrupt, or is refused by every release. A missing file is not broken.
+// Neither is a file that is damaged only in the copy of its data for older releases.
 func (in *Input) IsBroken(name string) bool {
 	if in.Directories[name] {
 		return true
@@ -62,8 +62,8 @@ func (in *Input) AllFilesIntact() bool {
 	return len(in.Files) > 0
 }
 
-// runFilesOnly simulates the start of a kubelet whose configuration or behaviour is unknown, because of the gap why.
-// The start fails only for a state file that is refused under any configuration, and is undecided otherwise.
+// runFilesOnly simulates the start of a kubelet whose configuration or behaviour is unknown. why is the gap that causes
+// this. The start fails if a state file is refused under any configuration, and is undecided otherwise.
 func (s *start) runFilesOnly(why *gap.Gap) Result {
 	s.result.Gap = why
 	s.addStep(StageConfig, Step{Warning: why.Err.Error()})

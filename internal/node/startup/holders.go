@@ -22,7 +22,7 @@ type Holder struct {
 	// Allocated is what the pod's containers were admitted with, or the pod as a
 	// whole, by resource.
 	Allocated map[string]string `json:"allocated,omitempty"`
-	// Why says why it may lose that; "": what happened to the file says it.
+	// Why says why the pod may lose its assignments. It is "" if the fault of the file is explanation enough.
 	Why string `json:"why,omitempty"`
 }
 

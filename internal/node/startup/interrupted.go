@@ -13,10 +13,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// IsMidUpdate reports whether blob, the content of a CPU or memory state file, may have been read between two writes
-// that belong together: the kubelet first writes what remains free, and then the exclusive assignment. The sign of that
-// is an unassigned online CPU, or finding.Interrupted for memory. online returns the machine's online CPUs, such as
-// "0-7".
+// IsMidUpdate reports whether blob, the content of a CPU or memory state file, may have been read in the middle of an
+// update. The kubelet makes two writes: first what remains free, and then the exclusive assignment. Between them, an
+// online CPU is unassigned, or the memory file has finding.Interrupted. online returns the machine's online CPUs, such
+// as "0-7".
 func IsMidUpdate(file string, blob []byte, online func() string) bool {
 	name := path.Base(file)
 	if name != CPUManagerState && name != MemoryManagerState {

@@ -28,8 +28,7 @@ type cachedInventory struct {
 	*inventory.Inventory
 }
 
-// Inventory lists the node's pods by all evidence. It is built once for the same evidence, so
-// callers must not change it.
+// Inventory lists the node's pods, using all available evidence. The result is cached, so callers must not change it.
 func (in *Input) Inventory() *inventory.Inventory {
 	withCache := *in
 	withCache.Cache = in.cache()

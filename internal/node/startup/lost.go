@@ -11,7 +11,7 @@ import (
 // Archives store these values.
 type PluginSockets string
 
-// The answers. Copies of a directory often lack its sockets.
+// The values of PluginSockets. A copy of a directory often lacks its sockets, so their presence can be unknown.
 const (
 	SocketsUnknown PluginSockets = ""
 	SocketsNone    PluginSockets = "none"
@@ -28,12 +28,13 @@ func (in *Input) exists(file string) bool {
 	return found || in.Directories[file]
 }
 
-// PodsRequestingDevices returns the pods on a busy node that request an extended resource, which a
-// device plugin may provide. unknown are those that have neither a spec nor recorded requests.
+// PodsRequestingDevices returns the pods that request an extended resource, which a device plugin may provide. unknown
+// are the pods that have neither a spec nor recorded requests. A pod that waits to start counts only while other pods
+// are running.
 func (in *Input) PodsRequestingDevices() (pods, unknown []Holder) {
 	for _, p := range in.Inventory().Pods {
 		isObserved := p.Presence == inventory.Exists && p.Observed != nil
-		waitsBesideOthers := p.AwaitsStart && in.Running.HasRunningPods() // as for the network, with its devices assigned
+		waitsBesideOthers := p.AwaitsStart && in.Running.HasRunningPods() // for example, it has its devices and waits for the network
 		switch {
 		case !isObserved && !waitsBesideOthers:
 		case slices.ContainsFunc(p.Containers, requestsExtendedResource):

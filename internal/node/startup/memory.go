@@ -194,8 +194,8 @@ func (s *start) startMemoryManager() {
 	s.result.AllocatableMemory = allocatableBlocks(st.MachineState)
 }
 
-// checkMemoryState replays the file's assignments on an empty machine and compares the
-// outcome with the file. It reports whether the kubelet may accept the state.
+// checkMemoryState replays the file's assignments on an empty machine, and compares the outcome with the file. It
+// reports whether the kubelet accepts the state in at least one order of the replay.
 func (s *start) checkMemoryState(st *kubelet.MemoryState) bool {
 	replay := s.replayMemory(st)
 	if len(replay.faults) > 0 {

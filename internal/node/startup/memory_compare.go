@@ -20,10 +20,12 @@ const (
 // maxDifferences bounds the differences that are reported one by one.
 const maxDifferences = 64
 
-// compareWithFile compares the machineState of memory_manager_state with every outcome of the replay, of which some may
-// equal the file while others do not. It returns several differences, because the kubelet's areMachineStatesEqual
-// iterates over maps and may meet any of them first. With byGroup, free and reserved memory are compared as sums over
-// each group of NUMA nodes, not by node.
+// compareWithFile compares the machineState of memory_manager_state with every outcome of the replay. mayEqual is true
+// if at least one outcome matches the file.
+//
+// It returns several differences, because the kubelet's areMachineStatesEqual iterates over maps and may find any of
+// them first. With byGroup, free and reserved memory are compared as sums over each group of NUMA nodes, rather than
+// for each node.
 func (replay *memoryReplay) compareWithFile(file kubelet.NUMANodes, byGroup bool) (faults []Step, mayEqual bool) {
 	if len(file) != len(replay.machine) {
 		return []Step{{cause: finding.MemoryChanged, Error: textDifferent, Path: "machineState",
@@ -69,8 +71,8 @@ func (replay *memoryReplay) comparePartition(p *partition, file kubelet.NUMANode
 	return faults, mayEqual
 }
 
-// mergeFaults returns faults plus the members of more whose error text is new. If faults is empty, it returns all of
-// more: the differences of one outcome are enough to explain a failure, so further outcomes only add other errors.
+// mergeFaults adds to faults those members of more that have a new error text. If faults is empty, it returns all of
+// more. The differences of one outcome are enough to explain a failure, so further outcomes contribute only new errors.
 func mergeFaults(faults, more []Step) []Step {
 	if len(faults) == 0 {
 		return more

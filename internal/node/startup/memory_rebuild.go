@@ -42,8 +42,8 @@ func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState
 }
 
 // applyOutcome writes one outcome of replaying a partition into the replay's machine state: free and reserved memory,
-// groups and counts. What it books is no longer needed. It fails for a NUMA node that has less memory than is reserved
-// for the system.
+// groups and counts. It subtracts the assigned memory from replay.needed. It fails if a NUMA node has less memory than
+// is reserved for the system.
 func (replay *memoryReplay) applyOutcome(p *partition, outcome nodesState) error {
 	for _, id := range p.nodes {
 		node := replay.machine[id]

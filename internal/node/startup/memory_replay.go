@@ -16,8 +16,8 @@ type block struct {
 	nodes []int
 	kind  int // index in memoryReplay.kinds
 	size  uint64
-	group int // interned nodes, as a set
-	seq   int // interned nodes, in order
+	group int // identifies the set of nodes; see internNodes
+	seq   int // identifies the nodes and their order
 }
 
 // assignment is the blocks of one container, or of a pod that is counted as a whole.
@@ -25,9 +25,9 @@ type assignment []block
 
 // pod is the memory assignments of one pod. The kubelet replays all of them before it goes on to the next pod.
 type pod struct {
-	position    int // its place among the pods that hold something
+	position    int // its index among the pods that have memory
 	assignments []assignment
-	rotates     bool // the assignments come in order, beginning at any of them
+	rotates     bool // the kubelet visits the assignments in order, but may begin with any of them
 }
 
 // replayKey identifies a cached memoryReplay.
@@ -37,20 +37,20 @@ type replayKey struct {
 	pods     bool // pods are counted as a whole
 }
 
-// memoryReplay simulates how a restarting kubelet books the blocks of memory_manager_state on an empty machine. The
-// kubelet takes pods and containers in the random order of Go maps, so a replay can have several outcomes. It has one
-// round for each pod that can come first, and a budget that bounds its work; memory_walk.go explains both.
+// memoryReplay simulates how a restarting kubelet subtracts the blocks of memory_manager_state from an empty machine.
+// The kubelet visits pods and containers in the random order of Go maps, so a replay can have several outcomes. It has
+// one round for each pod that can come first, and a budget that bounds its work. memory_walk.go explains both.
 type memoryReplay struct {
-	faults     []Step                          // blocks that cannot be replayed; any may be the first
+	faults     []Step                          // blocks that cannot be replayed; the kubelet may report any of them
 	incomplete bool                            // there may be more outcomes
 	machine    kubelet.NUMANodes               // before any assignment; RebuildMemoryState fills it in
 	kinds      []kubelet.ResourceName          // ascending
 	nodeLists  [][]int                         // by the number that internNodes gives them
 	count      map[int]int                     // assignments by node
-	needed     map[kubelet.ResourceName]uint64 // by all blocks together; RebuildMemoryState subtracts what it books
+	needed     map[kubelet.ResourceName]uint64 // the total size of all blocks; RebuildMemoryState subtracts what it assigns
 	partitions []*partition
 	local      map[int]int // index of a node in its partition
-	rotates    bool        // the pods come in order, beginning at any of them
+	rotates    bool        // the kubelet visits the pods in order, but may begin with any of them
 	rounds     int         // with rotates, one for each pod that may come first; else 1
 
 	// Working state:
@@ -101,7 +101,7 @@ func newMemoryReplay(machine kubelet.NUMANodes) *memoryReplay {
 	return replay
 }
 
-// smallMap is the size up to which a Go map is iterated in order, from a random entry on.
+// smallMap is the largest Go map that is iterated in insertion order, starting at a random entry.
 const smallMap = 8
 
 // readPods converts the assignments in st to the replay's form, and leaves out pods without memory. With podLevel,

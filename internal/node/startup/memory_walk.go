@@ -10,35 +10,28 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// A kubelet that restarts replays the blocks of all containers, pod by pod
-// in the random order of a map and container by container in the same way, and
-// compares the outcome with the file. A block is taken from its nodes in turn,
-// as much as each has free; so where groups of nodes overlap, the outcome
-// depends on the order.
+// A restarting kubelet replays the memory blocks of all containers, and compares the outcome with the file. It visits
+// the pods, and the containers of each pod, in the random order of a Go map. Each block takes as much as is free from
+// each of its NUMA nodes in turn. So if groups of nodes overlap, the outcome depends on the order.
 //
-// All outcomes are found without walking all orders:
+// Four observations let this file find all outcomes without trying all orders:
+//   - Pods that share no node, directly or through other pods, do not influence each other. They form partitions, and
+//     each partition is walked separately.
+//   - If all blocks on a node name the same nodes in the same order, only the sum of their sizes matters. Every order
+//     then gives the same outcome, so one order is enough.
+//   - Go iterates over a map of up to eight entries in insertion order, starting at a random entry, and a copy keeps
+//     that rotation. The kubelet writes sorted keys, so in a file that it wrote only the starting point is random. That
+//     leaves at most eight rounds, which all partitions share, and at most eight orders for the containers of a pod.
+//   - In all other cases, the remaining pods and the free memory determine everything that follows. The walk places one
+//     pod at a time, and merges the orders that agree in both. Pods with identical blocks are interchangeable.
 //
-//   - Pods that share no node, directly or through others, do not influence
-//     each other. They fall into partitions, and each is walked alone.
-//   - If all blocks on each node name the same nodes in the same order, every
-//     order gives the same outcome: then all blocks of one kind of memory that
-//     touch any of these nodes fill the same nodes in the same order, and what
-//     they fill depends on the sum of their sizes only. One order is walked.
-//   - A Go map of up to eight entries is walked in turn, from a random one on.
-//     It is filled in the order of the file, and copied in the order of a walk;
-//     so if a kubelet wrote the file, sorted, only the beginning is random. That
-//     makes eight rounds, in each of which all partitions end together, and at most
-//     eight ways for the containers of a pod.
-//   - Otherwise the pods that remain and the memory that is free
-//     determine all that follows. The walk goes pod by pod and keeps one of
-//     those that agree in both; pods with the same blocks count as the same.
-//
-// The walk can still take exponential time. So it stops after maxReplaySteps, and then
-// some orders are tried: the outcomes are true, but may not be all.
+// The walk can still take exponential time, so it stops after maxReplaySteps and tries a sample of orders instead. The
+// outcomes that it finds are then real, but there may be others.
 const (
 	maxReplaySteps = 1 << 19 // nodes visited
 	sampledOrders  = 64
-	// maxUnordered is the most containers of a pod whose orders are walked: more have more subsets than the walk has steps.
+	// maxUnordered is the largest number of containers in a pod for which all orders are tried. More containers have
+	// more subsets than maxReplaySteps allows.
 	maxUnordered = 20
 )
 
@@ -52,7 +45,7 @@ type nodesState struct {
 // noGroup is the group of a node without assignments.
 const noGroup = -1
 
-// stateSet is distinct states by their keys.
+// stateSet is a set of distinct states, indexed by [nodesState.key].
 type stateSet map[string]nodesState
 
 func (set stateSet) add(st nodesState) { set[st.key()] = st }
@@ -163,8 +156,9 @@ func (p *partition) onlyOutcome() (nodesState, bool) {
 	return all[sorted.Keys(all)[0]], len(all) == 1
 }
 
-// walkPods returns the states that a partition can reach from st with its pods: in the given order or, if the kubelet
-// can take them in any, in all orders. Like those of all walks, the result is not valid once the budget is negative.
+// walkPods returns the states that a partition can reach from st with its pods. It uses the given order if
+// replay.rotates is set, and all orders otherwise. As with all walks, the result is invalid once the budget is
+// negative.
 func (replay *memoryReplay) walkPods(st nodesState, pods []pod) stateSet {
 	if !replay.rotates {
 		shapes, counts := countByShape(pods)

@@ -46,8 +46,8 @@ func findMaturity(table []optionLevel, option, release string) (maturity, bool) 
 	return stable, false
 }
 
-// conflictingOptions are the options that cannot be on together, in the order in which
-// they are looked at. A release that lacks one of them has no such rule.
+// conflictingOptions are the pairs of options that cannot both be on, in the order in which the kubelet checks them. A
+// release that lacks one option of a pair has no such rule.
 var conflictingOptions = [][2]string{
 	{cpualloc.OptionFullCores, cpualloc.OptionAcrossCores},
 	{cpualloc.OptionAcrossNUMA, cpualloc.OptionAcrossCores},

@@ -9,17 +9,16 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 )
 
-// All that differs between the starts of the known releases is here.
+// This file lists all differences between the starts of the known releases.
 
 // oldestRelease is the first release whose start is known.
 const oldestRelease = "1.29"
 
-// roundsCPU are the releases that round reserved CPUs to whole milli-CPUs.
-// Before, any fraction counts upwards.
+// roundsCPU are the releases that round reserved CPUs to the nearest millicore. Older releases round up.
 var roundsCPU = kubelet.Span{From: "1.37"}
 
-// keepsFormat are the releases whose amounts remember in what format they were last
-// written, which shows where a kubelet prints one as a Go struct.
+// keepsFormat are the releases in which a Quantity caches the format in which it was last printed. The extra field is
+// visible where the kubelet prints a Quantity as a Go struct.
 var keepsFormat = kubelet.Span{From: "1.38"}
 
 // topologyLevels are those of pkg/kubelet/cm/topologymanager/policy_options.go.
@@ -57,18 +56,18 @@ var optionLevels = []optionLevel{
 	{cpualloc.OptionUncore, kubelet.Span{From: "1.36"}, stable},
 }
 
-// discoversAlways are the releases that look at the CPUs whatever the policy.
+// discoversAlways are the releases that discover the CPU topology under every policy, even none.
 var discoversAlways = kubelet.Span{From: "1.32"}
 
-// knowsBestEffort are the releases that know the policy of Windows by name.
+// knowsBestEffort are the releases that recognise BestEffort, the memory manager policy for Windows.
 var knowsBestEffort = kubelet.Span{From: "1.32"}
 
-// sumsGroups are the releases that compare what is free and reserved as sums
-// over a group of nodes. Before, each node had to agree.
+// sumsGroups are the releases that compare free and reserved memory as sums over each group of NUMA nodes. Older
+// releases compare each node separately.
 var sumsGroups = kubelet.Span{From: "1.32"}
 
-// refusesOldAllocated are the releases that are announced to read allocated pods only as
-// the one before them writes them.
+// refusesOldAllocated are the releases that, as announced, will read allocated_pods_state only in
+// currentAllocatedFormat.
 var refusesOldAllocated = kubelet.Span{From: "1.39"}
 
 const currentAllocatedFormat = "allocated/v4"
@@ -78,9 +77,9 @@ const currentAllocatedFormat = "allocated/v4"
 var WritesEnv = kubelet.Span{From: "1.38"}
 
 var (
-	// returnsActuated are the releases that do not panic for actuated_pods_state.
+	// returnsActuated are the releases that return an error for a bad actuated_pods_state. Older releases panic.
 	returnsActuated = kubelet.Span{From: "1.35"}
-	// namesClaims are the releases that speak of a ResourceClaim cache.
+	// namesClaims are the releases whose errors say "ResourceClaim cache" rather than "claimInfo cache".
 	namesClaims = kubelet.Span{From: "1.34"}
 )
 

@@ -89,7 +89,7 @@ func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
 		return nil, false // refused by the validation
 	}
 	for _, r := range ranges {
-		// A kubelet lists them before it compares.
+		// The kubelet expands the range before it compares it with the online CPUs.
 		if uint64(r.To)-uint64(r.From) >= maxListed {
 			s.stopUndecided(StageReservation, fmt.Sprintf("reservedSystemCPUs %s names more than %d CPUs, "+
 				"and the kubelet may run out of memory while it lists them", text, maxListed))
@@ -108,9 +108,9 @@ func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
 
 var reservable = []string{resourceCPU, resourceMemory, "ephemeral-storage", "pid"}
 
-// parseReserved parses the amounts of kubeReserved or systemReserved by resource; prefix is "kube" or "system". An
-// invalid entry fails the start, and an amount that overflows leaves it undecided. bad has the names of both kinds of
-// resources.
+// parseReserved parses the amounts of kubeReserved or systemReserved. prefix is "kube" or "system". An invalid entry
+// fails the start, and an amount that overflows leaves the start undecided. In both cases, the resource's name is added
+// to bad.
 func (s *start) parseReserved(prefix string, texts map[string]string) (valid amounts, bad map[string]bool) {
 	valid, bad = amounts{}, map[string]bool{}
 	var faults []Step

@@ -36,8 +36,8 @@ func (s *start) judgeForReleases(name, policy string) kubelet.Verdict {
 	})
 }
 
-// answerOn returns what this kubelet does with a state file that exists, or nil if that is not known. Then damage may
-// say why.
+// answerOn returns what this kubelet does with an existing state file. If that is not known, it returns nil, and damage
+// may give the reason.
 func (s *start) answerOn(name, policy string) (a *kubelet.Answer, damage string) {
 	v := s.judgeForReleases(name, policy)
 	for i := range v.Kubelets {
@@ -109,8 +109,8 @@ func (s *start) checkFiles(stage string) {
 	}
 }
 
-// checkDevices records a warning if the kubelet ignores some or all of the device checkpoint. A bad one never stops a
-// kubelet; one that we could not read leaves the start undecided.
+// checkDevices records a warning if the kubelet ignores some or all of the device checkpoint. A bad checkpoint never
+// stops a kubelet. If ckpt could not read the file, the start is undecided.
 func (s *start) checkDevices() {
 	defer s.markPassed(StageDevices)
 	if s.stopIfUnreadable(StageDevices, DeviceCheckpoint) || !s.input.exists(DeviceCheckpoint) {

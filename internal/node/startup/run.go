@@ -71,8 +71,8 @@ func (in *Input) validate() error {
 	return nil
 }
 
-// maxPageSizes is for all nodes together. The kernel knows less than ten on
-// any architecture.
+// maxPageSizes bounds the number of hugepage sizes, summed over all NUMA nodes. The kernel supports fewer than ten
+// sizes on any architecture.
 const maxPageSizes = 16 * machine.MaxNodes
 
 // shared is the input, and the results that the starts of several releases reuse.
@@ -96,12 +96,12 @@ type start struct {
 	config  config.Effective
 	result  Result
 
-	// ends are the errors with which the start may have ended so far, in order. No more are
-	// added once it has certainly ended.
+	// ends are the errors with which the kubelet may have exited so far, in order. ended is set once it has certainly
+	// exited, and no more errors are added after that.
 	ends  []Step
 	ended bool
 
-	reservation    amounts // for the system, as far as it is known; no amount is zero
+	reservation    amounts // what is reserved for the system, as far as it is known; zero amounts are left out
 	cpuKnown       bool
 	memoryKnown    bool
 	reservedKnown  bool
@@ -199,7 +199,7 @@ func (s *start) stageSucceeded(stage string) bool {
 	return true
 }
 
-// fail ends the start, if there are faults. The kubelet reports only the first that it meets, in random order.
+// fail records the faults, and ends the start if there are any. The kubelet reports only one of them, at random.
 func (s *start) fail(stage string, faults ...Step) {
 	s.mayFail(stage, faults)
 	s.ended = s.ended || len(faults) > 0
@@ -208,8 +208,8 @@ func (s *start) fail(stage string, faults ...Step) {
 // MaxFaults bounds the faults of the configuration that one check records. The advice for each takes another simulated start.
 const MaxFaults = 20
 
-// mayFail records faults of which the kubelet may meet any first, or none. A fault without a cause is blamed on the
-// configuration.
+// mayFail records faults without ending the start. The kubelet may report any one of them, or none. A fault without a
+// cause is blamed on the configuration.
 func (s *start) mayFail(stage string, faults []Step) {
 	for i, st := range faults {
 		st.OK, st.Stage = false, stage
@@ -234,7 +234,7 @@ func (s *start) failTogether(stage string, faults []Step, lines []string) {
 	for _, line := range lines {
 		s.addPossibleEnd(Step{Stage: stage, Error: line, Prefix: faults[0].Prefix})
 	}
-	s.ended = true // so that no fault counts as an end by itself
+	s.ended = true // keeps fail from adding each fault as a separate end
 	s.fail(stage, faults...)
 }
 
@@ -281,7 +281,7 @@ func (s *start) buildResult(last string) Result {
 		r.Panics = strings.HasPrefix(r.Prefix+r.Error, "panic: ")
 	}
 	if !s.ended && len(s.ends) > 0 {
-		s.ends = append(s.ends, Step{}) // or it succeeds
+		s.ends = append(s.ends, Step{}) // the empty step stands for a successful start
 	}
 	r.Random = len(s.ends) > 1
 	if r.Random {

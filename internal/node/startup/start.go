@@ -11,16 +11,15 @@ import (
 // Input is what a start is simulated from. The zero Input is a kubelet with the
 // default configuration and no state files, on a machine without CPUs.
 type Input struct {
-	// Releases to simulate ("1.37"); empty: all that are known. Each must be
-	// known.
+	// Releases are the releases to simulate, such as "1.37". Each must be known. An empty list selects all known
+	// releases.
 	Releases []string
 	// Previous is the release of the kubelet that has run the pods so far; "": unknown.
 	Previous string
 	// Since is what has changed since that kubelet started.
 	Since Changes
-	// Gates are set on the command line, over the configuration's featureGates
-	// and the release's defaults. A gate that a release does not have is not
-	// looked at there.
+	// Gates are feature gates that override the configuration's featureGates and the release's defaults. A release
+	// ignores the gates that it does not have.
 	Gates   map[string]bool
 	Machine machine.Machine
 	Config  Config
@@ -30,40 +29,39 @@ type Input struct {
 	Gaps gap.List
 	// Cache may be nil.
 	Cache *Cache
-	// Discarded are the files that the node deletes before the kubelet reads them, so that they
-	// are not in Files. One that does not exist now is nil.
+	// Discarded are the files that the node deletes before the kubelet reads them. They are not in Files. The content
+	// is nil for a file that does not exist now.
 	Discarded Files
-	// Directories lie in the place of state files, by base name.
+	// Directories has the base names of the state files in whose place there is a directory.
 	Directories map[string]bool
 	// RootDir is the kubelet's --root-dir, which its errors name; empty: its default.
 	RootDir string
-	// Backups are earlier contents of state files by name, which begins with that
-	// of the file and a dot. They tell of pods that were lost from a file.
+	// Backups are earlier contents of state files. Each name is that of the state file, followed by a dot and a suffix.
+	// Backups reveal pods that were lost from a file.
 	Backups Files
 	// Containers are the running containers by container ID, which kubelets up
 	// to 1.36 need to read a cpu_manager_state of before 1.18.
 	Containers map[string]kubelet.ContainerRef
 	// Running are the pods that run; nil: nothing is known of them.
 	Running *Running
-	// Specs are those of the pods, as far as manifests or a list of pods give them.
+	// Specs are the specs of the pods, as far as static pod manifests or a list of pods provide them.
 	Specs inventory.Specs
-	// PluginSockets tells a lost file of the device manager from one that was never needed.
+	// PluginSockets helps to distinguish a lost device checkpoint from one that was never needed.
 	PluginSockets PluginSockets
-	// Accepted are, by file, the pods whose loss was accepted with ckpt fix since the kubelet
-	// last started; an empty list: it is not known which.
+	// Accepted lists, for each file, the pods whose loss the operator has accepted with ckpt fix since the kubelet last
+	// started. An empty list means that a loss was accepted, but the pods are not known.
 	Accepted map[string][]Holder
-	// Lenient reads a configuration as a kubelet does in the end: fields that its
-	// release does not have are logged and dropped. The zero value stops at them,
-	// as the strict decoding that comes first does.
+	// Lenient makes unknown and duplicate configuration fields a warning, as in a real kubelet, which falls back to
+	// lenient decoding. If it is false, they fail the start, as in the strict decoding that the kubelet tries first.
 	Lenient bool
-	// Only makes a start of one manager alone: of the CPU manager ("cpu") or of
-	// the memory manager ("memory"). Empty: of all that a kubelet starts.
+	// Only limits the simulation to the CPU manager ("cpu") or the memory manager ("memory"). If it is empty, the whole
+	// start is simulated.
 	Only kubelet.Kind
 }
 
-// Changes are what has been modified since a kubelet last started. The old contents are not known.
+// Changes lists what has been modified since the kubelet last started. The old contents are not known.
 type Changes struct {
-	// Config are the files with its configuration or flags.
+	// Config are the modified files that contain the kubelet's configuration or flags.
 	Config []string
 	Binary bool
 }
@@ -96,24 +94,23 @@ type Result struct {
 	Release string          `json:"release"` // "1.37"
 	Gates   map[string]bool `json:"gates"`   // gates that are asked for and differ from the default
 	Starts  bool            `json:"starts"`  // false if Random
-	// Random: the same start may end in several ways, because a kubelet walks
-	// maps in random order.
+	// Random is set if the same start can end in several ways, because the kubelet iterates over maps in random order.
 	Random bool `json:"random"`
-	// Error is what stops the start first, as the kubelet prints it; if Random,
-	// one of Possible. Prefix is what its log has before that.
+	// Error is the first error that stops the start, as the kubelet prints it. If Random is set, it is one of Possible.
+	// Prefix is the text that precedes it in the kubelet's log.
 	Error  string `json:"error"`
 	Prefix string `json:"prefix,omitempty"`
 	// Possible are the ways in which the start may end if it is Random; an
 	// empty text stands for a start that succeeds.
 	Possible []string `json:"possible,omitempty"`
-	// Stage that was reached.
+	// Stage is the stage that the start reached.
 	Stage string `json:"stage"`
-	// Panics: the kubelet does not print Error but crashes with it.
+	// Panics is set if the kubelet crashes with Error, instead of logging it.
 	Panics bool `json:"panics,omitempty"`
-	// Undecided says why the outcome is not known; then nothing after the step
-	// it names is judged, and Starts is false.
+	// Undecided says why the outcome is not known. If it is set, Starts is false, and nothing after that step affects
+	// the outcome.
 	Undecided string `json:"undecided,omitempty"`
-	// Gap is the first gap that limited the simulation, also of a start that fails; nil: none.
+	// Gap is the first gap that limited the simulation, or nil. It can also be set for a start that fails.
 	Gap *gap.Gap `json:"-"`
 
 	// ReservedCPUs are the CPUs that the static policy keeps for the system.
@@ -124,16 +121,14 @@ type Result struct {
 	AllocatableCPUs   string          `json:"allocatableCPUs,omitempty"`
 	AllocatableMemory []kubelet.Block `json:"allocatableMemory,omitempty"`
 
-	// Steps are what was judged, in the order of the start. All are judged that
-	// can be, also after one that fails; Step.Reached tells which could not be.
+	// Steps are the checks, in the order of the start. Checking continues after a failure. [Step.Reached] is false for
+	// a check that could not be made.
 	Steps []Step `json:"steps"`
 
-	// CPU and Memory are what the managers hold after the start; nil if they
-	// did not get so far.
+	// CPU and Memory are the states of the managers after the start. Each is nil if its manager did not start.
 	CPU    *kubelet.CPUState    `json:"-"`
 	Memory *kubelet.MemoryState `json:"-"`
-	// CPUWritten and MemoryWritten: the manager fills in its empty state and
-	// writes the file.
+	// CPUWritten and MemoryWritten are set if the manager fills in its empty state and writes its file.
 	CPUWritten    bool `json:"-"`
 	MemoryWritten bool `json:"-"`
 }
@@ -149,31 +144,30 @@ func (r *Result) Checked(file string) bool {
 	return true
 }
 
-// Step is one check of a start. A stage with several faults has several.
+// Step is one check of a start. A stage with several faults has a step for each.
 type Step struct {
 	Stage string `json:"stage"`
-	// OK: the check was made, and found no fault.
+	// OK is set if the check was made and found no fault.
 	OK bool `json:"ok"`
-	// Reached is false for a check, or the rest of a stage, that is not made as
-	// what it needs failed before. Then OK is false, and Error is empty.
+	// Reached is false if a check, or the rest of a stage, was skipped because something that it depends on had failed.
+	// OK is then false, and Error is empty.
 	Reached bool `json:"reached"`
-	// Error is the text of this check, as if none before it had failed, and Prefix
-	// what the kubelet's log has before it.
+	// Error is the error that the kubelet would report for this check if no earlier check had failed. Prefix is the
+	// text that precedes it in the kubelet's log.
 	Error  string `json:"error"`
 	Prefix string `json:"prefix,omitempty"`
-	// Own: Error is worded here. The kubelet stops as well, but its log says it in
-	// other words.
+	// Own is set if Error is ckpt's own wording. The kubelet fails too, but logs a different text.
 	Own bool `json:"own,omitempty"`
 	// Warning says what is lost although the kubelet starts.
 	Warning string `json:"warning,omitempty"`
 	// Path is the place in the file, or the field of the configuration.
 	Path string `json:"path"`
-	// File and Machine are the values that do not go together: the one that is
-	// written down and the one that the machine or the configuration has.
+	// File and Machine are the conflicting values. File is the value in the state file or the configuration, and
+	// Machine is the value that the kubelet expects.
 	File    string `json:"file"`
 	Machine string `json:"machine"`
 
-	// reason is Error without what the kubelet puts around it; empty: Error.
+	// reason is Error without the kubelet's surrounding text. It is empty if there is no such text.
 	reason string
 	// cause is the finding behind an error or a warning; zero: none.
 	cause finding.Row
@@ -183,11 +177,12 @@ type Step struct {
 	capacity string
 	// ignored is what this kubelet ignores of a file.
 	ignored string
-	// memory is the total or the reservation of a NUMA node that differs; zero: neither.
+	// memory describes a NUMA node whose total or reserved memory differs from the file. It is zero for other steps.
 	memory MemoryChange
 }
 
-// MemoryChange is memory of a NUMA node that differs, in bytes.
+// MemoryChange is a difference in the memory of a NUMA node, in bytes. Was is the value in the file, and Is the current
+// one.
 type MemoryChange struct {
 	Node          int
 	Type          string
@@ -195,8 +190,8 @@ type MemoryChange struct {
 	IsReservation bool // it is the reservation that differs, not the total
 }
 
-// Details are the facts behind a step that package problem needs. They are no members of Step,
-// because that type is public.
+// Details are the facts behind a step that package problem needs. They are not exported fields of Step, because Step is
+// part of the public API.
 type Details struct {
 	Cause                     finding.Row
 	Reason, Resource, Ignored string

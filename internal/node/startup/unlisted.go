@@ -12,11 +12,11 @@ import (
 // UnlistedPods are pods that may have exclusive CPUs according to the node's other files, while
 // cpu_manager_state lists fewer or none for them.
 type UnlistedPods struct {
-	// Pods are how many CPUs each may have, by UID, or else countUnknown (0) or mayHaveNone (-1).
+	// Pods maps each pod's UID to the number of CPUs that it may have, or to countUnknown (0) or mayHaveNone (-1).
 	Pods map[string]int
-	// All: the files name every pod that was admitted.
+	// All is set if the other files name every pod that was admitted.
 	All bool
-	// Unread: a file cannot be read, so that there may be others.
+	// Unread is set if a file is damaged or unreadable, so that there may be more such pods.
 	Unread bool
 	// PodLevelOnly are the pods that lack only pod-level CPUs on which no container runs.
 	PodLevelOnly []string
@@ -24,15 +24,15 @@ type UnlistedPods struct {
 	containers []int
 }
 
-// What stands in UnlistedPods for a number of CPUs that no file records.
+// These values replace a number of CPUs in UnlistedPods if no file records it.
 const (
 	countUnknown = 0  // the pod has guaranteed memory, so it is Guaranteed
 	mayHaveNone  = -1 // the pod only has devices or claims
 )
 
-// IsHalfWritten reports whether that many unassigned CPUs in cpu_manager_state are explained by a kubelet that was
-// killed while it started or removed one container. That needs exactly one unlisted pod, which has a container of that
-// size, or a single container of unknown size.
+// IsHalfWritten reports whether unassigned CPUs in cpu_manager_state can be explained by a kubelet that was killed
+// while it started or removed one container. There must be exactly one unlisted pod. That pod must have a container
+// with unassignedCPUs CPUs, or a single container of unknown size.
 func (u UnlistedPods) IsHalfWritten(unassignedCPUs int) bool {
 	onlyOnePod := len(u.Pods) == 1 && !u.Unread
 	sizeFits := slices.Contains(u.containers, unassignedCPUs) || slices.Equal(u.containers, []int{countUnknown})
@@ -140,8 +140,8 @@ func (u *UnlistedPods) addContainers(st *kubelet.CPUState, pod string, allocated
 	return cpus
 }
 
-// addOtherHolders records the pods that hold memory, devices or claims but have no CPUs in st. It skips the admitted
-// pods, given by UID, since their recorded requests tell whether they have exclusive CPUs.
+// addOtherHolders records the pods that have memory, devices or claims, but no CPUs in st. It skips the pods in
+// admitted, because their recorded requests already show whether they have exclusive CPUs.
 func (u *UnlistedPods) addOtherHolders(in *Input, st *kubelet.CPUState, admitted map[string]bool) {
 	for _, file := range []string{MemoryManagerState, DeviceCheckpoint, DRAManagerState} {
 		memory, _ := u.readFile(in, file).(*kubelet.MemoryState)

@@ -16,8 +16,8 @@ const (
 	hugepagesPrefix = "hugepages-"
 )
 
-// checkValidation fails the start with the values that the kubelet refuses on any node. Those that it meets only while
-// it sets up are reported here too, although a bad reservation would end it first.
+// checkValidation fails the start for values that the kubelet refuses on any node. That includes the values that the
+// kubelet checks only later, during setup, although a bad reservation would stop it before that.
 func (s *start) checkValidation() {
 	s.failAtFirst(s.violations(config.AtFlags))
 	groups := validateReservedMemory(s.config.ReservedMemory)
@@ -28,7 +28,7 @@ func (s *start) checkValidation() {
 	s.failAtFirst(s.violations(config.AtSetup))
 }
 
-// fieldsOfManagers are those that are validated if a manager starts alone.
+// fieldsOfManagers are the fields that are validated when only one manager is simulated.
 var fieldsOfManagers = []string{"topologyManagerPolicy", "topologyManagerScope", "reservedSystemCPUs", "failCgroupV1"}
 
 // violations returns a step for each rule that the configuration breaks at a moment of the start.
@@ -52,8 +52,8 @@ func (s *start) failAtFirst(faults []Step) {
 	}
 }
 
-// recordValidation fails the validation, if there are faults, with each variant of the line in which the kubelet prints
-// them: the fixed faults in their order, and then the groups.
+// recordValidation fails the validation stage if there are faults. The kubelet prints them all in one line: first the
+// fixed faults in their order, and then the groups. Each possible variant of that line is recorded.
 func (s *start) recordValidation(fixed []Step, groups []faultGroup) {
 	all := slices.Clone(fixed)
 	for _, group := range groups {
@@ -64,12 +64,12 @@ func (s *start) recordValidation(fixed []Step, groups []faultGroup) {
 	if len(all) == 0 {
 		return
 	}
-	if len(all) > MaxFaults { // one order has to do
+	if len(all) > MaxFaults { // too many faults to list more than one order
 		fixed, groups = all, nil
 	}
 	const prefix = "failed to validate kubelet configuration, error: "
 	suffix := ""
-	if s.input.Only == "" { // else there is no log
+	if s.input.Only == "" { // only a whole kubelet logs the path
 		suffix = fmt.Sprintf(", path: &TypeMeta{Kind:%s,APIVersion:%s,}", s.config.Kind, s.config.APIVersion)
 	}
 	var lines []string
