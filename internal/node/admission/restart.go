@@ -167,7 +167,7 @@ func (k *Kubelet) whyUnknown(p *podResult) (why string, rejection *Rejection) {
 	case p.specUnknown != "" && p.specs[0].podLevel != nil:
 		return p.specUnknown, nil
 	case k.dependsOnHiddenPodLevel(p):
-		return "unless it has pod-level resources, which nothing records, it may be rejected", nil
+		return "it may be rejected unless it has pod-level resources, which are not recorded on the node", nil
 	case p.specDecides:
 		return "the order of its containers is not known", nil
 	case p.isKnownToExist():
@@ -175,7 +175,7 @@ func (k *Kubelet) whyUnknown(p *podResult) (why string, rejection *Rejection) {
 	case p.rejection != nil:
 		return "it may no longer be on the node", p.rejection
 	}
-	return "if it still runs, it may get other CPUs or memory", nil
+	return "if it is still running, it may get different CPUs or memory", nil
 }
 
 // dependsOnHiddenPodLevel reports whether a rejection by the CPU or memory manager would be wrong if the pod had

@@ -180,7 +180,7 @@ func (k *Kubelet) UnknownAfterShrinking(before Room) string {
 	for _, name := range k.overcommittedResources(total.most) {
 		hasShrunk := k.room.allocatable[name] < before.allocatable[name]
 		if hasShrunk && total.least[name] <= k.room.allocatable[name] {
-			return fmt.Sprintf("pods are left with only %s, and the node does not record all their requests", formatAmount(name, k.room.allocatable[name]))
+			return fmt.Sprintf("pods can now use only %s, and the node does not record all their requests", formatAmount(name, k.room.allocatable[name]))
 		}
 	}
 	return ""
