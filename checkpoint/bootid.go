@@ -7,9 +7,8 @@ import (
 	"strings"
 )
 
-// BootID returns the ID of the current boot. Store it with what a reboot undoes, such as the
-// partitions of a device, and compare it at the next start. On a system without one, the
-// error matches errors.ErrUnsupported.
+// BootID returns the ID of the current boot. Store it next to state that a reboot resets, such as the partitions of a device, and
+// compare it at the next start. On a system without a boot ID, the error matches errors.ErrUnsupported.
 func BootID() (string, error) {
 	const file = "/proc/sys/kernel/random/boot_id"
 	id, err := os.ReadFile(file)

@@ -8,13 +8,13 @@ import (
 	"strings"
 )
 
-// newestCopies is how many copies stay beside the first. Two releases that take turns at one
-// file make a copy at each turn.
+// newestCopies is how many recent copies of a file are kept, in addition to the first copy. The limit is needed because two releases
+// that take turns writing one file make a copy at each turn.
 const newestCopies = 4
 
 func (s *State[T]) copyKey(n uint64) string { return fmt.Sprintf("%s.old-%08x", s.key, n) }
 
-// keepCopy saves a file that is about to lose something, and returns the path of the copy.
+// keepCopy saves a copy of a file from which an update is about to drop data, and returns the path of the copy.
 func (s *State[T]) keepCopy(ctx context.Context, file []byte) (string, error) {
 	keys, err := s.store.Backups()
 	if err != nil {
@@ -23,14 +23,14 @@ func (s *State[T]) keepCopy(ctx context.Context, file []byte) (string, error) {
 	var copies []string
 	var last uint64
 	for _, key := range keys {
-		// Larger numbers are the CRCs by which an earlier release named its copies. Those stay.
+		// An earlier release named its copies by their CRC. Those numbers exceed 24 bits, so such copies are never deleted.
 		digits, ok := strings.CutPrefix(key, s.key+".old-")
 		if n, err := strconv.ParseUint(digits, 16, 24); ok && err == nil {
 			copies, last = append(copies, key), n
 		}
 	}
-	// An update that was interrupted and is repeated leaves one copy. It is written again,
-	// as it may not be durable yet.
+	// If an interrupted update is repeated, the newest copy already has this content. It is written again under the same name,
+	// because it may not be durable yet.
 	if newest, err := s.store.Read(s.copyKey(last)); err != nil || !bytes.Equal(newest, file) {
 		last++
 		copies = append(copies, s.copyKey(last))

@@ -7,8 +7,8 @@ import "encoding/json"
 // Deprecated: Use [Kind].
 type EventKind = Kind
 
-// SumOfJSON returns what a checksum of JSON covers: the JSON of *c, or else the error, whose
-// checksum matches no file.
+// SumOfJSON returns the input for a checksum of JSON, which is the JSON of *c. If *c cannot be encoded, it returns the error
+// instead, whose checksum matches no file.
 //
 // Deprecated: Use json.Marshal.
 func SumOfJSON[C any](c *C) any {

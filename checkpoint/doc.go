@@ -1,5 +1,5 @@
-// Package checkpoint keeps what a program must know after a restart: which claims are
-// prepared, which devices are assigned.
+// Package checkpoint stores what a program must remember across a restart, such as which claims are prepared or which devices are
+// assigned.
 //
 // A [State] is one value of a Go type in one file:
 //
@@ -12,59 +12,61 @@
 //	})
 //	c, err := claims.Load()
 //
-// Most programs need only [Open], [State.Update] and [State.Load], and [Options] once the type
-// changes. [Read] is for a program that only looks.
+// Most programs need only [Open], [State.Update] and [State.Load]. They need [Options] when the type changes. Use [Read] in a
+// program that only inspects the file.
 //
-// [NewCheckpointManager] is the kubelet's checkpoint manager, for programs that have used
-// k8s.io/kubernetes/pkg/kubelet/checkpointmanager: change the import path, keep the files.
+// [NewCheckpointManager] replaces k8s.io/kubernetes/pkg/kubelet/checkpointmanager. A program that uses that package can change the
+// import path and keep its files.
 //
 // # What a State promises
 //
-// When Update returns nil, the value survives a power cut. After a crash at any moment
-// the file has the old value or the new one, whole. Updates of one file are serialized,
-// also across processes. Package filestore says what this needs.
+// When Update returns nil, the value survives a power cut. After a crash at any moment, the file contains either the complete old
+// value or the complete new one. Updates of one file run one at a time, even across processes. Package filestore describes what this
+// requires of the file system.
 //
-// Maps in the value are never nil when a program gets it, nor is the value itself if T is
-// a pointer. Update fails, and names the field, if the value would not come back from its
-// JSON. Fields tagged json:"-", and unexported ones beside exported ones, are not part of the
-// value. docs/state.md has the rules, and the sizes that a State is meant for.
+// Maps in the value are never nil when a program receives it. If T is a pointer, the value is not nil either.
+//
+// The value is stored as JSON. If decoding that JSON would give a different value, Update fails and names the field. Fields tagged
+// json:"-" are not stored, nor are the unexported fields of a struct that also has exported ones. docs/state.md has the full rules,
+// and the sizes that a State is designed for.
 //
 // # Versions
 //
-// To change the shape of the value, keep the old type, and say how to get from one to the
-// other:
+// To change the shape of the value, keep the old type, and provide functions that convert between the old and the new type:
 //
 //	v2 := migrate.Next(migrate.First[ClaimsV1]("v1"), "v2", up, down)
 //	claims, err := checkpoint.Open("/var/lib/driver/claims", &checkpoint.Options[ClaimsV2]{Version: v2})
 //
-// Every version in the chain can be read. The newest is written and, if it has a down
-// function, so is the one before it, for a rollback. The older release writes only the
-// versions that it knows, so its first Update drops what only the newer one can hold.
+// A State reads every version in the chain. It writes the newest version. If that version has a down function, it also writes the
+// previous version, so that the program can be rolled back. After a rollback, the older release writes only the versions that it
+// knows. Its first Update therefore drops any data that exists only in the newer version.
 //
-// A new field needs no new version. An older release ignores it, reports that, and drops
-// it with its next Update. But a program that uses the kubelet's checkpoint manager
-// rejects a file with a new field as corrupt.
+// Adding a field does not need a new version. An older release ignores the field, reports a [Dropped] event, and drops the field
+// with its next Update. However, a program that uses the kubelet's checkpoint manager rejects a file with a new field as corrupt.
 //
 // # Adopting a State
 //
-// [Options.Import] reads the file of the release that had no State yet. [Options.Export] goes on
-// writing what that release reads, so that it can be rolled back to. docs/switch.md has the details.
+// Two options help a program to switch from a file format of its own to a State. "The old program" is the last release before that
+// switch. [Options.Import] reads the old program's file. [Options.Export] keeps writing what the old program reads, so that a
+// rollback remains possible. docs/switch.md has the details.
 //
 // # Damage
 //
-// Each version in the file has a checksum of its bytes, not of what a Go type makes of
-// them. If the newest is damaged, the one before it is used, unless NoFallBack is set. If
-// none is left, calls fail with [ErrDamaged], or start empty with StartEmpty. An intact
-// file that has only versions of a newer release fails with [ErrNewer], and is left alone.
-// Before an Update drops anything, it copies the file; the first copy and the newest four stay.
+// Each version in the file has its own checksum, which covers the stored bytes and does not depend on Go types. If the newest
+// version is damaged, the previous one is used, unless [Options.NoFallBack] is set. If no version is intact, calls fail with
+// [ErrDamaged], unless [Options.StartEmpty] is set.
+//
+// If the file is intact but contains only versions from a newer release, calls fail with [ErrNewer] and the file is not changed.
+//
+// Before an Update drops any data, it saves a copy of the file. The first copy and the four newest copies are kept.
 //
 // # The file
 //
 //	{"checksum":1273885234,"checksums":[1273885234,3162097514],"v1":{…},"v2":{…}}
 //
-// Drivers that use the kubelet's package and a checksum of the JSON write such a file with
-// v1 and without "checksums". It is read, and their programs read this one if they have the
-// same type: the first checksum is that of the oldest version, without the others.
+// Some drivers use the kubelet's package with a checksum of the JSON. They write a similar file, with v1 and without "checksums". A
+// State reads their files. They can also read the file of a State if they use the same type, because "checksum" covers only the
+// oldest version.
 //
-// That is the format State 2. State 1, which has the value in a member "ckpt", is read too.
+// This format is called State 2. The earlier format, State 1, has the value in the JSON member "ckpt". It can still be read.
 package checkpoint

@@ -6,12 +6,12 @@ import (
 	"github.com/kubeckpt/ckpt/checksum"
 )
 
-// ErrCheckpointNotFound is returned by GetCheckpoint for a key that has no
-// checkpoint. It is returned as it is, so that == works as well as errors.Is.
+// ErrCheckpointNotFound is returned by GetCheckpoint for a key that has no checkpoint. It is never wrapped, so both == and errors.Is
+// work.
 var ErrCheckpointNotFound = errors.New("checkpoint is not found")
 
-// CorruptCheckpointError is what VerifyChecksum, and so GetCheckpoint, returns
-// for a checkpoint whose sum is not the stored one.
+// CorruptCheckpointError reports that the computed checksum of a checkpoint differs from the stored one. VerifyChecksum returns it,
+// and GetCheckpoint passes it on.
 type CorruptCheckpointError = checksum.CorruptCheckpointError
 
 // ErrCorruptCheckpoint matches every CorruptCheckpointError in errors.Is. It is

@@ -7,36 +7,35 @@ import (
 	"strings"
 )
 
-// A Kind of event.
+// Kind says what an [Event] is about.
 type Kind string
 
 const (
-	// Missing: there is no file, because this is the first start, or because it was lost.
-	// The state starts empty.
+	// Missing means that there is no file, so the state starts empty. Either this is the first start, or the file was lost.
 	Missing Kind = "missing"
-	// Removed: somebody has removed the file while this program ran, and the state starts
-	// empty. Without StartEmpty this is ErrRemoved.
+	// Removed means that the file was removed while this program was running, so the state starts empty. It is reported only with
+	// Options.StartEmpty; otherwise the call fails with ErrRemoved.
 	Removed Kind = "removed"
-	// Damaged: nothing in the file is as it was written, and the state starts empty.
+	// Damaged means that no version in the file is intact, so the state starts empty. It is reported only with Options.StartEmpty.
 	Damaged Kind = "damaged"
-	// FellBack: the newest version is damaged, and the one before it is used, or else what
-	// Options.Export wrote. Lost is what only the newest had.
+	// FellBack means that the newest version is damaged. The State uses the previous version instead or, failing that, the data that
+	// Options.Export wrote. Event.Lost lists the data that only the newest version had.
 	FellBack Kind = "fell back"
-	// Dropped: the file has something that T has no place for, and that the next Update
-	// drops. Another release has written it, or a field has got another name.
+	// Dropped means that the file contains data that T has no field for. The next Update drops that data. Either another release
+	// wrote the file, or a field was renamed.
 	Dropped Kind = "dropped"
-	// Imported: Options.Import has read the file, or it has the format State 1. The next
-	// Update replaces it.
+	// Imported means that Options.Import read the file, or that the file has the earlier format State 1. The next Update rewrites
+	// the file in the current format.
 	Imported Kind = "imported"
 )
 
-// An Event is not an error, but an operator should see it.
+// An Event reports something about the file that is not an error, but that an operator should know. See [Options.Observe].
 type Event struct {
 	Kind Kind
-	Path string   // the file
+	Path string   // the path of the file
 	Err  error    // what is wrong with a damaged file
-	Copy string   // where the file is kept if something in it is lost; empty until an Update replaces it
-	Lost []string // members of the file, such as "v2.claims.a.node"
+	Copy string   // the path of a copy of the file before the loss; empty until an Update replaces the file
+	Lost []string // the JSON members that are lost, such as "v2.claims.a.node"
 
 	// Key is the name of the file in its store.
 	//

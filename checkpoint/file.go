@@ -12,12 +12,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/state/statefile"
 )
 
-// A reading is what a file says.
+// A reading is the result of decoding a file.
 type reading[T any] struct {
 	value   T
 	payload []byte // the JSON of the newest version, if it was read and there are no events
 	events  []Event
-	guards  []string // members of the old program that the file has or had
+	guards  []string // names of the old program's JSON members; see oldMembers
 }
 
 // decode reads the text of a file.
@@ -30,7 +30,8 @@ func (s *State[T]) decode(text []byte) (reading[T], error) {
 	}
 	f := statefile.Parse(text, checksummed...)
 	if f.Legacy != nil {
-		// If that part is valid, it is not damaged: the old program wrote last.
+		// The file has a State 1 envelope, and other members next to it. If those members are valid on their own, the file is not
+		// damaged: the old program was the last to write it.
 		r, err := s.decodeFile(statefile.Parse(f.Legacy, checksummed...), f.Legacy)
 		if err == nil || errors.Is(err, errImportFailed) {
 			r.payload, r.events = nil, append(r.events, Event{Kind: Dropped, Lost: []string{statefile.EnvelopeMember}})
@@ -46,7 +47,7 @@ func (s *State[T]) decode(text []byte) (reading[T], error) {
 }
 
 func (s *State[T]) decodeFile(f statefile.File, text []byte) (r reading[T], err error) {
-	foreign := f.Format == statefile.Foreign // what others have written is read whole or not at all
+	foreign := f.Format == statefile.Foreign // a file that no State wrote is read completely or not at all
 	if foreign && s.options.Import != nil {
 		r.events = []Event{{Kind: Imported}}
 		r.value, err = s.importFile(text)
@@ -87,7 +88,7 @@ func (s *State[T]) decodeFile(f statefile.File, text []byte) (r reading[T], err 
 	return r, err
 }
 
-// addFellBack adds the event that says what the value lacks of the damaged newest version.
+// addFellBack adds a FellBack event to r. The event lists what the damaged newest version has and r.value lacks.
 func (s *State[T]) addFellBack(r *reading[T], f statefile.File) error {
 	now, err := json.Marshal(&r.value)
 	newest := s.version.Name()
@@ -95,8 +96,9 @@ func (s *State[T]) addFellBack(r *reading[T], f statefile.File) error {
 	return err
 }
 
-// unreadMembers names what an Update drops beside the version that is read: foreign members, a
-// damaged export, and each unknown or stale version, followed by the members in which it differs.
+// unreadMembers lists the JSON members outside the version that was read, which an Update will drop. These are members that other
+// programs added, a damaged export, and unknown or stale versions. Each such version is followed by the members in which it differs
+// from the version that was read.
 func (s *State[T]) unreadMembers(f statefile.File, read statefile.Version) []string {
 	lost, names := slices.Clone(f.Others), s.options.Version.Names()
 	if f.Export != nil && !f.Export.Intact {
@@ -112,7 +114,8 @@ func (s *State[T]) unreadMembers(f statefile.File, read statefile.Version) []str
 	return slices.Compact(lost)
 }
 
-// decodeWithoutVersion is for a file without any version that can be read here.
+// decodeWithoutVersion handles a file that has no intact version that this program knows. It falls back to an intact export if it
+// may. Otherwise it returns an error that says what is wrong with the file.
 func (s *State[T]) decodeWithoutVersion(f statefile.File, text []byte) (r reading[T], err error) {
 	switch {
 	case len(f.Intact()) > 0:
@@ -131,7 +134,7 @@ func (s *State[T]) decodeWithoutVersion(f statefile.File, text []byte) (r readin
 	return r, fmt.Errorf("%w, or needs Options.Import: no checksum matches", ErrDamaged)
 }
 
-// startEmpty answers damage as StartEmpty says.
+// startEmpty handles a damaged file. It returns an empty value if Options.StartEmpty is set, and otherwise the error with advice.
 func (s *State[T]) startEmpty(damage error) (r reading[T], err error) {
 	if !s.options.StartEmpty {
 		return r, fmt.Errorf("%w; to start empty, move it away when nothing is in use", damage)
@@ -139,13 +142,13 @@ func (s *State[T]) startEmpty(damage error) (r reading[T], err error) {
 	return s.emptyReading(Event{Kind: Damaged, Err: damage})
 }
 
-// emptyReading returns an empty value that can be used, and the event that says why.
+// emptyReading returns an empty value with non-nil maps, and the event that explains why it is empty.
 func (s *State[T]) emptyReading(why Event) (reading[T], error) {
 	value, err := s.version.Decode(chain.Document{Version: s.version.Name(), JSON: []byte("null")})
 	return reading[T]{value: value, events: []Event{why}}, err
 }
 
-// checkStorable returns an error for a struct of which JSON would keep nothing.
+// checkStorable returns an error if t is a struct that has fields, but would always be encoded as {}.
 func checkStorable(t reflect.Type) error {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -154,12 +157,12 @@ func checkStorable(t reflect.Type) error {
 		return nil
 	}
 	if text, err := json.Marshal(reflect.New(t).Interface()); err != nil || string(text) != "{}" {
-		return nil // it has a method that says what is stored
+		return nil // the type has its own method for encoding
 	}
 	return fmt.Errorf("%v has no exported field, so nothing of it would be stored", t)
 }
 
-// encode returns the file that holds a value, or an error if the value would not come back.
+// encode returns the file content for a value. It fails if decoding that content would give a different value.
 func (s *State[T]) encode(value *T, guards []string) (content, error) {
 	copies := 1 // for the next Update
 	if s.options.Export != nil {

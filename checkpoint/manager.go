@@ -9,42 +9,38 @@ import (
 	"github.com/kubeckpt/ckpt/filestore"
 )
 
-// A Checkpoint turns itself into bytes and back, and knows whether it is whole.
+// A Checkpoint is a value that can encode itself, decode itself and verify its own checksum.
 type Checkpoint interface {
-	// MarshalCheckpoint returns the bytes to keep, with the checksum in them.
+	// MarshalCheckpoint returns the bytes to store, including the checksum.
 	MarshalCheckpoint() ([]byte, error)
 	// UnmarshalCheckpoint reads what MarshalCheckpoint has returned.
 	UnmarshalCheckpoint(blob []byte) error
-	// VerifyChecksum returns an error, usually a *CorruptCheckpointError, unless
-	// the checksum that was read fits the rest.
+	// VerifyChecksum returns an error, usually a *CorruptCheckpointError, if the decoded checksum does not match the decoded data.
 	VerifyChecksum() error
 }
 
-// A CheckpointManager keeps checkpoints under keys, which for files are the names
-// of the files. See filestore.ValidateKey for what may be a key.
+// A CheckpointManager stores checkpoints by key. In a directory, the key is the name of the file. See filestore.ValidateKey for the
+// rules for keys.
 type CheckpointManager interface {
-	// CreateCheckpoint writes checkpoint, replacing what key had before.
+	// CreateCheckpoint writes checkpoint, and replaces any checkpoint with the same key.
 	CreateCheckpoint(checkpointKey string, checkpoint Checkpoint) error
-	// GetCheckpoint reads into checkpoint and verifies it. A missing one is
-	// ErrCheckpointNotFound. Errors of the checkpoint's own methods are returned
-	// as they are, and it has then been read in part or in full.
+	// GetCheckpoint decodes the stored data into checkpoint and verifies it. It returns ErrCheckpointNotFound if the key does not
+	// exist. Errors from the checkpoint's own methods are returned unwrapped; checkpoint may then be partly or fully decoded.
 	GetCheckpoint(checkpointKey string, checkpoint Checkpoint) error
-	// RemoveCheckpoint removes what key has. That there is none is no error.
+	// RemoveCheckpoint removes the checkpoint with this key. A missing checkpoint is not an error.
 	RemoveCheckpoint(checkpointKey string) error
 	// ListCheckpoints returns the keys.
 	ListCheckpoints() ([]string, error)
 }
 
-// Store is what a manager needs of a back end. *filestore.Store is one. A manager
-// calls it from one goroutine at a time.
+// Store is the storage behind a [CheckpointManager]. *filestore.Store implements it. A manager calls it from one goroutine at a
+// time.
 type Store interface {
-	// Write keeps data under key.
+	// Write stores data under key.
 	Write(key string, data []byte) error
-	// Read returns what key has. Its error matches filestore.ErrKeyNotFound if
-	// that is nothing.
+	// Read returns the data stored under key. If there is none, the error matches filestore.ErrKeyNotFound.
 	Read(key string) ([]byte, error)
-	// Delete removes what key has. If that is nothing, it may return nil or
-	// filestore.ErrKeyNotFound.
+	// Delete removes the data stored under key. If there is none, it may return nil or filestore.ErrKeyNotFound.
 	Delete(key string) error
 	// List returns the keys.
 	List() ([]string, error)
@@ -52,9 +48,9 @@ type Store interface {
 
 var _ Store = (*filestore.Store)(nil)
 
-// NewCheckpointManager returns a manager of the files in a directory, which is
-// created if need be. Like the kubelet's manager, it reads through a symbolic link, and
-// replaces or removes the link itself. docs/switch.md lists where the two differ.
+// NewCheckpointManager returns a manager for the files in a directory, and creates the directory if needed. If a file is a symbolic
+// link, the manager reads the target but replaces or removes the link itself, as the kubelet's manager does. docs/switch.md lists
+// the differences between the two managers.
 func NewCheckpointManager(checkpointDir string) (CheckpointManager, error) {
 	store, err := filestore.Open(followLinks{}, checkpointDir)
 	if err != nil {
@@ -63,7 +59,7 @@ func NewCheckpointManager(checkpointDir string) (CheckpointManager, error) {
 	return NewManager(store), nil
 }
 
-// followLinks shows a store the target of a link, where filestore.OS has it refuse the link.
+// followLinks is a file system on which a store follows symbolic links. With filestore.OS, a store refuses them.
 type followLinks struct{ filestore.OS }
 
 func (f followLinks) LstatIfPossible(name string) (fs.FileInfo, bool, error) {
@@ -71,7 +67,7 @@ func (f followLinks) LstatIfPossible(name string) (fs.FileInfo, bool, error) {
 	return info, false, err
 }
 
-// NewManager returns a manager of what is in store.
+// NewManager returns a manager that keeps its checkpoints in store.
 func NewManager(store Store) CheckpointManager {
 	return &manager{store: store}
 }

@@ -12,13 +12,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/state/statefile"
 )
 
-// This file shares a State's file with the old program: the release that had no State yet, and to
+// The code in this file lets a State share its file with the old program. That is the last release that did not use a State, to
 // which a node may be rolled back.
 
-// maxImportedGuards bounds the guards for an old file whose members are data, such as the UIDs of claims.
+// maxImportedGuards limits the number of guards (see oldMembers). An old file can have any number of members if their names are
+// data, such as the UIDs of claims.
 const maxImportedGuards = 16
 
-// errImportFailed marks an error of Import that says nothing about damage.
+// errImportFailed marks an error of Options.Import that does not mean that the file is damaged.
 var errImportFailed = errors.New("the file is left alone, as Options.Import failed")
 
 func (s *State[T]) importFile(text []byte) (T, error) {
@@ -56,8 +57,9 @@ func (s *State[T]) encodeWithExport(docs []chain.Document, value T) ([]byte, err
 	return file, nil
 }
 
-// oldMembers returns the members that a file shows the old program to have. Unless they are exported,
-// each is written with a value that the old program cannot decode. It would else see no claims, and no error.
+// oldMembers returns the names of the old program's JSON members, as far as the file shows them. Without Options.Export, each of
+// them is written as a guard: a value that the old program cannot decode. Without guards, the old program would read an empty state
+// after a rollback and report no error.
 func (s *State[T]) oldMembers(f statefile.File) []string {
 	var names []string
 	switch {
@@ -69,8 +71,8 @@ func (s *State[T]) oldMembers(f statefile.File) []string {
 	return slices.Concat(f.Guards, names[:min(len(names), maxImportedGuards)])
 }
 
-// withLikelyMembers adds the members that the old program may have although no file has shown them,
-// as on a new node: the "kind" that Kubernetes' decoders read first, and the fields of the oldest version.
+// withLikelyMembers adds the members that the old program probably reads, even if no file has shown them, as on a new node. These
+// are "kind", which Kubernetes' decoders read first, and the fields of the oldest version.
 func (s *State[T]) withLikelyMembers(names []string) []string {
 	if s.options.Import == nil {
 		return names

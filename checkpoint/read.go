@@ -9,9 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/filestore"
 )
 
-// Read returns the value in the file at path, for a program that only looks at another's state.
-// It creates nothing and needs no write access. Unlike with [State.Load], a missing file is an
-// error, which matches fs.ErrNotExist: the path may be wrong.
+// Read returns the value in the file at path. Use it to inspect the state of another program: it creates nothing and needs no write
+// access. Unlike [State.Load], Read treats a missing file as an error, because the path may be wrong. That error matches
+// fs.ErrNotExist.
 func Read[T any](path string, options *Options[T]) (value T, err error) {
 	dir, key := filepath.Split(path)
 	store, err := filestore.Open(existingDirs{}, dir)

@@ -17,44 +17,43 @@ import (
 )
 
 var (
-	// ErrDamaged says that no version in the file is as it was written. If the state can be
-	// found out again, set StartEmpty.
+	// ErrDamaged means that no version in the file is intact. If the program can rebuild its state from other sources, set
+	// Options.StartEmpty.
 	ErrDamaged = errors.New("the file is damaged")
-	// ErrNewer says that the file is intact, but only in versions that this program does
-	// not know. Run the release that wrote it, or a later one.
+	// ErrNewer means that the file is intact, but contains only versions that this program does not know. Run the release that wrote
+	// it, or a later one.
 	ErrNewer = errors.New("the file was written by a newer release")
-	// ErrRemoved says that somebody has removed the file since this program used it, and
-	// with it what was prepared.
+	// ErrRemoved means that the file was removed after this program had used it, so the stored state is lost.
 	ErrRemoved = errors.New("the file was removed while this program ran: put it back, or restart the program to start empty")
 )
 
-// Options are the choices of a State. None are needed.
+// Options configure a [State]. All fields are optional.
 type Options[T any] struct {
-	// Version is the newest version. The default is "v1", without any before it.
+	// Version is the newest version of the value. The default is "v1", with no earlier versions.
 	Version migrate.Version[T]
-	// StartEmpty goes on with an empty state if the file is damaged, or removed while the
-	// program runs. It is for what can be found out again.
+	// StartEmpty makes the State continue with an empty value if the file is damaged, or is removed while the program runs. Set it
+	// only if the program can rebuild its state from other sources.
 	StartEmpty bool
-	// NoFallBack takes the file for damaged if its newest version is, and does not use the
-	// one before. It is for a step down that leaves out what must not be forgotten.
+	// NoFallBack treats the whole file as damaged if its newest version is damaged, instead of using the previous version. Set it if
+	// the down function leaves out data that must not be lost.
 	NoFallBack bool
-	// Import reads every file that no State has written, also a damaged one: it must verify
-	// the old checksum, and return an error for what it does not know. The first Update
-	// keeps a copy of the file. A file {"checksum":…,"v1":{…}} needs no Import if the
-	// checksum is of its JSON.
+	// Import reads the file of the old program: the last release that did not use a State. It is called for every file that no State
+	// wrote, including damaged files. It must therefore verify the old checksum, and return an error for any content that it does
+	// not recognize. The first Update keeps a copy of the imported file. A file of the form {"checksum":…,"v1":{…}} needs no Import
+	// if its checksum covers its JSON.
 	//
 	// An error means that the file is damaged, unless it matches ErrNewer or
 	// errors.ErrUnsupported, or comes from a context, the network or a system call.
 	Import func(file []byte) (T, error)
-	// Export returns the file that the old program would write for a value, a JSON object.
-	// Its members are written beside the versions, so that a rollback to that program loses
-	// nothing; Import reads what it has written then. Export gets a copy, which it may edit.
+	// Export returns the JSON object that the old program would write for a value. The members of that object are written next to
+	// the versions, so that a rollback to the old program loses nothing. After a rollback, Import reads what the old program wrote.
+	// Export receives a copy of the value, and may modify it.
 	//
-	// With Import alone, the file gets members that make the old program fail where that is
-	// possible. docs/switch.md says where it is not.
+	// If Import is set and Export is not, the State adds members that the old program cannot decode. After a rollback, the old
+	// program then fails instead of starting with an empty state. docs/switch.md lists the cases in which this is not possible.
 	Export func(T) ([]byte, error)
-	// Observe gets events that are not errors, but that an operator should see, once for
-	// each content of the file. The default logs them with log/slog.
+	// Observe receives the events that an operator should know about. It is not called again while the content of the file stays the
+	// same. The default logs events with log/slog.
 	Observe func(Event)
 }
 
@@ -69,12 +68,12 @@ type State[T any] struct {
 
 	mu      sync.Mutex
 	last    content
-	begun   int // changes
-	pending int // those that have not ended
+	begun   int // the number of changes that have begun
+	pending int // the number of changes that have begun and not ended
 }
 
-// decoded is the value of a file, to which nobody else has a reference. It saves the next
-// Update from decoding the file, if that is still the same.
+// decoded is a file and a private copy of its value. If the file is unchanged, the next Update uses that value instead of decoding
+// the file.
 type decoded[T any] struct {
 	file   []byte
 	value  T
@@ -89,11 +88,11 @@ type content struct {
 	payload  []byte // the newest version, if there are no events
 	events   []Event
 	guards   []string
-	reported bool // the events
+	reported bool // whether the events were passed to Options.Observe
 }
 
-// Open returns the state in the file at path. Its directory is made if need be; the file
-// is neither read nor made.
+// Open returns the state that is stored in the file at path. It creates the directory if needed, but does not read or create the
+// file. options may be nil.
 func Open[T any](path string, options *Options[T]) (*State[T], error) {
 	dir, key := filepath.Split(path)
 	store, err := filestore.Open(filestore.OS{}, dir)
@@ -103,8 +102,8 @@ func Open[T any](path string, options *Options[T]) (*State[T], error) {
 	return OpenIn(store, key, options)
 }
 
-// OpenIn returns the state that a store has under a key. It is for stores on other file
-// systems, such as one in memory in tests.
+// OpenIn is like [Open], but keeps the state under a key of a store. Use it for other file systems, such as an in-memory one in
+// tests.
 func OpenIn[T any](store *filestore.Store, key string, options *Options[T]) (*State[T], error) {
 	s := &State[T]{store: store, key: key, caches: chain.NewCaches()}
 	if options != nil {
@@ -127,8 +126,10 @@ func OpenIn[T any](store *filestore.Store, key string, options *Options[T]) (*St
 	return s, nil
 }
 
-// Load returns the value in the file, or an empty one if there is no file. If a process
-// was killed while it wrote the value, a power cut may still bring back the old one.
+// Load returns the value in the file, or an empty value if there is no file.
+//
+// If a process was killed during an Update, Load may return a new value that is not durable yet. A power cut can then bring back the
+// old value.
 func (s *State[T]) Load() (T, error) {
 	s.mu.Lock()
 	begun, noWriter := s.begun, s.pending == 0
@@ -156,16 +157,17 @@ func (s *State[T]) Load() (T, error) {
 	return value, nil
 }
 
-// Update changes the value. The function gets the one in the file, or an empty one; if
-// it returns an error, nothing is written. It may use other States; an Update of this
-// one would wait for itself until ctx ends, or a minute.
+// Update changes the value. It calls change with the value in the file, or with an empty value if there is no file, and stores the
+// result. If change returns an error, nothing is written.
 //
-// Update fails, and names the field, if the new value would not come back from the file.
-// An unchanged value is made durable without being written again.
+// change may use other States, but must not update this one. Such a call would block until its context ends, or for one minute if
+// the context has no deadline.
 //
-// After an error the old value is in the file, unless the error matches
-// filestore.ErrUncertain: then call again, with a change that does no harm when made
-// twice.
+// If decoding the stored JSON would give a different value, Update fails and names the field. An unchanged value is made durable
+// without being written again.
+//
+// After an error, the file still contains the old value. The exception is an error that matches filestore.ErrUncertain: the file may
+// then contain either value. In that case call Update again, with a change that is safe to apply twice.
 func (s *State[T]) Update(ctx context.Context, change func(*T) error) error {
 	var was content
 	err := s.write(ctx, func(old []byte) (now content, err error) {
@@ -186,8 +188,8 @@ func (s *State[T]) Update(ctx context.Context, change func(*T) error) error {
 		if err != nil || old == nil || len(was.events) == 0 {
 			return now, err
 		}
-		// Something in the file will be lost. The copy comes first: an update that is cut
-		// short can be done again.
+		// This update drops data from the file. Save the copy first, so that an interrupted update loses nothing and can be
+		// repeated.
 		path, err := s.keepCopy(ctx, old)
 		for i := range was.events {
 			was.events[i].Copy = path
@@ -229,7 +231,7 @@ type removalRequest struct{}
 func (removalRequest) Error() string    { return "the file is to be removed" }
 func (removalRequest) RequestsRemoval() {}
 
-// write changes the file, and keeps what is remembered of it in step.
+// write replaces the file with the result of change, and keeps s.last consistent with the file.
 func (s *State[T]) write(ctx context.Context, change func(old []byte) (content, error)) error {
 	var turn int
 	var before []byte
@@ -266,7 +268,7 @@ func (s *State[T]) write(ctx context.Context, change func(old []byte) (content, 
 	return err
 }
 
-// read returns what a file says, and what to remember of it.
+// read decodes a file, which is nil if it does not exist. It returns the value, and the content to store in s.last.
 func (s *State[T]) read(file []byte) (value T, now content, err error) {
 	s.mu.Lock()
 	last, pending := s.last, s.pending > 0
@@ -292,7 +294,7 @@ func (s *State[T]) read(file []byte) (value T, now content, err error) {
 	if err != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.last = content{} // such a file may be moved away
+		s.last = content{} // the operator may move an unreadable file away, which must not cause ErrRemoved
 	}
 	return r.value, content{known: true, file: file, payload: r.payload, events: r.events, guards: r.guards, reported: same}, err
 }

@@ -8,16 +8,15 @@ import (
 	"k8s.io/utils/dump"
 )
 
-// Checksum is a sum as it stands in a file. FNV sums use the low 32 bits only; the type is
-// wider because the kubelet's is, and because a stored value is compared in full: 1<<32 is
-// not 0.
+// Checksum is a checksum as it is stored in a file. FNV sums use only the low 32 bits. The type has 64 bits, like the kubelet's, and
+// all of them are compared: a stored 1<<32 does not match 0.
 //
 // The name of this type and of its package are part of the summed text of most formats
 // ("Checksum:(checksum.Checksum)0").
 type Checksum uint64
 
-// New returns the sum of v as the kubelet computes it, by the same library. A map that
-// contains itself ends the process there, and a pointer to itself is followed forever.
+// New returns the checksum of v as the kubelet computes it, using the same library. As in the kubelet, a map that contains itself
+// crashes the process, and a pointer to itself causes an endless loop. [Sum] returns an error for such values instead.
 func New(v any) Checksum {
 	if b, ok := v.([]byte); ok && b != nil {
 		return ofBytes(b)
@@ -44,8 +43,8 @@ func OfString(s string) Checksum {
 // allocation uses since 1.31.
 func CRC32(b []byte) uint32 { return crc32.ChecksumIEEE(b) }
 
-// ofBytes is New(b), the sum of a text such as "([]uint8)[123 34 125]". Most programs that
-// keep checkpoints sum their JSON so.
+// ofBytes is a faster New(b). It sums a text such as "([]uint8)[123 34 125]". Most programs that keep checkpoints sum their JSON in
+// this way.
 func ofBytes(b []byte) Checksum {
 	h := continueFNV(fnvBasis, "([]uint8)[")
 	if len(b) > 0 {
@@ -59,7 +58,7 @@ func ofBytes(b []byte) Checksum {
 	return Checksum(continueFNV(h, "]"))
 }
 
-// decimals has each byte as it is printed after another.
+// decimals has the text of each byte in a dump, with the space that separates it from the previous byte.
 var decimals = func() (all [256]string) {
 	for i := range all {
 		all[i] = " " + strconv.Itoa(i)
@@ -90,8 +89,8 @@ var byteSteps = sync.OnceValue(func() *[256]byteStep {
 
 const fnvBasis uint32 = 2166136261
 
-// continueFNV goes on with an FNV-1a of 32 bits. hash/fnv computes the same, but takes no strings
-// and costs an allocation for each sum.
+// continueFNV adds s to the 32-bit FNV-1a hash h. hash/fnv computes the same result, but does not accept strings and allocates for
+// each sum.
 func continueFNV[T string | []byte](h uint32, s T) uint32 {
 	for i := range len(s) {
 		h = (h ^ uint32(s[i])) * 16777619

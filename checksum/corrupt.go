@@ -1,21 +1,17 @@
 package checksum
 
-// CorruptCheckpointError reports a stored sum that is not the sum of what was
-// read. errors.Is matches any two of them, given by value or by pointer,
-// whatever their sums; use errors.As to learn those.
+// CorruptCheckpointError reports that the stored checksum differs from the checksum of the data. errors.Is matches any two of these
+// errors, as values or as pointers, regardless of their fields. Use errors.As to get the checksums.
 type CorruptCheckpointError struct {
 	ActualCS   uint64 // computed from the content
 	ExpectedCS uint64 // stored beside it
 }
 
-// ErrCorruptCheckpoint serves code written for the checkpoint manager of
-// Kubernetes 1.30 and before, where corruption was a plain value:
-// errors.Is(err, ErrCorruptCheckpoint) holds for every corruption error.
-// Comparing with == does not.
+// ErrCorruptCheckpoint is for code that was written for Kubernetes 1.30 or earlier, where this error was a plain value.
+// errors.Is(err, ErrCorruptCheckpoint) is true for every [CorruptCheckpointError]. Do not compare it with ==.
 var ErrCorruptCheckpoint error = CorruptCheckpointError{}
 
-// Error returns the kubelet's text, which log searches rely on; the sums are
-// fields.
+// Error returns the same text as the kubelet, because people search logs for it. The text does not include the checksums.
 func (CorruptCheckpointError) Error() string {
 	return "checkpoint is corrupted"
 }

@@ -9,7 +9,7 @@ import (
 
 // MaxDepth is how deeply a value may be nested.
 //
-// Deprecated: Whatever is deeper is an error of [Sum].
+// Deprecated: [Sum] returns an error for a value that is nested more deeply.
 const MaxDepth = maxDepth
 
 // A Reason says why a value cannot be summed.

@@ -16,7 +16,7 @@ func Dump(v any, names Names) (string, error) {
 	return string(b), err
 }
 
-// AppendDump appends the text to dst. On error it returns dst as it was.
+// AppendDump appends the result of [Dump] to dst. On error it returns dst unchanged.
 func AppendDump(dst []byte, v any, names Names) ([]byte, error) {
 	d := dumper{names: names, out: dst}
 	if err := d.dump(v); err != nil {
@@ -36,15 +36,15 @@ func Sum(v any, names Names) (Checksum, error) {
 
 // A Part is one value in a dump: a field, an element, or an entry of a map.
 type Part struct {
-	Name  string // the field's or the key's, as printed; empty for an element
+	Name  string // the field name or map key, as printed; empty for an element
 	Value reflect.Value
-	Start int // where the name begins
-	From  int // where the value begins, behind its type
-	To    int
+	Start int // the offset in the text at which the name begins
+	From  int // the offset at which the value begins, after its type
+	To    int // the offset at which the value ends
 	Parts []*Part
 }
 
-// DumpParts is [Dump], and says where each part of v stands in the text.
+// DumpParts is like [Dump], but also returns the position of each part of v in the text.
 func DumpParts(v any, names Names) (string, *Part, error) {
 	root := &Part{Value: reflect.ValueOf(v)}
 	d := dumper{names: names, part: root}
@@ -53,11 +53,11 @@ func DumpParts(v any, names Names) (string, *Part, error) {
 	return string(d.out), root, err
 }
 
-// chunk is how much text gathers before it is summed.
+// chunk is how many bytes of text are buffered before they are added to the sum.
 const chunk = 1024
 
-// A dumper prints one value, as go-spew's formatter does. What looks accidental there,
-// such as which types are left out, is part of every sum on disk.
+// A dumper prints one value exactly as go-spew's formatter does. It copies even the quirks, such as which types are left out,
+// because the checksums in existing files depend on them.
 type dumper struct {
 	names Names
 	types map[reflect.Type]string
@@ -66,8 +66,8 @@ type dumper struct {
 	summing bool   // text moves from out to sum
 	sum     uint32 // of the text no longer in out
 
-	// level counts the structs, lists and maps around the value. seen has the last pointer
-	// of each level, which ForHash takes for a cycle if it meets the address further in.
+	// level counts the structs, lists and maps that enclose the value. seen has the last pointer of each level. ForHash assumes a
+	// cycle if it meets one of these addresses again at a deeper level.
 	level int
 	seen  []seenPointer
 	// untyped says that the next value is printed without its type. A nil pointer does
@@ -75,7 +75,7 @@ type dumper struct {
 	// field has no type.
 	untyped bool
 
-	part *Part // the value being printed, if somebody asks where each stands
+	part *Part // the part being printed; nil except in DumpParts
 }
 
 type seenPointer struct {
@@ -290,7 +290,7 @@ func (d *dumper) mapping(v reflect.Value) error {
 // nestedValue prints a value that is part of another, and whose name begins at start.
 func (d *dumper) nestedValue(start int, v reflect.Value) error {
 	if v.Kind() == reflect.Interface {
-		d.untyped = false // what is in one always carries its type
+		d.untyped = false // a value in an interface is always printed with its type
 		if !v.IsNil() {
 			v = v.Elem()
 		}

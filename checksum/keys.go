@@ -11,12 +11,12 @@ import (
 	"github.com/davecgh/go-spew/spew"
 )
 
-// sortKeys puts keys of m that are neither strings nor integers in go-spew's order, or says why
-// that order is not the same every time.
+// sortKeys sorts the keys of m, which are neither strings nor integers, as go-spew does. If that order is not reproducible, it
+// returns the reason.
 func (d *dumper) sortKeys(m reflect.Value, keys []reflect.Value) (why Reason) {
 	for _, key := range keys {
 		if bad := badKey(key, d.level); bad != "" {
-			why = min(cmp.Or(why, bad), bad) // whatever the order of the map
+			why = min(cmp.Or(why, bad), bad) // the smallest reason, so that the result does not depend on the map's order
 		}
 	}
 	kind := m.Type().Key().Kind()

@@ -6,24 +6,23 @@ import (
 	"strings"
 )
 
-// Names says under which name a Go type is printed in a dump, for documents whose types
-// have other names than in the program that wrote them. The nil map renames nothing.
+// Names maps Go types to the names under which they are printed in a dump. Use it when a type now has a different name or package
+// than in the program that wrote the file. A nil map renames nothing.
 //
 // A renamed type is renamed wherever it occurs, so with
 //
 //	Name[Table]("state.MemoryTable")
 //
-// the type map[string]*Table is printed as "map[string]*state.MemoryTable". Only the
-// arguments of a generic type are not looked at: rename the instance, as in
-// Name[Set[string]]("sets.Set[string]").
+// the type map[string]*Table is printed as "map[string]*state.MemoryTable". The exception is the type arguments of a generic type.
+// Rename the instantiated type instead, as in Name[Set[string]]("sets.Set[string]").
 type Names map[reflect.Type]string
 
-// Name returns the Names that print T as printed, such as "state.Block".
+// Name returns a Names with one entry, which gives T the name printed, such as "state.Block".
 func Name[T any](printed string) Names {
 	return Names{reflect.TypeFor[T](): printed}
 }
 
-// Merge returns a new map with all entries of all; later ones win.
+// Merge combines several Names into a new map. If a type occurs more than once, the last entry wins.
 func Merge(all ...Names) Names {
 	merged := Names{}
 	for _, names := range all {

@@ -1,15 +1,15 @@
 package checksum
 
-// Seal stores the checksum of doc in *sum, as the kubelet does before it writes a file. Sum may
-// point into doc, if that is a pointer: the field counts as 0.
+// Seal stores the checksum of doc in *sum, as the kubelet does before it writes a file. If doc is a pointer, sum may point to one of
+// its fields. That field is set to 0 while the checksum is computed.
 func (names Names) Seal(doc any, sum *Checksum) (err error) {
 	*sum = 0
 	*sum, err = Sum(doc, names)
 	return err
 }
 
-// Verify returns a [*CorruptCheckpointError] unless *sum is what [Names.Seal] would store. It
-// writes to *sum meanwhile, so no other goroutine may use the document.
+// Verify returns a [*CorruptCheckpointError] if *sum differs from what [Names.Seal] would store. It changes *sum temporarily, so no
+// other goroutine may use the document during the call.
 func (names Names) Verify(doc any, sum *Checksum) error {
 	stored := *sum
 	defer func() { *sum = stored }()

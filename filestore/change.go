@@ -11,8 +11,8 @@ import (
 	"syscall"
 )
 
-// Write sets the value of key, even if the old one cannot be read. Like Delete, it waits a
-// minute at most for other changes of the key.
+// Write sets the value of key, even if the old value cannot be read. It waits up to one minute for other changes of the key to
+// finish.
 func (s *Store) Write(key string, data []byte) (err error) {
 	defer wrapInOpError(&err, "write", key)
 	unlock, err := s.lockKey(context.Background(), key)
@@ -27,8 +27,8 @@ func (s *Store) Write(key string, data []byte) (err error) {
 	return s.replace(key, data, like)
 }
 
-// Delete removes key and its value, even if that cannot be read or the disk is full. That
-// there is none is no error.
+// Delete removes key and its value, even if the value cannot be read or the disk is full. A missing key is not an error. Delete
+// waits up to one minute for other changes of the key to finish.
 func (s *Store) Delete(key string) error { return s.delete(context.Background(), key) }
 
 func (s *Store) delete(ctx context.Context, key string) (err error) {
@@ -56,9 +56,9 @@ func (s *Store) deleteWithoutLockFile(ctx context.Context, key string) error {
 	return s.removeWithoutLockFile(key)
 }
 
-// removeWithoutLockFile removes a key whose lock nobody held a moment ago. An Update may take the
-// lock now, read the value and write it back. Such an Update either still has its lock file
-// afterwards, or has already written the key.
+// removeWithoutLockFile removes a key that was not locked a moment ago. A concurrent Update may take the lock now, read the value
+// and write it back. The check after the removal detects that: such an Update either still has its lock file, or has already written
+// the key.
 func (s *Store) removeWithoutLockFile(key string) error {
 	if err := s.removeIfRegular(key); err != nil {
 		return err
@@ -69,11 +69,12 @@ func (s *Store) removeWithoutLockFile(key string) error {
 	return nil
 }
 
-// Update sets the value of key to what change makes of the old one. Nil stands for no
-// value, before and after. If change returns an error, nothing is written; see also [ErrUnchanged].
+// Update calls change with the current value of key, and stores the result. A nil value means that the key does not exist: change
+// receives nil for a missing key, and returns nil to delete the key. If change returns an error, nothing is written; see also
+// [ErrUnchanged].
 //
-// The function may use other keys. A change of the same key would wait for itself,
-// until ctx ends, or a minute if ctx has no deadline.
+// change may use other keys, but must not change this one. Such a call would block until its context ends, or for one minute if the
+// context has no deadline.
 func (s *Store) Update(ctx context.Context, key string, change func(old []byte) ([]byte, error)) (err error) {
 	var refused error
 	defer func() {
@@ -138,8 +139,9 @@ func (s *Store) lockKey(ctx context.Context, key string) (unlock func(), err err
 	return func() { unlockDir(); unlockKey() }, nil
 }
 
-// attributesToKeep returns the mode and owner for the next file of key, or nil for those of a
-// new file. It drops attributes that would make the next file unreadable too.
+// attributesToKeep returns the mode and owner that the replacement of key's file should have. It returns nil if the defaults for a
+// new file apply. That includes an old file that this process cannot read, because its attributes would make the replacement
+// unreadable too.
 func (s *Store) attributesToKeep(key string) (fs.FileInfo, error) {
 	info, err := s.statRegular(s.Path(key))
 	if isUnreachable(err) {
@@ -163,8 +165,8 @@ func (s *Store) mayRead(path string) bool {
 	return !errors.Is(err, fs.ErrPermission)
 }
 
-// attributesOfOriginal returns the attributes of the file that key is a backup of, or nil. A backup
-// that root makes has to be of use to the owner of the original.
+// attributesOfOriginal returns the attributes of the file that key is a backup of, or nil. The owner of the original must be able to
+// use a backup that root has made.
 func (s *Store) attributesOfOriginal(key string) fs.FileInfo {
 	at := backupSuffix.FindStringIndex(key)
 	if at == nil {
@@ -184,7 +186,7 @@ func isUnreachable(err error) bool {
 	return err == ErrKeyNotFound || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.ELOOP) || errors.Is(err, syscall.ENOTDIR)
 }
 
-// cannotCreate reports whether err says that a directory takes no new file.
+// cannotCreate reports whether err means that no file can be created in the directory.
 func cannotCreate(err error) bool { return isDiskFull(err) || errors.Is(err, fs.ErrPermission) }
 
 func (s *Store) isMissing(path string) bool {
@@ -224,7 +226,7 @@ func (s *Store) durably(key string, change func(path, tmp string) error) error {
 	return nil
 }
 
-// replaceFile replaces a file. The order of its steps is what the promise rests on.
+// replaceFile writes data to tmp, syncs it, and renames it to path. Crash safety depends on this order.
 func (s *Store) replaceFile(path, tmp string, data []byte, like fs.FileInfo) error {
 	if err := s.writeSynced(tmp, data, like); err != nil {
 		return errors.Join(err, s.removeIfExists(tmp))
@@ -292,9 +294,9 @@ func (s *Store) remove(path, tmp string) error {
 	return s.touchDir(path, tmp)
 }
 
-// touchDir changes the directory, for a call that finds path as it should be. The process that
-// made it so may have died before its fsync, or the fsync failed. After a failure, another fsync
-// proves nothing unless the directory has changed again.
+// touchDir creates and removes tmp, so that the next fsync of the directory has something to write. It is for calls that find path
+// already in the desired state. That state may not be durable: the process that made the change may have died before its fsync, or
+// the fsync may have failed. After a failure, another fsync proves nothing unless the directory has changed again.
 func (s *Store) touchDir(path, tmp string) error {
 	f, err := s.createTemp(tmp)
 	if cannotCreate(err) && !s.syncFailed.Load() {
@@ -309,8 +311,8 @@ func (s *Store) touchDir(path, tmp string) error {
 	return nil
 }
 
-// failed returns the error of a change of path that should have taken away the file gone. It is
-// uncertain unless the file is still there: on a network an answer can be lost.
+// failed returns the error for a failed rename or removal that affects path. The operation would have removed the file named gone.
+// Unless that file still exists, the result is uncertain, because a network file system can apply an operation and lose the reply.
 func (s *Store) failed(path, gone string, err error) error {
 	if _, serr := s.fs.Stat(gone); serr != nil {
 		return &UncertainError{path, err}

@@ -21,7 +21,7 @@ const (
 	//
 	// Deprecated: Give the context a deadline.
 	DefaultLockTimeout = patience
-	// BackupMark stands between a key and the time in the name of a backup.
+	// BackupMark separates the key from the time in the name of a backup.
 	//
 	// Deprecated: Use [Store.Backups].
 	BackupMark = ".ckpt-backup-"

@@ -7,8 +7,7 @@ import (
 	"os"
 )
 
-// directoryLock is the file that the first release locks for a change of any key. That
-// release never removes it.
+// directoryLock is the file that the first release of this package locks for a change of any key. That release never removes it.
 const directoryLock = ".ckpt.lock"
 
 // lockDirectory keeps programs of the first release from writing, if one has ever used the

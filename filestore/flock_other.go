@@ -14,7 +14,7 @@ func flock(fd uintptr) (bool, error) {
 	return acquired(syscall.Flock(int(fd), syscall.LOCK_EX|syscall.LOCK_NB))
 }
 
-// acquired tells a lock that another holds from a failure.
+// acquired converts the result of a locking call. It returns false without an error if another process has the lock.
 func acquired(err error) (bool, error) {
 	if errors.Is(err, syscall.EWOULDBLOCK) || errors.Is(err, syscall.EINTR) {
 		return false, nil

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 )
 
-// FS is what a store needs of a file system. Every afero.Fs is one. The type of its
-// files is left open, so that programs which only use OS do not link afero.
+// FS is the file system that a store uses. [OS] and every afero.Fs implement it. The file type is a type parameter, so that programs
+// that use only OS do not link afero.
 type FS[F File] interface {
 	Open(name string) (F, error)
 	OpenFile(name string, flag int, perm fs.FileMode) (F, error)
@@ -65,7 +65,7 @@ func (OS) LstatIfPossible(name string) (fs.FileInfo, bool, error) {
 // Chmod is os.Chmod.
 func (OS) Chmod(name string, mode fs.FileMode) error { return os.Chmod(name, mode) }
 
-// anyFile forgets the type of the files.
+// anyFile adapts an FS[F] to an FS[File], so that Store needs no type parameter.
 type anyFile[F File] struct{ FS[F] }
 
 func (a anyFile[F]) Open(name string) (File, error) { return asFile(a.FS.Open(name)) }
@@ -82,7 +82,7 @@ func asFile[F File](f F, err error) (File, error) {
 	return f, nil
 }
 
-// closeQuietly is for what was only read or synced: nothing is left to fail.
+// closeQuietly closes a file and ignores the error. Use it only where no unsynced write can be lost.
 func closeQuietly(f File) { _ = f.Close() }
 
 // openDir opens the directory of the store, and makes it if somebody has removed it.
@@ -96,8 +96,8 @@ func (s *Store) openDir() (File, error) {
 	return d, err
 }
 
-// makeDir makes a directory and those above it, each durable before the next. If it is
-// there, its parent may be none of our business.
+// makeDir creates dir and any missing parents, and makes each durable before it creates the next. If dir already exists, a failure
+// to sync its parent is ignored, because this process may have no access to the parent.
 func (s *Store) makeDir(dir string) error {
 	parent := filepath.Dir(dir)
 	err := s.fs.Mkdir(dir, 0o755)

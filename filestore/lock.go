@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// ErrLocked is in the error of a call that gave up waiting for a lock. The error names the
-// lock file; lslocks(8) shows the process that holds it.
+// ErrLocked matches the error of a call that gave up waiting for a lock. That error names the lock file, and lslocks(8) shows which
+// process has locked it.
 var ErrLocked = errors.New("locked by a call that has not ended, or by another process")
 
-// patience is how long a call waits whose context has no deadline.
+// patience is how long a call waits for a lock if its context has no deadline.
 const patience = time.Minute
 
-// courtesy is how long a call defers to the process that is next in line, which may be stopped.
+// courtesy is how long a call lets the process that is next in line go first. It is limited because that process may be suspended.
 const courtesy = time.Second
 
 func withPatience(ctx context.Context) (context.Context, context.CancelFunc) {
@@ -27,10 +27,11 @@ func withPatience(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, patience)
 }
 
-// Lock waits until nobody else, in this process or another, has the lock of that name.
-// It ends with unlock, or with the process. Changes of a key hold the lock of its name,
-// so take another name for work that must not run twice at once and changes values, such
-// as a driver's Prepare while the next release of the driver starts.
+// Lock acquires the lock with the given name, which excludes other callers in this process and in others. It waits until ctx ends,
+// or for one minute if ctx has no deadline. The lock is released when unlock is called or the process ends.
+//
+// Use it for work that must not run twice at once, such as a driver's Prepare while the next release of the driver starts. If that
+// work changes a key, do not use the key as the name: Write, Update and Delete take the lock with the key's name themselves.
 func (s *Store) Lock(ctx context.Context, name string) (unlock func(), err error) {
 	if err := ValidateKey(name); err != nil {
 		return nil, err
@@ -66,7 +67,7 @@ func (s *Store) lockInTurn(ctx context.Context, path, nextPath string) (f File, 
 	start := time.Now()
 	err = s.poll(ctx, path, func() (locked bool, err error) {
 		if next == nil {
-			// An error here costs only fairness.
+			// nextPath only makes waiting fair, so an error here is ignored.
 			next, err = s.tryLock(nextPath)
 			if next == nil && err == nil && time.Since(start) < courtesy {
 				return false, nil
@@ -111,7 +112,7 @@ func (s *Store) tryLock(path string) (File, error) {
 	if err != nil {
 		return nil, err
 	}
-	_ = s.fs.Chmod(path, 0o644) // despite the umask; only the owner can do this, and need
+	_ = s.fs.Chmod(path, 0o644) // overrides the umask; fails harmlessly if another user created the file
 	fd, ok := fileDescriptor(f)
 	if !ok {
 		return s.lockInMemory(f)
@@ -152,13 +153,14 @@ func fileDescriptor(f File) (uintptr, bool) {
 	return 0, false
 }
 
-// place is what a lock within this process is for.
+// place identifies a lock within this process.
 type place struct {
 	fs   any
 	path string
 }
 
-// turn is held by the call that has sent to it, and removed when no call wants it.
+// A turn is a lock within this process. A call acquires it by sending to held. It is removed from turns when no call has it or waits
+// for it.
 type turn struct {
 	held  chan struct{}
 	users int
@@ -169,7 +171,8 @@ var (
 	turns   = map[place]*turn{}
 )
 
-// lockInProcess waits for the turn of a lock file within this process, where waiting costs nothing.
+// lockInProcess excludes the other callers in this process that want the lock file at path. They wait on a channel, and need not
+// poll.
 func (s *Store) lockInProcess(ctx context.Context, path string) (leave func(), err error) {
 	p, start := place{s.id, path}, time.Now()
 	turnsMu.Lock()

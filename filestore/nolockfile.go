@@ -24,8 +24,8 @@ func (s *Store) canLockValue(key string) bool {
 	return regularOrMissing && s.isMissing(s.helperPath(key, "lck")) && runtime.GOOS != "windows"
 }
 
-// lockValue locks the file of key itself, if there is one. That keeps out all of this process, but of
-// others only those that have no lock file either. So it allows no write.
+// lockValue locks the file of key itself, if it exists. This excludes all other callers in this process. It excludes other processes
+// only if they have no lock file either, so the caller must not write the value.
 func (s *Store) lockValue(ctx context.Context, key string) (unlock func(), err error) {
 	ctx, cancel := withPatience(ctx)
 	defer cancel()

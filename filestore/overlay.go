@@ -14,7 +14,7 @@ import (
 // process sees it or the values, so the lock within this process is enough.
 func (s *Store) lockInMemory(f File) (File, error) {
 	info, err := f.Stat()
-	if err == nil && os.SameFile(info, info) { // true only of the operating system's
+	if err == nil && os.SameFile(info, info) { // true only for a file of the operating system
 		err = fmt.Errorf("file system %T hides the descriptors of its files, which locks need", s.id)
 	}
 	if err != nil {

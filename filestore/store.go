@@ -8,25 +8,27 @@
 // Most programs need only [Open], [Store.Read], [Store.Write] and [Store.Delete], and
 // [Store.Update] to change a value that others change too.
 //
-// # What is promised
+// # Guarantees
 //
-// When Write, Update or Delete returns nil, its effect is on disk. After a crash at
-// any moment a key has its old value or its new one, whole. An error means that the
-// old value is still there, with one exception: [ErrUncertain].
+// When Write, Update or Delete returns nil, the change is on disk. After a crash at any moment, a key has either its complete old
+// value or its complete new value. After an error, the key still has its old value, unless the error matches [ErrUncertain].
 //
-// Changes of one key wait for each other, in this process and in others; those of
-// different keys do not. Readers never wait.
+// Changes of the same key wait for each other, even across processes. Changes of different keys run concurrently. Readers never
+// wait.
 //
-// This needs a file system on which rename is atomic and fsync reaches the disk, as
-// ext4 and xfs are. docs/durability.md has the details, and how they were tested.
+// These guarantees require a file system on which rename is atomic and fsync reaches the disk, such as ext4 or xfs.
+// docs/durability.md has the details, and describes how they were tested.
 //
 // # Files
 //
-// The value of a key is the file of that name, as in the kubelet's own store: either
-// reads what the other wrote. While a key is changed, .KEY.lck and .KEY.tmp are beside
-// it, and .KEY.nxt while another process waits. If a crash leaves them behind, the next
-// change removes them. A replaced file keeps its mode and, where permitted, its owner,
-// unless the process may not read it. Only regular files are read, replaced or removed.
+// The value of a key is stored in the file of that name. The kubelet's own store does the same, so each can read the other's files.
+// Only regular files are read, replaced or removed.
+//
+// While a key is being changed, the directory also contains .KEY.lck and .KEY.tmp, and .KEY.nxt if another process is waiting. If a
+// crash leaves these files behind, the next change removes them.
+//
+// A replaced file keeps its mode and, where permitted, its owner. If the process cannot read the old file, the new file gets the
+// default mode and owner instead.
 package filestore
 
 import (
@@ -44,13 +46,13 @@ import (
 var (
 	// ErrKeyNotFound is what Read returns if a key has no value.
 	ErrKeyNotFound = errors.New("key is not found")
-	// ErrUncertain is in the error of a change that may or may not have happened, or that
-	// a power cut may undo. Repeat the call, with a change that does no harm when made twice.
+	// ErrUncertain matches the error of a change that may or may not have happened, or that a power cut may undo. Repeat the call,
+	// with a change that is safe to apply twice.
 	ErrUncertain = errors.New("the change may or may not last")
 )
 
 const (
-	maxSize = 256 << 20 // far above any checkpoint, and far below what would hurt
+	maxSize = 256 << 20 // far larger than any checkpoint, but small enough to read into memory
 	newMode = 0o600     // of a new file, as in the kubelet's store
 )
 
@@ -58,14 +60,14 @@ const (
 type Store struct {
 	fs     FS[File]
 	id     any  // the file system itself
-	shared bool // with other processes; its files have descriptors, which can be locked
+	shared bool // whether other processes can see the files, which then have descriptors that can be locked
 	dir    string
 
 	syncFailed atomic.Bool // an fsync of dir has failed, so that the next one proves nothing by itself
 }
 
-// Open returns the store in a directory, which is made if it is not there. The file
-// system is OS{}, or any afero.Fs, such as the one in memory.
+// Open returns the store in a directory, and creates the directory if needed. The file system is OS{} or any afero.Fs, such as
+// afero's in-memory file system.
 func Open[F File](fsys FS[F], dir string) (*Store, error) {
 	if !reflect.ValueOf(fsys).Comparable() {
 		return nil, fmt.Errorf("file system %T cannot be told from others: use a pointer to it", fsys)
@@ -90,13 +92,13 @@ func Open[F File](fsys FS[F], dir string) (*Store, error) {
 	_, s.shared = fileDescriptor(d)
 	if s.shared {
 		s.dir, err = filepath.Abs(s.dir)
-	} else if os.SameFile(info, info) { // true only of the operating system's
+	} else if os.SameFile(info, info) { // true only for a file of the operating system
 		err = fmt.Errorf("file system %T hides the descriptors of its files, which locks need: use filestore.OS and the full path", fsys)
 	}
 	return s, err
 }
 
-// Path returns the name of the file that has the value of key.
+// Path returns the path of the file in which the value of key is stored.
 func (s *Store) Path(key string) string { return filepath.Join(s.dir, key) }
 
 // Read returns the value of key, or ErrKeyNotFound.
@@ -156,11 +158,11 @@ func (s *Store) read(path string) ([]byte, fs.FileInfo, error) {
 	return b.Bytes(), info, nil
 }
 
-// List returns the keys in order, without those of [Store.Backups].
+// List returns the keys in sorted order. It leaves out the keys that [Store.Backups] returns.
 func (s *Store) List() ([]string, error) { return s.list(false) }
 
-// Backups returns, in order, the keys that hold earlier values of other keys: KEY.old-NUMBER
-// of a checkpoint.State, and KEY.ckpt-backup-TIME of ckpt fix.
+// Backups returns the keys of backups in sorted order. A checkpoint.State names its backups KEY.old-NUMBER, and ckpt fix names them
+// KEY.ckpt-backup-TIME.
 func (s *Store) Backups() ([]string, error) { return s.list(true) }
 
 func (s *Store) list(backups bool) ([]string, error) {

@@ -2,8 +2,8 @@ package filestore
 
 import "errors"
 
-// ErrUnchanged is for the function of [Store.Update] to return. Update then makes the old value
-// durable without writing it again, and returns nil. That also works on a full disk.
+// ErrUnchanged is returned by the function passed to [Store.Update] to keep the current value. Update then makes that value durable
+// without writing it again, and returns nil. This also works on a full disk.
 var ErrUnchanged = errors.New("the value is unchanged")
 
 // keep makes the value of key durable as it is. Whoever wrote it may not have synced it.

@@ -64,7 +64,7 @@ func reversed(names []string) []string {
 	return names
 }
 
-// Loss is something that a document says and its next form cannot.
+// Loss describes data that a document loses when it is converted to another version.
 //
 // Deprecated: Only kubelet.Migrate uses it. A State lists paths in checkpoint.Event.Lost.
 type Loss struct {

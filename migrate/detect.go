@@ -9,25 +9,25 @@ import (
 	"github.com/kubeckpt/ckpt/internal/state/chain"
 )
 
-// Verified returns v with a check of its documents, usually [checksum.Names.Verify]. It is for
-// files in the kubelet's style, which carry their own checksum; a checkpoint.State needs none.
+// Verified returns v with a function that verifies its documents, usually by calling [checksum.Names.Verify]. Use it for files in
+// the kubelet's style, which contain their own checksum. A checkpoint.State does not need it.
 //
 // [Version.Encode] does not set the checksum: call Names.Seal on a pointer to the value first.
 //
-// A checksum tells a nil map from an empty one. So verify gets the document as it was decoded
-// and, if it fails, once more with all nil maps made empty. It may change the document.
-// [Version.Decode] returns what passed, so maps of such a version can be nil.
+// A nil map and an empty map have different checksums. So verify is first called with the document as it was decoded. If that fails,
+// it is called again with all nil maps made empty. It may change the document. [Version.Decode] returns the form that passed, so the
+// maps of such a version can be nil.
 //
 // [checksum.Names.Verify]: https://pkg.go.dev/github.com/kubeckpt/ckpt/checksum#Names.Verify
 func (v Version[T]) Verified(verify func(*T) error) Version[T] {
 	return Version[T](v.chain().Verified(verify))
 }
 
-// Detect finds the version of a file that does not name it: the newest one that decodes and is
-// [Version.Verified]. Pass the result to [Version.Decode].
+// Detect finds the version of a file that does not name its version. It chooses the newest version that decodes and passes its
+// [Version.Verified] function. Pass the result to [Version.Decode].
 //
-// A file is not taken for an older version if it has a top-level member that only a newer one
-// knows. It is then a damaged newer file, whose older part would be an incomplete state.
+// Detect does not choose an older version if the file has a top-level member that only a newer version knows. Such a file is a
+// damaged newer file, and reading it as the older version would give an incomplete state.
 func (v Version[T]) Detect(file []byte) (Document, error) {
 	links := v.chain().Links()
 	for _, link := range links {

@@ -7,8 +7,8 @@
 //
 // With a checkpoint.State, a program needs only [First] and [Next].
 //
-// A chain of versions is typed, so the compiler checks every step. Versions have the
-// names of Kubernetes' API versions, such as v1beta1, in any order.
+// A chain of versions is typed, so the compiler checks every conversion. Versions are named like Kubernetes API versions, such as
+// v1beta1. The chain determines their order, not the names.
 //
 // For files in the kubelet's style, which have a checksum of a Go value and do not name their
 // version, see the example of [Version.Detect].
@@ -21,36 +21,37 @@ import (
 	"github.com/kubeckpt/ckpt/internal/state/chain"
 )
 
-// A Document is a value in one of its versions.
+// A Document is the JSON of a value in one version, with the name of that version.
 type Document struct {
 	Version string
 	JSON    []byte
 }
 
-// A Version is a type and all that came before it. The zero value is First("v1").
+// A Version is the type T with its version name, and the chain of all earlier versions. The zero value is First("v1").
 type Version[T any] chain.Version[T]
 
 func (v Version[T]) chain() chain.Version[T] { return chain.Version[T](v) }
 
-// First returns a version that has none before it.
+// First returns the first version of a chain.
 func First[T any](name string) Version[T] { return Version[T](chain.First[T](name)) }
 
-// Next returns the version after another. Up makes the new shape from the old one, or
-// says why it cannot. Down leaves out what the old shape has no place for; without it,
-// the older version is read and not written. Both may edit their argument.
+// Next returns the version that follows before.
+//
+// up converts an old value to the new type, or returns an error if it cannot. down converts a new value to the old type, and leaves
+// out whatever does not fit. If down is nil, the older version is read but not written. Both functions may modify their argument.
 func Next[Old, New any](before Version[Old], name string, up func(Old) (New, error), down func(New) Old) Version[New] {
 	return Version[New](chain.Next(before.chain(), name, up, down))
 }
 
-// Checksummed returns v for a type that has a checksum of its own JSON, as the "v2" of NVIDIA's DRA
-// drivers has:
+// Checksummed marks v as a type that contains a checksum of its own JSON, like the "v2" of NVIDIA's DRA drivers:
 //
 //	type ClaimsV2 struct {
 //		Checksum checksum.Checksum `json:"checksum"` // checksum.New of the JSON, with 0 here
 //		…
 //	}
 //
-// The checksum is set in what is written, and verified in what others wrote. Do not use the field.
+// The checksum is set when a document is written, and verified when a document of another program is read. Do not use the field
+// yourself.
 func (v Version[T]) Checksummed() Version[T] { return Version[T](v.chain().Checksummed()) }
 
 // Name returns the name of the newest version.
@@ -65,7 +66,7 @@ func (v Version[T]) Names() []string {
 	return names
 }
 
-// IsName reports whether a string has the form of a version's name.
+// IsName reports whether s is a valid version name, such as v1 or v1beta1.
 func IsName(s string) bool { return chain.IsName(s) }
 
 // Check returns an error if a name is malformed or used twice, or if a version is
@@ -103,9 +104,9 @@ func (v Version[T]) Decode(d Document) (value T, err error) {
 	return v.chain().Decode(chain.Document(d))
 }
 
-// Encode returns the newest version of a value and, if there is a way down, the one
-// before it, for the program that is rolled back to. It fails, and names the field, if a
-// document would not decode to its value.
+// Encode returns the document for the newest version of a value. If that version has a down function, Encode also returns the
+// document for the previous version, for use after a rollback. If a document would not decode to the same value, Encode fails and
+// names the field.
 func (v Version[T]) Encode(value T) ([]Document, error) {
 	encoded, _, err := v.chain().Encode(&value, chain.Caches{}, 0)
 	docs := make([]Document, len(encoded))

@@ -13,13 +13,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/testkit/faultfs"
 )
 
-// Crashes runs prepare and then work on a disk in memory. Then it stops the machine, at
-// every moment of work, and runs check on each disk that may be found after that; done
-// says whether work had returned. So check also sees what a killed process leaves. It
-// returns how many disks there were, and the first error.
+// Crashes simulates a power cut at every point of work. It runs prepare and then work on an in-memory disk. Then it calls check for
+// each state in which a power cut could have left the disk. These states include those that a killed process leaves. The argument
+// done says whether work had returned before the power cut.
 //
-// Whatever else the program writes should be on the same disk, such as CDI files. Use
-// filestore.Open(disk, dir) and checkpoint.OpenIn, with an Observe that does not log.
+// Crashes returns the number of disk states that it checked, and the first error.
+//
+// Open the state with filestore.Open(disk, dir) and checkpoint.OpenIn, and set Options.Observe to a function that does not log. Put
+// any other files that the program writes, such as CDI files, on the same disk.
 func Crashes(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, done bool) error) (disks int, err error) {
 	disk := crashfs.New()
 	if err := prepare(disk); err != nil {
@@ -30,7 +31,7 @@ func Crashes(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, 
 		return 0, fmt.Errorf("work: %w", err)
 	}
 	disk.Mark("done")
-	// A real disk writes larger blocks, but then a small file would have one only.
+	// A real disk has larger blocks. Small blocks let even a small file be written in part.
 	r := crashfs.Explore(disk, crashfs.AnySubset, crashfs.Outcomes{Block: 128}, func(img crashfs.Image) error {
 		return check(img.FS, len(img.Acked) > 0)
 	})
@@ -40,10 +41,11 @@ func Crashes(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, 
 	return r.Images, err
 }
 
-// Faults runs prepare and then work on a new disk, with the first call of work to the
-// disk failing, then with the second, and so on until none is left. After each it runs
-// check on the disk, without faults, with what work has returned. It returns how often a
-// call has failed, and the first error.
+// Faults injects an I/O error into each disk operation of work in turn. It runs prepare and then work on a new in-memory disk, first
+// with the first operation failing, then with the second, and so on. After each run, it calls check with the disk, which works
+// normally again, and with the error that work returned.
+//
+// Faults returns the number of runs in which an operation failed, and the first error.
 func Faults(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, err error) error) (faults int, err error) {
 	for _, rule := range []faultfs.Rule{
 		{Err: syscall.EIO}, {Err: syscall.EIO, After: true}, {Err: syscall.ENOSPC, To: -1},

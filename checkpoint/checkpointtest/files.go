@@ -16,12 +16,16 @@ import (
 	"github.com/kubeckpt/ckpt/internal/state/statefile"
 )
 
-// Files keeps a file of each version in a directory, such as testdata/claims, and
-// returns an error if one of them cannot be read any more, or not without a loss. For
-// the newest version it writes a state with the sample, which must be the same each time
-// and come back from the file.
-// If there is a file already that differs, the type of a version in use has been changed.
-// With Options.Export, Options.Import must accept the whole file, as the old program has to.
+// Files checks that the files of earlier releases can still be read. It keeps one file for each version in dir, such as
+// testdata/claims, and creates the file for the newest version if it is missing. The function sample fills in the value for that
+// file, and must produce the same value each time.
+//
+// Files returns an error in these cases:
+//   - A file in dir can no longer be read, or reading it would lose data.
+//   - The sample cannot be stored without loss.
+//   - The sample is now encoded differently from the existing file of the newest version. This means that the type of a version
+//     in use has changed.
+//   - Options.Export is set and Options.Import rejects the new file, so the old program could not read it either.
 func Files[T any](dir string, options checkpoint.Options[T], sample func(*T)) error {
 	var events []checkpoint.Event
 	options.Observe = func(e checkpoint.Event) { events = append(events, e) }
@@ -84,7 +88,8 @@ func Files[T any](dir string, options checkpoint.Options[T], sample func(*T)) er
 	return err
 }
 
-// sameVersions ignores the members for the old program, which come and go within a version.
+// sameVersions reports whether two files contain the same versions. It ignores the members for the old program, which can change
+// without a new version.
 func sameVersions(a, b []byte) bool {
 	return reflect.DeepEqual(statefile.Parse(a).Versions, statefile.Parse(b).Versions)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
-// Outcome is the answer for a node. Go ahead only on [OutcomeYes].
+// Outcome is the answer for a node. Proceed with a restart or an upgrade only on [OutcomeYes].
 type Outcome int
 
 const (
@@ -27,22 +27,22 @@ func (o Outcome) String() string {
 	return "unknown"
 }
 
-// Result is the answer for a node. Decide by its outcome, codes and kinds: sentences may change.
-// Names and sentences can contain any text from the node's files. Later versions may add fields
-// to the types of a Result, and new codes, parts and kinds.
+// Result is the answer for a node. Base decisions on the outcome, codes and kinds, because the wording of messages may change. Names
+// and messages can contain any text from the node's files. Later versions may add fields to these types, and new codes, parts and
+// kinds.
 type Result struct {
 	Outcome Outcome
 	// Summary is the answer in one line, with its reasons.
 	Summary string
-	// Node is the node's name, and Release the kubelet that is answered for, such as "1.37".
-	// Either is empty if it is unknown; without a release, all of [Releases] were tried.
+	// Node is the node's name. Release is the kubelet release that the answer is for, such as "1.37". Each is empty if it is
+	// unknown. If the release is unknown, Verify has tried all of [Releases].
 	Node, Release string
-	// Causes say why the outcome is no. Actions are what can be done about them, in order. Not
-	// every cause has one, so verify again afterwards.
+	// Causes say why the outcome is no. Actions are the steps that address them, in order. Some causes have no action, so verify
+	// again afterwards.
 	Causes  []Cause
 	Actions []Action
-	// Gaps are what could not be checked. If the outcome is unknown, the first says why. A yes
-	// can have gaps too: for a copy without cgroups, it rests on the state files.
+	// Gaps list what could not be checked. If the outcome is unknown, the first gap is the reason. A yes can have gaps too: for
+	// example, a copy without cgroups is judged by its state files alone.
 	Gaps []Gap
 	// Warnings do not change the outcome.
 	Warnings []Warning
@@ -57,8 +57,8 @@ type Cause struct {
 	// File is the state or configuration file concerned, and Field the configuration field or
 	// flag. Both may be empty.
 	File, Field string
-	// Pods hold what the cause is about, or lose something by its repair. A damaged file can
-	// hide some or all of them.
+	// Pods are the pods whose assignments the cause affects, or that its repair would affect. The list may be incomplete or empty if
+	// a file is damaged.
 	Pods []Pod
 }
 
@@ -90,14 +90,14 @@ type Action struct {
 	// where "null" removes a field.
 	File, Field, Value string
 	CPUs               []int
-	// Command is a command line of ckpt fix, to run on the node as root. If the node's release is
-	// needed and unknown, it has the placeholder RELEASE. Lossy is set if it has --allow-loss,
-	// without which it takes nothing from a pod.
+	// Command is a ckpt fix command line, to run on the node as root. It contains the placeholder RELEASE if it needs the node's
+	// release and that is unknown. Lossy is set if the command includes --allow-loss. Without that flag, ckpt fix takes nothing from
+	// a running pod.
 	Command string
 	Lossy   bool
 }
 
-// Gap is missing evidence.
+// Gap describes information about the node that Verify could not get.
 type Gap struct {
 	// Part is what is unknown: "release", "model" (how this kubelet behaves), "configuration",
 	// "machine", "cpu-topology", "numa-memory", "state-file", "cgroups", "running-pods",

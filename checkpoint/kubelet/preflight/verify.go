@@ -1,14 +1,15 @@
-// Package preflight says whether a node's kubelet will start, and whether its running pods keep
-// their CPUs, memory and devices. [Verify] is the command ckpt verify as a call, for upgrade
-// controllers and node agents.
+// Package preflight checks whether a node's kubelet will start, and whether its running pods will keep their CPUs, memory and
+// devices. [Verify] does the same as the command ckpt verify. It is meant for upgrade controllers and node agents.
 //
 // A program needs only [Verify], its [Options] and its [Result]. The many deprecated names are
 // kept for older programs.
 //
-// It changes nothing on the node. Missing evidence makes an answer unknown where it matters, but
-// a copy without any trace of containers is judged by its state files; see [Result.Gaps]. A problem
-// that is certain without that evidence is still reported. It checks what the kubelet's state
-// files depend on, not its network, its certificates or whether its container runtime works.
+// Verify changes nothing on the node. It checks the kubelet's state files and what they depend on. It does not check the network,
+// the certificates or whether the container runtime works.
+//
+// If information that the answer depends on is missing, the outcome is unknown; see [Result.Gaps]. A problem that is certain without
+// that information is still reported. As an exception, a copy of a node that has no information about containers is judged by its
+// state files alone.
 package preflight
 
 import (
@@ -24,7 +25,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// Options ask about a change before it is made. The zero Options ask about the node as it is.
+// Options describe a planned change, so that it can be checked before it is made. With the zero Options, Verify checks the node as
+// it is.
 type Options struct {
 	// Release is the kubelet to upgrade or roll back to: "1.37", "v1.37.2" or "next".
 	Release string
@@ -36,12 +38,12 @@ type Options struct {
 // Releases returns the kubelet releases that Verify can answer for, the oldest first.
 func Releases() []string { return startup.Releases() }
 
-// Verify answers for the one node at path: "/" for this machine, a mount or a copy of a node's
-// root, or an archive such as that of ckpt collect. Reading a live node needs root.
+// Verify checks the node at path. The path is "/" for this machine, a mount or a copy of a node's root directory, or an archive such
+// as one from ckpt collect. Reading a live node requires root.
 //
-// An error means that there is no answer: path does not hold exactly one readable node, an option
-// is invalid or names an unknown release, or ctx has ended. The outcome is then unknown. A node
-// that can be read only in part, or has an unknown kubelet, is no error, but has [Result.Gaps].
+// Verify returns an error if path does not contain exactly one readable node, if an option is invalid or names an unknown release,
+// or if ctx has ended. The outcome is then unknown. A node that can be read only in part, or that has an unknown kubelet, is not an
+// error: the result has [Result.Gaps] instead.
 //
 // Verify is safe for concurrent use. The search for what damaged a file can take five seconds.
 func Verify(ctx context.Context, path string, o Options) (Result, error) {
