@@ -13,7 +13,7 @@ func BootID() (string, error) {
 	const file = "/proc/sys/kernel/random/boot_id"
 	id, err := os.ReadFile(file)
 	if errors.Is(err, os.ErrNotExist) {
-		err = fmt.Errorf("no boot id at %q: %w", file, errors.ErrUnsupported)
+		err = fmt.Errorf("this system has no boot ID at %q: %w", file, errors.ErrUnsupported)
 	}
 	return strings.TrimSpace(string(id)), err
 }

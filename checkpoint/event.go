@@ -46,11 +46,11 @@ type Event struct {
 // String returns a line for a log.
 func (e Event) String() string {
 	text := e.Path + ": " + map[Kind]string{
-		Missing:  "there is no file yet, or it was lost: the state starts empty",
-		Removed:  "the file was removed while this program ran",
+		Missing:  "there is no file yet, or it was lost, so the state starts empty",
+		Removed:  "the file was removed while this program was running",
 		Damaged:  "the state starts empty",
-		FellBack: "the newest version is damaged, the one before it is used",
-		Dropped:  "the file has what this program does not know, and an update drops it",
+		FellBack: "the newest version is damaged, so the previous version is used",
+		Dropped:  "the file contains data that this program does not know, and an update drops that data",
 		Imported: "the file of the old program was imported",
 	}[e.Kind]
 	if e.Err != nil {
@@ -61,7 +61,7 @@ func (e Event) String() string {
 	}
 	const most = 20
 	if len(e.Lost) > 0 {
-		text += ": " + strings.Join(e.Lost[:min(most, len(e.Lost))], ", ")
+		text += "; affected members: " + strings.Join(e.Lost[:min(most, len(e.Lost))], ", ")
 	}
 	if len(e.Lost) > most {
 		text += fmt.Sprintf(" and %d more", len(e.Lost)-most)

@@ -54,8 +54,8 @@ func (s *State[T]) decodeFile(f statefile.File, text []byte) (r reading[T], err 
 		return r, err
 	}
 	if foreign && len(f.Intact()) > 0 && f.Damaged {
-		return r, errors.New("the checksum matches only a part of the file, which is left alone: " +
-			"if a version has a checksum of its own, make it Checksummed; else set Options.Import")
+		return r, errors.New("the checksum covers only a part of the file, so the file was not changed; " +
+			"if a version has its own checksum, mark it as Checksummed, and otherwise set Options.Import")
 	}
 	links := s.version.Links()
 	at := slices.IndexFunc(links, func(l chain.Link) bool { return f.Version(l.Name).Intact })
@@ -119,7 +119,7 @@ func (s *State[T]) unreadMembers(f statefile.File, read statefile.Version) []str
 func (s *State[T]) decodeWithoutVersion(f statefile.File, text []byte) (r reading[T], err error) {
 	switch {
 	case len(f.Intact()) > 0:
-		return r, fmt.Errorf("%w: it has version %q, and known here are %q; run that release again", ErrNewer, f.Intact(), s.options.Version.Names())
+		return r, fmt.Errorf("%w: it has version %q, but this program knows only %q; run the newer release again", ErrNewer, f.Intact(), s.options.Version.Names())
 	case f.Export != nil && f.Export.Intact && s.options.Import != nil && !s.options.NoFallBack:
 		r.value, err = s.importFile(text)
 		if err == nil {
@@ -129,7 +129,7 @@ func (s *State[T]) decodeWithoutVersion(f statefile.File, text []byte) (r readin
 	case f.Fault != nil:
 		return r, fmt.Errorf("%w: %w", ErrDamaged, f.Fault)
 	case !statefile.Signed(text):
-		return r, errors.New("the file was not written by a State, and is left alone; if it is an old file of this program, set Options.Import")
+		return r, errors.New("the file was not written by a State, so it was not changed; if an earlier release of this program wrote it, set Options.Import")
 	}
 	return r, fmt.Errorf("%w, or needs Options.Import: no checksum matches", ErrDamaged)
 }
@@ -137,7 +137,7 @@ func (s *State[T]) decodeWithoutVersion(f statefile.File, text []byte) (r readin
 // startEmpty handles a damaged file. It returns an empty value if Options.StartEmpty is set, and otherwise the error with advice.
 func (s *State[T]) startEmpty(damage error) (r reading[T], err error) {
 	if !s.options.StartEmpty {
-		return r, fmt.Errorf("%w; to start empty, move it away when nothing is in use", damage)
+		return r, fmt.Errorf("%w; to start with an empty state, move the file away when nothing that it records is in use", damage)
 	}
 	return s.emptyReading(Event{Kind: Damaged, Err: damage})
 }
@@ -159,7 +159,7 @@ func checkStorable(t reflect.Type) error {
 	if text, err := json.Marshal(reflect.New(t).Interface()); err != nil || string(text) != "{}" {
 		return nil // the type has its own method for encoding
 	}
-	return fmt.Errorf("%v has no exported field, so nothing of it would be stored", t)
+	return fmt.Errorf("%v has no exported field, so none of its data would be stored", t)
 }
 
 // encode returns the file content for a value. It fails if decoding that content would give a different value.

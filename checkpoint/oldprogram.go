@@ -20,7 +20,7 @@ import (
 const maxImportedGuards = 16
 
 // errImportFailed marks an error of Options.Import that does not mean that the file is damaged.
-var errImportFailed = errors.New("the file is left alone, as Options.Import failed")
+var errImportFailed = errors.New("the file was not changed, because Options.Import failed")
 
 func (s *State[T]) importFile(text []byte) (T, error) {
 	value, err := s.options.Import(text)

@@ -111,10 +111,10 @@ func OpenIn[T any](store *filestore.Store, key string, options *Options[T]) (*St
 	}
 	s.version = chain.Version[T](s.options.Version)
 	if s.version.Links()[0].Verify != nil {
-		return nil, s.wrapError("open", errors.New("the newest version must not be Verified: a State has its own checksums"))
+		return nil, s.wrapError("open", errors.New("the newest version must not be Verified, because a State has its own checksums"))
 	}
 	if s.options.Export != nil && s.options.Import == nil {
-		return nil, s.wrapError("open", errors.New("set Options.Import too, to read what the old program writes after a rollback"))
+		return nil, s.wrapError("open", errors.New("Options.Export needs Options.Import, which reads what the old program writes after a rollback"))
 	}
 	if s.options.Observe == nil {
 		s.options.Observe = logEvent

@@ -51,16 +51,16 @@ type pathStep struct {
 }
 
 func (e *UnsoundError) Error() string {
-	return fmt.Sprintf("no sound dump: %s of type %q %s", e.Path, e.Type, map[Reason]string{
+	return fmt.Sprintf("cannot compute a reproducible checksum: %s of type %q %s", e.Path, e.Type, map[Reason]string{
 		SelfContaining: "contains itself",
 		EndlessPointer: "is too long a chain of pointers",
 		TooDeep:        "is nested too deeply",
-		Address:        "holds an address, which differs between processes",
+		Address:        "contains an address, which differs between processes",
 		NaNKey:         "has a key with a NaN, which cannot be ordered",
 		PointerKey:     "has a key with a pointer, which cannot be ordered",
-		UnorderedKeys:  "has keys that sort alike",
+		UnorderedKeys:  "has keys that cannot be ordered",
 		UnexportedKeys: "has keys that cannot be sorted in an unexported field",
-		RenamedInside:  "mentions a renamed type where renaming does not reach",
+		RenamedInside:  "uses a renamed type in a place where it cannot be renamed",
 	}[e.Reason])
 }
 

@@ -144,7 +144,7 @@ func (e *NotRegularError) Error() string { return fmt.Sprintf("%q is not a regul
 type TooLargeError struct{ Size, Limit int64 }
 
 func (e *TooLargeError) Error() string {
-	return fmt.Sprintf("%d bytes, and no more than %d bytes can be read", e.Size, e.Limit)
+	return fmt.Sprintf("%d bytes, but no more than %d bytes can be read", e.Size, e.Limit)
 }
 
 // MountPointError reports a file that cannot be replaced because it is a mount point.

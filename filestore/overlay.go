@@ -15,7 +15,7 @@ import (
 func (s *Store) lockInMemory(f File) (File, error) {
 	info, err := f.Stat()
 	if err == nil && os.SameFile(info, info) { // true only for a file of the operating system
-		err = fmt.Errorf("file system %T hides the descriptors of its files, which locks need", s.id)
+		err = fmt.Errorf("file system %T hides the descriptors of its files, which are needed for locking", s.id)
 	}
 	if err != nil {
 		closeQuietly(f)
@@ -34,7 +34,7 @@ func (s *Store) checkGone(path string) error {
 		return nil
 	}
 	if err == nil {
-		err = fmt.Errorf("%q is still there after its removal, as in the base of an overlay", path)
+		err = fmt.Errorf("%q still exists after its removal; it may be in the lower layer of an overlay", path)
 	}
 	return &UncertainError{path, err}
 }

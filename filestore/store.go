@@ -70,7 +70,7 @@ type Store struct {
 // afero's in-memory file system.
 func Open[F File](fsys FS[F], dir string) (*Store, error) {
 	if !reflect.ValueOf(fsys).Comparable() {
-		return nil, fmt.Errorf("file system %T cannot be told from others: use a pointer to it", fsys)
+		return nil, fmt.Errorf("file system %T is not comparable; use a pointer to it", fsys)
 	}
 	s := &Store{fs: anyFile[F]{fsys}, id: fsys, dir: filepath.Clean(dir)}
 	// Even if it exists: the process that made it may have died before it was durable.
@@ -93,7 +93,7 @@ func Open[F File](fsys FS[F], dir string) (*Store, error) {
 	if s.shared {
 		s.dir, err = filepath.Abs(s.dir)
 	} else if os.SameFile(info, info) { // true only for a file of the operating system
-		err = fmt.Errorf("file system %T hides the descriptors of its files, which locks need: use filestore.OS and the full path", fsys)
+		err = fmt.Errorf("file system %T hides the descriptors of its files, which are needed for locking; use filestore.OS and the full path", fsys)
 	}
 	return s, err
 }

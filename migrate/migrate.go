@@ -75,10 +75,10 @@ func (v Version[T]) Check() error {
 	names := v.Names()
 	for i, name := range names {
 		if !IsName(name) {
-			return fmt.Errorf("version %q: use a name such as v1 or v1beta1", name)
+			return fmt.Errorf("version name %q is not valid; use a name such as v1 or v1beta1", name)
 		}
 		if slices.Contains(names[:i], name) {
-			return fmt.Errorf("there are two versions %s: give each its own name", name)
+			return fmt.Errorf("two versions are named %s; give each its own name", name)
 		}
 	}
 	for _, link := range v.chain().Links() {

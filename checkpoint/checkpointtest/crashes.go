@@ -36,7 +36,7 @@ func Crashes(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, 
 		return check(img.FS, len(img.Acked) > 0)
 	})
 	if r.First != nil {
-		err = fmt.Errorf("%d of %d disks are bad; the first: %v", r.Violations, r.Images, r.First)
+		err = fmt.Errorf("%d of %d disk states failed the check; the first failure: %v", r.Violations, r.Images, r.First)
 	}
 	return r.Images, err
 }

@@ -62,7 +62,8 @@ func Files[T any](dir string, options checkpoint.Options[T], sample func(*T)) er
 		return err
 	}
 	if !sameVersions(was, now) {
-		err = fmt.Errorf("%s is in use, and would be written as %s now: if there are only new fields, remove the file; else make a new version", newest, now)
+		err = fmt.Errorf("%s is in use, but the sample is now encoded as %s; "+
+			"if you only added fields, remove the file, and otherwise add a new version", newest, now)
 	}
 	files, gerr := fs.Glob(os.DirFS(filepath.Clean(dir)), "*.json")
 	err = errors.Join(err, gerr)

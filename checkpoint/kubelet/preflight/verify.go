@@ -60,11 +60,11 @@ func Verify(ctx context.Context, path string, o Options) (Result, error) {
 func verify(ctx context.Context, path string, o Options) (Result, error) {
 	release, known := host.ParseRelease(o.Release, host.Current, host.Next)
 	if o.Release != "" && !known {
-		return Result{}, fmt.Errorf("kubelet %q is not known, only %s", o.Release, strings.Join(startup.ReleaseRanges(Releases()), ", "))
+		return Result{}, fmt.Errorf("kubelet %q is not known; use one of %s", o.Release, strings.Join(startup.ReleaseRanges(Releases()), ", "))
 	}
 	for _, s := range o.Settings {
 		if !strings.Contains(s, "=") {
-			return Result{}, fmt.Errorf("the setting %q is not FIELD=VALUE", s)
+			return Result{}, fmt.Errorf("the setting %q does not have the form FIELD=VALUE", s)
 		}
 	}
 	w, err := findNode(ctx, path)
@@ -95,7 +95,7 @@ func verify(ctx context.Context, path string, o Options) (Result, error) {
 // findNode returns the options for reading the only node at path.
 func findNode(ctx context.Context, path string) (host.Options, error) {
 	if path == "" {
-		return host.Options{}, errors.New(`the path is empty; this machine is "/"`)
+		return host.Options{}, errors.New(`the path is empty; use "/" for this machine`)
 	}
 	path, err := filepath.Abs(path) // which also keeps "-" from meaning standard input
 	if err != nil || path == "/" {
@@ -109,7 +109,7 @@ func findNode(ctx context.Context, path string) (host.Options, error) {
 	case err != nil:
 		return host.Options{}, err
 	case f.IsDir():
-		return host.Options{}, errors.New("no readable kubelet directory was found in it")
+		return host.Options{}, errors.New("no readable kubelet directory was found in this directory")
 	}
-	return host.Options{}, errors.New("it is not a readable archive")
+	return host.Options{}, errors.New("this file is not a readable archive")
 }
