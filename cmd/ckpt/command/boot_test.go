@@ -95,9 +95,9 @@ func TestBootOnlyAfterBoot(t *testing.T) {
 		"pods are running": func(n *fakenode.Node, _ string) {
 			n.Others["sys/fs/cgroup/kubepods.slice/cgroup.events"] = "populated 1\nfrozen 0\n"
 		},
-		"whether pods run is unknown: only the cgroups of one container are visible": func(n *fakenode.Node, _ string) { n.Others["sys/fs/cgroup/cgroup.type"] = "domain\n" },
-		"whether pods run is unknown: no cgroups were found":                         func(n *fakenode.Node, _ string) { delete(n.Others, "sys/fs/cgroup/cgroup.procs") },
-		fakenode.CPUFile + " was written after the last boot":                        func(n *fakenode.Node, _ string) { n.Others["proc/uptime"] = "7200.00 1000.00\n" },
+		"ckpt cannot tell whether pods are running: only the cgroups of one container are visible": func(n *fakenode.Node, _ string) { n.Others["sys/fs/cgroup/cgroup.type"] = "domain\n" },
+		"ckpt cannot tell whether pods are running: no cgroups were found":                         func(n *fakenode.Node, _ string) { delete(n.Others, "sys/fs/cgroup/cgroup.procs") },
+		fakenode.CPUFile + " was written after the last boot":                                      func(n *fakenode.Node, _ string) { n.Others["proc/uptime"] = "7200.00 1000.00\n" },
 	} {
 		n, dir := newFakeNode(t), t.TempDir()
 		n.ReplaceText(fakenode.CPUFile, "8,10,12", "8,10,13")

@@ -23,7 +23,7 @@ func RunWithTimeout(limit time.Duration, work func() error) error {
 	case err := <-done:
 		return err
 	case <-time.After(limit):
-		return fmt.Errorf("this takes longer than %v, and the kubelet waits: given up", limit)
+		return fmt.Errorf("gave up after %v, because the kubelet waits for ckpt to finish", limit)
 	}
 }
 

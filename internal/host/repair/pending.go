@@ -47,7 +47,7 @@ func (j *Job) writePending() error {
 		err = store.Write(pendingFile, blob)
 	}
 	if err != nil {
-		return fmt.Errorf("%w; nothing was changed", err)
+		return fmt.Errorf("nothing was changed: %w", err)
 	}
 	return nil
 }

@@ -73,7 +73,7 @@ type Item struct {
 // Container is a running container and its CPUs. Without a Name, it stands for the pod itself.
 type Container struct{ Pod, Name, CPUs string }
 
-var errUnchecked = errors.New("whether pods keep their assignments could not be checked")
+var errUnchecked = errors.New("ckpt could not check whether pods keep their assignments")
 
 // Refused reports whether the files may not be written.
 func (p *Plan) Refused() bool { return p.Refusal != NotRefused }

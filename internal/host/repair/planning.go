@@ -83,7 +83,7 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 	switch {
 	case installed.Main.Stops, installed.SparesRunningPods(), lossAccepted: // a start needs no warning
 	case installed.Main.Outcome == assess.Bad:
-		p.Harm = errors.New("it" + strings.TrimSuffix(installed.Main.SentenceWithReasons, "."))
+		p.Harm = errors.New("the kubelet" + strings.TrimSuffix(installed.Main.SentenceWithReasons, "."))
 	case p.Busy != nil:
 		p.Harm = errUnchecked
 	}
@@ -109,7 +109,7 @@ func checkNoPodsRun(snap *node.Snapshot) error {
 		return g.Err
 	}
 	if g := snap.Gaps.Find(gap.Cgroups); g != nil {
-		return fmt.Errorf("whether pods run is unknown: %w", g.Err)
+		return fmt.Errorf("ckpt cannot tell whether pods are running: %w", g.Err)
 	}
 	if !snap.Running.Idle() {
 		return errors.New("pods are running")
@@ -159,7 +159,7 @@ func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, rele
 	case fault >= 0 && len(releases) == 0:
 		item.Left = "left as it is: " + v.Findings[fault].Message
 	case len(releases) > 0 && slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted }):
-		item.Left = "from another release, and kubelet " + releases[0] + " does not know all that it says"
+		item.Left = "from another release, and contains data that kubelet " + releases[0] + " does not support"
 	}
 	p.Items = append(p.Items, item)
 	return nil

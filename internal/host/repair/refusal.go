@@ -58,7 +58,8 @@ func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
 	}
 	switch {
 	case outlook == WillFail:
-		return errors.New("the kubelet runs, and would not come back even with these changes; nothing was changed: do what ckpt verify says first")
+		return errors.New("nothing was changed: the kubelet is running, and would not come back after a restart, even with these changes\n" +
+			"run ckpt verify, and follow its advice first")
 	case outlook == WillRun, j.AllowLoss:
 		return nil
 	}
@@ -96,17 +97,17 @@ func riskyRestartError(after *assess.Result) error {
 	why, next := "", "to find out more, run ckpt verify"
 	if after != nil {
 		answer := after.Main
-		why = ": " + strings.Join(answer.Clauses, ", and ")
+		why = "\ncause: " + strings.Join(answer.Clauses, ", and ")
 		if answer.WithSpecs != "" {
 			command := "sudo ckpt fix" + after.Options.Flags
 			if asked := after.Snapshot.Releases; len(asked) > 0 {
 				command += " --kubelet " + asked[0]
 			}
-			next = "to settle that, run " + assess.WithPodList(command, after.Snapshot, !after.Snapshot.IsBelowRoot())
+			next = "to check the pods, run " + assess.WithPodList(command, after.Snapshot, !after.Snapshot.IsBelowRoot())
 		}
 	}
-	return fmt.Errorf("nothing was changed: the kubelet runs, and a restart is not known to be safe for its pods%s\n%s\n"+
-		"to restart it all the same, add --allow-loss", why, next)
+	return fmt.Errorf("nothing was changed: the kubelet is running, and ckpt cannot confirm that a restart is safe for its pods%s\n%s\n"+
+		"to restart the kubelet anyway, add --allow-loss", why, next)
 }
 
 // Outcome returns the job's result for the exit code; err is the error that ended the job, if any. It is Bad if the

@@ -79,7 +79,7 @@ type Applied struct {
 }
 
 // ErrChanged says that the plan that was agreed to no longer fits.
-var ErrChanged = errors.New("the node has changed since the plan was made; nothing was written: run ckpt fix again")
+var ErrChanged = errors.New("the node has changed since the plan was made, so nothing was written\nrun ckpt fix again")
 
 // Needed reports whether a prepared job has anything to do.
 func (j *Job) Needed() bool { return !j.Plan.Refused() && (len(j.Plan.Files) > 0 || j.Steps.Start) }
@@ -173,7 +173,7 @@ func checkConstraints(s Steps, c Constraints) error {
 	case c.NoStop != nil:
 		return c.NoStop
 	case s.Start && c.NoStart != nil:
-		return fmt.Errorf("the kubelet cannot be restarted safely: %s; nothing was changed\nrun %s, then ckpt fix again",
+		return fmt.Errorf("nothing was changed: the kubelet cannot be restarted safely, because %s\nrun %s, and then run ckpt fix again",
 			c.NoStart.Reason, c.NoStart.Remedy)
 	}
 	return nil
@@ -210,7 +210,7 @@ func (j *Job) Apply(ctx context.Context) error {
 	}
 	defer dir.Close()
 	if !tryLock(dir) {
-		return fmt.Errorf("another ckpt fix is at work in %q; nothing was changed", j.Plan.Dir)
+		return fmt.Errorf("nothing was changed: another ckpt fix is running in %q", j.Plan.Dir)
 	}
 	agreed := j.Steps
 	switch err := j.Prepare(ctx); {
@@ -272,14 +272,14 @@ func (j *Job) stopService(ctx context.Context) (stillRuns bool, err error) {
 	if stateErr == nil && state.Phase.isDown() {
 		return false, nil
 	}
-	return stateErr == nil && state.Phase != Stopping, fmt.Errorf("%w; nothing was written", err)
+	return stateErr == nil && state.Phase != Stopping, fmt.Errorf("%w\nnothing was written", err)
 }
 
 // writeFiles writes the plan's files, once no kubelet can overwrite them and the plan still fits the node.
 func (j *Job) writeFiles(ctx context.Context) error {
 	if j.Service == nil {
 		if err := j.checkNoKubeletRuns(ctx); err != nil {
-			return fmt.Errorf("%w; nothing was written", err)
+			return fmt.Errorf("%w\nnothing was written", err)
 		}
 	}
 	if j.Plan.Live && !j.Boot {
@@ -292,7 +292,7 @@ func (j *Job) writeFiles(ctx context.Context) error {
 	}
 	if j.Service != nil {
 		if err := j.checkServiceIsDown(ctx); err != nil {
-			return fmt.Errorf("%w; nothing was written", err)
+			return fmt.Errorf("%w\nnothing was written", err)
 		}
 	}
 	j.Progress("the state files to be written")
@@ -307,12 +307,12 @@ func (j *Job) writeFiles(ctx context.Context) error {
 // checkNoKubeletRuns looks for a kubelet by its process and sockets, where there is no Service to ask.
 func (j *Job) checkNoKubeletRuns(ctx context.Context) error {
 	for _, f := range j.Plan.Files {
-		err := rewrite.CheckStopped(ctx, j.Root, f.Path, func() { j.Progress("any restart of the failed kubelet") })
+		err := rewrite.CheckStopped(ctx, j.Root, f.Path, func() { j.Progress("a possible restart of the failed kubelet") })
 		if err == nil {
 			continue
 		}
 		if j.manualStop != "" {
-			return fmt.Errorf("%w (%s)", err, j.manualStop)
+			return fmt.Errorf("%w\n%s", err, j.manualStop)
 		}
 		return err
 	}
@@ -329,7 +329,8 @@ func (j *Job) checkServiceIsDown(ctx context.Context) error {
 	if state.Phase.isDown() || waitsForThisJob {
 		return nil
 	}
-	return fmt.Errorf("%s is %s, and its kubelet would overwrite the result: stop it and whatever starts it", j.Service.Name(), state.Detail)
+	return fmt.Errorf("%s is %s, so the kubelet would overwrite the new files\nstop the service and whatever starts it",
+		j.Service.Name(), state.Detail)
 }
 
 // refreshPlan plans again after the kubelet has stopped, since containers come and go until then, and puts the result
@@ -339,7 +340,7 @@ func (j *Job) refreshPlan(ctx context.Context) error {
 	now, err := j.replanGuarded(ctx)
 	switch {
 	case err != nil:
-		return fmt.Errorf("%w; nothing was written", err)
+		return fmt.Errorf("%w\nnothing was written", err)
 	case now.NoRuntime && !j.Plan.NoRuntime && slices.Equal(now.Containers, j.Plan.Containers):
 		return nil // the runtime has stopped with the service, as in k3s, and what it said still holds
 	case j.Plan.isConfirmedBy(now): // the same fix, with current content
@@ -367,7 +368,7 @@ func (j *Job) replanGuarded(ctx context.Context) (p Plan, err error) {
 // recoverTo turns a panic into an error, so that a bug does not keep a kubelet down.
 func recoverTo(err *error) {
 	if bug := recover(); bug != nil {
-		*err = fmt.Errorf("a bug in ckpt: %v", bug)
+		*err = fmt.Errorf("internal error (this is a bug in ckpt): %v", bug)
 	}
 }
 
@@ -384,14 +385,14 @@ func (j *Job) startService(ctx context.Context) (err error) {
 		}
 		if harm != nil {
 			if state, err := j.serviceState(ctx); err == nil && state.Phase >= Starting {
-				return fmt.Errorf("something else has started %s: %w", j.Service.Name(), harm)
+				return fmt.Errorf("%s was started by something other than ckpt\n%w", j.Service.Name(), harm)
 			}
-			return fmt.Errorf("the kubelet was left stopped: %w\ndo what ckpt verify says, then: %s", harm, j.StartCommand())
+			return fmt.Errorf("the kubelet was left stopped: %w\nrun ckpt verify and follow its advice, then start the kubelet with: %s", harm, j.StartCommand())
 		}
 	}
 	j.Progress("the kubelet to come up")
 	if err := retry(func() error { return j.Service.Start(ctx, j.Steps.Dependents) }); err != nil {
-		return fmt.Errorf("the kubelet could not be started: %w\nrun ckpt fix again, or: %s", err, j.StartCommand())
+		return fmt.Errorf("the kubelet could not be started: %w\nrun ckpt fix again, or start the kubelet with: %s", err, j.StartCommand())
 	}
 	j.Applied.Seen, err = j.waitUntilUp(ctx)
 	if err == nil {

@@ -112,9 +112,9 @@ func (s *systemd) Constraints(ctx context.Context) (c Constraints, err error) {
 	case err != nil:
 		return c, err
 	case s.manual != "":
-		c.NoStop = fmt.Errorf("ckpt does not stop %s: %s", s.unit, s.manual)
+		c.NoStop = fmt.Errorf("ckpt cannot stop %s safely\n%s", s.unit, s.manual)
 	case len(upholders) > 0:
-		c.NoStop = fmt.Errorf("systemd would restart %s at once, because of Upholds= in %s\nrun %s, then ckpt fix again, then %s",
+		c.NoStop = fmt.Errorf("systemd would restart %s at once, because of Upholds= in %s\nrun %s, then run ckpt fix again, then run %s",
 			s.unit, strings.Join(upholders, ", "), Systemctl("stop", upholders...), Systemctl("start", upholders...))
 	}
 	c.Dependents, err = activeDependents(ctx, s.unit)

@@ -71,7 +71,7 @@ func (j *Job) waitUntilUp(ctx context.Context) (Phase, error) {
 	for since := begun; ; time.Sleep(pollInterval) {
 		now, err := j.serviceState(ctx)
 		if err != nil {
-			return Stopped, fmt.Errorf("the kubelet was started, but whether it runs is unknown: %w", err)
+			return Stopped, fmt.Errorf("the kubelet was started, but ckpt cannot tell whether it is running: %w", err)
 		}
 		if now.Phase != last.Phase {
 			since = time.Now()

@@ -39,7 +39,7 @@ func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
 	}
 	if ofKubelet && j.Service == nil {
 		if err := rewrite.CheckStopped(ctx, root, filepath.Join(dir, startup.CPUManagerState), func() {}); err != nil {
-			return fmt.Errorf("%w; nothing was written", err)
+			return fmt.Errorf("%w\nnothing was written", err)
 		}
 	}
 	defer HoldSignals()()

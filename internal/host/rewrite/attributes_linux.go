@@ -32,7 +32,7 @@ func checkNotProtected(path string) error {
 	default:
 		return nil
 	}
-	return fmt.Errorf("%q is %s: first run sudo %s %s", path, state, command, termtext.ShellPath(path))
+	return fmt.Errorf("%q is %s; first run sudo %s %s", path, state, command, termtext.ShellPath(path))
 }
 
 // copyAttributes gives a file the owner and the extended attributes of another: the

@@ -156,7 +156,7 @@ func (d *Dir) Replace(files []File) error {
 			return err
 		}
 		if contentHash(now) != contentHash(f.New) {
-			return fmt.Errorf("%q does not hold what was written: something else writes it too", f.Path)
+			return fmt.Errorf("%q changed right after ckpt wrote it, so another program is also writing this file", f.Path)
 		}
 	}
 	return nil
@@ -252,7 +252,7 @@ func (d *Dir) rollBack(files []File) (err error) {
 		}
 		files[i].Restored = failed == nil
 		if failed != nil {
-			err = errors.Join(err, fmt.Errorf("%q could not be put back: %w; what it held is in %q", f.Path, failed, f.Backup))
+			err = errors.Join(err, fmt.Errorf("%q could not be put back: %w\nits previous content is in %q", f.Path, failed, f.Backup))
 		}
 	}
 	return err
@@ -283,7 +283,7 @@ func (d *Dir) PlanUndo(only string) ([]File, error) {
 			f.Old, err = d.readFile(f.Path)
 			switch missing := errors.Is(err, filestore.ErrKeyNotFound); {
 			case missing && c.Was != "":
-				return nil, fmt.Errorf("%q was deleted after ckpt fix wrote it: nothing was undone", f.Path)
+				return nil, fmt.Errorf("%q was deleted after ckpt fix wrote it, so nothing was undone", f.Path)
 			case err != nil && !missing:
 				return nil, err
 			}
@@ -292,7 +292,7 @@ func (d *Dir) PlanUndo(only string) ([]File, error) {
 				continue
 			case c.Is: // still as the change left it
 			default:
-				return nil, fmt.Errorf("%q has changed since ckpt fix wrote it: nothing was undone", f.Path)
+				return nil, fmt.Errorf("%q has changed since ckpt fix wrote it, so nothing was undone", f.Path)
 			}
 			if c.Was != "" { // else the change created the file, and New stays nil
 				f.New, err = d.readBackup(f.Path, c.Was)
@@ -327,7 +327,7 @@ func (d *Dir) readBackup(path, want string) ([]byte, error) {
 			return blob, nil
 		}
 	}
-	return nil, fmt.Errorf("the backup of %q is gone", path)
+	return nil, fmt.Errorf("the backup of %q no longer exists", path)
 }
 
 // backupDir returns the directory for the backups of a file. That is never device-plugins,
@@ -412,9 +412,10 @@ func explainError(path string, err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, errChanged):
-		return fmt.Errorf("%q has changed since it was read: run ckpt fix again", path)
+		return fmt.Errorf("%q has changed since it was read; run ckpt fix again", path)
 	case filestore.ValidateKey(filepath.Base(path)) != nil:
-		return fmt.Errorf("%q cannot be written: a file name has letters, digits, '-', '_' and '.' only, and begins and ends with a letter or digit", path)
+		return fmt.Errorf("%q cannot be written, because ckpt does not support its name\n"+
+			"a name may contain only letters, digits, '-', '_' and '.', and must begin and end with a letter or digit", path)
 	case errors.Is(err, syscall.EACCES):
 		return fmt.Errorf("%q: %w; try again with sudo", path, syscall.EACCES)
 	case strings.Contains(err.Error(), path):

@@ -47,7 +47,8 @@ func CheckStopped(ctx context.Context, root, path string, onWait func()) error {
 		case err != nil:
 			return err
 		case latestFailedStart.After(failedStart):
-			return fmt.Errorf("a kubelet on %q fails and is started again, and would write over the result: stop what starts it first", dir)
+			return fmt.Errorf("the kubelet of %q keeps failing and is started again, so it would overwrite the new files\n"+
+				"first stop whatever restarts the kubelet", dir)
 		}
 	}
 	return nil
@@ -124,7 +125,7 @@ func resolveWithinRoot(root, path string) (string, error) {
 	}
 	inside, err := filepath.Rel(top, path)
 	if err != nil || !filepath.IsLocal(inside) {
-		return "", fmt.Errorf("%q is outside of %q", path, root)
+		return "", fmt.Errorf("%q is outside %q", path, root)
 	}
 	return files.Resolve(inside)
 }
@@ -190,7 +191,7 @@ func (k Kubelet) Visible() bool {
 // start failed, and failedStart is its time. It is zero for a kubelet that was stopped, or left no socket.
 func (k Kubelet) checkNotRunning() (failedStart time.Time, err error) {
 	if pid := findKubeletPID(k.Dir); pid != "" {
-		return time.Time{}, fmt.Errorf("a kubelet runs (process %s), and would write over the result: stop it first", pid)
+		return time.Time{}, fmt.Errorf("a kubelet is running (process %s) and would overwrite the new files; stop it first", pid)
 	}
 	podsCreated, err := k.checkSocketUnused(podsSocket)
 	if err != nil {
@@ -216,12 +217,12 @@ func (k Kubelet) checkSocketUnused(socket string) (created time.Time, err error)
 	path := k.Dir + socket
 	switch made, err := k.probeSocket(socket); {
 	case err == nil:
-		return time.Time{}, fmt.Errorf("a kubelet listens at %q, and would write over the result: stop it first", path)
+		return time.Time{}, fmt.Errorf("a kubelet listens at %q and would overwrite the new files; stop it first", path)
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
 		return time.Time{}, nil
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return made, nil
 	default:
-		return time.Time{}, fmt.Errorf("whether a kubelet listens at %q cannot be told: %w", path, err)
+		return time.Time{}, fmt.Errorf("ckpt cannot tell whether a kubelet listens at %q: %w", path, err)
 	}
 }

@@ -73,7 +73,7 @@ func TestStopped(t *testing.T) {
 			if err := os.Symlink("pod-resources", "pod-resources"); err != nil {
 				t.Fatal(err)
 			}
-		}, "cannot be told"},
+		}, "cannot tell whether"},
 	} {
 		for _, deep := range []string{".", strings.Repeat("d", 120)} { // longer than the address of a socket
 			t.Run(name+" "+deep[:1], func(t *testing.T) {
@@ -184,7 +184,7 @@ func TestProcess(t *testing.T) {
 	if _, err := out.Read(make([]byte, 1)); err != nil { // it runs
 		t.Fatal(err)
 	}
-	if err := CheckStopped(t.Context(), "", filepath.Join(dir, "cpu_manager_state"), func() {}); err == nil || !strings.Contains(err.Error(), "a kubelet runs (process ") {
+	if err := CheckStopped(t.Context(), "", filepath.Join(dir, "cpu_manager_state"), func() {}); err == nil || !strings.Contains(err.Error(), "a kubelet is running (process ") {
 		t.Errorf("got %v", err)
 	}
 	if err := CheckStopped(t.Context(), "", filepath.Join(other, "cpu_manager_state"), func() {}); err != nil {
