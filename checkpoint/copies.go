@@ -26,7 +26,8 @@ func (s *State[T]) keepCopy(ctx context.Context, file []byte) (string, error) {
 		// An earlier release named its copies by their CRC. Those numbers exceed 24 bits, so such copies are never deleted.
 		digits, ok := strings.CutPrefix(key, s.key+".old-")
 		if n, err := strconv.ParseUint(digits, 16, 24); ok && err == nil {
-			copies, last = append(copies, key), n
+			copies = append(copies, key)
+			last = n
 		}
 	}
 	// If an interrupted update is repeated, the newest copy already has this content. It is written again under the same name,

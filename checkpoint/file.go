@@ -34,7 +34,8 @@ func (s *State[T]) decode(text []byte) (reading[T], error) {
 		// damaged: the old program was the last to write it.
 		r, err := s.decodeFile(statefile.Parse(f.Legacy, checksummed...), f.Legacy)
 		if err == nil || errors.Is(err, errImportFailed) {
-			r.payload, r.events = nil, append(r.events, Event{Kind: Dropped, Lost: []string{statefile.EnvelopeMember}})
+			r.payload = nil
+			r.events = append(r.events, Event{Kind: Dropped, Lost: []string{statefile.EnvelopeMember}})
 			return r, err
 		}
 	}
@@ -62,7 +63,8 @@ func (s *State[T]) decodeFile(f statefile.File, text []byte) (r reading[T], err 
 	if at < 0 {
 		return s.decodeWithoutVersion(f, text)
 	}
-	read, fellBack := f.Version(links[at].Name), f.Damaged && at > 0
+	read := f.Version(links[at].Name)
+	fellBack := f.Damaged && at > 0
 	if fellBack && s.options.NoFallBack {
 		return r, fmt.Errorf("%w: no checksum matches version %s", ErrDamaged, s.version.Name())
 	}
@@ -100,7 +102,8 @@ func (s *State[T]) addFellBack(r *reading[T], f statefile.File) error {
 // programs added, a damaged export, and unknown or stale versions. Each such version is followed by the members in which it differs
 // from the version that was read.
 func (s *State[T]) unreadMembers(f statefile.File, read statefile.Version) []string {
-	lost, names := slices.Clone(f.Others), s.options.Version.Names()
+	lost := slices.Clone(f.Others)
+	names := s.options.Version.Names()
 	if f.Export != nil && !f.Export.Intact {
 		lost = append(lost, f.Export.Members...)
 	}
@@ -153,7 +156,10 @@ func checkStorable(t reflect.Type) error {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	if t.Kind() != reflect.Struct || t.NumField() == 0 || slices.ContainsFunc(reflect.VisibleFields(t), reflect.StructField.IsExported) {
+	if t.Kind() != reflect.Struct || t.NumField() == 0 {
+		return nil
+	}
+	if slices.ContainsFunc(reflect.VisibleFields(t), reflect.StructField.IsExported) {
 		return nil
 	}
 	if text, err := json.Marshal(reflect.New(t).Interface()); err != nil || string(text) != "{}" {

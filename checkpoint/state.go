@@ -2,7 +2,6 @@ package checkpoint
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -119,9 +118,16 @@ func OpenIn[T any](store *filestore.Store, key string, options *Options[T]) (*St
 	if s.options.Observe == nil {
 		s.options.Observe = logEvent
 	}
-	err := cmp.Or(s.options.Version.Check(), filestore.ValidateKey(key), filestore.ValidateKey(s.copyKey(0)), checkStorable(reflect.TypeFor[T]()))
-	if err != nil {
-		return nil, s.wrapError("open", err)
+	checks := []error{
+		s.options.Version.Check(),
+		filestore.ValidateKey(key),
+		filestore.ValidateKey(s.copyKey(0)), // the names of copies are longer than the key
+		checkStorable(reflect.TypeFor[T]()),
+	}
+	for _, err := range checks {
+		if err != nil {
+			return nil, s.wrapError("open", err)
+		}
 	}
 	return s, nil
 }
@@ -243,7 +249,9 @@ func (s *State[T]) write(ctx context.Context, change func(old []byte) (content, 
 		s.mu.Lock()
 		s.begun++
 		s.pending++
-		turn, before, s.last = s.begun, old, now
+		turn = s.begun
+		before = old
+		s.last = now
 		s.mu.Unlock()
 		if now.file == nil {
 			return nil, removalRequest{}

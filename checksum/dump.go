@@ -107,7 +107,8 @@ func (d *dumper) typeName(t reflect.Type) string {
 
 func (d *dumper) value(v reflect.Value) error {
 	if d.summing && len(d.out) >= chunk {
-		d.sum, d.out = continueFNV(d.sum, d.out), d.out[:0]
+		d.sum = continueFNV(d.sum, d.out)
+		d.out = d.out[:0]
 	}
 	switch v.Kind() {
 	case reflect.Pointer:
@@ -178,7 +179,10 @@ func (d *dumper) pointer(v reflect.Value) error {
 	for len(d.seen) > 0 && d.seen[len(d.seen)-1].level >= d.level {
 		d.seen = d.seen[:len(d.seen)-1]
 	}
-	above, target, stars, end := d.seen, v, 0, ""
+	above := d.seen
+	target := v
+	stars := 0 // the number of pointers followed
+	end := ""  // printed instead of the target if that is nil or already shown
 	for end == "" && (target.Kind() == reflect.Pointer || target.Kind() == reflect.Interface) {
 		switch {
 		case target.IsNil():

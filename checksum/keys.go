@@ -56,10 +56,18 @@ func (d *dumper) sortKeys(m reflect.Value, keys []reflect.Value) (why Reason) {
 // hasRenamedType reports whether the text of a key has a renamed type. go-spew would sort it by the
 // wrong name.
 func (d *dumper) hasRenamedType(key reflect.Value) bool {
-	with, without := dumper{names: d.names, untyped: true}, dumper{untyped: true}
-	return len(d.names) > 0 && with.nestedValue(0, key) == nil && without.nestedValue(0, key) == nil && !bytes.Equal(with.out, without.out)
+	if len(d.names) == 0 {
+		return false
+	}
+	renamed := dumper{names: d.names, untyped: true}
+	plain := dumper{untyped: true}
+	if renamed.nestedValue(0, key) != nil || plain.nestedValue(0, key) != nil {
+		return false
+	}
+	return !bytes.Equal(renamed.out, plain.out)
 }
 
+// badKey returns the reason why a map key cannot be sorted reproducibly, or "" if it can.
 func badKey(key reflect.Value, level int) (why Reason) {
 	switch kind := key.Kind(); {
 	case level > maxDepth:

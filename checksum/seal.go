@@ -13,8 +13,11 @@ func (names Names) Seal(doc any, sum *Checksum) (err error) {
 func (names Names) Verify(doc any, sum *Checksum) error {
 	stored := *sum
 	defer func() { *sum = stored }()
-	if err := names.Seal(doc, sum); err != nil || *sum == stored {
+	if err := names.Seal(doc, sum); err != nil {
 		return err
+	}
+	if *sum == stored {
+		return nil
 	}
 	return &CorruptCheckpointError{ActualCS: uint64(*sum), ExpectedCS: uint64(stored)}
 }

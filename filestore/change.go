@@ -1,7 +1,6 @@
 package filestore
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -114,8 +113,11 @@ func (s *Store) Update(ctx context.Context, key string, change func(old []byte) 
 		}
 		return s.durably(key, s.remove)
 	}
-	if err := cmp.Or(refused, noLockFile); err != nil {
-		return err
+	if refused != nil {
+		return refused
+	}
+	if noLockFile != nil {
+		return noLockFile
 	}
 	if data == nil {
 		return s.durably(key, s.remove)

@@ -53,6 +53,7 @@ func (v Version[T]) Detect(file []byte) (Document, error) {
 	return Document{}, errors.Join(failures...)
 }
 
+// needsNewer reports whether a file has a member that link does not know, but one of the newer versions does.
 func needsNewer(members map[string]json.RawMessage, link chain.Link, newer []chain.Link) bool {
 	for name := range members {
 		if !link.HasMember(name) && slices.ContainsFunc(newer, func(l chain.Link) bool { return l.HasMember(name) }) {

@@ -115,10 +115,16 @@ type Warning struct {
 
 func resultOf(from *assess.Result) Result {
 	snap, a := from.Snapshot, from.Main
-	r := Result{Node: snap.Name, Summary: "the kubelet" + a.SentenceWithReasons,
-		Outcome: map[assess.Outcome]Outcome{assess.Good: OutcomeYes, assess.Bad: OutcomeNo}[from.Outcome]}
+	r := Result{Node: snap.Name, Summary: "the kubelet" + a.SentenceWithReasons}
+	switch from.Outcome {
+	case assess.Good:
+		r.Outcome = OutcomeYes
+	case assess.Bad:
+		r.Outcome = OutcomeNo
+	}
 	if !from.AnyRelease {
-		r.Release, r.Summary = a.Release, "kubelet "+a.Release+a.SentenceWithReasons
+		r.Release = a.Release
+		r.Summary = "kubelet " + a.Release + a.SentenceWithReasons
 	}
 	for _, p := range a.Problems {
 		c := Cause{Code: p.Code, Message: p.Message(), Stops: p.Stops, File: p.File, Field: p.Field}

@@ -82,7 +82,10 @@ func (p *Plan) Refused() bool { return p.Refusal != NotRefused }
 // for the same reasons and with the same losses. Its outlook may not be worse, except for Unsure: stopping the kubelet
 // takes away some evidence.
 func (p *Plan) isConfirmedBy(newer Plan) bool {
-	return !newer.Refused() && newer.Outlook <= max(p.Outlook, Unsure) && slices.EqualFunc(newer.Files, p.Files, func(a, b rewrite.File) bool {
+	if newer.Refused() || newer.Outlook > max(p.Outlook, Unsure) {
+		return false
+	}
+	return slices.EqualFunc(newer.Files, p.Files, func(a, b rewrite.File) bool {
 		return a.Path == b.Path && a.Why == b.Why && reflect.DeepEqual(a.Cost, b.Cost)
 	})
 }

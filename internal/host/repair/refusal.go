@@ -47,7 +47,8 @@ func refusalOf(fix *assess.Fix, o assess.FixOptions) Refusal {
 // its pods to keep what they hold. It always allows an undo, and with AllowLoss it objects only to a kubelet that would
 // fail. If the objection is a risk to pods, it also sets j.Plan.Refusal.
 func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
-	outlook, after := j.Plan.Outlook, (*assess.Result)(nil)
+	outlook := j.Plan.Outlook
+	var after *assess.Result
 	switch {
 	case j.Plan.Scope == LastFix:
 		return nil // an undo is meant to bring the fault back
@@ -120,8 +121,9 @@ func (j *Job) Outcome(err error) assess.Outcome {
 	kubeletFailed := isStartErr && !startErr.TimedOut && filesInPlace
 	blocked := j.Steps.Obstacle != nil && p.Scope != LastFix
 	leftBroken := slices.ContainsFunc(p.Items, func(item Item) bool { return item.Left != "" })
+	dryRunFoundWork := j.DryRun && (err != nil || j.Needed())
 	switch {
-	case p.Refused(), kubeletFailed, j.DryRun && (err != nil || j.Needed()):
+	case p.Refused(), kubeletFailed, dryRunFoundWork:
 		return assess.Bad
 	case err != nil:
 		return assess.Unknown

@@ -145,11 +145,14 @@ func (j *Job) mayControlService() bool {
 // with it. Writing files needs a stop. A start follows a stop, a failure or an interrupted earlier run, unless the
 // files are for another release or, with nothing to write, the kubelet would fail or harm pods.
 func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
-	p, owed := &j.Plan, j.readPending()
+	p := &j.Plan
+	owed := j.readPending()
 	failing := phase.hasFailed()
 	s := Steps{Resume: owed != nil && phase != Running, Dependents: dependents}
 	if owed != nil {
-		s.Dependents = slices.Compact(slices.Sorted(slices.Values(append(owed.Dependents, dependents...))))
+		all := slices.Concat(owed.Dependents, dependents)
+		slices.Sort(all)
+		s.Dependents = slices.Compact(all)
 	}
 	switch {
 	case len(p.Files) > 0:

@@ -88,11 +88,12 @@ type Change struct {
 // CostOf returns what pods may lose by the last change of the named file in log, the content of ckpt-fix.log. It
 // returns nil if they lose nothing, or if the file's current content is no longer what ckpt fix wrote.
 func CostOf(log []byte, name string, current []byte) *Cost {
-	all, is := parseLog(log), contentHash(current)
+	all := parseLog(log)
+	currentHash := contentHash(current)
 	for _, e := range slices.Backward(all) {
 		for _, c := range e.Files {
 			if c.File == name {
-				if c.Is != is || c.Why == reasonUndo {
+				if c.Is != currentHash || c.Why == reasonUndo {
 					return nil
 				}
 				return c.Cost
@@ -377,7 +378,8 @@ func encodeLog(all []Entry) (text []byte, err error) {
 		if err != nil {
 			return nil, err
 		}
-		text = append(append(text, line...), '\n')
+		text = append(text, line...)
+		text = append(text, '\n')
 	}
 	return text, nil
 }
