@@ -250,7 +250,7 @@ func (a Answer) Cause() string {
 	return ""
 }
 
-// Start simulates the start of each release. It does not say whether pods keep what they hold.
+// Start simulates the start of each release. It does not say whether pods keep their assignments.
 //
 // Deprecated: Use [Verify].
 func Start(q Question) (answers []Answer, err error) {

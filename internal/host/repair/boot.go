@@ -35,7 +35,7 @@ func (j *Job) checkUntouchedSinceBoot() (reverts []rewrite.File, err error) {
 		if j.Plan.Busy != nil {
 			return nil, j.Plan.Busy
 		}
-		// A clock that was wrong then makes an old file look new, which is the safe side.
+		// If the clock was wrong, an old file can look new. That errs on the safe side.
 		if info, err := os.Stat(f.Path); err == nil && info.ModTime().Before(j.Plan.Booted) {
 			continue
 		}

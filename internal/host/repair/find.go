@@ -48,7 +48,7 @@ func (j *Job) FindService(ctx context.Context) error {
 	if properties["LoadState"] == "" || noSuchUnit {
 		return nil // processes and sockets have to show whether a kubelet runs
 	}
-	j.stateDir, _ = resolvePath(j.Root, l.Dir) // or that of the plan
+	j.stateDir, _ = resolvePath(j.Root, l.Dir) // on failure, the plan's directory is used
 	j.Service = &systemd{unit: unit, kubelet: j.kubelet(), manual: l.ManualStop}
 	return nil
 }

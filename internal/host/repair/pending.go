@@ -9,14 +9,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 )
 
-// pendingFile lies beside the state files from before the stop until the kubelet is up again.
-// It distinguishes a kubelet that ckpt has stopped from one that an operator wants stopped.
+// pendingFile exists next to the state files from just before ckpt stops the kubelet until the kubelet is up again. It distinguishes
+// a kubelet that ckpt has stopped from one that an operator wants stopped.
 const pendingFile = "ckpt-fix.pending"
 
-// pending is the content of pendingFile: the record that ckpt fix still owes the kubelet a start.
+// pending is the content of pendingFile. It records that ckpt fix still has to start the kubelet.
 type pending struct {
-	// LastReady is when a kubelet had last come up. If that has changed, someone else has
-	// started it since, and the start is no longer owed.
+	// LastReady is when a kubelet last came up. If that time has changed, someone else has started the kubelet since, and ckpt no
+	// longer has to.
 	LastReady  time.Time `json:"lastReady"`
 	Dependents []string  `json:"dependents,omitempty"`
 }
@@ -52,9 +52,9 @@ func (j *Job) writePending() error {
 	return nil
 }
 
-// clearPending deletes the record that a start is owed, and ignores failures.
+// clearPending deletes pendingFile, and ignores failures.
 func (j *Job) clearPending() {
 	if store, err := filestore.Open(filestore.OS{}, j.kubelet().Dir); err == nil {
-		_ = store.Delete(pendingFile) // one that stays is outdated by the kubelet's next start
+		_ = store.Delete(pendingFile) // a leftover file is ignored once the kubelet has started again
 	}
 }

@@ -18,13 +18,13 @@ type Scope int
 const (
 	WholeNode Scope = iota
 	NamedFiles
-	LastFix // which is undone
+	LastFix // the plan undoes the last fix
 )
 
 // Outlook is what the kubelet will do with the planned files, from best to worst.
 type Outlook int
 
-// A kubelet that fails takes nothing from pods.
+// The outlooks. WillFail is better than WillHarm, because a kubelet that does not start leaves running pods alone.
 const (
 	WillRun Outlook = iota
 	Unsure
@@ -35,38 +35,39 @@ const (
 // Plan is what a job writes, and what that means for the kubelet.
 type Plan struct {
 	Scope Scope
-	Dir   string // of the log, for this process
+	Dir   string // the directory of ckpt-fix.log, as this process reaches it
 	Files []rewrite.File
 	// Refusal says why the files may not be written.
 	Refusal Refusal
-	// Harm says what pods may lose if the kubelet starts with the files as they are; nil:
-	// nothing, or nothing that the operator has not accepted.
+	// Harm says what pods may lose if the kubelet starts with the current files. It is nil if they lose nothing, or if the operator
+	// has accepted the loss.
 	Harm    error
 	Outlook Outlook
 	// OtherRelease is set if the files are for a kubelet that is not installed yet.
 	OtherRelease bool
-	// Live is set if the plan rests on which containers run.
+	// Live is set if the plan depends on which containers are running.
 	Live bool
-	// Containers are those of Guaranteed pods. NoRuntime is set if ended ones could not be looked up.
+	// Containers lists the containers of Guaranteed pods. NoRuntime is set if the container runtime could not be asked about
+	// containers that have exited.
 	Containers []Container
 	NoRuntime  bool
-	// Busy says why pods may be running; nil: none is.
+	// Busy says why pods may be running. It is nil if no pod is running.
 	Busy   error
 	Booted time.Time
 
-	// The rest is for people. Assessment is nil unless the Scope is WholeNode.
+	// The remaining fields are for the report. Assessment is nil unless the Scope is WholeNode.
 	Assessment *assess.Fix
 	Items      []Item
-	// Unlogged are backups that an undo cannot vouch for, by the path of their file.
+	// Unlogged maps the path of a file to a backup that ckpt-fix.log does not list, which an undo cannot verify.
 	Unlogged map[string]string
 }
 
 // Item is one file in a plan as it is shown to the user: a file that changes, or a named one that stays as it is.
 type Item struct {
 	remedy.Change
-	Path string // which is written; "": none
-	Left string // what is wrong with it, if nothing can be done
-	// Foreign is set if it is no file of a kubelet, so that the fix of a node does not concern it.
+	Path string // the path to write; empty if the file does not change
+	Left string // what remains wrong if the file cannot be fixed; completes "FILE is …"
+	// Foreign is set if the file is not a kubelet's state file, so that fixing the node would not help.
 	Foreign bool
 }
 

@@ -24,7 +24,7 @@ import (
 // ForNode plans the fix of a whole node from its snapshot, and writes nothing. The plan has the files to write below
 // root, what the kubelet will do with them, and what pods would lose if it started without them.
 func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.FixOptions) (Plan, error) {
-	// A failed start is no reason against another one, which shows whether the kubelet still fails, and why.
+	// Plan as if the last start had not failed. Another start shows whether the kubelet still fails, and why.
 	restarted := *snap
 	restarted.Kubelet.Outage = node.NoOutage
 	p, err := planForNode(ctx, root, &restarted, o)
@@ -69,7 +69,7 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 		return Plan{}, err
 	}
 
-	// Harm is about the kubelet that is installed, which the plan need not be for.
+	// Harm concerns the installed kubelet, even if the plan is for another release.
 	installed := fix.Before
 	if fix.Planned {
 		own := *snap

@@ -19,14 +19,14 @@ type Refusal int
 const (
 	NotRefused   Refusal = iota
 	Loss                 // pods would lose something
-	OtherAdvice          // ckpt verify names another way out
+	OtherAdvice          // ckpt verify advises a different solution
 	RiskyRestart         // the kubelet runs, and its pods are not known to be safe from a restart
 	AfterBoot            // the plan is for a boot, but pods may have run since
 	NotConfirmed         // nobody has agreed to it
 )
 
-// refusalOf returns why the fix of a whole node may not be written, or NotRefused: it costs pods something, or ckpt
-// verify advises something else. The state of the service is considered later, by Prepare.
+// refusalOf returns why the fix of a whole node may not be written, or NotRefused. A fix is refused if pods would lose something, or
+// if ckpt verify advises something else. The state of the service is considered later, by Prepare.
 func refusalOf(fix *assess.Fix, o assess.FixOptions) Refusal {
 	switch {
 	case len(fix.Plan.Changes) == 0, o.AllowLoss:
@@ -34,7 +34,7 @@ func refusalOf(fix *assess.Fix, o assess.FixOptions) Refusal {
 	case fix.Plan.Lossy():
 		return Loss
 	case o.Boot && fix.Plan.After.Starts:
-		return NotRefused // no pod runs, so a start is all there is to ask for
+		return NotRefused // no pod is running, so it is enough that the kubelet starts
 	case o.Boot, !fix.Before.Main.AdvisesFix():
 		return OtherAdvice
 	case fix.RestartHarms(), fix.StartEndangersPods():
@@ -44,7 +44,7 @@ func refusalOf(fix *assess.Fix, o assess.FixOptions) Refusal {
 }
 
 // checkRestartIsHarmless returns an error unless the running kubelet is known to come back with the planned files, and
-// its pods to keep what they hold. It always allows an undo, and with AllowLoss it objects only to a kubelet that would
+// its pods to keep their assignments. It always allows an undo, and with AllowLoss it objects only to a kubelet that would
 // fail. If the objection is a risk to pods, it also sets j.Plan.Refusal.
 func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
 	outlook := j.Plan.Outlook

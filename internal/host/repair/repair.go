@@ -1,19 +1,19 @@
 // Package repair carries out a plan on a node: it stops the kubelet, plans again, writes the
 // state files, starts the kubelet, and waits to see it run.
 //
-// # What is promised
+// # Guarantees
 //
 //   - A kubelet is stopped only after a rehearsal of all writes, and for a restart only if its service
 //     can be started again. After a conversion for another release, it stays stopped on purpose.
-//   - A running kubelet is restarted only if that is known to cost its pods nothing, unless the operator
+//   - A running kubelet is restarted only if that is known to be safe for its pods, unless the operator
 //     allows a loss or asks for an undo.
-//   - From the stop on, the end of a context does not end the procedure. The caller keeps
-//     signals from doing so with [HoldSignals].
-//   - Whatever fails, the kubelet is started again, unless pods would then lose something that
-//     the plan has not named, or that cannot be ruled out. The error then says so.
+//   - Once the stop has begun, canceling the context does not end the procedure. The caller uses
+//     [HoldSignals] so that signals do not end it either.
+//   - After any failure, the kubelet is started again. The exception is a start by which pods might lose
+//     something that the plan has not named. The error then says that the kubelet was left stopped.
 //   - After SIGKILL or a power cut, the next run finishes the job, including the start.
 //
-// # What is not
+// # Limits
 //
 // A kubelet that runs has accepted its state files. It may still fail later, or never reach
 // its API server.
@@ -35,16 +35,16 @@ import (
 // Job carries out one Plan: it stops the kubelet, writes the state files, and starts the kubelet again. Prepare fills
 // in Steps, and Apply fills in Applied.
 type Job struct {
-	Root    string // of the node; "": this machine
+	Root    string // the root directory of the node; empty for this machine
 	Plan    Plan
-	Service Service // nil: nothing that this process can control runs the kubelet
+	Service Service // nil if ckpt cannot control the service that runs the kubelet
 	// Replan reads the node again and plans for all of it.
 	Replan func(context.Context) (Plan, error)
 	// Progress is called with what the job waits for. It must not block.
 	Progress func(waitsFor string)
-	// Boot is set if the kubelet's start waits for this job, which then leaves the service alone.
+	// Boot is set if the kubelet's start is waiting for this job. The job then neither stops nor starts the service.
 	Boot bool
-	// AllowLoss lets the job restart a running kubelet whatever that does to its pods.
+	// AllowLoss lets the job restart a running kubelet even if that harms its pods.
 	AllowLoss bool
 	// DryRun is set if the job is only prepared.
 	DryRun bool
@@ -54,7 +54,7 @@ type Job struct {
 	Steps   Steps
 	Applied Applied
 
-	stateDir   string // of the Service, which Plan.Dir need not be
+	stateDir   string // the directory of the Service's kubelet, which may differ from Plan.Dir
 	manualStop string // see node.Layout
 	writeOnly  bool   // see Write
 }
@@ -63,22 +63,22 @@ type Job struct {
 type Steps struct {
 	Stop, Start bool
 	Dependents  []string
-	// Resume is set if an earlier run has not got the kubelet running.
+	// Resume is set if an earlier run stopped the kubelet and did not get it running again.
 	Resume bool
-	// Down is set if the service stays as an operator has stopped it, or if Obstacle keeps it down.
+	// Down is set if the service remains stopped, because an operator stopped it or because of Obstacle.
 	Down     bool
 	Obstacle *Obstacle
 }
 
-// Applied is how far a job has come.
+// Applied records how far a job has got.
 type Applied struct {
 	Begun     bool // the service may have been touched
-	Replanned bool // the node had changed after the stop, and Plan does something else now
+	Replanned bool // the node changed during the stop, so Plan was replaced by a different plan
 	Written   bool
 	Seen      Phase // Running or Active, if the kubelet came up
 }
 
-// ErrChanged says that the plan that was agreed to no longer fits.
+// ErrChanged means that the plan that the operator agreed to no longer fits the node.
 var ErrChanged = errors.New("the node has changed since the plan was made, so nothing was written\nrun ckpt fix again")
 
 // Needed reports whether a prepared job has anything to do.
@@ -141,9 +141,10 @@ func (j *Job) mayControlService() bool {
 	return len(p.Files) > 0 || (!p.OtherRelease && p.Scope != NamedFiles)
 }
 
-// chooseSteps decides whether to stop and start a service that is in this phase; dependents are the units that stop
-// with it. Writing files needs a stop. A start follows a stop, a failure or an interrupted earlier run, unless the
-// files are for another release or, with nothing to write, the kubelet would fail or harm pods.
+// chooseSteps decides whether to stop and start a service that is in this phase. dependents are the units that stop with it.
+//
+// Writing files needs a stop. A start follows a stop, a failure or an interrupted earlier run. There is no start if the files are
+// for another release. With nothing to write, there is also no start if the kubelet would fail or harm pods.
 func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
 	p := &j.Plan
 	owed := j.readPending()
@@ -162,7 +163,7 @@ func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
 		s.Start = s.Resume
 	default:
 		s.Start = p.Outlook != WillFail && p.Harm == nil && (failing || s.Resume)
-		s.Stop = s.Start && phase == Restarting // an older systemd would sit out its delay
+		s.Stop = s.Start && phase == Restarting // without a stop, older systemd versions wait for the restart delay
 	}
 	return s
 }
@@ -182,7 +183,7 @@ func checkConstraints(s Steps, c Constraints) error {
 	return nil
 }
 
-// Recheck fails if the node has changed since the plan was made, as it may while a person is asked.
+// Recheck fails if the node has changed since the plan was made, for example while ckpt waited for confirmation.
 func (j *Job) Recheck(ctx context.Context) error {
 	if j.Plan.Scope != WholeNode || j.Plan.Refused() {
 		return nil
@@ -257,7 +258,7 @@ func (j *Job) runSteps(ctx context.Context) (err error) {
 	if err == nil && len(j.Plan.Files) > 0 {
 		err = j.writeFiles(ctx)
 	}
-	abandoned := j.Steps.Stop && err != nil // without converted files, the old release goes on
+	abandoned := j.Steps.Stop && err != nil // if the conversion for another release failed, restart the installed one
 	if j.Steps.Start || abandoned {
 		err = errors.Join(err, j.startService(ctx))
 	}
@@ -336,16 +337,15 @@ func (j *Job) checkServiceIsDown(ctx context.Context) error {
 		j.Service.Name(), state.Detail)
 }
 
-// refreshPlan plans again after the kubelet has stopped, since containers come and go until then, and puts the result
-// in j.Plan. It returns ErrChanged if the new plan differs from the agreed one and is refused, costs pods something or
-// has a worse outlook.
+// refreshPlan plans again after the kubelet has stopped, because containers can start and exit until then. It stores the result in
+// j.Plan. It returns ErrChanged if the new plan differs from the agreed one and is refused, harms pods or has a worse outlook.
 func (j *Job) refreshPlan(ctx context.Context) error {
 	now, err := j.replanGuarded(ctx)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w\nnothing was written", err)
 	case now.NoRuntime && !j.Plan.NoRuntime && slices.Equal(now.Containers, j.Plan.Containers):
-		return nil // the runtime has stopped with the service, as in k3s, and what it said still holds
+		return nil // the runtime stopped with the service, as in k3s, and its earlier answer is still valid
 	case j.Plan.isConfirmedBy(now): // the same fix, with current content
 	case now.Refused() || now.isLossy() || now.Dir != j.Plan.Dir || now.Outlook > j.Plan.Outlook:
 		return ErrChanged
@@ -356,7 +356,7 @@ func (j *Job) refreshPlan(ctx context.Context) error {
 	return nil
 }
 
-// replanTimeout ends the search for what happened to a file, while the kubelet is down.
+// replanTimeout limits the search for what damaged a file, because the kubelet is down meanwhile.
 const replanTimeout = time.Minute
 
 // replanGuarded calls Replan with a time limit instead of the caller's context, and survives a panic.

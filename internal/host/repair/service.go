@@ -13,9 +13,9 @@ type Service interface {
 	Stop(context.Context) error
 	// Start asks for a start of the kubelet and of the given Dependents, and does not wait.
 	Start(ctx context.Context, dependents []string) error
-	// LastError is what the kubelet has logged about its failure since Start; "": nothing.
+	// LastError returns what the kubelet has logged about its failure since Start, or "" if there is nothing.
 	LastError(context.Context) string
-	// Constraints says what a restart would run into.
+	// Constraints returns what would prevent a stop or a start, and which other services a stop affects.
 	Constraints(context.Context) (Constraints, error)
 }
 
@@ -49,7 +49,7 @@ type State struct {
 	Phase      Phase
 	Invocation string        // differs from one start to the next
 	Detail     string        // the phase in the service manager's words
-	Since      time.Duration // from the boot until the phase began; zero: unknown
+	Since      time.Duration // the time from the boot to the start of the phase; zero if unknown
 }
 
 // Constraints are what stands in the way of stopping or starting a service, and which other services a stop affects.

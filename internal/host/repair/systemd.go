@@ -39,8 +39,8 @@ func Systemctl(verb string, units ...string) string {
 
 func (s *systemd) Name() string { return s.unit }
 
-// State asks systemctl for the unit's state, and maps it to a Phase. The kubelet's sockets tell Starting, Active and
-// Running apart.
+// State asks systemctl for the unit's state, and maps it to a Phase. It uses the kubelet's sockets to distinguish Starting, Active
+// and Running.
 func (s *systemd) State(ctx context.Context) (State, error) {
 	p, err := unitProperties(ctx, s.unit, "ActiveState,SubState,InvocationID,Job,After,StateChangeTimestampMonotonic")
 	if err != nil {

@@ -23,7 +23,7 @@ type StartError struct {
 	Service string
 	State   State
 	Log     string // the kubelet's own error, if it logged one
-	// TimedOut is set if it has not failed either, and may still come up.
+	// TimedOut is set if the kubelet has not failed, and may still come up.
 	TimedOut bool
 }
 

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// connect connects to the socket at path, and hangs up. A path may be longer than
-// the address of a socket: then the way leads through the open directory.
+// connect connects to the socket at path, and disconnects. If path is too long for a socket address, it opens the directory and
+// connects through /proc/self/fd.
 func connect(path string) error {
 	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
 	if err != nil {

@@ -71,7 +71,7 @@ func (d *Dir) Rehearse(files []File) error {
 // the real write would succeed.
 type trialFile struct {
 	dir, original string
-	mark          string // tells the two apart
+	mark          string // BackupMark for the trial of a backup, so that its name differs from that of the new file
 	content       []byte
 }
 

@@ -1,20 +1,20 @@
 // Package rewrite replaces the state files of a kubelet.
 //
-// # What is promised
+// # Guarantees
 //
-//   - Each write is atomic and durable, as package filestore promises it. The new file
-//     has the mode, owner and attributes of the old one, and the old one stays as
-//     FILE.ckpt-backup-TIME: beside it, or for the device file in the kubelet's directory.
+//   - Each write is atomic and durable, as in package filestore. The new file has the mode,
+//     owner and attributes of the old one.
+//   - The old file is kept as FILE.ckpt-backup-TIME in the same directory. The backup of the
+//     device manager's file is in the kubelet's directory instead.
 //   - A file that has changed since it was read is left alone.
 //   - If one of several files cannot be written, those before it are put back. A crash
 //     may leave some of them written, each of them whole.
 //   - No state file is replaced while its kubelet listens at a socket. The caller rules out
 //     one that is about to start, with [CheckStopped] or through its service.
 //
-// # What is not
+// # Limits
 //
-// A kubelet takes no lock. One that is started at the very moment of a write may write
-// over it.
+// The kubelet does not lock its state files. A kubelet that starts at the very moment of a write may overwrite the new file.
 package rewrite
 
 import (
@@ -41,13 +41,13 @@ const Log = "ckpt-fix.log"
 // reasonUndo is the Why of a change that takes an earlier one back.
 const reasonUndo = "undo"
 
-// BackupMark stands between the name of a file and the time in that of its backup.
+// BackupMark separates the file name from the time in the name of a backup.
 const BackupMark = ".ckpt-backup-"
 
 var errChanged = errors.New("the file has changed")
 
-// maxEntries is how many of the last changes the log keeps, and how many backups a file has
-// at most: a node may need a fix after each boot.
+// maxEntries limits both the number of entries in the log and the number of backups of each file. A limit is needed because a node
+// may need a fix after every boot.
 const maxEntries = 100
 
 // File is a file to replace, with its old and new content. Replace records in it how far it has come.
@@ -55,9 +55,9 @@ type File struct {
 	Path     string // without links
 	Old, New []byte // nil: there is no such file
 	Why      string // what the change does, for the log
-	Basis    string // what it rests on
-	Cost     *Cost  // what pods may lose by it; nil: nothing
-	Backup   string // of Old, once the file is replaced
+	Basis    string // why the change is safe, for the log
+	Cost     *Cost  // the pods that may lose something by the change; nil if there are none
+	Backup   string // the path of the backup of Old, once the file is replaced
 	// Written is set once New is in place, or may be, and Restored if Old was then put back.
 	Written, Restored bool
 }
@@ -77,7 +77,7 @@ type Entry struct {
 
 // Change is the change of one file in the log. The old and new content are identified by their SHA-256.
 type Change struct {
-	File  string `json:"file"` // as seen from the log
+	File  string `json:"file"` // relative to the directory of the log
 	Why   string `json:"why"`
 	Basis string `json:"basis,omitempty"`
 	Was   string `json:"was"`
@@ -130,7 +130,7 @@ func (d *Dir) Replace(files []File) error {
 	}
 	before, err := d.readLog()
 	if err == nil {
-		err = d.writeLog(append(slices.Clip(before), entry)) // first, so that a crash hides nothing
+		err = d.writeLog(append(slices.Clip(before), entry)) // before the files, so that a crash cannot leave an unlogged change
 	}
 	if err != nil {
 		return err
@@ -176,8 +176,8 @@ func (d *Dir) newEntry(files []File) (Entry, error) {
 	return entry, nil
 }
 
-// replaceFile backs up one file and writes its new content, and sets f.Backup and f.Written. It fails if the file no
-// longer holds f.Old, or its kubelet runs.
+// replaceFile backs up one file and writes its new content, and sets f.Backup and f.Written. It fails if the file no longer contains
+// f.Old, or if its kubelet is running.
 func (d *Dir) replaceFile(f *File) error {
 	if dir, ok := KubeletDir(f.Path); ok {
 		if _, err := (Kubelet{d.Root, dir}).checkNotRunning(); err != nil {
@@ -277,7 +277,7 @@ func (d *Dir) PlanUndo(only string) ([]File, error) {
 			if only != "" && f.Path != only {
 				continue
 			}
-			f.Path, err = resolveWithinRoot(d.Root, f.Path) // the log may be anyone's
+			f.Path, err = resolveWithinRoot(d.Root, f.Path) // the log is untrusted input
 			if err != nil {
 				return nil, err
 			}

@@ -18,8 +18,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/launch"
 )
 
-// restartDelay is how soon a kubelet that failed listens again. systemd starts it after
-// 10 seconds, as kubeadm installs it, and it needs a few more.
+// restartDelay is how long a failed kubelet takes to listen again. With kubeadm's unit, systemd restarts it after 10 seconds, and it
+// needs a few more to start.
 var restartDelay = 20 * time.Second
 
 // CheckStopped returns an error if path is a state file of a kubelet that runs or is about to be restarted, or if that
@@ -106,7 +106,7 @@ type Kubelet struct{ Root, Dir string }
 
 const podsSocket, devicesSocket = "/pod-resources/kubelet.sock", "/device-plugins/kubelet.sock"
 
-// sockets are those at which a kubelet listens, in the order in which it begins to.
+// sockets lists the kubelet's sockets in the order in which it creates them.
 var sockets = [...]string{podsSocket, devicesSocket}
 
 // defaultDir has the device manager's socket whatever --root-dir says.
