@@ -211,7 +211,7 @@ func TestErrorsOfImportThatAreNoDamage(t *testing.T) {
 
 func TestExportThatCannotBeWritten(t *testing.T) {
 	for text, want := range map[string]string{
-		`a=gpu-0`: "not a JSON object", `null`: "not a JSON object", `{"V1":{}}`: "another name", `{"checksums":1}`: "needs the member", "": "no export",
+		`a=gpu-0`: "not a JSON object", `null`: "not a JSON object", `{"V1":{}}`: "another name", `{"checksums":1}`: "is reserved", "": "no export",
 	} {
 		disk, port := afero.NewMemMapFs(), portWithExport(objectDriver, "v1")
 		must(t, port.update(disk, add("a")))

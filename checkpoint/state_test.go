@@ -284,9 +284,9 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 		return fmt.Sprintf(`{"checksum":%d,%s}`, checksum.New([]byte(`{"checksum":0,`+version+`}`)), version)
 	}
 	for _, c := range []struct{ text, becomes, want string }{
-		{"", isKept, "no JSON at byte 0"},
-		{"\x00\x00\x00\x00", isKept, "no JSON at byte 0"},
-		{`{"checksum":1,"v1":{"Claims":{`, isKept, "no JSON at byte 30"},
+		{"", isKept, "invalid JSON at byte 0"},
+		{"\x00\x00\x00\x00", isKept, "invalid JSON at byte 0"},
+		{`{"checksum":1,"v1":{"Claims":{`, isKept, "invalid JSON at byte 30"},
 		{`{"checksum":1,"v1":{"Claims":{}}}`, isKept, "or needs Options.Import: no checksum matches"},
 		{`{"checksum":1,"w1":{"Claims":{}}}`, isKept, "or needs Options.Import: no checksum matches"},
 		{`{"checksum":1,"checksums":[1],"v1":{"Claims":{}}}`, isKept, "damaged: no checksum matches"},

@@ -128,7 +128,7 @@ func TestBadArchive(t *testing.T) {
 	}{
 		{"truncated", "/a /b unexpected EOF", whole[:len(whole)-1024-512+5]},
 		{"cut between files", "/a /b unexpected EOF", whole[:len(whole)-1024]},
-		{"followed by something else", "/a /b /c an archive is followed", slices.Concat(whole, []byte("x"))},
+		{"followed by other data", "/a /b /c the archive is followed", slices.Concat(whole, []byte("x"))},
 		{"followed by no node", "/a /b /c no node", slices.Concat(whole, pack(t, "d/etc/hostname"))},
 		{"damaged", "/a archive/tar: invalid tar header", slices.Concat(whole[:2048], bytes.Repeat([]byte("x"), 512))},
 		{"late", `/a /b "/a/etc/hostname" comes long after`, late.Bytes()},

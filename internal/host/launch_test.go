@@ -183,7 +183,7 @@ func TestLaunchGaps(t *testing.T) {
 		"flag without its variable": {[]layer{service("kubelet", "ExecStart=/usr/bin/kubelet --v=${V}")}, gap.Config, "value of a flag"},
 		"empty --config-dir":        {[]layer{service("kubelet", "ExecStart=/usr/bin/kubelet --config-dir=/etc")}, gap.Config, "a drop-in in /etc"},
 		"two services":              {[]layer{plainUnit, k3sUnit, k3sFiles}, gap.Config, "both"},
-		"another kubelet runs":      {[]layer{plainUnit, runs("x.scope", "/usr/bin/kubelet --config=/other")}, gap.Config, "another --config"},
+		"another kubelet runs":      {[]layer{plainUnit, runs("x.scope", "/usr/bin/kubelet --config=/other")}, gap.Config, "a different --config"},
 		"flags of a past start":     {[]layer{runs("x.scope", "/usr/bin/kubelet "+pinFlags)}, gap.Config, "last start"},
 		"unknown init system":       {[]layer{booted}, gap.Config, "no service"},
 		"k3s without its file":      {[]layer{k3sUnit, k3sFiles}, gap.Config, "/etc/rancher/k3s/config.yaml"},

@@ -100,7 +100,7 @@ func TestDistributions(t *testing.T) {
 		"--version of another patch":        {[]nodeChange{withFlags("--version=v1.37.1")}, "", 1, "must match major/minor/patch"},
 		"RKE2 takes logging flags":          {[]nodeChange{onRancher("rke2", "log_file=/x", "--alsologtostderr=true")}, "", 0, keeps},
 		"k3s passes them on":                {[]nodeChange{onRancher("k3s", "alsologtostderr=true")}, "", 1, "--alsologtostderr is unknown"},
-		"k3s may drop an item":              {[]nodeChange{onRancher("k3s", "protect-kernel-defaults", "v=2")}, "", 3, "may drop the next one"},
+		"k3s may drop an item":              {[]nodeChange{onRancher("k3s", "protect-kernel-defaults", "v=2")}, "", 3, "may drop the next item"},
 		"k3s with a bare last item":         {[]nodeChange{onRancher("k3s", "protect-kernel-defaults")}, "", 0, keeps},
 		"OpenShift 4.23, strict":            {[]nodeChange{onOpenShift, strict, withoutReservedCPUs}, "--kubelet 1.36", 1, "refuses its own cpu_manager_state"},
 		"OpenShift after its fix":           {[]nodeChange{onOpenShift, strict, withoutReservedCPUs}, "", 0, keeps},

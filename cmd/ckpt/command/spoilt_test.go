@@ -18,8 +18,8 @@ func TestSpoiltArchive(t *testing.T) {
 		t.Fatalf("collect: exit %d, want 0\n%s", code, &notes)
 	}
 	for want, content := range map[string]string{
-		"greeting of a login": "Welcome\n" + archive.String(),
-		"saved as text":       toUTF16(archive.String()),
+		"login banner":  "Welcome\n" + archive.String(),
+		"saved as text": toUTF16(archive.String()),
 	} {
 		if err := os.WriteFile(filepath.Join(dir, "node-08"), []byte(content), 0o600); err != nil {
 			t.Fatal(err)

@@ -63,16 +63,16 @@ func IsGap(err error) bool {
 }
 
 const (
-	errTrimmed  Gap = "did not fit into memory with the rest of its archive: unpack that first"
-	errHardLink Gap = "is a hard link to a file that was not kept in memory: pack with tar --hard-dereference"
-	errSparse   Gap = "is a sparse file: pack without tar --sparse"
+	errTrimmed  Gap = "did not fit into memory with the rest of its archive; unpack the archive first"
+	errHardLink Gap = "is a hard link to a file that was not kept in memory; create the archive with tar --hard-dereference"
+	errSparse   Gap = "is a sparse file; create the archive without tar --sparse"
 	errShed     Gap = "is in a directory that is too large to read from an archive"
 )
 
 // ErrTaken: the file belongs to a directory that was taken out.
-var ErrTaken = errors.New("comes too late")
+var ErrTaken = errors.New("comes after its directory has already been read")
 
-var errBlocked = errors.New("cannot be unpacked: something else has its place")
+var errBlocked = errors.New("cannot be unpacked, because the archive has both a file and a directory at one path")
 
 // Held returns how many bytes of memory the archive takes.
 func (a *Archive) Held() int { return a.held }

@@ -106,13 +106,13 @@ func systemError(path string, err error) *Error {
 	case errors.Is(err, fs.ErrPermission):
 		e.Reason, e.Message = Permission, "cannot be read: permission denied"
 	case errors.Is(err, syscall.ENOTDIR):
-		e.Reason, e.Message = NotDirectory, "does not exist: the path goes on behind something that is not a directory"
+		e.Reason, e.Message = NotDirectory, "does not exist, because a part of the path is not a directory"
 	case errors.Is(err, syscall.ELOOP):
-		e.Reason, e.Message = SymlinkLoop, fmt.Sprintf("leads in a circle or through more than %d symbolic links", maxLinks)
+		e.Reason, e.Message = SymlinkLoop, fmt.Sprintf("has a loop of symbolic links, or more than %d of them", maxLinks)
 	case errors.Is(err, syscall.ENAMETOOLONG):
 		e.Reason, e.Message = BadPath, "is too long for a path"
 	case errors.Is(err, syscall.EINVAL):
-		e.Reason, e.Message = BadPath, "is not a possible path"
+		e.Reason, e.Message = BadPath, "is not a valid path"
 	case errors.Is(err, syscall.EISDIR):
 		return wrongTypeError(path, fs.ModeDir)
 	default:

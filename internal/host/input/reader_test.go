@@ -74,11 +74,11 @@ func TestReadFile(t *testing.T) {
 		{name: "missing", reason: Missing, errno: fs.ErrNotExist, message: "does not exist"},
 		{name: "dir", reason: Directory, errno: syscall.EISDIR, message: "is a directory, not a regular file"},
 		{name: "dirlink", reason: Directory, errno: syscall.EISDIR, message: "is a directory, not a regular file"},
-		{name: "state/x", reason: NotDirectory, errno: syscall.ENOTDIR, message: "behind something that is not a directory"},
+		{name: "state/x", reason: NotDirectory, errno: syscall.ENOTDIR, message: "a part of the path is not a directory"},
 		{name: "dangling", reason: DanglingLink, errno: fs.ErrNotExist, message: `a symbolic link to "nowhere", which does not exist`},
-		{name: "a", reason: SymlinkLoop, errno: syscall.ELOOP, message: "leads in a circle or through more than 40 symbolic links"},
+		{name: "a", reason: SymlinkLoop, errno: syscall.ELOOP, message: "has a loop of symbolic links, or more than 40 of them"},
 		{name: strings.Repeat("x", 5000), reason: BadPath, errno: syscall.ENAMETOOLONG, message: "too long"},
-		{name: "x\x00y", reason: BadPath, errno: syscall.EINVAL, message: "not a possible path"},
+		{name: "x\x00y", reason: BadPath, errno: syscall.EINVAL, message: "not a valid path"},
 	}
 	plain := func(name string) (*Reader, string) { return &Reader{}, dir + "/" + name }
 	rooted := func(name string) (*Reader, string) { return &Reader{Root: dir}, "/" + name }

@@ -66,7 +66,7 @@ func sanitiseGap(g gap.Gap) gap.Gap {
 		g.Next = giveFlags
 	}
 	if g.Part != gap.Config && g.Part != gap.Release {
-		g.Part, g.Next = gap.Model, "use the ckpt that collected this node, or a newer one"
+		g.Part, g.Next = gap.Model, "use the version of ckpt that collected this node, or a newer one"
 	}
 	return g
 }

@@ -42,7 +42,7 @@ var distributions = []distribution{
 		from: "spec.kubelet of the NodeConfig in the user data"},
 	{name: "Bottlerocket", ids: []string{"bottlerocket"},
 		generated: []string{"/etc/kubernetes/kubelet/*", "/etc/systemd/system/kubelet.service.d/*"},
-		from:      "settings.kubernetes (with apiclient, by Bottlerocket's name for it)"},
+		from:      "settings.kubernetes (use apiclient, with Bottlerocket's name for the setting)"},
 	{name: "Talos", ids: []string{"talos"}, readExtras: (*launch).readTalos,
 		generated: []string{talosConfig}, from: "the machine configuration (KubeletConfig or machine.kubelet, whichever it has)"},
 }
@@ -93,7 +93,7 @@ const (
 // If the container does not run, the version stays unknown, and --config is the only known argument.
 func (l *launch) readTalos() {
 	l.Origin, l.startsKubelet = node.FromService, true
-	l.ManualStop = "Talos cannot stop its kubelet: repair the file while the kubelet is failing, or drain and reboot the node"
+	l.ManualStop = "Talos cannot stop its kubelet; repair the file while the kubelet is failing, or drain and reboot the node"
 	l.Deleted = talosDeletions(l.readOSRelease()["VERSION_ID"])
 	var spec struct{ Process struct{ Args []string } }
 	blob, err := l.host.Read(talosTask + "/config.json")

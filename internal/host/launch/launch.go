@@ -154,7 +154,7 @@ func (l *launch) setArgs(words []word) {
 	l.Args = nil
 	for _, w := range words {
 		if strings.Contains(w.Text, shell.Unknown) {
-			l.addNotUnderstoodGap(w.File, fmt.Errorf("the kubelet's arguments in %s are not understood", w.File))
+			l.addNotUnderstoodGap(w.File, fmt.Errorf("ckpt cannot work out the kubelet's arguments in %s", w.File))
 			break
 		}
 		l.Args = append(l.Args, node.Arg(w))
@@ -257,5 +257,5 @@ func notUnderstoodError(file, program string) error {
 	case !secret.IsName(program):
 		program = secret.Hidden
 	}
-	return fmt.Errorf("%s runs %s, and how that starts a kubelet is not understood", file, program)
+	return fmt.Errorf("%s runs %s, and ckpt cannot work out how that starts a kubelet", file, program)
 }

@@ -97,11 +97,11 @@ func (l *launch) fromProcess(p *process) {
 	hasRelevantFlags := slices.ContainsFunc(config.SplitFlags(p.argv), config.Flag.Simulated)
 	switch {
 	case p.embedded:
-		l.addNotUnderstoodGap("", errors.New("the kubelet runs inside another program, and what starts that was not found"))
+		l.addNotUnderstoodGap("", errors.New("the kubelet runs inside another program, and ckpt did not find what starts that program"))
 	case p.inContainer:
-		l.addNotUnderstoodGap("", errors.New("the kubelet runs in a container, and what starts that was not found"))
+		l.addNotUnderstoodGap("", errors.New("the kubelet runs in a container, and ckpt did not find what starts that container"))
 	case !hasConfigFiles || hasRelevantFlags:
-		l.addNotUnderstoodGap("", fmt.Errorf("%w: %s/cmdline shows only the flags of its last start", errNoService, p.dir))
+		l.addNotUnderstoodGap("", fmt.Errorf("%w, and %s/cmdline shows only the flags of the kubelet's last start", errNoService, p.dir))
 	}
 }
 
@@ -116,7 +116,7 @@ func (l *launch) compareWithProcess(p *process) {
 	if l.startsKubelet && p.service != l.Service {
 		for _, name := range []string{"config", "root-dir"} {
 			if flagValue(p.argv, name) != l.kubeletFlag(name) {
-				l.addNotUnderstoodGap("", fmt.Errorf("the kubelet that runs (%s) has another --%s than %s gives it", p.dir, name, l.Service))
+				l.addNotUnderstoodGap("", fmt.Errorf("the running kubelet (%s) has a different --%s from the one in %s", p.dir, name, l.Service))
 				l.ManualStop = manualStop
 				return
 			}

@@ -58,7 +58,7 @@ func (l *launch) readRancher(c command) {
 	env := func(key string) string {
 		value := c.env[strings.ToUpper(name)+"_"+key]
 		if strings.Contains(value.Text, shell.Unknown) {
-			l.addNotUnderstoodGap(value.File, fmt.Errorf("the variables in %s are not understood", value.File))
+			l.addNotUnderstoodGap(value.File, fmt.Errorf("ckpt cannot work out the variables in %s", value.File))
 			return ""
 		}
 		return value.Text
@@ -114,7 +114,7 @@ func (l *launch) checkBareArgs(items []word) {
 	i := slices.IndexFunc(items, func(w word) bool { return !strings.Contains(w.Text, "=") })
 	if i >= 0 && i < len(items)-1 {
 		file := items[i].File
-		err := fmt.Errorf("item %d of kubelet-arg, in %s, is not NAME=VALUE, so %s may drop the next one", i+1, file, l.Distribution)
+		err := fmt.Errorf("item %d of kubelet-arg in %s is not NAME=VALUE, so %s may drop the next item", i+1, file, l.Distribution)
 		l.addNotUnderstoodGap(file, err)
 	}
 }

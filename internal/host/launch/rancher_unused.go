@@ -46,7 +46,7 @@ func (l *launch) checkMisspeltFlags(c command) {
 		flag, _, _ := strings.Cut(w.Text, "=")
 		if strings.HasPrefix(flag, "-") && misspellsKubeletArg(strings.TrimLeft(flag, "-")) {
 			l.Gaps = append(l.Gaps, gap.Gap{Part: gap.Config, Path: w.File, Next: "change it to --" + rancherFlagList,
-				Err: fmt.Errorf("%s is given %s, which it is not known to take", l.Distribution, flag)})
+				Err: fmt.Errorf("%s is started with %s, which is not a known flag", l.Distribution, flag)})
 		}
 	}
 }
@@ -60,7 +60,7 @@ func (l *launch) checkDefaultsUnedited(file, text string) {
 		var value string
 		isSet := json.Unmarshal(fields[field], &value) == nil && value != "" && !strings.EqualFold(value, "none")
 		if isSet {
-			l.Gaps = append(l.Gaps, gap.Gap{Part: gap.Config, Path: file, Next: "move what was added there to " + l.GeneratedFrom,
+			l.Gaps = append(l.Gaps, gap.Gap{Part: gap.Config, Path: file, Next: "move the added settings to " + l.GeneratedFrom,
 				Err: fmt.Errorf("%s sets %s, but %s overwrites that file at each start", file, field, l.Distribution)})
 			return
 		}

@@ -174,7 +174,7 @@ func (l *launch) checkEnvFiles(s *systemd.Service, start systemd.Command) {
 	for _, f := range s.Absent {
 		switch {
 		case !f.Optional, f.Path == node.KubeadmFlags && l.partialCopy:
-			l.addGap(f.Path, fmt.Errorf("%s is missing, and %s takes variables from it", f.Path, s.Name))
+			l.addGap(f.Path, fmt.Errorf("%s is missing, and %s reads variables from it", f.Path, s.Name))
 		case f.Path == node.KubeadmFlags, l.partialCopy && usesUnsetVariables:
 			l.Omitted = append(l.Omitted, f.Path)
 		}
@@ -183,7 +183,7 @@ func (l *launch) checkEnvFiles(s *systemd.Service, start systemd.Command) {
 	case !l.startsKubelet || l.Distribution != "" || l.kubeletFlag("config") != "": // nothing suggests a missing drop-in
 	case len(l.Args) == 0 && (usesUnsetVariables || l.partialCopy || l.configMentionsPolicy()):
 		// Such a kubelet joins no cluster. This is kubeadm's unit without its drop-in.
-		l.addGap(start.File, fmt.Errorf("%s gives the kubelet no flags: a drop-in or an environment file seems to be missing", s.Name))
+		l.addGap(start.File, fmt.Errorf("%s gives the kubelet no flags, so a drop-in or an environment file is likely missing", s.Name))
 	case l.partialCopy && usesUnsetVariables && len(l.Omitted) == 0:
 		l.Omitted = append(l.Omitted, "a drop-in of "+s.Name)
 	}
@@ -221,7 +221,7 @@ func (l launch) fromOpenRC(name string) *launch {
 	l.Origin, l.ManualStop = node.FromService, manualStop
 	script := l.readRequired(file)
 	if interpreterOf(script) != "openrc-run" || customStartFunction.MatchString(script) {
-		l.addNotUnderstoodGap(file, fmt.Errorf("how %s starts a kubelet is not understood", file))
+		l.addNotUnderstoodGap(file, fmt.Errorf("ckpt cannot work out how %s starts a kubelet", file))
 		return &l
 	}
 	l.ManualStop = "stop the service " + name + " with rc-service"
@@ -233,7 +233,7 @@ func (l launch) fromOpenRC(name string) *launch {
 	// OpenRC evaluates the arguments once more, as one line.
 	sh.Run(`"$command" `+strings.ReplaceAll(args.Text, "\n", " "), cmp.Or(args.File, file))
 	if len(sh.Commands) != hooks+1 {
-		l.addNotUnderstoodGap(file, fmt.Errorf("command_args in %s is not understood", file))
+		l.addNotUnderstoodGap(file, fmt.Errorf("ckpt cannot work out command_args in %s", file))
 		return &l
 	}
 	l.followMainCommand(command{argv: sh.Commands[hooks].Argv, env: sh.Vars()})

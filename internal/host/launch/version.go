@@ -140,7 +140,7 @@ func (l *launch) findUsualBinary() {
 		case l.Version == "":
 			l.Binary, l.Version = file, version
 		default:
-			l.versionErr = fmt.Errorf("%s and %s are different kubelets", l.Binary, file)
+			l.versionErr = fmt.Errorf("%s and %s are different versions of the kubelet", l.Binary, file)
 			l.Binary, l.Version = "", ""
 			return
 		}

@@ -17,14 +17,14 @@ type Kind string
 
 const (
 	Empty               Kind = "is empty"
-	NULs                Kind = "holds nothing but NUL bytes"
+	NULs                Kind = "contains only NUL bytes"
 	LeadingNULs         Kind = "starts with NUL bytes"
 	JSON                Kind = "looks like JSON" // an object or array may start here; no more is checked
 	ContainerCheckpoint Kind = "is a container checkpoint archive; use checkpointctl"
 	Tar                 Kind = "is a tar archive; unpack it first"
 	Gzip                Kind = "is compressed with gzip; unpack it first"
-	GzipAsText          Kind = "was saved as text, as by > in Windows PowerShell; write it on the node, and copy it with scp"
-	GzipAfterText       Kind = "has text before the gzip data, such as the greeting of a login; write it on the node, and copy it with scp"
+	GzipAsText          Kind = "was damaged by being saved as text, for example with > in Windows PowerShell; create it on the node, and copy it with scp"
+	GzipAfterText       Kind = "has text before the gzip data, such as a login banner; create it on the node, and copy it with scp"
 	XZ                  Kind = "is compressed with xz; unpack it first"
 	Zstd                Kind = "is compressed with zstd; unpack it first"
 	Bzip2               Kind = "is compressed with bzip2; unpack it first"

@@ -157,7 +157,7 @@ func (u *Units) Load(name string) *Service {
 		l.WorkingDirectory, _ = l.specifiers.expand(strings.TrimPrefix(s.value, "-"))
 	}
 	for _, s := range slices.Concat(l.settings["RootDirectory"], l.settings["RootImage"]) {
-		l.addError(s.wrapError(fmt.Errorf("%s gives the service other files than the host has", s.key)))
+		l.addError(s.wrapError(fmt.Errorf("because of %s, the service does not see the host's files", s.key)))
 	}
 	return &l.Service
 }

@@ -18,8 +18,8 @@ import (
 // MaxWindow bounds the history that a decompressor keeps. It is that of xz -9.
 const MaxWindow = 64 << 20
 
-var errWindow = fmt.Errorf("decompressing it needs more than the limit of %d MiB: "+
-	"decompress it into a pipe, and name - in its place", MaxWindow>>20)
+var errWindow = fmt.Errorf("decompressing it needs more memory than the limit of %d MiB; "+
+	"decompress it into a pipe, and use - as the file name", MaxWindow>>20)
 
 // decompress returns a reader of the decompressed content of in, or in itself if kind is no compression format.
 func decompress(in *bufio.Reader, kind sniff.Kind) (plain io.Reader, err error) {

@@ -23,7 +23,7 @@ import (
 
 var (
 	// ErrTrailing is returned for unreadable data behind an archive.
-	ErrTrailing = errors.New("an archive is followed by something else: join only archives that are compressed the same way")
+	ErrTrailing = errors.New("the archive is followed by other data; concatenate only archives that are compressed the same way")
 	// ErrChecksum means that members which were already read may be wrong.
 	ErrChecksum = errors.New("invalid checksum")
 )

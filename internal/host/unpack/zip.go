@@ -23,7 +23,7 @@ const (
 	creatorUnix   = 3
 )
 
-var errZipIndex = fmt.Errorf("its index needs more than the limit of %d MiB: unpack it first, or use tar", MaxZipIndex>>20)
+var errZipIndex = fmt.Errorf("its index needs more memory than the limit of %d MiB; unpack the archive first, or use tar", MaxZipIndex>>20)
 
 // zipReader is the Reader of a zip archive. It presents the members as those of a tar archive, sorted by name.
 type zipReader struct {
@@ -39,7 +39,7 @@ func bufferZip(src io.Reader) (Reader, error) {
 		return nil, err
 	}
 	if len(blob) > maxPipedZip {
-		return nil, fmt.Errorf("the limit for a zip archive in a pipe is %d MiB: name its file", maxPipedZip>>20)
+		return nil, fmt.Errorf("the limit for a zip archive in a pipe is %d MiB; pass the path of the file instead", maxPipedZip>>20)
 	}
 	return newZipReader(bytes.NewReader(blob), int64(len(blob)))
 }
@@ -56,7 +56,7 @@ func onlyFileInZip(src io.Reader) (io.Reader, error) {
 		return !f.Mode().IsRegular() || strings.HasPrefix(f.Name, "__MACOSX/")
 	})
 	if len(z.left) != 1 {
-		return nil, fmt.Errorf("it is a zip archive with %d files: unpack it, and name one of them", len(z.left))
+		return nil, fmt.Errorf("it is a zip archive with %d files; unpack it, and pass one of the files", len(z.left))
 	}
 	_, err = z.Next()
 	return z, err
@@ -77,7 +77,7 @@ func newZipReader(src io.ReaderAt, size int64) (Reader, error) {
 	room := uint64(size)
 	for _, f := range z.File {
 		if f.Flags&flagEncrypted != 0 {
-			return nil, errors.New("it is encrypted: unpack it first")
+			return nil, errors.New("it is encrypted; unpack it first")
 		}
 		if f.CompressedSize64 > room { // which would multiply the work without limit
 			return nil, errors.New("its members overlap")

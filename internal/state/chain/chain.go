@@ -190,7 +190,7 @@ func (v Version[T]) marshal(value *T, cache *roundtrip.Cache, copies int) (d Doc
 		roundtrip.Fill(&backs[i])
 	}
 	if errors.Is(err, checksum.ErrCorruptCheckpoint) {
-		err = fmt.Errorf("%w: before you encode a value, set its checksum with Names.Seal(&value, &value.Checksum)", err)
+		err = fmt.Errorf("%w; before you encode a value, set its checksum with Names.Seal(&value, &value.Checksum)", err)
 	}
 	return d, backs[:copies], err
 }

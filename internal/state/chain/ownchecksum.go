@@ -58,7 +58,7 @@ func cutChecksum(data []byte) (before []byte, stored checksum.Checksum, after []
 	start, end := roundtrip.MemberSpan(data, checksumMember)
 	number, err := strconv.ParseUint(string(data[start:end]), 10, 64)
 	if err != nil {
-		return nil, 0, nil, fmt.Errorf("it has no member %q with a number", checksumMember)
+		return nil, 0, nil, fmt.Errorf("the JSON member %q is missing or is not a number", checksumMember)
 	}
 	return data[:start], checksum.Checksum(number), data[end:], nil
 }

@@ -15,7 +15,8 @@ type comparer struct {
 }
 
 func changedByJSON() *loss {
-	return &loss{reason: `JSON omits or changes it; look for two fields of one name and for a MarshalJSON, also of an embedded type, or tag it json:"-"`}
+	return &loss{reason: `JSON omits or changes it; check for two fields with the same name, and for a MarshalJSON method, ` +
+		`including one of an embedded type; to leave the field out, tag it json:"-"`}
 }
 
 func (c comparer) compare(p *plan, was, is reflect.Value) *loss {
@@ -68,7 +69,7 @@ func (c comparer) compare(p *plan, was, is reflect.Value) *loss {
 // are the data, as in a cpuset.CPUSet.
 func (c comparer) compareFields(p *plan, was, is reflect.Value) *loss {
 	if p.lostMethods && hasHiddenData(p, was) && !hasHiddenData(p, is) {
-		return &loss{reason: fmt.Sprintf("%v lacks the JSON methods of the type that it is defined from; use that type, or embed it", p.typ)}
+		return &loss{reason: fmt.Sprintf("%v lacks the JSON methods of the type from which it is defined; use that type, or embed it", p.typ)}
 	}
 	opaque := !p.hasData && !p.marshals
 	c.private = c.private || opaque
@@ -162,7 +163,7 @@ func (c comparer) compareDynamic(was, is reflect.Value) *loss {
 		}
 		return nil
 	}
-	return &loss{reason: fmt.Sprintf("in an interface, this %v becomes a different %v; use a concrete type or json.RawMessage", was.Type(), is.Type())}
+	return &loss{reason: fmt.Sprintf("in an interface, a value of type %v is decoded as a different value of type %v; use a concrete type or json.RawMessage", was.Type(), is.Type())}
 }
 
 // isNull reports whether JSON writes the content of an interface as null.

@@ -40,7 +40,7 @@ func copyValue(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
 		dst.SetString(src.String())
 	case reflect.Float32, reflect.Float64:
 		if f := src.Float(); math.IsNaN(f) || math.IsInf(f, 0) {
-			return &loss{reason: fmt.Sprint("JSON has no ", f)}
+			return &loss{reason: fmt.Sprint("JSON cannot represent ", f)}
 		}
 		dst.Set(src)
 	case reflect.Interface:
@@ -64,7 +64,7 @@ func copyValue(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
 		return copyEntries(p, dst, src, depth, exact)
 	default:
 		if !isScalar(kind) {
-			return &loss{reason: fmt.Sprint("JSON has no ", kind)}
+			return &loss{reason: fmt.Sprint("JSON cannot represent a ", kind)}
 		}
 		dst.Set(src)
 	}

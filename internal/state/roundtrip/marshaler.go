@@ -98,7 +98,7 @@ func callEqual(was, is reflect.Value) (equal, hasEqual bool) {
 }
 
 func notRestored(p *plan) *loss {
-	return &loss{reason: fmt.Sprintf("the JSON methods of %v do not restore it; in a map, a type with methods on its pointer must be held by pointer", p.typ)}
+	return &loss{reason: fmt.Sprintf("the JSON methods of %v do not restore it; if these methods have pointer receivers, a map must contain pointers to the type", p.typ)}
 }
 
 // jsonOf returns the JSON of v, or "" if it has none.

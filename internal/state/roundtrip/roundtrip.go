@@ -87,7 +87,7 @@ const (
 	tooDeep = "it contains itself, or is nested too deeply"
 )
 
-func (l *loss) Error() string { return "value" + l.path + " would not come back: " + l.reason }
+func (l *loss) Error() string { return "value" + l.path + " cannot be stored without loss: " + l.reason }
 
 // under prepends a step to the path, which is thus built only after a failure.
 func (l *loss) under(step string) *loss {

@@ -42,11 +42,11 @@ func EncodeWithExport(docs []chain.Document, oldFile []byte) ([]byte, error) {
 		folded := strings.ToLower(name) // as encoding/json matches names
 		switch {
 		case slices.ContainsFunc(docs, func(d chain.Document) bool { return d.Version == folded }):
-			return nil, fmt.Errorf("member %q is also a version of the State: give that version another name", name)
+			return nil, fmt.Errorf("member %q is also a version of the State; give that version another name", name)
 		case folded == sumMember:
 			hasChecksum = true
 		case isReserved(folded):
-			return nil, fmt.Errorf("a State needs the member %q itself", name)
+			return nil, fmt.Errorf("the member name %q is reserved for the State", name)
 		}
 	}
 	text := members.canonical()

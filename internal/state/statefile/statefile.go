@@ -74,7 +74,7 @@ func Parse(text []byte, checksummed ...string) File {
 	}
 	if members == nil {
 		if fault := jsonfault.Find(text); fault != nil {
-			f.Fault = fmt.Errorf("it is no JSON at byte %d: %w", fault.Offset, fault.Err)
+			f.Fault = fmt.Errorf("invalid JSON at byte %d: %w", fault.Offset, fault.Err)
 		}
 	}
 	if f.Fault == nil && f.Format != Foreign && len(f.Intact()) == 0 {
@@ -95,13 +95,13 @@ func (f File) Check() error {
 		}
 	}
 	if f.Damaged {
-		return errors.New("one checksum matches no version")
+		return errors.New("one of the checksums does not match any version")
 	}
 	if f.Export != nil && !f.Export.Intact {
 		return errors.New("the checksum of the exported members does not match")
 	}
 	if f.Legacy == nil && len(f.Others) > 0 {
-		return errors.New("it has a member that no State has written")
+		return errors.New("the file has a JSON member that a State did not write")
 	}
 	if f.Legacy != nil && splitMembers(membersOf(f.Legacy), nil).Damaged {
 		return errors.New("the legacy part has changed")

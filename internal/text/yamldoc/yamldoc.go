@@ -24,7 +24,7 @@ const (
 )
 
 // ErrTooLarge is about a limit of this package, which Kubernetes does not have.
-var ErrTooLarge = fmt.Errorf("its YAML aliases stand for too much: the limit is %d times its size, or %d MiB", maxGrowth, MaxExpanded>>20)
+var ErrTooLarge = fmt.Errorf("its YAML aliases expand beyond the limit of %d times the size of the file, or %d MiB", maxGrowth, MaxExpanded>>20)
 
 // IsJSON reports whether text starts with "{", which is how Kubernetes tells JSON from YAML.
 func IsJSON(text []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) }
