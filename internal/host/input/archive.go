@@ -197,7 +197,7 @@ func (a *Archive) Take(name string) *Archive {
 	to := taken.top
 	for part := range strings.SplitSeq(cleanRelative(name), "/") {
 		if part == "" { // the top itself
-			*taken, *a = *a, *taken
+			*taken, *a = *a, *taken // the caller gets everything, and a becomes empty
 			return taken
 		}
 		dir = dir.files[part]
@@ -206,7 +206,8 @@ func (a *Archive) Take(name string) *Archive {
 	}
 	taken.held = dir.totalCost("")
 	a.held -= taken.held - entryCost
-	*to, *dir = *dir, archiveEntry{taken: true, Held: Held{Priority: Essential}}
+	*to = *dir
+	*dir = archiveEntry{taken: true, Held: Held{Priority: Essential}}
 	return taken
 }
 

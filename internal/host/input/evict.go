@@ -63,8 +63,10 @@ func (a *archiveEntry) findDirToShed(priority Priority, minBytes int) (freeable 
 	most := minBytes
 	for name, e := range a.files {
 		below, kept, inner := e.findDirToShed(priority, minBytes)
-		if below > most || (below == most && "/"+name+inner > path) { // the name breaks ties
-			most, path = below, "/"+name+inner
+		winsTie := below == most && "/"+name+inner > path // so that the order of the map does not matter
+		if below > most || winsTie {
+			most = below
+			path = "/" + name + inner
 		}
 		freeable += below
 		keep = keep || kept

@@ -72,8 +72,9 @@ func (f *fsFile) Readdirnames(n int) (names []string, err error) {
 	if n > 0 && len(f.left) == 0 {
 		return nil, io.EOF
 	}
-	for ; len(f.left) > 0 && (n <= 0 || len(names) < n); f.left = f.left[1:] {
+	for len(f.left) > 0 && (n <= 0 || len(names) < n) {
 		names = append(names, f.left[0].Name)
+		f.left = f.left[1:]
 	}
 	return names, nil
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/shell"
 	"github.com/kubeckpt/ckpt/internal/host/systemd"
 )
@@ -199,7 +198,8 @@ func isWrappedCommand(c command) bool {
 
 // withAssignments returns a copy of env in which each word of the form NAME=VALUE has set its variable.
 func withAssignments(env map[string]word, words []word) map[string]word {
-	all := collections.EmptyIfNil(maps.Clone(env))
+	all := map[string]word{}
+	maps.Copy(all, env)
 	for _, w := range words {
 		if name, value, ok := strings.Cut(w.Text, "="); ok {
 			all[name] = word{Text: value, File: w.File}

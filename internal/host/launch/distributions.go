@@ -92,7 +92,8 @@ const (
 // readTalos sets the kubelet's arguments and version from its container, and records which state files Talos deletes.
 // If the container does not run, the version stays unknown, and --config is the only known argument.
 func (l *launch) readTalos() {
-	l.Origin, l.startsKubelet = node.FromService, true
+	l.Origin = node.FromService
+	l.startsKubelet = true
 	l.ManualStop = "Talos cannot stop its kubelet; repair the file while the kubelet is failing, or drain and reboot the node"
 	l.Deleted = talosDeletions(l.readOSRelease()["VERSION_ID"])
 	var spec struct{ Process struct{ Args []string } }

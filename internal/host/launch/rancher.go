@@ -63,9 +63,11 @@ func (l *launch) readRancher(c command) {
 		}
 		return value.Text
 	}
-	file, read := cmp.Or(env("CONFIG_FILE"), lastWord(c.flagValues("config", "c")).Text), l.readRequired
+	file := cmp.Or(env("CONFIG_FILE"), lastWord(c.flagValues("config", "c")).Text)
+	read := l.readRequired
 	if file == "" {
-		file, read = "/etc/rancher/"+name+"/config.yaml", l.readOptional
+		file = "/etc/rancher/" + name + "/config.yaml"
+		read = l.readOptional
 	}
 	file = l.configuredPath(file)
 	settings := l.rancherSettings(file, read(file))
@@ -208,6 +210,12 @@ func (l *launch) rancherSettings(file, text string) map[string][]word {
 // stringOrList decodes a string or a list of strings, and reports whether raw is either. An absent value reads as "".
 func stringOrList(raw json.RawMessage) (list []string, ok bool) {
 	list = []string{""}
-	ok = raw == nil || json.Unmarshal(raw, &list[0]) == nil || json.Unmarshal(raw, &list) == nil
-	return list, ok
+	if raw == nil {
+		return list, true
+	}
+	if json.Unmarshal(raw, &list[0]) == nil {
+		return list, true
+	}
+	err := json.Unmarshal(raw, &list)
+	return list, err == nil
 }

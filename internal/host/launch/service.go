@@ -229,7 +229,8 @@ func (l launch) fromOpenRC(name string) *launch {
 	sh.Run(l.readOptional(settings), settings)
 	sh.Run(script, file)
 	l.workDir = sh.Var("directory").Text
-	hooks, args := len(sh.Commands), sh.Var("command_args")
+	hooks := len(sh.Commands) // the commands so far run before the kubelet
+	args := sh.Var("command_args")
 	// OpenRC evaluates the arguments once more, as one line.
 	sh.Run(`"$command" `+strings.ReplaceAll(args.Text, "\n", " "), cmp.Or(args.File, file))
 	if len(sh.Commands) != hooks+1 {

@@ -183,7 +183,10 @@ func (s *scanner) substituteCommand(code string) {
 	}
 }
 
-func (s *scanner) appendToWord(text string) { s.word, s.inWord = append(s.word, text...), true }
+func (s *scanner) appendToWord(text string) {
+	s.word = append(s.word, text...)
+	s.inWord = true
+}
 
 // endWord adds the current word to the statement, unless it is the target of a redirection.
 func (s *scanner) endWord() {

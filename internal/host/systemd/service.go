@@ -69,8 +69,9 @@ func (u *Units) Services() (names []string) {
 // Enabled reports whether a target wants or requires the service.
 func (u *Units) Enabled(service string) bool {
 	for name, dirs := range u.paths {
-		if (strings.HasSuffix(name, ".target.wants") || strings.HasSuffix(name, ".target.requires")) &&
-			slices.ContainsFunc(dirs, func(dir string) bool { return u.files.Link(dir+"/"+service) != "" }) {
+		listsDependencies := strings.HasSuffix(name, ".target.wants") || strings.HasSuffix(name, ".target.requires")
+		linksToService := func(dir string) bool { return u.files.Link(dir+"/"+service) != "" }
+		if listsDependencies && slices.ContainsFunc(dirs, linksToService) {
 			return true
 		}
 	}

@@ -20,7 +20,8 @@ func (s *scanner) conclude() {
 		switch {
 		case f.Effect == message.Harmless:
 			s.Harmless = append(s.Harmless, f)
-		case slices.ContainsFunc(all, f.isExplainedBy), f.Effect == message.MayReject && !f.keepUndecidedPods(all):
+		case slices.ContainsFunc(all, f.isExplainedBy): // another finding says more
+		case f.Effect == message.MayReject && !f.keepUndecidedPods(all): // other lines say what happened to all its pods
 		case f.Entry.Rank < message.Unknown:
 			s.Findings = append(s.Findings, f)
 		case !f.Resolved && !slices.ContainsFunc(s.Findings, f.isSupersededBy):

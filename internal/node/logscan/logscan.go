@@ -212,16 +212,21 @@ func (s *scanner) addFailure(r *record, who speaker, isFatal bool) {
 	f := Finding{Entry: &message.UnknownFailure, Effect: message.Stops, Unattributed: who != kubelet, isVague: true}
 	switch {
 	case who != kubectl && r.has("kubelet") && exitNotice.Match(r.text):
-		f.Quote, f.Unattributed = shorten(string(exitNotice.Find(r.text)), maxQuote), false
+		f.Quote = shorten(string(exitNotice.Find(r.text)), maxQuote)
+		f.Unattributed = false
 		if !r.has("failedatstep") { // with which systemd says why it could not run the kubelet
 			f.Entry = &message.NoReason
 		}
 	case who != kubectl && r.has("kubeletservice") && r.unitFailure() != "":
-		f.Entry, f.Quote, f.Unattributed, f.isSummary = &message.NoReason, r.unitFailure(), false, true
+		f.Entry = &message.NoReason
+		f.Quote = r.unitFailure()
+		f.Unattributed = false
+		f.isSummary = true
 		s.IsLog = true
 	case isFatal && who != otherProgram:
 		m := fatalText.FindStringSubmatch(string(r.text))
-		f.Quote, f.Cut = shorten(m[1]+m[2], maxQuote), r.isCut && !r.has("goroutine") // stacks have "..." for arguments
+		f.Quote = shorten(m[1]+m[2], maxQuote)
+		f.Cut = r.isCut && !r.has("goroutine") // a stack trace has "..." for arguments, which is not a cut
 	default:
 		return
 	}

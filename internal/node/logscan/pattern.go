@@ -66,7 +66,8 @@ func compile(text message.Text) *pattern {
 		s.reset([]byte(literal))
 		if n := len(s.letters); n > 0 {
 			currentGap.after = literal[:s.offsets[0]]
-			p.gaps, p.phrases = append(p.gaps, currentGap), append(p.phrases, s.letters)
+			p.gaps = append(p.gaps, currentGap)
+			p.phrases = append(p.phrases, s.letters)
 			currentGap = gap{before: literal[s.offsets[n-1]+1:]}
 		}
 		if i < len(names) {
@@ -97,7 +98,9 @@ var catalogue = sync.OnceValue(func() [][]*pattern {
 		for i, entry := range topic.Entries {
 			for j, text := range slices.Concat(entry.Texts, entry.Short) {
 				p := compile(text)
-				p.entry, p.effect, p.isShort = &topic.Entries[i], topic.Effect, j >= len(entry.Texts)
+				p.entry = &topic.Entries[i]
+				p.effect = topic.Effect
+				p.isShort = j >= len(entry.Texts)
 				k := key(p.phrases[p.anchor])
 				byKey[k] = append(byKey[k], p)
 			}

@@ -32,7 +32,9 @@ func (r *record) read(m match) Finding {
 			text = g.readTrailing(r, string(r.text[end:]), f.Values)
 		} else {
 			from, to := r.span(m, i)
-			text, phrase, end = string(r.text[end:from]), string(r.text[from:to]), to
+			text = string(r.text[end:from])
+			phrase = string(r.text[from:to])
+			end = to
 			if i == 0 {
 				text = g.leadingPart(text)
 			}

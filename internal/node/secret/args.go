@@ -152,7 +152,10 @@ func isNearlyScalar(text string) bool {
 	const maxLength = 24
 	isNear := func(want string) bool { return words.Distance(want, strings.ToLower(text)) <= maxTypos }
 	_, errDuration := time.ParseDuration(text)
-	return errDuration == nil || IsNumbers(text) || (len(text) <= maxLength && (nearlyNumber.MatchString(text) || isNear("true") || isNear("false")))
+	if errDuration == nil || IsNumbers(text) {
+		return true
+	}
+	return len(text) <= maxLength && (nearlyNumber.MatchString(text) || isNear("true") || isNear("false"))
 }
 
 // addSettings adds to public the words of each item in a list such as cpu=1,memory=1Gi, if the item consists only of

@@ -53,7 +53,8 @@ func cutAtQuotes(blob []byte, vouched Words) (pieces []piece) {
 	for i := range pieces {
 		p, before, after := &pieces[i], neighbour(i-1), neighbour(i+1)
 		text := strings.TrimSuffix(unwrap.Replace(string(p.text)), `\`) // as in a truncated file
-		followsKey, isItem := strings.HasSuffix(before, ":"), strings.HasSuffix(before, "[") || before == ","
+		followsKey := strings.HasSuffix(before, ":")
+		isItem := strings.HasSuffix(before, "[") || before == ","
 		opensMember := strings.HasSuffix(before, "{") || strings.HasSuffix(before, ",")
 		isKey := opensMember && (strings.HasPrefix(after, ":") || after == "") // a truncated file may end in one
 		switch {

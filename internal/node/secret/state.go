@@ -144,7 +144,8 @@ func withoutNULs(blob []byte) []byte { return bytes.ReplaceAll(blob, []byte{0}, 
 
 // maskPieces masks the messages in the text of a state file, and the words that no kubelet can have written.
 func (m stateMask) maskPieces(text []byte) {
-	pieces, public := cutAtQuotes(text, m.vouched), WordsOf(plainValues)
+	pieces := cutAtQuotes(text, m.vouched)
+	public := WordsOf(plainValues)
 	for _, p := range pieces {
 		public.Add(string(p.text[:p.kept]))
 	}

@@ -195,7 +195,8 @@ func (e *entries) update(p *plan, m reflect.Value, decoded []reflect.Value) erro
 		current := e.byKey[key.String()]
 		if current == nil {
 			current = &entry{key: key.String()}
-			e.byKey[current.key], e.sorted = current, append(e.sorted, current)
+			e.byKey[current.key] = current
+			e.sorted = append(e.sorted, current)
 		}
 		current.round = e.round
 		if !current.decoded.IsValid() || !identical(p.elem, element, current.decoded, p.exact) {

@@ -74,18 +74,22 @@ func (c comparer) compareFields(p *plan, was, is reflect.Value) *loss {
 	opaque := !p.hasData && !p.marshals
 	c.private = c.private || opaque
 	for i, f := range p.fields {
-		if f.role != stored && (f.role != private || !c.private) {
+		isCompared := f.role == stored || (f.role == private && c.private)
+		if !isCompared {
 			continue
 		}
 		a, b := was.Field(i), is.Field(i)
 		if f.inline && a.Kind() == reflect.Pointer && !a.IsNil() && b.IsNil() {
 			b = reflect.New(f.elem.typ) // all of its members were omitted
 		}
-		if l := c.compare(f.plan, a, b); l != nil && opaque {
-			return &loss{reason: fmt.Sprintf("%v has no exported field and no MarshalJSON", p.typ)}
-		} else if l != nil {
-			return l.under("." + f.goName)
+		l := c.compare(f.plan, a, b)
+		if l == nil {
+			continue
 		}
+		if opaque {
+			return &loss{reason: fmt.Sprintf("%v has no exported field and no MarshalJSON", p.typ)}
+		}
+		return l.under("." + f.goName)
 	}
 	return nil
 }

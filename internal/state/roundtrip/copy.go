@@ -94,15 +94,18 @@ func copyTime(dst, src reflect.Value) *loss {
 
 func copyFields(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
 	for i := range p.fields {
-		f, from := &p.fields[i], src.Field(i)
-		switch {
-		case f.role == excluded && exact:
+		f := &p.fields[i]
+		from := src.Field(i)
+		if f.role == excluded && exact {
 			fillOwn(f.plan, dst.Field(i))
-		case f.role != stored, f.omitZero && from.IsZero(), f.omitEmpty && from.Kind() == reflect.Slice && from.Len() == 0:
-		default:
-			if l := copyValue(f.plan, dst.Field(i), from, depth, exact); l != nil {
-				return l.under("." + f.goName)
-			}
+			continue
+		}
+		isEmptySlice := from.Kind() == reflect.Slice && from.Len() == 0
+		if f.role != stored || (f.omitZero && from.IsZero()) || (f.omitEmpty && isEmptySlice) {
+			continue // the JSON does not contain this field
+		}
+		if l := copyValue(f.plan, dst.Field(i), from, depth, exact); l != nil {
+			return l.under("." + f.goName)
 		}
 	}
 	return nil
@@ -128,7 +131,10 @@ func copyElements(p *plan, dst, src reflect.Value, depth int, exact bool) *loss 
 
 func copyEntries(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
 	dst.Set(reflect.MakeMapWithSize(p.typ, src.Len()))
-	key, from, to := p.key.newVariable(), p.elem.newVariable(), p.elem.newVariable()
+	// The loop reuses these variables, so that it does not allocate for each entry.
+	key := p.key.newVariable()
+	from := p.elem.newVariable()
+	to := p.elem.newVariable()
 	for it := src.MapRange(); it.Next(); {
 		key.SetIterKey(it)
 		if key.Kind() == reflect.String && !utf8.ValidString(key.String()) {

@@ -54,12 +54,16 @@ func parseState1(members object) File {
 		last = max(last, v.Generation)
 	}
 	for _, v := range e.Versions {
-		version := Version{versionName(v.Version), v.Payload, digest(v.Payload) == v.SHA256 && checksum.OfString(string(v.Payload)) == v.FNV32a}
+		intact := digest(v.Payload) == v.SHA256 && checksum.OfString(string(v.Payload)) == v.FNV32a
+		version := Version{Name: versionName(v.Version), JSON: v.Payload, Intact: intact}
 		if v.Generation < last {
 			f.Stale = append(f.Stale, version)
 			continue
 		}
-		f.Versions, f.Damaged = append(f.Versions, version), f.Damaged || !version.Intact
+		f.Versions = append(f.Versions, version)
+		if !intact {
+			f.Damaged = true
+		}
 	}
 	known := []string{EnvelopeMember}
 	if e.Legacy != nil {

@@ -43,7 +43,8 @@ func parseState2(text []byte, members object, checksummed []string) File {
 
 // splitMembers tells the versions from the other members, and verifies them.
 func splitMembers(members object, checksummed []string) File {
-	export, guards := takeExport(members), takeGuards(members)
+	export := takeExport(members)
+	guards := takeGuards(members)
 	// A malformed checksum is 0 and matches nothing.
 	var first checksum.Checksum
 	var sums []checksum.Checksum
@@ -76,7 +77,10 @@ func verifyVersions(members object, sums []checksum.Checksum, checksummed []stri
 			} else if slices.Contains(checksummed, name) {
 				intact = chain.VerifyOwnChecksum(members[name]) == nil
 			}
-			f.Versions, f.Damaged = append(f.Versions, Version{name, members[name], intact}), f.Damaged || !intact
+			f.Versions = append(f.Versions, Version{name, members[name], intact})
+			if !intact {
+				f.Damaged = true
+			}
 		} else if name != sumMember && name != sumsMember {
 			f.Others = append(f.Others, name)
 		}
@@ -135,7 +139,8 @@ func isState2(text []byte, badSyntax bool, f File) bool {
 		return true
 	}
 	if start := state2Start.FindSubmatch(text); start != nil {
-		hasFirstSum, hasVersion := start[1] != nil || f.Export != nil, start[2] != nil
+		hasFirstSum := start[1] != nil || f.Export != nil
+		hasVersion := start[2] != nil
 		if badSyntax || (hasFirstSum && hasVersion) {
 			return true
 		}

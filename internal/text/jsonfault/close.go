@@ -13,7 +13,8 @@ func CloseTruncated(text []byte) []byte {
 		case escaped:
 			escaped = false
 		case quoted:
-			escaped, quoted = c == '\\', c != '"'
+			escaped = c == '\\'
+			quoted = c != '"'
 		case c == '"':
 			quoted = true
 		case c == ',':
